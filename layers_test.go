@@ -365,7 +365,7 @@ func house() []room {
 		{
 			path: "repo/walk",
 			below: []string{
-				"repo/contents", "repo/plumbing", "repo/exchange", "branch", "consensus/directory", "consensus/directorytree", "contract/table/long", "repo/state", "repo/oplog", "repo/ref", "repo/key", "repo/store", "repo/durable", "repo/object",
+				"repo/contents", "repo/plumbing", "repo/exchange", "merge/edition1", "branch", "consensus/directory", "consensus/directorytree", "contract/table/long", "repo/state", "repo/oplog", "repo/ref", "repo/key", "repo/store", "repo/durable", "repo/object",
 			},
 			outside: []string{billy},
 		},
@@ -391,12 +391,19 @@ func house() []room {
 		},
 		{
 			path:  "merge",
-			below: []string{"branch", "branch/runset", "branch/ancestry", "contract", "repo/store", "repo/object"},
+			below: []string{"merge/edition1", "branch", "branch/runset", "branch/ancestry", "contract", "repo/store", "repo/object"},
 			tests: []string{"contract/table", "contract/sql", "contract/value", "dtt", "consensus/directory", "repo/state", "repo/state/key", "repo/key", billy},
 		},
 		{
+			// Frozen: what merges of edition 1 come to is fixed for ever.
+			path: "merge/edition1",
+			below: []string{
+				"branch", "branch/ancestry", "branch/dispute", "branch/runset", "contract/table", "contract/table/operation", "contract/table/roweffect", "contract/table/fieldeffect", "contract/table/rowcode", "contract", "contract/value", "repo/state", "repo/state/key", "repo/object",
+			},
+		},
+		{
 			path:    "branch",
-			below:   []string{"branch/chain", "branch/changed", "branch/ancestry", "branch/dispute", "branch/frames", "branch/parallel", "branch/runset", "contract", "dtt", "repo/erasure", "consensus/directory", "repo/state", "repo/state/key", "repo/key", "repo/store", "repo/durable", "repo/object"},
+			below:   []string{"branch/chain", "branch/changed", "branch/ancestry", "branch/dispute", "branch/frames", "branch/parallel", "branch/runset", "contract/table/operation", "contract", "dtt", "repo/erasure", "consensus/directory", "repo/state", "repo/state/key", "repo/key", "repo/store", "repo/durable", "repo/object"},
 			outside: []string{billy},
 			tests:   []string{"contract/table", "contract/sql", "contract/value"}, // a runtime to run
 		},
@@ -444,8 +451,7 @@ func house() []room {
 		{path: "contract/script", below: []string{"contract/exact", "contract/value"}, tests: []string{sqlite}},
 		{path: "contract/exact"},
 		{path: "contract/table/long", below: []string{"contract/table", "contract/value", "repo/state/key", "repo/object"}},
-		{path: "contract/table", below: []string{"contract/table/reconcile", "contract/table/operation", "contract/table/roweffect", "contract/table/fieldeffect", "contract/table/repeats", "contract/table/rowcode", "contract", "contract/value", "repo/state/key", "repo/object"}},
-		{path: "contract/table/reconcile", below: []string{"contract/table/operation", "contract/table/roweffect", "contract/table/fieldeffect", "contract/table/rowcode", "contract", "contract/value", "repo/state/key", "repo/object"}},
+		{path: "contract/table", below: []string{"contract/table/operation", "contract/table/roweffect", "contract/table/fieldeffect", "contract/table/repeats", "contract/table/rowcode", "contract", "contract/value", "repo/state/key", "repo/object"}},
 		{path: "contract/table/operation", below: []string{"contract/table/rowcode", "contract/value", "repo/state/key", "repo/object"}},
 		{path: "contract/table/roweffect", below: []string{"contract/table/fieldeffect", "contract/table/rowcode", "contract", "contract/value", "repo/object"}},
 		{path: "contract/table/repeats"},
@@ -509,7 +515,7 @@ func testRooms() []room {
 		{
 			path: "internal/test/repotest",
 			below: []string{
-				"internal/test/must", "internal/test/faultfs", "repo", "branch", "consensus/directory", "contract/program", "contract/sql", "contract/table", "contract/table/format", "contract/value", "dtt", "repo/state/key",
+				"internal/test/must", "internal/test/faultfs", "repo", "merge", "branch", "consensus/directory", "contract/program", "contract/sql", "contract/table", "contract/table/format", "contract/value", "dtt", "repo/state/key",
 				"repo/key", "repo/lock", "repo/ref", "repo/store", "repo/durable", "repo/object",
 			},
 			outside: []string{billy},

@@ -146,7 +146,13 @@ func (l *Ledger) Touching(ctx context.Context, b Block) (contract.Declarer, erro
 		return nil, err
 	}
 	known, err := l.DirectoryAt(ctx, b.Header.Directory)
-	return l.Runtime.Declarer(&baseView{ctx: ctx, runtime: l.Runtime, tree: l.State(parent), authorship: authorship{known: known}}), err
+	return DeclarerOver(ctx, l.Runtime, l.State(parent), known), err
+}
+
+// DeclarerOver returns what tells what transactions touch that run on a state, where a Directory says who
+// their authors are.
+func DeclarerOver(ctx context.Context, runtime Runtime, base state.Tree, known *directory.Directory) contract.Declarer {
+	return runtime.Declarer(&baseView{ctx: ctx, runtime: runtime, tree: base, authorship: authorship{known: known}})
 }
 
 // heed makes a transaction run alone if what it declares follows from a row that an earlier one of the block may have

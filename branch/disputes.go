@@ -19,21 +19,21 @@ type (
 // note enters in the book what became of item i.
 func (s *stage) note(book *dispute.Book, span *Span, i int) {
 	it, d := &s.items[i], &s.decisions[i]
-	id := txID{span.Batch.ID, it.index}
+	id := TxID{Batch: span.Batch.ID, Index: it.index}
 	switch {
 	case d.verdict == object.VerdictDropped:
-		book.Drop(id.batch, id.index)
+		book.Drop(id.Batch, id.Index)
 	case span.ruling(it.index) != nil:
-		for _, c := range span.Reconciled.disputes[id] {
-			book.Add(c, LeftOut{Head: span.Reconciled.source.ID, Batch: id.batch, Index: id.index})
+		for _, c := range span.Reconciled.Disputes[id] {
+			book.Add(c, LeftOut{Head: span.Reconciled.Source.ID, Batch: id.Batch, Index: id.Index})
 		}
 	case d.exclusion != nil && len(d.exclusion.Key) > 0:
 		if d.exclusion.Reason == object.ReasonOurs || d.exclusion.Reason == object.ReasonSuperseded {
 			return
 		}
-		left := LeftOut{Batch: id.batch, Index: id.index}
+		left := LeftOut{Batch: id.Batch, Index: id.Index}
 		if span.Reconciled != nil {
-			left.Head = span.Reconciled.source.ID
+			left.Head = span.Reconciled.Source.ID
 		}
 		for _, c := range s.cellsOf(i, d.exclusion) {
 			book.Add(c, left)
@@ -45,7 +45,7 @@ func (s *stage) note(book *dispute.Book, span *Span, i int) {
 			}
 			book.Touch(s.slot(at.slot).key, at.part, at.field, at.mode)
 			if span.Replayed {
-				book.Replay(s.slot(at.slot).key, at.part, at.field, at.mode, LeftOut{Batch: id.batch, Index: id.index})
+				book.Replay(s.slot(at.slot).key, at.part, at.field, at.mode, LeftOut{Batch: id.Batch, Index: id.Index})
 			}
 		}
 	}

@@ -11,6 +11,7 @@
 // that a transaction is decided once and a merge can say what became of every one.
 //
 // The package refuses to choose which transactions a merge takes (package merge), to
-// know names, remotes or permissions of commands (package repo), or to order blocks of
-// several delegates (package consensus).
+// compare its two sides (a Merger of the block's edition does), to know names, remotes or
+// permissions of commands (package repo), or to order blocks of several delegates (package
+// consensus).
 package branch

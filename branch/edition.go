@@ -61,8 +61,8 @@ func (l *Ledger) EditionFor(parent, absorbed *Block) (uint64, error) {
 	return edition, nil
 }
 
-// runtimeOf returns the runtime by the rules of an edition.
-func (l *Ledger) runtimeOf(edition uint64) Runtime {
+// RuntimeOf returns the runtime by the rules of an edition.
+func (l *Ledger) RuntimeOf(edition uint64) Runtime {
 	if edition == l.Edition || l.Runtimes == nil {
 		return l.Runtime
 	}
@@ -71,7 +71,7 @@ func (l *Ledger) runtimeOf(edition uint64) Runtime {
 
 // by makes the executor run by the rules of an edition.
 func (x *Executor) by(l *Ledger, edition uint64) {
-	x.edition, x.runtime = edition, l.runtimeOf(edition)
+	x.edition, x.runtime = edition, l.RuntimeOf(edition)
 	x.scratch.runtime, x.scratch.rowBytes = x.runtime, rowBytesOf(edition)
 }
 

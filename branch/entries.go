@@ -18,14 +18,14 @@ type admission struct {
 	account  Account                        // of the parent
 	admitted []admitted                     // by batch
 	items    []map[object.Hash][]object.Run // of each order but merges, by batch
-	deciders map[object.Hash]map[txID]object.Reason
+	deciders map[object.Hash]map[TxID]object.Reason
 	spans    []Span
 }
 
-// txID names a transaction.
-type txID struct {
-	batch object.Hash
-	index uint64
+// TxID names a transaction: by its batch, and its place there.
+type TxID struct {
+	Batch object.Hash
+	Index uint64
 }
 
 // admitted is a batch of which a block takes something.
@@ -61,7 +61,7 @@ func (l *Ledger) checkEntries(ctx context.Context, p *prepared) ([]Span, error) 
 	body := p.body
 	a := admission{
 		Ledger: l, prepared: p, account: Account{Tree: state.New(l.Objects, state.EmptyRoot())},
-		admitted: make([]admitted, len(p.batches)), deciders: map[object.Hash]map[txID]object.Reason{},
+		admitted: make([]admitted, len(p.batches)), deciders: map[object.Hash]map[TxID]object.Reason{},
 		spans: make([]Span, 0, len(body.Entries)),
 	}
 	if p.parent != nil {
@@ -309,7 +309,7 @@ func (a *admission) inherit(ctx context.Context, span Span, reasons []object.Exc
 		if err != nil {
 			return err
 		}
-		if reason := by[txID{span.Batch.ID, x.Index}]; reason == object.ReasonNone || reason == object.ReasonInherited {
+		if reason := by[TxID{Batch: span.Batch.ID, Index: x.Index}]; reason == object.ReasonNone || reason == object.ReasonInherited {
 			return fmt.Errorf("%w: block %s did not exclude transaction %d", FaultInheritedBlock, x.Block.Short(), x.Index)
 		}
 		one := span
@@ -356,7 +356,7 @@ func (a *admission) leaveOutRun(span Span, run object.Run, reasons []object.Excl
 }
 
 // excludedIn returns what a block's body excludes, and why.
-func (a *admission) excludedIn(ctx context.Context, block object.Hash) (map[txID]object.Reason, error) {
+func (a *admission) excludedIn(ctx context.Context, block object.Hash) (map[TxID]object.Reason, error) {
 	if known := a.deciders[block]; known != nil {
 		return known, nil
 	}
@@ -368,11 +368,11 @@ func (a *admission) excludedIn(ctx context.Context, block object.Hash) (map[txID
 	if err != nil {
 		return nil, err
 	}
-	reasons := map[txID]object.Reason{}
+	reasons := map[TxID]object.Reason{}
 	for i := range body.Entries {
 		for j := range body.Entries[i].Excluded {
 			x := &body.Entries[i].Excluded[j]
-			reasons[txID{body.Entries[i].Batch, x.Index}] = x.Reason
+			reasons[TxID{Batch: body.Entries[i].Batch, Index: x.Index}] = x.Reason
 		}
 	}
 	a.deciders[block] = reasons

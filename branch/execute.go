@@ -230,7 +230,7 @@ func (x *Executor) run(ctx context.Context, spans []Span, pieces func() (piece, 
 		return err
 	}
 	if x.declarer == nil { // it tells what the whole block touches by the state before it
-		x.declarer = x.runtime.Declarer(&baseView{ctx: ctx, runtime: x.runtime, tree: x.tree, authorship: authorship{known: x.known}})
+		x.declarer = DeclarerOver(ctx, x.runtime, x.tree, x.known)
 	}
 	s.declarer, s.known = x.declarer, x.known
 	in := newFeed(x.chain, x.runtime, x.declarer, spans, x.pool.Workers())
@@ -238,7 +238,7 @@ func (x *Executor) run(ctx context.Context, spans []Span, pieces func() (piece, 
 		in.pieces = pieces
 	}
 	defer in.drain()
-	left := countOf(spans)
+	left := CountOf(spans)
 	for {
 		p, err := in.next(ctx)
 		if err != nil {
@@ -266,8 +266,8 @@ func (x *Executor) run(ctx context.Context, spans []Span, pieces func() (piece, 
 	}
 }
 
-// countOf returns how many transactions spans are said to have, which may not be true.
-func countOf(spans []Span) int {
+// CountOf returns how many transactions spans are said to have, which may not be true.
+func CountOf(spans []Span) int {
 	n := uint64(0)
 	for i := range spans {
 		n += min(spans[i].Count, object.MaxSizeBytes)

@@ -51,10 +51,10 @@ func (e *Executed) has(id object.Hash) bool {
 	return e.blocks[id]
 }
 
-// checkForeign checks the blocks that a merge's source has alone, and those that both sides have in
+// CheckForeign checks the blocks that a merge's source has alone, and those that both sides have in
 // common, as far as they are not this repository's own. What is not here, beyond the boundary of a
-// clone, nobody can check.
-func (l *Ledger) checkForeign(ctx context.Context, common []ancestry.Block, alone map[object.Hash]ancestry.Block) error {
+// clone, nobody can check. A Merger calls it before it believes any state of the source.
+func (l *Ledger) CheckForeign(ctx context.Context, common []ancestry.Block, alone map[object.Hash]ancestry.Block) error {
 	foreign := map[object.Hash]bool{}
 	for _, at := range common {
 		if err := l.checkFork(ctx, at.ID, foreign); err != nil {

@@ -331,9 +331,9 @@ func TestTraceLeadsFromStateToState(t *testing.T) {
 func (b *book) traces(t *testing.T, parent, block Block) {
 	t.Helper()
 	rows := map[string][]byte{}
-	var applied []txID
+	var applied []TxID
 	must.Do(t, b.Trace(t.Context(), block, func(tr Traced) error {
-		applied = append(applied, txID{tr.Batch.ID, tr.Index})
+		applied = append(applied, TxID{Batch: tr.Batch.ID, Index: tr.Index})
 		for i := range tr.Effects {
 			k := string(tr.Effects[i].Key)
 			before, known := rows[k]
@@ -350,11 +350,11 @@ func (b *book) traces(t *testing.T, parent, block Block) {
 		}
 		return nil
 	}))
-	var want []txID
+	var want []TxID
 	for _, e := range b.open(block).body.Entries {
 		for _, run := range e.Runs {
 			for i := run.First; run.Verdict == object.VerdictApplied && i < runset.End(run); i++ {
-				want = append(want, txID{e.Batch, i})
+				want = append(want, TxID{Batch: e.Batch, Index: i})
 			}
 		}
 	}

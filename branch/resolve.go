@@ -26,7 +26,7 @@ const maxGrounds = 2
 type Resolving struct {
 	Logic Logic
 	owner [object.PublicSize]byte
-	sides map[txID][]contract.Side
+	sides map[TxID][]contract.Side
 }
 
 // Resolve is what a merge by a resolver is made from.
@@ -110,12 +110,12 @@ func (l *Ledger) PrepareResolving(ctx context.Context, from Resolve, spans []Spa
 	if err != nil {
 		return nil, err
 	}
-	r := &Resolving{Logic: logic, owner: from.Owner.Key, sides: map[txID][]contract.Side{}}
+	r := &Resolving{Logic: logic, owner: from.Owner.Key, sides: map[TxID][]contract.Side{}}
 	if err := l.findSides(ctx, r, from, spans); err != nil {
 		return nil, errors.Join(err, logic.Close())
 	}
 	for i := range spans {
-		if spans[i].runsMerged() {
+		if spans[i].RunsMerged() {
 			spans[i].Resolving = r
 		}
 	}
@@ -133,14 +133,14 @@ func (s *Span) merging(index uint64, m *contract.Merging) *contract.Merging {
 	*m = contract.Merging{Ruling: s.ruling(index), Settled: s.Settled, TimeMillis: s.Batch.TimeMillis}
 	if r := s.Resolving; r != nil {
 		m.Resolver = r.Logic
-		m.Sides = r.sides[txID{s.Batch.ID, index}]
-		m.Author = r.author(&s.Batch)
+		m.Sides = r.sides[TxID{Batch: s.Batch.ID, Index: index}]
+		m.Author = r.Author(&s.Batch)
 	}
 	return m
 }
 
-// author returns who made a batch, as merge logic sees it.
-func (r *Resolving) author(b *Batch) contract.Author {
+// Author returns who made a batch, as merge logic sees it.
+func (r *Resolving) Author(b *Batch) contract.Author {
 	who := contract.Author{Key: b.Author.Key, Name: b.Author.Name}
 	if who.Key == r.owner {
 		who.Roles = []string{"owner"}
@@ -156,7 +156,7 @@ func (l *Ledger) findSides(ctx context.Context, r *Resolving, from Resolve, span
 	c := l.Chain
 	var merged []Span
 	for i := range spans {
-		if spans[i].runsMerged() {
+		if spans[i].RunsMerged() {
 			merged = append(merged, spans[i])
 		}
 	}
@@ -166,7 +166,7 @@ func (l *Ledger) findSides(ctx context.Context, r *Resolving, from Resolve, span
 	}
 	times := map[string]map[string]uint64{}
 	if r.Logic.NeedsTimes() {
-		if err := l.lastChanges(ctx, c, from.Target, from.Source, contested, times); err != nil {
+		if err := l.LastChanges(ctx, from.Target, from.Source, contested, times); err != nil {
 			return err
 		}
 	}
@@ -177,7 +177,7 @@ func (l *Ledger) findSides(ctx context.Context, r *Resolving, from Resolve, span
 			if err := overlay.run(it.tx, it.dict, nil, out); err != nil || !out.Verdict.Applied() {
 				return err
 			}
-			id := txID{merged[it.span].Batch.ID, it.index}
+			id := TxID{Batch: merged[it.span].Batch.ID, Index: it.index}
 			_, known := r.sides[id]
 			for i := range out.Effects {
 				k := out.Effects[i].Key
@@ -257,9 +257,11 @@ func (l *Ledger) contested(ctx context.Context, c Chain, target Block, grounds [
 	return out, nil
 }
 
-// lastChanges finds when the target changed the fields of contested rows last, of what it
-// has applied and the source has not decided, by the times of the batches.
-func (l *Ledger) lastChanges(ctx context.Context, c Chain, target, source Block, contested map[string]bool, times map[string]map[string]uint64) error {
+// LastChanges finds when the target changed the fields of contested rows last, of what it
+// has applied and the source has not decided, by the times of the batches. It enters them in times,
+// by row and field; the empty name stands for the row as a whole.
+func (l *Ledger) LastChanges(ctx context.Context, target, source Block, contested map[string]bool, times map[string]map[string]uint64) error {
+	c := l.Chain
 	var spans []Span
 	err := Missing(ctx, c.Account(source), c.Account(target), func(e AccountEntry) error {
 		batch, err := c.Batch(ctx, e.Batch)

@@ -2,6 +2,7 @@ package branch
 
 import (
 	"aergo/contract"
+	"aergo/contract/table/operation"
 	"aergo/repo/object"
 )
 
@@ -22,13 +23,9 @@ type Runtime interface {
 	Lookup(row []byte, name string) (value []byte, ok bool, err error)
 	// Apply returns a row after an effect. It fails with contract.ErrEffect if the effect does not fit the row.
 	Apply(row []byte, exists bool, e *contract.Effect) ([]byte, bool, error)
-	// Reconcile prepares the comparison of a merge's two sides.
-	Reconcile() contract.Reconciler
-	// JoinRows merges two rows that have come from one, nil for none, field by field, and names
-	// the fields that both have changed differently, by the empty name the row as a whole.
-	JoinRows(from, a, b []byte) (row []byte, changed, clashes []string)
-	// WithField returns a row with a field as another row has it, nil for none.
-	WithField(row, other []byte, field string) ([]byte, error)
+	// Operations gives the operations on tables that a transaction has to a function, after which they are
+	// no longer valid.
+	Operations(tx *object.Transaction, dict any, take func([]operation.Op))
 	// Settle prepares what a merge of edition 0 settles before it replays.
 	Settle() contract.Settler
 	// Force adds to a chunk the transaction that does what tx does without preconditions,

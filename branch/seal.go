@@ -28,6 +28,9 @@ type Ledger struct {
 	Edition uint64
 	// Runtimes returns the runtime of an edition; Runtime is that of Edition. If it is nil, one does for all.
 	Runtimes func(edition uint64) Runtime
+	// Mergers returns what compares the two sides of a merge by the rules of an edition, nil if there is
+	// none. A ledger without it neither makes nor validates merges of later editions than 0.
+	Mergers func(edition uint64) Merger
 	// Executed remembers blocks of forks; nil remembers none.
 	Executed *Executed
 	// Logics readies merge logics; nil runs none.

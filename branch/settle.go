@@ -11,13 +11,13 @@ import (
 // among themselves, on the state before the block.
 func SettleSpans(ctx context.Context, c Chain, runtime Runtime, base state.Tree, spans []Span, workers int) error {
 	settler := runtime.Settle()
-	if err := eachMerged(ctx, c, runtime, spans, func(_ *Span, _ uint64, tx *object.Transaction, dict any) { settler.Count(tx, dict) }); err != nil {
+	if err := EachMerged(ctx, c, runtime, spans, func(_ *Span, _ uint64, tx *object.Transaction, dict any) { settler.Count(tx, dict) }); err != nil {
 		return err
 	}
 	if !settler.Repeats() {
 		return nil
 	}
-	if err := eachMerged(ctx, c, runtime, spans, func(_ *Span, _ uint64, tx *object.Transaction, dict any) { settler.Observe(tx, dict) }); err != nil {
+	if err := EachMerged(ctx, c, runtime, spans, func(_ *Span, _ uint64, tx *object.Transaction, dict any) { settler.Observe(tx, dict) }); err != nil {
 		return err
 	}
 	keys := settler.Keys()
@@ -36,24 +36,25 @@ func SettleSpans(ctx context.Context, c Chain, runtime Runtime, base state.Tree,
 	}
 	settled := settler.Decide(rows)
 	for i := range spans {
-		if spans[i].runsMerged() {
+		if spans[i].RunsMerged() {
 			spans[i].Settled = settled
 		}
 	}
 	return nil
 }
 
-// runsMerged says whether the span's transactions come by a merge and are to be run.
-func (s *Span) runsMerged() bool { return s.Merged && !s.Decided }
+// RunsMerged says whether the span's transactions come by a merge and are to be run.
+func (s *Span) RunsMerged() bool { return s.Merged && !s.Decided }
 
-// eachMerged calls fn for the transactions of a merge that are to be run, in their order.
-func eachMerged(ctx context.Context, c Chain, runtime Runtime, spans []Span,
+// EachMerged calls fn for the transactions of a merge that are to be run, in their order. dict is
+// what the runtime has prepared for the chunk of each.
+func EachMerged(ctx context.Context, c Chain, runtime Runtime, spans []Span,
 	fn func(s *Span, index uint64, tx *object.Transaction, dict any)) error {
 	chunks := ChunkReader{Chain: c}
 	var last *object.Chunk
 	var dict any
 	for i := range spans {
-		if !spans[i].runsMerged() {
+		if !spans[i].RunsMerged() {
 			continue
 		}
 		err := chunks.Transactions(ctx, spans[i].Batch, spans[i].First, spans[i].Count, func(index uint64, tx *object.Transaction, chunk *object.Chunk) error {

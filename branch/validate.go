@@ -204,7 +204,11 @@ func (l *Ledger) foresee(ctx context.Context, p *prepared, base state.Tree, node
 	if err != nil {
 		return resolving, err
 	}
-	found, err := l.Reconcile(ctx, nodes, *p.parent, source, p.MergeMode, spans, resolving)
+	merger, err := l.MergerOf(p.edition)
+	if err != nil {
+		return resolving, err
+	}
+	found, err := merger.Reconcile(ctx, l, nodes, *p.parent, source, p.MergeMode, spans, resolving)
 	if err != nil {
 		return resolving, err
 	}
@@ -220,14 +224,14 @@ func (p *prepared) merges() bool {
 // checkAgain checks that a merge decides again what it has to of what was excluded before, and
 // nothing else.
 func checkAgain(want, spans []Span) error {
-	open := map[txID]bool{}
+	open := map[TxID]bool{}
 	for i := range want {
-		open[txID{want[i].Batch.ID, want[i].First}] = true
+		open[TxID{Batch: want[i].Batch.ID, Index: want[i].First}] = true
 	}
 	for i := range spans {
 		s := &spans[i]
 		for at := s.First; s.Again && at < s.First+s.Count; at++ {
-			id := txID{s.Batch.ID, at}
+			id := TxID{Batch: s.Batch.ID, Index: at}
 			if !open[id] {
 				return fmt.Errorf("batch %s: %w: transaction %d is excluded here already", s.Batch.ID.Short(), FaultDecided, at)
 			}
@@ -235,7 +239,7 @@ func checkAgain(want, spans []Span) error {
 		}
 	}
 	for id := range open {
-		return fmt.Errorf("%w: the source has decided what transaction %s.%d was excluded for, and the merge leaves it out", FaultUndecided, id.batch.Short(), id.index)
+		return fmt.Errorf("%w: the source has decided what transaction %s.%d was excluded for, and the merge leaves it out", FaultUndecided, id.Batch.Short(), id.Index)
 	}
 	return nil
 }
@@ -244,7 +248,7 @@ func checkAgain(want, spans []Span) error {
 // edition 0 settles.
 func (l *Ledger) foreseeResolver(ctx context.Context, p *prepared, base state.Tree, spans []Span) (*Resolving, error) {
 	if p.edition == 0 {
-		if err := SettleSpans(ctx, l.Chain, l.runtimeOf(0), base, spans, l.Workers.Workers()); err != nil {
+		if err := SettleSpans(ctx, l.Chain, l.RuntimeOf(0), base, spans, l.Workers.Workers()); err != nil {
 			return nil, err
 		}
 	}

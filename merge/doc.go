@@ -3,7 +3,7 @@
 // An automatic merge dissolves the source's blocks into transactions and replays those on
 // the target, in the order of the source's chain, that the target has not decided. Each
 // keeps its author's signature. Before they run, both sides are compared cell by cell with
-// what they have in common (branch.Ledger.Reconcile): that says which cells are in dispute,
+// what they have in common (branch.Merger, see Mergers): that says which cells are in dispute,
 // and the transactions say what is done about it. What is left out the block names, with the
 // reason: applied + excluded is always what the source had. Cherry-picks, and the replay or
 // dropping of what was excluded before, name their transactions, and each stands on its own.

@@ -152,7 +152,10 @@ func (p *Plan) prepare(ctx context.Context, l *branch.Ledger, x *branch.Executor
 	if l.Edition == 0 {
 		return spans, nil, done, nil
 	}
-	found, err = l.Reconcile(ctx, x.Nodes(l.Objects), p.Target, p.Source, req.Mode, spans, resolving)
+	merger, err := l.MergerOf(l.Edition)
+	if err == nil {
+		found, err = merger.Reconcile(ctx, l, x.Nodes(l.Objects), p.Target, p.Source, req.Mode, spans, resolving)
+	}
 	if err != nil {
 		done()
 		return nil, nil, func() {}, err

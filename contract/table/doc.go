@@ -4,7 +4,7 @@
 // the preconditions that what they see implies.
 //
 // Rows, access rules and the rules of running stand, each beside its code, in row.go, declare.go and run.go. Operations have a
-// package of their own, and so has what merges make of them: package operation and package reconcile.
+// package of their own, package operation. What merges make of them is below package merge.
 //
 // Chosen here where the design is silent:
 //

@@ -10,6 +10,7 @@ import (
 	"aergo/contract/program"
 	"aergo/contract/sql"
 	"aergo/contract/table"
+	"aergo/merge"
 	"aergo/repo/key"
 	"aergo/repo/object"
 	"aergo/repo/state"
@@ -101,7 +102,7 @@ func (r *Repository) NewLedger(disk store.Store, dir *directory.Directory) *bran
 func (r *Repository) newLedger(disk store.Store, dir *directory.Directory, edition uint64) *branch.Ledger {
 	l := &branch.Ledger{
 		Chain: branch.Chain{Objects: r.Reader(disk)}, Runtime: r.runtimeOf(edition), Runtimes: r.runtimeOf, Workers: r.Workers, Directory: dir, Directories: r.Directories,
-		Keys: r.keys, Logics: compileLogic, Edition: edition, Executed: &r.executed, Erased: r.Erasures,
+		Keys: r.keys, Mergers: merge.Mergers, Logics: compileLogic, Edition: edition, Executed: &r.executed, Erased: r.Erasures,
 	}
 	if r.Config().Network {
 		r.nodeCache.CompareAndSwap(nil, state.NewCache(l.Objects, networkCacheBytes))

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"aergo/branch"
+	"aergo/merge/edition1"
 	"aergo/repo/exchange"
 	"aergo/repo/object"
 	"aergo/repo/plumbing"
@@ -235,7 +236,7 @@ func comparedWith(ctx context.Context, chain branch.Chain, b branch.Block) ([]ob
 	if err != nil {
 		return nil, err
 	}
-	return (&branch.Ledger{Chain: chain}).ComparedWith(ctx, target, source)
+	return edition1.ComparedWith(ctx, chain, target, source)
 }
 
 // disputed finds the transactions in the open disputes of a block: the next merge reads them again,

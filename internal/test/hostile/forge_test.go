@@ -220,7 +220,9 @@ func (f *forger) make(p plan) (block branch.Block) {
 		x := f.NewExecutor(w, p.parent.Header.State)
 		var err error
 		if p.absorbed != nil {
-			found, err := f.Reconcile(ctx, x.Nodes(w), p.parent, *p.absorbed, p.mode, p.spans, nil)
+			merger, err := f.MergerOf(f.Edition)
+			must.Do(f.t, err)
+			found, err := merger.Reconcile(ctx, f.Ledger, x.Nodes(w), p.parent, *p.absorbed, p.mode, p.spans, nil)
 			must.Do(f.t, err)
 			x.Merges(found)
 		}

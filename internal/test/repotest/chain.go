@@ -14,6 +14,7 @@ import (
 	"aergo/contract/table/format"
 	"aergo/dtt"
 	"aergo/internal/test/must"
+	"aergo/merge"
 	"aergo/repo"
 	"aergo/repo/key"
 	"aergo/repo/object"
@@ -65,7 +66,7 @@ func Ledger(t testing.TB, r repo.Door, objects store.Reader) *branch.Ledger {
 	t.Cleanup(workers.Close)
 	return &branch.Ledger{
 		Chain: branch.Chain{Objects: objects}, Runtime: program.New(), Workers: workers, Directory: dir, Directories: set,
-		Keys: key.NewCache(64), Edition: repo.NewEdition,
+		Keys: key.NewCache(64), Edition: repo.NewEdition, Mergers: merge.Mergers,
 		Logics: func(m branch.MergeLogic) (branch.Logic, error) {
 			resolver, err := sql.CompileIn(m.Language, m.Source)
 			if err != nil {

@@ -1,13 +1,12 @@
-// Package reconcile compares the two sides of a merge, cell by cell, by what operations on rows mean. See contract.Reconciler.
-//
-// The package refuses to know blocks and branches, and how schemas are written.
-package reconcile
+package edition1
 
 import (
 	"bytes"
 	"slices"
 
+	"aergo/branch"
 	"aergo/contract"
+	"aergo/contract/table"
 	"aergo/contract/table/operation"
 	"aergo/contract/table/rowcode"
 	"aergo/contract/table/roweffect"
@@ -15,12 +14,16 @@ import (
 	"aergo/repo/object"
 )
 
-// Reconciler compares the two sides of a merge. See contract.Reconciler.
+// Reconciler compares the two sides of a merge cell by cell: the common state says whether a cell is in
+// dispute, the transactions say what is done about it. It is told of the source's transactions by Add, in
+// their order, which numbers them from 0; then it is asked Keys, Doubt, Question, Contest and Decide, in
+// this order, and after them Carried and Status. It is used by one goroutine.
 type Reconciler struct {
-	tables Tables
-	txs    []mergedTx
-	rows   map[string]*mergedRow
-	order  []*mergedRow // by key
+	runtime branch.Runtime
+	tables  *table.Runtime // knows how schemas are written
+	txs     []mergedTx
+	rows    map[string]*mergedRow
+	order   []*mergedRow // by key
 	// compared are the rows to decide, in the order that Contest gave.
 	compared []*mergedRow
 
@@ -61,7 +64,7 @@ func (s *slab[T]) clone(items []T) []T {
 // mergedTx is a transaction of the source.
 type mergedTx struct {
 	ops    []operation.Op
-	basis  contract.Basis
+	basis  Basis
 	byCell bool
 	doubt  doubt // the greatest of its rows
 	// bad is the cell because of which a transaction that has to stay whole is left out.
@@ -76,7 +79,7 @@ type mergedRow struct {
 	key   []byte
 	place int // among all rows, by key
 	ops   []opPlace
-	contract.Compared
+	Compared
 	watched  bool // compared whatever the transactions do
 	doubt    doubt
 	clashes  bool        // there are several common states, which differ in the row
@@ -97,7 +100,7 @@ func (p opPlace) isBefore(other opPlace) bool {
 type mergedCell struct {
 	row    *mergedRow
 	field  string
-	status contract.CellStatus
+	status CellStatus
 	agreed bool   // kept, and both sides have the same
 	value  []byte // taken: encoded, absent for none; the row, if it is the row as a whole
 	deltas bool   // what the source's operations add, of those behind since and before early, adds up
@@ -113,22 +116,13 @@ type mergedCell struct {
 	words    string
 }
 
-// Tables knows how operations and schemas are written.
-type Tables interface {
-	// Operations gives the operations of a transaction to a function, after which they are no longer valid.
-	Operations(tx *object.Transaction, dict any, take func([]operation.Op))
-	// DroppedColumn returns the field of rows that a cell of a schema row states as dropped, and false if it states no such thing.
-	DroppedColumn(field string, cell []byte) (string, bool)
-	// MergeColumn returns what both sides make of a cell that states a column, and false if they have changed a part of it differently.
-	MergeColumn(field string, base, ours, theirs []byte) ([]byte, bool)
+// newReconciler returns a Reconciler for one merge, whose transactions a runtime reads.
+func newReconciler(runtime branch.Runtime) *Reconciler {
+	return &Reconciler{runtime: runtime, tables: table.RuntimeOf(1), rows: map[string]*mergedRow{}}
 }
 
-// New returns a Reconciler for one merge.
-func New(tables Tables) *Reconciler {
-	return &Reconciler{tables: tables, rows: map[string]*mergedRow{}}
-}
-
-// Expect implements contract.Reconciler: what grows while it is filled takes three times the memory.
+// Expect tells of how many transactions Add will tell, more or less.
+// What grows while it is filled takes three times the memory.
 func (r *Reconciler) Expect(transactions int) {
 	r.txs = slices.Grow(r.txs, transactions)
 	r.order = slices.Grow(r.order, transactions)
@@ -137,9 +131,9 @@ func (r *Reconciler) Expect(transactions int) {
 	}
 }
 
-// Add implements contract.Reconciler.
-func (r *Reconciler) Add(tx *object.Transaction, dict any, basis contract.Basis, byCell bool) {
-	r.tables.Operations(tx, dict, func(ops []operation.Op) {
+// Add tells of a transaction. byCell says that it states cells, of which each may arrive without the others.
+func (r *Reconciler) Add(tx *object.Transaction, dict any, basis Basis, byCell bool) {
+	r.runtime.Operations(tx, dict, func(ops []operation.Op) {
 		number, ops := int32(len(r.txs)), r.ops.clone(ops)
 		r.txs = append(r.txs, mergedTx{ops: ops, basis: basis, byCell: byCell})
 		for i := range ops {
@@ -151,7 +145,7 @@ func (r *Reconciler) Add(tx *object.Transaction, dict any, basis contract.Basis,
 	})
 }
 
-// Watch implements contract.Reconciler.
+// Watch asks for the status of a row's cells though no transaction may touch it.
 func (r *Reconciler) Watch(key []byte) { r.row(key).watched = true }
 
 func (r *Reconciler) row(key []byte) *mergedRow {
@@ -165,7 +159,7 @@ func (r *Reconciler) row(key []byte) *mergedRow {
 	return row
 }
 
-// Keys implements contract.Reconciler.
+// Keys returns the state keys of all rows that were told of, ascending.
 func (r *Reconciler) Keys() [][]byte {
 	slices.SortFunc(r.order, func(a, b *mergedRow) int { return bytes.Compare(a.key, b.key) })
 	keys := make([][]byte, len(r.order))
@@ -194,29 +188,30 @@ func addOp(e *contract.Effect, op *operation.Op, arg *operation.Arg) {
 	e.Fields = append(e.Fields, contract.FieldEffect{Name: arg.Name, Kind: kind, Value: arg.Value})
 }
 
-// CellStatus implements contract.Reconciler.
-func (r *Reconciler) Status(row int, field string) contract.CellStatus {
+// Status returns what becomes of a cell of a row that was compared, by its number in Keys.
+func (r *Reconciler) Status(row int, field string) CellStatus {
 	at := r.order[row]
 	if field == "" && at.whole == nil {
-		return contract.CellAgreed // both have the row
+		return CellAgreed // both have the row
 	}
-	status := contract.CellKept
+	status := CellKept
 	for _, c := range at.decided() {
 		if c.field != field && c.field != "" {
 			continue
 		}
-		if c.status == contract.CellKept && c.agreed {
-			status = max(status, contract.CellAgreed)
+		if c.status == CellKept && c.agreed {
+			status = max(status, CellAgreed)
 		}
 		status = max(status, c.status)
 	}
 	return status
 }
 
-// JoinRows merges two rows that have come from one, nil for none, field by field. It names the fields that are the
-// second row's, and those that both have changed differently, which stay the first row's. The empty name says that one
-// of them is none: that they disagree on whether there is a row, whose fields are merged all the same.
-func JoinRows(from, a, b []byte) (row []byte, changed, clashes []string) {
+// joinRows merges two rows that have come from one, nil for none, field by field. It names the fields that
+// are the second row's, and those that both have changed differently, which stay the first row's. The empty
+// name says that one of them is none: that they disagree on whether there is a row, whose fields are merged
+// all the same.
+func joinRows(from, a, b []byte) (row []byte, changed, clashes []string) {
 	switch {
 	case sameRow(a, b), sameRow(b, from):
 		return a, nil, nil
@@ -253,8 +248,8 @@ func JoinRows(from, a, b []byte) (row []byte, changed, clashes []string) {
 	return row, changed, clashes
 }
 
-// WithField returns a row with a field as another row has it, nil for none.
-func WithField(row, other []byte, field string) ([]byte, error) {
+// withField returns a row with a field as another row has it, nil for none.
+func withField(row, other []byte, field string) ([]byte, error) {
 	e := contract.Effect{Kind: contract.EffectFields, Ensure: true}
 	roweffect.AddField(&e, field, cellValue(other, field))
 	out, _, err := roweffect.Apply(nil, row, row != nil, &e)

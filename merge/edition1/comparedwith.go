@@ -1,10 +1,11 @@
-package branch
+package edition1
 
 import (
 	"context"
 	"maps"
 	"slices"
 
+	"aergo/branch"
 	"aergo/branch/ancestry"
 	"aergo/branch/dispute"
 	"aergo/repo/object"
@@ -12,14 +13,15 @@ import (
 
 // ComparedWith returns the blocks, ascending, whose states a merge of source into target reads beside
 // those of the two: what they have in common, and what disputes are about that are open.
-func (l *Ledger) ComparedWith(ctx context.Context, target, source Block) ([]object.Hash, error) {
+func ComparedWith(ctx context.Context, chain branch.Chain, target, source branch.Block) ([]object.Hash, error) {
+	l := &branch.Ledger{Chain: chain}
 	c := newCommon(l, l.Objects, target, source)
 	out := map[object.Hash]bool{}
 	if _, _, err := c.blocks(ctx, [2]map[object.Hash]bool{}); err != nil {
 		return nil, err
 	}
 	rows := map[string]map[string]*apart{}
-	for side, at := range []Block{target, source} {
+	for side, at := range []branch.Block{target, source} {
 		list, err := l.Disputes(ctx, at)
 		if err != nil {
 			return nil, err
@@ -69,7 +71,7 @@ func (l *Ledger) ComparedWith(ctx context.Context, target, source Block) ([]obje
 
 // gather adds common blocks and, where there are several, what those have in common.
 func (c *common) gather(ctx context.Context, blocks []ancestry.Block, to map[object.Hash]bool, depth int) error {
-	var first Block
+	var first branch.Block
 	for i, at := range blocks {
 		to[at.ID] = true
 		b, err := c.Chain.Block(ctx, at.ID)
@@ -81,7 +83,7 @@ func (c *common) gather(ctx context.Context, blocks []ancestry.Block, to map[obj
 			continue
 		}
 		rows := []dispute.Cell{{}} // one that is in no dispute, and those that are
-		for _, b := range []Block{first, b} {
+		for _, b := range []branch.Block{first, b} {
 			list, err := c.disputesAt(ctx, b)
 			if err != nil {
 				return err

@@ -1,4 +1,4 @@
-package reconcile
+package edition1
 
 import (
 	"bytes"
@@ -26,7 +26,9 @@ const (
 	contested        // how they compare, cell by cell
 )
 
-// Doubt implements contract.Reconciler.
+// Doubt returns which rows have to be looked up in the common state, given those of Keys as the
+// target has them. For all others the transactions mean what they say. sole says that everything
+// which the source has done since the common state was told by Add.
 func (r *Reconciler) Doubt(ours [][]byte, sole bool) []int {
 	isDoubtful := make([]bool, len(r.order))
 	var shares sync.WaitGroup
@@ -52,8 +54,9 @@ func (r *Reconciler) Doubt(ours [][]byte, sole bool) []int {
 // doubtShare is how many rows one goroutine looks at.
 const doubtShare = 1 << 12
 
-// Question implements contract.Reconciler.
-func (r *Reconciler) Question(common []contract.Compared) (rows []int, expected [][]byte) {
+// Question returns which of the rows that Doubt named have to be looked up on the source, given
+// their common state, and what they would be there by the transactions alone.
+func (r *Reconciler) Question(common []Compared) (rows []int, expected [][]byte) {
 	var found []int
 	for i, row := range r.order {
 		if row.doubt < doubtful {
@@ -79,7 +82,7 @@ func (r *Reconciler) Question(common []contract.Compared) (rows []int, expected 
 	return rows, expected
 }
 
-// Contest implements contract.Reconciler.
+// Contest returns which of the rows that Question named have to be compared, given the source's.
 func (r *Reconciler) Contest(theirs [][]byte) []int {
 	var found []int
 	for i, row := range r.order {
@@ -126,7 +129,7 @@ func (r *Reconciler) raise(found []int, to doubt) []int {
 
 // said is what the source's operations on a row are like.
 type said struct {
-	basis contract.Basis  // the worst of their transactions
+	basis Basis           // the worst of their transactions
 	flags operation.Flags // of any
 	adds  bool            // all of them only add, or take away
 	mends bool            // some may undo what others add: what was not there before was not changed
@@ -149,14 +152,14 @@ func (r *Reconciler) said(row *mergedRow) said {
 // target's row tells: each adds to the row, or finds what its author saw.
 func (r *Reconciler) findsOurs(row *mergedRow) bool {
 	s := r.said(row)
-	return s.basis == contract.BasisCommon && !s.mends && s.flags == 0 && !r.drops(row) && r.findAll(row)
+	return s.basis == BasisCommon && !s.mends && s.flags == 0 && !r.drops(row) && r.findAll(row)
 }
 
 // isPlain says the same, given the common state as well.
 func (r *Reconciler) isPlain(row *mergedRow) bool {
 	s := r.said(row)
 	addsUp := s.adds && !s.mends && s.flags&operation.Exact == 0 && row.Ours != nil && row.Base != nil && r.changesSets(row)
-	return s.basis < contract.BasisOther && !r.drops(row) && (addsUp || sameRow(row.Ours, row.Base) && r.findAll(row))
+	return s.basis < BasisOther && !r.drops(row) && (addsUp || sameRow(row.Ours, row.Base) && r.findAll(row))
 }
 
 // changesSets says whether each element that the source's operations put in, or take out, was not there, or was, in the

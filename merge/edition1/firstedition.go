@@ -1,9 +1,10 @@
-package branch
+package edition1
 
 import (
 	"bytes"
 	"context"
 
+	"aergo/branch"
 	"aergo/branch/ancestry"
 	"aergo/repo/object"
 )
@@ -14,8 +15,8 @@ import (
 
 // undecidedBefore returns the disputes that merges of edition 0 have left open among the blocks that a
 // source has alone.
-func (c *common) undecidedBefore(ctx context.Context, alone map[object.Hash]ancestry.Block) ([]Dispute, error) {
-	var out []Dispute
+func (c *common) undecidedBefore(ctx context.Context, alone map[object.Hash]ancestry.Block) ([]branch.Dispute, error) {
+	var out []branch.Dispute
 	for id, at := range alone {
 		if at.Absorbed.IsZero() {
 			continue
@@ -24,7 +25,7 @@ func (c *common) undecidedBefore(ctx context.Context, alone map[object.Hash]ance
 		if err != nil {
 			return nil, err
 		}
-		if edition, err := EditionOf(b); err != nil || edition > 0 {
+		if edition, err := branch.EditionOf(b); err != nil || edition > 0 {
 			if err != nil {
 				return nil, err
 			}
@@ -50,7 +51,7 @@ func (c *common) undecidedBefore(ctx context.Context, alone map[object.Hash]ance
 					return nil, err
 				}
 				if same {
-					out = append(out, Dispute{Key: x.Key, Field: x.Field, Left: []LeftOut{{Head: b.Absorbed, Batch: e.Batch, Index: x.Index}}})
+					out = append(out, branch.Dispute{Key: x.Key, Field: x.Field, Left: []branch.LeftOut{{Head: b.Absorbed, Batch: e.Batch, Index: x.Index}}})
 				}
 			}
 		}
@@ -59,7 +60,7 @@ func (c *common) undecidedBefore(ctx context.Context, alone map[object.Hash]ance
 }
 
 // sameCell says whether a block holds in a cell what a row does, nil for none.
-func (c *common) sameCell(ctx context.Context, b Block, row, key []byte, field string) (bool, error) {
+func (c *common) sameCell(ctx context.Context, b branch.Block, row, key []byte, field string) (bool, error) {
 	rows, err := c.rowsAt(ctx, b, [][]byte{key})
 	if err != nil {
 		return false, err

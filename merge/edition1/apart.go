@@ -1,14 +1,14 @@
-package branch
+package edition1
 
 import (
 	"context"
 	"maps"
 	"slices"
 
+	"aergo/branch"
 	"aergo/branch/ancestry"
 	"aergo/branch/dispute"
 	"aergo/branch/runset"
-	"aergo/contract"
 	"aergo/repo/object"
 	"aergo/repo/state"
 	"aergo/repo/state/key"
@@ -37,7 +37,7 @@ func (r *reconciling) findDisputes(ctx context.Context) (err error) {
 	theirs = r.called.leaveOut(append(theirs, before...))
 	r.theirs = theirs
 	r.open = r.called.leaveOut(r.open)
-	for side, list := range [][]Dispute{r.open, theirs} {
+	for side, list := range [][]branch.Dispute{r.open, theirs} {
 		for i := range list {
 			r.with.Watch(list[i].Key)
 			c := r.cell(list[i].Cell())
@@ -90,7 +90,7 @@ func (r *reconciling) findDecisions(ctx context.Context) error {
 			if err != nil {
 				return err
 			}
-			for _, side := range []Block{r.target, r.source} {
+			for _, side := range []branch.Block{r.target, r.source} {
 				cells, err := dispute.SaidSince(ctx, r.common.state(b), r.common.state(side))
 				if err != nil {
 					return err
@@ -123,31 +123,31 @@ func cellIn(rows map[string]map[string]*apart, at dispute.Cell) *apart {
 
 // reconsider adds the transactions that the target has left out and the source applies.
 func (r *reconciling) reconsider(ctx context.Context) error {
-	seen := map[txID]bool{}
+	seen := map[branch.TxID]bool{}
 	for i := range r.open {
 		for _, left := range r.open[i].Left {
-			id := txID{left.Batch, left.Index}
+			id := branch.TxID{Batch: left.Batch, Index: left.Index}
 			if seen[id] {
 				continue
 			}
 			seen[id] = true
-			batch, err := r.Batch(ctx, id.batch)
+			batch, err := r.Batch(ctx, id.Batch)
 			if err != nil {
 				return err
 			}
 			var verdicts [2]object.Verdict
 			decided := true
-			for i, side := range []Block{r.target, r.source} {
-				runs, err := r.Chain.Account(side).Runs(ctx, batch.Mark.Height, id.batch)
+			for i, side := range []branch.Block{r.target, r.source} {
+				runs, err := r.Chain.Account(side).Runs(ctx, batch.Mark.Height, id.Batch)
 				if err != nil {
 					return err
 				}
-				verdict, ok := runset.VerdictOf(runs, id.index)
+				verdict, ok := runset.VerdictOf(runs, id.Index)
 				verdicts[i], decided = verdict, decided && ok
 			}
 			if decided && verdicts[0].Explained() && verdicts[1].Applied() {
-				r.again = append(r.again, Span{
-					Batch: batch, Order: 1, First: id.index, Count: 1, Merged: true, Again: true, Partly: verdicts[1] != object.VerdictApplied,
+				r.again = append(r.again, branch.Span{
+					Batch: batch, Order: 1, First: id.Index, Count: 1, Merged: true, Again: true, Partly: verdicts[1] != object.VerdictApplied,
 				})
 			}
 		}
@@ -193,7 +193,7 @@ func joinCells(rows map[string]map[string]*apart) {
 }
 
 // setApart gives the cells that have a history of their own what they are compared with.
-func (r *reconciling) setApart(ctx context.Context, keys [][]byte, rows []contract.Compared) error {
+func (r *reconciling) setApart(ctx context.Context, keys [][]byte, rows []Compared) error {
 	type place struct {
 		row   int
 		field string
@@ -223,10 +223,10 @@ func (r *reconciling) setApart(ctx context.Context, keys [][]byte, rows []contra
 		for i, p := range group {
 			row, b, cells := &rows[p.row], base[at[i]], r.apart[string(keys[p.row])]
 			if row.Apart == nil {
-				row.Apart = map[string]contract.Apart{}
+				row.Apart = map[string]Apart{}
 			}
 			if p.field == "" { // the other fields are compared with the same
-				maps.DeleteFunc(row.Apart, func(field string, _ contract.Apart) bool { return cells[field] == nil })
+				maps.DeleteFunc(row.Apart, func(field string, _ Apart) bool { return cells[field] == nil })
 			}
 			if row.Apart[p.field], err = r.apartFrom(ctx, dispute.Cell{Key: string(keys[p.row]), Field: p.field}, p.cell, b); err != nil {
 				return err
@@ -242,9 +242,9 @@ func (r *reconciling) setApart(ctx context.Context, keys [][]byte, rows []contra
 }
 
 // apartFrom returns what a cell is compared with, given the row of its common state.
-func (r *reconciling) apartFrom(ctx context.Context, at dispute.Cell, c *apart, base contract.Compared) (out contract.Apart, err error) {
+func (r *reconciling) apartFrom(ctx context.Context, at dispute.Cell, c *apart, base Compared) (out Apart, err error) {
 	_, clashed := base.Apart[at.Field]
-	out = contract.Apart{Base: base.Base, Clashed: clashed, Open: c.open, Left: len(c.without[0]) > 0}
+	out = Apart{Base: base.Base, Clashed: clashed, Open: c.open, Left: len(c.without[0]) > 0}
 	if !c.open {
 		field, heads := at.Field, c.ours
 		if row := r.apart[at.Key][""]; row != nil && len(row.ours) > 0 {
@@ -306,7 +306,7 @@ func (r *reconciling) stands(ctx context.Context, row []byte, field string, head
 
 // keepOut notes what the source leaves out at a cell that the target goes on to dispute: the target does not take that into
 // account by the way of the source.
-func (r *reconciling) keepOut(ctx context.Context, c dispute.Cell, out *Reconciled) error {
+func (r *reconciling) keepOut(ctx context.Context, c dispute.Cell, out *branch.Reconciled) error {
 	for i := range r.theirs {
 		if at := r.theirs[i].Cell(); at != c && at != c.Row() {
 			continue
@@ -317,7 +317,7 @@ func (r *reconciling) keepOut(ctx context.Context, c dispute.Cell, out *Reconcil
 				return err
 			}
 			if !known {
-				out.pass(left, []dispute.Cell{c})
+				pass(out, left, []dispute.Cell{c})
 			}
 		}
 	}
@@ -327,10 +327,10 @@ func (r *reconciling) keepOut(ctx context.Context, c dispute.Cell, out *Reconcil
 // leftAt returns what the merge leaves out at a cell: a transaction by its number or, where the source has come to its
 // value without one, what the dispute has been about before. Where neither tells, as after picks and reverts on both sides, the
 // last transaction that the merge brings stands for it, if any on the same row; false says that it brings none.
-func (r *reconciling) leftAt(c dispute.Cell, d contract.Disputed) (LeftOut, bool) {
-	left := LeftOut{Head: r.source.ID}
-	name := func(number int) (LeftOut, bool) {
-		left.Batch, left.Index = r.ids[number].batch, r.ids[number].index
+func (r *reconciling) leftAt(c dispute.Cell, d Disputed) (branch.LeftOut, bool) {
+	left := branch.LeftOut{Head: r.source.ID}
+	name := func(number int) (branch.LeftOut, bool) {
+		left.Batch, left.Index = r.ids[number].Batch, r.ids[number].Index
 		return left, true
 	}
 	if d.Number >= 0 {
@@ -360,13 +360,13 @@ func (r *reconciling) leftOpen(ctx context.Context, p dispute.At, rowsAfter map[
 	if p.Head.IsZero() {
 		return []dispute.Cell{p.Cell}, nil
 	}
-	id := dispute.At{Cell: p.Cell, LeftOut: LeftOut{Head: p.Head}}
+	id := dispute.At{Cell: p.Cell, LeftOut: branch.LeftOut{Head: p.Head}}
 	if open, found := r.wanted[id]; found {
 		return open, nil
 	}
 	at := r.cell(p.Cell)
-	left := slices.DeleteFunc(slices.SortedFunc(slices.Values(at.out), LeftOut.Compare), func(l LeftOut) bool {
-		return l.Head != p.Head || l.Batch.IsZero() || slices.Contains(r.ids, txID{l.Batch, l.Index}) // which this merge runs
+	left := slices.DeleteFunc(slices.SortedFunc(slices.Values(at.out), branch.LeftOut.Compare), func(l branch.LeftOut) bool {
+		return l.Head != p.Head || l.Batch.IsZero() || slices.Contains(r.ids, branch.TxID{Batch: l.Batch, Index: l.Index}) // which this merge runs
 	})
 	open, err := r.common.wants(ctx, p.Cell, rowsAfter[p.Cell.Key], p.Head, slices.Compact(left), at.without)
 	r.wanted[id] = open
@@ -376,7 +376,7 @@ func (r *reconciling) leftOpen(ctx context.Context, p dispute.At, rowsAfter map[
 // settling is what settle has found out.
 type settling struct {
 	*reconciling
-	out   *Reconciled
+	out   *branch.Reconciled
 	says  bool // the merge says which side is right
 	cells map[dispute.Cell]bool
 	rows  map[string]bool   // of the cells, in dispute between the sides
@@ -384,7 +384,7 @@ type settling struct {
 }
 
 // between settles a dispute between the two sides.
-func (s *settling) between(d contract.Disputed) {
+func (s *settling) between(d Disputed) {
 	c := dispute.Cell{Key: string(d.Key), Field: d.Field}
 	left, named := s.leftAt(c, d)
 	if !named {
@@ -394,16 +394,16 @@ func (s *settling) between(d contract.Disputed) {
 	p, out := dispute.At{Cell: c, LeftOut: left}, s.out
 	switch {
 	case s.says:
-		out.decided = append(out.decided, p)
-	case d.Number < len(s.again) && (d.Number < 0 || len(out.rulings[s.ids[d.Number]].Effects) == 0): // it is not in the block
-		out.passed = append(out.passed, p)
+		out.Decided = append(out.Decided, p)
+	case d.Number < len(s.again) && (d.Number < 0 || len(out.Rulings[s.ids[d.Number]].Effects) == 0): // it is not in the block
+		out.Passed = append(out.Passed, p)
 	default:
-		out.disputes[s.ids[d.Number]] = append(out.disputes[s.ids[d.Number]], c)
+		out.Disputes[s.ids[d.Number]] = append(out.Disputes[s.ids[d.Number]], c)
 	}
 }
 
 // ofTarget settles a dispute that the target has had before.
-func (s *settling) ofTarget(ctx context.Context, d *Dispute) error {
+func (s *settling) ofTarget(ctx context.Context, d *branch.Dispute) error {
 	goesOn := false
 	for _, left := range d.Left {
 		p := dispute.At{Cell: d.Cell(), LeftOut: left}
@@ -419,13 +419,13 @@ func (s *settling) ofTarget(ctx context.Context, d *Dispute) error {
 			goesOn = true
 			continue
 		}
-		s.out.over = append(s.out.over, p)
+		s.out.Over = append(s.out.Over, p)
 		for c := range s.cells { // it goes on in the fields of a row that is there again
 			if d.Field == "" && !s.says && c.Key == p.Cell.Key && c.Field != "" && !slices.Contains(open, c) {
 				open = append(open, c)
 			}
 		}
-		s.out.pass(left, open)
+		pass(s.out, left, open)
 	}
 	if !goesOn {
 		return nil
@@ -443,6 +443,6 @@ func (s *settling) ofSource(ctx context.Context, p dispute.At) error {
 	if !between {
 		open, err = s.leftOpen(ctx, p, s.after)
 	}
-	s.out.pass(p.LeftOut, open)
+	pass(s.out, p.LeftOut, open)
 	return err
 }

@@ -1,4 +1,4 @@
-package branch
+package edition1
 
 import (
 	"bytes"
@@ -6,6 +6,7 @@ import (
 	"errors"
 	"slices"
 
+	"aergo/branch"
 	"aergo/branch/dispute"
 	"aergo/branch/runset"
 	"aergo/contract"
@@ -15,77 +16,22 @@ import (
 )
 
 // A merge compares its two sides cell by cell with what they have in common, before any of the
-// source's transactions runs: see contract.Reconciler. What is common is the merge base, but for
+// source's transactions runs: see Reconciler. What is common is the merge base, but for
 // cells in open dispute, whose value does not take into account what was merged there: these
 // have a base of their own, found by a walk that does not follow those merges.
 
-// Reconciled is what a merge has found out beforehand.
-type Reconciled struct {
-	// Decides says that the merge decides disputes of the target, whatever transactions it brings.
-	Decides bool
-	// Carried are the effects by which values of the source arrive that none of its transactions has
-	// made. Who merges signs them.
-	Carried []contract.Effect
-	// Kept are transactions that the target has excluded before and leaves out once more.
-	Kept []object.Selection
-	// Again are transactions that the target holds as excluded, and that come in now: the source
-	// has decided the disputes that they were about.
-	Again []Span
-
-	source   Block
-	rulings  map[txID]*contract.Ruling
-	disputes map[txID][]dispute.Cell // that each transaction is left out at, and that stay so
-	decided  []dispute.At            // what the merge's order decides
-	over     []dispute.At            // what disputes of the target are about no more
-	passed   []dispute.At            // what they are about from now on
-	said     map[dispute.Cell][]LeftOut
-}
-
-// begin readies the book of disputes for the merge.
-func (r *Reconciled) begin(book *dispute.Book) {
-	for _, p := range r.decided {
-		book.Rule(p.Cell, p.LeftOut)
-	}
-	for _, p := range r.over {
-		book.Settle(p.Cell, func(l LeftOut) bool { return l == p.LeftOut })
-	}
-	for _, p := range r.passed {
-		book.Add(p.Cell, p.LeftOut)
-	}
-	for c, disputes := range r.said {
-		book.Said(c, disputes)
-	}
-}
-
-// ruling returns what has been found out about a transaction of the span, nil for nothing.
-func (s *Span) ruling(index uint64) *contract.Ruling {
-	if s.Reconciled == nil {
-		return nil
-	}
-	return s.Reconciled.rulings[txID{s.Batch.ID, index}]
-}
-
-// Left returns the effects by which what was left out of a transaction would arrive, and whether the
-// merge has compared it. The nil Reconciled has compared nothing.
-func (r *Reconciled) Left(batch object.Hash, index uint64) (left []contract.Effect, compared bool) {
-	if r == nil || r.rulings[txID{batch, index}] == nil {
-		return nil, false
-	}
-	return r.rulings[txID{batch, index}].Left, true
-}
-
 // reconciling is a comparison under way.
 type reconciling struct {
-	*Ledger
-	target, source Block
-	with           contract.Reconciler
-	ids            []txID  // by number
-	spans          []*Span // that they are in, by number
-	again          []Span
+	*branch.Ledger
+	target, source branch.Block
+	with           *Reconciler
+	ids            []branch.TxID  // by number
+	spans          []*branch.Span // that they are in, by number
+	again          []branch.Span
 	brought        []broughtTx                  // by the merge
 	called         calledRows                   // that calls of contracts change
-	open           []Dispute                    // of the target
-	theirs         []Dispute                    // of the source
+	open           []branch.Dispute             // of the target
+	theirs         []branch.Dispute             // of the source
 	passed         []dispute.At                 // of the source's disputes, what the target gets to know
 	apart          map[string]map[string]*apart // by row and field
 	common         *common
@@ -98,23 +44,26 @@ type apart struct {
 	without [2]map[object.Hash]bool // heads that the target's and the source's value leave out
 	open    bool                    // in dispute on the source, with what the target does not know
 	ours    []object.Hash           // heads of the target that the source has left out there
-	left    []LeftOut               // what is in open dispute there on the target
-	out     []LeftOut               // what is so on either side
-	about   []LeftOut               // what else disputes there have been about, as the target knows
+	left    []branch.LeftOut        // what is in open dispute there on the target
+	out     []branch.LeftOut        // what is so on either side
+	about   []branch.LeftOut        // what else disputes there have been about, as the target knows
 }
 
-// Reconcile compares the two sides of a merge of source into target, whose transactions are in spans, and sets what it
-// finds in them. resolving, which may be nil, is by the target's merge logic. States are read through nodes.
-func (l *Ledger) Reconcile(ctx context.Context, nodes state.NodeReader, target, source Block, mode object.Mode, spans []Span, resolving *Resolving) (*Reconciled, error) {
+// Merger compares the two sides of merges of edition 1.
+type Merger struct{}
+
+// Reconcile implements branch.Merger.
+func (Merger) Reconcile(ctx context.Context, l *branch.Ledger, nodes state.NodeReader, target, source branch.Block, mode object.Mode,
+	spans []branch.Span, resolving *branch.Resolving) (*branch.Reconciled, error) {
 	r := &reconciling{
-		Ledger: l, target: target, source: source, with: l.runtimeOf(max(l.Edition, 1)).Reconcile(),
+		Ledger: l, target: target, source: source, with: newReconciler(l.RuntimeOf(1)),
 		apart: map[string]map[string]*apart{}, common: newCommon(l, nodes, target, source), wanted: map[dispute.At][]dispute.Cell{},
 	}
 	blocks, alone, err := r.common.blocks(ctx, [2]map[object.Hash]bool{})
 	if err != nil {
 		return nil, err
 	}
-	if err := l.checkForeign(ctx, blocks, alone); err != nil {
+	if err := l.CheckForeign(ctx, blocks, alone); err != nil {
 		return nil, err
 	}
 	if err := r.gather(ctx, spans); err != nil {
@@ -127,20 +76,20 @@ func (l *Ledger) Reconcile(ctx context.Context, nodes state.NodeReader, target, 
 	if err != nil {
 		return nil, err
 	}
-	r.ids, r.spans = make([]txID, 0, len(r.brought)), make([]*Span, 0, len(r.brought))
+	r.ids, r.spans = make([]branch.TxID, 0, len(r.brought)), make([]*branch.Span, 0, len(r.brought))
 	r.with.Expect(len(r.brought))
-	tell := func(s *Span, index uint64, tx *object.Transaction, dict any) {
-		r.ids, r.spans = append(r.ids, txID{s.Batch.ID, index}), append(r.spans, s)
+	tell := func(s *branch.Span, index uint64, tx *object.Transaction, dict any) {
+		r.ids, r.spans = append(r.ids, branch.TxID{Batch: s.Batch.ID, Index: index}), append(r.spans, s)
 		basis, known := bases[s.Batch.Mark.Block]
 		switch {
 		case s.Again:
-			basis = contract.BasisLeft
+			basis = BasisLeft
 		case s.Partly || !known:
-			basis = contract.BasisOther
+			basis = BasisOther
 		}
 		r.with.Add(tx, dict, basis, s.Batch.ByMerge())
 	}
-	if err := eachMerged(ctx, l.Chain, l.Runtime, r.again, tell); err != nil {
+	if err := branch.EachMerged(ctx, l.Chain, l.Runtime, r.again, tell); err != nil {
 		return nil, err
 	}
 	for i := range r.brought {
@@ -156,7 +105,7 @@ func (l *Ledger) Reconcile(ctx context.Context, nodes state.NodeReader, target, 
 		return nil, err
 	}
 	for i := range spans {
-		if spans[i].runsMerged() {
+		if spans[i].RunsMerged() {
 			spans[i].Reconciled = out
 		}
 	}
@@ -167,7 +116,7 @@ func (l *Ledger) Reconcile(ctx context.Context, nodes state.NodeReader, target, 
 }
 
 // decide compares the rows that need it.
-func (r *reconciling) decide(ctx context.Context, mode object.Mode, spans []Span, resolving *Resolving) (*Reconciled, error) {
+func (r *reconciling) decide(ctx context.Context, mode object.Mode, spans []branch.Span, resolving *branch.Resolving) (*branch.Reconciled, error) {
 	if err := r.watchApart(ctx); err != nil {
 		return nil, err
 	}
@@ -192,7 +141,7 @@ func (r *reconciling) decide(ctx context.Context, mode object.Mode, spans []Span
 	}
 	contested := r.with.Contest(theirs)
 	compared := chosen(keys, contested)
-	rows := make([]contract.Compared, len(contested))
+	rows := make([]Compared, len(contested))
 	for i, row := range contested {
 		at, _ := slices.BinarySearch(doubtful, row)
 		rows[i] = base[at]
@@ -210,10 +159,13 @@ func (r *reconciling) decide(ctx context.Context, mode object.Mode, spans []Span
 	if err != nil {
 		return nil, err
 	}
-	out := &Reconciled{Carried: r.with.Carried(mode == object.ModeTheirs), source: r.source, rulings: map[txID]*contract.Ruling{}, disputes: map[txID][]dispute.Cell{}, said: map[dispute.Cell][]LeftOut{}}
+	out := &branch.Reconciled{
+		Carried: r.with.Carried(mode == object.ModeTheirs), Source: r.source,
+		Rulings: map[branch.TxID]*contract.Ruling{}, Disputes: map[branch.TxID][]dispute.Cell{}, Said: map[dispute.Cell][]branch.LeftOut{},
+	}
 	for i, ruling := range rulings {
 		if ruling != nil {
-			out.rulings[r.ids[i]] = ruling
+			out.Rulings[r.ids[i]] = ruling
 		}
 	}
 	for i := range r.again {
@@ -230,7 +182,7 @@ func (r *reconciling) decide(ctx context.Context, mode object.Mode, spans []Span
 
 // isSole says whether all that the source has decided since the common state is in the spans: the target
 // has decided none of it by other ways, such as picks.
-func (r *reconciling) isSole(ctx context.Context, spans []Span) (bool, error) {
+func (r *reconciling) isSole(ctx context.Context, spans []branch.Span) (bool, error) {
 	base, err := r.common.single(ctx)
 	if err != nil || base == nil {
 		return false, err
@@ -241,7 +193,7 @@ func (r *reconciling) isSole(ctx context.Context, spans []Span) (bool, error) {
 			brought += spans[i].Count
 		}
 	}
-	err = Missing(ctx, r.Chain.Account(*base), r.Chain.Account(r.source), func(e AccountEntry) error {
+	err = branch.Missing(ctx, r.Chain.Account(*base), r.Chain.Account(r.source), func(e branch.AccountEntry) error {
 		since += runset.Count(e.Runs)
 		return nil
 	})
@@ -258,7 +210,7 @@ func chosen(keys [][]byte, places []int) [][]byte {
 }
 
 // asking returns how the target's merge logic is asked, nil if it has none.
-func (r *reconciling) asking(ctx context.Context, resolving *Resolving, rows [][]byte) (func(int, *contract.Conflict) (contract.Resolution, bool, error), error) {
+func (r *reconciling) asking(ctx context.Context, resolving *branch.Resolving, rows [][]byte) (func(int, *contract.Conflict) (contract.Resolution, bool, error), error) {
 	if resolving == nil {
 		return nil, nil
 	}
@@ -268,7 +220,7 @@ func (r *reconciling) asking(ctx context.Context, resolving *Resolving, rows [][
 		for _, k := range rows {
 			contested[string(k)] = true
 		}
-		if err := r.lastChanges(ctx, r.Chain, r.target, r.source, contested, times); err != nil {
+		if err := r.LastChanges(ctx, r.target, r.source, contested, times); err != nil {
 			return nil, err
 		}
 	}
@@ -287,7 +239,7 @@ func (r *reconciling) asking(ctx context.Context, resolving *Resolving, rows [][
 		}
 		c.Schema = schema
 		s := r.spans[number]
-		c.Author, c.TimeMillis = resolving.author(&s.Batch), s.Batch.TimeMillis
+		c.Author, c.TimeMillis = resolving.Author(&s.Batch), s.Batch.TimeMillis
 		changed := times[string(key.RowFromEncoded(c.Table, c.Tuple))]
 		c.OursMillis = max(changed[c.Field], changed[""])
 		answer, err := resolving.Logic.Resolve(c)
@@ -298,7 +250,7 @@ func (r *reconciling) asking(ctx context.Context, resolving *Resolving, rows [][
 // settle finds what the merge makes of disputes. Those between the two sides stay open, unless the merge says
 // which side is right. The target's others are over where it now takes into account what they are about, and
 // those of the source go on there, as far as anything is left to decide.
-func (r *reconciling) settle(ctx context.Context, keys, ours [][]byte, says bool, disputes []contract.Disputed, out *Reconciled) error {
+func (r *reconciling) settle(ctx context.Context, keys, ours [][]byte, says bool, disputes []Disputed, out *branch.Reconciled) error {
 	after, err := r.rowsAfter(keys, ours, out)
 	if err != nil {
 		return err
@@ -309,7 +261,7 @@ func (r *reconciling) settle(ctx context.Context, keys, ours [][]byte, says bool
 	}
 	for i := range r.open {
 		d := &r.open[i]
-		if s.cells[d.Cell()] || r.status(keys, d.Cell()) == contract.CellDisputed {
+		if s.cells[d.Cell()] || r.status(keys, d.Cell()) == CellDisputed {
 			continue
 		}
 		if err := s.ofTarget(ctx, d); err != nil {
@@ -321,23 +273,23 @@ func (r *reconciling) settle(ctx context.Context, keys, ours [][]byte, says bool
 			return err
 		}
 	}
-	slices.SortFunc(out.decided, dispute.At.Compare)
-	slices.SortFunc(out.passed, dispute.At.Compare)
-	out.Decides = r.says || len(out.decided)+len(out.over) > 0 || slices.ContainsFunc(out.passed, func(p dispute.At) bool {
-		return !slices.ContainsFunc(r.open, func(d Dispute) bool { return d.Cell() == p.Cell })
+	slices.SortFunc(out.Decided, dispute.At.Compare)
+	slices.SortFunc(out.Passed, dispute.At.Compare)
+	out.Decides = r.says || len(out.Decided)+len(out.Over) > 0 || slices.ContainsFunc(out.Passed, func(p dispute.At) bool {
+		return !slices.ContainsFunc(r.open, func(d branch.Dispute) bool { return d.Cell() == p.Cell })
 	})
 	return r.takeOver(ctx, keys, out)
 }
 
 // pass notes that a dispute goes on in some cells.
-func (r *Reconciled) pass(left LeftOut, cells []dispute.Cell) {
+func pass(out *branch.Reconciled, left branch.LeftOut, cells []dispute.Cell) {
 	for _, c := range cells {
-		r.passed = append(r.passed, dispute.At{Cell: c, LeftOut: left})
+		out.Passed = append(out.Passed, dispute.At{Cell: c, LeftOut: left})
 	}
 }
 
 // rowsAfter returns what the merge makes of the rows that disputes are about, nil for none.
-func (r *reconciling) rowsAfter(keys, ours [][]byte, out *Reconciled) (map[string][]byte, error) {
+func (r *reconciling) rowsAfter(keys, ours [][]byte, out *branch.Reconciled) (map[string][]byte, error) {
 	rows := map[string][]byte{}
 	for i, k := range keys {
 		if r.apart[string(k)] != nil {
@@ -349,7 +301,7 @@ func (r *reconciling) rowsAfter(keys, ours [][]byte, out *Reconciled) (map[strin
 	}
 	effects := slices.Clone(out.Carried)
 	for _, id := range r.ids {
-		if x := out.rulings[id]; x != nil {
+		if x := out.Rulings[id]; x != nil {
 			effects = append(effects, x.Effects...)
 		}
 	}
@@ -372,11 +324,11 @@ func (r *reconciling) rowsAfter(keys, ours [][]byte, out *Reconciled) (map[strin
 }
 
 // takeOver finds the decisions of the source that the target takes into account from now on.
-func (r *reconciling) takeOver(ctx context.Context, keys [][]byte, out *Reconciled) error {
+func (r *reconciling) takeOver(ctx context.Context, keys [][]byte, out *branch.Reconciled) error {
 	for row, cells := range r.apart {
 		for field := range cells {
 			c := dispute.Cell{Key: row, Field: field}
-			if r.status(keys, c) == contract.CellDisputed {
+			if r.status(keys, c) == CellDisputed {
 				continue
 			}
 			ours, err := dispute.Look(ctx, c, r.common.state(r.target))
@@ -388,14 +340,14 @@ func (r *reconciling) takeOver(ctx context.Context, keys [][]byte, out *Reconcil
 				return err
 			}
 			if all.HasMore(ours) {
-				out.said[c] = all.Said
+				out.Said[c] = all.Said
 			}
 		}
 	}
 	return nil
 }
 
-func (r *reconciling) status(keys [][]byte, c dispute.Cell) contract.CellStatus {
+func (r *reconciling) status(keys [][]byte, c dispute.Cell) CellStatus {
 	row, _ := slices.BinarySearchFunc(keys, []byte(c.Key), bytes.Compare)
 	return r.with.Status(row, c.Field)
 }

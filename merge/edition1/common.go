@@ -1,4 +1,4 @@
-package branch
+package edition1
 
 import (
 	"bytes"
@@ -7,10 +7,10 @@ import (
 	"maps"
 	"slices"
 
+	"aergo/branch"
 	"aergo/branch/ancestry"
 	"aergo/branch/dispute"
 	"aergo/branch/runset"
-	"aergo/contract"
 	"aergo/repo/object"
 	"aergo/repo/state"
 	"aergo/repo/state/key"
@@ -18,12 +18,12 @@ import (
 
 // common finds the rows that the two sides of a merge have in common.
 type common struct {
-	*Ledger
+	*branch.Ledger
 	nodes          state.NodeReader // of states
-	target, source Block
+	target, source branch.Block
 	found          map[string]walked // by what the walk left out
 	ancestors      map[string]bool   // by side, head and what is left out
-	disputes       map[object.Hash][]Dispute
+	disputes       map[object.Hash][]branch.Dispute
 }
 
 // walked is what a walk has found.
@@ -32,15 +32,15 @@ type walked struct {
 	alone  map[object.Hash]ancestry.Block // what the source has and the target has not
 }
 
-func newCommon(l *Ledger, nodes state.NodeReader, target, source Block) *common {
-	return &common{Ledger: l, nodes: nodes, target: target, source: source, found: map[string]walked{}, ancestors: map[string]bool{}, disputes: map[object.Hash][]Dispute{}}
+func newCommon(l *branch.Ledger, nodes state.NodeReader, target, source branch.Block) *common {
+	return &common{Ledger: l, nodes: nodes, target: target, source: source, found: map[string]walked{}, ancestors: map[string]bool{}, disputes: map[object.Hash][]branch.Dispute{}}
 }
 
 // state returns the state after a block.
-func (c *common) state(b Block) state.Tree { return state.New(c.nodes, b.Header.State) }
+func (c *common) state(b branch.Block) state.Tree { return state.New(c.nodes, b.Header.State) }
 
 // rowsAt returns rows as they are after a block, nil for none.
-func (c *common) rowsAt(ctx context.Context, b Block, keys [][]byte) ([][]byte, error) {
+func (c *common) rowsAt(ctx context.Context, b branch.Block, keys [][]byte) ([][]byte, error) {
 	return c.state(b).GetAll(ctx, keys, c.Workers.Workers())
 }
 
@@ -64,7 +64,7 @@ func (c *common) expectedRows(ctx context.Context, keys, expected [][]byte) ([][
 }
 
 // single returns the common block of the two sides, nil if there are several, or none.
-func (c *common) single(ctx context.Context) (*Block, error) {
+func (c *common) single(ctx context.Context) (*branch.Block, error) {
 	blocks, _, err := c.blocks(ctx, [2]map[object.Hash]bool{})
 	if err != nil || len(blocks) != 1 {
 		return nil, err
@@ -110,7 +110,7 @@ func (c *common) walk(ctx context.Context, ours, theirs ancestry.Head) ([]ancest
 // for none, or has decided otherwise. What it is compared with is what either side has in common with it. If that is
 // about a row, and both have it, it is about fields of it. What the transactions left out have added to a number counts also
 // where the row has come to the same number.
-func (c *common) wants(ctx context.Context, cell dispute.Cell, row []byte, head object.Hash, left []LeftOut, without [2]map[object.Hash]bool) ([]dispute.Cell, error) {
+func (c *common) wants(ctx context.Context, cell dispute.Cell, row []byte, head object.Hash, left []branch.LeftOut, without [2]map[object.Hash]bool) ([]dispute.Cell, error) {
 	b, err := c.Chain.Block(ctx, head)
 	if err != nil {
 		return nil, err
@@ -128,8 +128,8 @@ func (c *common) wants(ctx context.Context, cell dispute.Cell, row []byte, head 
 	if err != nil {
 		return nil, err
 	}
-	joined, changed, clashes := c.Runtime.JoinRows(base[0].Base, row, then[0])
-	sums, err := c.missingSums(ctx, left, key[0], contract.Compared{Base: base[0].Base, Ours: row, Theirs: then[0]})
+	joined, changed, clashes := joinRows(base[0].Base, row, then[0])
+	sums, err := c.missingSums(ctx, left, key[0], Compared{Base: base[0].Base, Ours: row, Theirs: then[0]})
 	if err != nil {
 		return nil, err
 	}
@@ -162,16 +162,16 @@ func (c *common) wants(ctx context.Context, cell dispute.Cell, row []byte, head 
 }
 
 // missingSums returns the fields in which a row has by itself what transactions that were left out have made by adding.
-func (c *common) missingSums(ctx context.Context, left []LeftOut, key []byte, row contract.Compared) ([]string, error) {
-	with := c.Runtime.Reconcile()
+func (c *common) missingSums(ctx context.Context, left []branch.LeftOut, key []byte, row Compared) ([]string, error) {
+	with := newReconciler(c.Runtime)
 	for _, l := range left {
 		batch, err := c.Batch(ctx, l.Batch)
 		if err != nil {
 			return nil, err
 		}
-		span := Span{Batch: batch, First: l.Index, Count: 1, Merged: true}
-		err = eachMerged(ctx, c.Chain, c.Runtime, []Span{span}, func(_ *Span, _ uint64, tx *object.Transaction, dict any) {
-			with.Add(tx, dict, contract.BasisOther, true)
+		span := branch.Span{Batch: batch, First: l.Index, Count: 1, Merged: true}
+		err = branch.EachMerged(ctx, c.Chain, c.Runtime, []branch.Span{span}, func(_ *branch.Span, _ uint64, tx *object.Transaction, dict any) {
+			with.Add(tx, dict, BasisOther, true)
 		})
 		if err != nil {
 			return nil, err
@@ -182,7 +182,7 @@ func (c *common) missingSums(ctx context.Context, left []LeftOut, key []byte, ro
 
 // decided says whether somebody has decided a dispute about a field between some blocks and a later one, and otherwise
 // than a row has it.
-func (c *common) decided(ctx context.Context, cell dispute.Cell, b Block, row []byte, before []ancestry.Block) (bool, error) {
+func (c *common) decided(ctx context.Context, cell dispute.Cell, b branch.Block, row []byte, before []ancestry.Block) (bool, error) {
 	then, err := dispute.Look(ctx, cell, c.state(b))
 	if err != nil || len(then.Said) == 0 {
 		return false, err
@@ -209,13 +209,13 @@ func (c *common) known(ctx context.Context, cell dispute.Cell, blocks []ancestry
 }
 
 // sharedWith returns the newest blocks that a cell has taken into account both at a head and on either side.
-func (c *common) sharedWith(ctx context.Context, cell dispute.Cell, head Block, without [2]map[object.Hash]bool) ([]ancestry.Block, error) {
+func (c *common) sharedWith(ctx context.Context, cell dispute.Cell, head branch.Block, without [2]map[object.Hash]bool) ([]ancestry.Block, error) {
 	theirs, err := c.headAt(ctx, head, cell)
 	if err != nil {
 		return nil, err
 	}
 	var all []ancestry.Block
-	for i, side := range []Block{c.target, c.source} {
+	for i, side := range []branch.Block{c.target, c.source} {
 		blocks, _, err := c.walk(ctx, ancestry.Head{Block: side.Node(), Without: without[i]}, theirs)
 		if err != nil {
 			return nil, err
@@ -226,7 +226,7 @@ func (c *common) sharedWith(ctx context.Context, cell dispute.Cell, head Block, 
 }
 
 // headAt returns a block as the head of what a cell has taken into account there.
-func (c *common) headAt(ctx context.Context, b Block, cell dispute.Cell) (ancestry.Head, error) {
+func (c *common) headAt(ctx context.Context, b branch.Block, cell dispute.Cell) (ancestry.Head, error) {
 	head := ancestry.Head{Block: b.Node(), Without: map[object.Hash]bool{}}
 	list, err := c.disputesAt(ctx, b)
 	for i := range list {
@@ -238,7 +238,7 @@ func (c *common) headAt(ctx context.Context, b Block, cell dispute.Cell) (ancest
 }
 
 // disputesAt returns the cells that are in open dispute after a block.
-func (c *common) disputesAt(ctx context.Context, b Block) (list []Dispute, err error) {
+func (c *common) disputesAt(ctx context.Context, b branch.Block) (list []branch.Dispute, err error) {
 	list, known := c.disputes[b.ID]
 	if !known {
 		list, err = c.Disputes(ctx, b)
@@ -248,8 +248,8 @@ func (c *common) disputesAt(ctx context.Context, b Block) (list []Dispute, err e
 }
 
 // bases says on what the source has done its transactions, by the blocks that their authors saw. What is not
-// in it is of contract.BasisOther.
-func (c *common) bases(ctx context.Context) (map[object.Hash]contract.Basis, error) {
+// in it is of BasisOther.
+func (c *common) bases(ctx context.Context) (map[object.Hash]Basis, error) {
 	base, err := c.single(ctx)
 	if err != nil || base == nil {
 		return nil, err
@@ -258,16 +258,16 @@ func (c *common) bases(ctx context.Context) (map[object.Hash]contract.Basis, err
 	if err != nil {
 		return nil, err
 	}
-	out := map[object.Hash]contract.Basis{base.ID: contract.BasisCommon}
+	out := map[object.Hash]Basis{base.ID: BasisCommon}
 	for _, b := range slices.SortedFunc(maps.Values(alone), func(a, b ancestry.Block) int { return cmp.Compare(a.TimeMillis, b.TimeMillis) }) {
 		_, after := out[b.Parent]
 		if _, took := out[b.Absorbed]; after || took {
-			out[b.ID] = contract.BasisCommon
+			out[b.ID] = BasisCommon
 		}
 	}
 	// Where the source has given another verdict than the common block, the two have met in some row.
 	met := false
-	err = Decided(ctx, c.Chain.Account(*base), c.Chain.Account(c.source), func(_ uint64, _ object.Hash, ours, theirs []object.Run) error {
+	err = branch.Decided(ctx, c.Chain.Account(*base), c.Chain.Account(c.source), func(_ uint64, _ object.Hash, ours, theirs []object.Run) error {
 		for _, run := range ours {
 			met = met || slices.ContainsFunc(runset.Clip(theirs, run), func(other object.Run) bool { return other.Verdict != run.Verdict })
 		}
@@ -275,7 +275,7 @@ func (c *common) bases(ctx context.Context) (map[object.Hash]contract.Basis, err
 	})
 	for at := c.source.Node(); err == nil && !met; at, err = c.Chain.Node(ctx, at.Parent) {
 		if _, after := out[at.ID]; !after {
-			out[at.ID] = contract.BasisOlder
+			out[at.ID] = BasisOlder
 		}
 		if _, only := alone[at.ID]; !only || at.Parent.IsZero() {
 			break
@@ -286,7 +286,7 @@ func (c *common) bases(ctx context.Context) (map[object.Hash]contract.Basis, err
 
 // rows returns the rows of the common state, with the cells on which several common blocks
 // disagree apart. The sides' values leave out the heads given.
-func (c *common) rows(ctx context.Context, keys [][]byte, without [2]map[object.Hash]bool) ([]contract.Compared, error) {
+func (c *common) rows(ctx context.Context, keys [][]byte, without [2]map[object.Hash]bool) ([]Compared, error) {
 	blocks, _, err := c.blocks(ctx, without)
 	if err != nil {
 		return nil, err
@@ -300,12 +300,12 @@ const deepestBase = 8
 
 // rowsOf returns the rows of blocks merged with each other: what one of them has changed since
 // what they have in common counts, and what several have changed differently is a clash.
-func (c *common) rowsOf(ctx context.Context, keys [][]byte, blocks []ancestry.Block, depth int) ([]contract.Compared, error) {
-	out := make([]contract.Compared, len(keys))
+func (c *common) rowsOf(ctx context.Context, keys [][]byte, blocks []ancestry.Block, depth int) ([]Compared, error) {
+	out := make([]Compared, len(keys))
 	if len(keys) == 0 {
 		return out, nil
 	}
-	var first Block
+	var first branch.Block
 	for n, at := range blocks {
 		b, err := c.Chain.Block(ctx, at.ID)
 		if err != nil {
@@ -330,7 +330,7 @@ func (c *common) rowsOf(ctx context.Context, keys [][]byte, blocks []ancestry.Bl
 }
 
 // join merges the rows of one more common block into those of the others.
-func (c *common) join(ctx context.Context, keys [][]byte, out []contract.Compared, rows [][]byte, first, next Block, depth int) error {
+func (c *common) join(ctx context.Context, keys [][]byte, out []Compared, rows [][]byte, first, next branch.Block, depth int) error {
 	differ := map[string][]int{} // by what they have in common
 	before := map[string][]ancestry.Block{}
 	for i := range rows {
@@ -361,7 +361,7 @@ func (c *common) join(ctx context.Context, keys [][]byte, out []contract.Compare
 			if err != nil {
 				return err
 			}
-			row, _, clashes := c.Runtime.JoinRows(from, out[i].Base, rows[i])
+			row, _, clashes := joinRows(from, out[i].Base, rows[i])
 			out[i].Join(row, clashes)
 		}
 	}
@@ -369,8 +369,8 @@ func (c *common) join(ctx context.Context, keys [][]byte, out []contract.Compare
 }
 
 // withFields returns a row that two blocks have in common with the fields that have a history of their own there.
-func (c *common) withFields(ctx context.Context, row, base []byte, first, next Block, depth int) ([]byte, error) {
-	for _, b := range []Block{first, next} {
+func (c *common) withFields(ctx context.Context, row, base []byte, first, next branch.Block, depth int) ([]byte, error) {
+	for _, b := range []branch.Block{first, next} {
 		list, err := c.disputesAt(ctx, b)
 		if err != nil {
 			return nil, err
@@ -388,7 +388,7 @@ func (c *common) withFields(ctx context.Context, row, base []byte, first, next B
 			if err != nil {
 				return nil, err
 			}
-			if base, err = c.Runtime.WithField(base, older[0].Base, cell.Field); err != nil {
+			if base, err = withField(base, older[0].Base, cell.Field); err != nil {
 				return nil, err
 			}
 		}
@@ -397,7 +397,7 @@ func (c *common) withFields(ctx context.Context, row, base []byte, first, next B
 }
 
 // between returns the newest blocks that a cell has taken into account both in one block and in another.
-func (c *common) between(ctx context.Context, cell dispute.Cell, a, b Block) ([]ancestry.Block, error) {
+func (c *common) between(ctx context.Context, cell dispute.Cell, a, b branch.Block) ([]ancestry.Block, error) {
 	ours, err := c.headAt(ctx, a, cell)
 	if err != nil {
 		return nil, err
@@ -412,7 +412,7 @@ func (c *common) between(ctx context.Context, cell dispute.Cell, a, b Block) ([]
 
 // has says whether the value of a cell on one side of the merge takes a head into account, given what
 // it leaves out. No head is part of everything.
-func (c *common) has(ctx context.Context, side Block, without map[object.Hash]bool, head object.Hash) (bool, error) {
+func (c *common) has(ctx context.Context, side branch.Block, without map[object.Hash]bool, head object.Hash) (bool, error) {
 	if head.IsZero() {
 		return true, nil
 	}

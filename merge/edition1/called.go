@@ -1,10 +1,11 @@
-package branch
+package edition1
 
 import (
 	"context"
 	"slices"
 	"strings"
 
+	"aergo/branch"
 	"aergo/contract"
 	"aergo/repo/object"
 )
@@ -16,7 +17,7 @@ import (
 
 // broughtTx is a transaction that a merge brings.
 type broughtTx struct {
-	span  *Span
+	span  *branch.Span
 	index uint64
 	tx    *object.Transaction
 	dict  any
@@ -34,20 +35,20 @@ func (c *calledRows) has(k string) bool {
 }
 
 // leaveOut returns the disputes about other rows.
-func (c *calledRows) leaveOut(list []Dispute) []Dispute {
+func (c *calledRows) leaveOut(list []branch.Dispute) []branch.Dispute {
 	if len(c.keys)+len(c.below) == 0 {
 		return list
 	}
-	return slices.DeleteFunc(list, func(d Dispute) bool { return c.has(string(d.Key)) })
+	return slices.DeleteFunc(list, func(d branch.Dispute) bool { return c.has(string(d.Key)) })
 }
 
 // gather reads the transactions that the merge brings, and finds those that are not compared.
-func (r *reconciling) gather(ctx context.Context, spans []Span) error {
+func (r *reconciling) gather(ctx context.Context, spans []branch.Span) error {
 	calls := false
-	isAgain := func(s Span) bool { return s.Again }
+	isAgain := func(s branch.Span) bool { return s.Again }
 	spans = slices.DeleteFunc(slices.Clone(spans), isAgain)
-	r.brought = make([]broughtTx, 0, min(countOf(spans), StageTransactions))
-	err := eachMerged(ctx, r.Chain, r.Runtime, spans, func(s *Span, index uint64, tx *object.Transaction, dict any) {
+	r.brought = make([]broughtTx, 0, min(branch.CountOf(spans), branch.StageTransactions))
+	err := branch.EachMerged(ctx, r.Chain, r.Runtime, spans, func(s *branch.Span, index uint64, tx *object.Transaction, dict any) {
 		calls = calls || tx.Kind == object.TransactionCall
 		r.brought = append(r.brought, broughtTx{span: s, index: index, tx: tx, dict: dict})
 	})
@@ -55,7 +56,7 @@ func (r *reconciling) gather(ctx context.Context, spans []Span) error {
 		return err
 	}
 	r.called.keys = map[string]bool{}
-	touches := r.Runtime.Declarer(&baseView{ctx: ctx, runtime: r.Runtime, tree: r.common.state(r.target), authorship: authorship{known: r.Directory}})
+	touches := branch.DeclarerOver(ctx, r.Runtime, r.common.state(r.target), r.Directory)
 	for i := range r.brought {
 		t := &r.brought[i]
 		if t.apart = t.tx.Kind == object.TransactionCall; !t.apart {
