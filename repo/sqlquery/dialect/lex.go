@@ -48,7 +48,7 @@ type tokenKind uint8
 const (
 	tokenEnd    tokenKind = iota
 	tokenWord             // a keyword or a plain name
-	tokenName             // a name in "", `` or []
+	tokenName             // a name in "", `` or [], or in '' beside a point
 	tokenText             // 'text'
 	tokenBytes            // x'00'
 	tokenNumber           // digits, with what follows them
@@ -94,7 +94,7 @@ func lex(source string) ([]token, error) {
 		t := token{at: at}
 		rest := source[at:]
 		if rest == "" {
-			return append(tokens, t), nil
+			return namesAtPoints(append(tokens, t)), nil
 		}
 		n := 1
 		switch c := rest[0]; {
@@ -133,6 +133,17 @@ func lex(source string) ([]token, error) {
 		tokens = append(tokens, t)
 		at += n
 	}
+}
+
+// namesAtPoints makes names of the texts beside a point, as SQLite does: 'accounts'.* and accounts.'id' can
+// mean nothing else.
+func namesAtPoints(tokens []token) []token {
+	for i, t := range tokens {
+		if t.kind == tokenText && (tokens[i+1].word == "." || i > 0 && tokens[i-1].word == ".") {
+			tokens[i].kind = tokenName
+		}
+	}
+	return tokens
 }
 
 // skip passes over space and comments. It returns -1 if a comment has no end.

@@ -337,7 +337,8 @@ func (p *parser) item() *item {
 	}
 	if p.behind(1).word == "." && p.behind(2).word == "*" {
 		of := p.identifier()
-		p.pos += 2
+		p.expect(".")
+		p.expect("*")
 		return &item{star: true, of: &of}
 	}
 	from := p.next().at
