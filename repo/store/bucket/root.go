@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"maps"
+	"math"
 	"slices"
 
 	"aergo/repo/object"
@@ -171,20 +172,30 @@ func readRoot(data []byte) (*root, error) {
 		return nil, fmt.Errorf("%s: %w: version %d, this program reads up to version %d", rootName, object.ErrLater, r.Version, rootVersion)
 	case r.Version < 1 || r.Number == 0:
 		return nil, fmt.Errorf("%s: %w: it has no version or no number", rootName, ErrDamaged)
+	case r.Number == math.MaxUint64:
+		return nil, fmt.Errorf("%s: %w: no number can follow its own", rootName, ErrDamaged)
+	case r.Table != nil && r.Table.Bytes > rootMaxBytes: // it is read into memory as a whole
+		return nil, fmt.Errorf("%s: %w: a table of %d bytes", rootName, ErrDamaged, r.Table.Bytes)
 	}
 	return r, checkFiles(rootName, r.Files, len(r.Stores))
 }
 
-// checkFiles refuses parts that lie outside of their objects, since everything else relies on that.
+// checkFiles refuses parts that lie outside of their objects, and sizes that overflow, since everything
+// else relies on that.
 func checkFiles(name string, files map[string]*file, places int) error {
 	for at, f := range files {
 		if f == nil {
 			continue
 		}
+		size := int64(len(f.Tail))
 		for _, p := range f.Parts {
 			if err := p.check(places); err != nil {
 				return fmt.Errorf("%s: %w: %s: %w", name, ErrDamaged, at, err)
 			}
+			if p.Bytes > math.MaxInt64-size {
+				return fmt.Errorf("%s: %w: %s is longer than a file can be", name, ErrDamaged, at)
+			}
+			size += p.Bytes
 		}
 	}
 	return nil
