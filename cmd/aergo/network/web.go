@@ -30,7 +30,7 @@ func (a Commands) Web() *cobra.Command {
 		Short: "Open this repository in your browser",
 		Long: `Show this repository in your browser, where you can also edit cells and settle what merges
 left out. Changes are signed by you and committed at once; what is pending stays pending, and
-aergo undo takes the last change back.
+aergo undo takes the last change back. Enter in a field saves what the fields of its form say.
 
 The address signs in whoever opens it first, so do not pass it on. Only this machine can reach
 it. Ctrl-C ends it.`,
