@@ -232,7 +232,7 @@ func house() []room {
 			path:    "repo/worktree",
 			below:   []string{"repo", "contract/table", "contract/table/formats", "contract/table/format", "contract/table/format/charset", "contract/table/format/notation", "contract/table/manner", "contract/table/spelling", "contract/table/long", "contract/value", "repo/lock", "repo/object", "repo/state/key"},
 			outside: []string{zstd},
-			tests:   []string{"repo/local"},
+			tests:   []string{"repo/local", excelize},
 		},
 		{
 			path:  "repo/diagram",

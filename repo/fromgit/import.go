@@ -37,13 +37,29 @@ type Request struct {
 
 // Done counts what has become of a git repository.
 type Done struct {
-	Commits  int      `json:"commits"` // of git
-	Blocks   uint64   `json:"blocks"`  // on the branch that is checked out
-	Branches int      `json:"branches"`
-	Tags     int      `json:"tags"`
-	Tables   []string `json:"tables"`
-	Branch   string   `json:"branch"`
-	Skipped  []Skip   `json:"skipped"`
+	Commits  int       `json:"commits"` // of git
+	Blocks   uint64    `json:"blocks"`  // on the branch that is checked out
+	Branches int       `json:"branches"`
+	Tags     int       `json:"tags"`
+	Tables   []string  `json:"tables"`
+	Branch   string    `json:"branch"`
+	Skipped  []Skip    `json:"skipped"`
+	Keys     []Key     `json:"keys"` // in the order of the tables
+	LeftOut  []LeftOut `json:"left_out"`
+}
+
+// Key says which columns name the rows of a table.
+type Key struct {
+	File    string   `json:"file"`
+	Table   string   `json:"table"`
+	Columns []string `json:"key"`
+	Found   bool     `json:"key_found"` // nobody has stated it
+}
+
+// LeftOut is a file that nobody has asked for, and that has become no table since no key was found in it.
+type LeftOut struct {
+	File   string `json:"file"`
+	Reason string `json:"reason"`
 }
 
 // Skip says how many revisions of a file were no table, and why the first was none.
@@ -58,6 +74,7 @@ type Skip struct {
 type dataFile struct {
 	path, table, format string
 	key                 []string
+	keyFound            bool
 	last                map[string]string // id in git of what each block's table was read from, by the block
 	skip                *Skip
 }
@@ -68,6 +85,7 @@ type importer struct {
 	git    *source
 	door   repo.Door
 	files  []*dataFile
+	left   []LeftOut
 	lines  map[string]ref.Name    // branch that each commit becomes a part of
 	blocks map[string]object.Hash // that each commit has become
 	at     ref.Name               // branch that is checked out
@@ -151,17 +169,15 @@ func (im *importer) choose(req Request, newest string) error {
 		taken[f.table] = true
 		if f.key == nil {
 			key, err := worktree.Reading{Format: f.format}.FindKey(data, f.table)
-			if key == "" {
-				if err == nil {
-					err = worktree.ErrKey
-				}
+			if err != nil {
 				if len(req.Files) > 0 {
 					return fmt.Errorf("%s: %w", p, err)
 				}
 				fault = errors.Join(fault, fmt.Errorf("%s: %w", p, err))
-				continue // a file that nobody has asked for
+				im.left = append(im.left, LeftOut{p, err.Error()})
+				continue
 			}
-			f.key = []string{key}
+			f.key, f.keyFound = []string{key}, true
 		}
 		im.files = append(im.files, f)
 	}
@@ -358,7 +374,7 @@ func (im *importer) empty(name string) (int, error) {
 
 // finish makes the branches and tags that are left, and removes those that only merges needed.
 func (im *importer) finish(pointers []pointer, commits int, first ref.Name) (*Done, error) {
-	out := &Done{Commits: commits, Skipped: []Skip{}}
+	out := &Done{Commits: commits, Skipped: []Skip{}, LeftOut: append([]LeftOut{}, im.left...)}
 	main := nameOf(pointers[0].name)
 	for _, p := range pointers {
 		name, head := nameOf(p.name), im.blocks[p.commit]
@@ -397,6 +413,7 @@ func (im *importer) finish(pointers []pointer, commits int, first ref.Name) (*Do
 	out.Branch, out.Blocks = string(st.Branch), st.Height
 	for _, f := range im.files {
 		out.Tables = append(out.Tables, f.table)
+		out.Keys = append(out.Keys, Key{f.path, f.table, f.key, f.keyFound})
 		if f.skip != nil {
 			out.Skipped = append(out.Skipped, *f.skip)
 		}

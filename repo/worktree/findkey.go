@@ -1,39 +1,44 @@
 package worktree
 
 import (
+	"cmp"
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 	"unicode"
 	"unicode/utf8"
 
 	"aergo/contract/table/format"
+	"aergo/contract/table/format/notation"
 	"aergo/contract/table/formats"
 	"aergo/contract/value"
+	"aergo/repo/state/key"
 )
 
-// FindKey returns the column of a file that is likely to be the key of a table; empty if there is none.
+// FindKey returns the column of a file that is likely to be the key of a table. The error wraps ErrKey if the
+// file can be read and has none.
 func (r Reading) FindKey(data []byte, tableName string) (string, error) {
 	return r.findKey(data, tableName, nil)
 }
 
-// findKey returns the column of a file that is likely to be the key; empty if there is none. names are those that
-// it can have, if that is known.
+// findKey is FindKey. names are those that the key can have, if that is known.
 func (r Reading) findKey(data []byte, tableName string, names []string) (string, error) {
 	single := strings.ToLower(strings.TrimSuffix(tableName, "s"))
 	candidates := append([]string{"id", single + "_id", single + " id", single + "id"}, usualKeys...)
 	for _, word := range []string{"no", "no.", "nr", "nr.", "number", "code"} {
 		candidates = append(candidates, single+"_"+word, single+" "+word, single+word)
 	}
-	var fault error
+	var fault, passed error
 	for _, name := range append(candidates, single) {
 		for _, spelled := range spellings(name) {
 			if names != nil && !slices.Contains(names, spelled) {
 				continue
 			}
-			c, err := r.read(data, []string{spelled}, nil)
+			seen, err := r.numbersIn(data, spelled)
 			switch {
-			case err == nil && name == single && c.rows.Columns()[0].Type != value.TypeText: // the price in a table of prices
+			case seen.areDecimals(), name == single && seen.areAmounts():
+				passed = cmp.Or(passed, fmt.Errorf("%w: %q holds amounts, which do not name rows", ErrKey, spelled))
 			case err == nil:
 				return spelled, nil
 			case fault == nil && !errors.Is(err, format.ErrHeader) && !errors.Is(err, format.ErrDuplicate):
@@ -41,7 +46,80 @@ func (r Reading) findKey(data []byte, tableName string, names []string) (string,
 			}
 		}
 	}
-	return "", fault
+	return "", cmp.Or(fault, passed, ErrKey)
+}
+
+// numbers counts what the cells of a column are, but for empty ones.
+type numbers struct {
+	cells    int
+	numerals int // 7, 2.50, 1.200,00 €
+	decimals int // those of them that have digits behind a point or a comma
+	measures int // decimals with more around them: +1.5, 21.5 °C
+}
+
+// areDecimals says whether the column is one of decimal numbers. Such a key would make another row of each
+// correction, and refuse the second row with the same amount.
+func (n numbers) areDecimals() bool { return n.decimals > 0 && n.numerals == n.cells }
+
+// areAmounts says whether a column that is called like its table is what the table tells of each row, as the
+// price in a table of prices. Such a name is weak evidence, so whole numbers and a few words change nothing.
+func (n numbers) areAmounts() bool {
+	return n.numerals > 0 && n.numerals == n.cells || n.decimals+n.measures > 0 && 2*(n.numerals+n.measures) >= n.cells
+}
+
+// numbersIn reads a file with a column as its key, and counts the numbers in that. Its type does not tell:
+// decimals in a key are texts. There can be counts beside an error, as JSON refuses such a key.
+func (r Reading) numbersIn(data []byte, column string) (numbers, error) {
+	opt := r.options([]string{column}, nil)
+	c, fault := r.readBy(data, opt)
+	err := fault
+	if errors.Is(err, format.ErrType) {
+		opt.Types = map[string]value.Type{column: value.TypeText}
+		c, err = r.readBy(data, opt)
+	}
+	var n numbers
+	if err != nil {
+		return n, fault
+	}
+	err = c.rows.Each(func(_ int, tuple, _ []byte) error {
+		comps, err := key.Decode(tuple)
+		if err == nil {
+			n.count(comps[0])
+		}
+		return err
+	})
+	return n, cmp.Or(fault, err)
+}
+
+func (n *numbers) count(c key.Component) {
+	text, _ := c.Text()
+	if c.Type() == key.TypeText && text == "" {
+		return
+	}
+	n.cells++
+	isNumeral, isDecimal := numeral(text)
+	switch {
+	case isDecimal:
+		n.decimals++
+		n.numerals++
+	case isNumeral, c.Type() == key.TypeInt:
+		n.numerals++
+	default:
+		bare := strings.TrimRightFunc(strings.TrimPrefix(text, "+"), func(r rune) bool { return !unicode.IsDigit(r) })
+		if _, isDecimal = numeral(bare); isDecimal {
+			n.measures++
+		}
+	}
+}
+
+// numeral says whether a cell is a number, and one with decimals, by either mark: a wrong refusal costs one
+// option, and a wrong key the table.
+func numeral(cell string) (is, isDecimal bool) {
+	for _, mark := range []byte(".,") {
+		n, ok := notation.ReadNumeral([]byte(cell), mark)
+		is, isDecimal = is || ok, isDecimal || ok && n.Scale > 0
+	}
+	return is, isDecimal
 }
 
 // spellings are how people write the name of a column: member no, MEMBER NO, Member no, Member No and, of an id, Member ID.
@@ -63,8 +141,8 @@ func spellings(name string) []string {
 // usualKeys are names that a column has whose values name the rows, the likeliest first.
 var usualKeys = []string{"id", "key", "code", "uuid", "guid", "sku", "isbn", "iban", "number", "no", "nr", "no.", "nr.", "email", "e-mail", "login", "username", "user"}
 
-// keyOf returns the columns of the key: those that are asked for, or the only one that has a usual name and
-// no value twice. Of a workbook with several sheets it finds the first that has such a column.
+// keyOf returns the columns of the key: those that are asked for, or the first that has a usual name, no value
+// twice and no decimals. Of a workbook with several sheets it finds the first that has such a column.
 func keyOf(data []byte, reading *Reading, tableName string, asked []string) ([]string, error) {
 	headings, err := formats.Headings(reading.Format, data)
 	if err != nil {
@@ -82,17 +160,21 @@ func keyOf(data []byte, reading *Reading, tableName string, asked []string) ([]s
 		}
 		return asked, nil
 	}
+	none := ErrKey
 	for _, h := range headings {
 		on := *reading
 		on.Sheet = h.Sheet
 		column, err := on.findKey(data, tableName, h.Texts)
-		if err != nil {
-			return nil, err
-		}
-		if column != "" {
+		if err == nil {
 			*reading = on
 			return []string{column}, nil
 		}
+		if !errors.Is(err, ErrKey) {
+			return nil, err
+		}
+		if errors.Unwrap(none) == nil { // the first reason stays
+			none = err
+		}
 	}
-	return nil, ErrKey
+	return nil, none
 }

@@ -39,7 +39,9 @@ type Taken struct {
 	Changed      uint64    `json:"changed"`
 	Removed      uint64    `json:"removed"`
 	Transactions uint64    `json:"transactions"`
-	Notes        []string  `json:"notes,omitempty"` // what people should know of how the file was read
+	Key          []string  `json:"key,omitempty"`       // of a table that is new
+	KeyFound     bool      `json:"key_found,omitempty"` // nobody has stated it
+	Notes        []string  `json:"notes,omitempty"`     // what people should know of how the file was read
 	Grown        []Grown   `json:"grown,omitempty"`
 	Renamed      []Renamed `json:"renamed,omitempty"`
 	Dropped      int       `json:"-"` // edits in dispute that the file loses

@@ -49,9 +49,11 @@ func (t *Tree) tie(ctx context.Context, out *plan, req Request, look bool) error
 	}
 	out.Made = schema == nil || len(schema.Key) == 0
 	if out.Made {
+		out.KeyFound = len(req.Key) == 0
 		if req.Key, err = keyOf(data, &reading, out.Table, req.Key); err != nil {
 			return fmt.Errorf("%s: %w", out.Path, err)
 		}
+		out.Key = req.Key
 	}
 	types := map[string]value.Type{}
 	if req.AsIs && schema != nil { // keys are what the file has, zeros or not

@@ -2,6 +2,7 @@ package history
 
 import (
 	"context"
+	"errors"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -10,6 +11,7 @@ import (
 	"aergo/cmd/aergo/ui"
 	"aergo/repo"
 	"aergo/repo/fromgit"
+	"aergo/repo/worktree"
 )
 
 func (a Commands) ImportGit() *cobra.Command {
@@ -22,7 +24,8 @@ empty: each file becomes a table, with the commits that changed it, the names an
 authors, merges, branches and tags. You sign all of it. PATH is a folder, a bundle or what git clone
 takes; without FILE all data files are taken that the newest commit has.
 
-The rows of a table are named by a column that looks like it, or by --key.`,
+The rows of a table are named by --key, or else by a column that is called like a key, with no
+value twice and no decimals. The answer says which.`,
 		Example: "  aergo init prices && cd prices\n  aergo import-git ../prices-in-git\n  aergo import-git ../codes table.csv --key table.csv=name",
 		Args:    cli.Wants(1, -1),
 		RunE: func(c *cobra.Command, args []string) error {
@@ -50,6 +53,9 @@ func (a Commands) importGit(ctx context.Context, req fromgit.Request) error {
 		req.Progress = func(done, total int) { bars.Show("taking in commits", uint64(done), uint64(total)) }
 		done, err := fromgit.Import(ctx, r, req)
 		bars.Done()
+		if errors.Is(err, worktree.ErrKey) {
+			return cli.Hinted("name the column whose values name the rows: "+keyOption, err)
+		}
 		if err != nil {
 			return err
 		}
@@ -59,7 +65,27 @@ func (a Commands) importGit(ctx context.Context, req fromgit.Request) error {
 		for _, s := range done.Skipped {
 			a.UI.Note("%s: left as it was by %s that cannot be read; the first is commit %.8s: %s", s.File, cli.Count(uint64(s.Revisions), "revision", ""), s.Commit, s.Reason)
 		}
-		return a.UI.Printf("Took in %s of git: %s with %s on %s; %s, %s\n", cli.Count(uint64(done.Commits), "commit", ""),
-			ui.Clean(strings.Join(done.Tables, ", ")), cli.Count(done.Blocks, "block", ""), done.Branch, cli.Count(uint64(done.Branches), "branch", "branches"), cli.Count(uint64(done.Tags), "tag", ""))
+		for _, l := range done.LeftOut {
+			a.UI.Note("%s is left out: %s; --key FILE=COLUMN takes it in", ui.Clean(l.File), l.Reason)
+		}
+		return a.UI.Printf("Took in %s of git: %s with %s on %s; %s, %s\n%s", cli.Count(uint64(done.Commits), "commit", ""),
+			ui.Clean(strings.Join(done.Tables, ", ")), cli.Count(done.Blocks, "block", ""), done.Branch, cli.Count(uint64(done.Branches), "branch", "branches"), cli.Count(uint64(done.Tags), "tag", ""),
+			foundKeys(done.Keys))
 	})
+}
+
+const keyOption = "aergo import-git PATH --key FILE=COLUMN"
+
+// foundKeys returns the lines that name the keys which nobody has stated.
+func foundKeys(all []fromgit.Key) string {
+	var lines strings.Builder
+	for _, k := range all {
+		if k.Found {
+			lines.WriteString("  the key of " + ui.Clean(k.File) + " is " + ui.Clean(k.Columns[0]) + "\n")
+		}
+	}
+	if lines.Len() > 0 {
+		lines.WriteString("  for other keys, in an empty repository: " + keyOption + "\n")
+	}
+	return lines.String()
 }

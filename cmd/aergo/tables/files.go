@@ -50,7 +50,7 @@ this clone alone, until you remove it.`,
 	}
 	f := c.Flags()
 	f.StringVarP(&req.Table, "table", "t", "", "`NAME` of the table (default: the file's name)")
-	f.StringSliceVarP(&req.Key, "key", "k", nil, "`COLUMN,...` of the key of a new table (default: one that is called like a key and has no value twice)")
+	f.StringSliceVarP(&req.Key, "key", "k", nil, "`COLUMN,...` of the key of a new table (default: one that is called like a key, with no value twice and no decimals)")
 	f.BoolVar(&req.AsIs, "as-is", false, "take the file as it is, also where it undoes what others did, or has lost most rows")
 	f.StringVar(&reading.Delimiter, "delimiter", "", "`CHARACTER` stands between cells (default: what the first lines show)")
 	f.StringVar(&reading.Encoding, "encoding", "", "the file is in `ENCODING`, such as windows-1252 (default: UTF-8, or UTF-16 where it shows)")
@@ -137,6 +137,9 @@ func (a Commands) printTaken(done *worktree.Taken) error {
 	what := rowsChanged(done.Added, done.Changed, done.Removed)
 	if done.Made {
 		what = "new table " + done.Table + " of " + cli.Count(done.Added, "row", "")
+	}
+	if done.KeyFound {
+		what += "\n  its key is " + ui.Clean(done.Key[0]) + "; for another one: aergo undo, then aergo add FILE --key COLUMN"
 	}
 	return a.UI.Printf("%s: %s\n", done.Path, what)
 }
