@@ -152,7 +152,7 @@ func house() []room {
 			tests:   []string{"branch", "net/transfer", "contract/table", "repo/lock", "repo/store"},
 		},
 		{path: "cmd/aergo/sqlshell", outside: []string{lineEditor}},
-		{path: "cmd/aergo/demo", below: []string{"net/problem"}},
+		{path: "cmd/aergo/demo"},
 		{path: "cmd/aergo/ui", below: []string{"repo/words"}, outside: []string{lipgloss, ansi, term, termenv}},
 		{path: "net/localweb", below: []string{"net/gateway", "repo", "repo/ref", "repo/object"}, tests: []string{"repo/key", chromedp}},
 		{

@@ -91,8 +91,18 @@ All this is yours now:
   aergo --help               everything else
 `
 
+const demoBegins = `Three people change one table, and merge their work: real data, three pull requests, one real
+conflict. Each command below is run as it is shown, in repositories of the demo's own. It takes
+about a second.
+`
+
 // play runs the scenes in a folder.
 func play(ctx context.Context, a *cli.App, dir string) error {
+	if !a.UI.JSON {
+		if err := a.UI.Printf("%s", demoBegins); err != nil {
+			return err
+		}
+	}
 	for name, data := range map[string][]byte{"before.csv": multicodec.Before, "after.csv": multicodec.After} {
 		if err := os.WriteFile(filepath.Join(dir, name), data, 0o666); err != nil {
 			return err
@@ -100,7 +110,7 @@ func play(ctx context.Context, a *cli.App, dir string) error {
 	}
 	for i, s := range demo.Scenes() {
 		if !a.UI.JSON {
-			if err := a.UI.Printf("%s%d. %s\n\n", strings.Repeat("\n", min(i, 1)), i+1, s.Text); err != nil {
+			if err := a.UI.Printf("\n%d. %s\n\n", i+1, s.Text); err != nil {
 				return err
 			}
 		}
@@ -132,7 +142,7 @@ func playCommand(ctx context.Context, a *cli.App, dir string, c demo.Command) er
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
-	if exit != c.Exit {
+	if exit != 0 {
 		return fmt.Errorf("%s ended with %d: %s", c, exit, strings.TrimSpace(said.String()))
 	}
 	if a.UI.JSON {

@@ -43,8 +43,9 @@ func TestDemoPlaysToItsEnd(t *testing.T) {
 		`Pushed 1 transaction into master as [0-9a-f]{8}\n`,
 		`Pushed 0 transactions into master as [0-9a-f]{8}, 1 excluded`,
 		`(?s)aergo get codecs 0x0200\n.*name +json\n`,
-		`table codecs: nothing changed`,
-		`Good: 11 blocks`,
+		`into codecs on master: 0 added, 0 changed, 0 removed, 425 unchanged`,
+		`Good: 12 blocks`,
+		`^Three people change one table(?s:.*)about a second\.\n\n1\. `,
 		`All this is yours now`,
 	} {
 		if !regexp.MustCompile(want).MatchString(out) {
@@ -54,10 +55,44 @@ func TestDemoPlaysToItsEnd(t *testing.T) {
 	if strings.Contains(out, dir+"/codecs/.aergo") {
 		t.Error("it shows paths that are different every time")
 	}
+	wantNothingOpen(t, dir, out)
 	before := folderNames(t, dir)
 	exit, _, errs = runDemo(t, dir)
 	if exit != 2 || !strings.Contains(errs, "is not empty") || !slices.Equal(before, folderNames(t, dir)) {
 		t.Errorf("in a folder with something in it: exit code %d, and says %s", exit, errs)
+	}
+}
+
+// wantNothingOpen fails if a newcomer could take the demo for broken or unfinished.
+func wantNothingOpen(t *testing.T, dir, out string) {
+	t.Helper()
+	if line := regexp.MustCompile(`(?m)^\s*(error|hint):.*`).FindString(out); line != "" {
+		t.Errorf("it says %s", line)
+	}
+	if _, end, found := strings.Cut(out, "aergo excluded drop"); !found || strings.Contains(end, "left open: ") || strings.Contains(end, "open there") {
+		t.Errorf("the conflict is not decided, or is told of as open afterwards:\n%s", end)
+	}
+	env := systemEnvironment()
+	env.Getenv = func(name string) string { return map[string]string{"AERGO_HOME": filepath.Join(dir, demoHome)}[name] }
+	for _, folder := range []string{"codecs", "zeronet", "formats"} {
+		var said bytes.Buffer
+		exit := run(t.Context(), []string{"-C", filepath.Join(dir, folder), "status", "--json"}, &ui.Streams{Out: &said, Err: &said}, env)
+		var status struct{ Pending, Open int }
+		if err := json.Unmarshal(said.Bytes(), &status); exit != 0 || err != nil || status.Pending+status.Open > 0 {
+			t.Errorf("%s is left with %s", folder, &said)
+		}
+	}
+}
+
+// The README begins with what needs no installation, and says of both how long to wait.
+func TestReadmeBeginsWithDemoAndTests(t *testing.T) {
+	text, err := os.ReadFile("../../README.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, block, _ := strings.Cut(string(text), "```")
+	if !regexp.MustCompile(`^sh\ngo run ./cmd/aergo demo +# .*second.*\nmake test +# .*minutes.*\ngo install `).MatchString(block) {
+		t.Errorf("its first commands are\n%.400s", block)
 	}
 }
 

@@ -39,7 +39,7 @@ Share:     clone  remote  fetch  pull  push  submit  daemon  directory  network
 Care:      doctor  fsck  backup  bundle  verify  gc  prove  checkpoint
 
 aergo help COMMAND tells more, aergo help from-git what git's words are here;
-aergo demo shows it all at work in a minute.
+aergo demo shows it all at work in a second.
 `
 
 // Groups of commands in the help.

@@ -5,8 +5,6 @@ package demo
 import (
 	"regexp"
 	"strings"
-
-	"aergo/net/problem"
 )
 
 // Scenes is the story. It happened: the rows, the days, where git's merge stopped, and
@@ -17,8 +15,6 @@ func Scenes() []Scene {
 		return func(args ...string) Command { return Command{Identity: identity, Folder: folder, Args: args} }
 	}
 	keeper, a012, a004 := in("keeper", "codecs"), in("a012", "zeronet"), in("a004", "formats")
-	same := keeper("import", "../after.csv", "--table", "codecs", "--delete-missing", "--if-changed")
-	same.Exit = int(problem.ExitNo)
 	return []Scene{
 		{`A table of codes that 105 people keep by pull requests, as it was on 9 June 2019 but for
    one name for a code that has two. A row is found by its code. Every row is a transaction,
@@ -59,23 +55,26 @@ func Scenes() []Scene {
 			keeper("excluded"),
 			keeper("get", "codecs", "0x0200"),
 		}},
-		{`The contributor does what was done in 2019: MessagePack moves to 0x0201.`, []Command{
+		{`The contributor does what was done in 2019: gives the code up, and moves MessagePack to
+   0x0201. That decides the conflict for everybody.`, []Command{
 			a004("checkout", "master"),
 			a004("pull", "origin:master"),
+			a004("excluded", "drop", "--all", "-m", "0x0200 stays JSON"),
 			a004("put", "codecs", "0x0201", "name=messagepack", "tag=serialization", "description=MessagePack"),
 			a004("commit", "-m", "MessagePack is 0x0201"),
 			a004("push", "origin:master"),
 		}},
 		{`Row by row, that is the table that the people had on 28 July 2019: importing it changes
    nothing. And the ledger knows whose every field is.`, []Command{
-			same,
+			keeper("import", "../after.csv", "--table", "codecs", "--delete-missing"),
 			keeper("blame", "codecs", "0x1000"),
 			keeper("log", "--graph"),
 		}},
 		{`Nobody has to be trusted with any of this. Anyone can fetch it, run every transaction
-   again, and check every signature, verdict and root.`, []Command{
+   again, and check every signature, verdict and root. Nothing is left open.`, []Command{
 			a012("pull", "origin:master"),
 			a012("verify", "--all"),
+			a012("status"),
 		}},
 	}
 }
@@ -91,7 +90,6 @@ type Command struct {
 	Identity string
 	Folder   string // in the demo's folder
 	Args     []string
-	Exit     int // that it ends with
 }
 
 // String returns the command as it is typed, behind a prompt that says who and where.
