@@ -2,6 +2,7 @@ package worktree
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"slices"
@@ -13,6 +14,7 @@ import (
 	"aergo/contract/table/format/notation"
 	"aergo/contract/table/formats"
 	"aergo/contract/value"
+	"aergo/repo"
 	"aergo/repo/state/key"
 )
 
@@ -177,4 +179,32 @@ func keyOf(data []byte, reading *Reading, tableName string, asked []string) ([]s
 		}
 	}
 	return nil, none
+}
+
+// hasKey refuses a key that is asked for and is not the table's, which would else stay in silence.
+func (t *Tree) hasKey(ctx context.Context, tableName string, asked []string) error {
+	if len(asked) == 0 {
+		return nil
+	}
+	schema, err := t.door.Schema(ctx, tableName, "")
+	if err != nil || schema == nil || len(schema.Key) == 0 || slices.Equal(schema.Key, asked) {
+		return err
+	}
+	return &otherKeyError{tableName, schema.Key}
+}
+
+// otherKeyError says that a table has its key already. It matches repo.ErrColumns, as in an import.
+type otherKeyError struct {
+	table string
+	key   []string
+}
+
+func (e *otherKeyError) Error() string {
+	return fmt.Sprintf("table %s has its key already: %s", e.table, strings.Join(e.key, ", "))
+}
+
+func (e *otherKeyError) Unwrap() error { return repo.ErrColumns }
+
+func (e *otherKeyError) Hint() string {
+	return "leave --key out, or make the table anew from the file: aergo sql 'DROP TABLE NAME', then aergo add FILE --key COLUMN"
 }

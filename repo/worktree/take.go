@@ -157,6 +157,9 @@ func (t *Tree) plan(ctx context.Context, p *plan, req Request) error {
 	if req.Table != "" && req.Table != p.Table {
 		return fmt.Errorf("%s: %w: it shows table %s", p.Path, ErrPath, p.Table)
 	}
+	if err := t.hasKey(ctx, p.Table, req.Key); err != nil {
+		return fmt.Errorf("%s: %w", p.Path, err)
+	}
 	if t.record.Files[p.Path] == nil && req.AsIs {
 		if err := t.adopt(ctx, p.Path, p.Table); err != nil {
 			return err

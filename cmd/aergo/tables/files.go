@@ -116,32 +116,13 @@ func (a Commands) add(ctx context.Context, files []string, req worktree.Request)
 				return err
 			}
 			for i := range taken {
-				if err := a.printTaken(&taken[i]); err != nil {
+				if err := a.printTaken(&taken[i], taken[i+1:]); err != nil {
 					return err
 				}
 			}
 			return nil
 		})
 	})
-}
-
-func (a Commands) printTaken(done *worktree.Taken) error {
-	if a.UI.JSON {
-		return a.UI.PrintJSON(done)
-	}
-	for _, n := range done.Notes {
-		a.UI.Note("%s", n)
-	}
-	a.noteGrown(done)
-	a.noteRenamed(done)
-	what := rowsChanged(done.Added, done.Changed, done.Removed)
-	if done.Made {
-		what = "new table " + done.Table + " of " + cli.Count(done.Added, "row", "")
-	}
-	if done.KeyFound {
-		what += "\n  its key is " + ui.Clean(done.Key[0]) + "; for another one: aergo undo, then aergo add FILE --key COLUMN"
-	}
-	return a.UI.Printf("%s: %s\n", done.Path, what)
 }
 
 func (a Commands) noteGrown(done *worktree.Taken) {
