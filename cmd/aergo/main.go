@@ -1,4 +1,4 @@
-// Command aergo is version control for shared ledgers.
+// Command aergo is version control for tables that several people change.
 //
 // Each command is a thin thing in a file of its own, in a package for its kind below this one: it
 // turns arguments into one call of the door, package aergo/repo, and what comes back into words or

@@ -19,7 +19,7 @@ import (
 )
 
 // welcome is what aergo says when it is asked nothing.
-const welcome = `aergo is version control for shared ledgers.
+const welcome = `aergo is version control for tables that several people change.
 
   aergo init                               make a repository here
   aergo put accounts ada balance=10        change a row
@@ -55,7 +55,7 @@ const (
 func newRoot(a *cli.App) *cobra.Command {
 	root := &cobra.Command{
 		Use:               "aergo",
-		Short:             "Version control for shared ledgers",
+		Short:             "Version control for tables that several people change",
 		SilenceErrors:     true,
 		SilenceUsage:      true,
 		Version:           cli.Version(),

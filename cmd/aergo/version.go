@@ -19,7 +19,9 @@ func newVersion(a *cli.App) *cobra.Command {
 	return &cobra.Command{
 		Use:   "version",
 		Short: "Print the version of this program",
-		Args:  cli.Wants(0, 0),
+		Long: `Print the version of this program: 0.3.0 for a release, and on the way there 0.3.0-dev, with
+the time and the hash of the commit that it was built from.`,
+		Args: cli.Wants(0, 0),
 		RunE: func(*cobra.Command, []string) error {
 			if a.UI.JSON {
 				out := versionJSON{Version: cli.Version(), Format: repo.FormatVersion}

@@ -7,7 +7,7 @@ import (
 
 // All delegates of a network must understand each other's blocks. So each candidate publishes the
 // newest edition of the rules that its program knows (branch.Edition). The row has the form of a
-// repository name, because the first release refuses rows that it does not know.
+// repository name, because aergo 0.1 refuses rows that it does not know.
 
 // editionName is the repository name of these rows. It resolves to no repository.
 const editionName = "aergo.edition"

@@ -7,7 +7,7 @@ import (
 )
 
 // The edition of a network is the lowest one that a candidate knows. Candidates that have published
-// none know the one of the first release.
+// none know the one of aergo 0.1.
 func TestEditionOfANetwork(t *testing.T) {
 	says := func(d *Directory, who, what string) {
 		d.names = append(d.names, Name{Identity: who, Name: editionName, Addresses: []string{what}})

@@ -15,7 +15,7 @@ const answersFile = "testdata/answers.txt"
 
 var answer = flag.Bool("answer", false, "answer the rules in "+answersFile+" that have no answer yet")
 
-// What rules have answered, and in how many steps, since the first release, they answer for ever:
+// What rules have answered, and in how many steps, since aergo 0.1, they answer for ever:
 // both are in blocks that everybody executes again, and both follow from SQLite. If this fails with
 // another version of go-sqlite3, that version cannot judge the past: see docs/dependencies.md.
 func TestRulesAnswerAsEver(t *testing.T) {

@@ -72,7 +72,7 @@ func fileKinds() []Kind {
 		{ID: "filetable.clash", Sentinel: filetable.ErrClash, Exit: ExitNo, Code: "exists", Hint: "give one of them another path, with aergo file cp and aergo file rm"},
 		{ID: "filetable.no-file", Sentinel: filetable.ErrNoFile, Exit: ExitNotFound, Code: "no-file", Hint: "aergo file ls lists the files"},
 		{ID: "contents.not-here", Sentinel: contents.ErrNotHere, Exit: ExitNotFound, Code: "not-here", Hint: "aergo file get, or aergo pull, brings it from a remote that has it; aergo file put stores it again"},
-		{ID: "remote.network-files", Sentinel: remote.ErrNetworkFiles, Exit: ExitNo, Code: "delegated", Hint: "try again when more of its delegates run this version; aergo network status lists them"},
+		{ID: "remote.network-files", Sentinel: remote.ErrNetworkFiles, Exit: ExitNo, Code: "delegated", Hint: "try again when more of its delegates run aergo 0.2 or later; aergo network status lists them"},
 		{ID: "contents.volume", Sentinel: contents.ErrVolume, Exit: ExitNo, Code: "volume", Hint: "aergo store volumes lists them; aergo store repair PLACE begins anew one that is lost or belongs to another copy"},
 		{ID: "contents.collected", Sentinel: contents.ErrCollected, Exit: ExitBusy, Code: "busy", Hint: "run the same command again: it goes on with what is missing"},
 		{ID: "files.path", Sentinel: worktree.ErrPath, Exit: ExitUsage, Code: "usage", Hint: "aergo import FILE --table TABLE reads a file from anywhere, once"},

@@ -77,7 +77,7 @@ func meanings() []meaning {
 		{CodeLacking, repo.ErrBeyond, ""},
 		{CodeLacking, repo.ErrLeftOut, ""},
 		{CodeNoContent, contents.ErrNotHere, "aergo file get brings what the files hold, if a remote has it; then push again"},
-		{CodeNoFiles, remote.ErrNetworkFiles, "try again when more of its delegates run this version"},
+		{CodeNoFiles, remote.ErrNetworkFiles, "try again when more of its delegates run aergo 0.2 or later"},
 		{CodeErased, redact.ErrErased, "aergo pull erases it here, too; then push again"},
 		{CodeVersion, ErrVersion, "use the same version of aergo on both sides"},
 		{CodeVersion, object.ErrLater, "use the version of aergo that made it, or a later one"},

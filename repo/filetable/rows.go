@@ -40,7 +40,7 @@ func (e notYet) Unwrap() error { return e.error }
 
 // Hint says what to do.
 func (notYet) Hint() string {
-	return "try again when all delegates run this version, which they say by themselves; a clone hears of it by aergo pull, with the next block"
+	return "try again when all delegates run aergo 0.2 or later, which they say by themselves; a clone hears of it by aergo pull, with the next block"
 }
 
 // fewRows is up to how many rows are edited as if each had been typed. More are executed as those of an import are, in portions.

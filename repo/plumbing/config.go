@@ -21,7 +21,7 @@ import (
 const FormatVersion = 3
 
 const (
-	// firstVersion is the version of a folder all of whose blocks are of edition 0. The first release reads
+	// firstVersion is the version of a folder all of whose blocks are of edition 0. aergo 0.1 reads
 	// no other.
 	firstVersion = 1
 	// editionVersion is the version of a folder with blocks of later editions, or with packs of version 2.

@@ -87,7 +87,7 @@ func (r *Repository) create(ctx context.Context, creation Creation) error {
 		return err
 	}
 	l := r.NewLedger(disk, dir)
-	if l.Edition > 0 { // the first release will not read the blocks either
+	if l.Edition > 0 { // aergo 0.1 will not read the blocks either
 		c.Version = editionVersion
 		r.SetConfig(c)
 		store.InColumns(w)

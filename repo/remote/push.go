@@ -31,7 +31,7 @@ func lackingPushError(r *plumbing.Repository, err error) error {
 	return fmt.Errorf("push: the remote lacks objects %w", plumbing.ErrBeyond)
 }
 
-// ofLaterVersion is in what the first release says of a block whose rules it does not know: to it the block is invalid.
+// ofLaterVersion is in what aergo 0.1 says of a block whose rules it does not know: to it the block is invalid.
 const ofLaterVersion = "is unknown to this version"
 
 // tooNew says that the other side cannot read the blocks of a push.

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Makes first.tar.gz with an aergo of the first release, commit 29aee63:
+# Makes first.tar.gz with aergo 0.1, commit 29aee63:
 #
 #	go test -c -o /tmp/first/aergo ./cmd/aergo     # there; the tests' program has a clock of its own
 #	testdata/releases/first.sh /tmp/first/aergo

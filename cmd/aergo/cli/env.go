@@ -6,7 +6,6 @@ import (
 	"io"
 	"os"
 	"path/filepath"
-	"runtime/debug"
 	"strings"
 	"time"
 
@@ -231,23 +230,6 @@ type Environment struct {
 	Edition    *uint64          // of the rules by which new blocks are made; nil is repo.NewEdition
 	// Arrive is called before a command knocks at a repository's door; nil in the program.
 	Arrive func(repository string)
-}
-
-// Version is what the build says: a tag, or the commit that it was built from.
-func Version() string {
-	info, ok := debug.ReadBuildInfo()
-	if !ok {
-		return "unknown"
-	}
-	if v := info.Main.Version; v != "" && v != "(devel)" {
-		return v
-	}
-	for _, s := range info.Settings {
-		if s.Key == "vcs.revision" && len(s.Value) >= 8 {
-			return "development " + s.Value[:8]
-		}
-	}
-	return "development"
 }
 
 // Address is what is kept of a repository's place: an absolute path, or a URL as it is.

@@ -125,7 +125,7 @@ func (l *ledgers) mergeCost(folder string, count int) time.Duration {
 // editionRuns is how often a merge is measured each time.
 const editionRuns = 5
 
-// BenchmarkMergeEditions compares merges by the rules of the first release with those of today.
+// BenchmarkMergeEditions compares merges by the rules of aergo 0.1 with those of 0.2.
 func BenchmarkMergeEditions(b *testing.B) {
 	defer debug.SetGCPercent(debug.SetGCPercent(400))
 	n, count := 1_000_000, 10_000
