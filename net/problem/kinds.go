@@ -255,6 +255,7 @@ func objectStoreKinds() []Kind {
 		{ID: "bucket.lost", Sentinel: bucket.ErrLost, Exit: ExitBusy, Code: "busy", Hint: "run it again"},
 		{ID: "bucket.conflict", Sentinel: bucket.ErrConflict, Exit: ExitBusy, Code: "busy", Hint: "run it again"},
 		{ID: "bucket.unclear", Sentinel: bucket.ErrUnclear, Exit: ExitNetwork, Code: "cut", Hint: "when the store answers again, aergo op log shows whether it happened"},
+		{ID: "bucket.busy", Sentinel: bucket.ErrBusy, Exit: ExitBusy, Code: "busy", Hint: "run it again; aergo store check tries whether the server takes writes"},
 		{ID: "bucket.refused", Sentinel: bucket.ErrRefused, Exit: ExitNotPermitted, Code: "denied", Hint: "aergo help object-stores tells where keys come from; putting and getting objects is all that has to be permitted"},
 		{ID: "bucket.damaged", Sentinel: bucket.ErrDamaged, Exit: ExitIntegrity, Code: "damaged", Hint: "has somebody else written there? a backup or a clone has the repository: aergo help object-stores"},
 		{ID: "bucket.absent", Sentinel: bucket.ErrAbsent, Exit: ExitIntegrity, Code: "damaged", Hint: "has somebody deleted objects there? a backup or a clone has the repository: aergo help object-stores"},

@@ -17,6 +17,7 @@ type Fault struct {
 	Lost   bool          // it does not arrive
 	Mute   bool          // it arrives, and its answer is lost
 	Repeat bool          // it arrives twice, and the second answer counts
+	Busy   bool          // it does not arrive, and is answered with 409
 }
 
 // Proxy stands before an object store.
@@ -67,6 +68,10 @@ func (p *Proxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	if fault.Lost {
 		panic(http.ErrAbortHandler)
+	}
+	if fault.Busy {
+		refuse(w, http.StatusConflict, "ConditionalRequestConflict")
+		return
 	}
 	if fault.Repeat {
 		if resp, err := p.pass(r, body); err == nil {

@@ -11,6 +11,9 @@ var (
 	ErrAbsent = errors.New("no such object")
 	// ErrRaced says that the condition of a write did not hold: somebody else was faster.
 	ErrRaced = errors.New("the object has changed")
+	// ErrBusy says that the server has turned a request away since another one for the object was under way.
+	// It says nothing about the condition of a write, or about whether the object is there.
+	ErrBusy = errors.New("the object store is busy with another request for the object")
 	// ErrUnchanged says that an object is still the one that the caller has.
 	ErrUnchanged = errors.New("the object has not changed")
 	// ErrRefused says that the server has understood a request and does not permit it.

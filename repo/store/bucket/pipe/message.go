@@ -70,7 +70,7 @@ type answer struct {
 func kinds() map[string]error {
 	return map[string]error{
 		"absent": bucket.ErrAbsent, "raced": bucket.ErrRaced, "unchanged": bucket.ErrUnchanged, "refused": bucket.ErrRefused, "silent": bucket.ErrSilent,
-		"address": bucket.ErrAddress,
+		"address": bucket.ErrAddress, "busy": bucket.ErrBusy,
 	}
 }
 

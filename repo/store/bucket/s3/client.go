@@ -12,6 +12,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math/rand/v2"
 	"net/http"
 	"net/url"
 	"path"
@@ -33,6 +34,7 @@ type Client struct {
 	at     bucket.Address
 	region string
 	usage  *counter
+	pause  time.Duration // before a write is first repeated that the server was too busy for
 }
 
 var _ bucket.Objects = (*Client)(nil)
@@ -44,6 +46,10 @@ const (
 	usualRegion = "us-east-1"
 	// tries is how often the client itself repeats a request. The caller does so, too.
 	tries = 3
+	// busyTries is how often a write is sent that the server answers with 409. The pauses between them double
+	// from firstPause on, and add up to about a second.
+	busyTries  = 8
+	firstPause = 10 * time.Millisecond
 )
 
 // Open returns a place in an object store. It asks the server nothing.
@@ -72,7 +78,7 @@ func Open(at bucket.Address) (*Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Client{core: core, at: at, region: region, usage: usage}, nil
+	return &Client{core: core, at: at, region: region, usage: usage, pause: firstPause}, nil
 }
 
 // Usage returns how many requests were made, those included that were repeated, and the bytes of their bodies.
@@ -184,7 +190,23 @@ func (c *Client) Replace(ctx context.Context, name, tag string, data []byte) (st
 	return c.put(ctx, name, data, opts)
 }
 
+// put writes an object on a condition. The answer 409 stores nothing and leaves open whether the condition
+// holds, so the write is sent again until the server decides.
 func (c *Client) put(ctx context.Context, name string, data []byte, opts minio.PutObjectOptions) (string, error) {
+	for try, pause := 1, c.pause; ; try, pause = try+1, 2*pause {
+		tag, err := c.putOnce(ctx, name, data, opts)
+		if !errors.Is(err, bucket.ErrBusy) || try == busyTries {
+			return tag, err
+		}
+		select {
+		case <-time.After(pause/2 + rand.N(pause/2+1)): // writers that have collided must not stay in step
+		case <-ctx.Done():
+			return "", ctx.Err()
+		}
+	}
+}
+
+func (c *Client) putOnce(ctx context.Context, name string, data []byte, opts minio.PutObjectOptions) (string, error) {
 	ctx, cancel := bucket.Within(ctx, int64(len(data)))
 	defer cancel()
 	info, err := c.core.PutObject(ctx, c.at.Bucket, c.key(name), bytes.NewReader(data), int64(len(data)), "", "", opts)
@@ -265,8 +287,10 @@ func (c *Client) explain(name string, err error) error {
 		return fmt.Errorf("%s: %w: %w", at, bucket.ErrSilent, reason(err))
 	case http.StatusNotModified:
 		return fmt.Errorf("%s: %w", at, bucket.ErrUnchanged)
-	case http.StatusPreconditionFailed, http.StatusConflict:
+	case http.StatusPreconditionFailed:
 		return fmt.Errorf("%s: %w", at, bucket.ErrRaced)
+	case http.StatusConflict:
+		return fmt.Errorf("%s: %w: %s", at, bucket.ErrBusy, said)
 	case http.StatusNotFound:
 		if answer.Code == minio.NoSuchBucket {
 			return fmt.Errorf("%w: there is no bucket %s", bucket.ErrRefused, c.at.Bucket)
