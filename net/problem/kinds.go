@@ -18,6 +18,7 @@ import (
 	"aergo/contract/sql"
 	"aergo/contract/table"
 	"aergo/contract/table/format"
+	"aergo/contract/table/format/sqlite"
 	"aergo/contract/value"
 	"aergo/merge"
 	"aergo/net/peer"
@@ -137,6 +138,7 @@ func usageKinds() []Kind {
 		{ID: "format.foreign", Sentinel: format.ErrForeign, Exit: ExitUsage, Code: "syntax", Hint: "unpack it, or save it as XLSX, ODS or CSV in the program that made it: soffice --convert-to xlsx FILE"},
 		{ID: "format.format", Sentinel: format.ErrFormat, Exit: ExitUsage, Code: "syntax", Hint: "--format says how a file is read; aergo import --help lists the formats"},
 		{ID: "format.refused", Sentinel: format.ErrRefused, Exit: ExitUsage, Code: "type", Hint: "write it in another format: --format jsonl holds every table"},
+		{ID: "sqlite.locked", Sentinel: sqlite.ErrLocked, Exit: ExitBusy, Code: "busy", Hint: "run it again when that program has ended its transaction, or has closed the file; fuser FILE shows which it is"},
 		{ID: "format.sheet", Sentinel: format.ErrSheet, Exit: ExitUsage, Code: "syntax", Hint: "--sheet NAME says which table of the file is meant"},
 		{ID: "format.decimal", Sentinel: format.ErrDecimal, Exit: ExitUsage, Code: "syntax", Hint: "--decimal . or --decimal , says which it is; --type COLUMN=text keeps such cells as they are"},
 		{ID: "format.syntax", Sentinel: format.ErrSyntax, Exit: ExitUsage, Code: "syntax", Hint: input},

@@ -83,9 +83,9 @@ func writeThrough(path string, fn func(io.Writer) error) error {
 }
 
 // isDescriptor says whether a path names an open file of a process, as /dev/stdout does. Such a file
-// belongs to whoever has opened it.
+// belongs to whoever has opened it. /dev/shm is a folder of ordinary files.
 func isDescriptor(path string) bool {
-	return strings.HasPrefix(path, "/dev/") || strings.HasPrefix(path, "/proc/")
+	return strings.HasPrefix(path, "/dev/") && !strings.HasPrefix(path, "/dev/shm/") || strings.HasPrefix(path, "/proc/")
 }
 
 // maxLinks is how many links may lead to each other.

@@ -40,8 +40,9 @@ func (a Commands) Export() *cobra.Command {
 columns first. json is one array of plain rows, jsonl has a line {"key":K,"fields":{...}}
 for each row, which import reads. What CSV cannot tell apart, a missing field, null
 and an empty text, JSON can. xlsx and sqlite write one sheet or table of a file, and keep the
-others; sqlite takes several tables at once, and all if none is named. The file appears whole
-or not at all.`,
+others; sqlite takes several tables at once, and all if none is named. The file is written whole
+or not at all. In a database that is there, the rows that differ are changed by key, in one
+transaction, also while another program has it open.`,
 		Example: `  aergo export accounts -o accounts.csv
   aergo export accounts -o books.xlsx
   aergo export accounts --at v1 --format jsonl | grep vip
@@ -106,23 +107,7 @@ func (a Commands) export(ctx context.Context, o exportOptions) error {
 		if err != nil {
 			return err
 		}
-		var n uint64
-		before, err := fileBefore(path)
-		if err != nil {
-			return err
-		}
-		if before != nil {
-			defer before.Close()
-		}
-		write := func(w io.Writer) error {
-			n, err = exportTo(ctx, r, w, before, o)
-			return err
-		}
-		o.stated = cli.Replaceable(path)
-		if err = cli.WriteFile(path, write); o.stated && errors.Is(err, format.ErrNoColumn) {
-			o.stated = false
-			err = cli.WriteFile(path, write)
-		}
+		n, err := a.exportFile(ctx, r, path, o)
 		if err != nil {
 			return err
 		}
@@ -132,6 +117,34 @@ func (a Commands) export(ctx context.Context, o exportOptions) error {
 		}
 		return a.UI.Printf("Wrote %s of %s to %s\n", cli.Count(n, "row", ""), o.table, o.output)
 	})
+}
+
+// exportFile writes the table to a file, and returns how many rows it has.
+func (a Commands) exportFile(ctx context.Context, r repo.Door, path string, o exportOptions) (n uint64, err error) {
+	if db := formats.DatabaseNamed(o.format); db != nil {
+		counts, err := a.updateDatabase(ctx, r, db, path, []string{o.table}, o)
+		if err != nil {
+			return 0, err
+		}
+		return counts[0], nil
+	}
+	before, err := fileBefore(path)
+	if err != nil {
+		return 0, err
+	}
+	if before != nil {
+		defer before.Close()
+	}
+	write := func(w io.Writer) error {
+		n, err = exportTo(ctx, r, w, before, o)
+		return err
+	}
+	o.stated = cli.Replaceable(path)
+	if err = cli.WriteFile(path, write); o.stated && errors.Is(err, format.ErrNoColumn) {
+		o.stated = false
+		err = cli.WriteFile(path, write)
+	}
+	return n, err
 }
 
 // fileBefore opens the file that will be written anew, nil if there is none.

@@ -3,6 +3,7 @@ package tables
 import (
 	"context"
 	"errors"
+	"io"
 	"os"
 	"strings"
 
@@ -386,7 +387,7 @@ func (a Commands) exported(ctx context.Context, r repo.Door, path string, o expo
 
 // importSince imports what a file has other than the revision that it was written from, and says whether that is
 // known.
-func (a Commands) importSince(ctx context.Context, r repo.Door, o importOptions) (done repo.Imported, known bool, err error) {
+func (a Commands) importSince(ctx context.Context, r repo.Door, in io.Reader, o importOptions) (done repo.Imported, known bool, err error) {
 	file := o.files[0]
 	path, err := a.Path(file)
 	if err != nil || len(o.files) > 1 || file == "-" || o.Format == "" {
@@ -403,6 +404,9 @@ func (a Commands) importSince(ctx context.Context, r repo.Door, o importOptions)
 		if _, err := r.Resolve(ctx, base); err != nil && o.base == "" {
 			known = false // its block is gone
 			return nil
+		}
+		if copied, ok := in.(snapshot); ok {
+			path = copied.Name()
 		}
 		data, err := os.ReadFile(path)
 		if err != nil {

@@ -132,13 +132,13 @@ func (a Commands) importFile(ctx context.Context, o importOptions) error {
 		return err
 	}
 	return a.WithRepository(ctx, func(r repo.Door) error {
-		in, err := a.importInput(&o)
+		in, err := a.importInput(ctx, &o)
 		if err != nil {
 			return err
 		}
 		defer in.Close()
 		a.CollectAt(cli.ThriftyGCPercent)
-		done, known, err := a.importSince(ctx, r, o)
+		done, known, err := a.importSince(ctx, r, in, o)
 		if err == nil && !known {
 			done, err = r.Import(ctx, in, o.ImportRequest)
 		}
@@ -162,13 +162,13 @@ func (a Commands) fits(files []string) error {
 }
 
 // importInput opens the file, or all of them one after the other.
-func (a Commands) importInput(o *importOptions) (io.ReadCloser, error) {
+func (a Commands) importInput(ctx context.Context, o *importOptions) (io.ReadCloser, error) {
 	if len(o.files) == 1 {
 		var err error
 		if o.Format, err = fileFormat(o.Format, o.files[0], ""); err != nil {
 			return nil, err
 		}
-		return a.Input(o.files[0])
+		return a.committed(ctx, o.files[0], o.Format)
 	}
 	all := &inputs{}
 	var readers []io.Reader
@@ -176,7 +176,7 @@ func (a Commands) importInput(o *importOptions) (io.ReadCloser, error) {
 		f, err := fileFormat(o.Format, name, "")
 		var in io.ReadCloser
 		if err == nil {
-			in, err = a.Input(name)
+			in, err = a.committed(ctx, name, f)
 		}
 		if err == nil {
 			all.open = append(all.open, in)

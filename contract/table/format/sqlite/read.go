@@ -103,9 +103,9 @@ func query(db *sqlite3.Conn, sql string, fn func(*sqlite3.Stmt) error) error {
 	return nil
 }
 
-// tables returns the names of all tables.
+// tables returns the names of all tables but virtual ones, which cannot be read without their modules.
 func tables(db *sqlite3.Conn) (names []string, err error) {
-	err = query(db, `SELECT name FROM sqlite_schema WHERE type = 'table' AND name NOT LIKE 'sqlite\_%' ESCAPE '\' ORDER BY rowid`, func(st *sqlite3.Stmt) error {
+	err = query(db, `SELECT name FROM sqlite_schema WHERE type = 'table' AND rootpage > 0 AND name NOT LIKE 'sqlite\_%' ESCAPE '\' ORDER BY rowid`, func(st *sqlite3.Stmt) error {
 		names = append(names, st.ColumnText(0))
 		return nil
 	})

@@ -1,222 +1,225 @@
 package sqlite
 
 import (
+	"context"
+	"errors"
 	"io"
-	"slices"
-	"strconv"
-	"strings"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"time"
 
 	"github.com/ncruces/go-sqlite3"
-	"github.com/ncruces/go-sqlite3/ext/serdes"
 
 	"aergo/contract/table/format"
-	"aergo/contract/value"
 )
 
-// NewWriter implements format.Format. It writes a new database, or tables of the one that was there. The writer has a
-// method Next, too.
+// ErrLocked is wrapped when another program keeps a database from being read or changed.
+var ErrLocked = errors.New("another program has locked the database")
+
+// Updated says what an update has done to a table.
+type Updated struct {
+	Rows                    uint64 // that it has now
+	Added, Changed, Removed uint64
+	Created                 bool
+	Notes                   []string // for people
+}
+
+// Update gives tables of the database at a path the rows of the outputs, all of them or none. It makes the
+// file and the tables that are not there, and leaves all else as it is.
+func (Format) Update(ctx context.Context, path string, tables ...format.Output) ([]Updated, error) {
+	return update(ctx, path, patience, tables)
+}
+
+func update(ctx context.Context, path string, wait time.Duration, tables []format.Output) (all []Updated, err error) {
+	isNew, err := create(path)
+	if err != nil {
+		return nil, err
+	}
+	tx := &transaction{}
+	defer func() {
+		tx.close()
+		if errors.Is(err, sqlite3.IOERR) || errors.Is(err, sqlite3.FULL) {
+			// After such an error SQLite leaves it to the next connection to play the journal back.
+			if db, err := connect(context.WithoutCancel(ctx), path, 0, sqlite3.OPEN_READWRITE); err == nil {
+				_ = db.Close()
+			}
+		}
+		if err = explain(ctx, path, err); err != nil && isNew && !errors.Is(err, ErrLocked) {
+			removeEmpty(path)
+		}
+	}()
+	defer contain(&err)
+	if err := tx.begin(ctx, path, wait, "EXTRA"); err != nil {
+		return nil, err
+	}
+	for _, t := range tables {
+		if err := tx.open(t); err != nil {
+			return nil, err
+		}
+		if err := t.Rows(tx.table.add); err != nil {
+			return nil, err
+		}
+		done, err := tx.finish()
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, done)
+	}
+	return all, tx.commit()
+}
+
+// create makes an empty file if there is none, and says so. A new database is not written elsewhere and
+// renamed: SQLite has to see it empty to discard the journals that one of the same name has left.
+func create(path string) (isNew bool, err error) {
+	if _, err := os.Stat(path); !errors.Is(err, fs.ErrNotExist) {
+		return false, err
+	}
+	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE, 0o644)
+	if err != nil {
+		return false, err
+	}
+	return true, f.Close()
+}
+
+// removeEmpty removes a file that create has made, unless another program has written to it since.
+func removeEmpty(path string) {
+	path, err := filepath.EvalSymlinks(path)
+	if err != nil {
+		return
+	}
+	if info, err := os.Stat(path); err == nil && info.Size() == 0 && !hasLog(path) {
+		_ = os.Remove(path)
+	}
+}
+
+// transaction changes tables of a database, one after the other.
+type transaction struct {
+	db      *sqlite3.Conn
+	table   *table            // that is being written
+	written map[string]string // the names of tables, by what SQLite makes of them
+	watched []string          // tables whose references were checked before anything changed
+}
+
+func (tx *transaction) begin(ctx context.Context, path string, wait time.Duration, synchronous string) (err error) {
+	if err := checkKind(path); err != nil {
+		return err
+	}
+	if tx.db, err = connect(ctx, path, wait, sqlite3.OPEN_READWRITE); err != nil {
+		return err
+	}
+	if _, err := tx.db.Config(sqlite3.DBCONFIG_ENABLE_TRIGGER, false); err != nil {
+		return err
+	}
+	tx.written = map[string]string{}
+	// The lock is exclusive from the start: while a reader is in the way, changed pages would pile up in memory.
+	return tx.db.Exec("PRAGMA foreign_keys = OFF; PRAGMA temp_store = FILE; PRAGMA synchronous = " + synchronous + "; BEGIN EXCLUSIVE")
+}
+
+// open begins a table, whose rows follow.
+func (tx *transaction) open(t format.Output) error {
+	name := t.Sheet
+	if name == "" {
+		name = t.Table
+	}
+	if other, ok := tx.written[folded(name)]; ok && other != name {
+		return refused(name, "SQLite takes it for table %s", other)
+	}
+	tx.written[folded(name)] = name
+	columns, err := t.Columns()
+	if err != nil {
+		return err
+	}
+	tx.table = &table{db: tx.db, name: name}
+	return tx.table.refusal(tx.table.open(columns))
+}
+
+// finish gives the table the rows that have been added.
+func (tx *transaction) finish() (Updated, error) {
+	t := tx.table
+	err := t.finish(func() error { return tx.watch(t.name) })
+	return t.done, t.refusal(err)
+}
+
+func (tx *transaction) commit() error {
+	if err := tx.checkReferences(); err != nil {
+		return err
+	}
+	return tx.db.Exec("COMMIT")
+}
+
+// close takes back what is not committed. If that fails, the journal stays for whoever opens the file next.
+func (tx *transaction) close() {
+	if tx.db == nil {
+		return
+	}
+	var ignored error
+	defer contain(&ignored)
+	tx.db.SetInterrupt(context.Background())
+	if tx.table != nil {
+		_ = tx.table.insert.Close()
+	}
+	_ = tx.db.Close()
+}
+
+// NewWriter implements format.Format. The database is made in a temporary file, and copied when it is whole.
 func (Format) NewWriter(out io.Writer, t format.Output) (format.RowWriter, error) {
-	db, err := sqlite3.Open(":memory:")
+	f, err := scratch()
 	if err != nil {
 		return nil, err
 	}
-	w := &writer{out: out, db: db}
-	if t.Before != nil && t.Before.Size() > 0 {
-		err = w.restore(t.Before)
+	w := &writer{out: out, file: f}
+	if t.Before != nil {
+		_, w.err = io.Copy(f, t.Before)
 	}
-	if err == nil {
-		err = db.Exec("BEGIN")
-	}
-	if err == nil {
-		err = w.begin(t)
-	}
-	if err != nil {
-		_ = db.Close()
-		return nil, err
+	w.do(func() error { return w.tx.begin(context.Background(), f.Name(), 0, "OFF") })
+	w.do(func() error { return w.tx.open(t) })
+	if w.err != nil {
+		return nil, w.Close()
 	}
 	return w, nil
 }
 
 type writer struct {
-	out     io.Writer
-	db      *sqlite3.Conn
-	insert  *sqlite3.Stmt
-	columns []format.Column
-	values  *format.Values
-	err     error
+	out  io.Writer
+	file *os.File // nil when the writer is closed
+	tx   transaction
+	err  error
 }
 
-// Next begins another table behind the rows of the one before. Of t, what is about the file does not count.
-func (w *writer) Next(t format.Output) error {
+// do takes a step, unless an earlier one has failed.
+func (w *writer) do(step func() error) {
+	defer contain(&w.err)
 	if w.err == nil {
-		w.err = w.insert.Close()
-	}
-	if w.err == nil {
-		w.err = w.begin(t)
-	}
-	return w.err
-}
-
-// begin begins a table.
-func (w *writer) begin(t format.Output) (err error) {
-	if w.columns, err = t.Columns(); err != nil {
-		return err
-	}
-	if w.values, err = format.NewValues(w.columns); err != nil {
-		return err
-	}
-	name := t.Sheet
-	if name == "" {
-		name = t.Table
-	}
-	return w.prepare(name)
-}
-
-// restore takes over the database that was there.
-func (w *writer) restore(before *io.SectionReader) error {
-	all, err := io.ReadAll(before)
-	if err != nil {
-		return err
-	}
-	if !(Format{}).Begins(all) {
-		return format.Because(format.ErrFormat, "the file that is there is no database")
-	}
-	if err := serdes.Deserialize(w.db, "main", all); err != nil {
-		return damaged(err)
-	}
-	if _, err := w.db.Config(sqlite3.DBCONFIG_ENABLE_TRIGGER, false); err != nil {
-		return err
-	}
-	return nil
-}
-
-// declared is the type that a column is made with. Numbers with decimals have none, so that what is
-// stored is not rounded.
-func declared(t value.Type) string {
-	switch t {
-	case value.TypeInteger:
-		return " INTEGER"
-	case value.TypeText, value.TypeList:
-		return " TEXT"
-	case value.TypeBool:
-		return " BOOLEAN"
-	case value.TypeBytes:
-		return " BLOB"
-	}
-	return ""
-}
-
-// prepare makes the table, or empties the one that is there and gives it the columns that it lacks.
-func (w *writer) prepare(name string) error {
-	there, err := columnsOf(w.db, name)
-	if err != nil {
-		return err
-	}
-	table := sqlite3.QuoteIdentifier(name)
-	var defined, quoted, keys, change []string
-	for _, c := range w.columns {
-		id := sqlite3.QuoteIdentifier(c.Name)
-		quoted = append(quoted, id)
-		defined = append(defined, id+declared(c.Type))
-		if c.Key {
-			keys = append(keys, id)
-		}
-		if !slices.ContainsFunc(there, func(old column) bool { return strings.EqualFold(old.name, c.Name) }) {
-			change = append(change, "ALTER TABLE "+table+" ADD COLUMN "+id+declared(c.Type))
+		if err := step(); err != nil {
+			w.err = explain(context.Background(), w.file.Name(), err)
 		}
 	}
-	if len(there) == 0 {
-		change = []string{"CREATE TABLE " + table + " (" + strings.Join(defined, ", ") + ", PRIMARY KEY (" + strings.Join(keys, ", ") + "))"}
-	} else {
-		change = append(change, "DELETE FROM "+table)
-	}
-	for _, sql := range change {
-		if err := w.db.Exec(sql); err != nil {
-			return format.Because(format.ErrRefused, "table %s: %v", name, err)
-		}
-	}
-	marks := strings.TrimSuffix(strings.Repeat("?, ", len(quoted)), ", ")
-	w.insert, _, err = w.db.Prepare("INSERT INTO " + table + " (" + strings.Join(quoted, ", ") + ") VALUES (" + marks + ")")
-	return err
 }
 
 // WriteRow implements format.RowWriter.
 func (w *writer) WriteRow(tuple, row []byte) error {
-	if w.err != nil {
-		return w.err
-	}
-	all, err := w.values.Of(tuple, row)
-	for i, enc := range all {
-		if err == nil {
-			err = w.bind(tuple, i, enc)
-		}
-	}
-	if err == nil {
-		if err = w.insert.Exec(); err != nil {
-			err = format.Refuse(tuple, w.columns[0].Name, "%v", err)
-		}
-	}
-	w.err = err
-	return err
-}
-
-// bind gives the statement a value. Numbers that SQLite would round are refused: a text may become a
-// number by the type that its column has there.
-func (w *writer) bind(tuple []byte, column int, enc []byte) error {
-	st, i := w.insert, column+1
-	plain := string(value.AppendPlain(nil, enc))
-	switch value.KindOf(enc) {
-	case value.KindInvalid, value.KindAbsent, value.KindNull:
-		return st.BindNull(i)
-	case value.KindBool:
-		return st.BindBool(i, plain == "true")
-	case value.KindBytes:
-		b, _ := value.AsBytes(enc)
-		if b == nil {
-			return st.BindZeroBlob(i, 0)
-		}
-		return st.BindBlob(i, b)
-	case value.KindInteger, value.KindDecimal:
-		if n, err := strconv.ParseInt(plain, 10, 64); err == nil {
-			return st.BindInt64(i, n)
-		}
-		if n, err := strconv.ParseFloat(plain, 64); err == nil && keeps(n, enc) {
-			return st.BindFloat(i, n)
-		}
-	}
-	if _, isNumber := value.AsNumber(enc); isNumber {
-		return format.Refuse(tuple, w.columns[column].Name, "%s would be rounded", plain)
-	}
-	return st.BindText(i, plain)
-}
-
-// keeps says whether a floating-point number is read as the same value again.
-func keeps(n float64, enc []byte) bool {
-	back, err := value.ParsePlain(nil, value.TypeDecimal, strconv.AppendFloat(nil, n, 'f', -1, 64))
-	return err == nil && value.Equal(back, enc)
+	w.do(func() error { return w.tx.table.add(tuple, row) })
+	return w.err
 }
 
 // Close implements format.RowWriter.
 func (w *writer) Close() error {
-	if w.db == nil {
+	if w.file == nil {
 		return w.err
 	}
-	closing := w.insert.Close()
-	if w.err == nil {
-		w.err = closing
-	}
-	if w.err == nil {
-		w.err = w.db.Exec("COMMIT")
-	}
-	if w.err == nil {
-		var all []byte
-		if all, w.err = serdes.Serialize(w.db, "main"); w.err == nil {
-			_, w.err = w.out.Write(all)
+	w.do(func() error { _, err := w.tx.finish(); return err })
+	w.do(w.tx.commit)
+	w.tx.close()
+	w.do(func() error {
+		if _, err := w.file.Seek(0, io.SeekStart); err != nil {
+			return err
 		}
-	}
-	if err := w.db.Close(); w.err == nil {
-		w.err = err
-	}
-	w.db = nil
+		_, err := io.Copy(w.out, w.file)
+		return err
+	})
+	_ = w.file.Close()
+	_ = os.Remove(w.file.Name())
+	w.file = nil
 	return w.err
 }

@@ -1,0 +1,110 @@
+package tables
+
+import (
+	"context"
+	"errors"
+	"io"
+	"os"
+	"path/filepath"
+
+	"aergo/cmd/aergo/cli"
+	"aergo/contract/table/format"
+	"aergo/contract/table/formats"
+	"aergo/repo"
+)
+
+// updateDatabase writes tables into the database at a path, and returns how many rows each has.
+func (a Commands) updateDatabase(ctx context.Context, r repo.Door, db formats.Database, path string, names []string, o exportOptions) ([]uint64, error) {
+	update := func(path string) ([]formats.Updated, error) {
+		var tables []format.Output
+		for _, o.table = range names {
+			_, t := outputOf(ctx, r, o)
+			// What is wrong with a table is found before the database is locked.
+			columns, err := t.Columns()
+			if err != nil {
+				return nil, err
+			}
+			t.Columns = func() ([]format.Column, error) { return columns, nil }
+			tables = append(tables, t)
+		}
+		return db.Update(ctx, path, tables...)
+	}
+	var all []formats.Updated
+	var err error
+	if o.stated = cli.Replaceable(path); !o.stated {
+		err = throughScratch(path, func(scratch string) (err error) {
+			all, err = update(scratch)
+			return err
+		})
+	} else if all, err = update(path); errors.Is(err, format.ErrNoColumn) {
+		o.stated = false
+		all, err = update(path)
+	}
+	if err != nil {
+		return nil, err
+	}
+	var counts []uint64
+	for i, done := range all {
+		counts = append(counts, done.Rows)
+		name := cli.NonEmpty(o.sheet, names[i])
+		if !done.Created {
+			a.UI.Note("table %s: %s added, %s changed, %s removed", name, cli.Count(done.Added, "row", ""), cli.Number(done.Changed), cli.Number(done.Removed))
+		}
+		for _, note := range done.Notes {
+			a.UI.Note("table %s: %s", name, note)
+		}
+	}
+	return counts, nil
+}
+
+// throughScratch has fn make a file, and copies it into a pipe or a device.
+func throughScratch(path string, fn func(scratch string) error) error {
+	folder, err := os.MkdirTemp("", "aergo-")
+	if err != nil {
+		return err
+	}
+	defer func() { _ = os.RemoveAll(folder) }()
+	scratch := filepath.Join(folder, "export")
+	if err := fn(scratch); err != nil {
+		return err
+	}
+	f, err := os.Open(scratch)
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	return cli.WriteFile(path, func(w io.Writer) error {
+		_, err := io.Copy(w, f)
+		return err
+	})
+}
+
+// committed opens a file that is imported. Of a database that is in use, or whose program has crashed, it
+// opens a copy of what is committed.
+func (a Commands) committed(ctx context.Context, name, formatName string) (io.ReadCloser, error) {
+	db := formats.DatabaseNamed(cli.NonEmpty(formatName, "sqlite")) // a database may have any name
+	if db == nil || name == "-" {
+		return a.Input(name)
+	}
+	path, err := a.Path(name)
+	if err != nil {
+		return nil, err
+	}
+	copied, err := db.Snapshot(ctx, path)
+	if err != nil {
+		return nil, err
+	}
+	if copied == "" {
+		return a.Input(name)
+	}
+	f, err := os.Open(copied)
+	if err != nil {
+		return nil, errors.Join(err, os.Remove(copied))
+	}
+	return snapshot{f}, nil
+}
+
+// snapshot is a temporary file, which goes when it is closed.
+type snapshot struct{ *os.File }
+
+func (s snapshot) Close() error { return errors.Join(s.File.Close(), os.Remove(s.Name())) }

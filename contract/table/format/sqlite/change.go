@@ -1,0 +1,233 @@
+package sqlite
+
+import (
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+
+	"github.com/ncruces/go-sqlite3"
+)
+
+// In the statements here, o is a row of the database's table and n one of "fresh". Each of them reads o in one
+// pass and looks n up, so the table needs no index on the key. The temporary table "found" has the numbers of
+// the rows of "fresh" that are in the table already. OR ABORT overrules what a table says about conflicts,
+// which may be to drop rows in silence.
+
+func old(_ int, f field) string { return "o." + sqlite3.QuoteIdentifier(f.Name) }
+
+// sameKey is the condition for two rows with one key. Texts are compared exactly, whatever the column says.
+func (t *table) sameKey() string {
+	return t.list(" AND ", keyField, func(i int, f field) string { return fmt.Sprintf("n.c%d = %s COLLATE BINARY", i, old(i, f)) })
+}
+
+// sameCell is the condition under which a cell stays. The number of a row is the database's to give, if
+// there is no value for it.
+func (t *table) sameCell(i int, f field) string {
+	if f.stored == t.alias {
+		return fmt.Sprintf("coalesce(n.c%d = %s, 1)", i, old(i, f))
+	}
+	return fmt.Sprintf("n.c%d IS %s COLLATE BINARY", i, old(i, f))
+}
+
+// differs is the condition for two rows with other cells. A list nests less deeply than AND, of which
+// SQLite takes a thousand.
+func (t *table) differs() string {
+	return "0 IN (" + t.list(", ", otherField, t.sameCell) + ")"
+}
+
+// cell is what a cell becomes. One that is equal stays as it is stored: 1.0 does not become 1.
+func (t *table) cell(i int, f field) string {
+	return fmt.Sprintf("iif(%s, %s, n.c%d)", t.sameCell(i, f), old(i, f), i)
+}
+
+// finish changes the rows that differ. It calls before ahead of the first change.
+func (t *table) finish(before func() error) error {
+	if err := t.insert.Close(); err != nil || t.done.Created {
+		t.done.Added = t.done.Rows
+		return err
+	}
+	if err := t.compare(); err != nil {
+		return err
+	}
+	if t.done.Added+t.done.Changed+t.done.Removed > 0 {
+		if err := before(); err != nil {
+			return err
+		}
+		if err := t.apply(); err != nil {
+			return err
+		}
+	}
+	return t.db.Exec("DROP TABLE temp.fresh; DROP TABLE temp.found")
+}
+
+// compare finds the rows that are there, and counts what has to change.
+func (t *table) compare() error {
+	var all, keyless int64
+	err := each(t.db, "SELECT count(*), count(*) FILTER (WHERE "+t.list(" IS NULL OR ", keyField, old)+" IS NULL) FROM "+t.in()+" AS o",
+		func(st *sqlite3.Stmt) { all, keyless = st.ColumnInt64(0), st.ColumnInt64(1) })
+	if err != nil {
+		return err
+	}
+	key := t.list(", ", keyField, func(_ int, f field) string { return f.Name })
+	if keyless > 0 {
+		return refused(t.name, "rows in the database have null in the key, %s", key)
+	}
+	err = t.db.Exec("CREATE TABLE temp.found (row INTEGER PRIMARY KEY, differs); " +
+		"INSERT INTO temp.found SELECT n.rowid, " + t.differs() + " FROM " + t.in() + " AS o CROSS JOIN temp.fresh AS n ON " + t.sameKey())
+	if errors.Is(err, sqlite3.CONSTRAINT) {
+		return refused(t.name, "several rows in the database have the same key, %s", key)
+	}
+	if err != nil {
+		return err
+	}
+	return each(t.db, "SELECT count(*), sum(differs) FROM temp.found", func(st *sqlite3.Stmt) {
+		found := uint64(st.ColumnInt64(0))
+		t.done.Added, t.done.Changed, t.done.Removed = t.done.Rows-found, uint64(st.ColumnInt64(1)), uint64(all)-found
+	})
+}
+
+// apply removes rows, changes some and adds others: in this order values that are unique are free in time.
+func (t *table) apply() error {
+	highest, err := t.highest()
+	if err != nil {
+		return err
+	}
+	if t.done.Removed > 0 {
+		if err := t.db.Exec("DELETE FROM " + t.in() + " AS o WHERE NOT EXISTS (SELECT 1 FROM temp.fresh AS n WHERE " + t.sameKey() + ")"); err != nil {
+			return err
+		}
+	}
+	if t.done.Changed > 0 {
+		if err := t.change(); err != nil {
+			return err
+		}
+	}
+	if err := t.addNew(highest); err != nil {
+		return err
+	}
+	triggers, err := texts(t.db, "SELECT name FROM main.sqlite_schema WHERE type = 'trigger' AND tbl_name = "+sqlite3.Quote(t.name)+" COLLATE NOCASE")
+	if len(triggers) > 0 {
+		t.note("its triggers did not run: %s", strings.Join(triggers, ", "))
+	}
+	return err
+}
+
+func (t *table) change() error {
+	names := t.list(", ", otherField, func(_ int, f field) string { return sqlite3.QuoteIdentifier(f.Name) })
+	other := " FROM temp.fresh AS n WHERE " + t.sameKey()
+	changed := " WHERE EXISTS (SELECT 1" + other + " AND " + t.differs() + ")"
+	set := " AS o SET (" + names + ") = (SELECT " + t.list(", ", otherField, t.cell) + other + ")"
+	err := t.db.Exec("UPDATE OR ABORT " + t.in() + set + changed)
+	if !errors.Is(err, sqlite3.CONSTRAINT) && !errors.Is(err, sqlite3.MISMATCH) || t.db.GetAutocommit() {
+		return err
+	}
+	// SQLite checks each row as it changes, so rows cannot swap values that are unique. They are taken out,
+	// and put back with their numbers and all their cells. What still fails then has a key to name.
+	var into, cells, kept []string
+	keep := func(name, cell string) {
+		into, cells, kept = append(into, name), append(cells, cell), append(kept, fmt.Sprint("c", len(kept)))
+	}
+	if t.alias < 0 && t.rowid != "" {
+		keep(t.rowid, "o."+t.rowid)
+	}
+	for at, c := range t.stored {
+		name := sqlite3.QuoteIdentifier(c.name)
+		if i := slices.IndexFunc(t.fields, func(f field) bool { return f.stored == at }); i >= 0 {
+			keep(name, t.cell(i, t.fields[i]))
+		} else if !c.isComputed {
+			keep(name, "o."+name)
+		}
+	}
+	err = t.db.Exec("CREATE TABLE temp.moved (row INTEGER PRIMARY KEY, " + strings.Join(kept, ", ") + "); " +
+		"INSERT INTO temp.moved SELECT n.rowid, " + strings.Join(cells, ", ") + " FROM " + t.in() + " AS o " +
+		"CROSS JOIN temp.fresh AS n ON " + t.sameKey() + " WHERE " + t.differs() + "; DELETE FROM " + t.in() + " AS o" + changed)
+	if err != nil {
+		return err
+	}
+	if err := t.insertEach("SELECT row FROM temp.moved", into, kept, "temp.moved"); err != nil {
+		return err
+	}
+	return t.db.Exec("DROP TABLE temp.moved")
+}
+
+// highest returns the highest number that a row has.
+func (t *table) highest() (int64, error) {
+	if t.rowid == "" {
+		return 0, nil
+	}
+	return number(t.db, "SELECT max("+t.rowid+") FROM "+t.in())
+}
+
+// addNew adds the rows that were not there. Those that the database numbers come last, and behind the highest
+// number that there was: else one would inherit the number of a removed row, and whatever refers to that.
+func (t *table) addNew(highest int64) error {
+	var into, cells []string
+	for i, f := range t.fields {
+		into, cells = append(into, sqlite3.QuoteIdentifier(f.Name)), append(cells, fmt.Sprint("c", i))
+	}
+	rows := "SELECT rowid FROM temp.fresh WHERE rowid NOT IN (SELECT row FROM temp.found)"
+	if i := slices.IndexFunc(t.fields, func(f field) bool { return f.stored == t.alias }); i >= 0 {
+		if err := t.insertEach(rows+" AND "+cells[i]+" IS NOT NULL", into, cells, "temp.fresh"); err != nil || t.fields[i].Key {
+			return err
+		}
+		rows += " AND " + cells[i] + " IS NULL"
+		into, cells = slices.Delete(into, i, i+1), slices.Delete(cells, i, i+1)
+	}
+	now, err := t.highest()
+	if err != nil {
+		return err
+	}
+	isCounted := false
+	if t.alias >= 0 {
+		if _, _, _, _, isCounted, err = t.db.TableColumnMetadata("main", t.name, t.stored[t.alias].name); err != nil {
+			return err
+		}
+	}
+	if now < highest && highest < math.MaxInt64 && !isCounted { // SQLite numbers the others behind the first
+		first, err := number(t.db, rows+" LIMIT 1")
+		if err != nil {
+			return err
+		}
+		into, cells = append(into, t.rowid), append(cells, fmt.Sprintf("iif(rowid = %d, %d, NULL)", first, highest+1))
+	}
+	return t.insertEach(rows, into, cells, "temp.fresh")
+}
+
+// insertEach copies rows of a temporary table one by one, so that an error can name its row. The query rows
+// gives their numbers, which are those in "fresh".
+func (t *table) insertEach(rows string, into, cells []string, from string) error {
+	insert, _, err := t.db.Prepare("INSERT OR ABORT INTO " + t.in() + " (" + strings.Join(into, ", ") + ") " +
+		"SELECT " + strings.Join(cells, ", ") + " FROM " + from + " WHERE rowid = ?")
+	if err != nil {
+		return err
+	}
+	defer func() { _ = insert.Close() }()
+	numbers, _, err := t.db.Prepare(rows)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = numbers.Close() }()
+	for numbers.Step() {
+		row := numbers.ColumnInt64(0)
+		if err := insert.BindInt64(1, row); err != nil {
+			return err
+		}
+		if err := insert.Exec(); err != nil {
+			return t.refusalOf(row, err)
+		}
+	}
+	return numbers.Err()
+}
+
+// refusalOf names the key of a row of "fresh" in an error by which SQLite refuses it.
+func (t *table) refusalOf(row int64, err error) error {
+	said, ok := objection(err)
+	if !ok {
+		return err
+	}
+	cells := t.list(" || ', ' || ", keyField, func(i int, _ field) string { return fmt.Sprintf("quote(c%d)", i) })
+	key, _ := texts(t.db, fmt.Sprintf("SELECT %s FROM temp.fresh WHERE rowid = %d", cells, row)) // the refusal matters more
+	return refused(t.name, "key %s: %s", strings.Join(key, ""), said)
+}

@@ -1,0 +1,9 @@
+//go:build !unix
+
+package sqlite
+
+import "io/fs"
+
+func hasOtherNames(fs.FileInfo) bool { return false }
+
+func giveToOwner(string, fs.FileInfo) {}
