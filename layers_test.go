@@ -269,13 +269,15 @@ func house() []room {
 			outside: []string{billy},
 			tests:   []string{"repo", "internal/test/repotest", "internal/test/faultfs", "internal/test/must"},
 		},
-		{path: "repo/archive", below: []string{"repo/durable", "repo/object"}, outside: []string{billy}},
 		{
 			path: "repo/maintain",
 			below: []string{
-				"repo/remote", "repo/mempool", "repo/redact", "repo/finality", "repo/walk", "repo/contents", "repo/plumbing", "branch", "repo/erasure", "repo/lock", "repo/oplog", "repo/ref", "repo/key", "repo/store", "repo/durable", "repo/object",
+				"repo/remote", "repo/mempool", "repo/redact", "repo/finality", "repo/archive", "repo/walk", "repo/contents", "repo/plumbing", "branch", "branch/frames", "repo/erasure", "repo/lock", "repo/oplog", "repo/ref", "repo/key", "repo/store", "repo/durable", "repo/object",
 			},
+			outside: []string{billy},
+			tests:   []string{"repo", "repo/backup", "internal/test/repotest", "internal/test/must"},
 		},
+		{path: "repo/archive", below: []string{"repo/durable", "repo/object"}, outside: []string{billy}},
 		{
 			path: "repo/remote",
 			below: []string{

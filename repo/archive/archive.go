@@ -44,6 +44,9 @@ const (
 	maxManifestBytes = 256 << 20
 )
 
+// Backup is the kind of an archive that holds all files of a repository.
+const Backup = "backup"
+
 // Manifest says what is in an archive.
 type Manifest struct {
 	Version int       `json:"version"`

@@ -29,7 +29,7 @@ import (
 )
 
 // Kind is that of the archives that are backups.
-const Kind = "backup"
+const Kind = archive.Backup
 
 // Made describes a backup.
 type Made struct {

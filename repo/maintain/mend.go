@@ -35,10 +35,11 @@ type repairable interface {
 
 // Mend repairs a damaged repository: first the files, out of what can be read of them, then the refs that are lost,
 // by the operation log, then the objects that are missing, which the remotes have, or the repositories at the paths
-// in from. Everything that comes is checked. Of files that could not be read as a whole a copy stays, with the
-// ending .damaged. A crash loses nothing: the next Mend goes on.
+// in from. Backups among those also give back pending work and stashes that are lost. Everything that comes is
+// checked. Of files that could not be read as a whole a copy stays, with the ending .damaged.
+// A crash loses nothing: the next Mend goes on.
 func Mend(ctx context.Context, r *plumbing.Repository, from ...string) (MendReport, error) {
-	m := mending{repo: r, from: from}
+	m := mending{repo: r, from: from, cut: map[string]bool{}}
 	if r.Config().Values == plumbing.InVolumes { // what is damaged there may have to come from elsewhere
 		if err := plumbing.Ignore(m.volumes(ctx), contents.ErrVolume); err != nil {
 			return m.out, err
@@ -62,6 +63,9 @@ type mending struct {
 	out  MendReport
 
 	volumesDone bool
+	backups     []*earlier
+	trails      []*trail        // of the pools, if there are backups
+	cut         map[string]bool // the folders of pools of which this repair has dropped a part
 }
 
 func (m *mending) done(format string, args ...any) {
@@ -90,6 +94,9 @@ func (m *mending) run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	if err := m.poolFiles(ctx); err != nil {
+		return err
+	}
 	if err := m.pools(); err != nil {
 		return err
 	}
@@ -97,6 +104,9 @@ func (m *mending) run(ctx context.Context) error {
 		return err
 	}
 	if err := r.Recover(ctx); err != nil {
+		return err
+	}
+	if err := m.lostWork(ctx); err != nil {
 		return err
 	}
 	if err := m.refs(ctx, lost); err != nil {
@@ -156,6 +166,9 @@ func (m *mending) pools() error {
 	}
 	for _, fn := range mend {
 		fixed, err := fn()
+		if fixed != nil && fixed.LostBytes > 0 {
+			m.cut[path.Dir(fixed.File)] = true
+		}
 		switch {
 		case err != nil:
 			return err
@@ -341,7 +354,11 @@ func (m *mending) vanished(ctx context.Context) error {
 		if v.Pool == "" {
 			continue
 		}
-		err := m.repo.UpdateLocked(ctx, "repair", func(c *plumbing.Change) error {
+		// Operations name the files that are gone, so the pool must not use their numbers again.
+		if err := m.putPool(v.Pool, v.Last+1, nil, true); err != nil {
+			return err
+		}
+		err := m.repo.UpdateLocked(ctx, repairVerb, func(c *plumbing.Change) error {
 			contents, err := m.repo.PendingJournal(v.Pool).Load()
 			c.Pools = append(c.Pools, plumbing.PoolEdit{Branch: v.Pool, From: contents})
 			return err

@@ -21,6 +21,7 @@ var ErrVanished = errors.New("is missing")
 type Vanished struct {
 	File string   // in the repository's folder
 	Pool ref.Name // if it is the pool of a branch
+	Last uint64   // the number of that pool's newest file
 	Err  error
 }
 
@@ -68,7 +69,7 @@ func (v *Vanishing) See(ctx context.Context, entry oplog.Entry) (gone []Vanished
 			return gone, err
 		}
 		if len(files) == 0 || files[len(files)-1] < left.File {
-			gone = append(gone, Vanished{path.Join(PoolsFolder, name.File()), name, fmt.Errorf("file %08d %w, which operation %d, %s, has written", left.File, ErrVanished, entry.N, entry.Verb)})
+			gone = append(gone, Vanished{path.Join(PoolsFolder, name.File()), name, left.File, fmt.Errorf("file %08d %w, which operation %d, %s, has written", left.File, ErrVanished, entry.N, entry.Verb)})
 		}
 	}
 	return gone, nil

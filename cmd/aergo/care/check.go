@@ -118,8 +118,9 @@ Without --repair it changes nothing. Exits with 5 if anything is wrong.
 
 With --repair it sets right what can be worked out, such as a bit that has changed on the
 disk, sets lost branches and tags to what the operation log says, and takes missing objects
-from the remotes, or from where --from says. All of them are checked. Files of which a part
-cannot be read are kept, with the ending .damaged.`,
+from the remotes, or from where --from says. All of them are checked. A backup also gives
+back pending work and stashes that are lost, unless newer work has taken their place. Files
+of which a part cannot be read are kept, with the ending .damaged.`,
 		Example: "  aergo fsck\n  aergo fsck --repair\n  aergo fsck --repair --from /media/usb/ledger.backup",
 		Args:    cli.Wants(0, 0),
 		RunE: func(c *cobra.Command, _ []string) error {
