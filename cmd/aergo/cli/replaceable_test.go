@@ -1,0 +1,16 @@
+package cli
+
+import "testing"
+
+// TestSharedMemoryHoldsOrdinaryFiles tells files in /dev/shm, which are made and replaced like any other,
+// from the names of open files beside it, which are appended to.
+func TestSharedMemoryHoldsOrdinaryFiles(t *testing.T) {
+	for path, want := range map[string]bool{
+		"/dev/shm/prices.csv": false, "/tmp/prices.csv": false,
+		"/dev/stdout": true, "/dev/fd/3": true, "/proc/self/fd/1": true,
+	} {
+		if got := isDescriptor(path); got != want {
+			t.Errorf("%s names an open file: %t, want %t", path, got, want)
+		}
+	}
+}
