@@ -15,7 +15,7 @@ import (
 
 var editionSeed = flag.Uint64("edition-seed", 6, "of the history that -write-edition makes")
 
-var corpora = flag.Int("corpora", 12, "histories of TestRandomWork")
+var corpora = flag.Int("corpora", 3, "histories of TestRandomWork")
 
 var writeEdition = flag.Bool("write-edition", false, "write the blocks that hold the newest edition anew, which nobody may do once it has been released")
 

@@ -11,3 +11,12 @@ func TestLongCrashes(t *testing.T) {
 	t.Run("fault", TestFaultAtEveryOperation)
 	t.Run("deepen", TestDeepenCrash)
 }
+
+// TestLongRandomWork takes more histories than TestRandomWork.
+func TestLongRandomWork(t *testing.T) {
+	*corpora = max(*corpora, 12)
+	TestRandomWork(t)
+}
+
+// TestLongRandomHistoriesInPart takes more histories than TestRandomHistoriesInPart.
+func TestLongRandomHistoriesInPart(t *testing.T) { historiesInPart(t, 3) }

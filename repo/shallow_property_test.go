@@ -58,9 +58,11 @@ func sameStates(t *testing.T, up, r *repo.Repo) {
 
 // Whatever the history and the depth: what a shallow clone has is executed from its boundary,
 // nothing that it needs is missing, and it follows its remote and grows to all of it.
-func TestRandomHistoriesInPart(t *testing.T) {
+func TestRandomHistoriesInPart(t *testing.T) { historiesInPart(t, 1) }
+
+func historiesInPart(t *testing.T, histories uint64) {
 	seed := random.Seed(t)
-	for n := range uint64(3) {
+	for n := range histories {
 		w := repotest.NewWorld(t)
 		up := w.Init("up", "ada")
 		h := &history{t: t, r: up, rng: rand.New(rand.NewPCG(seed, n)), branches: []ref.Name{repo.DefaultBranch}}

@@ -4,6 +4,7 @@ package main
 
 import (
 	"path/filepath"
+	"sync"
 	"testing"
 
 	"github.com/rogpeppe/go-internal/testscript"
@@ -14,6 +15,16 @@ func TestLongStories(t *testing.T) {
 	params := storyParams(t, false)
 	params.Dir = filepath.Join(storyFolder, "long")
 	testscript.Run(t, params)
+}
+
+// TestLongStoriesServed tells the stories that TestStoriesServed leaves out for their size.
+func TestLongStoriesServed(t *testing.T) {
+	t.Parallel()
+	var files []string
+	for _, name := range bulky {
+		files = append(files, filepath.Join(storyFolder, name))
+	}
+	tellServed(t, files, new(sync.Map))
 }
 
 // TestLongJobs has 50 jobs at once push into one ledger.

@@ -19,17 +19,21 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 
 	"aergo/cmd/aergo/cli"
+	"aergo/internal/test/must"
 	"aergo/net/rpc"
 	"aergo/repo"
 )
 
-// TestStoriesServed tells all stories again, with a server behind every repository: nobody
+// TestStoriesServed tells the stories again, with a server behind every repository: nobody
 // can see a difference. Stories to which a server makes no sense say [served] skip. Between
 // them the stories use every verb of the door.
 func TestStoriesServed(t *testing.T) {
 	t.Parallel()
 	var verbs sync.Map // that were called
-	t.Run("stories", func(t *testing.T) { tellServed(t, &verbs) })
+	files, err := filepath.Glob(filepath.Join(storyFolder, "*.txtar"))
+	must.Do(t, err)
+	files = slices.DeleteFunc(files, func(file string) bool { return slices.Contains(bulky, filepath.Base(file)) })
+	t.Run("stories", func(t *testing.T) { tellServed(t, files, &verbs) })
 	if f := flag.Lookup("test.run"); f.Value.String() != "" && f.Value.String() != t.Name() {
 		return // only some were told
 	}
@@ -44,8 +48,13 @@ func TestStoriesServed(t *testing.T) {
 // and what programs use.
 var unheard = []string{"Close", "InTheWay", "Submit", "Submission"}
 
-func tellServed(t *testing.T, verbs *sync.Map) {
+// bulky are the stories that move tens of megabytes, which takes seconds through a socket. TestStories
+// tells them like any other; with servers they are left to TestLongStoriesServed.
+var bulky = []string{"bad_sizes.txtar", "stored_files_daemon.txtar", "stored_files_repair.txtar"}
+
+func tellServed(t *testing.T, files []string, verbs *sync.Map) {
 	params := storyParams(t, true)
+	params.Dir, params.Files = "", files
 	setup := params.Setup
 	params.Setup = func(env *testscript.Env) error {
 		if err := setup(env); err != nil {

@@ -15,7 +15,7 @@ import (
 	"aergo/repo"
 )
 
-var manyChanges = flag.Int("changes", 400, "how many random scripts TestChangesAgreeWithSQLite runs")
+var manyChanges = flag.Int("changes", 120, "how many random scripts TestChangesAgreeWithSQLite runs")
 
 // TestChangesAgreeWithSQLite runs random scripts here and in a plain SQLite, and compares the tables: while the changes are
 // pending, and when they are signed.

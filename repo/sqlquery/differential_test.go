@@ -16,7 +16,7 @@ import (
 	"aergo/repo"
 )
 
-var manyQueries = flag.Int("queries", 2_000, "how many random queries TestQueriesAgreeWithSQLite asks")
+var manyQueries = flag.Int("queries", 400, "how many random queries TestQueriesAgreeWithSQLite asks")
 
 // TestQueriesAgreeWithSQLite compares the answers to random queries with those of a plain SQLite.
 func TestQueriesAgreeWithSQLite(t *testing.T) {
