@@ -22,10 +22,10 @@ dist: ## into dist: programs for Linux, macOS and Windows, .deb, .rpm and their 
 # go test, which says what it is doing.
 TESTS = GO="$(GO)" $(GO) run ./.ci/tests
 
-# The slowest begin first, so that none is left to run alone at the end.
+# The slowest begin first, so that none is left to run alone at the end. The budget is for two quiet cores.
 .PHONY: test
-test: ## all tests but long ones: packages, stories of the command line, the README's tour, style and layers; a minute or two
-	@$(TESTS) -timeout 30m ./cmd/aergo ./net/replica ./repo ./...
+test: ## all tests but long ones: packages, stories of the command line, the README's tour, style and layers; three minutes at most on two cores
+	@$(TESTS) -budget=3m -timeout 30m ./cmd/aergo ./repo ./net/transfer ./net/replica ./repo/... ./... ./.ci/tests
 
 .PHONY: race
 race: ## the same under the race detector

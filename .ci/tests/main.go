@@ -1,6 +1,10 @@
 // Command tests runs go test with its arguments and says what it is doing: it names each package when it is
 // done, not when all before it in the alphabet are, what runs while nothing is done, and of tests that fail
 // all that they print.
+//
+// With -budget=DURATION as its first argument it is the run that people wait for. It then sets go test up to
+// be quick (see quick.go), says how long the run should take, and ends with how long it took and where the
+// time went. It never fails by the clock: that would depend on the machine and on what else runs there.
 package main
 
 import (
@@ -11,6 +15,7 @@ import (
 	"io"
 	"os"
 	"os/exec"
+	"runtime"
 	"slices"
 	"strings"
 	"time"
@@ -35,6 +40,8 @@ type report struct {
 	running map[string][]event // the output of each package that runs, but of tests that passed
 	done    int
 	failed  []string
+	times   []event // the last event of each package that has run, and not come from the cache
+	cached  int
 }
 
 func main() {
@@ -46,9 +53,20 @@ func main() {
 }
 
 func run(args []string) (int, error) {
-	fmt.Printf("go test %s\n", strings.Join(args, " "))
+	allowed, args, err := budgetOf(args)
+	if err != nil {
+		return 2, err
+	}
+	var settings []string
+	if allowed > 0 {
+		fmt.Printf("Running the tests: up to %s on two cores. The first run takes some minutes more, to compile.\n",
+			time.Duration(allowed))
+		settings = quickSettings(os.Getenv, memoryFolder())
+		args = append(quickFlags(runtime.GOMAXPROCS(0)), args...)
+	}
+	fmt.Println(strings.Join(slices.Concat(settings, []string{"go", "test"}, args), " "))
 	cmd := exec.Command(cmp.Or(os.Getenv("GO"), "go"), append([]string{"test", "-json"}, args...)...)
-	cmd.Stderr = os.Stderr
+	cmd.Env, cmd.Stderr = append(os.Environ(), settings...), os.Stderr
 	stdout, err := cmd.StdoutPipe()
 	if err != nil {
 		return 1, err
@@ -60,6 +78,9 @@ func run(args []string) (int, error) {
 	r.follow(lines(stdout))
 	err = cmd.Wait()
 	r.end()
+	if allowed > 0 && cmd.ProcessState != nil {
+		fmt.Print(allowed.verdict(r, r.took(), cmd.ProcessState.UserTime()+cmd.ProcessState.SystemTime()))
+	}
 	if cmd.ProcessState != nil && cmd.ProcessState.Exited() {
 		return cmd.ProcessState.ExitCode(), nil // go test has said why
 	}
@@ -125,6 +146,11 @@ func (r *report) finish(e event) {
 	delete(r.running, e.Package)
 	if e.Action != "skip" { // it has tests
 		r.done++
+		if slices.ContainsFunc(output, func(o event) bool { return strings.Contains(o.Output, "\t(cached)") }) {
+			r.cached++
+		} else {
+			r.times = append(r.times, e)
+		}
 	}
 	if e.Action == "fail" {
 		r.failed = append(r.failed, e.Package)
