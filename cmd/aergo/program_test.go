@@ -46,7 +46,9 @@ func TestMain(m *testing.M) {
 		os.Exit(code)
 	}
 	time.Local = time.UTC // where stories take place
-	os.Exit(runWithProgram(m))
+	code := runWithProgram(m)
+	pruneTestLog()
+	os.Exit(code)
 }
 
 // runWithProgram runs the tests with the program on their PATH.
