@@ -30,8 +30,9 @@ func budgetOf(args []string) (budget, []string, error) {
 	return budget(d), args[1:], nil
 }
 
-// verdict compares a run with the budget. It goes by processor time as well as by the clock, because that changes
-// little with the number of cores or with other work: it shows growth on a large machine, and clears a busy one.
+// verdict compares a run with the budget. It goes by processor time as well as by the clock, because that
+// changes little with the number of cores or with other work: it shows growth on a large machine, and clears
+// a busy one.
 func (b budget) verdict(r *report, clock, computed time.Duration) string {
 	var out strings.Builder
 	allowed := time.Duration(b)

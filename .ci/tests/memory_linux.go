@@ -2,8 +2,8 @@ package main
 
 import "syscall"
 
-// memoryFolder returns a folder in memory that can hold the tests' programs and files, or "" if there is none.
-// That of a container is usually small, and does not let programs run.
+// memoryFolder returns a folder in memory that can hold the tests' programs and files, or "" if there is
+// none. That of a container is usually small, and does not let programs run.
 func memoryFolder() string {
 	const (
 		folder          = "/dev/shm"

@@ -2,8 +2,8 @@ package main
 
 import "strconv"
 
-// quickFlags returns the flags of go test that save time on a machine with so many cores. None changes what is
-// compiled, so the build cache is shared with go build and go run.
+// quickFlags returns the flags of go test that save time on a machine with so many cores. None changes what
+// is compiled, so the build cache is shared with go build and go run.
 func quickFlags(cores int) []string {
 	return []string{
 		"-vet=off", // make lint does that
@@ -12,8 +12,8 @@ func quickFlags(cores int) []string {
 	}
 }
 
-// quickSettings returns the variables that save time, except those that the user has set. They are the same in
-// each run, because go test caches a result only for the values that its tests have seen.
+// quickSettings returns the variables that save time, except those that the user has set. They are the same
+// in each run, because go test caches a result only for the values that its tests have seen.
 func quickSettings(getenv func(string) string, inMemory string) []string {
 	var settings []string
 	if getenv("GOGC") == "" && getenv("GOMEMLIMIT") == "" {
