@@ -71,7 +71,7 @@ neighbours: ## how long a reader of one repository waits while another one is un
 .PHONY: lint
 lint: $(filter bin/golangci-lint,$(GOLANGCI_LINT)) ## gofmt, go vet, golangci-lint with staticcheck
 	@bad=$$(gofmt -l .); if [ -n "$$bad" ]; then echo "not gofmt'd: $$bad"; exit 1; fi
-	$(GO) vet -tags browser,long,netns,node,disk,judge,idle,manual ./... ./.ci/tests
+	$(GO) vet -tags browser,long,netns,node,disk,judge,idle,manual,counted ./... ./.ci/tests
 	$(GOLANGCI_LINT) run ./... ./.ci/tests
 
 # Nothing here runs them, so that the compiler and vet are all that looks at them.

@@ -24,11 +24,11 @@ import (
 
 func main() {
 	env := systemEnvironment()
-	env.Memory = cli.WatchMemory()
+	env.Memory = watchMemory()
 	ctx, stop := interruptible(context.Background())
 	code := run(ctx, os.Args[1:], ui.System(os.Getenv), env)
 	stop()
-	os.Exit(code)
+	exit(code)
 }
 
 func systemEnvironment() cli.Environment {
