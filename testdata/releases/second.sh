@@ -1,5 +1,5 @@
 #!/bin/sh
-# Makes second.tar.gz with an aergo of the second release, commit b6b4d57, whose blocks are of edition 1:
+# Makes second.tar.gz with aergo 0.2, commit b6b4d57, whose blocks are of edition 1:
 #
 #	go test -c -o /tmp/second/aergo ./cmd/aergo    # there; the tests' program has a clock of its own
 #	testdata/releases/second.sh /tmp/second/aergo
