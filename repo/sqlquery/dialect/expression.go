@@ -304,7 +304,7 @@ func (p *parser) window() *window {
 	}
 	w.order = p.ordering()
 	for depth := 0; depth > 0 || !p.is(")"); { // ROWS BETWEEN ...: nothing in it is ours
-		if p.next().kind == tokenEnd {
+		if p.next().kind == tokenEnd || p.is(";") {
 			break
 		}
 		if p.is("(") {

@@ -33,6 +33,7 @@ func FuzzScripts(f *testing.F) {
 	for _, script := range []string{
 		`SELECT 'shop'.*, shop.'name', "home".city FROM shop, wide`,
 		`SELECT from.*`,
+		`SELECT rank() OVER (ROWS; SELECT 1)`,
 		`SELECT count(*) FROM shop WHERE id >= 7; SELECT * FROM missing`,
 		`SELECT DISTINCT name, avg(price) FILTER (WHERE paid) p FROM shop GROUP BY 1 HAVING p > 0.5 ORDER BY p NULLS LAST LIMIT 2, 3`,
 		`SELECT * FROM shop AS OF 'HEAD~1' old FULL JOIN (shop NATURAL JOIN json_each(tags)) USING (id), shop AS OF old.name`,
