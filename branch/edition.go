@@ -2,9 +2,11 @@ package branch
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 
+	"aergo/consensus/directory"
 	"aergo/repo/object"
 	"aergo/repo/state"
 )
@@ -12,12 +14,15 @@ import (
 // An edition is a set of rules by which a block is made: what its transactions, its merges and its verdicts mean. Each
 // block says in its header which one it was made by, the extension object.ExtensionEdition, and everybody executes it
 // by that one, however old it is: so what a program has learnt since never changes what is in the past. Edition 0, of
-// which the header says nothing, is that of the first release.
+// which the header says nothing, is that of aergo 0.1.
 //
 // Rules that differ from one edition to the next ask for the edition where they differ.
 
 // Edition is the newest edition that this program knows.
-const Edition = 1
+const Edition = 2
+
+// ErrUpgrade says that a block is of a later edition than the repository that was to take it.
+var ErrUpgrade = errors.New("it has to be upgraded first")
 
 // EditionOf returns the edition of the rules that a block was made by. The error wraps
 // object.ErrLater if this program does not know it.
@@ -40,8 +45,9 @@ func EditionOf(b Block) (uint64, error) {
 }
 
 // EditionFor returns the edition by which a new block is made on a parent that absorbs a head; both
-// may be nil. It is the ledger's, or theirs if one of them is of a later one. The error wraps
-// object.ErrLater if the head is of one that the delegates of the ledger's network do not know.
+// may be nil. It is the ledger's, or theirs if one of them is of a later one that comes by itself. The error
+// wraps object.ErrLater if the head is of one that the delegates of the ledger's network do not know, and
+// ErrUpgrade if one of them is of a later one that has to be chosen.
 func (l *Ledger) EditionFor(parent, absorbed *Block) (uint64, error) {
 	edition := l.Edition
 	for _, b := range [...]*Block{parent, absorbed} {
@@ -55,6 +61,9 @@ func (l *Ledger) EditionFor(parent, absorbed *Block) (uint64, error) {
 		if b == absorbed && theirs > max(edition, l.Directory.Edition()) {
 			err := fmt.Errorf("%w: its rules are those of edition %d, and the delegates here know them up to edition %d", object.ErrLater, theirs, l.Directory.Edition())
 			return 0, atBlock(*b, FaultLater.Of(err))
+		}
+		if theirs > max(l.Edition, directory.AutomaticEdition) {
+			return 0, fmt.Errorf("block %s is of edition %d, and this repository of edition %d: %w", b.ID.Short(), theirs, l.Edition, ErrUpgrade)
 		}
 		edition = max(edition, theirs)
 	}

@@ -19,18 +19,26 @@ func edition(data ...byte) []object.Extension {
 func TestBlocksSayTheirEdition(t *testing.T) {
 	b := newBook(t, 1)
 	old := b.commit(b.root, put("a", num("n", 1)))
-	b.Edition = Edition
+	b.Edition = 1
 	next := b.commit(old, put("a", num("n", 2)))
 	b.Edition = 0
 	kept := b.commit(next, put("a", num("n", 3)))
+	b.Edition = Edition
+	chosen := b.commit(kept, put("a", num("n", 4)))
 	for i, want := range []struct {
 		Block
 		edition uint64
-	}{{b.root, 0}, {old, 0}, {next, Edition}, {kept, Edition}} {
+	}{{b.root, 0}, {old, 0}, {next, 1}, {kept, 1}, {chosen, Edition}} {
 		if got, err := EditionOf(want.Block); err != nil || got != want.edition {
 			t.Errorf("block %d is of edition %d, %v, want %d", i, got, err, want.edition)
 		}
 		must.Do(t, b.Validate(t.Context(), want.Block))
+	}
+	b.Edition = 1
+	for _, before := range [][2]*Block{{&chosen, nil}, {&kept, &chosen}} {
+		if _, err := b.EditionFor(before[0], before[1]); !errors.Is(err, ErrUpgrade) {
+			t.Errorf("error is %v, want %v", err, ErrUpgrade)
+		}
 	}
 }
 
@@ -96,7 +104,7 @@ func TestEditionsOnlyRise(t *testing.T) {
 // to merge such a block.
 func TestNetworksUnderstandTheirBlocks(t *testing.T) {
 	w, _ := newNetwork(t)
-	w.Edition = Edition
+	w.Edition = 1
 	early := w.commit(w.root, put("a", num("n", 1)))
 	if err := w.Validate(t.Context(), early); FaultOf(err) != FaultEdition {
 		t.Errorf("error is %v, want %s", err, FaultEdition)
@@ -105,16 +113,31 @@ func TestNetworksUnderstandTheirBlocks(t *testing.T) {
 	if _, err := w.EditionFor(&w.root, &early); FaultOf(err) != FaultLater || !errors.Is(err, object.ErrLater) {
 		t.Errorf("error is %v, want %s", err, FaultLater)
 	}
-	w.change(directory.KnownEdition("ada", Edition))
-	w.Edition = Edition
+	w.change(directory.KnownEdition("ada", 1))
+	w.Edition = 1
 	next := w.commit(w.root, put("a", num("n", 2)))
 	must.Do(t, w.Validate(t.Context(), next))
 	// Ben does not know it. What has begun goes on, and nothing else begins.
 	w.Edition = 0
 	w.change(directory.Change{Vote: &directory.Vote{Name: "ben", Stake: 5, For: "ben"}})
 	must.Do(t, w.Validate(t.Context(), w.commit(next, put("a", num("n", 3)))))
-	w.Edition = Edition
+	w.Edition = 1
 	if err := w.Validate(t.Context(), w.commit(w.root, put("a", num("n", 4)))); FaultOf(err) != FaultEdition {
 		t.Errorf("error is %v, want %s", err, FaultEdition)
 	}
+}
+
+// Edition 2 needs the votes of all, and then stays: also for a branch that has no block of it yet.
+func TestNetworksKeepTheEditionThatTheyHaveChosen(t *testing.T) {
+	w, _ := newNetwork(t)
+	w.change(directory.KnownEdition("ada", 1))
+	w.Edition = Edition
+	if err := w.Validate(t.Context(), w.commit(w.root, put("a", num("n", 1)))); FaultOf(err) != FaultEdition {
+		t.Errorf("error is %v, want %s", err, FaultEdition)
+	}
+	w.Edition = 1
+	w.change(directory.KnownEdition("ada", Edition))
+	w.Edition = Edition
+	w.change(directory.Change{Vote: &directory.Vote{Name: "ben", Stake: 5, For: "ben"}})
+	must.Do(t, w.Validate(t.Context(), w.commit(w.root, put("a", num("n", 2)))))
 }

@@ -224,6 +224,9 @@ func (d *disaster) observe(fs billy.Filesystem) (string, error) {
 			return err
 		}
 		fmt.Fprintf(&out, "%s%s at %s, height %d, %d pending %v\n", st.Branch, st.Tag, st.Head.Short(), st.Height, st.Pending, st.Others)
+		if st.Outdated != nil {
+			fmt.Fprintf(&out, "edition %d, folder of version %d\n", st.Outdated.Edition, r.Inside().Config().Version)
+		}
 		branches, _, err := r.Branches(ctx)
 		if err != nil {
 			return err

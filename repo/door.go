@@ -117,12 +117,13 @@ type Contracting interface {
 	Events(ctx context.Context, req EventsRequest, fn func(TracedEvent) error) error
 }
 
-// Governing reads and changes the Directory, which has identities, their rights, and the network.
+// Governing reads and changes the Directory, which has identities, rights and the network, and the edition.
 type Governing interface {
 	Directory(ctx context.Context) (DirectoryInfo, error)
 	ChangeDirectory(ctx context.Context, req DirectoryChange) (DirectoryChanged, error)
 	Network(ctx context.Context) (NetworkInfo, error)
 	Evidence(ctx context.Context) ([]Contradiction, error)
+	Upgrade(ctx context.Context, req UpgradeRequest) (Upgraded, error)
 }
 
 // Proving makes proofs that others can verify without a repository.

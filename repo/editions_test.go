@@ -19,6 +19,9 @@ var corpora = flag.Int("corpora", 3, "histories of TestRandomWork")
 
 var writeEdition = flag.Bool("write-edition", false, "write the blocks that hold the newest edition anew, which nobody may do once it has been released")
 
+// storedEdition is the last edition whose blocks testdata/editions holds. They are written when it is released.
+const storedEdition = 1
+
 // The blocks of each edition are what execution makes of them, for ever: testdata/editions holds
 // some with their roots, made by a program of the time. A change that fails here changes the past;
 // it belongs in a new edition.
@@ -29,7 +32,7 @@ func TestEditions(t *testing.T) {
 		w.Opts.Edition = &newest
 		packCorpus(t, makeCorpus(w, *editionSeed), corpusFile(branch.Edition))
 	}
-	for edition := range uint64(repo.NewEdition) + 1 {
+	for edition := range uint64(storedEdition) + 1 {
 		t.Run(fmt.Sprint(edition), func(t *testing.T) {
 			folder := faultfs.New()
 			unpackCorpus(t, corpusFile(edition), folder)

@@ -42,8 +42,9 @@ func TestLaterFormatsAreNoDamage(t *testing.T) {
 		later func(now string) string
 	}{
 		{"config.json", func(now string) string {
-			return strings.NewReplacer(`"version": 1`, `"version": 4`, `"version": 2`, `"version": 4`).Replace(now)
+			return strings.Replace(now, `"version": 4`, `"version": 5`, 1)
 		}},
+		{"config.json", func(now string) string { return strings.Replace(now, `"edition": 2`, `"edition": 3`, 1) }},
 		{"oplog", func(now string) string { return now + fmt.Sprintf("%08x %s\n", crc(entry), entry) }},
 		{"intent", func(string) string { return fmt.Sprintf("%08x %s", crc(entry), entry) }},
 		{branchFile, func(now string) string {

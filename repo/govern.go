@@ -38,12 +38,14 @@ type (
 	NetworkDelegate = govern.NetworkDelegate
 	// NetworkPeer is another node.
 	NetworkPeer = govern.NetworkPeer
+	// UpgradeRequest has the settings of an upgrade.
+	UpgradeRequest = govern.UpgradeRequest
+	// Upgraded describes an upgrade, or a vote for one.
+	Upgraded = govern.Upgraded
 )
 
-var (
-	// ErrBadTicket says that a ticket cannot be read.
-	ErrBadTicket = govern.ErrBadTicket
-)
+// ErrBadTicket says that a ticket cannot be read.
+var ErrBadTicket = govern.ErrBadTicket
 
 // Directory describes the present Directory.
 func (r *Repo) Directory(ctx context.Context) (DirectoryInfo, error) {
@@ -65,8 +67,12 @@ func (r *Repo) MayPush(ctx context.Context, k directory.Key, branchName string) 
 	return govern.MayPush(ctx, r.in, k, branchName)
 }
 
-// EditionToTell returns the change of the Directory that announces the newest edition of the rules that this
-// repository's delegate supports. needed is false if that was announced before, or the identity here is no candidate.
+// Upgrade brings the repository to the newest edition. In a network it is the vote of this node's candidate.
+func (r *Repo) Upgrade(ctx context.Context, req UpgradeRequest) (Upgraded, error) {
+	return govern.Upgrade(ctx, r.in, req)
+}
+
+// EditionToTell returns the change that announces the edition that this node's candidate is ready for anyway.
 func (r *Repo) EditionToTell(ctx context.Context) (req DirectoryChange, needed bool, err error) {
 	return govern.EditionToTell(ctx, r.in)
 }
@@ -77,9 +83,7 @@ func (r *Repo) Evidence(ctx context.Context) ([]Contradiction, error) {
 }
 
 // ParseTicket reads the text form of a ticket.
-func ParseTicket(s string) (Ticket, error) {
-	return govern.ParseTicket(s)
-}
+func ParseTicket(s string) (Ticket, error) { return govern.ParseTicket(s) }
 
 // TicketOf returns the ticket of a key for the networks of this repository's lineage.
 func (r *Repo) TicketOf(ctx context.Context, name string, signer consensus.Signer, address string) (Ticket, error) {
@@ -123,14 +127,10 @@ func (r *Repo) NetworkFolder() (billy.Filesystem, error) {
 }
 
 // IsDelegated says whether the delegates of a network run the repository.
-func (r *Repo) IsDelegated() bool {
-	return govern.IsDelegated(r.in)
-}
+func (r *Repo) IsDelegated() bool { return govern.IsDelegated(r.in) }
 
 // IsDelegatedAt is IsDelegated for the repository in a folder, without opening it.
-func IsDelegatedAt(fs billy.Filesystem) (bool, error) {
-	return govern.IsDelegatedAt(fs)
-}
+func IsDelegatedAt(fs billy.Filesystem) (bool, error) { return govern.IsDelegatedAt(fs) }
 
 // Protocol returns the consensus protocol of the repository's network.
 func (r *Repo) Protocol(ctx context.Context) (consensus.Protocol, error) {
@@ -143,9 +143,7 @@ func (r *Repo) SealAs(ctx context.Context, name string) error {
 }
 
 // Sealer returns the name of the identity that seals new blocks.
-func (r *Repo) Sealer() string {
-	return govern.Sealer(r.in)
-}
+func (r *Repo) Sealer() string { return govern.Sealer(r.in) }
 
 // Delegate returns the identity that makes blocks here if it is elected.
 func (r *Repo) Delegate(ctx context.Context) (branch.Signer, error) {

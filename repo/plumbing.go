@@ -22,7 +22,7 @@ type (
 const (
 	// FormatVersion is the newest version of a repository's folder that this program reads.
 	FormatVersion = plumbing.FormatVersion
-	// NewEdition is the edition of the rules by which new blocks are made, unless Options ask for another one.
+	// NewEdition is the edition that new repositories begin with, unless Options ask for another one.
 	NewEdition = plumbing.NewEdition
 	// NetworkRemote is the name of the remote whose branches are, in a repository that delegates run, the heads that the delegates have accepted and that are not final yet.
 	NetworkRemote = plumbing.NetworkRemote

@@ -84,7 +84,7 @@ type Options struct {
 	// Dial opens a repository elsewhere, by an address with a scheme, such as
 	// aergo://host:port/name; nil is nobody who can. The caller closes it.
 	Dial func(ctx context.Context, address string) (Remote, error)
-	// Edition is the edition of the rules by which new blocks are made; nil is NewEdition.
+	// Edition is the one that Init begins with, and the last that comes by itself; nil is NewEdition.
 	Edition *uint64
 	// Who and Args describe the command in the operation log.
 	Who  string

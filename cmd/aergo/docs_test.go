@@ -100,6 +100,7 @@ func shapes() map[string]any {
 		"fsck":                     &care.FsckJSON{},
 		"gc":                       &care.GcJSON{},
 		"erase":                    &care.ErasedJSON{},
+		"upgrade":                  &care.UpgradedJSON{},
 		"fsck --repair":            &care.MendedJSON{},
 		"doctor":                   &care.FindingJSON{},
 		"store volumes":            &care.VolumeJSON{},

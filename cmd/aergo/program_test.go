@@ -88,10 +88,10 @@ func storyEnvironment(getenv func(string) string) cli.Environment {
 	return env
 }
 
-// storyEdition is the edition by which a story's new blocks are made, nil for the program's.
+// storyEdition is the edition that a story's new repositories begin with, nil for the program's.
 func storyEdition(getenv func(string) string) *uint64 {
-	first, newest := uint64(0), uint64(branch.Edition)
-	return map[string]*uint64{"first": &first, "newest": &newest}[getenv("STORY_EDITION")]
+	first, second, newest := uint64(0), uint64(1), uint64(branch.Edition)
+	return map[string]*uint64{"first": &first, "second": &second, "newest": &newest}[getenv("STORY_EDITION")]
 }
 
 // storyTime is when the n-th command of a story runs.

@@ -164,6 +164,7 @@ func makers(a *cli.App) []maker {
 		{"fsck", groupCare, k.Fsck},
 		{"gc", groupCare, k.GC},
 		{"erase", groupCare, k.Erase},
+		{"upgrade", groupCare, k.Upgrade},
 		{"doctor", groupCare, k.Doctor},
 		{"backup", groupCare, k.Backup},
 		{"bundle", groupCare, k.Bundle},

@@ -279,3 +279,22 @@ func TestStoreErrors(t *testing.T) {
 		}
 	}
 }
+
+// TestUpgradeInStore has one machine upgrade a repository that another one has work pending in.
+func TestUpgradeInStore(t *testing.T) {
+	inStores(t, func(t *testing.T, d *overlay, store string) {
+		d.env.Edition = new(uint64(1))
+		d.must("init", "--store", store, "one")
+		d.env.Edition = nil
+		d.must("init", "--store", store, "two")
+		d.must("-C", "two", "put", "prices", "milk", "cents=99")
+		if out := d.must("-C", "one", "upgrade"); !strings.Contains(out, "Upgraded from edition 1 to 2") {
+			t.Errorf("upgrade: %s", out)
+		}
+		if out := d.must("-C", "two", "status"); strings.Contains(out, "edition") || !strings.Contains(out, "1 transaction pending") {
+			t.Errorf("the other machine sees: %s", out)
+		}
+		d.must("-C", "two", "commit", "-m", "After")
+		d.must("-C", "one", "verify")
+	})
+}

@@ -31,6 +31,7 @@ type Directory struct {
 	Owner    object.Identity // with the current key; the producer of all blocks if there is no network
 	Upstream *Directory      // Directory from which this one was forked; nil for the first one of a lineage
 	Founding Block           // block that founded the network; zero if there is none
+	MadeBy   uint64          // edition of the block
 	View
 }
 

@@ -33,6 +33,9 @@ func TestEditionOfANetwork(t *testing.T) {
 		{"what is no edition", func(d *Directory) { says(d, "ada", "edition 03") }, 0},
 		{"an address", func(d *Directory) { says(d, "ada", "host:1") }, 0},
 		{"nobody can be elected", func(d *Directory) { d.candidates["ada"].Resigned = true; says(d, "ada", "edition 3") }, 0},
+		{"it has gone over, and hal comes", func(d *Directory) { d.MadeBy, d.candidates["hal"].Resigned = 2, false; says(d, "ada", "edition 2") }, 2},
+		{"founded on edition 2", func(d *Directory) { d.MadeBy = 2 }, 2},
+		{"founded on edition 1", func(d *Directory) { d.MadeBy = 1 }, 0},
 		{"no network", alone, math.MaxUint64},
 	} {
 		d := networked()
@@ -48,5 +51,18 @@ func TestEditionOfANetwork(t *testing.T) {
 				t.Errorf("%s: it is shown as a repository", test.name)
 			}
 		}
+	}
+}
+
+func TestVotesForAnEdition(t *testing.T) {
+	d := networked()
+	d.candidates["hal"].Resigned = false
+	d.names = append(d.names, *KnownEdition("ada", 2).Name, *KnownEdition("hal", 1).Name)
+	slices.SortFunc(d.names, compareNames)
+	if got := d.NotReadyFor(2); !slices.Equal(got, []string{"hal"}) {
+		t.Errorf("votes are missing of %q", got)
+	}
+	if !d.LowersEdition(KnownEdition("ada", 1)) || d.LowersEdition(KnownEdition("hal", 2)) || d.LowersEdition(Change{}) {
+		t.Error("only ada's edition 1 takes a vote back")
 	}
 }

@@ -74,7 +74,7 @@ func (s *Set) load(ctx context.Context, objects store.Reader, id object.Hash, fo
 	if err != nil {
 		return nil, err
 	}
-	d := &Directory{ID: id, Height: h.Height}
+	d := &Directory{ID: id, Height: h.Height, MadeBy: madeBy(h)}
 	base, err := s.base(ctx, objects, id, h, forks)
 	if err != nil {
 		return nil, err

@@ -8,6 +8,7 @@ import (
 	"aergo/net/problem"
 	"aergo/net/replica"
 	"aergo/repo"
+	"aergo/repo/govern"
 	"aergo/repo/key"
 	"aergo/repo/ref"
 	"aergo/repo/replicated"
@@ -194,4 +195,9 @@ func (d *delegated) CheckoutNew(ctx context.Context, name ref.Name, at string) (
 func (d *delegated) ChangeDirectory(ctx context.Context, req repo.DirectoryChange) (repo.DirectoryChanged, error) {
 	done, err := d.member.node.Govern(ctx, d.Repo, req)
 	return done, undecided(err)
+}
+
+// Upgrade implements repo.Door: it is the vote of this node's candidate.
+func (d *delegated) Upgrade(ctx context.Context, req repo.UpgradeRequest) (repo.Upgraded, error) {
+	return govern.VoteForEdition(ctx, d.Inside(), req, d.ChangeDirectory)
 }

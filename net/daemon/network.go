@@ -173,15 +173,15 @@ func (n *networks) run(name string, r *repo.Repo) error {
 	return m.node.Run(n.ctx)
 }
 
-// tellEdition sees to it that the Directory says which edition of the rules this delegate knows: the
-// network makes its blocks by the newest that all know.
+// tellEdition sees to it that the Directory says that this delegate is ready for the network's
+// edition, and for the one that comes by itself. For a later one only the delegate's owner votes.
 func (m *membership) tellEdition(ctx context.Context) {
 	for {
 		req, needed, err := m.repo.EditionToTell(ctx)
 		if err == nil && needed {
 			_, err = m.node.Govern(ctx, m.repo, req)
 		}
-		if err != nil && ctx.Err() == nil {
+		if err != nil && ctx.Err() == nil && !errors.Is(err, repo.ErrNothing) {
 			m.log.Warn("telling the edition", "error", err.Error())
 		}
 		select {

@@ -34,14 +34,22 @@ type league struct {
 	ids     map[string]peer.ID
 	ports   map[string]string
 	daemons map[string]*Daemon
-	rows    int // pushed so far
+	rows    int    // pushed so far
+	edition uint64 // that the repository begins with
 }
 
 // newLeague founds a network of n delegates and starts their daemons.
 func newLeague(t testing.TB, n int) *league {
 	t.Helper()
+	return newLeagueOf(t, n, repo.NewEdition)
+}
+
+// newLeagueOf is newLeague with a repository of an edition.
+func newLeagueOf(t testing.TB, n int, edition uint64) *league {
+	t.Helper()
 	l := &league{
-		world: newWorld(t), roots: map[string]string{}, ids: map[string]peer.ID{}, ports: map[string]string{}, daemons: map[string]*Daemon{},
+		edition: edition,
+		world:   newWorld(t), roots: map[string]string{}, ids: map[string]peer.ID{}, ports: map[string]string{}, daemons: map[string]*Daemon{},
 	}
 	for i := range n {
 		name := fmt.Sprintf("d%d", i)
@@ -88,6 +96,7 @@ func (l *league) found() {
 	must.Do(t, os.MkdirAll(l.folder(first), 0o777))
 	opts, err := l.opts(first)(l.folder(first))
 	must.Do(t, err)
+	opts.Edition = &l.edition
 	r, err := repo.Init(t.Context(), osfs.New(l.folder(first), osfs.WithBoundOS()), opts)
 	must.Do(t, err)
 	defer r.Close()

@@ -158,6 +158,7 @@ func answerKinds() []Kind {
 		{ID: "directory.key-taken", Sentinel: directory.ErrKeyTaken, Exit: ExitNo, Code: "exists", Hint: "every identity has keys of its own: aergo directory key prints yours"},
 		{ID: "directory.no-network", Sentinel: directory.ErrNoNetwork, Exit: ExitNo, Code: "no-network", Hint: "its owner alone makes the blocks here; aergo network init hands it over to delegates"},
 		{ID: "repo.delegated", Sentinel: repo.ErrDelegated, Exit: ExitNo, Code: "delegated", Hint: "work in a clone and push: aergo clone REPOSITORY; other changes need its daemon to run here: aergo daemon"},
+		{ID: "branch.upgrade", Sentinel: branch.ErrUpgrade, Exit: ExitNo, Code: "needs-upgrade", Hint: "its owner, or each of its delegates, types aergo upgrade in this repository; version 0.2 cannot read it afterwards"},
 		{ID: "replica.no-seat", Sentinel: replica.ErrNoSeat, Exit: ExitNo, Code: "no-seat", Hint: "work in a clone and push to a delegate: aergo network status shows who they are and where"},
 		{ID: "directory.name-taken", Sentinel: directory.ErrNameTaken, Exit: ExitNo, Code: "exists", Hint: "take the name back first: aergo directory name NAME --remove"},
 		{ID: "edit.key-changed", Sentinel: edit.ErrKeyChanged, Exit: ExitNo, Code: "conflict", Hint: "merge with --ours or --theirs; or give the table its old key on that side, with aergo schema TABLE --key COLUMN and aergo commit, merge, and change the key afterwards"},

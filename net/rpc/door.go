@@ -415,6 +415,11 @@ func (c *Client) Erase(ctx context.Context, req repo.EraseRequest) (repo.Erased,
 	return ask[repo.Erased](ctx, c, "Erase", req)
 }
 
+// Upgrade implements repo.Door.
+func (c *Client) Upgrade(ctx context.Context, req repo.UpgradeRequest) (repo.Upgraded, error) {
+	return ask[repo.Upgraded](ctx, c, "Upgrade", req)
+}
+
 // Directory implements repo.Door.
 func (c *Client) Directory(ctx context.Context) (repo.DirectoryInfo, error) {
 	return ask[repo.DirectoryInfo](ctx, c, "Directory")

@@ -50,6 +50,7 @@ const (
 	CodeNoContent    Code = "no-content"
 	CodeNoFiles      Code = "no-files" // too many delegates run versions that take none
 	CodeUnmergeable  Code = "unmergeable"
+	CodeUpgrade      Code = "upgrade" // what was sent is of a later edition than the repository
 )
 
 var (
@@ -79,6 +80,7 @@ func meanings() []meaning {
 		{CodeNoContent, contents.ErrNotHere, "aergo file get brings what the files hold, if a remote has it; then push again"},
 		{CodeNoFiles, remote.ErrNetworkFiles, "try again when more of its delegates run aergo 0.2 or later"},
 		{CodeErased, redact.ErrErased, "aergo pull erases it here, too; then push again"},
+		{CodeUpgrade, branch.ErrUpgrade, "its owner, or each of its delegates, types aergo upgrade there"},
 		{CodeVersion, ErrVersion, "use the same version of aergo on both sides"},
 		{CodeVersion, object.ErrLater, "use the version of aergo that made it, or a later one"},
 		{CodeProtocol, ErrProtocol, "use the same version of aergo on both sides"},

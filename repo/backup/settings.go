@@ -9,6 +9,7 @@ import (
 
 	"github.com/go-git/go-billy/v5"
 
+	"aergo/branch"
 	"aergo/repo/archive"
 	"aergo/repo/durable"
 	"aergo/repo/object"
@@ -49,8 +50,8 @@ func MendSettings(ctx context.Context, fs billy.Filesystem, from ...*archive.Fol
 	if source == "" {
 		return "", fault
 	}
-	found.SetValues(found.Values) // which sets the version that blocks may need
-	if err := belongs(ctx, fs, found); err != nil {
+	found.FitVersion()
+	if found, err = fitted(ctx, fs, found); err != nil {
 		return "", fmt.Errorf("%s from %s: %w", plumbing.ConfigFile, source, err)
 	}
 	if err := fs.Rename(plumbing.ConfigFile, plumbing.ConfigFile+damagedSuffix); plumbing.Ignore(err, os.ErrNotExist) != nil {
@@ -59,11 +60,12 @@ func MendSettings(ctx context.Context, fs billy.Filesystem, from ...*archive.Fol
 	return source, errors.Join(plumbing.WriteConfig(fs, found), durable.Folder(fs, "."))
 }
 
-// belongs fails if a repository does not have the Directory that a configuration names.
-func belongs(ctx context.Context, fs billy.Filesystem, c plumbing.Config) error {
+// fitted returns a configuration with the edition of the repository's blocks, which may have been upgraded
+// since. It fails if the repository does not have the Directory that the configuration names.
+func fitted(ctx context.Context, fs billy.Filesystem, c plumbing.Config) (plumbing.Config, error) {
 	r, err := plumbing.OpenConfigured(fs, plumbing.Options{}, c)
 	if err != nil {
-		return err
+		return c, err
 	}
 	objects, err := r.OpenStore()
 	if err == nil {
@@ -72,5 +74,8 @@ func belongs(ctx context.Context, fs billy.Filesystem, c plumbing.Config) error 
 			err = fmt.Errorf("%w: it is that of another repository", plumbing.ErrReplaced)
 		}
 	}
-	return errors.Join(err, r.Close())
+	if err == nil {
+		_ = r.FitConfig(ctx, branch.Chain{Objects: objects}) // what else is damaged is mended afterwards
+	}
+	return r.Config(), errors.Join(err, r.Close())
 }

@@ -60,6 +60,9 @@ func status(ctx context.Context, r *plumbing.Repository) (query.Status, error) {
 	if st.Open, err = openAt(ctx, chain, b); err != nil {
 		return st, err
 	}
+	if st.Outdated, err = r.Outdated(ctx); err != nil {
+		return st, err
+	}
 	names, err := r.PendingBranches() // few of many branches have ever had anything pending
 	if err != nil {
 		return st, err

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 
 	"aergo/branch"
 	"aergo/consensus/directory"
@@ -32,6 +33,10 @@ func SignDirectory(ctx context.Context, r *plumbing.Repository, req DirectoryCha
 	l, err := RefreshedLedger(ctx, r)
 	if err != nil {
 		return mempool.Submission{}, err
+	}
+	// A daemon signs what it tells by itself again after each other change, which may be its owner's vote.
+	if slices.ContainsFunc(req.Changes, l.Directory.LowersEdition) {
+		return mempool.Submission{}, fmt.Errorf("directory: %w: it has a later edition already", plumbing.ErrNothing)
 	}
 	author, err := r.Signer(ctx, cmp.Or(req.As, r.Opts.Identity))
 	if err != nil {

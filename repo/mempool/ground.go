@@ -27,6 +27,9 @@ type shown struct {
 // row twice changes what he has written himself.
 func GroundOf(ctx context.Context, r *plumbing.Repository, name ref.Name) (Ground, error) {
 	p := Of(r)
+	if err := p.home.RefreshConfig(); err != nil { // somebody may have upgraded the repository
+		return Ground{}, err
+	}
 	l, err := p.home.Ledger(ctx)
 	if err != nil {
 		return Ground{}, err

@@ -162,6 +162,9 @@ func (c *Change) apply(ctx context.Context, verb string) error {
 	if err := c.mayApply(); err != nil {
 		return err
 	}
+	if err := c.keepEdition(ctx); err != nil {
+		return err
+	}
 	if c.Writer != nil {
 		if err := c.Writer.Commit(ctx); err != nil {
 			return err

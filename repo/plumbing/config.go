@@ -11,14 +11,16 @@ import (
 
 	"github.com/go-git/go-billy/v5"
 
+	"aergo/branch"
+	"aergo/consensus/directory"
 	"aergo/repo/durable"
 	"aergo/repo/object"
 	"aergo/repo/ref"
 )
 
-// FormatVersion is the newest version of a repository's folder that this program reads, that of a folder whose long
-// values lie in volumes. A repository of a later one is refused.
-const FormatVersion = 3
+// FormatVersion is the newest version of a repository's folder that this program reads, that of a repository of
+// edition 2. A repository of a later one is refused.
+const FormatVersion = 4
 
 const (
 	// firstVersion is the version of a folder all of whose blocks are of edition 0. aergo 0.1 reads
@@ -26,6 +28,8 @@ const (
 	firstVersion = 1
 	// editionVersion is the version of a folder with blocks of later editions, or with packs of version 2.
 	editionVersion = 2
+	// valuesVersion is the version of a folder of edition 1 whose long values lie in volumes.
+	valuesVersion = 3
 )
 
 // ConfigFile is the file of the repository's Config, as JSON.
@@ -41,13 +45,17 @@ type Config struct {
 	Partial   *Partial            `json:"partial,omitempty"` // nil for a clone that lacks nothing
 	Network   bool                `json:"network,omitempty"` // whether several delegates run it
 
+	// Edition is the edition that the repository has begun with or was upgraded to. It is 0 for those that
+	// come by themselves, up to directory.AutomaticEdition.
+	Edition uint64 `json:"edition,omitempty"`
+
 	// Files says which files come with what is fetched: all of them if it is empty, NoFiles, or those of a pattern.
 	Files string `json:"files,omitempty"`
 
 	// Volumes are the places where what files hold lies, each a copy: see package contents. None is the repository's own folder.
 	Volumes []string `json:"volumes,omitempty"`
 
-	// Values says where long values of tables lie: beside the rows if it is empty, or InVolumes. Only folders of version 3 have it.
+	// Values says where long values of tables lie: beside the rows if it is empty, or InVolumes. Only folders from version 3 on have it.
 	Values string `json:"values,omitempty"`
 
 	others map[string]json.RawMessage // fields that a later version has set, kept as they are
@@ -60,12 +68,24 @@ const NoFiles = "none"
 // InVolumes as Config.Values has a garbage collection move long values to the volumes.
 const InVolumes = "volumes"
 
-// SetValues says where long values lie, and sets the version that this needs. Back beside the rows, that is one which
-// earlier programs read.
-func (c *Config) SetValues(where string) {
-	c.Values, c.Version = where, FormatVersion
-	if where == "" {
+// FitVersion sets the lowest version that the edition and the place of long values allow, in a folder that
+// may have blocks of edition 1.
+func (c *Config) FitVersion() {
+	switch {
+	case c.Edition > directory.AutomaticEdition:
+		c.Version = FormatVersion
+	case c.Values != "":
+		c.Version = valuesVersion
+	default:
 		c.Version = editionVersion
+	}
+}
+
+// raiseEdition sets a later edition and the version that it needs, unless it is one that comes by itself.
+func (c *Config) raiseEdition(edition uint64) {
+	if edition > max(c.Edition, directory.AutomaticEdition) {
+		c.Edition = edition
+		c.FitVersion()
 	}
 }
 
@@ -153,6 +173,9 @@ func ReadConfig(fs billy.Filesystem) (Config, error) {
 	}
 	if c.Version > FormatVersion {
 		return Config{}, fmt.Errorf("%s: %w: %w: version %d, this program reads up to version %d", ConfigFile, ErrFormat, object.ErrLater, c.Version, FormatVersion)
+	}
+	if c.Edition > branch.Edition {
+		return Config{}, fmt.Errorf("%s: %w: %w: edition %d, this program knows up to edition %d", ConfigFile, ErrFormat, object.ErrLater, c.Edition, branch.Edition)
 	}
 	if c.Version < firstVersion || c.Directory.IsZero() {
 		return Config{}, fmt.Errorf("%s: %w: it has no version or no Directory", ConfigFile, ErrFormat)

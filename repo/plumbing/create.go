@@ -88,20 +88,20 @@ func (r *Repository) create(ctx context.Context, creation Creation) error {
 	}
 	l := r.NewLedger(disk, dir)
 	if l.Edition > 0 { // aergo 0.1 will not read the blocks either
-		c.Version = editionVersion
+		c.FitVersion()
 		r.SetConfig(c)
 		store.InColumns(w)
 	}
 	if err := creation.Fill(ctx, r, w, l, owner); err != nil {
 		return err
 	}
-	if err := r.setFirstVersion(ctx, l.Chain); err != nil {
+	if err := r.FitConfig(ctx, l.Chain); err != nil {
 		return err
 	}
 	if err := WriteConfig(r.FS, r.Config()); err != nil {
 		return err
 	}
-	r.loaded.Store(l)
+	r.loaded.Store(l) // Ledger replaces it if the blocks have brought another edition
 	return nil
 }
 
@@ -113,6 +113,9 @@ func (firstCreation) Genesis(_ context.Context, r *Repository, w store.Writer, o
 	if err != nil {
 		return branch.Block{}, err
 	}
+	c := r.Config()
+	c.raiseEdition(r.firstEdition()) // a copy begins with that of its blocks instead
+	r.SetConfig(c)
 	return branch.PutGenesis(w, owner, nonce, r.Now(), nil)
 }
 

@@ -2,7 +2,8 @@ package plumbing
 
 import (
 	"context"
-	"errors"
+	"fmt"
+	"strings"
 
 	"aergo/branch"
 	"aergo/consensus/directory"
@@ -10,16 +11,50 @@ import (
 	"aergo/repo/store"
 )
 
-// NewEdition is the edition of the rules by which new blocks are made, unless Options ask for
-// another one. See branch.Edition.
+// A repository has an edition, by which its new blocks are made and executed. No ref leads to a block of a
+// later one, but for the step from 0 to 1, which a repository takes by itself. Config.Edition says which it
+// is; in a network the Directory does, and the configuration follows.
+
+// NewEdition is the edition that new repositories begin with, unless Options ask for another one, and to
+// which others are upgraded. See branch.Edition.
 const NewEdition = branch.Edition
 
-// edition returns the edition by which new blocks are made under a Directory: the newest, or in a
-// network the newest that its delegates know. In a clone the networks of all repositories above it count,
-// too, since they are to accept blocks that are pushed to them. Later are the newest blocks of Directories that are known
-// besides, by their geneses: those above a clone stay what they were when it was made.
+// firstEdition returns the edition that a new repository begins with.
+func (r *Repository) firstEdition() uint64 {
+	if r.Opts.Edition != nil {
+		return *r.Opts.Edition
+	}
+	return NewEdition
+}
+
+// AutomaticEdition returns the edition to which a repository goes over by itself.
+func (r *Repository) AutomaticEdition() uint64 {
+	return min(r.firstEdition(), directory.AutomaticEdition)
+}
+
+// chosen returns the edition that was chosen for the repository under a Directory, and 0 if none was. A
+// network goes by its Directory alone, so that all nodes agree, also about blocks that are not final yet.
+func (r *Repository) chosen(d *directory.Directory) uint64 {
+	edition := r.Config().Edition
+	if d.Network() != nil {
+		edition = min(d.Edition(), NewEdition)
+	}
+	if edition <= directory.AutomaticEdition {
+		return 0
+	}
+	return edition
+}
+
+// edition returns the edition by which new blocks are made under a Directory: the chosen one, or else the
+// automatic one, if the delegates of a network know it. In a clone the networks of all repositories above it
+// count, too, since they are to accept blocks that are pushed to them. Later are the newest blocks of
+// Directories that are known besides, by their geneses: those above a clone stay what they were when it was
+// made.
 func (r *Repository) edition(d *directory.Directory, later map[object.Hash]*directory.Directory) uint64 {
-	newest := r.NewestEdition()
+	if edition := r.chosen(d); edition > 0 {
+		return edition
+	}
+	newest := r.AutomaticEdition()
 	for ; d != nil; d = d.Upstream {
 		at := d
 		if l := later[d.Genesis]; l != nil && l.Height > d.Height {
@@ -28,6 +63,12 @@ func (r *Repository) edition(d *directory.Directory, later map[object.Hash]*dire
 		newest = min(newest, at.Edition())
 	}
 	return newest
+}
+
+// isOfEdition says whether a ledger is of the edition that the repository has now.
+func (r *Repository) isOfEdition(l *branch.Ledger) bool {
+	chosen := r.chosen(l.Directory)
+	return l.Edition == chosen || chosen == 0 && l.Edition <= directory.AutomaticEdition
 }
 
 // cited returns the newest blocks of Directories that the heads of branches name, here and of remotes, by their geneses.
@@ -61,121 +102,131 @@ func (r *Repository) cited(ctx context.Context, objects store.Reader) map[object
 	return out
 }
 
-// NewestEdition returns the newest edition by which this program makes blocks.
-func (r *Repository) NewestEdition() uint64 {
-	if r.Opts.Edition != nil {
-		return *r.Opts.Edition
-	}
-	return NewEdition
+// Outdated describes a repository of an earlier edition than NewEdition.
+type Outdated struct {
+	Edition uint64
+	Network bool     // its delegates vote on the edition
+	Missing []string // candidates whose votes are missing
+	Clone   bool     // it is a clone with a remote, which has to go first to take what is pushed
 }
 
-// raiseVersion raises the version of the repository's folder if the blocks of the change need it.
-//
-// A program that does not know editions takes a block with an edition for invalid. So the version rises
-// before refs lead to the first such block, whoever made it: then that program reports the truth, that
-// it is too old. No undo lowers the version; Config.SetValues does, when long values come back beside the rows. It is no
-// part of the change: stopping after it does no harm.
-func (c *Change) raiseVersion(ctx context.Context) error {
-	now := c.Repo.Config()
-	if now.Version < editionVersion {
-		var heads []object.Hash
-		for _, e := range c.Branches {
-			heads = append(heads, e.New.Head)
-		}
-		for _, e := range c.tags {
-			heads = append(heads, e.New.Block)
-		}
-		for _, e := range c.remotes {
-			heads = append(heads, e.New.Head)
-		}
-		if c.Config != nil {
-			heads = append(heads, c.Config.DirectoryHead())
-		}
-		if len(heads) == 0 {
-			return nil
-		}
-		chain, err := c.Repo.Chain()
-		if err != nil {
-			return err
-		}
-		if now.Version, err = versionFor(ctx, chain, heads); err != nil {
-			return err
-		}
-		if now.Version == editionVersion {
-			if err := WriteConfig(c.Repo.FS, now); err != nil {
-				return err
-			}
-			c.Repo.SetConfig(now)
-			c.Repo.Opts.Note("this repository now has blocks that aergo 0.1 cannot read; use this version or a later one")
-		}
+// Outdated returns nil if the repository is of the newest edition.
+func (r *Repository) Outdated(ctx context.Context) (*Outdated, error) {
+	if err := r.RefreshConfig(); err != nil { // another process may have upgraded it, or voted
+		return nil, err
 	}
+	c := r.Config()
+	if c.Edition == NewEdition {
+		return nil, nil
+	}
+	chain, err := r.Chain()
+	if err != nil {
+		return nil, err
+	}
+	d, err := r.Directories.At(ctx, chain.Objects, c.DirectoryHead())
 	switch {
-	case c.Config == nil:
-	case c.Config.Values != now.Values:
-		c.Config.SetValues(c.Config.Values)
-	default:
-		c.Config.Version = now.Version
+	case err != nil || r.chosen(d) == NewEdition:
+		return nil, err
+	case d.Network() != nil:
+		return &Outdated{Edition: r.edition(d, nil), Network: true, Missing: d.NotReadyFor(NewEdition)}, nil
 	}
-	return nil
+	return &Outdated{Edition: max(c.Edition, r.AutomaticEdition()), Clone: d.Upstream != nil && len(c.Remotes) > 0}, nil
 }
 
-// versionFor returns the version that a folder needs if its refs lead to these heads. Editions only rise
-// along a branch, so looking at the heads is enough.
-func versionFor(ctx context.Context, chain branch.Chain, heads []object.Hash) (int, error) {
-	for _, id := range heads {
+// CheckEditions fails with branch.ErrUpgrade if one of the blocks is of a later edition than the repository
+// takes. It passes over those that cannot be read: whoever needs them will say so.
+func (r *Repository) CheckEditions(ctx context.Context, from ObjectGetter, blocks ...object.Hash) error {
+	if r.Config().Edition == NewEdition && r.Lower == nil {
+		return nil
+	}
+	l, err := r.Ledger(ctx)
+	if err != nil {
+		return err
+	}
+	return checkEditions(ctx, from, l.Directory, l.Edition, blocks)
+}
+
+// ObjectGetter returns objects by their hashes, which it has checked.
+type ObjectGetter interface {
+	Get(ctx context.Context, h object.Hash) ([]byte, error)
+}
+
+// checkEditions is CheckEditions for a repository with a Directory and an edition.
+func checkEditions(ctx context.Context, from ObjectGetter, d *directory.Directory, own uint64, blocks []object.Hash) error {
+	if own == NewEdition {
+		return nil
+	}
+	edition, id := newestOf(ctx, from, blocks)
+	if edition <= max(own, directory.AutomaticEdition) {
+		return nil
+	}
+	what := fmt.Sprintf("block %s is of edition %d", id.Short(), edition)
+	if d.Network() == nil {
+		return fmt.Errorf("%s, and %s's repository of edition %d: %w", what, d.Owner.Name, own, branch.ErrUpgrade)
+	}
+	err := fmt.Errorf("%s, and the network of edition %d: %w", what, own, branch.ErrUpgrade)
+	if missing := d.NotReadyFor(edition); len(missing) > 0 {
+		err = fmt.Errorf("%w, by the votes of %s", err, strings.Join(missing, ", "))
+	}
+	return err
+}
+
+// newestOf returns the latest edition among the blocks that can be read, and the first block that has it.
+// Editions only rise along a branch, so looking at heads is enough.
+func newestOf(ctx context.Context, from ObjectGetter, blocks []object.Hash) (newest uint64, first object.Hash) {
+	for _, id := range blocks {
 		if id.IsZero() {
 			continue
 		}
-		b, err := chain.Block(ctx, id)
-		if errors.Is(err, store.ErrNotFound) {
-			continue // setting a ref to it will fail
-		}
+		data, err := from.Get(ctx, id)
 		if err != nil {
-			return 0, err
+			continue
 		}
-		if edition, err := branch.EditionOf(b); err != nil || edition > 0 {
-			return editionVersion, err
+		h, err := object.DecodeHeader(data)
+		if err != nil {
+			continue
+		}
+		if edition, err := branch.EditionOf(branch.Block{ID: id, Header: h}); err == nil && edition > newest {
+			newest, first = edition, id
 		}
 	}
-	return firstVersion, nil
+	return newest, first
 }
 
-// setFirstVersion raises the version of a new repository, whose refs have been set, if its blocks need it.
-func (r *Repository) setFirstVersion(ctx context.Context, chain branch.Chain) error {
-	branches, err := r.Refs.Branches(ctx)
+// keepEdition refuses a change that would have a ref lead to a block of a later edition than the repository
+// has afterwards. What delegates have agreed on is not refused: there the configuration follows.
+func (c *Change) keepEdition(ctx context.Context) error {
+	r, heads := c.Repo, c.heads()
+	now, next := r.Config(), r.Config()
+	if c.Config != nil {
+		next = *c.Config
+	}
+	if len(heads) == 0 || next.Edition == NewEdition && r.Lower == nil {
+		return nil
+	}
+	chain, err := r.Chain()
 	if err != nil {
 		return err
 	}
-	tags, err := r.Refs.Tags(ctx)
-	if err != nil {
-		return err
+	if c.Writer != nil {
+		chain.Objects = r.Reader(c.Writer)
 	}
-	remotes, err := r.Refs.Remotes(ctx)
-	if err != nil {
-		return err
-	}
-	c := r.Config()
-	heads := []object.Hash{c.DirectoryHead()}
-	for _, b := range branches {
-		heads = append(heads, b.Head)
-	}
-	for _, t := range tags {
-		heads = append(heads, t.Block)
-	}
-	for _, name := range remotes {
-		seen, err := r.Refs.RemoteBranches(ctx, name)
-		if err != nil {
-			return err
-		}
-		for _, b := range seen {
-			heads = append(heads, b.Head)
+	if !c.Delegated {
+		if newest, _ := newestOf(ctx, chain.Objects, heads); newest <= directory.AutomaticEdition {
+			return nil
 		}
 	}
-	needed, err := versionFor(ctx, chain, heads)
-	if err != nil {
+	d, err := r.Directories.At(ctx, chain.Objects, next.DirectoryHead())
+	switch {
+	case err != nil:
 		return err
+	case d.Network() == nil:
+		return checkEditions(ctx, chain.Objects, d, max(next.Edition, r.AutomaticEdition()), heads)
+	case !c.Delegated || r.Lower != nil:
+		return checkEditions(ctx, chain.Objects, d, r.edition(d, nil), heads)
 	}
-	c.Version = max(c.Version, needed)
-	r.SetConfig(c)
+	if next.raiseEdition(r.chosen(d)); next.Edition != now.Edition {
+		c.Config = &next
+	}
 	return nil
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"aergo/branch"
+	"aergo/consensus/directory"
 	"aergo/merge"
 	"aergo/repo/object"
 	"aergo/repo/ref"
@@ -28,6 +29,9 @@ func (r *Repository) Tip(ctx context.Context, l *branch.Ledger, b ref.Branch) (b
 	accepted, err := l.Block(ctx, seen.Head)
 	if err != nil || accepted.Height < final.Height { // the two refs are just being moved, one after the other
 		return final, err
+	}
+	if edition, err := branch.EditionOf(accepted); err != nil || edition > max(l.Edition, directory.AutomaticEdition) {
+		return final, err // the last vote for that edition is not final yet
 	}
 	return accepted, nil
 }

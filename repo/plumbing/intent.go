@@ -142,7 +142,9 @@ func (r *Repository) restoreRef(ctx context.Context, ch oplog.Change) error {
 		if err := json.Unmarshal(ch.Before, &before); err != nil {
 			return err
 		}
-		before.Version = max(before.Version, r.Config().Version)
+		if now := r.Config(); now.Edition == before.Edition {
+			before.Version = max(before.Version, now.Version)
+		}
 		r.SetConfig(before)
 		return WriteConfig(r.FS, before)
 	}

@@ -71,7 +71,7 @@ func (r *Repository) Ledger(ctx context.Context) (*branch.Ledger, error) {
 	r.opening.Lock()
 	defer r.opening.Unlock()
 	head := r.Config().DirectoryHead()
-	if l := r.Loaded(); l != nil && l.Directory.ID == head {
+	if l := r.Loaded(); l != nil && l.Directory.ID == head && r.isOfEdition(l) {
 		return l, nil
 	}
 	disk, err := r.OpenStore()
@@ -83,7 +83,7 @@ func (r *Repository) Ledger(ctx context.Context) (*branch.Ledger, error) {
 		return nil, err
 	}
 	edition := r.edition(dir, nil)
-	if dir.Upstream != nil && edition < r.NewestEdition() {
+	if dir.Upstream != nil && edition < r.AutomaticEdition() {
 		edition = r.edition(dir, r.cited(ctx, disk))
 	}
 	l := r.newLedger(disk, dir, edition)

@@ -144,6 +144,9 @@ func (r *Repository) undoConfig(c *Change, ch oplog.Change, alone bool) error {
 	if before.Values = now.Values; now.Values == InVolumes {
 		before.Volumes = now.Volumes
 	}
+	if before.Edition == after.Edition { // only the undo of an upgrade changes it
+		before.Edition = now.Edition
+	}
 	c.Config = &before
 	return nil
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"aergo/branch"
+	"aergo/consensus/directory"
 	"aergo/contract/table"
 	"aergo/contract/table/spelling"
 	"aergo/contract/value"
@@ -44,6 +45,8 @@ type Block struct {
 	Applied  uint64
 	Excluded []exchange.Exclusion
 	Final    *bool // whether the network has made the block final; nil in a repository that its owner runs alone
+	// Upgrade is the edition that was chosen, if the block is empty and the first of it on its branch.
+	Upgrade uint64
 }
 
 // Order describes an order, by which somebody who may write on a branch brings in transactions of others.
@@ -141,6 +144,9 @@ func describe(ctx context.Context, r *plumbing.Repository, b branch.Block) (Bloc
 	if err != nil {
 		return Block{}, err
 	}
+	if len(body.Orders)+len(body.Entries) == 0 && len(out.Parents) == 1 {
+		out.Upgrade = upgradeBy(ctx, l, b)
+	}
 	for _, id := range body.Orders {
 		o, err := l.Order(ctx, id)
 		if err != nil {
@@ -183,6 +189,22 @@ func describeEntry(ctx context.Context, l *branch.Ledger, out *Block, e *object.
 		out.Excluded = append(out.Excluded, exchange.ExclusionOf(e.Batch, x))
 	}
 	return nil
+}
+
+// upgradeBy returns the edition of a block if that was chosen and its parent is of an earlier one; else 0.
+func upgradeBy(ctx context.Context, l *branch.Ledger, b branch.Block) uint64 {
+	edition, err := branch.EditionOf(b)
+	if err != nil || edition <= directory.AutomaticEdition {
+		return 0
+	}
+	parent, err := l.Block(ctx, b.Parent)
+	if err != nil {
+		return 0
+	}
+	if before, err := branch.EditionOf(parent); err != nil || before == edition {
+		return 0
+	}
+	return edition
 }
 
 // Difference is a row that differs between two states.

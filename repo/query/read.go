@@ -351,4 +351,6 @@ type Status struct {
 	Volumes []string
 	Away    []string // of the volumes on this machine, those that are not there
 	Values  bool     // whether volumes have long values of tables, too
+	// Outdated is nil unless the repository is of an earlier edition than the newest.
+	Outdated *plumbing.Outdated
 }

@@ -87,7 +87,7 @@ func fetch(ctx context.Context, r *plumbing.Repository, other exchange.Remote, n
 		return out, err
 	}
 	defer func() { err = erased.settle(ctx, err, heads...) }()
-	if err := GatherAhead(ctx, r, from, heads...); err != nil {
+	if err := GatherOfEdition(ctx, r, from, heads...); err != nil {
 		return out, err
 	}
 	if err := filesAhead(ctx, r, from, false, heads...); err != nil {

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"aergo/branch"
+	"aergo/consensus/directory"
 	"aergo/merge"
 	"aergo/repo/edit"
 	"aergo/repo/exchange"
@@ -42,6 +43,16 @@ func (e tooNew) Unwrap() error { return e.error }
 // Hint says what to do.
 func (tooNew) Hint() string {
 	return "the block is sound, and the other side runs an earlier version of aergo: that has to be replaced first"
+}
+
+// notUpgraded says that the other side of a push is of an earlier edition.
+type notUpgraded struct{ error }
+
+func (e notUpgraded) Unwrap() error { return e.error }
+
+// Hint says who has to type what.
+func (notUpgraded) Hint() string {
+	return "its owner, or each of its delegates, types aergo upgrade there, with version 0.3 or later; then push again"
 }
 
 // PushRequest says what to push, and how it is to be merged.
@@ -121,6 +132,9 @@ func Push(ctx context.Context, r *plumbing.Repository, req PushRequest) (Pushed,
 	if errors.Is(err, branch.ErrInvalid) && strings.Contains(err.Error(), ofLaterVersion) {
 		err = tooNew{err}
 	}
+	if errors.Is(err, branch.ErrUpgrade) || branch.FaultOf(err) == branch.FaultLater && r.Config().Edition > directory.AutomaticEdition {
+		err = notUpgraded{err}
+	}
 	if err != nil {
 		return out, fmt.Errorf("remote: %w", err)
 	}
@@ -142,7 +156,7 @@ func takeAnswer(ctx context.Context, r *plumbing.Repository, other exchange.Remo
 		return false, nil
 	}
 	from := other.Objects()
-	if err := GatherAhead(ctx, r, from, theirs.Head); err != nil {
+	if err := GatherOfEdition(ctx, r, from, theirs.Head); err != nil {
 		return false, err
 	}
 	if err := filesAhead(ctx, r, from, false, theirs.Head); err != nil { // of others, with which the remote has merged it
@@ -227,7 +241,7 @@ func Receive(ctx context.Context, r *plumbing.Repository, from exchange.Source, 
 		return out, err
 	}
 	defer func() { err = erased.settle(ctx, err) }()
-	if err := GatherAhead(ctx, r, from, req.Head); err != nil {
+	if err := GatherOfEdition(ctx, r, from, req.Head); err != nil {
 		return out, err
 	}
 	if r.Lower == nil { // else TakePushed has taken them

@@ -109,6 +109,19 @@ func GatherAhead(ctx context.Context, r *plumbing.Repository, from exchange.Sour
 	return exchange.Gather(ctx, from, exchange.Walk{Heads: heads, Known: l.Objects.Has, InPlaceOf: r.Erasures().InPlaceOf, Rows: p.Rows(), Headers: len(p.BoundarySet()) > 0, Rebuilt: p == nil})
 }
 
+// GatherOfEdition is GatherAhead that fails with branch.ErrUpgrade if a head is of a later edition than the
+// repository, before anything is stored.
+func GatherOfEdition(ctx context.Context, r *plumbing.Repository, from exchange.Source, heads ...object.Hash) error {
+	if err := GatherAhead(ctx, r, from, heads...); err != nil {
+		return err
+	}
+	chain, err := r.Chain()
+	if err != nil {
+		return err
+	}
+	return r.CheckEditions(ctx, nearest{chain.Objects, CheckedSource{From: from}}, heads...)
+}
+
 // progressEvery is how many objects go by between two reports of progress.
 const progressEvery = 256
 

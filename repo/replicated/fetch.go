@@ -58,7 +58,7 @@ func receiveTags(ctx context.Context, rc *remote.Receiver, change *directorytree
 // PrefetchPush fetches the objects of a pushed block ahead of the delegate's turn, so that the turn does not
 // wait for them. They are neither verified nor stored yet. Only the contents of files are, here and at other delegates.
 func (m Machine) PrefetchPush(ctx context.Context, from exchange.Source, head object.Hash) error {
-	if err := remote.GatherAhead(ctx, m.Inside(), from, head); err != nil {
+	if err := remote.GatherOfEdition(ctx, m.Inside(), from, head); err != nil {
 		return err
 	}
 	return remote.TakePushed(ctx, m.Inside(), from, head)

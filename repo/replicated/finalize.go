@@ -210,6 +210,15 @@ func moveBranch(ctx context.Context, r *plumbing.Repository, c *plumbing.Change,
 	if err != nil {
 		return err
 	}
+	if c.Config != nil { // the Directory moves, too, and may bring another edition
+		d, err := r.Directories.At(ctx, l.Objects, c.Config.DirectoryHead())
+		if err != nil {
+			return err
+		}
+		if next := r.NewLedger(r.Store, d); next.Edition > l.Edition {
+			l = next
+		}
+	}
 	err = edit.MoveBranch(ctx, r, c, l, w, old, to)
 	if errors.Is(err, branch.ErrStale) {
 		c.SetBranch(old, to)

@@ -23,6 +23,14 @@ type Status struct {
 	Unexecuted *Unexecuted `json:"unexecuted,omitempty"`
 	Network    *Standing   `json:"network,omitempty"` // in a repository that delegates run
 	Open       uint64      `json:"open,omitempty"`    // transactions left out, and not decided
+	Upgrade    *Upgrade    `json:"upgrade,omitempty"` // in a repository of an earlier edition
+}
+
+// Upgrade says that a repository can go over to a later edition.
+type Upgrade struct {
+	From    uint64   `json:"from"`
+	To      uint64   `json:"to"`
+	Missing []string `json:"votes_missing,omitempty"` // in a network
 }
 
 // Name is a branch or tag.
@@ -141,10 +149,14 @@ type Shown struct {
 
 // OfStatus is the shape of a status.
 func OfStatus(st repo.Status) Status {
-	return Status{
+	out := Status{
 		Branch: string(st.Branch), Tag: string(st.Tag), Head: st.Head, Height: st.Height, Pending: st.Pending, Others: st.Others,
 		Lacking: OfLacking(st.Lacking), Unexecuted: OfUnexecuted(st.Unexecuted), Open: st.Open,
 	}
+	if o := st.Outdated; o != nil {
+		out.Upgrade = &Upgrade{From: o.Edition, To: repo.NewEdition, Missing: o.Missing}
+	}
+	return out
 }
 
 // Unexecuted is what a clone has taken from its remote and has not executed yet.

@@ -227,7 +227,7 @@ type Environment struct {
 	Clock      func() time.Time // nil is the system's
 	Random     io.Reader        // nil is the system's
 	Memory     *Memory          // nil leaves the memory as it is
-	Edition    *uint64          // of the rules by which new blocks are made; nil is repo.NewEdition
+	Edition    *uint64          // that new repositories begin with; nil is repo.NewEdition
 	// Arrive is called before a command knocks at a repository's door; nil in the program.
 	Arrive func(repository string)
 }

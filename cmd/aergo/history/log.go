@@ -239,6 +239,9 @@ func wordsOf(b repo.Block) (author, message string) {
 	if len(b.Parents) == 0 {
 		return b.Producer.Name, "root"
 	}
+	if b.Upgrade > 0 {
+		return b.Producer.Name, "Upgrade to edition " + cli.Number(b.Upgrade)
+	}
 	author = b.Producer.Name
 	if len(b.Batches) > 0 {
 		author, message = b.Batches[0].Author.Name, cli.FirstLine(b.Batches[0].Message)

@@ -96,8 +96,29 @@ func (a Commands) status(ctx context.Context) error {
 		if err := share.Of(a.App).PrintUnexecuted(st.Unexecuted); err != nil {
 			return err
 		}
-		return share.Of(a.App).PrintLacking(st.Lacking)
+		if err := share.Of(a.App).PrintLacking(st.Lacking); err != nil {
+			return err
+		}
+		return a.printOutdated(st)
 	})
+}
+
+// printOutdated says what an earlier edition lacks, and who ends that.
+func (a Commands) printOutdated(st repo.Status) error {
+	o := st.Outdated
+	if o == nil {
+		return nil
+	}
+	how := "Its owner ends that with: aergo upgrade"
+	switch {
+	case len(o.Missing) > 0:
+		how = "Each delegate votes to end that with: aergo upgrade. Votes are missing of " + ui.Clean(strings.Join(o.Missing, ", "))
+	case o.Network:
+		how = "Each delegate votes to end that with: aergo upgrade"
+	case o.Clone:
+		how = "First where it was cloned from, then here, its owner ends that with: aergo upgrade"
+	}
+	return a.UI.Printf("This repository is of edition %d: with three or more people, an open conflict can cost a value\n%s\n", o.Edition, how)
 }
 
 // printMissing says what a folder lacks that was copied while somebody committed. That is an answer, as the others of

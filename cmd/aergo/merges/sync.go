@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"aergo/branch"
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/share"
 	"aergo/cmd/aergo/ui"
@@ -235,6 +236,9 @@ func (a Commands) push(ctx context.Context, args []string, req repo.PushRequest)
 		}
 		if err != nil && !errors.Is(err, repo.ErrConflict) {
 			return hintOrigin(req.Remote, err)
+		}
+		if errors.Is(p.Behind, branch.ErrUpgrade) {
+			defer a.UI.Note("%s is of a later edition; to pull from it, the owner of this repository types: aergo upgrade", named(args))
 		}
 		if a.UI.JSON {
 			out := PushedJSON{

@@ -1,0 +1,161 @@
+package repo_test
+
+import (
+	"context"
+	"errors"
+	"testing"
+
+	"github.com/go-git/go-billy/v5"
+
+	"aergo/branch"
+	"aergo/internal/test/faultfs"
+	"aergo/internal/test/must"
+	"aergo/internal/test/repotest"
+	"aergo/repo"
+	"aergo/repo/backup"
+	"aergo/repo/plumbing"
+	"aergo/repo/ref"
+)
+
+// ofEdition makes a repository of an edition with one row.
+func ofEdition(t *testing.T, fs billy.Filesystem, edition uint64) *repo.Repo {
+	t.Helper()
+	opts := repotest.Options(t)
+	opts.Edition = &edition
+	r := repotest.Init(t, fs, opts)
+	repotest.Put(t, r, "a", "n", 1)
+	return r
+}
+
+func upgrade(t *testing.T, r *repo.Repo) {
+	t.Helper()
+	_, err := r.Upgrade(t.Context(), repo.UpgradeRequest{})
+	must.Do(t, err)
+}
+
+// wantEdition checks the edition of the ledger and of the head, and the version of the folder.
+func wantEdition(t *testing.T, r *repo.Repo, edition uint64, version int) {
+	t.Helper()
+	l, err := r.Inside().Ledger(t.Context())
+	must.Do(t, err)
+	head, err := l.Block(t.Context(), repotest.Head(t, r))
+	must.Do(t, err)
+	made, err := branch.EditionOf(head)
+	must.Do(t, err)
+	c, err := plumbing.ReadConfig(r.Inside().FS)
+	must.Do(t, err)
+	if l.Edition != edition || made != edition || c.Version != version {
+		t.Errorf("ledger of edition %d, head of %d, folder of version %d; want %d and %d", l.Edition, made, c.Version, edition, version)
+	}
+}
+
+func TestUpgradeFromEachEdition(t *testing.T) {
+	t.Parallel()
+	for edition := range uint64(repo.NewEdition) {
+		r := ofEdition(t, faultfs.New(), edition)
+		wantEdition(t, r, edition, int(edition)+1)
+		upgrade(t, r)
+		wantEdition(t, r, repo.NewEdition, 4)
+		repotest.Put(t, r, "b", "n", 2)
+		repotest.Sound(t, r)
+		_, err := r.UndoMany(t.Context(), repo.UndoRequest{Count: 3})
+		must.Do(t, err)
+		wantEdition(t, r, edition, 2)
+		repotest.Sound(t, r)
+	}
+}
+
+func TestUpgradeKeepsAcceptedSubmissions(t *testing.T) {
+	t.Parallel()
+	r := ofEdition(t, faultfs.New(), 1)
+	repotest.Submit(t, r, repotest.Draft(t, r, "master", repotest.PutLine("before", 2)))
+	upgrade(t, r)
+	repotest.Submit(t, r, repotest.Draft(t, r, "master", repotest.PutLine("after", 3)))
+	sealed, err := r.SealSubmissions(t.Context(), "master")
+	if err != nil || sealed.Batches != 2 || sealed.Changed != 0 {
+		t.Errorf("%+v, %v", sealed, err)
+	}
+	wantEdition(t, r, 2, 4)
+	repotest.Sound(t, r)
+}
+
+// Long values that move do not give the folder back to a program that cannot read its blocks.
+func TestValuesMoveInAnUpgradedRepository(t *testing.T) {
+	t.Parallel()
+	r := ofEdition(t, faultfs.New(), 1)
+	move := func(toVolumes bool) {
+		_, err := r.MoveValues(t.Context(), toVolumes)
+		must.Do(t, err)
+	}
+	move(true)
+	wantEdition(t, r, 1, 3)
+	upgrade(t, r)
+	_, err := r.Undo(t.Context())
+	must.Do(t, err)
+	wantEdition(t, r, 1, 3)
+	upgrade(t, r)
+	move(false)
+	wantEdition(t, r, 2, 4)
+	move(true)
+	wantEdition(t, r, 2, 4)
+}
+
+// Blocks of a later edition can lie in the store, after an undo. Nothing comes to lead to them.
+func TestNoRefLeadsToALaterEdition(t *testing.T) {
+	t.Parallel()
+	r, ctx := ofEdition(t, faultfs.New(), 1), t.Context()
+	upgrade(t, r)
+	later := repotest.Put(t, r, "b", "n", 2).String()
+	_, err := r.UndoMany(ctx, repo.UndoRequest{Count: 3})
+	must.Do(t, err)
+	_, branching := r.CreateBranch(ctx, "x", later)
+	_, tagging := r.CreateTag(ctx, "y", later, "")
+	_, forward := r.Merge(ctx, repo.MergeRequest{Source: later})
+	repotest.Put(t, r, "c", "n", 3)
+	_, merging := r.Merge(ctx, repo.MergeRequest{Source: later})
+	_, trying := r.Merge(ctx, repo.MergeRequest{Source: later, DryRun: true})
+	for i, err := range []error{branching, tagging, forward, merging, trying} {
+		if !errors.Is(err, branch.ErrUpgrade) {
+			t.Errorf("verb %d: error is %v", i, err)
+		}
+	}
+	if _, err := r.Inside().Refs.Branch(ctx, "x"); !errors.Is(err, ref.ErrNotFound) {
+		t.Errorf("error is %v", err)
+	}
+	wantEdition(t, r, 1, 2)
+}
+
+// Settings from before an upgrade are mended to the edition of the blocks.
+func TestMendedSettingsFitTheBlocks(t *testing.T) {
+	t.Parallel()
+	fs := faultfs.New()
+	r := ofEdition(t, fs, 1)
+	must.Do(t, r.AddRemote(t.Context(), "origin", "/elsewhere"))
+	log := repotest.ReadFile(t, fs, plumbing.OperationsFile)
+	upgrade(t, r)
+	must.Do(t, r.Close())
+	repotest.WriteFile(t, fs, plumbing.OperationsFile, log)
+	must.Do(t, errors.Join(fs.Remove(plumbing.ConfigFile), fs.Remove(plumbing.OperationsNote)))
+	_, err := backup.MendSettings(t.Context(), fs)
+	must.Do(t, err)
+	if c, err := plumbing.ReadConfig(fs); err != nil || c.Edition != 2 || c.Version != 4 {
+		t.Errorf("%+v, %v", c, err)
+	}
+}
+
+// TestCrashWhileUpgrading stops an upgrade and its undo at their writes.
+func TestCrashWhileUpgrading(t *testing.T) {
+	t.Parallel()
+	d := newDisaster(t)
+	d.opts.Edition = new(uint64(1))
+	upgrade := do("upgrade", func(ctx context.Context, r *repo.Repo) error {
+		_, err := r.Upgrade(ctx, repo.UpgradeRequest{})
+		return err
+	})
+	undo := do("undo", func(ctx context.Context, r *repo.Repo) error {
+		_, err := r.Undo(ctx)
+		return err
+	})
+	all := []command{doApply(repotest.PutLine("a", 1)), upgrade, undo, upgrade, doCommit("first")}
+	d.crashEverywhere(all, d.live(all))
+}
