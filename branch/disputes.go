@@ -1,8 +1,6 @@
 package branch
 
 import (
-	"context"
-
 	"aergo/branch/dispute"
 	"aergo/contract"
 	"aergo/repo/object"
@@ -16,7 +14,7 @@ type (
 	LeftOut = dispute.LeftOut
 )
 
-// note enters in the book what became of item i.
+// note enters in the book of edition 1 what became of item i.
 func (s *stage) note(book *dispute.Book, span *Span, i int) {
 	it, d := &s.items[i], &s.decisions[i]
 	id := TxID{Batch: span.Batch.ID, Index: it.index}
@@ -71,35 +69,4 @@ func (s *stage) cellsOf(i int, x *object.Exclusion) []dispute.Cell {
 		return []dispute.Cell{at}
 	}
 	return rules
-}
-
-// Merges tells the executor what a merge has found out. It comes before the merge's transactions.
-func (x *Executor) Merges(r *Reconciled) { x.merging = r }
-
-// openBook readies the account of open disputes, which editions before the first do not keep.
-func (x *Executor) openBook(ctx context.Context) (err error) {
-	if x.edition == 0 {
-		return nil
-	}
-	if x.book == nil {
-		if x.book, err = dispute.Open(ctx, x.tree); err != nil {
-			return err
-		}
-	}
-	if x.merging != nil {
-		x.merging.begin(x.book)
-		x.merging = nil
-	}
-	return nil
-}
-
-// closeBook brings the records of open disputes up to date.
-func (x *Executor) closeBook(ctx context.Context) (err error) {
-	if x.book == nil {
-		return nil
-	}
-	if edits := x.book.Edits(); len(edits) > 0 {
-		x.tree, err = x.tree.Update(ctx, x.writer, edits, x.pool.Workers())
-	}
-	return err
 }

@@ -24,6 +24,9 @@ const Edition = 2
 // ErrUpgrade says that a block is of a later edition than the repository that was to take it.
 var ErrUpgrade = errors.New("it has to be upgraded first")
 
+// LawEdition is the first edition whose merges follow package law.
+const LawEdition = 2
+
 // EditionOf returns the edition of the rules that a block was made by. The error wraps
 // object.ErrLater if this program does not know it.
 func EditionOf(b Block) (uint64, error) {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"aergo/branch/law"
 	"aergo/branch/runset"
 	"aergo/consensus/directory"
 	"aergo/repo/object"
@@ -23,10 +24,7 @@ type admission struct {
 }
 
 // TxID names a transaction: by its batch, and its place there.
-type TxID struct {
-	Batch object.Hash
-	Index uint64
-}
+type TxID = law.Tx
 
 // admitted is a batch of which a block takes something.
 type admitted struct {
@@ -255,7 +253,9 @@ func (a *admission) ordered(batch *admitted, e *object.Entry, order *object.Orde
 // again, what it excluded or dropped is taken over. source is its verdicts, ascending.
 func (a *admission) merged(ctx context.Context, batch *admitted, e *object.Entry, order *object.Order, source []object.Run) error {
 	have := batch.have
-	if a.edition > 0 { // a merge may decide again what was excluded: see checkAgain
+	if a.edition >= LawEdition { // the law says what a merge decides again: see prepared.followLaw
+		have = nil
+	} else if a.edition > 0 { // a merge may decide again what was excluded: see checkAgain
 		have = runset.Subtract(have, slices.Concat(runset.Only(have, object.VerdictExcluded), runset.Only(have, object.VerdictPartial)))
 	}
 	if err := undecided(runset.Sorted(e.Runs), have); err != nil {
@@ -275,6 +275,8 @@ func (a *admission) merged(ctx context.Context, batch *admitted, e *object.Entry
 			}
 			var err error
 			switch {
+			case a.edition >= LawEdition:
+				a.add(span)
 			case there.Verdict == object.VerdictExcluded && run.Verdict == there.Verdict:
 				from := there.First - run.First
 				err = a.inherit(ctx, span, reasons[from:from+there.Count])
@@ -382,7 +384,7 @@ func (a *admission) excludedIn(ctx context.Context, block object.Hash) (map[TxID
 // add appends a span, or lengthens the last one if it goes on with it.
 func (a *admission) add(s Span) {
 	if n := len(a.spans); n > 0 {
-		if last := &a.spans[n-1]; last.goesOn(&s) {
+		if last := &a.spans[n-1]; last.GoesOn(&s) {
 			last.Count += s.Count
 			return
 		}
@@ -390,8 +392,8 @@ func (a *admission) add(s Span) {
 	a.spans = append(a.spans, s)
 }
 
-// goesOn says whether next is what follows s in its batch and is taken alike.
-func (s *Span) goesOn(next *Span) bool {
+// GoesOn says whether next is what follows s in its batch and is taken alike.
+func (s *Span) GoesOn(next *Span) bool {
 	return s.Batch.ID == next.Batch.ID && s.First+s.Count == next.First && s.Order == next.Order && s.Mode == next.Mode &&
 		s.Merged == next.Merged && s.Partly == next.Partly && s.Again == next.Again && s.Decided == next.Decided && s.Verdict == next.Verdict && s.Block == next.Block
 }

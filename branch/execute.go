@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"aergo/branch/conflicts"
 	"aergo/branch/dispute"
 	"aergo/consensus/directory"
 	"aergo/contract"
@@ -66,9 +67,10 @@ type Executor struct {
 	stageTransactions int                         // StageTransactions, but for tests
 	cutTransactions   int                         // cutTransactions, but for tests
 
-	edition  uint64 // of the rules
-	book     *dispute.Book
-	merging  *Reconciled // what a merge has found out, until the book knows of it
+	edition  uint64          // of the rules
+	book     *dispute.Book   // of disputes of edition 1
+	open     *conflicts.Book // from edition 2 on
+	merging  *Reconciled     // what a merge has found out, until the book knows of it
 	tree     state.Tree
 	entries  []object.Entry
 	receipts object.Receipts
@@ -232,7 +234,7 @@ func (x *Executor) run(ctx context.Context, spans []Span, pieces func() (piece, 
 	if x.declarer == nil { // it tells what the whole block touches by the state before it
 		x.declarer = DeclarerOver(ctx, x.runtime, x.tree, x.known)
 	}
-	s.declarer, s.known = x.declarer, x.known
+	s.declarer, s.known, s.open = x.declarer, x.known, x.open
 	in := newFeed(x.chain, x.runtime, x.declarer, spans, x.pool.Workers())
 	if pieces != nil {
 		in.pieces = pieces
@@ -432,9 +434,7 @@ func (x *Executor) record(spans []Span) {
 			d.exclusion.Index = it.index
 			e.Excluded = append(e.Excluded, *d.exclusion)
 		}
-		if x.book != nil {
-			s.note(x.book, span, i)
-		}
+		x.note(span, i)
 	}
 }
 

@@ -114,7 +114,7 @@ func decidedApart(batch Batch, e *object.Entry) []Span {
 	var spans []Span
 	add := func(first, count uint64, decided bool) {
 		s := Span{Batch: batch, Order: e.Order, First: first, Count: count, Decided: decided}
-		if n := len(spans); n > 0 && spans[n-1].goesOn(&s) {
+		if n := len(spans); n > 0 && spans[n-1].GoesOn(&s) {
 			spans[n-1].Count += count
 		} else if count > 0 {
 			spans = append(spans, s)

@@ -83,7 +83,7 @@ func (s *stage) runOne(ctx context.Context, span *Span, i int, at dtt.Space, h *
 			return err
 		}
 	}
-	d.verdict, d.exclusion, d.told = h.out.Verdict, h.out.Exclusion, nil
+	d.verdict, d.exclusion, d.told, d.watched = h.out.Verdict, h.out.Exclusion, nil, watched(s.open, h.out.Effects)
 	if told := h.out.Told(); told != nil {
 		hash := object.Sum(told.Encode())
 		d.told = &hash

@@ -174,10 +174,14 @@ func (x *Executor) found(ctx context.Context, branch object.Hash, f *founding) (
 // CheckExtensions refuses extensions of a header that are critical and unknown, and those that are known where or how
 // they do not stand. What a later edition brings along is a matter of the edition.
 func CheckExtensions(b Block) error {
-	if _, err := EditionOf(b); err != nil {
+	edition, err := EditionOf(b)
+	if err != nil {
 		return err
 	}
 	known := []uint64{object.ExtensionFounding, object.ExtensionGrounds, object.ExtensionEdition}
+	if edition >= LawEdition {
+		known = append(known, object.ExtensionHorizon)
+	}
 	if id, found := object.UnknownCritical(b.Extensions, known...); found {
 		return fmt.Errorf("%w: critical extension %d is unknown to this version", FaultExtension, id)
 	}

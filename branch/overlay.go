@@ -142,6 +142,23 @@ func (d *Overlay) Decide(tx *object.Transaction, dict any) (object.Verdict, *obj
 	return out.Verdict, out.Exclusion, nil
 }
 
+// Edit changes rows without a transaction.
+func (d *Overlay) Edit(edits []state.Edit) {
+	for _, e := range edits {
+		d.rows[string(e.Key)] = changed.Row{Data: e.Value, Exists: !e.Delete}
+	}
+}
+
+// Run decides a transaction of a span as the span's block will, and takes its effects if keep says so. The
+// outcome is valid until the next call.
+func (d *Overlay) Run(span *Span, index uint64, tx *object.Transaction, dict any, keep bool) (*contract.Outcome, error) {
+	err := d.run(tx, dict, span.merging(index, &contract.Merging{}), &d.out)
+	if err == nil && keep && len(d.out.Effects) > 0 {
+		d.take(&d.out)
+	}
+	return &d.out, err
+}
+
 // run decides a transaction as an Executor does, and leaves the rows that its effects lead
 // to in d.after.
 func (d *Overlay) run(tx *object.Transaction, dict any, m *contract.Merging, out *contract.Outcome) error {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"aergo/branch/dispute"
+	"aergo/consensus/directory"
 	"aergo/contract"
 	"aergo/repo/object"
 	"aergo/repo/state"
@@ -13,30 +14,54 @@ import (
 // Merger compares the two sides of merges by the rules of one edition. Who makes a merge and who validates
 // it ask the same one, so it is a pure function of the blocks. It is safe for concurrent use.
 type Merger interface {
-	// Reconcile compares the two sides of a merge of source into target, whose transactions are in spans,
-	// and sets what it finds in them. resolving, which may be nil, is by the target's merge logic. States
-	// are read through nodes.
-	Reconcile(ctx context.Context, l *Ledger, nodes state.NodeReader, target, source Block, mode object.Mode,
-		spans []Span, resolving *Resolving) (*Reconciled, error)
+	// Reconcile compares the two sides of a merge.
+	Reconcile(ctx context.Context, l *Ledger, m Sides) (*Reconciled, error)
 }
 
-// MergerOf returns what compares the sides of merges of an edition. Edition 0 has none: see SettleSpans.
-func (l *Ledger) MergerOf(edition uint64) (Merger, error) {
-	if l.Mergers != nil {
-		if m := l.Mergers(edition); m != nil {
-			return m, nil
-		}
+// Sides is what a merge is made from. From edition 2 on a replay is a merge of the target with itself.
+type Sides struct {
+	Target, Source Block
+	Mode           object.Mode
+	// Spans are the transactions that it brings; edition 1 sets what it finds in them. Later ones find those
+	// of a merge by themselves.
+	Spans     []Span
+	Resolving *Resolving           // by the target's merge logic; nil for none
+	Nodes     state.NodeReader     // reads states
+	Directory *directory.Directory // that the block cites
+}
+
+// Reconcile compares the sides of a merge by the rules of an edition. Edition 0 compares none: see
+// SettleSpans.
+func (l *Ledger) Reconcile(ctx context.Context, edition uint64, m Sides) (*Reconciled, error) {
+	if l.Mergers == nil || l.Mergers(edition) == nil {
+		return nil, fmt.Errorf("the ledger has no merger of edition %d", edition)
 	}
-	return nil, fmt.Errorf("the ledger has no merger of edition %d", edition)
+	return l.Mergers(edition).Reconcile(ctx, l, m)
 }
 
 // Reconciled is what a merge has found out beforehand.
 type Reconciled struct {
+	// Rulings say what transactions do; one without a ruling runs by its preconditions.
+	Rulings map[TxID]*contract.Ruling
+	// Carried are effects that who merges signs, each as a transaction. In edition 1 they bring values of the
+	// source that none of its transactions has made, in later ones they are the choices of a side.
+	Carried []contract.Effect
+
+	// From edition 2 on:
+
+	// Spans are the transactions that the block takes, before all others.
+	Spans []Span
+	// Edits change the state before any of them runs, in the order of their keys: the records of what is
+	// open, and rows that no transaction of the block accounts for.
+	Edits []state.Edit
+	// HorizonMillis is the time of the oldest block that the merge has read, beside its bases and the source's
+	// own chain; 0 if it has read none.
+	HorizonMillis uint64
+
+	// In edition 1 alone:
+
 	// Decides says that the merge decides disputes of the target, whatever transactions it brings.
 	Decides bool
-	// Carried are the effects by which values of the source arrive that none of its transactions has
-	// made. Who merges signs them.
-	Carried []contract.Effect
 	// Kept are transactions that the target has excluded before and leaves out once more.
 	Kept []object.Selection
 	// Again are transactions that the target holds as excluded, and that come in now: the source
@@ -45,8 +70,6 @@ type Reconciled struct {
 
 	// Source is the head that is merged.
 	Source Block
-	// Rulings say what transactions do; one without a ruling runs by its preconditions.
-	Rulings map[TxID]*contract.Ruling
 	// Disputes are the cells that each transaction is left out at, and that stay so.
 	Disputes map[TxID][]dispute.Cell
 	// Decided is what the merge's order decides.

@@ -5,6 +5,7 @@ import (
 	"context"
 	"slices"
 
+	"aergo/branch/conflicts"
 	"aergo/consensus/directory"
 	"aergo/contract"
 	"aergo/dtt"
@@ -28,6 +29,8 @@ type decision struct {
 	exclusion *object.Exclusion
 	cost      uint64
 	told      *object.Hash // of what a call has told; nil for nothing
+	// watched are its effects on rows in which something is open.
+	watched []contract.Effect
 }
 
 // reach is one declared access with its row resolved to a slot.
@@ -51,6 +54,7 @@ type stage struct {
 	runtime   Runtime
 	declarer  contract.Declarer // of the block
 	known     *directory.Directory
+	open      *conflicts.Book // nil before edition 2
 	items     []item
 	decisions []decision
 	starts    []uint32 // of each item's reaches, and the end

@@ -35,7 +35,7 @@ func (l *Ledger) Trace(ctx context.Context, b Block, fn func(Traced) error) erro
 		return err
 	}
 	base := state.New(l.Objects, p.before())
-	resolving, err := l.foresee(ctx, p, base, l.Objects, spans)
+	spans, resolving, err := l.foresee(ctx, p, base, l.Objects, spans)
 	if err != nil {
 		return err
 	}
@@ -43,6 +43,9 @@ func (l *Ledger) Trace(ctx context.Context, b Block, fn func(Traced) error) erro
 		defer func() { _ = resolving.Close() }()
 	}
 	overlay := NewOverlay(ctx, l.Runtime, base)
+	if p.merging != nil {
+		overlay.Edit(p.merging.Edits)
+	}
 	for i := range spans {
 		if spans[i].Decided {
 			continue

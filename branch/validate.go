@@ -193,27 +193,28 @@ func (l *Ledger) finish(ctx context.Context, p *prepared, executor func() (*Exec
 	return err
 }
 
-// foresee finds what the merge of a block settles and, if it is one by a resolver, what that
-// needs to know. The block begins with base; nodes reads other states.
-func (l *Ledger) foresee(ctx context.Context, p *prepared, base state.Tree, nodes state.NodeReader, spans []Span) (*Resolving, error) {
+// foresee finds what the merge of a block settles and, if it is one by a resolver, what that needs to know. It
+// returns the spans to run. The block begins with base; nodes reads other states.
+func (l *Ledger) foresee(ctx context.Context, p *prepared, base state.Tree, nodes state.NodeReader, spans []Span) ([]Span, *Resolving, error) {
 	resolving, err := l.foreseeResolver(ctx, p, base, spans)
-	if err != nil || p.edition == 0 || p.parent == nil || !p.merges() {
-		return resolving, err
+	if err != nil || p.edition == 0 || p.parent == nil {
+		return spans, resolving, err
 	}
-	source, err := l.mergedIn(ctx, p)
-	if err != nil {
-		return resolving, err
+	m := Sides{Target: *p.parent, Source: *p.parent, Mode: p.MergeMode, Spans: spans, Resolving: resolving, Nodes: nodes, Directory: p.cited}
+	if p.merges() {
+		m.Source, err = l.mergedIn(ctx, p)
 	}
-	merger, err := l.MergerOf(p.edition)
-	if err != nil {
-		return resolving, err
+	if err == nil && p.edition >= LawEdition {
+		spans, err = p.followLaw(ctx, l, m)
+	} else if err == nil && p.merges() {
+		if p.merging, err = l.Reconcile(ctx, p.edition, m); err == nil {
+			err = checkAgain(p.merging.Again, spans)
+		}
 	}
-	found, err := merger.Reconcile(ctx, l, nodes, *p.parent, source, p.MergeMode, spans, resolving)
-	if err != nil {
-		return resolving, err
+	if err != nil && resolving != nil {
+		return nil, nil, errors.Join(err, resolving.Close())
 	}
-	p.merging = found
-	return resolving, checkAgain(found.Again, spans)
+	return spans, resolving, err
 }
 
 // merges says whether the block has an order that merges something.
@@ -313,7 +314,10 @@ func (l *Ledger) execute(ctx context.Context, x *Executor, p *prepared, spans []
 			return err
 		}
 	}
-	resolving, err := l.foresee(ctx, p, x.State(), x.Nodes(l.Objects), spans)
+	spans, resolving, err := l.foresee(ctx, p, x.State(), x.Nodes(l.Objects), spans)
+	if errors.Is(err, contract.ErrResolver) && p.edition >= LawEdition {
+		return fmt.Errorf("%w: %w", FaultLogic, err)
+	}
 	if err != nil {
 		return err
 	}

@@ -16,7 +16,7 @@ type Plan struct {
 	Target, Source branch.Block
 	Bases          []branch.Block
 	UpToDate       bool // the source is an ancestor of the target, or goes on from it with nothing but other verdicts
-	FastForward    bool // the target is an ancestor of the source, which overturns none of its verdicts
+	FastForward    bool // the target is an ancestor of the source, which overturns none of its verdicts: see MayForward
 	Spans          []branch.Span
 	Replayed       uint64 // transactions to run
 	Inherited      uint64 // excluded on the source already
@@ -52,7 +52,8 @@ func NewPlan(ctx context.Context, c branch.Chain, edition uint64, target, source
 	}
 	p.Overruled = disputed.overruled
 	if len(sourceOnly) == 0 {
-		if p.UpToDate = edition == 0 || len(p.Overruled) == 0; !p.UpToDate {
+		// From edition 2 on each merge tries again what waits.
+		if p.UpToDate = edition == 0 || len(p.Overruled) == 0; !p.UpToDate && edition < branch.LawEdition {
 			p.UpToDate, err = hasMerged(ctx, c, target, source)
 		}
 		return p, err
@@ -72,7 +73,7 @@ func NewPlan(ctx context.Context, c branch.Chain, edition uint64, target, source
 		g.apart[e.Batch] = slices.Concat(g.apart[e.Batch], e.Runs)
 	}
 	if len(bases) == 1 && bases[0].ID == target.ID {
-		p.FastForward = !disputed.any
+		p.FastForward = !disputed.any || edition >= branch.LawEdition
 		// What was left out may come in all the same, if the source has decided what it was about.
 		mayDecide := edition > 0
 		if p.UpToDate = disputed.any && len(g.needed) == 0 && !mayDecide; p.UpToDate {

@@ -62,6 +62,9 @@ func Merge(ctx context.Context, l *branch.Ledger, w store.Writer, p *Plan, req R
 	if p.UpToDate {
 		return nil, fmt.Errorf("merge: %w: the target has all of the source", ErrNothing)
 	}
+	if l.Edition >= branch.LawEdition {
+		return mergeByLaw(ctx, l, w, p, req)
+	}
 	spans := make([]branch.Span, len(p.Spans))
 	for i, s := range p.Spans {
 		if err := branch.MayEnter(s.Batch, req.Branch, p.Target.Height+1); err != nil {
@@ -88,7 +91,7 @@ func Merge(ctx context.Context, l *branch.Ledger, w store.Writer, p *Plan, req R
 	}
 	res := account(x.Entries())
 	if found != nil && len(found.Carried) > 0 {
-		if err := carry(ctx, l, w, x, p.Target, req, found.Carried, res); err != nil {
+		if err := carry(ctx, l, w, x, p.Target, req, found.Carried, "Take over what the source has come to", res); err != nil {
 			return nil, err
 		}
 	}
@@ -97,17 +100,8 @@ func Merge(ctx context.Context, l *branch.Ledger, w store.Writer, p *Plan, req R
 			return nil, err
 		}
 	}
-	order, err := branch.PutOrder(w, &object.Order{
-		Lineage: l.Directory.Lineage, Kind: object.OrderMerge, Branch: req.Branch, Source: p.Source.ID, Mode: req.Mode,
-		Message: req.Message, TimeMillis: req.Now, Mark: markOf(p.Target),
-	}, req.Signer)
-	if err != nil {
-		return nil, err
-	}
-	draft.Orders = []object.Hash{order}
-	res.Block, err = l.Seal(ctx, w, draft, req.Signer)
-	res.Entries, res.Already, res.Again = x.Entries(), p.Already, again(spans)
-	return res, err
+	res.Already, res.Again = p.Already, again(spans)
+	return res, seal(ctx, l, w, draft, &object.Order{Kind: object.OrderMerge, Source: p.Source.ID, Mode: req.Mode}, req, res)
 }
 
 // stands says whether the source goes on from the target, so that a merge which brings nothing
@@ -152,10 +146,9 @@ func (p *Plan) prepare(ctx context.Context, l *branch.Ledger, x *branch.Executor
 	if l.Edition == 0 {
 		return spans, nil, done, nil
 	}
-	merger, err := l.MergerOf(l.Edition)
-	if err == nil {
-		found, err = merger.Reconcile(ctx, l, x.Nodes(l.Objects), p.Target, p.Source, req.Mode, spans, resolving)
-	}
+	found, err = l.Reconcile(ctx, l.Edition, branch.Sides{
+		Target: p.Target, Source: p.Source, Mode: req.Mode, Spans: spans, Resolving: resolving, Nodes: x.Nodes(l.Objects),
+	})
 	if err != nil {
 		done()
 		return nil, nil, func() {}, err
@@ -263,9 +256,9 @@ func force(ctx context.Context, l *branch.Ledger, w store.Writer, x *branch.Exec
 	return nil
 }
 
-// carry adds a batch of the signer's own with values that the source has and none of its transactions
-// brings.
-func carry(ctx context.Context, l *branch.Ledger, w store.Writer, x *branch.Executor, target branch.Block, req Request, effects []contract.Effect, res *Result) error {
+// carry adds a batch of the signer's own with a transaction for each of some effects: see
+// branch.Reconciled.Carried.
+func carry(ctx context.Context, l *branch.Ledger, w store.Writer, x *branch.Executor, target branch.Block, req Request, effects []contract.Effect, message string, res *Result) error {
 	p := branch.NewPending(target)
 	for i := range effects {
 		if err := l.Runtime.ForceEffects(effects[i:i+1], p.Open); err != nil {
@@ -275,7 +268,7 @@ func carry(ctx context.Context, l *branch.Ledger, w store.Writer, x *branch.Exec
 			return err
 		}
 	}
-	batch, err := signOwn(l, w, p, "Take over what the source has come to", target, req)
+	batch, err := signOwn(l, w, p, message, target, req)
 	if err != nil {
 		return err
 	}
@@ -380,22 +373,20 @@ func Select(ctx context.Context, l *branch.Ledger, w store.Writer, target branch
 	if len(spans) == 0 {
 		return &Result{Already: already}, fmt.Errorf("%s: %w: all of it has been decided here", kind, ErrNothing)
 	}
-	l.LeaveOut(spans)
-	x := l.NewExecutor(w, target.Header.State)
-	if err := x.Propose(ctx, spans); err != nil {
+	draft := branch.Draft{Branch: req.Branch, Parent: &target, Now: req.Now, Run: l.NewExecutor(w, target.Header.State)}
+	found := &branch.Reconciled{Spans: spans}
+	var err error
+	if kind != object.OrderReplay || l.Edition < branch.LawEdition {
+		l.LeaveOut(spans)
+	} else if found, err = reconcile(ctx, l, &draft, branch.Sides{Target: target, Source: target, Spans: spans}); err != nil {
 		return nil, err
 	}
-	order, err := branch.PutOrder(w, &object.Order{
-		Lineage: l.Directory.Lineage, Kind: kind, Branch: req.Branch, Items: chosen, Message: req.Message, TimeMillis: req.Now, Mark: markOf(target),
-	}, req.Signer)
+	res, err := runFound(ctx, l, w, &draft, found, req)
 	if err != nil {
 		return nil, err
 	}
-	res := account(x.Entries())
 	res.Already = already
-	res.Block, err = l.Seal(ctx, w, branch.Draft{Branch: req.Branch, Parent: &target, Orders: []object.Hash{order}, Now: req.Now, Run: x}, req.Signer)
-	res.Entries = x.Entries()
-	return res, err
+	return res, seal(ctx, l, w, draft, &object.Order{Kind: kind, Items: chosen}, req, res)
 }
 
 func countEntries(list []branch.AccountEntry) (n uint64) {

@@ -8,6 +8,7 @@ import (
 	"fmt"
 
 	"aergo/branch/ancestry"
+	"aergo/branch/conflicts"
 	"aergo/branch/dispute"
 	"aergo/dtt"
 	"aergo/repo/key"
@@ -216,9 +217,10 @@ func (c Chain) State(b Block) state.Tree { return state.New(c.Objects, b.Header.
 // Account returns the account after a block.
 func (c Chain) Account(b Block) Account { return Account{state.New(c.Objects, b.Header.Account)} }
 
-// Disputes returns the cells that are in open dispute after a block, in the order of their rows and fields.
+// Disputes returns the cells about which something is left to decide after a block, in the order of their
+// rows and fields, by whichever edition they were recorded.
 func (c Chain) Disputes(ctx context.Context, at Block) ([]dispute.Dispute, error) {
-	return dispute.List(ctx, c.State(at))
+	return conflicts.Disputes(ctx, c.State(at))
 }
 
 // Tree loads the DTT of a block.

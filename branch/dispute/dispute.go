@@ -172,6 +172,20 @@ func List(ctx context.Context, tree state.Tree) ([]Dispute, error) {
 	return out, err
 }
 
+// Removal returns the edits that take all records out of a state, in the order of keys.
+func Removal(ctx context.Context, tree state.Tree) (edits []state.Edit, err error) {
+	for _, prefix := range []string{openPrefix, saidPrefix} {
+		err := tree.Range(ctx, []byte(prefix), behind(prefix), func(k, _ []byte) error {
+			edits = append(edits, state.Edit{Key: bytes.Clone(k), Delete: true})
+			return nil
+		})
+		if err != nil {
+			return nil, err
+		}
+	}
+	return edits, nil
+}
+
 // said is a record of decisions.
 type said struct {
 	cell Cell

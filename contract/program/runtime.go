@@ -25,6 +25,11 @@ func New() *Runtime { return &Runtime{Runtime: table.NewRuntime()} }
 // Run decides a transaction on a view.
 func (rt *Runtime) Run(tx *object.Transaction, dict any, view contract.View, m *contract.Merging, out *contract.Outcome) error {
 	if tx.Kind == object.TransactionCall {
+		if m != nil && m.Ruling != nil && m.Ruling.Exclusion != nil { // the merge has found that it waits
+			out.Reset()
+			out.Exclude(*m.Ruling.Exclusion)
+			return nil
+		}
 		return rt.runCall(tx, dict, view, out)
 	}
 	if err := rt.Runtime.Run(tx, dict, view, m, out); err != nil || len(out.Effects) == 0 {

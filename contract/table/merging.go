@@ -15,13 +15,23 @@ func (rt *Runtime) Operations(tx *object.Transaction, dict any, take func([]Op))
 
 // DroppedColumn returns the field of rows that a cell of a schema row states as dropped, and false if it
 // states no such thing.
-func (rt *Runtime) DroppedColumn(field string, cell []byte) (string, bool) {
+func DroppedColumn(field string, cell []byte) (string, bool) {
 	c, ok := parseCell(field, cell)
 	return strings.TrimPrefix(field, schemaColumnMark), ok && c.Dropped
 }
 
 // MergeColumn returns what both sides of a merge make of a cell that states a column, and false if they have
 // changed a part of it differently.
-func (rt *Runtime) MergeColumn(field string, base, ours, theirs []byte) ([]byte, bool) {
+func MergeColumn(field string, base, ours, theirs []byte) ([]byte, bool) {
 	return mergeCells(field, base, ours, theirs)
+}
+
+// DroppedColumn is the function DroppedColumn.
+func (rt *Runtime) DroppedColumn(field string, cell []byte) (string, bool) {
+	return DroppedColumn(field, cell)
+}
+
+// MergeColumn is the function MergeColumn.
+func (rt *Runtime) MergeColumn(field string, base, ours, theirs []byte) ([]byte, bool) {
+	return MergeColumn(field, base, ours, theirs)
 }

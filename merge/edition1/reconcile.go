@@ -11,7 +11,6 @@ import (
 	"aergo/branch/runset"
 	"aergo/contract"
 	"aergo/repo/object"
-	"aergo/repo/state"
 	"aergo/repo/state/key"
 )
 
@@ -53,8 +52,8 @@ type apart struct {
 type Merger struct{}
 
 // Reconcile implements branch.Merger.
-func (Merger) Reconcile(ctx context.Context, l *branch.Ledger, nodes state.NodeReader, target, source branch.Block, mode object.Mode,
-	spans []branch.Span, resolving *branch.Resolving) (*branch.Reconciled, error) {
+func (Merger) Reconcile(ctx context.Context, l *branch.Ledger, m branch.Sides) (*branch.Reconciled, error) {
+	nodes, target, source, mode, spans, resolving := m.Nodes, m.Target, m.Source, m.Mode, m.Spans, m.Resolving
 	r := &reconciling{
 		Ledger: l, target: target, source: source, with: newReconciler(l.RuntimeOf(1)),
 		apart: map[string]map[string]*apart{}, common: newCommon(l, nodes, target, source), wanted: map[dispute.At][]dispute.Cell{},

@@ -139,6 +139,9 @@ const (
 	// ExtensionEdition says by which edition of the rules the block was made; without it, by
 	// the first. See package branch.
 	ExtensionEdition = 3
+	// ExtensionHorizon says how far back a merge or a replay has read history, from edition 2 on. See
+	// package branch.
+	ExtensionHorizon = 4
 )
 
 // The extensions of batches. They are critical and have no data.

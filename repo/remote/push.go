@@ -198,13 +198,17 @@ func follow(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, rc 
 	if err != nil {
 		return false, err
 	}
-	if answer.Merged.UpToDate || len(answer.Merged.Overruled) > 0 {
+	// From edition 2 on a branch goes on showing its own values, whatever the remote has made of them.
+	if answer.Merged.UpToDate || len(answer.Merged.Overruled) > 0 || rc.Ledger.Edition >= branch.LawEdition {
 		ours, err := rc.Ledger.Block(ctx, b.Head)
 		if err != nil {
 			return false, err
 		}
 		plan, err := merge.NewPlan(ctx, rc.Ledger.Chain, rc.Ledger.Edition, ours, head)
-		if err != nil || !plan.FastForward {
+		if err != nil {
+			return false, err
+		}
+		if may, err := plan.MayForward(ctx, rc.Ledger); err != nil || !may {
 			return false, err
 		}
 	}

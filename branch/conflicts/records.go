@@ -1,0 +1,233 @@
+// Package conflicts keeps what is open in a state of edition 2: the values of open cells, rows that a disputed
+// deletion hides, and transactions that wait or have waited. The records lie beside the rows, where no
+// transaction reaches them:
+//
+//	KindSystem, "cell", row, number   one value of an open cell
+//	KindSystem, "hide", row           the fields of a hidden row
+//	KindSystem, "wait", batch, index  the standing of a transaction
+//
+// where row is the first 16 bytes of the SHA-256 of the row's state key. Those with values are encoded as
+// rows are, so that whatever looks for long values and files in rows finds them. docs/law.md has their bytes.
+//
+// The package refuses to know blocks, and how a merge comes to its records.
+package conflicts
+
+import (
+	"bytes"
+	"context"
+	"encoding/binary"
+	"fmt"
+	"maps"
+	"slices"
+
+	"aergo/branch/law"
+	"aergo/contract/table/rowcode"
+	"aergo/contract/value"
+	"aergo/repo/object"
+	"aergo/repo/state"
+	"aergo/repo/state/key"
+)
+
+const (
+	cellPrefix = string(byte(key.KindSystem)) + "cell"
+	hidePrefix = string(byte(key.KindSystem)) + "hide"
+	waitPrefix = string(byte(key.KindSystem)) + "wait"
+
+	// The fields of the record of a value.
+	aboutField = "about"
+	valueField = "value"
+)
+
+func below(prefix string) state.Span {
+	return state.Span{From: []byte(prefix), To: key.PrefixEnd([]byte(prefix))}
+}
+
+func each(ctx context.Context, tree state.Tree, prefix string, fn func(k, record []byte) error) error {
+	span := below(prefix)
+	return tree.Range(ctx, span.From, span.To, fn)
+}
+
+func rowID(row string) string {
+	id := value.Seen([]byte(row))
+	return string(id[:])
+}
+
+func cellKey(row string, number int) []byte {
+	return binary.BigEndian.AppendUint32([]byte(cellPrefix+rowID(row)), uint32(number))
+}
+
+// alternative is the record of one value of an open cell.
+type alternative struct {
+	row, field string
+	law.Alternative
+}
+
+func (a *alternative) encode() []byte {
+	about := object.AppendText(object.AppendBytes(object.AppendArray(nil, 4), []byte(a.row)), a.field)
+	about = object.AppendUint(object.AppendHash(about, a.By.Batch), a.By.Index)
+	fields := 1
+	if a.Value != nil {
+		fields++
+	}
+	b := value.AppendBytes(object.AppendText(object.AppendArray(nil, 2*fields), aboutField), about)
+	if a.Value != nil {
+		b = append(object.AppendText(b, valueField), a.Value...)
+	}
+	return b
+}
+
+func decodeAlternative(record []byte) (a alternative, err error) {
+	enc, _ := rowcode.Lookup(record, aboutField)
+	about, _ := value.AsBytes(enc)
+	r := object.NewReader(about)
+	r.ArrayOf(4)
+	a.row, a.field = string(r.Bytes(object.MaxStateKeyBytes)), r.Text(object.MaxNameBytes)
+	a.By = law.Tx{Batch: r.Hash(), Index: r.UintMax(object.MaxBatchItems)}
+	a.Value, _ = rowcode.Lookup(record, valueField)
+	if err := r.End(); err != nil {
+		return a, fmt.Errorf("record of an open cell: %w", err)
+	}
+	return a, nil
+}
+
+// Records returns the records of what is open in a row, in the order of their keys.
+func Records(row string, r law.Row) []state.Edit {
+	var out []state.Edit
+	for _, field := range slices.Sorted(maps.Keys(r.Open)) {
+		for _, a := range r.Open[field] {
+			out = append(out, state.Edit{Key: cellKey(row, len(out)), Value: (&alternative{row, field, a}).encode()})
+		}
+	}
+	if r.IsHidden() {
+		out = append(out, state.Edit{Key: []byte(hidePrefix + rowID(row)), Value: r.Fields})
+	}
+	return out
+}
+
+// Cells returns the open cells of a row as they are recorded, by field; nil if it has none.
+func Cells(ctx context.Context, tree state.Tree, row string) (open map[string]law.Cell, err error) {
+	err = each(ctx, tree, cellPrefix+rowID(row), func(_, record []byte) error {
+		a, err := decodeAlternative(record)
+		if open == nil {
+			open = map[string]law.Cell{}
+		}
+		open[a.field] = append(open[a.field], a.Alternative)
+		return err
+	})
+	return open, err
+}
+
+// RowOf returns a row with its open cells, given those and the row as its table has it, nil for none. The
+// table has the last word on what is shown: merge logic may have mended that.
+func RowOf(ctx context.Context, tree state.Tree, row string, shown []byte, open map[string]law.Cell) (law.Row, error) {
+	out := law.Row{Fields: shown, Open: open}
+	if out.IsHidden() {
+		hidden, _, err := tree.Get(ctx, []byte(hidePrefix+rowID(row)))
+		return law.Row{Fields: hidden, Open: open}, err
+	}
+	for field, cell := range open {
+		if v, _ := rowcode.Lookup(shown, field); field != law.Existence && !value.Equal(v, cell.Shown()) {
+			out.Open = law.Restated(out.Open, field, v)
+		}
+	}
+	return out, nil
+}
+
+// Row returns a row of a state with its open cells.
+func Row(ctx context.Context, tree state.Tree, row string) (law.Row, error) {
+	shown, _, err := tree.Get(ctx, []byte(row))
+	if err != nil {
+		return law.Row{}, err
+	}
+	open, err := Cells(ctx, tree, row)
+	if err != nil {
+		return law.Row{}, err
+	}
+	return RowOf(ctx, tree, row, shown, open)
+}
+
+// AnyOpen says whether a state has open cells.
+func AnyOpen(ctx context.Context, tree state.Tree) (bool, error) {
+	c := tree.Cursor(ctx)
+	found := c.Seek([]byte(cellPrefix)) && bytes.HasPrefix(c.Key(), []byte(cellPrefix))
+	return found, c.Err()
+}
+
+// Differing returns the rows of which two states have other records. A row may be named twice.
+func Differing(ctx context.Context, a, b state.Tree) (rows []string, err error) {
+	add := func(record []byte) error {
+		if record == nil {
+			return nil
+		}
+		alt, err := decodeAlternative(record)
+		rows = append(rows, alt.row)
+		return err
+	}
+	err = state.DiffWithin(ctx, a, b, below(cellPrefix), func(_, was, is []byte) error {
+		if is == nil {
+			is = was
+		}
+		return add(is)
+	})
+	if err != nil {
+		return nil, err
+	}
+	err = state.DiffWithin(ctx, a, b, below(hidePrefix), func(k, _, _ []byte) error {
+		first, _, err := b.Get(ctx, binary.BigEndian.AppendUint32(append([]byte(cellPrefix), k[len(hidePrefix):]...), 0))
+		if err != nil {
+			return err
+		}
+		return add(first) // if b has none, the records of cells differ as well
+	})
+	return rows, err
+}
+
+// Standing is what a branch knows of a transaction that waits, or has waited somewhere.
+type Standing struct {
+	law.Decision
+	// IsAbsent says that the rows have nothing of it.
+	IsAbsent bool
+	// EndsByEdit says that whoever writes the cell in its way gives it up.
+	EndsByEdit bool
+	// Row and Field are the cell in its way; both are empty if there is none.
+	Row, Field string
+}
+
+// Waits says whether somebody has to decide about the transaction.
+func (s Standing) Waits() bool { return s.IsAbsent && s.Said != law.GivenUp }
+
+func waitKey(tx law.Tx) []byte {
+	return binary.BigEndian.AppendUint64(append([]byte(waitPrefix), tx.Batch[:]...), tx.Index)
+}
+
+func (s Standing) encode() []byte {
+	flags := uint64(0)
+	for bit, is := range [...]bool{s.IsAbsent, s.EndsByEdit} {
+		if is {
+			flags |= 1 << bit
+		}
+	}
+	b := object.AppendUint(object.AppendUint(object.AppendArray(nil, 5), s.Round), uint64(s.Said))
+	return object.AppendText(object.AppendBytes(object.AppendUint(b, flags), []byte(s.Row)), s.Field)
+}
+
+// Standings returns the standings that a state records.
+func Standings(ctx context.Context, tree state.Tree) (map[law.Tx]Standing, error) {
+	out := map[law.Tx]Standing{}
+	return out, each(ctx, tree, waitPrefix, func(k, record []byte) error {
+		r := object.NewReader(record)
+		r.ArrayOf(5)
+		s := Standing{Decision: law.Decision{Round: r.Uint(), Said: law.Said(r.UintMax(uint64(law.GivenUp)))}}
+		flags := r.UintMax(3)
+		s.IsAbsent, s.EndsByEdit = flags&1 != 0, flags&2 != 0
+		s.Row, s.Field = string(r.Bytes(object.MaxStateKeyBytes)), r.Text(object.MaxNameBytes)
+		if k = k[len(waitPrefix):]; len(k) != object.HashSize+8 {
+			r.Fail("its key names no transaction")
+		}
+		if err := r.End(); err != nil {
+			return fmt.Errorf("record of a transaction that waits: %w", err)
+		}
+		out[law.Tx{Batch: object.Hash(k), Index: binary.BigEndian.Uint64(k[object.HashSize:])}] = s
+		return nil
+	})
+}

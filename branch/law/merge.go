@@ -1,0 +1,410 @@
+package law
+
+import (
+	"maps"
+	"slices"
+
+	"aergo/contract/value"
+	"aergo/repo/object"
+)
+
+// Block names a state of a branch with all that led to it.
+type Block = object.Hash
+
+// History answers what a merge asks about the past. Rows are named by their state keys. Its methods return
+// no errors: one that fails answers anything, and who has made the History discards the merge.
+//
+// A block has a transaction if it has taken it in, whether or not its value is shown. It does not have one
+// that waits there, or was given up.
+type History interface {
+	// Row returns what a block has of a row. Open returns its open cells alone, which costs less.
+	Row(at Block, row string) Row
+	Open(at Block, row string) map[string]Cell
+	// Only returns the acts on a row that one block has and another has not, in any order.
+	Only(in, notIn Block, row string) []*Act
+	// Call returns the last call of a contract that one block has and another has not, zero if there is
+	// none. What calls do is in no act.
+	Call(in, notIn Block) Tx
+	// Has says whether a block has a transaction, Lacks whether it knows of one that it does not have.
+	Has(at Block, tx Tx) bool
+	Lacks(at Block, tx Tx) bool
+	// Before returns the block on which a transaction was first done.
+	Before(tx Tx) Block
+	// Saw says whether the author of one transaction had another one.
+	Saw(by, tx Tx) bool
+	// Bases returns the newest blocks that lead to both of two blocks.
+	Bases(a, b Block) []Block
+}
+
+// Clash is a field in which each side has a value of its own, and nothing was open before.
+type Clash struct {
+	Row, Field string
+	// Base, Ours and Theirs are the encoded rows, nil for none.
+	Base, Ours, Theirs []byte
+	// Writer has written the source's value; nil if no act that the merge brings has.
+	Writer *Act
+}
+
+// Merge is one merge of a source, theirs, into a target, ours. It is used by one goroutine.
+type Merge struct {
+	History
+	Ours, Theirs Block
+	// Done are acts that wait on the target and are done now, by row, in a merge of the target with itself.
+	Done map[string][]*Act
+	// Join, which may be nil, is asked before a field is left open. It says false to leave it so.
+	Join func(Clash) (joined []byte, ok bool)
+	// Left are the transactions of either side that the merge goes without. Hold adds to them.
+	Left map[Tx]bool
+	// Insisted are transactions that somebody does in spite of what is in their way. They never wait, and
+	// their values are shown: see Merged.Insisted.
+	Insisted map[Tx]bool
+
+	rows map[string]*Merged
+}
+
+// Merged is a row as a merge leaves it.
+type Merged struct {
+	Row
+	// Cells has those that were merged, by field, open or not, with who wrote their values as far as the
+	// merge had to know.
+	Cells map[string]Cell
+	// Insisted are the open cells that show what an insisted transaction has written, by field, ascending.
+	// Who insists has to choose these values.
+	Insisted []string
+	// Ours and Theirs are the rows of the sides.
+	Ours, Theirs Row
+
+	acts  [2][]*Act // that each side has alone, without what is left
+	byTx  map[Tx][]*Act
+	merge *rowMerge
+}
+
+// Of returns what the value that a side shows in a field has come to, 0 being ours and 1 theirs, and whether
+// it is still among the cell's.
+func (r *Merged) Of(side int, field string) ([]byte, bool) {
+	c := cellMerge{rowMerge: r.merge, field: field, own: [2]*actList{r.merge.own(0), r.merge.own(1)}}
+	row := c.at(c.sides[side])
+	v := c.becomes(row.cell(field), r.Cells[field], 1-side)
+	return v, r.Cells[field].Has(v) && (row.Fields != nil || field == Existence)
+}
+
+// Row returns what the merge makes of a row, without the transactions that are left so far.
+func (m *Merge) Row(row string) *Merged {
+	if m.rows[row] == nil {
+		if m.rows == nil {
+			m.rows = map[string]*Merged{}
+		}
+		m.rows[row] = m.newRowMerge(row).run()
+	}
+	return m.rows[row]
+}
+
+// sawAct says whether the author of one act had seen another one, which may be of the same transaction.
+func (m *Merge) sawAct(by, act *Act) bool {
+	if by.Tx == act.Tx {
+		return by.Place.Number > act.Place.Number
+	}
+	return m.Saw(by.Tx, act.Tx)
+}
+
+// isReplaced says whether somebody had seen the act at a place of a list, and wrote the cell. The list is
+// of one cell, in order.
+func (m *Merge) isReplaced(acts []*Act, at int) bool {
+	return slices.ContainsFunc(acts[at+1:], func(w *Act) bool { return !w.adds() && m.sawAct(w, acts[at]) })
+}
+
+// replaces says whether one of some acts on a cell writes it, by somebody who had seen a transaction.
+func (m *Merge) replaces(acts []*Act, tx Tx) bool {
+	return slices.ContainsFunc(acts, func(w *Act) bool { return !w.adds() && w.Tx != tx && (tx == Tx{} || m.Saw(w.Tx, tx)) })
+}
+
+// standing returns the writes in a list of one cell that nobody has replaced, each with the additions that
+// its author had not seen.
+func (m *Merge) standing(acts []*Act) (writes []*Act, worth Cell) {
+	for i, w := range acts {
+		if w.Kind == Write && !m.isReplaced(acts, i) {
+			v, _ := plus(w.Value, only(acts, func(a *Act) bool { return a.adds() && !m.sawAct(w, a) }))
+			writes, worth = append(writes, w), append(worth, Alternative{v, w.Tx})
+		}
+	}
+	return writes, worth
+}
+
+// rowMerge is the merge of one row.
+type rowMerge struct {
+	*Merge
+	key   string
+	sides [2]Block // ours and theirs
+	rows  map[Block]*indexedRow
+	lists map[[2]Block]*actList
+}
+
+// actList is the acts on a row that one block has and another has not, in order.
+type actList struct {
+	all     []*Act
+	byField map[string][]*Act
+}
+
+func (m *Merge) newRowMerge(key string) *rowMerge {
+	return &rowMerge{Merge: m, key: key, sides: [2]Block{m.Ours, m.Theirs}, rows: map[Block]*indexedRow{}, lists: map[[2]Block]*actList{}}
+}
+
+func (r *rowMerge) at(b Block) *indexedRow {
+	if r.rows[b] == nil {
+		r.rows[b] = index(r.History.Row(b, r.key))
+	}
+	return r.rows[b]
+}
+
+func (r *rowMerge) between(in, notIn Block) *actList {
+	id := [2]Block{in, notIn}
+	if r.lists[id] == nil {
+		r.lists[id] = listOf(r.Only(in, notIn, r.key))
+	}
+	return r.lists[id]
+}
+
+func listOf(acts ...[]*Act) *actList {
+	l := &actList{all: inOrder(acts...), byField: map[string][]*Act{}}
+	for _, a := range l.all {
+		l.byField[a.Field] = append(l.byField[a.Field], a)
+	}
+	return l
+}
+
+// own returns the acts that a side has alone.
+func (r *rowMerge) own(side int) *actList {
+	if side == 1 && r.Ours == r.Theirs {
+		return listOf(r.Done[r.key])
+	}
+	return r.between(r.sides[side], r.sides[1-side])
+}
+
+// run merges whether the row is there and, unless all agree that it is not, its fields.
+func (r *rowMerge) run() *Merged {
+	out := &Merged{Cells: map[string]Cell{}, Ours: r.at(r.Ours).Row, Theirs: r.at(r.Theirs).Row, byTx: map[Tx][]*Act{}, merge: r}
+	own := [2]*actList{r.own(0), r.own(1)}
+	for side := range own {
+		out.acts[side] = only(own[side].all, func(a *Act) bool { return !r.Left[a.Tx] })
+		for _, a := range out.acts[side] {
+			out.byTx[a.Tx] = append(out.byTx[a.Tx], a)
+		}
+	}
+
+	tangled, all := r.tangled(own)
+	merge := func(field string) Cell {
+		c := cellMerge{rowMerge: r, field: field, own: own}
+		cell := c.run(all || tangled[field])
+		if v, is := c.insisted(cell); is {
+			cell, out.Insisted = cell.showing(v), append(out.Insisted, field)
+		}
+		if out.Cells[field] = cell; cell.IsOpen() {
+			if out.Open == nil {
+				out.Open = map[string]Cell{}
+			}
+			out.Open[field] = cell
+		}
+		return cell
+	}
+	if !merge(Existence).Has(There()) {
+		return out
+	}
+
+	var fields []value.Field
+	for _, name := range r.fields(own) {
+		if v := merge(name).Shown(); v != nil {
+			fields = append(fields, value.Field{Name: name, Enc: v})
+		}
+	}
+	out.Fields = object.AppendArray(nil, 2*len(fields))
+	for _, f := range fields {
+		out.Fields = append(object.AppendText(out.Fields, f.Name), f.Enc...)
+	}
+	return out
+}
+
+// isTangled says whether an act that a side has alone keeps the sides' values from being compared: the merge
+// goes without it, or the other side has gone on without it.
+func (r *rowMerge) isTangled(a *Act, side int) bool {
+	return r.Left[a.Tx] || r.Lacks(r.sides[1-side], a.Tx)
+}
+
+// tangled returns the fields with such acts, and whether that holds for all.
+func (r *rowMerge) tangled(own [2]*actList) (fields map[string]bool, all bool) {
+	fields = map[string]bool{}
+	for side := range own {
+		for _, a := range own[side].all {
+			if r.isTangled(a, side) {
+				fields[a.Field], all = true, all || a.resets()
+			}
+		}
+	}
+	return fields, all
+}
+
+// fields returns the names of all fields that the row may have, ascending.
+func (r *rowMerge) fields(own [2]*actList) []string {
+	names := map[string]bool{}
+	add := func(b Block) {
+		for name := range r.at(b).values {
+			names[name] = true
+		}
+		for name := range r.at(b).Open {
+			names[name] = true
+		}
+	}
+	if r.at(r.Ours).Fields == nil && r.at(r.Theirs).Fields == nil {
+		for _, b := range r.elders(own) {
+			add(b)
+		}
+	}
+	for side := range own {
+		add(r.sides[side])
+		for _, a := range own[side].all {
+			names[a.Field] = true
+			if a.resets() && r.Left[a.Tx] {
+				add(r.Before(a.Tx))
+			}
+		}
+	}
+	delete(names, Existence)
+	return slices.Sorted(maps.Keys(names))
+}
+
+// cellMerge is the merge of one cell.
+type cellMerge struct {
+	*rowMerge
+	field string
+	own   [2]*actList
+}
+
+// run merges the cell, and puts in front what the target is to show.
+func (c *cellMerge) run(tangled bool) Cell {
+	ours, theirs := c.at(c.Ours), c.at(c.Theirs)
+	isKnown := c.field == Existence || ours.Fields != nil && theirs.Fields != nil
+	var cell Cell
+	if !tangled && isKnown {
+		cell = c.compare()
+	}
+	if cell == nil {
+		cell = c.replay()
+	}
+	if len(cell) == 1 {
+		return cell
+	}
+	return cell.showing(c.toShow(cell)...)
+}
+
+// toShow returns the values that the target would like to show of a merged cell, the best first: rule 3.
+func (c *cellMerge) toShow(cell Cell) [][]byte {
+	var ours, theirs [][]byte
+	if row := c.at(c.Ours); row.Fields != nil || c.field == Existence {
+		ours = append(ours, c.becomes(row.cell(c.field), cell, 1))
+	}
+	if row := c.at(c.Theirs); row.Fields != nil || c.field == Existence {
+		theirs = append(theirs, c.becomes(row.cell(c.field), cell, 0))
+	}
+	if !cell.IsOpen() {
+		return append(ours, theirs...)
+	}
+	// Where the target's own is taken back, it shows what it showed before.
+	if undone := only(c.own[0].byField[c.field], func(a *Act) bool { return c.Left[a.Tx] && !a.adds() }); undone != nil {
+		before := c.becomes(c.at(c.Before(undone[0].Tx)).cell(c.field), cell, 1)
+		if ours = append(ours, before); undone[0].deletes() {
+			slices.Reverse(ours)
+		}
+	}
+	if theirs != nil && slices.ContainsFunc(cell, func(a Alternative) bool { return value.Equal(a.Value, theirs[0]) && c.hasReplacedOurs(a) }) {
+		return theirs
+	}
+	return append(ours, theirs...)
+}
+
+// insisted returns the value of an open cell that an insisted transaction has written, and whether it has one.
+func (c *cellMerge) insisted(cell Cell) ([]byte, bool) {
+	if len(c.Insisted) == 0 || !cell.IsOpen() {
+		return nil, false
+	}
+	acts := inOrder(c.own[0].byField[c.field], c.own[1].byField[c.field])
+	for i, w := range slices.Backward(acts) {
+		if !c.Insisted[w.Tx] {
+			continue
+		}
+		if at := slices.IndexFunc(cell, func(a Alternative) bool { return a.By == w.Tx }); at >= 0 {
+			return cell[at].Value, true
+		}
+		// Later edits of a row stand for those before them.
+		isOverruled := func(x *Act) bool { return !c.Left[x.Tx] && x.deletes() != w.deletes() && c.sawAct(x, w) }
+		if c.field == Existence && !slices.ContainsFunc(acts[i+1:], isOverruled) {
+			return w.Value, true
+		}
+	}
+	return nil, false
+}
+
+// hasReplacedOurs says whether who wrote a value had seen all that the target has in the cell. Then the
+// target has no value of its own there, though somebody else may have written the same.
+func (c *cellMerge) hasReplacedOurs(a Alternative) bool {
+	if a.By == (Tx{}) || c.Has(c.Ours, a.By) {
+		return false
+	}
+	before := c.Before(a.By)
+	isUnseen := func(w *Act) bool { return !w.adds() && !c.Saw(a.By, w.Tx) }
+	return c.Call(c.Ours, before) == Tx{} && !slices.ContainsFunc(c.on(c.between(c.Ours, before)), isUnseen)
+}
+
+// becomes returns what the value that one side shows is in the merged cell, with the other side's additions.
+func (c *cellMerge) becomes(was, merged Cell, other int) []byte {
+	if at := slices.IndexFunc(merged, func(a Alternative) bool { return a.By == was[0].By }); at >= 0 && was[0].By != (Tx{}) {
+		return merged[at].Value
+	}
+	added := only(c.own[other].byField[c.field], func(a *Act) bool { return !c.Left[a.Tx] })
+	if v, _ := plus(was.Shown(), added); merged.Has(v) {
+		return v
+	}
+	// The value's author has seen some of these additions. It is the one that the other side has not seen.
+	for _, a := range merged {
+		if was.Shown() != nil && len(added) > 0 && !c.Has(c.sides[other], a.By) && !slices.ContainsFunc(was.Listed(), func(b Alternative) bool { return a.By == b.By }) {
+			return a.Value
+		}
+	}
+	return was.Shown()
+}
+
+// on returns the acts of a list on the cell. Who deletes a row has chosen what its open cells show, and who
+// brings back a hidden row has said nothing about the fields that come back as they were.
+func (c *cellMerge) on(l *actList) []*Act {
+	acts := l.byField[c.field]
+	if c.field == Existence {
+		return acts
+	}
+	var chosen []*Act
+	for _, a := range l.byField[Existence] {
+		if !a.deletes() {
+			continue
+		}
+		isEdited := slices.ContainsFunc(acts, func(b *Act) bool { return b.Place.Block == a.Place.Block && compareActs(b, a) < 0 })
+		if open := c.Open(c.Before(a.Tx), c.key)[c.field]; open != nil && !isEdited {
+			chosen = append(chosen, &Act{Tx: a.Tx, Field: c.field, Value: open.Shown(), Place: a.Place, Chooses: true})
+		}
+	}
+	acts = only(acts, func(a *Act) bool { return !c.bringsBack(a) })
+	if chosen == nil {
+		return acts
+	}
+	return inOrder(acts, chosen)
+}
+
+// bringsBack says whether an act only restates a field of a hidden row that it makes again.
+func (r *rowMerge) bringsBack(a *Act) bool {
+	if !a.Makes || a.Kind != Write || a.Field == Existence {
+		return false
+	}
+	before := r.Before(a.Tx)
+	return Row{Open: r.Open(before, r.key)}.IsHidden() && value.Equal(r.at(before).cell(a.Field).Shown(), a.Value)
+}
+
+// isChoice says whether an act decided an open cell for one of its values.
+func (r *rowMerge) isChoice(a *Act) bool {
+	return a.Kind == Write && (a.Chooses || r.Open(r.Before(a.Tx), r.key)[a.Field].Has(a.Value))
+}

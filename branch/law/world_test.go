@@ -1,0 +1,353 @@
+package law_test
+
+import (
+	"encoding/binary"
+	"maps"
+	"math/bits"
+	"slices"
+
+	"aergo/branch/law"
+	"aergo/contract"
+	"aergo/contract/table/roweffect"
+	"aergo/contract/value"
+	"aergo/internal/test/book"
+	"aergo/repo/object"
+)
+
+// world is branches in memory: a law.History, and a book.Subject that merges by the law.
+type world struct {
+	blocks []*block
+	txs    []*transaction // by number, from 1
+	// refuses, which may be nil, is a rule of the table.
+	refuses func(row law.Row) bool
+}
+
+// block is a state of a branch. Transactions are bits, by their numbers.
+type block struct {
+	id        law.Block
+	past      map[*block]bool // itself among them
+	has       uint64
+	lacks     uint64
+	decisions map[int]law.Decision
+	rows      map[string]law.Row
+}
+
+type transaction struct {
+	block, before *block
+	saw           uint64
+	acts          map[string][]*law.Act
+}
+
+func newWorld() book.Subject { return &world{txs: []*transaction{nil}} }
+
+var (
+	rowNames   = [book.Rows]string{"r", "s"}
+	fieldNames = [book.Fields]string{"v", "n", "w"}
+)
+
+func txOf(n int) law.Tx { return law.Tx{Index: uint64(n)} }
+
+func (w *world) block(id law.Block) *block { return w.blocks[binary.BigEndian.Uint32(id[:])-1] }
+
+// next returns a block that goes on from some others, with what the first one has.
+func (w *world) next(from ...*block) *block {
+	b := &block{past: map[*block]bool{}, decisions: map[int]law.Decision{}, rows: map[string]law.Row{}}
+	w.blocks = append(w.blocks, b)
+	binary.BigEndian.PutUint32(b.id[:], uint32(len(w.blocks)))
+	b.past[b] = true
+	for _, parent := range from {
+		maps.Copy(b.past, parent.past)
+	}
+	if len(from) > 0 {
+		b.has, b.lacks, b.decisions, b.rows = from[0].has, from[0].lacks, maps.Clone(from[0].decisions), maps.Clone(from[0].rows)
+	}
+	return b
+}
+
+func numbers(set uint64) (out []int) {
+	for ; set != 0; set &= set - 1 {
+		out = append(out, bits.TrailingZeros64(set))
+	}
+	return out
+}
+
+func (w *world) Row(at law.Block, row string) law.Row { return w.block(at).rows[row] }
+
+func (w *world) Open(at law.Block, row string) map[string]law.Cell { return w.Row(at, row).Open }
+
+func (w *world) Only(in, notIn law.Block, row string) (acts []*law.Act) {
+	for _, n := range numbers(w.block(in).has &^ w.block(notIn).has) {
+		acts = append(acts, w.txs[n].acts[row]...)
+	}
+	return acts
+}
+
+func (w *world) Call(_, _ law.Block) law.Tx { return law.Tx{} }
+
+func (w *world) Has(at law.Block, tx law.Tx) bool {
+	return tx.Index == 0 || w.block(at).has>>tx.Index&1 == 1
+}
+
+func (w *world) Lacks(at law.Block, tx law.Tx) bool { return w.block(at).lacks>>tx.Index&1 == 1 }
+
+func (w *world) Before(tx law.Tx) law.Block { return w.txs[tx.Index].before.id }
+
+func (w *world) Saw(by, tx law.Tx) bool {
+	return by.Index != 0 && (tx.Index == 0 || w.txs[by.Index].saw>>tx.Index&1 == 1)
+}
+
+func (w *world) Bases(a, b law.Block) (bases []law.Block) {
+	for _, x := range slices.Backward(w.blocks) {
+		isOlder := func(base law.Block) bool { return w.block(base).past[x] }
+		if w.block(a).past[x] && w.block(b).past[x] && !slices.ContainsFunc(bases, isOlder) {
+			bases = append(bases, x.id)
+		}
+	}
+	return bases
+}
+
+func (w *world) Start() *book.View {
+	b := w.next()
+	for _, row := range rowNames {
+		e := contract.Effect{Ensure: true}
+		for _, field := range []int{1, 0, 2} {
+			roweffect.AddField(&e, fieldNames[field], value.AppendInt(nil, int64(book.First(field))))
+		}
+		b.edit(row, &e)
+	}
+	return w.view(b)
+}
+
+// edit has somebody on a branch change a row.
+func (b *block) edit(row string, e *contract.Effect) {
+	was := b.rows[row]
+	fields, exists, err := roweffect.Apply(nil, was.Shown(), was.Shown() != nil, e)
+	if err != nil {
+		panic(err)
+	}
+	if !exists {
+		fields = nil
+	}
+	b.rows[row] = law.Row{Fields: fields, Open: law.Edited(was.Open, e)}
+}
+
+// op is an operation on a row: a deletion if it has no effects on fields and does not keep the row.
+type op struct {
+	row                   string
+	fields                []contract.FieldEffect
+	keeps, exact, chooses bool
+}
+
+func (w *world) Do(on *book.View, _ int, acts []book.Act) *book.View {
+	var ops []op
+	for _, a := range acts {
+		if len(ops) == 0 || ops[len(ops)-1].row != rowNames[a.Row] {
+			ops = append(ops, op{row: rowNames[a.Row], keeps: a.Kind == book.Keep})
+		}
+		if o := &ops[len(ops)-1]; a.Field != book.Existence {
+			f := contract.FieldEffect{Name: fieldNames[a.Field], Value: value.AppendInt(nil, int64(a.Value))}
+			if a.Kind == book.Add {
+				f.Kind = contract.FieldIncr
+			}
+			o.fields = append(o.fields, f)
+		}
+	}
+	return w.view(w.commit(on.Head.(*block), ops...))
+}
+
+// commit returns a block with one more transaction.
+func (w *world) commit(parent *block, ops ...op) *block {
+	b := w.next(parent)
+	t := &transaction{block: b, before: parent, saw: parent.has, acts: map[string][]*law.Act{}}
+	like := law.Act{Tx: txOf(len(w.txs)), Place: law.Place{TimeMillis: uint64(len(w.blocks)), Block: b.id}}
+	b.has |= 1 << len(w.txs)
+	w.txs = append(w.txs, t)
+	if len(ops) > 1 || ops[0].exact {
+		like.Whole = signature(like.Tx, ops)
+	}
+	for _, o := range ops {
+		was := b.rows[o.row]
+		if like.Makes, like.Exact, like.Chooses = was.Shown() == nil, o.exact, o.chooses; was.IsHidden() && o.keeps {
+			for _, name := range fieldNames {
+				o.fields = append(o.fields, contract.FieldEffect{Name: name, Value: was.Cell(name).Shown()})
+			}
+		}
+		slices.SortFunc(o.fields, func(a, b contract.FieldEffect) int { return int(a.Name[0]) - int(b.Name[0]) })
+		add := func(field string, kind law.Kind, v []byte) {
+			like.Place.Number++
+			a := like
+			a.Field, a.Kind, a.Value = field, kind, v
+			t.acts[o.row] = append(t.acts[o.row], &a)
+		}
+		if o.fields == nil && !o.keeps {
+			add(law.Existence, law.Write, nil)
+			b.edit(o.row, &contract.Effect{Kind: contract.EffectDelete})
+			continue
+		}
+		add(law.Existence, law.Write, law.There())
+		for _, f := range o.fields {
+			kinds := map[contract.FieldEffectKind]law.Kind{contract.FieldIncr: law.Add, contract.FieldAdd: law.Append, contract.FieldRemove: law.Remove}
+			add(f.Name, kinds[f.Kind], f.Value)
+		}
+		b.edit(o.row, &contract.Effect{Ensure: true, Fields: o.fields})
+	}
+	return b
+}
+
+// signature is the same for transactions that write the same, and add nothing.
+func signature(tx law.Tx, ops []op) object.Hash {
+	var said []byte
+	for _, o := range ops {
+		said = append(said, o.row...)
+		for _, f := range o.fields {
+			if said = append(append(said, f.Name...), f.Value...); f.Kind != contract.FieldSet || o.exact {
+				said = append(said, byte(tx.Index))
+			}
+		}
+	}
+	return object.Sum(said)
+}
+
+func (w *world) incoming(n int) law.Incoming {
+	return law.Incoming{Tx: txOf(n), Rows: slices.Sorted(maps.Keys(w.txs[n].acts))}
+}
+
+func (w *world) Merge(ours, theirs *book.View) *book.View {
+	return w.view(w.merge(ours.Head.(*block), theirs.Head.(*block)))
+}
+
+func (w *world) merge(ours, theirs *block) *block {
+	m := &law.Merge{History: w, Ours: ours.id, Theirs: theirs.id, Left: map[law.Tx]bool{}}
+	var decided []law.Decided
+	for n := 1; n < len(w.txs); n++ {
+		if o, t := ours.decisions[n], theirs.decisions[n]; o.Round+t.Round > 0 {
+			decided = append(decided, law.Decided{Incoming: w.incoming(n), Ours: o, Theirs: t})
+		}
+	}
+	decisions := m.Agree(decided)
+	var incoming []law.Incoming
+	for _, n := range numbers(theirs.has &^ ours.has) {
+		incoming = append(incoming, w.incoming(n))
+	}
+	m.Hold(incoming, &trial{w, m, incoming})
+
+	b := w.next(ours, theirs)
+	for tx, d := range decisions {
+		b.decisions[int(tx.Index)] = d
+	}
+	b.has |= theirs.has
+	for tx := range m.Left {
+		b.has &^= 1 << tx.Index
+	}
+	b.lacks = (ours.has | ours.lacks | theirs.has | theirs.lacks) &^ b.has
+	for _, row := range rowNames {
+		b.rows[row] = m.Row(row).Row
+	}
+	return b
+}
+
+// trial refuses the last transaction on a row that breaks the world's rule.
+type trial struct {
+	*world
+	merge    *law.Merge
+	incoming []law.Incoming
+}
+
+func (t *trial) breaks(in law.Incoming) bool {
+	return t.refuses != nil && slices.ContainsFunc(in.Rows, func(row string) bool { return t.refuses(t.merge.Row(row).Row) })
+}
+
+func (t *trial) All() []law.Tx {
+	for _, in := range slices.Backward(t.incoming) {
+		if !t.merge.Left[in.Tx] && t.breaks(in) {
+			return []law.Tx{in.Tx}
+		}
+	}
+	return nil
+}
+
+func (t *trial) Might(law.Incoming) bool { return true }
+
+func (t *trial) Late(in law.Incoming, _ []*law.Merged) bool { return !t.breaks(in) }
+
+func (w *world) Decide(on *book.View, tx int, do bool) *book.View {
+	txs := len(w.txs)
+	v := w.view(w.decide(on.Head.(*block), tx, do))
+	for n := txs; n < len(w.txs); n++ {
+		v.Chosen = w.txs[n].chosen()
+	}
+	return v
+}
+
+// chosen returns the acts of a transaction of choices.
+func (t *transaction) chosen() (acts []book.Act) {
+	for row, name := range rowNames {
+		for _, a := range t.acts[name] {
+			switch n, _, _ := value.AsSmall(a.Value); {
+			case a.Field != law.Existence:
+				acts = append(acts, book.Act{Kind: book.Choose, Row: row, Field: slices.Index(fieldNames[:], a.Field), Value: int(n)})
+			case a.Value == nil:
+				acts = append(acts, book.Act{Kind: book.Delete, Row: row, Field: book.Existence})
+			default:
+				acts = append(acts, book.Act{Kind: book.Keep, Row: row, Field: book.Existence})
+			}
+		}
+	}
+	return acts
+}
+
+func (w *world) decide(on *block, tx int, do bool) *block {
+	b := w.next(on)
+	if !do {
+		b.decisions[tx] = on.decisions[tx].Next(law.GivenUp)
+		return b
+	}
+	b.decisions[tx], b.has, b.lacks = on.decisions[tx].Next(law.Done), b.has|1<<tx, b.lacks&^(1<<tx)
+	m := &law.Merge{History: w, Ours: on.id, Theirs: on.id, Done: w.txs[tx].acts, Insisted: map[law.Tx]bool{txOf(tx): true}}
+	var choices []op
+	for _, name := range w.incoming(tx).Rows {
+		row := m.Row(name)
+		b.rows[name] = row.Row
+		choice := op{row: name, keeps: row.Shown() != nil, chooses: true}
+		for _, field := range row.Insisted {
+			if field != law.Existence && choice.keeps {
+				choice.fields = append(choice.fields, contract.FieldEffect{Name: field, Value: row.Cell(field).Shown()})
+			}
+		}
+		if row.Insisted != nil && (choice.keeps || row.Insisted[0] == law.Existence) {
+			choices = append(choices, choice)
+		}
+	}
+	if choices == nil {
+		return b
+	}
+	b = w.commit(b, choices...)
+	w.txs[len(w.txs)-1].before = on // both are in one block
+	return b
+}
+
+func (w *world) view(b *block) *book.View {
+	v := &book.View{Head: b}
+	for _, n := range numbers(b.lacks) {
+		if b.decisions[n].Said == law.GivenUp {
+			v.GivenUp = append(v.GivenUp, n)
+		} else {
+			v.Waiting = append(v.Waiting, n)
+		}
+	}
+	for i, name := range rowNames {
+		row := b.rows[name]
+		for j, field := range append([]string{law.Existence}, fieldNames[:]...) {
+			for _, a := range row.Cell(field) {
+				n, _, _ := value.AsSmall(a.Value)
+				if field == law.Existence && a.Value != nil {
+					n = book.There
+				}
+				if !slices.Contains(v.Cells[i][j], int(n)) && (j == 0 || row.Fields != nil) {
+					v.Cells[i][j] = append(v.Cells[i][j], int(n))
+				}
+			}
+		}
+	}
+	return v
+}

@@ -1,0 +1,205 @@
+// Package book judges merges by who has seen and written what. It plays random histories of several people
+// on a Subject, writes down every act with all that its author had, and says after each merge what may not
+// be missing and what may not be back.
+//
+// The package refuses to know how anything is merged: it imports nothing of the product.
+package book
+
+import (
+	"fmt"
+	"math/bits"
+	"slices"
+)
+
+// A history has two rows of three fields. The one in the middle is a number, to which people add.
+const (
+	Rows   = 2
+	Fields = 3
+	Number = 1
+	// Existence is the field that says whether a row is there: There or Gone.
+	Existence = -1
+
+	Gone, There = 0, 1
+)
+
+// First returns what a field has when a history begins.
+func First(field int) int { return 10 * (field + 1) }
+
+// Kind is what a person does to a cell.
+type Kind int
+
+// The kinds of act.
+const (
+	Put    Kind = iota // write a value
+	Add                // add to the number
+	Choose             // write one of the values that are open
+	Delete             // delete the row
+	Keep               // say that the row stays
+)
+
+// Act is one operation of a transaction.
+type Act struct {
+	Kind       Kind
+	Row, Field int
+	Value      int
+}
+
+func (a Act) String() string {
+	return fmt.Sprintf("%s %d.%d=%d", [...]string{"put", "add", "choose", "delete", "keep"}[a.Kind], a.Row, a.Field, a.Value)
+}
+
+// entry is an act in the book.
+type entry struct {
+	Act
+	tx    int
+	seen  set  // what its author had
+	whole bool // its transaction belongs together
+}
+
+// set is some entries, by their numbers.
+type set uint64
+
+// capacity is how many entries a book holds.
+const capacity = 64
+
+// start is the number of the entry that has written the first values, which everybody has seen.
+const start = -1
+
+func (s set) has(n int) bool { return n == start || s>>n&1 == 1 }
+
+// book is all that anybody has done in a history.
+type book []entry
+
+// find returns the numbers of those entries of a set of which is says so, ascending.
+func (b book) find(in set, is func(e *entry) bool) (found []int) {
+	for ; in != 0; in &= in - 1 {
+		if n := bits.TrailingZeros64(uint64(in)); is(&b[n]) {
+			found = append(found, n)
+		}
+	}
+	return found
+}
+
+// on returns the entries of some kinds on a cell.
+func (b book) on(in set, row, field int, kinds ...Kind) []int {
+	return b.find(in, func(e *entry) bool { return e.Row == row && e.Field == field && slices.Contains(kinds, e.Kind) })
+}
+
+// touches says whether an entry of a set is about a cell. Each says whether its row is there.
+func (b book) touches(in set, row, field int) bool {
+	return b.find(in, func(e *entry) bool { return e.Row == row && (field == Existence || e.Field == field) }) != nil
+}
+
+// saw says whether the author of one entry had another one.
+func (b book) saw(by, n int) bool { return by != start && b[by].seen.has(n) }
+
+// worth returns what the value of a write comes to for somebody who has a set: with all additions that its
+// author had not seen. A choice is worth what the value is that it chose, unless that had an addition in it
+// which does not count any more.
+func (b book) worth(write, row, field int, in set) int {
+	v := First(field)
+	if write != start {
+		e := &b[write]
+		if v = e.Value; e.Kind == Choose && b.on(e.seen&^in, row, field, Add) == nil {
+			for _, w := range slices.Backward(append([]int{start}, b.on(e.seen, row, field, Put)...)) {
+				if b.worth(w, row, field, e.seen) == v && in.has(w) {
+					return b.worth(w, row, field, in)
+				}
+			}
+		}
+	}
+	for _, n := range b.on(in, row, field, Add) {
+		if !b.saw(write, n) {
+			v += b[n].Value
+		}
+	}
+	return v
+}
+
+// verdict is what somebody who has a set of entries has to have in a cell, and what he may have there. may
+// is nil if the book has no objection to anything.
+type verdict struct{ must, may []int }
+
+// judge returns the verdict on a field. A value may be there until somebody who has seen it replaces it. It
+// has to be there unless somebody has replaced the same value as he had it from elsewhere: equal values are
+// one. Choices have to be there only if no written value has, and until somebody writes a new one in place of
+// the value that they chose.
+func (b book) judge(in set, row, field int) (v verdict) {
+	if field == Existence {
+		return b.judgeRow(in, row)
+	}
+	writes := append([]int{start}, b.on(in, row, field, Put, Choose)...)
+	worth := map[int]int{}
+	for _, w := range writes {
+		worth[w] = b.worth(w, row, field, in)
+	}
+
+	var chosen []int
+	for _, w := range writes {
+		isChoice := w != start && b[w].Kind == Choose
+		replaces := func(x int) bool { return b.saw(x, w) && (b[x].Kind == Put || isChoice || worth[x] != worth[w]) }
+		if slices.ContainsFunc(writes, replaces) {
+			continue
+		}
+		v.may = append(v.may, worth[w])
+		rivals := slices.DeleteFunc(slices.Clone(writes[1:]), func(x int) bool {
+			sawEqual := slices.ContainsFunc(writes, func(y int) bool { return b.saw(x, y) && worth[y] == worth[w] })
+			return !sawEqual || worth[x] == worth[w] || b.saw(w, x)
+		})
+		switch {
+		case !isChoice && len(rivals) == 0:
+			v.must = append(v.must, worth[w])
+		case isChoice && !slices.ContainsFunc(rivals, func(x int) bool { return b[x].Kind == Put }):
+			chosen = append(chosen, worth[w])
+		}
+	}
+	if v.must == nil { // each has turned down what others chose
+		return verdict{must: chosen}
+	}
+	return v
+}
+
+// judgeRow returns the verdict on whether a row is there. Every act but a deletion says that it is, and that
+// has to be asked about as long as the act makes a difference. Who has overruled one deletion has overruled
+// all that he could not know of.
+func (b book) judgeRow(in set, row int) (v verdict) {
+	acts := b.find(in, func(e *entry) bool { return e.Row == row })
+	deletes := func(n int) bool { return n != start && b[n].Kind == Delete }
+	for _, w := range append([]int{start}, acts...) {
+		against := func(x int) bool { return deletes(x) != deletes(w) }
+		if slices.ContainsFunc(acts, func(x int) bool { return against(x) && b.saw(x, w) }) {
+			continue
+		}
+		if !deletes(w) {
+			if v.may = append(v.may, There); w == start || b.counts(w, in) {
+				v.must = append(v.must, There)
+			}
+			continue
+		}
+		v.may = append(v.may, Gone)
+		overrules := func(x int) bool {
+			return against(x) && !b.saw(w, x) && slices.Contains(b.judgeRow(b[x].seen, row).may, Gone)
+		}
+		if !slices.ContainsFunc(acts, overrules) {
+			v.must = append(v.must, Gone)
+		}
+	}
+	return v
+}
+
+// counts says whether an edit still makes a difference to its field.
+func (b book) counts(n int, in set) bool {
+	e := &b[n]
+	if slices.ContainsFunc(b.on(in, e.Row, e.Field, Put), func(x int) bool { return b.saw(x, n) }) {
+		return false
+	}
+	if e.Kind != Put {
+		return e.Kind == Add
+	}
+	if !slices.Contains(b.judge(in, e.Row, e.Field).must, b.worth(n, e.Row, e.Field, in)) {
+		return false
+	}
+	return !slices.ContainsFunc(b.on(in, e.Row, Existence, Delete), func(d int) bool { // which had that value
+		return slices.Contains(b.judge(b[d].seen, e.Row, e.Field).may, b.worth(n, e.Row, e.Field, b[d].seen))
+	})
+}

@@ -1,0 +1,143 @@
+package book
+
+import (
+	"fmt"
+	"slices"
+)
+
+// fault is what a subject has done against the book.
+type fault struct{ kind, words string }
+
+func faultAt(kind string, row, field int, format string, args ...any) *fault {
+	return &fault{kind, fmt.Sprintf("row %d, field %d: ", row, field) + fmt.Sprintf(format, args...)}
+}
+
+// eachCell calls check for the cells of a branch until it finds a fault. Deleted rows have no fields.
+func eachCell(b *branch, check func(row, field int) *fault) *fault {
+	for row := range Rows {
+		for field := Existence; field < Fields && b.Cell(row, field) != nil; field++ {
+			if f := check(row, field); f != nil {
+				return f
+			}
+		}
+	}
+	return nil
+}
+
+func sameValues(a, b []int) bool {
+	return slices.Equal(slices.Sorted(slices.Values(a)), slices.Sorted(slices.Values(b)))
+}
+
+// checkValues says whether a branch has lost a value, or has one back.
+func (h *history) checkValues(b *branch) *fault {
+	return eachCell(b, func(row, field int) *fault {
+		got, want := b.Cell(row, field), h.book.judge(b.has, row, field)
+		for _, v := range want.must {
+			if !slices.Contains(got, v) {
+				return faultAt("lost", row, field, "%d is lost, there is %v", v, got)
+			}
+		}
+		for _, v := range got {
+			if want.may != nil && !slices.Contains(want.may, v) {
+				return faultAt("back", row, field, "%d is back, %v may be there", v, want.may)
+			}
+		}
+		return nil
+	})
+}
+
+// checkSides says whether a merge goes on showing the target's own value, and leaves to each side what the
+// other one has not touched.
+func (h *history) checkSides(merged, ours, theirs *branch) *fault {
+	return eachCell(merged, func(row, field int) *fault {
+		got, was := merged.Cell(row, field), ours.Cell(row, field)
+		isPaid := h.book.on(merged.has^ours.has, row, field, Add) != nil
+		isReplaced := h.book.find(merged.has&^ours.has, func(e *entry) bool {
+			if field == Existence {
+				return e.Row == row && !h.book.touches(ours.has&^e.seen, row, field)
+			}
+			return e.Row == row && e.Field == field && e.Kind != Add && h.book.on(ours.has&^e.seen, row, field, Put, Choose) == nil
+		}) != nil
+		if was != nil && slices.Contains(got, was[0]) && got[0] != was[0] && !isPaid && !isReplaced && !h.book.touches(ours.has&^merged.has, row, field) {
+			return faultAt("shown", row, field, "the target has shown %d, and now has %v", was[0], got)
+		}
+		must := h.book.judge(merged.has, row, field).must
+		needed := func(values []int) []int {
+			return slices.DeleteFunc(slices.Clone(values), func(v int) bool { return !slices.Contains(must, v) })
+		}
+		for _, side := range []*branch{ours, theirs} {
+			had := side.Cell(row, field)
+			if had != nil && !h.book.touches(merged.has^side.has, row, field) && !sameValues(needed(got), needed(had)) {
+				return faultAt("undone", row, field, "one side alone has had a hand in it and has %v, the merge %v", had, got)
+			}
+		}
+		return nil
+	})
+}
+
+// checkWaiting says whether a merge has kept all that the target had, and has a cause for all that waits.
+func (h *history) checkWaiting(merged, ours, theirs *branch) *fault {
+	for _, n := range h.book.find((ours.has|theirs.has)&^merged.has, func(*entry) bool { return true }) {
+		e := &h.book[n]
+		isChoice := h.choices[e.tx] || h.book.find(theirs.has, func(x *entry) bool { return x.tx == e.tx && x.Kind == Choose }) != nil
+		switch {
+		case slices.Contains(merged.GivenUp, e.tx):
+			if !h.givenUp[e.tx] {
+				return &fault{"waits", fmt.Sprintf("nobody has given up transaction %d", e.tx)}
+			}
+		case ours.has.has(n):
+			return &fault{"waits", fmt.Sprintf("the merge has taken transaction %d from the target", e.tx)}
+		case !e.whole && !isChoice:
+			return &fault{"waits", fmt.Sprintf("transaction %d waits, and does not belong together", e.tx)}
+		case ours.has&^e.seen == 0 && theirs.knows == theirs.has && merged.GivenUp == nil && merged.Waiting[0] == e.tx && len(merged.Waiting) == 1:
+			return &fault{"waits", fmt.Sprintf("transaction %d waits, and its author had seen all of the target", e.tx)}
+		}
+	}
+	return nil
+}
+
+// checkWhole looks for a transaction that belongs together, and of which a branch shows a part. What somebody
+// has knowingly replaced, deleted or turned down since is no part of it any more.
+func (h *history) checkWhole(b *branch) *fault {
+	shown, hidden := map[int]bool{}, map[int]bool{}
+	for _, n := range h.book.find(b.has, func(e *entry) bool { return e.whole }) {
+		e := &h.book[n]
+		overrules := func(x *entry) bool {
+			return x.Row == e.Row && x.seen.has(n) && (x.Kind == Delete || x.Kind == Choose && x.Field == e.Field && e.Kind == Put)
+		}
+		if b.Cell(e.Row, 0) == nil || h.book.find(b.knows, overrules) != nil || !h.book.counts(n, b.has) {
+			continue
+		}
+		got := b.Cell(e.Row, e.Field)[0]
+		is := got == h.book.worth(n, e.Row, e.Field, b.has)
+		if e.Kind == Add { // it is in every value whose author had not seen it
+			is = slices.ContainsFunc(append([]int{start}, h.book.on(b.has, e.Row, e.Field, Put)...), func(w int) bool {
+				return !h.book.saw(w, n) && h.book.worth(w, e.Row, e.Field, b.has) == got
+			})
+		}
+		if is && b.Cell(e.Row, Existence)[0] == There {
+			shown[e.tx] = true
+		} else {
+			hidden[e.tx] = true
+		}
+		if shown[e.tx] && hidden[e.tx] {
+			return &fault{"half", fmt.Sprintf("transaction %d is half done", e.tx)}
+		}
+	}
+	return nil
+}
+
+// checkSame says whether two branches that know of the same acts have the same values, where nothing waits.
+func (h *history) checkSame(kind string, a, b *branch) *fault {
+	waits := a.knows&^a.has | b.knows&^b.has
+	for _, n := range h.book.find(waits, func(e *entry) bool { return slices.Contains(a.GivenUp, e.tx) && slices.Contains(b.GivenUp, e.tx) }) {
+		waits &^= 1 << n
+	}
+	return eachCell(a, func(row, field int) *fault {
+		x, y := a.Cell(row, field), b.Cell(row, field)
+		if y != nil && !sameValues(x, y) && !h.book.touches(waits, row, field) {
+			return faultAt(kind, row, field, "one has %v, the other %v", x, y)
+		}
+		return nil
+	})
+}

@@ -1,0 +1,234 @@
+package edition2
+
+import (
+	"bytes"
+	"maps"
+	"slices"
+
+	"aergo/branch"
+	"aergo/branch/conflicts"
+	"aergo/branch/dispute"
+	"aergo/branch/law"
+	"aergo/contract"
+	"aergo/contract/table/operation"
+	"aergo/contract/table/rowcode"
+	"aergo/contract/table/roweffect"
+	"aergo/contract/value"
+	"aergo/repo/object"
+	"aergo/repo/state"
+	"aergo/repo/state/key"
+)
+
+// conclude turns what the law and the trial have found into what an executor takes.
+func (p *planner) conclude(t *trial) {
+	for row, r := range p.ours.earlier {
+		p.book.SetRow(row, r)
+	}
+	for _, row := range slices.Sorted(maps.Keys(p.contested)) {
+		if merged := p.merge.Row(row); !t.frozen[row] {
+			p.book.SetRow(row, merged.Row)
+			p.choose(row, merged)
+		}
+	}
+	for i := range p.txs {
+		p.explain(t, &p.txs[i])
+	}
+	p.stand(t)
+	p.arrange(t)
+
+	earlier, err := dispute.Removal(p.ctx, p.ours.state)
+	p.fail(err)
+	p.found.Edits = slices.Concat(p.book.Edits(), earlier, slices.Collect(maps.Values(t.rest)))
+	slices.SortFunc(p.found.Edits, func(a, b state.Edit) int { return bytes.Compare(a.Key, b.Key) })
+}
+
+// explain adds to the ruling of a transaction why it waits, or which cell does not show its value.
+func (p *planner) explain(t *trial, in *incoming) {
+	obstacle, waits := p.waiting[in.Tx]
+	switch {
+	case waits && obstacle == nil:
+		p.found.Rulings[in.Tx] = &contract.Ruling{Exclusion: t.refusals[in.Tx]}
+		return
+	case waits:
+		p.found.Rulings[in.Tx] = &contract.Ruling{Exclusion: p.exclusion(in, obstacle.Row, obstacle.Field)}
+		return
+	}
+	ruling := p.found.Rulings[in.Tx]
+	if ruling == nil || p.isReplay() {
+		return
+	}
+	for _, op := range in.ops {
+		merged := p.merge.Row(string(op.Key))
+		fields := op.Names()
+		if op.Code.IsWholeRow() {
+			fields = slices.Sorted(maps.Keys(merged.Open))
+		}
+		for _, field := range append([]string{law.Existence}, fields...) {
+			isListed := slices.ContainsFunc(merged.Open[field].Listed(), func(a law.Alternative) bool { return a.By == in.Tx })
+			if isListed || merged.IsHidden() && op.Code != operation.Del {
+				ruling.Exclusion = p.exclusion(in, string(op.Key), field)
+				return
+			}
+		}
+	}
+}
+
+// exclusion says that a transaction is left out, or not shown, because of a cell.
+func (p *planner) exclusion(in *incoming, row, field string) *object.Exclusion {
+	shown := p.merge.Row(row).Shown()
+	x := &object.Exclusion{Reason: object.ReasonFieldChanged, Key: []byte(row), Field: field}
+	switch said := p.resolver.answers[[2]string{row, field}]; {
+	case said.Exclude && said.tx == in.Tx:
+		x.Reason, x.Found = object.ReasonResolver, []byte(said.Words())
+	case shown == nil:
+		x.Reason, x.Field = object.ReasonRowGone, law.Existence
+	case field == law.Existence:
+		x.Reason, x.Found = object.ReasonRowChanged, rowcode.VersionOf(shown)
+	default:
+		v, _ := rowcode.Lookup(shown, field)
+		x.Found = operation.Found(v)
+	}
+	x.Op = uint64(max(0, slices.IndexFunc(in.ops, func(op operation.Op) bool { return string(op.Key) == row && op.Writes(x.Field) })))
+	return x
+}
+
+// choose adds the choices in a row that who merges has to sign: of what he has insisted on, and of his side
+// where the two sides show other values. What others dispute is not his to decide.
+func (p *planner) choose(row string, merged *law.Merged) {
+	chosen := map[string][]byte{}
+	for field, cell := range merged.Open {
+		if slices.Contains(merged.Insisted, field) {
+			chosen[field] = cell.Shown()
+		} else if p.chooses() {
+			ours, isOurs := merged.Of(0, field)
+			theirs, isTheirs := merged.Of(1, field)
+			if isOurs && isTheirs && !value.Equal(ours, theirs) {
+				chosen[field] = map[object.Mode][]byte{object.ModeOurs: ours, object.ModeTheirs: theirs}[p.Mode]
+			}
+		}
+	}
+	there, isChosen := chosen[law.Existence]
+	switch {
+	case isChosen && there == nil:
+		p.found.Carried = append(p.found.Carried, contract.Effect{Key: []byte(row), Kind: contract.EffectDelete})
+		return
+	case isChosen && merged.IsHidden():
+		p.found.Carried = append(p.found.Carried, contract.Effect{Key: []byte(row), Kind: contract.EffectPut, Row: merged.Fields})
+	case merged.IsHidden():
+		return
+	}
+	e := contract.Effect{Key: []byte(row), Ensure: true}
+	for _, field := range slices.Sorted(maps.Keys(chosen)) {
+		if field != law.Existence {
+			roweffect.AddField(&e, field, chosen[field])
+		}
+	}
+	if len(e.Fields) > 0 || isChosen && !merged.IsHidden() {
+		p.found.Carried = append(p.found.Carried, e)
+	}
+}
+
+// stand notes the standing of each transaction that waits, or has waited on a side.
+func (p *planner) stand(t *trial) {
+	all := maps.Clone(p.theirs.standings)
+	maps.Copy(all, p.ours.standings)
+	for _, tx := range slices.Concat(sortedTxs(all), sortedTxs(p.merge.Left), sortedTxs(p.merge.Insisted)) {
+		s := all[tx]
+		if d, is := p.decisions[tx]; is {
+			s.Decision = d
+		}
+		isNowhere := p.ours.standings[tx].IsAbsent && !p.Has(p.theirs.ID, tx) || p.theirs.standings[tx].IsAbsent && !p.Has(p.ours.ID, tx)
+		s.IsAbsent = isNowhere || p.merge.Left[tx]
+		p.book.SetStanding(tx, p.withCell(t, tx, s))
+	}
+}
+
+// withCell completes the standing of a transaction by what this merge has found in its way, and by what who
+// merges has said about it.
+func (p *planner) withCell(t *trial, tx law.Tx, s conflicts.Standing) conflicts.Standing {
+	if _, waits := p.waiting[tx]; !waits {
+		if p.merge.Insisted[tx] {
+			s.Decision, s.IsAbsent = s.Next(law.Done), false
+		}
+		return s
+	}
+	x := p.found.Rulings[tx].Exclusion
+	s.IsAbsent, s.Row, s.Field = true, string(x.Key), x.Field
+	// What is left to decide about a new rule is the rule, and not the row that breaks it.
+	ops := t.byTx[tx].ops
+	isOnRow := func(op operation.Op) bool { return string(op.Key) == s.Row }
+	if at := slices.IndexFunc(ops, func(op operation.Op) bool { return key.Kind(op.Key[0]) == key.KindSchema }); at >= 0 && !slices.ContainsFunc(ops, isOnRow) {
+		s.Row, s.Field = string(ops[at].Key), append(ops[at].Names(), law.Existence)[0]
+	}
+	if p.Mode == object.ModeOurs && p.isInConflict(t, tx) {
+		s.Decision = s.Next(law.GivenUp)
+	}
+	return s
+}
+
+// arrange lists the transactions that the block takes: in the source's order, then those that have had to
+// wait for later ones, then those that the target had decided and that are given up now.
+func (p *planner) arrange(t *trial) {
+	isLate := map[*incoming]bool{}
+	for _, in := range t.late {
+		isLate[in] = true
+	}
+	for i := range p.txs {
+		if in := &p.txs[i]; !isLate[in] {
+			p.take(in)
+		}
+	}
+	for _, in := range t.late {
+		p.take(in)
+	}
+	for _, d := range p.decided {
+		ours, isDecided := p.verdict(p.ours, d.Tx)
+		theirs, _ := p.verdict(p.theirs, d.Tx)
+		if isDecided && ours != object.VerdictDropped && (p.undone[d.Tx] != nil || theirs == object.VerdictDropped) && p.isGivenUp(d.Tx) {
+			p.add(branch.Span{Batch: p.batch(d.Batch), First: d.Index, Count: 1, Merged: true, Decided: true, Verdict: object.VerdictDropped})
+		}
+	}
+}
+
+func (p *planner) isGivenUp(tx law.Tx) bool {
+	s := p.book.Standing(tx)
+	return s.IsAbsent && s.Said == law.GivenUp
+}
+
+// take adds a transaction to the block, unless it goes on waiting as it has.
+func (p *planner) take(in *incoming) {
+	s := branch.Span{Batch: in.span.Batch, First: in.Index, Count: 1, Merged: in.span.Merged, Replayed: in.span.Replayed}
+	ruling := p.found.Rulings[in.Tx]
+	_, waits := p.waiting[in.Tx]
+	if s.Again = s.Merged && p.Lacks(p.ours.ID, in.Tx); s.Again {
+		verdict, _ := p.verdict(p.ours, in.Tx)
+		if p.merge.Left[in.Tx] && (!waits || verdict != object.VerdictDropped) {
+			return
+		}
+	}
+	isIdle := !waits && !s.Again && ruling != nil && len(ruling.Effects) == 0 && !p.merge.Insisted[in.Tx]
+	switch excludedThere := s.Merged && in.span.Verdict == object.VerdictExcluded; {
+	case s.Merged && in.span.Verdict == object.VerdictDropped:
+		s.Decided, s.Verdict = true, object.VerdictDropped
+	case excludedThere && (in.isOut || isIdle || p.isInherited(in)):
+		s.Decided, s.Verdict, s.Block = true, object.VerdictExcluded, in.span.Block
+	case in.isOut: // its author's key is revoked
+		s.Decided, s.Verdict = true, object.VerdictExcluded
+	case p.merge.Left[in.Tx] && !waits:
+		s.Decided, s.Verdict = true, object.VerdictDropped
+	}
+	p.add(s)
+}
+
+// add appends a span of one transaction, or lengthens the last one.
+func (p *planner) add(s branch.Span) {
+	s.Order, s.Mode = 1, p.Mode
+	if !s.Decided {
+		s.Reconciled, s.Resolving = p.found, p.Resolving
+	}
+	if n := len(p.found.Spans); n > 0 && p.found.Spans[n-1].GoesOn(&s) {
+		p.found.Spans[n-1].Count++
+		return
+	}
+	p.found.Spans = append(p.found.Spans, s)
+}

@@ -1,0 +1,239 @@
+package edition2
+
+import (
+	"bytes"
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+
+	"aergo/branch"
+	"aergo/branch/ancestry"
+	"aergo/branch/conflicts"
+	"aergo/branch/runset"
+	"aergo/contract"
+	"aergo/contract/program"
+	"aergo/contract/rule"
+	"aergo/contract/table"
+	"aergo/contract/table/fieldeffect"
+	"aergo/contract/table/operation"
+	"aergo/contract/table/rowcode"
+	"aergo/contract/table/roweffect"
+	"aergo/repo/object"
+	"aergo/repo/state"
+	"aergo/repo/state/key"
+)
+
+// A row is plain if the transactions that come for it were all made in sight of the one block that the sides
+// have in common, and each finds on the target what its author saw. Then the target has not changed those
+// cells, or has set them back, and to run the transactions is to follow the law. That is one comparison for
+// each cell. All other rows are contested.
+
+// findContested finds the rows that need the law.
+func (p *planner) findContested() {
+	slices.SortFunc(p.order, func(a, b *touched) int { return strings.Compare(a.key, b.key) })
+	keys := make([][]byte, len(p.order))
+	var memory []byte
+	for i, row := range p.order {
+		memory = append(memory, row.key...)
+		keys[i] = memory[len(memory)-len(row.key):]
+	}
+	rows, err := p.ours.state.GetAll(p.ctx, keys, p.ledger.Workers.Workers())
+	if p.fail(err) {
+		return
+	}
+	for i, row := range p.order {
+		if row.now = rows[i]; p.book.Row(row.key).Open != nil {
+			p.contested[row.key] = true
+		}
+	}
+
+	inSight := p.inSight()
+	for i := range p.txs {
+		t := &p.txs[i]
+		isPlain := inSight[t.span.Batch.Mark.Block] && t.span.Verdict == object.VerdictApplied && !t.isOut && !p.Lacks(p.ours.ID, t.Tx)
+		p.ledger.Runtime.Operations(t.tx, t.dict, func(ops []operation.Op) {
+			for j := range ops {
+				if row := t.rows[j]; !p.contested[row.key] && !(isPlain && row.takes(&ops[j])) {
+					p.contested[row.key] = true
+				}
+			}
+		})
+	}
+	p.findRecorded()
+	p.findUnaccounted()
+}
+
+// inSight returns the blocks of the source that have all that the sides have in common; none unless that is
+// what one block has.
+func (p *planner) inSight() map[object.Hash]bool {
+	if len(p.common) != 1 || p.isReplay() {
+		return nil
+	}
+	base, since := p.common[0].ID, uint64(0)
+	p.fail(branch.Missing(p.ctx, p.at(base).account, p.theirs.account, func(e branch.AccountEntry) error {
+		since += runset.Count(e.Runs)
+		return nil
+	}))
+	if since != p.fresh { // the target has some of it by other ways, such as picks
+		return nil
+	}
+	out := map[object.Hash]bool{base: true}
+	for _, b := range slices.SortedFunc(maps.Values(p.alone), func(a, b ancestry.Block) int { return cmp.Compare(a.TimeMillis, b.TimeMillis) }) {
+		out[b.ID] = out[b.Parent] || out[b.Absorbed]
+	}
+	return out
+}
+
+// takes says whether an operation finds in the row what its author saw, and does it there. A deletion never
+// does: the target may have made payments that cancel each other.
+func (row *touched) takes(op *operation.Op) bool {
+	if op.Flags != 0 || op.Code == operation.Del || op.Code == operation.Replace || changesRules(op) {
+		return false
+	}
+	if hadRow := op.SawRow || op.Code.IsDelta(); hadRow != (row.now != nil) {
+		return false
+	}
+	var fields rowcode.Finder
+	for i := range op.Fields {
+		f := &op.Fields[i]
+		switch now, _ := fields.Lookup(row.now, f.Name); {
+		case op.Code == operation.Incr && !fieldeffect.AddsTo(true, now):
+			return false
+		case op.Code.IsFieldwise() && !operation.SeenMatches(f.Seen, now):
+			return false
+		case op.Code == operation.Append, op.Code == operation.Remove: // what is put in and taken out is no change
+			return false
+		}
+	}
+	if row.ops--; row.ops == 0 {
+		return true
+	}
+	e := contract.Effect{Ensure: true}
+	for _, f := range op.Fields {
+		e.Fields = append(e.Fields, fieldEffect(op, &f))
+	}
+	var err error
+	row.now, _, err = roweffect.Apply(nil, row.now, row.now != nil, &e)
+	return err == nil
+}
+
+// changesRules says whether an operation drops a column, or states rules of a table.
+func changesRules(op *operation.Op) bool {
+	return op.Code == operation.Define && (rule.Changes(op) || slices.ContainsFunc(op.Fields, func(f operation.Arg) bool {
+		_, isDropped := table.DroppedColumn(f.Name, f.Value)
+		return isDropped
+	}))
+}
+
+// findRecorded adds the rows in which the sides have other things open, or all that have anything open if the
+// merge chooses a side.
+func (p *planner) findRecorded() {
+	rows, err := conflicts.Differing(p.ctx, p.ours.state, p.theirs.state)
+	p.fail(err)
+	if p.chooses() {
+		rows = append(rows, p.book.Rows()...)
+	}
+	for _, row := range slices.Concat(rows, slices.Collect(maps.Keys(p.ours.earlier)), slices.Collect(maps.Keys(p.theirs.earlier))) {
+		p.contested[row] = true
+	}
+}
+
+// findUnaccounted adds the rows that merges of the source have changed, though no transaction comes for them.
+// Calls account for what they change, and closed tables are what calls make of them on each branch.
+func (p *planner) findUnaccounted() {
+	isMerge := func(b ancestry.Block) bool { return !b.Absorbed.IsZero() }
+	if p.hasCalls || len(p.common) < 2 && !slices.ContainsFunc(slices.Collect(maps.Values(p.alone)), isMerge) {
+		return
+	}
+	for _, base := range p.common {
+		p.fail(state.Diff(p.ctx, p.at(base.ID).state, p.theirs.state, func(k, _, theirs []byte) error {
+			kind, name, _, err := key.Split(k)
+			if err != nil || kind != key.KindRow && kind != key.KindSchema || p.touched[string(k)] != nil {
+				return nil //nolint:nilerr // it lies beside the tables
+			}
+			_, isClosed := rowcode.Lookup(p.schemaRow(p.ours, name), table.RuleField(string(rule.Closed)))
+			if ours := p.shown(p.ours, string(k)); !bytes.Equal(ours, theirs) && (!isClosed || kind == key.KindSchema) {
+				p.contested[string(k)] = true
+			}
+			return p.err
+		}))
+	}
+}
+
+// schemaRow returns the row that states a table's columns at a block, nil for none.
+func (p *planner) schemaRow(b *blockView, name string) []byte {
+	k, err := key.Schema(name)
+	if p.fail(err) {
+		return nil
+	}
+	return p.shown(b, string(k))
+}
+
+// spread makes all rows of a transaction contested of which one is, since it may have to wait as a whole, and
+// reads the operations of those transactions. It returns them by row, in their order.
+func (p *planner) spread() map[string][]*incoming {
+	byRow := map[string][]*incoming{}
+	if len(p.contested) == 0 {
+		return byRow
+	}
+	tied := map[string][]*incoming{}
+	for i := range p.txs {
+		if t := &p.txs[i]; len(t.rows) > 1 {
+			for _, row := range t.rows {
+				tied[row.key] = append(tied[row.key], t)
+			}
+		}
+	}
+	for queue := slices.Collect(maps.Keys(p.contested)); len(queue) > 0; queue = queue[1:] {
+		for _, t := range tied[queue[0]] {
+			if t.ops != nil {
+				continue
+			}
+			t.ops = p.decode(t.tx, t.dict)
+			for _, row := range t.rows {
+				if !p.contested[row.key] {
+					p.contested[row.key], queue = true, append(queue, row.key)
+				}
+			}
+		}
+	}
+	for i := range p.txs {
+		if t := &p.txs[i]; len(t.rows) > 0 && p.contested[t.rows[0].key] {
+			if t.ops == nil {
+				t.ops = p.decode(t.tx, t.dict)
+			}
+			for _, row := range t.rowKeys() {
+				byRow[row] = append(byRow[row], t)
+			}
+		}
+	}
+	return byRow
+}
+
+// mayBeRefused says whether anything but a cell can be in the way of plain transactions: a contract, the rules
+// of a table, or columns that have changed. Then they are tried before they count, as all others are.
+func (p *planner) mayBeRefused() bool {
+	if p.hasCalls || p.isReplay() {
+		return true
+	}
+	last := ""
+	for _, row := range p.order {
+		if last != "" && strings.HasPrefix(row.key, last) {
+			continue
+		}
+		kind, name, _, err := key.Split([]byte(row.key))
+		if p.fail(err) || name == program.ContractTable || kind == key.KindSchema && p.contested[row.key] {
+			return true
+		}
+		last = string(key.TablePrefix(name))
+		ours := p.schemaRow(p.ours, name)
+		if schema, err := table.ParseSchema(ours); ours != nil && (err != nil || schema.HasRules()) {
+			return true
+		}
+		if len(p.common) == 1 && !bytes.Equal(ours, p.schemaRow(p.at(p.common[0].ID), name)) {
+			return true
+		}
+	}
+	return false
+}

@@ -1,0 +1,94 @@
+package edition2
+
+import (
+	"fmt"
+	"maps"
+
+	"aergo/branch/law"
+	"aergo/contract"
+	"aergo/contract/table"
+	"aergo/contract/table/operation"
+	"aergo/contract/table/rowcode"
+	"aergo/repo/object"
+	"aergo/repo/state/key"
+)
+
+// resolver answers the law where both sides have changed a field: a column of a schema is merged by its parts,
+// and a field of a row as the target's merge logic says.
+type resolver struct {
+	*planner
+	answers  map[[2]string]answer // by row and field, the last ones
+	resolved map[string][]string  // the fields of each row that there are answers about
+	times    map[string]map[string]uint64
+}
+
+// answer is what merge logic has said about the value of a transaction.
+type answer struct {
+	tx law.Tx
+	contract.Resolution
+}
+
+// join is law.Merge.Join.
+func (r *resolver) join(c law.Clash) ([]byte, bool) {
+	kind, name, tuple, err := key.Split([]byte(c.Row))
+	if r.fail(err) {
+		return nil, false
+	}
+	if kind == key.KindSchema {
+		value := func(row []byte) []byte { v, _ := rowcode.Lookup(row, c.Field); return v }
+		return table.MergeColumn(c.Field, value(c.Base), value(c.Ours), value(c.Theirs))
+	}
+	if r.Resolving == nil || c.Writer == nil || r.meansIt(c.Writer.Tx) {
+		return nil, false
+	}
+
+	batch, changed := r.batch(c.Writer.Batch), r.lastChanges()[c.Row]
+	schema := r.schemaRow(r.ours, name)
+	said, err := r.Resolving.Logic.Resolve(&contract.Conflict{
+		Table: name, Tuple: tuple, Field: c.Field, Base: c.Base, Ours: c.Ours, Theirs: c.Theirs, Schema: schema,
+		Author: r.Resolving.Author(&batch), TimeMillis: batch.TimeMillis, OursMillis: max(changed[c.Field], changed[""]),
+	})
+	if r.fail(err) || said.Unruled {
+		return nil, false
+	}
+	r.answers[[2]string{c.Row, c.Field}], r.resolved[c.Row] = answer{c.Writer.Tx, said}, append(r.resolved[c.Row], c.Field)
+	if said.Exclude {
+		return nil, false
+	}
+	if parsed, err := table.ParseSchema(schema); schema != nil && err == nil {
+		if reason := parsed.Fits(c.Field, said.Value); reason != object.ReasonNone {
+			r.fail(fmt.Errorf("%w: %s.%s: the answer does not fit: %v", contract.ErrResolver, name, c.Field, reason))
+		}
+	}
+	return present(said.Value), true
+}
+
+// meansIt says whether a transaction is exact or forced, which no logic changes.
+func (r *resolver) meansIt(tx law.Tx) bool {
+	ops, _ := r.operations(tx)
+	for _, op := range ops {
+		if op.Flags&(operation.Exact|operation.Force) != 0 {
+			return true
+		}
+	}
+	return false
+}
+
+// lastChanges returns when the target has changed the fields of contested rows last, if the logic asks.
+func (r *resolver) lastChanges() map[string]map[string]uint64 {
+	if r.times == nil && r.Resolving.Logic.NeedsTimes() {
+		r.times = map[string]map[string]uint64{}
+		r.fail(r.ledger.LastChanges(r.ctx, r.Target, r.Source, maps.Clone(r.contested), r.times))
+	}
+	return r.times
+}
+
+// hasResolved says whether merge logic has given a field of a row its value in place of a transaction's.
+func (r *resolver) hasResolved(row string, tx law.Tx) bool {
+	for _, field := range r.resolved[row] {
+		if a := r.answers[[2]string{row, field}]; a.tx == tx && !a.Exclude {
+			return true
+		}
+	}
+	return false
+}
