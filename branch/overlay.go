@@ -129,6 +129,9 @@ func (d *Overlay) Try(tx *object.Transaction, dict any) (changed bool, excluded 
 	return changed, nil, nil
 }
 
+// Effects returns those of the transaction that was run last. They are valid until the next one.
+func (d *Overlay) Effects() []contract.Effect { return d.out.Effects }
+
 // Decide runs a transaction on the overlay and returns its verdict, with the reason if it is
 // excluded. Its effects are taken if it is applied.
 func (d *Overlay) Decide(tx *object.Transaction, dict any) (object.Verdict, *object.Exclusion, error) {

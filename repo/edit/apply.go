@@ -9,7 +9,6 @@ import (
 	"slices"
 
 	"aergo/branch"
-	"aergo/branch/dispute"
 	"aergo/contract/program"
 	"aergo/contract/table"
 	"aergo/contract/table/format"
@@ -157,14 +156,8 @@ type specAuthor struct {
 // newAuthor returns an author who sees the state of what is pending.
 func newAuthor(ctx context.Context, c *plumbing.Change, l *branch.Ledger, p *branch.Pending, tree state.Tree, out *Prepared) (*specAuthor, error) {
 	overlay := branch.NewOverlay(ctx, l.Runtime, tree)
-	undecided, err := dispute.NewUndecided(ctx, l.Runtime, tree)
-	if err != nil {
-		return nil, err
-	}
-	return &specAuthor{
-		speller: NewSpeller(ctx, l.Edition, tree, overlay), out: out,
-		write: &specWriter{ctx: ctx, change: c, ledger: l, pending: p, overlay: overlay, undecided: undecided, short: NewShortener(ctx, c, l.Edition)},
-	}, nil
+	write, err := newSpecWriter(ctx, c, l, p, tree, overlay)
+	return &specAuthor{speller: NewSpeller(ctx, l.Edition, tree, overlay), out: out, write: write}, err
 }
 
 // all adds transactions whose rows it reads at once, with so many workers.
@@ -215,7 +208,7 @@ type specWriter struct {
 	ledger    *branch.Ledger
 	pending   *branch.Pending
 	overlay   *branch.Overlay
-	undecided *dispute.Undecided
+	undecided *undecided
 	short     Shortener
 
 	ahead   *branch.Ahead // nil for a few transactions
@@ -223,6 +216,12 @@ type specWriter struct {
 	names   int // in the dictionary
 	dict    any
 	payload []byte
+}
+
+// newSpecWriter returns a writer of transactions on a state, of which the overlay has nothing yet.
+func newSpecWriter(ctx context.Context, c *plumbing.Change, l *branch.Ledger, p *branch.Pending, tree state.Tree, overlay *branch.Overlay) (*specWriter, error) {
+	open, err := newUndecided(ctx, l, tree)
+	return &specWriter{ctx: ctx, change: c, ledger: l, pending: p, overlay: overlay, undecided: open, short: NewShortener(ctx, c, l.Edition)}, err
 }
 
 // write adds a transaction, the i-th that was asked for, unless it would change nothing.
@@ -233,6 +232,12 @@ func (w *specWriter) write(i int, specs []table.Spec) (changed bool, err error) 
 			return false, &ApplyError{Index: i, Err: err}
 		}
 		return true, nil
+	}
+	before, specs := w.undecided.bringBack(specs)
+	for _, spec := range before {
+		if _, err := w.write(i, []table.Spec{spec}); err != nil {
+			return false, err
+		}
 	}
 	for j := range specs {
 		anew, err := w.short.anew(w.overlay, &specs[j])
@@ -276,7 +281,7 @@ func (w *specWriter) write(i int, specs []table.Spec) (changed bool, err error) 
 		return false, err
 	case excluded != nil:
 		return false, &ApplyError{Index: i, Exclusion: excluded, Err: refused{Exclusion: excluded}}
-	case !w.undecided.Decides(&tx, w.dict) && !changed:
+	case !w.undecided.decides(&tx, w.dict, w.overlay.Effects()) && !changed:
 		return false, nil
 	}
 	p.Open.Add(&tx)

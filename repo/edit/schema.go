@@ -7,7 +7,6 @@ import (
 	"slices"
 
 	"aergo/branch"
-	"aergo/branch/dispute"
 	"aergo/contract/rule"
 	"aergo/contract/table"
 	"aergo/contract/value"
@@ -62,7 +61,7 @@ func ChangeSchema(ctx context.Context, r *plumbing.Repository, req SchemaChange)
 // changeSchema adds the transactions of a change to pending ones, whose state is the tree.
 func changeSchema(ctx context.Context, c *plumbing.Change, l *branch.Ledger, p *branch.Pending, tree state.Tree, req SchemaChange, out *SchemaChanged) error {
 	overlay := branch.NewOverlay(ctx, l.Runtime, tree)
-	undecided, err := dispute.NewUndecided(ctx, l.Runtime, tree)
+	writer, err := newSpecWriter(ctx, c, l, p, tree, overlay)
 	if err != nil {
 		return err
 	}
@@ -73,7 +72,7 @@ func changeSchema(ctx context.Context, c *plumbing.Change, l *branch.Ledger, p *
 	}
 	ch := &schemaChanger{
 		ctx: ctx, req: req, edition: l.Edition, tree: tree, schemas: schemas, before: before, next: before.Copy(), out: out,
-		write: (&specWriter{ctx: ctx, change: c, ledger: l, pending: p, overlay: overlay, undecided: undecided, short: NewShortener(ctx, c, l.Edition)}).write,
+		write: writer.write,
 	}
 	return ch.all()
 }

@@ -1,0 +1,71 @@
+package edit
+
+import (
+	"context"
+	"slices"
+
+	"aergo/branch"
+	"aergo/branch/conflicts"
+	"aergo/branch/dispute"
+	"aergo/contract"
+	"aergo/contract/table"
+	"aergo/contract/value"
+	"aergo/repo/object"
+	"aergo/repo/state"
+	rowkey "aergo/repo/state/key"
+)
+
+// undecided is what is open where an author writes, by either edition.
+type undecided struct {
+	disputes *dispute.Undecided
+	open     *conflicts.Book
+}
+
+func newUndecided(ctx context.Context, l *branch.Ledger, tree state.Tree) (*undecided, error) {
+	disputes, err := dispute.NewUndecided(ctx, l.Runtime, tree)
+	if err != nil {
+		return nil, err
+	}
+	open, err := conflicts.Open(ctx, tree)
+	return &undecided{disputes, open}, err
+}
+
+// decides says whether a transaction with some effects decides anything, so that it is worth signing though it
+// may change no row. After that it is decided.
+func (u *undecided) decides(tx *object.Transaction, dict any, effects []contract.Effect) bool {
+	decides := u.disputes.Decides(tx, dict)
+	for i := range effects {
+		decides = u.open.Watches(effects[i].Key) && u.open.Edit(&effects[i]) || decides
+	}
+	return decides
+}
+
+// bringBack readies operations for rows that a disputed deletion hides. Who edits such a row has decided that
+// it stays, with all that anybody gave it; who deletes it, that it does not. It returns what has to be done
+// before the operations, each in a transaction of its own.
+func (u *undecided) bringBack(specs []table.Spec) (before, ready []table.Spec) {
+	if !u.open.IsWatching() {
+		return nil, specs
+	}
+	ready = slices.Clone(specs)
+	for i := range ready {
+		s := &ready[i]
+		k, err := rowkey.Row(s.Table, s.Key...)
+		row := u.open.Row(string(k))
+		if err != nil || !row.IsHidden() {
+			continue
+		}
+		switch hidden := table.FieldList(row.Fields); {
+		case s.Code == table.Del:
+			s.Flags = table.Force
+		case s.Code == table.Put:
+			isNamed := func(f value.Field) bool {
+				return slices.Contains(s.Unset, f.Name) || slices.ContainsFunc(s.Fields, func(g value.Field) bool { return g.Name == f.Name })
+			}
+			s.Fields = append(slices.DeleteFunc(hidden, isNamed), s.Fields...)
+		case s.Code.IsDelta():
+			before = append(before, table.Spec{Code: table.Put, Table: s.Table, Key: s.Key})
+		}
+	}
+	return before, ready
+}
