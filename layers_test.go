@@ -257,7 +257,7 @@ func house() []room {
 				"repo/filetable", "repo/contents", "repo/rework", "repo/contracts", "repo/maintain", "repo/remote", "repo/redact", "repo/govern", "repo/mempool", "repo/imports", "repo/edit", "repo/explain", "repo/sqledit", "repo/sqlquery", "repo/query", "repo/finality", "repo/walk", "repo/plumbing", "repo/exchange", "branch", "consensus/lightclient", "consensus/directory", "contract/sql", "contract/table", "contract", "consensus", "repo/state/key", "repo/oplog", "repo/lock", "repo/ref", "repo/key", "repo/store", "repo/object",
 			},
 			outside: []string{billy},
-			tests:   []string{"repo/archive", "repo/backup", "repo/erasure", "merge", "contract/table/format", "contract/value", "consensus/directorytree", "repo/state", "internal/test/repotest", "internal/test/chains", "internal/test/faultfs", "internal/test/must", "internal/test/oracle", "internal/test/threeway"},
+			tests:   []string{"repo/archive", "repo/backup", "repo/erasure", "merge", "contract/table/format", "contract/value", "consensus/directorytree", "repo/state", "internal/test/repotest", "internal/test/chains", "internal/test/faultfs", "internal/test/must", "internal/test/oracle"},
 		},
 		{
 			path:  "repo/rework",
@@ -515,6 +515,12 @@ func testRooms() []room {
 			tests:   []string{"branch", "consensus/directory", "dtt", "repo/store", "testdata/multicodec"},
 		},
 		{
+			path: "internal/test/stories",
+			below: []string{
+				"internal/test/repotest", "internal/test/faultfs", "internal/test/must", "repo", "contract/table", "contract/value", "repo/ref", "repo/state/key", "repo/object",
+			},
+		},
+		{
 			path: "internal/test/repotest",
 			below: []string{
 				"internal/test/must", "internal/test/faultfs", "repo", "merge", "branch", "consensus/directory", "contract/program", "contract/sql", "contract/table", "contract/table/format", "contract/value", "dtt", "repo/state/key",
@@ -533,8 +539,7 @@ func testRooms() []room {
 		{path: "internal/test/objectstore", below: []string{"internal/test/loopback", "internal/test/must"}},
 		{path: "internal/test/loopback", below: []string{"internal/test/must"}},
 		{path: "internal/test/must"},
-		{path: "internal/test/oracle"},   // the standard library only
-		{path: "internal/test/threeway"}, // the standard library only
+		{path: "internal/test/oracle"}, // the standard library only
 		{path: "internal/test/rows"},
 		{path: "internal/test/statements", outside: []string{sqlite}},
 		{path: randomness},

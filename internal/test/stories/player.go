@@ -1,0 +1,233 @@
+package stories
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"testing"
+
+	"aergo/contract/table"
+	"aergo/contract/value"
+	"aergo/internal/test/faultfs"
+	"aergo/internal/test/must"
+	"aergo/internal/test/repotest"
+	"aergo/repo"
+	"aergo/repo/object"
+	"aergo/repo/ref"
+	rowkey "aergo/repo/state/key"
+)
+
+// ErrNotOpen is the answer to a drop, replay or repair about a cell of which nothing undecided is listed.
+var ErrNotOpen = errors.New("the cell is not open")
+
+// Player does steps in a repository of its own.
+type Player struct {
+	Repo *repo.Repo
+
+	t        *testing.T
+	begun    map[string]bool  // the branches
+	excluded []repo.Exclusion // by the last step, if that was a plain merge
+}
+
+// NewPlayer returns a player with an empty repository of an edition.
+func NewPlayer(t *testing.T, edition uint64) *Player {
+	t.Helper()
+	opts := repotest.Options(t)
+	opts.Edition = &edition
+	r := repotest.Init(t, faultfs.New(), opts)
+	return &Player{Repo: r, t: t, begun: map[string]bool{string(repo.DefaultBranch): true}}
+}
+
+// Do does a step, and leaves its branch checked out.
+func (p *Player) Do(line string) error {
+	ctx := p.t.Context()
+	on, what, _ := strings.Cut(line, ": ")
+	words := strings.Fields(what)
+	if len(words) < 2 {
+		return fmt.Errorf("%q is no step", line)
+	}
+	p.begin(on)
+	if words[0] == "merge" {
+		p.begin(words[1])
+	}
+	repotest.Checkout(p.t, p.Repo, ref.Name(on))
+	p.excluded = nil
+	switch words[0] {
+	case "merge":
+		modes := map[string]object.Mode{"": object.ModeExclude, "--ours": object.ModeOurs, "--theirs": object.ModeTheirs}
+		mode, ok := modes[strings.Join(words[2:], " ")]
+		if !ok {
+			return fmt.Errorf("%q is no step", line)
+		}
+		merged, err := p.Repo.Merge(ctx, repo.MergeRequest{Source: words[1], Mode: mode})
+		if mode == object.ModeExclude {
+			p.excluded = merged.Excluded
+		}
+		return err
+	case "drop", "replay", "repair":
+		return p.decide(words[0], words[1])
+	}
+	if _, err := p.Repo.ApplyLines(ctx, strings.NewReader(p.transaction(what))); err != nil {
+		return err
+	}
+	_, err := p.Repo.Commit(ctx, repo.CommitRequest{Message: "work", AllowEmpty: true})
+	return err
+}
+
+func (p *Player) begin(branch string) {
+	if !p.begun[branch] {
+		_, err := p.Repo.CreateBranch(p.t.Context(), ref.Name(branch), string(repo.DefaultBranch))
+		must.Do(p.t, err)
+		p.begun[branch] = true
+	}
+}
+
+// transaction returns the operations of a step as the door reads them.
+func (p *Player) transaction(what string) string {
+	var all []string
+	for part := range strings.SplitSeq(what, " + ") {
+		words := strings.Fields(part)
+		op := map[string]any{"op": words[0], "table": "t", "key": words[1]}
+		fields, unset := map[string]json.RawMessage{}, []string{}
+		for _, field := range words[2:] {
+			if name, v, _ := strings.Cut(field, "="); v == "" {
+				unset = append(unset, name)
+				op["unset"] = unset
+			} else {
+				fields[name] = inJSON(v)
+				op["fields"] = fields
+			}
+		}
+		text, err := json.Marshal(op)
+		must.Do(p.t, err)
+		all = append(all, string(text))
+	}
+	if len(all) == 1 {
+		return all[0]
+	}
+	return `{"tx":[` + strings.Join(all, ",") + `]}`
+}
+
+// inJSON writes numbers and lists as they are, and anything else as a text.
+func inJSON(v string) []byte {
+	if strings.IndexAny(v, "0123456789-[") == 0 {
+		return []byte(v)
+	}
+	return []byte(`"` + v + `"`)
+}
+
+// decide drops, replays or repairs each transaction that is listed about a cell, or about a field of a row.
+func (p *Player) decide(how, about string) error {
+	ctx := p.t.Context()
+	cell, v, _ := strings.Cut(about, "=")
+	done := map[repo.TxID]bool{}
+	for _, x := range p.open() {
+		if at := cellOf(x); done[x.Transaction] || at != cell && !strings.HasPrefix(at, cell+".") {
+			continue
+		}
+		done[x.Transaction] = true
+		id := fmt.Sprintf("%s.%d", x.Transaction.Batch, x.Transaction.Index)
+		var err error
+		switch how {
+		case "drop":
+			_, err = p.Repo.DropExcluded(ctx, id, "")
+		case "replay":
+			_, err = p.Repo.ReplayExcluded(ctx, id, "")
+		default:
+			enc, bad := value.ParseJSON(inJSON(v))
+			must.Do(p.t, bad)
+			set := repo.RowChange{Table: "t", Key: x.Key, Fields: []value.Field{{Name: x.Field, Enc: enc}}}
+			_, err = p.Repo.Repair(ctx, repo.RepairRequest{Transaction: id, Set: []repo.RowChange{set}})
+		}
+		if err != nil {
+			return err
+		}
+	}
+	if len(done) == 0 {
+		return ErrNotOpen
+	}
+	return nil
+}
+
+// open returns what is excluded and that nobody has decided since.
+func (p *Player) open() (list []repo.Exclusion) {
+	must.Do(p.t, p.Repo.Excluded(p.t.Context(), "", func(x repo.Exclusion) error {
+		if !x.Decided {
+			list = append(list, x)
+		}
+		return nil
+	}))
+	return list
+}
+
+// cellOf writes the field that an exclusion names as KEY.FIELD, and a row as KEY.
+func cellOf(x repo.Exclusion) string {
+	key := ""
+	if len(x.Key) > 0 {
+		key, _ = x.Key[0].Text()
+	}
+	return strings.TrimSuffix(key+"."+x.Field, ".")
+}
+
+func cellsOf(list []repo.Exclusion) string {
+	cells := map[string]bool{}
+	for _, x := range list {
+		cells[cellOf(x)] = true
+	}
+	return strings.Join(slices.Sorted(maps.Keys(cells)), " ")
+}
+
+// Rows returns the fields of a branch by key and name, written as in a step.
+func (p *Player) Rows(branch string) map[string]map[string]string {
+	rows := map[string]map[string]string{}
+	err := p.Repo.Rows(p.t.Context(), "t", branch, func(r repo.Row) error {
+		tuple, err := rowkey.Decode(r.Tuple)
+		if err != nil {
+			return err
+		}
+		key, _ := tuple[0].Text()
+		rows[key] = map[string]string{}
+		for _, f := range table.FieldList(r.Data) {
+			v := string(value.AppendJSON(nil, f.Enc))
+			if bare := strings.Trim(v, `"`); string(inJSON(bare)) == v {
+				v = bare
+			}
+			rows[key][f.Name] = v
+		}
+		return nil
+	})
+	if !errors.Is(err, repo.ErrNoTable) {
+		must.Do(p.t, err)
+	}
+	return rows
+}
+
+// Result returns what the last step has led to, in the lines of a story.
+func (p *Player) Result() (lines []string) {
+	rows := p.Rows("")
+	for _, key := range slices.Sorted(maps.Keys(rows)) {
+		words := []string{"row", key}
+		for _, name := range slices.Sorted(maps.Keys(rows[key])) {
+			words = append(words, name+"="+rows[key][name])
+		}
+		lines = append(lines, strings.Join(words, " "))
+	}
+	if len(p.excluded) > 0 {
+		lines = append(lines, "excludes "+cellsOf(p.excluded))
+	}
+	if open := p.open(); len(open) > 0 {
+		return append(lines, "open "+cellsOf(open))
+	}
+	return append(lines, "nothing open")
+}
+
+// Verify executes the blocks of all branches again.
+func (p *Player) Verify() {
+	p.t.Helper()
+	if _, err := p.Repo.Verify(p.t.Context(), repo.VerifyRequest{All: true}); err != nil {
+		p.t.Errorf("verify --all: %v", err)
+	}
+}

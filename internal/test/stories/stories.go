@@ -1,0 +1,90 @@
+// Package stories reads stories about merges, and plays them in a repository of any edition. A file has
+// stories such as
+//
+//	== the name of a story
+//	master: put a v=x n=10
+//	p: del a + put b v=1
+//	master: put a v=y
+//	master: merge p
+//		row a n=10 v=y
+//		excludes a
+//		open a
+//
+// A step names its branch, which begins at master where it is first named, and does one of these:
+//
+//	put a v=x n=10    sets fields of row a of table t; v= takes one away; also del, incr, append and remove
+//	del a + put b v=1 one transaction of two operations
+//	merge q           also with --ours or --theirs
+//	drop a.v          what is listed about a field or a row; or replay a.v, or repair a.v=z
+//
+// The indented lines after a step are what has to result on its branch: all rows, the cells for which a plain
+// merge says that it excludes something, and the cells that are listed as undecided, or "nothing open". Lines
+// that begin with # are comments.
+//
+// The package knows nothing of what a merge should come to.
+package stories
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"aergo/internal/test/must"
+)
+
+// Step is a line of a story, with the lines that say what has to result, if there are any.
+type Step struct {
+	Line string
+	Want []string
+}
+
+type story struct {
+	name  string
+	steps []Step
+}
+
+// Each runs a test for each story in the text files of a folder.
+func Each(t *testing.T, folder string, test func(*testing.T, []Step)) {
+	t.Helper()
+	files, err := filepath.Glob(filepath.Join(folder, "*.txt"))
+	must.Do(t, err)
+	if len(files) == 0 {
+		t.Fatalf("%s has no stories", folder)
+	}
+	for _, file := range files {
+		for _, s := range read(t, file) {
+			name := strings.TrimSuffix(filepath.Base(file), ".txt") + "/" + s.name
+			t.Run(name, func(t *testing.T) { test(t, s.steps) })
+		}
+	}
+}
+
+func read(t *testing.T, file string) (all []story) {
+	t.Helper()
+	text, err := os.ReadFile(file)
+	must.Do(t, err)
+	for raw := range strings.Lines(string(text)) {
+		line := strings.TrimSpace(raw)
+		if line == "" || line[0] == '#' {
+			continue
+		}
+		if name, ok := strings.CutPrefix(line, "== "); ok {
+			all = append(all, story{name: name})
+			continue
+		}
+		if len(all) == 0 {
+			t.Fatalf("%s: %q belongs to no story", file, line)
+		}
+		switch s := &all[len(all)-1]; {
+		case raw[0] != '\t':
+			s.steps = append(s.steps, Step{Line: line})
+		case len(s.steps) == 0:
+			t.Fatalf("%s: %q follows no step", file, line)
+		default:
+			last := &s.steps[len(s.steps)-1]
+			last.Want = append(last.Want, line)
+		}
+	}
+	return all
+}
