@@ -313,7 +313,7 @@ func house() []room {
 		{
 			path: "repo/redact",
 			below: []string{
-				"repo/query", "repo/walk", "repo/plumbing", "branch", "repo/erasure", "consensus/directory", "contract/table", "contract/value", "repo/state", "repo/state/key", "repo/ref", "repo/key", "repo/store", "repo/durable", "repo/object",
+				"repo/query", "repo/walk", "repo/plumbing", "branch", "branch/conflicts", "repo/erasure", "consensus/directory", "contract/table", "contract/value", "repo/state", "repo/state/key", "repo/ref", "repo/key", "repo/store", "repo/durable", "repo/object",
 			},
 			outside: []string{billy},
 		},
@@ -367,7 +367,7 @@ func house() []room {
 		{
 			path: "repo/walk",
 			below: []string{
-				"repo/contents", "repo/plumbing", "repo/exchange", "merge/edition1", "branch", "consensus/directory", "consensus/directorytree", "contract/table/long", "repo/state", "repo/oplog", "repo/ref", "repo/key", "repo/store", "repo/durable", "repo/object",
+				"repo/contents", "repo/plumbing", "repo/exchange", "merge/edition1", "branch", "branch/ancestry", "branch/conflicts", "branch/dispute", "consensus/directory", "consensus/directorytree", "contract/table/long", "repo/state", "repo/state/key", "repo/oplog", "repo/ref", "repo/key", "repo/store", "repo/durable", "repo/object",
 			},
 			outside: []string{billy},
 		},

@@ -113,8 +113,8 @@ func (d *redaction) inPlaces(ctx context.Context, r *erasure.Record) (bool, erro
 		return false, nil
 	}
 	found, err := others(r.States, func(root object.Hash) (bool, error) {
-		_, found, err := d.rowIn(ctx, d.writer, root)
-		return found, err
+		edits, err := d.editsIn(ctx, d.writer, root)
+		return len(edits) > 0, err
 	})
 	if err != nil || found {
 		return found, err

@@ -10,8 +10,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"aergo/branch"
+	"aergo/branch/conflicts"
 	"aergo/consensus/directory"
 	"aergo/contract/table"
 	"aergo/contract/value"
@@ -103,7 +105,7 @@ func newRedaction(l *branch.Ledger, w store.Writer, known *erasure.Set, want Wan
 	}
 }
 
-// state writes a block's state anew, if the row there has one of the values.
+// state writes a block's state anew, if the row there, or what is open in it, has one of the values.
 func (d *redaction) state(ctx context.Context, b branch.Block) error {
 	root := b.Header.State
 	if _, done := d.states[root]; done {
@@ -113,18 +115,18 @@ func (d *redaction) state(ctx context.Context, b branch.Block) error {
 	if has, err := d.ledger.Objects.Has(ctx, root); err != nil || !has { // before the boundary of a shallow clone
 		return err
 	}
-	row, found, err := d.rowIn(ctx, d.ledger.Objects, root)
+	edits, err := d.editsIn(ctx, d.ledger.Objects, root)
 	at := d.Done.InPlaceOf(root)
 	if err == nil && at != root {
-		if found {
+		if len(edits) > 0 {
 			d.states[root] = at
 		}
-		row, found, err = d.rowIn(ctx, d.writer, at)
+		edits, err = d.editsIn(ctx, d.writer, at)
 	}
-	if err != nil || !found {
+	if err != nil || len(edits) == 0 {
 		return err
 	}
-	next, err := state.New(d.writer, at).Update(ctx, d.writer, []state.Edit{{Key: d.key, Value: row}}, 1)
+	next, err := state.New(d.writer, at).Update(ctx, d.writer, edits, 1)
 	if err != nil {
 		return err
 	}
@@ -133,18 +135,36 @@ func (d *redaction) state(ctx context.Context, b branch.Block) error {
 	return nil
 }
 
-// rowIn returns the row of a state without the values, and whether it had one.
-func (d *redaction) rowIn(ctx context.Context, from store.Reader, root object.Hash) ([]byte, bool, error) {
-	row, ok, err := state.New(from, root).Get(ctx, d.key)
-	if err != nil || !ok {
-		return nil, false, err
+// editsIn returns the edits that take the values out of a state, in the order of keys: out of the row, out of
+// its open cells, and out of its fields if it is hidden.
+func (d *redaction) editsIn(ctx context.Context, from store.Reader, root object.Hash) ([]state.Edit, error) {
+	tree := state.New(from, root)
+	open, err := conflicts.Recorded(ctx, tree, string(d.key))
+	if err != nil {
+		return nil, err
 	}
-	fresh, err := d.row(row)
-	if err != nil || bytes.Equal(fresh, row) {
-		return nil, false, err
+	shown, _, err := tree.Get(ctx, d.key)
+	if err != nil {
+		return nil, err
 	}
-	d.note(row, fresh)
-	return fresh, true, nil
+	rows := [...][]byte{shown, open.Fields}
+	for i, row := range rows {
+		if row == nil {
+			continue
+		}
+		if rows[i], err = d.row(row); err != nil {
+			return nil, err
+		}
+		if !bytes.Equal(rows[i], row) {
+			d.note(row, rows[i])
+		}
+	}
+	edits := conflicts.Replace(string(d.key), open, rows[1], d.value)
+	if !bytes.Equal(rows[0], shown) {
+		edits = append(edits, state.Edit{Key: d.key, Value: rows[0]})
+	}
+	slices.SortFunc(edits, func(a, b state.Edit) int { return bytes.Compare(a.Key, b.Key) })
+	return edits, nil
 }
 
 // row returns a row without the values.
