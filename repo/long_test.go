@@ -20,3 +20,6 @@ func TestLongRandomWork(t *testing.T) {
 
 // TestLongRandomHistoriesInPart takes more histories than TestRandomHistoriesInPart.
 func TestLongRandomHistoriesInPart(t *testing.T) { historiesInPart(t, 3) }
+
+// TestLongTeamsInPart takes more histories than TestTeamsInPart.
+func TestLongTeamsInPart(t *testing.T) { teamsInPart(t, 30) }

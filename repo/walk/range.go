@@ -29,8 +29,20 @@ func (s *Range) AsWalk(ctx context.Context, chain branch.Chain, filtered bool) (
 	for _, b := range s.Boundary {
 		w.States, w.Parts = append(w.States, b.Header.State), append(w.Parts, b.Header.Account)
 	}
+	g := newGrounds(chain, s)
+	g.states = func(b branch.Block) error {
+		w.States, w.Parts = append(w.States, b.Header.State), append(w.Parts, b.Header.Account)
+		return nil
+	}
+	g.body = func(b branch.Block) error {
+		w.Bodies = append(w.Bodies, b.Entries)
+		return nil
+	}
 	for _, at := range s.Whole {
 		b, err := chain.Block(ctx, at.ID)
+		if err == nil && !filtered {
+			err = InBlock(b, g.of(ctx, b, cmp.Or(b.Absorbed, b.Parent)))
+		}
 		if err != nil {
 			return w, err
 		}
@@ -133,12 +145,9 @@ func (w *Walker) Range(ctx context.Context, s *Range) error {
 	scanning := *w
 	scanning.scan = true
 	w = &scanning
+	g := w.grounds(ctx, s)
 	for _, b := range s.Boundary {
-		err := w.States(ctx, b)
-		if err == nil {
-			err = w.disputed(ctx, b)
-		}
-		if err := w.failed(InBlock(b, err)); err != nil {
+		if err := w.failed(InBlock(b, w.withRecorded(ctx, b))); err != nil {
 			return err
 		}
 	}
@@ -148,7 +157,7 @@ func (w *Walker) Range(ctx context.Context, s *Range) error {
 		}
 		b, err := w.Chain().Block(ctx, at.ID)
 		if err == nil {
-			err = InBlock(b, w.whole(ctx, b))
+			err = InBlock(b, w.whole(ctx, g, b))
 		}
 		if err := w.failed(err); err != nil {
 			return err
@@ -167,10 +176,10 @@ func InBlock(b branch.Block, err error) error {
 
 // whole finds all objects of a block, and those that executing it again takes beside its parent and the
 // head that it absorbed: the headers of the blocks that the signers of its batches and orders had seen, the
-// states and accounts of the heads that its orders merge, the states that a resolver read, and the contents
-// of the blocks whose exclusions it repeats.
-func (w *Walker) whole(ctx context.Context, b branch.Block) error {
-	chain := w.Chain()
+// states and accounts of the heads that its orders merge, the states that a resolver read, its grounds, and
+// the contents of the blocks whose exclusions it repeats.
+func (w *Walker) whole(ctx context.Context, g *grounds, b branch.Block) error {
+	chain, source := w.Chain(), cmp.Or(b.Absorbed, b.Parent)
 	body, err := chain.Body(ctx, b)
 	if err != nil {
 		return err
@@ -191,6 +200,7 @@ func (w *Walker) whole(ctx context.Context, b branch.Block) error {
 		if o.Kind != object.OrderMerge || o.Source == b.Absorbed {
 			continue
 		}
+		source = o.Source
 		if err := w.beyondBoundary(ctx, chain, o.Source, w.States); err != nil {
 			return err
 		}
@@ -213,19 +223,21 @@ func (w *Walker) whole(ctx context.Context, b branch.Block) error {
 			return err
 		}
 	}
-	if err := w.States(ctx, b); err != nil {
-		return err
+	if w.Rows == nil { // a filtered clone executes nothing
+		if err := g.of(ctx, b, source); err != nil {
+			return err
+		}
 	}
-	if err := w.disputed(ctx, b); err != nil {
+	if err := w.withRecorded(ctx, b); err != nil {
 		return err
 	}
 	return w.contents(ctx, chain, b)
 }
 
-// comparedWith returns the blocks whose states the merge of a block reads, none if it merges nothing.
+// comparedWith returns the blocks whose states a merge of edition 1 reads, none for any other block.
 func comparedWith(ctx context.Context, chain branch.Chain, b branch.Block) ([]object.Hash, error) {
 	edition, err := branch.EditionOf(b)
-	if err != nil || edition == 0 || b.Absorbed.IsZero() || b.Parent.IsZero() {
+	if err != nil || edition != 1 || b.Absorbed.IsZero() || b.Parent.IsZero() {
 		return nil, err
 	}
 	target, err := chain.Block(ctx, b.Parent)
@@ -239,25 +251,20 @@ func comparedWith(ctx context.Context, chain branch.Chain, b branch.Block) ([]ob
 	return edition1.ComparedWith(ctx, chain, target, source)
 }
 
-// disputed finds the transactions in the open disputes of a block: the next merge reads them again,
-// however old they are.
-func (w *Walker) disputed(ctx context.Context, b branch.Block) error {
-	if w.Rows != nil {
-		return nil
+// withRecorded finds the state and the account of a block, and the transactions that its records of what is
+// open name: the next merge reads them again, however old they are.
+func (w *Walker) withRecorded(ctx context.Context, b branch.Block) error {
+	if err := w.States(ctx, b); err != nil || w.Rows != nil {
+		return err
 	}
 	chain := w.Chain()
-	list, err := chain.Disputes(ctx, b)
+	batches, err := recorded(ctx, chain, b)
 	if err != nil {
 		return err
 	}
-	for i := range list {
-		for _, left := range list[i].Left {
-			if err := w.batch(ctx, chain, left.Batch); err != nil {
-				return err
-			}
-			if err := w.markedBlock(ctx, chain, left.Batch); err != nil {
-				return err
-			}
+	for _, id := range batches {
+		if err := w.markedBatch(ctx, chain, id); err != nil {
+			return err
 		}
 	}
 	return nil

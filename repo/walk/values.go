@@ -6,12 +6,14 @@ import (
 	"slices"
 
 	"aergo/branch"
+	"aergo/branch/conflicts"
 	"aergo/contract/table/long"
 	"aergo/repo/contents"
 	"aergo/repo/exchange"
 	"aergo/repo/object"
 	"aergo/repo/plumbing"
 	"aergo/repo/state"
+	"aergo/repo/state/key"
 )
 
 // Long values are found by the dictionaries of the chunks that name them. A clone of a part may have rows
@@ -89,7 +91,7 @@ func (w *Walker) values(ctx context.Context, refs []object.BlobRef) error {
 	return nil
 }
 
-// rowLeaf finds a leaf of a state, and the long values of its rows.
+// rowLeaf finds a leaf of a state, and the long values of its rows, open cells and hidden rows.
 func (w *Walker) rowLeaf(ctx context.Context, h object.Hash) error {
 	if known, err := w.Known(ctx, h); err != nil || known {
 		return err
@@ -97,6 +99,11 @@ func (w *Walker) rowLeaf(ctx context.Context, h object.Hash) error {
 	var refs []object.BlobRef
 	var files []object.FileRef
 	err := state.New(w.From, h).Range(ctx, nil, nil, func(k, row []byte) error {
+		if of, holds := conflicts.Holds(k, row); holds {
+			if k = of; k == nil && w.Rows == nil { // a filtered clone cannot tell the table of a hidden row
+				k = []byte{byte(key.KindRow)}
+			}
+		}
 		if w.Rows == nil || within(w.Rows, k) {
 			refs, files = long.AppendLongValues(refs, k, row), long.AppendFiles(files, k, row)
 		}

@@ -298,6 +298,11 @@ func (w *Walker) contents(ctx context.Context, chain branch.Chain, b branch.Bloc
 			}
 		}
 	}
+	return w.body(ctx, chain, b)
+}
+
+// body finds the orders and the batches of a block, and the body that names them.
+func (w *Walker) body(ctx context.Context, chain branch.Chain, b branch.Block) error {
 	body, err := chain.Body(ctx, b)
 	if err != nil {
 		return err

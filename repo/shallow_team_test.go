@@ -1,0 +1,163 @@
+package repo_test
+
+import (
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"strings"
+	"testing"
+
+	"aergo/branch"
+	"aergo/consensus/directory"
+	"aergo/internal/test/must"
+	"aergo/internal/test/random"
+	"aergo/internal/test/repotest"
+	"aergo/repo"
+)
+
+// shallowTeam is a hub with people who all work on three rows, some of them in shallow clones.
+type shallowTeam struct {
+	*repotest.World
+	rng     *rand.Rand
+	paths   []string // the hub's first
+	repos   []*repo.Repo
+	written int
+	counts  map[string]int
+}
+
+func (s *shallowTeam) join(depth uint64) *repo.Repo {
+	path := fmt.Sprintf("clone %d of depth %d", len(s.paths), depth)
+	r, _ := s.CloneOf(path, []string{"ada", "bob", "carol"}[len(s.paths)%3], repo.CloneRequest{From: "hub", Depth: depth})
+	s.paths, s.repos = append(s.paths, path), append(s.repos, r)
+	return r
+}
+
+// operation returns one on a row that is there.
+func (s *shallowTeam) operation(row int) string {
+	s.written++
+	at := fmt.Sprintf(`"table":"t","key":"k%d"`, row)
+	switch s.rng.IntN(10) {
+	case 0:
+		return `{"op":"del",` + at + `}`
+	case 1, 2:
+		return `{"op":"incr",` + at + `,"fields":{"n":1}}`
+	case 3:
+		return fmt.Sprintf(`{"op":"put",%s,"fields":{"text":"%d%s"}}`, at, s.written, strings.Repeat("long ", 14_000))
+	}
+	return fmt.Sprintf(`{"op":"put",%s,"fields":{"n":%d}}`, at, 100*s.written)
+}
+
+func (s *shallowTeam) work(r *repo.Repo) {
+	var ops []string
+	for _, row := range s.rng.Perm(3)[:1+s.rng.IntN(2)] {
+		if _, err := r.Get(s.T.Context(), "t", fmt.Sprint("k", row), ""); err != nil {
+			ops = append(ops, repotest.PutLine(fmt.Sprint("k", row), row))
+		} else {
+			ops = append(ops, s.operation(row))
+		}
+	}
+	repotest.Apply(s.T, r, `{"tx":[`+strings.Join(ops, ",")+`]}`)
+	repotest.Commit(s.T, r, "work")
+}
+
+// step has somebody do something. Only a shallow clone may lack history for it, and then nothing has happened.
+func (s *shallowTeam) step() {
+	ctx, who := s.T.Context(), 1+s.rng.IntN(len(s.repos)-1)
+	r, what := s.repos[who], []string{"work", "work", "work", "pull", "pull", "push", "push", "cross", "drop", "replay"}[s.rng.IntN(10)]
+	before := repotest.Head(s.T, r)
+	var err error
+	switch what {
+	case "work":
+		s.work(r)
+	case "pull":
+		_, err = r.Pull(ctx, repo.PullRequest{})
+	case "push":
+		_, err = r.Push(ctx, repo.PushRequest{})
+	case "cross":
+		if other := 1 + s.rng.IntN(len(s.repos)-1); other != who {
+			_, err = r.Pull(ctx, repo.PullRequest{Remote: s.paths[other]})
+		}
+	case "drop":
+		_, err = r.DropExcluded(ctx, "", "")
+	case "replay":
+		_, err = r.ReplayExcluded(ctx, "", "")
+	}
+	switch isShallow := r.Lacking() != nil; {
+	case errors.Is(err, repo.ErrBeyond) && isShallow, errors.Is(err, repo.ErrRemotePartial) && what == "cross":
+		if s.counts[what+" lacks"]++; repotest.Head(s.T, r) != before {
+			s.T.Fatalf("%s: %s has moved the branch, and failed: %v", s.paths[who], what, err)
+		}
+	case err != nil && !errors.Is(err, repo.ErrNothing) && !errors.Is(err, repo.ErrConflict):
+		s.T.Fatalf("%s: %s: %v", s.paths[who], what, err)
+	case isShallow && repotest.Head(s.T, r) != before:
+		s.counts[what]++
+		if what != "work" {
+			s.sound(r)
+		}
+	}
+}
+
+// sound checks a clone after it has given up all that it does not need.
+func (s *shallowTeam) sound(r *repo.Repo) {
+	s.T.Helper()
+	_, err := r.GC(s.T.Context())
+	must.Do(s.T, err)
+	repotest.Sound(s.T, r)
+	if err := r.Excluded(s.T.Context(), "", func(repo.Exclusion) error { return nil }); !errors.Is(err, repo.ErrBeyond) {
+		must.Do(s.T, err)
+	}
+	head, err := r.Resolve(s.T.Context(), "HEAD")
+	must.Do(s.T, err)
+	if horizon, _ := branch.Horizon(head); horizon > 0 {
+		s.counts["horizons"]++
+	}
+}
+
+// Shallow clones of histories with open cells, waiting transactions, crosswise merges and replays verify and go
+// on, or say that they lack history. What they make holds for those who have all of it.
+func TestTeamsInPart(t *testing.T) { teamsInPart(t, 1) }
+
+func teamsInPart(t *testing.T, histories uint64) {
+	seed, counts := random.Seed(t), map[string]int{}
+	for n := range histories {
+		t.Run(fmt.Sprint(n), func(t *testing.T) {
+			s := &shallowTeam{World: repotest.NewWorld(t), rng: rand.New(rand.NewPCG(seed, n)), paths: []string{"hub"}, counts: counts}
+			hub := s.Init("hub", "ada")
+			s.repos = []*repo.Repo{hub}
+			for _, name := range []string{"bob", "carol"} {
+				s.Change(hub, repotest.Added(name), repotest.Granted(name, "*", directory.Write))
+			}
+			s.work(hub)
+			for range 3 {
+				s.join(0)
+			}
+			for _, depth := range s.rng.Perm(3) {
+				for range 25 {
+					s.step()
+				}
+				s.sound(s.join(uint64(1 + depth)))
+			}
+			for range 40 {
+				s.step()
+			}
+			for _, r := range s.repos[4:] {
+				_, err := r.Push(t.Context(), repo.PushRequest{})
+				if !errors.Is(err, repo.ErrBeyond) { // it may have pulled from others what the hub has not got
+					must.Do(t, err)
+				}
+				_, err = r.Fetch(t.Context(), "", "")
+				must.Do(t, err)
+				s.sound(r)
+				_, err = r.Deepen(t.Context(), repo.DeepenRequest{Depth: repo.Unshallow})
+				must.Do(t, err)
+				_, err = r.Pull(t.Context(), repo.PullRequest{})
+				must.Do(t, err)
+				if v := repotest.Sound(t, r); v.Beyond != 0 {
+					t.Errorf("in the end: verified %+v", v)
+				}
+			}
+			repotest.Sound(t, hub)
+		})
+	}
+	t.Log(counts)
+}
