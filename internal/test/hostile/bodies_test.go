@@ -28,8 +28,17 @@ func entryOf(d *draft, batch branch.Batch) *object.Entry {
 	return &d.body.Entries[i]
 }
 
-func forgedBodies() []forgery {
-	all := append(verdictForgeries(), entryForgeries()...)
+// inEdition returns the first fault for edition 1, which holds a merge's verdicts to its source's one by one,
+// and the second for later ones, which compare all with what the law gives.
+func inEdition(edition uint64, first, byLaw branch.Fault) branch.Fault {
+	if edition < branch.LawEdition {
+		return first
+	}
+	return byLaw
+}
+
+func forgedBodies(edition uint64) []forgery {
+	all := append(verdictForgeries(edition), entryForgeries(edition)...)
 	return append(all,
 		forgery{"tree that hides a conflict", transfer.CodeInvalid, branch.FaultTreeConflict, func(f *forger, h *history) object.Hash {
 			block, _ := f.commit(f.branch, h.merged, f.ada, set("a", 20), set("a", 21))
@@ -44,7 +53,8 @@ func forgedBodies() []forgery {
 }
 
 // verdictForgeries say that something else became of transactions.
-func verdictForgeries() []forgery {
+func verdictForgeries(edition uint64) []forgery {
+	unlikeSource := inEdition(edition, branch.FaultVerdictSource, branch.FaultVerdict)
 	conflict := func(h *history, d *draft) *object.Exclusion { return &entryOf(d, h.theirsBatch).Excluded[0] }
 	inherited := func(h *history, d *draft) *object.Exclusion { return &entryOf(d, h.thirdBatch).Excluded[0] }
 	return []forgery{
@@ -60,8 +70,8 @@ func verdictForgeries() []forgery {
 			e.Runs, e.Excluded = []object.Run{{First: 0, Count: 4}}, nil
 		}),
 		did("applied is dropped", branch.FaultVerdictOrder, func(_ *history, d *draft) { d.body.Entries[0].Runs[0].Verdict = object.VerdictDropped }),
-		mergedIt("applied there, dropped here", branch.FaultVerdictSource, func(h *history, d *draft) { entryOf(d, h.thirdBatch).Runs[0].Verdict = object.VerdictDropped }),
-		mergedIt("dropped there, applied here", branch.FaultVerdictSource, func(h *history, d *draft) {
+		mergedIt("applied there, dropped here", unlikeSource, func(h *history, d *draft) { entryOf(d, h.thirdBatch).Runs[0].Verdict = object.VerdictDropped }),
+		mergedIt("dropped there, applied here", unlikeSource, func(h *history, d *draft) {
 			e := entryOf(d, h.thirdBatch)
 			e.Runs[len(e.Runs)-1].Verdict = object.VerdictApplied
 		}),
@@ -70,16 +80,17 @@ func verdictForgeries() []forgery {
 		mergedIt("row in the way", branch.FaultExclusion, func(h *history, d *draft) { conflict(h, d).Key = []byte("x") }),
 		mergedIt("field in the way", branch.FaultExclusion, func(h *history, d *draft) { conflict(h, d).Field = "m" }),
 		mergedIt("hash in the way", branch.FaultExclusion, func(h *history, d *draft) { conflict(h, d).Found = make([]byte, object.FoundSize) }),
-		mergedIt("made here that was inherited", branch.FaultInheritedReason, func(h *history, d *draft) {
+		mergedIt("made here that was inherited", inEdition(edition, branch.FaultInheritedReason, branch.FaultExclusion), func(h *history, d *draft) {
 			x := inherited(h, d)
 			x.Reason, x.Block = object.ReasonFieldChanged, object.Hash{}
 		}),
-		mergedIt("inherited from who did not exclude it", branch.FaultInheritedBlock, func(h *history, d *draft) { inherited(h, d).Block = h.third.ID }),
+		mergedIt("inherited from who did not exclude it", inEdition(edition, branch.FaultInheritedBlock, branch.FaultExclusion),
+			func(h *history, d *draft) { inherited(h, d).Block = h.third.ID }),
 	}
 }
 
 // entryForgeries are about which transactions are taken.
-func entryForgeries() []forgery {
+func entryForgeries(edition uint64) []forgery {
 	return []forgery{
 		did("transaction that is not there", branch.FaultNoTransaction, func(_ *history, d *draft) { d.body.Entries[0].Runs[0].Count++ }),
 		did("transactions beyond all numbers", branch.FaultNoTransaction, func(_ *history, d *draft) { d.body.Entries[0].Runs[0].Count = object.MaxBatchItems }),
@@ -95,7 +106,8 @@ func entryForgeries() []forgery {
 			d.body.Entries[0].Runs = []object.Run{{First: 1, Count: 1}, {First: 0, Count: 1}}
 			d.receipts.Add(1, object.Receipt{Cost: 1})
 		}),
-		mergedIt("entry left out", branch.FaultTreeLength, func(_ *history, d *draft) { d.body.Entries = d.body.Entries[1:] }),
+		mergedIt("entry left out", inEdition(edition, branch.FaultTreeLength, branch.FaultUndecided),
+			func(_ *history, d *draft) { d.body.Entries = d.body.Entries[1:] }),
 		mergedIt("order twice", branch.FaultOrderTwice, func(_ *history, d *draft) { d.body.Orders = append(d.body.Orders, d.body.Orders[0]) }),
 		mergedIt("order left out", branch.FaultBatchAuthor, func(_ *history, d *draft) {
 			d.body.Orders, d.header.Absorbed = nil, object.Hash{}

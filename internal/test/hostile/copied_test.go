@@ -56,7 +56,7 @@ func TestForgeriesInACopiedClone(t *testing.T) {
 	v := newVictims(t)
 	found := map[string]int{}
 	var all []forgery
-	for _, some := range [][]forgery{forgedHeaders(), forgedBodies(), forgedRights(), forgedDirectories()} {
+	for _, some := range [][]forgery{forgedHeaders(), forgedBodies(v.f.Edition), forgedRights(), forgedDirectories()} {
 		all = append(all, some...)
 	}
 	for _, x := range all {

@@ -54,6 +54,7 @@ func newForger(w *world, name string) *forger {
 	f.refs, err = w.repos[name].Offer(ctx)
 	must.Do(w.T, err)
 	f.Ledger = repotest.Ledger(w.T, w.repos[name], f.mem)
+	f.Edition = *w.Opts.Edition
 	at := slices.IndexFunc(f.refs.Branches, func(b ref.Branch) bool { return b.Name == "master" })
 	f.branch = f.refs.Branches[at].ID
 	f.head, err = f.Block(ctx, f.refs.Branches[at].Head)
@@ -200,6 +201,16 @@ type plan struct {
 	mode     object.Mode
 	orders   []object.Hash
 	spans    []branch.Span
+	found    *branch.Reconciled // nil is what the merger finds, if the block absorbs anything
+}
+
+// reconcile asks the merger of the repository's edition.
+func (f *forger) reconcile(m branch.Sides) *branch.Reconciled {
+	f.t.Helper()
+	m.Nodes, m.Directory = f.mem, f.Directory
+	found, err := f.Reconcile(f.t.Context(), f.Edition, m)
+	must.Do(f.t, err)
+	return found
 }
 
 // say makes a header say one thing more, or something else of what it says.
@@ -219,16 +230,18 @@ func (f *forger) make(p plan) (block branch.Block) {
 	f.write(func(w store.Writer) {
 		x := f.NewExecutor(w, p.parent.Header.State)
 		var err error
-		if p.absorbed != nil {
-			merger, err := f.MergerOf(f.Edition)
-			must.Do(f.t, err)
-			found, err := merger.Reconcile(ctx, f.Ledger, x.Nodes(w), p.parent, *p.absorbed, p.mode, p.spans, nil)
-			must.Do(f.t, err)
-			x.Merges(found)
+		if p.absorbed != nil && p.found == nil {
+			p.found = f.reconcile(branch.Sides{Target: p.parent, Source: *p.absorbed, Mode: p.mode, Spans: p.spans})
+		}
+		var extensions []object.Extension
+		if p.found != nil {
+			x.Merges(p.found)
+			extensions = p.found.Extensions()
 		}
 		must.Do(f.t, x.Propose(ctx, p.spans))
 		block, err = f.Seal(ctx, w, branch.Draft{
 			Branch: p.branch, Parent: &p.parent, Absorbed: p.absorbed, Mode: p.mode, Orders: p.orders, Now: f.tick(), Run: x,
+			Extensions: extensions,
 		}, f.ada)
 		must.Do(f.t, err)
 	})
@@ -376,9 +389,14 @@ func (f *forger) spansOf(at branch.Block, e *object.Entry, open map[object.Hash]
 // mergePlan is a merge of a block into master.
 func (f *forger) mergePlan(target, of branch.Block) plan {
 	f.t.Helper()
-	return plan{
-		parent: target, absorbed: &of, orders: []object.Hash{f.order(target, object.OrderMerge, f.ada, from(of))}, spans: f.mergeSpans(target, of),
+	p := plan{parent: target, absorbed: &of, orders: []object.Hash{f.order(target, object.OrderMerge, f.ada, from(of))}}
+	if f.Edition < branch.LawEdition {
+		p.spans = f.mergeSpans(target, of)
+		return p
 	}
+	p.found = f.reconcile(branch.Sides{Target: target, Source: of})
+	p.spans = p.found.Spans
+	return p
 }
 
 // history is a history on top of the honest one in which everything happened once, all of it

@@ -2,6 +2,7 @@ package hostile
 
 import (
 	"errors"
+	"fmt"
 	"testing"
 
 	"aergo/branch"
@@ -39,13 +40,23 @@ type victims struct {
 
 func newVictims(t *testing.T) *victims {
 	t.Helper()
-	return newVictimsIn(t, false)
+	return newVictimsIn(newWorld(t))
 }
 
-func newVictimsIn(t *testing.T, onDisk bool) *victims {
+// inEditions runs a test with victims of each edition whose merges have rules of their own.
+func inEditions(t *testing.T, test func(t *testing.T, v *victims)) {
+	for edition := uint64(1); edition <= branch.Edition; edition++ {
+		t.Run(fmt.Sprint("edition ", edition), func(t *testing.T) {
+			w := newWorld(t)
+			w.Opts.Edition = &edition
+			test(t, newVictimsIn(w))
+		})
+	}
+}
+
+func newVictimsIn(w *world) *victims {
+	t, v := w.T, &victims{world: w}
 	t.Helper()
-	v := &victims{world: newWorld(t)}
-	v.OnDisk = onDisk
 	v.up = v.init("up", "ada")
 	apply(t, v.up, repotest.PutLine("a", 1), repotest.PutLine("b", 1), repotest.PutLine("c", 1), repotest.PutLine("d", 1))
 	apply(t, v.up, repotest.PutLine("e", 1))
@@ -147,15 +158,17 @@ func TestForgedHeaders(t *testing.T) {
 }
 
 func TestForgedBodies(t *testing.T) {
-	v := newVictims(t)
-	v.run(t, plain(forgedBodies()))
-	v.sound(t)
+	inEditions(t, func(t *testing.T, v *victims) {
+		v.run(t, plain(forgedBodies(v.f.Edition)))
+		v.sound(t)
+	})
 }
 
 func TestForgedRights(t *testing.T) {
-	v := newVictims(t)
-	v.run(t, plain(forgedRights()))
-	v.sound(t)
+	inEditions(t, func(t *testing.T, v *victims) {
+		v.run(t, plain(forgedRights()))
+		v.sound(t)
+	})
 }
 
 func TestForgedDirectories(t *testing.T) {
@@ -174,7 +187,7 @@ func TestForgedObjects(t *testing.T) {
 func TestForgeriesHaveWordsOfTheirOwn(t *testing.T) {
 	words := map[branch.Fault]int{}
 	all := forgedObjects()
-	for _, some := range [][]forgery{forgedHeaders(), forgedBodies(), forgedRights(), forgedDirectories()} {
+	for _, some := range [][]forgery{forgedHeaders(), forgedBodies(1), forgedRights(), forgedDirectories()} {
 		all = append(all, plain(some)...)
 	}
 	for _, x := range all {

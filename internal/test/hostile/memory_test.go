@@ -97,7 +97,9 @@ func (f flooder) Objects() repo.Source { return f.flood }
 // them, here in one process; they are in neither repository afterwards, nor in a spool.
 func TestFloodsOfBytes(t *testing.T) {
 	const chunks, bound = 80, 40 << 20
-	v := newVictimsIn(t, true)
+	w := newWorld(t)
+	w.OnDisk = true
+	v := newVictimsIn(w)
 	head, out := v.f.flooding(v.h, chunks)
 	for way, attempt := range map[string]func() error{
 		"push": func() error {

@@ -12,9 +12,10 @@ import (
 // Something that was signed once, in full honour, is used a second time, or elsewhere: the
 // signatures hold, and it is refused for where, when and how often it is used.
 func TestReplays(t *testing.T) {
-	v := newVictims(t)
-	v.run(t, plain(replays()))
-	v.sound(t)
+	inEditions(t, func(t *testing.T, v *victims) {
+		v.run(t, plain(replays()))
+		v.sound(t)
+	})
 }
 
 func replays() []forgery {

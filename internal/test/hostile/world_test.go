@@ -36,7 +36,7 @@ type world struct {
 func newWorld(t testing.TB) *world {
 	t.Helper()
 	w := &world{World: repotest.NewWorld(t), repos: map[string]*repo.Repo{}, lies: map[string]transfer.Repository{}, spools: map[string]billy.Filesystem{}}
-	w.Dial = w.reach
+	w.Dial, w.Opts.Edition = w.reach, new(uint64(repo.NewEdition))
 	var err error
 	w.server, err = transfer.NewServer(transfer.ServerOptions{Host: w, Spool: w.spool})
 	must.Do(t, err)

@@ -1,0 +1,105 @@
+package hostile
+
+import (
+	"bytes"
+	"slices"
+	"testing"
+
+	"aergo/branch"
+	"aergo/branch/conflicts"
+	"aergo/branch/law"
+	"aergo/contract"
+	"aergo/contract/value"
+	"aergo/internal/test/must"
+	"aergo/net/transfer"
+	"aergo/repo/object"
+	"aergo/repo/state"
+	rowkey "aergo/repo/state/key"
+)
+
+// A merge that does not follow the law is refused, though it is executed as it says and all in it fits together.
+func TestForgedMergesByLaw(t *testing.T) {
+	v := newVictims(t)
+	v.run(t, plain(slices.Concat(horizonForgeries(), takingForgeries(), recordForgeries())))
+	v.sound(t)
+}
+
+// unlawful is the merge of the history, made of something else than the law has found.
+func unlawful(name string, fault branch.Fault, change func(f *forger, h *history, found *branch.Reconciled)) forgery {
+	return planned(name, fault, func(f *forger, h *history) plan {
+		p := f.mergePlan(h.ours, h.dropped)
+		change(f, h, p.found)
+		p.spans = p.found.Spans
+		return p
+	})
+}
+
+func horizonForgeries() []forgery {
+	horizon := func(data []byte) object.Extension {
+		return object.Extension{ID: object.ExtensionHorizon, Critical: true, Data: data}
+	}
+	form := branch.FaultExtensionForm
+	return []forgery{
+		unlawful("horizon too late", form, func(_ *forger, _ *history, r *branch.Reconciled) { r.HorizonMillis++ }),
+		unlawful("horizon too early", form, func(_ *forger, _ *history, r *branch.Reconciled) { r.HorizonMillis-- }),
+		unlawful("horizon left out", form, func(_ *forger, _ *history, r *branch.Reconciled) { r.HorizonMillis = 0 }),
+		merged("horizon that is no time", form, func(_ *forger, _ *history, b *object.Header) { say(b, horizon(object.AppendText(nil, "x"))) }),
+		merged("horizon of 0", form, func(_ *forger, _ *history, b *object.Header) { say(b, horizon(object.AppendUint(nil, 0))) }),
+		ours("horizon without a merge", form, func(_ *forger, _ *history, b *object.Header) { say(b, horizon(object.AppendUint(nil, 1))) }),
+	}
+}
+
+// takingForgeries are about which transactions a merge takes, and what they do.
+func takingForgeries() []forgery {
+	return []forgery{
+		unlawful("another order", branch.FaultEntryForm, func(_ *forger, _ *history, r *branch.Reconciled) { slices.Reverse(r.Spans) }),
+		unlawful("transaction left out", branch.FaultUndecided, func(_ *forger, _ *history, r *branch.Reconciled) { r.Spans[0].Count-- }),
+		unlawful("transaction that waits without cause", branch.FaultVerdict, func(_ *forger, h *history, r *branch.Reconciled) {
+			x := &object.Exclusion{Reason: object.ReasonFieldChanged, Key: []byte(rowOf("d")), Field: "n"}
+			r.Rulings[branch.TxID{Batch: h.theirsBatch.ID, Index: 3}] = &contract.Ruling{Exclusion: x}
+		}),
+		unlawful("conflict that is not said", branch.FaultVerdict, func(_ *forger, h *history, r *branch.Reconciled) {
+			r.Rulings[branch.TxID{Batch: h.theirsBatch.ID, Index: 1}].Exclusion = nil
+		}),
+		{"work before the merge", transfer.CodeInvalid, branch.FaultEntryForm, func(f *forger, h *history) object.Hash {
+			p := f.mergePlan(h.ours, h.dropped)
+			p.spans = append(all(f.batch(f.ada, h.ours, nil, set("new", 1)), 0), p.spans...)
+			return f.make(p).ID
+		}},
+	}
+}
+
+func rowOf(k string) string {
+	return string(rowkey.RowFromEncoded("t", rowkey.Append(nil, rowkey.Text(k))))
+}
+
+// recordForgeries leave other things open than the law does. The merge has row a open, between 5 and 7.
+func recordForgeries() []forgery {
+	tampered := func(name string, change func(h *history, k *conflicts.Book, a law.Cell)) forgery {
+		return unlawful(name, branch.FaultStateRoot, func(f *forger, h *history, r *branch.Reconciled) {
+			k, err := conflicts.Open(f.t.Context(), f.State(h.merged))
+			must.Do(f.t, err)
+			change(h, k, slices.Clone(k.Row(rowOf("a")).Open["n"]))
+			for _, e := range k.Edits() {
+				r.Edits = append(slices.DeleteFunc(r.Edits, func(x state.Edit) bool { return bytes.Equal(x.Key, e.Key) }), e)
+			}
+			slices.SortFunc(r.Edits, func(a, b state.Edit) int { return bytes.Compare(a.Key, b.Key) })
+		})
+	}
+	open := func(c law.Cell) law.Row { return law.Row{Open: map[string]law.Cell{"n": c}} }
+	return []forgery{
+		tampered("open cell that is decided", func(_ *history, k *conflicts.Book, _ law.Cell) { k.SetRow(rowOf("a"), law.Row{}) }),
+		tampered("another value on the list", func(_ *history, k *conflicts.Book, a law.Cell) {
+			a[1].Value = value.AppendUint(nil, 8)
+			k.SetRow(rowOf("a"), open(a))
+		}),
+		tampered("another author on the list", func(h *history, k *conflicts.Book, a law.Cell) {
+			a[1].By = law.Tx{Batch: h.thirdBatch.ID}
+			k.SetRow(rowOf("a"), open(a))
+		}),
+		tampered("cell that is open without cause", func(_ *history, k *conflicts.Book, a law.Cell) { k.SetRow(rowOf("e"), open(a)) }),
+		tampered("what was done is said to wait", func(h *history, k *conflicts.Book, _ law.Cell) {
+			k.SetStanding(law.Tx{Batch: h.oursBatch.ID}, conflicts.Standing{IsAbsent: true})
+		}),
+	}
+}
