@@ -254,7 +254,7 @@ func house() []room {
 		{
 			path: "repo",
 			below: []string{
-				"repo/filetable", "repo/contents", "repo/rework", "repo/contracts", "repo/maintain", "repo/remote", "repo/redact", "repo/govern", "repo/mempool", "repo/imports", "repo/edit", "repo/explain", "repo/sqledit", "repo/sqlquery", "repo/query", "repo/finality", "repo/walk", "repo/plumbing", "repo/exchange", "branch", "consensus/lightclient", "consensus/directory", "contract/sql", "contract/table", "contract", "consensus", "repo/state/key", "repo/oplog", "repo/lock", "repo/ref", "repo/key", "repo/store", "repo/object",
+				"repo/filetable", "repo/contents", "repo/rework", "repo/resolve", "repo/contracts", "repo/maintain", "repo/remote", "repo/redact", "repo/govern", "repo/mempool", "repo/imports", "repo/edit", "repo/explain", "repo/sqledit", "repo/sqlquery", "repo/query", "repo/finality", "repo/walk", "repo/plumbing", "repo/exchange", "branch", "consensus/lightclient", "consensus/directory", "contract/sql", "contract/table", "contract", "consensus", "repo/state/key", "repo/oplog", "repo/lock", "repo/ref", "repo/key", "repo/store", "repo/object",
 			},
 			outside: []string{billy},
 			tests:   []string{"repo/archive", "repo/backup", "repo/erasure", "merge", "contract/table/format", "contract/value", "consensus/directorytree", "repo/state", "internal/test/repotest", "internal/test/chains", "internal/test/faultfs", "internal/test/must", "internal/test/oracle"},
@@ -331,6 +331,12 @@ func house() []room {
 			},
 		},
 		{
+			path: "repo/resolve",
+			below: []string{
+				"repo/edit", "repo/explain", "repo/query", "repo/plumbing", "repo/exchange", "merge", "branch", "branch/runset", "branch/conflicts", "branch/law", "contract/table/format", "contract/table/spelling", "contract/table", "contract/value", "contract", "repo/state/key", "repo/ref", "repo/object",
+			},
+		},
+		{
 			path: "repo/edit",
 			below: []string{
 				"contract/program", "contract/rule", "contract/relation", "contract/script", "repo/explain", "repo/query", "repo/walk", "repo/contents", "repo/plumbing", "repo/exchange", "merge", "branch", "branch/runset", "branch/dispute", "consensus/directory", "contract/table/format", "contract/table/spelling", "contract/table/long", "contract/sql", "contract/table", "contract/value", "contract", "repo/state", "repo/state/key", "repo/ref", "repo/key", "repo/store", "repo/object",
@@ -339,7 +345,7 @@ func house() []room {
 		{
 			path: "repo/explain",
 			below: []string{
-				"contract/program", "repo/query", "repo/contents", "repo/plumbing", "repo/exchange", "branch", "branch/runset", "contract/table", "contract/value", "contract", "repo/state/key", "repo/ref", "repo/store", "repo/store/derived", "repo/object",
+				"contract/program", "repo/query", "repo/contents", "repo/plumbing", "repo/exchange", "merge", "branch", "branch/runset", "branch/conflicts", "branch/dispute", "branch/law", "contract/table", "contract/value", "contract", "repo/state/key", "repo/ref", "repo/store", "repo/store/derived", "repo/object",
 			},
 		},
 		{

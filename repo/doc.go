@@ -7,6 +7,7 @@
 //	remote      clone, fetch, pull, push, proofs
 //	govern      the Directory, and the network that it founds
 //	mempool     submissions, receipts and their blocks
+//	resolve     decisions about what merges leave open
 //	edit        verbs that make transactions and blocks
 //	explain     why a transaction is excluded
 //	query       rows, history, differences

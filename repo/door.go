@@ -101,6 +101,7 @@ type Merging interface {
 	Excluded(ctx context.Context, rev string, fn func(Exclusion) error) error
 	ReplayExcluded(ctx context.Context, name, message string) (Merged, error)
 	DropExcluded(ctx context.Context, name, message string) (Merged, error)
+	Decide(ctx context.Context, req ResolveRequest) (Decision, error)
 	Repair(ctx context.Context, req RepairRequest) (Repaired, error)
 	Conflicts(ctx context.Context, rev string, fn func(Conflict) error) error
 	InTheWay(ctx context.Context, m Merged, limit int) ([]Conflict, error)

@@ -31,12 +31,6 @@ type (
 	Called = edit.Called
 	// Event is what a contract has told by EMIT.
 	Event = contract.Event
-	// RepairRequest asks for an excluded transaction with other values.
-	RepairRequest = edit.RepairRequest
-	// RowChange has new values for fields of one row.
-	RowChange = edit.RowChange
-	// Repaired describes the commit of a repair.
-	Repaired = edit.Repaired
 	// Prepared counts the transactions that Apply or Import has made pending.
 	Prepared = edit.Prepared
 	// SchemaChange asks for changes of a table's columns.
@@ -77,8 +71,6 @@ var (
 	ErrUnmerged = edit.ErrUnmerged
 	// ErrCurrent says that a branch or tag cannot be deleted because it is checked out.
 	ErrCurrent = edit.ErrCurrent
-	// ErrNoSuchChange says that a repair sets a field that the transaction does not set.
-	ErrNoSuchChange = edit.ErrNoSuchChange
 	// ErrRefused says that a transaction cannot be applied to the present rows.
 	ErrRefused = edit.ErrRefused
 )
@@ -101,23 +93,6 @@ func (r *Repo) Import(ctx context.Context, in io.Reader, req ImportRequest) (Imp
 // Merge brings the transactions of a source to a target branch, and reports on each of them.
 func (r *Repo) Merge(ctx context.Context, req MergeRequest) (Merged, error) {
 	return edit.Merge(ctx, r.in, req)
-}
-
-// CherryPick brings transactions to the checked out branch: one, all of a batch, or all that a block has applied (see
-// explain.Select).
-func (r *Repo) CherryPick(ctx context.Context, name, message string) (Merged, error) {
-	return edit.CherryPick(ctx, r.in, name, message)
-}
-
-// ReplayExcluded tries to apply excluded transactions of the checked out branch again: those that a name stands for,
-// or all if it is empty, in the order in which they were excluded.
-func (r *Repo) ReplayExcluded(ctx context.Context, name, message string) (Merged, error) {
-	return edit.ReplayExcluded(ctx, r.in, name, message)
-}
-
-// DropExcluded drops excluded transactions for good: those that a name stands for, or all if it is empty.
-func (r *Repo) DropExcluded(ctx context.Context, name, message string) (Merged, error) {
-	return edit.DropExcluded(ctx, r.in, name, message)
 }
 
 // Branches returns all branches by name, and the name of the one that is checked out.
@@ -158,12 +133,6 @@ func (r *Repo) Checkout(ctx context.Context, name ref.Name) (Checkout, error) {
 // CheckoutNew makes a branch and checks it out.
 func (r *Repo) CheckoutNew(ctx context.Context, name ref.Name, at string) (Checkout, error) {
 	return edit.CheckoutNew(ctx, r.in, name, at)
-}
-
-// Repair makes a new transaction with the operations of an excluded one, some fields changed, on top of the checked
-// out branch.
-func (r *Repo) Repair(ctx context.Context, req RepairRequest) (Repaired, error) {
-	return edit.Repair(ctx, r.in, req)
 }
 
 // Apply adds pending transactions to the checked out branch.

@@ -15,6 +15,7 @@ import (
 	"aergo/repo/mempool"
 	"aergo/repo/plumbing"
 	"aergo/repo/remote"
+	"aergo/repo/resolve"
 	"aergo/repo/rework"
 	"aergo/repo/store"
 )
@@ -24,6 +25,7 @@ import (
 type Repo struct {
 	in *plumbing.Repository
 	reworking
+	resolving
 	contracting
 	attesting
 	filing
@@ -38,7 +40,7 @@ type (
 // Over returns the door to a repository that a room has opened.
 func Over(in *plumbing.Repository) *Repo {
 	mempool.Of(in) // now, so that closing the repository ends it
-	return &Repo{in, rework.Of(in), contracts.Of(in), finality.Of(in), remote.FilesOf(in), remote.ProofsOf(in)}
+	return &Repo{in, rework.Of(in), resolve.Of(in), contracts.Of(in), finality.Of(in), remote.FilesOf(in), remote.ProofsOf(in)}
 }
 
 // Inside returns what the rooms work on, for those above the door.

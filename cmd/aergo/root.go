@@ -149,6 +149,7 @@ func makers(a *cli.App) []maker {
 		{"checkout", groupBranch, h.Checkout},
 		{"switch", groupBranch, h.Switch},
 		{"merge", groupBranch, m.Merge},
+		{"resolve", groupBranch, m.Resolve},
 		{"cherry-pick", groupBranch, m.CherryPick},
 		{"revert", groupBranch, m.Revert},
 		{"clone", groupShare, s.Clone},

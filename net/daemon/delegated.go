@@ -142,6 +142,11 @@ func (d *delegated) DropExcluded(ctx context.Context, what, message string) (rep
 	return write(ctx, d, "", func(r *repo.Repo) (repo.Merged, error) { return r.DropExcluded(ctx, what, message) })
 }
 
+// Decide implements repo.Door.
+func (d *delegated) Decide(ctx context.Context, req repo.ResolveRequest) (repo.Decision, error) {
+	return write(ctx, d, "", func(r *repo.Repo) (repo.Decision, error) { return r.Decide(ctx, req) })
+}
+
 // Repair implements repo.Door.
 func (d *delegated) Repair(ctx context.Context, req repo.RepairRequest) (repo.Repaired, error) {
 	return write(ctx, d, "", func(r *repo.Repo) (repo.Repaired, error) { return r.Repair(ctx, req) })

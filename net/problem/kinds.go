@@ -128,6 +128,7 @@ func usageKinds() []Kind {
 		{ID: "repo.too-large", Sentinel: repo.ErrTooLarge, Exit: ExitUsage, Code: "too-large", Hint: input},
 		{ID: "state.too-large", Sentinel: state.ErrTooLarge, Exit: ExitUsage, Code: "too-large", Hint: input},
 		{ID: "oplog.bad-entry", Sentinel: oplog.ErrBadEntry, Exit: ExitUsage, Code: "too-large", Hint: "type less on one line; use a file"},
+		{ID: "resolve.several", Sentinel: repo.ErrSeveral, Exit: ExitUsage, Code: "ambiguous", Hint: "name the author or the transaction: aergo resolve TABLE KEY FIELD --of NAME"},
 		{ID: "repo.ambiguous", Sentinel: repo.ErrAmbiguous, Exit: ExitUsage, Code: "ambiguous", Hint: "write more digits of the hash"},
 		{ID: "format.duplicate", Sentinel: format.ErrDuplicate, Exit: ExitUsage, Code: "duplicate-key", Hint: input},
 		{ID: "format.limit", Sentinel: format.ErrLimit, Exit: ExitUsage, Code: "too-large", Hint: input},

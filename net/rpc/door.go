@@ -268,6 +268,11 @@ func (c *Client) DropExcluded(ctx context.Context, what, message string) (repo.M
 	return ask[repo.Merged](ctx, c, "DropExcluded", what, message)
 }
 
+// Decide implements repo.Door.
+func (c *Client) Decide(ctx context.Context, req repo.ResolveRequest) (repo.Decision, error) {
+	return ask[repo.Decision](ctx, c, "Decide", req)
+}
+
 // Repair implements repo.Door.
 func (c *Client) Repair(ctx context.Context, req repo.RepairRequest) (repo.Repaired, error) {
 	return ask[repo.Repaired](ctx, c, "Repair", req)

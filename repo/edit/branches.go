@@ -43,9 +43,9 @@ func CreateBranch(ctx context.Context, r *plumbing.Repository, name ref.Name, at
 	return b, err
 }
 
-// mayAct fails if the identity that is at work may bring nothing in. The owner's is not looked at, so that his branches
+// MayAct fails if the identity that is at work may bring nothing in. The owner's is not looked at, so that his branches
 // cost nothing.
-func mayAct(ctx context.Context, r *plumbing.Repository) error {
+func MayAct(ctx context.Context, r *plumbing.Repository) error {
 	who := r.Opts.Identity
 	if who == "" || who == r.Config().Owner {
 		return nil
@@ -68,7 +68,7 @@ func mayAct(ctx context.Context, r *plumbing.Repository) error {
 }
 
 func newBranch(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, name ref.Name, at string) (ref.Branch, error) {
-	if err := mayAct(ctx, r); err != nil {
+	if err := MayAct(ctx, r); err != nil {
 		return ref.Branch{}, err
 	}
 	b, err := DraftBranch(ctx, r, name, at)
@@ -122,7 +122,7 @@ func startOf(ctx context.Context, r *plumbing.Repository, at string) (start obje
 func DeleteBranch(ctx context.Context, r *plumbing.Repository, name ref.Name, force bool) (ref.Branch, error) {
 	var b ref.Branch
 	err := r.Update(ctx, "branch", func(c *plumbing.Change) (err error) {
-		if err := mayAct(ctx, r); err != nil {
+		if err := MayAct(ctx, r); err != nil {
 			return err
 		}
 		if b, err = r.Refs.Branch(ctx, name); err != nil {
@@ -221,7 +221,7 @@ func CreateTag(ctx context.Context, r *plumbing.Repository, name ref.Name, at, m
 		}
 		tagger, err := r.Signer(ctx, r.Opts.Identity)
 		if err == nil {
-			err = mayAct(ctx, r)
+			err = MayAct(ctx, r)
 		}
 		if err != nil {
 			return err
@@ -246,7 +246,7 @@ func CreateTag(ctx context.Context, r *plumbing.Repository, name ref.Name, at, m
 func DeleteTag(ctx context.Context, r *plumbing.Repository, name ref.Name) (ref.Tag, error) {
 	var t ref.Tag
 	err := r.Update(ctx, "tag", func(c *plumbing.Change) (err error) {
-		if err := mayAct(ctx, r); err != nil {
+		if err := MayAct(ctx, r); err != nil {
 			return err
 		}
 		if t, err = r.Refs.Tag(ctx, name); err != nil {

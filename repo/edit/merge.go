@@ -31,17 +31,43 @@ type MergeRequest struct {
 	Mode    object.Mode
 	Message string
 	DryRun  bool // return the result without changing the branch
-	Strict  bool // fail with ErrConflict if a transaction of the source is excluded, now or before
+	Strict  bool // fail with ErrConflict if a transaction of the source is left to decide, now or before
 }
 
-// refusal returns the error of a strict merge that excludes transactions; nil if it excludes none.
-func refusal(m *exchange.Merged) error {
+// conclude completes the report of a merge. It fails if the merge is strict and leaves something to decide.
+func conclude(ctx context.Context, l *branch.Ledger, head, source branch.Block, req MergeRequest, out *exchange.Merged) error {
+	left := explain.Undecided{Fresh: uint64(len(out.Excluded)), Inherited: out.Inherited, Before: uint64(len(out.Overruled))}
+	if l.Edition >= branch.LawEdition {
+		after, err := l.Block(ctx, out.Block)
+		if err != nil {
+			return err
+		}
+		left, err = explain.Merging{Before: head, Source: source, After: after}.Report(ctx, l, out)
+		if err != nil && (req.Strict || !plumbing.IsLacking(err)) {
+			return err
+		}
+	}
+	if !req.Strict {
+		return nil
+	}
+	return refusal(left)
+}
+
+// Through returns a ledger that also reads what has gone through a writer.
+func Through(l *branch.Ledger, w store.Writer) *branch.Ledger {
+	with := *l
+	with.Chain, with.Nodes = branch.Chain{Objects: w}, nil
+	return &with
+}
+
+// refusal returns the error of a strict merge that leaves transactions undecided; nil if it leaves none.
+func refusal(left explain.Undecided) error {
 	var parts []string
 	for _, part := range []struct {
 		n    uint64
 		text string
 	}{
-		{uint64(len(m.Excluded)), "would be excluded"}, {m.Inherited, "excluded on the source"}, {uint64(len(m.Overruled)), "excluded here before"},
+		{left.Fresh, "would be excluded"}, {left.Inherited, "excluded on the source"}, {left.Before, "excluded here before"},
 	} {
 		if part.n > 0 {
 			parts = append(parts, fmt.Sprintf("%d %s", part.n, part.text))
@@ -58,7 +84,7 @@ func refusal(m *exchange.Merged) error {
 func Merge(ctx context.Context, r *plumbing.Repository, req MergeRequest) (exchange.Merged, error) {
 	var out exchange.Merged
 	err := r.Update(ctx, "merge", func(c *plumbing.Change) error {
-		if err := mayAct(ctx, r); err != nil {
+		if err := MayAct(ctx, r); err != nil {
 			return err
 		}
 		source, err := r.Resolve(ctx, req.Source)
@@ -134,9 +160,7 @@ func MergeBlock(ctx context.Context, r *plumbing.Repository, c *plumbing.Change,
 	}
 	if plan.UpToDate {
 		out.UpToDate = true
-		if req.Strict {
-			err = refusal(&out)
-		}
+		err = conclude(ctx, Through(l, w), head, source, req, &out)
 		return out, err
 	}
 	if req.DryRun {
@@ -157,9 +181,7 @@ func MergeBlock(ctx context.Context, r *plumbing.Repository, c *plumbing.Change,
 		return out, err
 	}
 	moved.Head = out.Block
-	if req.Strict {
-		err = refusal(&out)
-	}
+	err = conclude(ctx, Through(l, w), head, source, req, &out)
 	if err == nil && req.DryRun && !out.UpToDate {
 		_, _, err = pendingOn(ctx, r, l, w, target, moved.Head)
 	}
@@ -192,7 +214,7 @@ func mergeBlocks(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, 
 			return err
 		}
 	}
-	addResult(out, res)
+	AddResult(out, res)
 	if out.Doubled, err = doubled(ctx, l.Runtime, r.Workers.Workers(), l.State(head), branch.Chain{Objects: w}.State(res.Block)); err != nil {
 		return err
 	}
@@ -265,8 +287,8 @@ func replay(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, w sto
 	return merge.Merge(ctx, r.WithProgress(l, "merging", plan.Replayed), w, plan, order)
 }
 
-// addResult adds the result of a merge to its report.
-func addResult(m *exchange.Merged, res *merge.Result) {
+// AddResult adds the result of a merge to its report.
+func AddResult(m *exchange.Merged, res *merge.Result) {
 	m.Again = 0
 	for _, s := range res.Again {
 		m.Again += s.Count

@@ -168,9 +168,8 @@ func mergeByCommonKeys(ctx context.Context, r *plumbing.Repository, l *branch.Le
 	if r.Config().Network {
 		return fmt.Errorf("table %s: %w on one side, and rows on both", tables[0].table, ErrKeyChanged)
 	}
-	with := *l
-	with.Chain, with.Nodes = branch.Chain{Objects: w}, nil // which has the blocks in between, too
-	k := keySetter{ctx: ctx, repo: r, ledger: &with, writer: w, tables: tables}
+	with := Through(l, w) // which has the blocks in between, too
+	k := keySetter{ctx: ctx, repo: r, ledger: with, writer: w, tables: tables}
 	head, err := k.set(target.ID, plan.Target, false)
 	if err != nil {
 		return err
@@ -182,7 +181,7 @@ func mergeByCommonKeys(ctx context.Context, r *plumbing.Repository, l *branch.Le
 	if plan, err = merge.NewPlan(ctx, with.Chain, with.Edition, head, source); err != nil {
 		return err
 	}
-	if err := mergeBlocks(ctx, r, &with, w, target, head, plan, req, out); err != nil || out.UpToDate {
+	if err := mergeBlocks(ctx, r, with, w, target, head, plan, req, out); err != nil || out.UpToDate {
 		return err
 	}
 	if head, err = with.Block(ctx, out.Block); err != nil {

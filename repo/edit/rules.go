@@ -153,6 +153,9 @@ type refused struct {
 	at contract.Place // of the statement that refuses a call
 }
 
+// Refusal returns the error for a transaction that would be excluded. It wraps ErrRefused.
+func Refusal(x *object.Exclusion) error { return refused{Exclusion: x} }
+
 func (e refused) Error() string { return ErrRefused.Error() + ": " + reasonOf(e.Exclusion) }
 
 // Hint says where to look, by the names that the words begin with. It is empty where the kind of error says more.

@@ -81,6 +81,18 @@ type Merged struct {
 	// Doubled are rows that the merge has brought, though the target has them under keys that are written
 	// differently: the first few.
 	Doubled []RowKey
+
+	// The rest is set from edition 2 on.
+
+	// Cells are the first of the cells that are open afterwards, of those that the merge opens or brings, and
+	// those that are about transactions of the source. CellCount counts them all.
+	Cells     []OpenCell
+	CellCount uint64
+	// GivenUp are the cells that a drop or a replay has decided, each with what it has given up there.
+	GivenUp []OpenCell
+	// TakenBack are the transactions that the target had, and that somebody has given up. Staying are such ones
+	// that cannot be taken back.
+	TakenBack, Staying []Claim
 }
 
 // RowKey names a row.

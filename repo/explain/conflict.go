@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"aergo/branch"
@@ -16,26 +17,12 @@ import (
 	rowkey "aergo/repo/state/key"
 )
 
-// Writer is the author of a cell's present value.
-type Writer struct {
-	Author      object.Identity
-	Time        time.Time     // time that the author's batch states
-	Transaction exchange.TxID // zero if no transaction of the block declares to write the cell
-	Block       object.Hash   // the block with the transaction; zero for the excluded transaction itself
-}
-
-// Version is the content of a cell on one side of a conflict.
-type Version struct {
-	// Known is false if only a hash of the content is here.
-	Known  bool
-	Exists bool          // whether the field or row exists
-	Value  []byte        // value of the field, encoded
-	Fields []value.Field // fields, if the cell is a whole row
-	// Delta says that Value is added to a number (table.Incr), or appended to or removed from a list; otherwise it is
-	// table.Put.
-	Delta table.Code
-	By    *Writer // nil if the content was never written, or its writer was not searched for
-}
+type (
+	// Writer is the author of a cell's present value.
+	Writer = exchange.Writer
+	// Version is the content of a cell on one side of a conflict.
+	Version = exchange.Version
+)
 
 // Cell is a field, or a row as a whole, about which a transaction and a branch disagree.
 type Cell struct {
@@ -62,6 +49,8 @@ type Conflict struct {
 	// Cells are the cells in conflict. The first one is named by the block, and its rule has decided. Each of the
 	// others would have excluded the transaction, too.
 	Cells []Cell
+	// IsListed says that these cells list the values of the transaction, which the branch has seen, or did so.
+	IsListed bool
 }
 
 // maxConflictGroup bounds the conflicts that are searched together.
@@ -71,12 +60,17 @@ const maxConflictGroup = 1 << 14
 // An inherited exclusion has the conflict of the block that decided first.
 func Conflicts(ctx context.Context, r *plumbing.Repository, rev string, fn func(Conflict) error) error {
 	names := namingAt(ctx, r, rev)
+	head, err := r.Resolve(ctx, plumbing.RevisionOrHead(rev))
+	if err != nil {
+		return err
+	}
+	now := &recorded{block: head}
 	var group []exchange.Exclusion
 	flush := func() error {
 		if len(group) == 0 {
 			return nil
 		}
-		list, err := conflictsOf(ctx, r, r.Loaded(), group[0].Block, group, true)
+		list, err := conflictsOf(ctx, r, r.Loaded(), group[0].Block, group, true, now)
 		group = group[:0]
 		for i := range list {
 			if err == nil {
@@ -86,7 +80,7 @@ func Conflicts(ctx context.Context, r *plumbing.Repository, rev string, fn func(
 		}
 		return err
 	}
-	err := Excluded(ctx, r, rev, func(x exchange.Exclusion) error {
+	err = Excluded(ctx, r, rev, func(x exchange.Exclusion) error {
 		if n := len(group); n > 0 && group[n-1].Transaction == x.Transaction {
 			return nil // another cell of the same conflict
 		}
@@ -121,8 +115,9 @@ func InTheWay(ctx context.Context, r *plumbing.Repository, m exchange.Merged, li
 }
 
 // conflictsOf returns the conflicts of transactions that a block has excluded, or that would be excluded after it. deep
-// asks for all cells, and for all three versions of each.
-func conflictsOf(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, block object.Hash, list []exchange.Exclusion, deep bool) ([]Conflict, error) {
+// asks for all cells, and for all three versions of each. Listed values are read from the first of some blocks that
+// has them, or else from that block.
+func conflictsOf(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, block object.Hash, list []exchange.Exclusion, deep bool, later ...*recorded) ([]Conflict, error) {
 	b, err := l.Block(ctx, block)
 	if err != nil {
 		return nil, err
@@ -144,7 +139,6 @@ func conflictsOf(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, 
 	}
 	read := NewOperationReader(l)
 	open := make([]*disagreement, len(list))
-	var here, after []*disagreement // excluded by the block, and after it
 	for i, x := range list {
 		d := &disagreement{seen: map[string]*heldRow{}, held: map[string]*heldRow{}}
 		d.Exclusion, d.Block = x, block
@@ -152,9 +146,7 @@ func conflictsOf(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, 
 			d.Exclusion = exchange.ExclusionOf(x.Transaction.Batch, *own)
 			d.Block, d.found, d.Partial, d.Exclusion.Decided = block, own.Found, partial, x.Decided
 			d.compared, d.disputes = compares && isCompared(own.Reason), disputed[x.Transaction]
-			here = append(here, d)
-		} else {
-			after = append(after, d)
+			d.isOwn = true
 		}
 		d.Height, d.Decided = b.Height, exchange.TimeOf(b.TimeMillis)
 		if err := d.load(ctx, read); err != nil {
@@ -162,15 +154,17 @@ func conflictsOf(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, 
 		}
 		open[i] = d
 	}
-	for _, within := range []bool{true, false} {
-		group := here
-		if !within {
-			group = after
+	for _, at := range append(later, &recorded{block: b}) {
+		if err := at.explain(ctx, l, open); err != nil {
+			return nil, err
 		}
+	}
+	for _, within := range []bool{true, false} {
+		group := slices.DeleteFunc(slices.Clone(open), func(d *disagreement) bool { return d.IsListed || d.isOwn != within })
 		if len(group) == 0 {
 			continue
 		}
-		s := &search{repo: r, ledger: l, block: b, body: body, deep: deep, within: within}
+		s := &search{repo: r, ledger: l, block: b, body: body, deep: deep, within: within, byLaw: compares && edition >= branch.LawEdition}
 		if err := s.explain(ctx, group); err != nil {
 			return nil, err
 		}
@@ -192,6 +186,7 @@ type disagreement struct {
 	// compared says that the block is a merge that has compared cells of both sides, instead of executing the
 	// transaction. disputes are the cells that it has left open.
 	compared bool
+	isOwn    bool // the block has excluded it; otherwise it would be excluded after it
 	disputes []branch.Dispute
 	held     map[string]*heldRow // rows of the branch before the transaction, by state key
 	seen     map[string]*heldRow // rows that the author saw before the transaction, by state key

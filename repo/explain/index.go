@@ -1,6 +1,7 @@
 package explain
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -13,7 +14,6 @@ import (
 	"aergo/repo/object"
 	"aergo/repo/plumbing"
 	"aergo/repo/query"
-	"aergo/repo/ref"
 	"aergo/repo/store/derived"
 )
 
@@ -172,23 +172,6 @@ func settledSince(ctx context.Context, l *branch.Ledger, head, from branch.Block
 	return nil, nil
 }
 
-// settledOn is settledSince for the head of a branch. It returns nil if blocks between are not here.
-func settledOn(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, name ref.Name, from branch.Block, tx exchange.TxID) (*Settled, error) {
-	b, err := r.Refs.Branch(ctx, name)
-	if err != nil {
-		return nil, err
-	}
-	head, err := l.Block(ctx, b.Head)
-	if err != nil {
-		return nil, err
-	}
-	out, err := settledSince(ctx, l, head, from, tx)
-	if plumbing.IsLacking(err) {
-		return nil, nil
-	}
-	return out, err
-}
-
 // settledBy describes the block that has settled a dispute.
 func settledBy(ctx context.Context, l *branch.Ledger, b branch.Block) (*Settled, error) {
 	out := &Settled{Block: b.ID, Height: b.Height, Time: exchange.TimeOf(b.TimeMillis), By: b.Producer}
@@ -255,31 +238,47 @@ func addCircumstances(ctx context.Context, r *plumbing.Repository, l *branch.Led
 		if f.Order, err = orderOf(ctx, l, decided, s.Transaction); err != nil {
 			return err
 		}
-		if f.Reason != nil {
-			if f.Settled, err = settledOn(ctx, r, l, f.Branch, decided, s.Transaction); err != nil {
-				return err
-			}
-		}
-		reason := f.Reason
-		if reason == nil {
-			if reason, err = formerReason(ctx, l, f, decided, s.Transaction); err != nil {
-				return err
-			}
-		}
-		if reason == nil {
-			continue
-		}
-		block := f.Block
-		if !reason.Block.IsZero() {
-			block = reason.Block
-		}
-		found, err := conflictsOf(ctx, r, l, block, []exchange.Exclusion{*reason}, true)
-		if err != nil {
+		if err := addConflict(ctx, r, l, f, decided, s.Transaction); err != nil {
 			return err
 		}
-		f.Conflict = &found[0]
 	}
 	return nil
+}
+
+// addConflict adds to a fate what is in the way of the transaction, or was.
+func addConflict(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, f *Fate, decided branch.Block, tx exchange.TxID) error {
+	b, err := r.Refs.Branch(ctx, f.Branch)
+	if err != nil {
+		return err
+	}
+	now := &recorded{}
+	if now.block, err = l.Block(ctx, b.Head); err != nil {
+		return err
+	}
+	listing, err := now.listing(ctx, l, tx)
+	if err != nil {
+		return err
+	}
+	reason := f.Reason
+	switch {
+	case reason != nil:
+		if f.Settled, err = settledSince(ctx, l, now.block, decided, tx); plumbing.IsLacking(err) {
+			err = nil
+		}
+	case len(listing) > 0: // it was shown when it came
+		reason = &exchange.Exclusion{Transaction: tx, Reason: object.ReasonInherited, Field: listing[0].Field, Partial: true}
+		reason.Table, reason.Key = rowOf(listing[0].Row)
+	default:
+		reason, err = formerReason(ctx, l, f, decided, tx)
+	}
+	if err != nil || reason == nil {
+		return err
+	}
+	found, err := conflictsOf(ctx, r, l, cmp.Or(reason.Block, f.Block), []exchange.Exclusion{*reason}, true, now, &recorded{block: decided})
+	if err == nil {
+		f.Conflict = &found[0]
+	}
+	return err
 }
 
 // formerReason returns why a transaction was excluded before it was dropped or replayed here, or dropped on the

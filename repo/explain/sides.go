@@ -48,6 +48,7 @@ type search struct {
 	body   *object.Body
 	deep   bool // find all cells, and all three versions of each
 	within bool // the block has excluded the transactions; otherwise they would be excluded after it
+	byLaw  bool // the block is a merge in which no transaction has met what an earlier one has left
 }
 
 // explain adds the cells to conflicts.
@@ -132,7 +133,7 @@ func (s *search) ours(ctx context.Context, open []*disagreement) (branch.Block, 
 	for _, d := range open {
 		d.hold(rows)
 	}
-	if !s.within {
+	if !s.within || s.byLaw {
 		return from, nil
 	}
 	if !s.deep && !slices.ContainsFunc(open, func(d *disagreement) bool { return !d.asFound() }) {

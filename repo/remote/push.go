@@ -145,6 +145,7 @@ func Push(ctx context.Context, r *plumbing.Repository, req PushRequest) (Pushed,
 	if out.Behind == nil {
 		explain.MarkPartial(ctx, r, &out.Merged)
 		explain.CountOpen(ctx, r, &out.Merged, nil)
+		explain.ReportPush(ctx, r, b.Head, out.LocalMoved, &out.Merged)
 	}
 	return out, nil
 }

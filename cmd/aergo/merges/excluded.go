@@ -30,8 +30,8 @@ func (a Commands) Excluded() *cobra.Command {
 		Use:   "show TX",
 		Short: "Show what a transaction does, and what stood in its way",
 		Long: `Show what a transaction does and, for every branch that excluded it, each field in its way:
-base is what its author saw, ours what the branch held when it was excluded, theirs what
-the transaction wants, each with who wrote it. The rule that decided comes first.`,
+base is what it was before both changed it, ours what the branch holds against it, theirs
+what the transaction wants, each with who wrote it. The rule that decided comes first.`,
 		Example: "  aergo excluded show 3f2a9c1e.17",
 		Args:    cli.Wants(1, 1),
 		RunE:    func(c *cobra.Command, args []string) error { return a.why(c.Context(), args[0], true) },
@@ -40,7 +40,8 @@ the transaction wants, each with who wrote it. The rule that decided comes first
 	drop := orderCommand(a, "drop", "Give up excluded transactions", dropping(), repo.Door.DropExcluded)
 	c := cli.Family("excluded", "List, replay or drop what merges left out", `List the transactions that merges left out and that are still open, try them again, or give
 them up for good. Without a subcommand it lists them. replay --set changes a transaction that
-cannot be replayed as it is.`, list, show, replay, drop)
+cannot be replayed as it is. Where a cell lists the value of a transaction, replay chooses
+that value and drop the one that is shown; aergo resolve does the same by row and field.`, list, show, replay, drop)
 	for _, of := range []*cobra.Command{c, list} {
 		of.Flags().BoolVar(&all, "all", false, "also what has been decided since")
 	}

@@ -39,6 +39,7 @@ type MergedJSON struct {
 	Open        uint64            `json:"open,omitempty"` // left out afterwards, and not decided
 	// Doubled are rows that came though the target has them, under keys that are written differently.
 	Doubled []shape.RowKey `json:"doubled,omitempty"`
+	LawJSON
 }
 
 func mergedShape(m repo.Merged) MergedJSON {
@@ -46,7 +47,7 @@ func mergedShape(m repo.Merged) MergedJSON {
 		Block: m.Block, Applied: m.Applied, Excluded: shape.OfExclusions(m.Excluded), Already: m.Already, Inherited: m.Inherited,
 		Resolved: m.Resolved, FastForward: m.FastForward, Target: string(m.Target), Height: m.Height, Noop: m.Noop,
 		Dropped: m.Dropped, Forced: m.Forced, UpToDate: m.UpToDate, DryRun: m.DryRun, Overruled: shape.OfExclusions(m.Overruled),
-		Open: m.Open,
+		Open: m.Open, LawJSON: lawShape(m),
 	}
 	if len(m.Needs) > 0 {
 		out.Needs = needShapes(m.Needs)
@@ -67,9 +68,9 @@ type mergeFlags struct {
 func (m *mergeFlags) add(c *cobra.Command) {
 	f := c.Flags()
 	f.StringVarP(&m.message, "message", "m", "", "`MESSAGE` that says why")
-	f.BoolVar(&m.strict, "strict", false, "change nothing and exit with 1 if anything is left out, now or before")
-	f.BoolVar(&m.ours, "ours", false, "leave conflicting transactions out for good: ours wins")
-	f.BoolVar(&m.theirs, "theirs", false, "force what conflicting transactions do: theirs wins")
+	f.BoolVar(&m.strict, "strict", false, "change nothing and exit with 1 if anything is left open, now or before")
+	f.BoolVar(&m.ours, "ours", false, "decide all conflicts for what is here: ours wins")
+	f.BoolVar(&m.theirs, "theirs", false, "decide all conflicts for what comes: theirs wins")
 	c.MarkFlagsMutuallyExclusive("ours", "theirs", "strict")
 }
 
@@ -91,9 +92,10 @@ func (a Commands) Merge() *cobra.Command {
 		Use:   "merge REV",
 		Short: "Bring a branch's transactions to the one that is checked out",
 		Long: `Take every transaction that another branch has and this one lacks, each with its author's
-signature, and run it again here. What conflicts is excluded, with the reason, and never lost:
-aergo excluded lists it. Numbers that both sides added to add up, changes of different
-fields of a row both apply, and equal changes agree.`,
+signature, and run it again here. Numbers that both sides added to add up, changes of
+different fields of a row both apply, and equal changes agree. Where both have written
+different values the branch goes on showing its own, and the cell is open: aergo excluded
+lists it, and aergo resolve decides.`,
 		Example:           "  aergo merge feature\n  aergo merge feature --dry-run\n  aergo merge master --into feature --strict",
 		Args:              cli.Wants(1, 1),
 		ValidArgsFunction: a.Complete(cli.RevisionNames),
@@ -124,7 +126,7 @@ func (a Commands) merge(ctx context.Context, req repo.MergeRequest, into string)
 			return cli.MeantName(ctx, r, req.Source, cli.RevisionNames, err)
 		}
 		about := account{what: req.Source, verb: merging(), refused: err != nil, into: into}
-		if a.UI.IsTerminal && !a.UI.JSON && len(m.Excluded) > 0 {
+		if a.UI.IsTerminal && !a.UI.JSON && len(m.Excluded) > 0 && len(m.Cells) == 0 {
 			if printErr := a.tellMerged(ctx, r, m, about); printErr != nil {
 				return printErr
 			}
@@ -141,10 +143,11 @@ func (a Commands) merge(ctx context.Context, req repo.MergeRequest, into string)
 
 // account says what an account of transactions is about.
 type account struct {
-	what    string // where they come from, as typed
-	verb    verb
-	refused bool   // nothing was changed
-	into    string // the branch, if it is named and not what is checked out
+	what     string // where they come from, as typed
+	verb     verb
+	refused  bool   // nothing was changed
+	into     string // the branch, if it is named and not what is checked out
+	followed bool   // the branch here has moved to the answer of a push
 }
 
 // verb is a way to bring transactions to a branch, in words.
@@ -164,8 +167,12 @@ func (a Commands) printMerged(m repo.Merged, about account) error {
 	if err := a.UI.Printf("%s\n", mergedLine(m, about)); err != nil {
 		return err
 	}
-	if len(m.Excluded) > 0 {
-		if err := cli.PrintExclusions(a.UI, m.Excluded, cli.ExclusionRowsMax); err != nil {
+	list := m.Excluded
+	if a.UI.IsTerminal && len(m.Cells) > 0 { // the cells say the rest in words
+		list = slices.DeleteFunc(slices.Clone(list), func(x repo.Exclusion) bool { return x.Reason.Conflict() })
+	}
+	if len(list) > 0 {
+		if err := cli.PrintExclusions(a.UI, list, cli.ExclusionRowsMax); err != nil {
 			return err
 		}
 	}
@@ -174,6 +181,12 @@ func (a Commands) printMerged(m repo.Merged, about account) error {
 	}
 	a.noteDoubled(m)
 	if err := a.printOverruled(m, about); err != nil {
+		return err
+	}
+	if err := a.printDecided(m, about); err != nil {
+		return err
+	}
+	if err := a.printOpenCells(m, about); err != nil {
 		return err
 	}
 	return a.printOpen(m, about)
@@ -190,7 +203,7 @@ func (a Commands) noteDoubled(m repo.Merged) {
 func (a Commands) printOpen(m repo.Merged, about account) error {
 	named := uint64(len(m.Overruled))
 	for _, x := range m.Excluded {
-		if x.Reason != object.ReasonOurs && x.Reason != object.ReasonSuperseded {
+		if isOpen(x) {
 			named++
 		}
 	}
@@ -207,12 +220,15 @@ func (a Commands) printOpen(m repo.Merged, about account) error {
 	return a.UI.Printf("%s: %s\n", LeftOpen(m.Open), command)
 }
 
+// isOpen says whether a merge leaves it to people to decide about what it has excluded.
+func isOpen(x repo.Exclusion) bool {
+	return !x.Decided && x.Reason != object.ReasonOurs && x.Reason != object.ReasonSuperseded
+}
+
 // listCommand is the command that lists what an account leaves out: by a merge that said which side
 // is right it is decided.
 func listCommand(list []repo.Exclusion) string {
-	if slices.ContainsFunc(list, func(x repo.Exclusion) bool {
-		return x.Reason != object.ReasonOurs && x.Reason != object.ReasonSuperseded
-	}) {
+	if slices.ContainsFunc(list, isOpen) {
 		return "aergo excluded list"
 	}
 	return "aergo excluded --all"
@@ -241,6 +257,9 @@ func (a Commands) tellMerged(ctx context.Context, r repo.Door, m repo.Merged, ab
 	}
 	a.noteDoubled(m)
 	if err := a.printOverruled(m, about); err != nil {
+		return err
+	}
+	if err := a.printDecided(m, about); err != nil {
 		return err
 	}
 	if err := a.printOpen(m, about); err != nil {

@@ -130,6 +130,8 @@ func orderHint(m repo.Merged) string {
 func refusedMerge(m repo.Merged, into string, err error) error {
 	switch {
 	case len(m.Excluded) > 0:
+	case len(m.Cells) > 0 && (m.UpToDate || len(m.Overruled) > 0) && into == "":
+		return cli.Hinted("decide it first: "+waysFor(m.Cells[0]), err)
 	case len(m.Overruled) > 0:
 		return cli.Hinted(settleCommands(m.Overruled, into), err)
 	case m.Inherited > 0:

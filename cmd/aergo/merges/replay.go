@@ -28,7 +28,7 @@ func newReplay(a Commands) *cobra.Command {
 	asIs := c.RunE
 	c.Use = "replay TX|BATCH | --all | TX --set FIELD=VALUE..."
 	c.Long = `Try excluded transactions again, as their authors signed them; what conflicts still stays
-excluded.
+excluded. Where a cell lists the value of one, that value is chosen.
 
 With --set, do what one transaction wants in another way: a new transaction, signed by you,
 with the fields given, on top of what is there now. The original stays its author's and is

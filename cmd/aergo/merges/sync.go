@@ -170,6 +170,7 @@ func (a Commands) pull(ctx context.Context, args []string, req repo.PullRequest)
 			}
 			return err
 		}
+		shape.NameFields(ctx, r, p.Excluded)
 		a.noteRepaired(p.Fetched)
 		a.noteConflicts(p.Fetched.Conflicts)
 		if printErr := a.printMerged(p.Merged, account{what: named(args), verb: merging(), refused: err != nil}); printErr != nil {
@@ -258,7 +259,7 @@ func (a Commands) push(ctx context.Context, args []string, req repo.PushRequest)
 }
 
 func (a Commands) printPushed(p repo.Pushed, where string, refused bool) error {
-	about := account{what: where, verb: pushing(), refused: refused}
+	about := account{what: where, verb: pushing(), refused: refused, followed: p.LocalMoved}
 	switch {
 	case p.Left != "":
 		return a.UI.Printf("Left it in %s for the owner, who merges it there: aergo merge %s\n", where, p.Left)
@@ -282,7 +283,10 @@ func (a Commands) printPushed(p repo.Pushed, where string, refused bool) error {
 		if err := a.UI.Printf("Nothing to do: %s has decided all of it, %s\n", where, overruledPart(p.Merged, about)); err != nil {
 			return err
 		}
-		return a.printOverruled(p.Merged, about)
+		if err := a.printOverruled(p.Merged, about); err != nil {
+			return err
+		}
+		return a.printOpenCells(p.Merged, about)
 	}
 	if err := a.printMerged(p.Merged, about); err != nil {
 		return err

@@ -50,7 +50,7 @@ func (a Commands) printFates(s repo.Story, sides bool) error {
 	if len(s.Fates) == 0 {
 		return a.UI.Printf("\nNo branch has taken it yet\n")
 	}
-	open := false
+	open, decide := false, ""
 	for _, f := range s.Fates {
 		open = open || f.Reason != nil && f.Settled == nil
 		if err := a.UI.Printf("%s\n", fateText(f)); err != nil {
@@ -58,6 +58,9 @@ func (a Commands) printFates(s repo.Story, sides bool) error {
 		}
 		if f.Conflict == nil {
 			continue
+		}
+		if c := f.Conflict; c.IsListed && f.Settled == nil {
+			open, decide = true, resolveCommand(c.Cells[0].Table, c.Cells[0].Key, c.Cells[0].Field, "--of "+s.Transaction.String())
 		}
 		if sides {
 			if err := printCells(a.UI, f.Conflict.Cells); err != nil {
@@ -70,6 +73,8 @@ func (a Commands) printFates(s repo.Story, sides bool) error {
 		}
 	}
 	switch {
+	case sides && decide != "":
+		a.UI.Note("%s takes its value; with --ours what is shown stays", decide)
 	case open && sides && len(s.Operations) > 0 && s.Operations[0].Call != nil:
 		again := strings.TrimPrefix(s.Operations[0].CallText(), "call ")
 		a.UI.Note("aergo excluded replay %s tries it again; if its function has changed, make the call anew: aergo call %s; aergo excluded drop %s gives it up", s.Transaction, ui.Clean(again), s.Transaction)

@@ -1,4 +1,4 @@
-package edit
+package resolve
 
 import (
 	"bytes"
@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"aergo/branch"
+	"aergo/branch/conflicts"
 	"aergo/contract"
 	"aergo/contract/table"
 	"aergo/contract/value"
@@ -63,6 +64,9 @@ func withDeleted(ctx context.Context, l *branch.Ledger, head branch.Block, from 
 // rowWithout returns a row as the other side of the merge has it that has left a transaction out, but for what the transaction has
 // added to it. If no merge has, it is the row that the author saw. It is nil if there was none.
 func rowWithout(ctx context.Context, l *branch.Ledger, head branch.Block, from branch.Batch, index uint64, ops []table.Op, key []byte) ([]byte, error) {
+	if kept, err := conflicts.Row(ctx, l.State(head), string(key)); err != nil || kept.IsHidden() {
+		return kept.Fields, err
+	}
 	disputes, err := l.Disputes(ctx, head)
 	if err != nil {
 		return nil, err

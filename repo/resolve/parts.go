@@ -1,4 +1,4 @@
-package edit
+package resolve
 
 import (
 	"bytes"
@@ -10,6 +10,7 @@ import (
 	"aergo/branch/runset"
 	"aergo/contract/table"
 	"aergo/contract/value"
+	"aergo/repo/edit"
 	"aergo/repo/exchange"
 	"aergo/repo/explain"
 	"aergo/repo/object"
@@ -102,13 +103,13 @@ func decideParts(ctx context.Context, r *plumbing.Repository, c *plumbing.Change
 	}
 	nameFields(query.NewSchemas(ctx, branch.NewOverlay(ctx, l.Runtime, l.State(head))), transactions)
 	p := branch.NewPending(head)
-	if err := Author(ctx, r, c, l, p, head, transactions, new(Prepared)); err != nil {
+	if err := edit.Author(ctx, r, c, l, p, head, transactions, new(edit.Prepared)); err != nil {
 		return head, err
 	}
 	if p.Count() == 0 {
 		return head, nil
 	}
-	sealer, author, err := Signers(ctx, r, l, "")
+	sealer, author, err := edit.Signers(ctx, r, l, "")
 	if err != nil {
 		return head, err
 	}

@@ -1,4 +1,4 @@
-package edit
+package resolve
 
 import (
 	"context"
@@ -8,6 +8,7 @@ import (
 
 	"aergo/branch"
 	"aergo/merge"
+	"aergo/repo/edit"
 	"aergo/repo/exchange"
 	"aergo/repo/explain"
 	"aergo/repo/object"
@@ -20,7 +21,8 @@ import (
 // explain.Select). Each keeps its author's signature. If one of them conflicts, or is excluded here, nothing changes and
 // the error is ErrConflict. The report then names the row or field in conflict and, if it is easily found, the missing
 // transaction that has written it.
-func CherryPick(ctx context.Context, r *plumbing.Repository, name, message string) (exchange.Merged, error) {
+func (v Verbs) CherryPick(ctx context.Context, name, message string) (exchange.Merged, error) {
+	r := v.in
 	if message == "" {
 		message = "Cherry-pick " + name
 	}
@@ -31,8 +33,10 @@ func CherryPick(ctx context.Context, r *plumbing.Repository, name, message strin
 
 // ReplayExcluded tries to apply excluded transactions of the checked out branch again: those that a name stands for, or
 // all if it is empty, in the order in which they were excluded. Transactions that still conflict stay excluded. If none
-// can be applied, nothing changes and the error is ErrConflict.
-func ReplayExcluded(ctx context.Context, r *plumbing.Repository, name, message string) (exchange.Merged, error) {
+// can be applied, nothing changes and the error is ErrConflict. Where a cell lists the value of one, that value is
+// chosen.
+func (v Verbs) ReplayExcluded(ctx context.Context, name, message string) (exchange.Merged, error) {
+	r := v.in
 	if message == "" {
 		message = "Replay excluded transactions"
 	}
@@ -41,8 +45,10 @@ func ReplayExcluded(ctx context.Context, r *plumbing.Repository, name, message s
 	})
 }
 
-// DropExcluded drops excluded transactions for good: those that a name stands for, or all if it is empty.
-func DropExcluded(ctx context.Context, r *plumbing.Repository, name, message string) (exchange.Merged, error) {
+// DropExcluded drops excluded transactions for good: those that a name stands for, or all if it is empty. Where
+// a cell lists the value of one, it keeps what it shows.
+func (v Verbs) DropExcluded(ctx context.Context, name, message string) (exchange.Merged, error) {
+	r := v.in
 	if message == "" {
 		message = "Drop excluded transactions"
 	}
@@ -55,7 +61,7 @@ func DropExcluded(ctx context.Context, r *plumbing.Repository, name, message str
 func order(ctx context.Context, r *plumbing.Repository, verb string, kind object.OrderKind, message string, choose func(*branch.Ledger, branch.Block) ([]object.Selection, error)) (exchange.Merged, error) {
 	var out exchange.Merged
 	err := r.Update(ctx, verb, func(c *plumbing.Change) error {
-		if err := mayAct(ctx, r); err != nil {
+		if err := edit.MayAct(ctx, r); err != nil {
 			return err
 		}
 		b, head, err := c.OnCurrentBranch(ctx)
@@ -68,6 +74,10 @@ func order(ctx context.Context, r *plumbing.Repository, verb string, kind object
 		if err != nil {
 			return err
 		}
+		decide := decide
+		if l.Edition >= branch.LawEdition && kind != object.OrderPick {
+			decide = decideByLaw
+		}
 		at, err := decide(ctx, r, c, b, head, kind, items, message, &out)
 		if err != nil || at.ID == head.ID {
 			return err
@@ -75,11 +85,39 @@ func order(ctx context.Context, r *plumbing.Repository, verb string, kind object
 		moved := b
 		moved.Head = at.ID
 		out.Block, out.Height = at.ID, at.Height
-		return MoveBranch(ctx, r, c, l, c.Writer, b, moved)
+		return edit.MoveBranch(ctx, r, c, l, c.Writer, b, moved)
 	})
 	explain.CountOpen(ctx, r, &out, err)
 	return out, err
 }
+
+// decideByLaw is decide for a replay or a drop from edition 2 on. It reports what it gives up.
+func decideByLaw(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, b ref.Branch, head branch.Block, kind object.OrderKind, items []object.Selection, message string, out *exchange.Merged) (branch.Block, error) {
+	records, err := explain.RecordsAt(ctx, c.Ledger, head)
+	if err != nil {
+		return head, err
+	}
+	at, rest, err := decideListed(ctx, c, b.ID, head, records, kind, items, message, out)
+	if err != nil {
+		return head, err
+	}
+	later := *c // which reads the blocks that are made on the way
+	later.Ledger = through(c)
+	if at, err = decide(ctx, r, &later, b, at, kind, rest, message, out); err != nil {
+		return head, err
+	}
+	if out.UpToDate = at.ID == head.ID; out.UpToDate {
+		return head, nil
+	}
+	cells, err := outcome(ctx, c, records, head, at, func(tx exchange.TxID) bool {
+		return kind == object.OrderReplay && slices.ContainsFunc(rest, func(s object.Selection) bool { return s.Batch == tx.Batch && tx.Index-s.First < s.Count })
+	})
+	out.GivenUp = slices.DeleteFunc(cells, func(c exchange.OpenCell) bool { return len(c.Others) == 0 })
+	return at, err
+}
+
+// through returns a ledger that reads what a change has written, too.
+func through(c *plumbing.Change) *branch.Ledger { return edit.Through(c.Ledger, c.Writer) }
 
 // decide makes the blocks for an order, and returns the last one. It returns the head if there is nothing to decide.
 func decide(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, b ref.Branch, head branch.Block, kind object.OrderKind, items []object.Selection, message string, out *exchange.Merged) (branch.Block, error) {
@@ -103,7 +141,7 @@ func decide(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, b r
 		}
 	}
 	if left := uint64(len(out.Excluded)); left > 0 && (kind == object.OrderPick || out.Applied == 0) {
-		return head, fmt.Errorf("%s: %w: %d of %d", kind, ErrConflict, left, left+out.Applied)
+		return head, fmt.Errorf("%s: %w: %d of %d", kind, edit.ErrConflict, left, left+out.Applied)
 	}
 	out.UpToDate = at.ID == head.ID
 	return at, nil
@@ -130,12 +168,12 @@ func decideWhole(ctx context.Context, r *plumbing.Repository, c *plumbing.Change
 		if out.Overruled, err = explain.ExclusionsOf(ctx, l, head, res.Overruled); err != nil {
 			return head, err
 		}
-		return head, fmt.Errorf("%s: %w: %s", kind, ErrConflict, excludedHere(out.Overruled))
+		return head, fmt.Errorf("%s: %w: %s", kind, edit.ErrConflict, excludedHere(out.Overruled))
 	case err != nil:
 		return head, err
 	}
 	applied, dropped := out.Applied, out.Dropped
-	addResult(out, res)
+	edit.AddResult(out, res)
 	if len(res.Excluded) > 0 && kind == object.OrderPick {
 		out.Needs, err = needs(ctx, l, head, items, res.Excluded)
 		names := query.NewSchemas(ctx, branch.NewOverlay(ctx, l.Runtime, l.State(head)))

@@ -1,4 +1,4 @@
-package edit
+package resolve
 
 import (
 	"context"
@@ -10,6 +10,7 @@ import (
 	"aergo/branch/runset"
 	"aergo/contract/table"
 	"aergo/contract/value"
+	"aergo/repo/edit"
 	"aergo/repo/exchange"
 	"aergo/repo/explain"
 	"aergo/repo/object"
@@ -37,7 +38,7 @@ type RowChange struct {
 
 // Repaired describes the commit of a repair.
 type Repaired struct {
-	Committed
+	edit.Committed
 	Original exchange.TxID
 	Author   object.Identity // author of the original
 	// Partial says that the original is applied except for the repaired cells, and so was not dropped.
@@ -51,7 +52,8 @@ type Repaired struct {
 // The operations are adapted to the present rows: an insert of an existing row sets its fields, a row that was deleted here is made
 // anew with all that the other side has in it, and a delete or remove on a missing row is left out. If the original was applied except for some cells, the
 // new transaction only writes those cells.
-func Repair(ctx context.Context, r *plumbing.Repository, req RepairRequest) (Repaired, error) {
+func (v Verbs) Repair(ctx context.Context, req RepairRequest) (Repaired, error) {
+	r := v.in
 	var out Repaired
 	err := r.Update(ctx, "excluded replay", func(c *plumbing.Change) error {
 		b, head, err := c.OnCurrentBranch(ctx)
@@ -59,15 +61,16 @@ func Repair(ctx context.Context, r *plumbing.Repository, req RepairRequest) (Rep
 			return err
 		}
 		l := c.Ledger
-		original, item, cells, err := findExcluded(ctx, r, l, head, req.Transaction)
+		s, original, err := explain.FindTransaction(ctx, r, req.Transaction)
 		if err != nil {
 			return err
 		}
-		p, err := authorRepair(ctx, r, c, head, original, item.First, cells, req.Set)
-		if err != nil {
+		item := object.Selection{Batch: original.ID, First: s.Transaction.Index, Count: 1}
+		var p *branch.Pending
+		if p, out.Partial, err = repaired(ctx, c, head, original, item, req.Set); err != nil {
 			return err
 		}
-		sealer, author, err := Signers(ctx, r, l, "")
+		sealer, author, err := edit.Signers(ctx, r, l, "")
 		if err != nil {
 			return err
 		}
@@ -77,7 +80,7 @@ func Repair(ctx context.Context, r *plumbing.Repository, req RepairRequest) (Rep
 			return fmt.Errorf("message: %w: at most %d bytes", plumbing.ErrTooLarge, object.MaxMessageBytes)
 		}
 		drop := &item
-		if out.Partial = len(cells) > 0; out.Partial {
+		if out.Partial {
 			drop = nil
 		}
 		block, batch, err := sealDecision(ctx, r, c, b.ID, head, p, drop, message, sealer, author)
@@ -86,35 +89,51 @@ func Repair(ctx context.Context, r *plumbing.Repository, req RepairRequest) (Rep
 		}
 		moved := b
 		moved.Head = block.ID
-		out.Committed = Committed{Branch: b.Name, Block: block.ID, Height: block.Height, Batch: batch.ID, Transactions: batch.Count}
-		return MoveBranch(ctx, r, c, l, c.Writer, b, moved)
+		out.Committed = edit.Committed{Branch: b.Name, Block: block.ID, Height: block.Height, Batch: batch.ID, Transactions: batch.Count}
+		return edit.MoveBranch(ctx, r, c, l, c.Writer, b, moved)
 	})
 	return out, err
 }
 
-// findExcluded returns a transaction that is excluded at a head. If only some of its cells are excluded, it returns those,
-// too.
-func findExcluded(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, head branch.Block, name string) (branch.Batch, object.Selection, []branch.Dispute, error) {
-	s, batch, err := explain.FindTransaction(ctx, r, name)
+// repaired returns what is done in the place of a transaction, and whether that is about some of its cells only.
+func repaired(ctx context.Context, c *plumbing.Change, head branch.Block, original branch.Batch, item object.Selection, set []RowChange) (*branch.Pending, bool, error) {
+	l, tx := c.Ledger, exchange.TxID{Batch: item.Batch, Index: item.First}
+	if l.Edition >= branch.LawEdition {
+		records, err := explain.RecordsAt(ctx, l, head)
+		if err != nil {
+			return nil, false, err
+		}
+		switch listed, decided, _, err := seenOf(ctx, l, head, records, []object.Selection{item}); {
+		case err != nil:
+			return nil, false, err
+		case len(decided) > 0:
+			return nil, false, decidedError(tx)
+		case len(listed) > 0:
+			p, err := repairListed(ctx, c, head, records.Listing(tx), tx, set)
+			if err == nil && p.Count() == 0 {
+				err = sameError()
+			}
+			return p, true, err
+		}
+	}
+
+	runs, err := l.Account(head).Runs(ctx, original.Mark.Height, original.ID)
 	if err != nil {
-		return batch, object.Selection{}, nil, err
+		return nil, false, err
 	}
-	item := object.Selection{Batch: batch.ID, First: s.Transaction.Index, Count: 1}
-	runs, err := l.Account(head).Runs(ctx, batch.Mark.Height, batch.ID)
-	if err != nil {
-		return batch, item, nil, err
+	var cells []branch.Dispute
+	if verdict, ok := runset.VerdictOf(runs, item.First); !ok || verdict != object.VerdictExcluded {
+		parts, _, err := partsOf(ctx, l, head, []object.Selection{item})
+		if err == nil && len(parts) == 0 {
+			err = fmt.Errorf("%s: %w: it is not excluded here", tx, plumbing.ErrNothing)
+		}
+		if err != nil {
+			return nil, false, err
+		}
+		cells = parts[0].cells
 	}
-	if verdict, ok := runset.VerdictOf(runs, item.First); ok && verdict == object.VerdictExcluded {
-		return batch, item, nil, nil
-	}
-	parts, _, err := partsOf(ctx, l, head, []object.Selection{item})
-	if err == nil && len(parts) == 0 {
-		err = fmt.Errorf("%s: %w: it is not excluded here", s.Transaction, plumbing.ErrNothing)
-	}
-	if err != nil {
-		return batch, item, nil, err
-	}
-	return batch, item, parts[0].cells, nil
+	p, err := authorRepair(ctx, c, head, original, item.First, cells, set)
+	return p, len(cells) > 0, err
 }
 
 // repairMessage returns the message of the new batch, with a reference to the original.
@@ -126,17 +145,17 @@ func repairMessage(message string, out Repaired) string {
 }
 
 // authorRepair returns the new transaction as a pending one.
-func authorRepair(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, head branch.Block, original branch.Batch, index uint64, cells []branch.Dispute, set []RowChange) (*branch.Pending, error) {
+func authorRepair(ctx context.Context, c *plumbing.Change, head branch.Block, original branch.Batch, index uint64, cells []branch.Dispute, set []RowChange) (*branch.Pending, error) {
 	l := c.Ledger
 	ops, words, err := explain.NewOperationReader(l).Read(ctx, original, index)
 	if err != nil {
 		return nil, err
 	}
 	if len(words) == 1 && words[0].Call != nil {
-		return nil, fmt.Errorf("transaction: %w: it calls a contract, and sets no fields itself", ErrRefused)
+		return nil, fmt.Errorf("transaction: %w: it calls a contract, and sets no fields itself", edit.ErrRefused)
 	}
 	if len(ops) == 0 {
-		return nil, fmt.Errorf("transaction: %w: its operations cannot be read", ErrRefused)
+		return nil, fmt.Errorf("transaction: %w: its operations cannot be read", edit.ErrRefused)
 	}
 	if len(cells) > 0 {
 		words = explain.LimitTo(words, cells)
@@ -156,15 +175,14 @@ func authorRepair(ctx context.Context, r *plumbing.Repository, c *plumbing.Chang
 		return nil, fmt.Errorf("transaction: %w: everything that it deletes is deleted already", plumbing.ErrNothing)
 	}
 	p := branch.NewPending(head)
-	err = Author(ctx, r, c, l, p, head, [][]table.Spec{specs}, new(Prepared))
-	var at *ApplyError
-	if errors.As(err, &at) {
-		err = at.Err
-	}
-	if err == nil && p.Count() == 0 {
-		err = fmt.Errorf("transaction: %w: the rows have these values already; drop the transaction instead", plumbing.ErrNothing)
+	if err = author(ctx, c, p, head, [][]table.Spec{specs}); err == nil && p.Count() == 0 {
+		err = sameError()
 	}
 	return p, err
+}
+
+func sameError() error {
+	return fmt.Errorf("transaction: %w: the rows have these values already; drop the transaction instead", plumbing.ErrNothing)
 }
 
 // specsOf adapts operations to the present rows, with fields changed. exists says whether the row of an operation exists

@@ -1,0 +1,204 @@
+package merges
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"aergo/cmd/aergo/cli"
+	"aergo/cmd/aergo/ui"
+	"aergo/contract/table/format"
+	"aergo/repo"
+	"aergo/repo/shape"
+
+	rowkey "aergo/repo/state/key"
+)
+
+// cellTitle names a cell for people, with the name that its row has.
+func cellTitle(c repo.OpenCell) string {
+	title := RowOf(c.Table, c.Key)
+	if c.Name != "" && !strings.HasSuffix(title, "/"+c.Name) {
+		title += " (" + cut(c.Name) + ")"
+	}
+	return strings.TrimSpace(title + " " + c.Field)
+}
+
+// briefMax bounds the characters of a value in the account of a merge.
+const briefMax = 60
+
+func cut(text string) string {
+	if r := []rune(text); len(r) > briefMax {
+		return string(r[:briefMax]) + "..."
+	}
+	return text
+}
+
+// claimText is a value that is not shown, or what a transaction does, in one line.
+func claimText(c repo.Claim, field string) string {
+	if !c.Waits {
+		return versionText(c.Version, field)
+	}
+	return strings.ReplaceAll(strings.TrimSpace(operationLines(c.Operations)), "\n  ", "; ")
+}
+
+// shellWord is an argument as it has to be typed.
+func shellWord(word string) string {
+	if regexp.MustCompile(`^[\pL\pN_./:@%+,=-]+$`).MatchString(word) {
+		return word
+	}
+	return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
+}
+
+// resolveCommand is the command that decides a cell in one way.
+func resolveCommand(tableName string, key []rowkey.Component, field, how string) string {
+	words := []string{tableName}
+	if len(key) > 0 {
+		words = append(words, format.FormatKey(key))
+	} else {
+		how = "--schema " + how
+	}
+	if field != "" && !strings.Contains(field, "=") {
+		words = append(words, field)
+	}
+	isOption := slices.ContainsFunc(words, func(w string) bool { return strings.HasPrefix(w, "-") })
+	for i := range words {
+		words[i] = shellWord(words[i])
+	}
+	if isOption {
+		return ui.Clean("aergo resolve " + how + " -- " + strings.Join(words, " "))
+	}
+	return ui.Clean("aergo resolve " + strings.Join(words, " ") + " " + how)
+}
+
+// waysFor is what decides a cell, with the choices that there are.
+func waysFor(c repo.OpenCell) string {
+	var others, authors []string
+	for _, x := range c.Others {
+		if text := claimText(x, c.Field); !slices.Contains(others, text) && x.By != nil {
+			others, authors = append(others, text), append(authors, x.By.Author.Name)
+		}
+	}
+	theirs := "--theirs"
+	if len(others) > 1 {
+		if theirs = "--of NAME"; len(slices.Compact(slices.Sorted(slices.Values(authors)))) < len(authors) {
+			theirs = "--of TX"
+		}
+	}
+	text := resolveCommand(c.Table, c.Key, c.Field, "--ours")
+	if c.Field == "" || len(c.Key) == 0 {
+		return text + " or " + theirs
+	}
+	return text + ", " + theirs + " or " + ui.Clean(shellWord(c.Field)) + "=VALUE"
+}
+
+// printOpenCells writes the cells that a merge leaves open: each value with who wrote it, and what to type.
+func (a Commands) printOpenCells(m repo.Merged, about account) error {
+	shown, listed, before := "ours", "theirs", ""
+	switch {
+	case about.verb == pushing():
+		if shown, listed = "shown there", "listed"; !about.followed {
+			before = strings.TrimSuffix("aergo pull "+about.what, " origin") + ", then "
+		}
+	case about.into != "":
+		before = "aergo checkout " + about.into + ", then "
+	}
+	for _, c := range m.Cells {
+		is := "is"
+		if m.DryRun || about.refused && !m.UpToDate {
+			is = "would be"
+		}
+		if err := a.UI.Printf("%s %s open:\n", a.UI.Strong(ui.Clean(cellTitle(c))), is); err != nil {
+			return err
+		}
+		t := a.UI.Table(ui.Column{}, ui.Column{}, ui.Column{}, ui.Column{}, ui.Column{})
+		author, at, tx := writerCells(c.Ours.By)
+		t.Row("  "+shown, cut(versionText(c.Ours, c.Field)), author, at, tx)
+		for _, x := range c.Others[:min(len(c.Others), shownMax)] {
+			side := listed
+			if x.Waits {
+				side = "waits"
+			}
+			author, at, tx := writerCells(x.By)
+			t.Row("  "+side, cut(claimText(x, c.Field)), author, at, tx)
+		}
+		if err := t.Close(); err != nil {
+			return err
+		}
+		if is != "is" {
+			continue
+		}
+		if err := a.UI.Printf("  decide: %s%s\n", before, waysFor(c)); err != nil {
+			return err
+		}
+	}
+	if more := m.CellCount - uint64(len(m.Cells)); more > 0 {
+		return a.UI.Printf("and %s more\n", cli.Count(more, "cell", ""))
+	}
+	return nil
+}
+
+// printClaims writes transactions below a line that says what has become of them.
+func (a Commands) printClaims(title string, list []repo.Claim) error {
+	return a.printGivenUp(title, []repo.OpenCell{{Others: list}})
+}
+
+// printGivenUp writes each value and transaction that stood against what some cells show, with its author.
+func (a Commands) printGivenUp(title string, cells []repo.OpenCell) error {
+	if !slices.ContainsFunc(cells, func(c repo.OpenCell) bool { return len(c.Others) > 0 }) {
+		return nil
+	}
+	if err := a.UI.Printf("%s:\n", title); err != nil {
+		return err
+	}
+	t := a.UI.Table(ui.Column{}, ui.Column{}, ui.Column{}, ui.Column{})
+	seen := map[repo.TxID]bool{}
+	for _, c := range cells {
+		for _, x := range c.Others {
+			text := claimText(x, c.Field)
+			switch {
+			case !x.Waits:
+				text = fmt.Sprintf("%s: %s", cellTitle(c), text)
+			case x.By == nil:
+			case seen[x.By.Transaction]:
+				continue
+			default:
+				seen[x.By.Transaction] = true
+			}
+			author, at, tx := writerCells(x.By)
+			t.Row("  "+text, author, at, tx)
+		}
+	}
+	return t.Close()
+}
+
+// printDecided writes what an order has given up, and what a merge has made of what others gave up.
+func (a Commands) printDecided(m repo.Merged, about account) error {
+	if err := a.printGivenUp("Given up", m.GivenUp); err != nil {
+		return err
+	}
+	title := "Taken back"
+	if m.DryRun || about.refused {
+		title = "Would be taken back"
+	}
+	if err := a.printClaims(title+", since somebody has given it up", m.TakenBack); err != nil {
+		return err
+	}
+	return a.printClaims("Given up by somebody, but it cannot be taken back and stays", m.Staying)
+}
+
+// LawJSON is what the account of a merge has from edition 2 on.
+type LawJSON struct {
+	Cells     []shape.OpenCell `json:"cells,omitempty"` // the first that are open afterwards
+	CellCount uint64           `json:"cell_count,omitempty"`
+	GivenUp   []shape.OpenCell `json:"given_up,omitempty"`
+	TakenBack []shape.Claim    `json:"taken_back,omitempty"`
+	Staying   []shape.Claim    `json:"staying,omitempty"`
+}
+
+func lawShape(m repo.Merged) LawJSON {
+	return LawJSON{
+		Cells: shape.OfOpenCells(m.Cells), CellCount: m.CellCount, GivenUp: shape.OfOpenCells(m.GivenUp),
+		TakenBack: shape.OfClaims(m.TakenBack, ""), Staying: shape.OfClaims(m.Staying, ""),
+	}
+}

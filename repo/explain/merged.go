@@ -1,0 +1,148 @@
+package explain
+
+import (
+	"context"
+	"maps"
+	"slices"
+
+	"aergo/branch"
+	"aergo/branch/law"
+	"aergo/branch/runset"
+	"aergo/repo/exchange"
+	"aergo/repo/object"
+	"aergo/repo/plumbing"
+)
+
+// maxMergedCells bounds the open cells that the report of a merge describes.
+const maxMergedCells = 20
+
+// Undecided counts the transactions that a merge leaves waiting or with a value that is not shown, of those
+// that it brings or that its source has.
+type Undecided struct {
+	Fresh     uint64 // by this merge
+	Inherited uint64 // as on the source
+	Before    uint64 // as on the target before
+}
+
+// Merging is the blocks of a merge by the law. After may be one of the others.
+type Merging struct{ Before, Source, After branch.Block }
+
+// Report adds to the report of a merge what is open because of it, and what it has taken back.
+func (g Merging) Report(ctx context.Context, l *branch.Ledger, m *exchange.Merged) (Undecided, error) {
+	var u Undecided
+	after, err := RecordsAt(ctx, l, g.After)
+	if err != nil {
+		return u, err
+	}
+	isOpen := func(x exchange.Exclusion) bool { return x.Table == "" || after.Against(x.Transaction) != nil }
+	m.Overruled = slices.DeleteFunc(m.Overruled, func(x exchange.Exclusion) bool { return !isOpen(x) })
+	for i := range m.Excluded {
+		m.Excluded[i].Decided = !isOpen(m.Excluded[i])
+	}
+	if len(after.Cells)+len(after.Standings) == 0 {
+		return u, nil
+	}
+	before, err := RecordsAt(ctx, l, g.Before)
+	if err != nil {
+		return u, err
+	}
+	source, err := RecordsAt(ctx, l, g.Source)
+	if err != nil {
+		return u, err
+	}
+
+	concerned := map[exchange.TxID]bool{}
+	for tx, cells := range after.byTx {
+		isOld := len(before.Against(tx)) >= len(cells)
+		has, err := hasVerdict(ctx, l, g.Source, tx)
+		if err != nil {
+			return u, err
+		}
+		switch concerned[tx] = has || !isOld; {
+		case !concerned[tx]:
+		case isOld:
+			u.Before++
+		case source.Against(tx) != nil:
+			u.Inherited++
+		default:
+			u.Fresh++
+		}
+	}
+	cells := slices.DeleteFunc(slices.Clone(after.Cells), func(o *Open) bool {
+		return o.Row == "" || !slices.ContainsFunc(o.Others, func(x Option) bool { return concerned[x.Tx] })
+	})
+	m.CellCount = uint64(len(cells))
+	if m.Cells, err = Describe(ctx, l, g.After, cells[:min(len(cells), maxMergedCells)]); err != nil {
+		return u, err
+	}
+	return u, g.reportGivenUp(ctx, l, before, after, m)
+}
+
+// reportGivenUp adds the transactions that the target had, and that somebody has given up.
+func (g Merging) reportGivenUp(ctx context.Context, l *branch.Ledger, before, after *Records, m *exchange.Merged) error {
+	d := newDescriber(ctx, l, g.After)
+	for _, id := range slices.SortedFunc(maps.Keys(after.Standings), law.Tx.Compare) {
+		was, is, tx := before.Standings[id], after.Standings[id], exchange.TxID(id)
+		isKnown := func(c exchange.Claim) bool { return c.By != nil && c.By.Transaction == tx }
+		if is.Said != law.GivenUp || was.IsAbsent || was.Said == law.GivenUp && !is.IsAbsent || slices.ContainsFunc(m.TakenBack, isKnown) {
+			continue
+		}
+		if has, err := hasVerdict(ctx, l, g.Before, tx); err != nil || !has {
+			if err != nil {
+				return err
+			}
+			continue
+		}
+		c, err := d.claim(ctx, nil, Option{Tx: tx, Waits: true})
+		if err != nil {
+			return err
+		}
+		if is.IsAbsent {
+			m.TakenBack = append(m.TakenBack, c)
+		} else {
+			m.Staying = append(m.Staying, c)
+		}
+	}
+	return nil
+}
+
+// hasVerdict says whether the account of a block has a transaction.
+func hasVerdict(ctx context.Context, l *branch.Ledger, b branch.Block, tx exchange.TxID) (bool, error) {
+	if tx == (exchange.TxID{}) {
+		return false, nil
+	}
+	batch, err := l.Batch(ctx, tx.Batch)
+	if err != nil {
+		return true, ignoreMissing(err) // it is older than a shallow clone, and so than both sides
+	}
+	runs, err := l.Account(b).Runs(ctx, batch.Mark.Height, batch.ID)
+	_, has := runset.VerdictOf(runs, tx.Index)
+	return has, err
+}
+
+// ReportPush adds to the answer of a push what is open there, if the block of the answer is here. The push is
+// done already, so an error leaves the answer as it is.
+func ReportPush(ctx context.Context, r *plumbing.Repository, head object.Hash, hasFollowed bool, m *exchange.Merged) {
+	l, err := r.Ledger(ctx)
+	if err != nil || l.Edition < branch.LawEdition {
+		return
+	}
+	after, err := l.Block(ctx, m.Block)
+	if err != nil {
+		return
+	}
+	pushed, err := l.Block(ctx, head)
+	if err != nil {
+		return
+	}
+	g := Merging{Before: after, Source: pushed, After: after}
+	if after.Absorbed == pushed.ID && !m.UpToDate {
+		if g.Before, err = l.Block(ctx, after.Parent); err != nil {
+			return
+		}
+	}
+	if hasFollowed {
+		_, _ = Merging{Before: pushed, Source: after, After: after}.Report(ctx, l, m)
+	}
+	_, _ = g.Report(ctx, l, m)
+}

@@ -1,0 +1,276 @@
+package resolve
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"aergo/branch"
+	"aergo/branch/law"
+	"aergo/contract/table"
+	"aergo/contract/table/format"
+	"aergo/contract/value"
+	"aergo/repo/edit"
+	"aergo/repo/exchange"
+	"aergo/repo/explain"
+	"aergo/repo/object"
+	"aergo/repo/plumbing"
+	rowkey "aergo/repo/state/key"
+)
+
+// ErrSeveral says that a choice fits more than one value.
+var ErrSeveral = errors.New("several values could be meant")
+
+// choice is the value that an open cell is to have.
+type choice struct {
+	cell *explain.Open
+	explain.Option
+}
+
+// keeping returns the choice of what a cell shows. Of a hidden row that is its deletion.
+func keeping(records *explain.Records, o *explain.Open) choice {
+	if o.IsHidden {
+		o = records.Cell(o.Row, law.Existence)
+	}
+	return choice{o, o.Shown}
+}
+
+func (c choice) deletes() bool { return c.cell.Field == law.Existence && c.Value == nil }
+
+// specsFor returns the transactions that write some choices, each of one operation, with fields named as rows
+// have them.
+func specsFor(choices []choice) ([]table.Spec, error) {
+	choices = slices.Clone(choices)
+	slices.SortStableFunc(choices, func(a, b choice) int { return a.cell.Compare(b.cell) })
+	choices = slices.CompactFunc(choices, func(a, b choice) bool { return a.cell == b.cell })
+	var out []table.Spec
+	for len(choices) > 0 {
+		n := slices.IndexFunc(choices, func(c choice) bool { return c.cell.Row != choices[0].cell.Row })
+		if n < 0 {
+			n = len(choices)
+		}
+		specs, err := rowSpecs(choices[:n])
+		if err != nil {
+			return nil, err
+		}
+		out, choices = append(out, specs...), choices[n:]
+	}
+	return out, nil
+}
+
+// rowSpecs is specsFor for one row. Whether it is there comes first.
+func rowSpecs(choices []choice) ([]table.Spec, error) {
+	first := choices[0]
+	_, name, tuple, err := rowkey.Split([]byte(first.cell.Row))
+	if err != nil {
+		return nil, fmt.Errorf("open cell: %w", err)
+	}
+	s := table.Spec{Code: table.Define, Table: name}
+	if len(tuple) > 0 {
+		if s.Key, err = rowkey.Decode(tuple); err != nil {
+			return nil, fmt.Errorf("open cell of table %s: %w", name, err)
+		}
+		s.Code = table.Put
+	}
+
+	var out []table.Spec
+	whole, isThere := s, first.cell.Fields != nil && !first.cell.IsHidden
+	switch {
+	case first.deletes() || first.Value == nil && first.cell.Fields == nil:
+		if s.Code = table.Del; !isThere {
+			s.Flags = table.Force
+		}
+		return []table.Spec{s}, nil
+	case first.cell.IsHidden:
+		whole.Fields = table.FieldList(first.cell.Fields)
+		out = append(out, whole)
+	case first.cell.Field == law.Existence && !first.cell.Same(first.Option, first.cell.Shown):
+		if whole.Fields = table.FieldList(first.Value); s.Code == table.Put {
+			whole.Code = table.Replace
+		}
+		out = append(out, whole)
+	}
+	for _, c := range choices {
+		switch {
+		case c.cell.Field == law.Existence:
+		case c.Value == nil:
+			s.Unset = append(s.Unset, c.cell.Field)
+		default:
+			s.Fields = append(s.Fields, value.Field{Name: c.cell.Field, Enc: c.Value})
+		}
+	}
+	if len(out) == 0 || len(s.Fields)+len(s.Unset) > 0 {
+		out = append(out, s)
+	}
+	return out, nil
+}
+
+// write returns the transactions of some choices as pending ones. Unlike edits they are written exactly as
+// they are recorded, and also if they change nothing.
+func write(ctx context.Context, c *plumbing.Change, head branch.Block, choices []choice) (*branch.Pending, error) {
+	specs, err := specsFor(choices)
+	if err != nil {
+		return nil, err
+	}
+	l, p := c.Ledger, branch.NewPending(head)
+	_, signer, err := edit.Signers(ctx, c.Repo, l, "")
+	if err != nil {
+		return nil, err
+	}
+	overlay := branch.NewOverlay(ctx, l.Runtime, l.State(head))
+	overlay.By(signer.Identity.Key, l.Directory)
+	var author *table.Author
+	for i := range specs {
+		if author == nil {
+			author = table.NewAuthor(p.Open).Follow(l.Edition)
+		}
+		var tx object.Transaction
+		if tx.Payload, err = author.AppendUntried(nil, overlay, specs[i:i+1]); err != nil {
+			return nil, edit.RefusalOf(err)
+		}
+		_, excluded, err := overlay.Try(&tx, l.Runtime.Prepare(p.Open.Names()))
+		if err != nil {
+			return nil, err
+		}
+		if excluded != nil {
+			return nil, fmt.Errorf("%s: %w", rowName(specs[i].Table, specs[i].Key), edit.Refusal(excluded))
+		}
+		if p.Open.Add(&tx); p.Open.SizeBytes() >= object.ChunkTargetBytes {
+			author = nil
+			if err := p.CloseChunk(c.Writer, true); err != nil {
+				return nil, err
+			}
+		}
+	}
+	return p, nil
+}
+
+// commit makes a block of pending transactions that decide cells.
+func commit(ctx context.Context, c *plumbing.Change, onBranch object.Hash, head branch.Block, p *branch.Pending, message string) (branch.Block, error) {
+	if len(message) > object.MaxMessageBytes {
+		return head, fmt.Errorf("message: %w: at most %d bytes", plumbing.ErrTooLarge, object.MaxMessageBytes)
+	}
+	sealer, author, err := edit.Signers(ctx, c.Repo, c.Ledger, "")
+	if err != nil {
+		return head, err
+	}
+	block, _, err := sealDecision(ctx, c.Repo, c, onBranch, head, p, nil, message, sealer, author)
+	return block, err
+}
+
+func rowName(tableName string, key []rowkey.Component) string {
+	if len(key) == 0 {
+		return "the schema of " + tableName
+	}
+	return tableName + "/" + format.FormatKey(key)
+}
+
+// checkAgree fails if choices ask for two values in a cell, or for a value in a row and for its deletion.
+func checkAgree(ctx context.Context, l *branch.Ledger, head branch.Block, choices []choice) error {
+	first, deleted := map[*explain.Open]choice{}, map[string]choice{}
+	for _, c := range choices {
+		if c.deletes() {
+			deleted[c.cell.Row] = c
+		}
+	}
+	for _, c := range choices {
+		other, is := first[c.cell]
+		if !is {
+			first[c.cell] = c
+		}
+		if is && !c.cell.Same(c.Option, other.Option) && !(c.Waits && other.Waits) {
+			return several(ctx, l, head, c.cell)
+		}
+		if other, is = deleted[c.cell.Row]; is && other.cell != c.cell {
+			return several(ctx, l, head, other.cell, c.cell)
+		}
+	}
+	return nil
+}
+
+// maxNamed bounds the values that an error names, and maxNamedBytes each of them.
+const maxNamed, maxNamedBytes = 8, 60
+
+// several returns the error that names the other values of some cells of a row.
+func several(ctx context.Context, l *branch.Ledger, head branch.Block, cells ...*explain.Open) error {
+	list, err := explain.Describe(ctx, l, head, cells)
+	if err != nil {
+		return err
+	}
+	var names []string
+	for _, cell := range list {
+		for _, c := range cell.Others {
+			text := claimText(cell.Field, c)
+			if c.By != nil {
+				text += fmt.Sprintf(" by %s (%s)", c.By.Author.Name, c.By.Transaction)
+			}
+			names = append(names, text)
+		}
+	}
+	if len(names) > maxNamed {
+		names = append(names[:maxNamed], fmt.Sprintf("and %d more", len(names)-maxNamed))
+	}
+	return fmt.Errorf("%s: %w: %s", rowName(list[0].Table, list[0].Key), ErrSeveral, strings.Join(names, ", "))
+}
+
+func claimText(field string, c exchange.Claim) string {
+	switch {
+	case c.Waits:
+		return "a transaction"
+	case field == law.Existence && c.Exists:
+		return "the row"
+	case field == law.Existence:
+		return "its deletion"
+	case !c.Exists:
+		return "no " + field
+	}
+	text := string(value.AppendPlain(nil, c.Value))
+	if len(text) > maxNamedBytes {
+		text = strings.ToValidUTF8(text[:maxNamedBytes], "") + "..."
+	}
+	return field + "=" + text
+}
+
+// outcome returns the cells of which something is decided between two blocks: each with what it shows now, and
+// with the values and the transactions that are given up. Transactions that are done are not among these.
+func outcome(ctx context.Context, c *plumbing.Change, before *explain.Records, head, at branch.Block, isDone func(exchange.TxID) bool) ([]exchange.OpenCell, error) {
+	l := through(c)
+	after, err := explain.RecordsAt(ctx, l, at)
+	if err != nil {
+		return nil, err
+	}
+	var cells []*explain.Open
+	for _, was := range before.Cells {
+		now := after.Cell(was.Row, was.Field)
+		stays := func(x explain.Option) bool {
+			return now != nil && slices.ContainsFunc(now.Others, func(y explain.Option) bool { return y.Tx == x.Tx })
+		}
+		others := slices.DeleteFunc(slices.Clone(was.Others), stays)
+		if len(others) == 0 {
+			continue
+		}
+		o, err := explain.CellAt(ctx, l, at, was.Row, was.Field)
+		if err != nil {
+			return nil, err
+		}
+		isShown := func(x explain.Option) bool {
+			if o.Field == law.Existence && !x.IsEarlier {
+				return (x.Value == nil) == (o.Shown.Value == nil)
+			}
+			return o.Same(x, o.Shown)
+		}
+		if was.Row != "" && slices.ContainsFunc(others, func(x explain.Option) bool { return !x.Waits || isDone(x.Tx) }) {
+			others = slices.Insert(others, 0, was.Shown)
+		}
+		o.Others = slices.DeleteFunc(others, func(x explain.Option) bool {
+			return x.Waits && isDone(x.Tx) || !x.Waits && (isShown(x) || x.Tx == (exchange.TxID{}) && x.Value == nil)
+		})
+		if o.Fields == nil {
+			o.Fields = was.Fields // for its name
+		}
+		cells = append(cells, o)
+	}
+	return explain.DescribeSince(ctx, l, head, at, cells)
+}

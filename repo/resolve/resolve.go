@@ -1,0 +1,366 @@
+package resolve
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"aergo/branch"
+	"aergo/branch/law"
+	"aergo/contract/table"
+	"aergo/contract/table/spelling"
+	"aergo/contract/value"
+	"aergo/repo/edit"
+	"aergo/repo/exchange"
+	"aergo/repo/explain"
+	"aergo/repo/object"
+	"aergo/repo/plumbing"
+	"aergo/repo/query"
+	"aergo/repo/ref"
+	rowkey "aergo/repo/state/key"
+)
+
+// Request names open cells of a row, and what they are to have. It has one of Side, Of and Set.
+type Request struct {
+	Table  string
+	Key    string // as people type it
+	Schema bool   // the row is the table's schema, and there is no key
+	Field  string // or column, or rule; empty for all that is open in the row
+
+	Side    object.Mode // ModeOurs for what is shown, ModeTheirs for the other value
+	Of      string      // the name of an author, or of a transaction
+	Set     []value.Field
+	Message string
+}
+
+// Decision describes a decision.
+type Decision struct {
+	Branch ref.Name
+	Block  object.Hash
+	Height uint64
+	// Cells are those decided: each with what it shows now, and what is given up.
+	Cells []exchange.OpenCell
+	Done  []exchange.Claim // transactions that waited
+	Open  uint64           // transactions that are left to decide
+}
+
+// resolving is a decision in the making.
+type resolving struct {
+	Request
+	change  *plumbing.Change
+	head    branch.Block
+	records *explain.Records
+	cells   []*explain.Open     // that are open in the row
+	named   []exchange.OpenCell // the same, as people know them
+
+	choices  []choice
+	do, drop map[exchange.TxID]bool
+}
+
+// Decide decides open cells of a row on the checked out branch, and the transactions that wait because of
+// them: one that is chosen is done as a whole, the others are given up. The decision is in blocks at once, and
+// what is pending stays pending.
+func (v Verbs) Decide(ctx context.Context, req Request) (Decision, error) {
+	var out Decision
+	r := v.in
+	ways := []bool{req.Side == object.ModeOurs || req.Side == object.ModeTheirs, req.Of != "", len(req.Set) > 0}
+	if len(slices.DeleteFunc(ways, func(is bool) bool { return !is })) != 1 {
+		return out, fmt.Errorf("resolve: %w: name one of a side, an author and new values", ErrSeveral)
+	}
+	err := r.Update(ctx, "resolve", func(c *plumbing.Change) error {
+		if err := edit.MayAct(ctx, r); err != nil {
+			return err
+		}
+		b, head, err := c.OnCurrentBranch(ctx)
+		if err != nil {
+			return err
+		}
+		s := &resolving{Request: req, change: c, head: head, do: map[exchange.TxID]bool{}, drop: map[exchange.TxID]bool{}}
+		if err := s.findRow(ctx); err != nil {
+			return err
+		}
+		if err := s.choose(ctx); err != nil {
+			return err
+		}
+		at, err := s.carryOut(ctx, b)
+		if err != nil {
+			return err
+		}
+		out = Decision{Branch: b.Name, Block: at.ID, Height: at.Height, Done: s.done()}
+		if out.Cells, err = outcome(ctx, c, s.records, head, at, func(tx exchange.TxID) bool { return s.do[tx] }); err != nil {
+			return err
+		}
+		moved := b
+		moved.Head = at.ID
+		return edit.MoveBranch(ctx, r, c, c.Ledger, c.Writer, b, moved)
+	})
+	left := exchange.Merged{Block: out.Block}
+	explain.CountOpen(ctx, r, &left, err)
+	out.Open = left.Open
+	return out, err
+}
+
+// findRow finds what is open in the row.
+func (s *resolving) findRow(ctx context.Context) (err error) {
+	l := s.change.Ledger
+	if s.records, err = explain.RecordsAt(ctx, l, s.head); err != nil {
+		return err
+	}
+	row, err := rowkey.Schema(s.Table)
+	var key []rowkey.Component
+	if err == nil && !s.Schema {
+		row, key, err = query.ParseKeyAt(ctx, s.change.Repo, query.Snapshot{Ledger: l, Tree: l.State(s.head)}, s.Table, s.Key)
+	}
+	if err != nil {
+		return err
+	}
+	_, isThere, err := l.State(s.head).Get(ctx, row)
+	if err != nil {
+		return err
+	}
+	s.cells = s.cellsOf(string(row))
+	if !isThere && !s.Schema { // a row that is not shown may have its key written in another way
+		for _, other := range spelling.Others(key) {
+			if k, err := rowkey.Row(s.Table, other...); err == nil && len(s.cells) == 0 {
+				s.cells = s.cellsOf(string(k))
+			}
+		}
+	}
+	if len(s.cells) == 0 {
+		return hinted{fmt.Errorf("%s: %w: nothing is open there", rowName(s.Table, key), plumbing.ErrNothing), "aergo excluded lists what is open"}
+	}
+	s.named, err = explain.Describe(ctx, l, s.head, s.cells)
+	return err
+}
+
+func (s *resolving) cellsOf(row string) []*explain.Open {
+	return slices.DeleteFunc(slices.Clone(s.records.Cells), func(o *explain.Open) bool { return o.Row != row })
+}
+
+func (s *resolving) row() string { return rowName(s.Table, s.named[0].Key) }
+
+// isMeant says whether the request is about cell i.
+func (s *resolving) isMeant(i int) bool {
+	field := s.named[i].Field
+	switch {
+	case len(s.Set) > 0:
+		return field == law.Existence || slices.ContainsFunc(s.Set, func(f value.Field) bool { return f.Name == field })
+	case s.Field == "":
+		return !s.cells[i].IsHidden || field == law.Existence || s.Of != ""
+	}
+	_, short, _ := strings.Cut(field, ".")
+	return field == s.Field || s.Schema && short == s.Field
+}
+
+// choose finds the values to write, and the transactions to do and to give up.
+func (s *resolving) choose(ctx context.Context) error {
+	if s.Field != "" && s.cells[0].IsHidden && len(s.Set) == 0 {
+		return hinted{
+			fmt.Errorf("%s: %w: it is deleted here, and that is open", s.row(), edit.ErrRefused),
+			"decide about the row first: the same aergo resolve without the field",
+		}
+	}
+	var all []choice
+	meant := 0
+	for i, o := range s.cells {
+		if !s.isMeant(i) {
+			continue
+		}
+		meant++
+		chosen, err := s.chooseIn(ctx, i)
+		if err != nil {
+			return err
+		}
+		if len(chosen) == 0 && len(s.Set) == 0 {
+			continue
+		}
+		all = append(all, chosen...)
+		for _, x := range o.Others {
+			s.drop[x.Tx] = x.Waits
+		}
+	}
+	if err := s.checkAny(meant, len(all)); err != nil {
+		return err
+	}
+
+	for _, c := range all {
+		if c.Waits {
+			s.do[c.Tx], s.drop[c.Tx] = true, false
+		} else if slices.ContainsFunc(c.cell.Others, func(x explain.Option) bool { return !x.Waits }) {
+			s.choices = append(s.choices, c)
+		}
+	}
+	if s.Side == object.ModeOurs {
+		return nil
+	}
+	return checkAgree(ctx, s.change.Ledger, s.head, all)
+}
+
+// checkAny fails if the request is about no open cell, or fits no value.
+func (s *resolving) checkAny(meant, chosen int) error {
+	var open, authors []string
+	for _, cell := range s.named {
+		open = append(open, cmp.Or(cell.Field, "whether the row is there"))
+		for _, c := range append([]exchange.Claim{{Version: cell.Ours}}, cell.Others...) {
+			if c.By != nil && !slices.Contains(authors, c.By.Author.Name) {
+				authors = append(authors, c.By.Author.Name)
+			}
+		}
+	}
+	switch {
+	case meant == 0:
+		return hinted{
+			fmt.Errorf("%s: %w: what is open there is %s", s.row(), plumbing.ErrNothing, strings.Join(open, ", ")), "aergo excluded list -v shows the values",
+		}
+	case chosen == 0 && len(s.Set) == 0:
+		return hinted{
+			fmt.Errorf("%s: %w: no value there is by %s; they are by %s", s.row(), plumbing.ErrNothing, s.Of, strings.Join(authors, ", ")),
+			"aergo excluded list -v shows the values",
+		}
+	}
+	return nil
+}
+
+// chooseIn returns what the request chooses in cell i: a value, or transactions of one author.
+func (s *resolving) chooseIn(ctx context.Context, i int) ([]choice, error) {
+	o, named := s.cells[i], s.named[i]
+	if len(s.Set) > 0 {
+		if o.IsHidden && o.Field == law.Existence {
+			return []choice{{o, explain.Option{Value: o.Fields}}}, nil
+		}
+		return nil, nil
+	}
+	var out []choice
+	if s.Side == object.ModeOurs || s.isBy(named.Ours.By) && (!o.IsHidden || o.Field == law.Existence) {
+		out = append(out, choice{o, o.Shown})
+	}
+	authors := map[string]bool{}
+	for j, x := range o.Others {
+		if by := named.Others[j].By; s.Side == object.ModeTheirs || s.isBy(by) {
+			if out = append(out, choice{o, x}); x.Waits && by != nil {
+				authors[by.Author.Name] = true
+			}
+		}
+	}
+	if len(authors) > 1 {
+		return nil, several(ctx, s.change.Ledger, s.head, o)
+	}
+	if len(out) > 1 && s.isBy(named.Ours.By) && !o.IsHidden {
+		return nil, hinted{
+			fmt.Errorf("%s: %w: %s has written what is shown, and what stands against it", s.row(), ErrSeveral, s.Of),
+			"aergo resolve takes --ours, --theirs, or --of with a transaction from aergo excluded",
+		}
+	}
+	return out, nil
+}
+
+// isBy says whether the request names a writer, or the writer's transaction.
+func (s *resolving) isBy(w *exchange.Writer) bool {
+	if w == nil || s.Of == "" {
+		return false
+	}
+	prefix, index, _ := strings.Cut(s.Of, ".")
+	tx := w.Transaction
+	return w.Author.Name == s.Of || len(prefix) >= 4 && strings.HasPrefix(tx.Batch.String(), prefix) && index == fmt.Sprint(tx.Index)
+}
+
+// carryOut makes the blocks of the decision, and returns the last.
+func (s *resolving) carryOut(ctx context.Context, b ref.Branch) (at branch.Block, err error) {
+	c := s.change
+	message := cmp.Or(s.Message, strings.TrimSpace("Resolve "+s.row()+" "+s.Field))
+	drop, err := s.inOrder(ctx, s.drop)
+	if err != nil {
+		return at, err
+	}
+	do, err := s.inOrder(ctx, s.do)
+	if err != nil {
+		return at, err
+	}
+	p, err := write(ctx, c, s.head, s.choices)
+	if err == nil && len(s.Set) > 0 {
+		err = author(ctx, c, p, s.head, [][]table.Spec{{{Code: table.Put, Table: s.Table, Key: s.named[0].Key, Fields: s.Set}}})
+	}
+	if at = s.head; err == nil && p.Count() > 0 {
+		at, err = commit(ctx, c, b.ID, at, p, message)
+	}
+	if err != nil {
+		return at, err
+	}
+
+	later := *c // which reads the blocks that are made on the way
+	later.Ledger = through(c)
+	if len(drop) > 0 {
+		if at, err = decide(ctx, c.Repo, &later, b, at, object.OrderDrop, drop, message, new(exchange.Merged)); err != nil {
+			return at, err
+		}
+	}
+	for _, item := range do {
+		if at, err = s.doWaiting(ctx, &later, b, at, item, message); err != nil {
+			return at, err
+		}
+	}
+	return at, nil
+}
+
+// inOrder returns some transactions one by one, in the order in which they were excluded.
+func (s *resolving) inOrder(ctx context.Context, txs map[exchange.TxID]bool) (out []object.Selection, err error) {
+	open := map[exchange.TxID]bool{}
+	for tx, is := range txs {
+		if is {
+			open[tx] = true
+		}
+	}
+	list, err := explain.OldestFirst(ctx, s.change.Ledger, s.head, open)
+	for i := range list {
+		out = append(out, object.Selection{Batch: list[i].Transaction.Batch, First: list[i].Transaction.Index, Count: 1})
+	}
+	return out, err
+}
+
+// doWaiting does a transaction that waits. Where it would have to run by its preconditions, and they do not
+// hold, the same operations are signed anew in its place.
+func (s *resolving) doWaiting(ctx context.Context, c *plumbing.Change, b ref.Branch, head branch.Block, item object.Selection, message string) (branch.Block, error) {
+	var tried exchange.Merged
+	at, err := decide(ctx, c.Repo, c, b, head, object.OrderReplay, []object.Selection{item}, message, &tried)
+	if !errors.Is(err, edit.ErrConflict) || len(tried.Excluded) == 0 {
+		return at, err
+	}
+	x := tried.Excluded[0]
+	if !x.Reason.Conflict() {
+		return at, hinted{
+			fmt.Errorf("%s: %w: %s", x.Transaction, edit.ErrRefused, strings.TrimSuffix(x.Reason.String()+": "+x.Words, ": ")),
+			"make way for it first, or do it in another way: aergo excluded replay " + x.Transaction.String() + " --set FIELD=VALUE",
+		}
+	}
+	original, err := c.Ledger.Batch(ctx, item.Batch)
+	if err != nil {
+		return at, err
+	}
+	p, err := authorRepair(ctx, c, head, original, item.First, nil, nil)
+	if err != nil {
+		return at, err
+	}
+	sealer, signer, err := edit.Signers(ctx, c.Repo, c.Ledger, "")
+	if err != nil {
+		return at, err
+	}
+	message = repairMessage(message, Repaired{Original: x.Transaction, Author: original.Author})
+	at, _, err = sealDecision(ctx, c.Repo, c, b.ID, head, p, &item, message, sealer, signer)
+	return at, err
+}
+
+// done returns the transactions that are done, in words.
+func (s *resolving) done() (out []exchange.Claim) {
+	seen := map[exchange.TxID]bool{}
+	for i, o := range s.cells {
+		for j, x := range o.Others {
+			if s.do[x.Tx] && !seen[x.Tx] {
+				out, seen[x.Tx] = append(out, s.named[i].Others[j]), true
+			}
+		}
+	}
+	return out
+}

@@ -1,0 +1,42 @@
+package shape
+
+import (
+	"encoding/json"
+
+	"aergo/repo"
+)
+
+// OpenCell is a cell with the value that a branch shows, and what stands against that, or stood.
+type OpenCell struct {
+	Table  string          `json:"table"`
+	Key    json.RawMessage `json:"key"` // null if it is the table's schema
+	Field  string          `json:"field"`
+	Ours   Side            `json:"ours"`
+	Others []Claim         `json:"others"`
+}
+
+// Claim is a value that is not shown. If it is "transaction", it has the operations of one in its place.
+type Claim struct {
+	Side
+	Operations []Operation `json:"operations,omitempty"`
+}
+
+// OfOpenCells are the shapes of open cells.
+func OfOpenCells(cells []repo.OpenCell) []OpenCell {
+	out := make([]OpenCell, len(cells))
+	for i, c := range cells {
+		out[i] = OpenCell{Table: c.Table, Key: Key(c.Key), Field: c.Field, Ours: ofSide(c.Ours, c.Field), Others: OfClaims(c.Others, c.Field)}
+	}
+	return out
+}
+
+// OfClaims are the shapes of what stands against the value of a field.
+func OfClaims(list []repo.Claim, field string) []Claim {
+	out := make([]Claim, len(list))
+	for i, c := range list {
+		if out[i].Side = ofSide(c.Version, field); c.Waits {
+			out[i].Is, out[i].Operations = "transaction", OfOperations(c.Operations)
+		}
+	}
+	return out
+}
