@@ -104,7 +104,7 @@ func house() []room {
 		},
 		{
 			path:    "cmd/aergo/merges",
-			below:   []string{"cmd/aergo/share", "cmd/aergo/tables", "cmd/aergo/cli", "cmd/aergo/ui", "repo/shape", "repo", "contract/table", "contract/value", "repo/ref", "repo/state/key", "repo/object"},
+			below:   []string{"cmd/aergo/share", "cmd/aergo/tables", "cmd/aergo/cli", "cmd/aergo/ui", "repo/shape", "repo", "branch", "contract/table", "contract/value", "repo/ref", "repo/state/key", "repo/object"},
 			outside: []string{cobra},
 		},
 		{
@@ -161,9 +161,9 @@ func house() []room {
 		},
 		{
 			path:    "net/daemon",
-			below:   []string{"repo/folder", "net/gateway", "net/rpc", "net/replica", "net/gossip", "net/problem", "net/peer", "net/transfer", "consensus/directory", "repo/shape", "repo/replicated", "repo", "repo/maintain", "repo/erasure", "repo/key", "repo/lock", "repo/ref", "repo/durable", "repo/object"},
+			below:   []string{"repo/folder", "net/gateway", "net/rpc", "net/replica", "net/gossip", "net/problem", "net/peer", "net/transfer", "consensus/directory", "repo/shape", "repo/replicated", "repo", "repo/maintain", "repo/govern", "repo/erasure", "repo/key", "repo/lock", "repo/ref", "repo/durable", "repo/object"},
 			outside: []string{billy, toml, metrics},
-			tests:   []string{"repo/filetable"},
+			tests:   []string{"repo/filetable", "repo/plumbing", "branch"},
 		},
 		{
 			// The one call by which programs, the command line among them, open a repository: it goes
@@ -265,7 +265,7 @@ func house() []room {
 		},
 		{
 			path:    "repo/backup",
-			below:   []string{"repo/archive", "repo/walk", "repo/contents", "repo/plumbing", "repo/oplog", "repo/ref", "repo/store", "repo/durable", "repo/object"},
+			below:   []string{"repo/archive", "repo/walk", "repo/contents", "repo/plumbing", "branch", "repo/oplog", "repo/ref", "repo/store", "repo/durable", "repo/object"},
 			outside: []string{billy},
 			tests:   []string{"repo", "internal/test/repotest", "internal/test/faultfs", "internal/test/must"},
 		},
@@ -360,7 +360,7 @@ func house() []room {
 		{
 			path: "repo/query",
 			below: []string{
-				"repo/finality", "repo/plumbing", "repo/exchange", "branch", "contract/table/format", "contract/table/spelling", "contract/table/long", "contract/table", "contract/value", "dtt", "repo/state", "repo/state/key", "repo/ref", "repo/object",
+				"repo/finality", "repo/plumbing", "repo/exchange", "branch", "consensus/directory", "contract/table/format", "contract/table/spelling", "contract/table/long", "contract/table", "contract/value", "dtt", "repo/state", "repo/state/key", "repo/ref", "repo/object",
 			},
 		},
 		{

@@ -19,7 +19,7 @@ var corpora = flag.Int("corpora", 3, "histories of TestRandomWork")
 
 var writeEdition = flag.Bool("write-edition", false, "write the blocks that hold the newest edition anew, which nobody may do once it has been released")
 
-// storedEdition is the last edition whose blocks testdata/editions holds. They are written when it is released.
+// storedEdition is the last edition whose blocks testdata/editions holds: those of a release.
 const storedEdition = 1
 
 // The blocks of each edition are what execution makes of them, for ever: testdata/editions holds

@@ -46,8 +46,8 @@ func (e notTheirs) Unwrap() error { return e.error }
 func (e notTheirs) Hint() string { return e.hint }
 
 // Upgrade brings a repository to the newest edition, in one operation that an undo takes back. Branches get
-// an empty block of that edition, by which clones learn of it, and what is pending is executed again. It takes
-// the owner's key: the error wraps ErrNotPermitted without it. For a network see VoteForEdition.
+// an empty block of that edition, by which clones learn of it, and what is pending is executed again. It
+// takes the owner's key: the error wraps ErrNotPermitted without it. For a network see VoteForEdition.
 func Upgrade(ctx context.Context, r *plumbing.Repository, req UpgradeRequest) (Upgraded, error) {
 	if err := r.RefreshConfig(); err != nil {
 		return Upgraded{}, err

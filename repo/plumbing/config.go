@@ -18,8 +18,8 @@ import (
 	"aergo/repo/ref"
 )
 
-// FormatVersion is the newest version of a repository's folder that this program reads, that of a repository of
-// edition 2. A repository of a later one is refused.
+// FormatVersion is the newest version of a repository's folder that this program reads, that of edition 2.
+// A repository of a later one is refused.
 const FormatVersion = 4
 
 const (
@@ -55,7 +55,8 @@ type Config struct {
 	// Volumes are the places where what files hold lies, each a copy: see package contents. None is the repository's own folder.
 	Volumes []string `json:"volumes,omitempty"`
 
-	// Values says where long values of tables lie: beside the rows if it is empty, or InVolumes. Only folders from version 3 on have it.
+	// Values says where long values of tables lie: beside the rows if it is empty, or InVolumes.
+	// Only folders from version 3 on have it.
 	Values string `json:"values,omitempty"`
 
 	others map[string]json.RawMessage // fields that a later version has set, kept as they are

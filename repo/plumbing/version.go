@@ -114,7 +114,7 @@ func (r *Repository) FitConfig(ctx context.Context, chain branch.Chain) error {
 	return nil
 }
 
-// editionAbove returns the latest edition of a Directory, of those that it is a fork of, and of their networks.
+// editionAbove returns the latest edition of a Directory, of those above it, and of their networks.
 func editionAbove(d *directory.Directory) (edition uint64) {
 	for ; d != nil; d = d.Upstream {
 		if edition = max(edition, d.MadeBy); d.Network() != nil {
