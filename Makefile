@@ -71,7 +71,7 @@ neighbours: ## how long a reader of one repository waits while another one is un
 .PHONY: lint
 lint: $(filter bin/golangci-lint,$(GOLANGCI_LINT)) ## gofmt, go vet, golangci-lint with staticcheck
 	@bad=$$(gofmt -l .); if [ -n "$$bad" ]; then echo "not gofmt'd: $$bad"; exit 1; fi
-	$(GO) vet -tags browser,long,netns,node,disk,judge,idle,manual,counted ./... ./.ci/tests
+	$(GO) vet -tags browser,long,netns,node,disk,idle,manual,counted ./... ./.ci/tests
 	$(GOLANGCI_LINT) run ./... ./.ci/tests
 
 # Nothing here runs them, so that the compiler and vet are all that looks at them.
@@ -129,8 +129,9 @@ calls: ## 100,000 random calls of contracts with 1 to 16 workers, 1,000 pairs of
 	AERGO_SEED=fresh $(GO) test ./contract/script -count 1 -v -run AgreeWithSQLite -queries 100000 -timeout 60m
 
 .PHONY: judge
-judge: ## random stories about merges against the second judge, internal/test/threeway; it ends with the first on which they differ
-	AERGO_SEED=fresh $(GO) test -tags judge ./repo -count 1 -run 'ByCell|Promises' -stories 2000 -timeout 60m
+judge: ## merges against the book of internal/test/book: 200,000 histories of each kind by the law alone, 10,000 through the door
+	AERGO_SEED=fresh GOGC=400 $(GO) test ./branch/law -count 1 -v -run Histories -histories 200000 -timeout 3h
+	AERGO_SEED=fresh GOGC=400 $(GO) test ./merge/edition2 -count 1 -run Histories -histories 3334 -timeout 3h
 
 .PHONY: fmt
 fmt: ## gofmt -w

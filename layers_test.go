@@ -339,7 +339,7 @@ func house() []room {
 		{
 			path: "repo/edit",
 			below: []string{
-				"contract/program", "contract/rule", "contract/relation", "contract/script", "repo/explain", "repo/query", "repo/walk", "repo/contents", "repo/plumbing", "repo/exchange", "merge", "branch", "branch/runset", "branch/dispute", "consensus/directory", "contract/table/format", "contract/table/spelling", "contract/table/long", "contract/sql", "contract/table", "contract/value", "contract", "repo/state", "repo/state/key", "repo/ref", "repo/key", "repo/store", "repo/object",
+				"contract/program", "contract/rule", "contract/relation", "contract/script", "repo/explain", "repo/query", "repo/walk", "repo/contents", "repo/plumbing", "repo/exchange", "merge", "branch", "branch/runset", "branch/conflicts", "branch/dispute", "consensus/directory", "contract/table/format", "contract/table/spelling", "contract/table/long", "contract/sql", "contract/table", "contract/value", "contract", "repo/state", "repo/state/key", "repo/ref", "repo/key", "repo/store", "repo/object",
 			},
 		},
 		{
@@ -399,8 +399,16 @@ func house() []room {
 		},
 		{
 			path:  "merge",
-			below: []string{"merge/edition1", "branch", "branch/runset", "branch/ancestry", "contract", "repo/store", "repo/object"},
+			below: []string{"merge/edition1", "merge/edition2", "branch", "branch/runset", "branch/ancestry", "contract", "repo/store", "repo/object"},
 			tests: []string{"contract/table", "contract/sql", "contract/value", "dtt", "consensus/directory", "repo/state", "repo/state/key", "repo/key", billy},
+		},
+		{
+			path: "merge/edition2",
+			below: []string{
+				"contract/program", "contract/rule", "branch", "branch/ancestry", "branch/conflicts", "branch/law", "branch/dispute", "branch/runset", "consensus/directory",
+				"contract/table", "contract/table/operation", "contract/table/roweffect", "contract/table/fieldeffect", "contract/table/rowcode", "contract", "contract/value", "repo/state", "repo/state/key", "repo/object",
+			},
+			tests: []string{"repo", "repo/ref"},
 		},
 		{
 			// Frozen: what merges of edition 1 come to is fixed for ever.
@@ -411,12 +419,19 @@ func house() []room {
 		},
 		{
 			path:    "branch",
-			below:   []string{"branch/chain", "branch/changed", "branch/ancestry", "branch/dispute", "branch/frames", "branch/parallel", "branch/runset", "contract/table/operation", "contract", "dtt", "repo/erasure", "consensus/directory", "repo/state", "repo/state/key", "repo/key", "repo/store", "repo/durable", "repo/object"},
+			below:   []string{"branch/chain", "branch/conflicts", "branch/law", "branch/changed", "branch/ancestry", "branch/dispute", "branch/frames", "branch/parallel", "branch/runset", "contract/table/operation", "contract", "dtt", "repo/erasure", "consensus/directory", "repo/state", "repo/state/key", "repo/key", "repo/store", "repo/durable", "repo/object"},
 			outside: []string{billy},
 			tests:   []string{"contract/table", "contract/sql", "contract/value"}, // a runtime to run
 		},
 		{path: "branch/frames", below: []string{"repo/bitrot", "repo/durable", "repo/object"}, outside: []string{billy}},
-		{path: "branch/chain", below: []string{"branch/ancestry", "branch/dispute", "branch/runset", "dtt", "repo/state", "repo/key", "repo/store", "repo/object"}},
+		{path: "branch/chain", below: []string{"branch/ancestry", "branch/conflicts", "branch/dispute", "branch/runset", "dtt", "repo/state", "repo/key", "repo/store", "repo/object"}},
+		{path: "branch/conflicts", below: []string{"branch/law", "branch/dispute", "contract/table/rowcode", "contract", "contract/value", "repo/state", "repo/state/key", "repo/object"}},
+		{
+			// The law knows no blocks and no store.
+			path:  "branch/law",
+			below: []string{"contract/table/fieldeffect", "contract/table/rowcode", "contract", "contract/value", "repo/object"},
+			tests: []string{"contract/table/roweffect"},
+		},
 		{path: "branch/changed", below: []string{"repo/state"}, outside: []string{btree}},
 		{path: "branch/ancestry", below: []string{"repo/object"}},
 		{path: "branch/runset", below: []string{"repo/object"}},
@@ -546,6 +561,7 @@ func testRooms() []room {
 		{path: "internal/test/loopback", below: []string{"internal/test/must"}},
 		{path: "internal/test/must"},
 		{path: "internal/test/oracle"}, // the standard library only
+		{path: "internal/test/book"},   // the standard library only
 		{path: "internal/test/rows"},
 		{path: "internal/test/statements", outside: []string{sqlite}},
 		{path: randomness},

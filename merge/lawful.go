@@ -30,7 +30,7 @@ func mergeByLaw(ctx context.Context, l *branch.Ledger, w store.Writer, p *Plan, 
 		}
 		defer func() { _ = sides.Resolving.Close() }()
 	}
-	found, err := reconcile(ctx, l, &draft, sides)
+	found, err := reconcile(ctx, l, w, &draft, sides)
 	if err != nil {
 		return nil, err
 	}
@@ -53,9 +53,13 @@ func mergeByLaw(ctx context.Context, l *branch.Ledger, w store.Writer, p *Plan, 
 }
 
 // reconcile asks the law what the block of a draft takes.
-func reconcile(ctx context.Context, l *branch.Ledger, d *branch.Draft, sides branch.Sides) (*branch.Reconciled, error) {
-	sides.Nodes, sides.Directory = d.Run.Nodes(l.Objects), l.Directory
-	found, err := l.Reconcile(ctx, l.Edition, sides)
+func reconcile(ctx context.Context, l *branch.Ledger, w store.Writer, d *branch.Draft, sides branch.Sides) (*branch.Reconciled, error) {
+	reader := *l
+	if sides.Source.ID == sides.Target.ID { // which may be a block of the same change
+		reader.Objects = w
+	}
+	sides.Nodes, sides.Directory = d.Run.Nodes(reader.Objects), l.Directory
+	found, err := reader.Reconcile(ctx, l.Edition, sides)
 	if err == nil {
 		d.Extensions = append(d.Extensions, found.Extensions()...)
 	}

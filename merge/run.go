@@ -378,7 +378,7 @@ func Select(ctx context.Context, l *branch.Ledger, w store.Writer, target branch
 	var err error
 	if kind != object.OrderReplay || l.Edition < branch.LawEdition {
 		l.LeaveOut(spans)
-	} else if found, err = reconcile(ctx, l, &draft, branch.Sides{Target: target, Source: target, Spans: spans}); err != nil {
+	} else if found, err = reconcile(ctx, l, w, &draft, branch.Sides{Target: target, Source: target, Spans: spans}); err != nil {
 		return nil, err
 	}
 	res, err := runFound(ctx, l, w, &draft, found, req)

@@ -111,26 +111,21 @@ func (r Row) Cell(field string) Cell {
 	return Cell{{Value: v}}
 }
 
-// indexedRow is a Row whose cells are found at once.
+// indexedRow is the Row of a block, whose cells are found at once.
 type indexedRow struct {
 	Row
-	values map[string][]byte
+	block  Block
+	values []value.Field
 }
 
-func index(r Row) *indexedRow {
-	out := &indexedRow{Row: r, values: map[string][]byte{}}
-	for name, v := range rowcode.Fields(r.Fields) {
-		out.values[string(name)] = v
-	}
-	if r.Fields != nil {
-		out.values[Existence] = There()
-	}
-	return out
-}
+func index(b Block, r Row) *indexedRow { return &indexedRow{r, b, rowcode.List(r.Fields)} }
 
 func (r *indexedRow) cell(field string) Cell {
-	if c := r.Open[field]; c != nil {
-		return c
+	if field == Existence || r.Open[field] != nil {
+		return r.Cell(field)
 	}
-	return Cell{{Value: r.values[field]}}
+	if at, has := slices.BinarySearchFunc(r.values, field, func(f value.Field, name string) int { return cmp.Compare(f.Name, name) }); has {
+		return Cell{{Value: r.values[at].Enc}}
+	}
+	return Cell{{}}
 }

@@ -84,11 +84,11 @@ func (c *cellMerge) common() common {
 		since := only(c.on(c.between(c.Ours, b)), func(a *Act) bool { return c.Has(c.Theirs, a.Tx) })
 		cell := c.at(b).cell(c.field).plus(since)
 		isAhead := len(c.on(c.between(b, c.Ours)))+len(c.on(c.between(b, c.Theirs))) > 0
-		if !isAhead && !slices.ContainsFunc(since, func(a *Act) bool { return !a.adds() }) {
+		if !isAhead && !slices.ContainsFunc(since, func(a *Act) bool { return !a.adds() || c.Lacks(b, a.Tx) }) {
 			return common{cell: cell, block: b, isSingle: true}
 		}
 		_, written := c.standing(since)
-		out.cell = slices.Concat(out.cell, cell, written)
+		out.cell = slices.Concat(out.cell, cell, c.at(b).cell(c.field), written)
 	}
 	if out.cell == nil { // they have begun apart, each with nothing
 		return common{cell: Cell{{}}, isSingle: true}
@@ -103,7 +103,7 @@ func (c *cellMerge) side(number int, acts []*Act, base common) *side {
 	if !written.Has(s.cell.Shown()) { // their authors may have missed additions that both sides have
 		all := acts
 		for _, w := range writes {
-			all = inOrder(all, only(c.between(c.sides[number], c.Before(w.Tx)).byField[c.field], (*Act).adds))
+			all = inOrder(all, only(c.between(c.sides[number], c.Before(w.Tx)).of(c.field), (*Act).adds))
 		}
 		_, written = c.standing(all)
 	}
@@ -140,7 +140,7 @@ func (s *side) onlyAdds(base common) bool {
 			return false
 		}
 	}
-	return len(base.cell) == 1 && value.Equal(v, s.cell.Shown())
+	return len(base.cell) == 1 && !s.cell.IsOpen() && value.Equal(v, s.cell.Shown())
 }
 
 // added returns the cell of a side with what the other one has added. An element that the other one has put
@@ -238,10 +238,8 @@ func (c *cellMerge) staying(s, other *side, mine, theirs Cell) Cell {
 			}
 			continue
 		}
-		isShared := func(b Alternative) bool {
-			return value.Equal(a.Value, b.Value) && (a.By == b.By || a.By != (Tx{}) && !theirs.IsOpen() && !c.replaces(other.acts, a.By))
-		}
-		if slices.ContainsFunc(theirs, isShared) {
+		isSame := func(b Alternative) bool { return a.By == b.By && value.Equal(a.Value, b.Value) }
+		if slices.ContainsFunc(theirs, isSame) || a.By != (Tx{}) && theirs.Has(a.Value) && !c.replaces(other.acts, a.By) {
 			out = append(out, a)
 		}
 	}
@@ -272,7 +270,7 @@ func (r *rowMerge) isChosenBy(choice, write *Act) bool {
 	if !r.sawAct(choice, write) {
 		return false
 	}
-	since := r.between(choice.Place.Block, r.Before(write.Tx)).byField[write.Field]
+	since := r.between(choice.Place.Block, r.Before(write.Tx)).of(write.Field)
 	v, _ := plus(write.Value, only(since, func(a *Act) bool { return a.adds() && r.sawAct(choice, a) && !r.sawAct(write, a) }))
 	return value.Equal(v, choice.Value)
 }

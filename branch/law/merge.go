@@ -1,7 +1,6 @@
 package law
 
 import (
-	"maps"
 	"slices"
 
 	"aergo/contract/value"
@@ -74,9 +73,23 @@ type Merged struct {
 	// Ours and Theirs are the rows of the sides.
 	Ours, Theirs Row
 
-	acts  [2][]*Act // that each side has alone, without what is left
-	byTx  map[Tx][]*Act
+	byTx  map[Tx][]*Act // nil until actsOf needs it
 	merge *rowMerge
+}
+
+// actsOf returns the acts of a transaction on the row, if one side has it alone.
+func (r *Merged) actsOf(tx Tx) []*Act {
+	own := [2][]*Act{r.merge.own(0).all, r.merge.own(1).all}
+	if len(own[0])+len(own[1]) <= fewActs {
+		return only(slices.Concat(own[0], own[1]), func(a *Act) bool { return a.Tx == tx })
+	}
+	if r.byTx == nil {
+		r.byTx = map[Tx][]*Act{}
+		for _, a := range slices.Concat(own[0], own[1]) {
+			r.byTx[a.Tx] = append(r.byTx[a.Tx], a)
+		}
+	}
+	return r.byTx[tx]
 }
 
 // Of returns what the value that a side shows in a field has come to, 0 being ours and 1 theirs, and whether
@@ -135,60 +148,86 @@ type rowMerge struct {
 	*Merge
 	key   string
 	sides [2]Block // ours and theirs
-	rows  map[Block]*indexedRow
-	lists map[[2]Block]*actList
+	owned [2]*actList
+	// What has been asked of the History. These are few, and a look at each costs less than a map.
+	rows  []*indexedRow
+	lists []*actList
 }
 
 // actList is the acts on a row that one block has and another has not, in order.
 type actList struct {
-	all     []*Act
-	byField map[string][]*Act
+	in, notIn Block
+	all       []*Act
+	byField   map[string][]*Act // nil for few
+}
+
+// fewActs is up to how many acts a look at each is cheaper than an index.
+const fewActs = 32
+
+// of returns the acts on one field.
+func (l *actList) of(field string) []*Act {
+	if l.byField == nil {
+		return only(l.all, func(a *Act) bool { return a.Field == field })
+	}
+	return l.byField[field]
 }
 
 func (m *Merge) newRowMerge(key string) *rowMerge {
-	return &rowMerge{Merge: m, key: key, sides: [2]Block{m.Ours, m.Theirs}, rows: map[Block]*indexedRow{}, lists: map[[2]Block]*actList{}}
+	return &rowMerge{Merge: m, key: key, sides: [2]Block{m.Ours, m.Theirs}}
 }
 
 func (r *rowMerge) at(b Block) *indexedRow {
-	if r.rows[b] == nil {
-		r.rows[b] = index(r.History.Row(b, r.key))
+	for _, row := range r.rows {
+		if row.block == b {
+			return row
+		}
 	}
-	return r.rows[b]
+	r.rows = append(r.rows, index(b, r.History.Row(b, r.key)))
+	return r.rows[len(r.rows)-1]
 }
 
 func (r *rowMerge) between(in, notIn Block) *actList {
-	id := [2]Block{in, notIn}
-	if r.lists[id] == nil {
-		r.lists[id] = listOf(r.Only(in, notIn, r.key))
+	for _, l := range r.lists {
+		if l.in == in && l.notIn == notIn {
+			return l
+		}
 	}
-	return r.lists[id]
+	l := listOf(r.Only(in, notIn, r.key))
+	l.in, l.notIn, r.lists = in, notIn, append(r.lists, l)
+	return l
 }
 
 func listOf(acts ...[]*Act) *actList {
-	l := &actList{all: inOrder(acts...), byField: map[string][]*Act{}}
-	for _, a := range l.all {
-		l.byField[a.Field] = append(l.byField[a.Field], a)
+	l := &actList{all: inOrder(acts...)}
+	if len(l.all) > fewActs {
+		l.byField = map[string][]*Act{}
+		for _, a := range l.all {
+			l.byField[a.Field] = append(l.byField[a.Field], a)
+		}
 	}
 	return l
 }
 
 // own returns the acts that a side has alone.
 func (r *rowMerge) own(side int) *actList {
-	if side == 1 && r.Ours == r.Theirs {
-		return listOf(r.Done[r.key])
+	switch {
+	case r.owned[side] != nil:
+	case side == 1 && r.Ours == r.Theirs:
+		r.owned[side] = listOf(r.Done[r.key])
+	default:
+		r.owned[side] = r.between(r.sides[side], r.sides[1-side])
 	}
-	return r.between(r.sides[side], r.sides[1-side])
+	return r.owned[side]
 }
 
 // run merges whether the row is there and, unless all agree that it is not, its fields.
 func (r *rowMerge) run() *Merged {
-	out := &Merged{Cells: map[string]Cell{}, Ours: r.at(r.Ours).Row, Theirs: r.at(r.Theirs).Row, byTx: map[Tx][]*Act{}, merge: r}
+	out := &Merged{Cells: map[string]Cell{}, Ours: r.at(r.Ours).Row, Theirs: r.at(r.Theirs).Row, merge: r}
 	own := [2]*actList{r.own(0), r.own(1)}
-	for side := range own {
-		out.acts[side] = only(own[side].all, func(a *Act) bool { return !r.Left[a.Tx] })
-		for _, a := range out.acts[side] {
-			out.byTx[a.Tx] = append(out.byTx[a.Tx], a)
-		}
+
+	if len(own[0].all)+len(own[1].all)+len(out.Ours.Open)+len(out.Theirs.Open) == 0 && slices.Equal(out.Ours.Fields, out.Theirs.Fields) {
+		out.Row = out.Ours
+		return out
 	}
 
 	tangled, all := r.tangled(own)
@@ -244,13 +283,13 @@ func (r *rowMerge) tangled(own [2]*actList) (fields map[string]bool, all bool) {
 
 // fields returns the names of all fields that the row may have, ascending.
 func (r *rowMerge) fields(own [2]*actList) []string {
-	names := map[string]bool{}
+	var names []string
 	add := func(b Block) {
-		for name := range r.at(b).values {
-			names[name] = true
+		for _, f := range r.at(b).values {
+			names = append(names, f.Name)
 		}
 		for name := range r.at(b).Open {
-			names[name] = true
+			names = append(names, name)
 		}
 	}
 	if r.at(r.Ours).Fields == nil && r.at(r.Theirs).Fields == nil {
@@ -261,14 +300,13 @@ func (r *rowMerge) fields(own [2]*actList) []string {
 	for side := range own {
 		add(r.sides[side])
 		for _, a := range own[side].all {
-			names[a.Field] = true
-			if a.resets() && r.Left[a.Tx] {
+			if names = append(names, a.Field); a.resets() && r.Left[a.Tx] {
 				add(r.Before(a.Tx))
 			}
 		}
 	}
-	delete(names, Existence)
-	return slices.Sorted(maps.Keys(names))
+	slices.Sort(names)
+	return slices.DeleteFunc(slices.Compact(names), func(name string) bool { return name == Existence })
 }
 
 // cellMerge is the merge of one cell.
@@ -308,7 +346,7 @@ func (c *cellMerge) toShow(cell Cell) [][]byte {
 		return append(ours, theirs...)
 	}
 	// Where the target's own is taken back, it shows what it showed before.
-	if undone := only(c.own[0].byField[c.field], func(a *Act) bool { return c.Left[a.Tx] && !a.adds() }); undone != nil {
+	if undone := only(c.own[0].of(c.field), func(a *Act) bool { return c.Left[a.Tx] && !a.adds() }); undone != nil {
 		before := c.becomes(c.at(c.Before(undone[0].Tx)).cell(c.field), cell, 1)
 		if ours = append(ours, before); undone[0].deletes() {
 			slices.Reverse(ours)
@@ -325,7 +363,7 @@ func (c *cellMerge) insisted(cell Cell) ([]byte, bool) {
 	if len(c.Insisted) == 0 || !cell.IsOpen() {
 		return nil, false
 	}
-	acts := inOrder(c.own[0].byField[c.field], c.own[1].byField[c.field])
+	acts := inOrder(c.own[0].of(c.field), c.own[1].of(c.field))
 	for i, w := range slices.Backward(acts) {
 		if !c.Insisted[w.Tx] {
 			continue
@@ -358,7 +396,7 @@ func (c *cellMerge) becomes(was, merged Cell, other int) []byte {
 	if at := slices.IndexFunc(merged, func(a Alternative) bool { return a.By == was[0].By }); at >= 0 && was[0].By != (Tx{}) {
 		return merged[at].Value
 	}
-	added := only(c.own[other].byField[c.field], func(a *Act) bool { return !c.Left[a.Tx] })
+	added := only(c.own[other].of(c.field), func(a *Act) bool { return !c.Left[a.Tx] })
 	if v, _ := plus(was.Shown(), added); merged.Has(v) {
 		return v
 	}
@@ -374,12 +412,12 @@ func (c *cellMerge) becomes(was, merged Cell, other int) []byte {
 // on returns the acts of a list on the cell. Who deletes a row has chosen what its open cells show, and who
 // brings back a hidden row has said nothing about the fields that come back as they were.
 func (c *cellMerge) on(l *actList) []*Act {
-	acts := l.byField[c.field]
+	acts := l.of(c.field)
 	if c.field == Existence {
 		return acts
 	}
 	var chosen []*Act
-	for _, a := range l.byField[Existence] {
+	for _, a := range l.of(Existence) {
 		if !a.deletes() {
 			continue
 		}

@@ -175,15 +175,16 @@ func (c *cellMerge) withClears(l *actList) []*Act {
 		return c.on(l)
 	}
 	var cleared []*Act
-	for i, a := range l.byField[Existence] {
+	rows := l.of(Existence)
+	for i, a := range rows {
 		if a.deletes() || !a.resets() {
 			continue
 		}
 		var last *Act // on the row, in the same block
-		if i > 0 && l.byField[Existence][i-1].Place.Block == a.Place.Block {
-			last = l.byField[Existence][i-1]
+		if i > 0 && rows[i-1].Place.Block == a.Place.Block {
+			last = rows[i-1]
 		}
-		isNamed := slices.ContainsFunc(l.byField[c.field], func(w *Act) bool { return w.Tx == a.Tx && w.Kind == Write })
+		isNamed := slices.ContainsFunc(l.of(c.field), func(w *Act) bool { return w.Tx == a.Tx && w.Kind == Write })
 		if !isNamed && (a.Replaces || last != nil && last.deletes() || last == nil && c.at(c.Before(a.Tx)).Shown() == nil) {
 			cleared = append(cleared, &Act{Tx: a.Tx, Field: c.field, Kind: clears, Place: a.Place})
 		}
@@ -204,7 +205,7 @@ func (c *cellMerge) start() (b Block, isKnown bool) {
 		candidates = append(candidates[:1], c.Bases(c.Ours, c.Theirs)...)
 	}
 	for side := range c.own {
-		for _, a := range c.own[side].byField[Existence] {
+		for _, a := range c.own[side].of(Existence) {
 			if a.deletes() && !knows(c.sides[side]) && (side == 0 || !isCalled) {
 				candidates = append(candidates, c.Before(a.Tx))
 			}
@@ -241,12 +242,12 @@ func (c *cellMerge) start() (b Block, isKnown bool) {
 // elders returns the blocks on which the sides' own acts on the row were done, the oldest first, and then
 // those on which the target has deleted it unknown to their authors.
 func (r *rowMerge) elders(own [2]*actList) (blocks []Block) {
-	acts := inOrder(own[0].byField[Existence], own[1].byField[Existence])
+	acts := inOrder(own[0].of(Existence), own[1].of(Existence))
 	for _, a := range acts {
 		blocks = append(blocks, r.Before(a.Tx))
 	}
 	if len(acts) > 0 {
-		for _, d := range only(r.between(r.Ours, blocks[0]).byField[Existence], (*Act).deletes) {
+		for _, d := range only(r.between(r.Ours, blocks[0]).of(Existence), (*Act).deletes) {
 			blocks = append(blocks, r.Before(d.Tx))
 		}
 	}

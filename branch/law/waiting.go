@@ -122,7 +122,7 @@ func (m *Merge) Obstacle(t Incoming) *Obstacle {
 	}
 	for _, key := range t.Rows {
 		row := m.Row(key)
-		for _, a := range row.byTx[t.Tx] {
+		for _, a := range row.actsOf(t.Tx) {
 			if row.choosesLeft(a) {
 				return &Obstacle{Row: key, Field: a.Field}
 			}
@@ -153,10 +153,10 @@ func (r *Merged) choosesLeft(a *Act) bool {
 		}
 	}
 	// Every edit says that the row is there, and is no choice for that.
-	if a.Field == Existence && (!a.Chooses || len(r.byTx[a.Tx]) > 1 && !a.Makes) {
+	if a.Field == Existence && (!a.Chooses || len(r.actsOf(a.Tx)) > 1 && !a.Makes) {
 		return false
 	}
-	return slices.ContainsFunc(m.own(1).byField[a.Field], func(w *Act) bool {
+	return slices.ContainsFunc(m.own(1).of(a.Field), func(w *Act) bool {
 		return m.Left[w.Tx] && m.isChoice(a) && !m.bringsBack(a) && (w.adds() && m.sawAct(a, w) || !w.adds() && m.isChosenBy(a, w))
 	})
 }
@@ -169,7 +169,7 @@ func (r *Merged) inTheWay(a *Act) (field string, is bool) {
 	at := slices.IndexFunc(cell, func(x Alternative) bool { return x.By == a.Tx })
 	counts := func() bool {
 		isLater := func(w *Act) bool { return w.Kind == Write && !m.Left[w.Tx] && m.sawAct(w, a) }
-		return !slices.ContainsFunc(m.own(1).byField[a.Field], isLater)
+		return !slices.ContainsFunc(m.own(1).of(a.Field), isLater)
 	}
 
 	switch {
@@ -187,7 +187,7 @@ func (r *Merged) inTheWay(a *Act) (field string, is bool) {
 	}
 	// Equal values are one, but two who have moved one thing have not done the same.
 	return a.Field, slices.ContainsFunc(cell, func(x Alternative) bool {
-		others := r.byTx[x.By]
+		others := r.actsOf(x.By)
 		return value.Equal(x.Value, cell.Shown()) && len(others) > 0 && !m.Has(m.Theirs, x.By) && others[0].Whole != a.Whole
 	})
 }
@@ -195,8 +195,8 @@ func (r *Merged) inTheWay(a *Act) (field string, is bool) {
 // isAsOnSource says whether the cell of an exact act is what the source has, and the target has not done the
 // same by itself.
 func (r *Merged) isAsOnSource(a *Act) bool {
-	isSame := func(b *Act) bool { return b.Field == a.Field && b.Kind == a.Kind && value.Equal(b.Value, a.Value) }
-	if a.Kind != Add && a.adds() && slices.ContainsFunc(r.acts[0], isSame) {
+	isSame := func(b *Act) bool { return !r.merge.Left[b.Tx] && b.Kind == a.Kind && value.Equal(b.Value, a.Value) }
+	if a.Kind != Add && a.adds() && slices.ContainsFunc(r.merge.own(0).of(a.Field), isSame) {
 		return false
 	}
 	return r.Cells[a.Field].alike(r.merge.at(r.merge.Theirs).cell(a.Field)) || r.Theirs.Fields == nil && a.Field != Existence

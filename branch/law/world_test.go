@@ -3,6 +3,7 @@ package law_test
 import (
 	"encoding/binary"
 	"maps"
+	"math/big"
 	"math/bits"
 	"slices"
 
@@ -25,7 +26,7 @@ type world struct {
 // block is a state of a branch. Transactions are bits, by their numbers.
 type block struct {
 	id        law.Block
-	past      map[*block]bool // itself among them
+	past      big.Int // blocks, as bits: itself among them
 	has       uint64
 	lacks     uint64
 	decisions map[int]law.Decision
@@ -51,12 +52,12 @@ func (w *world) block(id law.Block) *block { return w.blocks[binary.BigEndian.Ui
 
 // next returns a block that goes on from some others, with what the first one has.
 func (w *world) next(from ...*block) *block {
-	b := &block{past: map[*block]bool{}, decisions: map[int]law.Decision{}, rows: map[string]law.Row{}}
+	b := &block{decisions: map[int]law.Decision{}, rows: map[string]law.Row{}}
 	w.blocks = append(w.blocks, b)
 	binary.BigEndian.PutUint32(b.id[:], uint32(len(w.blocks)))
-	b.past[b] = true
+	b.past.SetBit(&b.past, len(w.blocks)-1, 1)
 	for _, parent := range from {
-		maps.Copy(b.past, parent.past)
+		b.past.Or(&b.past, &parent.past)
 	}
 	if len(from) > 0 {
 		b.has, b.lacks, b.decisions, b.rows = from[0].has, from[0].lacks, maps.Clone(from[0].decisions), maps.Clone(from[0].rows)
@@ -97,11 +98,11 @@ func (w *world) Saw(by, tx law.Tx) bool {
 }
 
 func (w *world) Bases(a, b law.Block) (bases []law.Block) {
-	for _, x := range slices.Backward(w.blocks) {
-		isOlder := func(base law.Block) bool { return w.block(base).past[x] }
-		if w.block(a).past[x] && w.block(b).past[x] && !slices.ContainsFunc(bases, isOlder) {
-			bases = append(bases, x.id)
-		}
+	both := new(big.Int).And(&w.block(a).past, &w.block(b).past)
+	for both.Sign() != 0 {
+		newest := w.blocks[both.BitLen()-1]
+		bases = append(bases, newest.id)
+		both.AndNot(both, &newest.past)
 	}
 	return bases
 }

@@ -83,7 +83,7 @@ func (h *history) actsOf(id object.Hash) *batchActs {
 			}
 			t := txActs{Tx: id, place: place}
 			if ops != nil {
-				t.byRow = actsOf(law.Act{Tx: id, Place: place, Whole: signature(id, batch, ops), Chooses: batch.ByMerge()}, ops, isWanted)
+				t.byRow = actsOf(law.Act{Tx: id, Place: place, Whole: signature(id, batch, ops), Chooses: batch.ByMerge() && h.origins.choosing[place.Block]}, ops, isWanted)
 			}
 			out.txs = append(out.txs, t)
 		})

@@ -185,7 +185,7 @@ func (p *planner) arrange(t *trial) {
 		ours, isDecided := p.verdict(p.ours, d.Tx)
 		theirs, _ := p.verdict(p.theirs, d.Tx)
 		if isDecided && ours != object.VerdictDropped && (p.undone[d.Tx] != nil || theirs == object.VerdictDropped) && p.isGivenUp(d.Tx) {
-			p.add(branch.Span{Batch: p.batch(d.Batch), First: d.Index, Count: 1, Merged: true, Decided: true, Verdict: object.VerdictDropped})
+			p.add(branch.Span{Batch: p.batch(d.Batch), First: d.Index, Count: 1, Merged: true, Again: true, Decided: true, Verdict: object.VerdictDropped})
 		}
 	}
 }

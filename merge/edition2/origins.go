@@ -20,6 +20,8 @@ type origins struct {
 	queue  []branch.Block // by time, the latest last
 	queued map[object.Hash]bool
 	done   map[object.Hash][]doneRun // by batch
+	// choosing are the blocks that merge or replay: a batch of their own has the choices of who made them.
+	choosing map[object.Hash]bool
 }
 
 // doneRun is transactions of a batch that a block has done by no merge.
@@ -32,7 +34,7 @@ type doneRun struct {
 const actBits = 24
 
 func (o *origins) begin(heads []branch.Block) {
-	o.queued, o.done = map[object.Hash]bool{{}: true}, map[object.Hash][]doneRun{}
+	o.queued, o.done, o.choosing = map[object.Hash]bool{{}: true}, map[object.Hash][]doneRun{}, map[object.Hash]bool{}
 	for _, b := range heads {
 		o.push(b)
 	}
@@ -77,7 +79,9 @@ func (h *history) noteDone(b branch.Block) error {
 		if err != nil {
 			return err
 		}
-		merges[1+i] = order.Kind == object.OrderMerge
+		if merges[1+i] = order.Kind == object.OrderMerge; merges[1+i] || order.Kind == object.OrderReplay {
+			h.origins.choosing[b.ID] = true
+		}
 	}
 	place := law.Place{TimeMillis: b.TimeMillis, Block: b.ID}
 	for _, e := range body.Entries {

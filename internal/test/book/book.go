@@ -168,6 +168,10 @@ func (b book) judgeRow(in set, row int) (v verdict) {
 	for _, w := range append([]int{start}, acts...) {
 		against := func(x int) bool { return deletes(x) != deletes(w) }
 		if slices.ContainsFunc(acts, func(x int) bool { return against(x) && b.saw(x, w) }) {
+			// It is worth a question if the deletion that has seen it may have been overruled.
+			if w != start && b.counts(w, in) && slices.ContainsFunc(acts, func(x int) bool { return deletes(x) && !b.saw(x, w) }) {
+				v.may = append(v.may, There)
+			}
 			continue
 		}
 		if !deletes(w) {

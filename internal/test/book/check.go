@@ -28,10 +28,31 @@ func sameValues(a, b []int) bool {
 	return slices.Equal(slices.Sorted(slices.Values(a)), slices.Sorted(slices.Values(b)))
 }
 
+// judged is a cell with those entries about it that a branch has.
+type judged struct {
+	has        set
+	row, field int
+}
+
+// judge is book.judge, which it asks once for each cell and entries.
+func (h *history) judge(has set, row, field int) verdict {
+	for n := range h.book {
+		if e := &h.book[n]; e.Row != row || field != Existence && e.Field != field {
+			has &^= 1 << n
+		}
+	}
+	v, known := h.judged[judged{has, row, field}]
+	if !known {
+		v = h.book.judge(has, row, field)
+		h.judged[judged{has, row, field}] = v
+	}
+	return v
+}
+
 // checkValues says whether a branch has lost a value, or has one back.
 func (h *history) checkValues(b *branch) *fault {
 	return eachCell(b, func(row, field int) *fault {
-		got, want := b.Cell(row, field), h.book.judge(b.has, row, field)
+		got, want := b.Cell(row, field), h.judge(b.has, row, field)
 		for _, v := range want.must {
 			if !slices.Contains(got, v) {
 				return faultAt("lost", row, field, "%d is lost, there is %v", v, got)
@@ -61,7 +82,7 @@ func (h *history) checkSides(merged, ours, theirs *branch) *fault {
 		if was != nil && slices.Contains(got, was[0]) && got[0] != was[0] && !isPaid && !isReplaced && !h.book.touches(ours.has&^merged.has, row, field) {
 			return faultAt("shown", row, field, "the target has shown %d, and now has %v", was[0], got)
 		}
-		must := h.book.judge(merged.has, row, field).must
+		must := h.judge(merged.has, row, field).must
 		needed := func(values []int) []int {
 			return slices.DeleteFunc(slices.Clone(values), func(v int) bool { return !slices.Contains(must, v) })
 		}

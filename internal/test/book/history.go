@@ -90,7 +90,11 @@ func Play(subject func() Subject, seed uint64, opts Options) (merges int, err er
 			plan, h, f, i = shorter, other, same, len(shorter)
 		}
 	}
-	return h.merges, fmt.Errorf("history %d, %+v: %s: %s\n%s", seed, opts, f.kind, f.words, strings.Join(h.told, "\n"))
+	var told []string
+	for _, step := range h.told {
+		told = append(told, step())
+	}
+	return h.merges, fmt.Errorf("history %d, %+v: %s: %s\n%s", seed, opts, f.kind, f.words, strings.Join(told, "\n"))
 }
 
 // branch is a view with what the book knows of it.
@@ -110,11 +114,12 @@ type history struct {
 	givenUp map[int]bool // by anybody
 	choices map[int]bool // that choose whether a row is there
 	merges  int
-	told    []string
+	told    []func() string // the steps, in words
+	judged  map[judged]verdict
 }
 
 func play(subject Subject, people int, plan []step, opts Options) (*history, *fault) {
-	h := &history{Options: opts, subject: subject, givenUp: map[int]bool{}, choices: map[int]bool{}}
+	h := &history{Options: opts, subject: subject, givenUp: map[int]bool{}, choices: map[int]bool{}, judged: map[judged]verdict{}}
 	h.heads = slices.Repeat([]*branch{{View: subject.Start()}}, people)
 	for _, s := range plan {
 		if len(h.book) > capacity-4*Fields {
@@ -219,13 +224,16 @@ func (h *history) branchOf(v *View, knows set) *branch {
 
 func (h *history) move(person int, to *View, knows set, format string, args ...any) *branch {
 	h.heads[person] = h.branchOf(to, knows)
-	h.told = append(h.told, fmt.Sprintf("%d %-44s %v", person, fmt.Sprintf(format, args...), to))
+	h.told = append(h.told, func() string { return fmt.Sprintf("%d %-44s %v", person, fmt.Sprintf(format, args...), to) })
 	return h.heads[person]
 }
 
 // merge has a person merge the branch of another one.
 func (h *history) merge(person, from int) *fault {
 	ours, theirs := h.heads[person], h.heads[from]
+	if theirs.knows&^ours.knows == 0 && ours.has == ours.knows && theirs.has == theirs.knows && h.merges%8 != 0 {
+		return nil // it brings nothing, which is tried now and then
+	}
 	merged := h.move(person, h.subject.Merge(ours.View, theirs.View), ours.knows|theirs.knows, "merges %d", from)
 	h.merges++
 	for _, f := range []*fault{h.checkWaiting(merged, ours, theirs), h.checkValues(merged), h.checkSides(merged, ours, theirs), h.checkWhole(merged)} {
