@@ -275,7 +275,7 @@ func (w *world) Decide(on *book.View, tx int, do bool) *book.View {
 	txs := len(w.txs)
 	v := w.view(w.decide(on.Head.(*block), tx, do))
 	for n := txs; n < len(w.txs); n++ {
-		v.Chosen = w.txs[n].chosen()
+		v.Chosen = append(v.Chosen, w.txs[n].chosen())
 	}
 	return v
 }
@@ -319,11 +319,10 @@ func (w *world) decide(on *block, tx int, do bool) *block {
 			choices = append(choices, choice)
 		}
 	}
-	if choices == nil {
-		return b
+	for _, choice := range choices {
+		b = w.commit(b, choice)
+		w.txs[len(w.txs)-1].before = on // all are in one block
 	}
-	b = w.commit(b, choices...)
-	w.txs[len(w.txs)-1].before = on // both are in one block
 	return b
 }
 

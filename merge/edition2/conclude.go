@@ -152,16 +152,19 @@ func (p *planner) withCell(t *trial, tx law.Tx, s conflicts.Standing) conflicts.
 		}
 		return s
 	}
+	if p.Mode == object.ModeOurs && p.isInConflict(t, tx) {
+		s.Decision = s.Next(law.GivenUp)
+	}
+	if s.IsAbsent = true; p.ours.standings[tx].Waits() { // the block that has excluded it says why
+		return s
+	}
 	x := p.found.Rulings[tx].Exclusion
-	s.IsAbsent, s.Row, s.Field = true, string(x.Key), x.Field
+	s.Row, s.Field = string(x.Key), x.Field
 	// What is left to decide about a new rule is the rule, and not the row that breaks it.
 	ops := t.byTx[tx].ops
 	isOnRow := func(op operation.Op) bool { return string(op.Key) == s.Row }
 	if at := slices.IndexFunc(ops, func(op operation.Op) bool { return key.Kind(op.Key[0]) == key.KindSchema }); at >= 0 && !slices.ContainsFunc(ops, isOnRow) {
 		s.Row, s.Field = string(ops[at].Key), append(ops[at].Names(), law.Existence)[0]
-	}
-	if p.Mode == object.ModeOurs && p.isInConflict(t, tx) {
-		s.Decision = s.Next(law.GivenUp)
 	}
 	return s
 }

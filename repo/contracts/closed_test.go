@@ -65,7 +65,8 @@ func TestClosed(t *testing.T) {
 	must.Do(t, err)
 	pulled, err := ada.Pull(t.Context(), repo.PullRequest{Remote: "bob"})
 	must.Do(t, err)
-	if len(pulled.Merged.Excluded) != 3 || repotest.Field(t, ada, "a", "bob", "n") != "" || repotest.Field(t, ada, "t", "x", "n") != "1" {
+	// He has opened the table, and his contract has closed it again: that is no change.
+	if len(pulled.Merged.Excluded) != 2 || repotest.Field(t, ada, "a", "bob", "n") != "" || repotest.Field(t, ada, "t", "x", "n") != "1" {
 		t.Errorf("%d are excluded: %+v", len(pulled.Merged.Excluded), pulled.Merged)
 	}
 

@@ -27,9 +27,9 @@ type View struct {
 	// are open. A row that is Gone and nothing else has no fields.
 	Cells            [Rows][1 + Fields][]int
 	Waiting, GivenUp []int // transactions, ascending
-	// Chosen is the transaction that Decide has added, the next one by number, with the choices of who has
-	// done one that waited; nil if nothing was in its way.
-	Chosen []Act
+	// Chosen are the transactions that Decide has added, the next ones by number: the choices of who has done
+	// one that waited, against what was in its way.
+	Chosen [][]Act
 }
 
 // Cell returns the values of a cell.
@@ -231,8 +231,8 @@ func (h *history) move(person int, to *View, knows set, format string, args ...a
 // merge has a person merge the branch of another one.
 func (h *history) merge(person, from int) *fault {
 	ours, theirs := h.heads[person], h.heads[from]
-	if theirs.knows&^ours.knows == 0 && ours.has == ours.knows && theirs.has == theirs.knows && h.merges%8 != 0 {
-		return nil // it brings nothing, which is tried now and then
+	if ours == theirs || theirs.knows == 0 {
+		return nil
 	}
 	merged := h.move(person, h.subject.Merge(ours.View, theirs.View), ours.knows|theirs.knows, "merges %d", from)
 	h.merges++
@@ -258,9 +258,9 @@ func (h *history) decide(person, tx int, do bool) *fault {
 
 	done := h.branchOf(after, b.knows)
 	has := done.has
-	if after.Chosen != nil {
+	for _, acts := range after.Chosen {
 		h.txs++
-		has, h.choices[h.txs] = h.noteAll(&branch{View: b.View, has: done.has}, false, after.Chosen), true
+		has, h.choices[h.txs] = h.noteAll(&branch{View: b.View, has: has}, false, acts), true
 	}
 	done = h.move(person, after, b.knows|has, "does %d after all, and %v", tx, after.Chosen)
 	if slices.Contains(after.Waiting, tx) {

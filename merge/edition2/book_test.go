@@ -1,0 +1,214 @@
+package edition2_test
+
+import (
+	"flag"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"aergo/branch/conflicts"
+	"aergo/branch/law"
+	"aergo/contract/table"
+	"aergo/contract/value"
+	"aergo/internal/test/book"
+	"aergo/internal/test/must"
+	"aergo/internal/test/random"
+	"aergo/internal/test/repotest"
+	"aergo/repo"
+	"aergo/repo/object"
+	"aergo/repo/ref"
+	"aergo/repo/state/key"
+)
+
+var histories = flag.Int("histories", 67, "how many random histories of each kind")
+
+// TestHistories holds the product to the book: people edit, merge and decide through the door, and in the end
+// every block is executed again.
+func TestHistories(t *testing.T) {
+	for name, opts := range map[string]book.Options{"plain": {}, "back": {Back: true}, "groups": {Groups: true}} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			first := random.Seed(t)
+			for seed := first; seed < first+uint64(*histories); seed++ {
+				var p *product
+				_, err := book.Play(func() book.Subject {
+					p.close()
+					p = &product{t: t, seed: seed, r: repotest.New(t), txs: map[law.Tx]int{}}
+					return p
+				}, seed, opts)
+				must.Do(t, err)
+				_, err = p.r.Verify(t.Context(), repo.VerifyRequest{All: true})
+				p.must(err)
+				p.close()
+			}
+		})
+	}
+}
+
+// product is a repository as a book.Subject. Each view is a branch of its own.
+type product struct {
+	t        *testing.T
+	seed     uint64
+	r        *repo.Repo
+	txs      map[law.Tx]int
+	branches int
+}
+
+var (
+	rowNames   = [book.Rows]string{"r", "s"}
+	fieldNames = [book.Fields]string{"v", "n", "w"}
+)
+
+func (p *product) must(err error) {
+	if p.t.Helper(); err != nil {
+		p.t.Fatalf("history %d: %v", p.seed, err)
+	}
+}
+
+func (p *product) close() {
+	if p != nil {
+		p.must(p.r.Close())
+	}
+}
+
+// goOn checks out a new branch at a view.
+func (p *product) goOn(from *book.View) {
+	p.branches++
+	_, err := p.r.CheckoutNew(p.t.Context(), ref.Name(fmt.Sprint("b", p.branches)), from.Head.(object.Hash).String())
+	p.must(err)
+}
+
+func (p *product) Start() *book.View {
+	for _, row := range rowNames {
+		repotest.Apply(p.t, p.r, fmt.Sprintf(`{"op":"put","table":"t","key":%q,"fields":{"v":10,"n":20,"w":30}}`, row))
+	}
+	return p.view(repotest.Commit(p.t, p.r, "start").Block)
+}
+
+func (p *product) Do(on *book.View, tx int, acts []book.Act) *book.View {
+	var ops []string
+	for len(acts) > 0 {
+		first := acts[0]
+		var fields []string
+		for ; len(acts) > 0 && acts[0].Row == first.Row; acts = acts[1:] {
+			if acts[0].Field != book.Existence {
+				fields = append(fields, fmt.Sprintf("%q:%d", fieldNames[acts[0].Field], acts[0].Value))
+			}
+		}
+		op := fmt.Sprintf(`"op":"put","fields":{%s}`, strings.Join(fields, ","))
+		switch first.Kind {
+		case book.Delete:
+			op = `"op":"del"`
+		case book.Add:
+			op = strings.Replace(op, "put", "incr", 1)
+		default:
+		}
+		ops = append(ops, fmt.Sprintf(`{%s,"table":"t","key":%q}`, op, rowNames[first.Row]))
+	}
+	p.goOn(on)
+	_, err := p.r.ApplyLines(p.t.Context(), repotest.Lines(`{"tx":[`+strings.Join(ops, ",")+`]}`))
+	p.must(err)
+	done, err := p.r.Commit(p.t.Context(), repo.CommitRequest{Message: "edit"})
+	p.must(err)
+	p.txs[law.Tx{Batch: done.Batch, Index: done.Transactions - 1}] = tx
+	return p.view(done.Block)
+}
+
+func (p *product) Merge(ours, theirs *book.View) *book.View {
+	p.goOn(ours)
+	merged, err := p.r.Merge(p.t.Context(), repo.MergeRequest{Source: theirs.Head.(object.Hash).String()})
+	p.must(err)
+	return p.view(merged.Block)
+}
+
+func (p *product) Decide(on *book.View, tx int, do bool) *book.View {
+	p.goOn(on)
+	decide, next := p.r.DropExcluded, 0
+	if do {
+		decide = p.r.ReplayExcluded
+	}
+	var decided repo.Merged
+	for id, n := range p.txs {
+		if next = max(next, n+1); n == tx {
+			var err error
+			decided, err = decide(p.t.Context(), fmt.Sprintf("%s.%d", id.Batch, id.Index), "")
+			p.must(err)
+		}
+	}
+	v := p.view(decided.Block)
+	v.Chosen = p.choices(decided.Block, next)
+	return v
+}
+
+// choices returns the transactions that a replay has added to its block, and gives them numbers.
+func (p *product) choices(block object.Hash, next int) (txs [][]book.Act) {
+	ctx, chain := p.t.Context(), repotest.Chain(p.r)
+	b, err := chain.Block(ctx, block)
+	p.must(err)
+	body, err := chain.Body(ctx, b)
+	p.must(err)
+	batch, err := chain.Batch(ctx, body.Entries[len(body.Entries)-1].Batch)
+	if p.must(err); !batch.ByMerge() || body.Entries[len(body.Entries)-1].Order != 0 {
+		return nil
+	}
+	p.must(chain.Transactions(ctx, batch, 0, batch.Count, func(index uint64, tx *object.Transaction, chunk *object.Chunk) error {
+		ops, err := table.NewDecoder(table.NewDict(chunk.Names)).Decode(tx.Payload)
+		row := slices.IndexFunc(rowNames[:], func(name string) bool { return p.key(name) == string(ops[0].Key) })
+		acts := []book.Act{{Kind: book.Keep, Row: row, Field: book.Existence}}
+		if ops[0].Code == table.Del {
+			acts[0].Kind = book.Delete
+		}
+		for _, f := range ops[0].Fields {
+			acts = append(acts, book.Act{Kind: book.Choose, Row: row, Field: slices.Index(fieldNames[:], f.Name), Value: number(f.Value)})
+		}
+		txs, p.txs[law.Tx{Batch: batch.ID, Index: index}] = append(txs, acts), next+int(index)
+		return err
+	}))
+	return txs
+}
+
+func (p *product) key(row string) string {
+	k, err := key.Row("t", key.Text(row))
+	p.must(err)
+	return string(k)
+}
+
+func number(v []byte) int {
+	n, _, _ := value.AsSmall(v)
+	return int(n)
+}
+
+func (p *product) view(head object.Hash) *book.View {
+	ctx, chain := p.t.Context(), repotest.Chain(p.r)
+	b, err := chain.Block(ctx, head)
+	p.must(err)
+	v := &book.View{Head: head}
+	standings, err := conflicts.Standings(ctx, chain.State(b))
+	p.must(err)
+	for tx, s := range standings {
+		if s.Waits() {
+			v.Waiting = append(v.Waiting, p.txs[tx])
+		} else if s.IsAbsent {
+			v.GivenUp = append(v.GivenUp, p.txs[tx])
+		}
+	}
+	slices.Sort(v.Waiting)
+	slices.Sort(v.GivenUp)
+	for i, name := range rowNames {
+		row, err := conflicts.Row(ctx, chain.State(b), p.key(name))
+		p.must(err)
+		for j, field := range append([]string{law.Existence}, fieldNames[:]...) {
+			for _, a := range row.Cell(field) {
+				n := number(a.Value)
+				if field == law.Existence && a.Value != nil {
+					n = book.There
+				}
+				if !slices.Contains(v.Cells[i][j], n) && (j == 0 || row.Fields != nil) {
+					v.Cells[i][j] = append(v.Cells[i][j], n)
+				}
+			}
+		}
+	}
+	return v
+}
