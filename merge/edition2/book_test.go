@@ -31,16 +31,16 @@ func TestHistories(t *testing.T) {
 			t.Parallel()
 			first := random.Seed(t)
 			for seed := first; seed < first+uint64(*histories); seed++ {
-				var p *product
-				_, err := book.Play(func() book.Subject {
-					p.close()
-					p = &product{t: t, seed: seed, r: repotest.New(t), txs: map[law.Tx]int{}}
-					return p
-				}, seed, opts)
-				must.Do(t, err)
-				_, err = p.r.Verify(t.Context(), repo.VerifyRequest{All: true})
-				p.must(err)
-				p.close()
+				t.Run(fmt.Sprint(seed), func(t *testing.T) {
+					var p *product
+					_, err := book.Play(func() book.Subject {
+						p = &product{t: t, r: repotest.New(t), txs: map[law.Tx]int{}}
+						return p
+					}, seed, opts)
+					must.Do(t, err)
+					_, err = p.r.Verify(t.Context(), repo.VerifyRequest{All: true})
+					must.Do(t, err)
+				})
 			}
 		})
 	}
@@ -49,7 +49,6 @@ func TestHistories(t *testing.T) {
 // product is a repository as a book.Subject. Each view is a branch of its own.
 type product struct {
 	t        *testing.T
-	seed     uint64
 	r        *repo.Repo
 	txs      map[law.Tx]int
 	branches int
@@ -61,15 +60,8 @@ var (
 )
 
 func (p *product) must(err error) {
-	if p.t.Helper(); err != nil {
-		p.t.Fatalf("history %d: %v", p.seed, err)
-	}
-}
-
-func (p *product) close() {
-	if p != nil {
-		p.must(p.r.Close())
-	}
+	p.t.Helper()
+	must.Do(p.t, err)
 }
 
 // goOn checks out a new branch at a view.

@@ -231,8 +231,10 @@ func mayForward(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, h
 	if !plan.FastForward || req.Mode != object.ModeExclude || r.Config().Network {
 		return false, nil
 	}
-	if may, err := plan.MayForward(ctx, l); err != nil || !may {
-		return false, err
+	if !r.IsFiltered() { // which makes no blocks, and so has no values of its own
+		if may, err := plan.MayForward(ctx, l); err != nil || !may {
+			return false, err
+		}
 	}
 	if !sameBranch && l.Edition < branch.LawEdition {
 		// A dispute of another branch must not change rows here: it has decided nothing yet.
