@@ -131,6 +131,15 @@ func changesRules(op *operation.Op) bool {
 func (p *planner) findRecorded() {
 	rows, err := conflicts.Differing(p.ctx, p.ours.state, p.theirs.state)
 	p.fail(err)
+	if len(p.common) == 1 && len(rows) > 0 { // what the target alone has opened or decided stays as it is
+		changed, err := conflicts.Differing(p.ctx, p.at(p.common[0].ID).state, p.theirs.state)
+		p.fail(err)
+		slices.Sort(changed)
+		rows = slices.DeleteFunc(rows, func(row string) bool {
+			_, is := slices.BinarySearch(changed, row)
+			return !is && p.touched[row] == nil
+		})
+	}
 	if p.chooses() {
 		rows = append(rows, p.book.Rows()...)
 	}
