@@ -14,6 +14,7 @@ import (
 	"aergo/repo/plumbing"
 	"aergo/repo/redact"
 	"aergo/repo/ref"
+	"aergo/repo/store"
 )
 
 // erasures are those of another repository that this one does not have. Before its objects are received, those in the
@@ -102,8 +103,53 @@ func (e *erasures) take(ctx context.Context, rc *Receiver) error {
 				return fmt.Errorf("tag %s: %w", signed.Name, err)
 			}
 		}
+		rc.erasing.add(e.final, slices.Concat(e.held[i].States, e.held[i].Chunks))
 	}
 	return nil
+}
+
+// erasing is what received erasures replace of the objects that are here. The store follows them only once
+// they are admitted. But blocks that were made after them go on from what is in those places.
+type erasing struct {
+	all  *erasure.Set
+	held map[object.Hash]bool
+}
+
+func (e *erasing) add(all *erasure.Set, held []erasure.Replaced) {
+	if e.held == nil {
+		e.all, e.held = all, map[object.Hash]bool{}
+	}
+	for _, p := range held {
+		e.held[p.Object] = true
+	}
+}
+
+// erasedWriter reads as the store will once the erasures are admitted.
+type erasedWriter struct {
+	store.Writer
+	erasing
+}
+
+// Get implements store.Reader.
+func (w erasedWriter) Get(ctx context.Context, h object.Hash) ([]byte, error) {
+	if w.held[h] {
+		h = w.all.InPlaceOf(h)
+	}
+	return w.Writer.Get(ctx, h)
+}
+
+// Replaces implements store.Writer.
+func (w erasedWriter) Replaces(h object.Hash) bool { return w.held[h] || w.Writer.Replaces(h) }
+
+// executing returns the ledger and the writer by which received blocks are executed.
+func (rc *Receiver) executing(r *plumbing.Repository) (*branch.Ledger, store.Writer) {
+	if len(rc.erasing.held) == 0 {
+		return rc.Ledger, rc.to
+	}
+	w := erasedWriter{rc.to, rc.erasing}
+	l := over(rc.Ledger, r.Reader(w))
+	l.Nodes, l.Erased = nil, func() *erasure.Set { return w.all }
+	return l, w
 }
 
 // admit checks that the signers may erase what they have, once the blocks are here, and erases the same values in blocks

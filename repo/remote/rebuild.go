@@ -1,6 +1,7 @@
 package remote
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -12,6 +13,7 @@ import (
 	"aergo/repo/object"
 	"aergo/repo/plumbing"
 	"aergo/repo/redact"
+	"aergo/repo/store"
 	"aergo/repo/walk"
 )
 
@@ -24,6 +26,7 @@ import (
 type rebuilding struct {
 	validator *walk.Validator
 	rc        *Receiver
+	to        store.Writer // through which blocks are executed
 	erased    *erasure.Set
 	left      []object.Hash    // to be checked, ancestors first
 	other     *walk.Classified // the next block, if it is not our own
@@ -60,12 +63,13 @@ func (q *queue) first() *branch.Block {
 
 // rebuildAll checks all blocks that were received.
 func rebuildAll(ctx context.Context, r *plumbing.Repository, rc *Receiver) error {
-	j, err := walk.NewValidator(ctx, r, rc.Ledger)
+	l, to := rc.executing(r)
+	j, err := walk.NewValidator(ctx, r, l)
 	if err != nil {
 		return err
 	}
 	done, total := uint64(0), uint64(len(rc.blocks))
-	b := &rebuilding{validator: j, rc: rc, erased: r.Erasures(), left: rc.blocks, done: func() {
+	b := &rebuilding{validator: j, rc: rc, to: to, erased: cmp.Or(rc.erasing.all, r.Erasures()), left: rc.blocks, done: func() {
 		done++
 		r.Opts.Progress(plumbing.Progress{Phase: "verifying", Done: done, Total: total})
 	}}
@@ -80,7 +84,7 @@ func (b *rebuilding) run(ctx context.Context) error {
 		return nil
 	}
 	for {
-		if err := b.validator.Ledger.AcceptAll(ctx, b.rc.to, next, done); err != nil {
+		if err := b.validator.Ledger.AcceptAll(ctx, b.to, next, done); err != nil {
 			if failed := b.running.first(); failed != nil {
 				err = b.explain(ctx, *failed, err)
 			}
@@ -125,7 +129,7 @@ func (b *rebuilding) check(ctx context.Context, other walk.Classified) error {
 	if other.Origin != nil {
 		foreign.Directory = other.Origin
 	}
-	err := foreign.Accept(ctx, b.rc.to, other.Block)
+	err := foreign.Accept(ctx, b.to, other.Block)
 	if err == nil {
 		foreign.Executed.Add(other.ID)
 		return b.replaced(ctx, other.Block)

@@ -31,7 +31,8 @@ type Receiver struct {
 	rows     []state.Span // the wanted rows of a filtered clone; nil for all
 	rebuild  bool         // executing the blocks makes states and accounts, which are not transferred
 	// holds says whether a tag may point to a block, nil if it may to every block that is here.
-	holds func(object.Hash) bool
+	holds   func(object.Hash) bool
+	erasing erasing
 
 	exchange.Transfer
 	blocks []object.Hash // that were received, ancestors first, except the genesis of Directories

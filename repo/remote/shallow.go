@@ -114,7 +114,8 @@ func admitWithin(ctx context.Context, r *plumbing.Repository, rc *Receiver, befo
 
 // validateAll checks received blocks in their order, and of those that headersOnly selects only the headers.
 func validateAll(ctx context.Context, r *plumbing.Repository, rc *Receiver, ids []object.Hash, headersOnly func(object.Hash) bool) error {
-	j, err := walk.NewValidator(ctx, r, rc.Ledger)
+	l, _ := rc.executing(r)
+	j, err := walk.NewValidator(ctx, r, l)
 	if err != nil {
 		return err
 	}
