@@ -26,50 +26,51 @@ func Together(ctx context.Context, r *plumbing.Repository, fresh []erasure.Signe
 }
 
 // Follow erases what others have erased in what they do not have: blocks of this repository that hold the same values.
-// Those that its owner may not erase wait until somebody does who may. Purge has to follow.
-func Follow(ctx context.Context, c *plumbing.Change, fresh []erasure.Signed) error {
+// Those that its owner may not erase wait until somebody does who may. Purge has to follow. It returns all
+// erasures that count from then on.
+func Follow(ctx context.Context, c *plumbing.Change, fresh []erasure.Signed) (*erasure.Set, error) {
 	r := c.Repo
 	l, w, err := c.Begin(ctx)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	final, err := Together(ctx, r, fresh)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	known, err := plumbing.ReadErasures(ctx, r)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	back, err := broughtBack(ctx, l, w, final, known)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	for _, e := range slices.Concat(erasure.Join(fresh), back) {
 		for _, want := range rowsOf(e) {
 			want.Done = final
 			found, err := Row(ctx, r, l, w, final, want)
 			if err != nil {
-				return err
+				return nil, err
 			}
 			if err := r.Log.Forget(ctx, found.Words); err != nil {
-				return err
+				return nil, err
 			}
 			if len(found.Record.Blocks) == 0 || r.Config().Network { // delegates agree on all blocks, and so on all tags
 				continue
 			}
 			signer, err := r.Sealer(ctx, l)
 			if err != nil {
-				return err
+				return nil, err
 			}
 			signed, err := Sign(ctx, c, final, signer, e.Message, found.Record)
 			if err != nil && !errors.Is(err, ErrNotYours) {
-				return err
+				return nil, err
 			}
 			final = final.With(signed...)
 		}
 	}
-	return markErasing(r)
+	return final, markErasing(r)
 }
 
 // broughtBack returns those of the known erasures whose values are in what is in the end in the place of an object that

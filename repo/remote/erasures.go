@@ -103,52 +103,35 @@ func (e *erasures) take(ctx context.Context, rc *Receiver) error {
 				return fmt.Errorf("tag %s: %w", signed.Name, err)
 			}
 		}
-		rc.erasing.add(e.final, slices.Concat(e.held[i].States, e.held[i].Chunks))
 	}
+	rc.erasing = e.final
 	return nil
 }
 
-// erasing is what received erasures replace of the objects that are here. The store follows them only once
-// they are admitted. But blocks that were made after them go on from what is in those places.
-type erasing struct {
-	all  *erasure.Set
-	held map[object.Hash]bool
-}
-
-func (e *erasing) add(all *erasure.Set, held []erasure.Replaced) {
-	if e.held == nil {
-		e.all, e.held = all, map[object.Hash]bool{}
-	}
-	for _, p := range held {
-		e.held[p.Object] = true
-	}
-}
-
-// erasedWriter reads as the store will once the erasures are admitted.
+// erasedWriter reads as the store will once some erasures are admitted.
 type erasedWriter struct {
 	store.Writer
-	erasing
+	erased *erasure.Set
 }
 
 // Get implements store.Reader.
 func (w erasedWriter) Get(ctx context.Context, h object.Hash) ([]byte, error) {
-	if w.held[h] {
-		h = w.all.InPlaceOf(h)
-	}
-	return w.Writer.Get(ctx, h)
+	return w.Writer.Get(ctx, w.erased.InPlaceOf(h))
 }
 
 // Replaces implements store.Writer.
-func (w erasedWriter) Replaces(h object.Hash) bool { return w.held[h] || w.Writer.Replaces(h) }
+func (w erasedWriter) Replaces(h object.Hash) bool { return w.erased.InPlaceOf(h) != h }
 
-// executing returns the ledger and the writer by which received blocks are executed.
+// executing returns the ledger and the writer by which blocks are executed. The store follows erasures that
+// replace what is here only after the exchange; but blocks that are made after them go on from what is in those
+// places.
 func (rc *Receiver) executing(r *plumbing.Repository) (*branch.Ledger, store.Writer) {
-	if len(rc.erasing.held) == 0 {
+	if rc.erasing == nil {
 		return rc.Ledger, rc.to
 	}
 	w := erasedWriter{rc.to, rc.erasing}
 	l := over(rc.Ledger, r.Reader(w))
-	l.Nodes, l.Erased = nil, func() *erasure.Set { return w.all }
+	l.Nodes, l.Erased = nil, func() *erasure.Set { return w.erased }
 	return l, w
 }
 
@@ -166,7 +149,9 @@ func (e *erasures) admit(ctx context.Context, c *plumbing.Change, l *branch.Ledg
 	if c == nil || e.repo.MayExecute() != nil {
 		return nil
 	}
-	return redact.Follow(ctx, c, e.fresh)
+	var err error
+	e.final, err = redact.Follow(ctx, c, e.fresh)
+	return err
 }
 
 // settle goes back to the erasures that the repository has, with those that were received if the exchange has succeeded,

@@ -279,6 +279,8 @@ func receive(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, fr
 	if err := erased.admit(ctx, c, rc.Ledger, rc.blocks); err != nil {
 		return err
 	}
+	rc.erasing = erased.final
+	c.Ledger, c.Writer = rc.executing(r)
 	head, err := rc.Ledger.Block(ctx, req.Head)
 	if err != nil {
 		return err

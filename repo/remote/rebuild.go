@@ -69,7 +69,7 @@ func rebuildAll(ctx context.Context, r *plumbing.Repository, rc *Receiver) error
 		return err
 	}
 	done, total := uint64(0), uint64(len(rc.blocks))
-	b := &rebuilding{validator: j, rc: rc, to: to, erased: cmp.Or(rc.erasing.all, r.Erasures()), left: rc.blocks, done: func() {
+	b := &rebuilding{validator: j, rc: rc, to: to, erased: cmp.Or(rc.erasing, r.Erasures()), left: rc.blocks, done: func() {
 		done++
 		r.Opts.Progress(plumbing.Progress{Phase: "verifying", Done: done, Total: total})
 	}}

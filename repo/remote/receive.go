@@ -32,7 +32,7 @@ type Receiver struct {
 	rebuild  bool         // executing the blocks makes states and accounts, which are not transferred
 	// holds says whether a tag may point to a block, nil if it may to every block that is here.
 	holds   func(object.Hash) bool
-	erasing erasing
+	erasing *erasure.Set // the repository's erasures with those that come now; nil if none comes
 
 	exchange.Transfer
 	blocks []object.Hash // that were received, ancestors first, except the genesis of Directories
