@@ -8,6 +8,7 @@ import (
 	"aergo/branch/dispute"
 	"aergo/branch/law"
 	"aergo/contract/table/operation"
+	"aergo/contract/value"
 	"aergo/repo/object"
 )
 
@@ -20,16 +21,26 @@ func (h *history) takeOver(b *blockView) {
 		return
 	}
 	b.earlier = map[string]law.Row{}
+	var parts []dispute.At
+	rows := map[string]bool{}
 	for _, d := range list {
 		for _, left := range d.Left {
 			tx := law.Tx{Batch: left.Batch, Index: left.Index}
 			if verdict, _ := h.verdict(b, tx); verdict == object.VerdictExcluded {
 				h.takeOverWhole(b, d.Cell(), tx)
 			} else if !left.Head.IsZero() {
-				h.takeOverPart(b, d.Cell(), tx, h.header(left.Head).ID)
+				parts, rows[string(d.Key)] = append(parts, dispute.At{Cell: d.Cell(), LeftOut: left}), true
 			}
 		}
 	}
+
+	// The law may be in the middle of other rows.
+	wanted, read, diffs := h.wanted, h.read, h.diffs
+	h.want(rows)
+	for _, at := range parts {
+		h.takeOverPart(b, at.Cell, law.Tx{Batch: at.Batch, Index: at.Index}, at.Head)
+	}
+	h.wanted, h.read, h.diffs = wanted, read, diffs
 }
 
 func (h *history) takeOverWhole(b *blockView, cell dispute.Cell, tx law.Tx) {
@@ -41,6 +52,8 @@ func (h *history) takeOverWhole(b *blockView, cell dispute.Cell, tx law.Tx) {
 	b.standings[tx] = conflicts.Standing{IsAbsent: true, EndsByEdit: isSingle, Row: cell.Key, Field: cell.Field}
 }
 
+// takeOverPart lists the value of a head, unless the block has replaced it. Edition 1 does not say who has
+// written either value, so both are looked up: a value without a name would give way to any other.
 func (h *history) takeOverPart(b *blockView, cell dispute.Cell, tx law.Tx, head object.Hash) {
 	h.reach(h.header(head).TimeMillis)
 	row, is := b.earlier[cell.Key]
@@ -52,11 +65,46 @@ func (h *history) takeOverPart(b *blockView, cell dispute.Cell, tx law.Tx, head 
 	if row.Cell(cell.Field).Has(other.Value) || row.Fields == nil && cell.Field != law.Existence {
 		return
 	}
-	open := map[string]law.Cell{cell.Field: append(slices.Clone(row.Cell(cell.Field)), other)}
+	if by := writerOf(h.actsOn(head, h.Before(tx), cell), other.Value); by != (law.Tx{}) && h.Has(b.ID, by) {
+		other.By = by
+	}
+	own := h.actsOn(b.ID, head, cell)
+	replaces := func(a *law.Act) bool { return a.Kind == law.Write && h.Saw(a.Tx, other.By) }
+	if cell.Field != law.Existence && slices.ContainsFunc(own, replaces) {
+		return
+	}
+
+	values := append(slices.Clone(row.Cell(cell.Field)), other)
+	if values[0].By == (law.Tx{}) {
+		values[0].By = writerOf(own, values[0].Value)
+	}
+	open := map[string]law.Cell{}
+	maps.Copy(open, row.Open)
+	open[cell.Field] = values
 	if row.Fields == nil {
 		row.Fields = theirs.Fields
 	}
-	delete(row.Open, cell.Field)
-	maps.Copy(open, row.Open)
 	b.earlier[cell.Key] = law.Row{Fields: row.Fields, Open: open}
+}
+
+// actsOn returns the acts on a cell that one block has and another has not, the latest first.
+func (h *history) actsOn(in, notIn law.Block, cell dispute.Cell) []*law.Act {
+	acts := slices.DeleteFunc(slices.Clone(h.Only(in, notIn, cell.Key)), func(a *law.Act) bool { return a.Field != cell.Field })
+	slices.SortFunc(acts, func(a, b *law.Act) int { return b.Place.Compare(a.Place) })
+	return acts
+}
+
+// writerOf returns the transaction that stands for a value, given the acts on its cell, the latest first: the
+// one that wrote it, or else the last that wrote or added anything. It is zero if there are no acts.
+func writerOf(acts []*law.Act, v []byte) law.Tx {
+	for _, fits := range [...]func(*law.Act) bool{
+		func(a *law.Act) bool { return a.Kind == law.Write && value.Equal(a.Value, v) },
+		func(a *law.Act) bool { return a.Kind == law.Write },
+		func(*law.Act) bool { return true },
+	} {
+		if at := slices.IndexFunc(acts, fits); at >= 0 {
+			return acts[at].Tx
+		}
+	}
+	return law.Tx{}
 }
