@@ -99,20 +99,27 @@ func (c *cellMerge) common() common {
 // side returns one side of the cell.
 func (c *cellMerge) side(number int, acts []*Act, base common) *side {
 	s := &side{number: number, acts: acts, cell: c.at(c.sides[number]).cell(c.field)}
-	writes, written := c.standing(acts)
-	if !written.Has(s.cell.Shown()) { // their authors may have missed additions that both sides have
-		all := acts
-		for _, w := range writes {
-			all = inOrder(all, only(c.between(c.sides[number], c.Before(w.Tx)).of(c.field), (*Act).adds))
-		}
-		_, written = c.standing(all)
-	}
+	written := c.written(c.sides[number], acts)
 	isExplained := func(a Alternative) bool { return written.Has(a.Value) || base.cell.plus(acts).Has(a.Value) }
 	s.isExplained = !slices.ContainsFunc(s.cell, func(a Alternative) bool { return !isExplained(a) })
 	if len(s.cell) == 1 && !(len(written) > 0 && s.onlyAdds(base)) {
 		s.cell = signed(s.cell.Shown(), written, base.cell.plus(acts).Has(s.cell.Shown()))
 	}
 	return s
+}
+
+// written returns what the writes among some acts of a block are worth there, as far as nobody has replaced
+// them.
+func (c *cellMerge) written(b Block, acts []*Act) Cell {
+	writes, written := c.standing(acts)
+	if written.Has(c.at(b).cell(c.field).Shown()) {
+		return written
+	}
+	for _, w := range writes { // their authors may have missed additions that are not among the acts
+		acts = inOrder(acts, only(c.between(b, c.Before(w.Tx)).of(c.field), (*Act).adds))
+	}
+	_, written = c.standing(acts)
+	return written
 }
 
 // signed returns a value with the names of those among some writers who stand for it: who wrote that, or

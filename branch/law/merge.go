@@ -383,7 +383,7 @@ func (c *cellMerge) insisted(cell Cell) ([]byte, bool) {
 // hasReplacedOurs says whether who wrote a value had seen all that the target has in the cell. Then the
 // target has no value of its own there, though somebody else may have written the same.
 func (c *cellMerge) hasReplacedOurs(a Alternative) bool {
-	if a.By == (Tx{}) || c.Has(c.Ours, a.By) {
+	if !slices.ContainsFunc(c.on(c.own[1]), func(w *Act) bool { return w.Tx == a.By }) {
 		return false
 	}
 	before := c.Before(a.By)

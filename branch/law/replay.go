@@ -20,9 +20,8 @@ func (c *cellMerge) replay() Cell {
 
 	had := c.unseen(start, news)
 	if len(cell) == 1 {
-		_, written := c.standing(had)
 		isOld := slices.ContainsFunc(news, func(w *Act) bool { return !w.adds() && c.hadSeen(w, had).Has(cell.Shown()) })
-		cell = signed(cell.Shown(), written, isOld)
+		cell = signed(cell.Shown(), c.written(start, had), isOld)
 	}
 
 	if c.field == Existence {
@@ -109,8 +108,7 @@ func (c *cellMerge) keepNames(start Block, cell Cell) Cell {
 	if side < 0 || len(cell) > 1 {
 		return cell
 	}
-	_, written := c.standing(c.on(c.own[side]))
-	return signed(cell.Shown(), written, true)
+	return signed(cell.Shown(), c.written(start, c.on(c.own[side])), true)
 }
 
 // unseen returns the acts that a block has and some of the new ones have not seen, in order. Where one of

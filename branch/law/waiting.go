@@ -168,7 +168,9 @@ func (r *Merged) inTheWay(a *Act) (field string, is bool) {
 	cell := r.Cells[a.Field]
 	at := slices.IndexFunc(cell, func(x Alternative) bool { return x.By == a.Tx })
 	counts := func() bool {
-		isLater := func(w *Act) bool { return w.Kind == Write && !m.Left[w.Tx] && m.sawAct(w, a) }
+		isLater := func(w *Act) bool { // a number that is chosen has its additions in it
+			return w.Kind == Write && !m.Left[w.Tx] && m.sawAct(w, a) && !(a.adds() && m.isChoice(w))
+		}
 		return !slices.ContainsFunc(m.own(1).of(a.Field), isLater)
 	}
 

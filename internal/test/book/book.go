@@ -182,7 +182,10 @@ func (b book) judgeRow(in set, row int) (v verdict) {
 		}
 		v.may = append(v.may, Gone)
 		overrules := func(x int) bool {
-			return against(x) && !b.saw(w, x) && slices.Contains(b.judgeRow(b[x].seen, row).may, Gone)
+			isSameEnd := func(d int) bool { // the row has not come back from it, as far as the author of w knew
+				return deletes(d) && b.saw(x, d) && !slices.ContainsFunc(acts, func(e int) bool { return against(e) && b.saw(e, d) && b.saw(w, e) })
+			}
+			return against(x) && !b.saw(w, x) && (slices.ContainsFunc(acts, isSameEnd) || slices.Contains(b.judgeRow(b[x].seen, row).may, Gone))
 		}
 		if !slices.ContainsFunc(acts, overrules) {
 			v.must = append(v.must, Gone)

@@ -24,8 +24,19 @@ func eachCell(b *branch, check func(row, field int) *fault) *fault {
 	return nil
 }
 
-func sameValues(a, b []int) bool {
-	return slices.Equal(slices.Sorted(slices.Values(a)), slices.Sorted(slices.Values(b)))
+func hasAll(a, b []int) bool {
+	return !slices.ContainsFunc(b, func(v int) bool { return !slices.Contains(a, v) })
+}
+
+func sameValues(a, b []int) bool { return hasAll(a, b) && hasAll(b, a) }
+
+// unlessAsked returns a fault, but only notes one that is no more than a value too many in an open cell.
+func (h *history) unlessAsked(isOpen bool, f *fault) *fault {
+	if !isOpen || h.Strict {
+		return f
+	}
+	h.AsksTooMuch = true
+	return nil
 }
 
 // judged is a cell with those entries about it that a branch has.
@@ -60,7 +71,7 @@ func (h *history) checkValues(b *branch) *fault {
 		}
 		for _, v := range got {
 			if want.may != nil && !slices.Contains(want.may, v) {
-				return faultAt("back", row, field, "%d is back, %v may be there", v, want.may)
+				return h.unlessAsked(len(got) > 1, faultAt("back", row, field, "%d is back, %v may be there", v, want.may))
 			}
 		}
 		return nil
@@ -157,7 +168,7 @@ func (h *history) checkSame(kind string, a, b *branch) *fault {
 	return eachCell(a, func(row, field int) *fault {
 		x, y := a.Cell(row, field), b.Cell(row, field)
 		if y != nil && !sameValues(x, y) && !h.book.touches(waits, row, field) {
-			return faultAt(kind, row, field, "one has %v, the other %v", x, y)
+			return h.unlessAsked(hasAll(x, y) || hasAll(y, x), faultAt(kind, row, field, "one has %v, the other %v", x, y))
 		}
 		return nil
 	})

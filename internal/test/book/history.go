@@ -58,6 +58,14 @@ type Options struct {
 	Back     bool // every second value that they write has been there before
 	Groups   bool // some transactions have several operations, and people decide about those that wait
 	Mirrored bool // each merge is made the other way round, too, and has to come to the same
+	Strict   bool // a question too many is a fault
+}
+
+// Result is what a history has come to.
+type Result struct {
+	Merges int // that were checked
+	// AsksTooMuch says that an open cell has had a value that could have gone. Nothing is lost by that.
+	AsksTooMuch bool
 }
 
 // step is what a person is going to do. What it means depends on what he finds, so that any list of steps is
@@ -67,9 +75,9 @@ type step struct{ person, what, row, field, value int }
 // steps is the length of a history.
 const steps = 30
 
-// Play plays the history of a seed, of three to five people. It returns how many merges it has checked. The
-// error tells a shortest part of the history in which the subject differs from the book.
-func Play(subject func() Subject, seed uint64, opts Options) (merges int, err error) {
+// Play plays the history of a seed, of three to five people. The error tells a shortest part of it in
+// which the subject differs from the book.
+func Play(subject func() Subject, seed uint64, opts Options) (Result, error) {
 	random := rand.New(rand.NewPCG(seed, 0))
 	people, plan := 3+random.IntN(3), make([]step, steps)
 	for i := range plan {
@@ -82,7 +90,7 @@ func Play(subject func() Subject, seed uint64, opts Options) (merges int, err er
 
 	h, f := play(subject(), people, plan, opts)
 	if f == nil {
-		return h.merges, nil
+		return h.Result, nil
 	}
 	for i := len(plan) - 1; i >= 0; i-- {
 		shorter := slices.Delete(slices.Clone(plan), i, i+1)
@@ -94,7 +102,7 @@ func Play(subject func() Subject, seed uint64, opts Options) (merges int, err er
 	for _, step := range h.told {
 		told = append(told, step())
 	}
-	return h.merges, fmt.Errorf("history %d, %+v: %s: %s\n%s", seed, opts, f.kind, f.words, strings.Join(told, "\n"))
+	return h.Result, fmt.Errorf("history %d, %+v: %s: %s\n%s", seed, opts, f.kind, f.words, strings.Join(told, "\n"))
 }
 
 // branch is a view with what the book knows of it.
@@ -107,13 +115,13 @@ type branch struct {
 // history is one that is being played.
 type history struct {
 	Options
+	Result
 	subject Subject
 	book    book
 	heads   []*branch // by person
 	txs     int
 	givenUp map[int]bool // by anybody
 	choices map[int]bool // that choose whether a row is there
-	merges  int
 	told    []func() string // the steps, in words
 	judged  map[judged]verdict
 }
@@ -235,7 +243,7 @@ func (h *history) merge(person, from int) *fault {
 		return nil
 	}
 	merged := h.move(person, h.subject.Merge(ours.View, theirs.View), ours.knows|theirs.knows, "merges %d", from)
-	h.merges++
+	h.Merges++
 	for _, f := range []*fault{h.checkWaiting(merged, ours, theirs), h.checkValues(merged), h.checkSides(merged, ours, theirs), h.checkWhole(merged)} {
 		if f != nil {
 			return f
@@ -244,7 +252,8 @@ func (h *history) merge(person, from int) *fault {
 	if !h.Mirrored {
 		return nil
 	}
-	return h.checkSame("direction", merged, h.branchOf(h.subject.Merge(theirs.View, ours.View), merged.knows))
+	mirror := h.branchOf(h.subject.Merge(theirs.View, ours.View), merged.knows)
+	return cmp.Or(h.checkValues(mirror), h.checkSame("direction", merged, mirror))
 }
 
 // decide has a person do a transaction that waits, which is to choose all that it wrote, or give it up.
