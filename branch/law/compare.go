@@ -204,7 +204,7 @@ func (c *cellMerge) nameChanged(s *side, cell Cell, base common) {
 	case s.misfit != nil:
 		cell[0].By = s.misfit.Tx
 	case isOld && !c.isEdited(s, base):
-	case c.Call(here, there) != (Tx{}):
+	case c.Call(here, there) != (Tx{}) && (c.field == Existence || !c.isShared(here, there, s.cell.Shown())):
 		cell[0].By = c.Call(here, there)
 	case base.isSingle && base.block != (Block{}) && c.at(base.block).Fields != nil:
 		cell[0].By = c.named(s, cell)[0].By

@@ -107,7 +107,9 @@ func (m *Merge) Row(row string) *Merged {
 		if m.rows == nil {
 			m.rows = map[string]*Merged{}
 		}
-		m.rows[row] = m.newRowMerge(row).run()
+		r := m.newRowMerge(row)
+		m.rows[row] = r.run()
+		r.rows, r.lists = nil, nil // most rows are not asked about again
 	}
 	return m.rows[row]
 }

@@ -31,7 +31,7 @@ func (c *cellMerge) replay() Cell {
 	var out Cell
 	all := inOrder(had, news)
 	for _, a := range cell {
-		if a.By == (Tx{}) {
+		if a.By == (Tx{}) && isKnown {
 			a.By = c.caller(start, a, news, had)
 		}
 		if !c.replaces(news, a.By) {
@@ -148,11 +148,29 @@ func (c *cellMerge) caller(start Block, a Alternative, news, had []*Act) Tx {
 		if call = c.Call(start, before); call == (Tx{}) {
 			return call
 		}
-		if c.hadSeen(w, had).Has(a.Value) && (c.field != Existence || !w.deletes() || slices.Equal(c.at(before).Fields, c.at(start).Fields)) {
+		isSame := c.field != Existence || !w.deletes() || slices.Equal(c.at(before).Fields, c.at(start).Fields)
+		if isSame && c.hadSeen(w, had).Has(a.Value) || c.field != Existence && c.isShared(start, before, a.Value) {
 			return Tx{}
 		}
 	}
 	return call
+}
+
+// isShared says whether the value that a block has in a field follows by its acts from the last row that it
+// has had together with another block, so that no call has made it.
+func (c *cellMerge) isShared(in, other Block, v []byte) bool {
+	lacksRow := func(b Block) bool { return c.at(b).Fields == nil }
+	bases := slices.DeleteFunc(slices.Clone(c.Bases(in, other)), lacksRow)
+	for _, a := range c.between(in, other).of(Existence) {
+		if len(bases) == 0 {
+			bases = slices.DeleteFunc(slices.Clone(c.Bases(c.Before(a.Tx), other)), lacksRow)
+		}
+	}
+	return slices.ContainsFunc(bases, func(b Block) bool {
+		since := c.on(c.between(in, b))
+		_, written := c.standing(since)
+		return written.Has(v) || len(written) == 0 && c.at(b).cell(c.field).plus(since).Has(v)
+	})
 }
 
 // hadSeen returns the cell as the author of an act had it, with those of some additions that he had not seen.
@@ -218,16 +236,18 @@ func (c *cellMerge) start() (b Block, isKnown bool) {
 			return cmp.Or(len(c.lacking(a))-len(c.lacking(b)), slices.Compare(a[:], b[:]))
 		}), true
 	}
-	if isCalled && c.surplus(c.Ours) == nil { // a call has made the row, and makes it again
-		return c.Ours, false
+	if isCalled && c.surplus(c.Ours) == nil {
+		for _, b := range c.uncalled() {
+			if b = c.beforeSurplus(b); knows(b) && c.Call(b, c.Ours) == (Tx{}) {
+				return b, true
+			}
+		}
+		return c.Ours, false // the row is new, and what calls have given it they give again
 	}
 
 	// Somebody had the row before all that is in the way.
 	for _, b = range c.elders(c.own) {
-		for c.surplus(b) != nil {
-			b = c.Before(c.surplus(b).Tx)
-		}
-		if knows(b) {
+		if b = c.beforeSurplus(b); knows(b) {
 			break
 		}
 	}
@@ -235,6 +255,20 @@ func (c *cellMerge) start() (b Block, isKnown bool) {
 		b = c.Ours
 	}
 	return b, true
+}
+
+// uncalled returns blocks that may have had the row before the target has lost it, and before the source's
+// calls; the most recent first.
+func (c *cellMerge) uncalled() (blocks []Block) {
+	for _, elder := range slices.Backward(append(c.elders(c.own), c.Theirs)) {
+		for _, a := range c.Open(elder, c.key)[Existence] {
+			if a.Value == nil && a.By != (Tx{}) {
+				blocks = append(blocks, c.Before(a.By))
+			}
+		}
+		blocks = append(append(blocks, elder), c.Bases(elder, c.Ours)...)
+	}
+	return blocks
 }
 
 // elders returns the blocks on which the sides' own acts on the row were done, the oldest first, and then
@@ -250,6 +284,14 @@ func (r *rowMerge) elders(own [2]*actList) (blocks []Block) {
 		}
 	}
 	return slices.Compact(blocks)
+}
+
+// beforeSurplus returns a block, or the one before all of its surplus.
+func (c *cellMerge) beforeSurplus(b Block) Block {
+	for a := c.surplus(b); a != nil; a = c.surplus(b) {
+		b = c.Before(a.Tx)
+	}
+	return b
 }
 
 // surplus returns the oldest act that a block has, that the merge goes without, and that may have changed

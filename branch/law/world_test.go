@@ -19,6 +19,9 @@ import (
 type world struct {
 	blocks []*block
 	txs    []*transaction // by number, from 1
+	// calls says that people call a contract with each transaction. That changes none of these rows, but the law
+	// cannot know it.
+	calls bool
 	// refuses, which may be nil, is a rule of the table.
 	refuses func(row law.Row) bool
 }
@@ -39,7 +42,7 @@ type transaction struct {
 	acts          map[string][]*law.Act
 }
 
-func newWorld() book.Subject { return &world{txs: []*transaction{nil}} }
+func newWorld(calls bool) *world { return &world{txs: []*transaction{nil}, calls: calls} }
 
 var (
 	rowNames   = [book.Rows]string{"r", "s"}
@@ -83,7 +86,12 @@ func (w *world) Only(in, notIn law.Block, row string) (acts []*law.Act) {
 	return acts
 }
 
-func (w *world) Call(_, _ law.Block) law.Tx { return law.Tx{} }
+func (w *world) Call(in, notIn law.Block) law.Tx {
+	if calls := w.block(in).has &^ w.block(notIn).has; w.calls && calls != 0 {
+		return law.Tx{Batch: object.Hash{1}, Index: uint64(bits.Len64(calls) - 1)}
+	}
+	return law.Tx{}
+}
 
 func (w *world) Has(at law.Block, tx law.Tx) bool {
 	return tx.Index == 0 || w.block(at).has>>tx.Index&1 == 1
@@ -241,7 +249,8 @@ func (w *world) merge(ours, theirs *block) *block {
 		b.has &^= 1 << tx.Index
 	}
 	b.lacks = (ours.has | ours.lacks | theirs.has | theirs.lacks) &^ b.has
-	for _, row := range rowNames {
+	maps.Copy(b.rows, theirs.rows)
+	for row := range b.rows {
 		b.rows[row] = m.Row(row).Row
 	}
 	return b
