@@ -43,8 +43,14 @@ func (h *history) takeOver(b *blockView) {
 	h.wanted, h.read, h.diffs = wanted, read, diffs
 }
 
+// takeOverWhole lets a transaction wait. An edit gives it up only if that cell is all that it is about: one
+// that is left out at several would take the values of the others with it.
 func (h *history) takeOverWhole(b *blockView, cell dispute.Cell, tx law.Tx) {
-	if _, known := b.standings[tx]; known {
+	if s, known := b.standings[tx]; known {
+		if s.Waits() && (s.Row != cell.Key || s.Field != cell.Field) {
+			s.EndsByEdit = false
+			b.standings[tx] = s
+		}
 		return
 	}
 	ops, _ := h.operations(tx)
