@@ -91,6 +91,9 @@ func (c *Change) Begin(ctx context.Context) (*branch.Ledger, store.Writer, error
 	if err != nil {
 		return nil, nil, err
 	}
+	if c.Repo.Lacking() != nil {
+		w = partialWriter{w, partialReader{w, c.Repo}}
+	}
 	c.Ledger, c.Writer = l, w
 	return l, w, nil
 }

@@ -212,6 +212,26 @@ func (p partialReader) explain(h object.Hash, err error) error {
 	return &lackingError{h, ErrBeyond}
 }
 
+// partialWriter is a writer of a partial clone. It explains why an object is missing, as its readers do.
+type partialWriter struct {
+	store.Writer
+	reader partialReader
+}
+
+// Get implements store.Reader.
+func (p partialWriter) Get(ctx context.Context, h object.Hash) ([]byte, error) {
+	data, err := p.Writer.Get(ctx, h)
+	return data, p.reader.explain(h, err)
+}
+
+// PutPacked implements store.PackedWriter.
+func (p partialWriter) PutPacked(kind object.Kind, h object.Hash, packed []byte, sizeBytes int) error {
+	if to, ok := p.Writer.(store.PackedWriter); ok {
+		return to.PutPacked(kind, h, packed, sizeBytes)
+	}
+	return store.ErrRefused
+}
+
 // lackingError says that a partial clone lacks an object, and why.
 type lackingError struct {
 	hash object.Hash
