@@ -135,14 +135,27 @@ func (m *Merge) replaces(acts []*Act, tx Tx) bool {
 
 // standing returns the writes in a list of one cell that nobody has replaced, each with the additions that
 // its author had not seen.
-func (m *Merge) standing(acts []*Act) (writes []*Act, worth Cell) {
+func (r *rowMerge) standing(acts []*Act) (writes []*Act, worth Cell) {
 	for i, w := range acts {
-		if w.Kind == Write && !m.isReplaced(acts, i) {
-			v, _ := plus(w.Value, only(acts, func(a *Act) bool { return a.adds() && !m.sawAct(w, a) }))
+		if w.Kind == Write && !r.isReplaced(acts, i) {
+			v, _ := plus(w.Value, r.missedBy(w, acts))
 			writes, worth = append(writes, w), append(worth, Alternative{v, w.Tx})
 		}
 	}
 	return writes, worth
+}
+
+// missedBy returns the additions among some acts that count on top of a write: those that its author had not
+// seen, nor, if it is a choice, the author of the value that was chosen. These differ where an addition waits.
+func (r *rowMerge) missedBy(w *Act, acts []*Act) []*Act {
+	return only(acts, func(d *Act) bool {
+		if !d.adds() || r.sawAct(w, d) {
+			return false
+		}
+		before := r.Before(w.Tx)
+		hasSeen := func(a Alternative) bool { return value.Equal(a.Value, w.Value) && r.Saw(a.By, d.Tx) }
+		return !r.Lacks(before, d.Tx) || !slices.ContainsFunc(r.Open(before, r.key)[w.Field], hasSeen)
+	})
 }
 
 // rowMerge is the merge of one row.
@@ -441,7 +454,7 @@ func (r *rowMerge) bringsBack(a *Act) bool {
 		return false
 	}
 	before := r.Before(a.Tx)
-	return Row{Open: r.Open(before, r.key)}.IsHidden() && value.Equal(r.at(before).cell(a.Field).Shown(), a.Value)
+	return a.Chooses && a.Replaces || Row{Open: r.Open(before, r.key)}.IsHidden() && value.Equal(r.at(before).cell(a.Field).Shown(), a.Value)
 }
 
 // isChoice says whether an act decided an open cell for one of its values.

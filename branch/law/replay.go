@@ -35,12 +35,12 @@ func (c *cellMerge) replay() Cell {
 			a.By = c.caller(start, a, news, had)
 		}
 		if !c.replaces(news, a.By) {
-			out = append(out, worth(a, only(news, func(d *Act) bool { return a.By == Tx{} || !c.Saw(a.By, d.Tx) }))...)
+			out = append(out, worth(a, c.missedByValue(start, a, news))...)
 		}
 	}
 	for i, w := range all {
 		if w.Kind == Write && !c.Has(start, w.Tx) && !c.isReplaced(all, i) {
-			out = append(out, worth(Alternative{w.Value, w.Tx}, only(all, func(d *Act) bool { return d.adds() && !c.sawAct(w, d) }))...)
+			out = append(out, worth(Alternative{w.Value, w.Tx}, c.missedBy(w, all))...)
 		}
 	}
 	if out == nil { // the row was made anew, and the field only added to since
@@ -50,6 +50,23 @@ func (c *cellMerge) replay() Cell {
 		return kept
 	}
 	return out
+}
+
+// missedByValue is missedBy for a value that a block has.
+func (c *cellMerge) missedByValue(b Block, a Alternative, acts []*Act) []*Act {
+	if a.By == (Tx{}) {
+		return acts
+	}
+	acts = only(acts, func(d *Act) bool { return d.adds() && !c.Saw(a.By, d.Tx) })
+	if !slices.ContainsFunc(acts, func(d *Act) bool { return c.Lacks(c.Before(a.By), d.Tx) }) {
+		return acts
+	}
+	for _, w := range c.on(c.between(b, c.Before(a.By))) {
+		if w.Tx == a.By && w.Kind == Write {
+			return c.missedBy(w, acts)
+		}
+	}
+	return acts
 }
 
 // replayRow is the end of replay for whether the row is there. An edit does not replace those before it, for
@@ -193,7 +210,7 @@ func (c *cellMerge) withClears(l *actList) []*Act {
 	var cleared []*Act
 	rows := l.of(Existence)
 	for i, a := range rows {
-		if a.deletes() || !a.resets() {
+		if a.deletes() || !a.resets() || a.Chooses {
 			continue
 		}
 		var last *Act // on the row, in the same block

@@ -146,8 +146,9 @@ func (r *Merged) choosesLeft(a *Act) bool {
 		return false
 	}
 	if a.deletes() {
-		for _, cell := range m.Open(m.Before(a.Tx), m.key) {
-			if m.Left[cell[0].By] {
+		isInIt := func(d *Act) bool { return d.adds() && m.Left[d.Tx] && m.sawAct(a, d) }
+		for field, cell := range m.Open(m.Before(a.Tx), m.key) {
+			if m.Left[cell[0].By] || slices.ContainsFunc(m.own(1).of(field), isInIt) {
 				return true
 			}
 		}

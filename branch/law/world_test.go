@@ -176,7 +176,7 @@ func (w *world) commit(parent *block, ops ...op) *block {
 	}
 	for _, o := range ops {
 		was := b.rows[o.row]
-		if like.Makes, like.Exact, like.Chooses = was.Shown() == nil, o.exact, o.chooses; was.IsHidden() && o.keeps {
+		if like.Makes, like.Exact, like.Chooses = was.Shown() == nil || o.chooses, o.exact, o.chooses; was.IsHidden() && o.keeps {
 			for _, name := range fieldNames {
 				o.fields = append(o.fields, contract.FieldEffect{Name: name, Value: was.Cell(name).Shown()})
 			}

@@ -116,9 +116,11 @@ func (b book) worth(write, row, field int, in set) int {
 	return v
 }
 
-// verdict is what somebody who has a set of entries has to have in a cell, and what he may have there. may
-// is nil if the book has no objection to anything.
-type verdict struct{ must, may []int }
+// verdict is what somebody who has a set of entries has to have in a cell, and what he may have there.
+type verdict struct {
+	must, may []int
+	isLoose   bool // the book has no objection to other values either
+}
 
 // judge returns the verdict on a field. A value may be there until somebody who has seen it replaces it. It
 // has to be there unless somebody has replaced the same value as he had it from elsewhere: equal values are
@@ -154,7 +156,7 @@ func (b book) judge(in set, row, field int) (v verdict) {
 		}
 	}
 	if v.must == nil { // each has turned down what others chose
-		return verdict{must: chosen}
+		return verdict{must: chosen, may: v.may, isLoose: true}
 	}
 	return v
 }

@@ -70,7 +70,7 @@ func (h *history) checkValues(b *branch) *fault {
 			}
 		}
 		for _, v := range got {
-			if want.may != nil && !slices.Contains(want.may, v) {
+			if !want.isLoose && want.may != nil && !slices.Contains(want.may, v) {
 				return h.unlessAsked(len(got) > 1, faultAt("back", row, field, "%d is back, %v may be there", v, want.may))
 			}
 		}
@@ -121,7 +121,7 @@ func (h *history) checkWaiting(merged, ours, theirs *branch) *fault {
 			return &fault{"waits", fmt.Sprintf("the merge has taken transaction %d from the target", e.tx)}
 		case !e.whole && !isChoice:
 			return &fault{"waits", fmt.Sprintf("transaction %d waits, and does not belong together", e.tx)}
-		case ours.has&^e.seen == 0 && theirs.knows == theirs.has && merged.GivenUp == nil && merged.Waiting[0] == e.tx && len(merged.Waiting) == 1:
+		case ours.has&^e.seen == 0 && theirs.knows == theirs.has && merged.GivenUp == nil && len(merged.Waiting) == 1 && !theirs.hasOpen():
 			return &fault{"waits", fmt.Sprintf("transaction %d waits, and its author had seen all of the target", e.tx)}
 		}
 	}

@@ -35,6 +35,10 @@ type View struct {
 // Cell returns the values of a cell.
 func (v *View) Cell(row, field int) []int { return v.Cells[row][1+field] }
 
+func (v *View) hasOpen() bool {
+	return slices.ContainsFunc(slices.Concat(v.Cells[0][:], v.Cells[1][:]), func(cell []int) bool { return len(cell) > 1 })
+}
+
 // String has the cells of each row, with a bar before what is open, and the transactions that are not there.
 func (v *View) String() string {
 	var words []string
