@@ -10,9 +10,8 @@ import (
 	"aergo/cmd/aergo/ui"
 )
 
-// conflicting makes an overlay on which merging feature excludes as many transactions.
-func conflicting(t *testing.T, rows int) *overlay {
-	d := newDesk(t)
+// conflicting makes a repository in which merging feature excludes as many transactions.
+func conflicting(t *testing.T, d *overlay, rows int) *overlay {
 	d.must("init")
 	all := func(n int) {
 		for i := range rows {
@@ -28,9 +27,36 @@ func conflicting(t *testing.T, rows int) *overlay {
 	return d
 }
 
-// TestMergeTellsOnATerminal shows what a merge left out, and ends with what to type.
+// TestMergeNamesCellsOnATerminal shows the first cells that a merge leaves open, each with what to type.
+func TestMergeNamesCellsOnATerminal(t *testing.T) {
+	d := conflicting(t, newDesk(t), 22)
+	d.streams = ui.Streams{IsTerminal: true, Width: 100}
+	if out := d.must("merge", "feature", "--dry-run"); !strings.Contains(out, " excluded\nt/row00 n would be open:\n") || strings.Contains(out, "resolve") {
+		t.Errorf("a dry run prints\n%s", out)
+	}
+	out := d.must("merge", "feature")
+	lines := strings.Split(strings.TrimSuffix(out, "\n"), "\n")
+	if len(lines) != 1+4*10+1 || lines[1] != "t/row00 n is open:" || lines[len(lines)-1] != "and 12 more cells" {
+		t.Fatalf("printed\n%s", out)
+	}
+	for i, want := range []string{"ours 3 ada 2026-01-02", "theirs 2 ada 2026-01-02", "decide: aergo resolve t row00 n --ours, --theirs or n=VALUE"} {
+		if got := strings.Join(strings.Fields(lines[2+i]), " "); !strings.HasPrefix(got, want) {
+			t.Errorf("line %d is %q, want %q", 2+i, got, want)
+		}
+	}
+	// What it says to type works, and scripts get the table as ever.
+	d.must("resolve", "t", "row00", "n", "--ours")
+	d = conflicting(t, newDesk(t), 22)
+	if out := d.must("merge", "feature"); !strings.Contains(out, "\nTX           REASON         TABLE  KEY    FIELD\n") {
+		t.Errorf("for a script it prints\n%s", out)
+	}
+}
+
+// TestMergeTellsOnATerminal shows what a merge of edition 1 left out, and ends with what to type.
 func TestMergeTellsOnATerminal(t *testing.T) {
-	d := conflicting(t, 22)
+	d := newDesk(t)
+	d.env.Edition = new(uint64(1))
+	conflicting(t, d, 22)
 	d.streams = ui.Streams{IsTerminal: true, Width: 100}
 	for _, trial := range []string{"--dry-run", "--strict"} {
 		want := 0

@@ -34,7 +34,7 @@ const welcome = `aergo is version control for tables that several people change.
 Look at:   status  log  show  diff  blame  get  ls  sql  export  excluded  web
 Change:    put  incr  del  add  import  file  schema  contract  call  commit
 Take back: undo  restore  reset  stash  revert
-Branch:    branch  tag  checkout  merge  cherry-pick
+Branch:    branch  tag  checkout  merge  resolve  cherry-pick
 Share:     clone  remote  fetch  pull  push  submit  daemon  directory  network
 Care:      doctor  fsck  backup  bundle  verify  gc  prove  checkpoint
 

@@ -35,13 +35,15 @@ const (
 aergo log A..B and aergo diff A..B are about what B has and A does not.`
 
 	aboutConflicts = `A merge runs every transaction of the other side again. Where both sides have changed the
-same cell in different ways it keeps the target's value, and names what it left out.
+same cell in different ways the branch goes on showing its own value, and lists the other.
 
-  aergo excluded                     what is open, as status counts it
-  aergo excluded show TX             both values, and who wrote them
-  aergo put TABLE KEY FIELD=VALUE    decides: the cell has this value from now on
-  aergo excluded drop TX             decides: what is here stays
-  aergo excluded replay TX           tries it again, with --set FIELD=VALUE in another way
+  aergo excluded                        what is open, as status counts it
+  aergo excluded show TX                both values, and who wrote them
+  aergo resolve TABLE KEY --ours        decides: what is here stays
+  aergo resolve TABLE KEY --theirs      decides for the other value; --of NAME for one of several
+  aergo resolve TABLE KEY FIELD=VALUE   decides for a new one, as any edit of the cell does
+  aergo excluded drop TX                decides against a transaction
+  aergo excluded replay TX              decides for it, with --set FIELD=VALUE in another way
 
 Decisions travel with the branch. merge --strict changes nothing if there is a conflict, merge
 --ours and --theirs decide all of them at once, and merge --dry-run only tells.`
@@ -76,7 +78,7 @@ cherry-pick, gc, fsck.
   git add -p            aergo restore TABLE KEY leaves out what is not to be committed
   git reflog            aergo op log, and aergo undo takes back what it lists
   git merge --abort     aergo undo: a merge leaves nothing half done
-  git mergetool         aergo excluded
+  git mergetool         aergo excluded, aergo resolve
   git rebase            aergo merge: transactions are replayed, with their authors' signatures
   git config user.name  AERGO_IDENTITY, or the file identity in AERGO_HOME
 

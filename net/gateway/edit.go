@@ -199,6 +199,9 @@ func choicesOf(c repo.Conflict) []choiceItem {
 				if f.Name != x.Field {
 					continue
 				}
+				if c.IsListed && !o.Code.IsDelta() && x.Theirs.Exists {
+					f.Enc = x.Theirs.Value // with what has been added to it since
+				}
 				if in, ok := form.Input(f.Name, f.Enc); ok {
 					out = append(out, choiceItem{cellName(i, j), o.Table + "/" + keyText(o.Key), in})
 				}

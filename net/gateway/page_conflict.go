@@ -39,6 +39,7 @@ type conflictItem struct {
 	Cells       []disputeItem
 	MoreCells   int
 	Choices     []choiceItem // in a form
+	IsListed    bool         // its values are there to be chosen
 }
 
 // disputeItem is a field, or a row, in which a transaction and a branch disagree.
@@ -72,7 +73,7 @@ func conflictItemOf(c repo.Conflict) conflictItem {
 	item := conflictItem{
 		Transaction: shape.TxID(c.Transaction), Short: c.Transaction.String(), Author: c.Author.Name, Written: c.Written, Message: c.Message,
 		Block: c.Block, Height: c.Height, Decided: c.Decided, Reason: c.Reason.String(), Rule: shape.Rule(c.Reason), Words: shown(c.Words),
-		Operations: operationItems(c.Operations), MoreCells: max(len(c.Cells)-maxCells, 0),
+		Operations: operationItems(c.Operations), MoreCells: max(len(c.Cells)-maxCells, 0), IsListed: c.IsListed,
 	}
 	for _, x := range c.Cells[:min(len(c.Cells), maxCells)] {
 		item.Cells = append(item.Cells, disputeItem{

@@ -43,7 +43,8 @@ func conclude(ctx context.Context, l *branch.Ledger, head, source branch.Block, 
 			return err
 		}
 		left, err = explain.Merging{Before: head, Source: source, After: after}.Report(ctx, l, out)
-		if err != nil && (req.Strict || !plumbing.IsLacking(err)) {
+		// A clone of a part may lack what the words are made of.
+		if err != nil && (req.Strict || !plumbing.IsLacking(err) && !errors.Is(err, store.ErrNotFound)) {
 			return err
 		}
 	}
@@ -160,7 +161,7 @@ func MergeBlock(ctx context.Context, r *plumbing.Repository, c *plumbing.Change,
 	}
 	if plan.UpToDate {
 		out.UpToDate = true
-		err = conclude(ctx, Through(l, w), head, source, req, &out)
+		err = conclude(ctx, l, head, source, req, &out)
 		return out, err
 	}
 	if req.DryRun {
@@ -181,7 +182,11 @@ func MergeBlock(ctx context.Context, r *plumbing.Repository, c *plumbing.Change,
 		return out, err
 	}
 	moved.Head = out.Block
-	err = conclude(ctx, Through(l, w), head, source, req, &out)
+	made := l
+	if !forward {
+		made = Through(l, w)
+	}
+	err = conclude(ctx, made, head, source, req, &out)
 	if err == nil && req.DryRun && !out.UpToDate {
 		_, _, err = pendingOn(ctx, r, l, w, target, moved.Head)
 	}

@@ -146,6 +146,9 @@ func conflictsOf(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, 
 			d.Exclusion = exchange.ExclusionOf(x.Transaction.Batch, *own)
 			d.Block, d.found, d.Partial, d.Exclusion.Decided = block, own.Found, partial, x.Decided
 			d.compared, d.disputes = compares && isCompared(own.Reason), disputed[x.Transaction]
+			if edition >= branch.LawEdition && own.Reason.Conflict() {
+				d.compared = false // it waits: all that is in its way counts
+			}
 			d.isOwn = true
 		}
 		d.Height, d.Decided = b.Height, exchange.TimeOf(b.TimeMillis)

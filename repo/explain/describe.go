@@ -28,12 +28,15 @@ type describer struct {
 	batches map[object.Hash]branch.Batch
 	// searches find the writers that no record names, by the block from which they look back.
 	searches map[object.Hash]*writerSearch
+	// placed has, for writers that a record names, the ones that a search finds: only those know their block.
+	placed map[*Writer]**Writer
 }
 
 func newDescriber(ctx context.Context, l *branch.Ledger, at branch.Block) *describer {
 	return &describer{
 		ledger: l, at: at, names: naming{query.NewSchemas(ctx, branch.NewOverlay(ctx, l.Runtime, l.State(at)))},
 		read: NewOperationReader(l), batches: map[object.Hash]branch.Batch{}, searches: map[object.Hash]*writerSearch{},
+		placed: map[*Writer]**Writer{},
 	}
 }
 
@@ -155,6 +158,11 @@ func (d *describer) finish(ctx context.Context) error {
 			return err
 		}
 	}
+	for w, found := range d.placed {
+		if *found != nil {
+			w.Block = (*found).Block
+		}
+	}
 	return nil
 }
 
@@ -231,6 +239,11 @@ func (d *describer) listed(ctx context.Context, c *disagreement, cells []*Open) 
 		}
 		if err := d.shown(ctx, o, &to.Ours); err != nil {
 			return err
+		}
+		if to.Ours.By != nil {
+			found := new(*Writer)
+			d.search(d.at, o, found)
+			d.placed[to.Ours.By] = found
 		}
 		if err := ignoreMissing(d.base(ctx, o, c.batch, &to.Base)); err != nil {
 			return err

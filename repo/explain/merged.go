@@ -14,7 +14,7 @@ import (
 )
 
 // maxMergedCells bounds the open cells that the report of a merge describes.
-const maxMergedCells = 20
+const maxMergedCells = 10
 
 // Undecided counts the transactions that a merge leaves waiting or with a value that is not shown, of those
 // that it brings or that its source has.

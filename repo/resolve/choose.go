@@ -17,6 +17,7 @@ import (
 	"aergo/repo/explain"
 	"aergo/repo/object"
 	"aergo/repo/plumbing"
+	"aergo/repo/query"
 	rowkey "aergo/repo/state/key"
 )
 
@@ -110,16 +111,20 @@ func rowSpecs(choices []choice) ([]table.Spec, error) {
 // write returns the transactions of some choices as pending ones. Unlike edits they are written exactly as
 // they are recorded, and also if they change nothing.
 func write(ctx context.Context, c *plumbing.Change, head branch.Block, choices []choice) (*branch.Pending, error) {
+	l, p := c.Ledger, branch.NewPending(head)
+	overlay := branch.NewOverlay(ctx, l.Runtime, l.State(head))
+	choices, err := withoutDropped(query.NewSchemas(ctx, overlay), choices)
+	if err != nil {
+		return nil, err
+	}
 	specs, err := specsFor(choices)
 	if err != nil {
 		return nil, err
 	}
-	l, p := c.Ledger, branch.NewPending(head)
 	_, signer, err := edit.Signers(ctx, c.Repo, l, "")
 	if err != nil {
 		return nil, err
 	}
-	overlay := branch.NewOverlay(ctx, l.Runtime, l.State(head))
 	overlay.By(signer.Identity.Key, l.Directory)
 	var author *table.Author
 	for i := range specs {
@@ -145,6 +150,26 @@ func write(ctx context.Context, c *plumbing.Change, head branch.Block, choices [
 		}
 	}
 	return p, nil
+}
+
+// withoutDropped returns choices in which a cell of a dropped column keeps what it shows: nothing.
+func withoutDropped(schemas *query.Schemas, choices []choice) ([]choice, error) {
+	choices = slices.Clone(choices)
+	for i := range choices {
+		c := &choices[i]
+		kind, name, _, err := rowkey.Split([]byte(c.cell.Row))
+		if err != nil || kind != rowkey.KindRow || c.cell.Field == law.Existence || !c.cell.Same(c.Option, c.cell.Shown) {
+			continue
+		}
+		schema, err := schemas.Of(name)
+		if err != nil {
+			return nil, err
+		}
+		if c.Value != nil && schema.Fits(c.cell.Field, c.Value) == object.ReasonNoColumn {
+			c.Value = nil
+		}
+	}
+	return choices, nil
 }
 
 // commit makes a block of pending transactions that decide cells.

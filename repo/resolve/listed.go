@@ -17,6 +17,7 @@ import (
 	"aergo/repo/explain"
 	"aergo/repo/object"
 	"aergo/repo/plumbing"
+	"aergo/repo/query"
 )
 
 // From edition 2 on a transaction can be excluded although the branch has seen it: a cell lists its value, or
@@ -90,20 +91,54 @@ func excludedByLaw(ctx context.Context, l *branch.Ledger, head branch.Block, txs
 	return out, nil
 }
 
-// decidedError says that a transaction has nothing open any more.
-func decidedError(tx exchange.TxID) error {
-	return hinted{
-		fmt.Errorf("%s: %w: its cells have been decided since", tx, plumbing.ErrNothing),
-		"aergo excluded show " + tx.String() + " shows its values; aergo put writes one",
+// rewrite returns a transaction that writes the values of one whose cells have been decided since, some of them
+// otherwise. All other cells have to be as its author saw them, or as it would leave them.
+func rewrite(ctx context.Context, c *plumbing.Change, head branch.Block, tx exchange.TxID, set []RowChange) (*branch.Pending, error) {
+	l := c.Ledger
+	original, err := l.Batch(ctx, tx.Batch)
+	if err != nil {
+		return nil, err
 	}
+	ops, words, err := explain.NewOperationReader(l).Read(ctx, original, tx.Index)
+	if err != nil {
+		return nil, err
+	}
+	names := query.NewSchemas(ctx, branch.NewOverlay(ctx, l.Runtime, l.State(head)))
+	hint := "aergo excluded show " + tx.String() + " shows its values; aergo put writes one"
+	for i := range ops {
+		if ops[i].Code.IsDelta() {
+			return nil, hinted{fmt.Errorf("%s: %w: what it adds was decided with its row", tx, plumbing.ErrNothing), hint}
+		}
+		row, _, err := l.State(head).Get(ctx, ops[i].Key)
+		if err != nil {
+			return nil, err
+		}
+		isKept := func(at explain.Place) bool {
+			return !slices.ContainsFunc(set, func(c RowChange) bool {
+				isNamed := func(f value.Field) bool { return f.Name == names.NameOf(c.Table, at.Field) }
+				return exchange.RowLabel(c.Table, c.Key) == exchange.RowLabel(words[i].Table, words[i].Key) && slices.ContainsFunc(c.Fields, isNamed)
+			})
+		}
+		if slices.ContainsFunc(explain.Disagreements(&ops[i], row, true), isKept) {
+			return nil, hinted{fmt.Errorf("%s: %w: its cells have been decided otherwise since", tx, edit.ErrRefused), hint}
+		}
+	}
+	return authorRepair(ctx, c, head, original, tx.Index, nil, set)
 }
 
 // decideListed makes a block that decides the cells which list values of some of the transactions named: a drop
-// chooses what they show, a replay these values. It returns what is left for an order.
+// chooses what they show, a replay these values. It returns what is left for an order. A transaction that
+// has been decided since is replayed only if it is named alone.
 func decideListed(ctx context.Context, c *plumbing.Change, onBranch object.Hash, head branch.Block, records *explain.Records, kind object.OrderKind, items []object.Selection, message string, out *exchange.Merged) (branch.Block, []object.Selection, error) {
 	listed, decided, rest, err := seenOf(ctx, c.Ledger, head, records, items)
-	if err == nil && kind == object.OrderReplay && len(listed)+len(rest) == 0 && len(decided) > 0 {
-		err = decidedError(decided[0])
+	if err == nil && kind == object.OrderReplay && len(listed) == 0 && len(decided) == 1 && len(items) == 1 && items[0].Count == 1 {
+		p, err := rewrite(ctx, c, head, decided[0], nil)
+		if err != nil {
+			return head, nil, err
+		}
+		out.Applied++
+		at, err := commit(ctx, c, onBranch, head, p, message)
+		return at, nil, err
 	}
 	if err != nil || len(listed) == 0 {
 		return head, rest, err
@@ -150,16 +185,23 @@ func repairListed(ctx context.Context, c *plumbing.Change, head branch.Block, ce
 	isSet := map[*explain.Open]bool{}
 	for _, change := range set {
 		row := exchange.RowLabel(change.Table, change.Key)
+		put := -1 // where the fields are set, all at once
 		for _, f := range change.Fields {
 			specs, err := setAnew(story.Operations, change, f)
 			if err != nil {
 				return nil, err
 			}
-			for i := range specs {
-				typed = append(typed, specs[i:i+1])
+			switch {
+			case specs[0].Code.IsDelta():
+				typed = append(typed, specs[:1], specs[1:])
+				continue
+			case put < 0:
+				put, typed = len(typed), append(typed, specs)
+			default:
+				typed[put][0].Fields = append(typed[put][0].Fields, f)
 			}
 			for i, d := range described {
-				if exchange.RowLabel(d.Table, d.Key) == row && d.Field == f.Name && !specs[0].Code.IsDelta() {
+				if exchange.RowLabel(d.Table, d.Key) == row && d.Field == f.Name {
 					isSet[cells[i]] = true
 				}
 			}

@@ -107,7 +107,8 @@ func repaired(ctx context.Context, c *plumbing.Change, head branch.Block, origin
 		case err != nil:
 			return nil, false, err
 		case len(decided) > 0:
-			return nil, false, decidedError(tx)
+			p, err := rewrite(ctx, c, head, tx, set)
+			return p, true, err
 		case len(listed) > 0:
 			p, err := repairListed(ctx, c, head, records.Listing(tx), tx, set)
 			if err == nil && p.Count() == 0 {

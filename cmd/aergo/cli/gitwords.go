@@ -23,7 +23,7 @@ func gitWords() map[string]string {
 		"describe":       "aergo tag lists the tags with their blocks",
 		"archive":        "aergo export writes tables into files",
 		"clean":          "aergo restore drops what is pending",
-		"mergetool":      "aergo excluded lists what a merge left out, and what decides it",
+		"mergetool":      "aergo excluded lists what a merge left open, and aergo resolve decides it",
 		"worktree":       "aergo clone . DIR makes another copy to work in",
 		"submodule":      "aergo clone brings each repository into a folder of its own",
 		"filter-branch":  "history is signed, and stays: aergo revert REV takes back what it did",

@@ -49,7 +49,7 @@ func Scenes() []Scene {
 			a004("push", "origin:master"),
 		}},
 		{`Then messagepack. git stopped again, with the same words; this time somebody has to
-   decide, for the code is taken. The transaction is excluded, and the block says why.`, []Command{
+   decide, for the code is taken. The row keeps its values, and lists the others.`, []Command{
 			a004("checkout", "messagepack"),
 			a004("push", "origin:master"),
 			keeper("excluded"),

@@ -108,7 +108,7 @@ func (a Commands) listExcluded(ctx context.Context, at string, all bool) error {
 			}
 			err = cli.PrintExclusions(a.UI, list, 0)
 			if open := slices.IndexFunc(list, func(x repo.Exclusion) bool { return !x.Decided }); err == nil && open >= 0 && at == "" {
-				a.UI.Note("aergo excluded show %s tells more; replay and drop decide", list[open].Transaction)
+				a.UI.Note("aergo excluded show %s tells more; aergo resolve, or replay and drop, decide", list[open].Transaction)
 			}
 			return err
 		})

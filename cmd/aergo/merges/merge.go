@@ -147,7 +147,7 @@ type account struct {
 	verb     verb
 	refused  bool   // nothing was changed
 	into     string // the branch, if it is named and not what is checked out
-	followed bool   // the branch here has moved to the answer of a push
+	followed bool   // the branch here is at the answer of a push
 }
 
 // verb is a way to bring transactions to a branch, in words.

@@ -8,7 +8,6 @@ import (
 
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
-	"aergo/contract/table/format"
 	"aergo/repo"
 	"aergo/repo/shape"
 
@@ -54,7 +53,7 @@ func shellWord(word string) string {
 func resolveCommand(tableName string, key []rowkey.Component, field, how string) string {
 	words := []string{tableName}
 	if len(key) > 0 {
-		words = append(words, format.FormatKey(key))
+		words = append(words, strings.TrimPrefix(cli.RowName(tableName, key), tableName+"/"))
 	} else {
 		how = "--schema " + how
 	}
@@ -96,10 +95,9 @@ func waysFor(c repo.OpenCell) string {
 func (a Commands) printOpenCells(m repo.Merged, about account) error {
 	shown, listed, before := "ours", "theirs", ""
 	switch {
-	case about.verb == pushing():
-		if shown, listed = "shown there", "listed"; !about.followed {
-			before = strings.TrimSuffix("aergo pull "+about.what, " origin") + ", then "
-		}
+	case about.verb == pushing() && !about.followed:
+		shown, listed = "shown there", "listed"
+		before = strings.TrimSuffix("aergo pull "+about.what, " origin") + ", then "
 	case about.into != "":
 		before = "aergo checkout " + about.into + ", then "
 	}
@@ -133,7 +131,7 @@ func (a Commands) printOpenCells(m repo.Merged, about account) error {
 		}
 	}
 	if more := m.CellCount - uint64(len(m.Cells)); more > 0 {
-		return a.UI.Printf("and %s more\n", cli.Count(more, "cell", ""))
+		return a.UI.Printf("and %s\n", cli.Count(more, "more cell", ""))
 	}
 	return nil
 }
