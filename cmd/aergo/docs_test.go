@@ -75,6 +75,7 @@ func shapes() map[string]any {
 		"events":                       &shape.TracedEvent{},
 		"checkout":                     &history.CheckoutJSON{},
 		"merge, cherry-pick, excluded replay, excluded drop": &merges.MergedJSON{},
+		"resolve":                  &merges.ResolvedJSON{},
 		"excluded list":            &shape.Exclusion{},
 		"excluded list -v":         &shape.Listed{},
 		"excluded replay --set":    &merges.RepairedJSON{},

@@ -24,7 +24,12 @@ func TestReadme(t *testing.T) {
 
 // TestMergingExamples runs the worked examples of docs/merging.md in the same way.
 func TestMergingExamples(t *testing.T) {
-	runTour(t, "docs/merging.md", 35)
+	runTour(t, "docs/merging.md", 14)
+}
+
+// TestResolverExamples runs those of contract/sql/RESOLVERS.md.
+func TestResolverExamples(t *testing.T) {
+	runTour(t, "contract/sql/RESOLVERS.md", 20)
 }
 
 // TestFromGitExamples runs those of docs/from-git.md.
