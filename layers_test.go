@@ -522,7 +522,7 @@ func testRooms() []room {
 			path: "internal/test/hostile",
 			// Tests only: they reach for whatever can be forged.
 			tests: []string{
-				"net/daemon", "net/problem", "net/transfer", "net/peer", "repo", "branch", "consensus/directory", "contract/sql", "contract/table", "contract/value", "dtt",
+				"net/daemon", "net/problem", "net/transfer", "net/peer", "repo", "branch", "branch/conflicts", "branch/law", "contract", "repo/state", "consensus/directory", "contract/sql", "contract/table", "contract/value", "dtt",
 				"repo/key", "repo/lock", "repo/ref", "repo/state/key", "repo/store", "repo/object", billy,
 			},
 		},

@@ -80,7 +80,16 @@ func (s *shallowTeam) step() {
 	case "drop":
 		_, err = r.DropExcluded(ctx, "", "")
 	case "replay":
-		_, err = r.ReplayExcluded(ctx, "", "")
+		newest := ""
+		err = r.Excluded(ctx, "", func(x repo.Exclusion) error {
+			if newest == "" && !x.Decided {
+				newest = x.Transaction.String()
+			}
+			return nil
+		})
+		if newest != "" {
+			_, err = r.ReplayExcluded(ctx, newest, "")
+		}
 	}
 	switch isShallow := r.Lacking() != nil; {
 	case errors.Is(err, repo.ErrBeyond) && isShallow, errors.Is(err, repo.ErrRemotePartial) && what == "cross":

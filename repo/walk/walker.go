@@ -444,12 +444,3 @@ func (w *Walker) treeWith(ctx context.Context, root object.Hash, leaf func(conte
 	}
 	return settle(top)
 }
-
-// sourceReader reads a Source as a store.
-type sourceReader struct{ exchange.Source }
-
-// Has implements store.Reader. It gets the object to find out.
-func (s sourceReader) Has(ctx context.Context, h object.Hash) (bool, error) {
-	_, err := s.Get(ctx, h)
-	return err == nil, err
-}
