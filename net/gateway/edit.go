@@ -16,7 +16,6 @@ import (
 	"aergo/repo/object"
 	"aergo/repo/ref"
 	"aergo/repo/shape"
-	rowkey "aergo/repo/state/key"
 )
 
 // Editor opens a repository for changes that are made on its pages, in the name of its own user. It is safe for
@@ -192,7 +191,7 @@ func choicesOf(c repo.Conflict) []choiceItem {
 	var out []choiceItem
 	for _, x := range c.Cells[:min(len(c.Cells), maxCells)] {
 		for i, o := range c.Operations {
-			if o.Table != x.Table || !sameKey(o.Key, x.Key) {
+			if o.Table != x.Table || keyText(o.Key) != keyText(x.Key) {
 				continue
 			}
 			for j, f := range o.Fields {
@@ -210,5 +209,3 @@ func choicesOf(c repo.Conflict) []choiceItem {
 	}
 	return out
 }
-
-func sameKey(a, b []rowkey.Component) bool { return keyText(a) == keyText(b) }

@@ -125,7 +125,7 @@ func TestCellsAreEdited(t *testing.T) {
 
 // TestExclusionsAreSettled decides conflicts by the forms on their page.
 func TestExclusionsAreSettled(t *testing.T) {
-	for how, want := range map[string]string{"drop": `{"n":3}`, "set": `{"n":4}`} {
+	for how, want := range map[string]string{"drop": `{"n":3}`, "set": `{"n":4}`, "replay": `{"n":2}`} {
 		w := newWorld(t)
 		s := w.empty("mine")
 		s.commit("bob", "first", `{"op":"put","table":"t","key":"a","fields":{"n":1}}`)
@@ -140,10 +140,6 @@ func TestExclusionsAreSettled(t *testing.T) {
 			t.Fatalf("the form has %v", form)
 		}
 		form.Set("value", "4")
-		form.Set("how", "replay")
-		if out := sendForm(g, "ada", "same-origin", "/r/mine/-/settle", form); out.Code != http.StatusConflict {
-			t.Errorf("it applies as it is: %d %s", out.Code, out.Body)
-		}
 		form.Set("how", how)
 		if out := sendForm(g, "ada", "same-origin", "/r/mine/-/settle", form); out.Code != http.StatusSeeOther {
 			t.Fatalf("%s: %d %s", how, out.Code, out.Body)
@@ -155,6 +151,10 @@ func TestExclusionsAreSettled(t *testing.T) {
 		}
 		if page := get(t, g, "ada", "/r/mine/-/excluded").Body.String(); !strings.Contains(page, "Nothing is excluded") {
 			t.Errorf("%s: it is open still: %s", how, page)
+		}
+		form.Set("how", "replay") // from a page that is open in another tab
+		if out := sendForm(g, "ada", "same-origin", "/r/mine/-/settle", form); out.Code != http.StatusConflict {
+			t.Errorf("%s: a replay of what is decided: %d %s", how, out.Code, out.Body)
 		}
 	}
 }

@@ -61,7 +61,7 @@ func (a Commands) repair(ctx context.Context, what string, set []string, message
 	return a.WithRepository(ctx, func(r repo.Door) error {
 		story, err := r.Transaction(ctx, what)
 		if err != nil {
-			return cli.Hinted("aergo excluded names transactions, as in 3f2a9c1e.17", err)
+			return hintTransaction("aergo excluded names transactions, as in 3f2a9c1e.17", err)
 		}
 		req := repo.RepairRequest{Transaction: shape.TxID(story.Transaction), Message: message}
 		if req.Set, err = a.readChanges(ctx, r, story, set); err != nil {

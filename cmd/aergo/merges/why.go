@@ -2,6 +2,7 @@ package merges
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 
@@ -31,7 +32,7 @@ func (a Commands) why(ctx context.Context, what string, sides bool) error {
 	return a.WithRepository(ctx, func(r repo.Door) error {
 		s, err := r.Why(ctx, what)
 		if err != nil {
-			return cli.Hinted("aergo excluded and aergo merge name transactions, as in 3f2a9c1e.17", err)
+			return hintTransaction("aergo excluded and aergo merge name transactions, as in 3f2a9c1e.17", err)
 		}
 		if a.UI.JSON {
 			return a.UI.PrintJSON(shape.OfStory(s))
@@ -44,6 +45,14 @@ func (a Commands) why(ctx context.Context, what string, sides bool) error {
 		}
 		return a.printFates(s, sides)
 	})
+}
+
+// hintTransaction says how transactions are named, unless a clone of a part lacks the one that is meant.
+func hintTransaction(hint string, err error) error {
+	if errors.Is(err, repo.ErrLeftOut) || errors.Is(err, repo.ErrBeyond) {
+		return err
+	}
+	return cli.Hinted(hint, err)
 }
 
 func (a Commands) printFates(s repo.Story, sides bool) error {
