@@ -84,6 +84,9 @@ func decodeAlternative(record []byte) (a alternative, err error) {
 	a.row, a.field = string(r.Bytes(object.MaxStateKeyBytes)), r.Text(object.MaxNameBytes)
 	a.By = law.Tx{Batch: r.Hash(), Index: r.UintMax(object.MaxBatchItems)}
 	a.Value, _ = rowcode.Lookup(record, valueField)
+	if !bytes.Equal(a.encode(), record) { // else a value that is cut short would read as an absent one
+		r.Fail("it is not encoded as records are")
+	}
 	if err := r.End(); err != nil {
 		return a, fmt.Errorf("record of an open cell: %w", err)
 	}

@@ -1,0 +1,179 @@
+package conflicts_test
+
+import (
+	"fmt"
+	"testing"
+
+	"aergo/branch/conflicts"
+	"aergo/branch/law"
+	"aergo/contract"
+	"aergo/internal/test/must"
+	"aergo/repo/object"
+	"aergo/repo/state"
+)
+
+// brief names each edit by its kind of record, with a minus before a deletion.
+func brief(edits []state.Edit) (out string) {
+	for _, e := range edits {
+		sign := "+"
+		if e.Delete {
+			sign = "-"
+		}
+		out += sign + string(e.Key[1:5])
+	}
+	return out
+}
+
+func TestEditsAreWhatHasChanged(t *testing.T) {
+	waits := conflicts.Standing{IsAbsent: true, Row: "open", Field: "n"}
+	s := empty(t).withRows(t, map[string]law.Row{"open": openIn(1, 2, 3), "hidden": hidden(rowWith(t, 1))})
+	k := s.book(t)
+	k.SetStanding(tx(4, 0), waits)
+	s = s.with(t, k.Edits()...)
+	for name, c := range map[string]struct {
+		do   func(*conflicts.Book)
+		want string
+	}{
+		"nothing":           {func(*conflicts.Book) {}, ""},
+		"the same row":      {func(k *conflicts.Book) { k.SetRow("open", openIn(1, 2, 3)) }, ""},
+		"a closed row":      {func(k *conflicts.Book) { k.SetRow("closed", law.Row{Fields: rowWith(t, 1)}) }, ""},
+		"there and back":    {func(k *conflicts.Book) { k.SetRow("open", law.Row{}); k.SetRow("open", openIn(1, 2, 3)) }, ""},
+		"one value":         {func(k *conflicts.Book) { k.SetRow("open", openIn(1, 5, 3)) }, "+cell"},
+		"one value fewer":   {func(k *conflicts.Book) { k.SetRow("open", openIn(1, 2)) }, "-cell"},
+		"a decision":        {func(k *conflicts.Book) { k.SetRow("open", law.Row{}) }, "-cell-cell-cell"},
+		"hidden fields":     {func(k *conflicts.Book) { k.SetRow("hidden", hidden(rowWith(t, 2))) }, "+hide"},
+		"a deletion stands": {func(k *conflicts.Book) { k.SetRow("hidden", law.Row{}) }, "-cell-cell-hide"},
+		"the same standing": {func(k *conflicts.Book) { k.SetStanding(tx(4, 0), waits) }, ""},
+		"no standing":       {func(k *conflicts.Book) { k.SetStanding(tx(4, 0), conflicts.Standing{}) }, "-wait"},
+		"giving up":         {func(k *conflicts.Book) { k.Decide(tx(4, 0), law.GivenUp) }, "+wait"},
+		"what never waited": {func(k *conflicts.Book) { k.Decide(tx(5, 0), law.GivenUp) }, ""},
+	} {
+		k := s.book(t)
+		c.do(k)
+		edits := k.Edits()
+		wantEqual(t, name, brief(edits), c.want)
+		wantEqual(t, name+", asked again", brief(k.Edits()), "")
+		again := s.with(t, edits...).book(t)
+		wantEqual(t, name+", rows", again.Rows(), k.Rows())
+		for _, row := range k.Rows() {
+			wantEqual(t, name+", "+row, again.Row(row), k.Row(row))
+		}
+		wantEqual(t, name+", standing", again.Standing(tx(4, 0)), k.Standing(tx(4, 0)))
+	}
+}
+
+func TestWhatIsGivenUpCanStillBeDone(t *testing.T) {
+	k := empty(t).book(t)
+	k.SetStanding(tx(1, 0), conflicts.Standing{IsAbsent: true, EndsByEdit: true, Row: "row", Field: "n"})
+	givenUp := conflicts.Standing{Decision: law.Decision{Round: 1, Said: law.GivenUp}, IsAbsent: true}
+	done := conflicts.Standing{Decision: law.Decision{Round: 2, Said: law.Done}}
+	for i, step := range []struct {
+		said law.Said
+		want conflicts.Standing
+	}{{law.GivenUp, givenUp}, {law.GivenUp, givenUp}, {law.Done, done}, {law.GivenUp, done}} {
+		k.Decide(tx(1, 0), step.said)
+		wantEqual(t, fmt.Sprint("step ", i), k.Standing(tx(1, 0)), step.want)
+	}
+}
+
+func TestWritesDecideAndCallsDoNot(t *testing.T) {
+	s := empty(t).withRows(t, map[string]law.Row{"row": openIn(1, 2)})
+	k := s.book(t)
+	k.SetStanding(tx(4, 0), conflicts.Standing{IsAbsent: true, EndsByEdit: true, Row: "row", Field: "n"})
+	s = s.with(t, k.Edits()...)
+	effect := func(field string, kind contract.FieldEffectKind) *contract.Effect {
+		return &contract.Effect{Key: []byte("row"), Fields: []contract.FieldEffect{{Name: field, Kind: kind, Value: number(10)}}}
+	}
+	for name, c := range map[string]struct {
+		effect *contract.Effect
+		isCall bool
+		left   [][]byte
+	}{
+		"a write":       {effect("n", contract.FieldSet), false, nil},
+		"a deletion":    {&contract.Effect{Key: []byte("row"), Kind: contract.EffectDelete}, false, nil},
+		"another field": {effect("m", contract.FieldSet), false, [][]byte{number(1), number(2)}},
+		"an addition":   {effect("n", contract.FieldIncr), false, [][]byte{number(11), number(12)}},
+		"a call":        {effect("n", contract.FieldSet), true, [][]byte{number(10), number(2)}},
+	} {
+		k := s.book(t)
+		if c.isCall {
+			k.Call(c.effect)
+		} else {
+			wantEqual(t, name+" decides", k.Edit(c.effect), c.left == nil)
+		}
+		var left [][]byte
+		for _, a := range k.Row("row").Open["n"] {
+			left = append(left, a.Value)
+		}
+		wantEqual(t, name+" leaves", left, c.left)
+		wantEqual(t, name+" leaves it waiting", k.Standing(tx(4, 0)).Waits(), c.left != nil)
+	}
+}
+
+func TestDisputesAndBatches(t *testing.T) {
+	open := openIn(1, 3, 2)
+	open.Open["n"] = append(open.Open["n"], law.Alternative{Value: number(9)}) // by nobody in particular
+	s := empty(t).withRows(t, map[string]law.Row{"a": open, "b": hidden(rowWith(t, 1))})
+	k := s.book(t)
+	k.SetStanding(tx(4, 0), conflicts.Standing{IsAbsent: true, Row: "a", Field: "n"})
+	k.SetStanding(tx(5, 0), conflicts.Standing{Decision: law.Decision{Round: 1, Said: law.GivenUp}, IsAbsent: true, Row: "a", Field: "n"})
+	s = s.with(t, k.Edits()...)
+
+	list, err := conflicts.Disputes(t.Context(), s.Tree)
+	must.Do(t, err)
+	var got []string
+	for _, d := range list {
+		for _, left := range d.Left {
+			got = append(got, fmt.Sprintf("%s.%s %d", d.Key, d.Field, left.Batch[0]))
+		}
+	}
+	wantEqual(t, "disputes", got, []string{"a.n 2", "a.n 3", "a.n 4", "b. 9"})
+
+	batches, err := conflicts.Batches(t.Context(), s.Tree)
+	must.Do(t, err)
+	var want []object.Hash
+	for _, n := range []byte{1, 2, 3, 4, 5, 8, 9} {
+		want = append(want, tx(n, 0).Batch)
+	}
+	wantEqual(t, "batches", batches, want)
+}
+
+func TestHolds(t *testing.T) {
+	var got []string
+	for _, e := range append(oneOfEach(t), state.Edit{Key: []byte("row"), Value: rowWith(t, 1)}) {
+		row, holds := conflicts.Holds(e.Key, e.Value)
+		got = append(got, fmt.Sprintf("%s %v", row, holds))
+	}
+	wantEqual(t, "held", got, []string{"row true", "row true", " true", " false", " false"})
+}
+
+func TestReplace(t *testing.T) {
+	replaced := openIn(1, 2)
+	replaced.Open["n"][1].Value = number(0)
+	keep := func(_ string, enc []byte) []byte { return enc }
+	zero := func(string, []byte) []byte { return number(0) }
+	second := func(field string, enc []byte) []byte {
+		if field == "n" && enc[0] == 2 {
+			return number(0)
+		}
+		return enc
+	}
+	for name, c := range map[string]struct {
+		was, want law.Row
+		by        func(string, []byte) []byte
+		edits     string
+	}{
+		"nothing":      {openIn(1, 2), openIn(1, 2), keep, ""},
+		"one value":    {openIn(1, 2), replaced, second, "+cell"},
+		"all values":   {openIn(1, 2), law.Row{}, zero, "-cell-cell"},
+		"a hidden row": {hidden(rowWith(t, 7)), hidden(rowWith(t, 0)), zero, "+hide"},
+	} {
+		s := empty(t).withRows(t, map[string]law.Row{"row": c.was})
+		was, err := conflicts.Recorded(t.Context(), s.Tree, "row")
+		must.Do(t, err)
+		edits := conflicts.Replace("row", was, c.want.Fields, c.by)
+		wantEqual(t, name, brief(edits), c.edits)
+		wantEqual(t, name+", what it was given", was, c.was)
+		wantEqual(t, name+", root", s.with(t, edits...).Root(), empty(t).withRows(t, map[string]law.Row{"row": c.want}).Root())
+	}
+}

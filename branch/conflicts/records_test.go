@@ -1,0 +1,283 @@
+package conflicts_test
+
+import (
+	"bytes"
+	"encoding/hex"
+	"maps"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+
+	"aergo/branch/conflicts"
+	"aergo/branch/law"
+	"aergo/contract/table/rowcode"
+	"aergo/contract/value"
+	"aergo/internal/test/must"
+	"aergo/repo/object"
+	"aergo/repo/state"
+)
+
+// tx returns a transaction of the batch whose hash repeats one byte.
+func tx(batch byte, index uint64) law.Tx {
+	return law.Tx{Batch: object.Hash(bytes.Repeat([]byte{batch}, object.HashSize)), Index: index}
+}
+
+func number(n int64) []byte { return value.AppendInt(nil, n) }
+
+// rowWith returns an encoded row with one field, n.
+func rowWith(t testing.TB, n int64) []byte {
+	t.Helper()
+	row, err := rowcode.Append(nil, []value.Field{{Name: "n", Enc: number(n)}})
+	must.Do(t, err)
+	return row
+}
+
+// openIn returns a row whose field n is open between some numbers, each written by the batch of that number.
+func openIn(numbers ...int64) law.Row {
+	var cell law.Cell
+	for _, n := range numbers {
+		cell = append(cell, law.Alternative{Value: number(n), By: tx(byte(n), 0)})
+	}
+	return law.Row{Open: map[string]law.Cell{"n": cell}}
+}
+
+// hidden returns a row that batch 8 has deleted and batch 9 has edited.
+func hidden(fields []byte) law.Row {
+	return law.Row{Fields: fields, Open: map[string]law.Cell{law.Existence: {{By: tx(8, 0)}, {Value: law.There(), By: tx(9, 0)}}}}
+}
+
+// snapshot is a state tree with its store.
+type snapshot struct {
+	state.Tree
+	nodes *state.Overlay
+}
+
+func empty(t testing.TB) snapshot {
+	t.Helper()
+	nodes := state.NewOverlay(nil)
+	root, err := state.WriteEmpty(nodes)
+	must.Do(t, err)
+	return snapshot{state.New(nodes, root), nodes}
+}
+
+// with returns the state after some edits, which have to be in the order of their keys.
+func (s snapshot) with(t testing.TB, edits ...state.Edit) snapshot {
+	t.Helper()
+	tree, err := s.Update(t.Context(), s.nodes, edits, 1)
+	must.Do(t, err)
+	return snapshot{tree, s.nodes}
+}
+
+func (s snapshot) book(t testing.TB) *conflicts.Book {
+	t.Helper()
+	k, err := conflicts.Open(t.Context(), s.Tree)
+	must.Do(t, err)
+	return k
+}
+
+// withRows returns the state in which other things are open in some rows.
+func (s snapshot) withRows(t testing.TB, rows map[string]law.Row) snapshot {
+	t.Helper()
+	k := s.book(t)
+	for row, r := range rows {
+		k.SetRow(row, r)
+	}
+	return s.with(t, k.Edits()...)
+}
+
+func wantEqual[T any](t testing.TB, what string, got, want T) {
+	t.Helper()
+	if !reflect.DeepEqual(got, want) {
+		t.Errorf("%s: %+v, want %+v", what, got, want)
+	}
+}
+
+// oneOfEach returns the records of a deletion, of the edit against it, of the hidden row and of a standing.
+func oneOfEach(t testing.TB) []state.Edit {
+	t.Helper()
+	k := empty(t).book(t)
+	k.SetRow("row", hidden(rowWith(t, 7)))
+	k.SetStanding(tx(0x11, 258), conflicts.Standing{Decision: law.Decision{Round: 3, Said: law.Done}, IsAbsent: true, Row: "row", Field: "n"})
+	return k.Edits()
+}
+
+// State roots depend on these bytes, so they may never change.
+func TestBytesOfRecords(t *testing.T) {
+	const row = "634768dae1474506e4bf7d341890542b" // the start of the SHA-256 of "row"
+	text := func(s string) string { return hex.EncodeToString([]byte(s)) }
+	hash := func(b string) string { return strings.Repeat(b, 32) }
+	about := func(batch string) string {
+		return "65" + text("about") + "5829" + "84" + "43" + text("row") + "60" + "5820" + hash(batch) + "00"
+	}
+	want := [][2]string{
+		{"30" + text("cell") + row + "00000000", "82" + about("08")},
+		{"30" + text("cell") + row + "00000001", "84" + about("09") + "65" + text("value") + "820101"},
+		{"30" + text("hide") + row, "82" + "61" + text("n") + "07"},
+		{"30" + text("wait") + hash("11") + "0000000000000102", "85" + "03" + "01" + "01" + "43" + text("row") + "61" + text("n")},
+		{"30" + text("cell") + row + "00000000", "84" + "65" + text("about") + "582a" + "84" + "43" + text("row") + "61" + text("n") +
+			"5820" + hash("05") + "02" + "65" + text("value") + "07"},
+	}
+	field := conflicts.Records("row", law.Row{Open: map[string]law.Cell{"n": {{Value: number(7), By: tx(5, 2)}, {}}}})[0]
+	var got [][2]string
+	for _, e := range append(oneOfEach(t), field) {
+		got = append(got, [2]string{hex.EncodeToString(e.Key), hex.EncodeToString(e.Value)})
+	}
+	wantEqual(t, "records", got, want)
+}
+
+func TestRowsRoundTrip(t *testing.T) {
+	ctx := t.Context()
+	several, both, many := openIn(1, 2, 3), hidden(rowWith(t, 4)), openIn(1)
+	several.Open["gone"] = law.Cell{{}, {Value: value.AppendText(nil, "x"), By: tx(2, 70000)}}
+	both.Open["n"] = openIn(4, 5).Open["n"]
+	for n := range int64(300) { // more than one byte numbers
+		many.Open["n"] = append(many.Open["n"], law.Alternative{Value: number(1000 - n), By: tx(1, uint64(n))})
+	}
+	rows := map[string]law.Row{"several": several, "hidden": hidden(rowWith(t, 7)), "both": both, "many": many}
+	s := empty(t).with(t, state.Edit{Key: []byte("many"), Value: rowWith(t, 1)}, state.Edit{Key: []byte("several"), Value: rowWith(t, 1)})
+	if isOpen, err := conflicts.AnyOpen(ctx, s.Tree); isOpen || err != nil || s.book(t).IsWatching() {
+		t.Errorf("without records open is %v, %v", isOpen, err)
+	}
+	s = s.withRows(t, rows)
+	if isOpen, err := conflicts.AnyOpen(ctx, s.Tree); !isOpen || err != nil {
+		t.Errorf("open is %v, %v", isOpen, err)
+	}
+
+	k := s.book(t)
+	wantEqual(t, "rows", k.Rows(), slices.Sorted(maps.Keys(rows)))
+	rows["closed"] = law.Row{}
+	for row, want := range rows {
+		wantEqual(t, row+" in the book", k.Row(row), want)
+		wantEqual(t, row+" is watched", k.Watches([]byte(row)), want.Open != nil)
+		got, err := conflicts.Recorded(ctx, s.Tree, row)
+		must.Do(t, err)
+		wantEqual(t, row+" as recorded", got, want)
+		if want.Open != nil && !want.IsHidden() {
+			want.Fields = rowWith(t, 1)
+		}
+		got, err = conflicts.Row(ctx, s.Tree, row)
+		must.Do(t, err)
+		wantEqual(t, row+" with its fields", got, want)
+	}
+}
+
+func TestTheTableSaysWhatIsShown(t *testing.T) {
+	s := empty(t).withRows(t, map[string]law.Row{"row": openIn(1, 2)})
+	for shown, want := range map[int64]law.Cell{5: {{Value: number(5), By: tx(1, 0)}, {Value: number(2), By: tx(2, 0)}}, 2: nil} {
+		got, err := conflicts.Row(t.Context(), s.with(t, state.Edit{Key: []byte("row"), Value: rowWith(t, shown)}).Tree, "row")
+		must.Do(t, err)
+		wantEqual(t, "the cell", got.Open["n"], want)
+	}
+}
+
+func TestStandingsRoundTrip(t *testing.T) {
+	want := map[law.Tx]conflicts.Standing{
+		tx(1, 0):   {IsAbsent: true},
+		tx(1, 300): {IsAbsent: true, EndsByEdit: true, Row: "row", Field: "n"},
+		tx(2, 0):   {Decision: law.Decision{Round: 1, Said: law.Done}},
+		tx(3, 0):   {Decision: law.Decision{Round: 1 << 40, Said: law.GivenUp}, IsAbsent: true},
+	}
+	s := empty(t)
+	k := s.book(t)
+	for tx, standing := range want {
+		k.SetStanding(tx, standing)
+	}
+	got, err := conflicts.Standings(t.Context(), s.with(t, k.Edits()...).Tree)
+	must.Do(t, err)
+	wantEqual(t, "standings", got, want)
+}
+
+func TestDiffering(t *testing.T) {
+	rewritten := openIn(1, 2)
+	rewritten.Open["n"][1].By = tx(7, 7)
+	a := empty(t).withRows(t, map[string]law.Row{"same": openIn(3, 4), "open": openIn(1, 2), "hidden": hidden(rowWith(t, 1))})
+	for name, rows := range map[string]map[string]law.Row{
+		"nothing":              {},
+		"a new cell":           {"new": openIn(1, 2)},
+		"a decision":           {"open": {}},
+		"another value shown":  {"open": openIn(2, 1)},
+		"one more value":       {"open": openIn(1, 2, 3)},
+		"another writer":       {"open": rewritten},
+		"hidden fields":        {"hidden": hidden(rowWith(t, 2))},
+		"a hidden row is gone": {"hidden": {}},
+		"two rows":             {"open": {}, "new": hidden(rowWith(t, 2))},
+	} {
+		b := a.withRows(t, rows).with(t, state.Edit{Key: []byte("same"), Value: rowWith(t, 3)})
+		for _, pair := range [][2]snapshot{{a, b}, {b, a}} {
+			got, err := conflicts.Differing(t.Context(), pair[0].Tree, pair[1].Tree)
+			must.Do(t, err)
+			slices.Sort(got)
+			wantEqual(t, name, slices.Compact(got), slices.Sorted(maps.Keys(rows)))
+		}
+	}
+}
+
+func TestMalformedRecords(t *testing.T) {
+	records := oneOfEach(t)
+	cell, wait := records[0], records[3]
+	changed := func(record []byte, at int, to byte) []byte {
+		record = slices.Clone(record)
+		record[at] = to
+		return record
+	}
+	bad := []state.Edit{
+		{Key: cell.Key, Value: rowWith(t, 1)},
+		{Key: cell.Key, Value: changed(cell.Value, 9, 0x83)}, // the length of what it is about
+		{Key: wait.Key, Value: changed(wait.Value, 2, 3)},    // what was said
+		{Key: wait.Key, Value: changed(wait.Value, 3, 4)},    // the flags
+		{Key: wait.Key, Value: append(slices.Clone(wait.Value), 0)},
+		{Key: wait.Key[:len(wait.Key)-1], Value: wait.Value},
+		{Key: append(slices.Clone(wait.Key), 0), Value: wait.Value},
+	}
+	for _, e := range records {
+		for n := range len(e.Value) {
+			if !bytes.Equal(e.Key, records[2].Key) { // a hidden row is read like any row, unchecked
+				bad = append(bad, state.Edit{Key: e.Key, Value: e.Value[:n]})
+			}
+		}
+	}
+	for _, e := range bad {
+		s := empty(t).with(t, e)
+		if _, err := conflicts.Open(t.Context(), s.Tree); err == nil {
+			t.Errorf("a book opens with %x under %x", e.Value, e.Key)
+		}
+		if _, err := conflicts.Batches(t.Context(), s.Tree); err == nil {
+			t.Errorf("batches are read from %x under %x", e.Value, e.Key)
+		}
+	}
+}
+
+// FuzzRecords puts any record among good ones. No reader panics, and what a book has read it can write again.
+func FuzzRecords(f *testing.F) {
+	good := oneOfEach(f)
+	for _, e := range good {
+		f.Add(e.Key, e.Value)
+		f.Add(e.Key[:5], e.Value)
+		f.Add(e.Key, e.Value[:len(e.Value)/2])
+	}
+	f.Fuzz(func(t *testing.T, key, record []byte) {
+		if state.CheckRow(key, record) != nil {
+			return
+		}
+		ctx, before := t.Context(), empty(t).with(t, good...)
+		s := before.with(t, state.Edit{Key: key, Value: record})
+		conflicts.Holds(key, record)
+		_, _ = conflicts.Row(ctx, s.Tree, "row")
+		_, _ = conflicts.Recorded(ctx, s.Tree, "row")
+		_, _ = conflicts.Differing(ctx, before.Tree, s.Tree)
+		_, _ = conflicts.Disputes(ctx, s.Tree)
+		_, failed := conflicts.Batches(ctx, s.Tree)
+		k, err := conflicts.Open(ctx, s.Tree)
+		if (err == nil) != (failed == nil) {
+			t.Fatalf("the book gives %v, its batches %v", err, failed)
+		}
+		if err != nil {
+			return
+		}
+		for _, row := range k.Rows() {
+			again := empty(t).withRows(t, map[string]law.Row{row: k.Row(row)})
+			wantEqual(t, "written again", again.book(t).Row(row).Open, k.Row(row).Open)
+		}
+	})
+}
