@@ -120,7 +120,7 @@ func rewrite(ctx context.Context, c *plumbing.Change, head branch.Block, tx exch
 			})
 		}
 		if slices.ContainsFunc(explain.Disagreements(&ops[i], row, true), isKept) {
-			return nil, hinted{fmt.Errorf("%s: %w: its cells have been decided otherwise since", tx, edit.ErrRefused), hint}
+			return nil, hinted{fmt.Errorf("%s: %w: its cells have been decided otherwise since", tx, edit.ErrConflict), hint}
 		}
 	}
 	return authorRepair(ctx, c, head, original, tx.Index, nil, set)
