@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -35,14 +36,13 @@ func randomChange(random *rand.Rand) string {
 // TestConflictsAgreeWithTheBlock merges random histories, and compares what conflicts say
 // with what the blocks, decided by another code, committed: the rule and, by its hash, what
 // was found in the way.
-func TestConflictsAgreeWithTheBlock(t *testing.T) {
+func TestConflictsAgreeWithTheBlock(t *testing.T) { sinceEdition(t, 0, compareRandomConflicts) }
+
+func compareRandomConflicts(t *testing.T, edition uint64) {
 	random := random.New(t)
 	compared := 0
-	for i := range 50 {
-		r := repotest.New(t)
-		if i%2 == 0 {
-			r = initFirst(t)
-		}
+	for range 25 {
+		r := initEdition(t, edition)
 		change := func() {
 			for range 1 + random.IntN(8) {
 				_, err := r.ApplyLines(t.Context(), strings.NewReader(randomChange(random)))
@@ -60,13 +60,20 @@ func TestConflictsAgreeWithTheBlock(t *testing.T) {
 		change()
 		repotest.Checkout(t, r, "master")
 		change()
+		ours, err := r.Resolve(t.Context(), "master")
+		if err != nil {
+			t.Fatal(err)
+		}
 		m, err := r.Merge(t.Context(), repo.MergeRequest{Source: "feature"})
 		if err != nil {
 			t.Fatal(err)
 		}
 		told := conflicts(t, r)
+		if edition > 1 {
+			maps.DeleteFunc(told, func(_ repo.TxID, c repo.Conflict) bool { return cameBack(t, r, ours.ID, c) })
+		}
 		if len(told) != len(m.Excluded) {
-			t.Fatalf("%d conflicts, %d excluded", len(told), len(m.Excluded))
+			t.Fatalf("%d conflicts, %d excluded: %+v", len(told), len(m.Excluded), told)
 		}
 		if !m.UpToDate {
 			compared += compareConflicts(t, r, m.Block, told)
@@ -75,6 +82,23 @@ func TestConflictsAgreeWithTheBlock(t *testing.T) {
 	if t.Logf("%d conflicts", compared); compared == 0 {
 		t.Error("nothing was compared")
 	}
+}
+
+// cameBack says whether a conflict is about values that the target itself wrote into rows which it has deleted. Such
+// a row comes back with them, and shows the source's. The merge excludes nothing for that.
+func cameBack(t *testing.T, r *repo.Repo, target object.Hash, c repo.Conflict) bool {
+	t.Helper()
+	s, err := r.Why(t.Context(), c.Transaction.String())
+	if err != nil {
+		t.Fatal(err)
+	}
+	if len(s.Fates) != 1 || s.Fates[0].Branch != "master" || !c.IsListed {
+		return false
+	}
+	return !slices.ContainsFunc(c.Cells, func(x repo.Cell) bool {
+		_, err := r.Get(t.Context(), x.Table, x.Key[0].String(), target.String())
+		return !errors.Is(err, repo.ErrNoRow)
+	})
 }
 
 // compareConflicts compares conflicts with the exclusions that a block committed.

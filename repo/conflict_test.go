@@ -132,9 +132,24 @@ func TestSidesOfEachReason(t *testing.T) {
 		},
 	}
 	for name, c := range cases {
-		t.Run(name, func(t *testing.T) { mergeSides(t, repotest.New(t), first, c.theirs, c.ours, c.want) })
-		t.Run(name+", in edition 0", func(t *testing.T) { mergeSides(t, initFirst(t), first, c.theirs, c.ours, cmp.Or(c.first, c.want)) })
+		want := []string{cmp.Or(c.first, c.want), c.want, cmp.Or(sidesByLaw[name], c.want)}
+		t.Run(name, func(t *testing.T) {
+			sinceEdition(t, 0, func(t *testing.T, edition uint64) {
+				mergeSides(t, initEdition(t, edition), first, c.theirs, c.ours, want[edition])
+			})
+		})
 	}
+}
+
+// sidesByLaw has the cases of TestSidesOfEachReason in which edition 2 differs: it lists the value that a choice
+// would give, additions included, and a deletion disputes the row as a whole.
+var sidesByLaw = map[string]string{
+	"a row that is gone":       `t/a  row-gone: {"l":["p"],"n":1,"s":"x"} - {"l":["p"],"n":2,"s":"x"}`,
+	"a row that one deletes":   `t/a  row-changed: {"l":["p"],"n":1,"s":"x"} {"l":["p"],"n":1,"s":"z"} -`,
+	"a sum where no row is":    `t/a  row-gone: {"l":["p"],"n":1,"s":"x"} - {"l":["p"],"n":6,"s":"x"}`,
+	"a sum where no number is": `t/a n field-changed: 1 "many" 6`,
+	// What waits is told by the rules of its operations.
+	"several operations, each in the way": "t/a n field-changed: 1 9 2; t/b n row-exists: - 9 2",
 }
 
 // mergeSides has a merge exclude a transaction, and compares its sides with what is wanted.
@@ -189,7 +204,7 @@ func TestOursIsWhatTheTurnFound(t *testing.T) {
 // TestOursIsWhatTheTargetHeld does the same in a merge that compares cells: the sum that the later
 // transaction replaced is in dispute with it, and what else it does stays out, too.
 func TestOursIsWhatTheTargetHeld(t *testing.T) {
-	r := repotest.New(t, "bob")
+	r := initEdition(t, 1, "bob")
 	added, late, m := mergeAfterASum(t, r)
 	if len(m.Excluded) != 2 || m.Excluded[0].Transaction != added || m.Excluded[1].Transaction != late {
 		t.Fatalf("merged %+v", m)
@@ -204,6 +219,18 @@ func TestOursIsWhatTheTargetHeld(t *testing.T) {
 	if err != nil || len(brief) != 2 || brief[1].Cells[0].Ours.By.Author.Name != "ada" {
 		t.Errorf("in the way is %+v, %v", brief, err)
 	}
+}
+
+// By the law nothing is in the way there: an addition counts until somebody who has seen it writes the number.
+func TestAnUnseenAdditionOutlivesAWrite(t *testing.T) {
+	r := repotest.New(t, "bob")
+	if _, _, m := mergeAfterASum(t, r); m.Applied != 2 || len(m.Excluded) != 0 || m.Open != 0 {
+		t.Errorf("merged %+v", m)
+	}
+	repotest.WantField(t, r, "a", "m", "107")
+	repotest.WantField(t, r, "b", "n", "2")
+	repotest.WantField(t, r, "z", "n", "0")
+	repotest.Verify(t, r)
 }
 
 // mergeAfterASum merges a branch on which bob adds to a number and does something else, and a later

@@ -143,7 +143,10 @@ func (c *corpus) step(i int) {
 	case 6:
 		_, err = c.r.Revert(ctx, string(at), "")
 	case 7:
-		_, err = c.r.ReplayExcluded(ctx, "", "")
+		if _, err = c.r.ReplayExcluded(ctx, "", ""); errors.Is(err, repo.ErrSeveral) {
+			// Not all can be chosen where several stand against each other; one can.
+			_, err = c.r.ReplayExcluded(ctx, stillOpen(c.w.T, c.r)[0].Transaction.String(), "")
+		}
 	case 8:
 		_, err = c.r.DropExcluded(ctx, "", "")
 	case 9:

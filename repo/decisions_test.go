@@ -14,18 +14,18 @@ import (
 
 // disputedPut makes a repository in which master has merged a put of two fields but for one, which
 // both sides had changed.
-func disputedPut(t *testing.T) (*repo.Repo, repo.TxID) {
+func disputedPut(t *testing.T, edition uint64) (*repo.Repo, repo.TxID) {
 	t.Helper()
-	return excludedFrom(t, `{"op":"put","table":"t","key":"a","fields":{"v":"old","w":"old"}}`,
+	return excludedIn(t, initEdition(t, edition, "bob"), `{"op":"put","table":"t","key":"a","fields":{"v":"old","w":"old"}}`,
 		`{"op":"put","table":"t","key":"a","fields":{"v":"bob","w":"bob"}}`, `{"op":"put","table":"t","key":"a","fields":{"v":"ann"}}`)
 }
 
-// A part that was left out can be dropped and replayed like a whole transaction.
+// In edition 1 a part that was left out can be dropped and replayed like a whole transaction.
 func TestPartsAreDecided(t *testing.T) {
 	for _, what := range []string{"all", "the transaction"} {
 		t.Run(what, func(t *testing.T) {
 			ctx := t.Context()
-			r, tx := disputedPut(t)
+			r, tx := disputedPut(t, 1)
 			name := tx.String()
 			if what == "all" {
 				name = ""
@@ -56,16 +56,62 @@ func TestPartsAreDecided(t *testing.T) {
 	}
 }
 
+// By the law a replay chooses the listed value and a drop the one that is shown, for all who merge that.
+func TestListedValuesAreChosen(t *testing.T) {
+	for _, c := range []struct {
+		name    string
+		isNamed bool
+		want    string
+	}{{"replay all", false, `"bob"`}, {"replay one", true, `"bob"`}, {"drop all", false, `"ann"`}, {"drop one", true, `"ann"`}} {
+		t.Run(c.name, func(t *testing.T) {
+			ctx := t.Context()
+			r, tx := disputedPut(t, repo.NewEdition)
+			if list := stillOpen(t, r); len(list) != 1 || !list[0].Partial || list[0].Transaction != tx || list[0].Field != "v" {
+				t.Fatalf("open is %+v", list)
+			}
+			name, decide, applied := "", r.DropExcluded, uint64(0)
+			if c.isNamed {
+				name = tx.String()
+			}
+			if c.want == `"bob"` {
+				decide, applied = r.ReplayExcluded, 1
+			}
+			m, err := decide(ctx, name, "")
+			if err != nil || m.Applied != applied || m.Dropped != 1-applied || m.UpToDate || len(m.GivenUp) != 1 || len(stillOpen(t, r)) != 0 {
+				t.Errorf("decided %+v, %v; open is %+v", m, err, stillOpen(t, r))
+			}
+			repotest.WantField(t, r, "a", "v", c.want)
+			repotest.WantField(t, r, "a", "w", `"bob"`)
+
+			repotest.Checkout(t, r, "feature")
+			repotest.Put(t, r, "own", "n", 1)
+			if m, err = r.Merge(ctx, repo.MergeRequest{Source: "master", Strict: true}); err != nil || m.FastForward || m.Open != 0 {
+				t.Errorf("merged %+v, %v", m, err)
+			}
+			repotest.WantField(t, r, "a", "v", c.want)
+			repotest.Verify(t, r)
+		})
+	}
+}
+
 // A branch that has neither side of a dispute takes the side that is replayed there.
 func TestAnInheritedPartIsReplayed(t *testing.T) {
+	sinceEdition(t, 1, replayInheritedPart)
+}
+
+func replayInheritedPart(t *testing.T, edition uint64) {
 	ctx := t.Context()
-	r, tx := disputedPut(t)
+	r, tx := disputedPut(t, edition)
+	shown := `"ann"` // what is open travels with the value
+	if edition == 1 {
+		shown = `"old"`
+	}
 	if _, err := r.CheckoutNew(ctx, "other", "master~2"); err != nil {
 		t.Fatal(err)
 	}
 	repotest.Apply(t, r, `{"op":"put","table":"t","key":"own","fields":{"v":1}}`)
 	repotest.Commit(t, r, "own")
-	if m, err := r.Merge(ctx, repo.MergeRequest{Source: "master"}); err != nil || repotest.Field(t, r, "t", "a", "v") != `"old"` {
+	if m, err := r.Merge(ctx, repo.MergeRequest{Source: "master"}); err != nil || repotest.Field(t, r, "t", "a", "v") != shown {
 		t.Fatalf("merged %+v, %v", m, err)
 	}
 	list := stillOpen(t, r)
@@ -80,8 +126,10 @@ func TestAnInheritedPartIsReplayed(t *testing.T) {
 }
 
 // Repeating what ours has is a decision, too.
-func TestRepairSaysThatOursStays(t *testing.T) {
-	r, tx := disputedPut(t)
+func TestRepairSaysThatOursStays(t *testing.T) { sinceEdition(t, 1, repairToOurs) }
+
+func repairToOurs(t *testing.T, edition uint64) {
+	r, tx := disputedPut(t, edition)
 	ours := repo.RowChange{Table: "t", Key: []rowkey.Component{rowkey.Text("a")}, Fields: []value.Field{{Name: "v", Enc: value.AppendText(nil, "ann")}}}
 	done, err := r.Repair(t.Context(), repo.RepairRequest{Transaction: tx.String(), Set: []repo.RowChange{ours}})
 	if err != nil || !done.Partial || repotest.Field(t, r, "t", "a", "v") != `"ann"` || len(stillOpen(t, r)) != 0 {

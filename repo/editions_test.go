@@ -67,14 +67,17 @@ func TestEditions(t *testing.T) {
 func TestRandomWork(t *testing.T) {
 	random.Each(t, *corpora, func(t *testing.T, seed uint64) {
 		t.Parallel()
-		w := repotest.NewWorld(t)
-		r, err := repo.Open(makeCorpus(w, seed), repotest.Options(t))
-		must.Do(t, err)
-		defer r.Close()
-		repotest.Sound(t, r)
-		if report, err := r.Fsck(t.Context()); err != nil || len(report.Problems) > 0 {
-			t.Errorf("%v, %+v", err, report.Problems)
-		}
+		sinceEdition(t, 1, func(t *testing.T, edition uint64) {
+			w := repotest.NewWorld(t)
+			w.Opts.Edition = &edition
+			r, err := repo.Open(makeCorpus(w, seed), repotest.Options(t))
+			must.Do(t, err)
+			defer r.Close()
+			repotest.Sound(t, r)
+			if report, err := r.Fsck(t.Context()); err != nil || len(report.Problems) > 0 {
+				t.Errorf("%v, %+v", err, report.Problems)
+			}
+		})
 	})
 }
 

@@ -129,8 +129,11 @@ func TestPushMakesBothEqual(t *testing.T) {
 	})
 }
 
-func TestPushOfWhatConflicts(t *testing.T) {
+func TestPushOfWhatConflicts(t *testing.T) { sinceEdition(t, 1, pushWhatConflicts) }
+
+func pushWhatConflicts(t *testing.T, edition uint64) {
 	w := repotest.NewWorld(t)
+	w.Opts.Edition = &edition
 	ctx := t.Context()
 	up := w.Init("up", "ada")
 	repotest.Put(t, up, "a", "n", 1)
@@ -144,11 +147,23 @@ func TestPushOfWhatConflicts(t *testing.T) {
 	}
 	p, err = bobs.Push(ctx, repo.PushRequest{})
 	must.Do(t, err)
-	if len(p.Excluded) != 1 || !p.LocalMoved {
+	if len(p.Excluded) != 1 || p.LocalMoved != (edition == 1) {
 		t.Errorf("pushed %+v", p)
 	}
 	repotest.WantField(t, up, "a", "n", "2")
-	repotest.WantField(t, bobs, "a", "n", "2")
+	if edition == 1 {
+		repotest.WantField(t, bobs, "a", "n", "2")
+	} else {
+		// Each goes on showing its own value, and lists the other.
+		repotest.WantField(t, bobs, "a", "n", "3")
+		_, err = bobs.Pull(ctx, repo.PullRequest{})
+		must.Do(t, err)
+		for r, want := range map[*repo.Repo]string{up: "t/a n field-changed: 1 2 3@bob", bobs: "t/a n field-changed: 1 3@bob 2"} {
+			if open := stillOpen(t, r); len(open) != 1 || sides(conflicts(t, r)[open[0].Transaction]) != want {
+				t.Errorf("open is %+v, want %s", conflicts(t, r), want)
+			}
+		}
+	}
 	repotest.Sound(t, up)
 	repotest.Sound(t, bobs)
 }

@@ -176,8 +176,10 @@ func TestMergeByRulesThatFail(t *testing.T) {
 }
 
 // Only merges ask a resolver: what is picked or replayed one by one applies or does not.
-func TestPicksAndReplaysAskNobody(t *testing.T) {
-	r := repotest.New(t)
+func TestPicksAndReplaysAskNobody(t *testing.T) { sinceEdition(t, 1, pickAndReplayUnasked) }
+
+func pickAndReplayUnasked(t *testing.T, edition uint64) {
+	r := initEdition(t, edition)
 	quarrel(t, r, "on *: sum;")
 	field, err := r.Resolve(t.Context(), "field")
 	must.Do(t, err)

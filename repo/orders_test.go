@@ -62,9 +62,11 @@ func TestCherryPickNamesWhatIsInTheWay(t *testing.T) {
 	}
 }
 
-func TestExcludedIsListedReplayedAndDropped(t *testing.T) {
+func TestExcludedIsListedReplayedAndDropped(t *testing.T) { sinceEdition(t, 1, listReplayAndDrop) }
+
+func listReplayAndDrop(t *testing.T, edition uint64) {
 	ctx := t.Context()
-	r := repotest.New(t)
+	r := initEdition(t, edition)
 	repotest.Apply(t, r, `{"op":"put","table":"t","key":"a","fields":{"n":1}}`, `{"op":"put","table":"t","key":"b","fields":{"n":1}}`)
 	repotest.Commit(t, r, "first")
 	repotest.CheckoutNew(t, r, "feature")
@@ -82,25 +84,33 @@ func TestExcludedIsListedReplayedAndDropped(t *testing.T) {
 		t.Fatalf("excluded lists %v, %v", listed, err)
 	}
 	first := listed[0].Transaction.String()
-	if _, err := r.ReplayExcluded(ctx, first, ""); !errors.Is(err, repo.ErrConflict) {
-		t.Errorf("a replay that still conflicts gives %v", err)
+	if edition == 1 { // later a replay is a choice, which needs no way made
+		if _, err := r.ReplayExcluded(ctx, first, ""); !errors.Is(err, repo.ErrConflict) {
+			t.Errorf("a replay that still conflicts gives %v", err)
+		}
+		repotest.Apply(t, r, `{"op":"put","table":"t","key":"a","fields":{"n":1}}`)
+		repotest.Commit(t, r, "make way")
 	}
-	repotest.Apply(t, r, `{"op":"put","table":"t","key":"a","fields":{"n":1}}`)
-	repotest.Commit(t, r, "make way")
 	replayed, err := r.ReplayExcluded(ctx, first, "")
 	if err != nil || replayed.Applied != 1 || repotest.Field(t, r, "t", "a", "n") != "2" {
 		t.Errorf("replayed %+v, %v", replayed, err)
 	}
 	story, err := r.Why(ctx, first)
-	if err != nil || len(story.Fates) != 2 || story.Fates[1].Verdict != object.VerdictApplied {
-		t.Errorf("why says %+v, %v", story, err)
+	if err != nil || len(story.Fates) != 2 {
+		t.Fatalf("why says %+v, %v", story, err)
+	}
+	// A choice is a transaction of its own: the verdict stays, and names the block that has settled the cell.
+	f := story.Fates[1]
+	if edition == 1 && f.Verdict != object.VerdictApplied ||
+		edition > 1 && (f.Verdict != object.VerdictExcluded || f.Settled == nil || f.Settled.Block != replayed.Block) {
+		t.Errorf("on master it is %+v", f)
 	}
 	if dropped, err := r.DropExcluded(ctx, "", ""); err != nil || dropped.Dropped != 1 {
 		t.Errorf("dropped %+v, %v", dropped, err)
 	}
-	left := 0
-	if err := r.Excluded(ctx, "", func(repo.Exclusion) error { left++; return nil }); err != nil || left != 0 {
-		t.Errorf("%d are still excluded, %v", left, err)
+	repotest.WantField(t, r, "b", "n", "5")
+	if left := conflicts(t, r); len(stillOpen(t, r)) != 0 || edition == 1 && len(left) != 0 {
+		t.Errorf("still excluded are %+v", left)
 	}
 	repotest.Verify(t, r)
 }
@@ -148,7 +158,9 @@ func TestRevertOfWhatChangedSince(t *testing.T) {
 	}
 }
 
-func TestMergeModes(t *testing.T) {
+func TestMergeModes(t *testing.T) { sinceEdition(t, 1, mergeInEachMode) }
+
+func mergeInEachMode(t *testing.T, edition uint64) {
 	for _, test := range []struct {
 		mode   object.Mode
 		want   string
@@ -160,7 +172,7 @@ func TestMergeModes(t *testing.T) {
 		{object.ModeTheirs, "2", object.ReasonSuperseded, 1},
 	} {
 		t.Run(test.mode.String(), func(t *testing.T) {
-			r := repotest.New(t)
+			r := initEdition(t, edition)
 			repotest.Apply(t, r, `{"op":"put","table":"t","key":"a","fields":{"n":1}}`)
 			repotest.Commit(t, r, "first")
 			repotest.CheckoutNew(t, r, "feature")
@@ -174,7 +186,15 @@ func TestMergeModes(t *testing.T) {
 				t.Fatalf("dry run: %+v, %v", dry, err)
 			}
 			strict, err := r.Merge(t.Context(), repo.MergeRequest{Source: "feature", Mode: test.mode, Strict: true})
-			if !errors.Is(err, repo.ErrConflict) || len(strict.Excluded) != 1 || repotest.Field(t, r, "t", "a", "n") != "5" {
+			if edition > 1 && test.mode != object.ModeExclude { // a choice of sides leaves nothing open
+				if err != nil || strict.Open != 0 || len(strict.Excluded) != 1 || !strict.Excluded[0].Decided {
+					t.Fatalf("strict: %+v, %v", strict, err)
+				}
+				repotest.WantField(t, r, "a", "n", test.want)
+				if _, err := r.Undo(t.Context()); err != nil {
+					t.Fatal(err)
+				}
+			} else if !errors.Is(err, repo.ErrConflict) || len(strict.Excluded) != 1 || repotest.Field(t, r, "t", "a", "n") != "5" {
 				t.Fatalf("strict: %+v, %v", strict, err)
 			}
 			m, err := r.Merge(t.Context(), repo.MergeRequest{Source: "feature", Mode: test.mode})

@@ -3,7 +3,6 @@ package repo_test
 import (
 	"cmp"
 	"errors"
-	"fmt"
 	"strings"
 	"testing"
 
@@ -70,18 +69,24 @@ func TestRepairDoesWhatWasWanted(t *testing.T) {
 			`{"op":"put","table":"t","key":"a","fields":{"n":9}}`, setting("a", "n", 10), "12 1 -, - - -",
 		},
 	}
+	// By the law a choice of listed values comes first, and an addition is taken back before another is made.
+	extra := map[string]uint64{"a field that it unset": 1, "a field that it did not": 1, "a put of a row gone": 1, "a replace": 1, "an incr of a row gone": 2}
 	for name, c := range cases {
-		for edition, start := range []func(testing.TB, ...string) *repo.Repo{initFirst, repotest.New} {
-			t.Run(fmt.Sprintf("%s, edition %d", name, edition), func(t *testing.T) {
-				r, tx := excludedIn(t, start(t, "bob"), first, c.theirs, c.ours)
-				repairAs(t, r, tx, c.set, c.want)
+		t.Run(name, func(t *testing.T) {
+			sinceEdition(t, 0, func(t *testing.T, edition uint64) {
+				r, tx := excludedIn(t, initEdition(t, edition, "bob"), first, c.theirs, c.ours)
+				transactions := uint64(1)
+				if edition > 1 {
+					transactions += extra[name]
+				}
+				repairAs(t, r, tx, c.set, c.want, transactions)
 			})
-		}
+		})
 	}
 }
 
 // repairAs repairs a transaction and looks at fields n, m and k of rows a and b.
-func repairAs(t *testing.T, r *repo.Repo, tx repo.TxID, set repo.RowChange, want string) {
+func repairAs(t *testing.T, r *repo.Repo, tx repo.TxID, set repo.RowChange, want string, transactions uint64) {
 	t.Helper()
 	before := len(stillOpen(t, r))
 	done, err := r.Repair(t.Context(), repo.RepairRequest{Transaction: tx.String(), Set: []repo.RowChange{set}})
@@ -105,7 +110,7 @@ func repairAs(t *testing.T, r *repo.Repo, tx repo.TxID, set repo.RowChange, want
 	if got := strings.Join(rows, ", "); got != want {
 		t.Errorf("the rows are %q, want %q", got, want)
 	}
-	if len(stillOpen(t, r)) != 0 || done.Original != tx || done.Author.Name != "bob" || done.Transactions != 1 {
+	if len(stillOpen(t, r)) != 0 || done.Original != tx || done.Author.Name != "bob" || done.Transactions != transactions {
 		t.Errorf("repaired %+v", done)
 	}
 	repotest.Verify(t, r)
@@ -129,48 +134,60 @@ func stillOpen(t testing.TB, r *repo.Repo) []repo.Exclusion {
 
 // TestRepairIsSignedByTheRepairer, whoever that is, and keeps what is pending.
 func TestRepairIsSignedByTheRepairer(t *testing.T) {
+	const put = `{"op":"put","table":"t","key":"a","fields":{"n":2}`
 	for _, who := range []string{"ada", "bob"} {
-		t.Run(who, func(t *testing.T) {
-			ctx := t.Context()
-			r, tx := excludedFrom(t, `{"op":"put","table":"t","key":"a","fields":{"n":1}}`,
-				`{"op":"put","table":"t","key":"a","fields":{"n":2}}`, `{"op":"put","table":"t","key":"a","fields":{"n":9}}`)
-			repotest.Apply(t, r, `{"op":"put","table":"t","key":"z","fields":{"n":1}}`)
-			opts := repotest.Options(t, "bob")
-			opts.Identity = who
-			r, err := r.As(ctx, opts)
-			if err != nil {
-				t.Fatal(err)
-			}
-			done, err := r.Repair(ctx, repo.RepairRequest{Transaction: tx.String(), Set: []repo.RowChange{setting("a", "n", 5)}, Message: "As agreed\n"})
-			if err != nil {
-				t.Fatal(err)
-			}
-			if st, err := r.Status(ctx); err != nil || st.Pending != 1 || st.Head != done.Block {
-				t.Errorf("status %+v, %v", st, err)
-			}
-			b, err := r.Show(ctx, "")
-			if err != nil || b.ID != done.Block || b.Orders[0].Kind != object.OrderDrop || b.Orders[0].Signer.Name != "ada" {
-				t.Fatalf("the block is %+v, %v", b, err)
-			}
-			made := b.Batches[len(b.Batches)-1]
-			if want := "As agreed\n\nIn place of " + tx.Batch.String() + ".0 of bob"; made.Author.Name != who || made.Message != want {
-				t.Errorf("the batch is %+v, want the message %q", made, want)
-			}
-			s, err := r.Why(ctx, tx.String())
-			if err != nil {
-				t.Fatal(err)
-			}
-			for _, f := range s.Fates {
-				if f.Branch == "master" && (f.Verdict != object.VerdictDropped || f.Conflict == nil || f.Conflict.Cells[0].Ours.By == nil) {
-					t.Errorf("on master it is %+v", f)
-				}
-			}
-			repotest.Verify(t, r)
-			// Back to before, with the transaction excluded again and the row pending.
-			if _, err := r.Undo(ctx); err != nil || len(conflicts(t, r)) != 1 {
-				t.Errorf("undone: %v", err)
-			}
-		})
+		t.Run(who+", edition 1", func(t *testing.T) { repairSigned(t, 1, who, put+"}", true) })
+		t.Run(who+", what waits", func(t *testing.T) { repairSigned(t, repo.NewEdition, who, put+`,"exact":true}`, true) })
+		t.Run(who+", a listed value", func(t *testing.T) { repairSigned(t, repo.NewEdition, who, put+"}", false) })
+	}
+}
+
+// repairSigned has somebody repair a transaction. One whose value is listed is not dropped: the repair decides its cell.
+func repairSigned(t *testing.T, edition uint64, who, theirs string, isDropped bool) {
+	ctx := t.Context()
+	r, tx := excludedIn(t, initEdition(t, edition, "bob"), `{"op":"put","table":"t","key":"a","fields":{"n":1}}`,
+		theirs, `{"op":"put","table":"t","key":"a","fields":{"n":9}}`)
+	repotest.Apply(t, r, `{"op":"put","table":"t","key":"z","fields":{"n":1}}`)
+	opts := repotest.Options(t, "bob")
+	opts.Identity = who
+	r, err := r.As(ctx, opts)
+	if err != nil {
+		t.Fatal(err)
+	}
+	done, err := r.Repair(ctx, repo.RepairRequest{Transaction: tx.String(), Set: []repo.RowChange{setting("a", "n", 5)}, Message: "As agreed\n"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if st, err := r.Status(ctx); err != nil || st.Pending != 1 || st.Head != done.Block {
+		t.Errorf("status %+v, %v", st, err)
+	}
+	b, err := r.Show(ctx, "")
+	drops := len(b.Orders) > 0 && b.Orders[0].Kind == object.OrderDrop && b.Orders[0].Signer.Name == "ada"
+	if err != nil || b.ID != done.Block || drops != isDropped || done.Partial == isDropped {
+		t.Fatalf("the block is %+v, %v", b, err)
+	}
+	repotest.WantField(t, r, "a", "n", "5")
+	made := b.Batches[len(b.Batches)-1]
+	if want := "As agreed\n\nIn place of " + tx.Batch.String() + ".0 of bob"; made.Author.Name != who || made.Message != want {
+		t.Errorf("the batch is %+v, want the message %q", made, want)
+	}
+	s, err := r.Why(ctx, tx.String())
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, f := range s.Fates {
+		isOver := f.Verdict == object.VerdictDropped
+		if !isDropped {
+			isOver = f.Settled != nil && f.Settled.Block == done.Block && f.Settled.By.Name == who
+		}
+		if f.Branch == "master" && (!isOver || f.Conflict == nil || f.Conflict.Cells[0].Ours.By == nil) {
+			t.Errorf("on master it is %+v", f)
+		}
+	}
+	repotest.Verify(t, r)
+	// Back to before, with the transaction excluded again and the row pending.
+	if _, err := r.Undo(ctx); err != nil || len(conflicts(t, r)) != 1 || len(stillOpen(t, r)) != 1 {
+		t.Errorf("undone: %v", err)
 	}
 }
 

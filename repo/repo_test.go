@@ -14,9 +14,23 @@ import (
 // initFirst is repotest.New with blocks of edition 0.
 func initFirst(t testing.TB, names ...string) *repo.Repo {
 	t.Helper()
+	return initEdition(t, 0, names...)
+}
+
+// initEdition is repotest.New with blocks of an edition.
+func initEdition(t testing.TB, edition uint64, names ...string) *repo.Repo {
+	t.Helper()
 	opts := repotest.Options(t, names...)
-	opts.Edition = new(uint64)
+	opts.Edition = &edition
 	return repotest.Init(t, faultfs.New(), opts)
+}
+
+// sinceEdition runs a test for an edition and for each later one.
+func sinceEdition(t *testing.T, first uint64, test func(t *testing.T, edition uint64)) {
+	t.Helper()
+	for edition := first; edition <= repo.NewEdition; edition++ {
+		t.Run(fmt.Sprint("edition ", edition), func(t *testing.T) { test(t, edition) })
+	}
 }
 
 func TestMainJob(t *testing.T) {
