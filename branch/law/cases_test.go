@@ -31,6 +31,9 @@ var cases = []struct{ name, story string }{
 		bob: r.v=15; ann: r.w=1; ann < bob; ann ? r.v 15; ann ? r.w 1`},
 	{"1: set and set back is no change", `
 		bob: r.v=17; bob: r.v=10; ann: r.v=22; ann < bob; ann ? r.v 22`},
+	{"1: nor is a row that is made and deleted", `
+		bob: t.v=1 t.w=1; bob: t.n+5; bob: -t; ann: t.v=2 t.n=2; cyd < ann; ann < bob; bob < cyd
+		ann ? t there; ann ? t.v 2; ann ? t.n 2; ann ? t.w none; bob ? t there; bob ? t.v 2; bob ? t.n 2`},
 	{"2: equal values are one", `
 		bob: r.v=15; ann: r.v=15; ann < bob; ann ? r.v 15`},
 	{"2: a listed value is replaced by its author", `
@@ -189,7 +192,9 @@ func (s *story) has(b *block, what string) string {
 	var values []string
 	for _, a := range b.rows[row].Cell(field) {
 		v := map[bool]string{false: "gone", true: "there"}[a.Value != nil]
-		if field != law.Existence {
+		if field != law.Existence && a.Value == nil {
+			v = "none"
+		} else if field != law.Existence {
 			v = string(value.AppendJSON(nil, a.Value))
 		}
 		if !slices.Contains(values, v) {

@@ -164,6 +164,7 @@ type rowMerge struct {
 	key   string
 	sides [2]Block // ours and theirs
 	owned [2]*actList
+	void  map[Tx]bool // that have come to nothing on this row, and are in no list
 	// What has been asked of the History. These are few, and a look at each costs less than a map.
 	rows  []*indexedRow
 	lists []*actList
@@ -207,7 +208,11 @@ func (r *rowMerge) between(in, notIn Block) *actList {
 			return l
 		}
 	}
-	l := listOf(r.Only(in, notIn, r.key))
+	acts := r.Only(in, notIn, r.key)
+	if r.void != nil {
+		acts = only(acts, func(a *Act) bool { return !r.void[a.Tx] })
+	}
+	l := listOf(acts)
 	l.in, l.notIn, r.lists = in, notIn, append(r.lists, l)
 	return l
 }
@@ -238,6 +243,7 @@ func (r *rowMerge) own(side int) *actList {
 // run merges whether the row is there and, unless all agree that it is not, its fields.
 func (r *rowMerge) run() *Merged {
 	out := &Merged{Cells: map[string]Cell{}, Ours: r.at(r.Ours).Row, Theirs: r.at(r.Theirs).Row, merge: r}
+	r.findVoid()
 	own := [2]*actList{r.own(0), r.own(1)}
 
 	if len(own[0].all)+len(own[1].all)+len(out.Ours.Open)+len(out.Theirs.Open) == 0 && slices.Equal(out.Ours.Fields, out.Theirs.Fields) {
@@ -275,6 +281,31 @@ func (r *rowMerge) run() *Merged {
 		out.Fields = append(object.AppendText(out.Fields, f.Name), f.Enc...)
 	}
 	return out
+}
+
+// findVoid looks for a side that has made the row and deleted it again, unknown to the other one. That is no
+// change, by rule 1: the row which the other one has made under the same key gets nothing of it.
+func (r *rowMerge) findVoid() {
+	for side, here := range r.sides {
+		acts, there := r.own(side).all, r.sides[1-side]
+		if len(acts) == 0 || !acts[0].Makes || r.at(here).Fields != nil || r.at(there).Fields == nil {
+			continue
+		}
+		if others := r.own(1 - side).all; len(others) > 0 && !others[0].Makes || r.at(there).Open[Existence] != nil {
+			continue // it has kept an older row
+		}
+		bases := r.Bases(r.Ours, r.Theirs)
+		isTangled := func(a *Act) bool { return r.isTangled(a, side) }
+		if len(bases) != 1 || r.at(bases[0]).Fields != nil || slices.ContainsFunc(acts, isTangled) {
+			continue
+		}
+		if len(r.between(here, bases[0]).all) == len(acts) && len(r.between(bases[0], here).all) == 0 {
+			r.void, r.owned, r.lists = map[Tx]bool{}, [2]*actList{}, nil
+			for _, a := range acts {
+				r.void[a.Tx] = true
+			}
+		}
+	}
 }
 
 // isTangled says whether an act that a side has alone keeps the sides' values from being compared: the merge

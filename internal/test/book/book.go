@@ -53,6 +53,7 @@ type entry struct {
 	Act
 	tx    int
 	seen  set  // what its author had
+	makes bool // the row was deleted for all that its author knew
 	whole bool // its transaction belongs together
 }
 
@@ -130,6 +131,9 @@ func (b book) judge(in set, row, field int) (v verdict) {
 	if field == Existence {
 		return b.judgeRow(in, row)
 	}
+	if b.isMadeInVain(in, row) {
+		return verdict{isLoose: true}
+	}
 	writes := append([]int{start}, b.on(in, row, field, Put, Choose)...)
 	worth := map[int]int{}
 	for _, w := range writes {
@@ -159,6 +163,23 @@ func (b book) judge(in set, row, field int) (v verdict) {
 		return verdict{must: chosen, may: v.may, isLoose: true}
 	}
 	return v
+}
+
+// isMadeInVain says whether two have made a deleted row anew, and one has deleted his again without knowing of
+// the other. Whether anything is left of his depends on who has merged it meanwhile.
+func (b book) isMadeInVain(in set, row int) bool {
+	deletions := b.on(in, row, Existence, Delete)
+	if len(deletions) < 2 {
+		return false
+	}
+	made := b.find(in, func(e *entry) bool { return e.Row == row && e.makes })
+	for _, d := range deletions {
+		isApart := func(x int) bool { return !b.saw(d, x) && !b.saw(x, d) }
+		if slices.ContainsFunc(made, func(x int) bool { return b.saw(d, x) }) && slices.ContainsFunc(made, isApart) {
+			return true
+		}
+	}
+	return false
 }
 
 // judgeRow returns the verdict on whether a row is there. Every act but a deletion says that it is, and that

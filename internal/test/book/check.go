@@ -48,7 +48,7 @@ type judged struct {
 // judge is book.judge, which it asks once for each cell and entries.
 func (h *history) judge(has set, row, field int) verdict {
 	for n := range h.book {
-		if e := &h.book[n]; e.Row != row || field != Existence && e.Field != field {
+		if e := &h.book[n]; e.Row != row || field != Existence && e.Field != field && e.Kind != Delete {
 			has &^= 1 << n
 		}
 	}
@@ -143,7 +143,7 @@ func (h *history) checkWhole(b *branch) *fault {
 		got := b.Cell(e.Row, e.Field)[0]
 		is := got == h.book.worth(n, e.Row, e.Field, b.has)
 		if e.Kind == Add { // it is in every value whose author had not seen it
-			is = slices.ContainsFunc(append([]int{start}, h.book.on(b.has, e.Row, e.Field, Put)...), func(w int) bool {
+			is = slices.ContainsFunc(append([]int{start}, h.book.on(b.has, e.Row, e.Field, Put, Choose)...), func(w int) bool {
 				return !h.book.saw(w, n) && h.book.worth(w, e.Row, e.Field, b.has) == got
 			})
 		}

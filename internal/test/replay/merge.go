@@ -24,6 +24,7 @@ func (p *player) merge(ctx context.Context, i int, ours object.Hash) (object.Has
 	if err != nil {
 		return ours, fmt.Errorf("merge: %w", err)
 	}
+	p.disputed = p.disputed || len(account.Excluded) > 0
 	m := Merge{Commit: i, Account: account, KnownAs: p.history.Merges[i], BasesAgree: true}
 	if facts, known := p.history.Merges[i]; known {
 		var bases []object.Hash

@@ -26,6 +26,8 @@ type player struct {
 	waiting []int              // children of each commit that have not been played
 	found   []map[string]Facts // tables at each commit played, by the repository
 	here    ref.Name           // what is checked out
+	// disputed says that a merge has left something open.
+	disputed bool
 }
 
 // Run replays a history in a new repository that has the keys of its authors (see
@@ -155,10 +157,43 @@ func (p *player) sign(ctx context.Context, c *Commit, steps []table.Spec) (objec
 		if did.Unchanged > 0 {
 			return object.Hash{}, fmt.Errorf("%w: %d of %d transactions would change nothing", ErrDiffers, did.Unchanged, len(steps))
 		}
+		if err := p.trim(ctx, steps); err != nil {
+			return object.Hash{}, err
+		}
 	}
 	made, err := p.repo.Commit(ctx, repo.CommitRequest{Message: c.Message, As: c.Author, Date: c.Date, AllowEmpty: true})
 	p.report.Transactions += made.Transactions
 	return made.Block, err
+}
+
+// trim takes those fields from the rows that some steps have made which have come back with them: a row whose
+// deletion was open has all that it had.
+func (p *player) trim(ctx context.Context, steps []table.Spec) error {
+	for _, s := range steps {
+		if !p.disputed || s.Code != table.Put {
+			continue
+		}
+		if _, err := p.repo.Get(ctx, s.Table, Key(s.Key).String(), "HEAD"); err == nil {
+			continue
+		}
+		now, err := p.repo.Get(ctx, s.Table, Key(s.Key).String(), "")
+		if err != nil {
+			return err
+		}
+		made, back := Row{Fields: s.Fields}, table.Spec{Code: table.Put, Table: s.Table, Key: s.Key}
+		for _, f := range now.Fields {
+			if made.field(f.Name) == nil {
+				back.Unset = append(back.Unset, f.Name)
+			}
+		}
+		if back.Unset == nil {
+			continue
+		}
+		if _, err := p.repo.Apply(ctx, "apply", [][]table.Spec{{back}}); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // check compares the tables at a commit with the history, going on from what the first
