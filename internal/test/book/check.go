@@ -137,7 +137,8 @@ func (h *history) checkWhole(b *branch) *fault {
 		overrules := func(x *entry) bool {
 			return x.Row == e.Row && x.seen.has(n) && (x.Kind == Delete || x.Kind == Choose && x.Field == e.Field && e.Kind == Put)
 		}
-		if b.Cell(e.Row, 0) == nil || h.book.find(b.knows, overrules) != nil || !h.book.counts(n, b.has) {
+		if b.Cell(e.Row, 0) == nil || h.book.find(b.knows, overrules) != nil || !h.book.counts(n, b.has) ||
+			h.book.isMadeInVain(b.has, e.Row) {
 			continue
 		}
 		got := b.Cell(e.Row, e.Field)[0]
