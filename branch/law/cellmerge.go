@@ -85,7 +85,7 @@ func (c *cellMerge) hasReplacedOurs(a Alternative) bool {
 	}
 	before := c.Before(a.By)
 	isUnseen := func(w *Act) bool { return !w.adds() && !c.Saw(a.By, w.Tx) }
-	return c.Call(c.Ours, before) == Tx{} && !slices.ContainsFunc(c.on(c.between(c.Ours, before)), isUnseen)
+	return c.Call(c.Ours, before) == Tx{} && !slices.ContainsFunc(c.withClears(c.between(c.Ours, before)), isUnseen)
 }
 
 // becomes returns what the value that one side shows is in the merged cell, with the other side's additions.
@@ -106,37 +106,63 @@ func (c *cellMerge) becomes(was, merged Cell, other int) []byte {
 	return was.Shown()
 }
 
-// on returns the acts of a list on the cell. Who deletes a row has chosen what its open cells show, and who
-// brings back a hidden row has said nothing about the fields that come back as they were.
+// on returns the acts of a list on the cell. Who brings back a hidden row has said nothing about the fields
+// that come back as they were.
 func (c *cellMerge) on(l *actList) []*Act {
 	acts := l.of(c.field)
 	if c.field == Existence {
 		return acts
 	}
-	var chosen []*Act
+	var implied []*Act
 	for _, a := range l.of(Existence) {
-		if !a.deletes() {
-			continue
-		}
-		isEdited := slices.ContainsFunc(acts, func(b *Act) bool { return b.Place.Block == a.Place.Block && compareActs(b, a) < 0 })
-		if open := c.Open(c.Before(a.Tx), c.key)[c.field]; open != nil && !isEdited {
-			chosen = append(chosen, &Act{Tx: a.Tx, Field: c.field, Value: open.Shown(), Place: a.Place, Chooses: true})
+		if w := c.impliedBy(a, acts); w != nil {
+			implied = append(implied, w)
 		}
 	}
 	acts = only(acts, func(a *Act) bool { return !c.bringsBack(a) })
-	if chosen == nil {
+	if implied == nil {
 		return acts
 	}
-	return inOrder(acts, chosen)
+	return inOrder(acts, implied)
+}
+
+// impliedBy returns what an operation on the whole row writes in the cell without naming it, nil for nothing.
+// Who deletes a row has chosen what its open cells show, and who replaces it, or makes it while it is
+// hidden, has taken away what he leaves out. named are the acts that do name the cell.
+func (c *cellMerge) impliedBy(a *Act, named []*Act) *Act {
+	if !a.deletes() && (a.Chooses || !a.Replaces && !c.unhides(a)) {
+		return nil
+	}
+	isEdited := slices.ContainsFunc(named, func(b *Act) bool { return b.Place.Block == a.Place.Block && compareActs(b, a) < 0 })
+	w := &Act{Tx: a.Tx, Field: c.field, Place: a.Place}
+	if a.deletes() {
+		open := c.Open(c.Before(a.Tx), c.key)[c.field]
+		if open == nil || isEdited {
+			return nil
+		}
+		w.Value, w.Chooses = open.Shown(), true
+		return w
+	}
+	if slices.ContainsFunc(named, func(b *Act) bool { return b.Tx == a.Tx && b.Kind == Write }) {
+		return nil
+	}
+	if saw := c.at(c.Before(a.Tx)).cell(c.field); isEdited || saw.Shown() != nil || saw.IsOpen() && !c.unhides(a) {
+		return w
+	}
+	return nil
 }
 
 // bringsBack says whether an act only restates a field of a hidden row that it makes again.
 func (r *rowMerge) bringsBack(a *Act) bool {
-	if !a.Makes || a.Kind != Write || a.Field == Existence {
+	if a.Kind != Write || a.Field == Existence {
 		return false
 	}
-	before := r.Before(a.Tx)
-	return a.Chooses && a.Replaces || Row{Open: r.Open(before, r.key)}.IsHidden() && value.Equal(r.at(before).cell(a.Field).Shown(), a.Value)
+	return a.Chooses && a.Replaces || r.unhides(a) && value.Equal(r.at(r.Before(a.Tx)).cell(a.Field).Shown(), a.Value)
+}
+
+// unhides says whether the operation of an act makes a row that was hidden.
+func (r *rowMerge) unhides(a *Act) bool {
+	return a.Makes && Row{Open: r.Open(r.Before(a.Tx), r.key)}.IsHidden()
 }
 
 // isChoice says whether an act decided an open cell for one of its values.

@@ -84,7 +84,7 @@ func (c *cellMerge) common() common {
 		since := only(c.on(c.between(c.Ours, b)), func(a *Act) bool { return c.Has(c.Theirs, a.Tx) })
 		cell := c.at(b).cell(c.field).plus(since)
 		isAhead := len(c.on(c.between(b, c.Ours)))+len(c.on(c.between(b, c.Theirs))) > 0
-		if !isAhead && !slices.ContainsFunc(since, func(a *Act) bool { return !a.adds() || c.Lacks(b, a.Tx) }) {
+		if !isAhead && c.isOrigin(b) && !slices.ContainsFunc(since, func(a *Act) bool { return !a.adds() || c.Lacks(b, a.Tx) }) {
 			return common{cell: cell, block: b, isSingle: true}
 		}
 		_, written := c.standing(since)
@@ -94,6 +94,18 @@ func (c *cellMerge) common() common {
 		return common{cell: Cell{{}}, isSingle: true}
 	}
 	return out
+}
+
+// isOrigin says whether the sides' values in the cell can be told from what a block has there. They cannot if
+// it has deleted a row that a side has kept.
+func (c *cellMerge) isOrigin(b Block) bool {
+	if c.field == Existence || c.at(b).Fields != nil {
+		return true
+	}
+	return !slices.ContainsFunc(c.sides[:], func(side Block) bool {
+		acts := c.between(side, b).all
+		return len(acts) > 0 && !acts[0].Makes
+	})
 }
 
 // side returns one side of the cell.

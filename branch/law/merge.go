@@ -346,7 +346,7 @@ func (r *rowMerge) fields(own [2]*actList) []string {
 	for side := range own {
 		add(r.sides[side])
 		for _, a := range own[side].all {
-			if names = append(names, a.Field); a.resets() && r.Left[a.Tx] {
+			if names = append(names, a.Field); a.deletes() || a.resets() && r.Left[a.Tx] {
 				add(r.Before(a.Tx))
 			}
 		}

@@ -208,24 +208,24 @@ func (c *cellMerge) withClears(l *actList) []*Act {
 		return c.on(l)
 	}
 	var cleared []*Act
-	rows := l.of(Existence)
+	rows, named := l.of(Existence), c.on(l)
 	for i, a := range rows {
-		if a.deletes() || !a.resets() || a.Chooses {
+		if a.deletes() || !a.resets() || a.Chooses || c.unhides(a) {
 			continue
 		}
 		var last *Act // on the row, in the same block
 		if i > 0 && rows[i-1].Place.Block == a.Place.Block {
 			last = rows[i-1]
 		}
-		isNamed := slices.ContainsFunc(l.of(c.field), func(w *Act) bool { return w.Tx == a.Tx && w.Kind == Write })
+		isNamed := slices.ContainsFunc(slices.Concat(named, l.of(c.field)), func(w *Act) bool { return w.Tx == a.Tx && w.Kind == Write })
 		if !isNamed && (a.Replaces || last != nil && last.deletes() || last == nil && c.at(c.Before(a.Tx)).Shown() == nil) {
 			cleared = append(cleared, &Act{Tx: a.Tx, Field: c.field, Kind: clears, Place: a.Place})
 		}
 	}
 	if cleared == nil {
-		return c.on(l)
+		return named
 	}
-	return inOrder(c.on(l), cleared)
+	return inOrder(named, cleared)
 }
 
 // start returns a block from which the cell can be made, and whether its value counts: a side, or one

@@ -1,6 +1,7 @@
 package law
 
 import (
+	"maps"
 	"slices"
 
 	"aergo/contract/value"
@@ -183,6 +184,14 @@ func (r *Merged) inTheWay(a *Act) (field string, is bool) {
 		return Existence, counts() && !slices.ContainsFunc(r.Cells[Existence], isErased)
 	case a.Exact && (a.Field != Existence || a.deletes()) && counts() && !r.isAsOnSource(a):
 		return a.Field, true
+	case a.Field == Existence && a.Replaces: // it has written the fields that it leaves out
+		isListed := func(x Alternative) bool { return x.By == a.Tx && x.Value == nil }
+		for _, field := range slices.Sorted(maps.Keys(r.Open)) {
+			if slices.ContainsFunc(r.Open[field].Listed(), isListed) {
+				return field, true
+			}
+		}
+		return "", false
 	case at < 0 || a.Field == Existence && !a.deletes():
 		return "", false
 	case !value.Equal(cell[at].Value, cell.Shown()):

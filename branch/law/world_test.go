@@ -145,6 +145,7 @@ type op struct {
 	row                   string
 	fields                []contract.FieldEffect
 	keeps, exact, chooses bool
+	replaces              bool
 }
 
 func (w *world) Do(on *book.View, _ int, acts []book.Act) *book.View {
@@ -153,7 +154,13 @@ func (w *world) Do(on *book.View, _ int, acts []book.Act) *book.View {
 		if len(ops) == 0 || ops[len(ops)-1].row != rowNames[a.Row] {
 			ops = append(ops, op{row: rowNames[a.Row], keeps: a.Kind == book.Keep})
 		}
-		if o := &ops[len(ops)-1]; a.Field != book.Existence {
+		o := &ops[len(ops)-1]
+		switch isWhole := len(acts) == book.Fields; {
+		case isWhole && a.Value == book.Absent:
+			o.replaces = true
+		case a.Value == book.Absent && a.Field != book.Existence:
+			o.fields = append(o.fields, contract.FieldEffect{Name: fieldNames[a.Field], Kind: contract.FieldUnset})
+		case a.Field != book.Existence:
 			f := contract.FieldEffect{Name: fieldNames[a.Field], Value: value.AppendInt(nil, int64(a.Value))}
 			if a.Kind == book.Add {
 				f.Kind = contract.FieldIncr
@@ -176,9 +183,12 @@ func (w *world) commit(parent *block, ops ...op) *block {
 	}
 	for _, o := range ops {
 		was := b.rows[o.row]
+		like.Replaces = o.replaces
 		if like.Makes, like.Exact, like.Chooses = was.Shown() == nil || o.chooses, o.exact, o.chooses; was.IsHidden() && o.keeps {
 			for _, name := range fieldNames {
-				o.fields = append(o.fields, contract.FieldEffect{Name: name, Value: was.Cell(name).Shown()})
+				if v := was.Cell(name).Shown(); v != nil {
+					o.fields = append(o.fields, contract.FieldEffect{Name: name, Value: v})
+				}
 			}
 		}
 		slices.SortFunc(o.fields, func(a, b contract.FieldEffect) int { return int(a.Name[0]) - int(b.Name[0]) })
@@ -198,7 +208,12 @@ func (w *world) commit(parent *block, ops ...op) *block {
 			kinds := map[contract.FieldEffectKind]law.Kind{contract.FieldIncr: law.Add, contract.FieldAdd: law.Append, contract.FieldRemove: law.Remove}
 			add(f.Name, kinds[f.Kind], f.Value)
 		}
-		b.edit(o.row, &contract.Effect{Ensure: true, Fields: o.fields})
+		e := &contract.Effect{Ensure: true, Fields: o.fields}
+		if o.replaces {
+			row, _, _ := roweffect.Apply(nil, nil, false, e)
+			e = &contract.Effect{Kind: contract.EffectPut, Row: row}
+		}
+		b.edit(o.row, e)
 	}
 	return b
 }
@@ -321,7 +336,9 @@ func (w *world) decide(on *block, tx int, do bool) *block {
 		choice := op{row: name, keeps: row.Shown() != nil, chooses: true}
 		for _, field := range row.Insisted {
 			if field != law.Existence && choice.keeps {
-				choice.fields = append(choice.fields, contract.FieldEffect{Name: field, Value: row.Cell(field).Shown()})
+				e := contract.Effect{Fields: choice.fields}
+				roweffect.AddField(&e, field, row.Cell(field).Shown())
+				choice.fields = e.Fields
 			}
 		}
 		if row.Insisted != nil && (choice.keeps || row.Insisted[0] == law.Existence) {

@@ -81,10 +81,13 @@ func (p *product) Start() *book.View {
 func (p *product) Do(on *book.View, tx int, acts []book.Act) *book.View {
 	var ops []string
 	for len(acts) > 0 {
-		first := acts[0]
+		first, isWhole := acts[0], len(acts) == book.Fields
 		var fields []string
+		var unset string
 		for ; len(acts) > 0 && acts[0].Row == first.Row; acts = acts[1:] {
-			if acts[0].Field != book.Existence {
+			if acts[0].Field != book.Existence && acts[0].Value == book.Absent {
+				unset = fmt.Sprintf(`,"unset":[%q]`, fieldNames[acts[0].Field])
+			} else if acts[0].Field != book.Existence {
 				fields = append(fields, fmt.Sprintf("%q:%d", fieldNames[acts[0].Field], acts[0].Value))
 			}
 		}
@@ -95,6 +98,11 @@ func (p *product) Do(on *book.View, tx int, acts []book.Act) *book.View {
 		case book.Add:
 			op = strings.Replace(op, "put", "incr", 1)
 		default:
+		}
+		if !isWhole {
+			op += unset
+		} else if unset != "" {
+			op = strings.Replace(op, "put", "replace", 1)
 		}
 		ops = append(ops, fmt.Sprintf(`{%s,"table":"t","key":%q}`, op, rowNames[first.Row]))
 	}

@@ -59,9 +59,9 @@ func (p *planner) explain(t *trial, in *incoming) {
 	}
 	for _, op := range in.ops {
 		merged := p.merge.Row(string(op.Key))
-		fields := op.Names()
-		if op.Code.IsWholeRow() {
-			fields = slices.Sorted(maps.Keys(merged.Open))
+		fields := slices.Sorted(maps.Keys(merged.Open)) // who makes a row anew has written those, too, that he does not name
+		if !op.Code.IsWholeRow() {
+			fields = slices.Concat(op.Names(), fields)
 		}
 		for _, field := range append([]string{law.Existence}, fields...) {
 			isListed := slices.ContainsFunc(merged.Open[field].Listed(), func(a law.Alternative) bool { return a.By == in.Tx })

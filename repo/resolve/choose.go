@@ -208,7 +208,7 @@ func checkAgree(ctx context.Context, l *branch.Ledger, head branch.Block, choice
 		if is && !c.cell.Same(c.Option, other.Option) && !(c.Waits && other.Waits) {
 			return several(ctx, l, head, c.cell)
 		}
-		if other, is = deleted[c.cell.Row]; is && other.cell != c.cell {
+		if other, is = deleted[c.cell.Row]; is && other.cell != c.cell && other.Tx != c.Tx { // who deletes a row chooses, too
 			return several(ctx, l, head, other.cell, c.cell)
 		}
 	}

@@ -20,6 +20,8 @@ const (
 	Existence = -1
 
 	Gone, There = 0, 1
+	// Absent is the value of a field that a row does not have.
+	Absent = 0
 )
 
 // First returns what a field has when a history begins.

@@ -12,8 +12,9 @@ import (
 type Subject interface {
 	// Start returns a branch on which every row is there, and each field has its First value.
 	Start() *View
-	// Do commits a transaction, which belongs together if it has several operations. To put several fields of
-	// a deleted row is one operation. Transactions are numbered from 1.
+	// Do commits a transaction, which belongs together if it has several operations. To put all fields of
+	// a row is one operation, which makes the row or, if the last is Absent, replaces it.
+	// Transactions are numbered from 1.
 	Do(on *View, tx int, acts []Act) *View
 	Merge(ours, theirs *View) *View
 	// Decide does a transaction that waits, or gives it up.
@@ -124,8 +125,8 @@ type history struct {
 	book    book
 	heads   []*branch // by person
 	txs     int
-	givenUp map[int]bool // by anybody
-	choices map[int]bool // that choose whether a row is there
+	givenUp map[int]bool    // by anybody
+	choices map[int]bool    // that choose whether a row is there
 	told    []func() string // the steps, in words
 	judged  map[judged]verdict
 }
@@ -159,7 +160,7 @@ func (h *history) take(s step) *fault {
 		return h.decide(s.person, b.Waiting[0], s.value%2 == 0)
 	case cell == nil:
 		if s.what < 46 { // the row is made anew
-			h.do(s.person, false, Act{Put, s.row, 0, s.value}, Act{Put, s.row, 1, s.value}, Act{Put, s.row, 2, s.value})
+			h.do(s.person, false, wholeRow(s, s.value)...)
 		}
 	case s.what < 46:
 		h.do(s.person, false, Act{Delete, s.row, Existence, 0})
@@ -167,12 +168,21 @@ func (h *history) take(s step) *fault {
 		h.do(s.person, false, Act{Keep, s.row, Existence, 0})
 	case s.what < 65 && len(cell) > 1:
 		h.do(s.person, false, Act{Choose, s.row, s.field, slices.Sorted(slices.Values(cell))[s.value%len(cell)]})
+	case s.what == 80 || s.what == 81:
+		if b.Cell(s.row, Fields-1)[0] != Absent {
+			h.do(s.person, false, wholeRow(s, Absent)...)
+		}
 	case s.what < 80 && s.field == Number:
 		h.do(s.person, false, Act{Add, s.row, Number, 1000 * s.value})
 	case len(cell) > 1 || cell[0] != s.value:
 		h.do(s.person, false, Act{Put, s.row, s.field, s.value})
 	}
 	return h.checkValues(h.heads[s.person])
+}
+
+// wholeRow returns the acts that write all fields of a row.
+func wholeRow(s step, last int) []Act {
+	return []Act{{Put, s.row, 0, s.value}, {Put, s.row, 1, s.value}, {Put, s.row, 2, last}}
 }
 
 // group returns the operations of a transaction on both rows: a move, a transfer, a payment with a note, or
