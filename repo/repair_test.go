@@ -228,23 +228,33 @@ func TestRepairRefuses(t *testing.T) {
 
 // TestDropIsExplainedWhereItIsMerged merges a repair into a branch that never excluded the original.
 func TestDropIsExplainedWhereItIsMerged(t *testing.T) {
+	const put = `{"op":"put","table":"t","key":"a","fields":{"n":2}`
+	t.Run("edition 1", func(t *testing.T) { mergeRepair(t, 1, put+"}", object.VerdictDropped) })
+	t.Run("what waits", func(t *testing.T) { mergeRepair(t, repo.NewEdition, put+`,"exact":true}`, object.VerdictDropped) })
+	t.Run("a listed value", func(t *testing.T) { mergeRepair(t, repo.NewEdition, put+"}", object.VerdictExcluded) })
+}
+
+func mergeRepair(t *testing.T, edition uint64, theirs string, want object.Verdict) {
 	ctx := t.Context()
-	r, tx := excludedFrom(t, `{"op":"put","table":"t","key":"a","fields":{"n":1}}`,
-		`{"op":"put","table":"t","key":"a","fields":{"n":2}}`, `{"op":"put","table":"t","key":"a","fields":{"n":9}}`)
+	r, tx := excludedIn(t, initEdition(t, edition, "bob"), `{"op":"put","table":"t","key":"a","fields":{"n":1}}`,
+		theirs, `{"op":"put","table":"t","key":"a","fields":{"n":9}}`)
 	if _, err := r.Repair(ctx, repo.RepairRequest{Transaction: tx.String(), Set: []repo.RowChange{setting("a", "n", 5)}}); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := r.CreateBranch(ctx, "copy", "master~3"); err != nil {
 		t.Fatal(err)
 	}
-	if m, err := r.Merge(ctx, repo.MergeRequest{Source: "master", Into: "copy", Mode: object.ModeOurs}); err != nil || m.Dropped != 1 {
+	m, err := r.Merge(ctx, repo.MergeRequest{Source: "master", Into: "copy", Mode: object.ModeOurs})
+	if err != nil || m.Dropped+m.Inherited != 1 || (m.Dropped == 1) != (want == object.VerdictDropped) || m.Open != 0 {
 		t.Fatalf("merged %+v, %v", m, err)
 	}
+	repotest.Checkout(t, r, "copy")
+	repotest.WantField(t, r, "a", "n", "5")
 	s, err := r.Why(ctx, tx.String())
 	if err != nil {
 		t.Fatal(err)
 	}
-	if f := s.Fates[0]; f.Branch != "copy" || f.Verdict != object.VerdictDropped || f.Order.Kind != object.OrderMerge || f.Conflict == nil {
+	if f := s.Fates[0]; f.Branch != "copy" || f.Verdict != want || f.Order.Kind != object.OrderMerge || f.Conflict == nil {
 		t.Errorf("on copy it is %+v", f)
 	}
 }
