@@ -27,6 +27,7 @@ func TestHistories(t *testing.T) {
 // play plays so many histories, of which one in rare may have a question too many.
 func play(t *testing.T, opts book.Options, calls bool, count, rare int) {
 	t.Parallel()
+	opts.MayDiffer = calls && opts.Back // by acts, a value that is set back has changed
 	first, merges, asking, faults := random.Seed(t), 0, 0, 0
 	for seed := first; seed < first+uint64(count) && faults < *shown; seed++ {
 		opts.Mirrored, opts.Strict = seed%8 == 0, *strict

@@ -184,6 +184,9 @@ func (c *cellMerge) isShared(in, other Block, v []byte) bool {
 		}
 	}
 	return slices.ContainsFunc(bases, func(b Block) bool {
+		if waiting := c.between(b, in).of(c.field); len(waiting) > 0 {
+			b = c.Before(waiting[0].Tx)
+		}
 		since := c.on(c.between(in, b))
 		_, written := c.standing(since)
 		return written.Has(v) || len(written) == 0 && c.at(b).cell(c.field).plus(since).Has(v)

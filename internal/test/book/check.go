@@ -100,7 +100,8 @@ func (h *history) checkSides(merged, ours, theirs *branch) *fault {
 		for _, side := range []*branch{ours, theirs} {
 			had := side.Cell(row, field)
 			if had != nil && !h.book.touches(merged.has^side.has, row, field) && !sameValues(needed(got), needed(had)) {
-				return faultAt("undone", row, field, "one side alone has had a hand in it and has %v, the merge %v", had, got)
+				f := faultAt("undone", row, field, "one side alone has had a hand in it and has %v, the merge %v", had, got)
+				return h.unlessAsked(len(got) > 1 && hasAll(got, had), f)
 			}
 		}
 		return nil
@@ -169,7 +170,7 @@ func (h *history) checkSame(kind string, a, b *branch) *fault {
 	return eachCell(a, func(row, field int) *fault {
 		x, y := a.Cell(row, field), b.Cell(row, field)
 		if y != nil && !sameValues(x, y) && !h.book.touches(waits, row, field) {
-			return h.unlessAsked(hasAll(x, y) || hasAll(y, x), faultAt(kind, row, field, "one has %v, the other %v", x, y))
+			return h.unlessAsked(hasAll(x, y) || hasAll(y, x) || h.MayDiffer, faultAt(kind, row, field, "one has %v, the other %v", x, y))
 		}
 		return nil
 	})

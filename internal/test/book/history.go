@@ -64,6 +64,8 @@ type Options struct {
 	Groups   bool // some transactions have several operations, and people decide about those that wait
 	Mirrored bool // each merge is made the other way round, too, and has to come to the same
 	Strict   bool // a question too many is a fault
+	// MayDiffer counts it as a question too many if branches with the same acts have other values, each by the book.
+	MayDiffer bool
 }
 
 // Result is what a history has come to.
