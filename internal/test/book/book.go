@@ -154,7 +154,9 @@ func (b book) judge(in set, row, field int) (v verdict) {
 			sawEqual := slices.ContainsFunc(writes, func(y int) bool { return b.saw(x, y) && worth[y] == worth[w] })
 			return !sawEqual || worth[x] == worth[w] || b.saw(w, x)
 		})
+		isSetBack := func(e *entry) bool { return e.Row == row && e.makes && !e.seen.has(w) }
 		switch {
+		case worth[w] == Absent && b.find(in&^b[w].seen, isSetBack) != nil: // to what another's new row had before
 		case !isChoice && len(rivals) == 0:
 			v.must = append(v.must, worth[w])
 		case isChoice && !slices.ContainsFunc(rivals, func(x int) bool { return b[x].Kind == Put }):
