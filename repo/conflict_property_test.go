@@ -76,7 +76,7 @@ func compareRandomConflicts(t *testing.T, edition uint64) {
 			t.Fatalf("%d conflicts, %d excluded: %+v", len(told), len(m.Excluded), told)
 		}
 		if !m.UpToDate {
-			compared += compareConflicts(t, r, m.Block, told)
+			compared += compareConflicts(t, r, edition, m.Block, told)
 		}
 	}
 	if t.Logf("%d conflicts", compared); compared == 0 {
@@ -102,7 +102,7 @@ func cameBack(t *testing.T, r *repo.Repo, target object.Hash, c repo.Conflict) b
 }
 
 // compareConflicts compares conflicts with the exclusions that a block committed.
-func compareConflicts(t *testing.T, r *repo.Repo, block object.Hash, told map[repo.TxID]repo.Conflict) int {
+func compareConflicts(t *testing.T, r *repo.Repo, edition uint64, block object.Hash, told map[repo.TxID]repo.Conflict) int {
 	t.Helper()
 	b, err := repotest.Chain(r).Block(t.Context(), block)
 	if err != nil {
@@ -129,6 +129,13 @@ func compareConflicts(t *testing.T, r *repo.Repo, block object.Hash, told map[re
 				return o.Table == first.Table && slices.Equal(o.Key, first.Key)
 			})
 			if v := first.Ours; x.Field != "" && !own {
+				if edition > 1 && !c.IsListed {
+					// What waits is set against the target as it was. The block names what the merge shows.
+					if was := versionAt(t, r, b.Parent, first); !bytes.Equal(foundHash(v), foundHash(was)) {
+						t.Errorf("%s.%d: ours is %s, the target had %s", e.Batch.Short(), x.Index, side(v), side(was))
+					}
+					v = versionAt(t, r, block, first)
+				}
 				if got := foundHash(v); !v.Known || !bytes.Equal(got, x.Found) {
 					t.Errorf("%s.%d: ours hashes to %x, the block found %x", e.Batch.Short(), x.Index, got, x.Found)
 				}
@@ -142,6 +149,21 @@ func compareConflicts(t *testing.T, r *repo.Repo, block object.Hash, told map[re
 		}
 	}
 	return n
+}
+
+// versionAt returns what a block has in the field of a cell.
+func versionAt(t *testing.T, r *repo.Repo, block object.Hash, x repo.Cell) repo.Version {
+	t.Helper()
+	row, err := r.Get(t.Context(), x.Table, x.Key[0].String(), block.String())
+	if err != nil && !errors.Is(err, repo.ErrNoRow) {
+		t.Fatal(err)
+	}
+	for _, f := range row.Fields {
+		if f.Name == x.Field {
+			return repo.Version{Known: true, Exists: true, Value: f.Enc}
+		}
+	}
+	return repo.Version{Known: true}
 }
 
 // foundHash is the hash by which a block names what it found in a field.

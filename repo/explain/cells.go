@@ -125,7 +125,9 @@ func (d *disagreement) places(all bool) []Place {
 	found := disagreements(d.ops, func(key []byte) []byte { return d.held[string(key)].row })
 	at := slices.IndexFunc(found, func(p Place) bool { return p.op == first.op && p.Field == first.Field })
 	if at >= 0 {
-		first = found[at] // has the reason of the rule, which an order may have replaced
+		if !d.waits || first.reason != object.ReasonRowGone {
+			first = found[at] // has the reason of the rule, which an order may have replaced
+		}
 		found = slices.Delete(found, at, at+1)
 	}
 	if !all {

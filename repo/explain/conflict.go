@@ -147,7 +147,7 @@ func conflictsOf(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, 
 			d.Block, d.found, d.Partial, d.Exclusion.Decided = block, own.Found, partial, x.Decided
 			d.compared, d.disputes = compares && isCompared(own.Reason), disputed[x.Transaction]
 			if edition >= branch.LawEdition && own.Reason.Conflict() {
-				d.compared = false // it waits: all that is in its way counts
+				d.compared, d.waits = false, true // it waits: all that is in its way counts
 			}
 			d.isOwn = true
 		}
@@ -190,6 +190,7 @@ type disagreement struct {
 	// transaction. disputes are the cells that it has left open.
 	compared bool
 	isOwn    bool // the block has excluded it; otherwise it would be excluded after it
+	waits    bool // by the law, whose reason stands
 	disputes []branch.Dispute
 	held     map[string]*heldRow // rows of the branch before the transaction, by state key
 	seen     map[string]*heldRow // rows that the author saw before the transaction, by state key
