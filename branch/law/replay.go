@@ -258,6 +258,9 @@ func (c *cellMerge) start() (b Block, isKnown bool) {
 	}
 	if isCalled && c.surplus(c.Ours) == nil {
 		for _, b := range c.uncalled() {
+			for c.Lacks(c.Ours, c.Call(b, c.Ours)) { // that call waits
+				b = c.Before(c.Call(b, c.Ours))
+			}
 			if b = c.beforeSurplus(b); knows(b) && c.Call(b, c.Ours) == (Tx{}) {
 				return b, true
 			}

@@ -3,6 +3,7 @@ package table
 import (
 	"strings"
 
+	"aergo/contract/table/roweffect"
 	"aergo/repo/object"
 )
 
@@ -34,4 +35,14 @@ func (rt *Runtime) DroppedColumn(field string, cell []byte) (string, bool) {
 // MergeColumn is the function MergeColumn.
 func (rt *Runtime) MergeColumn(field string, base, ours, theirs []byte) ([]byte, bool) {
 	return MergeColumn(field, base, ours, theirs)
+}
+
+// JoinRows merges two rows that have come from one, as edition 1 does: see roweffect.Join.
+func (rt *Runtime) JoinRows(from, a, b []byte) (row []byte, changed, clashes []string) {
+	return roweffect.Join(from, a, b)
+}
+
+// WithField returns a row with a field as another row has it, nil for none.
+func (rt *Runtime) WithField(row, other []byte, field string) ([]byte, error) {
+	return roweffect.WithField(row, other, field)
 }

@@ -11,6 +11,7 @@ import (
 	"aergo/branch/ancestry"
 	"aergo/branch/dispute"
 	"aergo/branch/runset"
+	"aergo/contract/table/roweffect"
 	"aergo/repo/object"
 	"aergo/repo/state"
 	"aergo/repo/state/key"
@@ -128,7 +129,7 @@ func (c *common) wants(ctx context.Context, cell dispute.Cell, row []byte, head 
 	if err != nil {
 		return nil, err
 	}
-	joined, changed, clashes := joinRows(base[0].Base, row, then[0])
+	joined, changed, clashes := roweffect.Join(base[0].Base, row, then[0])
 	sums, err := c.missingSums(ctx, left, key[0], Compared{Base: base[0].Base, Ours: row, Theirs: then[0]})
 	if err != nil {
 		return nil, err
@@ -361,7 +362,7 @@ func (c *common) join(ctx context.Context, keys [][]byte, out []Compared, rows [
 			if err != nil {
 				return err
 			}
-			row, _, clashes := joinRows(from, out[i].Base, rows[i])
+			row, _, clashes := roweffect.Join(from, out[i].Base, rows[i])
 			out[i].Join(row, clashes)
 		}
 	}
@@ -388,7 +389,7 @@ func (c *common) withFields(ctx context.Context, row, base []byte, first, next b
 			if err != nil {
 				return nil, err
 			}
-			if base, err = withField(base, older[0].Base, cell.Field); err != nil {
+			if base, err = roweffect.WithField(base, older[0].Base, cell.Field); err != nil {
 				return nil, err
 			}
 		}

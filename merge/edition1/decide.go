@@ -54,7 +54,7 @@ func (r *Reconciler) compare(row *mergedRow) {
 	moved := row.isChanged(ours, func(at Apart) bool { return at.Kept })
 	c := &mergedCell{row: row, status: CellKept, moved: moved, writer: -1}
 	switch {
-	case ours != nil && theirs != nil && (!all.Open || sameRow(ours, theirs)):
+	case ours != nil && theirs != nil && (!all.Open || roweffect.Same(ours, theirs)):
 		r.compareFields(row, all)
 		return
 	case ours == nil && theirs == nil:
@@ -83,7 +83,7 @@ func (r *Reconciler) compare(row *mergedRow) {
 // isChanged says whether a side has changed any cell of a row since the common state, or has decided a dispute about it.
 func (row *mergedRow) isChanged(side []byte, decided func(Apart) bool) bool {
 	if len(row.Apart) == 0 {
-		return !sameRow(side, row.Base)
+		return !roweffect.Same(side, row.Base)
 	}
 	rows := [][]byte{side, row.Base}
 	for _, at := range row.Apart {
@@ -92,8 +92,10 @@ func (row *mergedRow) isChanged(side []byte, decided func(Apart) bool) bool {
 		}
 		rows = append(rows, at.Base)
 	}
-	isOther := func(name string) bool { return !value.Equal(cellValue(side, name), cellValue(row.baseOf(name), name)) }
-	return (side == nil) != (row.baseOf("") == nil) || slices.ContainsFunc(fieldNames(rows...), isOther)
+	isOther := func(name string) bool {
+		return !value.Equal(roweffect.Value(side, name), roweffect.Value(row.baseOf(name), name))
+	}
+	return (side == nil) != (row.baseOf("") == nil) || slices.ContainsFunc(roweffect.Names(rows...), isOther)
 }
 
 // isOld says whether the target has left out all that the source has done to a cell. That stays so until
@@ -112,7 +114,7 @@ func (r *Reconciler) isOld(row *mergedRow, field string, left, isNew bool) bool 
 
 // keepOpen leaves in dispute what is so on the source of a row that comes without it.
 func (r *Reconciler) keepOpen(row *mergedRow) {
-	for _, name := range fieldNames(row.Theirs) {
+	for _, name := range roweffect.Names(row.Theirs) {
 		if row.Apart[name].Open {
 			c := &mergedCell{row: row, field: name, status: CellDisputed, reason: object.ReasonFieldChanged, writer: -1}
 			row.cells = append(row.cells, c)
@@ -123,7 +125,7 @@ func (r *Reconciler) keepOpen(row *mergedRow) {
 
 // compareFields decides the fields of a row that both sides have.
 func (r *Reconciler) compareFields(row *mergedRow, all Apart) {
-	for _, name := range fieldNames(all.Base, row.Base, row.Ours, row.Theirs) {
+	for _, name := range roweffect.Names(all.Base, row.Base, row.Ours, row.Theirs) {
 		at, apart := row.Apart[name]
 		if !apart {
 			at = all
@@ -137,7 +139,7 @@ func (r *Reconciler) compareFields(row *mergedRow, all Apart) {
 			at.Decided, at.Kept = false, false
 		}
 		c := &mergedCell{row: row, field: name, writer: -1, decided: at.Decided}
-		c.compare(r.tables, at, cellValue(at.Base, name), cellValue(row.Ours, name), cellValue(row.Theirs, name))
+		c.compare(r.tables, at, roweffect.Value(at.Base, name), roweffect.Value(row.Ours, name), roweffect.Value(row.Theirs, name))
 		r.findWriter(c)
 		switch {
 		case !open && (c.status != CellKept || c.moved):
@@ -155,7 +157,7 @@ func (r *Reconciler) compareFields(row *mergedRow, all Apart) {
 // withoutOpen returns the source's row without the fields that are in dispute there: nil if nothing else is in it.
 func (row *mergedRow) withoutOpen() []byte {
 	e := contract.Effect{Kind: contract.EffectFields}
-	for _, name := range fieldNames(row.Theirs) {
+	for _, name := range roweffect.Names(row.Theirs) {
 		if row.Apart[name].Open {
 			roweffect.AddField(&e, name, nil)
 		}
@@ -228,7 +230,7 @@ func (c *mergedCell) makes(op *operation.Op) bool {
 		return c.row.Theirs == nil && op.Code == operation.Del
 	}
 	i := slices.IndexFunc(op.Fields, func(a operation.Arg) bool { return a.Name == c.field })
-	theirs := cellValue(c.row.Theirs, c.field)
+	theirs := roweffect.Value(c.row.Theirs, c.field)
 	return !op.Code.IsDelta() && (i >= 0 && value.Same(op.Fields[i].Value, theirs) || i < 0 && op.Code.IsWholeRow() && theirs == nil)
 }
 

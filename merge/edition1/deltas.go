@@ -6,6 +6,7 @@ import (
 	"aergo/contract"
 	"aergo/contract/table/fieldeffect"
 	"aergo/contract/table/operation"
+	"aergo/contract/table/roweffect"
 	"aergo/contract/value"
 )
 
@@ -14,7 +15,7 @@ import (
 // arrive. It is so only if it explains the source's value; else that counts as set.
 func (r *Reconciler) findDeltas(c *mergedCell) {
 	set, found, sums := -1, false, false
-	from := cellValue(c.row.baseOf(c.field), c.field)
+	from := roweffect.Value(c.row.baseOf(c.field), c.field)
 	stored, behind := from, 0 // a list, which may have been stored anew, and the operations on it
 	for i, at := range c.row.ops {
 		op := &r.txs[at.tx].ops[at.op]
@@ -28,7 +29,7 @@ func (r *Reconciler) findDeltas(c *mergedCell) {
 				from = op.ValueOf(c.field)
 			}
 			stored, behind = from, i+1
-		case !fieldeffect.AddsTo(op.Code == operation.Incr, cellValue(c.row.Ours, c.field)) && c.moved:
+		case !fieldeffect.AddsTo(op.Code == operation.Incr, roweffect.Value(c.row.Ours, c.field)) && c.moved:
 			return
 		default:
 			found, sums = true, sums || op.Code == operation.Incr
@@ -38,7 +39,7 @@ func (r *Reconciler) findDeltas(c *mergedCell) {
 	// was only added to counts all the same.
 	early, isLeft := opPlace{}, false
 	if sums && set >= 0 && !r.explains(c, from, set+1) {
-		if base := cellValue(c.row.baseOf(c.field), c.field); r.explainsSums(c, base) {
+		if base := roweffect.Value(c.row.baseOf(c.field), c.field); r.explainsSums(c, base) {
 			set, found, from, isLeft = -1, true, base, true // what was set has been left out
 		} else {
 			early = r.unseen(c, from, set)
@@ -59,8 +60,8 @@ func (r *Reconciler) findDeltas(c *mergedCell) {
 		}
 		return
 	}
-	base := cellValue(c.row.baseOf(c.field), c.field)
-	if !sums && bytes.Equal(base, cellValue(c.row.Theirs, c.field)) && !c.row.Joined {
+	base := roweffect.Value(c.row.baseOf(c.field), c.field)
+	if !sums && bytes.Equal(base, roweffect.Value(c.row.Theirs, c.field)) && !c.row.Joined {
 		return // an element that was there, or has been taken out again
 	}
 	if set >= 0 && c.agreed && !value.Same(from, base) {
@@ -71,7 +72,7 @@ func (r *Reconciler) findDeltas(c *mergedCell) {
 	}
 	c.deltas, c.since, c.early = true, since, early
 	switch {
-	case set < 0, value.Same(from, base), fieldeffect.SameSet(from, cellValue(c.row.Ours, c.field)):
+	case set < 0, value.Same(from, base), fieldeffect.SameSet(from, roweffect.Value(c.row.Ours, c.field)):
 		c.status, c.agreed, c.value = CellTaken, false, nil
 		c.writer = -1
 	default:
@@ -86,7 +87,7 @@ func (r *Reconciler) findDeltas(c *mergedCell) {
 // counts, too. It is so only where it explains the source's value.
 func (r *Reconciler) unseen(c *mergedCell, from []byte, set int) opPlace {
 	now, ok := r.made(c, from, c.row.ops[set+1:])
-	theirs := cellValue(c.row.Theirs, c.field)
+	theirs := roweffect.Value(c.row.Theirs, c.field)
 	for i, at := range c.row.ops[:set] {
 		if !ok || value.Same(now, theirs) {
 			break
@@ -110,7 +111,7 @@ func (r *Reconciler) explainsSums(c *mergedCell, from []byte) bool {
 		}
 	}
 	is, ok := r.made(c, from, sums)
-	return ok && value.Same(is, cellValue(c.row.Theirs, c.field))
+	return ok && value.Same(is, roweffect.Value(c.row.Theirs, c.field))
 }
 
 // storesAnew says whether an operation only stores the list anew that a field had before it.
@@ -129,7 +130,7 @@ func unmoved(now, before []byte) bool { return value.Equal(now, before) || value
 // explains says whether what the source has in a cell is a value with the deltas behind it.
 func (r *Reconciler) explains(c *mergedCell, from []byte, since int) bool {
 	is, ok := r.made(c, from, c.row.ops[since:])
-	theirs := cellValue(c.row.Theirs, c.field)
+	theirs := roweffect.Value(c.row.Theirs, c.field)
 	return ok && (value.Same(is, theirs) || c.moved && fieldeffect.SameSet(is, theirs))
 }
 

@@ -159,7 +159,7 @@ func (r *Reconciler) findsOurs(row *mergedRow) bool {
 func (r *Reconciler) isPlain(row *mergedRow) bool {
 	s := r.said(row)
 	addsUp := s.adds && !s.mends && s.flags&operation.Exact == 0 && row.Ours != nil && row.Base != nil && r.changesSets(row)
-	return s.basis < BasisOther && !r.drops(row) && (addsUp || sameRow(row.Ours, row.Base) && r.findAll(row))
+	return s.basis < BasisOther && !r.drops(row) && (addsUp || roweffect.Same(row.Ours, row.Base) && r.findAll(row))
 }
 
 // changesSets says whether each element that the source's operations put in, or take out, was not there, or was, in the
@@ -168,7 +168,7 @@ func (r *Reconciler) changesSets(row *mergedRow) bool {
 	return !slices.ContainsFunc(row.ops, func(at opPlace) bool {
 		op := &r.txs[at.tx].ops[at.op]
 		return op.Code != operation.Incr && slices.ContainsFunc(op.Fields, func(a operation.Arg) bool {
-			has, known := value.Holds(cellValue(row.Base, a.Name), a.Value)
+			has, known := value.Holds(roweffect.Value(row.Base, a.Name), a.Value)
 			return known && has == (op.Code == operation.Append)
 		})
 	})
@@ -176,7 +176,7 @@ func (r *Reconciler) changesSets(row *mergedRow) bool {
 
 // isAsExpected says the same, given what the source has as well.
 func (r *Reconciler) isAsExpected(row *mergedRow) bool {
-	return sameRow(row.Ours, row.Base) && sameRow(row.expected, row.Theirs) && !r.drops(row) && r.findAll(row)
+	return roweffect.Same(row.Ours, row.Base) && roweffect.Same(row.expected, row.Theirs) && !r.drops(row) && r.findAll(row)
 }
 
 // findAll says whether each operation on a row finds what its author saw, beginning with the target's.

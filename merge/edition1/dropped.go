@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"aergo/contract/table/operation"
+	"aergo/contract/table/roweffect"
 	"aergo/contract/value"
 	"aergo/repo/object"
 	"aergo/repo/state/key"
@@ -37,11 +38,11 @@ func (r *Reconciler) keepEdited(row *mergedRow) error {
 	}
 	for _, c := range row.cells {
 		field, dropped := r.tables.DroppedColumn(c.field, c.value)
-		if c.status != CellTaken || !dropped || r.isDropped(c.field, cellValue(row.Ours, c.field)) {
+		if c.status != CellTaken || !dropped || r.isDropped(c.field, roweffect.Value(row.Ours, c.field)) {
 			continue
 		}
 		err := row.Changes(key.TablePrefix(table), func(before, now []byte) error {
-			if v := cellValue(now, field); v != nil && !value.Equal(cellValue(before, field), v) {
+			if v := roweffect.Value(now, field); v != nil && !value.Equal(roweffect.Value(before, field), v) {
 				return errEdited
 			}
 			return nil

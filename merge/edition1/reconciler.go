@@ -8,9 +8,7 @@ import (
 	"aergo/contract"
 	"aergo/contract/table"
 	"aergo/contract/table/operation"
-	"aergo/contract/table/rowcode"
 	"aergo/contract/table/roweffect"
-	"aergo/contract/value"
 	"aergo/repo/object"
 )
 
@@ -169,9 +167,6 @@ func (r *Reconciler) Keys() [][]byte {
 	return keys
 }
 
-// sameRow says whether two rows are equal; nil is none.
-func sameRow(a, b []byte) bool { return (a == nil) == (b == nil) && bytes.Equal(a, b) }
-
 // addOp adds to an effect what an operation does to a field.
 func addOp(e *contract.Effect, op *operation.Op, arg *operation.Arg) {
 	kind := contract.FieldIncr
@@ -205,74 +200,4 @@ func (r *Reconciler) Status(row int, field string) CellStatus {
 		status = max(status, c.status)
 	}
 	return status
-}
-
-// joinRows merges two rows that have come from one, nil for none, field by field. It names the fields that
-// are the second row's, and those that both have changed differently, which stay the first row's. The empty
-// name says that one of them is none: that they disagree on whether there is a row, whose fields are merged
-// all the same.
-func joinRows(from, a, b []byte) (row []byte, changed, clashes []string) {
-	switch {
-	case sameRow(a, b), sameRow(b, from):
-		return a, nil, nil
-	case (a == nil || b == nil) && sameRow(a, from):
-		return b, []string{""}, nil
-	case a == nil || b == nil:
-		clashes = []string{""}
-	}
-	names := fieldNames(from, a, b)
-	e := contract.Effect{Kind: contract.EffectFields, Ensure: true}
-	for _, name := range names {
-		before, x, y := cellValue(from, name), cellValue(a, name), cellValue(b, name)
-		switch {
-		case value.Equal(x, y), value.Equal(y, before):
-		case value.Equal(x, before):
-			roweffect.AddField(&e, name, y)
-			changed = append(changed, name)
-		default:
-			if merged, ok := value.MergeLists(before, x, y); ok {
-				roweffect.AddField(&e, name, merged)
-				changed = append(changed, name)
-				continue
-			}
-			clashes = append(clashes, name)
-		}
-	}
-	if sameRow(a, from) {
-		return b, changed, clashes
-	}
-	row, _, err := roweffect.Apply(nil, a, a != nil, &e)
-	if err != nil {
-		return a, nil, append(clashes, names...)
-	}
-	return row, changed, clashes
-}
-
-// withField returns a row with a field as another row has it, nil for none.
-func withField(row, other []byte, field string) ([]byte, error) {
-	e := contract.Effect{Kind: contract.EffectFields, Ensure: true}
-	roweffect.AddField(&e, field, cellValue(other, field))
-	out, _, err := roweffect.Apply(nil, row, row != nil, &e)
-	return out, err
-}
-
-// fieldNames returns the names of the fields of rows, ascending.
-func fieldNames(rows ...[]byte) []string {
-	var names []string
-	for _, row := range rows {
-		for name := range rowcode.Fields(row) {
-			names = append(names, string(name))
-		}
-	}
-	slices.Sort(names)
-	return slices.Compact(names)
-}
-
-// cellValue returns a field's value in a row, nil if it is absent.
-func cellValue(row []byte, field string) []byte {
-	v, _ := rowcode.Lookup(row, field)
-	if value.Absent(v) {
-		return nil
-	}
-	return v
 }

@@ -66,7 +66,7 @@ func (r *Reconciler) isLost(row *mergedRow, number int32) bool {
 
 // isMissing says whether the target has not got what a transaction adds to a field, or takes from it.
 func (t *mergedTx) isMissing(c *mergedCell) bool {
-	ours := cellValue(c.row.Ours, c.field)
+	ours := roweffect.Value(c.row.Ours, c.field)
 	return slices.ContainsFunc(t.ops, func(op operation.Op) bool {
 		return op.Code.IsDelta() && bytes.Equal(op.Key, c.row.key) && slices.ContainsFunc(op.Fields, func(a operation.Arg) bool {
 			has, isSet := value.Holds(ours, a.Value)
@@ -83,7 +83,7 @@ func (r *Reconciler) MissingSums(key []byte, row Compared) (fields []string) {
 	at.Compared = row
 	r.compareFields(at, Apart{Base: row.Base})
 	for _, c := range at.cells {
-		if ours := cellValue(row.Ours, c.field); c.deltas && value.Same(ours, cellValue(row.Theirs, c.field)) && fieldeffect.AddsTo(true, ours) {
+		if ours := roweffect.Value(row.Ours, c.field); c.deltas && value.Same(ours, roweffect.Value(row.Theirs, c.field)) && fieldeffect.AddsTo(true, ours) {
 			fields = append(fields, c.field)
 		}
 	}
@@ -156,7 +156,7 @@ func (r *Reconciler) ruling(number int32) *contract.Ruling {
 func (c *mergedCell) appendLeft(dst []contract.Effect) []contract.Effect {
 	theirs := c.row.Theirs
 	if c.field != "" {
-		theirs = cellValue(theirs, c.field)
+		theirs = roweffect.Value(theirs, c.field)
 	}
 	if c.status == CellTaken {
 		theirs = c.value // which may be merged
@@ -191,7 +191,7 @@ func (r *Reconciler) effect(row *mergedRow, number int32, out *contract.Ruling) 
 		from := len(e.Fields)
 		if c.status == CellTaken && c.writer == number {
 			out.Resolved = out.Resolved || c.resolved
-			out.Wide = out.Wide || c.resolved && len(c.value) > len(cellValue(row.Theirs, c.field))
+			out.Wide = out.Wide || c.resolved && len(c.value) > len(roweffect.Value(row.Theirs, c.field))
 			roweffect.AddField(e, c.field, c.value)
 			out.Wide = out.Wide || !r.txs[number].onField(row.key, c.field)
 		}
@@ -242,8 +242,8 @@ func (r *Reconciler) addDeltas(e *contract.Effect, c *mergedCell, number int32) 
 
 // gaveUp says whether the source has taken back later what an operation did to a set.
 func (c *mergedCell) gaveUp(op *operation.Op, arg *operation.Arg) bool {
-	has, known := value.Holds(cellValue(c.row.Theirs, c.field), arg.Value)
-	had, knew := value.Holds(cellValue(c.row.baseOf(c.field), c.field), arg.Value)
+	has, known := value.Holds(roweffect.Value(c.row.Theirs, c.field), arg.Value)
+	had, knew := value.Holds(roweffect.Value(c.row.baseOf(c.field), c.field), arg.Value)
 	isBack := c.since.tx < 0 && !c.row.Joined && knew && has == had
 	return op.Code != operation.Incr && known && (isBack || has != (op.Code == operation.Append))
 }
@@ -254,7 +254,7 @@ func (t *mergedTx) exclusion(c *mergedCell) *object.Exclusion {
 	if c.words != "" {
 		x.Found = []byte(c.words)
 	} else if c.field != "" {
-		x.Found = operation.Found(cellValue(c.row.Ours, c.field))
+		x.Found = operation.Found(roweffect.Value(c.row.Ours, c.field))
 	} else if c.row.Ours != nil {
 		x.Found = rowcode.VersionOf(c.row.Ours)
 	}

@@ -6,6 +6,7 @@ import (
 
 	"aergo/contract/table/fieldeffect"
 	"aergo/contract/table/operation"
+	"aergo/contract/table/roweffect"
 	"aergo/contract/value"
 	"aergo/repo/object"
 )
@@ -61,7 +62,7 @@ func (r *Reconciler) unmake(row *mergedRow, number int32) {
 		}
 	}
 	isGone := func(c *mergedCell) bool {
-		return cellValue(row.Theirs, c.field) == nil && cellValue(row.Ours, c.field) != nil && cellValue(row.baseOf(c.field), c.field) != nil
+		return roweffect.Value(row.Theirs, c.field) == nil && roweffect.Value(row.Ours, c.field) != nil && roweffect.Value(row.baseOf(c.field), c.field) != nil
 	}
 	if row.whole != nil || row.Theirs == nil || row.Ours != nil && !(isAnew && slices.ContainsFunc(row.cells, isGone)) {
 		return
@@ -147,7 +148,7 @@ func (t *mergedTx) empties(c *mergedCell) bool {
 // arrives.
 func (t *mergedTx) isReplaced(c *mergedCell) bool {
 	return slices.ContainsFunc(t.ops, func(op operation.Op) bool {
-		return op.Code == operation.Put && bytes.Equal(op.Key, c.row.key) && op.Writes(c.field) && !fieldeffect.SameSet(op.ValueOf(c.field), cellValue(c.row.Ours, c.field))
+		return op.Code == operation.Put && bytes.Equal(op.Key, c.row.key) && op.Writes(c.field) && !fieldeffect.SameSet(op.ValueOf(c.field), roweffect.Value(c.row.Ours, c.field))
 	})
 }
 
@@ -155,7 +156,7 @@ func (t *mergedTx) isReplaced(c *mergedCell) bool {
 // the target does not have the fields either.
 func (t *mergedTx) isUndone(c *mergedCell) bool {
 	return c.field == "" && c.row.Theirs == nil && !slices.ContainsFunc(t.ops, func(op operation.Op) bool {
-		hasAny := func(a operation.Arg) bool { return cellValue(c.row.Ours, a.Name) != nil }
+		hasAny := func(a operation.Arg) bool { return roweffect.Value(c.row.Ours, a.Name) != nil }
 		return bytes.Equal(op.Key, c.row.key) && (op.Code.IsWholeRow() || op.MakesRow() || slices.ContainsFunc(op.Fields, hasAny))
 	})
 }
@@ -195,7 +196,7 @@ func (t *mergedTx) changes(c *mergedCell) bool {
 	if c.field == "" {
 		return true
 	}
-	base := cellValue(c.row.baseOf(c.field), c.field)
+	base := roweffect.Value(c.row.baseOf(c.field), c.field)
 	return slices.ContainsFunc(t.ops, func(op operation.Op) bool {
 		if !bytes.Equal(op.Key, c.row.key) || !op.Writes(c.field) {
 			return false

@@ -125,7 +125,7 @@ func (l *ledgers) mergeCost(folder string, count int) time.Duration {
 // editionRuns is how often a merge is measured each time.
 const editionRuns = 5
 
-// BenchmarkMergeEditions compares merges by the rules of aergo 0.1 with those of 0.2.
+// BenchmarkMergeEditions compares merges by each edition of the rules.
 func BenchmarkMergeEditions(b *testing.B) {
 	defer debug.SetGCPercent(debug.SetGCPercent(400))
 	n, count := 1_000_000, 10_000
@@ -139,8 +139,8 @@ func BenchmarkMergeEditions(b *testing.B) {
 	for _, when := range []updated{never, before, between} {
 		b.Run(strings.ReplaceAll(string(when), " ", "-"), func(b *testing.B) {
 			l.b = b
-			var folders [2]string
-			var took [2][]time.Duration
+			var folders [branch.Edition + 1]string
+			var took [branch.Edition + 1][]time.Duration
 			for edition := range folders {
 				l.edition = uint64(edition)
 				folders[edition] = l.pullRequest(table, when, n, count)
@@ -156,12 +156,14 @@ func BenchmarkMergeEditions(b *testing.B) {
 			for _, folder := range folders {
 				l.must(os.RemoveAll(folder))
 			}
-			first, now := milliseconds(median(took[0])), milliseconds(median(took[1]))
 			b.ReportMetric(0, "ns/op")
-			b.ReportMetric(first, "edition-0-ms")
-			b.ReportMetric(now, "edition-1-ms")
-			b.ReportMetric(now/first, "ratio")
-			report = append(report, fmt.Sprintf("| %s | %.0f | %.0f | %.2f |", when, first, now, now/first))
+			line := "| " + string(when) + " |"
+			for edition := range took {
+				ms := milliseconds(median(took[edition]))
+				b.ReportMetric(ms, fmt.Sprintf("edition-%d-ms", edition))
+				line += fmt.Sprintf(" %.0f |", ms)
+			}
+			report = append(report, line)
 		})
 	}
 	reportEditions(b, n, count, report)

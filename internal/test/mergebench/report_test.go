@@ -81,12 +81,12 @@ ones have in memory what they read. [commands.md](commands.md) has whole process
 
 // reportEditions writes what BenchmarkMergeEditions has measured on a table of so many rows.
 func reportEditions(b *testing.B, rows, count int, lines []string) {
-	writeSection(b, "By the rules of 0.1, and by those of 0.2", fmt.Sprintf(`Merges of edition 0 look at each transaction by itself. Those of edition 1 compare both sides with what they have in
+	writeSection(b, "By edition", fmt.Sprintf(`Merges of edition 0 look at each transaction by itself. Later ones compare both sides with what they have in
 common. Here two branches of a table of %d rows have each changed %d scattered ones, and nothing is in dispute. One of them
 has been updated from the other one before: never, ten times before all these changes, or ten times between them. Times are
 medians of runs in turns, on repositories just opened, in milliseconds of processor time, user and system.
 
-| updated | edition 0 | edition 1 | ratio |
+| updated | edition 0 | edition 1 | edition 2 |
 |---|--:|--:|--:|
 %s`, rows, count, strings.Join(lines, "\n")))
 }
