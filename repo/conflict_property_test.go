@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
-	"maps"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -60,18 +59,11 @@ func compareRandomConflicts(t *testing.T, edition uint64) {
 		change()
 		repotest.Checkout(t, r, "master")
 		change()
-		ours, err := r.Resolve(t.Context(), "master")
-		if err != nil {
-			t.Fatal(err)
-		}
 		m, err := r.Merge(t.Context(), repo.MergeRequest{Source: "feature"})
 		if err != nil {
 			t.Fatal(err)
 		}
 		told := conflicts(t, r)
-		if edition > 1 {
-			maps.DeleteFunc(told, func(_ repo.TxID, c repo.Conflict) bool { return cameBack(t, r, ours.ID, c) })
-		}
 		if len(told) != len(m.Excluded) {
 			t.Fatalf("%d conflicts, %d excluded: %+v", len(told), len(m.Excluded), told)
 		}
@@ -82,23 +74,6 @@ func compareRandomConflicts(t *testing.T, edition uint64) {
 	if t.Logf("%d conflicts", compared); compared == 0 {
 		t.Error("nothing was compared")
 	}
-}
-
-// cameBack says whether a conflict is about values that the target itself wrote into rows which it has deleted. Such
-// a row comes back with them, and shows the source's. The merge excludes nothing for that.
-func cameBack(t *testing.T, r *repo.Repo, target object.Hash, c repo.Conflict) bool {
-	t.Helper()
-	s, err := r.Why(t.Context(), c.Transaction.String())
-	if err != nil {
-		t.Fatal(err)
-	}
-	if len(s.Fates) != 1 || s.Fates[0].Branch != "master" || !c.IsListed {
-		return false
-	}
-	return !slices.ContainsFunc(c.Cells, func(x repo.Cell) bool {
-		_, err := r.Get(t.Context(), x.Table, x.Key[0].String(), target.String())
-		return !errors.Is(err, repo.ErrNoRow)
-	})
 }
 
 // compareConflicts compares conflicts with the exclusions that a block committed.

@@ -42,6 +42,12 @@ func (c *cellMerge) toShow(cell Cell) [][]byte {
 	if !cell.IsOpen() {
 		return append(ours, theirs...)
 	}
+	// A row that the target has deleted comes back with what it had there.
+	for _, a := range cell {
+		if ours == nil && c.Has(c.Ours, a.By) && !c.Has(c.Theirs, a.By) {
+			ours = append(ours, a.Value)
+		}
+	}
 	// Where the target's own is taken back, it shows what it showed before.
 	if undone := only(c.own[0].of(c.field), func(a *Act) bool { return c.Left[a.Tx] && !a.adds() }); undone != nil {
 		before := c.becomes(c.at(c.Before(undone[0].Tx)).cell(c.field), cell, 1)
@@ -164,6 +170,9 @@ func (r *rowMerge) bringsBack(a *Act) bool {
 func (r *rowMerge) unhides(a *Act) bool {
 	return a.Makes && Row{Open: r.Open(r.Before(a.Tx), r.key)}.IsHidden()
 }
+
+// makesAnew says whether it makes a row of which its author had nothing.
+func (r *rowMerge) makesAnew(a *Act) bool { return a.Makes && !a.Chooses && !r.unhides(a) }
 
 // isChoice says whether an act decided an open cell for one of its values.
 func (r *rowMerge) isChoice(a *Act) bool {

@@ -104,7 +104,7 @@ func (c *cellMerge) isOrigin(b Block) bool {
 	}
 	return !slices.ContainsFunc(c.sides[:], func(side Block) bool {
 		acts := c.between(side, b).all
-		return len(acts) > 0 && !acts[0].Makes
+		return len(acts) > 0 && !c.makesAnew(acts[0])
 	})
 }
 

@@ -288,10 +288,10 @@ func (r *rowMerge) run() *Merged {
 func (r *rowMerge) findVoid() {
 	for side, here := range r.sides {
 		acts, there := r.own(side).all, r.sides[1-side]
-		if len(acts) == 0 || !acts[0].Makes || r.at(here).Fields != nil || r.at(there).Fields == nil {
+		if len(acts) == 0 || r.at(here).Fields != nil || r.at(there).Fields == nil || !r.makesAnew(acts[0]) {
 			continue
 		}
-		if others := r.own(1 - side).all; len(others) > 0 && !others[0].Makes || r.at(there).Open[Existence] != nil {
+		if others := r.own(1 - side).all; len(others) > 0 && !r.makesAnew(others[0]) || r.at(there).Open[Existence] != nil {
 			continue // it has kept an older row
 		}
 		bases := r.Bases(r.Ours, r.Theirs)

@@ -65,7 +65,7 @@ func (p *planner) explain(t *trial, in *incoming) {
 		}
 		for _, field := range append([]string{law.Existence}, fields...) {
 			isListed := slices.ContainsFunc(merged.Open[field].Listed(), func(a law.Alternative) bool { return a.By == in.Tx })
-			if isListed || merged.IsHidden() && op.Code != operation.Del {
+			if isListed { // of the edits of a hidden row the newest stands for all
 				ruling.Exclusion = p.exclusion(in, string(op.Key), field)
 				return
 			}

@@ -28,21 +28,25 @@ type incoming struct {
 
 func (t *incoming) isCall() bool { return t.tx.Kind == object.TransactionCall }
 
-// rowKeys returns the state keys of the rows of a transaction, each once.
+// rowKeys returns the state keys of the rows of a transaction in the order of its operations, each once.
 func (t *incoming) rowKeys() []string {
-	keys := make([]string, len(t.rows))
-	for i, row := range t.rows {
-		keys[i] = row.key
+	keys, seen := make([]string, 0, len(t.rows)), map[*touched]bool{}
+	for _, row := range t.rows {
+		if !seen[row] {
+			keys, seen[row] = append(keys, row.key), true
+		}
 	}
-	slices.Sort(keys)
-	return slices.Compact(keys)
+	return keys
 }
 
 // touched is a row that incoming transactions are on.
 type touched struct {
 	key string
-	now []byte // as the target has it, and then as they leave it while they are plain
+	was []byte // as the target has it
+	now []byte // as they leave it, while they are plain
 	ops int    // of those that have yet to be looked at
+	// isOlder says that one of them was made before the source had all that the sides have in common.
+	isOlder bool
 }
 
 // gather finds the transactions that a merge brings, in the order in which the source's chain has decided them

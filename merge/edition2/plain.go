@@ -27,23 +27,18 @@ import (
 // A row is plain if the transactions that come for it were all made in sight of the one block that the sides
 // have in common, and each finds on the target what its author saw. Then the target has not changed those
 // cells, or has set them back, and to run the transactions is to follow the law. That is one comparison for
-// each cell. All other rows are contested.
+// each cell. Transactions from before the source took in that block do as well, if the target has not changed
+// the row and they lead to the source's. All other rows are contested.
 
 // findContested finds the rows that need the law.
 func (p *planner) findContested() {
 	slices.SortFunc(p.order, func(a, b *touched) int { return strings.Compare(a.key, b.key) })
-	keys := make([][]byte, len(p.order))
-	var memory []byte
-	for i, row := range p.order {
-		memory = append(memory, row.key...)
-		keys[i] = memory[len(memory)-len(row.key):]
-	}
-	rows, err := p.ours.state.GetAll(p.ctx, keys, p.ledger.Workers.Workers())
-	if p.fail(err) {
+	rows := p.rowsAt(p.ours, p.order)
+	if p.err != nil {
 		return
 	}
 	for i, row := range p.order {
-		if row.now = rows[i]; p.book.Row(row.key).Open != nil {
+		if row.was, row.now = rows[i], rows[i]; p.book.Row(row.key).Open != nil {
 			p.contested[row.key] = true
 		}
 	}
@@ -51,23 +46,52 @@ func (p *planner) findContested() {
 	inSight := p.inSight()
 	for i := range p.txs {
 		t := &p.txs[i]
-		isPlain := inSight[t.span.Batch.Mark.Block] && t.span.Verdict == object.VerdictApplied && !t.isOut && !p.Lacks(p.ours.ID, t.Tx)
+		isPlain := len(p.common) == 1 && t.span.Verdict == object.VerdictApplied && !t.isOut && !p.Lacks(p.ours.ID, t.Tx)
 		p.ledger.Runtime.Operations(t.tx, t.dict, func(ops []operation.Op) {
 			for j := range ops {
-				if row := t.rows[j]; !p.contested[row.key] && !(isPlain && row.takes(&ops[j])) {
+				row := t.rows[j]
+				if row.isOlder = row.isOlder || !inSight[t.span.Batch.Mark.Block]; !p.contested[row.key] && !(isPlain && row.takes(&ops[j])) {
 					p.contested[row.key] = true
 				}
 			}
 		})
 	}
+	p.findOutdated()
 	p.findRecorded()
 	p.findUnaccounted()
+}
+
+// rowsAt reads some rows of a block in one pass. They ascend.
+func (p *planner) rowsAt(b *blockView, rows []*touched) [][]byte {
+	keys := make([][]byte, len(rows))
+	var memory []byte
+	for i, row := range rows {
+		memory = append(memory, row.key...)
+		keys[i] = memory[len(memory)-len(row.key):]
+	}
+	values, err := b.state.GetAll(p.ctx, keys, p.ledger.Workers.Workers())
+	p.fail(err)
+	return values
+}
+
+// findOutdated adds the rows with older transactions that the target has changed, or the source's merges have.
+func (p *planner) findOutdated() {
+	older := slices.DeleteFunc(slices.Clone(p.order), func(row *touched) bool { return !row.isOlder || p.contested[row.key] })
+	if len(older) == 0 {
+		return
+	}
+	base, theirs := p.rowsAt(p.at(p.common[0].ID), older), p.rowsAt(p.theirs, older)
+	for i := 0; i < len(older) && p.err == nil; i++ {
+		if row := older[i]; !bytes.Equal(row.was, base[i]) || !bytes.Equal(row.now, theirs[i]) {
+			p.contested[row.key] = true
+		}
+	}
 }
 
 // inSight returns the blocks of the source that have all that the sides have in common; none unless that is
 // what one block has.
 func (p *planner) inSight() map[object.Hash]bool {
-	if len(p.common) != 1 || p.isReplay() {
+	if len(p.common) != 1 {
 		return nil
 	}
 	base, since := p.common[0].ID, uint64(0)
@@ -106,7 +130,7 @@ func (row *touched) takes(op *operation.Op) bool {
 			return false
 		}
 	}
-	if row.ops--; row.ops == 0 {
+	if row.ops--; row.ops == 0 && !row.isOlder {
 		return true
 	}
 	e := contract.Effect{Ensure: true}

@@ -99,7 +99,8 @@ func (h *history) checkSides(merged, ours, theirs *branch) *fault {
 		}
 		for _, side := range []*branch{ours, theirs} {
 			had := side.Cell(row, field)
-			if had != nil && !h.book.touches(merged.has^side.has, row, field) && !sameValues(needed(got), needed(had)) {
+			isAlone := had != nil && !h.book.touches(merged.has^side.has, row, field) && !h.book.isMadeInVain(side.has, row)
+			if isAlone && !sameValues(needed(got), needed(had)) {
 				f := faultAt("undone", row, field, "one side alone has had a hand in it and has %v, the merge %v", had, got)
 				return h.unlessAsked(len(got) > 1 && hasAll(got, had), f)
 			}

@@ -232,7 +232,7 @@ func (h *history) noteAll(b *branch, whole bool, acts []Act) set {
 		if cell := b.Cell(a.Row, a.Field); a.Kind == Put && len(cell) > 1 && slices.Contains(cell, a.Value) {
 			a.Kind = Choose
 		}
-		has = h.note(has, entry{Act: a, tx: h.txs, makes: a.Kind != Delete && b.Cell(a.Row, Existence)[0] == Gone, whole: whole})
+		has = h.note(has, entry{Act: a, tx: h.txs, makes: a.Kind == Put && b.Cell(a.Row, 0) == nil, whole: whole})
 	}
 	return has
 }

@@ -58,6 +58,10 @@ func (l *ledgers) pullRequest(table string, when updated, n, count int) (folder 
 	folder = l.copyOf(table)
 	ctx := context.Background()
 	r := l.open(folder)
+	if l.edition > 1 {
+		_, err := r.Upgrade(ctx, repo.UpgradeRequest{})
+		l.must(err)
+	}
 	var parts [2][][]byte // of each side's changes, a commit each
 	for i, change := range scattered.sides(n, count) {
 		_, err := r.CheckoutNew(ctx, sideNames()[i], "master")
