@@ -57,16 +57,12 @@ func (p *planner) explain(t *trial, in *incoming) {
 	if ruling == nil || p.isReplay() {
 		return
 	}
-	for _, op := range in.ops {
-		merged := p.merge.Row(string(op.Key))
-		fields := slices.Sorted(maps.Keys(merged.Open)) // who makes a row anew has written those, too, that he does not name
-		if !op.Code.IsWholeRow() {
-			fields = slices.Concat(op.Names(), fields)
-		}
-		for _, field := range append([]string{law.Existence}, fields...) {
+	for _, row := range slices.Sorted(slices.Values(in.rowKeys())) {
+		merged := p.merge.Row(row)
+		for _, field := range slices.Sorted(maps.Keys(merged.Open)) { // an operation may write what it does not name
 			isListed := slices.ContainsFunc(merged.Open[field].Listed(), func(a law.Alternative) bool { return a.By == in.Tx })
 			if isListed { // of the edits of a hidden row the newest stands for all
-				ruling.Exclusion = p.exclusion(in, string(op.Key), field)
+				ruling.Exclusion = p.exclusion(in, row, field)
 				return
 			}
 		}
@@ -76,6 +72,9 @@ func (p *planner) explain(t *trial, in *incoming) {
 // exclusion says that a transaction is left out, or not shown, because of a cell.
 func (p *planner) exclusion(in *incoming, row, field string) *object.Exclusion {
 	shown := p.merge.Row(row).Shown()
+	if _, waits := p.waiting[in.Tx]; !waits && field != law.Existence { // its value is listed, if in a hidden row
+		shown = p.merge.Row(row).Fields
+	}
 	x := &object.Exclusion{Reason: object.ReasonFieldChanged, Key: []byte(row), Field: field}
 	switch said := p.resolver.answers[[2]string{row, field}]; {
 	case said.Exclude && said.tx == in.Tx:
@@ -88,7 +87,12 @@ func (p *planner) exclusion(in *incoming, row, field string) *object.Exclusion {
 		v, _ := rowcode.Lookup(shown, field)
 		x.Found = operation.Found(v)
 	}
-	x.Op = uint64(max(0, slices.IndexFunc(in.ops, func(op operation.Op) bool { return string(op.Key) == row && op.Writes(x.Field) })))
+	isOnRow := func(op operation.Op) bool { return string(op.Key) == row }
+	at := slices.IndexFunc(in.ops, func(op operation.Op) bool { return isOnRow(op) && slices.Contains(op.Names(), x.Field) })
+	if at < 0 {
+		at = max(0, slices.IndexFunc(in.ops, isOnRow))
+	}
+	x.Op = uint64(at)
 	return x
 }
 
