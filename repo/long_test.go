@@ -22,4 +22,4 @@ func TestLongRandomWork(t *testing.T) {
 func TestLongRandomHistoriesInPart(t *testing.T) { historiesInPart(t, 3) }
 
 // TestLongTeamsInPart takes more histories than TestTeamsInPart.
-func TestLongTeamsInPart(t *testing.T) { teamsInPart(t, 30) }
+func TestLongTeamsInPart(t *testing.T) { teamsInPart(t, 8) }

@@ -24,7 +24,9 @@ func (h *history) wander(from, steps int) {
 		case 0:
 			_, err = h.r.DropExcluded(ctx, "", "")
 		case 1:
-			_, err = h.r.ReplayExcluded(ctx, "", "")
+			if _, err = h.r.ReplayExcluded(ctx, "", ""); errors.Is(err, repo.ErrSeveral) { // they stand against each other
+				_, err = h.r.ReplayExcluded(ctx, stillOpen(h.t, h.r)[0].Transaction.String(), "")
+			}
 		case 2:
 			_, err = h.r.CherryPick(ctx, string(h.branches[h.rng.IntN(len(h.branches))]), "")
 		}

@@ -21,7 +21,7 @@ var memoryRows = flag.Int("memoryrows", 1_000_000, "how many rows the table of T
 //
 //	go test -tags long -v -timeout 2h -run TestLongMemory ./cmd/aergo -memoryrows 10000000
 func TestLongMemory(t *testing.T) {
-	t.Parallel()
+	// Not in parallel: Linux counts a process as large as its parent has been, and stories make this one large.
 	const every = 100
 	rows := *memoryRows
 	folder := t.TempDir()
