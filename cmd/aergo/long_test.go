@@ -3,11 +3,18 @@
 package main
 
 import (
+	"flag"
 	"path/filepath"
+	"reflect"
+	"slices"
+	"strings"
 	"sync"
 	"testing"
 
 	"github.com/rogpeppe/go-internal/testscript"
+
+	"aergo/internal/test/must"
+	"aergo/repo"
 )
 
 // TestLongStories tells of whole networks of daemons.
@@ -17,15 +24,26 @@ func TestLongStories(t *testing.T) {
 	testscript.Run(t, params)
 }
 
-// TestLongStoriesServed tells the stories that TestStoriesServed leaves out for their size.
+// TestLongStoriesServed is TestStoriesServed for all stories. Between them they use every verb of the door.
 func TestLongStoriesServed(t *testing.T) {
 	t.Parallel()
-	var files []string
-	for _, name := range bulky {
-		files = append(files, filepath.Join(storyFolder, name))
+	var verbs sync.Map // that were called
+	files, err := filepath.Glob(filepath.Join(storyFolder, "*.txtar"))
+	must.Do(t, err)
+	t.Run("stories", func(t *testing.T) { tellServed(t, files, &verbs) })
+	if strings.Contains(flag.Lookup("test.run").Value.String(), "/") {
+		return // only some were told
 	}
-	tellServed(t, files, new(sync.Map))
+	for m := range reflect.TypeFor[repo.Door]().Methods() {
+		if _, called := verbs.Load(m.Name); !called && !slices.Contains(unheard, m.Name) {
+			t.Errorf("no story comes to %s through a socket", m.Name)
+		}
+	}
 }
+
+// unheard are the verbs that no story can come to: the end, what is shown on terminals only,
+// and what programs use.
+var unheard = []string{"Close", "InTheWay", "Submit", "Submission"}
 
 // TestLongJobs has 50 jobs at once push into one ledger.
 func TestLongJobs(t *testing.T) {

@@ -3,13 +3,10 @@ package main
 import (
 	"bufio"
 	"context"
-	"flag"
 	"fmt"
 	"net"
 	"os"
 	"path/filepath"
-	"reflect"
-	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -24,33 +21,14 @@ import (
 	"aergo/repo"
 )
 
-// TestStoriesServed tells the stories again, with a server behind every repository: nobody
-// can see a difference. Stories to which a server makes no sense say [served] skip. Between
-// them the stories use every verb of the door.
+// TestStoriesServed tells the stories of merges again, with a server behind every repository: nobody can see
+// a difference. Stories to which a server makes no sense say [served] skip. TestLongStoriesServed tells all.
 func TestStoriesServed(t *testing.T) {
 	t.Parallel()
-	var verbs sync.Map // that were called
-	files, err := filepath.Glob(filepath.Join(storyFolder, "*.txtar"))
+	files, err := filepath.Glob(filepath.Join(storyFolder, "merge*.txtar"))
 	must.Do(t, err)
-	files = slices.DeleteFunc(files, func(file string) bool { return slices.Contains(bulky, filepath.Base(file)) })
-	t.Run("stories", func(t *testing.T) { tellServed(t, files, &verbs) })
-	if f := flag.Lookup("test.run"); f.Value.String() != "" && f.Value.String() != t.Name() {
-		return // only some were told
-	}
-	for m := range reflect.TypeFor[repo.Door]().Methods() {
-		if _, called := verbs.Load(m.Name); !called && !slices.Contains(unheard, m.Name) {
-			t.Errorf("no story comes to %s through a socket", m.Name)
-		}
-	}
+	tellServed(t, files, new(sync.Map))
 }
-
-// unheard are the verbs that no story can come to: the end, what is shown on terminals only,
-// and what programs use.
-var unheard = []string{"Close", "InTheWay", "Submit", "Submission"}
-
-// bulky are the stories that move tens of megabytes, which takes seconds through a socket. TestStories
-// tells them like any other; with servers they are left to TestLongStoriesServed.
-var bulky = []string{"bad_sizes.txtar", "stored_files_daemon.txtar", "stored_files_repair.txtar"}
 
 func tellServed(t *testing.T, files []string, verbs *sync.Map) {
 	params := storyParams(t, true)
