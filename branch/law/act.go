@@ -60,6 +60,9 @@ func compareActs(a, b *Act) int { return a.Place.Compare(b.Place) }
 // inOrder returns the acts of some lists by their places, each once.
 func inOrder(lists ...[]*Act) []*Act {
 	all := slices.Concat(lists...)
+	if len(all) < 2 {
+		return all
+	}
 	slices.SortStableFunc(all, compareActs)
 	return slices.CompactFunc(all, func(a, b *Act) bool { return a.Place == b.Place && a.Tx == b.Tx })
 }
@@ -107,6 +110,9 @@ func plus(v []byte, acts []*Act) (sum []byte, misfit *Act) {
 
 // plus returns the cell with the additions among some acts in each of its values.
 func (c Cell) plus(acts []*Act) Cell {
+	if !slices.ContainsFunc(acts, (*Act).adds) {
+		return c
+	}
 	c = slices.Clone(c)
 	for i := range c {
 		c[i].Value, _ = plus(c[i].Value, acts)

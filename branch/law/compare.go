@@ -124,7 +124,7 @@ func (c *cellMerge) side(number int, acts []*Act, base common) *side {
 // them.
 func (c *cellMerge) written(b Block, acts []*Act) Cell {
 	writes, written := c.standing(acts)
-	if written.Has(c.at(b).cell(c.field).Shown()) {
+	if writes == nil || written.Has(c.at(b).cell(c.field).Shown()) {
 		return written
 	}
 	for _, w := range writes { // their authors may have missed additions that are not among the acts
