@@ -43,6 +43,7 @@ func (p *planner) findContested() {
 		}
 	}
 
+	p.findChosen()
 	inSight := p.inSight()
 	for i := range p.txs {
 		t := &p.txs[i]
@@ -59,6 +60,24 @@ func (p *planner) findContested() {
 	p.findOutdated()
 	p.findRecorded()
 	p.findUnaccounted()
+}
+
+// findChosen adds the rows in which something was open for both sides. The target may have decided that for
+// the very value that an author of the source saw.
+func (p *planner) findChosen() {
+	if len(p.common) != 1 {
+		return
+	}
+	base := p.at(p.common[0].ID)
+	open, err := conflicts.Open(p.ctx, base.state)
+	if p.fail(err) {
+		return
+	}
+	for _, row := range slices.AppendSeq(open.Rows(), maps.Keys(base.earlier)) {
+		if p.touched[row] != nil {
+			p.contested[row] = true
+		}
+	}
 }
 
 // rowsAt reads some rows of a block in one pass. They ascend.
