@@ -28,7 +28,8 @@ import (
 // have in common, and each finds on the target what its author saw. Then the target has not changed those
 // cells, or has set them back, and to run the transactions is to follow the law. That is one comparison for
 // each cell. Transactions from before the source took in that block do as well, if the target has not changed
-// the row and they lead to the source's. All other rows are contested.
+// the row and they lead to the source's. All other rows are contested, and so is one in which a cell is open
+// on the target or in that block.
 
 // findContested finds the rows that need the law.
 func (p *planner) findContested() {
