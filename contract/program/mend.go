@@ -40,7 +40,7 @@ func (rt *Runtime) hold(view contract.View, m *contract.Merging, out *contract.O
 			}
 			asked = append(asked, id)
 			c := &contract.Conflict{Table: name, Tuple: tuple, Field: field, Author: m.Author, TimeMillis: m.TimeMillis, Broken: true}
-			if mended, err = mend(view, m.Resolver, c, out, &out.Effects[at]); err != nil || out.Exclusion != nil && len(out.Effects) == 0 {
+			if mended, err = rt.mend(view, m.Resolver, c, out, &out.Effects[at]); err != nil || out.Exclusion != nil && len(out.Effects) == 0 {
 				return nil, err
 			}
 		}
@@ -52,7 +52,7 @@ func (rt *Runtime) hold(view contract.View, m *contract.Merging, out *contract.O
 
 // mend asks merge logic what a field has instead of what an effect gives it, and has the effect say so. It is false if there is
 // no rule about it.
-func mend(view contract.View, by contract.Resolver, c *contract.Conflict, out *contract.Outcome, e *contract.Effect) (bool, error) {
+func (rt *Runtime) mend(view contract.View, by contract.Resolver, c *contract.Conflict, out *contract.Outcome, e *contract.Effect) (bool, error) {
 	schemaKey, err := key.Schema(c.Table)
 	if err != nil {
 		return false, err
@@ -82,7 +82,7 @@ func mend(view contract.View, by contract.Resolver, c *contract.Conflict, out *c
 		out.Exclude(object.Exclusion{Reason: object.ReasonResolver, Op: e.Op, Key: slices.Clone(e.Key), Field: c.Field, Found: []byte(answer.Words())})
 		return false, nil
 	}
-	if reason := schema.Fits(c.Field, answer.Value); reason != object.ReasonNone {
+	if reason := schema.FitsIn(rt.Edition(), c.Field, answer.Value); reason != object.ReasonNone {
 		return false, fmt.Errorf("%w: %s.%s: the answer %s does not fit: %v", contract.ErrResolver, c.Table, c.Field, value.AppendJSON(nil, answer.Value), reason)
 	}
 	set := contract.Effect{Kind: contract.EffectFields, Ensure: true}

@@ -22,6 +22,9 @@ type Runtime struct {
 // New returns a runtime by the rules of the newest edition.
 func New() *Runtime { return &Runtime{Runtime: table.NewRuntime()} }
 
+// Of returns a runtime by the rules of an edition, 1 or later.
+func Of(edition uint64) *Runtime { return &Runtime{Runtime: table.RuntimeOf(edition)} }
+
 // Run decides a transaction on a view.
 func (rt *Runtime) Run(tx *object.Transaction, dict any, view contract.View, m *contract.Merging, out *contract.Outcome) error {
 	if tx.Kind == object.TransactionCall {

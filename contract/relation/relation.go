@@ -33,7 +33,11 @@ func Of(name string, s *table.Schema) *Table {
 	}
 	t := &Table{Table: &script.Table{Name: name, Key: s.Key}, Schema: s, open: s.IsOpen()}
 	add := func(name, field string, typ value.Type) {
-		t.Columns = append(t.Columns, script.Column{Name: name, Type: typ.String()})
+		known := typ
+		if typ.IsDate() { // the language has no dates
+			known = value.TypeText
+		}
+		t.Columns = append(t.Columns, script.Column{Name: name, Type: known.String()})
 		t.fields, t.types = append(t.fields, field), append(t.types, typ)
 		t.inKey = append(t.inKey, slices.Index(s.Key, name))
 	}

@@ -18,10 +18,13 @@ type Column struct {
 	// ID is the name of the column's fields in rows, empty if it is Name. It never changes, so that
 	// a new name costs nothing and edits under the old one arrive.
 	ID string `json:",omitempty"`
-	// Found says that the type was found in the data and not stated: it grows with them.
+	// Found says that the type was found in the data and not stated: it grows with them, and from
+	// TypesEdition on the column takes exceptions.
 	Found bool `json:",omitempty"`
 	// Digits is how many digits numbers of the column have behind the point, 0 if that differs.
 	Digits uint64 `json:",omitempty"`
+	// Counter says that an edit of a number adds the difference to what its author saw.
+	Counter bool `json:",omitempty"`
 	// Open says that the column states its name alone, and that rows may have other fields.
 	Open bool `json:",omitempty"`
 	// Dropped says that the column is gone.
@@ -37,8 +40,31 @@ type Column struct {
 // and bools fit a column of texts, integers and their texts fit each other's keys.
 //
 // The cell of a column is the list [type's name, position], followed by a record if there is more
-// to say, whose members are, as far as they apply: "digits", "dropped", "found", "name" if it is not
-// the ID, "open", and "was". Edition 0 knows the first two elements alone.
+// to say, whose members are, as far as they apply: "counter", "digits", "dropped", "found", "name" if
+// it is not the ID, "open", and "was". Edition 0 knows the first two elements alone.
+
+// TypesEdition is the first edition whose columns may be dates or counters, or take exceptions.
+const TypesEdition = 2
+
+// Edition returns the first edition that knows all that the column says.
+func (c *Column) Edition() uint64 {
+	switch {
+	case c.Counter || c.Type.IsDate():
+		return TypesEdition
+	case c.Type == value.TypeFile || *c != (Column{Name: c.Name, Type: c.Type, Position: c.Position}):
+		return 1
+	}
+	return 0
+}
+
+// TakesExceptions says whether blocks of an edition may write texts into the column that do not fit its type.
+// Who reads asks value.Type.IsException: a merge can leave one in a column whose type the other side has stated.
+func (c *Column) TakesExceptions(edition uint64) bool {
+	return edition >= TypesEdition && c.Found && c.Type.HasExceptions()
+}
+
+// CanCount says whether the column's type lets it be a counter.
+func (c *Column) CanCount() bool { return c.Type.IsNumber() || c.Type == value.TypeAny }
 
 // Field returns the name of the column's fields in rows.
 func (c *Column) Field() string {
@@ -61,6 +87,7 @@ func (c *Column) Cell() value.Field {
 	if c.Wants != "" {
 		name = c.Wants
 	}
+	say("counter", c.Counter, yes)
 	say("digits", c.Digits > 0, value.AppendUint(nil, c.Digits))
 	say("dropped", c.Dropped, yes)
 	say("found", c.Found, yes)
@@ -130,6 +157,8 @@ func parseCell(field string, v []byte) (Column, bool) {
 	}
 	for name, v := range value.Members(cell[2]) {
 		switch string(name) {
+		case "counter":
+			c.Counter, _ = value.AsBool(v)
 		case "digits":
 			c.Digits, _ = value.AsUint(v)
 		case "dropped":
@@ -245,6 +274,8 @@ func mergeCells(field string, base, ours, theirs []byte) ([]byte, bool) {
 	if out.Digits, ok = either(b.Digits, o.Digits, t.Digits); !ok {
 		out.Digits = 0
 	}
+	out.Counter, _ = either(b.Counter, o.Counter, t.Counter)
+	out.Counter = out.Counter && out.CanCount()
 	out.Open = o.Open && t.Open
 	out.ID = strings.TrimPrefix(field, schemaColumnMark)
 	if out.ID == out.Name {
@@ -292,6 +323,7 @@ func (s *Schema) Restated(f value.Field) value.Field {
 		return c.Cell()
 	}
 	was.Type, was.Position, was.Found, was.Open = c.Type, c.Position, false, false
+	was.Counter = was.Counter && was.CanCount()
 	return was.Cell()
 }
 

@@ -16,7 +16,7 @@ func TestColumnsMergeInEitherOrder(t *testing.T) {
 	r := random.New(t)
 	merged, conflicts := 0, 0
 	for range 20000 {
-		base := Column{Name: "c", Type: value.Type(r.IntN(7)), Position: uint64(r.IntN(3)), Found: r.IntN(2) == 0, Digits: uint64(r.IntN(3))}
+		base := Column{Name: "c", Type: value.Type(r.IntN(12)), Position: uint64(r.IntN(3)), Found: r.IntN(2) == 0, Digits: uint64(r.IntN(3))}
 		a, b := changed(r, base), changed(r, base)
 		before := base.Cell().Enc
 		if r.IntN(5) == 0 {
@@ -44,17 +44,19 @@ func TestColumnsMergeInEitherOrder(t *testing.T) {
 // changed returns a column after up to two changes.
 func changed(r *rand.Rand, c Column) Column {
 	for range r.IntN(3) {
-		switch r.IntN(5) {
+		switch r.IntN(6) {
 		case 0:
 			c.Rename([]string{"c", "d", "e"}[r.IntN(3)])
 		case 1:
 			c.Dropped = true
 		case 2:
-			c.Type, c.Found = value.Type(r.IntN(7)), false
+			c.Type, c.Found = value.Type(r.IntN(12)), false
 		case 3:
-			c.Type = c.Type.Join(value.Type(1 + r.IntN(6)))
+			c.Type = c.Type.Join(value.Type(1 + r.IntN(11)))
 		case 4:
 			c.Position, c.Digits = uint64(r.IntN(9)), uint64(r.IntN(3))
+		case 5:
+			c.Counter = !c.Counter
 		}
 	}
 	return c
@@ -153,5 +155,49 @@ func TestColumnsAreKnownByEarlierNames(t *testing.T) {
 	}
 	if got := s.Names("count"); !slices.Equal(got, []string{"count~2"}) {
 		t.Errorf("a field whose name a column has taken is called %v", got)
+	}
+}
+
+func TestCounterMergesWithOtherChanges(t *testing.T) {
+	base := Column{Name: "c", Type: value.TypeInteger, Found: true}
+	counter := base
+	counter.Counter = true
+	for typ, want := range map[value.Type]bool{value.TypeDecimal: true, value.TypeText: false} {
+		other := Column{Name: "c", Type: typ}
+		cell, ok := mergeCells("col.c", base.Cell().Enc, counter.Cell().Enc, other.Cell().Enc)
+		if got, _ := parseCell("col.c", cell); !ok || got.Type != typ || got.Counter != want {
+			t.Errorf("a counter and the type %v merge to %+v, %v", typ, got, ok)
+		}
+	}
+}
+
+// Dates, counters and exceptions are of edition 2: earlier blocks refuse them as they always did.
+func TestColumnsByEdition(t *testing.T) {
+	found := Column{Name: "c", Type: value.TypeInteger, Found: true}
+	for _, c := range []struct {
+		column Column
+		op     Code
+		fields string
+		from   uint64 // the first edition that takes it; 3 for none
+	}{
+		{found, Put, `{"c":1}`, 1},
+		{found, Put, `{"c":"n/a"}`, 2},
+		{found, Insert, `{"c":"n/a"}`, 2},
+		{found, Put, `{"c":true}`, 3},
+		{found, Incr, `{"c":"n/a"}`, 3},
+		{Column{Name: "c", Type: value.TypeInteger}, Put, `{"c":"n/a"}`, 3},
+		{Column{Name: "c", Type: value.TypeInteger, Counter: true}, Put, `{"c":1}`, 2},
+		{Column{Name: "c", Type: value.TypeDate}, Put, `{"c":"2024-03-01"}`, 2},
+		{Column{Name: "c", Type: value.TypeDate}, Put, `{"c":"soon"}`, 3},
+		{Column{Name: "c", Type: value.TypeDate, Found: true}, Put, `{"c":"soon"}`, 2},
+	} {
+		write := spec(t, c.op, "k", c.fields, 0)
+		specs := []Spec{{Code: Define, Table: write.Table, Fields: []value.Field{c.column.Cell()}}, write}
+		for edition := range uint64(3) {
+			_, err := NewAuthor(newDictionary()).Follow(edition).AppendPayload(nil, state{}, specs)
+			if (err == nil) != (edition >= c.from) {
+				t.Errorf("edition %d, %+v, %v %s: %v", edition, c.column, c.op, c.fields, err)
+			}
+		}
 	}
 }

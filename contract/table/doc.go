@@ -17,6 +17,8 @@
 //     Unsetting a field needs no column. Fields named as a key column have no place in a
 //     row. The type of an existing value is never looked at when a schema changes: how such
 //     values are shown is in show.go.
+//   - From edition 2 on, a column of numbers, bools or dates whose type was found takes any text.
+//     One that does not fit is an exception. The schema keeps no list of them.
 //   - A schema constrains types only; declare.go tells why.
 //   - A row's size is bounded by its encoding, MaxRowBytes. What a put may do to it is
 //     declared as growth (contract.Access), so that sizes are checked without a read.

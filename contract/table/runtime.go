@@ -45,6 +45,9 @@ func newRuntime(by operation.Rules) *Runtime {
 	}}}
 }
 
+// Edition returns the edition whose rules the runtime follows.
+func (rt *Runtime) Edition() uint64 { return rt.rules.Edition }
+
 // Prepare returns a chunk's dictionary in the form that the other methods take.
 func (rt *Runtime) Prepare(names []string) any { return operation.DictOf(names, rt.rules) }
 

@@ -40,7 +40,8 @@ type Schema struct {
 	shown    []shownColumn // by ID
 	differ   []shownColumn // those whose fields may be shown differently than they are
 	open     bool
-	strict   bool // by the rules of edition 0
+	strict   bool   // by the rules of edition 0
+	edition  uint64 // of the block that reads it; 0 outside blocks
 }
 
 // columnUse is what blocks know of a column.
@@ -48,6 +49,7 @@ type columnUse struct {
 	typ     value.Type
 	inKey   bool
 	dropped bool
+	lenient bool // it takes exceptions, in the editions that have them
 }
 
 // Fields returns the fields of the schema row that says s, ascending by name.
@@ -136,7 +138,7 @@ func (s *Schema) index() {
 	for _, list := range [][]Column{s.Columns, s.Dropped} {
 		for i := range list {
 			c := &list[i]
-			s.byID[c.Field()] = columnUse{typ: c.Type, dropped: c.Dropped}
+			s.byID[c.Field()] = columnUse{typ: c.Type, dropped: c.Dropped, lenient: c.TakesExceptions(TypesEdition)}
 			s.shown = append(s.shown, shownColumn{id: c.Field(), name: c.Name, typ: c.Type, dropped: c.Dropped})
 		}
 	}
@@ -189,8 +191,18 @@ func keyColumns(v []byte) ([]string, bool) {
 // maxKeyColumns bounds the columns of a key; each takes a byte of it at least.
 const maxKeyColumns = 64
 
-// Fits says why a field cannot have a value; object.ReasonNone if it can.
+// Fits says why a field cannot have a value; object.ReasonNone if it can. It takes no exceptions.
 func (s *Schema) Fits(field string, v []byte) object.Reason { return s.reasonOf(field, v) }
+
+// FitsIn is Fits for a block of an edition, which may write exceptions.
+func (s *Schema) FitsIn(edition uint64, field string, v []byte) object.Reason {
+	if s == nil {
+		return object.ReasonNone
+	}
+	by := *s
+	by.edition = edition
+	return by.reasonOf(field, v)
+}
 
 // reasonOf says why a field of a put may not hold v, or ReasonNone. An absent v unsets it.
 // A column of texts takes numbers and bools as well, which stand in it as texts.
@@ -204,6 +216,8 @@ func (s *Schema) reasonOf(name string, v []byte) object.Reason {
 		return object.ReasonNone
 	case !ok || use.inKey || use.dropped:
 		return object.ReasonNoColumn
+	case use.lenient && s.edition >= TypesEdition && value.NatureOf(v) == value.KindText:
+		return object.ReasonNone
 	case !use.typ.Fits(v) && (s.strict || use.typ != value.TypeText || !isScalar(v)):
 		return object.ReasonType
 	}
@@ -309,7 +323,7 @@ func (c *schemaCache) parse(table string, row []byte) (*Schema, error) {
 		if err != nil {
 			return nil, fmt.Errorf("table %q: %w", table, err)
 		}
-		s.strict = c.edition == 0
+		s.strict, s.edition = c.edition == 0, c.edition
 		if c.byTable == nil || len(c.byTable) >= maxCachedSchemas {
 			c.byTable = map[string]cachedSchema{}
 		}

@@ -121,7 +121,7 @@ func (r *Runner) reasonOfArg(op *Op, schema *Schema, arg *Arg) object.Reason {
 	}
 	if !value.Absent(arg.Value) {
 		c, ok := parseCell(arg.Name, arg.Value)
-		if !ok || r.schemas.edition == 0 && (c.Type == value.TypeFile || c != (Column{Name: c.Name, Type: c.Type, Position: c.Position})) {
+		if !ok || c.Edition() > r.schemas.edition {
 			return object.ReasonType
 		}
 	}

@@ -42,7 +42,8 @@ func AppendPlain(dst, enc []byte) []byte {
 
 // ParsePlain appends the value of type t whose plain form is cell. It fails with ErrSyntax
 // or ErrRange. With TypeAny it is a number, bool or null if cell is exactly the plain form
-// of one, a list if cell is JSON of one, and a text otherwise.
+// of one, a list if cell is JSON of one, and a text otherwise. A date may be in any form that
+// CanonicalDate takes.
 func ParsePlain(dst []byte, t Type, cell []byte) ([]byte, error) {
 	switch t {
 	case TypeText:
@@ -73,6 +74,11 @@ func ParsePlain(dst []byte, t Type, cell []byte) ([]byte, error) {
 	case TypeFile:
 		if ref, ok := parseFilePlain(cell); ok {
 			return AppendFile(dst, ref), nil
+		}
+	case TypeDate, TypeTime, TypeTimestamp, TypeTimestampZ:
+		var buf [maxDateBytes]byte
+		if text, ok := CanonicalDate(buf[:0], t, cell); ok {
+			return appendTextBytes(dst, text), nil
 		}
 	case TypeAny:
 		return parseAny(dst, cell)

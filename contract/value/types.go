@@ -15,10 +15,16 @@ const (
 	TypeBytes
 	TypeList
 	TypeFile
+	TypeDate // these four hold texts: see date.go
+	TypeTime
+	TypeTimestamp
+	TypeTimestampZ
 	typeCount = iota
 )
 
-var typeNames = [typeCount]string{"any", "bool", "integer", "decimal", "text", "bytes", "list", "file"}
+var typeNames = [typeCount]string{
+	"any", "bool", "integer", "decimal", "text", "bytes", "list", "file", "date", "time", "timestamp", "timestamptz",
+}
 
 func (t Type) String() string {
 	if t < typeCount {
@@ -34,10 +40,25 @@ func ParseType(name string) (Type, error) {
 			return Type(i), nil
 		}
 	}
-	return 0, fmt.Errorf("type %.40q: %w: want any, bool, integer, decimal, text, bytes, list or file", name, ErrSyntax)
+	return 0, fmt.Errorf("type %.40q: %w: want any, bool, integer, decimal, text, date, time, timestamp, timestamptz, bytes, list or file", name, ErrSyntax)
 }
 
-// Join returns the narrowest type for a column that has held values of both: numbers and bools fit a
+// IsNumber says whether the type is integer or decimal.
+func (t Type) IsNumber() bool { return t == TypeInteger || t == TypeDecimal }
+
+// IsDate says whether the type is date, time, timestamp or timestamptz.
+func (t Type) IsDate() bool { return t >= TypeDate && t <= TypeTimestampZ }
+
+// HasExceptions says whether a column of the type can have exceptions: one of numbers, bools or dates.
+func (t Type) HasExceptions() bool { return t == TypeBool || t.IsNumber() || t.IsDate() }
+
+// IsException says whether an encoded value is an exception in a column of type t: a text that does not fit,
+// such as n/a among prices.
+func (t Type) IsException(enc []byte) bool {
+	return t.HasExceptions() && NatureOf(enc) == KindText && !t.Fits(enc)
+}
+
+// Join returns the narrowest type for a column that has held values of both: numbers, bools and dates fit a
 // column of texts, where they stand as texts.
 func (t Type) Join(u Type) Type {
 	t, u = min(t, u), max(t, u)
@@ -46,14 +67,17 @@ func (t Type) Join(u Type) Type {
 		return t
 	case t == TypeInteger && u == TypeDecimal:
 		return TypeDecimal
-	case t >= TypeBool && u <= TypeText:
+	case t == TypeDate && u == TypeTimestamp:
+		return TypeTimestamp
+	case (t == TypeText || t.HasExceptions()) && (u == TypeText || u.HasExceptions()):
 		return TypeText
 	}
 	return TypeAny
 }
 
 // Fits says whether an encoded value may stand in a column of type t. Null and absent fit
-// every type, an integer fits decimal, and everything fits any.
+// every type, an integer fits decimal, a date fits timestamp, and everything fits any. Dates fit in their
+// canonical form alone.
 func (t Type) Fits(enc []byte) bool {
 	k := NatureOf(enc)
 	switch {
@@ -77,6 +101,8 @@ func (t Type) Fits(enc []byte) bool {
 		return k == KindList
 	case TypeFile:
 		return k == KindFile
+	case TypeDate, TypeTime, TypeTimestamp, TypeTimestampZ:
+		return fitsDate(t, enc)
 	}
 	return false
 }

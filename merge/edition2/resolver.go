@@ -56,7 +56,7 @@ func (r *resolver) join(c law.Clash) ([]byte, bool) {
 		return nil, false
 	}
 	if parsed, err := table.ParseSchema(schema); schema != nil && err == nil {
-		if reason := parsed.Fits(c.Field, said.Value); reason != object.ReasonNone {
+		if reason := parsed.FitsIn(table.TypesEdition, c.Field, said.Value); reason != object.ReasonNone {
 			r.fail(fmt.Errorf("%w: %s.%s: the answer does not fit: %v", contract.ErrResolver, name, c.Field, reason))
 		}
 	}

@@ -118,14 +118,18 @@ const networkCacheBytes = 64 << 20
 // runtimes are those of the editions, one for all blocks of each.
 type runtimes struct {
 	first  *table.Runtime
+	second *program.Runtime
 	newest *program.Runtime
 }
 
 // runtimeOf returns the runtime of an edition.
 func (r *Repository) runtimeOf(edition uint64) branch.Runtime {
-	all := Shared(r, func(*Repository) *runtimes { return &runtimes{table.RuntimeOf(0), program.New()} })
-	if edition == 0 {
+	all := Shared(r, func(*Repository) *runtimes { return &runtimes{table.RuntimeOf(0), program.Of(1), program.New()} })
+	switch edition {
+	case 0:
 		return all.first
+	case 1:
+		return all.second
 	}
 	return all.newest
 }

@@ -16,7 +16,7 @@ type Rules struct {
 
 // Newest returns the rules of the newest edition.
 func Newest() Rules {
-	return Rules{Edition: 1, RowBytes: rowcode.MaxBytes, Fields: MaxFields, Long: true}
+	return Rules{Edition: 2, RowBytes: rowcode.MaxBytes, Fields: MaxFields, Long: true}
 }
 
 // RulesOf returns the rules of an edition.
@@ -24,7 +24,9 @@ func RulesOf(edition uint64) Rules {
 	if edition == 0 {
 		return Rules{RowBytes: rowcode.ShortBytes, Fields: 4096}
 	}
-	return Newest()
+	rules := Newest()
+	rules.Edition = min(edition, rules.Edition)
+	return rules
 }
 
 // checkLong refuses a value that is the name of a long one or of a file, unless the chunk's dictionary names it, too:

@@ -60,7 +60,8 @@ func TypeOf(enc []byte) value.Type {
 }
 
 // Fit returns a value as a column of a type has it, with so many digits behind the point, and false if it does
-// not fit: a column of texts has numbers as texts, and one of integers has 7.00 as 7.
+// not fit: a column of texts has numbers as texts, one of integers has 7.00 as 7, and one of dates has ISO 8601
+// in its canonical form.
 func Fit(enc []byte, t value.Type, digits int) ([]byte, bool) {
 	k := value.KindOf(enc)
 	switch {
@@ -73,8 +74,29 @@ func Fit(enc []byte, t value.Type, digits int) ([]byte, bool) {
 		}
 		out, err := value.ParsePlain(nil, value.TypeInteger, []byte(whole))
 		return out, err == nil
+	case t.IsDate() && k == value.KindText:
+		text, _ := value.AsText(enc)
+		if out, err := value.ParsePlain(nil, t, text); err == nil {
+			return out, true
+		}
 	case t == value.TypeDecimal && digits > 0:
 		return AtScale(enc, digits), t.Fits(enc)
 	}
 	return enc, t.Fits(enc)
+}
+
+// AsException returns the text in which a value that does not fit its column stands there as an exception. It is
+// false for lists, bytes and files, which have none.
+func AsException(enc []byte) ([]byte, bool) {
+	if value.NatureOf(enc) == value.KindText {
+		return enc, true
+	}
+	return Fit(enc, value.TypeText, 0)
+}
+
+// HasComma says whether a text is a number but for its commas, as 8,70 and 1,234.50 are. Among numbers it is
+// asked about: as an exception it would be missing from every sum.
+func HasComma(text []byte) bool {
+	digits := bytes.TrimLeft(bytes.TrimSpace(text), "+-")
+	return bytes.IndexByte(digits, ',') >= 0 && len(bytes.Trim(digits, "0123456789,.")) == 0 && bytes.ContainsAny(digits, "0123456789")
 }

@@ -1,0 +1,173 @@
+package value
+
+import (
+	"bytes"
+	"time"
+)
+
+// A date is a text in ISO 8601; the type of its column says that it is one. Each has one canonical form:
+//
+//	date          2024-03-01                    years 0001 to 9999
+//	time          14:30:00   14:30:00.25        up to nine digits of a second, without zeros at the end
+//	timestamp     2024-03-01T14:30:00
+//	timestamptz   2024-03-01T14:30:00+01:00     with the offset that it was given; Z for +00:00
+//
+// Texts of the first three types sort as their dates do.
+
+// The canonical forms, as layouts of package time.
+const (
+	dateLayout       = "2006-01-02"
+	timeLayout       = "15:04:05.999999999"
+	timestampLayout  = dateLayout + "T" + timeLayout
+	timestampZLayout = timestampLayout + "Z07:00"
+)
+
+// maxDateBytes bounds a canonical form.
+const maxDateBytes = len("2024-03-01T14:30:00.123456789+01:00")
+
+// ParseDate reads a date, a time or both in the extended form of ISO 8601, and returns which of the four
+// types the text has. Seconds may be missing, a space may stand for the T and before the offset, and the offset
+// may be +0100 or +01. What has no offset is in UTC; a time alone is on 1 January 1970.
+func ParseDate(text []byte) (at time.Time, t Type, ok bool) {
+	s := dateScanner{rest: text}
+	year, month, day := 1970, 1, 1
+	t = TypeTime
+	if len(text) > 4 && text[4] == '-' {
+		year = s.number(4, 1, 9999)
+		s.expect("-")
+		month = s.number(2, 1, 12)
+		s.expect("-")
+		day = s.number(2, 1, 31)
+		if t = TypeDate; len(s.rest) > 0 {
+			t = TypeTimestamp
+			s.expect("Tt ")
+		}
+	}
+
+	var clock time.Duration
+	if t != TypeDate {
+		clock = s.clock()
+	}
+	offset := 0
+	if t == TypeTimestamp && len(s.rest) > 0 {
+		t, offset = TypeTimestampZ, s.offset()
+	}
+
+	at = time.Date(year, time.Month(month), day, 0, 0, 0, 0, time.UTC)
+	if s.failed || len(s.rest) > 0 || at.Day() != day {
+		return time.Time{}, TypeAny, false
+	}
+	if at = at.Add(clock); offset != 0 {
+		at = at.Add(-time.Duration(offset) * time.Second).In(time.FixedZone("", offset))
+	}
+	return at, t, true
+}
+
+// AppendDate appends the canonical text, not yet encoded, of the parts of at that a type of dates has.
+func AppendDate(dst []byte, t Type, at time.Time) []byte {
+	switch t {
+	case TypeDate:
+		return at.AppendFormat(dst, dateLayout)
+	case TypeTime:
+		return at.AppendFormat(dst, timeLayout)
+	case TypeTimestamp:
+		return at.AppendFormat(dst, timestampLayout)
+	}
+	return at.AppendFormat(dst, timestampZLayout)
+}
+
+// CanonicalDate appends the canonical form that a text in ISO 8601 has in a column of type t, and returns false
+// if it has none. A date is the timestamp of its midnight, and the reverse. No zone is assumed or dropped.
+func CanonicalDate(dst []byte, t Type, text []byte) ([]byte, bool) {
+	at, is, ok := ParseDate(text)
+	switch {
+	case !ok:
+		return dst, false
+	case is == TypeDate && t == TypeDate:
+		return append(dst, text...), true
+	case is == t, is == TypeDate && t == TypeTimestamp:
+	case is == TypeTimestamp && t == TypeDate && at.Equal(at.Truncate(24*time.Hour)):
+	default:
+		return dst, false
+	}
+	return AppendDate(dst, t, at), true
+}
+
+// fitsDate says whether a value is a canonical text of a type of dates.
+func fitsDate(t Type, enc []byte) bool {
+	text, _ := AsText(enc)
+	at, is, ok := ParseDate(text)
+	if !ok || t.Join(is) != t {
+		return false
+	}
+	var buf [maxDateBytes]byte
+	return is == TypeDate || bytes.Equal(AppendDate(buf[:0], is, at), text)
+}
+
+// dateScanner reads the parts of a date. After a failure its results mean nothing.
+type dateScanner struct {
+	rest   []byte
+	failed bool
+}
+
+// skip passes over one of some characters, and says whether one was next.
+func (s *dateScanner) skip(oneOf string) bool {
+	for i := 0; i < len(oneOf) && len(s.rest) > 0; i++ {
+		if s.rest[0] == oneOf[i] {
+			s.rest = s.rest[1:]
+			return true
+		}
+	}
+	return false
+}
+
+func (s *dateScanner) expect(oneOf string) { s.failed = !s.skip(oneOf) || s.failed }
+
+func (s *dateScanner) atDigit() bool { return len(s.rest) > 0 && isDigit(s.rest[0]) }
+
+// number reads exactly so many digits.
+func (s *dateScanner) number(digits, least, most int) int {
+	n := 0
+	for ; digits > 0 && s.atDigit(); digits-- {
+		n, s.rest = n*10+int(s.rest[0]-'0'), s.rest[1:]
+	}
+	s.failed = s.failed || digits > 0 || n < least || n > most
+	return n
+}
+
+// clock reads a time of day, as the time since midnight.
+func (s *dateScanner) clock() time.Duration {
+	since := time.Duration(s.number(2, 0, 23)) * time.Hour
+	s.expect(":")
+	since += time.Duration(s.number(2, 0, 59)) * time.Minute
+	if !s.skip(":") {
+		return since
+	}
+	since += time.Duration(s.number(2, 0, 59)) * time.Second
+	if !s.skip(".,") {
+		return since
+	}
+	s.failed = s.failed || !s.atDigit()
+	for unit := time.Second / 10; unit > 0 && s.atDigit(); unit /= 10 {
+		since += time.Duration(s.number(1, 0, 9)) * unit
+	}
+	return since
+}
+
+// offset reads a zone, as seconds east of UTC.
+func (s *dateScanner) offset() int {
+	s.skip(" ")
+	if s.skip("Zz") {
+		return 0
+	}
+	sign := -1
+	if !s.skip("-") {
+		sign = 1
+		s.expect("+")
+	}
+	minutes := s.number(2, 0, 23) * 60
+	if s.skip(":") || s.atDigit() {
+		minutes += s.number(2, 0, 59)
+	}
+	return sign * minutes * 60
+}
