@@ -72,3 +72,17 @@ func LastLine(name, sheet string, file []byte) (int, error) {
 	}
 	return 0, nil
 }
+
+// EditNoting is Edit, and returns as well what people should know of how the file was written.
+func EditNoting(name string, file []byte, rows *format.Table, changes []format.Change, opt format.Options) (data []byte, notes []string, err error) {
+	data, err = Edit(name, file, rows, changes, opt)
+	return data, nil, err
+}
+
+// NotesOf returns what people should know of how a writer, which is closed, has written its file.
+func NotesOf(w format.RowWriter) []string {
+	if noting, ok := w.(interface{ Notes() []string }); ok {
+		return noting.Notes()
+	}
+	return nil
+}
