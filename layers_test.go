@@ -119,7 +119,7 @@ func house() []room {
 		},
 		{
 			path:    "cmd/aergo/tables",
-			below:   []string{"cmd/aergo/cli", "cmd/aergo/ui", "repo/worktree", "repo/shape", "repo", "repo/erasure", "contract/table", "contract/table/formats", "contract/table/format", "contract/value", "repo/state/key"},
+			below:   []string{"cmd/aergo/cli", "cmd/aergo/ui", "repo/worktree", "repo/shape", "repo", "repo/erasure", "contract/table", "contract/table/formats", "contract/table/format/argument", "contract/table/format", "contract/value", "repo/state/key"},
 			outside: []string{cobra},
 		},
 		{
@@ -176,7 +176,7 @@ func house() []room {
 			path: "net/gateway",
 			below: []string{
 				"net/gateway/content", "net/gateway/form", "net/gateway/wide",
-				"net/problem", "repo/diagram", "repo/shape", "repo", "repo/filetable", "branch", "contract/table", "contract/table/format", "contract/value",
+				"net/problem", "repo/diagram", "repo/shape", "repo", "repo/filetable", "branch", "contract/table", "contract/table/format/oplines", "contract/table/format", "contract/value",
 				"repo/key", "repo/ref", "repo/state/key", "repo/object", "repo/words",
 			},
 			tests: []string{"testdata/multicodec", billy, chromedp},
@@ -295,7 +295,7 @@ func house() []room {
 		{
 			path: "repo/mempool",
 			below: []string{
-				"repo/edit", "repo/query", "repo/contents", "repo/plumbing", "repo/exchange", "branch", "branch/changed", "branch/runset", "contract/table/format", "contract/table", "contract", "repo/lock", "repo/ref", "repo/key", "repo/store", "repo/object",
+				"repo/edit", "repo/query", "repo/contents", "repo/plumbing", "repo/exchange", "branch", "branch/changed", "branch/runset", "contract/table/format/oplines", "contract/table", "contract", "repo/lock", "repo/ref", "repo/key", "repo/store", "repo/object",
 			},
 		},
 		{
@@ -339,7 +339,7 @@ func house() []room {
 		{
 			path: "repo/edit",
 			below: []string{
-				"contract/program", "contract/rule", "contract/relation", "contract/script", "repo/explain", "repo/query", "repo/walk", "repo/contents", "repo/plumbing", "repo/exchange", "merge", "branch", "branch/runset", "branch/conflicts", "branch/dispute", "consensus/directory", "contract/table/format", "contract/table/spelling", "contract/table/long", "contract/sql", "contract/table", "contract/value", "contract", "repo/state", "repo/state/key", "repo/ref", "repo/key", "repo/store", "repo/object",
+				"contract/program", "contract/rule", "contract/relation", "contract/script", "repo/explain", "repo/query", "repo/walk", "repo/contents", "repo/plumbing", "repo/exchange", "merge", "branch", "branch/runset", "branch/conflicts", "branch/dispute", "consensus/directory", "contract/table/format/oplines", "contract/table/format", "contract/table/spelling", "contract/table/long", "contract/sql", "contract/table", "contract/value", "contract", "repo/state", "repo/state/key", "repo/ref", "repo/key", "repo/store", "repo/object",
 			},
 		},
 		{
@@ -455,6 +455,8 @@ func house() []room {
 		{path: "contract/table/format/sheets", below: []string{"contract/table/format", "contract/value"}},
 		{path: "contract/table/format/parquet", below: []string{"contract/table/format", "contract/value"}, outside: []string{parquet}},
 		{path: "contract/table/format/sqlite", below: []string{"contract/table/format", "contract/value"}, outside: []string{sqlite}},
+		{path: "contract/table/format/oplines", below: []string{"contract/table/format", "contract/table", "contract/value", "repo/state/key", "repo/inorder"}},
+		{path: "contract/table/format/argument", below: []string{"contract/table/format", "contract/value"}},
 		{path: "contract/table/format", below: []string{"contract/table/format/notation", "contract/table/format/charset", "contract/table/format/arena", "contract/table/spelling", "contract/table/long", "contract/table", "contract/value", "repo/state/key", "repo/inorder", "repo/object"}, outside: []string{encodings, transform}, tests: []string{"contract"}},
 		{path: "contract/table/format/arena", outside: []string{unix}},
 		{path: "contract/table/format/charset", outside: []string{encodings}},
@@ -544,7 +546,7 @@ func testRooms() []room {
 		{
 			path: "internal/test/repotest",
 			below: []string{
-				"internal/test/must", "internal/test/faultfs", "repo", "merge", "branch", "consensus/directory", "contract/program", "contract/sql", "contract/table", "contract/table/format", "contract/value", "dtt", "repo/state/key",
+				"internal/test/must", "internal/test/faultfs", "repo", "merge", "branch", "consensus/directory", "contract/program", "contract/sql", "contract/table", "contract/table/format/oplines", "contract/value", "dtt", "repo/state/key",
 				"repo/key", "repo/lock", "repo/ref", "repo/store", "repo/durable", "repo/object",
 			},
 			outside: []string{billy},

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"aergo/contract/table"
-	"aergo/contract/table/format"
+	"aergo/contract/table/format/oplines"
 	"aergo/repo"
 	"aergo/repo/shape"
 )
@@ -48,7 +48,7 @@ func (v *visit) preview() (answer, error) {
 		return answer{}, err
 	}
 	var call *table.Call
-	err = format.ReadOps(strings.NewReader(text), nil, func(_ int, specs []table.Spec) error {
+	err = oplines.Read(strings.NewReader(text), nil, func(_ int, specs []table.Spec) error {
 		if call != nil || len(specs) != 1 || specs[0].Call == nil {
 			return usage("line is one call: {\"call\":\"CONTRACT.FUNCTION\",\"args\":[...]}")
 		}

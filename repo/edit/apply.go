@@ -12,6 +12,7 @@ import (
 	"aergo/contract/program"
 	"aergo/contract/table"
 	"aergo/contract/table/format"
+	"aergo/contract/table/format/oplines"
 	"aergo/repo/object"
 	"aergo/repo/plumbing"
 	"aergo/repo/query"
@@ -363,7 +364,7 @@ func ApplyLines(ctx context.Context, r *plumbing.Repository, in io.Reader) (Prep
 	}
 	var lines []int
 	var transactions [][]table.Spec
-	err = format.ReadOps(in, schemas.KeyTypes, func(line int, specs []table.Spec) error {
+	err = oplines.Read(in, schemas.KeyTypes, func(line int, specs []table.Spec) error {
 		lines = append(lines, line)
 		transactions = append(transactions, specs)
 		return nil

@@ -10,7 +10,7 @@ import (
 
 	"aergo/branch"
 	"aergo/contract/table"
-	"aergo/contract/table/format"
+	"aergo/contract/table/format/oplines"
 	"aergo/repo/edit"
 	"aergo/repo/object"
 	"aergo/repo/plumbing"
@@ -70,7 +70,7 @@ func SignLines(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, on
 		ledger: l, overlay: overlay, pending: p, scratch: scratch, author: table.NewAuthor(p.Open).Follow(l.Edition), speller: edit.NewSpeller(ctx, l.Edition, l.State(on.Head), overlay),
 		calls: edit.CallWriter{Ctx: ctx, Repo: r, Ledger: l, Overlay: overlay, Pending: p, As: req.As},
 	}
-	err = format.ReadOps(in, schemas.KeyTypes, func(line int, specs []table.Spec) error {
+	err = oplines.Read(in, schemas.KeyTypes, func(line int, specs []table.Spec) error {
 		if err := w.write(specs); err != nil {
 			return fmt.Errorf("line %d: %w", line, err)
 		}

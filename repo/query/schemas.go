@@ -75,7 +75,7 @@ func (s *Schemas) NameOf(name, field string) string {
 // Forget makes the next look at a table's schema read it again.
 func (s *Schemas) Forget(name string) { delete(s.known, name) }
 
-// KeyTypes implements format.KeyTypes.
+// KeyTypes implements oplines.KeyTypes.
 func (s *Schemas) KeyTypes(name string) ([]value.Type, error) {
 	sc, err := s.Of(name)
 	if err != nil || sc == nil {

@@ -14,6 +14,7 @@ import (
 	"aergo/cmd/aergo/ui"
 	"aergo/contract/table"
 	"aergo/contract/table/format"
+	"aergo/contract/table/format/argument"
 	"aergo/contract/value"
 	"aergo/repo"
 )
@@ -142,7 +143,7 @@ func (a Commands) ReadFields(ctx context.Context, r repo.Door, tableName string,
 				in.Close()
 			}
 		} else {
-			fields, err = format.ParseField(arg, typeOf)
+			fields, err = argument.ParseField(arg, typeOf)
 		}
 		if err != nil {
 			return nil, err
@@ -161,7 +162,7 @@ func (a Commands) ReadFields(ctx context.Context, r repo.Door, tableName string,
 // readField returns the field that holds what was read. For a column of type file it is stored by itself.
 func readField(ctx context.Context, r repo.Door, name string, in io.Reader, typeOf func(string) (value.Type, bool)) ([]value.Field, error) {
 	if t, _ := typeOf(name); t != value.TypeFile {
-		return format.ReadField(name, in, typeOf)
+		return argument.ReadField(name, in, typeOf)
 	}
 	ref, err := r.StoreFile(ctx, in)
 	return []value.Field{{Name: name, Enc: value.AppendFile(nil, ref)}}, err
@@ -178,7 +179,7 @@ func (a Commands) fieldsFrom(name string) ([]value.Field, error) {
 	if err != nil {
 		return nil, err
 	}
-	fields, err := format.ParseFields(text)
+	fields, err := argument.ParseFields(text)
 	if err != nil {
 		return nil, cli.InFile(name, err)
 	}

@@ -9,7 +9,6 @@ import (
 	"math/rand/v2"
 	"testing"
 
-	"aergo/contract/table"
 	"aergo/internal/test/must"
 )
 
@@ -123,15 +122,6 @@ func BenchmarkReadJSONLines(b *testing.B) {
 		if t, err := ReadJSON(bytes.NewReader(in), Options{Key: []string{"id"}}); err != nil || t.Len() != benchRows {
 			b.Fatal(err)
 		}
-	}
-}
-
-func BenchmarkReadOps(b *testing.B) {
-	in := bytes.ReplaceAll(benchJSONLines(b), []byte(`{"key":`), []byte(`{"op":"put","table":"t","key":`))
-	b.SetBytes(int64(len(in)))
-	b.ReportAllocs()
-	for b.Loop() {
-		must.Do(b, ReadOps(bytes.NewReader(in), nil, func(int, []table.Spec) error { return nil }))
 	}
 }
 

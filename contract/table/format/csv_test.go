@@ -172,9 +172,6 @@ func TestReadersPassErrorsOn(t *testing.T) {
 	if _, err := ReadJSON(in(), Options{Key: []string{"id"}}); !errors.Is(err, broken) {
 		t.Error(err)
 	}
-	if err := ReadOps(iotest.ErrReader(broken), nil, nil); !errors.Is(err, broken) {
-		t.Error(err)
-	}
 }
 
 func TestLongKeyIsRefused(t *testing.T) {

@@ -1,5 +1,4 @@
-// Package format reads and writes tables as CSV, JSON and JSON lines, reads operations as
-// JSON lines, and parses the keys and fields of a command line.
+// Package format reads and writes tables as CSV, JSON and JSON lines, and keys as people write them.
 //
 // # CSV
 //

@@ -120,31 +120,6 @@ func FuzzReadJSON(f *testing.F) {
 	})
 }
 
-func FuzzReadOps(f *testing.F) {
-	f.Add([]byte(`{"op":"put","table":"t","key":"k","fields":{"a":{"b":1}},"unset":["c"]}`))
-	f.Add([]byte(`{"tx":[{"op":"incr","table":"ints","key":5,"fields":{"n":1},"create":true},{"op":"del","table":"pairs","key":["a","1"]}]}`))
-	f.Fuzz(func(t *testing.T, in []byte) {
-		err := ReadOps(bytes.NewReader(in), testKeyTypes, func(line int, specs []table.Spec) error {
-			if line < 1 || len(specs) == 0 {
-				t.Fatalf("line %d has %d operations", line, len(specs))
-			}
-			for _, s := range specs {
-				if _, err := key.Row(s.Table, s.Key...); err != nil {
-					t.Fatal(err)
-				}
-				for _, f := range s.Fields {
-					must.Do(t, value.CheckOperand(f.Enc))
-				}
-			}
-			return nil
-		})
-		var place *Error
-		if err != nil && (!errors.As(err, &place) || place.Line == 0) {
-			t.Fatalf("%v has no place", err)
-		}
-	})
-}
-
 func FuzzCheckJSONAgreesWithEncodingJSON(f *testing.F) {
 	for _, s := range []string{`{"a":[1,-0.5e+3,"\u00e9\\"],"b":{}} `, "[01]", `"\x"`, "nul", "", "1.", "{,}", "\x00", "0\x00"} {
 		f.Add([]byte(s))
@@ -157,20 +132,6 @@ func FuzzCheckJSONAgreesWithEncodingJSON(f *testing.F) {
 		// encoding/json takes half a surrogate pair for a character, and a name may stand twice.
 		if got != want && (got || !bytes.Contains(bytes.ToLower(in), []byte(`\ud`)) && !strings.Contains(err.Error(), "stands twice")) {
 			t.Fatalf("%q: %v, encoding/json says %v", in, err, want)
-		}
-	})
-}
-
-func FuzzParseField(f *testing.F) {
-	f.Add(`a.b\=c=1.50`)
-	f.Add(`a:={"x":[1],"$value":{}}`)
-	f.Fuzz(func(t *testing.T, arg string) {
-		fields, err := ParseField(arg, nil)
-		if err != nil {
-			return
-		}
-		for _, f := range fields {
-			must.Do(t, errors.Join(value.CheckName(f.Name), value.CheckOperand(f.Enc)))
 		}
 	})
 }

@@ -26,7 +26,7 @@ func (s *jsonSplitter) recognise(opt Options) error {
 	if opt.Sheet != "" {
 		arrays = slices.DeleteFunc(arrays, func(a memberArray) bool { return a.path != opt.Sheet })
 		if len(arrays) == 0 {
-			return s.at.fault("", because(ErrSheet, "no member %q is an array of objects with the key", opt.Sheet))
+			return s.at.Fault("", because(ErrSheet, "no member %q is an array of objects with the key", opt.Sheet))
 		}
 	}
 	switch len(arrays) {
@@ -36,7 +36,7 @@ func (s *jsonSplitter) recognise(opt Options) error {
 		return nil
 	case 1:
 	default:
-		return s.at.fault("", because(ErrSheet, "the rows may be those of %q or of %q", arrays[0].path, arrays[1].path))
+		return s.at.Fault("", because(ErrSheet, "the rows may be those of %q or of %q", arrays[0].path, arrays[1].path))
 	}
 	s.envelope, s.array = arrays[0].depth, true
 	s.note = fmt.Sprintf("the rows are those of %q", arrays[0].path)
@@ -129,7 +129,7 @@ func (s *jsonSplitter) closeEnvelope() error {
 		}
 		s.consume(len(w))
 		if s.in.eof {
-			return s.at.fault("", because(ErrSyntax, "object around the rows has no end"))
+			return s.at.Fault("", because(ErrSyntax, "object around the rows has no end"))
 		}
 		if err := s.in.fill(); err != nil {
 			return err

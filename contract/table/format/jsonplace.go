@@ -13,8 +13,8 @@ import (
 // Deprecated: package value has lower limits.
 const MaxJSONDepth = 96
 
-// faultJSON puts what is wrong in a text that begins here to its place.
-func (p place) faultJSON(text []byte, err error) error {
+// FaultJSON puts what is wrong in a text that begins here to its place.
+func (p Position) FaultJSON(text []byte, err error) error {
 	var fault *value.JSONError
 	if !errors.As(err, &fault) {
 		return err // it has a place, or is no fault of the text
@@ -28,7 +28,7 @@ func (p place) faultJSON(text []byte, err error) error {
 	case errors.Is(err, value.ErrLimit):
 		err = &reason{err.Error(), errors.Join(ErrLimit, err)}
 	}
-	return p.at(text, fault.Offset).fault("", err)
+	return p.At(text, fault.Offset).Fault("", err)
 }
 
 // locate returns the offset of the value that a path of members leads to in an object, or of the

@@ -79,7 +79,7 @@ func newJSONReader(opt Options) *jsonReader {
 }
 
 // row keeps the row that text, which begins at the place, stands for.
-func (j *jsonReader) row(text []byte, at place) error {
+func (j *jsonReader) row(text []byte, at Position) error {
 	if !j.decided {
 		blankCommas(text)
 		j.decided, j.exported = true, !j.opt.Plain && j.isExported(text)
@@ -106,28 +106,28 @@ func (j *jsonReader) isExported(text []byte) bool {
 }
 
 // plainRow keeps a row whose key is among its fields.
-func (j *jsonReader) plainRow(text []byte, at place) error {
+func (j *jsonReader) plainRow(text []byte, at Position) error {
 	fields, err := j.reader.Fields()
 	if err == nil {
 		err = j.reader.End()
 	}
 	if err != nil {
-		return at.faultJSON(text, err)
+		return at.FaultJSON(text, err)
 	}
 	return j.fieldsRow(text, at, fields)
 }
 
 // fieldsRow keeps the row of a text, which is nil if there is none.
-func (j *jsonReader) fieldsRow(text []byte, at place, fields []value.Field) error {
+func (j *jsonReader) fieldsRow(text []byte, at Position, fields []value.Field) error {
 	j.comps = j.comps[:0]
 	for i, name := range j.opt.Key {
 		n, ok := slices.BinarySearchFunc(fields, name, func(f value.Field, name string) int { return strings.Compare(f.Name, name) })
 		if !ok {
-			return at.fault("", because(ErrHeader, "object has no member %q, the key", name))
+			return at.Fault("", because(ErrHeader, "object has no member %q, the key", name))
 		}
 		c, err := keyFromJSON(j.keyTypes[i], fields[n].Enc)
 		if err != nil {
-			return at.at(text, locate(text, value.SplitPath(name)...)).fault(name, err)
+			return at.At(text, locate(text, value.SplitPath(name)...)).Fault(name, err)
 		}
 		j.comps = append(j.comps, c)
 		fields = slices.Delete(fields, n, n+1)
@@ -138,7 +138,7 @@ func (j *jsonReader) fieldsRow(text []byte, at place, fields []value.Field) erro
 var errNotExported = because(ErrSyntax, `object is not of the form {"key":K,"fields":{...}}, which the first is`)
 
 // exportedRow keeps a row of the form {"key":K,"fields":{...}}.
-func (j *jsonReader) exportedRow(text []byte, at place) error {
+func (j *jsonReader) exportedRow(text []byte, at Position) error {
 	var fields []value.Field
 	hasFields, keyAt := false, -1
 	j.k = j.k[:0]
@@ -159,26 +159,26 @@ func (j *jsonReader) exportedRow(text []byte, at place) error {
 		err = j.reader.End()
 	}
 	if errors.Is(err, errNotExported) || err == nil && (keyAt < 0 || !hasFields) {
-		return at.fault("", errNotExported)
+		return at.Fault("", errNotExported)
 	}
 	if err != nil {
-		return at.faultJSON(text, err)
+		return at.FaultJSON(text, err)
 	}
-	if j.comps, err = keyFromK(j.keyTypes, j.k); err != nil {
-		return at.at(text, keyAt).fault("key", err)
+	if j.comps, err = KeyOfJSON(j.keyTypes, j.k); err != nil {
+		return at.At(text, keyAt).Fault("key", err)
 	}
 	return j.keep(text, at, fields)
 }
 
 // checkFields holds the fields of a row against the stated types, and notes what the others are.
-func (j *jsonReader) checkFields(text []byte, at place, fields []value.Field) error {
+func (j *jsonReader) checkFields(text []byte, at Position, fields []value.Field) error {
 	for _, f := range fields {
 		if t := j.opt.Types[f.Name]; !suits(t, f.Enc) {
 			path := value.SplitPath(f.Name)
 			if j.exported {
 				path = append([]string{"fields"}, path...)
 			}
-			return at.at(text, locate(text, path...)).fault(f.Name, misfitJSON(t, f.Enc))
+			return at.At(text, locate(text, path...)).Fault(f.Name, misfitJSON(t, f.Enc))
 		}
 		kinds := j.columns[f.Name]
 		if kinds == nil {
@@ -195,13 +195,13 @@ func (j *jsonReader) checkFields(text []byte, at place, fields []value.Field) er
 }
 
 // keep puts the row of j.comps and the fields into the table.
-func (j *jsonReader) keep(text []byte, at place, fields []value.Field) error {
+func (j *jsonReader) keep(text []byte, at Position, fields []value.Field) error {
 	err := j.checkFields(text, at, fields)
 	if err != nil {
 		return err
 	}
 	if j.tuple, err = key.Encode(j.comps...); err != nil {
-		return at.fault("", fmt.Errorf("key: %w", err))
+		return at.Fault("", fmt.Errorf("key: %w", err))
 	}
 	j.body = long.AppendGiven(j.body[:0], fields)
 	for i, c := range j.comps {
@@ -211,7 +211,7 @@ func (j *jsonReader) keep(text []byte, at place, fields []value.Field) error {
 		}
 	}
 	dst := j.t.rows.Room(len(j.tuple) + len(j.body) + 3*arena.MaxHead)
-	dst = arena.AppendLine(dst, at.line)
+	dst = arena.AppendLine(dst, at.Line)
 	dst = arena.AppendCell(dst, j.tuple, false)
 	j.t.rows.Commit(arena.AppendCell(dst, j.body, false))
 	return nil

@@ -14,18 +14,30 @@ const MaxJSONBytes = 192 << 20
 type jsonSplitter struct {
 	in       *input
 	array    bool
-	stream   bool  // objects stand one after the other, without an array or lines of their own
-	envelope int   // how many objects the array stands in
-	at       place // of the window
-	begun    bool  // an element has been read
+	stream   bool     // objects stand one after the other, without an array or lines of their own
+	envelope int      // how many objects the array stands in
+	at       Position // of the window
+	begun    bool     // an element has been read
 	note     string
 }
 
 // newJSONLines returns a splitter of JSON lines of at most so many bytes each.
 func newJSONLines(r io.Reader, encoding string, objectBytes int) (*jsonSplitter, error) {
-	s := &jsonSplitter{in: newInput(r, objectBytes+1), at: place{1, 1}}
+	s := &jsonSplitter{in: newInput(r, objectBytes+1), at: Position{Line: 1, Column: 1}}
 	return s, s.in.begin(encoding)
 }
+
+// Lines cuts JSON lines apart without reading them. Blank lines are skipped.
+type Lines struct{ s *jsonSplitter }
+
+// NewLines returns the lines of an input. Each has MaxJSONBytes at most.
+func NewLines(r io.Reader) (Lines, error) {
+	s, err := newJSONLines(r, "", MaxJSONBytes)
+	return Lines{s}, err
+}
+
+// Next returns the next line and where it begins; nil at the end. It is valid until the next call.
+func (l Lines) Next() ([]byte, Position, error) { return l.s.nextLine() }
 
 // newJSONSplitter returns a splitter of what the first character says the input is.
 func newJSONSplitter(r io.Reader, opt Options) (*jsonSplitter, error) {
@@ -46,7 +58,7 @@ func newJSONSplitter(r io.Reader, opt Options) (*jsonSplitter, error) {
 
 // next returns the text of the next object and where it begins; nil at the end. It is valid until the next call. In an array
 // it has not been checked to be JSON; it may also be another value than an object.
-func (s *jsonSplitter) next() ([]byte, place, error) {
+func (s *jsonSplitter) next() ([]byte, Position, error) {
 	if !s.array && !s.stream {
 		return s.nextLine()
 	}
@@ -63,7 +75,7 @@ func (s *jsonSplitter) next() ([]byte, place, error) {
 	case s.array && c == ']':
 		return nil, s.at, s.end()
 	case s.begun && c != ',':
-		return nil, s.at, s.at.fault("", because(ErrSyntax, "want ',' or ']' after an object"))
+		return nil, s.at, s.at.Fault("", because(ErrSyntax, "want ',' or ']' after an object"))
 	case s.begun:
 		s.consume(1)
 		if c, err = s.peek(); err != nil {
@@ -75,13 +87,13 @@ func (s *jsonSplitter) next() ([]byte, place, error) {
 		}
 	}
 	if c != '{' {
-		return nil, s.at, s.at.fault("", because(ErrSyntax, "want an object"))
+		return nil, s.at, s.at.Fault("", because(ErrSyntax, "want an object"))
 	}
 	s.begun = true
 	return s.element()
 }
 
-func (s *jsonSplitter) nextLine() ([]byte, place, error) {
+func (s *jsonSplitter) nextLine() ([]byte, Position, error) {
 	for {
 		line, ok, err := s.in.line('\n')
 		at := s.at
@@ -91,7 +103,7 @@ func (s *jsonSplitter) nextLine() ([]byte, place, error) {
 		case !ok:
 			return nil, at, nil
 		}
-		s.at = place{at.line + 1, 1}
+		s.at = Position{Line: at.Line + 1, Column: 1}
 		if text := bytes.TrimRight(line, " \t\r"); len(text) > 0 {
 			return bytes.TrimSuffix(text, comma), at, nil
 		}
@@ -99,10 +111,10 @@ func (s *jsonSplitter) nextLine() ([]byte, place, error) {
 }
 
 // lineFault puts a line to the limit that it exceeds; errors of the reader stay as they are.
-func lineFault(at place, err error) error {
+func lineFault(at Position, err error) error {
 	var why *reason
 	if errors.As(err, &why) {
-		return &Error{Line: at.line, Err: err}
+		return &Error{Line: at.Line, Err: err}
 	}
 	return err
 }
@@ -127,12 +139,12 @@ func (s *jsonSplitter) peek() (byte, error) {
 
 // consume moves on by n bytes.
 func (s *jsonSplitter) consume(n int) {
-	s.at = s.at.at(s.in.window(), n)
+	s.at = s.at.At(s.in.window(), n)
 	s.in.from += n
 }
 
 // element returns the object that begins here, up to the bracket that closes it.
-func (s *jsonSplitter) element() ([]byte, place, error) {
+func (s *jsonSplitter) element() ([]byte, Position, error) {
 	var b brackets
 	for scanned := 0; ; {
 		w := s.in.window()
@@ -144,9 +156,9 @@ func (s *jsonSplitter) element() ([]byte, place, error) {
 		scanned = len(w)
 		switch {
 		case s.in.eof:
-			return nil, s.at, s.at.fault("", because(ErrSyntax, "object has no end"))
+			return nil, s.at, s.at.Fault("", because(ErrSyntax, "object has no end"))
 		case s.in.full():
-			return nil, s.at, s.at.fault("", because(ErrLimit, "object is above the limit of %d bytes", s.in.limit-1))
+			return nil, s.at, s.at.Fault("", because(ErrLimit, "object is above the limit of %d bytes", s.in.limit-1))
 		}
 		if err := s.in.fill(); err != nil {
 			return nil, s.at, err
@@ -165,7 +177,7 @@ func (s *jsonSplitter) end() error {
 	if c, err := s.peek(); err != nil || c == 0 && len(s.in.window()) == 0 {
 		return err
 	}
-	return s.at.fault("", because(ErrSyntax, "text after the array"))
+	return s.at.Fault("", because(ErrSyntax, "text after the array"))
 }
 
 // brackets counts those outside strings.

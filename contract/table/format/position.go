@@ -88,24 +88,30 @@ func because(is error, format string, args ...any) error {
 // Because is for formats in packages of their own: an error with this text that wraps one of the sentinels.
 func Because(is error, text string, args ...any) error { return because(is, text, args...) }
 
-// place says where a piece of the input begins.
-type place struct {
-	line   int
-	column int // in characters
+// Short cuts a long text for an error.
+func Short(s string) string { return short(s) }
+
+// Misfit says that a cell in plain form is not of its column's type. The error wraps ErrType; see WiderType.
+func Misfit(t value.Type, cell []byte) error { return misfit(t, cell) }
+
+// Position says where a piece of the input begins.
+type Position struct {
+	Line   int // from 1
+	Column int // from 1, in characters
 }
 
-// at returns the place offset bytes into text, which begins at p.
-func (p place) at(text []byte, offset int) place {
+// At returns the position offset bytes into text, which begins at p.
+func (p Position) At(text []byte, offset int) Position {
 	before := text[:min(offset, len(text))]
 	if i := bytes.LastIndexByte(before, '\n'); i >= 0 {
-		return place{p.line + bytes.Count(before, newline), 1 + utf8.RuneCount(before[i+1:])}
+		return Position{Line: p.Line + bytes.Count(before, newline), Column: 1 + utf8.RuneCount(before[i+1:])}
 	}
-	return place{p.line, p.column + utf8.RuneCount(before)}
+	return Position{Line: p.Line, Column: p.Column + utf8.RuneCount(before)}
 }
 
 var newline = []byte{'\n'}
 
-// fault returns an *Error at the place.
-func (p place) fault(name string, err error) error {
-	return &Error{Line: p.line, Column: p.column, Name: name, Err: err}
+// Fault returns an *Error at the position.
+func (p Position) Fault(name string, err error) error {
+	return &Error{Line: p.Line, Column: p.Column, Name: name, Err: err}
 }

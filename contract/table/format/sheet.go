@@ -157,7 +157,7 @@ func (t *TypedRows) Add(number int, fields []value.Field) error {
 			fields[i].Enc = enc
 		}
 	}
-	return t.j.fieldsRow(nil, place{line: number}, fields)
+	return t.j.fieldsRow(nil, Position{Line: number}, fields)
 }
 
 // Table returns the table after the last row. It has all columns, with or without values.

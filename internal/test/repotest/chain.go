@@ -11,7 +11,7 @@ import (
 	"aergo/contract/program"
 	"aergo/contract/sql"
 	"aergo/contract/table"
-	"aergo/contract/table/format"
+	"aergo/contract/table/format/oplines"
 	"aergo/dtt"
 	"aergo/internal/test/must"
 	"aergo/merge"
@@ -82,7 +82,7 @@ func Pending(t testing.TB, w store.Writer, head branch.Block, lines ...string) *
 	t.Helper()
 	runtime := table.NewRuntime()
 	overlay, p := branch.NewOverlay(t.Context(), runtime, branch.Chain{Objects: w}.State(head)), branch.NewPending(head)
-	must.Do(t, format.ReadOps(Lines(lines...), nil, func(_ int, specs []table.Spec) error {
+	must.Do(t, oplines.Read(Lines(lines...), nil, func(_ int, specs []table.Spec) error {
 		payload, err := table.NewAuthor(p.Open).AppendPayload(nil, overlay, specs)
 		if err != nil {
 			return err
@@ -160,7 +160,7 @@ func DraftCalls(t testing.TB, r *repo.Repo, name ref.Name, lines ...string) repo
 	must.Do(t, err)
 	runtime, chunk := program.New(), object.NewChunkBuilder()
 	view := branch.NewOverlay(ctx, runtime, chain.State(head))
-	must.Do(t, format.ReadOps(Lines(lines...), nil, func(_ int, specs []table.Spec) error {
+	must.Do(t, oplines.Read(Lines(lines...), nil, func(_ int, specs []table.Spec) error {
 		tx, err := runtime.Draft(view, specs[0].Call, Key("ada").Public(), head.TimeMillis, chunk)
 		chunk.Add(&tx)
 		return err

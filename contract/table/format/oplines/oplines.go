@@ -1,4 +1,6 @@
-package format
+// Package oplines reads operations on tables as JSON lines, as `aergo apply` takes them. It checks their form and
+// refuses to look at state: whether an operation can apply is for contract/table to say.
+package oplines
 
 import (
 	"cmp"
@@ -8,6 +10,7 @@ import (
 	"sync"
 
 	"aergo/contract/table"
+	"aergo/contract/table/format"
 	"aergo/contract/value"
 	"aergo/repo/inorder"
 	"aergo/repo/state/key"
@@ -16,7 +19,7 @@ import (
 // KeyTypes returns the types of a table's key columns, in order; none if they are not stated.
 type KeyTypes func(table string) ([]value.Type, error)
 
-// ReadOps reads operations as JSON lines and calls fn with the number of each line and the operations of the
+// Read reads operations as JSON lines and calls fn with the number of each line and the operations of the
 // transaction that it is. They are fn's to keep. Blank lines are skipped. A line is
 //
 //	{"op":OP,"table":T,"key":K,"fields":{...},"unset":["NAME",...],"create":true,"exact":true,"force":true}
@@ -29,10 +32,10 @@ type KeyTypes func(table string) ([]value.Type, error)
 // A line {"call":"CONTRACT.FUNCTION","args":[...],"steps":N,"digest":D} is a call of a contract, a transaction of its own. steps
 // bounds what it may cost, digest names the version of the function; both can be left out.
 //
-// ReadOps stops at the first error, fn's included, and returns it; an *Error where a line
+// Read stops at the first error, fn's included, and returns it; an *format.Error where a line
 // is not as it should be. Lines before it have been given to fn already.
-func ReadOps(r io.Reader, keyTypes KeyTypes, fn func(line int, specs []table.Spec) error) error {
-	s, err := newJSONLines(r, "", MaxJSONBytes)
+func Read(r io.Reader, keyTypes KeyTypes, fn func(line int, specs []table.Spec) error) error {
+	s, err := format.NewLines(r)
 	if err != nil {
 		return err
 	}
@@ -42,7 +45,7 @@ func ReadOps(r io.Reader, keyTypes KeyTypes, fn func(line int, specs []table.Spe
 	}
 	sent := inorder.New(func(b *opBatch) { b.read(keyTypes) }, func(b *opBatch) {
 		for i := 0; i < len(b.specs) && failed == nil; i++ {
-			failed = fn(b.at[i].line, b.specs[i])
+			failed = fn(b.at[i].Line, b.specs[i])
 		}
 		failed = cmp.Or(failed, b.err)
 	})
@@ -68,11 +71,18 @@ func oneAtATime(keyTypes KeyTypes) KeyTypes {
 	}
 }
 
+const (
+	// batchBytes is how much is read beside what goes on; less is not worth a second thread.
+	batchBytes = 64 << 10
+	// largeBatchBytes is from how much on several batches would take too much memory.
+	largeBatchBytes = 4 << 20
+)
+
 // opBatch is lines of operations that are read together.
 type opBatch struct {
 	text  []byte
-	ends  []int   // of the lines in it
-	at    []place // of each
+	ends  []int             // of the lines in it
+	at    []format.Position // of each
 	specs [][]table.Spec
 	err   error // of the line behind those
 }
@@ -80,13 +90,13 @@ type opBatch struct {
 // like returns an empty batch with room for as many lines: what grows takes three times the memory.
 func (b *opBatch) like() *opBatch {
 	room := len(b.ends) + len(b.ends)/8
-	return &opBatch{text: make([]byte, 0, cap(b.text)), ends: make([]int, 0, room), at: make([]place, 0, room)}
+	return &opBatch{text: make([]byte, 0, cap(b.text)), ends: make([]int, 0, room), at: make([]format.Position, 0, room)}
 }
 
 // fill takes the next lines, and says whether there may be more.
-func (b *opBatch) fill(s *jsonSplitter) bool {
+func (b *opBatch) fill(s format.Lines) bool {
 	for len(b.text) < batchBytes {
-		text, at, err := s.next()
+		text, at, err := s.Next()
 		if text == nil || err != nil {
 			b.err = err
 			return false
@@ -106,7 +116,7 @@ func (b *opBatch) read(keyTypes KeyTypes) {
 		p.text, p.at = b.text[from:end], b.at[i]
 		specs, err := p.line()
 		if err != nil {
-			b.err = p.at.faultJSON(p.text, err)
+			b.err = p.at.FaultJSON(p.text, err)
 			return
 		}
 		b.specs, from = append(b.specs, specs), end
@@ -117,7 +127,7 @@ func (b *opBatch) read(keyTypes KeyTypes) {
 type opParser struct {
 	keyTypes KeyTypes
 	text     []byte
-	at       place // of the text
+	at       format.Position // of the text
 	reader   value.JSONReader
 	scratch  []byte
 
@@ -134,7 +144,7 @@ func (p *opParser) fault(offset int, name string, err error) error {
 	if err == nil {
 		return nil
 	}
-	return p.at.at(p.text, offset).fault(name, err)
+	return p.at.At(p.text, offset).Fault(name, err)
 }
 
 // begin begins an operation.
@@ -150,7 +160,7 @@ func (p *opParser) line() (specs []table.Spec, err error) {
 	members, isTx := 0, false
 	err = p.reader.Members(func(name []byte, at int) error {
 		if members++; isTx {
-			return p.fault(at, "", because(ErrSyntax, "member %q stands beside tx", name))
+			return p.fault(at, "", format.Because(format.ErrSyntax, "member %q stands beside tx", name))
 		}
 		if isTx = members == 1 && string(name) == "tx"; isTx {
 			specs, err = p.transaction()
@@ -180,7 +190,7 @@ func (p *opParser) transaction() ([]table.Spec, error) {
 			}
 			err := p.finish()
 			if p.spec.Call != nil {
-				err = p.fault(p.begins, "", because(ErrSyntax, "a call is a transaction of its own"))
+				err = p.fault(p.begins, "", format.Because(format.ErrSyntax, "a call is a transaction of its own"))
 			}
 			specs = append(specs, p.spec)
 			return err
@@ -190,7 +200,7 @@ func (p *opParser) transaction() ([]table.Spec, error) {
 		}
 	}
 	if len(specs) == 0 {
-		return nil, p.fault(at, "tx", because(ErrSyntax, "want an array of one or more operations"))
+		return nil, p.fault(at, "tx", format.Because(format.ErrSyntax, "want an array of one or more operations"))
 	}
 	return specs, nil
 }
@@ -207,7 +217,7 @@ func (p *opParser) member(name []byte, at int) error {
 		}
 		p.hasOp = true
 		if p.spec.Code, err = table.ParseCode(word); err != nil || p.spec.Code == table.Define {
-			return p.fault(p.reader.Last(), "op", because(ErrSyntax, "no operation is called %.40q: want put, insert, replace, del, incr, append or remove", word))
+			return p.fault(p.reader.Last(), "op", format.Because(format.ErrSyntax, "no operation is called %.40q: want put, insert, replace, del, incr, append or remove", word))
 		}
 		return nil
 	case "table":
@@ -237,14 +247,14 @@ func (p *opParser) member(name []byte, at int) error {
 	case "force":
 		return p.flag("force", table.Force)
 	}
-	return p.fault(at, "", because(ErrSyntax, "unknown member %q", name))
+	return p.fault(at, "", format.Because(format.ErrSyntax, "unknown member %q", name))
 }
 
 // word reads a text that belongs to a member.
 func (p *opParser) word(name string) (string, error) {
 	text, ok, err := p.reader.Text()
 	if err == nil && !ok {
-		err = p.fault(p.reader.Last(), name, because(ErrSyntax, "want a text"))
+		err = p.fault(p.reader.Last(), name, format.Because(format.ErrSyntax, "want a text"))
 	}
 	return string(text), err
 }
@@ -256,7 +266,7 @@ func (p *opParser) flag(name string, f table.Flags) error {
 	}
 	set, ok := value.AsBool(p.scratch)
 	if !ok {
-		return p.fault(p.reader.Last(), name, because(ErrSyntax, "want true or false"))
+		return p.fault(p.reader.Last(), name, format.Because(format.ErrSyntax, "want true or false"))
 	}
 	if set {
 		p.spec.Flags |= f
@@ -267,12 +277,12 @@ func (p *opParser) flag(name string, f table.Flags) error {
 func (p *opParser) unset() error {
 	at := p.reader.At()
 	if p.reader.Kind() != '[' {
-		return p.fault(at, "unset", because(ErrSyntax, "want an array of field names"))
+		return p.fault(at, "unset", format.Because(format.ErrSyntax, "want an array of field names"))
 	}
 	p.spec.Unset = []string{}
 	return p.reader.Elements(func() error {
 		if len(p.spec.Unset) == table.MaxFields {
-			return p.fault(at, "unset", because(ErrLimit, "more than %d fields", table.MaxFields))
+			return p.fault(at, "unset", format.Because(format.ErrLimit, "more than %d fields", table.MaxFields))
 		}
 		name, err := p.word("unset")
 		if err != nil {
@@ -287,7 +297,7 @@ func (p *opParser) unset() error {
 func (p *opParser) finish() error {
 	if c := p.spec.Call; c != nil {
 		if p.hasOp || p.hasTable || p.hasFields || p.keyAt >= 0 || c.Function == "" {
-			return p.fault(p.begins, "", because(ErrSyntax, "a call has the members call, args and steps alone"))
+			return p.fault(p.begins, "", format.Because(format.ErrSyntax, "a call has the members call, args and steps alone"))
 		}
 		return nil
 	}
@@ -301,7 +311,7 @@ func (p *opParser) finish() error {
 		missing = "key"
 	}
 	if missing != "" {
-		return p.fault(p.begins, "", because(ErrSyntax, "operation has no member %q", missing))
+		return p.fault(p.begins, "", format.Because(format.ErrSyntax, "operation has no member %q", missing))
 	}
 	var types []value.Type
 	var err error
@@ -309,7 +319,7 @@ func (p *opParser) finish() error {
 		types, err = p.keyTypes(p.spec.Table)
 	}
 	if err == nil {
-		p.spec.Key, err = keyFromK(types, p.key)
+		p.spec.Key, err = format.KeyOfJSON(types, p.key)
 	}
 	if err == nil {
 		_, err = key.Encode(p.spec.Key...)
@@ -325,21 +335,21 @@ func checkSpec(s *table.Spec, hasFields bool) error {
 	delta := s.Code == table.Incr || s.Code == table.Append || s.Code == table.Remove
 	switch {
 	case s.Code == table.Del && hasFields:
-		return because(ErrSyntax, "del takes no fields")
+		return format.Because(format.ErrSyntax, "del takes no fields")
 	case delta && len(s.Fields) == 0:
-		return because(ErrSyntax, "%v needs fields", s.Code)
+		return format.Because(format.ErrSyntax, "%v needs fields", s.Code)
 	case s.Code != table.Put && len(s.Unset) > 0:
-		return because(ErrSyntax, "unset goes with put only")
+		return format.Because(format.ErrSyntax, "unset goes with put only")
 	case !delta && s.Flags&table.Create != 0:
-		return because(ErrSyntax, "create goes with incr, append and remove only")
+		return format.Because(format.ErrSyntax, "create goes with incr, append and remove only")
 	case delta && s.Flags&table.Force != 0:
-		return because(ErrSyntax, "force does not go with %v, which has no preconditions", s.Code)
+		return format.Because(format.ErrSyntax, "force does not go with %v, which has no preconditions", s.Code)
 	case s.Flags&table.Exact != 0 && s.Flags&table.Force != 0:
-		return because(ErrSyntax, "exact and force do not go together")
+		return format.Because(format.ErrSyntax, "exact and force do not go together")
 	}
 	for _, f := range s.Fields {
 		if s.Code == table.Incr && !value.IsNumber(f.Enc) {
-			return because(ErrType, "incr: field %q: %s is not a number", f.Name, short(string(value.AppendJSON(nil, f.Enc))))
+			return format.Because(format.ErrType, "incr: field %q: %s is not a number", f.Name, format.Short(string(value.AppendJSON(nil, f.Enc))))
 		}
 	}
 	return checkUnset(s)
@@ -357,7 +367,7 @@ func checkUnset(s *table.Spec) error {
 	slices.SortFunc(names, strings.Compare)
 	for i := 1; i < len(names); i++ {
 		if names[i-1] == names[i] {
-			return because(ErrSyntax, "field %q stands twice", names[i])
+			return format.Because(format.ErrSyntax, "field %q stands twice", names[i])
 		}
 	}
 	return nil
@@ -374,7 +384,7 @@ func (p *opParser) call(name string) error {
 		word, err := p.word(name)
 		contract, function, ok := strings.Cut(word, ".")
 		if err == nil && (!ok || contract == "" || function == "") {
-			err = p.fault(p.reader.Last(), name, because(ErrSyntax, "want CONTRACT.FUNCTION"))
+			err = p.fault(p.reader.Last(), name, format.Because(format.ErrSyntax, "want CONTRACT.FUNCTION"))
 		}
 		c.Contract, c.Function = contract, function
 		return err
@@ -384,7 +394,7 @@ func (p *opParser) call(name string) error {
 		return err
 	case "args":
 		if p.reader.Kind() != '[' {
-			return p.fault(p.reader.At(), name, because(ErrSyntax, "want an array of arguments"))
+			return p.fault(p.reader.At(), name, format.Because(format.ErrSyntax, "want an array of arguments"))
 		}
 		return p.reader.Elements(func() error {
 			enc, err := p.reader.Value(nil)
@@ -395,7 +405,7 @@ func (p *opParser) call(name string) error {
 	enc, err := p.reader.Value(nil)
 	steps, ok := value.AsUint(enc)
 	if err == nil && (!ok || steps == 0) {
-		err = p.fault(p.reader.Last(), name, because(ErrSyntax, "want a number of steps"))
+		err = p.fault(p.reader.Last(), name, format.Because(format.ErrSyntax, "want a number of steps"))
 	}
 	c.Steps = steps
 	return err

@@ -1,15 +1,19 @@
-package format
+package oplines
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"slices"
 	"strings"
 	"testing"
+	"testing/iotest"
 
 	"aergo/contract/table"
+	"aergo/contract/table/format"
 	"aergo/contract/value"
 	"aergo/internal/test/must"
+	"aergo/repo/state/key"
 )
 
 // testKeyTypes states the key columns of the tables ints and pairs.
@@ -40,7 +44,7 @@ func render(s table.Spec) string {
 	return b.String()
 }
 
-func TestReadOps(t *testing.T) {
+func TestRead(t *testing.T) {
 	in := "\ufeff" + `{"op":"put","table":"t","key":"k","fields":{"b":1.50,"a":{"x":null}},"unset":["c","d.e"]}` + "\r\n\n" +
 		`{"tx":[{"op":"insert","table":"t","key":["a","5"]} , {"op":"replace","table":"ints","key":"5","fields":{"v":[]},"force":true}]}` + "\n" +
 		` { "key" : 7 , "op" : "del" , "table" : "ints" , "exact" : true , "force" : false } ` + "\n" +
@@ -56,7 +60,7 @@ func TestReadOps(t *testing.T) {
 		`7: remove t text:5 {"l":{"$bytes":"AA=="}}`,
 	}
 	var got []string
-	err := ReadOps(strings.NewReader(in), testKeyTypes, func(line int, specs []table.Spec) error {
+	err := Read(strings.NewReader(in), testKeyTypes, func(line int, specs []table.Spec) error {
 		var parts []string
 		for _, s := range specs {
 			parts = append(parts, render(s))
@@ -70,7 +74,7 @@ func TestReadOps(t *testing.T) {
 	}
 }
 
-func TestReadOpsRefuses(t *testing.T) {
+func TestReadRefuses(t *testing.T) {
 	for in, want := range map[string]string{
 		`x`:                                     "line 1, column 1: 'x', want an object",
 		`[]`:                                    "line 1, column 1: '[', want an object",
@@ -111,22 +115,22 @@ func TestReadOpsRefuses(t *testing.T) {
 		`{"tx":[{"op":"del","table":"t","key":"k"},7]}`:                                                   "line 1, column 43: '7', want an object",
 		`{"a":1,"b":1,"c":1,"d":1,"e":1,"f":1,"g":1,"h":1,"i":1}`:                                         `line 1, column 2: unknown member "a"`,
 		`{"op":"put","table":"t","key":"` + strings.Repeat("k", 1000) + `"}`:                              "line 1, column 31 (key): key component 0 of 1000 bytes: too long",
-		`{"op":"put","table":"t","key":"k","fields":{"a":` + strings.Repeat("[", MaxJSONDepth):            "line 1, column 57: nested deeper than 8: value above the limit",
+		`{"op":"put","table":"t","key":"k","fields":{"a":` + strings.Repeat("[", format.MaxJSONDepth):     "line 1, column 57: nested deeper than 8: value above the limit",
 		`{"tx":[` + strings.Repeat("{},", table.MaxOps) + `{}]}`:                                          `line 1, column 8: operation has no member "op"`,
 		`{"op":"put","table":"t","key":"k","unset":[` + strings.Repeat(`"x",`, table.MaxFields) + `"x"]}`: fmt.Sprintf("line 1, column 43 (unset): more than %d fields", table.MaxFields),
 	} {
-		err := ReadOps(strings.NewReader(in), testKeyTypes, func(int, []table.Spec) error { return nil })
+		err := Read(strings.NewReader(in), testKeyTypes, func(int, []table.Spec) error { return nil })
 		if err == nil || err.Error() != want {
-			t.Errorf("%s\n%v\nwant %s", short(in), err, want)
+			t.Errorf("%s\n%v\nwant %s", format.Short(in), err, want)
 		}
-		var place *Error
+		var place *format.Error
 		if !errors.As(err, &place) || place.Line == 0 {
-			t.Errorf("%s: %v has no place", short(in), err)
+			t.Errorf("%s: %v has no place", format.Short(in), err)
 		}
 	}
 }
 
-func TestReadOpsStops(t *testing.T) {
+func TestReadStops(t *testing.T) {
 	good := `{"op":"del","table":"t","key":"k"}` + "\n"
 	stop := errors.New("stop")
 	calls := 0
@@ -136,11 +140,52 @@ func TestReadOpsStops(t *testing.T) {
 		}
 		return nil
 	}
-	if err := ReadOps(strings.NewReader(good+good+good), nil, fn); err != stop || calls != 2 {
+	if err := Read(strings.NewReader(good+good+good), nil, fn); err != stop || calls != 2 {
 		t.Error(err, calls)
 	}
 	keyTypes := func(string) ([]value.Type, error) { return nil, stop }
-	if err := ReadOps(strings.NewReader(good), keyTypes, fn); !errors.Is(err, stop) {
+	if err := Read(strings.NewReader(good), keyTypes, fn); !errors.Is(err, stop) {
 		t.Error(err)
+	}
+}
+
+func TestReadPassesErrorsOn(t *testing.T) {
+	broken := errors.New("broken")
+	if err := Read(iotest.ErrReader(broken), nil, nil); !errors.Is(err, broken) {
+		t.Error(err)
+	}
+}
+
+func FuzzRead(f *testing.F) {
+	f.Add([]byte(`{"op":"put","table":"t","key":"k","fields":{"a":{"b":1}},"unset":["c"]}`))
+	f.Add([]byte(`{"tx":[{"op":"incr","table":"ints","key":5,"fields":{"n":1},"create":true},{"op":"del","table":"pairs","key":["a","1"]}]}`))
+	f.Fuzz(func(t *testing.T, in []byte) {
+		err := Read(bytes.NewReader(in), testKeyTypes, func(line int, specs []table.Spec) error {
+			if line < 1 || len(specs) == 0 {
+				t.Fatalf("line %d has %d operations", line, len(specs))
+			}
+			for _, s := range specs {
+				if _, err := key.Row(s.Table, s.Key...); err != nil {
+					t.Fatal(err)
+				}
+				for _, f := range s.Fields {
+					must.Do(t, value.CheckOperand(f.Enc))
+				}
+			}
+			return nil
+		})
+		var place *format.Error
+		if err != nil && (!errors.As(err, &place) || place.Line == 0) {
+			t.Fatalf("%v has no place", err)
+		}
+	})
+}
+
+func BenchmarkRead(b *testing.B) {
+	in := bytes.Repeat([]byte(`{"op":"put","table":"t","key":"17","fields":{"name":"Ada","n":5,"price":7.50}}`+"\n"), 100_000)
+	b.SetBytes(int64(len(in)))
+	b.ReportAllocs()
+	for b.Loop() {
+		must.Do(b, Read(bytes.NewReader(in), nil, func(int, []table.Spec) error { return nil }))
 	}
 }
