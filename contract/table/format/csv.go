@@ -22,7 +22,7 @@ func ReadCSV(r io.Reader, opt Options) (*Table, error) {
 	if opt.Delimiter >= utf8.RuneSelf || strings.IndexByte("\"\r\n", opt.Delimiter) >= 0 && opt.Delimiter != 0 {
 		return nil, because(ErrSyntax, "%q cannot separate cells", opt.Delimiter)
 	}
-	if err := checkKey(opt.Key); err != nil {
+	if err := opt.checkKey(); err != nil {
 		return nil, err
 	}
 	s := &csvScanner{in: newInput(r, cmp.Or(opt.RecordBytes, MaxRecordBytes)+2), longest: cmp.Or(opt.CellBytes, MaxCellBytes), comma: ',', lineEnd: '\n', next: 1}
@@ -219,7 +219,10 @@ func (c *csvReader) row() error {
 	for i := range s.cells {
 		sizeBytes += len(s.cells[i].data)
 	}
-	if len(s.cells[c.order[0]].data) == 0 {
+	if c.t.keys == 0 && sizeBytes == 0 { // as spreadsheets write empty rows
+		return nil
+	}
+	if c.t.keys > 0 && len(s.cells[c.order[0]].data) == 0 {
 		if isRow, err := c.keyed(sizeBytes); !isRow || err != nil {
 			return err
 		}

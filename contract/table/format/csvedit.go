@@ -264,6 +264,9 @@ func (e *csvEditor) add(next int, c *Change) error {
 	}
 	cells := make([][]byte, e.width)
 	for i, k := range e.t.columns {
+		if k.Position < 0 {
+			continue
+		}
 		if k.Key {
 			cells[k.Position] = e.quoted([]byte(comps[i].String()), comps[i].String() == "" && i == 0)
 			continue

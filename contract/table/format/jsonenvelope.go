@@ -18,7 +18,8 @@ func (s *jsonSplitter) recognise(opt Options) error {
 	}
 	var b brackets
 	n, closed := b.scan(text)
-	if closed && opt.Sheet == "" && hasKey(text[:n], opt) {
+	alone := len(opt.Key) == 0 && len(bytes.TrimSpace(text[min(n, len(text)):])) == 0 // it may hold the rows
+	if closed && !alone && opt.Sheet == "" && hasKey(text[:n], opt) {
 		s.stream = !isLine(text, n)
 		return nil
 	}

@@ -19,7 +19,7 @@ import (
 // tells the forms. An input without any object is a table without rows. It fails with an
 // *Error where the input is not as it should be.
 func ReadJSON(r io.Reader, opt Options) (*Table, error) {
-	if err := checkKey(opt.Key); err != nil {
+	if err := opt.checkKey(); err != nil {
 		return nil, err
 	}
 	s, err := newJSONSplitter(r, opt)

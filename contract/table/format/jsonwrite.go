@@ -28,12 +28,12 @@ func NewJSONLinesWriter(w io.Writer) RowWriter {
 	return &jsonWriter{w: bufio.NewWriterSize(w, writeBufBytes), appendRow: AppendRowJSON}
 }
 
-// NewJSONWriter returns a writer of one array with an object for each row. If keyNames are given the objects are plain
+// NewJSONWriter returns a writer of one array with an object for each row. Unless keyNames is nil they are plain
 // rows, whose members are the key's components, integers as numbers, and the fields, ascending by path; a row with a
 // field of such a name is refused. Otherwise they are {"key":K,"fields":{...}}.
 func NewJSONWriter(w io.Writer, keyNames []string) RowWriter {
 	j := &jsonWriter{w: bufio.NewWriterSize(w, writeBufBytes), array: true, appendRow: AppendRowJSON}
-	if len(keyNames) > 0 {
+	if keyNames != nil {
 		j.appendRow = func(dst, tuple, row []byte) ([]byte, error) { return appendPlainRow(dst, keyNames, tuple, row) }
 	}
 	return j
@@ -47,7 +47,7 @@ func appendPlainRow(dst []byte, keyNames []string, tuple, row []byte) ([]byte, e
 	}
 	comps = keyFor(comps, len(keyNames))
 	fields := table.FieldList(row)
-	for i, name := range keyNames[:len(comps)] {
+	for i, name := range keyNames[:min(len(comps), len(keyNames))] {
 		enc, err := ValueOf(nil, comps[i])
 		if err != nil {
 			return dst, err

@@ -122,7 +122,7 @@ func (c *csvReader) findHeader(sample []byte, candidates string, lines int, opt 
 				continue // a blank line, or one that is no row
 			}
 			names := record.texts()
-			if namesKey(opt.known(names), opt.Key) {
+			if opt.isHeader(candidates[i], names) {
 				s.comma, c.dialect.Preamble = candidates[i], string(sample[:at])
 				c.dialect.Quotes = quotingOf(sample[at:], s.comma, s.lineEnd)
 				s.in.from += at

@@ -27,7 +27,7 @@ type Sheet struct {
 
 // NewSheet returns a sheet without rows.
 func NewSheet(opt Options) (*Sheet, error) {
-	if err := checkKey(opt.Key); err != nil {
+	if err := opt.checkKey(); err != nil {
 		return nil, err
 	}
 	c := &csvReader{scanner: &csvScanner{in: &input{}, comma: ',', isSheet: true}, trim: opt.Trim, decimal: opt.Decimal, blanks: true}
@@ -46,7 +46,7 @@ func (s *Sheet) HasKey(cells []SheetCell) bool {
 	for i, c := range cells {
 		names[i] = strings.TrimSpace(c.Text)
 	}
-	return namesKey(s.opt.known(names), s.opt.Key)
+	return s.opt.isHeader(0, names)
 }
 
 // Add takes the next row, which has this number, and says whether more are wanted.
@@ -122,7 +122,7 @@ type TypedRows struct {
 
 // NewTypedRows returns a table without rows. names are those of the columns, in order.
 func NewTypedRows(names []string, opt Options) (*TypedRows, error) {
-	if err := checkKey(opt.Key); err != nil {
+	if err := opt.checkKey(); err != nil {
 		return nil, err
 	}
 	if !namesKey(names, opt.Key) {

@@ -191,7 +191,7 @@ const roundedDigits = 12
 // checkTotal looks at the key of the last row, which may sum up the others.
 func (c *csvReader) checkTotal(suspects []*suspect) error {
 	n := c.t.Len()
-	if n < 3 || c.t.keys > 1 {
+	if n < 3 || c.t.keys != 1 {
 		return nil
 	}
 	line, rest := arena.TakeLine(c.t.rows.At(c.t.rows.Starts[n-1]))

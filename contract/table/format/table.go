@@ -14,8 +14,11 @@ import (
 
 // Options say how a table is read.
 type Options struct {
-	// Key names the key's columns in order, at least one.
+	// Key names the key's columns in order, at least one unless there is Heads.
 	Key []string
+	// Heads finds the header of a table that is read without Key, and whose rows have no keys until SetKeys. It is
+	// asked about the lines at the top, with each separator (0 in a sheet), until it says yes.
+	Heads func(separator byte, cells []string) bool
 	// Types states columns' types; those of the others are inferred. A name that is no column is ignored.
 	Types map[string]value.Type
 	// Found are types that columns had so far, because of what was in them. Where a value does not fit
@@ -281,8 +284,9 @@ func (t *Table) fault(line, i int, err error) error {
 }
 
 // checkKey says whether the names can be those of a key.
-func checkKey(names []string) error {
-	if len(names) == 0 {
+func (opt *Options) checkKey() error {
+	names := opt.Key
+	if len(names) == 0 && opt.Heads == nil {
 		return because(ErrSyntax, "no key column is named")
 	}
 	for i, name := range names {

@@ -46,6 +46,9 @@ func Edit(file []byte, rows *format.Table, changes []format.Change, opt format.O
 			return nil, err
 		}
 		for i, comp := range comps {
+			if columns[i].Position < 0 { // the file does not show this key
+				continue
+			}
 			if cells[columns[i].Position+1], err = format.ValueOf(nil, comp); err != nil {
 				return nil, err
 			}
