@@ -9,167 +9,138 @@ import (
 	"io"
 	"os"
 	"os/exec"
+	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
-	"time"
 )
 
 // ErrGit says that the program git has failed.
 var ErrGit = errors.New("git failed")
 
-// commit is a commit of git.
-type commit struct {
-	id      string
-	parents []string
-	author  string
-	date    time.Time
-	message string
-}
-
 // source is a git repository that is read.
 type source struct {
-	ctx    context.Context
-	folder string
-	own    bool // the folder is a copy that goes at the end
+	ctx     context.Context
+	env     []string // of git; nil for that of this process
+	folder  string
+	own     bool   // the folder is a copy that goes at the end
+	prefix  string // of the paths below the folder, if that is not the top of its repository
+	store   string // the folder with git's own files
+	shallow bool
 
-	files *exec.Cmd // prints the files that it is asked for
-	ask   io.WriteCloser
-	told  *bufio.Reader
+	objects *exec.Cmd // prints the objects that it is asked for
+	ask     io.WriteCloser
+	told    *bufio.Reader
+	fault   bytes.Buffer
 }
 
 // open returns the git repository in a folder, or a copy of one that is elsewhere or in a bundle.
-func open(ctx context.Context, from string) (*source, error) {
+func open(ctx context.Context, from string, env []string) (*source, error) {
 	s := &source{ctx: ctx, folder: from}
-	if info, err := os.Stat(from); err == nil && info.IsDir() {
-		return s, nil
+	if env != nil {
+		s.env = append(slices.DeleteFunc(slices.Clone(env), misleads), "LC_ALL=C")
 	}
-	var err error
-	if s.folder, err = os.MkdirTemp("", "aergo-from-git-"); err != nil {
-		return nil, err
+	if info, err := os.Stat(from); err != nil || !info.IsDir() {
+		if err := s.clone(from); err != nil {
+			return nil, err
+		}
 	}
-	s.own = true
-	if _, err := s.run("clone", "--quiet", "--bare", "--", from, "."); err != nil {
+	out, err := s.run(nil, "rev-parse", "--is-shallow-repository", "--git-common-dir", "--show-prefix")
+	if err != nil {
 		s.close()
 		return nil, err
+	}
+	shallow, rest, _ := strings.Cut(string(out), "\n")
+	s.store, rest, _ = strings.Cut(rest, "\n")
+	s.shallow, s.prefix = shallow == "true", strings.TrimSuffix(rest, "\n")
+	if !filepath.IsAbs(s.store) {
+		s.store = filepath.Join(s.folder, s.store)
 	}
 	return s, nil
 }
 
-// run returns what git prints.
-func (s *source) run(args ...string) ([]byte, error) {
-	cmd := exec.CommandContext(s.ctx, "git", append([]string{"-C", s.folder}, args...)...)
+// clone makes the source a temporary copy of a repository.
+func (s *source) clone(from string) error {
+	folder, err := os.MkdirTemp("", "aergo-from-git-")
+	if err != nil {
+		return err
+	}
+	s.folder = "."
+	_, err = s.run(nil, "clone", "--quiet", "--bare", "--template=", "--", from, folder)
+	if s.folder, s.own = folder, true; err != nil {
+		s.close()
+	}
+	return err
+}
+
+// command returns a command of git whose output does not depend on who runs it. Callers use plumbing, which
+// ignores the settings for people. The others stay in force: they say whom the user trusts, and how a server
+// is reached.
+func (s *source) command(args ...string) *exec.Cmd {
+	before := []string{
+		"-C", s.folder, "-c", "core.useReplaceRefs=true", "-c", "core.warnAmbiguousRefs=false",
+		"-c", "clone.rejectShallow=false", "-c", "init.defaultBranch=main",
+	}
+	if s.own {
+		before = append(before, "--git-dir=.")
+	}
+	cmd := exec.CommandContext(s.ctx, "git", append(before, args...)...)
+	cmd.Env = s.env
+	return cmd
+}
+
+// misleads says whether a variable, NAME=VALUE, may change which repository git reads or what it prints.
+// Hooks and aliases of git run with several such.
+func misleads(variable string) bool {
+	name, isOfGit := strings.CutPrefix(strings.ToUpper(variable), "GIT_")
+	kept := []string{"CONFIG_", "EXEC_PATH=", "SSH", "SSL_", "HTTP_", "PROXY_", "ASKPASS=", "TERMINAL_PROMPT=", "ALLOW_PROTOCOL=", "PROTOCOL_FROM_USER=", "NO_LAZY_FETCH="}
+	return isOfGit && !slices.ContainsFunc(kept, func(k string) bool { return strings.HasPrefix(name, k) })
+}
+
+// run returns what git prints. in may be nil.
+func (s *source) run(in io.Reader, args ...string) ([]byte, error) {
+	cmd := s.command(args...)
 	var fault bytes.Buffer
-	cmd.Stderr = &fault
+	cmd.Stdin, cmd.Stderr = in, &fault
 	out, err := cmd.Output()
 	if err != nil {
-		return nil, fmt.Errorf("%w: git %s: %w: %s", ErrGit, args[0], err, firstLine(fault.String()))
+		return nil, fmt.Errorf("%w: git %s: %w: %s", ErrGit, args[0], err, causeIn(fault.String()))
 	}
 	return out, nil
 }
 
-// commitFields are the parts of a commit that log prints, each with a zero byte behind it.
-const commitFields = "%H%x00%P%x00%an%x00%aI%x00%B%x00"
-
-// commits returns all commits that branches and tags lead to, parents first.
-func (s *source) commits() ([]commit, error) {
-	out, err := s.run("log", "--branches", "--tags", "--topo-order", "--reverse", "--format="+commitFields)
-	if err != nil {
-		return nil, err
-	}
-	fields := strings.Split(string(out), "\x00")
-	const each = 5
-	var all []commit
-	for ; len(fields) > each; fields = fields[each:] {
-		date, err := time.Parse(time.RFC3339, fields[3])
-		if err != nil {
-			return nil, fmt.Errorf("%w: commit %s: %w", ErrGit, fields[0], err)
-		}
-		all = append(all, commit{
-			id: strings.TrimSpace(fields[0]), parents: strings.Fields(fields[1]), author: fields[2], date: date, message: strings.TrimSpace(fields[4]),
-		})
-	}
-	return all, nil
-}
-
-// pointer is a branch or a tag of git.
-type pointer struct {
-	name   string
-	tag    bool
-	commit string
-}
-
-// pointers returns the branches and tags, the branch that HEAD names first.
-func (s *source) pointers() ([]pointer, error) {
-	out, err := s.run("for-each-ref", "--format=%(refname)%00%(objecttype)%00%(objectname)%00%(*objectname)%00%(HEAD)", "refs/heads", "refs/tags")
-	if err != nil {
-		return nil, err
-	}
-	var all []pointer
-	for line := range strings.Lines(string(out)) {
-		f := strings.Split(strings.TrimSuffix(line, "\n"), "\x00")
-		if len(f) != 5 {
-			return nil, fmt.Errorf("%w: for-each-ref prints %q", ErrGit, line)
-		}
-		p := pointer{commit: f[2]}
-		if f[3] != "" {
-			p.commit = f[3] // an annotated tag leads to it
-		}
-		var found bool
-		if p.name, found = strings.CutPrefix(f[0], "refs/heads/"); !found {
-			p.name, p.tag = strings.TrimPrefix(f[0], "refs/tags/"), true
-		}
-		if f[4] == "*" {
-			all = append([]pointer{p}, all...)
-		} else {
-			all = append(all, p)
-		}
-	}
-	return all, nil
-}
-
-// list returns the names of the files of a commit.
-func (s *source) list(id string) ([]string, error) {
-	out, err := s.run("ls-tree", "-r", "-z", "--name-only", id)
-	if err != nil {
-		return nil, err
-	}
-	return strings.Split(strings.TrimSuffix(string(out), "\x00"), "\x00"), nil
-}
-
-// file returns a file of a commit with its id in git; nil if the commit has none.
-func (s *source) file(commit, path string) (id string, data []byte, err error) {
-	if strings.Contains(path, "\n") {
-		return "", nil, nil
-	}
-	if s.files == nil {
-		if err := s.openFiles(); err != nil {
+// object returns the id and the content of what a name of git stands for; an empty id if there is none.
+func (s *source) object(name string) (id string, data []byte, err error) {
+	if s.objects == nil {
+		if err := s.openObjects(); err != nil {
 			return "", nil, err
 		}
 	}
-	if _, err := fmt.Fprintf(s.ask, "%s:%s\n", commit, path); err != nil {
-		return "", nil, fmt.Errorf("%w: cat-file: %w", ErrGit, err)
+	if _, err := fmt.Fprintln(s.ask, name); err != nil {
+		return "", nil, s.stopped(err)
 	}
 	line, err := s.told.ReadString('\n')
 	if err != nil {
-		return "", nil, fmt.Errorf("%w: cat-file: %w", ErrGit, err)
+		return "", nil, s.stopped(err)
 	}
 	f := strings.Fields(line)
-	if len(f) != 3 || f[1] != "blob" {
-		return "", nil, nil // missing
+	if len(f) != 3 {
+		return "", nil, nil
 	}
 	size, err := strconv.Atoi(f[2])
-	if err != nil {
+	if err != nil || size < 0 {
 		return "", nil, fmt.Errorf("%w: cat-file prints %q", ErrGit, line)
 	}
 	data = make([]byte, size+1) // with the line's end
 	if _, err := io.ReadFull(s.told, data); err != nil {
-		return "", nil, fmt.Errorf("%w: cat-file: %w", ErrGit, err)
+		return "", nil, s.stopped(err)
 	}
 	return f[0], data[:size], nil
 }
 
-func (s *source) openFiles() error {
-	cmd := exec.CommandContext(s.ctx, "git", "-C", s.folder, "cat-file", "--batch")
+func (s *source) openObjects() error {
+	cmd := s.command("cat-file", "--batch")
+	cmd.Stderr = &s.fault
 	ask, err := cmd.StdinPipe()
 	if err != nil {
 		return err
@@ -181,21 +152,36 @@ func (s *source) openFiles() error {
 	if err := cmd.Start(); err != nil {
 		return fmt.Errorf("%w: %w", ErrGit, err)
 	}
-	s.files, s.ask, s.told = cmd, ask, bufio.NewReaderSize(told, 1<<20)
+	s.objects, s.ask, s.told = cmd, ask, bufio.NewReaderSize(told, 1<<20)
 	return nil
 }
 
-func (s *source) close() {
-	if s.files != nil {
+// stopped returns the error of a cat-file that has ended early, with what it has said.
+func (s *source) stopped(err error) error {
+	s.closeObjects()
+	return fmt.Errorf("%w: git cat-file: %w: %s", ErrGit, err, causeIn(s.fault.String()))
+}
+
+func (s *source) closeObjects() {
+	if s.objects != nil {
 		_ = s.ask.Close()
-		_ = s.files.Wait() // whatever it says, all has been read that was to be
+		_ = s.objects.Wait() // whatever it says, all has been read that was to be
+		s.objects = nil
 	}
+}
+
+func (s *source) close() {
+	s.closeObjects()
 	if s.own {
 		_ = os.RemoveAll(s.folder) // a temporary folder that stays is no harm
 	}
 }
 
-func firstLine(text string) string {
+// causeIn returns the line of git's complaints that says why it has stopped.
+func causeIn(text string) string {
+	if at := strings.Index(text, "fatal: "); at >= 0 {
+		text = text[at:]
+	}
 	line, _, _ := strings.Cut(strings.TrimSpace(text), "\n")
 	return line
 }

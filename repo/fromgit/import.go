@@ -2,95 +2,35 @@ package fromgit
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"path"
+	"maps"
 	"slices"
 	"strings"
 	"unicode"
 
 	"aergo/contract/table"
 	"aergo/contract/table/format"
-	"aergo/contract/table/formats"
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/repo/ref"
-	"aergo/repo/worktree"
+	rowkey "aergo/repo/state/key"
 )
-
-var (
-	// ErrNotEmpty says that a ledger has work of its own already.
-	ErrNotEmpty = errors.New("the ledger is not empty")
-	// ErrNoData says that a git repository has no file that can be a table.
-	ErrNoData = errors.New("no data files were found")
-)
-
-// Request says what of a git repository becomes a ledger.
-type Request struct {
-	Folder string   // of the git repository; or a bundle, or what git clone takes else
-	Files  []string // paths of the data files; none for all that the newest commit has
-	Keys   map[string][]string
-	// Progress is called after each commit, if it is not nil.
-	Progress func(done, total int)
-}
-
-// Done counts what has become of a git repository.
-type Done struct {
-	Commits  int       `json:"commits"` // of git
-	Blocks   uint64    `json:"blocks"`  // on the branch that is checked out
-	Branches int       `json:"branches"`
-	Tags     int       `json:"tags"`
-	Tables   []string  `json:"tables"`
-	Branch   string    `json:"branch"`
-	Skipped  []Skip    `json:"skipped"`
-	Keys     []Key     `json:"keys"` // in the order of the tables
-	LeftOut  []LeftOut `json:"left_out"`
-}
-
-// Key says which columns name the rows of a table.
-type Key struct {
-	File    string   `json:"file"`
-	Table   string   `json:"table"`
-	Columns []string `json:"key"`
-	Found   bool     `json:"key_found"` // nobody has stated it
-}
-
-// LeftOut is a file that nobody has asked for, and that has become no table since no key was found in it.
-type LeftOut struct {
-	File   string `json:"file"`
-	Reason string `json:"reason"`
-}
-
-// Skip says how many revisions of a file were no table, and why the first was none.
-type Skip struct {
-	File      string `json:"file"`
-	Revisions int    `json:"revisions"`
-	Commit    string `json:"commit"`
-	Reason    string `json:"reason"`
-}
-
-// dataFile is a file whose revisions are those of a table.
-type dataFile struct {
-	path, table, format string
-	key                 []string
-	keyFound            bool
-	last                map[string]string // id in git of what each block's table was read from, by the block
-	skip                *Skip
-}
 
 // importer makes one ledger.
 type importer struct {
 	ctx    context.Context
+	from   string // the git repository, as it was named
 	git    *source
 	door   repo.Door
 	files  []*dataFile
-	left   []LeftOut
+	done   Done
 	lines  map[string]ref.Name    // branch that each commit becomes a part of
-	blocks map[string]object.Hash // that each commit has become
+	blocks map[string]object.Hash // that each commit has become; the root for the empty id
 	at     ref.Name               // branch that is checked out
 	made   map[ref.Name]bool
-	root   object.Hash
 }
 
 // Import turns a git repository into the history of an empty ledger.
@@ -102,35 +42,29 @@ func Import(ctx context.Context, door repo.Door, req Request) (*Done, error) {
 	if st.Height > 0 || st.Pending > 0 {
 		return nil, ErrNotEmpty
 	}
-	git, err := open(ctx, req.Folder)
+	git, err := open(ctx, req.Folder, req.Environment)
 	if err != nil {
 		return nil, err
 	}
 	defer git.close()
 	im := &importer{
-		ctx: ctx, door: door, git: git,
-		blocks: map[string]object.Hash{}, at: st.Branch, made: map[ref.Name]bool{st.Branch: true}, root: st.Head,
+		ctx: ctx, from: req.Folder, door: door, git: git,
+		done:   Done{Skipped: []Skip{}, LeftOut: []LeftOut{}, Notes: []string{}, Shallow: git.shallow},
+		blocks: map[string]object.Hash{"": st.Head}, at: st.Branch, made: map[ref.Name]bool{st.Branch: true},
 	}
-	commits, err := im.git.commits()
+
+	pointers, err := im.pointers(st.Branch)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", req.Folder, err)
+	}
+	commits, err := im.plan(git.wantedBy(req), pointers)
 	if err != nil {
 		return nil, err
 	}
-	pointers, err := im.git.pointers()
-	if err != nil {
+
+	if err := im.begin(pointers[0].name); err != nil {
 		return nil, err
 	}
-	if !slices.ContainsFunc(pointers, func(p pointer) bool { return !p.tag }) {
-		if out, err := git.run("for-each-ref", "--count=1", "--format=%(refname:lstrip=3)", "refs/remotes"); err == nil && len(out) > 0 {
-			return nil, fmt.Errorf("%s: %w: it has branches of a remote alone; git checkout %s makes one of its own", req.Folder, ErrNoData, strings.TrimSpace(string(out)))
-		}
-	}
-	if len(commits) == 0 || len(pointers) == 0 {
-		return nil, fmt.Errorf("%s: %w: it has no commits", req.Folder, ErrNoData)
-	}
-	if err := im.choose(req, pointers[0].commit); err != nil {
-		return nil, err
-	}
-	im.lines = linesOf(commits, pointers)
 	for i, c := range commits {
 		if err := im.take(c); err != nil {
 			return nil, fmt.Errorf("commit %.8s of git: %w", c.id, err)
@@ -139,159 +73,103 @@ func Import(ctx context.Context, door repo.Door, req Request) (*Done, error) {
 			req.Progress(i+1, len(commits))
 		}
 	}
-	return im.finish(pointers, len(commits), st.Branch)
+	if err := im.finish(pointers); err != nil {
+		return nil, err
+	}
+	im.report(commits)
+	return &im.done, nil
 }
 
-// choose finds out which files become which tables, as they are in the newest commit.
-func (im *importer) choose(req Request, newest string) error {
-	paths := req.Files
-	if len(paths) == 0 {
-		all, err := im.git.list(newest)
-		if err != nil {
-			return err
-		}
-		paths = slices.DeleteFunc(all, func(p string) bool { return formatOf(p) == "" })
+// plan returns the commits, parents first, with the places of the data files. It writes nothing.
+func (im *importer) plan(w wanted, pointers []pointer) ([]*commit, error) {
+	commits, err := im.git.commits(pointers)
+	if err != nil {
+		return nil, err
 	}
-	taken := map[string]bool{}
-	var fault error
-	for _, p := range paths {
-		_, data, err := im.git.file(newest, p)
-		if err != nil {
-			return err
-		}
-		if data == nil {
-			return fmt.Errorf("%s: %w: the newest commit does not have it", p, ErrNoData)
-		}
-		f := &dataFile{path: p, table: strings.TrimSuffix(path.Base(p), path.Ext(p)), format: formatOf(p), last: map[string]string{}, key: req.Keys[p]}
-		if taken[f.table] {
-			f.table = strings.ReplaceAll(strings.TrimSuffix(p, path.Ext(p)), "/", "-")
-		}
-		taken[f.table] = true
-		if f.key == nil {
-			key, err := worktree.Reading{Format: f.format}.FindKey(data, f.table)
-			if err != nil {
-				if len(req.Files) > 0 {
-					return fmt.Errorf("%s: %w", p, err)
-				}
-				fault = errors.Join(fault, fmt.Errorf("%s: %w", p, err))
-				im.left = append(im.left, LeftOut{p, err.Error()})
-				continue
-			}
-			f.key, f.keyFound = []string{key}, true
-		}
-		im.files = append(im.files, f)
+	at := slices.IndexFunc(commits, func(c *commit) bool { return c.id == pointers[0].commit })
+	if at < 0 {
+		return nil, fmt.Errorf("%w: rev-list leaves out commit %.8s", ErrGit, pointers[0].commit)
 	}
-	if len(im.files) == 0 {
-		return errors.Join(fmt.Errorf("%s: %w", req.Folder, ErrNoData), fault)
+	if err := im.git.compare(commits, w.matters); err != nil {
+		return nil, err
 	}
-	return nil
+	if err := im.choose(w, commits, commits[at]); err != nil {
+		return nil, err
+	}
+	if err := im.git.follow(commits, commits[at]); err != nil {
+		return nil, err
+	}
+	if len(w.files) == 0 {
+		im.leaveOutGone(commits)
+	}
+	im.lines = linesOf(commits, pointers)
+	return commits, nil
 }
 
-// formatOf returns the format of a file of text that may be a table, by its name; empty for all others.
-func formatOf(name string) string {
-	if f := formats.OfFile(name); f != nil && slices.Contains([]string{"csv", "tsv", "json", "jsonl"}, f.Name()) {
-		return f.Name()
+// begin gives the ledger's branch the name of git's main one. Git may have another branch of the old name, which
+// does not begin at the root.
+func (im *importer) begin(main ref.Name) error {
+	first := im.at
+	if first == main {
+		return nil
 	}
-	return ""
-}
-
-// merged begins the names of branches for commits that no branch of git leads to by first parents.
-const merged = "merged-"
-
-// linesOf gives each commit the branch whose first parents it is among; a commit is on one branch only.
-func linesOf(commits []commit, pointers []pointer) map[string]ref.Name {
-	parent := map[string]string{}
-	for _, c := range commits {
-		if len(c.parents) > 0 {
-			parent[c.id] = c.parents[0]
-		}
+	if err := im.checkout(main, im.blocks[""]); err != nil {
+		return err
 	}
-	lines := map[string]ref.Name{}
-	follow := func(id string, name ref.Name) {
-		for ; id != "" && lines[id] == ""; id = parent[id] {
-			lines[id] = name
-		}
-	}
-	for _, p := range pointers {
-		if !p.tag {
-			follow(p.commit, nameOf(p.name))
-		}
-	}
-	for i := len(commits) - 1; i >= 0; i-- {
-		follow(commits[i].id, ref.Name(fmt.Sprint(merged, i+1)))
-	}
-	return lines
-}
-
-// nameOf returns the name that a branch or tag of git has here.
-func nameOf(name string) ref.Name {
-	clean := strings.Map(func(r rune) rune {
-		if unicode.IsSpace(r) || strings.ContainsRune(`\:~^?*[]{}@"'<>|`, r) {
-			return '-'
-		}
-		return r
-	}, name)
-	return ref.Name(clean)
+	delete(im.made, first)
+	_, err := im.door.DeleteBranch(im.ctx, first, true)
+	return err
 }
 
 // take makes of a commit what it has changed in data files: a merge, a batch, both or nothing.
-func (im *importer) take(c commit) error {
-	from := im.root
-	if len(c.parents) > 0 {
-		from = im.blocks[c.parents[0]]
-	}
-	changed := false
-	for _, f := range im.files {
-		id, _, err := im.git.file(c.id, f.path)
-		if err != nil {
-			return err
-		}
-		changed = changed || id != f.last[from.String()]
-	}
+func (im *importer) take(c *commit) error {
+	head := im.blocks[c.steps[0].from]
 	var others []object.Hash
-	for _, p := range c.parents[min(1, len(c.parents)):] {
-		if b := im.blocks[p]; b != from && b != im.root {
+	for _, st := range c.steps[1:] {
+		if b := im.blocks[st.from]; b != head && b != im.blocks[""] {
 			others = append(others, b)
 		}
 	}
-	if !changed && len(others) == 0 {
-		im.blocks[c.id] = from
+	var changed []int
+	for i, now := range c.files {
+		var before blob
+		if len(c.parents) > 0 {
+			before = c.parents[0].files[i].blob
+		}
+		if now.blob != before || len(others) > 0 { // a merge by cell may come to another result than git's
+			changed = append(changed, i)
+		}
+	}
+	if im.blocks[c.id] = head; len(changed) == 0 {
 		return nil
 	}
-	if err := im.checkout(im.lines[c.id], from); err != nil {
+
+	if err := im.checkout(im.lines[c.id], head); err != nil {
 		return err
 	}
-	head := from
 	for _, b := range others {
 		done, err := im.door.Merge(im.ctx, repo.MergeRequest{Source: b.String(), Mode: object.ModeOurs, Message: limited(c.message)})
 		if err != nil && !errors.Is(err, repo.ErrNothing) {
 			return err
 		}
 		if err == nil {
-			head = done.Block
+			im.blocks[c.id] = done.Block
 		}
 	}
 	pending := false
-	read := map[*dataFile]string{}
-	for _, f := range im.files {
-		id, some, err := im.update(f, c)
+	for _, i := range changed {
+		some, err := im.update(im.files[i], c.files[i], c.id)
 		if err != nil {
 			return err
 		}
-		read[f], pending = id, pending || some
+		pending = pending || some
 	}
-	if pending {
-		done, err := im.door.Commit(im.ctx, repo.CommitRequest{Message: limited(c.message), Author: authorOf(c.author), Date: c.date})
-		if err != nil {
-			return err
-		}
-		head = done.Block
+	if !pending {
+		return nil
 	}
-	im.blocks[c.id] = head
-	for f, id := range read {
-		f.last[head.String()] = id
-	}
-	return nil
+	done, err := im.door.Commit(im.ctx, repo.CommitRequest{Message: limited(c.message), Author: authorOf(c.author), Date: c.date})
+	im.blocks[c.id] = done.Block
+	return err
 }
 
 // checkout continues a branch, or begins it at a block.
@@ -309,31 +187,32 @@ func (im *importer) checkout(name ref.Name, from object.Hash) error {
 	return err
 }
 
-// update makes a table what a file is in a commit. It returns the file's id in git, and whether anything is pending.
-func (im *importer) update(f *dataFile, c commit) (id string, pending bool, err error) {
-	id, data, err := im.git.file(c.id, f.path)
-	if err != nil {
-		return "", false, err
-	}
-	if data == nil {
+// update makes a table what its file is in a commit, and says whether anything is pending.
+func (im *importer) update(f *dataFile, at place, commit string) (pending bool, err error) {
+	if !at.isThere() {
 		n, err := im.empty(f.table)
-		return "", n > 0, err
+		return n > 0, err
 	}
-	done, err := im.door.Import(im.ctx, bytes.NewReader(data), repo.ImportRequest{
-		Table: f.table, Format: f.format, Key: f.key, AddColumns: true, DeleteMissing: true,
-	})
+	data, err := im.git.content(at.blob)
+	var done repo.Imported
+	if err == nil {
+		done, err = im.door.Import(im.ctx, bytes.NewReader(data), repo.ImportRequest{
+			Table: f.table, Format: cmp.Or(formatOf(at.path), formatOf(f.path)), Key: f.key, AddColumns: true, DeleteMissing: true,
+		})
+	}
+	if errors.Is(err, ErrGit) || err != nil && im.ctx.Err() != nil {
+		return false, err
+	}
 	if err != nil {
-		if im.ctx.Err() != nil {
-			return "", false, err
-		}
 		if f.skip == nil {
-			f.skip = &Skip{File: f.path, Commit: c.id, Reason: err.Error()}
+			f.skip, f.skipped = &Skip{File: f.path, Commit: commit, Reason: err.Error()}, map[string]bool{}
 		}
-		f.skip.Revisions++
-		return id, false, nil
+		f.skipped[at.blob.id] = true
+		return false, nil
 	}
+	f.wasRead = true
 	gone, err := im.dropColumns(f.table, done.Columns)
-	return id, done.Transactions > 0 || gone, err
+	return done.Transactions > 0 || gone, err
 }
 
 // dropColumns drops the columns of a table that its file no longer has.
@@ -359,8 +238,9 @@ func (im *importer) dropColumns(name string, has []format.Column) (bool, error) 
 func (im *importer) empty(name string) (int, error) {
 	var all [][]table.Spec
 	err := im.door.Rows(im.ctx, name, "", func(row repo.Row) error {
-		all = append(all, []table.Spec{{Code: table.Del, Table: name, Key: row.Key}})
-		return nil
+		key, err := rowkey.Decode(bytes.Clone(row.Tuple))
+		all = append(all, []table.Spec{{Code: table.Del, Table: name, Key: key}})
+		return err
 	})
 	if errors.Is(err, repo.ErrNoTable) {
 		return 0, nil
@@ -373,52 +253,32 @@ func (im *importer) empty(name string) (int, error) {
 }
 
 // finish makes the branches and tags that are left, and removes those that only merges needed.
-func (im *importer) finish(pointers []pointer, commits int, first ref.Name) (*Done, error) {
-	out := &Done{Commits: commits, Skipped: []Skip{}, LeftOut: append([]LeftOut{}, im.left...)}
-	main := nameOf(pointers[0].name)
+func (im *importer) finish(pointers []pointer) error {
 	for _, p := range pointers {
-		name, head := nameOf(p.name), im.blocks[p.commit]
 		var err error
-		switch {
-		case p.tag:
-			if _, err = im.door.CreateTag(im.ctx, name, head.String(), ""); errors.Is(err, ref.ErrExists) {
-				_, err = im.door.CreateTag(im.ctx, "tag-"+name, head.String(), "")
-			}
-			out.Tags++
-		case !im.made[name]:
-			_, err = im.door.CreateBranch(im.ctx, name, head.String())
-			im.made[name] = true
-			fallthrough
-		default:
-			out.Branches++
+		head := im.blocks[p.commit].String()
+		if p.tag {
+			im.done.Tags++
+			_, err = im.door.CreateTag(im.ctx, p.name, head, "")
+		} else if im.done.Branches++; !im.made[p.name] {
+			_, err = im.door.CreateBranch(im.ctx, p.name, head)
 		}
 		if err != nil {
-			return nil, fmt.Errorf("%s: %w", p.name, err)
+			return fmt.Errorf("%s: %w", p.name, err)
 		}
+		delete(im.made, p.name)
 	}
-	if _, err := im.door.Checkout(im.ctx, main); err != nil {
-		return nil, err
+	if _, err := im.door.Checkout(im.ctx, pointers[0].name); err != nil {
+		return err
 	}
-	for name := range im.made {
-		if unused := name == first && name != main && !slices.ContainsFunc(pointers, func(p pointer) bool { return nameOf(p.name) == name }); unused || strings.HasPrefix(string(name), merged) {
-			if _, err := im.door.DeleteBranch(im.ctx, name, true); err != nil {
-				return nil, err
-			}
+	for _, name := range slices.Sorted(maps.Keys(im.made)) {
+		if _, err := im.door.DeleteBranch(im.ctx, name, true); err != nil {
+			return err
 		}
 	}
 	st, err := im.door.Status(im.ctx)
-	if err != nil {
-		return nil, err
-	}
-	out.Branch, out.Blocks = string(st.Branch), st.Height
-	for _, f := range im.files {
-		out.Tables = append(out.Tables, f.table)
-		out.Keys = append(out.Keys, Key{f.path, f.table, f.key, f.keyFound})
-		if f.skip != nil {
-			out.Skipped = append(out.Skipped, *f.skip)
-		}
-	}
-	return out, nil
+	im.done.Branch, im.done.Blocks = string(st.Branch), st.Height
+	return err
 }
 
 // limited returns a message that a batch can have.

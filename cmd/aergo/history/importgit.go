@@ -1,8 +1,11 @@
 package history
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"os"
+	"path"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -22,14 +25,15 @@ func (a Commands) ImportGit() *cobra.Command {
 		Long: `Turn a git repository of CSV, TSV or JSON files into the history of this ledger, which has to be
 empty: each file becomes a table, with the commits that changed it, the names and dates of their
 authors, merges, branches and tags. You sign all of it. PATH is a folder, a bundle or what git clone
-takes; without FILE all data files are taken that the newest commit has.
+takes; without FILE all data files are taken that the newest commit has. Renamed files keep their
+history, and files of one name get a table each.
 
-The rows of a table are named by --key, or else by a column that is called like a key, with no
-value twice and no decimals. The answer says which.`,
+The rows of a table are named by --key, or else by a column that is found as by add. The answer says
+which, names the files that were left out, and says if the history in git is shallow.`,
 		Example: "  aergo init prices && cd prices\n  aergo import-git ../prices-in-git\n  aergo import-git ../codes table.csv --key table.csv=name",
 		Args:    cli.Wants(1, -1),
 		RunE: func(c *cobra.Command, args []string) error {
-			req := fromgit.Request{Folder: args[0], Files: args[1:], Keys: map[string][]string{}}
+			req := fromgit.Request{Folder: args[0], Files: args[1:], Keys: map[string][]string{}, Environment: os.Environ()}
 			for _, k := range keys {
 				file, columns, found := strings.Cut(k, "=")
 				if !found {
@@ -62,16 +66,55 @@ func (a Commands) importGit(ctx context.Context, req fromgit.Request) error {
 		if a.UI.JSON {
 			return a.UI.PrintJSON(done)
 		}
-		for _, s := range done.Skipped {
-			a.UI.Note("%s: left as it was by %s that cannot be read; the first is commit %.8s: %s", s.File, cli.Count(uint64(s.Revisions), "revision", ""), s.Commit, s.Reason)
-		}
-		for _, l := range done.LeftOut {
-			a.UI.Note("%s is left out: %s; --key FILE=COLUMN takes it in", ui.Clean(l.File), l.Reason)
-		}
-		return a.UI.Printf("Took in %s of git: %s with %s on %s; %s, %s\n%s", cli.Count(uint64(done.Commits), "commit", ""),
-			ui.Clean(strings.Join(done.Tables, ", ")), cli.Count(done.Blocks, "block", ""), done.Branch, cli.Count(uint64(done.Branches), "branch", "branches"), cli.Count(uint64(done.Tags), "tag", ""),
-			foundKeys(done.Keys))
+		a.noteLeftOut(done)
+		return a.UI.Printf("Took in %s of git: %s with %s on %s; %s, %s\n%s%s", cli.Count(uint64(done.Commits), "commit", ""),
+			ui.Clean(cmp.Or(strings.Join(done.Tables, ", "), "no table")), cli.Count(done.Blocks, "block", ""), done.Branch,
+			cli.Count(uint64(done.Branches), "branch", "branches"), cli.Count(uint64(done.Tags), "tag", ""), otherNames(done), foundKeys(done.Keys))
 	})
+}
+
+// leftOutLines bounds the files that are named as left out.
+const leftOutLines = 20
+
+// noteLeftOut says what git has and the ledger has not.
+func (a Commands) noteLeftOut(done *fromgit.Done) {
+	for _, s := range done.Skipped {
+		a.UI.Note("%s: left as it was by %s that cannot be read; the first is commit %.8s: %s",
+			ui.Clean(s.File), cli.Count(uint64(s.Revisions), "revision", ""), s.Commit, ui.Clean(s.Reason))
+		if s.Newest {
+			a.UI.Note("%s: the newest revision is one of them, so its rows are not in the ledger", ui.Clean(s.File))
+		}
+	}
+	for i, l := range done.LeftOut {
+		if i == leftOutLines {
+			a.UI.Note("%s left out; --json lists all", cli.Count(uint64(len(done.LeftOut)-i), "more file is", "more files are"))
+			break
+		}
+		if l.NeedsKey {
+			l.Reason += "; --key FILE=COLUMN takes it in"
+		}
+		a.UI.Note("%s is left out: %s", ui.Clean(l.File), ui.Clean(l.Reason))
+	}
+	for _, note := range done.Notes {
+		a.UI.Note("%s", ui.Clean(note))
+	}
+	if done.Shallow {
+		a.UI.Note("the history in git is shallow: all that is older counts as the work of its first commit; git fetch --unshallow fetches the rest")
+	}
+}
+
+// otherNames returns the lines about tables that are not called like their files, and files that were renamed.
+func otherNames(done *fromgit.Done) string {
+	var lines strings.Builder
+	for _, k := range done.Keys {
+		if strings.TrimSuffix(path.Base(k.File), path.Ext(k.File)) != k.Table {
+			lines.WriteString("  the table of " + ui.Clean(k.File) + " is " + ui.Clean(k.Table) + "\n")
+		}
+	}
+	for _, r := range done.Renamed {
+		lines.WriteString("  " + ui.Clean(r.File) + " has been called " + ui.Clean(strings.Join(r.Was, ", ")) + "\n")
+	}
+	return lines.String()
 }
 
 const keyOption = "aergo import-git PATH --key FILE=COLUMN"
