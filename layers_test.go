@@ -119,7 +119,7 @@ func house() []room {
 		},
 		{
 			path:    "cmd/aergo/tables",
-			below:   []string{"cmd/aergo/cli", "cmd/aergo/ui", "repo/worktree", "repo/shape", "repo", "repo/erasure", "contract/table", "contract/table/formats", "contract/table/format/argument", "contract/table/format", "contract/value", "repo/state/key"},
+			below:   []string{"cmd/aergo/cli", "cmd/aergo/ui", "repo/worktree", "repo/shape", "repo", "repo/erasure", "contract/table", "contract/table/keyless", "contract/table/formats", "contract/table/format/argument", "contract/table/format", "contract/value", "repo/state/key"},
 			outside: []string{cobra},
 		},
 		{
@@ -230,7 +230,7 @@ func house() []room {
 		{
 			// Files that show tables, for people; no daemon has any.
 			path:    "repo/worktree",
-			below:   []string{"repo", "contract/table", "contract/table/formats", "contract/table/format", "contract/table/format/charset", "contract/table/format/notation", "contract/table/manner", "contract/table/spelling", "contract/table/long", "contract/value", "repo/lock", "repo/object", "repo/state/key"},
+			below:   []string{"repo", "contract/table", "contract/table/findkey", "contract/table/keyless", "contract/table/formats", "contract/table/format", "contract/table/format/charset", "contract/table/format/notation", "contract/table/manner", "contract/table/spelling", "contract/table/long", "contract/value", "repo/lock", "repo/object", "repo/state/key"},
 			outside: []string{zstd},
 			tests:   []string{"repo/local", excelize},
 		},
@@ -327,7 +327,7 @@ func house() []room {
 		{
 			path: "repo/imports",
 			below: []string{
-				"repo/edit", "repo/query", "repo/plumbing", "branch", "contract/table/formats", "contract/table/format", "contract/table/manner", "contract/table/spelling", "contract/table/long", "contract/table", "contract/value", "repo/state", "repo/state/key", "repo/object",
+				"repo/edit", "repo/query", "repo/plumbing", "branch", "contract/table/findkey", "contract/table/keyless", "contract/table/formats", "contract/table/format", "contract/table/manner", "contract/table/spelling", "contract/table/long", "contract/table", "contract/value", "repo/state", "repo/state/key", "repo/object",
 			},
 		},
 		{
@@ -448,6 +448,8 @@ func house() []room {
 			tests:   []string{"consensus/directory"},
 		},
 		{path: "consensus/directory", below: []string{"consensus", "contract/table", "contract/value", "repo/state", "repo/state/key", "repo/key", "repo/store", "repo/object"}},
+		{path: "contract/table/findkey", below: []string{"contract/table/keyless", "contract/table/formats", "contract/table/format", "contract/table/format/notation", "contract/table", "contract/value"}, tests: []string{excelize}},
+		{path: "contract/table/keyless", below: []string{"contract/table/formats", "contract/table/format", "contract/table", "contract/value", "repo/state/key"}},
 		{path: "contract/table/formats", below: []string{"contract/table/format/jsonedit", "contract/table/format/ods", "contract/table/format/xlsx", "contract/table/format/parquet", "contract/table/format/sqlite", "contract/table/format", "contract/table", "contract/value"}},
 		{path: "contract/table/format/jsonedit", below: []string{"contract/table/format", "contract/table/long", "contract/value", "repo/state/key"}},
 		{path: "contract/table/format/ods", below: []string{"contract/table/format/sheets", "contract/table/format", "contract/value"}, tests: []string{"contract/table"}},

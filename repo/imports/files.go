@@ -7,6 +7,7 @@ import (
 
 	"aergo/contract/table/format"
 	"aergo/contract/table/formats"
+	"aergo/contract/table/keyless"
 )
 
 // Part is one of several files that are imported at once. They come one after the other.
@@ -19,13 +20,13 @@ type Part struct {
 // readFiles reads the file, or all parts. What the first shows of the columns' types holds for the others.
 func readFiles(in io.Reader, req *Request, opt format.Options) (*format.Table, error) {
 	if len(req.Parts) == 0 {
-		return formats.Read(req.Format, in, opt)
+		return readFile(req.Format, in, opt)
 	}
 	opt.Types = maps.Clone(opt.Types)
 	var parts []format.Part
 	for _, p := range req.Parts {
 		part := io.LimitReader(in, p.Bytes)
-		t, err := formats.Read(p.Format, part, opt)
+		t, err := readFile(p.Format, part, opt)
 		if err == nil {
 			_, err = io.Copy(io.Discard, part) // what stands below the table
 		}
@@ -40,4 +41,16 @@ func readFiles(in io.Reader, req *Request, opt format.Options) (*format.Table, e
 		parts = append(parts, format.Part{Name: p.Name, Table: t})
 	}
 	return format.Join(parts)
+}
+
+func readFile(formatName string, in io.Reader, opt format.Options) (*format.Table, error) {
+	if !keyless.Is(opt.Key) {
+		return formats.Read(formatName, in, opt)
+	}
+	data, err := io.ReadAll(in)
+	if err != nil {
+		return nil, err
+	}
+	t, _, err := keyless.Read(formatName, data, opt)
+	return t, err
 }

@@ -6,12 +6,14 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"aergo/branch"
 	"aergo/contract/table"
 	"aergo/contract/table/format"
 	"aergo/contract/table/formats"
+	"aergo/contract/table/keyless"
 	"aergo/contract/value"
 	"aergo/repo/edit"
 	"aergo/repo/object"
@@ -28,7 +30,7 @@ var ErrUnchanged = errors.New("nothing changed")
 type Request struct {
 	Table         string
 	Format        string                // name of a format, such as "csv" or "json"; empty for what the file begins like
-	Key           []string              // key columns; empty for those of the table's schema
+	Key           []string              // key columns; empty for those of the table's schema, or to find them
 	Null          *string               // text that stands for null in CSV; nil for none
 	Trim          bool                  // ignore spaces around unquoted cells and column names of CSV
 	Types         map[string]value.Type // types of columns, by name; the others are inferred
@@ -57,6 +59,8 @@ type Result struct {
 	Removed uint64
 	Columns []format.Column
 	Notes   []string // what people should know of how the file was read
+	// FoundKey is the key of a new table that nobody has named one for, and Sheet the one of a workbook that has it.
+	FoundKey, Sheet string
 }
 
 // errDryRun takes an import back that was to change nothing.
@@ -85,11 +89,16 @@ func Run(ctx context.Context, r *plumbing.Repository, in io.Reader, req Request)
 			return err
 		}
 		keys := query.NewKeys(ctx, s.Tree, overlay, schemas)
-		rows, err := readTable(r, in, &req, stated, keys)
+		if len(req.Key) == 0 && (stated == nil || len(stated.Key) == 0) {
+			if in, err = findKey(in, &req, keys, &out); err != nil {
+				return err
+			}
+		}
+		rows, err := readTable(ctx, r, s, in, &req, stated, keys)
 		if err != nil {
 			return err
 		}
-		out.Rows, out.Columns, out.Notes = uint64(rows.Len()), rows.Columns(), append(rows.Notes(), formats.Doubts(rows)...)
+		out.Rows, out.Columns, out.Notes = uint64(rows.Len()), rows.Columns(), slices.Concat(out.Notes, rows.Notes(), formats.Doubts(rows))
 		if err := checkZeros(ctx, s.Tree, rows, &req); err != nil {
 			return err
 		}
@@ -111,7 +120,7 @@ func Run(ctx context.Context, r *plumbing.Repository, in io.Reader, req Request)
 }
 
 // readTable reads and sorts the file. Columns of the schema have the types that it states.
-func readTable(r *plumbing.Repository, in io.Reader, req *Request, stated *table.Schema, keys *query.Keys) (*format.Table, error) {
+func readTable(ctx context.Context, r *plumbing.Repository, s query.Snapshot, in io.Reader, req *Request, stated *table.Schema, keys *query.Keys) (*format.Table, error) {
 	opt, err := columnsToRead(req, stated, keys)
 	if err != nil {
 		return nil, err
@@ -119,6 +128,9 @@ func readTable(r *plumbing.Repository, in io.Reader, req *Request, stated *table
 	req.Key = opt.Key
 	r.Opts.Progress(plumbing.Progress{Phase: "reading"})
 	rows, err := readFiles(in, req, opt)
+	if err == nil && keyless.Is(req.Key) {
+		err = identify(ctx, s, rows, req, stated)
+	}
 	if err != nil {
 		return nil, err
 	}

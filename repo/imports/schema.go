@@ -12,18 +12,23 @@ import (
 	"aergo/repo/query"
 )
 
-// columnsToRead says how the columns of a file are read: those that somebody has stated have their types, the
-// others what is in them, beginning with the types that they have had so far.
-func columnsToRead(req *Request, stated *table.Schema, keys *query.Keys) (format.Options, error) {
-	opt := format.Options{
+// options returns what the request says of how the file is read, but for types.
+func (req *Request) options() (opt format.Options, err error) {
+	opt = format.Options{
 		Key: req.Key, Null: req.Null, Trim: req.Trim, Types: map[string]value.Type{}, Found: map[string]value.Type{},
 		Encoding: req.Encoding, HeaderRow: req.HeaderRow, LastRow: req.LastRow, Sheet: req.Sheet,
 	}
-	var err error
-	if opt.Delimiter, err = format.Character("delimiter", req.Delimiter, ""); err != nil {
-		return opt, err
+	if opt.Delimiter, err = format.Character("delimiter", req.Delimiter, ""); err == nil {
+		opt.Decimal, err = format.Character("decimal mark", req.Decimal, ".,")
 	}
-	if opt.Decimal, err = format.Character("decimal mark", req.Decimal, ".,"); err != nil {
+	return opt, err
+}
+
+// columnsToRead says how the columns of a file are read: those that somebody has stated have their types, the
+// others what is in them, beginning with the types that they have had so far.
+func columnsToRead(req *Request, stated *table.Schema, keys *query.Keys) (format.Options, error) {
+	opt, err := req.options()
+	if err != nil {
 		return opt, err
 	}
 	if stated != nil {
@@ -52,9 +57,6 @@ func columnsToRead(req *Request, stated *table.Schema, keys *query.Keys) (format
 			return opt, &ColumnTypeError{Table: req.Table, Column: name, Has: before, Asked: t}
 		}
 		opt.Types[name] = t
-	}
-	if len(opt.Key) == 0 {
-		return opt, fmt.Errorf("table %s: %w: no key column is given", req.Table, edit.ErrColumns)
 	}
 	return opt, typesOfKeys(keys, req.Table, opt.Key, opt.Types, opt.Found)
 }
@@ -86,6 +88,9 @@ func mergeSchema(req *Request, edition uint64, stated *table.Schema, columns []f
 	var grown []edit.Grown
 	for _, c := range columns {
 		_, byHand := req.Types[c.Name]
+		if c.Position < 0 { // a key that the file does not show
+			c.Position, byHand = len(columns)-1, true
+		}
 		at := slices.IndexFunc(schema.Columns, func(k table.Column) bool { return k.Name == c.Name })
 		if at >= 0 {
 			column := &schema.Columns[at]

@@ -12,6 +12,7 @@ import (
 	"aergo/cmd/aergo/cli"
 	"aergo/contract/table/format"
 	"aergo/contract/table/formats"
+	"aergo/contract/table/keyless"
 	"aergo/repo"
 )
 
@@ -167,7 +168,7 @@ func exportTo(ctx context.Context, r repo.Door, out io.Writer, before *os.File, 
 			return 0, err
 		}
 	}
-	w, err := f.NewWriter(out, target)
+	w, err := keyless.NewWriter(f, out, target)
 	if err != nil {
 		return 0, err
 	}

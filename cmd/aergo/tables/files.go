@@ -51,7 +51,7 @@ this clone alone, until you remove it.`,
 	}
 	f := c.Flags()
 	f.StringVarP(&req.Table, "table", "t", "", "`NAME` of the table (default: the file's name)")
-	f.StringSliceVarP(&req.Key, "key", "k", nil, "`COLUMN,...` of the key of a new table (default: one that is called like a key, with no value twice and no decimals)")
+	f.StringSliceVarP(&req.Key, "key", "k", nil, "`COLUMN,...` of the key of a new table (default: one that is called like a key, or the first with no value twice)")
 	f.BoolVar(&req.AsIs, "as-is", false, "take the file as it is, also where it undoes what others did, or has lost most rows")
 	f.StringVar(&reading.Delimiter, "delimiter", "", "`CHARACTER` stands between cells (default: what the first lines show)")
 	f.StringVar(&reading.Encoding, "encoding", "", "the file is in `ENCODING`, such as windows-1252 (default: UTF-8, or UTF-16 where it shows)")

@@ -36,6 +36,8 @@ type ImportedJSON struct {
 	Removed uint64         `json:"removed"`
 	Columns []shape.Column `json:"columns"`
 	Notes   []string       `json:"notes,omitempty"`
+	// KeyFound says that nobody has named the key.
+	KeyFound bool `json:"key_found,omitempty"`
 }
 
 func (a Commands) Import() *cobra.Command {
@@ -53,7 +55,7 @@ CSV has a line with the columns' names, which is found by those of the key; what
 cells, line ends, UTF-16, decimal commas and titles above are found out as well. What can be
 read in two ways is refused, with the option that settles it. JSON is an array of objects, in
 an envelope or not, or one object after the other. The first import of a table states its
-columns, their types and its key; --key is not needed later.`,
+columns, their types and its key, which is found as by aergo add unless --key names it.`,
 		Example: `  aergo import accounts.csv --table accounts --key id
   aergo import january.csv february.xlsx --table sales --key id
   aergo import prices.csv --table prices --key region,sku --delete-missing
@@ -75,7 +77,7 @@ columns, their types and its key; --key is not needed later.`,
 	}
 	f := c.Flags()
 	f.StringVarP(&o.Table, "table", "t", "", "`NAME` of the table")
-	f.StringSliceVarP(&o.Key, "key", "k", nil, "`COLUMN,...` of the key, in order")
+	f.StringSliceVarP(&o.Key, "key", "k", nil, "`COLUMN,...` of the key, in order (default: the table's, or the one that is found)")
 	f.StringVar(&o.Format, "format", "", "read as `FORMAT`: "+formatNames()+" (default: what the file's name says, else what it begins like)")
 	f.StringVar(&null, "null", "", "in CSV, unquoted `WORD` is null (default: nothing is; an empty cell is an empty text)")
 	f.BoolVar(&o.Trim, "trim", false, "in CSV, leave out spaces around names and unquoted cells")
@@ -212,7 +214,7 @@ func (a Commands) showImported(o importOptions, done repo.Imported) error {
 	if a.UI.JSON {
 		out := ImportedJSON{
 			PreparedJSON: cli.PreparedShape(done.Prepared), Table: o.Table, Rows: done.Rows,
-			Added: done.Added, Changed: done.Changed, Removed: done.Removed, Columns: []shape.Column{}, Notes: done.Notes,
+			Added: done.Added, Changed: done.Changed, Removed: done.Removed, Columns: []shape.Column{}, Notes: done.Notes, KeyFound: done.FoundKey != "",
 		}
 		for _, col := range done.Columns {
 			out.Columns = append(out.Columns, shape.Column{Name: col.Name, Type: col.Type.String(), Key: col.Key})
@@ -224,13 +226,14 @@ func (a Commands) showImported(o importOptions, done repo.Imported) error {
 	}
 	changes := fmt.Sprintf("%s added, %s changed, %s removed, %s unchanged", cli.Number(done.Added), cli.Number(done.Changed), cli.Number(done.Removed), cli.Number(done.Unchanged))
 	if !o.DryRun {
-		return a.UI.Printf("Imported %s into %s on %s: %s; %s pending\n", cli.Count(done.Rows, "row", ""), o.Table, done.Branch, changes, cli.Number(done.Pending))
+		key := keyFound(done.FoundKey, "aergo undo, then import with")
+		return a.UI.Printf("Imported %s into %s on %s: %s; %s pending%s\n", cli.Count(done.Rows, "row", ""), o.Table, done.Branch, changes, cli.Number(done.Pending), key)
 	}
 	columns := make([]string, len(done.Columns))
 	for i, col := range done.Columns {
 		columns[i] = ui.Clean(col.Name) + " " + col.Type.String()
 	}
-	return a.UI.Printf("Nothing is changed. %s would be: %s\nColumns: %s\n", cli.Count(done.Rows, "row", ""), changes, strings.Join(columns, ", "))
+	return a.UI.Printf("Nothing is changed. %s would be: %s\nColumns: %s%s\n", cli.Count(done.Rows, "row", ""), changes, strings.Join(columns, ", "), keyFound(done.FoundKey, "import with"))
 }
 
 // explainImport says where in the file, or in the schema, it went wrong.

@@ -5,6 +5,7 @@ import (
 
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
+	"aergo/contract/table/keyless"
 	"aergo/repo/worktree"
 )
 
@@ -23,9 +24,20 @@ func (a Commands) printTaken(done *worktree.Taken, later []worktree.Taken) error
 		what = "new table " + done.Table + " of " + cli.Count(done.Added, "row", "")
 	}
 	if done.KeyFound {
-		what += "\n  its key is " + ui.Clean(done.Key[0]) + "; for another one: " + undoBefore(later) + ", then aergo add FILE --key COLUMN"
+		what += keyFound(done.Key[0], undoBefore(later)+", then aergo add FILE")
 	}
 	return a.UI.Printf("%s: %s\n", done.Path, what)
+}
+
+// keyFound returns a further line that names the key which was found, if one was, and the command that takes another.
+func keyFound(column, again string) string {
+	switch column {
+	case "":
+		return ""
+	case keyless.Column:
+		return "\n  no column names its rows, so they get keys that files do not show; for a key of columns: " + again + " --key COLUMN,..."
+	}
+	return "\n  its key is " + ui.Clean(column) + "; for another one: " + again + " --key COLUMN"
 }
 
 // undoBefore returns the command that takes back a new working file, and those that came after it: each is

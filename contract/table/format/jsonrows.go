@@ -204,7 +204,7 @@ func (j *jsonReader) keep(text []byte, at Position, fields []value.Field) error 
 		return at.Fault("", fmt.Errorf("key: %w", err))
 	}
 	j.body = long.AppendGiven(j.body[:0], fields)
-	for i, c := range j.comps {
+	for i, c := range j.comps[:len(j.keyKinds)] { // exported rows have a key even where none is asked for
 		j.keyKinds[i].Add(kindOfComponent(c))
 		if s, ok := c.Text(); ok && j.keyTypes[i] == value.TypeAny {
 			j.guesses[i].Observe([]byte(s))

@@ -1,0 +1,120 @@
+// Package findkey finds the column of a file that names its rows: one that is called like a key, in any of several
+// languages, or else the first in which no value stands twice.
+//
+// It refuses to take amounts for a key, since each correction would make another row of them. Where no column fits,
+// the key is that of package keyless.
+package findkey
+
+import (
+	"bytes"
+	"cmp"
+	"fmt"
+	"slices"
+
+	"aergo/contract/table/format"
+	"aergo/contract/table/formats"
+	"aergo/contract/table/keyless"
+	"aergo/contract/value"
+)
+
+// Found is the key of a file.
+type Found struct {
+	Key   string // keyless.Column if no column fits
+	Sheet string // that has the table, in a workbook
+	Named bool   // the column is called like a key
+	// Passed says why a column that is called like a key is not it; empty if there is none.
+	Passed string
+
+	cells int // of the table
+}
+
+// In finds the key of a file in a format, which is to become a table of this name. opt says how it is read, but for
+// its key. Of several sheets it takes the first with a column that is called like a key, or else the largest. It fails
+// only if the file cannot be read.
+func In(formatName string, data []byte, opt format.Options, tableName string) (Found, error) {
+	sheets, err := formats.Headings(formatName, data)
+	if err != nil {
+		return Found{}, err
+	}
+	if opt.Sheet != "" || len(sheets) == 0 {
+		return inSheet(formatName, data, opt, tableName)
+	}
+
+	var best Found
+	var fault error
+	for _, s := range sheets {
+		opt.Sheet = s.Sheet
+		found, err := inSheet(formatName, data, opt, tableName)
+		// A sheet that has such a name and cannot be read is more likely the table than the notes behind it.
+		if found.Named || err != nil && slices.ContainsFunc(s.Texts, func(name string) bool { return rank(name, tableName) == 0 }) {
+			return found, err
+		}
+		if fault = cmp.Or(fault, err); err == nil && (best.Key == "" || found.cells > best.cells) {
+			best = found
+		}
+	}
+	if best.Key == "" {
+		return best, fault
+	}
+	return best, nil
+}
+
+func inSheet(formatName string, data []byte, opt format.Options, tableName string) (Found, error) {
+	opt.Types, opt.Found, opt.Null = map[string]value.Type{}, nil, nil
+	opt, header := keyless.Options(formatName, data, opt)
+	for _, name := range header {
+		opt.Types[name] = value.TypeText // what is odd in a column is not the question here
+	}
+	t, err := formats.Read(formatName, bytes.NewReader(data), opt)
+	if err != nil {
+		return Found{}, err
+	}
+
+	names := namesOf(t, data, header == nil && formatName != "parquet" && formatName != "sqlite")
+	out := Found{Key: keyless.Column, Sheet: opt.Sheet, cells: len(names) * t.Len()}
+	if keyless.IsExported(t) {
+		out.Key, out.Named = "id", true
+		return out, nil
+	}
+	if slices.Contains(names, keyless.Column) {
+		return out, nil
+	}
+	first := ""
+	if len(names) > 0 {
+		first = names[0]
+	}
+	slices.SortStableFunc(names, func(a, b string) int { return rank(a, tableName) - rank(b, tableName) })
+	for _, name := range names {
+		r := rank(name, tableName)
+		if r == unnamed && isAmount(name) {
+			continue
+		}
+		c, err := survey(t, name)
+		if err != nil {
+			return Found{}, err
+		}
+		why := c.objection(r, name == first)
+		if why == "" {
+			out.Key, out.Named = name, r != unnamed
+			break
+		}
+		if r < likeTable && out.Passed == "" {
+			out.Passed = fmt.Sprintf("%s is not the key: %s", name, why)
+		}
+	}
+	return out, nil
+}
+
+// namesOf returns the columns in the order of the file. JSON has none, so there it is that in which they are first named.
+func namesOf(t *format.Table, data []byte, isJSON bool) (names []string) {
+	at := map[string]int{}
+	for _, c := range t.Columns() {
+		names = append(names, c.Name)
+		if isJSON {
+			path := value.SplitPath(c.Name)
+			at[c.Name] = bytes.Index(data, []byte(`"`+path[len(path)-1]+`"`))
+		}
+	}
+	slices.SortStableFunc(names, func(a, b string) int { return cmp.Compare(uint(at[a]), uint(at[b])) })
+	return names
+}

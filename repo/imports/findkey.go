@@ -1,0 +1,84 @@
+package imports
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"io"
+
+	"aergo/contract/table"
+	"aergo/contract/table/findkey"
+	"aergo/contract/table/format"
+	"aergo/contract/table/keyless"
+	"aergo/contract/table/long"
+	"aergo/contract/value"
+	"aergo/repo/edit"
+	"aergo/repo/query"
+	rowkey "aergo/repo/state/key"
+)
+
+// findKey gives a request without a key the one that the file has, of several files the first. It returns a reader of
+// all that it has read.
+func findKey(in io.Reader, req *Request, keys *query.Keys, out *Result) (io.Reader, error) {
+	opt, err := req.options()
+	if err != nil {
+		return nil, err
+	}
+	data, err := io.ReadAll(in)
+	if err != nil {
+		return nil, err
+	}
+	first := Part{Format: req.Format, Bytes: int64(len(data))}
+	if len(req.Parts) > 0 {
+		first = req.Parts[0]
+	}
+	found, err := findkey.In(first.Format, data[:min(max(first.Bytes, 0), int64(len(data)))], opt, req.Table)
+	if err != nil && first.Name != "" {
+		err = fmt.Errorf("%s: %w", first.Name, err)
+	}
+	if err != nil {
+		return nil, err
+	}
+
+	// Rows that were put there have keys already, and only its name says which column holds those.
+	texts, integers, err := keys.Kinds(req.Table)
+	if err == nil && (texts || integers) && !found.Named {
+		err = fmt.Errorf("table %s: %w: no key column is given", req.Table, edit.ErrColumns)
+	}
+	req.Key, out.FoundKey, out.Sheet = []string{found.Key}, found.Key, found.Sheet
+	if len(req.Parts) == 0 {
+		req.Sheet = found.Sheet
+	}
+	if found.Passed != "" {
+		out.Notes = append(out.Notes, found.Passed)
+	}
+	return bytes.NewReader(data), err
+}
+
+// identify gives the rows of a file without a key those of the rows in the table that they are.
+func identify(ctx context.Context, s query.Snapshot, rows *format.Table, req *Request, stated *table.Schema) error {
+	if stated == nil || !keyless.Is(stated.Key) {
+		return keyless.Identify(rows, nil, keyless.Whole)
+	}
+	names := map[string]string{}
+	for i := range stated.Columns {
+		names[stated.Columns[i].Field()] = stated.Columns[i].Name
+	}
+	known, prefix, cursor := keyless.Of(stated), rowkey.TablePrefix(req.Table), s.Tree.Cursor(ctx)
+	for more := cursor.Seek(prefix); more && bytes.HasPrefix(cursor.Key(), prefix); more = cursor.Next() {
+		fields := table.FieldList(cursor.Value())
+		for i := range fields {
+			fields[i].Name = names[fields[i].Name]
+			if whole, err := value.Whole(ctx, s.Ledger.Objects, fields[i].Enc); err == nil { // else it is erased
+				fields[i].Enc = whole
+			}
+		}
+		if err := known.Add(cursor.Key()[len(prefix):], long.AppendGiven(nil, fields)); err != nil {
+			return err
+		}
+	}
+	if err := cursor.Err(); err != nil {
+		return err
+	}
+	return keyless.Identify(rows, known, keyless.Extent(req.DeleteMissing))
+}
