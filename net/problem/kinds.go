@@ -78,7 +78,6 @@ func fileKinds() []Kind {
 		{ID: "contents.collected", Sentinel: contents.ErrCollected, Exit: ExitBusy, Code: "busy", Hint: "run the same command again: it goes on with what is missing"},
 		{ID: "files.path", Sentinel: worktree.ErrPath, Exit: ExitUsage, Code: "usage", Hint: "aergo import FILE --table TABLE reads a file from anywhere, once"},
 		{ID: "files.untied", Sentinel: worktree.ErrUntied, Exit: ExitNotFound, Code: "not-found", Hint: "move it away, and aergo checkout writes the table; or take it as it is: aergo add --as-is FILE"},
-		{ID: "files.stale", Sentinel: worktree.ErrStale, Exit: ExitNo, Code: "stale", Hint: "open the file again and edit it there, or take it as it is: aergo add --as-is FILE"},
 		{ID: "files.disputed", Sentinel: worktree.ErrDisputed, Exit: ExitNo, Code: "disputed", Hint: "put into the file what is right, then aergo add FILE"},
 		{ID: "files.most-rows", Sentinel: worktree.ErrMostRows, Exit: ExitNo, Code: "most-rows", Hint: "if they are to go: aergo add --as-is FILE"},
 		{ID: "files.zeros", Sentinel: worktree.ErrZeros, Exit: ExitNo, Code: "lost-zeros", Hint: "format the column as text in the spreadsheet and write them again, or take the file as it is: aergo add --as-is FILE"},

@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"maps"
 	"os"
+	"slices"
 
-	"aergo/contract/table"
 	"aergo/contract/table/format"
 	"aergo/contract/table/formats"
 	"aergo/repo"
@@ -51,123 +51,75 @@ func (t *Tree) BaseOf(absolute, tableName string) string {
 
 // ImportSince makes pending transactions of what a file has other than its table had at a revision. What others have
 // changed since stays; where they have changed the same cells it fails with a *DisputeError, and changes nothing.
+// The file is a working file that is taken in once, whose copy is the table at that revision. Counters get the file's numbers, so
+// that a second import of it changes nothing.
 func (t *Tree) ImportSince(ctx context.Context, name string, data []byte, rev string, req repo.ImportRequest) (out repo.Imported, err error) {
-	as := req.Format // in which the table is compared with the file
-	if as == tsvName {
-		as = csvName
-	} else if !formats.CanEdit(as) {
-		as = jsonName
+	w, e, err := t.compareOnce(ctx, data, rev, req)
+	switch {
+	case err != nil:
+		return out, err
+	case e.fault != nil:
+		return out, fmt.Errorf("%s: %w", name, e.fault)
+	case len(e.fresh) > 0 && !req.AddColumns:
+		return out, &repo.UnknownColumnsError{Table: req.Table, Columns: e.fresh}
+	case !req.DeleteMissing:
+		e.changes = slices.DeleteFunc(e.changes, func(c format.Change) bool { return c.Removed })
 	}
-	now, err := t.show(ctx, req.Table, as)
+	m, err := t.mergeWithTable(ctx, w, e, nil)
 	if err != nil {
 		return out, err
 	}
-	then, err := t.showAt(ctx, req.Table, rev, as)
+	if len(m.disputed) > 0 {
+		return out, &DisputeError{Path: name, Cells: m.disputed}
+	}
+	transactions, err := e.transactions(req.Table, m.forTable)
 	if err != nil {
 		return out, err
 	}
-	if then.content, err = (Reading{Format: as}).read(then.data, now.key, now.schema); err != nil {
-		return out, fmt.Errorf("table %s at %s: %w", req.Table, rev, err)
-	}
-	file, err := now.readAsAsked(data, req)
-	if err != nil {
-		return out, fmt.Errorf("%s: %w", name, err)
-	}
-	file = file.resaved(then.content)
-	transactions, err := t.widen(ctx, req, now, then, file)
-	if err != nil {
-		return out, err
-	}
-	left, err := editedSince(name, then.content, now.content, file)
-	if err != nil {
-		return out, err
-	}
-	for i := range left {
-		c := &left[i]
-		if c.Removed && !req.DeleteMissing {
-			continue
-		}
-		switch {
-		case c.Added:
-			out.Added++
-		case c.Removed:
-			out.Removed++
-		default:
-			out.Changed++
-		}
-		spec, err := specOf(req.Table, c)
-		if err != nil {
-			return out, err
-		}
-		transactions = append(transactions, []table.Spec{spec})
-	}
-	out.Notes, out.Columns, out.Rows = file.rows.Notes(), file.rows.Columns(), uint64(file.rows.Len())
-	same := out.Rows - out.Added - out.Changed
+
+	out.Added, out.Changed, out.Removed = m.forTable.count()
+	out.Notes, out.Columns, out.Rows = e.file.rows.Notes(), e.file.rows.Columns(), uint64(e.file.rows.Len())
 	switch {
 	case req.DryRun:
-		out.Unchanged = same
-		return out, nil
 	case req.IfChanged && len(transactions) == 0:
 		return out, fmt.Errorf("table %s: %w", req.Table, repo.ErrUnchanged)
+	default:
+		out.Prepared, err = t.door.Apply(ctx, "import", transactions)
 	}
-	out.Prepared, err = t.door.Apply(ctx, "import", transactions)
-	out.Unchanged += same
+	out.Unchanged += out.Rows - out.Added - out.Changed
 	return out, err
 }
 
-// readAsAsked reads a file with a table's rows in the way that an import asks for.
-func (s *shown) readAsAsked(data []byte, req repo.ImportRequest) (content, error) {
-	reading := Reading{
-		Format: req.Format, Sheet: req.Sheet, Encoding: req.Encoding, Delimiter: req.Delimiter, Decimal: req.Decimal, HeaderRow: req.HeaderRow, LastRow: req.LastRow,
+// compareOnce compares a file, read as an import asks, with its table at a revision.
+func (t *Tree) compareOnce(ctx context.Context, data []byte, rev string, req repo.ImportRequest) (*written, *edits, error) {
+	w := &written{Table: req.Table, Shows: place{Block: rev}, Reading: Reading{Format: req.Format}}
+	if !formats.CanEdit(req.Format) {
+		w.Reading.Format = jsonName
 	}
-	opt := reading.options(s.key, s.schema)
-	opt.AnyCase = true
-	maps.Copy(opt.Types, req.Types)
-	if opt.Trim = req.Trim; req.Null != nil {
-		opt.Null = req.Null
-	}
-	return readAs(cmp.Or(req.Format, csvName), data, opt)
-}
-
-// widen gives a table, and what it was, the columns that a file has and it has not, if that is wanted.
-func (t *Tree) widen(ctx context.Context, req repo.ImportRequest, now, then *shown, file content) ([][]table.Spec, error) {
-	var names []string
-	for _, c := range file.rows.Columns() {
-		if !c.Key && !hasColumn(now.schema, c.Name) {
-			names = append(names, c.Name)
-		}
-	}
-	if len(names) == 0 {
-		return nil, nil
-	}
-	if !req.AddColumns {
-		return nil, &repo.UnknownColumnsError{Table: req.Table, Columns: names}
-	}
-	var err error
-	for _, s := range []*shown{now, then} {
-		if s.content, err = s.widened(names, file); err != nil {
-			return nil, err
-		}
-	}
-	return t.columns(ctx, req.Table, names, file.rows)
-}
-
-// editedSince returns what a file has other than the table then, without what the table has now as well.
-func editedSince(name string, then, now, file content) ([]format.Change, error) {
-	mine, _, err := editsIn(then, file)
+	copied, then, _, err := t.show(ctx, req.Table, rev, w.Reading.Format)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
-	theirs, err := changes(then, now)
-	if err != nil {
-		return nil, err
+	w.Columns = namesIn(then)
+	e := &edits{}
+	if e.schema, err = t.schemaAt(ctx, req.Table, ""); err != nil {
+		return nil, nil, err
 	}
-	left, disputed := mergeInto(theirs, mine)
-	if len(disputed) == 0 {
-		return left, nil
+	if e.copy, err = w.readOwn(copied, e.schema); err != nil {
+		return nil, nil, fmt.Errorf("table %s at %s: %w", req.Table, rev, err)
 	}
-	for i := range disputed {
-		disputed[i].File, disputed[i].Table = disputed[i].Table, disputed[i].File
+
+	w.Reading = Reading{
+		Format: req.Format, Sheet: req.Sheet, Encoding: req.Encoding, Delimiter: req.Delimiter, Decimal: req.Decimal,
+		HeaderRow: req.HeaderRow, LastRow: req.LastRow,
 	}
-	return nil, &DisputeError{Path: name, Cells: disputed}
+	w.adjust = func(opt *format.Options) {
+		maps.Copy(opt.Types, req.Types)
+		opt.AnyCase, opt.Trim, opt.Null = true, req.Trim, cmp.Or(req.Null, opt.Null)
+	}
+	if e.file, e.fault = w.read(data, e.schema); e.fault != nil {
+		return w, e, nil
+	}
+	e.file = e.file.resaved(e.copy)
+	return w, e, e.find()
 }

@@ -7,7 +7,6 @@ import (
 
 	"aergo/contract/table"
 	"aergo/contract/table/format"
-	"aergo/contract/value"
 )
 
 // Who gives a column another name in a spreadsheet leaves a file without the old column, and with a new one that has its values. That is
@@ -30,7 +29,7 @@ const (
 
 // findRenamed returns the columns that a has and b lacks, and that b has under a name which its table does not know.
 func findRenamed(a, b content, schema *table.Schema) (out []Renamed) {
-	gone, fresh := a.without(b, nil), b.without(a, schema)
+	gone, fresh := a.without(b), b.unknownTo(schema)
 	if len(gone) == 0 || len(fresh) == 0 || len(gone)*len(fresh) > maxPairs {
 		return nil
 	}
@@ -62,9 +61,9 @@ func mostAlikeIn(all []likeness) int {
 }
 
 // noteOnColumns says which columns the table gets, and which it keeps though the file has left them out.
-func (e *edits) noteOnColumns(fresh []string) string {
-	note := "new in the table: " + strings.Join(fresh, ", ")
-	if gone := e.copy.without(e.file, nil); len(gone) > 0 {
+func (e *edits) noteOnColumns() string {
+	note := "new in the table: " + strings.Join(e.fresh, ", ")
+	if gone := e.copy.without(e.file); len(gone) > 0 {
 		note += "; not in the file, and kept in the table: " + strings.Join(gone, ", ")
 	}
 	return note
@@ -76,27 +75,13 @@ func (c content) placeOf(name string) int {
 	return c.rows.Columns()[i].Position
 }
 
-// without returns the columns, but for those of the key, that another content does not have, nor a schema if there is one.
-func (c content) without(other content, schema *table.Schema) (names []string) {
-	known := other.names()
-	if schema != nil {
-		for i := range schema.Columns {
-			known[schema.Columns[i].Name] = true
-		}
-	}
+// without returns the columns that the table knows, or is to, and that another version does not have.
+func (c content) without(other content) (names []string) {
+	has := reversed(other.names)
 	for _, k := range c.rows.Columns() {
-		if !k.Key && !known[k.Name] {
+		if name := c.names[k.Name]; name != "" && has[name] == "" {
 			names = append(names, k.Name)
 		}
-	}
-	return names
-}
-
-// names are those of all columns.
-func (c content) names() map[string]bool {
-	names := map[string]bool{}
-	for _, k := range c.rows.Columns() {
-		names[k.Name] = true
 	}
 	return names
 }
@@ -116,21 +101,16 @@ func compareColumns(a, b content, gone, fresh []string) [][]likeness {
 	for i := range out {
 		out[i] = make([]likeness, len(fresh))
 	}
-	_ = a.rows.EachIn(0, min(a.rows.Len(), sampled), func(_ int, tuple, before []byte) error { // which have been read before
-		at, there := b.rows.Find(tuple)
-		if !there {
-			return nil
-		}
-		return b.rows.EachIn(at, at+1, func(_ int, _, after []byte) error {
-			for i := range gone {
-				was := plainCell(before, gone[i])
-				for j := range fresh {
-					out[i][j].see(was, plainCell(after, fresh[j]))
-				}
+	for at := range min(a.rows.Len(), sampled) {
+		before := a.rowAt(at, true)
+		after := b.rowAt(b.rows.Find(before.tuple))
+		for i := 0; after != nil && i < len(gone); i++ {
+			was := plainText(cellIn(before.data, gone[i]))
+			for j := range fresh {
+				out[i][j].see(was, plainText(cellIn(after.data, fresh[j])))
 			}
-			return nil
-		})
-	})
+		}
+	}
 	return out
 }
 
@@ -147,73 +127,31 @@ func (n *likeness) see(was, is string) {
 	n.several = n.several || is != n.first
 }
 
-func plainCell(row []byte, name string) string {
-	enc, there := table.Lookup(row, name)
-	if !there || value.KindOf(enc) == value.KindNull {
-		return ""
-	}
-	return string(value.AppendPlain(nil, enc))
-}
-
-// renamed returns two readings of a file, the first with the names that the second has.
-func renamed(a, b content, all []Renamed) (content, content, error) {
-	names, optA, optB := map[string]string{}, a.opt, b.opt
-	optA.Types, optB.Types = maps.Clone(a.opt.Types), maps.Clone(b.opt.Types)
-	for _, r := range all {
-		names[r.From] = r.To
-		optA.Types[r.To], optB.Types[r.To] = a.opt.Types[r.From], b.opt.Types[r.From]
-	}
-	data, err := a.reshape(format.Shape{Names: names})
-	if err != nil {
-		return a, b, err
-	}
-	before, err := readAs(a.format, data, optA)
-	if err != nil {
-		return a, b, err
-	}
-	after, err := readAs(b.format, b.data, optB)
-	if err != nil {
-		return a, b, err
-	}
-	for i, c := range []content{a, b} {
-		dates := []content{before, after}[i].dates
-		maps.Copy(dates, c.dates)
-		for from, to := range names {
-			if layout := dates[from]; layout != "" {
-				dates[to] = layout
-			}
+// rename finds the columns that have another name in the file, and reads it again with their types.
+func (e *edits) rename(w *written) (err error) {
+	as := *w
+	as.Reading, as.Columns = e.file.reading, cloned(w.Columns)
+	for _, r := range findRenamed(e.copy, e.file, e.schema) {
+		column, _ := e.schema.Column(e.copy.names[r.From])
+		if as.Columns[column.Field()] = r.To; column.Name == r.From { // else others have renamed it first
+			e.renamed = append(e.renamed, r)
 		}
 	}
-	return before, after, nil
+	if !maps.Equal(as.Columns, w.Columns) {
+		e.file, err = as.read(e.file.data, e.schema)
+	}
+	return err
 }
 
-// underNewNames returns changes with the names that columns have got.
-func underNewNames(all []format.Change, names []Renamed) []format.Change {
-	if len(names) == 0 {
-		return all
-	}
-	all = slices.Clone(all)
-	for i := range all {
-		all[i].Fields = slices.Clone(all[i].Fields)
-		for j := range all[i].Fields {
-			for _, r := range names {
-				if all[i].Fields[j].Name == r.From {
-					all[i].Fields[j].Name = r.To
-				}
+// underNewNames returns changes with the names that somebody has given columns in the file.
+func (e *edits) underNewNames(all changes) changes {
+	for _, r := range e.renamed {
+		all = all.where(func(_ *format.Change, f *format.FieldChange) bool {
+			if f.Name == r.From {
+				f.Name = r.To
 			}
-		}
+			return true
+		})
 	}
 	return all
-}
-
-// within returns changes without the columns that a file does not have: what somebody has left out stays out.
-func (c content) within(all []format.Change) (out []format.Change) {
-	names := c.names()
-	for _, change := range all {
-		change.Fields = slices.DeleteFunc(slices.Clone(change.Fields), func(f format.FieldChange) bool { return !names[f.Name] })
-		if change.Added || change.Removed || len(change.Fields) > 0 {
-			out = append(out, change)
-		}
-	}
-	return out
 }

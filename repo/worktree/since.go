@@ -1,11 +1,13 @@
 package worktree
 
 import (
+	"bytes"
 	"context"
 	"slices"
 
 	"aergo/contract/table"
 	"aergo/contract/table/format"
+	"aergo/contract/table/spelling"
 	"aergo/contract/value"
 	"aergo/repo"
 	"aergo/repo/state/key"
@@ -82,7 +84,7 @@ func (t *Tree) Behind(ctx context.Context) (out []Behind, err error) {
 			}
 			continue
 		}
-		all, ok, err := t.changedSince(ctx, w.Table, w.Shows.Block)
+		all, ok, err := t.changedSince(ctx, w)
 		if err == nil && (len(all) > 0 || !ok) { // else the block may be gone, after an undo
 			out = append(out, Behind{name, w.Table, uint64(len(all))})
 		}
@@ -90,79 +92,157 @@ func (t *Tree) Behind(ctx context.Context) (out []Behind, err error) {
 	return out, nil
 }
 
-// changedSince returns what a table has changed since a block, and false if its schema has as well.
-func (t *Tree) changedSince(ctx context.Context, tableName, block string) (all []format.Change, ok bool, err error) {
-	ok = true
-	err = t.door.Diff(ctx, block, "", tableName, repo.WholeDifferences(ctx, t.door, func(d repo.Difference) error {
+// changedSince returns what a table has changed since the block that its file shows, and false if that is
+// not all there is to know: the schema has changed as well, or the file shows no block.
+func (t *Tree) changedSince(ctx context.Context, w *written) (all changes, ok bool, err error) {
+	if ok = w.Shows.Block != ""; !ok {
+		return nil, false, nil
+	}
+	err = t.door.Diff(ctx, w.Shows.Block, "", w.Table, repo.WholeDifferences(ctx, t.door, func(d repo.Difference) error {
 		if d.Schema {
 			ok = false
 			return nil
 		}
 		tuple, err := key.Encode(d.Key...)
-		c := format.Change{Tuple: tuple, Added: d.Kind == repo.Added, Removed: d.Kind == repo.Removed}
+		c := format.Change{Tuple: tuple, Removed: d.Kind == repo.Removed}
 		for _, f := range d.Fields {
-			c.Fields = append(c.Fields, format.FieldChange{Name: f.Name, Before: shownValue(f.Old), After: shownValue(f.New)})
+			c.Fields = append(c.Fields, format.FieldChange{Name: f.Name, After: shownValue(f.New)})
 		}
 		all = append(all, c)
 		return err
 	}))
-	return all, ok, err
+	return all, ok && err == nil, err // the block may be gone, after an undo and a collection of garbage
+}
+
+// theirs returns what a table has other than the copy of its file, in the columns that are wanted. With the
+// rows that changedSince has named it reads no others.
+func (t *Tree) theirs(ctx context.Context, tableName string, base content, wanted []string, since changes, known bool) (changes, error) {
+	b := behind{base: base, wanted: wanted, inFile: reversed(base.names)}
+	if known {
+		for _, c := range base.keyed(since) {
+			b.row(&c, base.rowAt(base.rows.Find(c.Tuple)))
+		}
+		return b.all, nil
+	}
+
+	seen, next, keyed := make([]bool, base.rows.Len()), 0, base.keyer()
+	plain := len(base.reading.Dates) == 0 && !slices.ContainsFunc(wanted, func(name string) bool { return b.inFile[name] != name })
+	err := t.door.Rows(ctx, tableName, "", repo.WholeRows(ctx, t.door, func(row repo.Row) error {
+		tuple := keyed(row.Tuple)
+		had := base.rowAt(next, next < len(seen)) // both are in the order of keys, unless those differ in type
+		if had == nil || !bytes.Equal(had.tuple, tuple) {
+			had = base.rowAt(base.rows.Find(tuple))
+		}
+		if had != nil {
+			seen[had.at], next = true, had.at+1
+		}
+		if had != nil && plain && bytes.Equal(had.data, row.Data) {
+			return nil
+		}
+		c, data := format.Change{Tuple: bytes.Clone(tuple)}, bytes.Clone(row.Data)
+		for _, name := range wanted {
+			c.Fields = append(c.Fields, format.FieldChange{Name: name, After: cellIn(data, name)})
+		}
+		b.row(&c, had)
+		return nil
+	}))
+	for i := range seen {
+		if !seen[i] {
+			had := base.rowAt(i, true)
+			b.row(&format.Change{Tuple: had.tuple, Removed: true}, had)
+		}
+	}
+	return b.all, err
+}
+
+// behind collects what the copy of a file lacks.
+type behind struct {
+	base   content
+	wanted []string          // columns, by their names in the table
+	inFile map[string]string // their names in the copy
+	all    changes
+}
+
+// row compares cells that a row has in the table, or its absence, with the row of the copy, nil for none.
+func (b *behind) row(now *format.Change, had *row) {
+	c := format.Change{Tuple: now.Tuple, Added: had == nil && !now.Removed, Removed: had != nil && now.Removed}
+	for _, name := range b.wanted {
+		f := format.FieldChange{Name: name}
+		if had != nil {
+			f.Before = b.base.plain(b.inFile[name], cellIn(had.data, b.inFile[name]))
+		}
+		if changed := fieldIn(now, name); changed != nil && !now.Removed {
+			f.After = changed.After
+		} else if !c.Removed {
+			continue
+		}
+		if !sameCell(f.Before, f.After) {
+			c.Fields = append(c.Fields, f)
+		}
+	}
+	if isSomething(&c) {
+		b.all = append(b.all, c)
+	}
+}
+
+// row is a row of a file.
+type row struct {
+	at          int
+	tuple, data []byte
+}
+
+// rowAt returns row i, or nil if it is not there.
+func (c content) rowAt(i int, there bool) (out *row) {
+	if there {
+		_ = c.rows.EachIn(i, i+1, func(_ int, tuple, data []byte) error { // which Sort has read before
+			out = &row{i, bytes.Clone(tuple), bytes.Clone(data)}
+			return nil
+		})
+	}
+	return out
+}
+
+// cellIn returns a cell of an encoded row, nil for an empty one.
+func cellIn(row []byte, name string) []byte {
+	enc, _ := table.Lookup(row, name)
+	return shownValue(enc)
 }
 
 // shownValue returns a value as a file has it: null and an empty text are nothing.
 func shownValue(enc []byte) []byte {
-	if text, isText := value.AsText(enc); isText && len(text) == 0 || value.KindOf(enc) == value.KindNull {
+	if text, isText := value.AsText(enc); isText && len(text) == 0 || value.Absent(enc) || value.KindOf(enc) == value.KindNull {
 		return nil
 	}
 	return enc
 }
 
-// keyed returns changes with the keys that a file has: texts where its column has texts, though the row's key may be an integer.
-func (c content) keyed(all []format.Change) []format.Change {
-	all = slices.Clone(all)
-	for i := range all {
-		comps, err := key.Decode(all[i].Tuple)
-		for j, column := range c.rows.Columns() {
-			if err == nil && j < len(comps) && column.Key && column.Type == value.TypeText && comps[j].Type() == key.TypeInt {
-				comps[j] = key.Text(comps[j].String())
-				all[i].Tuple = key.Append(nil, comps...)
+// keyer returns a function that writes a key as the file has it: a text where its column has texts, though
+// the row's key may be an integer, and the other way round.
+func (c content) keyer() func(tuple []byte) []byte {
+	columns := c.rows.Columns()
+	_, cells := c.rows.FieldNames() // which tell no types, unlike JSON
+	return func(tuple []byte) []byte {
+		comps, err := key.Decode(tuple)
+		if err != nil || len(comps) > len(columns) {
+			return tuple
+		}
+		for i := range comps {
+			want, stated := table.ComponentType(columns[i].Type)
+			if n, ok := spelling.AsInteger(comps[i]); ok && stated && want == key.TypeInt {
+				comps[i] = n
+			} else if comps[i].Type() == key.TypeInt && (stated || cells) {
+				comps[i] = key.Text(comps[i].String())
 			}
 		}
+		return key.Append(nil, comps...)
 	}
-	return all
 }
 
-// missingIn returns those changes, and parts of them, that a file does not have yet.
-func missingIn(base content, all []format.Change) ([]format.Change, error) {
-	var out []format.Change
-	for _, c := range base.keyed(all) {
-		i, there := base.rows.Find(c.Tuple)
-		if c.Removed {
-			if there {
-				out = append(out, c)
-			}
-			continue
-		}
-		var row []value.Field
-		if there {
-			err := base.rows.EachIn(i, i+1, func(_ int, _, data []byte) error {
-				for _, f := range table.FieldList(data) {
-					row = append(row, value.Field{Name: f.Name, Enc: slices.Clone(f.Enc)})
-				}
-				return nil
-			})
-			if err != nil {
-				return nil, err
-			}
-		}
-		c.Added = !there
-		c.Fields = slices.DeleteFunc(slices.Clone(c.Fields), func(f format.FieldChange) bool {
-			j := slices.IndexFunc(row, func(r value.Field) bool { return r.Name == f.Name })
-			return !base.has(f.Name) || j >= 0 && value.Equal(base.plain(f.Name, shownValue(row[j].Enc)), f.After)
-		})
-		if c.Added || len(c.Fields) > 0 {
-			out = append(out, c)
-		}
+// keyed returns changes with the keys that the file has.
+func (c content) keyed(all changes) changes {
+	all, keyed := slices.Clone(all), c.keyer()
+	for i := range all {
+		all[i].Tuple = keyed(all[i].Tuple)
 	}
-	return out, nil
+	return all
 }

@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"aergo/contract/table"
-	"aergo/contract/table/format"
 	"aergo/contract/value"
 	"aergo/repo"
 	"aergo/repo/state/key"
@@ -20,8 +19,7 @@ type Request struct {
 	Key   []string // columns of the key of a table that is not there yet; none to find it
 	// Reading is what the file does not show; nil for what was said last.
 	Reading *Reading
-	// AsIs takes values in that the file brings back from before others changed them, and all rows out
-	// that it does not have.
+	// AsIs lets the file win: old values overwrite newer ones, and missing rows are deleted.
 	AsIs bool
 	// Unasked says that nobody has named the file: then disputed cells are refused, and not decided by it.
 	Unasked bool
@@ -70,8 +68,8 @@ func (e *ReadError) Unwrap() error { return e.Err }
 type plan struct {
 	Taken
 	written      *written // nil for a file that is not tied yet
-	data         []byte
-	dates        map[string]string // how the file writes them
+	edits        *edits   // nil if there is nothing to remember
+	isBehind     bool     // the table is to have more than the file
 	transactions [][]table.Spec
 }
 
@@ -130,10 +128,8 @@ func (t *Tree) Take(ctx context.Context, names []string, req Request) ([]Taken, 
 		case p.Tied:
 			p.Taken = Taken{Path: p.Path, Tied: true}
 			err = t.tie(ctx, p, req, false)
-		case len(p.transactions) > 0 || p.Dropped > 0:
-			if err = t.took(ctx, p); p.Dropped > 0 {
-				p.written.Shows = place{} // the table has other values than the file
-			}
+		case p.edits != nil:
+			err = t.tookEdits(ctx, p)
 		}
 		if err != nil {
 			return out, err
@@ -152,7 +148,7 @@ func (out *Taken) noteGrown(done repo.Prepared) {
 	}
 }
 
-// plan brings a working file to what its table has, and finds what is to be taken in.
+// plan finds what is to be taken in of a working file. It changes no file that is there.
 func (t *Tree) plan(ctx context.Context, p *plan, req Request) error {
 	if req.Table != "" && req.Table != p.Table {
 		return fmt.Errorf("%s: %w: it shows table %s", p.Path, ErrPath, p.Table)
@@ -167,6 +163,7 @@ func (t *Tree) plan(ctx context.Context, p *plan, req Request) error {
 	}
 	if w := t.record.Files[p.Path]; w != nil && req.Reading != nil {
 		w.Reading = req.Reading.of(p.Path)
+		delete(t.found, p.Path)
 		data, err := t.read(p.Path)
 		if err == nil {
 			err = w.Reading.settle(data)
@@ -175,18 +172,17 @@ func (t *Tree) plan(ctx context.Context, p *plan, req Request) error {
 			return fmt.Errorf("%s: %w", p.Path, err)
 		}
 	}
-	done, err := t.write(ctx, p.Path, p.Table)
-	if err != nil {
-		return fmt.Errorf("%s: %w", p.Path, err)
-	}
-	if err := t.save(); err != nil {
-		return err
+	if _, err := t.stat(p.Path); err != nil || t.record.Files[p.Path] == nil {
+		if _, err := t.write(ctx, p.Path, p.Table); err != nil {
+			return fmt.Errorf("%s: %w", p.Path, err)
+		}
 	}
 	p.written = t.record.Files[p.Path]
-	if !req.Drops && len(done.Disputed) > 0 || req.Unasked && len(p.written.Disputed) > 0 {
-		return &DisputeError{Path: p.Path, Cells: p.written.Disputed}
+	err := t.find(ctx, p, req)
+	if saved := t.save(); saved != nil { // which remembers what was asked, too
+		return saved
 	}
-	return t.find(ctx, p, req)
+	return err
 }
 
 // DisputeError names cells that have changed in a file and in its table. It matches ErrDisputed.
@@ -210,169 +206,187 @@ func (e *DisputeError) Error() string {
 // Is makes errors.Is(err, ErrDisputed) true.
 func (e *DisputeError) Is(target error) bool { return target == ErrDisputed }
 
-func (c Cell) String() string {
-	name := c.Key
-	if c.Field != "" {
-		name += " " + c.Field
+// withDisputes returns disputes with later ones, which replace those of the same cells.
+func withDisputes(all, later []Cell) []Cell {
+	all = slices.Clone(all)
+	for _, c := range later {
+		all = append(slices.DeleteFunc(all, func(d Cell) bool { return d.Key == c.Key && d.Field == c.Field }), c)
 	}
-	return fmt.Sprintf("%s is %q in the file and %q in the table", name, c.File, c.Table)
+	return all
 }
 
-// find makes transactions of a working file's edits.
-func (t *Tree) find(ctx context.Context, out *plan, req Request) error {
-	edited, mine, err := t.edits(ctx, out.Path)
+// find makes transactions of a working file's edits, unless there is something to ask first.
+func (t *Tree) find(ctx context.Context, p *plan, req Request) error {
+	w := p.written
+	e, err := t.edits(ctx, p.Path)
 	if req.AsIs && err == nil {
-		edited, mine, err = t.compare(ctx, out.Path, true)
+		e, err = t.compare(ctx, p.Path, true, req.Drops)
 	}
-	if err != nil {
-		return err
-	}
-	kept := uint64(0)
-	if mine.copy.rows != nil {
-		kept = uint64(mine.copy.rows.Len()) - edited.Removed
-	}
-	before, after, isZeroless := strippedKey(mine.changes)
 	switch {
-	case edited.fault != nil:
-		return &ReadError{out.Path, out.Table, edited.fault}
-	case edited.Missing:
-		return fmt.Errorf("%s: %w: the file is not there", out.Path, ErrUntied)
-	case edited.Back > 0 && !req.AsIs:
-		return t.ask(out, mine, fmt.Errorf("%s: %w: %s", out.Path, ErrStale, edited.Example))
-	case isZeroless && !req.AsIs:
-		return fmt.Errorf("%s: %w: %q is %q now", out.Path, ErrZeros, before, after)
-	case (edited.Removed > max(kept, 1) || edited.Removed > 0 && isBlank(mine.file.data)) && !req.AsIs:
-		return t.ask(out, mine, fmt.Errorf("%s: %w: %d of %d are gone", out.Path, ErrMostRows, edited.Removed, edited.Removed+kept))
-	case !edited.IsEdited():
-		out.written.Disputed = nil
+	case err != nil:
+		return err
+	case e.fault != nil:
+		return &ReadError{p.Path, p.Table, e.fault}
+	case len(e.changes)+len(e.fresh)+len(e.renamed)+len(e.unseen) == 0:
+		w.Disputed = nil
 		return nil
 	}
-	out.Notes, out.dates = slices.Concat(mine.notesOnEdits(), mine.notesOnDates(), mine.file.styles(), mine.notes), mine.file.dates
-	for _, k := range mine.keys {
-		out.transactions = append(out.transactions, []table.Spec{{Code: table.Define, Table: out.Table, Fields: []value.Field{k.Cell()}}})
-		out.Grown = append(out.Grown, Grown{out.Table, k.Name, k.from.String(), k.Type.String()})
+	if err := e.question(); err != nil && !req.AsIs {
+		// The answer may be to take the file as it is, which is not to be said of keys that have lost their zeros.
+		w.Reading.Dates = e.file.reading.Dates
+		return fmt.Errorf("%s: %w", p.Path, err)
 	}
-	for _, c := range mine.renamed {
-		out.transactions = append(out.transactions, []table.Spec{{Code: table.Define, Table: out.Table, Fields: []value.Field{c.Cell()}}})
-	}
-	out.Renamed = edited.Renamed
-	added, err := t.columns(ctx, out.Table, edited.Columns, mine.file.rows)
+
+	m, err := t.mergeWithTable(ctx, w, e, countersOf(e.schema))
 	if err != nil {
 		return err
 	}
-	out.transactions = append(out.transactions, added...)
-	if len(edited.Columns) > 0 {
-		out.Notes = append(out.Notes, mine.noteOnColumns(edited.Columns))
-		if mine.changes, err = withColumns(mine, edited.Columns); err != nil {
-			return err
-		}
-	}
+	// Who names a file decides for it, once he has been told what the table has.
+	untold := slices.ContainsFunc(m.disputed, func(c Cell) bool {
+		return !slices.ContainsFunc(w.Disputed, func(d Cell) bool { return d.Key == c.Key && d.Field == c.Field && d.Table == c.Table })
+	})
+	w.Disputed = withDisputes(w.Disputed, m.disputed)
 	if req.Drops {
-		out.Dropped, mine.changes = len(out.written.Disputed), withoutDisputed(mine.changes, out.written.Disputed)
+		p.Dropped, m.forTable = len(w.Disputed), m.forTable.without(w.Disputed)
+	} else if untold || req.Unasked && len(w.Disputed) > 0 {
+		return &DisputeError{Path: p.Path, Cells: w.Disputed}
 	}
-	for i := range mine.changes {
-		spec, err := specOf(out.Table, &mine.changes[i])
-		if err != nil {
-			return err
-		}
-		out.transactions = append(out.transactions, []table.Spec{spec})
+
+	if p.transactions, err = e.transactions(p.Table, m.forTable); err != nil {
+		return err
 	}
-	out.Added, out.Changed, out.Removed, out.Transactions = edited.Added, edited.Changed, edited.Removed, uint64(len(out.transactions))
-	out.data = mine.file.data
+	for _, k := range e.grownKeys() {
+		before, _ := e.schema.Column(k.Name)
+		p.Grown = append(p.Grown, Grown{p.Table, k.Name, before.Type.String(), k.Type.String()})
+	}
+	p.Added, p.Changed, p.Removed = e.count(m.forTable)
+	p.Notes, p.Renamed, p.Transactions = e.allNotes(), e.renamed, uint64(len(p.transactions))
+	p.edits, p.isBehind = e, len(m.forFile)+len(e.unseen)+p.Dropped > 0
 	return nil
 }
 
-// ask returns a question about a file. Its answer may be to take the file as it is, which is not to be said of keys that have lost their
-// zeros: so it is remembered that they have.
-func (t *Tree) ask(out *plan, mine *edits, question error) error {
-	out.written.Reading.Dates = mine.file.dates
-	if err := t.save(); err != nil {
-		return err
+// question returns what has to be asked before edits are taken in; nil if there is nothing.
+func (e *edits) question() error {
+	if before, after, found := strippedKey(e.changes); found {
+		return fmt.Errorf("%w: %q is %q now", ErrZeros, before, after)
 	}
-	return question
+	_, _, gone := e.changes.count()
+	if had := uint64(e.copy.rows.Len()); gone > max(had-gone, 1) || gone > 0 && isBlank(e.file.data) {
+		return fmt.Errorf("%w: %d of %d are gone", ErrMostRows, gone, had)
+	}
+	return nil
 }
 
-// took remembers that the table has what the file holds.
-func (t *Tree) took(ctx context.Context, p *plan) error {
-	schema, err := t.door.Schema(ctx, p.Table, "")
+// mergeWithTable merges the edits of a file with what its table has changed since the copy.
+func (t *Tree) mergeWithTable(ctx context.Context, w *written, e *edits, add counters) (m merged, err error) {
+	at, err := t.place(ctx)
 	if err != nil {
-		return err
+		return m, err
 	}
-	id, err := t.keep(p.data)
-	if err != nil {
-		return err
+	current, err := t.isCurrent(ctx, w.Shows, at)
+	var theirs changes
+	if err == nil && !current {
+		since, known, _ := t.changedSince(ctx, w) // else all rows tell
+		theirs, err = t.theirs(ctx, w.Table, e.copy, columnsOf(e.copy, e.file), since, known && len(e.file.without(e.copy)) == 0)
 	}
-	p.written.leave()
-	if p.written.Shows, err = t.place(ctx); err != nil {
-		return err
-	}
-	p.written.Disputed, p.written.Columns, p.written.Reading.Dates = nil, namesIn(schema), p.dates
-	p.written.Since = nil // whoever has saved the file knew what others had changed in it
-	return t.wrote(p.Path, p.written, id)
+	m = merge(e.changes, theirs, add)
+	m.disputed = withDisputes(e.disputed, m.disputed)
+	return m, err
 }
 
-// specOf returns the operation that changes a row as somebody has changed it in a file.
-func specOf(tableName string, c *format.Change) (table.Spec, error) {
-	comps, err := key.Decode(c.Tuple)
-	spec := table.Spec{Code: table.Put, Table: tableName, Key: comps}
-	if c.Removed {
-		spec.Code = table.Del
-		return spec, err
-	}
-	for _, f := range c.Fields {
-		if f.After == nil {
-			spec.Unset = append(spec.Unset, f.Name)
-			continue
+// transactions returns what gives a table the file's new columns, names and keys, and then changes its rows.
+func (e *edits) transactions(tableName string, rows changes) (all [][]table.Spec, err error) {
+	define := func(columns ...table.Column) {
+		spec := table.Spec{Code: table.Define, Table: tableName}
+		for i := range columns {
+			spec.Fields = append(spec.Fields, columns[i].Cell())
 		}
-		spec.Fields = append(spec.Fields, value.Field{Name: f.Name, Enc: f.After})
-	}
-	return spec, err
-}
-
-// columns returns the transaction that gives a table the columns that a file has and it has not.
-func (t *Tree) columns(ctx context.Context, tableName string, names []string, rows *format.Table) ([][]table.Spec, error) {
-	if len(names) == 0 {
-		return nil, nil
-	}
-	schema, err := t.door.Schema(ctx, tableName, "")
-	if err != nil {
-		return nil, err
-	}
-	next := schema.Next()
-	define := table.Spec{Code: table.Define, Table: tableName}
-	for _, c := range rows.Columns() {
-		if !slices.Contains(names, c.Name) {
-			continue
+		if len(columns) > 0 {
+			all = append(all, []table.Spec{spec})
 		}
-		one := table.Schema{Columns: []table.Column{{Name: c.Name, ID: schema.NewID(c.Name), Type: c.Type, Position: next, Found: true, Digits: uint64(c.Digits)}}}
-		define.Fields = append(define.Fields, one.Fields()...)
-		next++
 	}
-	return [][]table.Spec{{define}}, nil
+	define(e.grownKeys()...)
+	for _, r := range e.renamed {
+		column, _ := e.schema.Column(r.From)
+		column.Rename(r.To)
+		define(column)
+	}
+	var fresh []table.Column
+	for _, c := range e.file.rows.Columns() {
+		if slices.Contains(e.fresh, c.Name) {
+			at := e.schema.Next() + uint64(len(fresh))
+			fresh = append(fresh, table.Column{Name: c.Name, ID: e.schema.NewID(c.Name), Type: c.Type, Position: at, Found: true, Digits: uint64(c.Digits)})
+		}
+	}
+	define(fresh...)
+
+	for _, c := range e.underNewNames(rows) {
+		spec := table.Spec{Code: table.Put, Table: tableName}
+		if spec.Key, err = key.Decode(c.Tuple); err != nil {
+			return nil, err
+		}
+		if c.Removed {
+			spec.Code, c.Fields = table.Del, nil
+		}
+		for _, f := range c.Fields {
+			if f.After == nil {
+				spec.Unset = append(spec.Unset, f.Name)
+			} else {
+				spec.Fields = append(spec.Fields, value.Field{Name: f.Name, Enc: f.After})
+			}
+		}
+		all = append(all, []table.Spec{spec})
+	}
+	return all, nil
 }
 
-// withColumns returns the changes with what the file has in columns that are new.
-func withColumns(mine *edits, names []string) ([]format.Change, error) {
-	before, err := mine.copy.widened(names, mine.file)
-	if err != nil {
-		return nil, err
+// grownKeys returns the columns of the key that get another type, since a key of the file does not fit.
+func (e *edits) grownKeys() (all []table.Column) {
+	for i, name := range e.schema.Key {
+		column, ok := e.schema.Column(name)
+		if to := e.file.rows.Columns()[i].Type; ok && column.Found && column.Type != to {
+			column.Type = to
+			all = append(all, column)
+		}
 	}
-	all, _, err := editsIn(before, mine.file)
-	return all, err
+	return all
 }
 
-// widened returns a content with columns of another, without values.
-func (c content) widened(names []string, other content) (content, error) {
-	data, err := c.reshape(format.Shape{Add: names})
+// tookEdits remembers that a table has the edits of its file.
+func (t *Tree) tookEdits(ctx context.Context, p *plan) error {
+	w, e := p.written, p.edits
+	schema, err := t.schemaAt(ctx, p.Table, "")
 	if err != nil {
-		return c, err
+		return err
 	}
-	opt := c.opt
-	opt.Types = maps.Clone(opt.Types)
-	for _, k := range other.rows.Columns() {
-		opt.Types[k.Name] = k.Type
+	// The file keeps its own columns and names until it is written.
+	w.Columns = cloned(w.Columns)
+	maps.DeleteFunc(w.Columns, func(field, name string) bool { return e.file.names[name] != "" || e.misses(namesIn(schema)[field]) })
+	for name, before := range e.file.names {
+		column, _ := schema.Column(before)
+		if slices.Contains(e.fresh, name) || slices.Contains(e.renamed, Renamed{before, name}) {
+			column, _ = schema.Column(name)
+		}
+		w.Columns[column.Field()] = name
 	}
-	wide, err := readAs(c.format, data, opt)
-	maps.Copy(wide.dates, c.dates)
-	return wide, err
+	if e.saved {
+		w.Since, w.Open = nil, p.isBehind
+	}
+	w.Reading.Dates, w.Disputed, w.Ahead = e.file.reading.Dates, nil, ""
+	return t.took(ctx, p.Path, w, e.file.data, !p.isBehind && maps.Equal(w.Columns, namesIn(schema)))
+}
+
+// took makes what a file holds its copy. isAll says that the table has nothing else.
+func (t *Tree) took(ctx context.Context, name string, w *written, data []byte, isAll bool) error {
+	id, err := t.keep(data)
+	if err != nil {
+		return err
+	}
+	w.leave()
+	if w.Shows = (place{}); isAll {
+		if w.Shows, err = t.place(ctx); err != nil {
+			return err
+		}
+	}
+	return t.wrote(name, w, id)
 }

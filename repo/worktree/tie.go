@@ -21,13 +21,13 @@ func (t *Tree) adopt(ctx context.Context, name, tableName string) error {
 		return err
 	}
 	reading := Reading{Format: formatOf(name)}
-	now, err := t.show(ctx, tableName, reading.Format)
+	data, schema, _, err := t.show(ctx, tableName, "", reading.Format)
 	if err != nil {
 		return err
 	}
-	id, err := t.keep(now.data)
+	id, err := t.keep(data)
 	if err == nil {
-		t.record.Files[name] = &written{Table: tableName, Copy: id, Columns: now.names(), Shows: at, Reading: reading}
+		t.record.Files[name] = &written{Table: tableName, Copy: id, Columns: namesIn(schema), Shows: at, Reading: reading}
 	}
 	return err
 }
@@ -81,15 +81,17 @@ func (t *Tree) tie(ctx context.Context, out *plan, req Request, look bool) error
 		return err
 	}
 	out.noteGrown(done.Prepared)
-	out.written, out.data = &written{Table: out.Table, Reading: reading}, data
+	if schema, err = t.schemaAt(ctx, out.Table, ""); err != nil {
+		return err
+	}
+	out.written = &written{Table: out.Table, Reading: reading, Columns: namesIn(schema)}
 	t.record.Files[out.Path] = out.written
-	if err := t.took(ctx, out); err != nil {
+	if err := t.took(ctx, out.Path, out.written, data, out.Made); err != nil {
 		return err
 	}
 	if err := t.untieMoved(ctx, out); err != nil {
 		return err
 	}
-	out.written.Shows = place{} // rows that the file did not have are not in it yet
-	_, err = t.write(ctx, out.Path, out.Table)
+	_, err = t.write(ctx, out.Path, out.Table) // for the rows that the file did not have
 	return err
 }

@@ -15,6 +15,7 @@ import (
 	"strings"
 
 	"aergo/contract/table"
+	"aergo/contract/table/format"
 	"aergo/contract/table/formats"
 	"aergo/contract/table/spelling"
 	"aergo/contract/value"
@@ -29,9 +30,6 @@ var (
 	ErrPath = errors.New("file cannot be a working file")
 	// ErrUntied says that no table is tied to a file.
 	ErrUntied = errors.New("file is no working file")
-	// ErrStale says that a file brings back what others have changed since: it was probably open
-	// elsewhere while aergo wrote it.
-	ErrStale = errors.New("file brings back values of an earlier version")
 	// ErrDisputed says that cells have changed in the file and in the table.
 	ErrDisputed = errors.New("cells have changed in the file and in the table")
 	// ErrMostRows says that a file has lost most of its rows.
@@ -47,8 +45,6 @@ const (
 	recordFile = "files.json" // in ownFolder
 	lockFile   = "lock"       // likewise
 	version    = 1            // of the record
-	// keptLists is how many times that aergo has written a file are remembered.
-	keptLists = 5
 	// keptPast is how many earlier states of a file are remembered, so that it comes back as it was.
 	keptPast = 3
 )
@@ -64,7 +60,7 @@ type Tree struct {
 	text   []byte // of the record, as it was read or written last
 	// Own says that the tables have changed by the user's dropping their own edits, which may be made again.
 	Own   bool
-	found map[string]found // what has been compared already, by path
+	found map[string]*edits // what has been compared already, by path
 
 	elsewhere map[string]*os.Root // folders of files that do not lie below root
 }
@@ -82,7 +78,7 @@ type record struct {
 type written struct {
 	Table string   `json:"table"`
 	Copy  string   `json:"copy"`            // name of the content that was written or taken in last
-	Since []string `json:"since,omitempty"` // names of lists of what others have changed in it, the newest first
+	Since []string `json:"since,omitempty"` // names of lists of what aergo has changed in it, the newest first
 	Bytes int64    `json:"bytes"`           // size and time of the file when it held that
 	Time  int64    `json:"time"`            // in nanoseconds since 1970
 	// Columns are those that the table had then: the name that the file has, by the name of the fields in rows.
@@ -92,6 +88,12 @@ type written struct {
 	Reading  Reading           `json:"reading"`
 	// Past are copies of earlier blocks, the newest first.
 	Past []past `json:"past,omitempty"`
+	// Ahead names the list of edits that the file held besides the copy's rows when aergo wrote it last.
+	Ahead string `json:"ahead,omitempty"`
+	// Open says that the oldest step in Since went into a file that somebody had just saved.
+	Open bool `json:"open,omitempty"`
+
+	adjust func(*format.Options) // what an import asks of the reading; nil for a working file
 }
 
 // past is what a file held when its table was as in a block.
@@ -101,14 +103,6 @@ type past struct {
 	Reading Reading `json:"reading"`
 }
 
-// Cell is a cell of a table that has changed in two places.
-type Cell struct {
-	Key   string `json:"key"`
-	Field string `json:"field,omitempty"` // empty if it is about the row as a whole
-	File  string `json:"file"`            // what the file has
-	Table string `json:"table"`           // what the table has
-}
-
 // Open returns the working files beside a repository, the folder at path, whose door is open.
 // command is who others see holding the lock.
 func Open(door repo.Door, repository, command string) (*Tree, error) {
@@ -116,7 +110,7 @@ func Open(door repo.Door, repository, command string) (*Tree, error) {
 	if err != nil {
 		return nil, err
 	}
-	t := &Tree{door: door, root: root, record: record{Version: version, Files: map[string]*written{}}, found: map[string]found{}, elsewhere: map[string]*os.Root{}}
+	t := &Tree{door: door, root: root, record: record{Version: version, Files: map[string]*written{}}, found: map[string]*edits{}, elsewhere: map[string]*os.Root{}}
 	own := filepath.Join(repository, ownFolder)
 	t.lock = lock.NewFile(filepath.Join(own, lockFile), command)
 	if t.own, err = os.OpenRoot(own); err == nil {
@@ -144,7 +138,7 @@ func (t *Tree) load() error {
 		err = fmt.Errorf("record of working files: %w: version %d, this program reads version %d", object.ErrLater, r.Version, version)
 	}
 	if err == nil {
-		t.record, t.text, t.found = r, data, map[string]found{}
+		t.record, t.text, t.found = r, data, map[string]*edits{}
 		t.forgetGone()
 	}
 	return err
@@ -204,7 +198,7 @@ func (t *Tree) Erased(tags []string) error {
 	}
 	defer release()
 	for _, f := range t.record.Files {
-		f.Since, f.Past = nil, nil
+		f.Since, f.Past, f.Ahead = nil, nil, ""
 	}
 	t.record.Erased = tags
 	return t.save()
@@ -242,7 +236,7 @@ func (t *Tree) save() error {
 	t.text = data
 	used := map[string]bool{recordFile: true, lockFile: true}
 	for _, f := range t.record.Files {
-		for _, name := range append([]string{f.Copy}, f.Since...) {
+		for _, name := range append([]string{f.Copy, f.Ahead}, f.Since...) {
 			used[name] = true
 		}
 		for _, p := range f.Past {

@@ -1,16 +1,18 @@
 package worktree
 
 import (
+	"bytes"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
 	"path"
 	"slices"
 
+	"aergo/contract/table"
 	"aergo/contract/table/format"
 	"aergo/contract/table/format/charset"
+	"aergo/contract/table/formats"
 	"aergo/repo"
 )
 
@@ -19,9 +21,10 @@ type Written struct {
 	Path, Table string
 	Rows        uint64 // that have changed in the file
 	Created     bool
-	Disputed    []Cell // that the file keeps as somebody has them there
-	Left        error  // why the file was left as it is
-	Recoded     string // the encoding that it had and has no longer, as that lacks a character
+	Disputed    []Cell   // that the file keeps as somebody has them there
+	Left        error    // why the file was left as it is
+	Notes       []string // what people should know of it
+	Recoded     string   // the encoding that it had and has no longer, as that lacks a character
 }
 
 // Write brings the files to what the tables have now. What somebody has edited and not taken in yet
@@ -56,7 +59,7 @@ func (t *Tree) Write(ctx context.Context) ([]Written, error) {
 		if err != nil {
 			w.Left = err
 		}
-		if w.Rows > 0 || w.Created || w.Left != nil || len(w.Disputed) > 0 {
+		if w.Rows > 0 || w.Created || w.Left != nil || len(w.Disputed)+len(w.Notes) > 0 {
 			out = append(out, w)
 		}
 	}
@@ -111,7 +114,7 @@ func (t *Tree) recode(name string, w *written) error {
 		w.Copy, err = t.keep(copied)
 		return err
 	}
-	return t.store(name, w, copied, data, nil)
+	return t.store(name, w, copied, data)
 }
 
 func (t *Tree) writeAs(ctx context.Context, name, tableName string) (out Written, err error) {
@@ -138,145 +141,113 @@ func (t *Tree) writeAs(ctx context.Context, name, tableName string) (out Written
 			return out, err
 		}
 	}
-	copied, err := t.kept(w.Copy)
-	if err != nil {
-		return out, err
+	since, known, _ := t.changedSince(ctx, w) // else all rows tell
+	if out.Created || !known || len(since) > 0 {
+		err = t.catchUp(ctx, &out, w, at.Block, since, known)
 	}
-	now, base, theirs, err := t.catchUp(ctx, tableName, w, copied, out.Created)
-	if err != nil {
-		return out, err
-	}
-	if !out.Created && len(theirs) == 0 && string(base.data) == string(copied) {
+	if err == nil {
 		w.Shows = at
-		return out, nil
 	}
-	data, edited, err := t.file(name, w)
+	return out, err
+}
+
+// catchUp brings a file and its copy to what the table has at a block, which is empty if something is pending.
+// since and known are what changedSince has said.
+func (t *Tree) catchUp(ctx context.Context, out *Written, w *written, block string, since changes, known bool) error {
+	e, err := t.edits(ctx, out.Path)
 	if err != nil {
-		return out, err
+		return err
 	}
-	if !edited && w.isPlain(copied, now) {
-		base.data = now.data
-	} else if base.data, err = base.edit(theirs); err != nil {
-		return out, err
+	if err := t.readCopy(ctx, w, e); err != nil {
+		return err
 	}
-	if err := t.returnTo(w, at.Block, edited, &base); err != nil {
-		return out, err
+	base, err := w.shaped(e.copy, e.schema, &edits{})
+	if err != nil {
+		return err
 	}
-	file, rows := base.data, len(theirs)
-	if edited {
-		if file, rows, out.Disputed, err = t.merge(data, copied, w, now, theirs); err != nil {
-			return out, err
-		}
+	theirs, err := t.theirs(ctx, w.Table, e.copy, columnsOf(base), since, known)
+	if err != nil || !out.Created && len(theirs)+len(e.unseen) == 0 && bytes.Equal(base.data, e.copy.data) {
+		return err
 	}
-	if out.Created {
-		rows = base.rows.Len()
+	if e.fault != nil {
+		return e.fault
 	}
-	if err := errors.Join(t.remember(w, theirs), t.store(name, w, base.data, file, out.Disputed)); err != nil {
-		return out, err
+
+	copied, notes, err := base.edit(theirs)
+	if err != nil {
+		return err
 	}
-	out.Rows, w.Columns, w.Shows = uint64(rows), now.names(), at
-	return out, nil
+	m := merge(e.changes, theirs, countersOf(e.schema))
+	wrote, reading := e.unseen.then(m.forFile), base.reading
+	var file []byte
+	if e.file.rows == nil {
+		copied, reading, err = t.inOrder(ctx, w, block, e, content{data: copied, reading: reading})
+		file = copied
+	} else if base, err = w.shaped(e.file, e.schema, e); err == nil {
+		wrote = base.within(wrote)
+		file, notes, err = base.edit(wrote)
+	}
+	if err != nil {
+		return err
+	}
+
+	now := *w // the record stays as it is unless the file is written
+	now.leave()
+	if err := t.step(&now, e, wrote, m.forTable); err != nil {
+		return err
+	}
+	if err := t.store(out.Path, &now, copied, file); err != nil {
+		return err
+	}
+	out.Rows, out.Disputed, out.Notes = uint64(len(wrote)), withDisputes(e.disputed, m.disputed), append(e.noteOnVersion(), notes...)
+	if added, _, removed := theirs.count(); out.Created {
+		out.Rows = uint64(e.copy.rows.Len()) + added - removed
+	}
+	now.Reading, now.Columns, now.Disputed = reading, namesIn(e.schema), withDisputes(w.Disputed, out.Disputed)
+	*w = now
+	return nil
 }
 
-// isPlain says whether a file was what its table shows now but for columns that have come since, or come back. Then they
-// stand where the table has them, and not behind the last.
-func (w *written) isPlain(copied []byte, now *shown) bool {
-	var fresh []string
-	for _, col := range now.schema.Columns {
-		if w.Columns[col.Field()] == "" {
-			fresh = append(fresh, col.Name)
-		}
-	}
-	if len(fresh) == 0 || len(now.data) == 0 {
-		return false
-	}
-	narrow, err := now.reshape(format.Shape{Drop: fresh})
-	return err == nil && string(narrow) == string(copied)
-}
-
-// returnTo takes what a file held at a block, if that is remembered and nobody has edited the file since: its rows and columns then have
-// the order that they had.
-func (t *Tree) returnTo(w *written, block string, edited bool, base *content) error {
-	var then past
+// inOrder returns what a file that nobody has edited is to hold, and how that is read. next has the right rows
+// and columns; they get the order that they had at the block, if that is remembered. In a file that is as
+// aergo writes new ones, new columns stand where the table has them.
+func (t *Tree) inOrder(ctx context.Context, w *written, block string, e *edits, next content) ([]byte, Reading, error) {
 	if i := slices.IndexFunc(w.Past, func(p past) bool { return p.Block == block }); i >= 0 {
-		then = w.Past[i]
+		data, err := t.kept(w.Past[i].Copy)
+		return data, w.Past[i].Reading, err
 	}
-	w.leave()
-	if then.Copy == "" || edited {
-		return nil
+	var fresh []string
+	for _, column := range e.schema.Columns {
+		if w.Columns[column.Field()] == "" {
+			fresh = append(fresh, column.Name)
+		}
 	}
-	data, err := t.kept(then.Copy)
-	base.data, w.Reading = data, then.Reading
-	return err
+	if len(fresh) == 0 {
+		return next.data, next.reading, nil
+	}
+
+	plain := written{Reading: Reading{Format: w.Reading.Format}}
+	data, _, _, err := t.show(ctx, w.Table, "", w.Reading.Format)
+	if now, bad := plain.readOwn(data, e.schema); err == nil && bad == nil && len(data) > 0 {
+		narrow, bad := formats.Reshape(now.reading.Format, data, now.rows, format.Shape{Drop: fresh}, now.opt)
+		if bad == nil && bytes.Equal(narrow, e.copy.data) {
+			next.data = data
+		}
+	}
+	return next.data, next.reading, err
 }
 
 // leave remembers what the file held at a block, before that changes.
 func (w *written) leave() {
 	if at := w.Shows.Block; at != "" {
-		w.Past = append([]past{{Block: at, Copy: w.Copy, Reading: w.Reading}}, slices.DeleteFunc(w.Past, func(p past) bool { return p.Block == at })...)
+		w.Past = append([]past{{Block: at, Copy: w.Copy, Reading: w.Reading}}, slices.DeleteFunc(slices.Clone(w.Past), func(p past) bool { return p.Block == at })...)
 		w.Past = w.Past[:min(len(w.Past), keptPast)]
 	}
 }
 
-// catchUp returns what a table has changed since its file was written, and the copy that it is to be
-// changed in. Of a table that has not changed no rows are
-// read, unless the file is missing.
-func (t *Tree) catchUp(ctx context.Context, tableName string, w *written, copied []byte, missing bool) (now *shown, base content, theirs []format.Change, err error) {
-	if w.Shows.Block != "" {
-		if now, err = t.describe(ctx, tableName); err != nil {
-			return nil, base, nil, err
-		}
-		all, ok, err := t.changedSince(ctx, tableName, w.Shows.Block)
-		if err == nil && ok && len(all) == 0 && !missing {
-			return now, content{data: copied, format: csvName}, nil, nil
-		}
-		if err == nil && ok {
-			if base, err = w.Reading.read(copied, now.key, now.schema); err != nil {
-				return nil, base, nil, err
-			}
-			theirs, err = missingIn(base, all)
-			return now, base, theirs, err
-		}
-	}
-	// The block may be gone, after an undo and a collection of garbage.
-	if now, err = t.show(ctx, tableName, w.Reading.Format); err != nil {
-		return nil, base, nil, err
-	}
-	if fits := w.fitted(copied, now); fits != now {
-		if fits.content, err = (Reading{Format: now.format}).read(now.data, now.key, fits.schema); err != nil {
-			return nil, base, nil, err
-		}
-		now = fits
-	}
-	if base, err = t.shaped(copied, w, now, nil); err != nil {
-		return nil, base, nil, err
-	}
-	theirs, err = changes(base, now.content)
-	return now, base, theirs, err
-}
-
-// remember keeps what others have changed in a file, so that it is noticed if a program that was open
-// saves the old values.
-func (t *Tree) remember(w *written, theirs []format.Change) error {
-	if len(theirs) == 0 || t.Own {
-		return nil
-	}
-	data, err := json.Marshal(theirs)
-	if err != nil {
-		return err
-	}
-	id, err := t.keep(data)
-	if err != nil {
-		return err
-	}
-	w.Since = append([]string{id}, slices.DeleteFunc(w.Since, func(s string) bool { return s == id })...)
-	w.Since = w.Since[:min(len(w.Since), keptLists)]
-	return nil
-}
-
 // store writes a file, and remembers what its table has. The copy is kept first: a file without one
 // would count as edited.
-func (t *Tree) store(name string, w *written, base, file []byte, disputed []Cell) error {
+func (t *Tree) store(name string, w *written, base, file []byte) error {
 	delete(t.found, name)
 	id, err := t.keep(base)
 	if err != nil {
@@ -284,9 +255,6 @@ func (t *Tree) store(name string, w *written, base, file []byte, disputed []Cell
 	}
 	if err := t.put(name, file); err != nil {
 		return err
-	}
-	for _, c := range disputed {
-		w.Disputed = append(slices.DeleteFunc(w.Disputed, func(d Cell) bool { return d.Key == c.Key && d.Field == c.Field }), c)
 	}
 	if string(base) == string(file) {
 		return t.wrote(name, w, id)
@@ -296,85 +264,49 @@ func (t *Tree) store(name string, w *written, base, file []byte, disputed []Cell
 	return nil
 }
 
-// create writes a file that is not there yet.
+// create writes a file that is not there yet. One that is there becomes the working file if it has what its
+// table has; what another one of the name holds nobody knows, so it is left alone.
 func (t *Tree) create(ctx context.Context, out Written) (Written, error) {
 	at, err := t.place(ctx)
 	if err != nil {
 		return out, err
 	}
-	reading := Reading{Format: formatOf(out.Path)}
-	now, err := t.show(ctx, out.Table, reading.Format)
+	w := &written{Table: out.Table, Shows: at, Reading: Reading{Format: formatOf(out.Path)}}
+	data, schema, rows, err := t.show(ctx, out.Table, "", w.Reading.Format)
 	if err != nil {
 		return out, err
 	}
-	if data, err := t.read(out.Path); err == nil {
-		return out, t.recognise(out, now, data, at)
-	}
-	id, err := t.keep(now.data)
-	if err != nil {
-		return out, err
-	}
-	if folder := path.Dir(out.Path); folder != "." {
-		if err := t.root.MkdirAll(folder, 0o755); err != nil {
+	w.Columns = namesIn(schema)
+
+	there, err := t.read(out.Path)
+	if err == nil {
+		data = there
+		if !t.isTable(ctx, w, data, schema) {
+			return out, fmt.Errorf("%w: another file of that name was there before", ErrUntied)
+		}
+	} else {
+		out.Created, out.Rows = true, rows
+		if err := t.root.MkdirAll(path.Dir(out.Path), 0o755); err != nil {
+			return out, err
+		}
+		if err := t.put(out.Path, data); err != nil {
 			return out, err
 		}
 	}
-	if err := t.put(out.Path, now.data); err != nil {
+	id, err := t.keep(data)
+	if err != nil {
 		return out, err
 	}
-	w := &written{Table: out.Table, Columns: now.names(), Shows: at, Reading: reading}
 	t.record.Files[out.Path] = w
-	out.Created, out.Rows = true, uint64(now.rows.Len())
 	return out, t.wrote(out.Path, w, id)
 }
 
-// recognise takes a file for the working file if it has what its table has. What another one of the name
-// holds nobody knows, so it is left alone.
-func (t *Tree) recognise(out Written, now *shown, data []byte, at place) error {
-	reading := Reading{Format: now.format}
-	file, err := reading.read(data, now.key, now.schema)
-	if err == nil {
-		var differ []format.Change
-		if differ, err = changes(now.content, file); err == nil && len(differ) == 0 && len(file.rows.Columns()) == len(now.columns) {
-			id, err := t.keep(data)
-			if err != nil {
-				return err
-			}
-			w := &written{Table: out.Table, Columns: now.names(), Shows: at, Reading: reading}
-			t.record.Files[out.Path] = w
-			return t.wrote(out.Path, w, id)
-		}
+// isTable says whether a file has the columns and rows of a table, and no others.
+func (t *Tree) isTable(ctx context.Context, w *written, data []byte, schema *table.Schema) bool {
+	file, err := w.read(data, schema)
+	if err != nil || len(file.rows.Columns()) != len(schema.Columns) || len(file.unknownTo(schema)) > 0 {
+		return false
 	}
-	return fmt.Errorf("%w: another file of that name was there before", ErrUntied)
-}
-
-// merge puts the table's changes into an edited file, and returns how many rows those are.
-func (t *Tree) merge(data, copied []byte, w *written, now *shown, theirs []format.Change) (merged []byte, rows int, disputed []Cell, err error) {
-	now = w.fitted(data, now)
-	edited, w, err := t.editedColumns(data, copied, w, now)
-	if err != nil {
-		return nil, 0, nil, err
-	}
-	base, err := t.shaped(copied, w, now, edited)
-	if err != nil {
-		return nil, 0, nil, err
-	}
-	file, err := t.shaped(data, w, now, edited)
-	if err != nil {
-		return nil, 0, nil, err
-	}
-	names := findRenamed(base, file, now.schema)
-	if len(names) > 0 {
-		if base, file, err = renamed(base, file, names); err != nil {
-			return nil, 0, nil, err
-		}
-	}
-	mine, _, err := editsIn(base, file)
-	if err != nil {
-		return nil, 0, nil, err
-	}
-	left, disputed := mergeInto(mine, file.keyed(underNewNames(theirs, names)))
-	left = file.within(left)
-	merged, err = file.edit(left)
-	return merged, len(left), disputed, err
+	differ, err := t.theirs(ctx, w.Table, file, columnsOf(file), nil, false)
+	return err == nil && len(differ) == 0
 }

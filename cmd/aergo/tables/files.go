@@ -194,7 +194,7 @@ func (a Commands) WriteFiles(ctx context.Context, r repo.Door) {
 		return
 	}
 	err := a.withFiles(r, func(t *worktree.Tree) error {
-		t.Own = a.Verb == "restore" || a.Verb == "stash"
+		t.Own = a.Verb == "restore" || a.Verb == "stash" || a.Verb == "undo"
 		if err := a.write(ctx, t); err != nil || a.Verb != "erase" && a.Verb != "pull" {
 			return err
 		}
@@ -228,6 +228,9 @@ func (a Commands) write(ctx context.Context, t *worktree.Tree) error {
 			a.UI.Note("wrote %s of %s into %s", cli.Count(f.Rows, "row", ""), f.Table, f.Path)
 		case f.Rows > 0:
 			a.UI.Note("wrote %s of %s into %s", cli.Count(f.Rows, "changed row", ""), f.Table, f.Path)
+		}
+		for _, n := range f.Notes {
+			a.UI.Note("%s: %s", f.Path, n)
 		}
 		for _, c := range f.Disputed {
 			a.UI.Note("%s: %s; the file keeps its value", f.Path, c)
@@ -292,7 +295,7 @@ func (a Commands) PrintFiles(edited []worktree.Edited) error {
 			return err
 		}
 		if e.Back > 0 {
-			if err := a.UI.Printf("    brings back %s that others have changed since, as in %s\n", cli.Count(e.Back, "value", ""), e.Example); err != nil {
+			if err := a.UI.Printf("    was saved over %s, which aergo add brings back: %s\n", cli.Count(e.Back, "newer value", ""), e.Example); err != nil {
 				return err
 			}
 		}

@@ -26,6 +26,8 @@ const (
 	Truth              // true as TRUE
 	DayOrMonth         // 1-2 as 02.01.2026, Jan 2024 as 01/01/24
 	Formula            // =see B7 as #NAME?
+	Code               // 00150 as 150
+	Date               // 2024-01-13 as 13.01.2024 or 45304
 )
 
 // longDigits is from how many digits on spreadsheets shorten whole numbers.
@@ -60,6 +62,19 @@ func Of(text string) Manner {
 	return AsIs
 }
 
+// All returns the manner that Of does, unless it is AsIs, and Code or Date, of which a column has a layout.
+func All(text string) (all []Manner) {
+	if m := Of(text); m != AsIs {
+		all = append(all, m)
+	}
+	if _, hasZeros := spelling.Bare(text); hasZeros {
+		all = append(all, Code)
+	} else if len(text) == len(time.DateOnly) && IsDate(text) {
+		all = append(all, Date)
+	}
+	return all
+}
+
 func isNumber(text string) bool { _, ok := number(text); return ok }
 
 func isTruth(text string) bool { _, ok := notation.Truth([]byte(text)); return ok }
@@ -67,6 +82,11 @@ func isTruth(text string) bool { _, ok := notation.Truth([]byte(text)); return o
 // IsSame says whether a text is another one, which is in this manner, as a spreadsheet writes it.
 func (m Manner) IsSame(before, after string) bool {
 	switch m {
+	case Code:
+		text, lost := spelling.Bare(before)
+		return lost && text == after
+	case Date:
+		return len(layoutsOf(before, after)) > 0
 	case LongNumber:
 		return isRounded(before, after)
 	case PhoneNumber:
