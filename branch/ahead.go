@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 
+	"aergo/branch/chain"
 	"aergo/repo/object"
 	"aergo/repo/state"
 	"aergo/repo/store"
@@ -13,7 +14,7 @@ import (
 // Ingest writes the new state part by part, it writes it once: for changes that are scattered over a table.
 type Ahead struct {
 	ledger  *Ledger
-	fresh   *freshChunks
+	fresh   *chain.FreshChunks
 	pending *Pending
 	x       *Executor
 	before  state.Tree
@@ -32,7 +33,7 @@ func (l *Ledger) NewAhead(ctx context.Context, w store.Writer, p *Pending, head 
 	if err != nil {
 		return nil, err
 	}
-	a := &Ahead{ledger: l, fresh: newFreshChunks(w), pending: p, x: x, before: x.tree, read: len(p.Closed), chunks: make(chan Batch), done: make(chan error, 1)}
+	a := &Ahead{ledger: l, fresh: chain.NewFreshChunks(w), pending: p, x: x, before: x.tree, read: len(p.Closed), chunks: make(chan Batch), done: make(chan error, 1)}
 	x.chain.Objects = a.fresh
 	go func(first uint64) {
 		defer close(a.done)

@@ -82,6 +82,8 @@ type Executor struct {
 	planner  dtt.Planner
 	checker  dtt.Checker
 	scratch  *stage
+
+	hasDeltas bool // what HasDeltas is to say of the block
 }
 
 // executorCacheBytes is for the nodes that a stage reads before it runs, and again when it

@@ -3,6 +3,7 @@ package branch
 import (
 	"context"
 
+	"aergo/branch/chain"
 	"aergo/branch/runset"
 	"aergo/repo/object"
 	"aergo/repo/state"
@@ -21,7 +22,7 @@ const ingestCacheBytes = 64 << 20
 // last ones while the next are gathered.
 type Ingest struct {
 	ledger  *Ledger
-	chunks  *freshChunks
+	chunks  *chain.FreshChunks
 	pending *Pending
 	x       *Executor
 	queued  []object.ChunkRef
@@ -38,7 +39,7 @@ func (l *Ledger) NewIngest(ctx context.Context, w store.Writer, p *Pending, head
 		x.nodes = state.NewCache(w, ingestCacheBytes)
 		x.tree = state.New(x.nodes, x.tree.Root())
 	}
-	in := &Ingest{ledger: l, chunks: newFreshChunks(w), pending: p, x: x}
+	in := &Ingest{ledger: l, chunks: chain.NewFreshChunks(w), pending: p, x: x}
 	x.chain.Objects = in.chunks
 	return in, nil
 }
@@ -151,7 +152,7 @@ func (in *Ingest) Abort() { _ = in.wait() }
 
 // done returns the result so far, of a pool's transactions.
 func (x *Executor) done() Done {
-	d := Done{Count: uint64(x.count), State: x.tree.Root(), Tree: x.Tree(), Receipts: x.receipts}
+	d := Done{Count: uint64(x.count), State: x.tree.Root(), Tree: x.Tree(), Receipts: x.receipts, HasDeltas: x.hasDeltas}
 	for i := range x.entries {
 		d.Runs = append(d.Runs, x.entries[i].Runs...)
 	}

@@ -69,7 +69,7 @@ func (j *Journal) write(at Place, fresh bool, records [][]byte) (Place, error) {
 		sizeBytes += len(r)
 	}
 	last := records[len(records)-1]
-	if sizeBytes+frames.HeadBytes > frames.MaxBytes && last[1] == recordDone {
+	if sizeBytes+frames.HeadBytes > frames.MaxBytes && (last[1] == recordDone || last[1] == recordDoneDeltas) {
 		return j.write(at, fresh, records[:len(records)-1])
 	}
 	if sizeBytes+frames.HeadBytes > frames.MaxBytes || len(records) > maxRecords {
@@ -117,7 +117,11 @@ func addRecord(before, p *Pending) []byte {
 }
 
 func doneRecord(d *Done) []byte {
-	f := object.AppendUint(head(6, recordDone), d.Count)
+	kind := recordDone
+	if d.HasDeltas {
+		kind = recordDoneDeltas
+	}
+	f := object.AppendUint(head(6, kind), d.Count)
 	f = object.AppendHash(f, d.State)
 	f = object.AppendBytes(f, d.Tree.Append(nil))
 	f = object.AppendRuns(f, d.Runs)

@@ -121,6 +121,21 @@ func Horizon(b Block) (uint64, error) {
 	return millis, nil
 }
 
+// HasDeltas says whether a block of edition 2 or later runs a transaction with an addition or a deletion.
+// Values may not show these, so a merge reads the transactions of such blocks, and of no others.
+func HasDeltas(b Block) bool {
+	_, has := object.FindExtension(b.Extensions, object.ExtensionDeltas)
+	return has
+}
+
+// checkDeltas checks what a header says of its additions and deletions.
+func checkDeltas(b Block, want bool) error {
+	if data, has := object.FindExtension(b.Extensions, object.ExtensionDeltas); has != want || len(data) > 0 {
+		return fmt.Errorf("%w: it does not say rightly whether it adds or deletes", FaultExtensionForm)
+	}
+	return nil
+}
+
 // Extensions returns what the header of the merge says of it.
 func (r *Reconciled) Extensions() []object.Extension {
 	if r.HorizonMillis == 0 {

@@ -67,6 +67,7 @@ func (s *stage) runOne(ctx context.Context, span *Span, i int, at dtt.Space, h *
 		return nil
 	}
 	h.out.Reset()
+	h.out.HasDeltas = false
 	var seen contract.View = &h.view
 	by := authorship{s.known, authorOf(&span.Batch)}
 	h.view, h.alone = view{stage: s, space: at, declared: s.reaches[s.starts[i]:s.starts[i+1]], ctx: ctx, below: it.below, authorship: by}, nil
@@ -77,7 +78,7 @@ func (s *stage) runOne(ctx context.Context, span *Span, i int, at dtt.Space, h *
 	if err := s.runtime.Run(it.tx, it.dict, seen, span.merging(it.index, &h.merging), &h.out); err != nil {
 		return err
 	}
-	d.cost = h.out.CostUnits
+	d.cost, d.hasDeltas = h.out.CostUnits, h.out.HasDeltas
 	if len(h.out.Effects) > 0 {
 		if err := s.apply(h); err != nil {
 			return err

@@ -27,6 +27,7 @@ type item struct {
 type decision struct {
 	verdict   object.Verdict
 	exclusion *object.Exclusion
+	hasDeltas bool
 	cost      uint64
 	told      *object.Hash // of what a call has told; nil for nothing
 	// watched are its effects on rows in which something is open.

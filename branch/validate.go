@@ -1,6 +1,7 @@
 package branch
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -373,8 +374,8 @@ func (l *Ledger) compare(ctx context.Context, b Block, body *object.Body, x *Exe
 	if got := pieces[len(pieces)-1].Hash; got != b.Receipts && !erased {
 		return fmt.Errorf("%w: receipts are %s, execution gives %s", FaultReceipts, b.Receipts.Short(), got.Short())
 	}
-	if made.err != nil {
-		return made.err
+	if err := cmp.Or(made.err, checkDeltas(b, x.hasDeltas)); err != nil {
+		return err
 	}
 	if got := made.account.Root(); got != b.Header.Account {
 		return fmt.Errorf("%w: account root is %s, execution gives %s", FaultAccountRoot, b.Header.Account.Short(), got.Short())

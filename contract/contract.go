@@ -190,6 +190,9 @@ type Outcome struct {
 	Place Place
 	// Ruled says that a table which the transaction touches has rules, or gets some.
 	Ruled bool
+	// HasDeltas says that the transaction has an addition or a deletion, whatever has become of it. Reset keeps
+	// it: it is for the executor to clear.
+	HasDeltas bool
 	// Memory is where a runtime puts bytes that Effects refer to, by appending.
 	Memory []byte
 }

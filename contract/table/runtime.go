@@ -112,6 +112,9 @@ func (rt *Runtime) Run(tx *object.Transaction, dict any, view contract.View, m *
 		out.Exclude(object.Exclusion{Reason: object.ReasonMalformed})
 		return nil
 	}
+	for i := range ops {
+		out.HasDeltas = out.HasDeltas || ops[i].Code == Del || ops[i].Code.IsDelta()
+	}
 	if m != nil && m.Ruling != nil {
 		return h.runner.obey(ops, m.Ruling, view, out)
 	}

@@ -1,12 +1,14 @@
 package edition2_test
 
 import (
+	"bytes"
 	"flag"
 	"fmt"
 	"slices"
 	"strings"
 	"testing"
 
+	"aergo/branch"
 	"aergo/branch/conflicts"
 	"aergo/branch/law"
 	"aergo/contract/table"
@@ -15,6 +17,7 @@ import (
 	"aergo/internal/test/must"
 	"aergo/internal/test/random"
 	"aergo/internal/test/repotest"
+	"aergo/merge/edition2"
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/repo/ref"
@@ -34,7 +37,7 @@ func TestHistories(t *testing.T) {
 				t.Run(fmt.Sprint(seed), func(t *testing.T) {
 					var p *product
 					_, err := book.Play(func() book.Subject {
-						p = &product{t: t, r: repotest.New(t), txs: map[law.Tx]int{}}
+						p = newProduct(t)
 						return p
 					}, seed, opts)
 					must.Do(t, err)
@@ -50,6 +53,7 @@ func TestHistories(t *testing.T) {
 type product struct {
 	t        *testing.T
 	r        *repo.Repo
+	ledger   *branch.Ledger
 	txs      map[law.Tx]int
 	branches int
 }
@@ -58,6 +62,11 @@ var (
 	rowNames   = [book.Rows]string{"r", "s"}
 	fieldNames = [book.Fields]string{"v", "n", "w"}
 )
+
+func newProduct(t *testing.T) *product {
+	r := repotest.New(t)
+	return &product{t: t, r: r, ledger: repotest.Ledger(t, r, repotest.Chain(r).Objects), txs: map[law.Tx]int{}}
+}
 
 func (p *product) must(err error) {
 	p.t.Helper()
@@ -119,7 +128,32 @@ func (p *product) Merge(ours, theirs *book.View) *book.View {
 	p.goOn(ours)
 	merged, err := p.r.Merge(p.t.Context(), repo.MergeRequest{Source: theirs.Head.(object.Hash).String()})
 	p.must(err)
-	return p.view(merged.Block)
+	v := p.view(merged.Block)
+	if merged.Block != ours.Head && merged.Block != theirs.Head {
+		v.Fault = p.checkPlain(merged.Block)
+	}
+	return v
+}
+
+// checkPlain holds the rows of a merge that have gone past the law to it. So all that the many histories of
+// the law alone show holds for the product, too.
+func (p *product) checkPlain(merge object.Hash) error {
+	ctx := p.t.Context()
+	block := func(id object.Hash) branch.Block {
+		b, err := p.ledger.Block(ctx, id)
+		p.must(err)
+		return b
+	}
+	b := block(merge)
+	rows, err := edition2.PlainRows(ctx, p.ledger, block(b.Parent), block(b.Absorbed))
+	p.must(err)
+	for row, want := range rows {
+		got, err := conflicts.Row(ctx, p.ledger.State(b), row)
+		if p.must(err); !bytes.Equal(got.Fields, want.Fields) || len(got.Open)+len(want.Open) > 0 {
+			return fmt.Errorf("the plain row %q has come to %x, and the law makes %x of it, with %d open", row, got.Fields, want.Fields, len(want.Open))
+		}
+	}
+	return nil
 }
 
 func (p *product) Decide(on *book.View, tx int, do bool) *book.View {

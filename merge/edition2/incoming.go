@@ -47,6 +47,8 @@ type touched struct {
 	ops int    // of those that have yet to be looked at
 	// isOlder says that one of them was made before the source had all that the sides have in common.
 	isOlder bool
+	// isWritten says that one of them does more than add.
+	isWritten bool
 }
 
 // gather finds the transactions that a merge brings, in the order in which the source's chain has decided them

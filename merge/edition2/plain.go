@@ -10,6 +10,7 @@ import (
 	"aergo/branch"
 	"aergo/branch/ancestry"
 	"aergo/branch/conflicts"
+	"aergo/branch/law"
 	"aergo/branch/runset"
 	"aergo/contract"
 	"aergo/contract/program"
@@ -24,12 +25,11 @@ import (
 	"aergo/repo/state/key"
 )
 
-// A row is plain if the transactions that come for it were all made in sight of the one block that the sides
-// have in common, and each finds on the target what its author saw. Then the target has not changed those
-// cells, or has set them back, and to run the transactions is to follow the law. That is one comparison for
-// each cell. Transactions from before the source took in that block do as well, if the target has not changed
-// the row and they lead to the source's. All other rows are contested, and so is one in which a cell is open
-// on the target or in that block.
+// A row is plain if to run its transactions is to follow the law. They were all made in sight of the one block
+// that the sides have in common, and each finds on the target what its author saw: one comparison for each
+// cell. Transactions from before the source took in that block do as well, if the target has not changed the
+// row and they lead to the source's. Values do not tell of choices, nor of additions and deletions that were set
+// back, so rows with those are contested like all others. The tests hold each plain row to the law.
 
 // findContested finds the rows that need the law.
 func (p *planner) findContested() {
@@ -59,6 +59,7 @@ func (p *planner) findContested() {
 		})
 	}
 	p.findOutdated()
+	p.findSetBack()
 	p.findRecorded()
 	p.findUnaccounted()
 }
@@ -79,6 +80,49 @@ func (p *planner) findChosen() {
 			p.contested[row] = true
 		}
 	}
+}
+
+// findSetBack adds the rows that the source writes, and that the target has added to or deleted though they
+// show nothing of it. An addition counts for a value whose author did not see it, whatever has come since.
+func (p *planner) findSetBack() {
+	isAsked := func(row *touched) bool { return row != nil && row.isWritten && !p.contested[row.key] }
+	if !slices.ContainsFunc(p.order, isAsked) {
+		return
+	}
+	look := func(ops []operation.Op) {
+		for i := range ops {
+			if op := &ops[i]; (op.Code.IsDelta() || op.Code == operation.Del) && isAsked(p.touched[string(op.Key)]) {
+				p.contested[string(op.Key)] = true
+			}
+		}
+	}
+	for _, batch := range p.batchesWithDeltas() {
+		p.eachTransaction(&p.chunks, batch, 0, batch.Count, func(_ law.Tx, tx *object.Transaction, dict any) {
+			p.ledger.Runtime.Operations(tx, dict, look)
+		})
+	}
+}
+
+// batchesWithDeltas returns the batches of those blocks that lead to the target alone and add or delete, each
+// once. Blocks of earlier editions do not say whether they do.
+func (p *planner) batchesWithDeltas() (batches []branch.Batch) {
+	_, alone, err := ancestry.Common(p.ctx, p.ledger.Node, ancestry.Head{Block: p.Source.Node()}, ancestry.Head{Block: p.Target.Node()})
+	p.fail(err)
+	seen := map[object.Hash]bool{}
+	for id := range alone {
+		b := p.header(id)
+		if edition, err := branch.EditionOf(b); p.fail(err) || edition >= branch.LawEdition && !branch.HasDeltas(b) {
+			continue
+		}
+		p.reach(b.TimeMillis)
+		body, err := p.ledger.Body(p.ctx, b)
+		for i := 0; !p.fail(err) && i < len(body.Entries); i++ {
+			if id := body.Entries[i].Batch; !seen[id] {
+				seen[id], batches = true, append(batches, p.batch(id))
+			}
+		}
+	}
+	return batches
 }
 
 // rowsAt reads some rows of a block in one pass. They ascend.
@@ -138,6 +182,7 @@ func (row *touched) takes(op *operation.Op) bool {
 	if hadRow := op.SawRow || op.Code.IsDelta(); hadRow != (row.now != nil) {
 		return false
 	}
+	row.isWritten = row.isWritten || !op.Code.IsDelta()
 	var fields rowcode.Finder
 	for i := range op.Fields {
 		f := &op.Fields[i]

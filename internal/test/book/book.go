@@ -169,8 +169,8 @@ func (b book) judge(in set, row, field int) (v verdict) {
 	return v
 }
 
-// isMadeInVain says whether one has made a deleted row anew while another, unknown to him, has made or edited
-// the row and deleted it. Whether anything is left of that depends on who has merged it meanwhile.
+// isMadeInVain says whether two have made a deleted row anew, and one has deleted his again without knowing of
+// the other. Whether anything is left of his depends on who has merged it meanwhile.
 func (b book) isMadeInVain(in set, row int) bool {
 	deletions := b.on(in, row, Existence, Delete)
 	if len(deletions) < 2 {
@@ -178,11 +178,8 @@ func (b book) isMadeInVain(in set, row int) bool {
 	}
 	made := b.find(in, func(e *entry) bool { return e.Row == row && e.makes })
 	for _, d := range deletions {
-		isApart := func(x int) bool {
-			isDeleted := func(e *entry) bool { return e.Row == row && e.Kind != Delete }
-			return !b.saw(d, x) && !b.saw(x, d) && b.find(b[d].seen&^b[x].seen, isDeleted) != nil
-		}
-		if slices.ContainsFunc(made, isApart) {
+		isApart := func(x int) bool { return !b.saw(d, x) && !b.saw(x, d) }
+		if slices.ContainsFunc(made, func(x int) bool { return b.saw(d, x) }) && slices.ContainsFunc(made, isApart) {
 			return true
 		}
 	}

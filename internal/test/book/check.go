@@ -62,6 +62,9 @@ func (h *history) judge(has set, row, field int) verdict {
 
 // checkValues says whether a branch has lost a value, or has one back.
 func (h *history) checkValues(b *branch) *fault {
+	if b.Fault != nil {
+		return &fault{"own", b.Fault.Error()}
+	}
 	return eachCell(b, func(row, field int) *fault {
 		got, want := b.Cell(row, field), h.judge(b.has, row, field)
 		for _, v := range want.must {

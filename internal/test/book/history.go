@@ -31,6 +31,8 @@ type View struct {
 	// Chosen are the transactions that Decide has added, the next ones by number: the choices of who has done
 	// one that waited, against what was in its way.
 	Chosen [][]Act
+	// Fault is what the subject itself has found wrong with a merge. The history is shortened as for any other.
+	Fault error
 }
 
 // Cell returns the values of a cell.

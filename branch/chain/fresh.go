@@ -1,4 +1,4 @@
-package branch
+package chain
 
 import (
 	"context"
@@ -8,20 +8,21 @@ import (
 	"aergo/repo/store"
 )
 
-// freshChunks writes chunks, and keeps each until it is read for the first time. Who executes what was just written does not
+// FreshChunks writes chunks, and keeps each until it is read for the first time. Who executes what was just written does not
 // read it back from a pack. What was erased is not kept: the writer has something else in its place, and so have all who execute it later.
-type freshChunks struct {
+type FreshChunks struct {
 	store.Writer
 	mu   sync.Mutex
 	held map[object.Hash][]byte
 }
 
-func newFreshChunks(w store.Writer) *freshChunks {
-	return &freshChunks{Writer: w, held: map[object.Hash][]byte{}}
+// NewFreshChunks returns what writes chunks to w.
+func NewFreshChunks(w store.Writer) *FreshChunks {
+	return &FreshChunks{Writer: w, held: map[object.Hash][]byte{}}
 }
 
 // Put implements store.Writer. The caller leaves data as it is.
-func (f *freshChunks) Put(kind object.Kind, h object.Hash, data []byte) error {
+func (f *FreshChunks) Put(kind object.Kind, h object.Hash, data []byte) error {
 	if err := f.Writer.Put(kind, h, data); err != nil || f.Replaces(h) {
 		return err
 	}
@@ -32,7 +33,7 @@ func (f *freshChunks) Put(kind object.Kind, h object.Hash, data []byte) error {
 }
 
 // Get implements store.Reader.
-func (f *freshChunks) Get(ctx context.Context, h object.Hash) ([]byte, error) {
+func (f *FreshChunks) Get(ctx context.Context, h object.Hash) ([]byte, error) {
 	f.mu.Lock()
 	data, held := f.held[h]
 	delete(f.held, h)

@@ -1,0 +1,34 @@
+package edition2
+
+import (
+	"context"
+
+	"aergo/branch"
+	"aergo/branch/law"
+)
+
+// PlainRows returns what the law makes of the rows that a merge takes for plain, and does not ask it about.
+func PlainRows(ctx context.Context, l *branch.Ledger, target, source branch.Block) (map[string]law.Row, error) {
+	p, err := newPlanner(ctx, l, branch.Sides{Target: target, Source: source, Nodes: l.Objects, Directory: l.Directory})
+	if err != nil {
+		return nil, err
+	}
+	p.readIncoming(p.gather())
+	p.findContested()
+	p.findDecided()
+	p.spread()
+	plain := map[string]law.Row{}
+	for row := range p.touched {
+		if !p.contested[row] {
+			plain[row], p.contested[row] = law.Row{}, true
+		}
+	}
+	if len(plain) == 0 {
+		return nil, p.err
+	}
+	p.follow(&trial{planner: p, frozen: map[string]bool{}})
+	for row := range plain {
+		plain[row] = p.merge.Row(row).Row
+	}
+	return plain, p.err
+}

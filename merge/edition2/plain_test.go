@@ -1,0 +1,69 @@
+package edition2_test
+
+import (
+	"slices"
+	"testing"
+
+	"aergo/branch"
+	"aergo/internal/test/book"
+	"aergo/repo/object"
+)
+
+func put(n int) book.Act { return book.Act{Kind: book.Put, Field: book.Number, Value: n} }
+func add(n int) book.Act { return book.Act{Kind: book.Add, Field: book.Number, Value: n} }
+
+// commit makes a block of each act.
+func (p *product) commit(on *book.View, acts ...book.Act) *book.View {
+	for _, a := range acts {
+		on = p.Do(on, len(p.txs)+1, []book.Act{a})
+	}
+	return on
+}
+
+func (p *product) wantNumber(v *book.View, want ...int) {
+	p.t.Helper()
+	if got := v.Cell(0, book.Number); !slices.Equal(got, want) || v.Fault != nil {
+		p.t.Errorf("the number is %v, want %v (%v)", got, want, v.Fault)
+	}
+}
+
+// The target shows what the source's author saw, and has had a payment meanwhile that he did not see.
+func TestAnAdditionThatIsSetBackCountsForTheOtherValue(t *testing.T) {
+	p := newProduct(t)
+	start := p.Start()
+	ann, bob := p.commit(start, add(1000), put(20)), p.commit(start, put(30))
+	p.wantNumber(p.Merge(ann, bob), 20, 1030)
+	p.wantNumber(p.Merge(bob, ann), 1030, 20)
+}
+
+// The target shows what the source's author saw, since it has chosen that.
+func TestAChoiceOfWhatIsShownIsAChange(t *testing.T) {
+	p := newProduct(t)
+	start := p.Start()
+	open := p.Merge(p.commit(start, put(1)), p.commit(start, put(2)))
+	p.wantNumber(p.Merge(p.commit(open, put(1)), p.commit(open, put(2))), 1, 2)
+}
+
+func TestAMergeReadsOnlyBlocksOfTheTargetThatAddOrDelete(t *testing.T) {
+	p := newProduct(t)
+	start := p.Start()
+	bob, elsewhere := p.commit(start, put(30)), book.Act{Kind: book.Put, Row: 1, Value: 7}
+	horizon := func(ours *book.View) uint64 {
+		b, err := p.ledger.Block(t.Context(), p.Merge(ours, bob).Head.(object.Hash))
+		p.must(err)
+		millis, err := branch.Horizon(b)
+		p.must(err)
+		return millis
+	}
+	written := p.commit(start, elsewhere)
+	if got := horizon(written); got != 0 {
+		t.Errorf("a merge of writes reads back to %d", got)
+	}
+	for _, kind := range []book.Kind{book.Add, book.Delete} {
+		ours := p.commit(written, book.Act{Kind: kind, Row: 1, Field: book.Number, Value: 1})
+		b, err := p.ledger.Block(t.Context(), ours.Head.(object.Hash))
+		if p.must(err); horizon(ours) != b.TimeMillis {
+			t.Errorf("a merge reads back to %d, want to the block of %d", horizon(ours), b.TimeMillis)
+		}
+	}
+}
