@@ -146,7 +146,7 @@ func house() []room {
 			path: "cmd/aergo/cli",
 			below: []string{
 				"repo/folder",
-				"cmd/aergo/ui", "repo/local", "net/rpc", "net/problem", "repo/shape", "repo", "contract/table/format", "contract/value", "repo/ref", "repo/key", "repo/state/key", "repo/object", "repo/words", "repo/dates",
+				"cmd/aergo/ui", "repo/local", "net/rpc", "net/problem", "repo/shape", "repo", "contract/table", "contract/table/format", "contract/value", "repo/ref", "repo/key", "repo/state/key", "repo/object", "repo/words", "repo/dates",
 			},
 			outside: []string{billy, cobra, pflag},
 			tests:   []string{"branch", "net/transfer", "contract/table", "repo/lock", "repo/store"},
@@ -339,7 +339,7 @@ func house() []room {
 		{
 			path: "repo/edit",
 			below: []string{
-				"contract/program", "contract/rule", "contract/relation", "contract/script", "repo/explain", "repo/query", "repo/walk", "repo/contents", "repo/plumbing", "repo/exchange", "merge", "branch", "branch/runset", "branch/conflicts", "branch/dispute", "consensus/directory", "contract/table/format/oplines", "contract/table/format", "contract/table/spelling", "contract/table/long", "contract/sql", "contract/table", "contract/value", "contract", "repo/state", "repo/state/key", "repo/ref", "repo/key", "repo/store", "repo/object",
+				"contract/program", "contract/rule", "contract/relation", "contract/script", "repo/explain", "repo/query", "repo/walk", "repo/contents", "repo/plumbing", "repo/exchange", "merge", "branch", "branch/runset", "branch/conflicts", "branch/dispute", "consensus/directory", "contract/table/format/oplines", "contract/table/format", "contract/table/format/notation", "contract/table/spelling", "contract/table/long", "contract/sql", "contract/table", "contract/value", "contract", "repo/state", "repo/state/key", "repo/ref", "repo/key", "repo/store", "repo/object",
 			},
 		},
 		{

@@ -33,6 +33,8 @@ type Prepared struct {
 	Pending      uint64 // all pending transactions of the branch
 	// Grown are the columns that got another type, since a value did not fit the one they had.
 	Grown []Grown
+	// Exceptions are the values that did not fit their columns, and stand in them as texts.
+	Exceptions []table.Exceptions `json:",omitempty"`
 }
 
 // Apply adds pending transactions to the checked out branch. Each element of transactions is one atomic transaction, on
@@ -158,7 +160,9 @@ type specAuthor struct {
 func newAuthor(ctx context.Context, c *plumbing.Change, l *branch.Ledger, p *branch.Pending, tree state.Tree, out *Prepared) (*specAuthor, error) {
 	overlay := branch.NewOverlay(ctx, l.Runtime, tree)
 	write, err := newSpecWriter(ctx, c, l, p, tree, overlay)
-	return &specAuthor{speller: NewSpeller(ctx, l.Edition, tree, overlay), out: out, write: write}, err
+	speller := NewSpeller(ctx, l.Edition, tree, overlay)
+	speller.exceptions = out.Exceptions
+	return &specAuthor{speller: speller, out: out, write: write}, err
 }
 
 // all adds transactions whose rows it reads at once, with so many workers.
@@ -178,7 +182,7 @@ func (a *specAuthor) all(transactions [][]table.Spec, workers int) error {
 // add adds a transaction, the i-th that was asked for.
 func (a *specAuthor) add(i int, specs []table.Spec) error {
 	before, specs, err := a.speller.Spell(specs)
-	if errors.Is(err, ErrColumns) {
+	if errors.Is(err, ErrColumns) || errors.Is(err, ErrComma) {
 		return &ApplyError{Index: i, Err: err}
 	}
 	if err != nil {
@@ -196,10 +200,10 @@ func (a *specAuthor) add(i int, specs []table.Spec) error {
 	return err
 }
 
-// finish notes which columns have grown.
+// finish notes which columns have grown, and the exceptions.
 func (a *specAuthor) finish() {
 	a.out.Grown = append(a.out.Grown, a.speller.grown...)
-	a.speller.grown = nil
+	a.speller.grown, a.out.Exceptions = nil, a.speller.exceptions
 }
 
 // specWriter adds transactions to pending ones, each on top of the ones before it.

@@ -20,15 +20,19 @@ var ErrColumns = errors.New("columns do not fit the table")
 
 // SchemaChange asks for changes of a table's columns. They are made in the order of its fields.
 type SchemaChange struct {
-	Table     string
-	Rename    []Renaming
-	Drop      []string
-	Columns   []table.Column // names and types of columns to add, or to state anew
-	Order     []string       // these columns come first, in this order
-	Key       []string       // columns of the key; empty for those that it has
-	MergeKeys bool           // make one row of those whose keys are written differently
-	DropRules []string       // by their names, or what they say
-	Rules     []Rule         // to add
+	Table  string
+	Rename []Renaming
+	Drop   []string
+	// Columns are the names and types of columns to add, or to state anew. One of dates that is Found takes
+	// exceptions, and is one of texts in editions without dates.
+	Columns    []table.Column
+	Counters   []string `json:",omitempty"` // columns whose edits are to add up
+	NoCounters []string `json:",omitempty"` // and those whose edits are to set the number again
+	Order      []string // these columns come first, in this order
+	Key        []string // columns of the key; empty for those that it has
+	MergeKeys  bool     // make one row of those whose keys are written differently
+	DropRules  []string // by their names, or what they say
+	Rules      []Rule   // to add
 }
 
 // Renaming gives a column another name.
@@ -93,7 +97,7 @@ type schemaChanger struct {
 }
 
 func (ch *schemaChanger) all() error {
-	for _, step := range []func() error{ch.rename, ch.drop, ch.state, ch.order} {
+	for _, step := range []func() error{ch.rename, ch.drop, ch.state, ch.count, ch.order} {
 		if err := step(); err != nil {
 			return err
 		}
@@ -192,6 +196,14 @@ func (ch *schemaChanger) needsEdition(what string) error {
 	return fmt.Errorf("table %s: %w: a delegate of the network runs a version of aergo that does not know how %s", ch.req.Table, ErrColumns, what)
 }
 
+// needsTypes refuses dates and counters in a repository whose edition has none.
+func (ch *schemaChanger) needsTypes(what string) error {
+	if ch.edition >= table.TypesEdition {
+		return nil
+	}
+	return fmt.Errorf("this repository is of edition %d, which has no %s: %w", ch.edition, what, branch.ErrUpgrade)
+}
+
 func (ch *schemaChanger) rename() error {
 	for _, to := range ch.req.Rename {
 		if err := value.CheckName(to.To); err != nil {
@@ -248,6 +260,13 @@ func (ch *schemaChanger) drop() error {
 // state adds columns, and states the types of others anew.
 func (ch *schemaChanger) state() error {
 	for _, want := range ch.req.Columns {
+		found := want.Found && want.Type.IsDate()
+		if err := ch.needsTypes("dates"); err != nil && found {
+			want.Type, found = value.TypeText, false
+		} else if err != nil && want.Type.IsDate() {
+			return err
+		}
+
 		c, ok := ch.next.Column(want.Name)
 		if !ok {
 			if err := value.CheckName(want.Name); err != nil {
@@ -264,8 +283,41 @@ func (ch *schemaChanger) state() error {
 		if want.Digits > 0 {
 			c.Digits = want.Digits
 		}
-		c.Type, c.Found, c.Open = want.Type, false, false
+		c.Type, c.Found, c.Open = want.Type, found, false
+		c.Counter = c.Counter && c.CanCount()
 		ch.next = ch.next.With(c)
+	}
+	return nil
+}
+
+// count says which columns are counters.
+func (ch *schemaChanger) count() error {
+	for _, name := range slices.Concat(ch.req.Counters, ch.req.NoCounters) {
+		counts := slices.Contains(ch.req.Counters, name)
+		key := ch.next.Key
+		if len(ch.req.Key) > 0 {
+			key = ch.req.Key
+		}
+		if counts && slices.Contains(key, name) {
+			return fmt.Errorf("table %s: %w: column %q is part of its key, and cannot count", ch.req.Table, ErrColumns, name)
+		}
+		c, err := ch.column(name)
+		switch {
+		case err != nil:
+		case counts && slices.Contains(ch.req.NoCounters, name):
+			err = fmt.Errorf("table %s: %w: column %q cannot be a counter and none", ch.req.Table, ErrColumns, name)
+		case counts && !c.CanCount():
+			err = fmt.Errorf("table %s: %w: column %q is of type %s, and a counter holds numbers", ch.req.Table, ErrColumns, name, c.Type)
+		case counts:
+			err = ch.needsTypes("counters")
+		}
+		if err != nil {
+			return err
+		}
+		if c.Counter != counts {
+			c.Counter = counts
+			ch.next = ch.next.With(c)
+		}
 	}
 	return nil
 }

@@ -16,20 +16,18 @@ import (
 
 // Speller writes operations as their tables do. A row that is there keeps its own key, however the author
 // writes it; fields are those of the columns that have their names by now; values are written like the others
-// of their column. Where a value does not fit a column whose type was found in the data, the column grows.
+// of their column. Where a value does not fit a column whose type was found in the data, the column grows or
+// takes it as an exception.
 type Speller struct {
 	edition uint64
 	keys    *query.Keys
 	schemas *query.Schemas
 	view    *branch.Overlay
-	grown   []Grown
 	defines []table.Spec // that have to come first
-}
 
-// Grown is a column that has got another type, since a value did not fit the one that was found in the data.
-type Grown struct {
-	Table, Column string
-	From, To      value.Type
+	grown      []Grown
+	exceptions []table.Exceptions
+	firstRow   bool // the operation at hand inserts a row into a table that has none
 }
 
 // NewSpeller returns a speller for operations on a view of a state, in a block of an edition. ctx bounds all
@@ -103,6 +101,19 @@ func (s *Speller) spell(spec *table.Spec, met map[string]meeting) error {
 	if len(spec.Key) == 0 || rowkey.CheckTable(spec.Table) != nil {
 		return nil // it is refused later
 	}
+	schema, err := s.schemas.Of(spec.Table)
+	if err == nil {
+		err = s.fitKey(spec, schema)
+	}
+	if s.firstRow = false; err == nil && spec.Code == table.Insert {
+		var texts, integers bool
+		texts, integers, err = s.keys.Kinds(spec.Table)
+		s.firstRow = !texts && !integers
+	}
+	if err != nil {
+		return err
+	}
+
 	key, exists, err := s.keys.Find(spec.Table, spec.Key)
 	if err != nil {
 		return err
@@ -119,9 +130,8 @@ func (s *Speller) spell(spec *table.Spec, met map[string]meeting) error {
 		met[row] = meeting{key: key, gone: spec.Code == table.Del}
 	}
 	spec.Key = key
-	schema, err := s.schemas.Of(spec.Table)
-	if err != nil || schema == nil && !exists {
-		return err
+	if schema == nil && !exists {
+		return nil
 	}
 	var current []byte
 	if exists && (spec.Code == table.Put || spec.Code == table.Replace) {
@@ -194,42 +204,9 @@ func (s *Speller) columnOf(tableName, name string) (table.Column, bool, error) {
 	return column, true, nil
 }
 
-// Grown returns the columns that have got another type.
-func (s *Speller) Grown() []Grown { return s.grown }
-
 func (s *Speller) define(tableName string, schema *table.Schema, column table.Column) {
 	s.defines = append(s.defines, table.Spec{Code: table.Define, Table: tableName, Fields: []value.Field{column.Cell()}})
 	s.schemas.Set(tableName, schema.With(column))
-}
-
-// fit returns a value as its column has values, and changes the column's type if it has to and may.
-func (s *Speller) fit(spec *table.Spec, column table.Column, enc []byte) ([]byte, error) {
-	if spec.Code == table.Append || spec.Code == table.Remove {
-		return enc, nil
-	}
-	if text, ok := value.AsText(enc); ok && len(text) == 0 && column.Found && column.Type < value.TypeText && column.Type > value.TypeAny {
-		return value.AppendNull(nil), nil
-	}
-	fitted, ok := spelling.Fit(enc, column.Type, int(column.Digits))
-	if ok && !(spec.Code == table.Incr && column.Type == value.TypeText) {
-		if spec.Code == table.Incr {
-			return enc, nil
-		}
-		return fitted, nil
-	}
-	to := column.Type.Join(spelling.TypeOf(enc))
-	if !column.Found || s.edition == 0 || to == column.Type || spec.Code == table.Incr && to != value.TypeDecimal {
-		return enc, nil // the rules refuse it
-	}
-	schema, err := s.schemas.Of(spec.Table)
-	if err != nil {
-		return nil, err
-	}
-	s.grown = append(s.grown, Grown{Table: spec.Table, Column: column.Name, From: column.Type, To: to})
-	column.Type = to
-	s.define(spec.Table, schema, column)
-	fitted, _ = spelling.Fit(enc, to, int(column.Digits))
-	return fitted, nil
 }
 
 // fillIn adds to a new row what its table's columns hold that the author has not named.

@@ -36,6 +36,8 @@ type SubmittedLines struct {
 	Unchanged    uint64 // lines left out, since they would change nothing
 	// Grown are the columns that get another type, since a value does not fit the one they have.
 	Grown []edit.Grown
+	// Exceptions are the values that do not fit their columns, and go into them as texts.
+	Exceptions []table.Exceptions `json:",omitempty"`
 }
 
 // Wait waits for the submission, and updates its status. It keeps the first receipt, which the submitter may have
@@ -82,6 +84,7 @@ func SignLines(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, on
 	if err := p.CloseChunk(scratch, true); err != nil {
 		return Submission{}, err
 	}
+	out.Exceptions = w.speller.Exceptions()
 	if out.Transactions, out.Unchanged, out.Grown = p.Count(), w.unchanged, w.speller.Grown(); p.Count() == 0 {
 		return Submission{}, fmt.Errorf("submit: %w: no line would change anything", plumbing.ErrNothing)
 	}

@@ -24,6 +24,8 @@ type Schema struct {
 	Key     []string    `json:"key"`
 	Columns []Column    `json:"columns"`
 	Rules   []TableRule `json:"rules,omitempty"`
+	// Exceptions are there if somebody has looked for them: see FindExceptions.
+	Exceptions []Exceptions `json:"exceptions,omitempty"`
 }
 
 // TableRule is a rule of a table.
@@ -56,6 +58,8 @@ type Column struct {
 	Name string `json:"name"`
 	Type string `json:"type"`
 	Key  bool   `json:"key"`
+	// Counter says that edits of the column's numbers add up.
+	Counter bool `json:"counter,omitempty"`
 }
 
 // OfSchema is the shape of a table's schema; columns of the key that it does not state may hold anything.
@@ -64,7 +68,7 @@ func OfSchema(name string, s *table.Schema) Schema {
 	stated := map[string]bool{}
 	for _, c := range s.Columns {
 		stated[c.Name] = true
-		out.Columns = append(out.Columns, Column{Name: c.Name, Type: c.Type.String(), Key: slices.Contains(s.Key, c.Name)})
+		out.Columns = append(out.Columns, Column{Name: c.Name, Type: c.Type.String(), Key: slices.Contains(s.Key, c.Name), Counter: c.Counter})
 	}
 	for _, k := range s.Key {
 		if !stated[k] {

@@ -29,11 +29,13 @@ type SubmittedLines struct {
 	Unchanged    uint64 `json:"unchanged"`
 	// Grown are columns that get another type, since a value does not fit.
 	Grown []Grown `json:"grown,omitempty"`
+	// Exceptions are the values that do not fit their columns, and go into them as texts.
+	Exceptions []Exceptions `json:"exceptions,omitempty"`
 }
 
 // OfSubmittedLines is the shape of what became of operations.
 func OfSubmittedLines(s repo.SubmittedLines) SubmittedLines {
-	return SubmittedLines{OfSubmitted(s.Submitted), s.Transactions, s.Unchanged, ofGrown(s.Grown)}
+	return SubmittedLines{OfSubmitted(s.Submitted), s.Transactions, s.Unchanged, ofGrown(s.Grown), OfExceptions(s.Exceptions)}
 }
 
 // PoolReceipt is a signed receipt: what it says, and the bytes that prove it.

@@ -19,6 +19,8 @@ type Prepared struct {
 	Pending      uint64 `json:"pending"`
 	// Grown are columns that have got another type, since a value did not fit.
 	Grown []Grown `json:"grown,omitempty"`
+	// Exceptions are the values that did not fit their columns, and stand in them as texts.
+	Exceptions []Exceptions `json:"exceptions,omitempty"`
 }
 
 // Grown is a column that has got another type.
@@ -37,7 +39,10 @@ type RowKey struct {
 
 // OfPrepared is the shape of what is pending.
 func OfPrepared(p repo.Prepared) Prepared {
-	return Prepared{Branch: string(p.Branch), Transactions: p.Transactions, Unchanged: p.Unchanged, Pending: p.Pending, Grown: ofGrown(p.Grown)}
+	return Prepared{
+		Branch: string(p.Branch), Transactions: p.Transactions, Unchanged: p.Unchanged, Pending: p.Pending,
+		Grown: ofGrown(p.Grown), Exceptions: OfExceptions(p.Exceptions),
+	}
 }
 
 func ofGrown(grown []repo.Grown) []Grown {

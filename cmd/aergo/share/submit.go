@@ -112,6 +112,7 @@ func (a Commands) submit(ctx context.Context, file string, f submitFlags) error 
 			err = a.UI.PrintJSON(shape.OfSubmittedLines(out))
 		} else {
 			a.NoteGrown(out.Grown)
+			cli.NoteExceptions(a.UI, out.Exceptions)
 			if out.Unchanged > 0 {
 				a.UI.Note("left out %s that would change nothing", cli.Transactions(out.Unchanged))
 			}

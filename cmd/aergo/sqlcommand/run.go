@@ -77,6 +77,7 @@ func tell(to *ui.Streams, done repo.Executed, dryRun bool) error {
 	for _, g := range done.Grown {
 		to.Note("column %s of %s is of type %s now, not %s", g.Column, g.Table, g.To, g.From)
 	}
+	cli.NoteExceptions(to, done.Exceptions)
 	end := ""
 	if !dryRun && done.Branch != "" {
 		end = fmt.Sprintf(" on %s, %s pending", done.Branch, ui.Count(int64(done.Pending)))

@@ -44,6 +44,7 @@ func (a Commands) apply(ctx context.Context, file string) error {
 			return a.UI.PrintJSON(cli.PreparedShape(p))
 		}
 		a.NoteGrown(p.Grown)
+		cli.NoteExceptions(a.UI, p.Exceptions)
 		unchanged := ""
 		if p.Unchanged > 0 {
 			unchanged = ", " + cli.Number(p.Unchanged) + " would change nothing"

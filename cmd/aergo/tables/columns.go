@@ -20,6 +20,7 @@ type column struct {
 	position int
 	name     string
 	dropped  bool
+	counter  bool
 }
 
 // printColumns tells in words how the columns of a table have changed.
@@ -48,6 +49,9 @@ func columnWords(f repo.FieldDifference) string {
 	case now == nil || now.dropped && !(was != nil && was.dropped):
 		return "dropped " + first
 	case was == nil || was.dropped && !now.dropped:
+		if now.counter {
+			now.typed += ", counter"
+		}
 		return "new column " + now.name + ", " + now.typed
 	}
 	var changes []string
@@ -56,6 +60,11 @@ func columnWords(f repo.FieldDifference) string {
 	}
 	if was.typed != now.typed {
 		changes = append(changes, now.typed+" instead of "+was.typed)
+	}
+	if now.counter && !was.counter {
+		changes = append(changes, "a counter now")
+	} else if was.counter && !now.counter {
+		changes = append(changes, "no longer a counter")
 	}
 	if was.position != now.position {
 		changes = append(changes, fmt.Sprintf("column %d instead of %d", now.position+1, was.position+1))
@@ -76,12 +85,13 @@ func columnOf(first string, enc []byte) *column {
 	var more struct {
 		Name    string `json:"name"`
 		Dropped bool   `json:"dropped"`
+		Counter bool   `json:"counter"`
 	}
 	if json.Unmarshal(parts[0], &c.typed) != nil || json.Unmarshal(parts[1], &c.position) != nil {
 		return nil
 	}
 	if len(parts) > 2 && json.Unmarshal(parts[2], &more) == nil {
-		c.name, c.dropped = cmp.Or(more.Name, first), more.Dropped
+		c.name, c.dropped, c.counter = cmp.Or(more.Name, first), more.Dropped, more.Counter
 	}
 	return c
 }

@@ -109,6 +109,7 @@ func (a Commands) changeRow(ctx context.Context, tableName, key string, fields [
 			return a.UI.PrintJSON(cli.PreparedShape(p))
 		}
 		a.NoteGrown(p.Grown)
+		cli.NoteExceptions(a.UI, p.Exceptions)
 		if p.Transactions == 0 {
 			return a.UI.Printf("%s is unchanged\n", cleanRow(tableName, spec.Key))
 		}

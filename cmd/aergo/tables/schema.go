@@ -25,6 +25,8 @@ type schemaOptions struct {
 	rename  []string // OLD=NEW
 	order   []string
 	merge   bool
+	counter []string
+	plain   []string // columns that are to be no counters
 	at      string
 	rules   ruleOptions
 }
@@ -35,21 +37,25 @@ func (a Commands) Schema() *cobra.Command {
 		Use:   "schema TABLE [COLUMN=TYPE...]",
 		Short: "Show or state a table's columns and key",
 		Long: `Show a table's columns and key, or change them. A table without a schema takes rows with
-any fields. Types are any, bool, integer, decimal, text, bytes, list and file; what the rows have is
-converted, or the rows that do not fit are named. Schemas are part of the data: a change is a
-transaction, and merges column by column.
+any fields. Types are any, bool, integer, decimal, text, date, time, timestamp, timestamptz, bytes,
+list and file; what the rows have is converted, or the rows that do not fit are named. Schemas are
+part of the data: a change is a transaction, and merges column by column.
+
+A column whose type was found in the data keeps texts that do not fit, as n/a among prices. These
+exceptions are listed. In a counter, an edit adds its difference: two who change 100 to 95 leave 90.
 
 Rules hold for every row, however it comes in, and after every merge: a condition (--check), and
 columns that are required, unique, or the key of a row in another table.`,
 		Example: `  aergo schema accounts
   aergo schema accounts id=text balance=decimal --key id
   aergo schema accounts --check 'balance >= 0' --unique mail --required owner
+  aergo schema stock --counter left
   aergo schema accounts --rename balance=amount --drop note`,
 		Args:              cli.Wants(1, -1),
 		ValidArgsFunction: a.Complete(cli.TableNames, nil),
 		RunE: func(c *cobra.Command, args []string) error {
 			o.table, o.columns = args[0], args[1:]
-			if len(o.columns)+len(o.key)+len(o.drop)+len(o.rename)+len(o.order) == 0 && !o.merge && o.rules.none() {
+			if len(o.columns)+len(o.key)+len(o.drop)+len(o.rename)+len(o.order)+len(o.counter)+len(o.plain) == 0 && !o.merge && o.rules.none() {
 				return a.showSchema(c.Context(), o.table, o.at)
 			}
 			if o.at != "" {
@@ -63,6 +69,8 @@ columns that are required, unique, or the key of a row in another table.`,
 	c.Flags().StringArrayVar(&o.rename, "rename", nil, "call a column by another name: `OLD=NEW` (may be repeated)")
 	c.Flags().StringSliceVar(&o.order, "order", nil, "put `COLUMN,...` first, in this order")
 	c.Flags().BoolVar(&o.merge, "merge-keys", false, "make one row of those whose keys are written differently, as 1 and 1.0")
+	c.Flags().StringSliceVar(&o.counter, "counter", nil, "make edits of `COLUMN,...` add up")
+	c.Flags().StringSliceVar(&o.plain, "no-counter", nil, "make edits of `COLUMN,...` set the number again")
 	o.rules.flags(c)
 	a.atFlag(c, &o.at)
 	return c
@@ -71,10 +79,13 @@ columns that are required, unique, or the key of a row in another table.`,
 func columnType(word string) (value.Type, error) {
 	t, err := value.ParseType(word)
 	if err != nil {
-		return 0, cli.Usagef("types are any, bool, integer, decimal, text, bytes, list and file", "no type is called %q", word)
+		return 0, cli.Usagef("types are any, bool, integer, decimal, text, date, time, timestamp, timestamptz, bytes, list and file", "no type is called %q", word)
 	}
 	return t, nil
 }
+
+// listedExceptions is how many exceptions of a column people are shown.
+const listedExceptions = 10
 
 func (a Commands) showSchema(ctx context.Context, tableName, at string) error {
 	return a.WithRepository(ctx, func(r repo.Door) error {
@@ -88,17 +99,25 @@ func (a Commands) showSchema(ctx context.Context, tableName, at string) error {
 			}
 			s = &table.Schema{}
 		}
-		if a.UI.JSON {
-			return a.UI.PrintJSON(shape.OfSchema(tableName, s))
+		exceptions, err := shape.FindExceptions(ctx, r, tableName, at, s)
+		if err != nil {
+			return err
+		}
+		shown := shape.OfSchema(tableName, s)
+		if shown.Exceptions = shape.OfExceptions(exceptions); a.UI.JSON {
+			return a.UI.PrintJSON(shown)
 		}
 		if len(s.Columns)+len(s.Key) == 0 {
 			a.UI.Note("table %s states no columns: its rows may have any fields", tableName)
 		}
 		t := a.UI.Table(ui.Column{Title: "COLUMN"}, ui.Column{Title: "TYPE"}, ui.Column{Title: "KEY"})
-		for _, c := range shape.OfSchema(tableName, s).Columns {
+		for _, c := range shown.Columns {
 			place := ""
 			if c.Key {
 				place = fmt.Sprint(slices.Index(s.Key, c.Name) + 1)
+			}
+			if c.Counter {
+				c.Type += ", counter"
 			}
 			t.Row(c.Name, c.Type, place)
 		}
@@ -107,6 +126,9 @@ func (a Commands) showSchema(ctx context.Context, tableName, at string) error {
 		}
 		for _, rule := range shape.Rules(s) {
 			a.UI.Note("rule: %s", rule.Says)
+		}
+		for _, e := range exceptions {
+			a.UI.Note("column %s has %s: %s", e.Column, ui.Plural(int64(e.Count), "exception", ""), shape.ExceptionWords(e, listedExceptions))
 		}
 		notes, err := shape.SchemaNotes(ctx, r, tableName, at, s)
 		for _, note := range notes {
@@ -134,7 +156,7 @@ func tableMustExist(ctx context.Context, r repo.Door, name, at string) error {
 }
 
 func (a Commands) setSchema(ctx context.Context, o schemaOptions) error {
-	req := repo.SchemaChange{Table: o.table, Drop: o.drop, Key: o.key, Order: o.order, MergeKeys: o.merge}
+	req := repo.SchemaChange{Table: o.table, Drop: o.drop, Key: o.key, Order: o.order, MergeKeys: o.merge, Counters: o.counter, NoCounters: o.plain}
 	for _, word := range o.columns {
 		at := strings.LastIndexByte(word, '=')
 		if at <= 0 {

@@ -1,0 +1,26 @@
+package cli
+
+import (
+	"aergo/cmd/aergo/ui"
+	"aergo/contract/table"
+	"aergo/repo/shape"
+)
+
+// namedExceptions is how many exceptions of a column a note names.
+const namedExceptions = 3
+
+// NoteExceptions says which values have gone into their columns as exceptions.
+func NoteExceptions(to *ui.Streams, list []table.Exceptions) {
+	for _, e := range list {
+		count := ui.Plural(int64(e.Count), "exception", "")
+		to.Note("column %s of %s stays %s, and takes %s: %s", e.Column, e.Table, e.Type, count, shape.ExceptionWords(e, namedExceptions))
+	}
+}
+
+// NoteLeftOut says which exceptions a statement has not taken for values.
+func NoteLeftOut(to *ui.Streams, list []table.Exceptions) {
+	for _, e := range list {
+		count := ui.Plural(int64(e.Count), "exception", "")
+		to.Note("left out %s in column %s of %s: %s", count, e.Column, e.Table, shape.ExceptionWords(e, namedExceptions))
+	}
+}

@@ -1,0 +1,136 @@
+package edit
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"aergo/contract/table"
+	"aergo/contract/table/format/notation"
+	"aergo/contract/table/spelling"
+	"aergo/contract/value"
+	rowkey "aergo/repo/state/key"
+)
+
+// ErrComma says that a number with a comma was to go into a column of numbers, which does not guess what it means.
+var ErrComma = errors.New("has a comma")
+
+// Grown is a column that has got another type, since a value did not fit the one that was found in the data.
+type Grown struct {
+	Table, Column string
+	From, To      value.Type
+}
+
+// Grown returns the columns that have got another type.
+func (s *Speller) Grown() []Grown { return s.grown }
+
+// Exceptions returns the values that were written as exceptions.
+func (s *Speller) Exceptions() []table.Exceptions { return s.exceptions }
+
+// fit returns a value as its column has values. One that does not fit a type which was found in the data makes
+// the column grow, or becomes an exception. What cannot be helped is returned as it is: the rules refuse it.
+func (s *Speller) fit(spec *table.Spec, column table.Column, enc []byte) ([]byte, error) {
+	if spec.Code == table.Append || spec.Code == table.Remove {
+		return enc, nil
+	}
+	lenient := column.TakesExceptions(s.edition) && spec.Code != table.Incr
+	if text, ok := value.AsText(enc); ok && len(text) == 0 && column.Found && column.Type.HasExceptions() {
+		return value.AppendNull(nil), nil
+	} else if ok && lenient {
+		if column.Type.IsNumber() && spelling.HasComma(text) {
+			return nil, fmt.Errorf("column %s of %s holds numbers, and %.40q %w", column.Name, spec.Table, text, ErrComma)
+		}
+		enc = meant(column.Type, text, enc)
+	}
+
+	fitted, ok := spelling.Fit(enc, column.Type, int(column.Digits))
+	switch {
+	case ok && spec.Code == table.Incr:
+		return enc, nil
+	case ok:
+		return fitted, nil
+	}
+
+	to := column.Type.Join(spelling.TypeOf(enc))
+	if lenient && column.Type.IsDate() {
+		to = s.dateType(column.Type, enc, to)
+	}
+	if lenient && to == value.TypeText {
+		enc, _ = spelling.AsException(enc)
+		s.exceptions = table.AddException(s.exceptions, spec.Table, &column, rowkey.Append(nil, spec.Key...), enc)
+		return enc, nil
+	}
+	if !column.Found || s.edition == 0 || to == column.Type || spec.Code == table.Incr && to != value.TypeDecimal {
+		return enc, nil
+	}
+	fitted, _ = spelling.Fit(enc, to, int(column.Digits))
+	return fitted, s.grow(spec.Table, column, to)
+}
+
+// meant returns the number or bool that a text says in a column of such values, and else the text's encoding.
+func meant(t value.Type, text, enc []byte) []byte {
+	way := notation.Words
+	switch {
+	case t.IsNumber():
+		t, way = value.TypeDecimal, notation.Point
+	case t != value.TypeBool:
+		return enc
+	}
+	if plain, ok := way.AppendPlain(nil, text); ok {
+		if out, err := value.ParsePlain(nil, t, plain); err == nil {
+			return out
+		}
+	}
+	return enc
+}
+
+// dateType returns the type of dates that a column grows to for a value, and else other. Dates grow to
+// timestamps. The first row of a table decides freely, since CREATE TABLE has one word for several types.
+func (s *Speller) dateType(t value.Type, enc []byte, other value.Type) value.Type {
+	text, _ := value.AsText(enc)
+	if _, is, ok := value.ParseDate(text); ok && (s.firstRow || t.Join(is) == is) {
+		return is
+	}
+	return other
+}
+
+// fitKey writes the dates in a key in their canonical form. Keys have no exceptions: a column whose type was found
+// becomes text for a key that is no such date, and a stated one refuses it.
+func (s *Speller) fitKey(spec *table.Spec, schema *table.Schema) error {
+	if schema == nil || len(schema.Key) != len(spec.Key) {
+		return nil
+	}
+	for i, name := range schema.Key {
+		column, _ := schema.Column(name)
+		if !column.Type.IsDate() {
+			continue
+		}
+		text, ok := value.CanonicalDate(nil, column.Type, []byte(spec.Key[i].String()))
+		switch {
+		case ok:
+			spec.Key = slices.Clone(spec.Key)
+			spec.Key[i] = rowkey.Text(string(text))
+		case spec.Code == table.Del: // a merge may have brought such a row
+		case !column.Found:
+			return fmt.Errorf("table %s: %w: the key %.40q is no %v", spec.Table, ErrColumns, spec.Key[i].String(), column.Type)
+		default:
+			if err := s.grow(spec.Table, column, value.TypeText); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// grow gives a column another type, before the transaction at hand.
+func (s *Speller) grow(tableName string, column table.Column, to value.Type) error {
+	schema, err := s.schemas.Of(tableName)
+	if err != nil {
+		return err
+	}
+	s.grown = append(s.grown, Grown{Table: tableName, Column: column.Name, From: column.Type, To: to})
+	column.Type = to
+	column.Counter = column.Counter && column.CanCount()
+	s.define(tableName, schema, column)
+	return nil
+}

@@ -1,0 +1,79 @@
+package shape
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+
+	"aergo/contract/table"
+	"aergo/contract/table/format"
+	"aergo/repo"
+	rowkey "aergo/repo/state/key"
+)
+
+// Exceptions are cells of one column that hold a text which does not fit its type.
+type Exceptions struct {
+	Table  string      `json:"table"`
+	Column string      `json:"column"`
+	Type   string      `json:"type"`
+	Count  uint64      `json:"count"`
+	Cells  []Exception `json:"cells"` // the first table.MaxNamedExceptions
+}
+
+// Exception is one such cell.
+type Exception struct {
+	Key  json.RawMessage `json:"key"`
+	Text string          `json:"text"`
+}
+
+// OfExceptions is the shape of exceptions; nil for none.
+func OfExceptions(list []table.Exceptions) []Exceptions {
+	var out []Exceptions
+	for _, e := range list {
+		one := Exceptions{Table: e.Table, Column: e.Column, Type: e.Type.String(), Count: e.Count, Cells: []Exception{}}
+		for _, cell := range e.First {
+			comps, _ := rowkey.Decode(cell.Tuple) // it is the key of a row
+			one.Cells = append(one.Cells, Exception{Key(comps), cell.Text})
+		}
+		out = append(out, one)
+	}
+	return out
+}
+
+// FindExceptions returns the exceptions of a table at a revision. It reads all rows, unless no column can have any.
+func FindExceptions(ctx context.Context, r repo.Reading, tableName, at string, s *table.Schema) ([]table.Exceptions, error) {
+	columns := slices.DeleteFunc(slices.Clone(s.Columns), func(c table.Column) bool {
+		return !c.Type.HasExceptions() || slices.Contains(s.Key, c.Name)
+	})
+	if len(columns) == 0 {
+		return nil, nil
+	}
+	slices.SortFunc(columns, func(a, b table.Column) int { return strings.Compare(a.Name, b.Name) })
+
+	var out []table.Exceptions
+	var fields table.Finder
+	err := r.Rows(ctx, tableName, at, func(row repo.Row) error {
+		for i := range columns {
+			if enc, ok := fields.Lookup(row.Data, columns[i].Name); ok && columns[i].Type.IsException(enc) {
+				out = table.AddException(out, tableName, &columns[i], row.Tuple, enc)
+			}
+		}
+		return nil
+	})
+	return out, err
+}
+
+// ExceptionWords names the first few of some exceptions: "n/a" in row 3, "?" in row 7, and 12 more.
+func ExceptionWords(e table.Exceptions, most int) string {
+	var words []string
+	for _, cell := range e.First[:min(most, len(e.First))] {
+		comps, _ := rowkey.Decode(cell.Tuple) // it is the key of a row
+		words = append(words, fmt.Sprintf("%.40q in row %s", cell.Text, format.FormatKey(comps)))
+	}
+	if more := e.Count - uint64(len(words)); more > 0 {
+		words = append(words, fmt.Sprintf("and %d more", more))
+	}
+	return strings.Join(words, ", ")
+}
