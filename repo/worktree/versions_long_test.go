@@ -1,0 +1,16 @@
+//go:build long
+
+package worktree_test
+
+import (
+	"testing"
+
+	"aergo/internal/test/random"
+)
+
+func TestLongSavedFilesAgainstAModel(t *testing.T) {
+	r := random.New(t)
+	for range 20 {
+		savedFiles(t, r, 60)
+	}
+}
