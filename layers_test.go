@@ -129,7 +129,7 @@ func house() []room {
 		},
 		{
 			path:    "cmd/aergo/sqlcommand",
-			below:   []string{"cmd/aergo/sqlshell", "cmd/aergo/cli", "cmd/aergo/ui", "repo/shape", "repo", "contract/value"},
+			below:   []string{"cmd/aergo/sqlshell", "cmd/aergo/cli", "cmd/aergo/ui", "repo/shape", "repo", "contract/table", "contract/value"},
 			outside: []string{cobra, term},
 		},
 		{
@@ -356,7 +356,7 @@ func house() []room {
 			outside: []string{sqlite},
 			tests:   []string{"repo"},
 		},
-		{path: "repo/sqlquery/dialect", below: []string{"contract/exact"}},
+		{path: "repo/sqlquery/dialect", below: []string{"contract/exact", "contract/value"}},
 		{
 			path: "repo/query",
 			below: []string{

@@ -182,7 +182,7 @@ func (t *Table) shown(column int, enc []byte) (script.Value, error) {
 }
 
 // Field returns the field of rows in which a column stands, and a value as the column takes it: absent for NULL. It
-// refuses a value of another type.
+// refuses a value of another type, but for an exception among dates.
 func (t *Table) Field(column int, v script.Value) (value.Field, error) {
 	f := value.Field{Name: t.fields[column]}
 	if v.Kind() == script.Null {
@@ -199,6 +199,13 @@ func (t *Table) Field(column int, v script.Value) (value.Field, error) {
 	var err error
 	if f.Enc, err = v.Append(nil); err != nil {
 		return f, err
+	}
+	if text, ok := value.AsText(f.Enc); ok && t.types[column].IsDate() { // to the language it is a column of texts
+		if enc, err := value.ParsePlain(nil, t.types[column], text); err == nil {
+			f.Enc = enc
+		} else if c, _ := t.Schema.Column(t.Columns[column].Name); c.Found {
+			return f, nil
+		}
 	}
 	if !t.types[column].Fits(f.Enc) {
 		return f, &script.Refusal{Words: "column " + t.Columns[column].Name + " of " + t.Name + " holds values of type " + t.types[column].String() + ", and not " + v.String()}

@@ -39,6 +39,8 @@ type Request struct {
 	// goes on with it.
 	Before string
 	DryRun bool // keep nothing; a transaction may stay open
+	// LeftOut asks for a row behind each statement that has left out exceptions: see sqlquery.Row.
+	LeftOut bool `json:",omitempty"`
 }
 
 // IsQuery says whether a script has queries only, or is none.
@@ -63,7 +65,7 @@ func Execute(ctx context.Context, r *plumbing.Repository, source sqlquery.Source
 	maps.Copy(names, more)
 	first := slices.IndexFunc(script, changes)
 	if first < 0 && len(before) == 0 {
-		return Executed{}, sqlquery.Query(ctx, source, sqlquery.Request{SQL: req.SQL, At: req.At}, fn)
+		return Executed{}, sqlquery.Query(ctx, source, sqlquery.Request{SQL: req.SQL, At: req.At, LeftOut: req.LeftOut}, fn)
 	}
 	if req.At != "" {
 		return Executed{}, script[max(first, 0)].ErrorAt("write AS OF '"+req.At+"' behind tables that you read", "%s cannot change the past", script[max(first, 0)].Verb())
@@ -78,7 +80,7 @@ func Execute(ctx context.Context, r *plumbing.Repository, source sqlquery.Source
 			return err
 		}
 		known := len(x.effects)
-		x.fn = fn
+		x.fn, x.leftOut = fn, req.LeftOut
 		if err := x.all(script); err != nil {
 			return err
 		}
@@ -96,6 +98,13 @@ func (x *executor) all(script []*dialect.Statement) error {
 		if err := x.run(st); err != nil {
 			return err
 		}
+		tell := x.fn
+		if !x.leftOut {
+			tell = func(sqlquery.Row) error { return nil }
+		}
+		if err := x.queries.TellLeftOut(tell); err != nil {
+			return err
+		}
 	}
 	return nil
 }
@@ -107,6 +116,7 @@ type executor struct {
 	source  sqlquery.Source
 	queries *sqlquery.Session
 	fn      func(sqlquery.Row) error
+	leftOut bool // fn wants to know of exceptions that were left out
 	effects []Effect
 	opened  int               // how many there were when the open transaction began
 	tables  map[string]string // names that are known to be of tables, as statements write them

@@ -103,8 +103,11 @@ func (t target) keyOf(st *dialect.Statement, values map[string][]byte) ([]rowkey
 		if enc == nil || value.KindOf(enc) == value.KindNull {
 			return nil, t.withoutKey(st, name)
 		}
-		typ, _ := t.column(name)
+		typ, fixed := t.column(name)
 		k, ok := format.KeyOf(typ, enc)
+		if !ok && !fixed && typ.IsDate() { // the column becomes text
+			k, ok = format.KeyOf(value.TypeText, enc)
+		}
 		if !ok {
 			return nil, st.ErrorIn(name, "", "%s has values of type %s, and '%.40s' is none", name, typ, value.AppendPlain(nil, enc))
 		}

@@ -43,6 +43,9 @@ func appendFloat(dst []byte, f float64) []byte {
 }
 
 func appendText(dst, text []byte, kind dialect.Kind) []byte {
+	if exception, _, ok := unmarked(text); ok {
+		text, kind = exception, dialect.Text
+	}
 	switch kind {
 	case dialect.Number:
 		if out, ok := appendNumber(dst, text); ok {

@@ -24,6 +24,9 @@ type column struct {
 	typ   value.Type
 	kind  dialect.Kind
 	key   int // its place in the key, -1 for a field
+
+	stated value.Type // as the schema has it, which tells what an exception is
+	odd    *oddColumn // nil unless one was met
 }
 
 // kindsOfTypes are the kinds of values that columns of a type have.
@@ -31,10 +34,14 @@ var kindsOfTypes = map[value.Type]dialect.Kind{
 	value.TypeAny: dialect.Any, value.TypeBool: dialect.Bool, value.TypeInteger: dialect.Integer, value.TypeDecimal: dialect.Number,
 	value.TypeText: dialect.Text, value.TypeBytes: dialect.Bytes, value.TypeList: dialect.JSON,
 	value.TypeFile: dialect.Text,
+	value.TypeDate: dialect.Date, value.TypeTime: dialect.Time, value.TypeTimestamp: dialect.Timestamp, value.TypeTimestampZ: dialect.TimestampZ,
 }
 
 // typeOf is the type of values of a kind.
 func typeOf(k dialect.Kind) value.Type {
+	if k == dialect.Dated {
+		return value.TypeText
+	}
 	for typ, kind := range kindsOfTypes {
 		if kind == k && typ != value.TypeFile {
 			return typ
@@ -47,6 +54,7 @@ func typeOf(k dialect.Kind) value.Type {
 var declarations = map[dialect.Kind]string{
 	dialect.Integer: "INTEGER COLLATE exact", dialect.Bool: "INTEGER", dialect.Number: "TEXT COLLATE exact", dialect.Any: "TEXT COLLATE exact",
 	dialect.Text: "TEXT", dialect.JSON: "TEXT", dialect.Bytes: "BLOB",
+	dialect.Date: "TEXT", dialect.Time: "TEXT", dialect.Timestamp: "TEXT", dialect.TimestampZ: "TEXT COLLATE " + dialect.DateCollation,
 }
 
 // columnsOf returns the columns of a table, those of the key first: what its schema states, or else what its rows have.
@@ -70,19 +78,24 @@ func (s *session) columnsOf(name string, t *query.TableReader) ([]column, error)
 			col.name = fmt.Sprintf("%s~%d", c.Name, n)
 		}
 		taken[strings.ToLower(col.name)] = true
+		if stated, ok := t.Schema.Column(c.Name); ok && !t.Schema.IsOpen() {
+			col.id, col.stated = stated.Field(), stated.Type
+		}
+		if !c.Key && col.stated.HasExceptions() { // a scan has taken its dates and exceptions for texts
+			col.typ, col.odd = col.stated, s.oddColumnOf(name, c.Name)
+		}
 		misfit := s.misfits[name]
 		if c.Key {
 			col.key = keys
 			keys++
 			misfit = s.misfits[keyOf(name)]
 		}
-		if misfit && (c.Key || c.Type == value.TypeInteger || c.Type == value.TypeBool) {
+		if misfit && (c.Key || col.typ == value.TypeInteger || col.typ == value.TypeBool) {
 			col.typ = value.TypeAny
 		}
-		if stated, ok := t.Schema.Column(c.Name); ok && !t.Schema.IsOpen() {
-			col.id = stated.Field()
+		if col.kind = kindsOfTypes[col.typ]; col.odd != nil && col.kind == dialect.Integer {
+			col.kind = dialect.Number // SQLite asks no collation where its own integers stand among texts
 		}
-		col.kind = kindsOfTypes[col.typ]
 		columns = append(columns, col)
 	}
 	return columns, nil
@@ -221,6 +234,11 @@ func (c *column) give(to sqlite3.Context, enc []byte, scratch *[]byte) bool {
 			to.ResultBlob(b)
 			return true
 		}
+	case dialect.Timestamp:
+		if text, ok := value.AsText(enc); ok {
+			c.giveDate(to, text, scratch)
+			return true
+		}
 	case dialect.Text:
 		if text, ok := value.AsText(enc); ok {
 			to.ResultRawText(text)
@@ -249,6 +267,9 @@ func (c *column) giveKey(to sqlite3.Context, k key.Component) bool {
 	case c.kind == dialect.Bool:
 		to.ResultBool(k.String() == "true")
 		return value.IsBool([]byte(k.String()))
+	case c.typ.IsDate():
+		to.ResultText(k.String())
+		return c.isCanonical(k.String())
 	case c.kind == dialect.Bytes && isBytes:
 		to.ResultBlob(b)
 	default:

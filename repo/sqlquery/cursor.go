@@ -204,6 +204,9 @@ func (c *rowsCursor) Column(to sqlite3.Context, n int) error {
 		enc = c.field(col)
 	}
 	enc, err := t.session.whole(enc)
+	if err == nil && col.stated.IsException(enc) {
+		return c.giveException(to, col, enc)
+	}
 	if err == nil && !col.give(to, enc, &c.scratch) {
 		err = t.session.misfit(t.ref.name)
 	}

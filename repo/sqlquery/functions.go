@@ -1,6 +1,7 @@
 package sqlquery
 
 import (
+	"errors"
 	"fmt"
 	"math"
 	"math/bits"
@@ -9,14 +10,17 @@ import (
 	"github.com/ncruces/go-sqlite3"
 
 	"aergo/contract/exact"
+	"aergo/repo/sqlquery/dialect"
 )
 
 // pure is said of functions that give the same for the same and do nothing else.
 const pure = sqlite3.DETERMINISTIC | sqlite3.INNOCUOUS
 
-// register gives SQLite the collation and the functions that package dialect writes.
+// register gives SQLite the collations and the functions that package dialect writes.
 func (s *session) register() error {
-	err := s.conn.CreateCollation("exact", exact.Compare)
+	err := errors.Join(
+		s.conn.CreateCollation("exact", exact.Compare), s.conn.CreateCollation(dialect.DateCollation, compareDates), s.registerExceptions(),
+	)
 	add := func(name string, arguments int, fn sqlite3.ScalarFunction) {
 		if err == nil {
 			err = s.conn.CreateFunction(name, arguments, pure, fn)
@@ -51,6 +55,7 @@ func (s *session) register() error {
 	add("num_cast", 2, numeric(func(n []exact.Number) (exact.Number, bool) { return n[0].Round(0), true })) // DECIMAL(12)
 	add("num_cast", 3, numeric(func(n []exact.Number) (exact.Number, bool) { return rounded([]exact.Number{n[0], n[2]}) }))
 	add("num_typeof", 1, typeName)
+	add("timestamp", 1, timestamp)
 	add("num_min", -1, extreme(-1))
 	add("num_max", -1, extreme(1))
 	add("int_add", 2, s.integers(func(a, b int64) (int64, bool) { return a + b, (a+b > a) == (b > 0) }))
@@ -192,7 +197,7 @@ func (s *session) integers(do func(a, b int64) (int64, bool)) sqlite3.ScalarFunc
 
 // widen ends an attempt at an answer, so that the next one has integers of any length.
 func (s *session) widen(to sqlite3.Context) {
-	s.again = true
+	s.again, s.wide = true, true
 	to.ResultError(errAgain)
 }
 

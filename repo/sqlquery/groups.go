@@ -24,7 +24,7 @@ func (t *rowsTable) canGroup(info *sqlite3.IndexInfo, fixed int) bool {
 		return false
 	}
 	n := info.OrderBy[0].Column
-	return n >= 0 && n < len(t.columns) && t.columns[n].key < 0 && t.columns[n].kind == dialect.Text
+	return n >= 0 && n < len(t.columns) && t.columns[n].key < 0 && (t.columns[n].kind == dialect.Text || t.columns[n].kind == dialect.Date && t.columns[n].odd == nil)
 }
 
 // grouped is how a plan of planGrouped goes on behind its letters.
@@ -71,6 +71,7 @@ func newGroups(t *rowsTable, plan string) (*groups, error) {
 			g.keyed = true
 		default:
 			g.others = append(g.others, i)
+			g.keyed = g.keyed || t.columns[i].odd != nil // exceptions are counted by their rows
 		}
 	}
 	return g, nil

@@ -44,7 +44,11 @@ func within(ctx context.Context, most limits, source Source, req Request, fn fun
 		}
 	}
 	for _, st := range script {
-		if err := s.answer(st, fn); err != nil {
+		err := s.answer(st, fn)
+		if err == nil && req.LeftOut {
+			err = s.tellLeftOut(fn)
+		}
+		if err != nil {
 			return err
 		}
 	}
@@ -61,6 +65,9 @@ func NewSession(ctx context.Context, source Source, names map[string]bool) *Sess
 
 // Answer calls fn with the answer to a query.
 func (s *Session) Answer(st *dialect.Statement, fn func(Row) error) error { return s.in.answer(st, fn) }
+
+// TellLeftOut calls fn with the exceptions that were left out since the last call, if there are any.
+func (s *Session) TellLeftOut(fn func(Row) error) error { return s.in.tellLeftOut(fn) }
 
 // Refresh has the next query see the state that the source has now.
 func (s *Session) Refresh() {
@@ -81,7 +88,7 @@ type progress struct {
 }
 
 // answer runs a statement. It begins in the way that is fast and fits nearly all: with integers of 64 bits. Where a
-// larger one turns up it begins again, and passes over the rows that fn has had.
+// larger one turns up, or an exception, it begins again, and passes over the rows that fn has had.
 func (s *session) answer(st *dialect.Statement, fn func(Row) error) error {
 	p := &progress{fn: fn}
 	for {
@@ -89,7 +96,7 @@ func (s *session) answer(st *dialect.Statement, fn func(Row) error) error {
 		if !s.again {
 			return err
 		}
-		s.again, s.wide = false, true
+		s.again = false
 	}
 }
 
@@ -135,7 +142,7 @@ func (s *session) broken(st *sqlite3.Stmt, cause any) error {
 }
 
 // errAgain ends an attempt at an answer; session.again says so, too.
-var errAgain = errors.New("integers of more than 64 bits")
+var errAgain = errors.New("exceptions or integers of more than 64 bits")
 
 // run gives the rows of a statement to who has asked.
 func (s *session) run(st *sqlite3.Stmt, q *dialect.Query, p *progress) error {
@@ -199,7 +206,7 @@ func (s *session) fault(q *dialect.Query, err error) error {
 	case s.failed != nil:
 		return s.failed
 	case strings.Contains(detail, "integer overflow") && !s.wide:
-		s.again = true
+		s.again, s.wide = true, true
 		return errAgain
 	case errors.Is(err, sqlite3.FULL):
 		return fmt.Errorf("%w: more than %d MB to sort or to group", ErrLimit, s.memoryBytes>>20)

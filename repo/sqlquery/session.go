@@ -43,6 +43,7 @@ type session struct {
 	wide    bool            // integers may have more than 64 bits
 	words   map[string]bool // names in the script, in lower case
 	misfits map[string]bool // tables with such, or with other values that do not fit their columns
+	odd     []*oddColumn    // columns with exceptions
 	again   bool            // an attempt has found out one of these
 	failed  error           // of ours, below SQLite
 }
@@ -129,7 +130,8 @@ func (s *session) fail(err error) error {
 
 // misfit has an attempt end, and the next one take the columns of a table for what they hold.
 func (s *session) misfit(what string) error {
-	s.again, s.misfits[what] = true, true
+	s.again, s.wide, s.misfits[what] = true, true, true
+	clear(s.tables)
 	return errAgain
 }
 
@@ -139,7 +141,7 @@ func (s *session) Table(name, revision string, each bool) (*dialect.Table, error
 		revision = s.at
 	}
 	ref := tableRef{name, revision, each}
-	if t := s.tables[ref]; t != nil && t.misfit == s.misfits[name] && t.keyMisfit == s.misfits[keyOf(name)] {
+	if t := s.tables[ref]; t != nil {
 		return t.described(), nil
 	}
 	t, err := s.newTable(ref)

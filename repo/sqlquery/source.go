@@ -3,6 +3,7 @@ package sqlquery
 import (
 	"context"
 
+	"aergo/contract/table"
 	"aergo/contract/value"
 	"aergo/repo/exchange"
 	"aergo/repo/query"
@@ -31,6 +32,8 @@ const MaxBytes = dialect.MaxScriptBytes
 type Request struct {
 	SQL string // statements with semicolons between them
 	At  string // revision of the tables that state none; the empty one includes what is pending
+	// LeftOut asks for a last row behind each answer that has left out exceptions: see Row.LeftOut.
+	LeftOut bool `json:",omitempty"`
 }
 
 // Column is a column of an answer.
@@ -43,4 +46,7 @@ type Column struct {
 type Row struct {
 	Columns []Column
 	Values  [][]byte // encoded (see contract/value), null and records among them; valid until the next row
+	// LeftOut are the exceptions that a statement has not taken for values. Its row has nothing else, and comes
+	// only if the request asks for it.
+	LeftOut []table.Exceptions `json:",omitempty"`
 }

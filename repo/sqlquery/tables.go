@@ -26,8 +26,6 @@ type rowsTable struct {
 	count   uint64
 	part    bool // only columns that the script names are there: SQLite does not take them all
 
-	misfit, keyMisfit bool // what was known of its columns when it was made
-
 	points     map[string]point // rows that were found by their whole keys
 	pointBytes int
 }
@@ -43,7 +41,7 @@ func (s *session) newTable(ref tableRef) (*rowsTable, error) {
 	if err != nil {
 		return nil, err
 	}
-	t := &rowsTable{session: s, ref: ref, rows: rows, misfit: s.misfits[ref.name], keyMisfit: s.misfits[keyOf(ref.name)]}
+	t := &rowsTable{session: s, ref: ref, rows: rows}
 	if t.columns, err = s.columnsOf(ref.name, rows); err != nil {
 		return nil, err
 	}
@@ -56,10 +54,10 @@ func (s *session) newTable(ref tableRef) (*rowsTable, error) {
 			t.keys = append(t.keys, i)
 		}
 	}
-	if !t.keyMisfit && len(t.keys) > 0 {
+	if !s.misfits[keyOf(ref.name)] && len(t.keys) > 0 {
 		// A text that names a row is not where an integer is that does.
 		from, to := []byte(nil), []byte{firstInteger}
-		if t.columns[t.keys[0]].kind == dialect.Text {
+		if first := &t.columns[t.keys[0]]; first.kind == dialect.Text || first.typ.IsDate() {
 			from, to = to, nil
 		}
 		if n, err := rows.Count(s.ctx, from, to); err != nil {
@@ -103,7 +101,7 @@ func (s *session) isMentioned(name string) bool {
 func (t *rowsTable) described() *dialect.Table {
 	out := &dialect.Table{Name: t.module, Takes: t.ref.each, Part: t.part}
 	for _, c := range t.columns {
-		out.Columns = append(out.Columns, dialect.Column{Name: c.name, Kind: c.kind})
+		out.Columns = append(out.Columns, dialect.Column{Name: c.name, Kind: c.kind, Odd: c.odd != nil})
 	}
 	return out
 }
@@ -195,17 +193,24 @@ func (t *rowsTable) BestIndex(info *sqlite3.IndexInfo) error {
 func (t *rowsTable) constraint(info *sqlite3.IndexInfo, part int, ops ...sqlite3.IndexConstraintOp) int {
 	c := &t.columns[t.keys[part]]
 	for i, k := range info.Constraint {
-		if k.Usable && k.Column == t.keys[part] && slices.Contains(ops, k.Op) && c.isKeyed() &&
-			(c.kind == dialect.Integer || info.Collation(i) == "BINARY") {
+		if k.Usable && k.Column == t.keys[part] && slices.Contains(ops, k.Op) && c.isKeyed() && c.findsBy(info.Collation(i), k.Op) {
 			return i
 		}
 	}
 	return -1
 }
 
+// findsBy says whether keys find the rows that a comparison by a collation does.
+func (c *column) findsBy(collation string, op sqlite3.IndexConstraintOp) bool {
+	if c.typ.IsDate() {
+		return collation == dialect.DateCollation || collation == "BINARY" && op == sqlite3.INDEX_CONSTRAINT_EQ
+	}
+	return c.kind == dialect.Integer || collation == "BINARY"
+}
+
 // isKeyed says whether rows are sorted by this part of the key as SQLite sorts it.
 func (c *column) isKeyed() bool {
-	return c.kind == dialect.Integer || c.kind == dialect.Text || c.kind == dialect.Bytes
+	return c.kind == dialect.Integer || c.kind == dialect.Text || c.kind == dialect.Bytes || c.typ.IsDate() && c.kind != dialect.TimestampZ
 }
 
 // isSorted says whether rows come in an order that is asked for, read forwards or backwards, if the first parts of the
@@ -236,6 +241,9 @@ func (c *column) component(v sqlite3.Value) (key.Component, bool) {
 		if c.kind == dialect.Text {
 			return key.Text(v.Text()), true
 		}
+		if c.typ.IsDate() {
+			return c.dateComponent(v.RawText())
+		}
 		return c.literal(v.Text())
 	case sqlite3.BLOB:
 		return key.Bytes(v.Blob(nil)), c.kind == dialect.Bytes
@@ -248,6 +256,8 @@ func (c *column) literal(text string) (key.Component, bool) {
 	switch c.kind {
 	case dialect.Text:
 		return key.Text(text), true
+	case dialect.Date, dialect.Time, dialect.Timestamp:
+		return key.Text(text), c.isCanonical(text)
 	case dialect.Integer:
 		n, ok := exact.Parse([]byte(text))
 		if small, fits := n.Int64(); ok && fits {

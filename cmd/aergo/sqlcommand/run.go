@@ -9,6 +9,7 @@ import (
 
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
+	"aergo/contract/table"
 	"aergo/contract/value"
 	"aergo/repo"
 	"aergo/repo/shape"
@@ -20,11 +21,14 @@ func run(ctx context.Context, r repo.Door, to *ui.Streams, format string, req re
 	if err != nil {
 		return cli.Usagef("use table, csv or jsonl", "%v", err)
 	}
+	var leftOut []table.Exceptions
+	defer func() { cli.NoteLeftOut(to, leftOut) }() // behind the results
+	req.LeftOut = true
 	if req.Before == "" && repo.IsQuery(req.SQL) {
-		err := r.Query(ctx, repo.QueryRequest{SQL: req.SQL, At: req.At}, printer(out))
+		err := r.Query(ctx, repo.QueryRequest{SQL: req.SQL, At: req.At, LeftOut: true}, printer(out, &leftOut))
 		return errors.Join(err, closed(out, err))
 	}
-	done, err := r.Execute(ctx, req, printer(out))
+	done, err := r.Execute(ctx, req, printer(out, &leftOut))
 	if err = errors.Join(err, closed(out, err)); err != nil {
 		return err
 	}
@@ -48,8 +52,13 @@ func closed(out *ui.Results, failed error) error {
 	return nil
 }
 
-func printer(out *ui.Results) func(repo.QueryRow) error {
+// printer prints rows, and gathers the exceptions that their statements have left out.
+func printer(out *ui.Results, leftOut *[]table.Exceptions) func(repo.QueryRow) error {
 	return func(row repo.QueryRow) error {
+		if row.LeftOut != nil {
+			*leftOut = append(*leftOut, row.LeftOut...)
+			return nil
+		}
 		if row.Columns != nil {
 			columns := make([]ui.Column, len(row.Columns))
 			for i, c := range row.Columns {

@@ -18,8 +18,9 @@ type Definition struct {
 	// has in the source, with blanks before it.
 	Ruled string
 
-	filled []name // columns that are NOT NULL, which those of the key are
-	sized  bool   // some column says how many digits it has, which is a rule
+	filled []name   // columns that are NOT NULL, which those of the key are
+	sized  bool     // some column says how many digits it has, which is a rule
+	dates  [][2]int // where types of dates stand in the source, from and to
 }
 
 // Definition returns what a CREATE, ALTER or DROP says.
@@ -27,13 +28,17 @@ func (s *Statement) Definition() *Definition { return s.definition }
 
 // typeWords are the types of SQL that columns can have.
 var typeWords = map[Kind][]string{
-	Integer: {"integer", "int", "bigint", "smallint", "tinyint", "mediumint", "int2", "int4", "int8"},
-	Number:  {"decimal", "numeric", "number", "money", "real", "float", "double", "double precision", "float4", "float8"},
-	Text:    {"text", "varchar", "char", "character", "character varying", "nvarchar", "nchar", "clob", "string", "date", "time", "datetime", "timestamp", "uuid"},
-	Bool:    {"bool", "boolean"},
-	Bytes:   {"bytes", "blob", "bytea", "binary", "varbinary"},
-	JSON:    {"list"},
-	Any:     {"any"},
+	Integer:    {"integer", "int", "bigint", "smallint", "tinyint", "mediumint", "int2", "int4", "int8"},
+	Number:     {"decimal", "numeric", "number", "money", "real", "float", "double", "double precision", "float4", "float8"},
+	Text:       {"text", "varchar", "char", "character", "character varying", "nvarchar", "nchar", "clob", "string", "uuid"},
+	Date:       {"date"},
+	Time:       {"time"},
+	Timestamp:  {"timestamp", "datetime", "timestamp without time zone"},
+	TimestampZ: {"timestamptz", "timestamp with time zone"},
+	Bool:       {"bool", "boolean"},
+	Bytes:      {"bytes", "blob", "bytea", "binary", "varbinary"},
+	JSON:       {"list"},
+	Any:        {"any"},
 }
 
 // ifExists reads IF EXISTS or IF NOT EXISTS.
@@ -106,7 +111,11 @@ func (p *parser) create() *Definition {
 			}
 			return ' '
 		}
-		d.Ruled = strings.Map(blank, p.source[:from]) + p.source[from:end+1]
+		source := p.source
+		for _, at := range d.dates { // AERGOSQL takes dates for texts, and lacks some of their names
+			source = source[:at[0]] + "TEXT" + strings.Repeat(" ", at[1]-at[0]-len("TEXT")) + source[at[1]:]
+		}
+		d.Ruled = strings.Map(blank, source[:from]) + source[from:end+1]
 	}
 	for p.is("without", "strict") { // rowid: rows are found by their keys always
 		if p.take().word == "without" {
@@ -198,10 +207,14 @@ func (p *parser) columnType(d *Definition) Kind {
 	if !known && p.fault == nil {
 		help := typeHelp[written]
 		if help == "" {
-			help = "types are integer, decimal, text, bool, bytes, list and any"
+			help = "types are integer, decimal, text, date, time, timestamp, timestamptz, bool, bytes, list and any"
 		}
 		p.fault = ErrorAt(p.source, first.at, help, "no type is called %s", written)
 		p.pos = len(p.tokens) - 1
+	}
+	if kind.isDate() {
+		last := p.tokens[p.pos-1]
+		d.dates = append(d.dates, [2]int{first.at, last.at + len(last.text)})
 	}
 	if p.accept("(") {
 		d.sized = d.sized || len(words) == 1 && slices.Contains([]string{"decimal", "numeric", "number"}, words[0])
@@ -225,14 +238,11 @@ func kindOfType(written string) (Kind, bool) {
 // typeHelp says what to write in place of types of other databases.
 var typeHelp = map[string]string{
 	"enum": "TEXT CHECK (size IN ('small', 'large'))", "int unsigned": "INTEGER CHECK (n >= 0)", "integer unsigned": "INTEGER CHECK (n >= 0)",
-	"bigint unsigned": "INTEGER CHECK (n >= 0)", "serial": numberHelp, "bigserial": numberHelp, "timestamptz": timeHelp, "timestamp with time zone": timeHelp,
+	"bigint unsigned": "INTEGER CHECK (n >= 0)", "serial": numberHelp, "bigserial": numberHelp,
 	"json": jsonHelp, "jsonb": jsonHelp,
 }
 
-const (
-	timeHelp = "TEXT holds times: 2026-01-31 12:00:00"
-	jsonHelp = "LIST holds a list; members of an object are columns: address.city TEXT"
-)
+const jsonHelp = "LIST holds a list; members of an object are columns: address.city TEXT"
 
 func isConstraint(word string) bool {
 	return slices.Contains([]string{"unique", "check", "default", "references", "foreign", "constraint", "collate", "generated", "autoincrement", "auto_increment"}, word)

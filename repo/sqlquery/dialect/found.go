@@ -110,7 +110,8 @@ func (a adding) items(set assignment) []*item {
 	if !ok || added == nil {
 		added = literal("NULL", at)
 	}
-	return []*item{{value: columnOf(a.target, set.column.text, at)}, {value: set.value}, {value: added.clone()}}
+	next := &expr{does: opKept, token: set.value.token, args: []*expr{set.value, columnOf(a.target, set.column.text, at)}}
+	return []*item{{value: columnOf(a.target, set.column.text, at)}, {value: next}, {value: added.clone()}}
 }
 
 // rest takes a column out of a sum, and returns what is left of it, nil for nothing. It is false if the expression is

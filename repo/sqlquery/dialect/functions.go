@@ -17,13 +17,11 @@ var results = map[string]Kind{
 
 // call resolves a call of a function.
 func (r *resolver) call(e *expr, sc *scope) error {
-	if err := r.terms(e.call.order, sc); err != nil {
+	if err := r.terms(e.call.order, sc, nil); err != nil {
 		return err
 	}
-	if e.call.filter != nil {
-		if err := r.expr(e.call.filter, sc); err != nil {
-			return err
-		}
+	if err := r.values(sc, e.call.filter); err != nil {
+		return err
 	}
 	if e.call.over != nil {
 		if err := r.window(e.call.over, sc); err != nil {
@@ -45,6 +43,8 @@ func (r *resolver) call(e *expr, sc *scope) error {
 	case "min", "max":
 		if e.result(kindOf(e.args...)); len(e.args) > 1 && e.kind.isExact() {
 			e.as = "num_" + e.word
+		} else if len(e.args) > 1 {
+			alikeDates(e.args...)
 		}
 	case "coalesce", "ifnull":
 		e.result(kindOf(e.args...))

@@ -14,7 +14,9 @@ func (anyTable) Table(name, _ string, each bool) (*Table, error) {
 		return nil, errors.New("no such table")
 	}
 	return &Table{Name: name, Takes: each, Part: name == "wide", Columns: []Column{
-		{"id", Integer}, {"price", Number}, {"name", Text}, {"paid", Bool}, {"tags", JSON}, {"home.city", Any},
+		{Name: "id", Kind: Integer}, {Name: "price", Kind: Number, Odd: true}, {Name: "name", Kind: Text}, {Name: "paid", Kind: Bool},
+		{Name: "tags", Kind: JSON}, {Name: "home.city", Kind: Any},
+		{Name: "day", Kind: Date, Odd: true}, {Name: "at", Kind: TimestampZ},
 	}}, nil
 }
 
@@ -22,7 +24,7 @@ func (anyTable) Function(name string) (*Table, error) {
 	if name != "json_each" {
 		return nil, nil
 	}
-	return &Table{Name: name, Takes: true, Columns: []Column{{"value", Unknown}}}, nil
+	return &Table{Name: name, Takes: true, Columns: []Column{{Name: "value", Kind: Unknown}}}, nil
 }
 
 func (anyTable) Count(_ *Table, all []Condition) (uint64, bool, error) { return 2, len(all) < 2, nil }

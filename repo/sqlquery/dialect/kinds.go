@@ -17,6 +17,8 @@ func joined(kinds ...Kind) Kind {
 			out = k
 		case out.isNative() && k.isNative():
 			out = Integer
+		case out.isDate() && (k.isDate() || k == Text) || out == Text && k.isDate():
+			out = Dated
 		case out.isExact() && (k.isExact() || k.isNative()) || out.isNative() && k.isExact():
 			if k == Any || out == Any {
 				out = Any
@@ -51,11 +53,22 @@ func (r *resolver) all(list []*expr, sc *scope) error {
 	return nil
 }
 
-func (r *resolver) terms(list []*term, sc *scope) error {
+// values resolves expressions that a clause takes for values, as WHERE does.
+func (r *resolver) values(sc *scope, list ...*expr) error {
+	err := r.all(list, sc)
+	for _, e := range list {
+		e.guardBy(guardValue)
+	}
+	return err
+}
+
+// terms resolves what is sorted by. results are the columns that a term can mean by their names or numbers.
+func (r *resolver) terms(list []*term, sc *scope, results []Column) error {
 	for _, t := range list {
 		if err := r.expr(t.value, sc); err != nil {
 			return err
 		}
+		t.sortLast(results)
 	}
 	return nil
 }
@@ -64,12 +77,13 @@ func (r *resolver) window(w *window, sc *scope) error {
 	if err := r.all(w.partition, sc); err != nil {
 		return err
 	}
-	return r.terms(w.order, sc)
+	return r.terms(w.order, sc, nil)
 }
 
 // expr finds out which kind of values an expression has, and how it has to be written for that.
 func (r *resolver) expr(e *expr, sc *scope) error {
 	e.kind, e.source, e.as, e.wrap = Unknown, nil, "", wrapNone
+	e.odd, e.guard = false, ""
 	if err := r.all(e.args, sc); err != nil {
 		return err
 	}
@@ -78,6 +92,15 @@ func (r *resolver) expr(e *expr, sc *scope) error {
 			return err
 		}
 	}
+	if err := r.operation(e, sc); err != nil {
+		return err
+	}
+	e.guardOperands()
+	return r.checkDates(e)
+}
+
+// operation resolves an expression whose operands are resolved.
+func (r *resolver) operation(e *expr, sc *scope) error {
 	switch e.does {
 	case opLiteral:
 		return r.literal(e)
@@ -98,6 +121,8 @@ func (r *resolver) expr(e *expr, sc *scope) error {
 		if alike(e.args...); e.query != nil && len(e.query.columns) == 1 {
 			if kind := e.query.columns[0].Kind; kind.isExact() {
 				e.args[0].makeExact()
+			} else if kind.isDate() {
+				e.args[0].makeDated()
 			} else if e.args[0].kind.isExact() {
 				for _, p := range e.query.parts {
 					p.unify(0, Number)
@@ -117,7 +142,7 @@ func (r *resolver) expr(e *expr, sc *scope) error {
 		e.result(kindOf(append(results, e.args[len(e.args)-1])...))
 	case opCast:
 		r.cast(e)
-	case opCollate:
+	case opCollate, opKept:
 		e.kind = e.args[0].kind
 	case opQuery:
 		if len(e.query.columns) == 1 {
@@ -137,6 +162,8 @@ func (r *resolver) expr(e *expr, sc *scope) error {
 func (e *expr) result(kind Kind) {
 	if e.kind = kind; kind.isExact() {
 		e.wrap = wrapExact
+	} else if kind.isCollated() {
+		e.wrap = wrapDates
 	}
 }
 
@@ -182,8 +209,9 @@ const shortDigits = 15
 // isShort says whether an expression is a literal that SQLite compares with integers as it should.
 func (e *expr) isShort() bool { return e.does == opLiteral && len(e.token.text) <= shortDigits }
 
-// alike makes values comparable: native integers become exact numbers if others are.
+// alike makes values comparable: native integers become exact numbers if others are, and dates get their collation.
 func alike(all ...*expr) {
+	alikeDates(all...)
 	if !slices.ContainsFunc(all, func(e *expr) bool { return e != nil && e.kind.isExact() && !e.isShort() }) {
 		return
 	}
@@ -264,6 +292,9 @@ func (r *resolver) cast(e *expr) {
 		e.kind = Float
 	case e.word == "date" || e.word == "time" || e.word == "datetime":
 		e.as, e.kind = e.word, Text
+	case is("timestamp"):
+		e.as = "timestamp"
+		e.result(Dated)
 	default:
 		e.function("cast")
 	}

@@ -82,6 +82,7 @@ func (r *resolver) query(q *query, outer *scope, first func([]Column)) error {
 	for _, columns := range all[1:] {
 		for i := range min(len(columns), len(q.columns)) {
 			q.columns[i].Kind = joined(q.columns[i].Kind, columns[i].Kind)
+			q.columns[i].Odd = q.columns[i].Odd || columns[i].Odd
 		}
 	}
 	for i, c := range q.columns {
@@ -89,24 +90,27 @@ func (r *resolver) query(q *query, outer *scope, first func([]Column)) error {
 			p.unify(i, c.Kind)
 		}
 	}
-	if err := r.terms(q.order, inner); err != nil {
+	if err := r.terms(q.order, inner, q.columns); err != nil {
 		return err
 	}
-	return r.all(q.limit, sc)
+	return r.values(sc, q.limit...)
 }
 
-// unify makes a column of a part exact if the other parts have it so.
+// unify makes a column of a part exact, or gives it the collation of dates, if the other parts have it so.
 func (p *part) unify(column int, kind Kind) {
-	if !kind.isExact() {
+	unify := (*expr).makeExact
+	if kind.isCollated() {
+		unify = (*expr).makeDated
+	} else if !kind.isExact() {
 		return
 	}
 	for _, row := range p.values {
 		if column < len(row) {
-			row[column].makeExact()
+			unify(row[column])
 		}
 	}
 	if column < len(p.items) && !slices.ContainsFunc(p.items[:column+1], func(i *item) bool { return i.star }) {
-		p.items[column].value.makeExact()
+		unify(p.items[column].value)
 	}
 }
 
@@ -159,9 +163,9 @@ func (r *resolver) part(p *part, outer *scope) ([]Column, *scope, error) {
 		}
 		for j, e := range row {
 			if i == 0 {
-				columns = append(columns, Column{Kind: e.kind})
+				columns = append(columns, Column{Kind: e.kind, Odd: e.odd})
 			} else if j < len(columns) {
-				columns[j].Kind = joined(columns[j].Kind, e.kind)
+				columns[j].Kind, columns[j].Odd = joined(columns[j].Kind, e.kind), columns[j].Odd || e.odd
 			}
 		}
 	}
@@ -184,16 +188,13 @@ func (r *resolver) part(p *part, outer *scope) ([]Column, *scope, error) {
 		if err := r.expr(i.value, sc); err != nil {
 			return nil, nil, err
 		}
-		columns = append(columns, Column{Name: i.name(), Kind: i.value.kind})
+		columns = append(columns, Column{Name: i.name(), Kind: i.value.kind, Odd: i.value.odd})
 	}
 	sc.items = p.items
-	var having []*expr
-	for _, e := range []*expr{p.where, p.having} {
-		if e != nil {
-			having = append(having, e)
-		}
+	if err := r.values(sc, p.where, p.having); err != nil {
+		return nil, nil, err
 	}
-	if err := r.all(slices.Concat(having, p.group), sc); err != nil {
+	if err := r.all(p.group, sc); err != nil {
 		return nil, nil, err
 	}
 	for _, w := range p.windows {
@@ -223,10 +224,8 @@ func (r *resolver) sources(all []*source, sc *scope) error {
 		if err := r.origin(s, sc); err != nil {
 			return err
 		}
-		if s.on != nil {
-			if err := r.expr(s.on, sc); err != nil {
-				return err
-			}
+		if err := r.values(sc, s.on); err != nil {
+			return err
 		}
 	}
 	return nil
@@ -254,7 +253,7 @@ func (r *resolver) origin(s *source, sc *scope) error {
 	if s.revision != nil {
 		arguments = []*expr{s.revision}
 	}
-	if err := r.all(arguments, sc); err != nil {
+	if err := r.values(sc, arguments...); err != nil {
 		return err
 	}
 	var err error
@@ -348,13 +347,13 @@ func (sc *scope) column(e *expr) {
 				continue
 			}
 			if i := slices.IndexFunc(s.columns, func(c Column) bool { return strings.EqualFold(c.Name, name) }); i >= 0 {
-				e.kind, e.source, e.as = s.columns[i].Kind, s, s.columns[i].Name
+				e.kind, e.odd, e.source, e.as = s.columns[i].Kind, s.columns[i].Odd, s, s.columns[i].Name
 				return
 			}
 		}
 		for _, i := range sc.items {
 			if len(parts) == 1 && i.alias != nil && strings.EqualFold(i.alias.name(), whole) {
-				e.kind = i.value.kind
+				e.kind, e.odd = i.value.kind, i.value.odd
 				return
 			}
 		}

@@ -5,16 +5,21 @@ type Kind uint8
 
 // The kinds.
 const (
-	Unknown Kind = iota // whatever SQLite makes of it
-	Null                // NULL and nothing else
-	Bool                // INTEGER, 0 or 1
-	Integer             // INTEGER
-	Number              // TEXT, the digits of a number of any length, with the collation exact
-	Any                 // TEXT with the collation exact: numbers as in Number, and whatever else there is
-	Text                // TEXT
-	Bytes               // BLOB
-	JSON                // TEXT that is JSON
-	Float               // REAL
+	Unknown    Kind = iota // whatever SQLite makes of it
+	Null                   // NULL and nothing else
+	Bool                   // INTEGER, 0 or 1
+	Integer                // INTEGER
+	Number                 // TEXT, the digits of a number of any length, with the collation exact
+	Any                    // TEXT with the collation exact: numbers as in Number, and whatever else there is
+	Text                   // TEXT
+	Bytes                  // BLOB
+	JSON                   // TEXT that is JSON
+	Float                  // REAL
+	Date                   // TEXT in the canonical form of its type, which sorts as the dates do
+	Time                   // likewise
+	Timestamp              // likewise
+	TimestampZ             // TEXT with the collation of dates
+	Dated                  // TEXT with the collation of dates: several kinds of them, or dates and other texts
 )
 
 // isExact says whether values of a kind need functions of ours to be added or compared.
@@ -27,6 +32,7 @@ func (k Kind) isNative() bool { return k == Integer || k == Bool }
 type Column struct {
 	Name string
 	Kind Kind
+	Odd  bool // some of its values may be exceptions
 }
 
 // query is a SELECT: one or more parts joined by UNION and the like.
@@ -92,8 +98,9 @@ type source struct {
 
 // term is an expression to sort by.
 type term struct {
-	value *expr
-	words string // ASC, DESC, NULLS FIRST, NULLS LAST
+	value     *expr
+	words     string // ASC, DESC, NULLS FIRST, NULLS LAST
+	collation string // that a resolver gives it, for exceptions
 }
 
 // window is what stands behind OVER or WINDOW ... AS.
@@ -125,6 +132,7 @@ const (
 	opQuery // in brackets
 	opList  // in brackets
 	opKey   // the encoded key of a row, which no statement can name
+	opKept  // what a column is set to, and the column: its exception stays if it was left out and so makes NULL
 )
 
 // expr is a node of an expression.
@@ -144,6 +152,8 @@ type expr struct {
 	source *source // of a column
 	as     string  // the name of that column, or of the function that does the operation
 	wrap   wrapping
+	odd    bool  // its value may be an exception
+	guard  guard // inside wrap
 }
 
 // wrapping is what is written around an expression.
@@ -154,6 +164,7 @@ const (
 	wrapExact            // a CAST and a collation, by which SQLite compares, sorts and groups by amount, in queries around it, too
 	wrapJSON             // json(), by which digits become a number in JSON
 	wrapInteger          // a function that takes integers only
+	wrapDates            // the collation of dates
 )
 
 // call is what a call of a function says beside its arguments.

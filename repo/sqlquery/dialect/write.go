@@ -243,6 +243,9 @@ func (w *writer) order(terms []*term) {
 	for i, t := range terms {
 		w.put([]string{"ORDER BY", ","}[min(i, 1)])
 		w.expr(t.value)
+		if t.collation != "" {
+			w.put("COLLATE", t.collation)
+		}
 		w.put(t.words)
 	}
 }
@@ -267,18 +270,22 @@ func (w *writer) expr(e *expr) {
 	switch e.wrap {
 	case wrapExact:
 		w.put("( CAST (")
-		w.bare(e)
+		w.guarded(e)
 		w.put("AS TEXT ) COLLATE exact )")
 	case wrapJSON:
 		w.put("json (")
-		w.bare(e)
+		w.guarded(e)
 		w.put(")")
 	case wrapInteger:
 		w.put("int_whole (")
-		w.bare(e)
+		w.guarded(e)
 		w.put(")")
+	case wrapDates:
+		w.put("( (")
+		w.guarded(e)
+		w.put(") COLLATE", DateCollation, ")")
 	default:
-		w.bare(e)
+		w.guarded(e)
 	}
 }
 
@@ -347,11 +354,13 @@ func (w *writer) operation(e *expr) {
 		w.copy(e.token, e.as+" (")
 		w.list(e.args)
 		w.put(")")
+	case e.does == opKept:
+		w.expr(e.args[0])
 	case e.does == opCast:
 		w.copy(e.token, "CAST (")
 		w.expr(e.args[0])
 		w.put("AS", quote(e.word), ")")
-		if e.args[0].kind.isExact() {
+		if k := e.args[0].kind; k.isExact() || k.isCollated() {
 			w.put("COLLATE BINARY")
 		}
 	case e.does == opPrefix:

@@ -1,0 +1,75 @@
+package sqlquery
+
+import (
+	"bytes"
+
+	"github.com/ncruces/go-sqlite3"
+
+	"aergo/contract/value"
+	"aergo/repo/state/key"
+)
+
+// maxDateBytes is room for the canonical form of any date.
+const maxDateBytes = 40
+
+// compareDates is the collation of dates. A date is its midnight, what has no zone is in UTC, and a text that is
+// no date, such as 2024-03, has its place among them as a text.
+func compareDates(a, b []byte) int {
+	const dayBytes = len("2024-03-01")
+	if len(a) == dayBytes && len(b) == dayBytes && a[4] == '-' && b[4] == '-' {
+		return bytes.Compare(a, b)
+	}
+	var bufA, bufB [maxDateBytes]byte
+	return bytes.Compare(sortable(bufA[:0], a), sortable(bufB[:0], b))
+}
+
+// sortable returns the shortest canonical form of a date in UTC, written into buf, and any other text as it is.
+func sortable(buf, text []byte) []byte {
+	at, t, ok := value.ParseDate(text)
+	switch {
+	case !ok || t == value.TypeDate:
+		return text
+	case t == value.TypeTime:
+		return value.AppendDate(buf, t, at)
+	}
+	return bytes.TrimSuffix(value.AppendDate(buf, value.TypeTimestamp, at.UTC()), []byte("T00:00:00"))
+}
+
+// dateComponent returns the key that a text is compared with in a column of dates, and false if there is none.
+// What the column's type has no place for is cut off, so that a range of keys may be too wide.
+func (c *column) dateComponent(text []byte) (key.Component, bool) {
+	at, t, ok := value.ParseDate(text)
+	if !ok {
+		return key.Text(string(text)), len(text) <= len("2024-03-01")
+	}
+	if at = at.UTC(); (t == value.TypeTime) != (c.typ == value.TypeTime) || at.Year() < 1 || at.Year() > 9999 {
+		return key.Component{}, false
+	}
+	return key.Text(string(value.AppendDate(nil, c.typ, at))), true
+}
+
+// isCanonical says whether a text is a date as the column writes them.
+func (c *column) isCanonical(text string) bool {
+	var buf [maxDateBytes]byte
+	canonical, ok := value.CanonicalDate(buf[:0], c.typ, []byte(text))
+	return ok && string(canonical) == text
+}
+
+// giveDate gives SQLite a value that fits a column of dates. All of a column of timestamps are written alike.
+func (c *column) giveDate(to sqlite3.Context, text []byte, scratch *[]byte) {
+	if c.typ == value.TypeTimestamp && len(text) == len("2024-03-01") {
+		*scratch, _ = value.CanonicalDate((*scratch)[:0], c.typ, text)
+		text = *scratch
+	}
+	to.ResultRawText(text)
+}
+
+// timestamp is CAST(x AS TIMESTAMP). It keeps a zone, and is NULL for what is no date.
+func timestamp(to sqlite3.Context, args ...sqlite3.Value) {
+	if args[0].Type() != sqlite3.TEXT {
+		return
+	}
+	if at, t, ok := value.ParseDate(args[0].RawText()); ok && t != value.TypeTime {
+		to.ResultRawText(value.AppendDate(nil, max(t, value.TypeTimestamp), at))
+	}
+}

@@ -1,0 +1,61 @@
+package dialect
+
+import (
+	"slices"
+	"strings"
+)
+
+// DateCollation compares texts in ISO 8601 by the moments that they mean.
+const DateCollation = "dates"
+
+// isDate says whether values of a kind are compared as dates.
+func (k Kind) isDate() bool { return k >= Date && k <= Dated }
+
+// isCollated says whether dates of a kind need their collation even to be sorted among themselves.
+func (k Kind) isCollated() bool { return k == TimestampZ || k == Dated }
+
+// alikeDates has values compared as dates if one of them is a date.
+func alikeDates(all ...*expr) {
+	if !slices.ContainsFunc(all, func(e *expr) bool { return e != nil && e.kind.isDate() }) {
+		return
+	}
+	for i, e := range all {
+		if e != nil && (i == 0 || e.kind.isDate()) { // IN goes by its left side alone
+			e.makeDated()
+		}
+	}
+}
+
+// makeDated gives an expression the collation of dates, unless it has another one.
+func (e *expr) makeDated() {
+	if e.wrap == wrapNone && e.does != opCollate {
+		e.wrap = wrapDates
+	}
+}
+
+// checkDates refuses to compare a date by size with a text such as '01.03.2024', since every answer would be
+// wrong. The beginning of a date, '2024-03', sorts before all dates that begin so.
+func (r *resolver) checkDates(e *expr) error {
+	if e.does != opBetween && (e.does != opInfix || levelOf(e.word) != levelCompare) {
+		return nil
+	}
+	at := slices.IndexFunc(e.args, func(a *expr) bool { return a.kind.isDate() && a.kind != Dated })
+	if at < 0 {
+		return nil
+	}
+	digits, next, example := 4, "-", "'2026-01-31' or '2026-01-31 14:30'"
+	if e.args[at].kind == Time {
+		digits, next, example = 2, ":", "'09:30'"
+	}
+	for _, a := range e.args {
+		if a.does != opLiteral || a.token.kind != tokenText {
+			continue
+		}
+		text := a.token.name()
+		rest := strings.TrimLeft(text, "0123456789")
+		if text != "" && (len(text)-len(rest) != digits || rest != "" && !strings.HasPrefix(rest, next)) {
+			return r.at(a.token, "write it in ISO 8601: "+example, "%.40s is no date or time", a.token.text)
+		}
+	}
+	return nil
+}
