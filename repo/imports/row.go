@@ -7,6 +7,7 @@ import (
 
 	"aergo/contract/table"
 	"aergo/contract/table/format"
+	"aergo/contract/table/manner"
 	"aergo/contract/table/spelling"
 	"aergo/contract/value"
 	"aergo/repo/edit"
@@ -24,12 +25,12 @@ type rowDiffer struct {
 	args     []table.Arg             // memory
 	whole    func(enc []byte) []byte // returns all that a long value holds, or the value itself if that cannot be read
 	defaults []value.Field           // of new rows, in columns that the file does not have
-	restyled map[string]*restyled    // by column
+	restyled manner.Tally
 }
 
 // newRowDiffer returns a differ for a file whose columns are in the schema.
 func newRowDiffer(req *Request, schema *table.Schema, columns []format.Column) *rowDiffer {
-	d := &rowDiffer{table: req.Table, isCSV: req.Format != "json", columns: map[string]table.Column{}, byField: map[string]bool{}, names: map[string]string{}, asStored: true, restyled: map[string]*restyled{}}
+	d := &rowDiffer{table: req.Table, isCSV: req.Format != "json", columns: map[string]table.Column{}, byField: map[string]bool{}, names: map[string]string{}, asStored: true, restyled: manner.Tally{}}
 	for _, c := range columns {
 		column, ok := schema.Column(c.Name)
 		if !ok || c.Key {
@@ -85,7 +86,7 @@ func (d *rowDiffer) diff(tuple, old, data []byte) (table.Op, bool) {
 			continue
 		}
 		if ok {
-			d.note(string(name), was.Enc, enc)
+			d.restyled.See(column.Name, string(value.AppendPlain(nil, was.Enc)), string(value.AppendPlain(nil, enc)))
 		}
 		fitted, _ := spelling.Fit(enc, column.Type, int(column.Digits))
 		op.Fields = append(op.Fields, table.Arg{Name: field, Value: fitted, Seen: seenOf(was.Enc)})

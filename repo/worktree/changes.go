@@ -137,19 +137,25 @@ func (all changes) count() (added, changed, removed uint64) {
 }
 
 // counters are the columns in which the edits of two people add up.
-type counters map[string]bool
+type counters struct {
+	columns map[string]bool
+	own     bool // the table's changes are the user's own: one that is like an edit in the file is that edit
+}
 
 func countersOf(schema *table.Schema) counters {
-	all := counters{}
+	all := counters{columns: map[string]bool{}}
 	for i := range schema.Columns {
-		all[schema.Columns[i].Name] = schema.Columns[i].Counter
+		all.columns[schema.Columns[i].Name] = schema.Columns[i].Counter
 	}
 	return all
 }
 
 // sum returns a counter after two edits of one number, and nil if the cell is none or holds anything else.
 func (all counters) sum(mine, theirs *format.FieldChange) []byte {
-	if !all[mine.Name] || !value.IsNumber(mine.Before) || !value.IsNumber(mine.After) || !value.IsNumber(theirs.After) {
+	if !all.columns[mine.Name] || all.own && sameCell(mine.After, theirs.After) {
+		return nil
+	}
+	if !value.IsNumber(mine.Before) || !value.IsNumber(mine.After) || !value.IsNumber(theirs.After) {
 		return nil
 	}
 	sum, err := value.AppendNegated(nil, mine.Before)

@@ -104,9 +104,9 @@ func (t *Tree) changedSince(ctx context.Context, w *written) (all changes, ok bo
 			return nil
 		}
 		tuple, err := key.Encode(d.Key...)
-		c := format.Change{Tuple: tuple, Removed: d.Kind == repo.Removed}
+		c := format.Change{Tuple: tuple, Added: d.Kind == repo.Added, Removed: d.Kind == repo.Removed}
 		for _, f := range d.Fields {
-			c.Fields = append(c.Fields, format.FieldChange{Name: f.Name, After: shownValue(f.New)})
+			c.Fields = append(c.Fields, format.FieldChange{Name: f.Name, Before: shownValue(f.Old), After: shownValue(f.New)})
 		}
 		all = append(all, c)
 		return err

@@ -46,7 +46,7 @@ func (t *Tree) descend(w *written, e *edits) error {
 		if score := weigh(shown, byKey, add); score > best {
 			// One value that goes back, with no other edit, is what somebody meant: nobody saves for nothing.
 			// Who has just saved a counter, though, saves the same number again.
-			if f := onlyCell(saved); f != nil && len(shown.then(saved)) == 0 && !(add[f.Name] && w.Open && i == len(w.Since)-1) {
+			if f := onlyCell(saved); f != nil && len(shown.then(saved)) == 0 && !(add.columns[f.Name] && w.Open && i == len(w.Since)-1) {
 				e.returned = cellOf(saved[0].Tuple, f.Name, f.After, f.Before)
 				continue
 			}
@@ -85,7 +85,7 @@ func weigh(written changes, saved map[string]*format.Change, add counters) (scor
 			for _, f := range c.Fields {
 				switch own := fieldIn(now, f.Name); {
 				case now != nil && now.Removed: // which says nothing of its cells
-				case own == nil && add[f.Name]:
+				case own == nil && add.columns[f.Name]:
 					score -= countWeight
 				case own == nil:
 					score -= seenWeight

@@ -177,7 +177,7 @@ func (t *Tree) catchUp(ctx context.Context, out *Written, w *written, block stri
 	if err != nil {
 		return err
 	}
-	m := merge(e.changes, theirs, countersOf(e.schema))
+	m := merge(e.changes, theirs, counters{countersOf(e.schema).columns, t.Own})
 	wrote, reading := e.unseen.then(m.forFile), base.reading
 	var file []byte
 	if e.file.rows == nil {

@@ -128,3 +128,19 @@ func (a Commands) TakeToDrop(ctx context.Context, r repo.Door, tableName string)
 	}
 	return found, err
 }
+
+// LeaveOut drops what is pending on one row. What was edited of it in a working file stays there.
+func (a Commands) LeaveOut(ctx context.Context, r repo.Door, req repo.RestoreRequest) (done repo.Restored, err error) {
+	drop := func() (err error) {
+		done, err = r.Restore(ctx, req)
+		return err
+	}
+	err = a.withFiles(r, func(t *worktree.Tree) error {
+		row, err := r.ParseKey(ctx, req.Table, req.Key)
+		if err != nil || !t.Known() {
+			return drop() // which says what is wrong with the key
+		}
+		return t.LeaveOut(ctx, req.Table, row, drop)
+	})
+	return done, err
+}
