@@ -135,6 +135,9 @@ func Push(ctx context.Context, r *plumbing.Repository, req PushRequest) (Pushed,
 	if errors.Is(err, branch.ErrUpgrade) || branch.FaultOf(err) == branch.FaultLater && r.Config().Edition > directory.AutomaticEdition {
 		err = notUpgraded{err}
 	}
+	if errors.Is(err, edit.ErrConflict) && len(out.Cells) == 0 && r.Config().Edition >= branch.LawEdition {
+		describeRefusal(ctx, r, other.Objects(), b.Head, answer.Branch, &out.Merged)
+	}
 	if err != nil {
 		return out, fmt.Errorf("remote: %w", err)
 	}
@@ -148,6 +151,32 @@ func Push(ctx context.Context, r *plumbing.Repository, req PushRequest) (Pushed,
 		explain.ReportPush(ctx, r, b.Head, out.LocalMoved, &out.Merged)
 	}
 	return out, nil
+}
+
+// describeRefusal adds to the answer of a strict push the cells that would be open, which the protocol does not
+// carry: it tries the remote's merge here, and keeps nothing. If that fails the answer stays as it is.
+func describeRefusal(ctx context.Context, r *plumbing.Repository, from exchange.Source, pushed object.Hash, theirs ref.Branch, m *exchange.Merged) {
+	if theirs.Head.IsZero() || GatherOfEdition(ctx, r, from, theirs.Head) != nil {
+		return
+	}
+	_ = UpdateReceived(ctx, r, "push", func(c *plumbing.Change) error {
+		l, w, err := c.Begin(ctx)
+		if err != nil {
+			return err
+		}
+		rc := NewReceiver(r, l, w, from)
+		if err := Admit(ctx, r, c, rc, theirs.Head); err != nil {
+			return err
+		}
+		c.Ledger = rc.Ledger
+		source, err := rc.Ledger.Block(ctx, pushed)
+		if err != nil {
+			return err
+		}
+		tried, _ := edit.MergeBlock(ctx, r, c, theirs, source, edit.MergeRequest{Strict: true, DryRun: true}, true)
+		m.Cells, m.CellCount = tried.Cells, tried.CellCount
+		return edit.ErrConflict
+	})
 }
 
 // takeAnswer receives the head that the remote has made of a push.

@@ -259,7 +259,7 @@ func (a Commands) push(ctx context.Context, args []string, req repo.PushRequest)
 }
 
 func (a Commands) printPushed(p repo.Pushed, where string, refused bool) error {
-	about := account{what: where, verb: pushing(), refused: refused, followed: p.LocalMoved || p.Block == p.Source}
+	about := account{what: where, verb: pushing(), refused: refused, followed: !refused && (p.LocalMoved || p.Block == p.Source)}
 	switch {
 	case p.Left != "":
 		return a.UI.Printf("Left it in %s for the owner, who merges it there: aergo merge %s\n", where, p.Left)
