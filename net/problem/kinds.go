@@ -142,6 +142,8 @@ func usageKinds() []Kind {
 		{ID: "sqlite.locked", Sentinel: sqlite.ErrLocked, Exit: ExitBusy, Code: "busy", Hint: "run it again when that program has ended its transaction, or has closed the file; fuser FILE shows which it is"},
 		{ID: "format.sheet", Sentinel: format.ErrSheet, Exit: ExitUsage, Code: "syntax", Hint: "--sheet NAME says which table of the file is meant"},
 		{ID: "format.decimal", Sentinel: format.ErrDecimal, Exit: ExitUsage, Code: "syntax", Hint: "--decimal . or --decimal , says which it is; --type COLUMN=text keeps such cells as they are"},
+		{ID: "format.marks", Sentinel: format.ErrMarks, Exit: ExitUsage, Code: "syntax", Hint: "write them alike; or --decimal , reads both as numbers, and --decimal . keeps a cell with a comma as it is"},
+		{ID: "format.dates", Sentinel: format.ErrDateOrder, Exit: ExitUsage, Code: "syntax", Hint: "--dates dmy or --dates mdy says which comes first"},
 		{ID: "format.syntax", Sentinel: format.ErrSyntax, Exit: ExitUsage, Code: "syntax", Hint: input},
 		{ID: "value.limit", Sentinel: value.ErrLimit, Exit: ExitUsage, Code: "too-large", Hint: input},
 		{ID: "value.range", Sentinel: value.ErrRange, Exit: ExitUsage, Code: "too-large", Hint: input},

@@ -63,7 +63,7 @@ func newComparison(a, b *Table) *comparison {
 		}
 	}
 	c.alike = !a.bodied && !b.bodied && len(c.common) == len(names) && len(names) == len(inB) && a.keys == b.keys &&
-		slices.Equal(a.types, b.types) && slices.Equal(a.notations, b.notations)
+		slices.Equal(a.types, b.types) && slices.Equal(a.readings, b.readings)
 	return c
 }
 

@@ -12,9 +12,9 @@ import (
 )
 
 // isNothing says whether a cell stands for null though there is no word for it: an empty one in a column
-// of numbers, bools, lists or files.
+// of numbers, bools, dates, lists or files.
 func isNothing(t value.Type, c []byte) bool {
-	return len(c) == 0 && (t == value.TypeInteger || t == value.TypeDecimal || t == value.TypeBool || t == value.TypeList || t == value.TypeFile)
+	return len(c) == 0 && (t.HasExceptions() || t == value.TypeList || t == value.TypeFile)
 }
 
 // parseCell is value.ParsePlain for which 7.00 is an integer.
@@ -63,7 +63,7 @@ func parseComponent(t value.Type, c []byte) (key.Component, bool) {
 	if err != nil {
 		return key.Component{}, false
 	}
-	if want, _ := table.ComponentType(t); want == key.TypeText {
+	if want, _ := table.ComponentType(t); want == key.TypeText && !t.IsDate() {
 		return key.Text(string(c)), true
 	}
 	return componentOf(enc)
@@ -154,6 +154,12 @@ func wanted(t value.Type) string {
 		return "a file"
 	case value.TypeText:
 		return "a text"
+	case value.TypeDate, value.TypeTime:
+		return "a " + t.String()
+	case value.TypeTimestamp:
+		return "a timestamp without a zone"
+	case value.TypeTimestampZ:
+		return "a timestamp with a zone"
 	}
 	return "a value"
 }

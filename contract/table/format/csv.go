@@ -11,7 +11,6 @@ import (
 
 	"aergo/contract/table"
 	"aergo/contract/table/format/arena"
-	"aergo/contract/table/format/notation"
 	"aergo/contract/value"
 	"aergo/repo/object"
 )
@@ -26,7 +25,7 @@ func ReadCSV(r io.Reader, opt Options) (*Table, error) {
 		return nil, err
 	}
 	s := &csvScanner{in: newInput(r, cmp.Or(opt.RecordBytes, MaxRecordBytes)+2), longest: cmp.Or(opt.CellBytes, MaxCellBytes), comma: ',', lineEnd: '\n', next: 1}
-	c := &csvReader{scanner: s, trim: opt.Trim, decimal: opt.Decimal}
+	c := &csvReader{scanner: s, opt: opt, trim: opt.Trim}
 	if opt.Null != nil {
 		c.hasNull, c.null = true, []byte(*opt.Null)
 		if err := checkNull(*opt.Null); err != nil {
@@ -65,12 +64,11 @@ func checkNull(word string) error {
 // csvReader puts records into a table.
 type csvReader struct {
 	scanner *csvScanner
+	opt     Options
 	dialect Dialect
-	blanks  bool   // cells without content are no values of a sheet
-	texts   []bool // columns with cells that a sheet says are texts, though they look like numbers
+	blanks  bool // cells without content are no values of a sheet
 	notes   []string
 	trim    bool
-	decimal byte
 	hasNull bool
 	null    []byte
 
@@ -78,11 +76,7 @@ type csvReader struct {
 	order    []int // for each cell in a row of the table, its place in a record
 	width    int   // of a record
 	nameless []int // places of columns without a name, whose cells must be empty
-	stated   []bool
-	odd      []int // for each column, the first line with a cell of another form than its stated type has
-	found    map[string]value.Type
-	digits   map[string]int
-	guesses  []table.ColumnGuess
+	seen     []csvColumn
 	checked  []byte
 }
 
@@ -104,7 +98,9 @@ func (c *csvReader) header(opt Options) error {
 func (c *csvReader) takeHeader(opt Options) error {
 	names := opt.Header
 	if names == nil {
-		names = opt.known(c.names(opt.Types))
+		if names = opt.known(c.names(opt.Types)); c.dialect.ShortHeader {
+			names = append([]string{""}, names...)
+		}
 		if above := c.scanner.line - 1; above > 0 && strings.TrimSpace(c.dialect.Preamble) != "" {
 			c.note("the columns' names stand on line %d; what is above them is left out", above+1)
 		}
@@ -123,6 +119,9 @@ func (c *csvReader) takeHeader(opt Options) error {
 		return &Error{Line: c.scanner.line, Err: because(ErrLimit, "%d columns are above the limit of %d", len(names), table.MaxFields)}
 	}
 	c.scanner.names, c.width = names, len(names)
+	if opt.Header == nil && opt.keyIsIndex(names) {
+		return c.nameIndex()
+	}
 	return c.layOut(names, opt)
 }
 
@@ -183,13 +182,10 @@ func (c *csvReader) layOut(names []string, opt Options) error {
 		}
 	}
 	slices.SortFunc(t.columns[t.keys:], func(a, b Column) int { return strings.Compare(a.Name, b.Name) })
-	c.t, c.found, c.digits = t, opt.Found, opt.Digits
-	c.guesses, c.odd = make([]table.ColumnGuess, len(t.columns)), make([]int, len(t.columns))
+	c.t, c.order, c.seen = t, nil, make([]csvColumn, len(t.columns))
 	for i := range t.columns {
 		col := &t.columns[i]
-		stated, ok := opt.Types[col.Name]
-		col.Type = stated
-		c.stated = append(c.stated, ok)
+		col.Type, c.seen[i].stated = opt.Types[col.Name]
 		c.order = append(c.order, col.Position)
 		if !col.Key {
 			name := object.AppendText(nil, col.Name)
@@ -210,7 +206,7 @@ func (c *csvReader) content(cell cell) []byte {
 // row keeps the scanner's current record.
 func (c *csvReader) row() error {
 	s := c.scanner
-	if len(s.cells) != c.width || c.nameless != nil {
+	if len(s.cells) != c.width || len(c.nameless) > 0 {
 		if isRow, err := c.fit(); !isRow || err != nil {
 			return err
 		}
@@ -233,8 +229,14 @@ func (c *csvReader) row() error {
 		cell := s.cells[at]
 		data := c.content(cell)
 		null := c.hasNull && !cell.quoted && bytes.Equal(data, c.null)
-		if s.isSheet {
-			null = null || c.sheetCell(i, cell)
+		if s.isSheet || cell.isText {
+			null = null || c.told(i, cell)
+		}
+		if (cell.isError || len(data) > 0 && data[0] == '#') && !null && c.isError(cell) {
+			if null = true; i < c.t.keys {
+				return s.fault(at, because(ErrType, "key is %s, an error of a spreadsheet", data))
+			}
+			c.seen[i].errors.Add(s.line, data)
 		}
 		if !null || i < c.t.keys {
 			if err := c.observe(i, data, null); err != nil {
@@ -245,17 +247,6 @@ func (c *csvReader) row() error {
 	}
 	c.t.rows.Commit(dst)
 	return nil
-}
-
-// sheetCell learns of what a sheet says of a cell of column i, and returns whether it is null.
-func (c *csvReader) sheetCell(i int, cell cell) bool {
-	if cell.isText && !c.stated[i] && (value.IsDecimal(cell.data) || value.IsBool(cell.data)) {
-		if c.texts == nil {
-			c.texts = make([]bool, len(c.order))
-		}
-		c.texts[i] = true
-	}
-	return cell.isEmpty && c.blanks
 }
 
 // fit holds the record against the header where they may differ: it leaves out empty cells that
@@ -271,6 +262,11 @@ func (c *csvReader) fit() (isRow bool, err error) {
 	}
 	if len(s.cells) != c.width {
 		return false, &Error{Line: s.line, Err: because(ErrLayout, "cells in the row: %d, in the header: %d", len(s.cells), c.width)}
+	}
+	if len(c.nameless) > 0 && c.nameless[0] == 0 && c.t.Len() == 0 && !blank(s.cells[0]) {
+		if err := c.nameIndex(); err != nil {
+			return false, err
+		}
 	}
 	for _, i := range c.nameless {
 		if !blank(s.cells[i]) {
@@ -293,72 +289,4 @@ func (c *csvReader) keyed(sizeBytes int) (isRow bool, err error) {
 		return false, nil
 	}
 	return false, s.fault(c.order[0], because(ErrLayout, "key is empty"))
-}
-
-// observe checks a cell of a stated type, or learns from one whose type is to be inferred.
-func (c *csvReader) observe(i int, data []byte, null bool) error {
-	if null {
-		return because(ErrType, "null has no place in a key")
-	}
-	if !c.stated[i] {
-		if len(data) == 0 && c.t.columns[i].Key {
-			data = []byte("''") // nothing is no number in a key, though it says nothing of other columns
-		}
-		c.guesses[i].Observe(data)
-		return nil
-	}
-	t := c.t.columns[i].Type
-	if t == value.TypeText {
-		return nil
-	}
-	if c.t.columns[i].Key {
-		if _, ok := parseComponent(t, data); ok {
-			return nil
-		}
-	}
-	var err error
-	if c.checked, err = parseCell(c.checked[:0], t, data); err == nil || isNothing(t, data) && !c.t.columns[i].Key {
-		return nil
-	}
-	if notation.Fits(t, data) {
-		if c.odd[i] == 0 {
-			c.odd[i] = c.scanner.line
-		}
-		return nil
-	}
-	return misfit(t, data)
-}
-
-// finish settles the types and checks what could not be checked before.
-func (c *csvReader) finish() (*Table, error) {
-	t := c.t
-	for i := range t.columns {
-		col := &t.columns[i]
-		if !c.stated[i] {
-			col.Type = c.guesses[i].Type()
-			if before, ok := c.found[col.Name]; ok {
-				col.Type = c.guesses[i].TypeFrom(before)
-			}
-			if c.texts != nil && c.texts[i] {
-				col.Type = value.TypeText
-			}
-			if col.Key && col.Type != value.TypeInteger {
-				col.Type = value.TypeText
-			}
-		}
-		if col.Type == value.TypeDecimal {
-			col.Digits = c.guesses[i].Digits()
-		}
-		t.types = append(t.types, col.Type)
-	}
-	if err := c.findNotations(); err != nil {
-		return nil, err
-	}
-	for i, col := range t.columns {
-		if n := c.digits[col.Name]; n > 0 && col.Type == value.TypeText {
-			t.setNotation(i, notation.Zeros(min(n, notation.MaxZeros)))
-		}
-	}
-	t.notes, t.dialect = c.notes, c.describe()
-	return t, nil
 }

@@ -8,14 +8,13 @@ import (
 
 	"golang.org/x/text/encoding"
 
-	"aergo/contract/table/format/arena"
 	"aergo/contract/table/format/notation"
 	"aergo/contract/value"
 	"aergo/repo/state/key"
 )
 
 // EditCSV returns a file with some rows changed. All else stays as it is, byte by byte, and what is new is written in the
-// file's own way: its separator, line ends, encoding, quotes and decimal mark. t is what ReadCSV has made of file, sorted. A
+// file's own way: its separator, line ends, encoding, quotes, numbers and dates. t is what ReadCSV has made of file, sorted. A
 // new row stands where its key belongs if the rows of the file are in the order of their keys, and else behind the last one.
 // It fails with ErrEncoding if the encoding of the file does not have a character.
 func EditCSV(file []byte, t *Table, changes []Change) ([]byte, error) {
@@ -156,7 +155,9 @@ func (e *csvEditor) measure() {
 		at += next + 1
 	}
 	e.first = e.record(header)
-	e.width = len(e.cells(e.first))
+	if e.width = len(e.cells(e.first)); e.t.dialect.ShortHeader {
+		e.width++
+	}
 	e.ending = string(e.text[e.content(e.first).to:e.first.to])
 	if e.ending == "" {
 		e.ending = string(e.lineEnd)
@@ -168,18 +169,25 @@ func (e *csvEditor) measure() {
 
 // record returns the record that begins at an offset, with its line end.
 func (e *csvEditor) record(from int) span {
-	open := false
-	for to := from; to < len(e.text); to++ {
-		switch e.text[to] {
-		case '"':
-			open = !open
-		case e.lineEnd:
-			if !open {
-				return span{from, to + 1}
-			}
+	for length := 0; ; {
+		to := e.cellEnd(from + length)
+		if length = to + 1 - from; to == len(e.text) || e.text[to] == e.lineEnd {
+			return span{from, min(to+1, len(e.text))}
 		}
 	}
-	return span{from, len(e.text)}
+}
+
+// cellEnd returns where the separator or line end is behind the cell that begins at an offset; else the text's end.
+func (e *csvEditor) cellEnd(at int) int {
+	s := csvScanner{comma: e.comma}
+	if from := at + s.spaces(e.text[at:]); from < len(e.text) && e.text[from] == '"' {
+		_, length := s.quotedCell(e.text[from:])
+		at = from + length
+	}
+	for at < len(e.text) && e.text[at] != e.comma && e.text[at] != e.lineEnd {
+		at++
+	}
+	return at
 }
 
 // content returns a record without its line end.
@@ -192,17 +200,10 @@ func (e *csvEditor) content(r span) span {
 func (e *csvEditor) cells(record span) []span {
 	record = e.content(record)
 	var cells []span
-	open, from := false, record.from
-	for at := record.from; at < record.to; at++ {
-		switch c := e.text[at]; {
-		case c == '"':
-			open = !open
-		case c == e.comma && !open:
-			cells = append(cells, span{from, at})
-			from = at + 1
-		}
+	for from := record.from; from <= record.to; from = cells[len(cells)-1].to + 1 {
+		cells = append(cells, span{from, min(e.cellEnd(from), record.to)})
 	}
-	return append(cells, span{from, record.to})
+	return cells
 }
 
 func (e *csvEditor) change(c *Change) error {
@@ -223,6 +224,9 @@ func (e *csvEditor) change(c *Change) error {
 		}
 		at := cells[e.t.columns[i].Position]
 		with := e.cell(i, f.After, bytes.HasPrefix(bytes.TrimLeft(at.of(e.text), " "), quoteMark))
+		if isTextFormula(at.of(e.text)) && len(with) > 0 && with[0] != '"' && value.KindOf(f.After) == value.KindText {
+			with = append([]byte("="), appendQuoted(nil, with)...)
+		}
 		if cell := at.of(e.text); e.t.dialect.SpaceAfter {
 			at.from += len(cell) - len(bytes.TrimLeft(cell, " "))
 		} else if bytes.HasPrefix(cell, []byte(" ")) && len(with) > 0 && with[0] == '"' {
@@ -237,17 +241,24 @@ func (e *csvEditor) change(c *Change) error {
 func (e *csvEditor) reshape(record span, s Shape) {
 	cells := e.cells(record)
 	var kept [][]byte
+	quoted := e.t.dialect.ShortHeader && e.t.dialect.Quotes != QuoteNeeded // which tell such a header
+	short := 0                                                             // cells that the record lacks in front
+	if d := e.t.dialect; d.ShortHeader && record == e.first {
+		if short = 1; s.Names[d.Nameless] != "" {
+			kept = append(kept, e.quoted([]byte(s.Names[d.Nameless]), false))
+		}
+	}
 	for i, at := range cells {
-		c := slices.IndexFunc(e.t.columns, func(c Column) bool { return c.Position == i })
+		c := slices.IndexFunc(e.t.columns, func(c Column) bool { return c.Position == i+short })
 		switch {
 		case c >= 0 && s.Names[e.t.columns[c].Name] != "":
-			kept = append(kept, e.quoted([]byte(s.Names[e.t.columns[c].Name]), false))
+			kept = append(kept, e.quoted([]byte(s.Names[e.t.columns[c].Name]), quoted))
 		case c < 0 || !slices.Contains(s.Drop, e.t.columns[c].Name):
 			kept = append(kept, at.of(e.text))
 		}
 	}
 	for _, text := range s.Add {
-		cell := e.quoted([]byte(text), false)
+		cell := e.quoted([]byte(text), quoted && text != "")
 		if e.t.dialect.SpaceAfter {
 			cell = append([]byte(" "), cell...)
 		}
@@ -267,12 +278,14 @@ func (e *csvEditor) add(next int, c *Change) error {
 		if k.Position < 0 {
 			continue
 		}
+		isName := k.Position == 0 && e.t.dialect.ShortHeader && e.t.dialect.Quotes != QuoteNeeded
 		if k.Key {
-			cells[k.Position] = e.quoted([]byte(comps[i].String()), comps[i].String() == "" && i == 0)
+			written := e.t.dialect.Notations[k.Name]
+			cells[k.Position] = e.quoted(appendWrittenKey(nil, &written, comps[i]), comps[i].String() == "" && i == 0 || isName)
 			continue
 		}
 		if f := slices.IndexFunc(c.Fields, func(f FieldChange) bool { return f.Name == k.Name }); f >= 0 {
-			cells[k.Position] = e.cell(i, c.Fields[f].After, false)
+			cells[k.Position] = e.cell(i, c.Fields[f].After, isName)
 		}
 	}
 	separator := string(e.comma)
@@ -293,31 +306,9 @@ func (e *csvEditor) add(next int, c *Change) error {
 
 // cell writes a value of column i in the column's way.
 func (e *csvEditor) cell(i int, enc []byte, quoted bool) []byte {
-	text := value.AppendPlain(nil, enc)
-	if e.t.notations != nil && len(text) > 0 {
-		switch e.t.notations[i] {
-		case notation.Comma:
-			text = bytes.Replace(text, []byte("."), []byte(","), 1)
-		case notation.Words:
-			text = e.word(i, text)
-		}
-	}
-	return e.quoted(text, quoted)
-}
-
-// word returns how column i says a boolean, its plain form if no row shows it.
-func (e *csvEditor) word(i int, plain []byte) []byte {
-	for _, ref := range e.t.rows.Starts {
-		_, rest := arena.TakeLine(e.t.rows.At(ref))
-		var c []byte
-		for range i + 1 {
-			c, _, rest = arena.TakeCell(rest)
-		}
-		if yes, ok := notation.Truth(c); ok && yes == (plain[0] == 't') {
-			return bytes.TrimSpace(c)
-		}
-	}
-	return plain
+	written := e.t.dialect.Notations[e.t.columns[i].Name]
+	text := appendWritten(nil, &written, enc)
+	return e.quoted(text, quoted || notation.IsFailure(text))
 }
 
 // quoted puts a text in quotes if it has to be, or shall.

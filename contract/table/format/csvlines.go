@@ -73,9 +73,16 @@ func (c *csvLines) header() []byte {
 		text = append(append(append(text, "sep="...), c.comma), c.lineEnd...)
 	}
 	text = append(text, c.dialect.Preamble...)
-	for place, i := range c.order {
+	order := c.order
+	nameless := len(order) > 1 && order[0] >= 0 && c.columns[order[0]].Name == c.dialect.Nameless
+	if nameless && c.dialect.ShortHeader && (c.comma != ',' || c.dialect.Quotes != QuoteNeeded) {
+		order, nameless = order[1:], false
+	}
+	for place, i := range order {
 		switch {
-		case i < 0:
+		case place == 0 && nameless && c.dialect.Quotes != QuoteNeeded:
+			text = appendQuoted(text, nil)
+		case i < 0, place == 0 && nameless:
 			text = c.appendCell(text, place, outCell{}, nil)
 		case needsQuotes(c.columns[i].Name):
 			text = appendQuoted(c.separate(text, place), []byte(c.columns[i].Name))
@@ -105,6 +112,9 @@ func (c *csvLines) arrange() {
 	c.notations = make([]*notation.Written, len(c.columns))
 	for i, col := range c.columns {
 		if n, ok := c.dialect.Notations[col.Name]; ok {
+			if !col.Type.IsDate() { // it has become text, and is read letter by letter
+				n.Date = ""
+			}
 			c.notations[i] = &n
 		}
 	}
@@ -181,11 +191,7 @@ func (c *csvLines) read(tuple, row []byte) error {
 		c.cells[i] = outCell{}
 		if c.columns[i].Key && len(comps) > 0 {
 			from := len(c.text)
-			if text := comps[0].String(); c.notations[i] != nil && comps[0].Type() == key.TypeInt {
-				c.text = c.notations[i].Append(c.text, []byte(text))
-			} else {
-				c.text = append(c.text, text...)
-			}
+			c.text = appendWrittenKey(c.text, c.notations[i], comps[0])
 			c.cells[i] = outCell{cellText, comps[0].Type() == key.TypeText, span{from, len(c.text)}}
 			c.keyless = c.keyless && from == len(c.text)
 			comps = comps[1:]
@@ -207,8 +213,8 @@ func (c *csvLines) read(tuple, row []byte) error {
 			from, kind := len(c.text), value.KindOf(enc)
 			n, small := value.AsUint(enc)
 			switch written := c.notations[c.byName[at]]; {
-			case written != nil && (kind == value.KindInteger || kind == value.KindDecimal || kind == value.KindBool):
-				c.text = written.Append(c.text, value.AppendPlain(nil, enc))
+			case written != nil:
+				c.text = appendWritten(c.text, written, enc)
 			case small:
 				c.text = strconv.AppendUint(c.text, n, 10)
 			default:
@@ -251,9 +257,9 @@ func (c *csvLines) appendCell(dst []byte, place int, cell outCell, text []byte) 
 		return dst
 	case c.null != nil && string(text) == *c.null,
 		len(text) == 0 && (alone || c.keyless && c.order[place] >= 0 && c.columns[c.order[place]].Key), // a row without a key is none
-		bytes.ContainsAny(text, c.special),
+		bytes.ContainsAny(text, c.special), notation.IsFailure(text),
 		place == 0 && bytes.HasPrefix(text, byteOrderMark),
-		c.dialect.Quotes == QuoteAll, c.dialect.Quotes == QuoteTexts && cell.isText,
+		c.dialect.Quotes == QuoteAll, c.dialect.Quotes == QuoteTexts && (cell.isText || place == 0 && c.dialect.Nameless != ""),
 		c.dialect.SpaceAfter && len(bytes.Trim(text, " \t")) < len(text):
 		return appendQuoted(dst, text)
 	}

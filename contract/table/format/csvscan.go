@@ -20,8 +20,9 @@ const (
 type cell struct {
 	data    []byte
 	quoted  bool
-	isText  bool // in a sheet, even if it looks like a number
+	isText  bool // by the word of the file, even if it looks like a number
 	isEmpty bool // there is none in the sheet
+	isError bool // the sheet says so
 }
 
 // csvScanner splits CSV into records. It is our own rather than encoding/csv because it tells quoted cells from bare ones,
@@ -75,9 +76,7 @@ func (s *csvScanner) scan() (bool, error) {
 	}
 }
 
-// record returns the bytes up to a line end outside quotes, and whether there are quotes in them; nil at the end. As quotes
-// stand in pairs, a line end is outside them if their number so far is even; where they do not, the record goes on too far,
-// and splitting it fails at the first that is wrong.
+// record returns the bytes up to a line end outside quotes, and whether there are quotes in them; nil at the end.
 func (s *csvScanner) record() (raw []byte, quotes bool, err error) {
 	s.line = s.next
 	open, lineStart, scanned := false, 0, 0
@@ -89,9 +88,8 @@ func (s *csvScanner) record() (raw []byte, quotes bool, err error) {
 				break
 			}
 			end := scanned + i
-			if n := bytes.Count(w[lineStart:end], quoteMark); n > 0 {
-				quotes = true
-				open = open != (n&1 == 1)
+			if first := bytes.IndexByte(w[lineStart:end], '"'); first >= 0 {
+				quotes, open = true, s.endsInQuotes(w[lineStart:end], first, open)
 			}
 			s.next++
 			lineStart, scanned = end+1, end+1
@@ -114,6 +112,27 @@ func (s *csvScanner) record() (raw []byte, quotes bool, err error) {
 			return nil, false, err
 		}
 	}
+}
+
+// endsInQuotes says whether a line ends within a quoted cell. first is its first quote, and open says whether it
+// begins within one. A quote opens a cell only at its beginning: elsewhere it is a character, as in Rack 19" wide.
+func (s *csvScanner) endsInQuotes(line []byte, first int, open bool) bool {
+	for i := first; i < len(line); i++ {
+		switch {
+		case line[i] != '"':
+		case open && i+1 < len(line) && line[i+1] == '"':
+			i++
+		case open:
+			open = false
+		default:
+			before := i - 1
+			for before >= 0 && line[before] != s.comma && (line[before] == ' ' || line[before] == '\t') {
+				before--
+			}
+			open = before < 0 || line[before] == s.comma
+		}
+	}
+	return open
 }
 
 var quoteMark = []byte{'"'}
@@ -150,20 +169,18 @@ func (s *csvScanner) splitQuoted(raw []byte) error {
 			}
 			c = cell{data: data, quoted: true}
 			end = from + length
-			end += s.spaces(raw[end:])
+			if end += s.spaces(raw[end:]); end < len(raw) && raw[end] != s.comma {
+				return s.unclosed(raw[:from], raw[from:end])
+			}
 		} else {
 			if i := bytes.IndexByte(raw[pos:], s.comma); i >= 0 {
 				end = pos + i
 			} else {
 				end = len(raw)
 			}
-			c = cell{data: raw[pos:end]}
-			if i := bytes.IndexByte(c.data, '"'); i >= 0 {
-				return s.syntax(raw[:pos+i], "bare quote: a cell with a quote in it stands in quotes, and doubles it")
+			if c = (cell{data: raw[pos:end]}); isTextFormula(c.data) {
+				c = cell{data: c.data[2 : len(c.data)-1], quoted: true, isText: true}
 			}
-		}
-		if end < len(raw) && raw[end] != s.comma {
-			return s.syntax(raw[:end], "text after the closing quote: a quote inside a quoted cell is doubled")
 		}
 		s.cells = append(s.cells, c)
 		if end == len(raw) {
@@ -171,6 +188,20 @@ func (s *csvScanner) splitQuoted(raw []byte) error {
 		}
 		pos = end
 	}
+}
+
+// isTextFormula says whether a cell is like ="00123", which programs write so that spreadsheets keep the text.
+func isTextFormula(c []byte) bool {
+	return len(c) > 2 && c[0] == '=' && c[1] == '"' && bytes.IndexByte(c[2:], '"') == len(c)-3
+}
+
+// unclosed reports a quoted cell behind which text follows. If it has run over lines, its own quote is missing.
+func (s *csvScanner) unclosed(before, quoted []byte) error {
+	if lines := bytes.Count(quoted, []byte{s.lineEnd}); lines > 0 {
+		next := s.line + bytes.Count(before, []byte{s.lineEnd}) + lines
+		return s.syntax(before, fmt.Sprintf("quoted cell has no closing quote: the one on line %d does not end a cell", next))
+	}
+	return s.syntax(before, "text after the closing quote: a quote inside a quoted cell is doubled")
 }
 
 // spaces counts the spaces and tabs that text begins with, unless they separate cells.
@@ -211,7 +242,7 @@ func (s *csvScanner) quotedCell(raw []byte) (data []byte, length int) {
 func (s *csvScanner) syntax(before []byte, why string) error {
 	column := len(s.cells) + 1
 	return &Error{
-		Line: s.line + bytes.Count(before, newline), Column: column, Name: s.name(column - 1),
+		Line: s.line + bytes.Count(before, []byte{s.lineEnd}), Column: column, Name: s.name(column - 1),
 		Err: because(ErrSyntax, "%s", why),
 	}
 }

@@ -5,6 +5,7 @@ import (
 
 	"aergo/contract/table/format/notation"
 	"aergo/contract/value"
+	"aergo/repo/state/key"
 )
 
 // Dialect is how a CSV file is written, apart from what its rows hold. Who keeps it can write the file again so that one
@@ -23,10 +24,54 @@ type Dialect struct {
 
 	// Columns are the names in the order of the file. Those that the file does not have follow.
 	Columns []string `json:"columns,omitempty"`
-	// Notations are how columns write numbers and booleans, by name, where that is not the plain form.
+	// Nameless is the column whose name the file does not show: the first. ShortHeader says that it lacks the cell, too.
+	Nameless    string `json:"nameless,omitempty"`
+	ShortHeader bool   `json:"short_header,omitempty"`
+	// Notations are how columns write numbers, booleans and dates, by name, where that is not the plain form.
 	Notations map[string]notation.Written `json:"notations,omitempty"`
 	// Unsorted says that the rows are not in the order of their keys.
 	Unsorted bool `json:"unsorted,omitempty"`
+}
+
+// Layouts returns how the columns write dates, for Options.Layouts.
+func (d *Dialect) Layouts() map[string]notation.Layout {
+	layouts := map[string]notation.Layout{}
+	for name, w := range d.Notations {
+		if w.Date != "" {
+			layouts[name] = w.Date
+		}
+	}
+	return layouts
+}
+
+// InLayout returns a value of a column as the file has it: a date as a text in the column's layout, and others as they are.
+func (d *Dialect) InLayout(column string, enc []byte) []byte {
+	if text, isText := value.AsText(enc); isText && d.Notations[column].Date != "" {
+		return value.AppendText(nil, string(d.Notations[column].Date.Append(nil, text)))
+	}
+	return enc
+}
+
+// appendWritten appends a value as a column writes it. An exception stays as it is.
+func appendWritten(dst []byte, w *notation.Written, enc []byte) []byte {
+	if text, isText := value.AsText(enc); isText && w.Date != "" {
+		return w.Date.Append(dst, text)
+	}
+	if value.IsNumber(enc) || value.KindOf(enc) == value.KindBool {
+		return w.Append(dst, value.AppendPlain(nil, enc))
+	}
+	return value.AppendPlain(dst, enc)
+}
+
+// appendWrittenKey is appendWritten for a component of a key.
+func appendWrittenKey(dst []byte, w *notation.Written, c key.Component) []byte {
+	switch {
+	case w != nil && c.Type() == key.TypeInt:
+		return w.Append(dst, []byte(c.String()))
+	case w != nil && c.Type() == key.TypeText:
+		return w.Date.Append(dst, []byte(c.String()))
+	}
+	return append(dst, c.String()...)
 }
 
 // Quoting says which cells stand in quotes.

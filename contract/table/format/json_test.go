@@ -139,7 +139,7 @@ func TestReadJSONRefuses(t *testing.T) {
 		{"stated integer key is a word", `{"id":"five"}`, Options{Types: map[string]value.Type{"id": value.TypeInteger}}, `line 1, column 7 (id): "five" is not an integer`},
 		{"wrong type", `{"id":1,"age":"n/a"}`, Options{Types: integer}, `line 1, column 15 (age): "n/a" is not an integer`},
 		{"wrong type inside", "[{\"id\":1,\"n\":{\"x\":1,\n\"age\":1.5}}]", Options{Types: integer}, `line 2, column 7 (n.age): 1.5 is not an integer`},
-		{"huge number", `{"id":1,"v":1e400}`, Options{}, "line 1, column 13: number 1e400: number out of range"},
+		{"huge number", `{"id":1,"v":1e400}`, Options{}, "line 1, column 13: a number has 77 digits at most, 64 of them behind the point; in quotes it is a text"},
 		{"bad bytes", `{"id":1,"v":{"$bytes":"!"}}`, Options{}, "line 1, column 23: bad base64"},
 		{"other form later", `{"key":"a","fields":{}}` + "\n" + `{"key":"a","v":1}`, Options{}, `line 2, column 1: object is not of the form {"key":K,"fields":{...}}, which the first is`},
 		{"too few components", `{"key":["a"],"fields":{}}`, Options{Key: []string{"x", "y"}}, "line 1, column 8 (key): key has 1 components, the table's keys have 2"},

@@ -53,7 +53,7 @@ func isLine(text []byte, n int) bool {
 
 // hasKey says whether an object is a row: it has the members of the key, or is an exported row.
 func hasKey(text []byte, opt Options) bool {
-	text = bytes.Clone(text)
+	text, _ = RoundTiny(text)
 	blankCommas(text)
 	j := newJSONReader(opt)
 	if !opt.Plain && j.isExported(text) {

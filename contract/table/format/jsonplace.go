@@ -25,6 +25,8 @@ func (p Position) FaultJSON(text []byte, err error) error {
 		err = &reason{err.Error(), errors.Join(ErrEncoding, err)}
 	case errors.Is(err, value.ErrSyntax):
 		err = &reason{err.Error(), errors.Join(ErrSyntax, err)}
+	case errors.Is(err, value.ErrRange):
+		err = because(err, "a number has 77 digits at most, %d of them behind the point; in quotes it is a text", value.MaxScale)
 	case errors.Is(err, value.ErrLimit):
 		err = &reason{err.Error(), errors.Join(ErrLimit, err)}
 	}

@@ -9,6 +9,8 @@ import (
 
 	"aergo/contract/table"
 	"aergo/contract/table/format/arena"
+	"aergo/contract/table/format/column"
+	"aergo/contract/table/format/notation"
 	"aergo/contract/table/long"
 	"aergo/contract/table/spelling"
 	"aergo/contract/value"
@@ -33,15 +35,20 @@ func ReadJSON(r io.Reader, opt Options) (*Table, error) {
 			return nil, err
 		}
 		if text == nil {
-			t := j.finish()
 			if s.note != "" {
-				t.notes = append(t.notes, s.note)
+				j.t.notes = append(j.t.notes, s.note)
 			}
-			return t, nil
+			return j.finish()
 		}
 		err = j.row(text, at)
 		if err != nil && blankCommas(text) {
 			err = j.row(text, at)
+		}
+		if errors.Is(err, value.ErrRange) {
+			if rounded, tiny := RoundTiny(text); tiny != "" {
+				j.tiny.Add(at.Line, []byte(tiny))
+				err = j.row(rounded, at)
+			}
 		}
 		if err != nil {
 			return nil, err
@@ -57,8 +64,9 @@ type jsonReader struct {
 	exported bool
 	keyTypes []value.Type // TypeAny where none is stated
 	keyKinds []value.KindSet
-	guesses  []table.ColumnGuess       // of the texts in K
-	columns  map[string]*value.KindSet // of the fields
+	guesses  []table.ColumnGuess    // of the texts in K
+	columns  map[string]*jsonColumn // the fields
+	tiny     notation.Tally         // rows with numbers that are rounded
 	reader   value.JSONReader
 	k        []byte // the value of K
 	tuple    []byte
@@ -70,10 +78,12 @@ func newJSONReader(opt Options) *jsonReader {
 	n := len(opt.Key)
 	j := &jsonReader{
 		opt: opt, t: &Table{keys: n, bodied: true}, keyTypes: make([]value.Type, n),
-		keyKinds: make([]value.KindSet, n), guesses: make([]table.ColumnGuess, n), columns: map[string]*value.KindSet{},
+		keyKinds: make([]value.KindSet, n), guesses: make([]table.ColumnGuess, n), columns: map[string]*jsonColumn{},
 	}
 	for i, name := range opt.Key {
-		j.keyTypes[i] = opt.Types[name]
+		if j.keyTypes[i] = opt.Types[name]; j.keyTypes[i].IsDate() {
+			j.keyTypes[i] = value.TypeText // until all rows have shown the layout
+		}
 	}
 	return j
 }
@@ -114,6 +124,9 @@ func (j *jsonReader) plainRow(text []byte, at Position) error {
 	if err != nil {
 		return at.FaultJSON(text, err)
 	}
+	if j.t.Len() == 0 && len(j.opt.Key) == 0 && byColumns(fields) {
+		return at.Fault("", errByColumns())
+	}
 	return j.fieldsRow(text, at, fields)
 }
 
@@ -122,7 +135,9 @@ func (j *jsonReader) fieldsRow(text []byte, at Position, fields []value.Field) e
 	j.comps = j.comps[:0]
 	for i, name := range j.opt.Key {
 		n, ok := slices.BinarySearchFunc(fields, name, func(f value.Field, name string) int { return strings.Compare(f.Name, name) })
-		if !ok {
+		if !ok && j.t.Len() == 0 && (byColumns(fields) || hasColumn(fields, name)) {
+			return at.Fault("", errByColumns())
+		} else if !ok {
 			return at.Fault("", because(ErrHeader, "object has no member %q, the key", name))
 		}
 		c, err := keyFromJSON(j.keyTypes[i], fields[n].Enc)
@@ -180,16 +195,16 @@ func (j *jsonReader) checkFields(text []byte, at Position, fields []value.Field)
 			}
 			return at.At(text, locate(text, path...)).Fault(f.Name, misfitJSON(t, f.Enc))
 		}
-		kinds := j.columns[f.Name]
-		if kinds == nil {
-			kinds = new(value.KindSet)
-			j.columns[f.Name] = kinds
+		seen := j.columns[f.Name]
+		if seen == nil {
+			seen = new(jsonColumn)
+			j.columns[f.Name] = seen
 		}
 		kind := value.KindOf(f.Enc)
 		if j.opt.Found[f.Name] == value.TypeInteger && suits(value.TypeInteger, f.Enc) {
 			kind = value.KindInteger // 7.00 is no reason to grow
 		}
-		kinds.Add(kind)
+		seen.observe(kind, f.Enc)
 	}
 	return nil
 }
@@ -228,7 +243,7 @@ func kindOfComponent(c key.Component) value.Kind {
 }
 
 // finish settles the types.
-func (j *jsonReader) finish() *Table {
+func (j *jsonReader) finish() (*Table, error) {
 	t := j.t
 	for i, name := range j.opt.Key {
 		typ, stated := j.opt.Types[name]
@@ -259,7 +274,8 @@ func (j *jsonReader) finish() *Table {
 		}
 		t.columns = append(t.columns, Column{Name: name, Type: typ, Key: true})
 	}
-	for name, kinds := range j.columns {
+	for name, seen := range j.columns {
+		kinds := seen.kinds
 		typ, stated := j.opt.Types[name]
 		if !stated {
 			typ = kinds.Type()
@@ -273,13 +289,16 @@ func (j *jsonReader) finish() *Table {
 	for i := range t.columns {
 		t.columns[i].Position = i
 	}
-	return t
+	if j.tiny.N > 0 {
+		t.notes = append(t.notes, column.CutNote(j.tiny))
+	}
+	return t, j.examine()
 }
 
 // suits says whether a value may be written in a column of a type: a number or a bool in one of texts, too,
-// and 7.00 in one of integers.
+// 7.00 in one of integers, and any text in one of dates until its layout is known.
 func suits(t value.Type, enc []byte) bool {
-	if t.Fits(enc) || t.Join(value.TypeOf(enc)) == t {
+	if t.IsDate() && value.KindOf(enc) == value.KindText || t.Fits(enc) || t.Join(value.TypeOf(enc)) == t {
 		return true
 	}
 	_, isWhole := spelling.Whole(string(value.AppendPlain(nil, enc)))

@@ -39,6 +39,10 @@ var (
 	ErrSheet = fmt.Errorf("%w: sheet", ErrSyntax)
 	// ErrDecimal is wrapped when a number can be read in two ways.
 	ErrDecimal = fmt.Errorf("%w: decimal mark", ErrSyntax)
+	// ErrMarks is wrapped when some numbers of a column have a decimal point and others a decimal comma.
+	ErrMarks = fmt.Errorf("%w: two decimal marks", ErrSyntax)
+	// ErrDateOrder is wrapped when nothing shows whether the day or the month comes first in a column of dates.
+	ErrDateOrder = fmt.Errorf("%w: order of day and month", ErrSyntax)
 )
 
 // Error is something wrong at a place of the input.

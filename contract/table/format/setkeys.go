@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"aergo/contract/table/format/arena"
-	"aergo/contract/table/format/notation"
+	"aergo/contract/table/format/column"
 	"aergo/contract/value"
 	"aergo/repo/state/key"
 )
@@ -14,12 +14,15 @@ func (opt *Options) isHeader(separator byte, cells []string) bool {
 	if len(opt.Key) == 0 {
 		return opt.Heads(separator, opt.known(cells))
 	}
-	return namesKey(opt.known(cells), opt.Key)
+	if cells = opt.known(cells); opt.keyIsIndex(cells) {
+		cells = append([]string{indexName(cells)}, cells[1:]...)
+	}
+	return namesKey(cells, opt.Key)
 }
 
 // SetKeys gives a table that was read without a key a column of texts for one, and row i the key keys[i]. The
 // file does not have that column: its Position is -1.
-func (t *Table) SetKeys(column string, keys []string) {
+func (t *Table) SetKeys(name string, keys []string) {
 	var rows arena.Rows
 	for i, ref := range t.rows.Starts {
 		line, all := arena.TakeLine(t.rows.At(ref))
@@ -39,9 +42,12 @@ func (t *Table) SetKeys(column string, keys []string) {
 	}
 
 	t.rows, t.keys = rows, 1
-	t.columns = slices.Insert(t.columns, 0, Column{Name: column, Type: value.TypeText, Key: true, Position: -1})
+	t.columns = slices.Insert(t.columns, 0, Column{Name: name, Type: value.TypeText, Key: true, Position: -1})
 	t.types = slices.Insert(t.types, 0, value.TypeText)
-	if t.notations != nil {
-		t.notations = slices.Insert(t.notations, 0, notation.Plain)
+	if t.readings != nil {
+		t.readings = slices.Insert(t.readings, 0, column.Reading{})
+	}
+	for i := range t.recast {
+		t.recast[i]++
 	}
 }

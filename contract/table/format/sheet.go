@@ -1,6 +1,7 @@
 package format
 
 import (
+	"maps"
 	"strings"
 
 	"aergo/contract/value"
@@ -13,6 +14,8 @@ type SheetCell struct {
 	IsText bool
 	// IsEmpty says that there is none. It is null where its column has no texts.
 	IsEmpty bool
+	// IsError says that it is an error of a spreadsheet, such as #DIV/0!, and so no value.
+	IsError bool
 }
 
 // Sheet reads a table from rows of cells, as spreadsheets have them. Names, titles above them,
@@ -30,7 +33,7 @@ func NewSheet(opt Options) (*Sheet, error) {
 	if err := opt.checkKey(); err != nil {
 		return nil, err
 	}
-	c := &csvReader{scanner: &csvScanner{in: &input{}, comma: ',', isSheet: true}, trim: opt.Trim, decimal: opt.Decimal, blanks: true}
+	c := &csvReader{scanner: &csvScanner{in: &input{}, comma: ',', isSheet: true}, opt: opt, trim: opt.Trim, blanks: true}
 	if opt.Null != nil {
 		c.hasNull, c.null, c.blanks = true, []byte(*opt.Null), *opt.Null != ""
 	}
@@ -54,7 +57,7 @@ func (s *Sheet) Add(number int, cells []SheetCell) (more bool, err error) {
 	scanner := s.c.scanner
 	scanner.line, scanner.cells = number, scanner.cells[:0]
 	for _, c := range cells {
-		scanner.cells = append(scanner.cells, cell{data: []byte(c.Text), isText: c.IsText, isEmpty: c.IsEmpty})
+		scanner.cells = append(scanner.cells, cell{data: []byte(c.Text), isText: c.IsText, isEmpty: c.IsEmpty, isError: c.IsError})
 	}
 	if s.opt.LastRow > 0 && number > s.opt.LastRow {
 		return false, nil
@@ -145,6 +148,18 @@ func NewTypedRows(names []string, opt Options) (*TypedRows, error) {
 // Note adds something that people should know of how the table was read.
 func (t *TypedRows) Note(text string) { t.notes = append(t.notes, text) }
 
+// Declare says, before the first row, that the file gives a column a type of dates. With Options.Typed a new column
+// has that type as a found one, whatever its values are.
+func (t *TypedRows) Declare(name string, typ value.Type) {
+	opt := &t.j.opt
+	_, isStated := opt.Types[name]
+	if _, isFound := opt.Found[name]; opt.Typed && !isStated && !isFound {
+		found := map[string]value.Type{name: typ}
+		maps.Copy(found, opt.Found)
+		opt.Found = found
+	}
+}
+
 // Add takes the next row: its fields with the key's among them, ascending by name.
 // One that is not of the type that its column is stated to have is taken for the value that looks like it.
 func (t *TypedRows) Add(number int, fields []value.Field) error {
@@ -161,14 +176,17 @@ func (t *TypedRows) Add(number int, fields []value.Field) error {
 }
 
 // Table returns the table after the last row. It has all columns, with or without values.
-func (t *TypedRows) Table() *Table {
+func (t *TypedRows) Table() (*Table, error) {
 	for _, name := range t.names {
 		if t.j.columns[name] == nil && !namesKey(t.j.opt.Key, []string{name}) {
-			t.j.columns[name] = new(value.KindSet)
+			t.j.columns[name] = new(jsonColumn)
 		}
 	}
-	table := t.j.finish()
-	table.notes = t.notes
+	table, err := t.j.finish()
+	if err != nil {
+		return nil, err
+	}
+	table.notes = append(t.notes, table.notes...)
 	for i := range table.columns {
 		for at, name := range t.names {
 			if table.columns[i].Name == name {
@@ -176,5 +194,5 @@ func (t *TypedRows) Table() *Table {
 			}
 		}
 	}
-	return table
+	return table, nil
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"aergo/contract/table/format/arena"
+	"aergo/contract/table/format/column"
 	"aergo/contract/table/format/notation"
 	"aergo/contract/value"
 	"aergo/repo/object"
@@ -22,8 +23,16 @@ type Options struct {
 	// Types states columns' types; those of the others are inferred. A name that is no column is ignored.
 	Types map[string]value.Type
 	// Found are types that columns had so far, because of what was in them. Where a value does not fit
-	// the column gets a wider one.
+	// the column gets a wider one, or with Typed an exception.
 	Found map[string]value.Type
+	// Typed reads what edition 2 has: new columns may be dates, a cell that does not fit a column of numbers, bools or
+	// dates is an exception unless the type is stated, and errors of spreadsheets are null.
+	Typed bool
+	// DateOrder says whether the day or the month comes first; NoOrder if the cells are to tell.
+	DateOrder notation.Order
+	// Layouts are how the file wrote the dates of columns before. One settles the order of day and month unless the
+	// cells contradict it.
+	Layouts map[string]notation.Layout
 	// AnyCase takes a name in other capitals than that of a column in Types or Found for it, as is always done for the key.
 	AnyCase bool
 	// Digits are how many digits the codes in columns of text have, up to notation.MaxZeros, where CSV or a sheet lacks the zeros in front.
@@ -84,17 +93,20 @@ type Table struct {
 	bodied  bool
 	retyped []value.Type
 
-	// notations say how cells are read that are not in plain form; nil if all are.
-	notations []notation.Way
-	dialect   Dialect
-	blanks    bool // cells without content are empty in columns of text, and null in others
-	notes     []string
-	parts     []Part // the files that it was read from, if they are several
+	// readings say how cells are read that are not in plain form; nil if all are.
+	readings []column.Reading
+	recast   []int // the columns in bodies that are not what they are read as
+	dialect  Dialect
+	blanks   bool // cells without content are empty in columns of text, and null in others
+	notes    []string
+	parts    []Part // the files that it was read from, if they are several
 }
 
 // Notes returns what people should know of how the table was read: what was left out, and cells
 // that may have been meant in another way. What is about the cells of one column begins with its name and a colon.
 func (t *Table) Notes() []string { return slices.Clone(t.notes) }
+
+func (t *Table) note(text string, args ...any) { t.notes = append(t.notes, fmt.Sprintf(text, args...)) }
 
 // Dialect returns how the file was written.
 func (t *Table) Dialect() Dialect { return t.dialect }
@@ -167,6 +179,7 @@ type rowEncoder struct {
 	t          *Table
 	valuesOnly bool
 	tuple, row []byte
+	cellEncoder
 }
 
 func (e *rowEncoder) encode(ref arena.Ref) (tuple, row []byte, err error) {
@@ -177,25 +190,22 @@ func (e *rowEncoder) encode(ref arena.Ref) (tuple, row []byte, err error) {
 	}
 	if e.t.bodied {
 		body, _, _ := arena.TakeCell(rest)
+		if len(e.t.recast) > 0 {
+			e.row = e.recast(e.row[:0], body)
+			body = e.row
+		}
 		return e.tuple, body, nil
 	}
 	e.row, err = e.appendRow(e.row[:0], line, rest)
 	return e.tuple, e.row, err
 }
 
-func (t *Table) setNotation(column int, way notation.Way) {
-	if t.notations == nil {
-		t.notations = make([]notation.Way, len(t.columns))
-	}
-	t.notations[column] = way
-}
-
 // plain returns the plain form of cell i of a row, in the notation of its column.
 func (t *Table) plain(i int, c []byte) []byte {
-	if t.notations == nil || t.notations[i] == notation.Plain {
+	if t.readings == nil || t.readings[i].Type == value.TypeAny {
 		return c
 	}
-	if p, ok := t.notations[i].AppendPlain(nil, c); ok {
+	if p, ok := t.readings[i].AppendPlain(nil, c); ok {
 		return p
 	}
 	return c
@@ -218,11 +228,15 @@ func (e *rowEncoder) appendRow(dst []byte, line int, rest []byte) ([]byte, error
 			dst = value.AppendNull(dst)
 			continue
 		}
-		if t.notations != nil {
-			c = t.plain(t.keys+i, c)
+		var ok bool
+		if t.readings != nil && t.readings[t.keys+i].Type != value.TypeAny {
+			dst, ok = e.appendRead(dst, &t.readings[t.keys+i], c)
+		} else {
+			var err error
+			dst, err = parseCell(dst, t.types[t.keys+i], c)
+			ok = err == nil
 		}
-		var err error
-		if dst, err = parseCell(dst, t.types[t.keys+i], c); err != nil {
+		if !ok {
 			return dst, t.fault(line, t.keys+i, misfit(t.types[t.keys+i], c))
 		}
 	}
@@ -266,7 +280,7 @@ func (t *Table) appendRetyped(dst []byte, line int, tuple []byte) ([]byte, error
 		}
 		var ok bool
 		s := comps[i].String()
-		if comps[i], ok = parseComponent(t.retyped[i], []byte(s)); !ok {
+		if comps[i], ok = parseComponent(t.retyped[i], t.plain(i, []byte(s))); !ok {
 			return dst, t.fault(line, i, misfit(t.retyped[i], []byte(s)))
 		}
 	}

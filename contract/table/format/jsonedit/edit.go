@@ -108,6 +108,24 @@ func (e *editor) path(column string) []string {
 	return value.SplitPath(column)
 }
 
+// json returns a value of a column as the file writes it.
+func (e *editor) json(column string, enc []byte) []byte {
+	d := e.rows.Dialect()
+	return value.AppendJSON(nil, d.InLayout(column, enc))
+}
+
+// alone returns the options with which one object gets the key that it has among all.
+func (e *editor) alone() format.Options {
+	opt, d := e.opt, e.rows.Dialect()
+	opt.Sheet, opt.Typed, opt.Layouts, opt.Types, opt.Found = "", false, d.Layouts(), map[string]value.Type{}, nil
+	for _, c := range e.rows.Columns() {
+		if c.Key {
+			opt.Types[c.Name] = c.Type
+		}
+	}
+	return opt
+}
+
 // objectOf returns the object of a row of the table.
 func (e *editor) objectOf(row int, tuple []byte) (int, error) {
 	line := e.rows.Line(row)
@@ -117,8 +135,7 @@ func (e *editor) objectOf(row int, tuple []byte) (int, error) {
 	}
 	if e.byKey == nil {
 		e.byKey = map[string]int{}
-		opt := e.opt
-		opt.Sheet = ""
+		opt := e.alone()
 		for i, o := range e.objects {
 			one, err := format.ReadJSON(bytes.NewReader(e.file[o.from:o.to]), opt)
 			if err == nil {
@@ -150,7 +167,7 @@ func (e *editor) change(c *format.Change) error {
 		return nil
 	}
 	for _, f := range c.Fields {
-		e.texts[at] = set(e.texts[at], e.path(f.Name), value.AppendJSON(nil, f.After))
+		e.texts[at] = set(e.texts[at], e.path(f.Name), e.json(f.Name, f.After))
 	}
 	return nil
 }
@@ -180,7 +197,8 @@ func (e *editor) add(next int, c *format.Change) error {
 	model := e.objects[min(at, len(e.objects)-1)]
 	text := e.file[model.from:model.to]
 	var r value.JSONReader
-	r.Begin(text)
+	rounded, _ := format.RoundTiny(text)
+	r.Begin(rounded)
 	fields, err := r.Fields()
 	if err != nil { // a comma too many, which only this row would repeat
 		return format.Because(format.ErrSyntax, "line %d: %v", model.line, err)
@@ -196,14 +214,14 @@ func (e *editor) add(next int, c *format.Change) error {
 			if err != nil {
 				return err
 			}
-			text = set(text, e.path(name), value.AppendJSON(nil, enc))
+			text = set(text, e.path(name), e.json(name, enc))
 		}
 	}
 	if e.exported {
 		text = set(text, []string{"key"}, format.AppendKeyJSON(nil, comps))
 	}
 	for _, f := range c.Fields {
-		text = set(text, e.path(f.Name), value.AppendJSON(nil, f.After))
+		text = set(text, e.path(f.Name), e.json(f.Name, f.After))
 	}
 	e.added[at] = append(e.added[at], text)
 	return nil

@@ -31,8 +31,11 @@ type Dates struct {
 	// Only are the cells that are dates in one order alone, by that order. Only[NoOrder] are those that are two
 	// different dates, such as 01/02/2024.
 	Only [3]Tally
+	// First is the first date.
+	First Cell
 
 	types        [4]int // cells, by their type from value.TypeDate on
+	canonical    int    // cells that surely are in the canonical form
 	timed        bool   // a timestamp is not at midnight
 	undotted     bool   // one of Only[NoOrder] has no points between day and month
 	counted      map[Layout]int
@@ -55,6 +58,10 @@ func (d *Dates) Observe(line int, cell []byte) bool {
 	var s dateScanner
 	if d.Len() < someDates {
 		s.form = []byte{}
+	} else if isUsualDay(cell) {
+		d.types[0]++
+		d.canonical++
+		return true
 	}
 	if !s.scan(cell) {
 		return false
@@ -73,7 +80,13 @@ func (d *Dates) Observe(line int, cell []byte) bool {
 		d.undotted = d.undotted || !s.dotted
 	}
 
+	if d.First.Text == "" {
+		d.First = Cell{line, string(cell)}
+	}
 	d.types[s.typ-value.TypeDate]++
+	if s.bare == 0 && isCanonical(cell) {
+		d.canonical++
+	}
 	d.timed = d.timed || s.typ == value.TypeTimestamp && s.clock != 0
 	if s.form != nil {
 		at := slices.IndexFunc(d.forms, func(f form) bool { return f.text == string(s.form) })
@@ -86,9 +99,37 @@ func (d *Dates) Observe(line int, cell []byte) bool {
 	return true
 }
 
+// isUsualDay is the fast way for a date like 2024-01-13. What it does not take may still be one.
+func isUsualDay(c []byte) bool {
+	if len(c) != len("2024-01-13") || c[4] != '-' || c[7] != '-' || c[0] == '0' {
+		return false
+	}
+	for _, i := range [...]int{0, 1, 2, 3, 5, 6, 8, 9} {
+		if c[i]-'0' > 9 {
+			return false
+		}
+	}
+	month, day := 10*(c[5]-'0')+c[6]-'0', 10*(c[8]-'0')+c[9]-'0'
+	return month >= 1 && month <= 12 && day >= 1 && day <= [...]byte{31, 28, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31}[month-1]
+}
+
+// isCanonical says whether a cell that is a date, with two digits for each part, is in a canonical form without fractions.
+func isCanonical(c []byte) bool {
+	const day, stamp = len("2024-01-13"), len("2024-01-13T08:30:00")
+	if len(c) < day || c[4] != '-' {
+		return false
+	}
+	return len(c) == day || (len(c) == stamp || len(c) == stamp+1 && c[stamp] == 'Z') && c[day] == 'T' && c[stamp-3] == ':'
+}
+
+// AllCanonical says whether all dates surely are canonical texts of a type as they stand.
+func (d *Dates) AllCanonical(t value.Type) bool {
+	return t.IsDate() && d.canonical == d.Len() && d.types[t-value.TypeDate] == d.Len()
+}
+
 // ObserveNumber is Observe for a cell that may be a date in the layout Days or Compact. Only a column that
 // is known to hold dates should be asked.
-func (d *Dates) ObserveNumber(cell []byte) bool {
+func (d *Dates) ObserveNumber(line int, cell []byte) bool {
 	_, layout := countedDay(cell)
 	if layout == "" {
 		return false
@@ -96,7 +137,9 @@ func (d *Dates) ObserveNumber(cell []byte) bool {
 	if d.counted == nil {
 		d.counted = map[Layout]int{}
 	}
-	d.counted[layout]++
+	if d.counted[layout]++; d.First.Text == "" {
+		d.First = Cell{line, string(cell)}
+	}
 	return true
 }
 

@@ -31,6 +31,12 @@ func (l Layout) Order() Order {
 	return NoOrder
 }
 
+// Resembles says whether a cell has between day and month what the layout has there.
+func (l Layout) Resembles(cell string) bool {
+	between := strings.TrimLeft(strings.Replace(string(l), "%-", "%", 1), "%dm")
+	return between != "" && strings.HasPrefix(strings.TrimLeft(cell, digits+spaces), between[:1])
+}
+
 // DateReading is how the cells of a column are read as dates.
 type DateReading struct {
 	Type  value.Type

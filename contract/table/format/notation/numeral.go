@@ -2,6 +2,7 @@ package notation
 
 import (
 	"bytes"
+	"math/big"
 	"slices"
 	"strings"
 	"unicode/utf8"
@@ -57,22 +58,6 @@ func (w Way) Mark() byte {
 	return '.'
 }
 
-// Fits says whether a cell that is not in the plain form of a type says a value of it.
-func Fits(t value.Type, cell []byte) bool {
-	switch t {
-	case value.TypeBool:
-		_, ok := Truth(cell)
-		return ok
-	case value.TypeInteger, value.TypeDecimal:
-		for _, mark := range []byte(".,") {
-			if n, ok := ReadNumeral(cell, mark); ok && (t == value.TypeDecimal || n.Scale == 0) {
-				return true
-			}
-		}
-	}
-	return false
-}
-
 // pairs are what spreadsheets write for true and false, in their languages. One that stands in
 // capitals is a word of other meaning otherwise.
 var pairs = []string{
@@ -81,6 +66,7 @@ var pairs = []string{
 	"ИСТИНА", "ЛОЖЬ", "TOSI", "EPÄTOSI", "IGAZ", "HAMIS", "DOĞRU", "YANLIŞ",
 }
 
+// Truth returns the boolean that a cell says, and whether it says one.
 func Truth(cell []byte) (yes, ok bool) {
 	const longest = 20
 	if len(cell) > longest {
@@ -92,43 +78,34 @@ func Truth(cell []byte) (yes, ok bool) {
 
 // Numeral is a number that a cell says, taken apart.
 type Numeral struct {
-	Digits   []byte // without zeros in front
+	Digits   []byte // of the whole part, then the decimals
 	Scale    int    // how many of them are decimals
 	Negative bool
 	Unit     string // a currency
 	Group    rune   // between thousands; 0 if there is none
 	Rounded  bool   // it says more digits than it has, by its exponent
-	Brackets bool   // which make it negative
+	Cut      bool   // it had more than value.MaxScale decimals, and is rounded to those
+
+	Brackets bool // which make it negative
+	Behind   bool // its minus stands behind it
+	Plus     bool
+	Percent  bool // Digits and Scale are those of the fraction: 0.15 for 15%
+	Dash     bool // it is zero as accountants write it: $ -
 }
 
 // currencies are signs and codes that may stand before or behind an amount.
 var currencies = []string{"$", "€", "£", "¥", "₩", "₹", "₽", "₺", "zł", "USD", "EUR", "GBP", "CHF", "JPY", "KRW", "CNY", "INR"}
 
-// maxExponent bounds the numbers that have one.
-const maxExponent = 60
+// phoneDigits is from how many digits on a whole number with a plus is a telephone's.
+const phoneDigits = 7
 
-// ReadNumeral reads a number with this mark before its decimals. Zeros in front make a code and
-// no number, a plus in front may be a telephone's.
+// ReadNumeral reads a number with this mark before its decimals. Zeros in front make a code and no number, and
+// so does a plus before as many digits as a telephone has. Zero has no sign.
 func ReadNumeral(cell []byte, mark byte) (n Numeral, ok bool) {
-	text := trimSpaces(string(cell))
-	if inner, found := strings.CutPrefix(text, "("); found {
-		if text, found = strings.CutSuffix(inner, ")"); !found {
-			return n, false
-		}
-		n.Negative, n.Brackets = true, true
+	text, ok := n.strip(string(cell), mark)
+	if !ok || n.Dash {
+		return n, ok
 	}
-	text = n.sign(text)
-	for _, unit := range currencies {
-		rest, before := strings.CutPrefix(text, unit)
-		if !before {
-			rest, before = strings.CutSuffix(text, unit)
-		}
-		if before {
-			n.Unit, text = unit, trimSpaces(rest)
-			break
-		}
-	}
-	text = n.sign(text)
 	exponent := 0
 	i := strings.IndexAny(text, "eE")
 	if i > 0 {
@@ -145,22 +122,74 @@ func ReadNumeral(cell []byte, mark byte) (n Numeral, ok bool) {
 	if !ok || len(digits) == 0 && !marked || len(digits) > 1 && digits[0] == '0' || i > 0 && n.Group != 0 { // 2.500E+01 has no thousands
 		return n, false
 	}
+	if n.Plus && !marked && len(digits) >= phoneDigits && n.Group != ',' && n.Unit == "" {
+		return n, false
+	}
+
 	n.Digits, n.Scale = append(digits, decimals...), len(decimals)
+	if n.Percent {
+		exponent -= 2
+	}
 	n.shift(exponent)
-	return n, !n.Negative || len(bytes.Trim(n.Digits, "0")) > 0
+	n.Negative = n.Negative && len(bytes.Trim(n.Digits, "0")) > 0
+	return n, true
 }
 
-func trimSpaces(text string) string { return strings.Trim(text, " \t\u00a0\u202f") }
+const spaces = " \t\u00a0\u202f"
 
-// sign takes a minus off.
-func (n *Numeral) sign(text string) string {
-	for _, minus := range []string{"-", "\u2212"} {
-		if rest, found := strings.CutPrefix(text, minus); found && !n.Negative {
-			n.Negative = true
-			return trimSpaces(rest)
+// strip takes off what stands around the digits: signs, brackets, a currency, a percent sign. Each may stand once.
+func (n *Numeral) strip(text string, mark byte) (string, bool) {
+	signs, closed := 0, false
+	for text = strings.Trim(text, spaces); text != "" && text[0]-'0' > 9 && text[0] != mark; text = strings.TrimLeft(text, spaces) {
+		r, size := utf8.DecodeRuneInString(text)
+		switch r {
+		case '(':
+			n.Negative, n.Brackets, signs = true, true, signs+1
+		case '-', '\u2212':
+			n.Negative, signs = true, signs+1
+		case '+':
+			n.Plus, signs = true, signs+1
+		default:
+			if size = n.unit(text, strings.HasPrefix); size == 0 {
+				return "", false
+			}
 		}
+		text = text[size:]
 	}
-	return text
+	if text == "" {
+		n.Dash, n.Negative = n.Negative && !n.Brackets && n.Unit != "" && signs == 1, false
+		return "", n.Dash
+	}
+
+	for ; text != "" && text[len(text)-1]-'0' > 9; text = strings.TrimRight(text, spaces) {
+		size := 1
+		switch last := text[len(text)-1]; {
+		case last == ')' && !closed:
+			closed = true
+		case last == '%' && !n.Percent:
+			n.Percent = true
+		case last == '-' && len(text) > 2 && text[len(text)-2] == mark && strings.IndexByte(text, mark) == len(text)-2:
+			size = 2 // 7,- has no cents
+		case last == '-':
+			n.Negative, n.Behind, signs = true, true, signs+1
+		default:
+			if size = n.unit(text, strings.HasSuffix); size == 0 {
+				return "", false
+			}
+		}
+		text = text[:len(text)-size]
+	}
+	return text, signs <= 1 && closed == n.Brackets && !(n.Percent && n.Unit != "")
+}
+
+// unit takes the currency that a text has at one of its ends, and returns its length; 0 if there is none, or a second.
+func (n *Numeral) unit(text string, has func(text, part string) bool) int {
+	i := slices.IndexFunc(currencies, func(unit string) bool { return has(text, unit) })
+	if i < 0 || n.Unit != "" {
+		return 0
+	}
+	n.Unit = currencies[i]
+	return len(n.Unit)
 }
 
 // readExponent reads what follows an E. Without a sign it is one only behind decimals: 1E5 may be a code.
@@ -176,7 +205,7 @@ func readExponent(text string, decimals bool) (int, bool) {
 	if text[0] == '-' {
 		e = -e
 	}
-	return e, e <= maxExponent && e >= -maxExponent
+	return e, true
 }
 
 func onlyDigits(text string) bool {
@@ -214,6 +243,23 @@ func (n *Numeral) shift(exponent int) {
 		n.Digits = append(n.Digits, bytes.Repeat([]byte("0"), -n.Scale)...)
 		n.Scale, n.Rounded = 0, true
 	}
+	// A number that is tiny is rounded. One that is merely long would lose what it was written for.
+	const mostDigits = 40
+	if n.Scale <= value.MaxScale || len(bytes.TrimLeft(n.Digits, "0")) > mostDigits {
+		return
+	}
+	digits, _ := new(big.Int).SetString(string(n.Digits), 10)
+	unit := new(big.Int).Exp(big.NewInt(10), big.NewInt(int64(min(n.Scale-value.MaxScale, mostDigits+1))), nil)
+	digits.Quo(digits.Add(digits, new(big.Int).Rsh(unit, 1)), unit)
+	n.Digits, n.Scale, n.Cut = digits.Append(nil, 10), value.MaxScale, true
+	if digits.Sign() == 0 {
+		n.Scale = 0
+	}
+}
+
+// IsWhole says whether all decimals are zeros.
+func (n Numeral) IsWhole() bool {
+	return !n.Cut && len(bytes.TrimLeft(n.Digits[max(0, len(n.Digits)-n.Scale):], "0")) == 0
 }
 
 // AppendPlain appends the plain form.
@@ -236,12 +282,8 @@ func (n Numeral) AppendPlain(dst []byte) []byte {
 	return dst
 }
 
-// IsCode says whether a cell is digits that begin with a zero, as in postal codes.
-func IsCode(cell []byte) bool { return len(cell) > 1 && cell[0] == '0' && onlyDigits(string(cell)) }
-
-// totals are what people call the last row of a table when it sums up the others.
-var totals = []string{"total", "totals", "grand total", "sum", "summe", "gesamt", "somme", "totale", "suma", "totaal", "итого", "합계", "合计", "合計"}
-
-func IsTotal(cell []byte) bool {
-	return slices.Contains(totals, strings.ToLower(strings.Trim(string(cell), " :\t\u00a0")))
+// IsCode says whether a cell is digits that begin with a zero, as in postal codes, or a telephone's with a plus.
+func IsCode(cell []byte) bool {
+	isPhone := len(cell) > phoneDigits && cell[0] == '+'
+	return (isPhone || len(cell) > 1 && cell[0] == '0') && onlyDigits(string(cell[1:]))
 }

@@ -69,7 +69,7 @@ func (Format) Read(in io.Reader, opt format.Options) (t *format.Table, err error
 			return nil, err
 		}
 	}
-	return rows.Table(), nil
+	return rows.Table()
 }
 
 // column is a leaf of the schema.

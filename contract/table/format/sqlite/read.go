@@ -184,7 +184,7 @@ func read(db *sqlite3.Conn, table string, columns []column, logged bool, opt for
 	if err != nil {
 		return nil, err
 	}
-	return rows.Table(), nil
+	return rows.Table()
 }
 
 // valueOf returns a value of the present row.

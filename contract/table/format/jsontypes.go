@@ -1,0 +1,137 @@
+package format
+
+import (
+	"bytes"
+	"slices"
+	"strings"
+
+	"aergo/contract/table"
+	"aergo/contract/table/format/column"
+	"aergo/contract/table/format/notation"
+	"aergo/contract/table/long"
+	"aergo/contract/value"
+)
+
+// jsonColumn is what the first pass over the rows learns of a field.
+type jsonColumn struct {
+	kinds value.KindSet
+	texts int // that look like numbers or booleans
+}
+
+// observe takes a value into account.
+func (c *jsonColumn) observe(kind value.Kind, enc []byte) {
+	c.kinds.Add(kind)
+	if text, isText := value.AsText(enc); isText && (value.IsDecimal(text) || value.IsBool(text)) {
+		c.texts++
+	}
+}
+
+// examine looks again at the columns that have texts, which may be dates or exceptions.
+func (j *jsonReader) examine() error {
+	const scalars = 1<<value.KindNull | 1<<value.KindBool | 1<<value.KindInteger | 1<<value.KindDecimal | 1<<value.KindText
+	t := j.t
+	var suspects []*suspect
+	for i, col := range t.columns {
+		var seen jsonColumn
+		if col.Key {
+			seen.kinds = j.keyKinds[i]
+		} else {
+			seen = *j.columns[col.Name]
+		}
+		had, stated := j.opt.Types[col.Name]
+		found, wasFound := j.opt.Found[col.Name]
+		if !stated {
+			had = found
+		}
+		onlyTexts := seen.kinds.Type() == value.TypeText
+		switch {
+		case seen.kinds&^scalars != 0:
+			continue
+		case had.IsDate():
+		case stated, !j.opt.Typed, wasFound && !had.HasExceptions(), col.Type.HasExceptions():
+			continue
+		case col.Key && (!onlyTexts || wasFound):
+			continue
+		}
+		known := column.Column{Exact: true, Texts: seen.texts, OnlyDates: onlyTexts && had == value.TypeAny}
+		suspects = append(suspects, t.suspect(i, &j.opt, known))
+	}
+	var e column.Evidence
+	t.examine(suspects, &e)
+	if err := t.settle(suspects, e); err != nil {
+		return err
+	}
+
+	for i, r := range t.readings {
+		if i >= t.keys && r.Type != value.TypeAny && !r.Canonical {
+			t.recast = append(t.recast, i)
+		} else if r.Type.IsDate() && !r.Canonical {
+			t.retyped = append(t.retyped, make([]value.Type, t.keys-len(t.retyped))...)
+			t.retyped[i] = r.Type
+		}
+		if w, ok := t.dialect.Notations[t.columns[i].Name]; ok && w.Date == "" {
+			delete(t.dialect.Notations, t.columns[i].Name) // JSON has one way to write numbers
+		}
+	}
+	return nil
+}
+
+// recast appends a body with the values that its columns' readings make of it.
+func (e *rowEncoder) recast(dst, body []byte) []byte {
+	fields := table.FieldList(body)
+	for _, i := range e.t.recast {
+		at, there := slices.BinarySearchFunc(fields, e.t.columns[i].Name, func(f value.Field, name string) int { return strings.Compare(f.Name, name) })
+		if there && value.KindOf(fields[at].Enc) != value.KindNull {
+			// settle has refused what cannot be read.
+			fields[at].Enc, _ = e.appendRead(nil, &e.t.readings[i], value.AppendPlain(nil, fields[at].Enc))
+		}
+	}
+	return long.AppendGiven(dst, fields)
+}
+
+// RoundTiny returns JSON in which numbers with more decimals than a value has, such as 1e-313, are rounded to those,
+// and the first of them as it was written; "" if there is none.
+func RoundTiny(text []byte) (rounded []byte, first string) {
+	var b brackets
+	for i := 0; i < len(text); {
+		n := 0
+		if !b.inString {
+			n = len(text[i:]) - len(bytes.TrimLeft(text[i:], "0123456789+-.eE"))
+		}
+		if n == 0 {
+			b.scan(text[i : i+1])
+			rounded, i = append(rounded, text[i]), i+1
+			continue
+		}
+		word := text[i : i+n]
+		if number, ok := notation.ReadNumeral(word, '.'); ok && number.Cut {
+			if first == "" {
+				first = string(word)
+			}
+			word = number.AppendPlain(nil)
+		}
+		rounded, i = append(rounded, word...), i+n
+	}
+	return rounded, first
+}
+
+// byColumns says whether the fields of a file's first object are whole columns, as pandas writes them unasked:
+// {"name":{"0":"Ada","1":"Bo"}}, or with orient="split".
+func byColumns(fields []value.Field) bool {
+	if len(fields) == 3 && fields[0].Name == "columns" && fields[1].Name == "data" && fields[2].Name == "index" {
+		return true
+	}
+	return len(fields) > 1 && !slices.ContainsFunc(fields, func(f value.Field) bool {
+		path := value.SplitPath(f.Name)
+		return len(path) != 2 || !value.IsInteger([]byte(path[1]))
+	})
+}
+
+// hasColumn says whether a member that is to be a key holds an object instead.
+func hasColumn(fields []value.Field, name string) bool {
+	return slices.ContainsFunc(fields, func(f value.Field) bool { return strings.HasPrefix(f.Name, name+".") })
+}
+
+func errByColumns() error {
+	return because(ErrForeign, `the object has columns, not rows; in pandas, to_json(orient="records") writes rows`)
+}
