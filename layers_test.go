@@ -104,7 +104,7 @@ func house() []room {
 		},
 		{
 			path:    "cmd/aergo/merges",
-			below:   []string{"cmd/aergo/share", "cmd/aergo/tables", "cmd/aergo/cli", "cmd/aergo/ui", "repo/shape", "repo", "branch", "contract/table", "contract/value", "repo/ref", "repo/state/key", "repo/object"},
+			below:   []string{"cmd/aergo/share", "cmd/aergo/tables", "cmd/aergo/cli", "cmd/aergo/ui", "repo/worktree", "repo/shape", "repo", "branch", "contract/table", "contract/value", "repo/ref", "repo/state/key", "repo/object"},
 			outside: []string{cobra},
 		},
 		{
@@ -230,10 +230,11 @@ func house() []room {
 		{
 			// Files that show tables, for people; no daemon has any.
 			path:    "repo/worktree",
-			below:   []string{"repo", "contract/table", "contract/table/findkey", "contract/table/keyless", "contract/table/formats", "contract/table/format", "contract/table/format/charset", "contract/table/format/notation", "contract/table/manner", "contract/table/spelling", "contract/table/long", "contract/value", "repo/lock", "repo/object", "repo/state/key"},
+			below:   []string{"repo/worktree/lockfile", "repo", "contract/table", "contract/table/findkey", "contract/table/keyless", "contract/table/formats", "contract/table/format", "contract/table/format/charset", "contract/table/format/notation", "contract/table/manner", "contract/table/spelling", "contract/table/long", "contract/value", "repo/lock", "repo/object", "repo/state/key"},
 			outside: []string{zstd},
 			tests:   []string{"repo/local", excelize},
 		},
+		{path: "repo/worktree/lockfile"},
 		{
 			path:  "repo/diagram",
 			below: []string{"repo", "contract/table/format", "repo/object", "repo/words"},

@@ -35,6 +35,7 @@ func shapes() map[string]any {
 		}{},
 		"init": &cli.InitialisedJSON{},
 		"put, incr, del, apply, schema with columns": &cli.PreparedJSON{},
+		"sync":                  &merges.SyncedJSON{},
 		"import":                &tables.ImportedJSON{},
 		"schema":                &shape.Schema{},
 		"commit, revert":        &cli.CommittedJSON{},

@@ -105,13 +105,18 @@ func (t *Tree) compareOnce(ctx context.Context, data []byte, rev string, req rep
 	if e.schema, err = t.schemaAt(ctx, req.Table, ""); err != nil {
 		return nil, nil, err
 	}
+	known, err := t.rowsAt(ctx, req.Table, then, rev, "") // the file may have been imported before
+	if err != nil {
+		return nil, nil, err
+	}
+	w.Reading.known = known
 	if e.copy, err = w.readOwn(copied, e.schema); err != nil {
 		return nil, nil, fmt.Errorf("table %s at %s: %w", req.Table, rev, err)
 	}
 
 	w.Reading = Reading{
 		Format: req.Format, Sheet: req.Sheet, Encoding: req.Encoding, Delimiter: req.Delimiter, Decimal: req.Decimal,
-		HeaderRow: req.HeaderRow, LastRow: req.LastRow,
+		HeaderRow: req.HeaderRow, LastRow: req.LastRow, known: known, isPart: !req.DeleteMissing,
 	}
 	w.adjust = func(opt *format.Options) {
 		maps.Copy(opt.Types, req.Types)

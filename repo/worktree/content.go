@@ -11,6 +11,7 @@ import (
 	"aergo/contract/table"
 	"aergo/contract/table/format"
 	"aergo/contract/table/formats"
+	"aergo/contract/table/keyless"
 	"aergo/contract/value"
 )
 
@@ -28,6 +29,9 @@ type Reading struct {
 	Dates map[string]string `json:"dates,omitempty"`
 	// Below is how many lines stand below the table, which LastRow says of a file as it is now.
 	Below int `json:"below,omitempty"`
+
+	known  *keyless.Known // the rows of the copy, if the file shows no key
+	isPart bool           // the file may lack rows that are to stay
 }
 
 // of returns how a file is read that somebody has named, nil standing for a reading that leaves all to the file.
@@ -105,9 +109,14 @@ func (r Reading) readBy(data []byte, opt format.Options) (c content, err error) 
 	}
 
 	c = content{data: data, reading: r, opt: opt}
-	if r.Format == linesName && isBlank(data) { // of a table without rows
+	switch {
+	case keyless.Is(opt.Key) || opt.Heads != nil:
+		if c.rows, c.opt, err = keyless.Read(r.Format, data, opt); err == nil {
+			err = keyless.Identify(c.rows, r.known, keyless.Extent(!r.isPart))
+		}
+	case r.Format == linesName && isBlank(data): // of a table without rows
 		c.rows, err = format.ReadJSON(bytes.NewReader(data), opt)
-	} else {
+	default:
 		c.rows, err = formats.Read(r.Format, bytes.NewReader(data), opt)
 	}
 	if err == nil {
@@ -198,7 +207,8 @@ func (c content) edit(all changes) (data []byte, notes []string, err error) {
 		return nil, nil, err
 	}
 	done, err := between(c, now)
-	if err == nil && len(done) > len(all) {
+	// Without a key, a row of which most has changed reads as one that is removed and one that is added.
+	if err == nil && len(done) > len(all) && (c.opt.Heads == nil || len(done) > 2*len(all)) {
 		err = fmt.Errorf("%w: its rows cannot be changed one by one", ErrPath)
 	}
 	return data, notes, err

@@ -83,6 +83,9 @@ func (t *Tree) readCopy(ctx context.Context, w *written, e *edits) (err error) {
 	if e.schema, err = t.schemaAt(ctx, w.Table, ""); err != nil {
 		return err
 	}
+	if err := t.recall(w); err != nil {
+		return err
+	}
 	data, err := t.kept(w.Copy)
 	if err == nil {
 		e.copy, err = w.readOwn(data, e.schema)

@@ -84,8 +84,11 @@ func (t *Tree) read(name string) ([]byte, error) {
 	return in.ReadFile(base)
 }
 
-// put writes a working file, which appears whole or not at all.
+// put writes a working file, which appears whole or not at all. It fails with ErrOpen under an open spreadsheet.
 func (t *Tree) put(name string, data []byte) error {
+	if err := t.checkClosed(name); err != nil {
+		return err
+	}
 	in, base, err := t.folder(name)
 	if err != nil {
 		return err

@@ -2,10 +2,12 @@ package worktree
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
 
+	"aergo/contract/table"
 	"aergo/contract/table/findkey"
 	"aergo/contract/table/formats"
 	"aergo/contract/table/keyless"
@@ -15,17 +17,17 @@ import (
 // FindKey returns the column of a file that is likely to be the key of a table. The error wraps ErrKey if the
 // file can be read and has none.
 func (r Reading) FindKey(data []byte, tableName string) (string, error) {
-	key, err := keyOf(data, &r, tableName, nil)
-	if err != nil {
-		return "", err
+	found, err := findkey.In(r.Format, data, r.options(nil, nil), tableName)
+	if err == nil && found.Key == keyless.Column {
+		return "", ErrKey
 	}
-	return key[0], nil
+	return found.Key, err
 }
 
-// keyOf returns the columns of the key: those that are asked for, or the one that is found. Of a workbook it notes the
-// sheet that has them.
-func keyOf(data []byte, reading *Reading, tableName string, asked []string) ([]string, error) {
-	if len(asked) > 0 {
+// chooseKey gives a new table the key that is asked for, or the one that its file has. Of a workbook it notes the
+// sheet that has it.
+func (t *Tree) chooseKey(ctx context.Context, out *plan, data []byte, reading *Reading, asked []string) error {
+	if out.Key = asked; len(asked) > 0 {
 		headings, err := formats.Headings(reading.Format, data)
 		headings = slices.DeleteFunc(headings, func(h formats.Heading) bool {
 			return slices.ContainsFunc(asked, func(name string) bool { return !slices.Contains(h.Texts, name) })
@@ -33,14 +35,42 @@ func keyOf(data []byte, reading *Reading, tableName string, asked []string) ([]s
 		if len(headings) == 1 && reading.Sheet == "" {
 			reading.Sheet = headings[0].Sheet
 		}
-		return asked, err
+		return err
 	}
-	found, err := findkey.In(reading.Format, data, reading.options(nil, nil), tableName)
-	if err == nil && found.Key == keyless.Column {
-		err = ErrKey
+
+	found, err := findkey.In(reading.Format, data, reading.options(nil, nil), out.Table)
+	if err != nil {
+		return err
 	}
-	reading.Sheet = found.Sheet
-	return []string{found.Key}, err
+	out.Key, out.KeyFound, reading.Sheet = []string{found.Key}, true, found.Sheet
+	if found.Passed != "" {
+		out.Notes = append(out.Notes, found.Passed)
+	}
+	if found.Named {
+		return nil
+	}
+	// Rows that were put there have keys already, and only its name says which column holds those.
+	err = t.door.Rows(ctx, out.Table, "", func(repo.Row) error { return ErrKey })
+	if errors.Is(err, repo.ErrNoTable) {
+		return nil
+	}
+	return err
+}
+
+// mayCount returns the columns of a new table that seem to be counters, if the repository can have any.
+func (t *Tree) mayCount(ctx context.Context, schema *table.Schema) (names []string) {
+	for _, c := range schema.Columns {
+		if c.Type.IsNumber() && !c.Counter && !slices.Contains(schema.Key, c.Name) && findkey.IsCount(c.Name) {
+			names = append(names, c.Name)
+		}
+	}
+	if len(names) == 0 || keyless.Is(schema.Key) { // the balance in a statement is a record, and counts nothing
+		return nil
+	}
+	if st, err := t.door.Status(ctx); err != nil || st.Outdated != nil && st.Outdated.Edition < table.TypesEdition {
+		return nil
+	}
+	return names
 }
 
 // hasKey refuses a key that is asked for and is not the table's, which would else stay in silence.

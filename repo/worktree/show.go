@@ -11,6 +11,7 @@ import (
 	"aergo/contract/table"
 	"aergo/contract/table/format"
 	"aergo/contract/table/formats"
+	"aergo/contract/table/keyless"
 	"aergo/contract/table/long"
 	"aergo/contract/value"
 	"aergo/repo"
@@ -51,7 +52,7 @@ func (t *Tree) show(ctx context.Context, name, rev, as string) (data []byte, sch
 		}))
 	}
 	var out bytes.Buffer
-	w, err := f.NewWriter(&out, format.Output{Table: name, Rows: each, Columns: func() ([]format.Column, error) { return columns, nil }})
+	w, err := keyless.NewWriter(f, &out, format.Output{Table: name, Rows: each, Columns: func() ([]format.Column, error) { return columns, nil }})
 	if err != nil {
 		return nil, nil, 0, err
 	}

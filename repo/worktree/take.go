@@ -39,6 +39,7 @@ type Taken struct {
 	Transactions uint64    `json:"transactions"`
 	Key          []string  `json:"key,omitempty"`       // of a table that is new
 	KeyFound     bool      `json:"key_found,omitempty"` // nobody has stated it
+	Counters     []string  `json:"counters,omitempty"`  // columns of a new table that seem to be ones
 	Notes        []string  `json:"notes,omitempty"`     // what people should know of how the file was read
 	Grown        []Grown   `json:"grown,omitempty"`
 	Renamed      []Renamed `json:"renamed,omitempty"`
@@ -373,6 +374,9 @@ func (t *Tree) tookEdits(ctx context.Context, p *plan) error {
 		w.Since, w.Open = nil, p.isBehind
 	}
 	w.Reading.Dates, w.Disputed, w.Ahead = e.file.reading.Dates, nil, ""
+	if err := t.remember(w, e.file); err != nil {
+		return err
+	}
 	return t.took(ctx, p.Path, w, e.file.data, !p.isBehind && maps.Equal(w.Columns, namesIn(schema)))
 }
 

@@ -25,9 +25,12 @@ func (t *Tree) adopt(ctx context.Context, name, tableName string) error {
 	if err != nil {
 		return err
 	}
-	id, err := t.keep(data)
-	if err == nil {
-		t.record.Files[name] = &written{Table: tableName, Copy: id, Columns: namesIn(schema), Shows: at, Reading: reading}
+	w := &written{Table: tableName, Columns: namesIn(schema), Shows: at, Reading: reading}
+	if err := t.identify(ctx, w, data, schema); err != nil {
+		return err
+	}
+	if w.Copy, err = t.keep(data); err == nil {
+		t.record.Files[name] = w
 	}
 	return err
 }
@@ -49,11 +52,10 @@ func (t *Tree) tie(ctx context.Context, out *plan, req Request, look bool) error
 	}
 	out.Made = schema == nil || len(schema.Key) == 0
 	if out.Made {
-		out.KeyFound = len(req.Key) == 0
-		if req.Key, err = keyOf(data, &reading, out.Table, req.Key); err != nil {
+		if err := t.chooseKey(ctx, out, data, &reading, req.Key); err != nil {
 			return fmt.Errorf("%s: %w", out.Path, err)
 		}
-		out.Key = req.Key
+		req.Key = out.Key
 	}
 	types := map[string]value.Type{}
 	if req.AsIs && schema != nil { // keys are what the file has, zeros or not
@@ -73,7 +75,7 @@ func (t *Tree) tie(ctx context.Context, out *plan, req Request, look bool) error
 	if look {
 		return nil
 	}
-	out.Added, out.Changed, out.Removed, out.Transactions, out.Notes = done.Added, done.Changed, done.Removed, done.Transactions, done.Notes
+	out.Added, out.Changed, out.Removed, out.Transactions, out.Notes = done.Added, done.Changed, done.Removed, done.Transactions, append(out.Notes, done.Notes...)
 	if sheets, err := formats.Headings(reading.Format, data); err == nil && len(sheets) > 1 && req.Reading.of(out.Path).Sheet == "" && reading.Sheet != "" {
 		out.Notes = append(out.Notes, fmt.Sprintf("the table is on sheet %q; for another one: aergo undo, then aergo add FILE --sheet NAME", reading.Sheet))
 	}
@@ -85,7 +87,12 @@ func (t *Tree) tie(ctx context.Context, out *plan, req Request, look bool) error
 		return err
 	}
 	out.written = &written{Table: out.Table, Reading: reading, Columns: namesIn(schema)}
-	t.record.Files[out.Path] = out.written
+	if err := t.identify(ctx, out.written, data, schema); err != nil {
+		return err
+	}
+	if t.record.Files[out.Path] = out.written; out.Made {
+		out.Counters = t.mayCount(ctx, schema)
+	}
 	if err := t.took(ctx, out.Path, out.written, data, out.Made); err != nil {
 		return err
 	}

@@ -88,6 +88,8 @@ type written struct {
 	Reading  Reading           `json:"reading"`
 	// Past are copies of earlier blocks, the newest first.
 	Past []past `json:"past,omitempty"`
+	// Rows names what is known of the copy's rows, if the file shows no key.
+	Rows string `json:"rows,omitempty"`
 	// Ahead names the list of edits that the file held besides the copy's rows when aergo wrote it last.
 	Ahead string `json:"ahead,omitempty"`
 	// Open says that the oldest step in Since went into a file that somebody had just saved.
@@ -236,7 +238,7 @@ func (t *Tree) save() error {
 	t.text = data
 	used := map[string]bool{recordFile: true, lockFile: true}
 	for _, f := range t.record.Files {
-		for _, name := range append([]string{f.Copy, f.Ahead}, f.Since...) {
+		for _, name := range append([]string{f.Copy, f.Ahead, f.Rows}, f.Since...) {
 			used[name] = true
 		}
 		for _, p := range f.Past {

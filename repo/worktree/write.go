@@ -196,6 +196,10 @@ func (t *Tree) catchUp(ctx context.Context, out *Written, w *written, block stri
 	if err := t.step(&now, e, wrote, m.forTable); err != nil {
 		return err
 	}
+	now.Reading, now.Columns = reading, namesIn(e.schema)
+	if err := t.identify(ctx, &now, copied, e.schema); err != nil {
+		return err
+	}
 	if err := t.store(out.Path, &now, copied, file); err != nil {
 		return err
 	}
@@ -203,7 +207,7 @@ func (t *Tree) catchUp(ctx context.Context, out *Written, w *written, block stri
 	if added, _, removed := theirs.count(); out.Created {
 		out.Rows = uint64(e.copy.rows.Len()) + added - removed
 	}
-	now.Reading, now.Columns, now.Disputed = reading, namesIn(e.schema), withDisputes(w.Disputed, out.Disputed)
+	now.Disputed = withDisputes(w.Disputed, out.Disputed)
 	*w = now
 	return nil
 }
@@ -281,11 +285,14 @@ func (t *Tree) create(ctx context.Context, out Written) (Written, error) {
 	there, err := t.read(out.Path)
 	if err == nil {
 		data = there
-		if !t.isTable(ctx, w, data, schema) {
+		if t.identify(ctx, w, data, schema) != nil || !t.isTable(ctx, w, data, schema) {
 			return out, fmt.Errorf("%w: another file of that name was there before", ErrUntied)
 		}
 	} else {
 		out.Created, out.Rows = true, rows
+		if err := t.identify(ctx, w, data, schema); err != nil {
+			return out, err
+		}
 		if err := t.root.MkdirAll(path.Dir(out.Path), 0o755); err != nil {
 			return out, err
 		}

@@ -2,7 +2,6 @@ package merges
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -41,14 +40,6 @@ func claimText(c repo.Claim, field string) string {
 	return strings.ReplaceAll(strings.TrimSpace(operationLines(c.Operations)), "\n  ", "; ")
 }
 
-// shellWord is an argument as it has to be typed.
-func shellWord(word string) string {
-	if regexp.MustCompile(`^[\pL\pN_./:@%+,=-]+$`).MatchString(word) {
-		return word
-	}
-	return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
-}
-
 // resolveCommand is the command that decides a cell in one way.
 func resolveCommand(tableName string, key []rowkey.Component, field, how string) string {
 	words := []string{tableName}
@@ -62,7 +53,7 @@ func resolveCommand(tableName string, key []rowkey.Component, field, how string)
 	}
 	isOption := slices.ContainsFunc(words, func(w string) bool { return strings.HasPrefix(w, "-") })
 	for i := range words {
-		words[i] = shellWord(words[i])
+		words[i] = cli.ShellWord(words[i])
 	}
 	if isOption {
 		return ui.Clean("aergo resolve " + how + " -- " + strings.Join(words, " "))
@@ -88,7 +79,7 @@ func waysFor(c repo.OpenCell) string {
 	if c.Field == "" || len(c.Key) == 0 {
 		return text + " or " + theirs
 	}
-	return text + ", " + theirs + " or " + ui.Clean(shellWord(c.Field)) + "=VALUE"
+	return text + ", " + theirs + " or " + ui.Clean(cli.ShellWord(c.Field)) + "=VALUE"
 }
 
 // printOpenCells writes the cells that a merge leaves open: each value with who wrote it, and what to type.

@@ -84,7 +84,7 @@ func readResolve(c *cobra.Command, args []string, req *repo.ResolveRequest) (set
 	}
 	switch {
 	case len(set) > 0 && req.Schema:
-		return nil, cli.Usagef("aergo schema "+ui.Clean(shellWord(req.Table))+" states a column anew, which decides it", "%s: --schema takes no new values", c.CommandPath())
+		return nil, cli.Usagef("aergo schema "+ui.Clean(cli.ShellWord(req.Table))+" states a column anew, which decides it", "%s: --schema takes no new values", c.CommandPath())
 	case isChosen == (len(set) > 0):
 		return nil, usage("say in one way what it is to be: --ours, --theirs, --of NAME or FIELD=VALUE")
 	case len(set) > 0 && req.Field != "" && !strings.HasPrefix(set[0], req.Field+"=") && !strings.HasPrefix(set[0], req.Field+":="):

@@ -198,45 +198,54 @@ func (a Commands) WriteFiles(ctx context.Context, r repo.Door) {
 		if err := a.write(ctx, t); err != nil || a.Verb != "erase" && a.Verb != "pull" {
 			return err
 		}
-		tags, err := r.Tags(ctx)
-		var erased []string
-		for _, tag := range tags {
-			if strings.HasPrefix(string(tag.Name), erasure.Prefix) {
-				erased = append(erased, string(tag.Name))
-			}
-		}
-		return errors.Join(err, t.Erased(erased))
+		return forgetErased(ctx, r, t)
 	})
 	if err != nil {
 		a.UI.Note("working files are not written: %v", err)
 	}
 }
 
+// forgetErased has what is remembered of working files follow the erasures that the repository knows of.
+func forgetErased(ctx context.Context, r repo.Door, t *worktree.Tree) error {
+	tags, err := r.Tags(ctx)
+	var erased []string
+	for _, tag := range tags {
+		if strings.HasPrefix(string(tag.Name), erasure.Prefix) {
+			erased = append(erased, string(tag.Name))
+		}
+	}
+	return errors.Join(err, t.Erased(erased))
+}
+
 func (a Commands) write(ctx context.Context, t *worktree.Tree) error {
 	done, err := t.Write(ctx)
-	if err != nil {
-		return err
+	for i := range done {
+		a.noteWritten(&done[i])
 	}
-	for _, f := range done {
-		if f.Recoded != "" {
-			a.UI.Note("%s is in UTF-8 now: %s does not have all characters of the table", f.Path, f.Recoded)
-		}
-		switch {
-		case f.Left != nil:
-			a.UI.Note("%s is left as it is: %v", f.Path, f.Left)
-		case f.Created:
-			a.UI.Note("wrote %s of %s into %s", cli.Count(f.Rows, "row", ""), f.Table, f.Path)
-		case f.Rows > 0:
-			a.UI.Note("wrote %s of %s into %s", cli.Count(f.Rows, "changed row", ""), f.Table, f.Path)
-		}
-		for _, n := range f.Notes {
-			a.UI.Note("%s: %s", f.Path, n)
-		}
-		for _, c := range f.Disputed {
-			a.UI.Note("%s: %s; the file keeps its value", f.Path, c)
-		}
+	return err
+}
+
+// noteWritten says what has become of a file when its table had changed.
+func (a Commands) noteWritten(f *worktree.Written) {
+	if f.Recoded != "" {
+		a.UI.Note("%s is in UTF-8 now: %s does not have all characters of the table", f.Path, f.Recoded)
 	}
-	return nil
+	switch {
+	case errors.Is(f.Left, worktree.ErrOpen):
+		a.UI.Note("%s is left as it is: %v; the next commit, pull or sync writes it once it is closed", f.Path, f.Left)
+	case f.Left != nil:
+		a.UI.Note("%s is left as it is: %v", f.Path, f.Left)
+	case f.Created:
+		a.UI.Note("wrote %s of %s into %s", cli.Count(f.Rows, "row", ""), f.Table, f.Path)
+	case f.Rows > 0:
+		a.UI.Note("wrote %s of %s into %s", cli.Count(f.Rows, "changed row", ""), f.Table, f.Path)
+	}
+	for _, n := range f.Notes {
+		a.UI.Note("%s: %s", f.Path, n)
+	}
+	for _, c := range f.Disputed {
+		a.UI.Note("%s: %s; the file keeps its value", f.Path, c)
+	}
 }
 
 // EditedFiles returns the working files that somebody has edited.

@@ -26,6 +26,9 @@ func (a Commands) printTaken(done *worktree.Taken, later []worktree.Taken) error
 	if done.KeyFound {
 		what += keyFound(done.Key[0], undoBefore(later)+", then aergo add FILE")
 	}
+	for _, name := range done.Counters {
+		what += "\n  if what several people add to or take from " + ui.Clean(name) + " is to add up: " + ui.Clean("aergo schema "+cli.ShellWord(done.Table)+" --counter "+cli.ShellWord(name))
+	}
 	return a.UI.Printf("%s: %s\n", done.Path, what)
 }
 

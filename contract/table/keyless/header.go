@@ -160,6 +160,10 @@ func belowTitles(lines []line) (at int) {
 // order of the file, and have no keys until Identify; unless the file shows them, as an export into a database does.
 func Read(formatName string, data []byte, opt format.Options) (*format.Table, format.Options, error) {
 	bare, _ := Options(formatName, data, opt)
+	if formatName == "jsonl" && len(bytes.TrimSpace(data)) == 0 { // a table without rows
+		t, err := format.ReadJSON(bytes.NewReader(data), bare)
+		return t, bare, err
+	}
 	t, err := formats.Read(formatName, bytes.NewReader(data), bare)
 	if err != nil || format.Place(t.Columns(), Column) < 0 && !IsExported(t) {
 		return t, bare, err

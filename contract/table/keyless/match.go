@@ -20,8 +20,11 @@ type matching struct {
 
 // match returns for each row of a file the known row that it is, or -1.
 func match(known, file *Known, extent Extent) []int {
-	m := &matching{}
-	for c, name := range file.columns {
+	m, names := &matching{}, file.columns
+	if len(names) == len(known.columns) && !slices.ContainsFunc(names, func(name string) bool { return slices.Contains(known.columns, name) }) {
+		names = known.columns // all are renamed
+	}
+	for c, name := range names {
 		if at := slices.Index(known.columns, name); at >= 0 {
 			old := known.cells[at]
 			if len(old) < 3 || slices.ContainsFunc(old, func(h uint64) bool { return h != old[0] }) {

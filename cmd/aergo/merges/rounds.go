@@ -1,0 +1,281 @@
+package merges
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"aergo/cmd/aergo/cli"
+	"aergo/cmd/aergo/share"
+	"aergo/cmd/aergo/tables"
+	"aergo/repo"
+	"aergo/repo/ref"
+	"aergo/repo/shape"
+	"aergo/repo/worktree"
+)
+
+// SyncedJSON is what one round of aergo sync did.
+type SyncedJSON struct {
+	Taken     []worktree.Taken   `json:"taken,omitempty"`
+	Committed *cli.CommittedJSON `json:"committed,omitempty"`
+	Pulled    *MergedJSON        `json:"pulled,omitempty"`
+	Pushed    *MergedJSON        `json:"pushed,omitempty"`
+	Written   []string           `json:"written,omitempty"` // working files
+	Open      uint64             `json:"open"`              // changes that wait for a decision
+}
+
+// syncer makes rounds, and remembers what it has said of things that last.
+type syncer struct {
+	Commands
+	args    []string
+	message string
+
+	done     SyncedJSON // in this round
+	busy     bool       // this round has done something
+	troubles []error    // of this round
+	told     []string   // the troubles of the last one
+}
+
+func (a Commands) Sync() *cobra.Command {
+	s := &syncer{Commands: a}
+	var watch bool
+	var every time.Duration
+	c := &cobra.Command{
+		Use:   "sync [REPOSITORY[:BRANCH]]",
+		Short: "Take in your files, commit, pull and push",
+		Long: `Take in what you have saved in working files, commit all that is pending, pull, push, and
+write what others have changed into the files. Without a repository it is origin, if there
+is one.
+
+A file that cannot be taken in, one that a spreadsheet has open, or a remote that is away
+is named, and the rest is done. Conflicts are named and stay open: aergo resolve decides.
+With --watch it goes on until you stop it, and tries again what it had to leave.`,
+		Example:           "  aergo sync -m \"Count the stock\"\n  aergo sync --watch",
+		Args:              cli.Wants(0, 1),
+		ValidArgsFunction: a.Complete(share.RemoteNames),
+		RunE: func(c *cobra.Command, args []string) error {
+			s.args = args
+			if every <= 0 || c.Flags().Changed("every") && !watch {
+				return cli.Usagef("aergo sync --watch --every 30s", "sync: --every needs --watch, and a time above 0")
+			}
+			if watch {
+				return s.watch(c.Context(), every)
+			}
+			return s.once(c.Context())
+		},
+	}
+	f := c.Flags()
+	f.StringVarP(&s.message, "message", "m", "", "`MESSAGE` of the commit (default: one that names the files)")
+	f.BoolVarP(&watch, "watch", "w", false, "do it again and again, until you stop it")
+	f.DurationVar(&every, "every", 5*time.Second, "with --watch, rest for `DURATION` between rounds")
+	return c
+}
+
+// once makes one round. It ends with the last of its troubles, and says the others before.
+func (s *syncer) once(ctx context.Context) error {
+	if err := s.round(ctx); err != nil {
+		return err
+	}
+	if len(s.troubles) == 0 && !s.busy && !s.UI.JSON {
+		if err := s.UI.Printf("Nothing to do\n"); err != nil {
+			return err
+		}
+	}
+	if err := s.printRound(true, 0); err != nil {
+		return err
+	}
+	// That a colleague has a file open is the usual thing, and no failure.
+	failed := slices.DeleteFunc(slices.Clone(s.troubles), func(err error) bool { return errors.Is(err, worktree.ErrOpen) })
+	var last error
+	if len(failed) > 0 {
+		last = failed[len(failed)-1]
+		s.troubles = slices.DeleteFunc(s.troubles, func(err error) bool { return err.Error() == last.Error() })
+	}
+	s.tell(ctx)
+	return last
+}
+
+// saveTime is how long files have to stay as they are before a watch takes them for saved.
+const saveTime = time.Second
+
+// watch makes rounds until it is interrupted, or cannot print any more.
+func (s *syncer) watch(ctx context.Context, every time.Duration) error {
+	if _, err := s.Find(); err != nil {
+		return err
+	}
+	s.UI.Note("syncing every %s; Ctrl-C stops it", every)
+	for {
+		if s.isQuiet(ctx, min(every, saveTime)) {
+			open := s.done.Open
+			if err := s.round(ctx); err != nil {
+				s.troubles = append(s.troubles, err)
+			}
+			if ctx.Err() != nil {
+				return nil
+			}
+			if err := errors.Join(s.printRound(s.busy || s.done.Open != open, open), s.UI.Flush()); err != nil {
+				return err
+			}
+			s.tell(ctx)
+		}
+		if !rest(ctx, every) {
+			return nil
+		}
+	}
+}
+
+// rest waits, and returns false if it is interrupted.
+func rest(ctx context.Context, d time.Duration) bool {
+	timer := time.NewTimer(d)
+	defer timer.Stop()
+	select {
+	case <-ctx.Done():
+		return false
+	case <-timer.C:
+		return true
+	}
+}
+
+// isQuiet says whether nobody is saving a working file: half of one would look as if rows were deleted.
+func (s *syncer) isQuiet(ctx context.Context, d time.Duration) bool {
+	before, err := tables.Of(s.App).TouchedFiles()
+	if err != nil || len(before) == 0 {
+		return true // the round says what is wrong
+	}
+	if !rest(ctx, d) {
+		return false
+	}
+	after, err := tables.Of(s.App).TouchedFiles()
+	return err != nil || maps.Equal(before, after)
+}
+
+// round does all that can be done now. It fails if there is no branch to do it on; all else is a trouble.
+func (s *syncer) round(ctx context.Context) error {
+	s.done, s.busy, s.troubles = SyncedJSON{Open: s.done.Open}, false, nil
+	return s.WithRepository(ctx, func(r repo.Door) error {
+		st, err := r.Status(ctx)
+		if err == nil && st.Branch == "" {
+			err = repo.ErrDetached
+		}
+		if err != nil {
+			return err
+		}
+		files := tables.Of(s.App)
+		s.done.Taken, s.troubles = files.TakeEach(ctx, r)
+		if err = s.commit(ctx, r, st.Pending > 0); err == nil {
+			err = s.exchange(ctx, r)
+		}
+		written, left := files.WriteEach(ctx, r)
+		s.done.Written, s.busy, s.troubles = written, s.busy || len(written) > 0, append(s.troubles, left...)
+		if err != nil {
+			s.troubles = append(s.troubles, err)
+		}
+
+		if st, err = r.Status(ctx); err == nil {
+			s.done.Open = st.Open
+		}
+		return err
+	})
+}
+
+// commit seals what was pending, and what has been taken in.
+func (s *syncer) commit(ctx context.Context, r repo.Door, wasPending bool) error {
+	if !wasPending && len(s.done.Taken) == 0 {
+		return nil
+	}
+	s.busy = true
+	var names []string
+	for i := range s.done.Taken {
+		if names = append(names, s.done.Taken[i].Path); !s.UI.JSON {
+			if err := tables.Of(s.App).PrintTaken(&s.done.Taken[i]); err != nil {
+				return err
+			}
+		}
+	}
+	usual := "Edit " + cli.NonEmpty(strings.Join(names, ", "), "tables")
+	done, err := r.Commit(ctx, repo.CommitRequest{Message: cli.NonEmpty(s.message, usual)})
+	if errors.Is(err, repo.ErrNothing) { // another command was faster
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	committed := cli.CommittedShape(done)
+	if s.done.Committed = &committed; s.UI.JSON {
+		return nil
+	}
+	if err := s.UI.Printf("Committed %s to %s as block %s\n", cli.Transactions(done.Transactions), done.Branch, done.Block.Short()); err != nil || len(done.Excluded) == 0 {
+		return err
+	}
+	return cli.PrintExclusions(s.UI, done.Excluded, cli.ExclusionRowsMax)
+}
+
+// exchange pulls, and pushes if the remote lacks something. A repository without remotes is one that others push to.
+func (s *syncer) exchange(ctx context.Context, r repo.Door) error {
+	remote, branch := share.Of(s.App).RemoteAndBranch(s.args)
+	if remotes, err := r.Remotes(ctx); err != nil || remote == "" && len(remotes) == 0 {
+		return err
+	}
+	pulled, err := r.Pull(ctx, repo.PullRequest{Remote: remote, Branch: branch})
+	switch {
+	case errors.Is(err, ref.ErrNotFound): // the push makes the branch there
+	case err != nil:
+		return hintOrigin(remote, err)
+	case !pulled.UpToDate:
+		shape.NameFields(ctx, r, pulled.Excluded)
+		merged := mergedShape(pulled.Merged)
+		if s.done.Pulled, s.busy = &merged, true; !s.UI.JSON {
+			pulled.Open = 0 // the round ends with that
+			if err := s.printMerged(pulled.Merged, account{what: named(s.args), verb: merging()}); err != nil {
+				return err
+			}
+		}
+	}
+	if err == nil && pulled.Block == pulled.Source {
+		return nil
+	}
+
+	pushed, err := r.Push(ctx, repo.PushRequest{Remote: remote, Branch: branch})
+	if err != nil || !pushed.Created && (pushed.UpToDate || pushed.Left != "" && !s.busy) {
+		return hintOrigin(remote, err)
+	}
+	merged := mergedShape(pushed.Merged)
+	if s.done.Pushed, s.busy = &merged, true; s.UI.JSON {
+		return nil
+	}
+	if pushed.FastForward && pushed.Left == "" && !pushed.Created { // the pull has named what is open
+		return s.UI.Printf("Pushed to %s\n", named(s.args))
+	}
+	return s.printPushed(pushed, named(s.args), false)
+}
+
+// printRound ends a round that is worth a word. open is how many changes were known to be open before it.
+func (s *syncer) printRound(worth bool, open uint64) error {
+	switch {
+	case worth && s.UI.JSON:
+		return s.UI.PrintJSON(s.done)
+	case worth && s.done.Open > 0 && s.done.Open != open:
+		return s.UI.Printf("%s: aergo excluded\n", LeftOpen(s.done.Open))
+	}
+	return nil
+}
+
+// tell says the troubles that the last round did not have.
+func (s *syncer) tell(ctx context.Context) {
+	var now []string
+	for _, err := range s.troubles {
+		switch now = append(now, err.Error()); {
+		case slices.Contains(s.told, err.Error()):
+		case errors.Is(err, worktree.ErrOpen):
+			s.UI.Note("%v; aergo sync writes it once it is closed", err)
+		default:
+			s.UI.Error(cli.Classify(ctx, err).Problem)
+		}
+	}
+	s.told = now
+}

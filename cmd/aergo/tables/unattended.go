@@ -1,0 +1,75 @@
+package tables
+
+import (
+	"context"
+	"fmt"
+
+	"aergo/repo"
+	"aergo/repo/worktree"
+)
+
+// What aergo sync does with working files. A file that is in trouble keeps no other from being handled.
+
+// TouchedFiles returns the working files that are not as aergo has left them. It needs no door.
+func (a Commands) TouchedFiles() (touched map[string]worktree.Stamp, err error) {
+	err = a.withFiles(nil, func(t *worktree.Tree) error {
+		touched = t.Touched()
+		return nil
+	})
+	return touched, err
+}
+
+// TakeEach takes in the files that somebody has edited, and returns why it has left others.
+func (a Commands) TakeEach(ctx context.Context, r repo.Door) (taken []worktree.Taken, troubles []error) {
+	err := a.withFiles(r, func(t *worktree.Tree) error {
+		edited, err := t.Status(ctx)
+		for i := range edited {
+			e := &edited[i]
+			if e.Missing {
+				continue
+			}
+			var done []worktree.Taken
+			err := t.CheckWhole(e)
+			if err == nil {
+				done, err = t.Take(ctx, []string{e.Path}, worktree.Request{Unasked: true})
+			}
+			if err != nil {
+				troubles = append(troubles, explainRead(err))
+			} else if done[0].Transactions > 0 {
+				taken = append(taken, done[0])
+			}
+		}
+		return err
+	})
+	if err != nil {
+		troubles = append(troubles, err)
+	}
+	return taken, troubles
+}
+
+// PrintTaken says what has become of a file that was a working file already.
+func (a Commands) PrintTaken(done *worktree.Taken) error { return a.printTaken(done, nil) }
+
+// WriteEach writes into the working files what their tables have. It returns those that it has changed, and why it
+// has left others.
+func (a Commands) WriteEach(ctx context.Context, r repo.Door) (written []string, troubles []error) {
+	err := a.withFiles(r, func(t *worktree.Tree) error {
+		done, err := t.Write(ctx)
+		for i := range done {
+			if f := &done[i]; f.Left != nil {
+				troubles = append(troubles, fmt.Errorf("%s is left as it is: %w", f.Path, f.Left))
+			} else {
+				written = append(written, f.Path)
+				a.noteWritten(f)
+			}
+		}
+		if err != nil {
+			return err
+		}
+		return forgetErased(ctx, r, t)
+	})
+	if err != nil {
+		troubles = append(troubles, err)
+	}
+	return written, troubles
+}

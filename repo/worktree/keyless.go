@@ -1,0 +1,71 @@
+package worktree
+
+import (
+	"context"
+
+	"aergo/contract/table"
+	"aergo/contract/table/keyless"
+	"aergo/repo"
+)
+
+// Of a file that shows no key, the keys of its copy's rows are kept beside the copy. Each reading of the file gives its
+// rows the keys of those that they were.
+
+// recall has the reading of a file know the rows of its copy.
+func (t *Tree) recall(w *written) error {
+	if w.Rows == "" {
+		return nil
+	}
+	data, err := t.kept(w.Rows)
+	if err == nil {
+		w.Reading.known, err = keyless.Parse(data)
+	}
+	return err
+}
+
+// remember keeps the keys of what is to be the copy of a file, if that does not show them.
+func (t *Tree) remember(w *written, copied content) (err error) {
+	if w.Rows = ""; copied.opt.Heads == nil {
+		return nil
+	}
+	if w.Reading.known, err = keyless.Remember(copied.rows); err == nil {
+		w.Rows, err = t.keep(w.Reading.known.Bytes())
+	}
+	return err
+}
+
+// identify is remember for a copy whose rows the table has now.
+func (t *Tree) identify(ctx context.Context, w *written, data []byte, schema *table.Schema) (err error) {
+	if w.Reading.known, err = t.rowsAt(ctx, w.Table, schema, ""); err != nil || w.Reading.known == nil {
+		return err
+	}
+	copied, err := w.readOwn(data, schema)
+	if err != nil {
+		return err
+	}
+	return t.remember(w, copied)
+}
+
+// rowsAt returns the rows that a table has at some revisions, each as at the first that has it; nil if its files show
+// the key.
+func (t *Tree) rowsAt(ctx context.Context, tableName string, schema *table.Schema, revs ...string) (*keyless.Known, error) {
+	if !keyless.Is(schema.Key) {
+		return nil, nil
+	}
+	known, seen := keyless.Of(schema), map[string]bool{}
+	for i, rev := range revs {
+		err := t.door.Rows(ctx, tableName, rev, repo.WholeRows(ctx, t.door, func(row repo.Row) error {
+			if seen[string(row.Tuple)] {
+				return nil
+			}
+			if i+1 < len(revs) {
+				seen[string(row.Tuple)] = true
+			}
+			return known.Add(row.Tuple, row.Data)
+		}))
+		if err != nil {
+			return nil, err
+		}
+	}
+	return known, nil
+}
