@@ -35,7 +35,8 @@ Look at:   status  log  show  diff  blame  get  ls  sql  export  excluded  web
 Change:    put  incr  del  add  import  file  schema  contract  call  commit
 Take back: undo  restore  reset  stash  revert
 Branch:    branch  tag  checkout  merge  resolve  cherry-pick
-Share:     clone  remote  fetch  pull  push  sync  submit  daemon  directory  network
+Share:     clone  remote  fetch  pull  push  sync  submit
+Serve:     daemon  directory  network
 Care:      doctor  fsck  backup  bundle  verify  gc  prove  checkpoint
 
 aergo help COMMAND tells more, aergo help from-git what git's words are here;
