@@ -51,10 +51,10 @@ func (g Merging) Report(ctx context.Context, l *branch.Ledger, m *exchange.Merge
 		return u, err
 	}
 
-	concerned := map[exchange.TxID]bool{}
+	concerned, onSource := map[exchange.TxID]bool{}, verdictsAt(l, g.Source)
 	for tx, cells := range after.byTx {
 		isOld := len(before.Against(tx)) >= len(cells)
-		has, err := hasVerdict(ctx, l, g.Source, tx)
+		has, err := onSource.has(ctx, tx)
 		if err != nil {
 			return u, err
 		}
@@ -80,14 +80,14 @@ func (g Merging) Report(ctx context.Context, l *branch.Ledger, m *exchange.Merge
 
 // reportGivenUp adds the transactions that the target had, and that somebody has given up.
 func (g Merging) reportGivenUp(ctx context.Context, l *branch.Ledger, before, after *Records, m *exchange.Merged) error {
-	d := newDescriber(ctx, l, g.After)
+	d, onTarget := newDescriber(ctx, l, g.After), verdictsAt(l, g.Before)
 	for _, id := range slices.SortedFunc(maps.Keys(after.Standings), law.Tx.Compare) {
 		was, is, tx := before.Standings[id], after.Standings[id], exchange.TxID(id)
 		isKnown := func(c exchange.Claim) bool { return c.By != nil && c.By.Transaction == tx }
 		if is.Said != law.GivenUp || was.IsAbsent || was.Said == law.GivenUp && !is.IsAbsent || slices.ContainsFunc(m.TakenBack, isKnown) {
 			continue
 		}
-		if has, err := hasVerdict(ctx, l, g.Before, tx); err != nil || !has {
+		if has, err := onTarget.has(ctx, tx); err != nil || !has {
 			if err != nil {
 				return err
 			}
@@ -106,18 +106,32 @@ func (g Merging) reportGivenUp(ctx context.Context, l *branch.Ledger, before, af
 	return nil
 }
 
-// hasVerdict says whether the account of a block has a transaction.
-func hasVerdict(ctx context.Context, l *branch.Ledger, b branch.Block, tx exchange.TxID) (bool, error) {
-	if tx == (exchange.TxID{}) {
-		return false, nil
+// verdicts reads the account of a block, each batch once.
+type verdicts struct {
+	ledger  *branch.Ledger
+	block   branch.Block
+	byBatch map[object.Hash][]object.Run
+}
+
+func verdictsAt(l *branch.Ledger, b branch.Block) verdicts {
+	return verdicts{l, b, map[object.Hash][]object.Run{}}
+}
+
+// has says whether the account has a transaction.
+func (v verdicts) has(ctx context.Context, tx exchange.TxID) (bool, error) {
+	runs, known := v.byBatch[tx.Batch]
+	if !known && tx != (exchange.TxID{}) {
+		batch, err := v.ledger.Batch(ctx, tx.Batch)
+		if err != nil {
+			return true, ignoreMissing(err) // it is older than a shallow clone, and so than both sides
+		}
+		if runs, err = v.ledger.Account(v.block).Runs(ctx, batch.Mark.Height, batch.ID); err != nil {
+			return false, err
+		}
+		v.byBatch[tx.Batch] = runs
 	}
-	batch, err := l.Batch(ctx, tx.Batch)
-	if err != nil {
-		return true, ignoreMissing(err) // it is older than a shallow clone, and so than both sides
-	}
-	runs, err := l.Account(b).Runs(ctx, batch.Mark.Height, batch.ID)
 	_, has := runset.VerdictOf(runs, tx.Index)
-	return has, err
+	return has, nil
 }
 
 // ReportPush adds to the answer of a push what is open there, if the block of the answer is here. The push is

@@ -115,10 +115,12 @@ func RecordsAt(ctx context.Context, l *branch.Ledger, b branch.Block) (*Records,
 	}
 
 	r.Cells = slices.SortedFunc(maps.Values(r.byCell), (*Open).Compare)
+	rows, err := rowsOf(ctx, l, b, r.Cells)
+	if err != nil {
+		return nil, err
+	}
 	for _, o := range r.Cells {
-		if err := o.readRow(ctx, l, b, book.Row(o.Row)); err != nil {
-			return nil, err
-		}
+		o.setRow(rows[o.Row], book.Row(o.Row))
 		for _, x := range o.Others {
 			if list := r.byTx[x.Tx]; len(list) == 0 || list[len(list)-1] != o {
 				r.byTx[x.Tx] = append(list, o)
@@ -139,18 +141,34 @@ func (r *Records) cell(row, field string) *Open {
 // CellAt returns a cell in which nothing is open, as a block shows it.
 func CellAt(ctx context.Context, l *branch.Ledger, b branch.Block, row, field string) (*Open, error) {
 	o := &Open{Row: row, Field: field}
-	return o, o.readRow(ctx, l, b, law.Row{})
+	rows, err := rowsOf(ctx, l, b, []*Open{o})
+	o.setRow(rows[row], law.Row{})
+	return o, err
 }
 
-// readRow completes a cell by its row.
-func (o *Open) readRow(ctx context.Context, l *branch.Ledger, b branch.Block, recorded law.Row) (err error) {
-	if o.Row == "" {
-		return nil
+// rowsOf reads the rows of some cells, which ascend, in one pass.
+func rowsOf(ctx context.Context, l *branch.Ledger, b branch.Block, cells []*Open) (map[string][]byte, error) {
+	var keys [][]byte
+	for i, o := range cells {
+		if o.Row != "" && (i == 0 || o.Row != cells[i-1].Row) {
+			keys = append(keys, []byte(o.Row))
+		}
 	}
-	if o.IsHidden = recorded.IsHidden(); o.IsHidden {
+	values, err := l.State(b).GetAll(ctx, keys, 1)
+	rows := make(map[string][]byte, len(values))
+	for i, v := range values {
+		rows[string(keys[i])] = v
+	}
+	return rows, err
+}
+
+// setRow completes a cell by its row: as the table has it, and as it is recorded.
+func (o *Open) setRow(shown []byte, recorded law.Row) {
+	if o.Row == "" {
+		return
+	}
+	if o.Fields, o.IsHidden = shown, recorded.IsHidden(); o.IsHidden {
 		o.Fields = recorded.Fields
-	} else if o.Fields, _, err = l.State(b).Get(ctx, []byte(o.Row)); err != nil {
-		return err
 	}
 	if o.Field != law.Existence || !o.IsHidden {
 		o.Shown.Value = cellOf(o.Fields, o.Field)
@@ -160,7 +178,6 @@ func (o *Open) readRow(ctx context.Context, l *branch.Ledger, b branch.Block, re
 			x.Value = o.Fields
 		}
 	}
-	return nil
 }
 
 // cellOf returns a field of an encoded row, or the row.
