@@ -47,6 +47,11 @@ type Spec struct {
 	Flags  Flags
 	// Whole says that Fields are all that a new row has: what it lacks is missing on purpose, and gets no default.
 	Whole bool `json:"-"`
+	// Saw has what the author saw in columns, by their names, where that may not be what the row holds by now.
+	// Only counters look at it: see Counting.
+	Saw []value.Field `json:",omitempty"`
+	// Literal says that numbers in counters are written themselves, and are no edits that add a difference.
+	Literal bool `json:",omitempty"`
 	// Call, in place of all others, asks for a call of a contract. It is alone in its transaction.
 	Call *Call `json:",omitempty"`
 }

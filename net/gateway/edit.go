@@ -6,9 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"strings"
 
-	"aergo/contract/table"
 	"aergo/contract/table/format"
 	"aergo/contract/value"
 	"aergo/net/gateway/form"
@@ -53,9 +51,6 @@ func (v *visit) form() error {
 	return nil
 }
 
-// posted is a text that was typed into a form, in which browsers end lines as on paper.
-func posted(text string) string { return strings.ReplaceAll(text, "\r\n", "\n") }
-
 // edit sets the fields of a row that were changed in a form. They are signed and in a block at once, and what is pending
 // stays pending.
 func (v *visit) edit() (answer, error) {
@@ -68,8 +63,7 @@ func (v *visit) edit() (answer, error) {
 	if !known {
 		return answer{}, usage("there is no branch " + quoted(string(branch)))
 	}
-	names, was, now := f["field"], f["was"], f["value"]
-	if name == "" || key == "" || len(names) != len(was) || len(names) != len(now) {
+	if n := len(f["field"]); name == "" || key == "" || n != len(f["was"]) || n != len(f["value"]) {
 		return answer{}, usage("the form is not whole")
 	}
 	err := v.g.opts.Edit(v.ctx, v.name, func(r repo.Door) error {
@@ -81,28 +75,25 @@ func (v *visit) edit() (answer, error) {
 		if err != nil {
 			return err
 		}
-		var fields []value.Field
-		for i, field := range names {
-			text := posted(now[i])
-			if text == posted(was[i]) {
-				continue
-			}
-			enc, _ := table.Lookup(row.Data, field)
-			if form.Text(enc) != posted(was[i]) {
-				return &requestError{http.StatusConflict, "changed", "field " + quoted(field) + " has been changed since the page was opened", "go back, open the page again, and look at the new value"}
-			}
-			if enc, err = form.Typed(schema, field, enc, text); err != nil {
-				return &requestError{http.StatusBadRequest, "usage", fmt.Sprintf("field %s: %v", quoted(field), err), "go back, and type another value"}
-			}
-			fields = append(fields, value.Field{Name: field, Enc: enc})
-		}
-		if len(fields) == 0 {
+		fields, saw, err := form.Edits(f, schema, row.Data)
+		switch {
+		case errors.Is(err, form.ErrChanged):
+			return &requestError{http.StatusConflict, "changed", err.Error(), "go back, open the page again, and look at the new value"}
+		case err != nil:
+			return &requestError{http.StatusBadRequest, "usage", err.Error(), "go back, and type another value"}
+		case len(fields) == 0:
 			return nil
+		case len(saw) > 0 && !v.g.sent.Take(f.Get("form")):
+			return &requestError{http.StatusConflict, "changed", "this form has been saved already, and would count twice", "open the page again, and look at the new value"}
 		}
 		line := fmt.Appendf(nil, `{"op":"put","table":%s,"key":`, value.AppendJSON(nil, value.AppendText(nil, name)))
 		line = append(format.AppendKeyJSON(line, row.Key), `,"fields":`...)
-		line = append(value.AppendJSONObject(line, fields), "}\n"...)
-		out, err := r.SubmitLines(v.ctx, bytes.NewReader(line), repo.SubmitRequest{Branch: branch, Message: posted(f.Get("message")), Wait: repo.UntilBlock})
+		line = append(value.AppendJSONObject(line, fields), `,"saw":`...)
+		line = append(value.AppendJSONObject(line, saw), "}\n"...)
+		out, err := r.SubmitLines(v.ctx, bytes.NewReader(line), repo.SubmitRequest{Branch: branch, Message: form.Posted(f.Get("message")), Wait: repo.UntilBlock})
+		if errors.Is(err, repo.ErrRefused) {
+			v.g.sent.Forget(f.Get("form"))
+		}
 		if list := out.Exclusions(); err == nil && len(list) > 0 {
 			err = &requestError{http.StatusConflict, "excluded", "the row has been changed in the meantime: " + list[0].Reason.String(), "the change is kept aside, among what is excluded"}
 		}
@@ -122,7 +113,7 @@ func (v *visit) settle() (answer, error) {
 		return answer{}, err
 	}
 	f := v.req.PostForm
-	tx, message := f.Get("tx"), posted(f.Get("message"))
+	tx, message := f.Get("tx"), form.Posted(f.Get("message"))
 	err := v.g.opts.Edit(v.ctx, v.name, func(r repo.Door) error {
 		switch f.Get("how") {
 		case "drop":
@@ -170,7 +161,7 @@ func (v *visit) repairs(r repo.Door, story repo.Story, cells, values []string) (
 		if err != nil {
 			return nil, err
 		}
-		enc, err := form.Typed(schema, field.Name, field.Enc, posted(values[i]))
+		enc, err := form.Typed(schema, field.Name, field.Enc, form.Posted(values[i]))
 		if err != nil {
 			return nil, &requestError{http.StatusBadRequest, "usage", fmt.Sprintf("field %s: %v", quoted(field.Name), err), "go back, and type another value"}
 		}

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"aergo/contract/table"
 	"aergo/contract/value"
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
@@ -196,5 +197,41 @@ func TestTypedCellsKeepTheirColumns(t *testing.T) {
 	must.Do(t, err)
 	if got := rowJSON(row); got != `{"count":7,"price":null}` {
 		t.Error(got)
+	}
+}
+
+// TestCountersAddWhatWasTyped sends the forms of two pages that have both shown 100, and one of them again.
+func TestCountersAddWhatWasTyped(t *testing.T) {
+	w := newWorld(t)
+	s := w.empty("mine")
+	s.commit("bob", "first", `{"op":"put","table":"t","key":"a","fields":{"left":100}}`)
+	_, err := s.r.ChangeSchema(t.Context(), repo.SchemaChange{Table: "t", Columns: []table.Column{{Name: "left", Type: value.TypeInteger}}, Counters: []string{"left"}})
+	must.Do(t, err)
+	repotest.Commit(t, s.r, "It counts")
+	g := w.editable()
+	var forms []url.Values
+	for range 2 {
+		page := get(t, g, "ada", "/r/mine/-/row?table=t&key=a").Body.String()
+		if !strings.Contains(page, "is a counter: the difference to 100 is added") {
+			t.Errorf("the page does not say that it counts:\n%s", page)
+		}
+		forms = append(forms, filled(t, page, "/r/mine/-/edit", 0))
+	}
+	for i, step := range []struct {
+		form, status int
+		typed, want  string
+	}{
+		{0, http.StatusSeeOther, "95", "95"},
+		{0, http.StatusConflict, "95", "95"},
+		{1, http.StatusConflict, "", "95"}, // emptying a cell is no difference, and the cell has changed
+		{1, http.StatusSeeOther, "95", "90"},
+	} {
+		forms[step.form].Set("value", step.typed)
+		if out := sendForm(g, "ada", "same-origin", "/r/mine/-/edit", forms[step.form]); out.Code != step.status {
+			t.Errorf("step %d: %d: %s", i, out.Code, out.Body)
+		}
+		if got := repotest.Field(t, s.r, "t", "a", "left"); got != step.want {
+			t.Errorf("step %d: %s are left, want %s", i, got, step.want)
+		}
 	}
 }

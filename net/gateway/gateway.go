@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"aergo/net/gateway/form"
 	"aergo/repo/object"
 )
 
@@ -86,6 +87,7 @@ type Gateway struct {
 	gate   *gate
 	asking *gate // queries in SQL
 	reach  *reaches
+	sent   form.Sent // forms that have added to counters
 }
 
 // New returns a gateway.

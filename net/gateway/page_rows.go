@@ -331,6 +331,7 @@ type rowMain struct {
 	Fields         []blamedItem
 	Branch         string       // that a form changes; empty for none
 	Inputs         []form.Field // its fields
+	Form           string       // names this showing of a form with counters
 }
 
 type blamedItem struct {
@@ -391,6 +392,9 @@ func (v *visit) rowPage() (answer, error) {
 		if m.Branch != "" {
 			m.Inputs = form.Whole(m.Inputs, schema, row.Fields)
 		}
+	}
+	if slices.ContainsFunc(m.Inputs, func(f form.Field) bool { return f.Counts }) {
+		m.Form, a = form.NewID(), answer{transient: true}
 	}
 	return v.render(a, "row", frame{Title: name + "/" + shown(m.Key), At: m.At, Page: "overview", Main: m})
 }

@@ -35,10 +35,13 @@ type Prepared struct {
 	Grown []Grown
 	// Exceptions are the values that did not fit their columns, and stand in them as texts.
 	Exceptions []table.Exceptions `json:",omitempty"`
+	// Counters say of each counter that was edited whether differences were added or numbers written.
+	Counters table.Tallies `json:",omitempty"`
 }
 
 // Apply adds pending transactions to the checked out branch. Each element of transactions is one atomic transaction, on
 // top of the ones before it. Either all are added or none; then an *ApplyError names the first one that cannot be applied.
+// An edit of a counter adds its difference: see Counter.
 func Apply(ctx context.Context, r *plumbing.Repository, verb string, transactions [][]table.Spec) (Prepared, error) {
 	var out Prepared
 	err := r.Update(ctx, verb, func(c *plumbing.Change) error {
@@ -152,6 +155,7 @@ func Author(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, l *
 // specAuthor writes transactions as their tables do, and adds them to pending ones, each on top of the ones before it.
 type specAuthor struct {
 	speller *Speller
+	counter *Counter
 	write   *specWriter
 	out     *Prepared
 }
@@ -162,7 +166,7 @@ func newAuthor(ctx context.Context, c *plumbing.Change, l *branch.Ledger, p *bra
 	write, err := newSpecWriter(ctx, c, l, p, tree, overlay)
 	speller := NewSpeller(ctx, l.Edition, tree, overlay)
 	speller.exceptions = out.Exceptions
-	return &specAuthor{speller: speller, out: out, write: write}, err
+	return &specAuthor{speller: speller, counter: NewCounter(ctx, speller, tree), out: out, write: write}, err
 }
 
 // all adds transactions whose rows it reads at once, with so many workers.
@@ -193,15 +197,16 @@ func (a *specAuthor) add(i int, specs []table.Spec) error {
 			return err
 		}
 	}
-	changed, err := a.write.write(i, specs)
+	changed, err := a.counter.Write(specs, func(specs []table.Spec) (bool, error) { return a.write.write(i, specs) })
 	if err == nil && !changed {
 		a.out.Unchanged++
 	}
 	return err
 }
 
-// finish notes which columns have grown, and the exceptions.
+// finish notes which columns have grown, the exceptions, and what counters have got.
 func (a *specAuthor) finish() {
+	a.out.Counters.Join(a.counter.Take())
 	a.out.Grown = append(a.out.Grown, a.speller.grown...)
 	a.speller.grown, a.out.Exceptions = nil, a.speller.exceptions
 }

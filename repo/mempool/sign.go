@@ -38,6 +38,8 @@ type SubmittedLines struct {
 	Grown []edit.Grown
 	// Exceptions are the values that do not fit their columns, and go into them as texts.
 	Exceptions []table.Exceptions `json:",omitempty"`
+	// Counters say of each counter that is edited whether differences are added or numbers written.
+	Counters table.Tallies `json:",omitempty"`
 }
 
 // Wait waits for the submission, and updates its status. It keeps the first receipt, which the submitter may have
@@ -72,6 +74,7 @@ func SignLines(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, on
 		ledger: l, overlay: overlay, pending: p, scratch: scratch, author: table.NewAuthor(p.Open).Follow(l.Edition), speller: edit.NewSpeller(ctx, l.Edition, l.State(on.Head), overlay),
 		calls: edit.CallWriter{Ctx: ctx, Repo: r, Ledger: l, Overlay: overlay, Pending: p, As: req.As},
 	}
+	w.counter = edit.NewCounter(ctx, w.speller, l.State(on.Head))
 	err = oplines.Read(in, schemas.KeyTypes, func(line int, specs []table.Spec) error {
 		if err := w.write(specs); err != nil {
 			return fmt.Errorf("line %d: %w", line, err)
@@ -84,7 +87,7 @@ func SignLines(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, on
 	if err := p.CloseChunk(scratch, true); err != nil {
 		return Submission{}, err
 	}
-	out.Exceptions = w.speller.Exceptions()
+	out.Exceptions, out.Counters = w.speller.Exceptions(), w.counter.Take()
 	if out.Transactions, out.Unchanged, out.Grown = p.Count(), w.unchanged, w.speller.Grown(); p.Count() == 0 {
 		return Submission{}, fmt.Errorf("submit: %w: no line would change anything", plumbing.ErrNothing)
 	}
@@ -118,6 +121,7 @@ type lineWriter struct {
 	scratch   *store.Scratch
 	author    *table.Author
 	speller   *edit.Speller
+	counter   *edit.Counter
 	calls     edit.CallWriter
 	sizeBytes int
 	unchanged uint64
@@ -136,36 +140,39 @@ func (w *lineWriter) write(specs []table.Spec) error {
 		return err
 	}
 	for _, define := range before {
-		if err := w.add([]table.Spec{define}); err != nil {
+		if _, err := w.add([]table.Spec{define}); err != nil {
 			return err
 		}
 	}
-	return w.add(specs)
+	changed, err := w.counter.Write(specs, w.add)
+	if err == nil && !changed {
+		w.unchanged++
+	}
+	return err
 }
 
-// add adds the transaction of operations that are written as their tables do.
-func (w *lineWriter) add(specs []table.Spec) error {
+// add adds the transaction of operations that are written as their tables do, unless it changes nothing.
+func (w *lineWriter) add(specs []table.Spec) (changed bool, err error) {
 	p := w.pending
 	payload, err := w.author.AppendPayload(nil, w.overlay, specs)
 	if errors.Is(err, table.ErrRowTooLarge) {
-		return fmt.Errorf("%w in a submission; aergo apply, aergo commit and aergo push take longer values", edit.NameRow(specs, err))
+		return false, fmt.Errorf("%w in a submission; aergo apply, aergo commit and aergo push take longer values", edit.NameRow(specs, err))
 	}
 	if err != nil {
-		return edit.RefusalOf(err)
+		return false, edit.RefusalOf(err)
 	}
 	tx := object.Transaction{Payload: payload}
 	changed, excluded, err := w.overlay.Try(&tx, w.ledger.Runtime.Prepare(p.Open.Names()))
 	switch {
 	case err != nil:
-		return err
+		return false, err
 	case excluded != nil:
-		return fmt.Errorf("%w: %s", edit.ErrRefused, excluded.Reason)
+		return false, fmt.Errorf("%w: %s", edit.ErrRefused, excluded.Reason)
 	case !changed:
-		w.unchanged++
-		return nil
+		return false, nil
 	}
 	p.Open.Add(&tx)
-	return w.close(len(payload))
+	return true, w.close(len(payload))
 }
 
 // close closes the chunk of what is written if it is long enough.

@@ -256,7 +256,7 @@ func setAnew(ops []exchange.Operation, in RowChange, f value.Field) ([]table.Spe
 
 // author adds transactions that somebody has typed.
 func author(ctx context.Context, c *plumbing.Change, p *branch.Pending, head branch.Block, transactions [][]table.Spec) error {
-	err := edit.Author(ctx, c.Repo, c, c.Ledger, p, head, transactions, new(edit.Prepared))
+	err := edit.Author(ctx, c.Repo, c, c.Ledger, p, head, edit.Literally(transactions), new(edit.Prepared))
 	if at := (*edit.ApplyError)(nil); errors.As(err, &at) {
 		return at.Err
 	}

@@ -103,7 +103,7 @@ func decideParts(ctx context.Context, r *plumbing.Repository, c *plumbing.Change
 	}
 	nameFields(query.NewSchemas(ctx, branch.NewOverlay(ctx, l.Runtime, l.State(head))), transactions)
 	p := branch.NewPending(head)
-	if err := edit.Author(ctx, r, c, l, p, head, transactions, new(edit.Prepared)); err != nil {
+	if err := edit.Author(ctx, r, c, l, p, head, edit.Literally(transactions), new(edit.Prepared)); err != nil {
 		return head, err
 	}
 	if p.Count() == 0 {

@@ -31,11 +31,12 @@ type SubmittedLines struct {
 	Grown []Grown `json:"grown,omitempty"`
 	// Exceptions are the values that do not fit their columns, and go into them as texts.
 	Exceptions []Exceptions `json:"exceptions,omitempty"`
+	Counters   []Counter    `json:"counters,omitempty"`
 }
 
 // OfSubmittedLines is the shape of what became of operations.
 func OfSubmittedLines(s repo.SubmittedLines) SubmittedLines {
-	return SubmittedLines{OfSubmitted(s.Submitted), s.Transactions, s.Unchanged, ofGrown(s.Grown), OfExceptions(s.Exceptions)}
+	return SubmittedLines{OfSubmitted(s.Submitted), s.Transactions, s.Unchanged, ofGrown(s.Grown), OfExceptions(s.Exceptions), OfCounters(s.Counters)}
 }
 
 // PoolReceipt is a signed receipt: what it says, and the bytes that prove it.

@@ -21,6 +21,7 @@ type Prepared struct {
 	Grown []Grown `json:"grown,omitempty"`
 	// Exceptions are the values that did not fit their columns, and stand in them as texts.
 	Exceptions []Exceptions `json:"exceptions,omitempty"`
+	Counters   []Counter    `json:"counters,omitempty"`
 }
 
 // Grown is a column that has got another type.
@@ -41,7 +42,7 @@ type RowKey struct {
 func OfPrepared(p repo.Prepared) Prepared {
 	return Prepared{
 		Branch: string(p.Branch), Transactions: p.Transactions, Unchanged: p.Unchanged, Pending: p.Pending,
-		Grown: ofGrown(p.Grown), Exceptions: OfExceptions(p.Exceptions),
+		Grown: ofGrown(p.Grown), Exceptions: OfExceptions(p.Exceptions), Counters: OfCounters(p.Counters),
 	}
 }
 

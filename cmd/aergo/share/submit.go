@@ -116,7 +116,7 @@ func (a Commands) submit(ctx context.Context, file string, f submitFlags) error 
 			if out.Unchanged > 0 {
 				a.UI.Note("left out %s that would change nothing", cli.Transactions(out.Unchanged))
 			}
-			err = a.printSubmitted(out.Submitted)
+			err = errors.Join(a.printSubmitted(out.Submitted), a.UI.Printf("%s", cli.CounterLines(out.Counters)))
 		}
 		return errors.Join(err, f.answer(out.Submitted))
 	})

@@ -107,7 +107,7 @@ func tell(to *ui.Streams, done repo.Executed, dryRun bool) error {
 			return err
 		}
 	}
-	return nil
+	return to.Printf("%s", cli.CounterLines(done.Counters))
 }
 
 // together makes one effect of statements behind each other that do the same to a table, as a file of INSERTs does.

@@ -20,7 +20,10 @@ func (a Commands) Apply() *cobra.Command {
 
 op is put, insert, replace, del, incr, append or remove; key is a text, or an array of
 texts for a key of several columns; tx holds operations that apply together or not at all.
-All lines are added or none.`,
+All lines are added or none.
+
+A put of a counter adds the difference to the present number, or to that in "saw":{FIELD:NUMBER};
+with "exact":true it writes the number itself.`,
 		Example: "  aergo apply changes.jsonl\n  generate | aergo apply -",
 		Args:    cli.Wants(1, 1),
 		RunE:    func(c *cobra.Command, args []string) error { return a.apply(c.Context(), args[0]) },
@@ -49,6 +52,6 @@ func (a Commands) apply(ctx context.Context, file string) error {
 		if p.Unchanged > 0 {
 			unchanged = ", " + cli.Number(p.Unchanged) + " would change nothing"
 		}
-		return a.UI.Printf("Added %s to %s%s; %s pending\n", cli.Transactions(p.Transactions), p.Branch, unchanged, cli.Number(p.Pending))
+		return a.UI.Printf("Added %s to %s%s; %s pending\n%s", cli.Transactions(p.Transactions), p.Branch, unchanged, cli.Number(p.Pending), cli.CounterLines(p.Counters))
 	})
 }

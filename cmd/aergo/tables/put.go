@@ -40,7 +40,10 @@ FIELD=VALUE takes a number, true, false, null or a JSON array if VALUE is exactl
 and a text otherwise; a type that the table's schema states comes first. FIELD:=JSON takes
 any JSON, FIELD:=@FILE what a file holds: a text, or bytes if it is none; in a column of type
 file it may be of any size. @FILE takes a JSON object of fields from a file, @- from standard
-input. KEY is a text or a number; of a table with several key columns it is a JSON array.`,
+input. KEY is a text or a number; of a table with several key columns it is a JSON array.
+
+In a column that counts (aergo schema TABLE --counter COLUMN), a new number adds its difference
+to the old one, so that two such edits both hold after a merge. --exact writes the number itself.`,
 		Example: `  aergo put accounts ada balance=10 name="Ada Lovelace"
   aergo put accounts ada 'tags:=["vip"]' --unset note
   aergo put prices '["eu","42"]' amount=9.90
@@ -60,7 +63,7 @@ input. KEY is a text or a number; of a table with several key columns it is a JS
 	f.StringArrayVar(&o.unset, "unset", nil, "take `FIELD` away (may be repeated)")
 	f.BoolVar(&o.insert, "insert", false, "the row must not be there yet")
 	f.BoolVar(&o.replace, "replace", false, "the row becomes these fields and no others")
-	f.BoolVar(&o.exact, "exact", false, "in a merge, never take another's equal change for this one")
+	f.BoolVar(&o.exact, "exact", false, "write a counter's number itself; in a merge, never take another's equal change for this one")
 	f.BoolVar(&o.force, "force", false, "in a merge, overwrite whatever is there")
 	c.MarkFlagsMutuallyExclusive("insert", "replace")
 	c.MarkFlagsMutuallyExclusive("exact", "force")
@@ -113,7 +116,7 @@ func (a Commands) changeRow(ctx context.Context, tableName, key string, fields [
 		if p.Transactions == 0 {
 			return a.UI.Printf("%s is unchanged\n", cleanRow(tableName, spec.Key))
 		}
-		return a.UI.Printf("%s %s on %s, %s pending\n", titleOf(spec.Code), cleanRow(tableName, spec.Key), p.Branch, cli.Number(p.Pending))
+		return a.UI.Printf("%s %s on %s, %s pending\n%s", titleOf(spec.Code), cleanRow(tableName, spec.Key), p.Branch, cli.Number(p.Pending), cli.CounterLines(p.Counters))
 	})
 }
 

@@ -15,6 +15,7 @@ import (
 type Field struct {
 	Name, Text string
 	Lines      bool // it has several
+	Counts     bool // an edit adds its difference
 }
 
 // maxInputBytes bounds a value that is edited in a form.
@@ -30,7 +31,7 @@ func Input(name string, enc []byte) (Field, bool) {
 	if err != nil || !bytes.Equal(again, enc) || len(text) > maxInputBytes || strings.ContainsAny(text, "\r\x00") {
 		return Field{}, false
 	}
-	return Field{name, text, strings.Contains(text, "\n")}, true
+	return Field{Name: name, Text: text, Lines: strings.Contains(text, "\n")}, true
 }
 
 func isNothing(enc []byte) bool {
@@ -99,6 +100,11 @@ func Whole(inputs []Field, schema *table.Schema, row []value.Field) []Field {
 		if !slices.Contains(schema.Key, name) && !slices.ContainsFunc(row, func(f value.Field) bool { return f.Name == name }) {
 			inputs = append(inputs, Field{Name: name})
 		}
+	}
+	for i := range inputs {
+		column, _ := schema.Column(inputs[i].Name)
+		at := slices.IndexFunc(row, func(f value.Field) bool { return f.Name == column.Name })
+		inputs[i].Counts = column.Counter && at >= 0 && value.IsNumber(row[at].Enc)
 	}
 	place := Places(schema)
 	slices.SortStableFunc(inputs, func(a, b Field) int { return place[a.Name] - place[b.Name] })

@@ -175,7 +175,7 @@ func (p *parser) operand() *expr {
 		p.conversion(e)
 	case t.kind == tokenWord && p.behind(1).word == "(" && (!isReserved(t.word) || p.is("like", "glob", "regexp", "match")):
 		p.function(e)
-	case t.kind == tokenName, t.kind == tokenWord && !isReserved(t.word):
+	case p.isName():
 		e.does = opColumn
 		e.names = []token{p.take()}
 		for p.accept(".") {

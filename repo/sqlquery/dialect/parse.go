@@ -280,8 +280,7 @@ func (p *parser) names() []token {
 
 // identifier reads a name.
 func (p *parser) identifier() token {
-	t := p.next()
-	if t.kind != tokenName && (t.kind != tokenWord || isReserved(t.word)) {
+	if !p.isName() {
 		p.fail("a name is missing before %s", p.shown())
 		return token{kind: tokenWord, text: "missing"}
 	}
@@ -436,15 +435,4 @@ func (p *parser) asOf(s *source) {
 		return
 	}
 	s.revision = p.expression(levelCompare) // what is behind belongs to the join
-}
-
-// isReserved says whether a word can be no name unless it stands in quotes.
-func isReserved(word string) bool {
-	return slices.Contains(reserved[:], word)
-}
-
-var reserved = [...]string{
-	"all", "and", "as", "between", "case", "cast", "collate", "cross", "distinct", "else", "escape", "except", "exists", "from", "full", "glob", "group",
-	"having", "in", "inner", "intersect", "is", "isnull", "join", "left", "like", "limit", "match", "natural", "not", "notnull", "null", "on", "or", "order",
-	"outer", "regexp", "right", "select", "then", "union", "using", "values", "when", "where", "window", "with",
 }

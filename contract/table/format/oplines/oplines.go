@@ -27,7 +27,7 @@ type KeyTypes func(table string) ([]value.Type, error)
 // or {"tx":[{...},...]} with one or more of those, which apply together or not at all. OP is put, insert, replace, del, incr,
 // append or remove; table and key are needed. A member null in fields is the value null; unset, with put, takes fields away.
 // create goes with incr, append and remove; exact and force do not go together, and force not with those three. With append
-// and remove each field's value is the element. Members of other names are refused. keyTypes may be nil.
+// and remove each field's value is the element. "saw":{...}, with put and replace, is table.Spec.Saw. Members of other names are refused. keyTypes may be nil.
 //
 // A line {"call":"CONTRACT.FUNCTION","args":[...],"steps":N,"digest":D} is a call of a contract, a transaction of its own. steps
 // bounds what it may cost, digest names the version of the function; both can be left out.
@@ -238,6 +238,11 @@ func (p *opParser) member(name []byte, at int) error {
 		p.spec.Fields, err = p.reader.Fields()
 		p.reader.Release()
 		return err
+	case "saw":
+		var err error
+		p.spec.Saw, err = p.reader.Fields()
+		p.reader.Release()
+		return err
 	case "unset":
 		return p.unset()
 	case "create":
@@ -340,6 +345,8 @@ func checkSpec(s *table.Spec, hasFields bool) error {
 		return format.Because(format.ErrSyntax, "%v needs fields", s.Code)
 	case s.Code != table.Put && len(s.Unset) > 0:
 		return format.Because(format.ErrSyntax, "unset goes with put only")
+	case s.Code != table.Put && s.Code != table.Replace && len(s.Saw) > 0:
+		return format.Because(format.ErrSyntax, "saw goes with put and replace only")
 	case !delta && s.Flags&table.Create != 0:
 		return format.Because(format.ErrSyntax, "create goes with incr, append and remove only")
 	case delta && s.Flags&table.Force != 0:

@@ -1,0 +1,38 @@
+package cli
+
+import (
+	"strings"
+
+	"aergo/cmd/aergo/ui"
+	"aergo/contract/table"
+	"aergo/contract/value"
+)
+
+// CounterLines returns the lines of an answer that say whether edits of counters have added or written numbers.
+func CounterLines(all table.Tallies) string {
+	var lines strings.Builder
+	for _, t := range all {
+		begin := "  " + ui.Clean(t.Column) + " of " + ui.Clean(t.Table) + " is a counter: "
+		by := ""
+		if len(t.By) > 0 {
+			if by = string(value.AppendPlain(nil, t.By)); by[0] != '-' {
+				by = "+" + by
+			}
+		}
+		switch {
+		case t.Added == 1:
+			lines.WriteString(begin + "added the difference, " + by + "\n")
+		case t.Added > 1 && by != "":
+			lines.WriteString(begin + "added " + Number(t.Added) + " differences, " + by + " in all\n")
+		case t.Added > 1:
+			lines.WriteString(begin + "added " + Number(t.Added) + " differences\n")
+		}
+		switch {
+		case t.Set == 1:
+			lines.WriteString(begin + "wrote the number itself\n")
+		case t.Set > 1:
+			lines.WriteString(begin + "wrote the " + Number(t.Set) + " numbers themselves\n")
+		}
+	}
+	return lines.String()
+}

@@ -1,0 +1,64 @@
+package edit
+
+import (
+	"context"
+	"errors"
+
+	"aergo/branch/conflicts"
+	"aergo/contract/table"
+	"aergo/repo/state"
+)
+
+// Counter writes transactions in which edits of counters are additions.
+type Counter struct{ counting table.Counting }
+
+// NewCounter returns a counter for what a speller spells, on the state below that speller's view.
+func NewCounter(ctx context.Context, s *Speller, tree state.Tree) *Counter {
+	var book *conflicts.Book // read when the first counter is edited
+	isOpen := func(row []byte, field string) (is bool, err error) {
+		if book == nil {
+			if book, err = conflicts.Open(ctx, tree); err != nil {
+				return false, err
+			}
+		}
+		return book.Row(string(row)).Open[field] != nil, nil
+	}
+	return &Counter{table.Counting{View: s.view, Schema: s.schemas.Of, IsOpen: isOpen}}
+}
+
+// Write calls write with each transaction that a spelled one becomes, and says whether any has changed something.
+// write must change nothing when it fails with ErrRefused.
+//
+// A transaction of several operations arrives in a merge whole or not at all, which a put of several fields
+// does not. So what a lone put adds is a transaction of its own, unless a rule wants both halves at once.
+func (c *Counter) Write(specs []table.Spec, write func([]table.Spec) (changed bool, err error)) (bool, error) {
+	counted, err := c.counting.Count(specs)
+	if err != nil || len(counted) == 0 && len(specs) > 0 {
+		return false, err
+	}
+	if len(specs) == 1 && len(counted) == 2 {
+		if _, err := write(counted[:1]); err == nil {
+			counted = counted[1:]
+		} else if !errors.Is(err, ErrRefused) {
+			return false, err
+		}
+	}
+	return write(counted)
+}
+
+// Literally has transactions write the numbers of counters themselves, as decisions about cells do. It changes
+// them in place.
+func Literally(transactions [][]table.Spec) [][]table.Spec {
+	for _, specs := range transactions {
+		for i := range specs {
+			specs[i].Literal = true
+		}
+	}
+	return transactions
+}
+
+// Take returns what has been done to counters since the last call.
+func (c *Counter) Take() (done table.Tallies) {
+	done, c.counting.Tallies = c.counting.Tallies, nil
+	return done
+}
