@@ -175,13 +175,14 @@ func house() []room {
 		{
 			path: "net/gateway",
 			below: []string{
-				"net/gateway/content", "net/gateway/form", "net/gateway/wide",
+				"net/gateway/content", "net/gateway/form", "net/gateway/results", "net/gateway/wide",
 				"net/problem", "repo/diagram", "repo/shape", "repo", "repo/filetable", "branch", "contract/table", "contract/table/format/oplines", "contract/table/format", "contract/value",
 				"repo/key", "repo/ref", "repo/state/key", "repo/object", "repo/words",
 			},
 			tests: []string{"testdata/multicodec", billy, chromedp},
 		},
 		{path: "net/gateway/wide", below: []string{"contract/table/format"}},
+		{path: "net/gateway/results", below: []string{"repo/shape", "repo", "contract/table", "contract/value"}},
 		{path: "net/gateway/form", below: []string{"contract/table", "contract/value"}},
 		{path: "net/gateway/content", below: []string{"repo/filetable", "repo/object"}},
 		{
@@ -355,7 +356,7 @@ func house() []room {
 				"repo/sqlquery/dialect", "contract/exact", "repo/query", "repo/exchange", "contract/table/format", "contract/table", "contract/value", "repo/state/key", "repo/ref",
 			},
 			outside: []string{sqlite},
-			tests:   []string{"repo"},
+			tests:   []string{"repo", "branch"},
 		},
 		{path: "repo/sqlquery/dialect", below: []string{"contract/exact", "contract/value"}},
 		{

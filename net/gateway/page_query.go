@@ -6,6 +6,7 @@ import (
 	"net/url"
 
 	"aergo/repo"
+	"aergo/repo/shape"
 )
 
 type queryMain struct {
@@ -17,6 +18,7 @@ type queryMain struct {
 	Rows    [][]cell
 	More    bool
 	Wide    bool
+	LeftOut []shape.Exceptions
 	CSV     string // the address of the whole answer
 }
 
@@ -50,11 +52,11 @@ func (v *visit) answerQuery(m *queryMain) error {
 	if err != nil {
 		return err
 	}
-	for _, c := range q.columns[:min(len(q.columns), limits.columns)] {
+	for _, c := range q.Columns[:min(len(q.Columns), limits.columns)] {
 		m.Columns = append(m.Columns, columnItem{Name: c.Name, Type: c.Type.String()})
 	}
-	m.Wide = len(q.columns) > limits.columns
-	m.More, err = q.each(func(row [][]byte) error {
+	m.Wide = len(q.Columns) > limits.columns
+	m.More, err = q.Each(func(row [][]byte) error {
 		cells := make([]cell, len(m.Columns))
 		for i := range cells {
 			cells[i] = cellOf(row[i])
@@ -62,6 +64,7 @@ func (v *visit) answerQuery(m *queryMain) error {
 		m.Rows = append(m.Rows, cells)
 		return nil
 	})
+	m.LeftOut = shape.OfExceptions(q.LeftOut)
 	values := url.Values{"sql": {m.SQL}, "format": {"csv"}}
 	if m.At != "" {
 		values.Set("at", m.At)

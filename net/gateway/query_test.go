@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"aergo/internal/test/must"
+	"aergo/repo"
 )
 
 func asking(repository, sql, more string) string {
@@ -121,6 +122,23 @@ func TestQueryPage(t *testing.T) {
 		out := ask(t, g, "", "/r/codecs/-/query?sql="+url.QueryEscape(c.sql))
 		if body := out.Body.String(); out.Code != c.status || !strings.Contains(body, c.want) || strings.Contains(body, "<script>alert") || strings.Contains(body, "<img") {
 			t.Errorf("%s: %d %s", c.sql, out.Code, body)
+		}
+	}
+}
+
+func TestQueriesSayWhatTheyLeaveOut(t *testing.T) {
+	w := newWorld(t)
+	s := w.empty("odd")
+	_, err := s.r.Import(t.Context(), strings.NewReader("id,n\n1,5\n2,6\n"), repo.ImportRequest{Table: "t", Format: "csv", Key: []string{"id"}})
+	must.Do(t, err)
+	s.commit("bob", "odd", `{"op":"put","table":"t","key":2,"fields":{"n":"n/a"}}`)
+	g := w.gateway()
+	for path, want := range map[string]string{
+		asking("odd", "SELECT sum(n) FROM t", ""): `"rows":[[5]],"more":false,"left_out":[{"table":"t","column":"n","type":"integer","count":1,`,
+		"/r/odd/-/query?sql=SELECT+sum(n)+FROM+t": "Exceptions left out in column n of t: 1",
+	} {
+		if body := ask(t, g, "ada", path).Body.String(); !strings.Contains(body, want) {
+			t.Errorf("%s answers %s, want %s", path, body, want)
 		}
 	}
 }

@@ -68,7 +68,7 @@ func (ch *schemaChanger) convert() ([][]table.Spec, error) {
 	var out [][]table.Spec
 	err := ch.eachRow(func(tuple, row []byte) error {
 		spec := table.Spec{Code: table.Put, Table: ch.req.Table}
-		for name, enc := range table.Fields(row) {
+		for name, enc := range ch.cells(tuple, row) {
 			c, ok := ch.next.For(string(name))
 			if !ok {
 				others[string(name)] = joined(others, string(name), spelling.TypeOf(enc))
@@ -77,13 +77,13 @@ func (ch *schemaChanger) convert() ([][]table.Spec, error) {
 			if c.Field() != string(name) || !slices.Contains(ch.retyped, c.Name) {
 				continue
 			}
-			now, fits := converted(enc, c.Type)
+			now, fits := ch.converted(c, enc)
 			if !fits {
 				if bad[c.Name] == nil {
 					bad[c.Name] = &misfits{}
 				}
 				bad[c.Name].add(tuple, enc)
-			} else if now != nil {
+			} else if now != nil && !slices.Contains(ch.next.Key, c.Name) {
 				spec.Fields = append(spec.Fields, value.Field{Name: string(name), Enc: now})
 			}
 		}
@@ -130,9 +130,15 @@ func keysOf[V any](m map[string]V) func(func(string) bool) {
 	}
 }
 
-// converted returns a value as it is to be written in a column of a type, nil if it stays as it is, and false
-// if it does not fit.
-func converted(enc []byte, t value.Type) (now []byte, fits bool) {
+// converted returns a value as it is to be written in a column, nil if it stays as it is, and false if it does
+// not fit.
+func (ch *schemaChanger) converted(c table.Column, enc []byte) (now []byte, fits bool) {
+	t := c.Type
+	if d := ch.dates[c.Name]; d != nil && !t.Fits(enc) {
+		if iso, ok := d.reading.AppendISO(nil, value.AppendPlain(nil, enc)); ok {
+			return value.AppendText(nil, string(iso)), true
+		}
+	}
 	if t.Fits(enc) || t == value.TypeText && t.Join(spelling.TypeOf(enc)) == t {
 		return nil, true // a column of texts shows numbers as texts
 	}

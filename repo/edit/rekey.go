@@ -1,6 +1,7 @@
 package edit
 
 import (
+	"bytes"
 	"fmt"
 	"slices"
 	"strings"
@@ -16,7 +17,11 @@ import (
 // if these are not unique.
 func (ch *schemaChanger) rekey() ([][]table.Spec, error) {
 	if len(ch.req.Key) == 0 || slices.Equal(ch.req.Key, ch.next.Key) {
-		return nil, nil
+		if !slices.ContainsFunc(ch.next.Key, func(name string) bool { return ch.dates[name] != nil }) {
+			return nil, nil
+		}
+		ch.req.Key = ch.next.Key // its dates are written anew
+		return ch.moves(ch.next.Key)
 	}
 	old, rows, isField, others := ch.next.Key, 0, false, map[string]bool{}
 	components := 0
@@ -96,7 +101,10 @@ func (ch *schemaChanger) moves(old []string) ([][]table.Spec, error) {
 		if other, twice := taken[same]; twice {
 			return fmt.Errorf("table %s: %w: rows %s and %s would have one key, %s", ch.req.Table, ErrColumns, format.FormatKey(other), format.FormatKey(comps), format.FormatKey(key))
 		}
-		taken[same], had[string(tuple)] = comps, true
+		if taken[same] = comps; slices.Equal(old, ch.req.Key) && bytes.Equal(tuple, rowkey.Append(nil, key...)) {
+			return nil
+		}
+		had[string(tuple)] = true
 		dels = append(dels, table.Spec{Code: table.Del, Table: ch.req.Table, Key: comps})
 		inserts = append(inserts, table.Spec{Code: table.Insert, Table: ch.req.Table, Key: key, Fields: fields, Whole: true})
 		return nil
@@ -107,6 +115,7 @@ func (ch *schemaChanger) moves(old []string) ([][]table.Spec, error) {
 	if bad.count > 0 {
 		return nil, fmt.Errorf("table %s: %w: rows without a value in %s, which cannot be the key: %s", ch.req.Table, ErrColumns, strings.Join(ch.req.Key, ", "), &bad)
 	}
+	ch.moving = had
 	// A row moves by one transaction, unless some would move to where others are still.
 	crossing := slices.ContainsFunc(inserts, func(s table.Spec) bool { return had[string(rowkey.Append(nil, s.Key...))] })
 	var out [][]table.Spec
@@ -128,9 +137,16 @@ func (ch *schemaChanger) moves(old []string) ([][]table.Spec, error) {
 // moved returns the new key of a row and the fields that it has then, and false if it has no such key.
 func (ch *schemaChanger) moved(old []string, comps []rowkey.Component, row []byte) (key []rowkey.Component, fields []value.Field, ok bool) {
 	fields = slices.DeleteFunc(table.FieldList(row), func(f value.Field) bool { c, _ := ch.next.For(f.Name); return c.Dropped })
+	for i, f := range fields {
+		if c, ok := ch.next.For(f.Name); ok && slices.Contains(ch.retyped, c.Name) {
+			if now, fits := ch.converted(c, f.Enc); fits && now != nil {
+				fields[i].Enc = now
+			}
+		}
+	}
 	for _, name := range ch.req.Key {
 		if i := slices.Index(old, name); i >= 0 && i < len(comps) {
-			key = append(key, comps[i])
+			key = append(key, ch.dateKey(name, comps[i]))
 			continue
 		}
 		field := ch.fieldOf(name)
@@ -155,7 +171,7 @@ func (ch *schemaChanger) moved(old []string, comps []rowkey.Component, row []byt
 			if c, stated := ch.next.Column(name); stated { // the key may be written in another way
 				if fitted, ok := spelling.Fit(enc, c.Type, 0); ok {
 					enc = fitted
-				} else if fitted, ok := converted(enc, c.Type); ok && fitted != nil {
+				} else if fitted, ok := ch.converted(c, enc); ok && fitted != nil {
 					enc = fitted
 				}
 			}

@@ -13,6 +13,7 @@ import (
 	"aergo/repo/plumbing"
 	"aergo/repo/query"
 	"aergo/repo/state"
+	rowkey "aergo/repo/state/key"
 )
 
 // ErrColumns says that columns or values do not fit a table.
@@ -25,7 +26,10 @@ type SchemaChange struct {
 	Drop   []string
 	// Columns are the names and types of columns to add, or to state anew. One of dates that is Found takes
 	// exceptions, and is one of texts in editions without dates.
-	Columns    []table.Column
+	Columns []table.Column
+	// DateOrder says whether texts that become dates have the day first, "dmy", or the month, "mdy". If it is empty
+	// the texts have to show it.
+	DateOrder  string   `json:",omitempty"`
 	Counters   []string `json:",omitempty"` // columns whose edits are to add up
 	NoCounters []string `json:",omitempty"` // and those whose edits are to set the number again
 	Order      []string // these columns come first, in this order
@@ -43,6 +47,8 @@ type SchemaChanged struct {
 	Prepared
 	// Lost are the values that have gone, in words, where rows of one key disagreed.
 	Lost []string
+	// Read says, for each column whose texts have become dates, how one of them was read.
+	Read []string `json:",omitempty"`
 }
 
 // ChangeSchema changes the columns of a table, and its rows as far as they need it: pending transactions on the
@@ -90,14 +96,16 @@ type schemaChanger struct {
 	schemas *query.Schemas
 	before  *table.Schema // nil if there is none
 	next    *table.Schema
-	unset   []string // fields of the schema row that go, in edition 0
-	retyped []string // columns whose values are looked at
+	unset   []string               // fields of the schema row that go, in edition 0
+	retyped []string               // columns whose values are looked at
+	dates   map[string]*dateColumn // those of them that become dates
+	moving  map[string]bool        // the encoded keys of rows that get another one
 	out     *SchemaChanged
 	write   func(i int, specs []table.Spec) (bool, error)
 }
 
 func (ch *schemaChanger) all() error {
-	for _, step := range []func() error{ch.rename, ch.drop, ch.state, ch.count, ch.order} {
+	for _, step := range []func() error{ch.rename, ch.drop, ch.state, ch.count, ch.order, ch.readDates} {
 		if err := step(); err != nil {
 			return err
 		}
@@ -110,6 +118,9 @@ func (ch *schemaChanger) all() error {
 	if err != nil {
 		return err
 	}
+	values = slices.DeleteFunc(values, func(specs []table.Spec) bool { // a row that moves takes its new values along
+		return ch.moving[string(rowkey.Append(nil, specs[0].Key...))]
+	})
 	if err := ch.rules(); err != nil {
 		return err
 	}

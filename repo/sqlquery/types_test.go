@@ -1,10 +1,15 @@
 package sqlquery_test
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 	"testing"
 
+	"aergo/branch"
+	"aergo/contract/table"
+	"aergo/contract/value"
+	"aergo/internal/test/faultfs"
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
 	"aergo/repo"
@@ -63,6 +68,7 @@ func TestExceptionsAreShownAndLeftOut(t *testing.T) {
 		{"SELECT day FROM t ORDER BY day DESC LIMIT 1", `"2024-03-05"`},
 		{"SELECT 7 AS n UNION SELECT n FROM t ORDER BY n DESC", `10; 7; 3; 2; 1; "?"`},
 		{"SELECT id, rank() OVER (ORDER BY n DESC) FROM t ORDER BY id", "1|4; 2|5; 3|1; 4|3; 5|2"},
+		{"SELECT count(*) OVER (ORDER BY n RANGE 1 PRECEDING) FROM t ORDER BY id", "1; 1; 1; 2; 2"},
 		{"SELECT (SELECT price FROM t WHERE id = 2), (SELECT price FROM t WHERE id = 2) + 1", `"n/a"|null`},
 	}.check(t, r, "")
 
@@ -144,4 +150,22 @@ func TestDateColumnsOfOldScripts(t *testing.T) {
 		{"SELECT due FROM t", `"2024-01-01T00:00:00"; "2024-01-31T12:00:00"; "31.01.2024"`},
 		{"SELECT DISTINCT seen FROM t", `"2024-01-01T08:00:00"`},
 	}.check(t, r, "")
+}
+
+// A repository of edition 1 gets no date, counter or exception.
+func TestEditionOneKeepsItsTypes(t *testing.T) {
+	opts := repotest.Options(t, "bob")
+	opts.Edition = new(uint64(1))
+	r := repotest.Init(t, faultfs.New(), opts)
+	load(t, r, map[string]string{"t": "id,price,n\n1,9.10,1\n"})
+	execute(t, r, "ALTER TABLE t ADD day DATE; UPDATE t SET price = '8,70', day = 'soon'")
+	cases{{"SELECT type FROM aergo_columns", `"integer"; "text"; "integer"; "text"`}}.check(t, r, "")
+	for _, change := range []repo.SchemaChange{
+		{Table: "t", Counters: []string{"n"}},
+		{Table: "t", Columns: []table.Column{{Name: "due", Type: value.TypeDate}}},
+	} {
+		if _, err := r.ChangeSchema(t.Context(), change); !errors.Is(err, branch.ErrUpgrade) {
+			t.Errorf("%+v: %v", change, err)
+		}
+	}
 }

@@ -25,6 +25,7 @@ type schemaOptions struct {
 	rename  []string // OLD=NEW
 	order   []string
 	merge   bool
+	dates   string
 	counter []string
 	plain   []string // columns that are to be no counters
 	at      string
@@ -49,12 +50,16 @@ columns that are required, unique, or the key of a row in another table.`,
 		Example: `  aergo schema accounts
   aergo schema accounts id=text balance=decimal --key id
   aergo schema accounts --check 'balance >= 0' --unique mail --required owner
+  aergo schema orders day=date --dates dmy
   aergo schema stock --counter left
   aergo schema accounts --rename balance=amount --drop note`,
 		Args:              cli.Wants(1, -1),
 		ValidArgsFunction: a.Complete(cli.TableNames, nil),
 		RunE: func(c *cobra.Command, args []string) error {
 			o.table, o.columns = args[0], args[1:]
+			if o.dates != "" && (len(o.columns) == 0 || o.dates != "dmy" && o.dates != "mdy") {
+				return cli.Usagef("aergo schema "+o.table+" COLUMN=date --dates dmy", "schema: --dates takes dmy or mdy, and goes with a column that becomes one of dates")
+			}
 			if len(o.columns)+len(o.key)+len(o.drop)+len(o.rename)+len(o.order)+len(o.counter)+len(o.plain) == 0 && !o.merge && o.rules.none() {
 				return a.showSchema(c.Context(), o.table, o.at)
 			}
@@ -69,6 +74,7 @@ columns that are required, unique, or the key of a row in another table.`,
 	c.Flags().StringArrayVar(&o.rename, "rename", nil, "call a column by another name: `OLD=NEW` (may be repeated)")
 	c.Flags().StringSliceVar(&o.order, "order", nil, "put `COLUMN,...` first, in this order")
 	c.Flags().BoolVar(&o.merge, "merge-keys", false, "make one row of those whose keys are written differently, as 1 and 1.0")
+	c.Flags().StringVar(&o.dates, "dates", "", "`ORDER` of texts that become dates: dmy has the day first, mdy the month")
 	c.Flags().StringSliceVar(&o.counter, "counter", nil, "make edits of `COLUMN,...` add up")
 	c.Flags().StringSliceVar(&o.plain, "no-counter", nil, "make edits of `COLUMN,...` set the number again")
 	o.rules.flags(c)
@@ -156,7 +162,7 @@ func tableMustExist(ctx context.Context, r repo.Door, name, at string) error {
 }
 
 func (a Commands) setSchema(ctx context.Context, o schemaOptions) error {
-	req := repo.SchemaChange{Table: o.table, Drop: o.drop, Key: o.key, Order: o.order, MergeKeys: o.merge, Counters: o.counter, NoCounters: o.plain}
+	req := repo.SchemaChange{Table: o.table, Drop: o.drop, Key: o.key, Order: o.order, MergeKeys: o.merge, Counters: o.counter, NoCounters: o.plain, DateOrder: o.dates}
 	for _, word := range o.columns {
 		at := strings.LastIndexByte(word, '=')
 		if at <= 0 {
@@ -188,8 +194,8 @@ func (a Commands) setSchema(ctx context.Context, o schemaOptions) error {
 		if err != nil {
 			return unwrapSingle(err)
 		}
-		for _, lost := range p.Lost {
-			a.UI.Note("%s", lost)
+		for _, note := range slices.Concat(p.Lost, p.Read) {
+			a.UI.Note("%s", note)
 		}
 		if a.UI.JSON {
 			return a.UI.PrintJSON(cli.PreparedShape(p.Prepared))

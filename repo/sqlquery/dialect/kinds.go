@@ -77,7 +77,15 @@ func (r *resolver) window(w *window, sc *scope) error {
 	if err := r.all(w.partition, sc); err != nil {
 		return err
 	}
-	return r.terms(w.order, sc, nil)
+	err := r.terms(w.order, sc, nil)
+	isRange := slices.ContainsFunc(w.frame, func(t token) bool { return t.word == "range" })
+	hasOffset := slices.ContainsFunc(w.frame, func(t token) bool { return t.kind == tokenNumber })
+	for _, t := range w.order {
+		if isRange && hasOffset && t.value.odd { // SQLite measures distances between its own numbers only
+			t.value.guard, t.value.wrap, t.collation = guardValue, wrapInteger, ""
+		}
+	}
+	return err
 }
 
 // expr finds out which kind of values an expression has, and how it has to be written for that.
