@@ -6,6 +6,7 @@ import (
 	"maps"
 
 	"aergo/contract/table/format"
+	"aergo/contract/table/format/notation"
 	"aergo/contract/table/formats"
 	"aergo/contract/table/keyless"
 )
@@ -22,7 +23,7 @@ func readFiles(in io.Reader, req *Request, opt format.Options) (*format.Table, e
 	if len(req.Parts) == 0 {
 		return readFile(req.Format, in, opt)
 	}
-	opt.Types = maps.Clone(opt.Types)
+	opt.Types, opt.Found, opt.Layouts = maps.Clone(opt.Types), maps.Clone(opt.Found), map[string]notation.Layout{}
 	var parts []format.Part
 	for _, p := range req.Parts {
 		part := io.LimitReader(in, p.Bytes)
@@ -34,10 +35,16 @@ func readFiles(in io.Reader, req *Request, opt format.Options) (*format.Table, e
 			return nil, fmt.Errorf("%s: %w", p.Name, err)
 		}
 		for _, c := range t.Columns() {
-			if _, stated := opt.Types[c.Name]; !stated && t.Len() > 0 {
+			switch _, stated := opt.Types[c.Name]; {
+			case stated || t.Len() == 0:
+			case opt.Typed && !c.Key && c.Type.HasExceptions(): // which the next may have, too
+				opt.Found[c.Name] = c.Type
+			default:
 				opt.Types[c.Name] = c.Type
 			}
 		}
+		dialect := t.Dialect()
+		maps.Copy(opt.Layouts, dialect.Layouts())
 		parts = append(parts, format.Part{Name: p.Name, Table: t})
 	}
 	return format.Join(parts)

@@ -45,6 +45,7 @@ type Request struct {
 	Encoding  string // by its usual name, such as windows-1252
 	Delimiter string // one character between cells of CSV
 	Decimal   string // the mark before decimals, a point or a comma
+	Dates     string // dmy or mdy: whether the day or the month comes first
 	HeaderRow int    // line with the columns' names
 	LastRow   int    // last line of the table
 	Sheet     string // sheet, table or member of a file that has several
@@ -125,7 +126,7 @@ func readTable(ctx context.Context, r *plumbing.Repository, s query.Snapshot, in
 	if err != nil {
 		return nil, err
 	}
-	req.Key = opt.Key
+	req.Key, opt.Typed = opt.Key, s.Ledger.Edition >= table.TypesEdition
 	r.Opts.Progress(plumbing.Progress{Phase: "reading"})
 	rows, err := readFiles(in, req, opt)
 	if err == nil && keyless.Is(req.Key) {

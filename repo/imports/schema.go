@@ -7,6 +7,7 @@ import (
 
 	"aergo/contract/table"
 	"aergo/contract/table/format"
+	"aergo/contract/table/format/notation"
 	"aergo/contract/value"
 	"aergo/repo/edit"
 	"aergo/repo/query"
@@ -17,6 +18,10 @@ func (req *Request) options() (opt format.Options, err error) {
 	opt = format.Options{
 		Key: req.Key, Null: req.Null, Trim: req.Trim, Types: map[string]value.Type{}, Found: map[string]value.Type{},
 		Encoding: req.Encoding, HeaderRow: req.HeaderRow, LastRow: req.LastRow, Sheet: req.Sheet,
+	}
+	var ok bool
+	if opt.DateOrder, ok = notation.ParseOrder(req.Dates); !ok {
+		return opt, format.Because(format.ErrDateOrder, "%q is no order of day and month", req.Dates)
 	}
 	if opt.Delimiter, err = format.Character("delimiter", req.Delimiter, ""); err == nil {
 		opt.Decimal, err = format.Character("decimal mark", req.Decimal, ".,")

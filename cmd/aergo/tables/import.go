@@ -84,6 +84,7 @@ columns, their types and its key, which is found as by aergo add unless --key na
 	f.StringVar(&o.Delimiter, "delimiter", "", "in CSV, `CHARACTER` stands between cells; tab is one (default: what the first lines show)")
 	f.StringVar(&o.Encoding, "encoding", "", "the file is in `ENCODING`, such as windows-1252 (default: UTF-8, or UTF-16 where it shows)")
 	f.StringVar(&o.Decimal, "decimal", "", "`MARK` stands before decimals: . or , (default: what the cells show)")
+	f.StringVar(&o.Dates, "dates", "", "dates like 01/02/2024 are in `ORDER` dmy or mdy (default: what the cells show)")
 	f.IntVar(&o.HeaderRow, "header-row", 0, "the columns' names stand on line `N` (default: where those of the key do)")
 	f.IntVar(&o.LastRow, "last-row", 0, "the table ends on line `N`; what is below is left out")
 	f.StringVar(&o.Sheet, "sheet", "", "read the sheet, table or member `NAME` of a file that has several")

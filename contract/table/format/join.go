@@ -16,7 +16,7 @@ type Part struct {
 }
 
 // Join returns one table with the rows of all parts, which have the same key. A column has the type that
-// all parts give it, or any. Errors of the table name the part.
+// all parts give it, the wider of two types of numbers or dates, or any. Errors of the table name the part.
 func Join(parts []Part) (*Table, error) {
 	t := &Table{bodied: true, parts: parts, keys: parts[0].Table.keys}
 	lines := 0
@@ -31,8 +31,13 @@ func Join(parts []Part) (*Table, error) {
 			if at < 0 {
 				c.Position = len(t.columns)
 				t.columns = append(t.columns, c)
-			} else if t.columns[at].Type != c.Type {
-				t.columns[at].Type = value.TypeAny
+				continue
+			}
+			has := &t.columns[at]
+			if wider := has.Type.Join(c.Type); has.Type != c.Type && wider.HasExceptions() {
+				has.Type = wider
+			} else if has.Type != c.Type {
+				has.Type = value.TypeAny
 			}
 		}
 		last := 0
