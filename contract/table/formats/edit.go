@@ -2,81 +2,97 @@ package formats
 
 import (
 	"bytes"
+	"io"
 
 	"aergo/contract/table/format"
 	"aergo/contract/table/format/jsonedit"
-	"aergo/contract/table/format/xlsx"
+	"aergo/contract/table/format/sheets"
 )
+
+// editor is a format in whose files rows and columns can be changed while the rest stays as it is.
+type editor interface {
+	Edit(file []byte, rows *format.Table, changes []format.Change, opt format.Options) (data []byte, notes []string, err error)
+	Reshape(file []byte, rows *format.Table, s format.Shape, opt format.Options) ([]byte, error)
+}
+
+// workbook is a format whose files have sheets.
+type workbook interface {
+	Sheets(file []byte) ([]sheets.Sheet, error)
+}
+
+// former is a format whose files have a form.
+type former interface {
+	Form(file []byte, rows *format.Table, opt format.Options) (Form, error)
+	Fill(out io.Writer, form []byte, t format.Output, renamed map[string]string) (format.RowWriter, error)
+}
+
+// as returns the format of a name if it can do what T asks.
+func as[T any](name string) (can T, ok bool) {
+	f, _ := Named(name)
+	can, ok = f.(T)
+	return can, ok
+}
+
+// separated makes an editor of a format with separators between its cells.
+type separated struct{ format.Format }
+
+func (separated) Edit(file []byte, rows *format.Table, changes []format.Change, _ format.Options) ([]byte, []string, error) {
+	data, err := format.EditCSV(file, rows, changes)
+	return data, nil, err
+}
+
+func (separated) Reshape(file []byte, rows *format.Table, s format.Shape, _ format.Options) ([]byte, error) {
+	return format.ReshapeCSV(file, rows, s)
+}
+
+// objects makes an editor of a format whose rows are objects of JSON.
+type objects struct{ format.Format }
+
+func (objects) Edit(file []byte, rows *format.Table, changes []format.Change, opt format.Options) ([]byte, []string, error) {
+	data, err := jsonedit.Edit(file, rows, changes, opt)
+	return data, nil, err
+}
+
+func (objects) Reshape(file []byte, rows *format.Table, s format.Shape, opt format.Options) ([]byte, error) {
+	return jsonedit.Reshape(file, rows, s, opt)
+}
 
 // CanEdit says whether rows of a file in a format can be changed while the rest of it stays as it is.
 func CanEdit(name string) bool {
-	switch name {
-	case "csv", "tsv", "json", "jsonl", "xlsx":
-		return true
-	}
-	return false
+	_, ok := as[editor](name)
+	return ok
+}
+
+func writtenWhole(name string) error {
+	return format.Because(format.ErrRefused, "files of format %s are written as a whole", name)
 }
 
 // Edit returns a file with some rows changed. All else stays as it is. rows is what Read has made of file with the
 // options, sorted.
 func Edit(name string, file []byte, rows *format.Table, changes []format.Change, opt format.Options) ([]byte, error) {
-	if len(changes) == 0 {
-		return file, nil
-	}
-	switch name {
-	case "csv", "tsv":
-		return format.EditCSV(file, rows, changes)
-	case "json", "jsonl":
-		return jsonedit.Edit(file, rows, changes, opt)
-	case "xlsx":
-		return xlsx.Edit(file, rows, changes, opt)
-	}
-	return nil, format.Because(format.ErrRefused, "files of format %s are written as a whole", name)
-}
-
-// Reshape returns a file with other columns. Else it is as Edit.
-func Reshape(name string, file []byte, rows *format.Table, s format.Shape, opt format.Options) ([]byte, error) {
-	switch name {
-	case "csv", "tsv":
-		return format.ReshapeCSV(file, rows, s)
-	case "json", "jsonl":
-		return jsonedit.Reshape(file, rows, s, opt)
-	case "xlsx":
-		return xlsx.Reshape(file, rows, s, opt)
-	}
-	return nil, format.Because(format.ErrRefused, "files of format %s are written as a whole", name)
-}
-
-// Heading is what the first rows of a table have, its columns' names among them.
-type Heading = xlsx.Heading
-
-// Headings returns what stands in the first rows of a file's tables, if it may have several; else nothing.
-func Headings(name string, file []byte) ([]Heading, error) {
-	if name == "xlsx" {
-		return xlsx.Headings(file)
-	}
-	return nil, nil
-}
-
-// LastLine returns the number of the last line, or row of a sheet, that has anything on it: 0 where a format has none.
-func LastLine(name, sheet string, file []byte) (int, error) {
-	switch name {
-	case "xlsx":
-		return xlsx.LastRow(file, sheet)
-	case "csv", "tsv":
-		file = bytes.TrimRight(file, " \t\r\n\x00")
-		if n := bytes.Count(file, []byte("\n")); n > 0 {
-			return n + 1, nil
-		}
-		return bytes.Count(file, []byte("\r")) + 1, nil
-	}
-	return 0, nil
+	data, _, err := EditNoting(name, file, rows, changes, opt)
+	return data, err
 }
 
 // EditNoting is Edit, and returns as well what people should know of how the file was written.
 func EditNoting(name string, file []byte, rows *format.Table, changes []format.Change, opt format.Options) (data []byte, notes []string, err error) {
-	data, err = Edit(name, file, rows, changes, opt)
-	return data, nil, err
+	if len(changes) == 0 {
+		return file, nil, nil
+	}
+	e, ok := as[editor](name)
+	if !ok {
+		return nil, nil, writtenWhole(name)
+	}
+	return e.Edit(file, rows, changes, opt)
+}
+
+// Reshape returns a file with other columns. Else it is as Edit.
+func Reshape(name string, file []byte, rows *format.Table, s format.Shape, opt format.Options) ([]byte, error) {
+	e, ok := as[editor](name)
+	if !ok {
+		return nil, writtenWhole(name)
+	}
+	return e.Reshape(file, rows, s, opt)
 }
 
 // NotesOf returns what people should know of how a writer, which is closed, has written its file.
@@ -85,4 +101,67 @@ func NotesOf(w format.RowWriter) []string {
 		return noting.Notes()
 	}
 	return nil
+}
+
+// Heading is what the first rows of a table have, its columns' names among them.
+type Heading = sheets.Heading
+
+// Headings returns what stands in the first rows of a file's tables, if it may have several; else nothing.
+func Headings(name string, file []byte) ([]Heading, error) {
+	w, ok := as[workbook](name)
+	if !ok {
+		return nil, nil
+	}
+	all, err := w.Sheets(file)
+	if err != nil {
+		return nil, err
+	}
+	return sheets.Headings(all)
+}
+
+// LastLine returns the number of the last line, or row of a sheet, that has anything on it: 0 where a format has none.
+func LastLine(name, sheet string, file []byte) (int, error) {
+	if w, ok := as[workbook](name); ok {
+		all, err := w.Sheets(file)
+		if err != nil {
+			return 0, err
+		}
+		return sheets.LastRow(all, sheet)
+	}
+	if _, ok := as[separated](name); !ok {
+		return 0, nil
+	}
+	file = bytes.TrimRight(file, " \t\r\n\x00")
+	if n := bytes.Count(file, []byte("\n")); n > 0 {
+		return n + 1, nil
+	}
+	return bytes.Count(file, []byte("\r")) + 1, nil
+}
+
+// Form is a workbook without the values of its table, from which a colleague's file is made.
+type Form = sheets.Form
+
+// HasForm says whether files of a format have one.
+func HasForm(name string) bool {
+	_, ok := as[former](name)
+	return ok
+}
+
+// FormOf returns the form of a file. The arguments are as for Edit.
+func FormOf(name string, file []byte, rows *format.Table, opt format.Options) (Form, error) {
+	f, ok := as[former](name)
+	if !ok {
+		return Form{}, writtenWhole(name)
+	}
+	return f.Form(file, rows, opt)
+}
+
+// Fill returns a writer that makes a file of a form and a table. Rows stand where they stood, and new ones below
+// them; columns come and go with those of the table. renamed has the present names of columns by those in the form.
+func Fill(name string, out io.Writer, form []byte, t format.Output, renamed map[string]string) (format.RowWriter, error) {
+	f, ok := as[former](name)
+	if !ok {
+		return nil, writtenWhole(name)
+	}
+	return f.Fill(out, form, t, renamed)
 }

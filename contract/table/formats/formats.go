@@ -16,7 +16,10 @@ import (
 
 // All returns the formats, the usual one first, and those whose beginning says more before others.
 func All() []format.Format {
-	return []format.Format{format.CSV{}, format.TSV{}, format.JSON{}, format.JSONLines{}, ods.Format{}, xlsx.Format{}, parquet.Format{}, sqlite.Format{}}
+	return []format.Format{
+		separated{format.CSV{}}, separated{format.TSV{}}, objects{format.JSON{}}, objects{format.JSONLines{}},
+		ods.Format{}, xlsx.Format{}, parquet.Format{}, sqlite.Format{},
+	}
 }
 
 // Names returns what people call them.

@@ -45,7 +45,7 @@ func rowsOf(d *xml.Decoder, fn sheets.Row) error {
 				return &format.Error{Line: number + 1, Err: format.Because(format.ErrLimit, "sheet has more than %d rows", sheets.MaxRows)}
 			}
 			for i := 1; i <= min(times, shownTimes); i++ {
-				if more, err := fn(number+i, cells); err != nil || !more {
+				if more, err := fn(number+i, slices.Clone(cells)); err != nil || !more {
 					return err
 				}
 			}
@@ -65,7 +65,7 @@ func repeated(e xml.StartElement, attr string) int {
 }
 
 // rowOf reads the cells up to the end of a row, without empty ones at the end.
-func rowOf(d *xml.Decoder, number int) (cells []format.SheetCell, err error) {
+func rowOf(d *xml.Decoder, number int) (cells []sheets.Cell, err error) {
 	empty := 0 // cells since the last one that is not
 	for {
 		token, err := d.Token()
@@ -81,11 +81,11 @@ func rowOf(d *xml.Decoder, number int) (cells []format.SheetCell, err error) {
 				return nil, damaged(err)
 			}
 			times := repeated(t, "number-columns-repeated")
-			cell, err := cellOf(t, text)
+			cell, err := readCell(t, text)
 			if err != nil {
 				return nil, &format.Error{Line: number, Column: len(cells) + empty + 1, Err: format.Because(format.ErrSyntax, "%v", err)}
 			}
-			if cell.IsEmpty {
+			if cell.IsEmpty && !cell.IsFormula {
 				empty += times
 				continue
 			}
@@ -93,13 +93,22 @@ func rowOf(d *xml.Decoder, number int) (cells []format.SheetCell, err error) {
 				return nil, &format.Error{Line: number, Err: format.Because(format.ErrLimit, "row has more than %d columns", sheets.MaxColumns)}
 			}
 			for ; empty > 0; empty-- {
-				cells = append(cells, format.SheetCell{IsEmpty: true})
+				cells = append(cells, sheets.Empty())
 			}
 			for range times {
 				cells = append(cells, cell)
 			}
 		}
 	}
+}
+
+func readCell(e xml.StartElement, text string) (c sheets.Cell, err error) {
+	c.SheetCell, err = cellOf(e, text)
+	kind := attribute(e, "value-type")
+	c.IsMoment = (kind == "date" || kind == "time") && !c.IsError
+	c.IsFormula = attribute(e, "formula") != ""
+	c.NoResult = c.IsFormula && c.IsEmpty
+	return c, err
 }
 
 // cellOf returns what a cell holds that shows a text.
@@ -109,7 +118,7 @@ func cellOf(e xml.StartElement, text string) (format.SheetCell, error) {
 	isError := slices.ContainsFunc(e.Attr, func(a xml.Attr) bool { return a.Name.Local == "value-type" && a.Value == "error" })
 	switch kind := typed("value-type"); {
 	case isError:
-		return format.SheetCell{Text: text}, nil
+		return format.SheetCell{Text: text, IsError: true}, nil
 	case kind == "float", kind == "percentage", kind == "currency":
 		plain, err := sheets.Number(typed("value"))
 		return format.SheetCell{Text: plain}, err

@@ -1,18 +1,49 @@
-// Package sheets finds the table of a workbook, and knows what all spreadsheets do with numbers. It refuses to read files.
+// Package sheets is what all workbooks have in common: it finds the table on its sheet, says which cells and rows
+// are to change, and knows what spreadsheets do with numbers and dates. It refuses to read files.
 package sheets
 
 import (
-	"fmt"
-	"math"
 	"slices"
-	"strconv"
 	"strings"
 
 	"aergo/contract/table/format"
+	"aergo/contract/table/format/formula"
 )
 
-// Row takes a row of a sheet with its number, counted from 1, and says whether more are wanted.
-type Row = func(number int, cells []format.SheetCell) (more bool, err error)
+// Cell is one of a sheet. Of a formula it has the result.
+type Cell struct {
+	format.SheetCell
+	IsMoment  bool // it holds a date, a time or a duration, and no text that looks like one
+	IsFormula bool
+	Formula   string // as Excel writes it; empty where it stands in another cell
+	NoResult  bool   // no spreadsheet has calculated it
+}
+
+// isBlank says whether nothing is in the cell, not even a formula.
+func (c *Cell) isBlank() bool { return c.Text == "" && !c.IsFormula }
+
+// Empty returns a cell without content.
+func Empty() Cell { return Cell{SheetCell: format.SheetCell{IsEmpty: true}} }
+
+// at returns the cell of a column, from 1.
+func at(cells []Cell, column int) Cell {
+	if column < 1 || column > len(cells) {
+		return Empty()
+	}
+	return cells[column-1]
+}
+
+// plain appends cells as package format takes them.
+func plain(dst []format.SheetCell, cells []Cell) []format.SheetCell {
+	for i := range cells {
+		dst = append(dst, cells[i].SheetCell)
+	}
+	return dst
+}
+
+// Row takes a row of a sheet with its number, counted from 1, and says whether more are wanted. It may change
+// the cells, which are valid until it returns.
+type Row = func(number int, cells []Cell) (more bool, err error)
 
 // Sheet is one of a workbook.
 type Sheet struct {
@@ -20,38 +51,18 @@ type Sheet struct {
 	Hidden bool
 	Each   func(Row) error          // gives the rows that have cells
 	Notes  func() ([]string, error) // on what Each has given; nil if there are none
+	Tables []Table
+}
+
+// Table is one of the spreadsheet's own, as Excel's Insert > Table makes it.
+type Table struct {
+	Name   string
+	Area   formula.Ref // with the columns' names and the totals
+	Totals bool        // its last row sums up the others
 }
 
 // TitleRows is how many rows of a sheet are looked at for the columns' names.
 const TitleRows = 100
-
-// Read reads the table of a workbook.
-func Read(all []Sheet, opt format.Options) (*format.Table, error) {
-	chosen, err := Choose(all, opt)
-	if err != nil {
-		return nil, err
-	}
-	table, err := format.NewSheet(opt)
-	if err != nil {
-		return nil, err
-	}
-	if opt.Sheet == "" && len(all) > 1 {
-		table.Note(fmt.Sprintf("the table is on sheet %q", all[chosen].Name))
-	}
-	if err := all[chosen].Each(table.Add); err != nil {
-		return nil, err
-	}
-	if all[chosen].Notes != nil {
-		notes, err := all[chosen].Notes()
-		if err != nil {
-			return nil, err
-		}
-		for _, n := range notes {
-			table.Note(n)
-		}
-	}
-	return table.Table()
-}
 
 // Choose returns the place of the sheet that is named, or of the only one that has the names of the key's columns. If none
 // has it is the first, whose header will be missed.
@@ -74,8 +85,8 @@ func Choose(all []Sheet, opt format.Options) (int, error) {
 			return 0, err
 		}
 		has := false
-		err = s.Each(func(n int, cells []format.SheetCell) (bool, error) {
-			has = has || !s.Hidden && probe.HasKey(cells)
+		err = s.Each(func(n int, cells []Cell) (bool, error) {
+			has = has || !s.Hidden && probe.HasKey(plain(nil, cells))
 			return !has && n < TitleRows, nil
 		})
 		if err != nil {
@@ -94,36 +105,44 @@ func Choose(all []Sheet, opt format.Options) (int, error) {
 	return 0, format.Because(format.ErrSheet, "the table may be on sheet %q or on %q", names[found[0]], names[found[1]])
 }
 
-// Number returns the plain form of a number as spreadsheets show it: they count with 15 digits, and write more.
-func Number(raw string) (string, error) {
-	raw = strings.TrimSpace(raw)
-	n, err := strconv.ParseFloat(raw, 64)
-	if err != nil {
-		return "", fmt.Errorf("%q is not a number", raw)
-	}
-	if n == math.Trunc(n) && !strings.ContainsAny(raw, ".eE") {
-		return raw, nil
-	}
-	short, err := strconv.ParseFloat(strconv.FormatFloat(n, 'g', 15, 64), 64)
-	if err != nil {
-		return raw, nil //nolint:nilerr // it is as long as it is
-	}
-	if short == 0 {
-		return "0", nil
-	}
-	return strconv.FormatFloat(short, 'f', -1, 64), nil
+// Heading is what the first rows of a sheet have, its columns' names among them.
+type Heading struct {
+	Sheet string
+	Texts []string
 }
 
-// digits is how many digits of a number spreadsheets keep.
-const digits = 15
+// Headings returns those of the sheets that are shown.
+func Headings(all []Sheet) (headings []Heading, err error) {
+	for _, s := range all {
+		if s.Hidden {
+			continue
+		}
+		h := Heading{Sheet: s.Name}
+		err := s.Each(func(n int, cells []Cell) (bool, error) {
+			for _, c := range cells {
+				h.Texts = append(h.Texts, strings.TrimSpace(c.Text))
+			}
+			return n < TitleRows, nil
+		})
+		if err != nil {
+			return nil, err
+		}
+		headings = append(headings, h)
+	}
+	return headings, nil
+}
 
-// IsExact says whether spreadsheets keep all digits of a number in plain form.
-func IsExact(plain string) bool {
-	n := 0
-	for _, c := range plain {
-		if c >= '1' && c <= '9' || c == '0' && n > 0 {
-			n++
+// LastRow returns the number of the last row with anything on it: on the sheet with a name, or on the first.
+func LastRow(all []Sheet, name string) (last int, err error) {
+	chosen := 0
+	if name != "" {
+		if chosen, err = Choose(all, format.Options{Sheet: name}); err != nil {
+			return 0, err
 		}
 	}
-	return n <= digits
+	err = all[chosen].Each(func(n int, _ []Cell) (bool, error) {
+		last = n
+		return true, nil
+	})
+	return last, err
 }

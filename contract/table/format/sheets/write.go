@@ -5,13 +5,14 @@ import (
 	"io"
 
 	"aergo/contract/table/format"
+	"aergo/contract/table/format/formula"
 	"aergo/contract/value"
 )
 
 // What a sheet holds at most.
 const (
-	MaxColumns = 16384
-	MaxRows    = 1048576
+	MaxColumns = formula.MaxColumns
+	MaxRows    = formula.MaxRows
 )
 
 // textBytes is how much of a sheet is gathered before it is written.

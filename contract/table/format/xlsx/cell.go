@@ -1,180 +1,279 @@
 package xlsx
 
 import (
+	"bytes"
+	"errors"
 	"fmt"
-	"math"
+	"slices"
 	"strconv"
 	"strings"
-	"time"
+	"unicode/utf16"
+	"unicode/utf8"
 
 	"aergo/contract/table/format"
+	"aergo/contract/table/format/formula"
+	"aergo/contract/table/format/markup"
 	"aergo/contract/table/format/sheets"
 )
 
-// moment is what the numbers of a style say of time.
-type moment uint8
+// cell is one in a sheet's XML.
+type cell struct {
+	column  int
+	open    []byte // its tag
+	f       *calc  // nil if no formula stands in it
+	body    []byte // what stands behind the formula, or in its place
+	inArray bool   // a formula in another cell calculates it
+}
 
+// calc is a formula.
+type calc struct {
+	open []byte // its tag
+	text string
+	kind string      // empty, or shared, array or dataTable
+	area formula.Ref // that it calculates, if it is an array
+}
+
+func (f *calc) isArray() bool { return f.kind == "array" || f.kind == "dataTable" }
+
+func (f *calc) spansRows() bool { return f.isArray() && f.area.Top.N < f.area.Bottom.N }
+
+func (c *cell) isFormula() bool { return c.f != nil || c.inArray }
+
+// isBlank says whether the cell has looks at most.
+func (c *cell) isBlank() bool { return !c.isFormula() && len(bytes.TrimSpace(c.body)) == 0 }
+
+func (c *cell) style() int {
+	n, _ := strconv.Atoi(string(markup.Raw(c.open, "s")))
+	return n
+}
+
+// rowNumber returns the number of a row, which follows another.
+func rowNumber(open []byte, above int) (int, error) {
+	n, err := strconv.Atoi(string(markup.Raw(open, "r")))
+	if err != nil {
+		n = above + 1
+	}
+	if n < 1 || n > sheets.MaxRows {
+		return 0, damaged(fmt.Errorf("it has a row %d", n))
+	}
+	return n, nil
+}
+
+// parseCells appends the cells of a row, which refer to its text, ascending by column.
+func parseCells(cells []cell, row []byte, number int) ([]cell, error) {
+	column, sorted := 0, true
+	for t, ok := markup.Next(row, 0); ok; t, ok = markup.Next(row, t.To) {
+		end, whole := markup.End(row, t)
+		if !whole {
+			return nil, damaged(markup.ErrSyntax)
+		}
+		if t.Is("c") {
+			c := cell{column: column + 1, open: row[t.From:t.To], body: row[t.To:max(t.To, end.From)]}
+			if n := columnOf(markup.Raw(c.open, "r")); n > 0 {
+				c.column = n
+			}
+			if c.column > sheets.MaxColumns {
+				return nil, &format.Error{Line: number, Err: format.Because(format.ErrLimit, "row has more than %d columns", sheets.MaxColumns)}
+			}
+			c.takeFormula(number)
+			cells, sorted, column = append(cells, c), sorted && c.column > column, c.column
+		}
+		t = end
+	}
+	if !sorted { // the last of a column counts
+		slices.Reverse(cells)
+		slices.SortStableFunc(cells, func(a, b cell) int { return a.column - b.column })
+		cells = slices.CompactFunc(cells, func(a, b cell) bool { return a.column == b.column })
+	}
+	return cells, nil
+}
+
+// columnOf returns the number of the column in a place such as C7, from 1; 0 if there is none.
+func columnOf(place []byte) int {
+	n := 0
+	for _, c := range place {
+		if c < 'A' || c > 'Z' || n > sheets.MaxColumns {
+			break
+		}
+		n = n*26 + int(c-'A') + 1
+	}
+	return n
+}
+
+// takeFormula takes the formula out of the cell's body.
+func (c *cell) takeFormula(row int) {
+	open, inner, rest, ok := element(c.body, "f")
+	if !ok {
+		return
+	}
+	c.f, c.body = &calc{open: open, text: markup.Unescape(inner), kind: markup.Get(open, "t")}, rest
+	if c.f.area, ok = formula.Parse(markup.Get(open, "ref")); !ok || c.f.area.Top.N != row || c.f.area.Left.N == 0 {
+		c.f.area = formula.Cell(c.column, row)
+	}
+}
+
+// element returns the parts of the first element with a name in a text, and the text without it.
+func element(text []byte, name string) (open, inner, rest []byte, ok bool) {
+	t, ok := markup.Next(text, 0)
+	for ok {
+		end, whole := markup.End(text, t)
+		if !whole {
+			break
+		}
+		if t.Opens(name) {
+			if rest = text[end.To:]; t.From > 0 {
+				rest = slices.Concat(text[:t.From], rest)
+			}
+			return text[t.From:t.To], text[t.To:max(t.To, end.From)], rest, true
+		}
+		t, ok = markup.Next(text, end.To)
+	}
+	return nil, nil, text, false
+}
+
+// richText returns the text of pieces with looks of their own, without the hints at how they are spoken.
+func richText(inner []byte) string {
+	text := ""
+	for t, ok := markup.Next(inner, 0); ok; t, ok = markup.Next(inner, t.To) {
+		if !t.Opens("t") && !t.Opens("rPh") {
+			continue
+		}
+		end, whole := markup.End(inner, t)
+		if !whole {
+			break
+		}
+		if t.Is("t") && !t.Empty {
+			text += markup.Unescape(inner[t.To:end.From])
+		}
+		t = end
+	}
+	return unescape(text)
+}
+
+// unescape reads the characters that XML cannot hold, which stand in a workbook as _x000D_.
+func unescape(text string) string {
+	if !strings.Contains(text, "_x") {
+		return text
+	}
+	var out []byte
+	for text != "" {
+		r, ok := escapedAt(text)
+		if !ok {
+			out, text = append(out, text[0]), text[1:]
+			continue
+		}
+		text = text[escapeBytes:]
+		if low, ok := escapedAt(text); ok && utf16.DecodeRune(r, low) != utf8.RuneError {
+			r, text = utf16.DecodeRune(r, low), text[escapeBytes:]
+		}
+		out = utf8.AppendRune(out, r)
+	}
+	return string(out)
+}
+
+const escapeBytes = len("_x000D_")
+
+func escapedAt(text string) (rune, bool) {
+	if len(text) < escapeBytes || text[:2] != "_x" || text[escapeBytes-1] != '_' {
+		return 0, false
+	}
+	code, err := strconv.ParseUint(text[2:escapeBytes-1], 16, 16)
+	return rune(code), err == nil
+}
+
+// content is what a cell holds, as a sheet's XML says it.
+type content struct {
+	kind, raw string
+	there     bool
+	// remembered says that it is not the cell's value, but what the table has in place of a formula's result.
+	remembered bool
+}
+
+// Comments in a cell say what only this package reads, and what is gone when a spreadsheet saves the workbook.
 const (
-	noMoment moment = iota
-	date
-	dateAndTime
-	duration
+	wasComment   = "<!--was "     // followed by the kind and the text of what is remembered
+	exactComment = "<!--exact-->" // behind a number whose digits all count
 )
 
-type stylesXML struct {
-	Formats []struct {
-		ID   int    `xml:"numFmtId,attr"`
-		Code string `xml:"formatCode,attr"`
-	} `xml:"numFmts>numFmt"`
-	Cells []struct {
-		Format int `xml:"numFmtId,attr"`
-	} `xml:"cellXfs>xf"`
+// content returns what a cell holds.
+func (b *book) content(c *cell) content {
+	kind := string(markup.Raw(c.open, "t"))
+	if kind == "inlineStr" && (c.f == nil || bytes.Contains(c.body, []byte("is>"))) {
+		return content{kind: kind, raw: richText(c.body), there: true}
+	}
+	if _, inner, _, ok := element(c.body, "v"); ok {
+		raw := markup.Unescape(inner)
+		none := b.zeroIsNone && raw == "0" && c.isFormula()
+		return content{kind: kind, raw: raw, there: !none && (raw != "" || kind == "str" || kind == "inlineStr")}
+	}
+	if _, was, ok := bytes.Cut(c.body, []byte(wasComment)); ok {
+		was, _, _ = bytes.Cut(was, []byte("-->"))
+		kind, raw, _ := bytes.Cut(was, []byte(" "))
+		return content{kind: string(kind), raw: markup.Unescape(raw), there: true, remembered: true}
+	}
+	return content{}
 }
 
-// readStyles finds the styles whose numbers are dates.
-func (b *book) readStyles() error {
-	if b.files["xl/styles.xml"] == nil {
-		return nil
+// read returns a cell as tables are read from it.
+func (b *book) read(c *cell) (out sheets.Cell, err error) {
+	v := b.content(c)
+	if out.IsFormula = c.isFormula(); c.f != nil {
+		out.Formula = c.f.text
 	}
-	var styles stylesXML
-	if err := b.decode("xl/styles.xml", &styles); err != nil {
-		return damaged(err)
-	}
-	codes := map[int]moment{}
-	for _, known := range [][2]int{{14, 22}, {27, 36}, {45, 45}, {47, 47}, {50, 58}} {
-		for id := known[0]; id <= known[1]; id++ {
-			codes[id] = date
-		}
-	}
-	codes[22], codes[46] = dateAndTime, duration
-	digitsIn := map[int]int{}
-	for _, f := range styles.Formats {
-		codes[f.ID] = momentOf(f.Code)
-		code := f.Code
-		if strings.HasPrefix(code, "[$-") { // of a language
-			code = code[strings.IndexByte(code, ']')+1:]
-		}
-		if strings.Trim(code, "0") == "" {
-			digitsIn[f.ID] = len(code)
-		}
-	}
-	for _, c := range styles.Cells {
-		b.moments = append(b.moments, codes[c.Format])
-		b.digits = append(b.digits, digitsIn[c.Format])
-	}
-	return nil
-}
-
-// momentOf reads a number format, such as yyyy-mm-dd or [h]:mm.
-func momentOf(code string) moment {
-	code, _, _ = strings.Cut(strings.ToLower(code), ";")
-	for i := 0; i < len(code); i++ {
-		switch c := code[i]; c {
-		case '"':
-			end := strings.IndexByte(code[i+1:], '"')
-			if end < 0 {
-				return noMoment
-			}
-			i += end + 1
-		case '\\', '_', '*':
-			i++
-		case '[':
-			end := strings.IndexByte(code[i:], ']')
-			if end < 0 {
-				return noMoment
-			}
-			if strings.Trim(code[i+1:i+end], "hms") == "" {
-				return duration
-			}
-			i += end
-		case 'y', 'd', 'm', 'h', 's':
-			if strings.ContainsAny(code, "hs") {
-				return dateAndTime
-			}
-			return date
-		}
-	}
-	return noMoment
-}
-
-type cellXML struct {
-	Place  string  `xml:"r,attr"`
-	Style  int     `xml:"s,attr"`
-	Type   string  `xml:"t,attr"`
-	Value  *string `xml:"v"`
-	Inline textXML `xml:"is"`
-	// Comment has what a formula came to before other cells changed: see remembered.
-	Comment string `xml:",comment"`
-}
-
-// read returns what a cell holds.
-func (b *book) read(c cellXML) (format.SheetCell, error) {
-	if c.Comment != "" {
-		c = c.remembered()
-	}
-	if c.Type == "inlineStr" {
-		return format.SheetCell{Text: c.Inline.String(), IsText: true}, nil
-	}
-	if c.Value == nil || *c.Value == "" && c.Type != "str" {
-		return format.SheetCell{IsEmpty: true}, nil
-	}
-	raw := *c.Value
-	switch c.Type {
-	case "s":
-		i, err := strconv.Atoi(strings.TrimSpace(raw))
+	switch {
+	case !v.there || v.raw == "" && v.kind != "str" && v.kind != "inlineStr":
+		out.IsEmpty, out.NoResult = true, out.IsFormula && !v.there
+	case v.kind == "s":
+		i, err := strconv.Atoi(strings.TrimSpace(v.raw))
 		if err != nil || i < 0 || i >= len(b.texts) {
-			return format.SheetCell{}, fmt.Errorf("text %q is missing", raw)
+			return out, fmt.Errorf("text %q is missing", v.raw)
 		}
-		return format.SheetCell{Text: b.texts[i], IsText: true}, nil
-	case "str":
-		return format.SheetCell{Text: unescape(raw), IsText: true}, nil
-	case "b":
-		return format.SheetCell{Text: strconv.FormatBool(raw == "1" || raw == "true")}, nil
-	case "e":
-		return format.SheetCell{Text: raw}, nil
-	case "d":
-		return format.SheetCell{Text: strings.Replace(raw, "T", " ", 1), IsText: true}, nil
+		out.Text, out.IsText = b.texts[i], true
+	case v.kind == "inlineStr":
+		out.Text, out.IsText = v.raw, true
+	case v.kind == "str":
+		out.Text, out.IsText = unescape(v.raw), true
+	case v.kind == "b":
+		out.Text = strconv.FormatBool(isTrue(v.raw))
+	case v.kind == "e":
+		out.Text, out.IsError = v.raw, true
+	case v.kind == "d":
+		out.Text, out.IsText, out.IsMoment = strings.Replace(v.raw, "T", " ", 1), true, true
+	default:
+		out.Text, out.IsMoment, err = b.number(c, v.raw)
+		out.IsText = out.IsMoment
 	}
+	if !utf8.ValidString(out.Text) {
+		return out, errors.New("text is not in UTF-8")
+	}
+	return out, err
+}
+
+// number returns what a cell holds whose XML has a number.
+func (b *book) number(c *cell, raw string) (text string, isMoment bool, err error) {
 	plain, err := sheets.Number(raw)
 	if err != nil {
-		return format.SheetCell{}, err
+		return "", false, err
 	}
-	n, _ := strconv.ParseFloat(strings.TrimSpace(raw), 64) // which is a number
-	if c.Style >= 0 && c.Style < len(b.moments) && b.moments[c.Style] != noMoment && n >= 0 && n < maxDays {
-		return format.SheetCell{Text: b.momentText(n, b.moments[c.Style]), IsText: true}, nil
+	if s := b.styleAt(c.style()); s.moment != noMoment {
+		if days, _ := strconv.ParseFloat(strings.TrimSpace(raw), 64); days >= 0 && days < b.endOfDays() {
+			return b.momentText(days, s), true, nil
+		}
 	}
-	return format.SheetCell{Text: plain}, nil
+	if bytes.HasSuffix(c.body, []byte(exactComment)) {
+		plain = raw
+	}
+	return plain, false, nil
 }
 
-// zeros returns what a sheet shows of a number that has zeros in front there, as postcodes have, and no other cell does; else it is empty.
-func (b *book) zeros(c cellXML) string {
-	if c.Type != "" && c.Type != "n" || c.Value == nil || c.Style < 0 || c.Style >= len(b.digits) || len(*c.Value) >= b.digits[c.Style] || strings.Trim(*c.Value, "0123456789") != "" {
+// zeros returns what a sheet shows of a number that has zeros in front there, as postcodes have; else it is empty.
+func (b *book) zeros(c *cell, read sheets.Cell) string {
+	if read.IsText || read.IsEmpty {
 		return ""
 	}
-	return strings.Repeat("0", b.digits[c.Style]-len(*c.Value)) + *c.Value
-}
-
-const (
-	maxDays       = 2958466 // the end of the year 9999
-	daysTo1904    = 1462
-	secondsPerDay = 86400
-	lastWrongDay  = 60 // 29 February 1900, which never was
-)
-
-// momentText returns days since the beginning of the workbook's calendar as ISO text.
-func (b *book) momentText(days float64, kind moment) string {
-	seconds := int64(math.Round(days * secondsPerDay))
-	if kind == duration || days < 1 {
-		return fmt.Sprintf("%02d:%02d:%02d", seconds/3600, seconds/60%60, seconds%60)
+	missing := b.styleAt(c.style()).digits - len(read.Text)
+	if missing <= 0 || strings.Trim(read.Text, "0123456789") != "" {
+		return ""
 	}
-	if b.is1904 {
-		seconds += daysTo1904 * secondsPerDay
-	} else if days < lastWrongDay {
-		seconds += secondsPerDay
-	}
-	at := time.Date(1899, time.December, 30, 0, 0, 0, 0, time.UTC).Add(time.Duration(seconds) * time.Second)
-	if kind == date && seconds%secondsPerDay == 0 {
-		return at.Format(time.DateOnly)
-	}
-	return at.Format(time.DateTime)
+	return strings.Repeat("0", missing) + read.Text
 }

@@ -2,115 +2,136 @@ package xlsx
 
 import (
 	"bytes"
-	"encoding/xml"
 	"fmt"
-	"math"
 	"strconv"
 	"strings"
-	"time"
 	"unicode/utf16"
 
 	"aergo/contract/table/format"
+	"aergo/contract/table/format/formula"
+	"aergo/contract/table/format/markup"
 	"aergo/contract/table/format/sheets"
 	"aergo/contract/value"
 )
 
-const (
-	maxCellUnits = 32767 // of UTF-16
-	maxNameRunes = 31
-)
+const maxCellUnits = 32767 // of UTF-16
 
 // check says whether a cell can hold a value.
 func check(tuple []byte, column string, enc []byte) error {
-	if kind := value.KindOf(enc); kind == value.KindInteger || kind == value.KindDecimal || kind == value.KindBool || len(enc) <= maxCellUnits {
-		return nil
-	}
-	if len(utf16.Encode([]rune(string(value.AppendPlain(nil, enc))))) > maxCellUnits {
+	if len(enc) > maxCellUnits && len(utf16.Encode([]rune(string(value.AppendPlain(nil, enc))))) > maxCellUnits {
 		return format.Refuse(tuple, column, "text is longer than the %d characters of a cell", maxCellUnits)
 	}
 	return nil
 }
 
-// cell appends a cell that holds a value: a number where it keeps all digits, a date where the cell shows dates, and
-// else a text, which is never a formula.
-func (p *patch) cell(out []byte, column, row int, style string, enc []byte) []byte {
-	plain := value.AppendPlain(nil, enc)
-	kind := value.KindOf(enc)
-	nothing := kind == value.KindInvalid || kind == value.KindAbsent || kind == value.KindNull
-	if nothing && style == "" {
-		return out
+// contentOf returns how a cell of a style holds a value, and the style that it has then. A number is written as
+// a number, and a text as a text, which is never a formula. With dates, a text in ISO 8601 is a date; else only
+// if the cell shows dates and is read as that very text.
+func (b *book) contentOf(enc []byte, style int, dates bool) (content, int) {
+	shows := b.styleAt(style)
+	if number := sheets.AsNumber(enc); number != "" {
+		if shows.moment != noMoment {
+			style = b.styleWith(style, "")
+		}
+		return content{kind: "n", raw: number, there: true}, style
 	}
-	out = append(out, "<"+p.prefix+`c r="`+placeOf(column, row)+`"`...)
-	if style != "" {
-		out = append(out, ` s="`+style+`"`...)
-	}
-	number := ""
+	plain := string(value.AppendPlain(nil, enc))
 	switch {
-	case nothing:
-		return append(out, "/>"...)
-	case kind == value.KindBool:
-		number = "0"
-		if string(plain) == "true" {
-			number = "1"
-		}
-		out = append(out, ` t="b"`...)
-	case kind == value.KindInteger || kind == value.KindDecimal:
-		if sheets.IsExact(string(plain)) {
-			number = string(plain)
-		}
+	case sheets.IsNothing(enc):
+		return content{kind: "n"}, style
+	case value.KindOf(enc) == value.KindBool:
+		return content{kind: "b", raw: map[string]string{"false": "0", "true": "1"}[plain], there: true}, style
+	case !dates && shows.moment == noMoment:
+		return content{kind: "inlineStr", raw: plain, there: true}, style
+	}
+
+	m, isMoment := sheets.AsMoment(enc)
+	days, ok := b.daysOf(m)
+	ok = ok && isMoment
+	if length, isLength := sheets.AsDuration(plain); isLength && !ok {
+		days, ok, dates = length.Hours()/24, true, false
+	}
+	switch {
+	case !ok || !dates && b.momentText(days, shows) != plain:
+		return content{kind: "inlineStr", raw: plain, there: true}, style
+	case !dates:
+	case shows.moment == noMoment, shows.moment == duration && m.Type != value.TypeTime, m.At.Nanosecond() != 0 && !shows.fraction:
+		style = b.styleWith(style, formatOf(m))
+	}
+	return content{kind: "n", raw: strconv.FormatFloat(days, 'f', -1, 64), there: true}, style
+}
+
+// newCell returns a cell that has looks only. prefix is that of the sheet's tags.
+func newCell(prefix string, column, style int) cell {
+	if style == 0 {
+		return cell{column: column, open: []byte("<" + prefix + `c r=""/>`)}
+	}
+	return cell{column: column, open: []byte("<" + prefix + `c r="" s="` + strconv.Itoa(style) + `"/>`)}
+}
+
+// put gives a cell without a formula a value. See contentOf.
+func (b *book) put(c *cell, enc []byte, dates bool) {
+	v, style := b.contentOf(enc, c.style(), dates)
+	p := markup.Prefix(c.open)
+	switch *c = newCell(p, c.column, style); {
+	case !v.there:
+	case v.kind == "inlineStr":
+		c.open = markup.Set(c.open, "t", v.kind)
+		c.body = append(appendText([]byte("<"+p+"is><"+p+`t xml:space="preserve">`), v.raw), "</"+p+"t></"+p+"is>"...)
 	default:
-		number = p.book.daysOf(string(plain), style)
+		c.body = []byte("<" + p + "v>" + v.raw + "</" + p + "v>")
+		if v.kind != "n" {
+			c.open = markup.Set(c.open, "t", v.kind)
+		} else if !sheets.IsExact(v.raw) && sheets.AsNumber(enc) != "" {
+			c.body = append(c.body, exactComment...)
+		}
 	}
-	if number != "" {
-		return append(out, "><"+p.prefix+"v>"+number+"</"+p.prefix+"v></"+p.prefix+"c>"...)
-	}
-	out = append(out, ` t="inlineStr"><`+p.prefix+"is><"+p.prefix+`t xml:space="preserve">`...)
-	out = append(out, escape(string(plain))...)
-	return append(out, "</"+p.prefix+"t></"+p.prefix+"is></"+p.prefix+"c>"...)
 }
 
-// escape writes a text in XML, and the characters that XML does not have as spreadsheets do.
-func escape(text string) []byte {
-	var plain strings.Builder
+// remember takes the result out of a formula's cell, and has it read as something else until a spreadsheet
+// calculates it. Some spreadsheets show a result for good, and calculate only what has none.
+func (c *cell) remember(v content) {
+	c.open, c.body = markup.Without(c.open, "t", "vm"), nil
+	if !v.there {
+		return
+	}
+	raw := markup.Escape(nil, v.raw)
+	switch v.kind {
+	case "":
+		v.kind = "n"
+	case "inlineStr":
+		v.kind, raw = "str", appendText(nil, v.raw)
+	}
+	raw = bytes.ReplaceAll(raw, []byte("-"), []byte("&#45;")) // two of them would end the comment
+	c.body = fmt.Appendf(nil, "%s%s %s-->", wasComment, v.kind, raw)
+}
+
+// appendTo appends the cell's XML.
+func (c *cell) appendTo(out []byte, row int) []byte {
+	var f []byte
+	if c.f != nil {
+		f = markup.AppendElement(nil, c.f.open, markup.Escape(nil, c.f.text))
+	}
+	place := formula.ColumnName(c.column) + strconv.Itoa(row)
+	return markup.AppendElement(out, markup.Set(c.open, "r", place), f, c.body)
+}
+
+// appendText appends a text in XML, and the characters that XML does not have as spreadsheets write them.
+func appendText(out []byte, text string) []byte { return markup.Escape(out, escape(text)) }
+
+// escape is the reverse of unescape.
+func escape(text string) string {
+	isForeign := func(r rune) bool { return r < ' ' && r != '\t' && r != '\n' && r != '\r' || r == 0xfffe || r == 0xffff }
+	if !strings.Contains(text, "_x") && !strings.ContainsFunc(text, isForeign) {
+		return text
+	}
+	var out strings.Builder
 	for i, r := range text {
-		rest := text[i:]
-		if r < ' ' && r != '\t' && r != '\n' && r != '\r' || r == 0xfffe || r == 0xffff {
-			fmt.Fprintf(&plain, "_x%04X_", r)
-			continue
-		}
-		if r == '_' && len(rest) > 6 && rest[1] == 'x' && rest[6] == '_' && unescape(rest[:7]) != rest[:7] {
-			plain.WriteString("_x005F")
-		}
-		plain.WriteRune(r)
-	}
-	var out bytes.Buffer
-	_ = xml.EscapeText(&out, []byte(plain.String())) // to memory
-	return out.Bytes()
-}
-
-// daysOf returns what a cell holds that shows a moment; empty if its style shows none, or not this one.
-func (b *book) daysOf(text, style string) string {
-	at, err := strconv.Atoi(style)
-	if err != nil || at < 0 || at >= len(b.moments) || b.moments[at] == noMoment {
-		return ""
-	}
-	days := -1.0
-	var hours, minutes, seconds int
-	if n, err := fmt.Sscanf(text, "%d:%d:%d", &hours, &minutes, &seconds); n == 3 && err == nil {
-		days = float64(hours*3600+minutes*60+seconds) / secondsPerDay
-	}
-	for _, layout := range []string{time.DateOnly, time.DateTime} {
-		if t, err := time.Parse(layout, text); err == nil {
-			days = t.Sub(time.Date(1899, time.December, 30, 0, 0, 0, 0, time.UTC)).Seconds() / secondsPerDay
-			if b.is1904 {
-				days -= daysTo1904
-			} else if days <= lastWrongDay {
-				days--
-			}
+		if _, looksEscaped := escapedAt(text[i:]); looksEscaped || isForeign(r) {
+			fmt.Fprintf(&out, "_x%04X_", r)
+		} else {
+			out.WriteRune(r)
 		}
 	}
-	if days < 0 || days >= maxDays || b.momentText(days, b.moments[at]) != text {
-		return ""
-	}
-	return strconv.FormatFloat(math.Round(days*secondsPerDay)/secondsPerDay, 'f', -1, 64)
+	return out.String()
 }

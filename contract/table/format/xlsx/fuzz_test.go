@@ -71,8 +71,6 @@ func FuzzSheet(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, sheet, texts, styles string) {
 		file, opt := zipped(t, sheet, texts, styles), format.Options{Key: []string{"id"}, Sheet: "stock"}
-		_, _ = Headings(file)
-		_, _ = LastRow(file, opt.Sheet)
 		table, before, err := sortedRows(file, opt)
 		if err != nil {
 			return
@@ -84,7 +82,10 @@ func FuzzSheet(f *testing.F) {
 		if _, there := before[string(added)]; there {
 			return
 		}
-		edited, err := Edit(file, table, []format.Change{{Tuple: added, Added: true}}, opt)
+		if _, err := (Format{}).Form(file, table, opt); err != nil {
+			return
+		}
+		edited, _, err := Format{}.Edit(file, table, []format.Change{{Tuple: added, Added: true}}, opt)
 		if err != nil {
 			return
 		}

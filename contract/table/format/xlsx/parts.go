@@ -4,66 +4,197 @@ import (
 	"archive/zip"
 	"bytes"
 	"errors"
+	"fmt"
 	"io"
 	"maps"
-	"regexp"
+	"path"
 	"slices"
 	"strings"
+
+	"aergo/contract/table/format"
+	"aergo/contract/table/format/markup"
 )
 
-// parts are files of a workbook that are changed, or new; nil for one that is left out.
-type parts map[string][]byte
+const (
+	bookPart   = "xl/workbook.xml"
+	stylesPart = "xl/styles.xml"
+	textsPart  = "xl/sharedStrings.xml"
+	linksPart  = "xl/_rels/workbook.xml.rels"
+	typesPart  = "[Content_Types].xml"
+)
 
-// part returns a file of the workbook as it will be.
-func (b *book) part(changed parts, name string) ([]byte, error) {
-	if text, ok := changed[name]; ok {
-		return text, nil
+// maxPartBytes bounds what a file of a workbook may unpack to where it is held as a whole.
+const maxPartBytes = 1 << 30
+
+// archive is the files of a workbook, as they are and as they will be. It keeps the first error in reading
+// them, which write returns.
+type archive struct {
+	files   map[string]*zip.File
+	order   []*zip.File       // as they stand in the archive
+	changed map[string][]byte // and new ones; nil for one that is left out
+	trees   map[string]tree
+	err     error
+}
+
+// tree is a file that has been parsed, and may be changed.
+type tree struct {
+	root   *markup.Node
+	before []byte // what root came to at first
+}
+
+func newArchive(files []*zip.File) *archive {
+	a := &archive{files: map[string]*zip.File{}, order: files, changed: map[string][]byte{}, trees: map[string]tree{}}
+	for _, f := range files {
+		a.files[strings.TrimPrefix(f.Name, "/")] = f
 	}
-	f := b.files[name]
-	if f == nil {
-		return nil, nil
+	return a
+}
+
+// fail keeps an error, unless there is one already.
+func (a *archive) fail(err error) {
+	if a.err == nil {
+		a.err = err
+	}
+}
+
+// names returns those of the files whose names begin so, ascending.
+func (a *archive) names(prefix string) []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(a.files)), func(name string) bool {
+		return !strings.HasPrefix(name, prefix) || strings.HasSuffix(name, ".rels") || strings.HasSuffix(name, "/")
+	})
+}
+
+// part returns a file of the workbook, nil if there is none.
+func (a *archive) part(name string) []byte {
+	f := a.files[name]
+	if text, ok := a.changed[name]; ok || f == nil {
+		return text
+	}
+	if f.UncompressedSize64 > maxPartBytes {
+		a.fail(format.Because(format.ErrLimit, "%s of the workbook is above the limit of %d bytes", name, maxPartBytes))
+		return nil
 	}
 	r, err := f.Open()
 	if err != nil {
-		return nil, damaged(err)
+		a.fail(damaged(err))
+		return nil
 	}
-	text, err := io.ReadAll(io.LimitReader(r, maxTextBytes))
+	text, err := io.ReadAll(r)
 	if err = errors.Join(err, r.Close()); err != nil {
-		return nil, damaged(err)
+		a.fail(damaged(err))
+		return nil
 	}
-	return text, nil
+	return text
+}
+
+// tree returns a file of XML, nil if there is none. What is changed in it will be written.
+func (a *archive) tree(name string) *markup.Node {
+	if t, ok := a.trees[name]; ok {
+		return t.root
+	}
+	text := a.part(name)
+	if text == nil {
+		return nil
+	}
+	root, err := markup.Parse(text)
+	// Excel writes the drawings of notes in a way that is not always XML. They may stay as they are.
+	if err != nil && !strings.HasSuffix(name, ".vml") {
+		a.fail(damaged(fmt.Errorf("%s: %w", name, err)))
+	}
+	a.trees[name] = tree{root, root.Append(nil)}
+	return root
+}
+
+// link leads from a file of the workbook to another.
+type link struct {
+	id, kind string // kind is the last word of its type
+	file     string
+}
+
+func linksOf(name string) string { return path.Join(path.Dir(name), "_rels", path.Base(name)+".rels") }
+
+// links returns the files that a file leads to.
+func (a *archive) links(name string) (all []link) {
+	for r := range a.tree(linksOf(name)).All("Relationship") {
+		target, absolute := strings.CutPrefix(r.Get("Target"), "/")
+		if !absolute {
+			target = path.Join(path.Dir(name), target)
+		}
+		all = append(all, link{r.Get("Id"), path.Base(r.Get("Type")), target})
+	}
+	return all
+}
+
+// linked returns the files of a kind that a file leads to.
+func (a *archive) linked(name, kind string) (trees []*markup.Node) {
+	for _, l := range a.links(name) {
+		if l.kind == kind && a.tree(l.file) != nil {
+			trees = append(trees, a.tree(l.file))
+		}
+	}
+	return trees
+}
+
+// enter names a new file of the folder xl in the workbook's lists, and returns the id of the link to it.
+func (a *archive) enter(name, kind string) (id string) {
+	types, links := a.tree(typesPart).Find("Types"), a.tree(linksPart).Find("Relationships")
+	if types == nil || links == nil {
+		a.fail(damaged(errors.New("a list of its files is missing")))
+		return ""
+	}
+	id = "rId-" + strings.TrimSuffix(path.Base(name), ".xml")
+	types.Add(types.New("Override", "PartName", "/"+name, "ContentType", partKind+kind+"+xml"))
+	links.Add(links.New("Relationship", "Id", id, "Type", linkSpace+"/"+kind, "Target", strings.TrimPrefix(name, "xl/")))
+	return id
+}
+
+// leaveOut takes a file out of the workbook, and out of its lists.
+func (a *archive) leaveOut(name string) {
+	if a.files[name] == nil {
+		return
+	}
+	a.changed[name] = nil
+	for _, list := range []string{typesPart, linksPart, "_rels/.rels"} {
+		a.tree(list).Remove(func(e *markup.Node, _ bool) bool {
+			return path.Base(e.Get("PartName")+e.Get("Target")) == path.Base(name)
+		})
+	}
 }
 
 // write writes the workbook.
-func (b *book) write(out io.Writer, changed parts) error {
+func (a *archive) write(out io.Writer) error {
 	w := zip.NewWriter(out)
-	if err := b.writeParts(w, changed); err != nil {
+	if err := a.writeParts(w); err != nil {
 		return err
 	}
 	return w.Close()
 }
 
 // writeParts writes the files of a workbook. Those that are not changed are copied as they are.
-func (b *book) writeParts(w *zip.Writer, changed parts) error {
-	written := map[string]bool{}
-	for _, f := range b.order {
-		name := strings.TrimPrefix(f.Name, "/")
-		text, isChanged := changed[name]
-		written[name] = true
-		switch {
-		case !isChanged:
-			if err := w.Copy(f); err != nil {
-				return err
-			}
-		case text != nil:
-			if err := add(w, &zip.FileHeader{Name: f.Name, Method: zip.Deflate, Modified: f.Modified}, text); err != nil {
-				return err
-			}
+func (a *archive) writeParts(w *zip.Writer) error {
+	if a.err != nil {
+		return a.err
+	}
+	for name, t := range a.trees {
+		if now := t.root.Append(nil); !bytes.Equal(now, t.before) {
+			a.changed[name] = now
 		}
 	}
-	for _, name := range slices.Sorted(maps.Keys(changed)) {
-		if !written[name] {
-			if err := add(w, &zip.FileHeader{Name: name, Method: zip.Deflate}, changed[name]); err != nil {
+
+	for _, f := range a.order {
+		var err error
+		if text, isChanged := a.changed[strings.TrimPrefix(f.Name, "/")]; !isChanged {
+			err = w.Copy(f)
+		} else if text != nil {
+			err = add(w, &zip.FileHeader{Name: f.Name, Method: zip.Deflate, Modified: f.Modified}, text)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(a.changed)) {
+		if a.files[name] == nil {
+			if err := add(w, &zip.FileHeader{Name: name, Method: zip.Deflate}, a.changed[name]); err != nil {
 				return err
 			}
 		}
@@ -79,146 +210,54 @@ func add(w *zip.Writer, header *zip.FileHeader, text []byte) error {
 	return err
 }
 
-// tag is a piece of XML between angle brackets.
-type tag struct {
-	name        string // without its prefix
-	prefix      string // with the colon
-	from, to    int
-	ends, empty bool // it is </name> or <name/>
-}
+// readBytes is how much of a long file is read at a time.
+const readBytes = 256 << 10
 
-// nextTag returns the next one from an offset on, and false if there is none.
-func nextTag(text []byte, at int) (tag, bool) {
-	for at < len(text) {
-		i := bytes.IndexByte(text[at:], '<')
-		if i < 0 {
-			break
-		}
-		at += i
-		passed := false
-		for _, other := range [][2]string{{"<!--", "-->"}, {"<![CDATA[", "]]>"}, {"<?", "?>"}, {"<!", ">"}} {
-			if bytes.HasPrefix(text[at:], []byte(other[0])) {
-				end := bytes.Index(text[at:], []byte(other[1]))
-				if end < 0 {
-					return tag{}, false
-				}
-				at, passed = at+end+len(other[1]), true
-				break
-			}
-		}
-		if passed {
-			continue
-		}
-		t := tag{from: at, to: at + 1}
-		for quote := byte(0); t.to < len(text) && (text[t.to] != '>' || quote != 0); t.to++ {
-			switch c := text[t.to]; {
-			case quote == 0 && (c == '"' || c == '\''):
-				quote = c
-			case c == quote:
-				quote = 0
-			}
-		}
-		if t.to == len(text) {
-			return t, false
-		}
-		t.to++
-		inner := text[t.from+1 : t.to-1]
-		t.ends, t.empty = bytes.HasPrefix(inner, []byte("/")), bytes.HasSuffix(inner, []byte("/"))
-		inner = bytes.Trim(inner, "/")
-		if end := bytes.IndexAny(inner, " \t\r\n"); end >= 0 {
-			inner = inner[:end]
-		}
-		t.name = string(inner)
-		if colon := strings.IndexByte(t.name, ':'); colon >= 0 {
-			t.prefix, t.name = t.name[:colon+1], t.name[colon+1:]
-		}
-		return t, true
+// elements gives the elements with a name of a file that may be long, one after the other, until fn wants no more.
+// inner is what stands between the element's tags. Both are valid until fn returns.
+func (a *archive) elements(file, name string, fn func(open, inner []byte) (more bool, err error)) error {
+	if a.files[file] == nil {
+		return damaged(errors.New(file + " is missing"))
 	}
-	return tag{}, false
-}
-
-// attribute returns the value of a tag's attribute, and where it stands.
-func attribute(text []byte, name string) (value string, from int) {
-	for _, quote := range []string{`"`, `'`} {
-		for _, before := range []string{" ", "\n", "\t", "\r"} {
-			if i := bytes.Index(text, []byte(before+name+"="+quote)); i >= 0 {
-				from = i + len(before+name+"="+quote)
-				value, _, _ = strings.Cut(string(text[from:]), quote)
-				return value, from
-			}
-		}
-	}
-	return "", -1
-}
-
-// setAttribute returns a tag with another value of an attribute, which is new if it was not there.
-func setAttribute(text []byte, name, value string) []byte {
-	old, from := attribute(text, name)
-	if from >= 0 {
-		return slices.Concat(text[:from], []byte(value), text[from+len(old):])
-	}
-	end := len(text) - 1
-	if text[end-1] == '/' {
-		end--
-	}
-	return slices.Concat(text[:end], []byte(" "+name+`="`+value+`"`), text[end:])
-}
-
-// replaceAll replaces the first group of a pattern wherever it is found.
-func replaceAll(text []byte, pattern string, fn func(string) string) []byte {
-	var out []byte
-	at := 0
-	for _, m := range regexp.MustCompile(pattern).FindAllSubmatchIndex(text, -1) {
-		out = append(append(out, text[at:m[2]]...), fn(string(text[m[2]:m[3]]))...)
-		at = m[3]
-	}
-	return append(out, text[at:]...)
-}
-
-// calculate has spreadsheets calculate all formulas when they open the workbook, and in an order of their own.
-func (b *book) calculate(changed parts) error {
-	top, err := b.part(changed, bookPart)
+	r, err := a.files[file].Open()
 	if err != nil {
-		return err
+		return damaged(err)
 	}
-	at, prefix := 0, ""
-	for t, ok := nextTag(top, 0); ok; t, ok = nextTag(top, t.to) {
-		switch {
-		case t.name == "calcPr" && !t.ends:
-			changed[bookPart] = slices.Concat(top[:t.from], setAttribute(top[t.from:t.to], "fullCalcOnLoad", "1"), top[t.to:])
-			return b.leaveOut(changed, "xl/calcChain.xml")
-		case t.name == "sheets" || t.name == "functionGroups" || t.name == "externalReferences" || t.name == "definedNames":
-			at, prefix = t.to, t.prefix
-		}
-	}
-	changed[bookPart] = slices.Concat(top[:at], []byte("<"+prefix+`calcPr fullCalcOnLoad="1"/>`), top[at:])
-	return b.leaveOut(changed, "xl/calcChain.xml")
-}
+	defer r.Close()
 
-// leaveOut takes a file out of the workbook, and what names it.
-func (b *book) leaveOut(changed parts, name string) error {
-	if b.files[name] == nil {
-		return nil
-	}
-	changed[name] = nil
-	short := name[strings.LastIndexByte(name, '/')+1:]
-	for _, list := range []string{typesPart, linksPart} {
-		text, err := b.part(changed, list)
-		if err != nil {
-			return err
+	text, depth := make([]byte, 0, min(readBytes, a.files[file].UncompressedSize64+1)), 0
+	for seen, ended := false, false; !ended; {
+		if len(text) > maxPartBytes {
+			return format.Because(format.ErrLimit, "%s of the workbook is above the limit of %d bytes", file, maxPartBytes)
 		}
-		for t, ok := nextTag(text, 0); ok; t, ok = nextTag(text, t.to) {
-			if t.empty && bytes.Contains(text[t.from:t.to], []byte(short+`"`)) {
-				changed[list] = slices.Concat(text[:t.from], text[t.to:])
+		text = slices.Grow(text, len(text)+1)
+		n, err := io.ReadFull(r, text[len(text):cap(text)])
+		if ended = errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF); err != nil && !ended {
+			return damaged(err)
+		}
+		text = text[:len(text)+n]
+
+		at := 0
+		for t, ok := markup.Next(text, 0); ok; t, ok = markup.Next(text, at) {
+			if seen = true; !t.Opens(name) {
+				depth, at = depth+t.Depth(), t.To
+				continue
+			}
+			end, whole := markup.End(text, t)
+			if !whole && end.To == 0 && !ended {
 				break
 			}
+			if !whole {
+				return damaged(fmt.Errorf("%s: %w", file, markup.ErrSyntax))
+			}
+			if more, err := fn(text[t.From:t.To], text[t.To:max(t.To, end.From)]); err != nil || !more {
+				return err
+			}
+			at = end.To
+		}
+		if text = text[:copy(text, text[at:])]; ended && (depth != 0 || !seen) {
+			return damaged(fmt.Errorf("%s: %w", file, markup.ErrSyntax))
 		}
 	}
 	return nil
 }
-
-const (
-	bookPart  = "xl/workbook.xml"
-	linksPart = "xl/_rels/workbook.xml.rels"
-	typesPart = "[Content_Types].xml"
-)

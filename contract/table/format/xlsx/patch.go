@@ -1,342 +1,276 @@
 package xlsx
 
 import (
-	"bytes"
-	"errors"
 	"io"
 	"maps"
 	"slices"
-	"strconv"
-	"strings"
 
 	"aergo/contract/table/format"
+	"aergo/contract/table/format/formula"
+	"aergo/contract/table/format/markup"
 	"aergo/contract/table/format/sheets"
 )
 
-// patch is what is to change on a sheet that has a table. All else of the workbook stays as it is.
+// patch carries out the edits of a table. All else of the workbook stays as it is, or follows the rows.
 type patch struct {
-	book  *book
-	sheet sheet
-	first int // row with the columns' names
-	last  int // row of the table
-	end   int // row with anything on it
-
-	cells map[int]map[int][]byte // encoded values by row and column
-	gone  map[int]bool           // rows that the table does not have any more
-	added []map[int][]byte       // new rows
-
-	prefix  string // of the names in the sheet's XML
-	changed parts
-	touched touched
-	drops   bool // rows that are gone leave no empty ones
+	*sheets.Edits
+	book        *book
+	grids       []*grid
+	own         *grid // that has the table
+	left, right int   // its columns, with what is written next to its rows
+	move        formula.Move
+	pattern     pattern
+	touched     touched // nil if the workbook has no formulas
+	emptied     []int   // rows that are gone and stay, as they are numbered before the move
+	wishes      []wish
+	notes       []string
 }
 
-func newPatch(b *book, s sheet) *patch {
-	return &patch{book: b, sheet: s, cells: map[int]map[int][]byte{}, gone: map[int]bool{}, changed: parts{}, touched: touched{}}
+// edit writes the workbook with edits, and returns what people should know of that.
+func (b *book) edit(out io.Writer, e *sheets.Edits) (notes []string, err error) {
+	if e.IsNone() {
+		return nil, b.write(out)
+	}
+	p := b.newPatch(e)
+	if err := p.checkRoom(); err != nil {
+		return nil, err
+	}
+	p.planMove()
+	p.findPattern()
+	if p.spare(); p.touched == nil && p.ownTable().Find("calculatedColumnFormula") != nil {
+		p.touched = touched{}
+	}
+	if p.move.Row(max(p.lastUsed(), p.Last)+1) > sheets.MaxRows+1 {
+		return nil, format.Because(format.ErrRefused, "table has more rows than a sheet holds")
+	}
+
+	if !p.move.IsNone() {
+		p.follow()
+		p.moveRows()
+	}
+	p.setCells()
+	p.fitTables()
+	p.forget()
+	for _, g := range p.grids {
+		g.store()
+	}
+	return p.notes, b.write(out)
 }
 
-// set changes a cell.
-func (p *patch) set(row, column int, enc []byte) {
-	if p.cells[row] == nil {
-		p.cells[row] = map[int][]byte{}
-	}
-	p.cells[row][column] = enc
-}
-
-// write writes the workbook.
-func (p *patch) write(out io.Writer) error {
-	if len(p.cells)+len(p.gone)+len(p.added) == 0 {
-		return p.book.write(out, p.changed)
-	}
-	if p.end-len(p.gone)+len(p.added) > sheets.MaxRows {
-		return format.Because(format.ErrRefused, "table has more rows than a sheet holds")
-	}
-	formulas, bound, err := p.look()
-	if err != nil {
-		return err
-	}
-	p.drops = !formulas && !bound && p.end <= p.last
-	down := shift{sheet: p.sheet.name, from: p.last + 1, by: len(p.added)}
-	if down.by > 0 && p.end > p.last {
-		if err := p.book.refer(p.changed, down, p.sheet); err != nil {
-			return err
-		}
-	}
-	text, err := p.book.part(p.changed, p.sheet.file)
-	if err != nil {
-		return err
-	}
-	if p.changed[p.sheet.file], err = p.rows(text, down); err != nil {
-		return err
-	}
-	if fit := len(p.added); p.end <= p.last {
-		if p.drops {
-			fit -= len(p.gone)
-		}
-		if err := p.fit(shift{from: p.last + 1, by: fit}); err != nil {
-			return err
-		}
-	}
-	if formulas {
-		if err := errors.Join(p.book.forget(p.changed, p.touched), p.book.calculate(p.changed)); err != nil {
-			return err
-		}
-	}
-	return p.book.write(out, p.changed)
-}
-
-// look says whether the workbook has formulas, and whether things on the sheet are bound to certain rows.
-func (p *patch) look() (formulas, bound bool, err error) {
-	for _, s := range p.book.sheets {
-		text, err := p.book.part(p.changed, s.file)
-		if err != nil {
-			return false, false, err
-		}
-		for t, ok := nextTag(text, 0); ok; t, ok = nextTag(text, t.to) {
-			formulas = formulas || t.name == "f"
-			switch t.name {
-			case "mergeCell", "hyperlink", "conditionalFormatting", "dataValidation", "drawing", "legacyDrawing":
-				bound = bound || s.file == p.sheet.file
-			}
-		}
-	}
-	return formulas, bound, nil
-}
-
-// rows returns the sheet with its rows changed.
-func (p *patch) rows(text []byte, down shift) ([]byte, error) {
-	data, ok := nextTag(text, 0)
-	for ok && data.name != "sheetData" {
-		data, ok = nextTag(text, data.to)
-	}
-	if !ok {
-		return nil, damaged(io.ErrUnexpectedEOF)
-	}
-	p.prefix = data.prefix
-	w := rowPatch{patch: p, down: down, fresh: map[int]map[int][]byte{}, styles: map[int]string{}}
-	w.out = append(w.out, p.around(text[:data.from], down)...)
-	w.out = append(w.out, "<"+p.prefix+"sheetData>"...)
-	at, number := data.to, 0
-	for !data.empty {
-		row, n, err := nextRow(text, at, number+1)
-		if err != nil {
-			return nil, err
-		}
-		if number, at = n, at+len(row); number == 0 {
+func (b *book) newPatch(e *sheets.Edits) *patch {
+	p := &patch{Edits: e, book: b}
+	for _, s := range b.sheets {
+		g := b.grid(s)
+		for range g.calculated() {
+			p.touched = touched{}
 			break
 		}
-		w.take(bytes.TrimLeft(row, " \t\r\n"), number)
+		p.grids = append(p.grids, g)
 	}
-	w.place()
-	w.upTo(sheets.MaxRows + 1)
-	w.out = append(w.out, "</"+p.prefix+"sheetData>"...)
-	return append(w.out, p.around(text[at:], down)...), nil
-}
+	p.own = p.grids[e.Sheet]
+	p.left, p.right = e.Span()
 
-// rowPatch writes the rows of a sheet, one after the other.
-type rowPatch struct {
-	*patch
-	down    shift
-	out     []byte
-	fresh   map[int]map[int][]byte // new rows, by the number that they get
-	styles  map[int]string         // of the last row, by column
-	dropped int                    // rows so far
-}
-
-// upTo writes the new rows above a row for which the sheet has no place yet.
-func (w *rowPatch) upTo(row int) {
-	for _, n := range slices.Sorted(maps.Keys(w.fresh)) {
-		if n < row {
-			w.out = w.row(w.out, nil, n, w.fresh[n], w.styles)
-			delete(w.fresh, n)
+	// A table without rows may have an empty one, which says what the next is to look like.
+	if r := p.own.find(e.Header + 1); e.Last == e.Header && (r != nil || e.Own != nil) && len(e.Added) > 0 {
+		isTyped := func(c cell) bool { return p.within(c.column) && !c.isFormula() && !c.isBlank() }
+		isTotals := e.Own != nil && e.Own.Totals && e.Own.Area.Bottom.N == e.Header+1
+		if !isTotals && !slices.ContainsFunc(p.own.peek(r), isTyped) {
+			e.Last++
+			e.Gone[e.Last] = true
 		}
 	}
+	return p
 }
 
-// place gives the new rows their numbers, below the table.
-func (w *rowPatch) place() {
-	for i, cells := range w.added {
-		w.fresh[w.last-w.dropped+1+i] = cells
-	}
-	w.added = nil
-}
+func (p *patch) within(column int) bool { return column >= p.left && column <= p.right }
 
-// take writes a row that the sheet has, with what changes in it, and before it what comes above.
-func (w *rowPatch) take(row []byte, number int) {
-	if number > w.last {
-		w.place()
-	}
-	to := number - w.dropped
-	if number > w.last && w.end > w.last {
-		to += w.down.by
-	}
-	cells := w.cells[number]
-	delete(w.cells, number)
-	if number <= w.last && number > w.first {
-		for _, c := range cellsOf(row) {
-			w.styles[c.column] = c.style
+// lastUsed returns the last row with anything on it.
+func (p *patch) lastUsed() int {
+	for _, r := range slices.Backward(p.own.rows) {
+		if slices.ContainsFunc(p.own.peek(r), func(c cell) bool { return !c.isBlank() }) {
+			return r.number
 		}
 	}
-	if w.gone[number] {
-		if w.drops {
-			w.dropped++
-			return
-		}
-		cells, row = nil, w.emptied(row, number)
-	}
-	w.upTo(to)
-	if w.fresh[to] != nil {
-		cells = w.fresh[to]
-		delete(w.fresh, to)
-	}
-	if to != number && w.down.by > 0 {
-		row = replaceAll(row, `<(?:\w+:)?f [^>]*ref="([A-Z0-9:]+)"`, w.down.areas)
-	}
-	if to == number && cells == nil {
-		w.out = append(w.out, row...)
-		return
-	}
-	w.out = w.row(w.out, row, to, cells, w.styles)
+	return 0
 }
 
-// nextRow returns the text up to the end of the next row and its number, which is as given if the row does not say it.
-// Behind the last row it returns 0.
-func nextRow(text []byte, at, number int) ([]byte, int, error) {
-	t, ok := nextTag(text, at)
-	if ok && t.ends {
-		return text[at:t.to], 0, nil
-	}
-	if r, from := attribute(text[t.from:t.to], "r"); ok && from >= 0 {
-		number = rowOf(r)
-	}
-	for ok && (t.name != "row" || !t.ends && !t.empty) {
-		t, ok = nextTag(text, t.to)
-	}
-	if !ok || number == 0 {
-		return nil, 0, damaged(io.ErrUnexpectedEOF)
-	}
-	return text[at:t.to], number, nil
-}
-
-// around returns what stands above or below the rows in a sheet's XML.
-func (p *patch) around(text []byte, down shift) []byte {
-	if p.end > p.last && down.by > 0 {
-		return replaceAll(text, ` (?:ref|sqref)="([A-Z0-9: ]+)"`, down.areas)
-	}
-	return text
-}
-
-// fit has tables and filters of the spreadsheet end where the rows do.
-func (p *patch) fit(s shift) error {
-	if s.by == 0 || p.last+s.by <= p.first {
-		return nil
-	}
-	p.changed[p.sheet.file] = replaceAll(p.changed[p.sheet.file], `<(?:\w+:)?(?:dimension|autoFilter) [^>]*ref="([A-Z0-9:]+)"`, s.areas)
-	for _, name := range p.book.besides(p.sheet) {
-		if !strings.Contains(name, "/tables/") {
+// checkRoom refuses a new column where something stands already.
+func (p *patch) checkRoom() error {
+	for column, name := range p.Renamed {
+		if column <= len(p.Names) && p.Names[column-1] != "" {
 			continue
 		}
-		text, err := p.book.part(p.changed, name)
-		if err != nil {
-			return err
+		for _, r := range p.own.between(p.Header, p.Last) {
+			for _, c := range p.own.peek(r) {
+				if read, _ := p.book.read(&c); c.column == column && (read.IsFormula || r.number > p.Header && read.Text != "") {
+					return sheets.NoRoom(name, column, r.number)
+				}
+			}
 		}
-		p.changed[name] = replaceAll(text, ` ref="([A-Z0-9:]+)"`, s.areas)
 	}
 	return nil
 }
 
-// cellText is a cell in a sheet's XML.
-type cellText struct {
-	column   int
-	from, to int
-	open     int // the end of its first tag
-	style    string
-	formula  bool
-}
+// planMove decides which rows go, and whether whole rows move or the table's cells alone.
+func (p *patch) planMove() {
+	p.move = formula.Move{Sheet: p.own.name, Header: p.Header, Last: p.Last, Gone: slices.Sorted(maps.Keys(p.Gone)), Added: len(p.Added)}
+	if p.move.IsNone() {
+		return
+	}
 
-// cellsOf returns the cells of a row.
-func cellsOf(row []byte) (cells []cellText) {
-	column := 0
-	for t, ok := nextTag(row, 0); ok; t, ok = nextTag(row, t.to) {
-		if t.name != "c" || t.ends {
-			continue
-		}
-		column++
-		place, _ := attribute(row[t.from:t.to], "r")
-		if n := columnOf(place); n > 0 {
-			column = n
-		}
-		style, _ := attribute(row[t.from:t.to], "s")
-		c := cellText{column: column, from: t.from, open: t.to, style: style}
-		for t.name != "c" || !t.ends && !t.empty {
-			if t, ok = nextTag(row, t.to); !ok {
-				return cells
+	used := map[int]bool{}
+	for _, r := range p.own.between(p.Header+1, p.Last) {
+		for _, c := range p.own.peek(r) {
+			if !p.within(c.column) && !c.isBlank() {
+				used[c.column] = true
 			}
-			c.formula = c.formula || t.name == "f"
 		}
-		c.to = t.to
-		cells = append(cells, c)
 	}
-	return cells
+	for ; p.Own == nil && used[p.left-1]; p.left-- {
+		delete(used, p.left-1)
+	}
+	for ; p.Own == nil && used[p.right+1]; p.right++ {
+		delete(used, p.right+1)
+	}
+	if len(used) > 0 {
+		p.move.Left, p.move.Right = p.left, p.right
+	}
 }
 
-// emptied returns a row whose cells have looks only.
-func (p *patch) emptied(row []byte, number int) []byte {
-	var out []byte
-	at := 0
-	for _, c := range cellsOf(row) {
-		out = append(out, row[at:c.from]...)
-		p.touched.add(p.sheet.name, c.column, number)
-		if at = c.to; c.style != "" {
-			out = p.cell(out, c.column, number, c.style, nil)
+// moveRows takes out the rows that go, moves the others, and makes the new ones.
+func (p *patch) moveRows() {
+	g, m := p.own, &p.move
+	first := m.NewLast() - m.Added + 1
+	for _, row := range m.Gone {
+		p.touchRow(m.Row(row) - 1)
+		p.touchRow(m.Row(row))
+	}
+	p.moveArrays()
+
+	from, _ := g.search(m.Header + 1)
+	below := slices.Clone(g.rows[from:])
+	g.rows, g.changed = g.rows[:from], true
+	if m.Left > 0 {
+		below = p.leaveBeside(below)
+	}
+	var moved []*row
+	for _, r := range below {
+		if !m.IsGone(r.number) && m.Row(r.number) <= sheets.MaxRows {
+			r.number = m.Row(r.number)
+			moved = append(moved, r)
 		}
 	}
-	return append(out, row[at:]...)
+	for i := range m.Added {
+		moved = append(moved, p.newRow(first+i))
+	}
+	p.join(moved)
 }
 
-// row appends a row with other cells under a number. text is nil for a new row. What a formula calculates stays.
-func (p *patch) row(out, text []byte, number int, cells map[int][]byte, styles map[int]string) []byte {
-	if text == nil {
-		text = []byte("<" + p.prefix + `row r="0"></` + p.prefix + "row>")
+// leaveBeside leaves in the grid what stands beside the table in some rows, and returns rows of the rest.
+func (p *patch) leaveBeside(rows []*row) (inside []*row) {
+	for _, r := range rows {
+		part := p.own.newRow(r.number)
+		part.cells = slices.DeleteFunc(slices.Clone(p.own.cells(r)), func(c cell) bool { return !p.within(c.column) })
+		r.cells = slices.DeleteFunc(r.cells, func(c cell) bool { return p.within(c.column) })
+		p.own.rows, inside = append(p.own.rows, r), append(inside, part)
 	}
-	open, _ := nextTag(text, 0)
-	first := setAttribute(text[:open.to], "r", strconv.Itoa(number))
-	first = replaceAll(first, `( spans="[^"]*")`, func(string) string { return "" })
-	if open.empty {
-		first = append(bytes.TrimSuffix(bytes.TrimSuffix(first, []byte(">")), []byte("/")), '>')
-	}
-	out = append(out, first...)
-	columns := slices.Sorted(maps.Keys(cells))
-	put := func(before int) {
-		for len(columns) > 0 && columns[0] < before {
-			p.touched.add(p.sheet.name, columns[0], number)
-			out = p.cell(out, columns[0], number, styles[columns[0]], cells[columns[0]])
-			columns = columns[1:]
+	return inside
+}
+
+// join puts rows into the grid, and their cells into the rows of the same numbers that it has.
+func (p *patch) join(rows []*row) {
+	g := p.own
+	all := append(g.rows, rows...)
+	slices.SortStableFunc(all, func(a, b *row) int { return a.number - b.number })
+	g.rows = all[:0]
+	for _, r := range all {
+		if n := len(g.rows); n > 0 && g.rows[n-1].number == r.number {
+			last := g.rows[n-1]
+			last.cells = append(g.cells(last), g.cells(r)...)
+			slices.SortStableFunc(last.cells, func(a, b cell) int { return a.column - b.column })
+		} else {
+			g.rows = append(g.rows, r)
 		}
 	}
-	for _, c := range cellsOf(text) {
-		put(c.column)
-		isChanged := len(columns) > 0 && columns[0] == c.column
-		if isChanged {
-			columns = columns[1:]
-		}
-		if isChanged && !c.formula {
-			p.touched.add(p.sheet.name, c.column, number)
-			out = p.cell(out, c.column, number, c.style, cells[c.column])
+}
+
+// moveArrays gives arrays their new areas. The formula of one whose first row goes moves to the next.
+func (p *patch) moveArrays() {
+	m := &p.move
+	for r, c := range p.own.calculated() {
+		if c.f == nil || !c.f.isArray() || !m.Concerns(c.f.area, m.Sheet) {
 			continue
 		}
-		out = append(out, setAttribute(text[c.from:c.open], "r", placeOf(c.column, number))...)
-		out = append(out, text[c.open:c.to]...)
+		old := c.f.area
+		area := m.Area(old, old.Top.N < old.Bottom.N)
+		if old.Top.N < old.Bottom.N && old.Bottom.N == m.Last {
+			p.pattern.arrays = append(p.pattern.arrays, area)
+		}
+		if m.IsGone(r.number) && !area.IsEmpty() {
+			p.pattern.heirs = append(p.pattern.heirs, *c)
+		}
+		c.f.area, c.f.open = area, markup.Set(c.f.open, "ref", area.String())
 	}
-	put(sheets.MaxColumns + 1)
-	return append(out, "</"+p.prefix+"row>"...)
 }
 
-// placeOf returns the name of a cell, such as C7.
-func placeOf(column, row int) string {
-	name := ""
-	for ; column > 0; column = (column - 1) / 26 {
-		name = string(rune('A'+(column-1)%26)) + name
+func (p *patch) touchRow(row int) {
+	for column := p.left; column <= p.right && row > p.Header && row <= p.move.NewLast(); column++ {
+		p.touched.add(p.own.name, column, row)
 	}
-	return name + strconv.Itoa(row)
+}
+
+// setCells writes the values, in the rows as they are after the move.
+func (p *patch) setCells() {
+	for _, heir := range p.pattern.heirs {
+		c := p.own.cell(p.own.row(heir.f.area.Top.N), heir.column, heir.style())
+		v := p.book.content(c)
+		c.open, c.f, c.inArray = heir.open, heir.f, false
+		c.remember(v)
+	}
+	for _, number := range p.emptied {
+		p.touchRow(p.move.Row(number))
+	}
+	for _, column := range slices.Sorted(maps.Keys(p.Renamed)) {
+		p.rename(column)
+	}
+	for _, number := range slices.Sorted(maps.Keys(p.Cells)) {
+		p.setRow(p.move.Row(number), p.Cells[number])
+	}
+	for i, values := range p.Added {
+		number := p.move.NewLast() - len(p.Added) + 1 + i
+		p.setRow(number, values)
+		p.touchRow(number)
+	}
+}
+
+// setRow gives cells of a row their values. No formula is overwritten.
+func (p *patch) setRow(number int, values sheets.Values) {
+	r := p.own.row(number)
+	for _, column := range slices.Sorted(maps.Keys(values)) {
+		c := p.own.cell(r, column, p.pattern.column(column).style)
+		if c.isFormula() {
+			p.wishes = append(p.wishes, wish{column: column, row: number, enc: values[column]})
+			continue
+		}
+		enc, dates := p.Written(column, values[column])
+		p.book.put(c, enc, dates)
+		p.touched.add(p.own.name, column, number)
+	}
+	p.own.pack(r)
+}
+
+// rename writes the name of a column above it. A new one looks like its neighbour.
+func (p *patch) rename(column int) {
+	r := p.own.row(p.Header)
+	style := 0
+	for _, c := range r.cells {
+		if c.column == column-1 {
+			style = c.style()
+		}
+	}
+	if c := p.own.cell(r, column, style); c.isFormula() {
+		p.wishes = append(p.wishes, wish{column: column, row: p.Header, enc: p.Heading(column)})
+	} else {
+		p.book.put(c, p.Heading(column), false)
+	}
 }

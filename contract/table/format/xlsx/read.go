@@ -1,17 +1,14 @@
 package xlsx
 
 import (
-	"bytes"
-	"encoding/xml"
-	"errors"
 	"fmt"
 	"io"
 	"maps"
 	"slices"
-	"strconv"
 	"strings"
 
 	"aergo/contract/table/format"
+	"aergo/contract/table/format/formula"
 	"aergo/contract/table/format/sheets"
 )
 
@@ -40,14 +37,13 @@ func (Format) Read(in io.Reader, opt format.Options) (*format.Table, error) {
 	return sheets.Read(b.tables(), opt)
 }
 
-// tables returns the sheets as tables are read from them.
-func (b *book) tables() []sheets.Sheet {
-	all := make([]sheets.Sheet, len(b.sheets))
-	for i, s := range b.sheets {
-		each := func(fn sheets.Row) error { return b.rows(s, fn) }
-		all[i] = sheets.Sheet{Name: s.name, Hidden: s.hidden, Each: each, Notes: func() ([]string, error) { return b.notesOnZeros(s) }}
+// Sheets returns those of a workbook, which refer to file.
+func (Format) Sheets(file []byte) ([]sheets.Sheet, error) {
+	b, err := openBytes(file)
+	if err != nil {
+		return nil, err
 	}
-	return all
+	return b.tables(), nil
 }
 
 // notesOnZeros names the columns of a sheet that has been read whose numbers have zeros in front on the sheet alone.
@@ -57,7 +53,7 @@ func (b *book) notesOnZeros(s sheet) (notes []string, err error) {
 	}
 	clear(b.padded) // which has those of other sheets as well
 	names := map[int]string{}
-	err = b.rows(s, func(_ int, cells []format.SheetCell) (bool, error) {
+	err = b.rows(s, func(_ int, cells []sheets.Cell) (bool, error) {
 		for i, c := range cells {
 			if b.padded[i] == "" && c.IsText {
 				names[i] = c.Text // the last text above the numbers
@@ -67,164 +63,69 @@ func (b *book) notesOnZeros(s sheet) (notes []string, err error) {
 	})
 	for _, i := range slices.Sorted(maps.Keys(b.padded)) {
 		shown := b.padded[i]
-		notes = append(notes, fmt.Sprintf("%s: %s is read as %s, the number in the cell; format the column as text, and write it again, to keep the zeros", names[i], shown, strings.TrimLeft(shown[:len(shown)-1], "0")+shown[len(shown)-1:]))
+		read := strings.TrimLeft(shown[:len(shown)-1], "0") + shown[len(shown)-1:]
+		notes = append(notes, fmt.Sprintf("%s: %s is read as %s, the number in the cell; "+
+			"format the column as text, and write it again, to keep the zeros", names[i], shown, read))
 	}
 	return notes, err
 }
 
-// choose returns the sheet with the table.
-func (b *book) choose(opt format.Options) (sheet, error) {
-	i, err := sheets.Choose(b.tables(), opt)
-	return b.sheets[i], err
-}
-
 // rows calls fn for the rows of a sheet that have cells, until it wants no more.
 func (b *book) rows(s sheet, fn sheets.Row) error {
-	f := b.files[s.file]
-	if f == nil {
-		return damaged(io.ErrUnexpectedEOF)
-	}
-	r, err := f.Open()
-	if err != nil {
-		return damaged(err)
-	}
-	defer r.Close()
-	d := xml.NewDecoder(r)
-	number := 0
-	for {
-		token, err := d.Token()
-		if errors.Is(err, io.EOF) {
-			return nil
+	var (
+		number int
+		parsed []cell
+		cells  []sheets.Cell
+		arrays arrays
+	)
+	return b.elements(s.file, "row", func(open, inner []byte) (more bool, err error) {
+		if number, err = rowNumber(open, number); err != nil {
+			return false, err
 		}
-		if err != nil {
-			return damaged(err)
+		if parsed, err = parseCells(parsed[:0], inner, number); err != nil {
+			return false, err
 		}
-		start, ok := token.(xml.StartElement)
-		if !ok || start.Name.Local != "row" {
-			continue
-		}
-		number++
-		for _, a := range start.Attr {
-			if n, err := strconv.Atoi(a.Value); a.Name.Local == "r" && err == nil {
-				number = n
-			}
-		}
-		cells, err := b.row(d, number)
-		if err != nil {
-			return err
-		}
-		if len(cells) == 0 {
-			continue
-		}
-		if more, err := fn(number, cells); err != nil || !more {
-			return err
-		}
-	}
-}
+		arrays.mark(parsed, number)
 
-// row reads the cells up to the end of a row, without empty ones at the end.
-func (b *book) row(d *xml.Decoder, number int) ([]format.SheetCell, error) {
-	var cells []format.SheetCell
-	at, last := 0, 0
-	for {
-		token, err := d.Token()
-		if err != nil {
-			return nil, damaged(err)
-		}
-		switch t := token.(type) {
-		case xml.EndElement:
-			if t.Name.Local == "row" {
-				return cells[:last], nil
+		cells = cells[:0]
+		for i := range parsed {
+			c := &parsed[i]
+			read, err := b.read(c)
+			if err != nil {
+				return false, &format.Error{Line: number, Column: c.column, Err: format.Because(format.ErrSyntax, "%v", err)}
 			}
-		case xml.StartElement:
-			if t.Name.Local != "c" {
+			if read.IsEmpty && !read.IsFormula {
 				continue
 			}
-			var c cellXML
-			if err := d.DecodeElement(&c, &t); err != nil {
-				return nil, damaged(err)
+			for len(cells) < c.column-1 {
+				cells = append(cells, sheets.Empty())
 			}
-			if column := columnOf(c.Place); column > 0 {
-				at = column - 1
-			}
-			if at >= sheets.MaxColumns {
-				return nil, &format.Error{Line: number, Err: format.Because(format.ErrLimit, "row has more than %d columns", sheets.MaxColumns)}
-			}
-			for len(cells) <= at {
-				cells = append(cells, format.SheetCell{IsEmpty: true})
-			}
-			if cells[at], err = b.read(c); err != nil {
-				return nil, &format.Error{Line: number, Column: at + 1, Err: format.Because(format.ErrSyntax, "%v", err)}
-			}
-			if shown := b.zeros(c); shown != "" && b.padded[at] == "" {
-				b.padded[at] = shown
-			}
-			if at++; !cells[at-1].IsEmpty {
-				last = at
+			cells = append(cells, read)
+			if shown := b.zeros(c, read); shown != "" && b.padded[c.column-1] == "" {
+				b.padded[c.column-1] = shown
 			}
 		}
-	}
-}
-
-// columnOf returns the number of the column in a place such as C7, from 1; 0 if there is none.
-func columnOf(place string) int {
-	n := 0
-	for _, c := range place {
-		if c < 'A' || c > 'Z' || n > sheets.MaxColumns {
-			break
+		if len(cells) == 0 {
+			return true, nil
 		}
-		n = n*26 + int(c-'A') + 1
-	}
-	return n
+		return fn(number, cells)
+	})
 }
 
-// Heading is what the first rows of a sheet have, its columns' names among them.
-type Heading struct {
-	Sheet string
-	Texts []string
-}
+// arrays are the areas that one formula calculates as a whole, which stands in their first cell alone.
+type arrays []formula.Ref
 
-// Headings returns those of the sheets that are shown.
-func Headings(file []byte) ([]Heading, error) {
-	b, err := openBook(io.NewSectionReader(bytes.NewReader(file), 0, int64(len(file))))
-	if err != nil {
-		return nil, err
-	}
-	var all []Heading
-	for _, s := range b.sheets {
-		if s.hidden {
+// mark marks the cells of a row that lie in one. It is given the rows from the top.
+func (a *arrays) mark(cells []cell, row int) {
+	*a = slices.DeleteFunc(*a, func(r formula.Ref) bool { return r.Bottom.N < row })
+	for i := range cells {
+		c := &cells[i]
+		if c.f != nil && c.f.isArray() {
+			*a = append(*a, c.f.area)
 			continue
 		}
-		h := Heading{Sheet: s.name}
-		err := b.rows(s, func(n int, cells []format.SheetCell) (bool, error) {
-			for _, c := range cells {
-				h.Texts = append(h.Texts, strings.TrimSpace(c.Text))
-			}
-			return n < sheets.TitleRows, nil
-		})
-		if err != nil {
-			return nil, err
-		}
-		all = append(all, h)
-	}
-	return all, nil
-}
-
-// LastRow returns the number of the last row with anything on it: on the sheet with a name, or on the first.
-func LastRow(file []byte, name string) (last int, err error) {
-	b, err := openBook(io.NewSectionReader(bytes.NewReader(file), 0, int64(len(file))))
-	if err != nil {
-		return 0, err
-	}
-	chosen := b.sheets[0]
-	if name != "" {
-		if chosen, err = b.choose(format.Options{Sheet: name}); err != nil {
-			return 0, err
+		for _, r := range *a {
+			c.inArray = c.inArray || r.HasColumn(c.column) && r.HasRow(row)
 		}
 	}
-	err = b.rows(chosen, func(n int, _ []format.SheetCell) (bool, error) {
-		last = n
-		return true, nil
-	})
-	return last, err
 }

@@ -1,26 +1,25 @@
 package xlsx
 
 import (
-	"bytes"
-	"encoding/xml"
-	"regexp"
+	"fmt"
 	"slices"
 	"strings"
+
+	"aergo/contract/table/format/formula"
+	"aergo/contract/table/format/sheets"
+	"aergo/contract/value"
 )
 
-// A formula's cell holds what it came to when a spreadsheet last saved the workbook. Some spreadsheets show that for good and calculate only
-// what has none, so it is taken out where a cell has changed that the formula reads. A comment keeps it, by which a table still compares.
+// A formula's cell holds what it came to when a spreadsheet last saved the workbook. That is taken out where a
+// cell has changed which the formula reads: see remember.
 
-// area is a rectangle of cells, counted from 1.
-type area struct {
-	sheet                   string
-	left, top, right, below int
-}
-
-// touched are cells whose values are others than before: by sheet and column, their rows.
+// touched are cells whose values are others than before: by sheet, in small letters, and column, their rows.
 type touched map[string]map[int]map[int]bool
 
 func (t touched) add(sheet string, column, row int) {
+	if t == nil {
+		return
+	}
 	sheet = strings.ToLower(sheet)
 	if t[sheet] == nil {
 		t[sheet] = map[int]map[int]bool{}
@@ -32,13 +31,13 @@ func (t touched) add(sheet string, column, row int) {
 }
 
 // meets says whether one of the cells lies in an area.
-func (t touched) meets(a area) bool {
-	for column, rows := range t[strings.ToLower(a.sheet)] {
-		if column < a.left || column > a.right {
+func (t touched) meets(a formula.Ref) bool {
+	for column, rows := range t[strings.ToLower(a.Sheet)] {
+		if !a.HasColumn(column) {
 			continue
 		}
-		if a.below-a.top < len(rows) {
-			for row := a.top; row <= a.below; row++ {
+		if a.Top.N > 0 && a.Bottom.N-a.Top.N < len(rows) {
+			for row := a.Top.N; row <= a.Bottom.N; row++ {
 				if rows[row] {
 					return true
 				}
@@ -46,7 +45,7 @@ func (t touched) meets(a area) bool {
 			continue
 		}
 		for row := range rows {
-			if row >= a.top && row <= a.below {
+			if a.HasRow(row) {
 				return true
 			}
 		}
@@ -54,201 +53,194 @@ func (t touched) meets(a area) bool {
 	return false
 }
 
-// formulaCell is a cell that a formula calculates.
-type formulaCell struct {
-	sheet       sheet
-	column, row int
-	from, open  int    // its first tag
-	value, end  int    // what it holds, with its tags; 0 if nothing
-	text        string // of the formula
-	shared      string // number of a formula that stands in several cells, with its text in the first
-	reads       []area
-	anything    bool // what it reads is not known
+// dependent is a formula with what it reads.
+type dependent struct {
+	grid     *grid
+	area     formula.Ref // that it calculates
+	isArray  bool
+	reads    []formula.Ref
+	anything bool // what it reads is not known
 }
 
 // maxPasses is how often formulas that read each other are gone through before all count as stale.
 const maxPasses = 50
 
-// forget takes out what formulas have come to that read cells which are touched, and what reads those.
-func (b *book) forget(changed parts, cells touched) error {
-	var all, stale []*formulaCell
-	r := newReader()
-	for _, s := range b.sheets {
-		text, err := b.part(changed, s.file)
-		if err != nil {
-			return err
-		}
-		all = append(all, r.formulas(s, text)...)
+// forget takes out the results of formulas that read cells which are touched, and of those that read these.
+func (p *patch) forget() {
+	all := p.dependents()
+	if len(all) > 0 {
+		p.book.calculate()
 	}
-	for pass := 0; ; pass++ {
-		before := len(stale)
-		all = slices.DeleteFunc(all, func(f *formulaCell) bool {
-			if pass < maxPasses && !f.anything && !slices.ContainsFunc(f.reads, cells.meets) {
+	for pass, before := 0, 0; len(p.touched) > 0 && before != len(all); pass++ {
+		before = len(all)
+		all = slices.DeleteFunc(all, func(d *dependent) bool {
+			if pass < maxPasses && !d.anything && !slices.ContainsFunc(d.reads, p.touched.meets) {
 				return false
 			}
-			cells.add(f.sheet.name, f.column, f.row)
-			stale = append(stale, f)
+			p.touchArea(d)
 			return true
 		})
-		if len(stale) == before {
-			break
-		}
 	}
-	for _, s := range b.sheets {
-		var here []*formulaCell
-		for _, f := range stale {
-			if f.sheet == s && f.value > 0 {
-				here = append(here, f)
+
+	p.grant()
+	for _, g := range p.grids {
+		stale := p.touched[strings.ToLower(g.name)]
+		for r, c := range g.calculated() {
+			if v := p.book.content(c); stale[c.column][r.number] && !v.remembered && len(c.body) > 0 {
+				c.remember(v)
+				g.changed = true
 			}
 		}
-		if len(here) == 0 {
-			continue
-		}
-		text, err := b.part(changed, s.file)
-		if err != nil {
-			return err
-		}
-		changed[s.file] = withoutValues(text, here)
-	}
-	return nil
-}
-
-// withoutValues returns a sheet with comments in place of what some cells hold.
-func withoutValues(text []byte, cells []*formulaCell) []byte {
-	slices.SortFunc(cells, func(a, b *formulaCell) int { return a.from - b.from })
-	out := make([]byte, 0, len(text)+len(cells)*len(was))
-	at := 0
-	for _, c := range cells {
-		kind, from := attribute(text[c.from:c.open], "t")
-		out = append(out, text[at:c.from]...)
-		if from < 0 {
-			kind = "n"
-			out = append(out, text[c.from:c.open]...)
-		} else { // a text, or true and false, which nothing says any more
-			start := c.from + from - len(` t="`)
-			out = append(append(out, text[c.from:start]...), text[c.from+from+len(kind)+1:c.open]...)
-		}
-		out = append(out, text[c.open:c.value]...)
-		inner := text[c.value:c.end]
-		inner = inner[bytes.IndexByte(inner, '>')+1 : bytes.LastIndexByte(inner, '<')]
-		out = append(out, "<!--"+was+kind+" "...)
-		out = append(out, bytes.ReplaceAll(inner, []byte("-"), []byte("&#45;"))...) // two of them would end the comment
-		out = append(out, "-->"...)
-		at = c.end
-	}
-	return append(out, text[at:]...)
-}
-
-// was begins the comment with the type and the value that a formula had.
-const was = "was "
-
-// remembered returns a cell with what its formula had come to before other cells changed.
-func (c cellXML) remembered() cellXML {
-	kind, raw, ok := strings.Cut(strings.TrimPrefix(c.Comment, was), " ")
-	var text string
-	if !ok || c.Value != nil || !strings.HasPrefix(c.Comment, was) || xml.Unmarshal([]byte("<v>"+raw+"</v>"), &text) != nil {
-		return c
-	}
-	c.Type, c.Value = kind, &text
-	return c
-}
-
-// reader finds out what formulas read.
-type reader struct{ references, functions, elsewhere *regexp.Regexp }
-
-func newReader() reader {
-	return reader{
-		references: regexp.MustCompile(`"(?:[^"]|"")*"|` + sheetName + reference),
-		functions:  regexp.MustCompile(`[A-Za-z_][\w.]*\(|\b(?:TRUE|FALSE)\b`),
-		elsewhere:  regexp.MustCompile(`(?i)\b(?:OFFSET|INDIRECT)\(`),
 	}
 }
 
-// formulas returns the cells of a sheet that have one.
-func (r reader) formulas(s sheet, text []byte) (all []*formulaCell) {
-	first := map[string]*formulaCell{} // of those that share one
-	c, row, column := &formulaCell{}, 0, 0
-	for t, ok := nextTag(text, 0); ok; t, ok = nextTag(text, t.to) {
-		here := text[t.from:t.to]
-		switch {
-		case t.name == "row" && !t.ends:
-			row, column = row+1, 0
-			if n, from := attribute(here, "r"); from >= 0 {
-				row = rowOf(n)
+// touchArea marks the cells that a formula calculates.
+func (p *patch) touchArea(d *dependent) {
+	p.touched.add(d.grid.name, d.area.Left.N, d.area.Top.N)
+	for _, r := range d.grid.between(d.area.Top.N, d.area.Bottom.N) {
+		for i := 0; i < len(r.cells) && d.isArray; i++ {
+			if d.area.HasColumn(r.cells[i].column) {
+				p.touched.add(d.grid.name, r.cells[i].column, r.number)
 			}
-		case t.name == "c" && !t.ends:
-			column++
-			if place, _ := attribute(here, "r"); columnOf(place) > 0 {
-				column = columnOf(place)
+		}
+	}
+}
+
+// dependents returns all formulas of the workbook.
+func (p *patch) dependents() (all []*dependent) {
+	names := p.names()
+	for _, g := range p.grids {
+		for r, c := range g.calculated() {
+			if c.f == nil {
+				continue
 			}
-			c = &formulaCell{sheet: s, column: column, row: row, from: t.from, open: t.to}
-		case t.name == "v" && !t.ends && !t.empty:
-			c.value = t.from
-		case t.name == "v" && t.ends:
-			c.end = t.to
-		case t.name == "f" && !t.ends:
-			if kind, _ := attribute(here, "t"); kind == "shared" {
-				c.shared, _ = attribute(here, "si")
+			d := &dependent{grid: g, area: formula.Cell(c.column, r.number), isArray: c.f.isArray(), anything: c.f.text == ""}
+			if d.isArray {
+				d.area = c.f.area
 			}
-			if end := bytes.IndexByte(text[t.to:], '<'); !t.empty && end > 0 {
-				if xml.Unmarshal([]byte("<f>"+string(text[t.to:t.to+end])+"</f>"), &c.text) != nil {
-					c.anything = true
+			formula.Scan(c.f.text, func(r formula.Ref) string {
+				if r.Sheet == "" {
+					r.Sheet = g.name
 				}
-			}
-			from := c
-			if c.text == "" && first[c.shared] != nil {
-				from = first[c.shared]
-			} else if c.shared != "" {
-				first[c.shared] = c
-			}
-			r.read(c, from)
-			all = append(all, c)
+				d.reads = append(d.reads, r)
+				return ""
+			}, func(n formula.Name) { d.readName(n, names) })
+			all = append(all, d)
 		}
 	}
 	return all
 }
 
-// read finds the areas that a cell's formula reads, whose text stands in the cell from.
-func (r reader) read(c, from *formulaCell) {
-	text := from.text
-	if c.anything = text == "" || r.elsewhere.MatchString(text); c.anything {
-		return
+// readName notes what a word of the formula reads.
+func (d *dependent) readName(n formula.Name, names map[string]formula.Ref) {
+	word := strings.ToLower(n.Text)
+	area, known := names[word]
+	switch {
+	case n.IsCall:
+		d.anything = d.anything || word == "offset" || word == "indirect" || word == "row"
+	case word == "true" || word == "false":
+	case !known:
+		d.anything = true
+	case strings.Contains(n.Parts, "[#This Row]"):
+		area.Top, area.Bottom = d.area.Top, d.area.Bottom
+		d.reads = append(d.reads, area)
+	default:
+		d.reads = append(d.reads, area)
 	}
-	var rest strings.Builder
-	at := 0
-	for _, m := range r.references.FindAllStringSubmatchIndex(text, -1) {
-		if m[4] >= 0 && (m[0] > 0 && isNameByte(text[m[0]-1]) || m[1] < len(text) && (isNameByte(text[m[1]]) || strings.IndexByte("(!:", text[m[1]]) >= 0)) {
-			continue
-		}
-		rest.WriteString(text[at:m[0]] + " ")
-		if at = m[1]; m[4] < 0 {
-			continue
-		}
-		a := area{sheet: c.sheet.name}
-		if m[2] >= 0 {
-			a.sheet = strings.ReplaceAll(strings.Trim(text[m[2]:m[3]], "'"), "''", "'")
-		}
-		a.left, a.top = moved(text[m[4]:m[5]], c.column-from.column, c.row-from.row)
-		a.right, a.below = a.left, a.top
-		if m[6] >= 0 {
-			a.right, a.below = moved(text[m[6]:m[7]], c.column-from.column, c.row-from.row)
-		}
-		c.reads = append(c.reads, area{a.sheet, min(a.left, a.right), min(a.top, a.below), max(a.left, a.right), max(a.top, a.below)})
-	}
-	rest.WriteString(text[at:])
-	c.anything = strings.ContainsFunc(r.functions.ReplaceAllString(rest.String(), ""), func(c rune) bool {
-		return c >= 0x80 || c < 0x80 && isNameByte(byte(c)) && c != '.' && (c < '0' || c > '9') || strings.ContainsRune("!#:@", c)
-	})
 }
 
-// moved returns where a place such as B$3 lies for a formula that has been copied some cells to the right and down.
-func moved(place string, right, down int) (column, row int) {
-	column, row = columnOf(strings.ToUpper(strings.TrimPrefix(place, "$"))), rowOf(place)
-	if !strings.HasPrefix(place, "$") {
-		column += right
+// names returns the cells of the workbook's own tables, and of the names that plainly stand for some, by their
+// names in small letters.
+func (p *patch) names() map[string]formula.Ref {
+	names, seen := map[string]formula.Ref{}, map[string]bool{}
+	for e := range p.book.tree(bookPart).All("definedName") {
+		name := strings.ToLower(e.Get("name"))
+		var area formula.Ref
+		rest := formula.Rewrite(e.Text(), func(r formula.Ref) string {
+			area = r
+			return ""
+		})
+		delete(names, name)
+		if !seen[name] && strings.Index(rest, "!") == len(rest)-1 && area.Sheet != "" && area.Top.Fixed && area.Left.Fixed {
+			names[name] = area
+		}
+		seen[name] = true // sheets may have names of their own that are alike
 	}
-	if strings.LastIndexByte(place, '$') <= 0 {
-		row += down
+	for _, g := range p.grids {
+		for _, table := range p.book.ownTables(g.sheet) {
+			t := describe(table)
+			t.Area.Sheet = g.name
+			names[strings.ToLower(t.Name)] = t.Area
+		}
 	}
-	return column, row
+	return names
+}
+
+// wish is a value that the table has for a cell with a formula.
+type wish struct {
+	column, row int
+	enc         []byte
+}
+
+// grant has formulas without a valid result read as the table's values. It names those that are not changed by
+// what they read: there the table has a value that the formula will not come to.
+func (p *patch) grant() {
+	stale := p.touched[strings.ToLower(p.own.name)]
+	var kept sheets.Kept
+	for _, w := range p.wishes {
+		c := p.own.cell(p.own.row(w.row), w.column, 0)
+		read, err := p.book.read(c)
+		v := p.book.content(c)
+		valid := v.there && !v.remembered && !stale[w.column][w.row]
+		if !stale[w.column][w.row] && !read.NoResult && (err != nil || !read.Holds(w.enc)) {
+			note := fmt.Sprintf("%s keeps its formula", formula.Cell(w.column, w.row))
+			if valid {
+				note += fmt.Sprintf(", whose result is %q", read.Text)
+			}
+			kept.Add(p.ColumnName(w.column), fmt.Sprintf("%s; the table has %q", note, value.AppendPlain(nil, w.enc)))
+		}
+		if !valid {
+			c.remember(p.book.remembered(w.enc, c.style()))
+		}
+	}
+	p.notes = append(p.notes, kept.Notes()...)
+}
+
+// remembered returns how a formula's cell of a style is read as a value.
+func (b *book) remembered(enc []byte, style int) content {
+	switch plain := string(value.AppendPlain(nil, enc)); {
+	case sheets.IsNothing(enc):
+		return content{there: true}
+	case sheets.AsNumber(enc) != "":
+		return content{kind: "n", raw: plain, there: true}
+	case value.KindOf(enc) == value.KindBool:
+		return content{kind: "b", raw: plain, there: true}
+	case b.styleAt(style).moment != noMoment:
+		if m, ok := sheets.AsMoment(enc); ok && m.Type != value.TypeTime {
+			return content{kind: "d", raw: plain, there: true}
+		}
+		fallthrough
+	default:
+		return content{kind: "inlineStr", raw: plain, there: true}
+	}
+}
+
+// calculate has spreadsheets calculate all formulas when they open the workbook, and in an order of their own.
+func (b *book) calculate() {
+	top := b.tree(bookPart).Find("workbook")
+	settings := top.Find("calcPr")
+	if settings == nil && top != nil {
+		at := 0
+		for i, e := range top.Children {
+			if slices.Contains([]string{"sheets", "functionGroups", "externalReferences", "definedNames"}, e.Name) {
+				at = i + 1
+			}
+		}
+		settings = top.New("calcPr")
+		top.Children = slices.Insert(top.Children, at, settings)
+	}
+	if settings != nil && !isTrue(settings.Get("fullCalcOnLoad")) {
+		settings.Set("fullCalcOnLoad", "true") // not 1, with which a result of 0 may be none: see zeroIsNone
+	}
+	b.leaveOut("xl/calcChain.xml")
 }

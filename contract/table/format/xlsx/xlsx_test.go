@@ -3,7 +3,9 @@ package xlsx
 import (
 	"bytes"
 	"errors"
+	"fmt"
 	"io"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -57,10 +59,10 @@ func rows(t *testing.T, in string, opt format.Options) string {
 }
 
 func TestSheetIsFoundAndRead(t *testing.T) {
-	want := `{"key":"1","fields":{"double":null,"price":2.5,"since":"2024-01-03","zip":"01234"}}` + "\n" +
-		`{"key":"2","fields":{"double":null,"price":1.1,"since":"2024-01-04","zip":"98765"}}` + "\n"
+	want := `{"key":"1","fields":{"price":2.5,"since":"2024-01-03","zip":"01234"}}` + "\n" +
+		`{"key":"2","fields":{"price":1.1,"since":"2024-01-04","zip":"98765"}}` + "\n"
 	in := workbook(t)
-	if got := rows(t, in, format.Options{LastRow: 5}); strings.ReplaceAll(got, `"double":""`, `"double":null`) != want {
+	if got := rows(t, in, format.Options{LastRow: 5}); got != want {
 		t.Errorf("%s", got)
 	}
 	for name, want := range map[string]string{
@@ -109,7 +111,7 @@ func TestWorkbookStaysWhatItIs(t *testing.T) {
 }
 
 func TestNumbersOfSheets(t *testing.T) {
-	b := &book{moments: []moment{noMoment, date, dateAndTime, duration}}
+	b := &book{styles: []style{{}, {moment: date}, {moment: dateAndTime}, {moment: duration}}}
 	for _, c := range []struct {
 		raw   string
 		style int
@@ -117,15 +119,15 @@ func TestNumbersOfSheets(t *testing.T) {
 	}{
 		{"1.1000000000000001", 0, "1.1"}, {"19.989999999999998", 0, "19.99"}, {"1.5E-7", 0, "0.00000015"}, {"1234567890123456", 0, "1234567890123456"}, {"-2", 0, "-2"},
 		{"45294", 1, "2024-01-03"}, {"45294.5", 2, "2024-01-03 12:00:00"}, {"45294", 2, "2024-01-03 00:00:00"}, {"0.75", 2, "18:00:00"}, {"1.5", 3, "36:00:00"},
-		{"1", 1, "1900-01-01"}, {"61", 1, "1900-03-01"},
+		{"1", 1, "1900-01-01"}, {"61", 1, "1900-03-01"}, {"2958465", 1, "9999-12-31"},
 	} {
-		got, err := b.read(cellXML{Style: c.style, Value: &c.raw})
+		got, err := b.read(&cell{open: fmt.Appendf(nil, `<c s="%d">`, c.style), body: []byte("<v>" + c.raw + "</v>")})
 		if err != nil || got.Text != c.want {
 			t.Errorf("%s in style %d is %q, want %q: %v", c.raw, c.style, got.Text, c.want, err)
 		}
 	}
 	b.is1904 = true
-	if got := b.momentText(43832, date); got != "2024-01-03" {
+	if got := b.momentText(43832, style{moment: date}); got != "2024-01-03" {
 		t.Error(got)
 	}
 	for code, want := range map[string]moment{
@@ -137,7 +139,7 @@ func TestNumbersOfSheets(t *testing.T) {
 	}
 }
 
-func TestRowsThatAreGoneLeaveEmptyOnes(t *testing.T) {
+func TestExportTakesOutRowsThatAreGone(t *testing.T) {
 	before := workbook(t)
 	tab, err := format.ReadCSV(strings.NewReader("id,price\n2,1.1\n"), format.Options{Key: []string{"id"}})
 	must.Do(t, err)
@@ -170,14 +172,11 @@ func TestFormulasForgetWhatChanges(t *testing.T) {
 	must.Do(t, errors.Join(f.Write(&book), f.Close()))
 	b, err := openBook(io.NewSectionReader(bytes.NewReader(book.Bytes()), 0, int64(book.Len())))
 	must.Do(t, err)
-	changed := parts{}
 	for _, s := range b.sheets { // as a spreadsheet saves it
-		text, err := b.part(changed, s.file)
-		must.Do(t, err)
-		changed[s.file] = replaceAll(text, `</f>(<v></v>|<v/>|)</c>`, func(string) string { return "<v>-8</v>" })
+		b.changed[s.file] = regexp.MustCompile(`</f>(<v></v>|<v/>|)</c>`).ReplaceAll(b.part(s.file), []byte("</f><v>-8</v></c>"))
 	}
 	var saved, out bytes.Buffer
-	must.Do(t, b.write(&saved, changed))
+	must.Do(t, b.write(&saved))
 	opt := format.Options{Key: []string{"id"}, Sheet: "Sheet1"}
 	tab, err := Format{}.Read(bytes.NewReader(saved.Bytes()), opt)
 	must.Do(t, errors.Join(err, tab.Sort()))
@@ -187,7 +186,7 @@ func TestFormulasForgetWhatChanges(t *testing.T) {
 		if i != 1 {
 			return nil
 		}
-		file, err := Edit(saved.Bytes(), tab, []format.Change{{Tuple: bytes.Clone(tuple), Fields: []format.FieldChange{{Name: "price", After: six}}}}, opt)
+		file, _, err := Format{}.Edit(saved.Bytes(), tab, []format.Change{{Tuple: bytes.Clone(tuple), Fields: []format.FieldChange{{Name: "price", After: six}}}}, opt)
 		out.Write(file)
 		return err
 	}))

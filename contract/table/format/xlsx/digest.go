@@ -1,0 +1,276 @@
+package xlsx
+
+import (
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+
+	"aergo/contract/table/format/formula"
+	"aergo/contract/table/format/markup"
+	"aergo/contract/table/format/sheets"
+)
+
+// digester sums up what people have made of a workbook besides the rows of its table. It names things by what they
+// are and not by their numbers in the file, which change each time that a spreadsheet saves it.
+type digester struct {
+	*patch
+	sheets.Digester
+	marks map[int]string // of the table's rows
+	below int            // the first row with anything on it below the table
+	looks []string       // by style
+}
+
+// digest returns the digests of a workbook from which the table's values have been taken.
+func (p *patch) digest(gap *sheets.Gap) sheets.Form {
+	d := &digester{patch: p, marks: map[int]string{}, below: p.Last + 1, looks: p.book.looks()}
+	for i, row := range gap.Rows {
+		d.marks[row] = gap.Marks[i]
+	}
+	for _, r := range p.own.between(p.Last+1, sheets.MaxRows) {
+		if slices.ContainsFunc(p.own.peek(r), func(c cell) bool { return p.within(c.column) && !c.isBlank() }) {
+			d.below = r.number
+			break
+		}
+	}
+
+	for _, g := range p.grids {
+		d.Gist("sheet", g.name, g.hidden)
+		d.cells(g)
+		d.around(g)
+		d.besides(g)
+	}
+	d.body()
+	for e := range p.book.tree(bookPart).All("definedName") {
+		if name := e.Get("name"); !strings.HasPrefix(name, "_xlnm") {
+			d.Gist("name", name, d.formula(e.Text(), "", 0))
+		} else if !strings.Contains(name, "_FilterDatabase") {
+			d.Look(name, d.formula(e.Text(), "", 0))
+		}
+	}
+	for _, name := range slices.Concat(p.book.names("xl/media/"), p.book.names("xl/vbaProject"), p.book.names("xl/embeddings/")) {
+		d.Look(p.book.files[name].CRC32)
+	}
+	for _, name := range p.book.names("xl/charts/chart") {
+		d.Look(d.chart(p.book.tree(name)))
+	}
+	about := p.book.tree("docProps/app.xml")
+	return d.Form(strings.TrimSpace(about.Find("Application").Text() + " " + about.Find("AppVersion").Text()))
+}
+
+// looks returns what each style looks like.
+func (b *book) looks() (all []string) {
+	styles := b.tree(stylesPart)
+	codes := map[string]string{}
+	for f := range styles.Find("numFmts").All("numFmt") {
+		codes[f.Get("numFmtId")] = strings.ToLower(strings.ReplaceAll(f.Get("formatCode"), `\`, ""))
+	}
+	lists := map[string][]*markup.Node{}
+	for _, name := range []string{"font", "fill", "border"} {
+		lists[name] = styles.Find(name + "s").Elements()
+	}
+	for _, xf := range styles.Find("cellXfs").Elements() {
+		look, own := codes[xf.Get("numFmtId")]
+		if !own {
+			look = xf.Get("numFmtId")
+		}
+		for _, name := range slices.Sorted(maps.Keys(lists)) {
+			if n := xf.Int(name + "Id"); n >= 0 && n < len(lists[name]) {
+				look += string(lists[name][n].Append(nil))
+			}
+		}
+		all = append(all, look+string(xf.Find("alignment").Append(nil))+string(xf.Find("protection").Append(nil)))
+	}
+	return all
+}
+
+// look returns what a style looks like, empty for the plain one.
+func (d *digester) look(style int) string {
+	if style <= 0 || style >= len(d.looks) || d.looks[style] == d.looks[0] {
+		return ""
+	}
+	return d.looks[style]
+}
+
+// place names a row of a sheet in a way that stays when the table's rows come and go.
+func (d *digester) place(sheet string, column, row int) string {
+	switch {
+	case !strings.EqualFold(sheet, d.own.name) || row <= d.Header || !d.within(column):
+		return strconv.Itoa(row)
+	case row <= d.Last:
+		return "row " + d.marks[row]
+	}
+	return "below " + strconv.Itoa(max(row-d.below, -1))
+}
+
+// area is place for a reference. Of a range it does not say where in the table it begins and ends.
+func (d *digester) area(r formula.Ref, on string) string {
+	if r.Sheet != "" {
+		on = r.Sheet
+	}
+	if !r.IsRange {
+		return fmt.Sprint(r.Left.N, ",", d.place(on, r.Left.N, r.Top.N))
+	}
+	if strings.EqualFold(on, d.own.name) {
+		r.Top.N, r.Bottom.N = min(r.Top.N, d.Header+1), min(r.Bottom.N, d.Header+1)
+	}
+	return fmt.Sprintf("%d,%d:%d,%d", r.Left.N, r.Top.N, r.Right.N, r.Bottom.N)
+}
+
+// formula is area for a formula. In one that is copied down the table from a row, rows count from that.
+func (d *digester) formula(text, on string, row int) string {
+	return sheets.Alike(formula.Rewrite(text, func(r formula.Ref) string {
+		if row == 0 || r.Top.Fixed && r.Bottom.Fixed || r.Top.N == 0 {
+			return d.area(r, on)
+		}
+		if r.Top.Fixed {
+			r.Top.N = row
+		}
+		if r.Bottom.Fixed {
+			r.Bottom.N = row
+		}
+		return fmt.Sprintf("%d,%d%t:%d,%d%t", r.Left.N, r.Top.N-row, r.Top.Fixed, r.Right.N, r.Bottom.N-row, r.Bottom.Fixed)
+	}))
+}
+
+// cells adds those that are not the table's.
+func (d *digester) cells(g *grid) {
+	for _, r := range g.rows {
+		above := g != d.own || r.number <= d.Header
+		if above && isTrue(markup.Get(r.open, "customHeight")) {
+			d.Look(g.name, r.number, rounded(markup.Get(r.open, "ht")))
+		}
+		for _, c := range g.peek(r) {
+			if !above && r.number <= d.Last && d.within(c.column) {
+				continue
+			}
+			read, _ := d.book.read(&c) // a cell that is damaged stays as it is
+			text, place := sheets.Typed(read, d.formula(read.Formula, g.name, 0)), d.place(g.name, c.column, r.number)
+			if text != "" {
+				d.Gist(g.name, c.column, place, text)
+			}
+			if look := d.look(c.style()); look != "" && (above || text != "") {
+				d.Look(g.name, c.column, place, look)
+			}
+		}
+	}
+}
+
+func rounded(number string) float64 {
+	n, _ := strconv.ParseFloat(number, 64)
+	return math.Round(n)
+}
+
+// body adds the looks and formulas of the table's columns.
+func (d *digester) body() {
+	formulas, looks := sheets.Usual{}, sheets.Usual{}
+	for _, r := range d.own.between(d.Header+1, d.Last) {
+		mark, cells := d.marks[r.number], d.own.peek(r)
+		for column := d.left; column <= d.right && mark != ""; column++ {
+			text, look := "", ""
+			if i, ok := slices.BinarySearchFunc(cells, column, func(c cell, n int) int { return c.column - n }); ok {
+				if f := cells[i].f; f != nil && f.spansRows() {
+					d.Gist("array", column, d.formula(f.text, d.own.name, 0))
+				} else if f != nil {
+					text = d.formula(f.text, d.own.name, r.number)
+				}
+				look = d.look(cells[i].style())
+			}
+			formulas.Add(column, text, mark)
+			looks.Add(column, look, mark)
+		}
+	}
+	d.Columns(formulas, looks)
+}
+
+// around adds what stands around the rows of a sheet.
+func (d *digester) around(g *grid) {
+	areas := func(refs string) (named []string, top int) {
+		for text := range strings.FieldsSeq(refs) {
+			r, _ := formula.Parse(text)
+			if r.IsRange = true; top == 0 || r.Top.N < top {
+				top = r.Top.N
+			}
+			named = append(named, d.area(r, g.name))
+		}
+		slices.Sort(named)
+		return slices.Compact(named), top
+	}
+	for e := range g.root.All() {
+		switch e.Name {
+		case "col":
+			d.Look(g.name, "col", e.Get("min"), e.Get("max"), rounded(e.Get("width")), isTrue(e.Get("hidden")))
+		case "pane":
+			d.Look(g.name, "pane", e.Get("xSplit"), e.Get("ySplit"))
+		case "mergeCell", "autoFilter", "hyperlink":
+			named, _ := areas(e.Get("ref"))
+			d.Look(g.name, e.Name, named)
+		case "conditionalFormatting", "dataValidation", "sparkline":
+			named, top := areas(e.Get("sqref") + e.Find("sqref").Text())
+			text := fmt.Sprintln(e.Name, named, e.Get("type"), e.Get("operator"), e.Get("prompt"), e.Get("error"))
+			for part := range e.All() {
+				text += fmt.Sprintln(part.Name, part.Get("type"), part.Get("operator"), part.Get("rgb"), d.ruleLook(part))
+				if slices.Contains(ruleTexts(), part.Name) {
+					text += d.formula(part.Text(), g.name, top)
+				}
+			}
+			d.Look(g.name, text)
+		case "tabColor", "sheetProtection", "oddHeader", "oddFooter":
+			d.Look(g.name, string(e.Append(nil)))
+		case "pageSetup":
+			d.Look(g.name, e.Get("orientation"), e.Get("paperSize"), e.Get("scale"))
+		}
+	}
+}
+
+// ruleLook returns what a conditional format makes cells look like.
+func (d *digester) ruleLook(rule *markup.Node) string {
+	if rule.Get("dxfId") == "" {
+		return ""
+	}
+	looks := d.book.tree(stylesPart).Find("dxfs").Elements()
+	if n := rule.Int("dxfId"); n >= 0 && n < len(looks) {
+		return string(looks[n].Append(nil))
+	}
+	return ""
+}
+
+// besides adds the tables, notes and drawings of a sheet.
+func (d *digester) besides(g *grid) {
+	for _, table := range d.book.ownTables(g.sheet) {
+		t := describe(table)
+		d.Look(g.name, t.Name, d.area(t.Area, g.name), t.Totals, table.Find("tableStyleInfo").Get("name"))
+	}
+	for _, list := range d.book.linked(g.file, "comments") {
+		for note := range list.All("comment") {
+			at, _ := formula.Parse(note.Get("ref"))
+			d.Look(g.name, d.area(at, g.name)+richText(note.Append(nil)))
+		}
+	}
+	for _, drawing := range d.book.linked(g.file, "drawing") {
+		for i, anchor := range drawing.Find("wsDr").Elements() {
+			row := anchorRow(anchor, "from")
+			if g == d.own {
+				row = min(row, d.Header+1)
+			}
+			d.Look(g.name, i, number(anchor.Find("from").Find("col")), row, richText(anchor.Append(nil)))
+		}
+	}
+}
+
+// chart returns the kinds of a chart, what it reads, and its titles.
+func (d *digester) chart(root *markup.Node) (text string) {
+	for e := range root.All() {
+		switch {
+		case e.Name == "f":
+			text += d.formula(e.Text(), "", 0)
+		case e.Name == "t":
+			text += e.Text()
+		case strings.HasSuffix(e.Name, "Chart"):
+			text += e.Name
+		}
+	}
+	return text
+}

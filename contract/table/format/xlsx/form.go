@@ -1,0 +1,197 @@
+package xlsx
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"io"
+	"slices"
+	"strconv"
+	"strings"
+
+	"aergo/contract/table/format"
+	"aergo/contract/table/format/formula"
+	"aergo/contract/table/format/markup"
+	"aergo/contract/table/format/sheets"
+)
+
+// gapPart is the file of a form that says where its table has been.
+const gapPart = "aergo-form.json"
+
+// Form returns a workbook without the values of its table, and without what spreadsheets keep of them elsewhere:
+// results of formulas, the points of charts, what filters show, links, the preview. Notes on cells and pivot
+// tables stay as they are. The arguments are as for Edit.
+func (Format) Form(file []byte, rows *format.Table, opt format.Options) (sheets.Form, error) {
+	b, e, err := openTable(file, rows, opt)
+	if err != nil {
+		return sheets.Form{}, err
+	}
+	gap, err := e.Gap(b.sheets[e.Sheet].name, rows)
+	if err != nil {
+		return sheets.Form{}, err
+	}
+
+	p := b.newPatch(e)
+	p.dropLinks()
+	p.dropValues(gap)
+	p.dropFilters()
+	form := p.digest(gap)
+	p.dropTexts()
+	p.dropCopies()
+	for _, g := range p.grids {
+		g.store()
+	}
+
+	if b.changed[gapPart], err = json.Marshal(gap); err != nil {
+		return sheets.Form{}, err
+	}
+	var out bytes.Buffer
+	err = b.write(&out)
+	form.Data = out.Bytes()
+	return form, err
+}
+
+// Fill returns a writer that makes a workbook of a form and a table. renamed has the present names of columns
+// by those in the form.
+func (Format) Fill(out io.Writer, form []byte, t format.Output, renamed map[string]string) (format.RowWriter, error) {
+	columns, _, err := sheets.Begin(t)
+	if err != nil {
+		return nil, err
+	}
+	b, err := openBytes(form)
+	if err != nil {
+		return nil, err
+	}
+	var gap sheets.Gap
+	if err := json.Unmarshal(b.part(gapPart), &gap); err != nil {
+		return nil, errors.Join(sheets.ErrForm, b.err)
+	}
+	b.changed[gapPart] = nil
+	return sheets.NewFiller(b.target(out), &gap, columns, renamed)
+}
+
+// dropValues empties the table's cells, and takes the results out of all formulas.
+func (p *patch) dropValues(gap *sheets.Gap) {
+	for _, number := range gap.Rows {
+		r := p.own.row(number)
+		for i := range r.cells {
+			c := &r.cells[i]
+			if _, isTable := p.Columns[c.column]; isTable && !c.isFormula() {
+				*c = newCell(p.own.prefix, c.column, c.style())
+			}
+		}
+		r.cells = slices.DeleteFunc(r.cells, func(c cell) bool { return c.isBlank() && c.style() == 0 })
+		p.own.pack(r)
+	}
+	for _, g := range p.grids {
+		for _, c := range g.calculated() {
+			c.remember(content{})
+			g.changed = true
+		}
+	}
+}
+
+// dropLinks takes out the links of the table's cells that have the cell's text in their address.
+func (p *patch) dropLinks() {
+	list := p.book.tree(linksOf(p.own.file))
+	targets := map[string]string{}
+	for r := range list.All("Relationship") {
+		targets[r.Get("Id")] = r.Get("Target")
+	}
+
+	gone, stay := map[string]bool{}, map[string]bool{}
+	p.own.root.Remove(func(e *markup.Node, emptied bool) bool {
+		if e.Name != "hyperlink" {
+			return emptied && e.Name == "hyperlinks"
+		}
+		at, _ := formula.Parse(e.Get("ref"))
+		shows := false
+		for _, c := range p.own.peek(p.own.find(at.Top.N)) {
+			if read, _ := p.book.read(&c); c.column == at.Left.N && at.Top.N > p.Header && at.Top.N <= p.Last {
+				e.Raw = markup.Without(e.Raw, "display")
+				shows = read.Text != "" && strings.Contains(targets[e.Get("id")], read.Text)
+			}
+		}
+		gone[e.Get("id")], stay[e.Get("id")] = shows, stay[e.Get("id")] || !shows
+		return shows
+	})
+	list.Remove(func(e *markup.Node, _ bool) bool { return gone[e.Get("Id")] && !stay[e.Get("Id")] })
+}
+
+// dropFilters has the filters of the table's sheet show all rows.
+func (p *patch) dropFilters() {
+	filtered := false
+	for _, root := range append(p.book.ownTables(p.own.sheet), p.own.root) {
+		root.Remove(func(e *markup.Node, _ bool) bool {
+			filtered = filtered || e.Name == "filterColumn"
+			return e.Name == "filterColumn" || e.Name == "sortState"
+		})
+	}
+	if !filtered {
+		return
+	}
+	for _, r := range p.own.between(p.Header+1, p.Last) {
+		r.open, p.own.changed = markup.Without(r.open, "hidden"), true
+	}
+	if e := p.own.root.Find("sheetPr"); e != nil {
+		e.Raw = markup.Without(e.Raw, "filterMode")
+	}
+}
+
+// dropTexts leaves the workbook the texts that cells still refer to.
+func (p *patch) dropTexts() {
+	b := p.book
+	if b.files[textsPart] == nil {
+		return
+	}
+	places := map[int]int{} // of texts in the new list, by those in the old one
+	var used []int
+	for _, g := range p.grids {
+		for _, r := range g.rows {
+			if !slices.ContainsFunc(g.peek(r), func(c cell) bool { return b.content(&c).kind == "s" }) {
+				continue
+			}
+			for i := range g.cells(r) {
+				c := &r.cells[i]
+				old, err := strconv.Atoi(strings.TrimSpace(b.content(c).raw))
+				if b.content(c).kind != "s" || err != nil {
+					continue
+				}
+				if _, ok := places[old]; !ok {
+					places[old], used = len(used), append(used, old)
+				}
+				c.body = []byte("<" + g.prefix + "v>" + strconv.Itoa(places[old]) + "</" + g.prefix + "v>")
+			}
+			g.pack(r)
+			g.changed = true
+		}
+	}
+
+	texts, n := make([][]byte, len(used)), 0
+	b.fail(b.elements(textsPart, "si", func(open, inner []byte) (bool, error) {
+		if at, ok := places[n]; ok {
+			texts[at] = markup.AppendElement(nil, open, inner)
+		}
+		n++
+		return true, nil
+	}))
+	all := b.part(textsPart)
+	if top, ok := markup.Next(all, 0); ok {
+		open := markup.Without(all[top.From:top.To], "count", "uniqueCount")
+		b.changed[textsPart] = markup.AppendElement([]byte(xmlHead), open, texts...)
+	}
+}
+
+// dropCopies takes out what charts and the preview show.
+func (p *patch) dropCopies() {
+	b := p.book
+	for _, name := range b.names("xl/charts/chart") {
+		b.tree(name).Remove(func(e *markup.Node, _ bool) bool {
+			return slices.Contains([]string{"numCache", "strCache", "multiLvlStrCache", "dlblRangeCache"}, e.Name)
+		})
+	}
+	for _, name := range b.names("docProps/thumbnail") {
+		b.leaveOut(name)
+	}
+	b.leaveOut("xl/calcChain.xml")
+}

@@ -1,0 +1,109 @@
+package xlsx
+
+import (
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"aergo/contract/table/format/formula"
+	"aergo/contract/table/format/markup"
+	"aergo/contract/value"
+)
+
+// ownTable returns the element that describes the spreadsheet's own table in which the rows stand, nil if there is none.
+func (p *patch) ownTable() *markup.Node {
+	for _, t := range p.book.ownTables(p.own.sheet) {
+		if p.Own != nil && describe(t).Name == p.Own.Name {
+			return t
+		}
+	}
+	return nil
+}
+
+// fitTables has the spreadsheet's own tables end where their rows do, and call their columns as the cells above them
+// do: else Excel takes the workbook for damaged.
+func (p *patch) fitTables() {
+	own := p.ownTable()
+	for _, table := range p.book.ownTables(p.own.sheet) {
+		if !p.move.IsNone() {
+			p.moveTable(table, table == own)
+		}
+	}
+	if own != nil {
+		for _, column := range slices.Sorted(maps.Keys(p.Renamed)) {
+			p.nameColumn(own, column)
+		}
+	}
+}
+
+func (p *patch) moveTable(table *markup.Node, isOwn bool) {
+	t := describe(table)
+	area := p.move.Area(t.Area, true)
+	if isOwn && !t.Totals {
+		area.Bottom.N = max(area.Bottom.N, p.move.NewLast())
+	}
+	if area.Bottom.N > area.Top.N {
+		table.Set("ref", area.String())
+	}
+	for e := range table.All("autoFilter", "sortState", "sortCondition") {
+		p.fit(e)
+	}
+	for e := range table.All("calculatedColumnFormula") {
+		e.SetText(formula.Rewrite(e.Text(), func(r formula.Ref) string {
+			return p.move.Carry(r, p.own.name, t.Area.Top.N, area.Top.N).String()
+		}))
+	}
+}
+
+// nameColumn gives a column of the table its new name, in formulas as well. The table grows by one right behind it.
+func (p *patch) nameColumn(table *markup.Node, column int) {
+	area, list := describe(table).Area, table.Find("tableColumns")
+	columns, name := list.Elements(), p.Renamed[column]
+	switch i := column - area.Left.N; {
+	case i >= 0 && i < len(columns):
+		if name == "" { // it needs a name of its own, and one of spaces is read as none
+			name = strings.Repeat(" ", i+1)
+			p.book.put(p.own.cell(p.own.row(p.Header), column, 0), value.AppendText(nil, name), false)
+		}
+		p.renameInFormulas(unescape(columns[i].Get("name")), name)
+		columns[i].Set("name", columnName(name))
+	case i == len(columns) && list != nil && name != "":
+		id := 0
+		for _, c := range columns {
+			id = max(id, c.Int("id"))
+		}
+		list.Add(list.New("tableColumn", "id", strconv.Itoa(id+1), "name", columnName(name)))
+		for _, e := range []*markup.Node{table, table.Find("autoFilter"), table.Find("sortState")} {
+			if r, ok := formula.Parse(e.Get("ref")); ok {
+				r.Right.N = column
+				e.Set("ref", r.String())
+			}
+		}
+	}
+}
+
+// columnName returns a name as the description of a table has it.
+func columnName(name string) string { return strings.ReplaceAll(escape(name), "\n", "_x000a_") }
+
+// renameInFormulas has the formulas that name a column of the table use another name.
+func (p *patch) renameInFormulas(old, name string) {
+	rename := func(text string, at site) string {
+		return formula.RenameColumn(text, p.Own.Name, at.sheet == p.own.name && p.Own.Area.HasColumn(at.column), old, name)
+	}
+	move := p.move
+	p.move = formula.Move{} // the rows have moved already
+	p.eachFormula(rename)
+	p.move = move
+
+	for e := range p.own.root.All(ruleTexts()...) {
+		e.SetText(rename(e.Text(), site{}))
+	}
+	for _, g := range p.grids {
+		for _, table := range p.book.ownTables(g.sheet) {
+			for e := range table.All("calculatedColumnFormula") {
+				e.SetText(rename(e.Text(), site{sheet: g.name, column: describe(table).Area.Left.N}))
+			}
+		}
+	}
+}
