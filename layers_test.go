@@ -231,7 +231,7 @@ func house() []room {
 		{
 			// Files that show tables, for people; no daemon has any.
 			path:    "repo/worktree",
-			below:   []string{"repo/worktree/lockfile", "repo", "contract/table", "contract/table/findkey", "contract/table/keyless", "contract/table/formats", "contract/table/format", "contract/table/format/charset", "contract/table/format/notation", "contract/table/manner", "contract/table/spelling", "contract/table/long", "contract/value", "repo/lock", "repo/object", "repo/state/key"},
+			below:   []string{"repo/worktree/lockfile", "repo", "repo/imports", "contract/table", "contract/table/findkey", "contract/table/keyless", "contract/table/formats", "contract/table/format", "contract/table/format/charset", "contract/table/format/notation", "contract/table/manner", "contract/table/spelling", "contract/table/long", "contract/value", "repo/lock", "repo/object", "repo/state/key"},
 			outside: []string{zstd},
 			tests:   []string{"repo/local", excelize},
 		},
@@ -465,7 +465,7 @@ func house() []room {
 		{path: "contract/table/format/column", below: []string{"contract/table/format/notation", "contract/value"}},
 		{path: "contract/table/format/arena", outside: []string{unix}},
 		{path: "contract/table/format/charset", outside: []string{encodings}},
-		{path: "contract/table/manner", below: []string{"contract/table/format/notation", "contract/table/spelling"}},
+		{path: "contract/table/manner", below: []string{"contract/table/format/notation", "contract/table/spelling", "contract/value"}},
 		{path: "contract/table/format/notation", below: []string{"contract/value"}},
 		{path: "contract/table/spelling", below: []string{"contract/value", "repo/state/key"}, outside: []string{xtext}},
 		{

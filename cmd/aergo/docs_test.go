@@ -21,7 +21,6 @@ import (
 	"aergo/cmd/aergo/ui"
 	"aergo/repo/fromgit"
 	"aergo/repo/shape"
-	"aergo/repo/worktree"
 )
 
 // shapes are what the headings in docs/json.md document.
@@ -45,7 +44,7 @@ func shapes() map[string]any {
 		"restore":               &history.RestoredJSON{},
 		"reset":                 &history.ResetJSON{},
 		"stash":                 &history.StashJSON{},
-		"add":                   &worktree.Taken{},
+		"add":                   &tables.TakenJSON{},
 		"status":                &history.StatusJSON{},
 		"get, ls TABLE, export": &struct {
 			Key    json.RawMessage `json:"key"`

@@ -20,7 +20,9 @@ import (
 // findKey gives a request without a key the one that the file has, of several files the first. It returns a reader of
 // all that it has read.
 func findKey(in io.Reader, req *Request, keys *query.Keys, out *Result) (io.Reader, error) {
-	opt, err := req.options()
+	plain := *req
+	plain.Types = nil // which the key may not have
+	opt, err := plain.Options(nil, 0)
 	if err != nil {
 		return nil, err
 	}

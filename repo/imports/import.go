@@ -122,11 +122,14 @@ func Run(ctx context.Context, r *plumbing.Repository, in io.Reader, req Request)
 
 // readTable reads and sorts the file. Columns of the schema have the types that it states.
 func readTable(ctx context.Context, r *plumbing.Repository, s query.Snapshot, in io.Reader, req *Request, stated *table.Schema, keys *query.Keys) (*format.Table, error) {
-	opt, err := columnsToRead(req, stated, keys)
+	opt, err := req.Options(stated, s.Ledger.Edition)
+	if err == nil {
+		err = typesOfKeys(keys, req.Table, opt.Key, opt.Types, opt.Found)
+	}
 	if err != nil {
 		return nil, err
 	}
-	req.Key, opt.Typed = opt.Key, s.Ledger.Edition >= table.TypesEdition
+	req.Key = opt.Key
 	r.Opts.Progress(plumbing.Progress{Phase: "reading"})
 	rows, err := readFiles(in, req, opt)
 	if err == nil && keyless.Is(req.Key) {
@@ -203,7 +206,7 @@ func importRows(ctx context.Context, r *plumbing.Repository, c *plumbing.Change,
 		if err := im.all(ctx, rows); err != nil {
 			return err
 		}
-		out.Notes = append(out.Notes, im.differ.notes()...)
+		out.Notes, out.Counters = append(out.Notes, im.differ.notes()...), im.differ.counted
 		if p.Count() == before && req.IfChanged {
 			return fmt.Errorf("table %s: %w", req.Table, ErrUnchanged)
 		}

@@ -26,6 +26,7 @@ type rowDiffer struct {
 	whole    func(enc []byte) []byte // returns all that a long value holds, or the value itself if that cannot be read
 	defaults []value.Field           // of new rows, in columns that the file does not have
 	restyled manner.Tally
+	counted  table.Tallies // the counters whose numbers are written
 }
 
 // newRowDiffer returns a differ for a file whose columns are in the schema.
@@ -87,6 +88,9 @@ func (d *rowDiffer) diff(tuple, old, data []byte) (table.Op, bool) {
 		}
 		if ok {
 			d.restyled.See(column.Name, string(value.AppendPlain(nil, was.Enc)), string(value.AppendPlain(nil, enc)))
+		}
+		if column.Counter && old != nil {
+			d.counted.Set(d.table, column.Name)
 		}
 		fitted, _ := spelling.Fit(enc, column.Type, int(column.Digits))
 		op.Fields = append(op.Fields, table.Arg{Name: field, Value: fitted, Seen: seenOf(was.Enc)})

@@ -10,14 +10,15 @@ import (
 	"aergo/contract/table/format/notation"
 	"aergo/contract/value"
 	"aergo/repo/edit"
-	"aergo/repo/query"
 )
 
-// options returns what the request says of how the file is read, but for types.
-func (req *Request) options() (opt format.Options, err error) {
+// Options says how a file is read for a table of an edition, by an import and as a working file alike. Columns
+// that somebody has stated have their types, the others what is in them, beginning with the types that they
+// have had so far. stated is nil for a table without a schema.
+func (req *Request) Options(stated *table.Schema, edition uint64) (opt format.Options, err error) {
 	opt = format.Options{
 		Key: req.Key, Null: req.Null, Trim: req.Trim, Types: map[string]value.Type{}, Found: map[string]value.Type{},
-		Encoding: req.Encoding, HeaderRow: req.HeaderRow, LastRow: req.LastRow, Sheet: req.Sheet,
+		Encoding: req.Encoding, HeaderRow: req.HeaderRow, LastRow: req.LastRow, Sheet: req.Sheet, Typed: edition >= table.TypesEdition,
 	}
 	var ok bool
 	if opt.DateOrder, ok = notation.ParseOrder(req.Dates); !ok {
@@ -26,13 +27,6 @@ func (req *Request) options() (opt format.Options, err error) {
 	if opt.Delimiter, err = format.Character("delimiter", req.Delimiter, ""); err == nil {
 		opt.Decimal, err = format.Character("decimal mark", req.Decimal, ".,")
 	}
-	return opt, err
-}
-
-// columnsToRead says how the columns of a file are read: those that somebody has stated have their types, the
-// others what is in them, beginning with the types that they have had so far.
-func columnsToRead(req *Request, stated *table.Schema, keys *query.Keys) (format.Options, error) {
-	opt, err := req.options()
 	if err != nil {
 		return opt, err
 	}
@@ -63,7 +57,7 @@ func columnsToRead(req *Request, stated *table.Schema, keys *query.Keys) (format
 		}
 		opt.Types[name] = t
 	}
-	return opt, typesOfKeys(keys, req.Table, opt.Key, opt.Types, opt.Found)
+	return opt, nil
 }
 
 // ColumnTypeError says that an import asks for another type than a column has. It matches edit.ErrColumns.
@@ -104,16 +98,15 @@ func mergeSchema(req *Request, edition uint64, stated *table.Schema, columns []f
 			}
 			if column.Found || column.Open {
 				column.Type, column.Found, column.Open = c.Type, !byHand, false
+				column.Counter = column.Counter && column.CanCount()
 			}
 			continue
 		}
 		if !stated.IsOpen() {
 			unknown = append(unknown, c.Name)
 		}
-		column := table.Column{Name: c.Name, ID: stated.NewID(c.Name), Type: c.Type, Position: uint64(c.Position), Found: !byHand, Digits: uint64(c.Digits)}
-		if edition == 0 {
-			column = table.Column{Name: c.Name, Type: c.Type, Position: uint64(c.Position)}
-		}
+		column := NewColumn(stated, edition, c)
+		column.Found = column.Found && !byHand
 		if stated != nil {
 			column.Position = next
 			next++
@@ -124,4 +117,13 @@ func mergeSchema(req *Request, edition uint64, stated *table.Schema, columns []f
 		return nil, nil, &UnknownColumnsError{Table: req.Table, Columns: unknown}
 	}
 	return schema, grown, nil
+}
+
+// NewColumn returns a column of a file as a table of an edition gets it, at the place that it has in the file.
+func NewColumn(stated *table.Schema, edition uint64, c format.Column) table.Column {
+	column := table.Column{Name: c.Name, Type: c.Type, Position: uint64(c.Position)}
+	if edition > 0 {
+		column.ID, column.Found, column.Digits = stated.NewID(c.Name), true, uint64(c.Digits)
+	}
+	return column
 }

@@ -1,10 +1,8 @@
 package worktree
 
 import (
-	"cmp"
 	"context"
 	"fmt"
-	"maps"
 	"os"
 	"slices"
 
@@ -110,21 +108,16 @@ func (t *Tree) compareOnce(ctx context.Context, data []byte, rev string, req rep
 		return nil, nil, err
 	}
 	w.Reading.known = known
+	if err := t.follow(ctx, &w.Reading); err != nil {
+		return nil, nil, err
+	}
 	if e.copy, err = w.readOwn(copied, e.schema); err != nil {
 		return nil, nil, fmt.Errorf("table %s at %s: %w", req.Table, rev, err)
 	}
 
-	w.Reading = Reading{
-		Format: req.Format, Sheet: req.Sheet, Encoding: req.Encoding, Delimiter: req.Delimiter, Decimal: req.Decimal,
-		HeaderRow: req.HeaderRow, LastRow: req.LastRow, known: known, isPart: !req.DeleteMissing,
-	}
-	w.adjust = func(opt *format.Options) {
-		maps.Copy(opt.Types, req.Types)
-		opt.AnyCase, opt.Trim, opt.Null = true, req.Trim, cmp.Or(req.Null, opt.Null)
-	}
-	if e.file, e.fault = w.read(data, e.schema); e.fault != nil {
+	r := Reading{Format: req.Format, Order: req.Dates, once: &req, edition: w.Reading.edition, known: known}
+	if !e.readFile(w, r, data, false) {
 		return w, e, nil
 	}
-	e.file = e.file.resaved(e.copy)
 	return w, e, e.find()
 }

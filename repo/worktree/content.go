@@ -10,9 +10,11 @@ import (
 
 	"aergo/contract/table"
 	"aergo/contract/table/format"
+	"aergo/contract/table/format/notation"
 	"aergo/contract/table/formats"
 	"aergo/contract/table/keyless"
 	"aergo/contract/value"
+	"aergo/repo"
 )
 
 // Reading is what a file does not show of how it is to be read; the zero value leaves all to the
@@ -25,13 +27,19 @@ type Reading struct {
 	Decimal   string `json:"decimal,omitempty"`
 	HeaderRow int    `json:"header_row,omitempty"`
 	LastRow   int    `json:"-"`
-	// Dates are how columns write dates, and codes that have lost the zeros in front: see layouts and codes.
+	// Order says whether the day or the month comes first in the file as it is now: dmy or mdy.
+	Order string `json:"-"`
+	// Layouts are how the file wrote its columns of dates last.
+	Layouts map[string]notation.Layout `json:"layouts,omitempty"`
+	// Dates are how a spreadsheet has written dates and codes in columns of text: see manner.Plain.
 	Dates map[string]string `json:"dates,omitempty"`
 	// Below is how many lines stand below the table, which LastRow says of a file as it is now.
 	Below int `json:"below,omitempty"`
 
-	known  *keyless.Known // the rows of the copy, if the file shows no key
-	isPart bool           // the file may lack rows that are to stay
+	edition uint64              // of the repository
+	known   *keyless.Known      // the rows of the copy, if the file shows no key
+	once    *repo.ImportRequest // the import that reads the file; nil for a working file
+	loose   []string            // columns that do not fit their types: named once they are read as found, twice as text
 }
 
 // of returns how a file is read that somebody has named, nil standing for a reading that leaves all to the file.
@@ -54,29 +62,34 @@ func (r *Reading) settle(data []byte) error {
 	return err
 }
 
-// options says how a file is read. Columns have the types of the schema, which may be nil; those that were
-// found in the data give way to what the file holds.
-func (r Reading) options(key []string, schema *table.Schema) format.Options {
-	empty := "" // an empty cell is nothing, whatever the column holds
-	opt := format.Options{
-		Key: key, Null: &empty, Types: map[string]value.Type{}, Found: map[string]value.Type{}, Digits: r.digits(key),
-		Encoding: r.Encoding, HeaderRow: r.HeaderRow, LastRow: r.LastRow, Sheet: r.Sheet,
+// request returns the import that reads the file in the same way.
+func (r *Reading) request() repo.ImportRequest {
+	req := repo.ImportRequest{
+		Format: r.Format, Sheet: r.Sheet, Encoding: r.Encoding, Delimiter: r.Delimiter, Decimal: r.Decimal,
+		HeaderRow: r.HeaderRow, LastRow: r.LastRow,
 	}
-	for i := 0; schema != nil && i < len(schema.Columns); i++ {
-		// A cell does not tell by itself that it is a list or bytes.
-		if c := &schema.Columns[i]; c.Found && c.Type != value.TypeList && c.Type != value.TypeBytes && c.Type != value.TypeAny {
-			opt.Found[c.Name] = c.Type
+	if r.once != nil {
+		req = *r.once
+	}
+	req.Dates = r.Order
+	return req
+}
+
+// options says how the file is read for a schema, which may be nil.
+func (r *Reading) options(schema *table.Schema) (format.Options, error) {
+	req, empty := r.request(), "" // an empty cell is nothing, whatever the column holds
+	opt, err := req.Options(schema, r.edition)
+	opt.Null, opt.AnyCase = cmp.Or(opt.Null, &empty), r.once != nil // other capitals rename a working file's column
+	opt.Digits, opt.Layouts = r.digits(opt.Key), r.Layouts
+	for _, name := range r.loose {
+		if t, stated := opt.Types[name]; stated && t.HasExceptions() {
+			delete(opt.Types, name)
+			opt.Found[name] = t
 		} else {
-			opt.Types[c.Name] = c.Type
+			opt.Types[name] = value.TypeText
 		}
 	}
-	if r.Delimiter != "" {
-		opt.Delimiter = r.Delimiter[0]
-	}
-	if r.Decimal != "" {
-		opt.Decimal = r.Decimal[0]
-	}
-	return opt
+	return opt, err
 }
 
 const (
@@ -112,7 +125,7 @@ func (r Reading) readBy(data []byte, opt format.Options) (c content, err error) 
 	switch {
 	case keyless.Is(opt.Key) || opt.Heads != nil:
 		if c.rows, c.opt, err = keyless.Read(r.Format, data, opt); err == nil {
-			err = keyless.Identify(c.rows, r.known, keyless.Extent(!r.isPart))
+			err = keyless.Identify(c.rows, r.known, keyless.Extent(r.once == nil || r.once.DeleteMissing))
 		}
 	case r.Format == linesName && isBlank(data): // of a table without rows
 		c.rows, err = format.ReadJSON(bytes.NewReader(data), opt)
@@ -120,6 +133,9 @@ func (r Reading) readBy(data []byte, opt format.Options) (c content, err error) 
 		c.rows, err = formats.Read(r.Format, bytes.NewReader(data), opt)
 	}
 	if err == nil {
+		dialect := c.rows.Dialect()
+		c.reading.Order, c.reading.Layouts = "", cloned(r.Layouts)
+		maps.Copy(c.reading.Layouts, dialect.Layouts())
 		err = c.rows.Sort()
 	}
 	return c, err
@@ -128,7 +144,7 @@ func (r Reading) readBy(data []byte, opt format.Options) (c content, err error) 
 func isBlank(data []byte) bool { return len(bytes.TrimSpace(data)) == 0 }
 
 // read reads a version of a working file for its table, whose columns may have other names by now.
-func (w *written) read(data []byte, schema *table.Schema) (content, error) {
+func (w *written) read(r Reading, data []byte, schema *table.Schema) (content, error) {
 	then := &table.Schema{Key: slices.Clone(schema.Key)}
 	names := map[string]string{}
 	for _, name := range w.Columns {
@@ -139,18 +155,18 @@ func (w *written) read(data []byte, schema *table.Schema) (content, error) {
 		if _, taken := names[now]; old == "" && taken {
 			continue // it is newer than the file, in which another column has its name
 		}
-		c.Name = cmp.Or(old, now)
+		c.Name, c.Open = cmp.Or(old, now), false
 		if at := slices.Index(schema.Key, now); at >= 0 {
 			then.Key[at] = c.Name
 		}
 		names[c.Name], then.Columns = now, append(then.Columns, c)
 	}
 
-	opt := w.Reading.options(then.Key, then)
-	if w.adjust != nil {
-		w.adjust(&opt)
+	opt, err := r.options(then)
+	if err != nil {
+		return content{}, err
 	}
-	c, err := w.Reading.readBy(data, opt)
+	c, err := r.readBy(data, opt)
 	if err != nil {
 		return c, err
 	}
@@ -166,15 +182,21 @@ func (w *written) read(data []byte, schema *table.Schema) (content, error) {
 // readOwn is read for what aergo has written or taken in. Its columns may have had other types then, even
 // those that somebody has stated.
 func (w *written) readOwn(data []byte, schema *table.Schema) (content, error) {
-	c, err := w.read(data, schema)
-	if !errors.Is(err, format.ErrType) && !errors.Is(err, value.ErrSyntax) {
+	r := w.Reading
+	r.Order = "" // which is said of the file as it is now
+	return w.readLoosely(r, data, schema, false)
+}
+
+// readLoosely reads a column that does not fit its type by a wider one. With asks, it fails instead where dates
+// do not show their order.
+func (w *written) readLoosely(r Reading, data []byte, schema *table.Schema, asks bool) (content, error) {
+	c, err := w.read(r, data, schema)
+	var at *format.Error
+	if !errors.As(err, &at) || at.Name == "" || len(r.loose) > 2*len(schema.Columns) || asks && errors.Is(err, format.ErrDateOrder) {
 		return c, err
 	}
-	schema = schema.Copy()
-	for i := range schema.Columns {
-		schema.Columns[i].Found = true
-	}
-	return w.read(data, schema)
+	r.loose = append(slices.Clone(r.loose), at.Name)
+	return w.readLoosely(r, data, schema, asks)
 }
 
 // again reads other bytes of the same file, with these options.
@@ -182,11 +204,6 @@ func (c content) again(data []byte, opt format.Options) (content, error) {
 	out, err := c.reading.readBy(data, opt)
 	out.names = c.names
 	return out, err
-}
-
-// has says whether the file has a column.
-func (c content) has(name string) bool {
-	return slices.ContainsFunc(c.rows.Columns(), func(k format.Column) bool { return k.Name == name })
 }
 
 // within returns changes without the columns that the file lacks: what somebody has left out stays out.
@@ -246,10 +263,7 @@ func (w *written) shaped(c content, schema *table.Schema, e *edits) (content, er
 	if err != nil {
 		return c, err
 	}
-	now.Reading.Dates = map[string]string{}
-	for name, layout := range c.reading.Dates {
-		now.Reading.Dates[cmp.Or(shape.Names[name], name)] = layout
-	}
+	now.Reading.Dates, now.Reading.Layouts = moved(c.reading.Dates, shape.Names), moved(c.reading.Layouts, shape.Names)
 	return now.readOwn(data, schema)
 }
 
@@ -271,9 +285,14 @@ func reversed(names map[string]string) map[string]string {
 	return out
 }
 
-// cloned is maps.Clone with a result that is never nil.
-func cloned(names map[string]string) map[string]string {
-	out := make(map[string]string, len(names))
-	maps.Copy(out, names)
+// moved returns what is known of columns, under the new names that some have. The result is never nil.
+func moved[T any](of map[string]T, names map[string]string) map[string]T {
+	out := make(map[string]T, len(of))
+	for name, v := range of {
+		out[cmp.Or(names[name], name)] = v
+	}
 	return out
 }
+
+// cloned is maps.Clone with a result that is never nil.
+func cloned[T any](of map[string]T) map[string]T { return moved(of, nil) }

@@ -3,6 +3,7 @@ package worktree
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -56,12 +57,9 @@ func (t *Tree) compare(ctx context.Context, name string, asIs, mayBeOld bool) (*
 		return nil, err
 	}
 
-	file, err := w.read(data, e.schema)
-	if e.fault = err; err == nil {
-		if e.file = file; !asIs {
-			e.file = file.resaved(e.copy)
-			e.fault = e.rename(w)
-		}
+	r := e.copy.reading // which knows how dates were written, and the columns that do not fit
+	if r.Order = w.Reading.Order; e.readFile(w, r, data, asIs) && !asIs {
+		e.fault = e.rename(w)
 	}
 	if e.fault != nil {
 		return &edits{schema: e.schema, copy: e.copy, fault: e.fault}, nil
@@ -83,14 +81,68 @@ func (t *Tree) readCopy(ctx context.Context, w *written, e *edits) (err error) {
 	if e.schema, err = t.schemaAt(ctx, w.Table, ""); err != nil {
 		return err
 	}
-	if err := t.recall(w); err != nil {
+	if err := errors.Join(t.follow(ctx, &w.Reading), t.recall(w)); err != nil {
 		return err
 	}
 	data, err := t.kept(w.Copy)
-	if err == nil {
+	if err != nil {
+		return err
+	}
+
+	// A column of texts like 01/02/2024 may have become one of dates since.
+	r := w.Reading
+	r.Order = ""
+	e.copy, err = inEitherOrder(r, func(r Reading) (content, error) { return w.readLoosely(r, data, e.schema, true) }, func(c content) (changes, error) {
+		return t.theirs(ctx, w.Table, c, columnsOf(c), nil, false)
+	})
+	if err != nil {
 		e.copy, err = w.readOwn(data, e.schema)
 	}
 	return err
+}
+
+// readFile reads the file beside its copy, and says whether it can be read. Keys that have lost their zeros
+// are those that they were, unless they are to be taken as they are.
+func (e *edits) readFile(w *written, r Reading, data []byte, asIs bool) bool {
+	e.file, e.fault = inEitherOrder(r, func(r Reading) (content, error) { return w.read(r, data, e.schema) }, func(c content) (changes, error) {
+		return between(e.copy, c)
+	})
+	if e.fault == nil && !asIs {
+		e.file = e.file.resaved(e.copy)
+	}
+	return e.fault == nil
+}
+
+// inEitherOrder reads a file. Where its cells do not show whether the day or the month comes first, it takes
+// the order in which fewer cells differ from what is known, and fails if there is none.
+func inEitherOrder(r Reading, read func(Reading) (content, error), differ func(content) (changes, error)) (content, error) {
+	c, doubt := read(r)
+	if !errors.Is(doubt, format.ErrDateOrder) {
+		return c, doubt
+	}
+	var both [2]content
+	lead := 0 // of the first
+	for i, order := range []string{"dmy", "mdy"} {
+		var all changes
+		var err error
+		r.Order = order
+		if both[i], err = read(r); err == nil {
+			all, err = differ(both[i])
+		}
+		if err != nil {
+			return c, doubt
+		}
+		for j := range all {
+			lead += (2*i - 1) * len(all[j].Fields)
+		}
+	}
+	switch {
+	case lead > 0:
+		return both[0], nil
+	case lead < 0:
+		return both[1], nil
+	}
+	return c, doubt
 }
 
 // find finds the edits, once copy and file have been read.

@@ -17,7 +17,7 @@ import (
 // FindKey returns the column of a file that is likely to be the key of a table. The error wraps ErrKey if the
 // file can be read and has none.
 func (r Reading) FindKey(data []byte, tableName string) (string, error) {
-	found, err := findkey.In(r.Format, data, r.options(nil, nil), tableName)
+	found, err := r.findKey(data, tableName)
 	if err == nil && found.Key == keyless.Column {
 		return "", ErrKey
 	}
@@ -38,7 +38,7 @@ func (t *Tree) chooseKey(ctx context.Context, out *plan, data []byte, reading *R
 		return err
 	}
 
-	found, err := findkey.In(reading.Format, data, reading.options(nil, nil), out.Table)
+	found, err := reading.findKey(data, out.Table)
 	if err != nil {
 		return err
 	}
@@ -99,4 +99,12 @@ func (e *otherKeyError) Unwrap() error { return repo.ErrColumns }
 
 func (e *otherKeyError) Hint() string {
 	return "leave --key out, or make the table anew from the file: aergo sql 'DROP TABLE NAME', then aergo add FILE --key COLUMN"
+}
+
+func (r *Reading) findKey(data []byte, tableName string) (findkey.Found, error) {
+	opt, err := r.options(nil)
+	if err != nil {
+		return findkey.Found{}, err
+	}
+	return findkey.In(r.Format, data, opt, tableName)
 }

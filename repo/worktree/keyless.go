@@ -36,6 +36,9 @@ func (t *Tree) remember(w *written, copied content) (err error) {
 
 // identify is remember for a copy whose rows the table has now.
 func (t *Tree) identify(ctx context.Context, w *written, data []byte, schema *table.Schema) (err error) {
+	if err := t.follow(ctx, &w.Reading); err != nil {
+		return err
+	}
 	if w.Reading.known, err = t.rowsAt(ctx, w.Table, schema, ""); err != nil || w.Reading.known == nil {
 		return err
 	}

@@ -130,7 +130,7 @@ func (n *likeness) see(was, is string) {
 // rename finds the columns that have another name in the file, and reads it again with their types.
 func (e *edits) rename(w *written) (err error) {
 	as := *w
-	as.Reading, as.Columns = e.file.reading, cloned(w.Columns)
+	as.Columns = cloned(w.Columns)
 	for _, r := range findRenamed(e.copy, e.file, e.schema) {
 		column, _ := e.schema.Column(e.copy.names[r.From])
 		if as.Columns[column.Field()] = r.To; column.Name == r.From { // else others have renamed it first
@@ -138,7 +138,7 @@ func (e *edits) rename(w *written) (err error) {
 		}
 	}
 	if !maps.Equal(as.Columns, w.Columns) {
-		e.file, err = as.read(e.file.data, e.schema)
+		e.file, err = as.read(e.file.reading, e.file.data, e.schema)
 	}
 	return err
 }

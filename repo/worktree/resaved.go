@@ -67,7 +67,7 @@ func judge(a, b content, kind manner.Kind, c *manner.Count) (layout string, is b
 		layout = width.Layout()
 		return layout, (c.Same > 1 || layout != "" && codes > 2) && spelling.FewKept*b.countTexts(kind.Column, isOfKind) <= c.Same
 	}
-	telling := c.Same > 1 || kind.Manner == manner.LongNumber || kind.Manner == manner.Formula
+	telling := c.Same > 1 || kind.Manner == manner.LongNumber || kind.Manner == manner.LongDecimal || kind.Manner == manner.Formula
 	return "", telling && 2*(a.countTexts(kind.Column, isOfKind)-c.Touched) <= c.Same
 }
 

@@ -31,11 +31,26 @@ func (t *Tree) place(ctx context.Context) (p place, err error) {
 		break
 	}
 	st, err := t.door.Status(ctx)
-	p.Height = st.Height
+	edition := uint64(repo.NewEdition)
+	if st.Outdated != nil {
+		edition = st.Outdated.Edition
+	}
+	p.Height, t.edition = st.Height, &edition
 	if st.Pending == 0 {
 		p.Block = st.Head.String()
 	}
 	return p, err
+}
+
+// follow has a reading follow the repository's edition.
+func (t *Tree) follow(ctx context.Context, r *Reading) error {
+	if t.edition == nil {
+		if _, err := t.place(ctx); err != nil {
+			return err
+		}
+	}
+	r.edition = *t.edition
+	return nil
 }
 
 // isCurrent says whether nothing but commits of what was pending has happened since a place. They leave

@@ -10,6 +10,7 @@ import (
 	"aergo/contract/table"
 	"aergo/contract/value"
 	"aergo/repo"
+	"aergo/repo/imports"
 	"aergo/repo/state/key"
 )
 
@@ -29,21 +30,22 @@ type Request struct {
 
 // Taken says what became of a file's edits.
 type Taken struct {
-	Path         string    `json:"file"`
-	Table        string    `json:"table"`
-	Made         bool      `json:"made"` // the table is new
-	Tied         bool      `json:"tied"` // the file is a working file since now
-	Added        uint64    `json:"added"`
-	Changed      uint64    `json:"changed"`
-	Removed      uint64    `json:"removed"`
-	Transactions uint64    `json:"transactions"`
-	Key          []string  `json:"key,omitempty"`       // of a table that is new
-	KeyFound     bool      `json:"key_found,omitempty"` // nobody has stated it
-	Counters     []string  `json:"counters,omitempty"`  // columns of a new table that seem to be ones
-	Notes        []string  `json:"notes,omitempty"`     // what people should know of how the file was read
-	Grown        []Grown   `json:"grown,omitempty"`
-	Renamed      []Renamed `json:"renamed,omitempty"`
-	Dropped      int       `json:"-"` // edits in dispute that the file loses
+	Path         string        `json:"file"`
+	Table        string        `json:"table"`
+	Made         bool          `json:"made"` // the table is new
+	Tied         bool          `json:"tied"` // the file is a working file since now
+	Added        uint64        `json:"added"`
+	Changed      uint64        `json:"changed"`
+	Removed      uint64        `json:"removed"`
+	Transactions uint64        `json:"transactions"`
+	Key          []string      `json:"key,omitempty"`       // of a table that is new
+	KeyFound     bool          `json:"key_found,omitempty"` // nobody has stated it
+	MayCount     []string      `json:"may_count,omitempty"` // columns of a new table that seem to be counters
+	Notes        []string      `json:"notes,omitempty"`     // what people should know of how the file was read
+	Grown        []Grown       `json:"grown,omitempty"`
+	Renamed      []Renamed     `json:"renamed,omitempty"`
+	Counters     table.Tallies `json:"-"` // what has become of the edits of counters
+	Dropped      int           `json:"-"` // edits in dispute that the file loses
 }
 
 // Grown is a column that has got another type, since a value of the file did not fit.
@@ -119,7 +121,7 @@ func (t *Tree) Take(ctx context.Context, names []string, req Request) ([]Taken, 
 			return nil, err
 		}
 		for i := range plans {
-			plans[i].noteGrown(done)
+			plans[i].note(done)
 		}
 	}
 	var out []Taken
@@ -140,8 +142,9 @@ func (t *Tree) Take(ctx context.Context, names []string, req Request) ([]Taken, 
 	return out, t.save()
 }
 
-// noteGrown says which columns of the table have got another type.
-func (out *Taken) noteGrown(done repo.Prepared) {
+// note says which columns of the table have got another type, and what has become of its counters.
+func (out *Taken) note(done repo.Prepared) {
+	out.Counters = slices.DeleteFunc(slices.Clone(done.Counters), func(c table.Tally) bool { return c.Table != out.Table })
 	for _, g := range done.Grown {
 		if g.Table == out.Table {
 			out.Grown = append(out.Grown, Grown{g.Table, g.Column, g.From.String(), g.To.String()})
@@ -163,7 +166,9 @@ func (t *Tree) plan(ctx context.Context, p *plan, req Request) error {
 		}
 	}
 	if w := t.record.Files[p.Path]; w != nil && req.Reading != nil {
+		layouts := w.Reading.Layouts
 		w.Reading = req.Reading.of(p.Path)
+		w.Reading.Layouts = layouts
 		delete(t.found, p.Path)
 		data, err := t.read(p.Path)
 		if err == nil {
@@ -315,14 +320,14 @@ func (e *edits) transactions(tableName string, rows changes) (all [][]table.Spec
 	var fresh []table.Column
 	for _, c := range e.file.rows.Columns() {
 		if slices.Contains(e.fresh, c.Name) {
-			at := e.schema.Next() + uint64(len(fresh))
-			fresh = append(fresh, table.Column{Name: c.Name, ID: e.schema.NewID(c.Name), Type: c.Type, Position: at, Found: true, Digits: uint64(c.Digits)})
+			c.Position = int(e.schema.Next()) + len(fresh)
+			fresh = append(fresh, imports.NewColumn(e.schema, e.file.reading.edition, c))
 		}
 	}
 	define(fresh...)
 
 	for _, c := range e.underNewNames(rows) {
-		spec := table.Spec{Code: table.Put, Table: tableName}
+		spec := table.Spec{Code: table.Put, Table: tableName, Literal: e.file.reading.once != nil}
 		if spec.Key, err = key.Decode(c.Tuple); err != nil {
 			return nil, err
 		}
@@ -330,6 +335,9 @@ func (e *edits) transactions(tableName string, rows changes) (all [][]table.Spec
 			spec.Code, c.Fields = table.Del, nil
 		}
 		for _, f := range c.Fields {
+			if column, _ := e.schema.Column(f.Name); column.Counter && f.Before != nil {
+				spec.Saw = append(spec.Saw, value.Field{Name: f.Name, Enc: f.Before})
+			}
 			if f.After == nil {
 				spec.Unset = append(spec.Unset, f.Name)
 			} else {
@@ -373,7 +381,7 @@ func (t *Tree) tookEdits(ctx context.Context, p *plan) error {
 	if e.saved {
 		w.Since, w.Open = nil, p.isBehind
 	}
-	w.Reading.Dates, w.Disputed, w.Ahead = e.file.reading.Dates, nil, ""
+	w.Reading, w.Disputed, w.Ahead = e.file.reading, nil, ""
 	if err := t.remember(w, e.file); err != nil {
 		return err
 	}

@@ -65,10 +65,10 @@ func (t *Tree) tie(ctx context.Context, out *plan, req Request, look bool) error
 			}
 		}
 	}
-	done, err := t.door.Import(ctx, bytes.NewReader(data), repo.ImportRequest{
-		Table: out.Table, Format: reading.Format, Sheet: reading.Sheet, Key: req.Key, File: versioned(out.Path), AddColumns: true, DeleteMissing: req.AsIs, DryRun: look,
-		Encoding: reading.Encoding, Delimiter: reading.Delimiter, Decimal: reading.Decimal, HeaderRow: reading.HeaderRow, LastRow: reading.LastRow, Types: types,
-	})
+	once := reading.request()
+	once.Table, once.Key, once.Types, once.File = out.Table, req.Key, types, versioned(out.Path)
+	once.AddColumns, once.DeleteMissing, once.DryRun = true, req.AsIs, look
+	done, err := t.door.Import(ctx, bytes.NewReader(data), once)
 	if err != nil {
 		return &ReadError{out.Path, out.Table, err}
 	}
@@ -82,16 +82,26 @@ func (t *Tree) tie(ctx context.Context, out *plan, req Request, look bool) error
 	if err := reading.settle(data); err != nil {
 		return err
 	}
-	out.noteGrown(done.Prepared)
+	out.note(done.Prepared)
 	if schema, err = t.schemaAt(ctx, out.Table, ""); err != nil {
 		return err
 	}
 	out.written = &written{Table: out.Table, Reading: reading, Columns: namesIn(schema)}
+	if reading.Order != "" { // which is not said again, so the layouts are remembered
+		if err := t.follow(ctx, &reading); err != nil {
+			return err
+		}
+		file, err := out.written.read(reading, data, schema)
+		if err != nil {
+			return err
+		}
+		out.written.Reading = file.reading
+	}
 	if err := t.identify(ctx, out.written, data, schema); err != nil {
 		return err
 	}
 	if t.record.Files[out.Path] = out.written; out.Made {
-		out.Counters = t.mayCount(ctx, schema)
+		out.MayCount = t.mayCount(ctx, schema)
 	}
 	if err := t.took(ctx, out.Path, out.written, data, out.Made); err != nil {
 		return err

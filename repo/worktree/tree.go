@@ -15,7 +15,6 @@ import (
 	"strings"
 
 	"aergo/contract/table"
-	"aergo/contract/table/format"
 	"aergo/contract/table/formats"
 	"aergo/contract/table/spelling"
 	"aergo/contract/value"
@@ -62,6 +61,7 @@ type Tree struct {
 	Own   bool
 	found map[string]*edits // what has been compared already, by path
 
+	edition   *uint64             // of the repository; nil until it is asked for
 	elsewhere map[string]*os.Root // folders of files that do not lie below root
 }
 
@@ -94,8 +94,6 @@ type written struct {
 	Ahead string `json:"ahead,omitempty"`
 	// Open says that the oldest step in Since went into a file that somebody had just saved.
 	Open bool `json:"open,omitempty"`
-
-	adjust func(*format.Options) // what an import asks of the reading; nil for a working file
 }
 
 // past is what a file held when its table was as in a block.

@@ -230,7 +230,7 @@ func (t *Tree) inOrder(ctx context.Context, w *written, block string, e *edits, 
 		return next.data, next.reading, nil
 	}
 
-	plain := written{Reading: Reading{Format: w.Reading.Format}}
+	plain := written{Reading: Reading{Format: w.Reading.Format, edition: w.Reading.edition}}
 	data, _, _, err := t.show(ctx, w.Table, "", w.Reading.Format)
 	if now, bad := plain.readOwn(data, e.schema); err == nil && bad == nil && len(data) > 0 {
 		narrow, bad := formats.Reshape(now.reading.Format, data, now.rows, format.Shape{Drop: fresh}, now.opt)
@@ -310,7 +310,7 @@ func (t *Tree) create(ctx context.Context, out Written) (Written, error) {
 
 // isTable says whether a file has the columns and rows of a table, and no others.
 func (t *Tree) isTable(ctx context.Context, w *written, data []byte, schema *table.Schema) bool {
-	file, err := w.read(data, schema)
+	file, err := w.read(w.Reading, data, schema)
 	if err != nil || len(file.rows.Columns()) != len(schema.Columns) || len(file.unknownTo(schema)) > 0 {
 		return false
 	}

@@ -24,9 +24,10 @@ func (a Commands) Restore() *cobra.Command {
 		Use:   "restore [TABLE|FILE [KEY]]",
 		Short: "Drop what is pending: all, or what is on a table or row",
 		Long: `Drop pending transactions, so that rows are again what they were at the last commit: all of
-them, those on a table, or those on one row. With a key, what you have edited of the row in a working
-file stays there, for a later commit. Without one it is dropped as well, and files that are missing are
-written again. aergo undo brings it back, but for edits of cells that others have changed as well.`,
+them, those on a table, or those on one row. With a key, what you have edited of the row in a
+working file stays there, for a later commit. Without one it is dropped as well, and files
+that are missing are written again. aergo undo brings it back, but for edits of cells that
+others have changed as well.`,
 		Example:           "  aergo restore\n  aergo restore accounts\n  aergo restore accounts.csv\n  aergo restore accounts ada",
 		Args:              cli.Wants(0, 2),
 		ValidArgsFunction: a.CompleteRow(0, ""),

@@ -41,7 +41,7 @@ this clone alone, until you remove it.`,
   aergo add prices.xlsx --sheet 2026 --last-row 40`,
 		Args: cli.Wants(1, -1),
 		RunE: func(c *cobra.Command, args []string) error {
-			for _, name := range []string{"encoding", "delimiter", "decimal", "header-row", "last-row", "sheet"} {
+			for _, name := range []string{"encoding", "delimiter", "decimal", "dates", "header-row", "last-row", "sheet"} {
 				if c.Flags().Changed(name) {
 					req.Reading = &reading
 				}
@@ -56,6 +56,7 @@ this clone alone, until you remove it.`,
 	f.StringVar(&reading.Delimiter, "delimiter", "", "`CHARACTER` stands between cells (default: what the first lines show)")
 	f.StringVar(&reading.Encoding, "encoding", "", "the file is in `ENCODING`, such as windows-1252 (default: UTF-8, or UTF-16 where it shows)")
 	f.StringVar(&reading.Decimal, "decimal", "", "`MARK` stands before decimals: . or , (default: what the cells show)")
+	f.StringVar(&reading.Order, "dates", "", "dates like 01/02/2024 are in `ORDER` dmy or mdy (default: what the cells show)")
 	f.IntVar(&reading.HeaderRow, "header-row", 0, "the columns' names stand on line `N` (default: where those of the key do)")
 	f.IntVar(&reading.LastRow, "last-row", 0, "the table ends on line `N`; what is below is left out")
 	f.StringVar(&reading.Sheet, "sheet", "", "the table is the sheet or member `NAME` of a file that has several")
@@ -152,6 +153,9 @@ func (a Commands) TakeAll(ctx context.Context, r repo.Door) error {
 			}
 			a.noteGrown(&taken[i])
 			a.noteRenamed(&taken[i])
+			for line := range strings.Lines(cli.CounterLines(taken[i].Counters)) {
+				a.UI.Note("%s", strings.TrimSpace(line))
+			}
 		}
 		return err
 	})

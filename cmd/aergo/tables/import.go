@@ -228,7 +228,7 @@ func (a Commands) showImported(o importOptions, done repo.Imported) error {
 	changes := fmt.Sprintf("%s added, %s changed, %s removed, %s unchanged", cli.Number(done.Added), cli.Number(done.Changed), cli.Number(done.Removed), cli.Number(done.Unchanged))
 	if !o.DryRun {
 		key := keyFound(done.FoundKey, "aergo undo, then import with")
-		return a.UI.Printf("Imported %s into %s on %s: %s; %s pending%s\n", cli.Count(done.Rows, "row", ""), o.Table, done.Branch, changes, cli.Number(done.Pending), key)
+		return a.UI.Printf("Imported %s into %s on %s: %s; %s pending%s\n%s", cli.Count(done.Rows, "row", ""), o.Table, done.Branch, changes, cli.Number(done.Pending), key, cli.CounterLines(done.Counters))
 	}
 	columns := make([]string, len(done.Columns))
 	for i, col := range done.Columns {

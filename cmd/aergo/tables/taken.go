@@ -6,13 +6,20 @@ import (
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
 	"aergo/contract/table/keyless"
+	"aergo/repo/shape"
 	"aergo/repo/worktree"
 )
+
+// TakenJSON is what has become of a file.
+type TakenJSON struct {
+	worktree.Taken
+	Counters []shape.Counter `json:"counters,omitempty"`
+}
 
 // printTaken says what has become of a file. later are those that the command has taken after it.
 func (a Commands) printTaken(done *worktree.Taken, later []worktree.Taken) error {
 	if a.UI.JSON {
-		return a.UI.PrintJSON(done)
+		return a.UI.PrintJSON(TakenJSON{*done, shape.OfCounters(done.Counters)})
 	}
 	for _, n := range done.Notes {
 		a.UI.Note("%s", n)
@@ -26,10 +33,10 @@ func (a Commands) printTaken(done *worktree.Taken, later []worktree.Taken) error
 	if done.KeyFound {
 		what += keyFound(done.Key[0], undoBefore(later)+", then aergo add FILE")
 	}
-	for _, name := range done.Counters {
+	for _, name := range done.MayCount {
 		what += "\n  if what several people add to or take from " + ui.Clean(name) + " is to add up: " + ui.Clean("aergo schema "+cli.ShellWord(done.Table)+" --counter "+cli.ShellWord(name))
 	}
-	return a.UI.Printf("%s: %s\n", done.Path, what)
+	return a.UI.Printf("%s: %s\n%s", done.Path, what, cli.CounterLines(done.Counters))
 }
 
 // keyFound returns a further line that names the key which was found, if one was, and the command that takes another.

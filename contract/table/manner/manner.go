@@ -10,6 +10,7 @@ import (
 
 	"aergo/contract/table/format/notation"
 	"aergo/contract/table/spelling"
+	"aergo/contract/value"
 )
 
 // Manner is what a spreadsheet takes a text for.
@@ -26,12 +27,17 @@ const (
 	Truth              // true as TRUE
 	DayOrMonth         // 1-2 as 02.01.2026, Jan 2024 as 01/01/24
 	Formula            // =see B7 as #NAME?
+	LongDecimal        // 0.12345678901234567 as 0.123456789012346
+	Moment             // 1950-03-01 without its century, 2024-01-13T08:30:15 without its seconds
 	Code               // 00150 as 150
 	Date               // 2024-01-13 as 13.01.2024 or 45304
 )
 
 // longDigits is from how many digits on spreadsheets shorten whole numbers.
 const longDigits = 12
+
+// knownDigits is how many digits of a number spreadsheets know.
+const knownDigits = 15
 
 // Of returns in what manner a spreadsheet may write a text.
 func Of(text string) Manner {
@@ -50,8 +56,12 @@ func Of(text string) Manner {
 		return Percentage
 	case isPlain && strings.ContainsAny(text, "eE"):
 		return Exponent
+	case isPlain && strings.Contains(text, ".") && len(strings.Trim(text, "-0.")) > knownDigits+1:
+		return LongDecimal
 	case isPlain && strings.ContainsAny(text, ".,"):
 		return Decimal
+	case losesParts(text):
+		return Moment
 	case hasTime(text):
 		return TimeOfDay
 	case isTruth(text):
@@ -98,6 +108,10 @@ func (m Manner) IsSame(before, after string) bool {
 		return sameNumber(before, after)
 	case Decimal:
 		return sameNumber(before, after) || isCut(before, after)
+	case LongDecimal:
+		return len(after) < len(before) && isCut(before, after)
+	case Moment:
+		return lacksParts(before, after)
 	case TimeOfDay:
 		a, _ := clock(before)
 		b, ok := clock(after)
@@ -137,7 +151,7 @@ func isRounded(before, after string) bool {
 	if !ok || !also || len(before) < longDigits || before == after {
 		return false
 	}
-	for _, digits := range []int{3, 6, 15} {
+	for _, digits := range []int{3, 6, knownDigits} {
 		if short := strconv.FormatFloat(x, 'e', digits-1, 64); short == strconv.FormatFloat(y, 'e', digits-1, 64) && sameNumber(short, after) {
 			return true
 		}
@@ -147,13 +161,30 @@ func isRounded(before, after string) bool {
 
 // isCut says whether a number with many decimals is another one as a spreadsheet shows it: on 11 places, or with the 15 digits that it knows.
 func isCut(before, after string) bool {
-	const places, known = 11, 15
+	const places = 11
 	x, ok := number(before)
 	whole := strings.IndexAny(before, ".,")
 	if !ok || whole < 0 || len(before) <= places {
 		return false
 	}
-	return whole+1 < places && sameNumber(strconv.FormatFloat(x, 'f', places-whole-1, 64), after) || sameNumber(strconv.FormatFloat(x, 'e', known-1, 64), after)
+	return whole+1 < places && sameNumber(strconv.FormatFloat(x, 'f', places-whole-1, 64), after) || sameNumber(strconv.FormatFloat(x, 'e', knownDigits-1, 64), after)
+}
+
+// losesParts says whether a text is a date with seconds, or in a year that two digits do not tell.
+func losesParts(text string) bool {
+	const firstShortYear = 1969
+	at, t, ok := value.ParseDate([]byte(text))
+	return ok && t != value.TypeTime && (at.Second() != 0 || at.Year() < firstShortYear || at.Year() >= firstShortYear+100)
+}
+
+// lacksParts says whether a date is another one that was written without its seconds or its century, and read again.
+func lacksParts(before, after string) bool {
+	a, _, _ := value.ParseDate([]byte(before))
+	b, _, ok := value.ParseDate([]byte(after))
+	if years := a.Year() - b.Year(); years%100 == 0 {
+		b = b.AddDate(years, 0, 0)
+	}
+	return ok && (b.Equal(a) || b.Equal(a.Truncate(time.Minute)))
 }
 
 // IsDate says whether a text is a date like 2024-01-13.
