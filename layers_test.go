@@ -231,7 +231,7 @@ func house() []room {
 		{
 			// Files that show tables, for people; no daemon has any.
 			path:    "repo/worktree",
-			below:   []string{"repo/worktree/lockfile", "repo", "repo/imports", "contract/table", "contract/table/findkey", "contract/table/keyless", "contract/table/formats", "contract/table/format", "contract/table/format/charset", "contract/table/format/notation", "contract/table/manner", "contract/table/spelling", "contract/table/long", "contract/value", "repo/lock", "repo/object", "repo/state/key"},
+			below:   []string{"repo/worktree/lockfile", "repo", "repo/imports", "contract/table", "contract/table/form", "contract/table/findkey", "contract/table/keyless", "contract/table/formats", "contract/table/format", "contract/table/format/charset", "contract/table/format/notation", "contract/table/manner", "contract/table/spelling", "contract/table/long", "contract/value", "repo/lock", "repo/object", "repo/state/key"},
 			outside: []string{zstd},
 			tests:   []string{"repo/local", excelize},
 		},
@@ -329,7 +329,7 @@ func house() []room {
 		{
 			path: "repo/imports",
 			below: []string{
-				"repo/edit", "repo/query", "repo/plumbing", "branch", "contract/table/findkey", "contract/table/keyless", "contract/table/formats", "contract/table/format/notation", "contract/table/format", "contract/table/manner", "contract/table/spelling", "contract/table/long", "contract/table", "contract/value", "repo/state", "repo/state/key", "repo/object",
+				"repo/edit", "repo/query", "repo/plumbing", "branch", "contract/table/form", "contract/table/findkey", "contract/table/keyless", "contract/table/formats", "contract/table/format/notation", "contract/table/format", "contract/table/manner", "contract/table/spelling", "contract/table/long", "contract/table", "contract/value", "repo/state", "repo/state/key", "repo/object",
 			},
 		},
 		{
@@ -451,6 +451,7 @@ func house() []room {
 		},
 		{path: "consensus/directory", below: []string{"consensus", "contract/table", "contract/value", "repo/state", "repo/state/key", "repo/key", "repo/store", "repo/object"}},
 		{path: "contract/table/findkey", below: []string{"contract/table/keyless", "contract/table/formats", "contract/table/format", "contract/table/format/notation", "contract/table", "contract/value"}, tests: []string{excelize}},
+		{path: "contract/table/form", below: []string{"contract/table/keyless", "contract/table/formats", "contract/table/format", "contract/table/format/notation", "contract/table", "contract/value"}},
 		{path: "contract/table/keyless", below: []string{"contract/table/formats", "contract/table/format", "contract/table", "contract/value", "repo/state/key"}},
 		{path: "contract/table/formats", below: []string{"contract/table/format/jsonedit", "contract/table/format/ods", "contract/table/format/xlsx", "contract/table/format/parquet", "contract/table/format/sqlite", "contract/table/format", "contract/table", "contract/value"}},
 		{path: "contract/table/format/jsonedit", below: []string{"contract/table/format", "contract/table/long", "contract/value", "repo/state/key"}},

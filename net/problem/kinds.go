@@ -83,6 +83,7 @@ func fileKinds() []Kind {
 		{ID: "files.zeros", Sentinel: worktree.ErrZeros, Exit: ExitNo, Code: "lost-zeros", Hint: "format the column as text in the spreadsheet and write them again, or take the file as it is: aergo add --as-is FILE"},
 		{ID: "files.open", Sentinel: worktree.ErrOpen, Exit: ExitBusy, Code: "busy", Hint: "close it there, or remove the lock file if that program has crashed; then aergo sync"},
 		{ID: "files.cut", Sentinel: worktree.ErrCut, Exit: ExitNo, Code: "most-rows", Hint: "save it again; if it is whole: aergo add FILE"},
+		{ID: "files.form", Sentinel: worktree.ErrForm, Exit: ExitNo, Code: "disputed", Hint: "aergo add FILE --form mine gives others yours, and --form theirs gives you theirs; your rows are taken in by both"},
 		{ID: "files.key", Sentinel: worktree.ErrKey, Exit: ExitUsage, Code: "usage", Hint: "name the column whose values name the rows: aergo add FILE --key COLUMN"},
 	}
 }

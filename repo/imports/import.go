@@ -11,6 +11,7 @@ import (
 
 	"aergo/branch"
 	"aergo/contract/table"
+	"aergo/contract/table/form"
 	"aergo/contract/table/format"
 	"aergo/contract/table/formats"
 	"aergo/contract/table/keyless"
@@ -49,6 +50,8 @@ type Request struct {
 	HeaderRow int    // line with the columns' names
 	LastRow   int    // last line of the table
 	Sheet     string // sheet, table or member of a file that has several
+
+	tie *table.Spec // what File asks for
 }
 
 // Result counts the rows of an import.
@@ -95,10 +98,11 @@ func Run(ctx context.Context, r *plumbing.Repository, in io.Reader, req Request)
 				return err
 			}
 		}
-		rows, err := readTable(ctx, r, s, in, &req, stated, keys)
+		file, err := readTable(ctx, r, s, in, &req, stated, keys)
 		if err != nil {
 			return err
 		}
+		rows := file.Rows
 		out.Rows, out.Columns, out.Notes = uint64(rows.Len()), rows.Columns(), slices.Concat(out.Notes, rows.Notes(), formats.Doubts(rows))
 		if err := checkZeros(ctx, s.Tree, rows, &req); err != nil {
 			return err
@@ -108,6 +112,9 @@ func Run(ctx context.Context, r *plumbing.Repository, in io.Reader, req Request)
 			return err
 		}
 		out.Grown = grown
+		if req.tie, err = tieOf(&req, s.Ledger.Edition, overlay, file, schema); err != nil {
+			return err
+		}
 		others, err := newOtherKeys(ctx, req.Table, s.Tree, keys, rows)
 		if err != nil {
 			return err
@@ -121,24 +128,30 @@ func Run(ctx context.Context, r *plumbing.Repository, in io.Reader, req Request)
 }
 
 // readTable reads and sorts the file. Columns of the schema have the types that it states.
-func readTable(ctx context.Context, r *plumbing.Repository, s query.Snapshot, in io.Reader, req *Request, stated *table.Schema, keys *query.Keys) (*format.Table, error) {
+func readTable(ctx context.Context, r *plumbing.Repository, s query.Snapshot, in io.Reader, req *Request, stated *table.Schema, keys *query.Keys) (file form.File, err error) {
 	opt, err := req.Options(stated, s.Ledger.Edition)
 	if err == nil {
 		err = typesOfKeys(keys, req.Table, opt.Key, opt.Types, opt.Found)
 	}
 	if err != nil {
-		return nil, err
+		return file, err
 	}
-	req.Key = opt.Key
+	req.Key, file = opt.Key, form.File{Format: req.Format, Options: opt}
 	r.Opts.Progress(plumbing.Progress{Phase: "reading"})
-	rows, err := readFiles(in, req, opt)
+	if req.File != "" && formats.HasForm(req.Format) {
+		if file.Data, err = io.ReadAll(in); err != nil {
+			return file, err
+		}
+		in = bytes.NewReader(file.Data)
+	}
+	file.Rows, err = readFiles(in, req, file.Options)
 	if err == nil && keyless.Is(req.Key) {
-		err = identify(ctx, s, rows, req, stated)
+		err = identify(ctx, s, file.Rows, req, stated)
 	}
 	if err != nil {
-		return nil, err
+		return file, err
 	}
-	return rows, rows.Sort()
+	return file, file.Rows.Sort()
 }
 
 // UnknownColumnsError names columns of a file that the table does not have. It matches edit.ErrColumns.
@@ -239,27 +252,6 @@ func (im *importer) define(ctx context.Context, overlay *branch.Overlay, schema 
 	}
 	author := table.NewAuthor(im.ingest.Names()).Follow(im.edition)
 	payload, err := author.AppendPayload(nil, overlay, []table.Spec{{Code: table.Define, Table: im.req.Table, Fields: changed}})
-	if err != nil {
-		return err
-	}
-	return im.add(ctx, payload)
-}
-
-// TiesTable has a row for each working file, by its path, with the table that it shows in TieField.
-const (
-	TiesTable = "aergo-files"
-	TieField  = "table"
-)
-
-// tie notes which file shows the table.
-func (im *importer) tie(ctx context.Context, overlay *branch.Overlay) error {
-	if im.req.File == "" {
-		return nil
-	}
-	payload, err := table.NewAuthor(im.ingest.Names()).Follow(im.edition).AppendPayload(nil, overlay, []table.Spec{{
-		Code: table.Put, Table: TiesTable, Key: []rowkey.Component{rowkey.Text(im.req.File)},
-		Fields: []value.Field{{Name: TieField, Enc: value.AppendText(nil, im.req.Table)}},
-	}})
 	if err != nil {
 		return err
 	}

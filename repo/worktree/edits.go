@@ -25,6 +25,9 @@ type edits struct {
 	renamed []Renamed // columns that it has under another name
 	notes   []string  // on what a spreadsheet alone has changed
 
+	hasNewForm bool // somebody has changed the file's form
+	hasOldForm bool // it was saved with the one that aergo has replaced
+
 	saved    bool    // the file has other rows than aergo wrote last
 	unseen   changes // what aergo has written into the file, and it was saved without
 	disputed []Cell  // that aergo has written, and that are edited in the older version as well
@@ -60,6 +63,9 @@ func (t *Tree) compare(ctx context.Context, name string, asIs, mayBeOld bool) (*
 	r := e.copy.reading // which knows how dates were written, and the columns that do not fit
 	if r.Order = w.Reading.Order; e.readFile(w, r, data, asIs) && !asIs {
 		e.fault = e.rename(w)
+	}
+	if e.fault == nil {
+		e.fault = e.compareForms(name, w)
 	}
 	if e.fault != nil {
 		return &edits{schema: e.schema, copy: e.copy, fault: e.fault}, nil

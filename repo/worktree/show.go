@@ -9,9 +9,8 @@ import (
 	"slices"
 
 	"aergo/contract/table"
+	"aergo/contract/table/form"
 	"aergo/contract/table/format"
-	"aergo/contract/table/formats"
-	"aergo/contract/table/keyless"
 	"aergo/contract/table/long"
 	"aergo/contract/value"
 	"aergo/repo"
@@ -28,16 +27,17 @@ func (t *Tree) schemaAt(ctx context.Context, name, rev string) (*table.Schema, e
 
 // show writes a table as a new file of a format would have it, at a revision or else with what is pending.
 func (t *Tree) show(ctx context.Context, name, rev, as string) (data []byte, schema *table.Schema, rows uint64, err error) {
+	return t.showIn(ctx, name, rev, as, form.Form{})
+}
+
+// showIn is show for a file in a form.
+func (t *Tree) showIn(ctx context.Context, name, rev, as string, f form.Form) (data []byte, schema *table.Schema, rows uint64, err error) {
 	if schema, err = t.schemaAt(ctx, name, rev); err != nil {
 		return nil, nil, 0, err
 	}
 	written := cmp.Or(as, csvName)
 	if as == linesName {
 		written = jsonName // whose rows stand on a line each
-	}
-	f, err := formats.Named(written)
-	if err != nil {
-		return nil, nil, 0, err
 	}
 
 	columns, whole := format.SchemaColumns(schema), func(row []byte) []byte { return row }
@@ -52,7 +52,7 @@ func (t *Tree) show(ctx context.Context, name, rev, as string) (data []byte, sch
 		}))
 	}
 	var out bytes.Buffer
-	w, err := keyless.NewWriter(f, &out, format.Output{Table: name, Rows: each, Columns: func() ([]format.Column, error) { return columns, nil }})
+	w, err := f.NewWriter(written, &out, format.Output{Table: name, Rows: each, Columns: func() ([]format.Column, error) { return columns, nil }}, schema)
 	if err != nil {
 		return nil, nil, 0, err
 	}

@@ -19,6 +19,7 @@ type Edited struct {
 	Removed  uint64    `json:"removed"`
 	Columns  []string  `json:"columns,omitempty"`  // that the table does not have
 	Renamed  []Renamed `json:"renamed,omitempty"`  // columns that the table has under another name
+	Form     bool      `json:"form,omitempty"`     // titles, formulas or the like have changed
 	Missing  bool      `json:"missing,omitempty"`  // the file is not there
 	Unread   string    `json:"unread,omitempty"`   // why the file cannot be read
 	Disputed []Cell    `json:"disputed,omitempty"` // that have changed in the table as well
@@ -30,7 +31,7 @@ type Edited struct {
 
 // IsEdited says whether there is anything to take in.
 func (e *Edited) IsEdited() bool {
-	return e.Added+e.Changed+e.Removed > 0 || len(e.Columns)+len(e.Renamed) > 0 || e.Unread != ""
+	return e.Added+e.Changed+e.Removed > 0 || len(e.Columns)+len(e.Renamed) > 0 || e.Form || e.Unread != ""
 }
 
 // Status returns the working files that somebody has changed, and those that are missing, by path.
@@ -73,7 +74,7 @@ func (t *Tree) isDropped(ctx context.Context, tableName string) (bool, error) {
 
 // summary says in short what somebody has edited.
 func (e *edits) summary(name string, w *written) Edited {
-	out := Edited{Path: name, Table: w.Table, Columns: e.fresh, Renamed: e.renamed, Missing: e.missing}
+	out := Edited{Path: name, Table: w.Table, Columns: e.fresh, Renamed: e.renamed, Form: e.hasNewForm || e.hasOldForm, Missing: e.missing}
 	out.Added, out.Changed, out.Removed = e.count(e.changes)
 	out.Disputed = withDisputes(w.Disputed, e.disputed)
 	if back := e.back(); len(back) > 0 {

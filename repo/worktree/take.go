@@ -22,6 +22,8 @@ type Request struct {
 	Reading *Reading
 	// AsIs lets the file win: old values overwrite newer ones, and missing rows are deleted.
 	AsIs bool
+	// Form says whose form a working file is to have; empty for that of whoever has changed it.
+	Form Side
 	// Unasked says that nobody has named the file: then disputed cells are refused, and not decided by it.
 	Unasked bool
 	// Drops says that what becomes pending is to be dropped. What is in dispute does not: an undo would decide it.
@@ -44,8 +46,10 @@ type Taken struct {
 	Notes        []string      `json:"notes,omitempty"`     // what people should know of how the file was read
 	Grown        []Grown       `json:"grown,omitempty"`
 	Renamed      []Renamed     `json:"renamed,omitempty"`
-	Counters     table.Tallies `json:"-"` // what has become of the edits of counters
-	Dropped      int           `json:"-"` // edits in dispute that the file loses
+	Form         bool          `json:"form,omitempty"` // others get the file's new form
+	FormDropped  bool          `json:"-"`              // the file loses a change of its form
+	Counters     table.Tallies `json:"-"`              // what has become of the edits of counters
+	Dropped      int           `json:"-"`              // edits in dispute that the file loses
 }
 
 // Grown is a column that has got another type, since a value of the file did not fit.
@@ -73,6 +77,7 @@ type plan struct {
 	written      *written // nil for a file that is not tied yet
 	edits        *edits   // nil if there is nothing to remember
 	isBehind     bool     // the table is to have more than the file
+	formSide     Side     // whose form the file has from now on; empty if nothing happens to it
 	transactions [][]table.Spec
 }
 
@@ -133,6 +138,9 @@ func (t *Tree) Take(ctx context.Context, names []string, req Request) ([]Taken, 
 			err = t.tie(ctx, p, req, false)
 		case p.edits != nil:
 			err = t.tookEdits(ctx, p)
+		}
+		if err == nil {
+			err = t.tookForm(ctx, p)
 		}
 		if err != nil {
 			return out, err
@@ -233,9 +241,9 @@ func (t *Tree) find(ctx context.Context, p *plan, req Request) error {
 		return err
 	case e.fault != nil:
 		return &ReadError{p.Path, p.Table, e.fault}
-	case len(e.changes)+len(e.fresh)+len(e.renamed)+len(e.unseen) == 0:
+	case len(e.changes)+len(e.fresh)+len(e.renamed)+len(e.unseen) == 0 && !e.hasNewForm && !e.hasOldForm:
 		w.Disputed = nil
-		return nil
+		return t.planForm(ctx, p, e, req)
 	}
 	if err := e.question(); err != nil && !req.AsIs {
 		// The answer may be to take the file as it is, which is not to be said of keys that have lost their zeros.
@@ -268,7 +276,7 @@ func (t *Tree) find(ctx context.Context, p *plan, req Request) error {
 	p.Added, p.Changed, p.Removed = e.count(m.forTable)
 	p.Notes, p.Renamed, p.Transactions = e.allNotes(), e.renamed, uint64(len(p.transactions))
 	p.edits, p.isBehind = e, len(m.forFile)+len(e.unseen)+p.Dropped > 0
-	return nil
+	return t.planForm(ctx, p, e, req)
 }
 
 // question returns what has to be asked before edits are taken in; nil if there is nothing.

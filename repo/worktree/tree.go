@@ -62,6 +62,7 @@ type Tree struct {
 	found map[string]*edits // what has been compared already, by path
 
 	edition   *uint64             // of the repository; nil until it is asked for
+	tieRows   map[string][]byte   // of the table of ties, by path, as they were read last
 	elsewhere map[string]*os.Root // folders of files that do not lie below root
 }
 
@@ -87,7 +88,8 @@ type written struct {
 	Shows    place             `json:"shows"` // when the table was as the copy
 	Reading  Reading           `json:"reading"`
 	// Past are copies of earlier blocks, the newest first.
-	Past []past `json:"past,omitempty"`
+	Past []past    `json:"past,omitempty"`
+	Form formState `json:"form,omitzero"`
 	// Rows names what is known of the copy's rows, if the file shows no key.
 	Rows string `json:"rows,omitempty"`
 	// Ahead names the list of edits that the file held besides the copy's rows when aergo wrote it last.
@@ -280,11 +282,12 @@ func replace(in *os.Root, name string, data []byte) error {
 // ties returns the tables of the working files, by path.
 func (t *Tree) ties(ctx context.Context) (map[string]string, error) {
 	ties := map[string]string{}
+	t.tieRows = map[string][]byte{}
 	err := t.door.Rows(ctx, repo.TiesTable, "", func(row repo.Row) error {
 		shows, _ := table.Lookup(row.Data, repo.TieField)
 		path, err := key.Decode(row.Tuple)
 		if name, ok := value.AsText(shows); ok && err == nil && len(path) == 1 {
-			ties[path[0].String()] = string(name)
+			ties[path[0].String()], t.tieRows[path[0].String()] = string(name), slices.Clone(row.Data)
 		}
 		return err
 	})

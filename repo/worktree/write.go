@@ -53,6 +53,9 @@ func (t *Tree) Write(ctx context.Context) ([]Written, error) {
 	var out []Written
 	for _, name := range paths(ties) {
 		w, err := t.write(ctx, name, ties[name])
+		if err == nil {
+			err = t.reform(ctx, &w)
+		}
 		if (isElsewhere(name) || t.record.Files[name] != nil) && (errors.Is(err, repo.ErrNoTable) || errors.Is(err, ErrKey)) {
 			continue // this branch has other tables, or the table has been dropped
 		}
@@ -276,23 +279,20 @@ func (t *Tree) create(ctx context.Context, out Written) (Written, error) {
 		return out, err
 	}
 	w := &written{Table: out.Table, Shows: at, Reading: Reading{Format: formatOf(out.Path)}}
-	data, schema, rows, err := t.show(ctx, out.Table, "", w.Reading.Format)
-	if err != nil {
-		return out, err
-	}
-	w.Columns = namesIn(schema)
-
-	there, err := t.read(out.Path)
+	data, err := t.read(out.Path)
 	if err == nil {
-		data = there
-		if t.identify(ctx, w, data, schema) != nil || !t.isTable(ctx, w, data, schema) {
+		schema, err := t.schemaAt(ctx, out.Table, "")
+		if err != nil {
+			return out, err
+		}
+		if w.Columns = namesIn(schema); t.identify(ctx, w, data, schema) != nil || !t.isTable(ctx, w, data, schema) {
 			return out, fmt.Errorf("%w: another file of that name was there before", ErrUntied)
 		}
 	} else {
-		out.Created, out.Rows = true, rows
-		if err := t.identify(ctx, w, data, schema); err != nil {
+		if data, err = t.firstFile(ctx, &out, w); err != nil {
 			return out, err
 		}
+		out.Created = true
 		if err := t.root.MkdirAll(path.Dir(out.Path), 0o755); err != nil {
 			return out, err
 		}

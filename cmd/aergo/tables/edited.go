@@ -118,7 +118,10 @@ func (a Commands) TakeToDrop(ctx context.Context, r repo.Door, tableName string)
 			if n := taken[i].Dropped; n > 0 { // an undo would take back what others have changed
 				a.UI.Note("%s gets the table's value where both had changed it, in %s; aergo undo does not bring that edit back", taken[i].Path, cli.Count(uint64(n), "place", ""))
 			}
-			found.Taken, found.Anew = found.Taken || taken[i].Transactions > 0, found.Anew || taken[i].Dropped > 0
+			if taken[i].FormDropped {
+				a.UI.Note("%s gets the shared form again; aergo undo does not bring its own back", taken[i].Path)
+			}
+			found.Taken, found.Anew = found.Taken || taken[i].Transactions > 0, found.Anew || taken[i].Dropped > 0 || taken[i].FormDropped
 		}
 		return err
 	})

@@ -33,8 +33,9 @@ Of a folder it takes what you have edited in working files there, and makes work
 others that are CSV, TSV or XLSX.
 
 Only cells that you have edited since the file was written become transactions. Clones get the
-file as well. One that does not lie below the folder of the repository is a working file of
-this clone alone, until you remove it.`,
+file as well, in its form: separators and titles, and a workbook's formulas and other sheets.
+One that does not lie below the folder of the repository is a working file of this clone alone,
+until you remove it.`,
 		Example: `  aergo add people.csv
   aergo add .
   aergo add prices.csv --table price_list --key region,sku
@@ -46,6 +47,9 @@ this clone alone, until you remove it.`,
 					req.Reading = &reading
 				}
 			}
+			if req.Form != "" && req.Form != worktree.Mine && req.Form != worktree.Theirs {
+				return cli.Usagef("write --form mine, or --form theirs", "add: %q is nobody's form", req.Form)
+			}
 			return a.add(c.Context(), args, req)
 		},
 	}
@@ -53,6 +57,7 @@ this clone alone, until you remove it.`,
 	f.StringVarP(&req.Table, "table", "t", "", "`NAME` of the table (default: the file's name)")
 	f.StringSliceVarP(&req.Key, "key", "k", nil, "`COLUMN,...` of the key of a new table (default: one that is called like a key, or the first with no value twice)")
 	f.BoolVar(&req.AsIs, "as-is", false, "take the file as it is, also where it undoes what others did, or has lost most rows")
+	f.StringVar((*string)(&req.Form), "form", "", "`WHOSE` titles, formulas and looks count: mine or theirs (default: of who has changed them)")
 	f.StringVar(&reading.Delimiter, "delimiter", "", "`CHARACTER` stands between cells (default: what the first lines show)")
 	f.StringVar(&reading.Encoding, "encoding", "", "the file is in `ENCODING`, such as windows-1252 (default: UTF-8, or UTF-16 where it shows)")
 	f.StringVar(&reading.Decimal, "decimal", "", "`MARK` stands before decimals: . or , (default: what the cells show)")
@@ -300,6 +305,9 @@ func (a Commands) PrintFiles(edited []worktree.Edited) error {
 			said = e.Unread
 		case len(e.Columns) > 0:
 			said += ", " + cli.Count(uint64(len(e.Columns)), "new column", "") + ": " + ui.Clean(strings.Join(e.Columns, ", "))
+		}
+		if e.Form {
+			said += ", another form"
 		}
 		for _, r := range e.Renamed {
 			said += ", " + ui.Clean(r.From) + " is called " + ui.Clean(r.To)

@@ -27,6 +27,9 @@ func (a Commands) printTaken(done *worktree.Taken, later []worktree.Taken) error
 	a.noteGrown(done)
 	a.noteRenamed(done)
 	what := rowsChanged(done.Added, done.Changed, done.Removed)
+	if done.Form {
+		what += ", another form"
+	}
 	if done.Made {
 		what = "new table " + done.Table + " of " + cli.Count(done.Added, "row", "")
 	}

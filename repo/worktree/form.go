@@ -1,0 +1,139 @@
+package worktree
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"fmt"
+
+	"aergo/contract/table"
+	"aergo/contract/table/form"
+	"aergo/repo"
+	"aergo/repo/state/key"
+)
+
+// The form of a file is shared in its row of the table of ties. It is stored when the file is added and when a person
+// changes it, so people who edit cells never meet there. This file takes forms in; reform.go writes them.
+
+// ErrForm says that a file has another form than the one that others have given it meanwhile.
+var ErrForm = errors.New("its form has changed here and for others")
+
+// Side says whose form a file is to have.
+type Side string
+
+// The sides. Without one it is that of whoever has changed it.
+const (
+	Mine   Side = "mine"   // others get the file's
+	Theirs Side = "theirs" // the file gets the shared one
+)
+
+// formState is what is remembered of a file's form.
+type formState struct {
+	// Shared names the shared form that the copy descends from. It is empty if that never had one: the file was there
+	// before its tie came, or before forms were shared.
+	Shared string `json:"shared,omitempty"`
+	// Replaced is the gist of the form that aergo has written another one over, until the file is saved with that.
+	Replaced string `json:"replaced,omitempty"`
+}
+
+// outdated is the name of no shared form, so that the next write brings the one there is.
+const outdated = "outdated"
+
+// sharedForm returns a name for the form that a file has for all, as of the last reading of the ties.
+func (t *Tree) sharedForm(name string) string {
+	layout, _ := table.Lookup(t.tieRows[name], form.LayoutField)
+	workbook, _ := table.Lookup(t.tieRows[name], form.WorkbookField)
+	sum := sha256.Sum256(append(append([]byte{}, layout...), workbook...))
+	return hex.EncodeToString(sum[:16])
+}
+
+// hasNewerForm says whether others have given a file a form that it has not got yet.
+func (t *Tree) hasNewerForm(name string, w *written) bool {
+	if isElsewhere(name) || !form.Has(formatOf(name)) {
+		return false
+	}
+	if w.Form.Shared == "" {
+		return t.sharedForm(name) != t.sharedForm("") // which is the name of none
+	}
+	return w.Form.Shared != t.sharedForm(name)
+}
+
+func (c content) asFile() form.File {
+	return form.File{Format: c.reading.Format, Data: c.data, Rows: c.rows, Options: c.opt}
+}
+
+// compareForms finds whether somebody has changed the form of a file that has been read.
+func (e *edits) compareForms(name string, w *written) error {
+	if isElsewhere(name) {
+		return nil
+	}
+	d, err := form.Compare(e.copy.asFile(), e.file.asFile(), e.copy.names, e.file.names)
+	e.hasOldForm = d.Before != d.After && d.After == w.Form.Replaced
+	e.hasNewForm = d.Changed && !e.hasOldForm
+	return err
+}
+
+// planForm adds the transaction that shares the form of a file, if that is to be done.
+func (t *Tree) planForm(ctx context.Context, p *plan, e *edits, req Request) error {
+	switch {
+	case isElsewhere(p.Path) || !form.Has(formatOf(p.Path)):
+		return nil
+	case req.Form == Theirs, req.Form == "" && (e.hasOldForm || e.hasNewForm && req.Drops):
+		p.formSide, p.FormDropped = Theirs, req.Drops
+		if e.hasOldForm && !req.Drops {
+			p.Notes = append(p.Notes, "it was saved over a newer form, which it gets again; to share its own: aergo add FILE --form mine")
+		}
+		return nil
+	case req.Form == "" && !e.hasNewForm:
+		return nil
+	case req.Form == "" && t.hasNewerForm(p.Path, p.written):
+		return fmt.Errorf("%s: %w", p.Path, ErrForm)
+	}
+
+	if st, err := t.door.Status(ctx); err != nil || st.Outdated != nil && st.Outdated.Edition == 0 {
+		return err // whose rows hold no long values
+	}
+	file := e.file
+	if file.rows == nil {
+		if err := t.readCopy(ctx, p.written, e); err != nil {
+			return err
+		}
+		file = e.copy
+	}
+	f, err := form.Of(file.asFile(), file.columnsIn(e.schema))
+	put := table.Spec{Code: table.Put, Table: repo.TiesTable, Key: []key.Component{key.Text(p.Path)}}
+	if err == nil {
+		err = f.Store(&put, t.tieRows[p.Path])
+	}
+	if p.formSide = Mine; len(put.Fields)+len(put.Unset) > 0 {
+		p.transactions, p.Form = append(p.transactions, []table.Spec{put}), true
+		p.Transactions++
+	}
+	return err
+}
+
+// columnsIn returns a schema whose columns have the names that they have in the file.
+func (c content) columnsIn(schema *table.Schema) *table.Schema {
+	out, inFile := schema.Copy(), reversed(c.names)
+	for i := range out.Columns {
+		if name := inFile[out.Columns[i].Name]; name != "" {
+			out.Columns[i].Rename(name)
+		}
+	}
+	return out
+}
+
+// tookForm remembers what planForm has decided, once its transaction is pending.
+func (t *Tree) tookForm(ctx context.Context, p *plan) (err error) {
+	switch {
+	case p.formSide == Theirs:
+		p.written.Form.Shared = outdated
+	case p.formSide == Mine:
+		_, err = t.ties(ctx)
+		p.written.Form = formState{Shared: t.sharedForm(p.Path)}
+	case p.edits != nil:
+		p.written.Form.Replaced = ""
+	}
+	return err
+}
