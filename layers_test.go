@@ -450,7 +450,7 @@ func house() []room {
 			tests:   []string{"consensus/directory"},
 		},
 		{path: "consensus/directory", below: []string{"consensus", "contract/table", "contract/value", "repo/state", "repo/state/key", "repo/key", "repo/store", "repo/object"}},
-		{path: "contract/table/findkey", below: []string{"contract/table/keyless", "contract/table/formats", "contract/table/format", "contract/table/format/notation", "contract/table", "contract/value"}, tests: []string{excelize}},
+		{path: "contract/table/findkey", below: []string{"contract/table/spelling", "repo/state/key", "contract/table/keyless", "contract/table/formats", "contract/table/format", "contract/table/format/notation", "contract/table", "contract/value"}, tests: []string{excelize}},
 		{path: "contract/table/form", below: []string{"contract/table/keyless", "contract/table/formats", "contract/table/format", "contract/table/format/notation", "contract/table", "contract/value"}},
 		{path: "contract/table/keyless", below: []string{"contract/table/formats", "contract/table/format", "contract/table", "contract/value", "repo/state/key"}},
 		{path: "contract/table/formats", below: []string{"contract/table/format/jsonedit", "contract/table/format/ods", "contract/table/format/xlsx", "contract/table/format/parquet", "contract/table/format/sqlite", "contract/table/format", "contract/table", "contract/value"}},

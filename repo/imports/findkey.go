@@ -51,8 +51,8 @@ func findKey(in io.Reader, req *Request, keys *query.Keys, out *Result) (io.Read
 	if len(req.Parts) == 0 {
 		req.Sheet = found.Sheet
 	}
-	if found.Passed != "" {
-		out.Notes = append(out.Notes, found.Passed)
+	if found.Note != "" {
+		out.Notes = append(out.Notes, found.Note)
 	}
 	return bytes.NewReader(data), err
 }

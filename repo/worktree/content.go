@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"unicode/utf8"
 
 	"aergo/contract/table"
 	"aergo/contract/table/format"
@@ -121,6 +122,9 @@ func (r Reading) readBy(data []byte, opt format.Options) (c content, err error) 
 		opt.LastRow = max(last-r.Below, 1)
 	}
 
+	if opt.Encoding != "" && r.once == nil && showsUnicode(data) { // whatever it was, somebody has saved it so
+		opt.Encoding = ""
+	}
 	c = content{data: data, reading: r, opt: opt}
 	switch {
 	case keyless.Is(opt.Key) || opt.Heads != nil:
@@ -139,6 +143,11 @@ func (r Reading) readBy(data []byte, opt format.Options) (c content, err error) 
 		err = c.rows.Sort()
 	}
 	return c, err
+}
+
+// showsUnicode says whether a text is surely in UTF-8, or has the mark of UTF-16.
+func showsUnicode(text []byte) bool {
+	return utf8.Valid(text) && utf8.RuneCount(text) < len(text) || bytes.HasPrefix(text, []byte("\xff\xfe")) || bytes.HasPrefix(text, []byte("\xfe\xff"))
 }
 
 func isBlank(data []byte) bool { return len(bytes.TrimSpace(data)) == 0 }

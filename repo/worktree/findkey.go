@@ -43,8 +43,8 @@ func (t *Tree) chooseKey(ctx context.Context, out *plan, data []byte, reading *R
 		return err
 	}
 	out.Key, out.KeyFound, reading.Sheet = []string{found.Key}, true, found.Sheet
-	if found.Passed != "" {
-		out.Notes = append(out.Notes, found.Passed)
+	if found.Note != "" {
+		out.Notes = append(out.Notes, found.Note)
 	}
 	if found.Named {
 		return nil

@@ -65,6 +65,7 @@ func (t *Tree) fill(ctx context.Context, w *written, f form.Form, from *content)
 
 	if w.Reading.Encoding, w.Reading.HeaderRow = f.Encoding, f.HeaderRow; from == nil {
 		w.Reading = Reading{Format: w.Reading.Format, Encoding: f.Encoding, Decimal: f.Decimal, Sheet: f.Sheet, HeaderRow: f.HeaderRow, Below: f.Below}
+		w.Reading.Layouts = f.LayoutsIn(schema)
 		if !isUsual(f.Delimiter) {
 			w.Reading.Delimiter = f.Delimiter
 		}

@@ -93,6 +93,9 @@ func (t *Tree) recode(name string, w *written) error {
 		return fmt.Errorf("%w: %s", format.ErrEncoding, w.Reading.Encoding)
 	}
 	recoded := func(data []byte) ([]byte, error) {
+		if showsUnicode(data) {
+			return data, nil
+		}
 		text, err := enc.NewDecoder().Bytes(data)
 		return append([]byte("\ufeff"), text...), err
 	}

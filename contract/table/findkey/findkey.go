@@ -11,6 +11,7 @@ import (
 	"fmt"
 	"slices"
 
+	"aergo/contract/table"
 	"aergo/contract/table/format"
 	"aergo/contract/table/formats"
 	"aergo/contract/table/keyless"
@@ -22,8 +23,8 @@ type Found struct {
 	Key   string // keyless.Column if no column fits
 	Sheet string // that has the table, in a workbook
 	Named bool   // the column is called like a key
-	// Passed says why a column that is called like a key is not it; empty if there is none.
-	Passed string
+	// Note says why a column that is called like a key is not it, or what else people should know; it may be empty.
+	Note string
 
 	cells int // of the table
 }
@@ -98,11 +99,27 @@ func inSheet(formatName string, data []byte, opt format.Options, tableName strin
 			out.Key, out.Named = name, r != unnamed
 			break
 		}
-		if r < likeTable && out.Passed == "" {
-			out.Passed = fmt.Sprintf("%s is not the key: %s", name, why)
+		if r < likeTable && out.Note == "" {
+			out.Note = fmt.Sprintf("%s is not the key: %s", name, why)
 		}
 	}
+	if out.Key == keyless.Column {
+		out.Note = cmp.Or(out.Note, totals(t))
+	}
 	return out, nil
+}
+
+// totals returns a note if the last row seems to sum up the others. With a key, whoever reads the file sees that.
+func totals(t *format.Table) (note string) {
+	_ = t.EachIn(max(t.Len()-1, 0), t.Len(), func(i int, _, row []byte) error { // whoever reads the file meets the same error
+		for _, enc := range table.Fields(row) {
+			if text, _ := value.AsText(enc); format.IsTotal(string(text)) {
+				note = fmt.Sprintf("%q on line %d is a row of the table; if it sums up the others, line %d is the last", text, t.Line(i), t.Line(i)-1)
+			}
+		}
+		return nil
+	})
+	return note
 }
 
 // namesOf returns the columns in the order of the file. JSON has none, so there it is that in which they are first named.

@@ -3,6 +3,7 @@ package findkey
 import (
 	"bytes"
 	"errors"
+	"strings"
 	"testing"
 
 	"github.com/xuri/excelize/v2"
@@ -44,6 +45,8 @@ func TestTheKeyIsFound(t *testing.T) {
 		{"json", "x", `[{"who":"ada","at":"x"},{"who":"bo","at":"y"}]`, "who"},
 		{"csv", "x", "who\nada\nbo\n", "who"},
 
+		{"csv", "x", "what,where\ngr\u00fcn,a\ngru\u0308n,b\n", "where"},
+
 		// Amounts never are.
 		{"csv", "prices", "shop,price\na,2.50\na,3.10\n", none},
 		{"csv", "temps", "day;Temp\nMon;-1,5\nMon;12\n", none},
@@ -70,8 +73,19 @@ func TestTheKeyIsFound(t *testing.T) {
 
 func TestItIsSaidWhyANameWasPassedOver(t *testing.T) {
 	got, err := In("csv", []byte("id,what\n7,tea\n7,rye\n"), format.Options{}, "x")
-	if want := `id is not the key: line 3 has "7" again`; got.Passed != want || err != nil {
-		t.Errorf("it says %q, want %q: %v", got.Passed, want, err)
+	if want := `id is not the key: line 3 has "7" again`; got.Note != want || err != nil {
+		t.Errorf("it says %q, want %q: %v", got.Note, want, err)
+	}
+}
+
+func TestTotalsAreNoRowInSilence(t *testing.T) {
+	got, err := In("csv", []byte("what,sku\na,1\nb,2\nc,3\nTotal,\n"), format.Options{}, "x")
+	if got.Key != "sku" || err != nil { // whose reader refuses the line
+		t.Errorf("the key is %q: %v", got.Key, err)
+	}
+	got, err = In("csv", []byte("what,n\na,1\na,1\nTotal,2\n"), format.Options{}, "x")
+	if !strings.HasPrefix(got.Note, `"Total" on line 4`) || err != nil {
+		t.Errorf("it says %q: %v", got.Note, err)
 	}
 }
 

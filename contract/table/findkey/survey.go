@@ -10,13 +10,16 @@ import (
 	"aergo/contract/table"
 	"aergo/contract/table/format"
 	"aergo/contract/table/format/notation"
+	"aergo/contract/table/spelling"
 	"aergo/contract/value"
+	"aergo/repo/state/key"
 )
 
 // column is what the cells of a column are.
 type column struct {
 	fault    string // why it can be no key, whatever it is called
 	empty    int    // line of the first empty cell
+	onlyLast bool   // no other than that of the last row is empty
 	cells    int    // that are not empty
 	numerals int    // 7, 2.50, 1.200,00 €
 	decimals int    // those of them that have digits behind a point or a comma
@@ -31,7 +34,7 @@ var errEnough = errors.New("column is no key")
 // survey looks at the cells of a column, up to the first that rules it out.
 func survey(t *format.Table, name string) (c column, err error) {
 	seed, seen := maphash.MakeSeed(), map[uint64]struct{}{}
-	var text []byte
+	var text, tuple []byte
 	var in table.Finder
 	err = t.Each(func(i int, _, row []byte) error {
 		enc, _ := in.Lookup(row, name)
@@ -39,12 +42,16 @@ func survey(t *format.Table, name string) (c column, err error) {
 		cell := bytes.TrimSpace(text)
 		if len(cell) == 0 || value.KindOf(enc) == value.KindNull {
 			if c.empty == 0 {
-				c.empty = t.Line(i)
+				c.empty, c.onlyLast = t.Line(i), i == t.Len()-1
 			}
 			return nil
 		}
 		c.count(cell)
-		seen[maphash.Bytes(seed, cell)] = struct{}{}
+		name := key.Text(string(cell))
+		if tuple = key.Append(tuple[:0], name); !spelling.IsCommon(tuple) { // two spellings name one row
+			tuple = append(tuple[:0], spelling.Common([]key.Component{name})...)
+		}
+		seen[maphash.Bytes(seed, tuple)] = struct{}{}
 		switch kind := value.KindOf(enc); {
 		case kind == value.KindBool || kind == value.KindList || len(cell) > longestKey:
 			c.fault = fmt.Sprintf("line %d has nothing that names a row", t.Line(i))
@@ -101,8 +108,8 @@ func (c *column) objection(rank int, isFirst bool) string {
 		rank >= likeTable && mostlyDecimals,
 		rank == likeTable && c.numerals > 0 && c.numerals == c.cells && !isFirst: // the price in a table of prices
 		return "it holds amounts"
-	case c.empty > 0 && (rank >= likeTable || !isFirst || c.cells == 0):
-		// In a first column that is called like a key it is a mistake, or the line of totals: whoever reads the file says so.
+	case c.empty > 0 && (rank >= likeTable || !isFirst && !(c.onlyLast && c.cells > 2) || c.cells == 0):
+		// Else it is a mistake in the key, or the line of totals: whoever reads the file says so.
 		return fmt.Sprintf("it is empty on line %d", c.empty)
 	}
 	return ""

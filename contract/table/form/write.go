@@ -71,6 +71,12 @@ func (f *Form) dialect(schema *table.Schema) format.Dialect {
 	return d
 }
 
+// LayoutsIn returns how the form writes dates, by the present names of columns.
+func (f *Form) LayoutsIn(schema *table.Schema) map[string]notation.Layout {
+	d := f.dialect(schema)
+	return d.Layouts()
+}
+
 // Over returns the form that a CSV file with another one gets from this: its titles and its order of columns. The
 // rest stays as the file's owner has it, whose spreadsheet may read nothing else.
 func (f *Form) Over(own Form, schema *table.Schema) Form {
