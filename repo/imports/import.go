@@ -50,8 +50,6 @@ type Request struct {
 	HeaderRow int    // line with the columns' names
 	LastRow   int    // last line of the table
 	Sheet     string // sheet, table or member of a file that has several
-
-	tie *table.Spec // what File asks for
 }
 
 // Result counts the rows of an import.
@@ -112,14 +110,15 @@ func Run(ctx context.Context, r *plumbing.Repository, in io.Reader, req Request)
 			return err
 		}
 		out.Grown = grown
-		if req.tie, err = tieOf(&req, s.Ledger.Edition, overlay, file, schema); err != nil {
+		tie, err := tieOf(&req, s.Ledger.Edition, overlay, file, schema)
+		if err != nil {
 			return err
 		}
 		others, err := newOtherKeys(ctx, req.Table, s.Tree, keys, rows)
 		if err != nil {
 			return err
 		}
-		return importRows(ctx, r, c, s, overlay, others, schema, req, &out)
+		return importRows(ctx, r, c, s, overlay, target{others, schema, tie}, req, &out)
 	})
 	if errors.Is(err, errDryRun) {
 		err = nil
@@ -186,7 +185,15 @@ type importer struct {
 	short    edit.Shortener
 }
 
-func importRows(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, s query.Snapshot, overlay *branch.Overlay, others *otherKeys, schema *table.Schema, req Request, out *Result) error {
+// target is what an import leads to.
+type target struct {
+	others *otherKeys // has the file's rows
+	schema *table.Schema
+	tie    *table.Spec // nil if no working file shows the table
+}
+
+func importRows(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, s query.Snapshot, overlay *branch.Overlay, to target, req Request, out *Result) error {
+	others, schema := to.others, to.schema
 	return edit.Prepare(ctx, r, c, &out.Prepared, func(l *branch.Ledger, p *branch.Pending, head branch.Block) error {
 		_, w, err := c.Begin(ctx)
 		if err != nil {
@@ -213,7 +220,7 @@ func importRows(ctx context.Context, r *plumbing.Repository, c *plumbing.Change,
 		if err := im.define(ctx, overlay, schema); err != nil {
 			return err
 		}
-		if err := im.tie(ctx, overlay); err != nil {
+		if err := im.tie(ctx, overlay, to.tie); err != nil {
 			return err
 		}
 		if err := im.all(ctx, rows); err != nil {

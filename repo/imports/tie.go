@@ -45,14 +45,14 @@ func tieOf(req *Request, edition uint64, overlay *branch.Overlay, file form.File
 }
 
 // tie notes which file shows the table.
-func (im *importer) tie(ctx context.Context, overlay *branch.Overlay) error {
-	if im.req.tie == nil {
+func (im *importer) tie(ctx context.Context, overlay *branch.Overlay, put *table.Spec) error {
+	if put == nil {
 		return nil
 	}
-	if err := im.short.Fields(im.req.tie.Fields); err != nil {
+	if err := im.short.Fields(put.Fields); err != nil {
 		return err
 	}
-	payload, err := table.NewAuthor(im.ingest.Names()).Follow(im.edition).AppendPayload(nil, overlay, []table.Spec{*im.req.tie})
+	payload, err := table.NewAuthor(im.ingest.Names()).Follow(im.edition).AppendPayload(nil, overlay, []table.Spec{*put})
 	if err != nil {
 		return err
 	}

@@ -76,14 +76,7 @@ func (t *Tree) tie(ctx context.Context, out *plan, req Request, look bool) error
 		return nil
 	}
 	out.Added, out.Changed, out.Removed, out.Transactions, out.Notes = done.Added, done.Changed, done.Removed, done.Transactions, append(out.Notes, done.Notes...)
-	if sheets, err := formats.Headings(reading.Format, data); err == nil && len(sheets) > 1 {
-		if req.Reading.of(out.Path).Sheet == "" && reading.Sheet != "" {
-			out.Notes = append(out.Notes, fmt.Sprintf("the table is on sheet %q; for another one: aergo undo, then aergo add FILE --sheet NAME", reading.Sheet))
-		}
-		if !isElsewhere(out.Path) {
-			out.Notes = append(out.Notes, "clones get the workbook with all its sheets; aergo import takes the table alone")
-		}
-	}
+	out.noteSheets(data, reading, req.Reading.of(out.Path).Sheet)
 	if err := reading.settle(data); err != nil {
 		return err
 	}
@@ -114,7 +107,21 @@ func (t *Tree) tie(ctx context.Context, out *plan, req Request, look bool) error
 	if err := t.untieMoved(ctx, out); err != nil {
 		return err
 	}
-	out.formSide = Mine                        // which the import has stored
+	out.formSide = Mine // which the import has stored
+
 	_, err = t.write(ctx, out.Path, out.Table) // for the rows that the file did not have
 	return err
+}
+
+// noteSheets says what becomes of the sheets of a workbook that has several. asked is the one that was named.
+func (out *Taken) noteSheets(data []byte, reading Reading, asked string) {
+	if sheets, err := formats.Headings(reading.Format, data); err != nil || len(sheets) < 2 {
+		return
+	}
+	if asked == "" && reading.Sheet != "" {
+		out.Notes = append(out.Notes, fmt.Sprintf("the table is on sheet %q; for another one: aergo undo, then aergo add FILE --sheet NAME", reading.Sheet))
+	}
+	if !isElsewhere(out.Path) {
+		out.Notes = append(out.Notes, "clones get the workbook with all its sheets; aergo import takes the table alone")
+	}
 }

@@ -25,7 +25,7 @@ func Is(key []string) bool { return len(key) == 1 && key[0] == Column }
 // NewWriter returns the format's writer of a table, which leaves out the key if that is Column. Only JSON lines,
 // whose rows have their keys apart from the fields, keep it.
 func NewWriter(f format.Format, out io.Writer, t format.Output) (format.RowWriter, error) {
-	if _, apart := f.(format.JSONLines); apart {
+	if f.Name() == (format.JSONLines{}).Name() {
 		return f.NewWriter(out, t)
 	}
 	return Hide(t, func(t format.Output) (format.RowWriter, error) { return f.NewWriter(out, t) })
