@@ -1,9 +1,6 @@
 package value
 
-import (
-	"bytes"
-	"time"
-)
+import "time"
 
 // A date is a text in ISO 8601; the type of its column says that it is one. Each has one canonical form:
 //
@@ -30,9 +27,60 @@ const maxDateBytes = len("2024-03-01T14:30:00.123456789+01:00")
 // may be +0100 or +01. What has no offset is in UTC; a time alone is on 1 January 1970.
 func ParseDate(text []byte) (at time.Time, t Type, ok bool) {
 	s := dateScanner{rest: text}
+	return s.date()
+}
+
+// AppendDate appends the canonical text, not yet encoded, of the parts of at that a type of dates has.
+func AppendDate(dst []byte, t Type, at time.Time) []byte {
+	switch t {
+	case TypeDate:
+		return at.AppendFormat(dst, dateLayout)
+	case TypeTime:
+		return at.AppendFormat(dst, timeLayout)
+	case TypeTimestamp:
+		return at.AppendFormat(dst, timestampLayout)
+	}
+	return at.AppendFormat(dst, timestampZLayout)
+}
+
+// CanonicalDate appends the canonical form that a text in ISO 8601 has in a column of type t, and returns false
+// if it has none. A date is the timestamp of its midnight, and the reverse. No zone is assumed or dropped.
+func CanonicalDate(dst []byte, t Type, text []byte) ([]byte, bool) {
+	s := dateScanner{rest: text}
+	at, is, ok := s.date()
+	switch {
+	case !ok:
+		return dst, false
+	case is == t && !s.loose:
+		return append(dst, text...), true
+	case is == t, is == TypeDate && t == TypeTimestamp:
+	case is == TypeTimestamp && t == TypeDate && at.Equal(at.Truncate(24*time.Hour)):
+	default:
+		return dst, false
+	}
+	return AppendDate(dst, t, at), true
+}
+
+// fitsDate says whether a value is a canonical text of a type of dates.
+func fitsDate(t Type, enc []byte) bool {
+	text, _ := AsText(enc)
+	s := dateScanner{rest: text}
+	_, is, ok := s.date()
+	return ok && !s.loose && t.Join(is) == t
+}
+
+// dateScanner reads the parts of a date. After a failure its results mean nothing.
+type dateScanner struct {
+	rest   []byte
+	failed bool
+	loose  bool // the text is not in its canonical form
+}
+
+// date reads all of the text as ParseDate does.
+func (s *dateScanner) date() (at time.Time, t Type, ok bool) {
 	year, month, day := 1970, 1, 1
 	t = TypeTime
-	if len(text) > 4 && text[4] == '-' {
+	if len(s.rest) > 4 && s.rest[4] == '-' {
 		year = s.number(4, 1, 9999)
 		s.expect("-")
 		month = s.number(2, 1, 12)
@@ -54,7 +102,7 @@ func ParseDate(text []byte) (at time.Time, t Type, ok bool) {
 	}
 
 	at = time.Date(year, time.Month(month), day, 0, 0, 0, 0, time.UTC)
-	if s.failed || len(s.rest) > 0 || at.Day() != day {
+	if s.failed || len(s.rest) > 0 || day > 28 && at.Day() != day {
 		return time.Time{}, TypeAny, false
 	}
 	if at = at.Add(clock); offset != 0 {
@@ -63,58 +111,11 @@ func ParseDate(text []byte) (at time.Time, t Type, ok bool) {
 	return at, t, true
 }
 
-// AppendDate appends the canonical text, not yet encoded, of the parts of at that a type of dates has.
-func AppendDate(dst []byte, t Type, at time.Time) []byte {
-	switch t {
-	case TypeDate:
-		return at.AppendFormat(dst, dateLayout)
-	case TypeTime:
-		return at.AppendFormat(dst, timeLayout)
-	case TypeTimestamp:
-		return at.AppendFormat(dst, timestampLayout)
-	}
-	return at.AppendFormat(dst, timestampZLayout)
-}
-
-// CanonicalDate appends the canonical form that a text in ISO 8601 has in a column of type t, and returns false
-// if it has none. A date is the timestamp of its midnight, and the reverse. No zone is assumed or dropped.
-func CanonicalDate(dst []byte, t Type, text []byte) ([]byte, bool) {
-	at, is, ok := ParseDate(text)
-	switch {
-	case !ok:
-		return dst, false
-	case is == TypeDate && t == TypeDate:
-		return append(dst, text...), true
-	case is == t, is == TypeDate && t == TypeTimestamp:
-	case is == TypeTimestamp && t == TypeDate && at.Equal(at.Truncate(24*time.Hour)):
-	default:
-		return dst, false
-	}
-	return AppendDate(dst, t, at), true
-}
-
-// fitsDate says whether a value is a canonical text of a type of dates.
-func fitsDate(t Type, enc []byte) bool {
-	text, _ := AsText(enc)
-	at, is, ok := ParseDate(text)
-	if !ok || t.Join(is) != t {
-		return false
-	}
-	var buf [maxDateBytes]byte
-	return is == TypeDate || bytes.Equal(AppendDate(buf[:0], is, at), text)
-}
-
-// dateScanner reads the parts of a date. After a failure its results mean nothing.
-type dateScanner struct {
-	rest   []byte
-	failed bool
-}
-
-// skip passes over one of some characters, and says whether one was next.
+// skip passes over one of some characters, and says whether one was next. The first is the canonical one.
 func (s *dateScanner) skip(oneOf string) bool {
 	for i := 0; i < len(oneOf) && len(s.rest) > 0; i++ {
 		if s.rest[0] == oneOf[i] {
-			s.rest = s.rest[1:]
+			s.rest, s.loose = s.rest[1:], s.loose || i > 0
 			return true
 		}
 	}
@@ -141,6 +142,7 @@ func (s *dateScanner) clock() time.Duration {
 	s.expect(":")
 	since += time.Duration(s.number(2, 0, 59)) * time.Minute
 	if !s.skip(":") {
+		s.loose = true
 		return since
 	}
 	since += time.Duration(s.number(2, 0, 59)) * time.Second
@@ -148,15 +150,18 @@ func (s *dateScanner) clock() time.Duration {
 		return since
 	}
 	s.failed = s.failed || !s.atDigit()
+	digit := 0
 	for unit := time.Second / 10; unit > 0 && s.atDigit(); unit /= 10 {
-		since += time.Duration(s.number(1, 0, 9)) * unit
+		digit = s.number(1, 0, 9)
+		since += time.Duration(digit) * unit
 	}
+	s.loose = s.loose || digit == 0
 	return since
 }
 
 // offset reads a zone, as seconds east of UTC.
 func (s *dateScanner) offset() int {
-	s.skip(" ")
+	s.loose = s.skip(" ") || s.loose
 	if s.skip("Zz") {
 		return 0
 	}
@@ -166,8 +171,10 @@ func (s *dateScanner) offset() int {
 		s.expect("+")
 	}
 	minutes := s.number(2, 0, 23) * 60
-	if s.skip(":") || s.atDigit() {
+	colon := s.skip(":")
+	if colon || s.atDigit() {
 		minutes += s.number(2, 0, 59)
 	}
+	s.loose = s.loose || !colon || minutes == 0
 	return sign * minutes * 60
 }

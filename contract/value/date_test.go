@@ -66,3 +66,21 @@ func TestJoinOfDates(t *testing.T) {
 		}
 	}
 }
+
+// Of all ways to write a moment, the one that package time writes fits its type, and no other.
+func TestOneFormFits(t *testing.T) {
+	for _, day := range []string{"", "2024-12-31T", "2024-12-31t", "2024-12-31 "} {
+		for _, clock := range []string{"23:59", "23:59:00", "23:59:00.0", "23:59:00.05", "23:59:00,5", "23:59:00.50"} {
+			for _, zone := range []string{"", "Z", "z", " Z", "+00:00", "-00:00", "+00:30", "-01:00", " +01:00", "+0100", "+01"} {
+				text := day + clock + zone
+				at, typ, ok := value.ParseDate([]byte(text))
+				if ok != (day != "" || zone == "") {
+					t.Fatalf("%q is read: %v", text, ok)
+				}
+				if fits := typ.Fits(value.AppendText(nil, text)); ok && fits != (string(value.AppendDate(nil, typ, at)) == text) {
+					t.Errorf("%q fits %v: %v", text, typ, fits)
+				}
+			}
+		}
+	}
+}
