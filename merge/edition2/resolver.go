@@ -1,8 +1,10 @@
 package edition2
 
 import (
+	"errors"
 	"fmt"
 	"maps"
+	"slices"
 
 	"aergo/branch/law"
 	"aergo/contract"
@@ -48,6 +50,9 @@ func (r *resolver) join(c law.Clash) ([]byte, bool) {
 		Table: name, Tuple: tuple, Field: c.Field, Base: c.Base, Ours: c.Ours, Theirs: c.Theirs, Schema: schema,
 		Author: r.Resolving.Author(&batch), TimeMillis: batch.TimeMillis, OursMillis: max(changed[c.Field], changed[""]),
 	})
+	if errors.Is(err, contract.ErrResolver) && hasException(schema, c) { // rules count on values of the column's type
+		return nil, false
+	}
 	if r.fail(err) || said.Unruled {
 		return nil, false
 	}
@@ -61,6 +66,19 @@ func (r *resolver) join(c law.Clash) ([]byte, bool) {
 		}
 	}
 	return present(said.Value), true
+}
+
+// hasException says whether a side of a clash, or their base, holds an exception.
+func hasException(schemaRow []byte, c law.Clash) bool {
+	schema, err := table.ParseSchema(schemaRow)
+	if err != nil {
+		return false
+	}
+	at := slices.IndexFunc(schema.Columns, func(column table.Column) bool { return column.Field() == c.Field })
+	return at >= 0 && slices.ContainsFunc([][]byte{c.Base, c.Ours, c.Theirs}, func(row []byte) bool {
+		v, _ := rowcode.Lookup(row, c.Field)
+		return schema.Columns[at].Type.IsException(v)
+	})
 }
 
 // meansIt says whether a transaction is exact or forced, which no logic changes.

@@ -354,6 +354,9 @@ func refusedKind(e table.RefusedError) Kind {
 	odd := func(c rune) bool {
 		return !unicode.IsLetter(c) && !unicode.IsDigit(c) && !strings.ContainsRune(" _-.", c)
 	}
+	if e.Reason == object.ReasonType && e.Code == table.Incr {
+		k.Hint = "incr adds a number to a number, and aergo put sets any other cell; " + k.Hint
+	}
 	if e.Reason == object.ReasonNoColumn && e.Field != "" && !strings.ContainsFunc(e.Table+e.Field, odd) { // a shell may read it
 		holds := value.TypeText
 		if e.Holds != value.TypeAny {
