@@ -104,45 +104,10 @@ func (s *session) columnsOf(name string, t *query.TableReader) ([]column, error)
 // keyOf is what the key of a table is called among misfits.
 func keyOf(name string) string { return name + "/key" }
 
-// found is which kinds of values were met.
-type found uint16
-
-func (f *found) add(k value.Kind) { *f |= 1 << k }
-
-// typeOf returns the type that all values fit.
-func (f found) typeOf() value.Type {
-	only := func(kinds ...value.Kind) bool {
-		rest := f &^ (1 << value.KindNull)
-		for _, k := range kinds {
-			rest &^= 1 << k
-		}
-		return rest == 0
-	}
-	switch {
-	case only():
-		return value.TypeAny
-	case only(value.KindInteger):
-		return value.TypeInteger
-	case only(value.KindInteger, value.KindDecimal):
-		return value.TypeDecimal
-	case only(value.KindText):
-		return value.TypeText
-	case only(value.KindBool):
-		return value.TypeBool
-	case only(value.KindBytes):
-		return value.TypeBytes
-	case only(value.KindList):
-		return value.TypeList
-	case only(value.KindFile):
-		return value.TypeFile
-	}
-	return value.TypeAny
-}
-
 // scan reads all rows of a table that states no columns.
 func (s *session) scan(t *query.TableReader) ([]format.Column, error) {
-	var keys []found
-	fields := map[string]*found{}
+	var keys []value.KindSet
+	fields := map[string]*value.KindSet{}
 	rows := t.Rows(s.ctx)
 	for ok := rows.Seek(nil, nil); ok; ok = rows.Next() {
 		comps, err := key.Decode(rows.Tuple())
@@ -153,15 +118,15 @@ func (s *session) scan(t *query.TableReader) ([]format.Column, error) {
 			if i == len(keys) {
 				keys = append(keys, 0)
 			}
-			keys[i].add(kindOfComponent(c))
+			keys[i].Add(kindOfComponent(c))
 		}
 		for name, enc := range table.Fields(rows.Data()) {
 			f := fields[string(name)]
 			if f == nil {
-				f = new(found)
+				f = new(value.KindSet)
 				fields[string(name)] = f
 			}
-			f.add(value.NatureOf(enc))
+			f.Add(value.NatureOf(enc))
 		}
 	}
 	if err := rows.Err(); err != nil {
@@ -175,7 +140,7 @@ func (s *session) scan(t *query.TableReader) ([]format.Column, error) {
 	for i := range max(len(keys), len(stated), 1) {
 		c := format.Column{Name: "key", Key: true}
 		if i < len(keys) {
-			c.Type = keys[i].typeOf()
+			c.Type = keys[i].Type()
 		}
 		if i < len(stated) {
 			c.Name = stated[i]
@@ -185,7 +150,7 @@ func (s *session) scan(t *query.TableReader) ([]format.Column, error) {
 		columns = append(columns, c)
 	}
 	for _, name := range slices.Sorted(maps.Keys(fields)) {
-		columns = append(columns, format.Column{Name: name, Type: fields[name].typeOf()})
+		columns = append(columns, format.Column{Name: name, Type: fields[name].Type()})
 	}
 	return columns, nil
 }
