@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"aergo/cmd/aergo/cli"
+	"aergo/cmd/aergo/ui"
 	"aergo/contract/table/format"
 	"aergo/contract/table/formats"
 	"aergo/contract/table/keyless"
@@ -101,7 +102,7 @@ func (a Commands) export(ctx context.Context, o exportOptions) error {
 	}
 	return a.WithRepository(ctx, func(r repo.Door) error {
 		if o.output == "" || o.output == "-" {
-			_, err := exportTo(ctx, r, a.UI.Out, nil, o)
+			_, err := a.exportTo(ctx, r, a.UI.Out, nil, o)
 			return err
 		}
 		path, err := a.Path(o.output)
@@ -137,7 +138,7 @@ func (a Commands) exportFile(ctx context.Context, r repo.Door, path string, o ex
 		defer before.Close()
 	}
 	write := func(w io.Writer) error {
-		n, err = exportTo(ctx, r, w, before, o)
+		n, err = a.exportTo(ctx, r, w, before, o)
 		return err
 	}
 	o.stated = cli.Replaceable(path)
@@ -157,7 +158,7 @@ func fileBefore(path string) (*os.File, error) {
 }
 
 // exportTo writes the table to out. before is the file that was there, nil if there was none.
-func exportTo(ctx context.Context, r repo.Door, out io.Writer, before *os.File, o exportOptions) (n uint64, err error) {
+func (a Commands) exportTo(ctx context.Context, r repo.Door, out io.Writer, before *os.File, o exportOptions) (n uint64, err error) {
 	f, err := formats.Named(o.format)
 	if err != nil {
 		return 0, err
@@ -178,6 +179,11 @@ func exportTo(ctx context.Context, r repo.Door, out io.Writer, before *os.File, 
 			return fn(row)
 		})
 	})
+	if noting, ok := w.(interface{ Notes() []string }); ok && err == nil {
+		for _, note := range noting.Notes() {
+			a.UI.Note("%s", ui.Clean(note))
+		}
+	}
 	return n, err
 }
 

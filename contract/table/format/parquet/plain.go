@@ -1,6 +1,7 @@
 package parquet
 
 import (
+	"math"
 	"math/big"
 	"strconv"
 	"strings"
@@ -14,12 +15,15 @@ import (
 	"aergo/contract/value"
 )
 
+const daySeconds = 24 * 60 * 60
+
+// Timestamps are given as columns of text have always had them.
 const (
 	zoned   = "2006-01-02T15:04:05.999999999Z"
 	unzoned = "2006-01-02 15:04:05.999999999"
 )
 
-// plainOf returns a value in plain form, and its type. Bytes are left to the caller.
+// plainOf returns a value in plain form, and its type. Bytes and floating-point numbers are left to the caller.
 func plainOf(t parquet.Type, v parquet.Value) (string, value.Type, error) {
 	var logical any
 	if l := t.LogicalType(); l != nil {
@@ -29,8 +33,14 @@ func plainOf(t parquet.Type, v parquet.Value) (string, value.Type, error) {
 	case *layout.DecimalType:
 		return decimal(v, int(l.Scale)), value.TypeDecimal, nil
 	case *layout.DateType:
-		return time.Unix(int64(v.Int32())*24*60*60, 0).UTC().Format(time.DateOnly), value.TypeText, nil
+		if word := endless(int64(v.Int32()), math.MaxInt32); word != "" {
+			return word, value.TypeText, nil
+		}
+		return time.Unix(int64(v.Int32())*daySeconds, 0).UTC().Format(time.DateOnly), value.TypeText, nil
 	case *layout.TimestampType:
+		if word := endless(v.Int64(), math.MaxInt64); word != "" {
+			return word, value.TypeText, nil
+		}
 		at := moment(v.Int64(), l.Unit)
 		if l.IsAdjustedToUTC {
 			return at.Format(zoned), value.TypeText, nil
@@ -40,6 +50,9 @@ func plainOf(t parquet.Type, v parquet.Value) (string, value.Type, error) {
 		n := v.Int64()
 		if v.Kind() == parquet.Int32 {
 			n = int64(v.Int32())
+		}
+		if moment(n, l.Unit).Equal(time.Unix(daySeconds, 0)) {
+			return "24:00:00", value.TypeText, nil // the end of a day, which some databases have
 		}
 		return moment(n, l.Unit).Format("15:04:05.999999999"), value.TypeText, nil
 	case *layout.IntType:
@@ -69,6 +82,27 @@ func plainOf(t parquet.Type, v parquet.Value) (string, value.Type, error) {
 	return physical(t, v)
 }
 
+// dateType returns the type of dates that a column has, and any if it has none.
+func dateType(t parquet.Type) value.Type {
+	if l := t.LogicalType(); l != nil {
+		switch l := l.Value.(type) {
+		case *layout.DateType:
+			return value.TypeDate
+		case *layout.TimeType:
+			return value.TypeTime
+		case *layout.TimestampType:
+			if l.IsAdjustedToUTC {
+				return value.TypeTimestampZ
+			}
+			return value.TypeTimestamp
+		}
+	}
+	if t.Kind() == parquet.Int96 {
+		return value.TypeTimestamp
+	}
+	return value.TypeAny
+}
+
 // physical returns a value of a column that says nothing of what it means.
 func physical(t parquet.Type, v parquet.Value) (string, value.Type, error) {
 	switch v.Kind() {
@@ -80,23 +114,21 @@ func physical(t parquet.Type, v parquet.Value) (string, value.Type, error) {
 		return strconv.FormatInt(v.Int64(), 10), value.TypeInteger, nil
 	case parquet.Int96:
 		return int96(v.Int96()), value.TypeText, nil
-	case parquet.Float:
-		return float(float64(v.Float()), 32), value.TypeDecimal, nil
-	case parquet.Double:
-		return float(v.Double(), 64), value.TypeDecimal, nil
 	case parquet.ByteArray, parquet.FixedLenByteArray:
 		return "", value.TypeBytes, nil
 	}
 	return "", 0, format.Because(format.ErrType, "values of type %v are not read", t)
 }
 
-// float returns the shortest decimal that stands for a number.
-func float(f float64, bits int) string {
-	text := strconv.FormatFloat(f, 'f', -1, bits)
-	if text == "-0" {
-		return "0"
+// endless returns what databases mean by the largest date and its negative; empty for all others.
+func endless(n, largest int64) string {
+	switch {
+	case n == largest:
+		return "infinity"
+	case n <= -largest:
+		return "-infinity"
 	}
-	return text
+	return ""
 }
 
 // moment returns a time since the beginning of 1970.
@@ -110,7 +142,7 @@ func moment(n int64, unit layout.TimeUnit) time.Time {
 func int96(v deprecated.Int96) string {
 	const julian1970 = 2440588
 	nanoseconds := int64(uint64(v[1])<<32 | uint64(v[0]))
-	return time.Unix((int64(v[2])-julian1970)*24*60*60, nanoseconds).UTC().Format(unzoned)
+	return time.Unix((int64(v[2])-julian1970)*daySeconds, nanoseconds).UTC().Format(unzoned)
 }
 
 // decimal returns a number with so many decimals.

@@ -10,6 +10,7 @@ import (
 	"github.com/parquet-go/parquet-go"
 
 	"aergo/contract/table/format"
+	"aergo/contract/table/format/typed"
 	"aergo/contract/value"
 )
 
@@ -47,72 +48,67 @@ func (Format) Read(in io.Reader, opt format.Options) (t *format.Table, err error
 	if err != nil {
 		return nil, damaged(err)
 	}
-	columns, err := columnsOf(file.Schema())
-	if err != nil {
+	r := reader{floats: typed.Floats{Null: opt.Null}}
+	if r.columns, err = columnsOf(file); err != nil {
 		return nil, err
 	}
-	names := make([]string, len(columns))
-	for i, c := range columns {
-		names[i] = c.name
-	}
-	rows, err := format.NewTypedRows(names, opt)
-	if err != nil {
+	if err := r.begin(opt); err != nil {
 		return nil, err
 	}
-	r := reader{columns: columns, rows: rows, opt: opt, byName: make([]int, len(columns))}
-	for i := range columns {
-		r.byName[i] = i
-	}
-	slices.SortFunc(r.byName, func(a, b int) int { return strings.Compare(names[a], names[b]) })
 	for _, group := range file.RowGroups() {
 		if err := r.group(group.Rows()); err != nil {
 			return nil, err
 		}
 	}
-	return rows.Table()
-}
-
-// column is a leaf of the schema.
-type column struct {
-	name     string
-	typ      parquet.Type
-	repeated bool
-	defined  int // the definition level of a value
-}
-
-func columnsOf(schema *parquet.Schema) ([]column, error) {
-	var columns []column
-	for _, path := range schema.Columns() {
-		leaf, _ := schema.Lookup(path...)
-		named := path
-		if leaf.MaxRepetitionLevel > 0 { // list.element and its like are no part of the name
-			named = slices.DeleteFunc(slices.Clone(path), func(s string) bool {
-				return s == "list" || s == "element" || s == "item" || s == "array" || s == "bag" || s == "array_element"
-			})
-		}
-		if len(named) == 0 {
-			named = path
-		}
-		if leaf.MaxRepetitionLevel > 1 {
-			return nil, &format.Error{Name: strings.Join(path, "."), Err: format.Because(format.ErrType, "column has lists in lists")}
-		}
-		name := value.JoinPath(named...)
-		if len(named) == 1 {
-			name = named[0] // a path that a name says is one
-		}
-		columns = append(columns, column{name, leaf.Node.Type(), leaf.MaxRepetitionLevel > 0, leaf.MaxDefinitionLevel})
+	for _, note := range r.floats.Notes() {
+		r.rows.Note(note)
 	}
-	return columns, nil
+	return r.rows.Table()
 }
 
 type reader struct {
 	columns []column
 	rows    *format.TypedRows
-	opt     format.Options
+	floats  typed.Floats
 	byName  []int // the columns in the order of their names
+	hasMaps bool
 	number  int
-	fields  []value.Field
-	lists   [][][]byte
+
+	// Of the row at hand.
+	values [][][]byte // by column; none for an empty list or map, and for one that is null
+	isNull []bool     // its list or map is
+	fields []value.Field
+}
+
+// begin names the columns, and begins the table.
+func (r *reader) begin(opt format.Options) (err error) {
+	var names []string
+	var named []*column
+	for i := range r.columns {
+		if c := &r.columns[i]; c.role == single || c.role == elements {
+			names, named = append(names, c.name), append(named, c)
+		} else {
+			r.hasMaps = true
+		}
+		r.byName = append(r.byName, i)
+	}
+	names = typed.Names(names, opt)
+	if r.rows, err = format.NewTypedRows(names, opt); err != nil {
+		return err
+	}
+	for i, c := range named {
+		if c.name = names[i]; c.role == single && dateType(c.typ).IsDate() {
+			r.rows.Declare(c.name, dateType(c.typ))
+			known, isKnown := opt.Types[c.name]
+			if !isKnown {
+				known, isKnown = opt.Found[c.name]
+			}
+			c.isDated = known.IsDate() || !isKnown && opt.Typed
+		}
+	}
+	slices.SortStableFunc(r.byName, func(a, b int) int { return strings.Compare(r.columns[a].name, r.columns[b].name) })
+	r.values, r.isNull = make([][][]byte, len(r.columns)), make([]bool, len(r.columns))
+	return nil
 }
 
 func (r *reader) group(rows parquet.Rows) error {
@@ -137,39 +133,76 @@ func (r *reader) group(rows parquet.Rows) error {
 
 // row adds a row, whose values come column by column.
 func (r *reader) row(row parquet.Row) error {
-	encoded := make([][]byte, len(r.columns))
-	r.lists = make([][][]byte, len(r.columns))
+	for at := range r.values {
+		r.values[at] = r.values[at][:0]
+	}
 	for _, v := range row {
 		at := v.Column()
-		c := r.columns[at]
-		enc := value.AppendNull(nil)
-		if !v.IsNull() {
-			var err error
-			if enc, err = r.value(c, v); err != nil {
-				return &format.Error{Line: r.number, Column: at + 1, Name: c.name, Err: err}
+		c := &r.columns[at]
+		if r.isNull[at] = v.DefinitionLevel() < c.entry-1; v.DefinitionLevel() < c.entry {
+			continue
+		}
+		enc, err := r.value(c, v)
+		if err != nil {
+			return &format.Error{Line: r.number, Column: at + 1, Name: c.name, Err: err}
+		}
+		r.values[at] = append(r.values[at], enc)
+	}
+
+	r.fields = r.fields[:0]
+	var keys [][]byte // of the map at hand, whose values follow them
+	for _, at := range r.byName {
+		switch c, values := &r.columns[at], r.values[at]; {
+		case c.role == single:
+			r.add(c.name, values[0])
+		case c.role == mapValue:
+			for i, enc := range values {
+				r.add(value.JoinPath(slices.Concat(c.path, []string{string(value.AppendPlain(nil, keys[i]))}, c.below)...), enc)
+			}
+		case c.role == elements && r.isNull[at]:
+			r.add(c.name, value.AppendNull(nil))
+		case c.role == elements:
+			r.add(c.name, value.AppendList(nil, values...))
+		default:
+			if keys = values; len(keys) == 0 && !r.isNull[at] {
+				r.add(c.name, value.AppendEmptyRecord(nil))
 			}
 		}
-		switch {
-		case !c.repeated:
-			encoded[at] = enc
-		case v.IsNull() && v.DefinitionLevel() < c.defined-1:
-			// a list without elements, or none at all
-		default:
-			r.lists[at] = append(r.lists[at], enc)
-		}
 	}
-	r.fields = r.fields[:0]
-	for _, at := range r.byName {
-		if r.columns[at].repeated {
-			encoded[at] = value.AppendList(nil, r.lists[at]...)
-		}
-		r.fields = append(r.fields, value.Field{Name: r.columns[at].name, Enc: encoded[at]})
+	if err := r.sort(); err != nil {
+		return err
 	}
 	return r.rows.Add(r.number, r.fields)
 }
 
+func (r *reader) add(name string, enc []byte) {
+	r.fields = append(r.fields, value.Field{Name: name, Enc: enc})
+}
+
+// sort brings the entries of maps into the order of names, in which all other fields are.
+func (r *reader) sort() error {
+	if !r.hasMaps {
+		return nil
+	}
+	slices.SortFunc(r.fields, func(a, b value.Field) int { return strings.Compare(a.Name, b.Name) })
+	for i := 1; i < len(r.fields); i++ {
+		if name := r.fields[i].Name; name == r.fields[i-1].Name {
+			return &format.Error{Line: r.number, Name: name, Err: format.Because(format.ErrType, "a map has this name twice")}
+		}
+	}
+	return nil
+}
+
 // value returns an encoded value.
-func (r *reader) value(c column, v parquet.Value) ([]byte, error) {
+func (r *reader) value(c *column, v parquet.Value) ([]byte, error) {
+	switch {
+	case v.IsNull():
+		return value.AppendNull(nil), nil
+	case v.Kind() == parquet.Float:
+		return r.floats.Value(c.name, float64(v.Float()), 32)
+	case v.Kind() == parquet.Double:
+		return r.floats.Value(c.name, v.Double(), 64)
+	}
 	text, kind, err := plainOf(c.typ, v)
 	if err != nil {
 		return nil, err
@@ -177,11 +210,8 @@ func (r *reader) value(c column, v parquet.Value) ([]byte, error) {
 	if kind == value.TypeBytes {
 		return value.AppendBytes(nil, v.ByteArray()), nil
 	}
-	if kind == value.TypeDecimal && (text == "NaN" || strings.HasSuffix(text, "Inf")) {
-		if r.opt.Null != nil && *r.opt.Null == text {
-			return value.AppendNull(nil), nil
-		}
-		return nil, format.Because(format.ErrType, "%s is no number; if it says that there is none, state %s as the null word", text, text)
+	if c.isDated {
+		text = strings.Replace(text, " ", "T", 1)
 	}
 	enc, err := value.ParsePlain(nil, kind, []byte(text))
 	if err != nil {

@@ -1,20 +1,14 @@
 package parquet
 
 import (
+	"bytes"
 	"io"
-	"math/big"
-	"strconv"
 
 	"github.com/parquet-go/parquet-go"
 
 	"aergo/contract/table/format"
+	"aergo/contract/table/format/typed"
 	"aergo/contract/value"
-)
-
-const (
-	maxDigits   = 38 // of a decimal in 16 bytes
-	longDigits  = 18 // in 8
-	decimalSize = 16
 )
 
 // NewWriter implements format.Format. It reads all rows first, to know the columns' types.
@@ -28,12 +22,18 @@ func (Format) NewWriter(out io.Writer, t format.Output) (format.RowWriter, error
 		return nil, err
 	}
 	w := &writer{columns: columns, values: values, shapes: make([]shape, len(columns))}
+	for i, c := range columns {
+		w.shapes[i].stated = c.Type
+	}
 	err = t.Rows(func(tuple, row []byte) error {
 		all, err := values.Of(tuple, row)
 		if err != nil {
 			return err
 		}
 		for i, enc := range all {
+			if w.isException(i, enc) {
+				continue
+			}
 			if err := w.shapes[i].observe(enc); err != nil {
 				return format.Refuse(tuple, columns[i].Name, "%v", err)
 			}
@@ -45,7 +45,7 @@ func (Format) NewWriter(out io.Writer, t format.Output) (format.RowWriter, error
 	}
 	group := ordered{Group: parquet.Group{}}
 	for i, c := range columns {
-		group.Group[c.Name] = parquet.Optional(w.shapes[i].node(c.Type))
+		group.Group[c.Name] = parquet.Optional(w.shapes[i].node())
 	}
 	for _, c := range columns {
 		for _, f := range group.Group.Fields() {
@@ -70,62 +70,6 @@ type ordered struct {
 
 func (o ordered) Fields() []parquet.Field { return o.fields }
 
-// shape is what a column holds.
-type shape struct {
-	kind   value.Kind // of all values; KindDecimal if some numbers have decimals
-	scale  int
-	digits int // before the point
-}
-
-// mixed is why a column cannot be written.
-type mixed struct{}
-
-func (mixed) Error() string { return "a column has values of one type, and this one has others" }
-
-func (s *shape) observe(enc []byte) error {
-	kind := value.KindOf(enc)
-	if kind == value.KindInvalid || kind == value.KindAbsent || kind == value.KindNull {
-		return nil
-	}
-	if n, ok := value.AsNumber(enc); ok {
-		digits := len(new(big.Int).Abs(n.Coefficient).String()) - n.Scale
-		s.scale, s.digits = max(s.scale, n.Scale), max(s.digits, digits, 1)
-		if s.kind == value.KindDecimal {
-			kind = value.KindDecimal
-		} else if s.kind == value.KindInteger && kind == value.KindDecimal {
-			s.kind = value.KindDecimal
-		}
-		if s.scale+s.digits > maxDigits {
-			return format.Because(format.ErrRefused, "number needs more than %d digits", maxDigits)
-		}
-	}
-	if s.kind != 0 && s.kind != kind {
-		return mixed{}
-	}
-	s.kind = kind
-	return nil
-}
-
-// node returns the column of the schema. stated tells the type of one without values.
-func (s *shape) node(stated value.Type) parquet.Node {
-	switch {
-	case s.kind == value.KindBool || s.kind == 0 && stated == value.TypeBool:
-		return parquet.Leaf(parquet.BooleanType)
-	case s.kind == value.KindInteger && s.digits <= longDigits || s.kind == 0 && stated == value.TypeInteger:
-		return parquet.Int(64)
-	case s.kind == value.KindInteger || s.kind == value.KindDecimal:
-		if s.scale+s.digits <= longDigits {
-			return parquet.Decimal(s.scale, longDigits, parquet.Int64Type)
-		}
-		return parquet.Decimal(s.scale, maxDigits, parquet.FixedLenByteArrayType(decimalSize))
-	case s.kind == value.KindBytes:
-		return parquet.Leaf(parquet.ByteArrayType)
-	case s.kind == value.KindList:
-		return parquet.JSON()
-	}
-	return parquet.String()
-}
-
 type writer struct {
 	out     *parquet.GenericWriter[any]
 	columns []format.Column
@@ -133,6 +77,13 @@ type writer struct {
 	shapes  []shape
 	rows    []parquet.Row
 	err     error
+
+	exceptions, moved typed.Tally
+}
+
+// isException says whether a value is written as null since it does not fit its column. A key never is.
+func (w *writer) isException(column int, enc []byte) bool {
+	return !w.columns[column].Key && w.columns[column].Type.IsException(enc)
 }
 
 // WriteRow implements format.RowWriter.
@@ -147,6 +98,13 @@ func (w *writer) WriteRow(tuple, row []byte) error {
 	}
 	made := make(parquet.Row, len(all))
 	for i, enc := range all {
+		if w.isException(i, enc) {
+			w.exceptions.Add(w.columns[i].Name)
+			enc = nil
+		}
+		if text, ok := value.AsText(enc); ok && w.columns[i].Type == value.TypeTimestampZ && !bytes.HasSuffix(text, []byte("Z")) {
+			w.moved.Add(w.columns[i].Name)
+		}
 		made[i] = w.shapes[i].value(enc)
 		level := 1
 		if made[i].IsNull() {
@@ -167,31 +125,9 @@ func (w *writer) flush() {
 	}
 }
 
-// value returns what stands for an encoded value in the column.
-func (s *shape) value(enc []byte) parquet.Value {
-	plain := value.AppendPlain(nil, enc)
-	switch value.KindOf(enc) {
-	case value.KindInvalid, value.KindAbsent, value.KindNull:
-		return parquet.NullValue()
-	case value.KindBool:
-		return parquet.BooleanValue(string(plain) == "true")
-	case value.KindBytes:
-		b, _ := value.AsBytes(enc)
-		return parquet.ByteArrayValue(b)
-	case value.KindInteger, value.KindDecimal:
-		n, _ := value.AsNumber(enc)
-		scaled := new(big.Int).Exp(big.NewInt(10), big.NewInt(int64(s.scale-n.Scale)), nil)
-		scaled.Mul(scaled, n.Coefficient)
-		if s.scale+s.digits <= longDigits {
-			small, _ := strconv.ParseInt(scaled.String(), 10, 64)
-			return parquet.Int64Value(small)
-		}
-		if scaled.Sign() < 0 { // in two's complement
-			scaled.Add(scaled, new(big.Int).Lsh(big.NewInt(1), 8*decimalSize))
-		}
-		return parquet.FixedLenByteArrayValue(scaled.FillBytes(make([]byte, decimalSize)))
-	}
-	return parquet.ByteArrayValue(plain)
+// Notes returns what people should know of the rows that were written.
+func (w *writer) Notes() []string {
+	return append(w.exceptions.Notes("exception", "written as null"), w.moved.Notes("timestamp", "moved to UTC, since Parquet keeps no offsets")...)
 }
 
 // Close implements format.RowWriter.

@@ -8,6 +8,7 @@ import (
 	"github.com/ncruces/go-sqlite3"
 
 	"aergo/contract/table/format"
+	"aergo/contract/table/format/typed"
 	"aergo/contract/value"
 )
 
@@ -32,20 +33,14 @@ func bind(st *sqlite3.Stmt, i int, tuple []byte, f field, enc []byte) error {
 	case f.affinity == "TEXT", !isNumber && (f.affinity == "BLOB" || !isRounded(plain, f.affinity)):
 		return st.BindText(i, plain)
 	case isNumber:
-		if n, err := strconv.ParseInt(plain, 10, 64); err == nil && (f.affinity != "REAL" || keeps(float64(n), enc)) {
+		if n, err := strconv.ParseInt(plain, 10, 64); err == nil && (f.affinity != "REAL" || typed.Keeps(float64(n), enc)) {
 			return st.BindInt64(i, n)
 		}
-		if n, err := strconv.ParseFloat(plain, 64); err == nil && keeps(n, enc) {
+		if n, err := strconv.ParseFloat(plain, 64); err == nil && typed.Keeps(n, enc) {
 			return st.BindFloat(i, n)
 		}
 	}
 	return format.Refuse(tuple, f.Name, "%s would be rounded", plain)
-}
-
-// keeps says whether a floating-point number is read as the same value again.
-func keeps(n float64, enc []byte) bool {
-	back, err := value.ParsePlain(nil, value.TypeDecimal, strconv.AppendFloat(nil, n, 'f', -1, 64))
-	return err == nil && value.Equal(back, enc)
 }
 
 // isRounded says whether a column for numbers makes another number of a text than it says.

@@ -19,7 +19,9 @@ func old(_ int, f field) string { return "o." + sqlite3.QuoteIdentifier(f.Name) 
 
 // sameKey is the condition for two rows with one key. Texts are compared exactly, whatever the column says.
 func (t *table) sameKey() string {
-	return t.list(" AND ", keyField, func(i int, f field) string { return fmt.Sprintf("n.c%d = %s COLLATE BINARY", i, old(i, f)) })
+	return t.list(" AND ", keyField, func(i int, f field) string {
+		return fmt.Sprintf("n.c%d = %s COLLATE BINARY", i, f.asFresh(i, old(i, f)))
+	})
 }
 
 // sameCell is the condition under which a cell stays. The number of a row is the database's to give, if
@@ -28,7 +30,7 @@ func (t *table) sameCell(i int, f field) string {
 	if f.stored == t.alias {
 		return fmt.Sprintf("coalesce(n.c%d = %s, 1)", i, old(i, f))
 	}
-	return fmt.Sprintf("n.c%d IS %s COLLATE BINARY", i, old(i, f))
+	return fmt.Sprintf("n.c%d IS %s COLLATE BINARY", i, f.asFresh(i, old(i, f)))
 }
 
 // differs is the condition for two rows with other cells. A list nests less deeply than AND, of which
@@ -39,11 +41,12 @@ func (t *table) differs() string {
 
 // cell is what a cell becomes. One that is equal stays as it is stored: 1.0 does not become 1.
 func (t *table) cell(i int, f field) string {
-	return fmt.Sprintf("iif(%s, %s, n.c%d)", t.sameCell(i, f), old(i, f), i)
+	return fmt.Sprintf("iif(%s, %s, %s)", t.sameCell(i, f), old(i, f), f.asStored(i, fmt.Sprint("n.c", i)))
 }
 
 // finish changes the rows that differ. It calls before ahead of the first change.
 func (t *table) finish(before func() error) error {
+	t.done.Notes = slices.Concat(t.done.Notes, t.asText.Notes("exception", "written as text"), t.asNull.Notes("exception", "written as null"))
 	if err := t.insert.Close(); err != nil || t.done.Created {
 		t.done.Added = t.done.Rows
 		return err
@@ -165,7 +168,7 @@ func (t *table) highest() (int64, error) {
 func (t *table) addNew(highest int64) error {
 	var into, cells []string
 	for i, f := range t.fields {
-		into, cells = append(into, sqlite3.QuoteIdentifier(f.Name)), append(cells, fmt.Sprint("c", i))
+		into, cells = append(into, sqlite3.QuoteIdentifier(f.Name)), append(cells, f.asStored(i, fmt.Sprint("c", i)))
 	}
 	rows := "SELECT rowid FROM temp.fresh WHERE rowid NOT IN (SELECT row FROM temp.found)"
 	if i := slices.IndexFunc(t.fields, func(f field) bool { return f.stored == t.alias }); i >= 0 {

@@ -6,13 +6,13 @@ import (
 	"fmt"
 	"io"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/ncruces/go-sqlite3"
 	"github.com/ncruces/go-sqlite3/vfs/readervfs"
 
 	"aergo/contract/table/format"
+	"aergo/contract/table/format/typed"
 	"aergo/contract/value"
 )
 
@@ -132,9 +132,8 @@ func choose(db *sqlite3.Conn, opt format.Options) (string, []column, error) {
 		if err != nil {
 			return "", nil, err
 		}
-		hasKey := !slices.ContainsFunc(opt.Key, func(k string) bool {
-			return !slices.ContainsFunc(columns, func(c column) bool { return c.name == k })
-		})
+		names := namesOf(columns, opt)
+		hasKey := !slices.ContainsFunc(opt.Key, func(k string) bool { return !slices.Contains(names, k) })
 		if name == opt.Sheet || opt.Sheet == "" && hasKey {
 			found = append(found, name)
 		}
@@ -151,10 +150,19 @@ func choose(db *sqlite3.Conn, opt format.Options) (string, []column, error) {
 	return found[0], columns, err
 }
 
-func read(db *sqlite3.Conn, table string, columns []column, logged bool, opt format.Options) (*format.Table, error) {
-	names, quoted := make([]string, len(columns)), make([]string, len(columns))
+// namesOf returns what the table that is read calls columns.
+func namesOf(columns []column, opt format.Options) []string {
+	names := make([]string, len(columns))
 	for i, c := range columns {
-		names[i], quoted[i] = c.name, sqlite3.QuoteIdentifier(c.name)
+		names[i] = c.name
+	}
+	return typed.Names(names, opt)
+}
+
+func read(db *sqlite3.Conn, table string, columns []column, logged bool, opt format.Options) (*format.Table, error) {
+	names, quoted := namesOf(columns, opt), make([]string, len(columns))
+	for i, c := range columns {
+		quoted[i] = sqlite3.QuoteIdentifier(c.name)
 	}
 	rows, err := format.NewTypedRows(names, opt)
 	if err != nil {
@@ -168,12 +176,13 @@ func read(db *sqlite3.Conn, table string, columns []column, logged bool, opt for
 		byName[i] = i
 	}
 	slices.SortFunc(byName, func(a, b int) int { return strings.Compare(names[a], names[b]) })
+	floats := typed.Floats{Null: opt.Null}
 	number, fields := 0, make([]value.Field, 0, len(columns))
 	err = query(db, "SELECT "+strings.Join(quoted, ", ")+" FROM "+sqlite3.QuoteIdentifier(table), func(st *sqlite3.Stmt) error {
 		number++
 		fields = fields[:0]
 		for _, i := range byName {
-			enc, err := valueOf(st, i, columns[i].isBool)
+			enc, err := valueOf(st, i, columns[i], &floats)
 			if err != nil {
 				return &format.Error{Line: number, Column: i + 1, Name: names[i], Err: err}
 			}
@@ -184,24 +193,23 @@ func read(db *sqlite3.Conn, table string, columns []column, logged bool, opt for
 	if err != nil {
 		return nil, err
 	}
+	for _, note := range floats.Notes() {
+		rows.Note(note)
+	}
 	return rows.Table()
 }
 
 // valueOf returns a value of the present row.
-func valueOf(st *sqlite3.Stmt, i int, isBool bool) ([]byte, error) {
+func valueOf(st *sqlite3.Stmt, i int, c column, floats *typed.Floats) ([]byte, error) {
 	switch st.ColumnType(i) {
 	case sqlite3.INTEGER:
 		n := st.ColumnInt64(i)
-		if isBool && (n == 0 || n == 1) {
+		if c.isBool && (n == 0 || n == 1) {
 			return value.AppendBool(nil, n == 1), nil
 		}
 		return value.AppendInt(nil, n), nil
 	case sqlite3.FLOAT:
-		text := strconv.FormatFloat(st.ColumnFloat(i), 'f', -1, 64)
-		if text == "-0" {
-			text = "0"
-		}
-		return value.ParsePlain(nil, value.TypeDecimal, []byte(text))
+		return floats.Value(c.name, st.ColumnFloat(i), 64)
 	case sqlite3.TEXT:
 		return value.ParsePlain(nil, value.TypeText, []byte(st.ColumnText(i)))
 	case sqlite3.BLOB:

@@ -9,6 +9,7 @@ import (
 	"github.com/ncruces/go-sqlite3"
 
 	"aergo/contract/table/format"
+	"aergo/contract/table/format/typed"
 	"aergo/contract/value"
 )
 
@@ -21,6 +22,8 @@ type table struct {
 	fields []field // that are written
 	insert *sqlite3.Stmt
 	done   Updated
+
+	asText, asNull typed.Tally // exceptions
 
 	// Of a table that was there:
 	stored   []stored
@@ -42,6 +45,7 @@ type field struct {
 	at       int    // among the values of a row
 	stored   int    // its place in table.stored
 	affinity string // what SQLite converts its values to
+	isDated  bool   // it holds dates, and its column may write them in a way of its own
 }
 
 // folded returns a name as SQLite compares it, which knows the case of ASCII letters only.
@@ -60,8 +64,12 @@ func declared(t value.Type, isStrict bool) string {
 	switch {
 	case t == value.TypeInteger, t == value.TypeBool && isStrict:
 		return "INTEGER"
-	case t == value.TypeText, t == value.TypeList:
+	case t == value.TypeText, t == value.TypeList, t.IsDate() && isStrict:
 		return "TEXT"
+	case t == value.TypeTimestamp:
+		return "DATETIME"
+	case t.IsDate():
+		return strings.ToUpper(t.String())
 	case t == value.TypeBool:
 		return "BOOLEAN"
 	case t == value.TypeBytes:
@@ -237,7 +245,10 @@ func (t *table) place(at int, c format.Column) error {
 		t.note("column %s is computed by the database, and was not written", c.Name)
 		return nil
 	}
-	t.fields = append(t.fields, field{c, at, i, affinity(t.stored[i].declared, t.isStrict)})
+	f := field{c, at, i, affinity(t.stored[i].declared, t.isStrict), c.Type.IsDate() && !t.done.Created}
+	if t.fields = append(t.fields, f); f.isDated {
+		return t.learnDates(len(t.fields)-1, f)
+	}
 	return nil
 }
 
@@ -266,7 +277,16 @@ func (t *table) add(tuple, row []byte) error {
 		return err
 	}
 	for i, f := range t.fields {
-		if err := bind(t.insert, i+1, tuple, f, all[f.at]); err != nil {
+		enc := f.whole(all[f.at])
+		switch {
+		case f.Key || !f.Type.IsException(enc):
+		case t.isStrict && (f.affinity == "INTEGER" || f.affinity == "REAL"):
+			t.asNull.Add(f.Name)
+			enc = nil
+		default:
+			t.asText.Add(f.Name)
+		}
+		if err := bind(t.insert, i+1, tuple, f, enc); err != nil {
 			return err
 		}
 	}

@@ -203,6 +203,9 @@ func (w *writer) WriteRow(tuple, row []byte) error {
 	return w.err
 }
 
+// Notes returns what people should know of the table that was written, once the writer is closed.
+func (w *writer) Notes() []string { return w.tx.table.done.Notes }
+
 // Close implements format.RowWriter.
 func (w *writer) Close() error {
 	if w.file == nil {
