@@ -3,6 +3,7 @@ package edit
 import (
 	"context"
 	"errors"
+	"slices"
 
 	"aergo/branch/conflicts"
 	"aergo/contract/table"
@@ -10,7 +11,10 @@ import (
 )
 
 // Counter writes transactions in which edits of counters are additions.
-type Counter struct{ counting table.Counting }
+type Counter struct {
+	counting table.Counting
+	last     [][]table.Spec // what the last transaction has become, if that adds more than it did
+}
 
 // NewCounter returns a counter for what a speller spells, on the state below that speller's view.
 func NewCounter(ctx context.Context, s *Speller, tree state.Tree) *Counter {
@@ -23,7 +27,7 @@ func NewCounter(ctx context.Context, s *Speller, tree state.Tree) *Counter {
 		}
 		return book.Row(string(row)).Open[field] != nil, nil
 	}
-	return &Counter{table.Counting{View: s.view, Schema: s.schemas.Of, IsOpen: isOpen}}
+	return &Counter{counting: table.Counting{View: s.view, Schema: s.schemas.Of, IsOpen: isOpen}}
 }
 
 // Write calls write with each transaction that a spelled one becomes, and says whether any has changed something.
@@ -33,17 +37,46 @@ func NewCounter(ctx context.Context, s *Speller, tree state.Tree) *Counter {
 // does not. So what a lone put adds is a transaction of its own, unless a rule wants both halves at once.
 func (c *Counter) Write(specs []table.Spec, write func([]table.Spec) (changed bool, err error)) (bool, error) {
 	counted, err := c.counting.Count(specs)
-	if err != nil || len(counted) == 0 && len(specs) > 0 {
+	if c.last = nil; err != nil || len(counted) == 0 && len(specs) > 0 {
 		return false, err
+	}
+	if additions(counted) > additions(specs) {
+		c.last = [][]table.Spec{counted}
 	}
 	if len(specs) == 1 && len(counted) == 2 {
 		if _, err := write(counted[:1]); err == nil {
-			counted = counted[1:]
+			c.last, counted = [][]table.Spec{counted[:1], counted[1:]}, counted[1:]
 		} else if !errors.Is(err, ErrRefused) {
 			return false, err
 		}
 	}
 	return write(counted)
+}
+
+func additions(specs []table.Spec) (n int) {
+	for i := range specs {
+		if specs[i].Code == table.Incr {
+			n++
+		}
+	}
+	return n
+}
+
+// shown returns what the last transaction, which was asked for so, has become. Fields have their columns' names.
+func (c *Counter) shown(asked []table.Spec) [][]table.Spec {
+	if c.last == nil {
+		return [][]table.Spec{asked}
+	}
+	for _, specs := range c.last {
+		for i := range specs {
+			schema, _ := c.counting.Schema(specs[i].Table) // it has been read for counting
+			specs[i].Fields = slices.Clone(specs[i].Fields)
+			for j, f := range specs[i].Fields {
+				specs[i].Fields[j].Name = schema.Names(f.Name)[0]
+			}
+		}
+	}
+	return c.last
 }
 
 // Literally has transactions write the numbers of counters themselves, as decisions about cells do. It changes

@@ -38,7 +38,8 @@ type level struct {
 	known   bool // tree is the state of what is pending
 
 	schemas []SchemaChange
-	rows    [][]table.Spec
+	rows    [][]table.Spec // as they were asked for
+	counted [][]table.Spec // the same, with what edits of counters have become
 }
 
 // authorRows bounds the rows that an author keeps in memory.
@@ -146,6 +147,7 @@ func (s *Script) Write(specs []table.Spec) error {
 	}
 	if len(s.levels) > 1 {
 		t.rows = append(t.rows, slices.Clone(specs))
+		t.counted = append(t.counted, a.counter.shown(slices.Clone(specs))...)
 	}
 	a.finish()
 	return nil
@@ -264,7 +266,7 @@ func (s *Script) IsOpen() bool { return len(s.levels) > 1 }
 func (s *Script) Rollback() [][]table.Spec {
 	t := s.top()
 	s.levels = s.levels[:len(s.levels)-1]
-	return t.rows
+	return t.counted
 }
 
 // Commit ends a transaction. Columns change before its rows do.
