@@ -1,6 +1,7 @@
 package fromgit
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"maps"
@@ -10,7 +11,10 @@ import (
 	"strings"
 	"unicode"
 
+	"aergo/contract/table/findkey"
+	"aergo/contract/table/format"
 	"aergo/contract/table/formats"
+	"aergo/contract/table/keyless"
 	rowkey "aergo/repo/state/key"
 	"aergo/repo/worktree"
 )
@@ -67,7 +71,7 @@ func (im *importer) choose(w wanted, commits []*commit, newest *commit) error {
 		if last.id == "" {
 			return fmt.Errorf("%s: %w: the newest commit does not have it, nor does any other", f.path, ErrNoData)
 		}
-		switch err := im.findKey(f, last); {
+		switch err := im.findKey(f, last, len(w.files) > 0); {
 		case err == nil:
 			im.files, newest.files = append(im.files, f), append(newest.files, f.place)
 		case errors.Is(err, ErrGit):
@@ -132,7 +136,7 @@ func (im *importer) candidates(w wanted, newest *commit) ([]*dataFile, error) {
 }
 
 // findKey gives a file its key, by a revision, unless it has one.
-func (im *importer) findKey(f *dataFile, revision blob) error {
+func (im *importer) findKey(f *dataFile, revision blob, isAskedFor bool) error {
 	if f.key != nil {
 		return nil
 	}
@@ -140,9 +144,17 @@ func (im *importer) findKey(f *dataFile, revision blob) error {
 	if err != nil {
 		return err
 	}
-	key, err := worktree.Reading{Format: formatOf(f.path)}.FindKey(data, f.table)
-	f.key, f.keyFound = []string{key}, true
-	return err
+	found, err := findkey.In(formatOf(f.path), data, format.Options{}, f.table)
+	if err != nil {
+		return err
+	}
+	// Any object of JSON can be read as one row, and most of those in git are settings, as package.json is.
+	isObject := formatOf(f.path) == "json" && bytes.HasPrefix(bytes.TrimSpace(data), []byte("{"))
+	if found.Key == keyless.Column || isObject && !found.Named && !isAskedFor {
+		return worktree.ErrKey
+	}
+	f.key, f.keyFound = []string{found.Key}, true
+	return nil
 }
 
 // leaveOutGone names the data files of other commits that are none of the newest one, by any name.
