@@ -19,6 +19,11 @@ func isNothing(t value.Type, c []byte) bool {
 
 // parseCell is value.ParsePlain for which 7.00 is an integer.
 func parseCell(dst []byte, t value.Type, c []byte) ([]byte, error) {
+	if t == value.TypeInteger {
+		if n, ok := smallInt(c); ok {
+			return value.AppendInt(dst, n), nil
+		}
+	}
 	out, err := value.ParsePlain(dst, t, c)
 	if err != nil && t == value.TypeInteger {
 		if whole, ok := spelling.Whole(string(c)); ok {

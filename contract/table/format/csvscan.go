@@ -118,8 +118,11 @@ func (s *csvScanner) record() (raw []byte, quotes bool, err error) {
 // begins within one. A quote opens a cell only at its beginning: elsewhere it is a character, as in Rack 19" wide.
 func (s *csvScanner) endsInQuotes(line []byte, first int, open bool) bool {
 	for i := first; i < len(line); i++ {
-		switch {
-		case line[i] != '"':
+		next := bytes.IndexByte(line[i:], '"')
+		if next < 0 {
+			break
+		}
+		switch i += next; {
 		case open && i+1 < len(line) && line[i+1] == '"':
 			i++
 		case open:

@@ -2,19 +2,19 @@
 //
 // # CSV
 //
-// As in RFC 4180: double quotes, a header line with the columns' names. Blank lines are skipped. A quote may only
-// begin or end a cell, or stand doubled inside a quoted one. What a quoted cell holds is kept byte by byte, line ends
-// and all. A column is named by the field's name as it is, so nested fields are columns like name.first.
+// As in RFC 4180: double quotes, a header line with the columns' names. Blank lines are skipped. A quote opens a cell
+// only at its beginning, and is doubled inside a quoted one; elsewhere it is a character. ="007" is the text 007. What a
+// quoted cell holds is kept byte by byte, line ends and all. A column is named by the field's name as it is, so nested
+// fields are columns like name.first. A first column without a name is called IndexName.
 //
 // What stands between cells, the line ends and the line of the header are found out: they are those with which the
 // names of the key's columns are found. What is above the header is left out, and so are rows of empty cells. UTF-16
 // is recognised; other encodings are named by the caller. Table.Notes and Table.Dialect say what was found.
 //
 // A column's type is stated, or inferred over the whole column (see table.ColumnGuess), from the type on that it had
-// so far. Numbers and booleans that are not in plain form, such as 1.234,50 and WAHR, are ones if all of their column
-// are. A number that is another one with a decimal comma than with a decimal point is refused, unless the caller or
-// other numbers of the file say which it is. Cells are values in plain form (see value.ParsePlain), and 7.00 is an
-// integer as well. Without a null word an empty cell is an empty text, and null in a column of numbers, bools or
+// so far. Cells are values in plain form (see value.ParsePlain), and 7.00 is an integer as well. Columns that have
+// other cells, such as 1.234,50, WAHR, 13.01.2024 or n/a, are looked at a second time, and package column decides how
+// they are read. Without a null word an empty cell is an empty text, and null in a column of numbers, bools, dates or
 // lists. With one, a cell that is exactly the word and not quoted is null; the empty word is allowed, and then only a
 // quoted empty cell is an empty text. Every row read from CSV has all fields.
 //
@@ -30,8 +30,10 @@
 // for the file: it is of the second form if its members are exactly these two and fields
 // holds an object, unless the caller says otherwise.
 //
-// Numbers are exact, null is null, a missing member is a missing field, arrays are one value, and nested objects are fields
-// named by path (see value.ParseJSONObject). Members stand once. The writers give the nesting back, members ascending by path.
+// Texts may be dates, or exceptions among numbers, as cells of CSV are. A number has value.MaxScale decimals at
+// most: see RoundTiny. Else numbers are exact, null is null, a missing member is a missing field, arrays are one value,
+// and nested objects are fields named by path (see value.ParseJSONObject).
+// Members stand once. The writers give the nesting back, members ascending by path.
 //
 // # Keys
 //
@@ -50,5 +52,5 @@
 // cell's number and bears its name; in JSON it counts characters. The limits are constants of this package, of table,
 // value and key, and are checked before memory is spent on what exceeds them.
 //
-// The package knows values, keys and rows. It refuses to open files, to read state, and to guess at code pages or dates.
+// The package knows values, keys and rows. It refuses to open files, to read state, and to guess at code pages.
 package format

@@ -177,15 +177,17 @@ type cellEncoder struct{ plain []byte }
 
 // appendFitting appends the value of a cell, and says whether it has one of the column's type.
 func (e *cellEncoder) appendFitting(dst []byte, r *column.Reading, cell []byte) ([]byte, bool) {
+	if r.IsCanonical(cell) {
+		return value.AppendText(dst, string(cell)), true
+	}
 	var ok bool
 	if e.plain, ok = r.AppendPlain(e.plain[:0], cell); !ok {
 		return dst, false
 	}
-	typ := r.Type
-	if typ.IsDate() { // it is canonical now
-		typ = value.TypeText
+	if r.Type.IsDate() {
+		return value.AppendText(dst, string(e.plain)), true
 	}
-	out, err := parseCell(dst, typ, e.plain)
+	out, err := parseCell(dst, r.Type, e.plain)
 	return out, err == nil
 }
 

@@ -1,6 +1,7 @@
 package format
 
 import (
+	"bytes"
 	"errors"
 	"io"
 	"unicode/utf8"
@@ -20,7 +21,9 @@ func (p Position) FaultJSON(text []byte, err error) error {
 		return err // it has a place, or is no fault of the text
 	}
 	err = fault.Err
-	switch {
+	switch cause := notJSON(text[min(fault.Offset, len(text)):]); {
+	case errors.Is(err, value.ErrSyntax) && cause != "":
+		err = &reason{cause, errors.Join(ErrSyntax, err)}
 	case errors.Is(err, value.ErrSyntax) && !utf8.Valid(text):
 		err = &reason{err.Error(), errors.Join(ErrEncoding, err)}
 	case errors.Is(err, value.ErrSyntax):
@@ -31,6 +34,28 @@ func (p Position) FaultJSON(text []byte, err error) error {
 		err = &reason{err.Error(), errors.Join(ErrLimit, err)}
 	}
 	return p.At(text, fault.Offset).Fault("", err)
+}
+
+// fence is what Markdown has around a text, which is copied with it.
+const (
+	fence      = "```"
+	fenceCause = fence + " is a fence of Markdown, and no part of a table"
+)
+
+// notJSON says what a text begins with that people and programs take for JSON; empty if it is nothing of the kind.
+func notJSON(text []byte) string {
+	for _, word := range []string{"NaN", "Infinity", "-Infinity"} {
+		if bytes.HasPrefix(text, []byte(word)) {
+			return word + " is no number of JSON: write null"
+		}
+	}
+	switch {
+	case bytes.HasPrefix(text, []byte("//")), bytes.HasPrefix(text, []byte("/*")):
+		return "JSON has no comments"
+	case bytes.HasPrefix(text, []byte(fence)):
+		return fenceCause
+	}
+	return ""
 }
 
 // locate returns the offset of the value that a path of members leads to in an object, or of the

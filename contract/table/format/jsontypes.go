@@ -15,13 +15,18 @@ import (
 // jsonColumn is what the first pass over the rows learns of a field.
 type jsonColumn struct {
 	kinds value.KindSet
-	texts int // that look like numbers or booleans
+	blank bool // a text is empty, or begins with a space
+	texts int  // that look like numbers or booleans
 }
 
 // observe takes a value into account.
 func (c *jsonColumn) observe(kind value.Kind, enc []byte) {
 	c.kinds.Add(kind)
-	if text, isText := value.AsText(enc); isText && (value.IsDecimal(text) || value.IsBool(text)) {
+	switch text, isText := value.AsText(enc); {
+	case !isText:
+	case len(text) == 0 || text[0] <= ' ':
+		c.blank = true
+	case value.IsDecimal(text) || value.IsBool(text):
 		c.texts++
 	}
 }
@@ -63,9 +68,9 @@ func (j *jsonReader) examine() error {
 	}
 
 	for i, r := range t.readings {
-		if i >= t.keys && r.Type != value.TypeAny && !r.Canonical {
+		if i >= t.keys && r.Type != value.TypeAny && (!r.Canonical || j.columns[t.columns[i].Name].blank) {
 			t.recast = append(t.recast, i)
-		} else if r.Type.IsDate() && !r.Canonical {
+		} else if i < t.keys && r.Type.IsDate() && !r.Canonical {
 			t.retyped = append(t.retyped, make([]value.Type, t.keys-len(t.retyped))...)
 			t.retyped[i] = r.Type
 		}

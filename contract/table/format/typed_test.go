@@ -97,12 +97,13 @@ func TestColumnsOfEdition2(t *testing.T) {
 		{"4930123456|4930123457|+4930123458", Options{}, `text "4930123456" "4930123457" "+4930123458"`, ""},
 		{"7.50-|3.00|2-", Options{}, `decimal -7.50 3.00 -2`, ""},
 		{"2019-|2020", Options{}, `text "2019-" "2020"`, "may be a code"},
+		{"１２３４．５０|（７）", Options{}, `decimal 1234.50 -7`, ""},
 		{"7,- €|8,50 €", Options{}, `decimal 7 8.50`, ""},
 		{"1e-313|0.5|6e-65", Options{}, `decimal 0 0.5 0.` + strings.Repeat("0", 63) + "1", `"1e-313" on line 2 and 1 more are rounded to the 64 decimals`},
 		{"1e+300|1|2", Options{}, `integer "1e+300" 1 2`, "exception"},
 
 		// Dates
-		{"2024-01-13||2024-02-29", Options{}, `date "2024-01-13" null "2024-02-29"`, ""},
+		{"2024-01-13|| |2024-02-29", Options{}, `date "2024-01-13" null null "2024-02-29"`, ""},
 		{"03.01.2024|4.2.2024|2024-01-13", Options{}, `date "2024-01-03" "2024-02-04" "2024-01-13"`, `"03.01.2024" is read as 2024-01-03`},
 		{"01/02/2024|01/13/2024|31.02.2024", Options{}, `date "2024-01-02" "2024-01-13" "31.02.2024"`, "exception"},
 		{"01/02/2024|03/04/2024", Options{}, `text "01/02/2024" "03/04/2024"`, "--dates dmy or --dates mdy"},
@@ -184,6 +185,7 @@ func TestColumnsOfJSON(t *testing.T) {
 		{`0.05|1.5e-300|-0.0`, Options{}, `decimal 0.05 0 0.0`},
 		{`"2024-01-13T08:30:00.000Z"|null`, Options{}, `timestamptz "2024-01-13T08:30:00Z" null`},
 		{`"13.01.2024"|"soon"|5`, found(value.TypeDate), `date "2024-01-13" "soon" "5"`},
+		{`"2024-01-13"|""`, Options{}, `date "2024-01-13" null`},
 		{`"1/13/2024"`, stated(value.TypeDate), `date "2024-01-13"`},
 		{`"2024-01-13"`, found(value.TypeText), `text "2024-01-13"`},
 	} {

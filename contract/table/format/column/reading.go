@@ -17,16 +17,19 @@ type Reading struct {
 	Unit string
 	// Exact says that a number in plain form is what it seems, Either that a decimal point is taken where a comma is wanted.
 	Exact, Either bool
-	// Canonical says that all cells are dates in their canonical form.
+	// Canonical says that all cells are blank, or dates in their canonical form.
 	Canonical bool
 	// Lenient says that a cell which does not fit is an exception, Blanks that spaces alone are no value.
 	Lenient, Blanks bool
 }
 
+// IsCanonical says whether a cell is known to be a date in its canonical form.
+func (r *Reading) IsCanonical(cell []byte) bool { return r.Canonical && !isBlank(cell) }
+
 // AppendPlain appends the plain form of a cell, and says whether it has one.
 func (r *Reading) AppendPlain(dst, cell []byte) ([]byte, bool) {
 	switch {
-	case r.Type.IsDate() && !r.Canonical:
+	case r.Type.IsDate() && !r.IsCanonical(cell):
 		return r.Dates.AppendISO(dst, cell)
 	case r.Way != notation.Point && r.Way != notation.Comma:
 		return r.Way.AppendPlain(dst, cell)

@@ -61,18 +61,35 @@ func (m *moment) dayAndMonth(o Order) (day, month int, ok bool) {
 	if month < 1 || month > 12 || day < 1 || o == NoOrder && day != month {
 		return 0, 0, false
 	}
-	return day, month, day <= 28 || day <= time.Date(m.year, time.Month(month+1), 0, 0, 0, 0, 0, time.UTC).Day()
+	isLeap := m.year%4 == 0 && (m.year%100 != 0 || m.year%400 == 0)
+	return day, month, day <= [...]int{31, 28, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31}[month-1] || day == 29 && isLeap
 }
 
-// time returns the moment as value.ParseDate would.
-func (m *moment) time(o Order) (time.Time, bool) {
+// appendISO appends the canonical text of the moment in a column of a type, and says whether there is such a day.
+func (m *moment) appendISO(dst []byte, t value.Type, o Order) ([]byte, bool) {
 	day, month, ok := m.dayAndMonth(o)
-	zone := time.UTC
-	if m.offset != 0 {
-		zone = time.FixedZone("", m.offset)
+	if !ok {
+		return dst, false
 	}
-	return time.Date(m.year, time.Month(month), day, 0, 0, 0, 0, zone).Add(m.clock), ok
+	if m.offset != 0 || m.clock%time.Second != 0 || t == value.TypeTime {
+		at := time.Date(m.year, time.Month(month), day, 0, 0, 0, 0, time.FixedZone("", m.offset))
+		return value.AppendDate(dst, t, at.Add(m.clock)), true
+	}
+
+	// Nearly all come here, since package time takes five times as long.
+	dst = appendTwo(appendTwo(dst, m.year/100), m.year%100)
+	dst = appendTwo(append(appendTwo(append(dst, '-'), month), '-'), day)
+	if seconds := int(m.clock / time.Second); t != value.TypeDate {
+		dst = appendTwo(append(dst, 'T'), seconds/3600)
+		dst = appendTwo(append(appendTwo(append(dst, ':'), seconds/60%60), ':'), seconds%60)
+	}
+	if t == value.TypeTimestampZ {
+		dst = append(dst, 'Z')
+	}
+	return dst, true
 }
+
+func appendTwo(dst []byte, n int) []byte { return append(dst, byte('0'+n/10), byte('0'+n%10)) }
 
 // fits says whether a column of type t holds the moment without loss. A date is its midnight, and the reverse.
 func (m *moment) fits(t value.Type) bool {
@@ -97,6 +114,9 @@ func (s *dateScanner) scan(cell []byte) bool {
 	if len(cell) < len("1:00") || len(cell) > maxDateBytes {
 		return false
 	}
+	if s.form == nil && s.readUsual(cell) {
+		return true
+	}
 	s.rest = bytes.Trim(cell, " \t")
 	if i := bytes.IndexByte(s.rest, ':'); i == 1 || i == 2 {
 		s.typ, s.year, s.pair = value.TypeTime, 1970, [2]int{1, 1}
@@ -115,6 +135,52 @@ func (s *dateScanner) scan(cell []byte) bool {
 		s.zone()
 	}
 	return !s.failed && len(s.rest) == 0 && s.year > 0
+}
+
+// readUsual is the fast way for 2024-01-13 and 13.01.2024, alone or before 08:30:00 and Z. What it does not take
+// may still be a date.
+func (m *moment) readUsual(c []byte) bool {
+	const day, stamp = len("2024-01-13"), len("2024-01-13 08:30:00")
+	read := moment{typ: value.TypeDate}
+	if len(c) != day {
+		if read.typ = value.TypeTimestamp; len(c) == stamp+1 && c[stamp] == 'Z' {
+			read.typ = value.TypeTimestampZ
+		} else if len(c) != stamp {
+			return false
+		}
+		hour, minute, second := twoDigits(c[11:]), twoDigits(c[14:]), twoDigits(c[17:])
+		if c[day] != ' ' && c[day] != 'T' || c[13] != ':' || c[16] != ':' || hour > 23 || minute > 59 || second > 59 {
+			return false
+		}
+		read.clock = time.Duration(hour*3600+minute*60+second) * time.Second
+	}
+	switch {
+	case c[4] == '-' && c[7] == '-':
+		read.year, read.pair, read.order = twoDigits(c)*100+twoDigits(c[2:]), [2]int{twoDigits(c[5:]), twoDigits(c[8:])}, MonthFirst
+	case c[2] == c[5] && (c[2] == '.' || c[2] == '/'):
+		read.year, read.pair, read.dotted = twoDigits(c[6:])*100+twoDigits(c[8:]), [2]int{twoDigits(c), twoDigits(c[3:])}, c[2] == '.'
+	}
+	if read.year < 1 || read.year >= noDigits || max(read.pair[0], read.pair[1]) > 31 {
+		return false
+	}
+	if read.pair[0] < 10 {
+		read.padded = firstPart
+	}
+	if read.pair[1] < 10 {
+		read.padded |= secondPart
+	}
+	*m = read
+	return true
+}
+
+// noDigits is what twoDigits returns for other characters: more than any part of a date.
+const noDigits = 10000
+
+func twoDigits(c []byte) int {
+	if c[0]-'0' > 9 || c[1]-'0' > 9 {
+		return noDigits
+	}
+	return int(c[0]-'0')*10 + int(c[1]-'0')
 }
 
 func (s *dateScanner) note(form string) {

@@ -101,8 +101,16 @@ func TestLayoutsLoseNothing(t *testing.T) {
 
 func FuzzDatesComeBack(f *testing.F) {
 	f.Add("1/13/24 8:30:05.250 PM +01")
+	f.Add("29/02/2000 23:59:59Z")
+	f.Add("2024-02-29T00:00:00")
 	f.Add("13. Sept 2024, 08:30")
 	f.Fuzz(func(t *testing.T, cell string) {
+		// The fast way, which keeps no form, reads what the slow one does.
+		fast, slow := dateScanner{}, dateScanner{form: []byte{}}
+		isDate := slow.scan([]byte(cell))
+		if fast.scan([]byte(cell)) != isDate || isDate && (fast.clock != slow.clock || fast.pair != slow.pair || fast.year != slow.year || fast.typ != slow.typ) {
+			t.Fatalf("%q is %+v, and the fast way %+v", cell, slow.moment, fast.moment)
+		}
 		var d Dates
 		if !d.Observe(1, []byte(cell)) {
 			return

@@ -58,10 +58,6 @@ func (d *Dates) Observe(line int, cell []byte) bool {
 	var s dateScanner
 	if d.Len() < someDates {
 		s.form = []byte{}
-	} else if isUsualDay(cell) {
-		d.types[0]++
-		d.canonical++
-		return true
 	}
 	if !s.scan(cell) {
 		return false
@@ -97,20 +93,6 @@ func (d *Dates) Observe(line int, cell []byte) bool {
 	}
 	d.padded, d.bare = d.padded|s.padded, d.bare|s.bare
 	return true
-}
-
-// isUsualDay is the fast way for a date like 2024-01-13. What it does not take may still be one.
-func isUsualDay(c []byte) bool {
-	if len(c) != len("2024-01-13") || c[4] != '-' || c[7] != '-' || c[0] == '0' {
-		return false
-	}
-	for _, i := range [...]int{0, 1, 2, 3, 5, 6, 8, 9} {
-		if c[i]-'0' > 9 {
-			return false
-		}
-	}
-	month, day := 10*(c[5]-'0')+c[6]-'0', 10*(c[8]-'0')+c[9]-'0'
-	return month >= 1 && month <= 12 && day >= 1 && day <= [...]byte{31, 28, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31}[month-1]
 }
 
 // isCanonical says whether a cell that is a date, with two digits for each part, is in a canonical form without fractions.

@@ -55,11 +55,10 @@ func (r DateReading) AppendISO(dst, cell []byte) ([]byte, bool) {
 		}
 		return value.AppendDate(dst, r.Type, at), true
 	}
-	at, ok := s.time(r.Order)
-	if !ok || !s.fits(r.Type) {
+	if !s.fits(r.Type) {
 		return dst, false
 	}
-	return value.AppendDate(dst, r.Type, at), true
+	return s.appendISO(dst, r.Type, r.Order)
 }
 
 func dayZero() time.Time { return time.Date(1899, time.December, 30, 0, 0, 0, 0, time.UTC) }

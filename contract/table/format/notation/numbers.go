@@ -55,6 +55,10 @@ func (c *Numbers) Observe(line int, cell []byte) bool {
 	if isPlain && c.observePlain(line, cell) {
 		return true
 	}
+	typed := cell
+	if bytes.IndexByte(cell, 0xef) >= 0 {
+		cell = []byte(halfWidth(string(cell)))
+	}
 	point, isPoint := c.read(cell, Point)
 	comma, isComma := point, isPoint
 	marked := bytes.ContainsAny(cell, ".,")
@@ -77,7 +81,7 @@ func (c *Numbers) Observe(line int, cell []byte) bool {
 	c.ways[Point].add(point.Scale, !point.IsWhole())
 	c.ways[Comma].add(comma.Scale, !comma.IsWhole())
 	if !isPlain {
-		c.Unusual.Add(line, cell)
+		c.Unusual.Add(line, typed)
 	}
 	if point.Group == 0 { // of a cell that is two numbers, the reading with thousands
 		point = comma

@@ -102,7 +102,12 @@ const phoneDigits = 7
 // ReadNumeral reads a number with this mark before its decimals. Zeros in front make a code and no number, and
 // so does a plus before as many digits as a telephone has. Zero has no sign.
 func ReadNumeral(cell []byte, mark byte) (n Numeral, ok bool) {
-	text, ok := n.strip(string(cell), mark)
+	if whole, decimals, between := cutSimple(cell); between == mark {
+		return Numeral{Digits: slices.Concat(whole, decimals), Scale: len(decimals)}, true
+	} else if between != 0 && len(decimals) != 3 {
+		return n, false
+	}
+	text, ok := n.strip(halfWidth(string(cell)), mark)
 	if !ok || n.Dash {
 		return n, ok
 	}
@@ -133,6 +138,38 @@ func ReadNumeral(cell []byte, mark byte) (n Numeral, ok bool) {
 	n.shift(exponent)
 	n.Negative = n.Negative && len(bytes.Trim(n.Digits, "0")) > 0
 	return n, true
+}
+
+// cutSimple is the fast way for a short cell like 8,70 or 8.70. It returns what stands between the digits, and 0 for
+// any other cell.
+func cutSimple(cell []byte) (whole, decimals []byte, between byte) {
+	const longest = 20
+	at := 0
+	for i, c := range cell {
+		if c-'0' > 9 {
+			if at > 0 || i == 0 || c != '.' && c != ',' {
+				return nil, nil, 0
+			}
+			at = i
+		}
+	}
+	if at == 0 || at == len(cell)-1 || at > 1 && cell[0] == '0' || len(cell) > longest {
+		return nil, nil, 0
+	}
+	return cell[:at], cell[at+1:], cell[at]
+}
+
+// halfWidth returns a text with the usual digits and signs in place of the wide ones that East Asian keyboards give.
+func halfWidth(text string) string {
+	if strings.IndexByte(text, 0xef) < 0 { // with which they all begin
+		return text
+	}
+	return strings.Map(func(r rune) rune {
+		if r >= '！' && r <= '９' {
+			return r - '！' + '!'
+		}
+		return r
+	}, text)
 }
 
 const spaces = " \t\u00a0\u202f"
