@@ -307,7 +307,7 @@ func (e *csvEditor) add(next int, c *Change) error {
 // cell writes a value of column i in the column's way.
 func (e *csvEditor) cell(i int, enc []byte, quoted bool) []byte {
 	written := e.t.dialect.Notations[e.t.columns[i].Name]
-	text := appendWritten(nil, &written, enc)
+	text := appendWritten(nil, &written, e.t.columns[i].Type, enc)
 	return e.quoted(text, quoted || notation.IsFailure(text))
 }
 

@@ -214,7 +214,7 @@ func (c *csvLines) read(tuple, row []byte) error {
 			n, small := value.AsUint(enc)
 			switch written := c.notations[c.byName[at]]; {
 			case written != nil:
-				c.text = appendWritten(c.text, written, enc)
+				c.text = appendWritten(c.text, written, c.columns[c.byName[at]].Type, enc)
 			case small:
 				c.text = strconv.AppendUint(c.text, n, 10)
 			default:

@@ -45,16 +45,17 @@ func (d *Dialect) Layouts() map[string]notation.Layout {
 }
 
 // InLayout returns a value of a column as the file has it: a date as a text in the column's layout, and others as they are.
-func (d *Dialect) InLayout(column string, enc []byte) []byte {
-	if text, isText := value.AsText(enc); isText && d.Notations[column].Date != "" {
-		return value.AppendText(nil, string(d.Notations[column].Date.Append(nil, text)))
+func (t *Table) InLayout(column string, enc []byte) []byte {
+	if w := t.dialect.Notations[column]; w.Date != "" && value.KindOf(enc) == value.KindText {
+		return value.AppendText(nil, string(appendWritten(nil, &w, t.columns[Place(t.columns, column)].Type, enc)))
 	}
 	return enc
 }
 
-// appendWritten appends a value as a column writes it. An exception stays as it is.
-func appendWritten(dst []byte, w *notation.Written, enc []byte) []byte {
-	if text, isText := value.AsText(enc); isText && w.Date != "" {
+// appendWritten appends a value as a column writes it. An exception stays as it is; a timestamp among
+// dates is none, since the table has grown by it.
+func appendWritten(dst []byte, w *notation.Written, t value.Type, enc []byte) []byte {
+	if text, isText := value.AsText(enc); isText && w.Date != "" && t.IsDate() && (t.Fits(enc) || t.Join(value.TypeTimestamp).IsDate() && value.TypeTimestamp.Fits(enc)) {
 		return w.Date.Append(dst, text)
 	}
 	if value.IsNumber(enc) || value.KindOf(enc) == value.KindBool {

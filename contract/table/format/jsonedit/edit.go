@@ -110,8 +110,7 @@ func (e *editor) path(column string) []string {
 
 // json returns a value of a column as the file writes it.
 func (e *editor) json(column string, enc []byte) []byte {
-	d := e.rows.Dialect()
-	return value.AppendJSON(nil, d.InLayout(column, enc))
+	return value.AppendJSON(nil, e.rows.InLayout(column, enc))
 }
 
 // alone returns the options with which one object gets the key that it has among all.

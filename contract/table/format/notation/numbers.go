@@ -195,12 +195,12 @@ func (c *Numbers) Written(way Way) Written {
 	if c.grouped > 0 && c.grouped >= c.ungrouped && c.group != rune(way.Mark()) {
 		w.Group = string(c.group)
 	}
-	unit, _ := c.Unit()
+	unit, foreign := c.Unit()
 	with := c.units[unit]
-	if c.percent.N > with.N {
+	if c.percent.N > with.N && foreign == 0 {
 		unit, with = "%", c.percent
 	}
-	if with.N > 0 && 2*with.N >= c.positive+c.negative {
+	if with.N > 0 && (foreign > 0 || 2*with.N >= c.positive+c.negative) {
 		before, after, _ := strings.Cut(with.First.Text, unit)
 		if strings.ContainsAny(after, digits) {
 			w.Before = unit + after[:len(after)-len(strings.TrimLeft(after, spaces))]
@@ -210,7 +210,10 @@ func (c *Numbers) Written(way Way) Written {
 	}
 	if c.minus.N > 0 && 2*c.minus.N >= c.negative {
 		text := strings.Trim(c.minus.First.Text, spaces)
-		w.Minus = text[:strings.IndexAny(text, digits+".,")] + "0" + text[strings.LastIndexAny(text, digits)+1:]
+		minus := text[:strings.IndexAny(text, digits+".,")] + "0" + text[strings.LastIndexAny(text, digits)+1:]
+		if strings.Trim(minus, "0()-"+spaces) == strings.Trim(w.Before+w.After, spaces) { // it has the column's unit
+			w.Minus = minus
+		}
 	}
 	return w
 }

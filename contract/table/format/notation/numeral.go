@@ -127,7 +127,7 @@ func ReadNumeral(cell []byte, mark byte) (n Numeral, ok bool) {
 	if !ok || len(digits) == 0 && !marked || len(digits) > 1 && digits[0] == '0' || i > 0 && n.Group != 0 { // 2.500E+01 has no thousands
 		return n, false
 	}
-	if n.Plus && !marked && len(digits) >= phoneDigits && n.Group != ',' && n.Unit == "" {
+	if n.Plus && !marked && len(digits) >= phoneDigits && n.Group != ',' && n.Unit == "" && !n.Percent {
 		return n, false
 	}
 
