@@ -38,6 +38,7 @@ func run(ctx context.Context, r repo.Door, to *ui.Streams, format string, req re
 		}
 		return to.PrintJSON(shape.OfExecuted(done))
 	}
+	cli.NoteExceptions(to, done.Exceptions)
 	if format == "csv" {
 		return nil // what reads it counts on lines of a table
 	}
@@ -86,7 +87,6 @@ func tell(to *ui.Streams, done repo.Executed, dryRun bool) error {
 	for _, g := range done.Grown {
 		to.Note("column %s of %s is of type %s now, not %s", g.Column, g.Table, g.To, g.From)
 	}
-	cli.NoteExceptions(to, done.Exceptions)
 	end := ""
 	if !dryRun && done.Branch != "" {
 		end = fmt.Sprintf(" on %s, %s pending", done.Branch, ui.Count(int64(done.Pending)))
