@@ -11,6 +11,7 @@ import (
 
 	"aergo/contract/table"
 	"aergo/contract/table/format/arena"
+	"aergo/contract/table/format/jsontext"
 	"aergo/contract/value"
 	"aergo/repo/object"
 )
@@ -260,8 +261,8 @@ func (c *csvReader) fit() (isRow bool, err error) {
 	if len(s.cells) == 1 && c.width > 1 && blank(s.cells[0]) {
 		return false, nil
 	}
-	if len(s.cells) == 1 && c.width > 1 && string(s.cells[0].data) == fence {
-		return false, &Error{Line: s.line, Err: because(ErrLayout, fenceCause)}
+	if len(s.cells) == 1 && c.width > 1 && string(s.cells[0].data) == jsontext.Fence {
+		return false, &Error{Line: s.line, Err: because(ErrLayout, jsontext.FenceCause)}
 	}
 	if len(s.cells) != c.width {
 		return false, &Error{Line: s.line, Err: because(ErrLayout, "cells in the row: %d, in the header: %d", len(s.cells), c.width)}

@@ -75,7 +75,7 @@ func (c *csvLines) header() []byte {
 	text = append(text, c.dialect.Preamble...)
 	order := c.order
 	nameless := len(order) > 1 && order[0] >= 0 && c.columns[order[0]].Name == c.dialect.Nameless
-	if nameless && c.dialect.ShortHeader && (c.comma != ',' || c.dialect.Quotes != QuoteNeeded) {
+	if nameless && c.dialect.ShortHeader && (c.comma == '\t' || c.dialect.Quotes != QuoteNeeded) {
 		order, nameless = order[1:], false
 	}
 	for place, i := range order {

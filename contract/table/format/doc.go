@@ -31,7 +31,7 @@
 // holds an object, unless the caller says otherwise.
 //
 // Texts may be dates, or exceptions among numbers, as cells of CSV are. A number has value.MaxScale decimals at
-// most: see RoundTiny. Else numbers are exact, null is null, a missing member is a missing field, arrays are one value,
+// most: see jsontext.RoundTiny. Else numbers are exact, null is null, a missing member is a missing field, arrays are one value,
 // and nested objects are fields named by path (see value.ParseJSONObject).
 // Members stand once. The writers give the nesting back, members ascending by path.
 //

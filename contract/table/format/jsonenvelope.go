@@ -4,8 +4,8 @@ import (
 	"bytes"
 	"fmt"
 	"slices"
-	"strings"
 
+	"aergo/contract/table/format/jsontext"
 	"aergo/contract/value"
 )
 
@@ -16,16 +16,16 @@ func (s *jsonSplitter) recognise(opt Options) error {
 	if err != nil {
 		return err
 	}
-	var b brackets
-	n, closed := b.scan(text)
+	var b jsontext.Brackets
+	n, closed := b.Scan(text)
 	alone := len(opt.Key) == 0 && len(bytes.TrimSpace(text[min(n, len(text)):])) == 0 // it may hold the rows
 	if closed && !alone && opt.Sheet == "" && hasKey(text[:n], opt) {
-		s.stream = !isLine(text, n)
+		s.stream = !jsontext.IsLine(text, n)
 		return nil
 	}
-	arrays := findArrays(text, opt)
+	arrays := jsontext.FindArrays(text, func(object []byte) bool { return hasKey(object, opt) })
 	if opt.Sheet != "" {
-		arrays = slices.DeleteFunc(arrays, func(a memberArray) bool { return a.path != opt.Sheet })
+		arrays = slices.DeleteFunc(arrays, func(a jsontext.Array) bool { return a.Path != opt.Sheet })
 		if len(arrays) == 0 {
 			return s.at.Fault("", because(ErrSheet, "no member %q is an array of objects with the key", opt.Sheet))
 		}
@@ -33,28 +33,22 @@ func (s *jsonSplitter) recognise(opt Options) error {
 	switch len(arrays) {
 	case 0:
 		// What is wrong with the objects will be said of the first.
-		s.stream = closed && !isLine(text, n) || !closed && bytes.IndexByte(text, '\n') >= 0
+		s.stream = closed && !jsontext.IsLine(text, n) || !closed && bytes.IndexByte(text, '\n') >= 0
 		return nil
 	case 1:
 	default:
-		return s.at.Fault("", because(ErrSheet, "the rows may be those of %q or of %q", arrays[0].path, arrays[1].path))
+		return s.at.Fault("", because(ErrSheet, "the rows may be those of %q or of %q", arrays[0].Path, arrays[1].Path))
 	}
-	s.envelope, s.array = arrays[0].depth, true
-	s.note = fmt.Sprintf("the rows are those of %q", arrays[0].path)
-	s.consume(arrays[0].offset)
+	s.envelope, s.array = arrays[0].Depth, true
+	s.note = fmt.Sprintf("the rows are those of %q", arrays[0].Path)
+	s.consume(arrays[0].Offset)
 	return nil
-}
-
-// isLine says whether the first n bytes of a text stand on a line of their own, with a comma at most.
-func isLine(text []byte, n int) bool {
-	rest, _, _ := bytes.Cut(text[n:], newline)
-	return bytes.IndexByte(text[:n], '\n') < 0 && len(bytes.Trim(rest, " \t\r,")) == 0
 }
 
 // hasKey says whether an object is a row: it has the members of the key, or is an exported row.
 func hasKey(text []byte, opt Options) bool {
-	text, _ = RoundTiny(text)
-	blankCommas(text)
+	text, _ = jsontext.RoundTiny(text)
+	jsontext.BlankCommas(text)
 	j := newJSONReader(opt)
 	if !opt.Plain && j.isExported(text) {
 		return true
@@ -66,64 +60,12 @@ func hasKey(text []byte, opt Options) bool {
 	})
 }
 
-// memberArray is an array of rows somewhere in an object.
-type memberArray struct {
-	path   string // names of members with points between them
-	offset int    // behind its bracket
-	depth  int    // how many objects it stands in
-}
-
-// findArrays returns the arrays in the beginning of an object whose first element is a row.
-func findArrays(text []byte, opt Options) (found []memberArray) {
-	var path []string // of the objects that are open here, with the name of the present member last
-	for i := 0; i < len(text); i++ {
-		switch text[i] {
-		case '{':
-			path = append(path, "")
-		case '}':
-			if path = path[:max(0, len(path)-1)]; len(path) == 0 {
-				return found
-			}
-		case '"':
-			end := i + 1
-			for end < len(text) && text[end] != '"' {
-				if text[end] == '\\' {
-					end++
-				}
-				end++
-			}
-			if end >= len(text) || len(path) == 0 {
-				return found
-			}
-			if rest := bytes.TrimLeft(text[end+1:], " \t\r\n"); len(rest) > 0 && rest[0] == ':' {
-				path[len(path)-1] = string(text[i+1 : end])
-			}
-			i = end
-		case '[':
-			first := len(text) - len(bytes.TrimLeft(text[i+1:], " \t\r\n"))
-			if first < len(text) && text[first] == '{' {
-				var b brackets
-				if n, closed := b.scan(text[first:]); closed && hasKey(text[first:first+n], opt) {
-					found = append(found, memberArray{strings.Join(path, "."), i + 1, len(path)})
-				}
-			}
-			var b brackets
-			n, closed := b.scan(text[i:])
-			if !closed {
-				return found
-			}
-			i += n - 1
-		}
-	}
-	return found
-}
-
 // closeEnvelope reads what follows the rows' array in the objects that it stands in.
 func (s *jsonSplitter) closeEnvelope() error {
-	b := brackets{depth: s.envelope}
+	b := jsontext.Brackets{Depth: s.envelope}
 	for {
 		w := s.in.window()
-		n, closed := b.scan(w)
+		n, closed := b.Scan(w)
 		if closed {
 			s.consume(n)
 			return nil
@@ -136,28 +78,4 @@ func (s *jsonSplitter) closeEnvelope() error {
 			return err
 		}
 	}
-}
-
-// blankCommas puts spaces in place of commas that a bracket follows, and says whether there
-// were any. Places in the text stay what they are.
-func blankCommas(text []byte) bool {
-	inString, comma, found := false, -1, false
-	for i := 0; i < len(text); i++ {
-		switch c := text[i]; {
-		case inString:
-			if c == '\\' {
-				i++
-			}
-			inString = c != '"'
-		case c == '"':
-			inString, comma = true, -1
-		case c == ',':
-			comma = i
-		case (c == '}' || c == ']') && comma >= 0:
-			text[comma], comma, found = ' ', -1, true
-		case c != ' ' && c != '\t' && c != '\r' && c != '\n':
-			comma = -1
-		}
-	}
-	return found
 }

@@ -10,6 +10,7 @@ import (
 	"aergo/contract/table"
 	"aergo/contract/table/format/arena"
 	"aergo/contract/table/format/column"
+	"aergo/contract/table/format/jsontext"
 	"aergo/contract/table/format/notation"
 	"aergo/contract/table/long"
 	"aergo/contract/table/spelling"
@@ -41,11 +42,11 @@ func ReadJSON(r io.Reader, opt Options) (*Table, error) {
 			return j.finish()
 		}
 		err = j.row(text, at)
-		if err != nil && blankCommas(text) {
+		if err != nil && jsontext.BlankCommas(text) {
 			err = j.row(text, at)
 		}
 		if errors.Is(err, value.ErrRange) {
-			if rounded, tiny := RoundTiny(text); tiny != "" {
+			if rounded, tiny := jsontext.RoundTiny(text); tiny != "" {
 				j.tiny.Add(at.Line, []byte(tiny))
 				err = j.row(rounded, at)
 			}
@@ -91,7 +92,7 @@ func newJSONReader(opt Options) *jsonReader {
 // row keeps the row that text, which begins at the place, stands for.
 func (j *jsonReader) row(text []byte, at Position) error {
 	if !j.decided {
-		blankCommas(text)
+		jsontext.BlankCommas(text)
 		j.decided, j.exported = true, !j.opt.Plain && j.isExported(text)
 	}
 	j.reader.Begin(text)
@@ -142,7 +143,7 @@ func (j *jsonReader) fieldsRow(text []byte, at Position, fields []value.Field) e
 		}
 		c, err := keyFromJSON(j.keyTypes[i], fields[n].Enc)
 		if err != nil {
-			return at.At(text, locate(text, value.SplitPath(name)...)).Fault(name, err)
+			return at.At(text, jsontext.Locate(text, value.SplitPath(name)...)).Fault(name, err)
 		}
 		j.comps = append(j.comps, c)
 		fields = slices.Delete(fields, n, n+1)
@@ -193,7 +194,7 @@ func (j *jsonReader) checkFields(text []byte, at Position, fields []value.Field)
 			if j.exported {
 				path = append([]string{"fields"}, path...)
 			}
-			return at.At(text, locate(text, path...)).Fault(f.Name, misfitJSON(t, f.Enc))
+			return at.At(text, jsontext.Locate(text, path...)).Fault(f.Name, misfitJSON(t, f.Enc))
 		}
 		seen := j.columns[f.Name]
 		if seen == nil {

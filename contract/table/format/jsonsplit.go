@@ -5,6 +5,8 @@ import (
 	"cmp"
 	"errors"
 	"io"
+
+	"aergo/contract/table/format/jsontext"
 )
 
 // MaxJSONBytes is the length of the longest JSON line, and of the longest object in an array.
@@ -145,10 +147,10 @@ func (s *jsonSplitter) consume(n int) {
 
 // element returns the object that begins here, up to the bracket that closes it.
 func (s *jsonSplitter) element() ([]byte, Position, error) {
-	var b brackets
+	var b jsontext.Brackets
 	for scanned := 0; ; {
 		w := s.in.window()
-		if n, closed := b.scan(w[scanned:]); closed {
+		if n, closed := b.Scan(w[scanned:]); closed {
 			at, text := s.at, w[:scanned+n]
 			s.consume(len(text))
 			return text, at, nil
@@ -178,33 +180,6 @@ func (s *jsonSplitter) end() error {
 		return err
 	}
 	return s.at.Fault("", because(ErrSyntax, "text after the array"))
-}
-
-// brackets counts those outside strings.
-type brackets struct {
-	depth            int
-	inString, escape bool
-}
-
-// scan reads on, and returns the length up to the bracket that closes the first, and true, if it is in text.
-func (b *brackets) scan(text []byte) (int, bool) {
-	for i, c := range text {
-		switch {
-		case b.escape:
-			b.escape = false
-		case c == '"':
-			b.inString = !b.inString
-		case b.inString:
-			b.escape = c == '\\'
-		case c == '{' || c == '[':
-			b.depth++
-		case c == '}' || c == ']':
-			if b.depth--; b.depth == 0 {
-				return i + 1, true
-			}
-		}
-	}
-	return 0, false
 }
 
 var comma = []byte{','}

@@ -1,13 +1,11 @@
 package format
 
 import (
-	"bytes"
 	"slices"
 	"strings"
 
 	"aergo/contract/table"
 	"aergo/contract/table/format/column"
-	"aergo/contract/table/format/notation"
 	"aergo/contract/table/long"
 	"aergo/contract/value"
 )
@@ -94,32 +92,6 @@ func (e *rowEncoder) recast(dst, body []byte) []byte {
 	return long.AppendGiven(dst, fields)
 }
 
-// RoundTiny returns JSON in which numbers with more decimals than a value has, such as 1e-313, are rounded to those,
-// and the first of them as it was written; "" if there is none.
-func RoundTiny(text []byte) (rounded []byte, first string) {
-	var b brackets
-	for i := 0; i < len(text); {
-		n := 0
-		if !b.inString {
-			n = len(text[i:]) - len(bytes.TrimLeft(text[i:], "0123456789+-.eE"))
-		}
-		if n == 0 {
-			b.scan(text[i : i+1])
-			rounded, i = append(rounded, text[i]), i+1
-			continue
-		}
-		word := text[i : i+n]
-		if number, ok := notation.ReadNumeral(word, '.'); ok && number.Cut {
-			if first == "" {
-				first = string(word)
-			}
-			word = number.AppendPlain(nil)
-		}
-		rounded, i = append(rounded, word...), i+n
-	}
-	return rounded, first
-}
-
 // byColumns says whether the fields of a file's first object are whole columns, as pandas writes them unasked:
 // {"name":{"0":"Ada","1":"Bo"}}, or with orient="split".
 func byColumns(fields []value.Field) bool {
@@ -138,5 +110,5 @@ func hasColumn(fields []value.Field, name string) bool {
 }
 
 func errByColumns() error {
-	return because(ErrForeign, `the object has columns, not rows; in pandas, to_json(orient="records") writes rows`)
+	return because(ErrSyntax, `the object has columns, not rows; in pandas, to_json(orient="records") writes rows`)
 }

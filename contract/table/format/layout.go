@@ -122,7 +122,7 @@ func (c *csvReader) findHeader(sample []byte, candidates string, lines int, opt 
 				continue // a blank line, or one that is no row
 			}
 			names := record.texts()
-			isShort := isShortHeader(record)
+			isShort := opt.isShortHeader(record)
 			if opt.isHeader(candidates[i], names) || isShort && opt.isHeader(candidates[i], append([]string{""}, names...)) {
 				c.dialect.ShortHeader = isShort
 				s.comma, c.dialect.Preamble = candidates[i], string(sample[:at])

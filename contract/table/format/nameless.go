@@ -54,11 +54,15 @@ func (c *csvReader) nameIndex() error {
 }
 
 // isShortHeader says whether the scanner's record is a header that lacks the first cell of the rows below it, and
-// reads on to find out. Between commas R's quotes must show it, since 1,8,70 has one cell too many as well.
-func isShortHeader(s *csvScanner) bool {
+// reads on to find out. But for tabs, R's quotes must show it, since 1,8,70 has one cell too many as well.
+func (opt *Options) isShortHeader(s *csvScanner) bool {
+	_, isStated := opt.Types[IndexName]
+	if _, isFound := opt.Found[IndexName]; len(opt.Found) > 0 && !isFound && !isStated {
+		return false // the table has no such column: its cells would all move by one
+	}
 	width := len(s.cells)
 	quoted := !slices.ContainsFunc(s.cells, func(c cell) bool { return !c.quoted })
-	if !quoted && s.comma == ',' || len(s.cells[0].data) == 0 || width < 2 && !quoted {
+	if !quoted && s.comma != '\t' || len(s.cells[0].data) == 0 || width < 2 && !quoted {
 		return false
 	}
 	names, lastUsed := map[string]bool{}, false

@@ -318,8 +318,10 @@ func TestNamelessFirstColumn(t *testing.T) {
 			}
 		}
 	}
-	// A comma before decimals makes one cell too many as well.
-	if _, err := ReadCSV(strings.NewReader("id,v\n1,8,70\n2,9,50\n"), Options{Key: []string{"id"}}); !errors.Is(err, ErrLayout) {
-		t.Error(err)
+	// A comma before decimals makes one cell too many as well, and so does a last column without a name.
+	for in, opt := range map[string]Options{"id,v\n1,8,70\n2,9,50\n": {}, "id;v\n1;a;x\n2;b;y\n": {}, "id\tv\n1\ta\tx\n2\tb\ty\n": found(value.TypeText)} {
+		if _, err := ReadCSV(strings.NewReader(in), typed(opt)); !errors.Is(err, ErrLayout) {
+			t.Errorf("%q: %v", in, err)
+		}
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"unicode/utf8"
 
 	"aergo/contract/table/format"
+	"aergo/contract/table/format/jsontext"
 	"aergo/contract/table/long"
 	"aergo/contract/value"
 	"aergo/repo/state/key"
@@ -196,7 +197,7 @@ func (e *editor) add(next int, c *format.Change) error {
 	model := e.objects[min(at, len(e.objects)-1)]
 	text := e.file[model.from:model.to]
 	var r value.JSONReader
-	rounded, _ := format.RoundTiny(text)
+	rounded, _ := jsontext.RoundTiny(text)
 	r.Begin(rounded)
 	fields, err := r.Fields()
 	if err != nil { // a comma too many, which only this row would repeat
