@@ -45,6 +45,7 @@ func (p *planner) findContested() {
 	}
 
 	p.findChosen()
+	p.findLacked()
 	inSight := p.inSight()
 	for i := range p.txs {
 		t := &p.txs[i]
@@ -78,6 +79,22 @@ func (p *planner) findChosen() {
 	for _, row := range slices.AppendSeq(open.Rows(), maps.Keys(base.earlier)) {
 		if p.touched[row] != nil {
 			p.contested[row] = true
+		}
+	}
+}
+
+// findLacked adds the rows of what the target has and the source goes without. Its authors have not seen that,
+// though it may be in the block that the sides have in common.
+func (p *planner) findLacked() {
+	for _, tx := range sortedTxs(p.theirs.standings) {
+		if len(p.order) == 0 || !p.Lacks(p.theirs.ID, tx) || !p.Has(p.ours.ID, tx) {
+			continue
+		}
+		ops, _ := p.operations(tx)
+		for _, op := range ops {
+			if row := p.touched[string(op.Key)]; row != nil {
+				p.contested[row.key] = true
+			}
 		}
 	}
 }

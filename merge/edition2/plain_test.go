@@ -67,3 +67,20 @@ func TestAMergeReadsOnlyBlocksOfTheTargetThatAddOrDelete(t *testing.T) {
 		}
 	}
 }
+
+// The block that the sides have in common has a move, which waits on the source. There the row was kept.
+func TestARowThatIsKeptAgainstAWaitingMoveIsOpen(t *testing.T) {
+	p := newProduct(t)
+	start := p.Start()
+	remove := book.Act{Kind: book.Delete, Field: book.Existence}
+	ann := p.commit(start, add(1000))
+	bob := p.Merge(p.commit(start, remove), ann)
+	ann = p.Do(p.Merge(ann, bob), len(p.txs)+1, []book.Act{remove, {Kind: book.Put, Row: 1, Value: 7}})
+	bob = p.Merge(p.commit(bob, book.Act{Kind: book.Keep, Field: book.Existence}), ann)
+	if len(bob.Waiting) != 1 {
+		t.Fatalf("bob has %v", bob)
+	}
+	if ann = p.Merge(ann, bob); !slices.Equal(ann.Cell(0, book.Existence), []int{book.Gone, book.There}) {
+		t.Errorf("ann has %v", ann)
+	}
+}
