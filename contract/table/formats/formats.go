@@ -64,6 +64,9 @@ func Read(name string, in io.Reader, opt format.Options) (*format.Table, error) 
 	if kind := foreign(string(head)); kind != "" {
 		return nil, &format.Error{Err: format.Because(format.ErrForeign, "file is %s, which is not read", kind)}
 	}
+	if strings.HasPrefix(string(head), "version https://git-lfs.github.com/spec/") {
+		return nil, &format.Error{Line: 1, Err: format.Because(format.ErrSyntax, "file is a pointer of Git LFS; git lfs pull fetches its content")}
+	}
 	shown := shows(head)
 	if name == "" && shown != nil {
 		return shown.Read(in, opt)
