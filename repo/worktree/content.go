@@ -185,6 +185,10 @@ func (w *written) read(r Reading, data []byte, schema *table.Schema) (content, e
 			c.names[k.Name] = cmp.Or(now, k.Name)
 		}
 	}
+	if _, hasHeader := c.rows.FieldNames(); !hasHeader && c.rows.Len() == 0 { // JSON without rows leaves no column out
+		c.names = cloned(names)
+		maps.DeleteFunc(c.names, func(name, now string) bool { return now == "" || slices.Contains(then.Key, name) })
+	}
 	return c, nil
 }
 

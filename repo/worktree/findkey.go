@@ -14,16 +14,6 @@ import (
 	"aergo/repo"
 )
 
-// FindKey returns the column of a file that is likely to be the key of a table. The error wraps ErrKey if the
-// file can be read and has none.
-func (r Reading) FindKey(data []byte, tableName string) (string, error) {
-	found, err := r.findKey(data, tableName)
-	if err == nil && found.Key == keyless.Column {
-		return "", ErrKey
-	}
-	return found.Key, err
-}
-
 // chooseKey gives a new table the key that is asked for, or the one that its file has. Of a workbook it notes the
 // sheet that has it.
 func (t *Tree) chooseKey(ctx context.Context, out *plan, data []byte, reading *Reading, asked []string) error {

@@ -248,7 +248,8 @@ func (s *syncer) exchange(ctx context.Context, r repo.Door) error {
 	if s.done.Pushed, s.busy = &merged, true; s.UI.JSON {
 		return nil
 	}
-	if pushed.FastForward && pushed.Left == "" && !pushed.Created { // the pull has named what is open
+	isKnown := pushed.FastForward || len(pushed.Excluded) <= len(pulled.Excluded) // the pull has named what is open
+	if isKnown && pushed.Left == "" && !pushed.Created {
 		return s.UI.Printf("Pushed to %s\n", named(s.args))
 	}
 	return s.printPushed(pushed, named(s.args), false)
