@@ -2,6 +2,8 @@ package format
 
 import (
 	"bytes"
+	"cmp"
+	"slices"
 	"sort"
 
 	"aergo/contract/table/format/arena"
@@ -17,6 +19,16 @@ func (t *Table) Find(tuple []byte) (i int, ok bool) {
 		buf, _, _ = t.appendTuple(buf[:0], line, rest) // Sort has encoded them all
 		return bytes.Compare(tuple, buf)
 	})
+}
+
+// InputOrder returns the numbers of the rows in the order of the input, whether the table is sorted or not.
+func (t *Table) InputOrder() []int {
+	order := make([]int, t.Len())
+	for i := range order {
+		order[i] = i
+	}
+	slices.SortFunc(order, func(a, b int) int { return cmp.Compare(t.rows.Starts[a], t.rows.Starts[b]) })
+	return order
 }
 
 // Twice returns the error that two rows have one key, written differently: an *Error wrapping

@@ -61,7 +61,7 @@ type editor struct {
 	added    map[int][][]byte // new ones, by the object that they stand in front of
 	exported bool             // rows are {"key":K,"fields":{...}}
 	ordered  bool             // by their keys
-	byKey    map[string]int   // objects, of lines that have several
+	objectOf []int            // for each row of the table
 }
 
 // open finds the rows in a file: they are as many as the table has, on the same lines.
@@ -69,12 +69,12 @@ func open(file []byte, rows *format.Table, opt format.Options) (*editor, error) 
 	if !utf8.Valid(file) {
 		return nil, format.Because(format.ErrEncoding, "a JSON file is changed in UTF-8 only")
 	}
-	lines := make([]int, rows.Len())
-	for i := range lines {
-		lines[i] = rows.Line(i)
+	order := rows.InputOrder()
+	e := &editor{opt: opt, rows: rows, file: file, added: map[int][][]byte{}, ordered: slices.IsSorted(order), objectOf: make([]int, len(order))}
+	lines := make([]int, len(order))
+	for at, row := range order {
+		lines[at], e.objectOf[row] = rows.Line(row), at
 	}
-	e := &editor{opt: opt, rows: rows, file: file, added: map[int][][]byte{}, ordered: slices.IsSorted(lines)}
-	slices.Sort(lines)
 	found := false
 	isArray := bytes.HasPrefix(bytes.TrimLeft(bytes.TrimPrefix(file, []byte("\ufeff")), space), []byte("["))
 	for _, s := range sequences(file) {
@@ -114,54 +114,12 @@ func (e *editor) json(column string, enc []byte) []byte {
 	return value.AppendJSON(nil, e.rows.InLayout(column, enc))
 }
 
-// alone returns the options with which one object gets the key that it has among all.
-func (e *editor) alone() format.Options {
-	opt, d := e.opt, e.rows.Dialect()
-	opt.Sheet, opt.Typed, opt.Layouts, opt.Types, opt.Found = "", false, d.Layouts(), map[string]value.Type{}, nil
-	for _, c := range e.rows.Columns() {
-		if c.Key {
-			opt.Types[c.Name] = c.Type
-		}
-	}
-	return opt
-}
-
-// objectOf returns the object of a row of the table.
-func (e *editor) objectOf(row int, tuple []byte) (int, error) {
-	line := e.rows.Line(row)
-	at, _ := slices.BinarySearchFunc(e.objects, line, func(o object, line int) int { return o.line - line })
-	if at+1 == len(e.objects) || e.objects[at+1].line != line {
-		return at, nil
-	}
-	if e.byKey == nil {
-		e.byKey = map[string]int{}
-		opt := e.alone()
-		for i, o := range e.objects {
-			one, err := format.ReadJSON(bytes.NewReader(e.file[o.from:o.to]), opt)
-			if err == nil {
-				err = one.Each(func(_ int, tuple, _ []byte) error { e.byKey[string(tuple)] = i; return nil })
-			}
-			if err != nil {
-				return 0, err
-			}
-		}
-	}
-	at, ok := e.byKey[string(tuple)]
-	if !ok {
-		return 0, format.Because(format.ErrSyntax, "row stands with others on line %d and is not found there", line)
-	}
-	return at, nil
-}
-
 func (e *editor) change(c *format.Change) error {
 	row, there := e.rows.Find(c.Tuple)
 	if !there || c.Added {
 		return e.add(row, c)
 	}
-	at, err := e.objectOf(row, c.Tuple)
-	if err != nil {
-		return err
-	}
+	at := e.objectOf[row]
 	if c.Removed {
 		e.texts[at] = nil
 		return nil
@@ -176,14 +134,7 @@ func (e *editor) change(c *format.Change) error {
 func (e *editor) add(next int, c *format.Change) error {
 	at := len(e.objects)
 	if e.ordered && next < e.rows.Len() {
-		var tuple []byte
-		err := e.rows.EachIn(next, next+1, func(_ int, t, _ []byte) error { tuple = bytes.Clone(t); return nil })
-		if err != nil {
-			return err
-		}
-		if at, err = e.objectOf(next, tuple); err != nil {
-			return err
-		}
+		at = e.objectOf[next]
 	}
 	comps, err := key.Decode(c.Tuple)
 	if err != nil {

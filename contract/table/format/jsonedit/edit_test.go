@@ -8,7 +8,9 @@ import (
 
 	"aergo/contract/table/format"
 	"aergo/contract/table/format/jsonedit"
+	"aergo/contract/value"
 	"aergo/internal/test/must"
+	"aergo/repo/state/key"
 )
 
 func read(t *testing.T, in string, opt format.Options) *format.Table {
@@ -84,5 +86,32 @@ func TestOtherEncodingsAreRefused(t *testing.T) {
 	opt := format.Options{Key: []string{"id"}, Encoding: "windows-1252"}
 	if _, err := jsonedit.Edit([]byte(file), read(t, file, opt), nil, opt); !errors.Is(err, format.ErrEncoding) {
 		t.Error(err)
+	}
+}
+
+func TestDatesAreWrittenAsTheFileDoes(t *testing.T) {
+	const file = `[{"id":"13.01.2024","at":"2024-01-13T08:30:00.000Z","p":1e-313},{"id":"14.01.2024","at":null,"p":1}]`
+	opt := format.Options{Key: []string{"id"}, Typed: true}
+	at := []format.FieldChange{{Name: "at", After: value.AppendText(nil, "2025-03-04T09:00:00Z")}}
+	out, err := jsonedit.Edit([]byte(file), read(t, file, opt), []format.Change{
+		{Tuple: key.Append(nil, key.Text("2024-01-01")), Added: true}, {Tuple: key.Append(nil, key.Text("2024-01-14")), Fields: at},
+	}, opt)
+	const want = `[{"id":"01.01.2024","at":null,"p":null},{"id":"13.01.2024","at":"2024-01-13T08:30:00.000Z","p":1e-313},` +
+		`{"id":"14.01.2024","at":"2025-03-04T09:00:00.000Z","p":1}]`
+	if err != nil || string(out) != want {
+		t.Errorf("%v: %s", err, out)
+	}
+}
+
+func TestEqualRowsOnOneLine(t *testing.T) {
+	const file = `[{"a":1},{"a":1}]`
+	opt := format.Options{Heads: func(byte, []string) bool { return true }}
+	rows, err := format.ReadJSON(strings.NewReader(file), opt)
+	must.Do(t, err)
+	rows.SetKeys("row", []string{"y", "x"})
+	must.Do(t, rows.Sort())
+	change := format.Change{Tuple: key.Append(nil, key.Text("x")), Fields: []format.FieldChange{{Name: "a", After: value.AppendInt(nil, 2)}}}
+	if out, err := jsonedit.Edit([]byte(file), rows, []format.Change{change}, opt); err != nil || string(out) != `[{"a":1},{"a":2}]` {
+		t.Errorf("%v: %s", err, out)
 	}
 }
