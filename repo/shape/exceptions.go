@@ -44,25 +44,43 @@ func OfExceptions(list []table.Exceptions) []Exceptions {
 
 // FindExceptions returns the exceptions of a table at a revision. It reads all rows, unless no column can have any.
 func FindExceptions(ctx context.Context, r repo.Reading, tableName, at string, s *table.Schema) ([]table.Exceptions, error) {
-	columns := slices.DeleteFunc(slices.Clone(s.Columns), func(c table.Column) bool {
-		return !c.Type.HasExceptions() || slices.Contains(s.Key, c.Name)
-	})
-	if len(columns) == 0 {
+	finder := NewExceptionFinder(tableName, s)
+	if len(finder.columns) == 0 {
 		return nil, nil
 	}
-	slices.SortFunc(columns, func(a, b table.Column) int { return strings.Compare(a.Name, b.Name) })
-
-	var out []table.Exceptions
-	var fields table.Finder
 	err := r.Rows(ctx, tableName, at, func(row repo.Row) error {
-		for i := range columns {
-			if enc, ok := fields.Lookup(row.Data, columns[i].Name); ok && columns[i].Type.IsException(enc) {
-				out = table.AddException(out, tableName, &columns[i], row.Tuple, enc)
-			}
-		}
+		finder.See(row)
 		return nil
 	})
-	return out, err
+	return finder.Found, err
+}
+
+// ExceptionFinder collects the exceptions of the rows that it is shown.
+type ExceptionFinder struct {
+	Found []table.Exceptions
+
+	table   string
+	columns []table.Column // that can have any, ascending by name
+	fields  table.Finder
+}
+
+// NewExceptionFinder returns a finder for a table, whose schema may be nil.
+func NewExceptionFinder(tableName string, s *table.Schema) *ExceptionFinder {
+	s = s.Copy()
+	columns := slices.DeleteFunc(s.Columns, func(c table.Column) bool {
+		return !c.Type.HasExceptions() || slices.Contains(s.Key, c.Name)
+	})
+	slices.SortFunc(columns, func(a, b table.Column) int { return strings.Compare(a.Name, b.Name) })
+	return &ExceptionFinder{table: tableName, columns: columns}
+}
+
+// See looks at a row. It keeps no reference to it.
+func (f *ExceptionFinder) See(row repo.Row) {
+	for i := range f.columns {
+		if enc, ok := f.fields.Lookup(row.Data, f.columns[i].Name); ok && f.columns[i].Type.IsException(enc) {
+			f.Found = table.AddException(f.Found, f.table, &f.columns[i], row.Tuple, enc)
+		}
+	}
 }
 
 // ExceptionWords names the first few of some exceptions: "n/a" in row 3, "?" in row 7, and 12 more.

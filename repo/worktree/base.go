@@ -63,7 +63,7 @@ func (t *Tree) ImportSince(ctx context.Context, name string, data []byte, rev st
 	case !req.DeleteMissing:
 		e.changes = slices.DeleteFunc(e.changes, func(c format.Change) bool { return c.Removed })
 	}
-	m, err := t.mergeWithTable(ctx, w, e, counters{})
+	m, _, err := t.mergeWithTable(ctx, w, e, counters{})
 	if err != nil {
 		return out, err
 	}

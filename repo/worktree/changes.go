@@ -145,7 +145,9 @@ type counters struct {
 func countersOf(schema *table.Schema) counters {
 	all := counters{columns: map[string]bool{}}
 	for i := range schema.Columns {
-		all.columns[schema.Columns[i].Name] = schema.Columns[i].Counter
+		if c := &schema.Columns[i]; c.Counter {
+			all.columns[c.Name] = true
+		}
 	}
 	return all
 }

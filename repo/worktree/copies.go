@@ -5,7 +5,6 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
-	"io/fs"
 
 	"github.com/klauspost/compress/zstd"
 )
@@ -15,8 +14,7 @@ func (t *Tree) keep(data []byte) (string, error) {
 	if err := t.begin(); err != nil {
 		return "", err
 	}
-	sum := sha256.Sum256(data)
-	name := hex.EncodeToString(sum[:])
+	name := nameOf(data)
 	if _, err := t.own.Stat(name); err == nil {
 		return name, nil
 	}
@@ -39,7 +37,7 @@ func (t *Tree) kept(name string) ([]byte, error) {
 	}
 	defer r.Close()
 	data, err := r.DecodeAll(packed, nil)
-	if sum := sha256.Sum256(data); err == nil && hex.EncodeToString(sum[:]) != name {
+	if err == nil && nameOf(data) != name {
 		err = fmt.Errorf("copy %s of a working file is damaged", name[:8])
 	}
 	return data, err
@@ -47,32 +45,42 @@ func (t *Tree) kept(name string) ([]byte, error) {
 
 // file returns what a file holds now, and whether that may differ from what was written last.
 func (t *Tree) file(name string, w *written) (data []byte, edited bool, err error) {
-	info, err := t.stat(name)
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil, false, nil
-	}
+	now, err := t.stamp(name)
 	if err != nil {
 		return nil, false, err
 	}
-	if w.Bytes == info.Size() && w.Time == info.ModTime().UnixNano() {
+	if t.seen[name] = now; now == (Stamp{w.Bytes, w.Time}) {
 		return nil, false, nil
 	}
 	data, err = t.read(name)
-	if err != nil {
-		return nil, false, err
-	}
-	sum := sha256.Sum256(data)
-	return data, hex.EncodeToString(sum[:]) != w.Copy, nil
+	return data, err == nil && nameOf(data) != w.Copy, err
 }
 
-// wrote remembers that a file holds the content with this name.
-func (t *Tree) wrote(name string, w *written, id string) error {
+// wrote remembers that a file holds the content with this name, which was read or else written. If somebody has
+// saved the file since it was read, it counts as edited.
+func (t *Tree) wrote(name string, w *written, id string) (err error) {
+	now, wasRead := t.seen[name]
+	if !wasRead {
+		if now, err = t.stamp(name); err != nil {
+			return err
+		}
+	}
 	delete(t.found, name)
+	w.Copy, w.Bytes, w.Time = id, now.Bytes, now.Time
+	return nil
+}
+
+// nameOf returns the name of a content.
+func nameOf(data []byte) string {
+	sum := sha256.Sum256(data)
+	return hex.EncodeToString(sum[:])
+}
+
+// stamp returns the size and the time of a file.
+func (t *Tree) stamp(name string) (Stamp, error) {
 	info, err := t.stat(name)
 	if err != nil {
-		return err
+		return Stamp{}, err
 	}
-	w.Bytes, w.Time = info.Size(), info.ModTime().UnixNano()
-	w.Copy = id
-	return nil
+	return Stamp{info.Size(), info.ModTime().UnixNano()}, nil
 }

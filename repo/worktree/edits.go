@@ -28,10 +28,11 @@ type edits struct {
 	hasNewForm bool // somebody has changed the file's form
 	hasOldForm bool // it was saved with the one that aergo has replaced
 
-	saved    bool    // the file has other rows than aergo wrote last
-	unseen   changes // what aergo has written into the file, and it was saved without
-	disputed []Cell  // that aergo has written, and that are edited in the older version as well
-	returned Cell    // the one cell that was edited, if it goes back to what it was before aergo wrote it
+	wasCalled map[string]string // names of columns, by field, that the file has from an earlier version
+	saved     bool              // the file has other rows than aergo wrote last
+	unseen    changes           // what aergo has written into the file, and it was saved without
+	disputed  []Cell            // that aergo has written, and that are edited in the older version as well
+	returned  Cell              // the one cell that was edited, if it goes back to what it was before aergo wrote it
 }
 
 // edits is compare for a file that has not been compared yet.

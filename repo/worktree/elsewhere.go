@@ -89,6 +89,12 @@ func (t *Tree) put(name string, data []byte) error {
 	if err := t.checkClosed(name); err != nil {
 		return err
 	}
+	if then, wasRead := t.seen[name]; wasRead {
+		if now, _ := t.stamp(name); now != then {
+			return errors.New("somebody is saving it")
+		}
+	}
+	delete(t.seen, name)
 	in, base, err := t.folder(name)
 	if err != nil {
 		return err

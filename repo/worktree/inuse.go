@@ -47,10 +47,7 @@ type Stamp struct{ Bytes, Time int64 }
 func (t *Tree) Touched() map[string]Stamp {
 	out := map[string]Stamp{}
 	for name, w := range t.record.Files {
-		var now Stamp // of a file that is missing, as it is for a moment while some programs save
-		if info, err := t.stat(name); err == nil {
-			now = Stamp{info.Size(), info.ModTime().UnixNano()}
-		}
+		now, _ := t.stamp(name) // a file is missing for a moment while some programs save
 		if now != (Stamp{w.Bytes, w.Time}) {
 			out[name] = now
 		}

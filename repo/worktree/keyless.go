@@ -2,9 +2,14 @@ package worktree
 
 import (
 	"context"
+	"slices"
+	"strconv"
+	"strings"
 
 	"aergo/contract/table"
+	"aergo/contract/table/format"
 	"aergo/contract/table/keyless"
+	"aergo/contract/value"
 	"aergo/repo"
 )
 
@@ -71,4 +76,49 @@ func (t *Tree) rowsAt(ctx context.Context, tableName string, schema *table.Schem
 		}
 	}
 	return known, nil
+}
+
+// byValues returns what aergo has written with the keys that the rows have in a file that was saved over it. A
+// file without a key does not tell that a row is one which others have deleted since, or changed in most cells:
+// it reads as a new row, and is known by its values alone.
+func (c content) byValues(written, saved changes) (out changes) {
+	if c.opt.Heads == nil {
+		return written
+	}
+	fresh, byKey := map[string]changes{}, saved.byKey()
+	for _, row := range saved.inverse() {
+		if row.Removed {
+			fresh[valuesOf(&row)] = append(fresh[valuesOf(&row)], row)
+		}
+	}
+	for _, row := range written {
+		old, gone := row, byKey[string(row.Tuple)]
+		if gone != nil && gone.Removed && !row.Added {
+			old = joined(&row, gone)
+		}
+		alike := fresh[valuesOf(&old)]
+		if !old.Removed || len(alike) == 0 || gone != nil && gone.Added {
+			out = append(out, row)
+			continue
+		}
+		out, fresh[valuesOf(&old)] = append(out, alike[0]), alike[1:]
+		if !row.Removed {
+			out = append(out, changes{*gone}.inverse()...)
+		}
+	}
+	return out
+}
+
+// valuesOf returns a text that equal rows have in common, of a row that is removed.
+func valuesOf(row *format.Change) string {
+	var cells []string
+	for _, f := range row.Fields {
+		text := plainText(f.Before)
+		if value.IsNumber(f.Before) && strings.Contains(text, ".") {
+			text = strings.TrimSuffix(strings.TrimRight(text, "0"), ".")
+		}
+		cells = append(cells, strconv.Quote(f.Name)+strconv.Quote(text))
+	}
+	slices.Sort(cells)
+	return strings.Join(cells, "")
 }

@@ -22,7 +22,7 @@ func (t *Tree) untieMoved(ctx context.Context, out *plan) error {
 			continue
 		}
 		if del := (table.Spec{Code: table.Del, Table: repo.TiesTable, Key: []key.Component{key.Text(name)}}); !isElsewhere(name) {
-			if _, err := t.door.Apply(ctx, "add", [][]table.Spec{{del}}); err != nil {
+			if _, err := t.door.Apply(ctx, addVerb, [][]table.Spec{{del}}); err != nil {
 				return err
 			}
 		}

@@ -130,9 +130,17 @@ func (n *likeness) see(was, is string) {
 // rename finds the columns that have another name in the file, and reads it again with their types.
 func (e *edits) rename(w *written) (err error) {
 	as := *w
-	as.Columns = cloned(w.Columns)
+	as.Columns, e.wasCalled = cloned(w.Columns), map[string]string{}
+	for field, old := range w.Was { // the file may have been saved over a new name
+		if e.file.names[old] == old && e.copy.names[old] == "" && e.file.names[w.Columns[field]] == "" {
+			as.Columns[field], e.wasCalled[field] = old, old
+		}
+	}
 	for _, r := range findRenamed(e.copy, e.file, e.schema) {
 		column, _ := e.schema.Column(e.copy.names[r.From])
+		if e.wasCalled[column.Field()] != "" {
+			continue
+		}
 		if as.Columns[column.Field()] = r.To; column.Name == r.From { // else others have renamed it first
 			e.renamed = append(e.renamed, r)
 		}

@@ -20,6 +20,9 @@ const (
 // the function runs again.
 func (t *Tree) steady(ctx context.Context, read func() (same bool, err error)) error {
 	for tries := 1; ; tries++ {
+		if err := t.settle(ctx); err != nil {
+			return err
+		}
 		same, err := read()
 		if same && err == nil || ctx.Err() != nil || tries == steadyTries || !t.isReplaced(ctx) {
 			return err

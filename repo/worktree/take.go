@@ -8,10 +8,7 @@ import (
 	"strings"
 
 	"aergo/contract/table"
-	"aergo/contract/value"
 	"aergo/repo"
-	"aergo/repo/imports"
-	"aergo/repo/state/key"
 )
 
 // Request says how a file is taken in.
@@ -76,6 +73,8 @@ type plan struct {
 	Taken
 	written      *written // nil for a file that is not tied yet
 	edits        *edits   // nil if there is nothing to remember
+	then         written  // what is to be remembered
+	after        uint64   // the last operation that the edits were merged with
 	isBehind     bool     // the table is to have more than the file
 	formSide     Side     // whose form the file has from now on; empty if nothing happens to it
 	transactions [][]table.Spec
@@ -120,14 +119,8 @@ func (t *Tree) Take(ctx context.Context, names []string, req Request) ([]Taken, 
 		}
 		plans, transactions = append(plans, p), append(transactions, p.transactions...)
 	}
-	if len(transactions) > 0 {
-		done, err := t.door.Apply(ctx, "add", transactions)
-		if err != nil {
-			return nil, err
-		}
-		for i := range plans {
-			plans[i].note(done)
-		}
+	if err := t.apply(ctx, plans, transactions); err != nil {
+		return nil, err
 	}
 	var out []Taken
 	for i := range plans {
@@ -148,6 +141,32 @@ func (t *Tree) Take(ctx context.Context, names []string, req Request) ([]Taken, 
 		out = append(out, p.Taken)
 	}
 	return out, t.save()
+}
+
+// addVerb is what the operation log calls the taking in of edits.
+const addVerb = "add"
+
+// apply makes the transactions of all plans pending.
+func (t *Tree) apply(ctx context.Context, plans []plan, transactions [][]table.Spec) error {
+	if len(transactions) == 0 {
+		return nil
+	}
+	for i := range plans {
+		if p := &plans[i]; p.edits != nil {
+			err := t.remember(&p.then, p.edits.file)
+			if err == nil {
+				err = t.intend(p.written, p.edits, p.then, p.edits.file.data, intent{After: p.after})
+			}
+			if err != nil {
+				return err
+			}
+		}
+	}
+	done, err := t.door.Apply(ctx, addVerb, transactions)
+	for i := range plans {
+		plans[i].note(done)
+	}
+	return err
 }
 
 // note says which columns of the table have got another type, and what has become of its counters.
@@ -251,7 +270,7 @@ func (t *Tree) find(ctx context.Context, p *plan, req Request) error {
 		return fmt.Errorf("%s: %w", p.Path, err)
 	}
 
-	m, err := t.mergeWithTable(ctx, w, e, countersOf(e.schema))
+	m, at, err := t.mergeWithTable(ctx, w, e, countersOf(e.schema))
 	if err != nil {
 		return err
 	}
@@ -276,7 +295,16 @@ func (t *Tree) find(ctx context.Context, p *plan, req Request) error {
 	p.Added, p.Changed, p.Removed = e.count(m.forTable)
 	p.Notes, p.Renamed, p.Transactions = e.allNotes(), e.renamed, uint64(len(p.transactions))
 	p.edits, p.isBehind = e, len(m.forFile)+len(e.unseen)+p.Dropped > 0
-	return t.planForm(ctx, p, e, req)
+	if err := t.planForm(ctx, p, e, req); err != nil {
+		return err
+	}
+
+	p.then, p.after = *w, at.Operation
+	p.then.Reading, p.then.Disputed, p.then.Ahead = e.file.reading, nil, ""
+	if e.saved {
+		p.then.Since, p.then.Was, p.then.Open = nil, nil, p.isBehind
+	}
+	return nil
 }
 
 // question returns what has to be asked before edits are taken in; nil if there is nothing.
@@ -292,10 +320,9 @@ func (e *edits) question() error {
 }
 
 // mergeWithTable merges the edits of a file with what its table has changed since the copy.
-func (t *Tree) mergeWithTable(ctx context.Context, w *written, e *edits, add counters) (m merged, err error) {
-	at, err := t.place(ctx)
-	if err != nil {
-		return m, err
+func (t *Tree) mergeWithTable(ctx context.Context, w *written, e *edits, add counters) (m merged, at place, err error) {
+	if at, err = t.place(ctx); err != nil {
+		return m, at, err
 	}
 	current, err := t.isCurrent(ctx, w.Shows, at)
 	var theirs changes
@@ -305,73 +332,13 @@ func (t *Tree) mergeWithTable(ctx context.Context, w *written, e *edits, add cou
 	}
 	m = merge(e.changes, theirs, add)
 	m.disputed = withDisputes(e.disputed, m.disputed)
-	return m, err
-}
-
-// transactions returns what gives a table the file's new columns, names and keys, and then changes its rows.
-func (e *edits) transactions(tableName string, rows changes) (all [][]table.Spec, err error) {
-	define := func(columns ...table.Column) {
-		spec := table.Spec{Code: table.Define, Table: tableName}
-		for i := range columns {
-			spec.Fields = append(spec.Fields, columns[i].Cell())
-		}
-		if len(columns) > 0 {
-			all = append(all, []table.Spec{spec})
-		}
-	}
-	define(e.grownKeys()...)
-	for _, r := range e.renamed {
-		column, _ := e.schema.Column(r.From)
-		column.Rename(r.To)
-		define(column)
-	}
-	var fresh []table.Column
-	for _, c := range e.file.rows.Columns() {
-		if slices.Contains(e.fresh, c.Name) {
-			c.Position = int(e.schema.Next()) + len(fresh)
-			fresh = append(fresh, imports.NewColumn(e.schema, e.file.reading.edition, c))
-		}
-	}
-	define(fresh...)
-
-	for _, c := range e.underNewNames(rows) {
-		spec := table.Spec{Code: table.Put, Table: tableName, Literal: e.file.reading.once != nil}
-		if spec.Key, err = key.Decode(c.Tuple); err != nil {
-			return nil, err
-		}
-		if c.Removed {
-			spec.Code, c.Fields = table.Del, nil
-		}
-		for _, f := range c.Fields {
-			if column, _ := e.schema.Column(f.Name); column.Counter && f.Before != nil {
-				spec.Saw = append(spec.Saw, value.Field{Name: f.Name, Enc: f.Before})
-			}
-			if f.After == nil {
-				spec.Unset = append(spec.Unset, f.Name)
-			} else {
-				spec.Fields = append(spec.Fields, value.Field{Name: f.Name, Enc: f.After})
-			}
-		}
-		all = append(all, []table.Spec{spec})
-	}
-	return all, nil
-}
-
-// grownKeys returns the columns of the key that get another type, since a key of the file does not fit.
-func (e *edits) grownKeys() (all []table.Column) {
-	for i, name := range e.schema.Key {
-		column, ok := e.schema.Column(name)
-		if to := e.file.rows.Columns()[i].Type; ok && column.Found && column.Type != to {
-			column.Type = to
-			all = append(all, column)
-		}
-	}
-	return all
+	return m, at, err
 }
 
 // tookEdits remembers that a table has the edits of its file.
 func (t *Tree) tookEdits(ctx context.Context, p *plan) error {
 	w, e := p.written, p.edits
+	*w = p.then
 	schema, err := t.schemaAt(ctx, p.Table, "")
 	if err != nil {
 		return err
@@ -386,10 +353,6 @@ func (t *Tree) tookEdits(ctx context.Context, p *plan) error {
 		}
 		w.Columns[column.Field()] = name
 	}
-	if e.saved {
-		w.Since, w.Open = nil, p.isBehind
-	}
-	w.Reading, w.Disputed, w.Ahead = e.file.reading, nil, ""
 	if err := t.remember(w, e.file); err != nil {
 		return err
 	}

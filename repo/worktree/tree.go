@@ -61,6 +61,7 @@ type Tree struct {
 	Own   bool
 	found map[string]*edits // what has been compared already, by path
 
+	seen      map[string]Stamp    // what files were like when they were read, by path
 	edition   *uint64             // of the repository; nil until it is asked for
 	tieRows   map[string][]byte   // of the table of ties, by path, as they were read last
 	elsewhere map[string]*os.Root // folders of files that do not lie below root
@@ -96,6 +97,10 @@ type written struct {
 	Ahead string `json:"ahead,omitempty"`
 	// Open says that the oldest step in Since went into a file that somebody had just saved.
 	Open bool `json:"open,omitempty"`
+	// Was has the names that columns had when somebody saved the file last, where aergo has written others since.
+	Was map[string]string `json:"was,omitempty"`
+	// Intent is nil unless a table or a file is being changed.
+	Intent *intent `json:"intent,omitempty"`
 }
 
 // past is what a file held when its table was as in a block.
@@ -113,6 +118,7 @@ func Open(door repo.Door, repository, command string) (*Tree, error) {
 		return nil, err
 	}
 	t := &Tree{door: door, root: root, record: record{Version: version, Files: map[string]*written{}}, found: map[string]*edits{}, elsewhere: map[string]*os.Root{}}
+	t.seen = map[string]Stamp{}
 	own := filepath.Join(repository, ownFolder)
 	t.lock = lock.NewFile(filepath.Join(own, lockFile), command)
 	if t.own, err = os.OpenRoot(own); err == nil {
@@ -141,6 +147,7 @@ func (t *Tree) load() error {
 	}
 	if err == nil {
 		t.record, t.text, t.found = r, data, map[string]*edits{}
+		clear(t.seen)
 		t.forgetGone()
 	}
 	return err
@@ -155,7 +162,10 @@ func (t *Tree) acquire(ctx context.Context) (release func(), err error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := t.load(); err != nil {
+	if err = t.load(); err == nil {
+		err = t.settle(ctx)
+	}
+	if err != nil {
 		release()
 		return nil, err
 	}
@@ -237,13 +247,8 @@ func (t *Tree) save() error {
 	}
 	t.text = data
 	used := map[string]bool{recordFile: true, lockFile: true}
-	for _, f := range t.record.Files {
-		for _, name := range append([]string{f.Copy, f.Ahead, f.Rows}, f.Since...) {
-			used[name] = true
-		}
-		for _, p := range f.Past {
-			used[p.Copy] = true
-		}
+	for _, w := range t.record.Files {
+		w.uses(used)
 	}
 	folder, err := t.own.Open(".")
 	if err != nil {
@@ -256,6 +261,19 @@ func (t *Tree) save() error {
 		}
 	}
 	return errors.Join(err, folder.Close())
+}
+
+// uses marks the names of the contents that are kept for a file.
+func (w *written) uses(used map[string]bool) {
+	for _, name := range append([]string{w.Copy, w.Ahead, w.Rows}, w.Since...) {
+		used[name] = true
+	}
+	for _, p := range w.Past {
+		used[p.Copy] = true
+	}
+	if w.Intent != nil && w.Intent.Then != nil {
+		w.Intent.Then.uses(used)
+	}
 }
 
 // replace writes a file that appears whole or not at all.

@@ -1,6 +1,7 @@
 package worktree
 
 import (
+	"cmp"
 	"encoding/json"
 	"slices"
 
@@ -34,14 +35,15 @@ func (t *Tree) descend(w *written, e *edits) error {
 		return nil
 	}
 
-	var since, unseen changes
+	var all, unseen changes
 	best, byKey, add := 0, saved.byKey(), countersOf(e.schema)
 	for i, name := range w.Since {
 		step, err := t.list(name, e)
 		if err != nil {
 			return err
 		}
-		since = step.then(since)
+		all = step.then(all)
+		since := e.file.byValues(all, saved)
 		shown := e.file.within(since)
 		if score := weigh(shown, byKey, add); score > best {
 			// One value that goes back, with no other edit, is what somebody meant: nobody saves for nothing.
@@ -115,7 +117,13 @@ func (e *edits) back() (cells []Cell) {
 // step remembers what aergo has changed in a file, and the edits that it holds besides what its table has.
 func (t *Tree) step(w *written, e *edits, wrote, ahead changes) (err error) {
 	if e.saved { // nobody has an older version open any more
-		w.Since, w.Open = nil, len(e.changes)+len(e.unseen) > 0
+		w.Since, w.Was, w.Open = nil, nil, len(e.changes)+len(e.unseen) > 0
+	}
+	w.Was = cloned(w.Was)
+	for field, name := range namesIn(e.schema) {
+		if old := cmp.Or(w.Was[field], e.wasCalled[field], w.Columns[field]); old != "" && old != name && !t.Own {
+			w.Was[field] = old
+		}
 	}
 	if w.Ahead, err = t.keepList(ahead, e.schema); err != nil || len(wrote) == 0 {
 		return err

@@ -206,14 +206,18 @@ func (t *Tree) catchUp(ctx context.Context, out *Written, w *written, block stri
 	if err := t.identify(ctx, &now, copied, e.schema); err != nil {
 		return err
 	}
-	if err := t.store(out.Path, &now, copied, file); err != nil {
+	disputed := withDisputes(e.disputed, m.disputed)
+	now.Disputed = withDisputes(w.Disputed, disputed)
+	if err = t.intend(w, e, now, copied, intent{File: nameOf(file)}); err == nil {
+		err = t.store(out.Path, &now, copied, file)
+	}
+	if w.Intent = nil; err != nil {
 		return err
 	}
-	out.Rows, out.Disputed, out.Notes = uint64(len(wrote)), withDisputes(e.disputed, m.disputed), append(e.noteOnVersion(), notes...)
+	out.Rows, out.Disputed, out.Notes = uint64(len(wrote)), disputed, append(e.noteOnVersion(), notes...)
 	if added, _, removed := theirs.count(); out.Created {
 		out.Rows = uint64(e.copy.rows.Len()) + added - removed
 	}
-	now.Disputed = withDisputes(w.Disputed, out.Disputed)
 	*w = now
 	return nil
 }

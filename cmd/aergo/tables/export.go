@@ -15,6 +15,7 @@ import (
 	"aergo/contract/table/formats"
 	"aergo/contract/table/keyless"
 	"aergo/repo"
+	"aergo/repo/shape"
 )
 
 type exportOptions struct {
@@ -169,23 +170,38 @@ func (a Commands) exportTo(ctx context.Context, r repo.Door, out io.Writer, befo
 			return 0, err
 		}
 	}
+	schema, err := r.Schema(ctx, o.table, o.at)
+	if err != nil && !errors.Is(err, repo.ErrNoTable) { // the rows tell that
+		return 0, err
+	}
 	w, err := keyless.NewWriter(f, out, target)
 	if err != nil {
 		return 0, err
 	}
+	odd := shape.NewExceptionFinder(o.table, schema)
 	err = writeRows(ctx, r, w, func(fn func(repo.Row) error) error {
 		return rows(func(row repo.Row) error {
 			n++
+			odd.See(row)
 			return fn(row)
 		})
 	})
-	if noting, ok := w.(interface{ Notes() []string }); ok && err == nil {
-		for _, note := range noting.Notes() {
-			a.UI.Note("%s", ui.Clean(note))
+	if err != nil {
+		return n, err
+	}
+	for _, note := range formats.NotesOf(w) {
+		a.UI.Note("%s", ui.Clean(note))
+	}
+	if o.format != "parquet" && o.format != "sqlite" { // whose notes say what becomes of them
+		for _, e := range odd.Found {
+			a.UI.Note("column %s has %s, written as text: %s", ui.Clean(e.Column), cli.Count(e.Count, "exception", ""), shape.ExceptionWords(e, namedCells))
 		}
 	}
-	return n, err
+	return n, nil
 }
+
+// namedCells is how many exceptions of a column an export names.
+const namedCells = 3
 
 // outputOf returns the rows of a table, and what a format asks of it.
 func outputOf(ctx context.Context, r repo.Door, o exportOptions) (eachRow, format.Output) {
