@@ -199,7 +199,7 @@ func house() []room {
 			path: "net/problem",
 			// It knows every sentinel that a user can meet.
 			below: []string{
-				"repo/store/bucket", "repo/store/bucket/pipe",
+				"repo/store/bucket", "repo/store/bucket/pipe", "contract/table/format/sheets",
 				"repo/fromgit", "repo/worktree", "net/replica", "net/transfer", "net/peer", "repo", "repo/filetable", "repo/contents", "repo/remote", "repo/contracts", "repo/edit", "repo/redact", "repo/archive", "merge", "branch", "consensus/lightclient", "consensus/directory", "contract", "contract/sql", "contract/table", "contract/table/format/sqlite", "contract/table/format", "contract/program",
 				"contract/value", "repo/key", "repo/lock", "repo/oplog", "repo/ref", "repo/state", "repo/state/key", "repo/store", "repo/object",
 			},
@@ -455,9 +455,10 @@ func house() []room {
 		{path: "contract/table/keyless", below: []string{"contract/table/formats", "contract/table/format", "contract/table", "contract/value", "repo/state/key"}},
 		{path: "contract/table/formats", below: []string{"contract/table/format/sheets", "contract/table/format/jsonedit", "contract/table/format/ods", "contract/table/format/xlsx", "contract/table/format/parquet", "contract/table/format/sqlite", "contract/table/format", "contract/table", "contract/value"}},
 		{path: "contract/table/format/jsonedit", below: []string{"contract/table/format/jsontext", "contract/table/format", "contract/table/long", "contract/value", "repo/state/key"}},
-		{path: "contract/table/format/ods", below: []string{"contract/table/format/sheets", "contract/table/format", "contract/value"}, tests: []string{"contract/table"}},
-		{path: "contract/table/format/xlsx", below: []string{"contract/table/format/formula", "contract/table/format/markup", "contract/table/format/sheets", "contract/table/format", "contract/value"}, tests: []string{"repo/state/key", excelize}},
+		{path: "contract/table/format/ods", below: []string{"contract/table/format/formula", "contract/table/format/markup", "contract/table/format/parts", "contract/table/format/sheets", "contract/table/format", "contract/value"}, tests: []string{"contract/table", "repo/state/key"}},
+		{path: "contract/table/format/xlsx", below: []string{"contract/table/format/parts", "contract/table/format/formula", "contract/table/format/markup", "contract/table/format/sheets", "contract/table/format", "contract/value"}, tests: []string{"repo/state/key", excelize}},
 		{path: "contract/table/format/sheets", below: []string{"contract/table/format/formula", "contract/table/format/notation", "contract/table/format", "contract/value", "repo/state/key"}},
+		{path: "contract/table/format/parts", below: []string{"contract/table/format/markup", "contract/table/format"}},
 		{path: "contract/table/format/formula"},
 		{path: "contract/table/format/markup"},
 		{path: "contract/table/format/parquet", below: []string{"contract/table/format/typed", "contract/table/format", "contract/value"}, outside: []string{parquet}},

@@ -18,6 +18,7 @@ import (
 	"aergo/contract/sql"
 	"aergo/contract/table"
 	"aergo/contract/table/format"
+	"aergo/contract/table/format/sheets"
 	"aergo/contract/table/format/sqlite"
 	"aergo/contract/value"
 	"aergo/merge"
@@ -139,6 +140,7 @@ func usageKinds() []Kind {
 		{ID: "format.encoding", Sentinel: format.ErrEncoding, Exit: ExitUsage, Code: "syntax", Hint: "name the encoding of the file, as in --encoding windows-1252, or save it as UTF-8"},
 		{ID: "format.header", Sentinel: format.ErrHeader, Exit: ExitUsage, Code: "syntax", Hint: "--key names a column of the file, --header-row N the line with the columns' names, --delimiter what stands between cells"},
 		{ID: "format.layout", Sentinel: format.ErrLayout, Exit: ExitUsage, Code: "syntax", Hint: "correct the line; if the table ends above it, --last-row N names its last line"},
+		{ID: "sheets.no-result", Sentinel: sheets.ErrNoResult, Exit: ExitUsage, Code: "syntax", Hint: "open the workbook in a spreadsheet and save it, or have a copy calculated: soffice --convert-to xlsx --outdir calculated FILE"},
 		{ID: "format.foreign", Sentinel: format.ErrForeign, Exit: ExitUsage, Code: "syntax", Hint: "unpack it, or save it as XLSX, ODS or CSV in the program that made it: soffice --convert-to xlsx FILE"},
 		{ID: "format.format", Sentinel: format.ErrFormat, Exit: ExitUsage, Code: "syntax", Hint: "--format says how a file is read; aergo import --help lists the formats"},
 		{ID: "format.refused", Sentinel: format.ErrRefused, Exit: ExitUsage, Code: "type", Hint: "write it in another format: --format jsonl holds every table"},

@@ -324,7 +324,7 @@ func paths[T any](of map[string]T) []string { return slices.Sorted(maps.Keys(of)
 func (t *Tree) check(name string) error {
 	refuse := func(why string) error { return fmt.Errorf("%s: %w: %s", name, ErrPath, why) }
 	if formatOf(name) == "" {
-		return refuse("only CSV, TSV, JSON, JSON lines and XLSX files are")
+		return refuse("only CSV, TSV, JSON, JSON lines, XLSX and ODS files are")
 	}
 	if isElsewhere(name) && t.record.Files[name] != nil {
 		return checkElsewhere(name)

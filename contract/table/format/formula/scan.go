@@ -160,14 +160,17 @@ func Copy(text string, right, down int) string {
 
 // Shape returns a text that is the same for a formula in a row and for its copies in other rows of its column.
 func Shape(text string, row int) string {
-	return Rewrite(text, func(r Ref) string {
-		for _, l := range []*Line{&r.Top, &r.Bottom} {
-			if !l.Fixed && l.N > 0 {
-				l.N -= row
-			}
+	return Rewrite(text, func(r Ref) string { return r.Shape(row) })
+}
+
+// Shape is that of a reference in a formula.
+func (r Ref) Shape(row int) string {
+	for _, l := range []*Line{&r.Top, &r.Bottom} {
+		if !l.Fixed && l.N > 0 {
+			l.N -= row
 		}
-		return fmt.Sprint(r.Left, r.Top, r.Right, r.Bottom)
-	})
+	}
+	return fmt.Sprint(r.Left, r.Top, r.Right, r.Bottom)
 }
 
 // Reads says whether a formula is more than a calculation with numbers that somebody has typed.

@@ -189,3 +189,12 @@ func (n *Node) recount() {
 		n.Set("count", strconv.Itoa(len(n.Elements())))
 	}
 }
+
+// Copy returns a node in which all may be changed without changing n.
+func (n *Node) Copy() *Node {
+	c := &Node{Name: n.Name, Raw: n.Raw}
+	for _, child := range n.Children {
+		c.Children = append(c.Children, child.Copy())
+	}
+	return c
+}

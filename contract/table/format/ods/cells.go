@@ -2,6 +2,7 @@ package ods
 
 import (
 	"encoding/xml"
+	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -9,16 +10,18 @@ import (
 	"time"
 
 	"aergo/contract/table/format"
+	"aergo/contract/table/format/formula"
+	"aergo/contract/table/format/markup"
 	"aergo/contract/table/format/sheets"
 )
 
-// shownTimes is how often a row is given that stands there many times over, of which a few bytes say how many. Two are enough to
-// find that a table has a key twice.
-const shownTimes = 2
+// maxRepeatedCells bounds the cells of rows that stand there many times over, of which a few bytes say how many.
+const maxRepeatedCells = 1 << 18
 
 // rowsOf gives the rows of a sheet that have cells to fn, until the sheet ends or that wants no more.
 func rowsOf(d *xml.Decoder, fn sheets.Row) error {
-	number := 0
+	number, budget := 0, maxRepeatedCells
+	var arrays []formula.Ref
 	for depth := 1; depth > 0; {
 		token, err := d.Token()
 		if err != nil {
@@ -32,7 +35,7 @@ func rowsOf(d *xml.Decoder, fn sheets.Row) error {
 				depth++ // rows may stand in groups
 				continue
 			}
-			cells, err := rowOf(d, number+1)
+			cells, err := rowOf(d, number+1, &arrays)
 			if err != nil {
 				return err
 			}
@@ -44,7 +47,10 @@ func rowsOf(d *xml.Decoder, fn sheets.Row) error {
 			if number+times > sheets.MaxRows {
 				return &format.Error{Line: number + 1, Err: format.Because(format.ErrLimit, "sheet has more than %d rows", sheets.MaxRows)}
 			}
-			for i := 1; i <= min(times, shownTimes); i++ {
+			if budget -= (times - 1) * len(cells); budget < 0 {
+				return &format.Error{Line: number + 1, Err: format.Because(format.ErrDuplicate, "row stands on the sheet %d times", times)}
+			}
+			for i := 1; i <= times; i++ {
 				if more, err := fn(number+i, slices.Clone(cells)); err != nil || !more {
 					return err
 				}
@@ -53,6 +59,19 @@ func rowsOf(d *xml.Decoder, fn sheets.Row) error {
 		}
 	}
 	return nil
+}
+
+// Attributes of a cell whose formula calculates an array.
+const (
+	matrixRows    = "number-matrix-rows-spanned"
+	matrixColumns = "number-matrix-columns-spanned"
+)
+
+// spanned returns the area of so many columns and rows from a cell on.
+func spanned(column, row, columns, rows int) formula.Ref {
+	area := formula.Cell(column, row)
+	area.Right.N, area.Bottom.N = min(column+columns-1, sheets.MaxColumns), min(row+rows-1, sheets.MaxRows)
+	return area
 }
 
 // repeated returns how many times a row, cell or space stands there.
@@ -64,8 +83,10 @@ func repeated(e xml.StartElement, attr string) int {
 	return max(1, min(n, sheets.MaxRows))
 }
 
-// rowOf reads the cells up to the end of a row, without empty ones at the end.
-func rowOf(d *xml.Decoder, number int) (cells []sheets.Cell, err error) {
+// rowOf reads the cells up to the end of a row, without empty ones at the end. arrays are the areas that one
+// formula calculates as a whole, which stands in their first cell alone.
+func rowOf(d *xml.Decoder, number int, arrays *[]formula.Ref) (cells []sheets.Cell, err error) {
+	*arrays = slices.DeleteFunc(*arrays, func(a formula.Ref) bool { return a.Bottom.N < number })
 	empty := 0 // cells since the last one that is not
 	for {
 		token, err := d.Token()
@@ -76,14 +97,19 @@ func rowOf(d *xml.Decoder, number int) (cells []sheets.Cell, err error) {
 		case xml.EndElement:
 			return cells, nil
 		case xml.StartElement:
-			text, err := textOf(d)
-			if err != nil {
-				return nil, damaged(err)
+			column, times := len(cells)+empty+1, repeated(t, "number-columns-repeated")
+			cell, err := readCell(d, t)
+			if errors.Is(err, format.ErrFormat) {
+				return nil, err
 			}
-			times := repeated(t, "number-columns-repeated")
-			cell, err := readCell(t, text)
 			if err != nil {
-				return nil, &format.Error{Line: number, Column: len(cells) + empty + 1, Err: format.Because(format.ErrSyntax, "%v", err)}
+				return nil, &format.Error{Line: number, Column: column, Err: err}
+			}
+			if cell.IsFormula && attribute(t, matrixRows) != "" {
+				*arrays = append(*arrays, spanned(column, number, repeated(t, matrixColumns), repeated(t, matrixRows)))
+			}
+			if !cell.IsEmpty && slices.ContainsFunc(*arrays, func(a formula.Ref) bool { return a.HasColumn(column) }) {
+				cell.IsFormula = true
 			}
 			if cell.IsEmpty && !cell.IsFormula {
 				empty += times
@@ -102,14 +128,41 @@ func rowOf(d *xml.Decoder, number int) (cells []sheets.Cell, err error) {
 	}
 }
 
-func readCell(e xml.StartElement, text string) (c sheets.Cell, err error) {
-	c.SheetCell, err = cellOf(e, text)
+// Comments in a cell say what only this package reads, and what is gone when a spreadsheet saves the file.
+const (
+	wasComment   = "was "  // followed by a letter for the kind, and the text that a formula without a result is read as
+	exactComment = "exact" // in a cell with a number whose digits all count
+)
+
+// readCell reads a cell up to its end.
+func readCell(d *xml.Decoder, e xml.StartElement) (c sheets.Cell, err error) {
+	text, comment, err := textOf(d)
+	if err != nil {
+		return c, damaged(err)
+	}
+	if c.SheetCell, err = cellOf(e, text); err != nil {
+		return c, format.Because(format.ErrSyntax, "%v", err)
+	}
 	kind := attribute(e, "value-type")
 	c.IsMoment = (kind == "date" || kind == "time") && !c.IsError
-	c.IsFormula = attribute(e, "formula") != ""
-	c.NoResult = c.IsFormula && c.IsEmpty
-	return c, err
+	if comment == exactComment && !c.IsText {
+		c.Text = attribute(e, "value")
+	}
+
+	was, remembered := strings.CutPrefix(comment, wasComment)
+	if remembered = remembered && was != "" && c.IsEmpty; remembered {
+		c.Text = markup.Unescape([]byte(was[1:]))
+		c.IsEmpty, c.IsError, c.IsMoment, c.IsText = was[0] == '0', was[0] == 'e', was[0] == 'm', was[0] == 'm' || was[0] == 's'
+	}
+	if f := attribute(e, "formula"); f != "" {
+		// LibreOffice writes the result "" as an empty paragraph without a type, and no result without one.
+		c.IsFormula, c.Formula, c.NoResult = true, formula.FromODF(f), c.IsEmpty && !remembered && comment != paragraph
+	}
+	return c, nil
 }
+
+// paragraph is what textOf returns for a comment where a cell has paragraphs and no comment.
+const paragraph = "p"
 
 // cellOf returns what a cell holds that shows a text.
 func cellOf(e xml.StartElement, text string) (format.SheetCell, error) {
@@ -142,38 +195,48 @@ func clock(iso, shown string) string {
 	if err != nil || length < 0 {
 		return shown
 	}
-	seconds := int64(length.Round(time.Second) / time.Second)
-	return fmt.Sprintf("%02d:%02d:%02d", seconds/3600, seconds/60%60, seconds%60)
+	// Parts of a second count where the cell shows them.
+	if !strings.ContainsAny(shown, ".,") {
+		length = length.Round(time.Second)
+	}
+	milli := length.Round(time.Millisecond).Milliseconds()
+	return fmt.Sprintf("%02d", milli/3_600_000) + time.UnixMilli(milli).UTC().Format(":04:05.999")
 }
 
-// textOf reads the text up to the end of a cell, a line for each paragraph, and leaves out notes and drawings.
-func textOf(d *xml.Decoder) (string, error) {
+// textOf reads the text up to the end of a cell, a line for each paragraph, and leaves out notes and drawings. It
+// returns the last comment in the cell as well.
+func textOf(d *xml.Decoder) (_, comment string, _ error) {
 	var text strings.Builder
 	paragraphs, depth := 0, 0 // depth is that below the paragraph
 	for {
 		token, err := d.Token()
 		if err != nil {
-			return "", err
+			return "", "", err
 		}
 		switch t := token.(type) {
+		case xml.Comment:
+			comment = string(t)
 		case xml.CharData:
 			if depth > 0 {
 				writeRun(&text, string(t))
 			}
 		case xml.EndElement:
 			if depth == 0 {
-				return text.String(), nil
+				return text.String(), comment, nil
 			}
 			depth--
 		case xml.StartElement:
 			switch name := t.Name.Local; {
 			case depth == 0 && name == "p":
+				if comment == "" {
+					comment = paragraph
+				}
 				if paragraphs++; paragraphs > 1 {
 					text.WriteByte('\n')
 				}
 			case depth == 0, name == "annotation", name == "note":
 				if err := d.Skip(); err != nil {
-					return "", err
+					return "", "", err
 				}
 				continue
 			case name == "s":

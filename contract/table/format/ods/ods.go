@@ -3,12 +3,14 @@ package ods
 import (
 	"archive/zip"
 	"bufio"
+	"bytes"
 	"encoding/xml"
 	"errors"
 	"io"
 	"strings"
 
 	"aergo/contract/table/format"
+	"aergo/contract/table/format/parts"
 	"aergo/contract/table/format/sheets"
 )
 
@@ -42,8 +44,22 @@ func (Format) Read(in io.Reader, opt format.Options) (*format.Table, error) {
 	return sheets.Read(b.sheets, opt)
 }
 
+// Sheets returns those of a spreadsheet, which refer to file.
+func (Format) Sheets(file []byte) ([]sheets.Sheet, error) {
+	b, err := openBytes(file)
+	if err != nil {
+		return nil, err
+	}
+	return b.sheets, nil
+}
+
+func openBytes(file []byte) (*book, error) {
+	return openBook(io.NewSectionReader(bytes.NewReader(file), 0, int64(len(file))))
+}
+
 // book is an open spreadsheet.
 type book struct {
+	*parts.Archive
 	content *zip.File
 	sheets  []sheets.Sheet
 }
@@ -59,7 +75,7 @@ func openBook(in *io.SectionReader) (*book, error) {
 	if err != nil {
 		return nil, damaged(err)
 	}
-	b := &book{}
+	b := &book{Archive: parts.New(z.File, damaged)}
 	for _, f := range z.File {
 		switch f.Name {
 		case contentPart:

@@ -13,6 +13,7 @@ import (
 	"aergo/contract/table/format/sheets"
 	"aergo/contract/value"
 	"aergo/internal/test/must"
+	"aergo/repo/state/key"
 )
 
 // file makes a spreadsheet of what stands between its styles and its end.
@@ -105,14 +106,22 @@ func TestBadSpreadsheets(t *testing.T) {
 	}
 }
 
-// FuzzRead reads any contents, which must neither fail nor take more than they are worth.
+// FuzzRead reads and edits any contents, which must neither fail nor take more than they are worth.
 func FuzzRead(f *testing.F) {
 	f.Add(words("id", "v") + words("1", "x"))
+	f.Add(sheetXML("T", "id|v\na|=SUM([.B3:.B9])>1\nb|=[.B2]>1", ""))
 	f.Add(`<table:table-row table:number-rows-repeated="9"><table:table-cell office:value-type="time" office:time-value="PT1H" table:number-columns-repeated="3"><text:p>a<text:s text:c="99"/></text:p></table:table-cell></table:table-row>`)
 	f.Fuzz(func(t *testing.T, rows string) {
-		tab, err := Format{}.Read(bytes.NewReader(file(t, "", `<table:table table:name="T">`+rows+`</table:table>`, "")), format.Options{Key: []string{"id"}})
-		if err == nil {
-			_ = tab.Sort()
+		data, opt := file(t, "", `<table:table table:name="T">`+rows+`</table:table>`, ""), format.Options{Key: []string{"id"}}
+		tab, err := Format{}.Read(bytes.NewReader(data), opt)
+		if err != nil || tab.Sort() != nil {
+			return
 		}
+		_, _ = Format{}.Form(data, tab, opt)
+		_, _ = Format{}.Reshape(data, tab, format.Shape{Add: []string{"new"}, Drop: []string{"v"}}, opt)
+		_ = tab.Each(func(_ int, tuple, _ []byte) error {
+			_, _, err := Format{}.Edit(data, tab, []format.Change{{Tuple: tuple, Removed: true}, {Tuple: key.Append(nil, key.Text("new")), Added: true}}, opt)
+			return err
+		})
 	})
 }

@@ -3,13 +3,15 @@ package ods
 import (
 	"archive/zip"
 	"bytes"
-	"encoding/xml"
+	"errors"
+	"fmt"
 	"io"
 	"slices"
-	"strconv"
 	"strings"
 
 	"aergo/contract/table/format"
+	"aergo/contract/table/format/markup"
+	"aergo/contract/table/format/parts"
 	"aergo/contract/table/format/sheets"
 	"aergo/contract/value"
 )
@@ -19,7 +21,8 @@ const (
 	xmlHead = `<?xml version="1.0" encoding="UTF-8"?>` + "\n"
 )
 
-// NewWriter implements format.Format.
+// NewWriter implements format.Format. It writes a new file, or one sheet of the one that was there. On a sheet that
+// has the table already it changes the cells that differ, row by row as the keys say.
 func (Format) NewWriter(out io.Writer, t format.Output) (format.RowWriter, error) {
 	columns, name, err := sheets.Begin(t)
 	if err != nil {
@@ -29,123 +32,151 @@ func (Format) NewWriter(out io.Writer, t format.Output) (format.RowWriter, error
 	if err != nil {
 		return nil, err
 	}
-	if err := checkAlone(t.Before, name); err != nil {
+	w := &sheets.Writer{Archive: zip.NewWriter(out), Append: appendRow(columns)}
+
+	var b *book
+	if t.Before == nil || t.Before.Size() == 0 {
+		b, err = newBook(w.Archive)
+	} else {
+		b, err = openBook(t.Before)
+	}
+	if err != nil {
 		return nil, err
 	}
-	w := &sheets.Writer{
-		Archive: zip.NewWriter(out), Text: head(name), End: "</table:table></office:spreadsheet></office:body></office:document-content>",
-		Append: func(text []byte, _ int, tuple []byte, row [][]byte) ([]byte, error) {
-			text = append(text, "<table:table-row>"...)
-			for i, enc := range row {
-				var ok bool
-				if text, ok = appendCell(text, enc); !ok {
-					return text, format.Refuse(tuple, columns[i].Name, "text has a control character, which a spreadsheet cannot hold")
-				}
-			}
-			return append(text, "</table:table-row>"...), nil
-		},
+	if at := slices.IndexFunc(b.sheets, func(s sheets.Sheet) bool { return strings.EqualFold(s.Name, name) }); at >= 0 {
+		return sheets.NewUpdater(b.target(out), at, columns, values)
 	}
-	if w.File, err = begin(w.Archive); err != nil {
+
+	if w.Text, w.End, err = b.addSheet(name, columns); err != nil {
+		return nil, err
+	}
+	if err := b.WriteParts(w.Archive); err != nil {
+		return nil, err
+	}
+	if w.File, err = w.Archive.Create(contentPart); err != nil {
 		return nil, err
 	}
 	return w, w.Names(columns, values)
 }
 
-// checkAlone refuses to write over a file that has sheets besides the one that is written.
-func checkAlone(before *io.SectionReader, name string) error {
-	if before == nil || before.Size() == 0 {
-		return nil
-	}
-	b, err := openBook(before)
-	if err != nil {
-		return err
-	}
-	if i := slices.IndexFunc(b.sheets, func(s sheets.Sheet) bool { return s.Name != name }); i >= 0 {
-		return format.Because(format.ErrRefused, "file has a sheet %q, which would be lost: write to another file, or to an XLSX workbook", b.sheets[i].Name)
-	}
-	return nil
+// target returns the spreadsheet as one into which a whole table is written.
+func (b *book) target(out io.Writer) sheets.Target {
+	return sheets.Target{Sheets: b.sheets, Check: check, Write: func(e *sheets.Edits) ([]string, error) { return b.edit(out, e) }}
 }
 
-// begin writes the files before the contents, and returns where those go. The kind comes first, and not packed: by that others know the file.
-func begin(archive *zip.Writer) (contents io.Writer, err error) {
+// newBook returns a spreadsheet without sheets, and begins its archive. The kind comes first, and not packed: by that
+// others know the file.
+func newBook(archive *zip.Writer) (*book, error) {
 	first, err := archive.CreateHeader(&zip.FileHeader{Name: "mimetype", Method: zip.Store})
-	if err != nil {
-		return nil, err
+	if err == nil {
+		_, err = io.WriteString(first, kind)
 	}
-	if _, err := io.WriteString(first, kind); err != nil {
-		return nil, err
-	}
-	manifest, err := archive.Create(manifestPart)
-	if err != nil {
-		return nil, err
-	}
-	_, err = io.WriteString(manifest, xmlHead+`<manifest:manifest xmlns:manifest="`+office+`manifest:1.0" manifest:version="1.3">`+
+	b := &book{Archive: parts.New(nil, damaged)}
+	b.Put(manifestPart, []byte(xmlHead+`<manifest:manifest xmlns:manifest="`+office+`manifest:1.0" manifest:version="1.3">`+
 		`<manifest:file-entry manifest:full-path="/" manifest:media-type="`+kind+`"/>`+
-		`<manifest:file-entry manifest:full-path="`+contentPart+`" manifest:media-type="text/xml"/></manifest:manifest>`)
+		`<manifest:file-entry manifest:full-path="`+contentPart+`" manifest:media-type="text/xml"/></manifest:manifest>`))
+	b.Put(contentPart, []byte(xmlHead+`<office:document-content xmlns:office="`+office+`office:1.0" xmlns:table="`+office+`table:1.0" `+
+		`xmlns:text="`+office+`text:1.0" office:version="1.3"><office:body><office:spreadsheet/></office:body></office:document-content>`))
+	return b, err
+}
+
+// addSheet takes the contents out of the archive, and returns what stands above and below the rows of a new sheet there.
+func (b *book) addSheet(name string, columns []format.Column) (above []byte, below string, err error) {
+	root, body, err := b.body()
 	if err != nil {
-		return nil, err
+		return nil, "", err
 	}
-	return archive.Create(contentPart)
-}
-
-// head is what stands above the rows of a sheet.
-func head(name string) []byte {
-	text := []byte(xmlHead + `<office:document-content xmlns:office="` + office + `office:1.0" xmlns:table="` + office + `table:1.0" xmlns:text="` + office +
-		`text:1.0" office:version="1.3"><office:body><office:spreadsheet><table:table table:name="`)
-	return append(appendEscaped(text, name), `">`...)
-}
-
-// appendCell appends a cell that holds a value: a number where it keeps all digits, and else a text, which is never a formula. It
-// returns false if no cell can hold it.
-func appendCell(out, enc []byte) ([]byte, bool) {
-	plain := string(value.AppendPlain(nil, enc))
-	switch value.KindOf(enc) {
-	case value.KindInvalid, value.KindAbsent, value.KindNull:
-		return append(out, "<table:table-cell/>"...), true
-	case value.KindBool:
-		return append(out, `<table:table-cell office:value-type="boolean" office:boolean-value="`+plain+`"><text:p>`+strings.ToUpper(plain)+`</text:p></table:table-cell>`...), true
-	case value.KindInteger, value.KindDecimal:
-		if sheets.IsExact(plain) {
-			return append(out, `<table:table-cell office:value-type="float" office:value="`+plain+`"><text:p>`+plain+`</text:p></table:table-cell>`...), true
-		}
-	}
-	if strings.ContainsFunc(plain, func(r rune) bool { return r < ' ' && r != '\t' && r != '\n' || r == 0xfffe || r == 0xffff }) {
-		return out, false
-	}
-	out = append(out, `<table:table-cell office:value-type="string">`...)
-	for line := range strings.SplitSeq(plain, "\n") {
-		out = append(appendLine(append(out, "<text:p>"...), line), "</text:p>"...)
-	}
-	return append(out, "</table:table-cell>"...), true
-}
-
-// appendLine appends a line of text. Spaces that a reader would leave out have elements of their own.
-func appendLine(out []byte, line string) []byte {
-	for line != "" {
-		plain := strings.IndexFunc(line, func(r rune) bool { return r == ' ' || r == '\t' })
-		if plain < 0 {
-			plain = len(line)
-		}
-		out = appendEscaped(out, line[:plain])
-		if line = line[plain:]; strings.HasPrefix(line, "\t") {
-			out, line = append(out, "<text:tab/>"...), line[1:]
+	const rows = "\x00" // which no XML has
+	text := append(markup.Escape([]byte(`<table:table table:name="`), name), `">`...)
+	for _, c := range columns {
+		if !c.Type.IsDate() {
+			text = append(text, "<table:table-column/>"...)
 			continue
 		}
-		rest := strings.TrimLeft(line, " ")
-		switch n := len(line) - len(rest); {
-		case n == 0:
-		case n == 1 && plain > 0 && rest != "":
-			out = append(out, ' ')
-		default:
-			out = append(out, `<text:s text:c="`+strconv.Itoa(n)+`"/>`...)
-		}
-		line = rest
+		addDateStyles(root)
+		text = fmt.Appendf(text, `<table:table-column table:style-name="aergo-wide-%d"/>`, sheets.Width(c.Type))
 	}
-	return out
+
+	at := 0
+	for i, e := range body.Children {
+		if slices.Contains([]string{"table", "calculation-settings", "content-validations", "label-ranges", "tracked-changes"}, e.Name) {
+			at = i + 1
+		}
+	}
+	body.Children = slices.Insert(body.Children, at, &markup.Node{Raw: append(text, rows+"</table:table>"...)})
+	above, rest, _ := bytes.Cut(root.Append(nil), []byte(rows))
+	b.Put(contentPart, nil)
+	return above, string(rest), nil
 }
 
-func appendEscaped(out []byte, text string) []byte {
-	var b bytes.Buffer
-	_ = xml.EscapeText(&b, []byte(text)) // to memory
-	return append(out, b.Bytes()...)
+// body returns the contents, and the element that has the sheets.
+func (b *book) body() (root, body *markup.Node, err error) {
+	root = b.Tree(contentPart).Find("document-content")
+	if err := b.Err(); err != nil {
+		return nil, nil, err
+	}
+	for _, prefix := range []string{"office", "table", "text"} {
+		if root.Get("xmlns:"+prefix) == "" || root.Find("spreadsheet") == nil {
+			return nil, nil, damaged(errors.New("its XML does not have the usual names"))
+		}
+	}
+	return b.Tree(contentPart), root.Find("spreadsheet"), nil
+}
+
+// addDateStyles gives the contents styles for dates in ISO 8601 and for their columns, unless they have them.
+func addDateStyles(root *markup.Node) {
+	top := root.Find("document-content")
+	for s := range top.Find("automatic-styles").All("style") {
+		if s.Get("name") == dateStyle(value.TypeDate) {
+			return
+		}
+	}
+	top.Set("xmlns:style", office+"style:1.0")
+	top.Set("xmlns:number", office+"datastyle:1.0")
+	if top.Find("automatic-styles") == nil {
+		at := slices.IndexFunc(top.Children, func(e *markup.Node) bool { return e.Name == "body" })
+		top.Children = slices.Insert(top.Children, max(at, 0), top.New("automatic-styles"))
+	}
+
+	layout := strings.NewReplacer(
+		"Y", `<number:year number:style="long"/>`, "M", `<number:month number:style="long"/>`, "D", `<number:day number:style="long"/>`,
+		"h", `<number:hours number:style="long"/>`, "m", `<number:minutes number:style="long"/>`, "s", `<number:seconds number:style="long"/>`,
+		"-", "<number:text>-</number:text>", ":", "<number:text>:</number:text>", " ", "<number:text> </number:text>",
+	)
+	var text []byte
+	for _, s := range []struct {
+		t            value.Type
+		kind, layout string
+	}{{value.TypeDate, "date", "Y-M-D"}, {value.TypeTime, "time", "h:m:s"}, {value.TypeTimestamp, "date", "Y-M-D h:m:s"}} {
+		text = fmt.Appendf(text, `<number:%s-style style:name="%s-format">%s</number:%[1]s-style>`+
+			`<style:style style:name="%[2]s" style:family="table-cell" style:data-style-name="%[2]s-format"/>`, s.kind, dateStyle(s.t), layout.Replace(s.layout))
+	}
+	for _, width := range []int{sheets.Width(value.TypeDate), sheets.Width(value.TypeTimestamp)} {
+		text = fmt.Appendf(text, `<style:style style:name="aergo-wide-%d" style:family="table-column">`+
+			`<style:table-column-properties style:column-width="%dmm"/></style:style>`, width, 2*width)
+	}
+	styles, _ := markup.Parse(text) // which is well-formed
+	list := top.Find("automatic-styles")
+	list.Children = append(list.Children, styles.Children...)
+}
+
+func dateStyle(t value.Type) string { return "aergo-" + t.String() }
+
+// appendRow returns what appends a row of a new sheet.
+func appendRow(columns []format.Column) func(text []byte, _ int, tuple []byte, row [][]byte) ([]byte, error) {
+	return func(text []byte, _ int, tuple []byte, row [][]byte) ([]byte, error) {
+		text = append(text, "<table:table-row>"...)
+		for i, enc := range row {
+			if err := check(tuple, columns[i].Name, enc); err != nil {
+				return text, err
+			}
+			v := contentOf(enc, tuple != nil && columns[i].Type.IsDate(), "float")
+			open := "<table:table-cell" + v.attributes
+			if v.moment.IsDate() {
+				open += ` table:style-name="` + dateStyle(v.moment) + `"`
+			}
+			text = markup.AppendElement(text, []byte(open+">"), v.inner)
+		}
+		return append(text, "</table:table-row>"...), nil
+	}
 }

@@ -6,12 +6,69 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
+
+	"aergo/contract/table/format/formula"
 )
 
-// Digester makes the digests of a form from facts about it, whose order and repetitions say nothing. The zero value
-// has none.
-type Digester struct{ gist, looks facts }
+// Digester makes the digests of a form from facts about it, whose order and repetitions say nothing.
+type Digester struct {
+	Marks map[int]string // of the table's rows
+	Below int            // the first row with anything on it below the table
+
+	gap               *Gap
+	last, left, right int
+	gist, looks       facts
+}
+
+// NewDigester returns one for a table with its last row, and its first and last column.
+func NewDigester(g *Gap, last, left, right int) *Digester {
+	d := &Digester{Marks: map[int]string{}, Below: last + 1, gap: g, last: last, left: left, right: right}
+	for i, row := range g.Rows {
+		d.Marks[row] = g.Marks[i]
+	}
+	return d
+}
+
+// Position names a row of a sheet in a way that stays when the table's rows come and go.
+func (d *Digester) Position(sheet string, column, row int) string {
+	switch {
+	case !strings.EqualFold(sheet, d.gap.Sheet) || row <= d.gap.Header || column < d.left || column > d.right:
+		return strconv.Itoa(row)
+	case row <= d.last:
+		return "row " + d.Marks[row]
+	}
+	return "below " + strconv.Itoa(max(row-d.Below, -1))
+}
+
+// Area is Position for a reference. Of a range it does not say where in the table it begins and ends.
+func (d *Digester) Area(r formula.Ref, on string) string {
+	if r.Sheet != "" {
+		on = r.Sheet
+	}
+	if !r.IsRange {
+		return fmt.Sprint(r.Left.N, ",", d.Position(on, r.Left.N, r.Top.N))
+	}
+	if strings.EqualFold(on, d.gap.Sheet) {
+		r.Top.N, r.Bottom.N = min(r.Top.N, d.gap.Header+1), min(r.Bottom.N, d.gap.Header+1)
+	}
+	return fmt.Sprintf("%d,%d:%d,%d", r.Left.N, r.Top.N, r.Right.N, r.Bottom.N)
+}
+
+// Ref is Area for a reference of a formula. In one that is copied down to a row, rows count from that; else row is 0.
+func (d *Digester) Ref(r formula.Ref, on string, row int) string {
+	if row == 0 || r.Top.Fixed && r.Bottom.Fixed || r.Top.N == 0 {
+		return d.Area(r, on)
+	}
+	if r.Top.Fixed {
+		r.Top.N = row
+	}
+	if r.Bottom.Fixed {
+		r.Bottom.N = row
+	}
+	return fmt.Sprintf("%d,%d%t:%d,%d%t", r.Left.N, r.Top.N-row, r.Top.Fixed, r.Right.N, r.Bottom.N-row, r.Bottom.Fixed)
+}
 
 type facts map[[sha256.Size]byte]bool
 
@@ -41,6 +98,21 @@ func (d *Digester) Look(parts ...any) { d.looks.add(parts) }
 func (d *Digester) Form(program string) Form {
 	gist := d.gist.digest("")
 	return Form{Digest: d.looks.digest(gist), Gist: gist, Program: program}
+}
+
+// Look is what a cell looks like.
+type Look struct{ Numbers, Rest string }
+
+// Beyond returns in what a look differs from the plain one, empty if in nothing. The number format of a formula does
+// not count: spreadsheets give it that of the cells it reads.
+func (l Look) Beyond(plain Look, isFormula bool) string {
+	if isFormula {
+		l.Numbers = plain.Numbers
+	}
+	if l == plain {
+		return ""
+	}
+	return l.Numbers + " " + l.Rest
 }
 
 // Usual says what the cells of a table have: by column and by what they have, the marks of their rows.
@@ -90,21 +162,21 @@ func (d *Digester) Columns(formulas, looks Usual) {
 }
 
 // Alike returns a formula without what programs write in different ways.
-func Alike(formula string) string {
-	formula = strings.ToLower(formula)
+func Alike(text string) string {
+	text = strings.ToLower(text)
 	for _, other := range []string{" ", "'", "_xlfn.", "_xlws.", "()"} {
-		formula = strings.ReplaceAll(formula, other, "")
+		text = strings.ReplaceAll(text, other, "")
 	}
-	return formula
+	return text
 }
 
 // Typed returns what somebody has typed into a cell: its formula, which Alike has made, or its value.
-func Typed(c Cell, formula string) string {
-	switch formula {
+func Typed(c Cell, alike string) string {
+	switch alike {
 	case "":
 		return c.Text
 	case "true", "false": // as LibreOffice writes such a value
-		return formula
+		return alike
 	}
-	return "=" + formula
+	return "=" + alike
 }

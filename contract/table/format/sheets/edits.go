@@ -238,8 +238,17 @@ type Kept struct {
 	counts         []int
 }
 
-// Add adds a note on a cell.
-func (k *Kept) Add(column, note string) {
+// Add notes a formula's cell unless it holds the table's value. valid says that a spreadsheet has calculated it.
+func (k *Kept) Add(column string, place formula.Ref, c Cell, valid bool, enc []byte) {
+	if c.NoResult || c.Holds(enc) {
+		return
+	}
+	note := place.String() + " keeps its formula"
+	if valid {
+		note += fmt.Sprintf(", whose result is %q", c.Text)
+	}
+	note += fmt.Sprintf("; the table has %q", value.AppendPlain(nil, enc))
+
 	i := slices.Index(k.columns, column)
 	if i < 0 {
 		i, k.columns, k.first, k.counts = len(k.columns), append(k.columns, column), append(k.first, note), append(k.counts, 0)
@@ -257,4 +266,9 @@ func (k *Kept) Notes() (notes []string) {
 		notes = append(notes, note)
 	}
 	return notes
+}
+
+// Emptied returns the note on a row that the table does not have any more, and that the sheet cannot do without.
+func Emptied(row int, why string) string {
+	return fmt.Sprintf("row %d is emptied and stays, since %s", row, why)
 }

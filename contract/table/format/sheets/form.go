@@ -24,7 +24,10 @@ type Form struct {
 	Program string
 }
 
-// Gap says where a form has had its table. It is stored in the form.
+// GapPart is the file of a form that holds its Gap, as JSON.
+const GapPart = "aergo-form.json"
+
+// Gap says where a form has had its table.
 type Gap struct {
 	Sheet   string         `json:"sheet"`
 	Header  int            `json:"header"`

@@ -1,5 +1,8 @@
 package sheets
 
+// SampleRows is how many of a table's last rows show what a new one is to be like.
+const SampleRows = 50
+
 // Votes finds what most cells of a column have in common. The zero value has none.
 type Votes[T comparable] struct {
 	counts map[T]int

@@ -10,12 +10,13 @@ import (
 	"aergo/contract/table/format"
 	"aergo/contract/table/format/formula"
 	"aergo/contract/table/format/markup"
+	"aergo/contract/table/format/parts"
 	"aergo/contract/table/format/sheets"
 )
 
 // book is an open workbook.
 type book struct {
-	*archive
+	*parts.Archive
 	sheets []sheet
 	is1904 bool
 	// zeroIsNone says that the program which wrote it has put 0 where it did not know the result of a formula.
@@ -42,16 +43,16 @@ func openBook(in *io.SectionReader) (*book, error) {
 	if err != nil {
 		return nil, damaged(err)
 	}
-	b := &book{archive: newArchive(z.File), padded: map[int]string{}}
-	if b.files[bookPart] == nil {
+	b := &book{Archive: parts.New(z.File, damaged), padded: map[int]string{}}
+	if b.File(bookPart) == nil {
 		what := "an archive without a workbook"
-		if b.files["xl/workbook.bin"] != nil {
+		if b.File("xl/workbook.bin") != nil {
 			what = "a binary workbook (XLSB), which is not read"
 		}
 		return nil, &format.Error{Err: format.Because(format.ErrForeign, "file is %s", what)}
 	}
 
-	top := b.tree(bookPart)
+	top := b.Tree(bookPart)
 	b.is1904 = isTrue(top.Find("workbookPr").Get("date1904"))
 	// That is how XlsxWriter signs. See calculate.
 	b.zeroIsNone = top.Find("calcPr").Get("fullCalcOnLoad") == "1" && top.Find("calcPr").Get("calcId") == "124519"
@@ -65,12 +66,12 @@ func openBook(in *io.SectionReader) (*book, error) {
 		}
 	}
 	if len(b.sheets) == 0 {
-		b.fail(damaged(errors.New("it has no sheet")))
+		b.Fail(damaged(errors.New("it has no sheet")))
 	}
 
 	b.readStyles()
 	b.readTexts()
-	return b, b.err
+	return b, b.Err()
 }
 
 func isTrue(attribute string) bool { return attribute == "1" || attribute == "true" }
@@ -81,14 +82,14 @@ func damaged(err error) error {
 
 // readTexts reads the texts that cells refer to.
 func (b *book) readTexts() {
-	if b.files[textsPart] == nil {
+	if b.File(textsPart) == nil {
 		return
 	}
-	if b.files[textsPart].UncompressedSize64 > maxPartBytes {
-		b.fail(format.Because(format.ErrLimit, "texts of the workbook are above the limit of %d bytes", maxPartBytes))
+	if b.File(textsPart).UncompressedSize64 > parts.MaxBytes {
+		b.Fail(format.Because(format.ErrLimit, "texts of the workbook are above the limit of %d bytes", parts.MaxBytes))
 		return
 	}
-	b.fail(b.elements(textsPart, "si", func(_, inner []byte) (bool, error) {
+	b.Fail(b.Elements(textsPart, "si", func(_, inner []byte) (bool, error) {
 		b.texts = append(b.texts, richText(inner))
 		return true, nil
 	}))

@@ -1,6 +1,7 @@
 package xlsx
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"math"
@@ -17,21 +18,16 @@ import (
 // are and not by their numbers in the file, which change each time that a spreadsheet saves it.
 type digester struct {
 	*patch
-	sheets.Digester
-	marks map[int]string // of the table's rows
-	below int            // the first row with anything on it below the table
-	looks []string       // by style
+	*sheets.Digester
+	looks []sheets.Look // by style
 }
 
 // digest returns the digests of a workbook from which the table's values have been taken.
 func (p *patch) digest(gap *sheets.Gap) sheets.Form {
-	d := &digester{patch: p, marks: map[int]string{}, below: p.Last + 1, looks: p.book.looks()}
-	for i, row := range gap.Rows {
-		d.marks[row] = gap.Marks[i]
-	}
+	d := &digester{patch: p, Digester: sheets.NewDigester(gap, p.Last, p.left, p.right), looks: p.book.looks()}
 	for _, r := range p.own.between(p.Last+1, sheets.MaxRows) {
 		if slices.ContainsFunc(p.own.peek(r), func(c cell) bool { return p.within(c.column) && !c.isBlank() }) {
-			d.below = r.number
+			d.Below = r.number
 			break
 		}
 	}
@@ -43,26 +39,26 @@ func (p *patch) digest(gap *sheets.Gap) sheets.Form {
 		d.besides(g)
 	}
 	d.body()
-	for e := range p.book.tree(bookPart).All("definedName") {
+	for e := range p.book.Tree(bookPart).All("definedName") {
 		if name := e.Get("name"); !strings.HasPrefix(name, "_xlnm") {
 			d.Gist("name", name, d.formula(e.Text(), "", 0))
 		} else if !strings.Contains(name, "_FilterDatabase") {
 			d.Look(name, d.formula(e.Text(), "", 0))
 		}
 	}
-	for _, name := range slices.Concat(p.book.names("xl/media/"), p.book.names("xl/vbaProject"), p.book.names("xl/embeddings/")) {
-		d.Look(p.book.files[name].CRC32)
+	for _, name := range slices.Concat(p.book.Names("xl/media/"), p.book.Names("xl/vbaProject"), p.book.Names("xl/embeddings/")) {
+		d.Look(p.book.File(name).CRC32)
 	}
-	for _, name := range p.book.names("xl/charts/chart") {
-		d.Look(d.chart(p.book.tree(name)))
+	for _, name := range p.book.Names("xl/charts/chart") {
+		d.Look(d.chart(p.book.Tree(name)))
 	}
-	about := p.book.tree("docProps/app.xml")
+	about := p.book.Tree("docProps/app.xml")
 	return d.Form(strings.TrimSpace(about.Find("Application").Text() + " " + about.Find("AppVersion").Text()))
 }
 
 // looks returns what each style looks like.
-func (b *book) looks() (all []string) {
-	styles := b.tree(stylesPart)
+func (b *book) looks() (all []sheets.Look) {
+	styles := b.Tree(stylesPart)
 	codes := map[string]string{}
 	for f := range styles.Find("numFmts").All("numFmt") {
 		codes[f.Get("numFmtId")] = strings.ToLower(strings.ReplaceAll(f.Get("formatCode"), `\`, ""))
@@ -72,67 +68,46 @@ func (b *book) looks() (all []string) {
 		lists[name] = styles.Find(name + "s").Elements()
 	}
 	for _, xf := range styles.Find("cellXfs").Elements() {
-		look, own := codes[xf.Get("numFmtId")]
-		if !own {
-			look = xf.Get("numFmtId")
-		}
+		look := sheets.Look{Numbers: cmp.Or(codes[xf.Get("numFmtId")], xf.Get("numFmtId")), Rest: visible(xf)}
 		for _, name := range slices.Sorted(maps.Keys(lists)) {
 			if n := xf.Int(name + "Id"); n >= 0 && n < len(lists[name]) {
-				look += string(lists[name][n].Append(nil))
+				look.Rest += visible(lists[name][n])
 			}
 		}
-		all = append(all, look+string(xf.Find("alignment").Append(nil))+string(xf.Find("protection").Append(nil)))
+		all = append(all, look)
 	}
 	return all
 }
 
-// look returns what a style looks like, empty for the plain one.
-func (d *digester) look(style int) string {
-	if style <= 0 || style >= len(d.looks) || d.looks[style] == d.looks[0] {
+// visible returns what can be seen of a font, a fill, a border or an alignment. A program writes more of them, and
+// not the same each time.
+func visible(style *markup.Node) (text string) {
+	for e := range style.All() {
+		if slices.Contains([]string{"charset", "family", "scheme", "protection"}, e.Name) {
+			continue
+		}
+		if e.Name == "b" || e.Name == "i" || e.Name == "u" || e.Name == "strike" {
+			text += e.Name
+		}
+		for _, name := range []string{"val", "rgb", "theme", "tint", "indexed", "patternType", "style", "horizontal", "vertical", "wrapText", "indent", "textRotation"} {
+			if v := e.Get(name); !slices.Contains([]string{"", "general", "bottom", "false", "none"}, v) && (v != "0" || name == "theme") {
+				text += fmt.Sprintf(" %s.%s=%s", e.Name, name, v)
+			}
+		}
+	}
+	return text
+}
+
+// look returns what a cell looks like, empty for a plain one.
+func (d *digester) look(c *cell) string {
+	if c.style() <= 0 || c.style() >= len(d.looks) {
 		return ""
 	}
-	return d.looks[style]
+	return d.looks[c.style()].Beyond(d.looks[0], c.isFormula())
 }
 
-// place names a row of a sheet in a way that stays when the table's rows come and go.
-func (d *digester) place(sheet string, column, row int) string {
-	switch {
-	case !strings.EqualFold(sheet, d.own.name) || row <= d.Header || !d.within(column):
-		return strconv.Itoa(row)
-	case row <= d.Last:
-		return "row " + d.marks[row]
-	}
-	return "below " + strconv.Itoa(max(row-d.below, -1))
-}
-
-// area is place for a reference. Of a range it does not say where in the table it begins and ends.
-func (d *digester) area(r formula.Ref, on string) string {
-	if r.Sheet != "" {
-		on = r.Sheet
-	}
-	if !r.IsRange {
-		return fmt.Sprint(r.Left.N, ",", d.place(on, r.Left.N, r.Top.N))
-	}
-	if strings.EqualFold(on, d.own.name) {
-		r.Top.N, r.Bottom.N = min(r.Top.N, d.Header+1), min(r.Bottom.N, d.Header+1)
-	}
-	return fmt.Sprintf("%d,%d:%d,%d", r.Left.N, r.Top.N, r.Right.N, r.Bottom.N)
-}
-
-// formula is area for a formula. In one that is copied down the table from a row, rows count from that.
 func (d *digester) formula(text, on string, row int) string {
-	return sheets.Alike(formula.Rewrite(text, func(r formula.Ref) string {
-		if row == 0 || r.Top.Fixed && r.Bottom.Fixed || r.Top.N == 0 {
-			return d.area(r, on)
-		}
-		if r.Top.Fixed {
-			r.Top.N = row
-		}
-		if r.Bottom.Fixed {
-			r.Bottom.N = row
-		}
-		return fmt.Sprintf("%d,%d%t:%d,%d%t", r.Left.N, r.Top.N-row, r.Top.Fixed, r.Right.N, r.Bottom.N-row, r.Bottom.Fixed)
-	}))
+	return sheets.Alike(formula.Rewrite(text, func(r formula.Ref) string { return d.Ref(r, on, row) }))
 }
 
 // cells adds those that are not the table's.
@@ -147,11 +122,11 @@ func (d *digester) cells(g *grid) {
 				continue
 			}
 			read, _ := d.book.read(&c) // a cell that is damaged stays as it is
-			text, place := sheets.Typed(read, d.formula(read.Formula, g.name, 0)), d.place(g.name, c.column, r.number)
+			text, place := sheets.Typed(read, d.formula(read.Formula, g.name, 0)), d.Position(g.name, c.column, r.number)
 			if text != "" {
 				d.Gist(g.name, c.column, place, text)
 			}
-			if look := d.look(c.style()); look != "" && (above || text != "") {
+			if look := d.look(&c); look != "" && (above || text != "") {
 				d.Look(g.name, c.column, place, look)
 			}
 		}
@@ -167,7 +142,7 @@ func rounded(number string) float64 {
 func (d *digester) body() {
 	formulas, looks := sheets.Usual{}, sheets.Usual{}
 	for _, r := range d.own.between(d.Header+1, d.Last) {
-		mark, cells := d.marks[r.number], d.own.peek(r)
+		mark, cells := d.Marks[r.number], d.own.peek(r)
 		for column := d.left; column <= d.right && mark != ""; column++ {
 			text, look := "", ""
 			if i, ok := slices.BinarySearchFunc(cells, column, func(c cell, n int) int { return c.column - n }); ok {
@@ -176,7 +151,7 @@ func (d *digester) body() {
 				} else if f != nil {
 					text = d.formula(f.text, d.own.name, r.number)
 				}
-				look = d.look(cells[i].style())
+				look = d.look(&cells[i])
 			}
 			formulas.Add(column, text, mark)
 			looks.Add(column, look, mark)
@@ -193,7 +168,7 @@ func (d *digester) around(g *grid) {
 			if r.IsRange = true; top == 0 || r.Top.N < top {
 				top = r.Top.N
 			}
-			named = append(named, d.area(r, g.name))
+			named = append(named, d.Area(r, g.name))
 		}
 		slices.Sort(named)
 		return slices.Compact(named), top
@@ -230,9 +205,9 @@ func (d *digester) ruleLook(rule *markup.Node) string {
 	if rule.Get("dxfId") == "" {
 		return ""
 	}
-	looks := d.book.tree(stylesPart).Find("dxfs").Elements()
+	looks := d.book.Tree(stylesPart).Find("dxfs").Elements()
 	if n := rule.Int("dxfId"); n >= 0 && n < len(looks) {
-		return string(looks[n].Append(nil))
+		return visible(looks[n])
 	}
 	return ""
 }
@@ -241,12 +216,12 @@ func (d *digester) ruleLook(rule *markup.Node) string {
 func (d *digester) besides(g *grid) {
 	for _, table := range d.book.ownTables(g.sheet) {
 		t := describe(table)
-		d.Look(g.name, t.Name, d.area(t.Area, g.name), t.Totals, table.Find("tableStyleInfo").Get("name"))
+		d.Look(g.name, t.Name, d.Area(t.Area, g.name), t.Totals, table.Find("tableStyleInfo").Get("name"))
 	}
 	for _, list := range d.book.linked(g.file, "comments") {
 		for note := range list.All("comment") {
 			at, _ := formula.Parse(note.Get("ref"))
-			d.Look(g.name, d.area(at, g.name)+richText(note.Append(nil)))
+			d.Look(g.name, d.Area(at, g.name)+richText(note.Append(nil)))
 		}
 	}
 	for _, drawing := range d.book.linked(g.file, "drawing") {

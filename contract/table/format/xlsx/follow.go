@@ -53,11 +53,11 @@ func (p *patch) eachFormula(fn func(text string, at site) string) {
 			}
 		}
 	}
-	for e := range p.book.tree(bookPart).All("definedName") {
+	for e := range p.book.Tree(bookPart).All("definedName") {
 		e.SetText(fn(e.Text(), site{what: "the name " + e.Get("name")}))
 	}
-	for _, name := range p.book.names("xl/charts/chart") {
-		for e := range p.book.tree(name).All("f") {
+	for _, name := range p.book.Names("xl/charts/chart") {
+		for e := range p.book.Tree(name).All("f") {
 			e.SetText(fn(e.Text(), site{what: "a chart"}))
 		}
 	}
@@ -237,8 +237,8 @@ func (p *patch) followPivots() {
 			}
 		}
 	}
-	for _, name := range p.book.names("xl/pivotCache/pivotCacheDefinition") {
-		if e := p.book.tree(name).Find("worksheetSource"); strings.EqualFold(e.Get("sheet"), p.own.name) && e.Get("id") == "" {
+	for _, name := range p.book.Names("xl/pivotCache/pivotCacheDefinition") {
+		if e := p.book.Tree(name).Find("worksheetSource"); strings.EqualFold(e.Get("sheet"), p.own.name) && e.Get("id") == "" {
 			p.fit(e)
 		}
 	}

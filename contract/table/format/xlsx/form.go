@@ -15,9 +15,6 @@ import (
 	"aergo/contract/table/format/sheets"
 )
 
-// gapPart is the file of a form that says where its table has been.
-const gapPart = "aergo-form.json"
-
 // Form returns a workbook without the values of its table, and without what spreadsheets keep of them elsewhere:
 // results of formulas, the points of charts, what filters show, links, the preview. Notes on cells and pivot
 // tables stay as they are. The arguments are as for Edit.
@@ -42,11 +39,13 @@ func (Format) Form(file []byte, rows *format.Table, opt format.Options) (sheets.
 		g.store()
 	}
 
-	if b.changed[gapPart], err = json.Marshal(gap); err != nil {
+	text, err := json.Marshal(gap)
+	if err != nil {
 		return sheets.Form{}, err
 	}
+	b.Put(sheets.GapPart, text)
 	var out bytes.Buffer
-	err = b.write(&out)
+	err = b.Write(&out)
 	form.Data = out.Bytes()
 	return form, err
 }
@@ -63,10 +62,10 @@ func (Format) Fill(out io.Writer, form []byte, t format.Output, renamed map[stri
 		return nil, err
 	}
 	var gap sheets.Gap
-	if err := json.Unmarshal(b.part(gapPart), &gap); err != nil {
-		return nil, errors.Join(sheets.ErrForm, b.err)
+	if err := json.Unmarshal(b.Part(sheets.GapPart), &gap); err != nil {
+		return nil, errors.Join(sheets.ErrForm, b.Err())
 	}
-	b.changed[gapPart] = nil
+	b.Put(sheets.GapPart, nil)
 	return sheets.NewFiller(b.target(out), &gap, columns, renamed)
 }
 
@@ -93,7 +92,7 @@ func (p *patch) dropValues(gap *sheets.Gap) {
 
 // dropLinks takes out the links of the table's cells that have the cell's text in their address.
 func (p *patch) dropLinks() {
-	list := p.book.tree(linksOf(p.own.file))
+	list := p.book.Tree(linksOf(p.own.file))
 	targets := map[string]string{}
 	for r := range list.All("Relationship") {
 		targets[r.Get("Id")] = r.Get("Target")
@@ -141,7 +140,7 @@ func (p *patch) dropFilters() {
 // dropTexts leaves the workbook the texts that cells still refer to.
 func (p *patch) dropTexts() {
 	b := p.book
-	if b.files[textsPart] == nil {
+	if b.File(textsPart) == nil {
 		return
 	}
 	places := map[int]int{} // of texts in the new list, by those in the old one
@@ -168,29 +167,29 @@ func (p *patch) dropTexts() {
 	}
 
 	texts, n := make([][]byte, len(used)), 0
-	b.fail(b.elements(textsPart, "si", func(open, inner []byte) (bool, error) {
+	b.Fail(b.Elements(textsPart, "si", func(open, inner []byte) (bool, error) {
 		if at, ok := places[n]; ok {
 			texts[at] = markup.AppendElement(nil, open, inner)
 		}
 		n++
 		return true, nil
 	}))
-	all := b.part(textsPart)
+	all := b.Part(textsPart)
 	if top, ok := markup.Next(all, 0); ok {
 		open := markup.Without(all[top.From:top.To], "count", "uniqueCount")
-		b.changed[textsPart] = markup.AppendElement([]byte(xmlHead), open, texts...)
+		b.Put(textsPart, markup.AppendElement([]byte(xmlHead), open, texts...))
 	}
 }
 
 // dropCopies takes out what charts and the preview show.
 func (p *patch) dropCopies() {
 	b := p.book
-	for _, name := range b.names("xl/charts/chart") {
-		b.tree(name).Remove(func(e *markup.Node, _ bool) bool {
+	for _, name := range b.Names("xl/charts/chart") {
+		b.Tree(name).Remove(func(e *markup.Node, _ bool) bool {
 			return slices.Contains([]string{"numCache", "strCache", "multiLvlStrCache", "dlblRangeCache"}, e.Name)
 		})
 	}
-	for _, name := range b.names("docProps/thumbnail") {
+	for _, name := range b.Names("docProps/thumbnail") {
 		b.leaveOut(name)
 	}
 	b.leaveOut("xl/calcChain.xml")

@@ -10,6 +10,7 @@ import (
 	"github.com/xuri/excelize/v2"
 
 	"aergo/contract/table/format"
+	"aergo/contract/table/format/parts"
 	"aergo/contract/table/format/sheets"
 	"aergo/internal/test/must"
 )
@@ -46,7 +47,7 @@ func TestFormIsFilled(t *testing.T) {
 
 		checked by Ada`)
 	expect(t, file, 1, `=SUM(sales!$B$3:$B$5)>|=SUM(amounts)>|=sales!B6>|=1+1>|=sales!B4>`)
-	if b, err := openBytes(file); err != nil || b.files[gapPart] != nil {
+	if b, err := openBytes(file); err != nil || b.File(sheets.GapPart) != nil {
 		t.Errorf("the workbook is still a form: %v", err)
 	}
 
@@ -100,16 +101,16 @@ func TestFormHasNoValue(t *testing.T) {
 	must.Do(t, errors.Join(f.Write(&made), f.Close()))
 	b, err := openBytes(made.Bytes())
 	must.Do(t, err)
-	b.changed["xl/charts/chart1.xml"] = []byte(`<chart><numRef><f>sales!C2</f><numCache><v>4711.25</v></numCache></numRef></chart>`)
-	sheet := b.part(b.sheets[0].file)
-	b.changed[b.sheets[0].file] = bytes.Replace(sheet, []byte("</row></sheetData>"), []byte(`</row><row r="4"><c r="C4"><f>C2</f><!--was n 4711.25--></c></row></sheetData>`), 1)
-	must.Do(t, b.write(&out))
+	b.Put("xl/charts/chart1.xml", []byte(`<chart><numRef><f>sales!C2</f><numCache><v>4711.25</v></numCache></numRef></chart>`))
+	sheet := b.Part(b.sheets[0].file)
+	b.Put(b.sheets[0].file, bytes.Replace(sheet, []byte("</row></sheetData>"), []byte(`</row><row r="4"><c r="C4"><f>C2</f><!--was n 4711.25--></c></row></sheetData>`), 1))
+	must.Do(t, b.Write(&out))
 
 	form := formOf(t, out.Bytes())
 	z, err := zip.NewReader(bytes.NewReader(form.Data), int64(len(form.Data)))
 	must.Do(t, err)
-	for a := newArchive(z.File); len(z.File) > 0; z.File = z.File[1:] {
-		if text := string(a.part(z.File[0].Name)); strings.Contains(text, "secret") || strings.Contains(text, "4711") {
+	for a := parts.New(z.File, damaged); len(z.File) > 0; z.File = z.File[1:] {
+		if text := string(a.Part(z.File[0].Name)); strings.Contains(text, "secret") || strings.Contains(text, "4711") {
 			t.Errorf("%s has a value: %s", z.File[0].Name, text)
 		}
 	}

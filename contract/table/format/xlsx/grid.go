@@ -37,8 +37,8 @@ type row struct {
 // grid reads a sheet. It returns one without rows where that fails.
 func (b *book) grid(s sheet) *grid {
 	g := &grid{sheet: s, book: b}
-	if err := g.parse(b.part(s.file)); err != nil {
-		b.fail(damaged(fmt.Errorf("%s: %w", s.file, err)))
+	if err := g.parse(b.Part(s.file)); err != nil {
+		b.Fail(damaged(fmt.Errorf("%s: %w", s.file, err)))
 		g.rows, g.data = nil, &markup.Node{}
 	}
 	return g
@@ -125,7 +125,7 @@ func (g *grid) peek(r *row) []cell {
 		return r.cells
 	}
 	cells, err := parseCells(nil, r.text, r.number)
-	g.book.fail(err)
+	g.book.Fail(err)
 	return cells
 }
 
@@ -245,5 +245,5 @@ func (g *grid) store() {
 		out = markup.AppendElement(out, open, cells)
 	}
 	g.data.Children = []*markup.Node{{Raw: out}}
-	g.book.changed[g.file] = g.root.Append(nil)
+	g.book.Put(g.file, g.root.Append(nil))
 }

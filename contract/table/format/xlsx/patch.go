@@ -20,8 +20,8 @@ type patch struct {
 	left, right int   // its columns, with what is written next to its rows
 	move        formula.Move
 	pattern     pattern
-	touched     touched // nil if the workbook has no formulas
-	emptied     []int   // rows that are gone and stay, as they are numbered before the move
+	touched     formula.Touched // nil if the workbook has no formulas
+	emptied     []int           // rows that are gone and stay, as they are numbered before the move
 	wishes      []wish
 	notes       []string
 }
@@ -29,7 +29,7 @@ type patch struct {
 // edit writes the workbook with edits, and returns what people should know of that.
 func (b *book) edit(out io.Writer, e *sheets.Edits) (notes []string, err error) {
 	if e.IsNone() {
-		return nil, b.write(out)
+		return nil, b.Write(out)
 	}
 	p := b.newPatch(e)
 	if err := p.checkRoom(); err != nil {
@@ -38,7 +38,7 @@ func (b *book) edit(out io.Writer, e *sheets.Edits) (notes []string, err error) 
 	p.planMove()
 	p.findPattern()
 	if p.spare(); p.touched == nil && p.ownTable().Find("calculatedColumnFormula") != nil {
-		p.touched = touched{}
+		p.touched = formula.Touched{}
 	}
 	if p.move.Row(max(p.lastUsed(), p.Last)+1) > sheets.MaxRows+1 {
 		return nil, format.Because(format.ErrRefused, "table has more rows than a sheet holds")
@@ -54,7 +54,7 @@ func (b *book) edit(out io.Writer, e *sheets.Edits) (notes []string, err error) 
 	for _, g := range p.grids {
 		g.store()
 	}
-	return p.notes, b.write(out)
+	return p.notes, b.Write(out)
 }
 
 func (b *book) newPatch(e *sheets.Edits) *patch {
@@ -62,7 +62,7 @@ func (b *book) newPatch(e *sheets.Edits) *patch {
 	for _, s := range b.sheets {
 		g := b.grid(s)
 		for range g.calculated() {
-			p.touched = touched{}
+			p.touched = formula.Touched{}
 			break
 		}
 		p.grids = append(p.grids, g)
@@ -215,7 +215,7 @@ func (p *patch) moveArrays() {
 
 func (p *patch) touchRow(row int) {
 	for column := p.left; column <= p.right && row > p.Header && row <= p.move.NewLast(); column++ {
-		p.touched.add(p.own.name, column, row)
+		p.touched.Add(p.own.name, column, row)
 	}
 }
 
@@ -254,7 +254,7 @@ func (p *patch) setRow(number int, values sheets.Values) {
 		}
 		enc, dates := p.Written(column, values[column])
 		p.book.put(c, enc, dates)
-		p.touched.add(p.own.name, column, number)
+		p.touched.Add(p.own.name, column, number)
 	}
 	p.own.pack(r)
 }

@@ -29,14 +29,11 @@ type look struct {
 
 func (p *pattern) column(n int) look { return p.columns[n] }
 
-// sampleRows is how many of the table's last rows show what a new one is to be like.
-const sampleRows = 50
-
 // findPattern looks at the last rows of the table.
 func (p *patch) findPattern() {
 	var tags sheets.Votes[string]
 	cells, rows := map[int][]placed{}, 0
-	for _, r := range p.own.between(max(p.Header+1, p.Last-sampleRows+1), p.Last) {
+	for _, r := range p.own.between(max(p.Header+1, p.Last-sheets.SampleRows+1), p.Last) {
 		tags.Add(string(markup.Without(r.open, "r", "spans", "hidden", "collapsed", "thickBot", "thickTop")))
 		all := p.own.peek(r)
 		for _, c := range all {

@@ -78,7 +78,7 @@ func (b *book) rows(s sheet, fn sheets.Row) error {
 		cells  []sheets.Cell
 		arrays arrays
 	)
-	return b.elements(s.file, "row", func(open, inner []byte) (more bool, err error) {
+	return b.Elements(s.file, "row", func(open, inner []byte) (more bool, err error) {
 		if number, err = rowNumber(open, number); err != nil {
 			return false, err
 		}

@@ -66,17 +66,17 @@ func (s sample) file(t *testing.T) []byte {
 	for name, text := range map[string]string{
 		bookPart:                         `<workbook><sheets><sheet name="sales" r:id="a"/><sheet name="sums" r:id="b"/></sheets>` + s.top + `</workbook>`,
 		linksPart:                        `<Relationships><Relationship Id="a" Target="worksheets/a.xml"/><Relationship Id="b" Target="worksheets/b.xml"/></Relationships>`,
-		stylesPart:                       `<styleSheet><fills><fill/><fill/><fill><yellow/></fill></fills><cellXfs count="4"><xf/><xf numFmtId="14"/><xf numFmtId="4"/><xf fillId="2"/></cellXfs></styleSheet>`,
+		stylesPart:                       `<styleSheet><fills><fill/><fill/><fill><fgColor rgb="FFFF00"/></fill></fills><cellXfs count="4"><xf/><xf numFmtId="14"/><xf numFmtId="4"/><xf fillId="2"/></cellXfs></styleSheet>`,
 		"xl/worksheets/a.xml":            sheetXML(s.rows, s.around),
 		"xl/worksheets/b.xml":            sheetXML(s.other, ""),
 		"xl/worksheets/_rels/a.xml.rels": "<Relationships>" + links + "</Relationships>",
 		"xl/tables/table1.xml":           s.table,
 		"xl/drawings/d.xml":              "<wsDr>" + s.drawing + "</wsDr>",
 	} {
-		b.changed[name] = []byte(text)
+		b.Put(name, []byte(text))
 	}
 	var out bytes.Buffer
-	must.Do(t, b.write(&out))
+	must.Do(t, b.Write(&out))
 	return out.Bytes()
 }
 
@@ -109,7 +109,7 @@ func shown(t *testing.T, file []byte, sheet int) string {
 		}
 		lines = append(append(lines, make([]string, r.number-1-len(lines))...), strings.Join(cells, "|"))
 	}
-	must.Do(t, b.err)
+	must.Do(t, b.Err())
 	return strings.TrimRight(strings.Join(lines, "\n"), "\n")
 }
 
@@ -124,11 +124,11 @@ func expectIn(t *testing.T, file []byte, name string, wants ...string) {
 	t.Helper()
 	b, err := openBytes(file)
 	must.Do(t, err)
-	_, err = markup.Parse(b.part(name))
+	_, err = markup.Parse(b.Part(name))
 	must.Do(t, err)
 	for _, want := range wants {
-		if want, absent := strings.CutPrefix(want, "!"); bytes.Contains(b.part(name), []byte(want)) == absent {
-			t.Errorf("%s has %s: %t\n%s", name, want, absent, b.part(name))
+		if want, absent := strings.CutPrefix(want, "!"); bytes.Contains(b.Part(name), []byte(want)) == absent {
+			t.Errorf("%s has %s: %t\n%s", name, want, absent, b.Part(name))
 		}
 	}
 }

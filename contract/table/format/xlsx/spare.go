@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"aergo/contract/table/format/formula"
+	"aergo/contract/table/format/sheets"
 )
 
 // spare decides which of the rows that go stay as empty ones: a row without which a formula elsewhere would have
@@ -71,7 +72,7 @@ func (p *patch) keep(number int, why string) {
 	m.Gone = slices.DeleteFunc(m.Gone, func(n int) bool { return n == number })
 	p.emptied = append(p.emptied, number)
 	if why != "" {
-		p.notes = append(p.notes, fmt.Sprintf("row %d is emptied and stays, since %s", number, why))
+		p.notes = append(p.notes, sheets.Emptied(number, why))
 	}
 
 	r := p.own.row(number)

@@ -47,7 +47,7 @@ func (b *book) readStyles() {
 	}
 	formats[22], formats[46], formats[47] = style{moment: dateAndTime}, style{moment: duration}, style{moment: date, fraction: true}
 
-	all := b.tree(stylesPart)
+	all := b.Tree(stylesPart)
 	for f := range all.Find("numFmts").All("numFmt") {
 		formats[f.Int("numFmtId")] = styleOf(f.Get("formatCode"))
 	}
@@ -130,15 +130,15 @@ func (b *book) styleWith(like int, code string) int {
 	if n, ok := b.made[styleWish{like, code}]; ok {
 		return n
 	}
-	if b.tree(stylesPart) == nil {
-		b.changed[stylesPart] = []byte(plainStyles)
+	if b.Tree(stylesPart) == nil {
+		b.Put(stylesPart, []byte(plainStyles))
 		b.enter(stylesPart, "styles")
 	}
-	sheet := b.tree(stylesPart).Find("styleSheet")
+	sheet := b.Tree(stylesPart).Find("styleSheet")
 	xfs := sheet.Find("cellXfs")
 	all := xfs.Elements()
 	if len(all) == 0 {
-		b.fail(damaged(fmt.Errorf("%s has no styles of cells", stylesPart)))
+		b.Fail(damaged(fmt.Errorf("%s has no styles of cells", stylesPart)))
 		return 0
 	}
 

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"aergo/contract/table/format"
+	"aergo/contract/table/format/parts"
 	"aergo/contract/table/format/sheets"
 	"aergo/contract/value"
 )
@@ -59,7 +60,7 @@ const (
 
 // newBook returns a workbook without sheets.
 func newBook() *book {
-	b := &book{archive: newArchive(nil)}
+	b := &book{Archive: parts.New(nil, damaged)}
 	for name, text := range map[string]string{
 		typesPart: `<Types xmlns="` + packSpace + `content-types">` +
 			`<Default Extension="rels" ContentType="application/vnd.openxmlformats-package.relationships+xml"/>` +
@@ -70,7 +71,7 @@ func newBook() *book {
 		bookPart:  `<workbook xmlns="` + mainSpace + `"><sheets/></workbook>`,
 		linksPart: `<Relationships xmlns="` + packSpace + `relationships"/>`,
 	} {
-		b.changed[name] = []byte(xmlHead + text)
+		b.Put(name, []byte(xmlHead+text))
 	}
 	return b
 }
@@ -80,10 +81,10 @@ func (b *book) addSheet(name string) (file string, err error) {
 	if name == "" || strings.ContainsAny(name, `:\/?*[]`) || strings.HasPrefix(name, "'") || strings.HasSuffix(name, "'") {
 		return "", format.Because(format.ErrSheet, "no sheet can be called %q: name another with --sheet", name)
 	}
-	for n := len(b.sheets) + 1; file == "" || b.files[file] != nil; n++ {
+	for n := len(b.sheets) + 1; file == "" || b.File(file) != nil; n++ {
 		file = fmt.Sprintf("xl/worksheets/sheet%d.xml", n)
 	}
-	list := b.tree(bookPart).Find("sheets")
+	list := b.Tree(bookPart).Find("sheets")
 	if list == nil {
 		return "", damaged(errors.New("it has no list of sheets"))
 	}
@@ -122,7 +123,7 @@ func (b *book) newSheetWriter(out io.Writer, name string, columns []format.Colum
 			return append(text, "</row>"...), nil
 		},
 	}
-	if err := b.writeParts(w.Archive); err != nil {
+	if err := b.WriteParts(w.Archive); err != nil {
 		return nil, err
 	}
 	if w.File, err = w.Archive.Create(file); err != nil {

@@ -173,10 +173,10 @@ func TestFormulasForgetWhatChanges(t *testing.T) {
 	b, err := openBook(io.NewSectionReader(bytes.NewReader(book.Bytes()), 0, int64(book.Len())))
 	must.Do(t, err)
 	for _, s := range b.sheets { // as a spreadsheet saves it
-		b.changed[s.file] = regexp.MustCompile(`</f>(<v></v>|<v/>|)</c>`).ReplaceAll(b.part(s.file), []byte("</f><v>-8</v></c>"))
+		b.Put(s.file, regexp.MustCompile(`</f>(<v></v>|<v/>|)</c>`).ReplaceAll(b.Part(s.file), []byte("</f><v>-8</v></c>")))
 	}
 	var saved, out bytes.Buffer
-	must.Do(t, b.write(&saved))
+	must.Do(t, b.Write(&saved))
 	opt := format.Options{Key: []string{"id"}, Sheet: "Sheet1"}
 	tab, err := Format{}.Read(bytes.NewReader(saved.Bytes()), opt)
 	must.Do(t, errors.Join(err, tab.Sort()))

@@ -1,0 +1,220 @@
+package ods
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"io"
+	"slices"
+	"strings"
+
+	"aergo/contract/table/format"
+	"aergo/contract/table/format/formula"
+	"aergo/contract/table/format/markup"
+	"aergo/contract/table/format/sheets"
+)
+
+// Form returns a spreadsheet without the values of its table, and without what LibreOffice keeps of them elsewhere:
+// results of formulas, the points of charts, what filters show, the previews. Notes on cells and pivot tables stay as
+// they are. The arguments are as for Edit.
+func (Format) Form(file []byte, rows *format.Table, opt format.Options) (sheets.Form, error) {
+	b, e, err := openTable(file, rows, opt)
+	if err != nil {
+		return sheets.Form{}, err
+	}
+	gap, err := e.Gap(b.sheets[e.Sheet].Name, rows)
+	if err != nil {
+		return sheets.Form{}, err
+	}
+	p, err := b.newPatch(e)
+	if err != nil {
+		return sheets.Form{}, err
+	}
+	p.dropValues(gap)
+	p.dropCopies()
+	form := p.digest(gap)
+
+	text, err := json.Marshal(gap)
+	if err != nil {
+		return sheets.Form{}, err
+	}
+	b.Put(sheets.GapPart, text)
+	var out bytes.Buffer
+	err = b.Write(&out)
+	form.Data = out.Bytes()
+	return form, err
+}
+
+// Fill returns a writer that makes a spreadsheet of a form and a table. renamed has the present names of columns
+// by those in the form.
+func (Format) Fill(out io.Writer, form []byte, t format.Output, renamed map[string]string) (format.RowWriter, error) {
+	columns, _, err := sheets.Begin(t)
+	if err != nil {
+		return nil, err
+	}
+	b, err := openBytes(form)
+	if err != nil {
+		return nil, err
+	}
+	var gap sheets.Gap
+	if err := json.Unmarshal(b.Part(sheets.GapPart), &gap); err != nil {
+		return nil, errors.Join(sheets.ErrForm, b.Err())
+	}
+	b.Put(sheets.GapPart, nil)
+	return sheets.NewFiller(b.target(out), &gap, columns, renamed)
+}
+
+// dropValues empties the table's cells, and takes the results out of all formulas.
+func (p *patch) dropValues(gap *sheets.Gap) {
+	for _, row := range gap.Rows {
+		for column := range p.Columns {
+			empty(cellAt(p.rows[row], column))
+		}
+		if p.rows[row].Get("visibility") == "filter" {
+			p.rows[row].Raw = markup.Without(p.rows[row].Raw, "visibility")
+		}
+	}
+	eachCalculated(p.all, func(_ string, _, _ int, c *markup.Node) { empty(c) })
+}
+
+// dropCopies takes out what filters, charts and previews show.
+func (p *patch) dropCopies() {
+	b := p.book
+	p.root.Find("database-ranges").Remove(func(e *markup.Node, _ bool) bool { return e.Name == "filter" || e.Name == "sort" })
+	for _, chart := range b.charts() {
+		if series := chart.Find("series"); !strings.HasPrefix(series.Get("values-cell-range-address"), "local-table.") {
+			chart.Remove(func(e *markup.Node, _ bool) bool { return e.Name == "table" })
+		}
+	}
+
+	isPreview := func(name string) bool {
+		name = strings.TrimPrefix(name, "./")
+		return strings.HasPrefix(name, "Thumbnails/") || strings.HasPrefix(name, "ObjectReplacements/")
+	}
+	for _, name := range slices.DeleteFunc(b.Names(""), func(name string) bool { return !isPreview(name) }) {
+		b.Put(name, nil)
+	}
+	for _, root := range []*markup.Node{p.root, b.Tree(manifestPart)} {
+		root.Remove(func(e *markup.Node, _ bool) bool {
+			return e.Name == "image" && isPreview(e.Get("href")) || e.Name == "file-entry" && isPreview(e.Get("full-path"))
+		})
+	}
+}
+
+// digester sums up what people have made of a spreadsheet besides the rows of its table. It names styles by what they
+// are, since their names change each time that LibreOffice saves the file.
+type digester struct {
+	*patch
+	*sheets.Digester
+	looks map[string]sheets.Look
+}
+
+// digest returns the digests of a spreadsheet from which the table's values have been taken.
+func (p *patch) digest(gap *sheets.Gap) sheets.Form {
+	d := &digester{patch: p, Digester: sheets.NewDigester(gap, p.Last, p.left, p.right), looks: looksOf(p.root)}
+	for row, r := range rowsIn(p.own) {
+		if row > p.Last && slices.ContainsFunc(r.Elements(), func(c *markup.Node) bool { return !isBlank(c) }) {
+			d.Below = row
+			break
+		}
+	}
+	for _, sheet := range p.all {
+		d.sheet(sheet)
+	}
+
+	areas := func(text string) string {
+		return formula.RewriteAddresses(text, func(r formula.Ref) string { return d.Area(r, "") })
+	}
+	for _, root := range append(p.book.charts(), p.root) {
+		for e := range root.All("named-range", "named-expression", "database-range", "conditional-format", "content-validation", "series") {
+			about := areas(e.Get("cell-range-address") + e.Get("target-range-address") + e.Get("values-cell-range-address"))
+			if strings.HasPrefix(e.Name, "named") {
+				d.Gist(e.Get("name"), about, d.formula(e.Get("expression"), "", 0))
+				continue
+			}
+			for _, part := range append(e.Elements(), e) { // whose formulas change with the first cell that they apply to
+				rule := formula.RewriteODF(part.Get("condition")+part.Get("value"), func(r formula.Ref) string { return formula.ColumnName(r.Left.N) })
+				d.Look(e.Name, about, part.Name, part.Get("apply-style-name"), part.Get("class"), rule)
+			}
+		}
+	}
+	for _, name := range slices.Concat(p.book.Names("Pictures/"), p.book.Names("Basic/")) {
+		d.Look(p.book.File(name).CRC32)
+	}
+	return d.Form(p.book.Tree("meta.xml").Find("generator").Text())
+}
+
+// looksOf returns what the styles that the contents define look like, by their names.
+func looksOf(root *markup.Node) map[string]sheets.Look {
+	looks := map[string]sheets.Look{"Default": {}}
+	for _, e := range root.Find("automatic-styles").Elements() { // number formats come before the styles that have them
+		look := sheets.Look{Numbers: looks[e.Get("data-style-name")].Rest, Rest: strings.TrimPrefix(e.Get("parent-style-name"), "Default")}
+		for _, part := range e.Elements() {
+			if part.Name != "map" {
+				look.Rest += string(part.Append(nil))
+			}
+		}
+		looks[e.Get("name")] = look
+	}
+	return looks
+}
+
+func (d *digester) look(style string, isFormula bool) string {
+	if look, ok := d.looks[style]; ok {
+		return look.Beyond(sheets.Look{}, isFormula)
+	}
+	return style
+}
+
+func (d *digester) formula(text, on string, row int) string {
+	return sheets.Alike(formula.Rewrite(formula.FromODF(text), func(r formula.Ref) string { return d.Ref(r, on, row) }))
+}
+
+// digestColumns is how many columns of a sheet have their widths in the digest.
+const digestColumns = 256
+
+// sheet adds the columns and cells of one.
+func (d *digester) sheet(sheet *markup.Node) {
+	name := sheet.Get("name")
+	d.Gist("sheet", name)
+	d.Look(name, d.look(sheet.Get("style-name"), false))
+	var styles []string // of the cells that name none, by column from 0
+	for e := range sheet.All("table-column") {
+		for range min(times(e, columnsRepeated), digestColumns-len(styles)) {
+			styles = append(styles, e.Get("default-cell-style-name"))
+			d.Look(name, len(styles), d.look(e.Get("style-name"), false), e.Get("visibility"))
+		}
+	}
+	lookAt := func(c *markup.Node, column int) string {
+		style := c.Get("style-name")
+		if style == "" && column <= len(styles) {
+			style = styles[column-1]
+		}
+		return d.look(style, c.Get("formula") != "")
+	}
+
+	formulas, looks := sheets.Usual{}, sheets.Usual{}
+	for row, r := range rowsIn(sheet) {
+		inTable := sheet == d.own && row > d.Header && row <= d.Last
+		for column := d.left; column <= d.right && inTable && d.Marks[row] != ""; column++ {
+			c := peek(r, column)
+			if times(c, matrixRows) > 1 {
+				d.Gist("array", column, d.formula(c.Get("formula"), name, 0))
+			} else {
+				formulas.Add(column, d.formula(c.Get("formula"), name, row), d.Marks[row])
+			}
+			looks.Add(column, lookAt(c, column), d.Marks[row])
+		}
+		for column, c := range cellsIn(r) {
+			place := d.Position(name, column, row)
+			for e := range c.All("annotation", "frame") {
+				d.Look(name, column, d.Position(name, d.left, row), e.Name, e.Find("p").Text())
+			}
+			if !isBlank(c) && (!inTable || !d.within(column)) {
+				d.Gist(name, column, times(c, columnsRepeated), place, sheets.Typed(read(c), d.formula(c.Get("formula"), name, 0)))
+				d.Look(name, column, place, lookAt(c, column), c.Get("number-columns-spanned"))
+			}
+		}
+	}
+	d.Columns(formulas, looks)
+}
