@@ -12,9 +12,9 @@ import (
 	"aergo/repo/edit"
 )
 
-// Options says how a file is read for a table of an edition, by an import and as a working file alike. Columns
-// that somebody has stated have their types, the others what is in them, beginning with the types that they
-// have had so far. stated is nil for a table without a schema.
+// Options says how a file is read for a table of an edition, by an import and as a working file alike.
+// Columns that somebody has stated have their types, the others what is in them, beginning with the types
+// that they have had so far. stated is nil for a table without a schema.
 func (req *Request) Options(stated *table.Schema, edition uint64) (opt format.Options, err error) {
 	opt = format.Options{
 		Key: req.Key, Null: req.Null, Trim: req.Trim, Types: map[string]value.Type{}, Found: map[string]value.Type{},
@@ -119,7 +119,8 @@ func mergeSchema(req *Request, edition uint64, stated *table.Schema, columns []f
 	return schema, grown, nil
 }
 
-// NewColumn returns a column of a file as a table of an edition gets it, at the place that it has in the file.
+// NewColumn returns a column of a file as a table of an edition gets it, at the place that it has in the
+// file.
 func NewColumn(stated *table.Schema, edition uint64, c format.Column) table.Column {
 	column := table.Column{Name: c.Name, Type: c.Type, Position: uint64(c.Position)}
 	if edition > 0 {

@@ -30,14 +30,19 @@ func checkZeros(ctx context.Context, tree state.Tree, rows *format.Table, req *R
 		fault = errors.Join(fault, err)
 		return there
 	}
-	lost := spelling.FindLostZeros(had, wasKey, func(tuple []byte) bool { _, there := rows.Find(tuple); return there })
+	lost := spelling.FindLostZeros(2, had, wasKey, func(tuple []byte) bool { _, there := rows.Find(tuple); return there })
 	if err := errors.Join(cursor.Err(), fault); err != nil || lost == nil {
 		return err
 	}
 	for _, i := range lost.Columns {
 		if _, stated := req.Types[req.Key[i]]; !stated {
-			return fmt.Errorf("%w: %q is %q now", spelling.ErrZeros, format.FormatKey(lost.Before), format.FormatKey(lost.After))
+			return ZerosError(lost)
 		}
 	}
 	return nil
+}
+
+// ZerosError names one of the keys that have lost their zeros. It wraps spelling.ErrZeros.
+func ZerosError(lost *spelling.LostZeros) error {
+	return fmt.Errorf("%w: %q is %q now", spelling.ErrZeros, format.FormatKey(lost.Before), format.FormatKey(lost.After))
 }

@@ -47,10 +47,10 @@ func (t *Tree) BaseOf(absolute, tableName string) string {
 	return ""
 }
 
-// ImportSince makes pending transactions of what a file has other than its table had at a revision. What others have
-// changed since stays; where they have changed the same cells it fails with a *DisputeError, and changes nothing.
-// The file is a working file that is taken in once, whose copy is the table at that revision. Counters get the file's numbers, so
-// that a second import of it changes nothing.
+// ImportSince makes pending transactions of what a file has other than its table had at a revision. What
+// others have changed since stays; where they have changed the same cells it fails with a *DisputeError, and
+// changes nothing. The file is a working file that is taken in once, whose copy is the table at that
+// revision. Counters get the file's numbers, so that a second import of it changes nothing.
 func (t *Tree) ImportSince(ctx context.Context, name string, data []byte, rev string, req repo.ImportRequest) (out repo.Imported, err error) {
 	w, e, err := t.compareOnce(ctx, data, rev, req)
 	switch {

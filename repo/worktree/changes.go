@@ -235,7 +235,8 @@ func cellOf(tuple []byte, field string, inFile, inTable []byte) Cell {
 	return Cell{Key: keyText(tuple), Field: field, File: plainText(inFile), Table: plainText(inTable)}
 }
 
-// rowOf returns a row that the file or else the table lacks. other is a word for what it is on the other side.
+// rowOf returns a row that the file or else the table lacks. other is a word for what it is on the other
+// side.
 func rowOf(tuple []byte, fileLacks bool, other string) Cell {
 	if fileLacks {
 		return Cell{Key: keyText(tuple), File: "deleted", Table: other, Deleted: "file"}

@@ -200,8 +200,8 @@ func (w *written) readOwn(data []byte, schema *table.Schema) (content, error) {
 	return w.readLoosely(r, data, schema, false)
 }
 
-// readLoosely reads a column that does not fit its type by a wider one. With asks, it fails instead where dates
-// do not show their order.
+// readLoosely reads a column that does not fit its type by a wider one. With asks, it fails instead where
+// dates do not show their order.
 func (w *written) readLoosely(r Reading, data []byte, schema *table.Schema, asks bool) (content, error) {
 	c, err := w.read(r, data, schema)
 	var at *format.Error

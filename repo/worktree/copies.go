@@ -56,8 +56,8 @@ func (t *Tree) file(name string, w *written) (data []byte, edited bool, err erro
 	return data, err == nil && nameOf(data) != w.Copy, err
 }
 
-// wrote remembers that a file holds the content with this name, which was read or else written. If somebody has
-// saved the file since it was read, it counts as edited.
+// wrote remembers that a file holds the content with this name, which was read or else written. If somebody
+// has saved the file since it was read, it counts as edited.
 func (t *Tree) wrote(name string, w *written, id string) (err error) {
 	now, wasRead := t.seen[name]
 	if !wasRead {

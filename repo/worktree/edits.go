@@ -213,7 +213,8 @@ func (e *edits) inTable(all changes) changes {
 	return all
 }
 
-// between returns the rows that differ between two versions, by their own names of the columns that both have.
+// between returns the rows that differ between two versions, by their own names of the columns that both
+// have.
 func between(a, b content) (all changes, err error) {
 	err = format.Changes(a.rows, b.rows, func(c format.Change) error {
 		c.Fields = slices.DeleteFunc(c.Fields, func(f format.FieldChange) bool { return sameCell(f.Before, f.After) })

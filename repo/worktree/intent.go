@@ -4,9 +4,9 @@ import (
 	"context"
 )
 
-// A table or a file changes first, and the record afterwards. A process that ends in between leaves both sides
-// with the same change, which is harmless but in a counter: there it would count twice. So for tables with
-// counters the record says beforehand what it is to become, and by what that is known to have happened.
+// A table or a file changes first, and the record afterwards. A process that ends in between leaves both
+// sides with the same change, which is harmless but in a counter: there it would count twice. So for tables
+// with counters the record says beforehand what it is to become, and by what that is known to have happened.
 
 // intent is what is to be remembered of a file once something has happened.
 type intent struct {

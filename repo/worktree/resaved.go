@@ -67,7 +67,11 @@ func judge(a, b content, kind manner.Kind, c *manner.Count) (layout string, is b
 		layout = width.Layout()
 		return layout, (c.Same > 1 || layout != "" && codes > 2) && spelling.FewKept*b.countTexts(kind.Column, isOfKind) <= c.Same
 	}
-	telling := c.Same > 1 || kind.Manner == manner.LongNumber || kind.Manner == manner.LongDecimal || kind.Manner == manner.Formula
+	telling := c.Same > 1 || slices.Contains([]manner.Manner{manner.LongNumber, manner.LongDecimal, manner.Formula}, kind.Manner)
+	if kind.Manner == manner.Moment { // only where the file has no place for what is lost
+		written := string(b.reading.Layouts[kind.Column])
+		telling = strings.Contains(written, "%y") || strings.Contains(written, "%M") && !strings.Contains(written, "%S")
+	}
 	return "", telling && 2*(a.countTexts(kind.Column, isOfKind)-c.Touched) <= c.Same
 }
 
@@ -174,7 +178,7 @@ func (r Reading) digits(columns []string) map[string]int {
 // resaved returns c, what a file is, with the zeros that a spreadsheet has taken in front of its keys since it
 // was a. They come back only where all codes of a column had as many digits.
 func (c content) resaved(a content) content {
-	lost := spelling.FindLostZeros(a.keys, a.hasRow, c.hasRow)
+	lost := spelling.FindLostZeros(2, a.keys, a.hasRow, c.hasRow)
 	if lost == nil {
 		return c
 	}
@@ -207,24 +211,4 @@ func (c content) keys(yield func([]byte) bool) {
 func (c content) hasRow(tuple []byte) bool {
 	_, there := c.rows.Find(tuple)
 	return there
-}
-
-// strippedKey returns a key that a spreadsheet has taken the zeros in front of, and what it is now.
-func strippedKey(all changes) (before, after string, found bool) {
-	gone := map[string]string{}
-	for _, c := range all {
-		name := keyText(c.Tuple)
-		if text, lost := spelling.Bare(name); c.Removed && lost {
-			gone[text] = name
-		}
-	}
-	for _, c := range all {
-		if c.Added && len(gone) > 0 {
-			after = keyText(c.Tuple)
-			if before, found = gone[after]; found {
-				return before, after, true
-			}
-		}
-	}
-	return "", "", false
 }

@@ -65,7 +65,8 @@ func (t *Tree) showIn(ctx context.Context, name, rev, as string, f form.Form) (d
 	return data, schema, rows, err
 }
 
-// withAll returns a function that gives rows null for the fields that they do not have: a file shows all columns.
+// withAll returns a function that gives rows null for the fields that they do not have: a file shows all
+// columns.
 func withAll(columns []format.Column) func(row []byte) []byte {
 	var names []string
 	for _, c := range columns {

@@ -8,7 +8,9 @@ import (
 	"strings"
 
 	"aergo/contract/table"
+	"aergo/contract/table/spelling"
 	"aergo/repo"
+	"aergo/repo/imports"
 )
 
 // Request says how a file is taken in.
@@ -265,7 +267,8 @@ func (t *Tree) find(ctx context.Context, p *plan, req Request) error {
 		return t.planForm(ctx, p, e, req)
 	}
 	if err := e.question(); err != nil && !req.AsIs {
-		// The answer may be to take the file as it is, which is not to be said of keys that have lost their zeros.
+		// The answer may be to take the file as it is, which is not to be said of keys that have lost their
+		// zeros.
 		w.Reading.Dates = e.file.reading.Dates
 		return fmt.Errorf("%s: %w", p.Path, err)
 	}
@@ -309,11 +312,17 @@ func (t *Tree) find(ctx context.Context, p *plan, req Request) error {
 
 // question returns what has to be asked before edits are taken in; nil if there is nothing.
 func (e *edits) question() error {
-	if before, after, found := strippedKey(e.changes); found {
-		return fmt.Errorf("%w: %q is %q now", ErrZeros, before, after)
+	var removed [][]byte
+	for i := range e.changes {
+		if e.changes[i].Removed {
+			removed = append(removed, e.changes[i].Tuple)
+		}
 	}
-	_, _, gone := e.changes.count()
-	if had := uint64(e.copy.rows.Len()); gone > max(had-gone, 1) || gone > 0 && isBlank(e.file.data) {
+	isNew := func(tuple []byte) bool { return e.file.hasRow(tuple) && !e.copy.hasRow(tuple) }
+	if lost := spelling.FindLostZeros(1, slices.Values(removed), e.copy.hasRow, isNew); lost != nil {
+		return imports.ZerosError(lost)
+	}
+	if gone, had := len(removed), e.copy.rows.Len(); gone > max(had-gone, 1) || gone > 0 && isBlank(e.file.data) {
 		return fmt.Errorf("%w: %d of %d are gone", ErrMostRows, gone, had)
 	}
 	return nil

@@ -157,8 +157,8 @@ func (t *Tree) writeAs(ctx context.Context, name, tableName string) (out Written
 	return out, err
 }
 
-// catchUp brings a file and its copy to what the table has at a block, which is empty if something is pending.
-// since and known are what changedSince has said.
+// catchUp brings a file and its copy to what the table has at a block, which is empty if something is
+// pending. since and known are what changedSince has said.
 func (t *Tree) catchUp(ctx context.Context, out *Written, w *written, block string, since changes, known bool) error {
 	e, err := t.edits(ctx, out.Path)
 	if err != nil {
@@ -222,9 +222,9 @@ func (t *Tree) catchUp(ctx context.Context, out *Written, w *written, block stri
 	return nil
 }
 
-// inOrder returns what a file that nobody has edited is to hold, and how that is read. next has the right rows
-// and columns; they get the order that they had at the block, if that is remembered. In a file that is as
-// aergo writes new ones, new columns stand where the table has them.
+// inOrder returns what a file that nobody has edited is to hold, and how that is read. next has the right
+// rows and columns; they get the order that they had at the block, if that is remembered. In a file that is
+// as aergo writes new ones, new columns stand where the table has them.
 func (t *Tree) inOrder(ctx context.Context, w *written, block string, e *edits, next content) ([]byte, Reading, error) {
 	if i := slices.IndexFunc(w.Past, func(p past) bool { return p.Block == block }); i >= 0 {
 		data, err := t.kept(w.Past[i].Copy)

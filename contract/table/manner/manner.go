@@ -177,7 +177,8 @@ func losesParts(text string) bool {
 	return ok && t != value.TypeTime && (at.Second() != 0 || at.Year() < firstShortYear || at.Year() >= firstShortYear+100)
 }
 
-// lacksParts says whether a date is another one that was written without its seconds or its century, and read again.
+// lacksParts says whether a date is another one that was written without its seconds or its century, and read
+// again.
 func lacksParts(before, after string) bool {
 	a, _, _ := value.ParseDate([]byte(before))
 	b, _, ok := value.ParseDate([]byte(after))

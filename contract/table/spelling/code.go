@@ -40,8 +40,8 @@ type LostZeros struct {
 }
 
 // FindLostZeros looks at the first of the encoded keys that a table had, and whether it has them now. It returns nil unless most that begin
-// with zeros are there without them, and none of these was a key of its own.
-func FindLostZeros(had iter.Seq[[]byte], wasKey, has func(tuple []byte) bool) *LostZeros {
+// with zeros are there without them, at least so many, and none of these was a key of its own.
+func FindLostZeros(least int, had iter.Seq[[]byte], wasKey, has func(tuple []byte) bool) *LostZeros {
 	out, lost, kept, rows := &LostZeros{}, 0, 0, 0
 	for tuple := range had {
 		if rows++; rows > someKeys {
@@ -72,7 +72,7 @@ func FindLostZeros(had iter.Seq[[]byte], wasKey, has func(tuple []byte) bool) *L
 			}
 		}
 	}
-	if lost < 2 || kept*FewKept > lost {
+	if lost < least || kept*FewKept > lost {
 		return nil
 	}
 	return out

@@ -32,7 +32,7 @@ func TestFindLostZeros(t *testing.T) {
 		{"none has any", keys("7", "10"), keys("7", "10"), false},
 		{"nothing but zeros", keys("000", "001"), keys("0", "1"), true},
 	} {
-		if got := FindLostZeros(slices.Values(c.had), in(c.had), in(c.has)); (got != nil) != c.want {
+		if got := FindLostZeros(2, slices.Values(c.had), in(c.had), in(c.has)); (got != nil) != c.want {
 			t.Errorf("%s: %+v", c.what, got)
 		}
 	}
