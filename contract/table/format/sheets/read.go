@@ -184,7 +184,11 @@ func (r *reader) rows(fn Row) (outside string, err error) {
 }
 
 func (r *reader) read() (*format.Table, error) {
-	table, err := format.NewSheet(r.opt)
+	opt, number := r.opt, 0
+	if opt.Heads != nil && r.Header > 0 { // it would not know the header without the cells that are left out
+		opt.Heads = func(byte, []string) bool { return number == r.Header }
+	}
+	table, err := format.NewSheet(opt)
 	if err != nil {
 		return nil, err
 	}
@@ -208,6 +212,7 @@ func (r *reader) read() (*format.Table, error) {
 		if row = plain(row[:0], cells); len(row) == 0 {
 			return true, nil
 		}
+		number = n
 		return table.Add(n, row)
 	})
 	if err != nil {

@@ -384,6 +384,10 @@ func TestFormulasWithoutResults(t *testing.T) {
 			t.Errorf("%v: %s", tab.Columns(), notes)
 		}
 	}
+	heads := func(_ byte, cells []string) bool { return len(cells) == 2 }
+	if tab, err := (Format{}).Read(bytes.NewReader(sample{rows: "n|twice\n5|=A2*2"}.file(t)), format.Options{Heads: heads}); err != nil || tab.Len() != 1 {
+		t.Errorf("without a key: %v", err)
+	}
 	for rows, want := range map[string]string{
 		"id|n\n1|5\n2|=2*3": "line 3, column 2 (n): the formula in B3 has no result",
 		"id|n\n=ROW()|5":    "line 2, column 1 (id): the formula in A2 has no result",
