@@ -13,10 +13,11 @@ import (
 	"aergo/repo/state/key"
 )
 
-// EditCSV returns a file with some rows changed. All else stays as it is, byte by byte, and what is new is written in the
-// file's own way: its separator, line ends, encoding, quotes, numbers and dates. t is what ReadCSV has made of file, sorted. A
-// new row stands where its key belongs if the rows of the file are in the order of their keys, and else behind the last one.
-// It fails with ErrEncoding if the encoding of the file does not have a character.
+// EditCSV returns a file with some rows changed. All else stays as it is, byte by byte, and what is new is
+// written in the file's own way: its separator, line ends, encoding, quotes, numbers and dates. t is what
+// ReadCSV has made of file, sorted. A new row stands where its key belongs if the rows of the file are in the
+// order of their keys, and else behind the last one. It fails with ErrEncoding if the encoding of the file
+// does not have a character.
 func EditCSV(file []byte, t *Table, changes []Change) ([]byte, error) {
 	e := csvEditor{t: t, ordered: slices.IsSorted(t.rows.Starts), starts: map[int]int{}}
 	if err := e.decode(file); err != nil {
@@ -177,7 +178,8 @@ func (e *csvEditor) record(from int) span {
 	}
 }
 
-// cellEnd returns where the separator or line end is behind the cell that begins at an offset; else the text's end.
+// cellEnd returns where the separator or line end is behind the cell that begins at an offset; else the
+// text's end.
 func (e *csvEditor) cellEnd(at int) int {
 	s := csvScanner{comma: e.comma}
 	if from := at + s.spaces(e.text[at:]); from < len(e.text) && e.text[from] == '"' {

@@ -25,8 +25,8 @@ type cell struct {
 	isError bool // the sheet says so
 }
 
-// csvScanner splits CSV into records. It is our own rather than encoding/csv because it tells quoted cells from bare ones,
-// keeps \r\n inside them, bounds what it buffers, and takes half the time.
+// csvScanner splits CSV into records. It is our own rather than encoding/csv because it tells quoted cells
+// from bare ones, keeps \r\n inside them, bounds what it buffers, and takes half the time.
 type csvScanner struct {
 	in      *input
 	comma   byte // what stands between cells
@@ -76,7 +76,8 @@ func (s *csvScanner) scan() (bool, error) {
 	}
 }
 
-// record returns the bytes up to a line end outside quotes, and whether there are quotes in them; nil at the end.
+// record returns the bytes up to a line end outside quotes, and whether there are quotes in them; nil at the
+// end.
 func (s *csvScanner) record() (raw []byte, quotes bool, err error) {
 	s.line = s.next
 	open, lineStart, scanned := false, 0, 0
@@ -114,8 +115,9 @@ func (s *csvScanner) record() (raw []byte, quotes bool, err error) {
 	}
 }
 
-// endsInQuotes says whether a line ends within a quoted cell. first is its first quote, and open says whether it
-// begins within one. A quote opens a cell only at its beginning: elsewhere it is a character, as in Rack 19" wide.
+// endsInQuotes says whether a line ends within a quoted cell. first is its first quote, and open says whether
+// it begins within one. A quote opens a cell only at its beginning: elsewhere it is a character, as in Rack
+// 19" wide.
 func (s *csvScanner) endsInQuotes(line []byte, first int, open bool) bool {
 	for i := first; i < len(line); i++ {
 		next := bytes.IndexByte(line[i:], '"')
@@ -193,12 +195,14 @@ func (s *csvScanner) splitQuoted(raw []byte) error {
 	}
 }
 
-// isTextFormula says whether a cell is like ="00123", which programs write so that spreadsheets keep the text.
+// isTextFormula says whether a cell is like ="00123", which programs write so that spreadsheets keep the
+// text.
 func isTextFormula(c []byte) bool {
 	return len(c) > 2 && c[0] == '=' && c[1] == '"' && bytes.IndexByte(c[2:], '"') == len(c)-3
 }
 
-// unclosed reports a quoted cell behind which text follows. If it has run over lines, its own quote is missing.
+// unclosed reports a quoted cell behind which text follows. If it has run over lines, its own quote is
+// missing.
 func (s *csvScanner) unclosed(before, quoted []byte) error {
 	if lines := bytes.Count(quoted, []byte{s.lineEnd}); lines > 0 {
 		next := s.line + bytes.Count(before, []byte{s.lineEnd}) + lines

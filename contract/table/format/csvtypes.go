@@ -11,7 +11,8 @@ import (
 	"aergo/contract/value"
 )
 
-// csvColumn is what the first pass over the rows learns of a column. Where that is not enough, it becomes a suspect.
+// csvColumn is what the first pass over the rows learns of a column. Where that is not enough, it becomes a
+// suspect.
 type csvColumn struct {
 	stated bool
 	guess  table.ColumnGuess
@@ -66,7 +67,8 @@ func (c *csvReader) told(i int, cell cell) bool {
 	return cell.isEmpty && c.blanks
 }
 
-// isError says whether a cell is an error of a spreadsheet, whatever its column holds. In quotes it is a text.
+// isError says whether a cell is an error of a spreadsheet, whatever its column holds. In quotes it is a
+// text.
 func (c *csvReader) isError(cell cell) bool {
 	return c.opt.Typed && (cell.isError || !cell.quoted && !cell.isText && notation.IsFailure(cell.data))
 }

@@ -8,8 +8,9 @@ import (
 	"aergo/repo/state/key"
 )
 
-// Dialect is how a CSV file is written, apart from what its rows hold. Who keeps it can write the file again so that one
-// changed cell changes one line. It can be stored as JSON. The zero value is what NewCSVWriter writes unasked.
+// Dialect is how a CSV file is written, apart from what its rows hold. Who keeps it can write the file again
+// so that one changed cell changes one line. It can be stored as JSON. The zero value is what NewCSVWriter
+// writes unasked.
 type Dialect struct {
 	Encoding string `json:"encoding,omitempty"` // UTF-8 if empty
 	Mark     bool   `json:"mark,omitempty"`     // it begins with a byte order mark
@@ -24,7 +25,8 @@ type Dialect struct {
 
 	// Columns are the names in the order of the file. Those that the file does not have follow.
 	Columns []string `json:"columns,omitempty"`
-	// Nameless is the column whose name the file does not show: the first. ShortHeader says that it lacks the cell, too.
+	// Nameless is the column whose name the file does not show: the first. ShortHeader says that it lacks the
+	// cell, too.
 	Nameless    string `json:"nameless,omitempty"`
 	ShortHeader bool   `json:"short_header,omitempty"`
 	// Notations are how columns write numbers, booleans and dates, by name, where that is not the plain form.
@@ -44,7 +46,8 @@ func (d *Dialect) Layouts() map[string]notation.Layout {
 	return layouts
 }
 
-// InLayout returns a value of a column as the file has it: a date as a text in the column's layout, and others as they are.
+// InLayout returns a value of a column as the file has it: a date as a text in the column's layout, and
+// others as they are.
 func (t *Table) InLayout(column string, enc []byte) []byte {
 	if w := t.dialect.Notations[column]; w.Date != "" && value.KindOf(enc) == value.KindText {
 		return value.AppendText(nil, string(appendWritten(nil, &w, t.columns[Place(t.columns, column)].Type, enc)))

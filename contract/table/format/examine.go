@@ -29,7 +29,8 @@ func (t *Table) suspect(i int, opt *Options, c column.Column) *suspect {
 	return &suspect{at: i, Survey: column.NewSurvey(c, column.Rules{Typed: opt.Typed, Decimal: opt.Decimal, Order: opt.DateOrder})}
 }
 
-// examine shows the suspects their cells, and adds to the evidence. A column of texts is left after a few rows.
+// examine shows the suspects their cells, and adds to the evidence. A column of texts is left after a few
+// rows.
 func (t *Table) examine(suspects []*suspect, e *column.Evidence) {
 	t.eachCell(suspects, func(s *suspect, line int, cell []byte) bool { return s.Observe(line, cell) })
 	for _, s := range suspects {
@@ -37,8 +38,8 @@ func (t *Table) examine(suspects []*suspect, e *column.Evidence) {
 	}
 }
 
-// eachCell calls fn with the cells of some columns that are not null, row by row, until it has returned false for
-// each column. The suspects ascend by their places.
+// eachCell calls fn with the cells of some columns that are not null, row by row, until it has returned false
+// for each column. The suspects ascend by their places.
 func (t *Table) eachCell(suspects []*suspect, fn func(s *suspect, line int, cell []byte) (more bool)) {
 	open := slices.Clone(suspects)
 	var plain []byte
@@ -68,7 +69,8 @@ func (t *Table) eachCell(suspects []*suspect, fn func(s *suspect, line int, cell
 	}
 }
 
-// appendPlainOf appends the plain form of column i in a row that has a body, and says whether it has a value there.
+// appendPlainOf appends the plain form of column i in a row that has a body, and says whether it has a value
+// there.
 func (t *Table) appendPlainOf(dst, row []byte, i int) ([]byte, bool) {
 	tuple, _, rest := arena.TakeCell(row)
 	if i < t.keys {

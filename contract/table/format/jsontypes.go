@@ -92,8 +92,8 @@ func (e *rowEncoder) recast(dst, body []byte) []byte {
 	return long.AppendGiven(dst, fields)
 }
 
-// byColumns says whether the fields of a file's first object are whole columns, as pandas writes them unasked:
-// {"name":{"0":"Ada","1":"Bo"}}, or with orient="split".
+// byColumns says whether the fields of a file's first object are whole columns, as pandas writes them
+// unasked: {"name":{"0":"Ada","1":"Bo"}}, or with orient="split".
 func byColumns(fields []value.Field) bool {
 	if len(fields) == 3 && fields[0].Name == "columns" && fields[1].Name == "data" && fields[2].Name == "index" {
 		return true

@@ -8,8 +8,8 @@ import (
 	"aergo/contract/value"
 )
 
-// pandas and R write the names of rows in a first column that has no name itself. R's write.table even leaves its
-// cell out of the header.
+// pandas and R write the names of rows in a first column that has no name itself. R's write.table even leaves
+// its cell out of the header.
 
 // IndexName is what such a column is called, with a number behind it if another column has that name.
 const IndexName = "index"
@@ -23,8 +23,9 @@ func indexName(names []string) string {
 	return name
 }
 
-// keyIsIndex says whether names are a header whose first column has no name and is one of the key. As nothing in it
-// is called like the key, it has to look like a header: all other columns have names, and the table knows one.
+// keyIsIndex says whether names are a header whose first column has no name and is one of the key. As nothing
+// in it is called like the key, it has to look like a header: all other columns have names, and the table
+// knows one.
 func (opt *Options) keyIsIndex(names []string) bool {
 	if len(names) < 2 || names[0] != "" || slices.Contains(names[1:], "") || !slices.Contains(opt.Key, indexName(names)) {
 		return false
@@ -53,8 +54,9 @@ func (c *csvReader) nameIndex() error {
 	return c.layOut(names, c.opt)
 }
 
-// isShortHeader says whether the scanner's record is a header that lacks the first cell of the rows below it, and
-// reads on to find out. But for tabs, R's quotes must show it, since 1,8,70 has one cell too many as well.
+// isShortHeader says whether the scanner's record is a header that lacks the first cell of the rows below it,
+// and reads on to find out. But for tabs, R's quotes must show it, since 1,8,70 has one cell too many as
+// well.
 func (opt *Options) isShortHeader(s *csvScanner) bool {
 	_, isStated := opt.Types[IndexName]
 	if _, isFound := opt.Found[IndexName]; len(opt.Found) > 0 && !isFound && !isStated {

@@ -148,8 +148,8 @@ func NewTypedRows(names []string, opt Options) (*TypedRows, error) {
 // Note adds something that people should know of how the table was read.
 func (t *TypedRows) Note(text string) { t.notes = append(t.notes, text) }
 
-// Declare says, before the first row, that the file gives a column a type of dates. With Options.Typed a new column
-// has that type as a found one, whatever its values are.
+// Declare says, before the first row, that the file gives a column a type of dates. With Options.Typed a new
+// column has that type as a found one, whatever its values are.
 func (t *TypedRows) Declare(name string, typ value.Type) {
 	opt := &t.j.opt
 	_, isStated := opt.Types[name]

@@ -17,25 +17,27 @@ import (
 type Options struct {
 	// Key names the key's columns in order, at least one unless there is Heads.
 	Key []string
-	// Heads finds the header of a table that is read without Key, and whose rows have no keys until SetKeys. It is
-	// asked about the lines at the top, with each separator (0 in a sheet), until it says yes.
+	// Heads finds the header of a table that is read without Key, and whose rows have no keys until SetKeys. It
+	// is asked about the lines at the top, with each separator (0 in a sheet), until it says yes.
 	Heads func(separator byte, cells []string) bool
 	// Types states columns' types; those of the others are inferred. A name that is no column is ignored.
 	Types map[string]value.Type
 	// Found are types that columns had so far, because of what was in them. Where a value does not fit
 	// the column gets a wider one, or with Typed an exception.
 	Found map[string]value.Type
-	// Typed reads what edition 2 has: new columns may be dates, a cell that does not fit a column of numbers, bools or
-	// dates is an exception unless the type is stated, and errors of spreadsheets are null.
+	// Typed reads what edition 2 has: new columns may be dates, a cell that does not fit a column of numbers,
+	// bools or dates is an exception unless the type is stated, and errors of spreadsheets are null.
 	Typed bool
 	// DateOrder says whether the day or the month comes first; NoOrder if the cells are to tell.
 	DateOrder notation.Order
-	// Layouts are how the file wrote the dates of columns before. One settles the order of day and month unless the
-	// cells contradict it.
+	// Layouts are how the file wrote the dates of columns before. One settles the order of day and month unless
+	// the cells contradict it.
 	Layouts map[string]notation.Layout
-	// AnyCase takes a name in other capitals than that of a column in Types or Found for it, as is always done for the key.
+	// AnyCase takes a name in other capitals than that of a column in Types or Found for it, as is always done
+	// for the key.
 	AnyCase bool
-	// Digits are how many digits the codes in columns of text have, up to notation.MaxZeros, where CSV or a sheet lacks the zeros in front.
+	// Digits are how many digits the codes in columns of text have, up to notation.MaxZeros, where CSV or a
+	// sheet lacks the zeros in front.
 	Digits map[string]int
 	// Null is CSV's null word; nil if there is none.
 	Null *string
@@ -102,8 +104,8 @@ type Table struct {
 	parts    []Part // the files that it was read from, if they are several
 }
 
-// Notes returns what people should know of how the table was read: what was left out, and cells
-// that may have been meant in another way. What is about the cells of one column begins with its name and a colon.
+// Notes returns what people should know of how the table was read: what was left out, and cells that may have
+// been meant in another way. What is about the cells of one column begins with its name and a colon.
 func (t *Table) Notes() []string { return slices.Clone(t.notes) }
 
 func (t *Table) note(text string, args ...any) { t.notes = append(t.notes, fmt.Sprintf(text, args...)) }
@@ -126,7 +128,8 @@ func (t *Table) FieldNames() (names []string, uniform bool) {
 // Len returns the number of rows.
 func (t *Table) Len() int { return len(t.rows.Starts) }
 
-// Columns returns the key's columns in order, then the others: those of CSV by position, those of JSON by name.
+// Columns returns the key's columns in order, then the others: those of CSV by position, those of JSON by
+// name.
 func (t *Table) Columns() []Column {
 	columns := slices.Clone(t.columns)
 	slices.SortStableFunc(columns[t.keys:], func(a, b Column) int { return a.Position - b.Position })

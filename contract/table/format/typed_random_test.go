@@ -35,8 +35,8 @@ func randomCells(r *rand.Rand) []string {
 	return cells
 }
 
-// A column that is read at all has values of its type and exceptions, keeps a type that it had, and comes back
-// from the file that is written in its dialect.
+// A column that is read at all has values of its type and exceptions, keeps a type that it had, and comes
+// back from the file that is written in its dialect.
 func TestRandomColumnsComeBack(t *testing.T) {
 	r := random.New(t)
 	types := []value.Type{value.TypeInteger, value.TypeDecimal, value.TypeBool, value.TypeDate, value.TypeTime, value.TypeTimestamp, value.TypeTimestampZ}

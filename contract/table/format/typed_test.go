@@ -62,7 +62,7 @@ func TestColumnsOfEdition2(t *testing.T) {
 	}{
 		// Exceptions
 		{"7.50|n/a|8.70", Options{}, `decimal 7.50 "n/a" 8.70`, `v: "n/a" on line 3 is an exception in a column of type decimal`},
-		{"NA|NA|NA|NA|5", Options{}, `integer "NA" "NA" "NA" "NA" 5`, `"NA" on line 4 and 1 more are exceptions in a column of type integer; --null 'NA'`},
+		{"NA|NA|NA|NA|5", Options{}, `integer "NA" "NA" "NA" "NA" 5`, `"NA" on line 4 and 1 more are exceptions in a column of type integer; import --null 'NA'`},
 		{"sold out|5|7", Options{}, `integer "sold out" 5 7`, "line 2"},
 		{"5|sold out", Options{}, `text "5" "sold out"`, ""},
 		{"1|2|3|4|x|y", Options{}, `text "1" "2" "3" "4" "x" "y"`, `v is text, not a number, as line 6 has "x"`},

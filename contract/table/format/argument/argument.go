@@ -1,5 +1,5 @@
-// Package argument reads the fields of a row as a command line gives them: NAME=VALUE, NAME:=JSON, a file's content
-// or a JSON object. It refuses to open files.
+// Package argument reads the fields of a row as a command line gives them: NAME=VALUE, NAME:=JSON, a file's
+// content or a JSON object. It refuses to open files.
 package argument
 
 import (
@@ -16,9 +16,10 @@ import (
 // ParseField reads one argument of a command line: NAME=VALUE, or NAME:=JSON. typeOf states
 // a column's type; nil, or false from it, if there is none.
 //
-// VALUE is in plain form: of the column's type if that is stated, else a number, true, false, null or a JSON array if it is
-// exactly that, and otherwise a text. JSON is any value; an object is as many fields as it has leaves, named by path. Of a
-// stated type, null is written NAME:=null. A name may hold '=' only behind a '\', which ParseField takes away.
+// VALUE is in plain form: of the column's type if that is stated, else a number, true, false, null or a JSON
+// array if it is exactly that, and otherwise a text. JSON is any value; an object is as many fields as it has
+// leaves, named by path. Of a stated type, null is written NAME:=null. A name may hold '=' only behind a '\',
+// which ParseField takes away.
 func ParseField(arg string, typeOf func(name string) (value.Type, bool)) ([]value.Field, error) {
 	name, text, isJSON, err := cutField(arg)
 	if err != nil {
@@ -49,7 +50,8 @@ func ParseField(arg string, typeOf func(name string) (value.Type, bool)) ([]valu
 	return []value.Field{{Name: name, Enc: enc}}, nil
 }
 
-// ReadField returns the field that holds what a file has: a text, or bytes if it is none or the column has bytes.
+// ReadField returns the field that holds what a file has: a text, or bytes if it is none or the column has
+// bytes.
 func ReadField(name string, in io.Reader, typeOf func(name string) (value.Type, bool)) ([]value.Field, error) {
 	content, err := io.ReadAll(io.LimitReader(in, value.MaxLongBytes+1))
 	if err != nil {

@@ -3,6 +3,7 @@ package column
 import (
 	"errors"
 	"fmt"
+	"strings"
 
 	"aergo/contract/table/format/notation"
 	"aergo/contract/value"
@@ -252,14 +253,15 @@ func (s *Survey) decideDates(d *Decision, e Evidence) *Question {
 	if example == "" {
 		example = s.dates.First.Text
 	}
-	if iso, ok := d.AppendPlain(nil, []byte(example)); ok && d.Written.Date != s.Layout && string(iso) != example {
+	iso, ok := d.AppendPlain(nil, []byte(example))
+	if ok && d.Written.Date != s.Layout && string(iso) != strings.Replace(example, " ", "T", 1) {
 		d.note("%s: %s is read as %s", s.Name, quoted(example), iso)
 	}
 	return nil
 }
 
-// order returns the order of day and month: the one that is asked for, or else what the column, the file's past and
-// its other columns show, in that order. One cell does not turn a known column around.
+// order returns the order of day and month: the one that is asked for, or else what the column, the file's
+// past and its other columns show, in that order. One cell does not turn a known column around.
 func (s *Survey) order(e Evidence) (notation.Order, bool) {
 	only, before := &s.dates.Only, s.Layout.Order()
 	day, month := only[notation.DayFirst].N, only[notation.MonthFirst].N

@@ -15,7 +15,8 @@ type Reading struct {
 	Dates notation.DateReading
 	// Unit is the currency of the column. An amount in another one does not fit.
 	Unit string
-	// Exact says that a number in plain form is what it seems, Either that a decimal point is taken where a comma is wanted.
+	// Exact says that a number in plain form is what it seems, Either that a decimal point is taken where a
+	// comma is wanted.
 	Exact, Either bool
 	// Canonical says that all cells are blank, or dates in their canonical form.
 	Canonical bool
@@ -94,7 +95,7 @@ func (l *Listed) AsExceptions(name string, t value.Type) string {
 	}
 	hint := ""
 	if l.gaps == l.n {
-		hint = fmt.Sprintf("; --null '%s' reads them as empty", l.first[0].Text)
+		hint = fmt.Sprintf("; import --null '%s' reads them as empty", l.first[0].Text)
 	}
 	return fmt.Sprintf("%s: %s are exceptions in a column of type %v%s", name, l, t, hint)
 }

@@ -1,8 +1,9 @@
-// Package column decides from the cells of a file's columns which types they have and how their cells are read: as
-// numbers in some notation, as booleans, as dates in some layout, or as exceptions.
+// Package column decides from the cells of a file's columns which types they have and how their cells are
+// read: as numbers in some notation, as booleans, as dates in some layout, or as exceptions.
 //
 // A column that a table has keeps its type. A new one gets the type of its cells if the others are few: see
-// tolerates. The package refuses to guess which of two numbers or two dates a cell means, and knows nothing of files.
+// tolerates. The package refuses to guess which of two numbers or two dates a cell means, and knows nothing
+// of files.
 package column
 
 import (

@@ -1,5 +1,6 @@
-// Package jsontext looks at JSON as text: where its objects end, where a member stands, and what people and programs
-// write in it that is no JSON. It refuses to read values, which package value does, and to check what it is given.
+// Package jsontext looks at JSON as text: where its objects end, where a member stands, and what people and
+// programs write in it that is no JSON. It refuses to read values, which package value does, and to check
+// what it is given.
 package jsontext
 
 import (
@@ -141,8 +142,8 @@ func BlankCommas(text []byte) bool {
 	return found
 }
 
-// RoundTiny returns JSON in which numbers with more decimals than a value has, such as 1e-313, are rounded to those,
-// and the first of them as it was written; "" if there is none.
+// RoundTiny returns JSON in which numbers with more decimals than a value has, such as 1e-313, are rounded to
+// those, and the first of them as it was written; "" if there is none.
 func RoundTiny(text []byte) (rounded []byte, first string) {
 	var b Brackets
 	for i := 0; i < len(text); {
@@ -173,7 +174,8 @@ const (
 	FenceCause = Fence + " is a fence of Markdown, and no part of a table"
 )
 
-// Foreign says what a text begins with that people and programs take for JSON; empty if it is nothing of the kind.
+// Foreign says what a text begins with that people and programs take for JSON; empty if it is nothing of the
+// kind.
 func Foreign(text []byte) string {
 	for _, word := range []string{"NaN", "Infinity", "-Infinity"} {
 		if bytes.HasPrefix(text, []byte(word)) {

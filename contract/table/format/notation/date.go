@@ -65,7 +65,8 @@ func (m *moment) dayAndMonth(o Order) (day, month int, ok bool) {
 	return day, month, day <= [...]int{31, 28, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31}[month-1] || day == 29 && isLeap
 }
 
-// appendISO appends the canonical text of the moment in a column of a type, and says whether there is such a day.
+// appendISO appends the canonical text of the moment in a column of a type, and says whether there is such a
+// day.
 func (m *moment) appendISO(dst []byte, t value.Type, o Order) ([]byte, bool) {
 	day, month, ok := m.dayAndMonth(o)
 	if !ok {
@@ -91,7 +92,8 @@ func (m *moment) appendISO(dst []byte, t value.Type, o Order) ([]byte, bool) {
 
 func appendTwo(dst []byte, n int) []byte { return append(dst, byte('0'+n/10), byte('0'+n%10)) }
 
-// fits says whether a column of type t holds the moment without loss. A date is its midnight, and the reverse.
+// fits says whether a column of type t holds the moment without loss. A date is its midnight, and the
+// reverse.
 func (m *moment) fits(t value.Type) bool {
 	return m.typ == t || m.typ == value.TypeDate && t == value.TypeTimestamp ||
 		m.typ == value.TypeTimestamp && t == value.TypeDate && m.clock == 0
@@ -137,8 +139,8 @@ func (s *dateScanner) scan(cell []byte) bool {
 	return !s.failed && len(s.rest) == 0 && s.year > 0
 }
 
-// readUsual is the fast way for 2024-01-13 and 13.01.2024, alone or before 08:30:00 and Z. What it does not take
-// may still be a date.
+// readUsual is the fast way for 2024-01-13 and 13.01.2024, alone or before 08:30:00 and Z. What it does not
+// take may still be a date.
 func (m *moment) readUsual(c []byte) bool {
 	const day, stamp = len("2024-01-13"), len("2024-01-13 08:30:00")
 	read := moment{typ: value.TypeDate}

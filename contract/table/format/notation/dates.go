@@ -53,7 +53,8 @@ type form struct {
 // someDates is how many cells show the layout of their column.
 const someDates = 200
 
-// Observe takes a cell into account, and says whether it is a date, a time or both. It keeps no reference to it.
+// Observe takes a cell into account, and says whether it is a date, a time or both. It keeps no reference to
+// it.
 func (d *Dates) Observe(line int, cell []byte) bool {
 	var s dateScanner
 	if d.Len() < someDates {
@@ -95,7 +96,8 @@ func (d *Dates) Observe(line int, cell []byte) bool {
 	return true
 }
 
-// isCanonical says whether a cell that is a date, with two digits for each part, is in a canonical form without fractions.
+// isCanonical says whether a cell that is a date, with two digits for each part, is in a canonical form
+// without fractions.
 func isCanonical(c []byte) bool {
 	const day, stamp = len("2024-01-13"), len("2024-01-13T08:30:00")
 	if len(c) < day || c[4] != '-' {
@@ -149,7 +151,8 @@ func (d *Dates) Type() (value.Type, int) {
 	return value.TypeTime, times
 }
 
-// HasTimes says whether a timestamp without a zone is not at midnight, so that a column of dates cannot hold it.
+// HasTimes says whether a timestamp without a zone is not at midnight, so that a column of dates cannot hold
+// it.
 func (d *Dates) HasTimes() bool { return d.timed }
 
 // Order returns the order on which all cells agree. It returns false if they contradict each other, or if all

@@ -8,9 +8,10 @@ import (
 	"aergo/contract/value"
 )
 
-// Layout is how a column writes dates and times, in the notation of strftime: %d.%m.%Y, or %-m/%-d/%y %-H:%M %p.
-// The hour counts to twelve where there is %p or %P; %3f are three digits of a second; %z is +0100 and %:z is
-// +01:00, and so are %Ez and %Z, which write no offset as Z and UTC. The empty layout is the canonical form.
+// Layout is how a column writes dates and times, in the notation of strftime: %d.%m.%Y, or %-m/%-d/%y %-H:%M
+// %p. The hour counts to twelve where there is %p or %P; %3f are three digits of a second; %z is +0100 and
+// %:z is +01:00, and so are %Ez and %Z, which write no offset as Z and UTC. The empty layout is the canonical
+// form.
 type Layout string
 
 const (

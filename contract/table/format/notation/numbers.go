@@ -90,7 +90,8 @@ func (c *Numbers) Observe(line int, cell []byte) bool {
 	return true
 }
 
-// observePlain is the fast way for a number in plain form. It returns false where the point may stand between thousands.
+// observePlain is the fast way for a number in plain form. It returns false where the point may stand between
+// thousands.
 func (c *Numbers) observePlain(line int, cell []byte) bool {
 	whole, decimals, marked := bytes.Cut(cell, []byte("."))
 	fraction := len(bytes.TrimLeft(decimals, "0")) > 0
@@ -174,14 +175,15 @@ func (c *Numbers) Unit() (unit string, others int) {
 	return unit, others - c.units[unit].N
 }
 
-// Decimals says, of the numbers as they are read in a way, whether one has decimals, whether one is not whole, and
-// how many decimals each has; 0 if that differs.
+// Decimals says, of the numbers as they are read in a way, whether one has decimals, whether one is not
+// whole, and how many decimals each has; 0 if that differs.
 func (c *Numbers) Decimals(way Way) (some, fraction bool, digits int) {
 	s := c.ways[way]
 	return s.most > 0 || s.fraction, s.fraction, s.most * count(s.least == s.most)
 }
 
-// MayBeTexts says whether whole numbers look like something else: like 030 123 456, (1) and (2), +44 and +49, or 2019-.
+// MayBeTexts says whether whole numbers look like something else: like 030 123 456, (1) and (2), +44 and +49,
+// or 2019-.
 func (c *Numbers) MayBeTexts() bool {
 	return len(c.units) == 0 && (c.group == ' ' || c.minus.N > c.brackets) || c.brackets == c.N || c.plus == c.N
 }

@@ -25,7 +25,8 @@ const (
 // MaxZeros is the largest number of digits that Zeros takes.
 const MaxZeros = int(zeros) - 1
 
-// Zeros is the way of a column of codes that have as many digits, and have lost the zeros in front, as in spreadsheets.
+// Zeros is the way of a column of codes that have as many digits, and have lost the zeros in front, as in
+// spreadsheets.
 func Zeros(digits int) Way { return zeros | Way(digits) }
 
 // AppendPlain appends the plain form of a cell, and says whether there is one.
@@ -99,8 +100,8 @@ var currencies = []string{"$", "€", "£", "¥", "₩", "₹", "₽", "₺", "z
 // phoneDigits is from how many digits on a whole number with a plus is a telephone's.
 const phoneDigits = 7
 
-// ReadNumeral reads a number with this mark before its decimals. Zeros in front make a code and no number, and
-// so does a plus before as many digits as a telephone has. Zero has no sign.
+// ReadNumeral reads a number with this mark before its decimals. Zeros in front make a code and no number,
+// and so does a plus before as many digits as a telephone has. Zero has no sign.
 func ReadNumeral(cell []byte, mark byte) (n Numeral, ok bool) {
 	if whole, decimals, between := cutSimple(cell); between == mark {
 		return Numeral{Digits: slices.Concat(whole, decimals), Scale: len(decimals)}, true
@@ -140,8 +141,8 @@ func ReadNumeral(cell []byte, mark byte) (n Numeral, ok bool) {
 	return n, true
 }
 
-// cutSimple is the fast way for a short cell like 8,70 or 8.70. It returns what stands between the digits, and 0 for
-// any other cell.
+// cutSimple is the fast way for a short cell like 8,70 or 8.70. It returns what stands between the digits,
+// and 0 for any other cell.
 func cutSimple(cell []byte) (whole, decimals []byte, between byte) {
 	const longest = 20
 	at := 0
@@ -159,7 +160,8 @@ func cutSimple(cell []byte) (whole, decimals []byte, between byte) {
 	return cell[:at], cell[at+1:], cell[at]
 }
 
-// halfWidth returns a text with the usual digits and signs in place of the wide ones that East Asian keyboards give.
+// halfWidth returns a text with the usual digits and signs in place of the wide ones that East Asian
+// keyboards give.
 func halfWidth(text string) string {
 	if strings.IndexByte(text, 0xef) < 0 { // with which they all begin
 		return text
@@ -174,7 +176,8 @@ func halfWidth(text string) string {
 
 const spaces = " \t\u00a0\u202f"
 
-// strip takes off what stands around the digits: signs, brackets, a currency, a percent sign. Each may stand once.
+// strip takes off what stands around the digits: signs, brackets, a currency, a percent sign. Each may stand
+// once.
 func (n *Numeral) strip(text string, mark byte) (string, bool) {
 	signs, closed := 0, false
 	for text = strings.Trim(text, spaces); text != "" && text[0]-'0' > 9 && text[0] != mark; text = strings.TrimLeft(text, spaces) {
@@ -219,7 +222,8 @@ func (n *Numeral) strip(text string, mark byte) (string, bool) {
 	return text, signs <= 1 && closed == n.Brackets && !(n.Percent && n.Unit != "")
 }
 
-// unit takes the currency that a text has at one of its ends, and returns its length; 0 if there is none, or a second.
+// unit takes the currency that a text has at one of its ends, and returns its length; 0 if there is none, or
+// a second.
 func (n *Numeral) unit(text string, has func(text, part string) bool) int {
 	i := slices.IndexFunc(currencies, func(unit string) bool { return has(text, unit) })
 	if i < 0 || n.Unit != "" {
@@ -319,7 +323,8 @@ func (n Numeral) AppendPlain(dst []byte) []byte {
 	return dst
 }
 
-// IsCode says whether a cell is digits that begin with a zero, as in postal codes, or a telephone's with a plus.
+// IsCode says whether a cell is digits that begin with a zero, as in postal codes, or a telephone's with a
+// plus.
 func IsCode(cell []byte) bool {
 	isPhone := len(cell) > phoneDigits && cell[0] == '+'
 	return (isPhone || len(cell) > 1 && cell[0] == '0') && onlyDigits(string(cell[1:]))

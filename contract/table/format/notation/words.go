@@ -47,8 +47,8 @@ func IsFailure(cell []byte) bool {
 // unknownNames are what spreadsheets show for a formula that they do not understand.
 var unknownNames = []string{"#NAME?", "#NOM?", "#¿NOMBRE?", "#NOME?", "#NAAM?", "#ИМЯ?"}
 
-// IsError says whether a cell is a failure, or what a spreadsheet shows for a formula that it does not understand:
-// #NAME? or Err:509. It shows these for texts that begin with = as well.
+// IsError says whether a cell is a failure, or what a spreadsheet shows for a formula that it does not
+// understand: #NAME? or Err:509. It shows these for texts that begin with = as well.
 func IsError(cell []byte) bool {
 	for _, word := range []string{"Err:5", "Fehler:5"} {
 		if rest, found := bytes.CutPrefix(cell, []byte(word)); found {

@@ -13,7 +13,8 @@ type Written struct {
 	Before  string `json:"before,omitempty"`  // such as a currency
 	After   string `json:"after,omitempty"`   // with a percent sign in it, numbers are written in hundredths
 	Plus    bool   `json:"plus,omitempty"`    // numbers above zero have a sign
-	// Minus is a number below zero with a 0 for its digits, such as $(0) or 0-; empty for a minus in front of all.
+	// Minus is a number below zero with a 0 for its digits, such as $(0) or 0-; empty for a minus in front of
+	// all.
 	Minus string `json:"minus,omitempty"`
 	Zero  string `json:"zero,omitempty"` // the cell for zero, if it has no digit
 
