@@ -129,7 +129,8 @@ func (t *Table) listOdd(suspects []*suspect) (err error) {
 	var e cellEncoder
 	var enc []byte
 	t.eachCell(suspects, func(s *suspect, line int, cell []byte) bool {
-		r, fits := &t.readings[s.at], false
+		r := &t.readings[s.at]
+		var fits bool
 		if enc, fits = e.appendFitting(enc[:0], r, cell); fits || err != nil {
 			return err == nil
 		}
