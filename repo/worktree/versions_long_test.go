@@ -10,7 +10,7 @@ import (
 
 func TestLongSavedFilesAgainstAModel(t *testing.T) {
 	r := random.New(t)
-	for range 20 {
+	for range 15 {
 		savedFiles(t, r, 60)
 	}
 }

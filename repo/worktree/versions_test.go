@@ -209,6 +209,21 @@ func TestASaleCountsOnce(t *testing.T) {
 	}
 }
 
+// TestWhatWasSeenMayGoBack has somebody save the newest version first: then no older one is open any more.
+func TestWhatWasSeenMayGoBack(t *testing.T) {
+	s := newShop(t, items{1: {"a", "x", 100}, 2: {"b", "y", 100}})
+	s.become(items{1: {"A", "X", 100}, 2: {"b", "y", 100}})
+	s.write()
+	s.save(items{1: {"A", "X", 100}, 2: {"mine", "y", 100}})
+	s.become(items{1: {"A", "X", 100}, 2: {"b", "Y", 100}})
+	s.write()
+
+	back := items{1: {"a", "x", 100}, 2: {"mine", "Y", 100}}
+	s.save(back)
+	must.Do(t, s.add(worktree.Request{Unasked: true}))
+	s.want("then", "table", s.inTable(), back)
+}
+
 // TestAFileMayBeOpenForLong has aergo write a file more often than it tells versions apart.
 func TestAFileMayBeOpenForLong(t *testing.T) {
 	rows := items{0: {"a", "x", 100}}
