@@ -43,7 +43,7 @@ func isDateName(name string) bool {
 	}
 	for _, word := range strings.FieldsFunc(name, func(r rune) bool { return r == ' ' || r == '_' || r == '-' || r == '.' }) {
 		switch word {
-		case "day", "at", "on", "from", "to", "start", "end", "due", "born", "created", "updated", "expires":
+		case "day", "at", "on", "from", "to", "start", "end", "due", "born", "created", "updated", "expires", "when", "timestamp":
 			return true
 		}
 	}
@@ -57,7 +57,8 @@ func onlyDays(t *format.Table, name string) (first int, ok bool) {
 	err := t.EachIn(0, min(t.Len(), someRows), func(_ int, _, row []byte) error {
 		enc, there := table.Lookup(row, name)
 		if plain := string(value.AppendPlain(nil, enc)); there && plain != "" && value.KindOf(enc) != value.KindNull {
-			n, err := strconv.Atoi(plain)
+			days, _, _ := strings.Cut(plain, ".") // what follows is the time of day
+			n, err := strconv.Atoi(days)
 			if err != nil || n < firstDay || n > lastDay {
 				return errOther
 			}

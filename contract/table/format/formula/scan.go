@@ -196,3 +196,15 @@ func RenameColumn(text, table string, inside bool, old, name string) string {
 	})
 	return out + text[at:]
 }
+
+// Constant returns the value that a formula stands for which is TRUE(), FALSE() or an error: true, false or that
+// error. LibreOffice saves such values as formulas. For every other formula it returns an empty text.
+func Constant(text string) string {
+	switch text {
+	case "TRUE()", "FALSE()":
+		return strings.ToLower(strings.TrimSuffix(text, "()"))
+	case "#N/A", "#DIV/0!", "#VALUE!", "#NAME?", "#NUM!", "#NULL!":
+		return text
+	}
+	return ""
+}

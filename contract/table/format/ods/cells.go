@@ -154,7 +154,9 @@ func readCell(d *xml.Decoder, e xml.StartElement) (c sheets.Cell, err error) {
 		c.Text = markup.Unescape([]byte(was[1:]))
 		c.IsEmpty, c.IsError, c.IsMoment, c.IsText = was[0] == '0', was[0] == 'e', was[0] == 'm', was[0] == 'm' || was[0] == 's'
 	}
-	if f := attribute(e, "formula"); f != "" {
+	if f := attribute(e, "formula"); constantOf(f) != "" {
+		c = sheets.Cell{SheetCell: format.SheetCell{Text: constantOf(f), IsError: constantOf(f)[0] == '#'}}
+	} else if f != "" {
 		// LibreOffice writes the result "" as an empty paragraph without a type, and no result without one.
 		c.IsFormula, c.Formula, c.NoResult = true, formula.FromODF(f), c.IsEmpty && !remembered && comment != paragraph
 	}

@@ -100,6 +100,9 @@ func appendLine(out []byte, line string) []byte {
 
 // empty takes the value out of a cell. Its looks, its formula, its note and its drawings stay.
 func empty(c *markup.Node) {
+	if formulaOf(c) == "" {
+		c.Raw = markup.Without(c.Raw, "formula")
+	}
 	c.Raw = markup.Without(c.Raw, "office:value-type", "value-type", "office:value", "date-value", "time-value", "boolean-value", "string-value", "currency")
 	c.Children = slices.DeleteFunc(slices.Clone(c.Children), func(e *markup.Node) bool { return isParagraph(e) || e.Name == "" })
 }

@@ -144,7 +144,7 @@ func (p *patch) moveArrays() {
 				continue
 			}
 			c = cellAt(p.rows[heir], a.area.Left.N)
-			c.Set("table:formula", a.Get("formula"))
+			c.Set("table:formula", formulaOf(a.Node))
 			c.Set("table:"+matrixColumns, a.Get(matrixColumns))
 		}
 		c.Set("table:"+matrixRows, strconv.Itoa(area.Bottom.N-area.Top.N+1))

@@ -190,7 +190,7 @@ func (d *digester) sheet(sheet *markup.Node) {
 		if style == "" && column <= len(styles) {
 			style = styles[column-1]
 		}
-		return d.look(style, c.Get("formula") != "")
+		return d.look(style, formulaOf(c) != "")
 	}
 
 	formulas, looks := sheets.Usual{}, sheets.Usual{}
@@ -199,9 +199,9 @@ func (d *digester) sheet(sheet *markup.Node) {
 		for column := d.left; column <= d.right && inTable && d.Marks[row] != ""; column++ {
 			c := peek(r, column)
 			if times(c, matrixRows) > 1 {
-				d.Gist("array", column, d.formula(c.Get("formula"), name, 0))
+				d.Gist("array", column, d.formula(formulaOf(c), name, 0))
 			} else {
-				formulas.Add(column, d.formula(c.Get("formula"), name, row), d.Marks[row])
+				formulas.Add(column, d.formula(formulaOf(c), name, row), d.Marks[row])
 			}
 			looks.Add(column, lookAt(c, column), d.Marks[row])
 		}
@@ -211,7 +211,7 @@ func (d *digester) sheet(sheet *markup.Node) {
 				d.Look(name, column, d.Position(name, d.left, row), e.Name, e.Find("p").Text())
 			}
 			if !isBlank(c) && (!inTable || !d.within(column)) {
-				d.Gist(name, column, times(c, columnsRepeated), place, sheets.Typed(read(c), d.formula(c.Get("formula"), name, 0)))
+				d.Gist(name, column, times(c, columnsRepeated), place, sheets.Typed(read(c), d.formula(formulaOf(c), name, 0)))
 				d.Look(name, column, place, lookAt(c, column), c.Get("number-columns-spanned"))
 			}
 		}

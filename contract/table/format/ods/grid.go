@@ -4,6 +4,7 @@ import (
 	"iter"
 	"slices"
 	"strconv"
+	"strings"
 
 	"aergo/contract/table/format/formula"
 	"aergo/contract/table/format/markup"
@@ -105,8 +106,18 @@ func cellAt(row *markup.Node, column int) *markup.Node {
 	return cellAt(row, column)
 }
 
+// formulaOf returns the formula of a cell, empty if it has none or one that stands for a value.
+func formulaOf(c *markup.Node) string {
+	if text := c.Get("formula"); constantOf(text) == "" {
+		return text
+	}
+	return ""
+}
+
+func constantOf(text string) string { return formula.Constant(strings.TrimPrefix(text, "of:=")) }
+
 // isBlank says whether a cell has looks at most.
-func isBlank(c *markup.Node) bool { return c == nil || c.Get("formula") == "" && !hasResult(c) }
+func isBlank(c *markup.Node) bool { return c == nil || formulaOf(c) == "" && !hasResult(c) }
 
 // replaceRows puts what fn returns in the place of each row of a sheet, and takes out groups that are left empty.
 func replaceRows(sheet *markup.Node, fn func(number int, row *markup.Node) []*markup.Node) {
@@ -172,7 +183,7 @@ func formulasIn(all []*markup.Node) (formulas []calc) {
 	for _, sheet := range all {
 		for row, r := range rowsIn(sheet) {
 			for column, c := range cellsIn(r) {
-				if c.Get("formula") != "" {
+				if formulaOf(c) != "" {
 					area := spanned(column, row, times(c, matrixColumns), times(c, matrixRows))
 					area.Sheet = sheet.Get("name")
 					formulas = append(formulas, calc{c, area})
@@ -190,7 +201,7 @@ func eachCalculated(all []*markup.Node, fn func(sheet string, column, row int, c
 		arrays := slices.DeleteFunc(formulasIn([]*markup.Node{sheet}), func(c calc) bool { return c.area.Top == c.area.Bottom && c.area.Left == c.area.Right })
 		for row, r := range rowsIn(sheet) {
 			for column, c := range cellsIn(r) {
-				if c.Get("formula") != "" || inArray(arrays, column, row) {
+				if formulaOf(c) != "" || inArray(arrays, column, row) {
 					fn(name, column, row, c)
 				}
 			}

@@ -80,7 +80,7 @@ func (b *book) newPatch(e *sheets.Edits) (*patch, error) {
 
 	// A table without rows may have an empty one, which says what the next is to look like.
 	if r := p.rows[e.Header+1]; e.Last == e.Header && r != nil && len(e.Added) > 0 &&
-		!slices.ContainsFunc(r.Children, func(c *markup.Node) bool { return c.Name != "" && c.Get("formula") == "" && hasResult(c) }) {
+		!slices.ContainsFunc(r.Children, func(c *markup.Node) bool { return c.Name != "" && formulaOf(c) == "" && hasResult(c) }) {
 		e.Last++
 		e.Gone[e.Last] = true
 	}
@@ -94,7 +94,7 @@ func (p *patch) findArrays() {
 func (p *patch) within(column int) bool { return column >= p.left && column <= p.right }
 
 func (p *patch) isFormula(c *markup.Node, column, row int) bool {
-	return c.Get("formula") != "" || inArray(p.arrays, column, row)
+	return formulaOf(c) != "" || inArray(p.arrays, column, row)
 }
 
 // checkRoom refuses more rows than a sheet holds, and a new column where something stands already.
@@ -213,7 +213,7 @@ func (p *patch) forget() {
 	var all []*formula.Dependent
 	for _, c := range formulasIn(p.all) {
 		d := &formula.Dependent{Area: c.area}
-		formula.Scan(formula.FromODF(c.Get("formula")), d.Read, func(n formula.Name) { d.ReadName(n, nil) })
+		formula.Scan(formula.FromODF(formulaOf(c.Node)), d.Read, func(n formula.Name) { d.ReadName(n, nil) })
 		all = append(all, d)
 	}
 	p.touched.Spread(all)

@@ -58,7 +58,7 @@ func (p *patch) lookOf(column int, rows []int) (l look) {
 			kinds.Add(kind)
 			likes[kind] = &markup.Node{Raw: c.Raw}
 		}
-		if text := c.Get("formula"); times(c, matrixRows)*times(c, matrixColumns) == 1 && formula.Reads(formula.FromODF(text)) {
+		if text := formulaOf(c); times(c, matrixRows)*times(c, matrixColumns) == 1 && formula.Reads(formula.FromODF(text)) {
 			shapes.Add(shapeOf(text, row))
 			models[shapeOf(text, row)] = look{formula: text, shape: shapeOf(text, row), row: row, isArray: c.Get(matrixRows) != ""}
 		}
@@ -100,7 +100,7 @@ func (p *patch) newRow(number int) *markup.Node {
 }
 
 func (p *patch) isPatterned(c *markup.Node, column, row int) bool {
-	return c.Get("formula") != "" && shapeOf(c.Get("formula"), row) == p.pattern.columns[column].shape
+	return formulaOf(c) != "" && shapeOf(formulaOf(c), row) == p.pattern.columns[column].shape
 }
 
 // spare decides which of the rows that go stay as empty ones: a row without which a formula elsewhere would have
@@ -138,7 +138,7 @@ func (p *patch) hasMore(row int) (why string) {
 		case times(c, "number-rows-spanned") > 1 || c.Name == "covered-table-cell" && peek(p.rows[row], column-1).Get("number-columns-spanned") == "":
 			return fmt.Sprintf("%s is merged with other cells", place)
 		case times(c, matrixRows) == 1 && !p.isPatterned(c, column, row):
-			formula.RewriteODF(c.Get("formula"), func(r formula.Ref) string {
+			formula.RewriteODF(formulaOf(c), func(r formula.Ref) string {
 				if r.Sheet == "" && (r.Top.N == 0 || r.Top.N < r.Bottom.N) {
 					why = fmt.Sprintf("%s has a formula of its own", place)
 				}

@@ -255,3 +255,11 @@ func TestAddresses(t *testing.T) {
 		t.Error(got)
 	}
 }
+
+// LibreOffice keeps true and false of a workbook as formulas.
+func TestValuesThatLookLikeFormulas(t *testing.T) {
+	before := file(t, "", sheetXML("sales", "id|ok\n1|=TRUE()>1\n2|=TRUE()>1", ""), "")
+	bothWays(t, before, 0, "id,ok\n1,false\n2,true\n3,\n", func(data []byte, _ string) {
+		expect(t, data, 0, "id|ok\n1|false\n2|true\n3")
+	})
+}

@@ -52,7 +52,13 @@ func NewUpdater(t Target, chosen int, columns []format.Column, values *format.Va
 	}
 
 	u := &updater{Edits: NewEdits(p), target: t, columns: columns, values: values, id: keyText, old: map[string]oldRow{}}
-	if err := u.placeColumns(p.Column); err != nil {
+	find := func(name string) int {
+		if at := p.Column(name); at > 0 || name != format.IndexName || p.Names[0] != "" {
+			return at
+		}
+		return 1
+	}
+	if err := u.placeColumns(find); err != nil {
 		return nil, err
 	}
 	if err := u.findTextDates(t.Sheets[chosen], nil); err != nil {

@@ -172,11 +172,8 @@ func Alike(text string) string {
 
 // Typed returns what somebody has typed into a cell: its formula, which Alike has made, or its value.
 func Typed(c Cell, alike string) string {
-	switch alike {
-	case "":
+	if alike == "" {
 		return c.Text
-	case "true", "false": // as LibreOffice writes such a value
-		return alike
 	}
 	return "=" + alike
 }

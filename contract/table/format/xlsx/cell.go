@@ -107,6 +107,14 @@ func (c *cell) takeFormula(row int) {
 		return
 	}
 	c.f, c.body = &calc{open: open, text: markup.Unescape(inner), kind: markup.Get(open, "t")}, rest
+	if constant := formula.Constant(c.f.text); constant != "" && c.f.kind == "" {
+		kind, raw, p := "e", constant, markup.Prefix(c.open)
+		if constant[0] != '#' {
+			kind, raw = "b", boolText(constant)
+		}
+		c.f, c.open, c.body = nil, markup.Set(c.open, "t", kind), []byte("<"+p+"v>"+raw+"</"+p+"v>")
+		return
+	}
 	if c.f.area, ok = formula.Parse(markup.Get(open, "ref")); !ok || c.f.area.Top.N != row || c.f.area.Left.N == 0 {
 		c.f.area = formula.Cell(c.column, row)
 	}

@@ -40,7 +40,7 @@ func (b *book) contentOf(enc []byte, style int, dates bool) (content, int) {
 	case sheets.IsNothing(enc):
 		return content{kind: "n"}, style
 	case value.KindOf(enc) == value.KindBool:
-		return content{kind: "b", raw: map[string]string{"false": "0", "true": "1"}[plain], there: true}, style
+		return content{kind: "b", raw: boolText(plain), there: true}, style
 	case !dates && shows.moment == noMoment:
 		return content{kind: "inlineStr", raw: plain, there: true}, style
 	}
@@ -59,6 +59,14 @@ func (b *book) contentOf(enc []byte, style int, dates bool) (content, int) {
 		style = b.styleWith(style, formatOf(m))
 	}
 	return content{kind: "n", raw: strconv.FormatFloat(days, 'f', -1, 64), there: true}, style
+}
+
+// boolText returns true or false as a cell holds it.
+func boolText(plain string) string {
+	if plain == "true" {
+		return "1"
+	}
+	return "0"
 }
 
 // newCell returns a cell that has looks only. prefix is that of the sheet's tags.

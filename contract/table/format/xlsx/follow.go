@@ -171,6 +171,9 @@ func (p *patch) followRule(e *markup.Node) bool {
 	}
 	for f := range e.All(ruleTexts()...) {
 		f.SetText(formula.Rewrite(f.Text(), func(r formula.Ref) string {
+			if e.Name == "sparkline" { // which reads its own cells, and is no copy
+				return p.nearest(r, p.own.name).String()
+			}
 			if r = p.move.Carry(r, p.own.name, from, to); r.IsEmpty() && r.Top.N > 0 {
 				r.Bottom.N = r.Top.N
 			}

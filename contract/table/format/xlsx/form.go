@@ -90,31 +90,24 @@ func (p *patch) dropValues(gap *sheets.Gap) {
 	}
 }
 
-// dropLinks takes out the links of the table's cells that have the cell's text in their address.
+// dropLinks takes out the links that lead from the table's cells out of the workbook, since their addresses are
+// often the cells' values, and those of rows that are gone.
 func (p *patch) dropLinks() {
-	list := p.book.Tree(linksOf(p.own.file))
-	targets := map[string]string{}
-	for r := range list.All("Relationship") {
-		targets[r.Get("Id")] = r.Get("Target")
-	}
-
-	gone, stay := map[string]bool{}, map[string]bool{}
+	stay := map[string]bool{}
 	p.own.root.Remove(func(e *markup.Node, emptied bool) bool {
 		if e.Name != "hyperlink" {
 			return emptied && e.Name == "hyperlinks"
 		}
-		at, _ := formula.Parse(e.Get("ref"))
-		shows := false
-		for _, c := range p.own.peek(p.own.find(at.Top.N)) {
-			if read, _ := p.book.read(&c); c.column == at.Left.N && at.Top.N > p.Header && at.Top.N <= p.Last {
-				e.Raw = markup.Without(e.Raw, "display")
-				shows = read.Text != "" && strings.Contains(targets[e.Get("id")], read.Text)
-			}
+		if at, _ := formula.Parse(e.Get("ref")); at.Top.N > p.Header && at.Top.N <= p.Last && p.within(at.Left.N) {
+			e.Raw = markup.Without(e.Raw, "display")
+			return e.Get("id") != ""
 		}
-		gone[e.Get("id")], stay[e.Get("id")] = shows, stay[e.Get("id")] || !shows
-		return shows
+		stay[e.Get("id")] = true
+		return false
 	})
-	list.Remove(func(e *markup.Node, _ bool) bool { return gone[e.Get("Id")] && !stay[e.Get("Id")] })
+	p.book.Tree(linksOf(p.own.file)).Remove(func(e *markup.Node, _ bool) bool {
+		return strings.HasSuffix(e.Get("Type"), "/hyperlink") && !stay[e.Get("Id")]
+	})
 }
 
 // dropFilters has the filters of the table's sheet show all rows.
@@ -192,5 +185,5 @@ func (p *patch) dropCopies() {
 	for _, name := range b.Names("docProps/thumbnail") {
 		b.leaveOut(name)
 	}
-	b.leaveOut("xl/calcChain.xml")
+	b.leaveOut(chainPart)
 }

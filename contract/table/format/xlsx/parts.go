@@ -12,6 +12,7 @@ const (
 	bookPart   = "xl/workbook.xml"
 	stylesPart = "xl/styles.xml"
 	textsPart  = "xl/sharedStrings.xml"
+	chainPart  = "xl/calcChain.xml" // lists the cells with formulas; Excel makes it anew, and minds a wrong one
 	linksPart  = "xl/_rels/workbook.xml.rels"
 	typesPart  = "[Content_Types].xml"
 )

@@ -261,6 +261,13 @@ func (p *patch) setRow(number int, values sheets.Values) {
 
 // rename writes the name of a column above it. A new one looks like its neighbour.
 func (p *patch) rename(column int) {
+	// Some programs read no further than the sheet says that it reaches.
+	size := p.own.root.Find("dimension")
+	if area, ok := formula.Parse(size.Get("ref")); ok && area.Right.N < column {
+		area.Right.N = column
+		size.Set("ref", area.String())
+	}
+
 	r := p.own.row(p.Header)
 	style := 0
 	for _, c := range r.cells {

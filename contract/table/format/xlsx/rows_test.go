@@ -365,10 +365,11 @@ func TestColumnsOfOwnTable(t *testing.T) {
 	expectIn(t, file, "xl/tables/table1.xml", `name="how [many]"`, `Sales[[#This Row],[how &#39;[many&#39;]]]*2`, `name="twice"`)
 	expectIn(t, file, "xl/worksheets/a.xml", `SUBTOTAL(109,Sales[how &#39;[many&#39;]])`)
 
-	file = sample{rows: "id|n@3\n1|2", table: `<table name="T" ref="A1:B2"><tableColumns count="2"><tableColumn id="1" name="id"/><tableColumn id="2" name="n"/></tableColumns></table>`}.file(t)
+	file = sample{rows: "id|n@3\n1|2", around: `<dimension ref="A1:B2"/>`, table: `<table name="T" ref="A1:B2"><tableColumns count="2"><tableColumn id="1" name="id"/><tableColumn id="2" name="n"/></tableColumns></table>`}.file(t)
 	reshape(format.Shape{Add: []string{"m"}, Drop: []string{"n"}})
 	expect(t, file, 0, "id|  @3|m@3\n1|")
 	expectIn(t, file, "xl/tables/table1.xml", `ref="A1:C2"`, `count="3"`, `name="  "`, `id="3" name="m"`)
+	expectIn(t, file, "xl/worksheets/a.xml", `<dimension ref="A1:C2"/>`)
 	if tab, _, err := sortedRows(file, byID()); err != nil || len(tab.Columns()) != 2 {
 		t.Errorf("%v: %v", tab, err)
 	}
@@ -428,4 +429,19 @@ func TestNumbersAndDatesAreWrittenAsSuch(t *testing.T) {
 		expect(t, a, 0, "id|day\n1|"+old+"\n2|"+now)
 		expect(t, b, 0, "id|day\n1|"+old+"\n2|"+now)
 	}
+}
+
+// LibreOffice saves true, false and errors as formulas.
+func TestValuesThatLookLikeFormulas(t *testing.T) {
+	bothWays(t, sample{rows: "id|ok|n\n1|=TRUE()>1|=#N/A\n2|=TRUE()|5"}, 0, "id,ok,n\n1,false,4\n2,true,5\n3,,6\n", func(t *testing.T, file []byte, _ string) {
+		expect(t, file, 0, "id|ok|n\n1|false|4\n2|true|5\n3||6")
+	})
+}
+
+// pandas gives the first column no name.
+func TestExportFindsNamelessKey(t *testing.T) {
+	tab, err := format.ReadCSV(strings.NewReader("index,n\n0,5\n1,7\n"), format.Options{Key: []string{"index"}})
+	must.Do(t, err)
+	file, _ := exported(t, sample{rows: "|n\n0|5\n1|6"}.file(t), tab)
+	expect(t, file, 0, "|n\n0|5\n1|7")
 }

@@ -18,6 +18,7 @@ func (p *patch) forget() {
 	if len(all) > 0 {
 		p.book.calculate()
 	}
+	p.book.leaveOut(chainPart)
 	p.touched.Spread(all)
 	p.grant()
 	for _, g := range p.grids {
@@ -124,7 +125,7 @@ func (b *book) remembered(enc []byte, style int) content {
 	}
 }
 
-// calculate has spreadsheets calculate all formulas when they open the workbook, and in an order of their own.
+// calculate has spreadsheets calculate all formulas when they open the workbook.
 func (b *book) calculate() {
 	top := b.Tree(bookPart).Find("workbook")
 	settings := top.Find("calcPr")
@@ -141,5 +142,4 @@ func (b *book) calculate() {
 	if settings != nil && !isTrue(settings.Get("fullCalcOnLoad")) {
 		settings.Set("fullCalcOnLoad", "true") // not 1, with which a result of 0 may be none: see zeroIsNone
 	}
-	b.leaveOut("xl/calcChain.xml")
 }

@@ -46,6 +46,9 @@ func (p *patch) moveTable(table *markup.Node, isOwn bool) {
 	if area.Bottom.N > area.Top.N {
 		table.Set("ref", area.String())
 	}
+	if isOwn && p.move.Added > 0 {
+		table.Raw = markup.Without(table.Raw, "insertRow") // which says that it is empty
+	}
 	for e := range table.All("autoFilter", "sortState", "sortCondition") {
 		p.fit(e)
 	}
