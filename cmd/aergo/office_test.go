@@ -28,7 +28,8 @@ type calc struct {
 	stop func() string // returns what it has complained of
 }
 
-// startCalc needs Debian's libreoffice-calc and python3-uno, or in AERGO_PYTHON a Python that has the module uno.
+// startCalc needs Debian's libreoffice-calc and python3-uno, or in AERGO_PYTHON a Python that has the module
+// uno.
 func startCalc(t *testing.T) *calc {
 	var errs bytes.Buffer
 	cmd := exec.Command(cmp.Or(os.Getenv("AERGO_PYTHON"), "/usr/bin/python3"), "../../testdata/office/calc.py", t.TempDir())
@@ -184,8 +185,8 @@ func (s *shop) editInAergo(clone string) {
 	}
 }
 
-// TestOfficeRounds takes a workbook with formulas, a table, names, rules, a chart and a picture through rounds of
-// edits in LibreOffice and in aergo, and holds the sums of both against a plain model.
+// TestOfficeRounds takes a workbook with formulas, a table, names, rules, a chart and a picture through
+// rounds of edits in LibreOffice and in aergo, and holds the sums of both against a plain model.
 func TestOfficeRounds(t *testing.T) {
 	office := startCalc(t)
 	for _, args := range [][]string{{"stock.xlsx"}, {"stock.ods", "--last-row", "11"}} { // which does not know of totals

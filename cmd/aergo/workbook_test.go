@@ -9,7 +9,8 @@ import (
 	"aergo/internal/test/must"
 )
 
-// TestWorkbookKeepsItsFormulas works with a file that LibreOffice has saved: testdata/office/calc.py has made it.
+// TestWorkbookKeepsItsFormulas works with a file that LibreOffice has saved: testdata/office/calc.py has made
+// it.
 func TestWorkbookKeepsItsFormulas(t *testing.T) {
 	t.Parallel()
 	d := newDesk(t)

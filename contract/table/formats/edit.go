@@ -67,8 +67,8 @@ func writtenWhole(name string) error {
 	return format.Because(format.ErrRefused, "files of format %s are written as a whole", name)
 }
 
-// Edit returns a file with some rows changed. All else stays as it is. rows is what Read has made of file with the
-// options, sorted.
+// Edit returns a file with some rows changed. All else stays as it is. rows is what Read has made of file
+// with the options, sorted.
 func Edit(name string, file []byte, rows *format.Table, changes []format.Change, opt format.Options) ([]byte, error) {
 	data, _, err := EditNoting(name, file, rows, changes, opt)
 	return data, err
@@ -119,7 +119,8 @@ func Headings(name string, file []byte) ([]Heading, error) {
 	return sheets.Headings(all)
 }
 
-// LastLine returns the number of the last line, or row of a sheet, that has anything on it: 0 where a format has none.
+// LastLine returns the number of the last line, or row of a sheet, that has anything on it: 0 where a format
+// has none.
 func LastLine(name, sheet string, file []byte) (int, error) {
 	if w, ok := as[workbook](name); ok {
 		all, err := w.Sheets(file)
@@ -156,8 +157,9 @@ func FormOf(name string, file []byte, rows *format.Table, opt format.Options) (F
 	return f.Form(file, rows, opt)
 }
 
-// Fill returns a writer that makes a file of a form and a table. Rows stand where they stood, and new ones below
-// them; columns come and go with those of the table. renamed has the present names of columns by those in the form.
+// Fill returns a writer that makes a file of a form and a table. Rows stand where they stood, and new ones
+// below them; columns come and go with those of the table. renamed has the present names of columns by those
+// in the form.
 func Fill(name string, out io.Writer, form []byte, t format.Output, renamed map[string]string) (format.RowWriter, error) {
 	f, ok := as[former](name)
 	if !ok {

@@ -22,8 +22,8 @@ func FromODF(text string) string {
 	})
 }
 
-// RewriteAddresses is Rewrite for a list of addresses in an attribute, such as stock.A1:stock.C9 'b c'.D1. It leaves
-// out those for which fn returns Invalid.
+// RewriteAddresses is Rewrite for a list of addresses in an attribute, such as stock.A1:stock.C9 'b c'.D1. It
+// leaves out those for which fn returns Invalid.
 func RewriteAddresses(text string, fn func(Ref) string) string {
 	var all []string
 	for text != "" {
@@ -57,7 +57,8 @@ func rewriteBrackets(text string, fn func(address string) string) string {
 	return out.String()
 }
 
-// indexOutsideQuotes returns where a character first stands outside the name of a sheet, else the text's length.
+// indexOutsideQuotes returns where a character first stands outside the name of a sheet, else the text's
+// length.
 func indexOutsideQuotes(text string, c byte) int {
 	at := 0
 	for at < len(text) && text[at] != c {

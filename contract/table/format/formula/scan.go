@@ -158,7 +158,8 @@ func Copy(text string, right, down int) string {
 	return Rewrite(text, func(r Ref) string { return r.Copied(right, down).String() })
 }
 
-// Shape returns a text that is the same for a formula in a row and for its copies in other rows of its column.
+// Shape returns a text that is the same for a formula in a row and for its copies in other rows of its
+// column.
 func Shape(text string, row int) string {
 	return Rewrite(text, func(r Ref) string { return r.Shape(row) })
 }
@@ -182,8 +183,8 @@ func Reads(text string) (reads bool) {
 	return reads
 }
 
-// RenameColumn returns a formula in which a column of one of Excel's tables has another name. inside says that the
-// formula stands in that table, where it may leave out the table's name.
+// RenameColumn returns a formula in which a column of one of Excel's tables has another name. inside says
+// that the formula stands in that table, where it may leave out the table's name.
 func RenameColumn(text, table string, inside bool, old, name string) string {
 	quote := strings.NewReplacer("'", "''", "[", "'[", "]", "']", "#", "'#").Replace
 	out, at := "", 0
@@ -197,8 +198,8 @@ func RenameColumn(text, table string, inside bool, old, name string) string {
 	return out + text[at:]
 }
 
-// Constant returns the value that a formula stands for which is TRUE(), FALSE() or an error: true, false or that
-// error. LibreOffice saves such values as formulas. For every other formula it returns an empty text.
+// Constant returns the value that a formula stands for which is TRUE(), FALSE() or an error: true, false or
+// that error. LibreOffice saves such values as formulas. For every other formula it returns an empty text.
 func Constant(text string) string {
 	switch text {
 	case "TRUE()", "FALSE()":

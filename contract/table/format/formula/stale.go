@@ -67,7 +67,8 @@ func (d *Dependent) Read(r Ref) string {
 	return ""
 }
 
-// ReadName notes what a word of the formula reads. names are the cells of those that are known, in small letters.
+// ReadName notes what a word of the formula reads. names are the cells of those that are known, in small
+// letters.
 func (d *Dependent) ReadName(n Name, names map[string]Ref) {
 	word := strings.ToLower(n.Text)
 	area, known := names[word]
@@ -92,7 +93,8 @@ const (
 	maxArrayCells = 1 << 20
 )
 
-// Spread adds the cells of the formulas that read one of them, and of those that read these. It takes all apart.
+// Spread adds the cells of the formulas that read one of them, and of those that read these. It takes all
+// apart.
 func (t Touched) Spread(all []*Dependent) {
 	for pass, before := 0, 0; len(t) > 0 && before != len(all); pass++ {
 		before = len(all)

@@ -1,4 +1,5 @@
-// Package markup reads and changes the XML of other programs, and leaves as it is what it is not asked to change.
+// Package markup reads and changes the XML of other programs, and leaves as it is what it is not asked to
+// change.
 //
 // Names are compared without their prefixes. The package refuses to resolve namespaces and entities other
 // than those of XML itself, and to validate.
@@ -57,7 +58,8 @@ func Next(text []byte, at int) (Tag, bool) {
 
 const cdata, cdataEnd = "<![CDATA[", "]]>"
 
-// otherLength returns the length of the comment, declaration or CDATA that a text begins with, -1 if it has no end.
+// otherLength returns the length of the comment, declaration or CDATA that a text begins with, -1 if it has
+// no end.
 func otherLength(text []byte) int {
 	end := ">"
 	switch {

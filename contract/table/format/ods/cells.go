@@ -15,7 +15,8 @@ import (
 	"aergo/contract/table/format/sheets"
 )
 
-// maxRepeatedCells bounds the cells of rows that stand there many times over, of which a few bytes say how many.
+// maxRepeatedCells bounds the cells of rows that stand there many times over, of which a few bytes say how
+// many.
 const maxRepeatedCells = 1 << 18
 
 // rowsOf gives the rows of a sheet that have cells to fn, until the sheet ends or that wants no more.
@@ -205,8 +206,8 @@ func clock(iso, shown string) string {
 	return fmt.Sprintf("%02d", milli/3_600_000) + time.UnixMilli(milli).UTC().Format(":04:05.999")
 }
 
-// textOf reads the text up to the end of a cell, a line for each paragraph, and leaves out notes and drawings. It
-// returns the last comment in the cell as well.
+// textOf reads the text up to the end of a cell, a line for each paragraph, and leaves out notes and
+// drawings. It returns the last comment in the cell as well.
 func textOf(d *xml.Decoder) (_, comment string, _ error) {
 	var text strings.Builder
 	paragraphs, depth := 0, 0 // depth is that below the paragraph
@@ -256,7 +257,8 @@ func textOf(d *xml.Decoder) (_, comment string, _ error) {
 // maxSpaces is how many spaces one element can stand for.
 const maxSpaces = 1 << 16
 
-// writeRun writes characters of a paragraph. Lines of the file are none of the text: what breaks and indents them is a space.
+// writeRun writes characters of a paragraph. Lines of the file are none of the text: what breaks and indents
+// them is a space.
 func writeRun(text *strings.Builder, run string) {
 	const space = " \t\r\n"
 	for run != "" {

@@ -34,8 +34,8 @@ type content struct {
 // firstYear is the first that LibreOffice counts wholly in today's calendar.
 const firstYear = 1583
 
-// contentOf returns how a cell holds a value. A number is one of a kind: float, percentage or currency. A text is never
-// a formula, and with dates one in ISO 8601 is a date.
+// contentOf returns how a cell holds a value. A number is one of a kind: float, percentage or currency. A
+// text is never a formula, and with dates one in ISO 8601 is a date.
 func contentOf(enc []byte, dates bool, numbers string) content {
 	plain := string(value.AppendPlain(nil, enc))
 	typed := func(kind, name, text, shown string) content {

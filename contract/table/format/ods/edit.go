@@ -7,9 +7,9 @@ import (
 	"aergo/contract/table/format/sheets"
 )
 
-// Edit returns a spreadsheet with some rows of a table changed, and notes on formulas that stand where the table
-// has another value. Formulas, other sheets and all looks stay. New rows come below the others. rows is what
-// Read has made of file with the options, sorted.
+// Edit returns a spreadsheet with some rows of a table changed, and notes on formulas that stand where the
+// table has another value. Formulas, other sheets and all looks stay. New rows come below the others. rows is
+// what Read has made of file with the options, sorted.
 func (Format) Edit(file []byte, rows *format.Table, changes []format.Change, opt format.Options) ([]byte, []string, error) {
 	b, e, err := openTable(file, rows, opt)
 	if err != nil {

@@ -26,8 +26,8 @@ func set(e *markup.Node, attribute string, fn func(string) string) {
 	}
 }
 
-// eachReference replaces the references to the table's sheet in the formulas of cells that stay, in names and in
-// charts. fn is given where one would be after the move, and where it stands.
+// eachReference replaces the references to the table's sheet in the formulas of cells that stay, in names and
+// in charts. fn is given where one would be after the move, and where it stands.
 func (p *patch) eachReference(fn func(r, moved formula.Ref, where string) formula.Ref) {
 	m := &p.move
 	following := func(on string, copiedTo int, where string) func(formula.Ref) string {
@@ -107,8 +107,8 @@ func (p *patch) follow() {
 	}
 }
 
-// followRule moves what the formula of a conditional format or a validation reads. That is the formula of a cell which
-// the rule names, and stays right for it wherever the rule applies.
+// followRule moves what the formula of a conditional format or a validation reads. That is the formula of a
+// cell which the rule names, and stays right for it wherever the rule applies.
 func (p *patch) followRule(e *markup.Node) {
 	on := ""
 	formula.RewriteAddresses(e.Get("base-cell-address"), func(r formula.Ref) string {

@@ -14,9 +14,9 @@ import (
 	"aergo/contract/table/format/sheets"
 )
 
-// Form returns a spreadsheet without the values of its table, and without what LibreOffice keeps of them elsewhere:
-// results of formulas, the points of charts, what filters show, the previews. Notes on cells and pivot tables stay as
-// they are. The arguments are as for Edit.
+// Form returns a spreadsheet without the values of its table, and without what LibreOffice keeps of them
+// elsewhere: results of formulas, the points of charts, what filters show, the previews. Notes on cells and
+// pivot tables stay as they are. The arguments are as for Edit.
 func (Format) Form(file []byte, rows *format.Table, opt format.Options) (sheets.Form, error) {
 	b, e, err := openTable(file, rows, opt)
 	if err != nil {
@@ -45,8 +45,8 @@ func (Format) Form(file []byte, rows *format.Table, opt format.Options) (sheets.
 	return form, err
 }
 
-// Fill returns a writer that makes a spreadsheet of a form and a table. renamed has the present names of columns
-// by those in the form.
+// Fill returns a writer that makes a spreadsheet of a form and a table. renamed has the present names of
+// columns by those in the form.
 func (Format) Fill(out io.Writer, form []byte, t format.Output, renamed map[string]string) (format.RowWriter, error) {
 	columns, _, err := sheets.Begin(t)
 	if err != nil {
@@ -101,8 +101,8 @@ func (p *patch) dropCopies() {
 	}
 }
 
-// digester sums up what people have made of a spreadsheet besides the rows of its table. It names styles by what they
-// are, since their names change each time that LibreOffice saves the file.
+// digester sums up what people have made of a spreadsheet besides the rows of its table. It names styles by
+// what they are, since their names change each time that LibreOffice saves the file.
 type digester struct {
 	*patch
 	*sheets.Digester

@@ -69,7 +69,8 @@ func cellsIn(row *markup.Node) iter.Seq2[int, *markup.Node] {
 	}
 }
 
-// peek returns the element that stands for a cell of a row, and perhaps for its neighbours; nil if there is none.
+// peek returns the element that stands for a cell of a row, and perhaps for its neighbours; nil if there is
+// none.
 func peek(row *markup.Node, column int) *markup.Node {
 	for first, c := range cellsIn(row) {
 		if column < first+times(c, columnsRepeated) {
@@ -119,7 +120,8 @@ func constantOf(text string) string { return formula.Constant(strings.TrimPrefix
 // isBlank says whether a cell has looks at most.
 func isBlank(c *markup.Node) bool { return c == nil || formulaOf(c) == "" && !hasResult(c) }
 
-// replaceRows puts what fn returns in the place of each row of a sheet, and takes out groups that are left empty.
+// replaceRows puts what fn returns in the place of each row of a sheet, and takes out groups that are left
+// empty.
 func replaceRows(sheet *markup.Node, fn func(number int, row *markup.Node) []*markup.Node) {
 	number := 1
 	var walk func(*markup.Node)

@@ -23,7 +23,8 @@ func (Format) Name() string { return "ods" }
 // Suffixes implements format.Format.
 func (Format) Suffixes() []string { return []string{".ods"} }
 
-// kind is what the first file of the archive says, which is neither packed nor has a longer header than others.
+// kind is what the first file of the archive says, which is neither packed nor has a longer header than
+// others.
 const kind = "application/vnd.oasis.opendocument.spreadsheet"
 
 // Begins implements format.Format.

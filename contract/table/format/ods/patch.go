@@ -207,8 +207,9 @@ func (p *patch) set(row, column int, enc []byte) {
 	p.touched.Add(p.name, column, row)
 }
 
-// forget takes out the results of formulas that read cells which are touched, and of those that read these. Formulas
-// without a valid result are read as the table's values; where a valid one differs from the table, that is named.
+// forget takes out the results of formulas that read cells which are touched, and of those that read these.
+// Formulas without a valid result are read as the table's values; where a valid one differs from the table,
+// that is named.
 func (p *patch) forget() {
 	var all []*formula.Dependent
 	for _, c := range formulasIn(p.all) {

@@ -103,8 +103,8 @@ func (p *patch) isPatterned(c *markup.Node, column, row int) bool {
 	return formulaOf(c) != "" && shapeOf(formulaOf(c), row) == p.pattern.columns[column].shape
 }
 
-// spare decides which of the rows that go stay as empty ones: a row without which a formula elsewhere would have
-// nothing to read, one that has more than cells of the table, and a table's only row.
+// spare decides which of the rows that go stay as empty ones: a row without which a formula elsewhere would
+// have nothing to read, one that has more than cells of the table, and a table's only row.
 func (p *patch) spare() {
 	m := &p.move
 	if len(m.Gone) > 0 && m.NewLast() == m.Header {
@@ -149,8 +149,8 @@ func (p *patch) hasMore(row int) (why string) {
 	return why
 }
 
-// keep empties a row in place of taking it out. Without a reason it keeps the formulas of its columns, for the
-// next row that comes.
+// keep empties a row in place of taking it out. Without a reason it keeps the formulas of its columns, for
+// the next row that comes.
 func (p *patch) keep(row int, why string) {
 	p.move.Gone = slices.DeleteFunc(p.move.Gone, func(n int) bool { return n == row })
 	p.emptied = append(p.emptied, row)

@@ -18,7 +18,8 @@ type tags struct {
 	at int64 // behind what has been read
 }
 
-// next returns the next tag that begins a sheet, or says what one looks like, and where it stands. Behind the last one it is io.EOF.
+// next returns the next tag that begins a sheet, or says what one looks like, and where it stands. Behind the
+// last one it is io.EOF.
 func (t *tags) next() (tag xml.StartElement, at int64, err error) {
 	for {
 		text, err := t.in.ReadSlice('<')

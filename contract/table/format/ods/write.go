@@ -21,8 +21,8 @@ const (
 	xmlHead = `<?xml version="1.0" encoding="UTF-8"?>` + "\n"
 )
 
-// NewWriter implements format.Format. It writes a new file, or one sheet of the one that was there. On a sheet that
-// has the table already it changes the cells that differ, row by row as the keys say.
+// NewWriter implements format.Format. It writes a new file, or one sheet of the one that was there. On a
+// sheet that has the table already it changes the cells that differ, row by row as the keys say.
 func (Format) NewWriter(out io.Writer, t format.Output) (format.RowWriter, error) {
 	columns, name, err := sheets.Begin(t)
 	if err != nil {
@@ -64,8 +64,8 @@ func (b *book) target(out io.Writer) sheets.Target {
 	return sheets.Target{Sheets: b.sheets, Check: check, Write: func(e *sheets.Edits) ([]string, error) { return b.edit(out, e) }}
 }
 
-// newBook returns a spreadsheet without sheets, and begins its archive. The kind comes first, and not packed: by that
-// others know the file.
+// newBook returns a spreadsheet without sheets, and begins its archive. The kind comes first, and not packed:
+// by that others know the file.
 func newBook(archive *zip.Writer) (*book, error) {
 	first, err := archive.CreateHeader(&zip.FileHeader{Name: "mimetype", Method: zip.Store})
 	if err == nil {
@@ -80,7 +80,8 @@ func newBook(archive *zip.Writer) (*book, error) {
 	return b, err
 }
 
-// addSheet takes the contents out of the archive, and returns what stands above and below the rows of a new sheet there.
+// addSheet takes the contents out of the archive, and returns what stands above and below the rows of a new
+// sheet there.
 func (b *book) addSheet(name string, columns []format.Column) (above []byte, below string, err error) {
 	root, body, err := b.body()
 	if err != nil {

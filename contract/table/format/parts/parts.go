@@ -1,5 +1,5 @@
-// Package parts holds the files of a workbook, which is a ZIP archive, while some of them are changed. The others
-// are copied to the byte. The package refuses to know what the files mean.
+// Package parts holds the files of a workbook, which is a ZIP archive, while some of them are changed. The
+// others are copied to the byte. The package refuses to know what the files mean.
 package parts
 
 import (
@@ -164,8 +164,8 @@ func add(w *zip.Writer, header *zip.FileHeader, text []byte) error {
 // readBytes is how much of a long file is read at a time.
 const readBytes = 256 << 10
 
-// Elements gives the elements with a name of a file that may be long, one after the other, until fn wants no more.
-// inner is what stands between the element's tags. Both are valid until fn returns.
+// Elements gives the elements with a name of a file that may be long, one after the other, until fn wants no
+// more. inner is what stands between the element's tags. Both are valid until fn returns.
 func (a *Archive) Elements(file, name string, fn func(open, inner []byte) (more bool, err error)) error {
 	if a.files[file] == nil {
 		return a.damaged(errors.New(file + " is missing"))

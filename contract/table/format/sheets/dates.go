@@ -24,8 +24,8 @@ func AsMoment(enc []byte) (Moment, bool) {
 // firstYear is the first that all calendars of spreadsheets have as a whole.
 const firstYear = 1905
 
-// findTextDates finds the columns of dates in which most cells are texts, and how those are written. known are
-// layouts by the columns' names, for texts that do not show the order of day and month.
+// findTextDates finds the columns of dates in which most cells are texts, and how those are written. known
+// are layouts by the columns' names, for texts that do not show the order of day and month.
 func (e *Edits) findTextDates(s Sheet, known map[string]notation.Layout) error {
 	type tally struct {
 		texts   notation.Dates

@@ -56,7 +56,8 @@ func (d *Digester) Area(r formula.Ref, on string) string {
 	return fmt.Sprintf("%d,%d:%d,%d", r.Left.N, r.Top.N, r.Right.N, r.Bottom.N)
 }
 
-// Ref is Area for a reference of a formula. In one that is copied down to a row, rows count from that; else row is 0.
+// Ref is Area for a reference of a formula. In one that is copied down to a row, rows count from that; else
+// row is 0.
 func (d *Digester) Ref(r formula.Ref, on string, row int) string {
 	if row == 0 || r.Top.Fixed && r.Bottom.Fixed || r.Top.N == 0 {
 		return d.Area(r, on)
@@ -103,8 +104,8 @@ func (d *Digester) Form(program string) Form {
 // Look is what a cell looks like.
 type Look struct{ Numbers, Rest string }
 
-// Beyond returns in what a look differs from the plain one, empty if in nothing. The number format of a formula does
-// not count: spreadsheets give it that of the cells it reads.
+// Beyond returns in what a look differs from the plain one, empty if in nothing. The number format of a
+// formula does not count: spreadsheets give it that of the cells it reads.
 func (l Look) Beyond(plain Look, isFormula bool) string {
 	if isFormula {
 		l.Numbers = plain.Numbers
@@ -146,8 +147,8 @@ func (u Usual) each(fn func(column int, has, mark string)) {
 	}
 }
 
-// Columns adds the formulas and the looks of a table's cells. It is no fact that a cell has none: a row that is
-// typed below the others often has no looks, and a value may be typed over a formula.
+// Columns adds the formulas and the looks of a table's cells. It is no fact that a cell has none: a row that
+// is typed below the others often has no looks, and a value may be typed over a formula.
 func (d *Digester) Columns(formulas, looks Usual) {
 	formulas.each(func(column int, has, mark string) {
 		if has != "" {

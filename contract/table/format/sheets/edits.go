@@ -238,7 +238,8 @@ type Kept struct {
 	counts         []int
 }
 
-// Add notes a formula's cell unless it holds the table's value. valid says that a spreadsheet has calculated it.
+// Add notes a formula's cell unless it holds the table's value. valid says that a spreadsheet has calculated
+// it.
 func (k *Kept) Add(column string, place formula.Ref, c Cell, valid bool, enc []byte) {
 	if c.NoResult || c.Holds(enc) {
 		return
@@ -268,7 +269,8 @@ func (k *Kept) Notes() (notes []string) {
 	return notes
 }
 
-// Emptied returns the note on a row that the table does not have any more, and that the sheet cannot do without.
+// Emptied returns the note on a row that the table does not have any more, and that the sheet cannot do
+// without.
 func Emptied(row int, why string) string {
 	return fmt.Sprintf("row %d is emptied and stays, since %s", row, why)
 }

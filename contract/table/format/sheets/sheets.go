@@ -1,5 +1,5 @@
-// Package sheets is what all workbooks have in common: it finds the table on its sheet, says which cells and rows
-// are to change, and knows what spreadsheets do with numbers and dates. It refuses to read files.
+// Package sheets is what all workbooks have in common: it finds the table on its sheet, says which cells and
+// rows are to change, and knows what spreadsheets do with numbers and dates. It refuses to read files.
 package sheets
 
 import (
@@ -64,8 +64,8 @@ type Table struct {
 // TitleRows is how many rows of a sheet are looked at for the columns' names.
 const TitleRows = 100
 
-// Choose returns the place of the sheet that is named, or of the only one that has the names of the key's columns. If none
-// has it is the first, whose header will be missed.
+// Choose returns the place of the sheet that is named, or of the only one that has the names of the key's
+// columns. If none has it is the first, whose header will be missed.
 func Choose(all []Sheet, opt format.Options) (int, error) {
 	var names []string
 	for _, s := range all {

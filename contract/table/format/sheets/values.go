@@ -13,7 +13,8 @@ import (
 // digits is how many digits of a number spreadsheets keep.
 const digits = 15
 
-// Number returns the plain form of a number as spreadsheets show it: they count with 15 digits, and write more.
+// Number returns the plain form of a number as spreadsheets show it: they count with 15 digits, and write
+// more.
 func Number(raw string) (string, error) {
 	raw = strings.TrimSpace(raw)
 	n, err := strconv.ParseFloat(raw, 64)

@@ -24,8 +24,8 @@ func (v *Votes[T]) Add(choice T) {
 // Most returns the choice with most votes, of several the one that has had the latest, and how many it has.
 func (v *Votes[T]) Most() (T, int) { return v.most, v.counts[v.most] }
 
-// Common returns the choice that is the rule among so many rows: most rows have voted, and it is no single case
-// among many.
+// Common returns the choice that is the rule among so many rows: most rows have voted, and it is no single
+// case among many.
 func (v *Votes[T]) Common(rows int) (T, bool) {
 	return v.most, 2*v.all > rows && (v.counts[v.most] > 1 || v.all <= 2)
 }

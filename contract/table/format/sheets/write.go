@@ -18,13 +18,15 @@ const (
 // textBytes is how much of a sheet is gathered before it is written.
 const textBytes = 64 << 10
 
-// Writer writes the rows of a new sheet into its file, which is the last of a workbook's archive. It is a format.RowWriter.
+// Writer writes the rows of a new sheet into its file, which is the last of a workbook's archive. It is a
+// format.RowWriter.
 type Writer struct {
 	Archive *zip.Writer
 	File    io.Writer
 	Text    []byte // what stands above the rows, and is not written yet
 	End     string // what stands below them
-	// Append appends a row with its number, and the encoded values of its columns. tuple is nil for the row with the columns' names.
+	// Append appends a row with its number, and the encoded values of its columns. tuple is nil for the row
+	// with the columns' names.
 	Append func(text []byte, number int, tuple []byte, values [][]byte) ([]byte, error)
 
 	values *format.Values

@@ -19,7 +19,8 @@ type book struct {
 	*parts.Archive
 	sheets []sheet
 	is1904 bool
-	// zeroIsNone says that the program which wrote it has put 0 where it did not know the result of a formula.
+	// zeroIsNone says that the program which wrote it has put 0 where it did not know the result of a
+	// formula.
 	zeroIsNone bool
 	texts      []string
 	styles     []style

@@ -197,7 +197,8 @@ type content struct {
 	remembered bool
 }
 
-// Comments in a cell say what only this package reads, and what is gone when a spreadsheet saves the workbook.
+// Comments in a cell say what only this package reads, and what is gone when a spreadsheet saves the
+// workbook.
 const (
 	wasComment   = "<!--was "     // followed by the kind and the text of what is remembered
 	exactComment = "<!--exact-->" // behind a number whose digits all count
@@ -274,7 +275,8 @@ func (b *book) number(c *cell, raw string) (text string, isMoment bool, err erro
 	return plain, false, nil
 }
 
-// zeros returns what a sheet shows of a number that has zeros in front there, as postcodes have; else it is empty.
+// zeros returns what a sheet shows of a number that has zeros in front there, as postcodes have; else it is
+// empty.
 func (b *book) zeros(c *cell, read sheets.Cell) string {
 	if read.IsText || read.IsEmpty {
 		return ""

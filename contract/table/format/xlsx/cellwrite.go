@@ -24,9 +24,9 @@ func check(tuple []byte, column string, enc []byte) error {
 	return nil
 }
 
-// contentOf returns how a cell of a style holds a value, and the style that it has then. A number is written as
-// a number, and a text as a text, which is never a formula. With dates, a text in ISO 8601 is a date; else only
-// if the cell shows dates and is read as that very text.
+// contentOf returns how a cell of a style holds a value, and the style that it has then. A number is written
+// as a number, and a text as a text, which is never a formula. With dates, a text in ISO 8601 is a date; else
+// only if the cell shows dates and is read as that very text.
 func (b *book) contentOf(enc []byte, style int, dates bool) (content, int) {
 	shows := b.styleAt(style)
 	if number := sheets.AsNumber(enc); number != "" {

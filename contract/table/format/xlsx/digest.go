@@ -14,8 +14,8 @@ import (
 	"aergo/contract/table/format/sheets"
 )
 
-// digester sums up what people have made of a workbook besides the rows of its table. It names things by what they
-// are and not by their numbers in the file, which change each time that a spreadsheet saves it.
+// digester sums up what people have made of a workbook besides the rows of its table. It names things by what
+// they are and not by their numbers in the file, which change each time that a spreadsheet saves it.
 type digester struct {
 	*patch
 	*sheets.Digester
@@ -79,8 +79,8 @@ func (b *book) looks() (all []sheets.Look) {
 	return all
 }
 
-// visible returns what can be seen of a font, a fill, a border or an alignment. A program writes more of them, and
-// not the same each time.
+// visible returns what can be seen of a font, a fill, a border or an alignment. A program writes more of
+// them, and not the same each time.
 func visible(style *markup.Node) (text string) {
 	for e := range style.All() {
 		if slices.Contains([]string{"charset", "family", "scheme", "protection"}, e.Name) {

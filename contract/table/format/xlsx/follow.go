@@ -25,7 +25,8 @@ func (s site) String() string {
 	return fmt.Sprintf("the formula in %s of sheet %q", formula.Cell(s.column, s.row), s.sheet)
 }
 
-// eachFormula replaces the formulas of cells that stay, of names, of charts, and of the rules on other sheets.
+// eachFormula replaces the formulas of cells that stay, of names, of charts, and of the rules on other
+// sheets.
 func (p *patch) eachFormula(fn func(text string, at site) string) {
 	for _, g := range p.grids {
 		for r, c := range g.calculated() {
@@ -159,8 +160,8 @@ func (p *patch) followSheet() {
 	})
 }
 
-// followRule moves a conditional format, a validation or their like, and says whether any of its cells is left.
-// Its formulas are those of its first cell.
+// followRule moves a conditional format, a validation or their like, and says whether any of its cells is
+// left. Its formulas are those of its first cell.
 func (p *patch) followRule(e *markup.Node) bool {
 	list := e.Find("sqref")
 	moved, from, to := p.areas(e.Get("sqref")+list.Text(), e.Name != "sparkline")
@@ -183,7 +184,8 @@ func (p *patch) followRule(e *markup.Node) bool {
 	return moved != ""
 }
 
-// fit moves the area of a filter or its like. One that begins with the columns' names has all rows afterwards.
+// fit moves the area of a filter or its like. One that begins with the columns' names has all rows
+// afterwards.
 func (p *patch) fit(e *markup.Node) {
 	r, ok := formula.Parse(e.Get("ref"))
 	if !ok || r.Top.N == 0 {

@@ -15,9 +15,9 @@ import (
 	"aergo/contract/table/format/sheets"
 )
 
-// Form returns a workbook without the values of its table, and without what spreadsheets keep of them elsewhere:
-// results of formulas, the points of charts, what filters show, links, the preview. Notes on cells and pivot
-// tables stay as they are. The arguments are as for Edit.
+// Form returns a workbook without the values of its table, and without what spreadsheets keep of them
+// elsewhere: results of formulas, the points of charts, what filters show, links, the preview. Notes on cells
+// and pivot tables stay as they are. The arguments are as for Edit.
 func (Format) Form(file []byte, rows *format.Table, opt format.Options) (sheets.Form, error) {
 	b, e, err := openTable(file, rows, opt)
 	if err != nil {
@@ -90,8 +90,8 @@ func (p *patch) dropValues(gap *sheets.Gap) {
 	}
 }
 
-// dropLinks takes out the links that lead from the table's cells out of the workbook, since their addresses are
-// often the cells' values, and those of rows that are gone.
+// dropLinks takes out the links that lead from the table's cells out of the workbook, since their addresses
+// are often the cells' values, and those of rows that are gone.
 func (p *patch) dropLinks() {
 	stay := map[string]bool{}
 	p.own.root.Remove(func(e *markup.Node, emptied bool) bool {

@@ -169,7 +169,8 @@ func (g *grid) newRow(number int) *row {
 	return &row{number: number, open: []byte("<" + g.prefix + "row>")}
 }
 
-// cell returns one of a parsed row, which gets a style if it is new. It is valid until the row gets another cell.
+// cell returns one of a parsed row, which gets a style if it is new. It is valid until the row gets another
+// cell.
 func (g *grid) cell(r *row, column, style int) *cell {
 	i, ok := slices.BinarySearchFunc(r.cells, column, func(c cell, n int) int { return c.column - n })
 	if !ok {

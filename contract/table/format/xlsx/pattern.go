@@ -61,7 +61,8 @@ type placed struct {
 	row int
 }
 
-// lookOf returns the looks that most cells of a column have, or those of the whole column if there is no cell.
+// lookOf returns the looks that most cells of a column have, or those of the whole column if there is no
+// cell.
 func (p *patch) lookOf(column int, cells []placed) look {
 	var styles sheets.Votes[int]
 	for _, c := range cells {
@@ -84,8 +85,8 @@ func (p *patch) lookOf(column int, cells []placed) look {
 	return l
 }
 
-// findFormula finds the formula of a column: the one that most of its cells have copies of, or else that which
-// the spreadsheet's own table gives it.
+// findFormula finds the formula of a column: the one that most of its cells have copies of, or else that
+// which the spreadsheet's own table gives it.
 func (p *patch) findFormula(l *look, column int, cells []placed, rows int) {
 	var shapes sheets.Votes[string]
 	models := map[string]placed{}

@@ -46,7 +46,8 @@ func (Format) Sheets(file []byte) ([]sheets.Sheet, error) {
 	return b.tables(), nil
 }
 
-// notesOnZeros names the columns of a sheet that has been read whose numbers have zeros in front on the sheet alone.
+// notesOnZeros names the columns of a sheet that has been read whose numbers have zeros in front on the sheet
+// alone.
 func (b *book) notesOnZeros(s sheet) (notes []string, err error) {
 	if len(b.padded) == 0 {
 		return nil, nil

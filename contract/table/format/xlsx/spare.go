@@ -8,8 +8,9 @@ import (
 	"aergo/contract/table/format/sheets"
 )
 
-// spare decides which of the rows that go stay as empty ones: a row without which a formula elsewhere would have
-// nothing to read, one with a formula of its own over other rows, one with a picture, and a table's only row.
+// spare decides which of the rows that go stay as empty ones: a row without which a formula elsewhere would
+// have nothing to read, one with a formula of its own over other rows, one with a picture, and a table's only
+// row.
 func (p *patch) spare() {
 	m := &p.move
 	if len(m.Gone) == 0 {
@@ -65,8 +66,8 @@ func (p *patch) isPatterned(c *cell, row int) bool {
 	return c.f != nil && formula.Shape(c.f.text, row) == p.pattern.column(c.column).shape
 }
 
-// keep empties a row in place of taking it out. Without a reason it keeps the formulas of its columns, for the
-// next row that comes.
+// keep empties a row in place of taking it out. Without a reason it keeps the formulas of its columns, for
+// the next row that comes.
 func (p *patch) keep(number int, why string) {
 	m := &p.move
 	m.Gone = slices.DeleteFunc(m.Gone, func(n int) bool { return n == number })

@@ -9,8 +9,8 @@ import (
 	"aergo/contract/value"
 )
 
-// A formula's cell holds what it came to when a spreadsheet last saved the workbook. That is taken out where a
-// cell has changed which the formula reads: see remember.
+// A formula's cell holds what it came to when a spreadsheet last saved the workbook. That is taken out where
+// a cell has changed which the formula reads: see remember.
 
 // forget takes out the results of formulas that read cells which are touched, and of those that read these.
 func (p *patch) forget() {
@@ -54,8 +54,8 @@ func (p *patch) dependents() (all []*formula.Dependent) {
 	return all
 }
 
-// names returns the cells of the workbook's own tables, and of the names that plainly stand for some, by their
-// names in small letters.
+// names returns the cells of the workbook's own tables, and of the names that plainly stand for some, by
+// their names in small letters.
 func (p *patch) names() map[string]formula.Ref {
 	names, seen := map[string]formula.Ref{}, map[string]bool{}
 	for e := range p.book.Tree(bookPart).All("definedName") {
@@ -87,8 +87,8 @@ type wish struct {
 	enc         []byte
 }
 
-// grant has formulas without a valid result read as the table's values. It names those that are not changed by
-// what they read: there the table has a value that the formula will not come to.
+// grant has formulas without a valid result read as the table's values. It names those that are not changed
+// by what they read: there the table has a value that the formula will not come to.
 func (p *patch) grant() {
 	var kept sheets.Kept
 	for _, w := range p.wishes {

@@ -125,7 +125,8 @@ type styleWish struct {
 // firstOwnFormat is the lowest number that a workbook may give a number format.
 const firstOwnFormat = 164
 
-// styleWith returns a style that looks like another, and has a number format. It adds one where there is none.
+// styleWith returns a style that looks like another, and has a number format. It adds one where there is
+// none.
 func (b *book) styleWith(like int, code string) int {
 	if n, ok := b.made[styleWish{like, code}]; ok {
 		return n
@@ -210,7 +211,8 @@ func (b *book) endOfDays() float64 {
 	return daysTo10000
 }
 
-// momentText returns days since the beginning of the workbook's calendar as ISO text, with a space before the time.
+// momentText returns days since the beginning of the workbook's calendar as ISO text, with a space before the
+// time.
 func (b *book) momentText(days float64, s style) string {
 	milli := int64(math.Round(days * milliPerDay))
 	if !s.fraction {
@@ -232,7 +234,8 @@ func (b *book) momentText(days float64, s style) string {
 	return at.Format(time.DateTime + ".999")
 }
 
-// daysOf returns what a cell holds that shows a moment, and false if the workbook's calendar does not have it.
+// daysOf returns what a cell holds that shows a moment, and false if the workbook's calendar does not have
+// it.
 func (b *book) daysOf(m sheets.Moment) (float64, bool) {
 	milli := m.At.UnixMilli()
 	if m.Type == value.TypeTime {

@@ -11,7 +11,8 @@ import (
 	"aergo/contract/value"
 )
 
-// ownTable returns the element that describes the spreadsheet's own table in which the rows stand, nil if there is none.
+// ownTable returns the element that describes the spreadsheet's own table in which the rows stand, nil if
+// there is none.
 func (p *patch) ownTable() *markup.Node {
 	for _, t := range p.book.ownTables(p.own.sheet) {
 		if p.Own != nil && describe(t).Name == p.Own.Name {
@@ -21,8 +22,8 @@ func (p *patch) ownTable() *markup.Node {
 	return nil
 }
 
-// fitTables has the spreadsheet's own tables end where their rows do, and call their columns as the cells above them
-// do: else Excel takes the workbook for damaged.
+// fitTables has the spreadsheet's own tables end where their rows do, and call their columns as the cells
+// above them do: else Excel takes the workbook for damaged.
 func (p *patch) fitTables() {
 	own := p.ownTable()
 	for _, table := range p.book.ownTables(p.own.sheet) {
@@ -59,7 +60,8 @@ func (p *patch) moveTable(table *markup.Node, isOwn bool) {
 	}
 }
 
-// nameColumn gives a column of the table its new name, in formulas as well. The table grows by one right behind it.
+// nameColumn gives a column of the table its new name, in formulas as well. The table grows by one right
+// behind it.
 func (p *patch) nameColumn(table *markup.Node, column int) {
 	area, list := describe(table).Area, table.Find("tableColumns")
 	columns, name := list.Elements(), p.Renamed[column]

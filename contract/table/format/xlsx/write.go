@@ -18,8 +18,8 @@ import (
 
 const maxNameRunes = 31 // of a sheet
 
-// NewWriter implements format.Format. It writes a new workbook, or one sheet of the one that was there. On a sheet
-// that has the table already it changes the cells that differ, row by row as the keys say.
+// NewWriter implements format.Format. It writes a new workbook, or one sheet of the one that was there. On a
+// sheet that has the table already it changes the cells that differ, row by row as the keys say.
 func (Format) NewWriter(out io.Writer, t format.Output) (format.RowWriter, error) {
 	columns, name, err := sheets.Begin(t)
 	if err != nil {
@@ -132,8 +132,8 @@ func (b *book) newSheetWriter(out io.Writer, name string, columns []format.Colum
 	return w, w.Names(columns, values)
 }
 
-// prepareDates adds the styles that dates need, which are written before the rows. It returns the widths of their
-// columns: a spreadsheet shows ### for a date that does not fit.
+// prepareDates adds the styles that dates need, which are written before the rows. It returns the widths of
+// their columns: a spreadsheet shows ### for a date that does not fit.
 func (b *book) prepareDates(columns []format.Column) (widths string) {
 	for i, c := range columns {
 		if !c.Type.IsDate() {

@@ -156,7 +156,8 @@ func TestExportTakesOutRowsThatAreGone(t *testing.T) {
 	}
 }
 
-// What a formula came to is taken out where a cell changes that it reads, since spreadsheets show it else. A table compares with it still.
+// What a formula came to is taken out where a cell changes that it reads, since spreadsheets show it else. A
+// table compares with it still.
 func TestFormulasForgetWhatChanges(t *testing.T) {
 	f := excelize.NewFile()
 	for cell, content := range map[string]any{"A1": "id", "B1": "price", "C1": "double", "D1": "label", "E1": "fixed", "A2": 1, "B2": 3, "A3": 2, "B3": 5, "A4": 3, "B4": 7} {
