@@ -141,7 +141,7 @@ func element(text []byte, name string) (open, inner, rest []byte, ok bool) {
 
 // richText returns the text of pieces with looks of their own, without the hints at how they are spoken.
 func richText(inner []byte) string {
-	text := ""
+	var pieces []string
 	for t, ok := markup.Next(inner, 0); ok; t, ok = markup.Next(inner, t.To) {
 		if !t.Opens("t") && !t.Opens("rPh") {
 			continue
@@ -151,11 +151,11 @@ func richText(inner []byte) string {
 			break
 		}
 		if t.Is("t") && !t.Empty {
-			text += markup.Unescape(inner[t.To:end.From])
+			pieces = append(pieces, markup.Unescape(inner[t.To:end.From]))
 		}
 		t = end
 	}
-	return unescape(text)
+	return unescape(strings.Join(pieces, ""))
 }
 
 // unescape reads the characters that XML cannot hold, which stand in a workbook as _x000D_.

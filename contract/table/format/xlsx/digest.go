@@ -184,14 +184,14 @@ func (d *digester) around(g *grid) {
 			d.Look(g.name, e.Name, named)
 		case "conditionalFormatting", "dataValidation", "sparkline":
 			named, top := areas(e.Get("sqref") + e.Find("sqref").Text())
-			text := fmt.Sprintln(e.Name, named, e.Get("type"), e.Get("operator"), e.Get("prompt"), e.Get("error"))
+			rule := []any{g.name, e.Name, named, e.Get("type"), e.Get("operator"), e.Get("prompt"), e.Get("error")}
 			for part := range e.All() {
-				text += fmt.Sprintln(part.Name, part.Get("type"), part.Get("operator"), part.Get("rgb"), d.ruleLook(part))
+				rule = append(rule, part.Name, part.Get("type"), part.Get("operator"), part.Get("rgb"), d.ruleLook(part))
 				if slices.Contains(ruleTexts(), part.Name) {
-					text += d.formula(part.Text(), g.name, top)
+					rule = append(rule, d.formula(part.Text(), g.name, top))
 				}
 			}
-			d.Look(g.name, text)
+			d.Look(rule...)
 		case "tabColor", "sheetProtection", "oddHeader", "oddFooter":
 			d.Look(g.name, string(e.Append(nil)))
 		case "pageSetup":
