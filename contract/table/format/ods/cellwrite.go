@@ -108,7 +108,8 @@ func empty(c *markup.Node) {
 }
 
 // put gives a cell without a formula a value. like says what kind of numbers or dates the cell is for.
-func put(c *markup.Node, enc []byte, dates bool, like *markup.Node) {
+// It returns the type of a date that it has written.
+func put(c *markup.Node, enc []byte, dates bool, like *markup.Node) value.Type {
 	numbers, currency := like.Get("office:value-type"), like.Get("currency")
 	if numbers != "percentage" && numbers != "currency" {
 		numbers = "float"
@@ -121,6 +122,7 @@ func put(c *markup.Node, enc []byte, dates bool, like *markup.Node) {
 	}
 	inner, _ := markup.Parse(v.inner) // which is well-formed
 	c.Children = append(c.Children, inner.Children...)
+	return v.moment
 }
 
 // read returns what a cell holds. One that is damaged holds nothing.

@@ -203,7 +203,9 @@ func (p *patch) set(row, column int, enc []byte) {
 		enc, dates = p.Written(column, enc)
 		dates = dates || kind == "date" || kind == "time"
 	}
-	put(c, enc, dates, like)
+	if t := put(c, enc, dates, like); t.IsDate() {
+		p.showDate(c, column, t)
+	}
 	p.touched.Add(p.name, column, row)
 }
 

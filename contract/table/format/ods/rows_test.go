@@ -213,6 +213,7 @@ func TestNumbersAndDatesAreWrittenAsSuch(t *testing.T) {
 		data, _ := exported(t, before, csv)
 		expect(t, data, sheet%2, "id|n|day|at|when\n1|0.30000000000000004|@2024-01-03|@18:00:00.25|@2024-01-03 12:00:00")
 		expectXML(t, data, []string{`"percentage" office:value="0.3`, "kept", `style:name="aergo-date"`}[sheet])
+		expectXML(t, data, `office:date-value="2024-01-03" table:style-name="aergo-date"`)
 		if again, _ := exported(t, data, csv); !bytes.Equal(again, data) {
 			t.Error("a second export has changed the file")
 		}

@@ -13,7 +13,6 @@ import (
 	"aergo/contract/table/format/markup"
 	"aergo/contract/table/format/parts"
 	"aergo/contract/table/format/sheets"
-	"aergo/contract/value"
 )
 
 const (
@@ -123,45 +122,6 @@ func (b *book) body() (root, body *markup.Node, err error) {
 	}
 	return b.Tree(contentPart), root.Find("spreadsheet"), nil
 }
-
-// addDateStyles gives the contents styles for dates in ISO 8601 and for their columns, unless they have them.
-func addDateStyles(root *markup.Node) {
-	top := root.Find("document-content")
-	for s := range top.Find("automatic-styles").All("style") {
-		if s.Get("name") == dateStyle(value.TypeDate) {
-			return
-		}
-	}
-	top.Set("xmlns:style", office+"style:1.0")
-	top.Set("xmlns:number", office+"datastyle:1.0")
-	if top.Find("automatic-styles") == nil {
-		at := slices.IndexFunc(top.Children, func(e *markup.Node) bool { return e.Name == "body" })
-		top.Children = slices.Insert(top.Children, max(at, 0), top.New("automatic-styles"))
-	}
-
-	layout := strings.NewReplacer(
-		"Y", `<number:year number:style="long"/>`, "M", `<number:month number:style="long"/>`, "D", `<number:day number:style="long"/>`,
-		"h", `<number:hours number:style="long"/>`, "m", `<number:minutes number:style="long"/>`, "s", `<number:seconds number:style="long"/>`,
-		"-", "<number:text>-</number:text>", ":", "<number:text>:</number:text>", " ", "<number:text> </number:text>",
-	)
-	var text []byte
-	for _, s := range []struct {
-		t            value.Type
-		kind, layout string
-	}{{value.TypeDate, "date", "Y-M-D"}, {value.TypeTime, "time", "h:m:s"}, {value.TypeTimestamp, "date", "Y-M-D h:m:s"}} {
-		text = fmt.Appendf(text, `<number:%s-style style:name="%s-format">%s</number:%[1]s-style>`+
-			`<style:style style:name="%[2]s" style:family="table-cell" style:data-style-name="%[2]s-format"/>`, s.kind, dateStyle(s.t), layout.Replace(s.layout))
-	}
-	for _, width := range []int{sheets.Width(value.TypeDate), sheets.Width(value.TypeTimestamp)} {
-		text = fmt.Appendf(text, `<style:style style:name="aergo-wide-%d" style:family="table-column">`+
-			`<style:table-column-properties style:column-width="%dmm"/></style:style>`, width, 2*width)
-	}
-	styles, _ := markup.Parse(text) // which is well-formed
-	list := top.Find("automatic-styles")
-	list.Children = append(list.Children, styles.Children...)
-}
-
-func dateStyle(t value.Type) string { return "aergo-" + t.String() }
 
 // appendRow returns what appends a row of a new sheet.
 func appendRow(columns []format.Column) func(text []byte, _ int, tuple []byte, row [][]byte) ([]byte, error) {
