@@ -156,5 +156,8 @@ func (ch *schemaChanger) converted(c table.Column, enc []byte) (now []byte, fits
 		text = []byte(whole)
 	}
 	out, err := value.ParsePlain(nil, t, text)
+	if err != nil && c.Found && !slices.Contains(ch.next.Key, c.Name) {
+		return nil, true // it stays, as an exception
+	}
 	return out, err == nil
 }

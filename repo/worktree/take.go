@@ -2,6 +2,7 @@ package worktree
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -136,6 +137,9 @@ func (t *Tree) Take(ctx context.Context, names []string, req Request) ([]Taken, 
 		}
 		if err == nil {
 			err = t.tookForm(ctx, p)
+		}
+		if err == nil && !p.Made && req.Reading != nil && req.Reading.Order != "" {
+			err = errors.Join(t.tookDates(ctx, p, req.Reading.Order), t.save())
 		}
 		if err != nil {
 			return out, err

@@ -85,17 +85,7 @@ func (t *Tree) tie(ctx context.Context, out *plan, req Request, look bool) error
 		return err
 	}
 	out.written = &written{Table: out.Table, Reading: reading, Columns: namesIn(schema)}
-	if reading.Order != "" { // which is not said again, so the layouts are remembered
-		if err := t.follow(ctx, &reading); err != nil {
-			return err
-		}
-		file, err := out.written.read(reading, data, schema)
-		if err != nil {
-			return err
-		}
-		out.written.Reading = file.reading
-	}
-	if err := t.identify(ctx, out.written, data, schema); err != nil {
+	if err := t.learn(ctx, out.written, data, schema); err != nil {
 		return err
 	}
 	if t.record.Files[out.Path] = out.written; out.Made {

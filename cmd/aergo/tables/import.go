@@ -145,12 +145,26 @@ func (a Commands) importFile(ctx context.Context, o importOptions) error {
 		if err == nil && !known {
 			done, err = r.Import(ctx, in, o.ImportRequest)
 		}
+		if o.Dates != "" && (err == nil || errors.Is(err, repo.ErrUnchanged)) {
+			err = a.settleDates(ctx, r, o, &done, err)
+		}
 		if err != nil {
 			return explainImport(o, err)
 		}
 		a.NoteGrown(done.Prepared.Grown)
 		return a.showImported(o, done)
 	})
+}
+
+// settleDates makes dates of columns that have waited for their order. unchanged is the import's error, which
+// holds unless that changes something.
+func (a Commands) settleDates(ctx context.Context, r repo.Door, o importOptions, done *repo.Imported, unchanged error) error {
+	before := done.Changed
+	err := a.withFiles(r, func(t *worktree.Tree) error { return t.SettleDates(ctx, o.ImportRequest, done) })
+	if err == nil && done.Changed == before {
+		return unchanged
+	}
+	return err
 }
 
 // fits fails if the files are too large for the memory that is free. Those that cannot be read are for others to judge.
