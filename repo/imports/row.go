@@ -17,6 +17,7 @@ import (
 // are, and so does what the file writes only differently.
 type rowDiffer struct {
 	table    string
+	format   string
 	isCSV    bool // which does not tell types, nor null, a missing field and an empty text
 	columns  map[string]table.Column
 	byField  map[string]bool
@@ -31,7 +32,7 @@ type rowDiffer struct {
 
 // newRowDiffer returns a differ for a file whose columns are in the schema.
 func newRowDiffer(req *Request, schema *table.Schema, columns []format.Column) *rowDiffer {
-	d := &rowDiffer{table: req.Table, isCSV: req.Format != "json", columns: map[string]table.Column{}, byField: map[string]bool{}, names: map[string]string{}, asStored: true, restyled: manner.Tally{}}
+	d := &rowDiffer{table: req.Table, format: req.Format, isCSV: req.Format != "json", columns: map[string]table.Column{}, byField: map[string]bool{}, names: map[string]string{}, asStored: true, restyled: manner.Tally{}}
 	for _, c := range columns {
 		column, ok := schema.Column(c.Name)
 		if !ok || c.Key {
@@ -117,7 +118,7 @@ func (d *rowDiffer) same(was, enc []byte, t value.Type) bool {
 	if value.HasChanges(was) {
 		was = d.whole(was)
 	}
-	if value.Equal(was, enc) || d.isCSV && spelling.SamePlain(was, enc) {
+	if value.Equal(was, enc) || d.isCSV && spelling.SamePlain(was, enc) || IsLostIn(d.format, t, was, enc) {
 		return true
 	}
 	if text, ok := value.AsText(was); ok && d.isCSV && t == value.TypeAny && string(text) == "null" && value.KindOf(enc) == value.KindNull {

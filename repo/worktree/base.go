@@ -9,6 +9,7 @@ import (
 	"aergo/contract/table/format"
 	"aergo/contract/table/formats"
 	"aergo/repo"
+	"aergo/repo/imports"
 )
 
 // export is a file that was written once, and from what.
@@ -63,6 +64,10 @@ func (t *Tree) ImportSince(ctx context.Context, name string, data []byte, rev st
 	case !req.DeleteMissing:
 		e.changes = slices.DeleteFunc(e.changes, func(c format.Change) bool { return c.Removed })
 	}
+	e.changes = e.changes.where(func(c *format.Change, f *format.FieldChange) bool {
+		column, _ := e.schema.Column(f.Name)
+		return c.Removed || !imports.IsLostIn(req.Format, column.Type, f.Before, f.After)
+	})
 	m, _, err := t.mergeWithTable(ctx, w, e, counters{})
 	if err != nil {
 		return out, err
