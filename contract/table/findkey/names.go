@@ -7,6 +7,8 @@ import (
 )
 
 // Names of columns as plain returns them. Lists for has have a space at either end.
+//
+//nolint:misspell // they are words of other languages
 const (
 	// keys name rows by themselves, the likeliest first.
 	keys = "key code uuid guid sku isbn iban number no nr email login username user ean gtin upc barcode pk ref " +

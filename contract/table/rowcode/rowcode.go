@@ -87,8 +87,7 @@ func List(row []byte) []value.Field {
 
 // Count returns the number of fields of a row.
 func Count(row []byte) int {
-	r := object.ReaderOf(row)
-	return r.Array(MaxBytes) / 2
+	return CursorOf(row).left
 }
 
 // Lookup returns the encoded value of a field, a slice of row, and whether it is there.
@@ -121,6 +120,9 @@ type Cursor struct {
 
 // CursorOf returns a cursor before the first field of a row.
 func CursorOf(row []byte) Cursor {
+	if len(row) == 0 { // a reader would make an error of it, which takes long
+		return Cursor{}
+	}
 	r := object.ReaderOf(row)
 	n := r.Array(MaxBytes) / 2
 	return Cursor{rest: r.Rest(), left: n}
