@@ -2,7 +2,6 @@ package worktree
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -14,35 +13,14 @@ import (
 	"aergo/repo"
 )
 
-// chooseKey gives a new table the key that is asked for, or the one that its file has. Of a workbook it notes the
-// sheet that has it.
-func (t *Tree) chooseKey(ctx context.Context, out *plan, data []byte, reading *Reading, asked []string) error {
-	if out.Key = asked; len(asked) > 0 {
-		headings, err := formats.Headings(reading.Format, data)
-		headings = slices.DeleteFunc(headings, func(h formats.Heading) bool {
-			return slices.ContainsFunc(asked, func(name string) bool { return !slices.Contains(h.Texts, name) })
-		})
-		if len(headings) == 1 && reading.Sheet == "" {
-			reading.Sheet = headings[0].Sheet
-		}
-		return err
-	}
-
-	found, err := reading.findKey(data, out.Table)
-	if err != nil {
-		return err
-	}
-	out.Key, out.KeyFound, reading.Sheet = []string{found.Key}, true, found.Sheet
-	if found.Note != "" {
-		out.Notes = append(out.Notes, found.Note)
-	}
-	if found.Named {
-		return nil
-	}
-	// Rows that were put there have keys already, and only its name says which column holds those.
-	err = t.door.Rows(ctx, out.Table, "", func(repo.Row) error { return ErrKey })
-	if errors.Is(err, repo.ErrNoTable) {
-		return nil
+// findSheet has the reading of a workbook name the sheet with the columns of a key, if only one has them.
+func (r *Reading) findSheet(data []byte, key []string) error {
+	headings, err := formats.Headings(r.Format, data)
+	headings = slices.DeleteFunc(headings, func(h formats.Heading) bool {
+		return slices.ContainsFunc(key, func(name string) bool { return !slices.Contains(h.Texts, name) })
+	})
+	if len(headings) == 1 && r.Sheet == "" {
+		r.Sheet = headings[0].Sheet
 	}
 	return err
 }
@@ -89,12 +67,4 @@ func (e *otherKeyError) Unwrap() error { return repo.ErrColumns }
 
 func (e *otherKeyError) Hint() string {
 	return "leave --key out, or make the table anew from the file: aergo sql 'DROP TABLE NAME', then aergo add FILE --key COLUMN"
-}
-
-func (r *Reading) findKey(data []byte, tableName string) (findkey.Found, error) {
-	opt, err := r.options(nil)
-	if err != nil {
-		return findkey.Found{}, err
-	}
-	return findkey.In(r.Format, data, opt, tableName)
 }

@@ -20,7 +20,7 @@ func (t *Tree) formOf(ctx context.Context, name string) (form.Form, error) {
 
 // firstFile returns a table as its file in a new clone, and has w say how that is read. Where the shared form does not
 // hold the table it is a plain file, and out has a note.
-func (t *Tree) firstFile(ctx context.Context, out *Written, w *written) ([]byte, error) {
+func (t *Tree) firstFile(ctx context.Context, out *Written, w *written) (data []byte, err error) {
 	w.Form.Shared = t.sharedForm(out.Path)
 	if w.Form.Shared != t.sharedForm("") && form.Has(w.Reading.Format) {
 		f, err := t.formOf(ctx, out.Path)
@@ -35,12 +35,18 @@ func (t *Tree) firstFile(ctx context.Context, out *Written, w *written) ([]byte,
 		w.Reading = Reading{Format: w.Reading.Format}
 		out.Notes = append(out.Notes, fmt.Sprintf("it is written without the form that others have: %v", err))
 	}
+	data, out.Rows, err = t.plainFile(ctx, w)
+	return data, err
+}
+
+// plainFile returns a table as aergo writes new files, and has w say what that holds.
+func (t *Tree) plainFile(ctx context.Context, w *written) (data []byte, rows uint64, err error) {
 	data, schema, rows, err := t.show(ctx, w.Table, "", w.Reading.Format)
 	if err != nil {
-		return nil, err
+		return nil, 0, err
 	}
-	w.Columns, out.Rows = namesIn(schema), rows
-	return data, t.identify(ctx, w, data, schema)
+	w.Columns = namesIn(schema)
+	return data, rows, t.identify(ctx, w, data, schema)
 }
 
 // fill writes a table in a form, has w say how that is read, and makes sure that it is read as the table. The rows are

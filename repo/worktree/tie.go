@@ -20,13 +20,9 @@ func (t *Tree) adopt(ctx context.Context, name, tableName string) error {
 	if err != nil {
 		return err
 	}
-	reading := Reading{Format: formatOf(name)}
-	data, schema, _, err := t.show(ctx, tableName, "", reading.Format)
+	w := &written{Table: tableName, Shows: at, Reading: Reading{Format: formatOf(name)}}
+	data, _, err := t.plainFile(ctx, w)
 	if err != nil {
-		return err
-	}
-	w := &written{Table: tableName, Columns: namesIn(schema), Shows: at, Reading: reading}
-	if err := t.identify(ctx, w, data, schema); err != nil {
 		return err
 	}
 	if w.Copy, err = t.keep(data); err == nil {
@@ -51,11 +47,11 @@ func (t *Tree) tie(ctx context.Context, out *plan, req Request, look bool) error
 		return err
 	}
 	out.Made = schema == nil || len(schema.Key) == 0
-	if out.Made {
-		if err := t.chooseKey(ctx, out, data, &reading, req.Key); err != nil {
+	if out.Made && len(req.Key) > 0 {
+		if err := reading.findSheet(data, req.Key); err != nil {
 			return fmt.Errorf("%s: %w", out.Path, err)
 		}
-		req.Key = out.Key
+		out.Key = req.Key
 	}
 	types := map[string]value.Type{}
 	if req.AsIs && schema != nil { // keys are what the file has, zeros or not
@@ -69,13 +65,19 @@ func (t *Tree) tie(ctx context.Context, out *plan, req Request, look bool) error
 	once.Table, once.Key, once.Types, once.File = out.Table, req.Key, types, versioned(out.Path)
 	once.AddColumns, once.DeleteMissing, once.DryRun = true, req.AsIs, look
 	done, err := t.door.Import(ctx, bytes.NewReader(data), once)
+	if errors.Is(err, repo.ErrColumns) && out.Made && len(req.Key) == 0 { // rows that were put there have keys already
+		return fmt.Errorf("%s: %w", out.Path, ErrKey)
+	}
 	if err != nil {
 		return &ReadError{out.Path, out.Table, err}
 	}
 	if look {
 		return nil
 	}
-	out.Added, out.Changed, out.Removed, out.Transactions, out.Notes = done.Added, done.Changed, done.Removed, done.Transactions, append(out.Notes, done.Notes...)
+	if done.FoundKey != "" {
+		out.Key, out.KeyFound, reading.Sheet = []string{done.FoundKey}, true, done.Sheet
+	}
+	out.Added, out.Changed, out.Removed, out.Transactions, out.Notes = done.Added, done.Changed, done.Removed, done.Transactions, done.Notes
 	out.noteSheets(data, reading, req.Reading.of(out.Path).Sheet)
 	if err := reading.settle(data); err != nil {
 		return err
