@@ -8,6 +8,7 @@ import (
 
 	"aergo/contract/table"
 	"aergo/contract/table/format"
+	"aergo/contract/table/spelling"
 	"aergo/contract/value"
 	"aergo/repo/state/key"
 )
@@ -27,11 +28,6 @@ func fieldIn(c *format.Change, column string) *format.FieldChange {
 		}
 	}
 	return nil
-}
-
-// sameCell says whether two values stand alike in a file. One may be of a type that the column has outgrown.
-func sameCell(a, b []byte) bool {
-	return value.Equal(a, b) || a != nil && b != nil && plainText(a) == plainText(b)
 }
 
 func plainText(enc []byte) string { return string(value.AppendPlain(nil, enc)) }
@@ -116,7 +112,7 @@ func joined(a, b *format.Change) format.Change {
 			c.Fields = append(c.Fields, f)
 		}
 	}
-	c.Fields = slices.DeleteFunc(c.Fields, func(f format.FieldChange) bool { return sameCell(f.Before, f.After) })
+	c.Fields = slices.DeleteFunc(c.Fields, func(f format.FieldChange) bool { return spelling.SamePlain(f.Before, f.After) })
 	slices.SortFunc(c.Fields, func(a, b format.FieldChange) int { return strings.Compare(a.Name, b.Name) })
 	return c
 }
@@ -154,7 +150,7 @@ func countersOf(schema *table.Schema) counters {
 
 // sum returns a counter after two edits of one number, and nil if the cell is none or holds anything else.
 func (all counters) sum(mine, theirs *format.FieldChange) []byte {
-	if !all.columns[mine.Name] || all.own && sameCell(mine.After, theirs.After) {
+	if !all.columns[mine.Name] || all.own && spelling.SamePlain(mine.After, theirs.After) {
 		return nil
 	}
 	if !value.IsNumber(mine.Before) || !value.IsNumber(mine.After) || !value.IsNumber(theirs.After) {
@@ -205,7 +201,7 @@ func (m *merged) cells(mine, theirs *format.Change, add counters) {
 	for _, f := range theirs.Fields {
 		if own := fieldIn(mine, f.Name); own != nil {
 			sum := add.sum(own, &f)
-			if sum == nil && !sameCell(own.After, f.After) {
+			if sum == nil && !spelling.SamePlain(own.After, f.After) {
 				m.disputed = append(m.disputed, cellOf(theirs.Tuple, f.Name, own.After, f.After))
 			}
 			if sum == nil {

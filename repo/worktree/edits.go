@@ -10,6 +10,7 @@ import (
 
 	"aergo/contract/table"
 	"aergo/contract/table/format"
+	"aergo/contract/table/spelling"
 	"aergo/repo"
 )
 
@@ -202,7 +203,7 @@ func (e *edits) inTable(all changes) changes {
 		_ = e.file.rows.Each(func(_ int, tuple, data []byte) error { // which Sort has read before
 			if had := e.copy.rowAt(e.copy.rows.Find(tuple)); had != nil {
 				f := format.FieldChange{Name: name, Before: e.copy.plain(before[name], cellIn(had.data, before[name]))}
-				if f.After = bytes.Clone(e.copy.plain(before[name], cellIn(data, k.Name))); !sameCell(f.Before, f.After) {
+				if f.After = bytes.Clone(e.copy.plain(before[name], cellIn(data, k.Name))); !spelling.SamePlain(f.Before, f.After) {
 					more = append(more, format.Change{Tuple: had.tuple, Fields: []format.FieldChange{f}})
 				}
 			}
@@ -217,7 +218,7 @@ func (e *edits) inTable(all changes) changes {
 // have.
 func between(a, b content) (all changes, err error) {
 	err = format.Changes(a.rows, b.rows, func(c format.Change) error {
-		c.Fields = slices.DeleteFunc(c.Fields, func(f format.FieldChange) bool { return sameCell(f.Before, f.After) })
+		c.Fields = slices.DeleteFunc(c.Fields, func(f format.FieldChange) bool { return spelling.SamePlain(f.Before, f.After) })
 		if isSomething(&c) {
 			all = append(all, c)
 		}

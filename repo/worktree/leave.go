@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"aergo/contract/table/format"
+	"aergo/contract/table/spelling"
 	"aergo/repo/state/key"
 )
 
@@ -60,8 +61,8 @@ func (t *Tree) untake(ctx context.Context, w *written, dropped changes) error {
 	}
 	back = back.where(func(c *format.Change, f *format.FieldChange) bool {
 		was, put := fieldIn(&dropped[0], f.Name), fieldIn(own, f.Name)
-		isPut := put != nil && sameCell(put.After, f.Before) && (!add.columns[f.Name] || sameCell(put.Before, f.After) && !w.Open)
-		return c.Added || c.Removed || was != nil && sameCell(was.After, f.Before) && !isPut
+		isPut := put != nil && spelling.SamePlain(put.After, f.Before) && (!add.columns[f.Name] || spelling.SamePlain(put.Before, f.After) && !w.Open)
+		return c.Added || c.Removed || was != nil && spelling.SamePlain(was.After, f.Before) && !isPut
 	})
 	data, _, err := e.copy.edit(back)
 	if err != nil {

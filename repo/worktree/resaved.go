@@ -50,7 +50,7 @@ func edited(a, b content, all changes) (changes, []string) {
 			return slices.Contains(manner.All(before), m) && m.IsSame(before, plainText(f.After))
 		})
 		f.Before, f.After = a.plain(f.Name, f.Before), b.plain(f.Name, f.After)
-		return !isSpoilt && !sameCell(f.Before, f.After)
+		return !isSpoilt && !spelling.SamePlain(f.Before, f.After)
 	}), notes
 }
 

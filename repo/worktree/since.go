@@ -191,7 +191,7 @@ func (b *behind) row(now *format.Change, had *row) {
 		} else if !c.Removed {
 			continue
 		}
-		if !sameCell(f.Before, f.After) {
+		if !spelling.SamePlain(f.Before, f.After) {
 			c.Fields = append(c.Fields, f)
 		}
 	}

@@ -7,6 +7,7 @@ import (
 
 	"aergo/contract/table"
 	"aergo/contract/table/format"
+	"aergo/contract/table/spelling"
 )
 
 // A program that had a file open while aergo wrote it saves the old rows over the new ones. So each write is
@@ -91,7 +92,7 @@ func weigh(written changes, saved map[string]*format.Change, add counters) (scor
 					score -= countWeight
 				case own == nil:
 					score -= seenWeight
-				case sameCell(own.After, f.Before):
+				case spelling.SamePlain(own.After, f.Before):
 					score += unseenWeight
 				}
 			}
