@@ -329,7 +329,7 @@ func house() []room {
 		{
 			path: "repo/imports",
 			below: []string{
-				"repo/edit", "repo/query", "repo/plumbing", "branch", "contract/table/form", "contract/table/findkey", "contract/table/keyless", "contract/table/formats", "contract/table/format/notation", "contract/table/format", "contract/table/manner", "contract/table/spelling", "contract/table/long", "contract/table", "contract/value", "repo/state", "repo/state/key", "repo/object",
+				"repo/edit", "repo/query", "repo/plumbing", "branch", "contract/table/form", "contract/table/findkey", "contract/table/keyless", "contract/table/formats", "contract/table/format/notation", "contract/table/format", "contract/table/manner", "contract/table/operation", "contract/table/spelling", "contract/table/long", "contract/table", "contract/value", "repo/state", "repo/state/key", "repo/object",
 			},
 		},
 		{

@@ -11,7 +11,6 @@ import (
 	"aergo/contract/table/format"
 	"aergo/contract/table/keyless"
 	"aergo/contract/table/long"
-	"aergo/contract/value"
 	"aergo/repo/edit"
 	"aergo/repo/query"
 	rowkey "aergo/repo/state/key"
@@ -62,24 +61,15 @@ func identify(ctx context.Context, s query.Snapshot, rows *format.Table, req *Re
 	if stated == nil || !keyless.Is(stated.Key) {
 		return keyless.Identify(rows, nil, keyless.Whole)
 	}
-	names := map[string]string{}
-	for i := range stated.Columns {
-		names[stated.Columns[i].Field()] = stated.Columns[i].Name
-	}
-	known, prefix, cursor := keyless.Of(stated), rowkey.TablePrefix(req.Table), s.Tree.Cursor(ctx)
-	for more := cursor.Seek(prefix); more && bytes.HasPrefix(cursor.Key(), prefix); more = cursor.Next() {
-		fields := table.FieldList(cursor.Value())
+	known, prefix, whole := keyless.Of(stated), rowkey.TablePrefix(req.Table), wholeIn(ctx, s.Ledger)
+	err := s.Tree.Range(ctx, prefix, rowkey.PrefixEnd(prefix), func(k, row []byte) error {
+		fields := table.FieldList(stated.Show(row))
 		for i := range fields {
-			fields[i].Name = names[fields[i].Name]
-			if whole, err := value.Whole(ctx, s.Ledger.Objects, fields[i].Enc); err == nil { // else it is erased
-				fields[i].Enc = whole
-			}
+			fields[i].Enc = whole(fields[i].Enc)
 		}
-		if err := known.Add(cursor.Key()[len(prefix):], long.AppendGiven(nil, fields)); err != nil {
-			return err
-		}
-	}
-	if err := cursor.Err(); err != nil {
+		return known.Add(k[len(prefix):], long.AppendGiven(nil, fields))
+	})
+	if err != nil {
 		return err
 	}
 	return keyless.Identify(rows, known, keyless.Extent(req.DeleteMissing))

@@ -110,15 +110,17 @@ func Run(ctx context.Context, r *plumbing.Repository, in io.Reader, req Request)
 			return err
 		}
 		out.Grown = grown
-		tie, err := tieOf(&req, s.Ledger.Edition, overlay, file, schema)
-		if err != nil {
-			return err
-		}
 		others, err := newOtherKeys(ctx, req.Table, s.Tree, keys, rows)
 		if err != nil {
 			return err
 		}
-		return importRows(ctx, r, c, s, overlay, target{others, schema, tie}, req, &out)
+		im := &importer{
+			repo: r, req: req, out: &out, file: file, schema: schema, overlay: overlay, others: others,
+			cursor: s.Tree.Cursor(ctx), prefix: rowkey.TablePrefix(req.Table),
+		}
+		return edit.Prepare(ctx, r, c, &out.Prepared, func(l *branch.Ledger, p *branch.Pending, head branch.Block) error {
+			return im.run(ctx, c, l, p, head)
+		})
 	})
 	if errors.Is(err, errDryRun) {
 		err = nil
@@ -172,6 +174,9 @@ type importer struct {
 	ingest   *branch.Ingest
 	req      Request
 	out      *Result
+	file     form.File
+	schema   *table.Schema   // that the table is to have
+	overlay  *branch.Overlay // the state before the import
 	others   *otherKeys
 	differ   *rowDiffer
 	cursor   *state.Cursor
@@ -185,71 +190,56 @@ type importer struct {
 	short    edit.Shortener
 }
 
-// target is what an import leads to.
-type target struct {
-	others *otherKeys // has the file's rows
-	schema *table.Schema
-	tie    *table.Spec // nil if no working file shows the table
-}
+// run adds the transactions to those that are pending.
+func (im *importer) run(ctx context.Context, c *plumbing.Change, l *branch.Ledger, p *branch.Pending, head branch.Block) error {
+	_, w, err := c.Begin(ctx)
+	if err != nil {
+		return err
+	}
+	before := p.Count()
+	if im.ingest, err = l.NewIngest(ctx, w, p, head); err != nil {
+		return err
+	}
+	defer im.ingest.Abort()
 
-func importRows(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, s query.Snapshot, overlay *branch.Overlay, to target, req Request, out *Result) error {
-	others, schema := to.others, to.schema
-	return edit.Prepare(ctx, r, c, &out.Prepared, func(l *branch.Ledger, p *branch.Pending, head branch.Block) error {
-		_, w, err := c.Begin(ctx)
-		if err != nil {
-			return err
-		}
-		before := p.Count()
-		ingest, err := l.NewIngest(ctx, w, p, head)
-		if err != nil {
-			return err
-		}
-		defer ingest.Abort()
-		rows := others.rows
-		im := &importer{repo: r, ingest: ingest, req: req, out: out, others: others, differ: newRowDiffer(&req, schema, rows.Columns()), cursor: s.Tree.Cursor(ctx), prefix: rowkey.TablePrefix(req.Table)}
-		im.edition = l.Edition
-		im.differ.whole = func(enc []byte) []byte {
-			if whole, err := value.Whole(ctx, l.Objects, enc); err == nil {
-				return whole
-			}
-			return enc
-		}
-		im.short = edit.NewShortener(ctx, c, l.Edition)
-		im.fields, _ = rows.FieldNames()
-		im.more = im.cursor.Seek(im.prefix) && bytes.HasPrefix(im.cursor.Key(), im.prefix)
-		if err := im.define(ctx, overlay, schema); err != nil {
-			return err
-		}
-		if err := im.tie(ctx, overlay, to.tie); err != nil {
-			return err
-		}
-		if err := im.all(ctx, rows); err != nil {
-			return err
-		}
-		out.Notes, out.Counters = append(out.Notes, im.differ.notes()...), im.differ.counted
-		if p.Count() == before && req.IfChanged {
-			return fmt.Errorf("table %s: %w", req.Table, ErrUnchanged)
-		}
-		if req.DryRun {
-			return errDryRun
-		}
-		return edit.RefusedRows(ingest.Finish(ctx))
-	})
+	rows := im.file.Rows
+	im.edition, im.short = l.Edition, edit.NewShortener(ctx, c, l.Edition)
+	im.differ = newRowDiffer(&im.req, im.schema, rows.Columns(), wholeIn(ctx, l))
+	im.fields, _ = rows.FieldNames()
+	im.more = im.cursor.Seek(im.prefix) && bytes.HasPrefix(im.cursor.Key(), im.prefix)
+	if err := im.define(ctx); err != nil {
+		return err
+	}
+	if err := im.tie(ctx); err != nil {
+		return err
+	}
+	if err := im.all(ctx, rows); err != nil {
+		return err
+	}
+
+	im.out.Notes, im.out.Counters = append(im.out.Notes, im.differ.notes()...), im.differ.counted
+	if p.Count() == before && im.req.IfChanged {
+		return fmt.Errorf("table %s: %w", im.req.Table, ErrUnchanged)
+	}
+	if im.req.DryRun {
+		return errDryRun
+	}
+	return edit.RefusedRows(im.ingest.Finish(ctx))
 }
 
 // define sets the table's schema, unless the table has it already.
-func (im *importer) define(ctx context.Context, overlay *branch.Overlay, schema *table.Schema) error {
+func (im *importer) define(ctx context.Context) error {
 	k, err := rowkey.Schema(im.req.Table)
 	if err != nil {
 		return err
 	}
-	current, _, err := overlay.Row(k)
+	current, _, err := im.overlay.Row(k)
 	if err != nil {
 		return err
 	}
 	var changed []value.Field
 	var in table.Finder
-	for _, f := range schema.Fields() {
+	for _, f := range im.schema.Fields() {
 		if v, ok := in.Lookup(current, f.Name); current == nil || !ok || !bytes.Equal(v, f.Enc) {
 			changed = append(changed, f)
 		}
@@ -257,8 +247,12 @@ func (im *importer) define(ctx context.Context, overlay *branch.Overlay, schema 
 	if len(changed) == 0 {
 		return nil
 	}
-	author := table.NewAuthor(im.ingest.Names()).Follow(im.edition)
-	payload, err := author.AppendPayload(nil, overlay, []table.Spec{{Code: table.Define, Table: im.req.Table, Fields: changed}})
+	return im.author(ctx, table.Spec{Code: table.Define, Table: im.req.Table, Fields: changed})
+}
+
+// author adds a transaction that is no row of the file.
+func (im *importer) author(ctx context.Context, spec table.Spec) error {
+	payload, err := table.NewAuthor(im.ingest.Names()).Follow(im.edition).AppendPayload(nil, im.overlay, []table.Spec{spec})
 	if err != nil {
 		return err
 	}

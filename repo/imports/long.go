@@ -5,11 +5,23 @@ import (
 	"context"
 	"fmt"
 
+	"aergo/branch"
 	"aergo/contract/table"
 	"aergo/contract/table/format"
 	"aergo/contract/table/long"
+	"aergo/contract/value"
 	rowkey "aergo/repo/state/key"
 )
+
+// wholeIn returns a function that returns all that a long value holds, or the value itself if that is erased.
+func wholeIn(ctx context.Context, l *branch.Ledger) func(enc []byte) []byte {
+	return func(enc []byte) []byte {
+		if whole, err := value.Whole(ctx, l.Objects, enc); err == nil {
+			return whole
+		}
+		return enc
+	}
+}
 
 // insertLong is insert for a row that may have long values.
 func (im *importer) insertLong(ctx context.Context, buf, tuple, values []byte) ([]byte, error) {

@@ -8,6 +8,7 @@ import (
 	"aergo/contract/table"
 	"aergo/contract/table/format"
 	"aergo/contract/table/manner"
+	"aergo/contract/table/operation"
 	"aergo/contract/table/spelling"
 	"aergo/contract/value"
 	"aergo/repo/edit"
@@ -21,7 +22,6 @@ type rowDiffer struct {
 	isCSV    bool // which does not tell types, nor null, a missing field and an empty text
 	columns  map[string]table.Column
 	byField  map[string]bool
-	names    map[string]string       // the names of fields in rows
 	asStored bool                    // rows of the file are fields and values as the table has them
 	args     []table.Arg             // memory
 	whole    func(enc []byte) []byte // returns all that a long value holds, or the value itself if that cannot be read
@@ -31,8 +31,11 @@ type rowDiffer struct {
 }
 
 // newRowDiffer returns a differ for a file whose columns are in the schema.
-func newRowDiffer(req *Request, schema *table.Schema, columns []format.Column) *rowDiffer {
-	d := &rowDiffer{table: req.Table, format: req.Format, isCSV: req.Format != "json", columns: map[string]table.Column{}, byField: map[string]bool{}, names: map[string]string{}, asStored: true, restyled: manner.Tally{}}
+func newRowDiffer(req *Request, schema *table.Schema, columns []format.Column, whole func([]byte) []byte) *rowDiffer {
+	d := &rowDiffer{
+		table: req.Table, format: req.Format, isCSV: req.Format != "json", whole: whole, asStored: true,
+		columns: map[string]table.Column{}, byField: map[string]bool{}, restyled: manner.Tally{},
+	}
 	for _, c := range columns {
 		column, ok := schema.Column(c.Name)
 		if !ok || c.Key {
@@ -40,7 +43,6 @@ func newRowDiffer(req *Request, schema *table.Schema, columns []format.Column) *
 		}
 		d.columns[c.Name] = column
 		d.byField[column.Field()] = true
-		d.names[c.Name] = column.Field()
 		d.asStored = d.asStored && column.ID == "" && (column.Digits == 0 || int(column.Digits) == c.Digits)
 	}
 	d.defaults = slices.DeleteFunc(edit.DefaultsOf(req.Table, schema), func(f value.Field) bool { return d.byField[f.Name] })
@@ -55,21 +57,14 @@ func (d *rowDiffer) diff(tuple, old, data []byte) (table.Op, bool) {
 		return table.Op{}, false
 	}
 	op := table.Op{Code: table.Put, Table: d.table, Tuple: tuple, SawRow: old != nil, Fields: d.args[:0]}
-	if old == nil && d.asStored && d.isCSV {
+	if old == nil && d.asStored && d.isCSV { // so fields are called as their columns
 		for name, enc := range table.Fields(data) {
-			op.Fields = append(op.Fields, table.Arg{Name: d.names[string(name)], Value: enc})
+			op.Fields = append(op.Fields, table.Arg{Name: d.columns[string(name)].Name, Value: enc})
 		}
 		d.args = op.Fields
 		return op, true
 	}
 	had := table.FieldList(old)
-	find := func(name string) (value.Field, bool) {
-		i, ok := slices.BinarySearchFunc(had, name, func(f value.Field, name string) int { return strings.Compare(f.Name, name) })
-		if !ok {
-			return value.Field{}, false
-		}
-		return had[i], true
-	}
 	var there map[string]bool
 	if !d.isCSV && old != nil {
 		there = map[string]bool{}
@@ -83,23 +78,27 @@ func (d *rowDiffer) diff(tuple, old, data []byte) (table.Op, bool) {
 		if there != nil {
 			there[field] = true
 		}
-		was, ok := find(field)
-		if ok && d.same(was.Enc, enc, column.Type) || !ok && old != nil && d.isCSV && spelling.SamePlain(nil, enc) {
+		var was []byte
+		at, ok := slices.BinarySearchFunc(had, field, func(f value.Field, name string) int { return strings.Compare(f.Name, name) })
+		if ok {
+			was = had[at].Enc
+		}
+		if ok && d.same(was, enc, column.Type) || !ok && old != nil && d.isCSV && spelling.SamePlain(nil, enc) {
 			continue
 		}
 		if ok {
-			d.restyled.See(column.Name, string(value.AppendPlain(nil, was.Enc)), string(value.AppendPlain(nil, enc)))
+			d.restyled.See(column.Name, string(value.AppendPlain(nil, was)), string(value.AppendPlain(nil, enc)))
 		}
 		if column.Counter && old != nil {
 			d.counted.Set(d.table, column.Name)
 		}
 		fitted, _ := spelling.Fit(enc, column.Type, int(column.Digits))
-		op.Fields = append(op.Fields, table.Arg{Name: field, Value: fitted, Seen: seenOf(was.Enc)})
+		op.Fields = append(op.Fields, table.Arg{Name: field, Value: fitted, Seen: operation.Found(was)})
 	}
 	if there != nil {
 		for _, f := range had {
 			if d.byField[f.Name] && !there[f.Name] {
-				op.Fields = append(op.Fields, table.Arg{Name: f.Name, Value: value.AppendAbsent(nil), Seen: seenOf(f.Enc)})
+				op.Fields = append(op.Fields, table.Arg{Name: f.Name, Value: value.AppendAbsent(nil), Seen: operation.Found(f.Enc)})
 			}
 		}
 	}
@@ -127,13 +126,4 @@ func (d *rowDiffer) same(was, enc []byte, t value.Type) bool {
 	a, _ := spelling.Fit(was, t, 0)
 	b, _ := spelling.Fit(enc, t, 0)
 	return value.Equal(a, b)
-}
-
-// seenOf returns the hash by which a precondition names a value, nil for none.
-func seenOf(enc []byte) []byte {
-	if value.Absent(enc) {
-		return nil
-	}
-	h := value.Seen(enc)
-	return h[:]
 }

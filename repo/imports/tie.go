@@ -3,7 +3,6 @@ package imports
 import (
 	"context"
 
-	"aergo/branch"
 	"aergo/contract/table"
 	"aergo/contract/table/form"
 	"aergo/contract/value"
@@ -17,44 +16,39 @@ const (
 	TieField  = "table"
 )
 
-// tieOf returns the put that says which file shows the table, and in which form; nil if none does.
-func tieOf(req *Request, edition uint64, overlay *branch.Overlay, file form.File, schema *table.Schema) (*table.Spec, error) {
-	if req.File == "" {
-		return nil, nil
-	}
-	put := &table.Spec{
-		Code: table.Put, Table: TiesTable, Key: []rowkey.Component{rowkey.Text(req.File)},
-		Fields: []value.Field{{Name: TieField, Enc: value.AppendText(nil, req.Table)}},
-	}
-	if edition == 0 { // whose rows hold no long values
-		return put, nil
-	}
-	k, err := rowkey.Row(TiesTable, put.Key...)
-	if err != nil {
-		return nil, err
-	}
-	row, _, err := overlay.Row(k)
-	if err != nil {
-		return nil, err
-	}
+// FormPut returns the put that gives the row of a working file, nil if there is none yet, the form of the file.
+// It has no fields if the row has that form.
+func FormPut(path string, row []byte, file form.File, schema *table.Schema) (table.Spec, error) {
+	put := tiePut(path)
 	f, err := form.Of(file, schema)
-	if err != nil {
-		return nil, err
+	if err == nil {
+		err = f.Store(&put, row)
 	}
-	return put, f.Store(put, row)
+	return put, err
 }
 
-// tie notes which file shows the table.
-func (im *importer) tie(ctx context.Context, overlay *branch.Overlay, put *table.Spec) error {
-	if put == nil {
+func tiePut(path string) table.Spec {
+	return table.Spec{Code: table.Put, Table: TiesTable, Key: []rowkey.Component{rowkey.Text(path)}}
+}
+
+// tie notes which file shows the table, if one does, and in which form.
+func (im *importer) tie(ctx context.Context) error {
+	if im.req.File == "" {
 		return nil
 	}
+	put := tiePut(im.req.File)
+	if im.edition > 0 { // else rows hold no long values
+		row, _, err := im.overlay.Row(rowkey.RowFromEncoded(TiesTable, rowkey.Append(nil, put.Key...)))
+		if err == nil {
+			put, err = FormPut(im.req.File, row, im.file, im.schema)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	put.Fields = append(put.Fields, value.Field{Name: TieField, Enc: value.AppendText(nil, im.req.Table)})
 	if err := im.short.Fields(put.Fields); err != nil {
 		return err
 	}
-	payload, err := table.NewAuthor(im.ingest.Names()).Follow(im.edition).AppendPayload(nil, overlay, []table.Spec{*put})
-	if err != nil {
-		return err
-	}
-	return im.add(ctx, payload)
+	return im.author(ctx, put)
 }

@@ -1,7 +1,6 @@
 package imports
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -16,23 +15,22 @@ import (
 // the types of such columns means what the file has.
 func checkZeros(ctx context.Context, tree state.Tree, rows *format.Table, req *Request) error {
 	prefix := rowkey.TablePrefix(req.Table)
-	cursor := tree.Cursor(ctx)
+	var fault error
 	had := func(yield func([]byte) bool) {
-		for more := cursor.Seek(prefix); more && bytes.HasPrefix(cursor.Key(), prefix); more = cursor.Next() {
-			if !yield(cursor.Key()[len(prefix):]) {
+		for row, err := range tree.Rows(ctx, prefix, rowkey.PrefixEnd(prefix)) {
+			if fault = errors.Join(fault, err); err != nil || !yield(row.Key[len(prefix):]) {
 				return
 			}
 		}
 	}
-	var fault error
 	wasKey := func(tuple []byte) bool {
 		_, there, err := tree.Get(ctx, rowkey.RowFromEncoded(req.Table, tuple))
 		fault = errors.Join(fault, err)
 		return there
 	}
 	lost := spelling.FindLostZeros(2, had, wasKey, func(tuple []byte) bool { _, there := rows.Find(tuple); return there })
-	if err := errors.Join(cursor.Err(), fault); err != nil || lost == nil {
-		return err
+	if fault != nil || lost == nil {
+		return fault
 	}
 	for _, i := range lost.Columns {
 		if _, stated := req.Types[req.Key[i]]; !stated {

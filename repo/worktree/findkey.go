@@ -26,17 +26,15 @@ func (r *Reading) findSheet(data []byte, key []string) error {
 }
 
 // mayCount returns the columns of a new table that seem to be counters, if the repository can have any.
-func (t *Tree) mayCount(ctx context.Context, schema *table.Schema) (names []string) {
+func mayCount(schema *table.Schema, edition uint64) (names []string) {
+	// The balance in a statement is a record, and counts nothing.
+	if edition < table.TypesEdition || keyless.Is(schema.Key) {
+		return nil
+	}
 	for _, c := range schema.Columns {
 		if c.Type.IsNumber() && !c.Counter && !slices.Contains(schema.Key, c.Name) && findkey.IsCount(c.Name) {
 			names = append(names, c.Name)
 		}
-	}
-	if len(names) == 0 || keyless.Is(schema.Key) { // the balance in a statement is a record, and counts nothing
-		return nil
-	}
-	if st, err := t.door.Status(ctx); err != nil || st.Outdated != nil && st.Outdated.Edition < table.TypesEdition {
-		return nil
 	}
 	return names
 }

@@ -9,8 +9,7 @@ import (
 
 	"aergo/contract/table"
 	"aergo/contract/table/form"
-	"aergo/repo"
-	"aergo/repo/state/key"
+	"aergo/repo/imports"
 )
 
 // The form of a file is shared in its row of the table of ties. It is stored when the file is added and when a person
@@ -91,21 +90,14 @@ func (t *Tree) planForm(ctx context.Context, p *plan, e *edits, req Request) err
 		return fmt.Errorf("%s: %w", p.Path, ErrForm)
 	}
 
-	if st, err := t.door.Status(ctx); err != nil || st.Outdated != nil && st.Outdated.Edition == 0 {
+	if err := t.readCopy(ctx, p.written, e); err != nil || e.copy.reading.edition == 0 {
 		return err // whose rows hold no long values
 	}
 	file := e.file
 	if file.rows == nil {
-		if err := t.readCopy(ctx, p.written, e); err != nil {
-			return err
-		}
 		file = e.copy
 	}
-	f, err := form.Of(file.asFile(), file.columnsIn(e.schema))
-	put := table.Spec{Code: table.Put, Table: repo.TiesTable, Key: []key.Component{key.Text(p.Path)}}
-	if err == nil {
-		err = f.Store(&put, t.tieRows[p.Path])
-	}
+	put, err := imports.FormPut(p.Path, t.tieRows[p.Path], file.asFile(), file.columnsIn(e.schema))
 	if p.formSide = Mine; len(put.Fields)+len(put.Unset) > 0 {
 		p.transactions, p.Form = append(p.transactions, []table.Spec{put}), true
 		p.Transactions++

@@ -91,7 +91,7 @@ func (t *Tree) tie(ctx context.Context, out *plan, req Request, look bool) error
 		return err
 	}
 	if t.record.Files[out.Path] = out.written; out.Made {
-		out.MayCount = t.mayCount(ctx, schema)
+		out.MayCount = mayCount(schema, out.written.Reading.edition)
 	}
 	if err := t.took(ctx, out.Path, out.written, data, out.Made); err != nil {
 		return err
