@@ -2,14 +2,12 @@ package worktree
 
 import (
 	"context"
+	"reflect"
 	"slices"
-	"strconv"
-	"strings"
 
 	"aergo/contract/table"
 	"aergo/contract/table/format"
 	"aergo/contract/table/keyless"
-	"aergo/contract/value"
 	"aergo/repo"
 )
 
@@ -78,47 +76,69 @@ func (t *Tree) rowsAt(ctx context.Context, tableName string, schema *table.Schem
 	return known, nil
 }
 
-// byValues returns what aergo has written with the keys that the rows have in a file that was saved over it. A
-// file without a key does not tell that a row is one which others have deleted since, or changed in most cells:
-// it reads as a new row, and is known by its values alone.
-func (c content) byValues(written, saved changes) (out changes) {
-	if c.opt.Heads == nil {
-		return written
+// matchWith matches the rows of a file that shows no key anew: with those that its copy has after some changes.
+func (e *edits) matchWith(version changes) (err error) {
+	if len(version) == 0 || e.file.opt.Heads == nil || e.copy.reading.known == nil {
+		return nil
 	}
-	fresh, byKey := map[string]changes{}, saved.byKey()
-	for _, row := range saved.inverse() {
-		if row.Removed {
-			fresh[valuesOf(&row)] = append(fresh[valuesOf(&row)], row)
-		}
+	e.file.reading.known, err = e.copy.reading.known.After(e.copy.styled(version.named(reversed(e.copy.names))))
+	if err == nil {
+		e.file, err = e.file.again(e.file.data, e.file.opt)
 	}
-	for _, row := range written {
-		old, gone := row, byKey[string(row.Tuple)]
-		if gone != nil && gone.Removed && !row.Added {
-			old = joined(&row, gone)
-		}
-		alike := fresh[valuesOf(&old)]
-		if !old.Removed || len(alike) == 0 || gone != nil && gone.Added {
-			out = append(out, row)
-			continue
-		}
-		out, fresh[valuesOf(&old)] = append(out, alike[0]), alike[1:]
-		if !row.Removed {
-			out = append(out, changes{*gone}.inverse()...)
-		}
+	if err != nil {
+		return err
 	}
-	return out
+	return e.find()
 }
 
-// valuesOf returns a text that equal rows have in common, of a row that is removed.
-func valuesOf(row *format.Change) string {
-	var cells []string
-	for _, f := range row.Fields {
-		text := plainText(f.Before)
-		if value.IsNumber(f.Before) && strings.Contains(text, ".") {
-			text = strings.TrimSuffix(strings.TrimRight(text, "0"), ".")
-		}
-		cells = append(cells, strconv.Quote(f.Name)+strconv.Quote(text))
+// descent is how a file reads if it descends from a certain version. Where it shows no key, that decides which rows
+// it has.
+type descent struct {
+	edits
+	saved  changes // since aergo wrote the file last
+	byKey  map[string]*format.Change
+	undone changes // what aergo has written and the file's rows are matched without
+	doubts int     // rows that aergo has added, and in whose stead the file has similar ones
+}
+
+func descentOf(e edits, ahead changes) descent {
+	saved := ahead.inverse().then(e.changes)
+	return descent{edits: e, saved: saved, byKey: saved.byKey()}
+}
+
+// before returns how the file that reads as d does so if it was saved without what aergo has written. That is often
+// as for the next later version.
+func (d descent) before(written, ahead changes, later descent) (descent, error) {
+	if d.file.opt.Heads == nil {
+		return d, nil
 	}
-	slices.Sort(cells)
-	return strings.Join(cells, "")
+	doubts := 0
+	undone := slices.DeleteFunc(slices.Clone(written), func(c format.Change) bool {
+		now := d.byKey[string(c.Tuple)]
+		// A row that still has all that aergo wrote is that row, also if its empty cells are filled.
+		isThere := now == nil || !slices.ContainsFunc(now.Fields, func(f format.FieldChange) bool { return f.Before != nil })
+		if c.Added && !isThere && !now.Removed {
+			doubts++
+		}
+		return isThere && !c.Removed
+	}).inverse()
+	if reflect.DeepEqual(undone, later.undone) {
+		return later, nil
+	}
+
+	e := d.edits
+	err := e.matchWith(ahead.then(undone))
+	out := descentOf(e, ahead)
+	out.undone, out.doubts = undone, doubts
+	return out, err
+}
+
+// weigh is the function of that name for a descent. A similar row may be an edit of the one that aergo has added, or
+// somebody's own: it only counts where nothing speaks against keeping both.
+func (d descent) weigh(written changes, add counters) int {
+	score := weigh(written, d.byKey, add) - d.doubts*unseenWeight
+	if score >= 0 {
+		score += d.doubts
+	}
+	return score
 }

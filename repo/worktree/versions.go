@@ -28,39 +28,45 @@ const (
 // of its edits.
 func (t *Tree) descend(w *written, e *edits) error {
 	ahead, err := t.list(w.Ahead, e)
+	if err == nil {
+		err = e.matchWith(ahead)
+	}
 	if err != nil {
 		return err
 	}
-	saved := ahead.inverse().then(e.changes) // since aergo wrote the file last
-	if e.saved = len(saved) > 0; !e.saved {
+	last := descentOf(*e, ahead)
+	if e.saved = len(last.saved) > 0; !e.saved {
 		return nil
 	}
 
 	var all, unseen changes
-	best, byKey, add := 0, saved.byKey(), countersOf(e.schema)
+	best, d, chosen, add := 0, last, last, countersOf(e.schema)
 	for i, name := range w.Since {
 		step, err := t.list(name, e)
 		if err != nil {
 			return err
 		}
 		all = step.then(all)
-		since := e.file.byValues(all, saved)
-		shown := e.file.within(since)
-		if score := weigh(shown, byKey, add); score > best {
+		if d, err = last.before(all, ahead, d); err != nil {
+			return err
+		}
+		shown, saved := e.file.within(all), d.saved
+		if score := d.weigh(shown, add); score > best {
 			// One value that goes back, with no other edit, is what somebody meant: nobody saves for nothing.
 			// Who has just saved a counter, though, saves the same number again.
 			if f := onlyCell(saved); f != nil && len(shown.then(saved)) == 0 && !(add.columns[f.Name] && w.Open && i == len(w.Since)-1) {
 				e.returned = cellOf(saved[0].Tuple, f.Name, f.After, f.Before)
 				continue
 			}
-			best, unseen = score, since
+			best, unseen, chosen = score, all, d
 		}
 	}
 	if unseen == nil {
 		return nil
 	}
 
-	m := merge(e.file.within(unseen.then(saved)), unseen, add)
+	e.file, e.changes = chosen.file, chosen.changes
+	m := merge(e.file.within(unseen.then(chosen.saved)), unseen, add)
 	e.unseen, e.disputed, e.returned = m.forFile, m.disputed, Cell{}
 	e.changes = e.file.within(e.changes.then(m.forFile))
 	return nil

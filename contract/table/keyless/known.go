@@ -53,13 +53,9 @@ func withColumns(columns []format.Column) *Known {
 
 // Add appends a row, given by its encoded key and its fields with their long values read. It keeps neither.
 func (k *Known) Add(tuple, row []byte) error {
-	comps, err := key.Decode(tuple)
+	name, err := nameIn(tuple)
 	if err != nil {
 		return err
-	}
-	name := ""
-	if len(comps) > 0 {
-		name = comps[0].String()
 	}
 	k.keys = append(k.keys, name)
 	for c := range k.cells {
@@ -71,6 +67,69 @@ func (k *Known) Add(tuple, row []byte) error {
 		}
 	}
 	return nil
+}
+
+// After returns the rows as they are after some changes. An added row stands behind the one with the next lower key.
+func (k *Known) After(changes []format.Change) (*Known, error) {
+	changed := make(map[string]*format.Change, len(changes))
+	sorted, behind := slices.Sorted(slices.Values(k.keys)), map[string][]string{}
+	for i := range changes {
+		name, err := nameIn(changes[i].Tuple)
+		if err != nil {
+			return nil, err
+		}
+		changed[name] = &changes[i]
+		if at, there := slices.BinarySearch(sorted, name); !there && changes[i].Added {
+			lower := ""
+			if at > 0 {
+				lower = sorted[at-1]
+			}
+			behind[lower] = append(behind[lower], name)
+		}
+	}
+
+	out := &Known{columns: k.columns, cells: make([][]uint64, len(k.columns))}
+	add := func(name string, was int) {
+		change := changed[name]
+		if change != nil && change.Removed {
+			return
+		}
+		out.keys = append(out.keys, name)
+		for c, column := range k.columns {
+			var h uint64
+			if was >= 0 {
+				h = k.cells[c][was]
+			}
+			for i := 0; change != nil && i < len(change.Fields); i++ {
+				if change.Fields[i].Name == column {
+					h = hashOf(change.Fields[i].After)
+				}
+			}
+			out.cells[c] = append(out.cells[c], h)
+		}
+	}
+	addBehind := func(lower string) {
+		slices.Sort(behind[lower])
+		for _, name := range behind[lower] {
+			add(name, -1)
+		}
+		delete(behind, lower)
+	}
+	addBehind("")
+	for i, name := range k.keys {
+		add(name, i)
+		addBehind(name)
+	}
+	return out, nil
+}
+
+// nameIn returns the text of an encoded key, which is empty for none.
+func nameIn(tuple []byte) (string, error) {
+	comps, err := key.Decode(tuple)
+	if err != nil || len(comps) == 0 {
+		return "", err
+	}
+	return comps[0].String(), nil
 }
 
 // hashOf returns the same for values that look alike in a file, whatever type their column has.
