@@ -3,6 +3,7 @@ package merges
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 
 	"aergo/cmd/aergo/cli"
@@ -52,7 +53,7 @@ func operationLines(ops []repo.Operation) string {
 				line = append(line, "--unset "+f.Name)
 				continue
 			}
-			line = append(line, f.Name+"="+cli.Plain(f.Enc))
+			line = append(line, f.Name+"="+valueText(f.Enc))
 		}
 		for _, flag := range []struct {
 			is   table.Flags
@@ -106,6 +107,14 @@ func writerCells(w *repo.Writer) (author, at, tx string) {
 	return w.Author.Name, cli.When(w.Time), tx
 }
 
+// valueText is a value in the account of a conflict: bytes by their size, and anything else cut.
+func valueText(enc []byte) string {
+	if data, ok := value.AsBytes(enc); ok {
+		return "(" + cli.Count(uint64(len(data)), "byte", "") + ")"
+	}
+	return cut(cli.Plain(enc))
+}
+
 // versionText is what one side has, for people. Words that are no values stand in brackets.
 func versionText(v repo.Version, field string) string {
 	switch {
@@ -116,9 +125,15 @@ func versionText(v repo.Version, field string) string {
 	case !v.Exists:
 		return "(no value)"
 	}
-	text := cli.Plain(v.Value)
+	text := valueText(v.Value)
 	if field == "" {
-		text = string(value.AppendJSONObject(nil, v.Fields))
+		fields := slices.Clone(v.Fields)
+		for i, f := range fields {
+			if brief := valueText(f.Enc); brief != cli.Plain(f.Enc) {
+				fields[i].Enc = value.AppendText(nil, brief)
+			}
+		}
+		text = string(value.AppendJSONObject(nil, fields))
 	}
 	if v.Delta != table.Put {
 		return v.Delta.String() + " " + text

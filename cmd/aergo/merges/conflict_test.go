@@ -79,3 +79,20 @@ func TestRulesHaveWords(t *testing.T) {
 		seen[words] = true
 	}
 }
+
+// TestLongValuesAreBrief writes a workbook and a letter as a cell, in a row and in an operation.
+func TestLongValuesAreBrief(t *testing.T) {
+	letter := strings.Repeat("x", 5000)
+	for want, enc := range map[string][]byte{
+		"(5,000 bytes)":           value.AppendBytes(nil, []byte(letter)),
+		letter[:briefMax] + "...": value.AppendText(nil, letter),
+	} {
+		fields := []value.Field{{Name: "form", Enc: enc}}
+		v := repo.Version{Known: true, Exists: true, Value: enc, Fields: fields}
+		for _, got := range []string{versionText(v, "form"), versionText(v, ""), operationLines([]repo.Operation{{Table: "t", Fields: fields}})} {
+			if !strings.Contains(got, want) || len(got) > 2*briefMax {
+				t.Errorf("got %.200q, want %q in it", got, want)
+			}
+		}
+	}
+}

@@ -2,6 +2,7 @@ package merges
 
 import (
 	"fmt"
+	"reflect"
 	"slices"
 	"strings"
 
@@ -61,12 +62,19 @@ func resolveCommand(tableName string, key []rowkey.Component, field, how string)
 	return ui.Clean("aergo resolve " + strings.Join(words, " ") + " " + how)
 }
 
+// sameClaim says whether two claims come to the same, whoever has made them.
+func sameClaim(a, b repo.Claim) bool {
+	a.By, b.By = nil, nil
+	return reflect.DeepEqual(a, b)
+}
+
 // waysFor is what decides a cell, with the choices that there are.
 func waysFor(c repo.OpenCell) string {
-	var others, authors []string
+	var others []repo.Claim
+	var authors []string
 	for _, x := range c.Others {
-		if text := claimText(x, c.Field); !slices.Contains(others, text) && x.By != nil {
-			others, authors = append(others, text), append(authors, x.By.Author.Name)
+		if x.By != nil && !slices.ContainsFunc(others, func(o repo.Claim) bool { return sameClaim(o, x) }) {
+			others, authors = append(others, x), append(authors, x.By.Author.Name)
 		}
 	}
 	theirs := "--theirs"
