@@ -147,15 +147,8 @@ func (e *expr) mentions(column *expr) bool {
 // works for the names and numbers of results too, which no function can stand around.
 func (t *term) sortLast(results []Column) {
 	by := Column{Kind: t.value.kind, Odd: t.value.odd}
-	switch e := t.value; {
-	case e.does == opLiteral && e.kind == Integer:
-		if n, err := strconv.Atoi(e.token.text); err == nil && n >= 1 && n <= len(results) {
-			by = results[n-1]
-		}
-	case e.does == opColumn && len(e.names) == 1:
-		if i := slices.IndexFunc(results, func(c Column) bool { return strings.EqualFold(c.Name, e.names[0].name()) }); i >= 0 {
-			by = results[i]
-		}
+	if i := t.among(results); i >= 0 {
+		by = results[i]
 	}
 	if t.collation = ""; !by.Odd {
 		return
@@ -167,6 +160,30 @@ func (t *term) sortLast(results []Column) {
 		t.collation += "_desc"
 	} else {
 		t.collation += "_asc"
+	}
+}
+
+// among returns the result that a term means by its name or number, or -1.
+func (t *term) among(results []Column) int {
+	switch e := t.value; {
+	case e.does == opLiteral && e.kind == Integer:
+		if n, err := strconv.Atoi(e.token.text); err == nil && n >= 1 && n <= len(results) {
+			return n - 1
+		}
+	case e.does == opColumn && len(e.names) == 1:
+		return slices.IndexFunc(results, func(c Column) bool { return strings.EqualFold(c.Name, e.names[0].name()) })
+	}
+	return -1
+}
+
+// findBools finds the expression behind a term of a single SELECT, if it has exceptions among bools.
+func (t *term) findBools(p *part, results []Column) {
+	by := t.value
+	if i := t.among(results); i >= 0 && len(p.items) == len(results) && !p.items[i].star {
+		by = p.items[i].value
+	}
+	if t.bools = nil; by.odd && by.kind == Bool {
+		t.bools = by
 	}
 }
 

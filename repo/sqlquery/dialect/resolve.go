@@ -93,6 +93,11 @@ func (r *resolver) query(q *query, outer *scope, first func([]Column)) error {
 	if err := r.terms(q.order, inner, q.columns); err != nil {
 		return err
 	}
+	if len(q.parts) == 1 { // else terms have to be results as they stand
+		for _, t := range q.order {
+			t.findBools(q.parts[0], q.columns)
+		}
+	}
 	return r.values(sc, q.limit...)
 }
 

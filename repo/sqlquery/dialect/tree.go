@@ -101,6 +101,7 @@ type term struct {
 	value     *expr
 	words     string // ASC, DESC, NULLS FIRST, NULLS LAST
 	collation string // that a resolver gives it, for exceptions
+	bools     *expr  // what it sorts by, if that has exceptions among bools: SQLite asks no collation about those
 }
 
 // window is what stands behind OVER or WINDOW ... AS.

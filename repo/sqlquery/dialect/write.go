@@ -242,6 +242,13 @@ func (w *writer) list(all []*expr) {
 func (w *writer) order(terms []*term) {
 	for i, t := range terms {
 		w.put([]string{"ORDER BY", ","}[min(i, 1)])
+		if t.bools != nil {
+			w.put(string(guardValue), "(")
+			w.expr(t.bools)
+			w.put(") IS NOT (")
+			w.expr(t.bools)
+			w.put("),")
+		}
 		w.expr(t.value)
 		if t.collation != "" {
 			w.put("COLLATE", t.collation)
