@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 	"iter"
+	"strconv"
 
 	"aergo/net/gateway/results"
 	"aergo/repo"
@@ -86,6 +87,16 @@ func (v *visit) ask() (answer, error) {
 	case "csv":
 		a.contentType = csvType
 		a.header = [][2]string{{"Content-Disposition", `attachment; filename="query.csv"`}}
+	}
+	if a.contentType == jsonType {
+		return a, nil
+	}
+	var count uint64
+	for _, column := range q.ReadAhead() {
+		count += column.Count
+	}
+	if count > 0 {
+		a.header = append(a.header, [2]string{"Aergo-Left-Out", strconv.FormatUint(count, 10)})
 	}
 	return a, nil
 }

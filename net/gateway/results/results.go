@@ -36,6 +36,42 @@ func Begin(next func() (repo.QueryRow, error, bool), most int) (*Answer, error) 
 	return q, q.advance()
 }
 
+// aheadBytes bounds what ReadAhead keeps.
+const aheadBytes = 256 << 10
+
+// ReadAhead computes the beginning of an answer before any of it is written. If that is all of it, it returns what the
+// query has left out.
+func (q *Answer) ReadAhead() []table.Exceptions {
+	type result struct {
+		row repo.QueryRow
+		err error
+		ok  bool
+	}
+	var ahead []result
+	next, leftOut, size := q.next, q.LeftOut, 0
+	keep := func(values [][]byte) (own [][]byte) { // the next row may take their place
+		for _, enc := range values {
+			own, size = append(own, bytes.Clone(enc)), size+len(enc)+24
+		}
+		return own
+	}
+	q.row = keep(q.row)
+	for more := q.row != nil; more && size < aheadBytes && len(ahead) < q.left; {
+		row, err, ok := next()
+		row.Values = keep(row.Values)
+		ahead, leftOut, more = append(ahead, result{row, err, ok}), row.LeftOut, ok && err == nil && row.Values != nil
+	}
+	q.next = func() (repo.QueryRow, error, bool) {
+		if len(ahead) == 0 {
+			return next()
+		}
+		first := ahead[0]
+		ahead = ahead[1:]
+		return first.row, first.err, first.ok
+	}
+	return leftOut
+}
+
 // advance moves to the next row.
 func (q *Answer) advance() error {
 	row, err, ok := q.next()
