@@ -21,6 +21,9 @@ type Column struct {
 	// Found says that the type was found in the data and not stated: it grows with them, and from
 	// TypesEdition on the column takes exceptions.
 	Found bool `json:",omitempty"`
+	// Declared says that SQL has declared the column one of dates. It is Found, and takes also dates in other layouts
+	// as exceptions, since scripts for aergo 0.2 count on text there.
+	Declared bool `json:",omitempty"`
 	// Digits is how many digits numbers of the column have behind the point, 0 if that differs.
 	Digits uint64 `json:",omitempty"`
 	// Counter says that an edit of a number adds the difference to what its author saw.
@@ -40,8 +43,8 @@ type Column struct {
 // and bools fit a column of texts, integers and their texts fit each other's keys.
 //
 // The cell of a column is the list [type's name, position], followed by a record if there is more
-// to say, whose members are, as far as they apply: "counter", "digits", "dropped", "found", "name" if
-// it is not the ID, "open", and "was". Edition 0 knows the first two elements alone.
+// to say, whose members are, as far as they apply: "counter", "declared", "digits", "dropped", "found",
+// "name" if it is not the ID, "open", and "was". Edition 0 knows the first two elements alone.
 
 // TypesEdition is the first edition whose columns may be dates or counters, or take exceptions.
 const TypesEdition = 2
@@ -49,7 +52,7 @@ const TypesEdition = 2
 // Edition returns the first edition that knows all that the column says.
 func (c *Column) Edition() uint64 {
 	switch {
-	case c.Counter || c.Type.IsDate():
+	case c.Counter || c.Declared || c.Type.IsDate():
 		return TypesEdition
 	case c.Type == value.TypeFile || *c != (Column{Name: c.Name, Type: c.Type, Position: c.Position}):
 		return 1
@@ -88,6 +91,7 @@ func (c *Column) Cell() value.Field {
 		name = c.Wants
 	}
 	say("counter", c.Counter, yes)
+	say("declared", c.Declared, yes)
 	say("digits", c.Digits > 0, value.AppendUint(nil, c.Digits))
 	say("dropped", c.Dropped, yes)
 	say("found", c.Found, yes)
@@ -159,6 +163,8 @@ func parseCell(field string, v []byte) (Column, bool) {
 		switch string(name) {
 		case "counter":
 			c.Counter, _ = value.AsBool(v)
+		case "declared":
+			c.Declared, _ = value.AsBool(v)
 		case "digits":
 			c.Digits, _ = value.AsUint(v)
 		case "dropped":
@@ -276,6 +282,7 @@ func mergeCells(field string, base, ours, theirs []byte) ([]byte, bool) {
 	}
 	out.Counter, _ = either(b.Counter, o.Counter, t.Counter)
 	out.Counter = out.Counter && out.CanCount()
+	out.Declared = out.Found && (o.Declared || t.Declared)
 	out.Open = o.Open && t.Open
 	out.ID = strings.TrimPrefix(field, schemaColumnMark)
 	if out.ID == out.Name {
@@ -322,7 +329,7 @@ func (s *Schema) Restated(f value.Field) value.Field {
 		}
 		return c.Cell()
 	}
-	was.Type, was.Position, was.Found, was.Open = c.Type, c.Position, false, false
+	was.Type, was.Position, was.Found, was.Declared, was.Open = c.Type, c.Position, false, false, false
 	was.Counter = was.Counter && was.CanCount()
 	return was.Cell()
 }

@@ -124,6 +124,7 @@ func usageKinds() []Kind {
 		{ID: "rowkey.too-long", Sentinel: rowkey.ErrTooLong, Exit: ExitUsage, Code: "too-large", Hint: input},
 		{ID: "repo.columns", Sentinel: repo.ErrColumns, Exit: ExitUsage, Code: "columns", Hint: "aergo schema TABLE shows the columns; import --add-columns adds new ones"},
 		{ID: "repo.comma", Sentinel: edit.ErrComma, Exit: ExitUsage, Code: "refused", Hint: "write a point before decimals and nothing between thousands: 8.70, or 1234.50"},
+		{ID: "repo.date-layout", Sentinel: edit.ErrLayout, Exit: ExitUsage, Code: "refused", Hint: "write the year first: 2026-01-31, or 2026-01-31T14:30"},
 		{ID: "repo.rule", Sentinel: edit.ErrRule, Exit: ExitUsage, Code: "rule", Hint: "aergo schema TABLE shows the columns and the rules"},
 		{ID: "repo.arguments", Sentinel: contracts.ErrArguments, Exit: ExitUsage, Code: "usage", Hint: "write the arguments one after another, as in aergo call bank.transfer a c 50"},
 		{ID: "program.other-version", Sentinel: program.ErrOtherVersion, Exit: ExitNo, Code: "other-version", Hint: "write the client anew: aergo contract client NAME --lang go"},

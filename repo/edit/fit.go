@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"aergo/contract/table"
 	"aergo/contract/table/format/notation"
@@ -14,6 +15,18 @@ import (
 
 // ErrComma says that a number with a comma was to go into a column of numbers, which does not guess what it means.
 var ErrComma = errors.New("has a comma")
+
+// ErrLayout says that a date which is not in ISO 8601 was to go into a column of dates.
+var ErrLayout = errors.New("is not in ISO 8601")
+
+// hinted is an error that says what to try.
+type hinted struct {
+	error
+	hint string
+}
+
+func (e hinted) Unwrap() error { return e.error }
+func (e hinted) Hint() string  { return e.hint }
 
 // Grown is a column that has got another type, since a value did not fit the one that was found in the data.
 type Grown struct {
@@ -40,6 +53,10 @@ func (s *Speller) fit(spec *table.Spec, column table.Column, enc []byte) ([]byte
 		if column.Type.IsNumber() && spelling.HasComma(text) {
 			return nil, fmt.Errorf("column %s of %s holds numbers, and %.40q %w", column.Name, spec.Table, text, ErrComma)
 		}
+		if iso := otherLayout(column, text); len(iso) > 0 {
+			err := fmt.Errorf("column %s of %s holds dates, and %.40q %w", column.Name, spec.Table, text, ErrLayout)
+			return nil, hinted{err, "write " + strings.Join(iso, " or ")}
+		}
 		enc = meant(column.Type, text, enc)
 	}
 
@@ -65,6 +82,29 @@ func (s *Speller) fit(spec *table.Spec, column table.Column, enc []byte) ([]byte
 	}
 	fitted, _ = spelling.Fit(enc, to, int(column.Digits))
 	return fitted, s.grow(spec.Table, column, to)
+}
+
+// otherLayout returns what a text for a column of dates may mean, in ISO 8601, if it is a date in another layout. As an
+// exception it would look like the others in a file, and be missing from every comparison.
+func otherLayout(column table.Column, text []byte) (iso []string) {
+	if !column.Type.IsDate() || column.Declared {
+		return nil
+	}
+	var seen notation.Dates
+	if _, _, isISO := value.ParseDate(text); isISO || !seen.Observe(0, text) {
+		return nil
+	}
+	orders := []notation.Order{notation.DayFirst, notation.MonthFirst}
+	if order, shown := seen.Order(); shown && order != notation.NoOrder {
+		orders = []notation.Order{order}
+	}
+	t, _ := seen.Type()
+	for _, order := range orders {
+		if date, ok := seen.Reading(t, order).AppendISO(nil, text); ok {
+			iso = append(iso, string(date))
+		}
+	}
+	return slices.Compact(iso)
 }
 
 // meant returns the number or bool that a text says in a column of such values, and else the text's encoding.

@@ -9,6 +9,7 @@ import (
 	"aergo/branch"
 	"aergo/contract/rule"
 	"aergo/contract/table"
+	"aergo/contract/table/keyless"
 	"aergo/contract/value"
 	"aergo/repo/plumbing"
 	"aergo/repo/query"
@@ -215,8 +216,22 @@ func (ch *schemaChanger) needsTypes(what string) error {
 	return fmt.Errorf("this repository is of edition %d, which has no %s: %w", ch.edition, what, branch.ErrUpgrade)
 }
 
+// keepHiddenKey refuses to rename or drop the key that a table's files do not show: they could not be read any more.
+func (ch *schemaChanger) keepHiddenKey(name string) error {
+	if name != keyless.Column || !keyless.Is(ch.next.Key) || len(ch.req.Key) > 0 {
+		return nil
+	}
+	return hinted{
+		fmt.Errorf("table %s: %w: the rows of its files are known by %s", ch.req.Table, ErrColumns, name),
+		"where a column has no value twice, aergo schema TABLE --key COLUMN --drop " + name + " makes that the key",
+	}
+}
+
 func (ch *schemaChanger) rename() error {
 	for _, to := range ch.req.Rename {
+		if err := ch.keepHiddenKey(to.From); err != nil {
+			return err
+		}
 		if err := value.CheckName(to.To); err != nil {
 			return err
 		}
@@ -245,6 +260,9 @@ func (ch *schemaChanger) rename() error {
 
 func (ch *schemaChanger) drop() error {
 	for _, name := range ch.req.Drop {
+		if err := ch.keepHiddenKey(name); err != nil {
+			return err
+		}
 		if slices.Contains(ch.next.Key, name) && len(ch.req.Key) == 0 {
 			return fmt.Errorf("table %s: %w: column %q is part of its key", ch.req.Table, ErrColumns, name)
 		}
@@ -294,7 +312,7 @@ func (ch *schemaChanger) state() error {
 		if want.Digits > 0 {
 			c.Digits = want.Digits
 		}
-		c.Type, c.Found, c.Open = want.Type, found, false
+		c.Type, c.Found, c.Declared, c.Open = want.Type, found, found, false
 		c.Counter = c.Counter && c.CanCount()
 		ch.next = ch.next.With(c)
 	}

@@ -72,7 +72,7 @@ func Execute(ctx context.Context, r *plumbing.Repository, source sqlquery.Source
 	}
 	var out Executed
 	out.Prepared, err = edit.RunScript(ctx, r, "sql", req.DryRun, func(s *edit.Script) error {
-		x := &executor{script: s, source: source, fn: func(sqlquery.Row) error { return nil }, tables: map[string]string{}}
+		x := &executor{script: s, source: source, fn: func(sqlquery.Row) error { return nil }, tables: map[string]string{}, keys: map[string]func() string{}}
 		x.ctx = query.WithPresent(ctx, x.state)
 		x.queries = sqlquery.NewSession(x.ctx, source, names)
 		defer x.queries.Close()
@@ -111,6 +111,8 @@ func (x *executor) all(script []*dialect.Statement) error {
 
 // executor runs the statements of a script.
 type executor struct {
+	keys map[string]func() string // make the keys of new rows in tables whose files show none
+
 	ctx     context.Context
 	script  *edit.Script
 	source  sqlquery.Source

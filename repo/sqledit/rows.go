@@ -8,6 +8,7 @@ import (
 
 	"aergo/contract/table"
 	"aergo/contract/table/format"
+	"aergo/contract/table/keyless"
 	"aergo/contract/table/spelling"
 	"aergo/contract/value"
 	"aergo/repo/edit"
@@ -215,7 +216,7 @@ func (x *executor) insert(st *dialect.Statement, effect *Effect) error {
 		return errors.Join(err, st.ErrorAt("", "rows of %s are told apart by %s alone", t.name, strings.Join(t.key, ", ")))
 	}
 	for _, name := range t.key {
-		if !slices.Contains(columns, name) {
+		if !slices.Contains(columns, name) && (!keyless.Is(t.key) || st.Conflict() == dialect.ConflictUpdates) {
 			return t.withoutKey(st, name)
 		}
 	}
@@ -255,7 +256,12 @@ func (x *executor) add(st *dialect.Statement, t target, columns []string, values
 		}
 	}
 	var err error
-	if spec.Key, err = t.keyOf(st, t.inKey(columns, values)); err != nil {
+	if given := t.inKey(columns, values); keyless.Is(t.key) && (len(given) == 0 || isNull(given[keyless.Column])) {
+		spec.Key, err = x.newKey(t)
+	} else {
+		spec.Key, err = t.keyOf(st, given)
+	}
+	if err != nil {
 		return err
 	}
 	switch st.Conflict() {

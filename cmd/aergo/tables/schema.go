@@ -188,7 +188,7 @@ func (a Commands) setSchema(ctx context.Context, o schemaOptions) error {
 		}
 		req.DropRules = o.rules.drop
 		p, err := r.ChangeSchema(ctx, req)
-		if errors.Is(err, repo.ErrColumns) {
+		if errors.Is(err, repo.ErrColumns) && !errors.As(err, new(interface{ Hint() string })) {
 			return cli.Hinted("aergo schema "+o.table+" shows the columns", err)
 		}
 		if err != nil {

@@ -51,6 +51,16 @@ func Identify(t *format.Table, known *Known, extent Extent) error {
 	return nil
 }
 
+// Behind returns a function that makes keys for rows behind the one with this key, which is empty in a table without rows.
+// Nobody else makes the same ones.
+func Behind(last string) func() string {
+	place, mark := placeOf(last)/unit*unit, strings.ToLower(rand.Text()[:markLength])
+	return func() string {
+		place += unit
+		return keyAt(place, mark)
+	}
+}
+
 // A key is a place and a mark, as in 0000017-k3x9qa or 0000017.0001-b7w2mm. The place orders rows. The mark is the same
 // for all keys that are made at once, and keeps them from those of others.
 const (
