@@ -6,6 +6,7 @@ import (
 	"os"
 	"slices"
 
+	"aergo/contract/table"
 	"aergo/contract/table/format"
 	"aergo/contract/table/formats"
 	"aergo/repo"
@@ -120,6 +121,15 @@ func (t *Tree) compareOnce(ctx context.Context, data []byte, rev string, req rep
 		return nil, nil, fmt.Errorf("table %s at %s: %w", req.Table, rev, err)
 	}
 
+	// Where texts have become dates since, the file's rows are read as those that the table has now.
+	if slices.ContainsFunc(then.Columns, func(c table.Column) bool {
+		now, _ := e.schema.For(c.Field())
+		return now.Type.IsDate() && !c.Type.IsDate()
+	}) {
+		if known, err = t.rowsAt(ctx, req.Table, then, "", rev); err != nil {
+			return nil, nil, err
+		}
+	}
 	r := Reading{Format: req.Format, Order: req.Dates, once: &req, edition: w.Reading.edition, known: known}
 	if !e.readFile(w, r, data, false) {
 		return w, e, nil

@@ -172,8 +172,12 @@ func (t *Tree) catchUp(ctx context.Context, out *Written, w *written, block stri
 		return err
 	}
 	theirs, err := t.theirs(ctx, w.Table, e.copy, columnsOf(base), since, known)
-	if err != nil || !out.Created && len(theirs)+len(e.unseen) == 0 && bytes.Equal(base.data, e.copy.data) {
+	if err != nil {
 		return err
+	}
+	if !out.Created && len(theirs)+len(e.unseen) == 0 && bytes.Equal(base.data, e.copy.data) {
+		delete(t.found, out.Path)
+		return t.remember(w, e.copy) // whose cells may be of other types by now
 	}
 	if e.fault != nil {
 		return e.fault
