@@ -227,6 +227,8 @@ type Cell struct {
 	Deleted string `json:"deleted,omitempty"`
 }
 
+func (c Cell) place() [2]string { return [2]string{c.Key, c.Field} }
+
 func cellOf(tuple []byte, field string, inFile, inTable []byte) Cell {
 	return Cell{Key: keyText(tuple), Field: field, File: plainText(inFile), Table: plainText(inTable)}
 }
@@ -257,10 +259,9 @@ func (c Cell) String() string {
 
 // without returns the changes but for those of some cells and rows.
 func (all changes) without(cells []Cell) changes {
-	at := map[[2]string]bool{}
-	for _, c := range cells {
-		at[[2]string{c.Key, c.Field}] = true
-	}
-	rows := slices.DeleteFunc(slices.Clone(all), func(c format.Change) bool { return at[[2]string{keyText(c.Tuple)}] })
-	return rows.where(func(c *format.Change, f *format.FieldChange) bool { return !at[[2]string{keyText(c.Tuple), f.Name}] })
+	at := byPlace(cells)
+	rows := slices.DeleteFunc(slices.Clone(all), func(c format.Change) bool { return at[[2]string{keyText(c.Tuple)}] != nil })
+	return rows.where(func(c *format.Change, f *format.FieldChange) bool {
+		return at[[2]string{keyText(c.Tuple), f.Name}] == nil
+	})
 }

@@ -245,13 +245,19 @@ func (e *DisputeError) Error() string {
 // Is makes errors.Is(err, ErrDisputed) true.
 func (e *DisputeError) Is(target error) bool { return target == ErrDisputed }
 
+// byPlace returns cells by their keys and fields.
+func byPlace(cells []Cell) map[[2]string]*Cell {
+	at := make(map[[2]string]*Cell, len(cells))
+	for i := range cells {
+		at[cells[i].place()] = &cells[i]
+	}
+	return at
+}
+
 // withDisputes returns disputes with later ones, which replace those of the same cells.
 func withDisputes(all, later []Cell) []Cell {
-	all = slices.Clone(all)
-	for _, c := range later {
-		all = append(slices.DeleteFunc(all, func(d Cell) bool { return d.Key == c.Key && d.Field == c.Field }), c)
-	}
-	return all
+	at := byPlace(later)
+	return append(slices.DeleteFunc(slices.Clone(all), func(c Cell) bool { return at[c.place()] != nil }), later...)
 }
 
 // find makes transactions of a working file's edits, unless there is something to ask first.
@@ -282,9 +288,8 @@ func (t *Tree) find(ctx context.Context, p *plan, req Request) error {
 		return err
 	}
 	// Who names a file decides for it, once he has been told what the table has.
-	untold := slices.ContainsFunc(m.disputed, func(c Cell) bool {
-		return !slices.ContainsFunc(w.Disputed, func(d Cell) bool { return d.Key == c.Key && d.Field == c.Field && d.Table == c.Table })
-	})
+	told := byPlace(w.Disputed)
+	untold := slices.ContainsFunc(m.disputed, func(c Cell) bool { return told[c.place()] == nil || told[c.place()].Table != c.Table })
 	w.Disputed = withDisputes(w.Disputed, m.disputed)
 	if req.Drops {
 		p.Dropped, m.forTable = len(w.Disputed), m.forTable.without(w.Disputed)
