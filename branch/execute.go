@@ -83,7 +83,7 @@ type Executor struct {
 	checker  dtt.Checker
 	scratch  *stage
 
-	hasDeltas bool // what HasDeltas is to say of the block
+	isOpaque bool // what IsOpaque is to say of the block
 }
 
 // executorCacheBytes is for the nodes that a stage reads before it runs, and again when it

@@ -26,7 +26,7 @@ import (
 //	[5, batch, block]                         everything so far is in that block
 //	[6]                                       chunks name long values; since version 2
 //	[7, key, directory]                       who signs the calls among them; since version 2
-//	[8, count, state, tree, runs, receipts]   as 3, if one of them adds or deletes; from edition 2 on
+//	[8, count, state, tree, runs, receipts]   as 3, if they make their block opaque; from edition 2 on
 //
 // A frame with records that version 1 does not have begins with the record [23, version], in pools as in
 // inboxes. One of a later version than is known is no damage, and is not read.
@@ -44,7 +44,7 @@ type Place = frames.Place
 
 const (
 	recordStart, recordAdd, recordChunk, recordDone, recordMove, recordSealed, recordValues, recordCalls = 0, 1, 2, 3, 4, 5, 6, 7
-	recordDoneDeltas                                                                                     = 8
+	recordDoneOpaque                                                                                     = 8
 
 	recordVersion = 23 // in journals and inboxes
 	poolVersion   = 2
@@ -136,7 +136,7 @@ func (c *Contents) take(payload []byte) error {
 // record applies one record of a frame.
 func (c *Contents) record(r *object.Reader) {
 	n := r.Array(8)
-	kind := r.UintMax(recordDoneDeltas)
+	kind := r.UintMax(recordDoneOpaque)
 	if r.Err() == nil && (kind == recordStart) != (c.Pending == nil) {
 		r.Fail("record %d out of place", kind)
 	}
@@ -155,9 +155,9 @@ func (c *Contents) record(r *object.Reader) {
 	case recordChunk:
 		p.Closed = append(p.Closed, object.ChunkRef{Hash: r.Hash(), Count: r.UintMax(object.MaxSizeBytes)})
 		p.Open.Reset()
-	case recordDone, recordDoneDeltas:
+	case recordDone, recordDoneOpaque:
 		takeDone(r, p)
-		p.Done.HasDeltas = kind == recordDoneDeltas
+		p.Done.IsOpaque = kind == recordDoneOpaque
 	case recordMove:
 		p.Base, p.Done = r.Hash(), Done{}
 	case recordSealed:

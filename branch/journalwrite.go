@@ -69,7 +69,7 @@ func (j *Journal) write(at Place, fresh bool, records [][]byte) (Place, error) {
 		sizeBytes += len(r)
 	}
 	last := records[len(records)-1]
-	if sizeBytes+frames.HeadBytes > frames.MaxBytes && (last[1] == recordDone || last[1] == recordDoneDeltas) {
+	if sizeBytes+frames.HeadBytes > frames.MaxBytes && (last[1] == recordDone || last[1] == recordDoneOpaque) {
 		return j.write(at, fresh, records[:len(records)-1])
 	}
 	if sizeBytes+frames.HeadBytes > frames.MaxBytes || len(records) > maxRecords {
@@ -118,8 +118,8 @@ func addRecord(before, p *Pending) []byte {
 
 func doneRecord(d *Done) []byte {
 	kind := recordDone
-	if d.HasDeltas {
-		kind = recordDoneDeltas
+	if d.IsOpaque {
+		kind = recordDoneOpaque
 	}
 	f := object.AppendUint(head(6, kind), d.Count)
 	f = object.AppendHash(f, d.State)

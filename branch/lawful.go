@@ -121,17 +121,17 @@ func Horizon(b Block) (uint64, error) {
 	return millis, nil
 }
 
-// HasDeltas says whether a block of edition 2 or later runs a transaction with an addition or a deletion.
-// Values may not show these, so a merge reads the transactions of such blocks, and of no others.
-func HasDeltas(b Block) bool {
-	_, has := object.FindExtension(b.Extensions, object.ExtensionDeltas)
+// IsOpaque says whether a block of edition 2 or later adds, deletes or decides an open cell. Values may not
+// show that, so a merge reads the transactions of such blocks, and of no others.
+func IsOpaque(b Block) bool {
+	_, has := object.FindExtension(b.Extensions, object.ExtensionOpaque)
 	return has
 }
 
-// checkDeltas checks what a header says of its additions and deletions.
-func checkDeltas(b Block, want bool) error {
-	if data, has := object.FindExtension(b.Extensions, object.ExtensionDeltas); has != want || len(data) > 0 {
-		return fmt.Errorf("%w: it does not say rightly whether it adds or deletes", FaultExtensionForm)
+// checkOpaque checks that a header says so if and only if its block is opaque.
+func checkOpaque(b Block, want bool) error {
+	if data, has := object.FindExtension(b.Extensions, object.ExtensionOpaque); has != want || len(data) > 0 {
+		return fmt.Errorf("%w: it does not say rightly whether it adds, deletes or decides", FaultExtensionForm)
 	}
 	return nil
 }

@@ -180,7 +180,7 @@ func CheckExtensions(b Block) error {
 	}
 	known := []uint64{object.ExtensionFounding, object.ExtensionGrounds, object.ExtensionEdition}
 	if edition >= LawEdition {
-		known = append(known, object.ExtensionHorizon, object.ExtensionDeltas)
+		known = append(known, object.ExtensionHorizon, object.ExtensionOpaque)
 	}
 	if id, found := object.UnknownCritical(b.Extensions, known...); found {
 		return fmt.Errorf("%w: critical extension %d is unknown to this version", FaultExtension, id)

@@ -88,7 +88,7 @@ func watched(book *conflicts.Book, effects []contract.Effect) (out []contract.Ef
 func (x *Executor) note(span *Span, i int) {
 	s := x.scratch
 	it, d := &s.items[i], &s.decisions[i]
-	x.hasDeltas = x.hasDeltas || d.hasDeltas && !span.Decided && x.edition >= LawEdition
+	x.isOpaque = x.isOpaque || d.hasDeltas && !span.Decided && x.edition >= LawEdition
 	if x.book != nil && (x.open == nil || x.book.Count() > 0 && d.exclusion == nil) {
 		s.note(x.book, span, i)
 	}
@@ -113,8 +113,8 @@ func (x *Executor) note(span *Span, i int) {
 	for j := range d.watched {
 		if it.tx.Kind == object.TransactionCall {
 			x.open.Call(&d.watched[j])
-		} else if !span.Merged {
-			x.open.Edit(&d.watched[j])
+		} else if !span.Merged && x.open.Edit(&d.watched[j]) {
+			x.isOpaque = true
 		}
 	}
 }

@@ -46,8 +46,7 @@ type Done struct {
 	Tree     dtt.Tree
 	Runs     []object.Run
 	Receipts object.Receipts
-	// HasDeltas is what the function of that name is to say of their block.
-	HasDeltas bool
+	IsOpaque bool // what the function of that name is to say of their block
 }
 
 // NewPending returns an empty pool on a head.
@@ -149,7 +148,7 @@ func (x *Executor) resume(d Done) {
 	if d.Count == 0 {
 		return
 	}
-	x.count, x.hasDeltas = int(d.Count), d.HasDeltas
+	x.count, x.isOpaque = int(d.Count), d.IsOpaque
 	x.stages = []dtt.Tree{d.Tree}
 	x.receipts.Runs = append(x.receipts.Runs, d.Receipts.Runs...)
 	x.entries = []object.Entry{{Runs: append([]object.Run(nil), d.Runs...)}}

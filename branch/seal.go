@@ -76,8 +76,8 @@ func (l *Ledger) Seal(ctx context.Context, w store.Writer, d Draft, producer Sig
 		Producer: producer.Identity, Delegates: directory.Delegates(producer.Identity), NextDelegates: directory.Delegates(producer.Identity),
 		State: x.State().Root(),
 	}
-	if x.hasDeltas { // it has the highest number
-		h.Extensions = append(h.Extensions, object.Extension{ID: object.ExtensionDeltas, Critical: true})
+	if x.isOpaque { // it has the highest number
+		h.Extensions = append(h.Extensions, object.Extension{ID: object.ExtensionOpaque, Critical: true})
 	}
 	if d.Branch.IsZero() {
 		h.NextDelegates = directory.Delegates(d.next)

@@ -374,7 +374,7 @@ func (l *Ledger) compare(ctx context.Context, b Block, body *object.Body, x *Exe
 	if got := pieces[len(pieces)-1].Hash; got != b.Receipts && !erased {
 		return fmt.Errorf("%w: receipts are %s, execution gives %s", FaultReceipts, b.Receipts.Short(), got.Short())
 	}
-	if err := cmp.Or(made.err, checkDeltas(b, x.hasDeltas)); err != nil {
+	if err := cmp.Or(made.err, checkOpaque(b, x.isOpaque)); err != nil {
 		return err
 	}
 	if got := made.account.Root(); got != b.Header.Account {

@@ -99,47 +99,45 @@ func (p *planner) findLacked() {
 	}
 }
 
-// findSetBack adds the rows that the source writes, and that the target has added to or deleted though they
-// show nothing of it. An addition counts for a value whose author did not see it, whatever has come since.
+// findSetBack adds the rows that the source writes, and that the target has added to, deleted or decided though
+// they show nothing of it. An addition counts for a value whose author did not see it, whatever has come since.
 func (p *planner) findSetBack() {
 	isAsked := func(row *touched) bool { return row != nil && row.isWritten && !p.contested[row.key] }
 	if !slices.ContainsFunc(p.order, isAsked) {
 		return
 	}
-	look := func(ops []operation.Op) {
-		for i := range ops {
-			if op := &ops[i]; (op.Code.IsDelta() || op.Code == operation.Del) && isAsked(p.touched[string(op.Key)]) {
-				p.contested[string(op.Key)] = true
-			}
-		}
-	}
-	for _, batch := range p.batchesWithDeltas() {
-		p.eachTransaction(&p.chunks, batch, 0, batch.Count, func(_ law.Tx, tx *object.Transaction, dict any) {
-			p.ledger.Runtime.Operations(tx, dict, look)
+	for _, batch := range p.opaqueBatches() {
+		p.eachTransaction(&p.chunks, batch, 0, batch.Count, func(id law.Tx, tx *object.Transaction, dict any) {
+			p.ledger.Runtime.Operations(tx, dict, func(ops []operation.Op) {
+				for i := range ops {
+					op, row := &ops[i], p.touched[string(ops[i].Key)]
+					if isAsked(row) && (op.Code.IsDelta() || op.Code == operation.Del || batch.ByMerge() || p.Open(p.Before(id), row.key) != nil) {
+						p.contested[row.key] = true
+					}
+				}
+			})
 		})
 	}
 }
 
-// batchesWithDeltas returns the batches of those blocks that lead to the target alone and add or delete, each
-// once. Blocks of earlier editions do not say whether they do.
-func (p *planner) batchesWithDeltas() (batches []branch.Batch) {
+// opaqueBatches returns the batches of the opaque blocks that lead to the target alone, ascending by their
+// names. Blocks of earlier editions do not say whether they are.
+func (p *planner) opaqueBatches() []branch.Batch {
 	_, alone, err := ancestry.Common(p.ctx, p.ledger.Node, ancestry.Head{Block: p.Source.Node()}, ancestry.Head{Block: p.Target.Node()})
 	p.fail(err)
-	seen := map[object.Hash]bool{}
+	batches := map[object.Hash]branch.Batch{}
 	for id := range alone {
 		b := p.header(id)
-		if edition, err := branch.EditionOf(b); p.fail(err) || edition >= branch.LawEdition && !branch.HasDeltas(b) {
+		if edition, err := branch.EditionOf(b); p.fail(err) || edition >= branch.LawEdition && !branch.IsOpaque(b) {
 			continue
 		}
 		p.reach(b.TimeMillis)
 		body, err := p.ledger.Body(p.ctx, b)
 		for i := 0; !p.fail(err) && i < len(body.Entries); i++ {
-			if id := body.Entries[i].Batch; !seen[id] {
-				seen[id], batches = true, append(batches, p.batch(id))
-			}
+			batches[body.Entries[i].Batch] = p.batch(body.Entries[i].Batch)
 		}
 	}
-	return batches
+	return slices.SortedFunc(maps.Values(batches), func(a, b branch.Batch) int { return bytes.Compare(a.ID[:], b.ID[:]) })
 }
 
 // rowsAt reads some rows of a block in one pass. They ascend.

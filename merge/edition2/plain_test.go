@@ -44,6 +44,17 @@ func TestAChoiceOfWhatIsShownIsAChange(t *testing.T) {
 	p.wantNumber(p.Merge(p.commit(open, put(1)), p.commit(open, put(2))), 1, 2)
 }
 
+// The same, where the cell was opened and decided on the target alone. Of the two who had written the chosen
+// value the source's author knew one, so a doubt is left.
+func TestAChoiceOnTheTargetAloneIsSeen(t *testing.T) {
+	p := newProduct(t)
+	start := p.Start()
+	bob := p.commit(start, put(1))
+	both := p.Merge(p.commit(start, put(1)), bob)
+	chosen := p.commit(p.Merge(p.commit(start, put(2)), both), put(1))
+	p.wantNumber(p.Merge(chosen, p.commit(bob, put(3))), 1, 3)
+}
+
 func TestAMergeReadsOnlyBlocksOfTheTargetThatAddOrDelete(t *testing.T) {
 	p := newProduct(t)
 	start := p.Start()

@@ -142,8 +142,8 @@ const (
 	// ExtensionHorizon says how far back a merge or a replay has read history, from edition 2 on. See
 	// package branch.
 	ExtensionHorizon = 4
-	// ExtensionDeltas says that a block runs an addition or a deletion, from edition 2 on. It has no data.
-	ExtensionDeltas = 5
+	// ExtensionOpaque says that a block adds, deletes or decides, from edition 2 on. It has no data.
+	ExtensionOpaque = 5
 )
 
 // The extensions of batches. They are critical and have no data.

@@ -46,11 +46,11 @@ func horizonForgeries() []forgery {
 		merged("horizon that is no time", form, func(_ *forger, _ *history, b *object.Header) { say(b, horizon(object.AppendText(nil, "x"))) }),
 		merged("horizon of 0", form, func(_ *forger, _ *history, b *object.Header) { say(b, horizon(object.AppendUint(nil, 0))) }),
 		ours("horizon without a merge", form, func(_ *forger, _ *history, b *object.Header) { say(b, horizon(object.AppendUint(nil, 1))) }),
-		ours("deltas that are said wrongly", form, func(_ *forger, _ *history, b *object.Header) {
-			if at := slices.IndexFunc(b.Extensions, func(e object.Extension) bool { return e.ID == object.ExtensionDeltas }); at >= 0 {
+		ours("opaque or not, against what it does", form, func(_ *forger, _ *history, b *object.Header) {
+			if at := slices.IndexFunc(b.Extensions, func(e object.Extension) bool { return e.ID == object.ExtensionOpaque }); at >= 0 {
 				b.Extensions = slices.Delete(b.Extensions, at, at+1)
 			} else {
-				say(b, object.Extension{ID: object.ExtensionDeltas, Critical: true})
+				say(b, object.Extension{ID: object.ExtensionOpaque, Critical: true})
 			}
 		}),
 	}
