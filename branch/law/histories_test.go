@@ -45,3 +45,14 @@ func play(t *testing.T, opts book.Options, calls bool, count, rare int) {
 		t.Errorf("that is more than one in %d", rare)
 	}
 }
+
+// TestRareHistories plays those that make judge has found, and the usual ones do not reach. With calls, a row
+// that had come back lost its fields if what had brought it back was waiting.
+func TestRareHistories(t *testing.T) {
+	for _, seed := range []uint64{1001760, 1006319} {
+		opts := book.Options{Groups: true, Mirrored: true}
+		if _, err := book.Play(func() book.Subject { return newWorld(true) }, seed, opts); err != nil {
+			t.Error(err)
+		}
+	}
+}

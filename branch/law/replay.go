@@ -283,7 +283,12 @@ func (c *cellMerge) start() (b Block, isKnown bool) {
 // uncalled returns blocks that may have had the row before the target has lost it, and before the source's
 // calls; the most recent first.
 func (c *cellMerge) uncalled() (blocks []Block) {
-	for _, elder := range slices.Backward(append(c.elders(c.own), c.Theirs)) {
+	elders := append(c.elders(c.own), c.Theirs)
+	var revivers []Block // what has brought the row back may wait by now, and be among no side's acts
+	for _, a := range c.between(elders[0], c.Ours).of(Existence) {
+		revivers = append(revivers, c.Before(a.Tx))
+	}
+	for _, elder := range slices.Backward(append(revivers, elders...)) {
 		for _, a := range c.Open(elder, c.key)[Existence] {
 			if a.Value == nil && a.By != (Tx{}) {
 				blocks = append(blocks, c.Before(a.By))

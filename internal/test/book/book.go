@@ -152,6 +152,9 @@ func (b book) judge(in set, row, field int) (v verdict) {
 		v.may = append(v.may, worth[w])
 		rivals := slices.DeleteFunc(slices.Clone(writes[1:]), func(x int) bool {
 			sawEqual := slices.ContainsFunc(writes, func(y int) bool { return b.saw(x, y) && worth[y] == worth[w] })
+			if isChoice && !sawEqual { // the value that it chose may have been given up since
+				sawEqual = slices.ContainsFunc(b.on(b[x].seen&b[w].seen&^in, row, field, Put), func(y int) bool { return b[y].Value == b[w].Value })
+			}
 			return !sawEqual || worth[x] == worth[w] || b.saw(w, x)
 		})
 		isSetBack := func(e *entry) bool { return e.Row == row && e.makes && !e.seen.has(w) }

@@ -173,7 +173,9 @@ func (h *history) checkSame(kind string, a, b *branch) *fault {
 	}
 	return eachCell(a, func(row, field int) *fault {
 		x, y := a.Cell(row, field), b.Cell(row, field)
-		if y != nil && !sameValues(x, y) && !h.book.touches(waits, row, field) {
+		// A deletion that has made a new row void touches all of its fields.
+		isTouched := h.book.touches(waits, row, field) || h.book.on(waits, row, Existence, Delete) != nil && h.book.isMadeInVain(a.knows, row)
+		if y != nil && !sameValues(x, y) && !isTouched {
 			return h.unlessAsked(hasAll(x, y) || hasAll(y, x) || h.MayDiffer, faultAt(kind, row, field, "one has %v, the other %v", x, y))
 		}
 		return nil
