@@ -17,7 +17,7 @@ import (
 	"aergo/repo"
 )
 
-// TestLongStories tells of whole networks of daemons.
+// TestLongStories tells of whole networks, and the stories of daemons that take longest.
 func TestLongStories(t *testing.T) {
 	params := storyParams(t, false)
 	params.Dir = filepath.Join(storyFolder, "long")
