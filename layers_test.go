@@ -200,7 +200,7 @@ func house() []room {
 			// It knows every sentinel that a user can meet.
 			below: []string{
 				"repo/store/bucket", "repo/store/bucket/pipe", "contract/table/format/sheets",
-				"repo/fromgit", "repo/worktree", "net/replica", "net/transfer", "net/peer", "repo", "repo/filetable", "repo/contents", "repo/remote", "repo/contracts", "repo/edit", "repo/redact", "repo/archive", "merge", "branch", "consensus/lightclient", "consensus/directory", "contract", "contract/sql", "contract/table", "contract/table/format/sqlite", "contract/table/format", "contract/program",
+				"repo/fromgit", "repo/worktree", "net/replica", "net/transfer", "net/peer", "repo", "repo/filetable", "repo/contents", "repo/remote", "repo/contracts", "repo/edit", "repo/redact", "repo/archive", "merge", "branch", "branch/frames", "consensus/lightclient", "consensus/directory", "contract", "contract/sql", "contract/table", "contract/table/format/sqlite", "contract/table/format", "contract/program",
 				"contract/value", "repo/key", "repo/lock", "repo/oplog", "repo/ref", "repo/state", "repo/state/key", "repo/store", "repo/object",
 			},
 		},
@@ -259,11 +259,11 @@ func house() []room {
 				"repo/filetable", "repo/contents", "repo/rework", "repo/resolve", "repo/contracts", "repo/maintain", "repo/remote", "repo/redact", "repo/govern", "repo/mempool", "repo/imports", "repo/edit", "repo/explain", "repo/sqledit", "repo/sqlquery", "repo/query", "repo/finality", "repo/walk", "repo/plumbing", "repo/exchange", "branch", "consensus/lightclient", "consensus/directory", "contract/sql", "contract/table", "contract", "consensus", "repo/state/key", "repo/oplog", "repo/lock", "repo/ref", "repo/key", "repo/store", "repo/object",
 			},
 			outside: []string{billy},
-			tests:   []string{"repo/archive", "repo/backup", "repo/erasure", "merge", "contract/table/format", "contract/value", "consensus/directorytree", "repo/state", "internal/test/repotest", "internal/test/chains", "internal/test/faultfs", "internal/test/must", "internal/test/oracle"},
+			tests:   []string{"branch/frames", "repo/archive", "repo/backup", "repo/erasure", "merge", "contract/table/format", "contract/value", "consensus/directorytree", "repo/state", "internal/test/repotest", "internal/test/chains", "internal/test/faultfs", "internal/test/must", "internal/test/oracle"},
 		},
 		{
 			path:  "repo/rework",
-			below: []string{"repo/contracts", "repo/edit", "repo/query", "repo/plumbing", "branch", "contract", "contract/program", "contract/table", "repo/oplog", "repo/ref", "repo/state/key", "repo/store", "repo/object"},
+			below: []string{"repo/contracts", "repo/edit", "repo/query", "repo/plumbing", "branch", "branch/journal", "contract", "contract/program", "contract/table", "repo/oplog", "repo/ref", "repo/state/key", "repo/store", "repo/object"},
 		},
 		{
 			path:    "repo/backup",
@@ -274,7 +274,7 @@ func house() []room {
 		{
 			path: "repo/maintain",
 			below: []string{
-				"repo/remote", "repo/mempool", "repo/redact", "repo/finality", "repo/archive", "repo/walk", "repo/contents", "repo/plumbing", "branch", "branch/frames", "repo/erasure", "repo/lock", "repo/oplog", "repo/ref", "repo/key", "repo/store", "repo/durable", "repo/object",
+				"repo/remote", "repo/mempool", "repo/redact", "repo/finality", "repo/archive", "repo/walk", "repo/contents", "repo/plumbing", "branch", "branch/journal", "branch/frames", "repo/erasure", "repo/lock", "repo/oplog", "repo/ref", "repo/key", "repo/store", "repo/durable", "repo/object",
 			},
 			outside: []string{billy},
 			tests:   []string{"repo", "repo/backup", "internal/test/repotest", "internal/test/must"},
@@ -297,7 +297,7 @@ func house() []room {
 		{
 			path: "repo/mempool",
 			below: []string{
-				"repo/edit", "repo/query", "repo/contents", "repo/plumbing", "repo/exchange", "branch", "branch/changed", "branch/runset", "contract/table/format/oplines", "contract/table", "contract", "repo/lock", "repo/ref", "repo/key", "repo/store", "repo/object",
+				"repo/edit", "repo/query", "repo/contents", "repo/plumbing", "repo/exchange", "branch", "branch/inbox", "branch/changed", "branch/runset", "contract/table/format/oplines", "contract/table", "contract", "repo/lock", "repo/ref", "repo/key", "repo/store", "repo/object",
 			},
 		},
 		{
@@ -315,7 +315,7 @@ func house() []room {
 		{
 			path: "repo/redact",
 			below: []string{
-				"repo/query", "repo/walk", "repo/plumbing", "branch", "branch/conflicts", "repo/erasure", "consensus/directory", "contract/table", "contract/value", "repo/state", "repo/state/key", "repo/ref", "repo/key", "repo/store", "repo/durable", "repo/object",
+				"repo/query", "repo/walk", "repo/plumbing", "branch", "branch/inbox", "branch/conflicts", "repo/erasure", "consensus/directory", "contract/table", "contract/value", "repo/state", "repo/state/key", "repo/ref", "repo/key", "repo/store", "repo/durable", "repo/object",
 			},
 			outside: []string{billy},
 		},
@@ -341,7 +341,7 @@ func house() []room {
 		{
 			path: "repo/edit",
 			below: []string{
-				"contract/program", "contract/rule", "contract/relation", "contract/script", "repo/explain", "repo/query", "repo/walk", "repo/contents", "repo/plumbing", "repo/exchange", "merge", "branch", "branch/runset", "branch/conflicts", "branch/dispute", "consensus/directory", "contract/table/keyless", "contract/table/format/oplines", "contract/table/format", "contract/table/format/notation", "contract/table/spelling", "contract/table/long", "contract/sql", "contract/table", "contract/value", "contract", "repo/state", "repo/state/key", "repo/ref", "repo/key", "repo/store", "repo/object",
+				"contract/program", "contract/rule", "contract/relation", "contract/script", "repo/explain", "repo/query", "repo/walk", "repo/contents", "repo/plumbing", "repo/exchange", "merge", "branch", "branch/journal", "branch/runset", "branch/conflicts", "branch/dispute", "consensus/directory", "contract/table/keyless", "contract/table/format/oplines", "contract/table/format", "contract/table/format/notation", "contract/table/spelling", "contract/table/long", "contract/sql", "contract/table", "contract/value", "contract", "repo/state", "repo/state/key", "repo/ref", "repo/key", "repo/store", "repo/object",
 			},
 		},
 		{
@@ -375,7 +375,7 @@ func house() []room {
 		{
 			path: "repo/walk",
 			below: []string{
-				"repo/contents", "repo/plumbing", "repo/exchange", "merge/edition1", "branch", "branch/ancestry", "branch/conflicts", "branch/dispute", "consensus/directory", "consensus/directorytree", "contract/table/long", "repo/state", "repo/state/key", "repo/oplog", "repo/ref", "repo/key", "repo/store", "repo/durable", "repo/object",
+				"repo/contents", "repo/plumbing", "repo/exchange", "merge/edition1", "branch", "branch/journal", "branch/frames", "branch/ancestry", "branch/conflicts", "branch/dispute", "consensus/directory", "consensus/directorytree", "contract/table/long", "repo/state", "repo/state/key", "repo/oplog", "repo/ref", "repo/key", "repo/store", "repo/durable", "repo/object",
 			},
 			outside: []string{billy},
 		},
@@ -389,7 +389,7 @@ func house() []room {
 		{
 			path: "repo/plumbing",
 			below: []string{
-				"repo/exchange", "merge", "branch", "repo/erasure", "consensus/lightclient", "consensus/directory", "contract/program", "contract/sql", "contract/table", "contract", "dtt", "repo/state", "repo/state/key", "repo/oplog", "repo/lock", "repo/ref", "repo/key", "repo/store", "repo/durable", "repo/object", "repo/dates",
+				"repo/exchange", "merge", "branch", "branch/journal", "branch/inbox", "branch/frames", "repo/erasure", "consensus/lightclient", "consensus/directory", "contract/program", "contract/sql", "contract/table", "contract", "dtt", "repo/state", "repo/state/key", "repo/oplog", "repo/lock", "repo/ref", "repo/key", "repo/store", "repo/durable", "repo/object", "repo/dates",
 			},
 			outside: []string{billy},
 		},
@@ -419,11 +419,12 @@ func house() []room {
 				"branch", "branch/ancestry", "branch/dispute", "branch/runset", "contract/table", "contract/table/operation", "contract/table/roweffect", "contract/table/fieldeffect", "contract/table/rowcode", "contract", "contract/value", "repo/state", "repo/state/key", "repo/object",
 			},
 		},
+		{path: "branch/inbox", below: []string{"branch", "branch/frames", "repo/durable", "repo/object"}, outside: []string{billy}, tests: []string{"repo/key"}},
+		{path: "branch/journal", below: []string{"branch", "branch/frames", "branch/runset", "dtt", "repo/object"}, outside: []string{billy}, tests: []string{"repo/durable"}},
 		{
-			path:    "branch",
-			below:   []string{"branch/chain", "branch/conflicts", "branch/law", "branch/changed", "branch/ancestry", "branch/dispute", "branch/frames", "branch/parallel", "branch/runset", "contract/table/operation", "contract", "dtt", "repo/erasure", "consensus/directory", "repo/state", "repo/state/key", "repo/key", "repo/store", "repo/durable", "repo/object"},
-			outside: []string{billy},
-			tests:   []string{"contract/table", "contract/sql", "contract/value"}, // a runtime to run
+			path:  "branch",
+			below: []string{"branch/chain", "branch/conflicts", "branch/law", "branch/changed", "branch/ancestry", "branch/dispute", "branch/parallel", "branch/runset", "contract/table/operation", "contract", "dtt", "repo/erasure", "consensus/directory", "repo/state", "repo/state/key", "repo/key", "repo/store", "repo/object"},
+			tests: []string{"contract/table", "contract/sql", "contract/value", billy}, // a runtime to run
 		},
 		{path: "branch/frames", below: []string{"repo/bitrot", "repo/durable", "repo/object"}, outside: []string{billy}},
 		{path: "branch/chain", below: []string{"branch/ancestry", "branch/conflicts", "branch/dispute", "branch/runset", "dtt", "repo/state", "repo/key", "repo/store", "repo/object"}},

@@ -12,7 +12,7 @@ import (
 	"github.com/go-git/go-billy/v5"
 	"github.com/go-git/go-billy/v5/util"
 
-	"aergo/branch"
+	"aergo/branch/frames"
 	"aergo/internal/test/faultfs"
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
@@ -72,7 +72,7 @@ func TestLaterFormatsAreNoDamage(t *testing.T) {
 			if !errors.Is(err, object.ErrLater) {
 				t.Errorf("error is %v", err)
 			}
-			for _, damage := range []error{oplog.ErrDamaged, branch.ErrDamaged, ref.ErrDamaged, store.ErrCorrupt} {
+			for _, damage := range []error{oplog.ErrDamaged, frames.ErrDamaged, ref.ErrDamaged, store.ErrCorrupt} {
 				if errors.Is(err, damage) {
 					t.Errorf("it is said to be damaged: %v", err)
 				}

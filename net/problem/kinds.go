@@ -11,6 +11,7 @@ import (
 	"unicode"
 
 	"aergo/branch"
+	"aergo/branch/frames"
 	"aergo/consensus/directory"
 	"aergo/consensus/lightclient"
 	"aergo/contract"
@@ -298,7 +299,7 @@ func integrityKinds() []Kind {
 		{ID: "branch.invalid", Sentinel: branch.ErrInvalid, Exit: ExitIntegrity, Code: "invalid", Hint: "aergo verify says which block is not sound"},
 		{ID: "ref.damaged", Sentinel: ref.ErrDamaged, Exit: ExitIntegrity, Code: "damaged", Hint: fsck},
 		{ID: "oplog.damaged", Sentinel: oplog.ErrDamaged, Exit: ExitIntegrity, Code: "damaged", Hint: fsck},
-		{ID: "branch.damaged", Sentinel: branch.ErrDamaged, Exit: ExitIntegrity, Code: "damaged", Hint: fsck},
+		{ID: "branch.damaged", Sentinel: frames.ErrDamaged, Exit: ExitIntegrity, Code: "damaged", Hint: fsck},
 		{ID: "store.corrupt", Sentinel: store.ErrCorrupt, Exit: ExitIntegrity, Code: "damaged", Hint: fsck},
 		{ID: "state.corrupt", Sentinel: state.ErrCorrupt, Exit: ExitIntegrity, Code: "damaged", Hint: fsck},
 		{ID: "state.no-node", Sentinel: state.ErrNoNode, Exit: ExitIntegrity, Code: "damaged", Hint: fsck},

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"aergo/branch"
+	"aergo/branch/journal"
 	"aergo/consensus/directory"
 	"aergo/repo/exchange"
 	"aergo/repo/object"
@@ -61,7 +62,7 @@ func Commit(ctx context.Context, r *plumbing.Repository, req CommitRequest) (Com
 
 // Seal signs pending transactions as one batch, and makes a block of it on a parent, to which the branch moves. They come
 // from the branch's pool, as it was read.
-func Seal(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, b ref.Branch, parent branch.Block, from branch.Contents, p *branch.Pending, req CommitRequest) (Committed, error) {
+func Seal(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, b ref.Branch, parent branch.Block, from journal.Contents, p *branch.Pending, req CommitRequest) (Committed, error) {
 	if len(req.Message) > object.MaxMessageBytes {
 		return Committed{}, fmt.Errorf("message of %d bytes: %w: at most %d", len(req.Message), plumbing.ErrTooLarge, object.MaxMessageBytes)
 	}
@@ -87,7 +88,7 @@ func Seal(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, b ref
 	moved.Head = block.ID
 	c.SetBranch(b, moved)
 	if from.Pending != nil {
-		c.Pools = append(c.Pools, plumbing.PoolEdit{Branch: b.Name, From: from, Sealed: &branch.Sealed{Batch: batch.ID, Block: block.ID}})
+		c.Pools = append(c.Pools, plumbing.PoolEdit{Branch: b.Name, From: from, Sealed: &journal.Sealed{Batch: batch.ID, Block: block.ID}})
 	}
 	return Committed{Branch: b.Name, Block: block.ID, Height: block.Height, Batch: batch.ID, Transactions: batch.Count}, nil
 }

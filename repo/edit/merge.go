@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"aergo/branch"
+	"aergo/branch/journal"
 	"aergo/merge"
 	"aergo/repo/exchange"
 	"aergo/repo/explain"
@@ -330,7 +331,7 @@ func MoveBranch(ctx context.Context, r *plumbing.Repository, c *plumbing.Change,
 
 // pendingOn returns what is pending on a branch, and the same on top of another block; nil if nothing is pending. The error
 // wraps branch.ErrStale if it no longer applies there.
-func pendingOn(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, w store.Writer, b ref.Branch, to object.Hash) (branch.Contents, *branch.Pending, error) {
+func pendingOn(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, w store.Writer, b ref.Branch, to object.Hash) (journal.Contents, *branch.Pending, error) {
 	contents, err := r.LoadPending(ctx, b)
 	p := plumbing.PendingIn(contents)
 	if err != nil || p == nil {

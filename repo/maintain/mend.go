@@ -8,7 +8,7 @@ import (
 	"path"
 	"strings"
 
-	"aergo/branch"
+	"aergo/branch/frames"
 	"aergo/repo/contents"
 	"aergo/repo/mempool"
 	"aergo/repo/object"
@@ -157,7 +157,7 @@ func (m *mending) pools() error {
 	if err != nil {
 		return err
 	}
-	var mend []func() (*branch.Mended, error)
+	var mend []func() (*frames.Mended, error)
 	for _, name := range pools {
 		mend = append(mend, m.repo.PendingJournal(name).Mend)
 	}

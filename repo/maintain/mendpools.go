@@ -12,8 +12,8 @@ import (
 	"github.com/go-git/go-billy/v5/memfs"
 	"github.com/go-git/go-billy/v5/util"
 
-	"aergo/branch"
 	"aergo/branch/frames"
+	"aergo/branch/journal"
 	"aergo/repo/durable"
 	"aergo/repo/plumbing"
 	"aergo/repo/ref"
@@ -190,9 +190,9 @@ func (m *mending) patch(ctx context.Context, t *trail, steps []step) (best patch
 }
 
 // salvage returns what a repair keeps of a file that should reach to a place.
-func salvage(at branch.Place, data []byte) (patched, error) {
+func salvage(at frames.Place, data []byte) (patched, error) {
 	fs := memfs.New()
-	j := branch.NewJournal(fs, "pool")
+	j := journal.New(fs, "pool")
 	if err := util.WriteFile(fs, j.Name(at.File), data, 0o644); err != nil {
 		return patched{}, err
 	}

@@ -5,7 +5,7 @@ import (
 	"context"
 	"errors"
 
-	"aergo/branch"
+	"aergo/branch/frames"
 	"aergo/repo/object"
 	"aergo/repo/plumbing"
 	"aergo/repo/redact"
@@ -78,7 +78,7 @@ func recovered(ctx context.Context, r *plumbing.Repository, remoteName string, f
 
 // isDamage says whether an error is one of stored objects that are missing or cannot be read.
 func isDamage(err error) bool {
-	for _, kind := range [...]error{store.ErrCorrupt, store.ErrNotFound, branch.ErrDamaged, object.ErrMalformed} {
+	for _, kind := range [...]error{store.ErrCorrupt, store.ErrNotFound, frames.ErrDamaged, object.ErrMalformed} {
 		if errors.Is(err, kind) {
 			return !plumbing.IsLacking(err)
 		}

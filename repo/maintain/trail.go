@@ -8,7 +8,8 @@ import (
 	"path/filepath"
 	"strings"
 
-	"aergo/branch"
+	"aergo/branch/frames"
+	"aergo/branch/journal"
 	"aergo/repo/archive"
 	"aergo/repo/oplog"
 	"aergo/repo/plumbing"
@@ -28,8 +29,8 @@ type trail struct {
 // step is an operation that has written to a pool.
 type step struct {
 	id     string
-	before branch.Place // where it has found the pool
-	place  branch.Place // where it has left the pool
+	before frames.Place // where it has found the pool
+	place  frames.Place // where it has left the pool
 }
 
 func (t *trail) folder() string { return path.Join(plumbing.PoolsFolder, t.name.File()) }
@@ -115,7 +116,7 @@ func (b *earlier) String() string {
 	return "the backup of " + b.Manifest.Made.Format("2006-01-02 15:04")
 }
 
-func (b *earlier) journal(t *trail) *branch.Journal { return branch.NewJournal(b.Folder, t.folder()) }
+func (b *earlier) journal(t *trail) *journal.Journal { return journal.New(b.Folder, t.folder()) }
 
 // has says whether the backup was made after an operation.
 func (b *earlier) has(ctx context.Context, s step) bool {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"aergo/branch"
+	"aergo/branch/inbox"
 	"aergo/repo/lock"
 	"aergo/repo/object"
 	"aergo/repo/plumbing"
@@ -61,14 +62,14 @@ type queue struct {
 
 	// The pool's lock protects these.
 	at        standing // of the last group
-	inbox     *branch.Inbox
-	contents  *branch.InboxContents // nil if not loaded
-	rehearsal *branch.Rehearsal     // execution of the open batches; nil if it has to begin anew
-	ledger    *branch.Ledger        // of the rehearsal
-	rehearsed uint64                // number of batches in the rehearsal
-	last      object.Hash           // receipt of the last batch in the rehearsal
-	sealed    object.Hash           // newest block that was made for the branch, which may be its head by now
-	inSealed  map[object.Hash]bool  // batches in that block
+	inbox     *inbox.Inbox
+	contents  *inbox.Contents      // nil if not loaded
+	rehearsal *branch.Rehearsal    // execution of the open batches; nil if it has to begin anew
+	ledger    *branch.Ledger       // of the rehearsal
+	rehearsed uint64               // number of batches in the rehearsal
+	last      object.Hash          // receipt of the last batch in the rehearsal
+	sealed    object.Hash          // newest block that was made for the branch, which may be its head by now
+	inSealed  map[object.Hash]bool // batches in that block
 
 	shown atomic.Pointer[shown] // what the next operations are written on; nil if that has to be looked up
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"aergo/branch"
+	"aergo/branch/inbox"
 	"aergo/contract"
 	"aergo/repo/edit"
 	"aergo/repo/object"
@@ -35,7 +36,7 @@ func SealSubmissions(ctx context.Context, r *plumbing.Repository, name ref.Name)
 		return out, err
 	}
 	q := p.queueOf(name)
-	var settled []branch.Settled
+	var settled []inbox.Settled
 	err := r.Update(ctx, "seal", func(c *plumbing.Change) error {
 		open, err := p.OpenOn(ctx, name) // again, now that the repository is locked
 		if err != nil || len(open) == 0 {
@@ -64,7 +65,7 @@ func SealSubmissions(ctx context.Context, r *plumbing.Repository, name ref.Name)
 
 // Seal adds a block of accepted batches to a change of the repository. It returns the outcome of each batch, which
 // holds once the change is made.
-func Seal(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, name ref.Name, open []*branch.Accepted) (SealedSubmissions, []branch.Settled, error) {
+func Seal(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, name ref.Name, open []*branch.Accepted) (SealedSubmissions, []inbox.Settled, error) {
 	out := SealedSubmissions{Branch: name}
 	if err := r.RefreshConfig(); err != nil {
 		return out, nil, err
@@ -136,14 +137,14 @@ func SealingHead(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, 
 }
 
 // outcomesIn returns the outcomes of the batches in a new block, with those verdicts that differ from the receipts.
-func outcomesIn(block branch.Block, x *branch.Executor, open []*branch.Accepted) []branch.Settled {
+func outcomesIn(block branch.Block, x *branch.Executor, open []*branch.Accepted) []inbox.Settled {
 	receipts := make(map[object.Hash]branch.PoolReceipt, len(open))
 	for _, a := range open {
 		receipts[a.Batch.ID] = a.Receipt
 	}
-	var out []branch.Settled
+	var out []inbox.Settled
 	for _, e := range joinEntries(x.Entries()) {
-		s := branch.Settled{Receipt: receipts[e.Batch], Block: block.ID, Height: block.Height}
+		s := inbox.Settled{Receipt: receipts[e.Batch], Block: block.ID, Height: block.Height}
 		if !s.Receipt.Kept(e.Runs, e.Excluded) {
 			s.Runs, s.Excluded = e.Runs, e.Excluded
 		}
@@ -154,7 +155,7 @@ func outcomesIn(block branch.Block, x *branch.Executor, open []*branch.Accepted)
 
 // executeAccepted executes the transactions of a new block. Batches that no block can hold are left out, and returned as
 // refused.
-func executeAccepted(ctx context.Context, l *branch.Ledger, w store.Writer, head branch.Block, spans []branch.Span, open []*branch.Accepted) (*branch.Executor, []branch.Settled, error) {
+func executeAccepted(ctx context.Context, l *branch.Ledger, w store.Writer, head branch.Block, spans []branch.Span, open []*branch.Accepted) (*branch.Executor, []inbox.Settled, error) {
 	x := l.NewExecutor(w, head.Header.State)
 	err := x.Propose(ctx, spans)
 	if !errors.Is(err, contract.ErrUndeclared) {
@@ -170,7 +171,7 @@ func executeAccepted(ctx context.Context, l *branch.Ledger, w store.Writer, head
 
 // withoutUndeclared finds batches with a transaction that reads or writes more than it declares. No block can hold it,
 // and it must not hold up other batches. withoutUndeclared returns the spans of the other batches.
-func withoutUndeclared(ctx context.Context, l *branch.Ledger, head branch.Block, spans []branch.Span, open []*branch.Accepted) (rest []branch.Span, refused []branch.Settled, err error) {
+func withoutUndeclared(ctx context.Context, l *branch.Ledger, head branch.Block, spans []branch.Span, open []*branch.Accepted) (rest []branch.Span, refused []inbox.Settled, err error) {
 	fault := fmt.Errorf("no transaction does so by itself: %w", contract.ErrUndeclared)
 	for _, a := range open {
 		var own []branch.Span
@@ -190,7 +191,7 @@ func withoutUndeclared(ctx context.Context, l *branch.Ledger, head branch.Block,
 		switch {
 		case errors.Is(err, contract.ErrUndeclared):
 			fault = nil
-			refused = append(refused, branch.Settled{Receipt: a.Receipt, Refusal: err.Error()})
+			refused = append(refused, inbox.Settled{Receipt: a.Receipt, Refusal: err.Error()})
 		case err != nil:
 			return nil, nil, err
 		default:
@@ -242,7 +243,7 @@ func orderSpans(l *branch.Ledger, w store.Writer, b ref.Branch, head branch.Bloc
 
 // admitAccepted stores the accepted batches that may enter the next block, and returns the spans of their undecided
 // transactions. It returns the outcomes of the other batches.
-func admitAccepted(ctx context.Context, l *branch.Ledger, w store.Writer, b ref.Branch, head branch.Block, open []*branch.Accepted, now uint64) (spans []branch.Span, settled []branch.Settled, err error) {
+func admitAccepted(ctx context.Context, l *branch.Ledger, w store.Writer, b ref.Branch, head branch.Block, open []*branch.Accepted, now uint64) (spans []branch.Span, settled []inbox.Settled, err error) {
 	var re *branch.Rehearsal
 	if b.Name != "" {
 		re = l.Rehearse(ctx, b.ID, head)
@@ -252,7 +253,7 @@ func admitAccepted(ctx context.Context, l *branch.Ledger, w store.Writer, b ref.
 	}
 	for _, a := range open {
 		if re == nil || a.Receipt.Branch != b.ID {
-			settled = append(settled, branch.Settled{Receipt: a.Receipt, Refusal: errBranchGone.Error()})
+			settled = append(settled, inbox.Settled{Receipt: a.Receipt, Refusal: errBranchGone.Error()})
 			continue
 		}
 		order := uint64(0)
@@ -264,7 +265,7 @@ func admitAccepted(ctx context.Context, l *branch.Ledger, w store.Writer, b ref.
 			}
 		}
 		if errors.Is(err, branch.ErrInvalid) || errors.Is(err, plumbing.ErrNotPermitted) {
-			settled = append(settled, branch.Settled{Receipt: a.Receipt, Refusal: err.Error()})
+			settled = append(settled, inbox.Settled{Receipt: a.Receipt, Refusal: err.Error()})
 			continue
 		}
 		if err != nil {

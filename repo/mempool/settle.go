@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"aergo/branch"
+	"aergo/branch/inbox"
 	"aergo/repo/object"
 	"aergo/repo/plumbing"
 	"aergo/repo/ref"
@@ -42,7 +43,7 @@ func SettleFinal(ctx context.Context, r *plumbing.Repository, moved []ref.Name) 
 }
 
 // outcomesOn returns the final outcomes of batches on a branch. It leaves out those that may still enter a block.
-func outcomesOn(ctx context.Context, r *plumbing.Repository, name ref.Name, open []*branch.Accepted) ([]branch.Settled, error) {
+func outcomesOn(ctx context.Context, r *plumbing.Repository, name ref.Name, open []*branch.Accepted) ([]inbox.Settled, error) {
 	l, err := r.Ledger(ctx)
 	if err != nil {
 		return nil, err
@@ -63,12 +64,12 @@ func outcomesOn(ctx context.Context, r *plumbing.Repository, name ref.Name, open
 	for _, a := range left {
 		undecided[a.Batch.ID] = true
 	}
-	var out []branch.Settled
+	var out []inbox.Settled
 	search := &decisionSearch{ledger: l, head: head, maxBlocks: r.Opts.Limits.TurnBlocks}
 	for _, a := range open {
 		if undecided[a.Batch.ID] {
 			if reason := checkEntry(b, head, a); reason != nil {
-				out = append(out, branch.Settled{Receipt: a.Receipt, Refusal: reason.Error()})
+				out = append(out, inbox.Settled{Receipt: a.Receipt, Refusal: reason.Error()})
 			}
 			continue
 		}
@@ -97,11 +98,11 @@ type decisionSearch struct {
 	head      branch.Block
 	maxBlocks int           // to read for one batch
 	at        *branch.Block // the block read last; nil before the first
-	found     map[object.Hash]branch.Settled
+	found     map[object.Hash]inbox.Settled
 }
 
 // find returns the outcome of a batch that the head or a block before it has decided.
-func (d *decisionSearch) find(ctx context.Context, a *branch.Accepted) (branch.Settled, error) {
+func (d *decisionSearch) find(ctx context.Context, a *branch.Accepted) (inbox.Settled, error) {
 	for range d.maxBlocks {
 		if s, known := d.found[a.Batch.ID]; known {
 			s.Receipt = a.Receipt
@@ -111,7 +112,7 @@ func (d *decisionSearch) find(ctx context.Context, a *branch.Accepted) (branch.S
 			return s, nil
 		}
 		if err := d.next(ctx); err != nil {
-			return branch.Settled{}, err
+			return inbox.Settled{}, err
 		}
 		if d.at.Parent.IsZero() {
 			break
@@ -129,7 +130,7 @@ func (d *decisionSearch) next(ctx context.Context) error {
 			return err
 		}
 	} else {
-		d.found = map[object.Hash]branch.Settled{}
+		d.found = map[object.Hash]inbox.Settled{}
 	}
 	d.at = &at
 	body, err := d.ledger.Body(ctx, at)
@@ -138,7 +139,7 @@ func (d *decisionSearch) next(ctx context.Context) error {
 	}
 	for _, e := range joinEntries(body.Entries) {
 		if _, later := d.found[e.Batch]; !later {
-			d.found[e.Batch] = branch.Settled{Block: at.ID, Height: at.Height, Runs: e.Runs, Excluded: e.Excluded}
+			d.found[e.Batch] = inbox.Settled{Block: at.ID, Height: at.Height, Runs: e.Runs, Excluded: e.Excluded}
 		}
 	}
 	return nil

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"aergo/branch"
+	"aergo/branch/inbox"
 	"aergo/branch/runset"
 	"aergo/repo/object"
 	"aergo/repo/plumbing"
@@ -42,29 +43,29 @@ func Undecided(ctx context.Context, l *branch.Ledger, head branch.Block, all []*
 
 // FindDecision returns the outcome of a batch that a head or a block before it has decided, with the newest block that
 // has decided a part of it. If a receipt is given, verdicts are only returned if they differ from it.
-func FindDecision(ctx context.Context, l *branch.Ledger, head branch.Block, batch branch.Batch, receipt *branch.PoolReceipt) (branch.Settled, error) {
+func FindDecision(ctx context.Context, l *branch.Ledger, head branch.Block, batch branch.Batch, receipt *branch.PoolReceipt) (inbox.Settled, error) {
 	runs, err := l.Account(head).Runs(ctx, batch.Mark.Height, batch.ID)
 	if err != nil {
-		return branch.Settled{}, err
+		return inbox.Settled{}, err
 	}
 	at := head
 	for !at.Parent.IsZero() {
 		parent, err := l.Block(ctx, at.Parent)
 		if err != nil {
-			return branch.Settled{}, err
+			return inbox.Settled{}, err
 		}
 		before, err := l.Account(parent).Runs(ctx, batch.Mark.Height, batch.ID)
 		if err != nil {
-			return branch.Settled{}, err
+			return inbox.Settled{}, err
 		}
 		if !slices.Equal(before, runs) {
 			break
 		}
 		at = parent
 	}
-	s := branch.Settled{Block: at.ID, Height: at.Height, Runs: runs}
+	s := inbox.Settled{Block: at.ID, Height: at.Height, Runs: runs}
 	if s.Excluded, err = exclusionsFrom(ctx, l, at, batch.ID, runs); err != nil {
-		return branch.Settled{}, err
+		return inbox.Settled{}, err
 	}
 	if receipt == nil {
 		return s, nil
@@ -114,9 +115,9 @@ func exclusionsFrom(ctx context.Context, l *branch.Ledger, at branch.Block, batc
 
 // statusOf returns the status of a batch on a branch, by its blocks and its inbox. It has no state if neither knows the
 // batch. The batch itself is nil if it is not stored here.
-func statusOf(ctx context.Context, l *branch.Ledger, b ref.Branch, head branch.Block, c *branch.InboxContents, id object.Hash, batch *branch.Batch) (Submitted, error) {
+func statusOf(ctx context.Context, l *branch.Ledger, b ref.Branch, head branch.Block, c *inbox.Contents, id object.Hash, batch *branch.Batch) (Submitted, error) {
 	out := Submitted{Branch: b.Name, Batch: id}
-	var settled *branch.Settled
+	var settled *inbox.Settled
 	for _, a := range c.Open {
 		if a.Batch.ID == id {
 			out.State, out.Receipt = SubmissionAccepted, &a.Receipt
@@ -152,7 +153,7 @@ func statusOf(ctx context.Context, l *branch.Ledger, b ref.Branch, head branch.B
 
 // decisionOn returns the outcome of a decided batch: the recorded one if its block is an ancestor of the head, and else
 // that of FindDecision.
-func decisionOn(ctx context.Context, l *branch.Ledger, head branch.Block, batch branch.Batch, receipt *branch.PoolReceipt, recorded *branch.Settled) (branch.Settled, error) {
+func decisionOn(ctx context.Context, l *branch.Ledger, head branch.Block, batch branch.Batch, receipt *branch.PoolReceipt, recorded *inbox.Settled) (inbox.Settled, error) {
 	if recorded != nil && !recorded.Block.IsZero() && recorded.Height <= head.Height {
 		at, err := l.AtHeight(ctx, head, recorded.Height)
 		if err != nil || at.ID == recorded.Block {
@@ -240,7 +241,7 @@ func (s *Submitted) checkFinal(ctx context.Context, l *branch.Ledger, b ref.Bran
 }
 
 // findBatch returns a batch that is open or stored; nil if it is neither.
-func findBatch(ctx context.Context, l *branch.Ledger, c *branch.InboxContents, id object.Hash) (*branch.Batch, error) {
+func findBatch(ctx context.Context, l *branch.Ledger, c *inbox.Contents, id object.Hash) (*branch.Batch, error) {
 	for _, a := range c.Open {
 		if a.Batch.ID == id {
 			return &a.Batch, nil

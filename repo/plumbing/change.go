@@ -9,6 +9,8 @@ import (
 	"slices"
 
 	"aergo/branch"
+	"aergo/branch/frames"
+	"aergo/branch/journal"
 	"aergo/repo/oplog"
 	"aergo/repo/ref"
 	"aergo/repo/store"
@@ -40,10 +42,10 @@ type RefEdit[T any] struct{ Old, New T }
 // state.
 type PoolEdit struct {
 	Branch  ref.Name
-	From    branch.Contents
+	From    journal.Contents
 	Pending *branch.Pending // the new pool; nil to empty it
-	Sealed  *branch.Sealed  // the commit that empties the pool, if it is one
-	place   *branch.Place   // the earlier state that an undo returns to
+	Sealed  *journal.Sealed // the commit that empties the pool, if it is one
+	place   *frames.Place   // the earlier state that an undo returns to
 }
 
 // Update runs an operation under the lock, and records it by the verb. fn prepares the change; if fn or
@@ -148,12 +150,12 @@ func (c *Change) empty() bool {
 
 // MovePending has the change move the pending transactions of a branch, whose pool was read, to the pool of another name. It
 // overwrites what a deleted branch of that name has left there.
-func (c *Change) MovePending(from ref.Name, contents branch.Contents, to ref.Name) error {
+func (c *Change) MovePending(from ref.Name, contents journal.Contents, to ref.Name) error {
 	stale, err := c.Repo.PendingJournal(to).Load()
 	if err != nil {
 		return err
 	}
-	stale.Sealed = &branch.Sealed{}
+	stale.Sealed = &journal.Sealed{}
 	c.Pools = append(c.Pools, PoolEdit{Branch: to, From: stale, Pending: contents.Pending}, PoolEdit{Branch: from, From: contents})
 	return nil
 }
@@ -296,15 +298,15 @@ func (c *Change) applyPools(entry *oplog.Entry, sealed bool) error {
 	return nil
 }
 
-func (c *Change) applyPool(p *PoolEdit) (branch.Place, error) {
-	journal := c.Repo.PendingJournal(p.Branch)
+func (c *Change) applyPool(p *PoolEdit) (frames.Place, error) {
+	kept := c.Repo.PendingJournal(p.Branch)
 	switch {
 	case p.place != nil:
-		return journal.Return(*p.place)
+		return kept.Return(*p.place)
 	case p.Pending == nil:
-		return journal.Return(branch.Place{})
+		return kept.Return(frames.Place{})
 	}
-	return journal.Update(p.From, p.Pending)
+	return kept.Update(p.From, p.Pending)
 }
 
 // applyRefs moves refs: branches and tags first, what is checked out last.

@@ -9,7 +9,7 @@ import (
 	"os"
 	"strings"
 
-	"aergo/branch"
+	"aergo/branch/frames"
 	"aergo/repo/durable"
 	"aergo/repo/oplog"
 	"aergo/repo/ref"
@@ -176,7 +176,7 @@ func restore[T comparable](ctx context.Context, ch oplog.Change,
 }
 
 func (r *Repository) restorePool(ch oplog.Change) error {
-	var before branch.Place
+	var before frames.Place
 	if len(ch.Before) > 0 {
 		if err := json.Unmarshal(ch.Before, &before); err != nil {
 			return err

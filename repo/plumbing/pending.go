@@ -8,18 +8,20 @@ import (
 	"slices"
 
 	"aergo/branch"
+	"aergo/branch/inbox"
+	"aergo/branch/journal"
 	"aergo/repo/durable"
 	"aergo/repo/ref"
 )
 
 // PendingJournal returns the files of a branch's pool: the transactions that wait for a commit.
-func (r *Repository) PendingJournal(name ref.Name) *branch.Journal {
-	return branch.NewJournal(r.FS, path.Join(PoolsFolder, name.File()))
+func (r *Repository) PendingJournal(name ref.Name) *journal.Journal {
+	return journal.New(r.FS, path.Join(PoolsFolder, name.File()))
 }
 
 // LoadPending reads the pool of a branch, as of the branch's head. A pool that a commit has sealed
 // keeps its Sealed only if that commit has moved the branch.
-func (r *Repository) LoadPending(ctx context.Context, b ref.Branch) (branch.Contents, error) {
+func (r *Repository) LoadPending(ctx context.Context, b ref.Branch) (journal.Contents, error) {
 	c, err := r.PendingJournal(b.Name).Load()
 	if err != nil {
 		return c, fmt.Errorf("pool of %s: %w", b.Name, err)
@@ -38,7 +40,7 @@ func (r *Repository) LoadPending(ctx context.Context, b ref.Branch) (branch.Cont
 }
 
 // PendingIn returns the transactions that wait in a pool, nil if there are none.
-func PendingIn(c branch.Contents) *branch.Pending {
+func PendingIn(c journal.Contents) *branch.Pending {
 	if c.Pending == nil || c.Sealed != nil || c.Pending.Count() == 0 {
 		return nil
 	}
@@ -47,7 +49,7 @@ func PendingIn(c branch.Contents) *branch.Pending {
 
 // PendingOrNew returns the transactions that wait in a pool, or an empty list of them on the branch's
 // head.
-func PendingOrNew(c branch.Contents, head branch.Block) *branch.Pending {
+func PendingOrNew(c journal.Contents, head branch.Block) *branch.Pending {
 	if p := PendingIn(c); p != nil {
 		return p
 	}
@@ -63,8 +65,8 @@ func ClonePending(p *branch.Pending) *branch.Pending {
 }
 
 // Inbox returns the batches that were accepted for a branch.
-func (r *Repository) Inbox(name ref.Name) *branch.Inbox {
-	return branch.NewInbox(r.FS, InboxFile(name))
+func (r *Repository) Inbox(name ref.Name) *inbox.Inbox {
+	return inbox.New(r.FS, InboxFile(name))
 }
 
 // InboxFile is the folder of an inbox.

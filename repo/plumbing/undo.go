@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"aergo/branch"
+	"aergo/branch/frames"
 	"aergo/repo/oplog"
 	"aergo/repo/ref"
 )
@@ -177,7 +177,7 @@ func decodeChange[T any](ch oplog.Change) (before, after T, err error) {
 }
 
 func (r *Repository) undoPool(c *Change, ch oplog.Change) error {
-	var before branch.Place
+	var before frames.Place
 	if len(ch.Before) > 0 {
 		if err := json.Unmarshal(ch.Before, &before); err != nil {
 			return fmt.Errorf("%w: %w", oplog.ErrDamaged, err)

@@ -8,7 +8,7 @@ import (
 	"path"
 	"strings"
 
-	"aergo/branch"
+	"aergo/branch/frames"
 	"aergo/repo/object"
 	"aergo/repo/oplog"
 	"aergo/repo/ref"
@@ -59,7 +59,7 @@ func (v *Vanishing) See(ctx context.Context, entry oplog.Entry) (gone []Vanished
 			continue
 		}
 		v.seen["pool of "+c.Name] = true
-		var left branch.Place
+		var left frames.Place
 		name, err := ref.ParseName(c.Name)
 		if err != nil || len(c.After) == 0 || json.Unmarshal(c.After, &left) != nil || left.File == 0 {
 			continue

@@ -12,7 +12,7 @@ import (
 
 	"github.com/go-git/go-billy/v5/util"
 
-	"aergo/branch"
+	"aergo/branch/inbox"
 	"aergo/consensus/directory"
 	"aergo/contract/table"
 	"aergo/contract/value"
@@ -260,7 +260,7 @@ func CheckNonePending(r *plumbing.Repository) error {
 			return fmt.Errorf("erase: %w on %s", ErrWaiting, name)
 		}
 	}
-	return eachInbox(r, func(inbox *branch.Inbox, contents *branch.InboxContents, name string) error {
+	return eachInbox(r, func(box *inbox.Inbox, contents *inbox.Contents, name string) error {
 		if len(contents.Open) > 0 {
 			return fmt.Errorf("erase: %w: submissions to %s wait for their block", ErrWaiting, name)
 		}
@@ -287,7 +287,7 @@ func emptyPools(c *plumbing.Change) error {
 }
 
 // eachInbox calls fn for each folder of submissions.
-func eachInbox(r *plumbing.Repository, fn func(inbox *branch.Inbox, contents *branch.InboxContents, name string) error) error {
+func eachInbox(r *plumbing.Repository, fn func(box *inbox.Inbox, contents *inbox.Contents, name string) error) error {
 	infos, err := durable.List(r.FS, plumbing.InboxesFolder)
 	if err != nil {
 		return plumbing.Ignore(err, fs.ErrNotExist)
@@ -297,10 +297,10 @@ func eachInbox(r *plumbing.Repository, fn func(inbox *branch.Inbox, contents *br
 		if files, err := durable.List(r.FS, folder); err != nil || len(files) == 0 {
 			continue
 		}
-		inbox := branch.NewInbox(r.FS, folder)
-		contents, err := inbox.Load()
+		box := inbox.New(r.FS, folder)
+		contents, err := box.Load()
 		if err == nil {
-			err = fn(inbox, contents, info.Name())
+			err = fn(box, contents, info.Name())
 		}
 		if err != nil {
 			return err
@@ -337,8 +337,8 @@ func Purge(ctx context.Context, r *plumbing.Repository, keep ...object.Hash) err
 			}
 		}
 	}
-	condense := func(inbox *branch.Inbox, contents *branch.InboxContents, _ string) error {
-		return inbox.Condense(contents)
+	condense := func(box *inbox.Inbox, contents *inbox.Contents, _ string) error {
+		return box.Condense(contents)
 	}
 	if err := eachInbox(r, condense); err != nil {
 		return err

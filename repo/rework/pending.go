@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"aergo/branch"
+	"aergo/branch/journal"
 	"aergo/repo/object"
 	"aergo/repo/plumbing"
 	"aergo/repo/ref"
@@ -44,7 +45,7 @@ func ofBatch(b branch.Batch) *branch.Pending {
 
 // keep has a change store the pending transactions of a branch on a head. The error wraps branch.ErrStale if they do not
 // apply there.
-func keep(ctx context.Context, c *plumbing.Change, name ref.Name, from branch.Contents, p *branch.Pending, head branch.Block) error {
+func keep(ctx context.Context, c *plumbing.Change, name ref.Name, from journal.Contents, p *branch.Pending, head branch.Block) error {
 	if p == nil || p.Count() == 0 {
 		if from.Pending != nil {
 			c.Pools = append(c.Pools, plumbing.PoolEdit{Branch: name, From: from})

@@ -8,6 +8,8 @@ import (
 	"os"
 
 	"aergo/branch"
+	"aergo/branch/frames"
+	"aergo/branch/journal"
 	"aergo/repo/contents"
 	"aergo/repo/object"
 	"aergo/repo/oplog"
@@ -27,7 +29,7 @@ type Roots struct {
 // Pool is the pool of a branch, now or at an earlier time.
 type Pool struct {
 	Branch   ref.Name
-	Contents branch.Contents
+	Contents journal.Contents
 }
 
 // FirstFault ends a walk with its first error. It is the fault function of callers who tolerate none.
@@ -139,7 +141,7 @@ func (roots *Roots) addUndoPool(r *plumbing.Repository, name string, state json.
 	if err != nil {
 		return err
 	}
-	var p branch.Place
+	var p frames.Place
 	if err := json.Unmarshal(state, &p); err != nil {
 		return fmt.Errorf("%w: %w", oplog.ErrDamaged, err)
 	}

@@ -1,4 +1,8 @@
-package branch
+// Package journal keeps the pool of a branch, its pending transactions, in files that are only appended to, so
+// that a change costs what it adds and every earlier state can be returned to.
+//
+// It refuses to execute anything: what is pending, and what has come of it, is for package branch to say.
+package journal
 
 import (
 	"bytes"
@@ -6,6 +10,7 @@ import (
 
 	"github.com/go-git/go-billy/v5"
 
+	"aergo/branch"
 	"aergo/branch/frames"
 	"aergo/branch/runset"
 	"aergo/dtt"
@@ -36,25 +41,17 @@ import (
 // have been durable: see package frames.
 type Journal struct{ frames.Log }
 
-// ErrDamaged is wrapped when a journal holds what no writer wrote.
-var ErrDamaged = frames.ErrDamaged
-
-// Place is a point in a journal that can be gone back to. The zero Place is the empty pool.
-type Place = frames.Place
-
 const (
 	recordStart, recordAdd, recordChunk, recordDone, recordMove, recordSealed, recordValues, recordCalls = 0, 1, 2, 3, 4, 5, 6, 7
 	recordDoneOpaque                                                                                     = 8
 
-	recordVersion = 23 // in journals and inboxes
-	poolVersion   = 2
-	inboxVersion  = 1
+	poolVersion = 2
 
 	maxRecords = object.MaxChunks + 8 // of a frame
 )
 
-// NewJournal returns the journal in a folder, which need not exist.
-func NewJournal(fs billy.Filesystem, folder string) *Journal {
+// New returns the journal in a folder, which need not exist.
+func New(fs billy.Filesystem, folder string) *Journal {
 	return &Journal{frames.NewLog(fs, folder)}
 }
 
@@ -63,9 +60,9 @@ type Sealed struct{ Batch, Block object.Hash }
 
 // Contents is what a journal holds.
 type Contents struct {
-	Pending *Pending // nil if there is no file
-	Sealed  *Sealed  // the last thing it says, if that is where its transactions went
-	Place   Place
+	Pending *branch.Pending // nil if there is no file
+	Sealed  *Sealed         // the last thing it says, if that is where its transactions went
+	Place   frames.Place
 }
 
 // Load reads the current file.
@@ -94,26 +91,13 @@ func parse(file uint64, data []byte) (Contents, error) {
 	if err != nil {
 		return Contents{}, err
 	}
-	c.Place = Place{File: file, LengthBytes: length}
+	c.Place = frames.Place{File: file, LengthBytes: length}
 	return c, nil
 }
 
-// checkFrame returns an error that wraps object.ErrLater for a frame of a later version.
-func checkFrame(payload []byte, known uint64) error {
-	r := object.NewReader(payload)
-	if r.Array(frames.MaxBytes) == 0 || r.Array(2) != 2 || r.Uint() != recordVersion || r.Err() != nil {
-		return nil // it is for its reader to judge
-	}
-	r.Version(known)
-	return r.Err()
-}
-
-// versionRecord is the record that begins a frame of the present version.
-func versionRecord() []byte { return object.AppendUint(head(2, recordVersion), poolVersion) }
-
 // take applies one frame.
 func (c *Contents) take(payload []byte) error {
-	if err := checkFrame(payload, poolVersion); err != nil {
+	if err := frames.CheckVersion(payload, poolVersion); err != nil {
 		return err
 	}
 	r := object.NewReader(payload)
@@ -121,7 +105,7 @@ func (c *Contents) take(payload []byte) error {
 	if r.Err() == nil && n == 0 {
 		r.Fail("frame without records")
 	}
-	if version := versionRecord(); bytes.HasPrefix(r.Rest(), version) {
+	if version := frames.VersionRecord(poolVersion); bytes.HasPrefix(r.Rest(), version) {
 		r.Array(2)
 		r.Uint()
 		r.Uint()
@@ -149,7 +133,7 @@ func (c *Contents) record(r *object.Reader) {
 	c.Sealed = nil
 	switch p := c.Pending; kind {
 	case recordStart:
-		c.Pending = &Pending{Base: r.Hash(), Open: object.NewChunkBuilder()}
+		c.Pending = &branch.Pending{Base: r.Hash(), Open: object.NewChunkBuilder()}
 	case recordAdd:
 		takeAdd(r, p)
 	case recordChunk:
@@ -159,17 +143,17 @@ func (c *Contents) record(r *object.Reader) {
 		takeDone(r, p)
 		p.Done.IsOpaque = kind == recordDoneOpaque
 	case recordMove:
-		p.Base, p.Done = r.Hash(), Done{}
+		p.Base, p.Done = r.Hash(), branch.Done{}
 	case recordSealed:
 		c.Sealed = &Sealed{Batch: r.Hash(), Block: r.Hash()}
 	case recordValues:
 		p.Values = true
 	case recordCalls:
-		p.Calls = &Callers{Key: [object.PublicSize]byte(r.Hash()), Directory: r.Hash()}
+		p.Calls = &branch.Callers{Key: [object.PublicSize]byte(r.Hash()), Directory: r.Hash()}
 	}
 }
 
-func takeAdd(r *object.Reader, p *Pending) {
+func takeAdd(r *object.Reader, p *branch.Pending) {
 	for n := r.Array(object.MaxChunkNames); n > 0 && r.Err() == nil; n-- {
 		names := len(p.Open.Names())
 		if p.Open.Name(r.Text(object.MaxNameBytes)) != names {
@@ -183,8 +167,8 @@ func takeAdd(r *object.Reader, p *Pending) {
 	}
 }
 
-func takeDone(r *object.Reader, p *Pending) {
-	d := Done{Count: r.Uint(), State: r.Hash()}
+func takeDone(r *object.Reader, p *branch.Pending) {
+	d := branch.Done{Count: r.Uint(), State: r.Hash()}
 	tree, err := dtt.Decode(r.Bytes(frames.MaxBytes))
 	if r.Err() == nil && err != nil {
 		r.Fail("%v", err)

@@ -1,4 +1,8 @@
-package branch
+// Package inbox keeps the batches that were submitted to a branch and accepted, durably, until a block holds them.
+//
+// It refuses to decide what is accepted and when it is sealed (package mempool), or what a batch comes to
+// (package branch).
+package inbox
 
 import (
 	"errors"
@@ -9,6 +13,7 @@ import (
 
 	"github.com/go-git/go-billy/v5"
 
+	"aergo/branch"
 	"aergo/branch/frames"
 	"aergo/repo/durable"
 	"aergo/repo/object"
@@ -16,7 +21,7 @@ import (
 
 // Inbox keeps the signed batches that were accepted for one branch and that no block holds
 // yet, whole, with the receipts that were given for them, and for a while what became of each.
-// It is kept in frames as a Journal's files are, in a folder of its own; the highest number is
+// It is kept in frames as a journal's files are, in a folder of its own; the highest number is
 // the current file. The records of a frame are
 //
 //	[0, batch, its seal, [chunk...], receipt, its seal]                 accepted
@@ -34,6 +39,8 @@ type Inbox struct {
 const (
 	recordAccepted, recordSettled = 0, 1
 
+	inboxVersion = 1
+
 	// keptSettled is how many batches are remembered after they are settled, and
 	// keptSettledBytes how much of them.
 	keptSettled      = 1 << 10
@@ -43,14 +50,14 @@ const (
 	inboxTurnBytes = 8 << 20
 )
 
-// NewInbox returns the inbox in a folder, which need not exist.
-func NewInbox(fs billy.Filesystem, folder string) *Inbox {
+// New returns the inbox in a folder, which need not exist.
+func New(fs billy.Filesystem, folder string) *Inbox {
 	return &Inbox{fs: fs, folder: folder, files: frames.NewLog(fs, folder)}
 }
 
 // Settled is what became of a batch that was accepted.
 type Settled struct {
-	Receipt PoolReceipt
+	Receipt branch.PoolReceipt
 	Block   object.Hash // that decided; zero if none ever will
 	Height  uint64
 	// Runs and Excluded are the verdicts in that block, if they are not those of the receipt.
@@ -62,28 +69,28 @@ type Settled struct {
 // Changed says whether the receipt's promise was not kept.
 func (s *Settled) Changed() bool { return s.Block.IsZero() || len(s.Runs) > 0 }
 
-// InboxContents is what an inbox holds.
-type InboxContents struct {
-	Open    []*Accepted // in the order in which they were accepted
-	Settled []Settled   // the last ones, oldest first
+// Contents is what an inbox holds.
+type Contents struct {
+	Open    []*branch.Accepted // in the order in which they were accepted
+	Settled []Settled          // the last ones, oldest first
 
 	OpenBytes    int
 	settledBytes int
-	place        Place
+	place        frames.Place
 	known        map[object.Hash]mentioned // by batch
 }
 
 // mentioned is a batch that is open or settled, or both: what was taken back may come again.
 type mentioned struct {
 	times int
-	last  *PoolReceipt
+	last  *branch.PoolReceipt
 }
 
 // Receipt returns the last receipt that was given for a batch, nil if none is remembered.
-func (c *InboxContents) Receipt(batch object.Hash) *PoolReceipt { return c.known[batch].last }
+func (c *Contents) Receipt(batch object.Hash) *branch.PoolReceipt { return c.known[batch].last }
 
 // mention counts a batch once more, or fewer times.
-func (c *InboxContents) mention(batch object.Hash, times int, last *PoolReceipt) {
+func (c *Contents) mention(batch object.Hash, times int, last *branch.PoolReceipt) {
 	m := c.known[batch]
 	if m.times += times; m.times == 0 {
 		delete(c.known, batch)
@@ -99,13 +106,13 @@ func (c *InboxContents) mention(batch object.Hash, times int, last *PoolReceipt)
 }
 
 // Load reads the current file.
-func (b *Inbox) Load() (*InboxContents, error) {
+func (b *Inbox) Load() (*Contents, error) {
 	check := b.files.Wholeness()
 	n, data, err := b.files.Newest()
 	if err != nil {
 		return nil, err
 	}
-	c := &InboxContents{}
+	c := &Contents{}
 	if n > 0 {
 		if c, err = parseInbox(n, data); err != nil {
 			return nil, fmt.Errorf("%s: %w", b.files.Name(n), err)
@@ -117,9 +124,16 @@ func (b *Inbox) Load() (*InboxContents, error) {
 	return c, nil
 }
 
+// Mend repairs an inbox whose Load fails with frames.ErrDamaged, as far as it can be read. It returns nil if the
+// inbox is not damaged.
+func (b *Inbox) Mend() (*frames.Mended, error) {
+	_, err := b.Load()
+	return b.files.Mend(err, func(n uint64, data []byte) error { _, err := parseInbox(n, data); return err })
+}
+
 // TornBytes returns how many bytes at the end of the current file are no frames: something that
 // was being accepted when it was interrupted, if anything.
-func (b *Inbox) TornBytes(c *InboxContents) (int64, error) {
+func (b *Inbox) TornBytes(c *Contents) (int64, error) {
 	if c.place.File == 0 {
 		return 0, nil
 	}
@@ -131,19 +145,19 @@ func (b *Inbox) TornBytes(c *InboxContents) (int64, error) {
 }
 
 // parseInbox reads the content of a file up to its end or a torn tail.
-func parseInbox(file uint64, data []byte) (*InboxContents, error) {
-	c := &InboxContents{}
+func parseInbox(file uint64, data []byte) (*Contents, error) {
+	c := &Contents{}
 	length, err := frames.Take(data, c.take)
 	if err != nil {
 		return nil, err
 	}
-	c.place = Place{File: file, LengthBytes: length}
+	c.place = frames.Place{File: file, LengthBytes: length}
 	return c, nil
 }
 
 // Current says whether contents are still what the files say: another process may have
 // written since they were loaded.
-func (b *Inbox) Current(c *InboxContents) (bool, error) {
+func (b *Inbox) Current(c *Contents) (bool, error) {
 	if c.place.File == 0 {
 		n, err := b.files.Current()
 		return n == 0, err
@@ -165,7 +179,7 @@ func ignoreMissing(err error) error {
 
 // Accept adds batches, durably: all of them or, after an error, none. Nothing but the caller,
 // who holds the intake's lock, writes here.
-func (b *Inbox) Accept(c *InboxContents, batches []*Accepted) error {
+func (b *Inbox) Accept(c *Contents, batches []*branch.Accepted) error {
 	records := make([][]byte, len(batches))
 	for i, a := range batches {
 		records[i] = acceptedRecord(a)
@@ -180,7 +194,7 @@ func (b *Inbox) Accept(c *InboxContents, batches []*Accepted) error {
 }
 
 // Settle notes what became of batches.
-func (b *Inbox) Settle(c *InboxContents, settled []Settled) error {
+func (b *Inbox) Settle(c *Contents, settled []Settled) error {
 	records := make([][]byte, len(settled))
 	for i := range settled {
 		records[i] = settledRecord(&settled[i])
@@ -196,7 +210,7 @@ func (b *Inbox) Settle(c *InboxContents, settled []Settled) error {
 }
 
 // Condense begins a new file with what still counts. There has to be one.
-func (b *Inbox) Condense(c *InboxContents) error {
+func (b *Inbox) Condense(c *Contents) error {
 	var data []byte
 	for i := range c.Settled {
 		data = appendRecords(data, settledRecord(&c.Settled[i]))
@@ -222,7 +236,7 @@ func (b *Inbox) Condense(c *InboxContents) error {
 }
 
 // write appends records as one frame, durably.
-func (b *Inbox) write(c *InboxContents, records [][]byte) error {
+func (b *Inbox) write(c *Contents, records [][]byte) error {
 	frame := appendRecords(nil, records...)
 	if len(frame) > frames.MaxBytes {
 		return fmt.Errorf("inbox: %d records of %d bytes at once are more than it takes", len(records), len(frame))
@@ -238,7 +252,7 @@ func (b *Inbox) write(c *InboxContents, records [][]byte) error {
 }
 
 // begin makes the first file. If that fails nothing of it stays.
-func (b *Inbox) begin(c *InboxContents, frame []byte) error {
+func (b *Inbox) begin(c *Contents, frame []byte) error {
 	above := path.Dir(b.folder)
 	if err := b.fs.MkdirAll(above, 0o755); err != nil {
 		return err
@@ -263,7 +277,7 @@ func appendRecords(data []byte, records ...[]byte) []byte {
 	return frames.Append(data, payload)
 }
 
-func acceptedRecord(a *Accepted) []byte {
+func acceptedRecord(a *branch.Accepted) []byte {
 	f := make([]byte, 0, a.SizeBytes()+len(a.Receipt.Record)+256)
 	f = object.AppendUint(object.AppendArray(f, 6), recordAccepted)
 	f = object.AppendBytes(f, a.Record)
@@ -277,7 +291,7 @@ func acceptedRecord(a *Accepted) []byte {
 }
 
 func settledRecord(s *Settled) []byte {
-	f := head(8, recordSettled)
+	f := frames.Record(8, recordSettled)
 	f = object.AppendBytes(f, s.Receipt.Record)
 	f = object.AppendBytes(f, s.Receipt.Seal[:])
 	f = object.AppendBytes(f, nonZero(s.Block))
@@ -295,8 +309,8 @@ func nonZero(h object.Hash) []byte {
 }
 
 // take applies one frame.
-func (c *InboxContents) take(payload []byte) error {
-	if err := checkFrame(payload, inboxVersion); err != nil {
+func (c *Contents) take(payload []byte) error {
+	if err := frames.CheckVersion(payload, inboxVersion); err != nil {
 		return err
 	}
 	r := object.NewReader(payload)
@@ -327,7 +341,7 @@ func (c *InboxContents) take(payload []byte) error {
 	return nil
 }
 
-func (c *InboxContents) takeAccepted(r *object.Reader) {
+func (c *Contents) takeAccepted(r *object.Reader) {
 	record, seal := r.Bytes(object.MaxSizeBytes), r.Bytes(object.SealSize)
 	var data [][]byte
 	for n := r.Array(object.MaxChunks); n > 0 && r.Err() == nil; n-- {
@@ -337,7 +351,7 @@ func (c *InboxContents) takeAccepted(r *object.Reader) {
 	if r.Err() != nil {
 		return
 	}
-	a, err := ReadAccepted(record, seal, data)
+	a, err := branch.ReadAccepted(record, seal, data)
 	if err != nil {
 		r.Fail("%v", err)
 		return
@@ -364,26 +378,26 @@ func readSettled(r *object.Reader) Settled {
 	return s
 }
 
-func readReceipt(r *object.Reader) PoolReceipt {
+func readReceipt(r *object.Reader) branch.PoolReceipt {
 	record, seal := r.Bytes(object.MaxSizeBytes), r.Bytes(object.SealSize)
 	if r.Err() != nil {
-		return PoolReceipt{}
+		return branch.PoolReceipt{}
 	}
-	receipt, err := ReadPoolReceipt(record, seal)
+	receipt, err := branch.ReadPoolReceipt(record, seal)
 	if err != nil {
 		r.Fail("%v", err)
 	}
 	return receipt
 }
 
-func (c *InboxContents) accept(a *Accepted) {
+func (c *Contents) accept(a *branch.Accepted) {
 	c.Open = append(c.Open, a)
 	c.OpenBytes += a.SizeBytes()
 	c.mention(a.Batch.ID, 1, &a.Receipt)
 }
 
 // settle moves batches from those that are open to those that are settled.
-func (c *InboxContents) settle(all []Settled) {
+func (c *Contents) settle(all []Settled) {
 	if len(all) == 0 {
 		return
 	}
@@ -391,7 +405,7 @@ func (c *InboxContents) settle(all []Settled) {
 	for i := range all {
 		gone[all[i].Receipt.Batch] = true
 	}
-	var open []*Accepted // anew: who has the old list keeps it
+	var open []*branch.Accepted // anew: who has the old list keeps it
 	for _, a := range c.Open {
 		if !gone[a.Batch.ID] {
 			open = append(open, a)

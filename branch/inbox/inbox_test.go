@@ -1,36 +1,24 @@
-package branch
+package inbox
 
 import (
 	"bytes"
 	"errors"
-	"math/rand/v2"
 	"slices"
 	"testing"
 
 	"github.com/go-git/go-billy/v5/memfs"
 	"github.com/go-git/go-billy/v5/util"
 
+	"aergo/branch"
 	"aergo/branch/frames"
 	"aergo/internal/test/faultfs"
 	"aergo/internal/test/must"
 	"aergo/internal/test/random"
+	"aergo/repo/key"
 	"aergo/repo/object"
 )
 
-// promised gives each batch a receipt of applied transactions, signed by ada.
-func promised(t testing.TB, all []*Accepted) []*Accepted {
-	t.Helper()
-	for i, a := range all {
-		var err error
-		a.Receipt, err = SignPoolReceipt(&object.PoolReceipt{
-			Lineage: a.Batch.Lineage, Branch: object.Hash{1}, Position: uint64(i), Batch: a.Batch.ID, Runs: []object.Run{{Count: a.Batch.Count}},
-		}, person("ada"))
-		must.Do(t, err)
-	}
-	return all
-}
-
-func inboxOf(t testing.TB, b *Inbox) *InboxContents {
+func inboxOf(t testing.TB, b *Inbox) *Contents {
 	t.Helper()
 	c, err := b.Load()
 	must.Do(t, err)
@@ -38,8 +26,8 @@ func inboxOf(t testing.TB, b *Inbox) *InboxContents {
 }
 
 // sameInbox says whether two inboxes hold the same.
-func sameInbox(a, b *InboxContents) bool {
-	return slices.EqualFunc(a.Open, b.Open, func(x, y *Accepted) bool {
+func sameInbox(a, b *Contents) bool {
+	return slices.EqualFunc(a.Open, b.Open, func(x, y *branch.Accepted) bool {
 		return bytes.Equal(acceptedRecord(x), acceptedRecord(y))
 	}) && slices.EqualFunc(a.Settled, b.Settled, func(x, y Settled) bool {
 		return bytes.Equal(settledRecord(&x), settledRecord(&y))
@@ -47,17 +35,39 @@ func sameInbox(a, b *InboxContents) bool {
 }
 
 // someSubmissions are a few small batches with receipts.
-func someSubmissions(t testing.TB, n int) []*Accepted {
+func someSubmissions(t testing.TB, n int) []*branch.Accepted {
 	t.Helper()
-	rng := rand.New(rand.NewPCG(1, 2))
-	b, head := seeded(t, rng)
-	return promised(t, submissions(b, rng, head, n))
+	private := key.FromSeed([32]byte{1})
+	ada := branch.Signer{Identity: object.Identity{Key: private.Public()}, Private: private}
+
+	all := make([]*branch.Accepted, n)
+	for i := range all {
+		chunk := object.NewChunkBuilder()
+		for j := range i + 1 {
+			chunk.Add(&object.Transaction{Payload: []byte{byte(j)}})
+		}
+		data, count := chunk.Encode(), uint64(chunk.Count())
+
+		batch, record, seal, err := branch.SignBatch(&object.Batch{
+			Lineage: object.Hash{1}, Mark: object.Mark{Block: object.Hash{2}}, Count: count,
+			Chunks: []object.ChunkRef{{Hash: object.Sum(data), Count: count}},
+		}, ada)
+		must.Do(t, err)
+		all[i], err = branch.ReadAccepted(record, seal[:], [][]byte{data})
+		must.Do(t, err)
+
+		all[i].Receipt, err = branch.SignPoolReceipt(&object.PoolReceipt{
+			Lineage: batch.Lineage, Branch: object.Hash{1}, Position: uint64(i), Batch: batch.ID, Runs: []object.Run{{Count: count}},
+		}, ada)
+		must.Do(t, err)
+	}
+	return all
 }
 
 func TestInboxesKeepWhatIsAccepted(t *testing.T) {
 	all := someSubmissions(t, 6)
 	fs := memfs.New()
-	b := NewInbox(fs, "inboxes/master")
+	b := New(fs, "inboxes/master")
 	c := inboxOf(t, b)
 	must.Do(t, b.Accept(c, all[:2]))
 	must.Do(t, b.Accept(c, all[2:5]))
@@ -89,9 +99,9 @@ func TestInboxesKeepWhatIsAccepted(t *testing.T) {
 func TestInboxesOfManyProcesses(t *testing.T) {
 	all := someSubmissions(t, 3)
 	fs := memfs.New()
-	ours, theirs := NewInbox(fs, "inboxes/master"), NewInbox(fs, "inboxes/master")
+	ours, theirs := New(fs, "inboxes/master"), New(fs, "inboxes/master")
 	before := inboxOf(t, ours)
-	current := func(c *InboxContents) bool {
+	current := func(c *Contents) bool {
 		yes, err := ours.Current(c)
 		must.Do(t, err)
 		return yes
@@ -118,7 +128,7 @@ func TestInboxesOfManyProcesses(t *testing.T) {
 
 func TestInboxesForgetWhatIsSettled(t *testing.T) {
 	all := someSubmissions(t, 1)
-	c := &InboxContents{}
+	c := &Contents{}
 	for i := range keptSettled + 10 {
 		s := Settled{Receipt: all[0].Receipt, Height: uint64(i), Block: object.Hash{1}}
 		c.settle([]Settled{s})
@@ -138,17 +148,17 @@ func TestInboxesForgetWhatIsSettled(t *testing.T) {
 // TestInboxesKnowReceipts asks for receipts while batches come, are settled, forgotten, and come
 // again, and looks for each in the lists.
 func TestInboxesKnowReceipts(t *testing.T) {
-	random, c := random.New(t), &InboxContents{}
+	random, c := random.New(t), &Contents{}
 	batch := func() object.Hash { return object.Hash{1, byte(random.IntN(2)), byte(random.IntN(256))} }
-	receipt := func(of object.Hash, n int) PoolReceipt {
-		return PoolReceipt{PoolReceipt: &object.PoolReceipt{Batch: of, Position: uint64(n)}}
+	receipt := func(of object.Hash, n int) branch.PoolReceipt {
+		return branch.PoolReceipt{PoolReceipt: &object.PoolReceipt{Batch: of, Position: uint64(n)}}
 	}
 	isOpen := func(id object.Hash) bool {
-		return slices.ContainsFunc(c.Open, func(a *Accepted) bool { return a.Batch.ID == id })
+		return slices.ContainsFunc(c.Open, func(a *branch.Accepted) bool { return a.Batch.ID == id })
 	}
 	for n := range 20_000 {
 		if id := batch(); random.IntN(2) == 0 && !isOpen(id) {
-			c.accept(&Accepted{Batch: Batch{ID: id}, Receipt: receipt(id, n)})
+			c.accept(&branch.Accepted{Batch: branch.Batch{ID: id}, Receipt: receipt(id, n)})
 		}
 		if random.IntN(20) == 0 {
 			var settled []Settled
@@ -185,7 +195,7 @@ func TestInboxesKnowReceipts(t *testing.T) {
 func TestDamagedInboxesAreReported(t *testing.T) {
 	all := someSubmissions(t, 3)
 	fs := memfs.New()
-	b := NewInbox(fs, "inboxes/master")
+	b := New(fs, "inboxes/master")
 	c := inboxOf(t, b)
 	must.Do(t, b.Accept(c, all[:1]))
 	must.Do(t, b.Settle(c, []Settled{{Receipt: all[0].Receipt, Block: object.Hash{5}, Height: 3}}))
@@ -197,7 +207,7 @@ func TestDamagedInboxesAreReported(t *testing.T) {
 	for n := last; n < int64(len(data)); n += 7 {
 		must.Do(t, util.WriteFile(fs, name, data[:n], 0o644))
 		b.files.NoteDurable(1, c.place.LengthBytes)
-		if _, err := b.Load(); !errors.Is(err, ErrDamaged) {
+		if _, err := b.Load(); !errors.Is(err, frames.ErrDamaged) {
 			t.Fatalf("cut at byte %d, after it was durable: %v", n, err)
 		}
 		b.files.NoteDurable(1, last)
@@ -209,7 +219,7 @@ func TestDamagedInboxesAreReported(t *testing.T) {
 		bad := bytes.Clone(data)
 		bad[n] ^= 0x21
 		must.Do(t, util.WriteFile(fs, name, bad, 0o644))
-		if _, err := b.Load(); !errors.Is(err, ErrDamaged) {
+		if _, err := b.Load(); !errors.Is(err, frames.ErrDamaged) {
 			t.Fatalf("spoilt at byte %d: %v", n, err)
 		}
 	}
@@ -226,7 +236,7 @@ func TestInboxesSurviveCrashes(t *testing.T) {
 		told, handed := crashing(fs, all)
 		done = fs.Ops() <= n
 		for _, crashed := range []*faultfs.FS{fs.CrashClone(rng), fs.SyncedClone()} {
-			b := NewInbox(crashed, "inboxes/master")
+			b := New(crashed, "inboxes/master")
 			c := inboxOf(t, b)
 			if held := len(c.Open) + len(c.Settled); held < told || held > handed {
 				t.Fatalf("crash at %d: %d of %d to %d batches are there", n, held, told, handed)
@@ -241,13 +251,13 @@ func TestInboxesSurviveCrashes(t *testing.T) {
 
 // crashing accepts and settles batches until something fails, and says how many were accepted
 // as far as it was told, and as far as it may be.
-func crashing(fs *faultfs.FS, all []*Accepted) (told, handed int) {
-	b := NewInbox(fs, "inboxes/master")
+func crashing(fs *faultfs.FS, all []*branch.Accepted) (told, handed int) {
+	b := New(fs, "inboxes/master")
 	c, err := b.Load()
 	if err != nil {
 		return 0, 0
 	}
-	for _, group := range [][]*Accepted{all[:1], all[1:3], all[3:4]} {
+	for _, group := range [][]*branch.Accepted{all[:1], all[1:3], all[3:4]} {
 		handed += len(group)
 		if b.Accept(c, group) != nil {
 			return told, handed
@@ -272,12 +282,12 @@ func FuzzInbox(f *testing.F) {
 	f.Fuzz(func(t *testing.T, payload []byte) {
 		c, err := parseInbox(1, frames.Append(nil, payload))
 		if err != nil {
-			if !errors.Is(err, ErrDamaged) {
+			if !errors.Is(err, frames.ErrDamaged) {
 				t.Errorf("error is %v", err)
 			}
 			return
 		}
-		b := NewInbox(memfs.New(), "inboxes/master")
+		b := New(memfs.New(), "inboxes/master")
 		if len(c.Open)+len(c.Settled) == 0 {
 			return
 		}

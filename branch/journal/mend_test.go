@@ -1,4 +1,4 @@
-package branch
+package journal
 
 import (
 	"errors"
@@ -8,6 +8,7 @@ import (
 	"github.com/go-git/go-billy/v5/memfs"
 	"github.com/go-git/go-billy/v5/util"
 
+	"aergo/branch/frames"
 	"aergo/internal/test/must"
 	"aergo/repo/durable"
 )
@@ -46,7 +47,7 @@ func TestMend(t *testing.T) {
 		}
 	}
 	must.Do(t, fs.Remove(name))
-	if _, err := j.Load(); !errors.Is(err, ErrDamaged) {
+	if _, err := j.Load(); !errors.Is(err, frames.ErrDamaged) {
 		t.Fatalf("a pool without its file: %v", err)
 	}
 	if m, err := j.Mend(); err != nil || m.LostBytes != int64(len(data)) || load(t, j).Pending != nil {
@@ -64,14 +65,14 @@ func TestReadersNeedNoLock(t *testing.T) {
 		for i := 0; i < 300 && err == nil; i++ {
 			var c Contents
 			if c, err = j.Load(); err == nil {
-				p := c.Pending.clone()
+				p := clone(c.Pending)
 				addTo(p, "more", byte(i))
 				_, err = j.Update(c, p)
 			}
 		}
 		done <- err
 	}()
-	reader := NewJournal(fs, "pool")
+	reader := New(fs, "pool")
 	for {
 		_, err := reader.Load()
 		must.Do(t, err)

@@ -1,4 +1,4 @@
-package branch
+package journal
 
 import (
 	"bytes"
@@ -14,6 +14,7 @@ import (
 	"github.com/go-git/go-billy/v5/memfs"
 	"github.com/go-git/go-billy/v5/util"
 
+	"aergo/branch"
 	"aergo/branch/frames"
 	"aergo/dtt"
 	"aergo/internal/test/must"
@@ -22,7 +23,7 @@ import (
 )
 
 // clone returns a copy of a pool that can be changed by itself.
-func (p *Pending) clone() *Pending {
+func clone(p *branch.Pending) *branch.Pending {
 	out := *p
 	out.Closed = slices.Clone(p.Closed)
 	out.Open = p.Open.Clone()
@@ -30,7 +31,7 @@ func (p *Pending) clone() *Pending {
 }
 
 // samePool says whether two pools hold the same.
-func samePool(a, b *Pending) bool {
+func samePool(a, b *branch.Pending) bool {
 	if a == nil || b == nil {
 		return a == b
 	}
@@ -39,19 +40,19 @@ func samePool(a, b *Pending) bool {
 		slices.Equal(a.Done.Runs, b.Done.Runs) && bytes.Equal(a.Done.Receipts.Encode(), b.Done.Receipts.Encode()))
 }
 
-func emptyPool(base byte) *Pending {
-	return &Pending{Base: object.Hash{base}, Open: object.NewChunkBuilder()}
+func emptyPool(base byte) *branch.Pending {
+	return &branch.Pending{Base: object.Hash{base}, Open: object.NewChunkBuilder()}
 }
 
-func addTo(p *Pending, name string, payload ...byte) {
+func addTo(p *branch.Pending, name string, payload ...byte) {
 	p.Open.Name(name)
 	p.Open.Add(&object.Transaction{Payload: payload})
 }
 
 // execute notes everything in a pool as done.
-func (p *Pending) execute(state byte) {
+func execute(p *branch.Pending, state byte) {
 	n := p.Count()
-	p.Done = Done{Count: n, State: object.Hash{state}, Tree: dtt.Serial(int(n)), Runs: []object.Run{{Count: n}}}
+	p.Done = branch.Done{Count: n, State: object.Hash{state}, Tree: dtt.Serial(int(n)), Runs: []object.Run{{Count: n}}}
 	p.Done.Receipts.Add(n, object.Receipt{Cost: uint64(state)})
 }
 
@@ -76,13 +77,13 @@ func fileOf(t testing.TB, fs billy.Filesystem, j *Journal) (name string, data []
 func TestJournalKeepsThePool(t *testing.T) {
 	rng := random.New(t)
 	for range 60 {
-		j := NewJournal(memfs.New(), "pools/master")
-		if c := load(t, j); c.Pending != nil || c.Place != (Place{}) {
+		j := New(memfs.New(), "pools/master")
+		if c := load(t, j); c.Pending != nil || c.Place != (frames.Place{}) {
 			t.Fatalf("a journal that is not there holds %+v", c)
 		}
 		type moment struct {
-			place  Place
-			pool   *Pending
+			place  frames.Place
+			pool   *branch.Pending
 			sealed *Sealed
 		}
 		past := []moment{{}}
@@ -90,7 +91,7 @@ func TestJournalKeepsThePool(t *testing.T) {
 			c := load(t, j)
 			now := moment{pool: emptyPool(byte(rng.IntN(3)))}
 			if c.Pending != nil && c.Sealed == nil {
-				now.pool = c.Pending.clone()
+				now.pool = clone(c.Pending)
 			}
 			var err error
 			switch p := now.pool; rng.IntN(9) {
@@ -102,12 +103,12 @@ func TestJournalKeepsThePool(t *testing.T) {
 				now.place, err = j.Update(c, p)
 			case 1:
 				if p.Count() > 0 {
-					p.execute(byte(rng.IntN(250)))
+					execute(p, byte(rng.IntN(250)))
 				}
 				now.place, err = j.Update(c, p)
 			case 2:
 				if base := (object.Hash{byte(rng.IntN(3))}); base != p.Base {
-					p.Base, p.Done = base, Done{}
+					p.Base, p.Done = base, branch.Done{}
 				}
 				now.place, err = j.Update(c, p)
 			case 3:
@@ -150,19 +151,19 @@ func TestJournalKeepsThePool(t *testing.T) {
 }
 
 // written is a journal whose file has so many updates, and the lengths after each.
-func written(t testing.TB, fs billy.Filesystem) (j *Journal, lengths []int64, pools []*Pending) {
+func written(t testing.TB, fs billy.Filesystem) (j *Journal, lengths []int64, pools []*branch.Pending) {
 	t.Helper()
-	j = NewJournal(fs, "pool")
+	j = New(fs, "pool")
 	p := emptyPool(7)
 	step := func(change func()) {
 		c := load(t, j)
 		if c.Pending != nil {
-			p = c.Pending.clone()
+			p = clone(c.Pending)
 		}
 		change()
 		place, err := j.Update(c, p)
 		must.Do(t, err)
-		lengths, pools = append(lengths, place.LengthBytes), append(pools, p.clone())
+		lengths, pools = append(lengths, place.LengthBytes), append(pools, clone(p))
 	}
 	step(func() { addTo(p, "first", 1, 2, 3) })
 	step(func() { addTo(p, "second", 4); addTo(p, "first", 5) })
@@ -170,7 +171,7 @@ func written(t testing.TB, fs billy.Filesystem) (j *Journal, lengths []int64, po
 		p.Closed = append(p.Closed, object.ChunkRef{Hash: object.Sum(p.Open.Encode()), Count: 3})
 		p.Open.Reset()
 		addTo(p, "third", 6)
-		p.execute(9)
+		execute(p, 9)
 	})
 	step(func() { addTo(p, "first", 7) })
 	return j, lengths, pools
@@ -213,7 +214,7 @@ func TestTornTailsHeal(t *testing.T) {
 			if err != nil || tornBytes != int64(len(torn))-lengths[whole-1] {
 				t.Fatalf("%s at byte %d: Check says %d bytes, %v", what, n, tornBytes, err)
 			}
-			p := c.Pending.clone()
+			p := clone(c.Pending)
 			addTo(p, "again", 8)
 			_, err = j.Update(c, p)
 			must.Do(t, err)
@@ -234,33 +235,33 @@ func TestDamagedJournalsAreReported(t *testing.T) {
 			bad := slices.Clone(data)
 			bad[at] ^= flip
 			must.Do(t, util.WriteFile(fs, name, bad, 0o644))
-			if _, err := j.Load(); !errors.Is(err, ErrDamaged) || !strings.Contains(err.Error(), name) || !strings.Contains(err.Error(), "byte") {
+			if _, err := j.Load(); !errors.Is(err, frames.ErrDamaged) || !strings.Contains(err.Error(), name) || !strings.Contains(err.Error(), "byte") {
 				t.Fatalf("byte %d: error is %v", at, err)
 			}
 		}
 	}
-	_, err := j.At(Place{File: 1, LengthBytes: int64(len(data)) + 1})
-	if !errors.Is(err, ErrDamaged) {
+	_, err := j.At(frames.Place{File: 1, LengthBytes: int64(len(data)) + 1})
+	if !errors.Is(err, frames.ErrDamaged) {
 		t.Errorf("a place beyond the end: %v", err)
 	}
-	if _, err := j.Return(Place{File: 1, LengthBytes: int64(len(data)) + 1}); !errors.Is(err, ErrDamaged) {
+	if _, err := j.Return(frames.Place{File: 1, LengthBytes: int64(len(data)) + 1}); !errors.Is(err, frames.ErrDamaged) {
 		t.Errorf("return beyond the end: %v", err)
 	}
 }
 
 // Frames that are sound but make no sense are damage too.
 func TestSenselessRecordsAreRefused(t *testing.T) {
-	start := object.AppendHash(head(2, recordStart), object.Hash{1})
-	add := append(object.AppendArray(head(3, recordAdd), 1), object.AppendArray(object.AppendText(nil, "n"), 0)...)
+	start := object.AppendHash(frames.Record(2, recordStart), object.Hash{1})
+	add := append(object.AppendArray(frames.Record(3, recordAdd), 1), object.AppendArray(object.AppendText(nil, "n"), 0)...)
 	done := func(count uint64, tree int, runs, receipts uint64) []byte {
-		d := Done{Count: count, Tree: dtt.Serial(tree)}
+		d := branch.Done{Count: count, Tree: dtt.Serial(tree)}
 		if runs > 0 {
 			d.Runs = []object.Run{{Count: runs}}
 		}
 		d.Receipts.Add(receipts, object.Receipt{})
 		return doneRecord(&d)
 	}
-	chunk := object.AppendUint(object.AppendHash(head(3, recordChunk), object.Hash{2}), 5)
+	chunk := object.AppendUint(object.AppendHash(frames.Record(3, recordChunk), object.Hash{2}), 5)
 	for name, test := range map[string]struct {
 		records [][]byte
 		ok      bool
@@ -273,15 +274,15 @@ func TestSenselessRecordsAreRefused(t *testing.T) {
 		"tree of another length":    {[][]byte{start, chunk, done(5, 4, 5, 5)}, false},
 		"runs of another length":    {[][]byte{start, chunk, done(5, 5, 4, 5)}, false},
 		"receipts of another":       {[][]byte{start, chunk, done(5, 5, 5, 4)}, false},
-		"unknown kind":              {[][]byte{start, head(1, 7)}, false},
-		"too many elements":         {[][]byte{start, append(object.AppendHash(head(3, recordMove), object.Hash{1}), 0)}, false},
+		"unknown kind":              {[][]byte{start, frames.Record(1, 7)}, false},
+		"too many elements":         {[][]byte{start, append(object.AppendHash(frames.Record(3, recordMove), object.Hash{1}), 0)}, false},
 		"none":                      {nil, false},
 	} {
 		payload := object.AppendArray(nil, len(test.records))
 		for _, r := range test.records {
 			payload = append(payload, r...)
 		}
-		if _, err := parse(1, frames.Append(nil, payload)); (err == nil) != test.ok || err != nil && !errors.Is(err, ErrDamaged) {
+		if _, err := parse(1, frames.Append(nil, payload)); (err == nil) != test.ok || err != nil && !errors.Is(err, frames.ErrDamaged) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
@@ -290,12 +291,12 @@ func TestSenselessRecordsAreRefused(t *testing.T) {
 // One more transaction costs one more transaction, however many there are.
 func TestAppendingDoesNotRewrite(t *testing.T) {
 	fs := &countingFS{Filesystem: memfs.New()}
-	j := NewJournal(fs, "pool")
+	j := New(fs, "pool")
 	p := emptyPool(1)
 	for i := range 400 {
 		c := load(t, j)
 		if c.Pending != nil {
-			p = c.Pending.clone()
+			p = clone(c.Pending)
 		}
 		addTo(p, "name", byte(i), 0, 0, 0)
 		fs.written = 0
@@ -307,28 +308,28 @@ func TestAppendingDoesNotRewrite(t *testing.T) {
 	}
 	fs.written = 0
 	c := load(t, j)
-	if place, err := j.Update(c, c.Pending.clone()); err != nil || place != c.Place || fs.written != 0 {
+	if place, err := j.Update(c, clone(c.Pending)); err != nil || place != c.Place || fs.written != 0 {
 		t.Errorf("an update of nothing writes %d bytes: %v", fs.written, err)
 	}
 }
 
 // A pool that is not what it was with something added begins a new file.
 func TestAPoolThatIsAnotherBeginsAnew(t *testing.T) {
-	for name, change := range map[string]func(p *Pending){
-		"fewer transactions": func(p *Pending) { p.Open = object.NewChunkBuilder(); addTo(p, "x", 1) },
-		"other names": func(p *Pending) {
+	for name, change := range map[string]func(p *branch.Pending){
+		"fewer transactions": func(p *branch.Pending) { p.Open = object.NewChunkBuilder(); addTo(p, "x", 1) },
+		"other names": func(p *branch.Pending) {
 			p.Open = object.NewChunkBuilder()
 			addTo(p, "x", 1)
 			addTo(p, "y", 1)
 			addTo(p, "z", 1)
 		},
-		"fewer chunks": func(p *Pending) { p.Closed, p.Done = nil, Done{} },
-		"other chunks": func(p *Pending) { p.Closed = []object.ChunkRef{{Hash: object.Hash{9}, Count: 3}} },
+		"fewer chunks": func(p *branch.Pending) { p.Closed, p.Done = nil, branch.Done{} },
+		"other chunks": func(p *branch.Pending) { p.Closed = []object.ChunkRef{{Hash: object.Hash{9}, Count: 3}} },
 	} {
 		fs := memfs.New()
 		j, _, _ := written(t, fs)
 		c := load(t, j)
-		p := c.Pending.clone()
+		p := clone(c.Pending)
 		change(p)
 		place, err := j.Update(c, p)
 		must.Do(t, err)
@@ -342,16 +343,16 @@ func TestAPoolThatIsAnotherBeginsAnew(t *testing.T) {
 // too large besides is refused, and not written as what no reader takes.
 func TestFramesHaveALimit(t *testing.T) {
 	fs := memfs.New()
-	j := NewJournal(fs, "pool")
-	start := object.AppendHash(head(2, recordStart), object.Hash{1})
+	j := New(fs, "pool")
+	start := object.AppendHash(frames.Record(2, recordStart), object.Hash{1})
 	huge := make([]byte, frames.MaxBytes)
-	_, err := j.write(Place{}, true, [][]byte{start, append(head(6, recordDone), huge...)})
+	_, err := j.write(frames.Place{}, true, [][]byte{start, append(frames.Record(6, recordDone), huge...)})
 	must.Do(t, err)
 	before := load(t, j)
 	if !samePool(before.Pending, emptyPool(1)) {
 		t.Errorf("the pool holds %+v", before.Pending)
 	}
-	if _, err := j.write(before.Place, false, [][]byte{append(head(3, recordAdd), huge...)}); err == nil {
+	if _, err := j.write(before.Place, false, [][]byte{append(frames.Record(3, recordAdd), huge...)}); err == nil {
 		t.Error("a frame beyond the limit is written")
 	}
 	if _, err := j.write(before.Place, false, make([][]byte, maxRecords+1)); err == nil {
@@ -365,18 +366,18 @@ func TestFramesHaveALimit(t *testing.T) {
 // An update that fails half-way has changed nothing, whether it goes on with a file or
 // begins one.
 func TestFailedWritesChangeNothing(t *testing.T) {
-	for what, act := range map[string]func(j *Journal, c Contents, to Place) error{
-		"write to update": func(j *Journal, c Contents, _ Place) error {
-			p := c.Pending.clone()
+	for what, act := range map[string]func(j *Journal, c Contents, to frames.Place) error{
+		"write to update": func(j *Journal, c Contents, _ frames.Place) error {
+			p := clone(c.Pending)
 			addTo(p, "more", 1)
 			_, err := j.Update(c, p)
 			return err
 		},
-		"write to seal":    func(j *Journal, c Contents, _ Place) error { return j.MarkSealed(c, Sealed{}) },
-		"write to return":  func(j *Journal, _ Contents, to Place) error { _, err := j.Return(to); return err },
-		"rename to return": func(j *Journal, _ Contents, to Place) error { _, err := j.Return(to); return err },
-		"rename to empty":  func(j *Journal, _ Contents, _ Place) error { _, err := j.Return(Place{}); return err },
-		"rename to begin anew": func(j *Journal, c Contents, _ Place) error {
+		"write to seal":    func(j *Journal, c Contents, _ frames.Place) error { return j.MarkSealed(c, Sealed{}) },
+		"write to return":  func(j *Journal, _ Contents, to frames.Place) error { _, err := j.Return(to); return err },
+		"rename to return": func(j *Journal, _ Contents, to frames.Place) error { _, err := j.Return(to); return err },
+		"rename to empty":  func(j *Journal, _ Contents, _ frames.Place) error { _, err := j.Return(frames.Place{}); return err },
+		"rename to begin anew": func(j *Journal, c Contents, _ frames.Place) error {
 			_, err := j.Update(c, emptyPool(3))
 			return err
 		},
@@ -385,7 +386,7 @@ func TestFailedWritesChangeNothing(t *testing.T) {
 		j, lengths, pools := written(t, fs)
 		c := load(t, j)
 		fs.fail, _, _ = strings.Cut(what, " ")
-		err := act(j, c, Place{File: 1, LengthBytes: lengths[1]})
+		err := act(j, c, frames.Place{File: 1, LengthBytes: lengths[1]})
 		fs.fail = ""
 		if !errors.Is(err, io.ErrShortWrite) {
 			t.Errorf("%s: error is %v", what, err)
@@ -449,7 +450,7 @@ func FuzzJournal(f *testing.F) {
 		}
 		c, err := parse(1, data)
 		if err != nil {
-			if !errors.Is(err, ErrDamaged) {
+			if !errors.Is(err, frames.ErrDamaged) {
 				t.Errorf("error is %v", err)
 			}
 			return
@@ -461,7 +462,7 @@ func FuzzJournal(f *testing.F) {
 		if c.Pending == nil {
 			return
 		}
-		fresh := NewJournal(memfs.New(), "pool")
+		fresh := New(memfs.New(), "pool")
 		_, err = fresh.Update(Contents{}, c.Pending)
 		must.Do(t, err)
 		if !samePool(load(t, fresh).Pending, c.Pending) {

@@ -1,38 +1,39 @@
-package branch
+package journal
 
 import (
 	"bytes"
 	"fmt"
 	"slices"
 
+	"aergo/branch"
 	"aergo/branch/frames"
 	"aergo/repo/object"
 )
 
 // Update writes what changed in the pool since it was loaded as c, durably, and returns
 // the new place. Nothing but the caller, who holds the repository's lock, writes here.
-func (j *Journal) Update(c Contents, p *Pending) (Place, error) {
+func (j *Journal) Update(c Contents, p *branch.Pending) (frames.Place, error) {
 	var records [][]byte
 	before := c.Pending
 	p.Values = p.Values || object.NameStored(p.Open.Names())
-	fresh := before == nil || c.Sealed != nil || !p.extends(before)
+	fresh := before == nil || c.Sealed != nil || !extends(p, before)
 	if fresh {
-		records = append(records, object.AppendHash(head(2, recordStart), p.Base))
-		before = &Pending{Base: p.Base, Open: object.NewChunkBuilder()}
+		records = append(records, object.AppendHash(frames.Record(2, recordStart), p.Base))
+		before = &branch.Pending{Base: p.Base, Open: object.NewChunkBuilder()}
 	}
 	done := before.Done
 	if before.Base != p.Base {
-		records = append(records, object.AppendHash(head(2, recordMove), p.Base))
-		done = Done{}
+		records = append(records, object.AppendHash(frames.Record(2, recordMove), p.Base))
+		done = branch.Done{}
 	}
 	if p.Values && !before.Values {
-		records = append(records, head(1, recordValues))
+		records = append(records, frames.Record(1, recordValues))
 	}
 	if p.Calls != nil && (before.Calls == nil || *before.Calls != *p.Calls) {
-		records = append(records, object.AppendHash(object.AppendHash(head(3, recordCalls), p.Calls.Key), p.Calls.Directory))
+		records = append(records, object.AppendHash(object.AppendHash(frames.Record(3, recordCalls), p.Calls.Key), p.Calls.Directory))
 	}
 	for _, chunk := range p.Closed[len(before.Closed):] {
-		f := object.AppendHash(head(3, recordChunk), chunk.Hash)
+		f := object.AppendHash(frames.Record(3, recordChunk), chunk.Hash)
 		records = append(records, object.AppendUint(f, chunk.Count))
 	}
 	if add := addRecord(before, p); add != nil {
@@ -45,7 +46,7 @@ func (j *Journal) Update(c Contents, p *Pending) (Place, error) {
 }
 
 // extends says whether p is what before was, or begins with it.
-func (p *Pending) extends(before *Pending) bool {
+func extends(p *branch.Pending, before *branch.Pending) bool {
 	n := len(before.Closed)
 	if n > len(p.Closed) || !slices.Equal(p.Closed[:n], before.Closed) || before.Values && !p.Values || before.Calls != nil && p.Calls == nil {
 		return false
@@ -57,11 +58,11 @@ func (p *Pending) extends(before *Pending) bool {
 
 // write appends records as one frame. What was executed is only kept to save time: it is
 // left out where the frame would become too large with it.
-func (j *Journal) write(at Place, fresh bool, records [][]byte) (Place, error) {
+func (j *Journal) write(at frames.Place, fresh bool, records [][]byte) (frames.Place, error) {
 	if len(records) == 0 {
 		return j.Append(at, fresh, nil)
 	}
-	if versioned := versionRecord(); slices.ContainsFunc(records, isLater) && !bytes.Equal(records[0], versioned) {
+	if versioned := frames.VersionRecord(poolVersion); slices.ContainsFunc(records, isLater) && !bytes.Equal(records[0], versioned) {
 		records = append([][]byte{versioned}, records...)
 	}
 	sizeBytes := 0
@@ -73,7 +74,7 @@ func (j *Journal) write(at Place, fresh bool, records [][]byte) (Place, error) {
 		return j.write(at, fresh, records[:len(records)-1])
 	}
 	if sizeBytes+frames.HeadBytes > frames.MaxBytes || len(records) > maxRecords {
-		return Place{}, fmt.Errorf("pool: %d records of %d bytes at once are more than it takes", len(records), sizeBytes)
+		return frames.Place{}, fmt.Errorf("pool: %d records of %d bytes at once are more than it takes", len(records), sizeBytes)
 	}
 	payload := object.AppendArray(make([]byte, 0, sizeBytes+9), len(records))
 	for _, r := range records {
@@ -84,17 +85,12 @@ func (j *Journal) write(at Place, fresh bool, records [][]byte) (Place, error) {
 
 // isLater says whether the first version of pools had no such record.
 func isLater(record []byte) bool {
-	return bytes.Equal(record, head(1, recordValues)) || bytes.HasPrefix(record, head(3, recordCalls))
-}
-
-// head begins a record of n elements.
-func head(n, kind int) []byte {
-	return object.AppendUint(object.AppendArray(nil, n), uint64(kind))
+	return bytes.Equal(record, frames.Record(1, recordValues)) || bytes.HasPrefix(record, frames.Record(3, recordCalls))
 }
 
 // addRecord returns the record of the open transactions and names that before does not
 // have, nil if there are none.
-func addRecord(before, p *Pending) []byte {
+func addRecord(before, p *branch.Pending) []byte {
 	names, count := before.Open.Names(), before.Open.Count()
 	if len(p.Closed) > len(before.Closed) {
 		names, count = nil, 0
@@ -102,7 +98,7 @@ func addRecord(before, p *Pending) []byte {
 	if p.Open.Count() == count && len(p.Open.Names()) == len(names) {
 		return nil
 	}
-	f := head(3, recordAdd)
+	f := frames.Record(3, recordAdd)
 	added := p.Open.Names()[len(names):]
 	f = object.AppendArray(f, len(added))
 	for _, n := range added {
@@ -116,12 +112,12 @@ func addRecord(before, p *Pending) []byte {
 	return f
 }
 
-func doneRecord(d *Done) []byte {
+func doneRecord(d *branch.Done) []byte {
 	kind := recordDone
 	if d.IsOpaque {
 		kind = recordDoneOpaque
 	}
-	f := object.AppendUint(head(6, kind), d.Count)
+	f := object.AppendUint(frames.Record(6, kind), d.Count)
 	f = object.AppendHash(f, d.State)
 	f = object.AppendBytes(f, d.Tree.Append(nil))
 	f = object.AppendRuns(f, d.Runs)
@@ -134,27 +130,27 @@ func (j *Journal) MarkSealed(c Contents, s Sealed) error {
 	if c.Pending == nil || c.Sealed != nil {
 		return nil
 	}
-	f := object.AppendHash(head(3, recordSealed), s.Batch)
+	f := object.AppendHash(frames.Record(3, recordSealed), s.Batch)
 	_, err := j.write(c.Place, false, [][]byte{object.AppendHash(f, s.Block)})
 	return err
 }
 
 // Return makes the pool what it was at a place, in a new file: what came since stays in
 // the old one, and can be returned to.
-func (j *Journal) Return(to Place) (Place, error) {
+func (j *Journal) Return(to frames.Place) (frames.Place, error) {
 	now, err := j.Current()
 	if err != nil || to.File == 0 && now == 0 {
-		return Place{}, err
+		return frames.Place{}, err
 	}
 	var data []byte
 	if to.File != 0 {
 		if data, err = j.Read(to.File); err != nil {
-			return Place{}, err
+			return frames.Place{}, err
 		}
 		if int64(len(data)) < to.LengthBytes {
-			return Place{}, fmt.Errorf("%s: %w: it is shorter than it was", j.Name(to.File), ErrDamaged)
+			return frames.Place{}, fmt.Errorf("%s: %w: it is shorter than it was", j.Name(to.File), frames.ErrDamaged)
 		}
 		data = data[:to.LengthBytes]
 	}
-	return j.Append(Place{File: now}, true, data)
+	return j.Append(frames.Place{File: now}, true, data)
 }
