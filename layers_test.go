@@ -129,7 +129,7 @@ func house() []room {
 		},
 		{
 			path:    "cmd/aergo/sqlcommand",
-			below:   []string{"cmd/aergo/sqlshell", "cmd/aergo/cli", "cmd/aergo/ui", "repo/shape", "repo", "contract/table", "contract/value"},
+			below:   []string{"cmd/aergo/sqlshell", "cmd/aergo/cli", "cmd/aergo/ui", "repo/shape", "repo", "repo/sqlquery/param", "contract/table", "contract/value"},
 			outside: []string{cobra, term},
 		},
 		{
@@ -175,6 +175,7 @@ func house() []room {
 		{
 			path: "net/gateway",
 			below: []string{
+				"repo/sqlquery/param",
 				"net/gateway/content", "net/gateway/form", "net/gateway/results", "net/gateway/wide",
 				"net/problem", "repo/diagram", "repo/shape", "repo", "repo/filetable", "branch", "contract/table", "contract/table/format/oplines", "contract/table/format", "contract/value",
 				"repo/key", "repo/ref", "repo/state/key", "repo/object", "repo/words",
@@ -308,7 +309,7 @@ func house() []room {
 		{
 			path: "repo/sqledit",
 			below: []string{
-				"contract/script", "contract/table/keyless", "repo/edit", "repo/sqlquery", "repo/sqlquery/dialect", "repo/query", "repo/plumbing", "contract/table/format", "contract/table/spelling", "contract/table", "contract/value", "repo/state/key",
+				"contract/script", "contract/table/keyless", "repo/edit", "repo/sqlquery", "repo/sqlquery/dialect", "repo/sqlquery/param", "repo/query", "repo/plumbing", "contract/table/format", "contract/table/spelling", "contract/table", "contract/value", "repo/state/key",
 			},
 			tests: []string{"repo", sqlite},
 		},
@@ -353,12 +354,13 @@ func house() []room {
 		{
 			path: "repo/sqlquery",
 			below: []string{
-				"repo/sqlquery/dialect", "contract/exact", "repo/query", "repo/exchange", "contract/table/format", "contract/table", "contract/value", "repo/state/key", "repo/ref",
+				"repo/sqlquery/dialect", "repo/sqlquery/param", "contract/exact", "repo/query", "repo/exchange", "contract/table/format", "contract/table", "contract/value", "repo/state/key", "repo/ref",
 			},
 			outside: []string{sqlite},
 			tests:   []string{"repo", "branch"},
 		},
-		{path: "repo/sqlquery/dialect", below: []string{"contract/exact", "contract/value"}},
+		{path: "repo/sqlquery/dialect", below: []string{"repo/sqlquery/param", "contract/exact", "contract/value"}},
+		{path: "repo/sqlquery/param", below: []string{"contract/value"}},
 		{
 			path: "repo/query",
 			below: []string{

@@ -10,6 +10,7 @@ import (
 	"aergo/net/gateway/results"
 	"aergo/repo"
 	"aergo/repo/ref"
+	"aergo/repo/sqlquery/param"
 )
 
 // csvType is what tables are sent as if nobody wants JSON.
@@ -18,6 +19,10 @@ const csvType = "text/csv; charset=utf-8"
 // beginQuery asks, as far as who asks may read, and waits for the first row: an error up to there has an answer of its own. A
 // query takes its turn, and its time ends it.
 func (v *visit) beginQuery(sql string, most int) (*results.Answer, error) {
+	params, err := param.ParseJSON(v.query["params"])
+	if err != nil {
+		return nil, usage(err.Error())
+	}
 	leave, err := v.g.asking.enter(v.ctx, v.g.clientOf(v.req))
 	if err != nil {
 		return nil, err
@@ -36,7 +41,7 @@ func (v *visit) beginQuery(sql string, most int) (*results.Answer, error) {
 		Branches: v.branches, Tags: v.tags, Current: v.currentBranch(), MemoryBytes: v.g.opts.limits.queryMemory,
 	}
 	next, stop := iter.Pull2(func(yield func(repo.QueryRow, error) bool) {
-		err := v.repo.QueryWithin(ctx, view, repo.QueryRequest{SQL: sql, LeftOut: true}, func(row repo.QueryRow) error {
+		err := v.repo.QueryWithin(ctx, view, repo.QueryRequest{SQL: sql, Params: params, LeftOut: true}, func(row repo.QueryRow) error {
 			if !yield(row, nil) {
 				return errFull
 			}

@@ -69,7 +69,7 @@ func apiRoutes() []route {
 		about("files", (*visit).files, "path", "table", "at", "limit", "cursor"),
 		about("file", (*visit).file, "path", "table", "at"),
 		about("blame", (*visit).blame, "table", "key", "at"),
-		about("query", (*visit).ask, "sql", "at", "format", "limit"),
+		about("query", (*visit).ask, "sql", "params", "at", "format", "limit"),
 		about("excluded", (*visit).excluded, "rev", "limit", "cursor"),
 		about("conflicts", (*visit).conflicts, "rev", "limit", "cursor"),
 		about("transaction", (*visit).transaction, "tx"),

@@ -14,6 +14,7 @@ import (
 	"aergo/repo/query"
 	"aergo/repo/sqlquery"
 	"aergo/repo/sqlquery/dialect"
+	"aergo/repo/sqlquery/param"
 )
 
 // Executed is what a script has changed.
@@ -35,6 +36,8 @@ type Effect struct {
 type Request struct {
 	SQL string
 	At  string // revision of tables that state none, for queries alone
+	// Params are the values of :id, $1 and ? in Before and SQL. Each has to be used.
+	Params []param.Param `json:",omitempty"`
 	// Before runs first, and what it answers and changes is told to nobody: for who has an open transaction at hand, and
 	// goes on with it.
 	Before string
@@ -65,10 +68,13 @@ func Execute(ctx context.Context, r *plumbing.Repository, source sqlquery.Source
 	maps.Copy(names, more)
 	first := slices.IndexFunc(script, changes)
 	if first < 0 && len(before) == 0 {
-		return Executed{}, sqlquery.Query(ctx, source, sqlquery.Request{SQL: req.SQL, At: req.At, LeftOut: req.LeftOut}, fn)
+		return Executed{}, sqlquery.Query(ctx, source, sqlquery.Request{SQL: req.SQL, At: req.At, Params: req.Params, LeftOut: req.LeftOut}, fn)
 	}
 	if req.At != "" {
 		return Executed{}, script[max(first, 0)].ErrorAt("write AS OF '"+req.At+"' behind tables that you read", "%s cannot change the past", script[max(first, 0)].Verb())
+	}
+	if err := dialect.Bind(slices.Concat(before, script), req.Params); err != nil {
+		return Executed{}, err
 	}
 	var out Executed
 	out.Prepared, err = edit.RunScript(ctx, r, "sql", req.DryRun, func(s *edit.Script) error {

@@ -74,6 +74,16 @@ func (t target) column(name string) (typ value.Type, fixed bool) {
 	return c.Type, ok && !c.Found
 }
 
+// kinds returns the kinds of the values in columns.
+func (t target) kinds(columns []string) []dialect.Kind {
+	kinds := make([]dialect.Kind, len(columns))
+	for i, name := range columns {
+		typ, _ := t.column(name)
+		kinds[i] = sqlquery.KindOf(typ)
+	}
+	return kinds
+}
+
 // fit returns a value as a column takes it: '5' for a number where the column has numbers, and 1 for true.
 func (t target) fit(st *dialect.Statement, name string, enc []byte) ([]byte, error) {
 	typ, fixed := t.column(name)
@@ -220,6 +230,7 @@ func (x *executor) insert(st *dialect.Statement, effect *Effect) error {
 			return t.withoutKey(st, name)
 		}
 	}
+	st.Into(t.kinds(columns))
 	if st.Conflict() == dialect.ConflictUpdates {
 		u := &upsert{x: x, st: st, t: t, columns: columns, sets: sets, effect: effect, met: map[string]bool{}}
 		return u.run()

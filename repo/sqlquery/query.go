@@ -34,6 +34,9 @@ func within(ctx context.Context, most limits, source Source, req Request, fn fun
 			return st.ErrorAt("SELECT asks", "%s is not answered here, where nothing changes", st.Verb())
 		}
 	}
+	if err := dialect.Bind(script, req.Params); err != nil {
+		return err
+	}
 	s := newSession(ctx, most, source, req.At, words)
 	defer s.close()
 	if len(script) > 1 {
@@ -120,7 +123,9 @@ func (s *session) try(st *dialect.Statement, p *progress) (err error) {
 	if err != nil {
 		return s.fault(q, err)
 	}
-	if p != nil {
+	if err = bind(prepared, q.Values); err != nil {
+		err = s.fault(q, err)
+	} else if p != nil {
 		err = s.run(prepared, q, p)
 	}
 	_ = prepared.Close() // says again what Step has said

@@ -9,6 +9,7 @@ import (
 	"aergo/repo/query"
 	"aergo/repo/ref"
 	"aergo/repo/sqlquery/dialect"
+	"aergo/repo/sqlquery/param"
 )
 
 // Source is what queries need of a repository. Revisions are written as for its door; the empty one includes what is
@@ -32,6 +33,8 @@ const MaxBytes = dialect.MaxScriptBytes
 type Request struct {
 	SQL string // statements with semicolons between them
 	At  string // revision of the tables that state none; the empty one includes what is pending
+	// Params are the values of :id, $1 and ? in the script. Each has to be used.
+	Params []param.Param `json:",omitempty"`
 	// LeftOut asks for a last row behind each answer that has left out exceptions: see Row.LeftOut.
 	LeftOut bool `json:",omitempty"`
 }

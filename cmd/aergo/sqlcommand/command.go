@@ -8,12 +8,14 @@ import (
 
 	"aergo/cmd/aergo/cli"
 	"aergo/repo"
+	"aergo/repo/sqlquery/param"
 )
 
 // Command returns aergo sql.
 func Command(a *cli.App) *cobra.Command {
 	var req repo.ExecuteRequest
 	var format string
+	var params []string
 	c := &cobra.Command{
 		Use:   "sql [STATEMENT]",
 		Short: "Ask any revision, and change rows and tables",
@@ -23,18 +25,29 @@ was then, and aergo_log, aergo_diff, aergo_history, aergo_blame and others have 
 
 INSERT, UPDATE and DELETE make pending changes, a transaction for each row, or one between BEGIN
 and COMMIT; aergo commit signs them. EXPLAIN shows them and changes nothing. If a statement
-fails, nothing of the script is kept.`,
+fails, nothing of the script is kept.
+
+--param id=5 gives :id a value, and --param 1=5 gives $1 or the first ? one. It has the type of
+what it is compared with or stored in; id:=JSON states a type.`,
 		Example: `  aergo sql "SELECT owner, sum(balance) FROM accounts GROUP BY owner"
   aergo sql "SELECT id, a.balance - b.balance FROM accounts a JOIN accounts AS OF 'v1' b USING (id)"
   aergo sql "UPDATE accounts SET balance = balance + 5 WHERE owner = 'Ada'"
+  aergo sql "SELECT * FROM accounts WHERE owner = :who" --param who="O'Neil"
   aergo sql --at v1 --format csv < report.sql`,
 		Args: cli.Wants(0, 1),
 		RunE: func(c *cobra.Command, args []string) error {
+			for _, arg := range params {
+				p, err := param.ParseArgument(arg)
+				if err != nil {
+					return cli.Usagef(`write --param id=5, or --param 'id:="5"' for JSON`, "%v", err)
+				}
+				req.Params = append(req.Params, p)
+			}
 			if len(args) == 1 && args[0] != "-" {
 				req.SQL = args[0]
 				return script(c.Context(), a, req, format)
 			}
-			if len(args) == 0 && a.UI.InIsTerminal && a.UI.IsTerminal && !a.UI.JSON && format == "" && req.At == "" && !req.DryRun {
+			if len(args) == 0 && a.UI.InIsTerminal && a.UI.IsTerminal && !a.UI.JSON && format == "" && req.At == "" && !req.DryRun && params == nil {
 				return a.WithRepository(c.Context(), func(r repo.Door) error { return shell(c.Context(), a, r) })
 			}
 			text, err := io.ReadAll(io.LimitReader(a.UI.In, repo.MaxQueryBytes+1))
@@ -49,6 +62,7 @@ fails, nothing of the script is kept.`,
 	f.StringVar(&req.At, "at", "", "ask as it was at `REV` (default: with what is pending)")
 	_ = c.RegisterFlagCompletionFunc("at", a.Complete(cli.RevisionNames))
 	f.StringVar(&format, "format", "", "print as `FORMAT`: table, csv or jsonl (default: table)")
+	f.StringArrayVar(&params, "param", nil, "give a parameter a value: `NAME=VALUE` or NAME:=JSON")
 	f.BoolVar(&req.DryRun, "dry-run", false, "say what would change, and keep nothing")
 	return c
 }

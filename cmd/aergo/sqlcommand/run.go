@@ -25,7 +25,7 @@ func run(ctx context.Context, r repo.Door, to *ui.Streams, format string, req re
 	defer func() { cli.NoteLeftOut(to, leftOut) }() // behind the results
 	req.LeftOut = true
 	if req.Before == "" && repo.IsQuery(req.SQL) {
-		err := r.Query(ctx, repo.QueryRequest{SQL: req.SQL, At: req.At, LeftOut: true}, printer(out, &leftOut))
+		err := r.Query(ctx, repo.QueryRequest{SQL: req.SQL, At: req.At, Params: req.Params, LeftOut: true}, printer(out, &leftOut))
 		return errors.Join(err, closed(out, err))
 	}
 	done, err := r.Execute(ctx, req, printer(out, &leftOut))

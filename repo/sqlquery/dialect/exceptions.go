@@ -166,7 +166,7 @@ func (t *term) sortLast(results []Column) {
 // among returns the result that a term means by its name or number, or -1.
 func (t *term) among(results []Column) int {
 	switch e := t.value; {
-	case e.does == opLiteral && e.kind == Integer:
+	case e.does == opLiteral && e.kind == Integer && e.parameter == nil:
 		if n, err := strconv.Atoi(e.token.text); err == nil && n >= 1 && n <= len(results) {
 			return n - 1
 		}

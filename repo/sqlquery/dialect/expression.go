@@ -155,6 +155,8 @@ func (p *parser) operand() *expr {
 	switch {
 	case t.kind == tokenText, t.kind == tokenBytes, t.kind == tokenNumber:
 		p.pos++
+	case t.kind == tokenParameter:
+		p.parameter(e)
 	case p.is("null", "true", "false", "current_date", "current_time", "current_timestamp") && p.behind(1).word != ".":
 		p.pos++
 	case p.is("-", "+", "~"):

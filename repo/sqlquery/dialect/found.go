@@ -72,7 +72,7 @@ func (s *Statement) Inserted(columns, key []string) *Statement {
 }
 
 func (s *Statement) asking(q *query) *Statement {
-	return &Statement{source: s.source, at: s.at, query: q}
+	return &Statement{source: s.source, at: s.at, query: q, parameters: s.parameters}
 }
 
 func (s *Statement) both(word string, a, b *expr) *expr {

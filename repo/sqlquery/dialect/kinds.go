@@ -100,6 +100,9 @@ func (r *resolver) expr(e *expr, sc *scope) error {
 			return err
 		}
 	}
+	if r.hasParameters {
+		e.expectOperands()
+	}
 	if err := r.operation(e, sc); err != nil {
 		return err
 	}
@@ -181,6 +184,10 @@ func (e *expr) function(name string) {
 }
 
 func (r *resolver) literal(e *expr) error {
+	if e.parameter != nil {
+		e.take(Null)
+		return nil
+	}
 	switch e.token.kind {
 	case tokenText:
 		e.kind = Text

@@ -46,13 +46,14 @@ func ErrorAt(source string, offset int, help, format string, args ...any) *Error
 type tokenKind uint8
 
 const (
-	tokenEnd    tokenKind = iota
-	tokenWord             // a keyword or a plain name
-	tokenName             // a name in "", `` or [], or in '' beside a point
-	tokenText             // 'text'
-	tokenBytes            // x'00'
-	tokenNumber           // digits, with what follows them
-	tokenSign             // an operator, a bracket, a comma, a dot, a semicolon
+	tokenEnd       tokenKind = iota
+	tokenWord                // a keyword or a plain name
+	tokenName                // a name in "", `` or [], or in '' beside a point
+	tokenText                // 'text'
+	tokenBytes               // x'00'
+	tokenNumber              // digits, with what follows them
+	tokenSign                // an operator, a bracket, a comma, a dot, a semicolon
+	tokenParameter           // :id, $1 or ?
 )
 
 // token is a piece of a source that means something: neither space nor comment.
@@ -94,7 +95,7 @@ func lex(source string) ([]token, error) {
 		t := token{at: at}
 		rest := source[at:]
 		if rest == "" {
-			return namesAtPoints(append(tokens, t)), nil
+			return nameParameters(namesAtPoints(append(tokens, t))), nil
 		}
 		n := 1
 		switch c := rest[0]; {
@@ -114,8 +115,10 @@ func lex(source string) ([]token, error) {
 			t.kind, n = tokenName, quoted(rest, c)
 		case c == '[':
 			t.kind, n = tokenName, 1+strings.IndexByte(rest, ']')
-		case strings.IndexByte("?:@$#", c) >= 0:
-			return nil, ErrorAt(source, at, "write the value itself", "%c stands for a value that nobody gives here", c)
+		case strings.HasPrefix(rest, "::"):
+			return nil, ErrorAt(source, at, "write CAST(x AS TYPE)", ":: has no meaning here")
+		case strings.IndexByte("?:@$", c) >= 0 && parameterLength(rest) > 0:
+			t.kind, n = tokenParameter, parameterLength(rest)
 		default:
 			t.kind, n = tokenSign, signLength(rest)
 		}

@@ -15,6 +15,8 @@ type Statement struct {
 	query      *query      // of a SELECT
 	change     *change     // of an INSERT, UPDATE or DELETE
 	definition *Definition // of a CREATE, ALTER or DROP
+
+	parameters map[string]*parameter // by name
 }
 
 // MaxScriptBytes bounds a script.
@@ -41,7 +43,7 @@ func Parse(source string) ([]*Statement, map[string]bool, error) {
 			names[strings.ToLower(t.name())] = true
 		}
 	}
-	p := &parser{source: source, tokens: tokens}
+	p := &parser{source: source, tokens: tokens, values: map[int]bool{}}
 	var all []*Statement
 	for p.fault == nil {
 		for p.accept(";") || p.foreignKeys() {
@@ -49,7 +51,9 @@ func Parse(source string) ([]*Statement, map[string]bool, error) {
 		if p.next().kind == tokenEnd {
 			break
 		}
+		from := p.pos
 		all = append(all, p.statement())
+		p.checkParameters(tokens[from:p.pos])
 	}
 	if p.fault != nil {
 		return nil, nil, p.fault
@@ -64,6 +68,9 @@ type parser struct {
 	pos    int
 	depth  int
 	fault  *Error
+
+	parameters map[string]*parameter // of the statement, by name
+	values     map[int]bool          // bytes of the source at which parameters were read
 }
 
 func (p *parser) next() token { return p.tokens[p.pos] }
@@ -137,7 +144,8 @@ func (p *parser) foreignKeys() bool {
 
 // statement reads a statement up to its semicolon.
 func (p *parser) statement() *Statement {
-	s := &Statement{source: p.source, at: p.next().at}
+	p.parameters = map[string]*parameter{}
+	s := &Statement{source: p.source, at: p.next().at, parameters: p.parameters}
 	if p.accept("explain") {
 		s.explain = "EXPLAIN"
 		if p.accept("query") {

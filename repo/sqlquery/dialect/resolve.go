@@ -43,6 +43,8 @@ type resolver struct {
 	wide      bool
 	repeated  int       // looks at common queries after the first
 	met       []*source // tables
+
+	hasParameters bool
 }
 
 // maxRepeated bounds them: such queries can lie in each other.
@@ -98,7 +100,9 @@ func (r *resolver) query(q *query, outer *scope, first func([]Column)) error {
 			t.findBools(q.parts[0], q.columns)
 		}
 	}
-	return r.values(sc, q.limit...)
+	err := r.values(sc, q.limit...)
+	expectAll(Integer, q.limit...)
+	return err
 }
 
 // unify makes a column of a part exact, or gives it the collation of dates, if the other parts have it so.
@@ -167,7 +171,7 @@ func (r *resolver) part(p *part, outer *scope) ([]Column, *scope, error) {
 			return nil, nil, err
 		}
 		for j, e := range row {
-			if i == 0 {
+			if p.fill(j, e); i == 0 {
 				columns = append(columns, Column{Kind: e.kind, Odd: e.odd})
 			} else if j < len(columns) {
 				columns[j].Kind, columns[j].Odd = joined(columns[j].Kind, e.kind), columns[j].Odd || e.odd
@@ -193,12 +197,14 @@ func (r *resolver) part(p *part, outer *scope) ([]Column, *scope, error) {
 		if err := r.expr(i.value, sc); err != nil {
 			return nil, nil, err
 		}
+		p.fill(len(columns), i.value)
 		columns = append(columns, Column{Name: i.name(), Kind: i.value.kind, Odd: i.value.odd})
 	}
 	sc.items = p.items
 	if err := r.values(sc, p.where, p.having); err != nil {
 		return nil, nil, err
 	}
+	expectAll(Bool, p.where, p.having)
 	if err := r.all(p.group, sc); err != nil {
 		return nil, nil, err
 	}
@@ -261,6 +267,7 @@ func (r *resolver) origin(s *source, sc *scope) error {
 	if err := r.values(sc, arguments...); err != nil {
 		return err
 	}
+	expectAll(Text, arguments...)
 	var err error
 	name := s.name.name()
 	if s.table, err = r.catalogue.Function(strings.ToLower(name)); err == nil && s.table == nil {

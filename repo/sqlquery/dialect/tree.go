@@ -66,6 +66,7 @@ type part struct {
 	having   *expr
 	windows  []*window
 	count    string // what all count(*) of the items are, if that is known without reading rows
+	into     []Kind // of the columns that an INSERT fills with it
 }
 
 // item is a column of a result, or with a star several.
@@ -147,6 +148,9 @@ type expr struct {
 	call  *call
 	depth int
 	keyOf *source
+
+	parameter *parameter // that a literal stands for
+	bound     any        // its value for SQLite
 
 	// What a resolver finds out.
 	kind   Kind

@@ -10,6 +10,7 @@ import (
 type Query struct {
 	Text    string
 	Columns []Column // of the result
+	Values  []any    // to bind to ?1, ?2 and so on: nil, bool, int64, string or []byte
 	source  string
 	marks   []mark
 	met     []*source
@@ -51,14 +52,14 @@ func (q *Query) ErrorAt(offset int, help, format string, args ...any) *Error {
 // Write returns the statement for SQLite, with the tables of a catalogue. If wide, integers that an operation makes may
 // have more than 64 bits; the functions whose names begin with int_ fail where that is needed.
 func (s *Statement) Write(c Catalogue, wide bool) (*Query, error) {
-	r := &resolver{source: s.source, catalogue: c, wide: wide}
+	r := &resolver{source: s.source, catalogue: c, wide: wide, hasParameters: len(s.parameters) > 0}
 	if err := r.query(s.query, nil, nil); err != nil {
 		return nil, err
 	}
-	w := &writer{marks: []mark{{0, s.query.at}}}
+	w := &writer{marks: []mark{{0, s.query.at}}, places: map[binding]int{}}
 	w.put(s.explain)
 	w.query(s.query)
-	q := &Query{Text: w.text.String(), Columns: s.query.columns, source: s.source, marks: w.marks, met: r.met}
+	q := &Query{Text: w.text.String(), Columns: s.query.columns, Values: w.values, source: s.source, marks: w.marks, met: r.met}
 	if s.explain != "" {
 		q.Columns = nil
 	}
@@ -69,8 +70,10 @@ func formatCount(n uint64) string { return strconv.FormatUint(n, 10) }
 
 // writer writes words with spaces between them.
 type writer struct {
-	text  strings.Builder
-	marks []mark
+	text   strings.Builder
+	marks  []mark
+	values []any           // of parameters
+	places map[binding]int // their numbers
 }
 
 func (w *writer) put(words ...string) {
@@ -300,11 +303,7 @@ func (w *writer) expr(e *expr) {
 func (w *writer) bare(e *expr) {
 	switch e.does {
 	case opLiteral:
-		if e.as != "" {
-			w.copy(e.token, e.as)
-		} else {
-			w.copy(e.token, e.token.text)
-		}
+		w.literal(e)
 	case opColumn:
 		w.column(e)
 	case opCall:
