@@ -59,9 +59,9 @@ func TestAcceptAll(t *testing.T) {
 				Lineage: author.Directory.Lineage, Mark: object.Mark{Block: head.ID, Height: head.Height}, Count: p.Count(), Chunks: p.Closed,
 			}, author.ada)
 			must.Do(t, err)
-			x := author.NewExecutor(w, head.Header.State)
+			x := author.NewExecutor(w, After(head, author.tick()))
 			must.Do(t, x.Propose(t.Context(), []Span{{Batch: batch, Count: batch.Count}}))
-			head, err = author.Seal(t.Context(), w, Draft{Branch: author.branch, Parent: &head, Now: author.tick(), Run: x}, author.ada)
+			head, err = author.Seal(t.Context(), w, Draft{Branch: author.branch, Run: x}, author.ada)
 			must.Do(t, err)
 			parcels = append(parcels, w.parcels...)
 		})

@@ -64,7 +64,7 @@ func BenchmarkExecute(b *testing.B) {
 				for b.Loop() {
 					l := *bk.Ledger
 					l.Workers = pool
-					x := l.NewExecutor(bk.scratch(), head.Header.State)
+					x := l.NewExecutor(bk.scratch(), After(head, 0))
 					must.Do(b, x.Propose(b.Context(), spans))
 				}
 				perTransaction(b, n)

@@ -7,6 +7,7 @@ import (
 
 	"aergo/branch/runset"
 	"aergo/repo/object"
+	"aergo/repo/state"
 	"aergo/repo/store"
 )
 
@@ -56,7 +57,7 @@ func (l *Ledger) SealDirectory(ctx context.Context, w store.Writer, head Block, 
 	if len(s.spans) == 0 {
 		return Block{}, refused, nil
 	}
-	x := s.NewExecutor(w, head.Header.State)
+	x := s.NewExecutor(w, After(head, now))
 	if err := x.Propose(ctx, s.spans); err != nil {
 		return Block{}, nil, err
 	}
@@ -64,7 +65,7 @@ func (l *Ledger) SealDirectory(ctx context.Context, w store.Writer, head Block, 
 	if err != nil {
 		return Block{}, nil, err
 	}
-	block, err = l.Seal(ctx, w, Draft{Parent: &head, Now: now, Run: x, next: next}, producer)
+	block, err = l.Seal(ctx, w, Draft{Run: x, next: next}, producer)
 	return block, refused, err
 }
 
@@ -110,7 +111,8 @@ func (s *directorySeal) take(ctx context.Context, batch Batch, now uint64) error
 	for _, run := range runs {
 		spans = append(spans, Span{Batch: batch, First: run.First, Count: run.Count})
 	}
-	x := s.NewExecutor(s.writer, s.root)
+	x := s.NewExecutor(s.writer, After(s.re.head, now))
+	x.tree = state.New(x.nodes, s.root)
 	if err := x.Propose(ctx, spans); err != nil {
 		return err
 	}

@@ -152,7 +152,7 @@ func (l *Ledger) CommitDirectory(ctx context.Context, w store.Writer, p *Pending
 	if p.Count() > MaxDirectoryTransactions {
 		return Block{}, Batch{}, fmt.Errorf("directory: %w: %d changes at once, at most %d", FaultDirectorySize, p.Count(), MaxDirectoryTransactions)
 	}
-	x, err := l.runPending(ctx, p, c.Head, w, c.Author.Identity)
+	x, err := l.runPending(ctx, p, After(c.Head, c.Now), w, c.Author.Identity)
 	if err != nil {
 		return Block{}, Batch{}, err
 	}
@@ -164,11 +164,11 @@ func (l *Ledger) CommitDirectory(ctx context.Context, w store.Writer, p *Pending
 	if err != nil {
 		return Block{}, Batch{}, err
 	}
-	if err := l.checkDirectoryAuthor(ctx, Chain{Objects: w}, l.Directory, batch, timeAfter(c.Head, c.Now)); err != nil {
+	if err := l.checkDirectoryAuthor(ctx, Chain{Objects: w}, l.Directory, batch, x.next.TimeMillis()); err != nil {
 		return Block{}, Batch{}, err
 	}
 	x.name(batch, 0)
-	block, err := l.Seal(ctx, w, Draft{Parent: &c.Head, Now: c.Now, Run: x, next: next}, c.Sealer)
+	block, err := l.Seal(ctx, w, Draft{Run: x, next: next}, c.Sealer)
 	return block, batch, err
 }
 
@@ -179,6 +179,3 @@ func lineageOf(b Block) object.Hash {
 	}
 	return b.Lineage
 }
-
-// timeAfter returns the time of a block on top of head that is sealed at now.
-func timeAfter(head Block, now uint64) uint64 { return max(now, head.TimeMillis+1) }

@@ -122,10 +122,10 @@ func (w *town) onDirectory(by Signer, scope object.Hash, specs ...table.Spec) Bl
 	batch := w.stranded(by, w.head, func(b *object.Batch) { b.Scope = scope }, specs)
 	var block Block
 	w.write(func(s store.Writer) {
-		x := w.NewExecutor(s, w.head.Header.State)
+		x := w.NewExecutor(s, After(w.head, w.tick()))
 		must.Do(w.t, x.Propose(w.t.Context(), []Span{{Batch: batch, Count: batch.Count}}))
 		var err error
-		block, err = w.Seal(w.t.Context(), s, Draft{Parent: &w.head, Now: w.tick(), Run: x, next: w.ada.Identity}, w.ada)
+		block, err = w.Seal(w.t.Context(), s, Draft{Run: x, next: w.ada.Identity}, w.ada)
 		must.Do(w.t, err)
 	})
 	return block

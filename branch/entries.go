@@ -398,6 +398,15 @@ func (s *Span) GoesOn(next *Span) bool {
 		s.Merged == next.Merged && s.Partly == next.Partly && s.Again == next.Again && s.Decided == next.Decided && s.Verdict == next.Verdict && s.Block == next.Block
 }
 
+// CountOf returns how many transactions spans are said to have, which may not be true.
+func CountOf(spans []Span) int {
+	n := uint64(0)
+	for i := range spans {
+		n += min(spans[i].Count, object.MaxSizeBytes)
+	}
+	return int(n)
+}
+
 // LeaveOut marks the spans whose authors' keys are revoked as excluded for that reason.
 func (l *Ledger) LeaveOut(spans []Span) {
 	for i := range spans {

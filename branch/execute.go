@@ -55,6 +55,7 @@ type Span struct {
 // Executor runs the transactions of one block, in block order, and gathers what its body,
 // tree and receipts say. It is used by one goroutine; it runs transactions on many.
 type Executor struct {
+	next              Next
 	chain             Chain
 	runtime           Runtime
 	pool              *dtt.Pool
@@ -91,17 +92,17 @@ type Executor struct {
 // forgetting them sooner saves little, and reading them twice costs more memory than it.
 const executorCacheBytes = 192 << 20
 
-// NewExecutor returns an executor that starts from the state of the given root. It reads and
+// NewExecutor returns the executor of a block, which starts from the state of its parent. It reads and
 // writes through w, and uses the ledger's workers.
-func (l *Ledger) NewExecutor(w store.Writer, root object.Hash) *Executor {
-	return l.newExecutor(Chain{Objects: w}, w, root, newStage(l.Runtime, l.Workers.Workers()))
+func (l *Ledger) NewExecutor(w store.Writer, next Next) *Executor {
+	return l.newExecutor(Chain{Objects: w}, w, next, newStage(l.Runtime, l.Workers.Workers()))
 }
 
 // newExecutor is NewExecutor that finds transactions on a chain of its own, and uses working
 // memory that no other executor uses any more.
-func (l *Ledger) newExecutor(chain Chain, w store.Writer, root object.Hash, scratch *stage) *Executor {
+func (l *Ledger) newExecutor(chain Chain, w store.Writer, next Next, scratch *stage) *Executor {
 	x := &Executor{
-		chain: chain, pool: l.Workers, writer: w, stageTransactions: StageTransactions, cutTransactions: cutTransactions,
+		next: next, chain: chain, pool: l.Workers, writer: w, stageTransactions: StageTransactions, cutTransactions: cutTransactions,
 		scratch: scratch, marks: map[object.Hash]uint64{}, premises: map[string]contract.Premise{}, known: l.Directory,
 	}
 	x.by(l, l.Edition)
@@ -111,7 +112,7 @@ func (l *Ledger) newExecutor(chain Chain, w store.Writer, root object.Hash, scra
 		x.nodes = l.Nodes.Over(w)
 		x.writer = x.nodes.Through(w) // the next block reads it
 	}
-	x.tree = state.New(x.nodes, root)
+	x.tree = state.New(x.nodes, next.before())
 	return x
 }
 
@@ -268,15 +269,6 @@ func (x *Executor) run(ctx context.Context, spans []Span, pieces func() (piece, 
 			}
 		}
 	}
-}
-
-// CountOf returns how many transactions spans are said to have, which may not be true.
-func CountOf(spans []Span) int {
-	n := uint64(0)
-	for i := range spans {
-		n += min(spans[i].Count, object.MaxSizeBytes)
-	}
-	return int(n)
 }
 
 // runStage orders, runs and applies one stage.

@@ -49,7 +49,7 @@ func (b *book) executor(head Block, workers int) *Executor {
 	b.t.Cleanup(pool.Close)
 	l := *b.Ledger
 	l.Workers = pool
-	return l.NewExecutor(b.scratch(), head.Header.State)
+	return l.NewExecutor(b.scratch(), After(head, 0))
 }
 
 // followed runs spans by a tree.

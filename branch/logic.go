@@ -154,12 +154,12 @@ func (l *Ledger) Found(ctx context.Context, w store.Writer, parent Block, name s
 		return Block{}, fmt.Errorf("merge logic %q of %d bytes: %w", logic.Name, len(logic.Source), err)
 	}
 	id := object.BranchID(l.Directory.Genesis, parent.ID, name, nonce)
-	x := l.NewExecutor(w, parent.Header.State)
+	x := l.NewExecutor(w, After(parent, now))
 	if err := x.found(ctx, id, f); err != nil {
 		return Block{}, err
 	}
 	return l.Seal(ctx, w, Draft{
-		Branch: id, Parent: &parent, Now: now, Run: x,
+		Branch: id, Run: x,
 		Extensions: []object.Extension{{ID: object.ExtensionFounding, Critical: true, Data: f.encode()}},
 	}, producer)
 }

@@ -189,10 +189,10 @@ func TestSealDirectory(t *testing.T) {
 	}
 	var unkept Block // leaves a change out
 	w.write(func(s store.Writer) {
-		x := w.NewExecutor(s, w.head.Header.State)
+		x := w.NewExecutor(s, After(w.head, w.tick()))
 		must.Do(t, x.Propose(t.Context(), []Span{{Batch: batches[0], Count: 1}, {Batch: batches[4], Count: 1}}))
 		var err error
-		unkept, err = w.Seal(t.Context(), s, Draft{Parent: &w.head, Now: w.tick(), Run: x, next: w.ben.Identity}, w.ben)
+		unkept, err = w.Seal(t.Context(), s, Draft{Run: x, next: w.ben.Identity}, w.ben)
 		must.Do(t, err)
 	})
 	wantRefusal(t, w.Validate(t.Context(), unkept), "contradicts what was changed meanwhile")

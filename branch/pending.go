@@ -75,9 +75,9 @@ func (p *Pending) batch() (Batch, []byte) {
 	return Batch{Batch: &object.Batch{Count: p.Count(), Chunks: chunks, Extensions: p.Extensions()}}, open
 }
 
-// runPending executes what is pending and not done yet, on head, and returns the executor. What was done on another head is
-// done again, and everything if somebody is to sign it who is no administrator.
-func (l *Ledger) runPending(ctx context.Context, p *Pending, head Block, w store.Writer, author object.Identity) (*Executor, error) {
+// runPending executes what is pending and not done yet, in a block, and returns the executor. What was done on
+// another head is done again, and everything if somebody is to sign it who is no administrator.
+func (l *Ledger) runPending(ctx context.Context, p *Pending, next Next, w store.Writer, author object.Identity) (*Executor, error) {
 	batch, open := p.batch()
 	batch.Author = author
 	if open != nil {
@@ -86,10 +86,10 @@ func (l *Ledger) runPending(ctx context.Context, p *Pending, head Block, w store
 		}
 	}
 	done := p.Done
-	if p.Base != head.ID || done.Count == 0 || !(&authorship{l.Directory, author.Key}).Administers() || p.Calls != nil && p.Calls.Directory != l.Directory.ID {
-		done = Done{State: head.Header.State}
+	if p.Base != next.Parent.ID || !(&authorship{l.Directory, author.Key}).Administers() || p.Calls != nil && p.Calls.Directory != l.Directory.ID {
+		done = Done{}
 	}
-	x := l.NewExecutor(w, done.State)
+	x := l.NewExecutor(w, next)
 	x.resume(done)
 	if left := batch.Count - done.Count; left > 0 {
 		if err := x.Propose(ctx, []Span{{Batch: batch, First: done.Count, Count: left}}); err != nil {
@@ -104,7 +104,7 @@ func (l *Ledger) goOn(ctx context.Context, w store.Writer, p *Pending, head Bloc
 	if err := p.CloseChunk(w, true); err != nil {
 		return nil, err
 	}
-	x, err := l.runPending(ctx, p, head, w, object.Identity{})
+	x, err := l.runPending(ctx, p, After(head, 0), w, object.Identity{})
 	if err == nil {
 		p.Base = head.ID
 	}
@@ -148,6 +148,7 @@ func (x *Executor) resume(d Done) {
 	if d.Count == 0 {
 		return
 	}
+	x.tree = state.New(x.nodes, d.State)
 	x.count, x.isOpaque = int(d.Count), d.IsOpaque
 	x.stages = []dtt.Tree{d.Tree}
 	x.receipts.Runs = append(x.receipts.Runs, d.Receipts.Runs...)
@@ -178,7 +179,7 @@ func (l *Ledger) PendingState(ctx context.Context, p *Pending, head Block) (stat
 	if err != nil {
 		return state.Tree{}, err
 	}
-	x, err := l.runPending(ctx, p, head, scratch, object.Identity{})
+	x, err := l.runPending(ctx, p, After(head, 0), scratch, object.Identity{})
 	if err != nil {
 		return state.Tree{}, err
 	}
@@ -188,7 +189,7 @@ func (l *Ledger) PendingState(ctx context.Context, p *Pending, head Block) (stat
 // Materialise executes everything pending on head and keeps the result in the store and
 // in p, so that it need not be done again.
 func (l *Ledger) Materialise(ctx context.Context, w store.Writer, p *Pending, head Block) error {
-	x, err := l.runPending(ctx, p, head, w, object.Identity{})
+	x, err := l.runPending(ctx, p, After(head, 0), w, object.Identity{})
 	if err != nil {
 		return err
 	}
@@ -238,7 +239,7 @@ func (l *Ledger) Commit(ctx context.Context, w store.Writer, p *Pending, c Commi
 	if err := p.mayBeSignedBy(c.Author); err != nil {
 		return Block{}, Batch{}, err
 	}
-	x, err := l.runPending(ctx, p, c.Head, w, c.Author.Identity)
+	x, err := l.runPending(ctx, p, After(c.Head, c.Now), w, c.Author.Identity)
 	if err != nil {
 		return Block{}, Batch{}, err
 	}
@@ -250,9 +251,9 @@ func (l *Ledger) Commit(ctx context.Context, w store.Writer, p *Pending, c Commi
 	if err != nil {
 		return Block{}, Batch{}, err
 	}
-	d := Draft{Branch: c.Branch, Parent: &c.Head, Now: c.Now, Run: x}
+	d := Draft{Branch: c.Branch, Run: x}
 	order := uint64(0)
-	if !l.Directory.MayWrite(c.Author.Identity.Key, timeAfter(c.Head, c.Now)) && batch.Count > 0 {
+	if !l.Directory.MayWrite(c.Author.Identity.Key, x.next.TimeMillis()) && batch.Count > 0 {
 		id, err := PutOrder(w, &object.Order{
 			Lineage: l.Directory.Lineage, Kind: object.OrderPick, Branch: c.Branch, Mark: mark, TimeMillis: c.Now,
 			Items: []object.Selection{{Batch: batch.ID, First: 0, Count: batch.Count}},

@@ -20,6 +20,7 @@ type Merger interface {
 
 // Sides is what a merge is made from. From edition 2 on a replay is a merge of the target with itself.
 type Sides struct {
+	Next           Next // the block of the merge, in which its calls run
 	Target, Source Block
 	Mode           object.Mode
 	// Spans are the transactions that it brings; edition 1 sets what it finds in them. Later ones find those

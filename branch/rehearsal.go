@@ -117,7 +117,7 @@ func (r *Rehearsal) Direct(ctx context.Context, batch Batch, now uint64) (bool, 
 
 func (r *Rehearsal) checkAuthor(ctx context.Context, batch Batch, now uint64) error {
 	l := r.ledger
-	next := &object.Header{Branch: r.branch, Height: r.head.Height + 1, TimeMillis: timeAfter(r.head, now)}
+	next := &object.Header{Branch: r.branch, Height: r.head.Height + 1, TimeMillis: After(r.head, now).TimeMillis()}
 	if l.Directory.Network() == nil {
 		next.Producer = l.Directory.Owner
 	}

@@ -62,10 +62,10 @@ func TestRehearsalsGiveTheVerdictsOfTheBlock(t *testing.T) {
 		first = all[0].Batch
 	}
 	b.write(func(w store.Writer) {
-		x := b.NewExecutor(w, head.Header.State)
+		x := b.NewExecutor(w, After(head, b.tick()))
 		must.Do(t, x.Propose(t.Context(), []Span{{Batch: first, First: 1, Count: 1}}))
 		var err error
-		head, err = b.Seal(t.Context(), w, Draft{Branch: b.branch, Parent: &head, Now: b.tick(), Run: x}, b.ada)
+		head, err = b.Seal(t.Context(), w, Draft{Branch: b.branch, Run: x}, b.ada)
 		must.Do(t, err)
 	})
 	re := b.Rehearse(t.Context(), b.branch, head)

@@ -31,6 +31,7 @@ type Resolving struct {
 
 // Resolve is what a merge by a resolver is made from.
 type Resolve struct {
+	Next           Next            // the block of the merge
 	Logic          *MergeLogic     // of the target branch
 	Owner          object.Identity // of the repository where the merge is made: whoever makes the block
 	Target, Source Block

@@ -47,7 +47,7 @@ func (m *twoBranches) resolve(target, source Block, grounds ...Block) (block Blo
 		for i := range spans {
 			spans[i].Mode = object.ModeResolve
 		}
-		x := m.NewExecutor(w, target.Header.State)
+		x := m.NewExecutor(w, Next{Parent: &target, Absorbed: &source, Now: m.tick()})
 		must.Do(m.t, SettleSpans(m.t.Context(), Chain{Objects: w}, m.Runtime, x.State(), spans, 2))
 		var r *Resolving
 		r, err = m.PrepareResolving(m.t.Context(), Resolve{Logic: &m.logic, Owner: m.ada.Identity, Target: target, Source: source, Grounds: grounds}, spans)
@@ -57,7 +57,7 @@ func (m *twoBranches) resolve(target, source Block, grounds ...Block) (block Blo
 			return
 		}
 		block, err = m.Seal(m.t.Context(), w, Draft{
-			Branch: m.base.Branch, Parent: &target, Absorbed: &source, Mode: object.ModeResolve, Orders: []object.Hash{order}, Now: m.tick(), Run: x,
+			Branch: m.base.Branch, Mode: object.ModeResolve, Orders: []object.Hash{order}, Run: x,
 			Resolver: m.logic.Hash(), Extensions: []object.Extension{EncodeGrounds(grounds)},
 		}, m.ada)
 	})
@@ -296,9 +296,9 @@ func (m *twoBranches) crowded(c *crowd, branch object.Hash, head Block, n int) (
 			Lineage: m.Directory.Lineage, TimeMillis: m.tick(), Mark: object.Mark{Block: head.ID, Height: head.Height}, Count: p.Count(), Chunks: p.Closed,
 		}, m.ada)
 		must.Do(m.t, err)
-		x := m.NewExecutor(w, head.Header.State)
+		x := m.NewExecutor(w, After(head, m.tick()))
 		must.Do(m.t, x.Propose(m.t.Context(), []Span{{Batch: batch, Count: batch.Count}}))
-		block, err = m.Seal(m.t.Context(), w, Draft{Branch: branch, Parent: &head, Now: m.tick(), Run: x}, m.ada)
+		block, err = m.Seal(m.t.Context(), w, Draft{Branch: branch, Run: x}, m.ada)
 		must.Do(m.t, err)
 	})
 	return block

@@ -49,13 +49,10 @@ type Signer struct {
 
 // Draft is a block before it is sealed.
 type Draft struct {
-	Branch   object.Hash // id of the branch
-	Parent   *Block      // nil for a root block
-	Absorbed *Block      // head that a merge takes in, if any
-	Mode     object.Mode
-	Orders   []object.Hash
-	Now      uint64 // milliseconds since the Unix epoch; moved on if the parent's time is not before it
-	Run      *Executor
+	Branch object.Hash // id of the branch
+	Mode   object.Mode
+	Orders []object.Hash
+	Run    *Executor // which knows what the block follows, and its time
 	// Resolver is the hash of the merge logic that a merge in mode object.ModeResolve ran.
 	Resolver   object.Hash
 	Extensions []object.Extension
@@ -66,13 +63,14 @@ type Draft struct {
 // Seal writes the block that the draft's executor has run, signed by the producer, and
 // returns it. Everything goes through w; the caller commits it.
 func (l *Ledger) Seal(ctx context.Context, w store.Writer, d Draft, producer Signer) (Block, error) {
-	x := d.Run
-	edition, err := l.EditionFor(d.Parent, d.Absorbed)
+	x, parent, absorbed := d.Run, d.Run.next.Parent, d.Run.next.Absorbed
+	edition, err := l.EditionFor(parent, absorbed)
 	if err != nil {
 		return Block{}, err
 	}
 	h := &object.Header{
-		Lineage: l.Directory.Lineage, Branch: d.Branch, Directory: l.Directory.ID, TimeMillis: d.Now, MergeMode: d.Mode, Resolver: d.Resolver, Extensions: withEdition(d.Extensions, edition),
+		Lineage: l.Directory.Lineage, Branch: d.Branch, Directory: l.Directory.ID, Height: x.next.Height(), TimeMillis: x.next.TimeMillis(),
+		MergeMode: d.Mode, Resolver: d.Resolver, Extensions: withEdition(d.Extensions, edition),
 		Producer: producer.Identity, Delegates: directory.Delegates(producer.Identity), NextDelegates: directory.Delegates(producer.Identity),
 		State: x.State().Root(),
 	}
@@ -83,14 +81,11 @@ func (l *Ledger) Seal(ctx context.Context, w store.Writer, d Draft, producer Sig
 		h.NextDelegates = directory.Delegates(d.next)
 	}
 	base := state.EmptyRoot()
-	if d.Parent != nil {
-		h.Parent, h.Height = d.Parent.ID, d.Parent.Height+1
-		h.TimeMillis = max(h.TimeMillis, d.Parent.TimeMillis+1)
-		base = d.Parent.Header.Account
+	if parent != nil {
+		h.Parent, base = parent.ID, parent.Header.Account
 	}
-	if d.Absorbed != nil {
-		h.Absorbed = d.Absorbed.ID
-		h.TimeMillis = max(h.TimeMillis, d.Absorbed.TimeMillis+1)
+	if absorbed != nil {
+		h.Absorbed = absorbed.ID
 	}
 	account, err := x.Account(ctx, base)
 	if err != nil {
@@ -175,8 +170,8 @@ func (l *Ledger) PutRoot(ctx context.Context, w store.Writer, branch object.Hash
 	if _, err := putEmpty(w); err != nil {
 		return Block{}, err
 	}
-	x := l.NewExecutor(w, state.EmptyRoot())
-	return l.Seal(ctx, w, Draft{Branch: branch, Now: now, Run: x}, producer)
+	x := l.NewExecutor(w, Next{Now: now})
+	return l.Seal(ctx, w, Draft{Branch: branch, Run: x}, producer)
 }
 
 // PutBatch signs and writes the record of a batch. Its chunks are stored already, or go

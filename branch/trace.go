@@ -34,7 +34,7 @@ func (l *Ledger) Trace(ctx context.Context, b Block, fn func(Traced) error) erro
 	if err != nil {
 		return err
 	}
-	base := state.New(l.Objects, p.before())
+	base := state.New(l.Objects, p.next().before())
 	spans, resolving, err := l.foresee(ctx, p, base, l.Objects, spans)
 	if err != nil {
 		return err

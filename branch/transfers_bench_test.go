@@ -124,14 +124,14 @@ func (k *bank) fill(b *testing.B, blocks, perBlock int) {
 					orders, items = append(orders, id), nil
 				}
 			}
-			x := k.NewExecutor(w, head.Header.State)
+			x := k.NewExecutor(w, After(head, k.tick()))
 			must.Do(b, x.Propose(b.Context(), spans))
 			var edits []state.Edit
 			for _, e := range x.scratch.edits() {
 				edits = append(edits, state.Edit{Key: bytes.Clone(e.Key), Value: bytes.Clone(e.Value)})
 			}
 			var err error
-			head, err = k.Seal(b.Context(), w, Draft{Branch: k.branch, Parent: &head, Orders: orders, Now: k.tick(), Run: x}, k.ada)
+			head, err = k.Seal(b.Context(), w, Draft{Branch: k.branch, Orders: orders, Run: x}, k.ada)
 			must.Do(b, err)
 			k.blocks, k.edits = append(k.blocks, w.parcels), append(k.edits, edits)
 		})

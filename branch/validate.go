@@ -35,7 +35,7 @@ func (l *Ledger) Validate(ctx context.Context, b Block) error {
 		err = l.finish(ctx, p, func() (*Executor, error) {
 			w, err := store.NewScratch(ctx, l.Objects)
 			w.Again = true
-			return l.newExecutor(l.Chain, w, p.before(), newStage(l.Runtime, l.Workers.Workers())), err
+			return l.newExecutor(l.Chain, w, p.next(), newStage(l.Runtime, l.Workers.Workers())), err
 		})
 	}
 	return atBlock(b, err)
@@ -55,7 +55,7 @@ func (l *Ledger) Accept(ctx context.Context, w store.Writer, b Block) error {
 // block reads it.
 func (l *Ledger) accept(ctx context.Context, w store.Writer, p *prepared, scratch *stage) error {
 	return l.finish(ctx, p, func() (*Executor, error) {
-		x := l.newExecutor(l.Chain, w, p.before(), scratch)
+		x := l.newExecutor(l.Chain, w, p.next(), scratch)
 		x.writer = x.nodes.Through(w)
 		return x, nil
 	})
@@ -201,7 +201,7 @@ func (l *Ledger) foresee(ctx context.Context, p *prepared, base state.Tree, node
 	if err != nil || p.edition == 0 || p.parent == nil {
 		return spans, resolving, err
 	}
-	m := Sides{Target: *p.parent, Source: *p.parent, Mode: p.MergeMode, Spans: spans, Resolving: resolving, Nodes: nodes, Directory: p.cited}
+	m := Sides{Next: p.next(), Target: *p.parent, Source: *p.parent, Mode: p.MergeMode, Spans: spans, Resolving: resolving, Nodes: nodes, Directory: p.cited}
 	if p.merges() {
 		m.Source, err = l.mergedIn(ctx, p)
 	}
@@ -277,7 +277,7 @@ func (l *Ledger) foreseeResolver(ctx context.Context, p *prepared, base state.Tr
 	if err != nil {
 		return nil, err
 	}
-	return l.PrepareResolving(ctx, Resolve{Logic: logic, Owner: p.Producer, Target: *p.parent, Source: source, Grounds: grounds}, spans)
+	return l.PrepareResolving(ctx, Resolve{Next: p.next(), Logic: logic, Owner: p.Producer, Target: *p.parent, Source: source, Grounds: grounds}, spans)
 }
 
 // mergedIn returns the head that a block's order merges.
@@ -290,13 +290,8 @@ func (l *Ledger) mergedIn(ctx context.Context, p *prepared) (Block, error) {
 	return Block{}, fmt.Errorf("%w: it merges by a resolver, and no order merges anything", FaultResolver)
 }
 
-// before returns the root of the state that the block begins with.
-func (p *prepared) before() object.Hash {
-	if p.parent == nil {
-		return state.EmptyRoot()
-	}
-	return p.parent.Header.State
-}
+// next returns the block as its maker has begun it. Its time has been checked against what it follows and absorbs.
+func (p *prepared) next() Next { return Next{Parent: p.parent, Now: p.TimeMillis} }
 
 // execute runs what a block takes and compares what comes of it with what the block says.
 func (l *Ledger) execute(ctx context.Context, x *Executor, p *prepared, spans []Span) error {

@@ -11,7 +11,6 @@ import (
 	"aergo/internal/test/must"
 	"aergo/repo/key"
 	"aergo/repo/object"
-	"aergo/repo/state"
 	"aergo/repo/store"
 )
 
@@ -77,11 +76,7 @@ type plan struct {
 func (b *book) make(p plan) (block Block) {
 	b.t.Helper()
 	b.write(func(w store.Writer) {
-		root := state.EmptyRoot()
-		if p.parent != nil {
-			root = p.parent.Header.State
-		}
-		x := b.NewExecutor(w, root)
+		x := b.NewExecutor(w, Next{Parent: p.parent, Absorbed: p.absorbed, Now: b.tick()})
 		must.Do(b.t, SettleSpans(b.t.Context(), Chain{Objects: w}, b.Runtime, x.State(), p.spans, 2))
 		must.Do(b.t, x.Propose(b.t.Context(), p.spans))
 		if p.branch.IsZero() {
@@ -89,7 +84,7 @@ func (b *book) make(p plan) (block Block) {
 		}
 		var err error
 		block, err = b.Seal(b.t.Context(), w, Draft{
-			Branch: p.branch, Parent: p.parent, Absorbed: p.absorbed, Mode: p.mode, Orders: p.orders, Now: b.tick(), Run: x,
+			Branch: p.branch, Mode: p.mode, Orders: p.orders, Run: x,
 		}, b.ada)
 		must.Do(b.t, err)
 	})

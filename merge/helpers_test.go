@@ -109,12 +109,11 @@ func (l *line) commitAs(author branch.Signer, change func(*object.Batch), transa
 		var err error
 		batch, err = branch.PutBatch(w, record, author)
 		must.Do(l.t, err)
-		x := l.NewExecutor(w, l.head.Header.State)
+		x := l.NewExecutor(w, branch.After(l.head, l.tick()))
 		if batch.Count > 0 {
 			must.Do(l.t, x.Propose(l.t.Context(), []branch.Span{{Batch: batch, Count: batch.Count}}))
 		}
-		parent := l.head
-		l.head, err = l.Seal(l.t.Context(), w, branch.Draft{Branch: l.id, Parent: &parent, Now: l.tick(), Run: x}, l.ada)
+		l.head, err = l.Seal(l.t.Context(), w, branch.Draft{Branch: l.id, Run: x}, l.ada)
 		must.Do(l.t, err)
 	})
 	return batch

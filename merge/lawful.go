@@ -20,8 +20,8 @@ func (p *Plan) MayForward(ctx context.Context, l *branch.Ledger) (bool, error) {
 
 // mergeByLaw is Merge from edition 2 on.
 func mergeByLaw(ctx context.Context, l *branch.Ledger, w store.Writer, p *Plan, req Request) (*Result, error) {
-	x := l.NewExecutor(w, p.Target.Header.State)
-	draft := branch.Draft{Branch: req.Branch, Parent: &p.Target, Absorbed: &p.Source, Mode: req.Mode, Now: req.Now, Run: x}
+	x := l.NewExecutor(w, branch.Next{Parent: &p.Target, Absorbed: &p.Source, Now: req.Now})
+	draft := branch.Draft{Branch: req.Branch, Mode: req.Mode, Run: x}
 	sides := branch.Sides{Target: p.Target, Source: p.Source, Mode: req.Mode}
 	if req.Mode == object.ModeResolve {
 		var err error
@@ -58,7 +58,7 @@ func reconcile(ctx context.Context, l *branch.Ledger, w store.Writer, d *branch.
 	if sides.Source.ID == sides.Target.ID { // which may be a block of the same change
 		reader.Objects = w
 	}
-	sides.Nodes, sides.Directory = d.Run.Nodes(reader.Objects), l.Directory
+	sides.Next, sides.Nodes, sides.Directory = d.Run.Next(), d.Run.Nodes(reader.Objects), l.Directory
 	found, err := reader.Reconcile(ctx, l.Edition, sides)
 	if err == nil {
 		d.Extensions = append(d.Extensions, found.Extensions()...)
@@ -80,7 +80,7 @@ func runFound(ctx context.Context, l *branch.Ledger, w store.Writer, d *branch.D
 	if req.Mode != object.ModeExclude {
 		message = "Choose " + req.Mode.String() + " where both sides have changed a cell"
 	}
-	err := carry(ctx, l, w, d.Run, *d.Parent, req, found.Carried, message, res)
+	err := carry(ctx, l, w, d.Run, *d.Run.Next().Parent, req, found.Carried, message, res)
 	if req.Mode != object.ModeTheirs {
 		res.Forced = 0 // they change no row
 	}
@@ -89,7 +89,7 @@ func runFound(ctx context.Context, l *branch.Ledger, w store.Writer, d *branch.D
 
 // seal signs an order, and seals the block that has carried it out.
 func seal(ctx context.Context, l *branch.Ledger, w store.Writer, d branch.Draft, o *object.Order, req Request, res *Result) error {
-	o.Lineage, o.Branch, o.Message, o.TimeMillis, o.Mark = l.Directory.Lineage, req.Branch, req.Message, req.Now, markOf(*d.Parent)
+	o.Lineage, o.Branch, o.Message, o.TimeMillis, o.Mark = l.Directory.Lineage, req.Branch, req.Message, req.Now, markOf(*d.Run.Next().Parent)
 	order, err := branch.PutOrder(w, o, req.Signer)
 	if err != nil {
 		return err

@@ -65,6 +65,6 @@ func (p *Plan) resolve(ctx context.Context, l *branch.Ledger, req Request, spans
 		d.Extensions = []object.Extension{branch.EncodeGrounds(grounds)}
 	}
 	return l.PrepareResolving(ctx, branch.Resolve{
-		Logic: req.Logic, Owner: req.Signer.Identity, Target: p.Target, Source: p.Source, Grounds: grounds,
+		Next: d.Run.Next(), Logic: req.Logic, Owner: req.Signer.Identity, Target: p.Target, Source: p.Source, Grounds: grounds,
 	}, spans)
 }

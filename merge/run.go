@@ -74,8 +74,8 @@ func Merge(ctx context.Context, l *branch.Ledger, w store.Writer, p *Plan, req R
 		spans[i] = s
 	}
 	l.LeaveOut(spans)
-	x := l.NewExecutor(w, p.Target.Header.State)
-	draft := branch.Draft{Branch: req.Branch, Parent: &p.Target, Absorbed: &p.Source, Mode: req.Mode, Now: req.Now, Run: x}
+	x := l.NewExecutor(w, branch.Next{Parent: &p.Target, Absorbed: &p.Source, Now: req.Now})
+	draft := branch.Draft{Branch: req.Branch, Mode: req.Mode, Run: x}
 	spans, found, done, err := p.prepare(ctx, l, x, req, spans, &draft)
 	if err != nil {
 		return nil, err
@@ -147,7 +147,7 @@ func (p *Plan) prepare(ctx context.Context, l *branch.Ledger, x *branch.Executor
 		return spans, nil, done, nil
 	}
 	found, err = l.Reconcile(ctx, l.Edition, branch.Sides{
-		Target: p.Target, Source: p.Source, Mode: req.Mode, Spans: spans, Resolving: resolving, Nodes: x.Nodes(l.Objects),
+		Next: x.Next(), Target: p.Target, Source: p.Source, Mode: req.Mode, Spans: spans, Resolving: resolving, Nodes: x.Nodes(l.Objects),
 	})
 	if err != nil {
 		done()
@@ -373,7 +373,7 @@ func Select(ctx context.Context, l *branch.Ledger, w store.Writer, target branch
 	if len(spans) == 0 {
 		return &Result{Already: already}, fmt.Errorf("%s: %w: all of it has been decided here", kind, ErrNothing)
 	}
-	draft := branch.Draft{Branch: req.Branch, Parent: &target, Now: req.Now, Run: l.NewExecutor(w, target.Header.State)}
+	draft := branch.Draft{Branch: req.Branch, Run: l.NewExecutor(w, branch.After(target, req.Now))}
 	found := &branch.Reconciled{Spans: spans}
 	var err error
 	if kind != object.OrderReplay || l.Edition < branch.LawEdition {

@@ -10,9 +10,10 @@ import (
 	"aergo/repo"
 )
 
-// TestBlocksFromTheFutureStayOut pulls and receives a block that a wrong clock has made: one that is a day ahead stays out.
+// TestBlocksFromTheFutureStayOut pulls and receives a block that a wrong clock has made: one that is more than
+// ten seconds ahead stays out.
 func TestBlocksFromTheFutureStayOut(t *testing.T) {
-	for ahead, refused := range map[time.Duration]bool{23 * time.Hour: false, 30 * time.Hour: true} {
+	for ahead, refused := range map[time.Duration]bool{9 * time.Second: false, time.Minute: true} {
 		w := repotest.NewWorld(t)
 		r := w.Init("a", "ada")
 		repotest.Put(t, r, "first", "n", 1)

@@ -65,8 +65,6 @@ var (
 	ErrUnchanged = imports.ErrUnchanged
 	// ErrConflict says that transactions conflict, in a verb that excludes none.
 	ErrConflict = edit.ErrConflict
-	// ErrAhead says that a block is from the future.
-	ErrAhead = edit.ErrAhead
 	// ErrUnmerged says that a branch has blocks, transactions or submissions that would be lost with it.
 	ErrUnmerged = edit.ErrUnmerged
 	// ErrCurrent says that a branch or tag cannot be deleted because it is checked out.

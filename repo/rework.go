@@ -36,4 +36,6 @@ var (
 	ErrNoStash = rework.ErrNoStash
 	// ErrStale says that pending transactions do not apply to the branch as it is now.
 	ErrStale = branch.ErrStale
+	// ErrAhead says that a block, or a call, is more than ten seconds ahead of the clock.
+	ErrAhead = branch.ErrAhead
 )

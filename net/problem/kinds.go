@@ -182,7 +182,7 @@ func answerKinds() []Kind {
 		{ID: "repo.published", Sentinel: repo.ErrPublished, Exit: ExitNo, Code: "published", Hint: "aergo revert takes it back for everybody; --force takes it back here alone, and a later pull brings it again"},
 		{ID: "repo.shared", Sentinel: repo.ErrShared, Exit: ExitNo, Code: "shared", Hint: "aergo undo takes back whole commands, aergo reset --hard REV whole blocks, aergo revert one change"},
 		{ID: "repo.unmerged", Sentinel: repo.ErrUnmerged, Exit: ExitNo, Code: "unmerged", Hint: "merge it first, or delete it anyway: aergo branch -D NAME"},
-		{ID: "repo.ahead", Sentinel: repo.ErrAhead, Exit: ExitNo, Code: "refused", Hint: "check the clock of this machine; if it is right, ask who made the block to make it again"},
+		{ID: "repo.ahead", Sentinel: repo.ErrAhead, Exit: ExitNo, Code: "refused", Hint: "date -u shows the clock of a machine: set the wrong one; then wait for that time, or its signer makes it again (aergo reset takes a block back)"},
 		{ID: "repo.current", Sentinel: repo.ErrCurrent, Exit: ExitNo, Code: "checked-out", Hint: "check out something else first: aergo checkout NAME"},
 		{ID: "repo.detached", Sentinel: repo.ErrDetached, Exit: ExitNo, Code: "read-only", Hint: "start a branch here: aergo checkout -b NAME"},
 		{ID: "repo.cannot-undo", Sentinel: repo.ErrCannotUndo, Exit: ExitNo, Code: "cannot-undo", Hint: "aergo op log shows what happened since; aergo revert takes back a block"},

@@ -113,12 +113,13 @@ func (n *Node) takeFiles(ctx context.Context, from peer.ID, files []object.FileR
 // processor is ProcessProposal or ProcessFinal.
 type processor func(s *replicated.Sandbox, ctx context.Context, next *directorytree.Tree, producer key.Public, from repo.Source) error
 
-// withFiles calls a function that checks a block. If files are missing that the block names, they are fetched from a node, unless others
-// have made the block final already, and the function is called again.
+// withFiles calls a function that checks a block. If files are missing that the block names, they are fetched from
+// a node, and the function is called again. A block that lies ahead of the clock fails, and is looked at again later.
+// Neither holds up one that others have made final already.
 func (n *Node) withFiles(ctx context.Context, b *consensus.Block, from peer.ID, wait time.Duration, check func(processor) error) error {
 	err := check((*replicated.Sandbox).ProcessProposal)
 	var absent *replicated.AbsentFilesError
-	if !errors.As(err, &absent) {
+	if !errors.As(err, &absent) && !errors.Is(err, repo.ErrAhead) {
 		return err
 	}
 	final := false
@@ -127,6 +128,10 @@ func (n *Node) withFiles(ctx context.Context, b *consensus.Block, from peer.ID, 
 	}
 	if final {
 		return check((*replicated.Sandbox).ProcessFinal)
+	}
+	if absent == nil {
+		n.log.Warn("block waits for its time", "block", b.ID.Short(), "error", err.Error())
+		return err
 	}
 	if err := n.takeFiles(ctx, from, absent.Files, wait); err != nil {
 		return err

@@ -51,6 +51,7 @@ const (
 	CodeNoFiles      Code = "no-files" // too many delegates run versions that take none
 	CodeUnmergeable  Code = "unmergeable"
 	CodeUpgrade      Code = "upgrade" // what was sent is of a later edition than the repository
+	CodeAhead        Code = "ahead"   // what was sent lies in the future, by the receiver's clock
 )
 
 var (
@@ -81,6 +82,7 @@ func meanings() []meaning {
 		{CodeNoFiles, remote.ErrNetworkFiles, "try again when more of its delegates run aergo 0.2 or later"},
 		{CodeErased, redact.ErrErased, "aergo pull erases it here, too; then push again"},
 		{CodeUpgrade, branch.ErrUpgrade, "its owner, or each of its delegates, types aergo upgrade there"},
+		{CodeAhead, branch.ErrAhead, "date -u shows the clock of a machine: set the wrong one; then wait for that time, or sign it again (aergo reset takes a block back)"},
 		{CodeVersion, ErrVersion, "use the same version of aergo on both sides"},
 		{CodeVersion, object.ErrLater, "use the version of aergo that made it, or a later one"},
 		{CodeProtocol, ErrProtocol, "use the same version of aergo on both sides"},

@@ -8,7 +8,6 @@ import (
 	"reflect"
 	"slices"
 	"strings"
-	"time"
 
 	"aergo/branch"
 	"aergo/branch/journal"
@@ -115,21 +114,6 @@ func target(ctx context.Context, r *plumbing.Repository, into ref.Name) (ref.Bra
 	return r.Refs.Branch(ctx, into)
 }
 
-// ErrAhead says that a block is from the future.
-var ErrAhead = errors.New("block is from the future")
-
-// mostAhead is how far the time of a block may lie ahead. It forgives clocks in another zone.
-const mostAhead = 24 * time.Hour
-
-// checkTime fails with ErrAhead for a block whose time lies far ahead of the clock. Each block on top of it would have to be
-// later still.
-func checkTime(r *plumbing.Repository, b branch.Block) error {
-	if now := r.Now(); b.TimeMillis > now+uint64(mostAhead.Milliseconds()) {
-		return fmt.Errorf("%w: block %s says that it was made at %s", ErrAhead, b.ID.Short(), exchange.TimeOf(b.TimeMillis).Format(time.RFC3339))
-	}
-	return nil
-}
-
 // MergeBlock adds the merge of a block to a change of the repository, unless it is a dry run. sameBranch says that the
 // source is the same branch in another repository, whose disputes the target takes over.
 func MergeBlock(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, target ref.Branch, source branch.Block, req MergeRequest, sameBranch bool) (exchange.Merged, error) {
@@ -144,7 +128,8 @@ func MergeBlock(ctx context.Context, r *plumbing.Repository, c *plumbing.Change,
 		return out, err
 	}
 	out.Height = head.Height
-	if err := checkTime(r, source); err != nil {
+	// What is no later than the target moves no time on, whatever the clock says.
+	if err := branch.CheckTime(source, r.Now()); err != nil && source.TimeMillis > head.TimeMillis {
 		return out, err
 	}
 	plan, err := merge.NewPlan(ctx, l.Chain, l.Edition, head, source)

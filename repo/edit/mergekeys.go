@@ -289,9 +289,9 @@ func (k *keySetter) seal(onBranch object.Hash, head branch.Block, p *branch.Pend
 	if err != nil {
 		return head, err
 	}
-	x := k.ledger.NewExecutor(k.writer, head.Header.State)
+	x := k.ledger.NewExecutor(k.writer, branch.After(head, now))
 	if err := x.Propose(k.ctx, []branch.Span{{Batch: batch, Count: batch.Count}}); err != nil {
 		return head, err
 	}
-	return k.ledger.Seal(k.ctx, k.writer, branch.Draft{Branch: onBranch, Parent: &head, Now: now, Run: x}, signer)
+	return k.ledger.Seal(k.ctx, k.writer, branch.Draft{Branch: onBranch, Run: x}, signer)
 }

@@ -92,7 +92,7 @@ func Seal(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, name 
 	if err != nil {
 		return out, nil, err
 	}
-	x, refused, err := executeAccepted(ctx, l, w, head, spans, open)
+	x, refused, err := executeAccepted(ctx, l, w, branch.After(head, now), spans, open)
 	if err != nil {
 		return out, nil, err
 	}
@@ -100,7 +100,7 @@ func Seal(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, name 
 	if x.Count() == 0 {
 		return out, settled, nil
 	}
-	block, err := l.Seal(ctx, w, branch.Draft{Branch: b.ID, Parent: &head, Orders: orders, Now: now, Run: x}, sealer)
+	block, err := l.Seal(ctx, w, branch.Draft{Branch: b.ID, Orders: orders, Run: x}, sealer)
 	if err != nil {
 		return out, nil, err
 	}
@@ -155,23 +155,23 @@ func outcomesIn(block branch.Block, x *branch.Executor, open []*branch.Accepted)
 
 // executeAccepted executes the transactions of a new block. Batches that no block can hold are left out, and returned as
 // refused.
-func executeAccepted(ctx context.Context, l *branch.Ledger, w store.Writer, head branch.Block, spans []branch.Span, open []*branch.Accepted) (*branch.Executor, []inbox.Settled, error) {
-	x := l.NewExecutor(w, head.Header.State)
+func executeAccepted(ctx context.Context, l *branch.Ledger, w store.Writer, next branch.Next, spans []branch.Span, open []*branch.Accepted) (*branch.Executor, []inbox.Settled, error) {
+	x := l.NewExecutor(w, next)
 	err := x.Propose(ctx, spans)
 	if !errors.Is(err, contract.ErrUndeclared) {
 		return x, nil, err
 	}
-	rest, refused, err := withoutUndeclared(ctx, l, head, spans, open)
+	rest, refused, err := withoutUndeclared(ctx, l, next, spans, open)
 	if err != nil {
 		return nil, nil, err
 	}
-	x = l.NewExecutor(w, head.Header.State)
+	x = l.NewExecutor(w, next)
 	return x, refused, x.Propose(ctx, rest)
 }
 
 // withoutUndeclared finds batches with a transaction that reads or writes more than it declares. No block can hold it,
 // and it must not hold up other batches. withoutUndeclared returns the spans of the other batches.
-func withoutUndeclared(ctx context.Context, l *branch.Ledger, head branch.Block, spans []branch.Span, open []*branch.Accepted) (rest []branch.Span, refused []inbox.Settled, err error) {
+func withoutUndeclared(ctx context.Context, l *branch.Ledger, next branch.Next, spans []branch.Span, open []*branch.Accepted) (rest []branch.Span, refused []inbox.Settled, err error) {
 	fault := fmt.Errorf("no transaction does so by itself: %w", contract.ErrUndeclared)
 	for _, a := range open {
 		var own []branch.Span
@@ -187,7 +187,7 @@ func withoutUndeclared(ctx context.Context, l *branch.Ledger, head branch.Block,
 		if err := a.Put(scratch); err != nil {
 			return nil, nil, err
 		}
-		err = l.NewExecutor(scratch, head.Header.State).Propose(ctx, own)
+		err = l.NewExecutor(scratch, next).Propose(ctx, own)
 		switch {
 		case errors.Is(err, contract.ErrUndeclared):
 			fault = nil

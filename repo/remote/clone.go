@@ -283,6 +283,9 @@ func (cl *cloning) Fill(ctx context.Context, r *plumbing.Repository, w store.Wri
 	if err != nil {
 		return err
 	}
+	if err := cl.checkTimes(ctx, r, rc.Ledger, b, tags); err != nil {
+		return err
+	}
 	head, err := rc.Ledger.Block(ctx, b.Head)
 	if err != nil {
 		return err

@@ -201,6 +201,9 @@ func takeAnswer(ctx context.Context, r *plumbing.Repository, other exchange.Remo
 		if err := Admit(ctx, r, c, rc, theirs.Head); err != nil {
 			return err
 		}
+		if err := rc.CheckTimes(ctx, r, theirs.Head); err != nil {
+			return err
+		}
 		if name != "" {
 			if _, err := track(ctx, r, c, name, theirs); err != nil {
 				return err
@@ -300,6 +303,9 @@ func receive(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, fr
 		return err
 	}
 	if err := Admit(ctx, r, c, rc, req.Head); err != nil {
+		return err
+	}
+	if err := rc.CheckTimes(ctx, r, req.Head); err != nil {
 		return err
 	}
 	if err := rc.CheckFiles(r); r.Lower != nil && err != nil {

@@ -24,18 +24,25 @@ import (
 //
 // An error that wraps directorytree.ErrInvalid proves that the proposal is invalid, and no other source can
 // help. After any other error the proposal may still be valid. If it is an AbsentFilesError, the proposal names files
-// whose contents are not here: TakeFiles brings them.
+// whose contents are not here: TakeFiles brings them. If it wraps branch.ErrAhead, the proposal has to wait for
+// its time.
 func (s *Sandbox) ProcessProposal(ctx context.Context, next *directorytree.Tree, producer key.Public, from exchange.Source) error {
-	return s.process(ctx, next, producer, from, (*remote.Receiver).CheckFiles)
+	return s.process(ctx, next, producer, from, func(rc *remote.Receiver, heads []object.Hash) error {
+		if err := rc.CheckTimes(ctx, s.home, heads...); err != nil {
+			return err
+		}
+		return rc.CheckFiles(s.home)
+	})
 }
 
-// ProcessFinal is ProcessProposal for a proposal that other nodes have made final without this one. The contents of files may come later:
-// see Machine.CompleteFiles.
+// ProcessFinal is ProcessProposal for a proposal that other nodes have made final without this one. It is taken
+// whatever the clock here says, and the contents of files may come later: see Machine.CompleteFiles.
 func (s *Sandbox) ProcessFinal(ctx context.Context, next *directorytree.Tree, producer key.Public, from exchange.Source) error {
-	return s.process(ctx, next, producer, from, (*remote.Receiver).LeaveFiles)
+	return s.process(ctx, next, producer, from, func(rc *remote.Receiver, _ []object.Hash) error { return rc.LeaveFiles(s.home) })
 }
 
-func (s *Sandbox) process(ctx context.Context, next *directorytree.Tree, producer key.Public, from exchange.Source, files func(*remote.Receiver, *plumbing.Repository) error) error {
+// process checks a proposal. ready says whether what has come, up to its heads, can be taken now.
+func (s *Sandbox) process(ctx context.Context, next *directorytree.Tree, producer key.Public, from exchange.Source, ready func(*remote.Receiver, []object.Hash) error) error {
 	change := directorytree.Diff(s.at, next)
 	if change.IsEmpty() {
 		return nil
@@ -62,7 +69,7 @@ func (s *Sandbox) process(ctx context.Context, next *directorytree.Tree, produce
 		if rc, err = receive(ctx, r, c, from, &change); err != nil {
 			return err
 		}
-		if err := files(rc, r); err != nil {
+		if err := ready(rc, headsOf(&change)); err != nil {
 			return err
 		}
 		t := transition{ledger: rc.Ledger, repo: r, from: s.at, to: next, producer: producer, maxBlocks: r.Opts.Limits.TurnBlocks}

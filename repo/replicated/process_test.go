@@ -170,9 +170,9 @@ func (x *league) unauthorised() *directorytree.Tree {
 			Lineage: l.Directory.Lineage, TimeMillis: head.TimeMillis, Mark: object.Mark{Block: head.ID, Height: head.Height}, Count: p.Count(), Chunks: p.Closed,
 		}, repotest.Signer("mallory"))
 		must.Do(x.t, err)
-		run := l.NewExecutor(w, head.Header.State)
+		run := l.NewExecutor(w, branch.After(head, head.TimeMillis+1))
 		must.Do(x.t, run.Propose(ctx, []branch.Span{{Batch: batch, Count: 1}}))
-		block, err = l.Seal(ctx, w, branch.Draft{Branch: head.Branch, Parent: &head, Now: head.TimeMillis + 1, Run: run}, repotest.Signer("ada"))
+		block, err = l.Seal(ctx, w, branch.Draft{Branch: head.Branch, Run: run}, repotest.Signer("ada"))
 		must.Do(x.t, err)
 	})
 	return x.branch("master", func(b *ref.Branch) { b.Head = block.ID })

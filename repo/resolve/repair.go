@@ -294,16 +294,17 @@ func sealDecision(ctx context.Context, r *plumbing.Repository, c *plumbing.Chang
 		spans = append(spans, branch.Span{Batch: original, Order: 1, First: drop.First, Count: drop.Count, Decided: true, Verdict: object.VerdictDropped})
 	}
 	entry := branch.Span{Batch: batch, Count: batch.Count}
-	if !l.Directory.MayWrite(author.Identity.Key, max(now, head.TimeMillis+1)) {
+	next := branch.After(head, now)
+	if !l.Directory.MayWrite(author.Identity.Key, next.TimeMillis()) {
 		orders = append(orders, object.Order{Kind: object.OrderPick, Items: []object.Selection{{Batch: batch.ID, Count: batch.Count}}})
 		entry.Order = uint64(len(orders))
 	}
-	x := l.NewExecutor(w, head.Header.State)
+	x := l.NewExecutor(w, next)
 	err = x.Propose(ctx, append(spans, entry))
 	if err != nil {
 		return none(err)
 	}
-	d := branch.Draft{Branch: onBranch, Parent: &head, Now: now, Run: x}
+	d := branch.Draft{Branch: onBranch, Run: x}
 	for i := range orders {
 		o := &orders[i]
 		o.Lineage, o.Branch, o.TimeMillis, o.Mark = l.Directory.Lineage, onBranch, now, mark

@@ -228,7 +228,7 @@ func (f *forger) make(p plan) (block branch.Block) {
 		p.branch = f.branch
 	}
 	f.write(func(w store.Writer) {
-		x := f.NewExecutor(w, p.parent.Header.State)
+		x := f.NewExecutor(w, branch.Next{Parent: &p.parent, Absorbed: p.absorbed, Now: f.tick()})
 		var err error
 		if p.absorbed != nil && p.found == nil {
 			p.found = f.reconcile(branch.Sides{Target: p.parent, Source: *p.absorbed, Mode: p.mode, Spans: p.spans})
@@ -240,7 +240,7 @@ func (f *forger) make(p plan) (block branch.Block) {
 		}
 		must.Do(f.t, x.Propose(ctx, p.spans))
 		block, err = f.Seal(ctx, w, branch.Draft{
-			Branch: p.branch, Parent: &p.parent, Absorbed: p.absorbed, Mode: p.mode, Orders: p.orders, Now: f.tick(), Run: x,
+			Branch: p.branch, Mode: p.mode, Orders: p.orders, Run: x,
 			Extensions: extensions,
 		}, f.ada)
 		must.Do(f.t, err)
