@@ -114,7 +114,7 @@ func house() []room {
 		},
 		{
 			path:    "cmd/aergo/contracts",
-			below:   []string{"cmd/aergo/tables", "cmd/aergo/cli", "cmd/aergo/ui", "repo/shape", "repo", "contract/clients", "contract/script", "contract/table", "contract/value"},
+			below:   []string{"contract/languages", "cmd/aergo/tables", "cmd/aergo/cli", "cmd/aergo/ui", "repo/shape", "repo", "contract/clients", "contract/script", "contract/table", "contract/value"},
 			outside: []string{cobra},
 		},
 		{
@@ -309,7 +309,7 @@ func house() []room {
 		{
 			path: "repo/sqledit",
 			below: []string{
-				"contract/script", "contract/table/keyless", "repo/edit", "repo/sqlquery", "repo/sqlquery/dialect", "repo/sqlquery/param", "repo/query", "repo/plumbing", "contract/table/format", "contract/table/spelling", "contract/table", "contract/value", "repo/state/key",
+				"contract/engine", "contract/script", "contract/table/keyless", "repo/edit", "repo/sqlquery", "repo/sqlquery/dialect", "repo/sqlquery/param", "repo/query", "repo/plumbing", "contract/table/format", "contract/table/spelling", "contract/table", "contract/value", "repo/state/key",
 			},
 			tests: []string{"repo", sqlite},
 		},
@@ -323,7 +323,7 @@ func house() []room {
 		{
 			path: "repo/contracts",
 			below: []string{
-				"repo/edit", "repo/query", "repo/plumbing", "repo/exchange", "branch", "contract/program", "contract/rule", "contract/script", "contract/sql", "contract/table", "contract", "contract/value", "repo/state/key", "repo/ref", "repo/object",
+				"contract/languages", "contract/engine", "repo/edit", "repo/query", "repo/plumbing", "repo/exchange", "branch", "contract/program", "contract/rule", "contract/script", "contract/sql", "contract/table", "contract", "contract/value", "repo/state/key", "repo/ref", "repo/object",
 			},
 			tests: []string{"repo", "consensus/directory", "internal/test/repotest", "internal/test/must", "internal/test/random", billy},
 		},
@@ -342,7 +342,7 @@ func house() []room {
 		{
 			path: "repo/edit",
 			below: []string{
-				"contract/program", "contract/rule", "contract/relation", "contract/script", "repo/explain", "repo/query", "repo/walk", "repo/contents", "repo/plumbing", "repo/exchange", "merge", "branch", "branch/journal", "branch/runset", "branch/conflicts", "branch/dispute", "consensus/directory", "contract/table/keyless", "contract/table/format/oplines", "contract/table/format", "contract/table/format/notation", "contract/table/spelling", "contract/table/long", "contract/sql", "contract/table", "contract/value", "contract", "repo/state", "repo/state/key", "repo/ref", "repo/key", "repo/store", "repo/object",
+				"contract/engine", "contract/program", "contract/rule", "contract/relation", "contract/script", "repo/explain", "repo/query", "repo/walk", "repo/contents", "repo/plumbing", "repo/exchange", "merge", "branch", "branch/journal", "branch/runset", "branch/conflicts", "branch/dispute", "consensus/directory", "contract/table/keyless", "contract/table/format/oplines", "contract/table/format", "contract/table/format/notation", "contract/table/spelling", "contract/table/long", "contract/sql", "contract/table", "contract/value", "contract", "repo/state", "repo/state/key", "repo/ref", "repo/key", "repo/store", "repo/object",
 			},
 		},
 		{
@@ -480,14 +480,16 @@ func house() []room {
 		{
 			path: "contract/program",
 			// It runs calls, and holds them and table operations to the rules of tables.
-			below:   []string{"contract/rule", "contract/relation", "contract/script", "contract/table/roweffect", "contract/table", "contract", "contract/value", "repo/state/key", "repo/object"},
+			below:   []string{"contract/languages", "contract/rule", "contract/relation", "contract/script", "contract/engine", "contract/table/roweffect", "contract/table", "contract", "contract/value", "repo/state/key", "repo/object"},
 			outside: []string{btree},
 		},
-		{path: "contract/clients", below: []string{"contract/script"}, tests: []string{"contract/program", "repo", "repo/object", "testdata/bank"}},
-		{path: "contract/rule", below: []string{"contract/relation", "contract/script", "contract/table/roweffect", "contract/table", "contract", "contract/value", "repo/state/key", "repo/object"}},
-		{path: "contract/relation", below: []string{"contract/script", "contract/table", "contract/value", "repo/state/key"}},
-		{path: "contract/sql", below: []string{"contract/script", "contract/table", "contract", "contract/value", "repo/state/key"}, outside: []string{sqlite}},
-		{path: "contract/script", below: []string{"contract/exact", "contract/value"}, tests: []string{sqlite}},
+		{path: "contract/languages", below: []string{"contract/script", "contract/engine"}},
+		{path: "contract/clients", below: []string{"contract/engine"}, tests: []string{"contract/script", "contract/program", "repo", "repo/object", "testdata/bank"}},
+		{path: "contract/rule", below: []string{"contract/relation", "contract/script", "contract/engine", "contract/table/roweffect", "contract/table", "contract", "contract/value", "repo/state/key", "repo/object"}},
+		{path: "contract/relation", below: []string{"contract/engine", "contract/table", "contract/value", "repo/state/key"}},
+		{path: "contract/sql", below: []string{"contract/script", "contract/engine", "contract/table", "contract", "contract/value", "repo/state/key"}, outside: []string{sqlite}},
+		{path: "contract/script", below: []string{"contract/engine", "contract/exact", "contract/value"}, tests: []string{sqlite}},
+		{path: "contract/engine", below: []string{"contract/exact", "contract/value"}},
 		{path: "contract/exact"},
 		{path: "contract/table/long", below: []string{"contract/table", "contract/value", "repo/state/key", "repo/object"}},
 		{path: "contract/table", below: []string{"contract/table/operation", "contract/table/roweffect", "contract/table/fieldeffect", "contract/table/repeats", "contract/table/rowcode", "contract", "contract/value", "repo/state/key", "repo/object"}},

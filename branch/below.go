@@ -69,6 +69,7 @@ func (s *stage) eachRow(ctx context.Context, at dtt.Space, prefix []byte, fn fun
 type authorship struct {
 	known  *directory.Directory
 	author [object.PublicSize]byte
+	block  contract.Block
 }
 
 // Identity implements contract.View.
@@ -84,6 +85,31 @@ func (s *authorship) Identity(k [object.PublicSize]byte) (string, bool, error) {
 func (s *authorship) Administers() bool {
 	return s.known == nil || s.author == ([object.PublicSize]byte{}) || s.known.Administers(s.author)
 }
+
+// Block implements contract.View.
+func (s *authorship) Block() contract.Block { return s.block }
+
+// Member implements contract.View.
+func (s *authorship) Member(name string) (contract.Member, bool) {
+	if s.known == nil {
+		return contract.Member{}, false
+	}
+	who := s.known.Identity(name)
+	if who == nil {
+		return contract.Member{}, false
+	}
+
+	at := s.block.TimeMillis
+	m := contract.Member{IsTimed: who.Since != 0 || who.Until != 0}
+	if s.known.Holder(who.Key, at) == nil {
+		return m, false
+	}
+	m.Key, m.Roles, m.Permission = who.Key, who.Roles, s.known.Permission(who.Key, directory.AnyBranch, at).String()
+	return m, true
+}
+
+// CallSteps implements contract.View.
+func (s *authorship) CallSteps() uint64 { return 0 }
 
 // authorOf returns the key that has signed a batch, zeros if none has yet.
 func authorOf(b *Batch) [object.PublicSize]byte {

@@ -69,7 +69,7 @@ func (s *stage) runOne(ctx context.Context, span *Span, i int, at dtt.Space, h *
 	h.out.Reset()
 	h.out.HasDeltas = false
 	var seen contract.View = &h.view
-	by := authorship{s.known, authorOf(&span.Batch)}
+	by := authorship{known: s.known, author: authorOf(&span.Batch)}
 	h.view, h.alone = view{stage: s, space: at, declared: s.reaches[s.starts[i]:s.starts[i+1]], ctx: ctx, below: it.below, authorship: by}, nil
 	if it.alone {
 		h.alone = &aloneView{ctx: ctx, stage: s, authorship: by}

@@ -41,7 +41,7 @@ func (d *Overlay) Over(c *changed.Rows) *Overlay {
 
 // By says who has signed what runs from now on, zeros if nobody has yet, and which identities the repository knows.
 func (d *Overlay) By(author [object.PublicSize]byte, known *directory.Directory) *Overlay {
-	d.authorship = authorship{known, author}
+	d.authorship = authorship{known: known, author: author}
 	return d
 }
 

@@ -86,7 +86,7 @@ func (l *Ledger) runPending(ctx context.Context, p *Pending, next Next, w store.
 		}
 	}
 	done := p.Done
-	if p.Base != next.Parent.ID || !(&authorship{l.Directory, author.Key}).Administers() || p.Calls != nil && p.Calls.Directory != l.Directory.ID {
+	if p.Base != next.Parent.ID || !(&authorship{known: l.Directory, author: author.Key}).Administers() || p.Calls != nil && p.Calls.Directory != l.Directory.ID {
 		done = Done{}
 	}
 	x := l.NewExecutor(w, next)

@@ -100,6 +100,29 @@ type View interface {
 	Identity(key [object.PublicSize]byte) (name string, signed bool, err error)
 	// Administers says whether the author of the transaction is an administrator of the repository.
 	Administers() bool
+	// Block returns the block that the transaction runs in; zeros where that is not known.
+	Block() Block
+	// Member returns what the Directory says of a name at the time of the block, and false for a stranger and for
+	// somebody who has left. IsTimed counts in either case.
+	Member(name string) (Member, bool)
+	// CallSteps returns the most steps that the repository lets a call take; 0 if it has not said.
+	CallSteps() uint64
+}
+
+// Block is what a transaction sees of its block.
+type Block struct {
+	Height     uint64
+	TimeMillis uint64 // since the Unix epoch
+	Parent     object.Hash
+}
+
+// Member is somebody whom the Directory of the repository knows.
+type Member struct {
+	Key        [object.PublicSize]byte // his present one
+	Roles      []string                // ascending
+	Permission string                  // on all branches: none, read, propose, write or admin
+	// IsTimed says that he is one for a time alone, so that the answer depends on the block.
+	IsTimed bool
 }
 
 // Reader is what a View has of single rows. PartBelow of a prefix of the key will do for all of it.
@@ -190,6 +213,8 @@ type Outcome struct {
 	Place Place
 	// Ruled says that a table which the transaction touches has rules, or gets some.
 	Ruled bool
+	// Timed says that a call has asked for its block: in another one it may come out otherwise.
+	Timed bool
 	// HasDeltas says that the transaction has an addition or a deletion, whatever has become of it. Reset keeps
 	// it: it is for the executor to clear.
 	HasDeltas bool
@@ -214,7 +239,7 @@ func (o *Outcome) Reset() {
 	o.Verdict = object.VerdictApplied
 	o.Exclusion = nil
 	o.Effects = o.Effects[:0]
-	o.CostUnits, o.Ruled = 0, false
+	o.CostUnits, o.Ruled, o.Timed = 0, false, false
 	o.Result, o.Events, o.Place = nil, nil, Place{}
 	o.Memory = o.Memory[:0]
 }

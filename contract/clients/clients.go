@@ -10,14 +10,14 @@ import (
 	"slices"
 	"strings"
 
-	"aergo/contract/script"
+	"aergo/contract/engine"
 )
 
 // Contract is what a client is written from.
 type Contract struct {
 	Name    string
 	Hash    string // of the source
-	Program *script.Program
+	Program *engine.Interface
 }
 
 // Languages are those that Write knows.
@@ -57,7 +57,7 @@ func camel(name string, exported bool) string {
 }
 
 // parameters returns the parameters of a function, written by each.
-func parameters(f *script.Function, each func(name string, c script.Column) string) string {
+func parameters(f *engine.Function, each func(name string, c engine.Column) string) string {
 	var out []string
 	for i, name := range parameterNames(f) {
 		out = append(out, each(name, f.Parameters[i]))
@@ -86,7 +86,7 @@ func reserved() names {
 }
 
 // parameterNames returns the names of a function's parameters.
-func parameterNames(f *script.Function) []string {
+func parameterNames(f *engine.Function) []string {
 	taken := reserved()
 	var out []string
 	for _, p := range f.Parameters {
@@ -96,7 +96,7 @@ func parameterNames(f *script.Function) []string {
 }
 
 // called returns the functions that others may call.
-func called(p *script.Program) (out []*script.Function) {
+func called(p *engine.Interface) (out []*engine.Function) {
 	for _, f := range p.Functions {
 		if !f.Private {
 			out = append(out, f)
@@ -106,7 +106,7 @@ func called(p *script.Program) (out []*script.Function) {
 }
 
 // signature returns how a function is called, for a comment.
-func signature(f *script.Function) string {
+func signature(f *engine.Function) string {
 	var names []string
 	for _, p := range f.Parameters {
 		names = append(names, p.Name+" "+p.Type)
@@ -115,8 +115,8 @@ func signature(f *script.Function) string {
 }
 
 // isRequired says whether a column always has a value.
-func isRequired(t *script.Table, column string) bool {
-	return slices.Contains(t.Key, column) || slices.ContainsFunc(t.Rules, func(r script.Rule) bool {
-		return r.Kind == script.RuleRequired && slices.Contains(r.Columns, column)
+func isRequired(t *engine.Table, column string) bool {
+	return slices.Contains(t.Key, column) || slices.ContainsFunc(t.Rules, func(r engine.Rule) bool {
+		return r.Kind == engine.RuleRequired && slices.Contains(r.Columns, column)
 	})
 }

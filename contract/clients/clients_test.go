@@ -36,7 +36,7 @@ func TestClientsAreWritten(t *testing.T) {
 	must.Do(t, err)
 	hash := object.Sum(source)
 	for _, language := range clients.Languages() {
-		text, ok := clients.Write(clients.Contract{Name: "bank", Hash: hex.EncodeToString(hash[:]), Program: p}, language)
+		text, ok := clients.Write(clients.Contract{Name: "bank", Hash: hex.EncodeToString(hash[:]), Program: p.Describe()}, language)
 		file := filepath.Join(folder, "bank."+language)
 		if *update {
 			must.Do(t, os.WriteFile(file, []byte(text), 0o600))
@@ -47,7 +47,7 @@ func TestClientsAreWritten(t *testing.T) {
 			t.Errorf("%s is out of date: go test ./contract/clients -update writes it", file)
 		}
 	}
-	if _, ok := clients.Write(clients.Contract{Program: p}, "cobol"); ok {
+	if _, ok := clients.Write(clients.Contract{Program: p.Describe()}, "cobol"); ok {
 		t.Error("there are clients in COBOL")
 	}
 }
@@ -63,7 +63,7 @@ CREATE FUNCTION a_b() AS RETURN 1; END;
 CREATE FUNCTION "aB"() AS RETURN 1; END;`)
 	must.Do(t, err)
 	for _, name := range []string{"func", "main", "bank"} {
-		text, _ := clients.Write(clients.Contract{Name: name, Program: p}, "go")
+		text, _ := clients.Write(clients.Contract{Name: name, Program: p.Describe()}, "go")
 		set := token.NewFileSet()
 		file, err := parser.ParseFile(set, "client.go", text, parser.SkipObjectResolution)
 		must.Do(t, err)

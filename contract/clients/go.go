@@ -5,7 +5,7 @@ import (
 	"go/format"
 	"strings"
 
-	"aergo/contract/script"
+	"aergo/contract/engine"
 )
 
 // goTypes are the types of parameters; all others are texts.
@@ -19,7 +19,7 @@ func goType(typ string) string {
 }
 
 // goWord returns how an argument becomes a word.
-func goWord(name string, c script.Column) string {
+func goWord(name string, c engine.Column) string {
 	switch c.Type {
 	case "integer":
 		return "strconv.FormatInt(" + name + ", 10)"
@@ -99,7 +99,7 @@ func functionsOf(c Contract, methods *names) string {
 		if words != "" {
 			words = ", " + words
 		}
-		params := parameters(f, func(name string, c script.Column) string { return name + " " + goType(c.Type) })
+		params := parameters(f, func(name string, c engine.Column) string { return name + " " + goType(c.Type) })
 		name := methods.of(f.Name, true)
 		fmt.Fprintf(&b, "\n// %s calls %s. The call is pending until it is committed.\nfunc (c Client) %s(ctx context.Context, %s) (repo.Called, error) {\n\treturn c.call(ctx, %q, \"%x\"%s)\n}\n",
 			name, signature(f), name, params, f.Name, f.Digest, words)
@@ -107,7 +107,7 @@ func functionsOf(c Contract, methods *names) string {
 	return b.String()
 }
 
-func goTable(b *strings.Builder, t *script.Table, name, each string) {
+func goTable(b *strings.Builder, t *engine.Table, name, each string) {
 	fmt.Fprintf(b, "\n// %sRow is a row of table %s. What may be null is a pointer.\ntype %sRow struct {\n", name, t.Name, name)
 	var set strings.Builder
 	fields := names{}

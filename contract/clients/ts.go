@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"aergo/contract/script"
+	"aergo/contract/engine"
 )
 
 func tsType(typ string) string {
@@ -22,7 +22,7 @@ func tsType(typ string) string {
 }
 
 // tsWord returns how an argument is written into the line of a call.
-func tsWord(name string, c script.Column) string {
+func tsWord(name string, c engine.Column) string {
 	if c.Type == "integer" || c.Type == "decimal" {
 		return "digits(" + name + ")"
 	}
@@ -63,7 +63,7 @@ function call(name: string, digest: string, ...args: string[]): Call {
 		if words != "" {
 			words = ", " + words
 		}
-		params := parameters(f, func(name string, c script.Column) string { return name + ": " + tsType(c.Type) })
+		params := parameters(f, func(name string, c engine.Column) string { return name + ": " + tsType(c.Type) })
 		fmt.Fprintf(&b, "\n/** %s */\nexport function %s(%s): Call {\n  return call(%q, \"%x\"%s);\n}\n", signature(f), functions.of(f.Name, false), params, c.Name+"."+f.Name, f.Digest, words)
 	}
 	var rowNames []string
@@ -89,7 +89,7 @@ function call(name: string, digest: string, ...args: string[]): Call {
 	return b.String()
 }
 
-func columnNames(t *script.Table) []string {
+func columnNames(t *engine.Table) []string {
 	var names []string
 	for _, c := range t.Columns {
 		names = append(names, c.Name)

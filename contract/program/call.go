@@ -1,10 +1,12 @@
 package program
 
 import (
+	"cmp"
 	"encoding/hex"
 	"fmt"
 
-	"aergo/contract/script"
+	"aergo/contract"
+	"aergo/contract/engine"
 	"aergo/contract/table"
 	"aergo/contract/value"
 	"aergo/repo/object"
@@ -14,7 +16,7 @@ import (
 //
 //	[1, contract, function, digest, caller, time, [argument, ...]]
 //
-// where 1 is the edition of AERGOSQL, and contract to caller are indices of names in the chunk's dictionary, digest and
+// where 1 is the version of this form, and contract to caller are indices of names in the chunk's dictionary, digest and
 // caller in hexadecimal digits. The transaction's cost limit is that of the call's steps.
 type Call struct {
 	Contract, Function string
@@ -30,11 +32,11 @@ type Call struct {
 // MaxArguments bounds the arguments of a call.
 const MaxArguments = 256
 
-const language = 1 // edition of AERGOSQL
+const callVersion = 1
 
 // AppendPayload appends the payload of a call, whose names it puts into the dictionary.
 func (c *Call) AppendPayload(dst []byte, names table.Namer) []byte {
-	dst = object.AppendUint(object.AppendArray(dst, 7), language)
+	dst = object.AppendUint(object.AppendArray(dst, 7), callVersion)
 	for _, name := range [...]string{c.Contract, c.Function, hex.EncodeToString(c.Digest[:]), hex.EncodeToString(c.Caller[:])} {
 		dst = object.AppendUint(dst, uint64(names.Name(name)))
 	}
@@ -54,7 +56,7 @@ func ReadCall(tx *object.Transaction, dict any) (*Call, error) {
 	}
 	r := object.ReaderOf(tx.Payload)
 	r.ArrayOf(7)
-	r.UintMax(language)
+	r.UintMax(callVersion)
 	name := func() string {
 		s, ok := names.Name(r.Uint())
 		if !ok {
@@ -81,22 +83,28 @@ func ReadCall(tx *object.Transaction, dict any) (*Call, error) {
 	return c, nil
 }
 
-// values returns the arguments as the language has them.
-func (c *Call) values() ([]script.Value, error) {
-	out := make([]script.Value, len(c.Args))
+// values returns the arguments as a contract has them.
+func (c *Call) values(to *Contract) ([]engine.Value, error) {
+	read := engine.OfAny
+	if to.isFirst() {
+		read = engine.Of
+	}
+	out := make([]engine.Value, len(c.Args))
 	for i, a := range c.Args {
 		var err error
-		if out[i], err = script.Of(a); err != nil {
+		if out[i], err = read(a); err != nil {
 			return nil, err
 		}
 	}
 	return out, nil
 }
 
-// limit returns how many steps a transaction may take.
-func limit(tx *object.Transaction) int {
-	if tx.CostLimit == 0 {
-		return script.DefaultSteps
+// limit returns how many steps a transaction may take: what it states, within what the repository allows.
+func (rt *Runtime) limit(tx *object.Transaction, view contract.View) int {
+	allowed := uint64(0)
+	if rt.Edition() >= guardEdition {
+		allowed = view.CallSteps()
 	}
-	return int(min(tx.CostLimit, script.MaxSteps))
+	stated := cmp.Or(tx.CostLimit, allowed, engine.DefaultSteps)
+	return int(min(stated, cmp.Or(allowed, stated), engine.MaxSteps))
 }

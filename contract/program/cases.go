@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"aergo/contract"
+	"aergo/contract/engine"
 	"aergo/contract/relation"
 	"aergo/contract/rule"
 	"aergo/contract/script"
@@ -73,6 +74,15 @@ func (m *memory) Identity([object.PublicSize]byte) (string, bool, error) { retur
 // Administers implements contract.View.
 func (m *memory) Administers() bool { return true }
 
+// Block implements contract.View.
+func (m *memory) Block() contract.Block { return contract.Block{} }
+
+// Member implements contract.View.
+func (m *memory) Member(string) (contract.Member, bool) { return contract.Member{}, false }
+
+// CallSteps implements contract.View.
+func (m *memory) CallSteps() uint64 { return 0 }
+
 const (
 	givenMark = "-- given:"
 	caseMark  = "-- case:"
@@ -81,18 +91,18 @@ const (
 
 // wrong says what is wrong with a line of a source; 0 is none.
 func wrong(line int, err error) error {
-	at := &script.Error{Line: line, Column: min(line, 1), Message: err.Error()}
-	if inner := new(script.Error); errors.As(err, &inner) {
+	at := &engine.Error{Line: line, Column: min(line, 1), Message: err.Error()}
+	if inner := new(engine.Error); errors.As(err, &inner) {
 		at.Help = inner.Help
 	}
 	return at
 }
 
-// Try runs the cases in the comments of a source that compiles to p. The error is an *script.Error about a comment that looks
+// Try runs the cases in the comments of a source that compiles to p. The error is an *engine.Error about a comment that looks
 // like a case and is none, or about a table that cannot be made.
-func Try(source string, p *script.Program) ([]Tried, error) {
+func Try(source string, language uint64, p *engine.Interface) ([]Tried, error) {
 	rt := New()
-	start, err := rt.begin(source, p)
+	start, err := rt.begin(source, language, p)
 	if err != nil {
 		return nil, wrong(0, err)
 	}
@@ -121,7 +131,7 @@ func Try(source string, p *script.Program) ([]Tried, error) {
 }
 
 // begin returns the tables of a program, without rows.
-func (rt *Runtime) begin(source string, p *script.Program) (*memory, error) {
+func (rt *Runtime) begin(source string, language uint64, p *engine.Interface) (*memory, error) {
 	m := &memory{rows: map[string][]byte{}, caller: "somebody"}
 	for _, t := range p.Tables {
 		s, err := SchemaOf(t)
@@ -141,13 +151,15 @@ func (rt *Runtime) begin(source string, p *script.Program) (*memory, error) {
 		return nil, err
 	}
 	m.rows[string(k)], err = table.AppendRow(nil, []value.Field{
-		{Name: KindField, Enc: value.AppendText(nil, KindProgram)}, {Name: SourceField, Enc: value.AppendText(nil, source)},
+		{Name: KindField, Enc: value.AppendText(nil, KindProgram)},
+		{Name: LanguageField, Enc: value.AppendUint(nil, language)},
+		{Name: SourceField, Enc: value.AppendText(nil, source)},
 	})
 	return m, err
 }
 
 // SchemaOf returns the schema that CREATE TABLE says. Other tables may refer to the table.
-func SchemaOf(t *script.Table) (*table.Schema, error) {
+func SchemaOf(t *engine.Table) (*table.Schema, error) {
 	s := (&table.Schema{Key: t.Key}).Copy()
 	for i, c := range t.Columns {
 		typ, err := value.ParseType(c.Type)
@@ -180,9 +192,9 @@ func (rt *Runtime) given(m *memory, text string) error {
 		return fmt.Errorf("given: the source makes no table %s", name)
 	}
 	var columns []string
-	var values []script.Value
+	var values []engine.Value
 	for _, f := range fields {
-		v, err := script.Of(f.Enc)
+		v, err := engine.Of(f.Enc)
 		if err != nil {
 			return err
 		}
@@ -229,13 +241,13 @@ func isSame(result []byte, want string) bool {
 	if err != nil {
 		return false
 	}
-	a, errA := script.Of(result)
-	b, errB := script.Of(enc)
+	a, errA := engine.Of(result)
+	b, errB := engine.Of(enc)
 	return errA == nil && errB == nil && string(a.Identity(nil)) == string(b.Identity(nil))
 }
 
 // try runs a case.
-func (rt *Runtime) try(p *script.Program, m *memory, text string) (Tried, error) {
+func (rt *Runtime) try(p *engine.Interface, m *memory, text string) (Tried, error) {
 	name, args, rest, err := script.ParseCall(text)
 	if err != nil {
 		return Tried{}, fmt.Errorf("want FUNCTION(...) [by NAME] answers VALUE, or refuses WORDS: %w", err)
@@ -266,9 +278,9 @@ func (rt *Runtime) try(p *script.Program, m *memory, text string) (Tried, error)
 		c.Args = append(c.Args, enc)
 	}
 	var out contract.Outcome
-	err = rt.call(c, script.DefaultSteps, m, &out)
+	err = rt.newWork(m, nil).call(c, engine.DefaultSteps, &out)
 	t.Steps = int(out.CostUnits)
-	refused := new(script.Refusal)
+	refused := new(engine.Refusal)
 	switch {
 	case errors.As(err, &refused):
 		t.Got = "refuses " + refused.Words

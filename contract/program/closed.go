@@ -5,7 +5,6 @@ import (
 
 	"aergo/contract"
 	"aergo/contract/rule"
-	"aergo/contract/script"
 	"aergo/contract/table"
 	"aergo/contract/table/roweffect"
 	"aergo/contract/value"
@@ -14,7 +13,31 @@ import (
 )
 
 // What a contract has closed stays closed to all who may write: only an administrator changes the columns and rules of such a
-// table, and the contract itself. No other contract can close the table. Other tables may refer to it.
+// table, and the contract itself. No other contract can close the table. Other tables may refer to it. A contract that
+// closes no table can be closed by its row.
+
+// IsClosed says whether only an administrator changes a contract.
+func (rt *Runtime) IsClosed(view contract.Reader, c *Contract) (bool, error) {
+	if rt.Edition() >= guardEdition && isMarkedClosed(c.row) {
+		return true, nil
+	}
+	for _, made := range c.Tables {
+		if !made.Closed {
+			continue
+		}
+		t, err := rt.open(view, made.Name)
+		if err != nil || t != nil && t.set != nil && t.set.By == c.Name {
+			return err == nil, err
+		}
+	}
+	return false, nil
+}
+
+func isMarkedClosed(row []byte) bool {
+	enc, _ := table.Lookup(row, ClosedField)
+	closed, _ := value.AsBool(enc)
+	return closed
+}
 
 // closedField returns the field of a schema that says which contract has closed the table.
 func closedField() string { return table.RuleField(string(rule.Closed)) }
@@ -31,8 +54,8 @@ func (rt *Runtime) closed(view contract.View, effects []contract.Effect) (*objec
 		case isSchema(e.Key) && wrong == nil:
 			why, err = closedTable(view, name, e)
 		case kind == key.KindRow && wrong == nil && name == ContractTable:
-			if why, err = rt.closes(view, tuple); err == nil && why == "" {
-				why, err = unsound(view, e)
+			if why, err = rt.closes(view, e.Key, tuple); err == nil && why == "" {
+				why, err = rt.unsound(view, e)
 			}
 		}
 		if err != nil {
@@ -73,7 +96,7 @@ func closedTable(view contract.View, name string, e *contract.Effect) (string, e
 }
 
 // unsound says why a row of the table of contracts cannot be: it is to be a program, and is none.
-func unsound(view contract.View, e *contract.Effect) (string, error) {
+func (rt *Runtime) unsound(view contract.View, e *contract.Effect) (string, error) {
 	before, exists, err := view.Row(e.Key)
 	if err != nil {
 		return "", err
@@ -82,23 +105,26 @@ func unsound(view contract.View, e *contract.Effect) (string, error) {
 	if err != nil || !exists {
 		return "", nil //nolint:nilerr // the executor leaves it out for that
 	}
-	kind, _ := table.Lookup(row, KindField)
-	if word, _ := value.AsText(kind); string(word) != KindProgram {
-		return "", nil
-	}
-	source, _ := table.Lookup(row, SourceField)
-	text, _ := value.AsText(source)
-	if _, err := script.Compile(string(text)); err != nil { // whose words may change, and blocks have these for ever
+	if isProgram(row) && rt.compile("", row).program == nil { // the words of a compiler may change, and blocks have these for ever
 		return ContractTable + ": the source is no contract: aergo contract set says why, and stores one that is", nil
 	}
 	return "", nil
 }
 
-// closes says why a contract cannot change: it has closed a table. It says nothing if the contract can.
-func (rt *Runtime) closes(view contract.View, tuple []byte) (why string, err error) {
+// closes says why a contract cannot change: it is closed. It says nothing if the contract can.
+func (rt *Runtime) closes(view contract.View, k, tuple []byte) (why string, err error) {
 	comps, err := key.Decode(tuple)
 	if err != nil || len(comps) != 1 {
 		return "", err
+	}
+	if rt.Edition() >= guardEdition && !view.Administers() {
+		row, _, err := view.Row(k)
+		if err != nil {
+			return "", err
+		}
+		if isMarkedClosed(row) {
+			return fmt.Sprintf("%s: contract %s is closed, so that only an administrator changes it", ContractTable, comps[0]), nil
+		}
 	}
 	err = view.Rows([]byte{byte(key.KindSchema)}, func(k, row []byte) (bool, error) {
 		_, name, _, err := key.Split(k)

@@ -2,12 +2,12 @@ package program
 
 import (
 	"bytes"
-	"fmt"
+	"slices"
 	"strings"
-	"sync"
 
 	"aergo/contract"
-	"aergo/contract/script"
+	"aergo/contract/engine"
+	"aergo/contract/languages"
 	"aergo/contract/table"
 	"aergo/contract/value"
 	"aergo/repo/state/key"
@@ -20,23 +20,36 @@ const (
 	KindField     = "kind"
 	// KindProgram is the kind of a contract with functions.
 	KindProgram = "program"
+
+	// LanguageField has the number of the contract's language, unless that is the first. It counts from edition 2 on, as
+	// do the fields below.
+	LanguageField = "language"
+	// ClosedField is true if only an administrator changes the contract, whether it has closed a table or not.
+	ClosedField = "closed"
+	// upgradesField lists the upgrade functions that have run.
+	upgradesField = "upgrades"
 )
 
-// contracts keeps what has been compiled. It is safe for concurrent use.
-type contracts struct {
-	compiled sync.Map // by name
-}
+// guardEdition is the first edition in which contracts have languages, and calls a time.
+const guardEdition = 2
 
-type compiled struct {
+// Contract is a contract with functions, as its row has it. It is immutable.
+type Contract struct {
+	*engine.Interface
+	Name     string
+	Language languages.Language
+	// Waits are the upgrade functions that have not run yet, in their order.
+	Waits []*engine.Function
+
+	program engine.Program // nil if the row has none that compiles
 	row     []byte
-	program *script.Program // nil if the row has none
 }
 
 // contractKey returns the state key of a contract.
 func contractKey(name string) ([]byte, error) { return key.Row(ContractTable, key.Text(name)) }
 
-// find returns a contract, nil if there is none of the name that compiles.
-func (c *contracts) find(view contract.Reader, name string) (*script.Program, error) {
+// Find returns a contract, nil if there is none of the name that compiles.
+func (rt *Runtime) Find(view contract.Reader, name string) (*Contract, error) {
 	k, err := contractKey(name)
 	if err != nil {
 		return nil, nil //nolint:nilerr // nothing has such a name
@@ -45,35 +58,73 @@ func (c *contracts) find(view contract.Reader, name string) (*script.Program, er
 	if err != nil || !ok {
 		return nil, err
 	}
-	if had, ok := c.compiled.Load(name); ok {
-		if p := had.(*compiled); bytes.Equal(p.row, row) {
-			return p.program, nil
-		}
+
+	had, _ := rt.compiled.Load(name)
+	c, _ := had.(*Contract)
+	if c == nil || !bytes.Equal(c.row, row) {
+		c = rt.compile(strings.Clone(name), bytes.Clone(row))
+		rt.compiled.Store(c.Name, c)
 	}
-	made := &compiled{row: bytes.Clone(row)}
-	kind, _ := table.Lookup(row, KindField)
-	source, _ := table.Lookup(row, SourceField)
-	if word, ok := value.AsText(kind); ok && string(word) == KindProgram {
-		if text, ok := value.AsText(source); ok {
-			made.program, _ = script.Compile(string(text))
-		}
+	if c.program == nil {
+		return nil, nil
 	}
-	c.compiled.Store(strings.Clone(name), made)
-	return made.program, nil
+	return c, nil
 }
 
-// function returns a function that may be called, or why there is none.
-func function(p *script.Program, contractName, name string) (*script.Function, error) {
-	if p == nil {
-		return nil, refuse("there is no contract %s", contractName)
+// compile reads the row of a contract.
+func (rt *Runtime) compile(name string, row []byte) *Contract {
+	c := &Contract{Name: name, row: row}
+	number := uint64(languages.First)
+	if enc, ok := table.Lookup(row, LanguageField); ok && rt.Edition() >= guardEdition {
+		number, _ = value.AsUint(enc)
 	}
-	f := p.Function(name)
+	language, known := rt.languages.Numbered(number)
+	source, isText := textIn(row, SourceField)
+	if !known || !isText || !isProgram(row) {
+		return c
+	}
+	program, err := language.Compile(source)
+	if err != nil {
+		return c
+	}
+
+	c.Language, c.program, c.Interface = language, program, program.Describe()
+	ran := c.upgrades()
+	for _, f := range c.Functions {
+		if f.Upgrade && !slices.Contains(ran, f.Name) {
+			c.Waits = append(c.Waits, f)
+		}
+	}
+	return c
+}
+
+// isFirst says whether the contract is of the first language, which knows no files and has no guards.
+func (c *Contract) isFirst() bool { return c.Language.Number == languages.First }
+
+func isProgram(row []byte) bool {
+	kind, _ := textIn(row, KindField)
+	return kind == KindProgram
+}
+
+// textIn returns the text in a field of a row, and whether there is one.
+func textIn(row []byte, field string) (string, bool) {
+	enc, _ := table.Lookup(row, field)
+	text, ok := value.AsText(enc)
+	return string(text), ok
+}
+
+// function returns a function that may be called with its contract, or refuses.
+func (rt *Runtime) function(view contract.Reader, contractName, name string) (*Contract, *engine.Function, error) {
+	c, err := rt.Find(view, contractName)
+	if err != nil {
+		return nil, nil, err
+	}
+	if c == nil {
+		return nil, nil, engine.Refuse("there is no contract %s", contractName)
+	}
+	f := c.Function(name)
 	if f == nil || f.Private {
-		return nil, refuse("contract %s has no function %s that others may call", contractName, name)
+		return nil, nil, engine.Refuse("contract %s has no function %s that others may call", contractName, name)
 	}
-	return f, nil
-}
-
-func refuse(format string, args ...any) error {
-	return &script.Refusal{Words: fmt.Sprintf(format, args...)}
+	return c, f, nil
 }

@@ -16,11 +16,7 @@ var ErrOtherVersion = errors.New("the function is another version than the calle
 // Draft returns the transaction of a call, as somebody makes it who sees the view: it names the function that is there. The
 // error wraps a *script.Refusal if there is none.
 func (rt *Runtime) Draft(view contract.Reader, c *table.Call, caller [object.PublicSize]byte, timeMillis uint64, names table.Namer) (object.Transaction, error) {
-	p, err := rt.contracts.find(view, c.Contract)
-	if err != nil {
-		return object.Transaction{}, err
-	}
-	f, err := function(p, c.Contract, c.Function)
+	_, f, err := rt.function(view, c.Contract, c.Function)
 	if err != nil {
 		return object.Transaction{}, fmt.Errorf("call: %w", err)
 	}

@@ -4,10 +4,12 @@ import (
 	"cmp"
 	"errors"
 	"strings"
+	"sync"
 
 	"aergo/contract"
+	"aergo/contract/engine"
+	"aergo/contract/languages"
 	"aergo/contract/rule"
-	"aergo/contract/script"
 	"aergo/contract/table"
 	"aergo/repo/object"
 )
@@ -16,14 +18,22 @@ import (
 type Runtime struct {
 	*table.Runtime
 	book      rule.Book
-	contracts contracts
+	languages languages.Register
+	compiled  sync.Map // of *Contract, by name
 }
 
 // New returns a runtime by the rules of the newest edition.
-func New() *Runtime { return &Runtime{Runtime: table.NewRuntime()} }
+func New() *Runtime { return over(table.NewRuntime()) }
 
 // Of returns a runtime by the rules of an edition, 1 or later.
-func Of(edition uint64) *Runtime { return &Runtime{Runtime: table.RuntimeOf(edition)} }
+func Of(edition uint64) *Runtime { return over(table.RuntimeOf(edition)) }
+
+func over(tables *table.Runtime) *Runtime {
+	return &Runtime{Runtime: tables, languages: languages.Of(tables.Edition())}
+}
+
+// Languages returns those that the runtime knows.
+func (rt *Runtime) Languages() languages.Register { return rt.languages }
 
 // Run decides a transaction on a view.
 func (rt *Runtime) Run(tx *object.Transaction, dict any, view contract.View, m *contract.Merging, out *contract.Outcome) error {
@@ -33,7 +43,7 @@ func (rt *Runtime) Run(tx *object.Transaction, dict any, view contract.View, m *
 			out.Exclude(*m.Ruling.Exclusion)
 			return nil
 		}
-		return rt.runCall(tx, dict, view, out)
+		return rt.runCall(tx, dict, view, out, nil)
 	}
 	if err := rt.Runtime.Run(tx, dict, view, m, out); err != nil || len(out.Effects) == 0 {
 		return err
@@ -54,16 +64,21 @@ func (rt *Runtime) Run(tx *object.Transaction, dict any, view contract.View, m *
 	return err
 }
 
+// Trace decides a call as Run does, and tells each of its steps.
+func (rt *Runtime) Trace(tx *object.Transaction, dict any, view contract.View, out *contract.Outcome, tell func(Step)) error {
+	return rt.runCall(tx, dict, view, out, &tracer{tell})
+}
+
 // runCall decides a call on a view.
-func (rt *Runtime) runCall(tx *object.Transaction, dict any, view contract.View, out *contract.Outcome) error {
+func (rt *Runtime) runCall(tx *object.Transaction, dict any, view contract.View, out *contract.Outcome, t *tracer) error {
 	out.Reset()
 	c, err := ReadCall(tx, dict)
 	if err != nil {
 		out.Exclude(object.Exclusion{Reason: object.ReasonMalformed})
 		return nil //nolint:nilerr // that is its verdict
 	}
-	err = rt.call(c, limit(tx), view, out)
-	if refused := new(script.Refusal); errors.As(err, &refused) {
+	err = rt.newWork(view, t).call(c, rt.limit(tx, view), out)
+	if refused := new(engine.Refusal); errors.As(err, &refused) {
 		out.Exclude(object.Exclusion{Reason: object.ReasonContract, Found: []byte(words(c, refused.Words))})
 		out.Place = contract.Place{Contract: cmp.Or(refused.Contract, c.Contract), Line: refused.Line}
 		return nil
@@ -84,45 +99,68 @@ func cut(s string) string {
 	return strings.ToValidUTF8(s, "?")
 }
 
-func (rt *Runtime) call(c *Call, limit int, view contract.View, out *contract.Outcome) error {
-	p, err := rt.contracts.find(view, c.Contract)
+// Words that say why a call is refused before it runs.
+const (
+	Changed     = "the function has changed since the call was signed"
+	SignedLater = "the call is signed later than its block"
+)
+
+// call runs the call of a transaction in at most so many steps.
+func (w *work) call(call *Call, limit int, out *contract.Outcome) error {
+	c, f, err := w.rt.function(w.view, call.Contract, call.Function)
 	if err != nil {
 		return err
 	}
-	f, err := function(p, c.Contract, c.Function)
+	if f.Digest != call.Digest {
+		return refuse(Changed)
+	}
+	if at := w.view.Block().TimeMillis; w.rt.Edition() >= guardEdition && at != 0 && call.TimeMillis > at {
+		return refuse(SignedLater)
+	}
+	caller, err := callerName(w.view, call)
 	if err != nil {
 		return err
 	}
-	if f.Digest != c.Digest {
-		return refuse("the function has changed since the call was signed")
+	args, err := call.values(c)
+	if err != nil || c.hasRun(f) { // two branches have made the same upgrade
+		return err
 	}
-	caller, err := callerName(view, c)
+	if err := c.isReady(f); err != nil {
+		return err
+	}
+	if f.Upgrade {
+		if err := w.upgrade(c, f); err != nil {
+			return err
+		}
+	}
+
+	w.begin(c, caller, call)
+	answer, steps, err := w.run(f, args, limit)
+	out.CostUnits, out.Timed = uint64(steps), w.isTimed
 	if err != nil {
 		return err
 	}
-	args, err := c.values()
-	if err != nil {
-		return err
-	}
-	w := rt.newWork(view, c, caller)
-	result, steps, err := p.Run(w, f, args, limit, 0)
-	out.CostUnits = uint64(steps)
-	if err != nil {
-		return err
-	}
-	if result.Kind() != script.Null {
-		if out.Result, err = result.Append(nil); err != nil {
+	return w.finish(answer, out)
+}
+
+// finish makes the outcome of a call that has run to its end, and holds it to the rules of tables.
+func (w *work) finish(answer engine.Value, out *contract.Outcome) (err error) {
+	if answer.Kind() != engine.Null {
+		if out.Result, err = answer.Append(nil); err != nil {
 			return err
 		}
 	}
 	out.Events = w.events
-	w.effects(out)
-	broken, err := rt.book.Hold(view, out, rule.Anyone)
+	w.changes.effects(out)
+
+	broken, err := w.rt.book.Hold(w.view, out, rule.Anyone)
 	if err == nil && broken != nil {
 		out.Exclude(object.Exclusion{Reason: object.ReasonRule, Found: []byte(broken.Words)})
 	}
 	return err
 }
+
+func refuse(format string, args ...any) error { return engine.Refuse(format, args...) }
 
 // callerName returns who a call says it is from, and refuses one that somebody else has signed.
 func callerName(view contract.View, c *Call) (string, error) {

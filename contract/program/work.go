@@ -1,17 +1,14 @@
 package program
 
 import (
-	"bytes"
 	"errors"
 	"slices"
 	"strings"
 
-	"github.com/tidwall/btree"
-
 	"aergo/contract"
+	"aergo/contract/engine"
 	"aergo/contract/relation"
 	"aergo/contract/rule"
-	"aergo/contract/script"
 	"aergo/contract/table"
 	"aergo/contract/value"
 	"aergo/repo/state/key"
@@ -23,20 +20,19 @@ const (
 	maxEventBytes = 64 << 10
 )
 
-// work is a call under way: what it has changed lies on top of the view. It implements script.Ledger.
+// work is a call under way: what it has changed lies on top of the view. It implements engine.Ledger.
 type work struct {
-	rt       *Runtime
-	view     contract.View
-	caller   script.Value
-	signedAt script.Value
-	contract string // whose function runs
-	deep     int    // contracts that have called each other
-	tables   map[*script.Table]*opened
-	byName   map[string]*opened
-	rows     btree.Map[string, *workRow] // by state key
-	order    []*workRow
-	events   []contract.Event
-	told     int // bytes of them
+	stack
+	view    contract.View
+	tables  map[*engine.Table]*opened
+	byName  map[string]*opened
+	indexes map[indexName]*index
+	changes changes
+	events  []contract.Event
+	told    int // bytes of them
+	marks   []mark
+	isTimed bool // it has asked for its block
+	tracer  *tracer
 }
 
 type opened struct {
@@ -44,18 +40,8 @@ type opened struct {
 	set *rule.Set // nil without rules
 }
 
-// workRow is a row that the call has changed.
-type workRow struct {
-	key, before, now []byte // nil for none
-	tuple            []byte
-	existed, exists  bool
-}
-
-func (rt *Runtime) newWork(view contract.View, c *Call, caller string) *work {
-	return &work{
-		rt: rt, view: view, contract: c.Contract, caller: script.OfText(caller), signedAt: script.OfInt(int64(c.TimeMillis)),
-		tables: map[*script.Table]*opened{}, byName: map[string]*opened{},
-	}
+func (rt *Runtime) newWork(view contract.View, t *tracer) *work {
+	return &work{stack: stack{rt: rt, reader: view}, view: view, tables: map[*engine.Table]*opened{}, byName: map[string]*opened{}, tracer: t}
 }
 
 // open returns a table, nil if there is none.
@@ -78,8 +64,8 @@ func (rt *Runtime) open(view contract.Reader, name string) (*opened, error) {
 	return &opened{t, set}, nil
 }
 
-// Table implements script.Ledger.
-func (w *work) Table(name string) (*script.Table, error) {
+// Table implements engine.Ledger.
+func (w *work) Table(name string) (*engine.Table, error) {
 	t := w.byName[name]
 	if t == nil {
 		var err error
@@ -91,8 +77,8 @@ func (w *work) Table(name string) (*script.Table, error) {
 	return t.Table.Table, nil
 }
 
-// Row implements script.Ledger.
-func (w *work) Row(of *script.Table, k []script.Value) (script.Row, error) {
+// Row implements engine.Ledger.
+func (w *work) Row(of *engine.Table, k []engine.Value) (engine.Row, error) {
 	t := w.tables[of]
 	tuple, ok, err := t.Tuple(k)
 	if err != nil || !ok {
@@ -102,92 +88,43 @@ func (w *work) Row(of *script.Table, k []script.Value) (script.Row, error) {
 	if err != nil || !at.exists {
 		return nil, err
 	}
-	return &relation.Row{Table: t.Table, Tuple: at.tuple, Data: at.now}, nil
+	return w.row(t, at.tuple, at.now), nil
+}
+
+// row returns a row as the contract sees it that runs.
+func (w *work) row(t *opened, tuple, data []byte) *relation.Row {
+	return &relation.Row{Table: t.Table, Tuple: tuple, Data: data, HasFiles: !w.top().isFirst()}
 }
 
 // at returns what the call has made of a row, or the row as it is.
 func (w *work) at(t *opened, tuple []byte) (*workRow, error) {
 	k := key.RowFromEncoded(t.Name, tuple)
-	if r, ok := w.rows.Get(string(k)); ok {
+	if r, ok := w.changes.rows.Get(string(k)); ok {
 		return r, nil
 	}
 	row, ok, err := w.view.Row(k)
 	return &workRow{key: k, tuple: tuple, before: row, now: row, existed: ok, exists: ok}, err
 }
 
-// Rows implements script.Ledger.
-func (w *work) Rows(of *script.Table, prefix []script.Value, fn func(script.Row) (bool, error)) error {
-	t := w.tables[of]
-	tuple, ok, err := t.Tuple(prefix)
-	if err != nil || !ok {
-		return err
-	}
-	below := key.RowFromEncoded(t.Name, tuple)
-	var own []*workRow // that the call has changed, ascending
-	w.rows.Ascend(string(below), func(k string, r *workRow) bool {
-		if !strings.HasPrefix(k, string(below)) {
-			return false
-		}
-		own = append(own, r)
-		return true
-	})
-	give := func(tuple, data []byte) (bool, error) {
-		return fn(&relation.Row{Table: t.Table, Tuple: tuple, Data: data})
-	}
-	// ownUntil gives the call's own rows that come before a key; nil is behind all.
-	ownUntil := func(k []byte) (bool, error) {
-		for len(own) > 0 && (k == nil || bytes.Compare(own[0].key, k) < 0) {
-			r := own[0]
-			own = own[1:]
-			if !r.exists {
-				continue
-			}
-			if more, err := give(r.tuple, r.now); err != nil || !more {
-				return false, err
-			}
-		}
-		return true, nil
-	}
-	more := true
-	err = w.view.Rows(below, func(k, row []byte) (bool, error) {
-		if more, err = ownUntil(k); err != nil || !more {
-			return false, err
-		}
-		if len(own) > 0 && bytes.Equal(own[0].key, k) {
-			return true, nil // it comes with the next ones
-		}
-		_, _, tuple, err := key.Split(k)
-		if err != nil {
-			return false, err
-		}
-		more, err = give(bytes.Clone(tuple), row)
-		return more, err
-	})
-	if err == nil && more {
-		_, err = ownUntil(nil)
-	}
-	return err
-}
-
 // change gives a row other fields, or with nil ends it.
 func (w *work) change(t *opened, r *workRow, now []byte) error {
-	if t.set != nil && t.set.By != "" && t.set.By != w.contract {
+	if t.Name == ContractTable && w.rt.Edition() >= guardEdition {
+		return refuse("no function changes contracts")
+	}
+	if t.set != nil && t.set.By != "" && t.set.By != w.top().Name {
 		return refuse("%s: only functions of contract %s change its rows", t.Name, t.set.By)
 	}
-	if _, had := w.rows.Get(string(r.key)); !had {
-		w.rows.Set(string(r.key), r)
-		w.order = append(w.order, r)
-	}
-	r.now, r.exists = now, now != nil
+	w.tracer.changed(&w.stack, t, r, now)
+	w.changes.set(r, now)
 	return nil
 }
 
 // newRow returns the fields and the key of a row to insert, with defaults in place of what is not said.
-func (t *opened) newRow(columns []string, values []script.Value) (tuple, data []byte, err error) {
-	k := make([]script.Value, len(t.Table.Key))
+func (t *opened) newRow(columns []string, values []engine.Value) (tuple, data []byte, err error) {
+	k := make([]engine.Value, len(t.Table.Key))
 	var fields []value.Field
 	for i, name := range columns {
-		at := slices.IndexFunc(t.Columns, func(c script.Column) bool { return c.Name == name })
+		at := slices.IndexFunc(t.Columns, func(c engine.Column) bool { return c.Name == name })
 		if at < 0 {
 			return nil, nil, refuse("table %s has no column %s", t.Name, name)
 		}
@@ -207,7 +144,7 @@ func (t *opened) newRow(columns []string, values []script.Value) (tuple, data []
 		}
 	}
 	for i, v := range k {
-		if v.Kind() == script.Null {
+		if v.Kind() == engine.Null {
 			return nil, nil, refuse("a row of %s needs a value for %s, which is in the key", t.Name, t.Table.Key[i])
 		}
 	}
@@ -215,7 +152,7 @@ func (t *opened) newRow(columns []string, values []script.Value) (tuple, data []
 		fields = t.set.WithDefaults(fields, columns)
 	}
 	slices.SortFunc(fields, func(a, b value.Field) int { return strings.Compare(a.Name, b.Name) })
-	if i := slices.IndexFunc(k, func(v script.Value) bool { return !v.IsKnown() }); i >= 0 {
+	if i := slices.IndexFunc(k, func(v engine.Value) bool { return !v.IsKnown() }); i >= 0 {
 		k = k[:i]
 	}
 	tuple, ok, err := t.Tuple(k)
@@ -232,8 +169,8 @@ func (t *opened) newRow(columns []string, values []script.Value) (tuple, data []
 	return tuple, data, nil
 }
 
-// Insert implements script.Ledger.
-func (w *work) Insert(of *script.Table, columns []string, values []script.Value) error {
+// Insert implements engine.Ledger.
+func (w *work) Insert(of *engine.Table, columns []string, values []engine.Value) error {
 	t := w.tables[of]
 	tuple, data, err := t.newRow(columns, values)
 	if err != nil {
@@ -249,8 +186,8 @@ func (w *work) Insert(of *script.Table, columns []string, values []script.Value)
 	return w.change(t, r, data)
 }
 
-// Update implements script.Ledger.
-func (w *work) Update(of *script.Table, row script.Row, columns []string, values []script.Value) error {
+// Update implements engine.Ledger.
+func (w *work) Update(of *engine.Table, row engine.Row, columns []string, values []engine.Value) error {
 	t := w.tables[of]
 	r, err := w.at(t, row.(*relation.Row).Tuple)
 	if err != nil || !r.exists {
@@ -258,7 +195,7 @@ func (w *work) Update(of *script.Table, row script.Row, columns []string, values
 	}
 	fields := table.FieldList(r.now)
 	for i, name := range columns {
-		at := slices.IndexFunc(t.Columns, func(c script.Column) bool { return c.Name == name })
+		at := slices.IndexFunc(t.Columns, func(c engine.Column) bool { return c.Name == name })
 		f, err := t.Field(at, values[i])
 		if err != nil {
 			return err
@@ -280,8 +217,8 @@ func (w *work) Update(of *script.Table, row script.Row, columns []string, values
 	return w.change(t, r, data)
 }
 
-// Delete implements script.Ledger.
-func (w *work) Delete(of *script.Table, row script.Row) error {
+// Delete implements engine.Ledger.
+func (w *work) Delete(of *engine.Table, row engine.Row) error {
 	t := w.tables[of]
 	r, err := w.at(t, row.(*relation.Row).Tuple)
 	if err != nil || !r.exists {
@@ -290,9 +227,9 @@ func (w *work) Delete(of *script.Table, row script.Row) error {
 	return w.change(t, r, nil)
 }
 
-// Emit implements script.Ledger.
-func (w *work) Emit(name string, args []script.Value) error {
-	e := contract.Event{Contract: w.contract, Name: name}
+// Emit implements engine.Ledger.
+func (w *work) Emit(name string, args []engine.Value) error {
+	e := contract.Event{Contract: w.top().Name, Name: name}
 	for _, a := range args {
 		enc, err := a.Append(nil)
 		if err != nil {
@@ -304,58 +241,75 @@ func (w *work) Emit(name string, args []script.Value) error {
 	if w.events = append(w.events, e); len(w.events) > MaxEvents || w.told > maxEventBytes {
 		return refuse("a call emits at most %d events of %d bytes together", MaxEvents, maxEventBytes)
 	}
+	w.tracer.emitted(&w.stack, name, args)
 	return nil
 }
 
-// Call implements script.Ledger.
-func (w *work) Call(name, fn string, args []script.Value, limit int) (script.Value, int, error) {
-	p, err := w.rt.contracts.find(w.view, name)
+// Call implements engine.Ledger.
+func (w *work) Call(name, fn string, args []engine.Value, limit int) (engine.Value, int, error) {
+	from := w.top().Contract
+	f, err := w.enter(name, fn)
 	if err != nil {
-		return script.Value{}, 0, err
+		return engine.Value{}, 0, err
 	}
-	f, err := function(p, name, fn)
-	if err != nil {
-		return script.Value{}, 0, err
+	defer w.leave()
+
+	if err := knowsFiles(w.top().Contract, args...); err != nil {
+		return engine.Value{}, 0, err
 	}
-	caller, from := w.caller, w.contract
-	w.caller, w.contract = callerOf(from), name
-	w.deep++
-	defer func() { w.caller, w.contract, w.deep = caller, from, w.deep-1 }()
-	v, steps, err := p.Run(w, f, args, limit, w.deep)
-	if refused := new(script.Refusal); errors.As(err, &refused) && refused.Contract == "" {
+	answer, steps, err := w.run(f, args, limit)
+	if refused := new(engine.Refusal); errors.As(err, &refused) && refused.Contract == "" {
 		refused.Contract = name
 	}
-	return v, steps, err
+	if err == nil {
+		err = knowsFiles(from, answer)
+	}
+	return answer, steps, err
 }
 
-// callerOf returns who calls, to a function that another contract runs. No identity has such a name.
-func callerOf(name string) script.Value { return script.OfText("contract:" + name) }
+// run runs a function of the topmost contract.
+func (w *work) run(f *engine.Function, args []engine.Value, limit int) (engine.Value, int, error) {
+	w.tracer.called(&w.stack, f, args)
+	answer, steps, err := w.top().program.Run(w, w.invocation(f, args, limit))
+	w.tracer.ended(&w.stack, answer, steps, err)
+	return answer, steps, err
+}
 
-// Caller implements script.Ledger.
-func (w *work) Caller() (script.Value, error) { return w.caller, nil }
-
-// SignedAt implements script.Ledger.
-func (w *work) SignedAt() script.Value { return w.signedAt }
-
-// effects adds what the call has come to.
-func (w *work) effects(out *contract.Outcome) {
-	for _, r := range w.order {
-		switch {
-		case !r.exists && !r.existed, r.exists == r.existed && bytes.Equal(r.before, r.now):
-		case !r.exists:
-			out.Add(r.key, contract.EffectDelete)
-		case !r.existed:
-			out.Add(r.key, contract.EffectPut).Row = r.now
-		default:
-			op, _ := table.DiffRows("", nil, r.before, r.now)
-			e := out.Add(r.key, contract.EffectFields)
-			for _, a := range op.Fields {
-				kind := contract.FieldSet
-				if value.Absent(a.Value) {
-					kind, a.Value = contract.FieldUnset, nil
-				}
-				e.Fields = append(e.Fields, contract.FieldEffect{Name: a.Name, Kind: kind, Value: a.Value})
-			}
-		}
+// knowsFiles refuses to hand a file to a contract whose language has none.
+func knowsFiles(c *Contract, values ...engine.Value) error {
+	if c.isFirst() && slices.ContainsFunc(values, func(v engine.Value) bool { return v.Kind() == engine.File }) {
+		return refuse(engine.NoFiles)
 	}
+	return nil
+}
+
+// Block implements engine.Ledger.
+func (w *work) Block() (height, time engine.Value) {
+	w.isTimed = true
+	b := w.view.Block()
+	return engine.OfInt(int64(b.Height)), engine.OfInt(int64(b.TimeMillis))
+}
+
+// Member implements engine.Ledger.
+func (w *work) Member(name string) engine.Member {
+	m, ok := w.view.Member(name)
+	w.isTimed = w.isTimed || m.IsTimed
+	if !ok {
+		return engine.Member{}
+	}
+
+	roles, _ := engine.Of(listOf(m.Roles)) // which refuses no list
+	return engine.Member{Key: engine.OfBytes(string(m.Key[:])), Roles: roles, Permission: engine.OfText(m.Permission)}
+}
+
+// Reach implements engine.Ledger.
+func (w *work) Reach(line, steps int) { w.tracer.reached(&w.stack, line, steps) }
+
+// listOf returns texts as an encoded list.
+func listOf(texts []string) []byte {
+	elements := make([][]byte, len(texts))
+	for i, text := range texts {
+		elements[i] = value.AppendText(nil, text)
+	}
+	return value.AppendList(nil, elements...)
 }

@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"aergo/contract"
+	"aergo/contract/engine"
 	"aergo/contract/relation"
-	"aergo/contract/script"
 	"aergo/contract/table"
 	"aergo/repo/object"
 )
@@ -20,7 +20,7 @@ func (h *holding) entries(set *Set, row *relation.Row, c *change, only func(*Rul
 		return list, nil
 	}
 	list, err = set.entriesOf(row, only)
-	if refused := new(script.Refusal); errors.As(err, &refused) {
+	if refused := new(engine.Refusal); errors.As(err, &refused) {
 		h.breaks(c, nil, "%s", refused.Words)
 		return list, nil
 	}

@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"aergo/contract"
+	"aergo/contract/engine"
 	"aergo/contract/relation"
-	"aergo/contract/script"
 	"aergo/contract/table"
 	"aergo/contract/value"
 )
@@ -89,7 +89,7 @@ func (s *Set) keeps(op *table.Op, isNew bool) bool {
 // Keeps says whether a change of some columns of a row, or with none its end, may change what lies beside it.
 func (s *Set) Keeps(columns []string) bool {
 	for _, r := range s.Rules {
-		if r.Kind != script.RuleUnique && r.Kind != script.RuleReferences {
+		if r.Kind != engine.RuleUnique && r.Kind != engine.RuleReferences {
 			continue
 		}
 		if len(columns) == 0 {

@@ -8,8 +8,8 @@ import (
 	"sync"
 
 	"aergo/contract"
+	"aergo/contract/engine"
 	"aergo/contract/relation"
-	"aergo/contract/script"
 	"aergo/contract/table"
 	"aergo/contract/table/roweffect"
 	"aergo/repo/object"
@@ -250,32 +250,32 @@ func (h *holding) row(c *change) error {
 
 // checks looks at the rules that are about a row alone.
 func (h *holding) checks(set *Set, rules []*Rule, c *change, row *relation.Row) error {
-	look := func(id string) (script.Value, error) {
+	look := func(id string) (engine.Value, error) {
 		at := set.Place(id)
 		if at < 0 {
-			return script.Value{}, nil
+			return engine.Value{}, nil
 		}
 		return row.Value(at)
 	}
 	for _, r := range rules {
 		switch r.Kind {
-		case script.RuleRequired:
+		case engine.RuleRequired:
 			for _, id := range r.Columns {
 				v, err := look(id)
-				if refused := new(script.Refusal); errors.As(err, &refused) {
+				if refused := new(engine.Refusal); errors.As(err, &refused) {
 					continue // it is there, and long
 				}
 				if err != nil {
 					return err
 				}
-				if v.Kind() == script.Null && set.Place(id) >= 0 {
+				if v.Kind() == engine.Null && set.Place(id) >= 0 {
 					h.breaks(c, []string{id}, "%s is required", set.Schema.Names(id)[0])
 					return nil
 				}
 			}
-		case script.RuleCheck:
+		case engine.RuleCheck:
 			holds, err := r.Check.Holds(look)
-			if refused := new(script.Refusal); errors.As(err, &refused) {
+			if refused := new(engine.Refusal); errors.As(err, &refused) {
 				h.breaks(c, r.Columns, "%s: %s", r.label(set.Schema), refused.Words)
 				return nil
 			}

@@ -28,6 +28,7 @@ import (
 	"slices"
 	"strings"
 
+	"aergo/contract/engine"
 	"aergo/contract/relation"
 	"aergo/contract/script"
 	"aergo/contract/table"
@@ -38,14 +39,14 @@ import (
 
 // Kinds of rule besides those that AERGOSQL has.
 const (
-	Referenced script.RuleKind = "referenced"
-	Closed     script.RuleKind = "closed"
+	Referenced engine.RuleKind = "referenced"
+	Closed     engine.RuleKind = "closed"
 )
 
 // Rule is a rule of a table.
 type Rule struct {
 	ID      string
-	Kind    script.RuleKind
+	Kind    engine.RuleKind
 	Columns []string      // by their IDs; those that a check looks at, too
 	Check   *script.Check // of a check; its columns are IDs
 	Text    string        // of the check
@@ -57,13 +58,13 @@ type Rule struct {
 // maxID leaves room for "rule." in a field's name.
 const maxID = value.MaxNameBytes - 8
 
-// New returns the rule of a table that a definition says. Its error is a *script.Error or wraps table.ErrNoColumn.
-func New(t *relation.Table, d script.Rule) (*Rule, error) {
+// New returns the rule of a table that a definition says. Its error is a *engine.Error or wraps table.ErrNoColumn.
+func New(t *relation.Table, d engine.Rule) (*Rule, error) {
 	r := &Rule{ID: d.Name, Kind: d.Kind, Table: d.Table}
 	id := func(name string) (string, error) {
 		id, ok := t.ID(name)
 		if !ok {
-			return "", &script.Error{Message: "table " + t.Name + " has no column " + name}
+			return "", &engine.Error{Message: "table " + t.Name + " has no column " + name}
 		}
 		return id, nil
 	}
@@ -75,14 +76,14 @@ func New(t *relation.Table, d script.Rule) (*Rule, error) {
 		r.Columns = append(r.Columns, c)
 	}
 	switch d.Kind {
-	case script.RuleDefault:
-		column := slices.IndexFunc(t.Columns, func(c script.Column) bool { return c.Name == d.Columns[0] })
+	case engine.RuleDefault:
+		column := slices.IndexFunc(t.Columns, func(c engine.Column) bool { return c.Name == d.Columns[0] })
 		f, err := t.Field(column, d.Default)
 		if err != nil {
 			return nil, fmt.Errorf("default: %w", err)
 		}
 		r.Default = f.Enc
-	case script.RuleCheck:
+	case engine.RuleCheck:
 		c, err := script.CompileCheck(d.Check)
 		if err != nil {
 			return nil, err
@@ -93,16 +94,16 @@ func New(t *relation.Table, d script.Rule) (*Rule, error) {
 			}
 		}
 		if name, alone := c.Column(); alone {
-			at := slices.IndexFunc(t.Columns, func(c script.Column) bool { return c.Name == name })
+			at := slices.IndexFunc(t.Columns, func(c engine.Column) bool { return c.Name == name })
 			if at >= 0 && t.Columns[at].Type != "bool" && t.Columns[at].Type != "any" {
-				return nil, &script.Error{Message: "column " + name + " is no condition", Help: "write what it is compared with: " + name + " > 0"}
+				return nil, &engine.Error{Message: "column " + name + " is no condition", Help: "write what it is compared with: " + name + " > 0"}
 			}
 		}
 		why := c.Never(func(name string) string {
-			return t.Columns[slices.IndexFunc(t.Columns, func(c script.Column) bool { return c.Name == name })].Type
+			return t.Columns[slices.IndexFunc(t.Columns, func(c engine.Column) bool { return c.Name == name })].Type
 		})
 		if why != "" {
-			return nil, &script.Error{Message: "check (" + d.Check + ") refuses every row: " + why, Help: "compare columns with values of their own type, or write CAST(" + c.Columns()[0] + " AS DECIMAL)"}
+			return nil, &engine.Error{Message: "check (" + d.Check + ") refuses every row: " + why, Help: "compare columns with values of their own type, or write CAST(" + c.Columns()[0] + " AS DECIMAL)"}
 		}
 		r.Text = c.Renamed(func(name string) string { c, _ := t.ID(name); return c })
 		if r.Check, err = script.CompileCheck(r.Text); err != nil {
@@ -119,7 +120,7 @@ func New(t *relation.Table, d script.Rule) (*Rule, error) {
 // name returns an ID that says the whole rule.
 func (r *Rule) name() string {
 	parts := []string{string(r.Kind)}
-	if r.Kind == script.RuleCheck {
+	if r.Kind == engine.RuleCheck {
 		parts = append(parts, r.Text)
 	} else {
 		parts = append(parts, r.Columns...)
@@ -143,7 +144,7 @@ func (r *Rule) Field() value.Field {
 	}
 	says := [][]byte{text(string(r.Kind))}
 	switch r.Kind {
-	case script.RuleCheck:
+	case engine.RuleCheck:
 		says = append(says, text(r.Text))
 	case Closed:
 		says = append(says, text(r.By))
@@ -154,7 +155,7 @@ func (r *Rule) Field() value.Field {
 	if r.Table != "" {
 		says = append(says, text(r.Table))
 	}
-	if r.Kind == script.RuleDefault {
+	if r.Kind == engine.RuleDefault {
 		says = append(says, r.Default)
 	}
 	return value.Field{Name: r.ID, Enc: value.AppendList(nil, says...)}
@@ -171,7 +172,7 @@ func Parse(f value.Field) (*Rule, error) {
 		s, _ := value.AsText(says[i])
 		return string(s)
 	}
-	if r.Kind = script.RuleKind(text(0)); len(says) > 1 {
+	if r.Kind = engine.RuleKind(text(0)); len(says) > 1 {
 		for c := range value.Elements(says[1]) {
 			s, _ := value.AsText(c)
 			r.Columns = append(r.Columns, string(s))
@@ -179,15 +180,15 @@ func Parse(f value.Field) (*Rule, error) {
 	}
 	sound := len(r.Columns) > 0
 	switch r.Kind {
-	case script.RuleRequired, script.RuleUnique:
-	case script.RuleReferences:
+	case engine.RuleRequired, engine.RuleUnique:
+	case engine.RuleReferences:
 		r.Table = text(2)
 		sound = sound && key.CheckTable(r.Table) == nil
-	case script.RuleDefault:
+	case engine.RuleDefault:
 		if sound = sound && len(says) == 3; sound {
 			r.Default = says[2]
 		}
-	case script.RuleCheck:
+	case engine.RuleCheck:
 		r.Text = text(1)
 		var err error
 		if r.Check, err = script.CompileCheck(r.Text); err != nil {
@@ -217,11 +218,11 @@ func (r *Rule) Says(s *table.Schema) string {
 	}
 	list := strings.Join(names, ", ")
 	switch r.Kind {
-	case script.RuleCheck:
+	case engine.RuleCheck:
 		return "check (" + r.Check.Renamed(name) + ")"
-	case script.RuleReferences:
+	case engine.RuleReferences:
 		return list + " refers to " + r.Table
-	case script.RuleDefault:
+	case engine.RuleDefault:
 		return list + " is " + string(value.AppendPlain(nil, r.Default)) + " by default"
 	case Closed:
 		return "closed by contract " + r.By
@@ -268,15 +269,15 @@ func Of(name string, s *table.Schema) *Set {
 }
 
 // values returns what a row has in the columns of a rule, and whether it has something in each.
-func (s *Set) values(r *Rule, row *relation.Row) ([]script.Value, bool, error) {
-	out := make([]script.Value, len(r.Columns))
+func (s *Set) values(r *Rule, row *relation.Row) ([]engine.Value, bool, error) {
+	out := make([]engine.Value, len(r.Columns))
 	for i, id := range r.Columns {
 		at := s.Place(id)
 		if at < 0 {
 			return nil, false, nil // its column is gone
 		}
 		v, err := row.Value(at)
-		if err != nil || v.Kind() == script.Null {
+		if err != nil || v.Kind() == engine.Null {
 			return nil, false, err
 		}
 		out[i] = v
@@ -305,7 +306,7 @@ const (
 // entriesOf returns what the rules that only picks keep beside a row.
 func (s *Set) entriesOf(row *relation.Row, only func(*Rule) bool) (out entries, err error) {
 	for _, r := range s.Rules {
-		if r.Kind != script.RuleUnique && r.Kind != script.RuleReferences || only != nil && !only(r) {
+		if r.Kind != engine.RuleUnique && r.Kind != engine.RuleReferences || only != nil && !only(r) {
 			continue
 		}
 		values, all, err := s.values(r, row)
@@ -315,7 +316,7 @@ func (s *Set) entriesOf(row *relation.Row, only func(*Rule) bool) (out entries, 
 		if !all {
 			continue
 		}
-		if r.Kind == script.RuleUnique {
+		if r.Kind == engine.RuleUnique {
 			out.unique = append(out.unique, entry{key: s.uniqueKey(r, values), rule: r})
 			continue
 		}
@@ -333,7 +334,7 @@ func (s *Set) entriesOf(row *relation.Row, only func(*Rule) bool) (out entries, 
 }
 
 // uniqueKey returns the key of the entry for values of a unique rule.
-func (s *Set) uniqueKey(r *Rule, values []script.Value) []byte {
+func (s *Set) uniqueKey(r *Rule, values []engine.Value) []byte {
 	b := object.AppendText(object.AppendText(nil, s.Name), r.ID)
 	for _, v := range values {
 		b = v.Identity(b)
@@ -348,15 +349,15 @@ func refersKey(row []byte) []byte {
 }
 
 // referredKey returns the key of the row that values refer to: texts and whole numbers, as keys write them.
-func referredKey(values []script.Value) ([]byte, bool, error) {
-	t := &relation.Table{Table: &script.Table{}}
+func referredKey(values []engine.Value) ([]byte, bool, error) {
+	t := &relation.Table{Table: &engine.Table{}}
 	return t.Tuple(values)
 }
 
 // WithDefaults adds to the fields of a new row what the table's columns hold that nobody has named.
 func (s *Set) WithDefaults(fields []value.Field, named []string) []value.Field {
 	for _, r := range s.Rules {
-		if r.Kind != script.RuleDefault || value.KindOf(r.Default) == value.KindNull || slices.Contains(named, s.Schema.Names(r.Columns[0])[0]) {
+		if r.Kind != engine.RuleDefault || value.KindOf(r.Default) == value.KindNull || slices.Contains(named, s.Schema.Names(r.Columns[0])[0]) {
 			continue
 		}
 		if !slices.ContainsFunc(fields, func(f value.Field) bool { return f.Name == r.Columns[0] }) {

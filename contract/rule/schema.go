@@ -4,8 +4,8 @@ import (
 	"bytes"
 	"slices"
 
+	"aergo/contract/engine"
 	"aergo/contract/relation"
-	"aergo/contract/script"
 	"aergo/contract/table"
 	"aergo/repo/state/key"
 )
@@ -33,15 +33,15 @@ func (h *holding) schema(c *change) error {
 	}
 	var fresh, gone []*Rule
 	if after != nil {
-		fresh = slices.DeleteFunc(slices.Clone(after.Rules), func(r *Rule) bool { return r.Kind == script.RuleDefault || has(before, r) })
+		fresh = slices.DeleteFunc(slices.Clone(after.Rules), func(r *Rule) bool { return r.Kind == engine.RuleDefault || has(before, r) })
 	}
 	if before != nil {
 		gone = slices.DeleteFunc(slices.Clone(before.Rules), func(r *Rule) bool {
-			return r.Kind != script.RuleUnique && r.Kind != script.RuleReferences || has(after, r)
+			return r.Kind != engine.RuleUnique && r.Kind != engine.RuleReferences || has(after, r)
 		})
 	}
 	for _, r := range fresh {
-		if r.Kind != script.RuleReferences {
+		if r.Kind != engine.RuleReferences {
 			continue
 		}
 		if _, other, err := h.sets(r.Table); err != nil || other == nil || !other.Referenced || len(other.Key) != len(r.Columns) {

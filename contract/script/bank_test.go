@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"aergo/contract/engine"
 	"aergo/internal/test/must"
 )
 
@@ -56,19 +57,19 @@ func newBank(t *testing.T) (*Program, *memory) {
 }
 
 // run runs a function, with numbers for digits and texts for others.
-func run(p *Program, l Ledger, name string, args ...any) (Value, int, error) {
+func run(p *Program, l engine.Ledger, name string, args ...any) (Value, int, error) {
 	values := make([]Value, len(args))
 	for i, a := range args {
 		switch a := a.(type) {
 		case int:
-			values[i] = OfInt(int64(a))
+			values[i] = engine.OfInt(int64(a))
 		case string:
-			values[i] = OfText(a)
+			values[i] = engine.OfText(a)
 		case Value:
 			values[i] = a
 		}
 	}
-	return p.Run(l, p.Function(name), values, DefaultSteps, 0)
+	return p.Run(l, engine.Invocation{Function: p.Function(name), Args: values, Steps: engine.DefaultSteps})
 }
 
 func TestABank(t *testing.T) {
@@ -127,12 +128,12 @@ func TestWhatACallTouchesIsKnownBeforeItRuns(t *testing.T) {
 		args := make([]Value, len(c.args))
 		for i, a := range c.args {
 			if s, ok := a.(string); ok {
-				args[i] = OfText(s)
+				args[i] = engine.OfText(s)
 			} else {
-				args[i] = OfInt(int64(a.(int)))
+				args[i] = engine.OfInt(int64(a.(int)))
 			}
 		}
-		known, _, err := p.Foresee(l, p.Function(c.name), args, ForeseenSteps, 0)
+		known, _, err := p.Foresee(l, engine.Invocation{Function: p.Function(c.name), Args: args, Steps: engine.ForeseenSteps})
 		if got := strings.Join(slices.Compact(touched), ", "); got != c.want || !known {
 			t.Errorf("%s%v touches %s (%v, %v), want %s", c.name, c.args, got, known, err, c.want)
 		}

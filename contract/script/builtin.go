@@ -5,6 +5,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"aergo/contract/engine"
 	"aergo/contract/exact"
 )
 
@@ -79,14 +80,14 @@ func (x *function) eval(m *machine) (Value, error) {
 			return v, err
 		}
 		args[i] = v
-		missing, uncertain = missing || v.kind == Null, uncertain || v.kind == unknown
-		if x.name == "coalesce" && !uncertain && v.kind != Null {
+		missing, uncertain = missing || v.Kind() == Null, uncertain || v.Kind() == unknown
+		if x.name == "coalesce" && !uncertain && v.Kind() != Null {
 			return v, nil // what stands behind it is not looked at
 		}
 	}
 	switch {
 	case uncertain:
-		return Value{kind: unknown}, nil
+		return engine.OfUnknown(), nil
 	case missing && !b.takesNull:
 		return Value{}, nil
 	}
@@ -98,7 +99,7 @@ func (x *function) eval(m *machine) (Value, error) {
 
 func coalesce(_ *machine, args []Value) (Value, error) {
 	for _, v := range args {
-		if v.kind != Null {
+		if v.Kind() != Null {
 			return v, nil
 		}
 	}
@@ -106,7 +107,7 @@ func coalesce(_ *machine, args []Value) (Value, error) {
 }
 
 func nullIf(_ *machine, args []Value) (Value, error) {
-	if args[0].kind == Null || args[1].kind == Null {
+	if args[0].Kind() == Null || args[1].Kind() == Null {
 		return args[0], nil
 	}
 	c, err := compare(args[0], args[1])
@@ -118,32 +119,23 @@ func nullIf(_ *machine, args []Value) (Value, error) {
 
 func numeric(fn func(exact.Number) exact.Number) func(*machine, []Value) (Value, error) {
 	return func(_ *machine, args []Value) (Value, error) {
-		if args[0].kind != Number {
+		if args[0].Kind() != Number {
 			return args[0], refuse("%.40s is no number", args[0])
 		}
-		return ofNumber(fn(args[0].number))
+		return engine.OfNumber(fn(args[0].Number()))
 	}
 }
 
 func round(_ *machine, args []Value) (Value, error) {
 	digits := 0
 	if len(args) > 1 {
-		n, ok := args[1].int(-exact.MaxDigits, exact.MaxDigits)
+		n, ok := args[1].Int(-exact.MaxDigits, exact.MaxDigits)
 		if !ok {
 			return args[0], refuse("round takes a number of digits, and not %.40s", args[1])
 		}
 		digits = n
 	}
 	return numeric(func(n exact.Number) exact.Number { return n.Round(digits) })(nil, args)
-}
-
-// int returns an integer within bounds.
-func (v Value) int(least, most int) (int, bool) {
-	if v.kind != Number {
-		return 0, false
-	}
-	n, ok := v.number.Int64()
-	return int(n), ok && n >= int64(least) && n <= int64(most)
 }
 
 // extreme returns the greatest value, or with sign -1 the smallest.
@@ -162,24 +154,24 @@ func extreme(args []Value, sign int) (Value, error) {
 }
 
 func length(_ *machine, args []Value) (Value, error) {
-	switch v := args[0]; v.kind {
+	switch v := args[0]; v.Kind() {
 	case Text:
-		return OfInt(int64(utf8.RuneCountInString(v.text))), nil
+		return engine.OfInt(int64(utf8.RuneCountInString(v.Text()))), nil
 	case Bytes:
-		return OfInt(int64(len(v.text))), nil
+		return engine.OfInt(int64(len(v.Text()))), nil
 	case List:
-		return OfInt(int64(v.elements())), nil
+		return engine.OfInt(int64(v.Len())), nil
 	}
-	return args[0], refuse("%s has no length", args[0].kind)
+	return args[0], refuse("%s has no length", args[0].Kind())
 }
 
 func texts(args []Value) ([]string, error) {
 	out := make([]string, len(args))
 	for i, v := range args {
-		if v.kind != Text {
+		if v.Kind() != Text {
 			return nil, refuse("%.40s is no text", v)
 		}
-		out[i] = v.text
+		out[i] = v.Text()
 	}
 	return out, nil
 }
@@ -190,7 +182,7 @@ func textual(fn func([]string) string) func(*machine, []Value) (Value, error) {
 		if err != nil {
 			return Value{}, err
 		}
-		return m.long(OfText(fn(list)))
+		return m.long(engine.OfText(fn(list)))
 	}
 }
 
@@ -199,8 +191,8 @@ func trimmed(fn func(s, set string) string) func(*machine, []Value) (Value, erro
 	return func(m *machine, args []Value) (Value, error) {
 		set := " "
 		if len(args) > 1 {
-			set = args[1].text
-			if err := m.spend(len(args[0].text) * len(set) / bytesForAStep); err != nil {
+			set = args[1].Text()
+			if err := m.spend(len(args[0].Text()) * len(set) / bytesForAStep); err != nil {
 				return Value{}, err
 			}
 		}
@@ -212,13 +204,13 @@ func trimmed(fn func(s, set string) string) func(*machine, []Value) (Value, erro
 func characters(_ *machine, args []Value) (Value, error) {
 	text := make([]rune, len(args))
 	for i, v := range args {
-		n, ok := v.int(1, utf8.MaxRune)
+		n, ok := v.Int(1, utf8.MaxRune)
 		if !ok || !utf8.ValidRune(rune(n)) {
 			return v, refuse("%.40s is the number of no character", v)
 		}
 		text[i] = rune(n)
 	}
-	return OfText(string(text)), nil
+	return engine.OfText(string(text)), nil
 }
 
 func replace(m *machine, args []Value) (Value, error) {
@@ -229,7 +221,7 @@ func replace(m *machine, args []Value) (Value, error) {
 	if n := strings.Count(s[0], s[1]); len(s[0])+n*(len(s[2])-len(s[1])) > maxTextBytes {
 		return args[0], refuse("a text is longer than %d bytes", maxTextBytes)
 	}
-	return m.long(OfText(strings.ReplaceAll(s[0], s[1], s[2])))
+	return m.long(engine.OfText(strings.ReplaceAll(s[0], s[1], s[2])))
 }
 
 // position returns where a text stands in another one, from 1, and 0 if it does not.
@@ -240,9 +232,9 @@ func position(_ *machine, args []Value) (Value, error) {
 	}
 	at := strings.Index(s[0], s[1])
 	if at < 0 {
-		return OfInt(0), nil
+		return engine.OfInt(0), nil
 	}
-	return OfInt(int64(utf8.RuneCountInString(s[0][:at])) + 1), nil
+	return engine.OfInt(int64(utf8.RuneCountInString(s[0][:at])) + 1), nil
 }
 
 // part returns characters of a text: from a place on, which counts from 1, or from the end if it is negative.
@@ -251,10 +243,10 @@ func part(m *machine, args []Value) (Value, error) {
 	if err != nil {
 		return args[0], err
 	}
-	from, ok := args[1].int(math.MinInt32, math.MaxInt32)
+	from, ok := args[1].Int(math.MinInt32, math.MaxInt32)
 	count, counted := math.MaxInt32, true
 	if len(args) > 2 {
-		count, counted = args[2].int(0, math.MaxInt32)
+		count, counted = args[2].Int(0, math.MaxInt32)
 	}
 	if !ok || !counted || from == 0 {
 		return args[0], refuse("substr takes a place from 1 on, or from the end, and a count")
@@ -267,5 +259,5 @@ func part(m *machine, args []Value) (Value, error) {
 	} else {
 		from = min(from-1, len(all))
 	}
-	return m.long(OfText(string(all[from : from+min(count, len(all)-from)])))
+	return m.long(engine.OfText(string(all[from : from+min(count, len(all)-from)])))
 }

@@ -11,14 +11,11 @@ func IsProgram(source string) bool {
 	return at >= 0 && len(source) >= at+6 && strings.EqualFold(source[at:at+6], "CREATE")
 }
 
-// Unknown stands for a value that is not known yet, to ask Foresee about all of them.
-func Unknown() Value { return Value{kind: unknown} }
-
 // CheckNames refuses names that stand for nothing, and variables that have the name of a column of a table beside them: who
 // reads the program would take one for the other. table returns the columns of a table, nil if there is none yet: of its
-// columns nothing is said. The error is an *Error.
+// columns nothing is said. The error is an *engine.Error.
 func (p *Program) CheckNames(source string, table func(name string) ([]string, error)) error {
-	for _, f := range p.Functions {
+	for _, f := range p.routines {
 		c := nameCheck{source: source, table: table, loops: map[string][]string{}}
 		eachStatement(f.body, func(s statement) {
 			if c.err == nil {
@@ -198,7 +195,7 @@ func (c *nameCheck) loop(s *forStatement) {
 	c.loops[s.name] = columns
 }
 
-// ParseCall reads NAME(LITERAL, ...) and returns what stands behind it, which may be any words. The error is an *Error.
+// ParseCall reads NAME(LITERAL, ...) and returns what stands behind it, which may be any words. The error is an *engine.Error.
 func ParseCall(text string) (name string, args []Value, rest string, err error) {
 	end, open := 0, 0
 	for closed := false; !closed; {

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"aergo/contract/engine"
 	"aergo/internal/test/must"
 )
 
@@ -99,7 +100,7 @@ func answersTo(t *testing.T, p *Program, l *memory, request string) (out []strin
 	}
 	var touched []string
 	l.touched = &touched
-	known, foreseen, err := p.Foresee(l, f, args, ForeseenSteps, 0)
+	known, foreseen, err := p.Foresee(l, engine.Invocation{Function: f, Args: args, Steps: engine.ForeseenSteps})
 	l.touched = nil
 	touches := strings.Join(slices.Compact(touched), ", ")
 	if !known {
@@ -113,7 +114,7 @@ func answersTo(t *testing.T, p *Program, l *memory, request string) (out []strin
 		before.rows[t.Name] = slices.Clone(l.rows[t.Name])
 	}
 	l.events = nil
-	v, steps, err := p.Run(l, f, args, DefaultSteps, 0)
+	v, steps, err := p.Run(l, engine.Invocation{Function: f, Args: args, Steps: engine.DefaultSteps})
 	if err != nil {
 		*l = before
 		return append(out, fmt.Sprintf("refused after %d steps: %v", steps, err))
@@ -138,7 +139,7 @@ func ask(l *memory, sql string) (rows [][]Value, steps int, err error) {
 	if p.now().kind != tokenEnd {
 		return nil, 0, p.wrong("the end")
 	}
-	m := &machine{ledger: l, program: &Program{Tables: l.tables}, limit: DefaultSteps}
+	m := &machine{ledger: l, program: &Program{Interface: engine.Interface{Tables: l.tables}}, limit: engine.DefaultSteps}
 	err = m.each(q, 0, func(values []Value) (bool, error) {
 		rows = append(rows, slices.Clone(values))
 		return true, nil

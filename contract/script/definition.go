@@ -5,52 +5,12 @@ import (
 	"slices"
 	"strings"
 
+	"aergo/contract/engine"
 	"aergo/contract/exact"
 )
 
-// Table is what CREATE TABLE says.
-type Table struct {
-	Name    string
-	Columns []Column
-	Key     []string // columns of the key, in order
-	Rules   []Rule
-	Closed  bool // only functions of the contract change its rows
-}
-
-// Column is a column of a table.
-type Column struct {
-	Name string
-	// Type is text, integer, decimal, bool, bytes, list or any.
-	Type string
-	// Digits is how many of a decimal stand behind the point, 0 if that is not stated.
-	Digits int
-}
-
-// RuleKind is what a rule asks of the rows of its table.
-type RuleKind string
-
-// The kinds of rule.
-const (
-	RuleCheck      RuleKind = "check"      // a condition is not false
-	RuleRequired   RuleKind = "required"   // columns are not null
-	RuleUnique     RuleKind = "unique"     // no two rows have the same in columns, unless one of them is null
-	RuleReferences RuleKind = "references" // columns are null or the key of a row of another table
-	RuleDefault    RuleKind = "default"    // what a column of a new row holds if nobody says
-)
-
-// Rule is a rule of a table.
-type Rule struct {
-	Kind    RuleKind
-	Name    string   // as CONSTRAINT gives it; may be empty
-	Columns []string // none of a check
-	Check   string   // the condition
-	Table   string   // that it refers to
-	Key     []string // of that table, if the definition says it
-	Default Value
-}
-
-// ParseTable reads what stands behind CREATE TABLE. The error is an *Error.
-func ParseTable(text string) (*Table, error) {
+// ParseTable reads what stands behind CREATE TABLE. The error is an *engine.Error.
+func ParseTable(text string) (*engine.Table, error) {
 	p, err := newParser(text)
 	if err != nil {
 		return nil, err
@@ -63,8 +23,8 @@ func ParseTable(text string) (*Table, error) {
 }
 
 // definition takes what follows CREATE TABLE.
-func (p *parser) definition() (*Table, error) {
-	t := &Table{}
+func (p *parser) definition() (*engine.Table, error) {
+	t := &engine.Table{}
 	at := p.now().from
 	var err error
 	if t.Name, err = p.name("a table"); err != nil {
@@ -90,17 +50,17 @@ func (p *parser) definition() (*Table, error) {
 	}
 	named := append(slices.Clone(t.Key), columnsOf(t.Rules)...)
 	for _, name := range named {
-		if !slices.ContainsFunc(t.Columns, func(c Column) bool { return c.Name == name }) {
+		if !slices.ContainsFunc(t.Columns, func(c engine.Column) bool { return c.Name == name }) {
 			return nil, errorAt(p.source, at, "", "table %s has no column %s", t.Name, name)
 		}
 	}
 	return t, nil
 }
 
-func columnsOf(rules []Rule) (names []string) {
+func columnsOf(rules []engine.Rule) (names []string) {
 	for _, r := range rules {
 		names = append(names, r.Columns...)
-		if r.Kind == RuleCheck {
+		if r.Kind == engine.RuleCheck {
 			if c, err := CompileCheck(r.Check); err == nil {
 				names = append(names, c.Columns()...)
 			}
@@ -110,7 +70,7 @@ func columnsOf(rules []Rule) (names []string) {
 }
 
 // part takes a column of a table, or a rule of it.
-func (p *parser) part(t *Table) error {
+func (p *parser) part(t *engine.Table) error {
 	name := ""
 	if p.accept("CONSTRAINT") {
 		var err error
@@ -130,7 +90,7 @@ func (p *parser) part(t *Table) error {
 	case p.now().is("UNIQUE") && p.soon(1).is("("):
 		p.take()
 		columns, err := p.names()
-		t.Rules = append(t.Rules, Rule{Kind: RuleUnique, Name: name, Columns: columns})
+		t.Rules = append(t.Rules, engine.Rule{Kind: engine.RuleUnique, Name: name, Columns: columns})
 		return err
 	case p.accept("FOREIGN", "KEY"):
 		columns, err := p.names()
@@ -149,14 +109,14 @@ func (p *parser) part(t *Table) error {
 	return p.column(t)
 }
 
-func (p *parser) column(t *Table) error {
+func (p *parser) column(t *engine.Table) error {
 	at := p.now().from
-	c := Column{}
+	c := engine.Column{}
 	var err error
 	if c.Name, err = p.name("a column"); err != nil {
 		return err
 	}
-	if slices.ContainsFunc(t.Columns, func(o Column) bool { return o.Name == c.Name }) {
+	if slices.ContainsFunc(t.Columns, func(o engine.Column) bool { return o.Name == c.Name }) {
 		return errorAt(p.source, at, "", "column %s stands twice", c.Name)
 	}
 	typ, size, err := p.typeName()
@@ -168,7 +128,7 @@ func (p *parser) column(t *Table) error {
 	}
 	t.Columns = append(t.Columns, c)
 	if size != nil {
-		t.Rules = append(t.Rules, Rule{Kind: RuleCheck, Check: size.rule(c.Name)})
+		t.Rules = append(t.Rules, engine.Rule{Kind: engine.RuleCheck, Check: size.rule(c.Name)})
 	}
 	own := []string{c.Name}
 	for err == nil {
@@ -185,9 +145,9 @@ func (p *parser) column(t *Table) error {
 			}
 			t.Key = own
 		case p.accept("NOT", "NULL"):
-			t.Rules = append(t.Rules, Rule{Kind: RuleRequired, Name: name, Columns: own})
+			t.Rules = append(t.Rules, engine.Rule{Kind: engine.RuleRequired, Name: name, Columns: own})
 		case p.accept("UNIQUE"):
-			t.Rules = append(t.Rules, Rule{Kind: RuleUnique, Name: name, Columns: own})
+			t.Rules = append(t.Rules, engine.Rule{Kind: engine.RuleUnique, Name: name, Columns: own})
 		case p.accept("REFERENCES"):
 			err = p.references(t, name, own)
 		case p.now().is("CHECK"):
@@ -204,19 +164,19 @@ func (p *parser) column(t *Table) error {
 	return err
 }
 
-func (p *parser) defaults(t *Table, own []string) error {
+func (p *parser) defaults(t *engine.Table, own []string) error {
 	at := p.now().from
 	x, err := p.prefixed()
 	l, ok := x.(*literal)
 	if err != nil || !ok {
 		return errorAt(p.source, at, "an INSERT says what is computed", "a default is a number, a text, true, false or NULL")
 	}
-	t.Rules = append(t.Rules, Rule{Kind: RuleDefault, Columns: own, Default: l.value})
+	t.Rules = append(t.Rules, engine.Rule{Kind: engine.RuleDefault, Columns: own, Default: l.value})
 	return nil
 }
 
-func (p *parser) references(t *Table, name string, columns []string) error {
-	r := Rule{Kind: RuleReferences, Name: name, Columns: columns}
+func (p *parser) references(t *engine.Table, name string, columns []string) error {
+	r := engine.Rule{Kind: engine.RuleReferences, Name: name, Columns: columns}
 	var err error
 	if r.Table, err = p.name("a table"); err != nil {
 		return err
@@ -230,7 +190,7 @@ func (p *parser) references(t *Table, name string, columns []string) error {
 	return nil
 }
 
-func (p *parser) check(t *Table, name string) error {
+func (p *parser) check(t *engine.Table, name string) error {
 	p.take()
 	if err := p.expect("("); err != nil {
 		return err
@@ -241,11 +201,11 @@ func (p *parser) check(t *Table, name string) error {
 	}
 	text := oneLine(p.source[from:p.tokens[p.at-1].to])
 	if _, err := CompileCheck(text); err != nil {
-		wrong := &Error{}
+		wrong := &engine.Error{}
 		errors.As(err, &wrong)
 		return errorAt(p.source, from, "", "the check cannot hold for rows: %s", wrong.Message)
 	}
-	t.Rules = append(t.Rules, Rule{Kind: RuleCheck, Name: name, Check: text})
+	t.Rules = append(t.Rules, engine.Rule{Kind: engine.RuleCheck, Name: name, Check: text})
 	return p.expect(")")
 }
 
@@ -256,7 +216,7 @@ type Check struct {
 	columns []*columnRef
 }
 
-// CompileCheck compiles a condition on the columns of one row. The error is an *Error.
+// CompileCheck compiles a condition on the columns of one row. The error is an *engine.Error.
 func CompileCheck(text string) (*Check, error) {
 	p, err := newParser(text)
 	if err != nil {
@@ -308,7 +268,7 @@ func CompileCheck(text string) (*Check, error) {
 func neverBool(x expr) bool {
 	switch x := x.(type) {
 	case *literal:
-		return x.value.kind != Bool && x.value.kind != Null
+		return x.value.Kind() != Bool && x.value.Kind() != Null
 	case *binary:
 		return slices.Contains([]string{"+", "-", "*", "/", "%", "||"}, x.op)
 	case *unary:
@@ -374,21 +334,21 @@ func (c *Check) Never(typeOf func(name string) string) string {
 		_, err := c.Holds(func(name string) (Value, error) {
 			switch typeOf(name) {
 			case "text":
-				return OfText(try.text), nil
+				return engine.OfText(try.text), nil
 			case "integer", "decimal":
 				n, _ := exact.Read([]byte(strings.TrimPrefix(try.number, "-")))
 				if try.number[0] == '-' {
 					n = n.Neg()
 				}
-				return Value{kind: Number, number: n}, nil
+				return engine.OfExact(n), nil
 			case "bool":
-				return OfBool(try.number == "0"), nil
+				return engine.OfBool(try.number == "0"), nil
 			case "bytes":
-				return Value{kind: Bytes, text: try.text}, nil
+				return engine.OfBytes(try.text), nil
 			}
 			return Value{}, nil
 		})
-		refused := new(Refusal)
+		refused := new(engine.Refusal)
 		if !errors.As(err, &refused) {
 			return ""
 		}
@@ -398,15 +358,15 @@ func (c *Check) Never(typeOf func(name string) string) string {
 }
 
 // Holds says whether a row meets the condition; as in SQL it does where that is unknown. look returns the content of a
-// column. An error is a *Refusal, or that of look.
+// column. An error is a *engine.Refusal, or that of look.
 func (c *Check) Holds(look func(name string) (Value, error)) (bool, error) {
 	m := &machine{limit: MaxCheckSteps, look: look}
 	v, err := c.x.eval(m)
 	if err != nil {
 		return false, err
 	}
-	if v.kind != Null && v.kind != Bool {
-		return false, refuse("the condition comes to %s, not to a bool", v.kind)
+	if v.Kind() != Null && v.Kind() != Bool {
+		return false, refuse("the condition comes to %s, not to a bool", v.Kind())
 	}
-	return v.kind == Null || v.isTrue(), nil
+	return v.Kind() == Null || v.IsTrue(), nil
 }

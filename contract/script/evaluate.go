@@ -1,6 +1,7 @@
 package script
 
 import (
+	"aergo/contract/engine"
 	"aergo/contract/exact"
 )
 
@@ -9,19 +10,19 @@ func (x *unary) eval(m *machine) (Value, error) {
 		return Value{}, err
 	}
 	v, err := x.x.eval(m)
-	if err != nil || v.kind == Null || v.kind == unknown {
+	if err != nil || v.Kind() == Null || v.Kind() == unknown {
 		return v, err
 	}
 	if x.op == "-" {
-		if v.kind != Number {
-			return v, refuse("there is no negative of %s", v.kind)
+		if v.Kind() != Number {
+			return v, refuse("there is no negative of %s", v.Kind())
 		}
-		return ofNumber(v.number.Neg())
+		return engine.OfNumber(v.Number().Neg())
 	}
-	if v.kind != Bool {
-		return v, refuse("NOT takes a bool, and not %s", v.kind)
+	if v.Kind() != Bool {
+		return v, refuse("NOT takes a bool, and not %s", v.Kind())
 	}
-	return OfBool(!v.isTrue()), nil
+	return engine.OfBool(!v.IsTrue()), nil
 }
 
 func (x *binary) eval(m *machine) (Value, error) {
@@ -39,21 +40,21 @@ func (x *binary) eval(m *machine) (Value, error) {
 	if err != nil {
 		return Value{}, err
 	}
-	if a.kind == unknown || b.kind == unknown {
-		return Value{kind: unknown}, nil
+	if a.Kind() == unknown || b.Kind() == unknown {
+		return engine.OfUnknown(), nil
 	}
 	if x.op == "IS" || x.op == "IS NOT" {
-		same := a.kind == Null && b.kind == Null
-		if a.kind != Null && b.kind != Null {
+		same := a.Kind() == Null && b.Kind() == Null
+		if a.Kind() != Null && b.Kind() != Null {
 			c, err := m.compare(a, b)
 			if err != nil {
 				return Value{}, err
 			}
 			same = c == 0
 		}
-		return OfBool(same == (x.op == "IS")), nil
+		return engine.OfBool(same == (x.op == "IS")), nil
 	}
-	if a.kind == Null || b.kind == Null {
+	if a.Kind() == Null || b.Kind() == Null {
 		return Value{}, nil
 	}
 	switch x.op {
@@ -66,7 +67,7 @@ func (x *binary) eval(m *machine) (Value, error) {
 	if err != nil {
 		return Value{}, err
 	}
-	return OfBool(holds(x.op, c)), nil
+	return engine.OfBool(holds(x.op, c)), nil
 }
 
 // holds says whether two values that compare as c are in a relation.
@@ -88,10 +89,10 @@ func holds(op string, c int) bool {
 
 // compare orders two values of one kind.
 func compare(a, b Value) (int, error) {
-	if a.kind != b.kind {
-		return 0, refuse("%s cannot be compared with %s: %.40s and %.40s", a.kind, b.kind, a, b)
+	if a.Kind() != b.Kind() {
+		return 0, refuse("%s cannot be compared with %s: %.40s and %.40s", a.Kind(), b.Kind(), a, b)
 	}
-	return order(a, b), nil
+	return engine.Compare(a, b), nil
 }
 
 // compare is the function of this name, with the steps that long texts take.
@@ -109,85 +110,85 @@ func (x *binary) logic(m *machine) (Value, error) {
 		return Value{}, err
 	}
 	decides := x.op == "OR"
-	if a.kind == Bool && a.isTrue() == decides {
+	if a.Kind() == Bool && a.IsTrue() == decides {
 		return a, nil
 	}
-	b, err := condition(m, x.y, a.kind == unknown)
+	b, err := condition(m, x.y, a.Kind() == unknown)
 	switch {
 	case err != nil:
 		return Value{}, err
-	case b.kind == Bool && b.isTrue() == decides:
+	case b.Kind() == Bool && b.IsTrue() == decides:
 		return b, nil
-	case a.kind == unknown || b.kind == unknown:
-		return Value{kind: unknown}, nil
-	case a.kind == Null || b.kind == Null:
+	case a.Kind() == unknown || b.Kind() == unknown:
+		return engine.OfUnknown(), nil
+	case a.Kind() == Null || b.Kind() == Null:
 		return Value{}, nil
 	}
-	return OfBool(!decides), nil
+	return engine.OfBool(!decides), nil
 }
 
 // condition evaluates what has to be a bool, or NULL.
 func condition(m *machine, x expr, uncertain bool) (Value, error) {
 	v, err := m.perhaps(x, uncertain)
-	if err == nil && v.kind != Bool && v.kind != Null && v.kind != unknown && !uncertain {
-		err = refuse("a condition comes to %s, and not to a bool", v.kind)
+	if err == nil && v.Kind() != Bool && v.Kind() != Null && v.Kind() != unknown && !uncertain {
+		err = refuse("a condition comes to %s, and not to a bool", v.Kind())
 	}
 	return v, err
 }
 
 // allHold says whether conditions that AND joins all hold: yes, no, or unknown.
 func (m *machine) allHold(list []expr) (Value, error) {
-	all := OfBool(true)
+	all := engine.OfBool(true)
 	for _, x := range list {
-		v, err := condition(m, x, all.kind == unknown)
+		v, err := condition(m, x, all.Kind() == unknown)
 		switch {
 		case err != nil:
 			return v, err
-		case v.kind == unknown:
+		case v.Kind() == unknown:
 			all = v
-		case !v.isTrue():
-			return OfBool(false), nil
+		case !v.IsTrue():
+			return engine.OfBool(false), nil
 		}
 	}
 	return all, nil
 }
 
 func calculate(op string, a, b Value) (Value, error) {
-	if a.kind != Number || b.kind != Number {
-		return a, refuse("%s takes numbers, and not %s and %s: %.40s, %.40s", op, a.kind, b.kind, a, b)
+	if a.Kind() != Number || b.Kind() != Number {
+		return a, refuse("%s takes numbers, and not %s and %s: %.40s, %.40s", op, a.Kind(), b.Kind(), a, b)
 	}
-	x, y := a.number, b.number
+	x, y := a.Number(), b.Number()
 	switch op {
 	case "+":
-		return ofNumber(x.Add(y))
+		return engine.OfNumber(x.Add(y))
 	case "-":
-		return ofNumber(x.Sub(y))
+		return engine.OfNumber(x.Sub(y))
 	case "*":
-		return ofNumber(x.Mul(y))
+		return engine.OfNumber(x.Mul(y))
 	}
 	if y.Sign() == 0 {
 		return a, refuse("%s is divided by zero", a)
 	}
 	if op == "/" {
-		return ofNumber(x.Quo(y))
+		return engine.OfNumber(x.Quo(y))
 	}
-	return ofNumber(x.Rem(y))
+	return engine.OfNumber(x.Rem(y))
 }
 
 func (x *isNull) eval(m *machine) (Value, error) {
 	v, err := x.x.eval(m)
-	if err != nil || v.kind == unknown {
+	if err != nil || v.Kind() == unknown {
 		return v, err
 	}
-	return OfBool((v.kind == Null) != x.not), m.spend(1)
+	return engine.OfBool((v.Kind() == Null) != x.not), m.spend(1)
 }
 
 // negated is a result of three values, or its opposite.
 func negated(v Value, not bool) Value {
-	if v.kind != Bool || !not {
+	if v.Kind() != Bool || !not {
 		return v
 	}
-	return OfBool(!v.isTrue())
+	return engine.OfBool(!v.IsTrue())
 }
 
 func (x *between) eval(m *machine) (Value, error) {
@@ -201,20 +202,20 @@ func (x *inList) eval(m *machine) (Value, error) {
 	if err != nil {
 		return v, err
 	}
-	out := OfBool(false)
+	out := engine.OfBool(false)
 	// look returns false where the answer is known.
 	look := func(other Value) (bool, error) {
 		switch {
-		case v.kind == unknown || other.kind == unknown:
-			out = Value{kind: unknown}
-		case v.kind == Null || other.kind == Null:
-			if out.kind != unknown {
+		case v.Kind() == unknown || other.Kind() == unknown:
+			out = engine.OfUnknown()
+		case v.Kind() == Null || other.Kind() == Null:
+			if out.Kind() != unknown {
 				out = Value{}
 			}
 		default:
 			c, err := m.compare(v, other)
 			if err != nil || c == 0 {
-				out = OfBool(true)
+				out = engine.OfBool(true)
 				return false, err
 			}
 		}
@@ -225,7 +226,7 @@ func (x *inList) eval(m *machine) (Value, error) {
 		return negated(out, x.not), err
 	}
 	for _, element := range x.list {
-		other, err := m.perhaps(element, v.kind == unknown)
+		other, err := m.perhaps(element, v.Kind() == unknown)
 		if err != nil {
 			return other, err
 		}
@@ -249,15 +250,15 @@ func (x *choice) eval(m *machine) (Value, error) {
 		if err != nil {
 			return v, err
 		}
-		if v.kind != unknown && !v.isTrue() {
+		if v.Kind() != unknown && !v.IsTrue() {
 			continue
 		}
-		uncertain = uncertain || v.kind == unknown
+		uncertain = uncertain || v.Kind() == unknown
 		if out, err := m.perhaps(x.then[i], uncertain); err != nil || !uncertain {
 			return out, err
 		}
-		if v.isTrue() {
-			return Value{kind: unknown}, nil
+		if v.IsTrue() {
+			return engine.OfUnknown(), nil
 		}
 	}
 	out := Value{}
@@ -266,51 +267,51 @@ func (x *choice) eval(m *machine) (Value, error) {
 		out, err = m.perhaps(x.otherwise, uncertain)
 	}
 	if uncertain {
-		out = Value{kind: unknown}
+		out = engine.OfUnknown()
 	}
 	return out, err
 }
 
 func (x *cast) eval(m *machine) (Value, error) {
 	v, err := x.x.eval(m)
-	if err != nil || v.kind == Null || v.kind == unknown {
+	if err != nil || v.Kind() == Null || v.Kind() == unknown {
 		return v, err
 	}
-	if err := m.spend(1 + len(v.text)/bytesForAStep); err != nil {
+	if err := m.spend(1 + len(v.Text())/bytesForAStep); err != nil {
 		return v, err
 	}
 	switch x.to {
 	case "any":
 		return v, nil
 	case "text":
-		if v.kind <= Text {
-			return OfText(v.plain()), nil
+		if v.Kind() <= Text {
+			return engine.OfText(v.Plain()), nil
 		}
 	case "integer", "decimal":
-		if v.kind == Bool {
-			v.kind = Number
+		if v.Kind() == Bool {
+			v = engine.OfExact(v.Number())
 		}
-		if v.kind == Text {
-			n, ok := exact.Read([]byte(v.text))
+		if v.Kind() == Text {
+			n, ok := exact.Read([]byte(v.Text()))
 			if !ok {
 				return v, refuse("%.40s is no number", v)
 			}
-			v = Value{kind: Number, number: n}
+			v = engine.OfExact(n)
 		}
-		if v.kind == Number && x.to == "integer" {
-			return ofNumber(v.number.Truncate())
+		if v.Kind() == Number && x.to == "integer" {
+			return engine.OfNumber(v.Number().Truncate())
 		}
-		if v.kind == Number {
+		if v.Kind() == Number {
 			return x.size.fit(v)
 		}
 	case "bool":
 		switch {
-		case v.kind == Bool:
+		case v.Kind() == Bool:
 			return v, nil
-		case v.kind == Number:
-			return OfBool(v.number.Sign() != 0), nil
-		case v.kind == Text && (v.text == "true" || v.text == "false"):
-			return OfBool(v.text == "true"), nil
+		case v.Kind() == Number:
+			return engine.OfBool(v.Number().Sign() != 0), nil
+		case v.Kind() == Text && (v.Text() == "true" || v.Text() == "false"):
+			return engine.OfBool(v.Text() == "true"), nil
 		}
 	}
 	return v, refuse("%.40s cannot be made %s", v, x.to)
@@ -329,11 +330,11 @@ func (x *scalar) eval(m *machine) (Value, error) {
 }
 
 func (x *exists) eval(m *machine) (Value, error) {
-	out := OfBool(false)
+	out := engine.OfBool(false)
 	err := m.each(x.query, 0, func([]Value) (bool, error) {
-		out = OfBool(true)
+		out = engine.OfBool(true)
 		if m.foresees {
-			out = Value{kind: unknown}
+			out = engine.OfUnknown()
 		}
 		return false, nil
 	})

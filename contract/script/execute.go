@@ -2,6 +2,8 @@ package script
 
 import (
 	"slices"
+
+	"aergo/contract/engine"
 )
 
 // runAll runs statements until one returns.
@@ -22,7 +24,7 @@ func (m *machine) runAll(body []statement) (returns bool, err error) {
 
 func (s *requireStatement) run(m *machine) (bool, error) {
 	v, err := condition(m, s.condition, false)
-	if err != nil || v.isTrue() {
+	if err != nil || v.IsTrue() {
 		return false, err
 	}
 	words := "requires " + s.text
@@ -31,12 +33,12 @@ func (s *requireStatement) run(m *machine) (bool, error) {
 		if err != nil {
 			return false, err
 		}
-		words = said.plain()
+		words = said.Plain()
 	}
-	if v.kind == unknown {
+	if v.Kind() == unknown {
 		return false, nil
 	}
-	return false, &Refusal{Words: words}
+	return false, &engine.Refusal{Words: words}
 }
 
 func (s *letStatement) run(m *machine) (bool, error) {
@@ -70,14 +72,14 @@ func (s *ifStatement) run(m *machine) (bool, error) {
 		if err != nil {
 			return false, err
 		}
-		if v.kind == unknown {
+		if v.Kind() == unknown {
 			uncertain = true
 			if err := m.try(s.bodies[i], before); err != nil {
 				return false, err
 			}
 			continue
 		}
-		if !v.isTrue() {
+		if !v.IsTrue() {
 			continue
 		}
 		if !uncertain {
@@ -106,7 +108,7 @@ func (m *machine) try(body []statement, variables []Value) error {
 // forget makes variables unknown that statements may have set, if there is no error.
 func (m *machine) forget(err error, slots []int) error {
 	for _, at := range slots {
-		m.variables[at] = Value{kind: unknown}
+		m.variables[at] = engine.OfUnknown()
 	}
 	return err
 }
@@ -133,7 +135,7 @@ func (s *forStatement) run(m *machine) (returns bool, err error) {
 		level = m.scopes[n-1].level + 1
 	}
 	at := len(m.scopes)
-	m.scopes = append(m.scopes, scope{name: s.name, table: &Table{Name: s.name, Columns: columns}, level: level, partial: true})
+	m.scopes = append(m.scopes, scope{name: s.name, table: &engine.Table{Name: s.name, Columns: columns}, level: level, partial: true})
 	defer func() { m.scopes = m.scopes[:at] }()
 	if m.foresees {
 		_ = m.forget(nil, s.assigns)
@@ -189,7 +191,7 @@ func (s *insertStatement) run(m *machine) (bool, error) {
 }
 
 // matched calls fn at each row that a statement is about. What it changes comes behind that.
-func (m *machine) matched(s *source, where []expr, fn func(t *Table, row Row) error) error {
+func (m *machine) matched(s *source, where []expr, fn func(t *engine.Table, row engine.Row) error) error {
 	t, err := m.table(s.table)
 	if err != nil {
 		return err
@@ -200,7 +202,7 @@ func (m *machine) matched(s *source, where []expr, fn func(t *Table, row Row) er
 	}
 	return m.rows(t, s.alias, level, where, func() (bool, error) {
 		fits, err := m.allHold(where)
-		if err != nil || fits.kind == Bool && !fits.isTrue() {
+		if err != nil || fits.Kind() == Bool && !fits.IsTrue() {
 			return true, err
 		}
 		return true, fn(t, m.scopes[len(m.scopes)-1].row)
@@ -209,16 +211,16 @@ func (m *machine) matched(s *source, where []expr, fn func(t *Table, row Row) er
 
 func (s *updateStatement) run(m *machine) (bool, error) {
 	type change struct {
-		row    Row
+		row    engine.Row
 		values []Value
 	}
-	var table *Table
+	var table *engine.Table
 	var changes []change
-	err := m.matched(&s.source, s.where, func(t *Table, row Row) error {
+	err := m.matched(&s.source, s.where, func(t *engine.Table, row engine.Row) error {
 		table = t
 		c := change{row, make([]Value, len(s.values))}
 		for i := range s.values {
-			if t.place(s.columns[i]) < 0 {
+			if t.Place(s.columns[i]) < 0 {
 				return refuse("table %s has no column %s", t.Name, s.columns[i])
 			}
 			if slices.Contains(t.Key, s.columns[i]) {
@@ -244,9 +246,9 @@ func (s *updateStatement) run(m *machine) (bool, error) {
 }
 
 func (s *deleteStatement) run(m *machine) (bool, error) {
-	var table *Table
-	var rows []Row
-	err := m.matched(&s.source, s.where, func(t *Table, row Row) error {
+	var table *engine.Table
+	var rows []engine.Row
+	err := m.matched(&s.source, s.where, func(t *engine.Table, row engine.Row) error {
 		table, rows = t, append(rows, row)
 		return nil
 	})
@@ -290,11 +292,11 @@ func (m *machine) call(s *callStatement) (Value, error) {
 		v, steps, err := m.ledger.Call(s.contract, s.name, args, m.limit-m.steps)
 		m.steps += steps
 		if m.foresees {
-			v = Value{kind: unknown}
+			v = engine.OfUnknown()
 		}
 		return v, err
 	}
-	f := m.program.Function(s.name)
+	f := m.program.routine(s.name)
 	if f == nil {
 		return Value{}, refuse("there is no function %s", s.name)
 	}
@@ -302,8 +304,8 @@ func (m *machine) call(s *callStatement) (Value, error) {
 }
 
 // enter runs a function of the program, which sees nothing of what has called it.
-func (m *machine) enter(f *Function, args []Value) (Value, error) {
-	if m.calls == maxCalls {
+func (m *machine) enter(f *routine, args []Value) (Value, error) {
+	if m.calls >= maxCalls {
 		return Value{}, refuse("functions call each other more than %d deep", maxCalls)
 	}
 	args, err := f.fit(args)
@@ -319,7 +321,7 @@ func (m *machine) enter(f *Function, args []Value) (Value, error) {
 	m.calls--
 	m.variables, m.scopes, m.result = variables, scopes, result
 	if m.foresees {
-		out = Value{kind: unknown}
+		out = engine.OfUnknown()
 	}
 	return out, err
 }

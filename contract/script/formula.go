@@ -52,7 +52,7 @@ func (x *ownFunction) eval(m *machine) (Value, error) {
 	return x.run(m.given, args)
 }
 
-// CompileFormula compiles the expression that stands in a source between two places. The error is an *Error.
+// CompileFormula compiles the expression that stands in a source between two places. The error is an *engine.Error.
 func CompileFormula(source string, from, to int, v Vocabulary) (*Formula, error) {
 	tokens, err := lexFrom(source[:to], from)
 	if err != nil {
@@ -129,7 +129,7 @@ func (f *Formula) Divides() bool {
 	return found
 }
 
-// Run returns what the formula comes to, and the steps that it took. An error is a *Refusal, or that of a function of
+// Run returns what the formula comes to, and the steps that it took. An error is a *engine.Refusal, or that of a function of
 // the formula's own.
 func (f *Formula) Run(values []Value, given any, limit int) (Value, int, error) {
 	m := &machine{limit: limit, variables: values, given: given}

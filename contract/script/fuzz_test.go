@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"aergo/contract/engine"
 	"aergo/internal/test/must"
 )
 
@@ -21,7 +22,7 @@ func FuzzPrograms(f *testing.F) {
 	f.Fuzz(func(t *testing.T, source string) {
 		p, err := Compile(source)
 		if err != nil {
-			if !errors.Is(err, ErrProgram) {
+			if !errors.Is(err, engine.ErrProgram) {
 				t.Fatalf("%q: %v", source, err)
 			}
 			return
@@ -32,13 +33,13 @@ func FuzzPrograms(f *testing.F) {
 			for i, c := range fn.Parameters {
 				switch kinds[c.Type] {
 				case Number:
-					args[i] = OfInt(int64(i))
+					args[i] = engine.OfInt(int64(i))
 				case Text:
-					args[i] = OfText(c.Name)
+					args[i] = engine.OfText(c.Name)
 				}
 			}
-			_, steps, err := p.Run(l, fn, args, 20_000, 0)
-			refused := &Refusal{}
+			_, steps, err := p.Run(l, engine.Invocation{Function: fn, Args: args, Steps: 20_000})
+			refused := &engine.Refusal{}
 			if err != nil && !errors.As(err, &refused) {
 				t.Fatalf("%q: %v", source, err)
 			}
@@ -63,8 +64,8 @@ func FuzzChecks(f *testing.F) {
 		if err != nil || len(again.Columns()) != len(c.Columns()) {
 			t.Fatalf("%q is written as %q: %v", text, c.Renamed(func(name string) string { return name + "_" }), err)
 		}
-		_, err = c.Holds(func(string) (Value, error) { return OfInt(1), nil })
-		refused := &Refusal{}
+		_, err = c.Holds(func(string) (Value, error) { return engine.OfInt(1), nil })
+		refused := &engine.Refusal{}
 		if err != nil && !errors.As(err, &refused) {
 			t.Fatalf("%q: %v", text, err)
 		}
@@ -86,7 +87,7 @@ func FuzzCalls(f *testing.F) {
 			written[i] = a.String()
 		}
 		again, args2, _, err := ParseCall(quoteName(name) + "(" + strings.Join(written, ", ") + ")")
-		if err != nil || again != name || orderAll(args, args2) != 0 {
+		if err != nil || again != name || engine.CompareAll(args, args2) != 0 {
 			t.Fatalf("%q is %s%v, and then %s%v: %v", text, name, args, again, args2, err)
 		}
 	})

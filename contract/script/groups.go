@@ -3,6 +3,7 @@ package script
 import (
 	"slices"
 
+	"aergo/contract/engine"
 	"aergo/contract/exact"
 )
 
@@ -79,7 +80,7 @@ func (m *machine) groupsOf(q *query, level int) ([]*group, error) {
 		g.take(m, q, nil)
 		m.scopes = m.scopes[:seen]
 	}
-	slices.SortStableFunc(g.all, func(a, b *group) int { return orderAll(a.by, b.by) })
+	slices.SortStableFunc(g.all, func(a, b *group) int { return engine.CompareAll(a.by, b.by) })
 	return g.all, nil
 }
 
@@ -103,7 +104,7 @@ func (m *machine) grouped(q *query, level int, fn func() (bool, error)) error {
 			if err != nil {
 				return err
 			}
-			if v.kind != unknown && !v.isTrue() {
+			if v.Kind() != unknown && !v.IsTrue() {
 				continue
 			}
 		}
@@ -121,7 +122,7 @@ func (s *sum) add(m *machine, a *aggregate) error {
 		return nil
 	}
 	v, err := m.perhaps(a.arg, m.foresees)
-	if err != nil || v.kind == Null || v.kind == unknown {
+	if err != nil || v.Kind() == Null || v.Kind() == unknown {
 		return err
 	}
 	if a.distinct {
@@ -149,11 +150,11 @@ func (s *sum) add(m *machine, a *aggregate) error {
 		s.best, err = extreme([]Value{s.best, v}, sign)
 		return err
 	default:
-		if v.kind != Number {
+		if v.Kind() != Number {
 			return refuse("%s adds numbers, and %.40s is none", a.name, v)
 		}
-		total, err := ofNumber(s.number.Add(v.number))
-		s.number = total.number
+		total, err := engine.OfNumber(s.number.Add(v.Number()))
+		s.number = total.Number()
 		return err
 	}
 	return nil
@@ -162,15 +163,15 @@ func (s *sum) add(m *machine, a *aggregate) error {
 func (s *sum) result(m *machine, a *aggregate) (Value, error) {
 	switch {
 	case m.foresees:
-		return Value{kind: unknown}, nil
+		return engine.OfUnknown(), nil
 	case a.name == "count":
-		return OfInt(s.rows), nil
+		return engine.OfInt(s.rows), nil
 	case s.rows == 0:
 		return Value{}, nil
 	case a.name == "sum":
-		return ofNumber(s.number)
+		return engine.OfNumber(s.number)
 	case a.name == "avg":
-		return ofNumber(s.number.Quo(exact.Int(s.rows)))
+		return engine.OfNumber(s.number.Quo(exact.Int(s.rows)))
 	}
 	return s.best, nil
 }

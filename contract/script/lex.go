@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"strings"
 	"unicode/utf8"
+
+	"aergo/contract/engine"
 )
 
 type tokenKind uint8
@@ -37,7 +39,7 @@ func lex(source string) ([]token, error) { return lexFrom(source, 0) }
 // lexFrom cuts what stands behind a place of a source.
 func lexFrom(source string, at int) ([]token, error) {
 	if len(source) > MaxSourceBytes {
-		return nil, &Error{Line: 1, Column: 1, Message: fmt.Sprintf("the source has %d bytes, at most %d", len(source), MaxSourceBytes)}
+		return nil, &engine.Error{Line: 1, Column: 1, Message: fmt.Sprintf("the source has %d bytes, at most %d", len(source), MaxSourceBytes)}
 	}
 	if at := invalidAt(source); at >= 0 {
 		return nil, errorAt(source, at, "", "the source is not valid UTF-8")

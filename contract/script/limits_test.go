@@ -3,6 +3,8 @@ package script
 import (
 	"errors"
 	"testing"
+
+	"aergo/contract/engine"
 )
 
 // TestLongTextsTakeSteps has expressions whose work grows with their texts, as everybody who verifies has to do it.
@@ -31,8 +33,8 @@ CREATE FUNCTION makes() AS LET s = CALL long(); END;`)
 			t.Errorf("%s takes %d steps for the text, %v, and at least %d were wanted", name, steps-made, err, least)
 		}
 	}
-	refused := &Refusal{}
-	if _, steps, err := run(p, l, "matches"); !errors.As(err, &refused) || steps <= DefaultSteps {
+	refused := &engine.Refusal{}
+	if _, steps, err := run(p, l, "matches"); !errors.As(err, &refused) || steps <= engine.DefaultSteps {
 		t.Errorf("a pattern that is tried at each character ends after %d steps with %v", steps, err)
 	}
 }

@@ -1,33 +1,6 @@
 package script
 
-// Ledger is what a program sees of a ledger, and how it changes it. An error that is no *Refusal ends the run as a
-// failure to execute. While Foresee asks what a call touches, rows are Foreseen, and values may be unknown.
-type Ledger interface {
-	// Table returns the columns and the key of a table; nil if there is none.
-	Table(name string) (*Table, error)
-	// Row returns the row of a key, nil if there is none.
-	Row(t *Table, key []Value) (Row, error)
-	// Rows calls fn for the rows whose key begins with some values, in the order of keys, until it returns false.
-	Rows(t *Table, prefix []Value, fn func(Row) (more bool, err error)) error
-	// Insert adds a row, which must not be there yet. Columns without a value get their default.
-	Insert(t *Table, columns []string, values []Value) error
-	// Update sets columns of a row that Row or Rows has returned.
-	Update(t *Table, row Row, columns []string, values []Value) error
-	Delete(t *Table, row Row) error
-	Emit(event string, args []Value) error
-	// Call runs a function of another contract in at most so many steps, and returns how many it took.
-	Call(contract, function string, args []Value, limit int) (Value, int, error)
-	// Caller returns who has signed the call, or the contract that has made it.
-	Caller() (Value, error)
-	// SignedAt returns when the call was signed, in milliseconds since the Unix epoch.
-	SignedAt() Value
-}
-
-// Row is a row of a table.
-type Row interface {
-	// Value returns the content of a column, by its place in the table.
-	Value(column int) (Value, error)
-}
+import "aergo/contract/engine"
 
 // Steps are what a run costs: one for each part of an expression, and more for what takes longer.
 const (
@@ -42,7 +15,7 @@ const maxCalls = 16
 
 // machine runs a function.
 type machine struct {
-	ledger  Ledger
+	ledger  engine.Ledger
 	program *Program
 	steps   int
 	limit   int
@@ -61,8 +34,8 @@ type machine struct {
 // scope is a table that a query reads, at one of its rows.
 type scope struct {
 	name    string
-	table   *Table
-	row     Row
+	table   *engine.Table
+	row     engine.Row
 	level   int  // of the query
 	partial bool // its columns are found by the scope's name alone
 }
@@ -70,7 +43,7 @@ type scope struct {
 // spend counts steps.
 func (m *machine) spend(steps int) error {
 	if m.steps += steps; m.steps > m.limit {
-		return refuse(TooManySteps+" %d steps", m.limit)
+		return refuse(engine.TooManySteps+" %d steps", m.limit)
 	}
 	return nil
 }
@@ -80,12 +53,12 @@ func (m *machine) fails(err error) bool {
 	if err == nil {
 		return false
 	}
-	refused := &Refusal{}
+	refused := &engine.Refusal{}
 	return !m.foresees || !asRefusal(err, &refused) || m.steps > m.limit
 }
 
-func asRefusal(err error, to **Refusal) bool {
-	r, ok := err.(*Refusal) //nolint:errorlint // nobody wraps it below here
+func asRefusal(err error, to **engine.Refusal) bool {
+	r, ok := err.(*engine.Refusal) //nolint:errorlint // nobody wraps it below here
 	if ok {
 		*to = r
 	}
@@ -96,7 +69,7 @@ func asRefusal(err error, to **Refusal) bool {
 func (m *machine) perhaps(x expr, uncertain bool) (Value, error) {
 	v, err := x.eval(m)
 	if uncertain && err != nil && !m.fails(err) {
-		return Value{kind: unknown}, nil
+		return engine.OfUnknown(), nil
 	}
 	return v, err
 }
@@ -133,7 +106,7 @@ func (m *machine) find(x *columnRef) (*scope, int, error) {
 		if x.table == "" && s.partial || x.table != "" && x.table != s.name {
 			continue
 		}
-		at := s.table.place(x.name)
+		at := s.table.Place(x.name)
 		switch {
 		case at < 0 && x.table != "":
 			return nil, 0, refuse("table %s has no column %s", s.table.Name, x.name)
@@ -153,18 +126,8 @@ func (m *machine) find(x *columnRef) (*scope, int, error) {
 	return found, place, nil
 }
 
-// place returns where a column stands, -1 if there is none.
-func (t *Table) place(name string) int {
-	for i := range t.Columns {
-		if t.Columns[i].Name == name {
-			return i
-		}
-	}
-	return -1
-}
-
 // table returns a table that a statement names.
-func (m *machine) table(name string) (*Table, error) {
+func (m *machine) table(name string) (*engine.Table, error) {
 	t, err := m.ledger.Table(name)
 	if err == nil && t == nil {
 		err = refuse("there is no table %s", name)
@@ -179,19 +142,3 @@ type answer struct {
 
 // Value implements Row.
 func (a answer) Value(column int) (Value, error) { return a.values[column], nil }
-
-// Foreseen stands for all rows whose key begins with some values, while it is asked what a call touches.
-type Foreseen struct {
-	Table *Table
-	Key   []Value
-}
-
-// Value implements Row.
-func (f Foreseen) Value(column int) (Value, error) {
-	for i, k := range f.Key {
-		if f.Table.Key[i] == f.Table.Columns[column].Name {
-			return k, nil
-		}
-	}
-	return Value{kind: unknown}, nil
-}

@@ -4,11 +4,15 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"aergo/contract/engine"
 )
 
 // memory is a ledger of plain rows, by table and key.
 type memory struct {
-	tables []*Table
+	engine.Ledger // what these tests do not ask
+
+	tables []*engine.Table
 	rows   map[string][]memoryRow // by table, sorted by key
 	events []string
 	caller string
@@ -22,7 +26,7 @@ type memoryRow struct {
 
 func (r memoryRow) Value(column int) (Value, error) { return r.values[column], nil }
 
-func (m *memory) Table(name string) (*Table, error) {
+func (m *memory) Table(name string) (*engine.Table, error) {
 	for _, t := range m.tables {
 		if t.Name == name {
 			return t, nil
@@ -31,13 +35,13 @@ func (m *memory) Table(name string) (*Table, error) {
 	return nil, nil
 }
 
-func (m *memory) note(mode string, t *Table, key []Value) {
+func (m *memory) note(mode string, t *engine.Table, key []Value) {
 	if m.touched != nil {
 		*m.touched = append(*m.touched, fmt.Sprint(mode, " ", t.Name, key))
 	}
 }
 
-func (m *memory) Row(t *Table, key []Value) (Row, error) {
+func (m *memory) Row(t *engine.Table, key []Value) (engine.Row, error) {
 	m.note("read", t, key)
 	i, ok := m.find(t, key)
 	if !ok {
@@ -46,14 +50,15 @@ func (m *memory) Row(t *Table, key []Value) (Row, error) {
 	return m.rows[t.Name][i], nil
 }
 
-func (m *memory) find(t *Table, key []Value) (int, bool) {
-	return slices.BinarySearchFunc(m.rows[t.Name], key, func(r memoryRow, key []Value) int { return orderAll(r.key, key) })
+func (m *memory) find(t *engine.Table, key []Value) (int, bool) {
+	return slices.BinarySearchFunc(m.rows[t.Name], key, func(r memoryRow, key []Value) int { return engine.CompareAll(r.key, key) })
 }
 
-func (m *memory) Rows(t *Table, prefix []Value, fn func(Row) (bool, error)) error {
+func (m *memory) Rows(t *engine.Table, s engine.Search, fn func(engine.Row) (bool, error)) error {
+	prefix := s.Key
 	m.note("read", t, prefix)
 	for _, r := range m.rows[t.Name] {
-		if m.touched != nil || orderAll(r.key[:len(prefix)], prefix) != 0 {
+		if m.touched != nil || engine.CompareAll(r.key[:len(prefix)], prefix) != 0 {
 			continue
 		}
 		if more, err := fn(r); err != nil || !more {
@@ -63,16 +68,16 @@ func (m *memory) Rows(t *Table, prefix []Value, fn func(Row) (bool, error)) erro
 	return nil
 }
 
-func (m *memory) Insert(t *Table, columns []string, values []Value) error {
+func (m *memory) Insert(t *engine.Table, columns []string, values []Value) error {
 	r := memoryRow{values: make([]Value, len(t.Columns))}
 	for i, c := range columns {
-		if t.place(c) < 0 {
+		if t.Place(c) < 0 {
 			return refuse("table %s has no column %s", t.Name, c)
 		}
-		r.values[t.place(c)] = values[i]
+		r.values[t.Place(c)] = values[i]
 	}
 	for _, k := range t.Key {
-		if v := r.values[t.place(k)]; m.touched == nil || v.IsKnown() {
+		if v := r.values[t.Place(k)]; m.touched == nil || v.IsKnown() {
 			r.key = append(r.key, v)
 		} else {
 			break
@@ -90,14 +95,14 @@ func (m *memory) Insert(t *Table, columns []string, values []Value) error {
 	return nil
 }
 
-func (m *memory) keyOf(row Row) []Value {
-	if f, ok := row.(Foreseen); ok {
+func (m *memory) keyOf(row engine.Row) []Value {
+	if f, ok := row.(engine.Foreseen); ok {
 		return f.Key
 	}
 	return row.(memoryRow).key
 }
 
-func (m *memory) Update(t *Table, row Row, columns []string, values []Value) error {
+func (m *memory) Update(t *engine.Table, row engine.Row, columns []string, values []Value) error {
 	key := m.keyOf(row)
 	if m.touched != nil {
 		m.note("write", t, key)
@@ -106,13 +111,13 @@ func (m *memory) Update(t *Table, row Row, columns []string, values []Value) err
 	i, _ := m.find(t, key)
 	r := memoryRow{key, slices.Clone(m.rows[t.Name][i].values)}
 	for j, c := range columns {
-		r.values[t.place(c)] = values[j]
+		r.values[t.Place(c)] = values[j]
 	}
 	m.rows[t.Name][i] = r
 	return nil
 }
 
-func (m *memory) Delete(t *Table, row Row) error {
+func (m *memory) Delete(t *engine.Table, row engine.Row) error {
 	key := m.keyOf(row)
 	if m.touched != nil {
 		m.note("write", t, key)
@@ -131,8 +136,8 @@ func (m *memory) Emit(event string, args []Value) error {
 func (m *memory) Call(contract, function string, _ []Value, _ int) (Value, int, error) {
 	return Value{}, 0, refuse("there is no contract %s.%s", contract, function)
 }
-func (m *memory) Caller() (Value, error) { return OfText(m.caller), nil }
-func (m *memory) SignedAt() Value        { return OfInt(1_700_000_000_000) }
+func (m *memory) Caller() (Value, error) { return engine.OfText(m.caller), nil }
+func (m *memory) SignedAt() Value        { return engine.OfInt(1_700_000_000_000) }
 
 // dump returns all rows.
 func (m *memory) dump() string {

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"aergo/contract/engine"
 	"aergo/contract/exact"
 )
 
@@ -70,7 +71,7 @@ func (p *parser) expect(word string) error {
 }
 
 // wrong says what is wanted in place of the present token.
-func (p *parser) wrong(format string, args ...any) *Error {
+func (p *parser) wrong(format string, args ...any) *engine.Error {
 	t := p.now()
 	is := "%.40q stands"
 	if t.kind == tokenEnd {
@@ -247,8 +248,8 @@ func (p *parser) prefixed() (expr, error) {
 	}
 	if p.accept("-") {
 		x, err := p.prefixed()
-		if l, ok := x.(*literal); ok && l.value.kind == Number {
-			return &literal{Value{kind: Number, number: l.value.number.Neg()}}, nil
+		if l, ok := x.(*literal); ok && l.value.Kind() == Number {
+			return &literal{engine.OfExact(l.value.Number().Neg())}, nil
 		}
 		return &unary{"-", x}, err
 	}
@@ -267,17 +268,17 @@ func (p *parser) primary() (expr, error) {
 		if !ok {
 			return nil, errorAt(p.source, t.from, "", "%.40q is no number", t.text)
 		}
-		return &literal{Value{kind: Number, number: n}}, nil
+		return &literal{engine.OfExact(n)}, nil
 	case t.kind == tokenText:
 		p.take()
-		return &literal{OfText(t.text)}, nil
+		return &literal{engine.OfText(t.text)}, nil
 	case t.kind == tokenBytes:
 		p.take()
-		return &literal{Value{kind: Bytes, text: t.text}}, nil
+		return &literal{engine.OfBytes(t.text)}, nil
 	case p.accept("NULL"):
 		return &literal{}, nil
 	case p.accept("TRUE"), p.accept("FALSE"):
-		return &literal{OfBool(t.is("TRUE"))}, nil
+		return &literal{engine.OfBool(t.is("TRUE"))}, nil
 	case p.accept("("):
 		if p.now().is("SELECT") {
 			q, err := p.inner()

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"aergo/contract/engine"
 	"aergo/contract/exact"
 )
 
@@ -162,11 +163,11 @@ func (s *size) fit(v Value) (Value, error) {
 	if s == nil {
 		return v, nil
 	}
-	n := v.number.Round(s.scale)
+	n := v.Number().Round(s.scale)
 	if most, _ := exact.Read([]byte(s.bound())); n.Abs().Cmp(most) >= 0 {
 		return v, refuse("%.40s does not fit DECIMAL(%d,%d)", v, s.digits, s.scale)
 	}
-	return ofNumber(n)
+	return engine.OfNumber(n)
 }
 
 // bound returns the smallest number that has more digits before the point.
@@ -203,7 +204,7 @@ func (p *parser) typeName() (string, *size, error) {
 	for i, to := range []*int{&s.digits, &s.scale}[:min(len(list), 2)] {
 		l, ok := list[i].(*literal)
 		if ok {
-			*to, ok = l.value.int(1-i, maxSize)
+			*to, ok = l.value.Int(1-i, maxSize)
 		}
 		sound = sound && ok
 	}

@@ -175,7 +175,7 @@ func (p *parser) ordered(q *query) (err error) {
 func (q *query) itemOf(x expr) int {
 	switch x := x.(type) {
 	case *literal:
-		if n, ok := x.value.int(1, len(q.items)); ok && !slices.ContainsFunc(q.items, func(it item) bool { return it.x == nil }) {
+		if n, ok := x.value.Int(1, len(q.items)); ok && !slices.ContainsFunc(q.items, func(it item) bool { return it.x == nil }) {
 			return n - 1
 		}
 	case *columnRef:

@@ -5,43 +5,42 @@ import (
 	"errors"
 	"slices"
 	"strings"
+
+	"aergo/contract/engine"
 )
 
 // MaxSourceBytes is the length of the longest source.
 const MaxSourceBytes = 48 << 10
 
-// DefaultSteps bounds a call that states no limit, and MaxSteps every other one.
-const (
-	DefaultSteps = 1_000_000
-	MaxSteps     = 100_000_000
-)
+// Edition is an edition of the language. It implements engine.Language.
+type Edition int
 
-// TooManySteps begins the words about a call that takes more.
-const TooManySteps = "the call takes more than"
+// Recognizes implements engine.Language.
+func (Edition) Recognizes(source string) bool { return IsProgram(source) }
+
+// Compile implements engine.Language.
+func (e Edition) Compile(source string) (engine.Program, error) {
+	p, err := Compile(source)
+	if err != nil {
+		return nil, err
+	}
+	p.edition = e
+	return p, nil
+}
 
 // Program is a compiled source. It is immutable, and safe for concurrent use.
 type Program struct {
-	Tables    []*Table
-	Functions []*Function
+	engine.Interface
 
-	source string
-	places map[statement]int // where each begins in the source
+	edition  Edition
+	source   string
+	places   map[statement]int // where each begins in the source
+	routines []*routine        // of the functions, in their order
 }
 
-// Function is a function of a program.
-type Function struct {
-	Name       string
-	Parameters []Column
-	// Private says that only functions of its contract call it.
-	Private bool
-	// Digest is the hash of what the function says, and of all functions that it runs.
-	Digest [sha256.Size]byte
-	// Emits are the events that it emits itself.
-	Emits []Event
-	// Writes are the tables whose rows it may change, with all functions of the program that it runs.
-	Writes []string
-	// Calls are functions of other contracts that it may run in that way.
-	Calls []Outside
+// routine is a function with its statements.
+type routine struct {
+	*engine.Function
 
 	slots int
 	body  []statement
@@ -49,25 +48,16 @@ type Function struct {
 	at    int
 }
 
-// Event is what EMIT tells.
-type Event struct {
-	Name   string
-	Values int
-}
-
-// Outside is a function of another contract.
-type Outside struct{ Contract, Function string }
-
-// Function returns a function by its name, nil if there is none.
-func (p *Program) Function(name string) *Function {
-	i := slices.IndexFunc(p.Functions, func(f *Function) bool { return f.Name == name })
+// routine returns a function by its name, nil if there is none.
+func (p *Program) routine(name string) *routine {
+	i := slices.IndexFunc(p.routines, func(f *routine) bool { return f.Name == name })
 	if i < 0 {
 		return nil
 	}
-	return p.Functions[i]
+	return p.routines[i]
 }
 
-// Compile compiles a source. The error is an *Error.
+// Compile compiles a source. The error is an *engine.Error.
 func Compile(source string) (*Program, error) {
 	p, err := newParser(source)
 	if err != nil {
@@ -82,7 +72,7 @@ func Compile(source string) (*Program, error) {
 			if err != nil {
 				return nil, err
 			}
-			if slices.ContainsFunc(out.Tables, func(o *Table) bool { return o.Name == t.Name }) {
+			if slices.ContainsFunc(out.Tables, func(o *engine.Table) bool { return o.Name == t.Name }) {
 				return nil, errorAt(source, at, "", "table %s is made twice", t.Name)
 			}
 			out.Tables = append(out.Tables, t)
@@ -94,7 +84,7 @@ func Compile(source string) (*Program, error) {
 			if out.Function(f.Name) != nil {
 				return nil, errorAt(source, at, "", "function %s is made twice", f.Name)
 			}
-			out.Functions = append(out.Functions, f)
+			out.Functions, out.routines = append(out.Functions, f.Function), append(out.routines, f)
 		default:
 			return nil, p.wrong("CREATE TABLE or CREATE FUNCTION")
 		}
@@ -109,8 +99,8 @@ func Compile(source string) (*Program, error) {
 }
 
 // function0 takes what follows CREATE [PRIVATE] FUNCTION.
-func (p *parser) function0(at int) (*Function, error) {
-	f := &Function{Private: p.tokens[p.at-2].is("PRIVATE"), at: at}
+func (p *parser) function0(at int) (*routine, error) {
+	f := &routine{Function: &engine.Function{Private: p.tokens[p.at-2].is("PRIVATE")}, at: at}
 	p.variables, p.slots = nil, 0
 	var err error
 	if f.Name, err = p.name("a function"); err != nil {
@@ -126,7 +116,7 @@ func (p *parser) function0(at int) (*Function, error) {
 			}
 		}
 		from := p.now().from
-		c := Column{}
+		c := engine.Column{}
 		if c.Name, err = p.name("a parameter"); err != nil {
 			return nil, err
 		}
@@ -165,8 +155,8 @@ func (p *parser) function0(at int) (*Function, error) {
 
 // link checks that the functions that others run are there, and names each with all that it runs.
 func (p *Program) link(source string) error {
-	runs := map[*Function][]*Function{}
-	for _, f := range p.Functions {
+	runs := map[*routine][]*routine{}
+	for _, f := range p.routines {
 		var err error
 		eachStatement(f.body, func(s statement) {
 			if l, ok := s.(*letStatement); ok && l.call != nil {
@@ -180,17 +170,17 @@ func (p *Program) link(source string) error {
 			case *deleteStatement:
 				f.Writes = append(f.Writes, s.table)
 			case *emitStatement:
-				if e := (Event{s.name, len(s.args)}); !slices.Contains(f.Emits, e) {
+				if e := (engine.Event{Name: s.name, Values: len(s.args)}); !slices.Contains(f.Emits, e) {
 					f.Emits = append(f.Emits, e)
 				}
 			case *callStatement:
 				if s.contract != "" {
-					f.Calls = append(f.Calls, Outside{s.contract, s.name})
+					f.Calls = append(f.Calls, engine.Outside{Contract: s.contract, Function: s.name})
 				}
 				if s.contract != "" || err != nil {
 					return
 				}
-				called := p.Function(s.name)
+				called := p.routine(s.name)
 				switch {
 				case called == nil:
 					err = errorAt(source, s.at, "a function of another contract is CONTRACT."+s.name, "there is no function %s", s.name)
@@ -204,12 +194,12 @@ func (p *Program) link(source string) error {
 			return err
 		}
 	}
-	own := map[*Function]Function{}
-	for _, f := range p.Functions {
-		own[f] = *f
+	own := map[*routine]engine.Function{}
+	for _, f := range p.routines {
+		own[f] = *f.Function
 	}
-	for _, f := range p.Functions {
-		all := []*Function{f}
+	for _, f := range p.routines {
+		all := []*routine{f}
 		for i := 0; i < len(all); i++ {
 			for _, called := range runs[all[i]] {
 				if !slices.Contains(all, called) {
@@ -224,6 +214,7 @@ func (p *Program) link(source string) error {
 		slices.Sort(f.Writes)
 		f.Writes = slices.Compact(f.Writes)
 		for _, g := range all {
+			f.Tells = f.Tells || len(g.Emits) > 0
 			_, _ = h.Write(append([]byte(g.text), 0))
 		}
 		f.Digest = [sha256.Size]byte(h.Sum(nil))
@@ -247,18 +238,18 @@ func eachStatement(body []statement, fn func(statement)) {
 }
 
 // fit returns arguments as the parameters take them.
-func (f *Function) fit(args []Value) ([]Value, error) {
+func (f *routine) fit(args []Value) ([]Value, error) {
 	if len(args) != len(f.Parameters) {
 		return nil, refuse("%s takes %d arguments, and not %d", f.Name, len(f.Parameters), len(args))
 	}
 	out := slices.Clone(args)
 	for i, p := range f.Parameters {
 		v := args[i]
-		if v.kind == Null || v.kind == unknown || p.Type == "any" {
+		if v.Kind() == Null || v.Kind() == unknown || p.Type == "any" {
 			continue
 		}
-		if v.kind != kinds[p.Type] {
-			return nil, refuse("%s of %s takes %s, and not %s: %.40s", p.Name, f.Name, kinds[p.Type], v.kind, v)
+		if v.Kind() != kinds[p.Type] {
+			return nil, refuse("%s of %s takes %s, and not %s: %.40s", p.Name, f.Name, kinds[p.Type], v.Kind(), v)
 		}
 		if whole, ok := v.Whole(); p.Type == "integer" {
 			if !ok {
@@ -270,18 +261,16 @@ func (f *Function) fit(args []Value) ([]Value, error) {
 	return out, nil
 }
 
-// Run runs a function on a ledger, behind some contracts that have called each other. It returns what the function
-// returns and the steps that it took, of at most limit. The error is a *Refusal if the call does nothing, and else what
-// the ledger has failed with.
-func (p *Program) Run(l Ledger, f *Function, args []Value, limit, contracts int) (Value, int, error) {
-	m := &machine{ledger: l, program: p, limit: limit, calls: contracts * callsOfContract}
-	v, err := m.enter(f, args)
+// Run implements engine.Program.
+func (p *Program) Run(l engine.Ledger, in engine.Invocation) (Value, int, error) {
+	m := &machine{ledger: l, program: p, limit: in.Steps, calls: in.Depth * callsOfContract}
+	v, err := m.enter(p.routine(in.Function.Name), in.Args)
 	return v, m.steps, err
 }
 
 // locate notes which statement has refused a call, unless one inside has done so.
 func (p *Program) locate(err error, s statement) {
-	if refused := new(Refusal); errors.As(err, &refused) && refused.Line == 0 {
+	if refused := new(engine.Refusal); errors.As(err, &refused) && refused.Line == 0 {
 		refused.Line = 1 + strings.Count(p.source[:p.places[s]], "\n")
 	}
 }
@@ -289,17 +278,12 @@ func (p *Program) locate(err error, s statement) {
 // callsOfContract is how many calls it counts for that a contract calls another one.
 const callsOfContract = 4
 
-// Foresee asks a function what it touches with some arguments, whatever rows there are: it calls the ledger's methods
-// for all that it may read and write. An error that is a *Refusal says that the call does no more than that. It returns
-// false if more than limit steps do not tell.
-func (p *Program) Foresee(l Ledger, f *Function, args []Value, limit, contracts int) (known bool, steps int, err error) {
-	m := &machine{ledger: l, program: p, limit: limit, calls: contracts * callsOfContract, foresees: true}
-	_, err = m.enter(f, args)
+// Foresee implements engine.Foreseer.
+func (p *Program) Foresee(l engine.Ledger, in engine.Invocation) (known bool, steps int, err error) {
+	m := &machine{ledger: l, program: p, limit: in.Steps, calls: in.Depth * callsOfContract, foresees: true}
+	_, err = m.enter(p.routine(in.Function.Name), in.Args)
 	if m.steps > m.limit {
 		return false, m.steps, nil
 	}
 	return true, m.steps, err
 }
-
-// ForeseenSteps bounds what is spent to ask what a call touches.
-const ForeseenSteps = 20_000

@@ -2,6 +2,8 @@ package script
 
 import (
 	"slices"
+
+	"aergo/contract/engine"
 )
 
 // A query reads the tables in the order in which they are written, each row by row in the order of its keys. Which rows
@@ -72,10 +74,10 @@ func (m *machine) bounds(q *query) (first, count int, err error) {
 		if err != nil {
 			return 0, 0, err
 		}
-		if v.kind == unknown {
+		if v.Kind() == unknown {
 			continue
 		}
-		n, ok := v.int(0, maxSorted)
+		n, ok := v.Int(0, maxSorted)
 		if !ok {
 			return 0, 0, refuse("LIMIT and OFFSET take a number of rows, and not %.40s", v)
 		}
@@ -108,14 +110,14 @@ func (m *machine) gathered(q *query, level int) ([]sortedRow, error) {
 			return nil, err
 		}
 		if part.distinct || last != nil && !last.all {
-			slices.SortStableFunc(rows, func(a, b sortedRow) int { return orderAll(a.values, b.values) })
-			rows = slices.CompactFunc(rows, func(a, b sortedRow) bool { return orderAll(a.values, b.values) == 0 })
+			slices.SortStableFunc(rows, func(a, b sortedRow) int { return engine.CompareAll(a.values, b.values) })
+			rows = slices.CompactFunc(rows, func(a, b sortedRow) bool { return engine.CompareAll(a.values, b.values) == 0 })
 		}
 	}
 	if len(q.order) > 0 {
 		slices.SortStableFunc(rows, func(a, b sortedRow) int {
 			for i := range q.order {
-				c := order(a.by[i], b.by[i])
+				c := engine.Compare(a.by[i], b.by[i])
 				if q.order[i].descending {
 					c = -c
 				}
@@ -211,12 +213,12 @@ func (m *machine) starred(q *query, it *item) func(func(*scope) bool) {
 }
 
 // names returns the names of an answer's columns. The tables of the query are there.
-func (m *machine) names(q *query) ([]Column, error) {
-	var out []Column
+func (m *machine) names(q *query) ([]engine.Column, error) {
+	var out []engine.Column
 	for i := range q.items {
 		it := &q.items[i]
 		if it.x != nil {
-			out = append(out, Column{Name: it.name})
+			out = append(out, engine.Column{Name: it.name})
 			continue
 		}
 		for _, s := range q.from {
@@ -237,7 +239,7 @@ func (m *machine) names(q *query) ([]Column, error) {
 func (m *machine) join(q *query, i, level int, fn func() (bool, error)) (more bool, err error) {
 	if i == len(q.from) {
 		fits, err := m.allHold(q.where)
-		if err != nil || fits.kind == Bool && !fits.isTrue() {
+		if err != nil || fits.Kind() == Bool && !fits.IsTrue() {
 			return true, err
 		}
 		return fn()
@@ -254,7 +256,7 @@ func (m *machine) join(q *query, i, level int, fn func() (bool, error)) (more bo
 	at, found := len(m.scopes), false
 	err = m.rows(t, s.alias, level, conditions, func() (bool, error) {
 		fits, err := m.allHold(s.on)
-		if err != nil || fits.kind == Bool && !fits.isTrue() {
+		if err != nil || fits.Kind() == Bool && !fits.IsTrue() {
 			return true, err
 		}
 		found = true
@@ -272,7 +274,7 @@ func (m *machine) join(q *query, i, level int, fn func() (bool, error)) (more bo
 }
 
 // rows calls fn at each row of a table that the conditions may hold for, as the last of the scopes.
-func (m *machine) rows(t *Table, name string, level int, conditions []expr, fn func() (bool, error)) error {
+func (m *machine) rows(t *engine.Table, name string, level int, conditions []expr, fn func() (bool, error)) error {
 	key, none, err := m.keyOf(t, name, conditions)
 	if err != nil || none {
 		return err
@@ -280,7 +282,7 @@ func (m *machine) rows(t *Table, name string, level int, conditions []expr, fn f
 	at := len(m.scopes)
 	m.scopes = append(m.scopes, scope{name: name, table: t, level: level})
 	defer func() { m.scopes = m.scopes[:at] }()
-	visit := func(row Row) (bool, error) {
+	visit := func(row engine.Row) (bool, error) {
 		if err := m.spend(stepsRow); err != nil {
 			return false, err
 		}
@@ -288,7 +290,7 @@ func (m *machine) rows(t *Table, name string, level int, conditions []expr, fn f
 		return fn()
 	}
 	if len(key) < len(t.Key) {
-		if err := m.ledger.Rows(t, key, visit); err != nil || !m.foresees {
+		if err := m.ledger.Rows(t, engine.Search{Key: key}, visit); err != nil || !m.foresees {
 			return err
 		}
 	} else {
@@ -301,7 +303,7 @@ func (m *machine) rows(t *Table, name string, level int, conditions []expr, fn f
 			return err
 		}
 	}
-	_, err = visit(Foreseen{t, key})
+	_, err = visit(engine.Foreseen{Table: t, Key: key})
 	return err
 }
 
@@ -313,7 +315,7 @@ func errorsOr(err, otherwise error) error {
 }
 
 // keyOf returns what the conditions set the first columns of a table's key to. none says that no row can meet them.
-func (m *machine) keyOf(t *Table, name string, conditions []expr) (key []Value, none bool, err error) {
+func (m *machine) keyOf(t *engine.Table, name string, conditions []expr) (key []Value, none bool, err error) {
 	for _, column := range t.Key {
 		var to expr
 		for _, x := range conditions {
@@ -336,12 +338,12 @@ func (m *machine) keyOf(t *Table, name string, conditions []expr) (key []Value, 
 		switch {
 		case err != nil:
 			return nil, false, err
-		case v.kind == unknown:
+		case v.Kind() == unknown:
 			return key, false, nil
-		case v.kind == Null:
+		case v.Kind() == Null:
 			return nil, true, nil
 		}
-		if err := t.Columns[t.place(column)].compares(v); err != nil {
+		if err := compares(&t.Columns[t.Place(column)], v); err != nil {
 			return nil, false, err
 		}
 		key = append(key, v)
@@ -350,12 +352,12 @@ func (m *machine) keyOf(t *Table, name string, conditions []expr) (key []Value, 
 }
 
 // kinds are those of the values in columns of a type.
-var kinds = map[string]Kind{"text": Text, "integer": Number, "decimal": Number, "bool": Bool, "bytes": Bytes, "list": List}
+var kinds = map[string]engine.Kind{"text": Text, "integer": Number, "decimal": Number, "bool": Bool, "bytes": Bytes, "list": List}
 
 // compares refuses a value that a column has none to compare with.
-func (c *Column) compares(v Value) error {
-	if kind, typed := kinds[c.Type]; typed && v.kind != kind {
-		return refuse("column %s holds %s, which cannot be compared with %s: %.40s", c.Name, kind, v.kind, v)
+func compares(c *engine.Column, v Value) error {
+	if kind, typed := kinds[c.Type]; typed && v.Kind() != kind {
+		return refuse("column %s holds %s, which cannot be compared with %s: %.40s", c.Name, kind, v.Kind(), v)
 	}
 	return nil
 }
@@ -368,7 +370,7 @@ func isColumn(x expr, name, column string) bool {
 
 // knows says whether an expression has a value before the rows of a table are read: it asks for no column of it, nor of
 // one that is read later, and holds no query.
-func (m *machine) knows(x expr, t *Table, name string) bool {
+func (m *machine) knows(x expr, t *engine.Table, name string) bool {
 	known := true
 	var walk func(expr)
 	walk = func(x expr) {
@@ -378,8 +380,8 @@ func (m *machine) knows(x expr, t *Table, name string) bool {
 		case *inList:
 			known = known && x.query == nil
 		case *columnRef:
-			known = known && x.table != name && (x.table != "" || t.place(x.name) < 0) && slices.ContainsFunc(m.scopes, func(s scope) bool {
-				return x.table == s.name || x.table == "" && !s.partial && s.table.place(x.name) >= 0
+			known = known && x.table != name && (x.table != "" || t.Place(x.name) < 0) && slices.ContainsFunc(m.scopes, func(s scope) bool {
+				return x.table == s.name || x.table == "" && !s.partial && s.table.Place(x.name) >= 0
 			})
 		}
 		x.parts(walk)

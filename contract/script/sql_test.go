@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"aergo/contract/engine"
 	"aergo/internal/test/must"
 )
 
@@ -20,7 +21,7 @@ func TestWordsOfSQL(t *testing.T) {
 		"INSERT INTO c (id) SELECT id FROM o ON CONFLICT DO NOTHING",
 	} {
 		_, err := Compile(tables + statement + "; END;")
-		if at := new(Error); !errors.As(err, &at) || at.Help == "" {
+		if at := new(engine.Error); !errors.As(err, &at) || at.Help == "" {
 			t.Errorf("%s: %v", statement, err)
 		}
 	}

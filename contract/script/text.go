@@ -3,32 +3,34 @@ package script
 import (
 	"strings"
 	"unicode/utf8"
+
+	"aergo/contract/engine"
 )
 
 // weigh counts the steps that it takes to go through texts.
 func (m *machine) weigh(values ...Value) error {
 	size := 0
 	for _, v := range values {
-		size += len(v.text)
+		size += len(v.Text())
 	}
 	return m.spend(size / bytesForAStep)
 }
 
 func (m *machine) joined(a, b Value) (Value, error) {
-	if a.kind == Bytes && b.kind == Bytes {
-		return m.long(Value{kind: Bytes, text: a.text + b.text})
+	if a.Kind() == Bytes && b.Kind() == Bytes {
+		return m.long(engine.OfBytes(a.Text() + b.Text()))
 	}
 	for _, v := range [...]Value{a, b} {
-		if v.kind > Text {
-			return v, refuse("|| joins texts, and %s is none", v.kind)
+		if v.Kind() > Text {
+			return v, refuse("|| joins texts, and %s is none", v.Kind())
 		}
 	}
-	return m.long(OfText(a.plain() + b.plain()))
+	return m.long(engine.OfText(a.Plain() + b.Plain()))
 }
 
 // long counts the steps that a text takes, and refuses one that no row could hold.
 func (m *machine) long(v Value) (Value, error) {
-	if len(v.text) > maxTextBytes {
+	if len(v.Text()) > maxTextBytes {
 		return v, refuse("a text is longer than %d bytes", maxTextBytes)
 	}
 	return v, m.weigh(v)
@@ -46,18 +48,18 @@ func (x *like) eval(m *machine) (Value, error) {
 	switch {
 	case err != nil:
 		return v, err
-	case v.kind == unknown || pattern.kind == unknown:
-		return Value{kind: unknown}, nil
-	case v.kind == Null || pattern.kind == Null:
+	case v.Kind() == unknown || pattern.Kind() == unknown:
+		return engine.OfUnknown(), nil
+	case v.Kind() == Null || pattern.Kind() == Null:
 		return Value{}, nil
-	case v.kind != Text || pattern.kind != Text:
-		return v, refuse("LIKE compares texts, and not %s with %s", v.kind, pattern.kind)
+	case v.Kind() != Text || pattern.Kind() != Text:
+		return v, refuse("LIKE compares texts, and not %s with %s", v.Kind(), pattern.Kind())
 	}
 	if err := m.weigh(v, pattern); err != nil {
 		return v, err
 	}
-	fits, err := m.matches(lower(v.text), lower(pattern.text))
-	return OfBool(fits != x.not), err
+	fits, err := m.matches(lower(v.Text()), lower(pattern.Text()))
+	return engine.OfBool(fits != x.not), err
 }
 
 // matches says whether a text is of a pattern, in which % stands for any text and _ for one character. It may look at

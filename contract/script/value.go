@@ -1,207 +1,23 @@
 package script
 
-import (
-	"math/big"
-	"strings"
+import "aergo/contract/engine"
 
-	"aergo/contract/exact"
-	"aergo/contract/value"
-)
+// Value is what a program computes with.
+type Value = engine.Value
 
-// Kind is what a Value is.
-type Kind uint8
-
-// The kinds, in the order in which values of several are sorted.
+// The kinds of values.
 const (
-	Null Kind = iota
-	Bool
-	Number
-	Text
-	Bytes
-	List
-	unknown // when a program is asked what it touches: what only running it can tell
+	Null    = engine.Null
+	Bool    = engine.Bool
+	Number  = engine.Number
+	Text    = engine.Text
+	Bytes   = engine.Bytes
+	List    = engine.List
+	unknown = engine.Unknown
 )
 
-var kindNames = [...]string{"NULL", "a bool", "a number", "a text", "bytes", "a list", "unknown"}
+func refuse(format string, args ...any) error { return engine.Refuse(format, args...) }
 
-func (k Kind) String() string { return kindNames[k] }
-
-// Value is what a program computes with. The zero Value is NULL.
-type Value struct {
-	kind   Kind
-	number exact.Number // a bool is 0 or 1
-	text   string       // a text; bytes; the encoding of a list, as package value has it
-}
-
-// OfText returns a text.
-func OfText(s string) Value { return Value{kind: Text, text: s} }
-
-// OfInt returns an integer.
-func OfInt(n int64) Value { return Value{kind: Number, number: exact.Int(n)} }
-
-// OfBool returns a bool.
-func OfBool(b bool) Value {
-	if b {
-		return Value{kind: Bool, number: exact.Int(1)}
-	}
-	return Value{kind: Bool}
-}
-
-func ofNumber(n exact.Number) (Value, error) {
-	if n.IsTooLong() {
-		return Value{}, refuse("a number has more than %d digits", exact.MaxDigits)
-	}
-	return Value{kind: Number, number: n}, nil
-}
-
-// Kind returns the kind of v.
-func (v Value) Kind() Kind { return v.kind }
-
-// AsText returns the content of a text or of bytes, and whether v is one.
-func (v Value) AsText() (string, bool) { return v.text, v.kind == Text || v.kind == Bytes }
-
-// IsKnown says whether v is a value: what a call touches is asked before it runs, and then much is not.
-func (v Value) IsKnown() bool { return v.kind != unknown }
-
-// elements returns how many a list has.
-func (v Value) elements() (n int) {
-	for range value.Elements([]byte(v.text)) {
-		n++
-	}
-	return n
-}
-
-// isTrue says whether a condition holds: NULL does not.
-func (v Value) isTrue() bool { return v.kind == Bool && v.number.Sign() != 0 }
-
-// Of returns an encoded value, as package value has it; absent is NULL. It refuses a value that is stored by
-// itself for its length: whoever executes blocks need not have it.
-func Of(enc []byte) (Value, error) {
-	if small, scale, ok := value.AsSmall(enc); ok {
-		return Value{kind: Number, number: exact.Of(small, scale)}, nil
-	}
-	switch value.KindOf(enc) {
-	case value.KindInvalid, value.KindAbsent, value.KindNull:
-		return Value{}, nil
-	case value.KindBool:
-		b, _ := value.AsBool(enc)
-		return OfBool(b), nil
-	case value.KindInteger, value.KindDecimal:
-		n, _ := value.AsNumber(enc)
-		return Value{kind: Number, number: exact.OfBig(n.Coefficient, n.Scale)}, nil
-	case value.KindText:
-		s, _ := value.AsText(enc)
-		return OfText(string(s)), nil
-	case value.KindBytes:
-		b, _ := value.AsBytes(enc)
-		return Value{kind: Bytes, text: string(b)}, nil
-	case value.KindLong:
-		return Value{}, refuse("a program cannot look at a value that is so long that it is stored by itself")
-	case value.KindFile:
-		return Value{}, refuse("a program cannot look at a file")
-	}
-	return Value{kind: List, text: string(enc)}, nil
-}
-
-// Append appends the encoding of v, as package value has it. It refuses a number that is out of its range.
-func (v Value) Append(dst []byte) ([]byte, error) {
-	switch v.kind {
-	case Bool:
-		return value.AppendBool(dst, v.isTrue()), nil
-	case Number:
-		out, err := value.AppendDecimal(dst, v.number.Coefficient(), v.number.Scale())
-		if err != nil || v.number.Coefficient().BitLen() > value.OperandBits {
-			return dst, refuse("%.40s is out of the range of stored numbers", v.plain())
-		}
-		return out, nil
-	case Text:
-		return value.AppendText(dst, v.text), nil
-	case Bytes:
-		return value.AppendBytes(dst, []byte(v.text)), nil
-	case List:
-		return append(dst, v.text...), nil
-	}
-	return value.AppendNull(dst), nil
-}
-
-// Whole returns an integer of the same amount, if v is one.
-func (v Value) Whole() (Value, bool) {
-	if v.kind != Number {
-		return v, false
-	}
-	n := v.number.Truncate()
-	return Value{kind: Number, number: n}, n.Cmp(v.number) == 0
-}
-
-// plain returns the value as a text shows it.
-func (v Value) plain() string {
-	switch v.kind {
-	case Null:
-		return "NULL"
-	case Bool:
-		if v.isTrue() {
-			return "true"
-		}
-		return "false"
-	case Number:
-		return string(v.number.Append(nil))
-	case Text:
-		return v.text
-	}
-	enc, _ := v.Append(nil)
-	return string(value.AppendPlain(nil, enc))
-}
-
-// String returns the value as a program writes it.
-func (v Value) String() string {
-	switch v.kind {
-	case Text:
-		return "'" + strings.ReplaceAll(v.text, "'", "''") + "'"
-	case Bytes:
-		return "x'" + v.plain() + "'"
-	}
-	return v.plain()
-}
-
-// order sorts values of all kinds: by kind, then numbers by their amount and the others by their bytes.
-func order(a, b Value) int {
-	switch {
-	case a.kind != b.kind:
-		return int(a.kind) - int(b.kind)
-	case a.kind <= Number:
-		return a.number.Cmp(b.number)
-	}
-	return strings.Compare(a.text, b.text)
-}
-
-func orderAll(a, b []Value) int {
-	for i := range min(len(a), len(b)) {
-		if c := order(a[i], b[i]); c != 0 {
-			return c
-		}
-	}
-	return len(a) - len(b)
-}
-
-// Identity appends what is equal for equal values alone: 1.50 is 1.5.
-func (v Value) Identity(dst []byte) []byte {
-	dst = append(dst, byte(v.kind))
-	switch v.kind {
-	case Null:
-		return dst
-	case Bool, Number:
-		n := v.number
-		for n.Scale() > 0 { // 1.50 is 1.5
-			shorter := n.Round(n.Scale() - 1)
-			if shorter.Cmp(n) != 0 {
-				break
-			}
-			n = shorter
-		}
-		dst = n.Append(dst)
-		return append(dst, 0)
-	}
-	size := new(big.Int).SetInt64(int64(len(v.text))).Bytes()
-	dst = append(append(dst, byte(len(size))), size...)
-	return append(dst, v.text...)
+func errorAt(source string, at int, help, format string, args ...any) *engine.Error {
+	return engine.ErrorAt(source, at, help, format, args...)
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"aergo/contract/engine"
 	"aergo/contract/script"
 	"aergo/contract/table"
 	"aergo/contract/value"
@@ -51,7 +52,7 @@ func CompileIn(language uint64, source []byte) (*Resolver, error) {
 // compile compiles the body of a rule in the language of contracts.
 func (r *Rule) compile(source string) (err error) {
 	r.formula, err = script.CompileFormula(source, r.offset, r.body[len(r.body)-1].end, script.Vocabulary{Knows: knows, Functions: formulaFunctions, Instead: instead})
-	at := &script.Error{}
+	at := &engine.Error{}
 	if errors.As(err, &at) {
 		return &Error{Line: at.Line, Column: at.Column, Rule: r.target, Err: ErrProgram, Detail: at.Message, Help: at.Help}
 	}
@@ -100,22 +101,22 @@ func knows(n script.FormulaName) (help string, ok bool) {
 
 // formulaFunctions are those that rules have besides the language of contracts.
 var formulaFunctions = map[string]script.FormulaFunction{
-	"exclude": {Arguments: 1, Run: func(_ any, args []script.Value) (script.Value, error) {
-		return script.Value{}, reasoned(args[0], ending{excluded: true})
+	"exclude": {Arguments: 1, Run: func(_ any, args []engine.Value) (engine.Value, error) {
+		return engine.Value{}, reasoned(args[0], ending{excluded: true})
 	}},
-	"fail": {Arguments: 1, Run: func(_ any, args []script.Value) (script.Value, error) {
-		return script.Value{}, reasoned(args[0], ending{err: ErrFailed})
+	"fail": {Arguments: 1, Run: func(_ any, args []engine.Value) (engine.Value, error) {
+		return engine.Value{}, reasoned(args[0], ending{err: ErrFailed})
 	}},
-	"set_null": {Run: func(any, []script.Value) (script.Value, error) {
-		return script.Value{}, &ending{value: value.AppendNull(nil)}
+	"set_null": {Run: func(any, []engine.Value) (engine.Value, error) {
+		return engine.Value{}, &ending{value: value.AppendNull(nil)}
 	}},
-	"unset": {Run: func(any, []script.Value) (script.Value, error) {
-		return script.Value{}, &ending{value: value.AppendAbsent(nil)}
+	"unset": {Run: func(any, []engine.Value) (engine.Value, error) {
+		return engine.Value{}, &ending{value: value.AppendAbsent(nil)}
 	}},
-	"has_role": {Arguments: 1, Run: func(given any, args []script.Value) (script.Value, error) {
+	"has_role": {Arguments: 1, Run: func(given any, args []engine.Value) (engine.Value, error) {
 		role, ok := args[0].AsText()
 		c, known := given.(*Case)
-		return script.OfBool(ok && known && slices.Contains(c.Author.Roles, role)), nil
+		return engine.OfBool(ok && known && slices.Contains(c.Author.Roles, role)), nil
 	}},
 }
 
@@ -135,10 +136,10 @@ var instead = map[string]string{
 func (e *ending) Error() string { return e.reason }
 
 // reasoned returns an ending with its reason, or that there is none.
-func reasoned(v script.Value, e ending) error {
+func reasoned(v engine.Value, e ending) error {
 	reason, ok := v.AsText()
 	switch {
-	case !ok || v.Kind() != script.Text || reason == "":
+	case !ok || v.Kind() != engine.Text || reason == "":
 		return &ending{err: ErrAnswer, reason: "a reason is a text, and not empty"}
 	case len(reason) > maxReasonBytes:
 		return &ending{err: ErrSize, reason: fmt.Sprintf("a reason of %d bytes, more than %d", len(reason), maxReasonBytes)}
@@ -203,46 +204,46 @@ func (s *Session) answer(rule *Rule, c *Case) (Answer, error) {
 
 // seenOf returns an encoded value as a rule sees it. One that is stored by itself for its length is a text that says
 // which it is: a rule can choose it, and does not read it.
-func seenOf(enc []byte) (script.Value, error) {
+func seenOf(enc []byte) (engine.Value, error) {
 	switch {
 	case len(enc) == 0:
-		return script.Value{}, nil
+		return engine.Value{}, nil
 	case value.KindOf(enc) == value.KindLong:
-		return script.OfText(string(value.AppendJSON(nil, enc))), nil
+		return engine.OfText(string(value.AppendJSON(nil, enc))), nil
 	}
-	return script.Of(enc)
+	return engine.Of(enc)
 }
 
 // circumstance returns what a rule looks at besides the rows.
-func circumstance(c *Case, r ref) script.Value {
-	list := func(texts []string) script.Value {
+func circumstance(c *Case, r ref) engine.Value {
+	list := func(texts []string) engine.Value {
 		elements := make([][]byte, len(texts))
 		for i, t := range texts {
 			elements[i] = value.AppendText(nil, t)
 		}
-		return script.OfText(string(value.AppendJSON(nil, value.AppendList(nil, elements...))))
+		return engine.OfText(string(value.AppendJSON(nil, value.AppendList(nil, elements...))))
 	}
 	switch r.String() {
 	case "author.name":
-		return script.OfText(c.Author.Name)
+		return engine.OfText(c.Author.Name)
 	case "author.key":
-		return script.OfText(c.Author.Key)
+		return engine.OfText(c.Author.Key)
 	case "author.roles":
 		return list(c.Author.Roles)
 	case "cell.table_name":
-		return script.OfText(c.Table)
+		return engine.OfText(c.Table)
 	case "cell.row_key":
 		return list(c.Key)
 	case "cell.field":
-		return script.OfText(c.Schema.Names(c.Field)[0])
+		return engine.OfText(c.Schema.Names(c.Field)[0])
 	}
-	return script.OfInt(c.TimeMillis)
+	return engine.OfInt(c.TimeMillis)
 }
 
 // encodedAnswer returns the value that an answer stands for in a cell: what one of ours, theirs and base is, or what fits
 // beside the first of these that is there. It fails with the reason why it is no answer.
-func encodedAnswer(v script.Value, sides [3][]byte) ([]byte, error) {
-	if v.Kind() == script.Null {
+func encodedAnswer(v engine.Value, sides [3][]byte) ([]byte, error) {
+	if v.Kind() == engine.Null {
 		return nothing(sides)
 	}
 	enc, err := v.Append(nil)
@@ -276,7 +277,7 @@ func encodedAnswer(v script.Value, sides [3][]byte) ([]byte, error) {
 	switch kind := value.NatureOf(enc); {
 	case beside == value.KindNull, beside == kind:
 		return enc, nil
-	case beside == value.KindText && v.Kind() <= script.Number:
+	case beside == value.KindText && v.Kind() <= engine.Number:
 		return nil, fmt.Errorf("%s for a text: CAST(... AS text) makes it one", shown)
 	}
 	return nil, fmt.Errorf("%.40s where the kind is %v", shown, beside)

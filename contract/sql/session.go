@@ -11,7 +11,7 @@ import (
 
 	"github.com/ncruces/go-sqlite3"
 
-	"aergo/contract/script"
+	"aergo/contract/engine"
 	"aergo/contract/table"
 )
 
@@ -73,7 +73,7 @@ type Session struct {
 	ending      *ending
 	scratch     []byte
 	bound       []datum
-	values      []script.Value // that a rule in the language of contracts looks at
+	values      []engine.Value // that a rule in the language of contracts looks at
 
 	// Of the statement at hand.
 	preparing *Rule

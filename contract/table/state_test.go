@@ -41,6 +41,12 @@ func (s state) Identity([object.PublicSize]byte) (string, bool, error) { return 
 
 func (s state) Administers() bool { return true }
 
+func (s state) Block() contract.Block { return contract.Block{} }
+
+func (s state) Member(string) (contract.Member, bool) { return contract.Member{}, false }
+
+func (s state) CallSteps() uint64 { return 0 }
+
 // apply makes the effects of an applied outcome.
 func (s state) apply(t testing.TB, out *contract.Outcome) {
 	t.Helper()

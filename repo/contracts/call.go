@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"strings"
 
-	"aergo/contract/script"
+	"aergo/contract/program"
 	"aergo/contract/table"
 	"aergo/contract/value"
 	"aergo/repo/edit"
@@ -20,6 +20,8 @@ type CallRequest struct {
 	table.Call
 	Words  []string // arguments as people write them, in place of Args: the function says of which types they are
 	DryRun bool
+	// Record makes the call pending even if the function writes nothing, so that its answer can be proved.
+	Record bool `json:",omitempty"`
 	// Caller is the key of who calls in a dry run; nil for the usual identity.
 	Caller *[object.PublicSize]byte `json:",omitempty"`
 	At     string                   // revision on which a dry run calls; empty for what is checked out, with what is pending
@@ -28,43 +30,55 @@ type CallRequest struct {
 // ErrArguments says that a function takes other arguments.
 var ErrArguments = errors.New("wrong arguments")
 
-// Call calls a function of a contract, and makes the call pending unless it is a dry run. The error wraps edit.ErrRefused
-// if the contract or a rule refuses it.
+// Call calls a function of a contract, and makes the call pending, unless it is a dry run or the function only answers.
+// The error wraps edit.ErrRefused if the contract or a rule refuses it.
 func (v Verbs) Call(ctx context.Context, req CallRequest) (edit.Called, error) {
-	if len(req.Words) > 0 {
-		args, err := argumentsOf(ctx, v.in, &req)
-		if err != nil {
-			return edit.Called{}, err
-		}
-		req.Args = args
+	s, err := query.StateAt(ctx, v.in, req.At)
+	if err != nil {
+		return edit.Called{}, err
 	}
-	if req.DryRun {
-		s, err := query.StateAt(ctx, v.in, req.At)
-		if err != nil {
+	c, _, err := find(ctx, s, req.Contract)
+	if err != nil {
+		return edit.Called{}, err
+	}
+	if len(req.Words) > 0 {
+		if req.Args, err = argumentsOf(ctx, v.in, c, &req); err != nil {
 			return edit.Called{}, err
 		}
-		return edit.TryCall(ctx, v.in, s, &req.Call, req.Caller)
+	}
+
+	if req.DryRun || !req.Record && mayOnlyAnswer(c, req.Function) { // which takes no lock
+		if out, err := edit.TryCall(ctx, v.in, s, &req.Call, req.Caller); err != nil || req.DryRun || out.IsAnswer {
+			return out, err
+		}
 	}
 	var out edit.Called
 	prepared, err := edit.RunScript(ctx, v.in, "call", false, func(s *edit.Script) (err error) {
 		out, err = s.Call(&req.Call)
 		return err
 	})
-	out.Prepared = prepared
+	out.Prepared, out.IsAnswer = prepared, false
 	return out, err
 }
 
-// argumentsOf reads arguments as the parameters of a function say.
-func argumentsOf(ctx context.Context, r *plumbing.Repository, req *CallRequest) ([][]byte, error) {
-	c, err := read(ctx, r, req.Contract, req.At)
-	if err != nil {
-		return nil, err
+// mayOnlyAnswer says whether a function writes nothing by itself.
+func mayOnlyAnswer(c *program.Contract, function string) bool {
+	if c == nil {
+		return false
 	}
-	p, err := script.Compile(string(c.Source))
-	if err != nil {
+	f := c.Function(function)
+	return f != nil && len(f.Writes) == 0 && !f.Tells
+}
+
+// argumentsOf reads arguments as the parameters of a function say. The contract is nil if it is no program.
+func argumentsOf(ctx context.Context, r *plumbing.Repository, c *program.Contract, req *CallRequest) ([][]byte, error) {
+	if c == nil {
+		if _, err := read(ctx, r, req.Contract, req.At); err != nil {
+			return nil, err
+		}
 		return nil, fmt.Errorf("%w: contract %s has none", edit.ErrNoFunction, req.Contract)
 	}
-	f := p.Function(req.Function)
+	f := c.Function(req.Function)
 	if f == nil {
 		return nil, fmt.Errorf("%w: contract %s has no function %s", edit.ErrNoFunction, req.Contract, req.Function)
 	}

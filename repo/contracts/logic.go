@@ -7,8 +7,9 @@ import (
 	"strings"
 
 	"aergo/branch"
+	"aergo/contract/engine"
+	"aergo/contract/languages"
 	"aergo/contract/program"
-	"aergo/contract/script"
 	"aergo/contract/sql"
 	"aergo/contract/table"
 	"aergo/contract/value"
@@ -26,7 +27,7 @@ const (
 	contractSource = program.SourceField
 	contractKind   = program.KindField
 	// rulesLanguage is the field with the language of a resolver's rules; those from before there was a second one lack it.
-	rulesLanguage = "language"
+	rulesLanguage = program.LanguageField
 	kindResolver  = "resolver"
 )
 
@@ -43,8 +44,28 @@ type Contract struct {
 	Source []byte
 	Hash   object.Hash // hash of the source
 
-	// Language is the one that the rules of a resolver are in: see contract/sql.
+	// Language is the one that the rules of a resolver are in, as contract/sql counts, or that a program is in, as
+	// contract/languages does.
 	Language uint64
+	// Closed says that only an administrator changes the program.
+	Closed bool
+}
+
+// IsProgram says whether the contract has functions.
+func (c *Contract) IsProgram() bool { return c.Kind == program.KindProgram }
+
+// Closing returns the edit that closes the program, so that only an administrator changes it, or opens it again. The
+// tables that it has closed stay so, and keep it closed.
+func (c *Contract) Closing(closed bool) table.Spec { return closing(c.Name, closed) }
+
+// Describe returns what a program offers. The error wraps edit.ErrNoFunction if the contract is none.
+func (c *Contract) Describe() (*engine.Interface, error) {
+	if language, ok := languages.Of(branch.Edition).Numbered(c.Language); ok && c.IsProgram() {
+		if p, err := language.Compile(string(c.Source)); err == nil {
+			return p.Describe(), nil
+		}
+	}
+	return nil, fmt.Errorf("%w: contract %s has none", edit.ErrNoFunction, c.Name)
 }
 
 // MergeLogic is the resolver that decides the conflicts of merges into a branch.
@@ -56,13 +77,24 @@ type MergeLogic struct {
 
 // Compile compiles the source of a contract, and returns the results of the test cases in its comments.
 func Compile(ctx context.Context, source []byte) ([]sql.Tried, error) {
+	return compile(ctx, source, branch.Edition)
+}
+
+// compile is Compile for a repository of an edition.
+func compile(ctx context.Context, source []byte, edition uint64) ([]sql.Tried, error) {
 	if len(source) > MaxBytes {
 		return nil, fmt.Errorf("contract: %w: %d bytes of at most %d", plumbing.ErrTooLarge, len(source), MaxBytes)
 	}
-	if script.IsProgram(string(source)) {
-		return tryProgram(string(source))
+	if language, ok := languageOf(source, edition); ok {
+		return tryProgram(language, string(source))
 	}
-	return tryRules(ctx, source, sql.LanguageExact)
+	return tryRules(ctx, source, languageOfRules(edition))
+}
+
+// languageOf returns the language in which a new program is, and false if the source is none. A repository of edition 0
+// stores programs, though it cannot call them.
+func languageOf(source []byte, edition uint64) (languages.Language, bool) {
+	return languages.Of(max(edition, 1)).For(string(source))
 }
 
 // tryRules runs the cases in the comments of rules.
@@ -75,12 +107,11 @@ func tryRules(ctx context.Context, source []byte, language uint64) ([]sql.Tried,
 }
 
 // languageOfRules returns the language in which new rules are: the delegates of a network may not know the newest one yet.
-func languageOfRules(ctx context.Context, r *plumbing.Repository) (uint64, error) {
-	l, err := r.Ledger(ctx)
-	if err != nil || l.Edition == 0 {
-		return sql.LanguageSQLite, err
+func languageOfRules(edition uint64) uint64 {
+	if edition == 0 {
+		return sql.LanguageSQLite
 	}
-	return sql.LanguageExact, nil
+	return sql.LanguageExact
 }
 
 // SetContract adds pending transactions that store a contract under a name, and make the tables of a program. The source
@@ -92,34 +123,33 @@ func (v Verbs) SetContract(ctx context.Context, name string, source []byte) (edi
 	if name == "" || len(name) > branch.MaxLogicNameBytes || value.CheckName(name) != nil {
 		return edit.Prepared{}, fmt.Errorf("contract %q: %w", name, ref.ErrBadName)
 	}
-	if script.IsProgram(string(source)) && strings.Contains(name, ".") {
-		return edit.Prepared{}, fmt.Errorf("contract %q: %w: functions are called as CONTRACT.FUNCTION, so there is no point in it", name, ref.ErrBadName)
-	}
-	language, err := languageOfRules(ctx, v.in)
+	l, err := v.in.Ledger(ctx)
 	if err != nil {
 		return edit.Prepared{}, err
 	}
-	tried, err := Compile(ctx, source)
-	if language == sql.LanguageSQLite && !script.IsProgram(string(source)) {
-		tried, err = tryRules(ctx, source, language)
+	language, isProgram := languageOf(source, l.Edition)
+	if isProgram && strings.Contains(name, ".") {
+		return edit.Prepared{}, fmt.Errorf("contract %q: %w: functions are called as CONTRACT.FUNCTION, so there is no point in it", name, ref.ErrBadName)
 	}
+
+	tried, err := compile(ctx, source, l.Edition)
 	if err != nil {
 		return edit.Prepared{}, err
 	}
 	for _, t := range tried {
-		if !t.Holds() && script.IsProgram(string(source)) {
-			return edit.Prepared{}, &ProgramError{&script.Error{Line: t.Line, Column: 1, Message: t.Case + " comes to " + t.Got + ", not to " + t.Want}}
+		if !t.Holds() && isProgram {
+			return edit.Prepared{}, &ProgramError{&engine.Error{Line: t.Line, Column: 1, Message: t.Case + " comes to " + t.Got + ", not to " + t.Want}}
 		}
 		if !t.Holds() {
 			return edit.Prepared{}, fmt.Errorf("%w: line %d: %s answers %s, not %s", sql.ErrProgram, t.Line, t.Case, t.Got, t.Want)
 		}
 	}
-	if script.IsProgram(string(source)) {
-		return setProgram(ctx, v.in, name, string(source))
+	if isProgram {
+		return setProgram(ctx, v.in, name, language, string(source))
 	}
 	row := contractRow(name, kindResolver, string(source))
-	if language != sql.LanguageSQLite {
-		row.Fields = append(row.Fields, value.Field{Name: rulesLanguage, Enc: value.AppendUint(nil, language)})
+	if rules := languageOfRules(l.Edition); rules != sql.LanguageSQLite {
+		row.Fields = append(row.Fields, value.Field{Name: rulesLanguage, Enc: value.AppendUint(nil, rules)})
 	}
 	return edit.Apply(ctx, v.in, "contract", [][]table.Spec{{row}})
 }
@@ -137,7 +167,30 @@ func contractRow(name, kind, source string) table.Spec {
 
 // Contract returns a contract at a revision. The empty revision includes pending transactions.
 func (v Verbs) Contract(ctx context.Context, name, at string) (Contract, error) {
-	return read(ctx, v.in, name, at)
+	c, err := read(ctx, v.in, name, at)
+	if err != nil {
+		return c, err
+	}
+	now, err := query.StateAt(ctx, v.in, at)
+	if err != nil {
+		return c, err
+	}
+	_, c.Closed, err = find(ctx, now, name)
+	return c, err
+}
+
+// find returns a program, nil if there is none, and whether it is closed.
+func find(ctx context.Context, s query.Snapshot, name string) (c *program.Contract, closed bool, err error) {
+	runtime, ok := s.Ledger.Runtime.(*program.Runtime)
+	if !ok {
+		return nil, false, nil
+	}
+	view := branch.NewOverlay(ctx, runtime, s.Tree)
+	if c, err = runtime.Find(view, name); c == nil {
+		return nil, false, err
+	}
+	closed, err = runtime.IsClosed(view, c)
+	return c, closed, err
 }
 
 func read(ctx context.Context, r *plumbing.Repository, name, at string) (Contract, error) {
@@ -161,12 +214,19 @@ func contractOf(name string, row query.Row) (Contract, error) {
 	word, _ := value.AsText(kind)
 	enc, _ = table.Lookup(row.Data, rulesLanguage)
 	language, _ := value.AsUint(enc)
+	if string(word) == program.KindProgram {
+		language = max(language, languages.First)
+	}
 	return Contract{Name: name, Kind: string(word), Source: source, Hash: object.Sum(source), Language: language}, nil
 }
 
 // Contracts calls fn for every contract, by name.
 func (v Verbs) Contracts(ctx context.Context, at string, fn func(Contract) error) error {
-	err := query.Rows(ctx, v.in, contractTable, at, func(row query.Row) error {
+	now, err := query.StateAt(ctx, v.in, at)
+	if err != nil {
+		return err
+	}
+	err = query.Rows(ctx, v.in, contractTable, at, func(row query.Row) error {
 		components, err := rowkey.Decode(row.Tuple)
 		if err != nil {
 			return err
@@ -176,6 +236,9 @@ func (v Verbs) Contracts(ctx context.Context, at string, fn func(Contract) error
 			return nil // an ordinary row in the table of contracts
 		}
 		if err != nil {
+			return err
+		}
+		if _, c.Closed, err = find(ctx, now, c.Name); err != nil {
 			return err
 		}
 		return fn(c)

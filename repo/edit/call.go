@@ -8,8 +8,8 @@ import (
 
 	"aergo/branch"
 	"aergo/contract"
+	"aergo/contract/engine"
 	"aergo/contract/program"
-	"aergo/contract/script"
 	"aergo/contract/table"
 	"aergo/contract/value"
 	"aergo/repo/object"
@@ -24,10 +24,12 @@ var ErrNoFunction = errors.New("no such function")
 // Called is what a call has come to.
 type Called struct {
 	Prepared
-	Result  []byte // encoded; null if the function returns nothing
-	Events  []contract.Event
-	Steps   uint64
-	Changes []query.Difference // in the order in which the rows were first changed
+	Result []byte // encoded; null if the function returns nothing
+	Events []contract.Event
+	Steps  uint64
+	// IsAnswer says that the function writes nothing, so that its answer is all that there is to the call.
+	IsAnswer bool
+	Changes  []query.Difference // in the order in which the rows were first changed
 }
 
 // TryCall runs a call on a state, and keeps nothing. The error wraps ErrRefused if the contract or a rule refuses it.
@@ -107,7 +109,7 @@ func (w *CallWriter) try(c *table.Call, names table.Namer) (object.Transaction, 
 	}
 	builder := object.NewChunkBuilder()
 	tx, err := runtime.Draft(w.Overlay, c, caller, w.Repo.Now(), builder)
-	if none := new(script.Refusal); errors.As(err, &none) {
+	if none := new(engine.Refusal); errors.As(err, &none) {
 		err = fmt.Errorf("%w: %w: %s", ErrRefused, ErrNoFunction, none.Words)
 	}
 	if err != nil {
@@ -122,6 +124,11 @@ func (w *CallWriter) try(c *table.Call, names table.Namer) (object.Transaction, 
 		return tx, out, refused{did.Exclusion, did.Place}
 	}
 	out.Result, out.Steps, out.Events = did.Result, did.CostUnits, did.Events
+	reach, err := runtime.Reach(view, &program.Call{Contract: c.Contract, Function: c.Function})
+	if err != nil {
+		return tx, out, err
+	}
+	out.IsAnswer = reach.OnlyAnswers(&did)
 	if out.Result == nil {
 		out.Result = value.AppendNull(nil)
 	}

@@ -9,9 +9,10 @@ import (
 
 	"aergo/branch"
 	"aergo/contract"
+	"aergo/contract/engine"
+	"aergo/contract/program"
 	"aergo/contract/relation"
 	"aergo/contract/rule"
-	"aergo/contract/script"
 	"aergo/contract/table"
 	"aergo/contract/table/format"
 	"aergo/contract/value"
@@ -34,7 +35,7 @@ type Rule struct {
 var ErrRule = errors.New("not a rule")
 
 // RuleOf returns a rule as a definition in AERGOSQL says it.
-func RuleOf(d script.Rule) (Rule, error) {
+func RuleOf(d engine.Rule) (Rule, error) {
 	enc, err := d.Default.Append(nil)
 	return Rule{Kind: string(d.Kind), Name: d.Name, Columns: d.Columns, Check: d.Check, Table: d.Table, Key: d.Key, Default: enc}, err
 }
@@ -73,10 +74,10 @@ func (ch *schemaChanger) addRule(want Rule) error {
 		ch.setRule(&rule.Rule{ID: string(rule.Closed), Kind: rule.Closed, By: want.Table})
 		return nil
 	}
-	d := script.Rule{Kind: script.RuleKind(want.Kind), Name: want.Name, Columns: want.Columns, Check: want.Check, Table: want.Table}
+	d := engine.Rule{Kind: engine.RuleKind(want.Kind), Name: want.Name, Columns: want.Columns, Check: want.Check, Table: want.Table}
 	if want.Default != nil {
 		var err error
-		if d.Default, err = script.Of(want.Default); err != nil {
+		if d.Default, err = engine.Of(want.Default); err != nil {
 			return err
 		}
 	}
@@ -85,7 +86,7 @@ func (ch *schemaChanger) addRule(want Rule) error {
 		return fmt.Errorf("table %s: %w: %w", ch.req.Table, ErrRule, err)
 	}
 	switch {
-	case r.Kind != script.RuleReferences:
+	case r.Kind != engine.RuleReferences:
 	case r.Table == ch.req.Table:
 		if err := ch.refersByKey(want, ch.next.Key); err != nil {
 			return err
@@ -165,6 +166,10 @@ func (e refused) Hint() string {
 		by, _, _ = strings.Cut(by, " ")
 		return commandOn("aergo contract show", by, "shows the functions; a call is undone by another one")
 	}
+	if _, first, waits := strings.Cut(words, ": "+program.Upgrading+": "); waits {
+		first, _, _ = strings.Cut(first, " ")
+		return commandOn("aergo call", first, "runs it")
+	}
 	switch {
 	case e.Reason == object.ReasonContract && e.at.Line > 0 && !e.Is(ErrSteps):
 		return commandOn("aergo contract show", e.at.Contract, fmt.Sprintf("shows why: line %d refuses the call", e.at.Line))
@@ -197,7 +202,7 @@ func (e refused) Is(target error) bool {
 	case ErrContractRefuses:
 		return e.Reason == object.ReasonContract
 	case ErrSteps:
-		return e.Reason == object.ReasonContract && strings.Contains(string(e.Found), ": "+script.TooManySteps)
+		return e.Reason == object.ReasonContract && strings.Contains(string(e.Found), ": "+engine.TooManySteps)
 	}
 	return false
 }

@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"aergo/branch"
+	"aergo/contract/engine"
 	"aergo/contract/rule"
-	"aergo/contract/script"
 	"aergo/contract/table"
 	"aergo/contract/value"
 	"aergo/repo/object"
@@ -227,7 +227,7 @@ func (s *Script) Refers(tableName, other string) (bool, error) {
 	}
 	return slices.ContainsFunc(schema.Rules, func(f value.Field) bool {
 		r, err := rule.Parse(f)
-		return err == nil && r.Kind == script.RuleReferences && r.Table == other
+		return err == nil && r.Kind == engine.RuleReferences && r.Table == other
 	}), nil
 }
 

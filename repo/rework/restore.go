@@ -186,11 +186,20 @@ func leavesCall(l *branch.Ledger, view contract.Reader, req RestoreRequest, tx *
 	if !ok {
 		return false, nil // which knows no calls
 	}
-	c, tables, err := runtime.Writes(view, tx, runtime.Prepare(names))
-	if err != nil || !slices.Contains(tables, req.Table) {
+	c, err := program.ReadCall(tx, runtime.Prepare(names))
+	if err != nil {
 		return false, err
 	}
-	if req.Key != "" || len(tables) > 1 {
+	reach, err := runtime.Reach(view, c)
+	if err != nil || !reach.IsOpen && !slices.Contains(reach.Writes, req.Table) {
+		return false, err
+	}
+
+	tables := reach.Writes
+	if reach.IsOpen {
+		tables = append(tables, "the contracts that it is given")
+	}
+	if req.Key != "" || len(tables) > 1 || reach.IsOpen {
 		return false, fmt.Errorf("restore: %w: a pending call of %s.%s, which is dropped as a whole, changes rows of %s", ErrShared, c.Contract, c.Function, strings.Join(tables, ", "))
 	}
 	return true, nil

@@ -18,6 +18,8 @@ type Called struct {
 	Events  []Event         `json:"events"`
 	Steps   uint64          `json:"steps"`
 	Changes []Difference    `json:"changes"`
+	// Answer says that the function writes nothing, and that nothing of the call is pending.
+	Answer bool `json:"answer,omitempty"`
 }
 
 // Event is what a contract has told by EMIT.
@@ -66,7 +68,7 @@ func OfTold(t *lightclient.ShownCall) Told {
 
 // OfCalled is the shape of a call.
 func OfCalled(c repo.Called) Called {
-	out := Called{Prepared: OfPrepared(c.Prepared), Result: Value(c.Result), Events: []Event{}, Steps: c.Steps, Changes: []Difference{}}
+	out := Called{Prepared: OfPrepared(c.Prepared), Result: Value(c.Result), Events: []Event{}, Steps: c.Steps, Answer: c.IsAnswer, Changes: []Difference{}}
 	for _, e := range c.Events {
 		out.Events = append(out.Events, OfEvent(e))
 	}

@@ -142,9 +142,16 @@ type Contract struct {
 	Hash   object.Hash `json:"hash"`
 	Bytes  int         `json:"bytes"`
 	Source string      `json:"source,omitempty"`
+	// Language is the number of a program's language, and Closed says that only an administrator changes it.
+	Language uint64 `json:"language,omitempty"`
+	Closed   bool   `json:"closed,omitempty"`
 }
 
 // OfContract is the shape of a contract, without its source.
 func OfContract(c repo.Contract) Contract {
-	return Contract{Name: c.Name, Kind: c.Kind, Hash: c.Hash, Bytes: len(c.Source)}
+	out := Contract{Name: c.Name, Kind: c.Kind, Hash: c.Hash, Bytes: len(c.Source), Closed: c.Closed}
+	if c.IsProgram() {
+		out.Language = c.Language
+	}
+	return out
 }

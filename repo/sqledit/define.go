@@ -4,6 +4,7 @@ import (
 	"errors"
 	"slices"
 
+	"aergo/contract/engine"
 	"aergo/contract/script"
 	"aergo/contract/table"
 	"aergo/contract/value"
@@ -75,7 +76,7 @@ func (x *executor) define(st *dialect.Statement, effect *Effect) error {
 // takeRules takes the rules that a CREATE TABLE states, and how many digits its decimals have.
 func takeRules(text string, req *edit.SchemaChange) error {
 	t, err := script.ParseTable(text)
-	if at := new(script.Error); errors.As(err, &at) {
+	if at := new(engine.Error); errors.As(err, &at) {
 		return &dialect.Error{Line: at.Line, Column: at.Column, Detail: at.Message, Help: at.Help}
 	}
 	if err != nil {

@@ -22,7 +22,9 @@ func (a Commands) Call() *cobra.Command {
 		Short: "Call a function of a contract",
 		Long: `Call a function of a contract. What it changes is pending until it is committed. Everybody who
 has the block runs the call again, and so does every merge: what the contract or a rule of a
-table refuses there is left out, and named.`,
+table refuses there is left out, and named.
+
+A function that writes nothing prints its answer, and leaves nothing pending.`,
 		Example: "  aergo call bank.transfer a c 50\n  aergo call --dry-run bank.transfer a c 50\n  aergo call --dry-run --at v1 bank.interest 2.5",
 		Args:    cli.Wants(1, -1),
 		RunE: func(c *cobra.Command, args []string) error {
@@ -30,28 +32,34 @@ table refuses there is left out, and named.`,
 			if !ok || contract == "" || function == "" {
 				return cli.Usagef("aergo call CONTRACT.FUNCTION; aergo contract lists the contracts", "%q names no function of a contract", args[0])
 			}
-			if req.At != "" && !req.DryRun {
-				return cli.Usagef("add --dry-run to see what a call would have done then", "call: --at cannot change the past")
-			}
 			req.Call, req.Words = table.Call{Contract: contract, Function: function, Steps: req.Steps}, args[1:]
 			return a.call(c.Context(), req)
 		},
 	}
 	c.Flags().BoolVarP(&req.DryRun, "dry-run", "n", false, "only show what the call would do")
+	c.Flags().BoolVar(&req.Record, "record", false, "make it pending even if it writes nothing, so that its answer can be proved")
 	c.Flags().Uint64Var(&req.Steps, "steps", 0, "how many `STEPS` it may take")
-	c.Flags().StringVar(&req.At, "at", "", "with --dry-run: as of `REV`")
+	c.Flags().StringVar(&req.At, "at", "", "with --dry-run, or of a function that writes nothing: as of `REV`")
 	_ = c.RegisterFlagCompletionFunc("at", a.Complete(cli.RevisionNames))
 	return c
 }
 
 func (a Commands) call(ctx context.Context, req repo.CallRequest) error {
 	return a.WithRepository(ctx, func(r repo.Door) error {
-		done, err := r.Call(ctx, req)
+		asked := req
+		asked.DryRun = req.DryRun || req.At != ""
+		done, err := r.Call(ctx, asked)
+		if asked.DryRun && !req.DryRun && err == nil && (!done.IsAnswer || req.Record) {
+			return cli.Usagef("add --dry-run to see what a call would have done then", "call: --at cannot change the past")
+		}
 		if err != nil {
 			return err
 		}
 		if a.UI.JSON {
 			return a.UI.PrintJSON(shape.OfCalled(done))
+		}
+		if done.IsAnswer && !req.DryRun {
+			return a.UI.Printf("%s\n", ui.Clean(cli.Plain(done.Result)))
 		}
 		name, returns := ui.Clean(req.Contract+"."+req.Function), ""
 		if value.KindOf(done.Result) != value.KindNull {

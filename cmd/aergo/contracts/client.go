@@ -11,7 +11,6 @@ import (
 
 	"aergo/cmd/aergo/cli"
 	"aergo/contract/clients"
-	"aergo/contract/script"
 	"aergo/repo"
 )
 
@@ -30,7 +29,7 @@ version of a function is told so.`,
 				if err != nil {
 					return err
 				}
-				p, err := script.Compile(string(found.Source))
+				p, err := found.Describe()
 				if err != nil {
 					return cli.Usagef("aergo contract list shows the contracts and their kinds", "contract %s has rules for merges, and no functions to call", args[0])
 				}

@@ -71,7 +71,7 @@ A branch takes its resolver when it is made, for good: aergo branch NAME --merge
 		Args: cli.Wants(1, 1),
 		RunE: func(c *cobra.Command, args []string) error { return a.testContract(c.Context(), args[0]) },
 	}
-	c.AddCommand(list, show, newContract(a), set, test, a.client())
+	c.AddCommand(list, show, newContract(a), set, test, a.client(), a.closing(true), a.closing(false))
 	return c
 }
 
@@ -84,7 +84,7 @@ func (a Commands) listContracts(ctx context.Context, at string) error {
 			if a.UI.JSON {
 				return a.UI.PrintJSON(shape.OfContract(c))
 			}
-			t.Row(c.Name, c.Hash.Short(), cli.Count(uint64(len(c.Source)), "byte", ""), c.Kind)
+			t.Row(c.Name, c.Hash.Short(), cli.Count(uint64(len(c.Source)), "byte", ""), kindOf(c))
 			return nil
 		})
 		if err != nil {
@@ -122,8 +122,15 @@ func (a Commands) setContract(ctx context.Context, name, file string) error {
 		return err
 	}
 	return a.WithRepository(ctx, func(r repo.Door) error {
+		before, err := closedOnes(ctx, r)
+		if err != nil {
+			return err
+		}
 		p, err := r.SetContract(ctx, name, source)
 		if err != nil {
+			return err
+		}
+		if err := a.noteClosed(ctx, r, name, before); err != nil {
 			return err
 		}
 		if a.UI.JSON {

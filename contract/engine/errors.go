@@ -1,4 +1,4 @@
-package script
+package engine
 
 import (
 	"errors"
@@ -29,7 +29,8 @@ func (e *Error) Hint() string { return e.Help }
 // Unwrap makes errors.Is(err, ErrProgram) true.
 func (e *Error) Unwrap() error { return ErrProgram }
 
-func errorAt(source string, at int, help, format string, args ...any) *Error {
+// ErrorAt returns an error about the place of a byte in a source.
+func ErrorAt(source string, at int, help, format string, args ...any) *Error {
 	before := source[:min(at, len(source))]
 	line := strings.Count(before, "\n")
 	return &Error{
@@ -50,4 +51,5 @@ type Refusal struct {
 
 func (r *Refusal) Error() string { return r.Words }
 
-func refuse(format string, args ...any) error { return &Refusal{Words: fmt.Sprintf(format, args...)} }
+// Refuse returns a *Refusal.
+func Refuse(format string, args ...any) error { return &Refusal{Words: fmt.Sprintf(format, args...)} }

@@ -1,0 +1,95 @@
+package contracts
+
+import (
+	"context"
+	"slices"
+
+	"github.com/spf13/cobra"
+
+	"aergo/cmd/aergo/cli"
+	"aergo/cmd/aergo/ui"
+	"aergo/contract/languages"
+	"aergo/contract/table"
+	"aergo/repo"
+)
+
+// closing returns the command that closes a contract, or the one that opens it again.
+func (a Commands) closing(closed bool) *cobra.Command {
+	c := &cobra.Command{
+		Use: "open NAME", Short: "Let everybody who may write change a contract again", Args: cli.Wants(1, 1),
+		RunE: func(c *cobra.Command, args []string) error {
+			return a.WithRepository(c.Context(), func(r repo.Door) error { return a.close(c.Context(), r, args[0], closed) })
+		},
+	}
+	if closed {
+		c.Use, c.Short = "close NAME", "Let only administrators change a contract, so that closed ones may call it"
+	}
+	return c
+}
+
+func (a Commands) close(ctx context.Context, r repo.Door, name string, closed bool) error {
+	c, err := r.Contract(ctx, name, "")
+	if err != nil {
+		return err
+	}
+	if !c.IsProgram() {
+		return cli.Usagef("aergo contract list shows the contracts and their kinds", "contract %s has rules for merges, which a branch takes for good", name)
+	}
+	if c.Language == languages.First {
+		return cli.Usagef("aergo contract set stores it in the second, after aergo upgrade if that is due", "contract %s is in the first edition of the language", name)
+	}
+
+	p, err := r.Apply(ctx, "contract", [][]table.Spec{{c.Closing(closed)}})
+	if err != nil {
+		return err
+	}
+	if a.UI.JSON {
+		return a.UI.PrintJSON(cli.PreparedShape(p))
+	}
+	if c, err = r.Contract(ctx, name, ""); err != nil {
+		return err
+	}
+
+	is := "open"
+	if c.Closed {
+		is = "closed"
+	}
+	if c.Closed && !closed {
+		a.UI.Note("it has closed tables: set a version of it without CLOSED")
+	}
+	return a.UI.Printf("Contract %s is %s on %s, %s pending\n", ui.Clean(name), is, p.Branch, cli.Number(p.Pending))
+}
+
+// kindOf returns what a list says of a contract.
+func kindOf(c repo.Contract) string {
+	kind := c.Kind
+	if c.IsProgram() && c.Language == languages.First {
+		kind += ", first edition"
+	}
+	if c.Closed {
+		kind += ", closed"
+	}
+	return kind
+}
+
+// closedOnes returns the names of the closed contracts.
+func closedOnes(ctx context.Context, r repo.Door) (names []string, err error) {
+	err = r.Contracts(ctx, "", func(c repo.Contract) error {
+		if c.Closed {
+			names = append(names, c.Name)
+		}
+		return nil
+	})
+	return names, err
+}
+
+// noteClosed says which contracts have been closed along with one that calls them.
+func (a Commands) noteClosed(ctx context.Context, r repo.Door, caller string, before []string) error {
+	now, err := closedOnes(ctx, r)
+	for _, name := range now {
+		if name != caller && !slices.Contains(before, name) {
+			a.UI.Note("closed contract %s, which %s calls: only an administrator changes it", ui.Clean(name), ui.Clean(caller))
+		}
+	}
+	return err
+}

@@ -1,0 +1,54 @@
+// Package languages is the register of the languages that contracts are written in. A contract's row names its language
+// by number, so a number keeps its meaning for ever.
+//
+// It refuses to know any language but by the seam, package engine.
+package languages
+
+import (
+	"slices"
+
+	"aergo/contract/engine"
+	"aergo/contract/script"
+)
+
+// First is the language of contracts whose rows name none.
+const First = 1
+
+// Language is a language with its place in the register.
+type Language struct {
+	engine.Language
+	Number  uint64
+	Name    string
+	Edition uint64 // of the rules of blocks, from which on it is known
+}
+
+// Register is languages, by ascending number.
+type Register []Language
+
+// Of returns the languages that blocks of an edition know.
+func Of(edition uint64) Register {
+	all := Register{
+		{Number: First, Name: "AERGOSQL 1", Edition: 1, Language: script.Edition(1)},
+		{Number: 2, Name: "AERGOSQL 2", Edition: 2, Language: script.Edition(2)},
+	}
+	return slices.DeleteFunc(all, func(l Language) bool { return l.Edition > edition })
+}
+
+// Numbered returns the language of a number, and false if there is none.
+func (r Register) Numbered(number uint64) (Language, bool) {
+	at := slices.IndexFunc(r, func(l Language) bool { return l.Number == number })
+	if at < 0 {
+		return Language{}, false
+	}
+	return r[at], true
+}
+
+// For returns the newest language that a source is meant to be in, and false if there is none.
+func (r Register) For(source string) (Language, bool) {
+	for _, l := range slices.Backward(r) {
+		if l.Recognizes(source) {
+			return l, true
+		}
+	}
+	return Language{}, false
+}

@@ -1,0 +1,229 @@
+package program
+
+import (
+	"slices"
+
+	"aergo/contract"
+	"aergo/contract/engine"
+	"aergo/contract/table"
+	"aergo/contract/value"
+	"aergo/repo/state/key"
+)
+
+// foresight notes what a call may touch, whatever rows there are. It implements engine.Ledger.
+type foresight struct {
+	stack
+	base   contract.View
+	add    func(contract.Access)
+	steps  int // that are left
+	tables map[*engine.Table]*opened
+}
+
+// premises is the state before the block, of which it is noted that all follows from the rows that are read.
+type premises struct {
+	contract.Reader
+	f *foresight
+}
+
+// Row implements contract.Reader.
+func (p premises) Row(k []byte) ([]byte, bool, error) {
+	p.f.reads(k, contract.PremiseAll)
+	return p.Reader.Row(k)
+}
+
+// foresee declares what a call touches that may take so many steps. The error is errAnything if that cannot be told.
+func (d *declarer) foresee(call *Call, limit int, add func(contract.Access)) error {
+	f := &foresight{base: d.base, add: add, steps: min(limit, engine.ForeseenSteps), tables: map[*engine.Table]*opened{}}
+	f.stack = stack{rt: d.rt, reader: premises{d.base, f}}
+	c, fn, err := f.rt.function(f.reader, call.Contract, call.Function)
+	if err != nil {
+		return err
+	}
+	if fn.Upgrade { // calls behind it find the contract ready
+		k, _ := contractKey(c.Name)
+		add(contract.Access{Key: k, Part: contract.PartRow, Mode: contract.Write, Premise: contract.PremiseAll})
+		return errAnything
+	}
+
+	caller, err := callerName(f.base, call)
+	if err != nil {
+		return err
+	}
+	args, err := call.values(c)
+	if err != nil {
+		return err
+	}
+	f.begin(c, caller, call)
+	return f.run(fn, args)
+}
+
+// run foresees a function of the topmost contract.
+func (f *foresight) run(fn *engine.Function, args []engine.Value) error {
+	p, ok := f.top().program.(engine.Foreseer)
+	if !ok {
+		return errAnything
+	}
+	known, steps, err := p.Foresee(f, f.invocation(fn, args, f.steps))
+	if f.steps -= steps; !known {
+		return errAnything
+	}
+	return err
+}
+
+func (f *foresight) reads(k []byte, premise contract.Premise) {
+	f.add(contract.Access{Key: k, Part: contract.PartExistence, Mode: contract.Read})
+	f.add(contract.Access{Key: k, Part: contract.PartRow, Mode: contract.Read, Premise: premise})
+}
+
+func (f *foresight) writes(k []byte, grows int) {
+	f.add(contract.Access{Key: k, Part: contract.PartExistence, Mode: contract.Write})
+	f.add(contract.Access{Key: k, Part: contract.PartRow, Mode: contract.Write, GrowBytes: grows})
+}
+
+// Table implements engine.Ledger.
+func (f *foresight) Table(name string) (*engine.Table, error) {
+	t, err := f.rt.open(f.reader, name)
+	if err != nil || t == nil {
+		return nil, err
+	}
+	f.tables[t.Table.Table] = t
+	return t.Table.Table, nil
+}
+
+// Row implements engine.Ledger.
+func (f *foresight) Row(of *engine.Table, k []engine.Value) (engine.Row, error) {
+	t := f.tables[of]
+	tuple, ok, err := t.Tuple(k)
+	if err != nil || !ok {
+		return nil, err
+	}
+	f.reads(key.RowFromEncoded(t.Name, tuple), 0)
+	return nil, nil
+}
+
+// Rows implements engine.Ledger.
+func (f *foresight) Rows(of *engine.Table, s engine.Search, _ func(engine.Row) (bool, error)) error {
+	t := f.tables[of]
+	tuple, ok, err := t.Tuple(s.Key)
+	if err == nil && ok {
+		f.add(contract.Access{Key: key.RowFromEncoded(t.Name, tuple), Part: contract.PartBelow, Mode: contract.Read})
+	}
+	return err
+}
+
+// Insert implements engine.Ledger.
+func (f *foresight) Insert(of *engine.Table, columns []string, values []engine.Value) error {
+	t := f.tables[of]
+	tuple, data, err := t.newRow(columns, values)
+	if err != nil {
+		return err
+	}
+	known := !slices.ContainsFunc(values, func(v engine.Value) bool { return !v.IsKnown() })
+	for i, name := range columns {
+		if !values[i].IsKnown() && slices.Contains(t.Table.Key, name) {
+			return errAnything
+		}
+	}
+	grows := len(data) + slack
+	if !known {
+		grows = t.growth(columns, values)
+	}
+	f.writes(key.RowFromEncoded(t.Name, tuple), grows)
+	if t.set == nil {
+		return nil
+	}
+	if !known && t.set.Keeps(columns) || !t.set.DeclareNew(tuple, data, f.add) {
+		return errAnything
+	}
+	return nil
+}
+
+// slack bounds by how much the heads around values lengthen a row.
+const slack = 64
+
+// growth bounds by how many bytes values lengthen a row.
+func (t *opened) growth(columns []string, values []engine.Value) int {
+	total := slack
+	for i, name := range columns {
+		at := slices.IndexFunc(t.Columns, func(c engine.Column) bool { return c.Name == name })
+		enc, err := values[i].Append(nil)
+		switch {
+		case at < 0 || err != nil:
+		case values[i].IsKnown():
+			total += len(enc) + len(name) + slack
+		case t.Columns[at].Type == value.TypeInteger.String(), t.Columns[at].Type == value.TypeDecimal.String(), t.Columns[at].Type == value.TypeBool.String():
+			total += value.StoredBits/8 + len(name) + slack
+		default:
+			return table.MaxRowBytes
+		}
+	}
+	return total
+}
+
+// Update implements engine.Ledger.
+func (f *foresight) Update(of *engine.Table, row engine.Row, columns []string, values []engine.Value) error {
+	t := f.tables[of]
+	var ids []string
+	for _, name := range columns {
+		id, _ := t.ID(name)
+		ids = append(ids, id)
+	}
+	return f.change(t, row, ids, t.growth(columns, values))
+}
+
+func (f *foresight) change(t *opened, row engine.Row, ids []string, grows int) error {
+	at := row.(engine.Foreseen)
+	if len(at.Key) < len(t.Table.Key) || t.set != nil && t.set.Keeps(ids) {
+		return errAnything
+	}
+	tuple, ok, err := t.Tuple(at.Key)
+	if err != nil || !ok {
+		return err
+	}
+	k := key.RowFromEncoded(t.Name, tuple)
+	f.writes(k, grows)
+	if len(ids) == 0 && t.set != nil {
+		t.set.DeclareEnd(k, f.add)
+	}
+	return nil
+}
+
+// Delete implements engine.Ledger.
+func (f *foresight) Delete(of *engine.Table, row engine.Row) error {
+	return f.change(f.tables[of], row, nil, 0)
+}
+
+// Emit implements engine.Ledger.
+func (f *foresight) Emit(string, []engine.Value) error { return nil }
+
+// Call implements engine.Ledger.
+func (f *foresight) Call(name, fn string, args []engine.Value, _ int) (engine.Value, int, error) {
+	found, err := f.enter(name, fn)
+	if err != nil {
+		return engine.Value{}, 0, err
+	}
+	defer f.leave()
+	return engine.Value{}, 0, f.run(found, args)
+}
+
+// Block implements engine.Ledger. What a call touches is the same in whichever block it comes.
+func (f *foresight) Block() (height, time engine.Value) {
+	return engine.OfUnknown(), engine.OfUnknown()
+}
+
+// Member implements engine.Ledger. Who is one depends on the time.
+func (f *foresight) Member(string) engine.Member {
+	return engine.Member{Key: engine.OfUnknown(), Roles: engine.OfUnknown(), Permission: engine.OfUnknown()}
+}
+
+// Mark implements engine.Ledger. What is undone has been touched all the same.
+func (f *foresight) Mark() engine.Mark { return 0 }
+
+// Keep implements engine.Ledger.
+func (f *foresight) Keep(engine.Mark) (int, error) { return 0, nil }
+
+// Revert implements engine.Ledger.
+func (f *foresight) Revert(engine.Mark) {}
+
+// Reach implements engine.Ledger.
+func (f *foresight) Reach(int, int) {}

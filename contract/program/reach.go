@@ -1,0 +1,52 @@
+package program
+
+import (
+	"errors"
+	"slices"
+
+	"aergo/contract"
+	"aergo/contract/engine"
+)
+
+// Reach is what the functions that a call names may do, whatever its arguments and the rows are.
+type Reach struct {
+	Writes []string // the tables whose rows they may change, ascending
+	Tells  bool     // they may emit events
+	// IsOpen says that they also call what only running them tells, which may do more.
+	IsOpen bool
+	// MayAnswer says that the function may be run for its answer alone: calls of the first language are always recorded.
+	MayAnswer bool
+}
+
+// OnlyAnswers says whether a call of this reach, which has come to an outcome, is a question that needs no block.
+func (r Reach) OnlyAnswers(out *contract.Outcome) bool {
+	return r.MayAnswer && !r.Tells && len(r.Writes)+len(out.Effects)+len(out.Events) == 0
+}
+
+// Reach returns what a call may do.
+func (rt *Runtime) Reach(view contract.Reader, call *Call) (Reach, error) {
+	var r Reach
+	all := []engine.Outside{{Contract: call.Contract, Function: call.Function}}
+	for i := 0; i < len(all); i++ {
+		c, f, err := rt.function(view, all[i].Contract, all[i].Function)
+		if errors.As(err, new(*engine.Refusal)) {
+			continue // it is refused for that
+		}
+		if err != nil {
+			return Reach{}, err
+		}
+
+		if i == 0 {
+			r.MayAnswer = !c.isFirst() && !f.Upgrade
+		}
+		r.Writes, r.Tells, r.IsOpen = append(r.Writes, f.Writes...), r.Tells || f.Tells, r.IsOpen || f.CallsAny
+		for _, next := range f.Calls {
+			if !slices.Contains(all, next) {
+				all = append(all, next)
+			}
+		}
+	}
+	slices.Sort(r.Writes)
+	r.Writes = slices.Compact(r.Writes)
+	return r, nil
+}

@@ -1,0 +1,65 @@
+package program
+
+import (
+	"slices"
+
+	"aergo/contract"
+	"aergo/contract/engine"
+	"aergo/contract/table"
+	"aergo/contract/table/roweffect"
+	"aergo/contract/value"
+)
+
+// An upgrade function runs once, on whichever branch and after whichever merges: the contract's row lists those that
+// have. Until all have, the contract takes no other call, for its tables are not what its functions expect.
+
+// Upgrading begins the words about a call of a contract whose upgrade has not run.
+const Upgrading = "the contract waits for its upgrade"
+
+// upgrades returns the names of the upgrade functions that have run.
+func (c *Contract) upgrades() (names []string) {
+	list, _ := table.Lookup(c.row, upgradesField)
+	if value.KindOf(list) != value.KindList {
+		return nil
+	}
+	for enc := range value.Elements(list) {
+		name, _ := value.AsText(enc)
+		names = append(names, string(name))
+	}
+	return names
+}
+
+// hasRun says whether a function is one of an upgrade that is over.
+func (c *Contract) hasRun(f *engine.Function) bool { return f.Upgrade && !slices.Contains(c.Waits, f) }
+
+// isReady refuses all functions but the next one of an upgrade that is under way.
+func (c *Contract) isReady(f *engine.Function) error {
+	if len(c.Waits) == 0 || c.Waits[0] == f {
+		return nil
+	}
+	return engine.Refuse("%s: %s.%s has to run first", Upgrading, c.Name, c.Waits[0].Name)
+}
+
+// upgrade refuses a caller who may not upgrade a contract, and else notes in its row that the function has run.
+func (w *work) upgrade(c *Contract, f *engine.Function) error {
+	closed, err := w.rt.IsClosed(w.view, c)
+	if err != nil {
+		return err
+	}
+	if closed && !w.view.Administers() {
+		return engine.Refuse("contract %s is closed, so that only an administrator upgrades it", c.Name)
+	}
+
+	note := contract.Effect{Kind: contract.EffectFields}
+	roweffect.AddField(&note, upgradesField, listOf(append(c.upgrades(), f.Name)))
+	row, _, err := roweffect.Apply(nil, c.row, true, &note)
+	if err != nil {
+		return engine.Refuse("the row of contract %s has no room for another upgrade", c.Name)
+	}
+	k, err := contractKey(c.Name)
+	if err != nil {
+		return err
+	}
+	w.changes.set(&workRow{key: k, before: c.row, existed: true}, row)
+	return nil
+}
