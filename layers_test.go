@@ -172,6 +172,7 @@ func house() []room {
 			below: []string{"repo/store/bucket", "repo/folder", "net/rpc", "net/problem", "net/transfer", "net/peer", "repo", "repo/key", "repo/lock", "repo/ref", "repo/durable"},
 			tests: []string{"contract/table", "contract/value", "repo/state/key", "repo/lock"},
 		},
+		{path: "net/postgres/wiretype", below: []string{"contract/exact", "contract/value"}},
 		{
 			path: "net/gateway",
 			below: []string{

@@ -1,0 +1,168 @@
+package wiretype
+
+import (
+	"bytes"
+	"encoding/binary"
+	"math"
+	"slices"
+	"strings"
+
+	"aergo/contract/value"
+)
+
+// Arrays have one dimension here. Their binary form is a list of 32-bit numbers: how many dimensions there are, whether an
+// element is NULL, the type of the elements, their count and the index of the first. Then each has its length and its bytes.
+
+const nullLength = math.MaxUint32
+
+// appendArray appends a list, or a text that spells an array.
+func appendArray(dst []byte, element OID, isBinary bool, enc []byte) ([]byte, bool) {
+	if text, ok := value.AsText(enc); ok {
+		if enc, ok = parseArrayText(element, string(text)); !ok {
+			return dst, false
+		}
+	}
+	if value.KindOf(enc) != value.KindList {
+		return dst, false
+	}
+
+	var forms [][]byte // nil for NULL
+	for e := range value.Elements(enc) {
+		var form []byte
+		if value.KindOf(e) != value.KindNull {
+			var ok bool
+			if form, ok = appendAs([]byte{}, element, isBinary, e); !ok {
+				return dst, false
+			}
+		}
+		forms = append(forms, form)
+	}
+	if isBinary {
+		return appendArrayBinary(dst, element, forms), true
+	}
+	return appendArrayText(dst, forms), true
+}
+
+func appendArrayBinary(dst []byte, element OID, forms [][]byte) []byte {
+	head := []uint32{1, 0, uint32(element), uint32(len(forms)), 1}
+	if len(forms) == 0 {
+		head = []uint32{0, 0, uint32(element)}
+	} else if slices.ContainsFunc(forms, func(form []byte) bool { return form == nil }) {
+		head[1] = 1
+	}
+	for _, n := range head {
+		dst = binary.BigEndian.AppendUint32(dst, n)
+	}
+
+	for _, form := range forms {
+		length := uint32(len(form))
+		if form == nil {
+			length = nullLength
+		}
+		dst = append(binary.BigEndian.AppendUint32(dst, length), form...)
+	}
+	return dst
+}
+
+func appendArrayText(dst []byte, forms [][]byte) []byte {
+	dst = append(dst, '{')
+	for i, form := range forms {
+		if i > 0 {
+			dst = append(dst, ',')
+		}
+		switch {
+		case form == nil:
+			dst = append(dst, "NULL"...)
+		case len(form) > 0 && !bytes.ContainsAny(form, "{}\",\\ \t\n\r\v\f") && !bytes.EqualFold(form, []byte("NULL")):
+			dst = append(dst, form...)
+		default:
+			dst = append(dst, '"')
+			for _, c := range form {
+				if c == '"' || c == '\\' {
+					dst = append(dst, '\\')
+				}
+				dst = append(dst, c)
+			}
+			dst = append(dst, '"')
+		}
+	}
+	return append(dst, '}')
+}
+
+func parseArrayText(element OID, text string) ([]byte, bool) {
+	text, opens := strings.CutPrefix(text, "{")
+	text, closes := strings.CutSuffix(text, "}")
+	if !opens || !closes {
+		return nil, false
+	}
+
+	var elements [][]byte
+	for more := strings.TrimSpace(text) != ""; more; text, more = strings.CutPrefix(text, ",") {
+		var form []byte
+		var ok bool
+		if form, text, ok = cutElement(text); !ok {
+			return nil, false
+		}
+		enc := value.AppendNull(nil)
+		if form != nil {
+			if enc, ok = parseText(element, form); !ok {
+				return nil, false
+			}
+		}
+		elements = append(elements, enc)
+	}
+	return value.AppendList(nil, elements...), text == ""
+}
+
+// cutElement reads an element up to its comma. NULL is nil.
+func cutElement(text string) (form []byte, rest string, ok bool) {
+	text = strings.TrimSpace(text)
+	if !strings.HasPrefix(text, `"`) {
+		bare, _, _ := strings.Cut(text, ",")
+		if rest, bare = text[len(bare):], strings.TrimSpace(bare); strings.EqualFold(bare, "NULL") {
+			return nil, rest, true
+		}
+		return []byte(bare), rest, bare != "" && !strings.ContainsAny(bare, `{}"\`)
+	}
+
+	form = []byte{}
+	for i := 1; i < len(text); i++ {
+		if text[i] == '"' {
+			return form, strings.TrimSpace(text[i+1:]), true
+		}
+		if text[i] == '\\' && i+1 < len(text) {
+			i++
+		}
+		form = append(form, text[i])
+	}
+	return nil, "", false
+}
+
+func parseArrayBinary(element OID, data []byte) ([]byte, bool) {
+	order := binary.BigEndian
+	if len(data) == 12 && order.Uint32(data) == 0 {
+		return value.AppendList(nil), true
+	}
+	if len(data) < 20 || order.Uint32(data) != 1 || OID(order.Uint32(data[8:])) != element {
+		return nil, false
+	}
+
+	count := order.Uint32(data[12:])
+	var elements [][]byte
+	for data = data[20:]; len(data) >= 4; {
+		length := order.Uint32(data)
+		if data = data[4:]; length == nullLength {
+			elements = append(elements, value.AppendNull(nil))
+			continue
+		}
+		if uint64(length) > uint64(len(data)) {
+			return nil, false
+		}
+		enc, ok := parseBinary(element, data[:length])
+		if !ok {
+			return nil, false
+		}
+		elements, data = append(elements, enc), data[length:]
+	}
+	return value.AppendList(nil, elements...), len(data) == 0 && uint64(len(elements)) == uint64(count)
+}
