@@ -426,7 +426,7 @@ func house() []room {
 		{path: "branch/journal", below: []string{"branch", "branch/frames", "branch/runset", "dtt", "repo/object"}, outside: []string{billy}, tests: []string{"repo/durable"}},
 		{
 			path:  "branch",
-			below: []string{"branch/chain", "branch/conflicts", "branch/law", "branch/changed", "branch/ancestry", "branch/dispute", "branch/parallel", "branch/runset", "contract/table/operation", "contract", "dtt", "repo/erasure", "consensus/directory", "repo/state", "repo/state/key", "repo/key", "repo/store", "repo/object"},
+			below: []string{"branch/chain", "branch/conflicts", "branch/law", "branch/discovery", "branch/changed", "branch/ancestry", "branch/dispute", "branch/parallel", "branch/runset", "contract/table/operation", "contract", "dtt", "repo/erasure", "consensus/directory", "repo/state", "repo/state/key", "repo/key", "repo/store", "repo/object"},
 			tests: []string{"contract/table", "contract/sql", "contract/value", billy}, // a runtime to run
 		},
 		{path: "branch/frames", below: []string{"repo/bitrot", "repo/durable", "repo/object"}, outside: []string{billy}},
@@ -438,6 +438,7 @@ func house() []room {
 			below: []string{"contract/table/fieldeffect", "contract/table/rowcode", "contract", "contract/value", "repo/object"},
 			tests: []string{"contract/table/roweffect"},
 		},
+		{path: "branch/discovery", below: []string{"branch/changed", "contract", "dtt/optimistic", "dtt", "repo/state", "repo/object"}},
 		{path: "branch/changed", below: []string{"repo/state"}, outside: []string{btree}},
 		{path: "branch/ancestry", below: []string{"repo/object"}},
 		{path: "branch/runset", below: []string{"repo/object"}},

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"slices"
+	"sort"
 
 	"aergo/branch/changed"
 	"aergo/consensus/directory"
@@ -53,16 +54,21 @@ func (s *stage) passBelow(i int) {
 // eachRow calls fn for the rows whose keys begin with a prefix, as a space of the running tree sees them.
 func (s *stage) eachRow(ctx context.Context, at dtt.Space, prefix []byte, fn func(k, row []byte) (bool, error)) error {
 	from, _ := slices.BinarySearchFunc(s.sorted, prefix, func(id uint32, k []byte) int { return bytes.Compare(s.slot(id).key, k) })
-	var own []changed.Entry
-	for _, id := range s.sorted[from:] {
-		k := s.slot(id).key
-		if !bytes.HasPrefix(k, prefix) {
-			break
-		}
-		row, exists := s.cell(at, id).read()
-		own = append(own, changed.Entry{Key: k, Row: changed.Row{Data: row, Exists: exists}})
+	ids := s.sorted[from:]
+	ids = ids[:sort.Search(len(ids), func(i int) bool { return !bytes.HasPrefix(s.slot(ids[i]).key, prefix) })]
+	if s.alone > 0 { // who runs alone makes slots while he reads
+		ids = slices.Clone(ids)
 	}
-	return changed.Over(ctx, own, s.base, prefix, fn)
+
+	own := func(yield func(changed.Entry) bool) {
+		for _, id := range ids {
+			row, exists := s.cell(at, id).read()
+			if !yield(changed.Entry{Key: s.slot(id).key, Row: changed.Row{Data: row, Exists: exists}}) {
+				return
+			}
+		}
+	}
+	return changed.OverEach(ctx, own, s.base, prefix, fn)
 }
 
 // authorship is who has signed a transaction, zeros if nobody has yet, as a repository knows him.

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"aergo/branch/conflicts"
+	"aergo/branch/discovery"
 	"aergo/branch/dispute"
 	"aergo/consensus/directory"
 	"aergo/contract"
@@ -67,6 +68,10 @@ type Executor struct {
 	known             *directory.Directory        // the identities
 	stageTransactions int                         // StageTransactions, but for tests
 	cutTransactions   int                         // cutTransactions, but for tests
+	discoveryCalls    int                         // discoveryCalls, but for tests
+
+	published  discovery.Lists // of the block that is followed
+	discovered discovery.Lists // for the block that is proposed
 
 	edition  uint64          // of the rules
 	book     *dispute.Book   // of disputes of edition 1
@@ -103,7 +108,7 @@ func (l *Ledger) NewExecutor(w store.Writer, next Next) *Executor {
 func (l *Ledger) newExecutor(chain Chain, w store.Writer, next Next, scratch *stage) *Executor {
 	x := &Executor{
 		next: next, chain: chain, pool: l.Workers, writer: w, stageTransactions: StageTransactions, cutTransactions: cutTransactions,
-		scratch: scratch, marks: map[object.Hash]uint64{}, premises: map[string]contract.Premise{}, known: l.Directory,
+		scratch: scratch, marks: map[object.Hash]uint64{}, premises: map[string]contract.Premise{}, known: l.Directory, discoveryCalls: discoveryCalls,
 	}
 	x.by(l, l.Edition)
 	if l.Nodes == nil {
@@ -161,51 +166,6 @@ func (x *Executor) Propose(ctx context.Context, spans []Span) error {
 // ownTree leaves the tree of each stage to the executor.
 func ownTree(int) (*dtt.Tree, error) { return nil, nil }
 
-// Follow runs spans by a published tree, which it checks first. It is called once, with the whole block.
-func (x *Executor) Follow(ctx context.Context, spans []Span, published dtt.Tree) error {
-	stages, err := cutStages(published, x.stageTransactions)
-	if err != nil {
-		return err
-	}
-	x.follows = published.Len()
-	err = x.run(ctx, spans, nil, func(stage int) (*dtt.Tree, error) {
-		if stage >= len(stages) {
-			return nil, fmt.Errorf("tree: %w: it ends before the block does, after %d transactions", FaultTreeLength, published.Len())
-		}
-		return &stages[stage], nil
-	})
-	if err != nil {
-		return err
-	}
-	if x.count != published.Len() {
-		return fmt.Errorf("tree: %w: it runs %d transactions, the block has %d", FaultTreeLength, published.Len(), x.count)
-	}
-	return nil
-}
-
-// cutStages cuts a published tree at the multiples of so many transactions.
-func cutStages(t dtt.Tree, stageTransactions int) ([]dtt.Tree, error) {
-	if t.Len() <= stageTransactions {
-		return []dtt.Tree{t}, nil
-	}
-	if t.Root().Kind() != dtt.Series {
-		return nil, fmt.Errorf("tree: %w: a block of %d transactions must run in stages of %d", FaultTreeStage, t.Len(), stageTransactions)
-	}
-	var stages, part []dtt.Tree
-	for child := range t.Root().Children() {
-		first, last := child.First(), child.First()+child.Len()-1
-		if first/stageTransactions != last/stageTransactions {
-			return nil, fmt.Errorf("tree: %w: transactions %d to %d cross a stage", FaultTreeStage, first, last)
-		}
-		if first%stageTransactions == 0 && len(part) > 0 {
-			stages = append(stages, dtt.Seq(part...))
-			part = nil
-		}
-		part = append(part, child.Tree())
-	}
-	return append(stages, dtt.Seq(part...)), nil
-}
-
 // run fills stages with the transactions of spans, or of pieces of them that are still to come, and runs each, by the tree that
 // is given for it or, if that is nil, by one of its own. Stages continue across calls: a block
 // proposed in two calls is cut at the same places as one followed in one.
@@ -239,6 +199,7 @@ func (x *Executor) run(ctx context.Context, spans []Span, pieces func() (piece, 
 	}
 	s.declarer, s.known, s.open = x.declarer, x.known, x.open
 	in := newFeed(x.chain, x.runtime, x.declarer, spans, x.pool.Workers())
+	in.lists, s.published = &x.published, &x.published
 	if pieces != nil {
 		in.pieces = pieces
 	}
@@ -274,6 +235,11 @@ func (x *Executor) run(ctx context.Context, spans []Span, pieces func() (piece, 
 // runStage orders, runs and applies one stage.
 func (x *Executor) runStage(ctx context.Context, spans []Span, given *dtt.Tree) error {
 	s := x.scratch
+	s.decisions = slices.Grow(s.decisions[:0], len(s.items))[:len(s.items)]
+	if given == nil && x.isWorthDiscovery() {
+		return x.discover(ctx, spans)
+	}
+
 	if err := s.load(ctx, x.tree, x.pool.Workers()); err != nil {
 		return err
 	}
@@ -288,12 +254,13 @@ func (x *Executor) runStage(ctx context.Context, spans []Span, given *dtt.Tree) 
 		tree = *given
 		err = x.follow(ctx, spans, lists, tree)
 	}
+	if err == nil {
+		err = x.record(spans, tree)
+	}
 	if err != nil {
 		return err
 	}
-	x.record(spans)
-	x.stages = append(x.stages, tree)
-	x.count += len(s.items)
+
 	if x.decided != nil && x.count == x.follows {
 		x.decided()
 	}
@@ -350,68 +317,14 @@ func (x *Executor) runTree(ctx context.Context, spans []Span, tree dtt.Tree, fro
 	})
 }
 
-// follow checks a published tree against the stage's access lists and runs it.
-//
-// Whether a row may become too long depends on its length when transactions begin to run side by side. A proposer who
-// ran the stage in several calls looked at each call by itself. So if there is such a row, the children of the tree's
-// series are looked at, and run, one by one: each begins when all before it are done, and none is more than a call.
-func (x *Executor) follow(ctx context.Context, spans []Span, lists *dtt.Lists, tree dtt.Tree) error {
-	tree, err := x.scratch.resolveClaims(tree)
-	if err != nil {
-		return fmt.Errorf("tree: %w: %w", FaultTreeCut, err)
-	}
-	if err := x.check(spans, lists, tree, 0); err != nil {
-		return err
-	}
-	s := x.scratch
-	if !s.tight() {
-		return x.runTree(ctx, spans, tree, 0)
-	}
-	for _, part := range seriesOf(tree) {
-		lists, err := s.tightLists(part.First(), part.Len())
-		if err != nil {
-			return err
-		}
-		if err := x.check(spans, lists, part.Tree(), part.First()); err != nil {
-			return err
-		}
-		if err := x.runTree(ctx, spans, part.Tree(), part.First()); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// seriesOf returns what a tree runs one after another.
-func seriesOf(t dtt.Tree) []dtt.Node {
-	if t.Root().Kind() != dtt.Series {
-		return []dtt.Node{t.Root()}
-	}
-	return slices.Collect(t.Root().Children())
-}
-
-// check checks a tree of transactions of the stage, the first of which is given.
-func (x *Executor) check(spans []Span, lists *dtt.Lists, tree dtt.Tree, from int) error {
-	err := x.checker.Check(lists, tree)
-	if conflict := new(dtt.ConflictError); errors.As(err, &conflict) && conflict.First >= 0 {
-		s := x.scratch
-		return fmt.Errorf("tree: %w: transactions %s and %s run side by side: %w", FaultTreeConflict,
-			s.nameOf(spans, from+conflict.First), s.nameOf(spans, from+conflict.Second), dtt.ErrConflict)
-	}
-	switch {
-	case errors.Is(err, dtt.ErrLength):
-		return fmt.Errorf("tree: %w: %w", FaultTreeLength, err)
-	case err != nil:
-		return fmt.Errorf("tree: %w: %w", FaultTree, err)
-	}
-	return nil
-}
-
-// record adds the stage's verdicts to the entries and receipts.
-func (x *Executor) record(spans []Span) {
+// record adds the stage's verdicts to the entries and receipts, and its tree to those before.
+func (x *Executor) record(spans []Span, tree dtt.Tree) error {
 	s := x.scratch
 	for i := range s.items {
 		it, d := &s.items[i], &s.decisions[i]
+		if it.list != nil && x.hasDisputes() {
+			return fmt.Errorf("access lists: %w: transaction %s has one while disputes of edition 1 are open", FaultAccess, s.nameOf(spans, i))
+		}
 		receipt := object.Receipt{Verdict: d.verdict, Cost: d.cost}
 		if d.told != nil {
 			receipt.Result = *d.told
@@ -430,6 +343,9 @@ func (x *Executor) record(spans []Span) {
 		}
 		x.note(span, i)
 	}
+	x.stages = append(x.stages, tree)
+	x.count += len(s.items)
+	return nil
 }
 
 // entry returns the last entry if it is of the batch and order, or a new one.

@@ -55,6 +55,13 @@ const (
 	FaultTreeCutFailed Fault = "tree-cut-value"
 )
 
+// Faults of the access lists that a block publishes.
+const (
+	FaultAccess        Fault = "access"
+	FaultAccessOutside Fault = "access-outside"
+	FaultAccessRecord  Fault = chain.FaultAccessRecord
+)
+
 // Faults of what a block takes.
 const (
 	FaultEntrySplit      Fault = "entry-split"

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"aergo/branch/discovery"
 	"aergo/contract"
 	"aergo/repo/object"
 )
@@ -16,6 +17,8 @@ type feed struct {
 	chain   Chain
 	runtime Runtime
 	touches contract.Declarer
+	lists   *discovery.Lists // that stand in the place of what calls declare
+	placed  int              // transactions that have been given to portions
 	spans   []Span
 	pieces  func() (piece, bool, error)
 	ahead   []*portion
@@ -37,6 +40,7 @@ type piece struct {
 // portion is a few pieces that are read by one worker.
 type portion struct {
 	pieces   []piece
+	place    int // of its first transaction
 	items    []item
 	ends     []uint32 // behind the accesses of each item
 	accesses []contract.Access
@@ -53,7 +57,7 @@ const portionTransactions = 512
 const usualAccesses = 8
 
 func newFeed(chain Chain, runtime Runtime, touches contract.Declarer, spans []Span, workers int) *feed {
-	return &feed{chain: chain, runtime: runtime, touches: touches, spans: spans, pieces: piecesOf(spans), workers: workers}
+	return &feed{chain: chain, runtime: runtime, touches: touches, lists: &discovery.Lists{}, spans: spans, pieces: piecesOf(spans), workers: workers}
 }
 
 // piecesOf returns what gives the pieces of spans, in order.
@@ -138,7 +142,7 @@ func (f *feed) gather() (*portion, error) {
 		p, f.free = f.free[n-1], f.free[:n-1]
 		p.pieces, p.done = p.pieces[:0], nil
 	}
-	for n := uint64(0); n < portionTransactions; {
+	for p.place = f.placed; f.placed-p.place < portionTransactions; {
 		next, ok, err := f.pieces()
 		if err != nil {
 			return nil, err
@@ -147,7 +151,7 @@ func (f *feed) gather() (*portion, error) {
 			break
 		}
 		p.pieces = append(p.pieces, next)
-		n += next.count
+		f.placed += int(next.count)
 	}
 	if len(p.pieces) == 0 {
 		return nil, nil
@@ -183,8 +187,8 @@ func (p *portion) read(ctx context.Context, f *feed) {
 		}
 		p.accesses = append(p.accesses, a)
 	}
+	lists := f.lists.From(p.place)
 	for _, at := range p.pieces {
-		span := &f.spans[at.span]
 		if ref := at.batch.Chunks[at.chunk]; chunk == nil || ref.Hash != last || ref.Count != uint64(len(chunk.Transactions)) {
 			if chunk, p.err = f.chain.Chunk(ctx, at.batch, at.chunk); p.err != nil {
 				return
@@ -196,24 +200,44 @@ func (p *portion) read(ctx context.Context, f *feed) {
 			}
 		}
 		for i := range at.count {
-			tx := &chunk.Transactions[at.skip+i]
-			if !span.Decided {
-				if p.err = f.touches.Declare(tx, dict, span.resolver(), take); p.err != nil {
-					return
-				}
-				if ruling := span.ruling(at.first + i); ruling != nil {
-					if p.err = f.touches.DeclareRuled(ruling, take); p.err != nil {
-						return
-					}
-					if ruling.Wide {
-						declareWide(ruling, take)
-					}
-				}
+			it := item{tx: &chunk.Transactions[at.skip+i], dict: dict, span: at.span, index: at.first + i}
+			if len(lists) > 0 && lists[0].Place == uint64(p.place+len(p.items)) {
+				it.list, lists = &lists[0], lists[1:]
 			}
-			p.items = append(p.items, item{tx: tx, dict: dict, span: at.span, index: at.first + i})
+			if p.err = f.declare(&it, take); p.err != nil {
+				return
+			}
+			p.items = append(p.items, it)
 			p.ends = append(p.ends, uint32(len(p.accesses)))
 		}
 	}
+}
+
+// declare calls take for all that an item may touch.
+func (f *feed) declare(it *item, take func(contract.Access)) error {
+	span := &f.spans[it.span]
+	switch {
+	case it.list != nil && !it.runsCall(span):
+		return fmt.Errorf("access lists: %w: transaction %s.%d has one, and is no call that runs", FaultAccess, span.Batch.ID.Short(), it.index)
+	case it.list != nil:
+		f.lists.Declare(it.list, take)
+		return nil
+	case span.Decided:
+		return nil
+	}
+
+	err := f.touches.Declare(it.tx, it.dict, span.resolver(), take)
+	ruling := span.ruling(it.index)
+	if err != nil || ruling == nil {
+		return err
+	}
+	if err := f.touches.DeclareRuled(ruling, take); err != nil {
+		return err
+	}
+	if ruling.Wide {
+		declareWide(ruling, take)
+	}
+	return nil
 }
 
 // declareWide declares the rows that a ruling lets a transaction change beyond what it says.

@@ -21,8 +21,11 @@ func (l *Ledger) checkHeader(ctx context.Context, p *prepared) error {
 	if b.Lineage != l.Directory.Lineage {
 		return fmt.Errorf("%w: %w: lineage %s, this repository is of %s", FaultLineage, ErrForeign, b.Lineage.Short(), l.Directory.Lineage.Short())
 	}
-	if b.Slot != 0 || len(b.Consensus) != 0 || !b.Access.IsZero() {
+	if b.Slot != 0 || len(b.Consensus) != 0 {
 		return fmt.Errorf("%w: it uses what a repository of one delegate does not", FaultReserved)
+	}
+	if err := CheckAccess(b); err != nil {
+		return err
 	}
 	if b.Resolver.IsZero() == (b.MergeMode == object.ModeResolve) {
 		return fmt.Errorf("%w: it names a resolver and merges by none, or the other way round", FaultResolver)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 
+	"aergo/branch/discovery"
 	"aergo/contract"
 	"aergo/dtt"
 	"aergo/repo/object"
@@ -42,7 +43,7 @@ const (
 	hotRowsMax = 1 << 18
 )
 
-// Hot finds, from what transactions declare, at which rows they meet. It runs nothing and
+// Hot finds, from what transactions declare and their access lists, at which rows they meet. It runs nothing and
 // checks no signature. Transactions of different stages (see StageTransactions) never run
 // side by side, so only those of one stage count as meeting, and memory follows the stage and
 // the nodes of the tree, not the block. It keeps that many rows for each node, and for the
@@ -56,13 +57,19 @@ func (l *Ledger) Hot(ctx context.Context, b Block, tree dtt.Tree, top int) (*Hot
 	if err != nil {
 		return nil, err
 	}
-	return l.hot(ctx, spans, touches, tree, top, StageTransactions)
+	published, err := l.Access(ctx, b)
+	if err != nil {
+		return nil, err
+	}
+	lists := discovery.ListsOf(published)
+	return l.hot(ctx, spans, touches, &lists, tree, top, StageTransactions)
 }
 
 // hot is Hot of spans, with stages of so many transactions.
-func (l *Ledger) hot(ctx context.Context, spans []Span, touches contract.Declarer, tree dtt.Tree, top, stageTransactions int) (*Hotness, error) {
+func (l *Ledger) hot(ctx context.Context, spans []Span, touches contract.Declarer, lists *discovery.Lists, tree dtt.Tree, top, stageTransactions int) (*Hotness, error) {
 	h := newHeat(newStage(l.Runtime, 1), tree, top)
 	in := newFeed(l.Chain, l.Runtime, touches, spans, l.Workers.Workers())
+	in.lists = lists
 	defer in.drain()
 	for {
 		p, err := in.next(ctx)

@@ -152,7 +152,7 @@ func (in *Ingest) Abort() { _ = in.wait() }
 
 // done returns the result so far, of a pool's transactions.
 func (x *Executor) done() Done {
-	d := Done{Count: uint64(x.count), State: x.tree.Root(), Tree: x.Tree(), Receipts: x.receipts, IsOpaque: x.isOpaque}
+	d := Done{Count: uint64(x.count), State: x.tree.Root(), Tree: x.Tree(), Access: x.Access(), Receipts: x.receipts, IsOpaque: x.isOpaque}
 	for i := range x.entries {
 		d.Runs = append(d.Runs, x.entries[i].Runs...)
 	}

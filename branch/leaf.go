@@ -23,6 +23,7 @@ type hand struct {
 	cells   []*cell  // of the ids
 	merging contract.Merging
 	alone   *aloneView // in place of view, for a transaction that runs alone
+	open    openView   // in place of both, while the stage is discovered
 	after   []changed.Row
 }
 
@@ -42,10 +43,19 @@ func (s *stage) runLeaf(ctx context.Context, spans []Span, worker int, at dtt.Sp
 			return ctx.Err()
 		}
 		if err := s.runOne(ctx, &spans[s.items[i].span], i, at, h); err != nil {
-			return fmt.Errorf("transaction %s: %w", s.nameOf(spans, i), err)
+			return s.failure(spans, i, err)
 		}
 	}
 	return nil
+}
+
+// failure names the transaction of an item in its error. To reach beyond a declaration is a mistake of the runtime, to
+// reach beyond a published list one of the block.
+func (s *stage) failure(spans []Span, i int, err error) error {
+	if s.items[i].list != nil && errors.Is(err, contract.ErrUndeclared) {
+		err = FaultAccessOutside.Of(err)
+	}
+	return fmt.Errorf("transaction %s: %w", s.nameOf(spans, i), err)
 }
 
 // nameOf returns how people name the transaction of an item.
@@ -71,7 +81,12 @@ func (s *stage) runOne(ctx context.Context, span *Span, i int, at dtt.Space, h *
 	var seen contract.View = &h.view
 	by := authorship{known: s.known, author: authorOf(&span.Batch)}
 	h.view, h.alone = view{stage: s, space: at, declared: s.reaches[s.starts[i]:s.starts[i+1]], ctx: ctx, below: it.below, authorship: by}, nil
-	if it.alone {
+	apply := (*stage).apply
+	switch {
+	case h.open.View != nil:
+		h.open.authorship = by
+		seen, apply = &h.open, (*stage).applyOpenly
+	case it.alone:
 		h.alone = &aloneView{ctx: ctx, stage: s, authorship: by}
 		seen = h.alone
 	}
@@ -80,7 +95,7 @@ func (s *stage) runOne(ctx context.Context, span *Span, i int, at dtt.Space, h *
 	}
 	d.cost, d.hasDeltas = h.out.CostUnits, h.out.HasDeltas
 	if len(h.out.Effects) > 0 {
-		if err := s.apply(h); err != nil {
+		if err := apply(s, h); err != nil {
 			return err
 		}
 	}

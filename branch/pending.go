@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	"aergo/branch/discovery"
 	"aergo/branch/dispute"
 	"aergo/dtt"
 	"aergo/repo/object"
@@ -44,6 +45,7 @@ type Done struct {
 	Count    uint64
 	State    object.Hash
 	Tree     dtt.Tree
+	Access   *object.Access // nil without lists
 	Runs     []object.Run
 	Receipts object.Receipts
 	IsOpaque bool // what the function of that name is to say of their block
@@ -150,7 +152,7 @@ func (x *Executor) resume(d Done) {
 	}
 	x.tree = state.New(x.nodes, d.State)
 	x.count, x.isOpaque = int(d.Count), d.IsOpaque
-	x.stages = []dtt.Tree{d.Tree}
+	x.stages, x.discovered = []dtt.Tree{d.Tree}, discovery.ListsOf(d.Access)
 	x.receipts.Runs = append(x.receipts.Runs, d.Receipts.Runs...)
 	x.entries = []object.Entry{{Runs: append([]object.Run(nil), d.Runs...)}}
 }

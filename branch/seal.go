@@ -106,6 +106,11 @@ func (l *Ledger) Seal(ctx context.Context, w store.Writer, d Draft, producer Sig
 			return Block{}, err
 		}
 	}
+	if lists := x.Access(); lists != nil {
+		if h.Access, err = putLarge(w, object.KindAccess, lists.Encode()); err != nil {
+			return Block{}, err
+		}
+	}
 	return putBlock(w, h, producer)
 }
 

@@ -16,6 +16,7 @@ type slot struct {
 	existed bool
 
 	written bool            // some access is not a Read
+	shared  bool            // some access changes fields of it beside others
 	claimed bool            // some cut claims it: see spaces.go
 	lastTx  int32           // last transaction that declared it, while analysing
 	touches int32           // transactions that declare it
@@ -31,11 +32,6 @@ type cell struct {
 
 // contended says whether the order of two transactions can matter to the row.
 func (sl *slot) contended() bool { return sl.touches > 1 && sl.written }
-
-// tight says whether the stage might make the row longer than most bytes.
-func (sl *slot) tight(most int) bool {
-	return sl.contended() && len(sl.before)+sl.growth.Bytes() > most
-}
 
 func (c *cell) read() ([]byte, bool) {
 	c.mu.Lock()
@@ -131,7 +127,7 @@ func (t *slotTable) add(k []byte) {
 	sl := t.slots[t.count]
 	sl.key = append(sl.key[:0], k...)
 	sl.before, sl.row, sl.existed, sl.exists = nil, nil, false, false
-	sl.written, sl.claimed, sl.lastTx, sl.touches = false, false, -1, 0
+	sl.written, sl.shared, sl.claimed, sl.lastTx, sl.touches = false, false, false, -1, 0
 	sl.growth.Reset()
 	t.count++
 }

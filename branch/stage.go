@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"aergo/branch/conflicts"
+	"aergo/branch/discovery"
 	"aergo/consensus/directory"
 	"aergo/contract"
 	"aergo/dtt"
@@ -21,6 +22,8 @@ type item struct {
 	index uint64   // in its batch
 	alone bool     // it declared contract.PartAll, or follows from what others of its block change
 	below []string // prefixes of all keys that it reads
+	// list stands in the place of what a call declares; nil if it has none.
+	list *object.AccessList
 }
 
 // decision is what became of an item.
@@ -54,6 +57,7 @@ type unitKey struct {
 type stage struct {
 	runtime   Runtime
 	declarer  contract.Declarer // of the block
+	published *discovery.Lists  // of the block
 	known     *directory.Directory
 	open      *conflicts.Book // nil before edition 2
 	items     []item
@@ -140,6 +144,7 @@ func (s *stage) take(a *contract.Access) {
 		sl.touches++
 	}
 	sl.written = sl.written || a.Mode != contract.Read
+	sl.shared = sl.shared || a.Mode == contract.Delta && a.Part == contract.PartRow
 	sl.growth.Add(a)
 	s.reaches = append(s.reaches, reach{slot: s.lastSlot, part: a.Part, mode: a.Mode, field: a.Field})
 }
@@ -158,7 +163,6 @@ func sortReaches(run []reach) {
 // load reads the rows as they are before the stage.
 func (s *stage) load(ctx context.Context, tree state.Tree, workers int) error {
 	s.base = tree
-	s.decisions = slices.Grow(s.decisions[:0], len(s.items))[:len(s.items)]
 	s.sortSlots()
 	slots := s.table.all()
 	keys := make([][]byte, len(s.sorted))
@@ -233,9 +237,21 @@ const noSlot = 1<<32 - 1
 // tight says whether any row of the stage is.
 func (s *stage) tight() bool { return slices.ContainsFunc(s.table.all(), s.isTight) }
 
-// isTight says whether the stage might make a row longer than a row may be. By how much
+// isTight says whether transactions that change a row side by side might make it longer than a row may be. By how much
 // transactions lengthen rows that they did not declare nobody knows.
-func (s *stage) isTight(sl *slot) bool { return sl.tight(s.rowBytes) || s.alone > 0 && sl.contended() }
+func (s *stage) isTight(sl *slot) bool {
+	return sl.shared && sl.contended() && (s.alone > 0 || len(sl.before)+sl.growth.Bytes() > s.rowBytes)
+}
+
+// declare calls add for what item i declares by itself, or by its list.
+func (s *stage) declare(i int, add func(contract.Access)) error {
+	it := &s.items[i]
+	if it.list == nil {
+		return s.declarer.Declare(it.tx, it.dict, nil, add)
+	}
+	s.published.Declare(it.list, add)
+	return nil
+}
 
 // tightLists gives the access lists of consecutive transactions, about to run on the rows
 // as they are now, as far as the limit of rows goes: changes of a row that these
@@ -246,7 +262,7 @@ func (s *stage) tightLists(first, count int) (*dtt.Lists, error) {
 		if s.starts[i] == s.starts[i+1] {
 			continue
 		}
-		err := s.declarer.Declare(s.items[i].tx, s.items[i].dict, nil, func(a contract.Access) {
+		err := s.declare(i, func(a contract.Access) {
 			if id, ok := s.table.find(a.Key); ok && a.GrowBytes > 0 && s.isTight(s.slot(id)) {
 				g := growth[id]
 				if g == nil {

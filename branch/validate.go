@@ -136,6 +136,7 @@ type prepared struct {
 	batches []Batch
 	batchOf []int32 // of each entry, among batches
 	tree    dtt.Tree
+	lists   *object.Access // nil if it publishes none
 	seals   *seals
 	edition uint64 // of the rules that the block was made by
 	merging *Reconciled
@@ -171,6 +172,9 @@ func (l *Ledger) prepare(ctx context.Context, b Block) (*prepared, error) {
 		return nil, err
 	}
 	if p.tree, err = l.Tree(ctx, b); err != nil {
+		return nil, err
+	}
+	if p.lists, err = l.Access(ctx, b); err != nil {
 		return nil, err
 	}
 	// Signatures are half of the work, and need nothing of the rest.
@@ -330,7 +334,7 @@ func (l *Ledger) execute(ctx context.Context, x *Executor, p *prepared, spans []
 		}()
 	})
 	x.decided = begin
-	err = x.Follow(ctx, spans, p.tree)
+	err = l.runAsPublished(ctx, x, p, spans)
 	begin() // a block without transactions has not begun it
 	<-after.done
 	if err != nil {

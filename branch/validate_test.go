@@ -60,7 +60,7 @@ func TestHeadersThatBreakARuleAreRefused(t *testing.T) {
 		{"another branch, by an order", w.merged, "for another branch", func(h *object.Header) { h.Branch = other }},
 		{"slot", w.ours, "one delegate", func(h *object.Header) { h.Slot = 1 }},
 		{"consensus", w.ours, "one delegate", func(h *object.Header) { h.Consensus = []byte{1} }},
-		{"access lists", w.ours, "one delegate", func(h *object.Header) { h.Access = other }},
+		{"access lists", w.ours, "from edition 2 on", func(h *object.Header) { h.Access = other }},
 		{"resolver", w.ours, "names a resolver", func(h *object.Header) { h.Resolver = other }},
 		{"directory that is not here", w.ours, "not found", func(h *object.Header) { h.Directory = other }},
 		{"producer who may not", w.ours, "may not make blocks", func(h *object.Header) { h.Producer = stranger.Identity }},

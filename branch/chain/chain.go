@@ -5,6 +5,7 @@ package chain
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
 	"aergo/branch/ancestry"
@@ -234,6 +235,25 @@ func (c Chain) Tree(ctx context.Context, b Block) (dtt.Tree, error) {
 		return dtt.Tree{}, fmt.Errorf("tree: %w", FaultTreeRecord.Of(err))
 	}
 	return tree, nil
+}
+
+// Access loads the access lists of a block, nil if it publishes none.
+func (c Chain) Access(ctx context.Context, b Block) (*object.Access, error) {
+	if b.Header.Access.IsZero() {
+		return nil, nil
+	}
+	data, err := object.Join(ctx, c.Objects, b.Header.Access, object.MaxAccessBytes)
+	var lists *object.Access
+	if err == nil {
+		lists, err = object.DecodeAccess(data)
+	}
+	if errors.Is(err, object.ErrMalformed) {
+		err = FaultAccessRecord.Of(err)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("access lists: %w", err)
+	}
+	return lists, nil
 }
 
 // Seal returns the signature that lies beside a sealed object.

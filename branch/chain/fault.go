@@ -22,6 +22,7 @@ const (
 	FaultNoTransaction Fault = "no-transaction"
 	FaultSeal          Fault = "seal"
 	FaultTreeRecord    Fault = "tree-record"
+	FaultAccessRecord  Fault = "access-record"
 )
 
 // Error returns what is true of every fault; what is particular stands behind it.

@@ -6,6 +6,7 @@ package changed
 import (
 	"bytes"
 	"context"
+	"iter"
 	"slices"
 	"strings"
 
@@ -28,29 +29,37 @@ type Entry struct {
 
 // Over calls fn for the rows of a tree whose keys begin with a prefix, as they are with the changed ones, which ascend, on top.
 func Over(ctx context.Context, own []Entry, tree state.Tree, prefix []byte, fn func(k, row []byte) (bool, error)) error {
+	return OverEach(ctx, slices.Values(own), tree, prefix, fn)
+}
+
+// OverEach is Over that takes no more of the changed rows than fn comes to.
+func OverEach(ctx context.Context, own iter.Seq[Entry], tree state.Tree, prefix []byte, fn func(k, row []byte) (bool, error)) error {
 	c := tree.Cursor(ctx)
 	more := c.Seek(prefix) && bytes.HasPrefix(c.Key(), prefix)
-	for more || len(own) > 0 {
-		order := -1 // of the tree's row to the changed one
-		switch {
-		case !more:
-			order = 1
-		case len(own) > 0:
-			order = bytes.Compare(c.Key(), own[0].Key)
-		}
-		var next Entry
-		if order < 0 {
-			next = Entry{c.Key(), Row{Data: c.Value(), Exists: true}}
-		} else {
-			next, own = own[0], own[1:]
-		}
-		if next.Exists {
-			if goesOn, err := fn(next.Key, next.Data); err != nil || !goesOn {
+	advance := func() { more = c.Next() && bytes.HasPrefix(c.Key(), prefix) }
+
+	for e := range own {
+		for ; more && bytes.Compare(c.Key(), e.Key) < 0; advance() {
+			if goesOn, err := fn(c.Key(), c.Value()); err != nil || !goesOn {
 				return err
 			}
 		}
-		if order <= 0 {
-			more = c.Next() && bytes.HasPrefix(c.Key(), prefix)
+		if c.Err() != nil {
+			return c.Err()
+		}
+		if e.Exists {
+			if goesOn, err := fn(e.Key, e.Data); err != nil || !goesOn {
+				return err
+			}
+		}
+		if more && bytes.Equal(c.Key(), e.Key) {
+			advance()
+		}
+	}
+
+	for ; more; advance() {
+		if goesOn, err := fn(c.Key(), c.Value()); err != nil || !goesOn {
+			return err
 		}
 	}
 	return c.Err()
@@ -94,4 +103,37 @@ func (c *Rows) Below(prefix []byte, above map[string]Row) []Entry {
 	}
 	slices.SortFunc(out, func(a, b Entry) int { return bytes.Compare(a.Key, b.Key) })
 	return out
+}
+
+// Each gives the rows whose keys begin with a prefix, ascending, with those of above in their place, which ascend too.
+func (c *Rows) Each(prefix []byte, above []Entry) iter.Seq[Entry] {
+	return func(yield func(Entry) bool) {
+		above, from, goesOn := above, string(prefix), true
+		c.rows.Ascend(from, func(k string, r Row) bool {
+			if !strings.HasPrefix(k, from) {
+				return false
+			}
+			for ; goesOn && len(above) > 0 && string(above[0].Key) < k; above = above[1:] {
+				goesOn = yield(above[0])
+			}
+			if goesOn && (len(above) == 0 || string(above[0].Key) != k) {
+				goesOn = yield(Entry{[]byte(k), r})
+			}
+			return goesOn
+		})
+
+		for ; goesOn && len(above) > 0; above = above[1:] {
+			goesOn = yield(above[0])
+		}
+	}
+}
+
+// Edits returns the edits that lead to the rows, ascending.
+func (c *Rows) Edits() []state.Edit {
+	edits := make([]state.Edit, 0, c.rows.Len())
+	c.rows.Scan(func(k string, r Row) bool {
+		edits = append(edits, state.Edit{Key: []byte(k), Value: r.Data, Delete: !r.Exists})
+		return true
+	})
+	return edits
 }

@@ -33,6 +33,8 @@ import (
 //	[7, key, directory]                       who signs the calls among them; since version 2
 //	[8, count, state, tree, runs, receipts]   as 3, if they make their block opaque; from edition 2 on
 //
+// From edition 2 on, records 3 and 8 end with one more element if calls among the transactions have access lists.
+//
 // A frame with records that version 1 does not have begins with the record [23, version], in pools as in
 // inboxes. One of a later version than is known is no damage, and is not read.
 //
@@ -46,6 +48,8 @@ const (
 	recordDoneOpaque                                                                                     = 8
 
 	poolVersion = 2
+
+	doneElements = 6 // of a record without access lists
 
 	maxRecords = object.MaxChunks + 8 // of a frame
 )
@@ -124,7 +128,9 @@ func (c *Contents) record(r *object.Reader) {
 	if r.Err() == nil && (kind == recordStart) != (c.Pending == nil) {
 		r.Fail("record %d out of place", kind)
 	}
-	if want := [...]int{2, 3, 3, 6, 2, 3, 1, 3, 6}[kind]; r.Err() == nil && n != want {
+	want := [...]int{2, 3, 3, doneElements, 2, 3, 1, 3, doneElements}[kind]
+	hasLists := want == doneElements && n == want+1
+	if r.Err() == nil && n != want && !hasLists {
 		r.Fail("record %d of %d elements", kind, n)
 	}
 	if r.Err() != nil {
@@ -142,6 +148,9 @@ func (c *Contents) record(r *object.Reader) {
 	case recordDone, recordDoneOpaque:
 		takeDone(r, p)
 		p.Done.IsOpaque = kind == recordDoneOpaque
+		if hasLists {
+			takeLists(r, &p.Done)
+		}
 	case recordMove:
 		p.Base, p.Done = r.Hash(), branch.Done{}
 	case recordSealed:
@@ -191,4 +200,17 @@ func takeDone(r *object.Reader, p *branch.Pending) {
 		return
 	}
 	p.Done = d
+}
+
+func takeLists(r *object.Reader, d *branch.Done) {
+	lists, err := object.DecodeAccess(r.Bytes(object.MaxAccessBytes))
+	switch {
+	case r.Err() != nil:
+	case err != nil:
+		r.Fail("%v", err)
+	case len(lists.Lists) == 0 || lists.Lists[len(lists.Lists)-1].Place >= d.Count:
+		r.Fail("the access lists are not those of the %d transactions that are executed", d.Count)
+	default:
+		d.Access = lists
+	}
 }

@@ -117,11 +117,19 @@ func doneRecord(d *branch.Done) []byte {
 	if d.IsOpaque {
 		kind = recordDoneOpaque
 	}
-	f := object.AppendUint(frames.Record(6, kind), d.Count)
+	elements := doneElements
+	if d.Access != nil {
+		elements++
+	}
+	f := object.AppendUint(frames.Record(elements, kind), d.Count)
 	f = object.AppendHash(f, d.State)
 	f = object.AppendBytes(f, d.Tree.Append(nil))
 	f = object.AppendRuns(f, d.Runs)
-	return object.AppendBytes(f, d.Receipts.Encode())
+	f = object.AppendBytes(f, d.Receipts.Encode())
+	if d.Access != nil {
+		f = object.AppendBytes(f, d.Access.Encode())
+	}
+	return f
 }
 
 // MarkSealed notes that everything in c went into a block. It is written before the

@@ -315,7 +315,7 @@ func (g *gathering) header(ctx context.Context, data []byte) error {
 		rows, body = roleAny, roleWhole
 	}
 	if g.walk.Rows == nil || rows == roleAny {
-		if err := g.push(ctx, roleAny, b.Tree, b.Receipts); err != nil {
+		if err := g.push(ctx, roleAny, b.Records()...); err != nil {
 			return err
 		}
 	}

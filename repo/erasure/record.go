@@ -9,8 +9,8 @@
 //
 // the values, by the encoded key of the row, the name of the field in rows, the SHA-256 of the encoded value, and 1 if nothing
 // stands in its place, as the column holds no text, else 0; states
-// and chunks with what is in their places; the blocks. They are cut into pieces of at most 64 KiB, which are the
-// extensions 1, 2, and so on.
+// and chunks or access lists with what is in their places; the blocks. They are cut into pieces of at most 64 KiB, which
+// are the extensions 1, 2, and so on.
 //
 // The package refuses to know who may erase what: see package redact.
 package erasure
@@ -41,9 +41,15 @@ type Replaced struct{ Object, By object.Hash }
 // Record says what was erased.
 type Record struct {
 	Values []Value
-	States []Replaced // roots
-	Chunks []Replaced
+	States []Replaced    // roots
+	Chunks []Replaced    // and access lists, in whose place is NoLists
 	Blocks []object.Hash // that are not executed again
+}
+
+// NoLists returns the name and the bytes of the record that is in the place of erased access lists.
+func NoLists() (object.Hash, []byte) {
+	data := (&object.Access{}).Encode()
+	return object.Sum(data), data
 }
 
 const (

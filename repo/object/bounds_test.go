@@ -76,6 +76,8 @@ func TestLongArraysAllocateByTheirInput(t *testing.T) {
 		{"entries", array(0x84, 1, 4, 0x80), codecNamed("body").decode},
 		{"runs", array(bodyEntry...), codecNamed("body").decode},
 		{"exclusions", array(append(bodyEntry, 0x81, 0x83, 0, 1, 0)...), codecNamed("body").decode},
+		{"keys", array(0x84, 1, 12), codecNamed("access").decode},
+		{"lists", array(0x84, 1, 12, 0x80), codecNamed("access").decode},
 		{"receipts", array(0x83, 1, 10), codecNamed("receipts").decode},
 	}
 	for _, c := range cases {

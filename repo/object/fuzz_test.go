@@ -35,6 +35,7 @@ func fuzzCodec(f *testing.F, name string) {
 	})
 }
 
+func FuzzAccess(f *testing.F)      { fuzzCodec(f, "access") }
 func FuzzBatch(f *testing.F)       { fuzzCodec(f, "batch") }
 func FuzzBlob(f *testing.F)        { fuzzCodec(f, "blob") }
 func FuzzBlobList(f *testing.F)    { fuzzCodec(f, "bloblist") }

@@ -18,7 +18,7 @@ type Header struct {
 	Account       Hash // root of the account after the block
 	Entries       Hash // the body
 	Tree          Hash // the DTT
-	Access        Hash // the access lists; zero when all are derived from the operations
+	Access        Hash // the access lists of calls; zero if the block publishes none
 	Receipts      Hash
 	Delegates     Hash // of the current delegates
 	NextDelegates Hash
@@ -27,6 +27,15 @@ type Header struct {
 	Producer      Identity
 	Consensus     []byte // engine's own; empty with one delegate
 	Extensions    []Extension
+}
+
+// Records returns the names of the records that say how the block runs and what that has told: its tree, its receipts
+// and, if it has any, its access lists.
+func (h *Header) Records() []Hash {
+	if h.Access.IsZero() {
+		return []Hash{h.Tree, h.Receipts}
+	}
+	return []Hash{h.Tree, h.Receipts, h.Access}
 }
 
 // Encode returns the one encoding of h.

@@ -20,12 +20,14 @@ const (
 	KindReceipts  Kind = 10
 
 	KindPoolReceipt Kind = 11 // never an object of a store: it travels, and pools keep it
+
+	KindAccess Kind = 12
 )
 
 var kindNames = [...]string{
 	KindBatch: "batch", KindChunk: "chunk", KindHeader: "header", KindBody: "body", KindTag: "tag",
 	KindStateNode: "state node", KindBlob: "blob", KindOrder: "order", KindTree: "tree", KindReceipts: "receipts",
-	KindPoolReceipt: "pool receipt",
+	KindPoolReceipt: "pool receipt", KindAccess: "access lists",
 }
 
 // Valid says whether k is a known kind.
@@ -35,7 +37,7 @@ func (k Kind) Valid() bool { return k >= KindBatch && int(k) < len(kindNames) }
 // at most MaxLargeBytes and Split over several objects; any other is at most MaxSizeBytes.
 func (k Kind) Large() bool {
 	switch k {
-	case KindBody, KindBlob, KindTree, KindReceipts:
+	case KindBody, KindBlob, KindTree, KindReceipts, KindAccess:
 		return true
 	}
 	return false
@@ -43,7 +45,10 @@ func (k Kind) Large() bool {
 
 // maxBytes is the largest size of a record of kind k.
 func (k Kind) maxBytes() int {
-	if k.Large() {
+	switch {
+	case k == KindAccess:
+		return MaxAccessBytes
+	case k.Large():
 		return MaxLargeBytes
 	}
 	return MaxSizeBytes

@@ -5,7 +5,7 @@ import (
 	"fmt"
 )
 
-// A large record (body, DTT, receipts, a field's value as a Blob) is an object by itself
+// A large record (body, DTT, receipts, access lists, a field's value as a Blob) is an object by itself
 // while it fits one. Beyond that its encoding is cut into pieces, each the data of a
 // leaf blob, and the object that names the record is the BlobList of the pieces. There
 // is one way to cut, so equal records have equal names.

@@ -22,6 +22,7 @@ type codec struct {
 
 func codecs() []codec {
 	return []codec{
+		codecOf("access", object.KindAccess, object.DecodeAccess, (*gen).access),
 		codecOf("batch", object.KindBatch, object.DecodeBatch, (*gen).batch),
 		codecOf("blob", object.KindBlob, object.DecodeBlob, (*gen).blob),
 		codecOf("bloblist", object.KindBlob, object.DecodeBlobList, (*gen).blobList),
@@ -282,6 +283,26 @@ func (g *gen) receipts() *object.Receipts {
 		})
 	}
 	return rs
+}
+
+func (g *gen) access() *object.Access {
+	a := &object.Access{}
+	for n := 1 + g.few(); n > 0; n-- {
+		h := g.hash()
+		a.Keys = append(a.Keys, h[:1+g.IntN(len(h))])
+	}
+	indices := func() (all []uint64) {
+		for n := min(g.few(), object.MaxAccessList/3); n > 0; n-- {
+			all = append(all, g.below(uint64(len(a.Keys))))
+		}
+		return all
+	}
+	for n, place := g.few(), uint64(0); n > 0; n-- {
+		place += g.below(1 << 20)
+		a.Lists = append(a.Lists, object.AccessList{Place: place, Read: indices(), Written: indices(), Below: indices()})
+		place++
+	}
+	return a
 }
 
 func (g *gen) poolReceipt() *object.PoolReceipt {

@@ -36,6 +36,7 @@ func badCases() map[string][]badCase {
 	all := map[string][]badCase{
 		"batch": badBatches(), "blob": badBlobs(), "bloblist": badBlobLists(), "body": badBodies(), "chunk": badChunks(),
 		"header": badHeaders(), "order": badOrders(), "poolreceipt": badPoolReceipts(), "receipts": badReceipts(), "tag": badTags(),
+		"access": badAccess(),
 	}
 	for name, good := range goodCases() {
 		all[name] = append(badHeads(good[0].record.Encode()), all[name]...)
@@ -212,6 +213,21 @@ func badReceipts() []badCase {
 		{"more transactions than a block may have", runs(one, object.ReceiptRun{Count: 1 << 40, Receipt: object.Receipt{Cost: 1}}), "goes beyond"},
 		{"events of 31 bytes", append([]byte{0x83, 1, 10, 0x81, 0x85, 1, 0, 0, 0x58, 31}, append(make([]byte, 31), 0x40)...), "optional hash"},
 		{"events of 32 zero bytes", append([]byte{0x83, 1, 10, 0x81, 0x85, 1, 0, 0, 0x58, 32}, append(make([]byte, 32), 0x40)...), "optional hash"},
+	}
+}
+
+func badAccess() []badCase {
+	of := func(key []byte, lists ...object.AccessList) []byte {
+		return (&object.Access{Keys: [][]byte{[]byte("first"), key}, Lists: lists}).Encode()
+	}
+	row, half := []byte("row"), make([]uint64, object.MaxAccessList/2)
+	return []badCase{
+		{"an empty key", of(nil), "is empty"},
+		{"a key of 1025 bytes", of(make([]byte, object.MaxAccessKeyBytes+1)), "above the limit"},
+		{"a key that is not there", of(row, object.AccessList{Below: []uint64{2}}), "names key 2 of 2"},
+		{"two lists of one call", of(row, object.AccessList{Place: 3}, object.AccessList{Place: 3}), "does not ascend"},
+		{"a place behind the last possible one", of(row, object.AccessList{Place: 1 << 40}), "above the limit"},
+		{"a list of 257", of(row, object.AccessList{Read: half, Written: half, Below: []uint64{0}}), "above the limit"},
 	}
 }
 

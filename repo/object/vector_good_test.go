@@ -27,6 +27,7 @@ func goodCases() map[string][]goodCase {
 	return map[string][]goodCase{
 		"batch": goodBatches(), "blob": goodBlobs(), "bloblist": goodBlobLists(), "body": goodBodies(), "chunk": goodChunks(),
 		"header": goodHeaders(), "order": goodOrders(), "poolreceipt": goodPoolReceipts(), "receipts": goodReceipts(), "tag": goodTags(),
+		"access": goodAccess(),
 	}
 }
 
@@ -151,6 +152,20 @@ func goodReceipts() []goodCase {
 			{Count: 4, Receipt: object.Receipt{Verdict: object.VerdictDropped}},
 			{Count: 5, Receipt: object.Receipt{Verdict: object.VerdictPartial, Cost: 7}},
 		}}},
+	}
+}
+
+func goodAccess() []goodCase {
+	return []goodCase{
+		{"none, as in the place of erased lists", &object.Access{}},
+		{"three calls", &object.Access{
+			Keys: [][]byte{[]byte("contract"), []byte("ada"), []byte("ben"), []byte("orders")},
+			Lists: []object.AccessList{
+				{Place: 0, Read: []uint64{0}, Written: []uint64{1, 2}},
+				{Place: 7, Read: []uint64{0, 2}, Below: []uint64{3}},
+				{Place: 1<<40 - 1},
+			},
+		}},
 	}
 }
 

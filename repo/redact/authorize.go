@@ -98,9 +98,9 @@ func objectsHere(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, 
 	return out, nil
 }
 
-// addObjects adds the state of a block and the chunks of its batches to a set.
+// addObjects adds the state of a block, its access lists and the chunks of its batches to a set.
 func addObjects(ctx context.Context, c branch.Chain, b branch.Block, to map[object.Hash]bool) error {
-	to[b.Header.State] = true
+	to[b.Header.State], to[b.Header.Access] = true, true
 	body, err := c.Body(ctx, b)
 	if err != nil {
 		return err

@@ -61,7 +61,7 @@ type redaction struct {
 	out    Found
 	states map[object.Hash]object.Hash // roots that have been looked at, with what is in their places
 	chunks map[object.Hash]object.Hash
-	fresh  map[object.Hash]bool // states and chunks that the record replaces
+	fresh  map[object.Hash]bool // states, chunks and access lists that the record replaces
 	values map[erasure.Value]bool
 	seen   map[string][]byte // what preconditions name: fields and rows with a value, and without it
 	short  bool              // nulls stand in the place of all values
@@ -251,10 +251,28 @@ func (d *redaction) transactions(ctx context.Context, b branch.Block) error {
 			touched, replaced = touched || !by.IsZero(), replaced || d.fresh[chunk.Hash]
 		}
 	}
+	if touched {
+		if err := d.lists(b.Header.Access); err != nil {
+			return err
+		}
+		replaced = replaced || d.fresh[b.Header.Access]
+	}
 	if replaced || touched && d.Done.Of(b.ID) == nil {
 		d.out.Record.Blocks = append(d.out.Record.Blocks, b.ID)
 	}
 	return nil
+}
+
+// lists puts an empty record in the place of a block's access lists, if it has any. Calls make keys of the values that
+// they read, in ways that nobody can tell from the keys.
+func (d *redaction) lists(h object.Hash) error {
+	if h.IsZero() || d.fresh[h] || d.Done.InPlaceOf(h) != h || d.erased.InPlaceOf(h) != h {
+		return nil
+	}
+	by, data := erasure.NoLists()
+	d.fresh[h] = true
+	d.out.Record.Chunks = append(d.out.Record.Chunks, erasure.Replaced{Object: h, By: by})
+	return d.writer.Put(object.KindAccess, by, data)
 }
 
 func ignoreLacking(err error) error {

@@ -99,7 +99,11 @@ func (e *erasures) take(ctx context.Context, rc *Receiver) error {
 			if e.final.InPlaceOf(p.Object) != p.By {
 				continue
 			}
-			if err := rc.walker().Leaf(ctx, object.KindChunk, p.By); err != nil {
+			kind := object.KindChunk
+			if none, _ := erasure.NoLists(); p.By == none {
+				kind = object.KindAccess
+			}
+			if err := rc.walker().Leaf(ctx, kind, p.By); err != nil {
 				return fmt.Errorf("tag %s: %w", signed.Name, err)
 			}
 		}

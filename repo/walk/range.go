@@ -48,7 +48,7 @@ func (s *Range) AsWalk(ctx context.Context, chain branch.Chain, filtered bool) (
 		}
 		w.States, w.Parts, w.Bodies = append(w.States, b.Header.State), append(w.Parts, b.Header.Account), append(w.Bodies, b.Entries)
 		if !filtered {
-			w.Parts = append(w.Parts, b.Header.Tree, b.Receipts)
+			w.Parts = append(w.Parts, b.Records()...)
 		}
 	}
 	return w, nil

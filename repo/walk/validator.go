@@ -276,8 +276,8 @@ func (v *Validator) foreign(ctx context.Context, b Classified) error {
 	if err := branch.CheckExtensions(b.Block); err != nil {
 		return err
 	}
-	if !b.Access.IsZero() {
-		return fmt.Errorf("%w: it uses what this version does not know", branch.FaultReserved)
+	if err := branch.CheckAccess(b.Block); err != nil {
+		return err
 	}
 	if !b.Parent.IsZero() {
 		parent, err := v.Ledger.Block(ctx, b.Parent)

@@ -288,11 +288,11 @@ func (w *Walker) stateLeaf(ctx context.Context, h object.Hash) error {
 	return w.Found(ctx, object.KindStateNode, h)
 }
 
-// contents finds the tree, the receipts, the orders and the batches of a block, and the body that names
-// them.
+// contents finds the tree, the receipts, the access lists, the orders and the batches of a block, and the
+// body that names them.
 func (w *Walker) contents(ctx context.Context, chain branch.Chain, b branch.Block) error {
 	if w.Rows == nil {
-		for _, part := range [...]object.Hash{b.Header.Tree, b.Receipts} {
+		for _, part := range b.Records() {
 			if err := w.large(ctx, part); err != nil {
 				return err
 			}

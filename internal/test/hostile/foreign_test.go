@@ -38,7 +38,9 @@ func forgedForeign() []forgery {
 			say(b, object.Extension{ID: 77, Critical: true})
 		}),
 		foreign(ours("lineage", branch.FaultLineage, func(_ *forger, _ *history, b *object.Header) { b.Lineage = stray() }), transfer.CodeForeign),
-		ours("access lists", branch.FaultReserved, func(_ *forger, h *history, b *object.Header) { b.Access = h.ours.Entries }),
+		ours("access lists in edition 0", branch.FaultReserved, func(_ *forger, h *history, b *object.Header) {
+			b.Access, b.Extensions = h.ours.Entries, nil
+		}),
 		ours("height", branch.FaultHeight, func(_ *forger, _ *history, b *object.Header) { b.Height++ }),
 		ours("time", branch.FaultTime, func(f *forger, _ *history, b *object.Header) { b.TimeMillis = f.head.TimeMillis }),
 		merged("time of what it absorbs", branch.FaultAbsorbedTime, func(_ *forger, h *history, b *object.Header) { b.TimeMillis = h.dropped.TimeMillis }),

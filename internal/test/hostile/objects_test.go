@@ -59,6 +59,7 @@ func forgedObjects() []tampered {
 		{"body for a block", malformed, branch.FaultHeader, func(_ *forger, h *history) object.Hash { return h.ours.Entries }},
 		header("body", malformed, branch.FaultBody, func(f *forger, h *history, b *object.Header) { b.Entries = bend(f, object.KindBody, h.ours.Entries) }),
 		header("tree", malformed, branch.FaultTreeRecord, func(f *forger, h *history, b *object.Header) { b.Tree = bend(f, object.KindTree, h.ours.Tree) }),
+		header("body for access lists", malformed, branch.FaultAccessRecord, func(_ *forger, h *history, b *object.Header) { b.Access = h.ours.Entries }),
 		header("body for a tree", malformed, branch.FaultTreeRecord, func(_ *forger, h *history, b *object.Header) { b.Tree = h.ours.Entries }),
 		header("node of the state", transfer.CodeInvalid, branch.FaultStateRoot, func(f *forger, h *history, b *object.Header) {
 			b.State = bend(f, object.KindStateNode, h.ours.Header.State)

@@ -1,0 +1,361 @@
+package branch
+
+import (
+	"bytes"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"hash/fnv"
+	"math/rand/v2"
+	"slices"
+	"testing"
+
+	"aergo/contract"
+	"aergo/contract/table"
+	"aergo/contract/value"
+	"aergo/dtt"
+	"aergo/internal/test/must"
+	"aergo/internal/test/random"
+	"aergo/repo/object"
+	rowkey "aergo/repo/state/key"
+	"aergo/repo/store"
+)
+
+// rambler runs calls besides operations. A call is a random program, of which each step follows from all that it has
+// read so far: it looks up rows, scans ranges, pays, inserts and deletes. Its payload is its seed.
+type rambler struct {
+	Runtime
+	rows int // of table t, which operations change too; table o has as many, in groups of five
+}
+
+func (r rambler) Declare(tx *object.Transaction, dict any, resolver contract.Resolver, add func(contract.Access)) {
+	wanderer{r.Runtime}.Declare(tx, dict, resolver, add)
+}
+
+func (r rambler) Declarer(contract.View) contract.Declarer { return byItself{r} }
+
+// ramble is a call of a rambler under way.
+type ramble struct {
+	rambler
+	view contract.View
+	out  *contract.Outcome
+	seen []byte // a hash of all that it has read
+}
+
+func (r rambler) Run(tx *object.Transaction, dict any, view contract.View, m *contract.Merging, out *contract.Outcome) error {
+	if tx.Kind != object.TransactionCall {
+		return r.Runtime.Run(tx, dict, view, m, out)
+	}
+	out.Reset()
+	c := &ramble{rambler: r, view: view, out: out, seen: tx.Payload}
+	for steps := 1 + c.pick(5); steps > 0; steps-- {
+		if err := c.step(); err != nil {
+			return err
+		}
+	}
+	out.Result = value.AppendUint(nil, uint64(c.pick(1<<30)))
+	if c.pick(10) == 0 {
+		out.Exclude(object.Exclusion{Reason: object.ReasonContract})
+	}
+	return nil
+}
+
+func (c *ramble) see(parts ...[]byte) {
+	h := fnv.New64a()
+	for _, part := range append(parts, c.seen) {
+		_, _ = h.Write(part)
+	}
+	c.seen = h.Sum(nil)
+}
+
+func (c *ramble) pick(n int) int {
+	c.see()
+	return int(binary.BigEndian.Uint64(c.seen) >> 24 % uint64(n))
+}
+
+// keyIn returns the key of a row of table o, or of table t, or a prefix of such keys.
+func keyIn(name string, parts ...string) []byte {
+	var components []rowkey.Component
+	for _, p := range parts {
+		components = append(components, rowkey.Text(p))
+	}
+	if len(parts) == 0 {
+		return rowkey.TablePrefix(name)
+	}
+	k, _ := rowkey.Row(name, components...)
+	return k
+}
+
+func (c *ramble) group() string { return fmt.Sprint(c.pick(1 + c.rows/5)) }
+
+func (c *ramble) key() []byte {
+	if c.pick(2) == 0 {
+		return keyIn("t", fmt.Sprintf("row%d", c.pick(c.rows)))
+	}
+	return keyIn("o", c.group(), fmt.Sprint(c.pick(5)))
+}
+
+func (c *ramble) read(k []byte) error {
+	row, _, err := c.view.Row(k)
+	c.see(row)
+	return err
+}
+
+func (c *ramble) scan(prefix []byte) error {
+	left := 1 + c.pick(6)
+	return c.view.Rows(prefix, func(k, row []byte) (bool, error) {
+		c.see(k, row)
+		left--
+		return left > 0, c.read(c.key())
+	})
+}
+
+func (c *ramble) step() (err error) {
+	switch n := c.pick(400); {
+	case n == 0: // more than a list holds
+		for i := 0; i <= object.MaxAccessList && err == nil; i++ {
+			err = c.read(keyIn("t", fmt.Sprintf("row%d", i)))
+		}
+		return errors.Join(err, c.scan(keyIn("o", c.group())))
+	case n < 3:
+		return c.scan(keyIn("o"))
+	case n < 60:
+		return c.scan(keyIn("o", c.group()))
+	case n < 180:
+		return c.read(c.key())
+	}
+
+	k := c.key()
+	if slices.ContainsFunc(c.out.Effects, func(e contract.Effect) bool { return bytes.Equal(e.Key, k) }) {
+		return nil
+	}
+	switch amount := num("a", uint64(c.pick(4))); c.pick(3) {
+	case 0:
+		c.out.Add(k, contract.EffectDelete)
+	case 1:
+		c.out.Add(k, contract.EffectPut).Row, err = table.AppendRow(nil, []value.Field{amount})
+	default:
+		e := c.out.Add(k, contract.EffectFields)
+		e.Ensure = true
+		e.Fields = append(e.Fields, contract.FieldEffect{Name: "paid", Kind: contract.FieldIncr, Value: amount.Enc})
+	}
+	return err
+}
+
+// rambling returns a book of edition 2 with some rows, its head, and a pool of so many calls among operations.
+func rambling(t *testing.T, rng *rand.Rand, rows, calls int) (*book, Block, *Pending) {
+	t.Helper()
+	b, head := seeded(t, rng)
+	b.Edition, b.Runtime = AccessEdition, rambler{table.RuntimeOf(AccessEdition), rows}
+	p := NewPending(head)
+	b.write(func(w store.Writer) {
+		people := &crowd{rng: rng, rows: rows, hot: 1}
+		for range calls {
+			if rng.IntN(20) == 0 {
+				people.fill(b, w, p, head, rng.IntN(20))
+			}
+			p.Open.Add(&object.Transaction{Kind: object.TransactionCall, Payload: binary.BigEndian.AppendUint64(nil, rng.Uint64())})
+		}
+	})
+	return b, head, p
+}
+
+// witness is a view that notes what is read, each key once.
+type witness struct {
+	*Overlay
+	read, below []string
+}
+
+func once(keys []string, k []byte) []string {
+	if slices.Contains(keys, string(k)) {
+		return keys
+	}
+	return append(keys, string(k))
+}
+
+func (w *witness) Row(k []byte) ([]byte, bool, error) {
+	w.read = once(w.read, k)
+	return w.Overlay.Row(k)
+}
+
+func (w *witness) Rows(prefix []byte, fn func(k, row []byte) (bool, error)) error {
+	w.below = once(w.below, prefix)
+	return w.Overlay.Rows(prefix, fn)
+}
+
+// listsInTurn runs a batch on an overlay, one transaction after another, and writes down the lists of its calls.
+func (b *book) listsInTurn(head Block, batch Batch) (lists []string) {
+	b.t.Helper()
+	overlay := NewOverlay(b.t.Context(), b.Runtime, b.State(head))
+	must.Do(b.t, b.Transactions(b.t.Context(), batch, 0, batch.Count, func(place uint64, tx *object.Transaction, chunk *object.Chunk) error {
+		if tx.Kind == object.TransactionCall {
+			w, out, written := &witness{Overlay: overlay}, &contract.Outcome{}, []string(nil)
+			must.Do(b.t, b.Runtime.Run(tx, nil, w, nil, out))
+			for _, e := range out.Effects {
+				written = once(written, e.Key)
+			}
+			w.read = slices.DeleteFunc(w.read, func(k string) bool { return slices.Contains(written, k) })
+			if len(w.read)+len(written)+len(w.below) <= object.MaxAccessList {
+				lists = append(lists, fmt.Sprintf("%d %q %q %q", place, w.read, written, w.below))
+			}
+		}
+		_, _, err := overlay.Decide(tx, b.Runtime.Prepare(chunk.Names))
+		return err
+	}))
+	return lists
+}
+
+// written writes down a record as listsInTurn does.
+func written(a *object.Access) (lists []string) {
+	keys := func(indices []uint64) (all []string) {
+		for _, i := range indices {
+			all = append(all, string(a.Keys[i]))
+		}
+		return all
+	}
+	for _, l := range a.Lists {
+		lists = append(lists, fmt.Sprintf("%d %q %q %q", l.Place, keys(l.Read), keys(l.Written), keys(l.Below)))
+	}
+	return lists
+}
+
+// checkDiscovery holds discovery with some numbers of workers, and who follows it, to running alone.
+func checkDiscovery(t *testing.T, rng *rand.Rand, rows, calls int, workers ...int) {
+	t.Helper()
+	b, head, p := rambling(t, rng, rows, calls)
+	batch := b.sign(b.ada, head, p, nil)
+	spans := []Span{{Batch: batch, Count: batch.Count}}
+
+	alone := b.executor(head, 1)
+	alone.discoveryCalls = calls + 1
+	must.Do(t, alone.Propose(t.Context(), spans))
+	if alone.Access() != nil {
+		t.Fatal("too few calls have lists")
+	}
+	want := b.listsInTurn(head, batch)
+
+	for i, n := range workers {
+		x := b.executor(head, n)
+		x.discoveryCalls, x.options.MinLeaf = 1, 2
+		parts := spans
+		if i%2 == 1 {
+			x.stageTransactions, parts = 300, cut(rng, spans)
+		}
+		must.Do(t, x.Propose(t.Context(), parts))
+		if !resultOf(x).equal(resultOf(alone)) {
+			t.Fatalf("%d rows, %d workers: another result than alone", rows, n)
+		}
+		if got := written(x.Access()); i%2 == 0 && !slices.Equal(got, want) {
+			t.Fatalf("%d rows, %d workers: %d other lists than the %d of one after another", rows, n, len(got), len(want))
+		}
+		if tree := x.Tree(); rows > 1000 && int(tree.CriticalPath(nil)) == tree.Len() {
+			t.Errorf("%d rows, %d workers: nothing runs side by side", rows, n)
+		}
+
+		follower := b.executor(head, workers[len(workers)-1-i])
+		follower.stageTransactions = x.stageTransactions
+		follower.Confine(x.Access())
+		must.Do(t, follower.Follow(t.Context(), spans, x.Tree()))
+		if !resultOf(follower).equal(resultOf(alone)) {
+			t.Fatalf("%d rows, %d workers: who follows comes to another result", rows, n)
+		}
+	}
+}
+
+// Calls that find what they touch by running come to the state, the verdicts and the lists of one after another.
+func TestDiscoveryIsOneAfterAnother(t *testing.T) {
+	rng := random.New(t)
+	for _, rows := range []int{10, 100, 5000} {
+		checkDiscovery(t, rng, rows, 600, 1, 3, 16, 8, 2)
+	}
+}
+
+// discovered returns a book, and a valid block with access lists.
+func discovered(t *testing.T) (*book, Block) {
+	t.Helper()
+	b, head, p := rambling(t, random.New(t), 5000, 2*discoveryCalls)
+	batch := b.sign(b.ada, head, p, nil)
+	block := b.make(plan{parent: &head, spans: []Span{{Batch: batch, Count: batch.Count}}})
+	must.Do(t, b.Validate(t.Context(), block))
+	return b, block
+}
+
+func TestListsThatLie(t *testing.T) {
+	b, block := discovered(t)
+	first := func(a *object.Access, has func(*object.AccessList) bool) *object.AccessList {
+		return &a.Lists[slices.IndexFunc(a.Lists, func(l object.AccessList) bool { return has(&l) })]
+	}
+	writes := func(l *object.AccessList) bool { return len(l.Written) > 0 }
+	count := b.open(block).tree.Len()
+
+	for _, test := range []struct {
+		name  string
+		fault Fault
+		lie   func(a *object.Access, d *draft)
+	}{
+		{"a row too many", "", func(a *object.Access, _ *draft) {
+			a.Keys = append(a.Keys, keyIn("nobody", "has it"))
+			a.Lists[0].Written = append(a.Lists[0].Written, uint64(len(a.Keys)-1))
+		}},
+		{"without a row that is read", FaultAccessOutside, func(a *object.Access, _ *draft) {
+			first(a, func(l *object.AccessList) bool { return len(l.Read) > 0 && len(l.Below) == 0 }).Read = nil
+		}},
+		{"without a row that is written", FaultAccessOutside, func(a *object.Access, _ *draft) { first(a, writes).Written = nil }},
+		{"a written row as read", FaultAccessOutside, func(a *object.Access, _ *draft) {
+			l := first(a, writes)
+			l.Read, l.Written = append(l.Read, l.Written...), nil
+		}},
+		{"without a range", FaultAccessOutside, func(a *object.Access, _ *draft) {
+			first(a, func(l *object.AccessList) bool { return len(l.Below) > 0 }).Below = nil
+		}},
+		{"a conflict that the tree hides", FaultTreeConflict, func(a *object.Access, d *draft) {
+			last := &a.Lists[len(a.Lists)-1]
+			last.Read, d.tree = append(last.Read, first(a, writes).Written[0]), dtt.Even(count, 2)
+		}},
+		{"a call without its list", FaultTreeConflict, func(a *object.Access, d *draft) {
+			a.Lists, d.tree = a.Lists[:1], dtt.Even(count, 2)
+		}},
+		{"a list of an operation", FaultAccess, func(a *object.Access, _ *draft) {
+			a.Lists = nil
+			for place := range count {
+				a.Lists = append(a.Lists, object.AccessList{Place: uint64(place)})
+			}
+		}},
+		{"a list behind the block", FaultAccess, func(a *object.Access, _ *draft) {
+			a.Lists = append(a.Lists, object.AccessList{Place: uint64(count)})
+		}},
+		{"no list", FaultAccess, func(a *object.Access, d *draft) { a.Lists, d.tree = nil, dtt.Serial(count) }},
+		{"no key", FaultAccessRecord, func(a *object.Access, _ *draft) { a.Keys = nil }},
+		{"edition 1", FaultReserved, func(_ *object.Access, d *draft) { d.header.Extensions = withEdition(nil, 1) }},
+	} {
+		lists, err := b.Access(t.Context(), block)
+		must.Do(t, err)
+		d := b.open(block)
+		test.lie(lists, d)
+		b.write(func(w store.Writer) {
+			d.header.Access, err = putLarge(w, object.KindAccess, lists.Encode())
+			must.Do(t, err)
+		})
+		if err := b.Validate(t.Context(), b.seal(d, b.ada)); FaultOf(err) != test.fault || test.fault == "" && err != nil {
+			t.Errorf("%s: fault %q, want %q: %v", test.name, string(FaultOf(err)), string(test.fault), err)
+		}
+	}
+}
+
+// Blocks of earlier editions have no lists, nor do those with few such calls.
+func TestWhoGetsLists(t *testing.T) {
+	for _, test := range []struct {
+		edition uint64
+		calls   int
+		has     bool
+	}{{AccessEdition, discoveryCalls, true}, {AccessEdition, discoveryCalls - 1, false}, {1, discoveryCalls, false}} {
+		b, head, p := rambling(t, random.New(t), 100, test.calls)
+		b.Edition = test.edition
+		batch := b.sign(b.ada, head, p, nil)
+		block := b.make(plan{parent: &head, spans: []Span{{Batch: batch, Count: batch.Count}}})
+		must.Do(t, b.Validate(t.Context(), block))
+		if block.Header.Access.IsZero() == test.has {
+			t.Errorf("edition %d, %d calls: access lists %q", test.edition, test.calls, block.Header.Access.Short())
+		}
+	}
+}
