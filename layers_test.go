@@ -491,7 +491,7 @@ func house() []room {
 		{path: "contract/relation", below: []string{"contract/engine", "contract/table", "contract/value", "repo/state/key"}},
 		{path: "contract/sql", below: []string{"contract/script", "contract/engine", "contract/table", "contract", "contract/value", "repo/state/key"}, outside: []string{sqlite}},
 		{path: "contract/script", below: []string{"contract/engine", "contract/exact", "contract/value"}, tests: []string{sqlite}},
-		{path: "contract/engine", below: []string{"contract/exact", "contract/value"}},
+		{path: "contract/engine", below: []string{"contract/exact", "contract/value"}, tests: []string{"repo/object"}},
 		{path: "contract/exact"},
 		{path: "contract/table/long", below: []string{"contract/table", "contract/value", "repo/state/key", "repo/object"}},
 		{path: "contract/table", below: []string{"contract/table/operation", "contract/table/roweffect", "contract/table/fieldeffect", "contract/table/repeats", "contract/table/rowcode", "contract", "contract/value", "repo/state/key", "repo/object"}},
