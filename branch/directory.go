@@ -152,7 +152,7 @@ func (l *Ledger) CommitDirectory(ctx context.Context, w store.Writer, p *Pending
 	if p.Count() > MaxDirectoryTransactions {
 		return Block{}, Batch{}, fmt.Errorf("directory: %w: %d changes at once, at most %d", FaultDirectorySize, p.Count(), MaxDirectoryTransactions)
 	}
-	x, err := l.runPending(ctx, p, After(c.Head, c.Now), w, c.Author.Identity)
+	x, err := l.runPending(ctx, p.at(c.Now), c.Head, w, c.Author.Identity)
 	if err != nil {
 		return Block{}, Batch{}, err
 	}

@@ -90,6 +90,7 @@ type Executor struct {
 	scratch  *stage
 
 	isOpaque bool // what IsOpaque is to say of the block
+	isTimed  bool // a call has asked for the block
 }
 
 // executorCacheBytes is for the nodes that a stage reads before it runs, and again when it
@@ -197,7 +198,7 @@ func (x *Executor) run(ctx context.Context, spans []Span, pieces func() (piece, 
 	if x.declarer == nil { // it tells what the whole block touches by the state before it
 		x.declarer = DeclarerOver(ctx, x.runtime, x.tree, x.known)
 	}
-	s.declarer, s.known, s.open = x.declarer, x.known, x.open
+	s.declarer, s.known, s.open, s.block = x.declarer, x.known, x.open, x.next.seen()
 	in := newFeed(x.chain, x.runtime, x.declarer, spans, x.pool.Workers())
 	in.lists, s.published = &x.published, &x.published
 	if pieces != nil {

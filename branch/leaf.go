@@ -79,7 +79,7 @@ func (s *stage) runOne(ctx context.Context, span *Span, i int, at dtt.Space, h *
 	h.out.Reset()
 	h.out.HasDeltas = false
 	var seen contract.View = &h.view
-	by := authorship{known: s.known, author: authorOf(&span.Batch)}
+	by := authorship{known: s.known, author: authorOf(&span.Batch), block: s.block}
 	h.view, h.alone = view{stage: s, space: at, declared: s.reaches[s.starts[i]:s.starts[i+1]], ctx: ctx, below: it.below, authorship: by}, nil
 	apply := (*stage).apply
 	switch {
@@ -93,7 +93,7 @@ func (s *stage) runOne(ctx context.Context, span *Span, i int, at dtt.Space, h *
 	if err := s.runtime.Run(it.tx, it.dict, seen, span.merging(it.index, &h.merging), &h.out); err != nil {
 		return err
 	}
-	d.cost, d.hasDeltas = h.out.CostUnits, h.out.HasDeltas
+	d.cost, d.hasDeltas, d.isTimed = h.out.CostUnits, h.out.HasDeltas, h.out.Timed
 	if len(h.out.Effects) > 0 {
 		if err := apply(s, h); err != nil {
 			return err

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"aergo/contract"
 	"aergo/repo/object"
 	"aergo/repo/state"
 )
@@ -44,6 +45,29 @@ func (n Next) TimeMillis() uint64 {
 
 // Next returns the block that the executor runs.
 func (x *Executor) Next() Next { return x.next }
+
+// seen returns what transactions see of the block.
+func (n Next) seen() contract.Block {
+	b := contract.Block{Height: n.Height(), TimeMillis: n.TimeMillis()}
+	if n.Parent != nil {
+		b.Parent = n.Parent.ID
+	}
+	return b
+}
+
+// CheckClock fails with ErrAhead if what the block follows or absorbs pushes its time far ahead of its maker's
+// clock. No call may ask such a block for its time: it would open locks early.
+func (n Next) CheckClock() error {
+	for _, before := range [...]*Block{n.Parent, n.Absorbed} {
+		if before == nil {
+			continue
+		}
+		if err := CheckTime(*before, n.Now); err != nil {
+			return fmt.Errorf("no call can ask for the time yet: %w", err)
+		}
+	}
+	return nil
+}
 
 // before returns the root of the state that the block begins with.
 func (n Next) before() object.Hash {

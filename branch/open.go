@@ -88,6 +88,7 @@ func watched(book *conflicts.Book, effects []contract.Effect) (out []contract.Ef
 func (x *Executor) note(span *Span, i int) {
 	s := x.scratch
 	it, d := &s.items[i], &s.decisions[i]
+	x.isTimed = x.isTimed || d.isTimed
 	x.isOpaque = x.isOpaque || d.hasDeltas && !span.Decided && x.edition >= LawEdition
 	if x.book != nil && (x.open == nil || x.book.Count() > 0 && d.exclusion == nil) {
 		s.note(x.book, span, i)

@@ -25,6 +25,7 @@ type Overlay struct {
 	after   []changed.Row // of the rows of the last run's effects
 	under   *changed.Rows // between the tree and the rows; nil for none
 	noted   *changed.Rows // gets what transactions change; nil for nobody who wants it
+	next    Next
 	authorship
 }
 
@@ -41,9 +42,18 @@ func (d *Overlay) Over(c *changed.Rows) *Overlay {
 
 // By says who has signed what runs from now on, zeros if nobody has yet, and which identities the repository knows.
 func (d *Overlay) By(author [object.PublicSize]byte, known *directory.Directory) *Overlay {
-	d.authorship = authorship{known: known, author: author}
+	d.known, d.author = known, author
 	return d
 }
+
+// In says in which block what runs from now on is to be. Without it calls do not know their height and time.
+func (d *Overlay) In(next Next) *Overlay {
+	d.next, d.block = next, next.seen()
+	return d
+}
+
+// Next returns what In was told last.
+func (d *Overlay) Next() Next { return d.next }
 
 // Prefetch reads rows that will be wanted, in one pass. The keys ascend.
 func (d *Overlay) Prefetch(keys [][]byte, workers int) error {

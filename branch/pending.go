@@ -29,6 +29,11 @@ type Pending struct {
 	Done   Done
 	Values bool     // chunks name long values
 	Calls  *Callers // nil without calls of contracts
+	// TimeMillis is the time at which they run until they are committed: as a rule that of the last call. It is
+	// 0 if nobody has said, and before TimeEdition.
+	TimeMillis uint64
+	// IsTimed says that a call has asked for its block, so that Done holds for that time alone.
+	IsTimed bool
 }
 
 // Callers is who signs the calls of contracts among what is pending, and the Directory that has told who that is.
@@ -56,6 +61,32 @@ func NewPending(base Block) *Pending {
 	return &Pending{Base: base.ID, Open: object.NewChunkBuilder(), Done: Done{State: base.Header.State}}
 }
 
+// SetTime has what is pending run at now from here on, which is when the calls are signed that are added next.
+// What was executed is forgotten if it may come out otherwise then.
+func (l *Ledger) SetTime(p *Pending, now uint64) {
+	if l.Edition >= TimeEdition {
+		*p = *p.at(now)
+	}
+}
+
+// at returns the same transactions at another time. A clock that is set back a little does not take them along:
+// no block holds a call that is signed after it.
+func (p *Pending) at(now uint64) *Pending {
+	out := *p
+	if now <= p.TimeMillis && !IsAhead(p.TimeMillis, now) {
+		return &out
+	}
+
+	if p.IsTimed || now < p.TimeMillis {
+		out.Done = Done{}
+	}
+	out.TimeMillis = now
+	return &out
+}
+
+// Next returns the block in which what is pending runs on a head, until it is committed.
+func (p *Pending) Next(head Block) Next { return After(head, p.TimeMillis) }
+
 // Count returns the number of pending transactions.
 func (p *Pending) Count() uint64 {
 	n := uint64(p.Open.Count())
@@ -77,9 +108,9 @@ func (p *Pending) batch() (Batch, []byte) {
 	return Batch{Batch: &object.Batch{Count: p.Count(), Chunks: chunks, Extensions: p.Extensions()}}, open
 }
 
-// runPending executes what is pending and not done yet, in a block, and returns the executor. What was done on
+// runPending executes what is pending and not done yet, on head, and returns the executor. What was done on
 // another head is done again, and everything if somebody is to sign it who is no administrator.
-func (l *Ledger) runPending(ctx context.Context, p *Pending, next Next, w store.Writer, author object.Identity) (*Executor, error) {
+func (l *Ledger) runPending(ctx context.Context, p *Pending, head Block, w store.Writer, author object.Identity) (*Executor, error) {
 	batch, open := p.batch()
 	batch.Author = author
 	if open != nil {
@@ -88,11 +119,12 @@ func (l *Ledger) runPending(ctx context.Context, p *Pending, next Next, w store.
 		}
 	}
 	done := p.Done
-	if p.Base != next.Parent.ID || !(&authorship{known: l.Directory, author: author.Key}).Administers() || p.Calls != nil && p.Calls.Directory != l.Directory.ID {
+	if p.Base != head.ID || !(&authorship{known: l.Directory, author: author.Key}).Administers() || p.Calls != nil && p.Calls.Directory != l.Directory.ID {
 		done = Done{}
 	}
-	x := l.NewExecutor(w, next)
+	x := l.NewExecutor(w, p.Next(head))
 	x.resume(done)
+	x.isTimed = p.IsTimed && done.Count > 0
 	if left := batch.Count - done.Count; left > 0 {
 		if err := x.Propose(ctx, []Span{{Batch: batch, First: done.Count, Count: left}}); err != nil {
 			return nil, err
@@ -106,7 +138,7 @@ func (l *Ledger) goOn(ctx context.Context, w store.Writer, p *Pending, head Bloc
 	if err := p.CloseChunk(w, true); err != nil {
 		return nil, err
 	}
-	x, err := l.runPending(ctx, p, After(head, 0), w, object.Identity{})
+	x, err := l.runPending(ctx, p, head, w, object.Identity{})
 	if err == nil {
 		p.Base = head.ID
 	}
@@ -119,15 +151,18 @@ func (x *Executor) allApplied() error {
 	for i := range x.entries {
 		excluded = append(excluded, x.entries[i].Excluded...)
 	}
-	if len(excluded) > 0 {
-		return &ExcludedError{Exclusions: excluded}
+	switch {
+	case len(excluded) == 0:
+		return nil
+	case x.isTimed:
+		return &ExcludedError{Exclusions: excluded, timeMillis: x.next.TimeMillis()}
 	}
-	return nil
+	return &ExcludedError{Exclusions: excluded}
 }
 
 // take records what has come of executing everything pending.
 func (p *Pending) take(x *Executor, l *Ledger) error {
-	p.Done = x.done()
+	p.Done, p.IsTimed = x.done(), x.isTimed
 	if p.Calls != nil {
 		p.Calls = &Callers{p.Calls.Key, l.Directory.ID}
 	}
@@ -135,9 +170,35 @@ func (p *Pending) take(x *Executor, l *Ledger) error {
 }
 
 // ExcludedError says which of the author's own transactions do not apply, and why.
-type ExcludedError struct{ Exclusions []object.Exclusion }
+type ExcludedError struct {
+	Exclusions []object.Exclusion
 
-func (e *ExcludedError) Error() string { return fmt.Sprintf("%v: %s", ErrStale, e.Rows()) }
+	timeMillis uint64 // of their block, if a call has asked for it; else 0
+}
+
+func (e *ExcludedError) Error() string {
+	text, first := ErrStale.Error(), &e.Exclusions[0]
+	if e.timeMillis != 0 {
+		text += " at " + dateOf(e.timeMillis)
+	}
+	if first.Reason != object.ReasonContract {
+		return text + ": " + e.Rows()
+	}
+
+	text += fmt.Sprintf(": transaction %d is refused: %s", first.Index+1, first.Found)
+	if len(e.Exclusions) > 1 {
+		text += fmt.Sprintf(" (and %d more)", len(e.Exclusions)-1)
+	}
+	return text
+}
+
+// Hint says how to go on without calls whose time is over. It is empty for other transactions.
+func (e *ExcludedError) Hint() string {
+	if e.timeMillis == 0 {
+		return ""
+	}
+	return "aergo stash puts what is pending aside, and aergo stash pop brings back all that is not refused"
+}
 
 // Rows names the rows in the way, each with the reason.
 func (e *ExcludedError) Rows() string { return dispute.Rows(e.Exclusions) }
@@ -181,7 +242,7 @@ func (l *Ledger) PendingState(ctx context.Context, p *Pending, head Block) (stat
 	if err != nil {
 		return state.Tree{}, err
 	}
-	x, err := l.runPending(ctx, p, After(head, 0), scratch, object.Identity{})
+	x, err := l.runPending(ctx, p, head, scratch, object.Identity{})
 	if err != nil {
 		return state.Tree{}, err
 	}
@@ -191,7 +252,7 @@ func (l *Ledger) PendingState(ctx context.Context, p *Pending, head Block) (stat
 // Materialise executes everything pending on head and keeps the result in the store and
 // in p, so that it need not be done again.
 func (l *Ledger) Materialise(ctx context.Context, w store.Writer, p *Pending, head Block) error {
-	x, err := l.runPending(ctx, p, After(head, 0), w, object.Identity{})
+	x, err := l.runPending(ctx, p, head, w, object.Identity{})
 	if err != nil {
 		return err
 	}
@@ -241,7 +302,7 @@ func (l *Ledger) Commit(ctx context.Context, w store.Writer, p *Pending, c Commi
 	if err := p.mayBeSignedBy(c.Author); err != nil {
 		return Block{}, Batch{}, err
 	}
-	x, err := l.runPending(ctx, p, After(c.Head, c.Now), w, c.Author.Identity)
+	x, err := l.runPending(ctx, p.at(c.Now), c.Head, w, c.Author.Identity)
 	if err != nil {
 		return Block{}, Batch{}, err
 	}

@@ -48,6 +48,13 @@ func (r PoolReceipt) Verify() error {
 	return nil
 }
 
+// IsTimed says whether a call of the batch, or of one before it, has asked for its block. Then the verdicts are
+// those at the receipt's time, and no promise.
+func (r PoolReceipt) IsTimed() bool {
+	_, has := object.FindExtension(r.Extensions, object.ExtensionTimed)
+	return has
+}
+
 // Kept says whether verdicts, ascending, are those that the receipt promises, for the same reasons.
 func (r PoolReceipt) Kept(runs []object.Run, excluded []object.Exclusion) bool {
 	if len(runs) != len(r.Runs) || len(excluded) != len(r.Excluded) {

@@ -13,7 +13,7 @@ import (
 )
 
 // Rehearsal runs batches on a head, one after another, before a block holds them. The verdicts
-// are those that a block on that head gives which takes the same batches in the same order.
+// are those that a block on that head gives which takes the same batches in the same order, unless IsTimed.
 // Nothing is stored. It is used by one goroutine.
 type Rehearsal struct {
 	ledger  *Ledger
@@ -23,6 +23,7 @@ type Rehearsal struct {
 	overlay *Overlay
 	marks   map[object.Mark]Block        // known to be blocks of the head's chain
 	decided map[object.Hash][]object.Run // verdicts at the head, of batches that were looked up together
+	isTimed bool
 }
 
 // maxKnownMarks bounds the marks that a rehearsal remembers.
@@ -42,6 +43,10 @@ func (l *Ledger) Rehearse(ctx context.Context, branch object.Hash, head Block) *
 
 // Changes returns what the batches have changed that were run until now.
 func (r *Rehearsal) Changes() *changed.Rows { return r.overlay.noted.Copy() }
+
+// IsTimed says whether a call has asked for its block. The block's time is not fixed yet, so the verdicts of that
+// batch, and of all behind it, may come out otherwise.
+func (r *Rehearsal) IsTimed() bool { return r.isTimed }
 
 // Branch returns the id of the branch.
 func (r *Rehearsal) Branch() object.Hash { return r.branch }
@@ -139,9 +144,10 @@ func without(batch Batch, have []object.Run) []object.Run {
 }
 
 // Run decides transactions of a batch, which are ascending runs of it, on top of all that was
-// run before. The chunks are those of the batch. After an error the rehearsal is void.
-func (r *Rehearsal) Run(batch Batch, chunks []*object.Chunk, which []object.Run) (verdicts []object.Run, excluded []object.Exclusion, err error) {
-	r.overlay.By(batch.Author.Key, r.ledger.Directory)
+// run before. The chunks are those of the batch, and now is when the block would be made if it were the last
+// one. After an error the rehearsal is void.
+func (r *Rehearsal) Run(batch Batch, chunks []*object.Chunk, which []object.Run, now uint64) (verdicts []object.Run, excluded []object.Exclusion, err error) {
+	r.overlay.By(batch.Author.Key, r.ledger.Directory).In(After(r.head, now))
 	first := uint64(0)
 	for _, chunk := range chunks {
 		end := first + uint64(len(chunk.Transactions))
@@ -152,6 +158,7 @@ func (r *Rehearsal) Run(batch Batch, chunks []*object.Chunk, which []object.Run)
 				if err != nil {
 					return nil, nil, fmt.Errorf("transaction %s.%d: %w", batch.ID.Short(), i, err)
 				}
+				r.isTimed = r.isTimed || r.overlay.out.Timed
 				verdicts = append(verdicts, object.Run{First: i, Count: 1, Verdict: verdict})
 				if exclusion != nil {
 					exclusion.Index = i

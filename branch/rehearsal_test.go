@@ -77,7 +77,7 @@ func TestRehearsalsGiveTheVerdictsOfTheBlock(t *testing.T) {
 		if undecided := runset.Count(open); (i == 0) != (undecided == a.Batch.Count-1) {
 			t.Fatalf("batch %d: %d of %d transactions are undecided", i, undecided, a.Batch.Count)
 		}
-		runs, excluded, err := re.Run(a.Batch, a.Chunks, open)
+		runs, excluded, err := re.Run(a.Batch, a.Chunks, open, 0)
 		must.Do(t, err)
 		want[a.Batch.ID] = object.Entry{Runs: runs, Excluded: excluded}
 		for _, run := range open {

@@ -172,7 +172,7 @@ func (l *Ledger) findSides(ctx context.Context, r *Resolving, from Resolve, span
 		}
 	}
 	for _, ground := range from.Grounds {
-		overlay := NewOverlay(ctx, l.Runtime, c.State(ground))
+		overlay := NewOverlay(ctx, l.Runtime, c.State(ground)).In(from.Next)
 		err := l.eachTransaction(ctx, c, merged, func(it *item) error {
 			out := &overlay.out
 			if err := overlay.run(it.tx, it.dict, nil, out); err != nil || !out.Verdict.Applied() {

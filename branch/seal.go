@@ -61,13 +61,18 @@ type Draft struct {
 }
 
 // Seal writes the block that the draft's executor has run, signed by the producer, and
-// returns it. Everything goes through w; the caller commits it.
+// returns it. Everything goes through w; the caller commits it. The error wraps ErrAhead if a call
+// has seen a time that has not come.
 func (l *Ledger) Seal(ctx context.Context, w store.Writer, d Draft, producer Signer) (Block, error) {
 	x, parent, absorbed := d.Run, d.Run.next.Parent, d.Run.next.Absorbed
 	edition, err := l.EditionFor(parent, absorbed)
 	if err != nil {
 		return Block{}, err
 	}
+	if err := x.next.CheckClock(); err != nil && x.isTimed {
+		return Block{}, err
+	}
+
 	h := &object.Header{
 		Lineage: l.Directory.Lineage, Branch: d.Branch, Directory: l.Directory.ID, Height: x.next.Height(), TimeMillis: x.next.TimeMillis(),
 		MergeMode: d.Mode, Resolver: d.Resolver, Extensions: withEdition(d.Extensions, edition),

@@ -31,6 +31,7 @@ type decision struct {
 	verdict   object.Verdict
 	exclusion *object.Exclusion
 	hasDeltas bool
+	isTimed   bool
 	cost      uint64
 	told      *object.Hash // of what a call has told; nil for nothing
 	// watched are its effects on rows in which something is open.
@@ -59,6 +60,7 @@ type stage struct {
 	declarer  contract.Declarer // of the block
 	published *discovery.Lists  // of the block
 	known     *directory.Directory
+	block     contract.Block
 	open      *conflicts.Book // nil before edition 2
 	items     []item
 	decisions []decision

@@ -42,7 +42,7 @@ func (l *Ledger) Trace(ctx context.Context, b Block, fn func(Traced) error) erro
 	if resolving != nil {
 		defer func() { _ = resolving.Close() }()
 	}
-	overlay := NewOverlay(ctx, l.Runtime, base)
+	overlay := NewOverlay(ctx, l.Runtime, base).In(p.next())
 	if p.merging != nil {
 		overlay.Edit(p.merging.Edits)
 	}

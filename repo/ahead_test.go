@@ -5,35 +5,94 @@ import (
 	"testing"
 	"time"
 
+	"aergo/branch"
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
 	"aergo/repo"
 )
 
-// TestBlocksFromTheFutureStayOut pulls and receives a block that a wrong clock has made: one that is more than
-// ten seconds ahead stays out.
+// stoppedWorld returns a world of an edition whose clock stands still, at what the pointer says.
+func stoppedWorld(t *testing.T, edition uint64) (*repotest.World, *time.Time) {
+	w, now := repotest.NewWorld(t), time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
+	w.Opts.Clock, w.Opts.Edition = func() time.Time { return now }, &edition
+	return w, &now
+}
+
+// TestBlocksFromTheFutureStayOut brings a block that a wrong clock has made by every way, until its time has come.
 func TestBlocksFromTheFutureStayOut(t *testing.T) {
-	for ahead, refused := range map[time.Duration]bool{9 * time.Second: false, time.Minute: true} {
-		w := repotest.NewWorld(t)
+	ctx := t.Context()
+	for _, edition := range []uint64{1, branch.Edition} {
+		w, now := stoppedWorld(t, edition)
 		r := w.Init("a", "ada")
 		repotest.Put(t, r, "first", "n", 1)
 		c := w.Clone("a", "c", "ada")
-		must.Do(t, c.Close())
-		opts := w.Options("ada", "c")
-		clock := opts.Clock
-		opts.Clock = func() time.Time { return clock().Add(ahead) }
-		c, err := repo.Open(w.Paths["c"], opts)
+		_, err := c.CreateBranch(ctx, "behind", "")
 		must.Do(t, err)
+
+		*now = now.Add(time.Hour)
 		repotest.Put(t, c, "later", "n", 2)
+		*now = now.Add(-branch.MaxAhead - time.Millisecond)
+
+		ways := map[string]func() error{
+			"fetch":             func() error { _, err := r.Fetch(ctx, "c", ""); return err },
+			"pull":              func() error { _, err := r.Pull(ctx, repo.PullRequest{Remote: "c"}); return err },
+			"push":              func() error { _, err := c.Push(ctx, repo.PushRequest{}); return err },
+			"push a new branch": func() error { _, err := c.Push(ctx, repo.PushRequest{Branch: "new"}); return err },
+			"merge":             func() error { _, err := c.Merge(ctx, repo.MergeRequest{Source: "master", Into: "behind"}); return err },
+		}
 		before := repotest.Head(t, r)
-		_, pushed := c.Push(t.Context(), repo.PushRequest{})
-		_, pulled := r.Pull(t.Context(), repo.PullRequest{Remote: "c"})
-		if errors.Is(pushed, repo.ErrAhead) != refused || errors.Is(pulled, repo.ErrAhead) != refused {
-			t.Errorf("%v ahead: push says %v, pull says %v", ahead, pushed, pulled)
+		for way, try := range ways {
+			if err := try(); !errors.Is(err, repo.ErrAhead) || repotest.Head(t, r) != before {
+				t.Errorf("edition %d, %s: %v", edition, way, err)
+			}
 		}
-		if moved := repotest.Head(t, r) != before; moved == refused {
-			t.Errorf("%v ahead: the branch has moved: %v", ahead, moved)
+
+		// What a release has made is cloned as it was, and who has a history goes on with it.
+		_, _, err = w.TryClone("d", "ada", repo.CloneRequest{From: "c"})
+		if isNew := edition >= branch.TimeEdition; errors.Is(err, repo.ErrAhead) != isNew || err != nil && !isNew {
+			t.Errorf("edition %d, clone: %v", edition, err)
 		}
-		must.Do(t, errors.Join(r.Close(), c.Close()))
+		_, err = c.Verify(ctx, repo.VerifyRequest{All: true})
+		must.Do(t, err)
+		_, err = c.Pull(ctx, repo.PullRequest{})
+		must.Do(t, err)
+
+		*now = now.Add(time.Millisecond)
+		for way, try := range ways {
+			if err := try(); err != nil {
+				t.Errorf("edition %d, %s, ten seconds before: %v", edition, way, err)
+			}
+		}
 	}
+}
+
+// TestCallsOfAClientAhead submits calls that are signed by another clock than the repository's.
+func TestCallsOfAClientAhead(t *testing.T) {
+	ctx := t.Context()
+	w, now := stoppedWorld(t, branch.Edition)
+	r := w.Init("a", "ada")
+	_, err := r.SetContract(ctx, "log", []byte(repotest.LogContract))
+	must.Do(t, err)
+	repotest.Commit(t, r, "log")
+	*now = now.Add(time.Hour)
+
+	submit := func(ahead time.Duration) (repo.SubmittedLines, error) {
+		opts := w.Options("ada", "a")
+		opts.Clock = func() time.Time { return now.Add(ahead) }
+		client, err := r.As(ctx, opts)
+		must.Do(t, err)
+		return client.SubmitLines(ctx, repotest.Lines(`{"call":"log.note","args":["a"]}`), repo.SubmitRequest{})
+	}
+	if _, err := submit(branch.MaxAhead + time.Millisecond); !errors.Is(err, repo.ErrAhead) {
+		t.Errorf("too far ahead: %v", err)
+	}
+	accepted, err := submit(branch.MaxAhead)
+	must.Do(t, err)
+
+	sealed, err := r.Submission(ctx, "master", accepted.Batch, repo.UntilBlock)
+	if err != nil || !sealed.Held() || sealed.Changed || len(sealed.Exclusions()) > 0 {
+		t.Errorf("a little ahead: %+v, %v", sealed, err)
+	}
+	_, err = r.Verify(ctx, repo.VerifyRequest{All: true})
+	must.Do(t, err)
 }

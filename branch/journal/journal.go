@@ -32,6 +32,7 @@ import (
 //	[6]                                       chunks name long values; since version 2
 //	[7, key, directory]                       who signs the calls among them; since version 2
 //	[8, count, state, tree, runs, receipts]   as 3, if they make their block opaque; from edition 2 on
+//	[9, time, timed]                          when they run, and whether a call has asked; from edition 2 on
 //
 // From edition 2 on, records 3 and 8 end with one more element if calls among the transactions have access lists.
 //
@@ -45,7 +46,7 @@ type Journal struct{ frames.Log }
 
 const (
 	recordStart, recordAdd, recordChunk, recordDone, recordMove, recordSealed, recordValues, recordCalls = 0, 1, 2, 3, 4, 5, 6, 7
-	recordDoneOpaque                                                                                     = 8
+	recordDoneOpaque, recordTime                                                                         = 8, 9
 
 	poolVersion = 2
 
@@ -124,11 +125,11 @@ func (c *Contents) take(payload []byte) error {
 // record applies one record of a frame.
 func (c *Contents) record(r *object.Reader) {
 	n := r.Array(8)
-	kind := r.UintMax(recordDoneOpaque)
+	kind := r.UintMax(recordTime)
 	if r.Err() == nil && (kind == recordStart) != (c.Pending == nil) {
 		r.Fail("record %d out of place", kind)
 	}
-	want := [...]int{2, 3, 3, doneElements, 2, 3, 1, 3, doneElements}[kind]
+	want := [...]int{2, 3, 3, doneElements, 2, 3, 1, 3, doneElements, 3}[kind]
 	hasLists := want == doneElements && n == want+1
 	if r.Err() == nil && n != want && !hasLists {
 		r.Fail("record %d of %d elements", kind, n)
@@ -155,6 +156,8 @@ func (c *Contents) record(r *object.Reader) {
 		p.Base, p.Done = r.Hash(), branch.Done{}
 	case recordSealed:
 		c.Sealed = &Sealed{Batch: r.Hash(), Block: r.Hash()}
+	case recordTime:
+		p.TimeMillis, p.IsTimed = r.Uint(), r.UintMax(1) == 1
 	case recordValues:
 		p.Values = true
 	case recordCalls:

@@ -35,7 +35,7 @@ func samePool(a, b *branch.Pending) bool {
 	if a == nil || b == nil {
 		return a == b
 	}
-	return a.Base == b.Base && slices.Equal(a.Closed, b.Closed) && bytes.Equal(a.Open.Encode(), b.Open.Encode()) &&
+	return a.Base == b.Base && a.TimeMillis == b.TimeMillis && a.IsTimed == b.IsTimed && slices.Equal(a.Closed, b.Closed) && bytes.Equal(a.Open.Encode(), b.Open.Encode()) &&
 		a.Done.Count == b.Done.Count && (a.Done.Count == 0 || a.Done.State == b.Done.State && a.Done.Tree.Equal(b.Done.Tree) &&
 		slices.Equal(a.Done.Runs, b.Done.Runs) && bytes.Equal(a.Done.Receipts.Encode(), b.Done.Receipts.Encode()))
 }
@@ -469,4 +469,27 @@ func FuzzJournal(f *testing.F) {
 			t.Error("written anew it is another pool")
 		}
 	})
+}
+
+// What was executed at one time is not given back for another one, if a call has asked for it.
+func TestPoolsKeepTheirTime(t *testing.T) {
+	l := &branch.Ledger{Edition: branch.Edition}
+	for _, timed := range []bool{true, false} {
+		j, p := New(memfs.New(), "pool"), emptyPool(1)
+		addTo(p, "call", 1)
+		l.SetTime(p, 100_000)
+		execute(p, 7)
+		p.IsTimed = timed
+
+		for _, now := range []uint64{100_000, 200_000, 50_000} {
+			l.SetTime(p, now)
+			_, err := j.Update(load(t, j), p)
+			must.Do(t, err)
+
+			isKept := now == 100_000 || now == 200_000 && !timed
+			if got := load(t, j).Pending; !samePool(got, p) || got.Done.Count > 0 != isKept {
+				t.Errorf("timed %v, at %d: %+v", timed, now, got)
+			}
+		}
+	}
 }

@@ -22,9 +22,13 @@ func (j *Journal) Update(c Contents, p *branch.Pending) (frames.Place, error) {
 		before = &branch.Pending{Base: p.Base, Open: object.NewChunkBuilder()}
 	}
 	done := before.Done
-	if before.Base != p.Base {
+	// What was done at another time is kept only if the pool still has it.
+	if before.Base != p.Base || before.TimeMillis != p.TimeMillis && done.Count > 0 && (before.IsTimed || p.Done.Count != done.Count) {
 		records = append(records, object.AppendHash(frames.Record(2, recordMove), p.Base))
 		done = branch.Done{}
+	}
+	if before.TimeMillis != p.TimeMillis || before.IsTimed != p.IsTimed {
+		records = append(records, timeRecord(p))
 	}
 	if p.Values && !before.Values {
 		records = append(records, frames.Record(1, recordValues))
@@ -110,6 +114,14 @@ func addRecord(before, p *branch.Pending) []byte {
 		f = object.AppendBytes(f, tx)
 	}
 	return f
+}
+
+func timeRecord(p *branch.Pending) []byte {
+	timed := uint64(0)
+	if p.IsTimed {
+		timed = 1
+	}
+	return object.AppendUint(object.AppendUint(frames.Record(3, recordTime), p.TimeMillis), timed)
 }
 
 func doneRecord(d *branch.Done) []byte {

@@ -40,7 +40,7 @@ func (t *trial) All() (refused []law.Tx) {
 	if t.isVoid || t.err != nil {
 		return nil
 	}
-	t.overlay = branch.NewOverlay(t.ctx, t.ledger.Runtime, t.ours.state)
+	t.overlay = branch.NewOverlay(t.ctx, t.ledger.Runtime, t.ours.state).In(t.Next)
 	clear(t.found.Rulings)
 	if t.runRest(t.rule()); t.isVoid {
 		return nil

@@ -70,7 +70,8 @@ type member struct {
 	lost      bool                                     // whether the journal is lost, so that the node joins again
 	lies      liar
 
-	takesNoFiles bool // as an earlier version
+	takesNoFiles bool          // as an earlier version
+	skew         time.Duration // of the clock of its repository
 }
 
 const (
@@ -188,6 +189,7 @@ func (m *member) start() {
 func (m *member) options() repo.Options {
 	o := m.w.options(m.name)
 	o.Lock, o.Intake = m.lock, m.intake
+	o.Clock = func() time.Time { return time.Now().Add(m.skew) }
 	return o
 }
 

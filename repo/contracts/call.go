@@ -33,7 +33,7 @@ var ErrArguments = errors.New("wrong arguments")
 // Call calls a function of a contract, and makes the call pending, unless it is a dry run or the function only answers.
 // The error wraps edit.ErrRefused if the contract or a rule refuses it.
 func (v Verbs) Call(ctx context.Context, req CallRequest) (edit.Called, error) {
-	s, err := query.StateAt(ctx, v.in, req.At)
+	s, err := query.StateNow(ctx, v.in, req.At)
 	if err != nil {
 		return edit.Called{}, err
 	}

@@ -120,12 +120,16 @@ func Prepare(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, ou
 
 // Author adds transactions to pending ones. It counts those that change nothing, and leaves them out.
 func Author(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, l *branch.Ledger, p *branch.Pending, head branch.Block, transactions [][]table.Spec, out *Prepared) error {
+	if slices.ContainsFunc(transactions, isCall) {
+		l.SetTime(p, r.Now())
+	}
+
 	if len(transactions) <= branch.MaterialiseTransactions {
 		tree, err := l.PendingState(ctx, p, head)
 		if err != nil {
 			return err
 		}
-		a, err := newAuthor(ctx, c, l, p, tree, out)
+		a, err := newAuthor(ctx, c, l, p, head, tree, out)
 		if err != nil {
 			return err
 		}
@@ -141,7 +145,7 @@ func Author(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, l *
 		return err
 	}
 	defer ahead.Abort()
-	a, err := newAuthor(ctx, c, l, p, ahead.State(), out)
+	a, err := newAuthor(ctx, c, l, p, head, ahead.State(), out)
 	if err != nil {
 		return err
 	}
@@ -152,6 +156,8 @@ func Author(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, l *
 	return ahead.Finish()
 }
 
+func isCall(specs []table.Spec) bool { return len(specs) == 1 && specs[0].Call != nil }
+
 // specAuthor writes transactions as their tables do, and adds them to pending ones, each on top of the ones before it.
 type specAuthor struct {
 	speller *Speller
@@ -161,8 +167,8 @@ type specAuthor struct {
 }
 
 // newAuthor returns an author who sees the state of what is pending.
-func newAuthor(ctx context.Context, c *plumbing.Change, l *branch.Ledger, p *branch.Pending, tree state.Tree, out *Prepared) (*specAuthor, error) {
-	overlay := branch.NewOverlay(ctx, l.Runtime, tree)
+func newAuthor(ctx context.Context, c *plumbing.Change, l *branch.Ledger, p *branch.Pending, head branch.Block, tree state.Tree, out *Prepared) (*specAuthor, error) {
+	overlay := branch.NewOverlay(ctx, l.Runtime, tree).In(p.Next(head))
 	write, err := newSpecWriter(ctx, c, l, p, tree, overlay)
 	speller := NewSpeller(ctx, l.Edition, tree, overlay)
 	speller.exceptions = out.Exceptions
@@ -237,7 +243,7 @@ func newSpecWriter(ctx context.Context, c *plumbing.Change, l *branch.Ledger, p 
 // write adds a transaction, the i-th that was asked for, unless it would change nothing.
 func (w *specWriter) write(i int, specs []table.Spec) (changed bool, err error) {
 	l, p := w.ledger, w.pending
-	if len(specs) == 1 && specs[0].Call != nil {
+	if isCall(specs) {
 		if _, err := w.call(specs[0].Call); err != nil {
 			return false, &ApplyError{Index: i, Err: err}
 		}

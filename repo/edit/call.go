@@ -32,15 +32,17 @@ type Called struct {
 	Changes  []query.Difference // in the order in which the rows were first changed
 }
 
-// TryCall runs a call on a state, and keeps nothing. The error wraps ErrRefused if the contract or a rule refuses it.
+// TryCall runs a call on a state of query.StateNow, and keeps nothing. The error wraps ErrRefused if the
+// contract or a rule refuses it.
 func TryCall(ctx context.Context, r *plumbing.Repository, s query.Snapshot, c *table.Call, caller *[object.PublicSize]byte) (Called, error) {
-	w := CallWriter{by: caller, Ctx: ctx, Repo: r, Ledger: s.Ledger, Overlay: branch.NewOverlay(ctx, s.Ledger.Runtime, s.Tree)}
+	w := CallWriter{by: caller, Ctx: ctx, Repo: r, Ledger: s.Ledger, Overlay: branch.NewOverlay(ctx, s.Ledger.Runtime, s.Tree).In(s.Next)}
 	_, out, err := w.try(c, object.NewChunkBuilder())
 	return out, err
 }
 
 // Call adds a call. The error wraps ErrRefused if the contract or a rule refuses it.
 func (s *Script) Call(c *table.Call) (Called, error) {
+	s.setTime()
 	a, err := s.writer()
 	if err != nil {
 		return Called{}, err
@@ -96,6 +98,14 @@ func (w *CallWriter) caller() (k [object.PublicSize]byte, err error) {
 	return k, nil
 }
 
+// signedAt returns the time that calls state: the one at which they run, if the ledger's blocks have one for them.
+func (w *CallWriter) signedAt() uint64 {
+	if now := w.Overlay.Next().Now; now != 0 {
+		return now
+	}
+	return w.Repo.Now()
+}
+
 // try runs a call on the overlay, and leaves that as it is.
 func (w *CallWriter) try(c *table.Call, names table.Namer) (object.Transaction, Called, error) {
 	var out Called
@@ -108,7 +118,7 @@ func (w *CallWriter) try(c *table.Call, names table.Namer) (object.Transaction, 
 		return object.Transaction{}, out, err
 	}
 	builder := object.NewChunkBuilder()
-	tx, err := runtime.Draft(w.Overlay, c, caller, w.Repo.Now(), builder)
+	tx, err := runtime.Draft(w.Overlay, c, caller, w.signedAt(), builder)
 	if none := new(engine.Refusal); errors.As(err, &none) {
 		err = fmt.Errorf("%w: %w: %s", ErrRefused, ErrNoFunction, none.Words)
 	}
@@ -118,6 +128,9 @@ func (w *CallWriter) try(c *table.Call, names table.Namer) (object.Transaction, 
 	var did contract.Outcome
 	view := w.Overlay.By(caller, w.Ledger.Directory)
 	if err := runtime.Run(&tx, runtime.Prepare(builder.Names()), view, nil, &did); err != nil {
+		return tx, out, err
+	}
+	if err := w.Overlay.Next().CheckClock(); err != nil && did.Timed {
 		return tx, out, err
 	}
 	if did.Exclusion != nil {
@@ -138,7 +151,7 @@ func (w *CallWriter) try(c *table.Call, names table.Namer) (object.Transaction, 
 	if names == table.Namer(builder) {
 		return tx, out, nil
 	}
-	tx, err = runtime.Draft(w.Overlay, c, caller, w.Repo.Now(), names)
+	tx, err = runtime.Draft(w.Overlay, c, caller, w.signedAt(), names)
 	return tx, out, err
 }
 

@@ -25,6 +25,7 @@ type Script struct {
 	change *plumbing.Change
 	ledger *branch.Ledger
 	head   branch.Block
+	now    uint64   // when its calls are signed; 0 before the first one
 	levels []*level // the pending transactions, and on top of them copies for transactions that are open
 }
 
@@ -82,7 +83,7 @@ func (s *Script) State() (query.Snapshot, error) {
 		}
 		t.tree, t.known = tree, true
 	}
-	return query.Snapshot{Ledger: s.ledger, Tree: t.tree}, nil
+	return query.Snapshot{Ledger: s.ledger, Tree: t.tree, Next: t.pending.Next(s.head)}, nil
 }
 
 // readOwn has the ledger read what the change has written.
@@ -111,6 +112,19 @@ func (s *Script) materialise(t *level) error {
 	return s.ledger.Materialise(s.ctx, w, t.pending, s.head)
 }
 
+// setTime has what is pending run at the time of the script's calls. All of them have the same.
+func (s *Script) setTime() {
+	if s.now == 0 {
+		s.now = s.repo.Now()
+	}
+
+	t := s.top()
+	before := t.pending.TimeMillis
+	if s.ledger.SetTime(t.pending, s.now); t.pending.TimeMillis != before {
+		t.author, t.known = nil, false
+	}
+}
+
 // writer returns the author of the present level.
 func (s *Script) writer() (*specAuthor, error) {
 	t := s.top()
@@ -122,7 +136,7 @@ func (s *Script) writer() (*specAuthor, error) {
 		return nil, err
 	}
 	cached := now.Tree.Cached(state.NewCache(s.ledger.Objects, authorCacheBytes))
-	t.author, err = newAuthor(s.ctx, s.change, s.ledger, t.pending, cached, t.out)
+	t.author, err = newAuthor(s.ctx, s.change, s.ledger, t.pending, s.head, cached, t.out)
 	t.written = 0
 	return t.author, err
 }
@@ -131,6 +145,9 @@ const authorCacheBytes = 32 << 20
 
 // Write adds a transaction. It changes nothing if the rows are so already.
 func (s *Script) Write(specs []table.Spec) error {
+	if isCall(specs) {
+		s.setTime()
+	}
 	a, err := s.writer()
 	if err != nil {
 		return err

@@ -179,7 +179,7 @@ func (q *queue) rehearse(ctx context.Context, l *branch.Ledger, b ref.Branch, he
 		if len(runs) == 0 {
 			continue
 		}
-		if _, _, err := re.Run(a.Batch, a.Chunks, runs); err != nil {
+		if _, _, err := re.Run(a.Batch, a.Chunks, runs, max(a.Receipt.TimeMillis, SignedAt(l, a))); err != nil {
 			return err
 		}
 		q.rehearsed++
@@ -226,15 +226,28 @@ func accept(ctx context.Context, r *plumbing.Repository, q *queue, b ref.Branch,
 	if err != nil || len(undecided) == 0 {
 		return nil, err
 	}
-	q.rehearsal = nil // unless the batch runs to its end
-	runs, excluded, err := re.Run(a.Batch, a.Chunks, undecided)
+	at, err := timeFor(q.ledger, a, now)
 	if err != nil {
 		return nil, err
 	}
+
+	q.rehearsal = nil // unless the batch runs to its end
+	runs, excluded, err := re.Run(a.Batch, a.Chunks, undecided, at)
+	if err != nil {
+		return nil, err
+	}
+
 	head := re.Head()
+	var extensions []object.Extension
+	if re.IsTimed() {
+		if err := branch.After(head, now).CheckClock(); err != nil {
+			return nil, err
+		}
+		extensions = []object.Extension{{ID: object.ExtensionTimed}}
+	}
 	receipt, err := branch.SignPoolReceipt(&object.PoolReceipt{
 		Lineage: q.ledger.Directory.Lineage, Branch: re.Branch(), Base: object.Mark{Block: head.ID, Height: head.Height}, Position: q.rehearsed, Previous: q.last,
-		Batch: a.Batch.ID, Runs: runs, Excluded: excluded, TimeMillis: now,
+		Batch: a.Batch.ID, Runs: runs, Excluded: excluded, TimeMillis: now, Extensions: extensions,
 	}, producer)
 	if err != nil {
 		return nil, fmt.Errorf("batch %s: %w: %w", a.Batch.ID.Short(), plumbing.ErrTooLarge, err)

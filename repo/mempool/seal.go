@@ -78,7 +78,7 @@ func Seal(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, name 
 	if err != nil {
 		return out, nil, err
 	}
-	now := r.Now()
+	now := blockTime(l, open, r.Now())
 	spans, settled, err := admitAccepted(ctx, l, w, b, head, open, now)
 	out.Refused = uint64(len(settled))
 	if err != nil || len(spans) == 0 {

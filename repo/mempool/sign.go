@@ -67,8 +67,9 @@ func SignLines(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, on
 	if err != nil {
 		return Submission{}, err
 	}
-	overlay := branch.NewOverlay(ctx, l.Runtime, l.State(on.Head)).Over(on.Changes)
 	p := branch.NewPending(on.Mark)
+	l.SetTime(p, r.Now())
+	overlay := branch.NewOverlay(ctx, l.Runtime, l.State(on.Head)).Over(on.Changes).In(p.Next(on.Head))
 	schemas := query.NewSchemas(ctx, overlay)
 	w := lineWriter{
 		ledger: l, overlay: overlay, pending: p, scratch: scratch, author: table.NewAuthor(p.Open).Follow(l.Edition), speller: edit.NewSpeller(ctx, l.Edition, l.State(on.Head), overlay),

@@ -137,7 +137,7 @@ type Submitter interface {
 // do not see it earlier. Submissions at the same time share a write.
 //
 // The error wraps ErrNotPermitted if the author may not write on the branch, ErrFull if too many batches wait,
-// ErrTooLarge, branch.ErrInvalid or object.ErrMalformed.
+// branch.ErrAhead if a call is signed too far ahead of the clock, ErrTooLarge, branch.ErrInvalid or object.ErrMalformed.
 func Submit(ctx context.Context, r *plumbing.Repository, s Submission) (Submitted, error) {
 	a, err := readSubmission(ctx, r, s)
 	if err == nil {

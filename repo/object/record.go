@@ -154,6 +154,10 @@ const (
 	ExtensionMerge = 2
 )
 
+// ExtensionTimed, of a pool receipt, says that its verdicts may depend on the time of the block, which is not fixed
+// yet. It is not critical and has no data.
+const ExtensionTimed = 1
+
 // FindExtension returns the data of an extension, if it is there.
 func FindExtension(exts []Extension, id uint64) (data []byte, ok bool) {
 	for _, e := range exts {

@@ -40,6 +40,7 @@ type Row struct {
 type Snapshot struct {
 	Ledger *branch.Ledger
 	Tree   state.Tree
+	Next   branch.Next // the block in which a call on it runs; of StateNow
 }
 
 // presentKey is the key of a context's own present state.
@@ -53,6 +54,19 @@ func WithPresent(ctx context.Context, fn func() (Snapshot, error)) context.Conte
 // StateAt returns the state at a revision. The empty revision is the checked out branch or tag with its pending
 // transactions.
 func StateAt(ctx context.Context, r *plumbing.Repository, rev string) (Snapshot, error) {
+	return stateAt(ctx, r, rev, 0)
+}
+
+// StateNow is StateAt for a call that is made now: pending calls have run at its time, as they would in its block.
+func StateNow(ctx context.Context, r *plumbing.Repository, rev string) (Snapshot, error) {
+	now := r.Now()
+	s, err := stateAt(ctx, r, rev, now)
+	s.Next.Now = max(s.Next.Now, now)
+	return s, err
+}
+
+// stateAt is StateAt that runs what is pending at a time, or at its own if that is 0.
+func stateAt(ctx context.Context, r *plumbing.Repository, rev string, millis uint64) (Snapshot, error) {
 	if present, ok := ctx.Value(presentKey{}).(func() (Snapshot, error)); ok && rev == "" {
 		return present()
 	}
@@ -79,13 +93,17 @@ func StateAt(ctx context.Context, r *plumbing.Repository, rev string) (Snapshot,
 		return Snapshot{}, err
 	}
 	if now.Pending == nil {
-		return Snapshot{l, l.State(head)}, nil
+		return Snapshot{l, l.State(head), branch.After(head, 0)}, nil
 	}
-	tree, err := l.PendingState(ctx, now.Pending, head)
+	pending := *now.Pending
+	if millis != 0 {
+		l.SetTime(&pending, millis)
+	}
+	tree, err := l.PendingState(ctx, &pending, head)
 	if errors.Is(err, branch.ErrStale) {
 		err = overtaken{err}
 	}
-	return Snapshot{l, tree}, err
+	return Snapshot{l, tree, pending.Next(head)}, err
 }
 
 // overtaken says that others have changed what the pending transactions would change, so that there is no state with them.
@@ -105,7 +123,7 @@ func ViewOf(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, b bra
 			return Snapshot{}, cmp.Or(err, plumbing.BeyondError(b))
 		}
 	}
-	return Snapshot{l, l.State(b)}, nil
+	return Snapshot{l, l.State(b), branch.After(b, 0)}, nil
 }
 
 // Get returns one row. The key is in the text form of format.ParseKey.

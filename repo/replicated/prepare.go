@@ -217,7 +217,7 @@ func (s *Sandbox) sealOn(ctx context.Context, name ref.Name, open []*branch.Acce
 		return 0, err
 	}
 	var batches []*branch.Accepted
-	transactions := uint64(0)
+	transactions, early := uint64(0), earlyCalls{ledger: l, now: s.repo.Now, authors: map[[object.PublicSize]byte]bool{}}
 	for i, a := range undecided {
 		if a.Batch.Count > *room && len(batches) > 0 {
 			postponed = append(postponed, undecided[i:]...)
@@ -228,6 +228,10 @@ func (s *Sandbox) sealOn(ctx context.Context, name ref.Name, open []*branch.Acce
 				continue // the node that has accepted it tells its author
 			}
 			a.Receipt.PoolReceipt = &object.PoolReceipt{Branch: b.ID, Batch: a.Batch.ID}
+		}
+		if early.holdsBack(a) {
+			postponed = append(postponed, a)
+			continue
 		}
 		*room -= min(a.Batch.Count, *room)
 		transactions += a.Batch.Count
@@ -245,6 +249,27 @@ func (s *Sandbox) sealOn(ctx context.Context, name ref.Name, open []*branch.Acce
 		return err
 	})
 	return out.Batches, err
+}
+
+// earlyCalls finds the batches that wait for a later block because a call is signed ahead of this node's clock. If
+// the block took their time, every client could bring it to the edge of what other delegates vote for.
+type earlyCalls struct {
+	ledger  *branch.Ledger
+	now     func() uint64
+	authors map[[object.PublicSize]byte]bool // of those batches
+}
+
+// holdsBack says whether a batch waits. Its author's later ones do, too: they may build on it.
+func (e *earlyCalls) holdsBack(a *branch.Accepted) bool {
+	if e.authors[a.Batch.Author.Key] {
+		return true
+	}
+	if signed := mempool.SignedAt(e.ledger, a); signed == 0 || signed <= e.now() {
+		return false
+	}
+
+	e.authors[a.Batch.Author.Key] = true
+	return true
 }
 
 // sealDirectory makes a block of the Directory of the signed changes that are valid.

@@ -30,7 +30,7 @@ func joined(w store.Writer, first, second *branch.Pending) (*branch.Pending, err
 	}
 	out.Closed = append(out.Closed, second.Closed...)
 	out.Open, out.Values, out.Done = second.Open.Clone(), first.Values || second.Values, branch.Done{}
-	out.Calls = cmp.Or(first.Calls, second.Calls)
+	out.Calls, out.TimeMillis = cmp.Or(first.Calls, second.Calls), max(first.TimeMillis, second.TimeMillis)
 	return out, nil
 }
 
@@ -57,6 +57,7 @@ func keep(ctx context.Context, c *plumbing.Change, name ref.Name, from journal.C
 		return err
 	}
 	p.Base, p.Done = head.ID, branch.Done{}
+	l.SetTime(p, c.Repo.Now())
 	if err := l.Materialise(ctx, w, p, head); err != nil {
 		return fmt.Errorf("branch %s: %w", name, err)
 	}

@@ -138,7 +138,7 @@ func without(ctx context.Context, c *plumbing.Change, p *branch.Pending, head br
 
 // chosen returns those of pending transactions for which stays is true. It gets the number of each, from 0, and its chunk.
 func chosen(ctx context.Context, c *plumbing.Change, p *branch.Pending, stays func(n uint64, tx *object.Transaction, in *object.Chunk) (bool, error)) (*branch.Pending, error) {
-	out := &branch.Pending{Base: p.Base, Open: object.NewChunkBuilder(), Values: p.Values, Calls: p.Calls}
+	out := &branch.Pending{Base: p.Base, Open: object.NewChunkBuilder(), Values: p.Values, Calls: p.Calls, TimeMillis: p.TimeMillis}
 	n := uint64(0)
 	add := func(chunk *object.Chunk) error {
 		// Transactions name things by the dictionary of their chunk.

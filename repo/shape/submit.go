@@ -49,6 +49,7 @@ type PoolReceipt struct {
 	Applied  uint64       `json:"applied"`
 	Excluded []Exclusion  `json:"excluded"`
 	Time     time.Time    `json:"time"`
+	Timed    bool         `json:"timed,omitempty"` // the verdicts may depend on the time of the block, and are no promise
 	Producer string       `json:"producer"`
 	Key      string       `json:"key"` // of the producer
 	Record   string       `json:"record"`
@@ -74,7 +75,7 @@ func ofReceipt(s repo.Submitted) *PoolReceipt {
 	return &PoolReceipt{
 		ID: r.ID, Base: r.Base.Block, Height: r.Base.Height, Position: r.Position, Previous: Optional(r.Previous),
 		Applied: applied(r.Runs), Excluded: OfExclusions(promised.Exclusions()), Time: time.UnixMilli(int64(min(r.TimeMillis, 1<<53))).UTC(),
-		Producer: r.Producer.Name, Key: PublicKey(r.Producer), Record: hex.EncodeToString(r.Record), Seal: hex.EncodeToString(r.Seal[:]),
+		Timed: r.IsTimed(), Producer: r.Producer.Name, Key: PublicKey(r.Producer), Record: hex.EncodeToString(r.Record), Seal: hex.EncodeToString(r.Seal[:]),
 	}
 }
 

@@ -195,8 +195,13 @@ func (a Commands) printSubmitted(s repo.Submitted) error {
 	}
 	if r := s.Receipt; r != nil {
 		a.UI.Detail("receipt %s by %s, on block %s behind %s", r.ID.Short(), ui.Clean(cli.Who(r.Producer)), r.Base.Block.Short(), cli.Count(r.Position, "batch", "batches"))
-		if s.Changed {
-			a.UI.Note("its receipt promised another outcome: %s applied", cli.Transactions(shape.OfSubmitted(s).Receipt.Applied))
+		switch applied := cli.Transactions(shape.OfSubmitted(s).Receipt.Applied); {
+		case s.Changed && r.IsTimed():
+			a.UI.Note("at the time of its receipt the outcome was another one: %s applied", applied)
+		case s.Changed:
+			a.UI.Note("its receipt promised another outcome: %s applied", applied)
+		case r.IsTimed() && !s.Settled():
+			a.UI.Note("a call asks for the time, so the block may decide otherwise than the receipt: --wait block waits for it")
 		}
 	}
 	return cli.PrintExclusions(a.UI, excluded, cli.ExclusionRowsMax)

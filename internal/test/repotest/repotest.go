@@ -97,3 +97,9 @@ func Init(t testing.TB, fs billy.Filesystem, opts repo.Options) *repo.Repo {
 	t.Cleanup(func() { _ = r.Close() })
 	return r
 }
+
+// LogContract has the function note, which adds a row with the time at which it was signed.
+const LogContract = `CREATE TABLE notes (id TEXT PRIMARY KEY, signed INTEGER);
+CREATE FUNCTION note(name TEXT) AS
+  INSERT INTO notes (id, signed) VALUES (name, signed_at());
+END;`
