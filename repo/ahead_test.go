@@ -66,6 +66,37 @@ func TestBlocksFromTheFutureStayOut(t *testing.T) {
 	}
 }
 
+// TestWorkOfAWrongClockIsPicked picks a change out of a history that lies ahead. The block that it was written on
+// travels with it, and is no more acceptable for that.
+func TestWorkOfAWrongClockIsPicked(t *testing.T) {
+	ctx := t.Context()
+	w, now := stoppedWorld(t, branch.Edition)
+	w.Init("a", "ada")
+	c := w.Clone("a", "c", "ada")
+	_, err := c.CreateBranch(ctx, "right", "")
+	must.Do(t, err)
+
+	*now = now.Add(time.Hour)
+	repotest.Put(t, c, "first", "n", 1)
+	_, err = c.CreateBranch(ctx, "marked", "")
+	must.Do(t, err)
+	repotest.Put(t, c, "second", "n", 2)
+	*now = now.Add(-time.Minute)
+
+	_, err = c.Checkout(ctx, "right")
+	must.Do(t, err)
+	_, err = c.CherryPick(ctx, "master", "")
+	must.Do(t, err)
+	_, err = c.Push(ctx, repo.PushRequest{})
+	must.Do(t, err)
+
+	_, err = c.Checkout(ctx, "marked")
+	must.Do(t, err)
+	if _, err := c.Push(ctx, repo.PushRequest{}); !errors.Is(err, repo.ErrAhead) {
+		t.Errorf("the block that was marked is pushed: %v", err)
+	}
+}
+
 // TestCallsOfAClientAhead submits calls that are signed by another clock than the repository's.
 func TestCallsOfAClientAhead(t *testing.T) {
 	ctx := t.Context()

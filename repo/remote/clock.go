@@ -1,50 +1,74 @@
 package remote
 
 import (
+	"cmp"
 	"context"
+	"errors"
 
 	"aergo/branch"
 	"aergo/repo/object"
 	"aergo/repo/plumbing"
 	"aergo/repo/ref"
 	"aergo/repo/store"
+	"aergo/repo/walk"
 )
 
 // CheckTimes fails with branch.ErrAhead if one of the heads that have just come lies ahead of the repository's
 // clock. Every block is later than all that it follows or absorbs, so heads tell for the rest. What the
-// repository had before passes, whatever its time.
+// repository has taken before passes, whatever its time.
 //
 // Blocks of a Directory count for the nodes of its network alone: no block of a branch has to be later than they.
 func (rc *Receiver) CheckTimes(ctx context.Context, r *plumbing.Repository, heads ...object.Hash) error {
+	now := r.Now()
 	for _, id := range heads {
-		had, err := r.Store.Has(ctx, id)
+		b, err := rc.Ledger.Block(ctx, id)
+		if errors.Is(err, store.ErrNotFound) || plumbing.IsLacking(err) {
+			continue // the block of a tag that is not taken
+		}
 		if err != nil {
 			return err
 		}
-		if had {
+
+		ahead := branch.CheckTime(b, now)
+		if ahead == nil || b.Branch.IsZero() && !r.Config().Network {
 			continue
 		}
-
-		b, err := rc.Ledger.Block(ctx, id)
-		if err == nil && (!b.Branch.IsZero() || r.Config().Network) {
-			err = branch.CheckTime(b, r.Now())
-		}
-		if err = plumbing.Ignore(err, store.ErrNotFound); err != nil { // a clone of a part leaves out old tags
-			return err
+		if taken, err := wasTaken(ctx, r, rc.Ledger, b); err != nil || !taken {
+			return cmp.Or(err, ahead)
 		}
 	}
 	return nil
 }
 
+// wasTaken says whether a block was here before, and a ref names one that is no earlier. That it is stored is not
+// enough: a batch brings along the block that it was written on.
+func wasTaken(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, b branch.Block) (bool, error) {
+	if had, err := r.Store.Has(ctx, b.ID); err != nil || !had {
+		return false, err
+	}
+
+	var roots walk.Roots
+	if _, err := roots.AddRefs(ctx, r, walk.FirstFault); err != nil {
+		return false, err
+	}
+	for _, id := range roots.Blocks {
+		named, err := l.Block(ctx, id)
+		if err != nil {
+			return false, err
+		}
+		if named.Branch.IsZero() == b.Branch.IsZero() && named.TimeMillis >= b.TimeMillis {
+			return true, nil
+		}
+	}
+	return false, nil
+}
+
 // checkTimes is CheckTimes for a clone. It takes a history of edition 0 or 1 whatever its times are, as the
 // releases did that have made it: no call has seen them, and none will before they have come.
 func (cl *cloning) checkTimes(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, start ref.Branch, tags []ref.Tag) error {
-	heads := []object.Hash{start.Head}
+	heads := append(blocksOf(tags), start.Head)
 	for _, b := range cl.refs.Branches {
 		heads = append(heads, b.Head)
-	}
-	for _, t := range tags {
-		heads = append(heads, t.Block)
 	}
 
 	now := r.Now()
@@ -62,4 +86,12 @@ func (cl *cloning) checkTimes(ctx context.Context, r *plumbing.Repository, l *br
 		}
 	}
 	return nil
+}
+
+func blocksOf(tags []ref.Tag) []object.Hash {
+	blocks := make([]object.Hash, len(tags))
+	for i, t := range tags {
+		blocks[i] = t.Block
+	}
+	return blocks
 }

@@ -105,7 +105,7 @@ func fetch(ctx context.Context, r *plumbing.Repository, other exchange.Remote, n
 		if err := admitDepth(ctx, r, c, rc, depth, heads...); err != nil {
 			return err
 		}
-		if err := rc.CheckTimes(ctx, r, heads...); err != nil {
+		if err := rc.CheckTimes(ctx, r, append(blocksOf(refs.Tags), heads...)...); err != nil {
 			return err
 		}
 		if err := erased.admit(ctx, c, rc.Ledger, rc.blocks); err != nil {

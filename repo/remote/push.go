@@ -305,7 +305,7 @@ func receive(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, fr
 	if err := Admit(ctx, r, c, rc, req.Head); err != nil {
 		return err
 	}
-	if err := rc.CheckTimes(ctx, r, req.Head); err != nil {
+	if err := rc.CheckTimes(ctx, r, append(blocksOf(req.Tags), req.Head)...); err != nil {
 		return err
 	}
 	if err := rc.CheckFiles(r); r.Lower != nil && err != nil {
