@@ -25,7 +25,7 @@ const MaxDirectoryTransactions = 1024
 
 // checkDirectoryHeader is checkProducer for a block of a Directory.
 func (l *Ledger) checkDirectoryHeader(ctx context.Context, p *prepared) error {
-	if p.Parent.IsZero() || p.Directory != p.Parent || !p.Absorbed.IsZero() || p.MergeMode != object.ModeExclude || slices.ContainsFunc(p.Extensions, besidesEdition) {
+	if p.Parent.IsZero() || p.Directory != p.Parent || p.MergeMode != object.ModeExclude || slices.ContainsFunc(p.Extensions, besidesEdition) {
 		return fmt.Errorf("%w: it has no branch, and is no block of a Directory", FaultDirectoryForm)
 	}
 	var err error
@@ -40,7 +40,33 @@ func (l *Ledger) checkDirectoryHeader(ctx context.Context, p *prepared) error {
 	case p.Header.Delegates != directory.Delegates(p.Producer):
 		return fmt.Errorf("%w: its delegates are not its producer", FaultDelegates)
 	}
-	return nil
+	return l.checkFollowed(ctx, p)
+}
+
+// checkFollowed checks what a block of a Directory absorbs: nothing, or a block of the Directory that a clone
+// was forked from, whose names and limits hold from then on.
+func (l *Ledger) checkFollowed(ctx context.Context, p *prepared) error {
+	if p.Absorbed.IsZero() {
+		return nil
+	}
+	edition, err := EditionOf(p.Block)
+	if err != nil {
+		return err
+	}
+	if edition >= directory.KeepsNames && p.cited.Upstream != nil {
+		source, err := l.DirectoryAt(ctx, p.Absorbed)
+		if err != nil || p.cited.MayFollow(source) {
+			return err
+		}
+	}
+	return fmt.Errorf("%w: it absorbs what no block of a Directory does: only a clone's follows the one that it came from", FaultDirectoryForm)
+}
+
+// FollowDirectory seals an empty block of the Directory, whose head is given, that absorbs a block of the
+// upstream Directory. The ledger is of an edition that has such blocks, and its owner runs it alone.
+func (l *Ledger) FollowDirectory(ctx context.Context, w store.Writer, head, source Block, now uint64, owner Signer) (Block, error) {
+	x := l.NewExecutor(w, Next{Parent: &head, Absorbed: &source, Now: now})
+	return l.Seal(ctx, w, Draft{Run: x, next: l.Directory.Owner}, owner)
 }
 
 // besidesEdition says whether an extension says something else than the edition.
@@ -54,7 +80,7 @@ func (p *prepared) checkDirectory(ctx context.Context, after state.Tree) error {
 	if err := checkNoneExcluded(p.body.Entries); err != nil {
 		return err
 	}
-	next, err := nextDelegate(ctx, p.cited, after, p.Producer)
+	next, err := nextDelegate(ctx, p.cited, p.edition, after, p.Producer)
 	if err != nil {
 		return fmt.Errorf("%w: %w", ErrInvalid, err)
 	}
@@ -76,15 +102,18 @@ func checkNoneExcluded(entries []object.Entry) error {
 	return nil
 }
 
-// nextDelegate checks the state that a block on top of d leads to, and returns whom the block's
+// nextDelegate checks the state that a block of an edition on top of d leads to, and returns whom its
 // header names as the next delegate: the owner by then, or the block's producer if a network
 // runs the repository. Who makes the next block there is not the Directory's to say.
-func nextDelegate(ctx context.Context, d *directory.Directory, after state.Tree, producer object.Identity) (object.Identity, error) {
+func nextDelegate(ctx context.Context, d *directory.Directory, edition uint64, after state.Tree, producer object.Identity) (object.Identity, error) {
 	view, err := directory.ReadView(ctx, after)
 	if err != nil {
 		return object.Identity{}, FaultDirectoryRows.Of(err)
 	}
 	if err := directory.Check(d.Founder.Key, &d.View, &view, d.Height+1); err != nil {
+		return object.Identity{}, FaultDirectoryRule.Of(err)
+	}
+	if err := d.CheckEdition(edition, &view); err != nil {
 		return object.Identity{}, FaultDirectoryRule.Of(err)
 	}
 	if view.Network() != nil {
@@ -156,7 +185,7 @@ func (l *Ledger) CommitDirectory(ctx context.Context, w store.Writer, p *Pending
 	if err != nil {
 		return Block{}, Batch{}, err
 	}
-	next, err := nextDelegate(ctx, l.Directory, x.State(), c.Sealer.Identity)
+	next, err := nextDelegate(ctx, l.Directory, l.Edition, x.State(), c.Sealer.Identity)
 	if err != nil {
 		return Block{}, Batch{}, err
 	}

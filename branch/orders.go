@@ -45,7 +45,7 @@ func (l *Ledger) checkOrders(ctx context.Context, p *prepared) ([]*object.Order,
 	if len(orders) == 0 && b.MergeMode != object.ModeExclude {
 		return nil, fmt.Errorf("%w: it merges by %s, without an order", FaultOrderMissing, b.MergeMode)
 	}
-	if !b.Absorbed.IsZero() && b.Absorbed != merges {
+	if !b.Absorbed.IsZero() && b.Absorbed != merges && !b.Branch.IsZero() {
 		return nil, fmt.Errorf("%w: no order merges what it absorbs", FaultOrderAbsorbed)
 	}
 	return orders, nil

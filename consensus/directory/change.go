@@ -20,7 +20,7 @@ var (
 	// ErrNoNetwork says that the owner runs the repository alone, so that there are no stakes,
 	// elections and names.
 	ErrNoNetwork = errors.New("no network runs this repository")
-	// ErrNameTaken says that an identity already uses a name for another repository.
+	// ErrNameTaken says that a name is another person's, or that an identity uses it for another repository.
 	ErrNameTaken = errors.New("name is taken")
 )
 
@@ -28,8 +28,9 @@ var (
 type Change struct {
 	Add    *Identity // new identity, or new roles, addresses and validity of a known one
 	Grant  *Grant    // with None to revoke a grant
-	Revoke string    // name of the identity whose key is revoked; Add can give it another one
+	Revoke string    // name of the identity whose key is revoked; Rotate can give it another one
 	Rotate *Rotation
+	Limit  *Limit
 
 	// Found makes a network. The changes below it need one.
 
@@ -45,7 +46,7 @@ func (c *Change) NeedsNetwork() bool {
 	return c.Allot != nil || c.Candidate != nil || c.Vote != nil || c.Name != nil
 }
 
-// Rotation replaces the key of an identity.
+// Rotation replaces the key of an identity. From edition KeepsNames on that may be a revoked one.
 type Rotation struct {
 	Name string
 	Key  Key
@@ -65,7 +66,9 @@ func (d *Directory) Specs(changes ...Change) ([][]table.Spec, error) {
 		if err != nil {
 			return nil, err
 		}
-		out = append(out, specs)
+		if len(specs) > 0 {
+			out = append(out, specs)
+		}
 	}
 	return out, nil
 }
@@ -89,6 +92,8 @@ func (a *author) specs(c Change) ([]table.Spec, error) {
 		return a.grant(*c.Grant)
 	case c.Rotate != nil:
 		return a.rotate(*c.Rotate)
+	case c.Limit != nil:
+		return a.limit(*c.Limit)
 	case c.Found != nil:
 		return a.found(*c.Found)
 	case c.Allot != nil:
@@ -138,7 +143,11 @@ func (a *author) add(i Identity) ([]table.Spec, error) {
 // founder even if no row says so yet.
 func (a *author) free(k Key, name string) error {
 	if r := a.keys[k]; r != nil {
-		return fmt.Errorf("key %x: %w: it is %s, of %s", k[:4], ErrKeyTaken, r.State, r.Identity)
+		err := fmt.Errorf("key %x: %w: it is %s, of %s", k[:4], ErrKeyTaken, r.State, r.Identity)
+		if r.Identity == name {
+			return hinted{err, "a key never counts again once it is revoked or replaced: aergo directory key NEWNAME makes another one"}
+		}
+		return err
 	}
 	if k == a.Founder.Key && name != a.Founder.Name {
 		return fmt.Errorf("key %x: %w: it is the owner's, %s", k[:4], ErrKeyTaken, a.Founder.Name)
@@ -173,20 +182,27 @@ func (a *author) rotate(r Rotation) ([]table.Spec, error) {
 	switch {
 	case known == nil:
 		return nil, fmt.Errorf("%q: %w", r.Name, ErrUnknown)
-	case known.Key == (Key{}):
-		return nil, fmt.Errorf("identity %s: %w: its key is revoked; add it again with another one", r.Name, ErrBadChange)
+	case r.Key == (Key{}):
+		return nil, fmt.Errorf("identity %s: %w: it needs a key", r.Name, ErrBadChange)
 	case known.Key == r.Key:
 		return nil, fmt.Errorf("key %x: %w: it is the key that %s has", r.Key[:4], ErrKeyTaken, r.Name)
 	}
 	if err := a.free(r.Key, r.Name); err != nil {
 		return nil, err
 	}
-	old := known.Key
+
 	next := *known
 	next.Key = r.Key
-	return []table.Spec{
-		identitySpec(next), a.keySpec(old, r.Name, Rotated, r.Until), a.keySpec(r.Key, r.Name, Current, 0),
-	}, nil
+	current := a.keySpec(r.Key, r.Name, Current, 0)
+	if known.Key != (Key{}) {
+		return []table.Spec{identitySpec(next), a.keySpec(known.Key, r.Name, Rotated, r.Until), current}, nil
+	}
+
+	// Revoked keys stay revoked, so the new one has to say that it comes by a rotation.
+	if old := a.Keys(r.Name); len(old) > 0 {
+		current.Fields = append(current.Fields, value.Field{Name: fieldReplaces, Enc: value.AppendBytes(nil, old[len(old)-1].Key[:])})
+	}
+	return []table.Spec{identitySpec(next), current}, nil
 }
 
 func (a *author) revoke(name string) ([]table.Spec, error) {

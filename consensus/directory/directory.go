@@ -14,6 +14,7 @@ package directory
 import (
 	"math"
 	"slices"
+	"sync"
 
 	"aergo/repo/object"
 )
@@ -33,6 +34,10 @@ type Directory struct {
 	Founding Block           // block that founded the network; zero if there is none
 	MadeBy   uint64          // edition of the block
 	View
+
+	followed *Directory // later block of Upstream that this chain has absorbed last; nil for none
+	once     sync.Once
+	known    *roster // made when it is first needed
 }
 
 // Block is the id and time of a block.
@@ -130,7 +135,8 @@ func (d *Directory) Native(cited *Directory, producer Key, atMillis uint64) bool
 }
 
 // NameOf returns the name of who has, or had, a key: by this Directory, else by those upstream of it. It is empty for a
-// stranger, and for whoever has a name upstream that somebody else has here.
+// stranger, and for whoever has a name upstream that somebody else has here. Blocks of edition 1 go by it, later
+// ones by Bearer.
 func (d *Directory) NameOf(k Key) string {
 	var names []string // of the Directories that have been asked
 	for at := d; at != nil; at = at.Upstream {

@@ -81,6 +81,9 @@ func (v *View) settingRow(comps []rowkey.Component, r row) error {
 		return err
 	}
 	fields := r.fields()
+	if limit := v.limits.named(name[0]); limit != nil {
+		return readLimit(limit, name[0], fields)
+	}
 	if name[0] == settingEngine {
 		v.engine = fields.text(fieldValue)
 		if v.engine == "" {

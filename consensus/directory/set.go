@@ -1,6 +1,7 @@
 package directory
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -75,11 +76,16 @@ func (s *Set) load(ctx context.Context, objects store.Reader, id object.Hash, fo
 		return nil, err
 	}
 	d := &Directory{ID: id, Height: h.Height, MadeBy: madeBy(h)}
-	base, err := s.base(ctx, objects, id, h, forks)
+	base, absorbed, err := s.base(ctx, objects, id, h, forks)
 	if err != nil {
 		return nil, err
 	}
 	d.Genesis, d.Lineage, d.Founder, d.Upstream = base.Genesis, base.Lineage, base.Founder, base.Upstream
+	if d.followed = base.followed; !absorbed.IsZero() {
+		if d.followed, err = s.follow(ctx, objects, d, absorbed, forks); err != nil {
+			return nil, err
+		}
+	}
 	if d.View, err = ReadView(ctx, state.New(objects, h.State)); err != nil {
 		return nil, err
 	}
@@ -88,6 +94,23 @@ func (s *Set) load(ctx context.Context, objects store.Reader, id object.Hash, fo
 		d.Founding, err = s.founding(ctx, objects, id, h, d.network.Founded)
 	}
 	return d, err
+}
+
+// follow loads the block of the upstream Directory that a block of d has absorbed.
+func (s *Set) follow(ctx context.Context, objects store.Reader, d *Directory, absorbed object.Hash, forks int) (*Directory, error) {
+	if forks == 0 {
+		return nil, fmt.Errorf("%w: more than %d forks", ErrInvalid, maxForks)
+	}
+	source, err := s.at(ctx, objects, absorbed, forks-1)
+	if err == nil && !d.MayFollow(source) {
+		err = fmt.Errorf("%w: it absorbs a block that is not of the Directory that it was forked from", ErrInvalid)
+	}
+	return source, err
+}
+
+// MayFollow says whether a block of this Directory may absorb a block of another one.
+func (d *Directory) MayFollow(other *Directory) bool {
+	return d.Upstream != nil && d.Upstream.Genesis == other.Genesis
 }
 
 // founding returns the block that founded a network. It walks back to it, or to a cached Directory.
@@ -115,22 +138,25 @@ func (v *View) Owner(founder object.Identity) object.Identity {
 	return object.Identity{Key: i.Key, Name: i.Name}
 }
 
-// base walks back from a block to a cached Directory of its chain, or to its genesis.
-func (s *Set) base(ctx context.Context, objects store.Reader, id object.Hash, h *object.Header, forks int) (*Directory, error) {
+// base walks back from a block to a cached Directory of its chain, or to its genesis. absorbed is the
+// newest block that one on the way has absorbed, and zero for none.
+func (s *Set) base(ctx context.Context, objects store.Reader, id object.Hash, h *object.Header, forks int) (d *Directory, absorbed object.Hash, err error) {
 	for !h.Parent.IsZero() {
+		absorbed = cmp.Or(absorbed, h.Absorbed)
 		if d := s.get(h.Parent); d != nil {
-			return d, nil
+			return d, absorbed, nil
 		}
 		parent, err := header(ctx, objects, h.Parent)
 		if err != nil {
-			return nil, err
+			return nil, absorbed, err
 		}
 		if h.Height != parent.Height+1 {
-			return nil, fmt.Errorf("%w: its height does not follow its parent's", ErrInvalid)
+			return nil, absorbed, fmt.Errorf("%w: its height does not follow its parent's", ErrInvalid)
 		}
 		id, h = h.Parent, parent
 	}
-	return s.genesis(ctx, objects, id, h, forks)
+	d, err = s.genesis(ctx, objects, id, h, forks)
+	return d, absorbed, err
 }
 
 // genesis loads and verifies a genesis. The seal covers the lineage. The first genesis of a lineage

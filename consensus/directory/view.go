@@ -93,6 +93,8 @@ type KeyRecord struct {
 	State    KeyState
 	Changed  uint64 // height of the Directory block that set its state
 	Until    uint64 // last time, in milliseconds, at which blocks accept batches that a rotated key signed before the rotation
+
+	replaces Key // revoked key that a rotation has replaced by this one; zero for none
 }
 
 // Grant gives a permission on branches.
@@ -108,6 +110,7 @@ type View struct {
 	keys       map[Key]*KeyRecord
 	grants     []Grant
 	settings   map[string]uint64
+	limits     Limits   // as far as they are set here
 	engine     string   // name of the consensus engine in the settings; empty for none
 	network    *Network // parameters from the settings
 	tokens     map[string]uint64
@@ -137,10 +140,13 @@ func (v *View) Keys(identity string) []KeyRecord {
 			all = append(all, *k)
 		}
 	}
-	slices.SortFunc(all, func(a, b KeyRecord) int {
-		return cmp.Or(cmp.Compare(a.Changed, b.Changed), slices.Compare(a.Key[:], b.Key[:]))
-	})
+	slices.SortFunc(all, byAge)
 	return all
+}
+
+// byAge orders keys by the height of their last change.
+func byAge(a, b KeyRecord) int {
+	return cmp.Or(cmp.Compare(a.Changed, b.Changed), slices.Compare(a.Key[:], b.Key[:]))
 }
 
 // Grants returns all grants, by subject and pattern.

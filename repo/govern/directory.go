@@ -27,6 +27,7 @@ type DirectoryInfo struct {
 	Identities []directory.Identity  // by name
 	Keys       []directory.KeyRecord // present and former keys, by identity
 	Grants     []directory.Grant     // by subject and pattern
+	Limits     *directory.Limits     // nil in a repository of an edition that has none
 
 	Network    *directory.Network    // nil if the owner runs the repository alone; then the fields below are empty
 	Tokens     []directory.Allotment // by name
@@ -59,14 +60,11 @@ type DirectoryChanged struct {
 
 // Directory describes the present Directory.
 func Directory(ctx context.Context, r *plumbing.Repository) (DirectoryInfo, error) {
-	d, err := DirectoryNow(ctx, r)
+	l, err := RefreshedLedger(ctx, r)
 	if err != nil {
 		return DirectoryInfo{}, err
 	}
-	l, err := r.Chain()
-	if err != nil {
-		return DirectoryInfo{}, err
-	}
+	d := l.Directory
 	head, err := l.Block(ctx, d.ID)
 	if err != nil {
 		return DirectoryInfo{}, err
@@ -81,6 +79,10 @@ func Directory(ctx context.Context, r *plumbing.Repository) (DirectoryInfo, erro
 		out.Identities = append(out.Identities, *i)
 		out.Keys = append(out.Keys, d.Keys(i.Name)...)
 	}
+	if l.Edition >= directory.KeepsNames {
+		limits := d.Limits()
+		out.Limits = &limits
+	}
 	out.Former = former(d)
 	out.Network, out.Tokens, out.Candidates, out.Votes, out.Names = d.Network(), d.Allotments(), d.Candidates(), d.Votes(), d.Names()
 	return out, nil
@@ -91,7 +93,7 @@ func former(d *directory.Directory) []directory.Change {
 	if len(d.Identities())+len(d.Grants()) > 0 || d.Network() != nil {
 		return nil
 	}
-	for up := d.Upstream; up != nil; up = up.Upstream {
+	for up := d.Source(); up != nil; up = up.Source() {
 		if up.Owner.Key != d.Owner.Key || up.Network() != nil {
 			return nil
 		}
@@ -192,6 +194,11 @@ func ChangeDirectory(ctx context.Context, r *plumbing.Repository, req DirectoryC
 
 // directoryPending returns pending transactions with changes on top of the Directory's head.
 func directoryPending(ctx context.Context, l *branch.Ledger, head branch.Block, changes []directory.Change) (*branch.Pending, error) {
+	for _, c := range changes {
+		if err := l.Directory.Allows(l.Edition, c); err != nil {
+			return nil, err
+		}
+	}
 	transactions, err := l.Directory.Specs(changes...)
 	if err != nil {
 		return nil, err

@@ -1,0 +1,146 @@
+package directory
+
+import (
+	"errors"
+	"fmt"
+)
+
+// Contracts know people by their names, so who gets a name gets all that it owns. From KeepsNames on a name
+// stays with its first holder: it takes a rotation, which is an administrator's word that the person is the
+// same, to give it another key.
+
+// KeepsNames is the first edition whose blocks of a Directory give no name to another person, may set limits,
+// and may follow the upstream Directory.
+const KeepsNames = 2
+
+// ErrEdition says that a change needs a later edition than the repository has.
+var ErrEdition = errors.New("the repository has to be upgraded first")
+
+// hinted is an error with the command to try.
+type hinted struct {
+	error
+	hint string
+}
+
+func (e hinted) Unwrap() error { return e.error }
+
+// Hint says what to type.
+func (e hinted) Hint() string { return e.hint }
+
+// Allows returns nil if the next block, which is of an edition, may have a change as far as editions differ.
+// It says beforehand, and with a hint, what CheckEdition would refuse. The error wraps ErrNameTaken,
+// ErrBadChange or ErrEdition.
+func (d *Directory) Allows(edition uint64, c Change) error {
+	if edition >= KeepsNames {
+		if c.Add == nil || c.Add.Key == (Key{}) {
+			return nil
+		}
+		return d.mayAdd(c.Add.Name, c.Add.Key)
+	}
+
+	switch {
+	case c.Limit != nil:
+		return fmt.Errorf("limit of steps: %w", ErrEdition)
+	case c.Rotate != nil && d.identities[c.Rotate.Name] != nil && d.keyOf(c.Rotate.Name) == Key{}:
+		return fmt.Errorf("identity %s: %w: its key is revoked; add it again with another one", c.Rotate.Name, ErrBadChange)
+	}
+	return nil
+}
+
+// mayAdd returns an error if a name cannot get a key without a rotation.
+func (d *Directory) mayAdd(name string, k Key) error {
+	rotate := "for the same person with a new key: aergo directory rotate " + name + " --key KEY; anybody else needs another name"
+	taken := func(hint, format string, args ...any) error {
+		return hinted{fmt.Errorf("identity %s: %w: %s", name, ErrNameTaken, fmt.Sprintf(format, args...)), hint}
+	}
+
+	switch known := d.identities[name]; {
+	case known != nil && known.Key != Key{}:
+		return nil // it keeps its key, or Specs refuses the change
+	case len(d.Keys(name)) > 0:
+		return taken(rotate, "it stays with the one whose key was revoked, and so does all that it owns in contracts")
+	case name == d.Founder.Name && d.keys[d.Founder.Key] == nil && k != d.Founder.Key:
+		return taken("give this key another name: aergo directory add NAME --key KEY", "it is the owner's")
+	case name == d.Founder.Name:
+		return nil
+	}
+	if why := d.clash(&d.View, name, k); why != "" {
+		return taken("give this key another name: aergo directory add NAME --key KEY", "%s", why)
+	}
+	return nil
+}
+
+// clash returns why a key cannot get a name that nobody has had here, and nothing if it can. v has the other
+// identities.
+func (d *Directory) clash(v *View, name string, k Key) string {
+	source := d.Source().roster()
+	if source.bearers[k].Name == name {
+		return ""
+	}
+	if other := source.taken[fold(name)]; other != "" {
+		return fmt.Sprintf("the repository that this one was cloned from has given %s to another key", other)
+	}
+
+	similar := ""
+	if name != d.Founder.Name && fold(name) == fold(d.Founder.Name) {
+		similar = d.Founder.Name
+	}
+	for other := range v.identities {
+		if other != name && len(other) == len(name) && fold(other) == fold(name) {
+			similar = max(similar, other)
+		}
+	}
+	if similar != "" {
+		return fmt.Sprintf("it differs from %s in case alone", similar)
+	}
+	return ""
+}
+
+// CheckEdition is the part of the system contract that differs between editions: it returns an error if the
+// next block, which is of an edition and has passed Check, may not lead to a view. The error wraps ErrInvalid.
+func (d *Directory) CheckEdition(edition uint64, after *View) error {
+	if edition < KeepsNames && after.limits != (Limits{}) {
+		return fmt.Errorf("%w: a block of edition %d sets a limit of steps", ErrInvalid, edition)
+	}
+
+	held := map[string]bool{}
+	for _, r := range d.keys {
+		held[r.Identity] = true
+	}
+	for k, r := range after.keys {
+		switch {
+		case edition < KeepsNames && r.replaces != Key{}:
+			return fmt.Errorf("%w: key %x replaces another one in a block of edition %d", ErrInvalid, k[:4], edition)
+		case edition < KeepsNames, d.keys[k] != nil:
+			continue
+		}
+		if why := d.misgiven(after, r, held[r.Identity]); why != "" {
+			return fmt.Errorf("%w: key %x gets the name %s: %s", ErrInvalid, k[:4], r.Identity, why)
+		}
+	}
+	return nil
+}
+
+// misgiven returns why a new key may not have its name, and nothing if it may. held says whether the name has
+// had keys.
+func (d *Directory) misgiven(after *View, r *KeyRecord, held bool) string {
+	name, current := r.Identity, d.keyOf(r.Identity)
+	switch {
+	case r.Key == d.Founder.Key && name != d.Founder.Name:
+		return "it is the founder's, who has another"
+	case r.Key == d.Founder.Key && !held:
+		return ""
+	case name == d.Founder.Name && d.keys[d.Founder.Key] == nil && !held:
+		current = d.Founder.Key
+	case !held:
+		return d.clash(after, name, r.Key)
+	}
+
+	if old := after.keys[current]; old != nil && old.State == Rotated {
+		return ""
+	}
+	if old := d.keys[r.replaces]; old != nil && old.Identity == name && current == (Key{}) {
+		return ""
+	}
+	return "that is somebody's already, and no rotation hands it on"
+}
