@@ -95,27 +95,40 @@ func (s *authorship) Administers() bool {
 // Block implements contract.View.
 func (s *authorship) Block() contract.Block { return s.block }
 
+// Bearer implements contract.View.
+func (s *authorship) Bearer(k [object.PublicSize]byte) (string, uint64) {
+	if s.known == nil {
+		return "", directory.Forever
+	}
+	b := s.known.Bearer(k)
+	return b.Name, b.Until
+}
+
 // Member implements contract.View.
 func (s *authorship) Member(name string) (contract.Member, bool) {
 	if s.known == nil {
 		return contract.Member{}, false
 	}
-	who := s.known.Identity(name)
-	if who == nil {
+	who, known := s.known.Person(name)
+	if !known {
 		return contract.Member{}, false
 	}
 
-	at := s.block.TimeMillis
 	m := contract.Member{IsTimed: who.Since != 0 || who.Until != 0}
-	if s.known.Holder(who.Key, at) == nil {
-		return m, false
+	may, counts := who.At(s.block.TimeMillis)
+	if counts {
+		m.Key, m.Roles, m.Permission = who.Key, who.Roles, may.String()
 	}
-	m.Key, m.Roles, m.Permission = who.Key, who.Roles, s.known.Permission(who.Key, directory.AnyBranch, at).String()
-	return m, true
+	return m, counts
 }
 
 // CallSteps implements contract.View.
-func (s *authorship) CallSteps() uint64 { return 0 }
+func (s *authorship) CallSteps() uint64 {
+	if s.known == nil {
+		return 0
+	}
+	return s.known.Limits().CallSteps
+}
 
 // authorOf returns the key that has signed a batch, zeros if none has yet.
 func authorOf(b *Batch) [object.PublicSize]byte {

@@ -43,6 +43,7 @@ const (
 	FaultUndecided   Fault = "undecided"
 	FaultLogic       Fault = "merge-logic"
 	FaultSource      Fault = "source"
+	FaultSteps       Fault = "steps"
 )
 
 // Faults of the tree by which a block runs.

@@ -44,7 +44,7 @@ func (l *Ledger) checkHeader(ctx context.Context, p *prepared) error {
 		switch {
 		case b.TimeMillis <= absorbed.TimeMillis:
 			return fmt.Errorf("%w: it is not later than what it absorbs", FaultAbsorbedTime)
-		case absorbed.Branch.IsZero():
+		case absorbed.Branch.IsZero() && !b.Branch.IsZero(): // see checkFollowed for the others
 			return fmt.Errorf("%w: it absorbs a block of a Directory", FaultAbsorbedDirectory)
 		}
 		if err := CheckEdition(b, absorbed); err != nil {

@@ -73,6 +73,9 @@ func (l *Ledger) Seal(ctx context.Context, w store.Writer, d Draft, producer Sig
 		return Block{}, err
 	}
 
+	if err := x.checkSteps(ctx, Chain{Objects: w}); err != nil {
+		return Block{}, err
+	}
 	h := &object.Header{
 		Lineage: l.Directory.Lineage, Branch: d.Branch, Directory: l.Directory.ID, Height: x.next.Height(), TimeMillis: x.next.TimeMillis(),
 		MergeMode: d.Mode, Resolver: d.Resolver, Extensions: withEdition(d.Extensions, edition),

@@ -373,13 +373,13 @@ func (l *Ledger) compare(ctx context.Context, b Block, body *object.Body, x *Exe
 	if got := pieces[len(pieces)-1].Hash; got != b.Receipts && !erased {
 		return fmt.Errorf("%w: receipts are %s, execution gives %s", FaultReceipts, b.Receipts.Short(), got.Short())
 	}
-	if err := cmp.Or(made.err, checkOpaque(b, x.isOpaque)); err != nil {
+	if err := cmp.Or(made.err, checkOpaque(b, x.isOpaque), x.validateSteps(ctx, l.Chain)); err != nil {
 		return err
 	}
 	if got := made.account.Root(); got != b.Header.Account {
 		return fmt.Errorf("%w: account root is %s, execution gives %s", FaultAccountRoot, b.Header.Account.Short(), got.Short())
 	}
-	if b.Absorbed.IsZero() {
+	if b.Absorbed.IsZero() || b.Branch.IsZero() { // a Directory takes no transactions of the one that it follows
 		return nil
 	}
 	source, err := l.Block(ctx, b.Absorbed)

@@ -95,9 +95,12 @@ type View interface {
 	// Rows calls fn for the rows whose keys begin with a prefix, in the order of keys, until it returns false. It
 	// needs PartBelow of the prefix, or of a shorter one.
 	Rows(prefix []byte, fn func(key, row []byte) (more bool, err error)) error
-	// Identity returns the name by which the repository knows the holder of a key, empty for a stranger. It is
+	// Identity returns the name by which blocks of edition 1 know the holder of a key, empty for a stranger. It is
 	// false if the transaction is signed by another key.
 	Identity(key [object.PublicSize]byte) (name string, signed bool, err error)
+	// Bearer returns the name that a key stands for from edition 2 on, empty for a stranger, and the last time of a
+	// block in which it does: math.MaxUint64 unless the key has been replaced.
+	Bearer(key [object.PublicSize]byte) (name string, untilMillis uint64)
 	// Administers says whether the author of the transaction is an administrator of the repository.
 	Administers() bool
 	// Block returns the block that the transaction runs in; zeros where that is not known.

@@ -256,6 +256,15 @@ func (c Chain) Access(ctx context.Context, b Block) (*object.Access, error) {
 	return lists, nil
 }
 
+// Receipts returns the receipts of a block.
+func (c Chain) Receipts(ctx context.Context, b Block) (*object.Receipts, error) {
+	data, err := object.Join(ctx, c.Objects, b.Receipts, object.MaxLargeBytes)
+	if err != nil {
+		return nil, fmt.Errorf("receipts: %w", err)
+	}
+	return object.DecodeReceipts(data)
+}
+
 // Seal returns the signature that lies beside a sealed object.
 func (c Chain) Seal(ctx context.Context, id object.Hash) (key.Signature, error) {
 	seal, err := c.Objects.Seal(ctx, id)

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"math"
 	"slices"
 	"strings"
 
@@ -79,6 +80,12 @@ func (m *memory) Block() contract.Block { return contract.Block{} }
 
 // Member implements contract.View.
 func (m *memory) Member(string) (contract.Member, bool) { return contract.Member{}, false }
+
+// Bearer implements contract.View.
+func (m *memory) Bearer(k [object.PublicSize]byte) (string, uint64) {
+	name, _, _ := m.Identity(k)
+	return name, math.MaxUint64
+}
 
 // CallSteps implements contract.View.
 func (m *memory) CallSteps() uint64 { return 0 }

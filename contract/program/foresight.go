@@ -45,7 +45,7 @@ func (d *declarer) foresee(call *Call, limit int, add func(contract.Access)) err
 		return errAnything
 	}
 
-	caller, err := callerName(f.base, call)
+	caller, _, err := f.rt.callerName(f.base, call)
 	if err != nil {
 		return err
 	}

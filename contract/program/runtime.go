@@ -3,6 +3,7 @@ package program
 import (
 	"cmp"
 	"errors"
+	"math"
 	"strings"
 	"sync"
 
@@ -102,6 +103,7 @@ func cut(s string) string {
 // Words that say why a call is refused before it runs.
 const (
 	Changed     = "the function has changed since the call was signed"
+	KeyReplaced = "the key that has signed the call has been replaced"
 	SignedLater = "the call is signed later than its block"
 )
 
@@ -117,8 +119,8 @@ func (w *work) call(call *Call, limit int, out *contract.Outcome) error {
 	if at := w.view.Block().TimeMillis; w.rt.Edition() >= guardEdition && at != 0 && call.TimeMillis > at {
 		return refuse(SignedLater)
 	}
-	caller, err := callerName(w.view, call)
-	if err != nil {
+	caller, isTimed, err := w.rt.callerName(w.view, call)
+	if out.Timed = isTimed; err != nil {
 		return err
 	}
 	args, err := call.values(c)
@@ -136,7 +138,7 @@ func (w *work) call(call *Call, limit int, out *contract.Outcome) error {
 
 	w.begin(c, caller, call)
 	answer, steps, err := w.run(f, args, limit)
-	out.CostUnits, out.Timed = uint64(steps), w.isTimed
+	out.CostUnits, out.Timed = uint64(steps), isTimed || w.isTimed
 	if err != nil {
 		return err
 	}
@@ -162,16 +164,26 @@ func (w *work) finish(answer engine.Value, out *contract.Outcome) (err error) {
 
 func refuse(format string, args ...any) error { return engine.Refuse(format, args...) }
 
-// callerName returns who a call says it is from, and refuses one that somebody else has signed.
-func callerName(view contract.View, c *Call) (string, error) {
+// callerName returns who a call says it is from, and refuses one that somebody else has signed. isTimed says that
+// the key has been replaced, so that it counts only in blocks up to some time.
+func (rt *Runtime) callerName(view contract.View, c *Call) (name string, isTimed bool, err error) {
 	name, signed, err := view.Identity(c.Caller)
 	switch {
 	case err != nil:
-		return "", err
+		return "", false, err
 	case !signed:
-		return "", refuse("the call names another key than the one that has signed it")
-	case name == "":
-		return keyName(c.Caller), nil
+		return "", false, refuse("the call names another key than the one that has signed it")
 	}
-	return name, nil
+
+	if rt.Edition() >= guardEdition {
+		var until uint64
+		name, until = view.Bearer(c.Caller)
+		if isTimed = until != math.MaxUint64; view.Block().TimeMillis > until {
+			return "", true, refuse(KeyReplaced)
+		}
+	}
+	if name == "" {
+		name = keyName(c.Caller)
+	}
+	return name, isTimed, nil
 }

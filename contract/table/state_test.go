@@ -45,6 +45,8 @@ func (s state) Block() contract.Block { return contract.Block{} }
 
 func (s state) Member(string) (contract.Member, bool) { return contract.Member{}, false }
 
+func (s state) Bearer([object.PublicSize]byte) (string, uint64) { return "", 0 }
+
 func (s state) CallSteps() uint64 { return 0 }
 
 // apply makes the effects of an applied outcome.

@@ -166,6 +166,7 @@ func usageKinds() []Kind {
 func answerKinds() []Kind {
 	return []Kind{
 		{ID: "directory.key-taken", Sentinel: directory.ErrKeyTaken, Exit: ExitNo, Code: "exists", Hint: "every identity has keys of its own: aergo directory key prints yours"},
+		{ID: "branch.steps", Sentinel: branch.ErrSteps, Exit: ExitNo, Code: "too-many-steps", Hint: "aergo directory shows the limit, and aergo directory limit sets it"},
 		{ID: "directory.edition", Sentinel: directory.ErrEdition, Exit: ExitNo, Code: "needs-upgrade", Hint: "its owner, or each of its delegates, types aergo upgrade in this repository"},
 		{ID: "directory.no-network", Sentinel: directory.ErrNoNetwork, Exit: ExitNo, Code: "no-network", Hint: "its owner alone makes the blocks here; aergo network init hands it over to delegates"},
 		{ID: "repo.delegated", Sentinel: repo.ErrDelegated, Exit: ExitNo, Code: "delegated", Hint: "work in a clone and push: aergo clone REPOSITORY; other changes need its daemon to run here: aergo daemon"},

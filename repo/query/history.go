@@ -43,6 +43,7 @@ type Block struct {
 	Orders   []Order
 	Batches  []Batch
 	Applied  uint64
+	Steps    uint64 // of its calls of contracts; Show alone sets it
 	Excluded []exchange.Exclusion
 	Final    *bool // whether the network has made the block final; nil in a repository that its owner runs alone
 	// Upgrade is the edition that was chosen, if the block is empty and the first of it on its branch.
@@ -122,6 +123,9 @@ func Show(ctx context.Context, r *plumbing.Repository, rev string) (Block, error
 	described, err := describe(ctx, r, b)
 	if err == nil {
 		described.Final, err = final.IsFinal(ctx, b)
+	}
+	if err == nil {
+		described.Steps, err = stepsOf(ctx, r.Loaded(), b)
 	}
 	return described, err
 }

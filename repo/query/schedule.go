@@ -74,11 +74,7 @@ func ReadSchedule(ctx context.Context, r *plumbing.Repository, rev string) (Sche
 	if err != nil {
 		return Schedule{}, err
 	}
-	data, err := object.Join(ctx, r.Loaded().Objects, b.Receipts, object.MaxLargeBytes)
-	if err != nil {
-		return Schedule{}, err
-	}
-	receipts, err := object.DecodeReceipts(data)
+	receipts, err := r.Loaded().Receipts(ctx, b)
 	if err != nil {
 		return Schedule{}, err
 	}

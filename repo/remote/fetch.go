@@ -9,6 +9,7 @@ import (
 	"aergo/repo/edit"
 	"aergo/repo/exchange"
 	"aergo/repo/explain"
+	"aergo/repo/govern"
 	"aergo/repo/object"
 	"aergo/repo/plumbing"
 	"aergo/repo/ref"
@@ -82,6 +83,10 @@ func fetch(ctx context.Context, r *plumbing.Repository, other exchange.Remote, n
 	if err != nil {
 		return out, err
 	}
+	follows := govern.MayFollow(l, refs.Directory)
+	if follows {
+		heads = append(heads, refs.Directory)
+	}
 	erased, err := newErasures(ctx, r, l, from, refs.Tags)
 	if err != nil {
 		return out, err
@@ -115,13 +120,14 @@ func fetch(ctx context.Context, r *plumbing.Repository, other exchange.Remote, n
 			if err := shown.covers(ctx, rc.Ledger.Chain, b); err != nil {
 				return err
 			}
-			f := FetchedBranch{Name: b.Name, Head: b.Head}
-			if name != "" {
-				if f.Before, err = track(ctx, r, c, name, b); err != nil {
-					return err
-				}
+		}
+		if out.Branches, err = trackAll(ctx, r, c, name, branches); err != nil {
+			return err
+		}
+		if follows {
+			if err := govern.Follow(ctx, c, refs.Directory); err != nil {
+				return err
 			}
-			out.Branches = append(out.Branches, f)
 		}
 		if out.Tags, out.Conflicts, err = rc.Tags(ctx, refs.Tags, namesHere(ctx, r)); err != nil {
 			return err
@@ -247,6 +253,20 @@ func admitAll(ctx context.Context, r *plumbing.Repository, rc *Receiver, heads [
 		return rebuildAll(ctx, r, rc)
 	}
 	return validateAll(ctx, r, rc, rc.blocks, nil)
+}
+
+// trackAll has the change record the branches of a remote, unless that has no name.
+func trackAll(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, remote ref.Name, branches []ref.Branch) (out []FetchedBranch, err error) {
+	for _, b := range branches {
+		f := FetchedBranch{Name: b.Name, Head: b.Head}
+		if remote != "" {
+			if f.Before, err = track(ctx, r, c, remote, b); err != nil {
+				return nil, err
+			}
+		}
+		out = append(out, f)
+	}
+	return out, nil
 }
 
 // track has the change record the head of a remote's branch, and returns the head that was recorded before.

@@ -145,6 +145,7 @@ type Shown struct {
 	State    object.Hash `json:"state"`
 	Applied  uint64      `json:"applied"`
 	Excluded []Exclusion `json:"excluded"`
+	Steps    uint64      `json:"steps,omitempty"` // of its calls
 }
 
 // OfStatus is the shape of a status.
@@ -189,7 +190,7 @@ func OfLacking(p *repo.Partial) *Lacking {
 
 // OfShown is the shape of a block in all detail.
 func OfShown(b repo.Block) Shown {
-	return Shown{OfBlock(b), PublicKey(b.Producer), b.State, b.Applied, OfExclusions(b.Excluded)}
+	return Shown{OfBlock(b), PublicKey(b.Producer), b.State, b.Applied, OfExclusions(b.Excluded), b.Steps}
 }
 
 // OfLeftOut is the shape of a block with what it excluded.

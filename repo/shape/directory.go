@@ -20,7 +20,14 @@ type Directory struct {
 	Owner      Person       `json:"owner"`
 	Identities []Identity   `json:"identities"`
 	Grants     []Grant      `json:"grants"`
+	Limits     *Limits      `json:"limits"`  // null before edition 2
 	Network    *Network     `json:"network"` // null if the owner runs the repository alone
+}
+
+// Limits is how many steps calls of contracts may take.
+type Limits struct {
+	CallSteps  uint64 `json:"call_steps"` // 0 for the bounds of the language
+	BlockSteps uint64 `json:"block_steps"`
 }
 
 // Person is a name with a key.
@@ -61,6 +68,7 @@ func OfDirectory(d repo.DirectoryInfo) Directory {
 	out := Directory{
 		Block: d.Block, Height: d.Height, Time: d.Time, Genesis: d.Genesis, Lineage: d.Lineage, Upstream: Optional(d.Upstream),
 		Owner: Person{d.Owner.Name, PublicKey(d.Owner)}, Identities: []Identity{}, Grants: []Grant{}, Network: OfNetwork(d),
+		Limits: (*Limits)(d.Limits),
 	}
 	for _, i := range d.Identities {
 		j := Identity{

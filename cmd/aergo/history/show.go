@@ -69,6 +69,9 @@ func (a Commands) printBlock(b repo.Block) error {
 	t.Row("state", b.State.String())
 	t.Row("applied", cli.Number(b.Applied))
 	t.Row("excluded", cli.Number(uint64(len(b.Excluded))))
+	if b.Steps > 0 {
+		t.Row("steps", cli.Number(b.Steps))
+	}
 	if err := t.Close(); err != nil {
 		return err
 	}

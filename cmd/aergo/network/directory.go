@@ -44,7 +44,8 @@ In a repository that a network runs, the Directory also says who can be elected 
 who stakes how much for whom, and where other repositories are. For that, read is enough: everybody
 changes his own part.
 
-A clone has a Directory of its own. With --of the commands are about the Directory of another
+A clone has a Directory of its own, but contracts know people there by the names of the
+repository that it came from. With --of the commands are about the Directory of another
 repository, which need not be on this machine; your key here signs the change.`,
 		Example: "  aergo directory key\n  aergo directory add ben --key 4f0c...\n  aergo directory grant ben write 'release-*'\n" +
 			"  aergo directory grant anyone read\n  aergo directory revoke ben\n  aergo directory grant cyd propose --of origin",
@@ -61,7 +62,7 @@ repository, which need not be on this machine; your key here signs the change.`,
 			Use: "export", Short: "Write the whole Directory as JSON", Args: cli.Wants(0, 0),
 			RunE: func(c *cobra.Command, _ []string) error { return a.exportDirectory(c.Context()) },
 		},
-		newDirectoryAdd(a), newDirectoryAdopt(a), newDirectoryGrant(a), newDirectoryRevoke(a), newDirectoryRotate(a),
+		newDirectoryAdd(a), newDirectoryAdopt(a), newDirectoryGrant(a), newDirectoryRevoke(a), newDirectoryRotate(a), newDirectoryLimit(a),
 		newDirectoryAllot(a), newDirectoryVote(a), newDirectoryStake(a), newDirectoryCandidate(a), newDirectoryResign(a), newDirectoryName(a),
 	}
 	a.addOf(aboutAny...)
@@ -159,7 +160,11 @@ func newDirectoryRevoke(a Commands) *cobra.Command {
 	c := &cobra.Command{
 		Use: "revoke NAME", Short: "Revoke an identity's key: nothing it signs enters a new block",
 		Long: `Revoke an identity's key. Nothing that it signed enters a new block, whoever merges it: such
-transactions are excluded, with this reason. What is in blocks already stays there.`,
+transactions are excluded, with this reason. What is in blocks already stays there.
+
+The name stays that person's, with all that it owns in contracts: nobody else can be added under
+it. If the same person comes back, or the key was stolen, aergo directory rotate gives the name
+a new key.`,
 		Args: cli.Wants(1, 1),
 		RunE: func(c *cobra.Command, args []string) error {
 			return a.changeDirectory(c.Context(), repo.DirectoryChange{Changes: []directory.Change{{Revoke: args[0]}}, Message: message}, "Revoked the key of "+args[0])
@@ -175,8 +180,10 @@ func newDirectoryRotate(a Commands) *cobra.Command {
 	c := &cobra.Command{
 		Use: "rotate NAME", Short: "Give an identity another key",
 		Long: `Give an identity another key. What was signed with the old one, on top of blocks from before,
-still counts for a time. With --to the new key is that of an identity of yours, which is made if
-it is not there; if NAME is the owner, that identity seals blocks here from then on.`,
+still counts for a time. The new key has all that the name owns in contracts, so this is for the
+same person alone; the old key may be a revoked one, and stays so. With --to the new key is
+that of an identity of yours, which is made if it is not there; if NAME is the owner, that
+identity seals blocks here from then on.`,
 		Example: "  aergo directory rotate ben --key 77d1...\n  aergo directory rotate ada --to ada-2027",
 		Args:    cli.Wants(1, 1),
 		RunE: func(c *cobra.Command, args []string) error {
@@ -225,6 +232,9 @@ func (a Commands) printDirectory(d repo.DirectoryInfo) error {
 		return err
 	}
 	if err := a.printGrants(d.Grants); err != nil {
+		return err
+	}
+	if err := a.printLimits(d.Limits); err != nil {
 		return err
 	}
 	if err := a.printFormer(d.Former); err != nil {

@@ -1,0 +1,64 @@
+package network
+
+import (
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"aergo/cmd/aergo/cli"
+	"aergo/consensus/directory"
+	"aergo/repo"
+)
+
+func newDirectoryLimit(a Commands) *cobra.Command {
+	var message string
+	call, block := directory.Limit{Name: directory.CallSteps}, directory.Limit{Name: directory.BlockSteps}
+	c := &cobra.Command{
+		Use: "limit", Short: "Set how many steps a call of a contract, and all calls of a block, may take",
+		Long: `Set how many steps a call of a contract may take, and all calls of one block together. Everybody
+counts steps alike, and refuses a block that has too many. 0 takes a setting away: then a clone has
+the limit of the repository that it came from, and any other repository the default.
+aergo directory shows the limits, and aergo show the steps of a block.`,
+		Example: "  aergo directory limit --call-steps 50000 --block-steps 5000000\n  aergo directory limit --call-steps 0",
+		Args:    cli.Wants(0, 0),
+		RunE: func(c *cobra.Command, _ []string) error {
+			req := repo.DirectoryChange{Message: message}
+			var done []string
+			if c.Flags().Changed("call-steps") {
+				req.Changes, done = append(req.Changes, directory.Change{Limit: &call}), append(done, limitWords(call.Steps, "a call"))
+			}
+			if c.Flags().Changed("block-steps") {
+				req.Changes, done = append(req.Changes, directory.Change{Limit: &block}), append(done, limitWords(block.Steps, "a block"))
+			}
+			if len(done) == 0 {
+				return cli.Usagef("give --call-steps or --block-steps; aergo directory shows the limits", "%s: no limit is named", c.CommandPath())
+			}
+			return a.changeDirectory(c.Context(), req, "Set "+strings.Join(done, " and "))
+		},
+	}
+	f := c.Flags()
+	f.Uint64Var(&call.Steps, "call-steps", 0, "most `STEPS` of one call")
+	f.Uint64Var(&block.Steps, "block-steps", 0, "most `STEPS` of all calls of one block")
+	f.StringVarP(&message, "message", "m", "", "`MESSAGE` of the change")
+	return c
+}
+
+// limitWords names a new limit of something.
+func limitWords(steps uint64, of string) string {
+	if steps == 0 {
+		return "the usual limit for " + of
+	}
+	return cli.Number(steps) + " steps for " + of
+}
+
+// printLimits says how many steps calls may take; l is nil in a repository that has no limits.
+func (a Commands) printLimits(l *directory.Limits) error {
+	if l == nil {
+		return nil
+	}
+	call := "as many as its language allows"
+	if l.CallSteps != 0 {
+		call = cli.Number(l.CallSteps)
+	}
+	return a.UI.Printf("\nThe calls of a block may take %s steps, one call %s\n", cli.Number(l.BlockSteps), call)
+}
