@@ -59,3 +59,34 @@ func (r *resolver) checkDates(e *expr) error {
 	}
 	return nil
 }
+
+// kindOfCalendar returns what a call gives of a function that computes with dates as Postgres does.
+func (e *expr) kindOfCalendar() Kind {
+	switch e.word {
+	case "as_date":
+		return Date
+	case "as_time":
+		return Time
+	case "as_timestamp":
+		return Timestamp
+	case "as_timestamptz", "to_timestamp":
+		return TimestampZ
+	case "to_char":
+		return Text
+	case "date_part":
+		return Number
+	}
+
+	at := slices.IndexFunc(e.args, func(a *expr) bool { return a.kind.isDate() })
+	if at < 0 {
+		return Dated
+	}
+	switch kind := e.args[at].kind; {
+	case e.word == "timezone" && kind == Timestamp:
+		return TimestampZ
+	case kind == Date, e.word == "timezone" && kind != Dated:
+		return Timestamp
+	default:
+		return kind
+	}
+}

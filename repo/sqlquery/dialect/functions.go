@@ -6,7 +6,7 @@ import "strings"
 var results = map[string]Kind{
 	"count": Integer, "length": Integer, "octet_length": Integer, "instr": Integer, "unicode": Integer, "sign": Integer, "row_number": Integer,
 	"rank": Integer, "dense_rank": Integer, "ntile": Integer, "json_array_length": Integer, "unixepoch": Integer,
-	"json_valid": Bool, "like": Bool, "glob": Bool,
+	"json_valid": Bool, "like": Bool, "glob": Bool, "regexp_like": Bool, "like_as_glob": Text, "split_part": Text,
 	"group_concat": Text, "string_agg": Text, "lower": Text, "upper": Text, "trim": Text, "ltrim": Text, "rtrim": Text, "replace": Text, "substr": Text,
 	"substring": Text, "hex": Text, "char": Text, "concat": Text, "concat_ws": Text, "printf": Text, "format": Text, "quote": Text,
 	"date": Text, "time": Text, "datetime": Text, "strftime": Text, "timediff": Text, "json_type": Text,
@@ -69,6 +69,8 @@ func (r *resolver) call(e *expr, sc *scope) error {
 		if e.kind = Text; kindOf(e.args...).isExact() {
 			e.as = "num_typeof"
 		}
+	case "as_date", "as_time", "as_timestamp", "as_timestamptz", "to_timestamp", "to_char", "date_part", "date_trunc", "date_add", "timezone":
+		e.result(e.kindOfCalendar())
 	default:
 		e.kind = results[e.word]
 		e.inJSON()

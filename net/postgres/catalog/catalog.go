@@ -1,0 +1,176 @@
+// Package catalog is where a statement of a Postgres client arrives. A query about pg_catalog or information_schema it
+// answers itself, from the tables that the connection may read, with their columns, keys, rules and indexes. Any other
+// statement it hands back in aergo's SQL.
+//
+// The catalog is that of Postgres 15 with one schema, public, and one role, the user. It is made anew for each query,
+// and only as far as the query asks. It keeps nothing in a repository and cannot be changed. No query is recognized by
+// its text.
+package catalog
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+
+	"aergo/contract/table"
+	"aergo/net/postgres/evaluate"
+	"aergo/net/postgres/pgsql"
+	"aergo/net/postgres/translate"
+	"aergo/net/postgres/wiretype"
+	"aergo/repo/query"
+	"aergo/repo/sqlquery"
+)
+
+// Session is what the catalog knows of a connection. Its functions see what the connection sees: with its rights, at
+// its revision, with what it has written.
+type Session struct {
+	User, Database string
+	PID            uint32
+	ReadOnly       bool
+	// Databases returns those that the user may open. If it is nil, there is only this one.
+	Databases func(ctx context.Context) ([]string, error)
+
+	Setting    func(name string) (string, bool)
+	Settings   func() map[string]string
+	SetSetting func(name, value string, local bool) error
+
+	Tables func(ctx context.Context) ([]query.Table, error)
+	Schema func(ctx context.Context, table string) (*table.Schema, error)
+	Query  func(ctx context.Context, sql string, fn func(sqlquery.Row) error) error // in aergo's SQL
+}
+
+// Catalog serves one connection, in one goroutine.
+type Catalog struct {
+	session Session
+	system  []*relation // nil until a query needs them
+}
+
+// New returns the catalog of a connection. It reads nothing yet.
+func New(s Session) *Catalog { return &Catalog{session: s} }
+
+// Statement is a statement that is prepared.
+type Statement struct {
+	// Own says that Run answers it. Else SQL is the statement in aergo's SQL, with the same parameters.
+	Own bool
+	SQL string
+	// Columns and Params are complete if the statement is Own. Else they have the types that its casts state and 0 for
+	// the others, and Columns have no names and may be missing.
+	Columns []Column
+	Params  []wiretype.OID
+
+	parsed *pgsql.Statement
+}
+
+// Column is a column of an answer.
+type Column struct {
+	Name string
+	Type wiretype.OID
+}
+
+// Prepare reads one statement. What is not in the syntax of Postgres may be in aergo's, and comes back as it is.
+// Errors about the statement are of type *pgsql.Error.
+func (c *Catalog) Prepare(ctx context.Context, sql string) (*Statement, error) {
+	parsed, err := pgsql.Parse(sql)
+	if hasCode(err, pgsql.CodeSyntax) && !mentionsCatalog(sql) {
+		return &Statement{SQL: sql}, nil
+	} else if err != nil {
+		return nil, err
+	}
+
+	if !slices.ContainsFunc(parsed.Tables, c.isSystem) {
+		st, err := c.translate(ctx, parsed)
+		if parsed.Query == nil || parsed.Tables != nil || !hasCode(err, pgsql.CodeUnsupported) {
+			return st, err
+		}
+		// A query without tables may need arrays, or functions of the catalog.
+	}
+	if parsed.Query == nil {
+		return nil, pgsql.Unsupported("the catalog in a statement that changes something")
+	}
+
+	q, err := evaluate.Compile(ctx, parsed, c.newDatabase(ctx))
+	if err != nil {
+		return nil, err
+	}
+	st := &Statement{Own: true, parsed: parsed}
+	for _, column := range q.Columns {
+		st.Columns = append(st.Columns, Column{column.Name, onWire(column.Type)})
+	}
+	for _, t := range q.Params {
+		st.Params = append(st.Params, onWire(t))
+	}
+	return st, nil
+}
+
+func hasCode(err error, code string) bool {
+	var e *pgsql.Error
+	return errors.As(err, &e) && e.Code == code
+}
+
+// mentionsCatalog says whether a text that cannot be read was meant for the catalog, so that aergo's words about it
+// would mislead.
+func mentionsCatalog(sql string) bool {
+	sql = strings.ToLower(sql)
+	return strings.Contains(sql, " pg_catalog.") || strings.Contains(sql, " information_schema.")
+}
+
+// isSystem says whether a table is one of the catalog. As in Postgres, these hide the user's tables of their names.
+func (c *Catalog) isSystem(s *pgsql.Source) bool {
+	if s.Schema != "" {
+		return s.Schema == system.name() || s.Schema == information.name()
+	}
+	return strings.HasPrefix(s.Name, "pg_") && named(c.systemRelations(), system, s.Name) != nil
+}
+
+func (c *Catalog) translate(ctx context.Context, parsed *pgsql.Statement) (*Statement, error) {
+	d := c.newDatabase(ctx)
+	with := translate.Context{
+		Schema:    d.schemaOf,
+		IsForeign: func(name string) bool { _, ok := d.Function(name); return ok },
+	}
+	if parsed.Query == nil || parsed.Tables != nil {
+		with.User = c.session.User
+	}
+	out, err := translate.Statement(parsed, with)
+	if err != nil {
+		return nil, err
+	}
+
+	st := &Statement{SQL: out.SQL}
+	for _, t := range out.Columns {
+		st.Columns = append(st.Columns, Column{Type: stated(t)})
+	}
+	for _, t := range out.Params {
+		st.Params = append(st.Params, stated(t))
+	}
+	return st, nil
+}
+
+// Run answers a statement that is Own. Parameters and values are encoded (see contract/value); a text stands for what
+// it spells in the type of its parameter. Values are valid until fn returns.
+func (c *Catalog) Run(ctx context.Context, st *Statement, params [][]byte, fn func(values [][]byte) error) error {
+	d := c.newDatabase(ctx)
+	q, err := evaluate.Compile(ctx, st.parsed, d)
+	if err != nil {
+		return err
+	}
+
+	args := make([]any, len(params))
+	for i, enc := range params {
+		args[i] = decoded(enc)
+	}
+	rows, err := q.Run(args)
+
+	var answer [][][]byte
+	if err == nil {
+		answer, err = encodedRows(q, rows)
+	}
+	if d.failed != nil { // what the query has made of missing tables says nothing
+		return d.failed
+	}
+	for i := 0; i < len(answer) && err == nil; i++ {
+		err = fn(answer[i])
+	}
+	return err
+}

@@ -1,0 +1,95 @@
+package catalog
+
+import (
+	"aergo/contract/exact"
+	"aergo/contract/value"
+	"aergo/net/postgres/evaluate"
+	"aergo/net/postgres/pgsql"
+	"aergo/net/postgres/wiretype"
+)
+
+// onWire returns the type that clients are told. What wiretype has no forms for, such as regclass, travels as text.
+func onWire(t evaluate.Type) wiretype.OID {
+	oid := wiretype.OID(t)
+	switch {
+	case oid.Element() != 0 || wiretype.OID(t.Info().Array).Element() != 0:
+		return oid
+	case t.Element() != 0 && t != evaluate.Int2Vector && t != evaluate.OIDVector:
+		return wiretype.OID(evaluate.TextArray)
+	}
+	return wiretype.Text
+}
+
+// stated returns the type on the wire for one that a cast names, 0 if there is none.
+func stated(named *pgsql.Type) wiretype.OID {
+	if named == nil || evaluate.TypeOf(named) == 0 {
+		return 0
+	}
+	return onWire(evaluate.TypeOf(named))
+}
+
+// decoded returns a value of aergo's as package evaluate holds it.
+func decoded(enc []byte) any {
+	switch value.KindOf(enc) {
+	case value.KindNull, value.KindAbsent:
+		return nil
+	case value.KindList:
+		a := evaluate.ArrayOf[any]()
+		for element := range value.Elements(enc) {
+			a.Elements = append(a.Elements, decoded(element))
+		}
+		return a
+	}
+
+	if truth, ok := value.AsBool(enc); ok {
+		return truth
+	}
+	if n, ok := value.AsNumber(enc); ok {
+		if n.Scale == 0 && n.Coefficient.IsInt64() {
+			return n.Coefficient.Int64()
+		}
+		return exact.OfBig(n.Coefficient, n.Scale)
+	}
+	return string(value.AppendPlain(nil, enc))
+}
+
+func encodedRows(q *evaluate.Query, rows [][]any) (out [][][]byte, err error) {
+	defer pgsql.Catch(&err)
+
+	isText := make([]bool, len(q.Columns))
+	for i, column := range q.Columns {
+		isText[i] = onWire(column.Type) == wiretype.Text
+	}
+	for _, row := range rows {
+		values := make([][]byte, len(row))
+		for i, v := range row {
+			values[i] = encoded(q, v, q.Columns[i].Type, isText[i])
+		}
+		out = append(out, values)
+	}
+	return out, nil
+}
+
+// encoded returns a value for wiretype, which reads a number from its digits, too.
+func encoded(q *evaluate.Query, v any, t evaluate.Type, isText bool) []byte {
+	switch v := v.(type) {
+	case nil:
+		return value.AppendNull(nil)
+	case bool:
+		return value.AppendBool(nil, v)
+	case int64:
+		if !isText {
+			return value.AppendInt(nil, v)
+		}
+	case evaluate.Array:
+		if isText {
+			break
+		}
+		elements := make([][]byte, len(v.Elements))
+		for i, element := range v.Elements {
+			elements[i] = encoded(q, element, t.Element(), onWire(t.Element()) == wiretype.Text)
+		}
+		return value.AppendList(nil, elements...)
+	}
+	return value.AppendText(nil, q.Show(v, t))
+}

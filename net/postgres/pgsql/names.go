@@ -1,0 +1,121 @@
+package pgsql
+
+import (
+	"slices"
+	"strings"
+)
+
+// reserved are the words that Postgres takes for names only in quotes, behind AS or behind a dot, in order.
+var reserved = [...]string{
+	"all", "analyse", "analyze", "and", "any", "array", "as", "asc", "asymmetric", "authorization", "binary", "both",
+	"case", "cast", "check", "collate", "collation", "column", "concurrently", "constraint", "create", "cross",
+	"current_catalog", "current_date", "current_role", "current_schema", "current_time", "current_timestamp",
+	"current_user", "default", "deferrable", "desc", "distinct", "do", "else", "end", "except", "false", "fetch", "for",
+	"foreign", "freeze", "from", "full", "grant", "group", "having", "ilike", "in", "initially", "inner", "intersect",
+	"into", "is", "isnull", "join", "lateral", "leading", "left", "like", "limit", "localtime", "localtimestamp",
+	"natural", "not", "notnull", "null", "offset", "on", "only", "or", "order", "outer", "overlaps", "placing",
+	"primary", "references", "returning", "right", "select", "session_user", "similar", "some", "symmetric", "table",
+	"tablesample", "then", "to", "trailing", "true", "union", "unique", "user", "using", "variadic", "verbose", "when",
+	"where", "window", "with",
+}
+
+// Reserved returns the words that are no names unless they stand in quotes.
+func Reserved() []string { return slices.Clone(reserved[:]) }
+
+func isReserved(word string) bool {
+	_, found := slices.BinarySearch(reserved[:], word)
+	return found
+}
+
+// Quote returns a name in double quotes.
+func Quote(name string) string { return `"` + strings.ReplaceAll(name, `"`, `""`) + `"` }
+
+// Identifier returns a name as a statement has to write it: in quotes only if it needs them.
+func Identifier(name string) string {
+	plain := span(name, func(c byte) bool { return c == '_' || c >= 'a' && c <= 'z' || isDigit(c) }) == len(name)
+	if plain && name != "" && !isDigit(name[0]) && !isReserved(name) {
+		return name
+	}
+	return Quote(name)
+}
+
+// Literal returns a text in single quotes.
+func Literal(text string) string { return "'" + strings.ReplaceAll(text, "'", "''") + "'" }
+
+// ParseName reads names with dots between them, such as public."Orders".
+func ParseName(text string) (names []string, err error) {
+	defer Catch(&err)
+
+	p := newParser(text)
+	for more := true; more; more = p.accept(".") {
+		names = append(names, p.label())
+	}
+	p.finish()
+	return names, nil
+}
+
+// ParseType reads the name of a type, such as timestamp(3) with time zone.
+func ParseType(text string) (t *Type, err error) {
+	defer Catch(&err)
+
+	p := newParser(text)
+	t = p.typeName()
+	p.finish()
+	return t, nil
+}
+
+// typeName reads a type.
+func (p *parser) typeName() *Type {
+	t := &Type{}
+	isQuoted := p.next().kind == tokenName
+	for t.Name = p.name(); p.accept("."); {
+		t.Name = p.label()
+	}
+	if !isQuoted {
+		t.Name = p.standardType(t.Name)
+	}
+
+	if p.accept("(") {
+		for more := true; more; more = p.accept(",") {
+			t.Modifiers = append(t.Modifiers, p.integer())
+		}
+		p.expect(")")
+	}
+	if t.Name == "time" || t.Name == "timestamp" {
+		if p.accept("with", "time", "zone") {
+			t.Name += "tz"
+		}
+		p.accept("without", "time", "zone")
+	}
+	for p.accept("[", "]") {
+		t.IsArray = true
+	}
+	return t
+}
+
+// standardType returns what Postgres calls a type of standard SQL that begins with a word, and reads its other words.
+func (p *parser) standardType(word string) string {
+	switch word {
+	case "boolean":
+		return "bool"
+	case "smallint":
+		return "int2"
+	case "int", "integer":
+		return "int4"
+	case "bigint":
+		return "int8"
+	case "decimal", "dec":
+		return "numeric"
+	case "real":
+		return "float4"
+	case "float", "double":
+		p.accept("precision")
+		return "float8"
+	case "char", "character":
+		if p.accept("varying") {
+			return "varchar"
+		}
+		return "bpchar"
+	}
+	return word
+}

@@ -1,0 +1,103 @@
+package translate
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"aergo/contract/value"
+	"aergo/net/postgres/pgsql"
+)
+
+// known is what can be told of a column without resolving a whole query.
+type known struct {
+	typ   value.Type // any if it is not known
+	isKey bool       // it is never NULL
+}
+
+// column looks for a column in the tables of the SELECT that it stands in. It knows nothing where a query or a
+// function among them could have that column, too.
+func (t *translator) column(e *pgsql.Expr) (found known) {
+	if e.Op != pgsql.Column {
+		return known{}
+	}
+	name, of := e.Names[len(e.Names)-1], ""
+	if len(e.Names) > 1 {
+		of = e.Names[len(e.Names)-2]
+	}
+
+	isOuter := false
+	for sources := slices.Clone(t.from); len(sources) > 0; sources = sources[1:] {
+		switch s := sources[0]; {
+		case s.Join != "":
+			sources, isOuter = append(sources, s.Left, s.Right), isOuter || s.Join != "inner"
+		case of != "" && of != cmp.Or(s.Alias, s.Name):
+		case s.Query != nil || s.Call != nil || s.Revision != nil || s.Columns != nil || s.IsCommon:
+			return known{}
+		default:
+			schema := t.Schema(s.Name)
+			if column, ok := schema.Column(name); ok {
+				found = known{column.Type, slices.Contains(schema.Key, name)}
+			}
+		}
+	}
+	found.isKey = found.isKey && !isOuter
+	return found
+}
+
+// typesOfCasts are the types that values get by casts. Texts, of which Postgres has many, are not among them.
+var typesOfCasts = [...]struct {
+	name string
+	typ  value.Type
+}{
+	{"bool", value.TypeBool}, {"int8", value.TypeInteger}, {"int4", value.TypeInteger}, {"int2", value.TypeInteger},
+	{"numeric", value.TypeDecimal}, {"float8", value.TypeDecimal}, {"float4", value.TypeDecimal},
+	{"date", value.TypeDate}, {"time", value.TypeTime}, {"timestamp", value.TypeTimestamp}, {"timestamptz", value.TypeTimestampZ},
+}
+
+func typeCalled(name string) value.Type {
+	for _, c := range typesOfCasts {
+		if c.name == name {
+			return c.typ
+		}
+	}
+	return value.TypeAny
+}
+
+// arrayOf returns the type of arrays that values of a type are looked for in.
+func arrayOf(typ value.Type) *pgsql.Type {
+	for _, c := range typesOfCasts {
+		if c.typ == typ {
+			return &pgsql.Type{Name: c.name, IsArray: true}
+		}
+	}
+	return &pgsql.Type{Name: "text", IsArray: true}
+}
+
+// typeOf returns the type of an expression where that is plain to see, and any elsewhere.
+func (t *translator) typeOf(e *pgsql.Expr) value.Type {
+	switch e.Op {
+	case pgsql.Column:
+		return t.column(e).typ
+	case pgsql.Cast:
+		return typeCalled(e.Type.Name)
+	case pgsql.Bool, pgsql.Is, pgsql.Between, pgsql.In, pgsql.Any, pgsql.All, pgsql.Exists:
+		return value.TypeBool
+	case pgsql.Operator:
+		if isComparison(e.Text) || strings.Contains(e.Text, "~") && len(e.Args) > 1 || slices.Contains([]string{"and", "or", "not"}, e.Text) {
+			return value.TypeBool
+		}
+	case pgsql.Call:
+		switch {
+		case e.Text == "current_date", e.Text == "date" && len(e.Args) == 1:
+			return value.TypeDate
+		case (e.Text == "min" || e.Text == "max") && len(e.Args) == 1:
+			return t.typeOf(e.Args[0])
+		}
+	}
+	return value.TypeAny
+}
+
+func isComparison(operator string) bool {
+	return slices.Contains([]string{"=", "<>", "<", "<=", ">", ">="}, operator)
+}

@@ -1,0 +1,139 @@
+// Package translate writes statements of Postgres' dialect in aergo's SQL: schemas, casts, patterns, intervals, the
+// place of NULL in an order, the names of results, and the types and missing keys of new tables.
+//
+// Arithmetic stays aergo's, which is exact: 7 / 2 is 3.5. What aergo's SQL cannot say, such as arrays and LATERAL, is
+// refused by name. The package runs nothing.
+package translate
+
+import (
+	"slices"
+	"strings"
+
+	"aergo/contract/table"
+	"aergo/contract/table/keyless"
+	"aergo/net/postgres/pgsql"
+)
+
+// Context is what a translation knows beside the statement.
+type Context struct {
+	// User is what current_user stands for. If it is empty, that is refused.
+	User string
+	// Schema returns that of a table, nil if it has none or is not there. It is asked only where a type matters.
+	Schema func(table string) *table.Schema
+	// IsForeign says whether a function is known to exist only for queries about the catalog.
+	IsForeign func(function string) bool
+}
+
+// Result is a statement in aergo's SQL. Its parameters have kept their numbers.
+type Result struct {
+	SQL string
+	// Params and Columns have the types that the statement states for its parameters and for the columns of its
+	// result, and nil for the others. Columns is nil where a star hides how many there are.
+	Params, Columns []*pgsql.Type
+}
+
+// Statement translates a statement. Its errors are of type *pgsql.Error.
+func Statement(st *pgsql.Statement, ctx Context) (out Result, err error) {
+	defer pgsql.Catch(&err)
+
+	t := &translator{Context: ctx, params: make([]*pgsql.Type, st.Params)}
+	if st.Query == nil {
+		return Result{SQL: t.with(st.With) + t.pieces(st), Params: t.params}, nil
+	}
+	return Result{SQL: t.query(st.Query), Params: t.params, Columns: statedTypes(st.Query)}, nil
+}
+
+// translator returns the text for parts of a tree. It leaves with a panic that pgsql.Catch takes.
+type translator struct {
+	Context
+	params  []*pgsql.Type
+	from    []*pgsql.Source // of the SELECT that it is in
+	written int             // bytes, in all texts on the way
+}
+
+// maxWrittenBytes bounds the work on a statement, in which a call such as greatest has its arguments several times.
+const maxWrittenBytes = 8 * pgsql.MaxBytes
+
+func (t *translator) count(text string) string {
+	if t.written += len(text); t.written > maxWrittenBytes {
+		panic(pgsql.Errorf(pgsql.CodeLimit, "the statement is too large in aergo's SQL"))
+	}
+	return text
+}
+
+func statedTypes(q *pgsql.Query) (all []*pgsql.Type) {
+	if q.Select == nil {
+		return nil
+	}
+	for _, item := range q.Select.Items {
+		if item.Value.Op == pgsql.Star {
+			return nil
+		}
+		all = append(all, item.Value.Type)
+	}
+	return all
+}
+
+// pieces translates a statement that is no query.
+func (t *translator) pieces(st *pgsql.Statement) string {
+	all := st.Pieces
+	if st.Verb == "create" || st.Verb == "alter" {
+		all = definition(all)
+	}
+
+	words := make([]string, len(all))
+	for i, piece := range all {
+		switch {
+		case piece.Expr != nil:
+			words[i] = t.expr(piece.Expr)
+		case piece.Query != nil:
+			words[i] = t.query(piece.Query)
+		case piece.Items != nil:
+			words[i] = t.items(piece.Items)
+		case piece.From != nil:
+			words[i] = t.sources(piece.From)
+		default:
+			words[i] = piece.Text
+		}
+		if name := targetOf(all[:i+1]); name != "" && t.from == nil {
+			t.from = []*pgsql.Source{{Name: name}}
+		}
+	}
+	return strings.Join(words, " ")
+}
+
+// targetOf returns the table that pieces end with, if they are UPDATE or DELETE FROM and its name.
+func targetOf(all []pgsql.Piece) string {
+	if len(all) == 2 && all[0].Word == "update" || len(all) == 3 && all[0].Word == "delete" {
+		if names, err := pgsql.ParseName(all[len(all)-1].Text); err == nil {
+			return names[0]
+		}
+	}
+	return ""
+}
+
+// definition returns the pieces of a CREATE or an ALTER without the words that mean nothing to aergo. A new table
+// without a key gets the one that rows of files get which have none.
+func definition(all []pgsql.Piece) (out []pgsql.Piece) {
+	is := func(at int, words ...string) bool {
+		return at+len(words) <= len(all) && slices.EqualFunc(all[at:at+len(words)], words,
+			func(p pgsql.Piece, word string) bool { return p.Word == word })
+	}
+	needsKey := is(0, "create", "table") && !slices.ContainsFunc(all, func(p pgsql.Piece) bool { return p.Word == "primary" })
+
+	for i := 0; i < len(all); i++ {
+		switch {
+		case is(i, "without", "time", "zone"):
+			i += 2
+		case is(i, "using", "btree"):
+			i++
+		case is(i, "timestamp", "(", "", ")"): // all digits are kept
+			out, i = append(out, all[i]), i+3
+		case is(i, "(") && needsKey:
+			out, needsKey = append(out, pgsql.Piece{Text: "(" + keyless.Column + " TEXT PRIMARY KEY,"}), false
+		default:
+			out = append(out, all[i])
+		}
+	}
+	return out
+}
