@@ -172,6 +172,17 @@ func house() []room {
 			below: []string{"repo/store/bucket", "repo/folder", "net/rpc", "net/problem", "net/transfer", "net/peer", "repo", "repo/key", "repo/lock", "repo/ref", "repo/durable"},
 			tests: []string{"contract/table", "contract/value", "repo/state/key", "repo/lock"},
 		},
+		{
+			path: "net/postgres/catalog",
+			below: []string{
+				"net/postgres/evaluate", "net/postgres/translate", "net/postgres/pgsql", "net/postgres/wiretype", "repo/sqlquery", "repo/query",
+				"contract/rule", "contract/engine", "contract/exact", "contract/table/keyless", "contract/table/format", "contract/table", "contract/value",
+			},
+			tests: []string{"repo", "repo/sqlquery/param"},
+		},
+		{path: "net/postgres/evaluate", below: []string{"net/postgres/pgsql", "contract/exact"}},
+		{path: "net/postgres/translate", below: []string{"net/postgres/pgsql", "contract/table/keyless", "contract/table", "contract/value"}},
+		{path: "net/postgres/pgsql"},
 		{path: "net/postgres/wiretype", below: []string{"contract/exact", "contract/value"}},
 		{
 			path: "net/gateway",
@@ -276,7 +287,7 @@ func house() []room {
 		{
 			path: "repo/maintain",
 			below: []string{
-				"repo/remote", "repo/mempool", "repo/redact", "repo/finality", "repo/archive", "repo/walk", "repo/contents", "repo/plumbing", "branch", "branch/journal", "branch/frames", "repo/erasure", "repo/lock", "repo/oplog", "repo/ref", "repo/key", "repo/store", "repo/durable", "repo/object",
+				"repo/index", "repo/remote", "repo/mempool", "repo/redact", "repo/finality", "repo/archive", "repo/walk", "repo/contents", "repo/plumbing", "branch", "branch/journal", "branch/frames", "repo/erasure", "repo/lock", "repo/oplog", "repo/ref", "repo/key", "repo/store", "repo/durable", "repo/object",
 			},
 			outside: []string{billy},
 			tests:   []string{"repo", "repo/backup", "internal/test/repotest", "internal/test/must"},
@@ -310,14 +321,14 @@ func house() []room {
 		{
 			path: "repo/sqledit",
 			below: []string{
-				"contract/engine", "contract/script", "contract/table/keyless", "repo/edit", "repo/sqlquery", "repo/sqlquery/dialect", "repo/sqlquery/param", "repo/query", "repo/plumbing", "contract/table/format", "contract/table/spelling", "contract/table", "contract/value", "repo/state/key",
+				"repo/index", "contract/engine", "contract/script", "contract/table/keyless", "repo/edit", "repo/sqlquery", "repo/sqlquery/dialect", "repo/sqlquery/param", "repo/query", "repo/plumbing", "contract/table/format", "contract/table/spelling", "contract/table", "contract/value", "repo/state/key",
 			},
 			tests: []string{"repo", sqlite},
 		},
 		{
 			path: "repo/redact",
 			below: []string{
-				"repo/query", "repo/walk", "repo/plumbing", "branch", "branch/inbox", "branch/conflicts", "repo/erasure", "consensus/directory", "contract/table", "contract/value", "repo/state", "repo/state/key", "repo/ref", "repo/key", "repo/store", "repo/durable", "repo/object",
+				"repo/index", "repo/query", "repo/walk", "repo/plumbing", "branch", "branch/inbox", "branch/conflicts", "repo/erasure", "consensus/directory", "contract/table", "contract/value", "repo/state", "repo/state/key", "repo/ref", "repo/key", "repo/store", "repo/durable", "repo/object",
 			},
 			outside: []string{billy},
 		},
@@ -355,17 +366,27 @@ func house() []room {
 		{
 			path: "repo/sqlquery",
 			below: []string{
-				"repo/sqlquery/dialect", "repo/sqlquery/param", "contract/exact", "repo/query", "repo/exchange", "contract/table/format", "contract/table", "contract/value", "repo/state/key", "repo/ref",
+				"repo/sqlquery/calendar", "repo/index", "repo/columnar", "repo/sqlquery/dialect", "repo/sqlquery/param", "contract/exact", "repo/query", "repo/exchange", "contract/table/format", "contract/table", "contract/value", "repo/state/key", "repo/ref",
 			},
 			outside: []string{sqlite},
 			tests:   []string{"repo", "branch"},
 		},
 		{path: "repo/sqlquery/dialect", below: []string{"repo/sqlquery/param", "contract/exact", "contract/value"}},
+		{path: "repo/sqlquery/calendar", below: []string{"contract/exact"}},
 		{path: "repo/sqlquery/param", below: []string{"contract/value"}},
+		{
+			path:    "repo/index",
+			below:   []string{"repo/columnar", "repo/query", "repo/plumbing", "repo/erasure", "contract/rule", "contract/engine", "contract/table", "repo/state", "repo/state/key", "repo/object"},
+			outside: []string{billy},
+		},
+		{
+			path:  "repo/columnar",
+			below: []string{"repo/query", "repo/plumbing", "repo/erasure", "contract/table/rowcode", "contract/exact", "contract/value", "repo/state", "repo/state/key", "repo/object"},
+		},
 		{
 			path: "repo/query",
 			below: []string{
-				"contract/program", "repo/finality", "repo/plumbing", "repo/exchange", "branch", "consensus/directory", "contract/table/format", "contract/table/spelling", "contract/table/long", "contract/table", "contract/value", "dtt", "repo/state", "repo/state/key", "repo/ref", "repo/object",
+				"repo/erasure", "contract/program", "repo/finality", "repo/plumbing", "repo/exchange", "branch", "consensus/directory", "contract/table/format", "contract/table/spelling", "contract/table/long", "contract/table", "contract/value", "dtt", "repo/state", "repo/state/key", "repo/ref", "repo/object",
 			},
 		},
 		{

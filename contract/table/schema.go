@@ -17,6 +17,7 @@ import (
 // and for each column the field "col." + ID is a cell: see column.go. A column of the key may have such a field too.
 //
 // A field "rule." + ID is a rule of the table. What it means is not this package's business: see package rule.
+// Fields that declare indexes are in index.go.
 const (
 	schemaKeyField   = "key"
 	schemaColumnMark = "col."
@@ -34,6 +35,8 @@ type Schema struct {
 	Dropped []Column `json:",omitempty"`
 	// Rules are the fields of the schema row that say them, by their IDs.
 	Rules []value.Field `json:",omitempty"`
+	// Indexes are those that are declared, by their names.
+	Indexes []Index `json:",omitempty"`
 
 	byID     map[string]columnUse
 	keyTypes []value.Type
@@ -73,6 +76,9 @@ func (s *Schema) Fields() []value.Field {
 	for _, r := range s.Rules {
 		fields = append(fields, value.Field{Name: schemaRuleMark + r.Name, Enc: r.Enc})
 	}
+	for _, x := range s.Indexes {
+		fields = append(fields, x.Field())
+	}
 	slices.SortFunc(fields, func(a, b value.Field) int { return strings.Compare(a.Name, b.Name) })
 	return fields
 }
@@ -107,6 +113,10 @@ func ParseSchema(row []byte) (*Schema, error) {
 		}
 		if id, ok := strings.CutPrefix(field, schemaRuleMark); ok {
 			s.Rules = append(s.Rules, value.Field{Name: id, Enc: v})
+			continue
+		}
+		if x, ok := parseIndex(field, v); ok {
+			s.Indexes = append(s.Indexes, x)
 			continue
 		}
 		column, ok := parseCell(field, v)

@@ -133,7 +133,7 @@ func (s *Schema) With(c Column) *Schema {
 		same := func(o Column) bool { return o.Field() == c.Field() }
 		out.Columns = slices.DeleteFunc(slices.Clone(s.Columns), same)
 		out.Dropped = slices.DeleteFunc(slices.Clone(s.Dropped), same)
-		out.Rules = slices.Clone(s.Rules)
+		out.Rules, out.Indexes = slices.Clone(s.Rules), slices.Clone(s.Indexes)
 	}
 	if c.Dropped {
 		out.Dropped = append(out.Dropped, c)
@@ -161,6 +161,7 @@ func (s *Schema) Copy() *Schema {
 	out := &Schema{}
 	if s != nil {
 		out.Key, out.Columns, out.Dropped, out.Rules = slices.Clone(s.Key), slices.Clone(s.Columns), slices.Clone(s.Dropped), slices.Clone(s.Rules)
+		out.Indexes = slices.Clone(s.Indexes)
 	}
 	out.index()
 	return out

@@ -119,6 +119,9 @@ func (r *Runner) reasonOfArg(op *Op, schema *Schema, arg *Arg) object.Reason {
 		r.ruled = true
 		return object.ReasonNone
 	}
+	if _, ok := parseIndex(arg.Name, arg.Value); ok && r.schemas.edition >= IndexEdition {
+		return object.ReasonNone
+	}
 	if !value.Absent(arg.Value) {
 		c, ok := parseCell(arg.Name, arg.Value)
 		if !ok || c.Edition() > r.schemas.edition {

@@ -38,6 +38,9 @@ type SchemaChange struct {
 	MergeKeys  bool     // make one row of those whose keys are written differently
 	DropRules  []string // by their names, or what they say
 	Rules      []Rule   // to add
+	// DropIndexes are the names of indexes to drop. Indexes are those to add, with the names of their columns.
+	DropIndexes []string      `json:",omitempty"`
+	Indexes     []table.Index `json:",omitempty"`
 }
 
 // Renaming gives a column another name.
@@ -122,11 +125,10 @@ func (ch *schemaChanger) all() error {
 	values = slices.DeleteFunc(values, func(specs []table.Spec) bool { // a row that moves takes its new values along
 		return ch.moving[string(rowkey.Append(nil, specs[0].Key...))]
 	})
-	if err := ch.rules(); err != nil {
-		return err
-	}
-	if err := ch.define(); err != nil {
-		return err
+	for _, step := range []func() error{ch.rules, ch.indexes, ch.define} {
+		if err := step(); err != nil {
+			return err
+		}
 	}
 	if ch.req.MergeKeys {
 		if rows, err = ch.mergeKeys(); err != nil {
@@ -157,7 +159,8 @@ func (ch *schemaChanger) define() error {
 		}
 	}
 	for _, f := range had {
-		if _, isRule := table.RuleID(f.Name); isRule && !slices.ContainsFunc(ch.next.Fields(), func(n value.Field) bool { return n.Name == f.Name }) {
+		_, isRule := table.RuleID(f.Name)
+		if (isRule || table.IsIndexField(f.Name)) && !slices.ContainsFunc(ch.next.Fields(), func(n value.Field) bool { return n.Name == f.Name }) {
 			spec.Unset = append(spec.Unset, f.Name)
 		}
 	}
@@ -279,6 +282,7 @@ func (ch *schemaChanger) drop() error {
 			r, err := rule.Parse(f)
 			return err == nil && slices.Contains(r.Columns, c.Field())
 		})
+		ch.next.Indexes = slices.DeleteFunc(ch.next.Indexes, func(x table.Index) bool { return slices.Contains(x.Columns, c.Field()) })
 	}
 	if ch.edition == 0 {
 		ch.next.Dropped = nil

@@ -258,7 +258,7 @@ func (s *Script) DropColumns(tableName string) error {
 	spec := table.Spec{Code: table.Define, Table: tableName}
 	gone := schema
 	if s.ledger.Edition > 0 { // merges want to know which columns there were
-		gone = &table.Schema{Key: schema.Key, Rules: schema.Rules}
+		gone = &table.Schema{Key: schema.Key, Rules: schema.Rules, Indexes: schema.Indexes}
 		for _, c := range schema.Columns {
 			c.Dropped = true
 			spec.Fields = append(spec.Fields, c.Cell())

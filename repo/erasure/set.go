@@ -2,6 +2,7 @@ package erasure
 
 import (
 	"cmp"
+	"crypto/subtle"
 	"maps"
 	"slices"
 
@@ -102,3 +103,14 @@ func (s *Set) Of(block object.Hash) *object.Tag {
 
 // IsText says whether a text stands in the place of an erased value.
 func (s *Set) IsText(text string) bool { return s != nil && s.texts[text] }
+
+// Sum returns a hash that differs for sets of other erasures.
+func (s *Set) Sum() object.Hash {
+	var sum object.Hash
+	if s != nil {
+		for id := range s.tags {
+			subtle.XORBytes(sum[:], sum[:], id[:])
+		}
+	}
+	return sum
+}

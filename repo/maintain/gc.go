@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"aergo/repo/contents"
+	"aergo/repo/index"
 	"aergo/repo/plumbing"
 	"aergo/repo/redact"
 	"aergo/repo/walk"
@@ -29,6 +30,9 @@ func GC(ctx context.Context, r *plumbing.Repository) (walk.GCReport, error) {
 	defer unlock()
 	report, err := walk.Collect(ctx, r)
 	if err != nil {
+		return report, err
+	}
+	if err := index.Sweep(ctx, r); err != nil {
 		return report, err
 	}
 	volumes, err := contents.Open(r)

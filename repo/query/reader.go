@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"aergo/contract/table"
+	"aergo/repo/erasure"
 	"aergo/repo/plumbing"
 	"aergo/repo/state"
 	rowkey "aergo/repo/state/key"
@@ -13,9 +14,10 @@ import (
 // Reader reads tables in any order and as often as a question wants to. Each revision stays as it was when it was read
 // first. A Reader is for one goroutine.
 type Reader struct {
-	r     *plumbing.Repository
-	nodes *state.Cache
-	known map[string]Snapshot
+	r        *plumbing.Repository
+	nodes    *state.Cache
+	known    map[string]Snapshot
+	erasures *erasure.Set // when it began to read
 
 	resolve func(ctx context.Context, rev string) (string, error) // nil if every revision may be read
 }
@@ -50,7 +52,7 @@ func (q *Reader) stateAt(ctx context.Context, rev string) (Snapshot, error) {
 		return Snapshot{}, err
 	}
 	if q.nodes == nil {
-		q.nodes = state.NewCache(s.Ledger.Objects, readerCacheBytes)
+		q.nodes, q.erasures = state.NewCache(s.Ledger.Objects, readerCacheBytes), q.r.Erasures()
 	}
 	s.Tree = s.Tree.Cached(q.nodes)
 	q.known[rev] = s
@@ -77,7 +79,7 @@ func (q *Reader) Table(ctx context.Context, name, rev string) (*TableReader, err
 	}
 	schema, err := SchemaIn(ctx, s, name)
 	prefix := rowkey.TablePrefix(name)
-	return &TableReader{Schema: schema, tree: s.Tree, prefix: prefix, end: rowkey.PrefixEnd(prefix)}, err
+	return &TableReader{Name: name, Schema: schema, Erasures: q.erasures, in: q.r, tree: s.Tree, prefix: prefix, end: rowkey.PrefixEnd(prefix)}, err
 }
 
 // ReadValue implements ValueReader.
@@ -87,10 +89,30 @@ func (q *Reader) ReadValue(ctx context.Context, enc []byte) ([]byte, error) {
 
 // TableReader is a table at a revision.
 type TableReader struct {
+	Name   string
 	Schema *table.Schema // nil if there is none
+	// Erasures are those that its rows are sure to follow. What is worked out from them is of no use under others.
+	Erasures *erasure.Set
+
+	in     *plumbing.Repository
 	tree   state.Tree
 	prefix []byte
 	end    []byte // behind all rows
+}
+
+// Repository returns the repository that the table is in.
+func (t *TableReader) Repository() *plumbing.Repository { return t.in }
+
+// State returns the state that the table is in, and the state keys of its rows. They all begin with the span's From.
+func (t *TableReader) State() (state.Tree, state.Span) {
+	return t.tree, state.Span{From: t.prefix, To: t.end}
+}
+
+// In returns the rows that the table has in another state, with the schema that it has here.
+func (t *TableReader) In(other state.Tree) *TableReader {
+	out := *t
+	out.tree = other
+	return &out
 }
 
 // appendBounds appends the state keys of a range of encoded keys, from <= key < to, to two buffers. A nil to is the end.

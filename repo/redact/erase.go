@@ -18,6 +18,7 @@ import (
 	"aergo/contract/value"
 	"aergo/repo/durable"
 	"aergo/repo/erasure"
+	"aergo/repo/index"
 	"aergo/repo/object"
 	"aergo/repo/plumbing"
 	"aergo/repo/query"
@@ -310,8 +311,8 @@ func eachInbox(r *plumbing.Repository, fn func(box *inbox.Inbox, contents *inbox
 }
 
 // Purge removes what the erasures of a repository have replaced, and what else remembers it: earlier pools, submissions that
-// are in blocks, what was received and not taken, and damaged files that a repair has kept. Some blocks stay that no ref
-// leads to yet. The caller holds both locks, see AcquireAll.
+// are in blocks, what was received and not taken, indexes, and damaged files that a repair has kept. Some blocks stay that no
+// ref leads to yet. The caller holds both locks, see AcquireAll.
 func Purge(ctx context.Context, r *plumbing.Repository, keep ...object.Hash) error {
 	if _, err := r.Ledger(ctx); err != nil { // opens the store
 		return err
@@ -343,7 +344,7 @@ func Purge(ctx context.Context, r *plumbing.Repository, keep ...object.Hash) err
 	if err := eachInbox(r, condense); err != nil {
 		return err
 	}
-	if err := util.RemoveAll(r.FS, "spool"); err != nil {
+	if err := errors.Join(util.RemoveAll(r.FS, "spool"), index.Forget(r)); err != nil {
 		return err
 	}
 	err = util.Walk(r.FS, ".", func(name string, info fs.FileInfo, err error) error {

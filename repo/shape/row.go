@@ -24,6 +24,7 @@ type Schema struct {
 	Key     []string    `json:"key"`
 	Columns []Column    `json:"columns"`
 	Rules   []TableRule `json:"rules,omitempty"`
+	Indexes []Index     `json:"indexes,omitempty"` // that are declared; those of rules are not among them
 	// Exceptions are there if somebody has looked for them: see FindExceptions.
 	Exceptions []Exceptions `json:"exceptions,omitempty"`
 }
@@ -53,6 +54,25 @@ func Rules(s *table.Schema) []TableRule {
 	return out
 }
 
+// Index is an index that a table declares.
+type Index struct {
+	Name    string   `json:"name"`
+	Columns []string `json:"columns"`
+}
+
+// Indexes is the shape of a schema's indexes, by their names.
+func Indexes(s *table.Schema) []Index {
+	var out []Index
+	for _, x := range s.Indexes {
+		shown := Index{Name: x.Name}
+		for _, id := range x.Columns {
+			shown.Columns = append(shown.Columns, s.Names(id)[0])
+		}
+		out = append(out, shown)
+	}
+	return out
+}
+
 // Column is a column of a table.
 type Column struct {
 	Name string `json:"name"`
@@ -64,7 +84,7 @@ type Column struct {
 
 // OfSchema is the shape of a table's schema; columns of the key that it does not state may hold anything.
 func OfSchema(name string, s *table.Schema) Schema {
-	out := Schema{Table: name, Key: append([]string{}, s.Key...), Columns: []Column{}, Rules: Rules(s)}
+	out := Schema{Table: name, Key: append([]string{}, s.Key...), Columns: []Column{}, Rules: Rules(s), Indexes: Indexes(s)}
 	stated := map[string]bool{}
 	for _, c := range s.Columns {
 		stated[c.Name] = true

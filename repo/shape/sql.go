@@ -14,13 +14,14 @@ type Effect struct {
 	Table     string `json:"table"`
 	Rows      uint64 `json:"rows"`
 	Unchanged uint64 `json:"unchanged"`
+	Index     string `json:"index,omitempty"` // that was created or dropped
 }
 
 // OfExecuted is the shape of what a script has changed.
 func OfExecuted(e repo.Executed) Executed {
 	out := Executed{Prepared: OfPrepared(e.Prepared), Statements: []Effect{}}
 	for _, s := range e.Effects {
-		out.Statements = append(out.Statements, Effect{s.Statement, s.Table, s.Rows, s.Unchanged})
+		out.Statements = append(out.Statements, Effect{s.Statement, s.Table, s.Rows, s.Unchanged, s.Index})
 	}
 	return out
 }

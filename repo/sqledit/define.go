@@ -65,6 +65,10 @@ func (x *executor) define(st *dialect.Statement, effect *Effect) error {
 	for _, r := range d.Rename {
 		req.Rename = append(req.Rename, edit.Renaming{From: r[0], To: r[1]})
 	}
+	return x.changeSchema(st, req, effect)
+}
+
+func (x *executor) changeSchema(st *dialect.Statement, req edit.SchemaChange, effect *Effect) (err error) {
 	effect.Lost, err = x.script.ChangeSchema(req)
 	if errors.Is(err, edit.ErrRowsFirst) {
 		return st.ErrorAt("change columns right behind BEGIN, or before it", "%s stands behind changes of rows in its transaction", st.Verb())

@@ -25,8 +25,9 @@ type Executed struct {
 
 // Effect is what a statement has changed.
 type Effect struct {
-	Statement string // INSERT, UPDATE, DELETE, CREATE TABLE, ALTER TABLE or DROP TABLE
+	Statement string // INSERT, UPDATE, DELETE, CREATE TABLE, ALTER TABLE, DROP TABLE, CREATE INDEX or DROP INDEX
 	Table     string
+	Index     string   `json:",omitempty"` // that was created or dropped; empty if there was nothing to do
 	Rows      uint64   // that it was about
 	Unchanged uint64   // of these, that are as they were
 	Lost      []string `json:",omitempty"` // values that have gone with a column, in words
@@ -96,6 +97,9 @@ func Execute(ctx context.Context, r *plumbing.Repository, source sqlquery.Source
 		out.Effects = x.effects[min(known, len(x.effects)):]
 		return nil
 	})
+	if err == nil && !req.DryRun {
+		prepareIndexes(ctx, source, out.Effects)
+	}
 	return out, err
 }
 
@@ -196,6 +200,10 @@ func (x *executor) change(st *dialect.Statement) error {
 		err = x.insert(st, &effect)
 	case dialect.Update, dialect.Delete:
 		err = x.update(st, &effect)
+	case dialect.CreateIndex:
+		err = x.createIndex(st, &effect)
+	case dialect.DropIndex:
+		err = x.dropIndex(st, &effect)
 	default:
 		err = x.define(st, &effect)
 	}

@@ -286,7 +286,7 @@ func TestTablesOfOtherDatabases(t *testing.T) {
 		{"CREATE TABLE c (id INTEGER PRIMARY KEY, up INTEGER REFERENCES c (up))", "error: line 1, column 1: CREATE TABLE: table c: not a rule: rows of c are referred to by their key, id, and not by up"},
 		{"SELECT 1;\nCREATE TABLE c (id INTEGER PRIMARY KEY,\n  at TEXT DEFAULT CURRENT_TIMESTAMP)", "error: line 3, column 19: a default is a number, a text, true, false or NULL"},
 		{"CREATE TABLE c (id INTEGER PRIMARY KEY AUTOINCREMENT)", "error: line 1, column 40: AUTOINCREMENT is no rule of tables here"},
-		{"CREATE TABLE c (id INTEGER PRIMARY KEY, n INTEGER, INDEX by_n (n))", "error: line 1, column 52: there is no index but the key"},
+		{"CREATE TABLE c (id INTEGER PRIMARY KEY, n INTEGER, INDEX by_n (n))", "error: line 1, column 52: an index is made by a statement of its own"},
 		{"CREATE TABLE c (id INTEGER PRIMARY KEY, n INTEGER, n TEXT)", "error: line 1, column 59: column n stands twice"},
 		{"CREATE TABLE c (key TEXT PRIMARY KEY, n DECIMAL(4,1))", "CREATE TABLE c 0-0"},
 		{"PRAGMA foreign_keys=OFF;\nBEGIN TRANSACTION;\nCREATE TABLE d (id INTEGER PRIMARY KEY);\nINSERT INTO d VALUES(1);\nCREATE TABLE e (id INTEGER PRIMARY KEY);\nINSERT INTO e VALUES(2);\nCOMMIT;\n", "CREATE TABLE d 0-0; INSERT d 1-0; CREATE TABLE e 0-0; INSERT e 1-0"},
@@ -312,7 +312,7 @@ func TestStatementsThatAreRefused(t *testing.T) {
 		{"CREATE TABLE q (id INTEGER PRIMARY KEY, n INTEGER CHECK (m > 0))", "error: line 1, column 14: table q has no column m"},
 		{"CREATE TABLE q (id INTEGER)", "error: line 1, column 28: table q has no PRIMARY KEY"},
 		{"CREATE TABLE q (id POINT PRIMARY KEY)", "error: line 1, column 20: no type is called point"},
-		{"CREATE INDEX i ON stock (n)", "error: line 1, column 8: a repository has no INDEX of its own"},
+		{"CREATE TRIGGER i ON stock (n)", "error: line 1, column 8: a repository has no TRIGGER of its own"},
 	}.check(t, r)
 	if now := pending(t, r); now != before {
 		t.Errorf("%d transactions more", now-before)

@@ -11,6 +11,7 @@ import (
 	"aergo/contract/table"
 	"aergo/contract/table/format"
 	"aergo/contract/value"
+	"aergo/repo/columnar"
 	"aergo/repo/query"
 	"aergo/repo/sqlquery/dialect"
 	"aergo/repo/state/key"
@@ -27,6 +28,24 @@ type column struct {
 
 	stated value.Type // as the schema has it, which tells what an exception is
 	odd    *oddColumn // nil unless one was met
+	read   columnar.Field
+}
+
+// asField returns how the column is read. What the schema would not have in it is irregular, however SQLite gets it.
+func (c *column) asField(shown bool) columnar.Field {
+	f := columnar.Field{Name: c.id, Type: c.typ}
+	switch {
+	case c.key >= 0:
+		return columnar.Field{InKey: true, Part: c.key, Type: c.typ}
+	case c.stated == value.TypeInteger && c.typ != c.stated: // of any length
+		f.Type = value.TypeDecimal
+	case c.stated.HasExceptions():
+		f.Type = c.stated
+	}
+	if shown {
+		f.Name = c.field
+	}
+	return f
 }
 
 // kindsOfTypes are the kinds of values that columns of a type have.

@@ -1,210 +1,157 @@
 package sqlquery
 
 import (
-	"bytes"
 	"errors"
-	"slices"
-	"strings"
+	"fmt"
 
 	"github.com/ncruces/go-sqlite3"
 
-	"aergo/contract/table"
+	"aergo/repo/columnar"
 	"aergo/repo/query"
 	"aergo/repo/state/key"
 )
 
 // Open implements sqlite3.VTab.
 func (t *rowsTable) Open() (sqlite3.VTabCursor, error) {
-	return &rowsCursor{table: t, rows: t.rows.Rows(t.session.ctx)}, nil
+	c := &rowsCursor{table: t}
+	t.session.cursors[c] = true
+	return c, nil
 }
 
-// rowsCursor reads the rows of a table. A search goes on from where the last one ended, so that those of a join find
-// most nodes on their way.
+// rowsCursor gives SQLite the rows that a search has found.
 type rowsCursor struct {
 	table    *rowsTable
-	revision string           // of the last search, if it can differ
-	rows     *query.RowCursor // nil if there is no such table
-	ok       bool
-	isPoint  bool    // the row was found by its whole key, and none comes behind it
-	groups   *groups // nil unless rows come by groups
+	plan     *plan
+	reader   *columnar.Reader // nil before the first search, and if there is no such table
+	revision *string          // of the reader, if it can differ
+	counted  uint64           // of the rows that the reader has read, those that the plan knows of
 
-	// Of the row:
-	tuple  []byte
-	stored []byte
-	key    []key.Component // nil until somebody asks
-	shown  []byte          // as well
+	batch       *columnar.Batch // nil behind the last row
+	isStreaming bool            // the reader has further batches, and all rows of each are given
+	order       []int32         // else the rows that are given
+	at          int             // among these
+	row         int
+	key         []key.Component // of the row; nil until somebody asks
 
-	fields         table.Finder
-	prefix, bounds []byte // memory
-	scratch        []byte
+	point           [1][]byte // memory
+	prefix, scratch []byte
 }
 
-// point is a row that was found by its whole key, or none.
-type point struct {
-	stored []byte
-	ok     bool
+// open makes the reader of a search, and says whether there is a table to read.
+func (c *rowsCursor) open(args []sqlite3.Value) (bool, error) {
+	t, p, s := c.table, c.plan, c.table.session
+	if p.revision < 0 {
+		if c.reader == nil {
+			c.reader, c.counted = t.data.NewReader(s.ctx, p.fields), 0
+		}
+		return true, nil
+	}
+	if args[p.revision].Type() == sqlite3.NULL {
+		return false, nil
+	}
+
+	if revision := args[p.revision].Text(); c.revision == nil || *c.revision != revision {
+		rows, err := s.reader.Table(s.ctx, t.ref.name, revision)
+		if err != nil && !errors.Is(err, query.ErrNoTable) { // not yet, or not any more
+			return false, err
+		}
+		if c.reader, c.revision, c.counted = nil, &revision, 0; err == nil {
+			c.reader = columnar.NewTable(rows, t.isShown).NewReader(s.ctx, p.fields)
+		}
+	}
+	return c.reader != nil, nil
 }
 
-// maxPointBytes bounds what a table remembers of such rows: a join asks for the same ones over and over.
-const maxPointBytes = 16 << 20
-
-// Filter implements sqlite3.VTabCursor. SQLite looks at every row again: a range may be too wide, and not too narrow.
-func (c *rowsCursor) Filter(direction int, plan string, args ...sqlite3.Value) error {
-	t := c.table
-	prefix, bounds := c.prefix[:0], c.bounds[:0]
-	var from, to []byte
-	c.ok, c.isPoint, c.groups = false, false, nil
-	plan, groups, _ := strings.Cut(plan, ":")
-	part, open := 0, true
-	for i, letter := range []byte(plan) {
-		if args[i].Type() == sqlite3.NULL {
-			return nil // nothing equals it
-		}
-		if letter == planRevision {
-			if err := c.turnTo(args[i].Text()); err != nil {
-				return t.session.fail(err)
-			}
-			continue
-		}
-		k, ok := t.columns[t.keys[part]].component(args[i])
-		if open = open && ok; !open {
-			continue
-		}
-		if letter == planEqual {
-			prefix = key.Append(prefix, k)
-			part++
-			continue
-		}
-		start := len(bounds)
-		bounds = key.Append(append(bounds, prefix...), k)
-		if bound := bounds[start:len(bounds):len(bounds)]; letter == planFrom {
-			from = bound
-		} else {
-			to = key.PrefixEnd(bound)
-		}
+// stop ends a search.
+func (c *rowsCursor) stop() {
+	if c.reader != nil {
+		c.reader.Stop()
+		c.plan.work += c.reader.Read() - c.counted
+		c.counted = c.reader.Read()
 	}
-	c.prefix, c.bounds = prefix, bounds
-	if c.rows == nil {
-		return nil
-	}
-	if open && part == len(t.keys) && part > 0 {
-		return c.find(prefix)
-	}
-	if from == nil {
-		from = prefix
-	}
-	if to == nil {
-		to = key.PrefixEnd(prefix)
-	}
-	if direction == planBackwards {
-		c.ok = c.rows.SeekBack(from, to)
-	} else {
-		c.ok = c.rows.Seek(from, to)
-	}
-	if err := c.landed(); err != nil || direction != planGrouped {
-		return err
-	}
-	return c.group(groups)
+	c.batch, c.isStreaming, c.order = nil, false, c.order[:0]
 }
 
-// find finds the row of a whole key.
-func (c *rowsCursor) find(tuple []byte) error {
-	t := c.table
-	c.isPoint = true
-	p, known := t.points[string(tuple)]
-	if !known || t.ref.each {
-		c.ok = c.rows.Seek(tuple, nil)
-		if err := c.landed(); err != nil {
-			return err
-		}
-		if c.ok = c.ok && bytes.Equal(c.tuple, tuple); c.ok {
-			p = point{c.stored, true}
-		}
-		if size := len(tuple) + len(p.stored) + 64; !t.ref.each && t.pointBytes+size < maxPointBytes {
-			if t.points == nil {
-				t.points = map[string]point{}
-			}
-			t.pointBytes += size
-			t.points[string(tuple)] = point{slices.Clone(p.stored), p.ok}
-		}
-	}
-	c.tuple, c.stored, c.ok = tuple, p.stored, p.ok
-	c.key, c.shown = nil, nil
+// Close implements io.Closer.
+func (c *rowsCursor) Close() error {
+	c.stop()
+	delete(c.table.session.cursors, c)
 	return nil
 }
 
-// turnTo has the cursor read the table as it was at a revision.
-func (c *rowsCursor) turnTo(revision string) error {
-	if revision == c.revision {
-		return nil
-	}
-	s := c.table.session
-	rows, err := s.reader.Table(s.ctx, c.table.ref.name, revision)
-	if errors.Is(err, query.ErrNoTable) { // not yet, or not any more
-		c.rows, c.revision = nil, revision
-		return nil
-	}
-	if err == nil {
-		c.rows, c.revision = rows.Rows(s.ctx), revision
-	}
-	return err
-}
-
-// landed takes the row that the cursor has come to.
-func (c *rowsCursor) landed() error {
-	c.key, c.shown = nil, nil
-	if err := c.rows.Err(); err != nil {
+// fetch goes to the first row of the reader's next batch.
+func (c *rowsCursor) fetch() (err error) {
+	c.row, c.key = 0, nil
+	if c.batch, err = c.reader.Next(); err != nil {
 		return c.table.session.fail(err)
 	}
-	if c.ok {
-		c.tuple, c.stored = c.rows.Tuple(), c.rows.Stored()
-	}
 	return nil
+}
+
+// show goes to the first of those rows of a batch that stand in the order, once that is the one which the plan promises.
+func (c *rowsCursor) show(b *columnar.Batch) error {
+	if p := c.plan; p.groupBy >= 0 {
+		if err := c.table.session.group(c.order, &b.Columns[p.places[p.groupBy]]); err != nil {
+			return err
+		}
+	}
+	c.batch, c.at = b, -1
+	return c.Next()
 }
 
 // Next implements sqlite3.VTabCursor.
 func (c *rowsCursor) Next() error {
-	if c.isPoint {
-		c.ok = false
+	c.key = nil
+	if c.isStreaming {
+		if c.row++; c.row == c.batch.Len() {
+			return c.fetch()
+		}
 		return nil
 	}
-	if c.groups != nil {
-		c.ok = c.groups.next()
-		c.tuple, c.key = c.groups.tuple, nil
-		return nil
+	if c.at++; c.at == len(c.order) {
+		c.batch = nil
+	} else {
+		c.row = int(c.order[c.at])
 	}
-	c.ok = c.rows.Next()
-	return c.landed()
+	return nil
 }
 
 // EOF implements sqlite3.VTabCursor.
-func (c *rowsCursor) EOF() bool { return !c.ok }
+func (c *rowsCursor) EOF() bool { return c.batch == nil }
 
 // RowID implements sqlite3.VTabCursor. Nobody asks for it: the table has a key.
 func (c *rowsCursor) RowID() (int64, error) { return 0, nil }
 
+// tuple returns the encoded key of the row.
+func (c *rowsCursor) tuple() []byte { return c.batch.Keys.At(c.row) }
+
 // Column implements sqlite3.VTabCursor.
 func (c *rowsCursor) Column(to sqlite3.Context, n int) error {
 	t := c.table
-	if n > len(t.columns) { // dialect.KeyColumn
-		to.ResultBlob(c.tuple)
+	switch {
+	case n > len(t.columns): // dialect.KeyColumn
+		to.ResultBlob(c.tuple())
+		return nil
+	case n == len(t.columns):
+		return nil
+	case n < len(t.measures):
+		if !t.columns[n].give(to, c.batch.Columns[len(c.plan.fields)+n].At(c.row), &c.scratch) {
+			t.session.again, t.session.wide = true, true
+			return errAgain
+		}
 		return nil
 	}
-	if n == len(t.columns) {
-		return nil
-	}
+
 	col := &t.columns[n]
 	if col.key >= 0 {
 		return c.keyColumn(to, col)
 	}
-	var enc []byte
-	if c.groups != nil {
-		enc = c.groups.values[n]
-	} else {
-		enc = c.field(col)
+	place := c.plan.places[n]
+	if place < 0 {
+		return t.session.fail(fmt.Errorf("sqlite: it has not said that it reads column %s", col.name))
 	}
-	enc, err := t.session.whole(enc)
-	if err == nil && col.stated.IsException(enc) {
+	enc, err := t.session.whole(c.batch.Columns[place].At(c.row))
+	if err == nil && c.batch.IsIrregular(c.plan.fields, place, c.row) && col.stated.IsException(enc) {
 		return c.giveException(to, col, enc)
 	}
 	if err == nil && !col.give(to, enc, &c.scratch) {
@@ -213,22 +160,9 @@ func (c *rowsCursor) Column(to sqlite3.Context, n int) error {
 	return err
 }
 
-// field returns the value that a row has in a column.
-func (c *rowsCursor) field(col *column) []byte {
-	if col.id != "" && !c.table.ref.each {
-		enc, _ := c.fields.Lookup(c.stored, col.id)
-		return enc
-	}
-	if c.shown == nil {
-		c.shown = c.rows.Show(c.stored)
-	}
-	enc, _ := c.fields.Lookup(c.shown, col.field)
-	return enc
-}
-
 func (c *rowsCursor) keyColumn(to sqlite3.Context, col *column) error {
 	if c.key == nil {
-		comps, err := key.Decode(c.tuple)
+		comps, err := key.Decode(c.tuple())
 		if err != nil {
 			return c.table.session.fail(err)
 		}

@@ -6,33 +6,15 @@ import (
 	"github.com/ncruces/go-sqlite3"
 
 	"aergo/contract/value"
+	"aergo/repo/columnar"
 	"aergo/repo/state/key"
 )
-
-// maxDateBytes is room for the canonical form of any date.
-const maxDateBytes = 40
 
 // compareDates is the collation of dates. A date is its midnight, what has no zone is in UTC, and a text that is
 // no date, such as 2024-03, has its place among them as a text.
 func compareDates(a, b []byte) int {
-	const dayBytes = len("2024-03-01")
-	if len(a) == dayBytes && len(b) == dayBytes && a[4] == '-' && b[4] == '-' {
-		return bytes.Compare(a, b)
-	}
-	var bufA, bufB [maxDateBytes]byte
-	return bytes.Compare(sortable(bufA[:0], a), sortable(bufB[:0], b))
-}
-
-// sortable returns the shortest canonical form of a date in UTC, written into buf, and any other text as it is.
-func sortable(buf, text []byte) []byte {
-	at, t, ok := value.ParseDate(text)
-	switch {
-	case !ok || t == value.TypeDate:
-		return text
-	case t == value.TypeTime:
-		return value.AppendDate(buf, t, at)
-	}
-	return bytes.TrimSuffix(value.AppendDate(buf, value.TypeTimestamp, at.UTC()), []byte("T00:00:00"))
+	var bufA, bufB [columnar.MaxDateBytes]byte
+	return bytes.Compare(columnar.SortableDate(bufA[:0], a), columnar.SortableDate(bufB[:0], b))
 }
 
 // dateComponent returns the key that a text is compared with in a column of dates, and false if there is none.
@@ -50,7 +32,7 @@ func (c *column) dateComponent(text []byte) (key.Component, bool) {
 
 // isCanonical says whether a text is a date as the column writes them.
 func (c *column) isCanonical(text string) bool {
-	var buf [maxDateBytes]byte
+	var buf [columnar.MaxDateBytes]byte
 	canonical, ok := value.CanonicalDate(buf[:0], c.typ, []byte(text))
 	return ok && string(canonical) == text
 }

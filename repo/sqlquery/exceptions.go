@@ -56,7 +56,7 @@ func (c *rowsCursor) giveException(to sqlite3.Context, col *column, enc []byte) 
 		return errAgain
 	}
 	text := string(value.AppendPlain(nil, enc))
-	col.odd.read[string(c.tuple)] = text
+	col.odd.read[string(c.tuple())] = text
 	to.ResultText(col.odd.prefix + text)
 	return nil
 }

@@ -28,7 +28,7 @@ type history struct {
 
 // columnsOfKinds reads "name kind, name kind", where text is the usual kind.
 func columnsOfKinds(list string) []dialect.Column {
-	kinds := map[string]dialect.Kind{"": dialect.Text, "integer": dialect.Integer, "bool": dialect.Bool, "any": dialect.Any}
+	kinds := map[string]dialect.Kind{"": dialect.Text, "integer": dialect.Integer, "bool": dialect.Bool, "any": dialect.Any, "list": dialect.JSON}
 	var columns []dialect.Column
 	for c := range strings.SplitSeq(list, ", ") {
 		name, kind, _ := strings.Cut(c, " ")
@@ -172,6 +172,7 @@ func (s *session) allHistories() []*history {
 		{name: "aergo_tags", columns: columnsOfKinds("name, block"), rows: s.tags},
 		{name: "aergo_tables", columns: columnsOfKinds("name, row_count integer"), arguments: []string{"REVISION"}, rows: s.tableNames},
 		{name: "aergo_columns", columns: columnsOfKinds("table_name, name, type, in_key bool"), arguments: []string{"REVISION"}, rows: s.columnNames},
+		{name: "aergo_indexes", columns: columnsOfKinds("table_name, name, columns list, is_unique bool, origin"), arguments: []string{"REVISION"}, rows: s.indexNames},
 		{name: "aergo_excluded", columns: columnsOfKinds("tx, reason, table_name, key, field, words, partial bool, decided bool"), arguments: []string{"REVISION"}, rows: s.excluded},
 	}
 	for _, h := range all {

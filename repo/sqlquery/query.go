@@ -94,6 +94,7 @@ type progress struct {
 // larger one turns up, or an exception, it begins again, and passes over the rows that fn has had.
 func (s *session) answer(st *dialect.Statement, fn func(Row) error) error {
 	p := &progress{fn: fn}
+	defer clear(s.rowByRow)
 	for {
 		err := s.try(st, p)
 		if !s.again {
@@ -106,6 +107,7 @@ func (s *session) answer(st *dialect.Statement, fn func(Row) error) error {
 // try prepares a statement, and runs it unless p is nil.
 func (s *session) try(st *dialect.Statement, p *progress) (err error) {
 	var prepared *sqlite3.Stmt
+	defer s.endAttempt()
 	defer func() {
 		if r := recover(); r != nil {
 			err = s.broken(prepared, r)
@@ -118,7 +120,7 @@ func (s *session) try(st *dialect.Statement, p *progress) (err error) {
 	if err != nil {
 		return err
 	}
-	s.failed = nil
+	s.query, s.failed = q, nil
 	prepared, _, err = s.conn.Prepare(q.Text)
 	if err != nil {
 		return s.fault(q, err)
@@ -151,6 +153,9 @@ var errAgain = errors.New("exceptions or integers of more than 64 bits")
 
 // run gives the rows of a statement to who has asked.
 func (s *session) run(st *sqlite3.Stmt, q *dialect.Query, p *progress) error {
+	if q.Explains {
+		return s.explain(st, q, p.fn)
+	}
 	n := st.ColumnCount()
 	kinds := make([]dialect.Kind, n)
 	if len(q.Columns) == n {
@@ -214,7 +219,7 @@ func (s *session) fault(q *dialect.Query, err error) error {
 		s.again, s.wide = true, true
 		return errAgain
 	case errors.Is(err, sqlite3.FULL):
-		return fmt.Errorf("%w: more than %d MB to sort or to group", ErrLimit, s.memoryBytes>>20)
+		return s.errTooMuchToSort()
 	case errors.Is(err, sqlite3.TOOBIG):
 		return fmt.Errorf("%w: a value of more than %d MB", ErrLimit, s.valueBytes>>20)
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/ncruces/go-sqlite3/vfs"
 
 	"aergo/contract/value"
+	"aergo/repo/index"
 	"aergo/repo/query"
 	"aergo/repo/sqlquery/dialect"
 )
@@ -46,6 +47,27 @@ type session struct {
 	odd     []*oddColumn    // columns with exceptions
 	again   bool            // an attempt has found out one of these
 	failed  error           // of ours, below SQLite
+
+	indexes  index.Finder
+	rowByRow map[string]bool // tables whose rows the statement at hand cannot have added up
+	attempt
+}
+
+// attempt is what one attempt at an answer has.
+type attempt struct {
+	query     *dialect.Query
+	narrowed  int                  // tables that Narrow has made
+	plans     []*plan              // by the numbers that SQLite knows them by
+	cursors   map[*rowsCursor]bool // that are open
+	hashBytes int
+}
+
+// endAttempt gives back what an attempt has, also if SQLite has broken down in it.
+func (s *session) endAttempt() {
+	for c := range s.cursors {
+		c.stop()
+	}
+	s.attempt = attempt{cursors: map[*rowsCursor]bool{}}
 }
 
 // tableRef is a table as a statement names it.
@@ -57,7 +79,8 @@ type tableRef struct {
 func newSession(ctx context.Context, most limits, source Source, at string, names map[string]bool) *session {
 	return &session{
 		ctx: ctx, limits: most, source: source, at: at, reader: source.Reader(), tables: map[tableRef]*rowsTable{}, modules: map[string]*rowsTable{},
-		histories: map[string]*dialect.Table{}, words: names, misfits: map[string]bool{},
+		histories: map[string]*dialect.Table{}, words: names, misfits: map[string]bool{}, rowByRow: map[string]bool{},
+		attempt: attempt{cursors: map[*rowsCursor]bool{}},
 	}
 }
 
@@ -96,6 +119,7 @@ func (s *session) open() error {
 
 func (s *session) close() {
 	vfs.Unregister(s.files)
+	s.indexes.Close()
 	if s.conn == nil {
 		return
 	}
@@ -150,10 +174,15 @@ func (s *session) Table(name, revision string, each bool) (*dialect.Table, error
 	}
 	t.module = "t" + strconv.Itoa(len(s.modules))
 	s.tables[ref], s.modules[t.module] = t, t
+	return t.described(), s.declare(t)
+}
+
+// declare makes a table known to SQLite, in the place of one that had its name.
+func (s *session) declare(t *rowsTable) error {
 	connect := func(db *sqlite3.Conn, _, _, _ string, _ ...string) (*rowsTable, error) {
 		return t, db.DeclareVTab(t.declaration())
 	}
-	return t.described(), sqlite3.CreateModule(s.conn, t.module, nil, connect) //nolint:staticcheck // its method wants a later Go
+	return sqlite3.CreateModule(s.conn, t.module, nil, connect) //nolint:staticcheck // its method wants a later Go
 }
 
 // Function implements dialect.Catalogue.

@@ -2,14 +2,14 @@ package sqlquery
 
 import (
 	"errors"
-	"math"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/ncruces/go-sqlite3"
 
 	"aergo/contract/exact"
+	"aergo/repo/columnar"
+	"aergo/repo/index"
 	"aergo/repo/query"
 	"aergo/repo/sqlquery/dialect"
 	"aergo/repo/state/key"
@@ -26,8 +26,13 @@ type rowsTable struct {
 	count   uint64
 	part    bool // only columns that the script names are there: SQLite does not take them all
 
-	points     map[string]point // rows that were found by their whole keys
-	pointBytes int
+	data    *columnar.Table
+	isShown bool               // its fields are read by the names of their columns, and not by their IDs
+	indexes []index.Definition // that can be used
+
+	// Of a table for one place of a statement: see Narrow.
+	given    []term
+	measures []dialect.Measure // which are its first columns
 }
 
 func (s *session) newTable(ref tableRef) (*rowsTable, error) {
@@ -49,11 +54,7 @@ func (s *session) newTable(ref tableRef) (*rowsTable, error) {
 		t.part = true
 		t.columns = slices.DeleteFunc(t.columns, func(c column) bool { return c.key < 0 && !s.isMentioned(c.name) })
 	}
-	for i, c := range t.columns {
-		if c.key >= 0 {
-			t.keys = append(t.keys, i)
-		}
-	}
+	t.keys = keysAmong(t.columns)
 	if !s.misfits[keyOf(ref.name)] && len(t.keys) > 0 {
 		// A text that names a row is not where an integer is that does.
 		from, to := []byte(nil), []byte{firstInteger}
@@ -67,8 +68,27 @@ func (s *session) newTable(ref tableRef) (*rowsTable, error) {
 			return s.newTable(ref)
 		}
 	}
+
+	t.isShown = ref.each || slices.ContainsFunc(t.columns, func(c column) bool { return c.key < 0 && c.id == "" })
+	for i := range t.columns {
+		t.columns[i].read = t.columns[i].asField(t.isShown)
+	}
+	t.data = columnar.NewTable(rows, t.isShown)
+	if !t.isShown && index.IsKept(rows.Repository()) {
+		t.indexes = index.Of(ref.name, rows.Schema)
+	}
 	t.count, err = rows.Count(s.ctx, nil, nil)
 	return t, err
+}
+
+// keysAmong returns the places of the columns that are parts of the key.
+func keysAmong(columns []column) (keys []int) {
+	for i, c := range columns {
+		if c.key >= 0 {
+			keys = append(keys, i)
+		}
+	}
+	return keys
 }
 
 // inOtherCase returns the name of the only table that a name means if capitals do not count, as they do not in SQL.
@@ -99,8 +119,11 @@ func (s *session) isMentioned(name string) bool {
 }
 
 func (t *rowsTable) described() *dialect.Table {
-	out := &dialect.Table{Name: t.module, Takes: t.ref.each, Part: t.part}
+	out := &dialect.Table{Name: t.module, Takes: t.ref.each, Part: t.part, Rows: t.count}
 	for _, c := range t.columns {
+		if c.key >= 0 {
+			out.Key = append(out.Key, c.name)
+		}
 		out.Columns = append(out.Columns, dialect.Column{Name: c.name, Kind: c.kind, Odd: c.odd != nil})
 	}
 	return out
@@ -111,101 +134,25 @@ func quote(name string) string { return `"` + strings.ReplaceAll(name, `"`, `""`
 // declaration is the table as SQLite is told of it. Its key tells rows apart, as a rowid would.
 func (t *rowsTable) declaration() string {
 	var columns, keys []string
-	for _, c := range t.columns {
-		columns = append(columns, quote(c.name)+" "+declarations[c.kind])
+	for i, c := range t.columns {
+		declared := declarations[c.kind]
+		if i < len(t.measures) { // SQLite loses the collation of a hidden column
+			declared, _, _ = strings.Cut(declared, " ")
+			declared += " HIDDEN"
+		}
+		columns = append(columns, quote(c.name)+" "+declared)
 		if c.key >= 0 {
 			keys = append(keys, quote(c.name))
 		}
+	}
+	if t.measures != nil { // SQLite would say that it uses all of those
+		keys = []string{quote(dialect.KeyColumn)}
 	}
 	revision := "revision"
 	for slices.ContainsFunc(t.columns, func(c column) bool { return strings.EqualFold(c.name, revision) }) {
 		revision += "~"
 	}
 	return "CREATE TABLE x (" + strings.Join(columns, ", ") + ", " + quote(revision) + " HIDDEN, " + quote(dialect.KeyColumn) + " HIDDEN, PRIMARY KEY (" + strings.Join(keys, ", ") + ")) WITHOUT ROWID"
-}
-
-// A plan is a letter for each value that Filter gets: the revision, what the next part of the key equals, or a bound of
-// the part behind those.
-const (
-	planRevision = 'r'
-	planEqual    = '='
-	planFrom     = '>'
-	planTo       = '<'
-)
-
-// planBackwards is the number of a plan that reads rows from the last to the first.
-const planBackwards = 1
-
-// BestIndex implements sqlite3.VTab.
-func (t *rowsTable) BestIndex(info *sqlite3.IndexInfo) error {
-	var plan []byte
-	use := func(i int, letter byte) {
-		plan = append(plan, letter)
-		info.ConstraintUsage[i] = sqlite3.IndexConstraintUsage{ArgvIndex: len(plan), Omit: letter == planRevision}
-	}
-	for i, c := range info.Constraint {
-		if c.Column != len(t.columns) || c.Op != sqlite3.INDEX_CONSTRAINT_EQ {
-			continue
-		}
-		if !c.Usable {
-			return sqlite3.CONSTRAINT // before the revision is known there is nothing to read
-		}
-		use(i, planRevision)
-	}
-	rows := float64(max(t.count, 1))
-	fixed := 0
-	for ; fixed < len(t.keys); fixed++ {
-		i := t.constraint(info, fixed, sqlite3.INDEX_CONSTRAINT_EQ)
-		if i < 0 {
-			break
-		}
-		use(i, planEqual)
-		rows = math.Sqrt(rows)
-	}
-	if fixed == len(t.keys) {
-		rows = 1
-		info.IdxFlags = sqlite3.INDEX_SCAN_UNIQUE
-	} else {
-		if i := t.constraint(info, fixed, sqlite3.INDEX_CONSTRAINT_GT, sqlite3.INDEX_CONSTRAINT_GE); i >= 0 {
-			use(i, planFrom)
-			rows /= 4
-		}
-		if i := t.constraint(info, fixed, sqlite3.INDEX_CONSTRAINT_LT, sqlite3.INDEX_CONSTRAINT_LE); i >= 0 {
-			use(i, planTo)
-			rows /= 4
-		}
-	}
-	if info.OrderByConsumed = t.isSorted(info.OrderBy, fixed); info.OrderByConsumed && info.OrderBy[len(info.OrderBy)-1].Desc {
-		info.IdxNum = planBackwards
-	}
-	info.IdxStr = string(plan)
-	if !info.OrderByConsumed && t.canGroup(info, fixed) {
-		info.IdxNum, info.OrderByConsumed = planGrouped, true
-		info.IdxStr += grouped(info.OrderBy[0].Column, info.ColumnsUsed)
-	}
-	info.EstimatedCost = 10 + rows
-	info.EstimatedRows = int64(rows) + 1
-	return nil
-}
-
-// constraint returns a usable constraint on a part of the key, -1 if there is none. Another collation than the column's
-// finds other rows.
-func (t *rowsTable) constraint(info *sqlite3.IndexInfo, part int, ops ...sqlite3.IndexConstraintOp) int {
-	c := &t.columns[t.keys[part]]
-	for i, k := range info.Constraint {
-		if k.Usable && k.Column == t.keys[part] && slices.Contains(ops, k.Op) && c.isKeyed() && c.findsBy(info.Collation(i), k.Op) {
-			return i
-		}
-	}
-	return -1
-}
-
-// findsBy says whether keys find the rows that a comparison by a collation does.
-func (c *column) findsBy(collation string, op sqlite3.IndexConstraintOp) bool {
-	if c.typ.IsDate() {
-		return collation == dialect.DateCollation || collation == "BINARY" && op == sqlite3.INDEX_CONSTRAINT_EQ
-	}
-	return c.kind == dialect.Integer || collation == "BINARY"
 }
 
 // isKeyed says whether rows are sorted by this part of the key as SQLite sorts it.
@@ -229,29 +176,7 @@ func (t *rowsTable) isSorted(by []sqlite3.IndexOrderBy, fixed int) bool {
 	return len(by) > 0
 }
 
-// component returns the part of a key that equals a value of SQLite's, and false if there may be others.
-func (c *column) component(v sqlite3.Value) (key.Component, bool) {
-	switch v.Type() {
-	case sqlite3.INTEGER:
-		if c.kind == dialect.Integer {
-			return key.Int(v.Int64()), true
-		}
-		return key.Text(strconv.FormatInt(v.Int64(), 10)), c.kind == dialect.Text
-	case sqlite3.TEXT:
-		if c.kind == dialect.Text {
-			return key.Text(v.Text()), true
-		}
-		if c.typ.IsDate() {
-			return c.dateComponent(v.RawText())
-		}
-		return c.literal(v.Text())
-	case sqlite3.BLOB:
-		return key.Bytes(v.Blob(nil)), c.kind == dialect.Bytes
-	}
-	return key.Component{}, false
-}
-
-// literal is component for a text or a number in digits.
+// literal returns the part of a key that equals a text or a number in digits, and false if there may be others.
 func (c *column) literal(text string) (key.Component, bool) {
 	switch c.kind {
 	case dialect.Text:

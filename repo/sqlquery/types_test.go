@@ -137,7 +137,7 @@ func TestDatesCompareAsDates(t *testing.T) {
 	if got := answer(t, r, "", "SELECT day FROM t WHERE day > '01.03.2024'"); !strings.Contains(got, "'01.03.2024' is no date") {
 		t.Errorf("a date in another notation gives %s", got)
 	}
-	if plan := answer(t, r, "", "EXPLAIN QUERY PLAN SELECT * FROM t a, t b WHERE b.day = a.note"); !strings.Contains(plan, "INDEX 0:=") {
+	if plan := answer(t, r, "", "EXPLAIN SELECT * FROM t a, t b WHERE b.day = a.note"); !strings.Contains(plan, `"t b"|"key"|"day ="`) {
 		t.Errorf("a join does not find dates by their key: %s", plan)
 	}
 }

@@ -114,7 +114,8 @@ func tell(to *ui.Streams, done repo.Executed, dryRun bool) error {
 func together(all []repo.Effect) []repo.Effect {
 	var out []repo.Effect
 	for _, e := range all {
-		if last := len(out) - 1; last >= 0 && out[last].Statement == e.Statement && out[last].Table == e.Table && len(e.Lost) == 0 {
+		last := len(out) - 1
+		if last >= 0 && out[last].Statement == e.Statement && out[last].Table == e.Table && out[last].Index == e.Index && len(e.Lost) == 0 {
 			out[last].Rows += e.Rows
 			out[last].Unchanged += e.Unchanged
 			continue
@@ -141,6 +142,16 @@ func told(e repo.Effect) string {
 		return "Created table " + name
 	case "DROP TABLE":
 		return "Dropped table " + name + " with " + rows
+	case "CREATE INDEX":
+		if e.Index == "" {
+			return "Table " + name + " has this index already"
+		}
+		return "Created index " + ui.Clean(e.Index) + " of " + name
+	case "DROP INDEX":
+		if e.Index == "" {
+			return "No index to drop"
+		}
+		return "Dropped index " + ui.Clean(e.Index) + " of " + name
 	}
 	return "Altered table " + name
 }

@@ -133,6 +133,9 @@ func (a Commands) showSchema(ctx context.Context, tableName, at string) error {
 		for _, rule := range shape.Rules(s) {
 			a.UI.Note("rule: %s", rule.Says)
 		}
+		for _, x := range shown.Indexes {
+			a.UI.Note("index: %s (%s)", x.Name, strings.Join(x.Columns, ", "))
+		}
 		for _, e := range exceptions {
 			a.UI.Note("column %s has %s: %s", e.Column, ui.Plural(int64(e.Count), "exception", ""), shape.ExceptionWords(e, listedExceptions))
 		}

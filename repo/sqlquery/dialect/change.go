@@ -21,9 +21,14 @@ const (
 	Begin         // a transaction
 	Commit        // a transaction
 	Rollback      // a transaction
+	CreateIndex
+	DropIndex
 )
 
-var verbNames = [...]string{"SELECT", "INSERT", "UPDATE", "DELETE", "CREATE TABLE", "ALTER TABLE", "DROP TABLE", "BEGIN", "COMMIT", "ROLLBACK"}
+var verbNames = [...]string{
+	"SELECT", "INSERT", "UPDATE", "DELETE", "CREATE TABLE", "ALTER TABLE", "DROP TABLE", "BEGIN", "COMMIT", "ROLLBACK",
+	"CREATE INDEX", "DROP INDEX",
+}
 
 func (v Verb) String() string { return verbNames[v] }
 

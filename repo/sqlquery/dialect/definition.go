@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// Definition is what CREATE TABLE, ALTER TABLE or DROP TABLE says.
+// Definition is what a CREATE, ALTER or DROP says.
 type Definition struct {
 	Table    string
 	Tolerant bool // IF NOT EXISTS, or IF EXISTS
@@ -14,6 +14,7 @@ type Definition struct {
 	Rename   [][2]string // from, to
 	Drop     []string
 	Altered  []string // columns that are there and get another type
+	Index    Index    // of a CREATE INDEX or DROP INDEX
 	// Ruled is the definition of a new table that has rules, from its name on; empty if there are none. It stands at the place that it
 	// has in the source, with blanks before it.
 	Ruled string
@@ -58,11 +59,8 @@ func (p *parser) create() *Definition {
 	d := &Definition{}
 	p.expect("create")
 	if !p.accept("table") {
-		isIndex := p.is("index", "unique")
 		p.fail("a repository has no %s of its own", strings.ToUpper(p.shown()))
-		if p.fault.Help = "CREATE TABLE makes a table; contracts are set by aergo contract set"; isIndex {
-			p.fault.Help = "queries need none; aergo schema TABLE --unique COLUMN has values once"
-		}
+		p.fault.Help = "CREATE TABLE makes a table; contracts are set by aergo contract set"
 		return d
 	}
 	d.Tolerant = p.ifExists(true)
@@ -79,8 +77,8 @@ func (p *parser) create() *Definition {
 			p.pos += 2
 		}
 		if p.is("key", "index") && p.behind(2).word == "(" && p.behind(3).kind != tokenNumber {
-			p.fail("there is no index but the key")
-			p.fault.Help = "leave it out: a query by other columns reads the table"
+			p.fail("an index is made by a statement of its own")
+			p.fault.Help = "CREATE INDEX ON " + d.Table + " (COLUMN, ...), behind this one"
 		}
 		if p.is("primary") {
 			p.pos++

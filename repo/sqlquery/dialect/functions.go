@@ -1,7 +1,5 @@
 package dialect
 
-import "strings"
-
 // results are the kinds that functions of SQLite's give, where that does not depend on their arguments.
 var results = map[string]Kind{
 	"count": Integer, "length": Integer, "octet_length": Integer, "instr": Integer, "unicode": Integer, "sign": Integer, "row_number": Integer,
@@ -29,6 +27,7 @@ func (r *resolver) call(e *expr, sc *scope) error {
 		}
 	}
 	native := joined(Bool, kindOf(e.args...)).isNative() && !r.wide
+	r.isRandom = r.isRandom || e.word == "random" || e.word == "randomblob"
 	switch e.word {
 	case "sum", "abs":
 		if e.kind = Integer; !native { // else SQLite's own are exact, and fail rather than to round
@@ -95,71 +94,4 @@ func (e *expr) inJSON() {
 			a.wrap = wrapJSON
 		}
 	}
-}
-
-// count finds out what a part gives that only counts the rows of a table, or of a range of its keys.
-func (r *resolver) count(p *part) error {
-	p.count = ""
-	if len(p.from) != 1 || p.from[0].table == nil || len(p.group) > 0 || p.having != nil || len(p.windows) > 0 {
-		return nil
-	}
-	for _, i := range p.items {
-		if i.star || i.value.does != opCall || i.value.word != "count" || !i.value.call.star || i.value.call.filter != nil || i.value.call.over != nil {
-			return nil
-		}
-	}
-	conditions, ok := conditionsOf(p.from[0], p.where, nil)
-	if !ok {
-		return nil
-	}
-	n, known, err := r.catalogue.Count(p.from[0].table, conditions)
-	if known {
-		p.count = formatCount(n)
-	}
-	return err
-}
-
-// conditionsOf takes an expression apart into conditions that all have to hold, and says whether it is made of such.
-func conditionsOf(s *source, e *expr, all []Condition) ([]Condition, bool) {
-	if e == nil {
-		return all, true
-	}
-	ok := false
-	switch {
-	case e.does == opList && len(e.args) == 1:
-		return conditionsOf(s, e.args[0], all)
-	case e.does == opInfix && e.word == "and":
-		if all, ok = conditionsOf(s, e.args[0], all); ok {
-			all, ok = conditionsOf(s, e.args[1], all)
-		}
-	case e.does == opBetween && e.word == "between":
-		if all, ok = condition(s, e.args[0], ">=", e.args[1], all); ok {
-			all, ok = condition(s, e.args[0], "<=", e.args[2], all)
-		}
-	case e.does == opInfix:
-		if all, ok = condition(s, e.args[0], e.word, e.args[1], all); !ok {
-			turned := strings.NewReplacer("<", ">", ">", "<").Replace(e.word)
-			all, ok = condition(s, e.args[1], turned, e.args[0], all)
-		}
-	}
-	return all, ok
-}
-
-func condition(s *source, column *expr, operator string, value *expr, all []Condition) ([]Condition, bool) {
-	minus := ""
-	if value.does == opPrefix && value.word == "-" {
-		minus, value = "-", value.args[0]
-	}
-	isText := value.token.kind == tokenText
-	if column.does != opColumn || column.source != s || value.does != opLiteral || !isText && value.kind != Integer || isText && minus != "" {
-		return all, false
-	}
-	switch operator {
-	case "==":
-		operator = "="
-	case "=", "<", "<=", ">", ">=":
-	default:
-		return all, false
-	}
-	return append(all, Condition{Column: column.as, Operator: operator, Value: minus + value.token.name()}), true
 }

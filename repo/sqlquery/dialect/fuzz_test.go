@@ -13,7 +13,7 @@ func (anyTable) Table(name, _ string, each bool) (*Table, error) {
 	if name == "missing" {
 		return nil, errors.New("no such table")
 	}
-	return &Table{Name: name, Takes: each, Part: name == "wide", Columns: []Column{
+	return &Table{Name: name, Takes: each, Part: name == "wide", Key: []string{"id"}, Columns: []Column{
 		{Name: "id", Kind: Integer}, {Name: "price", Kind: Number, Odd: true}, {Name: "name", Kind: Text}, {Name: "paid", Kind: Bool},
 		{Name: "tags", Kind: JSON}, {Name: "home.city", Kind: Any},
 		{Name: "day", Kind: Date, Odd: true}, {Name: "at", Kind: TimestampZ},
@@ -28,6 +28,8 @@ func (anyTable) Function(name string) (*Table, error) {
 }
 
 func (anyTable) Count(_ *Table, all []Condition) (uint64, bool, error) { return 2, len(all) < 2, nil }
+
+func (anyTable) Narrow(t *Table, _ Reading) (*Table, error) { return t, nil }
 
 // FuzzScripts takes a script the way that sqlquery and sqledit do. Whatever it is, it is refused at a place,
 // or becomes one statement for SQLite for each of its own.

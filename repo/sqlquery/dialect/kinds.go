@@ -91,7 +91,7 @@ func (r *resolver) window(w *window, sc *scope) error {
 // expr finds out which kind of values an expression has, and how it has to be written for that.
 func (r *resolver) expr(e *expr, sc *scope) error {
 	e.kind, e.source, e.as, e.wrap = Unknown, nil, "", wrapNone
-	e.odd, e.guard = false, ""
+	e.odd, e.guard, e.instead = false, "", nil
 	if err := r.all(e.args, sc); err != nil {
 		return err
 	}
@@ -103,11 +103,17 @@ func (r *resolver) expr(e *expr, sc *scope) error {
 	if r.hasParameters {
 		e.expectOperands()
 	}
+	r.mixesKinds = r.mixesKinds || e.does == opCollate || e.does == opIn && e.query != nil && !e.isInOwnKind()
 	if err := r.operation(e, sc); err != nil {
 		return err
 	}
 	e.guardOperands()
 	return r.checkDates(e)
+}
+
+// isInOwnKind says whether an IN looks for a value among those of a query that have the same kind.
+func (e *expr) isInOwnKind() bool {
+	return len(e.query.columns) == 1 && e.query.columns[0].Kind == e.args[0].kind
 }
 
 // operation resolves an expression whose operands are resolved.

@@ -159,7 +159,7 @@ func (p *parser) statement() *Statement {
 		p.refuse()
 		return s
 	}
-	s.verb = verb
+	s.verb = p.particular(verb)
 	if s.explain != "" && s.verb != Select && !s.verb.ChangesRows() || s.explain == "EXPLAIN QUERY PLAN" && s.verb != Select {
 		p.fail("%s is not for %s", s.explain, s.verb)
 	}
@@ -179,6 +179,10 @@ func (p *parser) statement() *Statement {
 		s.definition = p.alter()
 	case Drop:
 		s.definition, s.change = p.drop()
+	case CreateIndex:
+		s.definition = p.createIndex()
+	case DropIndex:
+		s.definition = p.dropIndex()
 	default:
 		p.boundary()
 	}

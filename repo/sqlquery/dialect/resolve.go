@@ -13,6 +13,10 @@ type Table struct {
 	Columns []Column
 	Takes   bool // arguments, or a revision that can differ from row to row
 	Part    bool // it has more columns than these, so that nobody can have *
+
+	// Of a table of the repository:
+	Key  []string // the columns of its key
+	Rows uint64
 }
 
 // KeyColumn is a hidden column of each table of the repository: the encoded keys of its rows.
@@ -23,6 +27,7 @@ type Condition struct {
 	Column   string
 	Operator string // =, <, <=, > or >=
 	Value    string
+	Kind     Kind // of the value: Text, Integer or Number
 }
 
 // Catalogue knows the tables of a repository.
@@ -34,6 +39,8 @@ type Catalogue interface {
 	Function(name string) (*Table, error)
 	// Count returns how many rows of a table fulfil all conditions, if that is known without reading them.
 	Count(t *Table, all []Condition) (n uint64, known bool, err error)
+	// Narrow returns a table of the repository that gives what one place of a statement wants of it, nil if it cannot.
+	Narrow(t *Table, want Reading) (*Table, error)
 }
 
 // resolver finds out what names mean, and which kinds values have.
@@ -45,6 +52,8 @@ type resolver struct {
 	met       []*source // tables
 
 	hasParameters bool
+	isRandom      bool // something was met that differs each time
+	mixesKinds    bool // see Query
 }
 
 // maxRepeated bounds them: such queries can lie in each other.
@@ -100,9 +109,11 @@ func (r *resolver) query(q *query, outer *scope, first func([]Column)) error {
 			t.findBools(q.parts[0], q.columns)
 		}
 	}
-	err := r.values(sc, q.limit...)
+	if err := r.values(sc, q.limit...); err != nil {
+		return err
+	}
 	expectAll(Integer, q.limit...)
-	return err
+	return r.narrow(q)
 }
 
 // unify makes a column of a part exact, or gives it the collation of dates, if the other parts have it so.
@@ -246,7 +257,7 @@ func (r *resolver) origin(s *source, sc *scope) error {
 	if s.inner != nil {
 		return r.sources(s.inner, sc)
 	}
-	s.table, s.columns = nil, nil
+	s.table, s.columns, s.isSeenInside = nil, nil, false
 	if s.query != nil {
 		if err := r.query(s.query, sc.outer, nil); err != nil {
 			return err
@@ -350,7 +361,7 @@ func (sc *scope) column(e *expr) {
 		parts = append(parts, t.name())
 	}
 	whole := strings.Join(parts, ".")
-	for ; sc != nil; sc = sc.outer {
+	for own := sc; sc != nil; sc = sc.outer {
 		for _, s := range sc.sources {
 			name := whole
 			if len(parts) > 1 && strings.EqualFold(parts[0], s.calledName()) {
@@ -360,6 +371,7 @@ func (sc *scope) column(e *expr) {
 			}
 			if i := slices.IndexFunc(s.columns, func(c Column) bool { return strings.EqualFold(c.Name, name) }); i >= 0 {
 				e.kind, e.odd, e.source, e.as = s.columns[i].Kind, s.columns[i].Odd, s, s.columns[i].Name
+				s.isSeenInside = s.isSeenInside || sc != own
 				return
 			}
 		}

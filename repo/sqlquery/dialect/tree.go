@@ -91,10 +91,11 @@ type source struct {
 	on        *expr
 	using     []token
 
-	isApart bool   // its columns are called by its name, and no others are called so
-	isMain  bool   // columns that are called by no name are its own, beside one that is apart
-	table   *Table // nil if it is a common query or none
-	columns []Column
+	isApart      bool   // its columns are called by its name, and no others are called so
+	isMain       bool   // columns that are called by no name are its own, beside one that is apart
+	isSeenInside bool   // a query inside its own names one of its columns
+	table        *Table // nil if it is a common query or none
+	columns      []Column
 }
 
 // term is an expression to sort by.
@@ -159,6 +160,8 @@ type expr struct {
 	wrap   wrapping
 	odd    bool  // its value may be an exception
 	guard  guard // inside wrap
+
+	instead func(*writer) // writes it, inside guard, if a table does some of its work
 }
 
 // wrapping is what is written around an expression.

@@ -1,70 +1,9 @@
 package dialect
 
 import (
-	"sort"
 	"strconv"
 	"strings"
 )
-
-// Query is a statement as SQLite runs it.
-type Query struct {
-	Text    string
-	Columns []Column // of the result
-	Values  []any    // to bind to ?1, ?2 and so on: nil, bool, int64, string or []byte
-	source  string
-	marks   []mark
-	met     []*source
-}
-
-// Help says which columns there are in the place of one that there is not.
-func (q *Query) Help(name string) string {
-	if text, ok := strings.CutPrefix(name, `"`); ok {
-		text, _, _ = strings.Cut(text, `"`)
-		return "names stand in double quotes, and texts in single ones: '" + text + "'"
-	}
-	for _, s := range q.met {
-		if of, _, ok := strings.Cut(name, "."); ok && !strings.EqualFold(of, s.calledName()) {
-			continue
-		}
-		var names []string
-		for _, c := range s.columns[:min(len(s.columns), maxHelpColumns)] {
-			names = append(names, c.Name)
-		}
-		if len(s.columns) > len(names) {
-			names = append(names, "...")
-		}
-		return "the columns of " + s.calledName() + " are " + strings.Join(names, ", ")
-	}
-	return ""
-}
-
-const maxHelpColumns = 20
-
-// mark says where a piece of the text stands in the source.
-type mark struct{ text, source int }
-
-// ErrorAt returns an error about a byte of the text.
-func (q *Query) ErrorAt(offset int, help, format string, args ...any) *Error {
-	i := sort.Search(len(q.marks), func(i int) bool { return q.marks[i].text > offset })
-	return ErrorAt(q.source, q.marks[max(i-1, 0)].source, help, format, args...)
-}
-
-// Write returns the statement for SQLite, with the tables of a catalogue. If wide, integers that an operation makes may
-// have more than 64 bits; the functions whose names begin with int_ fail where that is needed.
-func (s *Statement) Write(c Catalogue, wide bool) (*Query, error) {
-	r := &resolver{source: s.source, catalogue: c, wide: wide, hasParameters: len(s.parameters) > 0}
-	if err := r.query(s.query, nil, nil); err != nil {
-		return nil, err
-	}
-	w := &writer{marks: []mark{{0, s.query.at}}, places: map[binding]int{}}
-	w.put(s.explain)
-	w.query(s.query)
-	q := &Query{Text: w.text.String(), Columns: s.query.columns, Values: w.values, source: s.source, marks: w.marks, met: r.met}
-	if s.explain != "" {
-		q.Columns = nil
-	}
-	return q, nil
-}
 
 func formatCount(n uint64) string { return strconv.FormatUint(n, 10) }
 
@@ -74,6 +13,10 @@ type writer struct {
 	marks  []mark
 	values []any           // of parameters
 	places map[binding]int // their numbers
+
+	named    map[string]bool // columns, in lower case
+	namesAll bool            // by a star or a natural join
+	counted  []string        // tables that are not read
 }
 
 func (w *writer) put(words ...string) {
@@ -123,6 +66,7 @@ func (w *writer) names(names []token) {
 	for i, t := range names {
 		w.put([]string{"(", ","}[min(i, 1)])
 		w.copy(t, quote(t.name()))
+		w.named[strings.ToLower(t.name())] = true
 	}
 	if len(names) > 0 {
 		w.put(")")
@@ -146,6 +90,7 @@ func (w *writer) part(p *part) {
 		w.item(it, p.count)
 	}
 	if p.count != "" {
+		w.counted = append(w.counted, p.from[0].name.name())
 		return
 	}
 	if p.from != nil {
@@ -172,6 +117,7 @@ func (w *writer) clause(word string, e *expr) {
 }
 
 func (w *writer) item(i *item, count string) {
+	w.namesAll = w.namesAll || i.star
 	switch {
 	case i.of != nil:
 		w.copy(*i.of, quote(i.of.name())+".*")
@@ -192,6 +138,7 @@ func (w *writer) item(i *item, count string) {
 func (w *writer) sources(all []*source) {
 	for _, s := range all {
 		w.put(s.join)
+		w.namesAll = w.namesAll || strings.Contains(s.join, "NATURAL") || s.inner != nil
 		switch {
 		case s.inner != nil:
 			w.put("(")
@@ -301,6 +248,10 @@ func (w *writer) expr(e *expr) {
 
 // bare writes an expression without what is around it.
 func (w *writer) bare(e *expr) {
+	if e.instead != nil {
+		e.instead(w)
+		return
+	}
 	switch e.does {
 	case opLiteral:
 		w.literal(e)
@@ -343,9 +294,11 @@ func (w *writer) column(e *expr) {
 				w.put(".")
 			}
 			w.copy(t, t.text)
+			w.named[strings.ToLower(t.name())] = true
 		}
 		return
 	}
+	w.named[strings.ToLower(e.as)] = true
 	name := quote(e.as)
 	if len(e.names) > 1 || e.source.isMain {
 		name = quote(e.source.calledName()) + "." + name
@@ -429,16 +382,20 @@ func (w *writer) call(e *expr) {
 	w.list(e.args)
 	w.order(e.call.order)
 	w.put(")")
-	if e.call.filter != nil {
-		w.put("FILTER ( WHERE")
-		w.expr(e.call.filter)
-		w.put(")")
-	}
+	w.filter(e.call.filter)
 	if over := e.call.over; over != nil {
 		if w.put("OVER"); over.plain {
 			w.put(quote(over.name.name()))
 		} else {
 			w.window(over)
 		}
+	}
+}
+
+func (w *writer) filter(condition *expr) {
+	if condition != nil {
+		w.put("FILTER ( WHERE")
+		w.expr(condition)
+		w.put(")")
 	}
 }

@@ -1,0 +1,106 @@
+package columnar
+
+import (
+	"bytes"
+	"slices"
+)
+
+// Operator compares two values.
+type Operator uint8
+
+// The operators.
+const (
+	Equal Operator = iota
+	Less
+	AtMost
+	Greater
+	AtLeast
+)
+
+var operatorSigns = [...]string{"=", "<", "<=", ">", ">="}
+
+func (o Operator) String() string { return operatorSigns[o] }
+
+// OperatorOf returns the operator that a sign stands for, which has to be one of theirs.
+func OperatorOf(sign string) Operator { return Operator(slices.Index(operatorSigns[:], sign)) }
+
+// IsLowerBound says whether the operator asks for values from some one on.
+func (o Operator) IsLowerBound() bool { return o == Greater || o == AtLeast }
+
+// Condition compares the values of a column with others. Null fulfils none.
+type Condition struct {
+	Column   int // among the fields that are read
+	Operator Operator
+	// Keys are those of the other values, ascending: see Field.AppendKey. Equal takes any number of them, and asks for
+	// one of these. The other operators take one.
+	Keys [][]byte
+}
+
+func (c *Condition) holds(key []byte) bool {
+	if key[0] == tagNull {
+		return false
+	}
+	if len(c.Keys) != 1 {
+		_, found := slices.BinarySearchFunc(c.Keys, key, bytes.Compare)
+		return found
+	}
+
+	order := bytes.Compare(key, c.Keys[0])
+	switch c.Operator {
+	case Less:
+		return order < 0
+	case AtMost:
+		return order <= 0
+	case Greater:
+		return order > 0
+	case AtLeast:
+		return order >= 0
+	}
+	return order == 0
+}
+
+// filter chooses rows. It is for one goroutine.
+type filter struct {
+	fields []Field
+	where  []Condition
+	key    []byte
+}
+
+// passes says whether a row fulfils all conditions, or has an irregular value in any column that is read.
+func (f *filter) passes(b *Batch, row int) bool {
+	for column := range f.fields {
+		if b.IsIrregular(f.fields, column, row) {
+			return true
+		}
+	}
+	for i := range f.where {
+		c := &f.where[i]
+		f.key = f.fields[c.Column].AppendKey(f.key[:0], b.Columns[c.Column].At(row))
+		if !c.holds(f.key) {
+			return false
+		}
+	}
+	return true
+}
+
+// apply returns the rows among from <= row < to that pass: the batch itself if that is all of it.
+func (f *filter) apply(b *Batch, from, to int) *Batch {
+	first := from // that does not pass
+	if len(f.where) == 0 {
+		first = to
+	}
+	for first < to && f.passes(b, first) {
+		first++
+	}
+	if from == 0 && first == b.Len() {
+		return b
+	}
+
+	out := newBatch(len(b.Columns))
+	for row := from; row < to; row++ {
+		if row < first || row > first && f.passes(b, row) {
+			out.add(b, row)
+		}
+	}
+	return out
+}

@@ -1,0 +1,179 @@
+package columnar
+
+import (
+	"bytes"
+	"context"
+	"slices"
+
+	"aergo/repo/query"
+)
+
+// Table is a table at a revision. It and its readers are for one goroutine.
+type Table struct {
+	rows  *query.TableReader
+	shown bool
+
+	points     map[string][]byte // rows that were asked for alone, by their keys; nil for one that is not there
+	pointBytes int
+}
+
+// maxPointBytes bounds what a table remembers of such rows: a join asks for the same ones over and over.
+const maxPointBytes = 16 << 20
+
+// NewTable returns a table whose fields are named by the IDs of their columns or, if shown, as the schema shows them.
+// Columns that are read as they are shown are not kept.
+func NewTable(rows *query.TableReader, shown bool) *Table {
+	return &Table{rows: rows, shown: shown && rows.Schema != nil}
+}
+
+// show returns the fields of a row as they are named here.
+func (t *Table) show(stored []byte) []byte {
+	if t.shown {
+		return t.rows.Schema.Show(stored)
+	}
+	return stored
+}
+
+// A reader begins with few rows, since a question may want no more, and takes twice as many each time. Behind
+// lastBatchRows it takes whole parts of the tree.
+const (
+	firstBatchRows = 8
+	lastBatchRows  = 128
+)
+
+// Reader reads some columns of a table, in the order of the keys. A search goes on from where the last one ended, so
+// that those of a join find most nodes on their way.
+type Reader struct {
+	ctx      context.Context
+	table    *Table
+	splitter *Splitter
+	filter   filter
+	cursor   *query.RowCursor
+	batch    *Batch
+	read     uint64
+
+	// Of the search:
+	size   int      // rows of the next batch
+	tuples [][]byte // that are still to be found
+	alone  bool     // one was asked for
+	ok     bool     // the cursor is at a row of the range
+	back   bool
+	to     []byte
+	parts  *scan // nil unless it has come to whole parts
+}
+
+// NewReader returns a reader of some fields that has nothing to read yet. ctx bounds all reading.
+func (t *Table) NewReader(ctx context.Context, fields []Field) *Reader {
+	return &Reader{
+		ctx: ctx, table: t, splitter: NewSplitter(fields), filter: filter{fields: fields},
+		cursor: t.rows.Rows(ctx), batch: newBatch(len(fields)),
+	}
+}
+
+// Range begins a search for the rows with from <= key < to that pass all conditions. A nil to is the end. The arguments
+// must not change until the next search or Stop.
+func (r *Reader) Range(from, to []byte, backwards bool, where []Condition) {
+	r.Stop()
+	r.filter.where, r.back, r.to = where, backwards, to
+	if backwards {
+		r.ok = r.cursor.SeekBack(from, to)
+	} else {
+		r.ok = r.cursor.Seek(from, to)
+	}
+}
+
+// Keys is Range for the rows of some encoded keys, which come in the order of these.
+func (r *Reader) Keys(tuples [][]byte, where []Condition) {
+	r.Stop()
+	r.filter.where, r.tuples, r.alone = where, tuples, len(tuples) == 1
+}
+
+// Stop ends a search, and waits for what is being read ahead.
+func (r *Reader) Stop() {
+	if r.parts != nil {
+		r.parts.stop()
+	}
+	r.size, r.tuples, r.ok, r.parts = firstBatchRows, nil, false, nil
+}
+
+// Read returns how many rows the reader has looked at in all searches.
+func (r *Reader) Read() uint64 { return r.read }
+
+// Next returns the next rows, which are valid until the next call, and nil behind the last.
+func (r *Reader) Next() (*Batch, error) {
+	for {
+		b, err := r.next()
+		if err != nil || b == nil || b.Len() > 0 {
+			return b, err
+		}
+		if err := r.ctx.Err(); err != nil {
+			return nil, err
+		}
+	}
+}
+
+// next is Next, but for that no row of a batch may have passed.
+func (r *Reader) next() (*Batch, error) {
+	if r.ok && !r.back && r.size > lastBatchRows {
+		r.parts, r.ok = newScan(r, r.cursor.Tuple(), r.to), false
+	}
+	if r.parts != nil {
+		b, read, err := r.parts.next()
+		r.read += uint64(read)
+		return b, err
+	}
+	if !r.ok && len(r.tuples) == 0 {
+		return nil, r.cursor.Err()
+	}
+
+	r.batch.reset()
+	for ; r.ok && r.batch.Len() < r.size; r.ok = r.cursor.Next() {
+		r.splitter.add(r.batch, r.cursor.Tuple(), r.table.show(r.cursor.Stored()))
+	}
+	for ; len(r.tuples) > 0 && r.batch.Len() < r.size; r.tuples = r.tuples[1:] {
+		if stored := r.find(r.tuples[0]); stored != nil {
+			r.splitter.add(r.batch, r.tuples[0], r.table.show(stored))
+		}
+	}
+	if r.size <= lastBatchRows {
+		r.size *= 2
+	}
+	r.read += uint64(r.batch.Len())
+	return r.filter.apply(r.batch, 0, r.batch.Len()), r.cursor.Err()
+}
+
+// find returns the fields of a row, nil if there is none.
+func (r *Reader) find(tuple []byte) []byte {
+	t := r.table
+	stored, known := t.points[string(tuple)]
+	if known {
+		return stored
+	}
+	if r.cursor.Seek(tuple, nil) && bytes.Equal(r.cursor.Tuple(), tuple) {
+		stored = r.cursor.Stored()
+	}
+
+	if size := len(tuple) + len(stored) + 64; r.alone && r.cursor.Err() == nil && t.pointBytes+size < maxPointBytes {
+		if t.points == nil {
+			t.points = map[string][]byte{}
+		}
+		t.pointBytes += size
+		t.points[string(tuple)] = slices.Clone(stored)
+	}
+	return stored
+}
+
+// All returns the rest of the search as one batch, and false if that takes more than maxBytes.
+func (r *Reader) All(maxBytes int) (*Batch, bool, error) {
+	all := newBatch(len(r.filter.fields))
+	for all.SizeBytes() <= min(maxBytes, MaxBatchBytes) {
+		b, err := r.Next()
+		if err != nil || b == nil {
+			return all, true, err
+		}
+		for row := range b.Len() {
+			all.add(b, row)
+		}
+	}
+	return nil, false, nil
+}

@@ -1,0 +1,17 @@
+// Package index finds the rows of a table by their values in other columns than those of the key.
+//
+// A schema declares indexes, and has one for each rule that is unique or refers to another table. Their entries are
+// derived: no block has them, and nothing that writes rows knows of them. They lie in the folder for derived data,
+//
+//	indexes/DEFINITION/STATE        all entries that the index has in a state
+//	indexes/DEFINITION/STATE-BASE   those that have come and gone since the state BASE
+//
+// where DEFINITION is a hash of the table, the columns with their types and the repository's erasures, and the others are
+// roots of states. Who asks about a state takes the files of one that is near to it, and the difference of the two
+// trees. He writes a file for his own if that pays. So an index is right for every revision, and costs what has changed.
+//
+// Files are written once, under another name, and renamed: processes need no lock. They are not synced, and all that is
+// read is compared with a checksum. A file that is lost, torn or damaged is made anew. file.go has their format.
+//
+// The package refuses to be the judge of a condition. It finds all rows that may fulfil one, and some that do not.
+package index

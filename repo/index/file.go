@@ -1,0 +1,233 @@
+package index
+
+import (
+	"bufio"
+	"bytes"
+	"encoding/binary"
+	"errors"
+	"hash/crc32"
+	"io"
+	"os"
+	"sort"
+
+	"aergo/repo/object"
+)
+
+// A file has entries in ascending order, each of which is there or gone:
+//
+//	blocks      for each entry: how many bytes it shares with the one before in its block; twice the number of its other
+//	            bytes, and one more if it is gone; these bytes
+//	directory   for each block: its length, its checksum, the length of its first entry, that entry
+//	trailer     the hash of the file's definition and name; the number of entries and the length of the directory, in
+//	            eight bytes each; the checksum of the directory and all this, in four
+//
+// Other numbers are unsigned varints. Checksums are CRC-32 (IEEE), and numbers of a fixed length big-endian.
+const (
+	blockBytes   = 8 << 10
+	trailerBytes = object.HashSize + 8 + 8 + 4
+)
+
+// errDamaged says that a file is not what was written.
+var errDamaged = errors.New("the file of an index is damaged")
+
+// entry is an entry that is there, or one that is gone.
+type entry struct {
+	bytes []byte
+	gone  bool
+}
+
+// entries returns the next of some ascending entries, which is valid until the next call. Behind the last one its bytes
+// are nil.
+type entries func() (entry, error)
+
+// writeFile writes a file, which is to be opened with the same seal.
+func writeFile(to io.Writer, seal object.Hash, next entries) error {
+	w := bufio.NewWriterSize(to, 16*blockBytes)
+	var block, directory, first, last []byte
+	endBlock := func() {
+		directory = binary.AppendUvarint(directory, uint64(len(block)))
+		directory = binary.AppendUvarint(directory, uint64(crc32.ChecksumIEEE(block)))
+		directory = append(binary.AppendUvarint(directory, uint64(len(first))), first...)
+		_, _ = w.Write(block) // Flush says it again
+		block, last = block[:0], last[:0]
+	}
+
+	count := uint64(0)
+	for ; ; count++ {
+		e, err := next()
+		if err != nil {
+			return err
+		}
+		if e.bytes == nil {
+			break
+		}
+		if len(block) == 0 {
+			first = append(first[:0], e.bytes...)
+		}
+		block = appendShortened(block, last, e)
+		if last = append(last[:0], e.bytes...); len(block) >= blockBytes {
+			endBlock()
+		}
+	}
+	if len(block) > 0 {
+		endBlock()
+	}
+
+	length := uint64(len(directory))
+	end := binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(append(directory, seal[:]...), count), length)
+	_, _ = w.Write(binary.BigEndian.AppendUint32(end, crc32.ChecksumIEEE(end)))
+	return w.Flush()
+}
+
+// appendShortened appends an entry as it stands behind another one in a block.
+func appendShortened(block, last []byte, e entry) []byte {
+	shared := 0
+	for shared < len(last) && shared < len(e.bytes) && last[shared] == e.bytes[shared] {
+		shared++
+	}
+	rest := 2 * uint64(len(e.bytes)-shared)
+	if e.gone {
+		rest++
+	}
+	return append(binary.AppendUvarint(binary.AppendUvarint(block, uint64(shared)), rest), e.bytes[shared:]...)
+}
+
+// file is an open file.
+type file struct {
+	disk   *os.File
+	count  uint64 // of entries
+	blocks []block
+}
+
+// block is what the directory says of one.
+type block struct {
+	offset, length uint64
+	sum            uint64
+	first          []byte
+}
+
+// openFile reads the directory of a file.
+func openFile(path string, seal object.Hash) (*file, error) {
+	disk, err := os.Open(path)
+	if err != nil {
+		return nil, err
+	}
+	f := &file{disk: disk}
+	if !f.readDirectory(seal) {
+		f.close()
+		return nil, errDamaged
+	}
+	return f, nil
+}
+
+func (f *file) close() {
+	if f != nil {
+		_ = f.disk.Close() // nothing was written
+	}
+}
+
+// readDirectory says whether the directory and the trailer are sound.
+func (f *file) readDirectory(seal object.Hash) bool {
+	info, err := f.disk.Stat()
+	if err != nil || info.Size() < trailerBytes {
+		return false
+	}
+	before := uint64(info.Size() - trailerBytes)
+	var trailer [trailerBytes]byte
+	if _, err := f.disk.ReadAt(trailer[:], int64(before)); err != nil || !bytes.HasPrefix(trailer[:], seal[:]) {
+		return false
+	}
+
+	numbers := trailer[object.HashSize:]
+	length, sum := binary.BigEndian.Uint64(numbers[8:]), binary.BigEndian.Uint32(numbers[16:])
+	if f.count = binary.BigEndian.Uint64(numbers); length > before {
+		return false
+	}
+	directory := make([]byte, length)
+	if _, err := f.disk.ReadAt(directory, int64(before-length)); err != nil {
+		return false
+	}
+	if crc32.Update(crc32.ChecksumIEEE(directory), crc32.IEEETable, trailer[:trailerBytes-4]) != sum {
+		return false
+	}
+
+	r, left := reader{rest: directory}, before-length
+	for len(r.rest) > 0 {
+		b := block{offset: before - length - left, length: r.number(), sum: r.number(), first: r.take(r.number())}
+		if b.length > left {
+			return false
+		}
+		f.blocks, left = append(f.blocks, b), left-b.length
+	}
+	return !r.failed && left == 0
+}
+
+// from returns the entries that are not below some bytes. A nil file has none.
+func (f *file) from(least []byte) entries {
+	if f == nil {
+		return listed(nil)
+	}
+	at := max(sort.Search(len(f.blocks), func(i int) bool { return bytes.Compare(f.blocks[i].first, least) > 0 })-1, 0)
+
+	var r reader
+	var data, last []byte
+	return func() (entry, error) {
+		for {
+			if len(r.rest) == 0 {
+				if at == len(f.blocks) {
+					return entry{}, nil
+				}
+				var err error
+				if data, err = f.read(data, f.blocks[at]); err != nil {
+					return entry{}, err
+				}
+				r.rest, last, at = data, last[:0], at+1
+			}
+
+			shared, rest := r.number(), r.number()
+			own := r.take(rest / 2)
+			if r.failed || shared > uint64(len(last)) || len(own) == 0 {
+				return entry{}, errDamaged
+			}
+			if last = append(last[:shared], own...); least == nil || bytes.Compare(last, least) >= 0 {
+				least = nil
+				return entry{last, rest%2 == 1}, nil
+			}
+		}
+	}
+}
+
+// read reads a block into a buffer.
+func (f *file) read(buf []byte, b block) ([]byte, error) {
+	buf = append(buf[:0], make([]byte, b.length)...)
+	if _, err := f.disk.ReadAt(buf, int64(b.offset)); err != nil || uint64(crc32.ChecksumIEEE(buf)) != b.sum {
+		return nil, errDamaged
+	}
+	return buf, nil
+}
+
+// reader reads numbers and bytes. After a failure nothing is left.
+type reader struct {
+	rest   []byte
+	failed bool
+}
+
+func (r *reader) number() uint64 {
+	n, size := binary.Uvarint(r.rest)
+	if size <= 0 {
+		r.rest, r.failed = nil, true
+		return 0
+	}
+	r.rest = r.rest[size:]
+	return n
+}
+
+func (r *reader) take(n uint64) []byte {
+	if n > uint64(len(r.rest)) {
+		r.rest, r.failed = nil, true
+		return nil
+	}
+	taken := r.rest[:n:n]
+	r.rest = r.rest[n:]
+	return taken
+}

@@ -1,0 +1,88 @@
+package dialect
+
+import (
+	"sort"
+	"strings"
+)
+
+// Query is a statement as SQLite runs it.
+type Query struct {
+	Text    string
+	Columns []Column // of the result
+	Values  []any    // to bind to ?1, ?2 and so on: nil, bool, int64, string or []byte
+	// MixesKinds says that an IN may compare by another collation than that of its left side, which SQLite tells no table.
+	MixesKinds bool
+	// Explains says that SQLite answers with its plan, which is to be told in our words. Counted are the tables that
+	// are not in it, since their rows are counted without being read.
+	Explains bool
+	Counted  []string
+
+	names  map[string]bool // of the columns in the text, in lower case; nil if it may mean all
+	source string
+	marks  []mark
+	met    []*source
+}
+
+// MayName says whether the text may mean a column of a name.
+func (q *Query) MayName(column string) bool {
+	return q.names == nil || q.names[strings.ToLower(column)]
+}
+
+// Help says which columns there are in the place of one that there is not.
+func (q *Query) Help(name string) string {
+	if text, ok := strings.CutPrefix(name, `"`); ok {
+		text, _, _ = strings.Cut(text, `"`)
+		return "names stand in double quotes, and texts in single ones: '" + text + "'"
+	}
+	for _, s := range q.met {
+		if of, _, ok := strings.Cut(name, "."); ok && !strings.EqualFold(of, s.calledName()) {
+			continue
+		}
+		var names []string
+		for _, c := range s.columns[:min(len(s.columns), maxHelpColumns)] {
+			names = append(names, c.Name)
+		}
+		if len(s.columns) > len(names) {
+			names = append(names, "...")
+		}
+		return "the columns of " + s.calledName() + " are " + strings.Join(names, ", ")
+	}
+	return ""
+}
+
+const maxHelpColumns = 20
+
+// mark says where a piece of the text stands in the source.
+type mark struct{ text, source int }
+
+// ErrorAt returns an error about a byte of the text.
+func (q *Query) ErrorAt(offset int, help, format string, args ...any) *Error {
+	i := sort.Search(len(q.marks), func(i int) bool { return q.marks[i].text > offset })
+	return ErrorAt(q.source, q.marks[max(i-1, 0)].source, help, format, args...)
+}
+
+// Write returns the statement for SQLite, with the tables of a catalogue. If wide, integers that an operation makes may
+// have more than 64 bits; the functions whose names begin with int_ fail where that is needed.
+func (s *Statement) Write(c Catalogue, wide bool) (*Query, error) {
+	r := &resolver{source: s.source, catalogue: c, wide: wide, hasParameters: len(s.parameters) > 0}
+	if err := r.query(s.query, nil, nil); err != nil {
+		return nil, err
+	}
+	w := &writer{marks: []mark{{0, s.query.at}}, places: map[binding]int{}, named: map[string]bool{}}
+	if s.explain != "" {
+		w.put("EXPLAIN QUERY PLAN")
+	}
+	w.query(s.query)
+
+	q := &Query{
+		Text: w.text.String(), Columns: s.query.columns, Values: w.values, MixesKinds: r.mixesKinds,
+		Explains: s.explain == "EXPLAIN", Counted: w.counted, source: s.source, marks: w.marks, met: r.met,
+	}
+	if !w.namesAll {
+		q.names = w.named
+	}
+	if s.explain != "" {
+		q.Columns = nil
+	}
+	return q, nil
+}
