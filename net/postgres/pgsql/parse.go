@@ -8,10 +8,11 @@ import (
 
 // Bounds of a statement.
 const (
-	MaxBytes  = 16 << 20
-	maxDepth  = 200 // of brackets and queries in each other
-	maxChain  = 900 // of operators, joins or unions in a row
-	maxParams = 65535
+	MaxBytes   = 16 << 20
+	maxDepth   = 200 // of brackets and queries in each other
+	maxChain   = 900 // of operators, joins or unions in a row
+	maxParams  = 65535
+	maxColumns = 2000 // of a result, or to sort by
 )
 
 // Parse reads one statement. Its errors are of type *Error.
@@ -30,12 +31,13 @@ func Parse(source string) (st *Statement, err error) {
 
 // parser reads tokens. It leaves with a panic that Catch takes.
 type parser struct {
-	source string
-	tokens []token
-	pos    int
-	depth  int
-	common []string // names that WITH has given, and that hold here
-	found  *Statement
+	source   string
+	tokens   []token
+	pos      int
+	depth    int
+	common   []string // names that WITH has given, and that hold here
+	found    *Statement
+	copiedTo int // the end of the last token that has become a piece
 }
 
 func newParser(source string) *parser {
@@ -109,6 +111,13 @@ func (p *parser) leave() { p.depth-- }
 func chain(n int) {
 	if n > maxChain {
 		panic(Errorf(CodeLimit, "more than %d operations hang together", maxChain))
+	}
+}
+
+// column refuses the nth of too many columns.
+func column(n int) {
+	if n >= maxColumns {
+		panic(Errorf(CodeLimit, "a list has more than %d columns", maxColumns))
 	}
 }
 
@@ -186,15 +195,16 @@ func (p *parser) piece() {
 	case p.is("::") && p.tokens[max(p.pos-1, 0)].kind == tokenString: // DEFAULT 'new'::text
 		p.pos++
 		p.typeName()
+		p.copiedTo = p.tokens[p.pos-1].end
 		return
 	}
 
 	t := p.take()
-	if t.kind == tokenString {
-		add(Piece{Text: Literal(t.text)})
-		return
+	copied := Piece{Word: t.word(), Text: p.source[t.at:t.end], Glued: t.at == p.copiedTo}
+	if p.copiedTo = t.end; t.kind == tokenString {
+		copied.Text = Literal(t.text)
 	}
-	add(Piece{Word: t.word(), Text: p.source[t.at:t.end]})
+	add(copied)
 
 	switch word := t.word(); {
 	case word == "explain" && p.is("insert", "update", "delete"):

@@ -195,7 +195,7 @@ func (p *parser) selection() *Select {
 func (p *parser) items() []Item {
 	var all []Item
 	for more := true; more; more = p.accept(",") {
-		if p.accept("*") {
+		if column(len(all)); p.accept("*") {
 			all = append(all, Item{Value: &Expr{Op: Star}})
 			continue
 		}
@@ -212,6 +212,7 @@ func (p *parser) items() []Item {
 func (p *parser) ordering() []Term {
 	var all []Term
 	for more := p.accept("order", "by"); more; more = p.accept(",") {
+		column(len(all))
 		t := Term{Value: p.expression(0)}
 		if t.Descending = p.accept("desc"); !t.Descending {
 			p.accept("asc")

@@ -21,6 +21,7 @@ type Statement struct {
 type Piece struct {
 	Word  string // a keyword, a sign or a plain name, in lower case
 	Text  string // a token as standard SQL writes it
+	Glued bool   // no space stands between this token and the one of the piece before
 	Expr  *Expr
 	Query *Query
 	Items []Item

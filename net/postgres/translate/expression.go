@@ -19,6 +19,9 @@ func (t *translator) expr(e *pgsql.Expr) string {
 
 // tight translates an operand. The two dialects differ in how tight operators bind, so it gets brackets if it has one.
 func (t *translator) tight(e *pgsql.Expr) string {
+	if e.Op == pgsql.Operator && e.Text == "-" && len(e.Args) == 1 {
+		return t.expr(e) // binds tightest in both
+	}
 	switch e.Op {
 	case pgsql.Operator, pgsql.Is, pgsql.Between, pgsql.In, pgsql.Any, pgsql.All:
 		return "(" + t.expr(e) + ")"
@@ -222,7 +225,7 @@ func (t *translator) dateArithmetic(operator string, a, b *pgsql.Expr) string {
 	}
 	if isInterval(b) {
 		text, times := t.interval(b)
-		return "date_add(" + t.expr(a) + ", " + text + ", " + operator + times + ")"
+		return "date_add(" + t.expr(a) + ", " + text + ", " + operator + " " + times + ")"
 	}
 	if t.typeOf(a) != value.TypeDate {
 		return ""
@@ -231,7 +234,7 @@ func (t *translator) dateArithmetic(operator string, a, b *pgsql.Expr) string {
 	if isDate := t.typeOf(b) == value.TypeDate || b.Op == pgsql.String; isDate && operator == "-" {
 		return "CAST((date_part('epoch', " + t.expr(a) + ") - date_part('epoch', " + t.expr(b) + ")) / 86400 AS INTEGER)"
 	}
-	return "as_date(date_add(" + t.expr(a) + ", '1 day', " + operator + t.tight(b) + "))"
+	return "as_date(date_add(" + t.expr(a) + ", '1 day', " + operator + " " + t.tight(b) + "))"
 }
 
 // isInterval says whether an expression is an interval, or a multiple of one.
@@ -249,7 +252,7 @@ func (t *translator) interval(e *pgsql.Expr) (text, times string) {
 	}
 	at := slices.IndexFunc(e.Args, isInterval)
 	if text, times = t.interval(e.Args[at]); len(e.Args) == 1 {
-		return text, "(-" + times + ")"
+		return text, "(- " + times + ")"
 	}
 	return text, "(" + times + " * " + t.tight(e.Args[1-at]) + ")"
 }

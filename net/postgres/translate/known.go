@@ -28,6 +28,7 @@ func (t *translator) column(e *pgsql.Expr) (found known) {
 
 	isOuter := false
 	for sources := slices.Clone(t.from); len(sources) > 0; sources = sources[1:] {
+		t.spend(1 << 6)
 		switch s := sources[0]; {
 		case s.Join != "":
 			sources, isOuter = append(sources, s.Left, s.Right), isOuter || s.Join != "inner"

@@ -54,10 +54,14 @@ type translator struct {
 // maxWrittenBytes bounds the work on a statement, in which a call such as greatest has its arguments several times.
 const maxWrittenBytes = 8 * pgsql.MaxBytes
 
-func (t *translator) count(text string) string {
-	if t.written += len(text); t.written > maxWrittenBytes {
+func (t *translator) spend(bytes int) {
+	if t.written += bytes; t.written > maxWrittenBytes {
 		panic(pgsql.Errorf(pgsql.CodeLimit, "the statement is too large in aergo's SQL"))
 	}
+}
+
+func (t *translator) count(text string) string {
+	t.spend(len(text))
 	return text
 }
 
@@ -81,25 +85,32 @@ func (t *translator) pieces(st *pgsql.Statement) string {
 		all = definition(all)
 	}
 
-	words := make([]string, len(all))
+	var b strings.Builder
 	for i, piece := range all {
-		switch {
-		case piece.Expr != nil:
-			words[i] = t.expr(piece.Expr)
-		case piece.Query != nil:
-			words[i] = t.query(piece.Query)
-		case piece.Items != nil:
-			words[i] = t.items(piece.Items)
-		case piece.From != nil:
-			words[i] = t.sources(piece.From)
-		default:
-			words[i] = piece.Text
+		if i > 0 && !piece.Glued {
+			b.WriteByte(' ')
 		}
-		if name := targetOf(all[:i+1]); name != "" && t.from == nil {
+		b.WriteString(t.piece(piece))
+		if name := targetOf(all[:i+1]); name != "" {
 			t.from = []*pgsql.Source{{Name: name}}
 		}
 	}
-	return strings.Join(words, " ")
+	return b.String()
+}
+
+func (t *translator) piece(piece pgsql.Piece) string {
+	switch {
+	case piece.Expr != nil:
+		return t.expr(piece.Expr)
+	case piece.Query != nil:
+		return t.query(piece.Query)
+	case piece.Items != nil:
+		return t.items(piece.Items)
+	case piece.From != nil:
+		t.from = append(t.from, piece.From...)
+		return t.sources(piece.From)
+	}
+	return piece.Text
 }
 
 // targetOf returns the table that pieces end with, if they are UPDATE or DELETE FROM and its name.
@@ -130,7 +141,7 @@ func definition(all []pgsql.Piece) (out []pgsql.Piece) {
 		case is(i, "timestamp", "(", "", ")"): // all digits are kept
 			out, i = append(out, all[i]), i+3
 		case is(i, "(") && needsKey:
-			out, needsKey = append(out, pgsql.Piece{Text: "(" + keyless.Column + " TEXT PRIMARY KEY,"}), false
+			out, needsKey = append(out, pgsql.Piece{Text: "(" + keyless.Column + " TEXT PRIMARY KEY, "}), false
 		default:
 			out = append(out, all[i])
 		}
