@@ -1,6 +1,8 @@
 package catalog
 
 import (
+	"strings"
+
 	"aergo/contract/exact"
 	"aergo/contract/value"
 	"aergo/net/postgres/evaluate"
@@ -80,6 +82,13 @@ func encoded(q *evaluate.Query, v any, t evaluate.Type, isText bool) []byte {
 	case int64:
 		if !isText {
 			return value.AppendInt(nil, v)
+		}
+	case string:
+		// wiretype would put quotes around JSON that is neither an object nor an array.
+		if isJSON := t == evaluate.JSON || t == evaluate.JSONB; isJSON && !strings.ContainsAny(v[:1], "{[") {
+			if enc, err := value.ParseJSON([]byte(v)); err == nil {
+				return enc
+			}
 		}
 	case evaluate.Array:
 		if isText {

@@ -112,6 +112,13 @@ func (c *compiler) function(e *pgsql.Expr, sc *scope) (result *expr, isSet bool)
 
 // passed converts an argument to what a function takes.
 func (c *compiler) passed(arg *expr, to Type, first *expr) *expr {
+	if to == AnyElement {
+		to = first.Type.Element()
+	}
+	if arg.Type.class() == numbers && to.isWhole() {
+		panic(pgsql.Unsupported("%s as an argument in the place of %s", arg.Type, to))
+	}
+
 	switch to {
 	case Any:
 		return c.settle(arg)
@@ -121,8 +128,6 @@ func (c *compiler) passed(arg *expr, to Type, first *expr) *expr {
 		}
 		element(arg.Column) // which refuses anything else
 		return arg
-	case AnyElement:
-		return c.coerce(arg, first.Type.Element())
 	case shown:
 		arg = c.settle(arg)
 		return strict(Text, func(v []any) any { return c.show(v[0], arg.Type) }, arg)

@@ -131,7 +131,8 @@ func (c *compiler) cast(v any, from, to Type) any {
 	switch x, y := from.class(), to.class(); {
 	case x == texts, x == jsons && y == jsons:
 		return c.parse(v.(string), to)
-	case x == booleans && y == texts:
+	case to == Char: // Postgres takes a number for the code of a character
+	case x == booleans && y == texts && to != Name:
 		return c.parse(strconv.FormatBool(v.(bool)), to)
 	case y == texts:
 		return c.parse(c.show(v, from), to)

@@ -194,6 +194,9 @@ func (c *compiler) test(e *pgsql.Expr, sc *scope) *expr {
 	switch e.Text {
 	case "null":
 		operand := c.expr(e.Args[0], sc)
+		if operand.Type == RecordType {
+			panic(pgsql.Unsupported("IS NULL for a row"))
+		}
 		return typed(Bool, func() any { return operand.eval() == nil })
 	case "distinct":
 		both := c.unify(c.exprs(e.Args, sc)...)

@@ -16,7 +16,7 @@ func functions() map[string]Function {
 	all := textFunctions()
 	maps.Copy(all, arrayFunctions())
 
-	all["to_json"] = Func(JSON, first, inJSON)
+	all["to_json"] = Func(JSON, toJSON, inJSON)
 	all["row_to_json"], all["array_to_json"] = all["to_json"], all["to_json"]
 	all["json_build_object"] = Func(JSON, buildObject, inJSON).variadic()
 	all["json_build_array"] = Func(JSON, func(v []any) any { return bracket("[", v, "]") }, inJSON).variadic()
@@ -24,7 +24,12 @@ func functions() map[string]Function {
 	return all
 }
 
-func first(args []any) any { return args[0] }
+func toJSON(v []any) any {
+	if v[0] == "null" {
+		return nil
+	}
+	return v[0]
+}
 
 // textOr returns an optional argument, or what stands for it.
 func textOr(args []any, at int, otherwise string) string {

@@ -76,6 +76,9 @@ func noOperator(operator string, a, b Type) *pgsql.Error {
 
 // comparison compares expressions of one type.
 func (c *compiler) comparison(operator string, a, b *expr) *expr {
+	if a.Type == RecordType {
+		panic(noOperator(operator, a.Type, b.Type))
+	}
 	holds := [3]bool{strings.Contains(operator, "<"), strings.Contains(operator, "="), strings.Contains(operator, ">")}
 	return typed(Bool, func() any {
 		c.tick()

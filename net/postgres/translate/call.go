@@ -101,17 +101,49 @@ func (t *translator) rewritten(e *pgsql.Expr) string {
 
 	switch name, n := e.Text, len(e.Args); {
 	case name == "greatest" || name == "least":
-		return t.extreme(name, e.Args)
+		return t.extreme(name, t.alike(e.Args))
+	case name == "coalesce" || name == "nullif":
+		return name + "(" + list(t.alike(e.Args), t.expr) + ")"
+	case name == "concat" || name == "concat_ws":
+		return name + "(" + list(e.Args, t.shown) + ")"
 	case name == "starts_with" && n == 2:
 		return "(instr(" + list(e.Args, t.expr) + ") = 1)"
 	case name == "left" && n == 2 && e.Args[1].Op == pgsql.Number:
 		return "substr(" + t.expr(e.Args[0]) + ", 1, " + e.Args[1].Text + ")"
 	case name == "right" && n == 2 && e.Args[1].Op == pgsql.Number:
 		return "substr(" + t.expr(e.Args[0]) + ", -" + e.Args[1].Text + ", " + e.Args[1].Text + ")"
-	case name == "substring" && n == 2 && e.Args[1].Op == pgsql.String:
-		panic(pgsql.Unsupported("substring with a regular expression in a query about tables"))
+	case (name == "substring" || name == "substr") && (n == 2 || n == 3) && e.Args[1].Op != pgsql.Number:
+		return t.substring(e.Args)
 	}
 	return ""
+}
+
+// substring translates one whose beginning may lie before the text. aergo would count from the end then.
+func (t *translator) substring(args []*pgsql.Expr) string {
+	if args[1].Op == pgsql.String || t.typeOf(args[1]) == value.TypeText {
+		panic(pgsql.Unsupported("substring with a regular expression in a query about tables"))
+	}
+	from, length := t.expr(args[1]), ""
+	if len(args) == 3 {
+		length = ", max(" + t.tight(args[2]) + " + min(" + from + ", 1) - 1, 0)"
+	}
+	return "substr(" + t.expr(args[0]) + ", max(" + from + ", 1)" + length + ")"
+}
+
+// spelled returns an expression as a text, if Postgres spells its values otherwise than aergo does.
+func (t *translator) spelled(e *pgsql.Expr) *pgsql.Expr {
+	if typ := t.typeOf(e); typ != value.TypeBool && typ != value.TypeTimestamp && typ != value.TypeTimestampZ {
+		return e
+	}
+	return &pgsql.Expr{Op: pgsql.Cast, Args: []*pgsql.Expr{e}, Type: &pgsql.Type{Name: "text"}}
+}
+
+// shown translates an argument of concat, for which true is t.
+func (t *translator) shown(e *pgsql.Expr) string {
+	if t.typeOf(e) == value.TypeBool {
+		return "substr(" + t.toText(e) + ", 1, 1)"
+	}
+	return t.expr(t.spelled(e))
 }
 
 func (t *translator) niladic(name string) string {

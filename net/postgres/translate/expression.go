@@ -60,7 +60,8 @@ func (t *translator) node(e *pgsql.Expr) string {
 		}
 		return t.tight(e.Args[0]) + " IS " + strings.ToUpper(e.Text)
 	case pgsql.Between:
-		return t.tight(e.Args[0]) + " BETWEEN " + t.tight(e.Args[1]) + " AND " + t.tight(e.Args[2])
+		args := t.alike(e.Args)
+		return t.tight(args[0]) + " BETWEEN " + t.tight(args[1]) + " AND " + t.tight(args[2])
 	case pgsql.In, pgsql.Any, pgsql.All:
 		return t.membership(e)
 	case pgsql.Case:
@@ -97,14 +98,6 @@ func (t *translator) choice(args []*pgsql.Expr) string {
 	return b.String() + clause("ELSE", t.expr(args[len(args)-1])) + " END"
 }
 
-// beside returns an expression as it is compared with another one: beside a bool, 't' is true.
-func (t *translator) beside(e, other *pgsql.Expr) *pgsql.Expr {
-	if e.Op == pgsql.String && t.typeOf(other) == value.TypeBool {
-		return &pgsql.Expr{Op: pgsql.Cast, Args: []*pgsql.Expr{e}, Type: &pgsql.Type{Name: "bool"}}
-	}
-	return e
-}
-
 func (t *translator) operation(e *pgsql.Expr) string {
 	operator, a := strings.ToUpper(e.Text), e.Args[0]
 	if len(e.Args) == 1 {
@@ -129,7 +122,9 @@ func (t *translator) operation(e *pgsql.Expr) string {
 		if text := t.dateArithmetic(operator, a, b); text != "" {
 			return text
 		}
-	case "*", "/", "%", "||", "&", "|", "<<", ">>", "->", "->>":
+	case "||":
+		a, b = t.spelled(a), t.spelled(b)
+	case "*", "/", "%", "&", "|", "<<", ">>", "->", "->>":
 	default:
 		if !isComparison(operator) {
 			panic(pgsql.Unsupported("the operator %s", operator))
@@ -177,7 +172,7 @@ func (t *translator) membership(e *pgsql.Expr) string {
 	case e.Query != nil:
 		return t.tight(left) + words + t.query(e.Query) + ")"
 	case e.Op == pgsql.In:
-		return t.tight(left) + words + list(e.Args[1:], candidate) + ")"
+		return t.tight(t.beside(left, e.Args[1:]...)) + words + list(e.Args[1:], candidate) + ")"
 	}
 
 	array, stated := e.Args[1], (*pgsql.Type)(nil)
@@ -185,6 +180,8 @@ func (t *translator) membership(e *pgsql.Expr) string {
 		array, stated = array.Args[0], array.Type
 	}
 	switch array.Op {
+	case pgsql.Null:
+		return "NULL"
 	case pgsql.Array:
 		if array.Query != nil {
 			return t.tight(left) + words + t.query(array.Query) + ")"

@@ -77,9 +77,12 @@ func arrayOf(typ value.Type) *pgsql.Type {
 
 // typeOf returns the type of an expression where that is plain to see, and any elsewhere.
 func (t *translator) typeOf(e *pgsql.Expr) value.Type {
+	t.spend(1 << 4)
 	switch e.Op {
 	case pgsql.Column:
 		return t.column(e).typ
+	case pgsql.Number:
+		return value.TypeDecimal
 	case pgsql.Cast:
 		return typeCalled(e.Type.Name)
 	case pgsql.Bool, pgsql.Is, pgsql.Between, pgsql.In, pgsql.Any, pgsql.All, pgsql.Exists:
@@ -88,8 +91,13 @@ func (t *translator) typeOf(e *pgsql.Expr) value.Type {
 		if isComparison(e.Text) || strings.Contains(e.Text, "~") && len(e.Args) > 1 || slices.Contains([]string{"and", "or", "not"}, e.Text) {
 			return value.TypeBool
 		}
+		if strings.Contains("*/%^", e.Text) || strings.Contains("+-", e.Text) && t.isNumber(e.Args[len(e.Args)-1]) && (len(e.Args) == 1 || t.isNumber(e.Args[0])) {
+			return value.TypeDecimal
+		}
 	case pgsql.Call:
 		switch {
+		case slices.Contains([]string{"count", "sum", "avg", "abs", "round", "floor", "ceil", "length", "extract", "date_part"}, e.Text):
+			return value.TypeDecimal
 		case e.Text == "current_date", e.Text == "date" && len(e.Args) == 1:
 			return value.TypeDate
 		case (e.Text == "min" || e.Text == "max") && len(e.Args) == 1:
@@ -97,6 +105,36 @@ func (t *translator) typeOf(e *pgsql.Expr) value.Type {
 		}
 	}
 	return value.TypeAny
+}
+
+func (t *translator) isNumber(e *pgsql.Expr) bool {
+	typ := t.typeOf(e)
+	return typ == value.TypeInteger || typ == value.TypeDecimal
+}
+
+// beside returns an expression as it is compared with others. A string has no type in Postgres: beside a bool 't' is
+// true, and beside a number '2' is 2.
+func (t *translator) beside(e *pgsql.Expr, others ...*pgsql.Expr) *pgsql.Expr {
+	if e.Op != pgsql.String {
+		return e
+	}
+	for _, other := range others {
+		if t.typeOf(other) == value.TypeBool {
+			return &pgsql.Expr{Op: pgsql.Cast, Args: []*pgsql.Expr{e}, Type: &pgsql.Type{Name: "bool"}}
+		} else if value.IsDecimal([]byte(e.Text)) && t.isNumber(other) {
+			return &pgsql.Expr{Op: pgsql.Number, Text: e.Text}
+		}
+	}
+	return e
+}
+
+// alike returns expressions as they are compared with each other.
+func (t *translator) alike(all []*pgsql.Expr) []*pgsql.Expr {
+	out := make([]*pgsql.Expr, len(all))
+	for i, e := range all {
+		out[i] = t.beside(e, all...)
+	}
+	return out
 }
 
 func isComparison(operator string) bool {
