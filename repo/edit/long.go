@@ -123,22 +123,13 @@ func (s *Shortener) fits(sizeBytes int) error {
 	return fmt.Errorf("row of %d bytes: %w: at most %d, until all delegates know long values", sizeBytes, table.ErrRowTooLarge, table.ShortRowBytes)
 }
 
-// Fields replaces long values of a new row by their names.
-func (s *Shortener) Fields(fields []value.Field) error {
-	if err := s.fits(fieldsBytes(fields)); err != nil || s.edition == 0 {
+// Spec replaces long values that an operation sets in a row, nil for none, by their names.
+func (s *Shortener) Spec(spec *table.Spec, row []byte) error {
+	if !hasLong(spec.Fields) {
+		return nil
+	}
+	if err := s.fits(fieldsBytes(spec.Fields)); err != nil || s.edition == 0 {
 		return err
 	}
-	return long.Shorten(fields, 0, s.put)
-}
-
-// Row returns an encoded row in which long values have their names alone.
-func (s *Shortener) Row(row []byte) ([]byte, error) {
-	if len(row) <= table.ShortRowBytes {
-		return row, nil
-	}
-	fields := table.FieldList(row)
-	if err := s.Fields(fields); err != nil {
-		return nil, err
-	}
-	return table.AppendRow(nil, fields)
+	return long.ShortenSpec(spec, row, s.put)
 }

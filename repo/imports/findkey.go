@@ -2,26 +2,19 @@ package imports
 
 import (
 	"bytes"
-	"context"
 	"fmt"
 	"io"
 
-	"aergo/contract/table"
 	"aergo/contract/table/findkey"
-	"aergo/contract/table/format"
-	"aergo/contract/table/keyless"
-	"aergo/contract/table/long"
 	"aergo/repo/edit"
-	"aergo/repo/query"
-	rowkey "aergo/repo/state/key"
 )
 
 // findKey gives a request without a key the one that the file has, of several files the first. It returns a reader of
 // all that it has read.
-func findKey(in io.Reader, req *Request, keys *query.Keys, out *Result) (io.Reader, error) {
-	plain := *req
+func (im *importer) findKey(in io.Reader) (io.Reader, error) {
+	req, out, plain := &im.req, &im.out, im.req
 	plain.Types = nil // which the key may not have
-	opt, err := plain.Options(nil, 0)
+	opt, err := plain.options(nil, 0)
 	if err != nil {
 		return nil, err
 	}
@@ -42,9 +35,8 @@ func findKey(in io.Reader, req *Request, keys *query.Keys, out *Result) (io.Read
 	}
 
 	// Rows that were put there have keys already, and only its name says which column holds those.
-	texts, integers, err := keys.Kinds(req.Table)
-	if err == nil && (texts || integers) && !found.Named {
-		err = fmt.Errorf("table %s: %w: no key column is given", req.Table, edit.ErrColumns)
+	if (im.before.texts || im.before.integers) && !found.Named {
+		return nil, fmt.Errorf("table %s: %w: no key column is given", req.Table, edit.ErrColumns)
 	}
 	req.Key, out.FoundKey, out.Sheet = []string{found.Key}, found.Key, found.Sheet
 	if len(req.Parts) == 0 {
@@ -53,24 +45,5 @@ func findKey(in io.Reader, req *Request, keys *query.Keys, out *Result) (io.Read
 	if found.Note != "" {
 		out.Notes = append(out.Notes, found.Note)
 	}
-	return bytes.NewReader(data), err
-}
-
-// identify gives the rows of a file without a key those of the rows in the table that they are.
-func identify(ctx context.Context, s query.Snapshot, rows *format.Table, req *Request, stated *table.Schema) error {
-	if stated == nil || !keyless.Is(stated.Key) {
-		return keyless.Identify(rows, nil, keyless.Whole)
-	}
-	known, prefix, whole := keyless.Of(stated), rowkey.TablePrefix(req.Table), wholeIn(ctx, s.Ledger)
-	err := s.Tree.Range(ctx, prefix, rowkey.PrefixEnd(prefix), func(k, row []byte) error {
-		fields := table.FieldList(stated.Show(row))
-		for i := range fields {
-			fields[i].Enc = whole(fields[i].Enc)
-		}
-		return known.Add(k[len(prefix):], long.AppendGiven(nil, fields))
-	})
-	if err != nil {
-		return err
-	}
-	return keyless.Identify(rows, known, keyless.Extent(req.DeleteMissing))
+	return bytes.NewReader(data), nil
 }

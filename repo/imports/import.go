@@ -7,219 +7,136 @@ import (
 	"fmt"
 	"io"
 	"slices"
-	"strings"
 
 	"aergo/branch"
-	"aergo/contract/table"
-	"aergo/contract/table/form"
 	"aergo/contract/table/format"
 	"aergo/contract/table/formats"
-	"aergo/contract/table/keyless"
+	"aergo/contract/table/manner"
+	"aergo/contract/table/spelling"
 	"aergo/contract/value"
 	"aergo/repo/edit"
-	"aergo/repo/object"
+	"aergo/repo/imports/change"
 	"aergo/repo/plumbing"
 	"aergo/repo/query"
-	"aergo/repo/state"
-	rowkey "aergo/repo/state/key"
+	"aergo/repo/state/key"
 )
-
-// ErrUnchanged says that an import would change nothing.
-var ErrUnchanged = errors.New("nothing changed")
-
-// Request has the settings of an import.
-type Request struct {
-	Table         string
-	Format        string                // name of a format, such as "csv" or "json"; empty for what the file begins like
-	Key           []string              // key columns; empty for those of the table's schema, or to find them
-	Null          *string               // text that stands for null in CSV; nil for none
-	Trim          bool                  // ignore spaces around unquoted cells and column names of CSV
-	Types         map[string]value.Type // types of columns, by name; the others are inferred
-	AddColumns    bool                  // add columns that the schema does not have
-	DeleteMissing bool                  // delete rows that the file does not have
-	IfChanged     bool                  // fail with ErrUnchanged if nothing would change
-	DryRun        bool                  // change nothing, and say what would change
-	Parts         []Part                // the files that the input is made of, if it is several
-	File          string                // path of the working file that shows the table from now on; see TiesTable
-
-	// What the file does not show; the zero values leave it to the file (see format.Options).
-	Encoding  string // by its usual name, such as windows-1252
-	Delimiter string // one character between cells of CSV
-	Decimal   string // the mark before decimals, a point or a comma
-	Dates     string // dmy or mdy: whether the day or the month comes first
-	HeaderRow int    // line with the columns' names
-	LastRow   int    // last line of the table
-	Sheet     string // sheet, table or member of a file that has several
-}
-
-// Result counts the rows of an import.
-type Result struct {
-	edit.Prepared
-	Rows    uint64 // rows in the file
-	Added   uint64
-	Changed uint64
-	Removed uint64
-	Columns []format.Column
-	Notes   []string // what people should know of how the file was read
-	// FoundKey is the key of a new table that nobody has named one for, and Sheet the one of a workbook that has it.
-	FoundKey, Sheet string
-}
 
 // errDryRun takes an import back that was to change nothing.
 var errDryRun = errors.New("dry run")
 
-// Run changes a table to the content of a file. It adds pending transactions to the checked out branch, one for each
-// row that is new or differs, and with DeleteMissing for each row that the file does not have. It keeps the file in
-// memory once.
+// Run changes a table to the content of a file that has no base. It adds pending transactions to the checked out
+// branch, one for each row that is new or differs, and with DeleteMissing for each row that the file does not have.
+// It keeps the file in memory once.
 func Run(ctx context.Context, r *plumbing.Repository, in io.Reader, req Request) (Result, error) {
-	var out Result
-	if err := rowkey.CheckTable(req.Table); err != nil {
-		return out, err
+	im := &importer{req: req, repo: r, restyled: manner.Tally{}}
+	if err := key.CheckTable(req.Table); err != nil {
+		return im.out, err
 	}
 	if err := r.MayExecute(); err != nil {
-		return out, err
+		return im.out, err
 	}
-	err := r.Update(ctx, "import", func(c *plumbing.Change) error {
-		s, err := query.StateAt(ctx, r, "")
-		if err != nil {
+	err := r.Update(ctx, "import", func(c *plumbing.Change) (err error) {
+		if im.before, err = presentOf(ctx, r, req.Table); err != nil {
 			return err
 		}
-		overlay := branch.NewOverlay(ctx, s.Ledger.Runtime, s.Tree)
-		schemas := query.NewSchemas(ctx, overlay)
-		stated, err := schemas.Of(req.Table)
-		if err != nil {
+		if err := im.read(ctx, in); err != nil {
 			return err
 		}
-		keys := query.NewKeys(ctx, s.Tree, overlay, schemas)
-		if len(req.Key) == 0 && (stated == nil || len(stated.Key) == 0) {
-			if in, err = findKey(in, &req, keys, &out); err != nil {
-				return err
-			}
-		}
-		file, err := readTable(ctx, r, s, in, &req, stated, keys)
-		if err != nil {
-			return err
-		}
-		rows := file.Rows
-		out.Rows, out.Columns, out.Notes = uint64(rows.Len()), rows.Columns(), slices.Concat(out.Notes, rows.Notes(), formats.Doubts(rows))
-		if err := checkZeros(ctx, s.Tree, rows, &req); err != nil {
-			return err
-		}
-		schema, grown, err := mergeSchema(&req, s.Ledger.Edition, stated, rows.Columns())
-		if err != nil {
-			return err
-		}
-		out.Grown = grown
-		others, err := newOtherKeys(ctx, req.Table, s.Tree, keys, rows)
-		if err != nil {
-			return err
-		}
-		im := &importer{
-			repo: r, req: req, out: &out, file: file, schema: schema, overlay: overlay, others: others,
-			cursor: s.Tree.Cursor(ctx), prefix: rowkey.TablePrefix(req.Table),
-		}
-		return edit.Prepare(ctx, r, c, &out.Prepared, func(l *branch.Ledger, p *branch.Pending, head branch.Block) error {
-			return im.run(ctx, c, l, p, head)
+		return edit.Prepare(ctx, r, c, &im.out.Prepared, func(_ *branch.Ledger, p *branch.Pending, head branch.Block) error {
+			return im.run(ctx, c, p, head)
 		})
 	})
 	if errors.Is(err, errDryRun) {
 		err = nil
 	}
-	return out, err
+	return im.out, err
 }
 
-// readTable reads and sorts the file. Columns of the schema have the types that it states.
-func readTable(ctx context.Context, r *plumbing.Repository, s query.Snapshot, in io.Reader, req *Request, stated *table.Schema, keys *query.Keys) (file form.File, err error) {
-	opt, err := req.Options(stated, s.Ledger.Edition)
-	if err == nil {
-		err = typesOfKeys(keys, req.Table, opt.Key, opt.Types, opt.Found)
-	}
-	if err != nil {
-		return file, err
-	}
-	req.Key, file = opt.Key, form.File{Format: req.Format, Options: opt}
-	r.Opts.Progress(plumbing.Progress{Phase: "reading"})
-	if req.File != "" && formats.HasForm(req.Format) {
-		if file.Data, err = io.ReadAll(in); err != nil {
-			return file, err
-		}
-		in = bytes.NewReader(file.Data)
-	}
-	file.Rows, err = readFiles(in, req, file.Options)
-	if err == nil && keyless.Is(req.Key) {
-		err = identify(ctx, s, file.Rows, req, stated)
-	}
-	if err != nil {
-		return file, err
-	}
-	return file, file.Rows.Sort()
-}
-
-// UnknownColumnsError names columns of a file that the table does not have. It matches edit.ErrColumns.
-type UnknownColumnsError struct {
-	Table   string
-	Columns []string
-}
-
-func (e *UnknownColumnsError) Error() string {
-	return fmt.Sprintf("table %s has no column %s", e.Table, strings.Join(e.Columns, ", "))
-}
-
-// Is makes errors.Is(err, edit.ErrColumns) true.
-func (e *UnknownColumnsError) Is(target error) bool { return target == edit.ErrColumns }
-
-// importer makes transactions of the rows of a file.
+// importer makes a table's rows those of a file.
 type importer struct {
-	repo     *plumbing.Repository
-	ingest   *branch.Ingest
-	req      Request
-	out      *Result
-	file     form.File
-	schema   *table.Schema   // that the table is to have
-	overlay  *branch.Overlay // the state before the import
-	others   *otherKeys
-	differ   *rowDiffer
-	cursor   *state.Cursor
-	prefix   []byte
-	more     bool // the cursor is at a row of the table, which is not below the file's present row
-	builder  *table.Builder
-	template *table.Template
-	fields   []string
-	edition  uint64
-	tx       object.Transaction
-	short    edit.Shortener
+	req    Request
+	out    Result
+	repo   *plumbing.Repository
+	before *present
+	file   File
+	ingest *ingest
+
+	done     uint64 // rows of the file
+	restyled manner.Tally
+}
+
+// read reads the file. Columns of the schema have the types that it states.
+func (im *importer) read(ctx context.Context, in io.Reader) (err error) {
+	req, t := &im.req, &im.before.Table
+	if len(req.Key) == 0 && !HasKey(t.Schema) {
+		if in, err = im.findKey(in); err != nil {
+			return err
+		}
+	}
+	opt, err := req.options(t.Schema, t.Edition)
+	if err != nil {
+		return err
+	}
+	// A key whose type no schema states is a text if the table has no others.
+	if name := opt.Key[0]; len(opt.Key) == 1 && opt.Types[name] == value.TypeAny && opt.Found[name] == value.TypeAny && im.before.texts && !im.before.integers {
+		opt.Types[name] = value.TypeText
+	}
+
+	im.repo.Opts.Progress(plumbing.Progress{Phase: "reading"})
+	var data []byte
+	if req.File != "" && formats.HasForm(req.Format) {
+		if data, err = io.ReadAll(in); err != nil {
+			return err
+		}
+		in = bytes.NewReader(data)
+	}
+	var rows *format.Table
+	if len(req.Parts) > 0 {
+		rows, err = readParts(in, req.Parts, opt)
+	} else {
+		rows, opt, err = readRows(req.Format, in, opt)
+	}
+	if err != nil {
+		return err
+	}
+
+	r := Reading{Format: req.Format, once: req}
+	if r.Known, err = t.Known(ctx, ""); err == nil {
+		im.file, err = r.fileOf(data, rows, opt)
+	}
+	return err
 }
 
 // run adds the transactions to those that are pending.
-func (im *importer) run(ctx context.Context, c *plumbing.Change, l *branch.Ledger, p *branch.Pending, head branch.Block) error {
-	_, w, err := c.Begin(ctx)
+func (im *importer) run(ctx context.Context, c *plumbing.Change, p *branch.Pending, head branch.Block) (err error) {
+	t, rows, pending := &im.before.Table, im.file.Rows, p.Count()
+	g := t.grow(rows.Columns(), im.req.Types)
+	im.out.Rows, im.out.Columns, im.out.Grown = uint64(rows.Len()), rows.Columns(), g.grown
+	im.out.Notes = slices.Concat(im.out.Notes, rows.Notes(), formats.Doubts(rows))
+	if len(g.fresh) > 0 && !t.Schema.IsOpen() && !im.req.AddColumns {
+		return &UnknownColumnsError{Table: t.Name, Columns: g.fresh}
+	}
+	first, err := im.tie(g.schema)
 	if err != nil {
 		return err
 	}
-	before := p.Count()
-	if im.ingest, err = l.NewIngest(ctx, w, p, head); err != nil {
+
+	if im.ingest, err = newIngest(ctx, c, p, head, im.before, g.schema, rows.Columns()); err != nil {
 		return err
 	}
 	defer im.ingest.Abort()
-
-	rows := im.file.Rows
-	im.edition, im.short = l.Edition, edit.NewShortener(ctx, c, l.Edition)
-	im.differ = newRowDiffer(&im.req, im.schema, rows.Columns(), wholeIn(ctx, l))
-	im.fields, _ = rows.FieldNames()
-	im.more = im.cursor.Seek(im.prefix) && bytes.HasPrefix(im.cursor.Key(), im.prefix)
-	if err := im.define(ctx); err != nil {
-		return err
+	for _, specs := range append(t.define(g.schema), first...) {
+		if err := im.ingest.tried(specs[0]); err != nil {
+			return err
+		}
 	}
-	if err := im.tie(ctx); err != nil {
-		return err
-	}
-	if err := im.all(ctx, rows); err != nil {
+	if err := im.compare(ctx); err != nil {
 		return err
 	}
 
-	im.out.Notes, im.out.Counters = append(im.out.Notes, im.differ.notes()...), im.differ.counted
-	if p.Count() == before && im.req.IfChanged {
-		return fmt.Errorf("table %s: %w", im.req.Table, ErrUnchanged)
+	im.out.Unchanged, im.out.Notes = im.out.Rows-im.out.Added-im.out.Changed, append(im.out.Notes, im.notes()...)
+	if p.Count() == pending && im.req.IfChanged {
+		return fmt.Errorf("table %s: %w", t.Name, ErrUnchanged)
 	}
 	if im.req.DryRun {
 		return errDryRun
@@ -227,167 +144,126 @@ func (im *importer) run(ctx context.Context, c *plumbing.Change, l *branch.Ledge
 	return edit.RefusedRows(im.ingest.Finish(ctx))
 }
 
-// define sets the table's schema, unless the table has it already.
-func (im *importer) define(ctx context.Context) error {
-	k, err := rowkey.Schema(im.req.Table)
-	if err != nil {
-		return err
-	}
-	current, _, err := im.overlay.Row(k)
-	if err != nil {
-		return err
-	}
-	var changed []value.Field
-	var in table.Finder
-	for _, f := range im.schema.Fields() {
-		if v, ok := in.Lookup(current, f.Name); current == nil || !ok || !bytes.Equal(v, f.Enc) {
-			changed = append(changed, f)
+// compare adds a transaction for each row in which the file and the table differ.
+func (im *importer) compare(ctx context.Context) error {
+	c := newComparison(im.file, im.take)
+	c.isPart, c.progress = !im.req.DeleteMissing, func() error {
+		if im.done++; im.done&0x3fff != 1 {
+			return nil
 		}
+		im.repo.Opts.Progress(plumbing.Progress{Phase: "importing", Done: im.done - 1, Total: im.out.Rows})
+		return ctx.Err()
 	}
-	if len(changed) == 0 {
-		return nil
-	}
-	return im.author(ctx, table.Spec{Code: table.Define, Table: im.req.Table, Fields: changed})
-}
-
-// author adds a transaction that is no row of the file.
-func (im *importer) author(ctx context.Context, spec table.Spec) error {
-	payload, err := table.NewAuthor(im.ingest.Names()).Follow(im.edition).AppendPayload(nil, im.overlay, []table.Spec{spec})
-	if err != nil {
+	if err := c.old(ctx, &im.before.Table, func() error { return im.checkKeys(ctx, c) }); err != nil {
 		return err
 	}
-	return im.add(ctx, payload)
-}
-
-// add appends a transaction. If that closes a chunk, the next one has new dictionaries of names.
-func (im *importer) add(ctx context.Context, payload []byte) error {
-	im.tx.Payload = payload
-	closed, err := im.ingest.Add(ctx, &im.tx)
-	if closed {
-		im.builder, im.template = nil, nil
+	if im.ingest.takesAsItIs(im.file.Rows) {
+		im.out.Added = im.out.Rows
+		return im.ingest.all(im.file.Rows, c.progress)
 	}
-	return err
+	return c.fresh()
 }
 
-// all compares the rows of the file with those of the table, both in the order of keys.
-func (im *importer) all(ctx context.Context, rows *format.Table) error {
-	total := uint64(rows.Len())
-	var buf []byte
-	each := func(i int, tuple, data []byte, values bool) error {
-		if i&0x3fff == 0 {
-			if err := ctx.Err(); err != nil {
-				return err
+// checkKeys refuses keys that would make a row twice.
+func (im *importer) checkKeys(ctx context.Context, c *comparison) error {
+	had := func(yield func([]byte) bool) {
+		_ = im.before.Rows(ctx, "", "", func(r query.Row) error { // which the comparison has read before
+			if !yield(r.Tuple) {
+				return errEnough
 			}
-			im.repo.Opts.Progress(plumbing.Progress{Phase: "importing", Done: uint64(i), Total: total})
+			return nil
+		})
+	}
+	wasKey := func(tuple []byte) bool { i, _ := im.file.Rows.Find(tuple); return c.seen[i] }
+	isFound := func(i int) bool { _, stated := im.req.Types[im.out.Columns[i].Name]; return !stated } // who states it means it
+	if lost := spelling.FindLostZeros(2, had, wasKey, im.file.hasRow); lost != nil && slices.ContainsFunc(lost.Columns, isFound) {
+		return zerosError(lost)
+	}
+
+	for _, two := range im.file.keys().doubled {
+		if !c.seen[two[0]] || !c.seen[two[1]] {
+			return im.file.Rows.Twice(two[0], two[1])
 		}
-		var err error
-		buf, err = im.row(ctx, buf[:0], i, tuple, data, values)
-		return err
 	}
-	var err error
-	if !im.more && im.fields != nil && im.differ.asStored {
-		err = rows.EachValues(0, rows.Len(), func(i int, tuple, values []byte) error { return each(i, tuple, values, true) })
-	} else {
-		err = rows.Each(func(i int, tuple, row []byte) error { return each(i, tuple, row, false) })
-	}
-	if err != nil {
-		return err
-	}
-	return im.missing(ctx, nil)
+	return nil
 }
 
-// row adds the transaction that changes a row of the table to that of the file, if they differ.
-func (im *importer) row(ctx context.Context, buf []byte, i int, tuple, data []byte, values bool) ([]byte, error) {
-	if values {
-		if _, _, err := im.others.find(i, tuple, nil); err != nil {
-			return buf, err
-		}
-		return im.insert(ctx, buf, tuple, data)
-	}
-	if err := im.missing(ctx, tuple); err != nil {
-		return buf, err
-	}
-	var old []byte
-	if im.more && bytes.Equal(im.cursor.Key()[len(im.prefix):], tuple) {
-		old = im.cursor.Value()
-		defer im.next()
-	} else {
-		var next []byte
-		if im.more {
-			next = im.cursor.Key()[len(im.prefix):]
-		}
-		key, row, err := im.others.find(i, tuple, next)
-		if err != nil {
-			return buf, err
-		}
-		if key != nil {
-			tuple, old = key, row
-		}
-	}
-	data, err := im.short.Row(data)
-	if err != nil {
-		return buf, im.inRow(tuple, err)
-	}
-	op, differs := im.differ.diff(tuple, old, data)
+// take adds the transaction for a row, without what the file only writes differently.
+func (im *importer) take(c *format.Change) error {
 	switch {
-	case !differs:
-		im.out.Unchanged++
-		return buf, nil
-	case old == nil:
+	case c.Added:
 		im.out.Added++
+	case c.Removed:
+		im.out.Removed++
 	default:
+		if c.Fields = slices.DeleteFunc(c.Fields, im.isSame); len(c.Fields) == 0 {
+			return nil
+		}
 		im.out.Changed++
-	}
-	return im.operation(ctx, buf, &op)
-}
-
-// insert adds a row of CSV to an empty table. It is faster than row, for the first import of a table.
-func (im *importer) insert(ctx context.Context, buf, tuple, values []byte) ([]byte, error) {
-	if im.template == nil {
-		var err error
-		if im.template, err = table.NewTemplate(im.ingest.Names(), im.req.Table, im.fields); err != nil {
-			return buf, err
-		}
-	}
-	im.out.Added++
-	if len(values) > table.ShortRowBytes/2 || value.MayHoldFile(values) { // the dictionary has to name files
-		return im.insertLong(ctx, buf, tuple, values)
-	}
-	buf, err := im.template.AppendPayload(buf, tuple, values)
-	if err != nil {
-		return buf, err
-	}
-	return buf, im.add(ctx, buf)
-}
-
-// operation adds a transaction with one operation.
-func (im *importer) operation(ctx context.Context, buf []byte, op *table.Op) ([]byte, error) {
-	if im.builder == nil {
-		im.builder = table.NewBuilder(im.ingest.Names())
-	}
-	im.builder.Reset()
-	if err := im.builder.Add(op); err != nil {
-		return buf, err
-	}
-	buf = im.builder.AppendPayload(buf)
-	return buf, im.add(ctx, buf)
-}
-
-// missing handles the table's rows below a key, or all that are left if it is nil: the file does not have them.
-func (im *importer) missing(ctx context.Context, tuple []byte) error {
-	for im.more && (tuple == nil || bytes.Compare(im.cursor.Key()[len(im.prefix):], tuple) < 0) {
-		if key := bytes.Clone(im.cursor.Key()[len(im.prefix):]); im.req.DeleteMissing && !im.others.inFile(key) {
-			op, _ := table.DiffRows(im.req.Table, key, im.cursor.Value(), nil)
-			if _, err := im.operation(ctx, nil, &op); err != nil {
-				return err
+		see(im.restyled, c)
+		for _, f := range c.Fields {
+			if im.ingest.columns[f.Name].Counter && f.After != nil {
+				im.out.Counters.Set(im.req.Table, f.Name)
 			}
-			im.out.Removed++
 		}
-		im.next()
 	}
-	return im.cursor.Err()
+	spec, err := im.before.specOf(c, change.Counters{})
+	if err != nil {
+		return err
+	}
+	return im.ingest.row(spec, c.Added)
 }
 
-func (im *importer) next() {
-	im.more = im.cursor.Next() && bytes.HasPrefix(im.cursor.Key(), im.prefix)
+// isSame says whether a cell of the file is the one that the table has.
+func (im *importer) isSame(f format.FieldChange) bool {
+	t, was, is := im.ingest.columns[f.Name].Type, f.Before, f.After
+	tells := im.req.Format == jsonName // types, and null from a missing field and an empty text
+	switch {
+	case is == nil:
+		return !tells
+	case was == nil:
+		return !tells && spelling.SamePlain(nil, is)
+	case value.HasChanges(was):
+		was, _ = im.before.ReadValue(im.ingest.ctx, was)
+	}
+	if value.Equal(was, is) || !tells && spelling.SamePlain(was, is) || isLostIn(im.req.Format, t, was, is) {
+		return true
+	}
+	if text, ok := value.AsText(was); ok && !tells && t == value.TypeAny && string(text) == "null" && value.KindOf(is) == value.KindNull {
+		return true // the text null and the value are one cell
+	}
+	a, _ := spelling.Fit(was, t, 0)
+	b, _ := spelling.Fit(is, t, 0)
+	return value.Equal(a, b)
+}
+
+// isLostIn says whether a value of a column differs from the file's only by what a format cannot hold:
+// Parquet has null for an exception, and timestamps in UTC. That is no edit, with a base or without.
+func isLostIn(formatName string, t value.Type, inTable, inFile []byte) bool {
+	if formatName != "parquet" || value.Absent(inTable) {
+		return false
+	}
+	if value.Absent(inFile) || value.KindOf(inFile) == value.KindNull {
+		return t.IsException(inTable)
+	}
+	was, _ := value.AsText(inTable)
+	is, _ := value.AsText(inFile)
+	if t != value.TypeTimestampZ || !bytes.HasSuffix(is, []byte("Z")) {
+		return false
+	}
+	a, _, ok := value.ParseDate(was)
+	b, _, also := value.ParseDate(is)
+	return ok && also && a.Equal(b)
+}
+
+// notes names the columns in which several cells change as if a spreadsheet had only written them anew.
+// Without a base nobody knows, so an import takes them as they are.
+func (im *importer) notes() (notes []string) {
+	const advice = "if only a spreadsheet has written them so, import the file with --base HEAD"
+	for _, kind := range im.restyled.Kinds() {
+		if c := im.restyled[kind]; c.Same > 1 || kind.Manner == manner.LongNumber {
+			notes = append(notes, fmt.Sprintf("%s: %d cells change, as %s to %s; %s", kind.Column, c.Same, c.Before, c.After, advice))
+		}
+	}
+	return notes
 }

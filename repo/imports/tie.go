@@ -1,12 +1,10 @@
 package imports
 
 import (
-	"context"
-
 	"aergo/contract/table"
 	"aergo/contract/table/form"
 	"aergo/contract/value"
-	rowkey "aergo/repo/state/key"
+	"aergo/repo/state/key"
 )
 
 // TiesTable has a row for each working file, by its path, with the table that it shows in TieField, and with the
@@ -28,27 +26,24 @@ func FormPut(path string, row []byte, file form.File, schema *table.Schema) (tab
 }
 
 func tiePut(path string) table.Spec {
-	return table.Spec{Code: table.Put, Table: TiesTable, Key: []rowkey.Component{rowkey.Text(path)}}
+	return table.Spec{Code: table.Put, Table: TiesTable, Key: []key.Component{key.Text(path)}}
 }
 
-// tie notes which file shows the table, if one does, and in which form.
-func (im *importer) tie(ctx context.Context) error {
+// tie returns the transaction that notes which file shows the table, and in which form; none if no file does.
+func (im *importer) tie(schema *table.Schema) ([][]table.Spec, error) {
 	if im.req.File == "" {
-		return nil
+		return nil, nil
 	}
 	put := tiePut(im.req.File)
-	if im.edition > 0 { // else rows hold no long values
-		row, _, err := im.overlay.Row(rowkey.RowFromEncoded(TiesTable, rowkey.Append(nil, put.Key...)))
+	if im.before.Edition > 0 { // else rows hold no long values
+		row, _, err := im.before.view.Row(key.RowFromEncoded(TiesTable, key.Append(nil, put.Key...)))
 		if err == nil {
-			put, err = FormPut(im.req.File, row, im.file, im.schema)
+			put, err = FormPut(im.req.File, row, im.file.File, schema)
 		}
 		if err != nil {
-			return err
+			return nil, err
 		}
 	}
 	put.Fields = append(put.Fields, value.Field{Name: TieField, Enc: value.AppendText(nil, im.req.Table)})
-	if err := im.short.Fields(put.Fields); err != nil {
-		return err
-	}
-	return im.author(ctx, put)
+	return [][]table.Spec{{put}}, nil
 }

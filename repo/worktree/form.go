@@ -13,7 +13,7 @@ import (
 )
 
 // The form of a file is shared in its row of the table of ties. It is stored when the file is added and when a person
-// changes it, so people who edit cells never meet there. This file takes forms in; reform.go writes them.
+// changes it, so people who edit cells never meet there. This file takes forms in; anew.go writes them.
 
 // ErrForm says that a file has another form than the one that others have given it meanwhile.
 var ErrForm = errors.New("its form has changed here and for others")
@@ -58,16 +58,16 @@ func (t *Tree) hasNewerForm(name string, w *written) bool {
 	return w.Form.Shared != t.sharedForm(name)
 }
 
-func (c content) asFile() form.File {
-	return form.File{Format: c.reading.Format, Data: c.data, Rows: c.rows, Options: c.opt}
-}
-
 // compareForms finds whether somebody has changed the form of a file that has been read.
 func (e *edits) compareForms(name string, w *written) error {
 	if isElsewhere(name) {
 		return nil
 	}
-	d, err := form.Compare(e.copy.asFile(), e.file.asFile(), e.copy.names, e.file.names)
+	before := e.Copy.Names.Clone()
+	for _, name := range e.Fresh { // one that comes back after a drop has kept its place
+		before[name] = name
+	}
+	d, err := form.Compare(e.Copy.File, e.File.File, before, e.File.Names)
 	e.hasOldForm = d.Before != d.After && d.After == w.Form.Replaced
 	e.hasNewForm = d.Changed && !e.hasOldForm
 	return err
@@ -90,14 +90,14 @@ func (t *Tree) planForm(ctx context.Context, p *plan, e *edits, req Request) err
 		return fmt.Errorf("%s: %w", p.Path, ErrForm)
 	}
 
-	if err := t.readCopy(ctx, p.written, e); err != nil || e.copy.reading.edition == 0 {
+	if err := t.readCopy(ctx, p.written, e); err != nil || e.Table.Edition == 0 {
 		return err // whose rows hold no long values
 	}
-	file := e.file
-	if file.rows == nil {
-		file = e.copy
+	file := e.File
+	if file.Rows == nil {
+		file = e.Copy
 	}
-	put, err := imports.FormPut(p.Path, t.tieRows[p.Path], file.asFile(), file.columnsIn(e.schema))
+	put, err := imports.FormPut(p.Path, t.tieRows[p.Path], file.File, columnsIn(file, e.Table.Schema))
 	if p.formSide = Mine; len(put.Fields)+len(put.Unset) > 0 {
 		p.transactions, p.Form = append(p.transactions, []table.Spec{put}), true
 		p.Transactions++
@@ -106,8 +106,8 @@ func (t *Tree) planForm(ctx context.Context, p *plan, e *edits, req Request) err
 }
 
 // columnsIn returns a schema whose columns have the names that they have in the file.
-func (c content) columnsIn(schema *table.Schema) *table.Schema {
-	out, inFile := schema.Copy(), reversed(c.names)
+func columnsIn(file imports.File, schema *table.Schema) *table.Schema {
+	out, inFile := schema.Copy(), file.Names.Reversed()
 	for i := range out.Columns {
 		if name := inFile[out.Columns[i].Name]; name != "" {
 			out.Columns[i].Rename(name)

@@ -2,6 +2,8 @@ package worktree
 
 import (
 	"context"
+
+	"aergo/repo/imports/change"
 )
 
 // A table or a file changes first, and the record afterwards. A process that ends in between leaves both
@@ -17,7 +19,7 @@ type intent struct {
 
 // intend saves that a file's record is to become another one with this copy, if its table has counters.
 func (t *Tree) intend(w *written, e *edits, then written, copied []byte, when intent) (err error) {
-	if len(countersOf(e.schema).columns) == 0 {
+	if len(change.CountersOf(e.Table.Schema).Columns) == 0 {
 		return nil
 	}
 	then.Shows, then.Bytes, then.Time, when.Then = place{}, 0, 0, &then

@@ -8,25 +8,27 @@ import (
 
 	"aergo/contract/table/format"
 	"aergo/repo"
+	"aergo/repo/imports"
+	"aergo/repo/imports/change"
 )
 
 // Edited says what somebody has changed in a file since it was written.
 type Edited struct {
-	Path     string    `json:"file"`
-	Table    string    `json:"table"`
-	Added    uint64    `json:"added"` // rows
-	Changed  uint64    `json:"changed"`
-	Removed  uint64    `json:"removed"`
-	Columns  []string  `json:"columns,omitempty"`  // that the table does not have
-	Renamed  []Renamed `json:"renamed,omitempty"`  // columns that the table has under another name
-	Form     bool      `json:"form,omitempty"`     // titles, formulas or the like have changed
-	Missing  bool      `json:"missing,omitempty"`  // the file is not there
-	Unread   string    `json:"unread,omitempty"`   // why the file cannot be read
-	Disputed []Cell    `json:"disputed,omitempty"` // that have changed in the table as well
+	Path     string            `json:"file"`
+	Table    string            `json:"table"`
+	Added    uint64            `json:"added"` // rows
+	Changed  uint64            `json:"changed"`
+	Removed  uint64            `json:"removed"`
+	Columns  []string          `json:"columns,omitempty"`  // that the table does not have
+	Renamed  []imports.Renamed `json:"renamed,omitempty"`  // columns that the table has under another name
+	Form     bool              `json:"form,omitempty"`     // titles, formulas or the like have changed
+	Missing  bool              `json:"missing,omitempty"`  // the file is not there
+	Unread   string            `json:"unread,omitempty"`   // why the file cannot be read
+	Disputed change.Cells      `json:"disputed,omitempty"` // that have changed in the table as well
 	// Back counts the newer cells and rows that the file was saved over, and Example is one of them. They are
 	// no edits.
-	Back    uint64 `json:"back,omitempty"`
-	Example Cell   `json:"-"`
+	Back    uint64      `json:"back,omitempty"`
+	Example change.Cell `json:"-"`
 }
 
 // IsEdited says whether there is anything to take in.
@@ -74,9 +76,9 @@ func (t *Tree) isDropped(ctx context.Context, tableName string) (bool, error) {
 
 // summary says in short what somebody has edited.
 func (e *edits) summary(name string, w *written) Edited {
-	out := Edited{Path: name, Table: w.Table, Columns: e.fresh, Renamed: e.renamed, Form: e.hasNewForm || e.hasOldForm, Missing: e.missing}
-	out.Added, out.Changed, out.Removed = e.count(e.changes)
-	out.Disputed = withDisputes(w.Disputed, e.disputed)
+	out := Edited{Path: name, Table: w.Table, Columns: e.Fresh, Renamed: e.Renamed, Form: e.hasNewForm || e.hasOldForm, Missing: e.missing}
+	out.Added, out.Changed, out.Removed = e.count(e.Changes)
+	out.Disputed = w.Disputed.With(e.disputed)
 	if back := e.back(); len(back) > 0 {
 		out.Back, out.Example = uint64(len(back)), back[0]
 	}
@@ -87,8 +89,8 @@ func (e *edits) summary(name string, w *written) Edited {
 }
 
 // count is changes.count without what stands in new columns, which are named instead.
-func (e *edits) count(all changes) (added, changed, removed uint64) {
-	return all.where(func(_ *format.Change, f *format.FieldChange) bool { return !slices.Contains(e.fresh, f.Name) }).count()
+func (e *edits) count(all change.List) (added, changed, removed uint64) {
+	return all.Where(func(_ *format.Change, f *format.FieldChange) bool { return !slices.Contains(e.Fresh, f.Name) }).Count()
 }
 
 // Changes calls fn for each row that somebody has changed in a file, ascending by key.
@@ -99,15 +101,51 @@ func (t *Tree) Changes(ctx context.Context, name string, fn func(format.Change) 
 			return false, fmt.Errorf("%s: %w", name, ErrUntied)
 		}
 		e, err = t.edits(ctx, name)
-		return err == nil && len(e.changes) == 0, err
+		return err == nil && len(e.Changes) == 0, err
 	})
 	if err != nil {
 		return err
 	}
-	for _, c := range e.underNewNames(e.changes) {
+	for _, c := range e.UnderNewNames(e.Changes) {
 		if err := fn(c); err != nil {
 			return err
 		}
 	}
 	return e.fault
+}
+
+// Behind is a file that does not show yet what others have changed in its table.
+type Behind struct {
+	Path  string `json:"file"`
+	Table string `json:"table"`
+	Rows  uint64 `json:"rows"` // that have changed; 0 if only the columns have
+}
+
+// Behind returns the files that have not been written since others have moved the branch, as by a push, by path. What is pending is the
+// user's own and comes with the next commit, so then there are none.
+func (t *Tree) Behind(ctx context.Context) (out []Behind, err error) {
+	if len(t.record.Files) == 0 {
+		return nil, nil
+	}
+	at, err := t.place(ctx)
+	if err != nil || at.Block == "" {
+		return nil, err
+	}
+	for _, name := range paths(t.record.Files) {
+		w := t.record.Files[name]
+		if _, err := t.stat(name); err != nil || w.Shows.Block == "" || w.Shows.Block == at.Block {
+			continue
+		}
+		if current, err := t.isCurrent(ctx, w.Shows, at); err != nil || current {
+			if err != nil {
+				return nil, err
+			}
+			continue
+		}
+		since, err := imports.ChangedSince(ctx, t.door, w.Table, w.Shows.Block)
+		if err == nil && (len(since.Changes) > 0 || !since.IsAll) { // else the block may be gone, after an undo
+			out = append(out, Behind{name, w.Table, uint64(len(since.Changes))})
+		}
+	}
+	return out, nil
 }

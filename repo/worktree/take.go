@@ -1,17 +1,18 @@
 package worktree
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
 	"aergo/contract/table"
-	"aergo/contract/table/spelling"
+	"aergo/contract/table/formats"
 	"aergo/repo"
 	"aergo/repo/imports"
+	"aergo/repo/imports/change"
 )
 
 // Request says how a file is taken in.
@@ -30,26 +31,45 @@ type Request struct {
 	Drops bool
 }
 
+// readingOf returns how a file is read that somebody has named.
+func (req *Request) readingOf(name string) (r Reading) {
+	if req.Reading != nil {
+		r = *req.Reading
+	}
+	r.Format = formatOf(name)
+	return r
+}
+
+// keepBelow has a reading know where the table ends when rows come and go.
+func keepBelow(r *Reading, data []byte) error {
+	if r.LastRow == 0 {
+		return nil
+	}
+	last, err := formats.LastLine(r.Format, r.Sheet, data)
+	r.Below, r.LastRow = max(last-r.LastRow, 0), 0
+	return err
+}
+
 // Taken says what became of a file's edits.
 type Taken struct {
-	Path         string        `json:"file"`
-	Table        string        `json:"table"`
-	Made         bool          `json:"made"` // the table is new
-	Tied         bool          `json:"tied"` // the file is a working file since now
-	Added        uint64        `json:"added"`
-	Changed      uint64        `json:"changed"`
-	Removed      uint64        `json:"removed"`
-	Transactions uint64        `json:"transactions"`
-	Key          []string      `json:"key,omitempty"`       // of a table that is new
-	KeyFound     bool          `json:"key_found,omitempty"` // nobody has stated it
-	MayCount     []string      `json:"may_count,omitempty"` // columns of a new table that seem to be counters
-	Notes        []string      `json:"notes,omitempty"`     // what people should know of how the file was read
-	Grown        []Grown       `json:"grown,omitempty"`
-	Renamed      []Renamed     `json:"renamed,omitempty"`
-	Form         bool          `json:"form,omitempty"` // others get the file's new form
-	FormDropped  bool          `json:"-"`              // the file loses a change of its form
-	Counters     table.Tallies `json:"-"`              // what has become of the edits of counters
-	Dropped      int           `json:"-"`              // edits in dispute that the file loses
+	Path         string            `json:"file"`
+	Table        string            `json:"table"`
+	Made         bool              `json:"made"` // the table is new
+	Tied         bool              `json:"tied"` // the file is a working file since now
+	Added        uint64            `json:"added"`
+	Changed      uint64            `json:"changed"`
+	Removed      uint64            `json:"removed"`
+	Transactions uint64            `json:"transactions"`
+	Key          []string          `json:"key,omitempty"`       // of a table that is new
+	KeyFound     bool              `json:"key_found,omitempty"` // nobody has stated it
+	MayCount     []string          `json:"may_count,omitempty"` // columns of a new table that seem to be counters
+	Notes        []string          `json:"notes,omitempty"`     // what people should know of how the file was read
+	Grown        []Grown           `json:"grown,omitempty"`
+	Renamed      []imports.Renamed `json:"renamed,omitempty"`
+	Form         bool              `json:"form,omitempty"` // others get the file's new form
+	FormDropped  bool              `json:"-"`              // the file loses a change of its form
+	Counters     table.Tallies     `json:"-"`              // what has become of the edits of counters
+	Dropped      int               `json:"-"`              // edits in dispute that the file loses
 }
 
 // Grown is a column that has got another type, since a value of the file did not fit.
@@ -86,82 +106,83 @@ type plan struct {
 // Take makes pending transactions of what somebody has edited in files: of all, or of none if one cannot be
 // taken in. A file that is not tied to a table becomes a working file; a table that is not there yet is made
 // of it.
-func (t *Tree) Take(ctx context.Context, names []string, req Request) ([]Taken, error) {
+func (t *Tree) Take(ctx context.Context, names []string, req Request) (out []Taken, err error) {
 	for _, name := range names {
 		if err := t.mayTie(name); err != nil {
 			return nil, err
 		}
 	}
-	release, err := t.acquire(ctx)
-	if err != nil {
-		return nil, err
-	}
-	defer release()
-	ties, err := t.ties(ctx)
-	if err != nil {
-		return nil, err
-	}
-	var plans []plan
-	var transactions [][]table.Spec
-	for _, name := range names {
-		p := plan{Taken: Taken{Path: name, Table: ties[name], Tied: ties[name] == ""}}
-		if !p.Tied {
-			if p.Tied, err = t.isDropped(ctx, p.Table); err != nil { // then its file makes it anew
-				return nil, err
-			}
-		}
-		if p.Tied {
-			if len(names) > 1 { // look before anything is changed
-				err = t.tie(ctx, &p, req, true)
-			}
-		} else {
-			err = t.plan(ctx, &p, req)
-		}
-		if err != nil {
-			return nil, err
-		}
-		plans, transactions = append(plans, p), append(transactions, p.transactions...)
-	}
-	if err := t.apply(ctx, plans, transactions); err != nil {
-		return nil, err
-	}
-	var out []Taken
-	for i := range plans {
-		p := &plans[i]
-		switch {
-		case p.Tied:
-			p.Taken = Taken{Path: p.Path, Tied: true}
-			err = t.tie(ctx, p, req, false)
-		case p.edits != nil:
-			err = t.tookEdits(ctx, p)
-		}
+	err = t.update(ctx, func() error {
+		plans, err := t.plans(ctx, names, req)
 		if err == nil {
-			err = t.tookForm(ctx, p)
+			err = t.apply(ctx, plans)
 		}
-		if err == nil && !p.Made && req.Reading != nil && req.Reading.Order != "" {
-			err = errors.Join(t.tookDates(ctx, p, req.Reading.Order), t.save())
+		for i := 0; err == nil && i < len(plans); i++ {
+			if err = t.finish(ctx, &plans[i], req); err == nil {
+				out = append(out, plans[i].Taken)
+			}
 		}
-		if err != nil {
-			return out, err
+		return err
+	})
+	return out, err
+}
+
+// plans finds what is to be taken in of each file. It changes no table.
+func (t *Tree) plans(ctx context.Context, names []string, req Request) ([]plan, error) {
+	ties, err := t.ties(ctx)
+	plans := make([]plan, len(names))
+	for i := 0; err == nil && i < len(names); i++ {
+		p := &plans[i]
+		p.Path, p.Table = names[i], ties[names[i]]
+		if p.Tied = p.Table == ""; !p.Tied {
+			p.Tied, err = t.isDropped(ctx, p.Table) // then its file makes it anew
 		}
-		out = append(out, p.Taken)
+		switch {
+		case err != nil:
+		case !p.Tied:
+			err = t.plan(ctx, p, req)
+		case len(names) > 1: // look before anything is changed
+			_, err = t.importFile(ctx, &Taken{Path: p.Path}, req, true)
+		}
 	}
-	return out, t.save()
+	return plans, err
+}
+
+// finish follows apply. It remembers what has been taken in of a working file, or makes one of another file.
+func (t *Tree) finish(ctx context.Context, p *plan, req Request) (err error) {
+	switch {
+	case p.Tied:
+		p.Taken = Taken{Path: p.Path, Tied: true}
+		err = t.tie(ctx, p, req)
+	case p.edits != nil:
+		err = t.tookEdits(ctx, p)
+	}
+	if err == nil {
+		err = t.tookForm(ctx, p)
+	}
+	if err == nil && !p.Made && req.Reading != nil && req.Reading.Order != "" {
+		err = errors.Join(t.tookDates(ctx, p, req.Reading.Order), t.save())
+	}
+	return err
 }
 
 // addVerb is what the operation log calls the taking in of edits.
 const addVerb = "add"
 
 // apply makes the transactions of all plans pending.
-func (t *Tree) apply(ctx context.Context, plans []plan, transactions [][]table.Spec) error {
+func (t *Tree) apply(ctx context.Context, plans []plan) error {
+	var transactions [][]table.Spec
+	for i := range plans {
+		transactions = append(transactions, plans[i].transactions...)
+	}
 	if len(transactions) == 0 {
 		return nil
 	}
 	for i := range plans {
 		if p := &plans[i]; p.edits != nil {
-			err := t.remember(&p.then, p.edits.file)
+			err := t.remember(&p.then, p.edits.File)
 			if err == nil {
-				err = t.intend(p.written, p.edits, p.then, p.edits.file.data, intent{After: p.after})
+				err = t.intend(p.written, p.edits, p.then, p.edits.File.Data, intent{After: p.after})
 			}
 			if err != nil {
 				return err
@@ -190,8 +211,11 @@ func (t *Tree) plan(ctx context.Context, p *plan, req Request) error {
 	if req.Table != "" && req.Table != p.Table {
 		return fmt.Errorf("%s: %w: it shows table %s", p.Path, ErrPath, p.Table)
 	}
-	if err := t.hasKey(ctx, p.Table, req.Key); err != nil {
-		return fmt.Errorf("%s: %w", p.Path, err)
+	if len(req.Key) > 0 {
+		schema, err := t.door.Schema(ctx, p.Table, "")
+		if err := cmp.Or(err, imports.CheckKey(p.Table, schema, req.Key)); err != nil {
+			return fmt.Errorf("%s: %w", p.Path, err)
+		}
 	}
 	if t.record.Files[p.Path] == nil && req.AsIs {
 		if err := t.adopt(ctx, p.Path, p.Table); err != nil {
@@ -200,12 +224,12 @@ func (t *Tree) plan(ctx context.Context, p *plan, req Request) error {
 	}
 	if w := t.record.Files[p.Path]; w != nil && req.Reading != nil {
 		layouts := w.Reading.Layouts
-		w.Reading = req.Reading.of(p.Path)
+		w.Reading = req.readingOf(p.Path)
 		w.Reading.Layouts = layouts
 		delete(t.found, p.Path)
 		data, err := t.read(p.Path)
 		if err == nil {
-			err = w.Reading.settle(data)
+			err = keepBelow(&w.Reading, data)
 		}
 		if err != nil {
 			return fmt.Errorf("%s: %w", p.Path, err)
@@ -224,42 +248,6 @@ func (t *Tree) plan(ctx context.Context, p *plan, req Request) error {
 	return err
 }
 
-// DisputeError names cells that have changed in a file and in its table. It matches ErrDisputed.
-type DisputeError struct {
-	Path  string
-	Cells []Cell
-}
-
-func (e *DisputeError) Error() string {
-	const most = 10
-	var cells []string
-	for _, c := range e.Cells[:min(len(e.Cells), most)] {
-		cells = append(cells, c.String())
-	}
-	if more := len(e.Cells) - most; more > 0 {
-		cells = append(cells, fmt.Sprintf("and %d more", more))
-	}
-	return fmt.Sprintf("%s: %v: %s", e.Path, ErrDisputed, strings.Join(cells, "; "))
-}
-
-// Is makes errors.Is(err, ErrDisputed) true.
-func (e *DisputeError) Is(target error) bool { return target == ErrDisputed }
-
-// byPlace returns cells by their keys and fields.
-func byPlace(cells []Cell) map[[2]string]*Cell {
-	at := make(map[[2]string]*Cell, len(cells))
-	for i := range cells {
-		at[cells[i].place()] = &cells[i]
-	}
-	return at
-}
-
-// withDisputes returns disputes with later ones, which replace those of the same cells.
-func withDisputes(all, later []Cell) []Cell {
-	at := byPlace(later)
-	return append(slices.DeleteFunc(slices.Clone(all), func(c Cell) bool { return at[c.place()] != nil }), later...)
-}
-
 // find makes transactions of a working file's edits, unless there is something to ask first.
 func (t *Tree) find(ctx context.Context, p *plan, req Request) error {
 	w := p.written
@@ -272,84 +260,64 @@ func (t *Tree) find(ctx context.Context, p *plan, req Request) error {
 		return err
 	case e.fault != nil:
 		return &ReadError{p.Path, p.Table, e.fault}
-	case len(e.changes)+len(e.fresh)+len(e.renamed)+len(e.unseen) == 0 && !e.hasNewForm && !e.hasOldForm:
+	case len(e.Changes)+len(e.Fresh)+len(e.Renamed)+len(e.unseen) == 0 && !e.hasNewForm && !e.hasOldForm:
 		w.Disputed = nil
 		return t.planForm(ctx, p, e, req)
 	}
-	if err := e.question(); err != nil && !req.AsIs {
+	if err := e.Question(); err != nil && !req.AsIs {
 		// The answer may be to take the file as it is, which is not to be said of keys that have lost their
 		// zeros.
-		w.Reading.Dates = e.file.reading.Dates
+		w.Reading.Dates = e.File.Reading.Dates
 		return fmt.Errorf("%s: %w", p.Path, err)
 	}
 
-	m, at, err := t.mergeWithTable(ctx, w, e, countersOf(e.schema))
+	m, at, err := t.merge(ctx, w, e)
 	if err != nil {
 		return err
 	}
 	// Who names a file decides for it, once he has been told what the table has.
-	told := byPlace(w.Disputed)
-	untold := slices.ContainsFunc(m.disputed, func(c Cell) bool { return told[c.place()] == nil || told[c.place()].Table != c.Table })
-	w.Disputed = withDisputes(w.Disputed, m.disputed)
+	untold := !w.Disputed.Tell(m.Disputed)
+	w.Disputed = w.Disputed.With(m.Disputed)
 	if req.Drops {
-		p.Dropped, m.forTable = len(w.Disputed), m.forTable.without(w.Disputed)
+		p.Dropped, m.ForTable = len(w.Disputed), m.ForTable.Without(w.Disputed)
 	} else if untold || req.Unasked && len(w.Disputed) > 0 {
-		return &DisputeError{Path: p.Path, Cells: w.Disputed}
+		return w.Disputed.Refusal(p.Path)
 	}
 
-	if p.transactions, err = e.transactions(p.Table, m.forTable); err != nil {
+	var grown []repo.Grown
+	if p.transactions, grown, err = e.Transactions(m.ForTable, change.CountersOf(e.Table.Schema)); err != nil {
 		return err
 	}
-	for _, k := range e.grownKeys() {
-		before, _ := e.schema.Column(k.Name)
-		p.Grown = append(p.Grown, Grown{p.Table, k.Name, before.Type.String(), k.Type.String()})
-	}
-	p.Added, p.Changed, p.Removed = e.count(m.forTable)
-	p.Notes, p.Renamed, p.Transactions = e.allNotes(), e.renamed, uint64(len(p.transactions))
-	p.edits, p.isBehind = e, len(m.forFile)+len(e.unseen)+p.Dropped > 0
+	p.note(repo.Prepared{Grown: grown})
+	p.Added, p.Changed, p.Removed = e.count(m.ForTable)
+	p.Notes, p.Renamed, p.Transactions = append(e.noteOnVersion(), e.Notes()...), e.Renamed, uint64(len(p.transactions))
+	p.edits, p.isBehind = e, len(m.ForFile)+len(e.unseen)+p.Dropped > 0
 	if err := t.planForm(ctx, p, e, req); err != nil {
 		return err
 	}
 
 	p.then, p.after = *w, at.Operation
-	p.then.Reading, p.then.Disputed, p.then.Ahead = e.file.reading, nil, ""
+	p.then.Reading, p.then.Disputed, p.then.Ahead = e.File.Reading, nil, ""
 	if e.saved {
 		p.then.Since, p.then.Was, p.then.Open = nil, nil, p.isBehind
 	}
 	return nil
 }
 
-// question returns what has to be asked before edits are taken in; nil if there is nothing.
-func (e *edits) question() error {
-	var removed [][]byte
-	for i := range e.changes {
-		if e.changes[i].Removed {
-			removed = append(removed, e.changes[i].Tuple)
-		}
-	}
-	isNew := func(tuple []byte) bool { return e.file.hasRow(tuple) && !e.copy.hasRow(tuple) }
-	if lost := spelling.FindLostZeros(1, slices.Values(removed), e.copy.hasRow, isNew); lost != nil {
-		return imports.ZerosError(lost)
-	}
-	if gone, had := len(removed), e.copy.rows.Len(); gone > max(had-gone, 1) || gone > 0 && isBlank(e.file.data) {
-		return fmt.Errorf("%w: %d of %d are gone", ErrMostRows, gone, had)
-	}
-	return nil
-}
-
-// mergeWithTable merges the edits of a file with what its table has changed since the copy.
-func (t *Tree) mergeWithTable(ctx context.Context, w *written, e *edits, add counters) (m merged, at place, err error) {
+// merge merges the edits of a file with what its table has changed since the copy.
+func (t *Tree) merge(ctx context.Context, w *written, e *edits) (m change.Merged, at place, err error) {
 	if at, err = t.place(ctx); err != nil {
 		return m, at, err
 	}
-	current, err := t.isCurrent(ctx, w.Shows, at)
-	var theirs changes
-	if err == nil && !current {
-		since, known, _ := t.changedSince(ctx, w) // else all rows tell
-		theirs, err = t.theirs(ctx, w.Table, e.copy, columnsOf(e.copy, e.file), since, known && len(e.file.without(e.copy)) == 0)
+	since := imports.Since{}
+	if since.IsAll, err = t.isCurrent(ctx, w.Shows, at); err != nil {
+		return m, at, err
 	}
-	m = merge(e.changes, theirs, add)
-	m.disputed = withDisputes(e.disputed, m.disputed)
+	if !since.IsAll {
+		since, _ = imports.ChangedSince(ctx, t.door, w.Table, w.Shows.Block) // else all rows tell
+	}
+	m, err = e.Merge(ctx, since, change.CountersOf(e.Table.Schema))
+	m.Disputed = e.disputed.With(m.Disputed)
 	return m, at, err
 }
 
@@ -357,24 +325,26 @@ func (t *Tree) mergeWithTable(ctx context.Context, w *written, e *edits, add cou
 func (t *Tree) tookEdits(ctx context.Context, p *plan) error {
 	w, e := p.written, p.edits
 	*w = p.then
-	schema, err := t.schemaAt(ctx, p.Table, "")
+	schema, err := t.door.Schema(ctx, p.Table, "")
 	if err != nil {
 		return err
 	}
 	// The file keeps its own columns and names until it is written.
-	w.Columns = cloned(w.Columns)
-	maps.DeleteFunc(w.Columns, func(field, name string) bool { return e.file.names[name] != "" || e.misses(namesIn(schema)[field]) })
-	for name, before := range e.file.names {
+	w.Columns = w.Columns.Clone()
+	maps.DeleteFunc(w.Columns, func(field, name string) bool {
+		return e.File.Names[name] != "" || e.misses(change.NamesIn(schema)[field])
+	})
+	for name, before := range e.File.Names {
 		column, _ := schema.Column(before)
-		if slices.Contains(e.fresh, name) || slices.Contains(e.renamed, Renamed{before, name}) {
+		if slices.Contains(e.Fresh, name) || slices.Contains(e.Renamed, imports.Renamed{From: before, To: name}) {
 			column, _ = schema.Column(name)
 		}
 		w.Columns[column.Field()] = name
 	}
-	if err := t.remember(w, e.file); err != nil {
+	if err := t.remember(w, e.File); err != nil {
 		return err
 	}
-	return t.took(ctx, p.Path, w, e.file.data, !p.isBehind && maps.Equal(w.Columns, namesIn(schema)))
+	return t.took(ctx, p.Path, w, e.File.Data, !p.isBehind && maps.Equal(w.Columns, change.NamesIn(schema)))
 }
 
 // took makes what a file holds its copy. isAll says that the table has nothing else.
@@ -390,4 +360,28 @@ func (t *Tree) took(ctx context.Context, name string, w *written, data []byte, i
 		}
 	}
 	return t.wrote(name, w, id)
+}
+
+// tookDates is imports.SettleDates for a working file whose edits have been taken in.
+func (t *Tree) tookDates(ctx context.Context, p *plan, order string) error {
+	w, e := p.written, &edits{}
+	if err := t.readCopy(ctx, w, e); err != nil {
+		return err
+	}
+	done := repo.Imported{Columns: e.Copy.Rows.Columns()}
+	done.Unchanged = uint64(e.Copy.Rows.Len())
+	if err := imports.SettleDates(ctx, t.door, repo.ImportRequest{Table: p.Table, Dates: order}, &done); err != nil || done.Transactions == 0 {
+		return err
+	}
+	done.Counters = p.Counters
+	p.note(done.Prepared)
+	p.Changed, p.Transactions, p.Notes = max(p.Changed, done.Changed), p.Transactions+done.Transactions, append(p.Notes, done.Notes...)
+
+	shown, err := t.table(ctx, p.Table)
+	if err != nil {
+		return err
+	}
+	delete(t.found, p.Path)
+	w.Reading.Order = order
+	return t.identify(ctx, w, shown, e.Copy.Data)
 }

@@ -3,11 +3,14 @@ package worktree
 import (
 	"cmp"
 	"encoding/json"
+	"fmt"
+	"reflect"
 	"slices"
 
 	"aergo/contract/table"
 	"aergo/contract/table/format"
 	"aergo/contract/table/spelling"
+	"aergo/repo/imports/change"
 )
 
 // A program that had a file open while aergo wrote it saves the old rows over the new ones. So each write is
@@ -29,7 +32,7 @@ const (
 func (t *Tree) descend(w *written, e *edits) error {
 	ahead, err := t.list(w.Ahead, e)
 	if err == nil {
-		err = e.matchWith(ahead)
+		err = e.MatchWith(ahead)
 	}
 	if err != nil {
 		return err
@@ -39,23 +42,23 @@ func (t *Tree) descend(w *written, e *edits) error {
 		return nil
 	}
 
-	var all, unseen changes
-	best, d, chosen, add := 0, last, last, countersOf(e.schema)
+	var all, unseen change.List
+	best, d, chosen, add := 0, last, last, change.CountersOf(e.Table.Schema)
 	for i, name := range w.Since {
 		step, err := t.list(name, e)
 		if err != nil {
 			return err
 		}
-		all = step.then(all)
+		all = step.Then(all)
 		if d, err = last.before(all, ahead, d); err != nil {
 			return err
 		}
-		shown, saved := e.file.within(all), d.saved
+		shown, saved := e.File.Within(all), d.saved
 		if score := d.weigh(shown, add); score > best {
 			// One value that goes back, with no other edit, is what somebody meant: nobody saves for nothing.
 			// Who has just saved a counter, though, saves the same number again.
-			if f := onlyCell(saved); f != nil && len(shown.then(saved)) == 0 && !(add.columns[f.Name] && w.Open && i == len(w.Since)-1) {
-				e.returned = cellOf(saved[0].Tuple, f.Name, f.After, f.Before)
+			if f := onlyCell(saved); f != nil && len(shown.Then(saved)) == 0 && !(add.Columns[f.Name] && w.Open && i == len(w.Since)-1) {
+				e.returned = change.CellOf(saved[0].Tuple, f.Name, f.After, f.Before)
 				continue
 			}
 			best, unseen, chosen = score, all, d
@@ -65,15 +68,15 @@ func (t *Tree) descend(w *written, e *edits) error {
 		return nil
 	}
 
-	e.file, e.changes = chosen.file, chosen.changes
-	m := merge(e.file.within(unseen.then(chosen.saved)), unseen, add)
-	e.unseen, e.disputed, e.returned = m.forFile, m.disputed, Cell{}
-	e.changes = e.file.within(e.changes.then(m.forFile))
+	e.File, e.Changes = chosen.File, chosen.Changes
+	m := change.Merge(e.File.Within(unseen.Then(chosen.saved)), unseen, add)
+	e.unseen, e.disputed, e.returned = m.ForFile, m.Disputed, change.Cell{}
+	e.Changes = e.File.Within(e.Changes.Then(m.ForFile))
 	return nil
 }
 
 // onlyCell returns the change of a cell if there is no other change; else nil.
-func onlyCell(all changes) *format.FieldChange {
+func onlyCell(all change.List) *format.FieldChange {
 	if len(all) != 1 || all[0].Added || all[0].Removed || len(all[0].Fields) != 1 {
 		return nil
 	}
@@ -82,7 +85,7 @@ func onlyCell(all changes) *format.FieldChange {
 
 // weigh returns more than 0 if a file was more likely saved without some of aergo's changes than with them.
 // saved is how it differs from what aergo wrote last.
-func weigh(written changes, saved map[string]*format.Change, add counters) (score int) {
+func weigh(written change.List, saved map[string]*format.Change, add change.Counters) (score int) {
 	for i := range written {
 		c, now := &written[i], saved[string(written[i].Tuple)]
 		switch {
@@ -92,9 +95,9 @@ func weigh(written changes, saved map[string]*format.Change, add counters) (scor
 			score -= seenWeight
 		default:
 			for _, f := range c.Fields {
-				switch own := fieldIn(now, f.Name); {
+				switch own := change.FieldIn(now, f.Name); {
 				case now != nil && now.Removed: // which says nothing of its cells
-				case own == nil && add.columns[f.Name]:
+				case own == nil && add.Columns[f.Name]:
 					score -= countWeight
 				case own == nil:
 					score -= seenWeight
@@ -108,37 +111,37 @@ func weigh(written changes, saved map[string]*format.Change, add counters) (scor
 }
 
 // back returns the cells and rows that a file lacks since it was saved over them.
-func (e *edits) back() (cells []Cell) {
-	for _, c := range e.file.within(e.unseen) {
+func (e *edits) back() (cells change.Cells) {
+	for _, c := range e.File.Within(e.unseen) {
 		if c.Added || c.Removed {
-			cells = append(cells, rowOf(c.Tuple, c.Added, "there"))
+			cells = append(cells, change.RowOf(c.Tuple, c.Added, "there"))
 			continue
 		}
 		for _, f := range c.Fields {
-			cells = append(cells, cellOf(c.Tuple, f.Name, f.Before, f.After))
+			cells = append(cells, change.CellOf(c.Tuple, f.Name, f.Before, f.After))
 		}
 	}
 	return cells
 }
 
 // step remembers what aergo has changed in a file, and the edits that it holds besides what its table has.
-func (t *Tree) step(w *written, e *edits, wrote, ahead changes) (err error) {
+func (t *Tree) step(w *written, e *edits, wrote, ahead change.List) (err error) {
 	if e.saved { // nobody has an older version open any more
-		w.Since, w.Was, w.Open = nil, nil, len(e.changes)+len(e.unseen) > 0
+		w.Since, w.Was, w.Open = nil, nil, len(e.Changes)+len(e.unseen) > 0
 	}
-	w.Was = cloned(w.Was)
-	for field, name := range namesIn(e.schema) {
-		if old := cmp.Or(w.Was[field], e.wasCalled[field], w.Columns[field]); old != "" && old != name && !t.Own {
+	w.Was = w.Was.Clone()
+	for field, name := range change.NamesIn(e.Table.Schema) {
+		if old := cmp.Or(w.Was[field], e.WasCalled[field], w.Columns[field]); old != "" && old != name && !t.Own {
 			w.Was[field] = old
 		}
 	}
-	if w.Ahead, err = t.keepList(ahead, e.schema); err != nil || len(wrote) == 0 {
+	if w.Ahead, err = t.keepList(ahead, e.Table.Schema); err != nil || len(wrote) == 0 {
 		return err
 	}
 	if t.Own && len(w.Since) == 0 {
 		return nil
 	}
-	name, err := t.keepList(wrote, e.schema)
+	name, err := t.keepList(wrote, e.Table.Schema)
 	if err != nil {
 		return err
 	}
@@ -163,17 +166,17 @@ func (t *Tree) fold(w *written, e *edits, i int) error {
 	if err != nil {
 		return err
 	}
-	name, err := t.keepList(earlier.then(later), e.schema)
+	name, err := t.keepList(earlier.Then(later), e.Table.Schema)
 	w.Since = slices.DeleteFunc(slices.Replace(w.Since, i, i+2, name), func(s string) bool { return s == "" })
 	return err
 }
 
 // keepList stores changes by the names of fields, which outlast those of columns. The name of none is empty.
-func (t *Tree) keepList(all changes, schema *table.Schema) (string, error) {
+func (t *Tree) keepList(all change.List, schema *table.Schema) (string, error) {
 	if len(all) == 0 {
 		return "", nil
 	}
-	data, err := json.Marshal(all.named(reversed(namesIn(schema))))
+	data, err := json.Marshal(all.Named(change.NamesIn(schema).Reversed()))
 	if err != nil {
 		return "", err
 	}
@@ -181,7 +184,7 @@ func (t *Tree) keepList(all changes, schema *table.Schema) (string, error) {
 }
 
 // list returns what keepList has stored, with the keys of the file if that has been read.
-func (t *Tree) list(name string, e *edits) (all changes, err error) {
+func (t *Tree) list(name string, e *edits) (all change.List, err error) {
 	if name == "" {
 		return nil, nil
 	}
@@ -189,8 +192,77 @@ func (t *Tree) list(name string, e *edits) (all changes, err error) {
 	if err == nil {
 		err = json.Unmarshal(data, &all)
 	}
-	if all = all.named(namesIn(e.schema)); e.file.rows != nil {
-		all = e.file.keyed(all)
+	if all = all.Named(change.NamesIn(e.Table.Schema)); e.File.Rows != nil {
+		all = e.File.Keyed(all)
 	}
 	return all, err
+}
+
+// descent is how a file reads if it descends from a certain version. Where it shows no key, that decides which rows
+// it has.
+type descent struct {
+	edits
+	saved  change.List // since aergo wrote the file last
+	byKey  map[string]*format.Change
+	undone change.List // what aergo has written and the file's rows are matched without
+	doubts int         // rows that aergo has added, and in whose stead the file has similar ones
+}
+
+func descentOf(e edits, ahead change.List) descent {
+	saved := ahead.Inverse().Then(e.Changes)
+	return descent{edits: e, saved: saved, byKey: saved.ByKey()}
+}
+
+// before returns how the file that reads as d does so if it was saved without what aergo has written. That is often
+// as for the next later version.
+func (d descent) before(written, ahead change.List, later descent) (descent, error) {
+	if !d.File.HidesKey() {
+		return d, nil
+	}
+	doubts := 0
+	undone := slices.DeleteFunc(slices.Clone(written), func(c format.Change) bool {
+		now := d.byKey[string(c.Tuple)]
+		// A row that still has all that aergo wrote is that row, also if its empty cells are filled.
+		isThere := now == nil || !slices.ContainsFunc(now.Fields, func(f format.FieldChange) bool { return f.Before != nil })
+		if c.Added && !isThere && !now.Removed {
+			doubts++
+		}
+		return isThere && !c.Removed
+	}).Inverse()
+	if reflect.DeepEqual(undone, later.undone) {
+		return later, nil
+	}
+
+	e := d.edits
+	err := e.MatchWith(ahead.Then(undone))
+	out := descentOf(e, ahead)
+	out.undone, out.doubts = undone, doubts
+	return out, err
+}
+
+// weigh is the function of that name for a descent. A similar row may be an edit of the one that aergo has added, or
+// somebody's own: it only counts where nothing speaks against keeping both.
+func (d descent) weigh(written change.List, add change.Counters) int {
+	score := weigh(written, d.byKey, add) - d.doubts*unseenWeight
+	if score >= 0 {
+		score += d.doubts
+	}
+	return score
+}
+
+// misses says whether the file lacks a column since it was saved over it.
+func (e *edits) misses(column string) bool {
+	return len(e.unseen) > 0 && e.File.Names.Reversed()[column] == "" &&
+		slices.ContainsFunc(e.unseen, func(c format.Change) bool { return change.FieldIn(&c, column) != nil })
+}
+
+// noteOnVersion says which version the file was taken to descend from, where there was a choice.
+func (e *edits) noteOnVersion() []string {
+	if back := e.back(); len(back) > 0 {
+		return []string{fmt.Sprintf("it was saved over newer rows, and the table keeps %d of its cells and rows: %s; to change them, edit again and use aergo add --as-is", len(back), back[0])}
+	}
+	if c := e.returned; c.Field != "" {
+		return []string{fmt.Sprintf("%s %s goes back from %q to %q", c.Key, c.Field, c.Table, c.File)}
+	}
+	return nil
 }

@@ -6,14 +6,16 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"path"
+	"maps"
 	"slices"
 
-	"aergo/contract/table"
+	"aergo/contract/table/form"
 	"aergo/contract/table/format"
 	"aergo/contract/table/format/charset"
 	"aergo/contract/table/formats"
 	"aergo/repo"
+	"aergo/repo/imports"
+	"aergo/repo/imports/change"
 )
 
 // Written says what became of a file when the tables had changed.
@@ -21,52 +23,44 @@ type Written struct {
 	Path, Table string
 	Rows        uint64 // that have changed in the file
 	Created     bool
-	Disputed    []Cell   // that the file keeps as somebody has them there
-	Left        error    // why the file was left as it is
-	Notes       []string // what people should know of it
-	Recoded     string   // the encoding that it had and has no longer, as that lacks a character
+	Disputed    change.Cells // that the file keeps as somebody has them there
+	Left        error        // why the file was left as it is
+	Notes       []string     // what people should know of it
+	Recoded     string       // the encoding that it had and has no longer, as that lacks a character
 }
 
 // Write brings the files to what the tables have now. What somebody has edited and not taken in yet
 // stays in them. It returns the files that it has changed or had to leave.
-func (t *Tree) Write(ctx context.Context) ([]Written, error) {
+func (t *Tree) Write(ctx context.Context) (out []Written, err error) {
 	if t.record.None {
 		return nil, nil
 	}
-	ties, err := t.ties(ctx)
-	if err != nil || len(ties)+len(t.record.Files) == 0 {
+	if ties, err := t.ties(ctx); err != nil || len(ties)+len(t.record.Files) == 0 {
 		return nil, err
 	}
-	release, err := t.acquire(ctx)
-	if err != nil {
-		return nil, err
-	}
-	defer release()
-	if ties, err = t.ties(ctx); err != nil { // somebody may have added a file while this one waited
-		return nil, err
-	}
-	for name, w := range t.record.Files {
-		if ties[name] != w.Table { // the file stays, and is nobody's any more
-			delete(t.record.Files, name)
-		}
-	}
-	var out []Written
-	for _, name := range paths(ties) {
-		w, err := t.write(ctx, name, ties[name])
-		if err == nil {
-			err = t.reform(ctx, &w)
-		}
-		if (isElsewhere(name) || t.record.Files[name] != nil) && (errors.Is(err, repo.ErrNoTable) || errors.Is(err, ErrKey)) {
-			continue // this branch has other tables, or the table has been dropped
-		}
+	err = t.update(ctx, func() error {
+		ties, err := t.ties(ctx) // somebody may have added a file while this one waited
 		if err != nil {
-			w.Left = err
+			return err
 		}
-		if w.Rows > 0 || w.Created || w.Left != nil || len(w.Disputed)+len(w.Notes) > 0 {
-			out = append(out, w)
+		// A file that has lost its tie stays, and is nobody's any more.
+		maps.DeleteFunc(t.record.Files, func(name string, w *written) bool { return ties[name] != w.Table })
+
+		for _, name := range paths(ties) {
+			w, err := t.write(ctx, name, ties[name])
+			if err == nil {
+				err = t.reform(ctx, &w)
+			}
+			if t.record.Files[name] != nil && (errors.Is(err, repo.ErrNoTable) || errors.Is(err, ErrKey)) {
+				continue // this branch has other tables, or the table has been dropped
+			}
+			if w.Left = err; w.Rows > 0 || w.Created || w.Left != nil || len(w.Disputed)+len(w.Notes) > 0 {
+				out = append(out, w)
+			}
 		}
-	}
-	return out, t.save()
+		return nil
+	})
+	return out, err
 }
 
 // write brings one file to what its table has now. If the file's encoding does not have a character of it, the file is in
@@ -93,7 +87,7 @@ func (t *Tree) recode(name string, w *written) error {
 		return fmt.Errorf("%w: %s", format.ErrEncoding, w.Reading.Encoding)
 	}
 	recoded := func(data []byte) ([]byte, error) {
-		if showsUnicode(data) {
+		if imports.ShowsUnicode(data) {
 			return data, nil
 		}
 		text, err := enc.NewDecoder().Bytes(data)
@@ -147,9 +141,9 @@ func (t *Tree) writeAs(ctx context.Context, name, tableName string) (out Written
 			return out, err
 		}
 	}
-	since, known, _ := t.changedSince(ctx, w) // else all rows tell
-	if out.Created || !known || len(since) > 0 {
-		err = t.catchUp(ctx, &out, w, at.Block, since, known)
+	since, _ := imports.ChangedSince(ctx, t.door, w.Table, w.Shows.Block) // else all rows tell
+	if out.Created || !since.IsAll || len(since.Changes) > 0 {
+		err = t.catchUp(ctx, &out, w, at.Block, since)
 	}
 	if err == nil {
 		w.Shows = at
@@ -158,8 +152,8 @@ func (t *Tree) writeAs(ctx context.Context, name, tableName string) (out Written
 }
 
 // catchUp brings a file and its copy to what the table has at a block, which is empty if something is
-// pending. since and known are what changedSince has said.
-func (t *Tree) catchUp(ctx context.Context, out *Written, w *written, block string, since changes, known bool) error {
+// pending.
+func (t *Tree) catchUp(ctx context.Context, out *Written, w *written, block string, since imports.Since) error {
 	e, err := t.edits(ctx, out.Path)
 	if err != nil {
 		return err
@@ -167,35 +161,35 @@ func (t *Tree) catchUp(ctx context.Context, out *Written, w *written, block stri
 	if err := t.readCopy(ctx, w, e); err != nil {
 		return err
 	}
-	base, err := w.shaped(e.copy, e.schema, &edits{})
+	base, err := w.shaped(e.Table, e.Copy, &edits{})
 	if err != nil {
 		return err
 	}
-	theirs, err := t.theirs(ctx, w.Table, e.copy, columnsOf(base), since, known)
+	theirs, err := e.Table.Beyond(ctx, e.Copy, since, base)
 	if err != nil {
 		return err
 	}
-	if !out.Created && len(theirs)+len(e.unseen) == 0 && bytes.Equal(base.data, e.copy.data) {
+	if !out.Created && len(theirs)+len(e.unseen) == 0 && bytes.Equal(base.Data, e.Copy.Data) {
 		delete(t.found, out.Path)
-		return t.remember(w, e.copy) // whose cells may be of other types by now
+		return t.remember(w, e.Copy) // whose cells may be of other types by now
 	}
 	if e.fault != nil {
 		return e.fault
 	}
 
-	copied, notes, err := base.edit(theirs)
+	copied, notes, err := edit(base, theirs)
 	if err != nil {
 		return err
 	}
-	m := merge(e.changes, theirs, counters{countersOf(e.schema).columns, t.Own})
-	wrote, reading := e.unseen.then(m.forFile), base.reading
+	m := change.Merge(e.Changes, theirs, change.Counters{Columns: change.CountersOf(e.Table.Schema).Columns, Own: t.Own})
+	wrote, reading := e.unseen.Then(m.ForFile), base.Reading
 	var file []byte
-	if e.file.rows == nil {
-		copied, reading, err = t.inOrder(ctx, w, block, e, content{data: copied, reading: reading})
+	if e.File.Rows == nil {
+		copied, reading, err = t.inOrder(ctx, w, block, e, copied, reading)
 		file = copied
-	} else if base, err = w.shaped(e.file, e.schema, e); err == nil {
-		wrote = base.within(wrote)
-		file, notes, err = base.edit(wrote)
+	} else if base, err = w.shaped(e.Table, e.File, e); err == nil {
+		wrote = base.Within(wrote)
+		file, notes, err = edit(base, wrote)
 	}
 	if err != nil {
 		return err
@@ -203,15 +197,15 @@ func (t *Tree) catchUp(ctx context.Context, out *Written, w *written, block stri
 
 	now := *w // the record stays as it is unless the file is written
 	now.leave()
-	if err := t.step(&now, e, wrote, m.forTable); err != nil {
+	if err := t.step(&now, e, wrote, m.ForTable); err != nil {
 		return err
 	}
-	now.Reading, now.Columns = reading, namesIn(e.schema)
-	if err := t.identify(ctx, &now, copied, e.schema); err != nil {
+	now.Reading, now.Columns = reading, change.NamesIn(e.Table.Schema)
+	if err := t.identify(ctx, &now, e.Table, copied); err != nil {
 		return err
 	}
-	disputed := withDisputes(e.disputed, m.disputed)
-	now.Disputed = withDisputes(w.Disputed, disputed)
+	disputed := e.disputed.With(m.Disputed)
+	now.Disputed = w.Disputed.With(disputed)
 	if err = t.intend(w, e, now, copied, intent{File: nameOf(file)}); err == nil {
 		err = t.store(out.Path, &now, copied, file)
 	}
@@ -219,8 +213,8 @@ func (t *Tree) catchUp(ctx context.Context, out *Written, w *written, block stri
 		return err
 	}
 	out.Rows, out.Disputed, out.Notes = uint64(len(wrote)), disputed, append(e.noteOnVersion(), notes...)
-	if added, _, removed := theirs.count(); out.Created {
-		out.Rows = uint64(e.copy.rows.Len()) + added - removed
+	if added, _, removed := theirs.Count(); out.Created {
+		out.Rows = uint64(e.Copy.Rows.Len()) + added - removed
 	}
 	*w = now
 	return nil
@@ -229,30 +223,30 @@ func (t *Tree) catchUp(ctx context.Context, out *Written, w *written, block stri
 // inOrder returns what a file that nobody has edited is to hold, and how that is read. next has the right
 // rows and columns; they get the order that they had at the block, if that is remembered. In a file that is
 // as aergo writes new ones, new columns stand where the table has them.
-func (t *Tree) inOrder(ctx context.Context, w *written, block string, e *edits, next content) ([]byte, Reading, error) {
+func (t *Tree) inOrder(ctx context.Context, w *written, block string, e *edits, next []byte, r Reading) ([]byte, Reading, error) {
 	if i := slices.IndexFunc(w.Past, func(p past) bool { return p.Block == block }); i >= 0 {
 		data, err := t.kept(w.Past[i].Copy)
 		return data, w.Past[i].Reading, err
 	}
 	var fresh []string
-	for _, column := range e.schema.Columns {
+	for _, column := range e.Table.Schema.Columns {
 		if w.Columns[column.Field()] == "" {
 			fresh = append(fresh, column.Name)
 		}
 	}
 	if len(fresh) == 0 {
-		return next.data, next.reading, nil
+		return next, r, nil
 	}
 
-	plain := written{Reading: Reading{Format: w.Reading.Format, edition: w.Reading.edition}}
-	data, _, _, err := t.show(ctx, w.Table, "", w.Reading.Format)
-	if now, bad := plain.readOwn(data, e.schema); err == nil && bad == nil && len(data) > 0 {
-		narrow, bad := formats.Reshape(now.reading.Format, data, now.rows, format.Shape{Drop: fresh}, now.opt)
-		if bad == nil && bytes.Equal(narrow, e.copy.data) {
-			next.data = data
+	plain := imports.View{Reading: Reading{Format: w.Reading.Format}}
+	data, _, err := e.Table.Show(ctx, w.Reading.Format, form.Form{})
+	if now, bad := plain.ReadOwn(e.Table, data); err == nil && bad == nil && len(data) > 0 {
+		narrow, bad := formats.Reshape(now.Reading.Format, data, now.Rows, format.Shape{Drop: fresh}, now.Options)
+		if bad == nil && bytes.Equal(narrow, e.Copy.Data) {
+			next = data
 		}
 	}
-	return next.data, next.reading, err
+	return next, r, err
 }
 
 // leave remembers what the file held at a block, before that changes.
@@ -282,49 +276,58 @@ func (t *Tree) store(name string, w *written, base, file []byte) error {
 	return nil
 }
 
-// create writes a file that is not there yet. One that is there becomes the working file if it has what its
-// table has; what another one of the name holds nobody knows, so it is left alone.
-func (t *Tree) create(ctx context.Context, out Written) (Written, error) {
-	at, err := t.place(ctx)
+// edit returns the file with some rows changed, and notes for people. It makes sure that no other row has.
+func edit(c imports.File, all change.List) (data []byte, notes []string, err error) {
+	all = c.AsWritten(all)
+	data, notes, err = formats.EditNoting(c.Reading.Format, c.Data, c.Rows, all, c.Options)
+	if err != nil || len(all) == 0 || c.Reading.IsText() {
+		return data, notes, err
+	}
+	now, err := c.Again(data)
 	if err != nil {
-		return out, err
+		return nil, nil, err
 	}
-	w := &written{Table: out.Table, Shows: at, Reading: Reading{Format: formatOf(out.Path)}}
-	data, err := t.read(out.Path)
-	if err == nil {
-		schema, err := t.schemaAt(ctx, out.Table, "")
-		if err != nil {
-			return out, err
-		}
-		if w.Columns = namesIn(schema); t.identify(ctx, w, data, schema) != nil || !t.isTable(ctx, w, data, schema) {
-			return out, fmt.Errorf("%w: another file of that name was there before", ErrUntied)
-		}
-	} else {
-		if data, err = t.firstFile(ctx, &out, w); err != nil {
-			return out, err
-		}
-		out.Created = true
-		if err := t.root.MkdirAll(path.Dir(out.Path), 0o755); err != nil {
-			return out, err
-		}
-		if err := t.put(out.Path, data); err != nil {
-			return out, err
-		}
+	done, err := imports.Between(c, now)
+	// Without a key, a row of which most has changed reads as one that is removed and one that is added.
+	if err == nil && len(done) > len(all) && (!c.HidesKey() || len(done) > 2*len(all)) {
+		err = fmt.Errorf("%w: its rows cannot be changed one by one", ErrPath)
 	}
-	id, err := t.keep(data)
-	if err != nil {
-		return out, err
-	}
-	t.record.Files[out.Path] = w
-	return out, t.wrote(out.Path, w, id)
+	return data, notes, err
 }
 
-// isTable says whether a file has the columns and rows of a table, and no others.
-func (t *Tree) isTable(ctx context.Context, w *written, data []byte, schema *table.Schema) bool {
-	file, err := w.read(w.Reading, data, schema)
-	if err != nil || len(file.rows.Columns()) != len(schema.Columns) || len(file.unknownTo(schema)) > 0 {
-		return false
+// shaped returns a version of the file with the columns that its table has now: under their present names,
+// with those that are new, and without those that are gone. What somebody has left out stays out, and the
+// columns that he has renamed keep their names.
+func (w *written) shaped(t *imports.Table, c imports.File, e *edits) (imports.File, error) {
+	schema := t.Schema
+	shape, has := format.Shape{Names: map[string]string{}}, c.Names.Reversed()
+	for i, name := range schema.Key {
+		has[name] = c.Rows.Columns()[i].Name
 	}
-	differ, err := t.theirs(ctx, w.Table, file, columnsOf(file), nil, false)
-	return err == nil && len(differ) == 0
+	now := imports.View{Columns: change.NamesIn(schema)}
+	for _, column := range schema.Columns {
+		switch old := has[column.Name]; {
+		case old == "" && (w.Columns[column.Field()] == "" || e.misses(column.Name)):
+			shape.Add = append(shape.Add, column.Name)
+		case slices.Contains(e.Renamed, imports.Renamed{From: column.Name, To: old}):
+			now.Columns[column.Field()] = old
+		case old != "" && old != column.Name:
+			shape.Names[old] = column.Name
+		}
+	}
+	for _, k := range c.Rows.Columns() {
+		if !k.Key && c.Names[k.Name] == "" {
+			shape.Drop = append(shape.Drop, k.Name)
+		}
+	}
+	if shape.IsNone() {
+		return c, nil
+	}
+
+	data, err := formats.Reshape(c.Reading.Format, c.Data, c.Rows, shape, c.Options)
+	if err != nil {
+		return c, err
+	}
+	now.Reading = c.Reading.Renamed(shape.Names)
+	return now.ReadOwn(t, data)
 }

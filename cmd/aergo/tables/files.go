@@ -14,6 +14,7 @@ import (
 	"aergo/contract/table/format"
 	"aergo/repo"
 	"aergo/repo/erasure"
+	"aergo/repo/imports"
 	"aergo/repo/state/key"
 	"aergo/repo/worktree"
 )
@@ -436,7 +437,7 @@ func (a Commands) importSince(ctx context.Context, r repo.Door, in io.Reader, o 
 		if err != nil {
 			return err
 		}
-		done, err = t.ImportSince(ctx, file, data, base, o.ImportRequest)
+		done, err = imports.RunSince(ctx, r, file, data, base, o.ImportRequest)
 		return err
 	})
 	return done, known, err

@@ -17,6 +17,7 @@ import (
 	"aergo/contract/table/format"
 	"aergo/contract/value"
 	"aergo/repo"
+	"aergo/repo/imports"
 	"aergo/repo/shape"
 	"aergo/repo/worktree"
 )
@@ -146,7 +147,7 @@ func (a Commands) importFile(ctx context.Context, o importOptions) error {
 			done, err = r.Import(ctx, in, o.ImportRequest)
 		}
 		if o.Dates != "" && (err == nil || errors.Is(err, repo.ErrUnchanged)) {
-			err = a.settleDates(ctx, r, o, &done, err)
+			err = settleDates(ctx, r, o, &done, err)
 		}
 		if err != nil {
 			return explainImport(o, err)
@@ -158,9 +159,9 @@ func (a Commands) importFile(ctx context.Context, o importOptions) error {
 
 // settleDates makes dates of columns that have waited for their order. unchanged is the import's error, which
 // holds unless that changes something.
-func (a Commands) settleDates(ctx context.Context, r repo.Door, o importOptions, done *repo.Imported, unchanged error) error {
+func settleDates(ctx context.Context, r repo.Door, o importOptions, done *repo.Imported, unchanged error) error {
 	before := done.Changed
-	err := a.withFiles(r, func(t *worktree.Tree) error { return t.SettleDates(ctx, o.ImportRequest, done) })
+	err := imports.SettleDates(ctx, r, o.ImportRequest, done)
 	if err == nil && done.Changed == before {
 		return unchanged
 	}

@@ -21,6 +21,17 @@ func (t *Table) Find(tuple []byte) (i int, ok bool) {
 	})
 }
 
+// Keys yields the encoded keys in ascending order, after Sort. Each is valid until the next.
+func (t *Table) Keys(yield func(tuple []byte) bool) {
+	var buf []byte
+	for _, start := range t.rows.Starts {
+		line, rest := arena.TakeLine(t.rows.At(start))
+		if buf, _, _ = t.appendTuple(buf[:0], line, rest); !yield(buf) { // Sort has encoded them all
+			return
+		}
+	}
+}
+
 // InputOrder returns the numbers of the rows in the order of the input, whether the table is sorted or not.
 func (t *Table) InputOrder() []int {
 	order := make([]int, t.Len())

@@ -1,4 +1,4 @@
-package worktree
+package imports
 
 import (
 	"maps"
@@ -7,6 +7,7 @@ import (
 
 	"aergo/contract/table"
 	"aergo/contract/table/format"
+	"aergo/repo/imports/change"
 )
 
 // Who gives a column another name in a spreadsheet leaves a file without the old column, and with a new one that has its values. That is
@@ -28,8 +29,8 @@ const (
 )
 
 // findRenamed returns the columns that a has and b lacks, and that b has under a name which its table does not know.
-func findRenamed(a, b content, schema *table.Schema) (out []Renamed) {
-	gone, fresh := a.without(b), b.unknownTo(schema)
+func findRenamed(a, b File, schema *table.Schema) (out []Renamed) {
+	gone, fresh := a.without(b), b.UnknownTo(schema)
 	if len(gone) == 0 || len(fresh) == 0 || len(gone)*len(fresh) > maxPairs {
 		return nil
 	}
@@ -61,25 +62,25 @@ func mostAlikeIn(all []likeness) int {
 }
 
 // noteOnColumns says which columns the table gets, and which it keeps though the file has left them out.
-func (e *edits) noteOnColumns() string {
-	note := "new in the table: " + strings.Join(e.fresh, ", ")
-	if gone := e.copy.without(e.file); len(gone) > 0 {
+func (e *Edits) noteOnColumns() string {
+	note := "new in the table: " + strings.Join(e.Fresh, ", ")
+	if gone := e.Copy.without(e.File); len(gone) > 0 {
 		note += "; not in the file, and kept in the table: " + strings.Join(gone, ", ")
 	}
 	return note
 }
 
 // placeOf returns where a column stands.
-func (c content) placeOf(name string) int {
-	i := slices.IndexFunc(c.rows.Columns(), func(k format.Column) bool { return k.Name == name })
-	return c.rows.Columns()[i].Position
+func (f File) placeOf(name string) int {
+	i := slices.IndexFunc(f.Rows.Columns(), func(k format.Column) bool { return k.Name == name })
+	return f.Rows.Columns()[i].Position
 }
 
 // without returns the columns that the table knows, or is to, and that another version does not have.
-func (c content) without(other content) (names []string) {
-	has := reversed(other.names)
-	for _, k := range c.rows.Columns() {
-		if name := c.names[k.Name]; name != "" && has[name] == "" {
+func (f File) without(other File) (names []string) {
+	has := other.Names.Reversed()
+	for _, k := range f.Rows.Columns() {
+		if name := f.Names[k.Name]; name != "" && has[name] == "" {
 			names = append(names, k.Name)
 		}
 	}
@@ -96,18 +97,18 @@ type likeness struct {
 // isOne says whether two columns are likely to be one. One value in all rows tells nothing.
 func (n *likeness) isOne() bool { return n.several && (n.all-n.same)*mostAlike <= n.all }
 
-func compareColumns(a, b content, gone, fresh []string) [][]likeness {
+func compareColumns(a, b File, gone, fresh []string) [][]likeness {
 	out := make([][]likeness, len(gone))
 	for i := range out {
 		out[i] = make([]likeness, len(fresh))
 	}
-	for at := range min(a.rows.Len(), sampled) {
+	for at := range min(a.Rows.Len(), sampled) {
 		before := a.rowAt(at, true)
-		after := b.rowAt(b.rows.Find(before.tuple))
+		after := b.rowAt(b.Rows.Find(before.tuple))
 		for i := 0; after != nil && i < len(gone); i++ {
-			was := plainText(cellIn(before.data, gone[i]))
+			was := change.PlainText(cellIn(before.data, gone[i]))
 			for j := range fresh {
-				out[i][j].see(was, plainText(cellIn(after.data, fresh[j])))
+				out[i][j].see(was, change.PlainText(cellIn(after.data, fresh[j])))
 			}
 		}
 	}
@@ -128,33 +129,33 @@ func (n *likeness) see(was, is string) {
 }
 
 // rename finds the columns that have another name in the file, and reads it again with their types.
-func (e *edits) rename(w *written) (err error) {
-	as := *w
-	as.Columns, e.wasCalled = cloned(w.Columns), map[string]string{}
-	for field, old := range w.Was { // the file may have been saved over a new name
-		if e.file.names[old] == old && e.copy.names[old] == "" && e.file.names[w.Columns[field]] == "" {
-			as.Columns[field], e.wasCalled[field] = old, old
+func (e *Edits) rename(v *View) (err error) {
+	as := View{Columns: v.Columns.Clone()}
+	e.WasCalled = change.Names{}
+	for field, old := range v.Was { // the file may have been saved over a new name
+		if e.File.Names[old] == old && e.Copy.Names[old] == "" && e.File.Names[v.Columns[field]] == "" {
+			as.Columns[field], e.WasCalled[field] = old, old
 		}
 	}
-	for _, r := range findRenamed(e.copy, e.file, e.schema) {
-		column, _ := e.schema.Column(e.copy.names[r.From])
-		if e.wasCalled[column.Field()] != "" {
+	for _, r := range findRenamed(e.Copy, e.File, e.Table.Schema) {
+		column, _ := e.Table.Schema.Column(e.Copy.Names[r.From])
+		if e.WasCalled[column.Field()] != "" {
 			continue
 		}
 		if as.Columns[column.Field()] = r.To; column.Name == r.From { // else others have renamed it first
-			e.renamed = append(e.renamed, r)
+			e.Renamed = append(e.Renamed, r)
 		}
 	}
-	if !maps.Equal(as.Columns, w.Columns) {
-		e.file, err = as.read(e.file.reading, e.file.data, e.schema)
+	if !maps.Equal(as.Columns, v.Columns) {
+		e.File, err = as.Read(e.Table, e.File.Reading, e.File.Data)
 	}
 	return err
 }
 
-// underNewNames returns changes with the names that somebody has given columns in the file.
-func (e *edits) underNewNames(all changes) changes {
-	for _, r := range e.renamed {
-		all = all.where(func(_ *format.Change, f *format.FieldChange) bool {
+// UnderNewNames returns changes with the names that somebody has given columns in the file.
+func (e *Edits) UnderNewNames(all change.List) change.List {
+	for _, r := range e.Renamed {
+		all = all.Where(func(_ *format.Change, f *format.FieldChange) bool {
 			if f.Name == r.From {
 				f.Name = r.To
 			}

@@ -1,7 +1,8 @@
-package worktree
+package imports
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -9,6 +10,7 @@ import (
 	"aergo/contract/table/manner"
 	"aergo/contract/table/spelling"
 	"aergo/contract/value"
+	"aergo/repo/imports/change"
 	"aergo/repo/state/key"
 )
 
@@ -18,44 +20,49 @@ import (
 
 // edited returns the changes from a to b that people have made, and notes on those of a spreadsheet alone.
 // It gives b the layouts that it finds.
-func edited(a, b content, all changes) (changes, []string) {
+func edited(a, b File, all change.List) (change.List, []string) {
 	tally := manner.Tally{}
 	for i := range all {
-		for _, f := range all[i].Fields {
-			if f.Before != nil {
-				tally.See(f.Name, plainText(f.Before), plainText(f.After))
-			}
-		}
+		see(tally, &all[i])
 	}
 	var notes []string
 	spoilt := map[string][]manner.Manner{}
 	for _, kind := range tally.Kinds() {
 		layout, is := judge(a, b, kind, tally[kind])
 		switch {
-		case !is || b.reading.Dates[kind.Column] != "" && kind.Manner >= manner.Code:
+		case !is || b.Reading.Dates[kind.Column] != "" && kind.Manner >= manner.Code:
 		case layout != "":
-			b.reading.Dates[kind.Column] = layout
+			b.Reading.Dates[kind.Column] = layout
 		default:
 			spoilt[kind.Column] = append(spoilt[kind.Column], kind.Manner)
 			notes = append(notes, fmt.Sprintf("%s: %s is read as %s, which it was", kind.Column, tally[kind].After, tally[kind].Before))
 		}
 	}
-	if len(a.reading.Dates)+len(b.reading.Dates)+len(spoilt) == 0 {
+	if len(a.Reading.Dates)+len(b.Reading.Dates)+len(spoilt) == 0 {
 		return all, nil
 	}
 
-	return all.where(func(_ *format.Change, f *format.FieldChange) bool {
+	return all.Where(func(_ *format.Change, f *format.FieldChange) bool {
 		isSpoilt := slices.ContainsFunc(spoilt[f.Name], func(m manner.Manner) bool {
-			before := plainText(f.Before)
-			return slices.Contains(manner.All(before), m) && m.IsSame(before, plainText(f.After))
+			before := change.PlainText(f.Before)
+			return slices.Contains(manner.All(before), m) && m.IsSame(before, change.PlainText(f.After))
 		})
 		f.Before, f.After = a.plain(f.Name, f.Before), b.plain(f.Name, f.After)
 		return !isSpoilt && !spelling.SamePlain(f.Before, f.After)
 	}), notes
 }
 
+// see counts the cells of a change that had a value.
+func see(tally manner.Tally, c *format.Change) {
+	for _, f := range c.Fields {
+		if f.Before != nil {
+			tally.See(f.Name, change.PlainText(f.Before), change.PlainText(f.After))
+		}
+	}
+}
+
 // judge says whether a spreadsheet has written a kind of texts anew between a and b, and in which layout.
-func judge(a, b content, kind manner.Kind, c *manner.Count) (layout string, is bool) {
+func judge(a, b File, kind manner.Kind, c *manner.Count) (layout string, is bool) {
 	isOfKind := func(text string) bool { return slices.Contains(manner.All(text), kind.Manner) }
 	switch kind.Manner {
 	case manner.Date:
@@ -69,16 +76,16 @@ func judge(a, b content, kind manner.Kind, c *manner.Count) (layout string, is b
 	}
 	telling := c.Same > 1 || slices.Contains([]manner.Manner{manner.LongNumber, manner.LongDecimal, manner.Formula}, kind.Manner)
 	if kind.Manner == manner.Moment { // only where the file has no place for what is lost
-		written := string(b.reading.Layouts[kind.Column])
+		written := string(b.Reading.Layouts[kind.Column])
 		telling = strings.Contains(written, "%y") || strings.Contains(written, "%M") && !strings.Contains(written, "%S")
 	}
 	return "", telling && 2*(a.countTexts(kind.Column, isOfKind)-c.Touched) <= c.Same
 }
 
 // countTexts counts the cells of a column whose plain forms are of some kind.
-func (c content) countTexts(name string, is func(text string) bool) (n int) {
-	_ = c.rows.Each(func(_ int, _, row []byte) error { // which Sort has read before
-		if is(plainText(cellIn(row, name))) {
+func (f File) countTexts(name string, is func(text string) bool) (n int) {
+	_ = f.Rows.Each(func(_ int, _, row []byte) error { // which Sort has read before
+		if is(change.PlainText(cellIn(row, name))) {
 			n++
 		}
 		return nil
@@ -87,29 +94,29 @@ func (c content) countTexts(name string, is func(text string) bool) (n int) {
 }
 
 // plain returns a value of a column as the table has it.
-func (c content) plain(column string, enc []byte) []byte {
-	if layout := c.reading.Dates[column]; layout != "" && enc != nil {
-		if text, ok := manner.Plain(layout, plainText(enc)); ok {
+func (f File) plain(column string, enc []byte) []byte {
+	if layout := f.Reading.Dates[column]; layout != "" && enc != nil {
+		if text, ok := manner.Plain(layout, change.PlainText(enc)); ok {
 			return value.AppendText(nil, text)
 		}
 	}
 	return enc
 }
 
-// styled returns changes with dates and codes as the file writes them.
-func (c content) styled(all changes) changes {
-	return all.where(func(_ *format.Change, f *format.FieldChange) bool {
-		if text, ok := value.AsText(f.After); ok && c.reading.Dates[f.Name] != "" {
-			f.After = value.AppendText(nil, manner.In(c.reading.Dates[f.Name], string(text)))
+// AsWritten returns changes of the table with the file's keys and names, and with dates and codes as it writes them.
+func (f File) AsWritten(all change.List) change.List {
+	return f.Keyed(all).Named(f.Names.Reversed()).Where(func(_ *format.Change, cell *format.FieldChange) bool {
+		if text, ok := value.AsText(cell.After); ok && f.Reading.Dates[cell.Name] != "" {
+			cell.After = value.AppendText(nil, manner.In(f.Reading.Dates[cell.Name], string(text)))
 		}
 		return true
 	})
 }
 
 // styles says how a file writes columns in another way than their table.
-func (c content) styles() (notes []string) {
-	for _, name := range paths(c.reading.Dates) {
-		layout, plain := c.reading.Dates[name], "2024-01-13"
+func (f File) styles() (notes []string) {
+	for _, name := range slices.Sorted(maps.Keys(f.Reading.Dates)) {
+		layout, plain := f.Reading.Dates[name], "2024-01-13"
 		if manner.IsCodes(layout) {
 			plain, _ = manner.Plain(layout, "1")
 		}
@@ -120,35 +127,35 @@ func (c content) styles() (notes []string) {
 
 // notesOnEdits returns what is to be known of how the file was read, but for columns in which nothing is edited: what a spreadsheet alone has
 // written there is not taken over.
-func (e *edits) notesOnEdits() []string {
+func (e *Edits) notesOnEdits() []string {
 	edited := map[string]bool{}
-	for i := range e.changes {
-		if e.changes[i].Added {
-			return e.file.rows.Notes()
+	for i := range e.Changes {
+		if e.Changes[i].Added {
+			return e.File.Rows.Notes()
 		}
-		for _, f := range e.changes[i].Fields {
+		for _, f := range e.Changes[i].Fields {
 			edited[f.Name] = true
 		}
 	}
-	return slices.DeleteFunc(e.file.rows.Notes(), func(note string) bool {
-		return slices.ContainsFunc(e.file.rows.Columns(), func(c format.Column) bool {
-			return !edited[e.file.names[c.Name]] && strings.HasPrefix(note, c.Name+": ")
+	return slices.DeleteFunc(e.File.Rows.Notes(), func(note string) bool {
+		return slices.ContainsFunc(e.File.Rows.Columns(), func(c format.Column) bool {
+			return !edited[e.File.Names[c.Name]] && strings.HasPrefix(note, c.Name+": ")
 		})
 	})
 }
 
 // notesOnDates names dates that somebody has written in another way than the rest of their column, as spreadsheets do in new rows.
-func (e *edits) notesOnDates() (notes []string) {
+func (e *Edits) notesOnDates() (notes []string) {
 	seen := map[string]bool{}
-	for i := range e.changes {
-		for _, f := range e.changes[i].Fields {
-			text := plainText(f.After)
-			if seen[f.Name] || e.file.reading.Dates[f.Name] != "" || !manner.IsOtherDate(text) {
+	for i := range e.Changes {
+		for _, f := range e.Changes[i].Fields {
+			text := change.PlainText(f.After)
+			if seen[f.Name] || e.File.Reading.Dates[f.Name] != "" || !manner.IsOtherDate(text) {
 				continue
 			}
 			seen[f.Name] = true
 			dates, others, example := 0, 0, ""
-			e.copy.countTexts(f.Name, func(text string) bool {
+			e.Copy.countTexts(f.Name, func(text string) bool {
 				if manner.IsDate(text) {
 					dates, example = dates+1, text
 				} else if text != "" {
@@ -175,40 +182,29 @@ func (r Reading) digits(columns []string) map[string]int {
 	return digits
 }
 
-// resaved returns c, what a file is, with the zeros that a spreadsheet has taken in front of its keys since it
+// resaved returns the file with the zeros that a spreadsheet has taken in front of its keys since it
 // was a. They come back only where all codes of a column had as many digits.
-func (c content) resaved(a content) content {
-	lost := spelling.FindLostZeros(2, a.keys, a.hasRow, c.hasRow)
+func (f File) resaved(a File) File {
+	lost := spelling.FindLostZeros(2, a.Rows.Keys, a.hasRow, f.hasRow)
 	if lost == nil {
-		return c
+		return f
 	}
-	as := c
-	as.reading.Dates = cloned(c.reading.Dates)
+	as := f
+	as.Reading.Dates = maps.Clone(f.Reading.Dates)
 	for _, i := range lost.Columns {
 		var width manner.Width
-		for tuple := range a.keys {
+		for tuple := range a.Rows.Keys {
 			if comps, err := key.Decode(tuple); err == nil && i < len(comps) {
 				width.See(comps[i].String())
 			}
 		}
-		if as.reading.Dates[c.opt.Key[i]] = width.Layout(); width.Layout() == "" {
-			return c
+		if as.Reading.Dates[f.Options.Key[i]] = width.Layout(); width.Layout() == "" {
+			return f
 		}
 	}
-	as.opt.Digits = as.reading.digits(c.opt.Key)
-	if again, err := as.again(c.data, as.opt); err == nil { // else two rows would have one key
+	as.Options.Digits = as.Reading.digits(f.Options.Key)
+	if again, err := as.Again(f.Data); err == nil { // else two rows would have one key
 		return again
 	}
-	return c
-}
-
-// keys yields the encoded keys, ascending.
-func (c content) keys(yield func([]byte) bool) {
-	for i := 0; i < c.rows.Len() && yield(c.rowAt(i, true).tuple); i++ {
-	}
-}
-
-func (c content) hasRow(tuple []byte) bool {
-	_, there := c.rows.Find(tuple)
-	return there
+	return f
 }

@@ -1,0 +1,146 @@
+package imports
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"aergo/contract/table"
+	"aergo/contract/table/form"
+	"aergo/contract/table/format"
+	"aergo/contract/table/keyless"
+	"aergo/contract/table/long"
+	"aergo/contract/value"
+	"aergo/repo/edit"
+	"aergo/repo/plumbing"
+	"aergo/repo/query"
+)
+
+// Door is what is needed of a repository for files that have a base. It may be open in another process.
+// Package repo documents the methods.
+type Door interface {
+	rowReader
+	Status(ctx context.Context) (query.Status, error)
+	Schema(ctx context.Context, tableName, at string) (*table.Schema, error)
+	Diff(ctx context.Context, from, to, tableName string, fn func(query.Difference) error) error
+	Apply(ctx context.Context, verb string, transactions [][]table.Spec) (edit.Prepared, error)
+	ChangeSchema(ctx context.Context, req edit.SchemaChange) (edit.SchemaChanged, error)
+}
+
+type rowReader interface {
+	query.ValueReader
+	Rows(ctx context.Context, tableName, at string, fn func(query.Row) error) error
+}
+
+// Table is a table that files are compared with.
+type Table struct {
+	Name    string
+	Schema  *table.Schema // as it was when the table was opened
+	Edition uint64        // of the repository
+
+	from rowReader
+	rev  string
+}
+
+// Open returns a table at a revision, or else with what is pending. It fails with ErrKey if no file can show it.
+func Open(ctx context.Context, door Door, name, rev string) (*Table, error) {
+	schema, err := door.Schema(ctx, name, rev)
+	if err != nil {
+		return nil, err
+	}
+	if !HasKey(schema) || len(schema.Columns) == 0 {
+		return nil, fmt.Errorf("table %s: %w", name, ErrKey)
+	}
+	t := &Table{Name: name, Schema: schema, Edition: plumbing.NewEdition, from: door, rev: rev}
+	st, err := door.Status(ctx)
+	if st.Outdated != nil {
+		t.Edition = st.Outdated.Edition
+	}
+	return t, err
+}
+
+// Known returns the rows that the table has at some revisions, each as at the first that has it; nil if its files
+// show the key.
+func (t *Table) Known(ctx context.Context, revs ...string) (*keyless.Known, error) {
+	if t.Schema == nil || !keyless.Is(t.Schema.Key) {
+		return nil, nil
+	}
+	known, seen := keyless.Of(t.Schema), map[string]bool{}
+	for i, rev := range revs {
+		err := t.from.Rows(ctx, t.Name, rev, query.WholeRows(ctx, t.from, func(row query.Row) error {
+			if seen[string(row.Tuple)] {
+				return nil
+			}
+			if i+1 < len(revs) {
+				seen[string(row.Tuple)] = true
+			}
+			return known.Add(row.Tuple, row.Data)
+		}))
+		if err != nil {
+			return nil, err
+		}
+	}
+	return known, nil
+}
+
+// Show returns the table as a new file of a format and a form, and the number of its rows.
+func (t *Table) Show(ctx context.Context, as string, f form.Form) (data []byte, rows uint64, err error) {
+	written := cmp.Or(as, csvName)
+	if as == linesName {
+		written = jsonName // whose rows stand on a line each
+	}
+
+	columns, whole := format.SchemaColumns(t.Schema), func(row []byte) []byte { return row }
+	if written != csvName && written != tsvName {
+		whole = withAll(columns)
+	}
+	each := func(fn func(tuple, row []byte) error) error {
+		rows = 0
+		return t.from.Rows(ctx, t.Name, t.rev, query.WholeRows(ctx, t.from, func(row query.Row) error {
+			rows++
+			return fn(row.Tuple, whole(row.Data))
+		}))
+	}
+	var out bytes.Buffer
+	w, err := f.NewWriter(written, &out, format.Output{Table: t.Name, Rows: each, Columns: func() ([]format.Column, error) { return columns, nil }}, t.Schema)
+	if err != nil {
+		return nil, 0, err
+	}
+	err = errors.Join(each(w.WriteRow), w.Close())
+
+	if data = out.Bytes(); as == linesName {
+		data = bytes.ReplaceAll(bytes.TrimSuffix(bytes.TrimPrefix(data, []byte("[\n")), []byte("]\n")), []byte(",\n"), []byte("\n"))
+		data = bytes.TrimPrefix(data, []byte("[")) // of no rows
+	}
+	return data, rows, err
+}
+
+// withAll returns a function that gives rows null for the fields that they do not have: a file shows all
+// columns.
+func withAll(columns []format.Column) func(row []byte) []byte {
+	var names []string
+	for _, c := range columns {
+		if !c.Key {
+			names = append(names, c.Name)
+		}
+	}
+	slices.Sort(names)
+	return func(row []byte) []byte {
+		fields := table.FieldList(row)
+		if len(fields) == len(names) {
+			return row
+		}
+		all := make([]value.Field, 0, len(names))
+		for _, name := range names {
+			f := value.Field{Name: name, Enc: value.AppendNull(nil)}
+			if len(fields) > 0 && fields[0].Name == name {
+				f, fields = fields[0], fields[1:]
+			}
+			all = append(all, f)
+		}
+		return long.AppendGiven(nil, all)
+	}
+}
