@@ -1,9 +1,12 @@
 package sheets
 
 import (
+	"bytes"
 	"crypto/sha256"
 	"encoding/hex"
+	"encoding/json"
 	"errors"
+	"io"
 	"maps"
 	"slices"
 	"strconv"
@@ -88,9 +91,41 @@ func (g *Gap) check(all []Sheet) (chosen int, err error) {
 	return chosen, nil
 }
 
-// NewFiller returns a writer that puts a table into a form: rows where they were, and new ones below them.
-// renamed has the present names of columns by those in the form.
-func NewFiller(t Target, g *Gap, columns []format.Column, renamed map[string]string) (format.RowWriter, error) {
+// Archive has the files of a workbook: see package parts.
+type Archive interface {
+	Part(name string) []byte
+	Put(name string, text []byte)
+	Write(out io.Writer) error
+	Err() error
+}
+
+// Store returns a form with its data: the gap, in a workbook from which the table's values have been taken.
+func (g *Gap) Store(book Archive, f Form) (Form, error) {
+	text, err := json.Marshal(g)
+	if err != nil {
+		return Form{}, err
+	}
+	book.Put(GapPart, text)
+
+	var out bytes.Buffer
+	err = book.Write(&out)
+	f.Data = out.Bytes()
+	return f, err
+}
+
+// Fill returns a writer that puts a table into a form, whose files and sheets are open: rows where they were, and
+// new ones below them. renamed has the present names of columns by those in the form.
+func Fill(book Archive, t Target, table format.Output, renamed map[string]string) (format.RowWriter, error) {
+	columns, _, err := Begin(table)
+	if err != nil {
+		return nil, err
+	}
+	g := &Gap{}
+	if err := json.Unmarshal(book.Part(GapPart), g); err != nil {
+		return nil, errors.Join(ErrForm, book.Err())
+	}
+	book.Put(GapPart, nil)
+
 	chosen, err := g.check(t.Sheets)
 	if err != nil {
 		return nil, err

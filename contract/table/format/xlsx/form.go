@@ -1,9 +1,6 @@
 package xlsx
 
 import (
-	"bytes"
-	"encoding/json"
-	"errors"
 	"io"
 	"slices"
 	"strconv"
@@ -38,35 +35,17 @@ func (Format) Form(file []byte, rows *format.Table, opt format.Options) (sheets.
 	for _, g := range p.grids {
 		g.store()
 	}
-
-	text, err := json.Marshal(gap)
-	if err != nil {
-		return sheets.Form{}, err
-	}
-	b.Put(sheets.GapPart, text)
-	var out bytes.Buffer
-	err = b.Write(&out)
-	form.Data = out.Bytes()
-	return form, err
+	return gap.Store(b, form)
 }
 
 // Fill returns a writer that makes a workbook of a form and a table. renamed has the present names of columns
 // by those in the form.
 func (Format) Fill(out io.Writer, form []byte, t format.Output, renamed map[string]string) (format.RowWriter, error) {
-	columns, _, err := sheets.Begin(t)
-	if err != nil {
-		return nil, err
-	}
 	b, err := openBytes(form)
 	if err != nil {
 		return nil, err
 	}
-	var gap sheets.Gap
-	if err := json.Unmarshal(b.Part(sheets.GapPart), &gap); err != nil {
-		return nil, errors.Join(sheets.ErrForm, b.Err())
-	}
-	b.Put(sheets.GapPart, nil)
-	return sheets.NewFiller(b.target(out), &gap, columns, renamed)
+	return sheets.Fill(b, b.target(out), t, renamed)
 }
 
 // dropValues empties the table's cells, and takes the results out of all formulas.
