@@ -253,9 +253,18 @@ func (a Commands) noteWritten(f *worktree.Written) {
 	for _, n := range f.Notes {
 		a.UI.Note("%s: %s", f.Path, n)
 	}
-	for _, c := range f.Disputed {
+	some, more := f.Disputed.Some()
+	for _, c := range some {
 		a.UI.Note("%s: %s; the file keeps its value", f.Path, c)
 	}
+	if more > 0 {
+		a.UI.Note("%s: %s", f.Path, moreDisputed(more))
+	}
+}
+
+// moreDisputed stands for the cells in dispute that are not named.
+func moreDisputed(n int) string {
+	return "and " + cli.Number(uint64(n)) + " more; aergo status --json has all"
 }
 
 // EditedFiles returns the working files that somebody has edited.
@@ -321,8 +330,14 @@ func (a Commands) PrintFiles(edited []worktree.Edited) error {
 				return err
 			}
 		}
-		for _, c := range e.Disputed {
+		some, more := e.Disputed.Some()
+		for _, c := range some {
 			if err := a.UI.Printf("    changed in both: %s; aergo add takes the file's\n", c); err != nil {
+				return err
+			}
+		}
+		if more > 0 {
+			if err := a.UI.Printf("    %s\n", moreDisputed(more)); err != nil {
 				return err
 			}
 		}
