@@ -20,6 +20,7 @@ type edits struct {
 
 	saved    bool         // the file has other rows than aergo wrote last
 	unseen   change.List  // what aergo has written into the file, and it was saved without
+	dropped  change.Names // columns that aergo has taken out, and it was saved with, by field
 	disputed change.Cells // that aergo has written, and that are edited in the older version as well
 	returned change.Cell  // the one cell that was edited, if it goes back to what it was before aergo wrote it
 }
@@ -59,10 +60,13 @@ func (t *Tree) compare(ctx context.Context, name string, asIs, mayBeOld bool) (*
 	if fault != nil {
 		return &edits{Edits: imports.Edits{Table: e.Table, Copy: e.Copy}, fault: fault}, nil
 	}
-	if e.saved = true; mayBeOld {
-		err = t.descend(w, e)
+	if e.saved = true; !mayBeOld {
+		return e, nil
 	}
-	return e, err
+	if err := t.descend(w, e); err != nil {
+		return nil, err
+	}
+	return e, t.findDropped(w, e)
 }
 
 // readCopy opens the table and reads the copy, unless that has been done.

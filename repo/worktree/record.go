@@ -55,6 +55,8 @@ type written struct {
 	Ahead string `json:"ahead,omitempty"`
 	// Open says that the oldest step in Since went into a file that somebody had just saved.
 	Open bool `json:"open,omitempty"`
+	// Wider are the copies from which aergo has taken columns since somebody saved the file, the newest first.
+	Wider []wider `json:"wider,omitempty"`
 	// Intent is nil unless a table or a file is being changed.
 	Intent *intent `json:"intent,omitempty"`
 }
@@ -64,6 +66,12 @@ type past struct {
 	Block   string  `json:"block"`
 	Copy    string  `json:"copy"`
 	Reading Reading `json:"reading"`
+}
+
+// wider is a copy with columns that its table has dropped.
+type wider struct {
+	Copy string `json:"copy"`
+	imports.View
 }
 
 // export is a file that was written once, and from what.
@@ -151,6 +159,9 @@ func (w *written) uses(used map[string]bool) {
 	for _, p := range w.Past {
 		used[p.Copy] = true
 	}
+	for _, v := range w.Wider {
+		used[v.Copy] = true
+	}
 	if w.Intent != nil && w.Intent.Then != nil {
 		w.Intent.Then.uses(used)
 	}
@@ -212,7 +223,7 @@ func (t *Tree) Erased(tags []string) error {
 	}
 	return t.update(context.Background(), func() error {
 		for _, f := range t.record.Files {
-			f.Since, f.Past, f.Ahead = nil, nil, ""
+			f.Since, f.Past, f.Wider, f.Ahead = nil, nil, nil, ""
 		}
 		t.record.Erased = tags
 		return nil

@@ -260,7 +260,7 @@ func (t *Tree) find(ctx context.Context, p *plan, req Request) error {
 		return err
 	case e.fault != nil:
 		return &ReadError{p.Path, p.Table, e.fault}
-	case len(e.Changes)+len(e.Fresh)+len(e.Renamed)+len(e.unseen) == 0 && !e.hasNewForm && !e.hasOldForm:
+	case len(e.Changes)+len(e.Fresh)+len(e.Renamed)+len(e.unseen)+len(e.dropped) == 0 && !e.hasNewForm && !e.hasOldForm:
 		w.Disputed = nil
 		return t.planForm(ctx, p, e, req)
 	}
@@ -299,7 +299,7 @@ func (t *Tree) find(ctx context.Context, p *plan, req Request) error {
 	p.then, p.after = *w, at.Operation
 	p.then.Reading, p.then.Disputed, p.then.Ahead = e.File.Reading, nil, ""
 	if e.saved {
-		p.then.Since, p.then.Was, p.then.Open = nil, nil, p.isBehind
+		p.then.Since, p.then.Was, p.then.Wider, p.then.Open = nil, nil, nil, p.isBehind
 	}
 	return nil
 }
@@ -334,6 +334,7 @@ func (t *Tree) tookEdits(ctx context.Context, p *plan) error {
 	maps.DeleteFunc(w.Columns, func(field, name string) bool {
 		return e.File.Names[name] != "" || e.misses(change.NamesIn(schema)[field])
 	})
+	maps.Copy(w.Columns, e.dropped)
 	for name, before := range e.File.Names {
 		column, _ := schema.Column(before)
 		if slices.Contains(e.Fresh, name) || slices.Contains(e.Renamed, imports.Renamed{From: before, To: name}) {

@@ -4,12 +4,14 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"reflect"
 	"slices"
 
 	"aergo/contract/table"
 	"aergo/contract/table/format"
 	"aergo/contract/table/spelling"
+	"aergo/repo/imports"
 	"aergo/repo/imports/change"
 )
 
@@ -75,6 +77,48 @@ func (t *Tree) descend(w *written, e *edits) error {
 	return nil
 }
 
+// findDropped takes the columns out of a file's edits that it has from a version before they were dropped. One in
+// which somebody has edited a cell stays, as a new column.
+func (t *Tree) findDropped(w *written, e *edits) error {
+	e.dropped = change.Names{}
+	for i := 0; i < len(w.Wider) && len(e.Fresh) > 0; i++ {
+		v := w.Wider[i]
+		data, err := t.kept(v.Copy)
+		if err != nil {
+			return err
+		}
+		v.Reading.Known = e.Copy.Reading.Known
+		then, err := v.ReadOwn(e.Table, data)
+		if err != nil {
+			return err
+		}
+		since, err := imports.Between(then, e.File)
+		if err != nil {
+			return err
+		}
+
+		for field, name := range v.Columns {
+			isEdit := func(c format.Change) bool { return !c.Removed && change.FieldIn(&c, name) != nil }
+			if at := slices.Index(e.Fresh, name); at >= 0 && slices.Contains(droppedIn(then), name) && !slices.ContainsFunc(since, isEdit) {
+				e.dropped[field], e.Fresh = name, slices.Delete(e.Fresh, at, at+1)
+				delete(e.File.Names, name)
+				e.Changes = e.Changes.Where(func(_ *format.Change, f *format.FieldChange) bool { return f.Name != name })
+			}
+		}
+	}
+	return nil
+}
+
+// droppedIn returns the columns of a file that its table has dropped.
+func droppedIn(file imports.File) (names []string) {
+	for _, k := range file.Rows.Columns() {
+		if !k.Key && file.Names[k.Name] == "" {
+			names = append(names, k.Name)
+		}
+	}
+	return names
+}
+
 // onlyCell returns the change of a cell if there is no other change; else nil.
 func onlyCell(all change.List) *format.FieldChange {
 	if len(all) != 1 || all[0].Added || all[0].Removed || len(all[0].Fields) != 1 {
@@ -128,6 +172,12 @@ func (e *edits) back() (cells change.Cells) {
 func (t *Tree) step(w *written, e *edits, wrote, ahead change.List) (err error) {
 	if e.saved { // nobody has an older version open any more
 		w.Since, w.Was, w.Open = nil, nil, len(e.Changes)+len(e.unseen) > 0
+	}
+	if e.saved && len(e.dropped) == 0 {
+		w.Wider = nil
+	}
+	if len(droppedIn(e.Copy)) > 0 && !t.Own {
+		w.Wider = append([]wider{{w.Copy, w.View}}, w.Wider[:min(len(w.Wider), keptPast-1)]...)
 	}
 	w.Was = w.Was.Clone()
 	for field, name := range change.NamesIn(e.Table.Schema) {
@@ -257,12 +307,14 @@ func (e *edits) misses(column string) bool {
 }
 
 // noteOnVersion says which version the file was taken to descend from, where there was a choice.
-func (e *edits) noteOnVersion() []string {
+func (e *edits) noteOnVersion() (notes []string) {
 	if back := e.back(); len(back) > 0 {
-		return []string{fmt.Sprintf("it was saved over newer rows, and the table keeps %d of its cells and rows: %s; to change them, edit again and use aergo add --as-is", len(back), back[0])}
+		notes = append(notes, fmt.Sprintf("it was saved over newer rows, and the table keeps %d of its cells and rows: %s; to change them, edit again and use aergo add --as-is", len(back), back[0]))
+	} else if c := e.returned; c.Field != "" {
+		notes = append(notes, fmt.Sprintf("%s %s goes back from %q to %q", c.Key, c.Field, c.Table, c.File))
 	}
-	if c := e.returned; c.Field != "" {
-		return []string{fmt.Sprintf("%s %s goes back from %q to %q", c.Key, c.Field, c.Table, c.File)}
+	for _, name := range slices.Sorted(maps.Values(e.dropped)) {
+		notes = append(notes, fmt.Sprintf("it was saved with column %s, which stays dropped; to have it back, add it again and use aergo add --as-is", name))
 	}
-	return nil
+	return notes
 }

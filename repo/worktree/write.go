@@ -169,7 +169,7 @@ func (t *Tree) catchUp(ctx context.Context, out *Written, w *written, block stri
 	if err != nil {
 		return err
 	}
-	if !out.Created && len(theirs)+len(e.unseen) == 0 && bytes.Equal(base.Data, e.Copy.Data) {
+	if !out.Created && len(theirs)+len(e.unseen)+len(e.dropped) == 0 && bytes.Equal(base.Data, e.Copy.Data) {
 		delete(t.found, out.Path)
 		return t.remember(w, e.Copy) // whose cells may be of other types by now
 	}
@@ -300,7 +300,7 @@ func edit(c imports.File, all change.List) (data []byte, notes []string, err err
 // columns that he has renamed keep their names.
 func (w *written) shaped(t *imports.Table, c imports.File, e *edits) (imports.File, error) {
 	schema := t.Schema
-	shape, has := format.Shape{Names: map[string]string{}}, c.Names.Reversed()
+	shape, has := format.Shape{Names: map[string]string{}, Drop: droppedIn(c)}, c.Names.Reversed()
 	for i, name := range schema.Key {
 		has[name] = c.Rows.Columns()[i].Name
 	}
@@ -313,11 +313,6 @@ func (w *written) shaped(t *imports.Table, c imports.File, e *edits) (imports.Fi
 			now.Columns[column.Field()] = old
 		case old != "" && old != column.Name:
 			shape.Names[old] = column.Name
-		}
-	}
-	for _, k := range c.Rows.Columns() {
-		if !k.Key && c.Names[k.Name] == "" {
-			shape.Drop = append(shape.Drop, k.Name)
 		}
 	}
 	if shape.IsNone() {
