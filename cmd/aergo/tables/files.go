@@ -3,8 +3,6 @@ package tables
 import (
 	"context"
 	"errors"
-	"io"
-	"os"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -14,7 +12,6 @@ import (
 	"aergo/contract/table/format"
 	"aergo/repo"
 	"aergo/repo/erasure"
-	"aergo/repo/imports"
 	"aergo/repo/state/key"
 	"aergo/repo/worktree"
 )
@@ -407,53 +404,4 @@ func (a Commands) CloneFiles(ctx context.Context, path string, none bool) error 
 		err = errors.Join(err, t.Close())
 	}
 	return errors.Join(err, r.Close())
-}
-
-// exported remembers from which block a file was written, so that an import of it takes back nothing that others do
-// until then. It is no failure if this user may not write there.
-func (a Commands) exported(ctx context.Context, r repo.Door, path string, o exportOptions) {
-	st, err := r.Status(ctx)
-	if err != nil || o.at == "" && st.Pending > 0 {
-		return
-	}
-	b, err := r.Resolve(ctx, cli.NonEmpty(o.at, "HEAD"))
-	if err == nil {
-		err = a.withFiles(r, func(t *worktree.Tree) error { return t.Exported(path, o.table, b.ID.String()) })
-	}
-	if err != nil {
-		a.UI.Detail("%v", err)
-	}
-}
-
-// importSince imports what a file has other than the revision that it was written from, and says whether that is
-// known.
-func (a Commands) importSince(ctx context.Context, r repo.Door, in io.Reader, o importOptions) (done repo.Imported, known bool, err error) {
-	file := o.files[0]
-	path, err := a.Path(file)
-	if err != nil || len(o.files) > 1 || file == "-" || o.Format == "" {
-		if o.base != "" && err == nil {
-			err = cli.Usagef("leave --base out", "import: --base is for one file of a known format")
-		}
-		return done, false, err
-	}
-	err = a.withFiles(r, func(t *worktree.Tree) error {
-		base := cli.NonEmpty(o.base, t.BaseOf(path, o.Table))
-		if known = base != ""; !known {
-			return nil
-		}
-		if _, err := r.Resolve(ctx, base); err != nil && o.base == "" {
-			known = false // its block is gone
-			return nil
-		}
-		if copied, ok := in.(snapshot); ok {
-			path = copied.Name()
-		}
-		data, err := os.ReadFile(path)
-		if err != nil {
-			return err
-		}
-		done, err = imports.RunSince(ctx, r, file, data, base, o.ImportRequest)
-		return err
-	})
-	return done, known, err
 }
