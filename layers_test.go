@@ -107,7 +107,7 @@ func house() []room {
 		},
 		{
 			path:    "cmd/aergo/tables",
-			below:   []string{"cmd/aergo/cli", "cmd/aergo/ui", "repo/worktree", "repo/shape", "repo", "repo/erasure", "contract/table", "contract/table/keyless", "contract/table/formats", "contract/table/format/argument", "contract/table/format", "contract/value", "repo/state/key"},
+			below:   []string{"repo/imports", "cmd/aergo/cli", "cmd/aergo/ui", "repo/worktree", "repo/shape", "repo", "repo/erasure", "contract/table", "contract/table/keyless", "contract/table/formats", "contract/table/format/argument", "contract/table/format", "contract/value", "repo/state/key"},
 			outside: []string{cobra},
 		},
 		{
@@ -232,7 +232,7 @@ func house() []room {
 		{
 			// Files that show tables, for people; no daemon has any.
 			path:    "repo/worktree",
-			below:   []string{"repo/worktree/lockfile", "repo", "repo/imports", "contract/table", "contract/table/form", "contract/table/findkey", "contract/table/keyless", "contract/table/formats", "contract/table/format", "contract/table/format/charset", "contract/table/format/notation", "contract/table/manner", "contract/table/spelling", "contract/table/long", "contract/value", "repo/lock", "repo/object", "repo/state/key"},
+			below:   []string{"repo/imports/change", "repo/worktree/lockfile", "repo", "repo/imports", "contract/table", "contract/table/form", "contract/table/findkey", "contract/table/keyless", "contract/table/formats", "contract/table/format", "contract/table/format/charset", "contract/table/spelling", "contract/value", "repo/lock", "repo/object", "repo/state/key"},
 			outside: []string{zstd},
 			tests:   []string{"repo/local", excelize},
 		},
@@ -330,9 +330,10 @@ func house() []room {
 		{
 			path: "repo/imports",
 			below: []string{
-				"repo/edit", "repo/query", "repo/plumbing", "branch", "contract/table/form", "contract/table/findkey", "contract/table/keyless", "contract/table/formats", "contract/table/format/notation", "contract/table/format", "contract/table/manner", "contract/table/operation", "contract/table/spelling", "contract/table/long", "contract/table", "contract/value", "repo/state", "repo/state/key", "repo/object",
+				"repo/imports/change", "repo/edit", "repo/query", "repo/plumbing", "branch", "contract/table/form", "contract/table/findkey", "contract/table/keyless", "contract/table/formats", "contract/table/format/notation", "contract/table/format", "contract/table/manner", "contract/table/spelling", "contract/table/long", "contract/table", "contract/value", "repo/state/key", "repo/object",
 			},
 		},
+		{path: "repo/imports/change", below: []string{"contract/table/format", "contract/table/spelling", "contract/table", "contract/value", "repo/state/key"}},
 		{
 			path: "repo/resolve",
 			below: []string{
