@@ -212,6 +212,7 @@ func (x *Executor) heed(it *item, declared []contract.Access) {
 	for i := range declared {
 		if a := &declared[i]; a.Premise != 0 && a.Mode != contract.Read {
 			x.premises[string(a.Key)] |= a.Premise
+			it.isPremise = true
 		}
 	}
 }

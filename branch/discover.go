@@ -119,7 +119,7 @@ func (x *Executor) treeOf(ctx context.Context, spans []Span, touched []discovery
 
 	var declared []contract.Access
 	for i, it := range items {
-		if it.runsCall(&spans[it.span]) {
+		if it.runsCall(&spans[it.span]) && !it.isPremise { // a list would not tell that to those behind it
 			it.list = x.discovered.Add(x.count+i, &touched[i])
 		}
 		if declared = declared[:0]; it.list == nil {

@@ -187,7 +187,6 @@ func (p *portion) read(ctx context.Context, f *feed) {
 		}
 		p.accesses = append(p.accesses, a)
 	}
-	lists := f.lists.From(p.place)
 	for _, at := range p.pieces {
 		if ref := at.batch.Chunks[at.chunk]; chunk == nil || ref.Hash != last || ref.Count != uint64(len(chunk.Transactions)) {
 			if chunk, p.err = f.chain.Chunk(ctx, at.batch, at.chunk); p.err != nil {
@@ -201,9 +200,7 @@ func (p *portion) read(ctx context.Context, f *feed) {
 		}
 		for i := range at.count {
 			it := item{tx: &chunk.Transactions[at.skip+i], dict: dict, span: at.span, index: at.first + i}
-			if len(lists) > 0 && lists[0].Place == uint64(p.place+len(p.items)) {
-				it.list, lists = &lists[0], lists[1:]
-			}
+			it.list = f.lists.At(p.place + len(p.items))
 			if p.err = f.declare(&it, take); p.err != nil {
 				return
 			}

@@ -22,6 +22,8 @@ type item struct {
 	index uint64   // in its batch
 	alone bool     // it declared contract.PartAll, or follows from what others of its block change
 	below []string // prefixes of all keys that it reads
+	// isPremise says that it may change a row from which follows what others touch.
+	isPremise bool
 	// list stands in the place of what a call declares; nil if it has none.
 	list *object.AccessList
 }

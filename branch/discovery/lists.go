@@ -39,6 +39,14 @@ func (l *Lists) From(place int) []object.AccessList {
 	return l.record.Lists[at:]
 }
 
+// At returns the list of the call at a place of the block, nil if there is none.
+func (l *Lists) At(place int) *object.AccessList {
+	if lists := l.From(place); len(lists) > 0 && lists[0].Place == uint64(place) {
+		return &lists[0]
+	}
+	return nil
+}
+
 // Upper bounds of the bytes that the parts of a record take, beside those of its keys.
 const recordBytes, keyHeadBytes, listBytes, indexBytes = 16, 3, 20, 5
 

@@ -276,37 +276,10 @@ var errStop = errors.New("stop")
 // eachWrite calls fn, in block order, for all writes to wanted rows that the applied transactions of a body declare. It
 // executes no transaction. The access is valid until fn returns.
 func eachWrite(ctx context.Context, l *branch.Ledger, in branch.Block, body *object.Body, wanted func(key []byte) bool, fn func(declaredWrite) error) error {
-	var last *object.Chunk
-	var dict any
-	touches, err := l.Touching(ctx, in)
-	if err != nil {
-		return err
-	}
-	for i := range body.Entries {
-		e := &body.Entries[i]
-		batch, err := l.Batch(ctx, e.Batch)
-		if err != nil {
-			return err
+	return l.EachDeclared(ctx, in, body, func(batch branch.Batch, index uint64, a contract.Access) error {
+		if a.Mode == contract.Read || !wanted(a.Key) {
+			return nil
 		}
-		for _, run := range e.Runs {
-			if !run.Verdict.Applied() || run.Verdict == object.VerdictNoop {
-				continue
-			}
-			err := l.Transactions(ctx, batch, run.First, run.Count, func(index uint64, tx *object.Transaction, chunk *object.Chunk) (err error) {
-				if chunk != last {
-					last, dict = chunk, l.Runtime.Prepare(chunk.Names)
-				}
-				failed := touches.Declare(tx, dict, nil, func(a contract.Access) {
-					if err == nil && a.Mode != contract.Read && wanted(a.Key) {
-						err = fn(declaredWrite{batch, index, a})
-					}
-				})
-				return errors.Join(err, failed)
-			})
-			if err != nil {
-				return err
-			}
-		}
-	}
-	return nil
+		return fn(declaredWrite{batch, index, a})
+	})
 }

@@ -412,20 +412,23 @@ func setBlame(ctx context.Context, r *plumbing.Repository, b branch.Block, k []b
 	for _, i := range fields {
 		out[i].Block, out[i].Height, out[i].Time = b.ID, b.Height, exchange.TimeOf(b.TimeMillis)
 	}
-	for e := range body.Entries {
-		batch, err := r.Loaded().Batch(ctx, body.Entries[e].Batch)
-		if err != nil {
-			return err
-		}
-		touched := map[string]bool{"": true}
-		if slices.ContainsFunc(body.Entries, func(other object.Entry) bool { return other.Batch != batch.ID }) { // else nobody else can have written it
-			if touched, err = r.Loaded().Touches(ctx, b, batch, body.Entries[e].Runs, k); err != nil {
-				return err
-			}
-		}
+	if len(body.Entries) == 0 {
+		return nil
+	}
+
+	touches, first := make([]branch.Touch, 1), body.Entries[0].Batch
+	if slices.ContainsFunc(body.Entries, func(e object.Entry) bool { return e.Batch != first }) {
+		touches, err = r.Loaded().Touches(ctx, b, body, k)
+	} else { // nobody else can have written it
+		touches[0].Batch, err = r.Loaded().Batch(ctx, first)
+	}
+	if err != nil {
+		return err
+	}
+	for _, t := range touches {
 		for _, i := range fields {
-			if touched[out[i].Field] || touched[""] {
-				out[i].Author, out[i].Batch, out[i].Note, out[i].Time = batch.Author, batch.ID, batch.Message, exchange.TimeOf(batch.TimeMillis)
+			if t.Field == out[i].Field || t.Field == "" {
+				out[i].Author, out[i].Batch, out[i].Note, out[i].Time = t.Batch.Author, t.Batch.ID, t.Batch.Message, exchange.TimeOf(t.Batch.TimeMillis)
 			}
 		}
 	}

@@ -1,0 +1,105 @@
+package branch
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+
+	"aergo/branch/discovery"
+	"aergo/contract"
+	"aergo/repo/object"
+)
+
+// EachDeclared calls fn, in block order, for all that the transactions of a block declare which have changed something;
+// of a call with an access list for what that says. It executes nothing. The access is valid until fn returns.
+func (l *Ledger) EachDeclared(ctx context.Context, b Block, body *object.Body, fn func(batch Batch, index uint64, a contract.Access) error) error {
+	declarer, err := l.Touching(ctx, b)
+	if err != nil {
+		return err
+	}
+	published, err := l.Access(ctx, b)
+	if err != nil {
+		return err
+	}
+	lists, end := discovery.ListsOf(published), 0
+
+	var last *object.Chunk
+	var dict any
+	for i := range body.Entries {
+		batch, err := l.Batch(ctx, body.Entries[i].Batch)
+		if err != nil {
+			return err
+		}
+		for _, run := range body.Entries[i].Runs {
+			place := end
+			if end += int(run.Count); !run.Verdict.Applied() || run.Verdict == object.VerdictNoop {
+				continue
+			}
+			err := l.Transactions(ctx, batch, run.First, run.Count, func(index uint64, tx *object.Transaction, chunk *object.Chunk) (err error) {
+				add := func(a contract.Access) {
+					if err == nil {
+						err = fn(batch, index, a)
+					}
+				}
+				if list := lists.At(place + int(index-run.First)); list != nil {
+					lists.Declare(list, add)
+					return err
+				}
+				if chunk != last {
+					last, dict = chunk, l.Runtime.Prepare(chunk.Names)
+				}
+				failed := declarer.Declare(tx, dict, nil, add)
+				return cmp.Or(err, failed)
+			})
+			if err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// Touch is that a batch changes a field of a row; the empty name stands for the row as a whole.
+type Touch struct {
+	Batch Batch
+	Field string
+}
+
+// errUntold says that only running a block shows what its transactions change.
+var errUntold = errors.New("a transaction may change any row")
+
+// Touches returns, in block order, how the transactions of a block change a row. It goes by what they declare and by
+// their access lists, and runs the block if those do not tell.
+func (l *Ledger) Touches(ctx context.Context, b Block, body *object.Body, row []byte) (touches []Touch, err error) {
+	err = l.EachDeclared(ctx, b, body, func(batch Batch, _ uint64, a contract.Access) error {
+		switch {
+		case a.Part == contract.PartAll && bytes.HasPrefix(row, a.Key):
+			return errUntold
+		case a.Mode == contract.Read || !bytes.Equal(a.Key, row):
+		case a.Part == contract.PartField || a.Part == contract.PartRow && a.Mode == contract.Write:
+			touches = append(touches, Touch{batch, a.Field})
+		}
+		return nil
+	})
+	if !errors.Is(err, errUntold) {
+		return touches, err
+	}
+
+	touches = nil
+	err = l.Trace(ctx, b, func(t Traced) error {
+		for _, e := range t.Effects {
+			if !bytes.Equal(e.Key, row) {
+				continue
+			}
+			if e.Kind != contract.EffectFields {
+				touches = append(touches, Touch{Batch: t.Batch})
+			}
+			for _, f := range e.Fields {
+				touches = append(touches, Touch{t.Batch, f.Name})
+			}
+		}
+		return nil
+	})
+	return touches, err
+}
