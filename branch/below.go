@@ -199,20 +199,3 @@ func (l *Ledger) Touching(ctx context.Context, b Block) (contract.Declarer, erro
 func DeclarerOver(ctx context.Context, runtime Runtime, base state.Tree, known *directory.Directory) contract.Declarer {
 	return runtime.Declarer(&baseView{ctx: ctx, runtime: runtime, tree: base, authorship: authorship{known: known}})
 }
-
-// heed makes a transaction run alone if what it declares follows from a row that an earlier one of the block may have
-// changed.
-func (x *Executor) heed(it *item, declared []contract.Access) {
-	for i := range declared {
-		a := &declared[i]
-		if a.Mode == contract.Read && a.Premise&x.premises[string(a.Key)] != 0 {
-			it.alone = true
-		}
-	}
-	for i := range declared {
-		if a := &declared[i]; a.Premise != 0 && a.Mode != contract.Read {
-			x.premises[string(a.Key)] |= a.Premise
-			it.isPremise = true
-		}
-	}
-}

@@ -22,9 +22,12 @@ import (
 // AccessEdition is the first edition whose blocks may publish access lists.
 const AccessEdition = 2
 
-// discoveryCalls is how many calls of a stage would have to run alone for discovery to pay, and how many transactions
-// there are at most for each of them. So many transactions are the fewest that a tree shares among workers.
-const discoveryCalls = 128
+// sharedTransactions is the fewest transactions that a tree shares among workers: two of the smallest leaves of package dtt.
+const sharedTransactions = 128
+
+// discoveryCalls is how many calls of a stage would have to run alone for discovery to pay. They also have to be so
+// many that the transactions between them are too few to share, on the average.
+const discoveryCalls = sharedTransactions
 
 // Access returns the access lists that have been found so far, nil if there are none.
 func (x *Executor) Access() *object.Access { return x.discovered.Record() }
@@ -75,13 +78,13 @@ func (x *Executor) isWorthDiscovery() bool {
 			calls++
 		}
 	}
-	return calls >= x.discoveryCalls && calls*discoveryCalls >= len(s.items)
+	return calls >= x.discoveryCalls && calls*sharedTransactions >= len(s.items)
 }
 
 // discover runs and applies a stage without a tree, and builds that from what the transactions have touched.
 func (x *Executor) discover(ctx context.Context, spans []Span) error {
 	s := x.scratch
-	found, err := discovery.Run(ctx, x.pool, x.tree, len(s.items), func(i int, v *discovery.View) error {
+	execute := func(i int, v *discovery.View) error {
 		h := &s.hands[v.Worker()]
 		h.open = openView{View: v, runtime: s.runtime}
 		defer func() { h.open = openView{} }()
@@ -91,8 +94,10 @@ func (x *Executor) discover(ctx context.Context, spans []Span) error {
 			return s.failure(spans, i, err)
 		}
 		return nil
-	})
-	if err != nil {
+	}
+	listed, note := x.listing(spans)
+	rows, err := discovery.Run(ctx, x.pool, x.tree, len(s.items), execute, note)
+	if *s = *listed; err != nil {
 		return err
 	}
 
@@ -100,8 +105,8 @@ func (x *Executor) discover(ctx context.Context, spans []Span) error {
 	var after state.Tree
 	var failed error
 	var group sync.WaitGroup
-	group.Go(func() { after, failed = x.tree.Update(ctx, x.writer, found.Rows.Edits(), x.pool.Workers()) })
-	tree, err := x.treeOf(ctx, spans, found.Touched)
+	group.Go(func() { after, failed = x.tree.Update(ctx, x.writer, rows.Edits(), x.pool.Workers()) })
+	tree, err := x.buildTree(ctx)
 	if err == nil {
 		err = x.record(spans, tree)
 	}
@@ -110,27 +115,33 @@ func (x *Executor) discover(ctx context.Context, spans []Span) error {
 	return errors.Join(err, failed)
 }
 
-// treeOf gives the calls of the stage the lists of what they have touched, and builds the tree for which these allow.
-// The other transactions, and calls that get no list, keep what they have declared.
-func (x *Executor) treeOf(ctx context.Context, spans []Span, touched []discovery.Touched) (dtt.Tree, error) {
-	s := x.scratch
-	items, starts, reaches := s.items, s.starts, s.reaches
-	s.items, s.starts, s.reaches, s.alone = items[:0], make([]uint32, 1, len(starts)), make([]reach, 0, len(reaches)+usualAccesses*len(items)), 0
+// listing returns the stage without its items, and a function that adds each again: a call with the list of what it
+// has touched. The other transactions, and calls that get no list, keep what they have declared. The function changes
+// the stage's slots, which no transaction looks at meanwhile.
+func (x *Executor) listing(spans []Span) (*stage, func(i int, t *discovery.Touched)) {
+	s, listed := x.scratch, *x.scratch
+	listed.items, listed.starts = make([]item, 0, len(s.items)), make([]uint32, 1, len(s.starts))
+	listed.reaches, listed.alone = make([]reach, 0, 2*usualAccesses*len(s.items)), 0
 
 	var declared []contract.Access
-	for i, it := range items {
+	return &listed, func(i int, t *discovery.Touched) {
+		it := s.items[i]
 		if it.runsCall(&spans[it.span]) && !it.isPremise { // a list would not tell that to those behind it
-			it.list = x.discovered.Add(x.count+i, &touched[i])
+			it.list = x.discovered.Add(x.count+i, t)
 		}
 		if declared = declared[:0]; it.list == nil {
-			s.reaches = append(s.reaches, reaches[starts[i]:starts[i+1]]...)
+			listed.reaches = append(listed.reaches, s.reaches[s.starts[i]:s.starts[i+1]]...)
 		} else {
 			it.alone, it.below = false, nil
 			x.discovered.Declare(it.list, func(a contract.Access) { declared = append(declared, a) })
 		}
-		s.add(it, declared)
+		listed.add(it, declared)
 	}
+}
 
+// buildTree returns a tree for a stage that has run. It has no cuts, whose claims only a run by the tree would find.
+func (x *Executor) buildTree(ctx context.Context) (dtt.Tree, error) {
+	s := x.scratch
 	// How long rows were before matters only for those that transactions could change side by side.
 	if slices.ContainsFunc(s.table.all(), func(sl *slot) bool { return sl.shared && sl.contended() }) {
 		if err := s.load(ctx, x.tree, x.pool.Workers()); err != nil {

@@ -65,6 +65,7 @@ type Executor struct {
 	options           dtt.Options
 	declarer          contract.Declarer           // for the whole block
 	premises          map[string]contract.Premise // rows that transactions so far may have changed, from which follows what others touch
+	pooled            *pooled                     // nil unless it runs pending transactions
 	known             *directory.Directory        // the identities
 	stageTransactions int                         // StageTransactions, but for tests
 	cutTransactions   int                         // cutTransactions, but for tests
@@ -206,6 +207,7 @@ func (x *Executor) run(ctx context.Context, spans []Span, pieces func() (piece, 
 	}
 	defer in.drain()
 	left := CountOf(spans)
+	recalls := x.pooled != nil && left >= sharedTransactions // fewer run one after another anyway
 	for {
 		p, err := in.next(ctx)
 		if err != nil {
@@ -215,12 +217,17 @@ func (x *Executor) run(ctx context.Context, spans []Span, pieces func() (piece, 
 			if err := flush(); err != nil {
 				return err
 			}
-			return x.closeBook(ctx)
+			return errors.Join(x.closeBook(ctx), x.findSetBack(ctx))
 		}
 		if len(s.items) == 0 {
 			s.expect(max(len(p.items), min(left, x.stageTransactions)), p)
 		}
 		left -= len(p.items)
+		if recalls {
+			if err := x.recall(ctx, p.accesses); err != nil {
+				return err
+			}
+		}
 		for i := range p.items {
 			x.heed(&p.items[i], p.declared(i))
 			s.add(p.items[i], p.declared(i))

@@ -150,8 +150,11 @@ func (in *Ingest) Finish(ctx context.Context) error {
 // Abort waits for what is running. The pool is void after it.
 func (in *Ingest) Abort() { _ = in.wait() }
 
-// done returns the result so far, of a pool's transactions.
+// done returns the result so far, of a pool's transactions; none if nobody may go on from it.
 func (x *Executor) done() Done {
+	if x.pooled.isSetBack {
+		return Done{}
+	}
 	d := Done{Count: uint64(x.count), State: x.tree.Root(), Tree: x.Tree(), Access: x.Access(), Receipts: x.receipts, IsOpaque: x.isOpaque}
 	for i := range x.entries {
 		d.Runs = append(d.Runs, x.entries[i].Runs...)

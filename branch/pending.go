@@ -123,7 +123,7 @@ func (l *Ledger) runPending(ctx context.Context, p *Pending, head Block, w store
 		done = Done{}
 	}
 	x := l.NewExecutor(w, p.Next(head))
-	x.resume(done)
+	x.resume(done, batch)
 	x.isTimed = p.IsTimed && done.Count > 0
 	if left := batch.Count - done.Count; left > 0 {
 		if err := x.Propose(ctx, []Span{{Batch: batch, First: done.Count, Count: left}}); err != nil {
@@ -206,12 +206,14 @@ func (e *ExcludedError) Rows() string { return dispute.Rows(e.Exclusions) }
 // Is makes errors.Is(err, ErrStale) true.
 func (e *ExcludedError) Is(target error) bool { return target == ErrStale }
 
-// resume makes the executor go on from what was done before.
-func (x *Executor) resume(d Done) {
+// resume makes the executor go on from what was done before, of the pending transactions in a batch.
+func (x *Executor) resume(d Done, batch Batch) {
+	x.pooled = &pooled{parent: x.tree, unseen: Span{Batch: batch, Count: d.Count}, unchanged: map[string]bool{}}
 	if d.Count == 0 {
 		return
 	}
 	x.tree = state.New(x.nodes, d.State)
+	x.pooled.kept = x.tree
 	x.count, x.isOpaque = int(d.Count), d.IsOpaque
 	x.stages, x.discovered = []dtt.Tree{d.Tree}, discovery.ListsOf(d.Access)
 	x.receipts.Runs = append(x.receipts.Runs, d.Receipts.Runs...)

@@ -378,16 +378,11 @@ func (b *book) traces(t *testing.T, parent, block Block) {
 func TestTouchesNamesWhatABatchChanged(t *testing.T) {
 	w := newWorld(t)
 	body := w.open(w.merged).body
-	for _, e := range body.Entries {
-		if e.Batch != w.theirsBatch.ID {
-			continue
-		}
-		for k, want := range map[string]bool{"a": false, "b": true, "d": true, "three": false} {
-			touched, err := w.Touches(t.Context(), w.merged, w.theirsBatch, e.Runs, rowKey(t, k))
-			must.Do(t, err)
-			if touched["n"] != want {
-				t.Errorf("row %s: %v", k, touched)
-			}
+	for k, want := range map[string]bool{"a": false, "b": true, "d": true, "three": false} {
+		touches, err := w.Touches(t.Context(), w.merged, &body, rowKey(t, k))
+		must.Do(t, err)
+		if slices.ContainsFunc(touches, func(t Touch) bool { return t.Batch.ID == w.theirsBatch.ID && t.Field == "n" }) != want {
+			t.Errorf("row %s: %v", k, touches)
 		}
 	}
 }

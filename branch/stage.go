@@ -7,6 +7,7 @@ import (
 
 	"aergo/branch/conflicts"
 	"aergo/branch/discovery"
+	"aergo/branch/parallel"
 	"aergo/consensus/directory"
 	"aergo/contract"
 	"aergo/dtt"
@@ -167,12 +168,8 @@ func sortReaches(run []reach) {
 // load reads the rows as they are before the stage.
 func (s *stage) load(ctx context.Context, tree state.Tree, workers int) error {
 	s.base = tree
-	s.sortSlots()
+	keys := s.sortSlots(workers)
 	slots := s.table.all()
-	keys := make([][]byte, len(s.sorted))
-	for i, id := range s.sorted {
-		keys[i] = slots[id].key
-	}
 	return tree.GetMany(ctx, keys, workers, func(i int, value []byte, ok bool) error {
 		sl := slots[s.sorted[i]]
 		sl.before, sl.existed = value, ok
@@ -181,18 +178,23 @@ func (s *stage) load(ctx context.Context, tree state.Tree, workers int) error {
 	})
 }
 
-// sortSlots puts the slots in the order of their keys.
-func (s *stage) sortSlots() {
+// sortSlots puts the slots in the order of their keys, and returns those.
+func (s *stage) sortSlots(workers int) [][]byte {
+	keys := make([][]byte, s.table.count)
 	s.sorted = s.sorted[:0]
-	slots := s.table.all()
-	ascending := true
-	for i, sl := range slots {
-		s.sorted = append(s.sorted, uint32(i))
-		ascending = ascending && (i == 0 || bytes.Compare(slots[i-1].key, sl.key) < 0)
+	for i, sl := range s.table.all() {
+		keys[i], s.sorted = sl.key, append(s.sorted, uint32(i))
 	}
-	if !ascending {
-		slices.SortFunc(s.sorted, func(a, b uint32) int { return bytes.Compare(slots[a].key, slots[b].key) })
+	if slices.IsSortedFunc(keys, bytes.Compare) {
+		return keys
 	}
+
+	parallel.Sort(workers, s.sorted, func(a, b uint32) int { return bytes.Compare(keys[a], keys[b]) })
+	ascending := make([][]byte, len(keys))
+	for i, id := range s.sorted {
+		ascending[i] = keys[id]
+	}
+	return ascending
 }
 
 // lists gives the access lists in dense units. Rows that only one transaction touches, or

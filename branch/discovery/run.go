@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"sync"
 
 	"aergo/branch/changed"
 	"aergo/dtt"
@@ -25,26 +26,27 @@ const (
 	maxLengths    = 16
 )
 
-// Found is what transactions have come to.
-type Found struct {
-	Touched []Touched     // by each
-	Rows    *changed.Rows // that they have changed, as the last one has left them
-}
-
-// Run runs n transactions on a state, which it does not change. It calls execute any number of times for each, on any
-// of the pool's workers, but never twice at once; the last call counts. execute has to be a function of what it reads
-// in the view, and to pass the view's errors on. The error is that of the first transaction that fails.
-func Run(ctx context.Context, pool *dtt.Pool, base state.Tree, n int, execute func(i int, v *View) error) (*Found, error) {
-	found := &Found{Touched: make([]Touched, n), Rows: &changed.Rows{}}
-	before := &settled{ctx: ctx, base: base, rows: found.Rows, lengths: []int{0}}
+// Run runs n transactions on a state, which it does not change, and returns the rows that they have changed. The error
+// is that of the first transaction that fails.
+//
+// It calls execute any number of times for each transaction, on any of the pool's workers, but never twice at once; the
+// last call counts. execute has to be a function of what it reads in the view, and to pass the view's errors on.
+//
+// It tells note what each transaction has touched, one after another, while later ones are executed.
+func Run(
+	ctx context.Context, pool *dtt.Pool, base state.Tree, n int, execute func(i int, v *View) error, note func(i int, t *Touched),
+) (*changed.Rows, error) {
+	before := &settled{ctx: ctx, base: base, rows: &changed.Rows{}, lengths: []int{0}}
 	engine := optimistic.NewDiscoverer[unit, content](before)
 	views := make([]*View, pool.Workers())
 	for i := range views {
 		views[i] = &View{before: before}
 	}
+	var noting sync.WaitGroup
+	defer noting.Wait()
 
 	for first, size := 0, firstWindow; first < n; first, size = first+size, min(2*size, largestWindow) {
-		window := found.Touched[first:min(first+size, n)]
+		window := make([]Touched, min(size, n-first))
 		result, err := engine.Run(ctx, pool, len(window), func(_ context.Context, i int, units *optimistic.KeyView[unit, content]) error {
 			v := views[units.Worker()]
 			v.begin(units, &window[i])
@@ -59,9 +61,16 @@ func Run(ctx context.Context, pool *dtt.Pool, base state.Tree, n int, execute fu
 		if err != nil {
 			return nil, err
 		}
+
+		noting.Wait()
+		noting.Go(func() {
+			for i := range window {
+				note(first+i, &window[i])
+			}
+		})
 		before.take(result, window)
 	}
-	return found, nil
+	return before.rows, nil
 }
 
 // failure takes the error of a transaction through the engine, which would number it by its place in a window.

@@ -5,6 +5,7 @@ package parallel
 
 import (
 	"context"
+	"slices"
 	"sync"
 	"sync/atomic"
 )
@@ -47,4 +48,29 @@ func Each(ctx context.Context, workers, n int, fn func(i int) error) error {
 		}
 	}
 	return nil
+}
+
+// sortShare is how many elements are worth sorting on another goroutine.
+const sortShare = 2048
+
+// Sort sorts a slice as slices.SortFunc does, on so many goroutines if there is enough to share.
+func Sort[T any](workers int, all []T, compare func(a, b T) int) {
+	if workers < 2 || len(all) < 2*sortShare {
+		slices.SortFunc(all, compare)
+		return
+	}
+	low, high := slices.Clone(all[:len(all)/2]), all[len(all)/2:]
+	var group sync.WaitGroup
+	group.Go(func() { Sort(workers/2, low, compare) })
+	Sort(workers-workers/2, high, compare)
+	group.Wait()
+
+	// What is left of the upper half is in its place, and is never overtaken.
+	for at := 0; len(low) > 0; at++ {
+		if len(high) > 0 && compare(high[0], low[0]) < 0 {
+			all[at], high = high[0], high[1:]
+		} else {
+			all[at], low = low[0], low[1:]
+		}
+	}
 }

@@ -118,17 +118,35 @@ func TestAccessListsTravel(t *testing.T) {
 	}
 }
 
-// Calls that follow a new version of their contract find their rows by running, however the pool has grown.
-func TestCallsBehindTheirContract(t *testing.T) {
+// What follows a new version of a contract, or a new rule, is ordered as validators want it, however the pool has grown.
+func TestPendingBehindItsPremise(t *testing.T) {
 	r := employer(t, repotest.NewWorld(t))
-	_, err := r.SetContract(t.Context(), "payroll", []byte(strings.Replace(payroll, "total + 1", "total + 2", 1)))
-	must.Do(t, err)
-	for range 2 {
-		repotest.Apply(t, r, lines(`{"call":"payroll.tip","args":["p#"]}`, 0, staff)...)
+	set := func(source string) {
+		_, err := r.SetContract(t.Context(), "payroll", []byte(source))
+		must.Do(t, err)
 	}
-	repotest.Commit(t, r, "Tips")
-	repotest.Sound(t, r)
+	tip := func() { repotest.Apply(t, r, lines(`{"call":"payroll.tip","args":["p#"]}`, 0, staff)...) }
+
+	set(strings.Replace(payroll, "total + 1", "total + 2", 1))
+	tip()
+	tip()
+	repotest.Commit(t, r, "Behind a new version")
 	wantLists(t, r, 2*staff)
+
+	set(payroll)
+	tip()
+	set(strings.Replace(payroll, "total + 1", "total + 2", 1))
+	tip()
+	tip()
+	repotest.Commit(t, r, "Behind a version that is set back")
+	wantLists(t, r, 3*staff)
+
+	set("CREATE TABLE ruled (id TEXT PRIMARY KEY, n INTEGER CHECK (n > 0));")
+	for _, first := range []int{0, staff} {
+		repotest.Apply(t, r, lines(`{"op":"insert","table":"ruled","key":"r#","fields":{"n":1}}`, first, first+staff)...)
+	}
+	repotest.Commit(t, r, "Behind a new rule")
+	repotest.Sound(t, r)
 }
 
 // A call has made a key of a value that is erased later.
