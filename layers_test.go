@@ -375,7 +375,7 @@ func house() []room {
 		{
 			path: "repo/query",
 			below: []string{
-				"repo/erasure", "contract/program", "repo/finality", "repo/plumbing", "repo/exchange", "branch", "consensus/directory", "contract/table/format", "contract/table/spelling", "contract/table/long", "contract/table", "contract/value", "dtt", "repo/state", "repo/state/key", "repo/ref", "repo/object",
+				"contract", "branch/discovery", "branch/contention", "repo/erasure", "contract/program", "repo/finality", "repo/plumbing", "repo/exchange", "branch", "consensus/directory", "contract/table/format", "contract/table/spelling", "contract/table/long", "contract/table", "contract/value", "dtt", "repo/state", "repo/state/key", "repo/ref", "repo/object",
 			},
 		},
 		{
@@ -436,7 +436,7 @@ func house() []room {
 		{path: "branch/journal", below: []string{"branch", "branch/frames", "branch/runset", "dtt", "repo/object"}, outside: []string{billy}, tests: []string{"repo/durable"}},
 		{
 			path:  "branch",
-			below: []string{"branch/chain", "branch/conflicts", "branch/law", "branch/discovery", "branch/changed", "branch/ancestry", "branch/dispute", "branch/parallel", "branch/runset", "contract/table/operation", "contract", "dtt", "repo/erasure", "consensus/directory", "repo/state", "repo/state/key", "repo/key", "repo/store", "repo/object"},
+			below: []string{"branch/contention", "branch/chain", "branch/conflicts", "branch/law", "branch/discovery", "branch/changed", "branch/ancestry", "branch/dispute", "branch/parallel", "branch/runset", "contract/table/operation", "contract", "dtt", "repo/erasure", "consensus/directory", "repo/state", "repo/state/key", "repo/key", "repo/store", "repo/object"},
 			tests: []string{"contract/table", "contract/sql", "contract/value", billy}, // a runtime to run
 		},
 		{path: "branch/frames", below: []string{"repo/bitrot", "repo/durable", "repo/object"}, outside: []string{billy}},
@@ -448,6 +448,7 @@ func house() []room {
 			below: []string{"contract/table/fieldeffect", "contract/table/rowcode", "contract", "contract/value", "repo/object"},
 			tests: []string{"contract/table/roweffect"},
 		},
+		{path: "branch/contention", below: []string{"contract", "dtt"}},
 		{path: "branch/discovery", below: []string{"branch/changed", "contract", "dtt/optimistic", "dtt", "repo/state", "repo/object"}},
 		{path: "branch/changed", below: []string{"repo/state"}, outside: []string{btree}},
 		{path: "branch/ancestry", below: []string{"repo/object"}},

@@ -2,53 +2,22 @@ package branch
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
+	"aergo/branch/contention"
 	"aergo/branch/discovery"
 	"aergo/contract"
 	"aergo/dtt"
 	"aergo/repo/object"
 )
 
-// HotRow is a row at which transactions of a block meet: one of them changes it, or a field
-// of it, that another one touches, and the two do not commute.
-type HotRow struct {
-	Key []byte // the state key; nil for the whole state, which transactions that run alone touch
-	// Fields are the names of the fields that they meet at, ascending; none if it is the row
-	// as a whole, or whether it is there. They are hotFieldsMax at the most.
-	Fields []string
-}
-
-// HotCount is how many of some transactions meet others at a row.
-type HotCount struct {
-	Row          int // index in Hotness.Rows
-	Transactions int
-}
-
-// Hotness tells what the transactions of a block wait for.
-type Hotness struct {
-	Meeting int // transactions that meet any other
-	Rows    []HotRow
-	Counts  [][]HotCount  // of each node of the tree in depth-first order, most first
-	Claims  map[int][]int // the rows that each cut claims, by the number of its node
-}
-
-const (
-	hotFieldsMax = 8
-	hotRootRows  = 16
-	// hotStageRows is how many rows of each stage count for the block. A row that is beyond
-	// them in some stage is counted too low there.
-	hotStageRows = 256
-	// hotRowsMax is from how many rows on nodes keep fewer than they were asked to.
-	hotRowsMax = 1 << 18
-)
-
 // Hot finds, from what transactions declare and their access lists, at which rows they meet. It runs nothing and
 // checks no signature. Transactions of different stages (see StageTransactions) never run
 // side by side, so only those of one stage count as meeting, and memory follows the stage and
 // the nodes of the tree, not the block. It keeps that many rows for each node, and for the
-// block hotRootRows.
-func (l *Ledger) Hot(ctx context.Context, b Block, tree dtt.Tree, top int) (*Hotness, error) {
+// block contention.RootRows.
+func (l *Ledger) Hot(ctx context.Context, b Block, tree dtt.Tree, top int) (*contention.Hotness, error) {
 	spans, err := l.spansOf(ctx, b)
 	if err != nil {
 		return nil, err
@@ -66,8 +35,8 @@ func (l *Ledger) Hot(ctx context.Context, b Block, tree dtt.Tree, top int) (*Hot
 }
 
 // hot is Hot of spans, with stages of so many transactions.
-func (l *Ledger) hot(ctx context.Context, spans []Span, touches contract.Declarer, lists *discovery.Lists, tree dtt.Tree, top, stageTransactions int) (*Hotness, error) {
-	h := newHeat(newStage(l.Runtime, 1), tree, top)
+func (l *Ledger) hot(ctx context.Context, spans []Span, touches contract.Declarer, lists *discovery.Lists, tree dtt.Tree, top, stageTransactions int) (*contention.Hotness, error) {
+	s, counter, count := newStage(l.Runtime, 1), contention.NewCounter(tree, top), 0
 	in := newFeed(l.Chain, l.Runtime, touches, spans, l.Workers.Workers())
 	in.lists = lists
 	defer in.drain()
@@ -80,21 +49,54 @@ func (l *Ledger) hot(ctx context.Context, spans []Span, touches contract.Declare
 			break
 		}
 		for i := range p.items {
-			h.stage.add(p.items[i], p.declared(i))
-			if (h.from+len(h.stage.items))%stageTransactions == 0 {
-				if err := h.flush(); err != nil {
+			s.add(p.items[i], p.declared(i))
+			if count++; count%stageTransactions == 0 {
+				if err := s.countIn(counter); err != nil {
 					return nil, err
 				}
 			}
 		}
 	}
-	if err := h.flush(); err != nil {
+	if err := s.countIn(counter); err != nil {
 		return nil, err
 	}
-	if h.from != tree.Len() {
-		return nil, fmt.Errorf("tree: %w: it runs %d transactions, the block has %d", FaultTreeLength, tree.Len(), h.from)
+	if count != tree.Len() {
+		return nil, fmt.Errorf("tree: %w: it runs %d transactions, the block has %d", FaultTreeLength, tree.Len(), count)
 	}
-	return h.result(), nil
+	return counter.Result(), nil
+}
+
+// countIn gives what the stage declares to a counter, and empties the stage.
+func (s *stage) countIn(counter *contention.Counter) error {
+	defer s.reset()
+	described := contention.Stage{Transactions: make([]contention.Transaction, len(s.items))}
+	described.Claimed = func(name dtt.Unit) (uint32, bool) {
+		r, ok := s.reachNamed(name)
+		return r.slot, ok
+	}
+	for _, sl := range s.table.all() {
+		described.Rows = append(described.Rows, contention.Row{Key: sl.key, IsContended: sl.contended()})
+	}
+
+	accesses := make([]contention.Access, len(s.reaches))
+	for i, r := range s.reaches {
+		accesses[i] = contention.Access{Unit: contention.Unit{Row: r.slot, Part: r.part, Field: r.field}, Mode: r.mode}
+		// Changes of a row that they might make too long do not commute. What it held before is not looked at.
+		if r.part == contract.PartRow && r.mode == contract.Delta && s.isTight(s.slot(r.slot)) {
+			accesses[i].Mode = contract.Write
+		}
+	}
+	for i := range s.items {
+		described.Transactions[i] = contention.Transaction{Accesses: accesses[s.starts[i]:s.starts[i+1]], IsAlone: s.items[i].alone}
+	}
+
+	switch err := counter.Add(&described); {
+	case errors.Is(err, contention.ErrClaim):
+		return fmt.Errorf("tree: %w: %w", FaultTreeCut, err)
+	case err != nil:
+		return fmt.Errorf("tree: %w: %w", FaultTreeStage, err)
+	}
+	return nil
 }
 
 // spansOf returns what a block takes, in block order, without looking at its right to. What

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"aergo/branch/contention"
 	"aergo/branch/discovery"
 	"aergo/contract"
 	"aergo/contract/table"
@@ -113,7 +114,7 @@ func TestHotRowsAreWhereTransactionsMeet(t *testing.T) {
 			walk = func(n dtt.Node) {
 				top := 4
 				if at == 0 {
-					top = hotRootRows
+					top = contention.RootRows
 				}
 				checkHot(t, h, h.Counts[at], top, rows[n.First():n.First()+n.Len()])
 				at++
@@ -124,7 +125,7 @@ func TestHotRowsAreWhereTransactionsMeet(t *testing.T) {
 			walk(tree.Root())
 			for _, row := range h.Rows {
 				want := slices.Sorted(maps.Keys(fields[string(row.Key)]))
-				if !slices.Equal(row.Fields, want[:min(len(want), hotFieldsMax)]) {
+				if !slices.Equal(row.Fields, want[:min(len(want), contention.MaxFields)]) {
 					t.Errorf("row %q: fields %q, want %q", row.Key, row.Fields, want)
 				}
 			}
@@ -134,7 +135,7 @@ func TestHotRowsAreWhereTransactionsMeet(t *testing.T) {
 
 // checkHot checks the counts of a node by the rows at which each of its transactions meets
 // others.
-func checkHot(t *testing.T, h *Hotness, got []HotCount, top int, rows []map[string]bool) {
+func checkHot(t *testing.T, h *contention.Hotness, got []contention.HotCount, top int, rows []map[string]bool) {
 	t.Helper()
 	want := map[string]int{}
 	for _, m := range rows {

@@ -375,18 +375,6 @@ func (b *book) traces(t *testing.T, parent, block Block) {
 	}
 }
 
-func TestTouchesNamesWhatABatchChanged(t *testing.T) {
-	w := newWorld(t)
-	body := w.open(w.merged).body
-	for k, want := range map[string]bool{"a": false, "b": true, "d": true, "three": false} {
-		touches, err := w.Touches(t.Context(), w.merged, &body, rowKey(t, k))
-		must.Do(t, err)
-		if slices.ContainsFunc(touches, func(t Touch) bool { return t.Batch.ID == w.theirsBatch.ID && t.Field == "n" }) != want {
-			t.Errorf("row %s: %v", k, touches)
-		}
-	}
-}
-
 // chunkReads counts the chunks that are read from a store.
 type chunkReads struct {
 	store.Writer

@@ -85,15 +85,24 @@ func (s *stage) nameOfUnit(u dtt.Unit, offset int) (dtt.Unit, error) {
 // unitOfName is the inverse of nameOfUnit for a whole stage. It refuses what must not be
 // claimed.
 func (s *stage) unitOfName(name dtt.Unit) (dtt.Unit, error) {
-	tx, i := int(name>>claimBits), int(name&maxClaimedAt)
-	if tx >= len(s.items) || i >= int(s.starts[tx+1]-s.starts[tx]) {
+	r, ok := s.reachNamed(name)
+	if !ok {
 		return 0, fmt.Errorf("%w: nothing is declared there", FaultTreeCut)
 	}
-	u, ok := s.units[s.accessesOf(tx)[i].unit()]
+	u, ok := s.units[r.unit()]
 	if !ok || !s.claimable(u) {
 		return 0, fmt.Errorf("%w: it may not be claimed", FaultTreeCut)
 	}
 	return u, nil
+}
+
+// reachNamed returns the access that a claim names, and false if nothing is declared there.
+func (s *stage) reachNamed(name dtt.Unit) (reach, bool) {
+	tx, i := int(name>>claimBits), int(name&maxClaimedAt)
+	if tx >= len(s.items) || i >= int(s.starts[tx+1]-s.starts[tx]) {
+		return reach{}, false
+	}
+	return s.accessesOf(tx)[i], true
 }
 
 // claimable says whether cuts may claim a unit.

@@ -210,8 +210,33 @@ func TestBlameOfCallsThatCannotTell(t *testing.T) {
 	}
 }
 
-// mergeBeside merges three edits, of which one conflicts and one has another field of a row that the target has changed,
-// beside some calls. It returns what is left out, and the rows.
+// Of the batches of a merge, blame names the one that has set a field, and none that is left out.
+func TestBlameOfEditsInOneBlock(t *testing.T) {
+	r := repotest.New(t)
+	repotest.Put(t, r, "x", "c", 0)
+	repotest.CheckoutNew(t, r, "side")
+	for _, field := range []string{"a", "b", "c"} {
+		repotest.Put(t, r, "x", field, 1)
+	}
+	repotest.Put(t, r, "y", "a", 1)
+	repotest.Checkout(t, r, "master")
+	repotest.Put(t, r, "x", "c", 2)
+	_, err := r.Merge(t.Context(), repo.MergeRequest{Source: "side"})
+	must.Do(t, err)
+
+	blamed, err := r.Blame(t.Context(), "t", "x", "")
+	must.Do(t, err)
+	var notes []string
+	for _, b := range blamed {
+		notes = append(notes, b.Note)
+	}
+	if want := []string{"x.a = 1", "x.b = 1", "x.c = 2"}; !slices.Equal(notes, want) {
+		t.Errorf("the fields are blamed on %q, want %q", notes, want)
+	}
+}
+
+// mergeBeside merges edits beside some calls. Of cells that the target has changed too, one conflicts, one is set back
+// and one is set alike; one is of a row in which the target has changed another. It returns what is left out, and the cells.
 func mergeBeside(t *testing.T, calls []string) (r *repo.Repo, result string) {
 	t.Helper()
 	r = employer(t, repotest.NewWorld(t))

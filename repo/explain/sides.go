@@ -276,7 +276,7 @@ var errStop = errors.New("stop")
 // eachWrite calls fn, in block order, for all writes to wanted rows that the applied transactions of a body declare. It
 // executes no transaction. The access is valid until fn returns.
 func eachWrite(ctx context.Context, l *branch.Ledger, in branch.Block, body *object.Body, wanted func(key []byte) bool, fn func(declaredWrite) error) error {
-	return l.EachDeclared(ctx, in, body, func(batch branch.Batch, index uint64, a contract.Access) error {
+	return query.EachDeclared(ctx, l, in, body, func(batch branch.Batch, index uint64, a contract.Access) error {
 		if a.Mode == contract.Read || !wanted(a.Key) {
 			return nil
 		}

@@ -416,19 +416,19 @@ func setBlame(ctx context.Context, r *plumbing.Repository, b branch.Block, k []b
 		return nil
 	}
 
-	touches, first := make([]branch.Touch, 1), body.Entries[0].Batch
+	touches, first := make([]touch, 1), body.Entries[0].Batch
 	if slices.ContainsFunc(body.Entries, func(e object.Entry) bool { return e.Batch != first }) {
-		touches, err = r.Loaded().Touches(ctx, b, body, k)
+		touches, err = touchesOf(ctx, r.Loaded(), b, body, k)
 	} else { // nobody else can have written it
-		touches[0].Batch, err = r.Loaded().Batch(ctx, first)
+		touches[0].batch, err = r.Loaded().Batch(ctx, first)
 	}
 	if err != nil {
 		return err
 	}
 	for _, t := range touches {
 		for _, i := range fields {
-			if t.Field == out[i].Field || t.Field == "" {
-				out[i].Author, out[i].Batch, out[i].Note, out[i].Time = t.Batch.Author, t.Batch.ID, t.Batch.Message, exchange.TimeOf(t.Batch.TimeMillis)
+			if t.field == out[i].Field || t.field == "" {
+				out[i].Author, out[i].Batch, out[i].Note, out[i].Time = t.batch.Author, t.batch.ID, t.batch.Message, exchange.TimeOf(t.batch.TimeMillis)
 			}
 		}
 	}

@@ -4,7 +4,7 @@ import (
 	"context"
 	"fmt"
 
-	"aergo/branch"
+	"aergo/branch/contention"
 	"aergo/dtt"
 	"aergo/repo/object"
 	"aergo/repo/plumbing"
@@ -107,7 +107,7 @@ func ReadSchedule(ctx context.Context, r *plumbing.Repository, rev string) (Sche
 }
 
 // scheduleRows decodes the keys of hot rows.
-func scheduleRows(rows []branch.HotRow) []ScheduleRow {
+func scheduleRows(rows []contention.HotRow) []ScheduleRow {
 	out := make([]ScheduleRow, len(rows))
 	for i, row := range rows {
 		out[i].Fields = row.Fields
@@ -123,7 +123,7 @@ func scheduleRows(rows []branch.HotRow) []ScheduleRow {
 // nodeBuilder makes the nodes of a schedule, in depth-first order.
 type nodeBuilder struct {
 	costs []uint32
-	hot   *branch.Hotness
+	hot   *contention.Hotness
 	rows  []ScheduleRow
 	count int // number of nodes so far
 }

@@ -1,4 +1,4 @@
-package branch
+package query
 
 import (
 	"bytes"
@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 
+	"aergo/branch"
 	"aergo/branch/discovery"
 	"aergo/contract"
 	"aergo/repo/object"
@@ -13,7 +14,9 @@ import (
 
 // EachDeclared calls fn, in block order, for all that the transactions of a block declare which have changed something;
 // of a call with an access list for what that says. It executes nothing. The access is valid until fn returns.
-func (l *Ledger) EachDeclared(ctx context.Context, b Block, body *object.Body, fn func(batch Batch, index uint64, a contract.Access) error) error {
+func EachDeclared(
+	ctx context.Context, l *branch.Ledger, b branch.Block, body *object.Body, fn func(batch branch.Batch, index uint64, a contract.Access) error,
+) error {
 	declarer, err := l.Touching(ctx, b)
 	if err != nil {
 		return err
@@ -60,25 +63,25 @@ func (l *Ledger) EachDeclared(ctx context.Context, b Block, body *object.Body, f
 	return nil
 }
 
-// Touch is that a batch changes a field of a row; the empty name stands for the row as a whole.
-type Touch struct {
-	Batch Batch
-	Field string
+// touch is that a batch changes a field of a row; the empty name stands for the row as a whole.
+type touch struct {
+	batch branch.Batch
+	field string
 }
 
 // errUntold says that only running a block shows what its transactions change.
 var errUntold = errors.New("a transaction may change any row")
 
-// Touches returns, in block order, how the transactions of a block change a row. It goes by what they declare and by
+// touchesOf returns, in block order, how the transactions of a block change a row. It goes by what they declare and by
 // their access lists, and runs the block if those do not tell.
-func (l *Ledger) Touches(ctx context.Context, b Block, body *object.Body, row []byte) (touches []Touch, err error) {
-	err = l.EachDeclared(ctx, b, body, func(batch Batch, _ uint64, a contract.Access) error {
+func touchesOf(ctx context.Context, l *branch.Ledger, b branch.Block, body *object.Body, row []byte) (touches []touch, err error) {
+	err = EachDeclared(ctx, l, b, body, func(batch branch.Batch, _ uint64, a contract.Access) error {
 		switch {
 		case a.Part == contract.PartAll && bytes.HasPrefix(row, a.Key):
 			return errUntold
 		case a.Mode == contract.Read || !bytes.Equal(a.Key, row):
 		case a.Part == contract.PartField || a.Part == contract.PartRow && a.Mode == contract.Write:
-			touches = append(touches, Touch{batch, a.Field})
+			touches = append(touches, touch{batch, a.Field})
 		}
 		return nil
 	})
@@ -87,16 +90,16 @@ func (l *Ledger) Touches(ctx context.Context, b Block, body *object.Body, row []
 	}
 
 	touches = nil
-	err = l.Trace(ctx, b, func(t Traced) error {
+	err = l.Trace(ctx, b, func(t branch.Traced) error {
 		for _, e := range t.Effects {
 			if !bytes.Equal(e.Key, row) {
 				continue
 			}
 			if e.Kind != contract.EffectFields {
-				touches = append(touches, Touch{Batch: t.Batch})
+				touches = append(touches, touch{batch: t.Batch})
 			}
 			for _, f := range e.Fields {
-				touches = append(touches, Touch{t.Batch, f.Name})
+				touches = append(touches, touch{t.Batch, f.Name})
 			}
 		}
 		return nil

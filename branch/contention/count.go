@@ -1,4 +1,4 @@
-package branch
+package contention
 
 import (
 	"cmp"
@@ -10,10 +10,10 @@ import (
 	"aergo/dtt"
 )
 
-// contention counts, for one stage after another, where transactions meet.
-type contention struct {
-	Hotness
-	stage *stage
+// Counter counts, for one stage after another, where transactions meet.
+type Counter struct {
+	found Hotness
+	stage *Stage
 	nodes []dtt.Node
 	top   int
 	from  int // transactions of the stages before
@@ -22,19 +22,21 @@ type contention struct {
 	ids    map[string]int // index in Rows by key; that of the whole state is ""
 	totals map[int]int    // of the root, by index in Rows
 
-	// Of the stage: the slots at which each transaction meets others, behind those the whole
-	// state as slot number table.count.
-	slots []uint32
-	ends  []uint32
-	units []meeting  // by number of the unit
-	reach []dtt.Unit // what each transaction touches of those, and the ends
-	upTo  []uint32
-	count []int // by slot, of the node that is being counted
-	named map[uint32]int
+	// Of the stage: the rows at which each transaction meets others, by their places in it. The
+	// whole state has the place behind the last row.
+	slots   []uint32
+	ends    []uint32
+	numbers map[Unit]dtt.Unit
+	units   []meeting  // by number of the unit
+	reach   []dtt.Unit // what each transaction touches of those, and the ends
+	upTo    []uint32
+	count   []int // by slot, of the node that is being counted
+	named   map[uint32]int
 }
 
 // meeting is what the transactions of a stage do to a unit.
 type meeting struct {
+	Unit
 	transactions         int
 	read, delta, written bool
 }
@@ -44,36 +46,37 @@ func (m meeting) contested() bool {
 	return m.transactions > 1 && (m.written || m.read && m.delta)
 }
 
-func newHeat(s *stage, tree dtt.Tree, top int) *contention {
-	h := &contention{stage: s, ids: map[string]int{}, totals: map[int]int{}, named: map[uint32]int{}}
-	h.Claims = map[int][]int{}
+// NewCounter returns a counter for the transactions of a tree, which keeps so many rows for each node.
+func NewCounter(tree dtt.Tree, top int) *Counter {
+	h := &Counter{numbers: map[Unit]dtt.Unit{}, ids: map[string]int{}, totals: map[int]int{}, named: map[uint32]int{}}
+	h.found.Claims = map[int][]int{}
 	if tree.Len() > 0 {
 		h.nodes = make([]dtt.Node, 0, tree.Nodes())
 		h.walk(tree.Root())
 	}
-	h.Counts = make([][]HotCount, len(h.nodes))
+	h.found.Counts = make([][]HotCount, len(h.nodes))
 	h.top = max(1, min(top, hotRowsMax/max(len(h.nodes), 1)))
 	return h
 }
 
-func (h *contention) walk(n dtt.Node) {
+func (h *Counter) walk(n dtt.Node) {
 	h.nodes = append(h.nodes, n)
 	for child := range n.Children() {
 		h.walk(child)
 	}
 }
 
-// flush counts what is in the stage, and empties it.
-func (h *contention) flush() error {
-	s := h.stage
-	if len(s.items) == 0 {
+// Add counts the next stage. It fails if a node of the tree but its root goes on behind the stage, or with ErrClaim.
+func (h *Counter) Add(s *Stage) error {
+	if len(s.Transactions) == 0 {
 		return nil
 	}
+	h.stage = s
 	h.meet()
 	h.gather()
-	h.count = append(h.count[:0], make([]int, s.table.count+1)...)
+	h.count = append(h.count[:0], make([]int, len(s.Rows)+1)...)
 	clear(h.named)
-	to := h.from + len(s.items)
+	to := h.from + len(s.Transactions)
 	for _, c := range h.hottest(h.from, to, hotStageRows) {
 		h.totals[c.Row] += c.Transactions
 	}
@@ -88,43 +91,44 @@ func (h *contention) flush() error {
 			continue // by totals
 		}
 		if n.First()+n.Len() > to {
-			return fmt.Errorf("tree: %w: transactions %d to %d cross a stage", FaultTreeStage, n.First(), n.First()+n.Len()-1)
+			return fmt.Errorf("transactions %d to %d cross a stage", n.First(), n.First()+n.Len()-1)
 		}
-		h.Counts[h.next] = h.hottest(n.First(), n.First()+n.Len(), h.top)
+		h.found.Counts[h.next] = h.hottest(n.First(), n.First()+n.Len(), h.top)
 	}
 	h.nameFields()
 	h.from = to
-	s.reset()
 	return nil
 }
 
 // meet finds what the transactions of the stage do to each unit that could be contested.
-func (h *contention) meet() {
+func (h *Counter) meet() {
 	s := h.stage
 	h.units = h.units[:0]
+	clear(h.numbers)
 	h.reach, h.upTo = h.reach[:0], append(h.upTo[:0], 0)
-	for i := range s.items {
-		run := s.reaches[s.starts[i]:s.starts[i+1]]
+	for i := range s.Transactions {
+		run := s.Transactions[i].Accesses
 		for len(run) > 0 {
 			// What one transaction does to one unit stands together.
 			r, same := run[0], 1
 			var does meeting
 			for ; ; same++ {
-				mode := h.mode(run[same-1])
+				mode := run[same-1].Mode
 				does.read = does.read || mode == contract.Read
 				does.delta = does.delta || mode == contract.Delta
 				does.written = does.written || mode == contract.Write
-				if same == len(run) || run[same].unit() != r.unit() {
+				if same == len(run) || run[same].Unit != r.Unit {
 					break
 				}
 			}
 			run = run[same:]
-			if !s.slot(r.slot).contended() {
+			if !s.Rows[r.Row].IsContended {
 				continue
 			}
-			u := s.unitOf(r, i)
-			if int(u) == len(h.units) {
-				h.units = append(h.units, meeting{})
+			u, ok := h.numbers[r.Unit]
+			if !ok {
+				u = dtt.Unit(len(h.units))
+				h.numbers[r.Unit], h.units = u, append(h.units, meeting{Unit: r.Unit})
 			}
 			m := &h.units[u]
 			m.transactions++
@@ -137,39 +141,31 @@ func (h *contention) meet() {
 	}
 }
 
-// mode returns how an access meets others. Changes of a row that it might make too long do
-// not commute: see stage.lists. What the row held before the stage is not looked at.
-func (h *contention) mode(r reach) contract.Mode {
-	if r.part == contract.PartRow && r.mode == contract.Delta && (h.stage.alone > 0 || h.stage.slot(r.slot).growth.Bytes() > h.stage.rowBytes) {
-		return contract.Write
-	}
-	return r.mode
-}
-
 // gather finds the rows at which each transaction of the stage meets others.
-func (h *contention) gather() {
+func (h *Counter) gather() {
 	s := h.stage
+	hasAlone := slices.ContainsFunc(s.Transactions, func(t Transaction) bool { return t.IsAlone })
 	h.slots, h.ends = h.slots[:0], append(h.ends[:0], 0)
-	for i := range s.items {
+	for i := range s.Transactions {
 		from := len(h.slots)
 		for _, u := range h.reach[h.upTo[i]:h.upTo[i+1]] {
-			slot := s.named[u].slot
+			slot := h.units[u].Row
 			if n := len(h.slots); h.units[u].contested() && (n == from || h.slots[n-1] != slot) {
 				h.slots = append(h.slots, slot)
 			}
 		}
-		if s.items[i].alone {
-			h.slots = append(h.slots, uint32(s.table.count))
+		if s.Transactions[i].IsAlone {
+			h.slots = append(h.slots, uint32(len(s.Rows)))
 		}
-		if len(h.slots) > from || s.alone > 0 && len(s.items) > 1 {
-			h.Meeting++
+		if len(h.slots) > from || hasAlone && len(s.Transactions) > 1 {
+			h.found.Meeting++
 		}
 		h.ends = append(h.ends, uint32(len(h.slots)))
 	}
 }
 
 // hottest returns the rows at which most of some transactions of the stage meet others.
-func (h *contention) hottest(from, to, top int) []HotCount {
+func (h *Counter) hottest(from, to, top int) []HotCount {
 	var seen []uint32
 	for _, slot := range h.slots[h.ends[from-h.from]:h.ends[to-h.from]] {
 		if h.count[slot] == 0 {
@@ -189,63 +185,62 @@ func (h *contention) hottest(from, to, top int) []HotCount {
 }
 
 // row returns the index of a slot's row in Rows.
-func (h *contention) row(slot uint32) int {
+func (h *Counter) row(slot uint32) int {
 	if id, ok := h.named[slot]; ok {
 		return id
 	}
 	var k []byte
-	if int(slot) < h.stage.table.count {
-		k = h.stage.slot(slot).key
+	if int(slot) < len(h.stage.Rows) {
+		k = h.stage.Rows[slot].Key
 	}
 	id, ok := h.ids[string(k)]
 	if !ok {
-		id = len(h.Rows)
+		id = len(h.found.Rows)
 		h.ids[string(k)] = id
-		h.Rows = append(h.Rows, HotRow{Key: slices.Clone(k)})
+		h.found.Rows = append(h.found.Rows, HotRow{Key: slices.Clone(k)})
 	}
 	h.named[slot] = id
 	return id
 }
 
-// claims notes the rows that a cut claims. Their names are those of spaces.go.
-func (h *contention) claims(n dtt.Node) error {
-	s := h.stage
+// claims notes the rows that a cut claims.
+func (h *Counter) claims(n dtt.Node) error {
 	for _, c := range n.Claims() {
-		tx, i := int(c.Unit>>claimBits), int(c.Unit&maxClaimedAt)
-		if tx >= len(s.items) || i >= int(s.starts[tx+1]-s.starts[tx]) {
-			return fmt.Errorf("tree: %w: a cut claims what nobody declares", FaultTreeCut)
+		slot, ok := h.stage.Claimed(c.Unit)
+		if !ok {
+			return ErrClaim
 		}
-		if row := h.row(s.accessesOf(tx)[i].slot); !slices.Contains(h.Claims[h.next], row) {
-			h.Claims[h.next] = append(h.Claims[h.next], row)
+		if row := h.row(slot); !slices.Contains(h.found.Claims[h.next], row) {
+			h.found.Claims[h.next] = append(h.found.Claims[h.next], row)
 		}
 	}
 	return nil
 }
 
 // nameFields adds, to the rows of the stage, the fields that are contested.
-func (h *contention) nameFields() {
-	for k, u := range h.stage.units {
-		id, ok := h.named[k.slot]
-		if !ok || k.part != contract.PartField || !h.units[u].contested() {
+func (h *Counter) nameFields() {
+	for _, m := range h.units {
+		id, ok := h.named[m.Row]
+		if !ok || m.Part != contract.PartField || !m.contested() {
 			continue
 		}
 		// Behind a byte below a space is a sub-unit: see contract.Access.
-		name := k.field
+		name := m.Field
 		if end := strings.IndexFunc(name, func(r rune) bool { return r < ' ' }); end >= 0 {
 			name = name[:end]
 		}
-		row := &h.Rows[id]
+		row := &h.found.Rows[id]
 		if at, has := slices.BinarySearch(row.Fields, name); !has {
 			row.Fields = slices.Insert(row.Fields, at, name)
-			row.Fields = row.Fields[:min(len(row.Fields), hotFieldsMax)]
+			row.Fields = row.Fields[:min(len(row.Fields), MaxFields)]
 		}
 	}
 }
 
-// result returns what has been found.
-func (h *contention) result() *Hotness {
+// Result returns what has been found.
+func (h *Counter) Result() *Hotness {
 	if len(h.nodes) == 0 {
-		return &h.Hotness
+		return &h.found
 	}
 	var total []HotCount
 	for row, n := range h.totals {
@@ -254,6 +249,6 @@ func (h *contention) result() *Hotness {
 	slices.SortFunc(total, func(a, b HotCount) int {
 		return cmp.Or(cmp.Compare(b.Transactions, a.Transactions), cmp.Compare(a.Row, b.Row))
 	})
-	h.Counts[0] = total[:min(len(total), hotRootRows)]
-	return &h.Hotness
+	h.found.Counts[0] = total[:min(len(total), RootRows)]
+	return &h.found
 }
