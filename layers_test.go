@@ -54,6 +54,7 @@ const (
 	transform = "golang.org/x/text/transform"
 	excelize  = "github.com/xuri/excelize/v2"
 	parquet   = "github.com/parquet-go/parquet-go"
+	pgx       = "github.com/jackc/pgx/v5"
 	minio     = "github.com/minio/minio-go/v7"
 )
 
@@ -117,7 +118,7 @@ func house() []room {
 		},
 		{
 			path:    "cmd/aergo/sqlcommand",
-			below:   []string{"cmd/aergo/sqlshell", "cmd/aergo/cli", "cmd/aergo/ui", "repo/shape", "repo", "repo/sqlquery/param", "contract/table", "contract/value"},
+			below:   []string{"net/postgres", "repo/ref", "cmd/aergo/sqlshell", "cmd/aergo/cli", "cmd/aergo/ui", "repo/shape", "repo", "repo/sqlquery/param", "contract/table", "contract/value"},
 			outside: []string{cobra, term},
 		},
 		{
@@ -161,9 +162,27 @@ func house() []room {
 			tests: []string{"contract/table", "contract/value", "repo/state/key", "repo/lock"},
 		},
 		{
+			path: "net/postgres",
+			below: []string{
+				"net/postgres/catalog", "net/postgres/database", "net/postgres/command", "net/postgres/copytext", "net/postgres/wiretype", "net/problem",
+				"repo/shape", "repo", "repo/edit", "repo/sqledit", "repo/sqlquery/dialect", "repo/sqlquery/param", "contract/table", "contract/value", "repo/ref", "repo/words",
+			},
+			outside: []string{pgx + "/pgproto3"},
+			tests:   []string{pgx},
+		},
+		{
+			path: "net/postgres/database",
+			below: []string{
+				"net/problem", "repo", "repo/mempool", "repo/edit", "repo/sqledit", "repo/sqlquery", "repo/query", "repo/plumbing", "branch", "contract/table",
+				"repo/state", "repo/ref", "repo/store", "repo/object",
+			},
+		},
+		{path: "net/postgres/command"},
+		{path: "net/postgres/copytext"},
+		{
 			path: "net/postgres/catalog",
 			below: []string{
-				"net/postgres/evaluate", "net/postgres/translate", "net/postgres/pgsql", "net/postgres/wiretype", "repo/sqlquery", "repo/query",
+				"repo/index", "net/postgres/evaluate", "net/postgres/translate", "net/postgres/pgsql", "net/postgres/wiretype", "repo/sqlquery", "repo/query",
 				"contract/rule", "contract/engine", "contract/exact", "contract/table/keyless", "contract/table/format", "contract/table", "contract/value",
 			},
 			tests: []string{"repo", "repo/sqlquery/param"},

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"maps"
+	"math"
 	"slices"
 
 	"aergo/contract/table"
@@ -31,6 +32,14 @@ type Effect struct {
 	Rows      uint64   // that it was about
 	Unchanged uint64   // of these, that are as they were
 	Lost      []string `json:",omitempty"` // values that have gone with a column, in words
+}
+
+// Affected returns the rows that other databases count: an INSERT does not count those that it has left as they are.
+func (e Effect) Affected() uint64 {
+	if e.Statement == dialect.Insert.String() {
+		return e.Rows - e.Unchanged
+	}
+	return e.Rows
 }
 
 // Request is a script to run.
@@ -79,10 +88,11 @@ func Execute(ctx context.Context, r *plumbing.Repository, source sqlquery.Source
 	}
 	var out Executed
 	out.Prepared, err = edit.RunScript(ctx, r, "sql", req.DryRun, func(s *edit.Script) error {
-		x := &executor{script: s, source: source, fn: func(sqlquery.Row) error { return nil }, tables: map[string]string{}, keys: map[string]func() string{}}
+		x := newExecutor(s, source)
 		x.ctx = query.WithPresent(ctx, x.state)
-		x.queries = sqlquery.NewSession(x.ctx, source, names)
-		defer x.queries.Close()
+		session := sqlquery.NewSession(x.ctx, source, names)
+		defer session.Close()
+		x.queries = session
 		if err := x.all(before); err != nil {
 			return err
 		}
@@ -126,7 +136,7 @@ type executor struct {
 	ctx     context.Context
 	script  *edit.Script
 	source  sqlquery.Source
-	queries *sqlquery.Session
+	queries answerer
 	fn      func(sqlquery.Row) error
 	leftOut bool // fn wants to know of exceptions that were left out
 	effects []Effect
@@ -135,6 +145,23 @@ type executor struct {
 
 	now    query.Snapshot // what the present statement sees
 	pinned bool
+
+	writtenBytes, mostBytes int64 // of the changes, which only a Transaction bounds
+}
+
+// answerer is a sqlquery.Session.
+type answerer interface {
+	Answer(st *dialect.Statement, fn func(sqlquery.Row) error) error
+	TellLeftOut(fn func(sqlquery.Row) error) error
+	Refresh()
+}
+
+// newExecutor returns one that still needs a context and an answerer.
+func newExecutor(s *edit.Script, source sqlquery.Source) *executor {
+	return &executor{
+		script: s, source: source, fn: func(sqlquery.Row) error { return nil }, tables: map[string]string{}, keys: map[string]func() string{},
+		mostBytes: math.MaxInt64,
+	}
 }
 
 // state is what the present statement sees, however much of it has been done.
@@ -227,6 +254,8 @@ func (x *executor) about(st *dialect.Statement, err error) error {
 		help = "it ignores rows whose key is there, and no others: SELECT ... WHERE NOT EXISTS (...) leaves those out"
 	case errors.Is(err, table.ErrTooManyOps):
 		help = "without BEGIN and COMMIT each row is a transaction of its own, and the script still happens as a whole"
+	case x.writtenBytes > x.mostBytes:
+		help = "commit fewer rows at a time; aergo import reads a file of any size"
 	case errors.Is(err, query.ErrNoTable):
 		help = "CREATE TABLE makes a table; SELECT * FROM aergo_tables shows those that there are"
 	}

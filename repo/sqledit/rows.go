@@ -289,6 +289,9 @@ func (x *executor) add(st *dialect.Statement, t target, columns []string, values
 
 // write adds a transaction about a row.
 func (x *executor) write(t target, key []rowkey.Component, specs ...table.Spec) error {
+	if err := x.count(specs); err != nil {
+		return err
+	}
 	err := x.script.Write(specs)
 	if err == nil {
 		return nil

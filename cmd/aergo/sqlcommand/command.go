@@ -3,6 +3,7 @@ package sqlcommand
 import (
 	"context"
 	"io"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -16,6 +17,7 @@ func Command(a *cli.App) *cobra.Command {
 	var req repo.ExecuteRequest
 	var format string
 	var params []string
+	var serves bool
 	c := &cobra.Command{
 		Use:   "sql [STATEMENT]",
 		Short: "Ask any revision, and change rows and tables",
@@ -28,14 +30,24 @@ and COMMIT; aergo commit signs them. EXPLAIN shows them and changes nothing. If 
 fails, nothing of the script is kept.
 
 --param id=5 gives :id a value, and --param 1=5 gives $1 or the first ? one. It has the type of
-what it is compared with or stored in; id:=JSON states a type.`,
+what it is compared with or stored in; id:=JSON states a type.
+
+--serve [ADDRESS] lets psql, JDBC and other clients of Postgres on this machine do the same. It
+prints the address that they connect to, with a password, and runs until Ctrl-C.`,
 		Example: `  aergo sql "SELECT owner, sum(balance) FROM accounts GROUP BY owner"
   aergo sql "SELECT id, a.balance - b.balance FROM accounts a JOIN accounts AS OF 'v1' b USING (id)"
   aergo sql "UPDATE accounts SET balance = balance + 5 WHERE owner = 'Ada'"
   aergo sql "SELECT * FROM accounts WHERE owner = :who" --param who="O'Neil"
-  aergo sql --at v1 --format csv < report.sql`,
+  aergo sql --at v1 --format csv < report.sql
+  aergo sql --serve 5432`,
 		Args: cli.Wants(0, 1),
 		RunE: func(c *cobra.Command, args []string) error {
+			if serves {
+				if req.At != "" || req.DryRun || format != "" || params != nil {
+					return cli.Usagef("a client connects to NAME@REV for a revision", "--serve goes with no other option of aergo sql")
+				}
+				return serve(c.Context(), a, strings.Join(args, ""))
+			}
 			for _, arg := range params {
 				p, err := param.ParseArgument(arg)
 				if err != nil {
@@ -63,6 +75,7 @@ what it is compared with or stored in; id:=JSON states a type.`,
 	_ = c.RegisterFlagCompletionFunc("at", a.Complete(cli.RevisionNames))
 	f.StringVar(&format, "format", "", "print as `FORMAT`: table, csv or jsonl (default: table)")
 	f.StringArrayVar(&params, "param", nil, "give a parameter a value: `NAME=VALUE` or NAME:=JSON")
+	f.BoolVar(&serves, "serve", false, "answer clients of Postgres at the PORT or IP:PORT behind it (default: any port)")
 	f.BoolVar(&req.DryRun, "dry-run", false, "say what would change, and keep nothing")
 	return c
 }

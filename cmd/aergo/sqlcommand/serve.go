@@ -1,0 +1,135 @@
+package sqlcommand
+
+import (
+	"context"
+	"errors"
+	"net"
+	"net/netip"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"aergo/cmd/aergo/cli"
+	"aergo/net/postgres"
+	"aergo/repo"
+	"aergo/repo/ref"
+)
+
+// ServeJSON is what aergo sql --serve says when it is ready.
+type ServeJSON struct {
+	URL        string `json:"url"` // with the password
+	Repository string `json:"repository"`
+}
+
+// serve answers clients of Postgres until ctx ends. typed is where; if it is empty, any port will do.
+func serve(ctx context.Context, a *cli.App, typed string) error {
+	at, err := loopback(typed)
+	if err != nil {
+		return err
+	}
+	path, err := a.Find()
+	if err != nil {
+		return err
+	}
+	user, done, err := a.User()
+	if err != nil {
+		return err
+	}
+	done()
+	user.Waiting, user.Progress, user.Note, user.Detail = nil, nil, nil, nil // connections do not share the terminal
+
+	files, err := a.RepositoryFiles(path)
+	if err != nil {
+		return err
+	}
+	opts := user.Options(path)
+	r, err := repo.Open(files, opts)
+	if err != nil {
+		return err
+	}
+	defer r.Close()
+
+	name := filepath.Base(filepath.Dir(path))
+	if ref.Name(name).CheckPart() != nil {
+		name = "ledger"
+	}
+	own := postgres.Own{Name: name, User: opts.Identity, Open: func(ctx context.Context) (*repo.Repo, func(), error) {
+		as, err := r.As(ctx, user.Options(path)) // with a lock of its own, and what other commands have changed
+		return as, func() { _ = as.Close() }, err
+	}}
+	return listen(ctx, a, own, at, filepath.Dir(path))
+}
+
+// loopback reads PORT or HOST:PORT, which has to be on this machine.
+func loopback(typed string) (netip.AddrPort, error) {
+	text := strings.Replace(typed, "localhost:", "127.0.0.1:", 1)
+	if port := strings.TrimPrefix(typed, ":"); typed == "" {
+		text = "127.0.0.1:0"
+	} else if _, err := strconv.Atoi(port); err == nil {
+		text = "127.0.0.1:" + port
+	}
+
+	at, err := netip.ParseAddrPort(text)
+	if err != nil {
+		return at, cli.Usagef("aergo sql --serve 5432", "%.40q is neither PORT nor IP:PORT", typed)
+	}
+	if !at.Addr().Unmap().IsLoopback() {
+		return at, cli.Usagef("aergo daemon --postgres "+typed+" --public serves others", "--serve is for this machine alone, and %s is no loopback address", at.Addr())
+	}
+	return at, nil
+}
+
+func listen(ctx context.Context, a *cli.App, own postgres.Own, at netip.AddrPort, folder string) error {
+	l, err := net.Listen("tcp", at.String())
+	if err != nil {
+		return cli.Usagef("aergo sql --serve takes any port that is free", "%v", err)
+	}
+	defer l.Close()
+
+	written := make(chan struct{}, 1)
+	own.Written = func() {
+		select {
+		case written <- struct{}{}:
+		default: // the last one has not been taken yet
+		}
+	}
+	server, address, err := postgres.NewOwnServer(own, l.Addr())
+	if err != nil {
+		return err
+	}
+
+	if a.UI.JSON {
+		err = a.UI.PrintJSON(ServeJSON{URL: address, Repository: folder})
+	} else {
+		err = a.UI.Printf("%s\n", address)
+	}
+	if err = errors.Join(err, a.UI.Flush()); err != nil {
+		return err
+	}
+	a.UI.Note("changes become pending, and aergo commit signs them; Ctrl-C ends this")
+
+	var following sync.WaitGroup
+	following.Go(func() { followChanges(ctx, a, written) })
+	server.Serve(ctx, l)
+	close(written)
+	following.Wait()
+	return nil
+}
+
+// followPause is how long changes are gathered before working files are written again.
+const followPause = time.Second
+
+// followChanges does what follows every command that changes rows, such as writing working files, until written is closed.
+func followChanges(ctx context.Context, a *cli.App, written <-chan struct{}) {
+	for range written {
+		if err := a.WithRepository(context.WithoutCancel(ctx), func(repo.Door) error { return nil }); err != nil {
+			a.UI.Note("working files are not written: %v", err)
+		}
+		select {
+		case <-ctx.Done():
+		case <-time.After(followPause):
+		}
+	}
+}

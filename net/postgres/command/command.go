@@ -1,0 +1,108 @@
+// Package command reads the statements of Postgres that are about a connection and not about tables: transactions, settings,
+// cursors and COPY. It cuts scripts into statements, too. It runs nothing, and leaves all other statements to others.
+package command
+
+import "fmt"
+
+// Command is one of the types below.
+type Command interface{ isCommand() }
+
+type (
+	// Begin begins a transaction.
+	Begin struct{ Modes Modes }
+	// End is COMMIT or ROLLBACK.
+	End struct{ Commits, Chains bool }
+	// Savepoint sets one.
+	Savepoint struct{ Name string }
+	// Release gives a savepoint up.
+	Release struct{ Name string }
+	// Return is ROLLBACK TO a savepoint.
+	Return struct{ Name string }
+
+	// Set gives a setting a value, or its default. Without a name it is RESET ALL.
+	Set struct {
+		Name, Value string
+		IsDefault   bool
+		IsLocal     bool
+		Tag         string // SET or RESET
+	}
+	// SetModes is SET TRANSACTION, or the same for all later transactions of the session.
+	SetModes struct {
+		Modes      Modes
+		ForSession bool
+	}
+	// Show asks for a setting, or without a name for all.
+	Show struct{ Name string }
+	// Discard forgets what a session has: ALL, PLANS, SEQUENCES or TEMP.
+	Discard struct{ What string }
+	// Deallocate forgets a prepared statement, or without a name all.
+	Deallocate struct{ Name string }
+	// Nothing is a statement that has nothing to do here, such as UNLISTEN.
+	Nothing struct{ Tag string }
+
+	// Declare opens a cursor.
+	Declare struct{ Name, Query string }
+	// Fetch asks for rows of a cursor, or passes over them.
+	Fetch struct {
+		Name  string
+		Count uint64 // 0 for all
+		Moves bool
+	}
+	// Close closes a cursor, or without a name all.
+	Close struct{ Name string }
+
+	// Copy takes rows from the client or gives it some.
+	Copy struct {
+		IsFrom  bool
+		Table   string // as it is written in SQL; empty if there is a query
+		Columns string // likewise, with commas between them; empty for all
+		Query   string
+		Options map[string]string // by names in lower case
+	}
+)
+
+func (Begin) isCommand()      {}
+func (End) isCommand()        {}
+func (Savepoint) isCommand()  {}
+func (Release) isCommand()    {}
+func (Return) isCommand()     {}
+func (Set) isCommand()        {}
+func (SetModes) isCommand()   {}
+func (Show) isCommand()       {}
+func (Discard) isCommand()    {}
+func (Deallocate) isCommand() {}
+func (Nothing) isCommand()    {}
+func (Declare) isCommand()    {}
+func (Fetch) isCommand()      {}
+func (Close) isCommand()      {}
+func (Copy) isCommand()       {}
+
+// Modes are those of a transaction. What is empty is not stated.
+type Modes struct {
+	Isolation string // in lower case
+	ReadOnly  string // on or off
+}
+
+// Error is what is wrong with a command.
+type Error struct {
+	Code, Message, Help string
+}
+
+func (e *Error) Error() string { return e.Message }
+
+// SQLState returns the code by which clients tell errors apart.
+func (e *Error) SQLState() string { return e.Code }
+
+// Hint returns what to try, if anything.
+func (e *Error) Hint() string { return e.Help }
+
+// Errorf returns an error with an SQLSTATE and a hint.
+func Errorf(code, hint, format string, args ...any) *Error {
+	return &Error{Code: code, Message: fmt.Sprintf(format, args...), Help: hint}
+}
+
+// The SQLSTATEs of this package.
+const (
+	CodeUnsupported = "0A000"
+	CodeSyntax      = "42601"
+)

@@ -1,0 +1,120 @@
+// Package copytext writes and reads the rows of Postgres' COPY, in its formats text and csv. A cell is its bytes, and nil
+// for NULL: the package knows no types. Package encoding/csv would not do, since here quotes tell an empty text from NULL.
+package copytext
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"strings"
+)
+
+var (
+	// ErrOption is wrapped by errors about options.
+	ErrOption = errors.New("bad option of COPY")
+	// ErrRow is wrapped by errors about input that is not in the format.
+	ErrRow = errors.New("bad row")
+)
+
+// Format is how rows are written.
+type Format struct {
+	HasHeader   bool
+	MatchHeader bool // the header has to name the columns
+
+	isCSV, quotesAll         bool
+	delimiter, quote, escape byte
+	null                     string
+}
+
+// FormatOf returns the format that options of COPY state, by their names in lower case.
+func FormatOf(options map[string]string) (Format, error) {
+	f := Format{delimiter: '\t', null: `\N`}
+	if strings.EqualFold(options["format"], "csv") {
+		f = Format{isCSV: true, delimiter: ',', quote: '"'}
+	}
+
+	characters := map[string]*byte{"delimiter": &f.delimiter, "quote": &f.quote, "escape": &f.escape}
+	for name, given := range options {
+		switch word := strings.ToLower(given); {
+		case name == "format" && (word == "csv" || word == "text"), name == "freeze":
+		case name == "encoding" && strings.ReplaceAll(word, "-", "") == "utf8":
+		case name == "null" && !strings.ContainsAny(given, "\r\n"):
+			f.null = given
+		case name == "header" && (word == "true" || word == "on" || word == "1" || word == "match"):
+			f.HasHeader, f.MatchHeader = true, word == "match"
+		case name == "header" && (word == "false" || word == "off" || word == "0"):
+		case name == "force_quote" && word == "*" && f.isCSV:
+			f.quotesAll = true
+		case characters[name] != nil && len(given) == 1 && !strings.ContainsAny(given, "\r\n\x00") && (f.isCSV || name == "delimiter"):
+			*characters[name] = given[0]
+		default:
+			return f, fmt.Errorf("%w: %s %.40q is not supported", ErrOption, strings.ToUpper(name), given)
+		}
+	}
+	if f.escape == 0 {
+		f.escape = f.quote
+	}
+
+	const escapes = `\.abcdefghijklmnopqrstuvwxyz0123456789`
+	if f.delimiter == f.quote || strings.IndexByte(f.null, f.delimiter) >= 0 || !f.isCSV && strings.IndexByte(escapes, f.delimiter) >= 0 {
+		return f, fmt.Errorf("%w: %q cannot be the delimiter", ErrOption, f.delimiter)
+	}
+	return f, nil
+}
+
+// endOfData, alone in a line, ends the rows.
+const endOfData = `\.`
+
+// The characters that the format text writes as a backslash and a letter, and these letters.
+const (
+	controls = "\b\f\n\r\t\v"
+	letters  = "bfnrtv"
+)
+
+// AppendRow appends a row with the end of its line.
+func (f Format) AppendRow(dst []byte, cells [][]byte) []byte {
+	for i, cell := range cells {
+		if i > 0 {
+			dst = append(dst, f.delimiter)
+		}
+		switch {
+		case cell == nil:
+			dst = append(dst, f.null...)
+		case f.isCSV:
+			dst = f.appendCSV(dst, cell)
+		default:
+			dst = f.appendText(dst, cell)
+		}
+	}
+	return append(dst, '\n')
+}
+
+func (f Format) appendText(dst, cell []byte) []byte {
+	for _, c := range cell {
+		switch {
+		case c < ' ' && strings.IndexByte(controls, c) >= 0:
+			dst = append(dst, '\\', letters[strings.IndexByte(controls, c)])
+		case c == '\\' || c == f.delimiter:
+			dst = append(dst, '\\', c)
+		default:
+			dst = append(dst, c)
+		}
+	}
+	return dst
+}
+
+func (f Format) appendCSV(dst, cell []byte) []byte {
+	isPlain := !f.quotesAll && string(cell) != f.null && string(cell) != endOfData
+	if isPlain && !bytes.ContainsAny(cell, string([]byte{f.delimiter, f.quote, '\r', '\n'})) {
+		return append(dst, cell...)
+	}
+
+	dst = append(dst, f.quote)
+	for _, c := range cell {
+		if c == f.quote || c == f.escape {
+			dst = append(dst, f.escape)
+		}
+		dst = append(dst, c)
+	}
+	return append(dst, f.quote)
+}

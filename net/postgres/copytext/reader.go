@@ -1,0 +1,157 @@
+package copytext
+
+import (
+	"bufio"
+	"errors"
+	"fmt"
+	"io"
+	"strconv"
+	"strings"
+)
+
+// maxCells is more than a table has columns in a query.
+const maxCells = 2000
+
+// Reader reads rows.
+type Reader struct {
+	// Line is that of the last row, from 1. A row counts as one line.
+	Line int
+
+	format    Format
+	in        *bufio.Reader
+	mostBytes int
+	ended     bool
+}
+
+// NewReader returns a reader of rows that have at most so many bytes each.
+func NewReader(in io.Reader, f Format, mostBytes int) *Reader {
+	return &Reader{format: f, in: bufio.NewReader(in), mostBytes: mostBytes}
+}
+
+// Read returns the next row, which is the caller's, and io.EOF behind the last.
+func (r *Reader) Read() ([][]byte, error) {
+	if r.ended {
+		return nil, io.EOF
+	}
+	r.Line++
+	written, err := r.split()
+	if err != nil {
+		return nil, err
+	}
+	if len(written) == 1 && string(written[0]) == endOfData {
+		r.ended = true
+		return nil, io.EOF
+	}
+
+	for i, cell := range written {
+		switch {
+		case string(cell) == r.format.null:
+			written[i] = nil
+		case r.format.isCSV:
+			written[i] = r.format.unquote(cell)
+		default:
+			written[i] = unescape(cell)
+		}
+	}
+	return written, nil
+}
+
+// split returns the cells of a row as they are written.
+func (r *Reader) split() ([][]byte, error) {
+	f := r.format
+	var cells [][]byte
+	var cell []byte
+	inQuotes, escaped := false, false
+	for size := 0; ; size++ {
+		c, err := r.in.ReadByte()
+		switch {
+		case errors.Is(err, io.EOF) && inQuotes:
+			return nil, fmt.Errorf("%w: the closing quote is missing", ErrRow)
+		case errors.Is(err, io.EOF) && size > 0:
+			r.ended = true
+			return append(cells, cell), nil
+		case err != nil:
+			return nil, err
+		case size >= r.mostBytes || len(cells) >= maxCells:
+			return nil, fmt.Errorf("%w: it has more than %d bytes, or more than %d cells", ErrRow, r.mostBytes, maxCells)
+		}
+
+		switch {
+		case escaped:
+			escaped = false
+		case !f.isCSV && c == '\\', inQuotes && c == f.escape && c != f.quote:
+			escaped = true
+		case f.isCSV && c == f.quote:
+			inQuotes = !inQuotes
+		case inQuotes:
+		case c == f.delimiter:
+			cells, cell = append(cells, cell), nil
+			continue
+		case c == '\n' || c == '\r':
+			return append(cells, cell), r.endLine(c)
+		}
+		cell = append(cell, c)
+	}
+}
+
+// endLine passes over the line feed behind a carriage return.
+func (r *Reader) endLine(c byte) error {
+	if c != '\r' {
+		return nil
+	}
+	next, err := r.in.Peek(1)
+	if err == nil && next[0] == '\n' {
+		_, err = r.in.Discard(1)
+	}
+	if errors.Is(err, io.EOF) {
+		r.ended, err = true, nil
+	}
+	return err
+}
+
+func (f Format) unquote(written []byte) []byte {
+	cell := make([]byte, 0, len(written))
+	inQuotes := false
+	for i := 0; i < len(written); i++ {
+		switch c := written[i]; {
+		case inQuotes && c == f.escape && i+1 < len(written) && (written[i+1] == f.quote || written[i+1] == f.escape):
+			i++
+			cell = append(cell, written[i])
+		case c == f.quote:
+			inQuotes = !inQuotes
+		default:
+			cell = append(cell, c)
+		}
+	}
+	return cell
+}
+
+func unescape(written []byte) []byte {
+	cell := make([]byte, 0, len(written))
+	for len(written) > 0 {
+		c, n := written[0], 1
+		if c == '\\' && len(written) > 1 {
+			c, n = escapedByte(written[1:])
+			n++
+		}
+		cell, written = append(cell, c), written[n:]
+	}
+	return cell
+}
+
+// escapedByte returns what s means behind a backslash, and how many of its bytes say so.
+func escapedByte(s []byte) (c byte, n int) {
+	if i := strings.IndexByte(letters, s[0]); i >= 0 {
+		return controls[i], 1
+	}
+	from, base := 0, 8
+	if s[0] == 'x' {
+		from, base = 1, 16
+	}
+	for n = min(3, len(s)); n > from; n-- {
+		if code, err := strconv.ParseUint(string(s[from:n]), base, 16); err == nil {
+			return byte(code), n
+		}
+	}
+	return s[0], 1
+}

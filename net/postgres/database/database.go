@@ -1,0 +1,206 @@
+// Package database is a repository as a client of Postgres' protocol has it: what the name of a database means, what a
+// transaction sees, and where its changes go. It knows no messages, and nobody's rights: who opens a repository for it does.
+package database
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"aergo/contract/table"
+	"aergo/repo"
+	"aergo/repo/edit"
+	"aergo/repo/ref"
+	"aergo/repo/sqledit"
+	"aergo/repo/sqlquery"
+)
+
+var (
+	// ErrReadOnly is wrapped by errors about changes where a connection only reads.
+	ErrReadOnly = errors.New("the connection only reads")
+	// ErrUnknown is wrapped when a transaction has been submitted, and nobody knows yet what becomes of it.
+	ErrUnknown = errors.New("the transaction is submitted, and may still be committed")
+)
+
+// Name is a repository, and what of it is meant.
+type Name struct {
+	Repository string
+	Branch     ref.Name // behind a slash
+	Revision   string   // behind an @
+}
+
+// Readings returns what the name of a database can mean, the longest name of a repository first. Both repositories and
+// branches may have slashes in their names.
+func Readings(name string) []Name {
+	if repository, revision, ok := strings.Cut(name, "@"); ok {
+		return []Name{{Repository: repository, Revision: revision}}
+	}
+
+	const mostParts = 16
+	parts := strings.SplitN(name, "/", mostParts)
+	all := make([]Name, 0, len(parts))
+	for n := len(parts); n > 0; n-- {
+		all = append(all, Name{Repository: strings.Join(parts[:n], "/"), Branch: ref.Name(strings.Join(parts[n:], "/"))})
+	}
+	return all
+}
+
+// Database is what a connection is about.
+type Database struct {
+	Name
+	User string
+	// Open opens the repository for a transaction, as the user, and fails if the user may no longer read it.
+	Open func(ctx context.Context) (r *repo.Repo, release func(), err error)
+	// Others returns the repositories that the user may read, this one among them.
+	Others func(ctx context.Context) ([]string, error)
+	Writer Writer
+	// IsOwn says that the user sees all: what is pending, earlier operations, and what is known of remotes.
+	IsOwn bool
+
+	MemoryBytes, WriteBytes int64         // see sqledit.Options
+	MaxTime                 time.Duration // of a statement; 0 for no limit
+}
+
+// Writer takes the changes of transactions. It is safe for concurrent use.
+type Writer interface {
+	// May says whether changes can go to a branch. If not, the error wraps ErrReadOnly.
+	May(ctx context.Context, r *repo.Repo, branch ref.Name) error
+	// Write calls fn with a script on what the branch is now, and keeps all that fn writes, or nothing.
+	Write(ctx context.Context, r *repo.Repo, branch ref.Name, message string, fn func(s *edit.Script) error) (repo.Prepared, error)
+}
+
+// Transaction is one on a database. It keeps the repository open until Close.
+type Transaction struct {
+	*sqledit.Transaction
+	db      *Database
+	repo    *repo.Repo
+	release func()
+	source  sqlquery.Source
+	branch  ref.Name // empty for a revision
+}
+
+// Begin begins a transaction on what the database is now. ctx bounds all of it.
+func (db *Database) Begin(ctx context.Context) (*Transaction, error) {
+	r, release, err := db.Open(ctx)
+	if err != nil {
+		return nil, err
+	}
+
+	t := &Transaction{db: db, repo: r, release: release}
+	opts := sqledit.Options{Repo: r.Inside(), MayWrite: t.MayWrite, MemoryBytes: db.MemoryBytes, WriteBytes: db.WriteBytes}
+	if opts.Base, err = t.find(ctx); err == nil {
+		opts.Source = t.source
+		t.Transaction, err = sqledit.Begin(ctx, opts)
+	}
+	if err != nil {
+		release()
+		return nil, err
+	}
+	return t, nil
+}
+
+// find sets the branch and the source of a transaction, and returns what it begins on.
+func (t *Transaction) find(ctx context.Context) (on edit.Base, err error) {
+	in := t.repo.Inside()
+	if err := in.RefreshConfig(); err != nil {
+		return on, err
+	}
+	if on.Ledger, err = in.Ledger(ctx); err != nil {
+		return on, err
+	}
+	now, err := in.Present(ctx)
+	if err != nil {
+		return on, err
+	}
+
+	source := &source{Repo: t.repo, isOwn: t.db.IsOwn, blocks: map[string]string{}}
+	switch name := t.db.Name; {
+	case name.Revision != "" || name.Branch == "" && now.Head.Tag != "":
+		source.head, err = source.resolve(ctx, cmp.Or(name.Revision, "HEAD"))
+	case name.Branch == "" || name.Branch == now.Branch.Name:
+		t.branch, source.head = now.Branch.Name, now.Branch.Head.String()
+		if t.db.IsOwn {
+			on.Pending = now.Pending
+		}
+	default:
+		var b ref.Branch
+		if err = name.Branch.Check(); err == nil {
+			b, err = in.Refs.Branch(ctx, name.Branch)
+		}
+		t.branch, source.head = b.Name, b.Head.String()
+	}
+	if err != nil {
+		return on, err
+	}
+
+	source.branch, t.source = t.branch, source
+	on.Head, err = t.repo.Resolve(ctx, source.head)
+	return on, err
+}
+
+// MayWrite says whether the transaction can change something. If not, the error wraps ErrReadOnly and says why.
+func (t *Transaction) MayWrite(ctx context.Context) error {
+	if t.branch == "" {
+		return ReadOnly("connect to "+t.db.Repository+"/BRANCH", "a revision cannot change")
+	}
+	return t.db.Writer.May(ctx, t.repo, t.branch)
+}
+
+// Tables returns the tables as the transaction sees them.
+func (t *Transaction) Tables(ctx context.Context) ([]repo.Table, error) {
+	ctx, err := t.Seeing(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return t.repo.Tables(ctx, "")
+}
+
+// Schema returns the schema of a table as the transaction sees it, nil if there is none.
+func (t *Transaction) Schema(ctx context.Context, name string) (*table.Schema, error) {
+	ctx, err := t.Seeing(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return t.repo.Schema(ctx, name, "")
+}
+
+// Committed is what became of the changes of a transaction.
+type Committed struct {
+	repo.Prepared
+	Split bool // they were too many for one transaction of aergo's
+}
+
+// Commit writes the changes, if there are any. A message is for the block, where there is one.
+func (t *Transaction) Commit(ctx context.Context, how sqledit.Ending, message string) (out Committed, err error) {
+	if !t.HasChanges() {
+		return out, nil
+	}
+	if err := t.MayWrite(ctx); err != nil {
+		return out, err
+	}
+
+	how.AsOne = how.AsOne || !t.db.IsOwn
+	out.Prepared, err = t.db.Writer.Write(ctx, t.repo, t.branch, message, func(s *edit.Script) (err error) {
+		out.Split, err = t.WriteTo(ctx, s, how)
+		return err
+	})
+	return out, err
+}
+
+// Close ends the transaction. What was not committed is lost.
+func (t *Transaction) Close() { t.release() }
+
+// readOnlyError says why a connection only reads, and what to do about it.
+type readOnlyError struct{ why, hint string }
+
+func (e *readOnlyError) Error() string { return ErrReadOnly.Error() + ": " + e.why }
+func (e *readOnlyError) Unwrap() error { return ErrReadOnly }
+func (e *readOnlyError) Hint() string  { return e.hint }
+
+// ReadOnly returns an error that wraps ErrReadOnly.
+func ReadOnly(hint, format string, args ...any) error {
+	return &readOnlyError{why: fmt.Sprintf(format, args...), hint: hint}
+}

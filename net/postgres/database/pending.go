@@ -1,0 +1,40 @@
+package database
+
+import (
+	"context"
+	"fmt"
+
+	"aergo/repo"
+	"aergo/repo/edit"
+	"aergo/repo/ref"
+	"aergo/repo/sqledit"
+)
+
+// Pending is a Writer that makes changes pending on the branch that is checked out, as aergo sql does.
+type Pending struct {
+	// Written is called after each change. It may be nil.
+	Written func()
+}
+
+// May implements Writer.
+func (p Pending) May(ctx context.Context, r *repo.Repo, branch ref.Name) error {
+	head, err := r.Inside().Refs.Head(ctx)
+	if err == nil && head.Branch != branch {
+		return ReadOnly("aergo checkout "+string(branch), "changes are pending on the branch that is checked out, and %s is not", branch)
+	}
+	return err
+}
+
+// Write implements Writer.
+func (p Pending) Write(ctx context.Context, r *repo.Repo, branch ref.Name, _ string, fn func(s *edit.Script) error) (repo.Prepared, error) {
+	out, err := edit.RunScript(ctx, r.Inside(), "sql", false, func(s *edit.Script) error {
+		if err := p.May(ctx, r, branch); err != nil { // now that nobody can check out another one
+			return fmt.Errorf("%w: %w", sqledit.ErrOvertaken, err)
+		}
+		return fn(s)
+	})
+	if err == nil && out.Transactions > 0 && p.Written != nil {
+		p.Written()
+	}
+	return out, err
+}

@@ -1,0 +1,160 @@
+package postgres
+
+import (
+	"context"
+	"crypto/subtle"
+	"crypto/tls"
+	"errors"
+	"net"
+	"sync"
+	"time"
+
+	"aergo/net/postgres/database"
+	"aergo/net/problem"
+)
+
+// Anybody is the user who is asked for no password.
+const Anybody = "anybody"
+
+// ErrPassword is what Options.Connect answers to a password that it does not know.
+var ErrPassword = errors.New("the password is not known")
+
+// Login is what a client has said when it connected.
+type Login struct {
+	Password string // empty for Anybody
+	Database string
+}
+
+// Options are what a server gets from outside.
+type Options struct {
+	// Connect returns what a client may use. The error wraps ErrPassword, or repo.ErrNoRepository for a database that is not
+	// there or none of the client's business.
+	Connect func(ctx context.Context, login Login) (*database.Database, error)
+	TLS     *tls.Config
+	Clear   bool // other machines may do without TLS
+	// Connections bounds those that have logged in, of which one user has half at most if others are to be expected. As many
+	// again may be logging in.
+	Connections int
+	Shared      bool // there are several users
+	// Patience is how long a client may leave a transaction idle, or an answer unread: ten minutes if it is 0.
+	Patience time.Duration
+	// Report is told of each login and statement. It may be nil.
+	Report func(Report)
+}
+
+// Report is what has become of a login or a statement.
+type Report struct {
+	Client, User, Database string
+	Verb                   string // CONNECT, SELECT, COMMIT and so on
+	Elapsed                time.Duration
+	Code                   string // SQLSTATE; empty without an error
+	Err                    error
+}
+
+// Server serves the connections of a listener.
+type Server struct {
+	opts Options
+
+	mu       sync.Mutex
+	sessions map[uint32]*session // that have logged in, by the numbers that clients take for process ids
+	lastID   uint32
+	arriving int
+}
+
+// NewServer returns a server that does nothing yet.
+func NewServer(opts Options) *Server {
+	if opts.Patience == 0 {
+		opts.Patience = 10 * time.Minute
+	}
+	if opts.Report == nil {
+		opts.Report = func(Report) {}
+	}
+	return &Server{opts: opts, sessions: map[uint32]*session{}}
+}
+
+// acceptPause follows a failure to accept, such as for want of file descriptors.
+const acceptPause = 100 * time.Millisecond
+
+// Serve answers until ctx ends. Then it closes the listener, takes back open transactions, and waits for all connections to end.
+func (v *Server) Serve(ctx context.Context, l net.Listener) {
+	within, stop := context.WithCancelCause(context.WithoutCancel(ctx))
+	var running sync.WaitGroup
+	defer running.Wait()
+	defer stop(problem.ErrStopping)
+	defer context.AfterFunc(ctx, func() { _ = l.Close() })()
+
+	for {
+		conn, err := l.Accept()
+		switch {
+		case errors.Is(err, net.ErrClosed):
+			return
+		case err != nil:
+			v.opts.Report(Report{Verb: verbConnect, Code: codeResources, Err: err})
+			select {
+			case <-ctx.Done():
+			case <-time.After(acceptPause):
+			}
+		case v.arrive(1):
+			running.Go(func() { v.serve(within, conn) })
+		default:
+			_ = conn.Close()
+		}
+	}
+}
+
+// Connections returns how many have logged in.
+func (v *Server) Connections() int {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	return len(v.sessions)
+}
+
+// arrive counts connections that are logging in, and says whether there is room for one more.
+func (v *Server) arrive(change int) bool {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	if v.arriving+change > v.opts.Connections {
+		return false
+	}
+	v.arriving += change
+	return true
+}
+
+// enter gives a session its number, if there is room for it.
+func (v *Server) enter(s *session) error {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	own := 0
+	for _, other := range v.sessions {
+		if other.db.User == s.db.User {
+			own++
+		}
+	}
+	if len(v.sessions) >= v.opts.Connections || v.opts.Shared && own >= max(v.opts.Connections/2, 1) {
+		return errorf(codeTooManyConnections, "close some, or make the pool of the client smaller", "there are too many connections")
+	}
+
+	const mostID = 1<<31 - 1 // clients take it for a positive integer
+	for s.id == 0 || v.sessions[s.id] != nil {
+		v.lastID = v.lastID%mostID + 1
+		s.id = v.lastID
+	}
+	v.sessions[s.id] = s
+	return nil
+}
+
+func (v *Server) leave(s *session) {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	delete(v.sessions, s.id)
+}
+
+// cancel ends what a session is doing, for who knows its secret.
+func (v *Server) cancel(id uint32, secret []byte) {
+	v.mu.Lock()
+	s := v.sessions[id]
+	v.mu.Unlock()
+	if s != nil && subtle.ConstantTimeCompare(secret, s.secret[:]) == 1 {
+		s.interrupt()
+	}
+}

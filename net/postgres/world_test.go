@@ -1,0 +1,161 @@
+package postgres
+
+import (
+	"context"
+	"errors"
+	"net"
+	"strings"
+	"sync"
+	"testing"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgconn"
+
+	"aergo/internal/test/must"
+	"aergo/internal/test/repotest"
+	"aergo/repo"
+)
+
+// world is a repository that is served to its owner.
+type world struct {
+	t       *testing.T
+	repo    *repo.Repo
+	server  *Server
+	address string
+	stop    func()
+}
+
+const accounts = `CREATE TABLE accounts (id INT PRIMARY KEY, owner TEXT UNIQUE, balance DECIMAL CHECK (balance >= 0));
+	INSERT INTO accounts VALUES (1, 'Ada', 10), (2, 'Bo', 5.50)`
+
+func newWorld(t *testing.T, tune ...func(*Options)) *world {
+	t.Helper()
+	w := &world{t: t, repo: repotest.New(t)}
+	_, err := w.repo.Execute(t.Context(), repo.ExecuteRequest{SQL: accounts}, nil)
+	must.Do(t, err)
+	w.commit()
+
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	must.Do(t, err)
+	w.server, w.address, err = NewOwnServer(w.own(), l.Addr())
+	must.Do(t, err)
+	for _, fn := range tune {
+		fn(&w.server.opts)
+	}
+
+	ctx, cancel := context.WithCancel(context.Background())
+	var serving sync.WaitGroup
+	serving.Go(func() { w.server.Serve(ctx, l) })
+	w.stop = func() {
+		cancel()
+		serving.Wait()
+	}
+	t.Cleanup(w.stop)
+	return w
+}
+
+func (w *world) own() Own {
+	return Own{
+		Name: "shop", User: "ada", Open: func(context.Context) (*repo.Repo, func(), error) { return w.repo, func() {}, nil },
+		Report: func(r Report) {
+			if IsServers(r.Code) {
+				w.t.Errorf("%s: %v", r.Verb, r.Err)
+			}
+		},
+	}
+}
+
+func (w *world) commit() {
+	w.t.Helper()
+	_, err := w.repo.Commit(w.t.Context(), repo.CommitRequest{Message: "rows"})
+	must.Do(w.t, err)
+}
+
+func (w *world) pending() uint64 {
+	w.t.Helper()
+	s, err := w.repo.Status(w.t.Context())
+	must.Do(w.t, err)
+	return s.Pending
+}
+
+// client is a connection with the notices that it has got.
+type client struct {
+	*pgx.Conn
+	t       *testing.T
+	notices []string
+}
+
+// dial connects without TLS, unless change says otherwise.
+func (w *world) dial(change func(*pgx.ConnConfig)) (*client, error) {
+	config, err := pgx.ParseConfig(w.address + "?sslmode=disable")
+	must.Do(w.t, err)
+	c := &client{t: w.t}
+	config.OnNotice = func(_ *pgconn.PgConn, n *pgconn.Notice) { c.notices = append(c.notices, n.Message) }
+	change(config)
+	if c.Conn, err = pgx.ConnectConfig(w.t.Context(), config); err == nil {
+		w.t.Cleanup(func() { _ = c.Close(context.Background()) })
+	}
+	return c, err
+}
+
+func (w *world) connect(database string) *client {
+	w.t.Helper()
+	c, err := w.dial(func(c *pgx.ConnConfig) { c.Database = database })
+	must.Do(w.t, err)
+	return c
+}
+
+// code returns the SQLSTATE of an error, or its words if it has none.
+func code(err error) string {
+	var e *pgconn.PgError
+	switch {
+	case err == nil:
+		return ""
+	case errors.As(err, &e):
+		return e.Code
+	}
+	return err.Error()
+}
+
+// ask returns what a script of the simple protocol comes to: the rows of each statement or else its tag, or an SQLSTATE.
+func (c *client) ask(script string) string {
+	results, err := c.PgConn().Exec(c.t.Context(), script).ReadAll()
+	if err != nil {
+		c.notices = append(c.notices, err.Error())
+		return code(err)
+	}
+	var lines []string
+	for _, r := range results {
+		if len(r.Rows) == 0 {
+			lines = append(lines, r.CommandTag.String())
+		}
+		for _, row := range r.Rows {
+			cells := make([]string, len(row))
+			for i, cell := range row {
+				if cells[i] = string(cell); cell == nil {
+					cells[i] = "NULL"
+				}
+			}
+			lines = append(lines, strings.Join(cells, "|"))
+		}
+	}
+	return strings.Join(lines, "; ")
+}
+
+// check runs scripts, each of which is followed by what it has to come to.
+func (c *client) check(pairs ...string) {
+	c.t.Helper()
+	for i := 0; i < len(pairs); i += 2 {
+		if got := c.ask(pairs[i]); got != pairs[i+1] {
+			c.t.Errorf("%.200s\n got %.200s\nwant %s\nlast heard: %q", pairs[i], got, pairs[i+1], c.notices[max(len(c.notices)-1, 0):])
+		}
+	}
+}
+
+// heard fails unless a notice has had some words.
+func (c *client) heard(words string) {
+	c.t.Helper()
+	if !strings.Contains(strings.Join(c.notices, "\n"), words) {
+		c.t.Errorf("no notice says %q: %q", words, c.notices)
+	}
+}

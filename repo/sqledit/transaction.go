@@ -1,0 +1,322 @@
+package sqledit
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"hash/maphash"
+
+	"aergo/contract/table"
+	"aergo/contract/value"
+	"aergo/repo/edit"
+	"aergo/repo/plumbing"
+	"aergo/repo/query"
+	"aergo/repo/sqlquery"
+	"aergo/repo/sqlquery/dialect"
+	"aergo/repo/sqlquery/param"
+)
+
+// ErrOvertaken says that others have changed what a transaction has relied on. It may succeed when it is run again.
+var ErrOvertaken = errors.New("others have changed rows since the transaction began")
+
+// Options say what a transaction works on, and how much it may take.
+type Options struct {
+	Repo   *plumbing.Repository
+	Source sqlquery.Source // whose empty revision comes from the context: see query.WithPresent
+	Base   edit.Base
+	// MayWrite is asked before the first change.
+	MayWrite func(ctx context.Context) error
+	// MemoryBytes bounds each query, and WriteBytes the changes of all statements.
+	MemoryBytes, WriteBytes int64
+}
+
+// Transaction runs statements one by one, for a client that takes its time. They see one state with their own changes, which
+// stay in memory until WriteTo: no lock is held. It is for one goroutine, on which the answer to a query may be under way while
+// other statements run. After a change has failed, only Return makes it useful again.
+type Transaction struct {
+	ctx  context.Context
+	opts Options
+
+	begun   query.Snapshot
+	draft   *edit.Draft // nil before the first change
+	x       *executor   // on the draft
+	history history
+}
+
+// Begin begins a transaction. ctx bounds all of it.
+func Begin(ctx context.Context, opts Options) (*Transaction, error) {
+	t := &Transaction{ctx: ctx, opts: opts, history: history{seed: maphash.MakeSeed()}}
+	on := opts.Base
+	var err error
+	if t.begun, err = query.ViewOf(ctx, opts.Repo, on.Ledger, on.Head); err == nil && on.Pending != nil {
+		t.begun.Tree, err = on.Ledger.PendingState(ctx, on.Pending, on.Head)
+	}
+	return t, err
+}
+
+// Seeing returns a context in which the empty revision is what the transaction sees now.
+func (t *Transaction) Seeing(ctx context.Context) (context.Context, error) {
+	now := t.begun
+	if t.draft != nil {
+		var err error
+		if now, err = t.draft.State(); err != nil {
+			return nil, err
+		}
+	}
+	return query.WithPresent(ctx, func() (query.Snapshot, error) { return now, nil }), nil
+}
+
+// statement is one that has been read.
+type statement struct {
+	*dialect.Statement
+	names map[string]bool
+}
+
+func parseOne(sql string, params []param.Param) (statement, error) {
+	script, names, err := dialect.Parse(sql)
+	if err != nil {
+		return statement{}, err
+	}
+	if len(script) != 1 {
+		return statement{}, dialect.ErrorAt(sql, 0, "send them one by one", "there are %d statements", len(script))
+	}
+	st := script[0]
+	if verb := st.Verb(); verb == dialect.Begin || verb == dialect.Commit || verb == dialect.Rollback {
+		return statement{}, st.ErrorAt("", "%s cannot stand inside a transaction", verb)
+	}
+	st.Give(params)
+	return statement{st, names}, nil
+}
+
+// session returns one for a statement.
+func (t *Transaction) session(ctx context.Context, st statement) *sqlquery.Session {
+	s := sqlquery.NewSession(ctx, t.opts.Source, st.names)
+	s.Limit(t.opts.MemoryBytes)
+	return s
+}
+
+// Description is what is known of a statement before it runs.
+type Description struct {
+	Verb    string // SELECT, INSERT, CREATE TABLE and so on
+	Changes bool
+	Columns []sqlquery.Column // nil if it answers with no rows
+	// Params have the types that their places ask for: text where none does, any where every value fits.
+	Params []sqlquery.Column
+}
+
+// Describe looks at a statement, and does not run it. Parameters that have values count with the types of these.
+func (t *Transaction) Describe(ctx context.Context, sql string, params []param.Param) (Description, error) {
+	st, err := parseOne(sql, params)
+	if err != nil {
+		return Description{}, err
+	}
+	d := Description{Verb: st.Verb().String(), Changes: changes(st.Statement) && !st.IsExplained()}
+	heed := func(row sqlquery.Row) error {
+		d.Columns = row.Columns
+		return nil
+	}
+
+	switch {
+	case st.Verb() == dialect.Select:
+		err = t.ask(ctx, st, func(s *sqlquery.Session) error { return describer{s}.Answer(st.Statement, heed) })
+	case st.Verb().ChangesRows():
+		_, err = t.change(ctx, st, true, heed)
+	}
+
+	for _, name := range st.Parameters() {
+		typ := value.TypeText
+		if kind := st.ParameterKind(name); kind != dialect.Null {
+			typ = sqlquery.TypeOf(kind)
+		}
+		d.Params = append(d.Params, sqlquery.Column{Name: name, Type: typ})
+	}
+	return d, err
+}
+
+// describer answers a query with its columns alone.
+type describer struct{ *sqlquery.Session }
+
+// Answer implements answerer.
+func (d describer) Answer(st *dialect.Statement, fn func(sqlquery.Row) error) error {
+	columns, err := d.Describe(st)
+	if err != nil {
+		return err
+	}
+	return fn(sqlquery.Row{Columns: columns})
+}
+
+// Run runs a statement, and calls fn with its answer and with the exceptions that it has left out. Parameters without a value
+// are NULL. The transaction keeps params.
+func (t *Transaction) Run(ctx context.Context, sql string, params []param.Param, fn func(sqlquery.Row) error) (Effect, error) {
+	st, err := parseOne(sql, params)
+	if err != nil {
+		return Effect{}, err
+	}
+	step := t.history.add(sql, params, changes(st.Statement), t.opts.WriteBytes)
+	heard := func(row sqlquery.Row) error {
+		step.hear(row.Values)
+		return fn(row)
+	}
+
+	effect := Effect{Statement: st.Verb().String()}
+	if st.Verb() == dialect.Select {
+		err = t.ask(ctx, st, func(s *sqlquery.Session) error {
+			if err := s.Answer(st.Statement, heard); err != nil {
+				return err
+			}
+			return s.TellLeftOut(fn)
+		})
+	} else {
+		effect, err = t.change(ctx, st, false, heard)
+	}
+	step.end(effect, err)
+	return effect, err
+}
+
+// Look answers a query that the client has not asked for, and that the transaction does not rely on.
+func (t *Transaction) Look(ctx context.Context, sql string, fn func(sqlquery.Row) error) error {
+	st, err := parseOne(sql, nil)
+	if err != nil {
+		return err
+	}
+	if st.Verb() != dialect.Select {
+		return st.ErrorAt("", "%s is no query", st.Verb())
+	}
+	return t.ask(ctx, st, func(s *sqlquery.Session) error { return s.Answer(st.Statement, fn) })
+}
+
+// ask calls fn with a session that keeps seeing what the transaction sees now.
+func (t *Transaction) ask(ctx context.Context, st statement, fn func(s *sqlquery.Session) error) error {
+	ctx, err := t.Seeing(ctx)
+	if err != nil {
+		return err
+	}
+	s := t.session(ctx, st)
+	defer s.Close()
+	return fn(s)
+}
+
+// change runs a statement on the draft, or only describes it.
+func (t *Transaction) change(ctx context.Context, st statement, describe bool, fn func(sqlquery.Row) error) (Effect, error) {
+	if err := t.open(ctx); err != nil {
+		return Effect{}, err
+	}
+	if !st.Verb().ChangesRows() {
+		t.draft.Mark()
+	}
+
+	x := t.x
+	x.ctx, x.fn, x.leftOut, x.effects, x.pinned = query.WithPresent(ctx, x.state), fn, !describe, nil, false
+	s := t.session(x.ctx, st)
+	defer s.Close()
+	if x.queries = s; describe {
+		x.queries = describer{s}
+	}
+
+	if err := x.all([]*dialect.Statement{st.Statement}); err != nil || len(x.effects) == 0 {
+		return Effect{Statement: st.Verb().String()}, err
+	}
+	return x.effects[0], nil
+}
+
+// open makes the draft, unless there is one.
+func (t *Transaction) open(ctx context.Context) error {
+	if t.draft != nil {
+		return nil
+	}
+	if err := t.opts.MayWrite(ctx); err != nil {
+		return err
+	}
+	draft, err := edit.NewDraft(t.ctx, t.opts.Repo, t.opts.Base)
+	if err != nil {
+		return err
+	}
+	draft.Mark()
+	t.draft, t.x = draft, newExecutor(draft.Script, t.opts.Source)
+	t.x.mostBytes = t.opts.WriteBytes
+	return nil
+}
+
+// Savepoint is a place in a transaction. The zero Savepoint is its beginning.
+type Savepoint struct {
+	mark, steps  int
+	writtenBytes int64
+}
+
+// Save returns the present place.
+func (t *Transaction) Save() Savepoint {
+	at := Savepoint{steps: len(t.history.steps)}
+	if t.draft != nil {
+		at.mark, at.writtenBytes = t.draft.Mark(), t.x.writtenBytes
+	}
+	return at
+}
+
+// Return takes back the changes behind a savepoint. Later savepoints are no longer valid.
+func (t *Transaction) Return(to Savepoint) {
+	t.history.cut(to.steps)
+	if t.draft != nil {
+		t.draft.Return(max(to.mark, 1))
+		t.x.writtenBytes = to.writtenBytes
+		clear(t.x.tables)
+	}
+}
+
+// Release says that nobody will return to a savepoint later than one.
+func (t *Transaction) Release(behind Savepoint) {
+	if t.draft != nil {
+		t.draft.Forget(max(behind.mark, 1))
+	}
+}
+
+// HasChanges says whether there is something to write.
+func (t *Transaction) HasChanges() bool { return t.draft != nil && !t.draft.IsEmpty() }
+
+// Ending says how the changes of a transaction are written.
+type Ending struct {
+	AsOne bool // as one transaction of aergo's, and not as one for each row
+	// Serializable wants all that was read to be as it was, and not only the rows that are written.
+	Serializable bool
+}
+
+// WriteTo writes the changes to a script on what the branch is now. If others have changed the same rows meanwhile, the statements
+// run again there; unless each has the answer that it had, the error wraps ErrOvertaken. split says that the changes were too many
+// for one transaction of aergo's.
+func (t *Transaction) WriteTo(ctx context.Context, s *edit.Script, how Ending) (split bool, err error) {
+	now, err := s.State()
+	if err != nil {
+		return false, err
+	}
+	same := now.Tree.Root() == t.begun.Tree.Root()
+	if !same && !how.Serializable {
+		if same, err = t.draft.FindsSame(t.begun, now); err != nil {
+			return false, err
+		}
+	}
+	if same {
+		return t.draft.WriteTo(s, how.AsOne)
+	}
+
+	again, err := t.again(ctx, s.Base())
+	if err != nil || !again.HasChanges() {
+		return false, err
+	}
+	return again.draft.WriteTo(s, how.AsOne)
+}
+
+// rowBytes is about what an operation or a value takes beside its content.
+const rowBytes = 64
+
+// count adds operations to the size of the changes, and fails if these are too large then.
+func (x *executor) count(specs []table.Spec) error {
+	for i := range specs {
+		x.writtenBytes += rowBytes
+		for _, f := range specs[i].Fields {
+			x.writtenBytes += int64(len(f.Name) + len(f.Enc))
+		}
+	}
+	if x.writtenBytes > x.mostBytes {
+		return fmt.Errorf("%w: the changes of a transaction take at most %d MiB here", plumbing.ErrTooLarge, x.mostBytes>>20)
+	}
+	return nil
+}
