@@ -32,7 +32,7 @@ var folder = filepath.Join("..", "..", "testdata", "bank")
 func TestClientsAreWritten(t *testing.T) {
 	source, err := os.ReadFile(filepath.Join(folder, "bank.sql"))
 	must.Do(t, err)
-	p, err := script.Compile(string(source))
+	p, err := script.Edition(1).Compile(string(source))
 	must.Do(t, err)
 	hash := object.Sum(source)
 	for _, language := range clients.Languages() {
@@ -54,7 +54,7 @@ func TestClientsAreWritten(t *testing.T) {
 
 // TestNamesAreGivenOnce has a contract whose names are those of the language or the client, or differ by capitals alone.
 func TestNamesAreGivenOnce(t *testing.T) {
-	p, err := script.Compile(`
+	p, err := script.Edition(1).Compile(`
 CREATE TABLE a_b (id TEXT PRIMARY KEY, price DECIMAL, "Price" DECIMAL);
 CREATE TABLE "aB" (id TEXT PRIMARY KEY);
 CREATE FUNCTION repo(strconv INTEGER) AS RETURN strconv; END;

@@ -30,6 +30,20 @@ type Foreseer interface {
 	Foresee(l Ledger, in Invocation) (known bool, steps int, err error)
 }
 
+// Inspector is a Program that can tell, without running, what its author probably has not meant.
+type Inspector interface {
+	// Inspect returns warnings, in the order of the source. They are for people, and may change from release to release.
+	Inspect() []Warning
+}
+
+// Warning is something in a source that compiles, and is probably wrong.
+type Warning struct {
+	Kind         string // a short name for programs, such as unreachable
+	Line, Column int    // from 1
+	Message      string
+	Help         string // what to write instead; may be empty
+}
+
 // Invocation is a function with what it is run with.
 type Invocation struct {
 	Function *Function
@@ -102,6 +116,8 @@ type Function struct {
 type Event struct {
 	Name   string
 	Values int
+	// Names has one for each value: that of its variable or column, and else the empty text.
+	Names []string
 }
 
 // Outside is a function of another contract.

@@ -51,21 +51,21 @@ END;`
 
 func newBank(t *testing.T) (*Program, *memory) {
 	t.Helper()
-	p, err := Compile(bank)
+	p, err := compile(1, bank)
 	must.Do(t, err)
 	return p, &memory{tables: p.Tables, rows: map[string][]memoryRow{}, caller: "ada"}
 }
 
 // run runs a function, with numbers for digits and texts for others.
-func run(p *Program, l engine.Ledger, name string, args ...any) (Value, int, error) {
-	values := make([]Value, len(args))
+func run(p *Program, l engine.Ledger, name string, args ...any) (engine.Value, int, error) {
+	values := make([]engine.Value, len(args))
 	for i, a := range args {
 		switch a := a.(type) {
 		case int:
 			values[i] = engine.OfInt(int64(a))
 		case string:
 			values[i] = engine.OfText(a)
-		case Value:
+		case engine.Value:
 			values[i] = a
 		}
 	}
@@ -125,7 +125,7 @@ func TestWhatACallTouchesIsKnownBeforeItRuns(t *testing.T) {
 	} {
 		var touched []string
 		l.touched = &touched
-		args := make([]Value, len(c.args))
+		args := make([]engine.Value, len(c.args))
 		for i, a := range c.args {
 			if s, ok := a.(string); ok {
 				args[i] = engine.OfText(s)

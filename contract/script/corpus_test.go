@@ -9,16 +9,25 @@ import (
 	"testing"
 
 	"aergo/contract/engine"
+	"aergo/contract/script/syntax"
 	"aergo/internal/test/must"
 )
 
 var update = flag.Bool("update", false, "write the answers of new programs into the corpus; those of old ones are fixed for ever")
 
-const corpus = "testdata/corpus.txt"
+// corpora are those of the editions.
+var corpora = map[Edition]string{1: "testdata/corpus.txt", 2: "testdata/corpus2.txt"}
 
 // TestTheEditionIsFixed runs the programs of the corpus: their answers, the steps they take and the rows they look at are
 // those of the day on which they were written down.
 func TestTheEditionIsFixed(t *testing.T) {
+	for edition, corpus := range corpora {
+		t.Run(fmt.Sprint(edition), func(t *testing.T) { holdCorpus(t, edition, corpus) })
+	}
+}
+
+func holdCorpus(t *testing.T, edition Edition, corpus string) {
+	t.Helper()
 	want, err := os.ReadFile(corpus)
 	must.Do(t, err)
 	var got, source strings.Builder
@@ -38,12 +47,12 @@ func TestTheEditionIsFixed(t *testing.T) {
 			fmt.Fprintln(&source, line)
 		default:
 			if l == nil {
-				p, err = Compile(source.String())
+				p, err = compile(edition, source.String())
 				if err != nil {
 					fmt.Fprintln(&got, "| no program:", err)
 					continue
 				}
-				l = &memory{tables: p.Tables, rows: map[string][]memoryRow{}, caller: "ada"}
+				l = &memory{tables: p.Tables, rows: map[string][]memoryRow{}, caller: "ada", self: p}
 			}
 			for _, answer := range answersTo(t, p, l, request) {
 				fmt.Fprintln(&got, "| "+answer)
@@ -75,7 +84,7 @@ func answersTo(t *testing.T, p *Program, l *memory, request string) (out []strin
 		return out
 	}
 	if strings.HasPrefix(request, "SELECT") {
-		rows, steps, err := ask(l, request)
+		rows, steps, err := ask(Edition(p.tree.Edition), l, request)
 		if err != nil {
 			return []string{"refused: " + err.Error()}
 		}
@@ -88,7 +97,7 @@ func answersTo(t *testing.T, p *Program, l *memory, request string) (out []strin
 		}
 		return append(out, fmt.Sprintf("%d steps", steps))
 	}
-	name, args, rest, err := ParseCall(request)
+	name, args, rest, err := syntax.ParseCall(request)
 	must.Do(t, err)
 	l.caller = "ada"
 	if by, ok := strings.CutPrefix(strings.TrimSpace(rest), "by "); ok {
@@ -126,21 +135,23 @@ func answersTo(t *testing.T, p *Program, l *memory, request string) (out []strin
 	return out
 }
 
+// compile compiles a source of an edition.
+func compile(edition Edition, source string) (*Program, error) {
+	p, err := edition.Compile(source)
+	if err != nil {
+		return nil, err
+	}
+	return p.(*Program), nil
+}
+
 // ask returns the answer to a query, and the steps it has taken.
-func ask(l *memory, sql string) (rows [][]Value, steps int, err error) {
-	p, err := newParser(sql)
+func ask(edition Edition, l *memory, sql string) (rows [][]engine.Value, steps int, err error) {
+	q, err := syntax.ParseQuery(sql, syntax.Edition(edition))
 	if err != nil {
 		return nil, 0, err
 	}
-	q, err := p.query()
-	if err != nil {
-		return nil, 0, err
-	}
-	if p.now().kind != tokenEnd {
-		return nil, 0, p.wrong("the end")
-	}
-	m := &machine{ledger: l, program: &Program{Interface: engine.Interface{Tables: l.tables}}, limit: engine.DefaultSteps}
-	err = m.each(q, 0, func(values []Value) (bool, error) {
+	m := &machine{ledger: l, edition: syntax.Edition(edition), limit: engine.DefaultSteps}
+	err = m.each(q, 0, func(values []engine.Value) (bool, error) {
 		rows = append(rows, slices.Clone(values))
 		return true, nil
 	})

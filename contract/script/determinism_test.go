@@ -38,7 +38,8 @@ func TestNothingDependsOnTheMachine(t *testing.T) {
 		files = append(files, f)
 		for _, i := range f.Imports {
 			switch name := strings.Trim(i.Path.Value, `"`); name {
-			case "aergo/contract/engine", "aergo/contract/exact", "aergo/contract/value", "cmp", "crypto/sha256", "encoding/hex", "errors", "fmt", "iter", "math", "math/big", "slices", "strconv", "strings", "unicode/utf8":
+			case "aergo/contract/engine", "aergo/contract/exact", "aergo/contract/value", "aergo/contract/script/crypt", "aergo/contract/script/inspect", "aergo/contract/script/syntax",
+				"cmp", "crypto/sha256", "encoding/hex", "errors", "fmt", "iter", "math", "math/big", "slices", "strconv", "strings", "unicode/utf8":
 			default:
 				t.Errorf("%s imports %s", fset.Position(i.Pos()), name)
 			}

@@ -35,7 +35,7 @@ func TestQueriesAgreeWithSQLite(t *testing.T) {
 			source += insert
 		}
 	}
-	p, err := Compile(source + "END;")
+	p, err := compile(1, source+"END;")
 	must.Do(t, err)
 	l := &memory{tables: p.Tables, rows: map[string][]memoryRow{}}
 	_, _, err = run(p, l, "fill")
@@ -44,7 +44,7 @@ func TestQueriesAgreeWithSQLite(t *testing.T) {
 	answered := 0
 	for range *manyQueries {
 		sql := w.Query(2)
-		rows, _, err := ask(l, sql)
+		rows, _, err := ask(1, l, sql)
 		if err != nil {
 			continue
 		}

@@ -1,73 +1,129 @@
 package script
 
 import (
+	"fmt"
+
 	"aergo/contract/engine"
-	"aergo/contract/exact"
+	"aergo/contract/script/syntax"
 )
 
-func (x *unary) eval(m *machine) (Value, error) {
-	if err := m.spend(1); err != nil {
-		return Value{}, err
+// eval evaluates an expression.
+func (m *machine) eval(x syntax.Expr) (engine.Value, error) {
+	v, err := m.evalAny(x)
+	if m.doubts(err) {
+		return engine.OfUnknown(), nil
 	}
-	v, err := x.x.eval(m)
-	if err != nil || v.Kind() == Null || v.Kind() == unknown {
+	return v, err
+}
+
+func (m *machine) evalAny(x syntax.Expr) (engine.Value, error) {
+	switch x := x.(type) {
+	case *syntax.Literal:
+		return x.Value, m.spend(1)
+	case *syntax.Variable:
+		return m.variables[x.Slot], m.spend(1)
+	case *syntax.Column:
+		return m.column(x)
+	case *syntax.Unary:
+		return m.unary(x)
+	case *syntax.Binary:
+		return m.binary(x)
+	case *syntax.IsNull:
+		return m.isNull(x)
+	case *syntax.Between:
+		return m.between(x)
+	case *syntax.In:
+		return m.in(x)
+	case *syntax.Like:
+		return m.like(x)
+	case *syntax.Case:
+		return m.choice(x)
+	case *syntax.Cast:
+		return m.cast(x)
+	case *syntax.Builtin:
+		return m.builtin(x)
+	case *syntax.OwnFunction:
+		return m.ownFunction(x)
+	case *syntax.Aggregate:
+		return m.aggregate(x)
+	case *syntax.Scalar:
+		return m.scalar(x)
+	case *syntax.Exists:
+		return m.exists(x)
+	case *syntax.List:
+		return m.list(x)
+	case *syntax.Element:
+		return m.element(x)
+	}
+	return engine.Value{}, fmt.Errorf("script: %T is no expression", x)
+}
+
+func (m *machine) unary(x *syntax.Unary) (engine.Value, error) {
+	if err := m.spend(1); err != nil {
+		return engine.Value{}, err
+	}
+	v, err := m.eval(x.X)
+	if err != nil || v.Kind() == engine.Null || v.Kind() == engine.Unknown {
 		return v, err
 	}
-	if x.op == "-" {
-		if v.Kind() != Number {
-			return v, refuse("there is no negative of %s", v.Kind())
+	if x.Op == "-" {
+		if v.Kind() != engine.Number {
+			return v, engine.Refuse("there is no negative of %s", v.Kind())
 		}
 		return engine.OfNumber(v.Number().Neg())
 	}
-	if v.Kind() != Bool {
-		return v, refuse("NOT takes a bool, and not %s", v.Kind())
+	if v.Kind() != engine.Bool {
+		return v, engine.Refuse("NOT takes a bool, and not %s", v.Kind())
 	}
 	return engine.OfBool(!v.IsTrue()), nil
 }
 
-func (x *binary) eval(m *machine) (Value, error) {
+func (m *machine) binary(x *syntax.Binary) (engine.Value, error) {
 	if err := m.spend(1); err != nil {
-		return Value{}, err
+		return engine.Value{}, err
 	}
-	if x.op == "AND" || x.op == "OR" {
-		return x.logic(m)
+	if x.Op == "AND" || x.Op == "OR" {
+		return m.logic(x)
 	}
-	a, err := x.x.eval(m)
+	a, err := m.eval(x.X)
 	if err != nil {
-		return Value{}, err
+		return engine.Value{}, err
 	}
-	b, err := x.y.eval(m)
+	b, err := m.eval(x.Y)
 	if err != nil {
-		return Value{}, err
+		return engine.Value{}, err
 	}
-	if a.Kind() == unknown || b.Kind() == unknown {
+	if a.Kind() == engine.Unknown || b.Kind() == engine.Unknown {
 		return engine.OfUnknown(), nil
 	}
-	if x.op == "IS" || x.op == "IS NOT" {
-		same := a.Kind() == Null && b.Kind() == Null
-		if a.Kind() != Null && b.Kind() != Null {
+	if x.Op == "IS" || x.Op == "IS NOT" {
+		same := a.Kind() == engine.Null && b.Kind() == engine.Null
+		if a.Kind() != engine.Null && b.Kind() != engine.Null {
 			c, err := m.compare(a, b)
 			if err != nil {
-				return Value{}, err
+				return engine.Value{}, err
 			}
 			same = c == 0
 		}
-		return engine.OfBool(same == (x.op == "IS")), nil
+		return engine.OfBool(same == (x.Op == "IS")), nil
 	}
-	if a.Kind() == Null || b.Kind() == Null {
-		return Value{}, nil
+	if a.Kind() == engine.Null || b.Kind() == engine.Null {
+		return engine.Value{}, nil
 	}
-	switch x.op {
+	switch x.Op {
 	case "||":
 		return m.joined(a, b)
 	case "+", "-", "*", "/", "%":
-		return calculate(x.op, a, b)
+		return calculate(x.Op, a, b)
 	}
 	c, err := m.compare(a, b)
-	if err != nil {
-		return Value{}, err
+	if err == nil && x.Op != "=" && x.Op != "<>" {
+		err = hasOrder(a)
 	}
-	return engine.OfBool(holds(x.op, c)), nil
+	if err != nil {
+		return engine.Value{}, err
+	}
+	return engine.OfBool(holds(x.Op, c)), nil
 }
 
 // holds says whether two values that compare as c are in a relation.
@@ -88,15 +144,23 @@ func holds(op string, c int) bool {
 }
 
 // compare orders two values of one kind.
-func compare(a, b Value) (int, error) {
+func compare(a, b engine.Value) (int, error) {
 	if a.Kind() != b.Kind() {
-		return 0, refuse("%s cannot be compared with %s: %.40s and %.40s", a.Kind(), b.Kind(), a, b)
+		return 0, engine.Refuse("%s cannot be compared with %s: %.40s and %.40s", a.Kind(), b.Kind(), a, b)
 	}
 	return engine.Compare(a, b), nil
 }
 
+// hasOrder refuses a file, which is equal to another one or not, and no more.
+func hasOrder(v engine.Value) error {
+	if v.Kind() == engine.File {
+		return engine.Refuse("files have no order: compare them by = or <>, or compare their sizes")
+	}
+	return nil
+}
+
 // compare is the function of this name, with the steps that long texts take.
-func (m *machine) compare(a, b Value) (int, error) {
+func (m *machine) compare(a, b engine.Value) (int, error) {
 	if err := m.weigh(a, b); err != nil {
 		return 0, err
 	}
@@ -104,47 +168,47 @@ func (m *machine) compare(a, b Value) (int, error) {
 }
 
 // logic has three values, as in SQL. What stands behind FALSE AND, and behind TRUE OR, is not looked at.
-func (x *binary) logic(m *machine) (Value, error) {
-	a, err := condition(m, x.x, false)
+func (m *machine) logic(x *syntax.Binary) (engine.Value, error) {
+	a, err := m.condition(x.X, false)
 	if err != nil {
-		return Value{}, err
+		return engine.Value{}, err
 	}
-	decides := x.op == "OR"
-	if a.Kind() == Bool && a.IsTrue() == decides {
+	decides := x.Op == "OR"
+	if a.Kind() == engine.Bool && a.IsTrue() == decides {
 		return a, nil
 	}
-	b, err := condition(m, x.y, a.Kind() == unknown)
+	b, err := m.condition(x.Y, a.Kind() == engine.Unknown)
 	switch {
 	case err != nil:
-		return Value{}, err
-	case b.Kind() == Bool && b.IsTrue() == decides:
+		return engine.Value{}, err
+	case b.Kind() == engine.Bool && b.IsTrue() == decides:
 		return b, nil
-	case a.Kind() == unknown || b.Kind() == unknown:
+	case a.Kind() == engine.Unknown || b.Kind() == engine.Unknown:
 		return engine.OfUnknown(), nil
-	case a.Kind() == Null || b.Kind() == Null:
-		return Value{}, nil
+	case a.Kind() == engine.Null || b.Kind() == engine.Null:
+		return engine.Value{}, nil
 	}
 	return engine.OfBool(!decides), nil
 }
 
 // condition evaluates what has to be a bool, or NULL.
-func condition(m *machine, x expr, uncertain bool) (Value, error) {
+func (m *machine) condition(x syntax.Expr, uncertain bool) (engine.Value, error) {
 	v, err := m.perhaps(x, uncertain)
-	if err == nil && v.Kind() != Bool && v.Kind() != Null && v.Kind() != unknown && !uncertain {
-		err = refuse("a condition comes to %s, and not to a bool", v.Kind())
+	if err == nil && v.Kind() != engine.Bool && v.Kind() != engine.Null && v.Kind() != engine.Unknown && !uncertain {
+		err = engine.Refuse("a condition comes to %s, and not to a bool", v.Kind())
 	}
 	return v, err
 }
 
 // allHold says whether conditions that AND joins all hold: yes, no, or unknown.
-func (m *machine) allHold(list []expr) (Value, error) {
+func (m *machine) allHold(list []syntax.Expr) (engine.Value, error) {
 	all := engine.OfBool(true)
 	for _, x := range list {
-		v, err := condition(m, x, all.Kind() == unknown)
+		v, err := m.condition(x, all.Kind() == engine.Unknown)
 		switch {
 		case err != nil:
 			return v, err
-		case v.Kind() == unknown:
+		case v.Kind() == engine.Unknown:
 			all = v
 		case !v.IsTrue():
 			return engine.OfBool(false), nil
@@ -153,9 +217,9 @@ func (m *machine) allHold(list []expr) (Value, error) {
 	return all, nil
 }
 
-func calculate(op string, a, b Value) (Value, error) {
-	if a.Kind() != Number || b.Kind() != Number {
-		return a, refuse("%s takes numbers, and not %s and %s: %.40s, %.40s", op, a.Kind(), b.Kind(), a, b)
+func calculate(op string, a, b engine.Value) (engine.Value, error) {
+	if a.Kind() != engine.Number || b.Kind() != engine.Number {
+		return a, engine.Refuse("%s takes numbers, and not %s and %s: %.40s, %.40s", op, a.Kind(), b.Kind(), a, b)
 	}
 	x, y := a.Number(), b.Number()
 	switch op {
@@ -167,7 +231,7 @@ func calculate(op string, a, b Value) (Value, error) {
 		return engine.OfNumber(x.Mul(y))
 	}
 	if y.Sign() == 0 {
-		return a, refuse("%s is divided by zero", a)
+		return a, engine.Refuse("%s is divided by zero", a)
 	}
 	if op == "/" {
 		return engine.OfNumber(x.Quo(y))
@@ -175,42 +239,42 @@ func calculate(op string, a, b Value) (Value, error) {
 	return engine.OfNumber(x.Rem(y))
 }
 
-func (x *isNull) eval(m *machine) (Value, error) {
-	v, err := x.x.eval(m)
-	if err != nil || v.Kind() == unknown {
+func (m *machine) isNull(x *syntax.IsNull) (engine.Value, error) {
+	v, err := m.eval(x.X)
+	if err != nil || v.Kind() == engine.Unknown {
 		return v, err
 	}
-	return engine.OfBool((v.Kind() == Null) != x.not), m.spend(1)
+	return engine.OfBool((v.Kind() == engine.Null) != x.Not), m.spend(1)
 }
 
 // negated is a result of three values, or its opposite.
-func negated(v Value, not bool) Value {
-	if v.Kind() != Bool || !not {
+func negated(v engine.Value, not bool) engine.Value {
+	if v.Kind() != engine.Bool || !not {
 		return v
 	}
 	return engine.OfBool(!v.IsTrue())
 }
 
-func (x *between) eval(m *machine) (Value, error) {
-	both := &binary{"AND", &binary{">=", x.x, x.low}, &binary{"<=", x.x, x.high}}
-	v, err := both.eval(m)
-	return negated(v, x.not), err
+func (m *machine) between(x *syntax.Between) (engine.Value, error) {
+	above, below := &syntax.Binary{Op: ">=", X: x.X, Y: x.Low}, &syntax.Binary{Op: "<=", X: x.X, Y: x.High}
+	v, err := m.eval(&syntax.Binary{Op: "AND", X: above, Y: below})
+	return negated(v, x.Not), err
 }
 
-func (x *inList) eval(m *machine) (Value, error) {
-	v, err := x.x.eval(m)
+func (m *machine) in(x *syntax.In) (engine.Value, error) {
+	v, err := m.eval(x.X)
 	if err != nil {
 		return v, err
 	}
 	out := engine.OfBool(false)
 	// look returns false where the answer is known.
-	look := func(other Value) (bool, error) {
+	look := func(other engine.Value) (bool, error) {
 		switch {
-		case v.Kind() == unknown || other.Kind() == unknown:
+		case v.Kind() == engine.Unknown || other.Kind() == engine.Unknown:
 			out = engine.OfUnknown()
-		case v.Kind() == Null || other.Kind() == Null:
-			if out.Kind() != unknown {
-				out = Value{}
+		case v.Kind() == engine.Null || other.Kind() == engine.Null:
+			if out.Kind() != engine.Unknown {
+				out = engine.Value{}
 			}
 		default:
 			c, err := m.compare(v, other)
@@ -221,50 +285,61 @@ func (x *inList) eval(m *machine) (Value, error) {
 		}
 		return true, m.spend(1)
 	}
-	if x.query != nil {
-		err = m.each(x.query, 1, func(values []Value) (bool, error) { return look(values[0]) })
-		return negated(out, x.not), err
+	if x.Among != nil {
+		list, err := m.eval(x.Among)
+		if err != nil || list.Kind() == engine.Null || list.Kind() == engine.Unknown {
+			return list, err
+		}
+		err = m.elements(list, 0, look)
+		return negated(out, x.Not), err
 	}
-	for _, element := range x.list {
-		other, err := m.perhaps(element, v.Kind() == unknown)
+	if x.Query != nil {
+		if m.isWary() {
+			return m.touch(x.Query)
+		}
+		err = m.each(x.Query, 1, func(values []engine.Value) (bool, error) { return look(values[0]) })
+		return negated(out, x.Not), err
+	}
+	for _, element := range x.List {
+		other, err := m.perhaps(element, v.Kind() == engine.Unknown)
 		if err != nil {
 			return other, err
 		}
 		if more, err := look(other); err != nil || !more {
-			return negated(out, x.not), err
+			return negated(out, x.Not), err
 		}
 	}
-	return negated(out, x.not), nil
+	return negated(out, x.Not), nil
 }
 
-func (x *choice) eval(m *machine) (Value, error) {
+func (m *machine) choice(x *syntax.Case) (engine.Value, error) {
 	if err := m.spend(1); err != nil {
-		return Value{}, err
+		return engine.Value{}, err
 	}
 	uncertain := false
-	for i, when := range x.when {
-		if x.operand != nil {
-			when = &binary{"=", x.operand, when}
+	for i, when := range x.When {
+		if x.Operand != nil {
+			when = &syntax.Binary{Op: "=", X: x.Operand, Y: when}
 		}
-		v, err := condition(m, when, uncertain)
+		v, err := m.condition(when, uncertain)
 		if err != nil {
 			return v, err
 		}
-		if v.Kind() != unknown && !v.IsTrue() {
+		if v.Kind() != engine.Unknown && !v.IsTrue() {
 			continue
 		}
-		uncertain = uncertain || v.Kind() == unknown
-		if out, err := m.perhaps(x.then[i], uncertain); err != nil || !uncertain {
+		uncertain = uncertain || v.Kind() == engine.Unknown
+		if out, err := m.perhaps(x.Then[i], uncertain); err != nil || !uncertain {
 			return out, err
 		}
 		if v.IsTrue() {
 			return engine.OfUnknown(), nil
 		}
 	}
-	out := Value{}
+	out := engine.Value{}
 	var err error
-	if x.otherwise != nil {
-		out, err = m.perhaps(x.otherwise, uncertain)
+	if x.Otherwise != nil {
+		out, err = m.perhaps(x.Otherwise, uncertain)
 	}
 	if uncertain {
 		out = engine.OfUnknown()
@@ -272,56 +347,15 @@ func (x *choice) eval(m *machine) (Value, error) {
 	return out, err
 }
 
-func (x *cast) eval(m *machine) (Value, error) {
-	v, err := x.x.eval(m)
-	if err != nil || v.Kind() == Null || v.Kind() == unknown {
-		return v, err
+func (m *machine) scalar(x *syntax.Scalar) (engine.Value, error) {
+	if m.isWary() {
+		return m.touch(x.Query)
 	}
-	if err := m.spend(1 + len(v.Text())/bytesForAStep); err != nil {
-		return v, err
-	}
-	switch x.to {
-	case "any":
-		return v, nil
-	case "text":
-		if v.Kind() <= Text {
-			return engine.OfText(v.Plain()), nil
-		}
-	case "integer", "decimal":
-		if v.Kind() == Bool {
-			v = engine.OfExact(v.Number())
-		}
-		if v.Kind() == Text {
-			n, ok := exact.Read([]byte(v.Text()))
-			if !ok {
-				return v, refuse("%.40s is no number", v)
-			}
-			v = engine.OfExact(n)
-		}
-		if v.Kind() == Number && x.to == "integer" {
-			return engine.OfNumber(v.Number().Truncate())
-		}
-		if v.Kind() == Number {
-			return x.size.fit(v)
-		}
-	case "bool":
-		switch {
-		case v.Kind() == Bool:
-			return v, nil
-		case v.Kind() == Number:
-			return engine.OfBool(v.Number().Sign() != 0), nil
-		case v.Kind() == Text && (v.Text() == "true" || v.Text() == "false"):
-			return engine.OfBool(v.Text() == "true"), nil
-		}
-	}
-	return v, refuse("%.40s cannot be made %s", v, x.to)
-}
 
-func (x *scalar) eval(m *machine) (Value, error) {
-	out, rows := Value{}, 0
-	err := m.each(x.query, 1, func(values []Value) (bool, error) {
+	out, rows := engine.Value{}, 0
+	err := m.each(x.Query, 1, func(values []engine.Value) (bool, error) {
 		if rows++; rows > 1 {
-			return false, refuse("a query in an expression has several rows: write LIMIT 1, or an aggregate")
+			return false, engine.Refuse("a query in an expression has several rows: write LIMIT 1, or an aggregate")
 		}
 		out = values[0]
 		return true, nil
@@ -329,9 +363,13 @@ func (x *scalar) eval(m *machine) (Value, error) {
 	return out, err
 }
 
-func (x *exists) eval(m *machine) (Value, error) {
+func (m *machine) exists(x *syntax.Exists) (engine.Value, error) {
+	if m.isWary() {
+		return m.touch(x.Query)
+	}
+
 	out := engine.OfBool(false)
-	err := m.each(x.query, 0, func([]Value) (bool, error) {
+	err := m.each(x.Query, 0, func([]engine.Value) (bool, error) {
 		out = engine.OfBool(true)
 		if m.foresees {
 			out = engine.OfUnknown()
@@ -341,9 +379,20 @@ func (x *exists) eval(m *machine) (Value, error) {
 	return out, err
 }
 
-func (x *aggregate) eval(m *machine) (Value, error) {
-	if x.number >= len(m.aggregates) {
-		return Value{}, refuse("%s stands where no group is answered", x.name)
+func (m *machine) aggregate(x *syntax.Aggregate) (engine.Value, error) {
+	if x.Number >= len(m.aggregates) {
+		return engine.Value{}, engine.Refuse("%s stands where no group is answered", x.Name)
 	}
-	return m.aggregates[x.number], m.spend(1)
+	return m.aggregates[x.Number], m.spend(1)
+}
+
+func (m *machine) evaluated(list []syntax.Expr) ([]engine.Value, error) {
+	args := make([]engine.Value, len(list))
+	for i, x := range list {
+		var err error
+		if args[i], err = m.eval(x); err != nil {
+			return nil, err
+		}
+	}
+	return args, nil
 }

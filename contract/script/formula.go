@@ -1,12 +1,18 @@
 package script
 
-import "slices"
+import (
+	"slices"
+
+	"aergo/contract/engine"
+	"aergo/contract/script/syntax"
+)
 
 // Formula is a compiled expression on values that whoever runs it has: it asks for no rows. It is immutable, and safe
 // for concurrent use.
 type Formula struct {
-	x     expr
+	x     syntax.Expr
 	names []FormulaName
+	own   map[string]FormulaFunction
 }
 
 // FormulaName is a value that a formula looks at: price, or ours.price.
@@ -25,82 +31,41 @@ type Vocabulary struct {
 // FormulaFunction is a function of a kind of formulas. given is what Run is given; an error ends the run.
 type FormulaFunction struct {
 	Arguments int
-	Run       func(given any, args []Value) (Value, error)
+	Run       func(given any, args []engine.Value) (engine.Value, error)
 }
 
-// formulaParser is what a parser knows of the formula that it reads.
-type formulaParser struct {
-	Vocabulary
-	names []FormulaName
-}
-
-type ownFunction struct {
-	run  func(given any, args []Value) (Value, error)
-	args []expr
-}
-
-func (x *ownFunction) parts(fn func(expr)) { each(fn, x.args...) }
-
-func (x *ownFunction) eval(m *machine) (Value, error) {
+func (m *machine) ownFunction(x *syntax.OwnFunction) (engine.Value, error) {
 	if err := m.spend(2); err != nil {
-		return Value{}, err
+		return engine.Value{}, err
 	}
-	args, err := m.evaluated(x.args)
+	args, err := m.evaluated(x.Args)
 	if err != nil {
-		return Value{}, err
+		return engine.Value{}, err
 	}
-	return x.run(m.given, args)
+	return m.own[x.Name].Run(m.given, args)
 }
 
 // CompileFormula compiles the expression that stands in a source between two places. The error is an *engine.Error.
 func CompileFormula(source string, from, to int, v Vocabulary) (*Formula, error) {
-	tokens, err := lexFrom(source[:to], from)
-	if err != nil {
-		return nil, err
+	f := &Formula{own: v.Functions}
+	slot := func(of, name string) (int, string, bool) {
+		n := FormulaName{of, name}
+		help, ok := v.Knows(n)
+		if ok && !slices.Contains(f.names, n) {
+			f.names = append(f.names, n)
+		}
+		return slices.Index(f.names, n), help, ok
 	}
-	p := &parser{source: source, tokens: tokens, formula: &formulaParser{Vocabulary: v}}
-	x, err := p.expression()
-	if err != nil {
-		return nil, err
+	arguments := func(name string) (int, bool) {
+		own, ok := v.Functions[name]
+		return own.Arguments, ok
 	}
-	if p.now().kind != tokenEnd {
-		return nil, p.wrong("an operator or the end of the rule")
-	}
-	if err := p.checkConditions(x, from); err != nil {
-		return nil, err
-	}
-	return &Formula{x, p.formula.names}, nil
-}
 
-// checkConditions refuses what surely is no bool where one is wanted: it would be found when the formula runs.
-func (p *parser) checkConditions(x expr, at int) (err error) {
-	conditions := func(list ...expr) {
-		for _, c := range list {
-			if err == nil && neverBool(c) {
-				err = errorAt(p.source, at, "compare it with something, as in instr(ours, 'x') > 0", "a condition here is true or false, and not a number or a text")
-			}
-		}
+	var err error
+	if f.x, err = syntax.ParseFormula(source, from, to, syntax.Vocabulary{Slot: slot, Arguments: arguments, Instead: v.Instead}); err != nil {
+		return nil, err
 	}
-	switch x := x.(type) {
-	case *binary:
-		if x.op == "AND" || x.op == "OR" {
-			conditions(x.x, x.y)
-		}
-	case *unary:
-		if x.op == "NOT" {
-			conditions(x.x)
-		}
-	case *choice:
-		if x.operand == nil {
-			conditions(x.when...)
-		}
-	}
-	x.parts(func(part expr) {
-		if err == nil {
-			err = p.checkConditions(part, at)
-		}
-	})
-	return err
+	return f, nil
 }
 
 // Names returns the values that the formula looks at. Run takes them in this order.
@@ -109,21 +74,21 @@ func (f *Formula) Names() []FormulaName { return slices.Clone(f.names) }
 // Divides says whether the formula divides and does not say how many digits the quotient has.
 func (f *Formula) Divides() bool {
 	found := false
-	var walk func(expr)
-	walk = func(x expr) {
+	var walk func(syntax.Expr)
+	walk = func(x syntax.Expr) {
 		switch x := x.(type) {
-		case *binary:
-			found = found || x.op == "/"
-		case *cast:
-			if x.to == "integer" || x.size != nil {
+		case *syntax.Binary:
+			found = found || x.Op == "/"
+		case *syntax.Cast:
+			if x.To == "integer" || x.Size != nil {
 				return
 			}
-		case *function:
-			if slices.Contains([]string{"round", "floor", "ceil"}, x.name) {
+		case *syntax.Builtin:
+			if slices.Contains([]string{"round", "floor", "ceil"}, x.Name) {
 				return
 			}
 		}
-		x.parts(walk)
+		x.Parts(walk)
 	}
 	walk(f.x)
 	return found
@@ -131,62 +96,8 @@ func (f *Formula) Divides() bool {
 
 // Run returns what the formula comes to, and the steps that it took. An error is a *engine.Refusal, or that of a function of
 // the formula's own.
-func (f *Formula) Run(values []Value, given any, limit int) (Value, int, error) {
-	m := &machine{limit: limit, variables: values, given: given}
-	v, err := f.x.eval(m)
+func (f *Formula) Run(values []engine.Value, given any, limit int) (engine.Value, int, error) {
+	m := &machine{limit: limit, frame: frame{variables: values}, own: f.own, given: given}
+	v, err := m.eval(f.x)
 	return v, m.steps, err
-}
-
-// value takes a name of a formula.
-func (f *formulaParser) value(p *parser, of, name string, t token) (expr, error) {
-	n := FormulaName{of, name}
-	help, ok := f.Knows(n)
-	if !ok {
-		return nil, errorAt(p.source, t.from, help, "there is no value %s here", p.source[t.from:p.tokens[p.at-1].to])
-	}
-	slot := slices.Index(f.names, n)
-	if slot < 0 {
-		slot = len(f.names)
-		f.names = append(f.names, n)
-	}
-	return &variable{slot: slot, name: name, at: t.from}, nil
-}
-
-// function takes a function of the formula's own, nil if it has none of the name.
-func (f *formulaParser) function(p *parser, name string, args []expr, t token) (expr, error) {
-	if help, ok := f.Instead[name]; ok {
-		return nil, errorAt(p.source, t.from, help, "a rule may not use %s", t.text)
-	}
-	own, ok := f.Functions[name]
-	if !ok {
-		return nil, nil
-	}
-	if len(args) != own.Arguments {
-		return nil, errorAt(p.source, t.from, "", "%s takes other than %d arguments", t.text, len(args))
-	}
-	return &ownFunction{own.Run, args}, nil
-}
-
-// exactly returns what a function stands for that computes with decimals, of the time when operators could not; nil
-// for any other.
-func exactly(name string, args []expr) expr {
-	if len(args) != 2 {
-		return nil
-	}
-	x, y := &cast{x: args[0], to: "decimal"}, &cast{x: args[1], to: "decimal"}
-	switch name {
-	case "decimal_add":
-		return &binary{"+", x, y}
-	case "decimal_sub":
-		return &binary{"-", x, y}
-	case "decimal_mul":
-		return &binary{"*", x, y}
-	case "decimal_cmp":
-		return &function{name: "sign", args: []expr{&binary{"-", x, y}}}
-	case "decimal_min":
-		return &function{name: "least", args: []expr{x, y}}
-	case "decimal_max":
-		return &function{name: "greatest", args: []expr{x, y}}
-	}
-	return nil
 }

@@ -7,12 +7,13 @@ import (
 	"testing"
 
 	"aergo/contract/engine"
+	"aergo/contract/script/syntax"
 	"aergo/internal/test/must"
 )
 
 // FuzzPrograms compiles and runs what may be a program: it never fails in another way than it says.
 func FuzzPrograms(f *testing.F) {
-	all, err := os.ReadFile(corpus)
+	all, err := os.ReadFile(corpora[1])
 	must.Do(f, err)
 	for part := range strings.SplitSeq(string(all), "=== ") {
 		source, _, _ := strings.Cut(part, "\n> ")
@@ -20,7 +21,7 @@ func FuzzPrograms(f *testing.F) {
 		f.Add(source)
 	}
 	f.Fuzz(func(t *testing.T, source string) {
-		p, err := Compile(source)
+		p, err := compile(1, source)
 		if err != nil {
 			if !errors.Is(err, engine.ErrProgram) {
 				t.Fatalf("%q: %v", source, err)
@@ -29,12 +30,12 @@ func FuzzPrograms(f *testing.F) {
 		}
 		l := &memory{tables: p.Tables, rows: map[string][]memoryRow{}, caller: "ada"}
 		for _, fn := range p.Functions {
-			args := make([]Value, len(fn.Parameters))
+			args := make([]engine.Value, len(fn.Parameters))
 			for i, c := range fn.Parameters {
-				switch kinds[c.Type] {
-				case Number:
+				switch kind, _ := syntax.KindOf(c.Type); kind {
+				case engine.Number:
 					args[i] = engine.OfInt(int64(i))
-				case Text:
+				case engine.Text:
 					args[i] = engine.OfText(c.Name)
 				}
 			}
@@ -64,7 +65,7 @@ func FuzzChecks(f *testing.F) {
 		if err != nil || len(again.Columns()) != len(c.Columns()) {
 			t.Fatalf("%q is written as %q: %v", text, c.Renamed(func(name string) string { return name + "_" }), err)
 		}
-		_, err = c.Holds(func(string) (Value, error) { return engine.OfInt(1), nil })
+		_, err = c.Holds(func(string) (engine.Value, error) { return engine.OfInt(1), nil })
 		refused := &engine.Refusal{}
 		if err != nil && !errors.As(err, &refused) {
 			t.Fatalf("%q: %v", text, err)
@@ -78,7 +79,7 @@ func FuzzCalls(f *testing.F) {
 		f.Add(s)
 	}
 	f.Fuzz(func(t *testing.T, text string) {
-		name, args, _, err := ParseCall(text)
+		name, args, _, err := syntax.ParseCall(text)
 		if err != nil {
 			return
 		}
@@ -86,7 +87,7 @@ func FuzzCalls(f *testing.F) {
 		for i, a := range args {
 			written[i] = a.String()
 		}
-		again, args2, _, err := ParseCall(quoteName(name) + "(" + strings.Join(written, ", ") + ")")
+		again, args2, _, err := syntax.ParseCall(syntax.QuoteName(name) + "(" + strings.Join(written, ", ") + ")")
 		if err != nil || again != name || engine.CompareAll(args, args2) != 0 {
 			t.Fatalf("%q is %s%v, and then %s%v: %v", text, name, args, again, args2, err)
 		}

@@ -5,11 +5,12 @@ import (
 
 	"aergo/contract/engine"
 	"aergo/contract/exact"
+	"aergo/contract/script/syntax"
 )
 
 // group is rows of a query that have the same in GROUP BY.
 type group struct {
-	by     []Value
+	by     []engine.Value
 	scopes []scope // at the first of its rows
 	sums   []sum   // by aggregate
 }
@@ -18,7 +19,7 @@ type group struct {
 type sum struct {
 	rows   int64
 	number exact.Number
-	best   Value
+	best   engine.Value
 	seen   map[string]bool // with DISTINCT
 }
 
@@ -29,14 +30,14 @@ type groups struct {
 }
 
 // take returns the group of some values, which begins at the present rows if it is new.
-func (g *groups) take(m *machine, q *query, by []Value) *group {
+func (g *groups) take(m *machine, q *syntax.Query, by []engine.Value) *group {
 	var key []byte
 	for _, v := range by {
 		key = v.Identity(key)
 	}
 	found := g.byKey[string(key)]
 	if found == nil {
-		found = &group{by: by, scopes: slices.Clone(m.scopes), sums: make([]sum, len(q.aggregates))}
+		found = &group{by: by, scopes: slices.Clone(m.scopes), sums: make([]sum, len(q.Aggregates))}
 		g.byKey[string(key)] = found
 		g.all = append(g.all, found)
 	}
@@ -44,40 +45,45 @@ func (g *groups) take(m *machine, q *query, by []Value) *group {
 }
 
 // groupsOf reads the rows of a query into groups, sorted by their values.
-func (m *machine) groupsOf(q *query, level int) ([]*group, error) {
+func (m *machine) groupsOf(q selection) (_ []*group, err error) {
+	if q.order, err = m.extremeOrder(q.Query); err != nil {
+		return nil, err
+	}
+
 	g := groups{byKey: map[string]*group{}}
 	seen := len(m.scopes)
-	_, err := m.join(q, 0, level, func() (bool, error) {
-		by := make([]Value, len(q.group))
-		for i := range q.group {
+	_, err = m.join(q, 0, q.Where, func() (bool, error) {
+		by := make([]engine.Value, len(q.Group))
+		for i := range q.Group {
 			var err error
-			if by[i], err = m.perhaps(q.group[i].x, m.foresees); err != nil {
+			if by[i], err = m.perhaps(q.Group[i].X, m.foresees); err != nil {
 				return false, err
 			}
 		}
-		at := g.take(m, q, by)
+		at := g.take(m, q.Query, by)
 		if len(g.all) > maxSorted {
-			return false, refuse("a query has more than %d groups", maxSorted)
+			return false, engine.Refuse("a query has more than %d groups", maxSorted)
 		}
-		for i, a := range q.aggregates {
+		for i, a := range q.Aggregates {
 			if err := at.sums[i].add(m, a); err != nil {
 				return false, err
 			}
 		}
-		return true, m.spend(len(q.group) + len(q.aggregates))
+		isAnswered := q.order != nil && at.sums[0].rows > 0
+		return !isAnswered, m.spend(len(q.Group) + len(q.Aggregates))
 	})
 	if err != nil {
 		return nil, err
 	}
-	if len(q.group) == 0 && len(g.all) == 0 { // there is one group, without rows
-		for _, s := range q.from {
-			t, err := m.table(s.table)
+	if len(q.Group) == 0 && len(g.all) == 0 { // there is one group, without rows
+		for _, s := range q.From {
+			t, err := m.table(s.Table)
 			if err != nil {
 				return nil, err
 			}
-			m.scopes = append(m.scopes, scope{name: s.alias, table: t, level: level})
+			m.scopes = append(m.scopes, scope{name: s.Alias, table: t, level: q.level})
 		}
-		g.take(m, q, nil)
+		g.take(m, q.Query, nil)
 		m.scopes = m.scopes[:seen]
 	}
 	slices.SortStableFunc(g.all, func(a, b *group) int { return engine.CompareAll(a.by, b.by) })
@@ -85,26 +91,26 @@ func (m *machine) groupsOf(q *query, level int) ([]*group, error) {
 }
 
 // grouped calls fn for each group of a query, at the first of its rows.
-func (m *machine) grouped(q *query, level int, fn func() (bool, error)) error {
-	all, err := m.groupsOf(q, level)
+func (m *machine) grouped(q selection, fn func() (bool, error)) error {
+	all, err := m.groupsOf(q)
 	if err != nil {
 		return err
 	}
 	before, results := m.scopes, m.aggregates
 	defer func() { m.scopes, m.aggregates = before, results }()
 	for _, g := range all {
-		m.scopes, m.aggregates = g.scopes, make([]Value, len(q.aggregates))
-		for i, a := range q.aggregates {
+		m.scopes, m.aggregates = g.scopes, make([]engine.Value, len(q.Aggregates))
+		for i, a := range q.Aggregates {
 			if m.aggregates[i], err = g.sums[i].result(m, a); err != nil {
 				return err
 			}
 		}
-		if q.having != nil {
-			v, err := condition(m, q.having, m.foresees)
+		if q.Having != nil {
+			v, err := m.condition(q.Having, m.foresees)
 			if err != nil {
 				return err
 			}
-			if v.Kind() != unknown && !v.IsTrue() {
+			if v.Kind() != engine.Unknown && !v.IsTrue() {
 				continue
 			}
 		}
@@ -116,16 +122,16 @@ func (m *machine) grouped(q *query, level int, fn func() (bool, error)) error {
 }
 
 // add takes a row into account.
-func (s *sum) add(m *machine, a *aggregate) error {
-	if a.arg == nil {
+func (s *sum) add(m *machine, a *syntax.Aggregate) error {
+	if a.Arg == nil {
 		s.rows++
 		return nil
 	}
-	v, err := m.perhaps(a.arg, m.foresees)
-	if err != nil || v.Kind() == Null || v.Kind() == unknown {
+	v, err := m.perhaps(a.Arg, m.foresees)
+	if err != nil || v.Kind() == engine.Null || v.Kind() == engine.Unknown {
 		return err
 	}
-	if a.distinct {
+	if a.Distinct {
 		key := string(v.Identity(nil))
 		if s.seen[key] {
 			return nil
@@ -136,22 +142,22 @@ func (s *sum) add(m *machine, a *aggregate) error {
 		s.seen[key] = true
 	}
 	s.rows++
-	switch a.name {
+	switch a.Name {
 	case "count":
 	case "min", "max":
 		if s.rows == 1 {
 			s.best = v
-			return nil
+			return hasOrder(v)
 		}
 		sign := 1
-		if a.name == "min" {
+		if a.Name == "min" {
 			sign = -1
 		}
-		s.best, err = extreme([]Value{s.best, v}, sign)
+		s.best, err = extreme([]engine.Value{s.best, v}, sign)
 		return err
 	default:
-		if v.Kind() != Number {
-			return refuse("%s adds numbers, and %.40s is none", a.name, v)
+		if v.Kind() != engine.Number {
+			return engine.Refuse("%s adds numbers, and %.40s is none", a.Name, v)
 		}
 		total, err := engine.OfNumber(s.number.Add(v.Number()))
 		s.number = total.Number()
@@ -160,17 +166,17 @@ func (s *sum) add(m *machine, a *aggregate) error {
 	return nil
 }
 
-func (s *sum) result(m *machine, a *aggregate) (Value, error) {
+func (s *sum) result(m *machine, a *syntax.Aggregate) (engine.Value, error) {
 	switch {
 	case m.foresees:
 		return engine.OfUnknown(), nil
-	case a.name == "count":
+	case a.Name == "count":
 		return engine.OfInt(s.rows), nil
 	case s.rows == 0:
-		return Value{}, nil
-	case a.name == "sum":
+		return engine.Value{}, nil
+	case a.Name == "sum":
 		return engine.OfNumber(s.number)
-	case a.name == "avg":
+	case a.Name == "avg":
 		return engine.OfNumber(s.number.Quo(exact.Int(s.rows)))
 	}
 	return s.best, nil

@@ -9,7 +9,7 @@ import (
 
 // TestLongTextsTakeSteps has expressions whose work grows with their texts, as everybody who verifies has to do it.
 func TestLongTextsTakeSteps(t *testing.T) {
-	p, err := Compile(`
+	p, err := compile(1, `
 CREATE PRIVATE FUNCTION long() AS
   LET s = 'aaaaaaa';
   FOR a IN (SELECT 1 UNION SELECT 2 UNION SELECT 3 UNION SELECT 4 UNION SELECT 5) LOOP LET s = s||s||s||s||s||s||s||s; END LOOP;

@@ -1,12 +1,18 @@
 package script
 
-import "aergo/contract/engine"
+import (
+	"aergo/contract/engine"
+	"aergo/contract/script/syntax"
+)
 
-// Steps are what a run costs: one for each part of an expression, and more for what takes longer.
+// Steps are what a run costs: one for each part of an expression, and more for what takes longer. docs/aergosql.md has all.
 const (
 	stepsRow      = 20 // to look at a row
 	stepsWrite    = 40
+	stepsTry      = 10
+	stepsCall     = 20 // of another contract, in the second edition
 	bytesForAStep = 64 // of a text that is made
+	partsForAStep = 8  // elements, variables or parts of a condition that are passed over
 	MaxCheckSteps = 10_000
 )
 
@@ -17,18 +23,26 @@ const maxCalls = 16
 type machine struct {
 	ledger  engine.Ledger
 	program *Program
+	edition syntax.Edition
 	steps   int
 	limit   int
-	calls   int // it is in
 	// foresees says that the run only tells what it touches: rows and what follows from them are unknown.
 	foresees bool
-	look     func(name string) (Value, error) // of a condition on rows, in place of scopes
-	given    any                              // to the functions of a formula
+	look     func(name string) (engine.Value, error) // of a condition on rows, in place of scopes
+	own      map[string]FormulaFunction              // of a formula
+	given    any                                     // to those
 
-	variables  []Value
-	scopes     []scope
-	aggregates []Value // of the group that is answered
-	result     Value
+	frame
+	aggregates []engine.Value // of the group that is answered
+}
+
+// frame is what a function that runs has for itself.
+type frame struct {
+	function  *syntax.Function
+	calls     int // how deep it is
+	variables []engine.Value
+	scopes    []scope
+	result    engine.Value
 }
 
 // scope is a table that a query reads, at one of its rows.
@@ -40,62 +54,44 @@ type scope struct {
 	partial bool // its columns are found by the scope's name alone
 }
 
+// isSecond says whether the machine runs by the rules of the second edition.
+func (m *machine) isSecond() bool { return m.edition >= syntax.Second }
+
+// level returns that of a query that begins here.
+func (m *machine) level() int {
+	if n := len(m.scopes); n > 0 {
+		return m.scopes[n-1].level + 1
+	}
+	return 1
+}
+
 // spend counts steps.
 func (m *machine) spend(steps int) error {
 	if m.steps += steps; m.steps > m.limit {
-		return refuse(engine.TooManySteps+" %d steps", m.limit)
+		return engine.Refuse(engine.TooManySteps+" %d steps", m.limit)
 	}
 	return nil
 }
 
-// fails says whether an error ends a run that only foresees: what may not be reached may be wrong.
-func (m *machine) fails(err error) bool {
-	if err == nil {
-		return false
-	}
-	refused := &engine.Refusal{}
-	return !m.foresees || !asRefusal(err, &refused) || m.steps > m.limit
-}
-
-func asRefusal(err error, to **engine.Refusal) bool {
-	r, ok := err.(*engine.Refusal) //nolint:errorlint // nobody wraps it below here
-	if ok {
-		*to = r
-	}
-	return ok
-}
-
-// perhaps evaluates what may not be reached: where that is only foreseen, a refusal says nothing.
-func (m *machine) perhaps(x expr, uncertain bool) (Value, error) {
-	v, err := x.eval(m)
-	if uncertain && err != nil && !m.fails(err) {
-		return engine.OfUnknown(), nil
-	}
-	return v, err
-}
-
-func (x *literal) eval(m *machine) (Value, error)  { return x.value, m.spend(1) }
-func (x *variable) eval(m *machine) (Value, error) { return m.variables[x.slot], m.spend(1) }
-
-func (x *columnRef) eval(m *machine) (Value, error) {
+func (m *machine) column(x *syntax.Column) (engine.Value, error) {
 	if err := m.spend(1); err != nil {
-		return Value{}, err
+		return engine.Value{}, err
 	}
 	if m.look != nil {
-		return m.look(x.name)
+		return m.look(x.Name)
 	}
 	s, place, err := m.find(x)
 	if err != nil {
-		return Value{}, err
+		return engine.Value{}, err
 	}
 	if s.row == nil {
-		return Value{}, nil // of a LEFT JOIN
+		return engine.Value{}, nil // of a LEFT JOIN
 	}
 	return s.row.Value(place)
 }
 
 // find returns the table that a column is of, and the column's place.
-func (m *machine) find(x *columnRef) (*scope, int, error) {
+func (m *machine) find(x *syntax.Column) (*scope, int, error) {
 	var found *scope
 	place := -1
 	for i := len(m.scopes) - 1; i >= 0; i-- {
@@ -103,25 +99,25 @@ func (m *machine) find(x *columnRef) (*scope, int, error) {
 		if found != nil && s.level != found.level {
 			break
 		}
-		if x.table == "" && s.partial || x.table != "" && x.table != s.name {
+		if x.Table == "" && s.partial || x.Table != "" && x.Table != s.name {
 			continue
 		}
-		at := s.table.Place(x.name)
+		at := s.table.Place(x.Name)
 		switch {
-		case at < 0 && x.table != "":
-			return nil, 0, refuse("table %s has no column %s", s.table.Name, x.name)
+		case at < 0 && x.Table != "":
+			return nil, 0, engine.Refuse("table %s has no column %s", s.table.Name, x.Name)
 		case at < 0:
 		case found != nil:
-			return nil, 0, refuse("%s is a column of %s and of %s", x.name, s.name, found.name)
+			return nil, 0, engine.Refuse("%s is a column of %s and of %s", x.Name, s.name, found.name)
 		default:
 			found, place = s, at
 		}
 	}
-	if found == nil && x.table != "" {
-		return nil, 0, refuse("there is no table or row %s here", x.table)
+	if found == nil && x.Table != "" {
+		return nil, 0, engine.Refuse("there is no table or row %s here", x.Table)
 	}
 	if found == nil {
-		return nil, 0, refuse("there is no variable or column %s here", x.name)
+		return nil, 0, engine.Refuse("there is no variable or column %s here", x.Name)
 	}
 	return found, place, nil
 }
@@ -130,15 +126,15 @@ func (m *machine) find(x *columnRef) (*scope, int, error) {
 func (m *machine) table(name string) (*engine.Table, error) {
 	t, err := m.ledger.Table(name)
 	if err == nil && t == nil {
-		err = refuse("there is no table %s", name)
+		err = engine.Refuse("there is no table %s", name)
 	}
 	return t, err
 }
 
 // answer is what a query is about to give, as a row for FOR and for what is found by its columns.
 type answer struct {
-	values []Value
+	values []engine.Value
 }
 
 // Value implements Row.
-func (a answer) Value(column int) (Value, error) { return a.values[column], nil }
+func (a answer) Value(column int) (engine.Value, error) { return a.values[column], nil }

@@ -20,12 +20,12 @@ func TestWordsOfSQL(t *testing.T) {
 		"RETURN (SELECT id COLLATE nocase FROM o)", "RETURN (SELECT cust ISNULL FROM o)", "INSERT INTO c (id) VALUES ('a') ON CONFLICT DO NOTHING",
 		"INSERT INTO c (id) SELECT id FROM o ON CONFLICT DO NOTHING",
 	} {
-		_, err := Compile(tables + statement + "; END;")
+		_, err := compile(1, tables+statement+"; END;")
 		if at := new(engine.Error); !errors.As(err, &at) || at.Help == "" {
 			t.Errorf("%s: %v", statement, err)
 		}
 	}
-	_, err := Compile(tables + `RETURN (SELECT count(*) AS over FROM o AS "right" CROSS JOIN c "full" WHERE "right".id = "full".id); END;`)
+	_, err := compile(1, tables+`RETURN (SELECT count(*) AS over FROM o AS "right" CROSS JOIN c "full" WHERE "right".id = "full".id); END;`)
 	must.Do(t, err)
 }
 
@@ -36,7 +36,7 @@ func TestSizedDecimals(t *testing.T) {
 		"1.239 AS DECIMAL": "1.239", "999.995 AS DECIMAL(5,2)": "does not fit DECIMAL(5,2)", "1 AS DECIMAL(2,2)": "does not fit DECIMAL(2,2)",
 		"1 AS DECIMAL(2,3)": "no size", "1 AS DECIMAL(0)": "no size", "1 AS DECIMAL(1,2,3)": "no size", "1 AS DECIMAL(x)": "no size",
 	} {
-		rows, _, err := ask(&memory{}, "SELECT CAST("+cast+")")
+		rows, _, err := ask(1, &memory{}, "SELECT CAST("+cast+")")
 		var got string
 		if err != nil {
 			got = err.Error()
@@ -47,7 +47,7 @@ func TestSizedDecimals(t *testing.T) {
 			t.Errorf("CAST(%s) is %s, want %s", cast, got, want)
 		}
 	}
-	if _, err := Compile("CREATE FUNCTION f(a DECIMAL(5,2)) AS RETURN a; END;"); err == nil {
+	if _, err := compile(1, "CREATE FUNCTION f(a DECIMAL(5,2)) AS RETURN a; END;"); err == nil {
 		t.Error("a parameter has a size that nobody holds it to")
 	}
 }
@@ -75,7 +75,7 @@ func TestNames(t *testing.T) {
 		"DELETE FROM o WHERE cust = a":                                                     "",
 	} {
 		source := tables + "CREATE FUNCTION f(a TEXT) AS " + statement + "; END;"
-		p, err := Compile(source)
+		p, err := compile(1, source)
 		must.Do(t, err)
 		err = p.CheckNames(source, columns)
 		if want == "" && err != nil || want != "" && (err == nil || !strings.Contains(err.Error(), want)) {

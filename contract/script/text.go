@@ -5,10 +5,11 @@ import (
 	"unicode/utf8"
 
 	"aergo/contract/engine"
+	"aergo/contract/script/syntax"
 )
 
 // weigh counts the steps that it takes to go through texts.
-func (m *machine) weigh(values ...Value) error {
+func (m *machine) weigh(values ...engine.Value) error {
 	size := 0
 	for _, v := range values {
 		size += len(v.Text())
@@ -16,22 +17,25 @@ func (m *machine) weigh(values ...Value) error {
 	return m.spend(size / bytesForAStep)
 }
 
-func (m *machine) joined(a, b Value) (Value, error) {
-	if a.Kind() == Bytes && b.Kind() == Bytes {
+func (m *machine) joined(a, b engine.Value) (engine.Value, error) {
+	if a.Kind() == engine.Bytes && b.Kind() == engine.Bytes {
 		return m.long(engine.OfBytes(a.Text() + b.Text()))
 	}
-	for _, v := range [...]Value{a, b} {
-		if v.Kind() > Text {
-			return v, refuse("|| joins texts, and %s is none", v.Kind())
+	if m.isSecond() && a.HasElements() && b.HasElements() {
+		return m.madeList(engine.Join(a, b))
+	}
+	for _, v := range [...]engine.Value{a, b} {
+		if v.Kind() > engine.Text {
+			return v, engine.Refuse("|| joins texts, and %s is none", v.Kind())
 		}
 	}
 	return m.long(engine.OfText(a.Plain() + b.Plain()))
 }
 
 // long counts the steps that a text takes, and refuses one that no row could hold.
-func (m *machine) long(v Value) (Value, error) {
+func (m *machine) long(v engine.Value) (engine.Value, error) {
 	if len(v.Text()) > maxTextBytes {
-		return v, refuse("a text is longer than %d bytes", maxTextBytes)
+		return v, engine.Refuse("a text is longer than %d bytes", maxTextBytes)
 	}
 	return v, m.weigh(v)
 }
@@ -39,27 +43,27 @@ func (m *machine) long(v Value) (Value, error) {
 // maxTextBytes is the length of the longest text that a program may make.
 const maxTextBytes = 256 << 10
 
-func (x *like) eval(m *machine) (Value, error) {
-	v, err := x.x.eval(m)
+func (m *machine) like(x *syntax.Like) (engine.Value, error) {
+	v, err := m.eval(x.X)
 	if err != nil {
 		return v, err
 	}
-	pattern, err := x.pattern.eval(m)
+	pattern, err := m.eval(x.Pattern)
 	switch {
 	case err != nil:
 		return v, err
-	case v.Kind() == unknown || pattern.Kind() == unknown:
+	case v.Kind() == engine.Unknown || pattern.Kind() == engine.Unknown:
 		return engine.OfUnknown(), nil
-	case v.Kind() == Null || pattern.Kind() == Null:
-		return Value{}, nil
-	case v.Kind() != Text || pattern.Kind() != Text:
-		return v, refuse("LIKE compares texts, and not %s with %s", v.Kind(), pattern.Kind())
+	case v.Kind() == engine.Null || pattern.Kind() == engine.Null:
+		return engine.Value{}, nil
+	case v.Kind() != engine.Text || pattern.Kind() != engine.Text:
+		return v, engine.Refuse("LIKE compares texts, and not %s with %s", v.Kind(), pattern.Kind())
 	}
 	if err := m.weigh(v, pattern); err != nil {
 		return v, err
 	}
 	fits, err := m.matches(lower(v.Text()), lower(pattern.Text()))
-	return engine.OfBool(fits != x.not), err
+	return engine.OfBool(fits != x.Not), err
 }
 
 // matches says whether a text is of a pattern, in which % stands for any text and _ for one character. It may look at

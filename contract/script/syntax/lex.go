@@ -1,4 +1,4 @@
-package script
+package syntax
 
 import (
 	"encoding/hex"
@@ -33,24 +33,24 @@ func (t token) is(word string) bool {
 	return t.kind == tokenWord && strings.EqualFold(t.text, word) || t.kind == tokenSymbol && t.text == word
 }
 
-// lex cuts a source into tokens, the last of which is its end. Comments are passed over.
-func lex(source string) ([]token, error) { return lexFrom(source, 0) }
+// MaxSourceBytes is the length of the longest source.
+const MaxSourceBytes = 48 << 10
 
-// lexFrom cuts what stands behind a place of a source.
-func lexFrom(source string, at int) ([]token, error) {
+// lex cuts what stands behind a place of a source into tokens, the last of which is its end. Comments are passed over.
+func lex(source string, at int, edition Edition) ([]token, error) {
 	if len(source) > MaxSourceBytes {
 		return nil, &engine.Error{Line: 1, Column: 1, Message: fmt.Sprintf("the source has %d bytes, at most %d", len(source), MaxSourceBytes)}
 	}
 	if at := invalidAt(source); at >= 0 {
-		return nil, errorAt(source, at, "", "the source is not valid UTF-8")
+		return nil, engine.ErrorAt(source, at, "", "the source is not valid UTF-8")
 	}
 	var out []token
 	for {
 		at = passSpace(source, at)
 		if at < 0 {
-			return nil, errorAt(source, len(source), "close it by */", "a comment has no end")
+			return nil, engine.ErrorAt(source, len(source), "close it by */", "a comment has no end")
 		}
-		t, err := next(source, at)
+		t, err := next(source, at, edition)
 		if err != nil {
 			return nil, err
 		}
@@ -99,17 +99,23 @@ func passSpace(s string, at int) int {
 // symbols of two characters; all others have one.
 var symbols = [...]string{"<=", ">=", "<>", "!=", "==", "||"}
 
-func next(s string, at int) (token, error) {
+// next reads the token that begins at a place.
+func next(s string, at int, edition Edition) (token, error) {
 	t := token{from: at, to: at}
 	if at == len(s) {
 		return t, nil
 	}
 	c := s[at]
+	isRange := func(at int) bool { return edition >= Second && strings.HasPrefix(s[at:], "..") }
 	switch {
+	case isRange(at):
+		t.kind, t.text, t.to = tokenSymbol, "..", at+2
+	case edition >= Second && (c == '[' || c == ']'):
+		t.kind, t.text, t.to = tokenSymbol, s[at:at+1], at+1
 	case c == '\'' || c == '"':
 		text, end, ok := quoted(s, at)
 		if !ok {
-			return t, errorAt(s, at, "close it by "+string(c), "a text has no end")
+			return t, engine.ErrorAt(s, at, "close it by "+string(c), "a text has no end")
 		}
 		t.kind, t.text, t.to = tokenText, text, end
 		if c == '"' {
@@ -119,7 +125,7 @@ func next(s string, at int) (token, error) {
 		text, end, ok := quoted(s, at+1)
 		raw, err := hex.DecodeString(text)
 		if !ok || err != nil {
-			return t, errorAt(s, at, "write them like x'00ff'", "these are no bytes")
+			return t, engine.ErrorAt(s, at, "write them like x'00ff'", "these are no bytes")
 		}
 		t.kind, t.text, t.to = tokenBytes, string(raw), end
 	case isLetter(c):
@@ -128,11 +134,11 @@ func next(s string, at int) (token, error) {
 		}
 		t.kind, t.text = tokenWord, s[at:t.to]
 	case isDigit(c), c == '.' && at+1 < len(s) && isDigit(s[at+1]):
-		for t.to < len(s) && (isDigit(s[t.to]) || s[t.to] == '.') {
+		for t.to < len(s) && (isDigit(s[t.to]) || s[t.to] == '.') && !isRange(t.to) {
 			t.to++
 		}
 		if t.to < len(s) && isLetter(s[t.to]) {
-			return t, errorAt(s, at, "numbers have digits and a point alone", "%.20q is no number", s[at:t.to+1])
+			return t, engine.ErrorAt(s, at, "numbers have digits and a point alone", "%.20q is no number", s[at:t.to+1])
 		}
 		t.kind, t.text = tokenNumber, s[at:t.to]
 	default:
@@ -150,7 +156,7 @@ func next(s string, at int) (token, error) {
 			t.text = "="
 		}
 		if t.to == at+1 && !strings.Contains("()+-*/%=<>,;.", t.text) {
-			return t, errorAt(s, at, otherSigns[t.text], "%q has no meaning here", t.text)
+			return t, engine.ErrorAt(s, at, otherSigns[t.text], "%q has no meaning here", t.text)
 		}
 	}
 	return t, nil

@@ -1,4 +1,4 @@
-package script
+package syntax
 
 import "strings"
 
@@ -24,10 +24,27 @@ var otherStatements = map[string]string{
 	"create":   "tables are made beside functions, and not in them",
 }
 
+// newerStatements replace that advice from the second edition on.
+var newerStatements = map[string]string{
+	"while":     "a loop knows its end: FOR i IN 1..n, FOR x IN list or FOR row IN (SELECT ...), then LOOP ... END LOOP;",
+	"loop":      "a loop knows its end: FOR i IN 1..n, FOR x IN list or FOR row IN (SELECT ...), then LOOP ... END LOOP;",
+	"foreach":   "write FOR x IN list LOOP ... END LOOP;",
+	"break":     "RETURN leaves a loop with its function: give the loop a PRIVATE function of its own",
+	"exit":      "RETURN leaves a loop with its function: give the loop a PRIVATE function of its own",
+	"continue":  "write IF ... THEN ... END IF; around the rest of the loop",
+	"exception": "write TRY ... CATCH (words) ... END TRY;",
+	"savepoint": "TRY ... CATCH (words) ... END TRY; undoes what is refused, and goes on",
+	"include":   "INCLUDE stands beside functions, and not in them",
+}
+
+// needsSecond is the advice on what the first edition lacks.
+const needsSecond = "the second edition of the language has it: aergo upgrade brings that to a repository"
+
 // signs of other dialects.
 var otherSigns = map[string]string{
 	":": "a value gets a name by LET NAME = ..., and another type by CAST(x AS TEXT)", "&": "write AND", "|": "write OR, or || between texts", "!": "write NOT",
 	"@": "names have no sign before them", "$": "names have no sign before them", "?": "a parameter stands by its name",
+	"[": "lists are written in functions alone, from the second edition of the language on",
 }
 
 // functions of other dialects.
@@ -40,6 +57,29 @@ var otherFunctions = map[string]string{
 	"to_char": "write CAST(x AS TEXT)", "to_number": "write CAST(x AS DECIMAL)", "mod": "write a % b", "trunc": "write floor(x)",
 }
 
+// newerFunctions replace that advice from the second edition on.
+var newerFunctions = map[string]string{
+	"now": blockTime, "date": blockTime, "current_timestamp": blockTime,
+	"array": "write [a, b], or [SELECT ...]", "list": "write [a, b], or [SELECT ...]", "array_agg": "write [SELECT ...]",
+	"array_length": "write length(list)", "array_append": "write list || [x]", "append": "write list || [x]",
+	"md5": "write sha256(x)", "sha1": "write sha256(x)", "sha3": "write keccak256(x)", "hash": "write sha256(x)",
+	"ecrecover": "write recover_secp256k1(hash, signature)", "verify": "write verify_ed25519(key, message, signature)",
+	"encode": "write hex(x)", "decode": "write unhex(x)",
+}
+
+const blockTime = "block_time() is the time of the block, in milliseconds"
+
+// InsteadOf returns what to write in place of a function, in small letters, that an edition lacks; it may be empty.
+func InsteadOf(function string, edition Edition) string {
+	switch {
+	case signatures[function].Since > edition:
+		return needsSecond
+	case edition >= Second && newerFunctions[function] != "":
+		return newerFunctions[function]
+	}
+	return otherFunctions[function]
+}
+
 // adviceOn returns what to write in place of the present token, where something else is wanted.
 func (p *parser) adviceOn(wanted string) string {
 	t, next := p.now(), p.soon(1)
@@ -47,8 +87,20 @@ func (p *parser) adviceOn(wanted string) string {
 	if t.kind != tokenWord {
 		return ""
 	}
+	isNew := word == "try" || word == "file" || word == "include" || next.is("REENTRANT") || next.is("UPGRADE")
 	switch {
+	case p.edition == First && (isNew && !next.is("=") || word == "returns" && wanted == "AS"):
+		return needsSecond
+	case word == "include" && strings.HasPrefix(wanted, "CREATE TABLE"):
+		return "aergo contract set and aergo contract test read what INCLUDE 'file.sql'; names, on a line of its own"
+	case word == "to" && wanted == "LOOP":
+		return "write FOR i IN 1..n LOOP"
+	case word == "end" && wanted == "CATCH":
+		return "write TRY ... CATCH (words) ... END TRY;"
 	case strings.HasPrefix(wanted, "a statement"):
+		if said := newerStatements[word]; said != "" && p.edition >= Second {
+			return said
+		}
 		if said := otherStatements[word]; said != "" {
 			return said
 		}
@@ -58,10 +110,10 @@ func (p *parser) adviceOn(wanted string) string {
 		if next.is("(") {
 			return "write CALL " + t.text + "(...);"
 		}
+	case strings.HasPrefix(wanted, "CREATE TABLE") && p.edition >= Second:
+		return "a contract has CREATE TABLE and CREATE [PRIVATE | REENTRANT | UPGRADE] FUNCTION alone; contract set replaces what was there"
 	case strings.HasPrefix(wanted, "CREATE TABLE"):
 		return "a contract has CREATE TABLE and CREATE [PRIVATE] FUNCTION alone; contract set replaces what was there"
-	case word == "returns" && wanted == "AS":
-		return "leave it out: a function returns what RETURN says"
 	case word == "values" && wanted == "(":
 		return "name the columns: INSERT INTO table (column, ...) VALUES (...)"
 	case word == "select" && wanted == "(":

@@ -1,48 +1,61 @@
-package script
+package syntax
 
 import (
 	"slices"
 	"strings"
 )
 
+// ParseQuery reads a SELECT that stands alone. The error is an *engine.Error.
+func ParseQuery(text string, edition Edition) (*Query, error) {
+	p, err := newParser(text, edition)
+	if err != nil {
+		return nil, err
+	}
+	q, err := p.query()
+	if err == nil && p.now().kind != tokenEnd {
+		err = p.wrong("the end")
+	}
+	return q, err
+}
+
 // query takes a SELECT with what UNION adds to it.
-func (p *parser) query() (*query, error) {
+func (p *parser) query() (*Query, error) {
 	if p.formula != nil {
-		return nil, errorAt(p.source, p.now().from, "write the value itself, as ours.price; the word union merges lists", "a rule looks at one row, and has no SELECT")
+		return nil, p.errorAt(p.now().from, "write the value itself, as ours.price; the word union merges lists", "a rule looks at one row, and has no SELECT")
 	}
 	first, err := p.selection()
 	if err != nil {
 		return nil, err
 	}
-	for last := first; p.accept("UNION"); last = last.union {
-		last.all = p.accept("ALL")
-		if last.union, err = p.selection(); err != nil {
+	for last := first; p.accept("UNION"); last = last.Union {
+		last.All = p.accept("ALL")
+		if last.Union, err = p.selection(); err != nil {
 			return nil, err
 		}
 	}
 	return first, p.ordered(first)
 }
 
-func (p *parser) selection() (*query, error) {
-	q := &query{at: p.now().from}
+func (p *parser) selection() (*Query, error) {
+	q := &Query{At: p.now().from}
 	p.depth++
 	p.queries = append(p.queries, q)
 	inside := p.inside
 	p.inside = 0
 	defer func() { p.depth, p.queries, p.inside = p.depth-1, p.queries[:len(p.queries)-1], inside }()
 	if p.depth > maxNested {
-		return nil, errorAt(p.source, q.at, "", "the query is nested deeper than %d", maxNested)
+		return nil, p.errorAt(q.At, "", "the query is nested deeper than %d", maxNested)
 	}
 	if err := p.expect("SELECT"); err != nil {
 		return nil, err
 	}
-	q.distinct = p.accept("DISTINCT")
+	q.Distinct = p.accept("DISTINCT")
 	for {
 		it, err := p.item()
 		if err != nil {
 			return nil, err
 		}
-		q.items = append(q.items, it)
+		q.Items = append(q.Items, it)
 		if !p.accept(",") {
 			break
 		}
@@ -54,7 +67,7 @@ func (p *parser) selection() (*query, error) {
 	}
 	if p.accept("WHERE") {
 		var err error
-		if q.where, err = p.conditions(); err != nil {
+		if q.Where, err = p.conditions(); err != nil {
 			return nil, err
 		}
 	}
@@ -65,7 +78,7 @@ func (p *parser) selection() (*query, error) {
 			if err != nil {
 				return nil, err
 			}
-			q.group = append(q.group, item{x: x, text: p.since(from)})
+			q.Group = append(q.Group, Item{X: x, Text: p.since(from)})
 			if !p.accept(",") {
 				break
 			}
@@ -73,7 +86,7 @@ func (p *parser) selection() (*query, error) {
 	}
 	var err error
 	if p.accept("HAVING") {
-		if q.having, err = p.expression(); err != nil {
+		if q.Having, err = p.expression(); err != nil {
 			return nil, err
 		}
 	}
@@ -84,56 +97,56 @@ func (p *parser) selection() (*query, error) {
 func (p *parser) since(from int) string { return oneLine(p.source[from:p.tokens[p.at-1].to]) }
 
 // checkGroups refuses columns in the answer to groups that may differ within a group.
-func (p *parser) checkGroups(q *query) error {
-	if len(q.group)+len(q.aggregates) == 0 {
-		if q.having != nil {
-			return errorAt(p.source, q.at, "write it into WHERE", "HAVING is for groups")
+func (p *parser) checkGroups(q *Query) error {
+	if len(q.Group)+len(q.Aggregates) == 0 {
+		if q.Having != nil {
+			return p.errorAt(q.At, "write it into WHERE", "HAVING is for groups")
 		}
 		return nil
 	}
-	for _, it := range q.items {
-		if it.x == nil {
-			return errorAt(p.source, q.at, "name the columns that are in GROUP BY", "* stands in an answer to groups")
+	for _, it := range q.Items {
+		if it.X == nil {
+			return p.errorAt(q.At, "name the columns that are in GROUP BY", "* stands in an answer to groups")
 		}
 		if c := q.loose(it); c != nil {
-			return errorAt(p.source, c.at, "write "+c.name+" behind GROUP BY, or an aggregate around it", "column %s may differ within a group", c.name)
+			return p.errorAt(c.At, "write "+c.Name+" behind GROUP BY, or an aggregate around it", "column %s may differ within a group", c.Name)
 		}
 	}
-	if c := q.loose(item{x: q.having}); q.having != nil && c != nil {
-		return errorAt(p.source, c.at, "write "+c.name+" behind GROUP BY, or an aggregate around it", "column %s may differ within a group", c.name)
+	if c := q.loose(Item{X: q.Having}); q.Having != nil && c != nil {
+		return p.errorAt(c.At, "write "+c.Name+" behind GROUP BY, or an aggregate around it", "column %s may differ within a group", c.Name)
 	}
 	return nil
 }
 
 // loose returns a column outside aggregates that no group has one value for, nil for none.
-func (q *query) loose(it item) (found *columnRef) {
-	if slices.ContainsFunc(q.group, func(g item) bool { return g.text == it.text && it.text != "" }) {
+func (q *Query) loose(it Item) (found *Column) {
+	if slices.ContainsFunc(q.Group, func(g Item) bool { return g.Text == it.Text && it.Text != "" }) {
 		return nil
 	}
-	var walk func(expr)
-	walk = func(x expr) {
+	var walk func(Expr)
+	walk = func(x Expr) {
 		switch x := x.(type) {
-		case *aggregate:
+		case *Aggregate:
 			return
-		case *columnRef:
-			grouped := slices.ContainsFunc(q.group, func(g item) bool {
-				c, ok := g.x.(*columnRef)
-				return ok && c.name == x.name && (c.table == x.table || c.table == "" || x.table == "")
+		case *Column:
+			grouped := slices.ContainsFunc(q.Group, func(g Item) bool {
+				c, ok := g.X.(*Column)
+				return ok && c.Name == x.Name && (c.Table == x.Table || c.Table == "" || x.Table == "")
 			})
 			if !grouped && found == nil {
 				found = x
 			}
 		}
-		x.parts(walk)
+		x.Parts(walk)
 	}
-	if it.x != nil {
-		walk(it.x)
+	if it.X != nil {
+		walk(it.X)
 	}
 	return found
 }
 
 // ordered takes how the rows of a query are sorted and cut.
-func (p *parser) ordered(q *query) (err error) {
+func (p *parser) ordered(q *Query) (err error) {
 	p.queries = append(p.queries, q)
 	defer func() { p.queries = p.queries[:len(p.queries)-1] }()
 	if p.accept("ORDER", "BY") {
@@ -142,70 +155,70 @@ func (p *parser) ordered(q *query) (err error) {
 			if err != nil {
 				return err
 			}
-			o := ordering{x: x, item: q.itemOf(x), descending: p.accept("DESC")}
-			if !o.descending {
+			o := Ordering{X: x, Item: q.itemOf(x), Descending: p.accept("DESC")}
+			if !o.Descending {
 				p.accept("ASC")
 			}
-			c := q.loose(item{x: x})
-			switch grouped := len(q.group)+len(q.aggregates) > 0; {
-			case o.item >= 0:
-			case q.union != nil:
-				return errorAt(p.source, q.at, "name a column of the answer", "what UNION joins is sorted by the columns of its answer")
+			c := q.loose(Item{X: x})
+			switch grouped := len(q.Group)+len(q.Aggregates) > 0; {
+			case o.Item >= 0:
+			case q.Union != nil:
+				return p.errorAt(q.At, "name a column of the answer", "what UNION joins is sorted by the columns of its answer")
 			case grouped && c != nil:
-				return errorAt(p.source, c.at, "", "column %s may differ within a group", c.name)
+				return p.errorAt(c.At, "", "column %s may differ within a group", c.Name)
 			}
-			q.order = append(q.order, o)
+			q.Order = append(q.Order, o)
 			if !p.accept(",") {
 				break
 			}
 		}
 	}
 	if p.accept("LIMIT") {
-		if q.limit, err = p.expression(); err != nil {
+		if q.Limit, err = p.expression(); err != nil {
 			return err
 		}
 	}
 	if p.accept("OFFSET") {
-		q.offset, err = p.expression()
+		q.Offset, err = p.expression()
 	}
 	return err
 }
 
 // itemOf returns the place of the item that ORDER BY names, or counts from 1, and -1 for an expression of its own.
-func (q *query) itemOf(x expr) int {
+func (q *Query) itemOf(x Expr) int {
 	switch x := x.(type) {
-	case *literal:
-		if n, ok := x.value.Int(1, len(q.items)); ok && !slices.ContainsFunc(q.items, func(it item) bool { return it.x == nil }) {
+	case *Literal:
+		if n, ok := x.Value.Int(1, len(q.Items)); ok && !slices.ContainsFunc(q.Items, func(it Item) bool { return it.X == nil }) {
 			return n - 1
 		}
-	case *columnRef:
-		if x.table == "" && !slices.ContainsFunc(q.items, func(it item) bool { return it.x == nil }) {
-			return slices.IndexFunc(q.items, func(it item) bool { return it.name == x.name })
+	case *Column:
+		if x.Table == "" && !slices.ContainsFunc(q.Items, func(it Item) bool { return it.X == nil }) {
+			return slices.IndexFunc(q.Items, func(it Item) bool { return it.Name == x.Name })
 		}
 	}
 	return -1
 }
 
-func (p *parser) item() (item, error) {
+func (p *parser) item() (Item, error) {
 	if p.accept("*") {
-		return item{}, nil
+		return Item{}, nil
 	}
 	if t := p.now(); (t.kind == tokenWord || t.kind == tokenQuoted) && p.soon(1).is(".") && p.soon(2).is("*") {
 		p.at += 3
-		return item{star: t.text}, nil
+		return Item{Star: t.text}, nil
 	}
 	from := p.now().from
 	x, err := p.expression()
 	if err != nil {
-		return item{}, err
+		return Item{}, err
 	}
-	it := item{x: x, text: p.since(from), name: p.since(from)}
-	if c, ok := x.(*columnRef); ok {
-		it.name = c.name
+	it := Item{X: x, Text: p.since(from), Name: p.since(from)}
+	if c, ok := x.(*Column); ok {
+		it.Name = c.Name
 	}
 	named, err := p.alias()
 	if named {
-		it.name, err = p.name("a name")
+		it.Name, err = p.name("a name")
 	}
 	return it, err
 }
@@ -220,7 +233,7 @@ func (p *parser) alias() (bool, error) {
 		return t.kind == tokenQuoted, nil
 	}
 	if help := instead(t); help != "" {
-		return false, errorAt(p.source, t.from, help+`; for a name, write AS "`+t.text+`"`, "there is no %s here", strings.ToUpper(t.text))
+		return false, p.errorAt(t.from, help+`; for a name, write AS "`+t.text+`"`, "there is no %s here", strings.ToUpper(t.text))
 	}
 	return !p.reserved(t), nil
 }
@@ -255,34 +268,34 @@ func instead(t token) string {
 	return ""
 }
 
-func (p *parser) sources(q *query) error {
+func (p *parser) sources(q *Query) error {
 	for {
-		s, err := p.table(q.from)
+		s, err := p.table(q.From)
 		if err != nil {
 			return err
 		}
-		q.from = append(q.from, s)
+		q.From = append(q.From, s)
 		for {
 			left := p.accept("LEFT", "OUTER", "JOIN") || p.accept("LEFT", "JOIN")
 			cross := p.accept("CROSS", "JOIN")
 			if !left && !cross && !p.accept("INNER", "JOIN") && !p.accept("JOIN") {
 				break
 			}
-			s, err := p.table(q.from)
+			s, err := p.table(q.From)
 			if err != nil {
 				return err
 			}
-			if s.left = left; cross {
-				q.from = append(q.from, s)
+			if s.Left = left; cross {
+				q.From = append(q.From, s)
 				continue
 			}
 			if err := p.expect("ON"); err != nil {
 				return err
 			}
-			if s.on, err = p.conditions(); err != nil {
+			if s.On, err = p.conditions(); err != nil {
 				return err
 			}
-			q.from = append(q.from, s)
+			q.From = append(q.From, s)
 		}
 		if !p.accept(",") {
 			return nil
@@ -291,28 +304,28 @@ func (p *parser) sources(q *query) error {
 }
 
 // table takes the name of a table, and what a query calls it.
-func (p *parser) table(others []source) (source, error) {
-	s := source{at: p.now().from}
+func (p *parser) table(others []Source) (Source, error) {
+	s := Source{At: p.now().from}
 	var err error
-	if s.table, err = p.name("a table"); err != nil {
+	if s.Table, err = p.name("a table"); err != nil {
 		return s, err
 	}
-	s.alias = s.table
+	s.Alias = s.Table
 	named, err := p.alias()
 	if named {
-		s.alias, err = p.name("a name")
+		s.Alias, err = p.name("a name")
 	}
 	if err != nil {
 		return s, err
 	}
-	if slices.ContainsFunc(others, func(o source) bool { return o.alias == s.alias }) {
-		return s, errorAt(p.source, s.at, "write "+s.table+" AS another name", "two tables are called %s", s.alias)
+	if slices.ContainsFunc(others, func(o Source) bool { return o.Alias == s.Alias }) {
+		return s, p.errorAt(s.At, "write "+s.Table+" AS another name", "two tables are called %s", s.Alias)
 	}
 	return s, nil
 }
 
 // conditions takes a condition, as the parts that AND joins.
-func (p *parser) conditions() ([]expr, error) {
+func (p *parser) conditions() ([]Expr, error) {
 	x, err := p.expression()
 	if err != nil {
 		return nil, err
@@ -320,9 +333,9 @@ func (p *parser) conditions() ([]expr, error) {
 	return conjuncts(x, nil), nil
 }
 
-func conjuncts(x expr, to []expr) []expr {
-	if b, ok := x.(*binary); ok && b.op == "AND" {
-		return conjuncts(b.y, conjuncts(b.x, to))
+func conjuncts(x Expr, to []Expr) []Expr {
+	if b, ok := x.(*Binary); ok && b.Op == "AND" {
+		return conjuncts(b.Y, conjuncts(b.X, to))
 	}
 	return append(to, x)
 }

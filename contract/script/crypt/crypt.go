@@ -1,0 +1,81 @@
+// Package crypt has the hashes and signatures of AERGOSQL. What each function answers is part of what blocks mean, and fixed
+// for ever. Keys and signatures of a wrong form are bad signatures, and no errors.
+//
+// The package refuses to sign, and to know whose a key is.
+package crypt
+
+import (
+	"github.com/decred/dcrd/dcrec/secp256k1/v4"
+	"github.com/decred/dcrd/dcrec/secp256k1/v4/ecdsa"
+	"github.com/oasisprotocol/curve25519-voi/primitives/ed25519"
+	"golang.org/x/crypto/sha3"
+)
+
+// Keccak256 returns the hash that Ethereum uses, whose padding is older than that of SHA-3.
+func Keccak256(b []byte) [32]byte {
+	h := sha3.NewLegacyKeccak256()
+	_, _ = h.Write(b)
+	return [32]byte(h.Sum(nil))
+}
+
+// VerifyEd25519 checks a signature by the rules that hold for those of blocks: ZIP-215, less keys of small order.
+func VerifyEd25519(key, message, signature []byte) bool {
+	rules := &ed25519.VerifyOptions{AllowSmallOrderR: true, AllowNonCanonicalA: true, AllowNonCanonicalR: true}
+	return len(key) == ed25519.PublicKeySize && ed25519.VerifyWithOptions(key, message, signature, &ed25519.Options{Verify: rules})
+}
+
+// Sizes for secp256k1, in bytes.
+const (
+	hashBytes   = 32
+	scalarBytes = 32
+	pointBytes  = 64 // x and y
+)
+
+// uncompressed stands before x and y in a key of SEC 1.
+const uncompressed = 4
+
+// VerifySecp256k1 checks an ECDSA signature of a hash. The key is x and y, or as SEC 1 writes it. The signature is r and s,
+// with s in the lower half, so that nobody makes a second one of it.
+func VerifySecp256k1(key, hash, signature []byte) bool {
+	if len(key) == pointBytes {
+		key = append([]byte{uncompressed}, key...)
+	}
+	public, err := secp256k1.ParsePubKey(key)
+	if err != nil || len(key) > pointBytes && key[0] != uncompressed || len(hash) != hashBytes {
+		return false
+	}
+
+	r, s, ok := scalars(signature)
+	return ok && ecdsa.NewSignature(&r, &s).Verify(hash, public)
+}
+
+// RecoverSecp256k1 returns x and y of the key that has signed a hash, nil if none has. The signature is r, s and v, as Ethereum
+// has it: s is in the lower half, and v is 0, 1, 27 or 28.
+func RecoverSecp256k1(hash, signature []byte) []byte {
+	const firstV = 27
+	if len(hash) != hashBytes || len(signature) != 2*scalarBytes+1 {
+		return nil
+	}
+	rs, v := signature[:2*scalarBytes], signature[2*scalarBytes]
+	if v < firstV {
+		v += firstV
+	}
+	if _, _, ok := scalars(rs); !ok || v > firstV+1 {
+		return nil
+	}
+
+	public, _, err := ecdsa.RecoverCompact(append([]byte{v}, rs...), hash)
+	if err != nil {
+		return nil
+	}
+	return public.SerializeUncompressed()[1:]
+}
+
+// scalars reads r and s, and says whether they are in their ranges.
+func scalars(signature []byte) (r, s secp256k1.ModNScalar, ok bool) {
+	if len(signature) != 2*scalarBytes {
+		return r, s, false
+	}
+	overflows := r.SetByteSlice(signature[:scalarBytes]) || s.SetByteSlice(signature[scalarBytes:])
+	return r, s, !overflows && !s.IsOverHalfOrder()
+}

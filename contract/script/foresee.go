@@ -1,0 +1,98 @@
+package script
+
+import (
+	"errors"
+	"slices"
+
+	"aergo/contract/engine"
+	"aergo/contract/script/syntax"
+)
+
+// To foresee is to run with rows unknown. Each search is taken to find one row, of which the key alone is known, and what
+// depends on something unknown is run both ways.
+//
+// The first edition takes that row for real, and so may be told too little. The second is wary: nothing follows from the
+// row's being there, and only a REQUIRE that surely fails ends the foresight of its function.
+
+// Foresee implements engine.Foreseer.
+func (p *Program) Foresee(l engine.Ledger, in engine.Invocation) (known bool, steps int, err error) {
+	m := p.machine(l, in)
+	m.foresees = true
+	_, err = m.enter(p.tree.Function(in.Function.Name), in.Args)
+	if m.steps > m.limit || errors.Is(err, errAnyContract) {
+		return false, m.steps, nil
+	}
+	if in.Depth > 0 && m.doubts(err) { // the function may have returned before, and its caller goes on
+		err = nil
+	}
+	return true, m.steps, err
+}
+
+// isWary says whether the machine foresees by the rules of the second edition.
+func (m *machine) isWary() bool { return m.foresees && m.isSecond() }
+
+// doubts says whether an error is a refusal that a wary machine passes over.
+func (m *machine) doubts(err error) bool { return err != nil && m.isWary() && !m.fails(err) }
+
+// unlessDoubted returns an error, but nil for one that the machine passes over.
+func (m *machine) unlessDoubted(err error) error {
+	if m.doubts(err) {
+		return nil
+	}
+	return err
+}
+
+// fails says whether an error ends a run that only foresees: what may not be reached may be wrong.
+func (m *machine) fails(err error) bool {
+	return err != nil && (!m.foresees || refusalOf(err) == nil || m.steps > m.limit)
+}
+
+// refusalOf returns the refusal that an error is, nil if it is none.
+func refusalOf(err error) *engine.Refusal {
+	r, _ := err.(*engine.Refusal) //nolint:errorlint // nobody wraps it below here
+	return r
+}
+
+// perhaps evaluates what may not be reached: where that is only foreseen, a refusal says nothing.
+func (m *machine) perhaps(x syntax.Expr, uncertain bool) (engine.Value, error) {
+	v, err := m.eval(x)
+	if uncertain && err != nil && !m.fails(err) {
+		return engine.OfUnknown(), nil
+	}
+	return v, err
+}
+
+// touch foresees what a query reads. Its answer is unknown.
+func (m *machine) touch(q *syntax.Query) (engine.Value, error) {
+	return engine.OfUnknown(), m.each(q, 0, func([]engine.Value) (bool, error) { return true, nil })
+}
+
+// suppose runs statements of which it is not known whether they run, with variables as they were.
+func (m *machine) suppose(body []syntax.Statement, variables []engine.Value) error {
+	copy(m.variables, variables)
+	_, err := m.runAll(body)
+	copy(m.variables, variables)
+	if m.fails(err) {
+		return err
+	}
+	return nil
+}
+
+// forget makes variables unknown that statements may have set, if there is no error.
+func (m *machine) forget(err error, slots []int) error {
+	for _, at := range slots {
+		m.variables[at] = engine.OfUnknown()
+	}
+	return err
+}
+
+// supposeAll runs bodies of which any may run, however often, and leaves unknown what they set.
+func (m *machine) supposeAll(assigns []int, bodies ...[]syntax.Statement) error {
+	_ = m.forget(nil, assigns)
+	for _, body := range bodies {
+		if err := m.suppose(body, slices.Clone(m.variables)); err != nil {
+			return err
+		}
+	}
+	return nil
+}

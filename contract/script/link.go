@@ -1,0 +1,129 @@
+package script
+
+import (
+	"crypto/sha256"
+	"slices"
+
+	"aergo/contract/engine"
+	"aergo/contract/script/syntax"
+)
+
+// linked is a function with what its own statements do.
+type linked struct {
+	engine.Function
+	text string
+	runs []int // the functions of the program that it calls, by their places
+}
+
+// link checks that the functions that others run are there, and describes each with all that it runs.
+func link(tree *syntax.Program) ([]*engine.Function, error) {
+	own := make([]linked, len(tree.Functions))
+	for i, f := range tree.Functions {
+		l := &own[i]
+		l.Function, l.text = f.Head, f.Text
+		var err error
+		syntax.EachStatement(f.Body, func(s syntax.Statement) {
+			l.note(s)
+			if c := syntax.CallOf(s); c != nil && err == nil {
+				err = l.noteCall(tree, c)
+			}
+		})
+		if err != nil {
+			return nil, err
+		}
+	}
+
+	functions := make([]*engine.Function, len(own))
+	for i := range own {
+		functions[i] = whole(own, i)
+	}
+	return functions, nil
+}
+
+// note takes a statement into account.
+func (l *linked) note(s syntax.Statement) {
+	l.Lines = append(l.Lines, s.Begins().Line)
+	switch s := s.(type) {
+	case *syntax.Insert:
+		l.Writes = append(l.Writes, s.Table)
+	case *syntax.Update:
+		l.Writes = append(l.Writes, s.Table)
+	case *syntax.Delete:
+		l.Writes = append(l.Writes, s.Table)
+	case *syntax.Emit:
+		l.noteEvent(s)
+	}
+}
+
+// noteEvent takes an event into account. Each of its values is named by the first statement that has a name for it.
+func (l *linked) noteEvent(s *syntax.Emit) {
+	at := slices.IndexFunc(l.Emits, func(e engine.Event) bool { return e.Name == s.Name && e.Values == len(s.Args) })
+	if at < 0 {
+		at, l.Emits = len(l.Emits), append(l.Emits, engine.Event{Name: s.Name, Values: len(s.Args), Names: make([]string, len(s.Args))})
+	}
+
+	names := l.Emits[at].Names
+	for i, x := range s.Args {
+		name := ""
+		switch x := x.(type) {
+		case *syntax.Variable:
+			name = x.Name
+		case *syntax.Column:
+			name = x.Name
+		}
+		if names[i] == "" && !slices.Contains(names, name) {
+			names[i] = name
+		}
+	}
+}
+
+// noteCall takes a call into account, and refuses one of a function that the program lacks.
+func (l *linked) noteCall(tree *syntax.Program, c *syntax.Call) error {
+	switch {
+	case c.Through != nil:
+		// To the first edition the same text names a contract: a call that was signed for that is not one of this.
+		l.CallsAny, l.text = true, l.text+"\x00through"
+		return nil
+	case c.Contract != "":
+		l.Calls = append(l.Calls, engine.Outside{Contract: c.Contract, Function: c.Name})
+		return nil
+	}
+
+	called := tree.Function(c.Name)
+	switch {
+	case called == nil:
+		return engine.ErrorAt(tree.Source, c.Offset, "a function of another contract is CONTRACT."+c.Name, "there is no function %s", c.Name)
+	case called.Head.Upgrade:
+		return engine.ErrorAt(tree.Source, c.Offset, "give what both do a PRIVATE function", "%s is an upgrade, which runs once", c.Name)
+	case len(called.Head.Parameters) != len(c.Args):
+		return engine.ErrorAt(tree.Source, c.Offset, "", "%s takes %d arguments, and not %d", c.Name, len(called.Head.Parameters), len(c.Args))
+	}
+	l.runs = append(l.runs, slices.Index(tree.Functions, called))
+	return nil
+}
+
+// whole describes the function at a place with all that it runs.
+func whole(own []linked, place int) *engine.Function {
+	all, seen := []int{place}, make([]bool, len(own))
+	seen[place] = true
+	for i := 0; i < len(all); i++ {
+		for _, called := range own[all[i]].runs {
+			if !seen[called] {
+				all, seen[called] = append(all, called), true
+			}
+		}
+	}
+
+	f := own[place].Function
+	f.Writes, f.Calls = nil, nil
+	h := sha256.New()
+	for _, i := range all {
+		g := &own[i]
+		f.Writes, f.Calls = append(f.Writes, g.Writes...), append(f.Calls, g.Calls...)
+		f.Tells, f.CallsAny = f.Tells || len(g.Emits) > 0, f.CallsAny || g.CallsAny
+		_, _ = h.Write(append([]byte(g.text), 0))
+	}
+	slices.Sort(f.Writes)
+	f.Writes, f.Lines, f.Digest = slices.Compact(f.Writes), slices.Compact(f.Lines), [sha256.Size]byte(h.Sum(nil))
+	return &f
+}

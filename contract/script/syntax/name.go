@@ -1,0 +1,142 @@
+package syntax
+
+import (
+	"slices"
+	"strings"
+)
+
+// named takes a variable, a column or a function.
+func (p *parser) named() (Expr, error) {
+	t := p.now()
+	if p.formula != nil && (t.is("SELECT") || t.is("WITH") || t.is("VALUES")) {
+		_, err := p.query()
+		return nil, err
+	}
+	first, err := p.name("an expression")
+	if err != nil {
+		return nil, err
+	}
+	if t.kind == tokenWord && p.accept("(") {
+		return p.function(t)
+	}
+	if p.accept(".") {
+		field, err := p.afterDot()
+		if err == nil && p.formula != nil {
+			return p.formulaValue(first, field, t)
+		}
+		return &Column{Table: first, Name: field, At: t.from, End: p.tokens[p.at-1].to}, err
+	}
+	if p.formula != nil {
+		return p.formulaValue("", first, t)
+	}
+	if slot := p.find(first); slot >= 0 {
+		return &Variable{Slot: slot, Name: first, At: t.from}, nil
+	}
+	return &Column{Name: first, At: t.from, End: t.to}, nil
+}
+
+// afterDot takes the name of a column behind a dot, where no word has another meaning.
+func (p *parser) afterDot() (string, error) {
+	if t := p.now(); t.kind == tokenWord {
+		p.take()
+		return t.text, nil
+	}
+	return p.name("a column")
+}
+
+// find returns the slot of a variable, -1 if there is none of the name.
+func (p *parser) find(name string) int {
+	for i, v := range slices.Backward(p.inSight) {
+		if v == name {
+			return i
+		}
+	}
+	return -1
+}
+
+// declare makes a variable that is named at a place, and returns its slot.
+func (p *parser) declare(name string, at int) int {
+	slot := len(p.variables)
+	p.inSight, p.variables = append(p.inSight, name), append(p.variables, Variable{Slot: slot, Name: name, At: at})
+	return slot
+}
+
+func (p *parser) function(t token) (Expr, error) {
+	name := strings.ToLower(t.text)
+	if isAggregate(name) {
+		if a, err := p.aggregate(name, t); a != nil || err != nil {
+			return a, err
+		}
+	}
+	args, err := p.list()
+	if err != nil {
+		return nil, err
+	}
+	if p.formula != nil {
+		if x, err := p.formulaFunction(name, args, t); x != nil || err != nil {
+			return x, err
+		}
+		if x := exactly(name, args); x != nil {
+			return x, nil
+		}
+	}
+	if (name == "iif" || name == "if") && len(args) == 3 {
+		return &Case{When: args[:1], Then: args[1:2], Otherwise: args[2]}, nil
+	}
+	if name == "min" || name == "max" {
+		name = map[string]string{"min": "least", "max": "greatest"}[name]
+	}
+	b, ok := SignatureOf(name)
+	if !ok || b.Since > p.edition || p.formula != nil && b.AsksLedger {
+		help := "a function of a contract is run by CALL " + t.text + "(...), alone or behind LET NAME ="
+		if said := InsteadOf(name, p.edition); said != "" {
+			help = said
+		}
+		if p.formula != nil {
+			help = "there are abs ceil char coalesce floor greatest ifnull iif instr least length lower ltrim max min nullif replace round rtrim sign substr trim upper"
+		}
+		return nil, p.errorAt(t.from, help, "no function is called %s", t.text)
+	}
+	if len(args) < b.Least || len(args) > b.Most {
+		return nil, p.errorAt(t.from, "", "%s takes other than %d arguments", t.text, len(args))
+	}
+	return &Builtin{Name: name, Args: args, At: t.from}, nil
+}
+
+func isAggregate(name string) bool {
+	return slices.Contains([]string{"count", "sum", "avg", "min", "max"}, name)
+}
+
+// aggregate takes a function of all rows; nil if min or max has several arguments, which it compares.
+func (p *parser) aggregate(name string, t token) (Expr, error) {
+	from := p.at
+	a := &Aggregate{Name: name}
+	if len(p.queries) == 0 || p.inside > 0 {
+		if name == "min" || name == "max" {
+			return nil, nil
+		}
+		return nil, p.errorAt(t.from, "write it into a SELECT", "%s is a function of all rows of a query", t.text)
+	}
+	if name == "count" && p.accept("*", ")") {
+		return p.counted(a), nil
+	}
+	a.Distinct = p.accept("DISTINCT")
+	p.inside++
+	defer func() { p.inside-- }()
+	var err error
+	if a.Arg, err = p.expression(); err != nil {
+		return nil, err
+	}
+	if (name == "min" || name == "max") && p.now().is(",") && !a.Distinct {
+		p.at = from
+		return nil, nil
+	}
+	return p.counted(a), p.expect(")")
+}
+
+func (p *parser) counted(a *Aggregate) Expr {
+	q := p.queries[len(p.queries)-1]
+	a.Number = len(q.Aggregates)
+	q.Aggregates = append(q.Aggregates, a)
+	return a
+}

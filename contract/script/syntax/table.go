@@ -1,0 +1,213 @@
+package syntax
+
+import (
+	"errors"
+	"slices"
+
+	"aergo/contract/engine"
+)
+
+// ParseTable reads what stands behind CREATE TABLE. The error is an *engine.Error.
+func ParseTable(text string) (*engine.Table, error) {
+	p, err := newParser(text, First)
+	if err != nil {
+		return nil, err
+	}
+	t, err := p.definition()
+	if err == nil && p.now().kind != tokenEnd {
+		err = p.wrong("the end of the table")
+	}
+	return t, err
+}
+
+// definition takes what follows CREATE TABLE.
+func (p *parser) definition() (*engine.Table, error) {
+	t := &engine.Table{}
+	at := p.now().from
+	var err error
+	if t.Name, err = p.name("a table"); err != nil {
+		return nil, err
+	}
+	if err := p.expect("("); err != nil {
+		return nil, err
+	}
+	for {
+		if err := p.part(t); err != nil {
+			return nil, err
+		}
+		if !p.accept(",") {
+			break
+		}
+	}
+	if err := p.expect(")"); err != nil {
+		return nil, err
+	}
+	t.Closed = p.accept("CLOSED")
+	if len(t.Key) == 0 {
+		return nil, p.errorAt(at, "write PRIMARY KEY behind a column, or PRIMARY KEY (...)", "table %s has no key", t.Name)
+	}
+	named := append(slices.Clone(t.Key), columnsOf(t.Rules)...)
+	for _, name := range named {
+		if !slices.ContainsFunc(t.Columns, func(c engine.Column) bool { return c.Name == name }) {
+			return nil, p.errorAt(at, "", "table %s has no column %s", t.Name, name)
+		}
+	}
+	for _, name := range t.Key {
+		if t.Columns[t.Place(name)].Type == "file" {
+			return nil, p.errorAt(at, "write a column of BYTES for file_hash(...) beside it", "column %s holds files, which are no keys", name)
+		}
+	}
+	return t, nil
+}
+
+func columnsOf(rules []engine.Rule) (names []string) {
+	for _, r := range rules {
+		names = append(names, r.Columns...)
+		if r.Kind == engine.RuleCheck {
+			if c, err := ParseCondition(r.Check); err == nil {
+				names = append(names, c.Columns()...)
+			}
+		}
+	}
+	return names
+}
+
+// part takes a column of a table, or a rule of it.
+func (p *parser) part(t *engine.Table) error {
+	name := ""
+	if p.accept("CONSTRAINT") {
+		var err error
+		if name, err = p.name("a name"); err != nil {
+			return err
+		}
+	}
+	from := p.now().from
+	switch {
+	case p.accept("PRIMARY", "KEY"):
+		columns, err := p.names()
+		if err == nil && len(t.Key) > 0 {
+			err = p.errorAt(from, "", "the table has two keys")
+		}
+		t.Key = columns
+		return err
+	case p.now().is("UNIQUE") && p.soon(1).is("("):
+		p.take()
+		columns, err := p.names()
+		t.Rules = append(t.Rules, engine.Rule{Kind: engine.RuleUnique, Name: name, Columns: columns})
+		return err
+	case p.accept("FOREIGN", "KEY"):
+		columns, err := p.names()
+		if err != nil {
+			return err
+		}
+		if err := p.expect("REFERENCES"); err != nil {
+			return err
+		}
+		return p.references(t, name, columns)
+	case p.now().is("CHECK") && p.soon(1).is("("):
+		return p.check(t, name)
+	case name != "":
+		return p.wrong("a rule")
+	}
+	return p.column(t)
+}
+
+func (p *parser) column(t *engine.Table) error {
+	at := p.now().from
+	c := engine.Column{}
+	var err error
+	if c.Name, err = p.name("a column"); err != nil {
+		return err
+	}
+	if slices.ContainsFunc(t.Columns, func(o engine.Column) bool { return o.Name == c.Name }) {
+		return p.errorAt(at, "", "column %s stands twice", c.Name)
+	}
+	typ, size, err := p.typeName()
+	if err != nil {
+		return err
+	}
+	if c.Type = typ; size != nil {
+		c.Digits = size.Scale
+	}
+	t.Columns = append(t.Columns, c)
+	if size != nil {
+		t.Rules = append(t.Rules, engine.Rule{Kind: engine.RuleCheck, Check: size.rule(c.Name)})
+	}
+	own := []string{c.Name}
+	for err == nil {
+		name := ""
+		if p.accept("CONSTRAINT") {
+			if name, err = p.name("a name"); err != nil {
+				return err
+			}
+		}
+		switch {
+		case p.accept("PRIMARY", "KEY"):
+			if len(t.Key) > 0 {
+				return p.errorAt(at, "write PRIMARY KEY (...) for a key of several columns", "the table has two keys")
+			}
+			t.Key = own
+		case p.accept("NOT", "NULL"):
+			t.Rules = append(t.Rules, engine.Rule{Kind: engine.RuleRequired, Name: name, Columns: own})
+		case p.accept("UNIQUE"):
+			t.Rules = append(t.Rules, engine.Rule{Kind: engine.RuleUnique, Name: name, Columns: own})
+		case p.accept("REFERENCES"):
+			err = p.references(t, name, own)
+		case p.now().is("CHECK"):
+			err = p.check(t, name)
+		case p.accept("DEFAULT"):
+			err = p.defaults(t, own)
+		case p.accept("NULL"):
+		case name != "":
+			return p.wrong("a rule")
+		default:
+			return nil
+		}
+	}
+	return err
+}
+
+func (p *parser) defaults(t *engine.Table, own []string) error {
+	at := p.now().from
+	x, err := p.prefixed()
+	l, ok := x.(*Literal)
+	if err != nil || !ok {
+		return p.errorAt(at, "an INSERT says what is computed", "a default is a number, a text, true, false or NULL")
+	}
+	t.Rules = append(t.Rules, engine.Rule{Kind: engine.RuleDefault, Columns: own, Default: l.Value})
+	return nil
+}
+
+func (p *parser) references(t *engine.Table, name string, columns []string) error {
+	r := engine.Rule{Kind: engine.RuleReferences, Name: name, Columns: columns}
+	var err error
+	if r.Table, err = p.name("a table"); err != nil {
+		return err
+	}
+	if p.now().is("(") {
+		if r.Key, err = p.names(); err != nil {
+			return err
+		}
+	}
+	t.Rules = append(t.Rules, r)
+	return nil
+}
+
+func (p *parser) check(t *engine.Table, name string) error {
+	p.take()
+	if err := p.expect("("); err != nil {
+		return err
+	}
+	from := p.now().from
+	if _, err := p.expression(); err != nil {
+		return err
+	}
+	text := oneLine(p.source[from:p.tokens[p.at-1].to])
+	if _, err := ParseCondition(text); err != nil {
+		wrong := &engine.Error{}
+		errors.As(err, &wrong)
+		return p.errorAt(from, "", "the check cannot hold for rows: %s", wrong.Message)
+	}
+	t.Rules = append(t.Rules, engine.Rule{Kind: engine.RuleCheck, Name: name, Check: text})
+	return p.expect(")")
+}
