@@ -1,6 +1,7 @@
 package imports
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"slices"
@@ -25,6 +26,8 @@ type present struct {
 	view            *branch.Overlay
 	keys            *query.Keys
 	texts, integers bool // it has rows whose keys begin with such
+
+	atKey, atRow []byte // what Rows is at, as it is stored
 }
 
 func presentOf(ctx context.Context, r *plumbing.Repository, tableName string) (*present, error) {
@@ -43,11 +46,23 @@ func presentOf(ctx context.Context, r *plumbing.Repository, tableName string) (*
 	return p, err
 }
 
+// Rows calls fn with the rows of the one table.
 func (p *present) Rows(ctx context.Context, _, _ string, fn func(query.Row) error) error {
+	defer func() { p.atKey = nil }()
 	prefix := key.TablePrefix(p.Name)
 	return p.Tree.Range(ctx, prefix, key.PrefixEnd(prefix), func(k, row []byte) error {
-		return fn(query.Row{Tuple: k[len(prefix):], Data: p.Schema.Show(row)})
+		p.atKey, p.atRow = k[len(prefix):], row
+		return fn(query.Row{Tuple: p.atKey, Data: p.Schema.Show(row)})
 	})
+}
+
+// stored returns a row as the state has it. That at which Rows is costs nothing.
+func (p *present) stored(ctx context.Context, tuple []byte) ([]byte, error) {
+	if bytes.Equal(tuple, p.atKey) {
+		return p.atRow, nil
+	}
+	row, _, err := p.Tree.Get(ctx, key.RowFromEncoded(p.Name, tuple))
+	return row, err
 }
 
 // ReadValue returns all that a long value holds, or the value itself if that is erased.
@@ -114,7 +129,7 @@ func (in *ingest) row(spec table.Spec, isNew bool) (err error) {
 	if isNew {
 		spec.Fields = append(spec.Fields, in.defaults...)
 	} else {
-		old, _, err = in.before.Tree.Get(in.ctx, key.RowFromEncoded(spec.Table, key.Append(nil, spec.Key...)))
+		old, err = in.before.stored(in.ctx, key.Append(nil, spec.Key...))
 	}
 	if isNew && in.isMixed { // it is written like the others
 		spec.Key, _, err = in.before.keys.Find(spec.Table, spec.Key)

@@ -220,6 +220,9 @@ func someDay(text string) (out []day) {
 	if len(text) < 3 || len(text) > 20 || !strings.ContainsAny(text, "0123456789") || !strings.ContainsAny(text, "-/. ") {
 		return nil
 	}
+	if _, err := time.Parse("Jan", text[:3]); err != nil && text[0] > '9' { // which spares most texts all layouts
+		return nil
+	}
 	for _, layout := range []string{"Jan 2006", "January 2006", "2006-01", "Jan-06"} {
 		if at, err := time.Parse(layout, text); err == nil {
 			out = append(out, day{year: at.Year(), month: int(at.Month())})
