@@ -55,7 +55,7 @@ func (t *Tree) compare(ctx context.Context, name string, asIs, mayBeOld bool) (*
 	r.Order = w.Reading.Order
 	fault := e.Find(&w.View, r, data, asIs)
 	if fault == nil {
-		fault = e.compareForms(name, w)
+		fault = e.compareForms(name, w, e.Copy)
 	}
 	if fault != nil {
 		return &edits{Edits: imports.Edits{Table: e.Table, Copy: e.Copy}, fault: fault}, nil
@@ -66,7 +66,7 @@ func (t *Tree) compare(ctx context.Context, name string, asIs, mayBeOld bool) (*
 	if err := t.descend(w, e); err != nil {
 		return nil, err
 	}
-	return e, t.findDropped(w, e)
+	return e, t.findDropped(name, w, e)
 }
 
 // readCopy opens the table and reads the copy, unless that has been done.

@@ -58,16 +58,16 @@ func (t *Tree) hasNewerForm(name string, w *written) bool {
 	return w.Form.Shared != t.sharedForm(name)
 }
 
-// compareForms finds whether somebody has changed the form of a file that has been read.
-func (e *edits) compareForms(name string, w *written) error {
+// compareForms finds whether somebody has changed the form of a file since a version of it.
+func (e *edits) compareForms(name string, w *written, then imports.File) error {
 	if isElsewhere(name) {
 		return nil
 	}
-	before := e.Copy.Names.Clone()
+	before := then.Names.Clone()
 	for _, name := range e.Fresh { // one that comes back after a drop has kept its place
 		before[name] = name
 	}
-	d, err := form.Compare(e.Copy.File, e.File.File, before, e.File.Names)
+	d, err := form.Compare(then.File, e.File.File, before, e.File.Names)
 	e.hasOldForm = d.Before != d.After && d.After == w.Form.Replaced
 	e.hasNewForm = d.Changed && !e.hasOldForm
 	return err

@@ -79,7 +79,7 @@ func (t *Tree) descend(w *written, e *edits) error {
 
 // findDropped takes the columns out of a file's edits that it has from a version before they were dropped. One in
 // which somebody has edited a cell stays, as a new column.
-func (t *Tree) findDropped(w *written, e *edits) error {
+func (t *Tree) findDropped(name string, w *written, e *edits) error {
 	e.dropped = change.Names{}
 	for i := 0; i < len(w.Wider) && len(e.Fresh) > 0; i++ {
 		v := w.Wider[i]
@@ -97,12 +97,18 @@ func (t *Tree) findDropped(w *written, e *edits) error {
 			return err
 		}
 
-		for field, name := range v.Columns {
-			isEdit := func(c format.Change) bool { return !c.Removed && change.FieldIn(&c, name) != nil }
-			if at := slices.Index(e.Fresh, name); at >= 0 && slices.Contains(droppedIn(then), name) && !slices.ContainsFunc(since, isEdit) {
-				e.dropped[field], e.Fresh = name, slices.Delete(e.Fresh, at, at+1)
-				delete(e.File.Names, name)
-				e.Changes = e.Changes.Where(func(_ *format.Change, f *format.FieldChange) bool { return f.Name != name })
+		fresh := len(e.Fresh)
+		for _, column := range droppedIn(then) {
+			isEdit := func(c format.Change) bool { return !c.Removed && change.FieldIn(&c, column) != nil }
+			if at := slices.Index(e.Fresh, column); at >= 0 && !slices.ContainsFunc(since, isEdit) {
+				e.dropped[v.Columns.Reversed()[column]], e.Fresh = column, slices.Delete(e.Fresh, at, at+1)
+				delete(e.File.Names, column)
+				e.Changes = e.Changes.Where(func(_ *format.Change, f *format.FieldChange) bool { return f.Name != column })
+			}
+		}
+		if len(e.Fresh) < fresh { // then it has the form of that version, too
+			if err := e.compareForms(name, w, then); err != nil {
+				return err
 			}
 		}
 	}
