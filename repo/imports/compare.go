@@ -38,18 +38,20 @@ type column struct{ inTable, inFile string }
 // newComparison returns a comparison in the columns that the file or some other versions have. What emit is given
 // is valid until it returns.
 func newComparison(f File, emit func(*format.Change) error, others ...File) *comparison {
-	c := &comparison{file: f, columns: map[string]column{}, isPlain: len(f.Reading.Dates) == 0, emit: emit, progress: func() error { return nil }}
+	c := &comparison{file: f, columns: map[string]column{}, emit: emit, progress: func() error { return nil }}
+	c.isPlain = len(f.Reading.Dates) == 0
+
 	inFile := f.Names.Reversed()
 	for _, version := range append(others, f) {
-		for name := range maps.Values(version.Names) {
+		for _, name := range version.Names {
 			c.columns[name], c.isPlain = column{name, inFile[name]}, c.isPlain && inFile[name] == name
 		}
 	}
 	return c
 }
 
-// old compares the rows that the table has, in the order of their keys. check is called once those are seen that
-// the file writes alike; the others follow. It may be nil.
+// old compares the rows that the table has: first those whose keys the file writes alike or lacks, ascending, then
+// those that it spells in another way. check, which may be nil, is called in between.
 func (c *comparison) old(ctx context.Context, t *Table, check func() error) error {
 	c.seen = make([]bool, c.file.Rows.Len())
 	next, stop := iter.Pull(c.fileRows)

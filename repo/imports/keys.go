@@ -14,6 +14,7 @@ import (
 type spellings struct {
 	rows    *format.Table
 	types   []key.Type     // of the key's columns; 0 for any
+	tag     byte           // begins the last key that had them, and tells the type of its first part
 	texts   bool           // keys may have texts
 	odd     map[string]int // rows whose keys are not written as most are, by spelling.Common
 	doubled [][2]int       // rows that name one row
@@ -46,9 +47,11 @@ func spellingsOf(rows *format.Table) *spellings {
 
 // other returns the row that has a key in another spelling.
 func (s *spellings) other(tuple []byte) (i int, ok bool) {
+	if len(s.odd) == 0 && s.hasTypes(tuple) && (!s.texts || spelling.IsCommon(tuple)) {
+		return 0, false
+	}
 	comps, err := key.Decode(tuple)
-	isAlike := slices.EqualFunc(comps, s.types, func(c key.Component, want key.Type) bool { return c.Type() == want })
-	if err != nil || isAlike && len(s.odd) == 0 && (!s.texts || spelling.IsCommon(tuple)) {
+	if err != nil {
 		return 0, false
 	}
 	if i, ok = s.odd[spelling.Common(comps)]; ok {
@@ -60,6 +63,19 @@ func (s *spellings) other(tuple []byte) (i int, ok bool) {
 		}
 	}
 	return 0, false
+}
+
+// hasTypes says whether the parts of a key have the types that the file's have.
+func (s *spellings) hasTypes(tuple []byte) bool {
+	if len(s.types) == 1 && tuple[0] == s.tag { // which spares most rows of a table the decoding
+		return true
+	}
+	comps, _ := key.Decode(tuple)
+	has := slices.EqualFunc(comps, s.types, func(c key.Component, want key.Type) bool { return c.Type() == want })
+	if has {
+		s.tag = tuple[0]
+	}
+	return has
 }
 
 // asNew returns a key as a new row of the file has it: a text where its column has texts, though the key may be
