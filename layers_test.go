@@ -342,7 +342,7 @@ func house() []room {
 		{
 			path: "repo/contracts",
 			below: []string{
-				"contract/languages", "contract/engine", "repo/edit", "repo/query", "repo/plumbing", "repo/exchange", "branch", "contract/program", "contract/rule", "contract/script", "contract/sql", "contract/table", "contract", "contract/value", "repo/state/key", "repo/ref", "repo/object",
+				"branch/runset", "contract/languages", "contract/engine", "repo/edit", "repo/query", "repo/plumbing", "repo/exchange", "branch", "contract/program", "contract/rule", "contract/script", "contract/sql", "contract/table", "contract", "contract/value", "repo/state/key", "repo/ref", "repo/object",
 			},
 			tests: []string{"repo", "repo/archive", "repo/backup", "repo/key", "repo/store", "dtt", "consensus/directory", "internal/test/repotest", "internal/test/must", "internal/test/random", billy},
 		},
@@ -356,7 +356,7 @@ func house() []room {
 		{
 			path: "repo/resolve",
 			below: []string{
-				"repo/edit", "repo/explain", "repo/query", "repo/plumbing", "repo/exchange", "merge", "branch", "branch/runset", "branch/conflicts", "branch/law", "contract/table/format", "contract/table/spelling", "contract/table", "contract/value", "contract", "repo/state/key", "repo/ref", "repo/object",
+				"consensus/directory", "contract/engine", "contract/program", "repo/edit", "repo/explain", "repo/query", "repo/plumbing", "repo/exchange", "merge", "branch", "branch/runset", "branch/conflicts", "branch/law", "contract/table/format", "contract/table/spelling", "contract/table", "contract/value", "contract", "repo/state/key", "repo/ref", "repo/object",
 			},
 		},
 		{

@@ -25,7 +25,7 @@ const MaxDirectoryTransactions = 1024
 
 // checkDirectoryHeader is checkProducer for a block of a Directory.
 func (l *Ledger) checkDirectoryHeader(ctx context.Context, p *prepared) error {
-	if p.Parent.IsZero() || p.Directory != p.Parent || p.MergeMode != object.ModeExclude || slices.ContainsFunc(p.Extensions, besidesEdition) {
+	if p.Parent.IsZero() || p.Directory != p.Parent || p.MergeMode != object.ModeExclude || slices.ContainsFunc(p.Extensions, isOfBranches) {
 		return fmt.Errorf("%w: it has no branch, and is no block of a Directory", FaultDirectoryForm)
 	}
 	var err error
@@ -69,8 +69,11 @@ func (l *Ledger) FollowDirectory(ctx context.Context, w store.Writer, head, sour
 	return l.Seal(ctx, w, Draft{Run: x, next: l.Directory.Owner}, owner)
 }
 
-// besidesEdition says whether an extension says something else than the edition.
-func besidesEdition(e object.Extension) bool { return e.ID != object.ExtensionEdition }
+// isOfBranches says whether only blocks of branches have an extension. One of a Directory names its edition, and
+// is opaque if it takes a grant or a setting away.
+func isOfBranches(e object.Extension) bool {
+	return e.ID != object.ExtensionEdition && e.ID != object.ExtensionOpaque
+}
 
 // checkDirectory checks what a block of a Directory leads to.
 func (p *prepared) checkDirectory(ctx context.Context, after state.Tree) error {

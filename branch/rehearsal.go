@@ -8,6 +8,7 @@ import (
 	"aergo/branch/chain"
 	"aergo/branch/changed"
 	"aergo/branch/runset"
+	"aergo/consensus/directory"
 	"aergo/repo/object"
 	"aergo/repo/state"
 )
@@ -24,6 +25,7 @@ type Rehearsal struct {
 	marks   map[object.Mark]Block        // known to be blocks of the head's chain
 	decided map[object.Hash][]object.Run // verdicts at the head, of batches that were looked up together
 	isTimed bool
+	steps   uint64 // of the calls of the batch that was run last
 }
 
 // maxKnownMarks bounds the marks that a rehearsal remembers.
@@ -39,6 +41,14 @@ func (l *Ledger) Rehearse(ctx context.Context, branch object.Hash, head Block) *
 	overlay := NewOverlay(ctx, l.Runtime, tree)
 	overlay.noted = &changed.Rows{}
 	return &Rehearsal{ledger: l, branch: branch, head: head, before: chain.LineOf(l.Chain, head), overlay: overlay, marks: map[object.Mark]Block{}}
+}
+
+// CheckSteps fails with a *StepsError if the calls of the batch that was run last do not fit a block of their own.
+func (r *Rehearsal) CheckSteps() error {
+	if limit := r.ledger.Directory.Limits().BlockSteps; r.ledger.Edition >= directory.KeepsNames && r.steps > limit {
+		return &StepsError{Steps: r.steps, Limit: limit}
+	}
+	return nil
 }
 
 // Changes returns what the batches have changed that were run until now.
@@ -148,6 +158,7 @@ func without(batch Batch, have []object.Run) []object.Run {
 // one. After an error the rehearsal is void.
 func (r *Rehearsal) Run(batch Batch, chunks []*object.Chunk, which []object.Run, now uint64) (verdicts []object.Run, excluded []object.Exclusion, err error) {
 	r.overlay.By(batch.Author.Key, r.ledger.Directory).In(After(r.head, now))
+	r.steps = 0
 	first := uint64(0)
 	for _, chunk := range chunks {
 		end := first + uint64(len(chunk.Transactions))
@@ -159,6 +170,9 @@ func (r *Rehearsal) Run(batch Batch, chunks []*object.Chunk, which []object.Run,
 					return nil, nil, fmt.Errorf("transaction %s.%d: %w", batch.ID.Short(), i, err)
 				}
 				r.isTimed = r.isTimed || r.overlay.out.Timed
+				if chunk.Transactions[i-first].Kind == object.TransactionCall {
+					r.steps += r.overlay.out.CostUnits
+				}
 				verdicts = append(verdicts, object.Run{First: i, Count: 1, Verdict: verdict})
 				if exclusion != nil {
 					exclusion.Index = i

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math"
 
 	"aergo/consensus/directory"
 	"aergo/repo/object"
@@ -20,6 +19,7 @@ var ErrSteps = errors.New("too many steps for one block")
 type StepsError struct {
 	Steps, Limit uint64
 	Batch        object.Hash // the first one with which the calls pass the limit
+	Before       uint64      // steps of the batches before that one
 }
 
 func (e *StepsError) Error() string {
@@ -44,13 +44,12 @@ func (l *Ledger) Steps(ctx context.Context, b Block) (uint64, error) {
 	if err != nil {
 		return 0, err
 	}
-	steps, _, err := stepsOf(ctx, l.Chain, body.Entries, receipts, math.MaxUint64)
-	return steps, err
+	return stepsOf(ctx, l.Chain, body.Entries, receipts, nil)
 }
 
-// stepsOf adds up the costs of those transactions of entries that are calls. over is the batch with which they
-// pass a limit, and zero if they do not.
-func stepsOf(ctx context.Context, c Chain, entries []object.Entry, receipts *object.Receipts, limit uint64) (steps uint64, over object.Hash, err error) {
+// stepsOf adds up the costs of those transactions of entries that are calls. It tells each entry's batch, with the
+// sum so far, to after, which may be nil.
+func stepsOf(ctx context.Context, c Chain, entries []object.Entry, receipts *object.Receipts, after func(batch object.Hash, steps uint64)) (steps uint64, err error) {
 	left, used := receipts.Runs, uint64(0) // used is how many transactions have had the first one
 	add := func(_ uint64, tx *object.Transaction, _ *object.Chunk) error {
 		if len(left) == 0 {
@@ -69,18 +68,18 @@ func stepsOf(ctx context.Context, c Chain, entries []object.Entry, receipts *obj
 	for i := range entries {
 		batch, err := c.Batch(ctx, entries[i].Batch)
 		if err != nil {
-			return 0, over, err
+			return 0, err
 		}
 		for _, run := range entries[i].Runs {
 			if err := chunks.Transactions(ctx, batch, run.First, run.Count, add); err != nil {
-				return 0, over, err
+				return 0, err
 			}
 		}
-		if steps > limit && over.IsZero() {
-			over = batch.ID
+		if after != nil {
+			after(batch.ID, steps)
 		}
 	}
-	return steps, over, nil
+	return steps, nil
 }
 
 // checkSteps fails with a *StepsError if the calls that an executor has run take more steps than a block may
@@ -100,9 +99,16 @@ func (x *Executor) checkSteps(ctx context.Context, c Chain) error {
 		return nil
 	}
 
-	steps, over, err := stepsOf(ctx, c, x.Entries(), &x.receipts, limit)
-	if err == nil && steps > limit {
-		err = &StepsError{steps, limit, over}
+	many := &StepsError{Limit: limit}
+	steps, err := stepsOf(ctx, c, x.Entries(), &x.receipts, func(batch object.Hash, steps uint64) {
+		if steps <= limit {
+			many.Before = steps
+		} else if many.Batch.IsZero() {
+			many.Batch = batch
+		}
+	})
+	if many.Steps = steps; err == nil && steps > limit {
+		return many
 	}
 	return err
 }

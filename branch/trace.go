@@ -42,7 +42,7 @@ func (l *Ledger) Trace(ctx context.Context, b Block, fn func(Traced) error) erro
 	if resolving != nil {
 		defer func() { _ = resolving.Close() }()
 	}
-	overlay := NewOverlay(ctx, l.Runtime, base).In(p.next())
+	overlay := NewOverlay(ctx, l.RuntimeOf(p.edition), base).In(p.next())
 	if p.merging != nil {
 		overlay.Edit(p.merging.Edits)
 	}
@@ -63,7 +63,7 @@ func (l *Ledger) traceSpan(ctx context.Context, overlay *Overlay, span *Span, fn
 	var dict any
 	return l.Transactions(ctx, span.Batch, span.First, span.Count, func(index uint64, tx *object.Transaction, chunk *object.Chunk) error {
 		if chunk != last {
-			last, dict = chunk, l.Runtime.Prepare(chunk.Names)
+			last, dict = chunk, overlay.runtime.Prepare(chunk.Names)
 		}
 		out := &contract.Outcome{}
 		if err := overlay.run(tx, dict, span.merging(index, &contract.Merging{}), out); err != nil {

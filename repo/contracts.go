@@ -9,16 +9,13 @@ import (
 
 type (
 	contracting = contracts.Verbs
-	// Contract is a resolver or a program.
-	Contract = contracts.Contract
-	// MergeLogic is the resolver that decides the conflicts of merges into a branch.
+	// Contract is a resolver or a program, and MergeLogic the resolver that decides the conflicts of merges into a branch.
+	Contract   = contracts.Contract
 	MergeLogic = contracts.MergeLogic
-	// CallRequest asks for a call of a contract.
-	CallRequest = contracts.CallRequest
-	// EventsRequest asks for events.
+	// CallRequest asks for a call, EventsRequest for events, and TracedEvent is one with the call that has told it.
+	CallRequest   = contracts.CallRequest
 	EventsRequest = contracts.EventsRequest
-	// TracedEvent is an event with the call that has told it.
-	TracedEvent = contracts.TracedEvent
+	TracedEvent   = contracts.TracedEvent
 )
 
 // MaxContractBytes bounds the source of a contract.

@@ -100,6 +100,7 @@ type Merging interface {
 	CherryPick(ctx context.Context, name, message string) (Merged, error)
 	Excluded(ctx context.Context, rev string, fn func(Exclusion) error) error
 	ReplayExcluded(ctx context.Context, name, message string) (Merged, error)
+	Replay(ctx context.Context, req ReplayRequest) (Replayed, error)
 	DropExcluded(ctx context.Context, name, message string) (Merged, error)
 	Decide(ctx context.Context, req ResolveRequest) (Decision, error)
 	Repair(ctx context.Context, req RepairRequest) (Repaired, error)

@@ -13,16 +13,18 @@ type (
 	// OpenCell is a cell with the value that a branch shows, and Claim is what stands against that.
 	OpenCell = exchange.OpenCell
 	Claim    = exchange.Claim
-	// RepairRequest asks for an excluded transaction with other values, and Repaired describes its commit.
+	// RepairRequest asks for an excluded transaction with the other values of RowChange, and Repaired describes its commit.
 	RepairRequest = resolve.RepairRequest
 	Repaired      = resolve.Repaired
-	// RowChange has new values for fields of one row.
-	RowChange = resolve.RowChange
+	RowChange     = resolve.RowChange
+	// ReplayRequest asks for a replay, Replayed describes it, and Renewal is a call that it had to sign anew.
+	ReplayRequest = resolve.ReplayRequest
+	Replayed      = resolve.Replayed
+	Renewal       = resolve.Renewal
 )
 
-var (
-	// ErrNoSuchChange says that a repair sets a field that the transaction does not set.
-	ErrNoSuchChange = resolve.ErrNoSuchChange
-	// ErrSeveral says that a choice fits more than one value.
-	ErrSeveral = resolve.ErrSeveral
-)
+// ErrNoSuchChange says that a repair sets a field that the transaction does not set.
+var ErrNoSuchChange = resolve.ErrNoSuchChange
+
+// ErrSeveral says that a choice fits more than one value.
+var ErrSeveral = resolve.ErrSeveral

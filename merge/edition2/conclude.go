@@ -223,6 +223,8 @@ func (p *planner) take(in *incoming) {
 		s.Decided, s.Verdict = true, object.VerdictExcluded
 	case p.merge.Left[in.Tx] && !waits:
 		s.Decided, s.Verdict = true, object.VerdictDropped
+	case p.hasOriginal(in):
+		s.Decided, s.Verdict = true, object.VerdictNoop
 	}
 	p.add(s)
 }

@@ -152,7 +152,7 @@ func (p *planner) follow(t *trial) {
 		case in.isOut && (in.span.Verdict != object.VerdictDropped || p.Lacks(p.theirs.ID, in.Tx)):
 			p.merge.Left[in.Tx] = true
 		case in.isOut: // edition 1 has dropped it, and it counts as seen
-		case p.merge.Left[in.Tx] || p.isInherited(in):
+		case p.merge.Left[in.Tx] || p.isInherited(in) || p.hasOriginal(in):
 		case in.ops != nil || t.isAll:
 			t.byTx[in.Tx] = in
 			all = append(all, law.Incoming{Tx: in.Tx})

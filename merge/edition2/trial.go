@@ -153,6 +153,10 @@ func (t *trial) run(in *incoming, keep bool) bool {
 		t.refusals[in.Tx] = x
 		return false
 	}
+	if t.isSettledOtherwise(in) {
+		t.refusals[in.Tx] = &object.Exclusion{Reason: object.ReasonContract, Found: []byte(settledOtherwise)}
+		return false
+	}
 	span := *in.span
 	span.Reconciled, span.Resolving = t.found, t.Resolving
 	out, err := t.overlay.By(span.Batch.Author.Key, t.Directory).Run(&span, in.Index, in.tx, in.dict, keep)

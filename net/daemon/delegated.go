@@ -147,6 +147,18 @@ func (d *delegated) Decide(ctx context.Context, req repo.ResolveRequest) (repo.D
 	return write(ctx, d, "", func(r *repo.Repo) (repo.Decision, error) { return r.Decide(ctx, req) })
 }
 
+// Replay implements repo.Door.
+func (d *delegated) Replay(ctx context.Context, req repo.ReplayRequest) (out repo.Replayed, err error) {
+	if !req.DryRun {
+		return write(ctx, d, "", func(r *repo.Repo) (repo.Replayed, error) { return r.Replay(ctx, req) })
+	}
+	err = d.member.node.Try(ctx, d.Repo, func(r *repo.Repo) (err error) {
+		out, err = r.Replay(ctx, req)
+		return err
+	})
+	return out, err
+}
+
 // Repair implements repo.Door.
 func (d *delegated) Repair(ctx context.Context, req repo.RepairRequest) (repo.Repaired, error) {
 	return write(ctx, d, "", func(r *repo.Repo) (repo.Repaired, error) { return r.Repair(ctx, req) })

@@ -60,6 +60,8 @@ type CallWriter struct {
 	Overlay *branch.Overlay // that the calls see, and change
 	Pending *branch.Pending
 	As      string // identity that is to sign; empty for the usual one
+	// SignedAt is the time that the calls state, in milliseconds since the Unix epoch; 0 for the present one.
+	SignedAt uint64
 
 	by *[object.PublicSize]byte // in place of that
 }
@@ -100,7 +102,7 @@ func (w *CallWriter) caller() (k [object.PublicSize]byte, err error) {
 
 // signedAt returns the time that calls state: the one at which they run, if the ledger's blocks have one for them.
 func (w *CallWriter) signedAt() uint64 {
-	if now := w.Overlay.Next().Now; now != 0 {
+	if now := cmp.Or(w.SignedAt, w.Overlay.Next().Now); now != 0 {
 		return now
 	}
 	return w.Repo.Now()

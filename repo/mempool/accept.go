@@ -236,6 +236,9 @@ func accept(ctx context.Context, r *plumbing.Repository, q *queue, b ref.Branch,
 	if err != nil {
 		return nil, err
 	}
+	if err := re.CheckSteps(); err != nil {
+		return nil, fmt.Errorf("batch %s: %w", a.Batch.ID.Short(), err)
+	}
 
 	head := re.Head()
 	var extensions []object.Extension

@@ -24,6 +24,8 @@ type SealedSubmissions struct {
 	Batches uint64 // number of batches in the block
 	Changed uint64 // batches in the block whose verdicts differ from those of their receipts
 	Refused uint64 // batches that no block can hold any more
+	// Postponed counts the last batches, which wait for another block because their calls take too many steps.
+	Postponed uint64
 }
 
 // SealSubmissions makes one block of the accepted batches of a branch, in the order of their receipts. If the branch
@@ -64,8 +66,30 @@ func SealSubmissions(ctx context.Context, r *plumbing.Repository, name ref.Name)
 }
 
 // Seal adds a block of accepted batches to a change of the repository. It returns the outcome of each batch, which
-// holds once the change is made.
+// holds once the change is made. The block ends before the batch with which calls would take too many steps; one that
+// takes too many by itself is refused.
 func Seal(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, name ref.Name, open []*branch.Accepted) (SealedSubmissions, []inbox.Settled, error) {
+	var refused []inbox.Settled
+	for taken := open; ; {
+		out, settled, err := sealAllOf(ctx, r, c, name, taken)
+		var many *branch.StepsError
+		if !errors.As(err, &many) {
+			out.Refused, out.Postponed = out.Refused+uint64(len(refused)), uint64(len(open)-len(taken)-len(refused))
+			return out, append(refused, settled...), err
+		}
+
+		at := slices.IndexFunc(taken, func(a *branch.Accepted) bool { return a.Batch.ID == many.Batch })
+		if many.Before > 0 && at > 0 {
+			taken = taken[:at]
+			continue
+		}
+		refused = append(refused, inbox.Settled{Receipt: taken[at].Receipt, Refusal: branch.ErrSteps.Error()})
+		taken = slices.Delete(slices.Clone(taken), at, at+1)
+	}
+}
+
+// sealAllOf is Seal that fails with a *branch.StepsError if the batches do not fit one block.
+func sealAllOf(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, name ref.Name, open []*branch.Accepted) (SealedSubmissions, []inbox.Settled, error) {
 	out := SealedSubmissions{Branch: name}
 	if err := r.RefreshConfig(); err != nil {
 		return out, nil, err

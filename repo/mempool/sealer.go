@@ -59,7 +59,7 @@ func KeepSealing(ctx context.Context, r *plumbing.Repository, policy SealPolicy)
 	}
 }
 
-// sealAll makes a block of the accepted batches on every branch. It returns the first failure.
+// sealAll makes blocks of the accepted batches on every branch. It returns the first failure.
 func sealAll(ctx context.Context, r *plumbing.Repository, report func(SealedSubmissions, error)) error {
 	names, err := Branches(r)
 	if err != nil {
@@ -67,12 +67,14 @@ func sealAll(ctx context.Context, r *plumbing.Repository, report func(SealedSubm
 	}
 	var first error
 	for _, name := range names {
-		sealed, err := SealSubmissions(ctx, r, name)
-		if stopped := errors.Is(err, context.Canceled) && ctx.Err() != nil; !stopped && (err != nil || sealed.Batches+sealed.Refused > 0) {
-			report(sealed, err)
-		}
-		if first == nil {
-			first = err
+		for more := true; more; {
+			sealed, err := SealSubmissions(ctx, r, name)
+			if stopped := errors.Is(err, context.Canceled) && ctx.Err() != nil; !stopped && (err != nil || sealed.Batches+sealed.Refused > 0) {
+				report(sealed, err)
+			}
+			if more = err == nil && sealed.Postponed > 0; first == nil {
+				first = err
+			}
 		}
 	}
 	return first

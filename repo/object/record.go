@@ -146,7 +146,7 @@ const (
 	ExtensionOpaque = 5
 )
 
-// The extensions of batches. They are critical and have no data.
+// The critical extensions of batches, which have no data. See ExtensionStandIn for another one.
 const (
 	// ExtensionValues says that dictionaries of its chunks name long values or files.
 	ExtensionValues = 1

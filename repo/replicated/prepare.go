@@ -248,6 +248,7 @@ func (s *Sandbox) sealOn(ctx context.Context, name ref.Name, open []*branch.Acce
 		out, _, err = mempool.Seal(ctx, s.repo, c, name, batches)
 		return err
 	})
+	postponed = append(postponed, batches[uint64(len(batches))-out.Postponed:]...)
 	return out.Batches, err
 }
 

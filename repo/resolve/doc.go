@@ -3,7 +3,7 @@
 //
 // A value that an open cell lists belongs to a transaction that the branch has seen. It is decided by a new
 // transaction that writes the chosen value (choose.go), and never by an order. Orders decide transactions of
-// which the rows have nothing (orders.go).
+// which the rows have nothing (orders.go). A call whose function has changed is signed anew (renew.go).
 //
 // The package refuses to merge, and to guess: where several values could be meant, it names them.
 package resolve

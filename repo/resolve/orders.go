@@ -31,20 +31,6 @@ func (v Verbs) CherryPick(ctx context.Context, name, message string) (exchange.M
 	})
 }
 
-// ReplayExcluded tries to apply excluded transactions of the checked out branch again: those that a name stands for, or
-// all if it is empty, in the order in which they were excluded. Transactions that still conflict stay excluded. If none
-// can be applied, nothing changes and the error is ErrConflict. Where a cell lists the value of one, that value is
-// chosen.
-func (v Verbs) ReplayExcluded(ctx context.Context, name, message string) (exchange.Merged, error) {
-	r := v.in
-	if message == "" {
-		message = "Replay excluded transactions"
-	}
-	return order(ctx, r, "excluded replay", object.OrderReplay, message, func(l *branch.Ledger, head branch.Block) ([]object.Selection, error) {
-		return excludedSelection(ctx, r, l, head, name)
-	})
-}
-
 // DropExcluded drops excluded transactions for good: those that a name stands for, or all if it is empty. Where
 // a cell lists the value of one, it keeps what it shows.
 func (v Verbs) DropExcluded(ctx context.Context, name, message string) (exchange.Merged, error) {

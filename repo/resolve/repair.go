@@ -299,23 +299,30 @@ func sealDecision(ctx context.Context, r *plumbing.Repository, c *plumbing.Chang
 		orders = append(orders, object.Order{Kind: object.OrderPick, Items: []object.Selection{{Batch: batch.ID, Count: batch.Count}}})
 		entry.Order = uint64(len(orders))
 	}
+	block, err := sealOrders(ctx, c, onBranch, next, orders, append(spans, entry), sealer)
+	return block, batch, err
+}
+
+// sealOrders makes the next block of spans, and signs the orders that they name for its branch and its time.
+func sealOrders(ctx context.Context, c *plumbing.Change, onBranch object.Hash, next branch.Next, orders []object.Order, spans []branch.Span, sealer branch.Signer) (branch.Block, error) {
+	l, w := c.Ledger, c.Writer
 	x := l.NewExecutor(w, next)
-	err = x.Propose(ctx, append(spans, entry))
-	if err != nil {
-		return none(err)
+	if err := x.Propose(ctx, spans); err != nil {
+		return branch.Block{}, err
 	}
+
 	d := branch.Draft{Branch: onBranch, Run: x}
 	for i := range orders {
 		o := &orders[i]
-		o.Lineage, o.Branch, o.TimeMillis, o.Mark = l.Directory.Lineage, onBranch, now, mark
+		o.Lineage, o.Branch, o.TimeMillis = l.Directory.Lineage, onBranch, next.Now
+		o.Mark = object.Mark{Block: next.Parent.ID, Height: next.Parent.Height}
 		id, err := branch.PutOrder(w, o, sealer)
 		if err != nil {
-			return none(err)
+			return branch.Block{}, err
 		}
 		d.Orders = append(d.Orders, id)
 	}
-	block, err := l.Seal(ctx, w, d, sealer)
-	return block, batch, err
+	return l.Seal(ctx, w, d, sealer)
 }
 
 // firstOf returns the first line of a message.

@@ -72,7 +72,7 @@ func (a Commands) call(ctx context.Context, req repo.CallRequest) error {
 		}
 		for _, e := range done.Events {
 			if err == nil {
-				err = a.UI.Printf("%s\n", eventLine(e))
+				err = a.UI.Printf("%s\n", cli.EventLine(e))
 			}
 		}
 		if req.DryRun || a.UI.Verbose {
@@ -84,13 +84,4 @@ func (a Commands) call(ctx context.Context, req repo.CallRequest) error {
 		}
 		return err
 	})
-}
-
-// eventLine returns an event as a program writes it.
-func eventLine(e repo.Event) string {
-	var values []string
-	for _, v := range e.Values {
-		values = append(values, string(value.AppendPlain(nil, v)))
-	}
-	return ui.Clean(e.Contract + "." + e.Name + "(" + strings.Join(values, ", ") + ")")
 }

@@ -20,7 +20,7 @@ func (a Commands) Events() *cobra.Command {
 		Short: "Show what contracts have told by EMIT",
 		Long: `Show what contracts have told by EMIT, the earliest first. With --json each event has a place:
 --after PLACE goes on behind it, so that a program which has stopped misses none and gets none
-twice.`,
+twice. A shallow clone has to be told where to begin: PLACE may be the id of a block.`,
 		Example: "  aergo events bank.transferred\n  aergo events --follow --json",
 		Args:    cli.Wants(0, 1),
 		RunE: func(c *cobra.Command, args []string) error {
@@ -73,5 +73,5 @@ func (a Commands) printEvent(e repo.TracedEvent) error {
 	if a.UI.JSON {
 		return a.UI.PrintJSON(shape.OfTracedEvent(e))
 	}
-	return a.UI.Printf("%s  %s  %s\n", cli.When(e.Time), e.Transaction, eventLine(e.Event))
+	return a.UI.Printf("%s  %s  %s\n", cli.When(e.Time), e.Transaction, cli.EventLine(e.Event))
 }

@@ -36,12 +36,10 @@ what the transaction wants, each with who wrote it. The rule that decided comes 
 		Args:    cli.Wants(1, 1),
 		RunE:    func(c *cobra.Command, args []string) error { return a.why(c.Context(), args[0], true) },
 	}
-	replay := newReplay(a)
-	drop := orderCommand(a, "drop", "Give up excluded transactions", dropping(), repo.Door.DropExcluded)
 	c := cli.Family("excluded", "List, replay or drop what merges left out", `List the transactions that merges left out and that are still open, try them again, or give
 them up for good. Without a subcommand it lists them. replay --set changes a transaction that
 cannot be replayed as it is. Where a cell lists the value of a transaction, replay chooses
-that value and drop the one that is shown; aergo resolve does the same by row and field.`, list, show, replay, drop)
+that value and drop the one that is shown; aergo resolve does the same by row and field.`, list, show, newReplay(a), newDrop(a))
 	for _, of := range []*cobra.Command{c, list} {
 		of.Flags().BoolVar(&all, "all", false, "also what has been decided since")
 	}
@@ -55,30 +53,38 @@ that value and drop the one that is shown; aergo resolve does the same by row an
 	return c
 }
 
-// orderCommand is a command that gives an order about one excluded transaction or all.
-func orderCommand(a Commands, word, short string, how verb, call func(repo.Door, context.Context, string, string) (repo.Merged, error)) *cobra.Command {
+func newDrop(a Commands) *cobra.Command {
 	var all bool
 	var message string
 	c := &cobra.Command{
-		Use:   word + " TX|BATCH | --all",
-		Short: short,
+		Use:   "drop TX|BATCH | --all",
+		Short: "Give up excluded transactions",
 		Args:  cli.Wants(0, 1),
 		RunE: func(c *cobra.Command, args []string) error {
-			if all == (len(args) == 1) {
-				return cli.Usagef("usage: "+c.UseLine(), "%s: name what, or --all", c.CommandPath())
+			what, err := namedOrAll(c, args, all)
+			if err != nil {
+				return err
 			}
-			what, about := "", account{what: "what was excluded", verb: how}
-			if !all {
-				what, about.what = args[0], args[0]
-			}
+			about := account{what: cli.NonEmpty(what, "what was excluded"), verb: dropping()}
 			return a.order(c.Context(), about, func(ctx context.Context, r repo.Door) (repo.Merged, error) {
-				return call(r, ctx, what, message)
+				return r.DropExcluded(ctx, what, message)
 			})
 		},
 	}
 	c.Flags().BoolVar(&all, "all", false, "all that are excluded")
 	c.Flags().StringVarP(&message, "message", "m", "", "`MESSAGE` that says why")
 	return c
+}
+
+// namedOrAll returns the name of the excluded transactions that a command is about, empty for all.
+func namedOrAll(c *cobra.Command, args []string, all bool) (string, error) {
+	switch {
+	case all == (len(args) == 1):
+		return "", cli.Usagef("usage: "+c.UseLine(), "%s: name what, or --all", c.CommandPath())
+	case all:
+		return "", nil
+	}
+	return args[0], nil
 }
 
 func (a Commands) listExcluded(ctx context.Context, at string, all bool) error {

@@ -23,37 +23,50 @@ type RepairedJSON struct {
 }
 
 func newReplay(a Commands) *cobra.Command {
-	c := orderCommand(a, "replay", "Try excluded transactions again", replaying(), repo.Door.ReplayExcluded)
+	var req repo.ReplayRequest
+	var all bool
 	var set []string
-	asIs := c.RunE
-	c.Use = "replay TX|BATCH | --all | TX --set FIELD=VALUE..."
-	c.Long = `Try excluded transactions again, as their authors signed them; what conflicts still stays
+	c := &cobra.Command{
+		Use:   "replay TX|BATCH | --all | TX --set FIELD=VALUE...",
+		Short: "Try excluded transactions again",
+		Long: `Try excluded transactions again, as their authors signed them; what conflicts still stays
 excluded. Where a cell lists the value of one, that value is chosen.
+
+A call of yours whose function has changed is signed anew for the present one, in the place of
+the original; you see what it answers, emits and changes. Calls of others are theirs to sign.
 
 With --set, do what one transaction wants in another way: a new transaction, signed by you,
 with the fields given, on top of what is there now. The original stays its author's and is
 dropped in the same block; the new one's message names it. FIELD=VALUE is written as for
 put; if the transaction changes several rows, TABLE/KEY:FIELD=VALUE says which is meant. Of
-an incr, append or remove the value is what is added or taken away.`
-	c.Example = `  aergo excluded replay --all
+an incr, append or remove the value is what is added or taken away.`,
+		Example: `  aergo excluded replay --all --dry-run
   aergo excluded replay 3f2a9c1e.17 --set price=12
-  aergo excluded replay 3f2a9c1e.17 --set accounts/ada:balance=5 accounts/bob:balance=7`
-	c.Args = nil
-	c.RunE = func(c *cobra.Command, args []string) error {
-		if !c.Flags().Changed("set") {
-			if err := cli.Wants(0, 1)(c, args); err != nil {
+  aergo excluded replay 3f2a9c1e.17 --set accounts/ada:balance=5 accounts/bob:balance=7`,
+		RunE: func(c *cobra.Command, args []string) error {
+			if c.Flags().Changed("set") {
+				if all || len(args) == 0 {
+					return cli.Usagef("usage: "+c.UseLine(), "%s: --set repairs one transaction: name it", c.CommandPath())
+				}
+				return a.repair(c.Context(), args[0], slices.Concat(set, args[1:]), req.Message)
+			}
+
+			err := cli.Wants(0, 1)(c, args)
+			if err == nil {
+				req.Name, err = namedOrAll(c, args, all)
+			}
+			if err != nil {
 				return err
 			}
-			return asIs(c, args)
-		}
-		all, _ := c.Flags().GetBool("all")
-		if all || len(args) == 0 {
-			return cli.Usagef("usage: "+c.UseLine(), "%s: --set repairs one transaction: name it", c.CommandPath())
-		}
-		message, _ := c.Flags().GetString("message")
-		return a.repair(c.Context(), args[0], slices.Concat(set, args[1:]), message)
+			return a.replay(c.Context(), req)
+		},
 	}
-	c.Flags().StringArrayVar(&set, "set", nil, "do it with `FIELD=VALUE`, signed by you (may be repeated)")
+	f := c.Flags()
+	f.BoolVar(&all, "all", false, "all that are excluded")
+	f.StringVarP(&req.Message, "message", "m", "", "`MESSAGE` that says why")
+	f.BoolVarP(&req.DryRun, "dry-run", "n", false, "say what would happen and change nothing")
+	f.StringArrayVar(&set, "set", nil, "do it with `FIELD=VALUE`, signed by you (may be repeated)")
+	c.MarkFlagsMutuallyExclusive("dry-run", "set")
 	return c
 }
 

@@ -1,0 +1,18 @@
+package cli
+
+import (
+	"strings"
+
+	"aergo/cmd/aergo/ui"
+	"aergo/contract/value"
+	"aergo/repo"
+)
+
+// EventLine returns an event as a program writes it.
+func EventLine(e repo.Event) string {
+	var values []string
+	for _, v := range e.Values {
+		values = append(values, string(value.AppendPlain(nil, v)))
+	}
+	return ui.Clean(e.Contract + "." + e.Name + "(" + strings.Join(values, ", ") + ")")
+}

@@ -1,0 +1,141 @@
+package merges
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"slices"
+
+	"aergo/cmd/aergo/cli"
+	"aergo/cmd/aergo/tables"
+	"aergo/cmd/aergo/ui"
+	"aergo/contract/value"
+	"aergo/repo"
+	"aergo/repo/shape"
+)
+
+// ReplayedJSON is the account of a replay.
+type ReplayedJSON struct {
+	MergedJSON
+	Calls []RenewalJSON `json:"calls,omitempty"`
+}
+
+// RenewalJSON is a call that could not run as it was signed.
+type RenewalJSON struct {
+	Original string            `json:"original"`
+	Author   shape.Person      `json:"author"`
+	Call     string            `json:"call"`
+	Args     []json.RawMessage `json:"args"`
+	Why      string            `json:"why,omitempty"` // it stays excluded
+	*SignedAnewJSON
+}
+
+// SignedAnewJSON is what a call does that stands in for another one.
+type SignedAnewJSON struct {
+	Transaction string             `json:"tx"`
+	Result      json.RawMessage    `json:"result"`
+	Events      []shape.Event      `json:"events"`
+	Steps       uint64             `json:"steps"`
+	Changes     []shape.Difference `json:"changes"`
+}
+
+func replayedShape(done repo.Replayed) ReplayedJSON {
+	out := ReplayedJSON{MergedJSON: mergedShape(done.Merged)}
+	for _, c := range done.Calls {
+		one := RenewalJSON{
+			Original: shape.TxID(c.Original), Author: shape.Person{Name: c.Author.Name, Key: shape.PublicKey(c.Author)},
+			Call: c.Call.Contract + "." + c.Call.Function, Args: []json.RawMessage{}, Why: c.Why,
+		}
+		for _, arg := range c.Call.Args {
+			one.Args = append(one.Args, shape.Value(arg))
+		}
+		if c.Why == "" {
+			did := shape.OfCalled(c.Did)
+			one.SignedAnewJSON = &SignedAnewJSON{shape.TxID(c.Transaction), did.Result, did.Events, did.Steps, did.Changes}
+		}
+		out.Calls = append(out.Calls, one)
+	}
+	return out
+}
+
+// replay tries excluded transactions again, and prints the account.
+func (a Commands) replay(ctx context.Context, req repo.ReplayRequest) error {
+	return a.WithRepository(ctx, func(r repo.Door) error {
+		done, err := r.Replay(ctx, req)
+		if err != nil && !errors.Is(err, repo.ErrConflict) {
+			return err
+		}
+		about := account{what: cli.NonEmpty(req.Name, "what was excluded"), verb: replaying(), refused: err != nil}
+		if printErr := a.printReplayed(done, about); printErr != nil {
+			return printErr
+		}
+		return cli.Hinted(replayHint(done), err)
+	})
+}
+
+func (a Commands) printReplayed(done repo.Replayed, about account) error {
+	if a.UI.JSON {
+		return a.UI.PrintJSON(replayedShape(done))
+	}
+	if err := a.printMerged(done.Merged, about); err != nil {
+		return err
+	}
+	for i := range done.Calls {
+		if err := a.printRenewal(&done.Calls[i], done.DryRun); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// printRenewal says what a call that is signed anew answers, emits and changes, or who can sign it.
+func (a Commands) printRenewal(c *repo.Renewal, dryRun bool) error {
+	call, who := callWords(c), ui.Clean(c.Author.Name)
+	switch {
+	case c.IsOthers:
+		return a.UI.Printf("%s is %s's, who signs it anew by aergo excluded replay %s: %s\n", c.Original, who, c.Original, call)
+	case c.Why != "":
+		return a.UI.Printf("%s is not signed anew: %s\n", c.Original, call)
+	}
+
+	is, returns := "is", ""
+	if dryRun {
+		is = "would be"
+	}
+	if value.KindOf(c.Did.Result) != value.KindNull {
+		returns = ", which returns " + ui.Clean(cli.Plain(c.Did.Result))
+	}
+	if err := a.UI.Printf("%s %s signed anew as %s: %s%s\n", c.Original, is, c.Transaction, call, returns); err != nil {
+		return err
+	}
+	for _, e := range c.Did.Events {
+		if err := a.UI.Printf("%s\n", cli.EventLine(e)); err != nil {
+			return err
+		}
+	}
+	for _, d := range c.Did.Changes {
+		if err := tables.Of(a.App).PrintDifference(d); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// callWords returns a call as it is typed.
+func callWords(c *repo.Renewal) string {
+	return ui.Clean((&repo.Operation{Call: &c.Call}).CallText())
+}
+
+// replayHint says what to type after a replay that has applied nothing.
+func replayHint(done repo.Replayed) string {
+	at := slices.IndexFunc(done.Calls, func(c repo.Renewal) bool { return c.Why != "" })
+	if at < 0 {
+		return orderHint(done.Merged)
+	}
+
+	c := &done.Calls[at]
+	if c.IsOthers {
+		return "ask " + ui.Clean(c.Author.Name) + " to pull and type aergo excluded replay " + c.Original.String()
+	}
+	return "aergo contract show " + ui.Clean(c.Call.Contract) + " shows the function: call it as it is now, then aergo excluded drop " + c.Original.String()
+}
