@@ -3,6 +3,7 @@ package program
 import (
 	"crypto/sha256"
 	"maps"
+	"math"
 	"slices"
 	"strings"
 	"testing"
@@ -58,6 +59,7 @@ func (w *world) Rows(prefix []byte, fn func(k, row []byte) (bool, error)) error 
 }
 
 func (w *world) Identity([object.PublicSize]byte) (string, bool, error) { return "ada", true, nil }
+func (w *world) Bearer([object.PublicSize]byte) (string, uint64)        { return "ada", math.MaxUint64 }
 func (w *world) Administers() bool                                      { return w.isAdmin }
 func (w *world) Block() contract.Block                                  { return w.block }
 func (w *world) CallSteps() uint64                                      { return w.steps }
