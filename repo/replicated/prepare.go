@@ -216,40 +216,60 @@ func (s *Sandbox) sealOn(ctx context.Context, name ref.Name, open []*branch.Acce
 	if err != nil {
 		return 0, err
 	}
-	var batches []*branch.Accepted
-	transactions, early := uint64(0), earlyCalls{ledger: l, now: s.repo.Now, authors: map[[object.PublicSize]byte]bool{}}
-	for i, a := range undecided {
-		if a.Batch.Count > *room && len(batches) > 0 {
-			postponed = append(postponed, undecided[i:]...)
-			break
-		}
-		if a.Receipt.PoolReceipt == nil { // relayed
-			if a, err = branch.ReadAccepted(a.Record, a.Seal[:], a.Data); err != nil {
-				continue // the node that has accepted it tells its author
-			}
-			a.Receipt.PoolReceipt = &object.PoolReceipt{Branch: b.ID, Batch: a.Batch.ID}
-		}
-		if early.holdsBack(a) {
-			postponed = append(postponed, a)
-			continue
-		}
-		*room -= min(a.Batch.Count, *room)
-		transactions += a.Batch.Count
-		batches = append(batches, a)
-	}
-	if len(batches) == 0 {
-		return 0, nil
-	}
-	began := time.Now()
-	defer func() { s.pace.note(transactions, time.Since(began)) }()
+
+	early := earlyCalls{ledger: l, now: s.repo.Now, authors: map[[object.PublicSize]byte]bool{}}
 	var out repo.SealedSubmissions
-	err = s.repo.Update(ctx, "seal", func(c *plumbing.Change) error {
-		var err error
+	for len(undecided) > 0 && out.Batches == 0 && err == nil { // batches that no block can hold take no room
+		var batches []*branch.Accepted
+		left := *room
+		for ; len(undecided) > 0 && (undecided[0].Batch.Count <= left || len(batches) == 0); undecided = undecided[1:] {
+			switch a := withReceipt(undecided[0], b); {
+			case a == nil: // the node that has accepted it tells its author
+			case early.holdsBack(a):
+				postponed = append(postponed, a)
+			default:
+				batches, left = append(batches, a), left-min(a.Batch.Count, left)
+			}
+		}
+
+		if out, err = s.seal(ctx, name, batches); out.Batches > 0 {
+			*room = left
+		}
+		postponed = append(postponed, batches[uint64(len(batches))-out.Postponed:]...)
+	}
+	postponed = append(postponed, undecided...)
+	return out.Batches, err
+}
+
+// withReceipt returns a batch as the mempool seals it on a branch, and nil for a relayed one that cannot be read.
+func withReceipt(a *branch.Accepted, on ref.Branch) *branch.Accepted {
+	if a.Receipt.PoolReceipt != nil {
+		return a
+	}
+	a, err := branch.ReadAccepted(a.Record, a.Seal[:], a.Data)
+	if err != nil {
+		return nil
+	}
+	a.Receipt.PoolReceipt = &object.PoolReceipt{Branch: on.ID, Batch: a.Batch.ID}
+	return a
+}
+
+// seal makes a block of batches, if there are any, and notes how long that takes.
+func (s *Sandbox) seal(ctx context.Context, name ref.Name, batches []*branch.Accepted) (out repo.SealedSubmissions, err error) {
+	if len(batches) == 0 {
+		return out, nil
+	}
+	transactions, began := uint64(0), time.Now()
+	for _, a := range batches {
+		transactions += a.Batch.Count
+	}
+	defer func() { s.pace.note(transactions, time.Since(began)) }()
+
+	err = s.repo.Update(ctx, "seal", func(c *plumbing.Change) (err error) {
 		out, _, err = mempool.Seal(ctx, s.repo, c, name, batches)
 		return err
 	})
-	postponed = append(postponed, batches[uint64(len(batches))-out.Postponed:]...)
-	return out.Batches, err
+	return out, err
 }
 
 // earlyCalls finds the batches that wait for a later block because a call is signed ahead of this node's clock. If
