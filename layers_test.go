@@ -150,9 +150,9 @@ func house() []room {
 		},
 		{
 			path:    "net/daemon",
-			below:   []string{"repo/folder", "net/gateway", "net/rpc", "net/replica", "net/gossip", "net/problem", "net/peer", "net/transfer", "consensus/directory", "repo/shape", "repo/replicated", "repo", "repo/maintain", "repo/govern", "repo/erasure", "repo/key", "repo/lock", "repo/ref", "repo/durable", "repo/object"},
+			below:   []string{"net/postgres", "net/postgres/database", "repo/edit", "repo/folder", "net/gateway", "net/rpc", "net/replica", "net/gossip", "net/problem", "net/peer", "net/transfer", "consensus/directory", "repo/shape", "repo/replicated", "repo", "repo/maintain", "repo/govern", "repo/erasure", "repo/key", "repo/lock", "repo/ref", "repo/durable", "repo/object"},
 			outside: []string{billy, toml, metrics},
-			tests:   []string{"repo/filetable", "repo/plumbing", "branch"},
+			tests:   []string{"repo/filetable", "repo/plumbing", "branch", pgx},
 		},
 		{
 			// The one call by which programs, the command line among them, open a repository: it goes

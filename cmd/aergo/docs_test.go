@@ -9,6 +9,7 @@ import (
 	"aergo/cmd/aergo/merges"
 	"aergo/cmd/aergo/network"
 	"aergo/cmd/aergo/share"
+	"aergo/cmd/aergo/sqlcommand"
 	"aergo/cmd/aergo/tables"
 
 	"bytes"
@@ -86,6 +87,7 @@ func shapes() map[string]any {
 		"fetch":                    &merges.FetchedJSON{},
 		"pull":                     &merges.PulledJSON{},
 		"push":                     &merges.PushedJSON{},
+		"sql --serve":              &sqlcommand.ServeJSON{},
 		"web":                      &network.WebJSON{},
 		"daemon":                   &network.DaemonJSON{},
 		"daemon --show-peer":       &network.PeerJSON{},

@@ -65,6 +65,7 @@ type Daemon struct {
 	networks     *networks
 	status       *web
 	gateway      *web
+	postgres     atomic.Pointer[sqlPort] // which metrics may ask for while it starts
 	unlock       func()
 
 	ready   atomic.Bool
@@ -161,7 +162,12 @@ func (d *Daemon) start() error {
 		}
 	}
 	d.peers.Handle(transfer.Protocol, d.converse)
-	return d.startNetworks()
+	if err := d.startNetworks(); err != nil || d.opts.Settings.Postgres == "" {
+		return err
+	}
+	port, err := d.startPostgres(d.opts.Settings.Postgres, own)
+	d.postgres.Store(port)
+	return err
 }
 
 // limitsFor returns what peers may take so that there can be as many conversations: a connection and a stream each, and as
@@ -305,6 +311,9 @@ func (d *Daemon) Stop(ctx context.Context) error {
 // close ends the parts, in the order opposite to that of start.
 func (d *Daemon) close(ctx context.Context) error {
 	var err error
+	if port := d.postgres.Load(); port != nil {
+		port.stop()
+	}
 	if d.sockets != nil {
 		d.sockets.stop()
 	}

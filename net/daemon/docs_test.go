@@ -28,6 +28,7 @@ func TestDocumentedMetrics(t *testing.T) {
 	metrics.submissions.WithLabelValues("ok")
 	metrics.calls.WithLabelValues("Status", "ok")
 	metrics.requests.WithLabelValues("log", "200")
+	metrics.statements.WithLabelValues("SELECT", "ok")
 	metrics.denials.WithLabelValues("read")
 	metrics.bytes.WithLabelValues("sent")
 	metrics.conversations.WithLabelValues("ok")

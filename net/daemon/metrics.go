@@ -20,6 +20,7 @@ type metrics struct {
 	calls         *prometheus.HistogramVec // seconds, by verb and what became of them
 	requests      *prometheus.HistogramVec // seconds, by route and status
 	submissions   *prometheus.HistogramVec // seconds until the receipt, by what became of them
+	statements    *prometheus.HistogramVec // seconds, by verb and SQLSTATE
 	sealed        prometheus.Counter
 	bytes         *prometheus.CounterVec // by direction
 	denials       *prometheus.CounterVec // by verb
@@ -45,6 +46,9 @@ func newMetrics(d *Daemon) *metrics {
 		submissions: prometheus.NewHistogramVec(prometheus.HistogramOpts{
 			Name: "aergo_submission_seconds", Help: "Submissions until their receipt, by what became of them.", Buckets: seconds,
 		}, []string{"outcome"}),
+		statements: prometheus.NewHistogramVec(prometheus.HistogramOpts{
+			Name: "aergo_postgres_seconds", Help: "Logins and statements of clients of Postgres, by verb and SQLSTATE.", Buckets: seconds,
+		}, []string{"verb", "outcome"}),
 		sealed: prometheus.NewCounter(prometheus.CounterOpts{Name: "aergo_sealed_batches_total", Help: "Submitted batches that are in blocks."}),
 		bytes: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "aergo_transfer_bytes_total", Help: "Bytes of conversations with peers, by direction.",
@@ -57,9 +61,10 @@ func newMetrics(d *Daemon) *metrics {
 	gauge := func(name, help string, value func() int) prometheus.Collector {
 		return prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: name, Help: help}, func() float64 { return float64(value()) })
 	}
-	m.registry.MustRegister(m.conversations, m.merges, m.calls, m.requests, m.submissions, m.sealed, m.bytes, m.denials, m.panics,
+	m.registry.MustRegister(m.conversations, m.merges, m.calls, m.requests, m.submissions, m.statements, m.sealed, m.bytes, m.denials, m.panics,
 		gauge("aergo_peers", "Peers that are connected.", func() int { return len(d.peers.Peers()) }),
 		gauge("aergo_conversations", "Conversations that go on.", func() int { return int(d.talking.Load()) }),
+		gauge("aergo_postgres_connections", "Clients of Postgres that have logged in.", d.postgresConnections),
 		gauge("aergo_merging", "Merges that go on or wait for each other.", func() int { return int(d.merging.Load()) }),
 		gauge("aergo_open_repositories", "Repositories that are open.", func() int { return len(d.repositories.Open()) }),
 		&ledgers{d: d,

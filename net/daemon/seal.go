@@ -12,6 +12,7 @@ import (
 	"aergo/repo"
 	"aergo/repo/folder"
 	"aergo/repo/maintain"
+	"aergo/repo/ref"
 )
 
 // seal makes blocks of what is submitted to a repository, as long as it is open.
@@ -30,18 +31,31 @@ func (d *Daemon) seal(ctx context.Context, name string, r *repo.Repo) {
 		d.log.Log(ctx, levelOf(ctx, err), "execute", "repository", name, "error", err.Error())
 		return
 	}
-	err := r.KeepSealing(ctx, repo.SealPolicy{Report: func(s repo.SealedSubmissions, err error) {
-		if err != nil {
-			d.log.Error("seal", "repository", name, "branch", string(s.Branch), "error", err.Error())
-			return
-		}
-		d.metrics.sealed.Add(float64(s.Batches))
-		d.log.Info("seal", "repository", name, "branch", string(s.Branch), "block", s.Block.Short(), "height", s.Height,
-			"batches", s.Batches, "changed", s.Changed, "refused", s.Refused)
-	}})
+	err := r.KeepSealing(ctx, repo.SealPolicy{Report: func(s repo.SealedSubmissions, err error) { d.reportSeal(name, s, err) }})
 	if err != nil && !errors.Is(err, context.Canceled) {
 		d.log.Error("seal", "repository", name, "error", err.Error())
 	}
+}
+
+func (d *Daemon) reportSeal(name string, s repo.SealedSubmissions, err error) {
+	if err != nil {
+		d.log.Error("seal", "repository", name, "branch", string(s.Branch), "error", err.Error())
+		return
+	}
+	d.metrics.sealed.Add(float64(s.Batches))
+	d.log.Info("seal", "repository", name, "branch", string(s.Branch), "block", s.Block.Short(), "height", s.Height,
+		"batches", s.Batches, "changed", s.Changed, "refused", s.Refused)
+}
+
+// sealNow makes a block of what a branch has accepted. If that fails, seal tries again, and says why.
+func (d *Daemon) sealNow(ctx context.Context, name string, branch ref.Name) {
+	_ = d.repositories.Use(ctx, name, func(r *repo.Repo) error {
+		s, err := r.SealSubmissions(ctx, branch)
+		if err == nil && s.Batches+s.Refused > 0 {
+			d.reportSeal(name, s, nil)
+		}
+		return err
+	})
 }
 
 // sealLeft opens the repositories in which an earlier daemon may have accepted submissions that

@@ -32,6 +32,9 @@ type Settings struct {
 	Conversations    int
 	PushBytes        int64
 	StopWait         time.Duration
+
+	Postgres, PostgresCertificate, PostgresKey string
+	PostgresClear                              bool
 }
 
 // Defaults are what holds where nothing else is said. The root is empty.
@@ -63,11 +66,15 @@ func (s *Settings) settings() []Setting {
 		{Name: "gateway", Help: "show repositories by HTTP, as JSON and as pages, at `IP:PORT` (default: not at all)", value: &s.Gateway},
 		{Name: "gateway_names", Help: "answer there to those who ask for host `NAME`, as a proxy in front does; may be repeated (default: to who asks for this machine)", value: &s.GatewayNames},
 		{Name: "proxies", Help: "take the client's address from X-Forwarded-For, as a proxy at `IP` writes it; or a range, as in 10.0.0.0/8; may be repeated", value: &s.Proxies},
+		{Name: "postgres", Help: "answer clients of Postgres at `IP:PORT` (default: not at all)", value: &s.Postgres},
+		{Name: "postgres_certificate", Help: "show them the certificate in `FILE` (default: one of the daemon's own)", value: &s.PostgresCertificate},
+		{Name: "postgres_key", Help: "the key of that certificate is in `FILE`", value: &s.PostgresKey},
+		{Name: "postgres_clear", Help: "let other machines send their tokens there without TLS", value: &s.PostgresClear},
 		{Name: "ready_file", Help: "write the addresses as JSON to `FILE` when ready", value: &s.ReadyFile},
 		{Name: "log_format", Help: "`FORMAT` of the log on stderr: text or json", value: &s.LogFormat},
 		{Name: "log_level", Help: "the least `LEVEL` that is logged: debug, info, warn or error", value: &s.LogLevel},
 		{Name: "open_repositories", Help: "keep at most `N` repositories open", value: &s.OpenRepositories},
-		{Name: "conversations", Help: "hold at most `N` conversations with peers at the same time", value: &s.Conversations},
+		{Name: "conversations", Help: "hold at most `N` conversations with peers at the same time, and as many with clients of Postgres", value: &s.Conversations},
 		{Name: "push_bytes", Help: "take at most `N` bytes by one push", value: &s.PushBytes},
 		{Name: "stop_wait", Help: "when asked to stop, wait at most `DURATION` for what goes on", value: &s.StopWait},
 	}
@@ -243,6 +250,8 @@ func (s Settings) check() error {
 		return fmt.Errorf("log_format: %w: text or json", ErrBadSetting)
 	case s.OpenRepositories < 1 || s.Conversations < 1 || s.PushBytes < 1:
 		return fmt.Errorf("%w: open_repositories, conversations and push_bytes are at least 1", ErrBadSetting)
+	case (s.PostgresCertificate == "") != (s.PostgresKey == ""):
+		return fmt.Errorf("%w: postgres_certificate and postgres_key go together", ErrBadSetting)
 	case s.StopWait < 0:
 		return fmt.Errorf("stop_wait: %w: it is not below 0", ErrBadSetting)
 	}

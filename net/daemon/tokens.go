@@ -19,7 +19,7 @@ import (
 	"aergo/repo/object"
 )
 
-// Tokens are what clients of the HTTP gateway show instead of a key. Each stands for an
+// Tokens are what clients of the HTTP gateway and of Postgres show instead of a key. Each stands for an
 // identity. They are kept in a file of the root as their hashes, in lines of
 //
 //	SHA-256 of the token, public key of the identity, its name

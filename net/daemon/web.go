@@ -28,8 +28,8 @@ type web struct {
 	done     chan error
 }
 
-// startWeb has a server listen at IP:PORT, which other machines reach only if they may.
-func (d *Daemon) startWeb(setting, at string, server *http.Server) (*web, error) {
+// listen listens at IP:PORT, which other machines reach only if they may.
+func (d *Daemon) listen(setting, at string) (net.Listener, error) {
 	addr, err := netip.ParseAddrPort(at)
 	if err != nil {
 		return nil, fmt.Errorf("%s %q: %w: want IP:PORT", setting, at, ErrBadSetting)
@@ -37,7 +37,12 @@ func (d *Daemon) startWeb(setting, at string, server *http.Server) (*web, error)
 	if !addr.Addr().Unmap().IsLoopback() && !d.opts.Settings.Public {
 		return nil, fmt.Errorf("%s at %s: %w", setting, at, peer.ErrNotLoopback)
 	}
-	l, err := net.Listen("tcp", at)
+	return net.Listen("tcp", at)
+}
+
+// startWeb has a server listen at IP:PORT.
+func (d *Daemon) startWeb(setting, at string, server *http.Server) (*web, error) {
+	l, err := d.listen(setting, at)
 	if err != nil {
 		return nil, err
 	}

@@ -16,20 +16,10 @@ import (
 // identity that the token stands for, which the daemon has to have.
 func (s shown) SubmitLines(ctx context.Context, who object.Identity, repository string, branch ref.Name, in io.Reader) (repo.SubmittedLines, error) {
 	var out repo.SubmittedLines
-	folder, err := s.d.repositories.folder(repository)
+	opts, err := s.d.optionsAs(ctx, who, repository, "submit")
 	if err != nil {
 		return out, err
 	}
-	opts, err := s.d.opts.Repository(folder)
-	if err != nil {
-		return out, err
-	}
-	private, err := opts.Keys.Load(ctx, who.Name)
-	if err != nil || private.Public() != key.Public(who.Key) {
-		err := fmt.Errorf("submit as %s: %w: the daemon has no key to sign with", who.Name, repo.ErrNotPermitted)
-		return out, problem.WithHint("sign it yourself: aergo submit, with the address of the daemon", err)
-	}
-	opts.Identity, opts.Who, opts.Args = who.Name, who.Name, []string{"submit"}
 	err = s.d.repositories.Use(ctx, repository, func(r *repo.Repo) error {
 		as, err := r.As(ctx, opts)
 		if err != nil {
@@ -40,4 +30,24 @@ func (s shown) SubmitLines(ctx context.Context, who object.Identity, repository 
 		return err
 	})
 	return out, err
+}
+
+// optionsAs returns what the door of a repository needs to do a verb as an identity, whose key the daemon has to hold.
+func (d *Daemon) optionsAs(ctx context.Context, who object.Identity, repository, verb string) (repo.Options, error) {
+	folder, err := d.repositories.folder(repository)
+	if err != nil {
+		return repo.Options{}, err
+	}
+	opts, err := d.opts.Repository(folder)
+	if err != nil {
+		return opts, err
+	}
+
+	private, err := opts.Keys.Load(ctx, who.Name)
+	if err != nil || private.Public() != key.Public(who.Key) {
+		err := fmt.Errorf("%s as %s: %w: the daemon has no key to sign with", verb, who.Name, repo.ErrNotPermitted)
+		return opts, problem.WithHint("sign it yourself: aergo submit, with the address of the daemon", err)
+	}
+	opts.Identity, opts.Who, opts.Args = who.Name, who.Name, []string{verb}
+	return opts, nil
 }

@@ -42,10 +42,16 @@ type Options struct {
 	Report func(Report)
 }
 
+// The verbs of reports that are about no statement.
+const (
+	VerbConnect = "CONNECT"
+	VerbBug     = "BUG"
+)
+
 // Report is what has become of a login or a statement.
 type Report struct {
 	Client, User, Database string
-	Verb                   string // CONNECT, SELECT, COMMIT and so on
+	Verb                   string // SELECT, COMMIT and so on
 	Elapsed                time.Duration
 	Code                   string // SQLSTATE; empty without an error
 	Err                    error
@@ -89,7 +95,7 @@ func (v *Server) Serve(ctx context.Context, l net.Listener) {
 		case errors.Is(err, net.ErrClosed):
 			return
 		case err != nil:
-			v.opts.Report(Report{Verb: verbConnect, Code: codeResources, Err: err})
+			v.opts.Report(Report{Verb: VerbConnect, Code: codeResources, Err: err})
 			select {
 			case <-ctx.Done():
 			case <-time.After(acceptPause):

@@ -23,7 +23,6 @@ import (
 const (
 	loginTime        = 10 * time.Second
 	maxPasswordBytes = 1 << 10
-	verbConnect      = "CONNECT"
 )
 
 // serve serves a connection that has been counted as arriving, and closes it.
@@ -33,7 +32,7 @@ func (v *Server) serve(ctx context.Context, conn net.Conn) {
 	defer func() {
 		if bug := recover(); bug != nil {
 			err := fmt.Errorf("%w: %v\n%s", errBug, bug, debug.Stack())
-			s.report("BUG", time.Now(), err)
+			s.report(VerbBug, time.Now(), err)
 			s.abort(err)
 		}
 		end(nil)
@@ -48,7 +47,7 @@ func (v *Server) serve(ctx context.Context, conn net.Conn) {
 	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
 		return // a request to cancel, or psql, which leaves to ask for the password
 	}
-	if s.report(verbConnect, began, err); err == nil {
+	if s.report(VerbConnect, began, err); err == nil {
 		defer s.close()
 		err = s.converse(end)
 	}

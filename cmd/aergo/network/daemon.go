@@ -28,8 +28,9 @@ type DaemonJSON struct {
 	Addresses    []string `json:"addresses"`
 	Root         string   `json:"root"`
 	Repositories []string `json:"repositories"`
-	Status       string   `json:"status,omitempty"`  // URL of /healthz, /readyz and /metrics
-	Gateway      string   `json:"gateway,omitempty"` // URL of the HTTP gateway
+	Status       string   `json:"status,omitempty"`   // URL of /healthz, /readyz and /metrics
+	Gateway      string   `json:"gateway,omitempty"`  // URL of the HTTP gateway
+	Postgres     string   `json:"postgres,omitempty"` // URL for clients of Postgres, without user and database
 }
 
 // PeerJSON is the name of a daemon's key.
@@ -149,8 +150,8 @@ func (a Commands) daemonSettings(config string, typed map[string][]string) (daem
 	if err != nil {
 		return none, nil, err
 	}
-	for _, p := range []*string{&settings.Root, &settings.ReadyFile} {
-		if p == &settings.ReadyFile && *p == "" {
+	for _, p := range []*string{&settings.Root, &settings.ReadyFile, &settings.PostgresCertificate, &settings.PostgresKey} {
+		if p != &settings.Root && *p == "" {
 			continue
 		}
 		if *p, err = a.Path(cli.NonEmpty(*p, ".")); err != nil {
@@ -256,6 +257,7 @@ func (a Commands) announce(d *daemon.Daemon, settings daemon.Settings) error {
 	}
 	out := DaemonJSON{
 		Peer: string(d.ID()), Addresses: []string{}, Root: settings.Root, Repositories: append([]string{}, names...), Status: d.StatusURL(), Gateway: d.GatewayURL(),
+		Postgres: d.PostgresURL(),
 	}
 	for _, at := range d.Addresses() {
 		out.Addresses = append(out.Addresses, at.String())
@@ -276,6 +278,9 @@ func (a Commands) announce(d *daemon.Daemon, settings daemon.Settings) error {
 		}
 		if out.Gateway != "" {
 			a.UI.Note("repositories as pages and as JSON at %s", out.Gateway)
+		}
+		if out.Postgres != "" {
+			a.UI.Note("repositories as databases at %s/NAME, with a token for the password", out.Postgres)
 		}
 	}
 	return errors.Join(err, a.UI.Flush())

@@ -22,10 +22,13 @@ func newDaemonToken(a Commands) *cobra.Command {
 	var revoke bool
 	c := &cobra.Command{
 		Use:   "token NAME",
-		Short: "Make a token for the HTTP gateway",
+		Short: "Make a token for clients of HTTP and Postgres",
 		Long: `Make a token by which a client of the daemon's HTTP gateway is the identity NAME, and may see
 what that one may. The key is that of the identity of this name among yours unless another one is
-given. The token is printed once; the daemon keeps its hash. --revoke ends all tokens of NAME.`,
+given. The token is printed once; the daemon keeps its hash. --revoke ends all tokens of NAME.
+
+A client of Postgres gives the token as its password. It can change rows if NAME may write, and the
+key of NAME is among yours, so that the daemon can sign with it. aergo directory key NAME makes one.`,
 		Example: "  aergo daemon token ben --key 4f0c... --root /srv/ledgers\n  aergo daemon token ben --revoke",
 		Args:    cli.Wants(1, 1),
 		RunE: func(c *cobra.Command, args []string) error {
