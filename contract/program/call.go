@@ -27,6 +27,8 @@ type Call struct {
 	// TimeMillis is when it is signed, in milliseconds since the Unix epoch.
 	TimeMillis uint64
 	Args       [][]byte // encoded values
+
+	hasStrayFile bool // an argument is a file that the dictionary does not name, and so nobody keeps
 }
 
 // MaxArguments bounds the arguments of a call.
@@ -34,7 +36,7 @@ const MaxArguments = 256
 
 const callVersion = 1
 
-// AppendPayload appends the payload of a call, whose names it puts into the dictionary.
+// AppendPayload appends the payload of a call, whose names and files it puts into the dictionary.
 func (c *Call) AppendPayload(dst []byte, names table.Namer) []byte {
 	dst = object.AppendUint(object.AppendArray(dst, 7), callVersion)
 	for _, name := range [...]string{c.Contract, c.Function, hex.EncodeToString(c.Digest[:]), hex.EncodeToString(c.Caller[:])} {
@@ -42,6 +44,9 @@ func (c *Call) AppendPayload(dst []byte, names table.Namer) []byte {
 	}
 	dst = object.AppendArray(object.AppendUint(dst, c.TimeMillis), len(c.Args))
 	for _, a := range c.Args {
+		if ref, ok := value.AsFile(a); ok {
+			names.Name(ref.Name())
+		}
 		dst = append(dst, a...)
 	}
 	return dst
@@ -76,6 +81,9 @@ func ReadCall(tx *object.Transaction, dict any) (*Call, error) {
 	n := r.Array(MaxArguments)
 	for i := 0; i < n && r.Err() == nil; i++ {
 		c.Args = append(c.Args, value.ReadStored(&r))
+		if ref, ok := value.AsFile(c.Args[i]); ok && !names.HasFile(ref) {
+			c.hasStrayFile = true
+		}
 	}
 	if err := r.End(); err != nil {
 		return nil, fmt.Errorf("call: %w", err)
@@ -88,6 +96,8 @@ func (c *Call) values(to *Contract) ([]engine.Value, error) {
 	read := engine.OfAny
 	if to.isFirst() {
 		read = engine.Of
+	} else if c.hasStrayFile {
+		return nil, refuse("an argument is a file that the dictionary of the chunk does not name")
 	}
 	out := make([]engine.Value, len(c.Args))
 	for i, a := range c.Args {

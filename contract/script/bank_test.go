@@ -1,12 +1,12 @@
 package script
 
 import (
-	"slices"
 	"strings"
 	"testing"
 
 	"aergo/contract/engine"
 	"aergo/internal/test/must"
+	"aergo/internal/test/programs"
 )
 
 const bank = `
@@ -49,11 +49,11 @@ CREATE FUNCTION close(account TEXT) AS
   DELETE FROM accounts WHERE id = account AND owner = caller();
 END;`
 
-func newBank(t *testing.T) (*Program, *memory) {
+func newBank(t *testing.T) (*Program, *programs.Ledger) {
 	t.Helper()
 	p, err := compile(1, bank)
 	must.Do(t, err)
-	return p, &memory{tables: p.Tables, rows: map[string][]memoryRow{}, caller: "ada"}
+	return p, programs.NewLedger(p)
 }
 
 // run runs a function, with numbers for digits and texts for others.
@@ -102,16 +102,16 @@ func TestABank(t *testing.T) {
 		}
 	}
 	want := "accounts ['a' 'ada' 'a@x' 73.5 NULL]\npayments ['a' 1 600]\npayments ['c' 1 600]\n"
-	if got := l.dump(); got != want {
+	if got := l.Dump(); got != want {
 		t.Errorf("rows are\n%swant\n%s", got, want)
 	}
-	if got := strings.Join(l.events, " "); got != "transferred['a' 'c' 30] cheap[5.0]" {
+	if got := strings.Join(l.Events, " "); got != "transferred['a' 'c' 30] cheap[5.0]" {
 		t.Errorf("events: %s", got)
 	}
 }
 
 func TestWhatACallTouchesIsKnownBeforeItRuns(t *testing.T) {
-	p, l := newBank(t)
+	_, l := newBank(t)
 	for _, c := range []struct {
 		name string
 		args []any
@@ -123,8 +123,6 @@ func TestWhatACallTouchesIsKnownBeforeItRuns(t *testing.T) {
 		{"interest", []any{5}, "read accounts[], write accounts[]"},
 		{"close", []any{"a"}, "read accounts['a'], write accounts['a']"},
 	} {
-		var touched []string
-		l.touched = &touched
 		args := make([]engine.Value, len(c.args))
 		for i, a := range c.args {
 			if s, ok := a.(string); ok {
@@ -133,8 +131,8 @@ func TestWhatACallTouchesIsKnownBeforeItRuns(t *testing.T) {
 				args[i] = engine.OfInt(int64(a.(int)))
 			}
 		}
-		known, _, err := p.Foresee(l, engine.Invocation{Function: p.Function(c.name), Args: args, Steps: engine.ForeseenSteps})
-		if got := strings.Join(slices.Compact(touched), ", "); got != c.want || !known {
+		known, _, err := l.Foresee(c.name, args)
+		if got := touched(l); got != c.want || !known {
 			t.Errorf("%s%v touches %s (%v, %v), want %s", c.name, c.args, got, known, err, c.want)
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"aergo/contract/engine"
 	"aergo/contract/script/syntax"
 	"aergo/internal/test/must"
+	"aergo/internal/test/programs"
 )
 
 var update = flag.Bool("update", false, "write the answers of new programs into the corpus; those of old ones are fixed for ever")
@@ -31,7 +32,7 @@ func holdCorpus(t *testing.T, edition Edition, corpus string) {
 	want, err := os.ReadFile(corpus)
 	must.Do(t, err)
 	var got, source strings.Builder
-	var l *memory
+	var l *programs.Ledger
 	var p *Program
 	for line := range strings.Lines(string(want)) {
 		line = strings.TrimSuffix(line, "\n")
@@ -52,7 +53,7 @@ func holdCorpus(t *testing.T, edition Edition, corpus string) {
 					fmt.Fprintln(&got, "| no program:", err)
 					continue
 				}
-				l = &memory{tables: p.Tables, rows: map[string][]memoryRow{}, caller: "ada", self: p}
+				l = programs.NewLedger(p)
 			}
 			for _, answer := range answersTo(t, p, l, request) {
 				fmt.Fprintln(&got, "| "+answer)
@@ -75,7 +76,7 @@ func holdCorpus(t *testing.T, edition Edition, corpus string) {
 }
 
 // answersTo runs a call, or a query, and tells what has come of it. "compile" says whether the source is a program.
-func answersTo(t *testing.T, p *Program, l *memory, request string) (out []string) {
+func answersTo(t *testing.T, p *Program, l *programs.Ledger, request string) (out []string) {
 	t.Helper()
 	if request == "compile" {
 		for _, f := range p.Functions {
@@ -99,37 +100,26 @@ func answersTo(t *testing.T, p *Program, l *memory, request string) (out []strin
 	}
 	name, args, rest, err := syntax.ParseCall(request)
 	must.Do(t, err)
-	l.caller = "ada"
+	l.By = "ada"
 	if by, ok := strings.CutPrefix(strings.TrimSpace(rest), "by "); ok {
-		l.caller = by
+		l.By = by
 	}
-	f := p.Function(name)
-	if f == nil {
+	if p.Function(name) == nil {
 		t.Fatalf("the corpus calls %s, which is not there", name)
 	}
-	var touched []string
-	l.touched = &touched
-	known, foreseen, err := p.Foresee(l, engine.Invocation{Function: f, Args: args, Steps: engine.ForeseenSteps})
-	l.touched = nil
-	touches := strings.Join(slices.Compact(touched), ", ")
+	known, foreseen, err := l.Foresee(name, args)
+	touches := touched(l)
 	if !known {
 		touches = "what only running it tells"
 	}
 	out = append(out, fmt.Sprintf("touches %s; known after %d steps (%v)", touches, foreseen, err))
 
-	before := *l
-	before.rows = map[string][]memoryRow{}
-	for _, t := range l.tables {
-		before.rows[t.Name] = slices.Clone(l.rows[t.Name])
-	}
-	l.events = nil
-	v, steps, err := p.Run(l, engine.Invocation{Function: f, Args: args, Steps: engine.DefaultSteps})
+	v, steps, err := l.Run(name, args, engine.DefaultSteps)
 	if err != nil {
-		*l = before
 		return append(out, fmt.Sprintf("refused after %d steps: %v", steps, err))
 	}
 	out = append(out, fmt.Sprintf("returns %v after %d steps", v, steps))
-	for _, e := range l.events {
+	for _, e := range l.Events {
 		out = append(out, "emits "+e)
 	}
 	return out
@@ -145,7 +135,7 @@ func compile(edition Edition, source string) (*Program, error) {
 }
 
 // ask returns the answer to a query, and the steps it has taken.
-func ask(edition Edition, l *memory, sql string) (rows [][]engine.Value, steps int, err error) {
+func ask(edition Edition, l *programs.Ledger, sql string) (rows [][]engine.Value, steps int, err error) {
 	q, err := syntax.ParseQuery(sql, syntax.Edition(edition))
 	if err != nil {
 		return nil, 0, err
@@ -156,4 +146,13 @@ func ask(edition Edition, l *memory, sql string) (rows [][]engine.Value, steps i
 		return true, nil
 	})
 	return rows, m.steps, err
+}
+
+// touched returns what a ledger was asked for.
+func touched(l *programs.Ledger) string {
+	var all []string
+	for _, t := range l.Touched {
+		all = append(all, t.String())
+	}
+	return strings.Join(slices.Compact(all), ", ")
 }

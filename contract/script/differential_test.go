@@ -2,6 +2,7 @@ package script
 
 import (
 	"flag"
+	"fmt"
 	"strconv"
 	"testing"
 
@@ -9,6 +10,7 @@ import (
 
 	"aergo/contract/value"
 	"aergo/internal/test/must"
+	"aergo/internal/test/programs"
 	"aergo/internal/test/random"
 	"aergo/internal/test/statements"
 )
@@ -18,6 +20,13 @@ var manyQueries = flag.Int("queries", 4_000, "how many random queries TestQuerie
 // TestQueriesAgreeWithSQLite compares the answers to random queries with those of a plain SQLite. The language knows fewer
 // of them, and refuses to compare a text with a number.
 func TestQueriesAgreeWithSQLite(t *testing.T) {
+	for edition := range corpora {
+		t.Run(fmt.Sprint(edition), func(t *testing.T) { compareWithSQLite(t, edition) })
+	}
+}
+
+func compareWithSQLite(t *testing.T, edition Edition) {
+	t.Helper()
 	w := &statements.Writer{Rand: random.New(t)}
 	plain, err := sqlite3.Open(":memory:")
 	must.Do(t, err)
@@ -37,14 +46,14 @@ func TestQueriesAgreeWithSQLite(t *testing.T) {
 	}
 	p, err := compile(1, source+"END;")
 	must.Do(t, err)
-	l := &memory{tables: p.Tables, rows: map[string][]memoryRow{}}
+	l := programs.NewLedger(p)
 	_, _, err = run(p, l, "fill")
 	must.Do(t, err)
 
 	answered := 0
 	for range *manyQueries {
 		sql := w.Query(2)
-		rows, _, err := ask(1, l, sql)
+		rows, _, err := ask(edition, l, sql)
 		if err != nil {
 			continue
 		}

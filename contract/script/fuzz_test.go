@@ -9,46 +9,73 @@ import (
 	"aergo/contract/engine"
 	"aergo/contract/script/syntax"
 	"aergo/internal/test/must"
+	"aergo/internal/test/programs"
 )
 
-// FuzzPrograms compiles and runs what may be a program: it never fails in another way than it says.
+// FuzzPrograms compiles and runs what may be a program: it never fails in another way than it says, and the second edition
+// takes all that the first one does.
 func FuzzPrograms(f *testing.F) {
-	all, err := os.ReadFile(corpora[1])
-	must.Do(f, err)
-	for part := range strings.SplitSeq(string(all), "=== ") {
-		source, _, _ := strings.Cut(part, "\n> ")
-		_, source, _ = strings.Cut(source, "\n")
-		f.Add(source)
+	for _, corpus := range []string{corpora[1], corpora[2]} {
+		all, err := os.ReadFile(corpus)
+		must.Do(f, err)
+		for part := range strings.SplitSeq(string(all), "=== ") {
+			source, _, _ := strings.Cut(part, "\n> ")
+			_, source, _ = strings.Cut(source, "\n")
+			f.Add(source)
+		}
 	}
 	f.Fuzz(func(t *testing.T, source string) {
-		p, err := compile(1, source)
-		if err != nil {
-			if !errors.Is(err, engine.ErrProgram) {
-				t.Fatalf("%q: %v", source, err)
-			}
+		first, second := tryProgram(t, 1, source), tryProgram(t, 2, source)
+		if first == nil {
 			return
 		}
-		l := &memory{tables: p.Tables, rows: map[string][]memoryRow{}, caller: "ada"}
-		for _, fn := range p.Functions {
-			args := make([]engine.Value, len(fn.Parameters))
-			for i, c := range fn.Parameters {
-				switch kind, _ := syntax.KindOf(c.Type); kind {
-				case engine.Number:
-					args[i] = engine.OfInt(int64(i))
-				case engine.Text:
-					args[i] = engine.OfText(c.Name)
-				}
-			}
-			_, steps, err := p.Run(l, engine.Invocation{Function: fn, Args: args, Steps: 20_000})
-			refused := &engine.Refusal{}
-			if err != nil && !errors.As(err, &refused) {
-				t.Fatalf("%q: %v", source, err)
-			}
-			if err == nil && steps > 20_000 {
-				t.Fatalf("%q takes %d steps", source, steps)
+		if second == nil {
+			t.Fatalf("only the first edition takes %q", source)
+		}
+		for i, fn := range second.Functions {
+			if fn.Digest != first.Functions[i].Digest && !fn.CallsAny {
+				t.Fatalf("%s has two digests in %q", fn.Name, source)
 			}
 		}
 	})
+}
+
+// tryProgram compiles a source and runs its functions. It returns nil if it is no program.
+func tryProgram(t *testing.T, edition Edition, source string) *Program {
+	t.Helper()
+	p, err := compile(edition, source)
+	if err != nil {
+		if !errors.Is(err, engine.ErrProgram) {
+			t.Fatalf("%q: %v", source, err)
+		}
+		return nil
+	}
+	p.Inspect()
+	_ = p.CheckNames(source, func(string) ([]string, error) { return []string{"id"}, nil })
+
+	l := programs.NewLedger(p)
+	for _, fn := range p.Functions {
+		args := make([]engine.Value, len(fn.Parameters))
+		for i, c := range fn.Parameters {
+			switch kind, _ := syntax.KindOf(c.Type); kind {
+			case engine.Number:
+				args[i] = engine.OfInt(int64(i))
+			case engine.Text:
+				args[i] = engine.OfText(c.Name)
+			}
+		}
+		_, _, unforeseen := l.Foresee(fn.Name, args)
+		_, steps, err := l.Run(fn.Name, args, 20_000)
+		for _, err := range []error{unforeseen, err} {
+			if err != nil && refusalOf(err) == nil {
+				t.Fatalf("%q: %v", source, err)
+			}
+		}
+		if err == nil && steps > 20_000 {
+			t.Fatalf("%q takes %d steps", source, steps)
+		}
+	}
+	return p
 }
 
 // FuzzChecks compiles conditions, and writes them again.

@@ -36,7 +36,7 @@ func TestSizedDecimals(t *testing.T) {
 		"1.239 AS DECIMAL": "1.239", "999.995 AS DECIMAL(5,2)": "does not fit DECIMAL(5,2)", "1 AS DECIMAL(2,2)": "does not fit DECIMAL(2,2)",
 		"1 AS DECIMAL(2,3)": "no size", "1 AS DECIMAL(0)": "no size", "1 AS DECIMAL(1,2,3)": "no size", "1 AS DECIMAL(x)": "no size",
 	} {
-		rows, _, err := ask(1, &memory{}, "SELECT CAST("+cast+")")
+		rows, _, err := ask(1, nil, "SELECT CAST("+cast+")")
 		var got string
 		if err != nil {
 			got = err.Error()

@@ -147,21 +147,26 @@ func Lacking(ctx context.Context, r *plumbing.Repository, files Set) (map[object
 	return out, nil
 }
 
-// CheckNamed fails with ErrNotHere if a field names a file of which nothing is here, unless this is a clone without some files. Its caller is
-// about to store the fields, and holds the lock.
+// CheckNamed is CheckHere for the values of fields.
 func CheckNamed(ctx context.Context, r *plumbing.Repository, fields []value.Field) error {
 	for i := range fields {
-		ref, ok := value.AsFile(fields[i].Enc)
-		if !ok || r.Config().Files != "" {
-			continue
-		}
-		has, err := Has(ctx, r, ref)
-		if err != nil {
-			return err
-		}
-		if !has {
-			return fmt.Errorf("field %s: file %s: %w", fields[i].Name, ref.Hash.Short(), ErrNotHere)
+		if err := CheckHere(ctx, r, fields[i].Enc); err != nil {
+			return fmt.Errorf("field %s: %w", fields[i].Name, err)
 		}
 	}
 	return nil
+}
+
+// CheckHere fails with ErrNotHere if an encoded value names a file of which nothing is here, unless this is a clone without some files. Its
+// caller is about to store the value, and holds the lock.
+func CheckHere(ctx context.Context, r *plumbing.Repository, enc []byte) error {
+	ref, ok := value.AsFile(enc)
+	if !ok || r.Config().Files != "" {
+		return nil
+	}
+	has, err := Has(ctx, r, ref)
+	if err == nil && !has {
+		err = fmt.Errorf("file %s: %w", ref.Hash.Short(), ErrNotHere)
+	}
+	return err
 }

@@ -12,6 +12,7 @@ import (
 	"aergo/contract/program"
 	"aergo/contract/table"
 	"aergo/contract/value"
+	"aergo/repo/contents"
 	"aergo/repo/object"
 	"aergo/repo/plumbing"
 	"aergo/repo/query"
@@ -71,6 +72,11 @@ func (w *CallWriter) Write(c *table.Call) (Called, error) {
 	tx, out, err := w.try(c, w.Pending.Open)
 	if err != nil {
 		return out, err
+	}
+	for i, arg := range c.Args {
+		if err := contents.CheckHere(w.Ctx, w.Repo, arg); err != nil {
+			return out, fmt.Errorf("argument %d: %w", i+1, err)
+		}
 	}
 	caller, err := w.caller()
 	if err != nil {

@@ -3,6 +3,7 @@ package redact
 import (
 	"bytes"
 	"fmt"
+	"slices"
 
 	"aergo/contract/table"
 	"aergo/contract/value"
@@ -60,11 +61,19 @@ func (d *redaction) rewrite(data []byte) ([]byte, error) {
 		return nil, nil
 	}
 	for i, name := range c.Names { // what the dictionary names is kept
-		if object.IsStored(name) && !long[name] {
+		if object.IsStored(name) && !long[name] && !isArgument(c, name) {
 			c.Names[i] = fmt.Sprintf("erased.%d", i)
 		}
 	}
 	return c.Encode(), nil
+}
+
+// isArgument says whether a name is that of a file which a call of the chunk is given. Calls stay as they are.
+func isArgument(c *object.Chunk, name string) bool {
+	ref, ok := object.ParseFileName(name)
+	return ok && slices.ContainsFunc(c.Transactions, func(tx object.Transaction) bool {
+		return tx.Kind == object.TransactionCall && bytes.Contains(tx.Payload, value.AppendFile(nil, ref))
+	})
 }
 
 // operation takes the values out of an operation, and says whether that has changed it.

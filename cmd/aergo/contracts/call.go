@@ -24,7 +24,8 @@ func (a Commands) Call() *cobra.Command {
 has the block runs the call again, and so does every merge: what the contract or a rule of a
 table refuses there is left out, and named.
 
-A function that writes nothing prints its answer, and leaves nothing pending.`,
+A function that writes nothing prints its answer, and leaves nothing pending. For a parameter of
+type FILE write @PATH: what the file holds is stored, and travels with the call.`,
 		Example: "  aergo call bank.transfer a c 50\n  aergo call --dry-run bank.transfer a c 50\n  aergo call --dry-run --at v1 bank.interest 2.5",
 		Args:    cli.Wants(1, -1),
 		RunE: func(c *cobra.Command, args []string) error {
@@ -46,6 +47,9 @@ A function that writes nothing prints its answer, and leaves nothing pending.`,
 
 func (a Commands) call(ctx context.Context, req repo.CallRequest) error {
 	return a.WithRepository(ctx, func(r repo.Door) error {
+		if err := a.storeFiles(ctx, r, &req); err != nil {
+			return err
+		}
 		asked := req
 		asked.DryRun = req.DryRun || req.At != ""
 		done, err := r.Call(ctx, asked)

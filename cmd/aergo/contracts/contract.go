@@ -2,7 +2,6 @@ package contracts
 
 import (
 	"context"
-	"io"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -117,7 +116,7 @@ func (a Commands) showContract(ctx context.Context, name, at string) error {
 }
 
 func (a Commands) setContract(ctx context.Context, name, file string) error {
-	source, err := a.readRules(file)
+	source, err := a.readSource(file)
 	if err != nil {
 		return err
 	}
@@ -126,9 +125,9 @@ func (a Commands) setContract(ctx context.Context, name, file string) error {
 		if err != nil {
 			return err
 		}
-		p, err := r.SetContract(ctx, name, source)
+		p, err := r.SetContract(ctx, name, []byte(source.Text))
 		if err != nil {
-			return err
+			return source.Explain(err)
 		}
 		if err := a.noteClosed(ctx, r, name, before); err != nil {
 			return err
@@ -143,24 +142,14 @@ func (a Commands) setContract(ctx context.Context, name, file string) error {
 	})
 }
 
-// readRules reads a file, or standard input if it is -, as far as rules may go.
-func (a Commands) readRules(file string) ([]byte, error) {
-	in, err := a.Input(file)
-	if err != nil {
-		return nil, err
-	}
-	defer in.Close()
-	return io.ReadAll(io.LimitReader(in, repo.MaxContractBytes+1))
-}
-
 func (a Commands) testContract(ctx context.Context, file string) error {
-	source, err := a.readRules(file)
+	source, err := a.readSource(file)
 	if err != nil {
 		return err
 	}
-	tried, err := repo.CompileContract(ctx, source)
+	tried, err := repo.CompileContract(ctx, []byte(source.Text))
 	if err != nil {
-		return cli.HintedAtLeast("aergo contract new NAME writes a contract that is sound, to compare with", err)
+		return cli.HintedAtLeast("aergo contract new NAME writes a contract that is sound, to compare with", source.Explain(err))
 	}
 	wrong := uint64(0)
 	t := a.UI.Table(ui.Column{}, ui.Column{}, ui.Column{})
@@ -180,7 +169,7 @@ func (a Commands) testContract(ctx context.Context, file string) error {
 		if strings.HasPrefix(c.Want, "refuses ") {
 			wants = c.Want
 		}
-		t.Row("line "+cli.Number(uint64(c.Line)), ui.Clean(c.Case+"  "+wants), ui.Clean(word))
+		t.Row(ui.Clean(source.Place(c.Line)), ui.Clean(c.Case+"  "+wants), ui.Clean(word))
 	}
 	if err := t.Close(); err != nil {
 		return err

@@ -32,10 +32,10 @@ const (
 // Expand returns a source with all that it includes, each file once. name is that of the source's own file, without a folder.
 // read returns a file by its path from that folder, with slashes; it need not read more than syntax.MaxSourceBytes and one.
 // The error is an *Error.
-func Expand(name, source string, read func(path string) ([]byte, error)) (string, error) {
+func Expand(name, source string, read func(path string) ([]byte, error)) (Source, error) {
 	e := &expansion{read: read, open: []string{name}}
 	err := e.add(source)
-	return e.out.String(), err
+	return Source{Text: e.out.String(), isExpanded: len(e.done) > 0}, err
 }
 
 type expansion struct {
@@ -91,6 +91,9 @@ func (e *expansion) include(name string) error {
 
 	e.out.WriteString(syntax.IncludeMark + file + begins + "\n")
 	e.open, e.done = append(e.open, file), append(e.done, file)
+	if err := syntax.CheckTokens(string(text)); err != nil { // a text or a comment without an end would go on in the next file
+		return e.wrong(err)
+	}
 	if err := e.add(strings.TrimSuffix(string(text), "\n")); err != nil {
 		return err
 	}
@@ -107,33 +110,6 @@ func (e *expansion) wrong(err error) error {
 	}
 	errors.As(err, &out.At)
 	return out
-}
-
-// Locate returns in which included file a line of an expanded source stands, and which line of it that is. The file is
-// empty for the source's own lines.
-func Locate(source string, line int) (file string, within int) {
-	type place struct {
-		file string
-		line int
-	}
-	open := []place{{}}
-	for text := range strings.Lines(source) {
-		rest, isMark := strings.CutPrefix(strings.TrimSpace(text), syntax.IncludeMark)
-		if isMark && len(open) > 1 && rest == open[len(open)-1].file+ends {
-			open = open[:len(open)-1]
-		} else {
-			open[len(open)-1].line++
-		}
-		if line--; line <= 0 {
-			break
-		}
-		if name, ok := strings.CutSuffix(rest, begins); isMark && ok {
-			open = append(open, place{file: name})
-		}
-	}
-
-	at := open[len(open)-1]
-	return at.file, at.line + max(line, 0)
 }
 
 // Error says what is wrong with one of the files of a source.

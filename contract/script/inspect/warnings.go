@@ -18,9 +18,9 @@ func Warnings(p *syntax.Program) []engine.Warning {
 		w.flow(f)
 		w.unusedVariables(f)
 		w.comparisons(f)
-		if f.Head.Reentrant {
-			w.writesAfterCalls(f.Body, false)
-		}
+	}
+	for _, f := range w.reached(w.where(func(f *syntax.Function) bool { return f.Head.Reentrant })...) {
+		w.writesAfterCalls(f.Body, false)
 	}
 
 	slices.SortStableFunc(w.found, func(a, b engine.Warning) int { return cmp.Or(a.Line-b.Line, a.Column-b.Column) })
@@ -38,6 +38,11 @@ func (w *warner) warn(kind string, at int, help, format string, args ...any) {
 	w.found = append(w.found, engine.Warning{Kind: kind, Line: e.Line, Column: e.Column, Message: e.Message, Help: e.Help})
 }
 
+// where returns the functions of a sort.
+func (w *warner) where(is func(*syntax.Function) bool) []*syntax.Function {
+	return slices.DeleteFunc(slices.Clone(w.Functions), func(f *syntax.Function) bool { return !is(f) })
+}
+
 // reached returns some functions and all that they run.
 func (w *warner) reached(from ...*syntax.Function) []*syntax.Function {
 	all := slices.Clone(from)
@@ -52,7 +57,7 @@ func (w *warner) reached(from ...*syntax.Function) []*syntax.Function {
 }
 
 func (w *warner) unusedFunctions() {
-	used := w.reached(slices.DeleteFunc(slices.Clone(w.Functions), func(f *syntax.Function) bool { return f.Head.Private })...)
+	used := w.reached(w.where(func(f *syntax.Function) bool { return !f.Head.Private })...)
 	for _, f := range w.Functions {
 		// A file that is included has functions for many contracts.
 		if file, _ := include.Locate(w.Source, f.Line); file == "" && !slices.Contains(used, f) {

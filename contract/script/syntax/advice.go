@@ -95,6 +95,8 @@ func (p *parser) adviceOn(wanted string) string {
 		return "aergo contract set and aergo contract test read what INCLUDE 'file.sql'; names, on a line of its own"
 	case word == "to" && wanted == "LOOP":
 		return "write FOR i IN 1..n LOOP"
+	case word == "if" && wanted == ";":
+		return "ELSE IF is ELSEIF, and needs no END IF of its own"
 	case word == "end" && wanted == "CATCH":
 		return "write TRY ... CATCH (words) ... END TRY;"
 	case strings.HasPrefix(wanted, "a statement"):

@@ -47,3 +47,9 @@ func Inclusions(source string) ([]Inclusion, error) {
 
 // isSpace says whether a text has only space and whole comments.
 func isSpace(text string) bool { return passSpace(text, 0) == len(text) }
+
+// CheckTokens refuses a source that cannot be cut into tokens. The error is an *engine.Error.
+func CheckTokens(source string) error {
+	_, err := lex(source, 0, Second)
+	return err
+}

@@ -29,13 +29,16 @@ func RulesOf(edition uint64) Rules {
 	return rules
 }
 
+// HasFile says whether the dictionary names a file, so that it is kept and fetched with the chunk.
+func (d *Dict) HasFile(ref object.FileRef) bool { return d.files[ref] }
+
 // checkLong refuses a value that is the name of a long one or of a file, unless the chunk's dictionary names it, too:
 // what no dictionary names nobody fetches.
 func (d *Dict) checkLong(r *object.Reader, enc []byte) {
 	if r.Err() != nil {
 		return
 	}
-	if ref, ok := value.AsFile(enc); ok && !d.files[ref] {
+	if ref, ok := value.AsFile(enc); ok && !d.HasFile(ref) {
 		r.Fail("file %s is not in the dictionary", ref.Hash.Short())
 	}
 	if !value.IsLong(enc) {

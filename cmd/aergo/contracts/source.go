@@ -1,0 +1,49 @@
+package contracts
+
+import (
+	"errors"
+	"io"
+	"io/fs"
+	"path/filepath"
+
+	"aergo/contract/script/include"
+	"aergo/contract/sql"
+	"aergo/repo"
+)
+
+// readSource reads a contract from a file, or from standard input if it is -, with all that it includes.
+func (a Commands) readSource(file string) (include.Source, error) {
+	text, err := a.readRules(file)
+	if err != nil {
+		return include.Source{}, err
+	}
+
+	source, err := include.Expand(filepath.Base(file), string(text), func(path string) ([]byte, error) {
+		// With the folder before it, no name stands for standard input.
+		text, err := a.readRules(filepath.Dir(file) + string(filepath.Separator) + filepath.FromSlash(path))
+		if about := new(fs.PathError); errors.As(err, &about) {
+			err = about.Err
+		}
+		return text, err
+	})
+	if err != nil {
+		return source, unsound{err}
+	}
+	return source, nil
+}
+
+// unsound says that a source is no contract.
+type unsound struct{ error }
+
+func (e unsound) Error() string   { return "contract: " + e.error.Error() }
+func (e unsound) Unwrap() []error { return []error{e.error, sql.ErrProgram} }
+
+// readRules reads a file, or standard input if it is -, as far as rules may go.
+func (a Commands) readRules(file string) ([]byte, error) {
+	in, err := a.Input(file)
+	if err != nil {
+		return nil, err
+	}
+	defer in.Close()
+	return io.ReadAll(io.LimitReader(in, repo.MaxContractBytes+1))
+}

@@ -1,0 +1,142 @@
+package programs_test
+
+import (
+	"crypto/sha256"
+	"errors"
+	"flag"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+
+	"aergo/contract/engine"
+	"aergo/contract/script"
+	"aergo/internal/test/must"
+	"aergo/internal/test/programs"
+	"aergo/internal/test/random"
+)
+
+var many = flag.Int("programs", 200, "how many random programs each test runs")
+
+// call is one that a test makes.
+type call struct {
+	function string
+	args     []engine.Value
+}
+
+// draw returns a random source, and calls for it.
+func draw(rng *rand.Rand, edition int) (source string, calls []call) {
+	w := &programs.Writer{Rand: rng, Edition: edition}
+	source = w.Program()
+	for range 8 {
+		calls = append(calls, call{fmt.Sprint("f", rng.IntN(programs.Functions)), w.Arguments()})
+	}
+	return source, calls
+}
+
+// filled returns the ledger of a source, with some rows.
+func filled(t *testing.T, edition int, source string) *programs.Ledger {
+	t.Helper()
+	p, err := script.Edition(edition).Compile(source)
+	if err != nil {
+		t.Fatalf("%v\n%s", err, source)
+	}
+	l := programs.NewLedger(p)
+	_, _, err = l.Run("fill", nil, engine.DefaultSteps)
+	must.Do(t, err)
+	return l
+}
+
+func TestForeseeCoversAllThatRunTouches(t *testing.T) {
+	rng, told := random.New(t), 0
+	for range *many {
+		source, calls := draw(rng, 2)
+		l := filled(t, 2, source)
+		for _, c := range calls {
+			known, _, _ := l.Foresee(c.function, c.args)
+			foreseen := l.Touched
+			_, _, err := l.Run(c.function, c.args, engine.DefaultSteps)
+			if err != nil && !errors.As(err, new(*engine.Refusal)) {
+				t.Fatalf("%v: %v\n%s", c, err, source)
+			}
+			if !known {
+				continue
+			}
+
+			told++
+			for _, touch := range l.Touched {
+				if !slices.ContainsFunc(foreseen, func(f programs.Touch) bool { return f.Covers(touch) }) {
+					t.Fatalf("%v does %v, and only %v is foreseen\n%s", c, touch, foreseen, source)
+				}
+			}
+		}
+	}
+	if told < 6**many {
+		t.Errorf("only %d calls are foreseen", told)
+	}
+}
+
+// TestSearchesAgreeWithScans runs programs of the first edition, which scans, by the second. That one evaluates what is known
+// before it reads rows, so one may refuse where the other does not get to it.
+func TestSearchesAgreeWithScans(t *testing.T) {
+	rng, compared := random.New(t), 0
+	for range *many {
+		source, calls := draw(rng, 1)
+		first, second := filled(t, 1, source), filled(t, 2, source)
+		for _, c := range calls {
+			want, _, wanted := first.Run(c.function, c.args, engine.DefaultSteps)
+			got, _, err := second.Run(c.function, c.args, engine.DefaultSteps)
+			if isArithmetic(wanted) != isArithmetic(err) || isArithmetic(err) && err.Error() != wanted.Error() {
+				break
+			}
+
+			compared++
+			if got, want := outcome(second, got, err), outcome(first, want, wanted); got != want {
+				t.Fatalf("%v comes to\n%s\nand by scans to\n%s\n%s", c, got, want, source)
+			}
+		}
+	}
+	if compared < 6**many {
+		t.Errorf("only %d calls are compared", compared)
+	}
+}
+
+// isArithmetic says whether a call is refused for an expression.
+func isArithmetic(err error) bool {
+	return err != nil && (strings.Contains(err.Error(), "divided by zero") || strings.Contains(err.Error(), "several rows"))
+}
+
+func outcome(l *programs.Ledger, answer engine.Value, err error) string {
+	if err != nil {
+		answer = engine.Value{}
+	}
+	return fmt.Sprintln(answer, err, l.Events, l.Dump())
+}
+
+// transcripts returns a line for each of some random programs of both editions, with a hash of all that its calls come to.
+func transcripts(t *testing.T, count int) (lines []string) {
+	t.Helper()
+	rng := random.New(t)
+	for i := range count {
+		source, calls := draw(rng, 1+i%2)
+		l, h := filled(t, 1+i%2, source), sha256.New()
+		for _, c := range calls {
+			known, foreseen, refusal := l.Foresee(c.function, c.args)
+			fmt.Fprintln(h, known, foreseen, refusal, l.Touched)
+			answer, steps, err := l.Run(c.function, c.args, 50+rng.IntN(5000))
+			fmt.Fprintln(h, steps, l.Touched, outcome(l, answer, err))
+		}
+		lines = append(lines, fmt.Sprintf("program %d comes to %x", i, h.Sum(nil)))
+	}
+	return lines
+}
+
+// TestProgramsComeToTheSameAgain also logs what TestWasmAgrees compares.
+func TestProgramsComeToTheSameAgain(t *testing.T) {
+	lines := transcripts(t, *many)
+	if again := transcripts(t, *many/10); !slices.Equal(again, lines[:len(again)]) {
+		t.Error("the same programs come to something else")
+	}
+	t.Log("\n" + strings.Join(lines, "\n"))
+}
