@@ -18,8 +18,8 @@ import (
 	"aergo/repo/state/key"
 )
 
-// comparison is the one comparison of a file with its table. It finds the changes that lead from the table to the
-// file, with all cells whose bytes differ; its caller knows which of those count.
+// comparison is the one comparison of a file with its table. It finds the changes that lead from the table to
+// the file, with all cells whose bytes differ; its caller knows which of those count.
 type comparison struct {
 	file     File
 	columns  map[string]column // that are compared, by the table's names
@@ -35,8 +35,8 @@ type comparison struct {
 // column has the two names of a column. The file's is empty if it lacks the column.
 type column struct{ inTable, inFile string }
 
-// newComparison returns a comparison in the columns that the file or some other versions have. What emit is given
-// is valid until it returns.
+// newComparison returns a comparison in the columns that the file or some other versions have. What emit is
+// given is valid until it returns.
 func newComparison(f File, emit func(*format.Change) error, others ...File) *comparison {
 	c := &comparison{file: f, columns: map[string]column{}, emit: emit, progress: func() error { return nil }}
 	c.isPlain = len(f.Reading.Dates) == 0
@@ -50,8 +50,8 @@ func newComparison(f File, emit func(*format.Change) error, others ...File) *com
 	return c
 }
 
-// old compares the rows that the table has: first those whose keys the file writes alike or lacks, ascending, then
-// those that it spells in another way. check, which may be nil, is called in between.
+// old compares the rows that the table has: first those whose keys the file writes alike or lacks, ascending,
+// then those that it spells in another way. check, which may be nil, is called in between.
 func (c *comparison) old(ctx context.Context, t *Table, check func() error) error {
 	c.seen = make([]bool, c.file.Rows.Len())
 	next, stop := iter.Pull(c.fileRows)
@@ -153,8 +153,8 @@ type Since struct {
 	IsAll   bool // the schema has not changed as well
 }
 
-// ChangedSince returns what a table has changed since a block, which may be empty. The error can be passed over:
-// the block may be gone, after an undo and a collection of garbage.
+// ChangedSince returns what a table has changed since a block, which may be empty. The error can be passed
+// over: the block may be gone, after an undo and a collection of garbage.
 func ChangedSince(ctx context.Context, door Door, tableName, block string) (s Since, err error) {
 	if block == "" {
 		return s, nil
@@ -177,8 +177,8 @@ func ChangedSince(ctx context.Context, door Door, tableName, block string) (s Si
 	return s, err
 }
 
-// Beyond returns what the table has beyond a version of its file, with the keys of that, in the columns that it or
-// some other versions have. If since tells all, it reads no rows of the table.
+// Beyond returns what the table has beyond a version of its file, with the keys of that, in the columns that
+// it or some other versions have. If since tells all, it reads no rows of the table.
 func (t *Table) Beyond(ctx context.Context, f File, since Since, others ...File) (all change.List, err error) {
 	c := newComparison(f, func(back *format.Change) (err error) {
 		c := format.Change{Tuple: bytes.Clone(back.Tuple), Added: back.Removed, Removed: back.Added}

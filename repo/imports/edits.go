@@ -27,8 +27,8 @@ type Edits struct {
 	notes []string // on what a spreadsheet alone has changed
 }
 
-// Find reads a file beside the copy, and finds the edits. With asIs no column counts as renamed, and no key as one
-// that has lost its zeros. An error is the file's fault.
+// Find reads a file beside the copy, and finds the edits. With asIs no column counts as renamed, and no key
+// as one that has lost its zeros. An error is the file's fault.
 func (e *Edits) Find(v *View, r Reading, data []byte, asIs bool) (err error) {
 	e.File, err = inEitherOrder(r, func(r Reading) (File, error) { return v.Read(e.Table, r, data) }, func(f File) (change.List, error) {
 		return Between(e.Copy, f)
@@ -45,7 +45,8 @@ func (e *Edits) Find(v *View, r Reading, data []byte, asIs bool) (err error) {
 	return e.find()
 }
 
-// MatchWith matches the rows of a file that shows no key anew: with those that its copy has after some changes.
+// MatchWith matches the rows of a file that shows no key anew: with those that its copy has after some
+// changes.
 func (e *Edits) MatchWith(version change.List) (err error) {
 	if len(version) == 0 || !e.File.HidesKey() || e.Copy.Reading.Known == nil {
 		return nil

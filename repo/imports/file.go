@@ -81,8 +81,8 @@ func (v *View) ReadOwn(t *Table, data []byte) (File, error) {
 	return v.readLoosely(t, r, data, false)
 }
 
-// ReadCopy is ReadOwn for an old version. A column of texts like 01/02/2024 may have become one of dates since:
-// then the table's rows show their order.
+// ReadCopy is ReadOwn for an old version. A column of texts like 01/02/2024 may have become one of dates
+// since: then the table's rows show their order.
 func (v *View) ReadCopy(ctx context.Context, t *Table, data []byte) (File, error) {
 	r := v.Reading
 	r.Order = ""

@@ -24,9 +24,9 @@ import (
 // errDryRun takes an import back that was to change nothing.
 var errDryRun = errors.New("dry run")
 
-// Run changes a table to the content of a file that has no base. It adds pending transactions to the checked out
-// branch, one for each row that is new or differs, and with DeleteMissing for each row that the file does not have.
-// It keeps the file in memory once.
+// Run changes a table to the content of a file that has no base. It adds pending transactions to the checked
+// out branch, one for each row that is new or differs, and with DeleteMissing for each row that the file does
+// not have. It keeps the file in memory once.
 func Run(ctx context.Context, r *plumbing.Repository, in io.Reader, req Request) (Result, error) {
 	im := &importer{req: req, repo: r, restyled: manner.Tally{}}
 	if err := key.CheckTable(req.Table); err != nil {

@@ -73,8 +73,8 @@ func (p *present) ReadValue(ctx context.Context, enc []byte) ([]byte, error) {
 	return enc, nil
 }
 
-// ingest adds transactions that are each about another row of one table. Unlike edit.Apply it neither keeps nor
-// tries them: they run while the next are made, and memory does not grow with their number.
+// ingest adds transactions that are each about another row of one table. Unlike edit.Apply it neither keeps
+// nor tries them: they run while the next are made, and memory does not grow with their number.
 type ingest struct {
 	*branch.Ingest
 	ctx      context.Context
@@ -91,7 +91,8 @@ type ingest struct {
 	template *table.Template
 }
 
-// newIngest returns an ingest for a file with some columns, all of which are in the schema that the table gets.
+// newIngest returns an ingest for a file with some columns, all of which are in the schema that the table
+// gets.
 func newIngest(ctx context.Context, c *plumbing.Change, p *branch.Pending, head branch.Block, before *present, schema *table.Schema, columns []format.Column) (*ingest, error) {
 	_, w, err := c.Begin(ctx)
 	if err != nil {

@@ -78,8 +78,8 @@ func (s *spellings) hasTypes(tuple []byte) bool {
 	return has
 }
 
-// asNew returns a key as a new row of the file has it: a text where its column has texts, though the key may be
-// an integer, and the other way round.
+// asNew returns a key as a new row of the file has it: a text where its column has texts, though the key may
+// be an integer, and the other way round.
 func (s *spellings) asNew(tuple []byte) []byte {
 	comps, err := key.Decode(tuple)
 	if err != nil || len(comps) > len(s.types) {

@@ -81,9 +81,9 @@ func moved[T any](of map[string]T, names map[string]string) map[string]T {
 	return out
 }
 
-// options says how a file is read for a table of an edition. Columns that somebody has stated have their types,
-// the others what is in them, beginning with the types that they have had so far. stated is nil for a table
-// without a schema.
+// options says how a file is read for a table of an edition. Columns that somebody has stated have their
+// types, the others what is in them, beginning with the types that they have had so far. stated is nil for a
+// table without a schema.
 func (req *Request) options(stated *table.Schema, edition uint64) (opt format.Options, err error) {
 	opt = format.Options{
 		Key: req.Key, Null: req.Null, Trim: req.Trim, Types: map[string]value.Type{}, Found: map[string]value.Type{},

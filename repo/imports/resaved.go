@@ -103,7 +103,8 @@ func (f File) plain(column string, enc []byte) []byte {
 	return enc
 }
 
-// AsWritten returns changes of the table with the file's keys and names, and with dates and codes as it writes them.
+// AsWritten returns changes of the table with the file's keys and names, and with dates and codes as it
+// writes them.
 func (f File) AsWritten(all change.List) change.List {
 	return f.Keyed(all).Named(f.Names.Reversed()).Where(func(_ *format.Change, cell *format.FieldChange) bool {
 		if text, ok := value.AsText(cell.After); ok && f.Reading.Dates[cell.Name] != "" {

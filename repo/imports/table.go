@@ -45,7 +45,8 @@ type Table struct {
 	rev  string
 }
 
-// Open returns a table at a revision, or else with what is pending. It fails with ErrKey if no file can show it.
+// Open returns a table at a revision, or else with what is pending. It fails with ErrKey if no file can show
+// it.
 func Open(ctx context.Context, door Door, name, rev string) (*Table, error) {
 	schema, err := door.Schema(ctx, name, rev)
 	if err != nil {
@@ -62,8 +63,8 @@ func Open(ctx context.Context, door Door, name, rev string) (*Table, error) {
 	return t, err
 }
 
-// Known returns the rows that the table has at some revisions, each as at the first that has it; nil if its files
-// show the key.
+// Known returns the rows that the table has at some revisions, each as at the first that has it; nil if its
+// files show the key.
 func (t *Table) Known(ctx context.Context, revs ...string) (*keyless.Known, error) {
 	if t.Schema == nil || !keyless.Is(t.Schema.Key) {
 		return nil, nil

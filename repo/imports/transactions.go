@@ -19,8 +19,8 @@ type growth struct {
 	grown  []edit.Grown // columns that have outgrown their types
 }
 
-// grow returns the table's schema with some columns of a file. Types that somebody has stated stay, and those in
-// byHand count as stated from now on.
+// grow returns the table's schema with some columns of a file. Types that somebody has stated stay, and those
+// in byHand count as stated from now on.
 func (t *Table) grow(columns []format.Column, byHand map[string]value.Type) growth {
 	g, next := growth{schema: t.Schema.Copy()}, t.Schema.Next()
 	if !HasKey(t.Schema) {
@@ -68,8 +68,8 @@ func (t *Table) define(schema *table.Schema) [][]table.Spec {
 	return [][]table.Spec{{{Code: table.Define, Table: t.Name, Fields: fields}}}
 }
 
-// specOf returns the operation that makes a change of a row. Edits of some counters add their differences; all
-// others write their numbers.
+// specOf returns the operation that makes a change of a row. Edits of some counters add their differences;
+// all others write their numbers.
 func (t *Table) specOf(c *format.Change, add change.Counters) (spec table.Spec, err error) {
 	spec = table.Spec{Code: table.Put, Table: t.Name, Literal: add.Columns == nil}
 	if spec.Key, err = key.Decode(c.Tuple); c.Removed {
@@ -90,8 +90,8 @@ func (t *Table) specOf(c *format.Change, add change.Counters) (spec table.Spec, 
 	return spec, err
 }
 
-// Transactions returns what gives the table the file's new names, keys and columns, and then changes its rows; and
-// the columns of the key that get another type. Other columns grow with the values that they get.
+// Transactions returns what gives the table the file's new names, keys and columns, and then changes its
+// rows; and the columns of the key that get another type. Other columns grow with the values that they get.
 func (e *Edits) Transactions(rows change.List, add change.Counters) (all [][]table.Spec, grown []edit.Grown, err error) {
 	t := e.Table
 	for _, r := range e.Renamed {

@@ -15,7 +15,8 @@ import (
 	"aergo/repo/imports/change"
 )
 
-// begun returns the table of a file, and a record that has no copy yet and is to show that table as it is now.
+// begun returns the table of a file, and a record that has no copy yet and is to show that table as it is
+// now.
 func (t *Tree) begun(ctx context.Context, name, tableName string) (*imports.Table, *written, error) {
 	at, err := t.place(ctx)
 	if err != nil {
@@ -53,12 +54,10 @@ func (t *Tree) create(ctx context.Context, out Written) (Written, error) {
 		}
 	}
 
-	id, err := t.keep(data)
-	if err != nil {
-		return out, err
+	if err = t.holds(out.Path, w, data); err == nil {
+		t.record.Files[out.Path] = w
 	}
-	t.record.Files[out.Path] = w
-	return out, t.wrote(out.Path, w, id)
+	return out, err
 }
 
 // isTable says whether a file has the columns and rows of a table, and no others.

@@ -155,18 +155,21 @@ func (t *Tree) file(name string, w *written) (data []byte, edited bool, err erro
 	return data, err == nil && nameOf(data) != w.Copy, err
 }
 
-// wrote remembers that a file holds the content with this name, which was read or else written. If somebody
-// has saved the file since it was read, it counts as edited.
-func (t *Tree) wrote(name string, w *written, id string) (err error) {
+// holds makes a content the copy of a file that holds it, and was read or else written. If somebody has saved
+// the file since it was read, it counts as edited.
+func (t *Tree) holds(name string, w *written, data []byte) (err error) {
 	now, wasRead := t.seen[name]
 	if !wasRead {
 		if now, err = t.stamp(name); err != nil {
 			return err
 		}
 	}
+	id, err := t.keep(data)
+	if err == nil {
+		w.Copy, w.Bytes, w.Time = id, now.Bytes, now.Time
+	}
 	delete(t.found, name)
-	w.Copy, w.Bytes, w.Time = id, now.Bytes, now.Time
-	return nil
+	return err
 }
 
 // replace writes a file that appears whole or not at all.

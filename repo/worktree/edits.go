@@ -8,8 +8,8 @@ import (
 	"aergo/repo/imports/change"
 )
 
-// edits is what somebody has changed in a file since it was written or taken in. Copy and File are not read unless
-// there is need. Changes are as if the file had been saved with what is unseen.
+// edits is what somebody has changed in a file since it was written or taken in. Copy and File are not read
+// unless there is need. Changes are as if the file had been saved with what is unseen.
 type edits struct {
 	imports.Edits
 	missing bool  // the file is not there
@@ -113,8 +113,8 @@ func (t *Tree) remember(w *written, copied imports.File) (err error) {
 	return err
 }
 
-// identify is remember for a copy whose rows the table has now. It also remembers how the copy writes dates if
-// their order has been said, which is not said again.
+// identify is remember for a copy whose rows the table has now. It also remembers how the copy writes dates
+// if their order has been said, which is not said again.
 func (t *Tree) identify(ctx context.Context, w *written, shown *imports.Table, data []byte) (err error) {
 	if w.Reading.Known, err = shown.Known(ctx, ""); err != nil {
 		return err

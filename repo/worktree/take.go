@@ -349,18 +349,14 @@ func (t *Tree) tookEdits(ctx context.Context, p *plan) error {
 }
 
 // took makes what a file holds its copy. isAll says that the table has nothing else.
-func (t *Tree) took(ctx context.Context, name string, w *written, data []byte, isAll bool) error {
-	id, err := t.keep(data)
-	if err != nil {
-		return err
-	}
+func (t *Tree) took(ctx context.Context, name string, w *written, data []byte, isAll bool) (err error) {
 	w.leave()
 	if w.Shows = (place{}); isAll {
 		if w.Shows, err = t.place(ctx); err != nil {
 			return err
 		}
 	}
-	return t.wrote(name, w, id)
+	return t.holds(name, w, data)
 }
 
 // tookDates is imports.SettleDates for a working file whose edits have been taken in.

@@ -77,8 +77,8 @@ func (t *Tree) descend(w *written, e *edits) error {
 	return nil
 }
 
-// findDropped takes the columns out of a file's edits that it has from a version before they were dropped. One in
-// which somebody has edited a cell stays, as a new column.
+// findDropped takes the columns out of a file's edits that it has from a version before they were dropped.
+// One in which somebody has edited a cell stays, as a new column.
 func (t *Tree) findDropped(name string, w *written, e *edits) error {
 	e.dropped = change.Names{}
 	for i := 0; i < len(w.Wider) && len(e.Fresh) > 0; i++ {
@@ -89,8 +89,8 @@ func (t *Tree) findDropped(name string, w *written, e *edits) error {
 		}
 		v.Reading.Known = e.Copy.Reading.Known
 		then, err := v.ReadOwn(e.Table, data)
-		if err != nil {
-			return err
+		if err != nil { // as when the table has got another key since: then the version tells nothing
+			continue
 		}
 		since, err := imports.Between(then, e.File)
 		if err != nil {

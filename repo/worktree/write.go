@@ -269,7 +269,7 @@ func (t *Tree) store(name string, w *written, base, file []byte) error {
 		return err
 	}
 	if string(base) == string(file) {
-		return t.wrote(name, w, id)
+		return t.holds(name, w, base)
 	}
 	w.Copy = id
 	w.Bytes, w.Time = 0, 0

@@ -113,8 +113,8 @@ func (g *Gap) Store(book Archive, f Form) (Form, error) {
 	return f, err
 }
 
-// Fill returns a writer that puts a table into a form, whose files and sheets are open: rows where they were, and
-// new ones below them. renamed has the present names of columns by those in the form.
+// Fill returns a writer that puts a table into a form, whose files and sheets are open: rows where they were,
+// and new ones below them. renamed has the present names of columns by those in the form.
 func Fill(book Archive, t Target, table format.Output, renamed map[string]string) (format.RowWriter, error) {
 	columns, _, err := Begin(table)
 	if err != nil {
