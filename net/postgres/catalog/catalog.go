@@ -28,6 +28,8 @@ type Session struct {
 	User, Database string
 	PID            uint32
 	ReadOnly       bool
+	// MemoryBytes bounds what a query about the catalog makes on its way. 0 stands for 256 MiB.
+	MemoryBytes int64
 	// Databases returns those that the user may open. If it is nil, there is only this one.
 	Databases func(ctx context.Context) ([]string, error)
 
@@ -78,8 +80,9 @@ func (c *Catalog) Prepare(ctx context.Context, sql string) (*Statement, error) {
 		return nil, err
 	}
 
-	if !slices.ContainsFunc(parsed.Tables, c.isSystem) {
-		st, err := c.translate(ctx, parsed)
+	d := c.newDatabase(ctx)
+	if !slices.ContainsFunc(parsed.Tables, d.isSystem) {
+		st, err := d.translate(parsed)
 		if parsed.Query == nil || parsed.Tables != nil || !hasCode(err, pgsql.CodeUnsupported) {
 			return st, err
 		}
@@ -89,7 +92,7 @@ func (c *Catalog) Prepare(ctx context.Context, sql string) (*Statement, error) {
 		return nil, pgsql.Unsupported("the catalog in a statement that changes something")
 	}
 
-	q, err := evaluate.Compile(ctx, parsed, c.newDatabase(ctx))
+	q, err := evaluate.Compile(ctx, parsed, d, c.session.MemoryBytes)
 	if err != nil {
 		return nil, err
 	}
@@ -115,22 +118,23 @@ func mentionsCatalog(sql string) bool {
 	return strings.Contains(sql, " pg_catalog.") || strings.Contains(sql, " information_schema.")
 }
 
-// isSystem says whether a table is one of the catalog. As in Postgres, these hide the user's tables of their names.
-func (c *Catalog) isSystem(s *pgsql.Source) bool {
+// isSystem says whether a table is meant to be one of the catalog. As in Postgres, these hide the user's tables of
+// their names.
+func (d *database) isSystem(s *pgsql.Source) bool {
 	if s.Schema != "" {
 		return s.Schema == system.name() || s.Schema == information.name()
 	}
-	return strings.HasPrefix(s.Name, "pg_") && named(c.systemRelations(), system, s.Name) != nil
+	return strings.HasPrefix(s.Name, "pg_") &&
+		(named(d.systemRelations(), system, s.Name) != nil || d.member(evaluate.RegClass, public, s.Name) == 0)
 }
 
-func (c *Catalog) translate(ctx context.Context, parsed *pgsql.Statement) (*Statement, error) {
-	d := c.newDatabase(ctx)
+func (d *database) translate(parsed *pgsql.Statement) (*Statement, error) {
 	with := translate.Context{
 		Schema:    d.schemaOf,
 		IsForeign: func(name string) bool { _, ok := d.Function(name); return ok },
 	}
 	if parsed.Query == nil || parsed.Tables != nil {
-		with.User = c.session.User
+		with.User = d.session.User
 	}
 	out, err := translate.Statement(parsed, with)
 	if err != nil {
@@ -151,7 +155,7 @@ func (c *Catalog) translate(ctx context.Context, parsed *pgsql.Statement) (*Stat
 // it spells in the type of its parameter. Values are valid until fn returns.
 func (c *Catalog) Run(ctx context.Context, st *Statement, params [][]byte, fn func(values [][]byte) error) error {
 	d := c.newDatabase(ctx)
-	q, err := evaluate.Compile(ctx, st.parsed, d)
+	q, err := evaluate.Compile(ctx, st.parsed, d, c.session.MemoryBytes)
 	if err != nil {
 		return err
 	}

@@ -157,6 +157,7 @@ func TestWhatIsUnknownIsRefusedByName(t *testing.T) {
 	for sql, name := range map[string]string{
 		"SELECT * FROM pg_catalog.pg_locks":                      "pg_locks",
 		"SELECT * FROM information_schema.attributes":            "attributes",
+		"SELECT * FROM pg_stat_activity":                         "pg_stat_activity",
 		"SELECT pg_sleep(1)":                                     "pg_sleep",
 		"SELECT 'a'::tsvector":                                   "tsvector",
 		"SELECT avg(oid) FROM pg_am":                             "avg",
@@ -200,6 +201,10 @@ func TestChangesAreTranslated(t *testing.T) {
 	}
 	c.want(t, `SELECT "index", f, t, z, s FROM frame`, strings.Repeat("; 0|1.5|2026-01-02 03:04:05|2026-01-02 02:04:05+00|a'b", 2)[2:])
 	c.want(t, "SELECT column_name FROM information_schema.key_column_usage WHERE table_name = 'frame'", "aergo_row")
+
+	c.want(t, `CREATE INDEX ix ON public.frame USING btree (s, "index")`, "")
+	c.want(t, "SELECT indexdef FROM pg_indexes WHERE indexname !~ 'key$' AND tablename IN ('frame', 'orders')",
+		`CREATE INDEX ix ON public.frame USING btree (s, index); CREATE INDEX orders_customer_idx ON public.orders USING btree (customer)`)
 
 	c.want(t, "UPDATE public.orders SET day = day + 1, note = c.name || id::text FROM (SELECT id AS n, name FROM public.customers) c WHERE c.n = customer AND note ILIKE 'R%'", "")
 	c.want(t, "INSERT INTO customers (id, name) VALUES (2, 'x') ON CONFLICT (id) DO UPDATE SET name = excluded.name || 1::text", "")
@@ -270,8 +275,14 @@ func TestTheCatalogShowsWhatTheSessionSees(t *testing.T) {
 	}
 }
 
-func TestAQueryEndsWithItsContext(t *testing.T) {
+func TestAQueryEndsWithItsMemoryOrItsContext(t *testing.T) {
 	c := shop(t)
+	c.MemoryBytes = 1 << 20
+	if _, err := c.ask(t.Context(), "SELECT * FROM pg_type a, pg_type b"); codeOf(err) != pgsql.CodeLimit {
+		t.Error(err)
+	}
+
+	c.MemoryBytes = 0
 	ctx, cancel := context.WithCancel(t.Context())
 	c.SetSetting = func(string, string, bool) error { cancel(); return nil }
 	const endless = "SELECT 1 FROM pg_type a, pg_type b, pg_type c, pg_type d, pg_type e, pg_type f WHERE set_config('a', '', true) || a.oid || f.oid = ''"

@@ -19,6 +19,7 @@ import (
 	"aergo/net/postgres/evaluate"
 	"aergo/net/postgres/pgsql"
 	"aergo/net/postgres/wiretype"
+	"aergo/repo/index"
 	"aergo/repo/sqlquery"
 )
 
@@ -159,7 +160,7 @@ func object[T any](d *database, oid any) *T {
 	return found
 }
 
-// describe reads the columns, the key and the rules of a table.
+// describe reads the columns, the key, the rules and the indexes of a table.
 func (d *database) describe(r *relation) {
 	schema := d.schemaOf(r.name)
 	if schema.IsOpen() || len(schema.Key) == 0 {
@@ -185,6 +186,15 @@ func (d *database) describe(r *relation) {
 	if set := rule.Of(r.name, schema); set != nil {
 		for _, each := range set.Rules {
 			d.addRule(r, each, schema)
+		}
+	}
+	for _, each := range index.Of(r.name, schema) {
+		keys, ok := r.numbers(each.Columns)
+		switch {
+		case ok && each.Origin == index.Declared:
+			d.addIndex(r, d.unique(each.Name), keys, false)
+		case ok && each.Origin == index.References: // that of UNIQUE has come with its constraint
+			d.addIndex(r, d.unique(r.name+"_"+strings.Join(each.Columns, "_")+"_idx"), keys, false)
 		}
 	}
 }
@@ -326,15 +336,15 @@ func (d *database) unique(wanted string) string {
 }
 
 func (d *database) addIndex(r *relation, name string, keys []int64, isUnique bool) *relation {
-	index := &relation{schema: public, name: name, kind: "i", rows: r.rows, table: r, keys: keys, isUnique: isUnique}
+	added := &relation{schema: public, name: name, kind: "i", rows: r.rows, table: r, keys: keys, isUnique: isUnique}
 	for _, n := range keys {
 		c := r.columns[n-1]
 		c.required, c.initial = false, ""
-		index.columns = append(index.columns, c)
+		added.columns = append(added.columns, c)
 	}
-	index.oid, d.taken[name] = d.register(index, name), index
-	r.indexes = append(r.indexes, index)
-	return index
+	added.oid, d.taken[name] = d.register(added, name), added
+	r.indexes = append(r.indexes, added)
+	return added
 }
 
 // link gives the references of a table the keys that they refer to. It drops those to tables that cannot be seen.

@@ -2,8 +2,10 @@ package catalog
 
 import (
 	"maps"
+	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	ev "aergo/net/postgres/evaluate"
 	"aergo/net/postgres/pgsql"
@@ -23,6 +25,14 @@ func (d *database) Function(name string) (ev.Function, bool) {
 // fixed returns a function that has one answer.
 func fixed(result ev.Type, answer any, args ...ev.Type) ev.Function {
 	return ev.Func(result, func([]any) any { return answer }, args...)
+}
+
+// fields returns columns of one type, for the rows of a function.
+func fields(t ev.Type, names ...string) (all []ev.Column) {
+	for _, name := range names {
+		all = append(all, ev.Column{Name: name, Type: t})
+	}
+	return all
 }
 
 // settings returns those of the session, and the limits that drivers ask for.
@@ -46,7 +56,9 @@ func (d *database) currentSetting(v []any) any {
 
 func (d *database) sessionFunctions() map[string]ev.Function {
 	user, db := fixed(ev.Name, d.session.User), fixed(ev.Name, d.session.Database)
+	now := fixed(ev.TimestampZ, time.Now().UTC().Truncate(time.Microsecond).Format(time.RFC3339Nano))
 	return map[string]ev.Function{
+		"now": now, "current_timestamp": now,
 		"current_user": user, "session_user": user, "current_role": user, "user": user,
 		"current_database": db, "current_catalog": db,
 		"current_schema":      fixed(ev.Name, public.name()),
@@ -100,15 +112,16 @@ func (d *database) objectFunctions() map[string]ev.Function {
 
 		"pg_get_userbyid":      only(userOID, d.session.User, "unknown"),
 		"pg_encoding_to_char":  only(utf8OID, "UTF8", ""),
+		"pg_char_to_encoding":  ev.Func(ev.Int4, encodingCalled, ev.Name),
 		"pg_get_expr":          ev.Func(ev.Text, func(v []any) any { return v[0] }, ev.Text, ev.OID, ev.Bool).Omitting(1),
 		"pg_get_constraintdef": ev.Func(ev.Text, d.constraintDefinition, ev.OID, ev.Bool).Omitting(1),
 		"pg_get_indexdef":      ev.Func(ev.Text, d.indexDefinition, ev.OID, ev.Int4, ev.Bool).Omitting(2),
 		"pg_table_is_visible":  ev.Func(ev.Bool, d.isVisible, ev.OID),
 		"pg_size_pretty":       ev.Func(ev.Text, prettySize, ev.Int8),
-		"pg_get_keywords": ev.Func(ev.RecordType, keywords).
-			Set(ev.Column{Name: "word", Type: ev.Text}, ev.Column{Name: "catcode", Type: ev.Char}, ev.Column{Name: "catdesc", Type: ev.Text}),
+		"pg_get_keywords":      ev.Func(ev.RecordType, keywords).Set(fields(ev.Text, "word", "catcode", "catdesc")...),
 	}
-	for _, kind := range strings.Fields("type function collation operator opclass opfamily conversion statistics_obj ts_config ts_dict") {
+	for _, kind := range strings.Fields(`type function collation operator opclass opfamily conversion statistics_obj
+		ts_config ts_dict ts_parser ts_template`) {
 		all["pg_"+kind+"_is_visible"] = fixed(ev.Bool, true, ev.OID)
 	}
 	for _, kind := range strings.Fields("table any_column column schema database function type sequence tablespace language") {
@@ -128,8 +141,10 @@ func absentFunctions() map[string]ev.Function {
 		"pg_advisory_unlock_all":     fixed(ev.Text, ""),
 		"pg_tablespace_location":     fixed(ev.Text, "", ev.OID),
 		"pg_partition_ancestors":     fixed(ev.RegClass, nil, ev.RegClass).Set(),
-		"pg_options_to_table": fixed(ev.RecordType, nil, ev.TextArray).
-			Set(ev.Column{Name: "option_name", Type: ev.Text}, ev.Column{Name: "option_value", Type: ev.Text}),
+		"pg_options_to_table":        fixed(ev.RecordType, nil, ev.TextArray).Set(fields(ev.Text, "option_name", "option_value")...),
+		"pg_available_extensions":    fixed(ev.RecordType, nil).Set(fields(ev.Text, "name", "default_version", "comment")...),
+		"pg_partition_tree": fixed(ev.RecordType, nil, ev.RegClass).
+			Set(slices.Concat(fields(ev.RegClass, "relid", "parentrelid"), fields(ev.Bool, "isleaf"), fields(ev.Int4, "level"))...),
 	}
 	for _, name := range strings.Fields(`obj_description col_description shobj_description pg_get_serial_sequence
 		pg_get_partkeydef pg_get_partition_constraintdef pg_get_triggerdef pg_get_ruledef pg_get_viewdef
@@ -188,6 +203,13 @@ func (d *database) mayDo(v []any) any {
 		}
 	}
 	return false
+}
+
+func encodingCalled(v []any) any {
+	if strings.EqualFold(v[0].(string), "UTF8") {
+		return int64(utf8OID)
+	}
+	return int64(-1)
 }
 
 func prettySize(v []any) any {

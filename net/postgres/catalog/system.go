@@ -96,6 +96,7 @@ func (d *database) Relation(schema, name string) ([]evaluate.Column, func() [][]
 	for i, c := range r.columns {
 		columns[i] = evaluate.Column{Name: c.name, Type: c.typ}
 	}
+	columns = append(columns, evaluate.Column{Name: "tableoid", Type: evaluate.OID, IsSystem: true})
 	return columns, func() [][]any { return d.rowsOf(r) }, nil
 }
 
@@ -105,7 +106,7 @@ func (d *database) rowsOf(r *relation) [][]any {
 		return rows
 	}
 
-	blank, places := make([]any, len(r.columns)), map[string]int{}
+	blank, places := append(make([]any, len(r.columns)), r.oid), map[string]int{}
 	for i, c := range r.columns {
 		if places[c.name] = i; c.required {
 			blank[i] = zero(c.typ)

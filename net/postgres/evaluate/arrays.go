@@ -62,7 +62,7 @@ func arrayToString(v []any) any {
 		}
 		return element
 	})
-	if weight(a) > maxBytes {
+	if weight(a) > maxTextBytes {
 		return tooLarge()
 	}
 	return join(a.Elements, v[1].(string))

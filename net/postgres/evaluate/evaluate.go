@@ -8,6 +8,7 @@
 package evaluate
 
 import (
+	"cmp"
 	"context"
 
 	"aergo/net/postgres/pgsql"
@@ -29,6 +30,8 @@ type Column struct {
 	Name   string
 	Type   Type
 	Fields []Column // of a record
+	// IsSystem says that a table has the column for those who name it: it is not part of a star.
+	IsSystem bool
 }
 
 // Query is a query that is ready to run once.
@@ -40,8 +43,10 @@ type Query struct {
 	result *relation
 }
 
-// maxBytes bounds what a query makes on its way, all counted together.
-const maxBytes = 256 << 20
+const (
+	usualBytes   = 256 << 20 // that a query may make, if nobody says
+	maxTextBytes = 16 << 20  // of what a function makes of several texts
+)
 
 // compiler makes closures of a query, and holds what they share while they run. Both leave with a panic that
 // pgsql.Catch takes.
@@ -53,17 +58,19 @@ type compiler struct {
 	params []Type
 	args   []any
 
-	frames  int      // made so far
-	touched []*frame // by the expressions that are being compiled
-	spent   int      // bytes
-	steps   int
+	frames    int      // made so far
+	touched   []*frame // by the expressions that are being compiled
+	leftBytes int64
+	steps     int
 }
 
-// Compile checks a query and finds out its types. ctx bounds Run.
-func Compile(ctx context.Context, st *pgsql.Statement, catalog Catalog) (q *Query, err error) {
+// Compile checks a query and finds out its types. ctx bounds Run, too, and maxBytes what both make on their way, all
+// counted together; 0 stands for 256 MiB.
+func Compile(ctx context.Context, st *pgsql.Statement, catalog Catalog, maxBytes int64) (q *Query, err error) {
 	defer pgsql.Catch(&err)
 
 	c := &compiler{ctx: ctx, catalog: catalog, functions: functions(), params: make([]Type, st.Params)}
+	c.leftBytes = cmp.Or(maxBytes, usualBytes)
 	result := c.query(st.Query, &scope{})
 	for i, t := range c.params {
 		if t == 0 {
@@ -102,16 +109,16 @@ func (c *compiler) tick() {
 	}
 }
 
-// spend counts bytes against maxBytes.
+// spend counts bytes against what the query may make.
 func (c *compiler) spend(bytes int) {
 	c.tick()
-	if c.spent += bytes; c.spent > maxBytes {
+	if c.leftBytes -= int64(bytes); c.leftBytes < 0 {
 		panic(tooLarge())
 	}
 }
 
 func tooLarge() *pgsql.Error {
-	return pgsql.Errorf(pgsql.CodeLimit, "the query about the catalog takes more than %d MiB", maxBytes>>20)
+	return pgsql.Errorf(pgsql.CodeLimit, "the query about the catalog takes too much memory")
 }
 
 // weight is roughly how many bytes values take.

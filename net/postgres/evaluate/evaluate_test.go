@@ -34,7 +34,7 @@ func TestJoinsCostWhatTheyFind(t *testing.T) {
 	} {
 		st, err := pgsql.Parse(sql)
 		must.Do(t, err)
-		q, err := Compile(t.Context(), st, counting(rows))
+		q, err := Compile(t.Context(), st, counting(rows), 0)
 		must.Do(t, err)
 		got, err := q.Run(nil)
 		must.Do(t, err)

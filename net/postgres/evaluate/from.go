@@ -80,7 +80,7 @@ func (c *compiler) called(s *pgsql.Source, sc *scope) *relation {
 
 	rel := &relation{uses: uses, columns: slices.Clone(result.Fields)}
 	if result.Type != RecordType {
-		rel.columns = []Column{{cmp.Or(s.Alias, s.Call.Text), result.Type, result.Fields}}
+		rel.columns = []Column{{Name: cmp.Or(s.Alias, s.Call.Text), Type: result.Type, Fields: result.Fields}}
 	}
 	width := len(rel.columns)
 	if s.Ordinality {
@@ -141,7 +141,7 @@ func (c *compiler) join(s *pgsql.Source, p *plan, before []binding, outer *scope
 func (c *compiler) using(s *pgsql.Source, left, right []binding, p *plan) (shared []binding) {
 	names := slices.Clone(s.Using)
 	for _, b := range left {
-		if s.Natural && !b.hidden && find(right, "", b.value.Name) != nil {
+		if s.Natural && !b.hidden && !b.value.IsSystem && find(right, "", b.value.Name) != nil {
 			names = append(names, b.value.Name)
 		}
 	}

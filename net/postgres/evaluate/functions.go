@@ -140,7 +140,7 @@ func splitPart(v []any) any {
 
 // join returns the texts that are not NULL, with a separator between them.
 func join(all []any, separator string) string {
-	if int64(len(all))*int64(len(separator)) > maxBytes {
+	if int64(len(all))*int64(len(separator)) > maxTextBytes {
 		panic(tooLarge())
 	}
 	var parts []string
@@ -170,7 +170,7 @@ func replaceMatches(v []any) any {
 	if strings.Trim(flags, "gi") != "" {
 		return pgsql.Unsupported("the flags %s of regexp_replace", flags)
 	}
-	if int64(len(text))*int64(len(with)) > maxBytes {
+	if int64(len(text))*int64(len(with)) > maxTextBytes {
 		return tooLarge()
 	}
 	with = strings.NewReplacer("$", "$$", `\&`, "${0}").Replace(with)

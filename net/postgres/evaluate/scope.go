@@ -104,7 +104,7 @@ func (c *compiler) star(names []string, sc *scope) []*expr {
 	for in := sc; in != nil; in = in.outer {
 		var all []*expr
 		for _, b := range in.bindings {
-			if len(names) == 0 && !b.hidden || len(names) > 0 && b.table == names[len(names)-1] {
+			if isMeant := len(names) == 0 && !b.hidden || len(names) > 0 && b.table == names[len(names)-1]; isMeant && !b.value.IsSystem {
 				c.spend(1 << 8)
 				all, c.touched = append(all, b.value), append(c.touched, b.value.uses...)
 			}

@@ -51,7 +51,7 @@ func (c *compiler) selection(q *pgsql.Query, outer *scope) *relation {
 		s.outputs = append(s.outputs, e)
 	}
 	for _, e := range s.outputs {
-		s.columns = append(s.columns, e.Column)
+		s.columns = append(s.columns, Column{Name: e.Name, Type: e.Type, Fields: e.Fields})
 	}
 
 	place := func(e *pgsql.Expr) int {
