@@ -53,7 +53,7 @@ func newSession(ctx context.Context, v *Server, conn net.Conn) *session {
 // newCatalog returns one that sees what the session's transaction does.
 func (s *session) newCatalog() *catalog.Catalog {
 	return catalog.New(catalog.Session{
-		User: s.db.User, Database: s.name, PID: s.id, ReadOnly: s.settings.onlyReads, Databases: s.db.Others,
+		User: s.db.User, Database: s.name, PID: s.id, ReadOnly: s.settings.onlyReads, Databases: s.db.Others, MemoryBytes: s.db.MemoryBytes,
 		Setting: s.settings.get, Settings: s.settings.all,
 		SetSetting: func(name, value string, local bool) error {
 			return s.set(command.Set{Name: strings.ToLower(name), Value: value, IsLocal: local})

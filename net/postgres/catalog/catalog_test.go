@@ -212,6 +212,19 @@ func TestChangesAreTranslated(t *testing.T) {
 	c.want(t, "SELECT day, note, (SELECT max(name) FROM customers) FROM orders WHERE id = 3", "2026-02-03|Ada3|x1")
 }
 
+func TestStringsGetTheTypesOfTheirColumns(t *testing.T) {
+	c := shop(t)
+	c.want(t, "CREATE TABLE v (id INT PRIMARY KEY, ok BOOL, data BYTEA, day DATE, clock TIMESTAMP, at TIMESTAMPTZ, note TEXT)", "")
+	c.want(t, `INSERT INTO v (id, ok, data, day, clock, at, note)
+		VALUES (1, 't', '\x00ff', '2026-01-31 +01', '2026-01-31 10:00:00+02', '2026-01-31 10:00', 't')`, "")
+	c.want(t, `INSERT INTO v VALUES (2, 'no', NULL, to_timestamp(0), to_timestamp(0) + interval '1 day', DATE '2026-01-31', '\x00')`, "")
+	c.want(t, `SELECT * FROM v`,
+		`1|t|\x00ff|2026-01-31|2026-01-31 10:00:00|2026-01-31 10:00:00+00|t; 2|f|NULL|1970-01-01|1970-01-02 00:00:00|2026-01-31 00:00:00+00|\x00`)
+
+	c.want(t, `UPDATE v SET ok = 'off', "day" = at + interval '1 day' WHERE data = '\x00ff'`, "")
+	c.want(t, `SELECT ok, day FROM v WHERE clock = '2026-01-31 10:00-05'::timestamp`, "f|2026-02-01")
+}
+
 func TestParametersGetTypes(t *testing.T) {
 	c := shop(t)
 	text := func(s string) []byte { return value.AppendText(nil, s) }

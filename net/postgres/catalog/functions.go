@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"aergo/contract/exact"
 	ev "aergo/net/postgres/evaluate"
 	"aergo/net/postgres/pgsql"
 )
@@ -117,7 +118,7 @@ func (d *database) objectFunctions() map[string]ev.Function {
 		"pg_get_constraintdef": ev.Func(ev.Text, d.constraintDefinition, ev.OID, ev.Bool).Omitting(1),
 		"pg_get_indexdef":      ev.Func(ev.Text, d.indexDefinition, ev.OID, ev.Int4, ev.Bool).Omitting(2),
 		"pg_table_is_visible":  ev.Func(ev.Bool, d.isVisible, ev.OID),
-		"pg_size_pretty":       ev.Func(ev.Text, prettySize, ev.Int8),
+		"pg_size_pretty":       ev.Func(ev.Text, prettySize, ev.Numeric),
 		"pg_get_keywords":      ev.Func(ev.RecordType, keywords).Set(fields(ev.Text, "word", "catcode", "catdesc")...),
 	}
 	for _, kind := range strings.Fields(`type function collation operator opclass opfamily conversion statistics_obj
@@ -213,7 +214,11 @@ func encodingCalled(v []any) any {
 }
 
 func prettySize(v []any) any {
-	n, units := v[0].(int64), []string{"bytes", "kB", "MB", "GB", "TB", "PB"}
+	n, fits := v[0].(exact.Number).Int64()
+	if !fits || n < 0 {
+		return pgsql.Unsupported("a size that is no count of bytes")
+	}
+	units := []string{"bytes", "kB", "MB", "GB", "TB", "PB"}
 	for ; n >= 10<<10 && len(units) > 1; units = units[1:] {
 		n = (n>>9 + 1) >> 1
 	}

@@ -93,7 +93,7 @@ func (c *compiler) node(e *pgsql.Expr, sc *scope) *expr {
 	case pgsql.Column:
 		return c.column(e.Names, sc)
 	case pgsql.Star:
-		return record(c.star(e.Names, sc))
+		return c.wholeRow(e.Names, sc)
 	case pgsql.Row:
 		return record(c.exprs(e.Args, sc))
 	case pgsql.Field:

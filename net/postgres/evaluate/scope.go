@@ -74,9 +74,23 @@ func (c *compiler) column(names []string, sc *scope) *expr {
 		}
 	}
 	if table == "" && sc.knows(name) {
-		return record(c.star([]string{name}, sc))
+		return c.wholeRow([]string{name}, sc)
 	}
 	panic(pgsql.Errorf(pgsql.CodeUndefinedColumn, "column %s does not exist", strings.Join(names, ".")))
+}
+
+// wholeRow returns the row of a table as a value, which is NULL where an outer join has found none.
+func (c *compiler) wholeRow(names []string, sc *scope) *expr {
+	columns := c.star(names, sc)
+	e := record(columns)
+	fields := e.eval
+	e.eval = func() any {
+		if slices.ContainsFunc(columns, func(column *expr) bool { return column.frame.row != nil }) {
+			return fields()
+		}
+		return nil
+	}
+	return e
 }
 
 // find returns the column of a name, nil if there is none. The table may be empty.

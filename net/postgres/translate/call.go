@@ -135,7 +135,7 @@ func (t *translator) spelled(e *pgsql.Expr) *pgsql.Expr {
 	if typ := t.typeOf(e); typ != value.TypeBool && typ != value.TypeTimestamp && typ != value.TypeTimestampZ {
 		return e
 	}
-	return &pgsql.Expr{Op: pgsql.Cast, Args: []*pgsql.Expr{e}, Type: &pgsql.Type{Name: "text"}}
+	return converted(e, value.TypeText)
 }
 
 // shown translates an argument of concat, for which true is t.
@@ -199,7 +199,7 @@ func (t *translator) cast(e *pgsql.Expr, to *pgsql.Type) string {
 	case typ == value.TypeDecimal:
 		return "CAST(" + t.expr(e) + " AS DECIMAL)"
 	case typ.IsDate():
-		return "as_" + to.Name + "(" + t.expr(e) + ")"
+		return "as_" + to.Name + "(" + t.expr(dateLiteral(e, typ)) + ")"
 	}
 
 	switch to.Name {

@@ -78,13 +78,24 @@ func (t *translator) node(e *pgsql.Expr) string {
 	return e.Text
 }
 
-// withoutSchema returns names in quotes, and without public if as many as kept follow it.
+// reserved are the words that are names in Postgres, and not in aergo or in its SQLite.
+var reserved = [...]string{
+	"add", "alter", "autoincrement", "between", "commit", "delete", "drop", "escape", "exists", "glob", "index", "insert",
+	"match", "nothing", "raise", "regexp", "set", "transaction", "update", "values",
+}
+
+// withoutSchema returns names without public if as many as kept follow it. They have quotes only where they need them,
+// since aergo takes an unknown column in quotes for a text that should have had single ones.
 func withoutSchema(names []string, kept int) (out []string) {
 	if len(names) > kept && names[0] == "public" {
 		names = names[1:]
 	}
 	for _, name := range names {
-		out = append(out, pgsql.Quote(name))
+		if slices.Contains(reserved[:], name) {
+			out = append(out, pgsql.Quote(name))
+		} else {
+			out = append(out, pgsql.Identifier(name))
+		}
 	}
 	return out
 }
@@ -191,7 +202,7 @@ func (t *translator) membership(e *pgsql.Expr) string {
 		return t.tight(left) + words + list(elementsOf(array.Text), candidate) + ")"
 	case pgsql.Param:
 		if t.params[array.N-1] = stated; stated == nil {
-			t.params[array.N-1] = arrayOf(t.typeOf(left))
+			t.params[array.N-1] = &pgsql.Type{Name: nameOf(t.typeOf(left)), IsArray: true}
 		}
 	}
 	// The digits of a decimal are kept only as JSON.

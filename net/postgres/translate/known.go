@@ -51,7 +51,8 @@ var typesOfCasts = [...]struct {
 	name string
 	typ  value.Type
 }{
-	{"bool", value.TypeBool}, {"int8", value.TypeInteger}, {"int4", value.TypeInteger}, {"int2", value.TypeInteger},
+	{"bool", value.TypeBool}, {"bytea", value.TypeBytes},
+	{"int8", value.TypeInteger}, {"int4", value.TypeInteger}, {"int2", value.TypeInteger},
 	{"numeric", value.TypeDecimal}, {"float8", value.TypeDecimal}, {"float4", value.TypeDecimal},
 	{"date", value.TypeDate}, {"time", value.TypeTime}, {"timestamp", value.TypeTimestamp}, {"timestamptz", value.TypeTimestampZ},
 }
@@ -65,14 +66,18 @@ func typeCalled(name string) value.Type {
 	return value.TypeAny
 }
 
-// arrayOf returns the type of arrays that values of a type are looked for in.
-func arrayOf(typ value.Type) *pgsql.Type {
+// nameOf returns what a cast calls a type.
+func nameOf(typ value.Type) string {
 	for _, c := range typesOfCasts {
 		if c.typ == typ {
-			return &pgsql.Type{Name: c.name, IsArray: true}
+			return c.name
 		}
 	}
-	return &pgsql.Type{Name: "text", IsArray: true}
+	return "text"
+}
+
+func converted(e *pgsql.Expr, to value.Type) *pgsql.Expr {
+	return &pgsql.Expr{Op: pgsql.Cast, Args: []*pgsql.Expr{e}, Type: &pgsql.Type{Name: nameOf(to)}}
 }
 
 // typeOf returns the type of an expression where that is plain to see, and any elsewhere.
@@ -94,10 +99,20 @@ func (t *translator) typeOf(e *pgsql.Expr) value.Type {
 		if strings.Contains("*/%^", e.Text) || strings.Contains("+-", e.Text) && t.isNumber(e.Args[len(e.Args)-1]) && (len(e.Args) == 1 || t.isNumber(e.Args[0])) {
 			return value.TypeDecimal
 		}
+		if strings.Contains("+-", e.Text) && len(e.Args) == 2 && isInterval(e.Args[1]) {
+			if typ := t.typeOf(e.Args[0]); typ != value.TypeDate {
+				return typ
+			}
+			return value.TypeTimestamp
+		}
 	case pgsql.Call:
 		switch {
 		case slices.Contains([]string{"count", "sum", "avg", "abs", "round", "floor", "ceil", "length", "extract", "date_part"}, e.Text):
 			return value.TypeDecimal
+		case e.Text == "now", e.Text == "current_timestamp", e.Text == "to_timestamp":
+			return value.TypeTimestampZ
+		case e.Text == "localtimestamp":
+			return value.TypeTimestamp
 		case e.Text == "current_date", e.Text == "date" && len(e.Args) == 1:
 			return value.TypeDate
 		case (e.Text == "min" || e.Text == "max") && len(e.Args) == 1:
@@ -119,8 +134,8 @@ func (t *translator) beside(e *pgsql.Expr, others ...*pgsql.Expr) *pgsql.Expr {
 		return e
 	}
 	for _, other := range others {
-		if t.typeOf(other) == value.TypeBool {
-			return &pgsql.Expr{Op: pgsql.Cast, Args: []*pgsql.Expr{e}, Type: &pgsql.Type{Name: "bool"}}
+		if typ := t.typeOf(other); typ == value.TypeBool || typ == value.TypeBytes {
+			return converted(e, typ)
 		} else if value.IsDecimal([]byte(e.Text)) && t.isNumber(other) {
 			return &pgsql.Expr{Op: pgsql.Number, Text: e.Text}
 		}

@@ -86,14 +86,18 @@ func (t *translator) pieces(st *pgsql.Statement) string {
 	}
 
 	var b strings.Builder
+	target := targetOf(all)
+	if target.name != "" {
+		t.from = []*pgsql.Source{{Name: target.name}}
+	}
 	for i, piece := range all {
+		if target.name != "" {
+			piece = t.assigned(piece, all[:i], target)
+		}
 		if i > 0 && !piece.Glued {
 			b.WriteByte(' ')
 		}
 		b.WriteString(t.piece(piece))
-		if name := targetOf(all[:i+1]); name != "" {
-			t.from = []*pgsql.Source{{Name: name}}
-		}
 	}
 	return b.String()
 }
@@ -111,16 +115,6 @@ func (t *translator) piece(piece pgsql.Piece) string {
 		return t.sources(piece.From)
 	}
 	return piece.Text
-}
-
-// targetOf returns the table that pieces end with, if they are UPDATE or DELETE FROM and its name.
-func targetOf(all []pgsql.Piece) string {
-	if len(all) == 2 && all[0].Word == "update" || len(all) == 3 && all[0].Word == "delete" {
-		if names, err := pgsql.ParseName(all[len(all)-1].Text); err == nil {
-			return names[0]
-		}
-	}
-	return ""
 }
 
 // definition returns the pieces of a CREATE or an ALTER without the words that mean nothing to aergo. A new table
