@@ -16,6 +16,8 @@ type Runtime interface {
 	// Declare calls add for every unit that the transaction may touch as far as it tells by itself, if the resolver,
 	// which may be nil, decides its conflicts. A transaction that cannot be read declares nothing.
 	Declare(tx *object.Transaction, dict any, resolver contract.Resolver, add func(contract.Access))
+	// Written returns the tables whose rows calls may change that run on a state, in any order and perhaps repeatedly.
+	Written(state contract.View) ([]string, error)
 	// Run decides the transaction on the view. m is what a merge knows beforehand; it is nil
 	// outside merges. An error is a failure to execute, never a verdict.
 	Run(tx *object.Transaction, dict any, view contract.View, m *contract.Merging, out *contract.Outcome) error

@@ -91,7 +91,7 @@ func (c *cellMerge) hasReplacedOurs(a Alternative) bool {
 	}
 	before := c.Before(a.By)
 	isUnseen := func(w *Act) bool { return !w.adds() && !c.Saw(a.By, w.Tx) }
-	return c.Call(c.Ours, before) == Tx{} && !slices.ContainsFunc(c.withClears(c.between(c.Ours, before)), isUnseen)
+	return c.lastCall(c.Ours, before) == Tx{} && !slices.ContainsFunc(c.withClears(c.between(c.Ours, before)), isUnseen)
 }
 
 // becomes returns what the value that one side shows is in the merged cell, with the other side's additions.

@@ -39,7 +39,7 @@ func (c *cellMerge) compare() Cell {
 
 	base := c.common()
 	ours, theirs := c.side(0, acts[0], base), c.side(1, acts[1], base)
-	if (!theirs.isExplained || c.field == Existence) && c.Call(c.Theirs, c.Ours) != (Tx{}) {
+	if (!theirs.isExplained || c.field == Existence) && c.lastCall(c.Theirs, c.Ours) != (Tx{}) {
 		return nil
 	}
 	o, t := c.added(ours, theirs, base), c.added(theirs, ours, base)
@@ -216,8 +216,8 @@ func (c *cellMerge) nameChanged(s *side, cell Cell, base common) {
 	case s.misfit != nil:
 		cell[0].By = s.misfit.Tx
 	case isOld && !c.isEdited(s, base):
-	case c.Call(here, there) != (Tx{}) && (c.field == Existence || !c.isShared(here, there, s.cell.Shown())):
-		cell[0].By = c.Call(here, there)
+	case c.lastCall(here, there) != (Tx{}) && (c.field == Existence || !c.isShared(here, there, s.cell.Shown())):
+		cell[0].By = c.lastCall(here, there)
 	case base.isSingle && base.block != (Block{}) && c.at(base.block).Fields != nil:
 		cell[0].By = c.named(s, cell)[0].By
 	}
@@ -231,7 +231,7 @@ func (c *cellMerge) named(s *side, cell Cell) Cell {
 		if acts := c.between(here, b).all; len(acts) > 0 {
 			last = acts[len(acts)-1].Tx
 		} else {
-			last = c.Call(here, b)
+			last = c.lastCall(here, b)
 		}
 		if last != (Tx{}) {
 			break

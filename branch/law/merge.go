@@ -22,8 +22,8 @@ type History interface {
 	// Only returns the acts on a row that one block has and another has not, in any order.
 	Only(in, notIn Block, row string) []*Act
 	// Call returns the last call of a contract that one block has and another has not, zero if there is
-	// none. What calls do is in no act.
-	Call(in, notIn Block) Tx
+	// none or if no call can change the row. What calls do is in no act.
+	Call(in, notIn Block, row string) Tx
 	// Has says whether a block has a transaction, Lacks whether it knows of one that it does not have.
 	Has(at Block, tx Tx) bool
 	Lacks(at Block, tx Tx) bool
@@ -191,6 +191,9 @@ func (l *actList) of(field string) []*Act {
 func (m *Merge) newRowMerge(key string) *rowMerge {
 	return &rowMerge{Merge: m, key: key, sides: [2]Block{m.Ours, m.Theirs}}
 }
+
+// lastCall returns the last call that may have changed the row, of those that one block has and another has not.
+func (r *rowMerge) lastCall(in, notIn Block) Tx { return r.Call(in, notIn, r.key) }
 
 func (r *rowMerge) at(b Block) *indexedRow {
 	for _, row := range r.rows {

@@ -162,7 +162,7 @@ func (c *cellMerge) caller(start Block, a Alternative, news, had []*Act) Tx {
 			continue
 		}
 		before := c.Before(w.Tx)
-		if call = c.Call(start, before); call == (Tx{}) {
+		if call = c.lastCall(start, before); call == (Tx{}) {
 			return call
 		}
 		isSame := c.field != Existence || !w.deletes() || slices.Equal(c.at(before).Fields, c.at(start).Fields)
@@ -235,7 +235,7 @@ func (c *cellMerge) withClears(l *actList) []*Act {
 // from before a side has deleted the row, if one of these will do.
 func (c *cellMerge) start() (b Block, isKnown bool) {
 	knows := func(b Block) bool { return c.field == Existence || c.at(b).Fields != nil }
-	isCalled := c.Call(c.Theirs, c.Ours) != Tx{}
+	isCalled := c.lastCall(c.Theirs, c.Ours) != Tx{}
 	candidates := []Block{c.Ours, c.Theirs}
 	if isCalled {
 		candidates = append(candidates[:1], c.Bases(c.Ours, c.Theirs)...)
@@ -249,7 +249,7 @@ func (c *cellMerge) start() (b Block, isKnown bool) {
 	}
 	usable := slices.DeleteFunc(candidates, func(b Block) bool { return !knows(b) || c.surplus(b) != nil })
 	if slices.Contains(usable, c.Ours) { // what its calls have done is in no act
-		usable = slices.DeleteFunc(usable, func(b Block) bool { return c.Call(c.Ours, b) != Tx{} })
+		usable = slices.DeleteFunc(usable, func(b Block) bool { return c.lastCall(c.Ours, b) != Tx{} })
 	}
 	if len(usable) > 0 { // the less is done again, the more stays as earlier merges have found it
 		return slices.MinFunc(usable, func(a, b Block) int {
@@ -258,10 +258,10 @@ func (c *cellMerge) start() (b Block, isKnown bool) {
 	}
 	if isCalled && c.surplus(c.Ours) == nil {
 		for _, b := range c.uncalled() {
-			for c.Lacks(c.Ours, c.Call(b, c.Ours)) { // that call waits
-				b = c.Before(c.Call(b, c.Ours))
+			for c.Lacks(c.Ours, c.lastCall(b, c.Ours)) { // that call waits
+				b = c.Before(c.lastCall(b, c.Ours))
 			}
-			if b = c.beforeSurplus(b); knows(b) && c.Call(b, c.Ours) == (Tx{}) {
+			if b = c.beforeSurplus(b); knows(b) && c.lastCall(b, c.Ours) == (Tx{}) {
 				return b, true
 			}
 		}

@@ -86,7 +86,7 @@ func (w *world) Only(in, notIn law.Block, row string) (acts []*law.Act) {
 	return acts
 }
 
-func (w *world) Call(in, notIn law.Block) law.Tx {
+func (w *world) Call(in, notIn law.Block, _ string) law.Tx {
 	if calls := w.block(in).has &^ w.block(notIn).has; w.calls && calls != 0 {
 		return law.Tx{Batch: object.Hash{1}, Index: uint64(bits.Len64(calls) - 1)}
 	}

@@ -6,6 +6,7 @@ import (
 
 	"aergo/contract"
 	"aergo/contract/engine"
+	"aergo/repo/state/key"
 )
 
 // Reach is what the functions that a call names may do, whatever its arguments and the rows are.
@@ -49,4 +50,27 @@ func (rt *Runtime) Reach(view contract.Reader, call *Call) (Reach, error) {
 	slices.Sort(r.Writes)
 	r.Writes = slices.Compact(r.Writes)
 	return r, nil
+}
+
+// Written returns the tables whose rows the functions of any contract may change, in any order and perhaps repeatedly.
+func (rt *Runtime) Written(view contract.View) (tables []string, err error) {
+	err = view.Rows(key.TablePrefix(ContractTable), func(k, _ []byte) (bool, error) {
+		_, _, tuple, err := key.Split(k)
+		if err != nil {
+			return false, err
+		}
+		name, err := key.Decode(tuple)
+		if err != nil || len(name) != 1 {
+			return true, err
+		}
+
+		c, err := rt.Find(view, name[0].String())
+		if c != nil {
+			for _, f := range c.Functions {
+				tables = append(tables, f.Writes...)
+			}
+		}
+		return true, err
+	})
+	return tables, err
 }

@@ -87,6 +87,9 @@ func (rt *Runtime) Declare(tx *object.Transaction, dict any, resolver contract.R
 	}
 }
 
+// Written returns the tables whose rows calls may change: none, since this runtime runs no calls.
+func (*Runtime) Written(contract.View) ([]string, error) { return nil, nil }
+
 // Declarer returns what tells what the transactions of a block touch. That follows from them alone.
 func (rt *Runtime) Declarer(contract.View) contract.Declarer { return declarer{rt} }
 

@@ -56,6 +56,8 @@ type product struct {
 	ledger   *branch.Ledger
 	txs      map[law.Tx]int
 	branches int
+	// call, if it is not empty, is a line that comes before each edit.
+	call string
 }
 
 var (
@@ -116,6 +118,9 @@ func (p *product) Do(on *book.View, tx int, acts []book.Act) *book.View {
 		ops = append(ops, fmt.Sprintf(`{%s,"table":"t","key":%q}`, op, rowNames[first.Row]))
 	}
 	p.goOn(on)
+	if p.call != "" {
+		repotest.Apply(p.t, p.r, p.call)
+	}
 	_, err := p.r.ApplyLines(p.t.Context(), repotest.Lines(`{"tx":[`+strings.Join(ops, ",")+`]}`))
 	p.must(err)
 	done, err := p.r.Commit(p.t.Context(), repo.CommitRequest{Message: "edit"})

@@ -13,8 +13,8 @@ import (
 	"aergo/repo/state"
 )
 
-// history reads the past of two heads, and keeps what it has read. It implements law.History: its first error
-// sticks, and the answers after it mean nothing.
+// history reads the past of two heads, and keeps what it has read. With a planner it implements law.History: its first
+// error sticks, and the answers after it mean nothing.
 type history struct {
 	ctx    context.Context
 	ledger *branch.Ledger
@@ -225,9 +225,6 @@ func (h *history) Bases(a, b law.Block) []law.Block {
 func (h *history) Only(in, notIn law.Block, row string) []*law.Act {
 	return h.difference(in, notIn).acts[row]
 }
-
-// Call implements law.History.
-func (h *history) Call(in, notIn law.Block) law.Tx { return h.difference(in, notIn).call }
 
 // difference reads the transactions that one block has and another has not. It costs as much as they differ.
 // What edition 1 has dropped was seen, and has done nothing.

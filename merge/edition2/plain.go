@@ -253,10 +253,10 @@ func (p *planner) findRecorded() {
 }
 
 // findUnaccounted adds the rows that merges of the source have changed, though no transaction comes for them.
-// Calls account for what they change, and closed tables are what calls make of them on each branch.
+// Calls account for what they may change, and closed tables are what calls make of them on each branch.
 func (p *planner) findUnaccounted() {
 	isMerge := func(b ancestry.Block) bool { return !b.Absorbed.IsZero() }
-	if p.hasCalls || len(p.common) < 2 && !slices.ContainsFunc(slices.Collect(maps.Values(p.alone)), isMerge) {
+	if len(p.common) < 2 && !slices.ContainsFunc(slices.Collect(maps.Values(p.alone)), isMerge) {
 		return
 	}
 	for _, base := range p.common {
@@ -264,6 +264,9 @@ func (p *planner) findUnaccounted() {
 			kind, name, _, err := key.Split(k)
 			if err != nil || kind != key.KindRow && kind != key.KindSchema || p.touched[string(k)] != nil {
 				return nil //nolint:nilerr // it lies beside the tables
+			}
+			if p.hasCalls && p.mayBeCalled(string(k)) {
+				return p.err
 			}
 			_, isClosed := rowcode.Lookup(p.schemaRow(p.ours, name), table.RuleField(string(rule.Closed)))
 			if ours := p.shown(p.ours, string(k)); !bytes.Equal(ours, theirs) && (!isClosed || kind == key.KindSchema) {

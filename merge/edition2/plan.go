@@ -30,6 +30,7 @@ type planner struct {
 	txs       []incoming
 	fresh     uint64 // how many of them the target has no verdict on
 	hasCalls  bool
+	callable  *callable // nil until it is asked for
 	touched   map[string]*touched
 	order     []*touched
 	contested map[string]bool
@@ -188,7 +189,7 @@ func (p *planner) begin() {
 	p.want(maps.Clone(p.contested))
 	p.resolver = &resolver{planner: p, answers: map[[2]string]answer{}, resolved: map[string][]string{}}
 	p.merge = &law.Merge{
-		History: p.history, Ours: p.ours.ID, Theirs: p.theirs.ID, Join: p.resolver.join, Left: map[law.Tx]bool{}, Insisted: map[law.Tx]bool{},
+		History: p, Ours: p.ours.ID, Theirs: p.theirs.ID, Join: p.resolver.join, Left: map[law.Tx]bool{}, Insisted: map[law.Tx]bool{},
 	}
 	if rows := slices.Sorted(maps.Keys(p.contested)); len(rows) > 0 {
 		for _, b := range append(p.Bases(p.ours.ID, p.theirs.ID), p.ours.ID, p.theirs.ID) {

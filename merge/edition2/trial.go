@@ -83,7 +83,7 @@ func (t *trial) rule() (rest []contract.Effect) {
 func (t *trial) share(s *sharing) {
 	// A row that a call has made comes by that call, or not at all.
 	isKnown := func(b law.Block) bool { return t.Row(b, s.key).Fields != nil }
-	s.shareOut(s.from != nil || !t.hasCalls || isKnown(t.ours.ID) || slices.ContainsFunc(t.Bases(t.ours.ID, t.theirs.ID), isKnown))
+	s.shareOut(s.from != nil || !t.hasCalls || !t.mayBeCalled(s.key) || isKnown(t.ours.ID) || slices.ContainsFunc(t.Bases(t.ours.ID, t.theirs.ID), isKnown))
 	for _, in := range s.txs {
 		ruling := t.found.Rulings[in.Tx]
 		if ruling == nil {

@@ -1,0 +1,93 @@
+package edition2_test
+
+import (
+	"context"
+	"fmt"
+	"sync/atomic"
+	"testing"
+
+	"aergo/internal/test/book"
+	"aergo/internal/test/must"
+	"aergo/internal/test/random"
+	"aergo/internal/test/repotest"
+	"aergo/repo"
+	"aergo/repo/object"
+	"aergo/repo/store"
+)
+
+// payroll looks up whom it pays, so that its calls cannot tell what they touch.
+const payroll = `CREATE TABLE staff (id TEXT PRIMARY KEY, payee TEXT);
+CREATE TABLE paid (payee TEXT PRIMARY KEY, total INTEGER NOT NULL);
+CREATE FUNCTION pay(who TEXT) AS
+  LET receiver = (SELECT payee FROM staff WHERE id = who);
+  UPDATE paid SET total = total + 1 WHERE payee = receiver;
+END;`
+
+const payment = `{"call":"payroll.pay","args":["ann"]}`
+
+// withCalls makes a product call the payroll before each edit.
+func (p *product) withCalls() *product {
+	_, err := p.r.SetContract(p.t.Context(), "payroll", []byte(payroll))
+	p.must(err)
+	repotest.Apply(p.t, p.r,
+		`{"op":"insert","table":"staff","key":"ann","fields":{"payee":"bank"}}`, `{"op":"insert","table":"paid","key":"bank","fields":{"total":0}}`)
+	p.call = payment
+	return p
+}
+
+// Edits of a table that no contract writes keep to the book as strictly beside calls as without them.
+func TestHistoriesBesideCalls(t *testing.T) {
+	first := random.Seed(t)
+	for _, opts := range []book.Options{{}, {Back: true}, {Groups: true}} {
+		for seed := first; seed < first+uint64(max(1, *histories/22)); seed++ {
+			var p *product
+			_, err := book.Play(func() book.Subject {
+				p = newProduct(t).withCalls()
+				return p
+			}, seed, opts)
+			must.Do(t, err)
+			_, err = p.r.Verify(t.Context(), repo.VerifyRequest{All: true})
+			must.Do(t, err)
+		}
+	}
+}
+
+// counted is a store that counts what is read.
+type counted struct {
+	store.Reader
+	reads *atomic.Int64
+}
+
+func (c counted) Get(ctx context.Context, h object.Hash) ([]byte, error) {
+	c.reads.Add(1)
+	return c.Reader.Get(ctx, h)
+}
+
+// A merge with a call that cannot tell what it touches reads as much of large tables as of small ones, but for the
+// height of their trees. Who validates it does all that its maker does.
+func TestAMergeWithACallCostsWhatHasChanged(t *testing.T) {
+	reads := func(rows int) int64 {
+		p := newProduct(t).withCalls()
+		var lines []string
+		for i := range rows {
+			lines = append(lines, repotest.PutLine(fmt.Sprint("k", i), i), fmt.Sprintf(`{"op":"insert","table":"paid","key":"k%d","fields":{"total":0}}`, i))
+		}
+		repotest.Commit(t, p.r, "payroll")
+		repotest.Apply(t, p.r, lines...)
+		start := p.Start()
+		source := p.Merge(p.commit(start, put(1)), p.commit(start, book.Act{Kind: book.Put, Row: 1, Value: 7}))
+		merged := p.Merge(p.commit(start, put(2)), source)
+		p.wantNumber(merged, 2, 1)
+
+		objects := counted{repotest.Chain(p.r).Objects, new(atomic.Int64)}
+		l := repotest.Ledger(t, p.r, objects)
+		b, err := l.Block(t.Context(), merged.Head.(object.Hash))
+		p.must(err)
+		p.must(l.Validate(t.Context(), b))
+		return objects.reads.Load()
+	}
+	few, many := reads(300), reads(10_000)
+	if many > 3*few/2 {
+		t.Errorf("%d objects are read with 300 rows in each table, %d with 10,000", few, many)
+	}
+}
