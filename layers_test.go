@@ -442,7 +442,7 @@ func house() []room {
 				"contract/program", "contract/rule", "branch", "branch/ancestry", "branch/conflicts", "branch/law", "branch/dispute", "branch/runset", "consensus/directory",
 				"contract/table", "contract/table/operation", "contract/table/roweffect", "contract/table/fieldeffect", "contract/table/rowcode", "contract", "contract/value", "repo/state", "repo/state/key", "repo/object",
 			},
-			tests: []string{"repo", "repo/ref"},
+			tests: []string{"repo", "repo/ref", "repo/store"},
 		},
 		{
 			// Frozen: what merges of edition 1 come to is fixed for ever.

@@ -359,3 +359,59 @@ func TestWhoGetsLists(t *testing.T) {
 		}
 	}
 }
+
+// A list does not say how long its call makes a row, so additions behind the call keep their order.
+func TestRowsThatAListedCallWritesGrowInBlockOrder(t *testing.T) {
+	b, head, _ := rambling(t, random.New(t), 100, 0)
+	call := func() Span {
+		p := NewPending(head)
+		p.Open.Add(&object.Transaction{Kind: object.TransactionCall})
+		return Span{Batch: b.sign(b.ada, head, p, nil), Count: 1}
+	}
+	head = b.commit(head, put("r", num("a", 1)))
+	spans := []Span{call(), {Batch: b.growing(head, 2, 10), Count: 2}, call()}
+	tree := dtt.Par(dtt.Seq(dtt.Serial(1), dtt.Even(2, 2)), dtt.Serial(1))
+
+	x := b.executor(head, 2)
+	x.Confine(&object.Access{Keys: [][]byte{keyIn("t", "r")}, Lists: []object.AccessList{{Written: []uint64{0}}, {Place: 3}}})
+	if err := x.Follow(t.Context(), spans, tree); FaultOf(err) != FaultTreeConflict {
+		t.Errorf("error is %v", err)
+	}
+}
+
+// What transactions declare decides disputes of edition 1, so no list stands in its place while one is open.
+func TestNoListsBesideDisputes(t *testing.T) {
+	b, head, calls := rambling(t, random.New(t), 100, discoveryCalls)
+	b.Edition = 1
+	disputed := b.stranded(b.ada, head, nil, put("disputed", num("a", 1)))
+	head = b.commit(head, put("disputed", num("a", 2)))
+	head = b.make(plan{parent: &head, spans: []Span{{Batch: disputed, Count: 1}}})
+
+	b.Edition = AccessEdition
+	batch := b.sign(b.ada, head, calls, nil)
+	spans := []Span{{Batch: batch, Count: batch.Count}}
+	if block := b.make(plan{parent: &head, spans: spans}); !block.Header.Access.IsZero() {
+		t.Error("the block has lists")
+	}
+
+	var place uint64
+	must.Do(t, b.Transactions(t.Context(), batch, 0, batch.Count, func(index uint64, tx *object.Transaction, _ *object.Chunk) error {
+		if tx.Kind == object.TransactionCall {
+			place = index
+		}
+		return nil
+	}))
+	b.Runtime = idler{b.Runtime}
+	x := b.executor(head, 2)
+	x.Confine(&object.Access{Lists: []object.AccessList{{Place: place}}})
+	if err := x.Follow(t.Context(), spans, dtt.Serial(int(batch.Count))); FaultOf(err) != FaultAccess {
+		t.Errorf("error is %v", err)
+	}
+}
+
+// idler runs transactions that touch nothing.
+type idler struct{ Runtime }
+
+func (idler) Run(*object.Transaction, any, contract.View, *contract.Merging, *contract.Outcome) error {
+	return nil
+}

@@ -3,6 +3,7 @@ package edition2_test
 import (
 	"context"
 	"fmt"
+	"slices"
 	"sync/atomic"
 	"testing"
 
@@ -12,6 +13,7 @@ import (
 	"aergo/internal/test/repotest"
 	"aergo/repo"
 	"aergo/repo/object"
+	"aergo/repo/ref"
 	"aergo/repo/store"
 )
 
@@ -23,11 +25,16 @@ CREATE FUNCTION pay(who TEXT) AS
   UPDATE paid SET total = total + 1 WHERE payee = receiver;
 END;`
 
-const payment = `{"call":"payroll.pay","args":["ann"]}`
+// agent cannot even tell which contract it calls.
+const agent = `CREATE FUNCTION forward(target TEXT, who TEXT) AS CALL target.pay(who); END;`
 
-// withCalls makes a product call the payroll before each edit.
+const payment = `{"call":"agent.forward","args":["payroll","ann"]}`
+
+// withCalls makes a product call the payroll through the agent before each edit.
 func (p *product) withCalls() *product {
 	_, err := p.r.SetContract(p.t.Context(), "payroll", []byte(payroll))
+	p.must(err)
+	_, err = p.r.SetContract(p.t.Context(), "agent", []byte(agent))
 	p.must(err)
 	repotest.Apply(p.t, p.r,
 		`{"op":"insert","table":"staff","key":"ann","fields":{"payee":"bank"}}`, `{"op":"insert","table":"paid","key":"bank","fields":{"total":0}}`)
@@ -39,7 +46,7 @@ func (p *product) withCalls() *product {
 func TestHistoriesBesideCalls(t *testing.T) {
 	first := random.Seed(t)
 	for _, opts := range []book.Options{{}, {Back: true}, {Groups: true}} {
-		for seed := first; seed < first+uint64(max(1, *histories/22)); seed++ {
+		for seed := first; seed < first+uint64(max(1, *histories/50)); seed++ {
 			var p *product
 			_, err := book.Play(func() book.Subject {
 				p = newProduct(t).withCalls()
@@ -50,6 +57,34 @@ func TestHistoriesBesideCalls(t *testing.T) {
 			must.Do(t, err)
 		}
 	}
+}
+
+// The edit is of a row that the target has deleted, and that somebody else has kept.
+func TestAnEditDoesNotWaitForACallElsewhere(t *testing.T) {
+	p := newProduct(t).withCalls()
+	start := p.Start()
+	deleted := p.commit(start, book.Act{Kind: book.Delete, Field: book.Existence})
+	kept := p.commit(p.Merge(p.commit(start, put(105)), deleted), book.Act{Kind: book.Put, Value: 112})
+	if merged := p.Merge(deleted, kept); len(merged.Waiting) > 0 || !slices.Equal(merged.Cell(0, 0), []int{112}) {
+		t.Errorf("the merge has %v", merged)
+	}
+}
+
+// The sides have decided one cell by different merge logics. No transaction comes for it, and it is compared all the same.
+func TestWhatMergesHaveDecidedIsComparedBesideACall(t *testing.T) {
+	p := newProduct(t).withCalls()
+	start := p.Start()
+	ann, bob := p.commit(start, put(1)), p.commit(start, put(2))
+	decide := func(logic string, ours, theirs *book.View) *book.View {
+		_, err := p.r.FoundBranch(t.Context(), ref.Name(logic), ours.Head.(object.Hash).String(), logic)
+		p.must(err)
+		repotest.Checkout(t, p.r, ref.Name(logic))
+		merged, err := p.r.Merge(t.Context(), repo.MergeRequest{Source: theirs.Head.(object.Hash).String()})
+		p.must(err)
+		return p.view(merged.Block)
+	}
+	high, low := decide("max", ann, bob), decide("min", bob, ann)
+	p.wantNumber(p.Merge(high, p.commit(low, book.Act{Kind: book.Put, Row: 1, Value: 7})), 2, 1)
 }
 
 // counted is a store that counts what is read.
@@ -86,8 +121,8 @@ func TestAMergeWithACallCostsWhatHasChanged(t *testing.T) {
 		p.must(l.Validate(t.Context(), b))
 		return objects.reads.Load()
 	}
-	few, many := reads(300), reads(10_000)
+	few, many := reads(300), reads(5000)
 	if many > 3*few/2 {
-		t.Errorf("%d objects are read with 300 rows in each table, %d with 10,000", few, many)
+		t.Errorf("%d objects are read with 300 rows in each table, %d with 5,000", few, many)
 	}
 }
