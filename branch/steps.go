@@ -47,8 +47,8 @@ func (l *Ledger) Steps(ctx context.Context, b Block) (uint64, error) {
 	return stepsOf(ctx, l.Chain, body.Entries, receipts, nil)
 }
 
-// stepsOf adds up the costs of those transactions of entries that are calls. It tells each entry's batch, with the
-// sum so far, to after, which may be nil.
+// stepsOf adds up the costs of those transactions of entries that are calls. It tells each entry's batch,
+// with the sum so far, to after, which may be nil.
 func stepsOf(ctx context.Context, c Chain, entries []object.Entry, receipts *object.Receipts, after func(batch object.Hash, steps uint64)) (steps uint64, err error) {
 	left, used := receipts.Runs, uint64(0) // used is how many transactions have had the first one
 	add := func(_ uint64, tx *object.Transaction, _ *object.Chunk) error {

@@ -46,7 +46,7 @@ func TestLongStoriesServed(t *testing.T) {
 
 // unheard are the verbs that no story can come to: the end, what is shown on terminals only,
 // and what programs use.
-var unheard = []string{"Close", "InTheWay", "Submit", "Submission"}
+var unheard = []string{"Close", "InTheWay", "ReplayExcluded", "Submit", "Submission"}
 
 // TestLongJobs has 50 jobs at once push into one ledger.
 func TestLongJobs(t *testing.T) {

@@ -66,8 +66,8 @@ func SealSubmissions(ctx context.Context, r *plumbing.Repository, name ref.Name)
 }
 
 // Seal adds a block of accepted batches to a change of the repository. It returns the outcome of each batch, which
-// holds once the change is made. The block ends before the batch with which calls would take too many steps; one that
-// takes too many by itself is refused.
+// holds once the change is made. The block ends before the batch with which calls would take too many
+// steps; one that takes too many by itself is refused.
 func Seal(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, name ref.Name, open []*branch.Accepted) (SealedSubmissions, []inbox.Settled, error) {
 	var refused []inbox.Settled
 	for taken := open; ; {
