@@ -5,7 +5,6 @@ import (
 	"context"
 	"hash/fnv"
 	"math"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -277,16 +276,15 @@ func (d *database) addRule(r *relation, each *rule.Rule, schema *table.Schema) {
 
 // takeSize takes the digits of a column from the check that DECIMAL(12,2) becomes, and says whether it is that one.
 func (c *column) takeSize(check string) bool {
-	if !strings.HasPrefix(check, "round(") || c.typ != evaluate.Numeric {
+	name, _, _ := strings.Cut(strings.TrimPrefix(check, "round("), ", ")
+	rest, isRounded := strings.CutPrefix(check, "round("+name+", ")
+	digits, zeros, isBounded := strings.Cut(rest, ") = "+name+" AND abs("+name+") < 1")
+	scale, err := strconv.Atoi(digits)
+	if c.typ != evaluate.Numeric || !isRounded || !isBounded || err != nil || strings.Trim(zeros, "0") != "" {
 		return false
 	}
-	name := `(?:\w+|"[^"]*")`
-	found := regexp.MustCompile(`^round\(` + name + `, (\d+)\) = ` + name + ` AND abs\(` + name + `\) < 1(0*)$`).FindStringSubmatch(check)
-	if found != nil {
-		c.scale, _ = strconv.Atoi(found[1])
-		c.digits = c.scale + len(found[2])
-	}
-	return found != nil
+	c.digits, c.scale = scale+len(zeros), scale
+	return true
 }
 
 // literal returns a value in SQL, as Postgres shows a default.
