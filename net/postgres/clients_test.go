@@ -19,8 +19,9 @@ import (
 
 var update = flag.Bool("update", false, "write what the clients print to testdata/clients")
 
-// TestClients has real tools look at a repository, and compares what they print. It needs Debian's postgresql-client,
-// libpostgresql-jdbc-java, a Java, python3-sqlalchemy, python3-psycopg2 and python3-pandas.
+// TestClients has real tools look at a repository, and compares what they print. It needs Debian's
+// postgresql-client, libpostgresql-jdbc-java, a Java, python3-sqlalchemy, python3-psycopg2 and
+// python3-pandas.
 func TestClients(t *testing.T) {
 	python := cmp.Or(os.Getenv("AERGO_PYTHON"), "/usr/bin/python3")
 	driver := cmp.Or(os.Getenv("AERGO_PGJDBC"), "/usr/share/java/postgresql.jar")

@@ -116,7 +116,8 @@ func fromEpoch(args []sqlite3.Value) (any, error) {
 	return written(at, value.TypeTimestampZ, err)
 }
 
-// inZone returns AT TIME ZONE: what clocks there show at a moment, or the moment at which they show a timestamp.
+// inZone returns AT TIME ZONE: what clocks there show at a moment, or the moment at which they show a
+// timestamp.
 func inZone() dateFunction {
 	zone := time.UTC
 	return func(at time.Time, is value.Type, args []sqlite3.Value) (any, error) {
@@ -149,7 +150,8 @@ func matcher() func(args []sqlite3.Value) (any, error) {
 	}
 }
 
-// likeAsGlob returns the pattern of GLOB for one of LIKE, its escape character, and the flag i for letters in any case.
+// likeAsGlob returns the pattern of GLOB for one of LIKE, its escape character, and the flag i for letters in
+// any case.
 func likeAsGlob(args []sqlite3.Value) (any, error) {
 	escape, anyCase := args[1].Text(), args[2].Text() == "i"
 

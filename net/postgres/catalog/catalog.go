@@ -1,10 +1,10 @@
-// Package catalog is where a statement of a Postgres client arrives. A query about pg_catalog or information_schema it
-// answers itself, from the tables that the connection may read, with their columns, keys, rules and indexes. Any other
-// statement it hands back in aergo's SQL.
+// Package catalog is where a statement of a Postgres client arrives. A query about pg_catalog or
+// information_schema it answers itself, from the tables that the connection may read, with their columns,
+// keys, rules and indexes. Any other statement it hands back in aergo's SQL.
 //
-// The catalog is that of Postgres 15 with one schema, public, and one role, the user. It is made anew for each query,
-// and only as far as the query asks. It keeps nothing in a repository and cannot be changed. No query is recognized by
-// its text.
+// The catalog is that of Postgres 15 with one schema, public, and one role, the user. It is made anew for
+// each query, and only as far as the query asks. It keeps nothing in a repository and cannot be changed. No
+// query is recognized by its text.
 package catalog
 
 import (
@@ -22,8 +22,8 @@ import (
 	"aergo/repo/sqlquery"
 )
 
-// Session is what the catalog knows of a connection. Its functions see what the connection sees: with its rights, at
-// its revision, with what it has written.
+// Session is what the catalog knows of a connection. Its functions see what the connection sees: with its
+// rights, at its revision, with what it has written.
 type Session struct {
 	User, Database string
 	PID            uint32
@@ -56,8 +56,8 @@ type Statement struct {
 	// Own says that Run answers it. Else SQL is the statement in aergo's SQL, with the same parameters.
 	Own bool
 	SQL string
-	// Columns and Params are complete if the statement is Own. Else they have the types that its casts state and 0 for
-	// the others, and Columns have no names and may be missing.
+	// Columns and Params are complete if the statement is Own. Else they have the types that its casts state and
+	// 0 for the others, and Columns have no names and may be missing.
 	Columns []Column
 	Params  []wiretype.OID
 
@@ -70,8 +70,8 @@ type Column struct {
 	Type wiretype.OID
 }
 
-// Prepare reads one statement. What is not in the syntax of Postgres may be in aergo's, and comes back as it is.
-// Errors about the statement are of type *pgsql.Error.
+// Prepare reads one statement. What is not in the syntax of Postgres may be in aergo's, and comes back as it
+// is. Errors about the statement are of type *pgsql.Error.
 func (c *Catalog) Prepare(ctx context.Context, sql string) (*Statement, error) {
 	parsed, err := pgsql.Parse(sql)
 	if hasCode(err, pgsql.CodeSyntax) && !mentionsCatalog(sql) {
@@ -111,15 +111,15 @@ func hasCode(err error, code string) bool {
 	return errors.As(err, &e) && e.Code == code
 }
 
-// mentionsCatalog says whether a text that cannot be read was meant for the catalog, so that aergo's words about it
-// would mislead.
+// mentionsCatalog says whether a text that cannot be read was meant for the catalog, so that aergo's words
+// about it would mislead.
 func mentionsCatalog(sql string) bool {
 	sql = strings.ToLower(sql)
 	return strings.Contains(sql, " pg_catalog.") || strings.Contains(sql, " information_schema.")
 }
 
-// isSystem says whether a table is meant to be one of the catalog. As in Postgres, these hide the user's tables of
-// their names.
+// isSystem says whether a table is meant to be one of the catalog. As in Postgres, these hide the user's
+// tables of their names.
 func (d *database) isSystem(s *pgsql.Source) bool {
 	if s.Schema != "" {
 		return s.Schema == system.name() || s.Schema == information.name()
@@ -151,8 +151,8 @@ func (d *database) translate(parsed *pgsql.Statement) (*Statement, error) {
 	return st, nil
 }
 
-// Run answers a statement that is Own. Parameters and values are encoded (see contract/value); a text stands for what
-// it spells in the type of its parameter. Values are valid until fn returns.
+// Run answers a statement that is Own. Parameters and values are encoded (see contract/value); a text stands
+// for what it spells in the type of its parameter. Values are valid until fn returns.
 func (c *Catalog) Run(ctx context.Context, st *Statement, params [][]byte, fn func(values [][]byte) error) error {
 	d := c.newDatabase(ctx)
 	q, err := evaluate.Compile(ctx, st.parsed, d, c.session.MemoryBytes)

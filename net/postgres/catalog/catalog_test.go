@@ -263,6 +263,20 @@ func TestColumnsHaveTheTypesOfPostgres(t *testing.T) {
 	}
 }
 
+func TestTheColumnsOfAnIndexAreAVector(t *testing.T) {
+	cat := catalog.New(shop(t).Session)
+	st, err := cat.Prepare(t.Context(), "SELECT indkey FROM pg_index WHERE indnatts = 2")
+	must.Do(t, err)
+	var form []byte
+	must.Do(t, cat.Run(t.Context(), st, nil, func(values [][]byte) (err error) {
+		form, err = wiretype.Append(nil, st.Columns[0].Type, true, values[0])
+		return err
+	}))
+	if got := fmt.Sprintf("%x", form); got != "0000000100000000000000150000000200000000000000020001000000020002" {
+		t.Error(got)
+	}
+}
+
 func TestTheCatalogShowsWhatTheSessionSees(t *testing.T) {
 	c := shop(t)
 	repotest.Apply(t, c.repo, repotest.PutLine("a", 1))

@@ -106,8 +106,8 @@ func hashed(names ...string) int64 {
 	return firstOID + int64(h.Sum64()%(math.MaxInt32/2))
 }
 
-// register gives an object its OID. That follows from its name, since tools ask for an OID in one query and by it in
-// the next, while tables come and go.
+// register gives an object its OID. That follows from its name, since tools ask for an OID in one query and
+// by it in the next, while tables come and go.
 func (d *database) register(object any, names ...string) int64 {
 	oid := hashed(names...)
 	for d.objects[oid] != nil {
@@ -274,7 +274,8 @@ func (d *database) addRule(r *relation, each *rule.Rule, schema *table.Schema) {
 	}
 }
 
-// takeSize takes the digits of a column from the check that DECIMAL(12,2) becomes, and says whether it is that one.
+// takeSize takes the digits of a column from the check that DECIMAL(12,2) becomes, and says whether it is
+// that one.
 func (c *column) takeSize(check string) bool {
 	name, _, _ := strings.Cut(strings.TrimPrefix(check, "round("), ", ")
 	rest, isRounded := strings.CutPrefix(check, "round("+name+", ")
@@ -298,7 +299,8 @@ func literal(enc []byte, t evaluate.Type) string {
 	return pgsql.Literal(text) + "::" + t.String()
 }
 
-// constrain adds a constraint to a table, with its index. Without a name it gets the one that Postgres would give it.
+// constrain adds a constraint to a table, with its index. Without a name it gets the one that Postgres would
+// give it.
 func (d *database) constrain(r *relation, c *constraint, name string) {
 	switch columns := strings.Join(r.names(c.keys), "_"); {
 	case name != "":
@@ -345,7 +347,8 @@ func (d *database) addIndex(r *relation, name string, keys []int64, isUnique boo
 	return added
 }
 
-// link gives the references of a table the keys that they refer to. It drops those to tables that cannot be seen.
+// link gives the references of a table the keys that they refer to. It drops those to tables that cannot be
+// seen.
 func (d *database) link(r *relation) {
 	r.constraints = slices.DeleteFunc(r.constraints, func(c *constraint) bool {
 		if c.kind != "f" {

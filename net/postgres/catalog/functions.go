@@ -132,7 +132,8 @@ func (d *database) objectFunctions() map[string]ev.Function {
 	return all
 }
 
-// absentFunctions are those about what aergo lacks: comments, sizes of files, partitions, triggers and the like.
+// absentFunctions are those about what aergo lacks: comments, sizes of files, partitions, triggers and the
+// like.
 func absentFunctions() map[string]ev.Function {
 	all := map[string]ev.Function{
 		"pg_is_in_recovery":          fixed(ev.Bool, false),
@@ -190,8 +191,8 @@ func (d *database) isVisible(v []any) any {
 	return nil
 }
 
-// mayDo answers has_table_privilege and the like, whose last argument lists rights of which one is enough. What is in
-// the catalog may be read.
+// mayDo answers has_table_privilege and the like, whose last argument lists rights of which one is enough.
+// What is in the catalog may be read.
 func (d *database) mayDo(v []any) any {
 	for right := range strings.SplitSeq(strings.ToLower(v[len(v)-1].(string)), ",") {
 		switch strings.TrimSpace(right) {

@@ -9,7 +9,8 @@ import (
 	"aergo/net/postgres/pgsql"
 )
 
-// systemRows adds the rows of a table of pg_catalog. Those that it does not name are about what aergo lacks, and empty.
+// systemRows adds the rows of a table of pg_catalog. Those that it does not name are about what aergo lacks,
+// and empty.
 func (d *database) systemRows(name string, add func(row)) {
 	switch name {
 	case "pg_class":

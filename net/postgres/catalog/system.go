@@ -75,8 +75,8 @@ func named(all []*relation, schema namespace, name string) *relation {
 	return nil
 }
 
-// row is a row of a table of the catalog, by the names of its columns. Those that it lacks are NULL where they may be,
-// and else false, 0 or empty.
+// row is a row of a table of the catalog, by the names of its columns. Those that it lacks are NULL where
+// they may be, and else false, 0 or empty.
 type row map[string]any
 
 // Relation implements evaluate.Catalog.
@@ -100,7 +100,8 @@ func (d *database) Relation(schema, name string) ([]evaluate.Column, func() [][]
 	return columns, func() [][]any { return d.rowsOf(r) }, nil
 }
 
-// rowsOf returns the rows of a table of the catalog, and keeps them for the other places of the query that name it.
+// rowsOf returns the rows of a table of the catalog, and keeps them for the other places of the query that
+// name it.
 func (d *database) rowsOf(r *relation) [][]any {
 	if rows, ok := d.made[r]; ok {
 		return rows

@@ -10,17 +10,23 @@ import (
 	"aergo/net/postgres/wiretype"
 )
 
-// onWire returns the type that clients are told. What wiretype has no forms for, such as regclass, travels as text.
+// onWire returns the type that clients are told. What wiretype has no forms for, such as regclass, travels as
+// text.
 func onWire(t evaluate.Type) wiretype.OID {
 	oid := wiretype.OID(t)
 	switch {
 	case oid.Element() != 0 || wiretype.OID(t.Info().Array).Element() != 0:
 		return oid
-	case t.Element() != 0 && t != evaluate.Int2Vector && t != evaluate.OIDVector:
+	case oid == wiretype.Int2Vector: // the driver for ODBC reads the columns of an index by this type
+		return oid
+	case t.Element() != 0 && t != evaluate.OIDVector:
 		return wiretype.OID(evaluate.TextArray)
 	}
 	return wiretype.Text
 }
+
+// isSpelled says whether wiretype gets the values of a type as the texts that show them.
+func isSpelled(t evaluate.Type) bool { return t == evaluate.Int2Vector || onWire(t) == wiretype.Text }
 
 // stated returns the type on the wire for one that a cast names, 0 if there is none.
 func stated(named *pgsql.Type) wiretype.OID {
@@ -60,7 +66,7 @@ func encodedRows(q *evaluate.Query, rows [][]any) (out [][][]byte, err error) {
 
 	isText := make([]bool, len(q.Columns))
 	for i, column := range q.Columns {
-		isText[i] = onWire(column.Type) == wiretype.Text
+		isText[i] = isSpelled(column.Type)
 	}
 	for _, row := range rows {
 		values := make([][]byte, len(row))
@@ -96,7 +102,7 @@ func encoded(q *evaluate.Query, v any, t evaluate.Type, isText bool) []byte {
 		}
 		elements := make([][]byte, len(v.Elements))
 		for i, element := range v.Elements {
-			elements[i] = encoded(q, element, t.Element(), onWire(t.Element()) == wiretype.Text)
+			elements[i] = encoded(q, element, t.Element(), isSpelled(t.Element()))
 		}
 		return value.AppendList(nil, elements...)
 	}

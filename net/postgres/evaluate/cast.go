@@ -14,8 +14,8 @@ func mismatch(what string) *pgsql.Error {
 	return pgsql.Errorf(pgsql.CodeTypeMismatch, "the types of %s do not match", what)
 }
 
-// coerce returns an expression with the values of another one in a type. A parameter gets the first type that it is
-// asked for.
+// coerce returns an expression with the values of another one in a type. A parameter gets the first type that
+// it is asked for.
 func (c *compiler) coerce(e *expr, to Type) *expr {
 	if e.Type == Unknown && to != Unknown && e.param > 0 && c.params[e.param-1] == 0 {
 		c.params[e.param-1] = to

@@ -1,8 +1,8 @@
 // Package evaluate answers queries about Postgres' catalog, with the types, arrays and functions of Postgres.
 //
-// SQLite, which answers all other queries, has neither arrays nor LATERAL nor functions that return rows, and does not
-// say of which type a result is. Tools need all of these, and the catalog is small: here a query becomes closures over
-// rows in memory, and a join looks up what is equal in a hash table.
+// SQLite, which answers all other queries, has neither arrays nor LATERAL nor functions that return rows, and
+// does not say of which type a result is. Tools need all of these, and the catalog is small: here a query
+// becomes closures over rows in memory, and a join looks up what is equal in a hash table.
 //
 // The package reads no table of a repository and computes with no date. What it lacks it refuses by name.
 package evaluate
@@ -64,8 +64,8 @@ type compiler struct {
 	steps     int
 }
 
-// Compile checks a query and finds out its types. ctx bounds Run, too, and maxBytes what both make on their way, all
-// counted together; 0 stands for 256 MiB.
+// Compile checks a query and finds out its types. ctx bounds Run, too, and maxBytes what both make on their
+// way, all counted together; 0 stands for 256 MiB.
 func Compile(ctx context.Context, st *pgsql.Statement, catalog Catalog, maxBytes int64) (q *Query, err error) {
 	defer pgsql.Catch(&err)
 
@@ -80,8 +80,8 @@ func Compile(ctx context.Context, st *pgsql.Statement, catalog Catalog, maxBytes
 	return &Query{Columns: settled(result.columns), Params: c.params, in: c, result: result}, nil
 }
 
-// Run returns the rows of the answer. Values are nil, bool, int64, exact.Number, string, Array and Record. An argument
-// may be a string whatever the type of its parameter is.
+// Run returns the rows of the answer. Values are nil, bool, int64, exact.Number, string, Array and Record. An
+// argument may be a string whatever the type of its parameter is.
 func (q *Query) Run(args []any) (rows [][]any, err error) {
 	defer func() {
 		if q.in.ctx.Err() != nil {

@@ -108,7 +108,8 @@ func (c *compiler) called(s *pgsql.Source, sc *scope) *relation {
 	return rel.remembered()
 }
 
-// join adds both sides of a join to a plan. The side that may be missing is a plan of its own, with the conditions.
+// join adds both sides of a join to a plan. The side that may be missing is a plan of its own, with the
+// conditions.
 func (c *compiler) join(s *pgsql.Source, p *plan, before []binding, outer *scope) []binding {
 	leftPlan, rightPlan, inner := p, p, p
 	switch s.Join {
@@ -137,7 +138,8 @@ func (c *compiler) join(s *pgsql.Source, p *plan, before []binding, outer *scope
 	return all
 }
 
-// using adds the conditions of USING or NATURAL to a plan. It hides their columns, and returns each of them once.
+// using adds the conditions of USING or NATURAL to a plan. It hides their columns, and returns each of them
+// once.
 func (c *compiler) using(s *pgsql.Source, left, right []binding, p *plan) (shared []binding) {
 	names := slices.Clone(s.Using)
 	for _, b := range left {

@@ -81,7 +81,8 @@ func (c *compiler) aggregate(e *pgsql.Expr, sc *scope) *expr {
 	return sc.phases.aggregates.add(result, a)
 }
 
-// folding converts the arguments of an aggregate, says how it makes one value of them, and returns what that is.
+// folding converts the arguments of an aggregate, says how it makes one value of them, and returns what that
+// is.
 func (c *compiler) folding(a *aggregate, name string) Column {
 	// over folds the values that are not NULL, if there are any.
 	over := func(t Type, fold func(values []any) any) Column {
@@ -194,7 +195,8 @@ func (s *selection) partition(tuples []tuple, by []*expr) (parts [][]tuple) {
 	return parts
 }
 
-// groups returns a tuple for each group, with its aggregates. Where a query has no groups it returns the tuples.
+// groups returns a tuple for each group, with its aggregates. Where a query has no groups it returns the
+// tuples.
 func (c *compiler) groups(s *selection, tuples []tuple) (out []tuple) {
 	if s.having == nil {
 		return tuples

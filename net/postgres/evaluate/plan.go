@@ -63,8 +63,8 @@ func meet(a, b []*frame) bool {
 	return slices.ContainsFunc(a, func(f *frame) bool { return slices.Contains(b, f) })
 }
 
-// arrange orders the steps so that rows are looked up where they can be, and gives each condition to the first step
-// that can test it. Tools write their joins as lists of nine tables.
+// arrange orders the steps so that rows are looked up where they can be, and gives each condition to the
+// first step that can test it. Tools write their joins as lists of nine tables.
 func (c *compiler) arrange(p *plan) {
 	unset, waiting, untested := p.frames(), p.steps, slices.Clone(p.conditions)
 	p.steps = nil
@@ -93,7 +93,8 @@ func (c *compiler) arrange(p *plan) {
 	}
 }
 
-// score says how good it is to take a step next, -1 if it cannot be taken yet. It chooses the probe for that case.
+// score says how good it is to take a step next, -1 if it cannot be taken yet. It chooses the probe for that
+// case.
 func (s *step) score(conditions []condition, unset []*frame) (score int) {
 	switch {
 	case meet(s.needs(), unset):

@@ -98,7 +98,8 @@ func (c *compiler) recursive(named *pgsql.Common, sc *scope) *relation {
 	return rel.remembered()
 }
 
-// distinct returns the rows that are not among those seen, and adds them. by returns what tells rows apart; nil is all.
+// distinct returns the rows that are not among those seen, and adds them. by returns what tells rows apart;
+// nil is all.
 func distinct(rows [][]any, seen map[string]bool, by func(row []any) []any) (out [][]any) {
 	for _, row := range rows {
 		values := row
@@ -188,7 +189,8 @@ func (c *compiler) values(list [][]*pgsql.Expr, sc *scope) *relation {
 	return rel
 }
 
-// resultAt returns the place of the column of a result that an expression names or counts, -1 if it does neither.
+// resultAt returns the place of the column of a result that an expression names or counts, -1 if it does
+// neither.
 func resultAt(e *pgsql.Expr, columns []Column) int {
 	if e.Op == pgsql.Column && len(e.Names) == 1 {
 		return slices.IndexFunc(columns, func(c Column) bool { return c.Name == e.Names[0] })

@@ -47,8 +47,8 @@ func (e *Error) SQLState() string { return e.Code }
 // Hint returns what to try.
 func (e *Error) Hint() string { return e.Help }
 
-// Catch stores in err the *Error that a function has panicked with, and lets other panics pass. Code that walks a
-// tree leaves it so, and defers Catch in the function that its callers know.
+// Catch stores in err the *Error that a function has panicked with, and lets other panics pass. Code that
+// walks a tree leaves it so, and defers Catch in the function that its callers know.
 func Catch(err *error) {
 	switch cause := recover().(type) {
 	case nil:

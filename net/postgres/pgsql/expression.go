@@ -94,7 +94,8 @@ func negated(not bool, e *Expr) *Expr {
 	return e
 }
 
-// prefixed reads an operand with the operators before it, and with the casts, subscripts and fields behind it.
+// prefixed reads an operand with the operators before it, and with the casts, subscripts and fields behind
+// it.
 func (p *parser) prefixed() *Expr {
 	switch {
 	case p.accept("not"):
@@ -318,7 +319,8 @@ func isNiladic(word string) bool {
 	}, word)
 }
 
-// typedLiteral reads a type with a string behind it, as in DATE '2026-01-31', and returns nil if there is none.
+// typedLiteral reads a type with a string behind it, as in DATE '2026-01-31', and returns nil if there is
+// none.
 func (p *parser) typedLiteral() *Expr {
 	isLong := p.is("time", "timestamp") && p.behind(2).word() == "time" && p.behind(3).word() == "zone"
 	if !isLong && (!p.isName() || p.behind(1).kind != tokenString) {

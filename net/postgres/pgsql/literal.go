@@ -2,7 +2,8 @@ package pgsql
 
 import "strings"
 
-// ParseArray reads an array with one dimension, as in {a,"b c",NULL}. Its elements are strings, and nil for NULL.
+// ParseArray reads an array with one dimension, as in {a,"b c",NULL}. Its elements are strings, and nil for
+// NULL.
 func ParseArray(text string) (elements []any, ok bool) {
 	rest, opened := strings.CutPrefix(strings.TrimSpace(text), "{")
 	if !opened || strings.TrimSpace(rest) == "}" {

@@ -93,7 +93,8 @@ func (p *parser) typeName() *Type {
 	return t
 }
 
-// standardType returns what Postgres calls a type of standard SQL that begins with a word, and reads its other words.
+// standardType returns what Postgres calls a type of standard SQL that begins with a word, and reads its
+// other words.
 func (p *parser) standardType(word string) string {
 	switch word {
 	case "boolean":

@@ -37,8 +37,8 @@ func targetOf(all []pgsql.Piece) (found target) {
 	return found
 }
 
-// assigned returns a piece with the values that it gives to columns in the types of those. before are the pieces
-// before it.
+// assigned returns a piece with the values that it gives to columns in the types of those. before are the
+// pieces before it.
 func (t *translator) assigned(piece pgsql.Piece, before []pgsql.Piece, to target) pgsql.Piece {
 	if n := len(before); piece.Expr != nil && n > 2 && before[n-1].Word == "=" && before[n-3].Word != "." {
 		piece.Expr = t.fitted(piece.Expr, to.name, nameIn(before[n-2]))
@@ -67,8 +67,8 @@ func (t *translator) assigned(piece pgsql.Piece, before []pgsql.Piece, to target
 	return piece
 }
 
-// fitted returns a value as Postgres stores it in a column. aergo would keep 't' among bools, or a moment among dates,
-// as an exception.
+// fitted returns a value as Postgres stores it in a column. aergo would keep 't' among bools, or a moment
+// among dates, as an exception.
 func (t *translator) fitted(e *pgsql.Expr, table, name string) *pgsql.Expr {
 	from := t.typeOf(e)
 	if e.Op != pgsql.String && !from.IsDate() {
@@ -86,8 +86,8 @@ func (t *translator) fitted(e *pgsql.Expr, table, name string) *pgsql.Expr {
 	return e
 }
 
-// dateLiteral returns a string as aergo writes a type of dates, and anything else as it is. As in Postgres, a type
-// without a zone takes no notice of one.
+// dateLiteral returns a string as aergo writes a type of dates, and anything else as it is. As in Postgres, a
+// type without a zone takes no notice of one.
 func dateLiteral(e *pgsql.Expr, to value.Type) *pgsql.Expr {
 	if e.Op != pgsql.String {
 		return e

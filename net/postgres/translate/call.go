@@ -46,7 +46,8 @@ func renamed(name string, arguments int) string {
 	return name
 }
 
-// refuseForeign refuses the functions that need Postgres' arrays or its catalog, and format, which is another one here.
+// refuseForeign refuses the functions that need Postgres' arrays or its catalog, and format, which is another
+// one here.
 func (t *translator) refuseForeign(name string) {
 	has := func(prefix string) bool { return strings.HasPrefix(name, prefix) }
 	if slices.ContainsFunc([]string{"pg_", "_pg_", "array_", "generate_", "quote_", "unnest"}, has) ||

@@ -17,7 +17,8 @@ func (t *translator) expr(e *pgsql.Expr) string {
 	return t.count(t.node(e))
 }
 
-// tight translates an operand. The two dialects differ in how tight operators bind, so it gets brackets if it has one.
+// tight translates an operand. The two dialects differ in how tight operators bind, so it gets brackets if it
+// has one.
 func (t *translator) tight(e *pgsql.Expr) string {
 	if e.Op == pgsql.Operator && e.Text == "-" && len(e.Args) == 1 {
 		return t.expr(e) // binds tightest in both
@@ -84,8 +85,8 @@ var reserved = [...]string{
 	"match", "nothing", "raise", "regexp", "set", "transaction", "update", "values",
 }
 
-// withoutSchema returns names without public if as many as kept follow it. They have quotes only where they need them,
-// since aergo takes an unknown column in quotes for a text that should have had single ones.
+// withoutSchema returns names without public if as many as kept follow it. They have quotes only where they
+// need them, since aergo takes an unknown column in quotes for a text that should have had single ones.
 func withoutSchema(names []string, kept int) (out []string) {
 	if len(names) > kept && names[0] == "public" {
 		names = names[1:]

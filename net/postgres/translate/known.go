@@ -15,8 +15,8 @@ type known struct {
 	isKey bool       // it is never NULL
 }
 
-// column looks for a column in the tables of the SELECT that it stands in. It knows nothing where a query or a
-// function among them could have that column, too.
+// column looks for a column in the tables of the SELECT that it stands in. It knows nothing where a query or
+// a function among them could have that column, too.
 func (t *translator) column(e *pgsql.Expr) (found known) {
 	if e.Op != pgsql.Column {
 		return known{}
@@ -127,8 +127,8 @@ func (t *translator) isNumber(e *pgsql.Expr) bool {
 	return typ == value.TypeInteger || typ == value.TypeDecimal
 }
 
-// beside returns an expression as it is compared with others. A string has no type in Postgres: beside a bool 't' is
-// true, and beside a number '2' is 2.
+// beside returns an expression as it is compared with others. A string has no type in Postgres: beside a bool
+// 't' is true, and beside a number '2' is 2.
 func (t *translator) beside(e *pgsql.Expr, others ...*pgsql.Expr) *pgsql.Expr {
 	if e.Op != pgsql.String {
 		return e

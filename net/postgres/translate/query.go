@@ -98,8 +98,8 @@ func sortedBy(e *pgsql.Expr, q *pgsql.Query) *pgsql.Expr {
 	return e
 }
 
-// term translates what is sorted by. In aergo NULL is the smallest value. Nothing is said about it for a key, whose
-// order the table has already.
+// term translates what is sorted by. In aergo NULL is the smallest value. Nothing is said about it for a key,
+// whose order the table has already.
 func (t *translator) term(term pgsql.Term, value *pgsql.Expr) string {
 	text := t.expr(term.Value)
 	if term.Descending {
@@ -151,7 +151,8 @@ func (t *translator) window(w *pgsql.Window) string {
 	return "(" + strings.TrimSpace(text) + ")"
 }
 
-// sources translates FROM. In aergo a comma binds as tight as JOIN, which matters to those that keep their right side.
+// sources translates FROM. In aergo a comma binds as tight as JOIN, which matters to those that keep their
+// right side.
 func (t *translator) sources(all []*pgsql.Source) string {
 	return list(all, func(s *pgsql.Source) string {
 		for j := s; j.Join != "" && s != all[0]; j = j.Left {

@@ -1,8 +1,9 @@
-// Package translate writes statements of Postgres' dialect in aergo's SQL: schemas, casts, patterns, intervals, the
-// place of NULL in an order, the names of results, and the types and missing keys of new tables.
+// Package translate writes statements of Postgres' dialect in aergo's SQL: schemas, casts, patterns,
+// intervals, the place of NULL in an order, the names of results, and the types and missing keys of new
+// tables.
 //
-// Arithmetic stays aergo's, which is exact: 7 / 2 is 3.5. What aergo's SQL cannot say, such as arrays and LATERAL, is
-// refused by name. The package runs nothing.
+// Arithmetic stays aergo's, which is exact: 7 / 2 is 3.5. What aergo's SQL cannot say, such as arrays and
+// LATERAL, is refused by name. The package runs nothing.
 package translate
 
 import (
@@ -51,7 +52,8 @@ type translator struct {
 	written int             // bytes, in all texts on the way
 }
 
-// maxWrittenBytes bounds the work on a statement, in which a call such as greatest has its arguments several times.
+// maxWrittenBytes bounds the work on a statement, in which a call such as greatest has its arguments several
+// times.
 const maxWrittenBytes = 8 * pgsql.MaxBytes
 
 func (t *translator) spend(bytes int) {
@@ -117,8 +119,8 @@ func (t *translator) piece(piece pgsql.Piece) string {
 	return piece.Text
 }
 
-// definition returns the pieces of a CREATE or an ALTER without the words that mean nothing to aergo. A new table
-// without a key gets the one that rows of files get which have none.
+// definition returns the pieces of a CREATE or an ALTER without the words that mean nothing to aergo. A new
+// table without a key gets the one that rows of files get which have none.
 func definition(all []pgsql.Piece) (out []pgsql.Piece) {
 	is := func(at int, words ...string) bool {
 		return at+len(words) <= len(all) && slices.EqualFunc(all[at:at+len(words)], words,

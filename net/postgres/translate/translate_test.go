@@ -9,8 +9,8 @@ import (
 	"aergo/net/postgres/pgsql"
 )
 
-// What the translations answer is tested in package catalog. Here are those whose form matters: keys have to stay
-// plain for aergo to look them up, and rules are stored as they are written.
+// What the translations answer is tested in package catalog. Here are those whose form matters: keys have to
+// stay plain for aergo to look them up, and rules are stored as they are written.
 func TestFormsOfTranslations(t *testing.T) {
 	schema := &table.Schema{Key: []string{"id"}, Columns: []table.Column{{Name: "id", Type: value.TypeInteger}, {Name: "a"}}}
 	ctx := Context{Schema: func(string) *table.Schema { return schema }, IsForeign: func(string) bool { return false }}

@@ -60,6 +60,10 @@ func appendAs(dst []byte, o OID, isBinary bool, enc []byte) ([]byte, bool) {
 			return append(dst, text...), true
 		}
 		return value.AppendJSON(dst, enc), true
+	case Int2Vector:
+		if isBinary {
+			return appendVector(dst, enc)
+		}
 	case UUID:
 		if isBinary {
 			out, err := hex.AppendDecode(dst, []byte(strings.ReplaceAll(string(value.AppendPlain(nil, enc)), "-", "")))

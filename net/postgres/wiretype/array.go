@@ -64,6 +64,16 @@ func appendArrayBinary(dst []byte, element OID, forms [][]byte) []byte {
 	return dst
 }
 
+// appendVector appends the binary form of a text such as "1 2": that of an array whose first index is 0.
+func appendVector(dst, enc []byte) ([]byte, bool) {
+	text := "{" + strings.ReplaceAll(string(value.AppendPlain(nil, enc)), " ", ",") + "}"
+	out, ok := appendArray(dst, Int2, true, value.AppendText(nil, text))
+	if head := out[len(dst):]; len(head) >= 20 {
+		clear(head[16:20])
+	}
+	return out, ok
+}
+
 func appendArrayText(dst []byte, forms [][]byte) []byte {
 	dst = append(dst, '{')
 	for i, form := range forms {

@@ -20,6 +20,7 @@ const (
 	Name       OID = 19
 	Int8       OID = 20
 	Int2       OID = 21
+	Int2Vector OID = 22
 	Int4       OID = 23
 	Text       OID = 25
 	Oid        OID = 26 //nolint:revive // OID is taken

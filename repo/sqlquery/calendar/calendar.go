@@ -1,5 +1,5 @@
-// Package calendar computes with dates as Postgres does: it cuts them to a unit, takes their parts, adds intervals and
-// writes them by a pattern. It works in the zone that a time has, and knows no SQL.
+// Package calendar computes with dates as Postgres does: it cuts them to a unit, takes their parts, adds
+// intervals and writes them by a pattern. It works in the zone that a time has, and knows no SQL.
 package calendar
 
 import (

@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// Format writes a time by a pattern of Postgres' to_char, such as YYYY-MM-DD HH24:MI. Letters that are no part of a
-// field stand in double quotes.
+// Format writes a time by a pattern of Postgres' to_char, such as YYYY-MM-DD HH24:MI. Letters that are no
+// part of a field stand in double quotes.
 func Format(at time.Time, pattern string) (string, error) {
 	var b strings.Builder
 	for pattern != "" {
@@ -37,7 +37,8 @@ func Format(at time.Time, pattern string) (string, error) {
 	return b.String(), nil
 }
 
-// field returns the text of the field that a pattern begins with, and how long its name is; 0 if there is none.
+// field returns the text of the field that a pattern begins with, and how long its name is; 0 if there is
+// none.
 func field(at time.Time, pattern string) (text string, n int) {
 	isoYear, week := at.ISOWeek()
 	for _, f := range [...]struct {
