@@ -49,10 +49,7 @@ var ErrNoSummary = errors.New("the rows cannot be added up")
 // written alike. That row is the first of its group, with a column for each measure behind the fields. Groups are in
 // the order of these rows. The summary takes about maxBytes at most.
 func (r *Reader) Summary(by []int, measures []Measure, maxBytes int) (*Batch, error) {
-	s := &summary{
-		fields: r.filter.fields, by: by, measures: measures,
-		firsts: newBatch(len(r.filter.fields) + len(measures)), places: map[string]int{},
-	}
+	s := newSummary(r.filter.fields, by, measures, maxBytes)
 	for {
 		b, err := r.Next()
 		if err != nil {
@@ -61,12 +58,8 @@ func (r *Reader) Summary(by []int, measures []Measure, maxBytes int) (*Batch, er
 		if b == nil {
 			return s.finish()
 		}
-
 		if err := s.add(b); err != nil {
 			return nil, err
-		}
-		if s.firsts.Len() > maxGroups || s.sizeBytes() > min(maxBytes, maxGroupBytes) {
-			return nil, ErrNoSummary
 		}
 	}
 }
@@ -76,6 +69,7 @@ type summary struct {
 	fields   []Field
 	by       []int
 	measures []Measure
+	maxBytes int
 
 	firsts       *Batch
 	places       map[string]int // of groups among those, by their values
@@ -92,6 +86,13 @@ type total struct {
 }
 
 type extreme struct{ key, enc []byte }
+
+func newSummary(fields []Field, by []int, measures []Measure, maxBytes int) *summary {
+	return &summary{
+		fields: fields, by: by, measures: measures, maxBytes: min(maxBytes, maxGroupBytes),
+		firsts: newBatch(len(fields) + len(measures)), places: map[string]int{},
+	}
+}
 
 func (s *summary) sizeBytes() int {
 	const placeBytes, totalBytes = 48, 40
@@ -110,6 +111,10 @@ func (s *summary) add(b *Batch) error {
 		for i := range s.measures {
 			s.measure(&s.measures[i], &totals[i], b, row)
 		}
+	}
+
+	if s.firsts.Len() > maxGroups || s.sizeBytes() > s.maxBytes {
+		return ErrNoSummary
 	}
 	return nil
 }

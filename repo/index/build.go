@@ -17,7 +17,7 @@ import (
 const runBytes = 64 << 20
 
 // build writes the file with all entries that an index has in a table's state.
-func build(ctx context.Context, f folder, d *Definition, t *query.TableReader, maxRunBytes int) error {
+func build(ctx context.Context, f folder, d *Definition, t *query.TableReader) error {
 	draft, err := f.draft() // first, since a folder that is read-only makes the rest needless
 	if err != nil {
 		return err
@@ -42,19 +42,15 @@ func build(ctx context.Context, f folder, d *Definition, t *query.TableReader, m
 		for row := range b.Len() {
 			s.add(d.appendEntry(s.data, b, row))
 		}
-		if s.sizeBytes() > maxRunBytes {
+		if s.sizeBytes() > runBytes {
 			if err := s.spill(); err != nil {
 				return err
 			}
 		}
 	}
 
-	runs := []entries{s.sorted()}
-	for _, spilled := range s.spilled {
-		runs = append(runs, spilled.from(nil))
-	}
 	tree, _ := t.State()
-	return f.write(ctx, draft, name{state: tree.Root()}, mergedAll(runs))
+	return f.write(ctx, draft, name{state: tree.Root()}, s.all())
 }
 
 // sorter sorts entries.
@@ -85,6 +81,15 @@ func (s *sorter) add(data []byte) {
 }
 
 func (s *sorter) sizeBytes() int { return len(s.data) + 24*len(s.places) }
+
+// all returns the entries, ascending.
+func (s *sorter) all() entries {
+	runs := []entries{s.sorted()}
+	for _, spilled := range s.spilled {
+		runs = append(runs, spilled.from(nil))
+	}
+	return mergedAll(runs)
+}
 
 // sorted returns the entries that are in memory. It sorts their halves side by side.
 func (s *sorter) sorted() entries {

@@ -94,7 +94,7 @@ func (o opener) make(ctx context.Context, t *query.TableReader) (*index, error) 
 	if x := o.nearest(ctx, t, fewRows); x != nil {
 		return x, nil
 	}
-	if err := build(ctx, o.folder, o.def, t, runBytes); err != nil {
+	if err := build(ctx, o.folder, o.def, t); err != nil {
 		return nil, err
 	}
 	tree, _ := t.State()

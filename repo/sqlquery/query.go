@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"hash/maphash"
 	"strings"
 
 	"github.com/ncruces/go-sqlite3"
@@ -81,14 +80,6 @@ func (s *Session) Refresh() {
 
 // Close ends the session.
 func (s *Session) Close() { s.in.close() }
-
-// progress is how far the answer to a statement has come.
-type progress struct {
-	fn     func(Row) error
-	sent   int // rows, of which sum is a hash
-	sum    maphash.Hash
-	headed bool
-}
 
 // answer runs a statement. It begins in the way that is fast and fits nearly all: with integers of 64 bits. Where a
 // larger one turns up, or an exception, it begins again, and passes over the rows that fn has had.
@@ -173,36 +164,34 @@ func (s *session) run(st *sqlite3.Stmt, q *dialect.Query, p *progress) error {
 		}
 		p.headed = true
 	}
-	var again maphash.Hash
-	again.SetSeed(p.sum.Seed())
-	var buf []byte
-	values, ends := make([][]byte, n), make([]int, n)
-	for row := 0; st.Step(); row++ {
-		buf = buf[:0]
-		for i := range n {
-			buf = appendCell(buf, st, i, kinds[i])
-			ends[i] = len(buf)
+
+	err := s.step(st, q, kinds, p)
+	if errors.Is(err, errOtherRows) {
+		return q.ErrorAt(0, "say in which order rows are to come: ORDER BY", "%v came up behind rows that were given already", errAgain)
+	}
+	return err
+}
+
+// step takes the rows of a statement, whose columns have these kinds.
+func (s *session) step(st *sqlite3.Stmt, q *dialect.Query, kinds []dialect.Kind, p *progress) error {
+	p.begin(q.HasSeveralTables())
+	var cells []byte
+	ends := make([]int, len(kinds))
+	for st.Step() {
+		cells = cells[:0]
+		for i, kind := range kinds {
+			cells = appendCell(cells, st, i, kind)
+			ends[i] = len(cells)
 		}
-		if row < p.sent {
-			_, _ = again.Write(buf)
-			if row == p.sent-1 && again.Sum64() != p.sum.Sum64() {
-				return q.ErrorAt(0, "say in which order rows are to come: ORDER BY", "%v came up behind rows that were given already", errAgain)
-			}
-			continue
-		}
-		for i, from := 0, 0; i < n; i++ {
-			values[i], from = buf[from:ends[i]:ends[i]], ends[i]
-		}
-		_, _ = p.sum.Write(buf)
-		p.sent++
-		if err := p.fn(Row{Values: values}); err != nil {
+		if err := p.add(cells, ends); err != nil {
 			return err
 		}
 	}
+
 	if err := st.Err(); err != nil {
 		return s.fault(q, err)
 	}
-	return nil
+	return p.end()
 }
 
 // fault returns what an error of SQLite's means.

@@ -23,6 +23,9 @@ type Query struct {
 	met    []*source
 }
 
+// HasSeveralTables says whether the statement reads tables at more than one place.
+func (q *Query) HasSeveralTables() bool { return len(q.met) > 1 }
+
 // MayName says whether the text may mean a column of a name.
 func (q *Query) MayName(column string) bool {
 	return q.names == nil || q.names[strings.ToLower(column)]

@@ -1,0 +1,205 @@
+package main_test
+
+import (
+	"bufio"
+	"bytes"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"runtime"
+	"strings"
+	"testing"
+	"time"
+)
+
+// question is a query that all three programs understand, with how many times as fast as Dolt aergo is to answer it.
+type question struct {
+	name, sql string
+	target    float64 // 0 for none
+}
+
+func questions() []question {
+	const join = " FROM orders o JOIN customers c ON c.id = o.customer"
+	return []question{
+		{"a row by key", "SELECT * FROM orders WHERE id = 77777", 3},
+		{"a row by an indexed column", "SELECT * FROM orders WHERE note = '" + noteOf(77777) + "'", 3},
+		{"rows by another column", "SELECT * FROM orders WHERE customer = 777", 0},
+		{"sum by 3 groups", "SELECT status, sum(amount) FROM orders GROUP BY status", 1.5},
+		{"sum by 20,000 groups", "SELECT customer, count(*), sum(amount) FROM orders GROUP BY customer", 1.5},
+		{"join and count", "SELECT count(*)" + join + " WHERE c.city = 'City 3'", 1.5},
+		{"join and sum by 8 groups", "SELECT c.city, sum(o.amount * o.quantity)" + join + " GROUP BY c.city", 1.5},
+		{"join of a twentieth", "SELECT o.id, c.name" + join + " WHERE o.quantity = 7", 1.5},
+		{"join of all rows", "SELECT o.id, c.name" + join, 1.5},
+	}
+}
+
+const (
+	sqlCustomers = 20_000
+	sqlSchema    = `CREATE TABLE orders (id int PRIMARY KEY, customer int, status varchar(20), amount decimal(14,2), quantity int, note varchar(40));
+		CREATE TABLE customers (id int PRIMARY KEY, name varchar(40), city varchar(40));`
+	sqlIndex = "CREATE INDEX by_note ON orders (note)"
+)
+
+// noteOf returns a text that one order alone has. Neighbours have texts that are far apart.
+func noteOf(id int) string { return fmt.Sprintf("order %016x", uint64(id)*0x9e3779b97f4a7c15) }
+
+// BenchmarkQuestions measures whole processes of aergo, of sqlite3 and, if there is one, of Dolt, which answer the same
+// queries about 1,000,000 orders. The outcome is a page on standard output, and in the file that AERGO_SQL_REPORT names.
+// With -short there are 200,000 orders.
+//
+//	go test -run '^$' -bench Questions -benchtime 1x -timeout 60m ./cmd/aergo
+func BenchmarkQuestions(b *testing.B) {
+	n := 1_000_000
+	if testing.Short() {
+		n = 200_000
+	}
+	for b.Loop() {
+		w := newWhole(b)
+		s := &sqlBench{servedBench: &servedBench{tableBench: &tableBench{whole: w, n: n, folder: w.fresh()}}, took: map[string][]cost{}}
+		s.writeFiles()
+		s.askAergo()
+		s.askSQLite()
+		if s.dolt.binary != "" {
+			s.askDolt()
+		}
+		s.print()
+	}
+}
+
+// sqlBench is one run of it.
+type sqlBench struct {
+	*servedBench
+	orders, customers string            // files
+	took              map[string][]cost // by who has answered: making the index, then each question
+	changed           cost              // the first question by the index, after 1,000 rows have changed
+	indexBytes        int64
+}
+
+func (s *sqlBench) writeFiles() {
+	rng := rand.New(rand.NewPCG(1, 1))
+	s.orders = s.file("orders.csv", func(f *os.File) error {
+		w := bufio.NewWriter(f)
+		fmt.Fprintln(w, "id,customer,status,amount,quantity,note")
+		for id := range s.n {
+			status := []string{"open", "paid", "sent"}[rng.IntN(3)]
+			fmt.Fprintf(w, "%d,%d,%s,%d.%02d,%d,%s\n", id, rng.IntN(sqlCustomers), status, rng.IntN(1000), rng.IntN(100), 1+rng.IntN(20), noteOf(id))
+		}
+		return w.Flush()
+	})
+	s.customers = s.file("customers.csv", func(f *os.File) error {
+		w := bufio.NewWriter(f)
+		fmt.Fprintln(w, "id,name,city")
+		for id := range sqlCustomers {
+			fmt.Fprintf(w, "%d,Customer %d,City %d\n", id, id, rng.IntN(8))
+		}
+		return w.Flush()
+	})
+}
+
+// ask measures the questions, each of which follows the arguments of a command. The first run of each warms up.
+func (s *sqlBench) ask(t tool, folder string, command ...string) (took []cost) {
+	for _, q := range questions() {
+		took = append(took, median(s.repeat(t, folder, 1+shortRuns, same(append(command, q.sql)...))[1:]))
+	}
+	return took
+}
+
+func (s *sqlBench) askAergo() {
+	root := s.fresh()
+	folder := s.makeFolder(filepath.Join(root, servedName))
+	s.run(s.aergo, folder, "init")
+	s.run(s.aergo, folder, "import", s.orders, "--table", "orders", "--key", "id")
+	s.run(s.aergo, folder, "import", s.customers, "--table", "customers", "--key", "id")
+	s.run(s.aergo, folder, "commit", "-m", "Two tables")
+	made := s.run(s.aergo, folder, "sql", sqlIndex)
+	s.indexBytes = s.weigh(filepath.Join(folder, ".aergo", "derived"))
+	s.run(s.aergo, folder, "commit", "-m", "An index")
+
+	command := []string{"sql", "--format", "csv"}
+	s.took["aergo"] = append([]cost{made}, s.ask(s.aergo, folder, command...)...)
+
+	other := s.clone(folder)
+	s.run(s.aergo, other, "sql", fmt.Sprintf("UPDATE orders SET note = note || '!' WHERE id %% %d = 1", s.n/1000))
+	s.run(s.aergo, other, "commit", "-m", "Other notes")
+	s.changed = s.run(s.aergo, other, "sql", questions()[1].sql)
+
+	s.startAergo(root)
+	s.took["daemon"] = append([]cost{{}}, s.ask(s.aergo, folder, command...)...)
+}
+
+func (s *sqlBench) askSQLite() {
+	binary, err := exec.LookPath("sqlite3")
+	if err != nil {
+		s.b.Fatalf("sqlite3 is needed to compare with: %v", err)
+	}
+	t, folder := tool{name: "sqlite3", binary: binary}, s.fresh()
+	schema := strings.ReplaceAll(sqlSchema, "int PRIMARY", "integer PRIMARY") // which makes the key that of the rows
+	s.run(t, folder, "db", schema, ".import --csv --skip 1 "+s.orders+" orders", ".import --csv --skip 1 "+s.customers+" customers")
+	made := s.run(t, folder, "db", sqlIndex)
+	s.took["sqlite3"] = append([]cost{made}, s.ask(t, folder, "-csv", "db")...)
+}
+
+func (s *sqlBench) askDolt() {
+	folder := s.fresh()
+	s.run(s.dolt, folder, "init")
+	s.run(s.dolt, folder, "sql", "-q", sqlSchema)
+	s.run(s.dolt, folder, "table", "import", "-u", "orders", s.orders)
+	s.run(s.dolt, folder, "table", "import", "-u", "customers", s.customers)
+	made := s.run(s.dolt, folder, "sql", "-q", sqlIndex)
+	s.run(s.dolt, folder, "commit", "-A", "-m", "Two tables")
+	s.run(s.dolt, folder, "gc")
+	s.took["dolt"] = append([]cost{made}, s.ask(s.dolt, folder, "sql", "-r", "csv", "-q")...)
+}
+
+func (s *sqlBench) print() {
+	dolt := "No program dolt was found, neither in AERGO_DOLT nor in PATH, so that no target is checked."
+	if s.dolt.binary != "" {
+		dolt = "Dolt (" + s.dolt.version() + ") answers in the same run. Above 1, Dolt/aergo says how many times as fast aergo is."
+	}
+
+	var out bytes.Buffer
+	fmt.Fprintf(&out, `# Queries beside SQLite and Dolt
+
+Written by `+"`make bench`"+` (`+"`go test -run '^$' -bench Questions -benchtime 1x ./cmd/aergo`"+`).
+
+Whole processes, from start to exit, on %d orders of %d customers; medians of %d runs behind one that warms up. Answers are
+written as CSV and thrown away. "daemon" is the same command where a daemon serves the repository, and has kept the columns.
+sqlite3 has the same rows in a file of its own, and adds amounts as floating-point numbers.
+
+%s
+
+- Machine: %s
+- System: %s, %s
+- Load when the run began: %s; when it ended: %s
+
+| question | aergo ms | cpu ms | MiB | daemon ms | sqlite3 ms | Dolt ms | Dolt/aergo | target |
+|---|--:|--:|--:|--:|--:|--:|--:|--:|
+`, s.n, sqlCustomers, shortRuns, dolt, machine(), firstLine("/proc/sys/kernel/osrelease"), runtime.Version(), s.whole.report.load, loadAverage())
+
+	all := append([]question{{name: "make the index", sql: sqlIndex}}, questions()...)
+	for i, q := range all {
+		wall := func(who string) time.Duration {
+			if s.took[who] == nil {
+				return 0
+			}
+			return s.took[who][i].wall
+		}
+		ours := s.took["aergo"][i]
+		fmt.Fprintf(&out, "| %s | %s | %s | %s | %s | %s | %s | %s | %s |\n", q.name, number(millis(ours.wall)), number(millis(ours.cpu)), number(mebi(ours.rssBytes)),
+			number(millis(wall("daemon"))), number(millis(wall("sqlite3"))), number(millis(wall("dolt"))), ratio(wall("dolt"), ours.wall), number(q.target))
+	}
+
+	fmt.Fprintf(&out, "\nThe index takes %s MiB. When 1,000 rows from all over the table have changed, the first question by it takes %s ms.\n\n```sql\n",
+		number(mebi(s.indexBytes)), number(millis(s.changed.wall)))
+	for _, q := range all {
+		fmt.Fprintf(&out, "%s; -- %s\n", q.sql, q.name)
+	}
+	out.WriteString("```\n")
+
+	fmt.Printf("\n%s\n", out.Bytes())
+	if path := os.Getenv("AERGO_SQL_REPORT"); path != "" {
+		s.fail(os.WriteFile(path, out.Bytes(), 0o644))
+	}
+}

@@ -1,0 +1,75 @@
+package columnar
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"testing"
+
+	"aergo/contract/exact"
+	"aergo/contract/value"
+	"aergo/internal/test/must"
+	"aergo/internal/test/random"
+	"aergo/repo/erasure"
+	"aergo/repo/object"
+)
+
+// Keys of a column of anything sort as the collation of exact numbers does, and none begins with another one.
+func TestKeysSortAsValues(t *testing.T) {
+	rng := random.New(t)
+	pieces := []string{"", "", "-", "0", "1", "9", "10", ".", ".", "99999999999999999999", "a", "\x00"}
+	f := &Field{Type: value.TypeAny}
+	draw := func() (text, key []byte) {
+		for range rng.IntN(5) {
+			text = append(text, pieces[rng.IntN(len(pieces))]...)
+		}
+		enc, err := value.ParsePlain(nil, value.TypeAny, text)
+		must.Do(t, err)
+		if key = f.AppendKey(nil, enc); !bytes.Equal(key, f.AppendTextKey(nil, text)) {
+			t.Fatalf("%q has two keys", text)
+		}
+		return text, key
+	}
+
+	for range 20_000 {
+		a, keyA := draw()
+		b, keyB := draw()
+		if order := exact.Compare(a, b); bytes.Compare(keyA, keyB) != order || order != 0 && bytes.HasPrefix(keyA, keyB) {
+			t.Fatalf("%q and %q have the keys %x and %x", a, b, keyA, keyB)
+		}
+	}
+}
+
+func TestCacheIsBounded(t *testing.T) {
+	c := &cache{maxBytes: 100 << 10}
+	keyOf := func(i int) cacheKey { return cacheKey{part: object.Sum(fmt.Append(nil, i))} }
+	for i := range 1000 {
+		c.put(keyOf(i), Vector{data: make([]byte, 1<<10)}, nil)
+		if _, ok := c.get(keyOf(0), nil); !ok {
+			t.Fatal("a column that is in use was dropped")
+		}
+	}
+	if held := (len(c.young) + len(c.old)) * (1<<10 + cacheOverheadBytes); held > c.maxBytes {
+		t.Errorf("it holds %d bytes", held)
+	}
+	if _, ok := c.get(keyOf(0), &erasure.Set{}); ok {
+		t.Error("a column outlives an erasure")
+	}
+}
+
+func TestSummaryIsBounded(t *testing.T) {
+	fields := []Field{{Name: "n", Type: value.TypeInteger}}
+	for groups, want := range map[int]error{maxGroups: nil, maxGroups + 1: ErrNoSummary} {
+		b := newBatch(1)
+		for i := range groups {
+			b.Keys.add(nil)
+			b.Columns[0].add(value.AppendInt(nil, int64(i)))
+		}
+		if err := newSummary(fields, []int{0}, []Measure{{}}, MaxBatchBytes).add(b); !errors.Is(err, want) {
+			t.Errorf("%d groups: %v", groups, err)
+		}
+		if err := newSummary(fields, []int{0}, []Measure{{}}, 1<<20).add(b); !errors.Is(err, ErrNoSummary) {
+			t.Errorf("%d groups fit 1 MiB: %v", groups, err)
+		}
+	}
+}

@@ -1,0 +1,119 @@
+package sqlquery
+
+import (
+	"errors"
+	"hash/maphash"
+	"slices"
+)
+
+// progress is how far the answer to a statement has come. An attempt that follows another one passes over the rows that
+// were given already.
+//
+// It finds them in the same order if the statement reads one table. A join may be made in another way once a column is
+// known to have exceptions. So its first rows are held back, which settles most answers, and those behind them are known
+// by their hashes.
+type progress struct {
+	fn     func(Row) error
+	headed bool
+
+	given  int          // rows
+	sum    maphash.Hash // of all of them, in their order
+	hashes []uint64     // of each; fewer unless the statement joins, and has given at most maxKnownRows
+
+	// Of the attempt:
+	joins     bool
+	held      []heldRow
+	heldBytes int
+	due       int            // rows that were given, and have not come again yet
+	again     maphash.Hash   // of those that have
+	missing   map[uint64]int // how often each hash is due; nil if they have to come in their order
+	values    [][]byte       // memory
+}
+
+// Bounds of what is kept of the rows of a join.
+const (
+	maxHeldRows  = 1 << 10
+	maxHeldBytes = 1 << 20
+	maxKnownRows = 1 << 22
+)
+
+// heldRow is the values of a row, one behind the other, and where each ends.
+type heldRow struct {
+	cells []byte
+	ends  []int
+}
+
+// errOtherRows says that an attempt has not come to the rows that an earlier one has given.
+var errOtherRows = errors.New("other rows than were given")
+
+// begin begins an attempt.
+func (p *progress) begin(joins bool) {
+	p.joins, p.held, p.heldBytes, p.due, p.missing = joins, nil, 0, p.given, nil
+	p.again.SetSeed(p.sum.Seed())
+	if p.given > 0 && len(p.hashes) == p.given {
+		p.missing = make(map[uint64]int, p.given)
+		for _, h := range p.hashes {
+			p.missing[h]++
+		}
+	}
+}
+
+// add takes the next row of the attempt.
+func (p *progress) add(cells []byte, ends []int) error {
+	switch {
+	case p.due > 0 && p.missing == nil:
+		_, _ = p.again.Write(cells)
+		if p.due--; p.due == 0 && p.again.Sum64() != p.sum.Sum64() {
+			return errOtherRows
+		}
+		return nil
+	case p.due > 0:
+		if h := maphash.Bytes(p.sum.Seed(), cells); p.missing[h] > 0 {
+			p.missing[h]--
+			p.due--
+			return nil
+		}
+	case p.joins && p.given == 0 && len(p.held) < maxHeldRows && p.heldBytes+len(cells) <= maxHeldBytes:
+		p.held, p.heldBytes = append(p.held, heldRow{slices.Clone(cells), slices.Clone(ends)}), p.heldBytes+len(cells)
+		return nil
+	}
+
+	if err := p.release(); err != nil {
+		return err
+	}
+	return p.give(cells, ends)
+}
+
+// end ends an attempt that has come to its last row.
+func (p *progress) end() error {
+	if p.due > 0 && p.missing != nil {
+		return errOtherRows
+	}
+	return p.release()
+}
+
+// release gives the rows that were held back.
+func (p *progress) release() error {
+	held := p.held
+	p.held = nil
+	for _, row := range held {
+		if err := p.give(row.cells, row.ends); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (p *progress) give(cells []byte, ends []int) error {
+	if p.given++; p.joins && p.given <= maxKnownRows {
+		p.hashes = append(p.hashes, maphash.Bytes(p.sum.Seed(), cells))
+	}
+	_, _ = p.sum.Write(cells)
+
+	p.values = p.values[:0]
+	from := 0
+	for _, end := range ends {
+		p.values, from = append(p.values, cells[from:end:end]), end
+	}
+	return p.fn(Row{Values: p.values})
+}
