@@ -91,6 +91,7 @@ fuzz: ## every fuzz target for FUZZTIME each
 bench: ## every measurement, into docs/benchmarks and docs/dtt.md; those of single packages on screen
 	AERGO_BENCH_REPORT=$(CURDIR)/docs/benchmarks/commands.md $(GO) test -run '^$$' -bench Whole -benchtime 1x -timeout 60m ./cmd/aergo
 	AERGO_DAEMON_REPORT=$(CURDIR)/docs/benchmarks/daemon.md $(GO) test -run '^$$' -bench 'Daemon$$' -benchtime 1x -timeout 60m ./cmd/aergo
+	AERGO_SQL_REPORT=$(CURDIR)/docs/benchmarks/sql.md $(GO) test -run '^$$' -bench Questions -benchtime 1x -timeout 60m ./cmd/aergo
 	AERGO_NETWORK_REPORT=$(CURDIR)/docs/benchmarks/networks.md $(GO) test -run '^$$' -bench 'Network$$' -benchtime 1x -timeout 60m ./cmd/aergo
 	AERGO_REPLAY_DATA=$(AERGO_REPLAY_DATA) AERGO_DTT_REPORT=$(CURDIR)/docs/dtt.md $(GO) test -run '^$$' -bench Compare -timeout 60m ./internal/test/dttbench
 	AERGO_VALIDATE_REPORT=$(CURDIR)/docs/benchmarks/validation.md $(GO) test -run '^$$' -bench ValidateTransfers -benchtime 1x -timeout 60m ./branch
@@ -124,7 +125,7 @@ histories: ## 40 random histories of 1,500 operations through the door, against 
 
 .PHONY: sqlite
 sqlite: ## 100,000 random queries and 10,000 scripts that change rows, against plain SQLite
-	AERGO_SEED=fresh $(GO) test ./repo/sqlquery -count 1 -v -run AgreeWithSQLite -queries 100000 -timeout 60m
+	AERGO_SEED=fresh $(GO) test ./repo/sqlquery -count 1 -v -run 'AgreeWithSQLite|AllWays' -queries 100000 -timeout 60m
 	AERGO_SEED=fresh $(GO) test ./repo/sqledit -count 1 -v -run AgreeWithSQLite -changes 10000 -timeout 60m
 
 .PHONY: calls

@@ -14,7 +14,8 @@ type Hash struct {
 // HashRowBytes is what a Hash takes for each row, at most, beside the keys of its values.
 const HashRowBytes = 64
 
-// NewHash returns the hash of a batch that was read with some fields, by some of these.
+// NewHash returns the hash of a batch that was read with some fields, by some of these. Without any it is by the
+// encoded keys of the rows.
 func NewHash(b *Batch, fields []Field, by []int) *Hash {
 	h := &Hash{Batch: b, firsts: map[string]int32{}, next: make([]int32, b.Len())}
 	var key []byte
@@ -24,7 +25,9 @@ func NewHash(b *Batch, fields []Field, by []int) *Hash {
 			continue
 		}
 
-		key = key[:0]
+		if key = key[:0]; by == nil {
+			key = append(key, b.Keys.At(row)...)
+		}
 		for _, column := range by {
 			key = fields[column].AppendKey(key, b.Columns[column].At(row))
 		}

@@ -3,22 +3,15 @@ package columnar
 import (
 	"bytes"
 	"context"
-	"slices"
 
 	"aergo/repo/query"
 )
 
-// Table is a table at a revision. It and its readers are for one goroutine.
+// Table is a table at a revision.
 type Table struct {
 	rows  *query.TableReader
 	shown bool
-
-	points     map[string][]byte // rows that were asked for alone, by their keys; nil for one that is not there
-	pointBytes int
 }
-
-// maxPointBytes bounds what a table remembers of such rows: a join asks for the same ones over and over.
-const maxPointBytes = 16 << 20
 
 // NewTable returns a table whose fields are named by the IDs of their columns or, if shown, as the schema shows them.
 // Columns that are read as they are shown are not kept.
@@ -42,7 +35,7 @@ const (
 )
 
 // Reader reads some columns of a table, in the order of the keys. A search goes on from where the last one ended, so
-// that those of a join find most nodes on their way.
+// that those of a join find most nodes on their way. It is for one goroutine.
 type Reader struct {
 	ctx      context.Context
 	table    *Table
@@ -55,7 +48,6 @@ type Reader struct {
 	// Of the search:
 	size   int      // rows of the next batch
 	tuples [][]byte // that are still to be found
-	alone  bool     // one was asked for
 	ok     bool     // the cursor is at a row of the range
 	back   bool
 	to     []byte
@@ -85,7 +77,7 @@ func (r *Reader) Range(from, to []byte, backwards bool, where []Condition) {
 // Keys is Range for the rows of some encoded keys, which come in the order of these.
 func (r *Reader) Keys(tuples [][]byte, where []Condition) {
 	r.Stop()
-	r.filter.where, r.tuples, r.alone = where, tuples, len(tuples) == 1
+	r.filter.where, r.tuples = where, tuples
 }
 
 // Stop ends a search, and waits for what is being read ahead.
@@ -131,8 +123,8 @@ func (r *Reader) next() (*Batch, error) {
 		r.splitter.add(r.batch, r.cursor.Tuple(), r.table.show(r.cursor.Stored()))
 	}
 	for ; len(r.tuples) > 0 && r.batch.Len() < r.size; r.tuples = r.tuples[1:] {
-		if stored := r.find(r.tuples[0]); stored != nil {
-			r.splitter.add(r.batch, r.tuples[0], r.table.show(stored))
+		if tuple := r.tuples[0]; r.cursor.Seek(tuple, nil) && bytes.Equal(r.cursor.Tuple(), tuple) {
+			r.splitter.add(r.batch, tuple, r.table.show(r.cursor.Stored()))
 		}
 	}
 	if r.size <= lastBatchRows {
@@ -140,27 +132,6 @@ func (r *Reader) next() (*Batch, error) {
 	}
 	r.read += uint64(r.batch.Len())
 	return r.filter.apply(r.batch, 0, r.batch.Len()), r.cursor.Err()
-}
-
-// find returns the fields of a row, nil if there is none.
-func (r *Reader) find(tuple []byte) []byte {
-	t := r.table
-	stored, known := t.points[string(tuple)]
-	if known {
-		return stored
-	}
-	if r.cursor.Seek(tuple, nil) && bytes.Equal(r.cursor.Tuple(), tuple) {
-		stored = r.cursor.Stored()
-	}
-
-	if size := len(tuple) + len(stored) + 64; r.alone && r.cursor.Err() == nil && t.pointBytes+size < maxPointBytes {
-		if t.points == nil {
-			t.points = map[string][]byte{}
-		}
-		t.pointBytes += size
-		t.points[string(tuple)] = slices.Clone(stored)
-	}
-	return stored
 }
 
 // All returns the rest of the search as one batch, and false if that takes more than maxBytes.

@@ -63,6 +63,9 @@ func appendText(dst, text []byte, kind dialect.Kind) []byte {
 			}
 		}
 	}
+	if out, err := value.ParsePlain(dst, value.TypeText, text); err == nil {
+		return out
+	}
 	return value.AppendText(dst, string(bytes.ToValidUTF8(text, []byte("\ufffd"))))
 }
 

@@ -19,11 +19,11 @@ type joining struct {
 	isUnindexed bool // the index is not available
 
 	hash       *columnar.Hash
-	by         []term
-	isTooLarge bool // for a hash
+	by         []term // nil if the hash is by the whole key
+	isUnhashed bool   // it can have none
 }
 
-// hashed returns the equalities by which a hash would find rows, nil if the plan can have none.
+// hashed returns the equalities by which a hash would find rows, nil if there are none beside the key.
 func (p *plan) hashed() (by []term) {
 	if p.hasVaryingKey() || p.table.ref.each {
 		return nil
@@ -36,10 +36,13 @@ func (p *plan) hashed() (by []term) {
 	return by
 }
 
+// pointWork is what it costs to find a row by its key, if the nodes on its way are at hand.
+const pointWork = 4
+
 // searchHash makes a search in the plan's hash, and says whether it could.
 func (c *rowsCursor) searchHash(args []sqlite3.Value) (bool, error) {
 	p := c.plan
-	if p.searches++; p.hash == nil && !p.isTooLarge && p.searches > 1 && p.work >= c.table.count {
+	if p.searches++; p.hash == nil && !p.isUnhashed && p.searches > 1 && p.work >= c.table.count {
 		if err := c.makeHash(); err != nil {
 			return false, err
 		}
@@ -48,29 +51,44 @@ func (c *rowsCursor) searchHash(args []sqlite3.Value) (bool, error) {
 		return false, nil
 	}
 
+	key, ok := c.hashKey(args)
+	if !ok {
+		return false, nil
+	}
+	c.order = p.hash.AppendRows(c.order, key)
+	return true, c.show(p.hash.Batch)
+}
+
+// hashKey returns what a search looks for in the hash, and false if that cannot be told.
+func (c *rowsCursor) hashKey(args []sqlite3.Value) (key []byte, ok bool) {
+	if c.plan.isPoint() {
+		key, _, ok = c.keyRange(args)
+		return key, ok
+	}
 	c.prefix = c.prefix[:0]
-	for _, k := range p.by {
-		var ok bool
+	for _, k := range c.plan.by {
 		if c.prefix, ok = c.table.columns[k.column].appendKey(c.prefix, k.operand(args)); !ok {
-			return false, nil
+			return nil, false
 		}
 	}
-	c.order = p.hash.AppendRows(c.order, c.prefix)
-	return true, c.show(p.hash.Batch)
+	return c.prefix, true
 }
 
 // makeHash reads the rows that any search of the plan may find, unless the statement has no memory left for them.
 func (c *rowsCursor) makeHash() error {
 	p, s := c.plan, c.table.session
-	p.by, p.isTooLarge = p.hashed(), true
-	if p.by == nil {
+	switch p.by, p.isUnhashed = p.hashed(), true; {
+	case p.by != nil:
+		given := slices.DeleteFunc(slices.Clone(p.filters), func(k term) bool { return !k.isGiven() })
+		if err := c.start(given, nil); err != nil {
+			return err
+		}
+	case p.isPoint() && p.hasVaryingKey() && p.measures == nil && !c.table.ref.each:
+		c.reader.Range(nil, nil, false, nil)
+	default:
 		return nil
 	}
 
-	given := slices.DeleteFunc(slices.Clone(p.filters), func(k term) bool { return !k.isGiven() })
-	if err := c.start(given, nil); err != nil {
-		return err
-	}
 	left := int(s.memoryBytes) - s.hashBytes
 	all, ok, err := c.rest(left / 2) // the other half is for the keys
 	if !ok || err != nil {
@@ -85,7 +103,7 @@ func (c *rowsCursor) makeHash() error {
 	for _, k := range p.by {
 		places = append(places, p.places[k.column])
 	}
-	p.hash, p.isTooLarge = columnar.NewHash(all, p.fields, places), false
+	p.hash, p.isUnhashed = columnar.NewHash(all, p.fields, places), false
 	s.hashBytes += size
 	return nil
 }

@@ -268,13 +268,12 @@ func (p *plan) estimate(info *sqlite3.IndexInfo) {
 	}
 
 	cost := rows
-	if p.index != nil || p.hashed() != nil {
-		cost /= 2
-	}
 	switch {
 	case p.index != nil:
 		rows = min(rows, p.indexedRows())
-		cost = min(cost, rows*indexedRowCost)
+		cost = min(cost/2, rows*indexedRowCost)
+	case p.hashed() != nil:
+		rows /= 2 // enough to be taken in the place of a scan, and too little to turn a join around
 	case slices.ContainsFunc(p.filters, term.isGiven) && t.session.hasIndexes():
 		rows /= 4 // so that this table is read first, and the index of another one finds the rest
 	}

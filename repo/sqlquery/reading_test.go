@@ -135,7 +135,7 @@ func (s shop) question() (sql string, isOrdered bool) {
 	by := s.oneOf("t.name", "t.price", "t.part", "t.paid", "t.at", "t.anything", "substr(t.day, 1, 7)", "t.part, t.n")
 	on := s.oneOf("n", "price", "name", "day", "at", "anything", "code")
 	join := s.oneOf("u JOIN $t", "u LEFT JOIN $t", "$t LEFT JOIN u") + " ON t." + on + " = u." + s.oneOf(on, on, on, "anything", "id")
-	switch s.IntN(8) {
+	switch s.IntN(9) {
 	case 0:
 		return "SELECT " + s.aggregates() + " FROM $t" + s.oneOf("", s.where("")), true
 	case 1, 2:
@@ -145,6 +145,8 @@ func (s shop) question() (sql string, isOrdered bool) {
 	case 4:
 		return "SELECT u.part, count(*), sum(t.price), avg(t.n * u.price), count(t.day) FROM " + join + s.oneOf("", s.where("t.")) + " GROUP BY 1", true
 	case 5:
+		return "SELECT t.id, v.name FROM $t JOIN u v ON v.id = t." + s.oneOf("n", "price") + " AND v.part = t.part", false
+	case 6:
 		return "SELECT id, (SELECT " + s.oneOf("sum(t.n)", "count(*)", "t.id") + " FROM $t WHERE t." + on + " = u." + on + ") FROM u", true
 	}
 	return "SELECT id, price, day FROM $t" + s.where("") + s.oneOf("", "", " ORDER BY id DESC, part DESC", " LIMIT 3"), true

@@ -95,6 +95,7 @@ func (c *rowsCursor) start(filters []term, args []sqlite3.Value) error {
 	from, to, isPoint := c.keyRange(args)
 	if isPoint {
 		c.point[0] = from
+		p.work += pointWork
 		c.reader.Keys(c.point[:], where)
 		return nil
 	}

@@ -12,7 +12,7 @@ EXISTS EXPLAIN FROM GROUP HAVING IN INNER INSERT INTERSECT INTO IS JOIN KEY LEFT
 RECURSIVE RENAME ROLLBACK SELECT SET SUM TABLE THEN TO UNION UPDATE USING VALUES WHEN WHERE WITH`
 
 var ledgerTables = []string{
-	"aergo_blame", "aergo_branches", "aergo_columns", "aergo_diff", "aergo_excluded", "aergo_history", "aergo_log", "aergo_tables", "aergo_tags",
+	"aergo_blame", "aergo_branches", "aergo_columns", "aergo_diff", "aergo_excluded", "aergo_history", "aergo_indexes", "aergo_log", "aergo_tables", "aergo_tags",
 }
 
 func isNamePart(c byte) bool {
