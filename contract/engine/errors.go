@@ -47,9 +47,19 @@ type Refusal struct {
 	// stands nowhere. They are for people: nothing records them.
 	Line     int
 	Contract string
+	// ShownBytes is the size of the values that the words were made from. Who catches refusals again and again pays for it.
+	ShownBytes int
 }
 
 func (r *Refusal) Error() string { return r.Words }
 
 // Refuse returns a *Refusal.
-func Refuse(format string, args ...any) error { return &Refusal{Words: fmt.Sprintf(format, args...)} }
+func Refuse(format string, args ...any) error {
+	r := &Refusal{Words: fmt.Sprintf(format, args...)}
+	for _, a := range args {
+		if v, ok := a.(Value); ok {
+			r.ShownBytes += len(v.text)
+		}
+	}
+	return r
+}

@@ -1,10 +1,6 @@
 package engine
 
-import (
-	"slices"
-
-	"aergo/contract/value"
-)
+import "aergo/contract/value"
 
 // OfList returns a list. It refuses one that no row could hold, for its depth or its size.
 func OfList(elements []Value) (Value, error) {
@@ -15,20 +11,36 @@ func OfList(elements []Value) (Value, error) {
 			return Value{}, err
 		}
 	}
-	return listOf(encoded)
-}
 
-// Join returns the list of the elements of two lists, and refuses as OfList does.
-func Join(a, b Value) (Value, error) {
-	return listOf(slices.AppendSeq(slices.Collect(value.Elements([]byte(a.text))), value.Elements([]byte(b.text))))
-}
-
-func listOf(encoded [][]byte) (Value, error) {
 	enc := value.AppendList(nil, encoded...)
 	if value.Check(enc) != nil {
-		return Value{}, Refuse("a list has at most %d bytes, is nested at most %d deep, and holds no file", value.MaxBytes, value.MaxDepth)
+		return Value{}, noList()
 	}
 	return Value{kind: List, text: string(enc)}, nil
+}
+
+// Join returns the list of the elements of two lists. It refuses one that is too long.
+func Join(a, b Value) (Value, error) {
+	first, n := a.content()
+	second, more := b.content()
+	head := value.AppendList(nil, make([][]byte, n+more)...)
+	if len(head)+len(first)+len(second) > value.MaxBytes {
+		return Value{}, noList()
+	}
+	return Value{kind: List, text: string(head) + first + second}, nil
+}
+
+// content returns the encoded elements of a list, and how many they are.
+func (v Value) content() (encoded string, n int) {
+	size := 0
+	for enc := range value.Elements([]byte(v.text)) {
+		size, n = size+len(enc), n+1
+	}
+	return v.text[len(v.text)-size:], n
+}
+
+func noList() error {
+	return Refuse("a list has at most %d bytes, is nested at most %d deep, and holds no file", value.MaxBytes, value.MaxDepth)
 }
 
 // HasElements says whether v is a list, and not a record, which is of the same kind.

@@ -2,7 +2,6 @@ package script
 
 import (
 	"errors"
-	"fmt"
 	"strings"
 
 	"aergo/contract/engine"
@@ -97,9 +96,10 @@ func arguments(f *syntax.Function, args []engine.Value) ([]engine.Value, error) 
 
 	variables := make([]engine.Value, len(f.Variables))
 	for i, p := range head.Parameters {
-		var misfit string
-		if variables[i], misfit = fit(p.Type, args[i]); misfit != "" {
-			return nil, engine.Refuse("%s of %s takes %s", p.Name, head.Name, misfit)
+		var misfit *engine.Refusal
+		if variables[i], misfit = fit(p.Type, args[i]); misfit != nil {
+			misfit.Words = p.Name + " of " + head.Name + " takes " + misfit.Words
+			return nil, misfit
 		}
 	}
 	return variables, nil
@@ -118,28 +118,29 @@ func (m *machine) leave(s *syntax.Return) (err error) {
 	if m.result, err = m.eval(s.X); err != nil {
 		return err
 	}
-	var misfit string
-	if m.result, misfit = fit(head.Returns, m.result); misfit != "" {
-		return engine.Refuse("%s answers %s", head.Name, misfit)
+	var misfit *engine.Refusal
+	if m.result, misfit = fit(head.Returns, m.result); misfit != nil {
+		misfit.Words = head.Name + " answers " + misfit.Words
+		return misfit
 	}
 	return nil
 }
 
-// fit returns a value as a type has it, or words on what is wanted in its place. NULL is of every type.
-func fit(typ string, v engine.Value) (_ engine.Value, misfit string) {
+// fit returns a value as a type has it, or a refusal whose words say what is wanted in its place. NULL is of every type.
+func fit(typ string, v engine.Value) (engine.Value, *engine.Refusal) {
 	kind, isTyped := syntax.KindOf(typ)
 	switch {
 	case !isTyped || v.Kind() == engine.Null || !v.IsKnown():
-		return v, ""
+		return v, nil
 	case v.Kind() != kind:
-		return v, fmt.Sprintf("%s, and not %s: %.40s", kind, v.Kind(), v)
+		return v, refusalOf(engine.Refuse("%s, and not %s: %.40s", kind, v.Kind(), v))
 	case typ != "integer":
-		return v, ""
+		return v, nil
 	}
 
 	whole, ok := v.Whole()
 	if !ok {
-		return v, fmt.Sprintf("an integer, and not %.40s", v)
+		return v, refusalOf(engine.Refuse("an integer, and not %.40s", v))
 	}
-	return whole, ""
+	return whole, nil
 }

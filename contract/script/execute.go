@@ -236,7 +236,7 @@ func (m *machine) try(s *syntax.Try) (returns bool, err error) {
 	if refused == nil {
 		return false, err
 	}
-	if err := m.spend(1); err != nil { // so that no body is caught that has run out of steps
+	if err := m.spend(stepsCaught(refused)); err != nil { // so no body is caught that has run out of steps
 		return false, err
 	}
 	copy(m.variables, variables)
@@ -244,6 +244,9 @@ func (m *machine) try(s *syntax.Try) (returns bool, err error) {
 	m.name(s.Slot, engine.OfText(refused.Words))
 	return m.runAll(s.Handler)
 }
+
+// stepsCaught returns what it costs to go on after a refusal, whose words nobody has paid for yet.
+func stepsCaught(r *engine.Refusal) int { return 1 + (len(r.Words)+r.ShownBytes)/partsForAStep }
 
 // name sets the variable of a slot, unless that is -1.
 func (m *machine) name(slot int, v engine.Value) {

@@ -31,8 +31,14 @@ func (p *Program) Foresee(l engine.Ledger, in engine.Invocation) (known bool, st
 // isWary says whether the machine foresees by the rules of the second edition.
 func (m *machine) isWary() bool { return m.foresees && m.isSecond() }
 
-// doubts says whether an error is a refusal that a wary machine passes over.
-func (m *machine) doubts(err error) bool { return err != nil && m.isWary() && !m.fails(err) }
+// doubts says whether an error is a refusal that a wary machine passes over, and counts the steps for that.
+func (m *machine) doubts(err error) bool {
+	if err == nil || !m.isWary() || m.fails(err) {
+		return false
+	}
+	m.steps += stepsCaught(refusalOf(err))
+	return true
+}
 
 // unlessDoubted returns an error, but nil for one that the machine passes over.
 func (m *machine) unlessDoubted(err error) error {
@@ -72,10 +78,10 @@ func (m *machine) suppose(body []syntax.Statement, variables []engine.Value) err
 	copy(m.variables, variables)
 	_, err := m.runAll(body)
 	copy(m.variables, variables)
-	if m.fails(err) {
-		return err
+	if m.doubts(err) || !m.fails(err) {
+		return nil
 	}
-	return nil
+	return err
 }
 
 // forget makes variables unknown that statements may have set, if there is no error.

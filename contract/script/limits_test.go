@@ -101,3 +101,22 @@ func BenchmarkSteps(b *testing.B) {
 		})
 	}
 }
+
+// TestLongValuesTakeStepsWhereverTheyGo has what the second edition may do again and again with one long value.
+func TestLongValuesTakeStepsWhereverTheyGo(t *testing.T) {
+	const bytes = 64 << 10
+	for _, statement := range []string{
+		"TRY LET x = s + 1; CATCH END TRY", "TRY REQUIRE FALSE ELSE s; CATCH END TRY", "TRY CALL self.refuse(s); CATCH END TRY", "EMIT e(s)",
+		"INSERT INTO t (id, long) VALUES (2, s)", "UPDATE t SET long = s", "LET x = (SELECT long FROM t)", "FOR r IN (SELECT * FROM t) LOOP END LOOP",
+	} {
+		p, err := compile(2, `CREATE TABLE t (id INTEGER PRIMARY KEY, long TEXT); CREATE FUNCTION refuse(n INTEGER) AS END;
+			CREATE FUNCTION fill(s TEXT) AS INSERT INTO t (id, long) VALUES (1, s); END; CREATE FUNCTION f(s TEXT) AS `+statement+"; END;")
+		must.Do(t, err)
+		l, long := programs.NewLedger(p), strings.Repeat("a", bytes)
+		_, _, err = run(p, l, "fill", long)
+		must.Do(t, err)
+		if _, steps, err := run(p, l, "f", long); err != nil || steps < bytes/bytesForAStep {
+			t.Errorf("%s takes %d steps: %v", statement, steps, err)
+		}
+	}
+}

@@ -84,10 +84,19 @@ func (m *machine) column(x *syntax.Column) (engine.Value, error) {
 	if err != nil {
 		return engine.Value{}, err
 	}
+	return m.field(s, place)
+}
+
+// field returns the content of a column, by its place, at the row of a scope.
+func (m *machine) field(s *scope, place int) (engine.Value, error) {
 	if s.row == nil {
 		return engine.Value{}, nil // of a LEFT JOIN
 	}
-	return s.row.Value(place)
+	v, err := s.row.Value(place)
+	if err != nil {
+		return v, err
+	}
+	return v, m.carry(v)
 }
 
 // find returns the table that a column is of, and the column's place.

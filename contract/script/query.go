@@ -202,12 +202,9 @@ func (m *machine) answer(q *syntax.Query) ([]engine.Value, error) {
 		}
 		for s := range m.starred(q, it) {
 			for c := range s.table.Columns {
-				v := engine.Value{}
-				if s.row != nil {
-					var err error
-					if v, err = s.row.Value(c); err != nil {
-						return nil, err
-					}
+				v, err := m.field(s, c)
+				if err != nil {
+					return nil, err
 				}
 				values = append(values, v)
 			}

@@ -170,6 +170,7 @@ func (p *planner) columnOf(x syntax.Expr) int {
 	if !ok {
 		return -1
 	}
+	p.parts += len(p.tables)
 	for i := range p.tables {
 		if p.tables[i].has(c) != (i == p.own) {
 			return -1

@@ -17,6 +17,14 @@ func (m *machine) weigh(values ...engine.Value) error {
 	return m.spend(size / bytesForAStep)
 }
 
+// carry counts the steps that it takes to read values from a row or to write them. The first edition counts none.
+func (m *machine) carry(values ...engine.Value) error {
+	if !m.isSecond() {
+		return nil
+	}
+	return m.weigh(values...)
+}
+
 func (m *machine) joined(a, b engine.Value) (engine.Value, error) {
 	if a.Kind() == engine.Bytes && b.Kind() == engine.Bytes {
 		return m.long(engine.OfBytes(a.Text() + b.Text()))

@@ -1,6 +1,7 @@
 package script
 
 import (
+	"cmp"
 	"slices"
 
 	"aergo/contract/engine"
@@ -34,7 +35,7 @@ func (m *machine) insert(s *syntax.Insert) error {
 		return err
 	}
 	for _, values := range rows {
-		if err := m.spend(stepsWrite); err != nil {
+		if err := cmp.Or(m.spend(stepsWrite), m.carry(values...)); err != nil {
 			return err
 		}
 		if err := m.ledger.Insert(t, s.Columns, values); err != nil && !m.doubts(err) {
@@ -86,7 +87,7 @@ func (m *machine) update(s *syntax.Update) error {
 	})
 	for _, c := range changes {
 		if err == nil {
-			err = m.spend(stepsWrite)
+			err = cmp.Or(m.spend(stepsWrite), m.carry(c.values...))
 		}
 		if err == nil {
 			err = m.ledger.Update(table, c.row, s.Columns, c.values)
@@ -115,6 +116,9 @@ func (m *machine) delete(s *syntax.Delete) error {
 
 func (m *machine) emit(s *syntax.Emit) error {
 	args, err := m.evaluated(s.Args)
+	if err == nil {
+		err = m.carry(args...)
+	}
 	if err == nil {
 		err = m.ledger.Emit(s.Name, args)
 	}

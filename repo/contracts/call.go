@@ -98,7 +98,11 @@ func argumentsOf(ctx context.Context, r *plumbing.Repository, c *program.Contrac
 		if word == "null" && typ != value.TypeText {
 			typ = value.TypeAny
 		}
-		if args[i], err = value.ParsePlain(nil, typ, []byte(word)); err != nil {
+		args[i], err = value.ParsePlain(nil, typ, []byte(word))
+		if err != nil && typ == value.TypeFile {
+			return nil, fmt.Errorf("%w: %s is a file, written as @PATH or as HASH/SIZE", ErrArguments, f.Parameters[i].Name)
+		}
+		if err != nil {
 			return nil, fmt.Errorf("%s: %w", f.Parameters[i].Name, err)
 		}
 	}

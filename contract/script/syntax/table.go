@@ -52,9 +52,11 @@ func (p *parser) definition() (*engine.Table, error) {
 			return nil, p.errorAt(at, "", "table %s has no column %s", t.Name, name)
 		}
 	}
-	for _, name := range t.Key {
+
+	looking := slices.DeleteFunc(slices.Clone(t.Rules), func(r engine.Rule) bool { return r.Kind == engine.RuleRequired || r.Kind == engine.RuleDefault })
+	for _, name := range append(columnsOf(looking), t.Key...) {
 		if t.Columns[t.Place(name)].Type == "file" {
-			return nil, p.errorAt(at, "write a column of BYTES for file_hash(...) beside it", "column %s holds files, which are no keys", name)
+			return nil, p.errorAt(at, "write a column of BYTES for file_hash(...) beside it", "column %s holds files, which no key or rule but NOT NULL looks at", name)
 		}
 	}
 	return t, nil

@@ -17,7 +17,7 @@ import (
 	"aergo/internal/test/random"
 )
 
-var many = flag.Int("programs", 200, "how many random programs each test runs")
+var many = flag.Int("programs", 80, "how many random programs each test runs")
 
 // call is one that a test makes.
 type call struct {

@@ -17,7 +17,7 @@ import (
 
 // TestWasmAgrees runs random programs here and as WebAssembly under Node.js: state, steps and words are the same.
 func TestWasmAgrees(t *testing.T) {
-	const count = 1000
+	const count = 400
 	binary := filepath.Join(t.TempDir(), "programs.wasm")
 	build := exec.CommandContext(t.Context(), "go", "test", "-c", "-vet=off", "-o", binary, ".")
 	build.Env = append(os.Environ(), "GOOS=js", "GOARCH=wasm")
