@@ -57,8 +57,9 @@ clients: ## psql, pgjdbc, SQLAlchemy and pandas look at a repository: net/postgr
 	$(GO) test -tags clients -count 1 -run TestClients ./net/postgres
 
 .PHONY: node
-node: ## the TypeScript client of a contract, compiled and used against a daemon: needs Node.js, npm and the npm registry
+node: ## the TypeScript client of a contract, compiled and used against a daemon, and random contracts as WebAssembly: needs Node.js, npm and the npm registry
 	$(GO) test -tags node -count 1 -run TypeScript ./net/gateway
+	$(GO) test -tags node -count 1 -run Wasm ./internal/test/programs
 
 # How often each delegate of make netns has each fault.
 ROUNDS ?= 1
