@@ -18,7 +18,7 @@ import (
 
 // world is a repository that is served to its owner.
 type world struct {
-	t       *testing.T
+	t       testing.TB
 	repo    *repo.Repo
 	server  *Server
 	address string
@@ -28,7 +28,7 @@ type world struct {
 const accounts = `CREATE TABLE accounts (id INT PRIMARY KEY, owner TEXT UNIQUE, balance DECIMAL CHECK (balance >= 0));
 	INSERT INTO accounts VALUES (1, 'Ada', 10), (2, 'Bo', 5.50)`
 
-func newWorld(t *testing.T, tune ...func(*Options)) *world {
+func newWorld(t testing.TB, tune ...func(*Options)) *world {
 	t.Helper()
 	w := &world{t: t, repo: repotest.New(t)}
 	_, err := w.repo.Execute(t.Context(), repo.ExecuteRequest{SQL: accounts}, nil)
@@ -81,7 +81,7 @@ func (w *world) pending() uint64 {
 // client is a connection with the notices that it has got.
 type client struct {
 	*pgx.Conn
-	t       *testing.T
+	t       testing.TB
 	notices []string
 }
 
