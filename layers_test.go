@@ -188,7 +188,7 @@ func house() []room {
 			tests: []string{"repo", "repo/sqlquery/param"},
 		},
 		{path: "net/postgres/evaluate", below: []string{"net/postgres/pgsql", "contract/exact"}},
-		{path: "net/postgres/translate", below: []string{"net/postgres/pgsql", "contract/table/keyless", "contract/table", "contract/value"}},
+		{path: "net/postgres/translate", below: []string{"net/postgres/wiretype", "contract/table/format", "net/postgres/pgsql", "contract/table/keyless", "contract/table", "contract/value"}},
 		{path: "net/postgres/pgsql"},
 		{path: "net/postgres/wiretype", below: []string{"contract/exact", "contract/value"}},
 		{

@@ -25,6 +25,10 @@ func (s *Script) Base() Base {
 	return Base{Ledger: s.ledger, Head: s.head, Pending: s.top().pending}
 }
 
+// ExpectMore says that many small scripts or steps follow. Each executes again what is pending since its state was last kept, so
+// it is kept more often.
+func (s *Script) ExpectMore() { s.mostUndone = 16 }
+
 // Draft is a script that takes no lock and stores nothing: what it writes stays in memory, and only its caller sees it.
 // It remembers what it was asked for, so that this can be written to another script later.
 type Draft struct {
@@ -50,6 +54,7 @@ func NewDraft(ctx context.Context, r *plumbing.Repository, on Base) (*Draft, err
 		ctx: ctx, repo: r, change: &plumbing.Change{Repo: r, Ledger: on.Ledger, Writer: scratch}, ledger: on.Ledger, head: on.Head,
 		levels: []*level{{pending: pending, out: new(Prepared)}},
 	}
+	s.ExpectMore()
 	return &Draft{Script: s, scratch: scratch}, nil
 }
 

@@ -1,6 +1,7 @@
 package edit
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -27,6 +28,8 @@ type Script struct {
 	head   branch.Block
 	now    uint64   // when its calls are signed; 0 before the first one
 	levels []*level // the pending transactions, and on top of them copies for transactions that are open
+
+	mostUndone uint64 // transactions that State executes again rather than to keep their result; 0 for the usual number
 }
 
 // level is a list of pending transactions, with what was written to it.
@@ -97,7 +100,7 @@ func (s *Script) readOwn() {
 
 // materialise keeps the state in the store if the transactions since the last time are many.
 func (s *Script) materialise(t *level) error {
-	if t.pending.Count()-t.pending.Done.Count <= branch.MaterialiseTransactions {
+	if t.pending.Count()-t.pending.Done.Count <= cmp.Or(s.mostUndone, branch.MaterialiseTransactions) {
 		return nil
 	}
 	_, w, err := s.change.Begin(s.ctx)

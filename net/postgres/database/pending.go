@@ -31,6 +31,7 @@ func (p Pending) Write(ctx context.Context, r *repo.Repo, branch ref.Name, _ str
 		if err := p.May(ctx, r, branch); err != nil { // now that nobody can check out another one
 			return fmt.Errorf("%w: %w", sqledit.ErrOvertaken, err)
 		}
+		s.ExpectMore()
 		return fn(s)
 	})
 	if err == nil && out.Transactions > 0 && p.Written != nil {
