@@ -254,4 +254,7 @@ func (s *session) ready() error {
 }
 
 // close takes back what is open.
-func (s *session) close() { s.rollback() }
+func (s *session) close() {
+	s.rollback()
+	s.db.Close()
+}

@@ -24,6 +24,7 @@ type Options struct {
 	Repo   *plumbing.Repository
 	Source sqlquery.Source // whose empty revision comes from the context: see query.WithPresent
 	Base   edit.Base
+	Spare  *sqlquery.Spare // of the client, whose transactions follow each other
 	// MayWrite is asked before the first change.
 	MayWrite func(ctx context.Context) error
 	// MemoryBytes bounds each query, and WriteBytes the changes of all statements.
@@ -86,13 +87,6 @@ func parseOne(sql string, params []param.Param) (statement, error) {
 	}
 	st.Give(params)
 	return statement{st, names}, nil
-}
-
-// session returns one for a statement.
-func (t *Transaction) session(ctx context.Context, st statement) *sqlquery.Session {
-	s := sqlquery.NewSession(ctx, t.opts.Source, st.names)
-	s.Limit(t.opts.MemoryBytes)
-	return s
 }
 
 // Description is what is known of a statement before it runs.
@@ -191,9 +185,7 @@ func (t *Transaction) ask(ctx context.Context, st statement, fn func(s *sqlquery
 	if err != nil {
 		return err
 	}
-	s := t.session(ctx, st)
-	defer s.Close()
-	return fn(s)
+	return t.opts.Spare.Use(ctx, t.opts.Source, st.names, t.opts.MemoryBytes, fn)
 }
 
 // change runs a statement on the draft, or only describes it.
@@ -207,13 +199,13 @@ func (t *Transaction) change(ctx context.Context, st statement, describe bool, f
 
 	x := t.x
 	x.ctx, x.fn, x.leftOut, x.effects, x.pinned = query.WithPresent(ctx, x.state), fn, !describe, nil, false
-	s := t.session(x.ctx, st)
-	defer s.Close()
-	if x.queries = s; describe {
-		x.queries = describer{s}
-	}
-
-	if err := x.all([]*dialect.Statement{st.Statement}); err != nil || len(x.effects) == 0 {
+	err := t.opts.Spare.Use(x.ctx, t.opts.Source, st.names, t.opts.MemoryBytes, func(s *sqlquery.Session) error {
+		if x.queries = s; describe {
+			x.queries = describer{s}
+		}
+		return x.all([]*dialect.Statement{st.Statement})
+	})
+	if err != nil || len(x.effects) == 0 {
 		return Effect{Statement: st.Verb().String()}, err
 	}
 	return x.effects[0], nil

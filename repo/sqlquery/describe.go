@@ -7,11 +7,6 @@ import (
 	"aergo/repo/sqlquery/dialect"
 )
 
-// Limit bounds the memory of a session that has not answered yet, as View.MemoryBytes does.
-func (s *Session) Limit(memoryBytes int64) {
-	s.in.limits = limits{memoryBytes: memoryBytes, valueBytes: min(valueBytes, int(memoryBytes))}
-}
-
 // Describe returns the columns of the answer to a query, and does not run it. Its parameters need no values.
 func (s *Session) Describe(st *dialect.Statement) (columns []Column, err error) {
 	var prepared *sqlite3.Stmt

@@ -48,7 +48,7 @@ func Readings(name string) []Name {
 	return all
 }
 
-// Database is what a connection is about.
+// Database is what one connection is about.
 type Database struct {
 	Name
 	User string
@@ -62,7 +62,12 @@ type Database struct {
 
 	MemoryBytes, WriteBytes int64         // see sqledit.Options
 	MaxTime                 time.Duration // of a statement; 0 for no limit
+
+	spare sqlquery.Spare
 }
+
+// Close gives up what is kept from one transaction for the next.
+func (db *Database) Close() { db.spare.Close() }
 
 // Writer takes the changes of transactions. It is safe for concurrent use.
 type Writer interface {
@@ -90,7 +95,7 @@ func (db *Database) Begin(ctx context.Context) (*Transaction, error) {
 	}
 
 	t := &Transaction{db: db, repo: r, release: release}
-	opts := sqledit.Options{Repo: r.Inside(), MayWrite: t.MayWrite, MemoryBytes: db.MemoryBytes, WriteBytes: db.WriteBytes}
+	opts := sqledit.Options{Repo: r.Inside(), Spare: &db.spare, MayWrite: t.MayWrite, MemoryBytes: db.MemoryBytes, WriteBytes: db.WriteBytes}
 	if opts.Base, err = t.find(ctx); err == nil {
 		opts.Source = t.source
 		t.Transaction, err = sqledit.Begin(ctx, opts)

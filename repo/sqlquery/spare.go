@@ -1,0 +1,48 @@
+package sqlquery
+
+import (
+	"context"
+	"time"
+)
+
+// Spare keeps an SQLite from one short session for the next, since starting one takes longer than finding a row. Nothing that a
+// session has read is used by the next. The zero Spare is ready. It is for one goroutine, whose sessions may overlap.
+type Spare struct{ kept *Session }
+
+// briefly is how long a session may have lasted whose SQLite is kept. That never gives memory back, and cannot have taken much then.
+const briefly = 10 * time.Millisecond
+
+// Use calls fn with a session, as NewSession makes them, that may take so much memory: see View.MemoryBytes. That has to be the
+// same each time.
+func (p *Spare) Use(ctx context.Context, source Source, names map[string]bool, memoryBytes int64, fn func(s *Session) error) (err error) {
+	s := &Session{newSession(ctx, limits{memoryBytes: memoryBytes, valueBytes: min(valueBytes, int(memoryBytes))}, source, "", names)}
+	if old := p.kept; old != nil {
+		s.in.conn, s.in.files = old.in.conn, old.in.files
+		*old.in = *s.in // at the address that SQLite's functions know
+		s, p.kept = old, nil
+		s.in.conn.SetInterrupt(ctx)
+	}
+
+	keep := false
+	defer func() {
+		if !keep {
+			s.Close()
+			return
+		}
+		s.in.indexes.Close()
+		p.kept = s
+	}()
+
+	began := time.Now()
+	err = fn(s)
+	keep = err == nil && p.kept == nil && s.in.conn != nil && time.Since(began) < briefly
+	return err
+}
+
+// Close gives up what is kept.
+func (p *Spare) Close() {
+	if p.kept != nil {
+		p.kept.Close()
+		p.kept = nil
+	}
+}
