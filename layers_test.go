@@ -164,7 +164,7 @@ func house() []room {
 		{
 			path: "net/postgres",
 			below: []string{
-				"net/postgres/catalog", "net/postgres/database", "net/postgres/command", "net/postgres/copytext", "net/postgres/wiretype", "net/problem",
+				"net/postgres/catalog", "net/postgres/database", "net/postgres/command", "net/postgres/copyformat", "net/postgres/wiretype", "net/problem",
 				"repo/shape", "repo", "repo/edit", "repo/sqledit", "repo/sqlquery/dialect", "repo/sqlquery/param", "contract/table", "contract/value", "repo/ref", "repo/words",
 			},
 			outside: []string{pgx + "/pgproto3"},
@@ -178,7 +178,7 @@ func house() []room {
 			},
 		},
 		{path: "net/postgres/command"},
-		{path: "net/postgres/copytext"},
+		{path: "net/postgres/copyformat"},
 		{
 			path: "net/postgres/catalog",
 			below: []string{

@@ -13,7 +13,7 @@ import (
 const (
 	verbCommit    = "COMMIT"
 	verbRollback  = "ROLLBACK"
-	maxSavepoints = 10_000
+	maxSavepoints = 1000
 )
 
 // block is the transaction of a session, as its client knows it. One that has no BEGIN ends with its script, or with Sync.
@@ -28,6 +28,7 @@ type savepoint struct {
 	name     string
 	at       sqledit.Savepoint
 	settings values
+	portals  uint64 // that had been opened
 }
 
 // admits fails for all but the commands that end a transaction, if that has failed.
@@ -136,7 +137,7 @@ func (s *session) savepoint(name string) error {
 		return errorf(codeLimit, "RELEASE gives them up", "a transaction has at most %d savepoints", maxSavepoints)
 	}
 
-	p := savepoint{name: name, settings: s.settings.values}
+	p := savepoint{name: name, settings: s.settings.values, portals: s.opened}
 	if b.tx != nil {
 		p.at = b.tx.Save()
 	}
@@ -179,6 +180,11 @@ func (s *session) returnTo(name string) error {
 
 	b.savepoints, b.hasFailed = b.savepoints[:i+1], false
 	s.settings.values = b.savepoints[i].settings
+	for name, p := range s.portals {
+		if p.number > b.savepoints[i].portals {
+			s.closePortal(name)
+		}
+	}
 	if b.tx != nil {
 		b.tx.Return(b.savepoints[i].at)
 	}

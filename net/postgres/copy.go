@@ -13,7 +13,7 @@ import (
 
 	"aergo/contract/value"
 	"aergo/net/postgres/command"
-	"aergo/net/postgres/copytext"
+	"aergo/net/postgres/copyformat"
 	"aergo/net/postgres/wiretype"
 	"aergo/repo/sqlquery/param"
 )
@@ -26,7 +26,7 @@ const (
 
 // copy runs COPY.
 func (s *session) copy(ctx context.Context, c command.Copy) (tag string, err error) {
-	format, err := copytext.FormatOf(c.Options)
+	format, err := copyformat.FormatOf(c.Options)
 	if err != nil {
 		return "", err
 	}
@@ -53,18 +53,20 @@ func (st *statement) names() [][]byte {
 }
 
 // copyTo sends the rows of a query.
-func (s *session) copyTo(ctx context.Context, st *statement, format copytext.Format) (uint64, error) {
-	s.send(&pgproto3.CopyOutResponse{ColumnFormatCodes: make([]uint16, len(st.columns))})
+func (s *session) copyTo(ctx context.Context, st *statement, format copyformat.Format) (uint64, error) {
+	p := &portal{statement: st, formats: formats{codeOfFormat(format)}}
+	s.send((*pgproto3.CopyOutResponse)(copyResponse(st, format)))
+
 	var line pgproto3.CopyData
-	write := func(cells [][]byte) {
-		line.Data = format.AppendRow(line.Data[:0], cells)
+	before, behind := format.Frame()
+	write := func(cells [][]byte) { // clients count on a message for each row
+		line.Data, before = format.AppendRow(append(line.Data[:0], before...), cells), nil
 		s.send(&line)
 	}
 	if format.HasHeader {
 		write(st.names())
 	}
 
-	p := &portal{statement: st}
 	out := s.newRows(p)
 	err := s.answer(ctx, p, func(values [][]byte) error {
 		cells, err := out.cells(values)
@@ -74,28 +76,45 @@ func (s *session) copyTo(ctx context.Context, st *statement, format copytext.For
 		write(cells)
 		return s.flushIfFull()
 	})
-	if out.tellMisfits(); err == nil {
-		s.send(&pgproto3.CopyDone{})
+	if out.tellMisfits(); err != nil {
+		return 0, err
 	}
-	return out.count, err
+	if behind != nil {
+		s.send(&pgproto3.CopyData{Data: append(before, behind...)})
+	}
+	s.send(&pgproto3.CopyDone{})
+	return out.count, nil
+}
+
+func codeOfFormat(format copyformat.Format) int16 {
+	if format.IsBinary {
+		return pgproto3.BinaryFormat
+	}
+	return pgproto3.TextFormat
+}
+
+// copyResponse tells a client the format of the columns of a query.
+func copyResponse(st *statement, format copyformat.Format) *pgproto3.CopyInResponse {
+	code := codeOfFormat(format)
+	return &pgproto3.CopyInResponse{OverallFormat: byte(code), ColumnFormatCodes: slices.Repeat([]uint16{uint16(code)}, len(st.columns))}
 }
 
 // copyFrom inserts the client's rows into a table. all asks for the columns that they have.
-func (s *session) copyFrom(ctx context.Context, tableName string, all *statement, format copytext.Format) (uint64, error) {
+func (s *session) copyFrom(ctx context.Context, tableName string, all *statement, format copyformat.Format) (uint64, error) {
 	if all.translated.Own {
 		return 0, errorf(codeNotPermitted, "", "the catalog cannot change")
 	}
 	if err := s.block.tx.MayWrite(ctx); err != nil {
 		return 0, err
 	}
-	s.send(&pgproto3.CopyInResponse{ColumnFormatCodes: make([]uint16, len(all.columns))})
+	s.send(copyResponse(all, format))
 	if err := s.flush(); err != nil {
 		return 0, err
 	}
 
 	data := &copyData{session: s}
-	in := copytext.NewReader(data, format, maxMessageBytes)
-	b := &batch{session: s, table: tableName, all: all}
+	in := copyformat.NewReader(data, format, maxMessageBytes)
+	b := &batch{session: s, table: tableName, all: all, isBinary: format.IsBinary}
 	for {
 		cells, err := in.Read()
 		switch {
@@ -109,7 +128,7 @@ func (s *session) copyFrom(ctx context.Context, tableName string, all *statement
 		case in.Line > 1 || !format.HasHeader:
 			err = b.add(cells)
 		case format.MatchHeader && !slices.EqualFunc(cells, all.names(), slices.Equal):
-			err = fmt.Errorf("%w: the header does not name the columns", copytext.ErrRow)
+			err = fmt.Errorf("%w: the header does not name the columns", copyformat.ErrRow)
 		}
 		if err != nil {
 			return 0, &placedError{error: err, where: forWire(fmt.Sprintf("COPY %s, line %d", tableName, in.Line))}
@@ -125,9 +144,10 @@ func (s *session) copyFrom(ctx context.Context, tableName string, all *statement
 
 // batch is rows that wait to be inserted.
 type batch struct {
-	session *session
-	table   string
-	all     *statement
+	session  *session
+	table    string
+	all      *statement
+	isBinary bool
 
 	values    []param.Param
 	sizeBytes int
@@ -137,10 +157,10 @@ type batch struct {
 
 func (b *batch) add(cells [][]byte) error {
 	if len(cells) != len(b.all.natural) {
-		return fmt.Errorf("%w: it has %d values for %d columns", copytext.ErrRow, len(cells), len(b.all.natural))
+		return fmt.Errorf("%w: it has %d values for %d columns", copyformat.ErrRow, len(cells), len(b.all.natural))
 	}
 	for i, c := range b.all.natural {
-		v, err := parameter{oid: wiretype.Of(c.Type), takesAny: c.Type == value.TypeAny}.read(len(b.values), false, cells[i])
+		v, err := parameter{oid: wiretype.Of(c.Type), takesAny: c.Type == value.TypeAny}.read(len(b.values), b.isBinary, cells[i])
 		if err != nil {
 			return fmt.Errorf("column %s: %w", c.Name, err)
 		}

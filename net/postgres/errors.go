@@ -11,7 +11,7 @@ import (
 
 	"aergo/contract/table"
 	"aergo/net/postgres/command"
-	"aergo/net/postgres/copytext"
+	"aergo/net/postgres/copyformat"
 	"aergo/net/postgres/database"
 	"aergo/net/postgres/wiretype"
 	"aergo/net/problem"
@@ -91,7 +91,7 @@ func codeOf(ctx context.Context, err error) string {
 		{errStale, codeUnsupported}, {problem.ErrStopping, "57P01"}, {errGone, "08006"}, {errBug, codeInternal},
 		{repo.ErrNoRepository, "3D000"}, {repo.ErrNoRevision, "3D000"}, {ref.ErrNotFound, "3D000"}, {repo.ErrNoTable, "42P01"},
 		{table.ErrRowExists, "23505"}, {edit.ErrClosed, codeNotPermitted}, {edit.ErrContractRefuses, "P0001"},
-		{wiretype.ErrMisfit, "22P02"}, {copytext.ErrRow, codeBadCopy}, {copytext.ErrOption, codeUnsupported},
+		{wiretype.ErrMisfit, "22P02"}, {copyformat.ErrRow, codeBadCopy}, {copyformat.ErrOption, codeUnsupported},
 	} {
 		if errors.Is(err, k.is) {
 			return k.code
@@ -226,9 +226,7 @@ func (s *session) fail(err error) {
 	if err == nil {
 		return
 	}
-	if s.lost == nil && s.ctx.Err() == nil { // else abort has the last word
-		s.send(s.explain("ERROR", err))
-	}
+	s.send(s.explain("ERROR", err))
 	if s.block.hasFailed = s.block.isExplicit; !s.block.isExplicit {
 		s.rollback()
 	}

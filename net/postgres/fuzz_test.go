@@ -50,7 +50,7 @@ func FuzzConversation(f *testing.F) {
 			_, _ = near.Write(hello)
 			_, _ = near.Write(data)
 		}()
-		server.arrive(1)
+		server.arrive(far)
 		server.serve(t.Context(), deaf{far})
 	})
 }

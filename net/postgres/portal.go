@@ -24,6 +24,7 @@ type portal struct {
 	values  []param.Param
 	formats formats
 
+	number uint64 // among those of its session, from 1
 	isDone bool
 	// While its answer is under way:
 	next   func() ([][]byte, error, bool)
@@ -53,7 +54,8 @@ func (s *session) openPortal(name string, p *portal) error {
 	if len(s.portals) >= maxPortals || size > maxStatementBytes {
 		return errorf(codeLimit, "close some", "a connection has at most %d cursors of %d MiB together", maxPortals, maxStatementBytes>>20)
 	}
-	s.portals[name] = p
+	s.opened++
+	s.portals[name], p.number = p, s.opened
 	return nil
 }
 

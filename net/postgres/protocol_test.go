@@ -54,7 +54,7 @@ func TestPasswordCrossesNoNetworkInClear(t *testing.T) {
 		_, err := w.dial(func(c *pgx.ConnConfig) {
 			c.DialFunc = func(context.Context, string, string) (net.Conn, error) {
 				near, far := net.Pipe()
-				w.server.arrive(1)
+				w.server.arrive(fromAfar{far})
 				go w.server.serve(t.Context(), fromAfar{far})
 				return near, nil
 			}
@@ -254,7 +254,7 @@ func TestCopy(t *testing.T) {
 		{"COPY accounts (id) FROM STDIN CSV", many.String() + "1\n", "23505"},
 		{"COPY accounts FROM STDIN", "7\tx\n", "22P04"},
 		{"COPY accounts FROM STDIN", "x\tx\t1\n", "22P02"},
-		{"COPY accounts FROM STDIN BINARY", "", "0A000"},
+		{"COPY accounts FROM STDIN BINARY", "1\tx\t1\n", "22P04"},
 	} {
 		if got := from(each[0], each[1]); got != each[2] {
 			t.Errorf("%s: got %s, want %s", each[0], got, each[2])
@@ -269,6 +269,36 @@ func TestCopy(t *testing.T) {
 		if _, err := c.PgConn().CopyTo(t.Context(), &out, sql); err != nil || out.String() != want {
 			t.Errorf("%s: got %q, %v", sql, out.String(), err)
 		}
+	}
+}
+
+func TestCopyBinary(t *testing.T) {
+	c := newWorld(t).connect("shop")
+	rows := pgx.CopyFromRows([][]any{{3, "", 0.25}, {4, nil, nil}})
+	_, err := c.CopyFrom(t.Context(), pgx.Identifier{"accounts"}, []string{"id", "owner", "balance"}, rows)
+	must.Do(t, err)
+
+	var all bytes.Buffer
+	_, err = c.PgConn().CopyTo(t.Context(), &all, "COPY accounts TO STDOUT (FORMAT binary)")
+	must.Do(t, err)
+	c.check("DELETE FROM accounts", "DELETE 4")
+	_, err = c.PgConn().CopyFrom(t.Context(), &all, "COPY accounts FROM STDIN BINARY")
+	must.Do(t, err)
+	c.check("SELECT * FROM accounts", "1|Ada|10; 2|Bo|5.50; 3||0.25; 4|NULL|NULL")
+}
+
+// TestStoppingTellsWhatHasFailed stops the server during a statement: its client must not take that for done.
+func TestStoppingTellsWhatHasFailed(t *testing.T) {
+	w := newWorld(t)
+	c := w.connect("shop")
+	rows := c.PgConn().Exec(t.Context(), "DELETE FROM accounts; SELECT printf('%100000d', 1); "+endless+"SELECT count(*) FROM n")
+	for range 2 {
+		rows.NextResult()
+		rows.ResultReader().NextRow()
+	}
+	w.stop()
+	if err := rows.Close(); code(err) != "57P01" || w.pending() > 0 {
+		t.Errorf("%v, with %d pending", err, w.pending())
 	}
 }
 

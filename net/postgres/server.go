@@ -32,8 +32,8 @@ type Options struct {
 	Connect func(ctx context.Context, login Login) (*database.Database, error)
 	TLS     *tls.Config
 	Clear   bool // other machines may do without TLS
-	// Connections bounds those that have logged in, of which one user has half at most if others are to be expected. As many
-	// again may be logging in.
+	// Connections bounds those that have logged in, of which one user has half at most if Shared. As many again
+	// may be logging in from one machine, and twice as many from all.
 	Connections int
 	Shared      bool // there are several users
 	// Patience is how long a client may leave a transaction idle, or an answer unread: ten minutes if it is 0.
@@ -64,7 +64,7 @@ type Server struct {
 	mu       sync.Mutex
 	sessions map[uint32]*session // that have logged in, by the numbers that clients take for process ids
 	lastID   uint32
-	arriving int
+	arriving map[string]int // how many are logging in, by their machines
 }
 
 // NewServer returns a server that does nothing yet.
@@ -75,7 +75,7 @@ func NewServer(opts Options) *Server {
 	if opts.Report == nil {
 		opts.Report = func(Report) {}
 	}
-	return &Server{opts: opts, sessions: map[uint32]*session{}}
+	return &Server{opts: opts, sessions: map[uint32]*session{}, arriving: map[string]int{}}
 }
 
 // acceptPause follows a failure to accept, such as for want of file descriptors.
@@ -100,7 +100,7 @@ func (v *Server) Serve(ctx context.Context, l net.Listener) {
 			case <-ctx.Done():
 			case <-time.After(acceptPause):
 			}
-		case v.arrive(1):
+		case v.arrive(conn):
 			running.Go(func() { v.serve(within, conn) })
 		default:
 			_ = conn.Close()
@@ -115,15 +115,35 @@ func (v *Server) Connections() int {
 	return len(v.sessions)
 }
 
-// arrive counts connections that are logging in, and says whether there is room for one more.
-func (v *Server) arrive(change int) bool {
+// hostOf returns the machine that a connection comes from.
+func hostOf(conn net.Conn) string {
+	host, _, _ := net.SplitHostPort(conn.RemoteAddr().String())
+	return host
+}
+
+// arrive counts a connection as logging in, if there is room for one more.
+func (v *Server) arrive(conn net.Conn) bool {
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	if v.arriving+change > v.opts.Connections {
+	host, all := hostOf(conn), 0
+	for _, n := range v.arriving {
+		all += n
+	}
+	if all >= 2*v.opts.Connections || v.arriving[host] >= v.opts.Connections {
 		return false
 	}
-	v.arriving += change
+	v.arriving[host]++
 	return true
+}
+
+// arrived ends what arrive has begun.
+func (v *Server) arrived(conn net.Conn) {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	host := hostOf(conn)
+	if v.arriving[host]--; v.arriving[host] == 0 {
+		delete(v.arriving, host)
+	}
 }
 
 // enter gives a session its number, if there is room for it.

@@ -41,7 +41,8 @@ type session struct {
 	statements     map[string]*statement
 	statementBytes int
 	portals        map[string]*portal
-	skipping       bool // an extended query has failed, and Sync has not come yet
+	opened         uint64 // portals, so far
+	skipping       bool   // an extended query has failed, and Sync has not come yet
 
 	running atomic.Pointer[context.CancelCauseFunc] // ends the present work; nil for none
 }
@@ -86,6 +87,7 @@ func (s *session) newCatalog() *catalog.Catalog {
 func (s *session) converse(end context.CancelCauseFunc) error {
 	s.in = pgproto3.NewBackend(s.readAhead(end), nil)
 	s.in.SetMaxBodyLen(maxMessageBytes)
+	_ = s.ready() // which notes its failure
 
 	for s.lost == nil && s.broken == nil {
 		msg, err := s.receive()
@@ -96,7 +98,7 @@ func (s *session) converse(end context.CancelCauseFunc) error {
 		if s.ctx.Err() != nil {
 			return context.Cause(s.ctx)
 		}
-		_ = s.flushIfFull() // which notes its failure
+		_ = s.flushIfFull()
 	}
 
 	if errors.Is(s.lost, io.ErrUnexpectedEOF) {

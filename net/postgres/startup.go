@@ -58,7 +58,7 @@ func (v *Server) serve(ctx context.Context, conn net.Conn) {
 
 // arrive takes a client from its first message to where it may send statements.
 func (s *session) arrive() error {
-	defer s.server.arrive(-1)
+	defer s.server.arrived(s.conn)
 	if err := s.conn.SetReadDeadline(time.Now().Add(loginTime)); err != nil {
 		return err
 	}
@@ -186,5 +186,5 @@ func (s *session) welcome() error {
 	}
 	s.catalog = s.newCatalog()
 	s.send(&pgproto3.BackendKeyData{ProcessID: s.id, SecretKey: s.secret[:]})
-	return s.ready()
+	return nil
 }

@@ -75,6 +75,8 @@ func TestSavepoints(t *testing.T) {
 		"SELECT id, balance FROM accounts; SELECT name FROM aergo_tables", "2|1; 4|1; accounts",
 		"BEGIN; DELETE FROM accounts; SELECT x", "42703",
 		"COMMIT; SELECT count(*) FROM accounts", "ROLLBACK; 2",
+		"BEGIN; DECLARE a CURSOR FOR SELECT 1; SAVEPOINT s; DECLARE b CURSOR FOR SELECT 2; ROLLBACK TO s; FETCH a", "BEGIN; DECLARE CURSOR; SAVEPOINT; DECLARE CURSOR; ROLLBACK; 1",
+		"FETCH b", "34000",
 	)
 }
 

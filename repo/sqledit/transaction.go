@@ -230,26 +230,22 @@ func (t *Transaction) open(ctx context.Context) error {
 }
 
 // Savepoint is a place in a transaction. The zero Savepoint is its beginning.
-type Savepoint struct {
-	mark, steps  int
-	writtenBytes int64
-}
+type Savepoint struct{ mark, steps int }
 
 // Save returns the present place.
 func (t *Transaction) Save() Savepoint {
 	at := Savepoint{steps: len(t.history.steps)}
 	if t.draft != nil {
-		at.mark, at.writtenBytes = t.draft.Mark(), t.x.writtenBytes
+		at.mark = t.draft.Mark()
 	}
 	return at
 }
 
-// Return takes back the changes behind a savepoint. Later savepoints are no longer valid.
+// Return takes back the changes behind a savepoint, which still count towards WriteBytes. Later savepoints are no longer valid.
 func (t *Transaction) Return(to Savepoint) {
 	t.history.cut(to.steps)
 	if t.draft != nil {
 		t.draft.Return(max(to.mark, 1))
-		t.x.writtenBytes = to.writtenBytes
 		clear(t.x.tables)
 	}
 }

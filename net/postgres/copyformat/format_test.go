@@ -1,4 +1,4 @@
-package copytext
+package copyformat
 
 import (
 	"bytes"
@@ -17,6 +17,7 @@ var formats = []map[string]string{
 	{"format": "csv"},
 	{"delimiter": "|", "null": ""},
 	{"format": "csv", "delimiter": ";", "quote": "'", "escape": `\`, "null": "NULL"},
+	{"format": "binary"},
 }
 
 func readAll(f Format, data string) (string, error) {
@@ -58,7 +59,7 @@ func TestRead(t *testing.T) {
 }
 
 func TestBadOptions(t *testing.T) {
-	for _, options := range []map[string]string{{"format": "binary"}, {"quote": "'"}, {"delimiter": "n"}, {"delimiter": "ab"}, {"where": "x"}} {
+	for _, options := range []map[string]string{{"format": "binary", "null": ""}, {"quote": "'"}, {"delimiter": "n"}, {"delimiter": "ab"}, {"where": "x"}} {
 		if _, err := FormatOf(options); !errors.Is(err, ErrOption) {
 			t.Errorf("%v: %v", options, err)
 		}
@@ -77,10 +78,12 @@ func FuzzRows(f *testing.F) {
 		_, _ = readAll(format, string(cell))
 
 		row := [][]byte{append(bytes.Clone(cell), 'x'), nil, append([]byte{}, cell...)}
-		if len(cell) == 0 && !format.isCSV && format.null == "" { // as in Postgres, that format cannot tell them apart
+		if len(cell) == 0 && format.delimiter == '|' { // as in Postgres, that format cannot tell them apart
 			row[2] = nil
 		}
-		line := format.AppendRow(nil, row)
+		before, _ := format.Frame()
+		_, _ = readAll(format, string(before)+string(cell))
+		line := format.AppendRow(before, row)
 		if got, err := NewReader(bytes.NewReader(line), format, len(line)).Read(); !reflect.DeepEqual(got, row) {
 			t.Errorf("%q is read as %q, %v", line, got, err)
 		}

@@ -1,6 +1,6 @@
-// Package copytext writes and reads the rows of Postgres' COPY, in its formats text and csv. A cell is its bytes, and nil
-// for NULL: the package knows no types. Package encoding/csv would not do, since here quotes tell an empty text from NULL.
-package copytext
+// Package copyformat writes and reads the rows of Postgres' COPY, in its formats text, csv and binary. A cell is its bytes, and
+// nil for NULL: the package knows no types. Package encoding/csv would not do, since quotes tell an empty text from NULL.
+package copyformat
 
 import (
 	"bytes"
@@ -18,6 +18,7 @@ var (
 
 // Format is how rows are written.
 type Format struct {
+	IsBinary    bool
 	HasHeader   bool
 	MatchHeader bool // the header has to name the columns
 
@@ -28,6 +29,13 @@ type Format struct {
 
 // FormatOf returns the format that options of COPY state, by their names in lower case.
 func FormatOf(options map[string]string) (Format, error) {
+	if strings.EqualFold(options["format"], "binary") {
+		if len(options) > 1 {
+			return Format{}, fmt.Errorf("%w: the format binary takes no others", ErrOption)
+		}
+		return Format{IsBinary: true}, nil
+	}
+
 	f := Format{delimiter: '\t', null: `\N`}
 	if strings.EqualFold(options["format"], "csv") {
 		f = Format{isCSV: true, delimiter: ',', quote: '"'}
@@ -71,8 +79,11 @@ const (
 	letters  = "bfnrtv"
 )
 
-// AppendRow appends a row with the end of its line.
+// AppendRow appends a row, with the end of its line if it has one.
 func (f Format) AppendRow(dst []byte, cells [][]byte) []byte {
+	if f.IsBinary {
+		return appendBinary(dst, cells)
+	}
 	for i, cell := range cells {
 		if i > 0 {
 			dst = append(dst, f.delimiter)

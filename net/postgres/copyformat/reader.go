@@ -1,4 +1,4 @@
-package copytext
+package copyformat
 
 import (
 	"bufio"
@@ -33,7 +33,9 @@ func (r *Reader) Read() ([][]byte, error) {
 	if r.ended {
 		return nil, io.EOF
 	}
-	r.Line++
+	if r.Line++; r.format.IsBinary {
+		return r.readBinary()
+	}
 	written, err := r.split()
 	if err != nil {
 		return nil, err

@@ -1,0 +1,86 @@
+package copyformat
+
+import (
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"io"
+	"math"
+)
+
+// The format binary begins with a signature, 32 bits of flags and the length of an extension, which are zero. A row is the count
+// of its cells in 16 bits, and each cell its length in 32 bits and its bytes. All bits are set in the length of NULL, and in
+// the count behind the last row.
+const binaryBeginning = "PGCOPY\n\xff\r\n\x00" + "\x00\x00\x00\x00" + "\x00\x00\x00\x00"
+
+// Frame returns what stands before the first row, and behind the last.
+func (f Format) Frame() (before, behind []byte) {
+	if !f.IsBinary {
+		return nil, nil
+	}
+	return []byte(binaryBeginning), binary.BigEndian.AppendUint16(nil, math.MaxUint16)
+}
+
+func appendBinary(dst []byte, cells [][]byte) []byte {
+	dst = binary.BigEndian.AppendUint16(dst, uint16(len(cells)))
+	for _, cell := range cells {
+		length := uint32(len(cell))
+		if cell == nil {
+			length = math.MaxUint32
+		}
+		dst = append(binary.BigEndian.AppendUint32(dst, length), cell...)
+	}
+	return dst
+}
+
+func (r *Reader) readBinary() ([][]byte, error) {
+	if r.Line == 1 {
+		beginning, err := r.take(len(binaryBeginning))
+		if err != nil {
+			return nil, err
+		}
+		if string(beginning) != binaryBeginning {
+			return nil, fmt.Errorf("%w: the data does not begin as the format binary does", ErrRow)
+		}
+	}
+	if _, err := r.in.Peek(1); err != nil { // pgx sends nothing behind its last row
+		return nil, err
+	}
+
+	head, err := r.take(2)
+	if err != nil {
+		return nil, err
+	}
+	count := int(binary.BigEndian.Uint16(head))
+	if r.ended = count == math.MaxUint16; r.ended {
+		return nil, io.EOF
+	}
+
+	var cells [][]byte
+	for left := r.mostBytes; len(cells) < count; {
+		if head, err = r.take(4); err != nil {
+			return nil, err
+		}
+		var cell []byte
+		if length := binary.BigEndian.Uint32(head); length != math.MaxUint32 {
+			if int64(length) > int64(left) {
+				return nil, fmt.Errorf("%w: it has more than %d bytes", ErrRow, r.mostBytes)
+			}
+			if cell, err = r.take(int(length)); err != nil {
+				return nil, err
+			}
+		}
+		cells, left = append(cells, cell), left-len(cell)
+	}
+	return cells, nil
+}
+
+// take reads so many bytes, which have to be there.
+func (r *Reader) take(n int) ([]byte, error) {
+	data := make([]byte, n)
+	_, err := io.ReadFull(r.in, data)
+	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
+		return nil, fmt.Errorf("%w: the data ends too early", ErrRow)
+	}
+	return data, err
+}
