@@ -118,13 +118,13 @@ func (x *Executor) discover(ctx context.Context, spans []Span) error {
 // listing returns the stage without its items, and a function that adds each again: a call with the list of what it
 // has touched. The other transactions, and calls that get no list, keep what they have declared. The function changes
 // the stage's slots, which no transaction looks at meanwhile.
-func (x *Executor) listing(spans []Span) (*stage, func(i int, t *discovery.Touched)) {
+func (x *Executor) listing(spans []Span) (*stage, func(i int, t *discovery.Touched) error) {
 	s, listed := x.scratch, *x.scratch
 	listed.items, listed.starts = make([]item, 0, len(s.items)), make([]uint32, 1, len(s.starts))
 	listed.reaches, listed.alone = make([]reach, 0, 2*usualAccesses*len(s.items)), 0
 
 	var declared []contract.Access
-	return &listed, func(i int, t *discovery.Touched) {
+	return &listed, func(i int, t *discovery.Touched) error {
 		it := s.items[i]
 		if it.runsCall(&spans[it.span]) && !it.isPremise { // a list would not tell that to those behind it
 			it.list = x.discovered.Add(x.count+i, t)
@@ -136,7 +136,34 @@ func (x *Executor) listing(spans []Span) (*stage, func(i int, t *discovery.Touch
 			x.discovered.Declare(it.list, func(a contract.Access) { declared = append(declared, a) })
 		}
 		listed.add(it, declared)
+		if it.list != nil || it.alone {
+			return nil
+		}
+		if err := listed.checkTouched(i, t); err != nil {
+			return listed.failure(spans, i, err)
+		}
+		return nil
 	}
+}
+
+// checkTouched fails if an item has touched a row that it does not declare: no validator would take its block.
+func (s *stage) checkTouched(i int, t *discovery.Touched) error {
+	v := view{stage: s, declared: s.reaches[s.starts[i]:s.starts[i+1]], below: s.items[i].below}
+	declares := func(k string, atLeast contract.Mode) bool {
+		id, ok := s.table.find([]byte(k))
+		return ok && slices.ContainsFunc(v.declared, func(r reach) bool { return r.slot == id && r.mode >= atLeast })
+	}
+	for _, k := range slices.Concat(t.Read, t.Below) {
+		if !declares(k, contract.Read) && !v.readsBelow([]byte(k)) {
+			return undeclared([]byte(k), "row")
+		}
+	}
+	for _, k := range t.Written {
+		if !declares(k, contract.Delta) {
+			return undeclared([]byte(k), "row")
+		}
+	}
+	return nil
 }
 
 // buildTree returns a tree for a stage that has run. It has no cuts, whose claims only a run by the tree would find.

@@ -415,3 +415,27 @@ type idler struct{ Runtime }
 func (idler) Run(*object.Transaction, any, contract.View, *contract.Merging, *contract.Outcome) error {
 	return nil
 }
+
+// stray runs operations that read a row which they do not declare.
+type stray struct{ Runtime }
+
+func (s stray) Run(tx *object.Transaction, dict any, view contract.View, m *contract.Merging, out *contract.Outcome) error {
+	if tx.Kind != object.TransactionCall {
+		if _, _, err := view.Row(keyIn("elsewhere", "row")); err != nil {
+			return err
+		}
+	}
+	return s.Runtime.Run(tx, dict, view, m, out)
+}
+
+// Discovery confines nothing, and still makes no block of a transaction that reaches beyond its declaration.
+func TestDiscoveryFindsWhatIsUndeclared(t *testing.T) {
+	b, head, p := rambling(t, random.New(t), 100, discoveryCalls)
+	b.author(p, NewOverlay(t.Context(), b.Runtime, b.State(head)), put("last", num("a", 1)))
+	batch := b.sign(b.ada, head, p, nil)
+	b.Runtime = stray{b.Runtime}
+	err := b.executor(head, 2).Propose(t.Context(), []Span{{Batch: batch, Count: batch.Count}})
+	if !errors.Is(err, contract.ErrUndeclared) || errors.Is(err, ErrInvalid) {
+		t.Errorf("error is %v", err)
+	}
+}

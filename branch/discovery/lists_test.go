@@ -20,7 +20,10 @@ func run(t *testing.T, n int, execute func(i int, v *View) error) (touched []Tou
 	must.Do(t, err)
 	pool := dtt.NewPool(3)
 	defer pool.Close()
-	_, err = Run(t.Context(), pool, state.New(nodes, root), n, execute, func(_ int, t *Touched) { touched = append(touched, *t) })
+	_, err = Run(t.Context(), pool, state.New(nodes, root), n, execute, func(_ int, t *Touched) error {
+		touched = append(touched, *t)
+		return nil
+	})
 	return touched, err
 }
 

@@ -32,9 +32,10 @@ const (
 // It calls execute any number of times for each transaction, on any of the pool's workers, but never twice at once; the
 // last call counts. execute has to be a function of what it reads in the view, and to pass the view's errors on.
 //
-// It tells note what each transaction has touched, one after another, while later ones are executed.
+// It tells note what each transaction has touched, one after another, while later ones are executed. If that fails,
+// so does Run.
 func Run(
-	ctx context.Context, pool *dtt.Pool, base state.Tree, n int, execute func(i int, v *View) error, note func(i int, t *Touched),
+	ctx context.Context, pool *dtt.Pool, base state.Tree, n int, execute func(i int, v *View) error, note func(i int, t *Touched) error,
 ) (*changed.Rows, error) {
 	before := &settled{ctx: ctx, base: base, rows: &changed.Rows{}, lengths: []int{0}}
 	engine := optimistic.NewDiscoverer[unit, content](before)
@@ -43,6 +44,7 @@ func Run(
 		views[i] = &View{before: before}
 	}
 	var noting sync.WaitGroup
+	var noted error
 	defer noting.Wait()
 
 	for first, size := 0, firstWindow; first < n; first, size = first+size, min(2*size, largestWindow) {
@@ -62,15 +64,18 @@ func Run(
 			return nil, err
 		}
 
-		noting.Wait()
+		if noting.Wait(); noted != nil {
+			return nil, noted
+		}
 		noting.Go(func() {
-			for i := range window {
-				note(first+i, &window[i])
+			for i := 0; i < len(window) && noted == nil; i++ {
+				noted = note(first+i, &window[i])
 			}
 		})
 		before.take(result, window)
 	}
-	return before.rows, nil
+	noting.Wait()
+	return before.rows, noted
 }
 
 // failure takes the error of a transaction through the engine, which would number it by its place in a window.

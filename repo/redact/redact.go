@@ -266,12 +266,14 @@ func (d *redaction) transactions(ctx context.Context, b branch.Block) error {
 // lists puts an empty record in the place of a block's access lists, if it has any. Calls make keys of the values that
 // they read, in ways that nobody can tell from the keys.
 func (d *redaction) lists(h object.Hash) error {
-	if h.IsZero() || d.fresh[h] || d.Done.InPlaceOf(h) != h || d.erased.InPlaceOf(h) != h {
+	if h.IsZero() || d.fresh[h] {
 		return nil
 	}
 	by, data := erasure.NoLists()
-	d.fresh[h] = true
-	d.out.Record.Chunks = append(d.out.Record.Chunks, erasure.Replaced{Object: h, By: by})
+	if d.Done.InPlaceOf(h) == h && d.erased.InPlaceOf(h) == h {
+		d.fresh[h] = true
+		d.out.Record.Chunks = append(d.out.Record.Chunks, erasure.Replaced{Object: h, By: by})
+	}
 	return d.writer.Put(object.KindAccess, by, data)
 }
 
