@@ -100,9 +100,10 @@ bench: ## every measurement, into docs/benchmarks and docs/dtt.md; those of sing
 	AERGO_NETWORK_REPORT=$(CURDIR)/docs/benchmarks/networks.md $(GO) test -run '^$$' -bench 'Network$$' -benchtime 1x -timeout 60m ./cmd/aergo
 	AERGO_REPLAY_DATA=$(AERGO_REPLAY_DATA) AERGO_DTT_REPORT=$(CURDIR)/docs/dtt.md $(GO) test -run '^$$' -bench Compare -timeout 60m ./internal/test/dttbench
 	AERGO_VALIDATE_REPORT=$(CURDIR)/docs/benchmarks/validation.md $(GO) test -run '^$$' -bench ValidateTransfers -benchtime 1x -timeout 60m ./branch
+	AERGO_CALLS_REPORT=$(CURDIR)/docs/benchmarks/calls.md $(GO) test -run '^$$' -bench TransfersOfStrangers -benchtime 1x -timeout 60m ./repo/contracts
 	AERGO_MERGE_REPORT=$(CURDIR)/docs/benchmarks/merges.md $(GO) test -run '^$$' -bench Merge -benchtime 3x -timeout 60m ./internal/test/mergebench
 	$(GO) test -count 1 -run 'BenchmarkSummary|ReadmeFigures' ./cmd/aergo -update-readme
-	$(GO) test -run '^$$' -bench . -skip ValidateTransfers -timeout 60m ./branch/... ./contract/... ./dtt ./dtt/optimistic ./internal/test/replay ./merge ./repo/...
+	$(GO) test -run '^$$' -bench . -skip 'ValidateTransfers|TransfersOfStrangers' -timeout 60m ./branch/... ./contract/... ./dtt ./dtt/optimistic ./internal/test/replay ./merge ./repo/...
 
 .PHONY: determinism
 determinism: ## 100,000 random blocks by every tree and number of workers, 1,000,000 pairs of access lists
