@@ -247,7 +247,8 @@ func position(_ *machine, args []engine.Value) (engine.Value, error) {
 	return engine.OfInt(int64(utf8.RuneCountInString(s[0][:at])) + 1), nil
 }
 
-// part returns characters of a text, or some of bytes: from a place on, which counts from 1, or from the end if it is negative.
+// part returns characters of a text, or some of bytes: from a place on, which counts from 1, or from the end
+// if it is negative.
 func part(m *machine, args []engine.Value) (engine.Value, error) {
 	isBytes := m.isSecond() && args[0].Kind() == engine.Bytes
 	if _, err := texts(args[:1]); err != nil && !isBytes {

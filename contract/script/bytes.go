@@ -10,7 +10,8 @@ import (
 	"aergo/contract/script/crypt"
 )
 
-// Steps of hashes and signatures, beside those for the length of arguments. BenchmarkSteps compares them with others.
+// Steps of hashes and signatures, beside those for the length of arguments. BenchmarkSteps compares them with
+// others.
 const (
 	stepsSHA256    = 4  // for each block of 64 bytes, and two more
 	stepsKeccak    = 12 // for each block of 136 bytes, and two more

@@ -126,7 +126,8 @@ func (m *machine) leave(s *syntax.Return) (err error) {
 	return nil
 }
 
-// fit returns a value as a type has it, or a refusal whose words say what is wanted in its place. NULL is of every type.
+// fit returns a value as a type has it, or a refusal whose words say what is wanted in its place. NULL is of
+// every type.
 func fit(typ string, v engine.Value) (engine.Value, *engine.Refusal) {
 	kind, isTyped := syntax.KindOf(typ)
 	switch {

@@ -64,7 +64,8 @@ func (m *machine) cast(x *syntax.Cast) (engine.Value, error) {
 	return v, engine.Refuse("%.40s cannot be made %s", v, x.To)
 }
 
-// fitSize rounds a number to a size, as PostgreSQL does, and refuses one that has more digits. Without a size it is as it is.
+// fitSize rounds a number to a size, as PostgreSQL does, and refuses one that has more digits. Without a size
+// it is as it is.
 func fitSize(s *syntax.Size, v engine.Value) (engine.Value, error) {
 	if s == nil {
 		return v, nil

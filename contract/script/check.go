@@ -9,7 +9,8 @@ import (
 	"aergo/contract/script/syntax"
 )
 
-// Check is a compiled condition that rows have to meet. It is of the first edition, whichever its table is of.
+// Check is a compiled condition that rows have to meet. It is of the first edition, whichever its table is
+// of.
 type Check struct{ *syntax.Condition }
 
 // CompileCheck compiles a condition on the columns of one row. The error is an *engine.Error.
@@ -21,8 +22,8 @@ func CompileCheck(text string) (*Check, error) {
 	return &Check{c}, nil
 }
 
-// Never returns why no row of a table can meet the condition, whatever it has, and nothing if one may. typeOf returns the type
-// of a column.
+// Never returns why no row of a table can meet the condition, whatever it has, and nothing if one may. typeOf
+// returns the type of a column.
 func (c *Check) Never(typeOf func(name string) string) string {
 	why := ""
 	for _, try := range []struct{ number, text string }{{"7", "a"}, {"0", "7"}, {"-30", "2026-01-01"}} {
@@ -52,8 +53,8 @@ func (c *Check) Never(typeOf func(name string) string) string {
 	return why
 }
 
-// Holds says whether a row meets the condition; as in SQL it does where that is unknown. look returns the content of a
-// column. An error is a *engine.Refusal, or that of look.
+// Holds says whether a row meets the condition; as in SQL it does where that is unknown. look returns the
+// content of a column. An error is a *engine.Refusal, or that of look.
 func (c *Check) Holds(look func(name string) (engine.Value, error)) (bool, error) {
 	m := &machine{limit: MaxCheckSteps, look: look}
 	v, err := m.eval(c.X)

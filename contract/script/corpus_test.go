@@ -19,8 +19,8 @@ var update = flag.Bool("update", false, "write the answers of new programs into 
 // corpora are those of the editions.
 var corpora = map[Edition]string{1: "testdata/corpus.txt", 2: "testdata/corpus2.txt"}
 
-// TestTheEditionIsFixed runs the programs of the corpus: their answers, the steps they take and the rows they look at are
-// those of the day on which they were written down.
+// TestTheEditionIsFixed runs the programs of the corpus: their answers, the steps they take and the rows they
+// look at are those of the day on which they were written down.
 func TestTheEditionIsFixed(t *testing.T) {
 	for edition, corpus := range corpora {
 		t.Run(fmt.Sprint(edition), func(t *testing.T) { holdCorpus(t, edition, corpus) })
@@ -75,7 +75,8 @@ func holdCorpus(t *testing.T, edition Edition, corpus string) {
 	}
 }
 
-// answersTo runs a call, or a query, and tells what has come of it. "compile" says whether the source is a program.
+// answersTo runs a call, or a query, and tells what has come of it. "compile" says whether the source is a
+// program.
 func answersTo(t *testing.T, p *Program, l *programs.Ledger, request string) (out []string) {
 	t.Helper()
 	if request == "compile" {

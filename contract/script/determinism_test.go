@@ -22,11 +22,17 @@ func (nothing) Import(name string) (*types.Package, error) {
 	return p, nil
 }
 
-// TestNothingDependsOnTheMachine reads the package: it goes over no map, has no floats, and imports nothing that knows the
-// time, chance or the system.
+// TestNothingDependsOnTheMachine reads the package and its parser: each goes over no map, has no floats, and
+// imports nothing that knows the time, chance or the system.
 func TestNothingDependsOnTheMachine(t *testing.T) {
+	holdToNoMachine(t, "*.go")
+	holdToNoMachine(t, "syntax/*.go")
+}
+
+func holdToNoMachine(t *testing.T, pattern string) {
+	t.Helper()
 	fset := token.NewFileSet()
-	names, err := filepath.Glob("*.go")
+	names, err := filepath.Glob(pattern)
 	must.Do(t, err)
 	var files []*ast.File
 	for _, name := range names {

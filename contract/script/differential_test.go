@@ -17,8 +17,8 @@ import (
 
 var manyQueries = flag.Int("queries", 4_000, "how many random queries TestQueriesAgreeWithSQLite asks")
 
-// TestQueriesAgreeWithSQLite compares the answers to random queries with those of a plain SQLite. The language knows fewer
-// of them, and refuses to compare a text with a number.
+// TestQueriesAgreeWithSQLite compares the answers to random queries with those of a plain SQLite. The
+// language knows fewer of them, and refuses to compare a text with a number.
 func TestQueriesAgreeWithSQLite(t *testing.T) {
 	for edition := range corpora {
 		t.Run(fmt.Sprint(edition), func(t *testing.T) { compareWithSQLite(t, edition) })

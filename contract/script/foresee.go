@@ -8,11 +8,12 @@ import (
 	"aergo/contract/script/syntax"
 )
 
-// To foresee is to run with rows unknown. Each search is taken to find one row, of which the key alone is known, and what
-// depends on something unknown is run both ways.
+// To foresee is to run with rows unknown. Each search is taken to find one row, of which the key alone is
+// known, and what depends on something unknown is run both ways.
 //
-// The first edition takes that row for real, and so may be told too little. The second is wary: nothing follows from the
-// row's being there, and only a REQUIRE that surely fails ends the foresight of its function.
+// The first edition takes that row for real, and so may be told too little. The second is wary: nothing
+// follows from the row's being there, and only a REQUIRE that surely fails ends the foresight of its
+// function.
 
 // Foresee implements engine.Foreseer.
 func (p *Program) Foresee(l engine.Ledger, in engine.Invocation) (known bool, steps int, err error) {

@@ -7,8 +7,8 @@ import (
 	"aergo/contract/script/syntax"
 )
 
-// Formula is a compiled expression on values that whoever runs it has: it asks for no rows. It is immutable, and safe
-// for concurrent use.
+// Formula is a compiled expression on values that whoever runs it has: it asks for no rows. It is immutable,
+// and safe for concurrent use.
 type Formula struct {
 	x     syntax.Expr
 	names []FormulaName
@@ -45,7 +45,8 @@ func (m *machine) ownFunction(x *syntax.OwnFunction) (engine.Value, error) {
 	return m.own[x.Name].Run(m.given, args)
 }
 
-// CompileFormula compiles the expression that stands in a source between two places. The error is an *engine.Error.
+// CompileFormula compiles the expression that stands in a source between two places. The error is an
+// *engine.Error.
 func CompileFormula(source string, from, to int, v Vocabulary) (*Formula, error) {
 	f := &Formula{own: v.Functions}
 	slot := func(of, name string) (int, string, bool) {
@@ -94,8 +95,8 @@ func (f *Formula) Divides() bool {
 	return found
 }
 
-// Run returns what the formula comes to, and the steps that it took. An error is a *engine.Refusal, or that of a function of
-// the formula's own.
+// Run returns what the formula comes to, and the steps that it took. An error is a *engine.Refusal, or that
+// of a function of the formula's own.
 func (f *Formula) Run(values []engine.Value, given any, limit int) (engine.Value, int, error) {
 	m := &machine{limit: limit, frame: frame{variables: values}, own: f.own, given: given}
 	v, err := m.eval(f.x)

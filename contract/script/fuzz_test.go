@@ -12,8 +12,8 @@ import (
 	"aergo/internal/test/programs"
 )
 
-// FuzzPrograms compiles and runs what may be a program: it never fails in another way than it says, and the second edition
-// takes all that the first one does.
+// FuzzPrograms compiles and runs what may be a program: it never fails in another way than it says, and the
+// second edition takes all that the first one does.
 func FuzzPrograms(f *testing.F) {
 	for _, corpus := range []string{corpora[1], corpora[2]} {
 		all, err := os.ReadFile(corpus)

@@ -7,10 +7,11 @@ import (
 	"aergo/contract/script/syntax"
 )
 
-// The first edition looks at the rows whose key begins with what the conditions set equal to something known, in the order
-// of their keys.
+// The first edition looks at the rows whose key begins with what the conditions set equal to something known,
+// in the order of their keys.
 
-// keyOf returns what the conditions set the first columns of a table's key to. none says that no row can meet them.
+// keyOf returns what the conditions set the first columns of a table's key to. none says that no row can meet
+// them.
 func (m *machine) keyOf(t *engine.Table, name string, conditions []syntax.Expr) (key []engine.Value, none bool, err error) {
 	for _, column := range t.Key {
 		var to syntax.Expr
@@ -53,8 +54,8 @@ func isColumn(x syntax.Expr, name, column string) bool {
 	return ok && c.Name == column && (c.Table == name || c.Table == "")
 }
 
-// knows says whether an expression has a value before the rows of a table are read: it asks for no column of it, nor of
-// one that is read later, and holds no query.
+// knows says whether an expression has a value before the rows of a table are read: it asks for no column of
+// it, nor of one that is read later, and holds no query.
 func (m *machine) knows(x syntax.Expr, t *engine.Table, name string) bool {
 	known := true
 	var walk func(syntax.Expr)

@@ -11,7 +11,8 @@ import (
 	"aergo/internal/test/programs"
 )
 
-// TestLongTextsTakeSteps has expressions whose work grows with their texts, as everybody who verifies has to do it.
+// TestLongTextsTakeSteps has expressions whose work grows with their texts, as everybody who verifies has to
+// do it.
 func TestLongTextsTakeSteps(t *testing.T) {
 	p, err := compile(1, `
 CREATE PRIVATE FUNCTION long() AS
@@ -102,7 +103,8 @@ func BenchmarkSteps(b *testing.B) {
 	}
 }
 
-// TestLongValuesTakeStepsWhereverTheyGo has what the second edition may do again and again with one long value.
+// TestLongValuesTakeStepsWhereverTheyGo has what the second edition may do again and again with one long
+// value.
 func TestLongValuesTakeStepsWhereverTheyGo(t *testing.T) {
 	const bytes = 64 << 10
 	for _, statement := range []string{

@@ -55,7 +55,8 @@ func (l *linked) note(s syntax.Statement) {
 	}
 }
 
-// noteEvent takes an event into account. Each of its values is named by the first statement that has a name for it.
+// noteEvent takes an event into account. Each of its values is named by the first statement that has a name
+// for it.
 func (l *linked) noteEvent(s *syntax.Emit) {
 	at := slices.IndexFunc(l.Emits, func(e engine.Event) bool { return e.Name == s.Name && e.Values == len(s.Args) })
 	if at < 0 {

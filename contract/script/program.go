@@ -31,8 +31,8 @@ type Program struct {
 	tree *syntax.Program
 }
 
-// callsOfContract is how many calls it counts for, in the first edition, that a contract calls another one. In the second
-// each contract has maxCalls for itself.
+// callsOfContract is how many calls it counts for, in the first edition, that a contract calls another one.
+// In the second each contract has maxCalls for itself.
 const callsOfContract = 4
 
 func (p *Program) machine(l engine.Ledger, in engine.Invocation) *machine {
@@ -61,7 +61,8 @@ func (p *Program) Inspect() []engine.Warning { return inspect.Warnings(p.tree) }
 // ParseTable reads what stands behind CREATE TABLE, by the first edition. The error is an *engine.Error.
 func ParseTable(text string) (*engine.Table, error) { return syntax.ParseTable(text) }
 
-// ParseCall reads NAME(LITERAL, ...) and returns what stands behind it, which may be any words. The error is an *engine.Error.
+// ParseCall reads NAME(LITERAL, ...) and returns what stands behind it, which may be any words. The error is
+// an *engine.Error.
 func ParseCall(text string) (name string, args []engine.Value, rest string, err error) {
 	return syntax.ParseCall(text)
 }

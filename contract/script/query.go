@@ -7,13 +7,15 @@ import (
 	"aergo/contract/script/syntax"
 )
 
-// A query reads the tables in the order in which they are written; search.go says which rows of each. Groups, and what
-// DISTINCT and UNION leave, come in the order of their values; rows that ORDER BY finds equal stay as they came.
+// A query reads the tables in the order in which they are written; search.go says which rows of each. Groups,
+// and what DISTINCT and UNION leave, come in the order of their values; rows that ORDER BY finds equal stay
+// as they came.
 
 // maxSorted bounds the rows that a query keeps, to sort or to group them.
 const maxSorted = 1 << 20
 
-// each calls fn for the rows of an answer, until it returns false. want is how many columns there have to be, 0 for any.
+// each calls fn for the rows of an answer, until it returns false. want is how many columns there have to be,
+// 0 for any.
 func (m *machine) each(q *syntax.Query, want int, fn func([]engine.Value) (bool, error)) error {
 	emit := func(values []engine.Value) (bool, error) {
 		if want > 0 && len(values) != want {
@@ -247,7 +249,8 @@ func (m *machine) names(q *syntax.Query) ([]engine.Column, error) {
 	return out, nil
 }
 
-// join calls fn for each combination of rows of the tables from the i-th on that meets their ON, and what is left of WHERE.
+// join calls fn for each combination of rows of the tables from the i-th on that meets their ON, and what is
+// left of WHERE.
 func (m *machine) join(q selection, i int, where []syntax.Expr, fn func() (bool, error)) (more bool, err error) {
 	if i == len(q.From) {
 		fits, err := m.allHold(where)

@@ -7,8 +7,9 @@ import (
 	"aergo/contract/script/syntax"
 )
 
-// The second edition reads a table as if it had every index: it hands the ledger the conditions that compare a column with
-// something known, and an order of plain columns, and pays for the rows that are found. docs/aergosql.md has the rules.
+// The second edition reads a table as if it had every index: it hands the ledger the conditions that compare
+// a column with something known, and an order of plain columns, and pays for the rows that are found.
+// docs/aergosql.md has the rules.
 
 // planner finds the search for one table of a statement.
 type planner struct {
@@ -144,7 +145,8 @@ func (p *planner) add(column int, relation engine.Relation, x syntax.Expr) error
 	return p.weigh(v)
 }
 
-// takeKey moves the first equality of each of the first columns of the key from the conditions to the key of the search.
+// takeKey moves the first equality of each of the first columns of the key from the conditions to the key of
+// the search.
 func (p *planner) takeKey() {
 	s, t := &p.search, p.reading.table
 	for _, name := range t.Key {
@@ -163,8 +165,8 @@ func (p *planner) takeKey() {
 	s.Where = slices.DeleteFunc(s.Where, func(c engine.Condition) bool { return !c.Value.IsKnown() })
 }
 
-// columnOf returns the place of the column of this table that an expression is, and -1 if it is none, or may be one of
-// another table.
+// columnOf returns the place of the column of this table that an expression is, and -1 if it is none, or may
+// be one of another table.
 func (p *planner) columnOf(x syntax.Expr) int {
 	c, ok := x.(*syntax.Column)
 	if !ok {
@@ -179,8 +181,8 @@ func (p *planner) columnOf(x syntax.Expr) int {
 	return p.reading.table.Place(c.Name)
 }
 
-// isKnown says whether an expression has a value before the rows of this table are read. inner are the tables of the queries
-// in the condition that stand around it.
+// isKnown says whether an expression has a value before the rows of this table are read. inner are the tables
+// of the queries in the condition that stand around it.
 func (p *planner) isKnown(x syntax.Expr, inner []scope) bool {
 	p.parts++
 	switch x := x.(type) {
@@ -221,8 +223,8 @@ func (s *scope) has(c *syntax.Column) bool {
 	return c.Table == s.name || c.Table == "" && s.table.Place(c.Name) >= 0
 }
 
-// searchOrder returns the order in which the ledger is to give the rows of a query so that its answer needs no sorting; nil
-// if there is none.
+// searchOrder returns the order in which the ledger is to give the rows of a query so that its answer needs
+// no sorting; nil if there is none.
 func (m *machine) searchOrder(q *syntax.Query) ([]engine.Sorting, error) {
 	isPlain := len(q.From) == 1 && !q.Distinct && q.Union == nil && len(q.Group)+len(q.Aggregates) == 0
 	if !m.isSecond() || !isPlain || len(q.Order) == 0 {
@@ -244,8 +246,8 @@ func (m *machine) searchOrder(q *syntax.Query) ([]engine.Sorting, error) {
 	return order, m.spend(len(order))
 }
 
-// extremeOrder returns the order in which the first row that has a value answers a query for the min or max of a column; nil
-// for other queries.
+// extremeOrder returns the order in which the first row that has a value answers a query for the min or max
+// of a column; nil for other queries.
 func (m *machine) extremeOrder(q *syntax.Query) ([]engine.Sorting, error) {
 	if !m.isSecond() || len(q.From) != 1 || len(q.Group) > 0 || len(q.Aggregates) != 1 {
 		return nil, nil
@@ -263,7 +265,8 @@ func (m *machine) extremeOrder(q *syntax.Query) ([]engine.Sorting, error) {
 	return []engine.Sorting{*column}, nil
 }
 
-// plainColumn returns the sorting by the column of a query's one table that an expression is; nil if it is none.
+// plainColumn returns the sorting by the column of a query's one table that an expression is; nil if it is
+// none.
 func (m *machine) plainColumn(q *syntax.Query, x syntax.Expr) (*engine.Sorting, error) {
 	c, ok := x.(*syntax.Column)
 	if !ok || c.Table != "" && c.Table != q.From[0].Alias {

@@ -9,7 +9,8 @@ import (
 	"aergo/internal/test/must"
 )
 
-// TestWordsOfSQL has what SQL knows and AERGOSQL does not: it is refused with what to write instead, and never read as a name.
+// TestWordsOfSQL has what SQL knows and AERGOSQL does not: it is refused with what to write instead, and
+// never read as a name.
 func TestWordsOfSQL(t *testing.T) {
 	const tables = "CREATE TABLE o (id TEXT PRIMARY KEY, cust TEXT); CREATE TABLE c (id TEXT PRIMARY KEY); CREATE FUNCTION f() AS "
 	for _, statement := range []string{

@@ -17,7 +17,8 @@ func (m *machine) weigh(values ...engine.Value) error {
 	return m.spend(size / bytesForAStep)
 }
 
-// carry counts the steps that it takes to read values from a row or to write them. The first edition counts none.
+// carry counts the steps that it takes to read values from a row or to write them. The first edition counts
+// none.
 func (m *machine) carry(values ...engine.Value) error {
 	if !m.isSecond() {
 		return nil
@@ -74,8 +75,8 @@ func (m *machine) like(x *syntax.Like) (engine.Value, error) {
 	return engine.OfBool(fits != x.Not), err
 }
 
-// matches says whether a text is of a pattern, in which % stands for any text and _ for one character. It may look at
-// each character of the text as often as the pattern is long, so that each look counts.
+// matches says whether a text is of a pattern, in which % stands for any text and _ for one character. It may
+// look at each character of the text as often as the pattern is long, so that each look counts.
 func (m *machine) matches(text, pattern string) (bool, error) {
 	behind, again := -1, 0 // of the last %, and where in text it ends at least
 	i, j := 0, 0

@@ -1,5 +1,5 @@
-// Package crypt has the hashes and signatures of AERGOSQL. What each function answers is part of what blocks mean, and fixed
-// for ever. Keys and signatures of a wrong form are bad signatures, and no errors.
+// Package crypt has the hashes and signatures of AERGOSQL. What each function answers is part of what blocks
+// mean, and fixed for ever. Keys and signatures of a wrong form are bad signatures, and no errors.
 //
 // The package refuses to sign, and to know whose a key is.
 package crypt
@@ -18,7 +18,8 @@ func Keccak256(b []byte) [32]byte {
 	return [32]byte(h.Sum(nil))
 }
 
-// VerifyEd25519 checks a signature by the rules that hold for those of blocks: ZIP-215, less keys of small order.
+// VerifyEd25519 checks a signature by the rules that hold for those of blocks: ZIP-215, less keys of small
+// order.
 func VerifyEd25519(key, message, signature []byte) bool {
 	rules := &ed25519.VerifyOptions{AllowSmallOrderR: true, AllowNonCanonicalA: true, AllowNonCanonicalR: true}
 	return len(key) == ed25519.PublicKeySize && ed25519.VerifyWithOptions(key, message, signature, &ed25519.Options{Verify: rules})
@@ -34,8 +35,8 @@ const (
 // uncompressed stands before x and y in a key of SEC 1.
 const uncompressed = 4
 
-// VerifySecp256k1 checks an ECDSA signature of a hash. The key is x and y, or as SEC 1 writes it. The signature is r and s,
-// with s in the lower half, so that nobody makes a second one of it.
+// VerifySecp256k1 checks an ECDSA signature of a hash. The key is x and y, or as SEC 1 writes it. The
+// signature is r and s, with s in the lower half, so that nobody makes a second one of it.
 func VerifySecp256k1(key, hash, signature []byte) bool {
 	if len(key) == pointBytes {
 		key = append([]byte{uncompressed}, key...)
@@ -49,8 +50,8 @@ func VerifySecp256k1(key, hash, signature []byte) bool {
 	return ok && ecdsa.NewSignature(&r, &s).Verify(hash, public)
 }
 
-// RecoverSecp256k1 returns x and y of the key that has signed a hash, nil if none has. The signature is r, s and v, as Ethereum
-// has it: s is in the lower half, and v is 0, 1, 27 or 28.
+// RecoverSecp256k1 returns x and y of the key that has signed a hash, nil if none has. The signature is r, s
+// and v, as Ethereum has it: s is in the lower half, and v is 0, 1, 27 or 28.
 func RecoverSecp256k1(hash, signature []byte) []byte {
 	const firstV = 27
 	if len(hash) != hashBytes || len(signature) != 2*scalarBytes+1 {

@@ -54,7 +54,8 @@ func TestATransactionOfEthereum(t *testing.T) {
 	}
 }
 
-// TestEd25519ByTheRulesOfBlocks has a key of small order, with a signature that holds for every message by laxer rules.
+// TestEd25519ByTheRulesOfBlocks has a key of small order, with a signature that holds for every message by
+// laxer rules.
 func TestEd25519ByTheRulesOfBlocks(t *testing.T) {
 	var identity key.Public
 	var signature key.Signature

@@ -1,5 +1,6 @@
-// Package include makes one source of a contract and the files that it names by INCLUDE 'file.sql';. The text of each
-// file stands in place of that line, between two comments, so that what is stored needs no file and can be set again:
+// Package include makes one source of a contract and the files that it names by INCLUDE 'file.sql';. The text
+// of each file stands in place of that line, between two comments, so that what is stored needs no file and
+// can be set again:
 //
 //	-- INCLUDE 'safe.sql' begins
 //	...
@@ -29,9 +30,9 @@ const (
 	above  = "' stands above"
 )
 
-// Expand returns a source with all that it includes, each file once. name is that of the source's own file, without a folder.
-// read returns a file by its path from that folder, with slashes; it need not read more than syntax.MaxSourceBytes and one.
-// The error is an *Error.
+// Expand returns a source with all that it includes, each file once. name is that of the source's own file,
+// without a folder. read returns a file by its path from that folder, with slashes; it need not read more
+// than syntax.MaxSourceBytes and one. The error is an *Error.
 func Expand(name, source string, read func(path string) ([]byte, error)) (Source, error) {
 	e := &expansion{read: read, open: []string{name}}
 	err := e.add(source)

@@ -32,8 +32,8 @@ func (s Source) Place(line int) string {
 	return fmt.Sprintf("%s, line %d", file, within)
 }
 
-// Explain returns an error about the text, with the file and its line in place of the line that it names. It goes by the
-// words, for the error may have come from a daemon.
+// Explain returns an error about the text, with the file and its line in place of the line that it names. It
+// goes by the words, for the error may have come from a daemon.
 func (s Source) Explain(err error) error {
 	before, rest, _ := strings.Cut(err.Error(), "line ")
 	digits, after, found := strings.Cut(rest, ", column ")
@@ -52,8 +52,8 @@ type reworded struct {
 func (e reworded) Error() string { return e.words }
 func (e reworded) Unwrap() error { return e.error }
 
-// Locate returns in which included file a line of an expanded source stands, and which line of it that is. The file is
-// empty for the source's own lines.
+// Locate returns in which included file a line of an expanded source stands, and which line of it that is.
+// The file is empty for the source's own lines.
 func Locate(source string, line int) (file string, within int) {
 	type place struct {
 		file string

@@ -6,7 +6,8 @@ import (
 	"aergo/contract/script/syntax"
 )
 
-// flow warns of statements that never run, and of ways on which a function gives no answer though it declares one.
+// flow warns of statements that never run, and of ways on which a function gives no answer though it declares
+// one.
 func (w *warner) flow(f *syntax.Function) {
 	w.unreachable(f.Body)
 	if f.Head.Returns == "" {

@@ -113,7 +113,8 @@ func differ(a, b engine.Kind) bool {
 	return isKnown(a) && isKnown(b) && a != b
 }
 
-// isClock says whether an expression is computed from signed_at(), and not from its distance to the block's time.
+// isClock says whether an expression is computed from signed_at(), and not from its distance to the block's
+// time.
 func (k *kinds) isClock(x syntax.Expr) bool {
 	return !isBlockTime(x) && contains(x, func(x syntax.Expr) bool {
 		v, isVariable := x.(*syntax.Variable)

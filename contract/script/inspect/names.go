@@ -1,5 +1,5 @@
-// Package inspect looks for mistakes in the tree of a contract without running it. What it says is for people: no block
-// depends on it, so it may find more from release to release.
+// Package inspect looks for mistakes in the tree of a contract without running it. What it says is for
+// people: no block depends on it, so it may find more from release to release.
 //
 // The package refuses to know rows, and other contracts.
 package inspect
@@ -12,9 +12,9 @@ import (
 	"aergo/contract/script/syntax"
 )
 
-// Names refuses names that stand for nothing, and variables that have the name of a column of a table beside them: who
-// reads the program would take one for the other. table returns the columns of a table, nil if there is none yet: of its
-// columns nothing is said. The error is an *engine.Error, or that of table.
+// Names refuses names that stand for nothing, and variables that have the name of a column of a table beside
+// them: who reads the program would take one for the other. table returns the columns of a table, nil if
+// there is none yet: of its columns nothing is said. The error is an *engine.Error, or that of table.
 func Names(p *syntax.Program, table func(name string) ([]string, error)) error {
 	for _, f := range p.Functions {
 		c := nameCheck{source: p.Source, edition: p.Edition, table: table, loops: map[string][]string{}}

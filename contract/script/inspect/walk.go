@@ -9,7 +9,8 @@ import (
 // visitor is called for an expression, with the tables around it, the innermost last.
 type visitor func(x syntax.Expr, tables []syntax.Source)
 
-// eachExpression calls fn for all expressions of a statement, however deep, but not for those of statements inside it.
+// eachExpression calls fn for all expressions of a statement, however deep, but not for those of statements
+// inside it.
 func eachExpression(s syntax.Statement, fn visitor) {
 	if c := syntax.CallOf(s); c != nil {
 		if c.Through != nil {

@@ -90,8 +90,9 @@ func (w *warner) unusedVariables(f *syntax.Function) {
 	}
 }
 
-// writesAfterCalls warns of changes that follow a call of a contract which the caller has chosen: that one may call the
-// function again, and finds the rows as they were. It says whether there may have been such a call behind the statements.
+// writesAfterCalls warns of changes that follow a call of a contract which the caller has chosen: that one
+// may call the function again, and finds the rows as they were. It says whether there may have been such a
+// call behind the statements.
 func (w *warner) writesAfterCalls(body []syntax.Statement, hasCalled bool) bool {
 	for _, s := range body {
 		if hasCalled && w.does(s, isWrite) {

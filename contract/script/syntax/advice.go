@@ -69,7 +69,8 @@ var newerFunctions = map[string]string{
 
 const blockTime = "block_time() is the time of the block, in milliseconds"
 
-// InsteadOf returns what to write in place of a function, in small letters, that an edition lacks; it may be empty.
+// InsteadOf returns what to write in place of a function, in small letters, that an edition lacks; it may be
+// empty.
 func InsteadOf(function string, edition Edition) string {
 	switch {
 	case signatures[function].Since > edition:

@@ -2,7 +2,8 @@ package syntax
 
 import "aergo/contract/engine"
 
-// ParseCall reads NAME(LITERAL, ...) and returns what stands behind it, which may be any words. The error is an *engine.Error.
+// ParseCall reads NAME(LITERAL, ...) and returns what stands behind it, which may be any words. The error is
+// an *engine.Error.
 func ParseCall(text string) (name string, args []engine.Value, rest string, err error) {
 	end, open := 0, 0
 	for closed := false; !closed; {

@@ -35,8 +35,8 @@ func (p *parser) paragraphsBefore(token int) []string {
 	return paragraphs(gap)
 }
 
-// paragraphs returns the texts of comments that have only space between them. An empty line begins another one, so the
-// last is empty unless a comment stands directly before the end.
+// paragraphs returns the texts of comments that have only space between them. An empty line begins another
+// one, so the last is empty unless a comment stands directly before the end.
 func paragraphs(gap string) []string {
 	var all, lines []string
 	end := func() { all, lines = append(all, strings.TrimSpace(strings.Join(lines, "\n"))), nil }
@@ -66,7 +66,8 @@ func paragraphs(gap string) []string {
 	}
 }
 
-// isCaseLine says whether the text of a comment is for contract test: it begins by a word in small letters and a colon.
+// isCaseLine says whether the text of a comment is for contract test: it begins by a word in small letters
+// and a colon.
 func isCaseLine(text string) bool {
 	word, rest, found := strings.Cut(text, ":")
 	return found && word != "" && strings.Trim(word, "abcdefghijklmnopqrstuvwxyz") == "" && (rest == "" || rest[0] == ' ')

@@ -10,7 +10,8 @@ type Vocabulary struct {
 	Instead map[string]string
 }
 
-// ParseFormula reads the expression that stands in a source between two places. The error is an *engine.Error.
+// ParseFormula reads the expression that stands in a source between two places. The error is an
+// *engine.Error.
 func ParseFormula(source string, from, to int, v Vocabulary) (Expr, error) {
 	tokens, err := lex(source[:to], from, First)
 	if err != nil {
@@ -51,7 +52,8 @@ func (p *parser) formulaFunction(name string, args []Expr, t token) (Expr, error
 	return &OwnFunction{name, args}, nil
 }
 
-// checkConditions refuses what surely is no bool where one is wanted: it would be found when the formula runs.
+// checkConditions refuses what surely is no bool where one is wanted: it would be found when the formula
+// runs.
 func (p *parser) checkConditions(x Expr, at int) (err error) {
 	conditions := func(list ...Expr) {
 		for _, c := range list {
@@ -82,8 +84,8 @@ func (p *parser) checkConditions(x Expr, at int) (err error) {
 	return err
 }
 
-// exactly returns what a function stands for that computes with decimals, of the time when operators could not; nil
-// for any other.
+// exactly returns what a function stands for that computes with decimals, of the time when operators could
+// not; nil for any other.
 func exactly(name string, args []Expr) Expr {
 	if len(args) != 2 {
 		return nil

@@ -15,8 +15,8 @@ type Inclusion struct {
 	From, To int // in the source: the whole line, without its end
 }
 
-// Inclusions returns those of a source that stand where a table or a function could begin. It ends at what is no token, which
-// is for Parse to refuse. The error is an *engine.Error.
+// Inclusions returns those of a source that stand where a table or a function could begin. It ends at what is
+// no token, which is for Parse to refuse. The error is an *engine.Error.
 func Inclusions(source string) ([]Inclusion, error) {
 	var tokens []token
 	for at := passSpace(source, 0); at >= 0 && at < len(source); at = passSpace(source, tokens[len(tokens)-1].to) {

@@ -36,7 +36,8 @@ func (t token) is(word string) bool {
 // MaxSourceBytes is the length of the longest source.
 const MaxSourceBytes = 48 << 10
 
-// lex cuts what stands behind a place of a source into tokens, the last of which is its end. Comments are passed over.
+// lex cuts what stands behind a place of a source into tokens, the last of which is its end. Comments are
+// passed over.
 func lex(source string, at int, edition Edition) ([]token, error) {
 	if len(source) > MaxSourceBytes {
 		return nil, &engine.Error{Line: 1, Column: 1, Message: fmt.Sprintf("the source has %d bytes, at most %d", len(source), MaxSourceBytes)}

@@ -40,7 +40,8 @@ func isReserved(t token) bool {
 	return t.kind == tokenWord && strings.Contains(reserved, " "+strings.ToLower(t.text)+" ")
 }
 
-// reserved says whether the present token names nothing: LEFT does, unless it begins a join, and so does CROSS.
+// reserved says whether the present token names nothing: LEFT does, unless it begins a join, and so does
+// CROSS.
 func (p *parser) reserved(t token) bool {
 	return isReserved(t) || (t.is("LEFT") || t.is("CROSS")) && (p.soon(1).is("JOIN") || p.soon(1).is("OUTER"))
 }

@@ -184,7 +184,8 @@ func (p *parser) ordered(q *Query) (err error) {
 	return err
 }
 
-// itemOf returns the place of the item that ORDER BY names, or counts from 1, and -1 for an expression of its own.
+// itemOf returns the place of the item that ORDER BY names, or counts from 1, and -1 for an expression of its
+// own.
 func (q *Query) itemOf(x Expr) int {
 	switch x := x.(type) {
 	case *Literal:
@@ -238,8 +239,8 @@ func (p *parser) alias() (bool, error) {
 	return !p.reserved(t), nil
 }
 
-// instead returns what to write in place of a word that SQL knows and AERGOSQL does not: to take it for a name would give
-// other answers than SQL does. It is empty for all others.
+// instead returns what to write in place of a word that SQL knows and AERGOSQL does not: to take it for a
+// name would give other answers than SQL does. It is empty for all others.
 func instead(t token) string {
 	switch strings.ToLower(t.text) {
 	case "right":

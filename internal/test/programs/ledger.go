@@ -12,8 +12,8 @@ import (
 	"aergo/contract/engine"
 )
 
-// Ledger is an engine.Ledger of plain rows. Its one member is ada, its one contract is self, and its one rule is that no
-// column called stock is negative.
+// Ledger is an engine.Ledger of plain rows. Its one member is ada, its one contract is self, and its one rule
+// is that no column called stock is negative.
 type Ledger struct {
 	By     string // who calls
 	Events []string

@@ -77,8 +77,8 @@ func TestForeseeCoversAllThatRunTouches(t *testing.T) {
 	}
 }
 
-// TestSearchesAgreeWithScans runs programs of the first edition, which scans, by the second. That one evaluates what is known
-// before it reads rows, so one may refuse where the other does not get to it.
+// TestSearchesAgreeWithScans runs programs of the first edition, which scans, by the second. That one
+// evaluates what is known before it reads rows, so one may refuse where the other does not get to it.
 func TestSearchesAgreeWithScans(t *testing.T) {
 	rng, compared := random.New(t), 0
 	for range *many {
@@ -114,7 +114,8 @@ func outcome(l *programs.Ledger, answer engine.Value, err error) string {
 	return fmt.Sprintln(answer, err, l.Events, l.Dump())
 }
 
-// transcripts returns a line for each of some random programs of both editions, with a hash of all that its calls come to.
+// transcripts returns a line for each of some random programs of both editions, with a hash of all that its
+// calls come to.
 func transcripts(t *testing.T, count int) (lines []string) {
 	t.Helper()
 	rng := random.New(t)

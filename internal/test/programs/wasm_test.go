@@ -15,7 +15,8 @@ import (
 	"aergo/internal/test/random"
 )
 
-// TestWasmAgrees runs random programs here and as WebAssembly under Node.js: state, steps and words are the same.
+// TestWasmAgrees runs random programs here and as WebAssembly under Node.js: state, steps and words are the
+// same.
 func TestWasmAgrees(t *testing.T) {
 	const count = 400
 	binary := filepath.Join(t.TempDir(), "programs.wasm")

@@ -53,8 +53,8 @@ func (w *Writer) name() string {
 	return fmt.Sprint("v", w.names)
 }
 
-// form returns one of some forms, or of some more in the second edition, with what stands for its letters behind $: Number,
-// Key, Text, Condition, List, Body, Operator.
+// form returns one of some forms, or of some more in the second edition, with what stands for its letters
+// behind $: Number, Key, Text, Condition, List, Body, Operator.
 func (w *Writer) form(depth int, first []string, second ...string) string {
 	if w.Edition > 1 {
 		first = slices.Concat(first, second)
