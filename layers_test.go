@@ -103,7 +103,7 @@ func house() []room {
 		},
 		{
 			path:    "cmd/aergo/contracts",
-			below:   []string{"contract/script/include", "contract/sql", "repo/object", "contract/languages", "cmd/aergo/tables", "cmd/aergo/cli", "cmd/aergo/ui", "repo/shape", "repo", "contract/clients", "contract/script", "contract/table", "contract/value"},
+			below:   []string{"repo/contracts", "contract/templates", "contract/program", "contract/script/include", "contract/sql", "repo/object", "contract/languages", "cmd/aergo/tables", "cmd/aergo/cli", "cmd/aergo/ui", "repo/shape", "repo", "contract/clients", "contract/script", "contract/table", "contract/value"},
 			outside: []string{cobra},
 		},
 		{
@@ -342,7 +342,7 @@ func house() []room {
 		{
 			path: "repo/contracts",
 			below: []string{
-				"branch/runset", "contract/languages", "contract/engine", "repo/edit", "repo/query", "repo/plumbing", "repo/exchange", "branch", "contract/program", "contract/rule", "contract/script", "contract/sql", "contract/table", "contract", "contract/value", "repo/state/key", "repo/ref", "repo/object",
+				"contract/cases", "branch/runset", "contract/languages", "contract/engine", "repo/edit", "repo/query", "repo/plumbing", "repo/exchange", "branch", "contract/program", "contract/rule", "contract/script", "contract/sql", "contract/table", "contract", "contract/value", "repo/state/key", "repo/ref", "repo/object",
 			},
 			tests: []string{"repo", "repo/archive", "repo/backup", "repo/key", "repo/store", "dtt", "consensus/directory", "internal/test/repotest", "internal/test/must", "internal/test/random", billy},
 		},
@@ -509,6 +509,8 @@ func house() []room {
 		{path: "contract/table/manner", below: []string{"contract/table/format/notation", "contract/table/spelling", "contract/value"}},
 		{path: "contract/table/format/notation", below: []string{"contract/value"}},
 		{path: "contract/table/spelling", below: []string{"contract/value", "repo/state/key"}, outside: []string{xtext}},
+		{path: "contract/cases", below: []string{"contract/templates", "contract/program", "contract/script", "contract/engine", "contract/table", "contract", "contract/value", "repo/state/key", "repo/object"}},
+		{path: "contract/templates", tests: []string{"contract/cases", "contract/languages", "contract/engine"}},
 		{
 			path: "contract/program",
 			// It runs calls, and holds them and table operations to the rules of tables.

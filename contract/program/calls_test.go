@@ -68,10 +68,10 @@ func TestClosedContractsCallClosedOnes(t *testing.T) {
 	// The first language goes on as it was, but is no way round for others.
 	w.set("shop", 1, table+shop)
 	w.answers("5", "shop.rate")
-	w.add("vault", engine.Function{Name: "rate"}, calling("shop", "rate"), closedRow())
+	w.add("vault", engine.Function{Name: "rate"}, calling("shop", "rate"), closed)
 	w.refuses("contract vault is closed, and calls only closed contracts: fees is open", "vault.rate")
 
-	w.set("fees", 2, fees, closedRow())
+	w.set("fees", 2, fees, closed)
 	w.answers("5", "vault.rate")
 }
 
@@ -97,7 +97,7 @@ func TestUpgradesRunOnce(t *testing.T) {
 	ran := 0
 	count := func(engine.Ledger, []engine.Value) (engine.Value, error) { ran++; return engine.Value{}, nil }
 	for _, f := range []engine.Function{{Name: "first", Upgrade: true}, {Name: "second", Upgrade: true}, {Name: "use"}} {
-		w.add("c", f, count, closedRow())
+		w.add("c", f, count, closed)
 	}
 	w.add("other", engine.Function{Name: "first"}, calling("c", "first"))
 

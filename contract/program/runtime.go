@@ -65,8 +65,11 @@ func (rt *Runtime) Run(tx *object.Transaction, dict any, view contract.View, m *
 	return err
 }
 
-// Trace decides a call as Run does, and tells each of its steps.
+// Trace decides a call as Run does, and tells each of its steps, unless tell is nil.
 func (rt *Runtime) Trace(tx *object.Transaction, dict any, view contract.View, out *contract.Outcome, tell func(Step)) error {
+	if tell == nil {
+		return rt.runCall(tx, dict, view, out, nil)
+	}
 	return rt.runCall(tx, dict, view, out, &tracer{tell})
 }
 

@@ -11,12 +11,10 @@ import (
 	"aergo/contract"
 	"aergo/contract/engine"
 	"aergo/contract/languages"
-	"aergo/contract/rule"
 	"aergo/contract/table"
 	"aergo/contract/value"
 	"aergo/internal/test/must"
 	"aergo/repo/object"
-	"aergo/repo/state/key"
 )
 
 // world is rows by state key, with a runtime that knows a third language: native.
@@ -65,38 +63,15 @@ func (w *world) Block() contract.Block                                  { return
 func (w *world) CallSteps() uint64                                      { return w.steps }
 
 // set stores a contract of a language, and makes its tables.
-func (w *world) set(name string, language uint64, source string, more ...value.Field) {
+func (w *world) set(name string, language uint64, source string, closed ...bool) {
 	w.t.Helper()
-	k, err := contractKey(name)
+	rows, err := w.rt.Install(name, source, language, len(closed) > 0)
 	must.Do(w.t, err)
-	fields := append(more,
-		value.Field{Name: KindField, Enc: value.AppendText(nil, KindProgram)},
-		value.Field{Name: LanguageField, Enc: value.AppendUint(nil, language)},
-		value.Field{Name: SourceField, Enc: value.AppendText(nil, source)})
-	w.rows[string(k)], err = table.AppendRow(nil, fields)
-	must.Do(w.t, err)
-
-	c, err := w.rt.Find(w, name)
-	if c == nil {
-		w.t.Fatalf("%s does not compile: %v", name, err)
-	}
-	for _, made := range c.Tables {
-		s, err := SchemaOf(made)
-		must.Do(w.t, err)
-		if made.Closed {
-			s.Rules = append(s.Rules, (&rule.Rule{ID: string(rule.Closed), Kind: rule.Closed, By: name}).Field())
-		}
-		k, err := key.Schema(made.Name)
-		must.Do(w.t, err)
-		fields := s.Fields()
-		slices.SortFunc(fields, func(a, b value.Field) int { return strings.Compare(a.Name, b.Name) })
-		w.rows[string(k)], err = table.AppendRow(nil, fields)
-		must.Do(w.t, err)
-	}
+	maps.Copy(w.rows, rows)
 }
 
-// closedRow is the field that closes a contract without tables.
-func closedRow() value.Field { return value.Field{Name: ClosedField, Enc: value.AppendBool(nil, true)} }
+// closed closes a contract without tables.
+const closed = true
 
 // signedAt is when all calls here are signed.
 const signedAt = 1000
@@ -186,7 +161,7 @@ func (p *nativeProgram) Run(l engine.Ledger, in engine.Invocation) (engine.Value
 }
 
 // add gives a native contract a function, and stores the contract if it is new.
-func (w *world) add(name string, f engine.Function, run body, more ...value.Field) {
+func (w *world) add(name string, f engine.Function, run body, closed ...bool) {
 	w.t.Helper()
 	p := w.natives[name]
 	if p == nil {
@@ -196,7 +171,7 @@ func (w *world) add(name string, f engine.Function, run body, more ...value.Fiel
 	f.Digest = sha256.Sum256([]byte(f.Name))
 	p.Functions, p.bodies[f.Name] = append(p.Functions, &f), run
 	w.rt.compiled.Clear()
-	w.set(name, nativeNumber, name, more...)
+	w.set(name, nativeNumber, name, closed...)
 }
 
 // calling returns a body that calls a function of another contract.

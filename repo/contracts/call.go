@@ -20,6 +20,8 @@ type CallRequest struct {
 	table.Call
 	Words  []string // arguments as people write them, in place of Args: the function says of which types they are
 	DryRun bool
+	// Trace makes it a dry run that tells its steps, and says by Called.Refusal that it is refused.
+	Trace bool `json:",omitempty"`
 	// Record makes the call pending even if the function writes nothing, so that its answer can be proved.
 	Record bool `json:",omitempty"`
 	// Caller is the key of who calls in a dry run; nil for the usual identity.
@@ -47,6 +49,9 @@ func (v Verbs) Call(ctx context.Context, req CallRequest) (edit.Called, error) {
 		}
 	}
 
+	if req.Trace {
+		return edit.TraceCall(ctx, v.in, s, &req.Call, req.Caller)
+	}
 	if req.DryRun || !req.Record && mayOnlyAnswer(c, req.Function) { // which takes no lock
 		if out, err := edit.TryCall(ctx, v.in, s, &req.Call, req.Caller); err != nil || req.DryRun || out.IsAnswer {
 			return out, err

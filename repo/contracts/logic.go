@@ -1,6 +1,7 @@
 package contracts
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -75,35 +76,10 @@ type MergeLogic struct {
 	Source []byte // rules in SQL
 }
 
-// Compile compiles the source of a contract, and returns the results of the test cases in its comments.
-func Compile(ctx context.Context, source []byte) ([]sql.Tried, error) {
-	return compile(ctx, source, branch.Edition)
-}
-
-// compile is Compile for a repository of an edition.
-func compile(ctx context.Context, source []byte, edition uint64) ([]sql.Tried, error) {
-	if len(source) > MaxBytes {
-		return nil, fmt.Errorf("contract: %w: %d bytes of at most %d", plumbing.ErrTooLarge, len(source), MaxBytes)
-	}
-	if language, ok := languageOf(source, edition); ok {
-		return tryProgram(language, string(source))
-	}
-	return tryRules(ctx, source, languageOfRules(edition))
-}
-
 // languageOf returns the language in which a new program is, and false if the source is none. A repository of edition 0
 // stores programs, though it cannot call them.
 func languageOf(source []byte, edition uint64) (languages.Language, bool) {
 	return languages.Of(max(edition, 1)).For(string(source))
-}
-
-// tryRules runs the cases in the comments of rules.
-func tryRules(ctx context.Context, source []byte, language uint64) ([]sql.Tried, error) {
-	resolver, err := sql.CompileIn(language, source)
-	if err != nil {
-		return nil, err
-	}
-	return resolver.Try(ctx)
 }
 
 // languageOfRules returns the language in which new rules are: the delegates of a network may not know the newest one yet.
@@ -132,15 +108,16 @@ func (v Verbs) SetContract(ctx context.Context, name string, source []byte) (edi
 		return edit.Prepared{}, fmt.Errorf("contract %q: %w: functions are called as CONTRACT.FUNCTION, so there is no point in it", name, ref.ErrBadName)
 	}
 
-	tried, err := compile(ctx, source, l.Edition)
+	tested, err := test(ctx, surroundings{v}, TestRequest{Name: name, Source: source}, l.Edition)
 	if err != nil {
 		return edit.Prepared{}, err
 	}
-	for _, t := range tried {
-		if !t.Holds() && isProgram {
-			return edit.Prepared{}, &ProgramError{&engine.Error{Line: t.Line, Column: 1, Message: t.Case + " comes to " + t.Got + ", not to " + t.Want}}
-		}
-		if !t.Holds() {
+	for _, tried := range tested.Tried {
+		switch t := Plain(tried); {
+		case tried.Holds:
+		case isProgram:
+			return edit.Prepared{}, &ProgramError{&engine.Error{Line: t.Line, Column: 1, Message: t.Case + " comes to " + t.Got + ", not to " + cmp.Or(t.Want, "an answer")}}
+		default:
 			return edit.Prepared{}, fmt.Errorf("%w: line %d: %s answers %s, not %s", sql.ErrProgram, t.Line, t.Case, t.Got, t.Want)
 		}
 	}

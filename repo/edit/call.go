@@ -30,7 +30,11 @@ type Called struct {
 	Steps  uint64
 	// IsAnswer says that the function writes nothing, so that its answer is all that there is to the call.
 	IsAnswer bool
-	Changes  []query.Difference // in the order in which the rows were first changed
+	// Trace is the first MaxTraced steps of a call that was traced. Such a call is not refused by an error: Refusal has
+	// the words, and is empty otherwise.
+	Trace   []program.Step     `json:",omitempty"`
+	Refusal string             `json:",omitempty"`
+	Changes []query.Difference // in the order in which the rows were first changed
 }
 
 // TryCall runs a call on a state of query.StateNow, and keeps nothing. The error wraps ErrRefused if the
@@ -38,6 +42,27 @@ type Called struct {
 func TryCall(ctx context.Context, r *plumbing.Repository, s query.Snapshot, c *table.Call, caller *[object.PublicSize]byte) (Called, error) {
 	w := CallWriter{by: caller, Ctx: ctx, Repo: r, Ledger: s.Ledger, Overlay: branch.NewOverlay(ctx, s.Ledger.Runtime, s.Tree).In(s.Next)}
 	_, out, err := w.try(c, object.NewChunkBuilder())
+	return out, err
+}
+
+// MaxTraced bounds the steps of a trace.
+const MaxTraced = 10_000
+
+// TraceCall is TryCall that tells the steps of the call, refused or not.
+func TraceCall(ctx context.Context, r *plumbing.Repository, s query.Snapshot, c *table.Call, caller *[object.PublicSize]byte) (Called, error) {
+	var trace []program.Step
+	w := CallWriter{by: caller, Ctx: ctx, Repo: r, Ledger: s.Ledger, Overlay: branch.NewOverlay(ctx, s.Ledger.Runtime, s.Tree).In(s.Next)}
+	w.tell = func(step program.Step) {
+		if len(trace) < MaxTraced {
+			trace = append(trace, step)
+		}
+	}
+
+	_, out, err := w.try(c, object.NewChunkBuilder())
+	if why := new(refused); errors.As(err, why) {
+		out.Refusal, err = reasonOf(why.Exclusion), nil
+	}
+	out.Trace = trace
 	return out, err
 }
 
@@ -64,7 +89,8 @@ type CallWriter struct {
 	// SignedAt is the time that the calls state, in milliseconds since the Unix epoch; 0 for the present one.
 	SignedAt uint64
 
-	by *[object.PublicSize]byte // in place of that
+	by   *[object.PublicSize]byte // in place of that
+	tell func(program.Step)       // nil if nobody wants a trace
 }
 
 // Write adds a call to what is pending. The error wraps ErrRefused if the contract or a rule refuses it.
@@ -135,7 +161,7 @@ func (w *CallWriter) try(c *table.Call, names table.Namer) (object.Transaction, 
 	}
 	var did contract.Outcome
 	view := w.Overlay.By(caller, w.Ledger.Directory)
-	if err := runtime.Run(&tx, runtime.Prepare(builder.Names()), view, nil, &did); err != nil {
+	if err := runtime.Trace(&tx, runtime.Prepare(builder.Names()), view, &did, w.tell); err != nil {
 		return tx, out, err
 	}
 	if err := w.Overlay.Next().CheckClock(); err != nil && did.Timed {

@@ -19,7 +19,18 @@ type Called struct {
 	Steps   uint64          `json:"steps"`
 	Changes []Difference    `json:"changes"`
 	// Answer says that the function writes nothing, and that nothing of the call is pending.
-	Answer bool `json:"answer,omitempty"`
+	Answer bool   `json:"answer,omitempty"`
+	Trace  []Step `json:"trace,omitempty"`
+}
+
+// Step is one thing that a call does in a dry run.
+type Step struct {
+	Kind     string `json:"kind"`
+	Depth    int    `json:"depth"`
+	Contract string `json:"contract"`
+	Line     int    `json:"line,omitempty"`
+	Steps    int    `json:"steps,omitempty"`
+	Text     string `json:"text,omitempty"`
 }
 
 // Event is what a contract has told by EMIT.
@@ -71,6 +82,9 @@ func OfCalled(c repo.Called) Called {
 	out := Called{Prepared: OfPrepared(c.Prepared), Result: Value(c.Result), Events: []Event{}, Steps: c.Steps, Answer: c.IsAnswer, Changes: []Difference{}}
 	for _, e := range c.Events {
 		out.Events = append(out.Events, OfEvent(e))
+	}
+	for _, s := range c.Trace {
+		out.Trace = append(out.Trace, Step{string(s.Kind), s.Depth, s.Contract, s.Line, s.Steps, s.Text})
 	}
 	for _, d := range c.Changes {
 		out.Changes = append(out.Changes, OfDifference(d))

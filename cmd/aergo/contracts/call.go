@@ -52,7 +52,11 @@ func (a Commands) call(ctx context.Context, req repo.CallRequest) error {
 		}
 		asked := req
 		asked.DryRun = req.DryRun || req.At != ""
+		asked.Trace = req.DryRun
 		done, err := r.Call(ctx, asked)
+		if done.Refusal != "" {
+			return a.refused(ctx, r, req, done)
+		}
 		if asked.DryRun && !req.DryRun && err == nil && (!done.IsAnswer || req.Record) {
 			return cli.Usagef("add --dry-run to see what a call would have done then", "call: --at cannot change the past")
 		}
@@ -86,6 +90,9 @@ func (a Commands) call(ctx context.Context, req repo.CallRequest) error {
 				}
 			}
 		}
-		return err
+		if err != nil {
+			return err
+		}
+		return a.printTrace(done)
 	})
 }

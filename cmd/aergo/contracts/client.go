@@ -1,10 +1,6 @@
 package contracts
 
 import (
-	"errors"
-	"fmt"
-	"io/fs"
-	"os"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -45,73 +41,4 @@ version of a function is told so.`,
 	c.Flags().StringVar(&at, "at", "", "as of `REV`")
 	_ = c.RegisterFlagCompletionFunc("lang", cobra.FixedCompletions(clients.Languages(), cobra.ShellCompDirectiveNoFileComp))
 	return c
-}
-
-// starter is a contract to begin with. Its cases hold.
-const starter = `-- %[1]s: a shop whose stock never goes below zero, on any branch and after any merge.
---
---   aergo contract test %[1]s.sql
---   aergo contract set %[1]s %[1]s.sql && aergo commit -m "A shop"
---   aergo call %[1]s.deliver pen 10 && aergo call %[1]s.sell pen 3
-
-CREATE TABLE stock (
-  item  TEXT PRIMARY KEY,
-  count INTEGER NOT NULL DEFAULT 0 CHECK (count >= 0)
-);
-
--- given: stock {"item":"pen","count":5}
--- case: deliver('pen', 10)  answers 15
--- case: deliver('ink', 2)  answers 2
-CREATE FUNCTION deliver(what TEXT, amount INTEGER) AS
-  REQUIRE amount > 0 ELSE 'a delivery has something in it';
-  IF NOT EXISTS (SELECT 1 FROM stock WHERE item = what) THEN
-    INSERT INTO stock (item) VALUES (what);
-  END IF;
-  UPDATE stock SET count = count + amount WHERE item = what;
-  RETURN (SELECT count FROM stock WHERE item = what);
-END;
-
--- case: sell('pen', 3)  answers 2
--- case: sell('pen', 6)  refuses count >= 0
--- case: sell('pne', 1)  refuses there is no pne here
-CREATE FUNCTION sell(what TEXT, amount INTEGER) AS
-  REQUIRE amount > 0 ELSE 'who buys takes something';
-  REQUIRE EXISTS (SELECT 1 FROM stock WHERE item = what) ELSE 'there is no ' || what || ' here';
-  UPDATE stock SET count = count - amount WHERE item = what;
-  EMIT sold(what, amount, caller());
-  RETURN (SELECT count FROM stock WHERE item = what);
-END;
-`
-
-// WrittenJSON is a file that was written.
-type WrittenJSON struct {
-	File string `json:"file"`
-}
-
-func newContract(a Commands) *cobra.Command {
-	return &cobra.Command{
-		Use: "new NAME", Short: "Write NAME.sql, a contract to begin with", Args: cli.Wants(1, 1),
-		RunE: func(_ *cobra.Command, args []string) error {
-			name := strings.TrimSuffix(args[0], ".sql")
-			path, err := a.Path(name + ".sql")
-			if err != nil {
-				return err
-			}
-			f, err := os.OpenFile(path, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o644)
-			if errors.Is(err, fs.ErrExist) {
-				return cli.Usagef("choose another name, or move the file away", "there is a file %s.sql already", name)
-			}
-			if err != nil {
-				return err
-			}
-			_, err = fmt.Fprintf(f, starter, name)
-			if err = errors.Join(err, f.Close()); err != nil {
-				return err
-			}
-			if a.UI.JSON {
-				return a.UI.PrintJSON(WrittenJSON{path})
-			}
-			return a.UI.Printf("Wrote %s.sql: aergo contract test %s.sql\n", name, name)
-		},
-	}
 }

@@ -12,16 +12,6 @@ import (
 	"aergo/repo/shape"
 )
 
-// TriedJSON is one case of a contract test.
-type TriedJSON struct {
-	Line  int    `json:"line"`
-	Case  string `json:"case"`
-	Want  string `json:"want"`
-	Got   string `json:"got"`
-	Holds bool   `json:"holds"`
-	Steps int    `json:"steps"`
-}
-
 func (a Commands) Contract() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "contract",
@@ -59,18 +49,7 @@ A branch takes its resolver when it is made, for good: aergo branch NAME --merge
 		Use: "set NAME FILE", Short: "Store a contract under a name, if it is sound and its cases hold", Args: cli.Wants(2, 2),
 		RunE: func(c *cobra.Command, args []string) error { return a.setContract(c.Context(), args[0], args[1]) },
 	}
-	test := &cobra.Command{
-		Use: "test FILE", Short: "Check a contract, and try the cases in its comments",
-		Long: `Check a contract without storing it, and try the cases in its comments:
-
-  -- given: accounts {"id":"a","balance":100}
-  -- case: pay('a', 5) by ada  answers 105
-  -- case: pay('a', -500) by ada  refuses balance >= 0
-  -- case: stock.count  base {"count":10}  ours {"count":8}  theirs {"count":13}  answers 11`,
-		Args: cli.Wants(1, 1),
-		RunE: func(c *cobra.Command, args []string) error { return a.testContract(c.Context(), args[0]) },
-	}
-	c.AddCommand(list, show, newContract(a), set, test, a.client(), a.closing(true), a.closing(false))
+	c.AddCommand(list, show, a.new(), set, a.test(), a.client(), a.closing(true), a.closing(false))
 	return c
 }
 
@@ -140,43 +119,4 @@ func (a Commands) setContract(ctx context.Context, name, file string) error {
 		}
 		return a.UI.Printf("Contract %s set on %s, %s pending: aergo commit\n", ui.Clean(name), p.Branch, cli.Number(p.Pending))
 	})
-}
-
-func (a Commands) testContract(ctx context.Context, file string) error {
-	source, err := a.readSource(file)
-	if err != nil {
-		return err
-	}
-	tried, err := repo.CompileContract(ctx, []byte(source.Text))
-	if err != nil {
-		return cli.HintedAtLeast("aergo contract new NAME writes a contract that is sound, to compare with", source.Explain(err))
-	}
-	wrong := uint64(0)
-	t := a.UI.Table(ui.Column{}, ui.Column{}, ui.Column{})
-	for _, c := range tried {
-		word := "holds"
-		if !c.Holds() {
-			word = "got " + c.Got
-			wrong++
-		}
-		if a.UI.JSON {
-			if err := a.UI.PrintJSON(TriedJSON{c.Line, c.Case, c.Want, c.Got, c.Holds(), c.Steps}); err != nil {
-				return err
-			}
-			continue
-		}
-		wants := "answers " + c.Want
-		if strings.HasPrefix(c.Want, "refuses ") {
-			wants = c.Want
-		}
-		t.Row(ui.Clean(source.Place(c.Line)), ui.Clean(c.Case+"  "+wants), ui.Clean(word))
-	}
-	if err := t.Close(); err != nil {
-		return err
-	}
-	a.UI.Note("the rules are sound: %s, %s not as stated", cli.Count(uint64(len(tried)), "case", ""), cli.Number(wrong))
-	if wrong > 0 {
-		return cli.ErrNo
-	}
-	return nil
 }

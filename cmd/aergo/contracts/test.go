@@ -1,0 +1,153 @@
+package contracts
+
+import (
+	"context"
+	"errors"
+	"path/filepath"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"aergo/cmd/aergo/cli"
+	"aergo/cmd/aergo/ui"
+	"aergo/contract/script/include"
+	"aergo/repo"
+	"aergo/repo/contracts"
+)
+
+// TriedJSON is one line of a case of a contract.
+type TriedJSON struct {
+	Line  int    `json:"line"`
+	Case  string `json:"case"`
+	Want  string `json:"want"`
+	Got   string `json:"got"`
+	Holds bool   `json:"holds"`
+	Steps int    `json:"steps"`
+}
+
+func (a Commands) test() *cobra.Command {
+	var with []string
+	c := &cobra.Command{
+		Use: "test FILE", Short: "Check a contract, and try the cases in its comments",
+		Long: `Check a contract without storing it, and try the cases in its comments. They reach the other
+contracts of the repository, with empty tables. It tells the steps of each call, the lines that no
+case reaches, and what is probably a mistake.
+
+  -- given: accounts {"id":"a","balance":100}
+  -- case: pay('a', -500) by ada  refuses balance >= 0
+  -- case: lock('a', 5) by ada at 2026-01-01  answers 95
+  -- emits: locked('a', 5)
+  -- then: unlock('a') by ada after 30 days
+  -- has: accounts {"id":"a","balance":100}
+
+A case of a resolver:
+
+  -- case: stock.count  base {"count":10}  ours {"count":8}  theirs {"count":13}  answers 11`,
+		Args: cli.Wants(1, 1),
+		RunE: func(c *cobra.Command, args []string) error { return a.testContract(c.Context(), args[0], with) },
+	}
+	c.Flags().StringArrayVar(&with, "with", nil, "`FILE` of another contract that the cases call, under the name of the file")
+	return c
+}
+
+// nameOf returns the name of the contract that a file has.
+func nameOf(file string) string {
+	name, _, _ := strings.Cut(filepath.Base(file), ".")
+	if name == "" || name == "-" {
+		return "contract"
+	}
+	return name
+}
+
+func (a Commands) testContract(ctx context.Context, file string, with []string) error {
+	source, err := a.readSource(file)
+	if err != nil {
+		return err
+	}
+	req := contracts.TestRequest{Name: nameOf(file), Source: []byte(source.Text), With: map[string][]byte{}}
+	for _, other := range with {
+		s, err := a.readSource(other)
+		if err != nil {
+			return err
+		}
+		req.With[nameOf(other)] = []byte(s.Text)
+	}
+
+	var tested contracts.Tested
+	test := func(r repo.Door) (err error) {
+		if tested, err = contracts.Test(ctx, r, req); err != nil {
+			return cli.HintedAtLeast("aergo contract new NAME writes a contract that is sound, to compare with", source.Explain(err))
+		}
+		return nil
+	}
+	if _, err = a.Find(); errors.Is(err, repo.ErrNoRepository) {
+		err = test(nil)
+	} else {
+		err = a.WithRepository(ctx, test)
+	}
+	if err != nil {
+		return err
+	}
+	return a.printTested(source, tested)
+}
+
+func (a Commands) printTested(source include.Source, tested contracts.Tested) error {
+	var count, wrong uint64
+	t := a.UI.Table(ui.Column{}, ui.Column{}, ui.Column{Right: true}, ui.Column{})
+	for _, c := range tested.Tried {
+		word, steps := "holds", ""
+		if !c.Holds {
+			word = "got " + strings.TrimPrefix(c.Got, "answers ")
+			wrong++
+		}
+		if c.IsCall {
+			steps = cli.Count(uint64(c.Steps), "step", "")
+		}
+		count++
+
+		if a.UI.JSON {
+			old := contracts.Plain(c)
+			if err := a.UI.PrintJSON(TriedJSON{c.Line, c.Case, old.Want, old.Got, c.Holds, c.Steps}); err != nil {
+				return err
+			}
+			continue
+		}
+		t.Row(ui.Clean(source.Place(c.Line)), ui.Clean(strings.TrimSpace(c.Case+"  "+c.Want)), steps, ui.Clean(word))
+	}
+	if err := t.Close(); err != nil {
+		return err
+	}
+
+	for _, w := range tested.Warnings {
+		a.UI.Note("warning: %s: %s", ui.Clean(source.Place(w.Line)), ui.Clean(strings.TrimSuffix(w.Message+"; "+w.Help, "; ")))
+	}
+	a.noteCoverage(source, tested)
+	a.UI.Note("the rules are sound: %s, %s not as stated", cli.Count(count, "case", ""), cli.Number(wrong))
+	if wrong > 0 {
+		return cli.ErrNo
+	}
+	return nil
+}
+
+// namedLines is how many of the lines that no case reaches are named.
+const namedLines = 20
+
+func (a Commands) noteCoverage(source include.Source, tested contracts.Tested) {
+	if tested.Lines == 0 {
+		return
+	}
+
+	var places []string
+	for _, line := range tested.Missed[:min(len(tested.Missed), namedLines)] {
+		places = append(places, source.Place(line))
+	}
+	missed := ""
+	if len(places) > 0 {
+		missed = ", and not " + strings.ReplaceAll(strings.Join(places, "; "), "; line ", ", ")
+	}
+	if len(tested.Missed) > namedLines {
+		missed += " and more"
+	}
+	reached := tested.Lines - len(tested.Missed)
+	a.UI.Note("coverage: %d%%, the cases reach %d of %s%s", 100*reached/tested.Lines, reached, cli.Count(uint64(tested.Lines), "line", ""), ui.Clean(missed))
+}

@@ -1,0 +1,236 @@
+package cases
+
+import (
+	"errors"
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+
+	"aergo/contract"
+	"aergo/contract/engine"
+	"aergo/contract/program"
+	"aergo/contract/script"
+	"aergo/contract/table"
+	"aergo/contract/value"
+	"aergo/repo/object"
+)
+
+// call is a function or an event with its values, as a line writes it.
+type call struct {
+	contract, name string // the contract is empty if the line names none
+	args           []engine.Value
+}
+
+// parseCall reads [CONTRACT.]NAME(LITERAL, ...), and returns what stands behind it.
+func parseCall(text string) (c call, rest string, err error) {
+	if before, _, _ := strings.Cut(text, "("); strings.Contains(before, ".") && !strings.HasPrefix(text, `"`) {
+		c.contract, text, _ = strings.Cut(text, ".")
+	}
+	c.name, c.args, rest, err = script.ParseCall(text)
+	return c, rest, err
+}
+
+var errCallForm = errors.New("want answers VALUE, or refuses WORDS, behind the call and its by NAME, at DATE or after N days")
+
+// tryCall makes the call of a line, in a block of its own, and compares.
+func (w *world) tryCall(text string) (Tried, error) {
+	c, rest, err := parseCall(text)
+	if err != nil {
+		return Tried{}, fmt.Errorf("want FUNCTION(...) [by NAME] answers VALUE, or refuses WORDS: %w", err)
+	}
+	words := strings.Fields(rest)
+	caller, taken, err := w.circumstances(words)
+	if err != nil {
+		return Tried{}, err
+	}
+	t := Tried{IsCall: true, Case: strings.Join(append([]string{strings.TrimSuffix(text, rest)}, words[:taken]...), " ")}
+	verb, want := "", ""
+	if words = words[taken:]; len(words) > 0 {
+		verb, want = words[0], strings.Join(words[1:], " ")
+	}
+	if verb != "" && verb != "answers" && verb != "refuses" {
+		return Tried{}, errCallForm
+	}
+	if of, said, ok := strings.Cut(want, "."+c.name+": "); ok && verb == "refuses" && !strings.Contains(of, " ") {
+		want = said // as aergo call says it, with the name of the contract
+	}
+
+	out, err := w.call(c, caller)
+	if err != nil {
+		return Tried{}, err
+	}
+	t.Want, t.Steps, w.events = strings.TrimSpace(verb+" "+want), int(out.CostUnits), out.Events
+	if out.Exclusion != nil {
+		_, why, _ := strings.Cut(string(out.Exclusion.Found), "."+c.name+": ")
+		if out.Exclusion.Reason != object.ReasonContract {
+			why = string(out.Exclusion.Found)
+		}
+		t.Got, t.Holds = "refuses "+why, verb == "refuses" && strings.Contains(why, want)
+		return t, nil
+	}
+
+	answer := out.Result
+	if answer == nil {
+		answer = value.AppendNull(nil)
+	}
+	t.Got = "answers " + string(value.AppendJSON(nil, answer))
+	t.Holds = verb == "" || verb == "answers" && (t.Got == t.Want || isAnswer(answer, want))
+	return t, nil
+}
+
+// circumstances takes the words that say who calls and when, moves the time on, and returns how many they are.
+func (w *world) circumstances(words []string) (caller string, taken int, err error) {
+	caller = somebody
+	for err == nil && taken+1 < len(words) {
+		switch words[taken] {
+		case "by":
+			caller = words[taken+1]
+		case "at":
+			w.block.TimeMillis, err = timeOf(words[taken+1])
+		case "after":
+			if taken+2 >= len(words) {
+				return "", 0, errCallForm
+			}
+			err = w.wait(words[taken+1], words[taken+2])
+			taken++
+		default:
+			return caller, taken, nil
+		}
+		taken += 2
+	}
+	return caller, taken, err
+}
+
+// timeOf reads a date, or a time of one, in UTC, as milliseconds since the Unix epoch.
+func timeOf(text string) (uint64, error) {
+	for _, layout := range []string{time.DateOnly, "2006-01-02T15:04", "2006-01-02T15:04:05", time.RFC3339} {
+		if t, err := time.Parse(layout, text); err == nil && t.UnixMilli() >= 0 {
+			return uint64(t.UnixMilli()), nil
+		}
+	}
+	return 0, fmt.Errorf("%.40q is no time since 1970: write 2026-01-31 or 2026-01-31T12:00", text)
+}
+
+// wait moves the time on.
+func (w *world) wait(count, unit string) error {
+	units := map[string]uint64{"millisecond": 1, "second": 1000, "minute": 60_000, "hour": 3_600_000, "day": 86_400_000}
+	millis := units[strings.TrimSuffix(unit, "s")]
+	n, err := strconv.ParseUint(count, 10, 24)
+	if err != nil || millis == 0 {
+		return fmt.Errorf("after %.20s %.20s: want a number of milliseconds, seconds, minutes, hours or days", count, unit)
+	}
+	w.block.TimeMillis += n * millis
+	return nil
+}
+
+// isAnswer says whether a value in JSON is what a function has answered.
+func isAnswer(answer []byte, want string) bool {
+	enc, err := value.ParseJSON([]byte(want))
+	if err != nil {
+		return false
+	}
+	a, errA := engine.OfAny(answer)
+	b, errB := engine.OfAny(enc)
+	return errA == nil && errB == nil && isSame(a, b)
+}
+
+// isSame says whether two values are one: 5 is 5.00.
+func isSame(a, b engine.Value) bool { return string(a.Identity(nil)) == string(b.Identity(nil)) }
+
+// call makes a call behind the upgrades that it needs, and keeps what it does.
+func (w *world) call(c call, caller string) (*contract.Outcome, error) {
+	if c.contract == "" {
+		c.contract = w.tested
+	}
+	found, err := w.runtime.Find(w, c.contract)
+	if err != nil {
+		return nil, err
+	}
+	if found == nil {
+		return nil, fmt.Errorf("there is no contract %s", c.contract)
+	}
+	f := found.Function(c.name)
+	if f == nil {
+		return nil, fmt.Errorf("there is no function %s", c.name)
+	}
+
+	if !f.Upgrade {
+		if err := w.upgradeAll(); err != nil {
+			return nil, err
+		}
+	}
+	args, err := argumentsOf(f, c.args)
+	if err != nil {
+		return nil, err
+	}
+	return w.run(&table.Call{Contract: c.contract, Function: c.name, Args: args}, caller)
+}
+
+// argumentsOf encodes arguments. A text stands for a file that holds it, where the function wants a file.
+func argumentsOf(f *engine.Function, values []engine.Value) ([][]byte, error) {
+	args := make([][]byte, len(values))
+	for i, v := range values {
+		var err error
+		if i < len(f.Parameters) && f.Parameters[i].Type == value.TypeFile.String() && v.Kind() == engine.Text {
+			var ref object.FileRef
+			ref, err = object.CutFile(strings.NewReader(v.Text()), func(object.Hash, []byte) error { return nil })
+			args[i] = value.AppendFile(nil, ref)
+		} else {
+			args[i], err = v.Append(nil)
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+	return args, nil
+}
+
+// upgradeAll runs the upgrades that no line has asked for. One may need another contract's, so it goes on as long as any
+// succeeds; a contract whose upgrade never does says so when it is called.
+func (w *world) upgradeAll() error {
+	for again := true; again; {
+		again = false
+		for _, name := range w.contracts {
+			c, err := w.runtime.Find(w, name)
+			if err != nil {
+				return err
+			}
+			if len(c.Waits) == 0 {
+				continue
+			}
+			out, err := w.run(&table.Call{Contract: name, Function: c.Waits[0].Name}, somebody)
+			if err != nil {
+				return err
+			}
+			again = again || out.Exclusion == nil
+		}
+	}
+	return nil
+}
+
+// run runs a call in the next block, and keeps what it does.
+func (w *world) run(c *table.Call, caller string) (*contract.Outcome, error) {
+	out := &contract.Outcome{}
+	names := object.NewChunkBuilder()
+	tx, err := w.runtime.Draft(w, c, [object.PublicSize]byte{}, w.block.TimeMillis, names)
+	if refused := new(engine.Refusal); errors.As(err, &refused) { // a private function
+		out.Exclude(object.Exclusion{Reason: object.ReasonRule, Found: []byte(refused.Words)})
+		return out, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+
+	w.caller = caller
+	w.block.Height++
+	err = w.runtime.Trace(&tx, w.runtime.Prepare(names.Names()), w, out, func(s program.Step) {
+		if s.Kind == program.StepLine && s.Contract == w.tested {
+			delete(w.coverage.missed, s.Line)
+		}
+	})
+	if err != nil {
+		return nil, err
+	}
+	return out, w.apply(out.Effects)
+}

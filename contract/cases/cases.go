@@ -1,0 +1,119 @@
+// Package cases runs the tests that stand in the comments of a contract, on tables in memory:
+//
+//	-- given: accounts {"id":"a","owner":"ada","balance":100}
+//	-- case: lock('a', 50) by ada at 2026-01-01  answers 50
+//	-- emits: locked('a', 50)
+//	-- then: unlock('a') by ada after 364 days  refuses not yet
+//	-- has: accounts {"id":"a","balance":50}
+//
+// Each case begins with what is given above it, and sees nothing of other cases. docs/contracts.md has all that a line
+// can say. Calls run as in a block, by package program.
+//
+// The package refuses to read repositories and files: it is given the contracts that cases may reach, and never a row of
+// theirs, so that a case holds tomorrow as it does today.
+package cases
+
+import (
+	"errors"
+	"maps"
+	"slices"
+	"strings"
+
+	"aergo/contract/engine"
+	"aergo/contract/table"
+)
+
+// Source is a contract with functions.
+type Source struct {
+	Name     string
+	Text     string
+	Language uint64 // its number in package languages
+	Closed   bool   // though it may close no table
+}
+
+// Surroundings is what cases may reach beside their own contract. The zero value has nothing.
+type Surroundings struct {
+	Contracts []Source
+	// Schema returns the columns and rules of a table that no contract makes, nil if there is none. It may be nil itself.
+	Schema func(table string) (*table.Schema, error)
+}
+
+// Tried is a line of a case, and what came of it.
+type Tried struct {
+	Line      int    // in the source, from 1
+	Case      string // the call, with who makes it and when; of other lines "emits", "has" or "lacks"
+	Want, Got string // of a call they begin with "answers" or "refuses"
+	IsCall    bool
+	Steps     int
+	Holds     bool
+}
+
+// Result is what the cases of a contract come to.
+type Result struct {
+	Tried []Tried
+	// Lines is how many lines of its functions begin a statement, and Missed are those that no call has reached, ascending.
+	Lines  int
+	Missed []int
+}
+
+// Run runs the cases of a contract. The error is an *engine.Error if the contract does not compile, if a comment looks
+// like a line of a case and is none, or if what is given cannot be.
+func Run(c Source, around Surroundings) (Result, error) {
+	start, err := newWorld(c, around)
+	if err != nil {
+		return Result{}, wrong(0, err)
+	}
+
+	var result Result
+	var running *world // of the case that the line before belongs to
+	for i, text := range strings.Split(c.Text, "\n") {
+		mark, text := markOf(text)
+		switch mark {
+		case "given":
+			running, err = nil, start.given(text)
+		case "case":
+			running = start.copy()
+			fallthrough
+		case "then", "emits", "has", "lacks":
+			if running == nil { // then it is somebody's prose
+				continue
+			}
+			var t Tried
+			t, err = running.try(mark, text)
+			t.Line = i + 1
+			result.Tried = append(result.Tried, t)
+		default:
+			running = nil
+		}
+		if err != nil {
+			return Result{}, wrong(i+1, err)
+		}
+	}
+
+	result.Lines, result.Missed = start.coverage.lines, slices.Sorted(maps.Keys(start.coverage.missed))
+	return result, nil
+}
+
+// markOf cuts a line of the form "-- mark: text". The mark is empty for other lines.
+func markOf(line string) (mark, text string) {
+	comment, isComment := strings.CutPrefix(strings.TrimSpace(line), "-- ")
+	mark, text, isMarked := strings.Cut(strings.TrimSpace(comment), ":")
+	if !isComment || !isMarked {
+		return "", ""
+	}
+	return mark, strings.TrimSpace(text)
+}
+
+// wrong says what is wrong with a line of a source; 0 is none.
+func wrong(line int, err error) error {
+	var inner *engine.Error
+	if errors.As(err, &inner) && line == 0 {
+		return inner
+	}
+
+	at := &engine.Error{Line: line, Column: min(line, 1), Message: err.Error()}
+	if inner != nil {
+		at.Help = inner.Help
+	}
+	return at
+}

@@ -1,0 +1,99 @@
+package cases
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"aergo/contract"
+	"aergo/contract/engine"
+)
+
+// try runs a line of a case, by its mark.
+func (w *world) try(mark, text string) (t Tried, err error) {
+	switch mark {
+	case "emits":
+		t, err = w.emits(text)
+	case "has", "lacks":
+		t, err = w.has(text, mark == "has")
+	default:
+		return w.tryCall(text)
+	}
+	if err != nil {
+		return Tried{}, fmt.Errorf("%s: %w", mark, err)
+	}
+	t.Case, t.Want = mark, text
+	return t, nil
+}
+
+// emits looks for an event among those of the last call, behind the one that the line before has stated.
+func (w *world) emits(text string) (Tried, error) {
+	var all []string
+	for _, e := range w.events {
+		all = append(all, written(e))
+	}
+	t := Tried{Got: strings.Join(all, ", ")}
+	if len(all) == 0 {
+		t.Got = "nothing"
+	}
+	if text == "nothing" {
+		t.Holds = len(all) == 0
+		return t, nil
+	}
+
+	want, rest, err := parseCall(text)
+	if err != nil || strings.TrimSpace(rest) != "" {
+		return t, errors.New("want one [CONTRACT.]EVENT(...), or nothing")
+	}
+	at := slices.IndexFunc(w.events, func(e contract.Event) bool {
+		return e.Name == want.name && (want.contract == "" || e.Contract == want.contract) && slices.EqualFunc(valuesOf(e), want.args, isSame)
+	})
+	if t.Holds = at >= 0; t.Holds {
+		w.events = w.events[at+1:]
+	}
+	return t, nil
+}
+
+func valuesOf(e contract.Event) []engine.Value {
+	values := make([]engine.Value, len(e.Values))
+	for i, enc := range e.Values {
+		values[i], _ = engine.OfAny(enc) // which a program has encoded
+	}
+	return values
+}
+
+// written returns an event as a line would state it.
+func written(e contract.Event) string {
+	var texts []string
+	for _, v := range valuesOf(e) {
+		texts = append(texts, v.String())
+	}
+	return e.Contract + "." + e.Name + "(" + strings.Join(texts, ", ") + ")"
+}
+
+// has looks whether a table has a row with some values, as wanted or not. If it has none, what it got is the row that
+// comes nearest.
+func (w *world) has(text string, wanted bool) (Tried, error) {
+	name, object, _ := strings.Cut(text, " ")
+	columns, values, err := fieldsOf(strings.TrimSpace(object))
+	if err != nil {
+		return Tried{}, err
+	}
+
+	t, best := Tried{Got: "no row"}, -1
+	err = w.runtime.Select(w, name, columns, func(row []engine.Value) {
+		same, texts := 0, make([]string, len(row))
+		for i, v := range row {
+			if isSame(v, values[i]) {
+				same++
+			}
+			texts[i] = columns[i] + " " + v.String()
+		}
+		if same > best {
+			best, t.Got = same, "a row with "+strings.Join(texts, ", ")
+		}
+	})
+	t.Holds = (best == len(columns)) == wanted
+	return t, err
+}

@@ -1,0 +1,116 @@
+package cases
+
+import (
+	"encoding/hex"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"aergo/contract"
+	"aergo/contract/engine"
+	"aergo/contract/templates"
+	"aergo/contract/value"
+)
+
+// given changes the world as a line says: by a row, a call, a time, a member or a contract.
+func (w *world) given(text string) error {
+	words := strings.Fields(text)
+	first, rest, _ := strings.Cut(text, " ")
+	rest = strings.TrimSpace(rest)
+
+	var err error
+	switch {
+	case strings.HasPrefix(rest, "{") && !strings.Contains(first, "("):
+		err = w.givenRow(first, rest)
+	case first == "time" && len(words) == 2:
+		w.block.TimeMillis, err = timeOf(rest)
+	case first == "member" && len(words) > 1:
+		err = w.givenMember(words[1], strings.TrimSpace(strings.TrimPrefix(rest, words[1])))
+	case first == "contract" && len(words) == 4 && words[2] == "from":
+		err = w.givenContract(words[1], words[3])
+	case strings.Contains(text, "("):
+		err = w.givenCall(text)
+	default:
+		err = errors.New("want TABLE {...}, FUNCTION(...), time DATE, member NAME {...}, or contract NAME from TEMPLATE")
+	}
+	if err != nil {
+		return fmt.Errorf("given: %w", err)
+	}
+	return nil
+}
+
+// fieldsOf reads a JSON object as columns with their values.
+func fieldsOf(text string) (columns []string, values []engine.Value, err error) {
+	fields, err := value.ParseJSONObject([]byte(text))
+	if err != nil {
+		return nil, nil, fmt.Errorf("want TABLE {...}: %w", err)
+	}
+	for _, f := range fields {
+		v, err := engine.OfAny(f.Enc)
+		if err != nil {
+			return nil, nil, err
+		}
+		columns, values = append(columns, f.Name), append(values, v)
+	}
+	return columns, values, nil
+}
+
+func (w *world) givenRow(name, text string) error {
+	columns, values, err := fieldsOf(text)
+	if err != nil {
+		return err
+	}
+	effects, err := w.runtime.Seed(w, name, columns, values)
+	if err != nil {
+		return err
+	}
+	return w.apply(effects)
+}
+
+func (w *world) givenCall(text string) error {
+	t, err := w.tryCall(text)
+	if err == nil && !t.Holds {
+		err = fmt.Errorf("%s %s", t.Case, t.Got)
+	}
+	return err
+}
+
+func (w *world) givenMember(name, text string) error {
+	said := struct {
+		Roles    []string
+		May, Key string
+	}{May: "write"}
+	if text != "" {
+		d := json.NewDecoder(strings.NewReader(text))
+		d.DisallowUnknownFields()
+		if err := d.Decode(&said); err != nil || d.More() {
+			return errors.New(`want member NAME {"roles":[...],"may":"write","key":"HEX"}, or a part of that`)
+		}
+	}
+	if !slices.Contains([]string{"none", "read", "propose", "write", "admin"}, said.May) {
+		return fmt.Errorf("a member may none, read, propose, write or admin, and not %q", said.May)
+	}
+
+	m := contract.Member{Roles: slices.Compact(slices.Sorted(slices.Values(said.Roles))), Permission: said.May}
+	key, err := hex.DecodeString(said.Key)
+	if err != nil || len(key) != 0 && len(key) != len(m.Key) {
+		return fmt.Errorf("a key has %d hexadecimal digits", 2*len(m.Key))
+	}
+	copy(m.Key[:], key)
+	w.members[name] = m
+	return nil
+}
+
+func (w *world) givenContract(name, template string) error {
+	text, ok := templates.Source(template, name)
+	if !ok {
+		return fmt.Errorf("there is no template %s: there are %s", template, strings.Join(templates.Names(), ", "))
+	}
+	if name == w.tested {
+		return fmt.Errorf("the contract that is tested is called %s itself", name)
+	}
+	language, _ := w.runtime.Languages().For(text)
+	return w.install(Source{Name: name, Text: text, Language: language.Number})
+}

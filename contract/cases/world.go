@@ -1,0 +1,197 @@
+package cases
+
+import (
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+	"strings"
+
+	"aergo/contract"
+	"aergo/contract/program"
+	"aergo/contract/table"
+	"aergo/repo/object"
+	"aergo/repo/state/key"
+)
+
+// somebody makes the calls that name no caller, and the upgrades that no line asks for.
+const somebody = "somebody"
+
+// world is a ledger in memory. It implements contract.View.
+type world struct {
+	runtime   *program.Runtime
+	tested    string // the name of the contract whose cases these are
+	schema    func(table string) (*table.Schema, error)
+	coverage  *coverage // shared by all copies
+	contracts []string
+
+	rows    map[string][]byte // by state key
+	members map[string]contract.Member
+	block   contract.Block
+	caller  string
+	events  []contract.Event // of the last call, that no line has stated yet
+}
+
+// coverage is which lines of the tested contract calls have reached.
+type coverage struct {
+	lines  int
+	missed map[int]bool
+}
+
+// newWorld returns a world with a contract and those around it, their tables without rows.
+func newWorld(tested Source, around Surroundings) (*world, error) {
+	w := &world{
+		runtime: program.New(), tested: tested.Name, schema: around.Schema, coverage: &coverage{missed: map[int]bool{}},
+		rows: map[string][]byte{}, members: map[string]contract.Member{},
+	}
+	for _, c := range around.Contracts {
+		if c.Name != tested.Name {
+			_ = w.install(c) // one that is unsound is missed by the cases that call it, and by no other
+		}
+	}
+	if err := w.install(tested); err != nil {
+		return nil, err
+	}
+
+	c, err := w.runtime.Find(w, tested.Name)
+	if err != nil {
+		return nil, err
+	}
+	for _, f := range c.Functions {
+		for _, line := range f.Lines {
+			w.coverage.missed[line] = true
+		}
+	}
+	w.coverage.lines = len(w.coverage.missed)
+	return w, w.closeCalled(c, around.Contracts, map[string]bool{})
+}
+
+// install stores a contract, and makes its tables.
+func (w *world) install(c Source) error {
+	rows, err := w.runtime.Install(c.Name, c.Text, c.Language, c.Closed)
+	if err != nil {
+		return err
+	}
+	maps.Copy(w.rows, rows)
+	if !slices.Contains(w.contracts, c.Name) {
+		w.contracts = append(slices.Clip(w.contracts), c.Name)
+	}
+	return nil
+}
+
+// closeCalled closes the contracts without tables that one calls by name, as setting a closed one does.
+func (w *world) closeCalled(c *program.Contract, sources []Source, seen map[string]bool) error {
+	for _, f := range c.Functions {
+		for _, out := range f.Calls {
+			called, err := w.runtime.Find(w, out.Contract)
+			at := slices.IndexFunc(sources, func(s Source) bool { return s.Name == out.Contract })
+			if err != nil {
+				return err
+			}
+			if called == nil || at < 0 || len(called.Tables) > 0 || seen[called.Name] || called.Name == w.tested {
+				continue
+			}
+
+			source := sources[at]
+			source.Closed, seen[source.Name] = true, true
+			if err := w.install(source); err != nil {
+				return err
+			}
+			if err := w.closeCalled(called, sources, seen); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// copy returns a world that goes on by itself.
+func (w *world) copy() *world {
+	c := *w
+	c.rows, c.members = maps.Clone(w.rows), maps.Clone(w.members)
+	return &c
+}
+
+// apply makes effects.
+func (w *world) apply(effects []contract.Effect) error {
+	for i := range effects {
+		k := string(effects[i].Key)
+		before, existed := w.rows[k]
+		row, exists, err := w.runtime.Apply(before, existed, &effects[i])
+		if err != nil {
+			return err
+		}
+		if w.rows[k] = row; !exists {
+			delete(w.rows, k)
+		}
+	}
+	return nil
+}
+
+// Row implements contract.View.
+func (w *world) Row(k []byte) ([]byte, bool, error) {
+	if row, ok := w.rows[string(k)]; ok || w.schema == nil || len(k) == 0 || key.Kind(k[0]) != key.KindSchema {
+		return row, ok, nil
+	}
+
+	_, name, _, err := key.Split(k)
+	if err != nil {
+		return nil, false, err
+	}
+	schema, err := w.schema(name)
+	if err != nil || schema == nil {
+		return nil, false, err
+	}
+	row, err := table.AppendRow(nil, schema.Fields())
+	if err != nil {
+		return nil, false, fmt.Errorf("table %s: %w", name, err)
+	}
+	w.rows[string(k)] = row
+	return row, true, nil
+}
+
+// Exists implements contract.View.
+func (w *world) Exists(k []byte) (bool, error) {
+	_, ok, err := w.Row(k)
+	return ok, err
+}
+
+// Field implements contract.View.
+func (w *world) Field(k []byte, name string) ([]byte, bool, error) {
+	row, _, err := w.Row(k)
+	v, ok := table.Lookup(row, name)
+	return v, ok, err
+}
+
+// Rows implements contract.View.
+func (w *world) Rows(prefix []byte, fn func(k, row []byte) (bool, error)) error {
+	keys := slices.DeleteFunc(slices.Collect(maps.Keys(w.rows)), func(k string) bool { return !strings.HasPrefix(k, string(prefix)) })
+	slices.Sort(keys)
+	for _, k := range keys {
+		if more, err := fn([]byte(k), w.rows[k]); err != nil || !more {
+			return err
+		}
+	}
+	return nil
+}
+
+// Identity implements contract.View.
+func (w *world) Identity([object.PublicSize]byte) (string, bool, error) { return w.caller, true, nil }
+
+// Bearer implements contract.View.
+func (w *world) Bearer([object.PublicSize]byte) (string, uint64) { return w.caller, math.MaxUint64 }
+
+// Administers implements contract.View: whoever a case names may run an upgrade.
+func (w *world) Administers() bool { return true }
+
+// Block implements contract.View.
+func (w *world) Block() contract.Block { return w.block }
+
+// Member implements contract.View.
+func (w *world) Member(name string) (contract.Member, bool) {
+	m, ok := w.members[name]
+	return m, ok
+}
+
+// CallSteps implements contract.View.
+func (w *world) CallSteps() uint64 { return 0 }

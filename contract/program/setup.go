@@ -1,0 +1,136 @@
+package program
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"aergo/contract"
+	"aergo/contract/engine"
+	"aergo/contract/relation"
+	"aergo/contract/rule"
+	"aergo/contract/table"
+	"aergo/contract/value"
+	"aergo/repo/state/key"
+)
+
+// Who tests a contract sets up a state without transactions, and looks at it as a program does.
+
+// Install returns the rows, by state key, that store a contract and make its tables. The error is an *engine.Error if the
+// source does not compile.
+func (rt *Runtime) Install(name, source string, language uint64, closed bool) (map[string][]byte, error) {
+	in, ok := rt.languages.Numbered(language)
+	if !ok {
+		return nil, fmt.Errorf("there is no language %d", language)
+	}
+	p, err := in.Compile(source)
+	if err != nil {
+		return nil, err
+	}
+
+	k, err := contractKey(name)
+	if err != nil {
+		return nil, err
+	}
+	rows := map[string][]byte{}
+	rows[string(k)], err = table.AppendRow(nil, []value.Field{
+		{Name: ClosedField, Enc: value.AppendBool(nil, closed)},
+		{Name: KindField, Enc: value.AppendText(nil, KindProgram)},
+		{Name: LanguageField, Enc: value.AppendUint(nil, language)},
+		{Name: SourceField, Enc: value.AppendText(nil, source)},
+	})
+	if err != nil {
+		return nil, err
+	}
+
+	for _, t := range p.Describe().Tables {
+		if k, err = key.Schema(t.Name); err == nil {
+			rows[string(k)], err = schemaOf(t, name)
+		}
+		if err != nil {
+			return nil, fmt.Errorf("table %s: %w", t.Name, err)
+		}
+	}
+	return rows, nil
+}
+
+// schemaOf returns the schema row of a table that a contract makes. Other tables may refer to the table.
+func schemaOf(t *engine.Table, contractName string) ([]byte, error) {
+	s := (&table.Schema{Key: t.Key}).Copy()
+	for i, c := range t.Columns {
+		typ, err := value.ParseType(c.Type)
+		if err != nil {
+			return nil, err
+		}
+		s = s.With(table.Column{Name: c.Name, Type: typ, Position: uint64(i)})
+	}
+
+	rel := relation.Of(t.Name, s)
+	s.Rules = append(s.Rules, (&rule.Rule{ID: string(rule.Referenced), Kind: rule.Referenced}).Field())
+	if t.Closed {
+		s.Rules = append(s.Rules, (&rule.Rule{ID: string(rule.Closed), Kind: rule.Closed, By: contractName}).Field())
+	}
+	for _, d := range t.Rules {
+		r, err := rule.New(rel, d)
+		if err != nil {
+			return nil, err
+		}
+		s.Rules = append(s.Rules, r.Field())
+	}
+	return table.AppendRow(nil, s.Fields())
+}
+
+// table is open for a table that has to be there.
+func (rt *Runtime) table(view contract.Reader, name string) (*opened, error) {
+	t, err := rt.open(view, name)
+	if err == nil && t == nil {
+		err = fmt.Errorf("there is no table %s", name)
+	}
+	return t, err
+}
+
+// Seed returns the effects that put a row into a table, closed or not, with its defaults and held to its rules.
+func (rt *Runtime) Seed(view contract.View, name string, columns []string, values []engine.Value) ([]contract.Effect, error) {
+	t, err := rt.table(view, name)
+	if err != nil {
+		return nil, err
+	}
+	tuple, data, err := t.newRow(columns, values)
+	if err != nil {
+		return nil, err
+	}
+
+	var out contract.Outcome
+	out.Add(key.RowFromEncoded(name, tuple), contract.EffectPut).Row = data
+	broken, err := rt.book.Hold(view, &out, rule.Anyone)
+	if err == nil && broken != nil {
+		err = errors.New(broken.Words)
+	}
+	return out.Effects, err
+}
+
+// Select calls fn for each row of a table with its values in some columns.
+func (rt *Runtime) Select(view contract.View, name string, columns []string, fn func([]engine.Value)) error {
+	t, err := rt.table(view, name)
+	if err != nil {
+		return err
+	}
+	if at := slices.IndexFunc(columns, func(c string) bool { return t.Table.Table.Place(c) < 0 }); at >= 0 {
+		return fmt.Errorf("table %s has no column %s", name, columns[at])
+	}
+
+	return view.Rows(key.TablePrefix(name), func(k, data []byte) (bool, error) {
+		_, _, tuple, err := key.Split(k)
+		if err != nil {
+			return false, err
+		}
+		row, values := &relation.Row{Table: t.Table, Tuple: tuple, Data: data, HasFiles: true}, make([]engine.Value, len(columns))
+		for i, c := range columns {
+			if values[i], err = row.Value(t.Table.Table.Place(c)); err != nil {
+				return false, err
+			}
+		}
+		fn(values)
+		return true, nil
+	})
+}

@@ -1,0 +1,51 @@
+// Package templates has the contracts that come with aergo, each a file of AERGOSQL with its cases. The first line of a
+// file says what it is. {{name}} in it stands for the name of the contract, and {{table}} for what the names of its
+// tables begin with, so that one repository can have two of a kind.
+//
+// It refuses to compile or to store them.
+package templates
+
+import (
+	"embed"
+	"io/fs"
+	"strings"
+	"unicode"
+)
+
+//go:embed *.sql
+var files embed.FS
+
+// Starter is the template of a first contract.
+const Starter = "shop"
+
+// Names returns the names of the templates, ascending.
+func Names() []string {
+	names, _ := fs.Glob(files, "*.sql") // whose pattern is sound
+	for i, name := range names {
+		names[i] = strings.TrimSuffix(name, ".sql")
+	}
+	return names
+}
+
+// Source returns a template as the source of a contract of a name, and false if there is no such template.
+func Source(template, name string) (string, bool) {
+	text, err := files.ReadFile(template + ".sql")
+	if err != nil {
+		return "", false
+	}
+	return strings.NewReplacer("{{name}}", name, "{{table}}", identifier(name)).Replace(string(text)), true
+}
+
+// identifier returns a name as a program writes it without quotes.
+func identifier(name string) string {
+	name = strings.Map(func(c rune) rune {
+		if unicode.IsLetter(c) || unicode.IsDigit(c) {
+			return c
+		}
+		return '_'
+	}, name)
+	if name == "" || name[0] >= '0' && name[0] <= '9' {
+		return "_" + name
+	}
+	return name
+}
