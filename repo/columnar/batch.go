@@ -142,7 +142,7 @@ func (s *Splitter) add(to *Batch, tuple, row []byte) {
 }
 
 func (s *Splitter) addKey(to *Batch, tuple []byte) {
-	parts, _ := key.Decode(tuple) // who shows the key finds out that it is damaged
+	parts, _ := key.Decode(tuple) // a damaged key is an error where it is shown
 	for _, i := range s.keyed {
 		if part := s.fields[i].Part; part < len(parts) {
 			s.scratch = appendComponent(s.scratch[:0], parts[part])

@@ -15,7 +15,10 @@ import (
 // best read together.
 const maxTaskParts = 8
 
-// scan reads a range of keys part by part. Goroutines work ahead of who asks: the further, the more he has asked for.
+// maxTaskBytes bounds the columns of a task that has more than one part, if these are as large as the one before.
+const maxTaskBytes = 2 << 20
+
+// scan reads a range of keys part by part. Goroutines work ahead of the caller, and the further the more it has taken.
 type scan struct {
 	ctx    context.Context
 	cancel func()
@@ -27,10 +30,11 @@ type scan struct {
 	where    []Condition
 	from, to []byte // encoded keys of rows; a nil to is the end
 
-	rest    state.Span // that no task has yet
-	ended   bool
-	started int
-	tasks   []*task // oldest first
+	rest      state.Span // that no task has yet
+	ended     bool
+	started   int
+	partBytes int     // of the last batch
+	tasks     []*task // oldest first
 }
 
 // task is some parts that follow each other.
@@ -73,6 +77,7 @@ func (s *scan) next() (b *Batch, read int, err error) {
 		read, t.read = read+t.read, 0
 		if len(t.batches) > 0 {
 			b, t.batches = t.batches[0], t.batches[1:]
+			s.partBytes = b.SizeBytes()
 			return b, read, nil
 		}
 		s.tasks = s.tasks[1:]
@@ -84,7 +89,7 @@ func (s *scan) workAhead() error {
 	tree, _ := s.table.rows.State()
 	for !s.ended && len(s.tasks) <= 2*runtime.GOMAXPROCS(0) && len(s.tasks) <= s.started/2 {
 		t := &task{done: make(chan struct{})}
-		for !s.ended && len(t.parts) < min(1+s.started/2, maxTaskParts) {
+		for !s.ended && len(t.parts) < min(1+s.started/2, maxTaskParts, 1+maxTaskBytes/(1+s.partBytes)) {
 			part, ok, err := tree.PartAt(s.ctx, s.rest.From)
 			if err != nil {
 				return err

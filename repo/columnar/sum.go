@@ -202,7 +202,7 @@ func numberOf(enc []byte) (exact.Number, bool) {
 }
 
 // hasTies says whether the least or greatest values of two groups are equal and written differently, as 1.1 and 1.10 are.
-// Who takes the groups together could not tell which of them came first.
+// Once the groups are taken together, nothing tells which of them came first.
 func (s *summary) hasTies() bool {
 	written := map[string]string{}
 	for i, t := range s.totals {

@@ -31,7 +31,23 @@ type folder struct {
 func folderOf(r *plumbing.Repository, d *Definition, under *erasure.Set) folder {
 	erased := under.Sum()
 	id := d.id(erased)
-	return folder{repo: r, erased: erased, id: id, path: filepath.Join(r.Opts.DerivedPath, indexesFolder, id.String()[:32])}
+	path := filepath.Join(r.Opts.DerivedPath, indexesFolder, prefixOf(erased)+id.String()[:32])
+	return folder{repo: r, erased: erased, id: id, path: path}
+}
+
+// prefixOf returns what the names of folders begin with under the sum of some erasures.
+func prefixOf(erased object.Hash) string { return erased.String()[:8] + "-" }
+
+// removeErased removes the folders that were made under other erasures. An erasure does that itself, but not on the other
+// machines that share an object store.
+func (f folder) removeErased() {
+	root := filepath.Dir(f.path)
+	found, _ := os.ReadDir(root)
+	for _, e := range found {
+		if !strings.HasPrefix(e.Name(), prefixOf(f.erased)) {
+			_ = os.RemoveAll(filepath.Join(root, e.Name())) // or Sweep does
+		}
+	}
 }
 
 // name is what a file is called.
@@ -126,6 +142,7 @@ func (f folder) write(ctx context.Context, draft *os.File, n name, all entries) 
 		return unavailable(errors.New("values were erased meanwhile"))
 	}
 
+	f.removeErased()
 	names := slices.DeleteFunc(f.list(), func(other name) bool { return other == n })
 	f.keepOnly(append(names[:min(len(names), keptStates-1)], n))
 	return nil

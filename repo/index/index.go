@@ -35,6 +35,7 @@ type index struct {
 	since   *file // or nil
 	changes []entry
 	behind  uint64 // rows that were read for these
+	opened  uint64 // how many of them before a finder had the index
 	tree    state.Tree
 }
 
@@ -81,7 +82,8 @@ func (l *Lookup) Prepare(ctx context.Context) error {
 func (l *Lookup) index(ctx context.Context) (*index, error) {
 	f := l.finder
 	if x := f.open[l.folder.id]; x != nil {
-		if x.advance(ctx, l.table, fewRows) {
+		// A finder that lives long begins anew now and then, so that what has changed comes out of memory into a file.
+		if x.behind < x.opened+moreRows && x.advance(ctx, l.table, fewRows) {
 			return x, nil
 		}
 		x.close()
@@ -95,7 +97,7 @@ func (l *Lookup) index(ctx context.Context) (*index, error) {
 	if f.open == nil {
 		f.open = map[object.Hash]*index{}
 	}
-	f.open[l.folder.id] = x
+	f.open[l.folder.id], x.opened = x, x.behind
 	return x, nil
 }
 

@@ -148,7 +148,7 @@ func (o opener) files(n name, tree state.Tree) (*index, error) {
 var errTooFar = errors.New("the states differ in too many rows")
 
 // advance brings an index to the state of a table, and says whether it could: they differ in so many rows at most, and
-// its own state can still be read. What is wrong with the table's is found out by who reads that.
+// its own state can still be read. What is wrong with the table's comes out when its rows are read.
 func (x *index) advance(ctx context.Context, t *query.TableReader, most int) bool {
 	tree, rows := t.State()
 	if tree.Root() == x.tree.Root() {
