@@ -132,7 +132,7 @@ func (l *league) run(name string) {
 	t := l.t
 	t.Helper()
 	s := Defaults()
-	s.Root, s.Listen, s.LogLevel = l.roots[name], []string{l.ports[name]}, "debug"
+	s.Root, s.Listen, s.LogLevel, s.Postgres = l.roots[name], []string{l.ports[name]}, "debug", "127.0.0.1:0"
 	d, err := Start(t.Context(), Options{Settings: s, Repository: l.opts(name), Log: l.log, Caller: func(c rpc.Caller, folder string, _ rpc.Notes) repo.Options {
 		opts, err := l.opts(c.Identity)(folder)
 		must.Do(t, err)

@@ -13,10 +13,16 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"aergo/consensus/directory"
+	"aergo/contract/table"
+	"aergo/contract/value"
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
+	"aergo/net/rpc"
 	"aergo/repo"
+	"aergo/repo/edit"
 	"aergo/repo/object"
+	"aergo/repo/sqledit"
+	rowkey "aergo/repo/state/key"
 )
 
 // sqlClient is a client of Postgres with the notices that it has got.
@@ -80,10 +86,14 @@ func (w *world) startWithPostgres() *Daemon {
 	return w.start(func(o *Options) { o.Settings.Postgres, o.Settings.Readable = "127.0.0.1:0", []string{"open"} })
 }
 
+func letIn(who string, may directory.Permission) repo.DirectoryChange {
+	return repo.DirectoryChange{Changes: []directory.Change{repotest.Added(who), repotest.Granted(who, "*", may)}}
+}
+
 func (w *world) grant(d *Daemon, repository, who string, may directory.Permission) {
 	w.t.Helper()
 	must.Do(w.t, d.repositories.Use(w.t.Context(), repository, func(r *repo.Repo) error {
-		_, err := r.ChangeDirectory(w.t.Context(), repo.DirectoryChange{Changes: []directory.Change{repotest.Added(who), repotest.Granted(who, "*", may)}})
+		_, err := r.ChangeDirectory(w.t.Context(), letIn(who, may))
 		return err
 	}))
 }
@@ -152,4 +162,49 @@ func TestPostgresWritersTakeTurns(t *testing.T) {
 		_, err := r.Verify(t.Context(), repo.VerifyRequest{})
 		return err
 	}))
+}
+
+// TestPostgresInANetwork commits at a delegate that is not the founder: the next statement sees it.
+func TestPostgresInANetwork(t *testing.T) {
+	t.Parallel()
+	l := newLeague(t, 2)
+	door, err := l.daemons["d0"].door(t.Context(), "stock", l.folder("d0"), rpc.Caller{Identity: "d0"}, rpc.Notes{})
+	must.Do(t, err)
+	defer door.Close()
+	_, err = door.ChangeDirectory(t.Context(), letIn("bob", directory.Write))
+	must.Do(t, err)
+
+	l.root = l.roots["d1"]
+	var c *sqlClient
+	must.Become(t, "bob's right at the other delegate", func() bool {
+		c = l.connectSQL(l.daemons["d1"], "bob", "stock")
+		return c.ask("SHOW transaction_read_only") == "[off]"
+	})
+	c.check(t, "CREATE TABLE notes (id INT PRIMARY KEY, n INT); INSERT INTO notes VALUES (1, 1)", "INSERT 0 1")
+	c.check(t, "UPDATE notes SET n = n * 2", "UPDATE 1")
+	c.check(t, "SELECT n, (SELECT author FROM aergo_log) FROM notes", "[2 bob]")
+}
+
+// TestPostgresMeetsAnotherSubmitter has a batch arrive between the signing of a transaction and its receipt.
+func TestPostgresMeetsAnotherSubmitter(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	w.init("shop")
+	d := w.startWithPostgres()
+	c := w.connectSQL(d, "ada", "shop")
+	c.check(t, "CREATE TABLE notes (id INT PRIMARY KEY, n INT); INSERT INTO notes VALUES (1, 1)", "INSERT 0 1")
+
+	g := &guest{databases: &databases{d: d}, repository: "shop"}
+	err := d.repositories.Use(t.Context(), "shop", func(r *repo.Repo) error {
+		_, err := g.Write(t.Context(), r, "master", "", func(s *edit.Script) error {
+			c.check(t, "UPDATE notes SET n = 2", "UPDATE 1")
+			three := []value.Field{{Name: "n", Enc: value.AppendInt(nil, 3)}}
+			return s.Write([]table.Spec{{Code: table.Put, Table: "notes", Key: []rowkey.Component{rowkey.Int(1)}, Fields: three}})
+		})
+		return err
+	})
+	if !errors.Is(err, sqledit.ErrOvertaken) {
+		t.Error(err)
+	}
+	c.check(t, "SELECT n FROM notes", "[2]")
 }

@@ -24,7 +24,6 @@ const (
 type Own struct {
 	Name, User string
 	Open       func(ctx context.Context) (r *repo.Repo, release func(), err error)
-	Written    func() // see database.Pending
 	Report     func(Report)
 }
 
@@ -55,7 +54,7 @@ func (own Own) database(name string) (*database.Database, error) {
 	for _, reading := range database.Readings(name) {
 		if reading.Repository == own.Name {
 			return &database.Database{
-				Name: reading, User: own.User, Open: own.Open, Writer: database.Pending{Written: own.Written}, IsOwn: true,
+				Name: reading, User: own.User, Open: own.Open, Writer: database.Pending{}, IsOwn: true,
 				Others:      func(context.Context) ([]string, error) { return []string{own.Name}, nil },
 				MemoryBytes: ownMemoryBytes, WriteBytes: ownWriteBytes,
 			}, nil

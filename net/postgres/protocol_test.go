@@ -104,6 +104,7 @@ func TestDescribeRunsNothing(t *testing.T) {
 		"INSERT INTO accounts (balance, id) VALUES ($1, $2) ON CONFLICT (id) DO NOTHING": "[1700 20] []",
 		"DELETE FROM accounts WHERE $2":                                                  "[25 16] []",
 		"SELECT $1::int4, $2::date":                                                      "[23 1082] [23 1082]",
+		"SELECT sqrt($1)":                                                                "[1700] [1700]",
 		"DROP TABLE accounts":                                                            "[] []",
 		"SHOW TimeZone":                                                                  "[] [25]",
 	} {

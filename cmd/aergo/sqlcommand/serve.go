@@ -8,8 +8,6 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
-	"sync"
-	"time"
 
 	"aergo/cmd/aergo/cli"
 	"aergo/net/postgres"
@@ -88,13 +86,6 @@ func listen(ctx context.Context, a *cli.App, own postgres.Own, at netip.AddrPort
 	}
 	defer l.Close()
 
-	written := make(chan struct{}, 1)
-	own.Written = func() {
-		select {
-		case written <- struct{}{}:
-		default: // the last one has not been taken yet
-		}
-	}
 	server, address, err := postgres.NewOwnServer(own, l.Addr())
 	if err != nil {
 		return err
@@ -110,26 +101,6 @@ func listen(ctx context.Context, a *cli.App, own postgres.Own, at netip.AddrPort
 	}
 	a.UI.Note("changes become pending, and aergo commit signs them; Ctrl-C ends this")
 
-	var following sync.WaitGroup
-	following.Go(func() { followChanges(ctx, a, written) })
 	server.Serve(ctx, l)
-	close(written)
-	following.Wait()
 	return nil
-}
-
-// followPause is how long changes are gathered before working files are written again.
-const followPause = time.Second
-
-// followChanges does what follows every command that changes rows, such as writing working files, until written is closed.
-func followChanges(ctx context.Context, a *cli.App, written <-chan struct{}) {
-	for range written {
-		if err := a.WithRepository(context.WithoutCancel(ctx), func(repo.Door) error { return nil }); err != nil {
-			a.UI.Note("working files are not written: %v", err)
-		}
-		select {
-		case <-ctx.Done():
-		case <-time.After(followPause):
-		}
-	}
 }

@@ -11,13 +11,10 @@ import (
 )
 
 // Pending is a Writer that makes changes pending on the branch that is checked out, as aergo sql does.
-type Pending struct {
-	// Written is called after each change. It may be nil.
-	Written func()
-}
+type Pending struct{}
 
 // May implements Writer.
-func (p Pending) May(ctx context.Context, r *repo.Repo, branch ref.Name) error {
+func (Pending) May(ctx context.Context, r *repo.Repo, branch ref.Name) error {
 	head, err := r.Inside().Refs.Head(ctx)
 	if err == nil && head.Branch != branch {
 		return ReadOnly("aergo checkout "+string(branch), "changes are pending on the branch that is checked out, and %s is not", branch)
@@ -27,15 +24,11 @@ func (p Pending) May(ctx context.Context, r *repo.Repo, branch ref.Name) error {
 
 // Write implements Writer.
 func (p Pending) Write(ctx context.Context, r *repo.Repo, branch ref.Name, _ string, fn func(s *edit.Script) error) (repo.Prepared, error) {
-	out, err := edit.RunScript(ctx, r.Inside(), "sql", false, func(s *edit.Script) error {
+	return edit.RunScript(ctx, r.Inside(), "sql", false, func(s *edit.Script) error {
 		if err := p.May(ctx, r, branch); err != nil { // now that nobody can check out another one
 			return fmt.Errorf("%w: %w", sqledit.ErrOvertaken, err)
 		}
 		s.ExpectMore()
 		return fn(s)
 	})
-	if err == nil && out.Transactions > 0 && p.Written != nil {
-		p.Written()
-	}
-	return out, err
 }

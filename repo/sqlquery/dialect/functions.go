@@ -10,7 +10,8 @@ var results = map[string]Kind{
 	"date": Text, "time": Text, "datetime": Text, "strftime": Text, "timediff": Text, "json_type": Text,
 	"json": JSON, "json_array": JSON, "json_object": JSON, "json_group_array": JSON, "json_group_object": JSON, "json_quote": JSON, "json_patch": JSON,
 	"json_set": JSON, "json_insert": JSON, "json_replace": JSON, "json_remove": JSON,
-	"julianday": Float, "percent_rank": Float, "cume_dist": Float,
+	"julianday": Float, "percent_rank": Float, "cume_dist": Float, "sqrt": Float, "pow": Float, "power": Float, "exp": Float, "pi": Float,
+	"ln": Float, "log": Float, "log10": Float, "log2": Float, "sin": Float, "cos": Float, "tan": Float, "atan2": Float,
 }
 
 // call resolves a call of a function.
