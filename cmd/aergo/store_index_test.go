@@ -1,0 +1,45 @@
+package main
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"aergo/internal/test/must"
+)
+
+// TestIndexesInStore has each machine keep the entries in its own folder, and lose those that the other one has erased.
+func TestIndexesInStore(t *testing.T) {
+	inStores(t, func(t *testing.T, d *overlay, store string) {
+		d.must("init", "--store", store, "one")
+		d.must("init", "--store", store, "two")
+		d.must("-C", "one", "sql", "CREATE TABLE t (id INT PRIMARY KEY, word TEXT); CREATE INDEX ON t (word); INSERT INTO t VALUES (1, 'secret')")
+		d.must("-C", "one", "commit", "-m", "A secret")
+
+		keeps := func(want string) (found bool) {
+			t.Helper()
+			if out := d.must("-C", "two", "sql", "SELECT word FROM t WHERE word > 'a'"); out != "word\n"+want+"\n" {
+				t.Errorf("the other machine finds %q", out)
+			}
+			files, err := filepath.Glob(filepath.Join(d.folder, "two", ".aergo", "derived", "indexes", "*", "*"))
+			must.Do(t, err)
+			for _, name := range files {
+				data, err := os.ReadFile(name)
+				must.Do(t, err)
+				found = found || strings.Contains(string(data), "secret")
+			}
+			return found
+		}
+		if !keeps("secret") {
+			t.Fatal("it has made no index")
+		}
+
+		d.must("-C", "one", "put", "t", "1", "word=other")
+		d.must("-C", "one", "commit", "-m", "No secret")
+		d.must("-C", "one", "erase", "t", "1", "word", "--reason", "asked")
+		if keeps("other") {
+			t.Error("it has the value still")
+		}
+	})
+}
