@@ -50,6 +50,8 @@ type Invocation struct {
 	Args     []Value
 	Steps    int // that it may take
 	Depth    int // how many contracts wait for it
+	// Edition is that of the block's rules. It may change what is foreseen, and never what a run comes to.
+	Edition uint64
 }
 
 // Bounds of the steps of a call.

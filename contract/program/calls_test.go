@@ -193,3 +193,21 @@ func TestTrace(t *testing.T) {
 		t.Errorf("the trace is\n%s", strings.Join(got, "\n"))
 	}
 }
+
+// TestAbsentRowsAreForeseen has a call of the first language write where a row is not there.
+func TestAbsentRowsAreForeseen(t *testing.T) {
+	w := newWorld(t)
+	w.set("c", 1, `CREATE TABLE t (id TEXT PRIMARY KEY);
+CREATE FUNCTION f() AS IF (SELECT id FROM t WHERE id = 'a') IS NULL THEN INSERT INTO t (id) VALUES ('b'); END IF; END;`)
+	tx, dict := w.draft("c.f")
+
+	var written []string
+	must.Do(t, w.rt.Declarer(w).Declare(tx, dict, nil, func(a contract.Access) {
+		if a.Mode == contract.Write {
+			written = append(written, string(a.Key))
+		}
+	}))
+	if effects := w.call("c.f").Effects; len(effects) != 1 || !slices.Contains(written, string(effects[0].Key)) {
+		t.Errorf("it declares to write %q, and does %+v", written, effects)
+	}
+}

@@ -57,6 +57,12 @@ func (c *changes) revert(kept int) {
 	c.log = c.log[:kept]
 }
 
+// has says whether the row of a state key is changed.
+func (c *changes) has(k []byte) bool {
+	_, ok := c.rows.Get(string(k))
+	return ok
+}
+
 // hasChanged says whether the row of a state key is among the changes behind the first ones.
 func (c *changes) hasChanged(k []byte, first int) bool {
 	return slices.ContainsFunc(c.log[first:], func(u undo) bool { return bytes.Equal(u.row.key, k) })

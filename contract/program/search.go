@@ -11,7 +11,10 @@ import (
 )
 
 // What a search finds, and in which order, is fixed by engine.Search. How it is found is not: here rows are read by the
-// beginning of their keys, and a call that asks for one column again and again makes an index of it for itself.
+// beginning of their keys, and a call that sorts, or asks in one way again and again, makes an index for itself.
+
+// scansBeforeIndex is how often a call reads all rows for searches of one form before it makes an index for them.
+const scansBeforeIndex = 2
 
 // Rows implements engine.Ledger.
 func (w *work) Rows(of *engine.Table, s engine.Search, fn func(engine.Row) (bool, error)) error {
@@ -20,24 +23,20 @@ func (w *work) Rows(of *engine.Table, s engine.Search, fn func(engine.Row) (bool
 	if err != nil || !ok {
 		return err
 	}
+	below := key.RowFromEncoded(t.Name, tuple)
 
-	var found []*relation.Row
-	err = w.candidates(t, key.RowFromEncoded(t.Name, tuple), s, func(r *relation.Row) (bool, error) {
-		for _, c := range s.Where {
-			if v, err := readable(r, c.Column); err != nil || !c.IsMetBy(v) {
-				return err == nil, err
-			}
+	if len(s.Where)+len(s.Order) > 0 {
+		x := w.indexes.of(below, s)
+		if x.asked++; x.asked > scansBeforeIndex || len(s.Order) > 0 {
+			return w.byIndex(t, below, x, s, fn)
 		}
-		if len(s.Order) == 0 {
-			return fn(r)
-		}
-		found = append(found, r)
-		return true, nil
-	})
-	if err != nil {
-		return err
 	}
-	return inOrder(found, s.Order, fn)
+	return w.scan(t, below, func(r *relation.Row) (bool, error) {
+		if meets, err := meetsAll(r, s.Where); err != nil || !meets {
+			return err == nil, err
+		}
+		return fn(r)
+	})
 }
 
 // readable returns the content of a column, and NULL for one that programs cannot look at: no index would have it.
@@ -49,116 +48,76 @@ func readable(r *relation.Row, column int) (engine.Value, error) {
 	return v, err
 }
 
-// inOrder calls fn for rows, which ascend by key, in an order, until it returns false.
-func inOrder(rows []*relation.Row, order []engine.Sorting, fn func(engine.Row) (bool, error)) error {
-	type sorted struct {
-		row *relation.Row
-		by  []engine.Value
-	}
-	all := make([]sorted, len(rows))
-	for i, r := range rows {
-		all[i].row = r
-		for _, o := range order {
-			v, err := readable(r, o.Column)
-			if err != nil {
-				return err
-			}
-			all[i].by = append(all[i].by, v)
+func meetsAll(r *relation.Row, conditions []engine.Condition) (bool, error) {
+	for _, c := range conditions {
+		if v, err := readable(r, c.Column); err != nil || !c.IsMetBy(v) {
+			return false, err
 		}
 	}
+	return true, nil
+}
 
-	slices.SortStableFunc(all, func(a, b sorted) int {
-		for i, o := range order {
-			c := engine.Compare(a.by[i], b.by[i])
-			if o.Descending {
-				c = -c
-			}
-			if c != 0 {
-				return c
-			}
+// byIndex calls fn for the rows that a search finds: those of an index of the view, with the call's own in their places.
+func (w *work) byIndex(t *opened, below []byte, x *index, s engine.Search, fn func(engine.Row) (bool, error)) error {
+	if err := w.indexes.fill(x, w.view, t, below); err != nil {
+		return err
+	}
+	stored, compare := x.find(s), x.compare
+	if len(s.Order) == 0 && x.hasRange {
+		compare = byKey
+		stored = slices.SortedFunc(slices.Values(stored), byKey)
+	}
+	own, err := w.ownEntries(t, below, x, s)
+	if err != nil {
+		return err
+	}
+	slices.SortFunc(own, compare)
+
+	for len(stored)+len(own) > 0 {
+		var e entry
+		if len(stored) == 0 || len(own) > 0 && compare(own[0], stored[0]) < 0 {
+			e, own = own[0], own[1:]
+		} else if e, stored = stored[0], stored[1:]; w.changes.has(e.key) {
+			continue
 		}
-		return 0
-	})
-	for _, s := range all {
-		if more, err := fn(s.row); err != nil || !more {
+
+		row := w.row(t, e.tuple, e.data)
+		meets, err := meetsAll(row, s.Where)
+		if err != nil {
+			return err
+		}
+		if !meets {
+			continue
+		}
+		if more, err := fn(row); err != nil || !more {
 			return err
 		}
 	}
 	return nil
 }
 
-// index is the rows below a prefix, as they were before the call, by the content of one column.
-type index struct {
-	asked int                  // how often a search has wanted it
-	rows  map[string][]viewRow // by engine.Value.Identity, each ascending; nil until it is worth making
-}
-
-type indexName struct {
-	below  string
-	column int
-}
-
-type viewRow struct{ key, data []byte }
-
-// scansBeforeIndex is how often a call reads all rows for one column before it makes an index of it.
-const scansBeforeIndex = 2
-
-// candidates calls fn, in the order of keys, for rows below a prefix among which are all that a search finds.
-func (w *work) candidates(t *opened, below []byte, s engine.Search, fn func(*relation.Row) (bool, error)) error {
-	stored := func(fn func(k, row []byte) (bool, error)) error { return w.view.Rows(below, fn) }
-	at := slices.IndexFunc(s.Where, func(c engine.Condition) bool { return c.Relation == engine.Equal })
-	if at < 0 {
-		return w.over(t, below, stored, fn)
-	}
-
-	x, err := w.index(t, below, s.Where[at].Column)
-	if err != nil {
-		return err
-	}
-	if x.rows != nil {
-		stored = func(fn func(k, row []byte) (bool, error)) error {
-			for _, r := range x.rows[string(s.Where[at].Value.Identity(nil))] {
-				if more, err := fn(r.key, r.data); err != nil || !more {
-					return err
-				}
-			}
-			return nil
+// ownEntries returns the rows that the call has changed and a search finds, as an index would have them.
+func (w *work) ownEntries(t *opened, below []byte, x *index, s engine.Search) (own []entry, err error) {
+	for _, r := range w.changes.below(below) {
+		if !r.exists {
+			continue
 		}
-	}
-	return w.over(t, below, stored, fn)
-}
-
-// index returns the index of a column, with its rows once it has been asked for often enough.
-func (w *work) index(t *opened, below []byte, column int) (*index, error) {
-	name := indexName{string(below), column}
-	x := w.indexes[name]
-	if x == nil {
-		if w.indexes == nil {
-			w.indexes = map[indexName]*index{}
+		row := w.row(t, r.tuple, r.now)
+		meets, err := meetsAll(row, s.Where)
+		if err == nil && meets {
+			var e entry
+			e, err = x.entryOf(r.key, row)
+			own = append(own, e)
 		}
-		x = &index{}
-		w.indexes[name] = x
-	}
-	if x.asked++; x.asked != scansBeforeIndex+1 {
-		return x, nil
-	}
-
-	x.rows = map[string][]viewRow{}
-	return x, w.view.Rows(below, func(k, data []byte) (bool, error) {
-		k = bytes.Clone(k)
-		_, _, tuple, err := key.Split(k)
 		if err != nil {
-			return false, err
+			return nil, err
 		}
-		v, err := readable(&relation.Row{Table: t.Table, Tuple: tuple, Data: data, HasFiles: true}, column)
-		id := string(v.Identity(nil))
-		x.rows[id] = append(x.rows[id], viewRow{k, data})
-		return err == nil, err
-	})
+	}
+	return own, nil
 }
 
-// over calls fn for stored rows with the call's own rows below a prefix on top, in the order of keys.
-func (w *work) over(t *opened, below []byte, stored func(func(k, row []byte) (bool, error)) error, fn func(*relation.Row) (bool, error)) error {
+// scan calls fn for the rows below a prefix, the call's own on top of those of the view, in the order of keys.
+func (w *work) scan(t *opened, below []byte, fn func(*relation.Row) (bool, error)) error {
 	own := w.changes.below(below)
 	// ownUntil gives the call's own rows that come before a key; nil is behind all.
 	ownUntil := func(k []byte) (bool, error) {
@@ -176,7 +135,7 @@ func (w *work) over(t *opened, below []byte, stored func(func(k, row []byte) (bo
 	}
 
 	more := true
-	err := stored(func(k, row []byte) (_ bool, err error) {
+	err := w.view.Rows(below, func(k, row []byte) (_ bool, err error) {
 		if more, err = ownUntil(k); err != nil || !more {
 			return false, err
 		}

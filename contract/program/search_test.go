@@ -56,8 +56,9 @@ func (w *walk) search() {
 		})
 	}
 	if column := w.rand.IntN(3); column > 0 {
-		s.Order = []engine.Sorting{{Column: column, Descending: true}}
-		slices.SortStableFunc(want, func(x, y int) int { return cmp.Compare(w.rows[y][column], w.rows[x][column]) })
+		sign := 1 - 2*w.rand.IntN(2)
+		s.Order = []engine.Sorting{{Column: column, Descending: sign < 0}}
+		slices.SortStableFunc(want, func(x, y int) int { return sign * cmp.Compare(w.rows[x][column], w.rows[y][column]) })
 	}
 
 	var got []int
@@ -102,7 +103,7 @@ func TestSearchesAndMarksAgreeWithModel(t *testing.T) {
 	w.add("c", engine.Function{Name: "walk"}, func(l engine.Ledger, _ []engine.Value) (_ engine.Value, err error) {
 		at.ledger = l
 		if at.table, err = l.Table("t"); err == nil {
-			at.steps(40)
+			at.steps(100)
 		}
 		return engine.Value{}, err
 	})
@@ -117,11 +118,11 @@ func TestRepeatedSearchesReadTheTableSeldom(t *testing.T) {
 	w.add("c", engine.Function{Name: "ask"}, func(l engine.Ledger, _ []engine.Value) (engine.Value, error) {
 		table, err := l.Table("t")
 		for i := int64(0); i < 100 && err == nil; i++ {
-			err = l.Rows(table, engine.Search{Where: []engine.Condition{{Column: 1, Value: engine.OfInt(i)}}}, nil)
+			err = l.Rows(table, engine.Search{Where: []engine.Condition{{Column: 1, Relation: engine.Relation(i % 5), Value: engine.OfInt(i)}}}, nil)
 		}
 		return engine.Value{}, err
 	})
-	if w.answers("null", "c.ask"); w.scans != scansBeforeIndex+1 {
-		t.Errorf("100 searches have read the table %d times", w.scans)
+	if w.answers("null", "c.ask"); w.scans != 2*(scansBeforeIndex+1) {
+		t.Errorf("100 searches of two forms have read the table %d times", w.scans)
 	}
 }

@@ -92,7 +92,7 @@ func (s *stack) leave() { s.frames = s.frames[:len(s.frames)-1] }
 
 // invocation returns how the topmost contract is to run a function.
 func (s *stack) invocation(f *engine.Function, args []engine.Value, steps int) engine.Invocation {
-	return engine.Invocation{Function: f, Args: args, Steps: steps, Depth: len(s.frames) - 1}
+	return engine.Invocation{Function: f, Args: args, Steps: steps, Depth: len(s.frames) - 1, Edition: s.rt.Edition()}
 }
 
 // Self implements engine.Ledger. No identity has such a name.

@@ -26,7 +26,7 @@ type work struct {
 	view    contract.View
 	tables  map[*engine.Table]*opened
 	byName  map[string]*opened
-	indexes map[indexName]*index
+	indexes indexes
 	changes changes
 	events  []contract.Event
 	told    int // bytes of them

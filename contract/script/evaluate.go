@@ -294,7 +294,7 @@ func (m *machine) in(x *syntax.In) (engine.Value, error) {
 		return negated(out, x.Not), err
 	}
 	if x.Query != nil {
-		if m.isWary() {
+		if m.wary {
 			return m.touch(x.Query)
 		}
 		err = m.each(x.Query, 1, func(values []engine.Value) (bool, error) { return look(values[0]) })
@@ -348,7 +348,7 @@ func (m *machine) choice(x *syntax.Case) (engine.Value, error) {
 }
 
 func (m *machine) scalar(x *syntax.Scalar) (engine.Value, error) {
-	if m.isWary() {
+	if m.wary {
 		return m.touch(x.Query)
 	}
 
@@ -364,7 +364,7 @@ func (m *machine) scalar(x *syntax.Scalar) (engine.Value, error) {
 }
 
 func (m *machine) exists(x *syntax.Exists) (engine.Value, error) {
-	if m.isWary() {
+	if m.wary {
 		return m.touch(x.Query)
 	}
 

@@ -11,14 +11,14 @@ import (
 // To foresee is to run with rows unknown. Each search is taken to find one row, of which the key alone is
 // known, and what depends on something unknown is run both ways.
 //
-// The first edition takes that row for real, and so may be told too little. The second is wary: nothing
+// Blocks of edition 1 take that row for real, and so may be told too little. Later ones are wary: nothing
 // follows from the row's being there, and only a REQUIRE that surely fails ends the foresight of its
 // function.
 
 // Foresee implements engine.Foreseer.
 func (p *Program) Foresee(l engine.Ledger, in engine.Invocation) (known bool, steps int, err error) {
 	m := p.machine(l, in)
-	m.foresees = true
+	m.foresees, m.wary = true, m.isSecond() || in.Edition >= waryEdition
 	_, err = m.enter(p.tree.Function(in.Function.Name), in.Args)
 	if m.steps > m.limit || errors.Is(err, errAnyContract) {
 		return false, m.steps, nil
@@ -29,12 +29,12 @@ func (p *Program) Foresee(l engine.Ledger, in engine.Invocation) (known bool, st
 	return true, m.steps, err
 }
 
-// isWary says whether the machine foresees by the rules of the second edition.
-func (m *machine) isWary() bool { return m.foresees && m.isSecond() }
+// waryEdition is the first edition of blocks in which the first language is foreseen as the second is.
+const waryEdition = 2
 
 // doubts says whether an error is a refusal that a wary machine passes over, and counts the steps for that.
 func (m *machine) doubts(err error) bool {
-	if err == nil || !m.isWary() || m.fails(err) {
+	if err == nil || !m.wary || m.fails(err) {
 		return false
 	}
 	m.steps += stepsCaught(refusalOf(err))

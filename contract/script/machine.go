@@ -29,6 +29,7 @@ type machine struct {
 	limit   int
 	// foresees says that the run only tells what it touches: rows and what follows from them are unknown.
 	foresees bool
+	wary     bool                                    // it foresees, and takes no row for real
 	look     func(name string) (engine.Value, error) // of a condition on rows, in place of scopes
 	own      map[string]FormulaFunction              // of a formula
 	given    any                                     // to those

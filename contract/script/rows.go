@@ -93,7 +93,7 @@ func (m *machine) rowByKey(r *reading, fn func(engine.Row) (bool, error)) error 
 
 // foreseen returns the row that stands for all that a search may find.
 func (m *machine) foreseen(r *reading) engine.Row {
-	if m.isWary() && r.Left { // and for none, where all is NULL
+	if m.wary && r.Left { // and for none, where all is NULL
 		return engine.Foreseen{Table: r.table}
 	}
 	return engine.Foreseen{Table: r.table, Key: r.search.Key}
