@@ -78,7 +78,7 @@ func storyEnvironment(getenv func(string) string) cli.Environment {
 	env.Getenv = getenv
 	if path := getenv("STORY_CLOCK"); path != "" {
 		n := tick(path)
-		env.Clock = func() time.Time { return storyTime(n) }
+		env.Clock = func() time.Time { return storyTime(max(n, ticks(path)-1)) }
 		env.Random = storyRandom(n)
 	}
 	env.Edition = storyEdition(getenv)
@@ -120,6 +120,16 @@ func tick(path string) int {
 		panic(err)
 	}
 	return int(at) - 1
+}
+
+// ticks returns how many commands of a story have begun. Those that go on, such as daemons, keep their clock by it: else
+// they would refuse the blocks of later ones for being ahead.
+func ticks(path string) int {
+	info, err := os.Stat(path)
+	if err != nil {
+		return 0 // the story is over
+	}
+	return int(info.Size())
 }
 
 var errUnread = errors.New("exec aergo reads what the story's stdin has")

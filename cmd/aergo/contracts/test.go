@@ -4,12 +4,14 @@ import (
 	"context"
 	"errors"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
+	"aergo/contract/cases"
 	"aergo/contract/script/include"
 	"aergo/repo"
 	"aergo/repo/contracts"
@@ -93,7 +95,13 @@ func (a Commands) testContract(ctx context.Context, file string, with []string) 
 
 func (a Commands) printTested(source include.Source, tested contracts.Tested) error {
 	var count, wrong uint64
-	t := a.UI.Table(ui.Column{}, ui.Column{}, ui.Column{Right: true}, ui.Column{})
+	hasSteps := slices.ContainsFunc(tested.Tried, func(c cases.Tried) bool { return c.IsCall }) // a resolver has none
+	columns := []ui.Column{{}, {}, {}}
+	if hasSteps {
+		columns = slices.Insert(columns, 2, ui.Column{Right: true})
+	}
+
+	t := a.UI.Table(columns...)
 	for _, c := range tested.Tried {
 		word, steps := "holds", ""
 		if !c.Holds {
@@ -112,7 +120,11 @@ func (a Commands) printTested(source include.Source, tested contracts.Tested) er
 			}
 			continue
 		}
-		t.Row(ui.Clean(source.Place(c.Line)), ui.Clean(strings.TrimSpace(c.Case+"  "+c.Want)), steps, ui.Clean(word))
+		row := []string{ui.Clean(source.Place(c.Line)), ui.Clean(strings.TrimSpace(c.Case + "  " + c.Want)), ui.Clean(word)}
+		if hasSteps {
+			row = slices.Insert(row, 2, steps)
+		}
+		t.Row(row...)
 	}
 	if err := t.Close(); err != nil {
 		return err
