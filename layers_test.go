@@ -374,7 +374,7 @@ func house() []room {
 		{
 			path: "repo/sqlquery",
 			below: []string{
-				"repo/sqlquery/calendar", "repo/index", "repo/columnar", "repo/sqlquery/dialect", "repo/sqlquery/param", "contract/exact", "repo/query", "repo/exchange", "contract/table/format", "contract/table", "contract/value", "repo/state/key", "repo/ref",
+				"repo/words", "repo/sqlquery/calendar", "repo/index", "repo/columnar", "repo/sqlquery/dialect", "repo/sqlquery/param", "contract/exact", "repo/query", "repo/exchange", "contract/table/format", "contract/table", "contract/value", "repo/state/key", "repo/ref",
 			},
 			outside: []string{sqlite},
 			tests:   []string{"repo", "branch"},

@@ -182,14 +182,13 @@ func (s *Script) Schema(tableName string) (*table.Schema, error) {
 	return a.speller.schemas.Of(tableName)
 }
 
-// Has says whether a table has a row of a key, however the key is written.
-func (s *Script) Has(tableName string, key []rowkey.Component) (bool, error) {
+// Find says whether a table has a row of a key, however the key is written, and returns the key as that row has it.
+func (s *Script) Find(tableName string, key []rowkey.Component) ([]rowkey.Component, bool, error) {
 	a, err := s.writer()
 	if err != nil {
-		return false, err
+		return nil, false, err
 	}
-	_, exists, err := a.speller.keys.Find(tableName, key)
-	return exists, err
+	return a.speller.keys.Find(tableName, key)
 }
 
 // Row returns the fields of a row as the table's columns show them, and false if there is none.

@@ -82,6 +82,12 @@ func (q *Reader) Table(ctx context.Context, name, rev string) (*TableReader, err
 	return &TableReader{Name: name, Schema: schema, Erasures: q.erasures, in: q.r, tree: s.Tree, prefix: prefix, end: rowkey.PrefixEnd(prefix)}, err
 }
 
+// State returns the state at a revision.
+func (q *Reader) State(ctx context.Context, rev string) (Snapshot, error) { return q.stateAt(ctx, rev) }
+
+// Repository returns what the reader reads.
+func (q *Reader) Repository() *plumbing.Repository { return q.r }
+
 // ReadValue implements ValueReader.
 func (q *Reader) ReadValue(ctx context.Context, enc []byte) ([]byte, error) {
 	return ReadValue(ctx, q.r, enc)

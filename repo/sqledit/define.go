@@ -58,7 +58,7 @@ func (x *executor) define(st *dialect.Statement, effect *Effect) error {
 		req.Columns = append(req.Columns, table.Column{Name: c.Name, Type: types[c.Kind], Found: lenient})
 	}
 	if d.Ruled != "" {
-		if err = takeRules(d.Ruled, &req); err != nil {
+		if err = takeRules(st, &req); err != nil {
 			return err
 		}
 	}
@@ -78,10 +78,10 @@ func (x *executor) changeSchema(st *dialect.Statement, req edit.SchemaChange, ef
 }
 
 // takeRules takes the rules that a CREATE TABLE states, and how many digits its decimals have.
-func takeRules(text string, req *edit.SchemaChange) error {
-	t, err := script.ParseTable(text)
+func takeRules(st *dialect.Statement, req *edit.SchemaChange) error {
+	t, err := script.ParseTable(st.Definition().Ruled)
 	if at := new(engine.Error); errors.As(err, &at) {
-		return &dialect.Error{Line: at.Line, Column: at.Column, Detail: at.Message, Help: at.Help}
+		return st.ErrorInRules(at.Line, at.Column, at.Help, at.Message)
 	}
 	if err != nil {
 		return err

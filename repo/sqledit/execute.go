@@ -26,8 +26,8 @@ type Executed struct {
 
 // Effect is what a statement has changed.
 type Effect struct {
-	Statement string // INSERT, UPDATE, DELETE, CREATE TABLE, ALTER TABLE, DROP TABLE, CREATE INDEX or DROP INDEX
-	Table     string
+	Statement string   // INSERT, UPDATE, DELETE, CREATE TABLE, ALTER TABLE, DROP TABLE, or CREATE or DROP with INDEX or VIEW
+	Table     string   // or the view
 	Index     string   `json:",omitempty"` // that was created or dropped; empty if there was nothing to do
 	Rows      uint64   // that it was about
 	Unchanged uint64   // of these, that are as they were
@@ -140,6 +140,7 @@ type executor struct {
 	fn      func(sqlquery.Row) error
 	leftOut bool // fn wants to know of exceptions that were left out
 	effects []Effect
+	touched [][]byte          // encoded keys of the rows that the statement at hand returns, in its order
 	opened  int               // how many there were when the open transaction began
 	tables  map[string]string // names that are known to be of tables, as statements write them
 
@@ -153,6 +154,8 @@ type executor struct {
 type answerer interface {
 	Answer(st *dialect.Statement, fn func(sqlquery.Row) error) error
 	TellLeftOut(fn func(sqlquery.Row) error) error
+	Describe(st *dialect.Statement) ([]sqlquery.Column, error)
+	ViewName(name string) (string, error)
 	Refresh()
 }
 
@@ -187,7 +190,7 @@ func (x *executor) changed() {
 func (x *executor) run(st *dialect.Statement) error {
 	switch verb := st.Verb(); verb {
 	case dialect.Select:
-		return x.queries.Answer(st, x.fn)
+		return sqlquery.NoteCut(x.fn, func(fn func(sqlquery.Row) error) error { return x.queries.Answer(st, fn) })
 	case dialect.Begin:
 		if x.script.IsOpen() {
 			return st.ErrorAt("write COMMIT before it", "a transaction has begun already")
@@ -221,6 +224,7 @@ func (x *executor) run(st *dialect.Statement) error {
 
 func (x *executor) change(st *dialect.Statement) error {
 	effect := Effect{Statement: st.Verb().String(), Table: st.Target()}
+	x.touched = nil
 	var err error
 	switch st.Verb() {
 	case dialect.Insert:
@@ -231,8 +235,15 @@ func (x *executor) change(st *dialect.Statement) error {
 		err = x.createIndex(st, &effect)
 	case dialect.DropIndex:
 		err = x.dropIndex(st, &effect)
+	case dialect.CreateView:
+		err = x.createView(st, &effect)
+	case dialect.DropView:
+		err = x.dropView(st, &effect)
 	default:
 		err = x.define(st, &effect)
+	}
+	if err == nil && st.Returns() && !st.IsExplained() {
+		err = x.returning(st)
 	}
 	if err != nil {
 		return x.about(st, err)

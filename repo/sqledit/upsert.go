@@ -72,7 +72,8 @@ func (u *upsert) take(values, found [][]byte) error {
 		return u.x.add(u.st, u.t, u.columns, values, u.effect)
 	}
 	var specs []table.Spec
-	if isUpdated, _ := value.AsBool(found[0]); isUpdated {
+	isUpdated, _ := value.AsBool(found[0])
+	if isUpdated {
 		if key, specs, err = u.x.changesOf(u.st, u.t, u.sets, found[1:]); err != nil {
 			return err
 		}
@@ -85,19 +86,16 @@ func (u *upsert) take(values, found [][]byte) error {
 	u.effect.Rows++
 	if len(specs) == 0 {
 		u.effect.Unchanged++
+	} else {
+		u.met[name] = adds && !u.st.IsConditional()
+	}
+	if !isUpdated {
 		return nil
 	}
-	u.met[name] = adds && !u.st.IsConditional()
-	return u.x.write(u.t, key, specs...)
+	return u.x.writeRow(u.st, u.t, key, specs...)
 }
 
-func (u *upsert) wait(values [][]byte) {
-	row := make([][]byte, len(values))
-	for i, enc := range values {
-		row[i] = slices.Clone(enc)
-	}
-	u.later = append(u.later, row)
-}
+func (u *upsert) wait(values [][]byte) { u.later = append(u.later, cloned(values)) }
 
 // literals writes values as SQL does.
 func literals(rows [][][]byte) [][]string {

@@ -172,6 +172,7 @@ func (s *session) allHistories() []*history {
 		{name: "aergo_tags", columns: columnsOfKinds("name, block"), rows: s.tags},
 		{name: "aergo_tables", columns: columnsOfKinds("name, row_count integer"), arguments: []string{"REVISION"}, rows: s.tableNames},
 		{name: "aergo_columns", columns: columnsOfKinds("table_name, name, type, in_key bool"), arguments: []string{"REVISION"}, rows: s.columnNames},
+		{name: "aergo_views", columns: columnsOfKinds("name, definition"), arguments: []string{"REVISION"}, rows: s.viewNames},
 		{name: "aergo_indexes", columns: columnsOfKinds("table_name, name, columns list, is_unique bool, origin"), arguments: []string{"REVISION"}, rows: s.indexNames},
 		{name: "aergo_excluded", columns: columnsOfKinds("tx, reason, table_name, key, field, words, partial bool, decided bool"), arguments: []string{"REVISION"}, rows: s.excluded},
 	}
@@ -296,7 +297,10 @@ func (s *session) tableNames(arguments []string, yield func(...any) error) error
 			return err
 		}
 	}
-	return err
+	if err != nil {
+		return err
+	}
+	return s.viewNames(arguments, func(view ...any) error { return yield(view[0]) })
 }
 
 func (s *session) columnNames(arguments []string, yield func(...any) error) error {
@@ -320,7 +324,7 @@ func (s *session) columnNames(arguments []string, yield func(...any) error) erro
 			}
 		}
 	}
-	return nil
+	return s.viewColumns(rev, yield)
 }
 
 func (s *session) excluded(arguments []string, yield func(...any) error) error {

@@ -34,6 +34,10 @@ func (s *session) Narrow(described *dialect.Table, want dialect.Reading) (*diale
 		t.given = append(t.given, k)
 	}
 
+	if want.Keys != nil {
+		t.only = func() ([][]byte, bool, error) { return want.Keys, true, nil }
+	}
+
 	t.module = "n" + strconv.Itoa(s.narrowed)
 	s.narrowed++
 	out := *described

@@ -13,8 +13,9 @@ import (
 // known to have exceptions. So its first rows are held back, which settles most answers, and those behind them are known
 // by their hashes.
 type progress struct {
-	fn     func(Row) error
-	headed bool
+	fn      func(Row) error
+	columns []Column // of the first attempt
+	headed  bool     // they were given, which waits for a row or for the end
 
 	given  int          // rows
 	sum    maphash.Hash // of all of them, in their order
@@ -89,7 +90,19 @@ func (p *progress) end() error {
 	if p.due > 0 && p.missing != nil {
 		return errOtherRows
 	}
+	if err := p.head(); err != nil {
+		return err
+	}
 	return p.release()
+}
+
+// head gives the columns, unless they were given.
+func (p *progress) head() error {
+	if p.headed {
+		return nil
+	}
+	p.headed = true
+	return p.fn(Row{Columns: p.columns})
 }
 
 // release gives the rows that were held back.
@@ -105,6 +118,9 @@ func (p *progress) release() error {
 }
 
 func (p *progress) give(cells []byte, ends []int) error {
+	if err := p.head(); err != nil {
+		return err
+	}
 	if p.given++; p.joins && p.given <= maxKnownRows {
 		p.hashes = append(p.hashes, maphash.Bytes(p.sum.Seed(), cells))
 	}

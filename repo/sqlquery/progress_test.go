@@ -29,7 +29,7 @@ func TestAnotherAttemptPassesOverWhatWasGiven(t *testing.T) {
 		"a join with other rows":     {true, all[:maxHeldRows+3], all[2:], true},
 	} {
 		var got []int
-		p := &progress{fn: func(row Row) error {
+		p := &progress{headed: true, fn: func(row Row) error {
 			got = append(got, int(binary.BigEndian.Uint32(row.Values[0])))
 			return nil
 		}}

@@ -46,7 +46,7 @@ func within(ctx context.Context, most limits, source Source, req Request, fn fun
 		}
 	}
 	for _, st := range script {
-		err := s.answer(st, fn)
+		err := NoteCut(fn, func(fn func(Row) error) error { return s.answer(st, fn) })
 		if err == nil && req.LeftOut {
 			err = s.tellLeftOut(fn)
 		}
@@ -154,15 +154,10 @@ func (s *session) run(st *sqlite3.Stmt, q *dialect.Query, p *progress) error {
 			kinds[i] = c.Kind
 		}
 	}
-	if !p.headed {
-		columns := make([]Column, n)
-		for i := range columns {
-			columns[i] = Column{Name: st.ColumnName(i), Type: typeOf(kinds[i])}
+	if p.columns == nil {
+		for i, kind := range kinds {
+			p.columns = append(p.columns, Column{Name: st.ColumnName(i), Type: typeOf(kind)})
 		}
-		if err := p.fn(Row{Columns: columns}); err != nil {
-			return err
-		}
-		p.headed = true
 	}
 
 	err := s.step(st, q, kinds, p)
@@ -220,6 +215,8 @@ func (s *session) fault(q *dialect.Query, err error) error {
 		help = dialect.FunctionHelp(name)
 	} else if strings.HasSuffix(detail, notNumber) {
 		help = "WHERE leaves such rows out"
+	} else if word, ok := strings.CutSuffix(strings.TrimPrefix(detail, `near "`), `": syntax error`); ok && s.words[strings.ToLower(word)] {
+		help = dialect.KeywordHelp(word)
 	}
 	at := 0
 	if e := new(sqlite3.Error); errors.As(err, &e) && e.SQL() != "" {

@@ -158,6 +158,12 @@ const (
 // searchIndex returns the keys of the rows that may fulfil some conditions, and false if the table is to be read.
 func (c *rowsCursor) searchIndex(terms []term, where []columnar.Condition) (tuples [][]byte, ok bool, err error) {
 	p, t := c.plan, c.table
+	if t.only != nil {
+		if tuples, ok, err = t.only(); ok || err != nil {
+			p.work += uint64(1+len(tuples)) * indexedRowWork
+			return slices.Clone(tuples), ok, err
+		}
+	}
 	if p.index == nil || p.isUnindexed {
 		return nil, false, nil
 	}

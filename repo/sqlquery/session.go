@@ -2,6 +2,7 @@ package sqlquery
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strconv"
 	"strings"
@@ -55,11 +56,12 @@ type session struct {
 
 // attempt is what one attempt at an answer has.
 type attempt struct {
-	query     *dialect.Query
-	narrowed  int                  // tables that Narrow has made
-	plans     []*plan              // by the numbers that SQLite knows them by
-	cursors   map[*rowsCursor]bool // that are open
-	hashBytes int
+	query       *dialect.Query
+	narrowed    int                  // tables that Narrow has made
+	plans       []*plan              // by the numbers that SQLite knows them by
+	cursors     map[*rowsCursor]bool // that are open
+	hashBytes   int
+	medianBytes int64
 }
 
 // endAttempt gives back what an attempt has, also if SQLite has broken down in it.
@@ -169,6 +171,9 @@ func (s *session) Table(name, revision string, each bool) (*dialect.Table, error
 		return t.described(), nil
 	}
 	t, err := s.newTable(ref)
+	if errors.Is(err, query.ErrNoTable) {
+		return s.viewInstead(ref, err)
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -45,7 +45,8 @@ type Column struct {
 	Type value.Type // any if that is not known beforehand
 }
 
-// Row is a row of an answer. The first of each statement has the columns, and no values.
+// Row is a row of an answer. The first of each statement has the columns, and no values. A statement
+// that fails before it has found a row gives none at all.
 type Row struct {
 	Columns []Column
 	Values  [][]byte // encoded (see contract/value), null and records among them; valid until the next row

@@ -32,7 +32,8 @@ type rowsTable struct {
 
 	// Of a table for one place of a statement: see Narrow.
 	given    []term
-	measures []dialect.Measure // which are its first columns
+	measures []dialect.Measure                            // which are its first columns
+	only     func() (tuples [][]byte, ok bool, err error) // the keys of the rows that may count, ascending; nil or false for all
 }
 
 func (s *session) newTable(ref tableRef) (*rowsTable, error) {

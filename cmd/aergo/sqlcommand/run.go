@@ -142,6 +142,16 @@ func told(e repo.Effect) string {
 		return "Created table " + name
 	case "DROP TABLE":
 		return "Dropped table " + name + " with " + rows
+	case "CREATE VIEW":
+		if e.Rows == 0 {
+			return "There is a view " + name + " already"
+		}
+		return "Created view " + name
+	case "DROP VIEW":
+		if e.Rows == 0 {
+			return "No view to drop"
+		}
+		return "Dropped view " + name
 	case "CREATE INDEX":
 		if e.Index == "" {
 			return "Table " + name + " has this index already"

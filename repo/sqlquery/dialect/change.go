@@ -23,11 +23,13 @@ const (
 	Rollback      // a transaction
 	CreateIndex
 	DropIndex
+	CreateView
+	DropView
 )
 
 var verbNames = [...]string{
 	"SELECT", "INSERT", "UPDATE", "DELETE", "CREATE TABLE", "ALTER TABLE", "DROP TABLE", "BEGIN", "COMMIT", "ROLLBACK",
-	"CREATE INDEX", "DROP INDEX",
+	"CREATE INDEX", "DROP INDEX", "CREATE VIEW", "DROP VIEW",
 }
 
 func (v Verb) String() string { return verbNames[v] }
@@ -57,6 +59,7 @@ type change struct {
 	sets       []assignment
 	from       []*source
 	where      *expr
+	returning  []*item
 }
 
 // name is the name of a column, which may have points in it.

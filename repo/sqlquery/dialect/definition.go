@@ -15,17 +15,29 @@ type Definition struct {
 	Drop     []string
 	Altered  []string // columns that are there and get another type
 	Index    Index    // of a CREATE INDEX or DROP INDEX
-	// Ruled is the definition of a new table that has rules, from its name on; empty if there are none. It stands at the place that it
-	// has in the source, with blanks before it.
+	Query    string   // of a CREATE VIEW, whose name is in Table
+	Replaces bool     // OR REPLACE
+	// Ruled is the definition of a new table that has rules, from its name on; empty if there are none.
 	Ruled string
 
-	filled []name   // columns that are NOT NULL, which those of the key are
-	sized  bool     // some column says how many digits it has, which is a rule
-	dates  [][2]int // where types of dates stand in the source, from and to
+	ruledAt int      // byte of the source
+	filled  []name   // columns that are NOT NULL, which those of the key are
+	sized   bool     // some column says how many digits it has, which is a rule
+	dates   [][2]int // where types of dates stand in the source, from and to
 }
 
 // Definition returns what a CREATE, ALTER or DROP says.
 func (s *Statement) Definition() *Definition { return s.definition }
+
+// ErrorInRules returns an error about a line and a column of Definition.Ruled.
+func (s *Statement) ErrorInRules(line, column int, help, detail string) *Error {
+	e := ErrorAt(s.source, s.definition.ruledAt, help, "%s", detail)
+	if line > 1 {
+		e.Line, e.Column = e.Line+line-1, 1
+	}
+	e.Column += max(column-1, 0)
+	return e
+}
 
 // typeWords are the types of SQL that columns can have.
 var typeWords = map[Kind][]string{
@@ -60,7 +72,7 @@ func (p *parser) create() *Definition {
 	p.expect("create")
 	if !p.accept("table") {
 		p.fail("a repository has no %s of its own", strings.ToUpper(p.shown()))
-		p.fault.Help = "CREATE TABLE makes a table; contracts are set by aergo contract set"
+		p.fault.Help = "CREATE TABLE makes a table, CREATE VIEW a view; contracts are set by aergo contract set"
 		return d
 	}
 	d.Tolerant = p.ifExists(true)
@@ -103,17 +115,11 @@ func (p *parser) create() *Definition {
 	end := p.next().at
 	p.expect(")")
 	if ruled = ruled || d.sized || len(d.filled) > 0; ruled && p.fault == nil {
-		blank := func(r rune) rune {
-			if r == '\n' {
-				return r
-			}
-			return ' '
-		}
-		source := p.source
+		text := []byte(p.source[from : end+1])
 		for _, at := range d.dates { // AERGOSQL takes dates for texts, and lacks some of their names
-			source = source[:at[0]] + "TEXT" + strings.Repeat(" ", at[1]-at[0]-len("TEXT")) + source[at[1]:]
+			copy(text[at[0]-from:], "TEXT"+strings.Repeat(" ", at[1]-at[0]-len("TEXT")))
 		}
-		d.Ruled = strings.Map(blank, source[:from]) + source[from:end+1]
+		d.Ruled, d.ruledAt = string(text), from
 	}
 	for p.is("without", "strict") { // rowid: rows are found by their keys always
 		if p.take().word == "without" {

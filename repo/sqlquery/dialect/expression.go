@@ -166,6 +166,8 @@ func (p *parser) operand() *expr {
 		e.does, e.args = opPrefix, []*expr{p.expression(levelNot)}
 	case p.accept("("):
 		p.brackets(e)
+	case p.is("case", "cast", "exists") && slices.Contains([]string{",", ")", "=", "from"}, p.behind(1).word):
+		p.refuseKeyword()
 	case p.is("case"):
 		p.choice(e)
 	case p.is("exists"):
@@ -175,7 +177,7 @@ func (p *parser) operand() *expr {
 		p.expect(")")
 	case p.is("cast"):
 		p.conversion(e)
-	case t.kind == tokenWord && p.behind(1).word == "(" && (!isReserved(t.word) || p.is("like", "glob", "regexp", "match")):
+	case t.kind == tokenWord && p.behind(1).word == "(" && (!isReserved(t.word) || p.is("like", "glob", "regexp", "match", "left", "right")):
 		p.function(e)
 	case p.isName():
 		e.does = opColumn
@@ -189,7 +191,7 @@ func (p *parser) operand() *expr {
 			e.names = append(e.names, part)
 		}
 	default:
-		p.fail("an expression is missing before %s", p.shown())
+		p.missName("an expression")
 	}
 	return p.node(e)
 }
@@ -278,10 +280,9 @@ func (p *parser) function(e *expr) {
 
 // ordering reads ORDER BY, if it stands next.
 func (p *parser) ordering() []*term {
-	if !p.accept("order") {
+	if !p.acceptBy("order") {
 		return nil
 	}
-	p.expect("by")
 	var all []*term
 	for more := true; more; more = p.accept(",") {
 		t := &term{value: p.expression(0)}

@@ -34,8 +34,12 @@ func (r *resolver) call(e *expr, sc *scope) error {
 		if e.kind = Integer; !native { // else SQLite's own are exact, and fail rather than to round
 			e.function(e.word)
 		}
-	case "avg", "total", "round", "floor", "mod":
+	case "avg", "total", "round", "floor", "mod", "median", "stddev_pop", "stddev_samp", "var_pop", "var_samp":
 		e.function(e.word)
+	case "stddev":
+		e.function("stddev_samp")
+	case "variance":
+		e.function("var_samp")
 	case "ceil", "ceiling":
 		e.function("ceil")
 	case "trunc":

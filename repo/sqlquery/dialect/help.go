@@ -4,7 +4,6 @@ import "strings"
 
 // elsewhere has words that other databases know where this one does not, with what to write instead.
 var elsewhere = map[string]string{
-	"returning":   "SELECT shows what has changed, in the same script and until it is committed",
 	"duplicate":   "ON CONFLICT DO UPDATE SET n = n + excluded.n",
 	"ignore":      "INSERT OR IGNORE INTO ...",
 	"set":         "INSERT INTO t (a, b) VALUES (1, 2)",

@@ -14,6 +14,10 @@ func (p *parser) particular(verb Verb) Verb {
 		return CreateIndex
 	case verb == Drop && second == "index":
 		return DropIndex
+	case verb == Create && (second == "view" || second == "or" && p.behind(3).word == "view"):
+		return CreateView
+	case verb == Drop && second == "view":
+		return DropView
 	}
 	return verb
 }

@@ -15,6 +15,7 @@ type Statement struct {
 	query      *query      // of a SELECT
 	change     *change     // of an INSERT, UPDATE or DELETE
 	definition *Definition // of a CREATE, ALTER or DROP
+	view       string      // that the query is to become
 
 	parameters map[string]*parameter // by name
 }
@@ -59,76 +60,6 @@ func Parse(source string) ([]*Statement, map[string]bool, error) {
 		return nil, nil, p.fault
 	}
 	return all, names, nil
-}
-
-// parser reads tokens. After a fault it reads nothing more.
-type parser struct {
-	source string
-	tokens []token
-	pos    int
-	depth  int
-	fault  *Error
-
-	parameters map[string]*parameter // of the statement, by name
-	values     map[int]bool          // bytes of the source at which parameters were read
-}
-
-func (p *parser) next() token { return p.tokens[p.pos] }
-
-// behind returns a token further on.
-func (p *parser) behind(n int) token { return p.tokens[min(p.pos+n, len(p.tokens)-1)] }
-
-func (p *parser) take() token {
-	t := p.next()
-	if t.kind != tokenEnd {
-		p.pos++
-	}
-	return t
-}
-
-func (p *parser) is(words ...string) bool {
-	return p.next().word != "" && slices.Contains(words, p.next().word)
-}
-
-// accept takes a word if it stands next.
-func (p *parser) accept(word string) bool {
-	if p.is(word) {
-		p.pos++
-		return true
-	}
-	return false
-}
-
-// expect takes a word that has to stand next.
-func (p *parser) expect(word string) {
-	if !p.accept(word) {
-		p.fail("%s is missing before %s", strings.ToUpper(word), p.shown())
-	}
-}
-
-// fail ends the reading at the next token.
-func (p *parser) fail(format string, args ...any) {
-	if p.fault == nil {
-		p.fault = ErrorAt(p.source, p.next().at, elsewhere[p.next().word], format, args...)
-	}
-	p.pos = len(p.tokens) - 1
-}
-
-func (p *parser) shown() string {
-	if t := p.next(); t.kind != tokenEnd {
-		return t.text
-	}
-	return "the end"
-}
-
-// nest runs fn one level deeper.
-func (p *parser) nest(fn func()) {
-	if p.depth++; p.depth > maxDepth {
-		p.fail("more than %d levels lie in each other here", maxDepth)
-	} else {
-		fn()
-	}
-	p.depth--
 }
 
 // foreignKeys passes over PRAGMA foreign_keys=OFF, with which SQLite begins what it writes for others. References hold all the same.
@@ -183,11 +114,15 @@ func (p *parser) statement() *Statement {
 		s.definition = p.createIndex()
 	case DropIndex:
 		s.definition = p.dropIndex()
+	case CreateView:
+		s.definition, s.query = p.createView()
+	case DropView:
+		s.definition = p.dropView()
 	default:
 		p.boundary()
 	}
 	if s.verb.ChangesRows() {
-		s.change.common = common
+		s.change.common, s.change.returning = common, p.returning()
 	}
 	if p.next().kind != tokenEnd && !p.is(";") {
 		chosen := s.verb != Select && p.is("order", "limit")
@@ -293,7 +228,7 @@ func (p *parser) names() []token {
 // identifier reads a name.
 func (p *parser) identifier() token {
 	if !p.isName() {
-		p.fail("a name is missing before %s", p.shown())
+		p.missName("a name")
 		return token{kind: tokenWord, text: "missing"}
 	}
 	return p.take()
@@ -323,8 +258,7 @@ func (p *parser) part() *part {
 	if p.accept("where") {
 		c.where = p.expression(0)
 	}
-	if p.accept("group") {
-		p.expect("by")
+	if p.acceptBy("group") {
 		c.group = p.expressions()
 	}
 	if p.accept("having") {
@@ -352,12 +286,8 @@ func (p *parser) item() *item {
 		p.expect("*")
 		return &item{star: true, of: &of}
 	}
-	from := p.next().at
-	i := &item{value: p.expression(0)}
-	last := p.tokens[max(p.pos-1, 0)]
-	i.text = p.source[min(from, last.at):max(last.at+len(last.text), from)]
-	i.alias = p.alias()
-	return i
+	from := p.pos
+	return &item{value: p.expression(0), text: p.textSince(from), alias: p.alias()}
 }
 
 // alias reads another name, with or without AS, if there is one.
@@ -370,7 +300,7 @@ func (p *parser) alias() *token {
 		}
 		return new(p.identifier())
 	}
-	if t.kind == tokenName || t.kind == tokenText || t.kind == tokenWord && !isReserved(t.word) {
+	if t.kind == tokenName || t.kind == tokenText || t.kind == tokenWord && !isReserved(t.word) && t.word != "returning" {
 		return new(p.take())
 	}
 	return nil
@@ -381,7 +311,7 @@ func (p *parser) sources() []*source {
 	all := []*source{p.origin("")}
 	for {
 		words := ""
-		for p.is("natural", "left", "right", "full", "inner", "outer", "cross") {
+		for p.isJoin() {
 			words += strings.ToUpper(p.take().text) + " "
 		}
 		switch {

@@ -67,7 +67,10 @@ func (q *Query) ErrorAt(offset int, help, format string, args ...any) *Error {
 // Write returns the statement for SQLite, with the tables of a catalogue. If wide, integers that an operation makes may
 // have more than 64 bits; the functions whose names begin with int_ fail where that is needed.
 func (s *Statement) Write(c Catalogue, wide bool) (*Query, error) {
-	r := &resolver{source: s.source, catalogue: c, wide: wide, hasParameters: len(s.parameters) > 0}
+	r := &resolver{place: place{source: s.source}, catalogue: c, wide: wide, hasParameters: len(s.parameters) > 0}
+	if s.view != "" {
+		r.views = []string{s.view}
+	}
 	if err := r.query(s.query, nil, nil); err != nil {
 		return nil, err
 	}

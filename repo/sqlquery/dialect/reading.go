@@ -15,6 +15,8 @@ type Reading struct {
 	Conditions []Condition
 	// Measures ask for groups in the place of rows: see summary.go. The first one is the number of rows.
 	Measures []Measure
+	// Keys are the encoded keys of the only rows that it wants, ascending; nil for all.
+	Keys [][]byte
 }
 
 // narrow tells the catalogue what a resolved query wants of each of its tables.

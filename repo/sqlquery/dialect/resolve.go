@@ -1,6 +1,7 @@
 package dialect
 
 import (
+	"cmp"
 	"errors"
 	"slices"
 	"strconv"
@@ -11,8 +12,9 @@ import (
 type Table struct {
 	Name    string // by which SQLite knows it
 	Columns []Column
-	Takes   bool // arguments, or a revision that can differ from row to row
-	Part    bool // it has more columns than these, so that nobody can have *
+	Takes   bool   // arguments, or a revision that can differ from row to row
+	Part    bool   // it has more columns than these, so that nobody can have *
+	View    string // the query of a view, of which nothing else is known but its name
 
 	// Of a table of the repository:
 	Key  []string // the columns of its key
@@ -45,15 +47,23 @@ type Catalogue interface {
 
 // resolver finds out what names mean, and which kinds values have.
 type resolver struct {
-	source    string
+	place
 	catalogue Catalogue
 	wide      bool
 	repeated  int       // looks at common queries after the first
 	met       []*source // tables
+	viewUses  int
 
 	hasParameters bool
 	isRandom      bool // something was met that differs each time
 	mixesKinds    bool // see Query
+}
+
+// place is the text that a resolver is in: a script, or the query of a view.
+type place struct {
+	source   string
+	revision string   // of tables that state none; empty for that of the script
+	views    []string // that lead there
 }
 
 // maxRepeated bounds them: such queries can lie in each other.
@@ -257,7 +267,7 @@ func (r *resolver) origin(s *source, sc *scope) error {
 	if s.inner != nil {
 		return r.sources(s.inner, sc)
 	}
-	s.table, s.columns, s.isSeenInside = nil, nil, false
+	s.table, s.view, s.columns, s.isSeenInside = nil, nil, nil, false
 	if s.query != nil {
 		if err := r.query(s.query, sc.outer, nil); err != nil {
 			return err
@@ -266,7 +276,7 @@ func (r *resolver) origin(s *source, sc *scope) error {
 		sc.sources = append(sc.sources, s)
 		return nil
 	}
-	if c := sc.find(s.name.name()); c != nil && !s.called && s.revision == nil {
+	if c := sc.find(s.name.name()); c != nil && !s.called && s.revision == nil && s.keys == nil {
 		s.columns = c.result
 		sc.sources = append(sc.sources, s)
 		return nil
@@ -280,14 +290,14 @@ func (r *resolver) origin(s *source, sc *scope) error {
 	}
 	expectAll(Text, arguments...)
 	var err error
-	name := s.name.name()
+	name, revision := s.name.name(), r.revision
 	if s.table, err = r.catalogue.Function(strings.ToLower(name)); err == nil && s.table == nil {
-		revision, each := "", false
+		each := false
 		if len(arguments) > 1 {
 			return r.at(s.name, "write "+name+" AS OF 'REVISION'", "%s takes a revision and nothing else", name)
 		} else if len(arguments) == 1 {
 			if each = arguments[0].does != opLiteral || arguments[0].token.kind != tokenText; !each {
-				revision = arguments[0].token.name()
+				revision = cmp.Or(arguments[0].token.name(), revision)
 			}
 		}
 		s.table, err = r.catalogue.Table(name, revision, each)
@@ -295,17 +305,28 @@ func (r *resolver) origin(s *source, sc *scope) error {
 		err = r.at(s.revision.token, "write "+name+"('REVISION')", "AS OF is for tables")
 	}
 	if err != nil {
-		if e := new(Error); errors.As(err, &e) {
-			return err
-		}
-		e := ErrorAt(r.source, s.name.at, "", "%v", err)
-		e.Err = err
-		return e
+		return r.about(s.name, err)
 	}
-	s.columns = s.table.Columns
+
+	switch s.columns = s.table.Columns; {
+	case s.table.View != "":
+		err = r.view(s, revision)
+	case s.keys != nil:
+		s.table, err = r.catalogue.Narrow(s.table, Reading{Keys: s.keys})
+	}
 	r.met = append(r.met, s)
 	sc.sources = append(sc.sources, s)
-	return nil
+	return err
+}
+
+// about gives an error of the catalogue a place, unless it has one.
+func (r *resolver) about(t token, err error) error {
+	if e := new(Error); errors.As(err, &e) {
+		return err
+	}
+	e := ErrorAt(r.source, t.at, "", "%v", err)
+	e.Err = err
+	return e
 }
 
 func (r *resolver) at(t token, help, format string, args ...any) error {

@@ -90,11 +90,13 @@ type source struct {
 	inner     []*source
 	on        *expr
 	using     []token
+	keys      [][]byte // encoded, of the only rows that are wanted; nil for all
 
 	isApart      bool   // its columns are called by its name, and no others are called so
 	isMain       bool   // columns that are called by no name are its own, beside one that is apart
 	isSeenInside bool   // a query inside its own names one of its columns
 	table        *Table // nil if it is a common query or none
+	view         *query // if its name is that of one
 	columns      []Column
 }
 

@@ -148,6 +148,8 @@ func (w *writer) sources(all []*source) {
 			w.put("(")
 			w.query(s.query)
 			w.put(")")
+		case s.view != nil:
+			w.view(s)
 		case s.table == nil:
 			w.copy(s.name, quote(s.name.name()))
 		default:
@@ -158,7 +160,7 @@ func (w *writer) sources(all []*source) {
 				w.put(")")
 			}
 		}
-		if s.alias != nil || s.table != nil {
+		if s.alias != nil || s.table != nil || s.view != nil {
 			w.put("AS", quote(s.calledName()))
 		}
 		w.clause("ON", s.on)

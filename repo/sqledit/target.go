@@ -1,0 +1,204 @@
+package sqledit
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"aergo/contract/table"
+	"aergo/contract/table/format"
+	"aergo/contract/table/spelling"
+	"aergo/contract/value"
+	"aergo/repo/edit"
+	"aergo/repo/query"
+	"aergo/repo/sqlquery"
+	"aergo/repo/sqlquery/dialect"
+	rowkey "aergo/repo/state/key"
+)
+
+// target is a table that a statement changes.
+type target struct {
+	name     string
+	schema   *table.Schema // nil if there is none
+	key      []string
+	defaults []value.Field // by the names of their columns
+}
+
+// target returns the table that a statement names. Capitals do not count in SQL, unless tables differ by them alone.
+func (x *executor) target(st *dialect.Statement) (target, error) {
+	name, known := x.tables[st.Target()]
+	if !known {
+		var err error
+		if name, err = x.find(st.Target()); errors.Is(err, query.ErrNoTable) {
+			return target{}, x.refuseView(st, err)
+		} else if err != nil {
+			return target{}, err
+		}
+		x.tables[st.Target()] = name
+	}
+	schema, err := x.script.Schema(name)
+	t := target{name: name, schema: schema, key: []string{"key"}}
+	if schema != nil && len(schema.Key) > 0 {
+		t.key = schema.Key
+	}
+	for _, f := range edit.DefaultsOf(name, schema) {
+		t.defaults = append(t.defaults, value.Field{Name: schema.Names(f.Name)[0], Enc: f.Enc})
+	}
+	return t, err
+}
+
+func (x *executor) find(name string) (string, error) {
+	all, err := x.source.Tables(x.ctx, "")
+	if err != nil {
+		return "", err
+	}
+	var same []string
+	for _, t := range all {
+		if t.Name == name {
+			return name, nil
+		}
+		if strings.EqualFold(t.Name, name) {
+			same = append(same, t.Name)
+		}
+	}
+	if len(same) != 1 {
+		return "", fmt.Errorf("table %q: %w", name, query.ErrNoTable)
+	}
+	return same[0], nil
+}
+
+// column returns the type that values of a column have to have, and whether that is fixed: a type that was found in the
+// data grows with them.
+func (t target) column(name string) (typ value.Type, fixed bool) {
+	c, ok := t.schema.Column(name)
+	return c.Type, ok && !c.Found
+}
+
+// kinds returns the kinds of the values in columns.
+func (t target) kinds(columns []string) []dialect.Kind {
+	kinds := make([]dialect.Kind, len(columns))
+	for i, name := range columns {
+		typ, _ := t.column(name)
+		kinds[i] = sqlquery.KindOf(typ)
+	}
+	return kinds
+}
+
+// fit returns a value as a column takes it: '5' for a number where the column has numbers, and 1 for true.
+func (t target) fit(st *dialect.Statement, name string, enc []byte) ([]byte, error) {
+	typ, fixed := t.column(name)
+	if typ.Fits(enc) {
+		return enc, nil
+	}
+	if n, ok := value.AsUint(enc); ok && n < 2 && typ == value.TypeBool {
+		return value.AppendBool(nil, n == 1), nil
+	}
+	if out, ok := spelling.Fit(enc, typ, 0); ok && typ == value.TypeInteger { // 9.00 is a whole number
+		return out, nil
+	}
+	plain := value.AppendPlain(nil, enc)
+	if out, err := value.ParsePlain(nil, typ, plain); err == nil {
+		return out, nil
+	}
+	if !fixed {
+		return enc, nil
+	}
+	return nil, st.ErrorIn(name, "aergo schema "+t.name+" shows the columns", "%s has values of type %s, and '%.40s' is none", name, typ, plain)
+}
+
+// keyOf returns the key of a row whose fields in the key are given, nil for one that is missing.
+func (t target) keyOf(st *dialect.Statement, values map[string][]byte) ([]rowkey.Component, error) {
+	var key []rowkey.Component
+	for _, name := range t.key {
+		enc := values[name]
+		if enc == nil || value.KindOf(enc) == value.KindNull {
+			return nil, t.withoutKey(st, name)
+		}
+		typ, fixed := t.column(name)
+		k, ok := format.KeyOf(typ, enc)
+		if !ok && !fixed && typ.IsDate() { // the column becomes text
+			k, ok = format.KeyOf(value.TypeText, enc)
+		}
+		if !ok {
+			return nil, st.ErrorIn(name, "", "%s has values of type %s, and '%.40s' is none", name, typ, value.AppendPlain(nil, enc))
+		}
+		key = append(key, k)
+	}
+	return key, nil
+}
+
+// withoutKey is the error about a row that lacks a column of its key. Other databases number such rows; here two branches would
+// give one number to different rows.
+func (t target) withoutKey(st *dialect.Statement, name string) error {
+	help := "the key of " + t.name + " is " + strings.Join(t.key, ", ")
+	if typ, _ := t.column(name); typ == value.TypeInteger && len(t.key) == 1 {
+		help = "rows get no number by themselves: (SELECT coalesce(max(" + name + "), 0) + 1 FROM " + t.name + ") is the next one"
+	}
+	return st.ErrorIn(name, help, "a row without a value for %s, which is in the key", name)
+}
+
+// inKey returns the values of columns that are in the key.
+func (t target) inKey(columns []string, values [][]byte) map[string][]byte {
+	key := map[string][]byte{}
+	for i, name := range columns {
+		if slices.Contains(t.key, name) {
+			key[name] = values[i]
+		}
+	}
+	return key
+}
+
+// isNull says whether a value is what SQL calls NULL.
+func isNull(enc []byte) bool { return value.Absent(enc) || value.KindOf(enc) == value.KindNull }
+
+func sorted(fields []value.Field) []value.Field {
+	fields = slices.Clone(fields)
+	slices.SortFunc(fields, func(a, b value.Field) int { return strings.Compare(a.Name, b.Name) })
+	return fields
+}
+
+// named returns the columns that a statement names, as the table writes them.
+func (t target) named(st *dialect.Statement, names []string) ([]string, error) {
+	out := slices.Clone(names)
+	for i, name := range names {
+		if slices.Contains(names[:i], name) {
+			return nil, st.ErrorIn(name, "", "column %s stands twice", name)
+		}
+		if slices.Contains(t.key, name) {
+			continue
+		}
+		if _, ok := t.schema.Column(name); ok {
+			continue
+		}
+		var all []string
+		if t.schema != nil {
+			for _, c := range t.schema.Columns {
+				all = append(all, c.Name)
+			}
+		}
+		all = append(all, t.key...)
+		if at := slices.IndexFunc(all, func(c string) bool { return strings.EqualFold(c, name) }); at >= 0 {
+			out[i] = all[at]
+		} else if !t.schema.IsOpen() {
+			return nil, st.ErrorIn(name, "ALTER TABLE "+t.name+" ADD "+name+" TYPE makes one", "%s has no column %s", t.name, name)
+		}
+	}
+	return out, nil
+}
+
+// all returns the columns of the table as SELECT * shows them.
+func (t target) all(st *dialect.Statement) ([]string, error) {
+	if t.schema.IsOpen() {
+		return nil, st.ErrorAt("INSERT INTO "+t.name+" (COLUMN, ...)", "%s states no columns: name those that the values are for", t.name)
+	}
+	columns := format.SchemaColumns(t.schema)
+	names := make([]string, len(columns))
+	for i, c := range columns {
+		names[i] = c.Name
+	}
+	if !slices.IsSortedFunc(columns, func(a, b format.Column) int { return a.Position - b.Position }) {
+		return nil, st.ErrorAt("INSERT INTO "+t.name+" ("+strings.Join(names, ", ")+")", "the key of %s stands behind other columns: name the columns that the values are for", t.name)
+	}
+	return names, nil
+}

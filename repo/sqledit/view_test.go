@@ -1,0 +1,98 @@
+package sqledit_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"testing"
+
+	"aergo/internal/test/repotest"
+	"aergo/repo"
+)
+
+const priced = "CREATE TABLE t (id INT PRIMARY KEY, price DECIMAL); INSERT INTO t VALUES (1, 9.50), (2, 10.25), (3, 0.10)"
+
+func TestViews(t *testing.T) {
+	r := repotest.New(t)
+	run(t, r, priced)
+	steps{
+		{"CREATE VIEW dear AS SELECT id, price * 2 AS twice FROM t WHERE price > 1 -- why", "CREATE VIEW dear 1-0"},
+		{"SELECT * FROM Dear ORDER BY twice DESC", "2|20.50; 1|19.00"},
+		{"CREATE VIEW whole (n, total) AS SELECT count(*), sum(twice) FROM dear; SELECT whole.total, n FROM whole", "39.50|2; CREATE VIEW whole 1-0"},
+		{"WITH t(id, price) AS (VALUES (7, 7)) SELECT a.id FROM dear a JOIN dear b ON a.twice < b.twice", "1"},
+		{"SELECT name, row_count FROM aergo_tables WHERE name NOT LIKE 'aergo%'", `"t"|3; "dear"|null; "whole"|null`},
+		{"SELECT name, type FROM aergo_columns WHERE table_name = 'whole'", `"n"|"integer"; "total"|"decimal"`},
+		{"CREATE VIEW IF NOT EXISTS dear AS SELECT 1; DROP VIEW IF EXISTS cheap", "CREATE VIEW dear 0-0; DROP VIEW cheap 0-0"},
+		{"BEGIN; DROP VIEW whole; ROLLBACK; DELETE FROM t WHERE id NOT IN (SELECT id FROM dear)", "DELETE t 1-0"},
+
+		{"CREATE VIEW DEAR AS SELECT 1", "error: line 1, column 1: there is a view dear already"},
+		{"CREATE VIEW t AS SELECT 1", "error: line 1, column 1: there is a table t already"},
+		{"CREATE VIEW aergo_log AS SELECT 1", "error: line 1, column 1: the name aergo_log is kept for aergo's own tables"},
+		{"CREATE VIEW v AS SELECT cost FROM t", "error: line 1, column 25: no such column: cost"},
+		{"CREATE VIEW v AS SELECT id, id FROM t", "error: line 1, column 1: column id stands twice"},
+		{"CREATE VIEW v AS SELECT :id", "error: line 1, column 25: a parameter cannot stand here"},
+		{"CREATE VIEW v AS SELECT '" + strings.Repeat("x", 64<<10) + "'", "error: line 1, column 65563: a view has at most 64 KiB"},
+		{"CREATE OR REPLACE VIEW dear AS SELECT * FROM whole", "error: line 1, column 46: in view whole: view dear would read itself"},
+		{"CREATE TABLE dear (id INT PRIMARY KEY)", "error: line 1, column 1: dear is a view, and no table"},
+		{"UPDATE dear SET twice = 1", "error: line 1, column 1: dear is a view, which has no rows of its own"},
+		{"DROP VIEW t", "error: line 1, column 1: there is no view t"},
+
+		{"ALTER TABLE t RENAME price TO cost; SELECT 1, n FROM whole", "error: line 1, column 54: no such column: price"},
+		{"DROP VIEW dear", "DROP VIEW dear 1-0"},
+		{"SELECT * FROM whole", `error: line 1, column 15: in view whole: table "dear": table not found`},
+		{"SELECT count(*) FROM aergo_columns WHERE table_name = 'whole'", "0"},
+	}.check(t, r)
+}
+
+func TestViewsOfThePast(t *testing.T) {
+	r := repotest.New(t)
+	run(t, r, priced+"; CREATE VIEW v AS SELECT sum(price) AS n FROM t; CREATE VIEW outer_v AS SELECT n FROM v")
+	repotest.Commit(t, r, "first")
+	steps{
+		{"DELETE FROM t WHERE id = 1; CREATE OR REPLACE VIEW v AS SELECT count(*) AS n FROM t", "DELETE t 1-0; CREATE VIEW v 1-0"},
+		{"SELECT a.n, b.n FROM outer_v a, outer_v AS OF 'HEAD' b", "2|19.85"},
+		{"CREATE VIEW old AS SELECT count(*) FROM t AS OF 'HEAD'; SELECT * FROM old", "3; CREATE VIEW old 1-0"},
+		{"SELECT n FROM aergo_log l, v(l.block)", "error: line 1, column 28: view v has one revision for all rows"},
+	}.check(t, r)
+
+	// A view has the rights of who asks.
+	hidden := errors.New("not for this reader")
+	only := repo.QueryView{MemoryBytes: 16 << 20, Resolve: func(_ context.Context, rev string) (string, error) {
+		if rev != "" {
+			return "", hidden
+		}
+		return "", nil
+	}}
+	if err := r.QueryWithin(t.Context(), only, repo.QueryRequest{SQL: "SELECT * FROM old"}, func(repo.QueryRow) error { return nil }); !errors.Is(err, hidden) {
+		t.Errorf("a view of a revision that is not to be read: %v", err)
+	}
+}
+
+// TestViewsThatNoStatementMakes has rows as a merge or aergo put can leave them.
+func TestViewsThatNoStatementMakes(t *testing.T) {
+	r := repotest.New(t)
+	var ops []string
+	put := func(name, definition string) {
+		ops = append(ops, fmt.Sprintf(`{"op":"put","table":"aergo.views","key":%q,"fields":{"definition":%q}}`, name, definition))
+	}
+	put("a", "SELECT * FROM b")
+	put("b", "SELECT * FROM a")
+	put("harm", "DELETE FROM t")
+	put("deep0", "SELECT 1 AS n")
+	put("wide0", "SELECT 1 AS n")
+	for i := 1; i <= 16; i++ {
+		put(fmt.Sprint("deep", i), fmt.Sprint("SELECT n FROM deep", i-1))
+		put(fmt.Sprint("wide", i), fmt.Sprintf("SELECT x.n FROM wide%d x, wide%[1]d y", i-1))
+	}
+	repotest.Apply(t, r, ops...)
+
+	for name, want := range map[string]string{
+		"a": "view a would read itself", "harm": "view harm has no sound query",
+		"deep15": "1", "deep16": "more than 16 views lie in each other", "wide15": "the statement reads views at more than 1000 places",
+	} {
+		if got := run(t, r, "SELECT * FROM "+name); !strings.HasSuffix(got, want) {
+			t.Errorf("%s: got %s, want %s", name, got, want)
+		}
+	}
+}

@@ -1,0 +1,25 @@
+package sqlquery
+
+import (
+	"fmt"
+
+	"aergo/repo/words"
+)
+
+// NoteCut calls answer with a function that gives rows to fn. If answer fails by itself behind some rows, the error says
+// that these are not all.
+func NoteCut(fn func(Row) error, answer func(fn func(Row) error) error) error {
+	var given int64
+	var refused error
+	err := answer(func(row Row) error {
+		if row.Values != nil {
+			given++
+		}
+		refused = fn(row)
+		return refused
+	})
+	if err == nil || refused != nil || given == 0 {
+		return err
+	}
+	return fmt.Errorf("the answer is cut after %s: %w", words.Count(given, "row", ""), err)
+}

@@ -1,0 +1,38 @@
+package dialect
+
+import "strings"
+
+// aggregates are the functions that make one row of several, beside min and max.
+const aggregates = " avg count group_concat json_group_array json_group_object median stddev stddev_pop stddev_samp string_agg sum total " +
+	"var_pop var_samp variance "
+
+// returning reads RETURNING and its columns, if it stands next.
+func (p *parser) returning() (items []*item) {
+	for more := p.accept("returning"); more; more = p.accept(",") {
+		from := p.pos
+		i := p.item()
+		if !i.value.every(isOfOneRow) && p.fault == nil {
+			p.pos = from
+			p.fail("RETURNING is about one row at a time")
+			p.fault.Help = "a SELECT behind the statement adds rows up"
+		}
+		items = append(items, i)
+	}
+	return items
+}
+
+func isOfOneRow(e *expr) bool {
+	isExtreme := (e.word == "min" || e.word == "max") && len(e.args) == 1
+	return e.does != opCall || e.call.over == nil && !isExtreme && !strings.Contains(aggregates, " "+e.word+" ")
+}
+
+// Returns says whether the statement has RETURNING.
+func (s *Statement) Returns() bool { return s.change != nil && s.change.returning != nil }
+
+// Returning returns the query for what RETURNING says of the rows that have some encoded keys, which ascend. Its last column is
+// the key of a row.
+func (s *Statement) Returning(keys [][]byte) *Statement {
+	rows := &source{name: s.change.target.name, alias: s.change.target.alias, keys: append([][]byte{}, keys...)}
+	p := &part{items: append(append([]*item{}, s.change.returning...), keyOf(rows)), from: []*source{rows}}
+	return s.asking(&query{at: s.at, common: s.change.common, parts: []*part{p}})
+}

@@ -1,0 +1,100 @@
+package dialect
+
+import (
+	"errors"
+	"slices"
+	"strings"
+)
+
+// Bounds of views.
+const (
+	maxViewBytes = 64 << 10
+	maxViewDepth = 16   // of views that read each other
+	maxViewUses  = 1000 // in one statement, with those in other views
+)
+
+// createView reads a CREATE VIEW, and returns its query too.
+func (p *parser) createView() (*Definition, *query) {
+	p.expect("create")
+	d := &Definition{Replaces: p.accept("or")}
+	if d.Replaces {
+		p.expect("replace")
+	}
+	p.expect("view")
+	d.Tolerant, d.Table = p.ifExists(true), p.identifier().name()
+
+	named := &common{name: nameToken("the view", p.next().at)}
+	from := p.pos
+	if p.is("(") {
+		named.columns = p.names()
+	}
+	columns := p.textSince(from)
+	p.expect("as")
+	from = p.pos
+	q := p.query()
+
+	if d.Query = p.textSince(from); named.columns != nil {
+		named.query, d.Query = q, "WITH "+named.name.text+" "+columns+" AS ("+d.Query+") SELECT * FROM "+named.name.text
+		q = &query{at: q.at, common: []*common{named}, parts: []*part{{items: []*item{{star: true}}, from: []*source{{name: named.name}}}}}
+	}
+	if len(d.Query) > maxViewBytes {
+		p.fail("a view has at most %d KiB", maxViewBytes>>10)
+	}
+	clear(p.values) // so that its parameters are refused
+	return d, q
+}
+
+// dropView reads a DROP VIEW.
+func (p *parser) dropView() *Definition {
+	p.pos += 2
+	return &Definition{Tolerant: p.ifExists(false), Table: p.identifier().name()}
+}
+
+// Viewed returns the query of a CREATE VIEW, which may not lead to the view itself.
+func (s *Statement) Viewed() *Statement {
+	q := s.asking(s.query)
+	q.view = s.Target()
+	return q
+}
+
+// view resolves a source that has turned out to be a view. Its query is read anew for each place, and sees nothing of the
+// statement. Those of its tables that state no revision have that of the view.
+func (r *resolver) view(s *source, revision string) error {
+	name, text := s.table.Name, s.table.View
+	switch r.viewUses++; {
+	case slices.ContainsFunc(r.views, func(outer string) bool { return strings.EqualFold(outer, name) }):
+		return r.at(s.name, "WITH RECURSIVE is for a query that reads itself", "view %s would read itself", name)
+	case len(r.views) == maxViewDepth:
+		return r.at(s.name, "let some of them read tables", "more than %d views lie in each other", maxViewDepth)
+	case r.viewUses > maxViewUses:
+		return r.at(s.name, "WITH names a view once for several places", "the statement reads views at more than %d places", maxViewUses)
+	case s.table.Takes:
+		return r.at(s.name, "write "+name+" AS OF 'REVISION'", "view %s has one revision for all rows", name)
+	}
+
+	script, _, err := Parse(text[:min(len(text), maxViewBytes)])
+	if err != nil || len(text) > maxViewBytes || len(script) != 1 || script[0].verb != Select || script[0].explain != "" || len(script[0].parameters) > 0 {
+		return r.at(s.name, "CREATE OR REPLACE VIEW gives it one", "view %s has no sound query", name)
+	}
+
+	outer := r.place
+	r.place = place{source: text, revision: revision, views: append(slices.Clip(r.views), name)}
+	err = r.query(script[0].query, nil, nil)
+	r.place = outer
+	if inner := new(Error); errors.As(err, &inner) {
+		e := ErrorAt(r.source, s.name.at, inner.Help, "in view %s: %s", name, inner.Detail)
+		e.Err = inner.Err
+		return e
+	}
+	s.table, s.view, s.columns = nil, script[0].query, script[0].query.columns
+	return err
+}
+
+// view writes the query of a view. What SQLite says of any part of it is about its name.
+func (w *writer) view(s *source) {
+	w.copy(s.name, "(")
+	marks := len(w.marks)
+	w.query(s.view)
+	w.marks = w.marks[:marks]
+	w.put(")")
+}
