@@ -103,6 +103,7 @@ func TestRevisionsAsDatabases(t *testing.T) {
 	for _, name := range []string{"shop@v1", "shop/team/fees", "shop@HEAD~1"} {
 		w.connect(name).check(
 			"SELECT count(*) FROM accounts; SELECT count(*) FROM accounts AS OF 'HEAD'; SELECT max(height) FROM aergo_log", "2; 2; 1",
+			"SELECT count(*) FROM accounts AS OF '2999-01-01'", "2",
 			"SHOW transaction_read_only", "on",
 			"DELETE FROM accounts", "25006",
 		)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"strings"
+	"time"
 
 	"aergo/repo"
 	"aergo/repo/query"
@@ -36,6 +37,8 @@ func (s *source) resolve(ctx context.Context, rev string) (string, error) {
 		return "", fmt.Errorf("%q: %w", rev, repo.ErrNoRevision)
 	case (name == "" || name == "HEAD") && s.head != "" && !isOperation:
 		name = s.head
+	case beginsWithDate(name) && s.head != "" && !s.hasRef(ctx, ref.Name(name)): // on the branch of the database
+		name = s.head + "@" + name
 	case strings.Contains(name, "/") && !s.isOwn && !s.hasRef(ctx, ref.Name(name)): // it may be a branch of a remote
 		return "", fmt.Errorf("%q: %w", rev, repo.ErrNoRevision)
 	}
@@ -46,6 +49,11 @@ func (s *source) resolve(ctx context.Context, rev string) (string, error) {
 	}
 	s.blocks[rev] = b.ID.String()
 	return s.blocks[rev], nil
+}
+
+func beginsWithDate(text string) bool {
+	_, err := time.Parse(time.DateOnly, text[:min(len(text), len(time.DateOnly))])
+	return err == nil
 }
 
 // hasRef says whether a name is that of a branch or a tag.
