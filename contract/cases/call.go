@@ -31,10 +31,21 @@ func parseCall(text string) (c call, rest string, err error) {
 	return c, rest, err
 }
 
+// withSelf writes the name of the tested contract, as those see it that it calls, for each self() outside a text. So
+// cases hold under whichever name it is set.
+func (w *world) withSelf(text string) string {
+	parts := strings.Split(text, "'")
+	for i := 0; i < len(parts); i += 2 {
+		parts[i] = strings.ReplaceAll(parts[i], "self()", "'contract:"+strings.ReplaceAll(w.tested, "'", "''")+"'")
+	}
+	return strings.Join(parts, "'")
+}
+
 var errCallForm = errors.New("want answers VALUE, or refuses WORDS, behind the call and its by NAME, at DATE or after N days")
 
 // tryCall makes the call of a line, in a block of its own, and compares.
 func (w *world) tryCall(text string) (Tried, error) {
+	text = w.withSelf(text)
 	c, rest, err := parseCall(text)
 	if err != nil {
 		return Tried{}, fmt.Errorf("want FUNCTION(...) [by NAME] answers VALUE, or refuses WORDS: %w", err)

@@ -66,6 +66,10 @@ func TestLines(t *testing.T) {
 		"other contracts": `-- given: contract store from shop
 			-- case: fees.rate(50)  answers 5
 			-- then: store.deliver('pen', 2)  answers 2`,
+		"self": `-- given: contract store from shop
+			-- case: store.deliver(self(), 2)
+			-- then: store.sell('self()', 1)  refuses there is no self
+			-- has: stock {"item":"contract:safe"}`,
 		"files": `-- case: size('four')  answers 4`,
 		"prose": "-- then: nothing happens\n-- case: size('')\n\n-- has: no meaning here",
 	} {

@@ -42,7 +42,7 @@ func (w *world) emits(text string) (Tried, error) {
 		return t, nil
 	}
 
-	want, rest, err := parseCall(text)
+	want, rest, err := parseCall(w.withSelf(text))
 	if err != nil || strings.TrimSpace(rest) != "" {
 		return t, errors.New("want one [CONTRACT.]EVENT(...), or nothing")
 	}

@@ -1,6 +1,7 @@
 // Package templates has the contracts that come with aergo, each a file of AERGOSQL with its cases. The first line of a
 // file says what it is. {{name}} in it stands for the name of the contract, and {{table}} for what the names of its
-// tables begin with, so that one repository can have two of a kind.
+// tables begin with, so that one repository can have two of a kind. Those that keep tokens for others share one way to
+// take and to pay them, parts/payments.sql, which stands for their line {{payments}}.
 //
 // It refuses to compile or to store them.
 package templates
@@ -14,6 +15,9 @@ import (
 
 //go:embed *.sql
 var files embed.FS
+
+//go:embed parts/payments.sql
+var payments string
 
 // Starter is the template of a first contract.
 const Starter = "shop"
@@ -33,7 +37,9 @@ func Source(template, name string) (string, bool) {
 	if err != nil {
 		return "", false
 	}
-	return strings.NewReplacer("{{name}}", name, "{{table}}", identifier(name)).Replace(string(text)), true
+
+	whole := strings.Replace(string(text), "{{payments}}\n", payments, 1)
+	return strings.NewReplacer("{{name}}", name, "{{table}}", identifier(name)).Replace(whole), true
 }
 
 // identifier returns a name as a program writes it without quotes.

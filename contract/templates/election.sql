@@ -1,0 +1,113 @@
+-- {{name}}: elections in which a vote weighs the tokens (ERC-20) that its voter locks until the end.
+-- Who sets the contract is its chair, and announces them. Voters approve contract:{{name}} for their stake first.
+
+CREATE TABLE {{table}}_about (id INTEGER PRIMARY KEY CHECK (id = 1), chair TEXT NOT NULL) CLOSED;
+
+CREATE TABLE {{table}}_polls (poll TEXT PRIMARY KEY, currency TEXT NOT NULL, ends INTEGER NOT NULL) CLOSED;
+
+CREATE TABLE {{table}}_tallies (
+  poll   TEXT,
+  option TEXT,
+  weight INTEGER NOT NULL CHECK (weight >= 0),
+  PRIMARY KEY (poll, option)
+) CLOSED;
+
+CREATE TABLE {{table}}_stakes (
+  poll   TEXT,
+  voter  TEXT,
+  locked INTEGER NOT NULL CHECK (locked > 0),
+  PRIMARY KEY (poll, voter)
+) CLOSED;
+
+-- Makes the caller the chair.
+-- given: contract coin from token
+-- given: setup() by ada
+-- given: coin.setup() by ada
+-- given: coin.mint('ben', 100) by ada
+-- given: coin.mint('cy', 100) by ada
+-- given: coin.approve(self(), 100) by ben
+-- given: coin.approve(self(), 100) by cy
+-- given: announce('roof', ['tiles', 'slate'], 'coin', 48) by ada
+CREATE UPGRADE FUNCTION setup() AS
+  INSERT INTO {{table}}_about (id, chair) VALUES (1, caller());
+END;
+
+-- Begins an election that lasts so many hours. Only the chair does.
+-- case: announce('door', ['red', 'blue'], 'coin', 1) by ada
+-- emits: Announced('door', ['red', 'blue'], 'coin')
+-- case: announce('door', ['red', 'blue'], 'coin', 1) by ben  refuses only the chair announces
+-- case: announce('roof', ['red', 'blue'], 'coin', 1) by ada  refuses the name roof is taken
+-- case: announce('door', ['red'], 'coin', 1) by ada  refuses an election has 2 to 50 choices
+CREATE FUNCTION announce(election TEXT, choices LIST, token TEXT, hours INTEGER) AS
+  REQUIRE caller() = (SELECT chair FROM {{table}}_about WHERE id = 1) ELSE 'only the chair announces elections';
+  REQUIRE election <> '' AND token <> '' ELSE 'an election and its token have names';
+  REQUIRE length(choices) BETWEEN 2 AND 50 ELSE 'an election has 2 to 50 choices';
+  REQUIRE hours BETWEEN 1 AND 720 ELSE 'an election lasts 1 to 720 hours';
+  REQUIRE NOT EXISTS (SELECT 1 FROM {{table}}_polls WHERE poll = election)
+    ELSE 'the name ' || election || ' is taken';
+
+  INSERT INTO {{table}}_polls (poll, currency, ends) VALUES (election, token, block_time() + hours * 3600000);
+  FOR choice IN choices LOOP
+    REQUIRE choice <> '' ELSE 'a choice has a name';
+    INSERT INTO {{table}}_tallies (poll, option, weight) VALUES (election, choice, 0);
+  END LOOP;
+  EMIT Announced(election, choices, token);
+END;
+
+-- Locks tokens of the caller, and adds their amount to a choice. He may vote again with other tokens.
+-- case: vote('roof', 'slate', 'coin', 60) by ben
+-- emits: Voted('roof', 'slate', 'ben', 60)
+-- then: vote('roof', 'tiles', 'coin', 60) by ben  refuses ben has less than 60
+-- then: vote('roof', 'tiles', 'coin', 40) by ben
+-- has: {{table}}_stakes {"voter":"ben","locked":100}
+-- case: vote('roof', 'straw', 'coin', 1) by ben  refuses there is no such choice
+-- case: vote('roof', 'slate', 'coin', -1) by ben  refuses an amount is above zero
+-- case: vote('roof', 'slate', 'tin', 1) by ben  refuses no such election is open for this token
+-- case: vote('roof', 'slate', 'coin', 1) by ben after 48 hours  refuses no such election is open
+CREATE FUNCTION vote(election TEXT, choice TEXT, token TEXT, amount INTEGER) AS
+  REQUIRE block_time() < (SELECT ends FROM {{table}}_polls WHERE poll = election AND currency = token)
+    ELSE 'no such election is open for this token';
+  REQUIRE EXISTS (SELECT 1 FROM {{table}}_tallies WHERE poll = election AND option = choice)
+    ELSE 'there is no such choice';
+  REQUIRE amount > 0 ELSE 'an amount is above zero';
+
+  LET before = coalesce((SELECT locked FROM {{table}}_stakes WHERE poll = election AND voter = caller()), 0);
+  DELETE FROM {{table}}_stakes WHERE poll = election AND voter = caller();
+  INSERT INTO {{table}}_stakes (poll, voter, locked) VALUES (election, caller(), before + amount);
+  UPDATE {{table}}_tallies SET weight = weight + amount WHERE poll = election AND option = choice;
+  EMIT Voted(election, choice, caller(), amount);
+  CALL collect(token, amount);
+END;
+
+-- The heaviest choice of an election that is over, or NULL if several are as heavy.
+-- case: vote('roof', 'slate', 'coin', 60) by ben
+-- then: vote('roof', 'tiles', 'coin', 59) by cy
+-- then: winner('roof')  refuses no such election is over
+-- then: winner('roof') after 48 hours  answers "slate"
+-- case: winner('roof') after 48 hours  answers null
+CREATE FUNCTION winner(election TEXT) RETURNS TEXT AS
+  REQUIRE block_time() >= (SELECT ends FROM {{table}}_polls WHERE poll = election) ELSE 'no such election is over';
+
+  LET most = (SELECT max(weight) FROM {{table}}_tallies WHERE poll = election);
+  LET leaders = [SELECT option FROM {{table}}_tallies WHERE poll = election AND weight = most];
+  RETURN iif(length(leaders) = 1, leaders[1], NULL);
+END;
+
+-- Lets the caller withdraw his stake in an election that is over. The tallies stay.
+-- case: vote('roof', 'slate', 'coin', 60) by ben
+-- then: unlock('roof') by ben after 47 hours  refuses no such election is over
+-- then: unlock('roof') by ben after 1 hour
+-- then: unlock('roof') by ben  refuses you have no stake in it
+-- then: withdraw('coin') by ben  answers 60
+-- then: winner('roof')  answers "slate"
+CREATE FUNCTION unlock(election TEXT) AS
+  REQUIRE block_time() >= (SELECT ends FROM {{table}}_polls WHERE poll = election) ELSE 'no such election is over';
+  LET stake = (SELECT locked FROM {{table}}_stakes WHERE poll = election AND voter = caller());
+  REQUIRE stake > 0 ELSE 'you have no stake in it';
+
+  DELETE FROM {{table}}_stakes WHERE poll = election AND voter = caller();
+  CALL owe(caller(), (SELECT currency FROM {{table}}_polls WHERE poll = election), stake);
+  EMIT Unlocked(election, caller(), stake);
+END;
+
+{{payments}}

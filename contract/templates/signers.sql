@@ -1,0 +1,145 @@
+-- {{name}}: an account of several signers, which pays out tokens (ERC-20) once a quorum of them has approved.
+-- It has what is transferred to contract:{{name}}. Who sets the contract is its one signer, until he appoints others.
+--
+-- A motion has a name, and passes once. Each signer repeats all its terms, and only equal terms count together.
+-- So nobody approves what he has not seen, whatever the name means on another branch.
+
+CREATE TABLE {{table}}_about (
+  id      INTEGER PRIMARY KEY CHECK (id = 1),
+  account TEXT NOT NULL,
+  members LIST NOT NULL,
+  needed  INTEGER NOT NULL CHECK (needed > 0)
+) CLOSED;
+
+-- An approval that is retracted stays without terms, so that an old signature does not bring it back.
+CREATE TABLE {{table}}_approvals (name TEXT, member TEXT, approved LIST, PRIMARY KEY (name, member)) CLOSED;
+
+CREATE TABLE {{table}}_passed (name TEXT PRIMARY KEY, approved LIST NOT NULL) CLOSED;
+
+-- Makes the caller the one signer. The time tells the account from those of its name in other repositories.
+-- given: contract coin from token
+-- given: setup() by ada
+-- given: coin.setup() by ada
+-- given: coin.mint(self(), 100) by ada
+-- given: appoint('founding', ['ada', 'ben', 'cy'], 2) by ada
+CREATE UPGRADE FUNCTION setup() AS
+  INSERT INTO {{table}}_about (id, account, members, needed)
+    VALUES (1, self() || ' of ' || block_time(), [caller()], 1);
+END;
+
+-- Approves a payment, and makes it if that completes the quorum. Answers whether it has.
+-- case: pay('rent', 'coin', 'dan', 30) by ada  answers false
+-- then: pay('rent', 'coin', 'dan', 30) by ada  answers false
+-- then: pay('rent', 'coin', 'eve', 30) by ben  answers false
+-- then: pay('rent', 'coin', 'dan', 30) by cy  answers true
+-- emits: Passed('rent', ['pay', 'coin', 'dan', 30])
+-- then: coin.balanceOf('dan')  answers 30
+-- then: pay('rent', 'coin', 'dan', 30) by ben  refuses rent has passed already
+-- case: pay('rent', 'coin', 'dan', 30) by eve  refuses eve is no signer
+-- case: pay('rent', 'coin', 'dan', 0) by ada  refuses an amount is above zero
+CREATE FUNCTION pay(motion TEXT, token TEXT, receiver TEXT, amount INTEGER) RETURNS BOOLEAN AS
+  LET passes = CALL payAs(caller(), motion, token, receiver, amount);
+  RETURN passes;
+END;
+
+-- Approves other signers and their quorum, and appoints them if that completes the present quorum. Answers
+-- whether it has. Approvals of those who are no signers any more do not count.
+-- case: pay('rent', 'coin', 'dan', 30) by cy
+-- then: appoint('cy leaves', ['ada', 'ben'], 2) by ada  answers false
+-- then: appoint('cy leaves', ['ada', 'ben'], 2) by ben  answers true
+-- then: pay('rent', 'coin', 'dan', 30) by ada  answers false
+-- case: appoint('twins', ['ada', 'ada'], 2) by ada  refuses each signer has a name of his own
+-- case: appoint('too few', ['ada'], 2) by ada  refuses a quorum is 1 to all
+CREATE FUNCTION appoint(motion TEXT, signers LIST, quorum INTEGER) RETURNS BOOLEAN AS
+  REQUIRE length(signers) BETWEEN 1 AND 50 ELSE 'there are 1 to 50 signers';
+  REQUIRE quorum BETWEEN 1 AND length(signers) ELSE 'a quorum is 1 to all of the signers';
+  LET seen = [];
+  FOR signer IN signers LOOP
+    REQUIRE signer <> '' AND signer NOT IN seen ELSE 'each signer has a name of his own';
+    LET seen = seen || [signer];
+  END LOOP;
+
+  LET passes = CALL approve(caller(), motion, ['appoint', signers, quorum]);
+  IF passes THEN
+    UPDATE {{table}}_about SET members = signers, needed = quorum WHERE id = 1;
+  END IF;
+  RETURN passes;
+END;
+
+-- Takes back the caller's approval of a motion, also one that he has signed and nobody has brought yet.
+-- case: pay('rent', 'coin', 'dan', 30) by ada
+-- then: retract('rent') by ada
+-- then: pay('rent', 'coin', 'dan', 30) by ben  answers false
+CREATE FUNCTION retract(motion TEXT) AS
+  CALL note(caller(), motion, NULL);
+  EMIT Retracted(motion, caller());
+END;
+
+-- The text that a signer signs for paySigned.
+-- given: {{table}}_about {"id":1,"account":"test","members":["ada","ben","cy"],"needed":2}
+-- case: paymentText('rent', 'coin', 'dan', 30)  answers "aergo payment\ntest\nrent\ncoin\ndan\n30"
+CREATE FUNCTION paymentText(motion TEXT, token TEXT, receiver TEXT, amount INTEGER) RETURNS TEXT AS
+  LET br = char(10);
+  REQUIRE instr(motion || token || receiver, br) = 0 ELSE 'a name has one line';
+
+  RETURN 'aergo payment' || br || (SELECT account FROM {{table}}_about WHERE id = 1)
+    || br || motion || br || token || br || receiver || br || amount;
+END;
+
+-- Does what pay does, for a signer who has signed paymentText elsewhere with his key of the Directory. Anybody
+-- may bring the signature, in hexadecimal digits.
+-- given: member cy {"key":"5bed16b5a67f3608efb08cc1fbddf97f1cc5dead516c95db877d8f4ca18bc1c0"}
+-- case: paySigned('rent', 'coin', 'dan', 31, 'cy', 'c08c66d1a14dcba0882596afe25fd83e8c7f8f1a903450b095dd5e2a57459f9f481a7fa02e852446a0093dfc9ac9b2b8f8a8458d08221644d4116ca046d0eb01')  refuses that is not the signature of cy
+-- then: paySigned('rent', 'coin', 'dan', 30, 'cy', 'c08c66d1a14dcba0882596afe25fd83e8c7f8f1a903450b095dd5e2a57459f9f481a7fa02e852446a0093dfc9ac9b2b8f8a8458d08221644d4116ca046d0eb01')  answers false
+-- then: pay('rent', 'coin', 'dan', 30) by ada  answers true
+-- case: retract('rent') by cy
+-- then: paySigned('rent', 'coin', 'dan', 30, 'cy', 'c08c66d1a14dcba0882596afe25fd83e8c7f8f1a903450b095dd5e2a57459f9f481a7fa02e852446a0093dfc9ac9b2b8f8a8458d08221644d4116ca046d0eb01')  refuses cy has spoken on rent already
+CREATE FUNCTION paySigned(motion TEXT, token TEXT, receiver TEXT, amount INTEGER, signer TEXT, signature TEXT)
+RETURNS BOOLEAN AS
+  LET signed = CALL paymentText(motion, token, receiver, amount);
+  REQUIRE verify_ed25519(key_of(signer), signed, unhex(signature)) ELSE 'that is not the signature of ' || signer;
+  REQUIRE NOT EXISTS (SELECT 1 FROM {{table}}_approvals WHERE name = motion AND member = signer)
+    ELSE signer || ' has spoken on ' || motion || ' already';
+
+  LET passes = CALL payAs(signer, motion, token, receiver, amount);
+  RETURN passes;
+END;
+
+CREATE PRIVATE FUNCTION payAs(signer TEXT, motion TEXT, token TEXT, receiver TEXT, amount INTEGER)
+RETURNS BOOLEAN AS
+  REQUIRE token <> '' AND receiver <> '' ELSE 'a token and a receiver have names';
+  REQUIRE amount > 0 ELSE 'an amount is above zero';
+
+  LET passes = CALL approve(signer, motion, ['pay', token, receiver, amount]);
+  IF passes THEN
+    LET paid = CALL token.transfer(receiver, amount);
+    REQUIRE paid ELSE token || ' has not paid';
+  END IF;
+  RETURN passes;
+END;
+
+-- Notes an approval, and answers whether the motion passes by it.
+CREATE PRIVATE FUNCTION approve(signer TEXT, motion TEXT, terms LIST) RETURNS BOOLEAN AS
+  CALL note(signer, motion, terms);
+  EMIT Approved(motion, signer, terms);
+
+  LET signers = (SELECT members FROM {{table}}_about WHERE id = 1);
+  LET votes = (SELECT count(*) FROM {{table}}_approvals WHERE name = motion AND approved = terms AND member IN signers);
+  IF votes < (SELECT needed FROM {{table}}_about WHERE id = 1) THEN
+    RETURN FALSE;
+  END IF;
+
+  INSERT INTO {{table}}_passed (name, approved) VALUES (motion, terms);
+  EMIT Passed(motion, terms);
+  RETURN TRUE;
+END;
+
+CREATE PRIVATE FUNCTION note(signer TEXT, motion TEXT, terms LIST) AS
+  LET signers = (SELECT members FROM {{table}}_about WHERE id = 1);
+  REQUIRE signer IN signers ELSE signer || ' is no signer';
+  REQUIRE motion <> '' ELSE 'a motion has a name';
+  REQUIRE NOT EXISTS (SELECT 1 FROM {{table}}_passed WHERE name = motion) ELSE motion || ' has passed already';
+
+  DELETE FROM {{table}}_approvals WHERE name = motion AND member = signer;
+  INSERT INTO {{table}}_approvals (name, member, approved) VALUES (motion, signer, terms);
+END;
