@@ -123,6 +123,16 @@ func TestDescribeRunsNothing(t *testing.T) {
 	}
 }
 
+func TestReturning(t *testing.T) {
+	c := newWorld(t).connect("shop")
+	var id, balance int
+	err := c.QueryRow(t.Context(), "INSERT INTO accounts SELECT max(id) + 1, $1, 7 FROM accounts RETURNING id, balance", "Cy").Scan(&id, &balance)
+	if err != nil || id != 3 || balance != 7 {
+		t.Error(id, balance, err)
+	}
+	c.check("DELETE FROM accounts WHERE id > 1 RETURNING owner", "Bo; Cy", "UPDATE accounts SET balance = 1 WHERE id = 9 RETURNING *", "UPDATE 0")
+}
+
 func TestStatementOfAChangedTable(t *testing.T) {
 	c := newWorld(t).connect("shop")
 	_, err := c.PgConn().Prepare(t.Context(), "all", "SELECT * FROM accounts", nil)

@@ -105,7 +105,7 @@ func (t *Transaction) Describe(ctx context.Context, sql string, params []param.P
 		return Description{}, err
 	}
 	d := Description{Verb: st.Verb().String(), Changes: changes(st.Statement) && !st.IsExplained()}
-	heed := func(row sqlquery.Row) error {
+	heed := func(row sqlquery.Row) error { //nolint:unparam // as answers are taken
 		d.Columns = row.Columns
 		return nil
 	}

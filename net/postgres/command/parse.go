@@ -205,11 +205,11 @@ func (p *parser) setting() string {
 	case p.accept("schema"):
 		return "search_path"
 	}
-	name := p.nameOrAll()
+	parts := []string{p.nameOrAll()}
 	for p.accept(".") {
-		name += "." + p.name()
+		parts = append(parts, p.name())
 	}
-	return strings.ToLower(name)
+	return strings.ToLower(strings.Join(parts, "."))
 }
 
 func (p *parser) set() Command {

@@ -52,7 +52,8 @@ func (s *source) resolve(ctx context.Context, rev string) (string, error) {
 }
 
 func beginsWithDate(text string) bool {
-	_, err := time.Parse(time.DateOnly, text[:min(len(text), len(time.DateOnly))])
+	const month = "2006-01"
+	_, err := time.Parse(month, text[:min(len(text), len(month))])
 	return err == nil
 }
 
