@@ -306,6 +306,7 @@ func TestReadersGetOverGarbageCollection(t *testing.T) {
 		},
 		"clone": func(r *repo.Repo) error {
 			opts := repotest.Options(t)
+			opts.Clock = func() time.Time { return time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC) } // later than the writer's blocks
 			opts.Dial = func(ctx context.Context, _ string) (repo.Remote, error) {
 				served, err := r.As(ctx, repotest.Options(t)) // the remote is closed, and r is not
 				return repo.AsRemote(served), err
