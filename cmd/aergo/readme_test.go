@@ -52,6 +52,11 @@ func TestContractExamples(t *testing.T) {
 	runTour(t, "docs/contracts.md", 22)
 }
 
+// TestTemplateExamples runs those of docs/templates.md.
+func TestTemplateExamples(t *testing.T) {
+	runTour(t, "docs/templates.md", 20)
+}
+
 // runTour runs the commands in a page's blocks of console text, one after the other. There
 // have to be least of them. A block of SQL that begins with the name of a file is saved there.
 func runTour(t *testing.T, name string, least int) {
