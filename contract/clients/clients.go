@@ -1,4 +1,4 @@
-// Package clients writes programs that call a contract: typed functions and rows, in Go for programs that open the
+// Package clients writes programs that call a contract: typed functions, rows and events, in Go for programs that open the
 // repository, and in TypeScript for those that read it over HTTP, browsers among them.
 //
 // Each function names the digest of the one that it was written for, so that a client of another version is told so. The
@@ -6,9 +6,11 @@
 package clients
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
+	"unicode"
 
 	"aergo/contract/engine"
 )
@@ -87,7 +89,8 @@ func reserved() names {
 
 // parameterNames returns the names of a function's parameters.
 func parameterNames(f *engine.Function) []string {
-	taken := reserved()
+	taken := append(reserved(), strings.Fields(`at called err Answered Exact integerWord boolWord listWord fileWord
+		readText readInteger readBool readList readFile`)...)
 	var out []string
 	for _, p := range f.Parameters {
 		out = append(out, taken.of(p.Name, false))
@@ -112,6 +115,30 @@ func signature(f *engine.Function) string {
 		names = append(names, p.Name+" "+p.Type)
 	}
 	return f.Name + "(" + strings.Join(names, ", ") + ")"
+}
+
+// isQuestion says whether a function is there to be asked: it changes no row and emits nothing by itself.
+func isQuestion(f *engine.Function) bool { return len(f.Writes) == 0 && !f.Tells && !f.Upgrade }
+
+// valueNames returns a name for each value of an event; those without one are called by their places.
+func valueNames(e engine.Event, taken names, exported bool) []string {
+	out := make([]string, len(e.Names))
+	for i, name := range e.Names {
+		out[i] = taken.of(cmp.Or(name, fmt.Sprintf("value%d", i+1)), exported)
+	}
+	return out
+}
+
+// commentLines returns paragraphs as the lines of a comment. Whatever else ends a line in some language, or that a
+// compiler refuses or a reader cannot see, becomes a space.
+func commentLines(paragraphs ...string) []string {
+	text := strings.Join(slices.DeleteFunc(paragraphs, func(p string) bool { return p == "" }), "\n\n")
+	return strings.Split(strings.Map(func(r rune) rune {
+		if r != '\n' && !unicode.IsGraphic(r) {
+			return ' '
+		}
+		return r
+	}, text), "\n")
 }
 
 // isRequired says whether a column always has a value.

@@ -3,18 +3,23 @@ package clients_test
 import (
 	"context"
 	"encoding/hex"
+	"encoding/json"
 	"errors"
 	"flag"
+	"fmt"
 	"go/ast"
 	"go/parser"
 	"go/token"
 	"go/types"
+	"math/big"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
 	"aergo/contract/clients"
+	"aergo/contract/engine"
 	"aergo/contract/program"
 	"aergo/contract/script"
 	"aergo/internal/test/must"
@@ -22,22 +27,23 @@ import (
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/testdata/bank"
+	"aergo/testdata/coin"
 )
 
-var update = flag.Bool("update", false, "write the clients in testdata/bank")
+var update = flag.Bool("update", false, "write the clients in testdata/coin")
 
-var folder = filepath.Join("..", "..", "testdata", "bank")
+var folder = filepath.Join("..", "..", "testdata")
 
-// TestClientsAreWritten compares what is written for a bank with what is there, which the next test uses.
+// TestClientsAreWritten compares what is written for a coin with what is there, which other tests use.
 func TestClientsAreWritten(t *testing.T) {
-	source, err := os.ReadFile(filepath.Join(folder, "bank.sql"))
+	source, err := os.ReadFile(filepath.Join(folder, "coin", "coin.sql"))
 	must.Do(t, err)
-	p, err := script.Edition(1).Compile(string(source))
+	p, err := script.Edition(2).Compile(string(source))
 	must.Do(t, err)
 	hash := object.Sum(source)
 	for _, language := range clients.Languages() {
-		text, ok := clients.Write(clients.Contract{Name: "bank", Hash: hex.EncodeToString(hash[:]), Program: p.Describe()}, language)
-		file := filepath.Join(folder, "bank."+language)
+		text, ok := clients.Write(clients.Contract{Name: "coin", Hash: hex.EncodeToString(hash[:]), Program: p.Describe()}, language)
+		file := filepath.Join(folder, "coin", "coin."+language)
 		if *update {
 			must.Do(t, os.WriteFile(file, []byte(text), 0o600))
 		}
@@ -58,6 +64,8 @@ func TestNamesAreGivenOnce(t *testing.T) {
 CREATE TABLE a_b (id TEXT PRIMARY KEY, price DECIMAL, "Price" DECIMAL);
 CREATE TABLE "aB" (id TEXT PRIMARY KEY);
 CREATE FUNCTION repo(strconv INTEGER) AS RETURN strconv; END;
+CREATE FUNCTION ask_repo(integer_word INTEGER, at TEXT, err BOOLEAN) AS RETURN 1; END;
+CREATE FUNCTION tell(told TEXT) AS EMIT a_b(told, 1); EMIT a_b(); END;
 CREATE FUNCTION each_a_b() AS RETURN 1; END;
 CREATE FUNCTION a_b() AS RETURN 1; END;
 CREATE FUNCTION "aB"() AS RETURN 1; END;`)
@@ -84,10 +92,11 @@ type nothing struct{}
 
 func (nothing) Import(string) (*types.Package, error) { return nil, errors.New("not here") }
 
-func TestAClientCalls(t *testing.T) {
+// TestAnEarlierClientCalls uses a client as release 0.2 has written it.
+func TestAnEarlierClientCalls(t *testing.T) {
 	ctx := t.Context()
 	r := repotest.New(t)
-	source, err := os.ReadFile(filepath.Join(folder, "bank.sql"))
+	source, err := os.ReadFile(filepath.Join(folder, "bank", "bank.sql"))
 	must.Do(t, err)
 	_, err = r.SetContract(ctx, "bank", source)
 	must.Do(t, err)
@@ -123,6 +132,63 @@ func TestAClientCalls(t *testing.T) {
 	_, err = c.Transfer(ctx, "a", "b", "1")
 	if !errors.Is(err, program.ErrOtherVersion) {
 		t.Errorf("the client of another version is told %v", err)
+	}
+}
+
+// TestCommentsStayComments has texts that would end a comment, or be a directive.
+func TestCommentsStayComments(t *testing.T) {
+	const hostile = "*/ escaped\rescaped\u2028escaped\x00\ufeff\ngo:generate escaped\n+build escaped"
+	c := clients.Contract{Name: "a", Program: &engine.Interface{Comment: hostile, Functions: []*engine.Function{{Name: "f", Comment: hostile}}}}
+
+	text, _ := clients.Write(c, "go")
+	file, err := parser.ParseFile(token.NewFileSet(), "client.go", text, parser.ParseComments|parser.SkipObjectResolution)
+	must.Do(t, err)
+	if !strings.Contains(file.Doc.Text(), "*/ escaped") || strings.Contains(text, "//go:") || strings.Contains(text, "// +build") {
+		t.Errorf("the client is\n%s", text)
+	}
+
+	text, _ = clients.Write(c, "ts")
+	code := regexp.MustCompile(`(?s)/\*\*.*?\*/|//[^\n\r\x{2028}]*`).ReplaceAllString(text, "")
+	if strings.Contains(code, "escaped") {
+		t.Errorf("the client is\n%s", text)
+	}
+}
+
+func TestAClientTakesEveryNumber(t *testing.T) {
+	ctx := t.Context()
+	r := repotest.New(t)
+	source, err := os.ReadFile(filepath.Join(folder, "coin", "coin.sql"))
+	must.Do(t, err)
+	_, err = r.SetContract(ctx, "coin", source)
+	must.Do(t, err)
+	commit(ctx, t, r)
+
+	c, many := coin.Client{Repo: r}, new(big.Int).Exp(big.NewInt(10), big.NewInt(30), nil)
+	minted, err := c.Mint(ctx, "a", many, "1.10")
+	must.Do(t, err)
+	commit(ctx, t, r)
+	balance, err := c.AskBalance(ctx, "", "a")
+	must.Do(t, err)
+	before, err := c.AskBalance(ctx, "HEAD~1", "a")
+	must.Do(t, err)
+	list, err := c.AskEcho(ctx, "", []any{many, json.Number("1.10"), "1.10", nil, []any{true, []byte{1}}})
+	must.Do(t, err)
+	stored, err := r.StoreFile(ctx, strings.NewReader("a receipt"))
+	must.Do(t, err)
+	kept, err := c.Keep(ctx, stored, "00ff")
+	must.Do(t, err)
+
+	got := fmt.Sprintf("%s %s %v %T %v %v", *minted.Value, balance, before, list[1], list, *kept.Value == stored)
+	must.Do(t, c.EachCoins(ctx, "", func(row coin.CoinsRow) error {
+		got += fmt.Sprintf(" row %s %s", row.Amount, *row.Price)
+		return nil
+	}))
+	must.Do(t, c.EachMintedEvent(ctx, "", "", func(e coin.MintedEvent) error {
+		got += fmt.Sprintf(" event %s %s %s", *e.Who, *e.N, *e.Cost)
+		return nil
+	}))
+	if got != fmt.Sprintf("1.10 %[1]s <nil> json.Number [%[1]s 1.10 1.10 <nil> [true [1]]] true row %[1]s 1.10 event a %[1]s 1.10", many) {
+		t.Errorf("got %s", got)
 	}
 }
 

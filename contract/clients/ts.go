@@ -1,16 +1,33 @@
 package clients
 
 import (
+	_ "embed"
+	"encoding/json"
 	"fmt"
 	"strings"
 
 	"aergo/contract/engine"
 )
 
+// tsHelpers are the types and helpers that every client in TypeScript has.
+//
+//go:embed client.ts.txt
+var tsHelpers string
+
+// tsLedger is the beginning of its class Ledger.
+//
+//go:embed ledger.ts.txt
+var tsLedger string
+
+// tsType is the type of values that come back.
 func tsType(typ string) string {
 	switch typ {
-	case "text", "bytes":
+	case "text":
 		return "string"
+	case "bytes":
+		return "Bytes"
+	case "file":
+		return "StoredFile"
 	case "bool":
 		return "boolean"
 	case "integer", "decimal":
@@ -21,130 +38,108 @@ func tsType(typ string) string {
 	return "unknown"
 }
 
-// tsWord returns how an argument is written into the line of a call.
-func tsWord(name string, c engine.Column) string {
-	if c.Type == "integer" || c.Type == "decimal" {
-		return "digits(" + name + ")"
+// tsAnswer is the type of a function's answer.
+func tsAnswer(f *engine.Function) string {
+	if typ := tsType(f.Returns); typ != "unknown" {
+		return typ + " | null"
 	}
-	return "JSON.stringify(" + name + ")"
+	return "unknown"
+}
+
+func tsParameter(name string, c engine.Column) string {
+	typ := tsType(c.Type)
+	return name + ": " + typ + map[string]string{"Digits": " | bigint", "Bytes": " | Uint8Array"}[typ]
+}
+
+// tsCall returns the expression that makes the line of a call.
+func tsCall(contract string, f *engine.Function) string {
+	arguments := parameters(f, func(name string, c engine.Column) string {
+		if tsType(c.Type) == "Digits" {
+			return "new Exact(" + name + ")"
+		}
+		return name
+	})
+	return fmt.Sprintf("call<%s>(%s, \"%x\", [%s])", tsAnswer(f), tsText(contract+"."+f.Name), f.Digest, arguments)
+}
+
+// tsComment returns paragraphs as a comment, behind an empty line.
+func tsComment(indent string, paragraphs ...string) string {
+	lines := commentLines(paragraphs...)
+	for i, line := range lines {
+		lines[i] = strings.TrimRight(" * "+strings.ReplaceAll(line, "*/", `*\/`), " ")
+	}
+	if len(lines) == 1 {
+		return "\n" + indent + "/*" + lines[0][1:] + " */\n"
+	}
+	return "\n" + indent + "/**\n" + indent + strings.Join(lines, "\n"+indent) + "\n" + indent + " */\n"
+}
+
+// tsText returns a text or a list of texts as a literal.
+func tsText[T string | []string](text T) string {
+	literal, _ := json.Marshal(text) // texts always have one
+	return string(literal)
 }
 
 func tsClient(c Contract) string {
-	var b strings.Builder
-	fmt.Fprintf(&b, `// Calls the functions of contract %s, and reads its tables over HTTP.
-//
-// aergo contract client has written this from the contract with hash %s.
-// Write it anew when the contract changes; do not edit it.
+	var b, ledger strings.Builder
+	b.WriteString(tsComment("", fmt.Sprintf("Calls the functions of contract %s, and reads its tables and events over HTTP.", c.Name), c.Program.Comment,
+		fmt.Sprintf("aergo contract client has written this from the contract with hash %s.\nWrite it anew when the contract changes; do not edit it.", c.Hash))[1:])
+	b.WriteString("\n" + tsHelpers)
 
-/** A number, or the digits of one that a number of JavaScript would round. */
-export type Digits = number | string;
-
-function digits(n: Digits): string {
-  const text = String(n);
-  if (!/^-?\d+(\.\d+)?$/.test(text)) throw new RangeError(text + " is no number in plain digits");
-  return text;
-}
-
-/** JSON in which numbers are texts that a number of JavaScript would write otherwise. */
-function exact(json: string): string {
-  return json.replace(/"(?:[^"\\]|\\.)*"|-?\d[\d.eE+-]*/g, (t) => (t.startsWith('"') || String(Number(t)) === t ? t : '"' + t + '"'));
-}
-
-/** A call, as one line for "aergo apply -" and "aergo submit -", which sign it. */
-export type Call = string & { readonly call: unique symbol };
-
-function call(name: string, digest: string, ...args: string[]): Call {
-  return `+"`{\"call\":${JSON.stringify(name)},\"digest\":\"${digest}\",\"args\":[${args.join(\",\")}]}`"+` as Call;
-}
-`, c.Name, c.Hash)
-	functions, rows, tables := reserved(), names{}, append(reserved(), "ask", "preview", "events", "rows", "url", "token", "constructor")
+	functions := append(reserved(), "Exact", "Ledger")
 	for _, f := range called(c.Program) {
-		words := parameters(f, tsWord)
-		if words != "" {
-			words = ", " + words
-		}
-		params := parameters(f, func(name string, c engine.Column) string { return name + ": " + tsType(c.Type) })
-		fmt.Fprintf(&b, "\n/** %s */\nexport function %s(%s): Call {\n  return call(%q, \"%x\"%s);\n}\n", signature(f), functions.of(f.Name, false), params, c.Name+"."+f.Name, f.Digest, words)
+		fmt.Fprintf(&b, "%sexport function %s(%s): Call<%s> {\n  return %s;\n}\n",
+			tsComment("", signature(f), f.Comment), functions.of(f.Name, false), parameters(f, tsParameter), tsAnswer(f), tsCall(c.Name, f))
 	}
-	var rowNames []string
+
+	// Tables get their names first, so that they keep them whatever else there is.
+	methods, rows, events := append(reserved(), "ask", "preview", "events", "rows", "url", "token", "constructor"), names{}, names{}
 	for _, t := range c.Program.Tables {
-		name := rows.of(t.Name, true)
-		rowNames = append(rowNames, name)
-		fmt.Fprintf(&b, "\n/** A row of table %s. */\nexport interface %sRow {\n", t.Name, name)
-		for _, col := range t.Columns {
-			null := " | null"
-			if isRequired(t, col.Name) {
-				null = ""
-			}
-			fmt.Fprintf(&b, "  %q: %s%s;\n", col.Name, tsType(col.Type), null)
+		tsTable(&b, &ledger, t, rows.of(t.Name, true)+"Row", methods.of(t.Name, false))
+	}
+	for _, f := range called(c.Program) {
+		if isQuestion(f) {
+			tsAsk(&ledger, c.Name, f, methods.of("ask_"+f.Name, false))
 		}
-		b.WriteString("}\n")
 	}
-	b.WriteString(tsLedger)
-	for i, t := range c.Program.Tables {
-		fmt.Fprintf(&b, "\n  /** The rows of %s, by their keys, at a revision or as they are now. */\n  %s(at = \"\"): AsyncGenerator<%sRow> {\n    return this.rows(%q, %s, %s, at);\n  }\n",
-			t.Name, tables.of(t.Name, false), rowNames[i], t.Name, tsList(t.Key), tsList(columnNames(t)))
+	for _, e := range c.Program.Events() {
+		tsEvent(&b, &ledger, c.Name, e, events.of(e.Name, true)+"Event", methods.of(e.Name+"_events", false))
 	}
-	b.WriteString("}\n")
-	return b.String()
+	return b.String() + "\n" + tsLedger + ledger.String() + "}\n"
 }
 
-func columnNames(t *engine.Table) []string {
-	var names []string
+func tsTable(types, ledger *strings.Builder, t *engine.Table, name, method string) {
+	fmt.Fprintf(types, "%sexport interface %s {\n", tsComment("", "A row of table "+t.Name+"."), name)
+	var columns []string
 	for _, c := range t.Columns {
-		names = append(names, c.Name)
+		null := " | null"
+		if isRequired(t, c.Name) {
+			null = ""
+		}
+		fmt.Fprintf(types, "  %s: %s%s;\n", tsText(c.Name), tsType(c.Type), null)
+		columns = append(columns, c.Name)
 	}
-	return names
+	types.WriteString("}\n")
+
+	fmt.Fprintf(ledger, "%s  %s(at = \"\"): AsyncGenerator<%s> {\n    return this.rows(%s, %s, %s, at);\n  }\n",
+		tsComment("  ", "The rows of "+t.Name+", by their keys, at a revision or as they are now."), method, name, tsText(t.Name), tsText(t.Key), tsText(columns))
 }
 
-func tsList(names []string) string {
-	var out []string
-	for _, n := range names {
-		out = append(out, fmt.Sprintf("%q", n))
+func tsAsk(ledger *strings.Builder, contract string, f *engine.Function, method string) {
+	declared := strings.TrimPrefix(parameters(f, tsParameter)+`, at = ""`, ", ")
+	fmt.Fprintf(ledger, "%s  async %s(%s): Promise<%s> {\n    return (await this.preview(%s, at)).result;\n  }\n",
+		tsComment("  ", "The answer of "+signature(f)+", at a revision or now.", f.Comment), method, declared, tsAnswer(f), tsCall(contract, f))
+}
+
+func tsEvent(types, ledger *strings.Builder, contract string, e engine.Event, name, method string) {
+	values := valueNames(e, reserved(), false)
+	for i := range values {
+		values[i] += ": Value"
 	}
-	return "[" + strings.Join(out, ", ") + "]"
+	fmt.Fprintf(types, "%sexport interface %s extends Event {\n  event: %s;\n  values: [%s];\n}\n",
+		tsComment("", "Event "+e.Name+"."), name, tsText(e.Name), strings.Join(values, ", "))
+
+	fmt.Fprintf(ledger, "%s  %s(after = \"\"): AsyncGenerator<%s> {\n    return this.$events(%s, %s, %d, after);\n  }\n",
+		tsComment("  ", fmt.Sprintf("All events %s with %d values behind a place, the earliest first.", e.Name, e.Values)),
+		method, name, tsText(contract), tsText(e.Name), e.Values)
 }
-
-const tsLedger = `
-/** What a contract has told by EMIT. */
-export interface Event {
-  contract: string; event: string; values: unknown[];
-  tx: string; author: string; block: string; height: number; time: string; place: string;
-}
-
-/** A repository that a daemon serves: https://HOST/api/v1/repositories/NAME. */
-export class Ledger {
-  constructor(private readonly url: string, private readonly token = "") {}
-
-  private async ask(verb: string, params: Record<string, string>): Promise<any> {
-    const query = new URLSearchParams(Object.entries(params).filter(([, v]) => v !== ""));
-    const headers: Record<string, string> = this.token ? { Authorization: "Bearer " + this.token } : {};
-    const answer = await fetch(this.url + "/-/" + verb + "?" + query, { headers });
-    const body = JSON.parse(exact(await answer.text()));
-    if (!answer.ok) throw new Error(body.error?.message ?? answer.statusText);
-    return body;
-  }
-
-  /** What a call would do now, without doing it: its result, events and changes. */
-  preview(c: Call): Promise<{ result: unknown; events: unknown[]; changes: unknown[]; steps: number }> {
-    return this.ask("call", { line: c });
-  }
-
-  /** Events behind a place; the place of the last one leads to the next. */
-  async events(after = "", event = ""): Promise<Event[]> {
-    return (await this.ask("events", { after, event })).items;
-  }
-
-  private async *rows<T>(table: string, key: string[], columns: string[], at: string): AsyncGenerator<T> {
-    for (let cursor = ""; ; ) {
-      const page = await this.ask("rows", { table, at, cursor });
-      for (const row of page.items) {
-        const names: unknown[] = key.length > 1 ? row.key : [row.key];
-        const fields = columns.map((c) => [c, row.fields[c] ?? null]);
-        yield Object.fromEntries([...fields, ...key.map((k, i) => [k, names[i]])]) as T;
-      }
-      if (page.next === null) return;
-      cursor = page.next;
-    }
-  }
-`
