@@ -195,12 +195,15 @@ func house() []room {
 			path: "net/gateway",
 			below: []string{
 				"repo/sqlquery/param",
-				"net/gateway/content", "net/gateway/form", "net/gateway/results", "net/gateway/wide",
+				"net/gateway/acts", "net/gateway/calling", "net/gateway/cells", "net/gateway/content", "net/gateway/form", "net/gateway/results", "net/gateway/wide",
 				"net/problem", "repo/diagram", "repo/shape", "repo", "repo/filetable", "branch", "contract/table", "contract/table/format/oplines", "contract/table/format", "contract/value",
 				"repo/key", "repo/ref", "repo/state/key", "repo/object", "repo/words",
 			},
 			tests: []string{"testdata/multicodec", billy, chromedp},
 		},
+		{path: "net/gateway/acts", below: []string{"net/gateway/cells", "net/gateway/form", "repo/shape", "repo", "contract/table", "contract/table/format", "contract/value", "repo/state/key", "repo/object"}},
+		{path: "net/gateway/calling", below: []string{"net/gateway/cells", "net/gateway/form", "repo/shape", "repo", "branch", "contract/table", "contract/value", "repo/object", "repo/words"}},
+		{path: "net/gateway/cells", below: []string{"repo", "contract/table/format", "contract/value", "repo/words"}},
 		{path: "net/gateway/wide", below: []string{"contract/table/format"}},
 		{path: "net/gateway/results", below: []string{"repo/shape", "repo", "contract/table", "contract/value"}},
 		{path: "net/gateway/form", below: []string{"contract/table", "contract/value"}},
@@ -262,7 +265,7 @@ func house() []room {
 		},
 		{
 			path:  "repo/shape",
-			below: []string{"repo", "repo/filetable", "contract/rule", "consensus/lightclient", "consensus/directory", "contract/table", "contract/table/format", "contract/value", "repo/ref", "repo/state/key", "repo/object"},
+			below: []string{"repo", "repo/filetable", "contract/rule", "contract/engine", "consensus/lightclient", "consensus/directory", "contract/table", "contract/table/format", "contract/value", "repo/ref", "repo/state/key", "repo/object"},
 		},
 		{
 			path: "repo/replicated",
@@ -272,6 +275,7 @@ func house() []room {
 			outside: []string{billy},
 			tests:   []string{"consensus/lightclient", "contract/table", "contract/value", "consensus/hashchain", "repo/store", "repo/durable", "internal/test/repotest", "internal/test/chains", "internal/test/faultfs", "internal/test/must"},
 		},
+		{path: "testdata/coin", below: []string{"repo", "contract/table", "contract/value", "repo/state/key", "repo/object"}},
 		{path: "testdata/bank", below: []string{"repo", "contract/table", "contract/value", "repo/state/key"}},
 		{
 			path: "repo",
@@ -518,7 +522,7 @@ func house() []room {
 			outside: []string{btree},
 		},
 		{path: "contract/languages", below: []string{"contract/script", "contract/engine"}},
-		{path: "contract/clients", below: []string{"contract/engine"}, tests: []string{"contract/script", "contract/program", "repo", "repo/object", "testdata/bank"}},
+		{path: "contract/clients", below: []string{"contract/engine"}, tests: []string{"contract/script", "contract/program", "repo", "repo/object", "testdata/bank", "testdata/coin"}},
 		{path: "contract/rule", below: []string{"contract/relation", "contract/script", "contract/engine", "contract/table/roweffect", "contract/table", "contract", "contract/value", "repo/state/key", "repo/object"}},
 		{path: "contract/relation", below: []string{"contract/engine", "contract/table", "contract/value", "repo/state/key"}},
 		{path: "contract/sql", below: []string{"contract/script", "contract/engine", "contract/table", "contract", "contract/value", "repo/state/key"}, outside: []string{sqlite}},

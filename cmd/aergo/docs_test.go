@@ -70,6 +70,7 @@ func shapes() map[string]any {
 		"directory add, directory adopt, directory grant, directory revoke, directory rotate": &network.DirectoryChangedJSON{},
 		"directory key":                &shape.Person{},
 		"contract list, contract show": &shape.Contract{},
+		"contract interface":           &shape.Interface{},
 		"contract new":                 &contracts.WrittenJSON{},
 		"contract test":                &contracts.TriedJSON{},
 		"call":                         &shape.Called{},

@@ -32,6 +32,12 @@ func (s shown) SubmitLines(ctx context.Context, who object.Identity, repository 
 	return out, err
 }
 
+// HasKey implements gateway.LineSubmitter.
+func (s shown) HasKey(ctx context.Context, who object.Identity, repository string) bool {
+	_, err := s.d.optionsAs(ctx, who, repository, "submit")
+	return err == nil
+}
+
 // optionsAs returns what the door of a repository needs to do a verb as an identity, whose key the daemon has to hold.
 func (d *Daemon) optionsAs(ctx context.Context, who object.Identity, repository, verb string) (repo.Options, error) {
 	folder, err := d.repositories.folder(repository)

@@ -92,6 +92,8 @@ type LineSubmitter interface {
 	// SubmitLines reads operations as JSON lines, as of repo.Repo.ApplyLines. Access has allowed
 	// Propose. The error wraps repo.ErrNotPermitted if the key is not here.
 	SubmitLines(ctx context.Context, who object.Identity, repository string, branch ref.Name, in io.Reader) (repo.SubmittedLines, error)
+	// HasKey says whether the key of an identity is here, so that pages offer to call in its name.
+	HasKey(ctx context.Context, who object.Identity, repository string) bool
 }
 
 // bearerToken returns the token of a header, if it bears one.

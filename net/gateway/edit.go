@@ -35,12 +35,23 @@ func (v *visit) mayEdit() bool {
 
 // form reads what was sent by a page of ours, and by no other site's.
 func (v *visit) form() error {
-	if err := http.NewCrossOriginProtection().Check(v.req); err != nil {
-		return &requestError{http.StatusForbidden, "cross-origin", "another site has sent this", "open the page again, and send it from there"}
+	if err := v.checkOrigin(); err != nil {
+		return err
 	}
 	if !v.mayEdit() {
 		return v.mayNot("change anything here")
 	}
+	return v.readForm()
+}
+
+func (v *visit) checkOrigin() error {
+	if err := http.NewCrossOriginProtection().Check(v.req); err != nil {
+		return &requestError{http.StatusForbidden, "cross-origin", "another site has sent this", "open the page again, and send it from there"}
+	}
+	return nil
+}
+
+func (v *visit) readForm() error {
 	if err := v.req.ParseForm(); err != nil {
 		var tooLarge *http.MaxBytesError
 		if errors.As(err, &tooLarge) {
@@ -141,9 +152,6 @@ func (v *visit) settle() (answer, error) {
 	return v.led(err, link(v.name, "excluded"))
 }
 
-// cellName names a cell in a form: the place of its operation in the transaction, and of its field there.
-func cellName(op, field int) string { return fmt.Sprintf("%d.%d", op, field) }
-
 // repairs returns the changes of rows that the cells of a form stand for.
 func (v *visit) repairs(r repo.Door, story repo.Story, cells, values []string) ([]repo.RowChange, error) {
 	if len(cells) != len(values) || len(cells) == 0 {
@@ -168,35 +176,4 @@ func (v *visit) repairs(r repo.Door, story repo.Story, cells, values []string) (
 		out = append(out, repo.RowChange{Table: o.Table, Key: o.Key, Fields: []value.Field{{Name: field.Name, Enc: enc}}})
 	}
 	return out, nil
-}
-
-// choiceItem is a cell of an excluded transaction in a form.
-type choiceItem struct {
-	Cell string
-	Row  string
-	form.Field
-}
-
-// choicesOf returns the cells of a conflict for which a value can be typed.
-func choicesOf(c repo.Conflict) []choiceItem {
-	var out []choiceItem
-	for _, x := range c.Cells[:min(len(c.Cells), maxCells)] {
-		for i, o := range c.Operations {
-			if o.Table != x.Table || keyText(o.Key) != keyText(x.Key) {
-				continue
-			}
-			for j, f := range o.Fields {
-				if f.Name != x.Field {
-					continue
-				}
-				if c.IsListed && !o.Code.IsDelta() && x.Theirs.Exists {
-					f.Enc = x.Theirs.Value // with what has been added to it since
-				}
-				if in, ok := form.Input(f.Name, f.Enc); ok {
-					out = append(out, choiceItem{cellName(i, j), o.Table + "/" + keyText(o.Key), in})
-				}
-			}
-		}
-	}
-	return out
 }

@@ -4,14 +4,14 @@ import (
 	"io/fs"
 	"os"
 	"regexp"
-	"strings"
 	"testing"
 
 	"aergo/internal/test/must"
 )
 
 // Enter in a field presses the first button of its form. This holds for all forms, and without a browser,
-// what net/localweb proves in one: where buttons mean different things, the first uses what was typed.
+// what net/localweb proves in one: where buttons mean different things, the first uses what was typed: it sets
+// the values, or tries a call with them.
 func TestEnterUsesWhatWasTyped(t *testing.T) {
 	pages, err := fs.Glob(os.DirFS("."), "web/*.html")
 	must.Do(t, err)
@@ -22,7 +22,7 @@ func TestEnterUsesWhatWasTyped(t *testing.T) {
 		for _, form := range regexp.MustCompile(`(?s)<form.*?</form>`).FindAllString(string(text), -1) {
 			forms++
 			buttons := regexp.MustCompile(`<button[^>]*>|<input[^>]*type="(submit|image)"[^>]*>`).FindAllString(form, -1)
-			if len(buttons) > 1 && !strings.Contains(buttons[0], `value="set"`) {
+			if len(buttons) > 1 && !regexp.MustCompile(`value="(set|try)"`).MatchString(buttons[0]) {
 				t.Errorf("%s: Enter presses %s", page, buttons[0])
 			}
 		}

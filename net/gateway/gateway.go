@@ -87,7 +87,7 @@ type Gateway struct {
 	gate   *gate
 	asking *gate // queries in SQL
 	reach  *reaches
-	sent   form.Sent // forms that have added to counters
+	sent   form.Sent // forms that have added to counters, or called a contract
 }
 
 // New returns a gateway.

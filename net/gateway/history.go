@@ -105,6 +105,29 @@ func (v *visit) contract() (answer, error) {
 	return a, err
 }
 
+// contractInterface tells what a contract offers.
+func (v *visit) contractInterface() (answer, error) {
+	name, err := v.mandatory("name")
+	if err != nil {
+		return answer{}, err
+	}
+	a, at, err := v.about("at")
+	if err != nil {
+		return a, err
+	}
+	offered, err := v.interfaceOf(name, at)
+	a.body = encode(offered)
+	return a, err
+}
+
+func (v *visit) interfaceOf(name, at string) (shape.Interface, error) {
+	c, err := v.repo.Contract(v.ctx, name, at)
+	if err != nil {
+		return shape.Interface{}, err
+	}
+	return shape.OfInterface(c)
+}
+
 // object gives the bytes of an object, or a part of them. Objects know nothing of branches, so
 // they are for who may read everything.
 func (v *visit) object() (answer, error) {

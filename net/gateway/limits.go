@@ -23,6 +23,8 @@ type limits struct {
 	diffColumns  int
 	overview     int // of branches, tags and contracts each
 	choices      int // of branches and tags to choose from
+	events       int
+	eventBlocks  int // that are searched for them
 
 	// Of a search.
 	found       int
@@ -46,6 +48,7 @@ func (l limits) withDefaults() limits {
 		repositories: cmp.Or(l.repositories, 50), blocks: cmp.Or(l.blocks, 50), lines: cmp.Or(l.lines, 160), heads: cmp.Or(l.heads, 64),
 		excluded: cmp.Or(l.excluded, 30), rows: cmp.Or(l.rows, 100), changes: cmp.Or(l.changes, 200), columns: cmp.Or(l.columns, 60),
 		diffColumns: cmp.Or(l.diffColumns, 40), overview: cmp.Or(l.overview, 100), choices: cmp.Or(l.choices, 200),
+		events: cmp.Or(l.events, 50), eventBlocks: cmp.Or(l.eventBlocks, 200),
 		found: cmp.Or(l.found, 100), foundTables: cmp.Or(l.foundTables, 200), foundRows: cmp.Or(l.foundRows, 5), reaches: cmp.Or(l.reaches, 64),
 		queries: cmp.Or(l.queries, 4), queryOne: cmp.Or(l.queryOne, 2), queryTime: cmp.Or(l.queryTime, 10*time.Second),
 		queryMemory: cmp.Or(l.queryMemory, 64<<20), queryRows: cmp.Or(l.queryRows, 1_000_000), queryUsual: cmp.Or(l.queryUsual, 1000),

@@ -17,6 +17,8 @@ import (
 
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
+	"aergo/net/gateway/acts"
+	"aergo/net/gateway/cells"
 	"aergo/repo"
 	"aergo/repo/ref"
 )
@@ -80,10 +82,10 @@ func TestPagesShowSoMuch(t *testing.T) {
 
 // Texts and lists of strangers are cut where they stand among others.
 func TestLongThingsAreCut(t *testing.T) {
-	if got, want := shown(strings.Repeat("é", 5000)), strings.Repeat("é", maxCellRunes)+"…"; got != want {
+	if got, want := cells.Line(strings.Repeat("é", 5000)), strings.Repeat("é", cells.MaxRunes)+"…"; got != want {
 		t.Errorf("a text of %d bytes", len(got))
 	}
-	if got := cleanLines(strings.Repeat("x", 2*maxTextBytes)); len(got) != maxTextBytes+len("…") {
+	if got := cells.Lines(strings.Repeat("x", 2*cells.MaxTextBytes)); len(got) != cells.MaxTextBytes+len("…") {
 		t.Errorf("a source of %d bytes", len(got))
 	}
 	if got := quoted(strings.Repeat("x", 5000)); len(got) > 210 {
@@ -91,8 +93,8 @@ func TestLongThingsAreCut(t *testing.T) {
 	}
 	long := repo.Conflict{Operations: make([]repo.Operation, 60)}
 	long.Cells = slices.Grow(long.Cells, 30)[:30]
-	c := conflictItemOf(long)
-	if len(c.Operations) != maxOperations || len(c.Cells) != maxCells || c.MoreCells != 30-maxCells {
+	c := acts.ConflictOf(long)
+	if len(c.Operations) != acts.MaxOperations || len(c.Cells) != acts.MaxCells || c.MoreCells != 30-acts.MaxCells {
 		t.Errorf("%d operations, %d fields and %d more", len(c.Operations), len(c.Cells), c.MoreCells)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"html/template"
 	"time"
 
+	"aergo/net/gateway/cells"
 	"aergo/repo"
 	"aergo/repo/diagram"
 	"aergo/repo/object"
@@ -282,7 +283,7 @@ type blockMain struct {
 	Parent    object.Hash
 	Shown     []repo.Exclusion
 	More      int // exclusions that are not listed
-	Changes   []tableDiff
+	Changes   []cells.TableDiff
 	Truncated bool
 	Tree      template.HTML
 	Schedule  *repo.Schedule

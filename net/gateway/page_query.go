@@ -5,6 +5,7 @@ import (
 	"errors"
 	"net/url"
 
+	"aergo/net/gateway/cells"
 	"aergo/repo"
 	"aergo/repo/shape"
 )
@@ -15,7 +16,7 @@ type queryMain struct {
 	Tables  []repo.Table
 	Problem *explained // what is wrong with the query
 	Columns []columnItem
-	Rows    [][]cell
+	Rows    [][]cells.Cell
 	More    bool
 	Wide    bool
 	LeftOut []shape.Exceptions
@@ -57,11 +58,11 @@ func (v *visit) answerQuery(m *queryMain) error {
 	}
 	m.Wide = len(q.Columns) > limits.columns
 	m.More, err = q.Each(func(row [][]byte) error {
-		cells := make([]cell, len(m.Columns))
-		for i := range cells {
-			cells[i] = cellOf(row[i])
+		line := make([]cells.Cell, len(m.Columns))
+		for i := range line {
+			line[i] = cells.Of(row[i])
 		}
-		m.Rows = append(m.Rows, cells)
+		m.Rows = append(m.Rows, line)
 		return nil
 	})
 	m.LeftOut = shape.OfExceptions(q.LeftOut)

@@ -5,11 +5,10 @@ import (
 	"errors"
 	"slices"
 	"strconv"
-	"strings"
 
 	"aergo/contract/table"
 	"aergo/contract/table/format"
-	"aergo/contract/value"
+	"aergo/net/gateway/cells"
 	"aergo/net/gateway/form"
 	"aergo/net/gateway/wide"
 	"aergo/repo"
@@ -18,49 +17,8 @@ import (
 	rowkey "aergo/repo/state/key"
 )
 
-// cell is a value on a page. Kind is what it is: "none" if there is nothing.
-type cell struct {
-	Text string
-	Kind string
-}
-
-func cellOf(enc []byte) cell {
-	if enc == nil {
-		return cell{Kind: "none"}
-	}
-	kind := value.KindOf(enc)
-	switch kind {
-	case value.KindNull:
-		return cell{"null", "null"}
-	case value.KindAbsent:
-		return cell{Kind: "none"}
-	}
-	return cell{shown(string(value.AppendPlain(nil, enc))), kind.String()}
-}
-
-// tableDiff is what differs in a table: rows, with the fields that differ as columns.
-type tableDiff struct {
-	Table   string
-	Columns []string
-	Rows    []rowDiff
-	Schema  []fieldDiff // of the table's schema
-	Wide    bool        // there are more columns than are shown
-}
-
-type rowDiff struct {
-	Key   string // as people write it
-	Kind  repo.DifferenceKind
-	Cells []fieldDiff // one for each column
-}
-
-type fieldDiff struct {
-	Name     string
-	Old, New cell
-	Differs  bool
-}
-
 type changes struct {
-	tables []tableDiff
+	tables []cells.TableDiff
 	more   bool
 }
 
@@ -83,52 +41,8 @@ func (v *visit) changes(from, to, tableName string, skip, most int) (changes, er
 		return out, err
 	}
 	out.more = errors.Is(err, errFull)
-	// Schemas come after all rows, so that a table may come twice.
-	slices.SortStableFunc(list, func(a, b repo.Difference) int { return strings.Compare(a.Table, b.Table) })
-	for len(list) > 0 {
-		end := 1
-		for end < len(list) && list[end].Table == list[0].Table {
-			end++
-		}
-		out.tables = append(out.tables, tableDiffOf(list[:end], v.g.opts.limits.diffColumns))
-		list = list[end:]
-	}
+	out.tables = cells.Diffs(list, v.g.opts.limits.diffColumns)
 	return out, nil
-}
-
-// tableDiffOf lays differences of one table out as rows and at most so many columns.
-func tableDiffOf(list []repo.Difference, columns int) tableDiff {
-	out := tableDiff{Table: list[0].Table}
-	place := map[string]int{}
-	for _, d := range list {
-		for _, f := range d.Fields {
-			if _, known := place[f.Name]; known || d.Schema {
-				continue
-			}
-			if len(out.Columns) == columns {
-				out.Wide = true
-				continue
-			}
-			place[f.Name] = len(out.Columns)
-			out.Columns = append(out.Columns, f.Name)
-		}
-	}
-	for _, d := range list {
-		if d.Schema {
-			for _, f := range d.Fields {
-				out.Schema = append(out.Schema, fieldDiff{Name: f.Name, Old: cellOf(f.Old), New: cellOf(f.New), Differs: true})
-			}
-			continue
-		}
-		row := rowDiff{Key: format.FormatKey(d.Key), Kind: d.Kind, Cells: make([]fieldDiff, len(out.Columns))}
-		for _, f := range d.Fields {
-			if at, ok := place[f.Name]; ok {
-				row.Cells[at] = fieldDiff{Name: f.Name, Old: cellOf(f.Old), New: cellOf(f.New), Differs: true}
-			}
-		}
-		out.Rows = append(out.Rows, row)
-	}
-	return out
 }
 
 type diffMain struct {
@@ -136,7 +50,7 @@ type diffMain struct {
 	FromID, ToID   object.Hash
 	Table          string
 	Counts         []countItem
-	Changes        []tableDiff
+	Changes        []cells.TableDiff
 	Next, Previous string
 	First          int
 }
@@ -216,7 +130,7 @@ type columnItem struct {
 
 type rowItem struct {
 	Key   string // as people type it
-	Cells []cell
+	Cells []cells.Cell
 }
 
 func (v *visit) tablePage() (answer, error) {
@@ -308,13 +222,13 @@ func (v *visit) readRows(m *tableMain, name, at string, from []byte, schema *tab
 		if err != nil {
 			return nil, err
 		}
-		item := rowItem{Key: format.FormatKey(comps), Cells: make([]cell, len(columns))}
+		item := rowItem{Key: format.FormatKey(comps), Cells: make([]cells.Cell, len(columns))}
 		for i, c := range comps[:min(len(comps), keys)] {
-			item.Cells[i] = cell{shown(c.String()), c.Type().String()}
+			item.Cells[i] = cells.Cell{Text: cells.Line(c.String()), Kind: c.Type().String()}
 		}
 		for _, f := range table.FieldList(row.data) {
 			if i, ok := place[f.Name]; ok {
-				item.Cells[i] = cellOf(f.Enc)
+				item.Cells[i] = cells.Of(f.Enc)
 			}
 		}
 		m.Rows = append(m.Rows, item)
@@ -336,7 +250,7 @@ type rowMain struct {
 
 type blamedItem struct {
 	repo.Blamed
-	Cell cell
+	Cell cells.Cell
 }
 
 func (v *visit) rowPage() (answer, error) {
@@ -372,7 +286,7 @@ func (v *visit) rowPage() (answer, error) {
 	}
 	m := rowMain{Table: name, Key: format.FormatKey(row.Key), At: v.query["at"], Block: id}
 	for _, b := range blamed {
-		m.Fields = append(m.Fields, blamedItem{b, fullCell(b.Value)})
+		m.Fields = append(m.Fields, blamedItem{b, cells.Full(b.Value)})
 	}
 	b, known := v.branchNamed(ref.Name(m.At))
 	if m.At == "" {
@@ -396,15 +310,5 @@ func (v *visit) rowPage() (answer, error) {
 	if slices.ContainsFunc(m.Inputs, func(f form.Field) bool { return f.Counts }) {
 		m.Form, a = form.NewID(), answer{transient: true}
 	}
-	return v.render(a, "row", frame{Title: name + "/" + shown(m.Key), At: m.At, Page: "overview", Main: m})
-}
-
-// fullCell is a value with its lines, of which pages show the first ones.
-func fullCell(enc []byte) cell {
-	c := cellOf(enc)
-	if c.Kind == "null" || c.Kind == "none" {
-		return c
-	}
-	c.Text = cleanLines(string(value.AppendPlain(nil, enc)))
-	return c
+	return v.render(a, "row", frame{Title: name + "/" + cells.Line(m.Key), At: m.At, Page: "overview", Main: m})
 }

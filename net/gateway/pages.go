@@ -16,6 +16,8 @@ import (
 	"strings"
 	"time"
 
+	"aergo/net/gateway/acts"
+	"aergo/net/gateway/cells"
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/repo/ref"
@@ -59,7 +61,7 @@ func newPages() (*pages, error) {
 		return nil, err
 	}
 	p.digest = hex.EncodeToString(sum.Sum(nil)[:6])
-	base, err := template.New("").Funcs(p.functions()).ParseFS(webFiles, "web/layout.html", "web/parts.html")
+	base, err := template.New("").Funcs(p.functions()).ParseFS(webFiles, "web/layout.html", "web/parts.html", "web/calls.html")
 	if err != nil {
 		return nil, err
 	}
@@ -89,10 +91,12 @@ func (p *pages) functions() template.FuncMap {
 		"count":   func(n uint64, one, many string) string { return words.Count(int64(min(n, 1<<62)), one, many) },
 		"clean":   words.Clean,
 		"first":   func(message string) string { return words.Clean(words.FirstLine(message)) },
+		"lines":   cells.Lines,
+		"cell":    cells.Of,
 		"subject": messageOf,
 		"author":  authorOf,
 		"txid":    shape.TxID,
-		"keyText": keyText,
+		"keyText": acts.KeyText,
 		"args":    arguments,
 		"rowAt":   rowAt,
 		"uint":    func(n int) uint64 { return uint64(max(n, 0)) },
@@ -185,7 +189,11 @@ func pageRoutes() []route {
 		page("file", (*visit).file, "path", "table", "at"),
 		page("excluded", (*visit).excludedPage, "rev", "cursor"),
 		page("tx", (*visit).txPage, "tx"),
+		page("contracts", (*visit).contractsPage, "at", "after"),
 		page("contract", (*visit).contractPage, "name", "at"),
+		page("events", (*visit).eventsPage, "contract", "at", "cursor"),
+		{name: "try", page: true, repository: true, post: true, handle: (*visit).try},
+		{name: "call", page: true, repository: true, post: true, handle: (*visit).call},
 		page("search", (*visit).searchPage, "q"),
 		page("query", (*visit).queryPage, "sql", "at"),
 	}
@@ -286,21 +294,4 @@ func (v *visit) homeBranch() (ref.Branch, bool) {
 		return ref.Branch{}, false
 	}
 	return v.branches[0], true
-}
-
-// Limits of a text on a page.
-const (
-	maxCellRunes = 400
-	maxTextBytes = 64 << 10
-)
-
-// shown is a text that strangers wrote, as it stands on a page: one line that does nothing.
-func shown(text string) string {
-	if len(text) > 4*maxCellRunes {
-		text = strings.ToValidUTF8(text[:4*maxCellRunes], "")
-	}
-	if runes := []rune(text); len(runes) > maxCellRunes {
-		text = string(runes[:maxCellRunes]) + "…"
-	}
-	return words.Clean(text)
 }

@@ -12,6 +12,7 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"aergo/internal/test/faultfs"
 	"aergo/internal/test/repotest"
@@ -296,6 +297,7 @@ func TestClonesOfAPartShowWhatTheyHave(t *testing.T) {
 	w := newWorld(t)
 	for name, req := range map[string]repo.CloneRequest{"shallow": {From: "codecs", Depth: 1}, "filtered": {From: "codecs", Tables: []string{"codecs"}}} {
 		opts := repotest.Options(t)
+		opts.Clock = func() time.Time { return time.Date(2026, 2, 1, 0, 0, 0, 0, time.UTC) } // behind all blocks of the world
 		opts.OpenPath = func(context.Context, string) (*repo.Repo, error) {
 			return repo.Open(w.folders["codecs"], repotest.Options(t))
 		}

@@ -78,6 +78,7 @@ func apiRoutes() []route {
 		about("dtt.svg", (*visit).drawing, "rev", "workers"),
 		about("contracts", (*visit).contracts, "at"),
 		about("contract", (*visit).contract, "name", "at"),
+		about("interface", (*visit).contractInterface, "name", "at"),
 		about("call", (*visit).preview, "line", "at"),
 		about("events", (*visit).events, "rev", "after", "contract", "event", "limit"),
 		object,

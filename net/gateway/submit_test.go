@@ -77,6 +77,8 @@ func TestSubmitting(t *testing.T) {
 // scribe signs for ada alone.
 type scribe struct{ *world }
 
+func (scribe) HasKey(_ context.Context, who object.Identity, _ string) bool { return who.Name == "ada" }
+
 func (s scribe) SubmitLines(ctx context.Context, who object.Identity, repository string, branch ref.Name, in io.Reader) (repo.SubmittedLines, error) {
 	if who.Name != "ada" {
 		return repo.SubmittedLines{}, fmt.Errorf("%s: %w", who.Name, repo.ErrNotPermitted)

@@ -33,11 +33,12 @@ func inNode(t *testing.T, dir, name string, args ...string) string {
 	return string(out)
 }
 
-// TestTypeScriptClient compiles the client of a bank as strictly as there is, and has a program read and call a daemon.
-func TestTypeScriptClient(t *testing.T) {
-	dir, bank := t.TempDir(), filepath.Join("..", "..", "testdata", "bank")
-	for _, name := range []string{"bank.ts", "visit.ts"} {
-		text, err := os.ReadFile(filepath.Join(bank, name))
+// compiled returns a folder with the client of a contract and the program that uses it, compiled as strictly as there is.
+func compiled(t *testing.T, contract string) string {
+	t.Helper()
+	dir := t.TempDir()
+	for _, name := range []string{contract + ".ts", "visit.ts"} {
+		text, err := os.ReadFile(filepath.Join("..", "..", "testdata", contract, name))
 		must.Do(t, err)
 		must.Do(t, os.WriteFile(filepath.Join(dir, name), text, 0o600))
 	}
@@ -45,7 +46,33 @@ func TestTypeScriptClient(t *testing.T) {
 	inNode(t, dir, "npm", "install", "--no-audit", "--no-fund", "--ignore-scripts", typescript)
 	inNode(t, dir, "node", "node_modules/typescript/bin/tsc", "--strict", "--noUnusedLocals", "--exactOptionalPropertyTypes",
 		"--target", "es2022", "--module", "es2022", "--moduleResolution", "bundler", "--lib", "es2022,dom", "visit.ts")
+	return dir
+}
 
+// TestTypeScriptTakesEveryNumber sends numbers that JavaScript would round through arguments, answers, rows and events.
+func TestTypeScriptTakesEveryNumber(t *testing.T) {
+	dir := compiled(t, "coin")
+	w, s := farm(t)
+	source, err := os.ReadFile(filepath.Join("..", "..", "testdata", "coin", "coin.sql"))
+	must.Do(t, err)
+	_, err = s.r.SetContract(t.Context(), "coin", source)
+	must.Do(t, err)
+	s.commit("ada", "Other coins")
+	server := httptest.NewServer(w.gateway())
+	t.Cleanup(server.Close)
+
+	s.commit("ada", "By the client", strings.TrimSpace(inNode(t, dir, "node", "visit.js")))
+	got := inNode(t, dir, "node", "visit.js", server.URL+"/api/v1/repositories/farm")
+	want := strings.ReplaceAll(`{"rows":[{"id":"a","amount":"N","price":"1.10"}],"events":[["a","N","1.10"]],"balance":"N","before":null,`+
+		`"tried":"2.50","list":["N","1.10","1152921504606847000",1.5,"a",null],"size":3,"rounded":"RangeError"}`, `"N"`, `"`+manyCoins+`"`)
+	if strings.TrimSpace(got) != want {
+		t.Errorf("got\n%swant\n%s", got, want)
+	}
+}
+
+// TestTypeScriptClient has a program read and call a daemon, by a client as release 0.2 has written it.
+func TestTypeScriptClient(t *testing.T) {
+	dir, bank := compiled(t, "bank"), filepath.Join("..", "..", "testdata", "bank")
 	w := newWorld(t)
 	s := w.empty("bank")
 	source, err := os.ReadFile(filepath.Join(bank, "bank.sql"))

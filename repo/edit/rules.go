@@ -159,6 +159,9 @@ func Refusal(x *object.Exclusion) error { return refused{Exclusion: x} }
 
 func (e refused) Error() string { return ErrRefused.Error() + ": " + reasonOf(e.Exclusion) }
 
+// Statement returns the contract and the line whose statement has refused a call; the line is 0 if none has.
+func (e refused) Statement() (name string, line int) { return e.at.Contract, e.at.Line }
+
 // Hint says where to look, by the names that the words begin with. It is empty where the kind of error says more.
 func (e refused) Hint() string {
 	words := string(e.Found)

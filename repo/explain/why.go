@@ -109,6 +109,7 @@ type Fate struct {
 	Block   object.Hash // the block with the verdict; zero if it is not here
 	Height  uint64
 	Reason  *exchange.Exclusion // nil unless the transaction is excluded
+	Ran     *Ran                // nil unless the transaction is a call that is applied
 	Circumstances
 }
 
@@ -147,6 +148,9 @@ func Why(ctx context.Context, r *plumbing.Repository, name string) (Story, error
 		}
 	}
 	if err := addCircumstances(ctx, r, l, &s); err != nil {
+		return s, err
+	}
+	if err := addCalls(ctx, l, &s); err != nil {
 		return s, err
 	}
 	namingAt(ctx, r, "").operations(s.Operations)

@@ -92,6 +92,25 @@ func OfCalled(c repo.Called) Called {
 	return out
 }
 
+// Ran is what a call has come to in its block.
+type Ran struct {
+	Result json.RawMessage `json:"result"`
+	Events []Event         `json:"events"`
+	Steps  uint64          `json:"steps"`
+}
+
+func ranOf(f repo.Fate) *Ran {
+	r := f.Ran
+	if r == nil {
+		return nil
+	}
+	out := &Ran{Result: Value(r.Result), Events: []Event{}, Steps: r.Steps}
+	for _, e := range r.Events {
+		out.Events = append(out.Events, OfEvent(e))
+	}
+	return out
+}
+
 // TracedEvent is an event with the call that has told it.
 type TracedEvent struct {
 	Event

@@ -221,6 +221,8 @@ type Fate struct {
 	Conflict *Dispute `json:"conflict,omitempty"`
 	// Settled is there if what it left open has been decided since.
 	Settled *Settled `json:"settled,omitempty"`
+	// Call is there if the transaction is a call that is applied.
+	Call *Ran `json:"call,omitempty"`
 }
 
 // Settled is the block by which nothing was in dispute any more.
@@ -258,7 +260,7 @@ func OfStory(s repo.Story) Story {
 		AuthorKey: PublicKey(s.Author), Written: s.Batch.Time, Operations: OfOperations(s.Operations),
 	}
 	for _, f := range s.Fates {
-		j := Fate{Branch: string(f.Branch), Verdict: f.Verdict.String(), Block: f.Block, Height: f.Height, Time: f.Time}
+		j := Fate{Branch: string(f.Branch), Verdict: f.Verdict.String(), Block: f.Block, Height: f.Height, Time: f.Time, Call: ranOf(f)}
 		if f.Reason != nil {
 			j.Reason = &OfExclusions([]repo.Exclusion{*f.Reason})[0]
 		}

@@ -15,8 +15,8 @@ func (a Commands) client() *cobra.Command {
 	c := &cobra.Command{
 		Use: "client NAME --lang go|ts", Short: "Write typed functions and rows for programs and browsers",
 		Long: `Write a client for a contract: typed functions, rows and events, in Go for programs that open
-the repository, in TypeScript for those that read it over HTTP. A client that was written for another
-version of a function is told so.`,
+the repository, in TypeScript for those that read it over HTTP. A client that was written for
+another version of a function is told so.`,
 		Example: "  aergo contract client bank --lang go > bank/bank.go\n  aergo contract client bank --lang ts > bank.ts",
 		Args:    cli.Wants(1, 1),
 		RunE: func(c *cobra.Command, args []string) error {

@@ -49,7 +49,7 @@ A branch takes its resolver when it is made, for good: aergo branch NAME --merge
 		Use: "set NAME FILE", Short: "Store a contract under a name, if it is sound and its cases hold", Args: cli.Wants(2, 2),
 		RunE: func(c *cobra.Command, args []string) error { return a.setContract(c.Context(), args[0], args[1]) },
 	}
-	c.AddCommand(list, show, a.new(), set, a.test(), a.client(), a.closing(true), a.closing(false))
+	c.AddCommand(list, show, a.new(), set, a.test(), a.client(), a.contractInterface(), a.closing(true), a.closing(false))
 	return c
 }
 

@@ -1,0 +1,160 @@
+package gateway
+
+import (
+	"errors"
+	"strconv"
+
+	"aergo/net/gateway/calling"
+	"aergo/net/gateway/cells"
+	"aergo/net/gateway/form"
+	"aergo/repo"
+	"aergo/repo/object"
+	"aergo/repo/shape"
+)
+
+// How many events the page of a contract shows, and in how many blocks it looks for them.
+const (
+	latestEvents = 10
+	latestBlocks = 20
+)
+
+type contractMain struct {
+	repo.Contract
+	Offers shape.Interface // zero of a resolver
+	Forms  []calling.Form
+	Source []calling.SourceLine
+	Events eventsMain
+	At     string
+}
+
+type contractsMain struct {
+	Items    []contractMain
+	At, Next string
+}
+
+func (v *visit) contractsPage() (answer, error) {
+	a, err := v.beginPage()
+	if err != nil {
+		return a, err
+	}
+	_, at, err := v.at("at")
+	if err != nil {
+		return answer{}, err
+	}
+
+	m := contractsMain{At: v.query["at"]}
+	err = v.repo.Contracts(v.ctx, at, func(c repo.Contract) error {
+		switch {
+		case c.Name <= v.query["after"]:
+		case len(m.Items) == v.g.opts.limits.overview:
+			m.Next = m.Items[len(m.Items)-1].Name
+			return errFull
+		default:
+			offers, _ := shape.OfInterface(c) // a resolver offers nothing
+			m.Items = append(m.Items, contractMain{Contract: c, Offers: offers})
+		}
+		return nil
+	})
+	if err != nil && !errors.Is(err, errFull) {
+		return answer{}, err
+	}
+	return v.render(a, "contracts", frame{Title: "Contracts", At: m.At, Main: m})
+}
+
+func (v *visit) contractPage() (answer, error) {
+	name, err := v.mandatory("name")
+	if err != nil {
+		return answer{}, err
+	}
+	id, at, err := v.at("at")
+	if err != nil {
+		return answer{}, err
+	}
+	_, mayCall := v.branchToCall(v.query["at"])
+	a := answer{transient: true} // forms that call are shown once
+	if !mayCall {
+		if a, err = v.beginPage(); err != nil {
+			return a, err
+		}
+	}
+	c, err := v.repo.Contract(v.ctx, name, at)
+	if err != nil {
+		return answer{}, err
+	}
+
+	m := contractMain{Contract: c, Source: calling.Source(name, c.Source), At: v.query["at"]}
+	if m.Offers, _ = shape.OfInterface(c); len(m.Offers.Events) > 0 { // a resolver offers nothing
+		m.Events, err = v.newestEvents(calling.Request{Contract: m.Offers, From: calling.Place{Block: id}, Events: latestEvents, Blocks: latestBlocks})
+		if err != nil {
+			return answer{}, err
+		}
+	}
+	for _, f := range m.Offers.Functions {
+		m.Forms = append(m.Forms, formOf(name, f, mayCall))
+	}
+	return v.render(a, "contract", frame{Title: "Contract " + cells.Line(name), At: m.At, Page: "contracts", Main: m})
+}
+
+func formOf(contract string, f shape.Function, mayCall bool) calling.Form {
+	out := calling.NewForm(contract, f)
+	if mayCall && !f.OnlyAnswers {
+		out.ID = form.NewID()
+	}
+	return out
+}
+
+type eventsMain struct {
+	calling.Page
+	Contract, At, Cursor string
+}
+
+func (v *visit) eventsPage() (answer, error) {
+	a, err := v.beginPage()
+	if err != nil {
+		return a, err
+	}
+	name, err := v.mandatory("contract")
+	if err != nil {
+		return answer{}, err
+	}
+	id, at, err := v.at("at")
+	if err != nil {
+		return answer{}, err
+	}
+
+	req := calling.Request{Events: v.g.opts.limits.events, Blocks: v.g.opts.limits.eventBlocks}
+	if req.Contract, err = v.interfaceOf(name, at); err != nil {
+		return answer{}, err
+	}
+	if req.From, err = v.eventsFrom(id); err != nil {
+		return answer{}, err
+	}
+	m, err := v.newestEvents(req)
+	if err != nil {
+		return answer{}, err
+	}
+	return v.render(a, "events", frame{Title: "Events of " + cells.Line(name), At: m.At, Page: "contracts", Main: m})
+}
+
+// eventsFrom returns the place of the cursor, or else the end of a block.
+func (v *visit) eventsFrom(head object.Hash) (calling.Place, error) {
+	c, goesOn, err := v.readCursor(1)
+	if err != nil || !goesOn {
+		return calling.Place{Block: head}, err
+	}
+	b, err := v.block(c.Blocks[0])
+	if err != nil {
+		return calling.Place{}, err
+	}
+	left, err := counted(c.Place)
+	return calling.Place{Block: b.ID, Left: left}, err
+}
+
+func (v *visit) newestEvents(req calling.Request) (eventsMain, error) {
+	page, err := calling.Newest(v.ctx, v.repo, req)
+	m := eventsMain{Page: page, Contract: req.Contract.Name, At: v.query["at"]}
+	if next := page.Next; next != nil {
+		m.Cursor = cursor{[]string{next.Block.String()}, strconv.Itoa(next.Left)}.String()
+	}
+	return m, err
+}

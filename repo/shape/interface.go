@@ -1,0 +1,137 @@
+package shape
+
+import (
+	"encoding/hex"
+	"encoding/json"
+	"slices"
+
+	"aergo/contract/engine"
+	"aergo/repo"
+	"aergo/repo/object"
+)
+
+// Interface is what a contract offers to those who call it.
+type Interface struct {
+	Name      string          `json:"name"`
+	Hash      object.Hash     `json:"hash"` // of the source
+	Language  uint64          `json:"language"`
+	Closed    bool            `json:"closed"`
+	Comment   string          `json:"comment"`
+	Tables    []DeclaredTable `json:"tables"`
+	Functions []Function      `json:"functions"` // that others may call
+	Events    []DeclaredEvent `json:"events"`
+}
+
+// DeclaredTable is a table as the source of a contract makes it.
+type DeclaredTable struct {
+	Table   string         `json:"table"`
+	Key     []string       `json:"key"`
+	Columns []Typed        `json:"columns"`
+	Rules   []DeclaredRule `json:"rules"`
+	Closed  bool           `json:"closed"`
+}
+
+// Typed is a column or a parameter.
+type Typed struct {
+	Name   string `json:"name"`
+	Type   string `json:"type"`
+	Digits int    `json:"digits,omitempty"` // behind the point, if they are stated
+}
+
+// DeclaredRule is a rule of a DeclaredTable.
+type DeclaredRule struct {
+	Kind    string          `json:"kind"`
+	Name    string          `json:"name,omitempty"`
+	Columns []string        `json:"columns,omitempty"`
+	Check   string          `json:"check,omitempty"`
+	Table   string          `json:"table,omitempty"` // that it refers to
+	Default json.RawMessage `json:"default,omitempty"`
+}
+
+// Function is a function of a contract.
+type Function struct {
+	Name       string  `json:"name"`
+	Comment    string  `json:"comment"`
+	Parameters []Typed `json:"parameters"`
+	Returns    string  `json:"returns"` // empty if it is not declared
+	Digest     string  `json:"digest"`
+	// OnlyAnswers says that it changes no row, emits nothing and calls no other contract, whatever it is given.
+	OnlyAnswers bool     `json:"only_answers"`
+	Writes      []string `json:"writes"`
+	Calls       []string `json:"calls"` // CONTRACT.FUNCTION, of other contracts
+	CallsAny    bool     `json:"calls_any,omitempty"`
+	Reentrant   bool     `json:"reentrant,omitempty"`
+	Upgrade     bool     `json:"upgrade,omitempty"`
+}
+
+// DeclaredEvent is an event that a contract may emit.
+type DeclaredEvent struct {
+	Event  string   `json:"event"`
+	Values []string `json:"values"` // their names; empty where the source gives none
+}
+
+// OfInterface is the shape of what a contract offers. It fails as Describe does.
+func OfInterface(c repo.Contract) (Interface, error) {
+	p, err := c.Describe()
+	if err != nil {
+		return Interface{}, err
+	}
+
+	out := Interface{
+		Name: c.Name, Hash: c.Hash, Language: c.Language, Closed: c.Closed, Comment: p.Comment,
+		Tables: []DeclaredTable{}, Functions: []Function{}, Events: []DeclaredEvent{},
+	}
+	for _, t := range p.Tables {
+		out.Tables = append(out.Tables, ofDeclaredTable(t))
+	}
+	for _, f := range p.Functions {
+		if !f.Private {
+			out.Functions = append(out.Functions, ofFunction(f))
+		}
+	}
+	for _, e := range p.Events() {
+		out.Events = append(out.Events, DeclaredEvent{e.Name, e.Names})
+	}
+	return out, nil
+}
+
+// Function returns a function by its name, and false if others can call none of that name.
+func (i Interface) Function(name string) (Function, bool) {
+	at := slices.IndexFunc(i.Functions, func(f Function) bool { return f.Name == name })
+	if at < 0 {
+		return Function{}, false
+	}
+	return i.Functions[at], true
+}
+
+func ofDeclaredTable(t *engine.Table) DeclaredTable {
+	out := DeclaredTable{Table: t.Name, Key: t.Key, Columns: ofTyped(t.Columns), Rules: []DeclaredRule{}, Closed: t.Closed}
+	for _, r := range t.Rules {
+		rule := DeclaredRule{Kind: string(r.Kind), Name: r.Name, Columns: r.Columns, Check: r.Check, Table: r.Table}
+		if enc, err := r.Default.Append(nil); err == nil && r.Kind == engine.RuleDefault {
+			rule.Default = Value(enc)
+		}
+		out.Rules = append(out.Rules, rule)
+	}
+	return out
+}
+
+func ofFunction(f *engine.Function) Function {
+	out := Function{
+		Name: f.Name, Comment: f.Comment, Parameters: ofTyped(f.Parameters), Returns: f.Returns, Digest: hex.EncodeToString(f.Digest[:]),
+		OnlyAnswers: len(f.Writes)+len(f.Calls) == 0 && !f.Tells && !f.CallsAny && !f.Upgrade,
+		Writes:      append([]string{}, f.Writes...), Calls: []string{}, CallsAny: f.CallsAny, Reentrant: f.Reentrant, Upgrade: f.Upgrade,
+	}
+	for _, c := range f.Calls {
+		out.Calls = append(out.Calls, c.Contract+"."+c.Function)
+	}
+	return out
+}
+
+func ofTyped(columns []engine.Column) []Typed {
+	out := make([]Typed, len(columns))
+	for i, c := range columns {
+		out[i] = Typed(c)
+	}
+	return out
+}
