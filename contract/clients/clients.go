@@ -87,9 +87,14 @@ func reserved() names {
 		with yield let static await ctx c string strconv digits exact call main`)
 }
 
+// reservedInModules are the names that no variable or function of a client in TypeScript can have.
+func reservedInModules() names {
+	return append(reserved(), strings.Fields("arguments catch debugger eval implements private protected public Exact Ledger")...)
+}
+
 // parameterNames returns the names of a function's parameters.
 func parameterNames(f *engine.Function) []string {
-	taken := append(reserved(), strings.Fields(`at called err Answered Exact integerWord boolWord listWord fileWord
+	taken := append(reservedInModules(), strings.Fields(`at called err any big bool object Answered integerWord boolWord listWord fileWord
 		readText readInteger readBool readList readFile`)...)
 	var out []string
 	for _, p := range f.Parameters {

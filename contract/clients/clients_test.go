@@ -60,11 +60,12 @@ func TestClientsAreWritten(t *testing.T) {
 
 // TestNamesAreGivenOnce has a contract whose names are those of the language or the client, or differ by capitals alone.
 func TestNamesAreGivenOnce(t *testing.T) {
-	p, err := script.Edition(1).Compile(`
+	p, err := script.Edition(2).Compile(`
 CREATE TABLE a_b (id TEXT PRIMARY KEY, price DECIMAL, "Price" DECIMAL);
 CREATE TABLE "aB" (id TEXT PRIMARY KEY);
 CREATE FUNCTION repo(strconv INTEGER) AS RETURN strconv; END;
 CREATE FUNCTION ask_repo(integer_word INTEGER, at TEXT, err BOOLEAN) AS RETURN 1; END;
+CREATE FUNCTION shadow("bool" INTEGER) RETURNS BOOLEAN AS RETURN TRUE; END;
 CREATE FUNCTION tell(told TEXT) AS EMIT a_b(told, 1); EMIT a_b(); END;
 CREATE FUNCTION each_a_b() AS RETURN 1; END;
 CREATE FUNCTION a_b() AS RETURN 1; END;

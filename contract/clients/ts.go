@@ -86,7 +86,7 @@ func tsClient(c Contract) string {
 		fmt.Sprintf("aergo contract client has written this from the contract with hash %s.\nWrite it anew when the contract changes; do not edit it.", c.Hash))[1:])
 	b.WriteString("\n" + tsHelpers)
 
-	functions := append(reserved(), "Exact", "Ledger")
+	functions := reservedInModules()
 	for _, f := range called(c.Program) {
 		fmt.Fprintf(&b, "%sexport function %s(%s): Call<%s> {\n  return %s;\n}\n",
 			tsComment("", signature(f), f.Comment), functions.of(f.Name, false), parameters(f, tsParameter), tsAnswer(f), tsCall(c.Name, f))
@@ -132,7 +132,7 @@ func tsAsk(ledger *strings.Builder, contract string, f *engine.Function, method 
 }
 
 func tsEvent(types, ledger *strings.Builder, contract string, e engine.Event, name, method string) {
-	values := valueNames(e, reserved(), false)
+	values := valueNames(e, reservedInModules(), false)
 	for i := range values {
 		values[i] += ": Value"
 	}

@@ -1,6 +1,7 @@
 package gateway
 
 import (
+	"errors"
 	"fmt"
 	"net/http"
 	"strings"
@@ -134,6 +135,9 @@ func (v *visit) call() (answer, error) {
 	}
 
 	batch, err := v.submitCall(branch, m.call)
+	if errors.Is(err, repo.ErrRefused) {
+		v.g.sent.Forget(id)
+	}
 	return v.led(err, link(v.name, "tx", "tx", shape.TxID(repo.TxID{Batch: batch})))
 }
 

@@ -46,7 +46,8 @@ func addCalls(ctx context.Context, l *branch.Ledger, s *Story) error {
 // errTold ends the run of a block at the call that is asked for.
 var errTold = errors.New("the call has been found")
 
-// ranIn returns what a call has come to in a block; nil if it has not run there.
+// ranIn returns what a call has come to in a block; nil if it has not run there, or if it tells something else now
+// than its receipt says, as it may where a value has been erased.
 func ranIn(ctx context.Context, l *branch.Ledger, block object.Hash, tx exchange.TxID) (*Ran, error) {
 	b, err := l.Block(ctx, block)
 	if err != nil {
@@ -65,7 +66,7 @@ func ranIn(ctx context.Context, l *branch.Ledger, block object.Hash, tx exchange
 		if t.Batch.ID != tx.Batch || t.Index != tx.Index {
 			return nil
 		}
-		if t.Told != nil {
+		if t.Told != nil && object.Sum(t.Told.Encode()) == receipt.Result {
 			ran = &Ran{Result: t.Told.Answer, Events: t.Told.Events, Steps: receipt.Cost}
 		}
 		return errTold
