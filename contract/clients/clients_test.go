@@ -185,7 +185,7 @@ func TestAClientTakesEveryNumber(t *testing.T) {
 		return nil
 	}))
 	must.Do(t, c.EachMintedEvent(ctx, "", "", func(e coin.MintedEvent) error {
-		got += fmt.Sprintf(" event %s %s %s", *e.Who, *e.N, *e.Cost)
+		got += fmt.Sprintf(" event %s %s %s", *e.Who, e.N, *e.Cost)
 		return nil
 	}))
 	if got != fmt.Sprintf("1.10 %[1]s <nil> json.Number [%[1]s 1.10 1.10 <nil> [true [1]]] true row %[1]s 1.10 event a %[1]s 1.10", many) {

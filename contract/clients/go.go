@@ -46,8 +46,9 @@ func goComment(paragraphs ...string) string {
 	return b.String()
 }
 
-const goAbout = `Decimals, bytes and the values of rows and events are texts here, as the command line writes them. The numbers of a
-list come back as json.Number, and go in as that or as *big.Int. A file is what StoreFile of the repository has returned.`
+const goAbout = `Decimals, bytes, values of no declared type and those of rows are texts here, as the command line writes them.
+The numbers of a list come back as json.Number, and go in as that or as *big.Int.
+A file is what StoreFile of the repository has returned.`
 
 const goHead = `package %s
 
@@ -142,11 +143,12 @@ func goAsk(b *strings.Builder, f *engine.Function, name string) {
 }
 
 func goEvent(b *strings.Builder, e engine.Event, name, each string) {
-	fmt.Fprintf(b, "\n%stype %s struct {\nTold repo.TracedEvent\n", goComment(fmt.Sprintf("%s is event %s. A value is nil for NULL.", name, e.Name)), name)
+	fmt.Fprintf(b, "\n%stype %s struct {\nTold repo.TracedEvent\n", goComment(fmt.Sprintf("%s is event %s. A value is nil for NULL. Told has them as they are, also those of\nan earlier version of the contract that gave them other types.", name, e.Name)), name)
 	set := "Told: e"
 	for i, field := range valueNames(e, names{"Told"}, true) {
-		fmt.Fprintf(b, "%s *string\n", field)
-		set += fmt.Sprintf(", %s: readText(e.Values[%d])", field, i)
+		t := goTypeOf(e.Types[i])
+		fmt.Fprintf(b, "%s %s // %s\n", field, t.answer, e.Types[i])
+		set += fmt.Sprintf(", %s: %s(e.Values[%d])", field, t.read, i)
 	}
 
 	fmt.Fprintf(b, `}

@@ -134,7 +134,11 @@ func tsAsk(ledger *strings.Builder, contract string, f *engine.Function, method 
 func tsEvent(types, ledger *strings.Builder, contract string, e engine.Event, name, method string) {
 	values := valueNames(e, reservedInModules(), false)
 	for i := range values {
-		values[i] += ": Value"
+		if typ := tsType(e.Types[i]); typ != "unknown" {
+			values[i] += ": " + typ + " | null"
+		} else {
+			values[i] += ": Value"
+		}
 	}
 	fmt.Fprintf(types, "%sexport interface %s extends Event {\n  event: %s;\n  values: [%s];\n}\n",
 		tsComment("", "Event "+e.Name+"."), name, tsText(e.Name), strings.Join(values, ", "))

@@ -120,6 +120,8 @@ type Event struct {
 	Values int
 	// Names has one for each value: that of its variable or column, and else the empty text.
 	Names []string
+	// Types has one for each value, as Column.Type; any where the source does not say it outright.
+	Types []string
 }
 
 // Outside is a function of another contract.

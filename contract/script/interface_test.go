@@ -50,7 +50,7 @@ func TestCommentsLinesAndEventsAreDescribed(t *testing.T) {
 
 		sell := p.Function("sell")
 		got := fmt.Sprintf("%q %q %q %q %v %v %v", p.Comment, sell.Comment, p.Function("bare").Comment, p.Function("apart").Comment, sell.Lines, reached, sell.Emits)
-		const want = `"A shop.\n\nIt sells\npens." "Sells some.\n\nNote: not all." "" "" [13 14 16 17 19] [13 16 19] [{sold 2 [id n]}]`
+		const want = `"A shop.\n\nIt sells\npens." "Sells some.\n\nNote: not all." "" "" [13 14 16 17 19] [13 16 19] [{sold 2 [id n] [any any]}]`
 		if got != want {
 			t.Errorf("edition %d has\n%s, want\n%s", edition, got, want)
 		}
@@ -119,5 +119,15 @@ func TestFiles(t *testing.T) {
 		if err == nil && got.String() != want || err != nil && !strings.Contains(err.Error(), want) {
 			t.Errorf("%s is %v (%v), want %s", answer, got, err, want)
 		}
+	}
+}
+
+func TestEventsHaveTypesWhereTheyAreCertain(t *testing.T) {
+	p, err := Edition(2).Compile(`
+CREATE FUNCTION f(n INTEGER, changed INTEGER, d DECIMAL) AS EMIT e(caller(), n, changed, d); LET changed = 'a'; END;
+CREATE FUNCTION g(m INTEGER) AS EMIT e('', m, m, m); EMIT e(); END;`)
+	must.Do(t, err)
+	if got := fmt.Sprint(p.Describe().Events()); got != "[{e 4 [ n changed d] [text integer any any]} {e 0 [] []}]" {
+		t.Errorf("the events are %s", got)
 	}
 }

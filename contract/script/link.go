@@ -11,8 +11,9 @@ import (
 // linked is a function with what its own statements do.
 type linked struct {
 	engine.Function
-	text string
-	runs []int // the functions of the program that it calls, by their places
+	text  string
+	runs  []int  // the functions of the program that it calls, by their places
+	isSet []bool // by parameter: a LET changes it
 }
 
 // link checks that the functions that others run are there, and describes each with all that it runs.
@@ -21,6 +22,13 @@ func link(tree *syntax.Program) ([]*engine.Function, error) {
 	for i, f := range tree.Functions {
 		l := &own[i]
 		l.Function, l.text = f.Head, f.Text
+		l.isSet = make([]bool, len(l.Parameters))
+		syntax.EachStatement(f.Body, func(s syntax.Statement) {
+			if let, ok := s.(*syntax.Let); ok && let.Slot < len(l.isSet) {
+				l.isSet[let.Slot] = true
+			}
+		})
+
 		var err error
 		syntax.EachStatement(f.Body, func(s syntax.Statement) {
 			l.note(s)
@@ -55,27 +63,36 @@ func (l *linked) note(s syntax.Statement) {
 	}
 }
 
-// noteEvent takes an event into account. Each of its values is named by the first statement that has a name
-// for it.
+// noteEvent takes an event into account.
 func (l *linked) noteEvent(s *syntax.Emit) {
-	at := slices.IndexFunc(l.Emits, func(e engine.Event) bool { return e.Name == s.Name && e.Values == len(s.Args) })
-	if at < 0 {
-		at, l.Emits = len(l.Emits), append(l.Emits, engine.Event{Name: s.Name, Values: len(s.Args), Names: make([]string, len(s.Args))})
+	e := engine.Event{Name: s.Name, Values: len(s.Args)}
+	for _, x := range s.Args {
+		name, typ := l.describe(x)
+		e.Names, e.Types = append(e.Names, name), append(e.Types, typ)
 	}
+	l.Emits = engine.AddEvent(l.Emits, e)
+}
 
-	names := l.Emits[at].Names
-	for i, x := range s.Args {
-		name := ""
-		switch x := x.(type) {
-		case *syntax.Variable:
-			name = x.Name
-		case *syntax.Column:
-			name = x.Name
+// describe returns the name of a value, if it has one, and its type where that is certain without running.
+func (l *linked) describe(x syntax.Expr) (name, typ string) {
+	switch x := x.(type) {
+	case *syntax.Variable:
+		if x.Slot < len(l.Parameters) && !l.isSet[x.Slot] {
+			return x.Name, l.Parameters[x.Slot].Type
 		}
-		if names[i] == "" && !slices.Contains(names, name) {
-			names[i] = name
+		return x.Name, "any"
+	case *syntax.Column:
+		return x.Name, "any"
+	case *syntax.Literal:
+		if x.Value.Kind() == engine.Text {
+			return "", "text"
+		}
+	case *syntax.Builtin:
+		if x.Name == "caller" || x.Name == "self" {
+			return "", "text"
 		}
 	}
+	return "", "any"
 }
 
 // noteCall takes a call into account, and refuses one of a function that the program lacks.

@@ -4,8 +4,9 @@
 //
 // Coins with a price, for the tests of clients.
 //
-// Decimals, bytes and the values of rows and events are texts here, as the command line writes them. The numbers of a
-// list come back as json.Number, and go in as that or as *big.Int. A file is what StoreFile of the repository has returned.
+// Decimals, bytes, values of no declared type and those of rows are texts here, as the command line writes them.
+// The numbers of a list come back as json.Number, and go in as that or as *big.Int.
+// A file is what StoreFile of the repository has returned.
 package coin
 
 import (
@@ -239,12 +240,13 @@ func (c Client) AskEcho(ctx context.Context, at string, items []any) ([]any, err
 	return readList(called.Result), err
 }
 
-// MintedEvent is event minted. A value is nil for NULL.
+// MintedEvent is event minted. A value is nil for NULL. Told has them as they are, also those of
+// an earlier version of the contract that gave them other types.
 type MintedEvent struct {
 	Told repo.TracedEvent
-	Who  *string
-	N    *string
-	Cost *string
+	Who  *string  // text
+	N    *big.Int // integer
+	Cost *string  // decimal
 }
 
 // EachMintedEvent calls fn for those events up to a revision and behind a place, the earliest first. Either may be empty.
@@ -254,6 +256,6 @@ func (c Client) EachMintedEvent(ctx context.Context, at, after string, fn func(M
 		if len(e.Values) != 3 {
 			return nil
 		}
-		return fn(MintedEvent{Told: e, Who: readText(e.Values[0]), N: readText(e.Values[1]), Cost: readText(e.Values[2])})
+		return fn(MintedEvent{Told: e, Who: readText(e.Values[0]), N: readInteger(e.Values[1]), Cost: readText(e.Values[2])})
 	})
 }

@@ -103,7 +103,7 @@ export interface ReceiptsRow {
 /** Event minted. */
 export interface MintedEvent extends Event {
   event: "minted";
-  values: [who: Value, n: Value, cost: Value];
+  values: [who: string | null, n: Digits | null, cost: Digits | null];
 }
 
 /** A repository that a daemon serves: https://HOST/api/v1/repositories/NAME. */
