@@ -364,6 +364,23 @@ func house() []room {
 			},
 		},
 		{
+			path: "repo/sqlquery",
+			below: []string{
+				"repo/sqlquery/routine", "repo/sqlquery/advice", "repo/fulltext", "repo/words", "repo/sqlquery/calendar", "repo/index", "repo/columnar", "repo/sqlquery/dialect", "repo/sqlquery/param", "contract/exact", "repo/query", "repo/exchange", "contract/table/format", "contract/table", "contract/value", "repo/state/key", "repo/ref",
+			},
+			outside: []string{sqlite},
+			tests:   []string{"repo", "branch"},
+		},
+		{path: "repo/sqlquery/dialect", below: []string{"repo/sqlquery/lexeme", "repo/words", "repo/sqlquery/advice", "repo/sqlquery/param", "contract/exact", "contract/value"}},
+		{path: "repo/sqlquery/advice"},
+		{path: "repo/sqlquery/lexeme"},
+		{
+			path:  "repo/sqlquery/routine",
+			below: []string{"repo/edit", "repo/query", "repo/plumbing", "branch", "contract/program", "contract/engine", "contract/table", "repo/state/key", "repo/object"},
+		},
+		{path: "repo/sqlquery/calendar", below: []string{"contract/exact"}},
+		{path: "repo/sqlquery/param", below: []string{"contract/value"}},
+		{
 			path: "repo/edit",
 			below: []string{
 				"contract/engine", "contract/program", "contract/rule", "contract/relation", "contract/script", "repo/explain", "repo/query", "repo/walk", "repo/contents", "repo/plumbing", "repo/exchange", "merge", "branch", "branch/journal", "branch/runset", "branch/conflicts", "branch/dispute", "consensus/directory", "contract/table/keyless", "contract/table/format/oplines", "contract/table/format", "contract/table/format/notation", "contract/table/spelling", "contract/table/long", "contract/sql", "contract/table", "contract/value", "contract", "repo/state", "repo/state/key", "repo/ref", "repo/key", "repo/store", "repo/object",
@@ -376,21 +393,11 @@ func house() []room {
 			},
 		},
 		{
-			path: "repo/sqlquery",
-			below: []string{
-				"repo/words", "repo/sqlquery/calendar", "repo/index", "repo/columnar", "repo/sqlquery/dialect", "repo/sqlquery/param", "contract/exact", "repo/query", "repo/exchange", "contract/table/format", "contract/table", "contract/value", "repo/state/key", "repo/ref",
-			},
-			outside: []string{sqlite},
-			tests:   []string{"repo", "branch"},
-		},
-		{path: "repo/sqlquery/dialect", below: []string{"repo/sqlquery/param", "contract/exact", "contract/value"}},
-		{path: "repo/sqlquery/calendar", below: []string{"contract/exact"}},
-		{path: "repo/sqlquery/param", below: []string{"contract/value"}},
-		{
 			path:    "repo/index",
-			below:   []string{"repo/columnar", "repo/query", "repo/plumbing", "repo/erasure", "contract/rule", "contract/engine", "contract/table", "repo/state", "repo/state/key", "repo/object"},
+			below:   []string{"repo/fulltext", "contract/value", "repo/columnar", "repo/query", "repo/plumbing", "repo/erasure", "contract/rule", "contract/engine", "contract/table", "repo/state", "repo/state/key", "repo/object"},
 			outside: []string{billy},
 		},
+		{path: "repo/fulltext", outside: []string{xtext}},
 		{
 			path:  "repo/columnar",
 			below: []string{"repo/query", "repo/plumbing", "repo/erasure", "contract/table/rowcode", "contract/exact", "contract/value", "repo/state", "repo/state/key", "repo/object"},

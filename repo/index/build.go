@@ -40,7 +40,13 @@ func build(ctx context.Context, f folder, d *Definition, t *query.TableReader) e
 		}
 
 		for row := range b.Len() {
-			s.add(d.appendEntry(s.data, b, row))
+			if !d.isOfWords {
+				s.add(d.appendEntry(s.data, b, row))
+				continue
+			}
+			for _, e := range d.wordEntries(b, row) {
+				s.add(append(s.data, e...))
+			}
 		}
 		if s.sizeBytes() > runBytes {
 			if err := s.spill(); err != nil {

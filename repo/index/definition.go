@@ -9,6 +9,7 @@ import (
 	"aergo/contract/rule"
 	"aergo/contract/table"
 	"aergo/repo/columnar"
+	"aergo/repo/fulltext"
 	"aergo/repo/object"
 	"aergo/repo/state"
 	"aergo/repo/state/key"
@@ -31,7 +32,8 @@ type Definition struct {
 	Origin  Origin
 	Columns []string // as they are called now
 
-	fields []columnar.Field
+	fields    []columnar.Field
+	isOfWords bool
 }
 
 // Of returns the indexes of a table: those that its schema declares, then those of its rules. One whose column is gone,
@@ -78,6 +80,9 @@ func (d *Definition) id(erased object.Hash) object.Hash {
 	for _, f := range d.fields {
 		b = fmt.Appendf(b, " %q %t %d %s", f.Name, f.InKey, f.Part, f.Type)
 	}
+	if d.isOfWords {
+		b = append(b, " words "+fulltext.Version...)
+	}
 	return object.Sum(b)
 }
 
@@ -107,6 +112,17 @@ func (d *Definition) appendEntry(dst []byte, b *columnar.Batch, row int) []byte 
 	}
 	tuple := b.Keys.At(row)
 	return binary.BigEndian.AppendUint16(append(dst, tuple...), uint16(len(tuple)))
+}
+
+// entriesOf returns all entries of a row, ascending.
+func (d *Definition) entriesOf(b *columnar.Batch, row int) [][]byte {
+	if d.isOfWords {
+		return d.wordEntries(b, row)
+	}
+	if only := d.appendEntry(nil, b, row); only != nil {
+		return [][]byte{only}
+	}
+	return nil
 }
 
 // tupleOf returns the encoded key of an entry's row, and false if it is no entry.

@@ -1,7 +1,8 @@
 // Package index finds the rows of a table by their values in other columns than those of the key.
 //
-// A schema declares indexes, and has one for each rule that is unique or refers to another table. Their entries are
-// derived: no block has them, and nothing that writes rows knows of them. They lie in the folder for derived data,
+// A schema declares indexes, and has one for each rule that is unique or refers to another table; those of words
+// (words.go) need no declaration. Their entries are derived: no block has them, and nothing that writes rows knows of them.
+// They lie in the folder for derived data,
 //
 //	indexes/ERASURES-DEFINITION/STATE        all entries that the index has in a state
 //	indexes/ERASURES-DEFINITION/STATE-BASE   those that have come and gone since the state BASE

@@ -25,7 +25,8 @@ const (
 	// rewriteShare is how many entries are written again, at most, to save others the reading of one change.
 	rewriteShare = 2048
 	// maxChangedRows bounds a difference, which is held in memory.
-	maxChangedRows = 1 << 18
+	maxChangedRows    = 1 << 18
+	maxChangedEntries = 8 * maxChangedRows
 )
 
 // open returns an index for the state of a table. It fails with ErrUnavailable, or because the table cannot be read.
@@ -157,12 +158,12 @@ func (x *index) advance(ctx context.Context, t *query.TableReader, most int) boo
 
 	splitter := columnar.NewSplitter(x.def.fields)
 	var one columnar.Batch
-	entryOf := func(k, stored []byte) []byte {
+	entriesOf := func(k, stored []byte) [][]byte {
 		if stored == nil {
 			return nil
 		}
 		splitter.Split(&one, k[len(rows.From):], stored)
-		return x.def.appendEntry(nil, &one, 0)
+		return x.def.entriesOf(&one, 0)
 	}
 
 	var changes []entry
@@ -170,8 +171,10 @@ func (x *index) advance(ctx context.Context, t *query.TableReader, most int) boo
 		if most--; most < 0 {
 			return errTooFar
 		}
-		if gone, come := entryOf(k, before), entryOf(k, after); !bytes.Equal(gone, come) {
-			changes = append(changes, entry{gone, true}, entry{come, false})
+		was, is := entriesOf(k, before), entriesOf(k, after)
+		changes = appendMissing(appendMissing(changes, was, is, true), is, was, false)
+		if len(changes) > maxChangedEntries {
+			return errTooFar
 		}
 		x.behind++
 		return nil
@@ -180,10 +183,19 @@ func (x *index) advance(ctx context.Context, t *query.TableReader, most int) boo
 		return false
 	}
 
-	changes = slices.DeleteFunc(changes, func(e entry) bool { return e.bytes == nil })
 	slices.SortFunc(changes, compareEntries)
 	x.changes, x.tree = mergedLists(x.changes, changes), tree
 	return true
+}
+
+// appendMissing appends those entries that others, which ascend, do not have, as gone or as come.
+func appendMissing(changes []entry, all, others [][]byte, gone bool) []entry {
+	for _, e := range all {
+		if _, has := slices.BinarySearchFunc(others, e, bytes.Compare); !has {
+			changes = append(changes, entry{e, gone})
+		}
+	}
+	return changes
 }
 
 // save writes a file for the state of an index, if that pays and can be done, and returns the index to go on with.

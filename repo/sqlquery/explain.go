@@ -91,6 +91,8 @@ func (s *session) explained(line string) []string {
 // way says by what a plan finds its rows.
 func (p *plan) way() string {
 	switch {
+	case p.table.only != nil && !p.isPoint():
+		return "words"
 	case p.index != nil:
 		return "index " + p.index.Name
 	case p.keyed != nil:

@@ -36,6 +36,8 @@ func (s *session) Narrow(described *dialect.Table, want dialect.Reading) (*diale
 
 	if want.Keys != nil {
 		t.only = func() ([][]byte, bool, error) { return want.Keys, true, nil }
+	} else if want.Words != nil {
+		t.only = whole.wordSearch(want.Words)
 	}
 
 	t.module = "n" + strconv.Itoa(s.narrowed)

@@ -269,6 +269,9 @@ func (p *plan) estimate(info *sqlite3.IndexInfo) {
 
 	cost := rows
 	switch {
+	case t.only != nil && !p.isPoint():
+		rows = math.Sqrt(rows)
+		cost = rows
 	case p.index != nil:
 		rows = min(rows, p.indexedRows())
 		cost = min(cost/2, rows*indexedRowCost)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/ncruces/go-sqlite3"
 
+	"aergo/repo/sqlquery/advice"
 	"aergo/repo/sqlquery/dialect"
 )
 
@@ -212,7 +213,7 @@ func (s *session) fault(q *dialect.Query, err error) error {
 		help = q.Help(name)
 		detail, _, _ = strings.Cut(detail, " - ") // with SQLite's own hint
 	} else if name, ok := strings.CutPrefix(detail, "no such function: "); ok {
-		help = dialect.FunctionHelp(name)
+		help = advice.OnFunction(name)
 	} else if strings.HasSuffix(detail, notNumber) {
 		help = "WHERE leaves such rows out"
 	} else if word, ok := strings.CutSuffix(strings.TrimPrefix(detail, `near "`), `": syntax error`); ok && s.words[strings.ToLower(word)] {

@@ -1,6 +1,7 @@
 package sqlquery
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -14,12 +15,14 @@ import (
 	"aergo/repo/index"
 	"aergo/repo/query"
 	"aergo/repo/sqlquery/dialect"
+	"aergo/repo/sqlquery/routine"
 )
 
 // limits bound what a script may take.
 type limits struct {
 	memoryBytes int64 // for SQLite, and as much again for what it sorts and groups
 	valueBytes  int   // of a value or a row on its way through SQLite
+	steps       int64 // of the functions of contracts in a statement; 0 for the usual ones
 }
 
 const (
@@ -62,6 +65,12 @@ type attempt struct {
 	cursors     map[*rowsCursor]bool // that are open
 	hashBytes   int
 	medianBytes int64
+	routines    []routine.Function // by their numbers
+	leftSteps   int64              // for these
+}
+
+func (l limits) newAttempt() attempt {
+	return attempt{cursors: map[*rowsCursor]bool{}, leftSteps: l.steps}
 }
 
 // endAttempt gives back what an attempt has, also if SQLite has broken down in it.
@@ -69,7 +78,7 @@ func (s *session) endAttempt() {
 	for c := range s.cursors {
 		c.stop()
 	}
-	s.attempt = attempt{cursors: map[*rowsCursor]bool{}}
+	s.attempt = s.newAttempt()
 }
 
 // tableRef is a table as a statement names it.
@@ -79,10 +88,11 @@ type tableRef struct {
 }
 
 func newSession(ctx context.Context, most limits, source Source, at string, names map[string]bool) *session {
+	most.steps = cmp.Or(most.steps, routine.StatementSteps)
 	return &session{
 		ctx: ctx, limits: most, source: source, at: at, reader: source.Reader(), tables: map[tableRef]*rowsTable{}, modules: map[string]*rowsTable{},
 		histories: map[string]*dialect.Table{}, words: names, misfits: map[string]bool{}, rowByRow: map[string]bool{},
-		attempt: attempt{cursors: map[*rowsCursor]bool{}},
+		attempt: most.newAttempt(),
 	}
 }
 

@@ -3,6 +3,8 @@ package dialect
 import (
 	"slices"
 	"strings"
+
+	"aergo/repo/sqlquery/advice"
 )
 
 // Definition is what a CREATE, ALTER or DROP says.
@@ -165,22 +167,14 @@ func (p *parser) define(d *Definition) {
 	d.Columns = append(d.Columns, c)
 }
 
-// ruleHelp is about rules of other databases.
-var ruleHelp = map[string]string{
-	"autoincrement": numberHelp, "auto_increment": numberHelp,
-	"collate":   "lower(a) = lower(b) takes capitals for small letters",
-	"generated": "a query computes it",
-	"on":        "leave it out: a row that others refer to cannot be deleted, and its key cannot change",
-}
-
 // pass passes over rules, which AERGOSQL reads, up to the next part of the definition. It says whether PRIMARY KEY is among them.
 func (p *parser) pass() (isKey bool) {
 	for depth := 0; p.next().kind != tokenEnd && p.fault == nil; p.pos++ {
-		help, isOther := ruleHelp[p.next().word]
+		help := advice.OnRule(p.next().word)
 		switch {
 		case depth == 0 && p.is(",", ")"):
 			return isKey
-		case depth == 0 && isOther:
+		case depth == 0 && help != "":
 			p.fail("%s is no rule of tables here", strings.ToUpper(p.shown()))
 			p.fault.Help = help
 			return false
@@ -209,11 +203,7 @@ func (p *parser) columnType(d *Definition) Kind {
 	written := strings.Join(words, " ")
 	kind, known := kindOfType(written)
 	if !known && p.fault == nil {
-		help := typeHelp[written]
-		if help == "" {
-			help = "types are integer, decimal, text, date, time, timestamp, timestamptz, bool, bytes, list and any"
-		}
-		p.fault = ErrorAt(p.source, first.at, help, "no type is called %s", written)
+		p.fault = ErrorAt(p.source, first.at, advice.OnType(written), "no type is called %s", written)
 		p.pos = len(p.tokens) - 1
 	}
 	if kind.isDate() {
@@ -238,15 +228,6 @@ func kindOfType(written string) (Kind, bool) {
 	}
 	return Any, false
 }
-
-// typeHelp says what to write in place of types of other databases.
-var typeHelp = map[string]string{
-	"enum": "TEXT CHECK (size IN ('small', 'large'))", "int unsigned": "INTEGER CHECK (n >= 0)", "integer unsigned": "INTEGER CHECK (n >= 0)",
-	"bigint unsigned": "INTEGER CHECK (n >= 0)", "serial": numberHelp, "bigserial": numberHelp,
-	"json": jsonHelp, "jsonb": jsonHelp,
-}
-
-const jsonHelp = "LIST holds a list; members of an object are columns: address.city TEXT"
 
 func isConstraint(word string) bool {
 	return slices.Contains([]string{"unique", "check", "default", "references", "foreign", "constraint", "collate", "generated", "autoincrement", "auto_increment"}, word)

@@ -88,7 +88,7 @@ func (e *expr) readsText() bool {
 		return e.as == "" && (e.kind == Text || e.kind == Bytes)
 	case opCall:
 		switch e.word {
-		case "length", "octet_length", "instr", "unicode", "like", "glob", "typeof":
+		case "length", "octet_length", "instr", "unicode", "like", "glob", "typeof", "matches", "match_rank":
 			return true
 		case "date", "time", "datetime", "strftime", "timediff", "printf", "format":
 			return false

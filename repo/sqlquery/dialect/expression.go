@@ -120,7 +120,13 @@ func (p *parser) operator(left *expr, level int) *expr {
 		e.does = opIn
 		e.args = []*expr{left}
 		p.set(e)
-	case "like", "glob", "regexp", "match":
+	case "match":
+		search := &expr{does: opCall, token: t, word: "matches", call: &call{}, args: []*expr{left, p.expression(level)}}
+		if e.word == "match" {
+			return search
+		}
+		e.does, e.word, e.args = opList, "", []*expr{p.node(&expr{does: opPrefix, token: t, word: "not", args: []*expr{p.node(search)}})}
+	case "like", "glob", "regexp":
 		e.args = []*expr{left, p.expression(level)}
 		if p.accept("escape") {
 			e.args = append(e.args, p.expression(levelEscape))
@@ -178,6 +184,11 @@ func (p *parser) operand() *expr {
 	case p.is("cast"):
 		p.conversion(e)
 	case t.kind == tokenWord && p.behind(1).word == "(" && (!isReserved(t.word) || p.is("like", "glob", "regexp", "match", "left", "right")):
+		p.function(e)
+	case p.isName() && p.behind(1).word == "." && p.behind(3).word == "(": // of a contract
+		e.names = []token{p.take(), p.behind(1)}
+		e.word = e.names[0].name() + "." + e.names[1].name()
+		p.pos++
 		p.function(e)
 	case p.isName():
 		e.does = opColumn

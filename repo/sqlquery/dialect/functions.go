@@ -10,12 +10,15 @@ var results = map[string]Kind{
 	"date": Text, "time": Text, "datetime": Text, "strftime": Text, "timediff": Text, "json_type": Text,
 	"json": JSON, "json_array": JSON, "json_object": JSON, "json_group_array": JSON, "json_group_object": JSON, "json_quote": JSON, "json_patch": JSON,
 	"json_set": JSON, "json_insert": JSON, "json_replace": JSON, "json_remove": JSON,
-	"julianday": Float, "percent_rank": Float, "cume_dist": Float, "sqrt": Float, "pow": Float, "power": Float, "exp": Float, "pi": Float,
+	"matches": Bool, "match_rank": Float, "julianday": Float, "percent_rank": Float, "cume_dist": Float, "sqrt": Float, "pow": Float, "power": Float, "exp": Float, "pi": Float,
 	"ln": Float, "log": Float, "log10": Float, "log2": Float, "sin": Float, "cos": Float, "tan": Float, "atan2": Float,
 }
 
 // call resolves a call of a function.
 func (r *resolver) call(e *expr, sc *scope) error {
+	if e.names != nil {
+		return r.routine(e)
+	}
 	if err := r.terms(e.call.order, sc, nil); err != nil {
 		return err
 	}
@@ -69,6 +72,8 @@ func (r *resolver) call(e *expr, sc *scope) error {
 			values = append(values[:1:1], e.args[2])
 		}
 		e.result(kindOf(values...))
+	case "matches", "match_rank":
+		e.as, e.kind = e.word, results[e.word]
 	case "typeof":
 		if e.kind = Text; kindOf(e.args...).isExact() {
 			e.as = "num_typeof"

@@ -31,6 +31,10 @@ func (anyTable) Count(_ *Table, all []Condition) (uint64, bool, error) { return 
 
 func (anyTable) Narrow(t *Table, _ Reading) (*Table, error) { return t, nil }
 
+func (anyTable) Routine(_, _, _ string) (Routine, error) {
+	return Routine{Parameters: []Kind{Text}, Result: Number}, nil
+}
+
 // FuzzScripts takes a script the way that sqlquery and sqledit do. Whatever it is, it is refused at a place,
 // or becomes one statement for SQLite for each of its own.
 func FuzzScripts(f *testing.F) {
@@ -51,6 +55,8 @@ func FuzzScripts(f *testing.F) {
 		`UPDATE shop SET price = (price - 1) + o.id, (name, paid) = (SELECT 'a', 1), (id, tags) = (1, 2) FROM other o WHERE EXISTS (SELECT 1)`,
 		`WITH gone AS (SELECT 1) DELETE FROM shop WHERE id IN gone AND name COLLATE nocase NOTNULL`,
 		`PRAGMA foreign_keys=OFF; CREATE TABLE IF NOT EXISTS shop (id integer NOT NULL, price numeric(9, 2) DEFAULT 0, PRIMARY KEY (id))`,
+		`SELECT token.balance(name), median(price), match_rank(shop, 'a') FROM shop WHERE shop MATCH 'a*' AND left NOT MATCH :b`,
+		`CREATE OR REPLACE VIEW v (a) AS SELECT id FROM shop; DROP VIEW IF EXISTS v; DELETE FROM shop RETURNING *, id + 1 AS next`,
 		`CREATE TABLE copy AS SELECT * FROM shop; DROP TABLE IF EXISTS shop`,
 		`ALTER TABLE shop ADD COLUMN note text; ALTER TABLE shop RENAME note TO remark; ALTER TABLE shop DROP COLUMN remark`,
 	} {

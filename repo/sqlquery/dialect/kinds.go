@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"aergo/contract/exact"
+	"aergo/repo/sqlquery/lexeme"
 )
 
 // joined returns the kind of values that are of several kinds.
@@ -92,6 +93,9 @@ func (r *resolver) window(w *window, sc *scope) error {
 func (r *resolver) expr(e *expr, sc *scope) error {
 	e.kind, e.source, e.as, e.wrap = Unknown, nil, "", wrapNone
 	e.odd, e.guard, e.instead = false, "", nil
+	if e.isSearch() {
+		e.spread(sc)
+	}
 	if err := r.all(e.args, sc); err != nil {
 		return err
 	}
@@ -200,7 +204,7 @@ func (r *resolver) literal(e *expr) error {
 	case tokenBytes:
 		e.kind = Bytes
 	case tokenNumber:
-		if e.kind = Integer; isHex(e.token.text) {
+		if e.kind = Integer; lexeme.IsHex(e.token.text) {
 			return nil
 		}
 		e.as = strings.ReplaceAll(e.token.text, "_", "") // 1_000

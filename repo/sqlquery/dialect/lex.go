@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"strings"
 	"unicode/utf8"
+
+	"aergo/repo/sqlquery/lexeme"
 )
 
 // Error is what is wrong with a statement, and where.
@@ -76,19 +78,11 @@ func (t token) name() string {
 	return strings.ReplaceAll(inner, mark+mark, mark)
 }
 
-func isWordStart(c byte) bool {
-	return c == '_' || c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z' || c >= utf8.RuneSelf
-}
-
-func isDigit(c byte) bool { return c >= '0' && c <= '9' }
-
-func isWordPart(c byte) bool { return isWordStart(c) || isDigit(c) || c == '$' }
-
 // lex cuts a source into tokens, the last of which is a tokenEnd.
 func lex(source string) ([]token, error) {
 	var tokens []token
 	for at := 0; ; {
-		at = skip(source, at)
+		at = lexeme.Skip(source, at)
 		if at < 0 {
 			return nil, ErrorAt(source, strings.LastIndex(source, "/*"), "write */ behind it", "the comment has no end")
 		}
@@ -100,27 +94,27 @@ func lex(source string) ([]token, error) {
 		n := 1
 		switch c := rest[0]; {
 		case (c == 'x' || c == 'X') && len(rest) > 1 && rest[1] == '\'':
-			t.kind, n = tokenBytes, quoted(rest[1:], '\'')
+			t.kind, n = tokenBytes, lexeme.QuotedLength(rest[1:], '\'')
 			if n > 0 {
 				n++
 			}
-		case isWordStart(c):
-			for t.kind = tokenWord; n < len(rest) && isWordPart(rest[n]); n++ {
+		case lexeme.IsWordStart(c):
+			for t.kind = tokenWord; n < len(rest) && lexeme.IsWordPart(rest[n]); n++ {
 			}
-		case isDigit(c), c == '.' && len(rest) > 1 && isDigit(rest[1]):
-			t.kind, n = tokenNumber, numberLength(rest)
+		case lexeme.IsDigit(c), c == '.' && len(rest) > 1 && lexeme.IsDigit(rest[1]):
+			t.kind, n = tokenNumber, lexeme.NumberLength(rest)
 		case c == '\'':
-			t.kind, n = tokenText, quoted(rest, c)
+			t.kind, n = tokenText, lexeme.QuotedLength(rest, c)
 		case c == '"', c == '`':
-			t.kind, n = tokenName, quoted(rest, c)
+			t.kind, n = tokenName, lexeme.QuotedLength(rest, c)
 		case c == '[':
 			t.kind, n = tokenName, 1+strings.IndexByte(rest, ']')
 		case strings.HasPrefix(rest, "::"):
 			return nil, ErrorAt(source, at, "write CAST(x AS TYPE)", ":: has no meaning here")
-		case strings.IndexByte("?:@$", c) >= 0 && parameterLength(rest) > 0:
-			t.kind, n = tokenParameter, parameterLength(rest)
+		case strings.IndexByte("?:@$", c) >= 0 && lexeme.ParameterLength(rest) > 0:
+			t.kind, n = tokenParameter, lexeme.ParameterLength(rest)
 		default:
-			t.kind, n = tokenSign, signLength(rest)
+			t.kind, n = tokenSign, lexeme.SignLength(rest)
 		}
 		if n == 0 && t.kind == tokenSign {
 			r, _ := utf8.DecodeRuneInString(rest)
@@ -147,67 +141,4 @@ func namesAtPoints(tokens []token) []token {
 		}
 	}
 	return tokens
-}
-
-// skip passes over space and comments. It returns -1 if a comment has no end.
-func skip(source string, at int) int {
-	for at < len(source) {
-		rest := source[at:]
-		switch {
-		case strings.IndexByte(" \t\n\r\f", rest[0]) >= 0:
-			at++
-		case strings.HasPrefix(rest, "--"):
-			line, _, _ := strings.Cut(rest, "\n")
-			at += len(line)
-		case strings.HasPrefix(rest, "/*"):
-			n := strings.Index(rest[2:], "*/")
-			if n < 0 {
-				return -1
-			}
-			at += n + 4
-		default:
-			return at
-		}
-	}
-	return at
-}
-
-// quoted returns the length of what stands between two marks, a doubled mark being part of it; 0 if the second is
-// missing.
-func quoted(s string, mark byte) int {
-	for i := 1; i < len(s); i++ {
-		if s[i] != mark {
-			continue
-		}
-		if i+1 < len(s) && s[i+1] == mark {
-			i++
-			continue
-		}
-		return i + 1
-	}
-	return 0
-}
-
-// numberLength returns the length of the number that s begins with, and of what is stuck to it.
-func numberLength(s string) int {
-	n := 0
-	for n < len(s) && (isWordPart(s[n]) || s[n] == '.' || (s[n] == '+' || s[n] == '-') && strings.IndexByte("eE", s[n-1]) >= 0 && !isHex(s)) {
-		n++
-	}
-	return n
-}
-
-func isHex(s string) bool { return len(s) > 1 && s[0] == '0' && (s[1] == 'x' || s[1] == 'X') }
-
-// signLength returns the length of the operator that s begins with, 0 if none.
-func signLength(s string) int {
-	for _, sign := range [...]string{"->>", "->", "||", "<<", ">>", "<=", ">=", "<>", "==", "!="} {
-		if strings.HasPrefix(s, sign) {
-			return len(sign)
-		}
-	}
-	if strings.IndexByte("+-*/%|&<>=~(),.;", s[0]) >= 0 {
-		return 1
-	}
-	return 0
 }

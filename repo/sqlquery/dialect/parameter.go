@@ -24,22 +24,6 @@ type parameter struct {
 	kind  Kind         // that its places ask for; Null if none does
 }
 
-// parameterLength returns the length of the parameter that s begins with, 0 if a name is missing.
-func parameterLength(s string) int {
-	isPart := isWordPart
-	if s[0] == '?' {
-		isPart = isDigit
-	}
-	n := 1
-	for n < len(s) && isPart(s[n]) {
-		n++
-	}
-	if n == 1 && s[0] != '?' {
-		return 0
-	}
-	return n
-}
-
 // nameParameters gives each parameter its name for a word, behind a $. A ? follows the highest number before it.
 func nameParameters(tokens []token) []token {
 	highest := 0

@@ -3,6 +3,8 @@ package dialect
 import (
 	"slices"
 	"strings"
+
+	"aergo/repo/sqlquery/advice"
 )
 
 // Statement is a statement of a script.
@@ -127,7 +129,7 @@ func (p *parser) statement() *Statement {
 	if p.next().kind != tokenEnd && !p.is(";") {
 		chosen := s.verb != Select && p.is("order", "limit")
 		if p.fail("%s is not expected here", p.shown()); chosen {
-			p.fault.Help = chosenHelp
+			p.fault.Help = advice.OnLimit
 		}
 	}
 	return s

@@ -3,6 +3,8 @@ package dialect
 import (
 	"slices"
 	"strings"
+
+	"aergo/repo/sqlquery/advice"
 )
 
 // parser reads tokens. After a fault it reads nothing more.
@@ -53,7 +55,7 @@ func (p *parser) expect(word string) {
 // fail ends the reading at the next token.
 func (p *parser) fail(format string, args ...any) {
 	if p.fault == nil {
-		p.fault = ErrorAt(p.source, p.next().at, elsewhere[p.next().word], format, args...)
+		p.fault = ErrorAt(p.source, p.next().at, advice.OnWord(p.next().word), format, args...)
 	}
 	p.pos = len(p.tokens) - 1
 }

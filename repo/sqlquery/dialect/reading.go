@@ -17,6 +17,8 @@ type Reading struct {
 	Measures []Measure
 	// Keys are the encoded keys of the only rows that it wants, ascending; nil for all.
 	Keys [][]byte
+	// Words are in all rows that count, which the statement looks at again.
+	Words *Words
 }
 
 // narrow tells the catalogue what a resolved query wants of each of its tables.
@@ -49,17 +51,18 @@ func (r *resolver) narrowPart(p *part, q *query) error {
 
 	for i, s := range tables {
 		conditions, decided := p.conditionsOn(s)
-		if i == 0 && !r.isRandom {
+		words := p.wordsOn(s)
+		if i == 0 && !r.isRandom && words == nil {
 			if done, err := r.summarize(p, q, s, conditions, decided); err != nil {
 				return err
 			} else if done {
 				continue
 			}
 		}
-		if conditions == nil {
+		if conditions == nil && words == nil {
 			continue
 		}
-		t, err := r.catalogue.Narrow(s.table, Reading{Conditions: conditions})
+		t, err := r.catalogue.Narrow(s.table, Reading{Conditions: conditions, Words: words})
 		if err != nil {
 			return err
 		}

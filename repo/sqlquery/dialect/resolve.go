@@ -43,6 +43,8 @@ type Catalogue interface {
 	Count(t *Table, all []Condition) (n uint64, known bool, err error)
 	// Narrow returns a table of the repository that gives what one place of a statement wants of it, nil if it cannot.
 	Narrow(t *Table, want Reading) (*Table, error)
+	// Routine returns a function of a contract at a revision, as for Table.
+	Routine(contract, name, revision string) (Routine, error)
 }
 
 // resolver finds out what names mean, and which kinds values have.
@@ -321,7 +323,9 @@ func (r *resolver) origin(s *source, sc *scope) error {
 
 // about gives an error of the catalogue a place, unless it has one.
 func (r *resolver) about(t token, err error) error {
-	if e := new(Error); errors.As(err, &e) {
+	if e := new(Error); errors.As(err, &e) && e.Line == 0 {
+		return r.at(t, e.Help, "%s", e.Detail)
+	} else if e.Line > 0 {
 		return err
 	}
 	e := ErrorAt(r.source, t.at, "", "%v", err)

@@ -1,6 +1,11 @@
-package dialect
+// Package advice says what to write in the place of words that other databases know and aergo's SQL does not. It reads no
+// statement.
+package advice
 
-import "strings"
+import (
+	"cmp"
+	"strings"
+)
 
 // elsewhere has words that other databases know where this one does not, with what to write instead.
 var elsewhere = map[string]string{
@@ -19,10 +24,13 @@ var elsewhere = map[string]string{
 	"&":           "write AND",
 }
 
+// OnWord returns the advice for a word in lower case at which a statement cannot be read on; empty if there is none.
+func OnWord(word string) string { return elsewhere[word] }
+
 const numberHelp = "rows get no number by themselves: (SELECT coalesce(max(id), 0) + 1 FROM t) is the next one"
 
-// chosenHelp is for an UPDATE or a DELETE of some rows.
-const chosenHelp = "WHERE id IN (SELECT id FROM t ORDER BY ... LIMIT 10) says which rows"
+// OnLimit is for an UPDATE or a DELETE of some rows.
+const OnLimit = "WHERE id IN (SELECT id FROM t ORDER BY ... LIMIT 10) says which rows"
 
 // functionsElsewhere are those of other databases.
 var functionsElsewhere = map[string]string{
@@ -34,10 +42,35 @@ var functionsElsewhere = map[string]string{
 	"isnull": "coalesce(a, b)", "left": "substr(text, 1, n)", "right": "substr(text, -n)", "least": "min(a, b)", "greatest": "max(a, b)",
 }
 
-// FunctionHelp says what to call in place of a function that there is not.
-func FunctionHelp(name string) string {
+// OnFunction says what to call in place of a function that there is not.
+func OnFunction(name string) string {
 	if instead, ok := functionsElsewhere[strings.ToLower(name)]; ok {
 		return instead + " does that"
 	}
 	return "functions are those of SQLite"
+}
+
+// ruleHelp is about rules of other databases.
+var ruleHelp = map[string]string{
+	"autoincrement": numberHelp, "auto_increment": numberHelp,
+	"collate":   "lower(a) = lower(b) takes capitals for small letters",
+	"generated": "a query computes it",
+	"on":        "leave it out: a row that others refer to cannot be deleted, and its key cannot change",
+}
+
+// OnRule returns the advice for a word that begins a rule elsewhere, and the empty text for other words.
+func OnRule(word string) string { return ruleHelp[word] }
+
+// typeHelp says what to write in place of types of other databases.
+var typeHelp = map[string]string{
+	"enum": "TEXT CHECK (size IN ('small', 'large'))", "int unsigned": "INTEGER CHECK (n >= 0)", "integer unsigned": "INTEGER CHECK (n >= 0)",
+	"bigint unsigned": "INTEGER CHECK (n >= 0)", "serial": numberHelp, "bigserial": numberHelp,
+	"json": jsonHelp, "jsonb": jsonHelp,
+}
+
+const jsonHelp = "LIST holds a list; members of an object are columns: address.city TEXT"
+
+// OnType says what to write in place of a type that there is not.
+func OnType(name string) string {
+	return cmp.Or(typeHelp[name], "types are integer, decimal, text, date, time, timestamp, timestamptz, bool, bytes, list and any")
 }

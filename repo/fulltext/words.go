@@ -1,0 +1,88 @@
+// Package fulltext finds words in texts: whatever their capitals and accents are, by their beginnings, and as phrases.
+//
+// It knows neither tables nor languages: there are no stems and no words that do not count. What it says of a text depends on
+// that text alone, so it is the same at every revision.
+package fulltext
+
+import (
+	"iter"
+	"unicode"
+	"unicode/utf8"
+
+	"golang.org/x/text/unicode/norm"
+)
+
+// Version changes with the words that a text has. Indexes of another one are of no use.
+const Version = "1 " + unicode.Version + " " + norm.Version
+
+// Words returns the words of a text, folded: runs of letters and digits, and each character of scripts that write no spaces. A
+// word is valid until the next one.
+func Words(text []byte) iter.Seq[[]byte] {
+	return func(yield func([]byte) bool) {
+		word := make([]byte, 0, 64)
+		end := func() bool {
+			whole := word
+			word = word[:0]
+			return len(whole) == 0 || yield(whole)
+		}
+
+		for rest := decomposed(text); len(rest) > 0; {
+			r, size := utf8.DecodeRune(rest)
+			rest = rest[size:]
+			switch {
+			case r >= 'a' && r <= 'z', r >= '0' && r <= '9':
+				word = append(word, byte(r))
+			case isAccent(r):
+			case standsAlone(r):
+				if !end() {
+					return
+				}
+				word = utf8.AppendRune(word, r)
+				if !isVoiced(rest) && !end() {
+					return
+				}
+			case unicode.IsLetter(r) || unicode.IsNumber(r) || unicode.IsMark(r):
+				if word = appendFolded(word, r); isVoicing(r) && !end() {
+					return
+				}
+			case !end():
+				return
+			}
+		}
+		end()
+	}
+}
+
+// decomposed returns a text in which accents stand behind their letters, and ligatures are taken apart.
+func decomposed(text []byte) []byte {
+	if norm.NFKD.QuickSpan(text) == len(text) {
+		return text
+	}
+	return norm.NFKD.Bytes(text)
+}
+
+// isAccent says whether a character is a mark of Latin, Greek or Cyrillic letters, or a soft hyphen. Other scripts spell with theirs.
+func isAccent(r rune) bool { return r >= 0x300 && r <= 0x36f || r == 0xad }
+
+func standsAlone(r rune) bool {
+	return r >= 0x2e80 && unicode.In(r, unicode.Han, unicode.Hiragana, unicode.Katakana)
+}
+
+// isVoicing says whether a character is one of the two marks that belong to the kana before it.
+func isVoicing(r rune) bool { return r == 0x3099 || r == 0x309a }
+
+func isVoiced(rest []byte) bool {
+	r, _ := utf8.DecodeRune(rest)
+	return isVoicing(r)
+}
+
+// plainLetters are written for small letters that Unicode does not take apart.
+var plainLetters = map[rune]string{'ß': "ss", 'æ': "ae", 'œ': "oe", 'ø': "o", 'ł': "l", 'đ': "d"}
+
+func appendFolded(word []byte, r rune) []byte {
+	r = unicode.ToLower(unicode.ToUpper(r))
+	if r >= utf8.RuneSelf && plainLetters[r] != "" {
+		return append(word, plainLetters[r]...)
+	}
+	return utf8.AppendRune(word, r)
+}

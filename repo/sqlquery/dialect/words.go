@@ -1,0 +1,59 @@
+package dialect
+
+import (
+	"slices"
+	"strings"
+)
+
+// Words asks for rows that have the words of a pattern in some columns.
+type Words struct {
+	Columns []string
+	Pattern string
+}
+
+// isSearch says whether an expression looks for words. Its last argument is the pattern, and the others are the texts.
+func (e *expr) isSearch() bool {
+	return e.does == opCall && (e.word == "matches" || e.word == "match_rank") && len(e.args) > 1
+}
+
+// spread puts all columns of a table that can hold texts in the place of its name, in a search.
+func (e *expr) spread(sc *scope) {
+	first := e.args[0]
+	if len(e.args) != 2 || first.does != opColumn || len(first.names) != 1 {
+		return
+	}
+	at := slices.IndexFunc(sc.sources, func(s *source) bool { return strings.EqualFold(s.calledName(), first.names[0].name()) })
+	if sc.column(first); at < 0 || first.source != nil {
+		return
+	}
+
+	texts := []*expr{literal("NULL", first.token.at)} // for a table that has none
+	for _, c := range sc.sources[at].columns {
+		if c.Kind.HasWords() {
+			texts = append(texts, columnOf(sc.sources[at], c.Name, first.token.at))
+		}
+	}
+	e.args = append(texts[min(1, len(texts)-1):], e.args[1])
+}
+
+// HasWords says whether the values of a kind are searched where a whole table is.
+func (k Kind) HasWords() bool { return k == Text || k == Any || k == JSON }
+
+// wordsOn returns what a WHERE wants all rows of a table to match, nil if nothing.
+func (p *part) wordsOn(s *source) *Words {
+	for _, e := range conjuncts(p.where, nil) {
+		if !e.isSearch() || e.word != "matches" {
+			continue
+		}
+		texts, pattern := e.args[:len(e.args)-1], e.args[len(e.args)-1]
+		isOther := func(a *expr) bool { return a.does != opColumn || a.source != s || !a.kind.HasWords() }
+		if pattern.does == opLiteral && pattern.token.kind == tokenText && !slices.ContainsFunc(texts, isOther) {
+			want := &Words{Pattern: pattern.token.name()}
+			for _, a := range texts {
+				want.Columns = append(want.Columns, a.as)
+			}
+			return want
+		}
+	}
+	return nil
+}
