@@ -277,6 +277,24 @@ func TestTheColumnsOfAnIndexAreAVector(t *testing.T) {
 	}
 }
 
+func TestViewsAndFunctionsAreListed(t *testing.T) {
+	c := shop(t)
+	_, err := c.repo.SetContract(t.Context(), "tax", []byte(`-- Adds the tax.
+CREATE FUNCTION gross(net DECIMAL, percent INTEGER) RETURNS DECIMAL AS RETURN net * (100 + percent) / 100; END;`))
+	must.Do(t, err)
+	repotest.Commit(t, c.repo, "tax")
+	c.want(t, "CREATE VIEW public.rush AS SELECT id, amount::int AS whole FROM public.orders WHERE note ILIKE 'r%'", "")
+
+	c.want(t, "SELECT * FROM public.rush", "3|120")
+	c.want(t, "SELECT table_type, column_name, data_type FROM information_schema.tables JOIN information_schema.columns USING (table_name) WHERE table_name = 'rush'",
+		"VIEW|id|bigint; VIEW|whole|bigint")
+	c.want(t, "SELECT definition = pg_get_viewdef('rush'), definition ~ 'whole' FROM pg_views WHERE schemaname = 'public'", "t|t")
+
+	c.want(t, `SELECT proname, proargtypes, pg_get_function_arguments(oid), pg_get_function_result(oid), obj_description(oid, 'pg_proc')
+		FROM pg_proc WHERE pronamespace = 2200`, "tax.gross|1700 20|net numeric, percent bigint|numeric|Adds the tax.")
+	c.want(t, `SELECT tax.gross(100, 19)::int, public."tax.gross"(200, 19)::int`, "119|238")
+}
+
 func TestTheCatalogShowsWhatTheSessionSees(t *testing.T) {
 	c := shop(t)
 	repotest.Apply(t, c.repo, repotest.PutLine("a", 1))

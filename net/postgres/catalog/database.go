@@ -19,7 +19,6 @@ import (
 	"aergo/net/postgres/pgsql"
 	"aergo/net/postgres/wiretype"
 	"aergo/repo/index"
-	"aergo/repo/sqlquery"
 )
 
 // relation is a table, a view or an index.
@@ -30,6 +29,8 @@ type relation struct {
 	kind    string // as relkind has it: r, v or i
 	columns []column
 	rows    int64
+
+	definition string // of a view
 
 	constraints []*constraint // of a table
 	indexes     []*relation
@@ -66,6 +67,7 @@ type database struct {
 	ctx       context.Context
 	functions map[string]evaluate.Function // nil until one is looked for
 	procs     []procedure                  // likewise
+	callable  []function                   // likewise
 	schemas   map[string]*table.Schema
 	made      map[*relation][][]any
 
@@ -117,7 +119,7 @@ func (d *database) register(object any, names ...string) int64 {
 	return oid
 }
 
-// userTables returns the tables of the repository, by name.
+// userTables returns the tables of the repository, and behind them its views.
 func (d *database) userTables() []*relation {
 	if d.isRead {
 		return d.tables
@@ -130,11 +132,14 @@ func (d *database) userTables() []*relation {
 	all, err := d.session.Tables(d.ctx)
 	d.fail(err)
 	for _, t := range all {
-		r := &relation{schema: public, name: t.Name, kind: "r", rows: int64(t.Rows)}
-		r.oid, d.taken[r.name] = d.register(r, r.name), r
-		d.tables = append(d.tables, r)
+		d.tables = append(d.tables, &relation{schema: public, name: t.Name, kind: "r", rows: int64(t.Rows)})
 	}
+	d.tables = append(d.tables, d.views()...)
 	for _, r := range d.tables {
+		r.oid, d.taken[r.name] = d.register(r, r.name), r
+	}
+
+	for _, r := range d.tables[:len(all)] {
 		d.describe(r)
 	}
 	for _, r := range d.tables {
@@ -163,7 +168,9 @@ func object[T any](d *database, oid any) *T {
 func (d *database) describe(r *relation) {
 	schema := d.schemaOf(r.name)
 	if schema.IsOpen() || len(schema.Key) == 0 {
-		r.columns = d.columnsFound(r.name)
+		var err error
+		r.columns, err = d.columnsFound(r.name)
+		d.fail(err)
 	} else {
 		for _, c := range format.SchemaColumns(schema) {
 			r.columns = append(r.columns, column{name: c.Name, typ: evaluate.Type(wiretype.Of(c.Type))})
@@ -209,18 +216,6 @@ func keyOf(r *relation, schema *table.Schema) []int64 {
 		keys = append(keys, int64(n))
 	}
 	return keys
-}
-
-// columnsFound returns the columns that a query finds in a table which does not state them.
-func (d *database) columnsFound(name string) (columns []column) {
-	err := d.session.Query(d.ctx, "SELECT * FROM "+pgsql.Quote(name)+" LIMIT 0", func(r sqlquery.Row) error {
-		for _, c := range r.Columns {
-			columns = append(columns, column{name: c.Name, typ: evaluate.Type(wiretype.Of(c.Type))})
-		}
-		return nil
-	})
-	d.fail(err)
-	return columns
 }
 
 // numbers returns the numbers of some columns, and false if one is not there.

@@ -108,6 +108,11 @@ func (d *database) objectFunctions() map[string]ev.Function {
 	typeName.Lax = true
 
 	all := map[string]ev.Function{
+		"obj_description":                    d.aboutFunction(func(f function) any { return orNull(f.comment) }),
+		"pg_get_function_result":             d.aboutFunction(func(f function) any { return f.result.String() }),
+		"pg_get_function_arguments":          d.aboutFunction(function.arguments),
+		"pg_get_function_identity_arguments": d.aboutFunction(function.arguments),
+
 		"format_type": typeName,
 		"to_regclass": finding(ev.RegClass), "to_regtype": finding(ev.RegType), "to_regnamespace": finding(ev.RegNamespace),
 
@@ -117,6 +122,7 @@ func (d *database) objectFunctions() map[string]ev.Function {
 		"pg_get_expr":          ev.Func(ev.Text, func(v []any) any { return v[0] }, ev.Text, ev.OID, ev.Bool).Omitting(1),
 		"pg_get_constraintdef": ev.Func(ev.Text, d.constraintDefinition, ev.OID, ev.Bool).Omitting(1),
 		"pg_get_indexdef":      ev.Func(ev.Text, d.indexDefinition, ev.OID, ev.Int4, ev.Bool).Omitting(2),
+		"pg_get_viewdef":       ev.Func(ev.Text, d.viewDefinition, ev.RegClass, ev.Any).Omitting(1),
 		"pg_table_is_visible":  ev.Func(ev.Bool, d.isVisible, ev.OID),
 		"pg_size_pretty":       ev.Func(ev.Text, prettySize, ev.Numeric),
 		"pg_get_keywords":      ev.Func(ev.RecordType, keywords).Set(fields(ev.Text, "word", "catcode", "catdesc")...),
@@ -132,7 +138,7 @@ func (d *database) objectFunctions() map[string]ev.Function {
 	return all
 }
 
-// absentFunctions are those about what aergo lacks: comments, sizes of files, partitions, triggers and the
+// absentFunctions are those about what aergo lacks: comments on tables, sizes of files, partitions, triggers and the
 // like.
 func absentFunctions() map[string]ev.Function {
 	all := map[string]ev.Function{
@@ -148,10 +154,9 @@ func absentFunctions() map[string]ev.Function {
 		"pg_partition_tree": fixed(ev.RecordType, nil, ev.RegClass).
 			Set(slices.Concat(fields(ev.RegClass, "relid", "parentrelid"), fields(ev.Bool, "isleaf"), fields(ev.Int4, "level"))...),
 	}
-	for _, name := range strings.Fields(`obj_description col_description shobj_description pg_get_serial_sequence
-		pg_get_partkeydef pg_get_partition_constraintdef pg_get_triggerdef pg_get_ruledef pg_get_viewdef
-		pg_get_statisticsobjdef pg_get_statisticsobjdef_columns pg_get_function_sqlbody pg_get_functiondef
-		pg_get_function_result pg_get_function_arguments pg_get_function_identity_arguments`) {
+	for _, name := range strings.Fields(`col_description shobj_description pg_get_serial_sequence
+		pg_get_partkeydef pg_get_partition_constraintdef pg_get_triggerdef pg_get_ruledef
+		pg_get_statisticsobjdef pg_get_statisticsobjdef_columns pg_get_function_sqlbody pg_get_functiondef`) {
 		all[name] = fixed(ev.Text, nil, ev.Any, ev.Any).Omitting(1)
 	}
 	for _, of := range strings.Fields("table relation total_relation indexes database tablespace") {
@@ -182,6 +187,13 @@ func (d *database) indexDefinition(v []any) any {
 		return r.table.list(r.keys[n-1 : n])
 	}
 	return ""
+}
+
+func (d *database) viewDefinition(v []any) any {
+	if r := object[relation](d, v[0]); r != nil {
+		return orNull(r.definition)
+	}
+	return nil
 }
 
 func (d *database) isVisible(v []any) any {

@@ -54,7 +54,10 @@ func (d *database) relationRows(view string, r *relation, add func(row)) {
 	case view == "tables" && r.kind == "r":
 		add(d.about(r, row{"table_type": "BASE TABLE", "is_insertable_into": writable, "is_typed": "NO"}))
 	case (view == "tables" || view == "views") && r.kind == "v":
-		add(d.about(r, row{"table_type": "VIEW", "is_insertable_into": "NO", "is_typed": "NO", "check_option": "NONE", "is_updatable": "NO"}))
+		add(d.about(r, row{
+			"table_type": "VIEW", "is_insertable_into": "NO", "is_typed": "NO",
+			"view_definition": orNull(r.definition), "check_option": "NONE", "is_updatable": "NO",
+		}))
 	case view == "columns":
 		for i, c := range r.columns {
 			out := d.about(r, columnRow(c, i+1))

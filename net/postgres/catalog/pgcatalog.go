@@ -45,6 +45,7 @@ func (d *database) systemRows(name string, add func(row)) {
 		}
 	case "pg_proc":
 		each(d.procedures(), add, procedureRow)
+		each(d.contractFunctions(), add, functionRow)
 	default:
 		d.serverRows(name, add)
 	}
@@ -80,6 +81,7 @@ func (d *database) serverRows(name string, add func(row)) {
 		add(row{"oid": tablespaceOID, "spcname": "pg_default", "spcowner": userOID})
 	case "pg_language":
 		add(row{"oid": internalOID, "lanname": "internal", "lanowner": userOID})
+		add(row{"oid": contractsOID, "lanname": "aergosql", "lanowner": userOID})
 	case "pg_collation":
 		add(row{
 			"oid": collationOID, "collname": "default", "collnamespace": system, "collowner": userOID, "collprovider": "d",
@@ -88,10 +90,11 @@ func (d *database) serverRows(name string, add func(row)) {
 	}
 }
 
-// OIDs of the one class of operators that indexes have, and of the language of the catalog's functions.
+// OIDs of the one class of operators that indexes have, and of the languages of functions.
 const (
-	classOID    = 3126
-	internalOID = 12
+	classOID     = 3126
+	internalOID  = 12
+	contractsOID = 14
 )
 
 func each[T any](all []T, add func(row), rowOf func(T) row) {
@@ -153,7 +156,7 @@ func (d *database) tableRow(r *relation) row {
 	return row{
 		"schemaname": r.schema.name(), "tablename": r.name, "tableowner": d.session.User, "hasindexes": r.indexes != nil,
 		"hasrules": false, "hastriggers": r.isLinked, "rowsecurity": false,
-		"viewname": r.name, "viewowner": d.session.User,
+		"viewname": r.name, "viewowner": d.session.User, "definition": orNull(r.definition),
 		"relid": r.oid, "relname": r.name, "n_live_tup": r.rows, "n_dead_tup": 0,
 	}
 }

@@ -60,13 +60,19 @@ func (t *translator) call(e *pgsql.Expr) string {
 	if text := t.rewritten(e); text != "" {
 		return text
 	}
-	t.refuseForeign(e.Text)
 
-	name := renamed(e.Text, len(e.Args))
-	if pgsql.Identifier(name) != name {
-		panic(pgsql.Unsupported("the function %s with these arguments", name))
+	name, contracts := e.Text, e.Names
+	if at := strings.LastIndexByte(name, '.'); at >= 0 { // as the catalog lists the function of a contract
+		name, contracts = name[at+1:], []string{name[:at]}
 	}
-	for _, contract := range slices.Backward(e.Names) {
+	if len(contracts) == 0 {
+		t.refuseForeign(name)
+		if name = renamed(name, len(e.Args)); pgsql.Identifier(name) != name {
+			panic(pgsql.Unsupported("the function %s with these arguments", name))
+		}
+	}
+	name = pgsql.Identifier(name)
+	for _, contract := range slices.Backward(contracts) {
 		name = pgsql.Identifier(contract) + "." + name
 	}
 
