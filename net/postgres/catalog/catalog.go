@@ -74,7 +74,7 @@ type Column struct {
 // is. Errors about the statement are of type *pgsql.Error.
 func (c *Catalog) Prepare(ctx context.Context, sql string) (*Statement, error) {
 	parsed, err := pgsql.Parse(sql)
-	if hasCode(err, pgsql.CodeSyntax) && !mentionsCatalog(sql) {
+	if hasCode(err, pgsql.CodeSyntax) && !pgsql.IsMeant(sql) {
 		return &Statement{SQL: sql}, nil
 	} else if err != nil {
 		return nil, err
@@ -109,13 +109,6 @@ func (c *Catalog) Prepare(ctx context.Context, sql string) (*Statement, error) {
 func hasCode(err error, code string) bool {
 	var e *pgsql.Error
 	return errors.As(err, &e) && e.Code == code
-}
-
-// mentionsCatalog says whether a text that cannot be read was meant for the catalog, so that aergo's words
-// about it would mislead.
-func mentionsCatalog(sql string) bool {
-	sql = strings.ToLower(sql)
-	return strings.Contains(sql, " pg_catalog.") || strings.Contains(sql, " information_schema.")
 }
 
 // isSystem says whether a table is meant to be one of the catalog. As in Postgres, these hide the user's

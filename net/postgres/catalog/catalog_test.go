@@ -189,6 +189,10 @@ func TestTheSQLOfAergoStillWorks(t *testing.T) {
 	c.want(t, `SELECT count(*) FROM public."Order Lines" AS OF master l WHERE l."Item" ILIKE 'ä%'`, "1")
 	c.want(t, `SELECT l.message, count(*) FROM aergo_log l, orders(l.block) GROUP BY 1`, "first|3")
 	c.want(t, "SELECT id FROM [orders] WHERE note IS NOT 'first' AND note GLOB 'R*' LIMIT 0, 5", "3")
+	c.want(t, "SELECT count(*) FROM orders WHERE note IS NOT '::'", "3")
+	if _, err := c.ask(t.Context(), "SELECT id::int FROM orders WHERE"); codeOf(err) != pgsql.CodeSyntax {
+		t.Error(err)
+	}
 	c.want(t, "SELECT 7 / 2, strftime('%Y', day) FROM orders WHERE id == 1", "3.5|2026")
 }
 

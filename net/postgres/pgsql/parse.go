@@ -29,6 +29,16 @@ func Parse(source string) (st *Statement, err error) {
 	return p.found, nil
 }
 
+// IsMeant says whether a text has what only Postgres has, :: or the name of its catalog. If such a text cannot be
+// read, the words of another parser about it would mislead.
+func IsMeant(source string) bool {
+	var ignored error // what cannot be cut into tokens may be anybody's
+	defer Catch(&ignored)
+	return slices.ContainsFunc(lex(source), func(t token) bool {
+		return t.word() == "::" || t.word() == "pg_catalog" || t.word() == "information_schema"
+	})
+}
+
 // parser reads tokens. It leaves with a panic that Catch takes.
 type parser struct {
 	source   string
