@@ -2,6 +2,7 @@ package program
 
 import (
 	"bytes"
+	"cmp"
 	"slices"
 	"strings"
 
@@ -80,9 +81,25 @@ func (c *changes) below(prefix []byte) (rows []*workRow) {
 	return rows
 }
 
-// effects adds what the call has come to.
-func (c *changes) effects(out *contract.Outcome) {
-	for _, r := range c.order {
+// rowsAt returns the changed rows as the first changes have left them.
+func (c *changes) rowsAt(first int) []*workRow {
+	then := map[*workRow]*workRow{}
+	for _, u := range slices.Backward(c.log[first:]) {
+		r := *u.row
+		r.now, r.exists = u.was, u.existed
+		then[u.row] = &r
+	}
+
+	rows := make([]*workRow, len(c.order))
+	for i, r := range c.order {
+		rows[i] = cmp.Or(then[r], r)
+	}
+	return rows
+}
+
+// addEffects adds what changed rows have come to.
+func addEffects(out *contract.Outcome, rows []*workRow) {
+	for _, r := range rows {
 		switch {
 		case !r.exists && !r.existed, r.exists == r.existed && bytes.Equal(r.before, r.now):
 		case !r.exists:

@@ -16,6 +16,9 @@ import (
 // table, and the contract itself. No other contract can close the table. Other tables may refer to it. A contract that
 // closes no table can be closed by its row.
 
+// OnlyAdministrators is part of the words about a change that somebody makes who may only write.
+const OnlyAdministrators = "so that only an administrator"
+
 // IsClosed says whether only an administrator changes a contract.
 func (rt *Runtime) IsClosed(view contract.Reader, c *Contract) (bool, error) {
 	if rt.Edition() >= guardEdition && isMarkedClosed(c.row) {
@@ -92,7 +95,7 @@ func closedTable(view contract.View, name string, e *contract.Effect) (string, e
 	if onlyReferred || view.Administers() {
 		return "", nil
 	}
-	return fmt.Sprintf("%s: contract %s has closed the table, so that only an administrator changes its columns and rules", name, by(enc)), nil
+	return fmt.Sprintf("%s: contract %s has closed the table, %s changes its columns and rules", name, by(enc), OnlyAdministrators), nil
 }
 
 // unsound says why a row of the table of contracts cannot be: it is to be a program, and is none.
@@ -123,7 +126,7 @@ func (rt *Runtime) closes(view contract.View, k, tuple []byte) (why string, err 
 			return "", err
 		}
 		if isMarkedClosed(row) {
-			return fmt.Sprintf("%s: contract %s is closed, so that only an administrator changes it", ContractTable, comps[0]), nil
+			return fmt.Sprintf("%s: contract %s is closed, %s changes it", ContractTable, comps[0], OnlyAdministrators), nil
 		}
 	}
 	err = view.Rows([]byte{byte(key.KindSchema)}, func(k, row []byte) (bool, error) {
@@ -133,7 +136,7 @@ func (rt *Runtime) closes(view contract.View, k, tuple []byte) (why string, err 
 		}
 		_, set, err := rt.book.Table(name, row)
 		if err == nil && set != nil && set.By == comps[0].String() && !view.Administers() {
-			why = fmt.Sprintf("%s: contract %s has closed table %s, so that only an administrator changes the contract", ContractTable, set.By, name)
+			why = fmt.Sprintf("%s: contract %s has closed table %s, %s changes the contract", ContractTable, set.By, name, OnlyAdministrators)
 		}
 		return why == "", err
 	})

@@ -22,19 +22,37 @@ func (w *work) Mark() engine.Mark {
 // looked at. A rule that it had broken before the mark may still be mended, and is left to the end of the call.
 func (w *work) Keep(m engine.Mark) (steps int, err error) {
 	if since := w.marks[m].changes; since < len(w.changes.log) {
-		var out contract.Outcome
-		w.changes.effects(&out)
-		steps = stepsHeld * len(w.changes.order)
-		broken, err := w.rt.book.Hold(w.view, &out, rule.Anyone)
-		if err != nil {
+		if steps, err = w.holdSince(since); err != nil {
 			return steps, err
-		}
-		if broken != nil && w.changes.hasChanged(broken.Key, since) {
-			return steps, &engine.Refusal{Words: broken.Words}
 		}
 	}
 	w.marks = w.marks[:m]
 	return steps, nil
+}
+
+// holdSince refuses the changes behind the first ones if they break a rule.
+func (w *work) holdSince(since int) (steps int, err error) {
+	steps = stepsHeld * len(w.changes.order)
+	broken, err := w.broken(w.changes.order)
+	if broken == nil || err != nil {
+		return steps, err
+	}
+
+	// Of two rows that do not go together, the rule may name the one that was changed before the mark.
+	if !w.changes.hasChanged(broken.Key, since) {
+		steps *= 2
+		if before, err := w.broken(w.changes.rowsAt(since)); before != nil || err != nil {
+			return steps, err
+		}
+	}
+	return steps, &engine.Refusal{Words: broken.Words}
+}
+
+// broken returns the first rule that changed rows break, nil for none.
+func (w *work) broken(rows []*workRow) (*rule.Broken, error) {
+	var out contract.Outcome
+	addEffects(&out, rows)
+	return w.rt.book.Hold(w.view, &out, rule.Anyone)
 }
 
 // Revert implements engine.Ledger.

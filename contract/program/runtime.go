@@ -127,7 +127,7 @@ func (w *work) call(call *Call, limit int, out *contract.Outcome) error {
 		return err
 	}
 	args, err := call.values(c)
-	if err != nil || c.hasRun(f) { // two branches have made the same upgrade
+	if err != nil || c.HasRun(f) { // two branches have made the same upgrade
 		return err
 	}
 	if err := c.isReady(f); err != nil {
@@ -156,7 +156,7 @@ func (w *work) finish(answer engine.Value, out *contract.Outcome) (err error) {
 		}
 	}
 	out.Events = w.events
-	w.changes.effects(out)
+	addEffects(out, w.changes.order)
 
 	broken, err := w.rt.book.Hold(w.view, out, rule.Anyone)
 	if err == nil && broken != nil {

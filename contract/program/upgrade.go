@@ -29,8 +29,8 @@ func (c *Contract) upgrades() (names []string) {
 	return names
 }
 
-// hasRun says whether a function is one of an upgrade that is over.
-func (c *Contract) hasRun(f *engine.Function) bool { return f.Upgrade && !slices.Contains(c.Waits, f) }
+// HasRun says whether a function of the contract is one of an upgrade that is over.
+func (c *Contract) HasRun(f *engine.Function) bool { return f.Upgrade && !slices.Contains(c.Waits, f) }
 
 // isReady refuses all functions but the next one of an upgrade that is under way.
 func (c *Contract) isReady(f *engine.Function) error {
@@ -47,7 +47,7 @@ func (w *work) upgrade(c *Contract, f *engine.Function) error {
 		return err
 	}
 	if closed && !w.view.Administers() {
-		return engine.Refuse("contract %s is closed, so that only an administrator upgrades it", c.Name)
+		return engine.Refuse("contract %s is closed, %s upgrades it", c.Name, OnlyAdministrators)
 	}
 
 	note := contract.Effect{Kind: contract.EffectFields}
