@@ -210,6 +210,46 @@ func TestBlameOfCallsThatCannotTell(t *testing.T) {
 	}
 }
 
+// A conflict names the call that has written the base of a cell, though that could not tell its rows.
+func TestConflictsNameCallsThatCannotTell(t *testing.T) {
+	r := employer(t, repotest.NewWorld(t))
+	repotest.Apply(t, r, payments(0, 3)...)
+	repotest.Commit(t, r, "Wages")
+	repotest.CheckoutNew(t, r, "side")
+	repotest.Apply(t, r, `{"op":"put","table":"paid","key":"p1","fields":{"total":100}}`)
+	repotest.Commit(t, r, "Theirs")
+	repotest.Checkout(t, r, "master")
+	repotest.Apply(t, r, `{"op":"put","table":"paid","key":"p1","fields":{"total":200}}`)
+	repotest.Commit(t, r, "Ours")
+	_, err := r.Merge(t.Context(), repo.MergeRequest{Source: "side"})
+	must.Do(t, err)
+
+	var cells []repo.Cell
+	must.Do(t, r.Conflicts(t.Context(), "", func(c repo.Conflict) error { cells = append(cells, c.Cells...); return nil }))
+	if len(cells) != 1 || cells[0].Base.By == nil || cells[0].Base.By.Transaction.Index != 1 {
+		t.Errorf("the base is not by the second call: %+v", cells)
+	}
+}
+
+// Calls that meet where a rule counts the rows that refer to one do not meet at the whole state.
+func TestScheduleNamesEntriesOfRules(t *testing.T) {
+	r := repotest.New(t)
+	_, err := r.SetContract(t.Context(), "zoo", []byte(`CREATE TABLE people (id TEXT PRIMARY KEY);
+CREATE TABLE pets (id TEXT PRIMARY KEY, owner TEXT REFERENCES people);
+CREATE UPGRADE FUNCTION found() AS INSERT INTO people (id) VALUES ('ada'); END;
+CREATE FUNCTION adopt(pet TEXT) AS INSERT INTO pets (id, owner) VALUES (pet, 'ada'); END;`))
+	must.Do(t, err)
+	repotest.Commit(t, r, "A zoo")
+	repotest.Apply(t, r, lines(`{"call":"zoo.adopt","args":["p#"]}`, 0, 3)...)
+	repotest.Commit(t, r, "Pets")
+
+	s, err := r.Schedule(t.Context(), "HEAD")
+	must.Do(t, err)
+	if len(s.Hot) != 1 || !s.Hot[0].IsOfRule {
+		t.Errorf("the calls meet at %+v", s.Hot)
+	}
+}
+
 // Of the batches of a merge, blame names the one that has set a field, and none that is left out.
 func TestBlameOfEditsInOneBlock(t *testing.T) {
 	r := repotest.New(t)

@@ -156,6 +156,8 @@ func number(n int) string { return words.Number(int64(n)) }
 // RowName is a row as people write it.
 func RowName(row *repo.ScheduleRow) string {
 	switch {
+	case row.IsOfRule:
+		return "an entry of UNIQUE or REFERENCES"
 	case row.Table == "":
 		return "the whole state"
 	case len(row.Key) == 0:

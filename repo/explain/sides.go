@@ -9,7 +9,6 @@ import (
 	"slices"
 
 	"aergo/branch"
-	"aergo/contract"
 	"aergo/contract/table"
 	"aergo/repo/exchange"
 	"aergo/repo/object"
@@ -261,25 +260,4 @@ func (o blockOrder) of(id exchange.TxID) position {
 		}
 	}
 	return position{-1, id.Index}
-}
-
-// declaredWrite is a write to a row that an applied transaction declares.
-type declaredWrite struct {
-	batch  branch.Batch
-	index  uint64
-	access contract.Access
-}
-
-// errStop ends a replay or an iteration whose caller has seen enough. It does not leave the package.
-var errStop = errors.New("stop")
-
-// eachWrite calls fn, in block order, for all writes to wanted rows that the applied transactions of a body declare. It
-// executes no transaction. The access is valid until fn returns.
-func eachWrite(ctx context.Context, l *branch.Ledger, in branch.Block, body *object.Body, wanted func(key []byte) bool, fn func(declaredWrite) error) error {
-	return query.EachDeclared(ctx, l, in, body, func(batch branch.Batch, index uint64, a contract.Access) error {
-		if a.Mode == contract.Read || !wanted(a.Key) {
-			return nil
-		}
-		return fn(declaredWrite{batch, index, a})
-	})
 }

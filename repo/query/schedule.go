@@ -52,6 +52,9 @@ type ScheduleRow struct {
 	// Fields are the names of the fields in conflict, ascending, and not more than the first ones; empty for the row as
 	// a whole.
 	Fields []string
+	// IsOfRule says that it has no table because it is what a rule keeps beside rows: a value that has to be unique, or
+	// the number of rows that refer to one.
+	IsOfRule bool `json:",omitempty"`
 }
 
 // HotRow is a row about which transactions conflict: one writes what another one reads or writes, so that their order
@@ -111,6 +114,7 @@ func scheduleRows(rows []contention.HotRow) []ScheduleRow {
 	out := make([]ScheduleRow, len(rows))
 	for i, row := range rows {
 		out[i].Fields = row.Fields
+		out[i].IsOfRule = len(row.Key) > 0 && rowkey.Kind(row.Key[0]) == rowkey.KindSystem
 		// A key without a table stands for the whole state.
 		if _, name, tuple, err := rowkey.Split(row.Key); err == nil {
 			out[i].Table = name
