@@ -43,6 +43,9 @@ func (v Verbs) Call(ctx context.Context, req CallRequest) (edit.Called, error) {
 	if err != nil {
 		return edit.Called{}, err
 	}
+	if c != nil && c.Function(req.Function) != nil && c.HasRun(c.Function(req.Function)) {
+		return edit.Called{}, upgradedError{req.Contract, req.Function}
+	}
 	if len(req.Words) > 0 {
 		if req.Args, err = argumentsOf(ctx, v.in, c, &req); err != nil {
 			return edit.Called{}, err
@@ -65,6 +68,21 @@ func (v Verbs) Call(ctx context.Context, req CallRequest) (edit.Called, error) {
 	out.Prepared, out.IsAnswer = prepared, false
 	return out, err
 }
+
+// upgradedError says that an upgrade function has run. A block would take another call of it, and do nothing.
+type upgradedError struct{ contract, function string }
+
+func (e upgradedError) Error() string {
+	return fmt.Sprintf("%v: %s.%s is an upgrade function, and has run already", edit.ErrRefused, e.contract, e.function)
+}
+
+func (upgradedError) Unwrap() error { return edit.ErrContractRefuses }
+
+// Is makes errors.Is(err, edit.ErrRefused) true.
+func (upgradedError) Is(target error) bool { return target == edit.ErrRefused }
+
+// Hint says what to type.
+func (upgradedError) Hint() string { return "give it another name, and aergo contract set runs it" }
 
 // mayOnlyAnswer says whether a function writes nothing by itself.
 func mayOnlyAnswer(c *program.Contract, function string) bool {

@@ -20,6 +20,8 @@ type EventsRequest struct {
 	After    string // place of the last event that is known already, or the id of a block; empty for none
 	Contract string // empty for all
 	Event    string // empty for all
+	// Partly lets a shallow clone begin at its boundary, and so leave out the events before that.
+	Partly bool `json:",omitempty"`
 }
 
 // TracedEvent is an event with the call that has told it.
@@ -35,7 +37,8 @@ type TracedEvent struct {
 }
 
 // Events calls fn for events, in the order in which they were told. The blocks with calls run again for that.
-// The error wraps plumbing.ErrBeyond, before any event, if a shallow clone lacks blocks that may have some.
+// The error wraps plumbing.ErrBeyond, before any event, if a shallow clone lacks blocks that may have some,
+// unless the request says Partly.
 func (v Verbs) Events(ctx context.Context, req EventsRequest, fn func(TracedEvent) error) error {
 	head, err := v.in.Resolve(ctx, plumbing.RevisionOrHead(req.At))
 	if err != nil {
@@ -154,6 +157,9 @@ func (t *telling) leave(ctx context.Context, b branch.Block, at place) (err erro
 func (t *telling) blocksSince(ctx context.Context, b branch.Block, from place) (blocks []branch.Block, err error) {
 	boundary := t.repo.Boundary()
 	for !b.Parent.IsZero() && (b.ID != from.block || from.told != allTold) {
+		if boundary[b.ID] && t.Partly {
+			break
+		}
 		if boundary[b.ID] {
 			return nil, beyondError{b}
 		}

@@ -150,6 +150,11 @@ func TestAShallowCloneSaysThatItLacksEvents(t *testing.T) {
 	if !errors.Is(err, repo.ErrBeyond) {
 		t.Errorf("error is %v", err)
 	}
+	known := 0
+	must.Do(t, shallow.Events(t.Context(), repo.EventsRequest{Partly: true}, func(repo.TracedEvent) error { known++; return nil }))
+	if known != len(want) {
+		t.Errorf("it tells %d events as far as it knows them, want %d", known, len(want))
+	}
 	if got, _ := eventsAfter(t, shallow, boundary.String()); !slices.Equal(got, want) {
 		t.Errorf("behind the boundary: %v, want %v", got, want)
 	}

@@ -50,6 +50,8 @@ type Contract struct {
 	Language uint64
 	// Closed says that only an administrator changes the program.
 	Closed bool
+	// Waits is the upgrade function that has to run before the program takes other calls; empty for none.
+	Waits string `json:",omitempty"`
 }
 
 // IsProgram says whether the contract has functions.
@@ -152,8 +154,17 @@ func (v Verbs) Contract(ctx context.Context, name, at string) (Contract, error) 
 	if err != nil {
 		return c, err
 	}
-	_, c.Closed, err = find(ctx, now, name)
+	err = c.setStanding(ctx, now)
 	return c, err
+}
+
+// setStanding sets what a state says of a program beside its source.
+func (c *Contract) setStanding(ctx context.Context, s query.Snapshot) error {
+	found, closed, err := find(ctx, s, c.Name)
+	if c.Closed = closed; found != nil && len(found.Waits) > 0 {
+		c.Waits = found.Waits[0].Name
+	}
+	return err
 }
 
 // find returns a program, nil if there is none, and whether it is closed.
@@ -215,7 +226,7 @@ func (v Verbs) Contracts(ctx context.Context, at string, fn func(Contract) error
 		if err != nil {
 			return err
 		}
-		if _, c.Closed, err = find(ctx, now, c.Name); err != nil {
+		if err := c.setStanding(ctx, now); err != nil {
 			return err
 		}
 		return fn(c)

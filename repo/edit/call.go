@@ -168,7 +168,7 @@ func (w *CallWriter) try(c *table.Call, names table.Namer) (object.Transaction, 
 		return tx, out, err
 	}
 	if did.Exclusion != nil {
-		return tx, out, refused{did.Exclusion, did.Place}
+		return tx, out, refusalOf(&did, c.Steps, view.CallSteps())
 	}
 	out.Result, out.Steps, out.Events = did.Result, did.CostUnits, did.Events
 	reach, err := runtime.Reach(view, &program.Call{Contract: c.Contract, Function: c.Function})
@@ -187,6 +187,26 @@ func (w *CallWriter) try(c *table.Call, names table.Namer) (object.Transaction, 
 	}
 	tx, err = runtime.Draft(w.Overlay, c, caller, w.signedAt(), names)
 	return tx, out, err
+}
+
+// refusalOf returns the error about a call that is refused. It has stated a limit of steps and the Directory allows
+// one, 0 for none.
+func refusalOf(did *contract.Outcome, stated, allowed uint64) error {
+	why := refused{did.Exclusion, did.Place}
+	if allowed != 0 && (stated == 0 || stated >= allowed) && why.Is(ErrSteps) {
+		return cappedError{why}
+	}
+	return why
+}
+
+// cappedError says that a call takes more steps than the Directory allows, whatever its author states.
+type cappedError struct{ refused }
+
+func (e cappedError) Unwrap() error { return e.refused }
+
+// Hint says what to type.
+func (cappedError) Hint() string {
+	return "the Directory allows no more: an administrator types aergo directory limit --call-steps N"
 }
 
 // changes returns the rows of tables that an outcome changes.

@@ -174,6 +174,8 @@ func (e refused) Hint() string {
 		return commandOn("aergo call", first, "runs it")
 	}
 	switch {
+	case e.at.Line == 0 && strings.Contains(words, program.OnlyAdministrators):
+		return "aergo directory shows who administers the repository"
 	case e.Reason == object.ReasonContract && e.at.Line > 0 && !e.Is(ErrSteps):
 		return commandOn("aergo contract show", e.at.Contract, fmt.Sprintf("shows why: line %d refuses the call", e.at.Line))
 	case e.Reason == object.ReasonRule:

@@ -165,11 +165,12 @@ type Contract struct {
 	// Language is the number of a program's language, and Closed says that only an administrator changes it.
 	Language uint64 `json:"language,omitempty"`
 	Closed   bool   `json:"closed,omitempty"`
+	Waits    string `json:"waits,omitempty"` // the upgrade function that has to run first
 }
 
 // OfContract is the shape of a contract, without its source.
 func OfContract(c repo.Contract) Contract {
-	out := Contract{Name: c.Name, Kind: c.Kind, Hash: c.Hash, Bytes: len(c.Source), Closed: c.Closed}
+	out := Contract{Name: c.Name, Kind: c.Kind, Hash: c.Hash, Bytes: len(c.Source), Closed: c.Closed, Waits: c.Waits}
 	if c.IsProgram() {
 		out.Language = c.Language
 	}

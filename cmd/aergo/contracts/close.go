@@ -69,6 +69,9 @@ func kindOf(c repo.Contract) string {
 	if c.Closed {
 		kind += ", closed"
 	}
+	if c.Waits != "" {
+		kind += ", waits for its upgrade " + ui.Clean(c.Waits)
+	}
 	return kind
 }
 

@@ -2,6 +2,7 @@ package contracts
 
 import (
 	"context"
+	"errors"
 	"strings"
 	"time"
 
@@ -20,7 +21,7 @@ func (a Commands) Events() *cobra.Command {
 		Short: "Show what contracts have told by EMIT",
 		Long: `Show what contracts have told by EMIT, the earliest first. With --json each event has a place:
 --after PLACE goes on behind it, so that a program which has stopped misses none and gets none
-twice. A shallow clone has to be told where to begin: PLACE may be the id of a block.`,
+twice. PLACE may be the id of a block. A shallow clone begins at its boundary, and says so.`,
 		Example: "  aergo events bank.transferred\n  aergo events --follow --json",
 		Args:    cli.Wants(0, 1),
 		RunE: func(c *cobra.Command, args []string) error {
@@ -50,10 +51,7 @@ func (a Commands) events(ctx context.Context, req repo.EventsRequest, follow boo
 			}
 			if now.ID.String() != head {
 				head = now.ID.String()
-				if err := r.Events(ctx, req, func(e repo.TracedEvent) error {
-					req.After = e.Place
-					return a.printEvent(e)
-				}); err != nil {
+				if err := a.printEvents(ctx, r, &req); err != nil {
 					return err
 				}
 			}
@@ -67,6 +65,23 @@ func (a Commands) events(ctx context.Context, req repo.EventsRequest, follow boo
 			}
 		}
 	})
+}
+
+// printEvents prints the events that are asked for, and moves the request behind them. Who has named a place counts on
+// missing none behind it; all others get what a shallow clone knows.
+func (a Commands) printEvents(ctx context.Context, r repo.Door, req *repo.EventsRequest) error {
+	each := func(e repo.TracedEvent) error {
+		req.After = e.Place
+		return a.printEvent(e)
+	}
+	err := r.Events(ctx, *req, each)
+	if req.After != "" || !errors.Is(err, repo.ErrBeyond) {
+		return err
+	}
+
+	a.UI.Note("this shallow clone cannot tell the events before its boundary: aergo fetch --unshallow brings them")
+	req.Partly = true
+	return r.Events(ctx, *req, each)
 }
 
 func (a Commands) printEvent(e repo.TracedEvent) error {

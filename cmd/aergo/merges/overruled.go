@@ -121,6 +121,8 @@ func orderHint(m repo.Merged) string {
 		return fmt.Sprintf("pick what it builds on first: aergo cherry-pick %s", m.Needs[0].On)
 	case len(m.Excluded) > 0 && m.Excluded[0].Reason == object.ReasonRevoked:
 		return fmt.Sprintf("do it in your own name: aergo excluded replay %s --set FIELD=VALUE", m.Excluded[0].Transaction)
+	case len(m.Excluded) > 0 && m.Excluded[0].Reason == object.ReasonContract:
+		return fmt.Sprintf("aergo why %s shows the call, and aergo call --dry-run where it is refused", m.Excluded[0].Transaction)
 	}
 	return "aergo get TABLE KEY shows what is there now"
 }
