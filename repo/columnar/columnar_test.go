@@ -41,19 +41,30 @@ func TestKeysSortAsValues(t *testing.T) {
 }
 
 func TestCacheIsBounded(t *testing.T) {
-	c := &cache{maxBytes: 100 << 10}
+	all := &shelf{maxBytes: 100 << 10}
+	c, other := &cache{shelf: all}, &cache{shelf: all}
 	keyOf := func(i int) cacheKey { return cacheKey{part: object.Sum(fmt.Append(nil, i))} }
 	for i := range 1000 {
 		c.put(keyOf(i), Vector{data: make([]byte, 1<<10)}, nil)
+		other.put(keyOf(-i-1), Vector{data: make([]byte, 1<<10)}, nil)
 		if _, ok := c.get(keyOf(0), nil); !ok {
 			t.Fatal("a column that is in use was dropped")
 		}
 	}
-	if held := (len(c.young) + len(c.old)) * (1<<10 + cacheOverheadBytes); held > c.maxBytes {
-		t.Errorf("it holds %d bytes", held)
+	if held := (len(all.young) + len(all.old)) * (1<<10 + cacheOverheadBytes); held > all.maxBytes {
+		t.Errorf("two repositories hold %d bytes", held)
+	}
+	if _, ok := other.get(keyOf(0), nil); ok {
+		t.Error("a repository has the column of another one")
 	}
 	if _, ok := c.get(keyOf(0), &erasure.Set{}); ok {
 		t.Error("a column outlives an erasure")
+	}
+	if _, ok := other.get(keyOf(-1000), nil); !ok {
+		t.Error("an erasure has cost another repository its columns")
+	}
+	if err := other.Close(); err != nil || len(all.young)+len(all.old)+all.youngBytes > 0 {
+		t.Errorf("%d bytes outlive their repositories: %v", all.youngBytes, err)
 	}
 }
 
