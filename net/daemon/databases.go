@@ -169,6 +169,9 @@ func (g *guest) Write(ctx context.Context, r *repo.Repo, branch ref.Name, messag
 	if err != nil || submitted.State == "" {
 		return out, err
 	}
+	if submitted.Settled() && !r.IsDelegated() {
+		return out, database.Outcome(submitted)
+	}
 
 	if !r.IsDelegated() { // the client waits, so the block does not wait for more batches
 		g.d.sealNow(ctx, g.repository, branch)
@@ -181,7 +184,8 @@ func (g *guest) Write(ctx context.Context, r *repo.Repo, branch ref.Name, messag
 	return out, database.Outcome(submitted)
 }
 
-// submit signs what fn writes, and has the branch accept it. The status is zero if nothing would change.
+// submit signs what fn writes, and has the branch accept it. Several transactions go into a block at once, so that none is
+// applied without the others. The status is zero if nothing would change.
 func (g *guest) submit(ctx context.Context, r *repo.Repo, branch ref.Name, message string, fn func(*edit.Script) error) (repo.Prepared, repo.Submitted, error) {
 	found, _ := g.turns.LoadOrStore(g.repository, make(chan struct{}, 1))
 	turn, _ := found.(chan struct{})
@@ -196,7 +200,16 @@ func (g *guest) submit(ctx context.Context, r *repo.Repo, branch ref.Name, messa
 	if err != nil || s.Batch == nil {
 		return out, repo.Submitted{}, err
 	}
-	submitted, err := served{g.d, g.repository}.Submit(ctx, s)
+
+	var submitted repo.Submitted
+	switch {
+	case out.Transactions == 1:
+		submitted, err = served{g.d, g.repository}.Submit(ctx, s)
+	case r.IsDelegated(): // its blocks decide each transaction by itself, on a state that nobody knows yet
+		return out, submitted, database.NotOne(out.Transactions)
+	default:
+		submitted, err = g.d.sealWhole(ctx, g.repository, s)
+	}
 	if err != nil && ctx.Err() != nil {
 		err = fmt.Errorf("%w: %w", database.ErrUnknown, err)
 	}

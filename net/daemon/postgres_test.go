@@ -180,7 +180,10 @@ func TestPostgresInANetwork(t *testing.T) {
 		c = l.connectSQL(l.daemons["d1"], "bob", "stock")
 		return c.ask("SHOW transaction_read_only") == "[off]"
 	})
-	c.check(t, "CREATE TABLE notes (id INT PRIMARY KEY, n INT); INSERT INTO notes VALUES (1, 1)", "INSERT 0 1")
+	const create, insert = "CREATE TABLE notes (id INT PRIMARY KEY, n INT);", "INSERT INTO notes VALUES (1, 1)"
+	c.check(t, create+insert, "54000") // a block could apply one without the other
+	c.check(t, create, "CREATE TABLE")
+	c.check(t, insert, "INSERT 0 1")
 	c.check(t, "UPDATE notes SET n = n * 2", "UPDATE 1")
 	c.check(t, "SELECT n, (SELECT author FROM aergo_log) FROM notes", "[2 bob]")
 }
@@ -195,16 +198,27 @@ func TestPostgresMeetsAnotherSubmitter(t *testing.T) {
 	c.check(t, "CREATE TABLE notes (id INT PRIMARY KEY, n INT); INSERT INTO notes VALUES (1, 1)", "INSERT 0 1")
 
 	g := &guest{databases: &databases{d: d}, repository: "shop"}
-	err := d.repositories.Use(t.Context(), "shop", func(r *repo.Repo) error {
-		_, err := g.Write(t.Context(), r, "master", "", func(s *edit.Script) error {
-			c.check(t, "UPDATE notes SET n = 2", "UPDATE 1")
-			three := []value.Field{{Name: "n", Enc: value.AppendInt(nil, 3)}}
-			return s.Write([]table.Spec{{Code: table.Put, Table: "notes", Key: []rowkey.Component{rowkey.Int(1)}, Fields: three}})
+	overtaken := func(between string, ids ...int64) { // each row is a transaction
+		t.Helper()
+		err := d.repositories.Use(t.Context(), "shop", func(r *repo.Repo) error {
+			_, err := g.Write(t.Context(), r, "master", "", func(s *edit.Script) (err error) {
+				c.check(t, between, "UPDATE 1")
+				nine := []value.Field{{Name: "n", Enc: value.AppendInt(nil, 9)}}
+				for _, id := range ids {
+					err = errors.Join(err, s.Write([]table.Spec{{Code: table.Put, Table: "notes", Key: []rowkey.Component{rowkey.Int(id)}, Fields: nine}}))
+				}
+				return err
+			})
+			return err
 		})
-		return err
-	})
-	if !errors.Is(err, sqledit.ErrOvertaken) {
-		t.Error(err)
+		if !errors.Is(err, sqledit.ErrOvertaken) {
+			t.Error(err)
+		}
 	}
-	c.check(t, "SELECT n FROM notes", "[2]")
+
+	const all = "SELECT count(*), sum(n), (SELECT count(*) FROM aergo_excluded) FROM notes"
+	overtaken("UPDATE notes SET n = 2", 0, 1, 2)
+	c.check(t, all, "[1 2 0]")
+	overtaken("UPDATE notes SET n = 3", 1)
+	c.check(t, all, "[1 3 1]")
 }

@@ -12,6 +12,7 @@ import (
 	"aergo/repo"
 	"aergo/repo/folder"
 	"aergo/repo/maintain"
+	"aergo/repo/mempool"
 	"aergo/repo/ref"
 )
 
@@ -56,6 +57,18 @@ func (d *Daemon) sealNow(ctx context.Context, name string, branch ref.Name) {
 		}
 		return err
 	})
+}
+
+// sealWhole makes a block that applies all of a submission, or none.
+func (d *Daemon) sealWhole(ctx context.Context, name string, s repo.Submission) (out repo.Submitted, err error) {
+	err = d.repositories.Use(ctx, name, func(r *repo.Repo) error {
+		out, err = mempool.SealWhole(ctx, r.Inside(), s)
+		return err
+	})
+	if err == nil && out.Held() {
+		d.reportSeal(name, repo.SealedSubmissions{Branch: s.Branch, Block: out.Block, Height: out.Height, Batches: 1}, nil)
+	}
+	return out, err
 }
 
 // sealLeft opens the repositories in which an earlier daemon may have accepted submissions that

@@ -87,7 +87,14 @@ func baseOf(ctx context.Context, r *plumbing.Repository, ground mempool.Ground) 
 	return edit.Base{Ledger: &own, Head: head}, err
 }
 
-// Outcome returns nil if a block has applied all of a submission, and otherwise what has become of it.
+// NotOne is the error for changes that are so many transactions, where only one is sure to be applied as a whole.
+func NotOne(transactions uint64) error {
+	const hint = "commit each change of columns by itself, and up to 512 KiB of rows at a time; or make the changes in a clone, and push them"
+	return problem.WithHint(hint, fmt.Errorf("%w: a network takes one transaction of aergo's as a whole, and these changes are %d", repo.ErrTooLarge, transactions))
+}
+
+// Outcome returns nil if a block has applied a submission, and otherwise what has become of it. The submission is one
+// transaction, or has been sealed as a whole.
 func Outcome(s repo.Submitted) error {
 	if !s.Held() {
 		return fmt.Errorf("%w: no block holds the transaction: %s", sqledit.ErrOvertaken, s.Refusal)
@@ -98,9 +105,5 @@ func Outcome(s repo.Submitted) error {
 	}
 
 	const hint = "aergo excluded shows what is left out, and aergo excluded drop TX settles it"
-	runs, _ := s.Verdicts()
-	if len(runs) > 1 { // running it again would do a part twice
-		return problem.WithHint(hint, fmt.Errorf("%w: block %s has applied a part of the changes, and left out the others", repo.ErrRefused, s.Block.Short()))
-	}
 	return problem.WithHint(hint, fmt.Errorf("%w: block %s has left the transaction out: %s", sqledit.ErrOvertaken, s.Block.Short(), excluded[0].Reason))
 }
