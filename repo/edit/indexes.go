@@ -8,6 +8,16 @@ import (
 	"aergo/contract/table"
 )
 
+// dropVoidIndexes drops the indexes that lack a column, so that their names are free. A merge leaves such a one where one
+// side has declared it, and the other has dropped the column.
+func (ch *schemaChanger) dropVoidIndexes() error {
+	isGone := func(id string) bool {
+		return !slices.ContainsFunc(ch.next.Columns, func(c table.Column) bool { return c.Field() == id })
+	}
+	ch.next.Indexes = slices.DeleteFunc(ch.next.Indexes, func(x table.Index) bool { return slices.ContainsFunc(x.Columns, isGone) })
+	return nil
+}
+
 // indexes changes the indexes that the table declares.
 func (ch *schemaChanger) indexes() error {
 	for _, name := range ch.req.DropIndexes {

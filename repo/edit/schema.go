@@ -109,7 +109,7 @@ type schemaChanger struct {
 }
 
 func (ch *schemaChanger) all() error {
-	for _, step := range []func() error{ch.rename, ch.drop, ch.state, ch.count, ch.order, ch.readDates} {
+	for _, step := range []func() error{ch.dropVoidIndexes, ch.rename, ch.drop, ch.state, ch.count, ch.order, ch.readDates} {
 		if err := step(); err != nil {
 			return err
 		}

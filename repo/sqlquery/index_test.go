@@ -116,6 +116,26 @@ func TestIndexesMergeAndAreNoRules(t *testing.T) {
 	repotest.Verify(t, r)
 }
 
+func TestIndexMeetsTheDropOfItsColumn(t *testing.T) {
+	r, _ := withIndexes(t)
+	execute(t, r, "CREATE TABLE t (id INT PRIMARY KEY, a TEXT, b TEXT)")
+	repotest.Commit(t, r, "t")
+	repotest.CheckoutNew(t, r, "side")
+	execute(t, r, "CREATE INDEX i ON t (a); CREATE INDEX j ON t (a, b)")
+	repotest.Commit(t, r, "indexes")
+	repotest.Checkout(t, r, "master")
+	execute(t, r, "ALTER TABLE t DROP a")
+	repotest.Commit(t, r, "no column")
+	_, err := r.Merge(t.Context(), repo.MergeRequest{Source: "side"})
+	must.Do(t, err)
+
+	execute(t, r, "CREATE INDEX i ON t (b); ALTER TABLE t ADD a TEXT")
+	cases{{"SELECT name, columns FROM aergo_indexes", `"i"|["b"]`}}.check(t, r, "")
+	if s, err := r.Schema(t.Context(), "t", ""); err != nil || len(s.Indexes) != 1 {
+		t.Errorf("%+v, %v", s, err)
+	}
+}
+
 func TestEditionOneDeclaresNoIndex(t *testing.T) {
 	opts := repotest.Options(t)
 	opts.Edition, opts.DerivedPath = new(uint64(1)), t.TempDir()
