@@ -182,7 +182,7 @@ func (b *batch) insert(ctx context.Context) (err error) {
 
 	_, err = b.session.change(ctx, &portal{statement: b.last, values: b.values}, nil)
 	b.count += uint64(len(b.values) / len(b.all.natural))
-	b.values, b.sizeBytes = nil, 0 // the transaction keeps them
+	b.values, b.sizeBytes = b.values[:0], 0
 	return err
 }
 

@@ -116,7 +116,7 @@ func (d *Draft) WriteTo(s *Script, asOne bool) (split bool, err error) {
 	flush := func() error {
 		defer func() { rows = nil }()
 		if asOne && len(rows) > 1 && !slices.ContainsFunc(rows, func(specs []table.Spec) bool { return specs[0].Call != nil }) {
-			if err := s.Write(slices.Concat(rows...)); !errors.Is(err, table.ErrTooManyOps) {
+			if err := writeAsOne(s, rows); !errors.Is(err, table.ErrTooManyOps) {
 				return err
 			}
 			split = true
@@ -142,6 +142,14 @@ func (d *Draft) WriteTo(s *Script, asOne bool) (split bool, err error) {
 	}
 	err = flush()
 	return split, err
+}
+
+// writeAsOne writes several transactions as one. Where they are plainly too many it does not try, which would copy all of them.
+func writeAsOne(s *Script, all [][]table.Spec) error {
+	if len(all) > table.MaxOps {
+		return table.ErrTooManyOps
+	}
+	return s.Write(slices.Concat(all...))
 }
 
 // Close returns the transactions of a draft without marks, with their chunks encoded.

@@ -166,8 +166,9 @@ func (s *Script) Write(specs []table.Spec) error {
 		return err
 	}
 	if len(s.levels) > 1 {
-		t.rows = append(t.rows, slices.Clone(specs))
-		t.counted = append(t.counted, a.counter.shown(slices.Clone(specs))...)
+		asked := slices.Clone(specs) // one copy serves both, for nobody changes it
+		t.rows = append(t.rows, asked)
+		t.counted = append(t.counted, a.counter.shown(asked)...)
 	}
 	a.finish()
 	return nil

@@ -35,7 +35,7 @@ func (t *Transaction) again(ctx context.Context, on edit.Base) (*Transaction, er
 			within, cancel = context.WithTimeout(ctx, left)
 		}
 		began := time.Now()
-		_, err := again.Run(within, was.sql, was.params, func(sqlquery.Row) error { return nil })
+		_, err := again.Run(within, was.sql, was.params.unpack(), func(sqlquery.Row) error { return nil })
 		if cancel(); !was.changes {
 			left -= time.Since(began)
 		}
@@ -62,7 +62,7 @@ type history struct {
 
 type step struct {
 	sql     string
-	params  []param.Param
+	params  packed
 	changes bool
 	answer  maphash.Hash
 	isWhole bool // it has run to its end
@@ -73,7 +73,7 @@ const stepBytes = 256
 
 // add notes a statement, unless all would take more than so many bytes.
 func (h *history) add(sql string, params []param.Param, changes bool, mostBytes int64) *step {
-	s := &step{sql: sql, params: params, changes: changes}
+	s := &step{sql: sql, params: pack(params), changes: changes}
 	s.answer.SetSeed(h.seed)
 
 	h.sizeBytes += int64(stepBytes + len(sql))

@@ -140,7 +140,7 @@ func (d describer) Answer(st *dialect.Statement, fn func(sqlquery.Row) error) er
 }
 
 // Run runs a statement, and calls fn with its answer and with the exceptions that it has left out. Parameters without a value
-// are NULL. The transaction keeps params.
+// are NULL.
 func (t *Transaction) Run(ctx context.Context, sql string, params []param.Param, fn func(sqlquery.Row) error) (Effect, error) {
 	st, err := parseOne(sql, params)
 	if err != nil {

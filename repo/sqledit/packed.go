@@ -1,0 +1,45 @@
+package sqledit
+
+import (
+	"encoding/binary"
+	"slices"
+
+	"aergo/repo/sqlquery/param"
+)
+
+// packed is the parameters of a statement in one piece of memory, which takes a fifth of what they do by themselves: a
+// transaction keeps all values of a COPY. Each is a byte for Untyped, then its name and its value behind their lengths.
+type packed []byte
+
+func pack(params []param.Param) packed {
+	var p packed
+	for _, each := range params {
+		untyped := byte(0)
+		if each.Untyped {
+			untyped = 1
+		}
+		p = append(p, untyped)
+		p = append(binary.AppendUvarint(p, uint64(len(each.Name))), each.Name...)
+		p = append(binary.AppendUvarint(p, uint64(len(each.Value))), each.Value...)
+	}
+	return slices.Clone(p) // without room to spare
+}
+
+// unpack returns the parameters, whose values are parts of p.
+func (p packed) unpack() []param.Param {
+	var params []param.Param
+	for len(p) > 0 {
+		name, rest := p[1:].cut()
+		value, rest := rest.cut()
+		params = append(params, param.Param{Name: string(name), Value: value, Untyped: p[0] == 1})
+		p = rest
+	}
+	return params
+}
+
+// cut returns the bytes behind the length with which p begins, and what follows them.
+func (p packed) cut() (first []byte, rest packed) {
+	length, from := binary.Uvarint(p)
+	to := from + int(length)
+	return p[from:to:to], p[to:]
+}
