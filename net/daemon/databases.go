@@ -61,7 +61,8 @@ func (all *databases) connect(ctx context.Context, login postgres.Login) (*datab
 
 		g.repository = name.Repository
 		db := &database.Database{
-			Name: name, User: g.who.Name, Open: g.open, Others: g.others, Writer: g, MemoryBytes: queryMemoryBytes, WriteBytes: repo.MaxSubmissionBytes,
+			Name: name, User: g.who.Name, Open: g.open, Allow: g.mayRead, Others: g.others, Writer: g,
+			MemoryBytes: queryMemoryBytes, WriteBytes: repo.MaxSubmissionBytes,
 		}
 		if g.token == "" {
 			db.User, db.MaxTime = postgres.Anybody, anybodyTime
@@ -92,11 +93,21 @@ func (g *guest) allow(ctx context.Context, r *repo.Repo, verb transfer.Verb, bra
 	return g.d.opts.Access.Allow(ctx, r, Request{Who: key.Public(g.who.Key), Repository: g.repository, Verb: verb, Branch: branch})
 }
 
+// mayRead fails if the token has been revoked, or the right to read taken away.
+func (g *guest) mayRead(ctx context.Context, r *repo.Repo) error {
+	if _, err := g.identify(); err != nil {
+		return err
+	}
+	err := g.allow(ctx, r, transfer.Read, "")
+	if errors.Is(err, transfer.ErrDenied) {
+		g.d.metrics.denials.WithLabelValues(string(transfer.Read)).Inc()
+		return noDatabase(g.repository)
+	}
+	return err
+}
+
 // open opens the repository for a transaction: as the guest, if the daemon has the key for that.
 func (g *guest) open(ctx context.Context) (*repo.Repo, func(), error) {
-	if _, err := g.identify(); err != nil { // it may have been revoked
-		return nil, nil, err
-	}
 	if err := g.d.repositories.Check(g.repository); err != nil {
 		return nil, nil, err
 	}
@@ -106,11 +117,7 @@ func (g *guest) open(ctx context.Context) (*repo.Repo, func(), error) {
 	}
 	giveBack := func() { g.d.repositories.giveBack(g.repository, o) }
 
-	if err = g.allow(ctx, o.repo, transfer.Read, ""); errors.Is(err, transfer.ErrDenied) {
-		g.d.metrics.denials.WithLabelValues(string(transfer.Read)).Inc()
-		err = noDatabase(g.repository)
-	}
-	if err == nil {
+	if err = g.mayRead(ctx, o.repo); err == nil {
 		err = maintain.EnsureExecuted(ctx, o.repo.Inside())
 	}
 	if err != nil {

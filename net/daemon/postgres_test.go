@@ -130,11 +130,18 @@ func TestPostgresRights(t *testing.T) {
 	bob.check(t, "INSERT INTO notes VALUES (3, printf('%01000000d', 1))", "54000")
 
 	bob.check(t, "BEGIN; DELETE FROM notes", "DELETE 2")
+	reader := w.connectSQL(d, "bob", "team/shop")
+	reader.check(t, "BEGIN; SELECT count(*) FROM notes", "[2]")
 	_, err := TokensOf(w.root).Revoke("bob")
 	must.Do(t, err)
 	bob.check(t, "COMMIT", "28P01")
 	bob.check(t, "SELECT count(*) FROM notes", "28P01")
-	cyd.check(t, "SELECT count(*) FROM notes", "[2]")
+	reader.check(t, "SELECT count(*) FROM notes AS OF 'master'", "28P01")
+
+	cyd.check(t, "BEGIN; SELECT count(*) FROM notes", "[2]")
+	w.grant(d, "team/shop", "cyd", directory.None)
+	cyd.check(t, "SELECT count(*) FROM notes AS OF 'master'", "3D000")
+	cyd.check(t, "ROLLBACK", "ROLLBACK")
 }
 
 // TestPostgresWritersTakeTurns has clients change one row at once: nothing is lost, and nothing is excluded.

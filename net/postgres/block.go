@@ -21,6 +21,7 @@ type block struct {
 	tx         *database.Transaction // nil until something is read
 	isExplicit bool
 	hasFailed  bool
+	isAllowed  bool // the user's right to read has been checked for the message at hand
 	savepoints []savepoint
 }
 
@@ -43,12 +44,17 @@ func (b *block) admits(c command.Command) error {
 	return nil
 }
 
-// transaction returns that of the block, which begins now unless it has.
+// transaction returns that of the block, which begins now unless it has. It fails if the user may no longer read: a client
+// can keep a transaction open for ever, and name later revisions in it.
 func (s *session) transaction() (*database.Transaction, error) {
 	var err error
-	if s.block.tx == nil {
-		s.block.tx, err = s.db.Begin(s.ctx)
+	switch b := &s.block; {
+	case b.tx == nil:
+		b.tx, err = s.db.Begin(s.ctx)
+	case !b.isAllowed:
+		err = b.tx.MayRead(s.ctx)
 	}
+	s.block.isAllowed = err == nil
 	return s.block.tx, err
 }
 

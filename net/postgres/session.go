@@ -112,6 +112,8 @@ func (s *session) handle(msg pgproto3.FrontendMessage) {
 		return
 	}
 
+	s.block.isAllowed = false // time has passed since the last message
+
 	var err error
 	switch msg := msg.(type) {
 	case *pgproto3.Query:

@@ -54,6 +54,8 @@ type Database struct {
 	User string
 	// Open opens the repository for a transaction, as the user, and fails if the user may no longer read it.
 	Open func(ctx context.Context) (r *repo.Repo, release func(), err error)
+	// Allow fails if the user may no longer read a repository that Open has returned. It is nil if that cannot happen.
+	Allow func(ctx context.Context, r *repo.Repo) error
 	// Others returns the repositories that the user may read, this one among them.
 	Others func(ctx context.Context) ([]string, error)
 	Writer Writer
@@ -144,6 +146,14 @@ func (t *Transaction) find(ctx context.Context) (on edit.Base, err error) {
 	source.branch, t.source = t.branch, source
 	on.Head, err = t.repo.Resolve(ctx, source.head)
 	return on, err
+}
+
+// MayRead fails if the user has lost the right to read since the transaction began.
+func (t *Transaction) MayRead(ctx context.Context) error {
+	if t.db.Allow == nil {
+		return nil
+	}
+	return t.db.Allow(ctx, t.repo)
 }
 
 // MayWrite says whether the transaction can change something. If not, the error wraps ErrReadOnly and says why.
