@@ -150,7 +150,7 @@ func house() []room {
 		},
 		{
 			path:    "net/daemon",
-			below:   []string{"net/postgres", "net/postgres/database", "repo/edit", "repo/folder", "net/gateway", "net/rpc", "net/replica", "net/gossip", "net/problem", "net/peer", "net/transfer", "consensus/directory", "repo/shape", "repo/replicated", "repo", "repo/maintain", "repo/govern", "repo/erasure", "repo/key", "repo/lock", "repo/ref", "repo/durable", "repo/object"},
+			below:   []string{"net/postgres", "net/postgres/database", "repo/edit", "repo/mempool", "repo/folder", "net/gateway", "net/rpc", "net/replica", "net/gossip", "net/problem", "net/peer", "net/transfer", "consensus/directory", "repo/shape", "repo/replicated", "repo", "repo/maintain", "repo/govern", "repo/erasure", "repo/key", "repo/lock", "repo/ref", "repo/durable", "repo/object"},
 			outside: []string{billy, toml, metrics},
 			tests:   []string{"repo/filetable", "repo/sqledit", "repo/plumbing", "branch", "contract/table", "contract/value", "repo/state/key", pgx},
 		},
