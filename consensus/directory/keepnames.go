@@ -109,7 +109,7 @@ func (d *Directory) CheckEdition(edition uint64, after *View) error {
 	}
 	for k, r := range after.keys {
 		switch {
-		case edition < KeepsNames && r.replaces != Key{}:
+		case edition < KeepsNames && r.Replaces != Key{}:
 			return fmt.Errorf("%w: key %x replaces another one in a block of edition %d", ErrInvalid, k[:4], edition)
 		case edition < KeepsNames, d.keys[k] != nil:
 			continue
@@ -139,7 +139,7 @@ func (d *Directory) misgiven(after *View, r *KeyRecord, held bool) string {
 	if old := after.keys[current]; old != nil && old.State == Rotated {
 		return ""
 	}
-	if old := d.keys[r.replaces]; old != nil && old.Identity == name && current == (Key{}) {
+	if old := d.keys[r.Replaces]; old != nil && old.Identity == name && current == (Key{}) {
 		return ""
 	}
 	return "that is somebody's already, and no rotation hands it on"

@@ -29,7 +29,7 @@ func TestNoNameGoesToAnotherPerson(t *testing.T) {
 	ben, left := held(2, "ben", Current), held(2, "ben", Revoked)
 	replacing := func(n byte) KeyRecord {
 		r := held(3, "ben", Current)
-		r.replaces = keyOf(n)
+		r.Replaces = keyOf(n)
 		return r
 	}
 	source := foundedBy(7, "olga", nil, held(8, "pia", Current), held(9, "gone", Revoked))
@@ -67,7 +67,7 @@ func TestNoNameGoesToAnotherPerson(t *testing.T) {
 			t.Errorf("%s: error is %v, want one that says %q", test.name, err, test.says)
 		}
 
-		isNew := test.after[len(test.after)-1].replaces != Key{}
+		isNew := test.after[len(test.after)-1].Replaces != Key{}
 		if err := d.CheckEdition(KeepsNames-1, after); (err != nil) != isNew {
 			t.Errorf("%s, in edition 1: error is %v", test.name, err)
 		}

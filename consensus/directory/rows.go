@@ -172,7 +172,7 @@ func (v *View) keyRow(comps []rowkey.Component, r row) error {
 	fields := r.fields()
 	k := &KeyRecord{
 		Key: Key(b), Identity: fields.text(fieldIdentity), State: KeyState(fields.text(fieldState)),
-		Changed: fields.uint(fieldChanged), Until: fields.uint(fieldUntil), replaces: Key(fields.hash(fieldReplaces)),
+		Changed: fields.uint(fieldChanged), Until: fields.uint(fieldUntil), Replaces: Key(fields.hash(fieldReplaces)),
 	}
 	if err := fields.end(); err != nil {
 		return fmt.Errorf("key %x: %w", b[:4], err)

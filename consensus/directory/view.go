@@ -94,7 +94,7 @@ type KeyRecord struct {
 	Changed  uint64 // height of the Directory block that set its state
 	Until    uint64 // last time, in milliseconds, at which blocks accept batches that a rotated key signed before the rotation
 
-	replaces Key // revoked key that a rotation has replaced by this one; zero for none
+	Replaces Key `json:",omitzero"` // revoked key that a rotation has replaced by this one; zero for none
 }
 
 // Grant gives a permission on branches.
