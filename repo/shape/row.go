@@ -62,8 +62,15 @@ type Index struct {
 
 // Indexes is the shape of a schema's indexes, by their names.
 func Indexes(s *table.Schema) []Index {
+	isGone := func(id string) bool {
+		return !slices.ContainsFunc(s.Columns, func(c table.Column) bool { return c.Field() == id })
+	}
+
 	var out []Index
 	for _, x := range s.Indexes {
+		if slices.ContainsFunc(x.Columns, isGone) { // a merge has dropped its column
+			continue
+		}
 		shown := Index{Name: x.Name}
 		for _, id := range x.Columns {
 			shown.Columns = append(shown.Columns, s.Names(id)[0])
