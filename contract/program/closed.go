@@ -36,6 +36,32 @@ func (rt *Runtime) IsClosed(view contract.Reader, c *Contract) (bool, error) {
 	return false, nil
 }
 
+// IsClosedAt says whether a state key is that of a closed table's schema, or of a closed contract.
+func (rt *Runtime) IsClosedAt(view contract.Reader, k []byte) (bool, error) {
+	_, name, tuple, err := key.Split(k)
+	if err != nil {
+		return false, err
+	}
+	if isSchema(k) {
+		row, exists, err := view.Row(k)
+		if err != nil || !exists {
+			return false, err
+		}
+		_, set, err := rt.book.Table(name, row)
+		return set != nil && set.By != "", err
+	}
+
+	comps, err := key.Decode(tuple)
+	if err != nil || name != ContractTable || len(comps) != 1 {
+		return false, err
+	}
+	c, err := rt.Find(view, comps[0].String())
+	if c == nil {
+		return false, err
+	}
+	return rt.IsClosed(view, c)
+}
+
 func isMarkedClosed(row []byte) bool {
 	enc, _ := table.Lookup(row, ClosedField)
 	closed, _ := value.AsBool(enc)

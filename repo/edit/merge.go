@@ -226,6 +226,9 @@ func mayForward(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, h
 		if may, err := plan.MayForward(ctx, l); err != nil || !may {
 			return false, err
 		}
+		if bypasses, err := bypassesClosing(ctx, l, head, source); err != nil || bypasses {
+			return false, err
+		}
 	}
 	if !sameBranch && l.Edition < branch.LawEdition {
 		// A dispute of another branch must not change rows here: it has decided nothing yet.
