@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"aergo/branch/runset"
+	"aergo/consensus/directory"
 	"aergo/contract"
 	"aergo/contract/table"
 	"aergo/dtt"
@@ -217,9 +218,10 @@ func TestTheOwnerIsWhoMadeTheBlock(t *testing.T) {
 	}
 	// A clone's owner executes it again as what it is.
 	clone := *m.Ledger
-	directory := *m.Directory
-	directory.Owner = person("cleo").Identity
-	clone.Directory = &directory
+	clone.Directory = &directory.Directory{
+		ID: m.Directory.ID, Genesis: m.Directory.Genesis, Height: m.Directory.Height, Lineage: m.Directory.Lineage,
+		Founder: m.Directory.Founder, Owner: person("cleo").Identity, View: m.Directory.View,
+	}
 	if got, err := clone.foreseen(t, block); err != nil || got != m.ada.Identity.Key {
 		t.Errorf("to a clone the owner is %x, %v", got[:4], err)
 	}

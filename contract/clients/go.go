@@ -144,11 +144,11 @@ func goAsk(b *strings.Builder, f *engine.Function, name string) {
 
 func goEvent(b *strings.Builder, e engine.Event, name, each string) {
 	fmt.Fprintf(b, "\n%stype %s struct {\nTold repo.TracedEvent\n", goComment(fmt.Sprintf("%s is event %s. A value is nil for NULL. Told has them as they are, also those of\nan earlier version of the contract that gave them other types.", name, e.Name)), name)
-	set := "Told: e"
+	set := []string{"Told: e"}
 	for i, field := range valueNames(e, names{"Told"}, true) {
 		t := goTypeOf(e.Types[i])
 		fmt.Fprintf(b, "%s %s // %s\n", field, t.answer, e.Types[i])
-		set += fmt.Sprintf(", %s: %s(e.Values[%d])", field, t.read, i)
+		set = append(set, fmt.Sprintf("%s: %s(e.Values[%d])", field, t.read, i))
 	}
 
 	fmt.Fprintf(b, `}
@@ -163,7 +163,7 @@ func (c Client) %[1]s(ctx context.Context, at, after string, fn func(%[2]s) erro
 		return fn(%[2]s{%[5]s})
 	})
 }
-`, each, name, e.Name, e.Values, set)
+`, each, name, e.Name, e.Values, strings.Join(set, ", "))
 }
 
 func goTable(b *strings.Builder, t *engine.Table, name, each string) {

@@ -40,11 +40,11 @@ func (p place) String() string {
 
 // placesText writes a place with those at which earlier chains were left.
 func placesText(at place, left []leftChain) string {
-	text := at.String()
+	parts := []string{at.String()}
 	for _, l := range left {
-		text += placeSeparator + l.String()
+		parts = append(parts, l.String())
 	}
-	return text
+	return strings.Join(parts, placeSeparator)
 }
 
 // readPlaces reads what placesText writes, and nothing of an empty text.

@@ -100,8 +100,12 @@ var errEnough = errors.New("enough rows")
 
 // fresh follows old, with the rows that only the file has.
 func (c *comparison) fresh() (err error) {
-	for from, to := 0, 0; from < len(c.seen) && err == nil; from = to + 1 {
-		for to = from; to < len(c.seen) && !c.seen[to]; {
+	for from := 0; from < len(c.seen) && err == nil; from++ {
+		if c.seen[from] {
+			continue
+		}
+		to := from
+		for to < len(c.seen) && !c.seen[to] {
 			to++
 		}
 		err = c.file.Rows.EachIn(from, to, func(_ int, tuple, data []byte) error {
@@ -110,6 +114,7 @@ func (c *comparison) fresh() (err error) {
 			}
 			return c.row(format.Change{Tuple: tuple, Added: true}, nil, data)
 		})
+		from = to
 	}
 	return err
 }

@@ -84,7 +84,7 @@ func listen(ctx context.Context, a *cli.App, own postgres.Own, at netip.AddrPort
 	if err != nil {
 		return cli.Usagef("aergo sql --serve takes any port that is free", "%v", err)
 	}
-	defer l.Close()
+	defer func() { _ = l.Close() }() // serving closes it, too
 
 	server, address, err := postgres.NewOwnServer(own, l.Addr())
 	if err != nil {

@@ -33,12 +33,12 @@ type Writer struct {
 
 // Program returns a source.
 func (w *Writer) Program() string {
-	source := tables
+	source := []string{tables}
 	for w.function = range Functions {
 		w.numbers, w.texts = []string{"x"}, []string{"y"}
-		source += fmt.Sprintf("CREATE FUNCTION f%d(x INTEGER, y TEXT) AS\n%sRETURN %s; END;\n", w.function, w.statements(2), w.number(2))
+		source = append(source, fmt.Sprintf("CREATE FUNCTION f%d(x INTEGER, y TEXT) AS\n%sRETURN %s; END;\n", w.function, w.statements(2), w.number(2)))
 	}
-	return source
+	return strings.Join(source, "")
 }
 
 // Arguments returns some for a function.
@@ -64,27 +64,28 @@ func (w *Writer) form(depth int, first []string, second ...string) string {
 
 func (w *Writer) fill(form string, depth int) string {
 	parts := strings.Split(form, "$")
-	out := parts[0]
+	var out strings.Builder
+	out.WriteString(parts[0])
 	for _, part := range parts[1:] {
 		switch part[0] {
 		case 'N':
-			out += w.number(depth - 1)
+			out.WriteString(w.number(depth - 1))
 		case 'K':
-			out += "CAST(" + w.number(depth-1) + " AS INTEGER)"
+			out.WriteString("CAST(" + w.number(depth-1) + " AS INTEGER)")
 		case 'T':
-			out += w.text(depth - 1)
+			out.WriteString(w.text(depth - 1))
 		case 'C':
-			out += w.condition(depth - 1)
+			out.WriteString(w.condition(depth - 1))
 		case 'L':
-			out += w.form(depth-1, []string{"[$N, $N]", "[1, 2, 4]", "[SELECT id FROM a WHERE n $O $N]", "([$N] || [0])"})
+			out.WriteString(w.form(depth-1, []string{"[$N, $N]", "[1, 2, 4]", "[SELECT id FROM a WHERE n $O $N]", "([$N] || [0])"}))
 		case 'B':
-			out += w.statements(depth - 1)
+			out.WriteString(w.statements(depth - 1))
 		case 'O':
-			out += w.pick("=", "=", "<", "<=", ">", ">=", "<>")
+			out.WriteString(w.pick("=", "=", "<", "<=", ">", ">=", "<>"))
 		}
-		out += part[1:]
+		out.WriteString(part[1:])
 	}
-	return out
+	return out.String()
 }
 
 func (w *Writer) number(depth int) string {

@@ -92,9 +92,9 @@ func (d *database) Relation(schema, name string) ([]evaluate.Column, func() [][]
 		return nil, nil, pgsql.Unsupported("the table %s of the catalog", name)
 	}
 
-	columns := make([]evaluate.Column, len(r.columns))
-	for i, c := range r.columns {
-		columns[i] = evaluate.Column{Name: c.name, Type: c.typ}
+	columns := make([]evaluate.Column, 0, len(r.columns)+1)
+	for _, c := range r.columns {
+		columns = append(columns, evaluate.Column{Name: c.name, Type: c.typ})
 	}
 	columns = append(columns, evaluate.Column{Name: "tableoid", Type: evaluate.OID, IsSystem: true})
 	return columns, func() [][]any { return d.rowsOf(r) }, nil
