@@ -8,6 +8,7 @@ import (
 	"runtime/debug"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -152,16 +153,24 @@ func (m *market) propose(b *testing.B, l *branch.Ledger, w store.Writer, spans [
 	return block
 }
 
-// on returns how long some work takes on so many processors, by a ledger that knows no signature and no node.
-func (m *market) on(processors int, work func(l *branch.Ledger)) time.Duration {
+// on returns how long some work takes on so many processors, by a ledger that knows no signature and no node. With
+// several copies each does all of it, at the same time, with its share of the processors.
+func (m *market) on(processors, copies int, work func(l *branch.Ledger)) time.Duration {
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(processors))
-	l := *m.Ledger
-	l.Workers, l.Keys = dtt.NewPool(processors), key.NewCache(1<<15)
-	defer l.Workers.Close()
+	ledgers := make([]branch.Ledger, copies)
+	for i := range ledgers {
+		ledgers[i] = *m.Ledger
+		ledgers[i].Workers, ledgers[i].Keys = dtt.NewPool(processors/copies), key.NewCache(1<<15)
+		defer ledgers[i].Workers.Close()
+	}
 
 	runtime.GC()
 	start := time.Now()
-	work(&l)
+	var all sync.WaitGroup
+	for i := range ledgers {
+		all.Go(func() { work(&ledgers[i]) })
+	}
+	all.Wait()
 	return time.Since(start)
 }
 
@@ -194,14 +203,16 @@ func BenchmarkTransfersOfStrangers(b *testing.B) {
 			{"validating", func(l *branch.Ledger) { must.Do(b, l.Validate(b.Context(), block)) }},
 		} {
 			b.Run(token.rows+"/"+job.name, func(b *testing.B) {
-				one, two := time.Hour, time.Hour
+				one, two, both := time.Hour, time.Hour, time.Hour
 				for range benchRuns {
-					one, two = min(one, m.on(1, job.work)), min(two, m.on(2, job.work))
+					one, two, both = min(one, m.on(1, 1, job.work)), min(two, m.on(2, 1, job.work)), min(both, m.on(2, 2, job.work))
 				}
 				b.ReportMetric(float64(one.Milliseconds()), "ms-on-1")
 				b.ReportMetric(float64(two.Milliseconds()), "ms-on-2")
 				b.ReportMetric(one.Seconds()/two.Seconds(), "times")
-				table += fmt.Sprintf("| %s | %s | %d | %d | %.2f |\n", token.rows, job.name, one.Milliseconds(), two.Milliseconds(), one.Seconds()/two.Seconds())
+				b.ReportMetric(2*one.Seconds()/both.Seconds(), "limit")
+				table += fmt.Sprintf("| %s | %s | %d | %d | %.2f | %.2f |\n",
+					token.rows, job.name, one.Milliseconds(), two.Milliseconds(), one.Seconds()/two.Seconds(), 2*one.Seconds()/both.Seconds())
 			})
 		}
 	}
@@ -220,8 +231,9 @@ are *found* by running it, and the block publishes them ([dtt.md](../dtt.md)).
 
 *Proposing* begins with the decoded batches, whose signatures have been checked, and ends with the sealed block. *Validating* begins
 with the encoded objects, and checks every signature, the tree, the verdicts and the roots. The objects are in memory, and nothing is
-written to a disk. GOMAXPROCS and the number of workers are 1 and 2. The best of %d runs counts.
+written to a disk. GOMAXPROCS and the number of workers are 1 and 2. The best of %d runs counts. The *limit* is how much more two
+processors of this machine get done than one, when each has a block of its own and nothing is shared but the memory.
 
-| rows are | | ms on one | ms on two | times as fast |
-|---|---|--:|--:|--:|
+| rows are | | ms on one | ms on two | times as fast | limit |
+|---|---|--:|--:|--:|--:|
 %s`
