@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime/debug"
 	"syscall"
 	"testing"
 
@@ -21,7 +22,11 @@ var memoryRows = flag.Int("memoryrows", 1_000_000, "how many rows the table of T
 //
 //	go test -tags long -v -timeout 2h -run TestLongMemory ./cmd/aergo -memoryrows 10000000
 func TestLongMemory(t *testing.T) {
-	// Not in parallel: Linux counts a process as large as its parent has been, and stories make this one large.
+	// Not in parallel: Linux counts a process as large as its parent has been, and stories make this one large. Those that
+	// are over are forgotten.
+	debug.FreeOSMemory()
+	must.Do(t, os.WriteFile("/proc/self/clear_refs", []byte("5"), 0))
+
 	const every = 100
 	rows := *memoryRows
 	folder := t.TempDir()

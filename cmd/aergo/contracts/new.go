@@ -27,8 +27,10 @@ func (a Commands) new() *cobra.Command {
 			return a.writeContract(strings.TrimSuffix(args[0], ".sql"), template)
 		},
 	}
-	c.Flags().StringVar(&template, "template", templates.Starter, "`TEMPLATE` to begin with: "+strings.Join(templates.Names(), ", "))
-	_ = c.RegisterFlagCompletionFunc("template", cobra.FixedCompletions(templates.Names(), cobra.ShellCompDirectiveNoFileComp))
+	c.Flags().StringVar(&template, "template", templates.Starter, "`TEMPLATE` to begin with: token, items, registry, escrow, signers, auction, orderbook or election")
+	_ = c.RegisterFlagCompletionFunc("template", func(*cobra.Command, []string, string) ([]string, cobra.ShellCompDirective) {
+		return templates.Names(), cobra.ShellCompDirectiveNoFileComp
+	})
 	return c
 }
 
