@@ -33,8 +33,8 @@ require (
 
 require (
 	github.com/cloudflare/circl v1.6.3
-	github.com/jackc/pgx/v5 v5.13.0
 	github.com/decred/dcrd/dcrec/secp256k1/v4 v4.4.1
+	github.com/jackc/pgx/v5 v5.13.0
 	github.com/minio/minio-go/v7 v7.1.0
 	github.com/parquet-go/parquet-go v0.33.0
 	github.com/tidwall/btree v1.8.2
