@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"slices"
 	"testing"
 
 	"aergo/contract/exact"
@@ -81,6 +82,44 @@ func TestSummaryIsBounded(t *testing.T) {
 		}
 		if err := newSummary(fields, []int{0}, []Measure{{}}, 1<<20).add(b); !errors.Is(err, ErrNoSummary) {
 			t.Errorf("%d groups fit 1 MiB: %v", groups, err)
+		}
+	}
+}
+
+// A hash finds what looking at each row does, however full it is.
+func TestHashFindsRows(t *testing.T) {
+	rng := random.New(t)
+	fields := []Field{{Name: "n", Type: value.TypeInteger}}
+	for rows := range 70 {
+		b := newBatch(1)
+		values := make([]int, rows) // -1 is an irregular one
+		for row := range values {
+			b.Keys.add(fmt.Append(nil, row))
+			values[row] = rng.IntN(rows+1) - 1
+			enc := value.AppendInt(nil, int64(values[row]))
+			if values[row] < 0 {
+				enc = value.AppendText(nil, "n/a")
+			}
+			NewSplitter(fields).put(b, 0, enc)
+		}
+
+		byKey, byValue := NewHash(b, fields, nil), NewHash(b, fields, []int{0})
+		for n := range rows + 1 {
+			var own, equal []int32
+			for row, v := range values {
+				if row == n {
+					own = append(own, int32(row))
+				}
+				if v == n || v < 0 {
+					equal = append(equal, int32(row))
+				}
+			}
+			if got := byKey.AppendRows(nil, fmt.Append(nil, n)); !slices.Equal(got, own) {
+				t.Fatalf("among %d rows, key %d finds %v", rows, n, got)
+			}
+			if got := byValue.AppendRows(nil, fields[0].AppendKey(nil, value.AppendInt(nil, int64(n)))); !slices.Equal(got, equal) {
+				t.Fatalf("in %v, value %d finds %v", values, n, got)
+			}
 		}
 	}
 }

@@ -1,13 +1,21 @@
 package columnar
 
-import "slices"
+import (
+	"bytes"
+	"hash/maphash"
+	"math/bits"
+	"slices"
+)
 
-// Hash finds the rows of a batch by their values in some columns.
+// Hash finds the rows of a batch by their values in some columns. A join asks it at random places, and then waits for
+// memory most of the time. So it holds numbers of rows alone, which take a fraction of what a map does.
 type Hash struct {
 	Batch *Batch
 
-	firsts    map[string]int32 // by the keys of the values, one behind the other
-	next      []int32          // the row that follows each among those with its values; 0 for none
+	keys      Vector // of each row: those of its values, one behind the other
+	seed      maphash.Seed
+	firsts    []int32 // for each key 1 + its first row, at its slot; a power of two of them, at least half of which are 0
+	next      []int32 // 1 + the row that follows each among those with its key; nil if no two have the same
 	irregular []int32
 }
 
@@ -17,32 +25,62 @@ const HashRowBytes = 64
 // NewHash returns the hash of a batch that was read with some fields, by some of these. Without any it is by the
 // encoded keys of the rows.
 func NewHash(b *Batch, fields []Field, by []int) *Hash {
-	h := &Hash{Batch: b, firsts: map[string]int32{}, next: make([]int32, b.Len())}
-	var key []byte
+	h := &Hash{Batch: b, keys: b.Keys, seed: maphash.MakeSeed(), firsts: make([]int32, 2<<bits.Len(uint(b.Len())))}
+	if by != nil {
+		h.keys = keysOf(b, fields, by)
+	}
+
 	for row := b.Len() - 1; row >= 0; row-- {
 		if slices.ContainsFunc(by, func(column int) bool { return b.IsIrregular(fields, column, row) }) {
 			h.irregular = append(h.irregular, int32(row))
 			continue
 		}
 
-		if key = key[:0]; by == nil {
-			key = append(key, b.Keys.At(row)...)
+		first := h.slot(h.keys.At(row))
+		if *first != 0 {
+			if h.next == nil {
+				h.next = make([]int32, b.Len())
+			}
+			h.next[row] = *first
 		}
-		for _, column := range by {
-			key = fields[column].AppendKey(key, b.Columns[column].At(row))
-		}
-		h.next[row] = h.firsts[string(key)]
-		h.firsts[string(key)] = int32(row)
+		*first = int32(row) + 1
 	}
 	return h
+}
+
+// keysOf returns for each row the keys of its regular values in some columns, one behind the other.
+func keysOf(b *Batch, fields []Field, by []int) (keys Vector) {
+	var key []byte
+	for row := range b.Len() {
+		key = key[:0]
+		for _, column := range by {
+			if !b.IsIrregular(fields, column, row) {
+				key = fields[column].AppendKey(key, b.Columns[column].At(row))
+			}
+		}
+		keys.add(key)
+	}
+	return keys
+}
+
+// slot returns the place of a key among the firsts: the next one, from where its hash points, that has it or is free.
+func (h *Hash) slot(key []byte) *int32 {
+	mask := uint64(len(h.firsts) - 1)
+	for i := maphash.Bytes(h.seed, key); ; i++ {
+		if first := &h.firsts[i&mask]; *first == 0 || bytes.Equal(h.keys.At(int(*first-1)), key) {
+			return first
+		}
+	}
 }
 
 // AppendRows appends, in their order, the rows whose values have these keys, one behind the other, and those that have
 // an irregular value in one of the columns.
 func (h *Hash) AppendRows(dst []int32, key []byte) []int32 {
 	start := len(dst)
-	for row, ok := h.firsts[string(key)]; ok; row, ok = h.next[row], h.next[row] != 0 {
-		dst = append(dst, row)
+	for n := *h.slot(key); n != 0; n = h.next[n-1] {
+		if dst = append(dst, n-1); h.next == nil {
+			break
+		}
 	}
 	if len(h.irregular) > 0 {
 		dst = append(dst, h.irregular...)

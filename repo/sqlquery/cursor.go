@@ -31,7 +31,7 @@ type rowsCursor struct {
 	order       []int32         // else the rows that are given
 	at          int             // among these
 	row         int
-	key         []key.Component // of the row; nil until somebody asks
+	key         []key.Component // of the row; empty until somebody asks
 
 	point           [1][]byte // memory
 	prefix, scratch []byte
@@ -81,7 +81,7 @@ func (c *rowsCursor) Close() error {
 
 // fetch goes to the first row of the reader's next batch.
 func (c *rowsCursor) fetch() (err error) {
-	c.row, c.key = 0, nil
+	c.row, c.key = 0, c.key[:0]
 	if c.batch, err = c.reader.Next(); err != nil {
 		return c.table.session.fail(err)
 	}
@@ -101,7 +101,7 @@ func (c *rowsCursor) show(b *columnar.Batch) error {
 
 // Next implements sqlite3.VTabCursor.
 func (c *rowsCursor) Next() error {
-	c.key = nil
+	c.key = c.key[:0]
 	if c.isStreaming {
 		if c.row++; c.row == c.batch.Len() {
 			return c.fetch()
@@ -161,8 +161,8 @@ func (c *rowsCursor) Column(to sqlite3.Context, n int) error {
 }
 
 func (c *rowsCursor) keyColumn(to sqlite3.Context, col *column) error {
-	if c.key == nil {
-		comps, err := key.Decode(c.tuple())
+	if len(c.key) == 0 {
+		comps, err := key.AppendDecoded(c.key, c.tuple())
 		if err != nil {
 			return c.table.session.fail(err)
 		}

@@ -55,6 +55,7 @@ func closed(out *ui.Results, failed error) error {
 
 // printer prints rows, and gathers the exceptions that their statements have left out.
 func printer(out *ui.Results, leftOut *[]table.Exceptions) func(repo.QueryRow) error {
+	var cells []ui.Cell
 	return func(row repo.QueryRow) error {
 		if row.LeftOut != nil {
 			*leftOut = append(*leftOut, row.LeftOut...)
@@ -67,9 +68,9 @@ func printer(out *ui.Results, leftOut *[]table.Exceptions) func(repo.QueryRow) e
 			}
 			return out.Begin(columns)
 		}
-		cells := make([]ui.Cell, len(row.Values))
-		for i, v := range row.Values {
-			cells[i] = cell(v)
+		cells = cells[:0]
+		for i := range row.Values {
+			cells = append(cells, (*cell)(&row.Values[i])) // an interface holds a pointer without allocating
 		}
 		return out.Row(cells)
 	}
@@ -78,9 +79,9 @@ func printer(out *ui.Results, leftOut *[]table.Exceptions) func(repo.QueryRow) e
 // cell is an encoded value that is printed.
 type cell []byte
 
-func (c cell) IsNull() bool                 { return value.KindOf(c) == value.KindNull }
-func (c cell) AppendText(dst []byte) []byte { return value.AppendPlain(dst, c) }
-func (c cell) AppendJSON(dst []byte) []byte { return value.AppendJSON(dst, c) }
+func (c *cell) IsNull() bool                 { return value.KindOf(*c) == value.KindNull }
+func (c *cell) AppendText(dst []byte) []byte { return value.AppendPlain(dst, *c) }
+func (c *cell) AppendJSON(dst []byte) []byte { return value.AppendJSON(dst, *c) }
 
 // tell says what has changed, a line for each statement, and how much is pending behind the last.
 func tell(to *ui.Streams, done repo.Executed, dryRun bool) error {

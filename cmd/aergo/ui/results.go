@@ -15,6 +15,7 @@ type Results struct {
 	table   *Table // of the answer at hand
 	names   [][]byte
 	line    []byte
+	text    []byte // of a cell
 	begun   bool
 }
 
@@ -87,7 +88,7 @@ func distinct(columns []Column) []string {
 	return names
 }
 
-// Row adds a row to the answer.
+// Row adds a row to the answer. It keeps none of the cells.
 func (r *Results) Row(cells []Cell) error {
 	if r.table != nil {
 		texts := make([]string, len(cells))
@@ -112,11 +113,10 @@ func (r *Results) Row(cells []Cell) error {
 		r.line = append(r.line, '}', '\n')
 	} else {
 		for i, c := range cells {
-			if text := []byte(nil); c.IsNull() {
-				r.appendCSV(i, text)
-			} else {
-				r.appendCSV(i, c.AppendText(text))
+			if r.text = r.text[:0]; !c.IsNull() {
+				r.text = c.AppendText(r.text)
 			}
+			r.appendCSV(i, r.text)
 		}
 		r.line = append(r.line, '\n')
 	}
@@ -129,7 +129,7 @@ func (r *Results) appendCSV(i int, text []byte) {
 	if i > 0 {
 		r.line = append(r.line, ',')
 	}
-	if !bytes.ContainsAny(text, "\",\n\r") && (len(text) > 0 || len(r.columns) > 1) { // an empty line would be no row
+	if !slices.ContainsFunc(text, needsQuotes) && (len(text) > 0 || len(r.columns) > 1) { // an empty line would be no row
 		r.line = append(r.line, text...)
 		return
 	}
@@ -137,6 +137,8 @@ func (r *Results) appendCSV(i int, text []byte) {
 	r.line = append(r.line, bytes.ReplaceAll(text, []byte(`"`), []byte(`""`))...)
 	r.line = append(r.line, '"')
 }
+
+func needsQuotes(b byte) bool { return b == '"' || b == ',' || b == '\n' || b == '\r' }
 
 // Close writes what is left of the answer at hand.
 func (r *Results) Close() error {

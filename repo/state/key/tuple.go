@@ -236,11 +236,13 @@ func Encode(comps ...Component) ([]byte, error) {
 
 // Decode returns the components of an encoded tuple of at most MaxBytes. What it accepts
 // encodes back to the same bytes. The components keep no reference to b.
-func Decode(b []byte) ([]Component, error) {
+func Decode(b []byte) ([]Component, error) { return AppendDecoded(nil, b) }
+
+// AppendDecoded is Decode that appends to comps. With an error it returns nil.
+func AppendDecoded(comps []Component, b []byte) ([]Component, error) {
 	if len(b) > MaxBytes {
 		return nil, fmt.Errorf("key of %d bytes: %w: at most %d", len(b), ErrTooLong, MaxBytes)
 	}
-	var comps []Component
 	for pos := 0; pos < len(b); {
 		c, n, err := decodeOne(b[pos:])
 		if err != nil {
