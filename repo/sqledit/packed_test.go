@@ -15,7 +15,7 @@ func TestPackedParametersStayAsTheyAre(t *testing.T) {
 		{Name: "who", Value: value.AppendText(nil, strings.Repeat("Ada", 100)), Untyped: true},
 		{Name: "2", Value: value.AppendInt(nil, -5)},
 	}
-	for n := range len(params) {
+	for n := range params {
 		if got := pack(params[n:]).unpack(); !reflect.DeepEqual(got, params[n:]) {
 			t.Errorf("got %v, want %v", got, params[n:])
 		}

@@ -149,11 +149,11 @@ func placeOf(name string, names []string) int {
 }
 
 func (f Function) refuseWriting() error {
-	command := "aergo call " + f.Contract + "." + f.Name
+	command := []string{"aergo call", f.Contract + "." + f.Name}
 	for _, p := range f.Parameters {
-		command += " " + strings.ToUpper(p.Name)
+		command = append(command, strings.ToUpper(p.Name))
 	}
-	return &Refusal{fmt.Sprintf("%s.%s writes, and a query changes nothing", f.Contract, f.Name), command + " calls it"}
+	return &Refusal{fmt.Sprintf("%s.%s writes, and a query changes nothing", f.Contract, f.Name), strings.Join(command, " ") + " calls it"}
 }
 
 // Call returns the answer to encoded arguments, and takes its steps from those that are left. The error wraps edit.ErrRefused if
