@@ -154,11 +154,9 @@ func (v *servers) serve(path string) {
 }
 
 // environment has the time and randomness of the command that came last, as if that ran
-// here.
+// here. Its clock goes on with later commands.
 func (v *servers) environment() cli.Environment {
-	n := int64(0)
-	if info, err := os.Stat(v.clock); err == nil {
-		n = info.Size() - 1
-	}
-	return cli.Environment{Clock: func() time.Time { return storyTime(int(n)) }, Random: storyRandom(int(n))}
+	last := func() int { return max(ticks(v.clock)-1, 0) }
+	n := last()
+	return cli.Environment{Clock: func() time.Time { return storyTime(max(n, last())) }, Random: storyRandom(n)}
 }
