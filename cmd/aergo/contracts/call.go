@@ -9,6 +9,7 @@ import (
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/tables"
 	"aergo/cmd/aergo/ui"
+	"aergo/contract/languages"
 	"aergo/contract/table"
 	"aergo/contract/value"
 	"aergo/repo"
@@ -47,6 +48,10 @@ type FILE write @PATH: what the file holds is stored, and travels with the call.
 
 func (a Commands) call(ctx context.Context, req repo.CallRequest) error {
 	return a.WithRepository(ctx, func(r repo.Door) error {
+		asksThePast := req.At != "" && !req.DryRun
+		if asksThePast && !mayOnlyAnswer(ctx, r, req) {
+			return errPast()
+		}
 		if err := a.storeFiles(ctx, r, &req); err != nil {
 			return err
 		}
@@ -57,8 +62,8 @@ func (a Commands) call(ctx context.Context, req repo.CallRequest) error {
 		if done.Refusal != "" {
 			return a.refused(ctx, r, req, done)
 		}
-		if asked.DryRun && !req.DryRun && err == nil && (!done.IsAnswer || req.Record) {
-			return cli.Usagef("add --dry-run to see what a call would have done then", "call: --at cannot change the past")
+		if asksThePast && err == nil && !done.IsAnswer { // a contract that it calls writes
+			return errPast()
 		}
 		if err != nil {
 			return err
@@ -95,4 +100,22 @@ func (a Commands) call(ctx context.Context, req repo.CallRequest) error {
 		}
 		return a.printTrace(done)
 	})
+}
+
+func errPast() error {
+	return cli.Usagef("add --dry-run to see what a call would have done then", "call: --at cannot change the past")
+}
+
+// mayOnlyAnswer says whether a call is of a function that is there and writes nothing by itself.
+func mayOnlyAnswer(ctx context.Context, r repo.Door, req repo.CallRequest) bool {
+	c, err := r.Contract(ctx, req.Contract, req.At)
+	if err != nil || req.Record || c.Language == languages.First {
+		return false
+	}
+	offered, err := c.Describe()
+	if err != nil {
+		return false
+	}
+	f := offered.Function(req.Function)
+	return f != nil && len(f.Writes) == 0 && !f.Tells
 }
