@@ -7,11 +7,9 @@ import (
 	"net/http"
 	"strings"
 
-	"aergo/branch"
-	"aergo/contract/table"
 	"aergo/repo"
-	"aergo/repo/filetable"
 	"aergo/repo/object"
+	"aergo/repo/plumbing"
 	"aergo/repo/ref"
 )
 
@@ -52,35 +50,13 @@ type Repositories interface {
 	Open(ctx context.Context, name string) (r Repository, release func(), err error)
 }
 
-// Repository is as much of the door as a gateway looks through. repo.Repo implements it. It is
+// Repository is the door, and what a process can do that has the repository open itself. repo.Repo implements it. It is
 // safe for concurrent use.
 type Repository interface {
-	Status(ctx context.Context) (repo.Status, error)
-	Get(ctx context.Context, tableName, key, at string) (repo.Row, error)
-	RowsFrom(ctx context.Context, tableName, at string, tuple []byte, fn func(repo.Row) error) error
-	Tables(ctx context.Context, at string) ([]repo.Table, error)
-	Schema(ctx context.Context, tableName, at string) (*table.Schema, error)
-	Resolve(ctx context.Context, rev string) (branch.Block, error)
-	Log(ctx context.Context, rev string, limit int, fn func(repo.Block) error) error
-	Show(ctx context.Context, rev string) (repo.Block, error)
-	Diff(ctx context.Context, from, to, tableName string, fn func(repo.Difference) error) error
-	Blame(ctx context.Context, tableName, key, at string) ([]repo.Blamed, error)
-	Schedule(ctx context.Context, rev string) (repo.Schedule, error)
-	Branches(ctx context.Context) (all []ref.Branch, current ref.Name, err error)
-	MergeLogic(ctx context.Context, name ref.Name) (*repo.MergeLogic, error)
-	Tags(ctx context.Context) ([]ref.Tag, error)
-	Excluded(ctx context.Context, rev string, fn func(repo.Exclusion) error) error
-	Conflicts(ctx context.Context, rev string, fn func(repo.Conflict) error) error
-	Transaction(ctx context.Context, what string) (repo.Story, error)
-	Why(ctx context.Context, what string) (repo.Story, error)
-	Contract(ctx context.Context, name, at string) (repo.Contract, error)
-	Contracts(ctx context.Context, at string, fn func(repo.Contract) error) error
-	Call(ctx context.Context, req repo.CallRequest) (repo.Called, error)
-	Events(ctx context.Context, req repo.EventsRequest, fn func(repo.TracedEvent) error) error
+	repo.Door
+	Inside() *plumbing.Repository
 	Object(ctx context.Context, h object.Hash) ([]byte, error)
-	ListFiles(ctx context.Context, req filetable.ListRequest, fn func(filetable.File) error) error
-	StoreFile(ctx context.Context, in io.Reader) (object.FileRef, error)
-	ReadFile(ctx context.Context, req filetable.ReadRequest, fn func(part []byte) error) error
+	RowsFrom(ctx context.Context, tableName, at string, tuple []byte, fn func(repo.Row) error) error
 	QueryWithin(ctx context.Context, view repo.QueryView, req repo.QueryRequest, fn func(repo.QueryRow) error) error
 }
 
@@ -107,8 +83,11 @@ func bearerToken(header string) (token string, ok bool) {
 // no other site can have a browser do.
 func (g *Gateway) identify(r *http.Request) (who object.Identity, bearer bool, err error) {
 	header := r.Header.Values("Authorization")
+	if len(header) == 0 && g.opts.Session != nil {
+		who, err = g.opts.Session(r)
+	}
 	if len(header) == 0 {
-		return object.Identity{}, false, nil
+		return who, false, err
 	}
 	token, bearer := bearerToken(header[0])
 	if !bearer {

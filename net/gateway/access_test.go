@@ -207,8 +207,8 @@ func TestRequestsAtATimeAreBounded(t *testing.T) {
 	if out := from("192.0.2.3"); out.Code != http.StatusOK {
 		t.Errorf("afterwards: %d", out.Code)
 	}
-	if len(g.gate.clients) != 0 {
-		t.Errorf("clients that are gone: %v", g.gate.clients)
+	if n := g.gate.Clients(); n != 0 {
+		t.Errorf("%d clients that are gone are counted", n)
 	}
 }
 

@@ -6,6 +6,8 @@
 // who may do what: it asks Access. A repository that the asker may not read is answered like one that does not
 // exist. What is pending, the operation log and what is known of remotes never leave through it.
 //
+// Other packages bring routes and pages of their own as a Part.
+//
 // Every name and value that it shows is taken to be hostile. Pages run no script but the
 // gateway's own, and work without it. Answers, requests, and how many there are at a time are
 // bounded.

@@ -110,7 +110,7 @@ func (v *visit) edit() (answer, error) {
 		}
 		return err
 	})
-	return v.led(err, link(v.name, "row", "table", name, "key", key, "at", f.Get("at")))
+	return v.led(err, Link(v.name, "row", "table", name, "key", key, "at", f.Get("at")))
 }
 
 // led leads a browser on to a page when a form has done its work.
@@ -149,7 +149,7 @@ func (v *visit) settle() (answer, error) {
 		}
 		return usage("the form is not whole")
 	})
-	return v.led(err, link(v.name, "excluded"))
+	return v.led(err, Link(v.name, "excluded"))
 }
 
 // repairs returns the changes of rows that the cells of a form stand for.

@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"aergo/net/gateway/form"
+	"aergo/net/gateway/look"
+	"aergo/net/gateway/turns"
 	"aergo/repo/object"
 )
 
@@ -17,8 +19,11 @@ import (
 type Options struct {
 	Repositories Repositories
 	Access       Access
-	// Submissions lets identities submit to repositories that take it: those that implement
-	// repo.Submitter. Otherwise there is no such address.
+	// Parts are the routes and pages that other packages bring.
+	Parts []Part
+	// Session says who sends a request that bears no token, as a cookie may: the zero identity is anybody, and so is nil.
+	Session func(r *http.Request) (object.Identity, error)
+	// Submissions lets identities submit to repositories. Otherwise there is no such address.
 	Submissions bool
 	// Lines signs and submits operations for identities whose keys it has; nil is nobody.
 	Lines LineSubmitter
@@ -82,10 +87,10 @@ func (o Options) withDefaults() Options {
 // Gateway is an http.Handler over repositories. It is safe for concurrent use.
 type Gateway struct {
 	opts   Options
-	pages  *pages
-	routes map[string]route // by kind and name
-	gate   *gate
-	asking *gate // queries in SQL
+	pages  *look.Pages
+	routes map[address]route
+	gate   *turns.Gate
+	asking *turns.Gate // queries in SQL
 	reach  *reaches
 	sent   form.Sent // forms that have added to counters, or called a contract
 }
@@ -96,12 +101,12 @@ func New(opts Options) (*Gateway, error) {
 		return nil, errors.New("gateway: it needs repositories and access")
 	}
 	opts = opts.withDefaults()
-	pages, err := newPages()
+	pages, err := newPages(opts.Parts)
 	if err != nil {
 		return nil, err
 	}
-	g := &Gateway{opts: opts, pages: pages, routes: map[string]route{}, gate: newGate(opts.MaxRequests, opts.MaxPerClient), asking: newGate(opts.limits.queries, opts.limits.queryOne), reach: newReaches(opts.limits.reaches)}
-	for _, rt := range slices.Concat(apiRoutes(), pageRoutes(), editRoutes()) {
+	g := &Gateway{opts: opts, pages: pages, routes: map[address]route{}, gate: turns.New(opts.MaxRequests, opts.MaxPerClient), asking: turns.New(opts.limits.queries, opts.limits.queryOne), reach: newReaches(opts.limits.reaches)}
+	for _, rt := range slices.Concat(apiRoutes(), pageRoutes(), editRoutes(), partRoutes(opts.Parts)) {
 		if rt.submission && !opts.Submissions || rt.edit && opts.Edit == nil {
 			continue
 		}
@@ -136,7 +141,7 @@ func (g *Gateway) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	v := &visit{g: g, ctx: ctx, sending: r.Context(), req: r.WithContext(ctx)}
 	defer v.close()
 	var a answer
-	leave, err := g.gate.enter(ctx, g.clientOf(r))
+	leave, err := g.gate.Enter(ctx, g.clientOf(r))
 	if err == nil {
 		defer leave()
 		a, err = v.answer(w)
@@ -177,7 +182,7 @@ func (v *visit) answer(w http.ResponseWriter) (answer, error) {
 	}
 	// Pages are for browsers, whatever goes wrong on the way to them.
 	v.route.page = !strings.HasPrefix(r.URL.Path, apiPrefix)
-	rt, name, rest, ok := v.g.find(r.URL.Path)
+	rt, name, rest, ok := v.g.find(r.URL.Path, r.Method == http.MethodPost)
 	if !ok {
 		return answer{}, errNoPage
 	}
@@ -206,6 +211,9 @@ func (v *visit) answer(w http.ResponseWriter) (answer, error) {
 	}
 	return rt.handle(v)
 }
+
+// clientOf returns the address that a request comes from.
+func (g *Gateway) clientOf(r *http.Request) string { return turns.Client(r, g.opts.Proxies) }
 
 // hostName is the host of a request without its port.
 func hostName(host string) string {

@@ -19,6 +19,7 @@ import (
 	"aergo/internal/test/repotest"
 	"aergo/net/gateway/acts"
 	"aergo/net/gateway/cells"
+	"aergo/net/gateway/turns"
 	"aergo/repo"
 	"aergo/repo/ref"
 )
@@ -175,11 +176,11 @@ func TestReachesAreForgotten(t *testing.T) {
 // Whoever does not get a turn soon is told so.
 func TestTurnsAreWaitedForBriefly(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		g := newGate(1, 5)
-		leave, err := g.enter(t.Context(), "one")
+		g := turns.New(1, 5)
+		leave, err := g.Enter(t.Context(), "one")
 		must.Do(t, err)
 		began := time.Now()
-		if _, err := g.enter(t.Context(), "two"); !errors.Is(err, errBusy) || time.Since(began) > 5*time.Second {
+		if _, err := g.Enter(t.Context(), "two"); !errors.Is(err, turns.ErrBusy) || time.Since(began) > 5*time.Second {
 			t.Errorf("after %v: %v", time.Since(began), err)
 		}
 		leave()

@@ -40,8 +40,7 @@ func (v *visit) branchToCall(rev string) (ref.Name, bool) {
 	}
 
 	o := v.g.opts
-	_, takes := v.repo.(repo.Submitter)
-	signs := takes && o.Submissions && o.Lines != nil && o.Lines.HasKey(v.ctx, v.who, v.name)
+	signs := o.Submissions && o.Lines != nil && o.Lines.HasKey(v.ctx, v.who, v.name)
 	return b.Name, v.mayEdit() || signs && o.Access.Allow(v.ctx, v.who, v.name, Propose, b.Name) == nil
 }
 
@@ -138,7 +137,7 @@ func (v *visit) call() (answer, error) {
 	if errors.Is(err, repo.ErrRefused) {
 		v.g.sent.Forget(id)
 	}
-	return v.led(err, link(v.name, "tx", "tx", shape.TxID(repo.TxID{Batch: batch})))
+	return v.led(err, Link(v.name, "tx", "tx", shape.TxID(repo.TxID{Batch: batch})))
 }
 
 // submitCall returns the batch of a call, once a block has decided it.
@@ -155,8 +154,8 @@ func (v *visit) submitCall(branch ref.Name, call table.Call) (object.Hash, error
 	}
 
 	out, err := v.g.opts.Lines.SubmitLines(v.ctx, v.who, v.name, branch, line)
-	if to, takes := v.repo.(repo.Submitter); err == nil && takes && !out.Reached(repo.UntilBlock, true) {
-		if _, err := to.Submission(v.ctx, branch, out.Batch, repo.UntilBlock); err != nil {
+	if err == nil && !out.Reached(repo.UntilBlock, true) {
+		if _, err := v.repo.Submission(v.ctx, branch, out.Batch, repo.UntilBlock); err != nil {
 			return out.Batch, &requestError{http.StatusServiceUnavailable, "timeout", "the call is accepted, and no block has it yet", "do not send it again: the history will show it"}
 		}
 	}

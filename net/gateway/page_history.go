@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"aergo/net/gateway/cells"
+	"aergo/net/gateway/lanes"
 	"aergo/repo"
 	"aergo/repo/diagram"
 	"aergo/repo/object"
@@ -121,7 +122,7 @@ type overviewMain struct {
 	Tags      []ref.Tag
 	Tables    []repo.Table
 	Contracts []repo.Contract
-	Steps     []graphStep
+	Steps     []lanes.Step
 	Head      object.Hash
 	More      int // branches that are not listed
 }
@@ -186,16 +187,16 @@ func (v *visit) branchItem(b ref.Branch) (branchItem, error) {
 }
 
 // heads begins a history of all branches, the repository's own first.
-func (v *visit) heads() history {
-	var out history
+func (v *visit) heads() lanes.History {
+	var out lanes.History
 	seen := map[object.Hash]bool{}
 	add := func(h object.Hash) {
 		switch {
 		case seen[h]:
-		case len(out.heads) < v.g.opts.limits.heads:
-			out.heads = append(out.heads, h)
+		case len(out.Heads) < v.g.opts.limits.heads:
+			out.Heads = append(out.Heads, h)
 		default:
-			out.left++
+			out.Left++
 		}
 		seen[h] = true
 	}
@@ -208,9 +209,15 @@ func (v *visit) heads() history {
 	return out
 }
 
-// labelledGraph is graphOf with the names of the blocks.
-func (v *visit) labelledGraph(h history, most int) (steps []graphStep, below history, ok bool, err error) {
-	steps, below, ok, err = v.graphOf(h, most)
+// labelledGraph draws a history with the names of the blocks.
+func (v *visit) labelledGraph(h lanes.History, most int) (steps []lanes.Step, below lanes.History, ok bool, err error) {
+	steps, below, ok, err = lanes.Draw(h, most, func(id object.Hash) (repo.Block, bool, error) {
+		b, err := v.repo.Show(v.ctx, id.String())
+		if isLacking(err) {
+			return b, false, nil // its lane leads out of what this clone has
+		}
+		return b, err == nil, err
+	})
 	labels := v.labels()
 	for i := range steps {
 		steps[i].Labels = labels[steps[i].Block.ID]
@@ -219,7 +226,7 @@ func (v *visit) labelledGraph(h history, most int) (steps []graphStep, below his
 }
 
 type historyMain struct {
-	Steps []graphStep
+	Steps []lanes.Step
 	Next  string
 	Rev   string
 	Left  int // lines that are not drawn on
@@ -239,29 +246,29 @@ func (v *visit) historyPage() (answer, error) {
 	if err != nil {
 		return answer{}, err
 	}
-	m.Steps, m.Left = steps, h.left
+	m.Steps, m.Left = steps, h.Left
 	if more {
-		below = below.cut(v.g.opts.limits.lines)
-		m.Next, m.Left = below.String(), m.Left+below.left
+		below = below.Cut(v.g.opts.limits.lines)
+		m.Next, m.Left = below.String(), m.Left+below.Left
 	}
 	return v.render(a, "history", frame{Title: "History", At: v.query["rev"], Main: m})
 }
 
 // historyAsked is what the page before has left, or the history of a revision or of all branches.
-func (v *visit) historyAsked() (h history, err error) {
+func (v *visit) historyAsked() (h lanes.History, err error) {
 	text := v.query["cursor"]
 	if text == "" {
 		if v.query["rev"] == "" {
 			return v.heads(), nil
 		}
 		b, err := v.block(v.query["rev"])
-		return history{heads: []object.Hash{b.ID}}, err
+		return lanes.History{Heads: []object.Hash{b.ID}}, err
 	}
-	h, ok := parseHistory(text)
+	h, ok := lanes.Parse(text)
 	if !ok {
 		return h, errBadCursor
 	}
-	for _, ids := range [...][]object.Hash{h.lanes, h.heads} {
+	for _, ids := range [...][]object.Hash{h.Lanes, h.Heads} {
 		for _, id := range ids {
 			if id.IsZero() {
 				continue // a free lane
@@ -276,7 +283,7 @@ func (v *visit) historyAsked() (h history, err error) {
 
 type blockMain struct {
 	repo.Block
-	Labels    []named
+	Labels    []lanes.Label
 	Author    string
 	Message   string
 	Body      string // of the message, below its first line

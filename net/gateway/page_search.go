@@ -64,7 +64,7 @@ func (m *searchMain) add(f found) {
 func (v *visit) searchNames(m *searchMain) error {
 	lower := strings.ToLower(m.Query)
 	if s, err := v.story(lower); err == nil {
-		m.add(found{"transaction", s.Transaction.String(), link(v.name, "tx", "tx", shape.TxID(s.Transaction)), words.FirstLine(s.Message)})
+		m.add(found{"transaction", s.Transaction.String(), Link(v.name, "tx", "tx", shape.TxID(s.Transaction)), words.FirstLine(s.Message)})
 	} else if isBroken(err) {
 		return err
 	}
@@ -75,19 +75,19 @@ func (v *visit) searchNames(m *searchMain) error {
 			if err != nil {
 				return err
 			}
-			m.add(found{"block", b.ID.Short(), link(v.name, "block", "rev", b.ID.String()), words.FirstLine(messageOf(shownBlock))})
+			m.add(found{"block", b.ID.Short(), Link(v.name, "block", "rev", b.ID.String()), words.FirstLine(messageOf(shownBlock))})
 		} else if isBroken(err) {
 			return err
 		}
 	}
 	for _, b := range v.branches {
 		if strings.Contains(strings.ToLower(string(b.Name)), lower) {
-			m.add(found{"branch", string(b.Name), link(v.name, "history", "rev", string(b.Name)), ""})
+			m.add(found{"branch", string(b.Name), Link(v.name, "history", "rev", string(b.Name)), ""})
 		}
 	}
 	for _, t := range v.tags {
 		if strings.Contains(strings.ToLower(string(t.Name)), lower) {
-			m.add(found{"tag", string(t.Name), link(v.name, "block", "rev", string(t.Name)), ""})
+			m.add(found{"tag", string(t.Name), Link(v.name, "block", "rev", string(t.Name)), ""})
 		}
 	}
 	return nil
@@ -115,7 +115,7 @@ func (v *visit) searchRows(m *searchMain) error {
 			break
 		}
 		if strings.Contains(strings.ToLower(t.Name), strings.ToLower(m.Query)) {
-			m.add(found{"table", t.Name, link(v.name, "table", "table", t.Name), words.Count(int64(min(t.Rows, 1<<62)), "row", "")})
+			m.add(found{"table", t.Name, Link(v.name, "table", "table", t.Name), words.Count(int64(min(t.Rows, 1<<62)), "row", "")})
 		}
 		keys := spellings(m.Query)
 		if both && t.Name == tableName {
@@ -170,7 +170,7 @@ func (v *visit) searchTable(ctx context.Context, m *searchMain, tableName, key, 
 			return errFull
 		}
 		n++
-		hits = append(hits, found{"row", tableName + "/" + text, link(v.name, "row", "table", tableName, "key", text), ""})
+		hits = append(hits, found{"row", tableName + "/" + text, Link(v.name, "row", "table", tableName, "key", text), ""})
 		return nil
 	})
 	for _, h := range hits {

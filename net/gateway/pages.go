@@ -1,8 +1,6 @@
 package gateway
 
 import (
-	"bytes"
-	"crypto/sha256"
 	"embed"
 	"encoding/hex"
 	"fmt"
@@ -14,15 +12,11 @@ import (
 	"path"
 	"slices"
 	"strings"
-	"time"
 
-	"aergo/net/gateway/acts"
-	"aergo/net/gateway/cells"
-	"aergo/repo"
+	"aergo/net/gateway/lanes"
+	"aergo/net/gateway/look"
 	"aergo/repo/object"
 	"aergo/repo/ref"
-	"aergo/repo/shape"
-	"aergo/repo/words"
 )
 
 // webFiles are the pages: templates, which stay here, and what browsers get as it is.
@@ -30,84 +24,20 @@ import (
 //go:embed web
 var webFiles embed.FS
 
-// pages are the templates, ready, and the static files.
-type pages struct {
-	templates map[string]*template.Template
-	static    map[string][]byte
-	digest    string // of all of it
+// newPages reads the gateway's own files, and those of its parts.
+func newPages(parts []Part) (*look.Pages, error) {
+	trees := []fs.FS{webFiles}
+	for _, p := range parts {
+		if p.Files != nil {
+			trees = append(trees, p.Files)
+		}
+	}
+	return look.New(trees, staticPrefix, template.FuncMap{"link": Link, "subject": messageOf, "author": authorOf})
 }
 
-func newPages() (*pages, error) {
-	p := &pages{templates: map[string]*template.Template{}, static: map[string][]byte{}}
-	sum := sha256.New()
-	var names []string
-	err := fs.WalkDir(webFiles, "web", func(name string, d fs.DirEntry, err error) error {
-		if err != nil || d.IsDir() {
-			return err
-		}
-		data, err := webFiles.ReadFile(name)
-		if err != nil {
-			return err
-		}
-		fmt.Fprintf(sum, "%s %d\n%s", name, len(data), data)
-		if path.Ext(name) == ".html" {
-			names = append(names, name)
-		} else {
-			p.static[path.Base(name)] = data
-		}
-		return nil
-	})
-	if err != nil {
-		return nil, err
-	}
-	p.digest = hex.EncodeToString(sum.Sum(nil)[:6])
-	base, err := template.New("").Funcs(p.functions()).ParseFS(webFiles, "web/layout.html", "web/parts.html", "web/calls.html")
-	if err != nil {
-		return nil, err
-	}
-	for _, name := range names {
-		if base.Lookup(path.Base(name)) != nil {
-			continue
-		}
-		t, err := base.Clone()
-		if err != nil {
-			return nil, err
-		}
-		if t, err = t.ParseFS(webFiles, name); err != nil {
-			return nil, err
-		}
-		p.templates[strings.TrimSuffix(path.Base(name), ".html")] = t
-	}
-	return p, nil
-}
-
-// functions are what templates may call.
-func (p *pages) functions() template.FuncMap {
-	return template.FuncMap{
-		"asset":   func(name string) string { return staticPrefix + p.digest + "/" + name },
-		"link":    link,
-		"short":   func(h object.Hash) string { return h.Short() },
-		"number":  func(n uint64) string { return words.Number(int64(min(n, 1<<62))) },
-		"count":   func(n uint64, one, many string) string { return words.Count(int64(min(n, 1<<62)), one, many) },
-		"clean":   words.Clean,
-		"first":   func(message string) string { return words.Clean(words.FirstLine(message)) },
-		"lines":   cells.Lines,
-		"cell":    cells.Of,
-		"subject": messageOf,
-		"author":  authorOf,
-		"txid":    shape.TxID,
-		"keyText": acts.KeyText,
-		"args":    arguments,
-		"rowAt":   rowAt,
-		"uint":    func(n int) uint64 { return uint64(max(n, 0)) },
-		"stamp":   func(t time.Time) string { return t.UTC().Format(time.RFC3339) },
-		"when":    func(t time.Time) string { return t.UTC().Format("2 Jan 2006, 15:04") },
-	}
-}
-
-// link is the address of a page of a repository, with parameters in pairs; those without a
+// Link is the address of a page of a repository, with parameters in pairs; those without a
 // value are left away, but for the key of a row.
-func link(repository, page string, pairs ...any) string {
+func Link(repository, page string, pairs ...any) string {
 	var address strings.Builder
 	address.WriteString(pagePrefix + repository)
 	if page != "" {
@@ -125,28 +55,6 @@ func link(repository, page string, pairs ...any) string {
 	return address.String()
 }
 
-// arguments are what a part of a page is given, by name.
-func arguments(pairs ...any) (map[string]any, error) {
-	out := map[string]any{"Table": ""}
-	for i := 0; i+1 < len(pairs); i += 2 {
-		name, ok := pairs[i].(string)
-		if !ok {
-			return nil, fmt.Errorf("argument %d of a part is no name", i)
-		}
-		out[name] = pairs[i+1]
-	}
-	return out, nil
-}
-
-// rowAt is the block at which a row of a difference can be looked at: one that was removed,
-// before.
-func rowAt(part map[string]any, kind repo.DifferenceKind) any {
-	if kind == repo.Removed {
-		return part["Before"]
-	}
-	return part["At"]
-}
-
 // frame is what every page has.
 type frame struct {
 	Title      string
@@ -156,7 +64,8 @@ type frame struct {
 	At         string // the revision that is looked at, if one was named
 	Names      []named
 	Query      string
-	Edit       bool // there are forms
+	Edit       bool  // there are forms
+	Tabs, Menu []Tab // that parts bring: of the repository, and of the host
 	Main       any
 }
 
@@ -202,7 +111,7 @@ func pageRoutes() []route {
 // beginPage begins a page about a repository, which changes when a branch, a tag or the
 // gateway does.
 func (v *visit) beginPage() (answer, error) {
-	version := fmt.Sprintf("page-%s-%s", v.g.pages.digest, v.refs)
+	version := fmt.Sprintf("page-%s-%s", v.g.pages.Digest, v.refs)
 	if v.who != (object.Identity{}) {
 		version += "-" + hex.EncodeToString(v.who.Key[:4])
 	}
@@ -220,12 +129,11 @@ func (v *visit) render(a answer, name string, f frame) (answer, error) {
 		f.Page = name
 	}
 	f.Names = v.choices(f.At)
-	var out bytes.Buffer
-	if err := v.g.pages.templates[name].ExecuteTemplate(&out, "layout.html", f); err != nil {
-		return answer{}, err
-	}
-	a.contentType, a.body = pageType, out.Bytes()
-	return a, nil
+	f.Tabs, f.Menu = v.tabs()
+
+	body, err := v.g.pages.Render(name, f)
+	a.contentType, a.body = pageType, body
+	return a, err
 }
 
 func (v *visit) choices(at string) []named {
@@ -252,8 +160,8 @@ func (v *visit) errorPage(p explained) ([]byte, error) {
 
 func (v *visit) static() (answer, error) {
 	digest, name, _ := strings.Cut(v.rest, "/")
-	data, known := v.g.pages.static[name]
-	if !known || digest != v.g.pages.digest {
+	data, known := v.g.pages.Static[name]
+	if !known || digest != v.g.pages.Digest {
 		return answer{}, errNoPage
 	}
 	a := answer{contentType: mime.TypeByExtension(path.Ext(name)), body: data, etag: `"` + digest + `"`, immutable: true}
@@ -272,13 +180,13 @@ func (v *visit) signIn() (answer, error) {
 }
 
 // labels are the names of blocks.
-func (v *visit) labels() map[object.Hash][]named {
-	out := map[object.Hash][]named{}
+func (v *visit) labels() map[object.Hash][]lanes.Label {
+	out := map[object.Hash][]lanes.Label{}
 	for _, b := range v.branches {
-		out[b.Head] = append(out[b.Head], named{Name: string(b.Name)})
+		out[b.Head] = append(out[b.Head], lanes.Label{Name: string(b.Name)})
 	}
 	for _, t := range v.tags {
-		out[t.Block] = append(out[t.Block], named{Name: string(t.Name), Tag: true})
+		out[t.Block] = append(out[t.Block], lanes.Label{Name: string(t.Name), Tag: true})
 	}
 	return out
 }

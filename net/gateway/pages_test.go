@@ -150,7 +150,7 @@ func TestHostileNamesAreText(t *testing.T) {
 func TestHeadersOfEveryAnswer(t *testing.T) {
 	w := newWorld(t)
 	g := w.gateway()
-	for _, target := range []string{"/", "/r/codecs", "/api/v1/repositories", "/api/v1/repositories/codecs/-/dtt.svg", "/nowhere", "/api/v1/nowhere", staticPrefix + g.pages.digest + "/app.js"} {
+	for _, target := range []string{"/", "/r/codecs", "/api/v1/repositories", "/api/v1/repositories/codecs/-/dtt.svg", "/nowhere", "/api/v1/nowhere", staticPrefix + g.pages.Digest + "/app.js"} {
 		h := ask(t, g, "", target, "Origin", "https://example.com").Header()
 		for name, want := range map[string]string{
 			"X-Content-Type-Options": "nosniff", "X-Frame-Options": "DENY", "Referrer-Policy": "no-referrer", "Cross-Origin-Resource-Policy": "same-origin", "Vary": "Accept, Authorization",

@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"strings"
 
+	"aergo/net/gateway/turns"
 	"aergo/net/problem"
 	"aergo/repo"
 )
@@ -50,7 +51,6 @@ var (
 	errNoPage   = &requestError{http.StatusNotFound, "not-found", "there is nothing at this address", "/ lists the repositories for people, /api/v1/repositories for programs"}
 	errBadToken = &requestError{http.StatusUnauthorized, "unauthenticated", "the token is not known here", "send it as Authorization: Bearer TOKEN"}
 	errNoToken  = &requestError{http.StatusUnauthorized, "unauthenticated", "this needs a token", "send it as Authorization: Bearer TOKEN"}
-	errBusy     = &requestError{http.StatusServiceUnavailable, "busy", "too many requests at a time", "try again in a moment"}
 	errTimeout  = &requestError{http.StatusServiceUnavailable, "timeout", "the answer takes too long", "ask for less: another table, a smaller limit"}
 )
 
@@ -70,6 +70,8 @@ func (v *visit) problem(err error) explained {
 	case errors.As(err, &own):
 	case errors.As(err, &tooLarge):
 		own = &requestError{http.StatusRequestEntityTooLarge, "too-large", "this is more than is taken at once", "send it in parts"}
+	case errors.Is(err, turns.ErrBusy):
+		own = &requestError{http.StatusServiceUnavailable, "busy", err.Error(), "try again in a moment"}
 	case errors.Is(err, context.DeadlineExceeded):
 		own = errTimeout
 	case errors.Is(err, repo.ErrNoRepository):
@@ -123,9 +125,10 @@ func (v *visit) failed(err error) answer {
 			}
 		case http.StatusMethodNotAllowed:
 			a.header = [][2]string{{"Allow", v.methods()}}
-		case http.StatusServiceUnavailable:
-			a.header = [][2]string{{"Retry-After", "2"}}
 		}
+	}
+	if p.Status == http.StatusServiceUnavailable && (own != nil || errors.Is(err, turns.ErrBusy)) {
+		a.header = [][2]string{{"Retry-After", "2"}}
 	}
 	if v.route.page {
 		if body, err := v.errorPage(p); err == nil {

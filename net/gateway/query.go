@@ -23,7 +23,7 @@ func (v *visit) beginQuery(sql string, most int) (*results.Answer, error) {
 	if err != nil {
 		return nil, usage(err.Error())
 	}
-	leave, err := v.g.asking.enter(v.ctx, v.g.clientOf(v.req))
+	leave, err := v.g.asking.Enter(v.ctx, v.g.clientOf(v.req))
 	if err != nil {
 		return nil, err
 	}

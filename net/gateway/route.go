@@ -1,6 +1,7 @@
 package gateway
 
 import (
+	"cmp"
 	"strings"
 
 	"aergo/repo/ref"
@@ -26,17 +27,13 @@ type route struct {
 	handle     func(v *visit) (answer, error)
 }
 
-func (rt route) key() string {
-	switch {
-	case rt.page && rt.repository:
-		return "page of " + rt.name
-	case rt.page:
-		return "page " + rt.name
-	case rt.repository:
-		return "of " + rt.name
-	}
-	return rt.name
+// address is what tells routes apart.
+type address struct {
+	name                   string
+	page, repository, post bool
 }
+
+func (rt route) key() address { return address{rt.name, rt.page, rt.repository, rt.post} }
 
 // apiRoutes are the addresses of the API. API.md has each of them.
 func apiRoutes() []route {
@@ -89,31 +86,27 @@ func apiRoutes() []route {
 	}
 }
 
-// find returns the route of a path, the repository that it names, and what stands behind.
-func (g *Gateway) find(path string) (rt route, repository, rest string, ok bool) {
-	key := ""
+// find returns the route of a path, the repository that it names, and what stands behind. Where a path has two routes,
+// post says which.
+func (g *Gateway) find(path string, post bool) (rt route, repository, rest string, ok bool) {
+	at := address{page: !strings.HasPrefix(path, apiPrefix), post: post}
 	switch {
 	case path == "/":
-		key = "page home"
-	case strings.HasPrefix(path, staticPrefix):
-		key, rest = "page static", strings.TrimPrefix(path, staticPrefix)
-	case path == "/signin":
-		key = "page " + path[1:]
-	case path == apiPrefix+"repositories":
-		key = "repositories"
+		at.name = "home"
 	case strings.HasPrefix(path, apiPrefix+"repositories/"):
-		var name string
-		repository, name, rest = splitPath(strings.TrimPrefix(path, apiPrefix+"repositories/"))
-		key = "of " + name
+		repository, at.name, rest = splitPath(strings.TrimPrefix(path, apiPrefix+"repositories/"))
+		at.repository = true
 	case strings.HasPrefix(path, pagePrefix):
-		var name string
-		repository, name, rest = splitPath(strings.TrimPrefix(path, pagePrefix))
-		if name == "" {
-			name = "overview"
-		}
-		key = "page of " + name
+		repository, at.name, rest = splitPath(strings.TrimPrefix(path, pagePrefix))
+		at.name, at.repository = cmp.Or(at.name, "overview"), true
+	default:
+		at.name, rest, _ = strings.Cut(strings.TrimPrefix(strings.TrimPrefix(path, apiPrefix), "/"), "/")
 	}
-	rt, ok = g.routes[key]
+
+	if rt, ok = g.routes[at]; !ok {
+		at.post = !post
+		rt, ok = g.routes[at]
+	}
 	return rt, repository, rest, ok && (rest == "" || rt.rest)
 }
 

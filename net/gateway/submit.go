@@ -4,7 +4,6 @@ import (
 	"encoding/hex"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io"
 	"mime"
 	"net/http"
@@ -49,10 +48,6 @@ func (v *visit) submitter() (repo.Submitter, ref.Name, error) {
 	if !v.bearer {
 		return nil, "", errNoToken
 	}
-	to, ok := v.repo.(repo.Submitter)
-	if !ok {
-		return nil, "", fmt.Errorf("repository %s: %w", v.name, repo.ErrNotSubmittable)
-	}
 	text, err := v.mandatory("branch")
 	if err != nil {
 		return nil, "", err
@@ -65,7 +60,7 @@ func (v *visit) submitter() (repo.Submitter, ref.Name, error) {
 	if errors.Is(err, ErrDenied) {
 		err = v.mayNot("submit to branch " + quoted(text))
 	}
-	return to, name, err
+	return v.repo, name, err
 }
 
 func (v *visit) mayNot(what string) error {

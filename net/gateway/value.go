@@ -51,7 +51,7 @@ func (v *visit) value() (answer, error) {
 		a.header = append(a.header, [2]string{"Content-Length", strconv.FormatUint(ref.SizeBytes, 10)})
 	}
 	if value.HasChanges(enc) { // it is read whole
-		leave, err := v.g.asking.enter(v.ctx, v.g.clientOf(v.req))
+		leave, err := v.g.asking.Enter(v.ctx, v.g.clientOf(v.req))
 		if err != nil {
 			return answer{}, err
 		}

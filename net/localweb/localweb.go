@@ -66,7 +66,7 @@ func Listen(opts Options) (*Server, error) {
 	host, _, err := net.SplitHostPort(s.host())
 	if err == nil {
 		s.pages, err = gateway.New(gateway.Options{
-			Repositories: repositories{opts}, Access: access{s}, Hosts: []string{host},
+			Repositories: repositories{opts}, Access: access{s}, Hosts: []string{host}, Parts: s.parts(),
 			Edit: func(ctx context.Context, _ string, fn func(r repo.Door) error) error {
 				s.editing.Lock()
 				defer s.editing.Unlock()

@@ -1,4 +1,5 @@
-package gateway
+// Package lanes draws a history as a graph, page by page. It opens no repository, and writes no HTML.
+package lanes
 
 import (
 	"container/heap"
@@ -14,32 +15,38 @@ import (
 
 // Size of the graph, in pixels.
 const (
-	graphRow  = 60
-	graphLane = 16
-	graphLeft = 12
+	rowHeight = 60
+	laneWidth = 16
+	margin    = 12
 	maxLanes  = 12 // drawn side by side; what is beyond runs together
 
 	laneColors = 8
 )
 
-// graphLine is a line of the graph: from the edge of a row to its middle, or on to the other edge.
-type graphLine struct {
+// Line is a line of the graph: from the edge of a row to its middle, or on to the other edge.
+type Line struct {
 	Path string
 	Lane int // which colour
 }
 
-// graphStep is a block in the graph.
-type graphStep struct {
+// Step is a block in the graph.
+type Step struct {
 	Block  repo.Block
-	Lines  []graphLine
+	Lines  []Line
 	X, Y   int
 	Lane   int
 	Width  int
 	Height int
 	Merge  bool
-	Labels []named
+	Labels []Label
 
 	right int // of all that it draws
+}
+
+// Label is the name of a branch or tag at its block.
+type Label struct {
+	Name string
+	Tag  bool
 }
 
 // graph lays blocks out in lanes. A lane leads down to the block that it holds; one that holds
@@ -47,12 +54,12 @@ type graphStep struct {
 type graph struct{ lanes []object.Hash }
 
 // step draws a block: lines from above that lead to it or pass by, and lines to its parents.
-func (g *graph) step(b repo.Block) graphStep {
+func (g *graph) step(b repo.Block) Step {
 	at := slices.Index(g.lanes, b.ID)
 	if at < 0 {
 		at = g.free()
 	}
-	s := graphStep{Block: b, X: laneX(at), Y: graphRow / 2, Lane: at % laneColors, right: laneX(at), Height: graphRow, Merge: len(b.Parents) > 1}
+	s := Step{Block: b, X: laneX(at), Y: rowHeight / 2, Lane: at % laneColors, right: laneX(at), Height: rowHeight, Merge: len(b.Parents) > 1}
 	for i, to := range g.lanes {
 		switch {
 		case to.IsZero():
@@ -60,7 +67,7 @@ func (g *graph) step(b repo.Block) graphStep {
 			s.line(i, laneX(i), 0, s.X, s.Y)
 			g.lanes[i] = object.Hash{}
 		default:
-			s.line(i, laneX(i), 0, laneX(i), graphRow)
+			s.line(i, laneX(i), 0, laneX(i), rowHeight)
 		}
 	}
 	for i, parent := range b.Parents {
@@ -76,7 +83,7 @@ func (g *graph) step(b repo.Block) graphStep {
 			g.lanes = append(g.lanes, object.Hash{})
 		}
 		g.lanes[to] = parent
-		s.line(to, s.X, s.Y, laneX(to), graphRow)
+		s.line(to, s.X, s.Y, laneX(to), rowHeight)
 	}
 	for len(g.lanes) > 0 && g.lanes[len(g.lanes)-1].IsZero() {
 		g.lanes = g.lanes[:len(g.lanes)-1]
@@ -93,23 +100,23 @@ func (g *graph) free() int {
 	return len(g.lanes) - 1
 }
 
-func laneX(lane int) int { return graphLeft + min(lane, maxLanes)*graphLane }
+func laneX(lane int) int { return margin + min(lane, maxLanes)*laneWidth }
 
-func (s *graphStep) line(lane, x1, y1, x2, y2 int) {
+func (s *Step) line(lane, x1, y1, x2, y2 int) {
 	path := fmt.Sprintf("M%d %dL%d %d", x1, y1, x2, y2)
 	if x1 != x2 {
 		middle := (y1 + y2) / 2
 		path = fmt.Sprintf("M%d %dC%d %d %d %d %d %d", x1, y1, x1, middle, x2, middle, x2, y2)
 	}
-	s.Lines = append(s.Lines, graphLine{Path: path, Lane: lane % laneColors})
+	s.Lines = append(s.Lines, Line{Path: path, Lane: lane % laneColors})
 	s.right = max(s.right, x1, x2)
 }
 
 // laidOut gives all steps the width of the widest.
-func laidOut(steps []graphStep) []graphStep {
+func laidOut(steps []Step) []Step {
 	width := 0
 	for i := range steps {
-		width = max(width, steps[i].right+graphLeft)
+		width = max(width, steps[i].right+margin)
 	}
 	for i := range steps {
 		steps[i].Width = width
@@ -117,36 +124,37 @@ func laidOut(steps []graphStep) []graphStep {
 	return steps
 }
 
-// history is what a graph has to draw: lanes that lead down from above, and heads, whose lanes
+// History is what a graph has to draw: lanes that lead down from above, and heads, whose lanes
 // begin with them.
-type history struct {
-	lanes, heads []object.Hash
-	left         int // of either that are left out
+type History struct {
+	Lanes, Heads []object.Hash
+	Left         int // of either that are left out
 }
 
-// cut leaves out what is beyond so many lanes and heads.
-func (h history) cut(most int) history {
-	lanes := min(len(h.lanes), most)
-	heads := min(len(h.heads), most-lanes)
-	out := history{h.lanes[:lanes], h.heads[:heads], h.left}
-	for _, id := range slices.Concat(h.lanes[lanes:], h.heads[heads:]) {
+// Cut leaves out what is beyond so many lanes and heads.
+func (h History) Cut(most int) History {
+	lanes := min(len(h.Lanes), most)
+	heads := min(len(h.Heads), most-lanes)
+	out := History{h.Lanes[:lanes], h.Heads[:heads], h.Left}
+	for _, id := range slices.Concat(h.Lanes[lanes:], h.Heads[heads:]) {
 		if !id.IsZero() {
-			out.left++
+			out.Left++
 		}
 	}
 	return out
 }
 
 // String is what the address of the next page says. It is short: addresses may not be long.
-func (h history) String() string {
-	b := binary.AppendUvarint(nil, uint64(len(h.lanes)))
-	for _, id := range slices.Concat(h.lanes, h.heads) {
+func (h History) String() string {
+	b := binary.AppendUvarint(nil, uint64(len(h.Lanes)))
+	for _, id := range slices.Concat(h.Lanes, h.Heads) {
 		b = append(b, id[:]...)
 	}
 	return base64.RawURLEncoding.EncodeToString(b)
 }
 
-func parseHistory(text string) (h history, ok bool) {
+// Parse reads what String has written.
+func Parse(text string) (h History, ok bool) {
 	b, err := base64.RawURLEncoding.DecodeString(text)
 	lanes, n := binary.Uvarint(b)
 	if err != nil || n <= 0 || (len(b)-n)%object.HashSize != 0 || lanes > uint64(len(b)-n)/object.HashSize {
@@ -156,13 +164,13 @@ func parseHistory(text string) (h history, ok bool) {
 	for id := range slices.Chunk(b[n:], object.HashSize) {
 		all = append(all, object.Hash(id))
 	}
-	return history{lanes: all[:lanes], heads: all[lanes:]}, true
+	return History{Lanes: all[:lanes], Heads: all[lanes:]}, true
 }
 
-// graphOf draws a history, at most so many blocks, and returns what is left; ok is false if
-// that is nothing.
-func (v *visit) graphOf(h history, most int) (steps []graphStep, below history, ok bool, err error) {
-	g := graph{lanes: slices.Clone(h.lanes)}
+// Draw draws a history, at most so many blocks, and returns what is left; ok is false if
+// that is nothing. show reads a block; one that it does not find ends its lane.
+func Draw(h History, most int, show func(object.Hash) (b repo.Block, found bool, err error)) (steps []Step, below History, ok bool, err error) {
+	g := graph{lanes: slices.Clone(h.Lanes)}
 	seen := map[object.Hash]bool{}
 	var open diagram.LatestFirst
 	add := func(id object.Hash) error {
@@ -170,16 +178,13 @@ func (v *visit) graphOf(h history, most int) (steps []graphStep, below history, 
 			return nil
 		}
 		seen[id] = true
-		b, err := v.repo.Show(v.ctx, id.String())
-		if isLacking(err) {
-			return nil // its lane leads out of what this clone has
-		}
-		if err == nil {
+		b, found, err := show(id)
+		if found {
 			heap.Push(&open, b)
 		}
 		return err
 	}
-	for _, id := range slices.Concat(h.lanes, h.heads) {
+	for _, id := range slices.Concat(h.Lanes, h.Heads) {
 		if err := add(id); err != nil {
 			return nil, below, false, err
 		}
@@ -193,10 +198,10 @@ func (v *visit) graphOf(h history, most int) (steps []graphStep, below history, 
 			}
 		}
 	}
-	below.lanes = g.lanes
+	below.Lanes = g.lanes
 	for _, b := range open {
 		if !slices.Contains(g.lanes, b.ID) {
-			below.heads = append(below.heads, b.ID)
+			below.Heads = append(below.Heads, b.ID)
 		}
 	}
 	return laidOut(steps), below, open.Len() > 0, nil

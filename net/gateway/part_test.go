@@ -1,0 +1,72 @@
+package gateway
+
+import (
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+	"testing/fstest"
+)
+
+// notes is a part with a page, its form, and a route of the host.
+func notes() Part {
+	show := func(v Visit) (Answer, error) {
+		return v.Render(Page{Template: "notes", Title: "Notes", Main: v.Param("say")})
+	}
+	add := func(v Visit) (Answer, error) {
+		return SeeOther(Link(v.Name(), "notes", "say", v.Request().PostForm.Get("say"))), v.Allow(Propose, "master")
+	}
+	who := func(v Visit) (Answer, error) { return JSON(v.Who().Name + " " + v.Rest()), v.SignedIn() }
+
+	return Part{
+		Routes: []Route{
+			{Name: "notes", Page: true, Params: []string{"say"}, Handle: show},
+			{Name: "notes", Page: true, Post: true, Handle: add},
+			{Name: "who", Host: true, Rest: true, Handle: who},
+		},
+		Tabs: []Tab{{Title: "Notes", Page: "notes", Shown: func(v Visit) bool { return v.Who().Name == "ada" }}},
+		Files: fstest.MapFS{
+			"web/notes.html": {Data: []byte(`{{define "head"}}<script src="{{asset "notes.js"}}"></script>{{end}}{{define "main"}}<p>{{.Main}}</p>{{end}}`)},
+			"web/notes.js":   {Data: []byte("// nothing")},
+		},
+	}
+}
+
+func TestAPartHasTheRightsAndTheLayoutOfTheGateway(t *testing.T) {
+	w := newWorld(t)
+	g := w.gateway(func(o *Options) { o.Parts = []Part{notes()} })
+
+	for _, c := range []struct {
+		method, who, target, site string
+		status                    int
+		has                       string
+	}{
+		{"GET", "ada", "/r/secret/-/notes?say=%3Cb%3E", "", 200, "<p>&lt;b&gt;</p>"},
+		{"GET", "ada", "/r/secret/-/notes", "", 200, g.pages.Digest + "/notes.js"},
+		{"GET", "ada", "/r/secret/-/notes", "", 200, `aria-current="page">Notes</a>`},
+		{"GET", "bob", "/r/secret/-/notes", "", 404, "<h1>Not Found</h1>"},
+		{"GET", "ada", "/r/secret/-/notes?other=1", "", 400, "this address takes say"},
+		{"GET", "", staticPrefix + g.pages.Digest + "/notes.js", "", 200, "// nothing"},
+		{"POST", "ada", "/r/codecs/-/notes", "same-origin", 303, ""},
+		{"POST", "ada", "/r/codecs/-/notes", "cross-site", 403, "another site"},
+		{"POST", "bob", "/r/codecs/-/notes", "", 403, "may not propose"},
+		{"POST", "", "/r/codecs/-/notes", "", 401, ""},
+		{"GET", "ada", "/api/v1/who/a/b", "", 200, `"ada a/b"`},
+		{"POST", "ada", "/api/v1/who", "", 405, `"method"`},
+	} {
+		r := httptest.NewRequest(c.method, c.target, nil)
+		if c.who != "" {
+			r.Header.Set("Authorization", "Bearer token-of-"+c.who)
+		}
+		r.Header.Set("Sec-Fetch-Site", c.site)
+		out := httptest.NewRecorder()
+		g.ServeHTTP(out, r)
+		if out.Code != c.status || !strings.Contains(out.Body.String(), c.has) {
+			t.Errorf("%+v: %d %s", c, out.Code, out.Body)
+		}
+	}
+
+	if out := ask(t, g, "bob", "/r/codecs"); out.Code != http.StatusOK || strings.Contains(out.Body.String(), "Notes") {
+		t.Errorf("bob is shown a tab that is not for him: %d", out.Code)
+	}
+}
