@@ -65,7 +65,7 @@ func house() []room {
 			// The program: its tree of commands, and nothing of what they do.
 			path: "cmd/aergo",
 			below: []string{
-				"cmd/aergo/care", "cmd/aergo/contracts", "cmd/aergo/files", "cmd/aergo/history", "cmd/aergo/merges", "cmd/aergo/share", "cmd/aergo/tables", "cmd/aergo/sqlcommand", "cmd/aergo/network", "cmd/aergo/cli", "cmd/aergo/ui", "cmd/aergo/demo", "net/problem", "repo",
+				"cmd/aergo/habit", "cmd/aergo/care", "cmd/aergo/contracts", "cmd/aergo/files", "cmd/aergo/history", "cmd/aergo/merges", "cmd/aergo/share", "cmd/aergo/tables", "cmd/aergo/sqlcommand", "cmd/aergo/network", "cmd/aergo/cli", "cmd/aergo/ui", "cmd/aergo/demo", "net/problem", "repo",
 				"testdata/multicodec",
 			},
 			outside: []string{cobra, pflag},
@@ -87,7 +87,7 @@ func house() []room {
 		},
 		{
 			path:    "cmd/aergo/history",
-			below:   []string{"repo/folder", "cmd/aergo/merges", "cmd/aergo/share", "cmd/aergo/tables", "cmd/aergo/cli", "cmd/aergo/ui", "repo/local", "repo/fromgit", "repo/worktree", "repo/diagram", "repo/shape", "repo", "consensus/directory", "repo/oplog", "repo/ref", "repo/store", "repo/object"},
+			below:   []string{"cmd/aergo/habit", "repo/folder", "cmd/aergo/merges", "cmd/aergo/share", "cmd/aergo/tables", "cmd/aergo/cli", "cmd/aergo/ui", "repo/local", "repo/fromgit", "repo/worktree", "repo/diagram", "repo/shape", "repo", "consensus/directory", "repo/oplog", "repo/ref", "repo/store", "repo/object"},
 			outside: []string{cobra},
 			tests:   []string{"repo/state/key"},
 		},
@@ -108,7 +108,7 @@ func house() []room {
 		},
 		{
 			path:    "cmd/aergo/tables",
-			below:   []string{"repo/imports", "cmd/aergo/cli", "cmd/aergo/ui", "repo/worktree", "repo/shape", "repo", "repo/erasure", "contract/table", "contract/table/keyless", "contract/table/formats", "contract/table/format/argument", "contract/table/format", "contract/value", "repo/state/key"},
+			below:   []string{"repo/fulltext", "repo/imports", "cmd/aergo/cli", "cmd/aergo/ui", "repo/worktree", "repo/shape", "repo", "repo/erasure", "contract/table", "contract/table/keyless", "contract/table/formats", "contract/table/format/argument", "contract/table/format", "contract/value", "repo/state/key"},
 			outside: []string{cobra},
 		},
 		{
@@ -134,7 +134,7 @@ func house() []room {
 			// with it but through the door.
 			path: "cmd/aergo/cli",
 			below: []string{
-				"repo/folder",
+				"cmd/aergo/habit", "repo/folder",
 				"cmd/aergo/ui", "repo/local", "net/rpc", "net/problem", "repo/shape", "repo", "contract/table", "contract/table/format", "contract/value", "repo/ref", "repo/key", "repo/state/key", "repo/object", "repo/words", "repo/dates",
 			},
 			outside: []string{billy, cobra, pflag},
@@ -142,6 +142,7 @@ func house() []room {
 		},
 		{path: "cmd/aergo/sqlshell", outside: []string{lineEditor}},
 		{path: "cmd/aergo/demo"},
+		{path: "cmd/aergo/habit"},
 		{path: "cmd/aergo/ui", below: []string{"repo/words"}, outside: []string{lipgloss, ansi, term, termenv}},
 		{path: "net/localweb", below: []string{"net/gateway", "repo", "repo/ref", "repo/object"}, tests: []string{"repo/key", chromedp}},
 		{

@@ -56,6 +56,7 @@ func shapes() map[string]any {
 		"file get":                   &files.WrittenJSON{},
 		"sql":                        &map[string]json.RawMessage{},
 		"sql that changes something": &shape.Executed{},
+		"search":                     &tables.FoundJSON{},
 		"ls":                         &shape.Table{},
 		"export to a file":           &tables.ExportedJSON{},
 		"log":                        &shape.Block{},

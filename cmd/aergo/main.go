@@ -10,6 +10,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"os"
 	"os/user"
@@ -17,6 +18,7 @@ import (
 	"strings"
 
 	"aergo/cmd/aergo/cli"
+	"aergo/cmd/aergo/habit"
 	"aergo/cmd/aergo/tables"
 	"aergo/cmd/aergo/ui"
 	"aergo/net/problem"
@@ -66,10 +68,22 @@ func run(ctx context.Context, args []string, streams *ui.Streams, env cli.Enviro
 	if v.Silent {
 		return int(v.Exit)
 	}
+	if v.Exit == problem.ExitUsage || v.Exit == problem.ExitNotFound {
+		v.Problem.Hint = cmp.Or(habit.OfWords(commandWords(args)), v.Problem.Hint)
+	}
 	// A flag before the mistake was not read yet, but the user has asked for JSON.
 	streams.JSON = streams.JSON || wantsJSON(args)
 	streams.Error(v.Problem)
 	return int(v.Exit)
+}
+
+// commandWords returns the arguments from the name of the command on, also of one that help is asked about.
+func commandWords(args []string) []string {
+	words := behindFolder(args)
+	if len(words) > 0 && words[0] == "help" {
+		return words[1:]
+	}
+	return words
 }
 
 // countsSpelled returns arguments in which a number of blocks, as in log -3, is what cobra can read: log -n3.

@@ -31,10 +31,10 @@ const welcome = `aergo is version control for tables that several people change.
   aergo merge feature                      bring the transactions back
   aergo undo                               take the last command back
 
-Look at:   status  log  show  diff  blame  get  ls  sql  export  excluded  web
+Look at:   status  log  show  diff  blame  get  ls  search  sql  export  web
 Change:    put  incr  del  add  import  file  schema  contract  call  commit
 Take back: undo  restore  reset  stash  revert
-Branch:    branch  tag  checkout  merge  resolve  cherry-pick
+Branch:    branch  tag  checkout  merge  excluded  resolve  cherry-pick
 Share:     clone  remote  fetch  pull  push  sync  submit
 Serve:     daemon  directory  network
 Care:      doctor  fsck  backup  bundle  verify  gc  prove  checkpoint
@@ -100,7 +100,7 @@ func newRoot(a *cli.App) *cobra.Command {
 		root.AddGroup(&g)
 	}
 	addCommands(root, a)
-	root.AddCommand(append(topics(), manual()...)...)
+	root.AddCommand(append(topicsFor(behindFolder(a.Args)), manual()...)...)
 	root.SetHelpCommand(newHelp(root))
 	return root
 }
@@ -121,6 +121,7 @@ func makers(a *cli.App) []maker {
 		{"blame", groupLook, t.Blame},
 		{"get", groupLook, t.Get},
 		{"ls", groupLook, t.Ls},
+		{"search", groupLook, t.Search},
 		{"sql", groupLook, func() *cobra.Command { return sqlcommand.Command(a) }},
 		{"export", groupLook, t.Export},
 		{"events", groupLook, c.Events},
@@ -185,10 +186,7 @@ func makers(a *cli.App) []maker {
 // help, completion and what is misspelt are about all.
 func addCommands(root *cobra.Command, a *cli.App) {
 	all := makers(a)
-	first := a.Args
-	for len(first) > 2 && (first[0] == "-C" || first[0] == "--directory") {
-		first = first[2:]
-	}
+	first := behindFolder(a.Args)
 	some := len(first) > 0 && (first[0] == "--version" || slices.ContainsFunc(all, func(m maker) bool { return m.name == first[0] }))
 	for _, m := range all {
 		if some && !slices.Contains(first, m.name) {
@@ -201,6 +199,14 @@ func addCommands(root *cobra.Command, a *cli.App) {
 			each.DisableFlagsInUseLine = true
 		}
 	}
+}
+
+// behindFolder returns the arguments without the options before them that name a folder.
+func behindFolder(args []string) []string {
+	for len(args) > 2 && (args[0] == "-C" || args[0] == "--directory") {
+		args = args[2:]
+	}
+	return args
 }
 
 // verbOf returns the words of a command behind "aergo".

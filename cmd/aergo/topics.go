@@ -1,6 +1,7 @@
 package main
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -17,6 +18,14 @@ func topics() []*cobra.Command {
 		{Use: "environment", Short: "Variables that are read", Long: aboutEnvironment},
 		{Use: "from-git", Short: "What git's commands are called here", Long: aboutFromGit},
 	}
+}
+
+// topicsFor returns the topics, but for one that the arguments take for a command, as in "conflicts resolve": showing its
+// page would look like success.
+func topicsFor(args []string) []*cobra.Command {
+	return slices.DeleteFunc(topics(), func(topic *cobra.Command) bool {
+		return len(args) > 1 && args[0] == topic.Name() && !strings.HasPrefix(args[1], "-")
+	})
 }
 
 const (
@@ -82,7 +91,8 @@ cherry-pick, gc, fsck.
   git rebase            aergo merge: transactions are replayed, with their authors' signatures
   git config user.name  AERGO_IDENTITY, or the file identity in AERGO_HOME
 
-Nothing has to be staged: put, import and the like are pending at once, until you commit.`
+Nothing has to be staged: put, import and the like are pending at once, until you commit.
+Type another word of git, Dolt, Kart or jj, and the hint names the command that does it.`
 )
 
 // newHelp is cobra's help command, but for what there is no help on.

@@ -50,36 +50,54 @@ func promised(ctx context.Context, r *plumbing.Repository, name ref.Name, tx exc
 }
 
 // Select returns the transactions that a name stands for: one (BATCH.INDEX), all of a batch, or all that a block has
-// applied.
+// applied. The name of a branch or tag means its block, even if it looks like one of the others, as 2026.1 does.
 func Select(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, name string) ([]object.Selection, error) {
-	if prefix, index, found := strings.Cut(name, "."); found {
-		if n, err := strconv.ParseUint(index, 10, 40); err == nil {
-			id, err := r.BatchByPrefix(ctx, prefix)
-			if err != nil {
-				return nil, err
-			}
-			batch, err := l.Batch(ctx, id)
-			if err != nil {
-				return nil, err
-			}
-			if n >= batch.Count {
-				return nil, fmt.Errorf("%q: %w: the batch has %d transactions, counted from 0", name, plumbing.ErrNoRevision, batch.Count)
-			}
-			return []object.Selection{{Batch: id, First: n, Count: 1}}, nil
-		}
+	if isRef(ctx, r, ref.Name(name)) {
+		return selectBlock(ctx, r, l, name)
 	}
-	if id, err := r.BatchByPrefix(ctx, name); err == nil {
-		batch, err := l.Batch(ctx, id)
+
+	prefix, index, _ := strings.Cut(name, ".")
+	if n, err := strconv.ParseUint(index, 10, 40); err == nil && plumbing.IsHashPrefix(prefix) {
+		batch, err := batchByPrefix(ctx, r, l, prefix)
 		if err != nil {
 			return nil, err
 		}
-		if batch.Count == 0 {
-			return nil, fmt.Errorf("batch %s: %w: it is empty", id.Short(), plumbing.ErrNothing)
+		if n >= batch.Count {
+			return nil, fmt.Errorf("%q: %w: the batch has %d transactions, counted from 0", name, plumbing.ErrNoRevision, batch.Count)
 		}
-		return []object.Selection{{Batch: id, First: 0, Count: batch.Count}}, nil
-	} else if errors.Is(err, plumbing.ErrAmbiguous) {
-		return nil, err
+		return []object.Selection{{Batch: batch.ID, First: n, Count: 1}}, nil
 	}
+
+	switch batch, err := batchByPrefix(ctx, r, l, name); {
+	case errors.Is(err, plumbing.ErrNoRevision):
+		return selectBlock(ctx, r, l, name)
+	case err != nil:
+		return nil, err
+	case batch.Count == 0:
+		return nil, fmt.Errorf("batch %s: %w: it is empty", batch.ID.Short(), plumbing.ErrNothing)
+	default:
+		return []object.Selection{{Batch: batch.ID, First: 0, Count: batch.Count}}, nil
+	}
+}
+
+func isRef(ctx context.Context, r *plumbing.Repository, name ref.Name) bool {
+	if _, err := r.Refs.Branch(ctx, name); err == nil {
+		return true
+	}
+	_, err := r.Refs.Tag(ctx, name)
+	return err == nil
+}
+
+func batchByPrefix(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, prefix string) (branch.Batch, error) {
+	id, err := r.BatchByPrefix(ctx, prefix)
+	if err != nil {
+		return branch.Batch{}, err
+	}
+	return l.Batch(ctx, id)
+}
+
+// selectBlock returns all transactions that the block of a revision has applied.
+func selectBlock(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, name string) ([]object.Selection, error) {
 	b, err := r.Resolve(ctx, name)
 	if err != nil {
 		return nil, err

@@ -75,3 +75,22 @@ func FuzzPatterns(f *testing.F) {
 		}
 	})
 }
+
+func TestFinderTakesEveryCharacterAsItIs(t *testing.T) {
+	for _, c := range []struct {
+		wanted, text string
+		found        bool
+	}{
+		{"glue", "SuperGLUE 50 ml", true},
+		{"creme", "Crème brûlée", true},
+		{"STRASSE", "Hauptstraße", true},
+		{"9.3", "19.35", true},
+		{"9.3", "9,3", false},
+		{"a* OR b", "a b", false},
+		{"red fox", "red  fox", false},
+	} {
+		if found := NewFinder(c.wanted).In([]byte(c.text)); found != c.found {
+			t.Errorf("%q in %q: %v", c.wanted, c.text, found)
+		}
+	}
+}

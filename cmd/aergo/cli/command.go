@@ -1,12 +1,12 @@
 package cli
 
 import (
-	"cmp"
 	"strings"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"aergo/cmd/aergo/habit"
 	"aergo/cmd/aergo/ui"
 )
 
@@ -30,7 +30,6 @@ func Wants(least, most int) cobra.PositionalArgs {
 		case len(args) < least:
 			return Usagef(hint, "%s: too few arguments", c.CommandPath())
 		case most >= 0 && len(args) > most:
-			hint = cmp.Or(gitWords()[c.Name()+" many"], hint)
 			return Usagef(hint, "%s: too many arguments, beginning with %q", c.CommandPath(), args[most])
 		}
 		return nil
@@ -50,13 +49,6 @@ func UnknownCommand(parent *cobra.Command, word string) error {
 	if meant, ok := ui.Suggest(word, names); ok {
 		hint = "did you mean " + parent.CommandPath() + " " + meant + "?"
 	}
-	if parent.HasParent() {
-		word = parent.Name() + " " + word
-	}
-	if known := gitWords()[word]; known != "" {
-		hint = known
-	}
-	word = strings.TrimPrefix(word, parent.Name()+" ")
 	return Usagef(hint, "%q is not a command of %s", word, parent.CommandPath())
 }
 
@@ -71,10 +63,21 @@ func FlagError(c *cobra.Command, err error) error {
 	if strings.HasPrefix(err.Error(), "unknown shorthand flag") {
 		hint = "put -- before arguments that begin with a dash; " + hint
 	}
-	if known := gitOption(c.Name(), err.Error()); known != "" {
+	if known := habit.OfOption(c.Name(), unknownOption(err)); known != "" {
 		hint = known
 	}
 	return Usagef(hint, "%v", err)
+}
+
+// unknownOption returns the option that cobra does not know, with its dashes; "" if the error is another.
+func unknownOption(err error) string {
+	if _, name, found := strings.Cut(err.Error(), "unknown flag: "); found {
+		return name
+	}
+	if _, letters, found := strings.Cut(err.Error(), "unknown shorthand flag: '"); found && letters != "" {
+		return "-" + letters[:1]
+	}
+	return ""
 }
 
 // exclusiveFlags is how cobra marks options that do not go together.

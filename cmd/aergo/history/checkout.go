@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"aergo/cmd/aergo/cli"
+	"aergo/cmd/aergo/habit"
 	"aergo/cmd/aergo/tables"
 	"aergo/cmd/aergo/ui"
 	"aergo/repo"
@@ -34,9 +35,12 @@ where you are, what is pending comes along. A dash is what was checked out befor
 that only one remote has is made here, too.`,
 		Example:           "  aergo checkout master\n  aergo checkout -b feature\n  aergo checkout -b fix v1\n  aergo checkout -",
 		Aliases:           []string{"co"},
-		Args:              cli.Wants(0, 1),
 		ValidArgsFunction: a.Complete(cli.RevisionNames),
 		RunE: func(c *cobra.Command, args []string) error {
+			if len(args) > 1 {
+				return cli.Usagef(habit.OldFile, "%s: too many arguments, beginning with %q", c.CommandPath(), args[1])
+			}
+
 			target := ""
 			if len(args) == 1 {
 				target = args[0]

@@ -374,8 +374,12 @@ func (p *parser) asOf(s *source) {
 	}
 	p.pos += 2
 	if t := p.next(); (t.kind == tokenWord || t.kind == tokenName) && p.behind(1).word != "." && p.behind(1).word != "(" {
-		p.pos++
-		s.revision = &expr{does: opLiteral, token: token{kind: tokenText, at: t.at, text: "'" + strings.ReplaceAll(t.name(), "'", "''") + "'"}}
+		name := t.name()
+		// v1.2 comes as a word and a number, with nothing between them.
+		for p.pos++; strings.HasPrefix(p.next().text, ".") && p.next().at == t.at+len(name); p.pos++ {
+			name += p.next().text
+		}
+		s.revision = &expr{does: opLiteral, token: token{kind: tokenText, at: t.at, text: "'" + strings.ReplaceAll(name, "'", "''") + "'"}}
 		return
 	}
 	s.revision = p.expression(levelCompare) // what is behind belongs to the join

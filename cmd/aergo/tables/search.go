@@ -1,0 +1,116 @@
+package tables
+
+import (
+	"context"
+	"encoding/json"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"aergo/cmd/aergo/cli"
+	"aergo/cmd/aergo/ui"
+	"aergo/contract/table"
+	"aergo/contract/table/format"
+	"aergo/contract/value"
+	"aergo/repo"
+	"aergo/repo/fulltext"
+	rowkey "aergo/repo/state/key"
+)
+
+// FoundJSON is a cell that has the text which is searched for.
+type FoundJSON struct {
+	Table string          `json:"table"`
+	Key   string          `json:"key"`             // as it is typed
+	Field string          `json:"field"`           // empty if the key has the text
+	Value json.RawMessage `json:"value,omitempty"` // missing then
+}
+
+func (a Commands) Search() *cobra.Command {
+	var at string
+	c := &cobra.Command{
+		Use:   "search TEXT [TABLE...]",
+		Short: "Find a text in the cells of all tables, or of some",
+		Long: `List the cells and keys that have TEXT anywhere in them, whatever their capitals and accents
+are. It exits with 1 if there are none. Every row is read: in large tables MATCH of aergo sql
+finds whole words faster.`,
+		Example: "  aergo search glue\n  aergo search 9.35 prices --at v1",
+		Args:    cli.Wants(1, -1),
+		RunE: func(c *cobra.Command, args []string) error {
+			if strings.TrimSpace(args[0]) == "" {
+				return cli.Usagef("aergo ls TABLE lists all rows", "search: the text is empty")
+			}
+			return a.WithRepository(c.Context(), func(r repo.Door) error {
+				return a.Paged(c.Context(), func() error { return a.search(c.Context(), r, args[0], args[1:], at) })
+			})
+		},
+	}
+	a.atFlag(c, &at)
+	return c
+}
+
+func (a Commands) search(ctx context.Context, r repo.Door, text string, names []string, at string) error {
+	if len(names) == 0 {
+		all, err := r.Tables(ctx, at)
+		if err != nil {
+			return err
+		}
+		for _, t := range all {
+			names = append(names, t.Name)
+		}
+	}
+
+	out := a.UI.Table(ui.Column{Title: "TABLE"}, ui.Column{Title: "KEY"}, ui.Column{Title: "FIELD"}, ui.Column{Title: "VALUE"})
+	none := true
+	inRow := cellsWith(fulltext.NewFinder(text), func(tableName, key string, field value.Field) error {
+		none = false
+		if a.UI.JSON {
+			found := FoundJSON{Table: tableName, Key: key, Field: field.Name}
+			if field.Name != "" {
+				found.Value = value.AppendJSON(nil, field.Enc)
+			}
+			return a.UI.PrintJSON(found)
+		}
+		out.Row(tableName, key, field.Name, cli.Plain(field.Enc))
+		return nil
+	})
+	for _, name := range names {
+		if err := rowsOf(ctx, r, name, at, 0)(repo.WholeRows(ctx, r, inRow)); err != nil {
+			return err
+		}
+	}
+
+	if none {
+		a.UI.Note("no cell has %q", text)
+		return cli.ErrNo
+	}
+	return out.Close()
+}
+
+// cellsWith returns a function that tells of each cell of a row in which a text is found, and of its key as a field without a name.
+func cellsWith(finder *fulltext.Finder, found func(tableName, key string, field value.Field) error) func(repo.Row) error {
+	var plain []byte
+	return func(row repo.Row) error {
+		components, err := rowkey.Decode(row.Tuple)
+		if err != nil {
+			return err
+		}
+		key := format.FormatKey(components)
+		if plain = append(plain[:0], key...); finder.In(plain) {
+			if err := found(row.Table, key, value.Field{}); err != nil {
+				return err
+			}
+		}
+
+		for _, field := range table.FieldList(row.Data) {
+			if value.KindOf(field.Enc) == value.KindNull { // an empty cell does not have the word null
+				continue
+			}
+			if plain = value.AppendPlain(plain[:0], field.Enc); finder.In(plain) {
+				if err := found(row.Table, key, field); err != nil {
+					return err
+				}
+			}
+		}
+		return nil
+	}
+}

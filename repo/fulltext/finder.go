@@ -1,0 +1,32 @@
+package fulltext
+
+import (
+	"bytes"
+	"unicode/utf8"
+)
+
+// A Finder looks for one text anywhere in others, whatever their capitals and accents are. Unlike a Pattern it knows no words
+// and no syntax: every character stands for itself. It is not for several goroutines at once.
+type Finder struct {
+	wanted, folded []byte
+}
+
+// NewFinder returns a Finder of a text.
+func NewFinder(text string) *Finder { return &Finder{wanted: appendFoldedText(nil, []byte(text))} }
+
+// In says whether a text has what is looked for.
+func (f *Finder) In(text []byte) bool {
+	f.folded = appendFoldedText(f.folded[:0], text)
+	return bytes.Contains(f.folded, f.wanted)
+}
+
+func appendFoldedText(dst, text []byte) []byte {
+	for rest := decomposed(text); len(rest) > 0; {
+		r, size := utf8.DecodeRune(rest)
+		rest = rest[size:]
+		if !isAccent(r) {
+			dst = appendFolded(dst, r)
+		}
+	}
+	return dst
+}
