@@ -124,7 +124,7 @@ func house() []room {
 		{
 			path: "cmd/aergo/network",
 			below: []string{
-				"repo/folder",
+				"net/daemon/setting", "repo/folder",
 				"cmd/aergo/cli", "cmd/aergo/ui", "net/localnet", "net/localweb", "net/daemon", "repo/local", "net/peer", "repo/shape", "repo", "consensus/lightclient", "consensus/directory", "contract/table/format", "repo/ref", "repo/key", "repo/state/key", "repo/object",
 			},
 			outside: []string{cobra},
@@ -151,10 +151,12 @@ func house() []room {
 		},
 		{
 			path:    "net/daemon",
-			below:   []string{"net/postgres", "net/postgres/database", "repo/edit", "repo/mempool", "repo/folder", "net/gateway", "net/rpc", "net/replica", "net/gossip", "net/problem", "net/peer", "net/transfer", "consensus/directory", "repo/shape", "repo/replicated", "repo", "repo/maintain", "repo/govern", "repo/erasure", "repo/key", "repo/lock", "repo/ref", "repo/durable", "repo/object"},
-			outside: []string{billy, toml, metrics},
+			below:   []string{"net/daemon/service", "net/daemon/setting", "net/postgres", "net/postgres/database", "repo/edit", "repo/mempool", "repo/folder", "net/gateway", "net/rpc", "net/replica", "net/gossip", "net/problem", "net/peer", "net/transfer", "consensus/directory", "repo/shape", "repo/replicated", "repo", "repo/maintain", "repo/govern", "repo/erasure", "repo/key", "repo/lock", "repo/ref", "repo/durable", "repo/object"},
+			outside: []string{billy, metrics},
 			tests:   []string{"repo/filetable", "repo/sqledit", "repo/plumbing", "branch", "contract/table", "contract/value", "repo/state/key", pgx},
 		},
+		{path: "net/daemon/service", below: []string{"net/gateway", "net/daemon/setting", "repo", "repo/object"}},
+		{path: "net/daemon/setting", below: []string{"net/problem"}, outside: []string{toml}},
 		{
 			// The one call by which programs, the command line among them, open a repository: it goes
 			// through a daemon, and reaches remotes over the network.

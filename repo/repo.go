@@ -65,8 +65,7 @@ type Options struct {
 	Random io.Reader
 	// Workers is how many processors to use; 0 is all.
 	Workers int
-	// Lock makes changes by several processes wait for each other; nil is a lock within
-	// this one.
+	// Lock makes changes by several processes wait for each other; nil is a lock within this one.
 	Lock lock.Lock
 	// Intake makes processes that accept submissions wait for each other; nil is a lock within
 	// this one. It must not be the same as Lock.
@@ -75,6 +74,8 @@ type Options struct {
 	Waiting func(holder string)
 	// Note is called with a line that the caller should see; nil is nobody.
 	Note func(line string)
+	// Changed is called after each change by any caller, and must not wait; nil is nobody. As ignores it.
+	Changed func()
 	// Progress is called now and then during long work; nil is nobody.
 	Progress func(Progress)
 	// DerivedPath is a folder of the operating system for data that can be worked out
@@ -104,7 +105,7 @@ func (o Options) inside() plumbing.Options {
 	in := plumbing.Options{
 		Keys: o.Keys, Identity: o.Identity, Clock: o.Clock, Random: o.Random, Workers: o.Workers, Lock: o.Lock, MempoolLock: o.Intake, Waiting: o.Waiting,
 		Note: o.Note, Progress: o.Progress, DerivedPath: o.DerivedPath, Dial: o.Dial, Edition: o.Edition, Who: o.Who, Args: o.Args,
-		Limits: o.Limits, Packs: o.Packs, Objects: contents.OpenObjects,
+		Limits: o.Limits, Packs: o.Packs, Changed: o.Changed, Objects: contents.OpenObjects,
 	}
 	if o.OpenPath != nil {
 		in.OpenPath = func(ctx context.Context, path string) (*plumbing.Repository, error) {
@@ -156,16 +157,15 @@ func Replicate(ctx context.Context, fs billy.Filesystem, opts Options, from stri
 // AsRemote returns a repository as others talk to it. Closing it closes the repository.
 func AsRemote(r *Repo) Remote { return remote.Local(r.in) }
 
-// As returns the repository for another caller, with its own options, in no more time than
-// it takes to read the configuration: objects, caches and workers are shared, so Workers
-// and what is said about packs have no effect. Like Open it takes back an operation that
-// was stopped, and sees what other processes have changed. It fails with ErrReplaced, or
-// with ErrNoRepository, if the folder no longer holds the repository that was opened; then
-// that one has to be closed.
+// As returns the repository for another caller, with its own options, in no more time than it takes to read
+// the configuration: objects, caches and workers are shared, so Workers and what is said about packs have no
+// effect. Like Open it takes back an operation that was stopped, and sees what other processes have changed.
+// It fails with ErrReplaced, or with ErrNoRepository, if the folder no longer holds the repository that was
+// opened; then that one has to be closed.
 //
-// The Lock of opts is shared with nobody: callers that are to wait for each other have
-// locks on one file, or one Lock. Closing what As returns leaves the repository open, which
-// is closed after all that As has returned.
+// The Lock of opts is shared with nobody: callers that are to wait for each other have locks on one file, or
+// one Lock. Closing what As returns leaves the repository open, which is closed after all that As has
+// returned.
 func (r *Repo) As(ctx context.Context, opts Options) (*Repo, error) {
 	return over(r.in.As(ctx, opts.inside()))
 }

@@ -66,6 +66,7 @@ type Daemon struct {
 	status       *web
 	gateway      *web
 	postgres     atomic.Pointer[sqlPort] // which metrics may ask for while it starts
+	hosting      *hosting
 	unlock       func()
 
 	ready   atomic.Bool
@@ -93,6 +94,7 @@ func Start(ctx context.Context, opts Options) (*Daemon, error) {
 	d.opts.Repository = d.repositoryOptions
 	d.repositories = NewRepositories(opts.Settings.Root, opts.Settings.OpenRepositories, d.opts.Repository)
 	d.repositories.tend = d.seal
+	d.hosting = newHosting(d)
 	err = ctx.Err()
 	if err == nil {
 		err = d.start()
@@ -106,6 +108,7 @@ func Start(ctx context.Context, opts Options) (*Daemon, error) {
 	}
 	d.sealLeft(ctx, names)
 	d.ready.Store(true)
+	d.hosting.begin()
 	d.tellManager(stateReady)
 	d.log.Info("ready", "root", opts.Settings.Root, "peer", string(d.peers.ID()), "repositories", len(names))
 	return d, nil
@@ -146,6 +149,9 @@ func (d *Daemon) start() error {
 		return err
 	}
 	d.metrics = newMetrics(d)
+	if err := d.hosting.start(); err != nil {
+		return err
+	}
 	if at := d.opts.Settings.Status; at != "" {
 		if d.status, err = d.startStatus(at); err != nil {
 			return err
@@ -181,6 +187,7 @@ func limitsFor(conversations int) peer.Limits {
 func (d *Daemon) repositoryOptions(folder string) (repo.Options, error) {
 	opts, err := d.given(folder)
 	opts.Note = func(line string) { d.log.Info(line, "folder", folder) }
+	opts.Changed = func() { d.hosting.changed(folder) }
 	return opts, err
 }
 
@@ -311,6 +318,7 @@ func (d *Daemon) Stop(ctx context.Context) error {
 // close ends the parts, in the order opposite to that of start.
 func (d *Daemon) close(ctx context.Context) error {
 	var err error
+	d.hosting.stop()
 	if port := d.postgres.Load(); port != nil {
 		port.stop()
 	}

@@ -75,7 +75,7 @@ func (w *web) stop(ctx context.Context) error {
 
 // startGateway starts the HTTP gateway.
 func (d *Daemon) startGateway(at string) (*web, error) {
-	opts := gateway.Options{Repositories: shown{d}, Access: shown{d}, Report: d.reportRequest, Submissions: true, Lines: shown{d}}
+	opts := gateway.Options{Repositories: shown{d}, Access: shown{d}, Report: d.reportRequest, Submissions: true, Lines: shown{d}, Parts: d.hosting.parts}
 	var err error
 	if opts.Proxies, err = d.opts.Settings.proxies(); err != nil {
 		return nil, err

@@ -56,22 +56,32 @@ func (r *Repository) Update(ctx context.Context, verb string, fn func(c *Change)
 		return err
 	}
 	defer unlock()
-	return r.whole(ctx, changeLock, func() error { return r.update(ctx, verb, fn) })
+	return r.publish(ctx, changeLock, verb, fn)
 }
 
 // UpdateLocked is Update for a caller who holds the lock.
 func (r *Repository) UpdateLocked(ctx context.Context, verb string, fn func(c *Change) error) error {
-	return r.whole(ctx, "", func() error { return r.update(ctx, verb, fn) })
+	return r.publish(ctx, "", verb, fn)
 }
 
-func (r *Repository) update(ctx context.Context, verb string, fn func(c *Change) error) (err error) {
+// publish makes a change as a whole, and then tells who has opened the repository.
+func (r *Repository) publish(ctx context.Context, releases, verb string, fn func(c *Change) error) error {
+	c := &Change{Repo: r}
+	err := r.whole(ctx, releases, func() error { return c.run(ctx, verb, fn) })
+	if changed := r.opener.Opts.Changed; changed != nil && err == nil && !c.empty() && r.Lower == nil {
+		changed()
+	}
+	return err
+}
+
+func (c *Change) run(ctx context.Context, verb string, fn func(c *Change) error) (err error) {
+	r := c.Repo
 	if err := r.Recover(ctx); err != nil {
 		return err
 	}
 	if err := r.RefreshConfig(); err != nil { // another process may have changed it while this one waited
 		return err
 	}
-	c := &Change{Repo: r}
 	defer func() { err = errors.Join(err, c.rollback()) }()
 	if err := fn(c); err != nil {
 		return err

@@ -40,6 +40,9 @@ type Options struct {
 	Waiting func(holder string)
 	// Note is called with each line that the user should see; nil drops them.
 	Note func(line string)
+	// Changed is called after each operation that has changed refs, pending transactions or the Directory, whichever caller
+	// has made it; that of the options which opened the repository counts. It must not wait. It may be nil.
+	Changed func()
 	// Progress is called now and then during long work; it may be nil.
 	Progress func(Progress)
 	// DerivedPath is a folder of the operating system for data that can be derived

@@ -14,6 +14,7 @@ import (
 
 	"aergo/cmd/aergo/cli"
 	"aergo/net/daemon"
+	"aergo/net/daemon/setting"
 	"aergo/repo"
 	"aergo/repo/folder"
 	"aergo/repo/local"
@@ -103,7 +104,7 @@ working folder unless it is given.`,
 
 // typedValue gathers what was typed for a setting of the daemon. It is a pflag.Value.
 type typedValue struct {
-	setting daemon.Setting
+	setting setting.Setting
 	all     map[string][]string // by option
 }
 
@@ -125,7 +126,7 @@ func (v *typedValue) Type() string {
 }
 
 // daemonSettings returns the settings that hold.
-func (a Commands) daemonSettings(config string, typed map[string][]string) (daemon.Settings, []daemon.Setting, error) {
+func (a Commands) daemonSettings(config string, typed map[string][]string) (daemon.Settings, []setting.Setting, error) {
 	var none daemon.Settings
 	stated := true
 	if config == "" {
@@ -150,10 +151,7 @@ func (a Commands) daemonSettings(config string, typed map[string][]string) (daem
 	if err != nil {
 		return none, nil, err
 	}
-	for _, p := range []*string{&settings.Root, &settings.ReadyFile, &settings.PostgresCertificate, &settings.PostgresKey} {
-		if p != &settings.Root && *p == "" {
-			continue
-		}
+	for _, p := range append(settings.Paths(), &settings.Root) {
 		if *p, err = a.Path(cli.NonEmpty(*p, ".")); err != nil {
 			return none, nil, err
 		}
@@ -173,7 +171,7 @@ func (a Commands) showPeer(root string) error {
 	return a.UI.Printf("%s\n", id)
 }
 
-func (a Commands) showSettings(all []daemon.Setting) error {
+func (a Commands) showSettings(all []setting.Setting) error {
 	for _, s := range all {
 		var err error
 		if a.UI.JSON {

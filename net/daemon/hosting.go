@@ -1,0 +1,191 @@
+package daemon
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"runtime/debug"
+	"slices"
+	"sync"
+
+	"aergo/net/daemon/service"
+	"aergo/net/gateway"
+	"aergo/repo"
+	"aergo/repo/object"
+)
+
+// hosting is a daemon as its services see it. It implements service.Host.
+type hosting struct {
+	d      *Daemon
+	ctx    context.Context // ends when the daemon stops
+	cancel context.CancelFunc
+	ready  chan struct{} // closed when the daemon is
+	work   sync.WaitGroup
+	parts  []gateway.Part
+
+	mu        sync.Mutex
+	listeners []*listener
+}
+
+// listener is who hears of changes.
+type listener struct {
+	changed []string // repositories that it has not heard of yet, each once
+	wake    chan struct{}
+}
+
+func newHosting(d *Daemon) *hosting {
+	h := &hosting{d: d, ready: make(chan struct{})}
+	h.ctx, h.cancel = context.WithCancel(context.Background())
+	return h
+}
+
+// start starts the services.
+func (h *hosting) start() error {
+	for _, each := range h.Services() {
+		if err := each.Start(h); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// begin lets their work in the background begin.
+func (h *hosting) begin() { close(h.ready) }
+
+// stop ends that work, and waits for it.
+func (h *hosting) stop() {
+	h.mu.Lock()
+	h.cancel()
+	h.mu.Unlock()
+	h.work.Wait()
+}
+
+// Log implements service.Host.
+func (h *hosting) Log() *slog.Logger { return h.d.log }
+
+// Root implements service.Host.
+func (h *hosting) Root() string { return h.d.opts.Settings.Root }
+
+// Services implements service.Host.
+func (h *hosting) Services() []service.Service { return h.d.opts.Settings.Services }
+
+// Names implements service.Host.
+func (h *hosting) Names() ([]string, error) { return h.d.repositories.Names() }
+
+// Folder implements service.Host.
+func (h *hosting) Folder(name string) (string, error) {
+	at := filepath.Join(h.Root(), ownFolder, name)
+	return at, os.MkdirAll(at, 0o700)
+}
+
+// Use implements service.Host.
+func (h *hosting) Use(ctx context.Context, repository string, fn func(*repo.Repo) error) error {
+	if err := h.d.repositories.Check(repository); err != nil {
+		return err
+	}
+	return h.d.repositories.Use(ctx, repository, fn)
+}
+
+// UseAs implements service.Host.
+func (h *hosting) UseAs(ctx context.Context, who object.Identity, repository, verb string, fn func(*repo.Repo) error) error {
+	opts, err := h.d.optionsAs(ctx, who, repository, verb)
+	if err != nil {
+		return err
+	}
+	return h.Use(ctx, repository, func(r *repo.Repo) error {
+		as, err := r.As(ctx, opts)
+		if err != nil {
+			return err
+		}
+		defer as.Close()
+		return fn(as)
+	})
+}
+
+// Show implements service.Host.
+func (h *hosting) Show(part gateway.Part) { h.parts = append(h.parts, part) }
+
+// Go implements service.Host.
+func (h *hosting) Go(work func(ctx context.Context)) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if h.ctx.Err() != nil {
+		return
+	}
+
+	h.work.Go(func() {
+		defer h.survive()
+		select {
+		case <-h.ready:
+			work(h.ctx)
+		case <-h.ctx.Done():
+		}
+	})
+}
+
+// survive is deferred, and keeps the bug of a service from ending the daemon.
+func (h *hosting) survive() {
+	if bug := recover(); bug != nil {
+		h.d.metrics.panics.Inc()
+		h.d.log.Error("bug", "panic", fmt.Sprint(bug), "stack", string(debug.Stack()))
+	}
+}
+
+// OnChange implements service.Host.
+func (h *hosting) OnChange(hear func(ctx context.Context, repository string)) {
+	l := &listener{wake: make(chan struct{}, 1)}
+	h.mu.Lock()
+	h.listeners = append(h.listeners, l)
+	h.mu.Unlock()
+
+	tell := func(ctx context.Context, repository string) {
+		defer h.survive()
+		hear(ctx, repository)
+	}
+	h.Go(func(ctx context.Context) {
+		for ctx.Err() == nil {
+			if repository, ok := h.next(l); ok {
+				tell(ctx, repository)
+				continue
+			}
+			select {
+			case <-l.wake:
+			case <-ctx.Done():
+			}
+		}
+	})
+}
+
+// next takes the repository whose change a listener has waited for longest.
+func (h *hosting) next(l *listener) (repository string, ok bool) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if len(l.changed) == 0 {
+		return "", false
+	}
+	repository, l.changed = l.changed[0], l.changed[1:]
+	return repository, true
+}
+
+// changed notes for all listeners that the repository in a folder has changed.
+func (h *hosting) changed(folder string) {
+	name, err := filepath.Rel(h.Root(), filepath.Dir(folder))
+	if err != nil {
+		return
+	}
+	name = filepath.ToSlash(name)
+
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	for _, l := range h.listeners {
+		if !slices.Contains(l.changed, name) {
+			l.changed = append(l.changed, name)
+		}
+		select {
+		case l.wake <- struct{}{}:
+		default:
+		}
+	}
+}

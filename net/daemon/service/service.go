@@ -1,0 +1,70 @@
+// Package service is the seam between a daemon and those of its parts that are packages of their own. Such a package
+// implements Service, and has a line in net/daemon/services.go.
+//
+// It runs nothing itself, and a service does not import the daemon: all that it gets from there is a Host.
+package service
+
+import (
+	"context"
+	"log/slog"
+
+	"aergo/net/daemon/setting"
+	"aergo/net/gateway"
+	"aergo/repo"
+	"aergo/repo/object"
+)
+
+// Service is a part of a daemon. A new one holds its default settings and has done nothing yet: every start of aergo
+// makes one, to list the options of aergo daemon.
+type Service interface {
+	// Settings lists its settings, which point into the service. Their names begin with a word of its own.
+	Settings() []setting.Setting
+	// Check returns an error that wraps setting.ErrBad if the settings make no sense. It reads no file and asks no server.
+	Check() error
+	// Start is called once, before the daemon answers anybody, and does not wait for other machines. A service that the
+	// settings do not ask for does nothing. An error ends the daemon.
+	Start(host Host) error
+}
+
+// Host is a daemon as its services see it. It is safe for concurrent use.
+type Host interface {
+	// Log returns the daemon's log.
+	Log() *slog.Logger
+	// Root returns the absolute path of the folder around the repositories.
+	Root() string
+	// Folder returns the path of a folder for the files of a service, among those of the daemon, and makes it.
+	Folder(name string) (string, error)
+	// Services returns all services of the daemon, in the order of their start.
+	Services() []Service
+
+	// Names returns the names of all repositories, sorted.
+	Names() ([]string, error)
+	// Use runs fn with a repository, which acts as its owner. It checks no rights. The error wraps repo.ErrNoRepository if
+	// there is none of this name.
+	Use(ctx context.Context, repository string, fn func(*repo.Repo) error) error
+	// UseAs is Use with a repository that signs as somebody, and records the verb in its log of operations. It checks no
+	// rights. The error wraps repo.ErrNotPermitted if the daemon does not hold that key.
+	UseAs(ctx context.Context, who object.Identity, repository, verb string, fn func(*repo.Repo) error) error
+
+	// Show adds routes and pages to the gateway, if the daemon has one. It is called from Start.
+	Show(part gateway.Part)
+	// Go runs work in the background, as soon as the daemon is ready. When the daemon stops, it ends ctx and waits for work
+	// to return. A panic is logged.
+	Go(work func(ctx context.Context))
+	// OnChange has hear called, in the background and for one repository at a time, after the daemon has changed a
+	// repository's refs, pending transactions or Directory. Changes that come while hear is busy are told once; what they
+	// were is in Repo.Operations, by numbers that outlast a restart. Changes that other processes make in the folder, or in
+	// an object store, are not told.
+	OnChange(hear func(ctx context.Context, repository string))
+}
+
+// Find returns the first service of a type, or the zero value if there is none.
+func Find[T any](all []Service) T {
+	for _, each := range all {
+		if found, ok := each.(T); ok {
+			return found
+		}
+	}
+	var none T
+	return none
+}

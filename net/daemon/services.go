@@ -1,0 +1,8 @@
+package daemon
+
+import "aergo/net/daemon/service"
+
+// services returns new ones of all services, in the order in which they start.
+func services() []service.Service {
+	return []service.Service{}
+}
