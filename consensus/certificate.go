@@ -8,9 +8,6 @@ import (
 	"aergo/repo/object"
 )
 
-// MaxDelegates bounds the size of a set of delegates.
-const MaxDelegates = 64
-
 // DomainCertificate is the signature domain of attestations.
 const DomainCertificate key.Domain = "aergo/certificate/v1"
 
@@ -43,11 +40,12 @@ func Statement(branch object.Hash, height uint64, id, delegates object.Hash) obj
 // Verify verifies a certificate with the keys of its delegates, in ascending order. The error wraps
 // ErrInvalid or key.ErrBadSignature.
 func (c *Certificate) Verify(lineage object.Hash, delegates []key.Public, verifier Verifier) error {
-	if HashKeys(delegates) != c.Delegates {
+	quorum, known := QuorumOf(c.Delegates, delegates)
+	if !known {
 		return fmt.Errorf("certificate of %s: %w: of other delegates", c.ID.Short(), ErrInvalid)
 	}
-	if len(c.Signed) < Quorum(len(delegates)) {
-		return fmt.Errorf("certificate of %s: %w: %d signatures, want %d", c.ID.Short(), ErrInvalid, len(c.Signed), Quorum(len(delegates)))
+	if len(c.Signed) < quorum {
+		return fmt.Errorf("certificate of %s: %w: %d signatures, want %d", c.ID.Short(), ErrInvalid, len(c.Signed), quorum)
 	}
 	what := Statement(c.Branch, c.Height, c.ID, c.Delegates)
 	next := 0
@@ -106,20 +104,6 @@ func DecodeCertificate(data []byte) (*Certificate, error) {
 	}
 	return c, nil
 }
-
-// HashKeys returns the hash by which headers and certificates name a set of delegates. The keys
-// must be in ascending order.
-func HashKeys(ascending []key.Public) object.Hash {
-	b := object.AppendArray(make([]byte, 0, 9+len(ascending)*(key.PublicSize+2)), len(ascending))
-	for _, k := range ascending {
-		b = object.AppendBytes(b, k[:])
-	}
-	return object.Sum(b)
-}
-
-// Quorum returns the smallest number above two thirds of n. Any two quorums have an honest delegate in
-// common if fewer than a third are faulty.
-func Quorum(n int) int { return 2*n/3 + 1 }
 
 // LightClient follows the changes of delegates of a chain by certificates and headers alone. It
 // begins with lineage, branch and first delegates, which are in the Directory.

@@ -77,6 +77,14 @@ type Synced struct{ Write uint64 }
 // Operations is the hash of Body. The engine keeps both slices.
 type Built struct{ Raw, Body []byte }
 
+// Work tells a prompt engine what waits for a block at this node. The engine forgets it when it asks for a block
+// and when one is final; the driver then tells it again what is left.
+type Work struct {
+	NowMillis uint64
+	Waits     bool // something may need a block; the other delegates have been sent it, unless it is Own
+	Own       bool // something can only be in a block that this node produces
+}
+
 // Executed answers an Execute.
 type Executed struct {
 	ID    object.Hash
@@ -88,6 +96,7 @@ func (Received) input() {}
 func (Synced) input()   {}
 func (Built) input()    {}
 func (Executed) input() {}
+func (Work) input()     {}
 
 // Output is a request or a decision of an engine.
 type Output interface{ output() }
@@ -111,6 +120,8 @@ type Send struct {
 // The driver fills in Content and Operations of Header, and changes nothing else. Operations is
 // HashBody of Engine.Body. If there is no work, the driver answers with an idle block, which only
 // votes: its Content is zero. If Rests is true it need not answer then.
+//
+// A prompt engine (Genesis.Prompt) always gets an answer, however long it takes: an empty Built for no block.
 type Produce struct {
 	Header Header
 	Body   []byte // operations that the engine wants in the block; may be empty
@@ -157,7 +168,7 @@ func (Convicted) output()   {}
 func (Certified) output()   {}
 func (Renew) output()       {}
 
-// Message is a message between engines.
+// Message is a message between engines. An engine that needs others than these has them in a Note.
 type Message interface{ message() }
 
 // Announce contains blocks, parents before children.
@@ -195,3 +206,4 @@ func (Want) message()        {}
 func (Standing) message()    {}
 func (Attestation) message() {}
 func (Accuse) message()      {}
+func (Note) message()        {}

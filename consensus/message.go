@@ -9,7 +9,7 @@ import (
 // Bounds of messages.
 const (
 	MaxRun          = 64 // blocks in an Announce, ids in a Want
-	MaxMessageBytes = MaxRun*(MaxBlockBytes+8) + 64
+	MaxMessageBytes = MaxRun*(MaxBlockBytes+8) + MaxNoteBytes + 256
 	MaxBlockBytes   = MaxRawBytes + MaxBodyBytes + 128 // of Block.Encode
 )
 
@@ -19,6 +19,7 @@ const (
 	numberStanding    = 3
 	numberAttestation = 4
 	numberAccuse      = 5
+	numberNote        = 6
 )
 
 // EncodeMessage returns the canonical encoding of a message, and nil for types of other packages.
@@ -30,11 +31,10 @@ func EncodeMessage(m Message) []byte {
 	}
 	switch m := m.(type) {
 	case Announce:
-		b := object.AppendArray(begin(1, numberAnnounce), len(m.Blocks))
-		for _, block := range m.Blocks {
-			b = object.AppendBytes(b, block.Encode())
-		}
-		return b
+		return appendBlocks(begin(1, numberAnnounce), m.Blocks)
+	case Note:
+		b := appendBlocks(object.AppendBytes(begin(4, numberNote), m.Data), m.Blocks)
+		return object.AppendBytes(object.AppendBytes(b, m.Signer[:]), m.Signature[:])
 	case Want:
 		b := object.AppendHash(begin(2, numberWant), m.ID)
 		b = object.AppendArray(b, len(m.Have))
@@ -66,6 +66,14 @@ func EncodeMessage(m Message) []byte {
 	return nil
 }
 
+func appendBlocks(b []byte, blocks []*Block) []byte {
+	b = object.AppendArray(b, len(blocks))
+	for _, block := range blocks {
+		b = object.AppendBytes(b, block.Encode())
+	}
+	return b
+}
+
 // DecodeMessage decodes a message of at most MaxMessageBytes. It keeps data. The error wraps
 // object.ErrMalformed.
 func DecodeMessage(read Reader, data []byte) (Message, error) {
@@ -75,12 +83,14 @@ func DecodeMessage(read Reader, data []byte) (Message, error) {
 	r := object.NewReader(data)
 	items := r.Array(7)
 	ReadVersion(r)
-	number := r.UintMax(numberAccuse)
+	number := r.UintMax(numberNote)
 	var m Message
 	want := 0
 	switch number {
 	case numberAnnounce:
 		m, want = readAnnounce(read, r), 3
+	case numberNote:
+		m, want = Note{Data: r.Bytes(MaxNoteBytes), Blocks: readBlocks(read, r), Signer: ReadKey(r), Signature: ReadSignature(r)}, 6
 	case numberWant:
 		m, want = readWant(r), 4
 	case numberStanding:
@@ -104,12 +114,16 @@ func DecodeMessage(read Reader, data []byte) (Message, error) {
 }
 
 func readAnnounce(read Reader, r *object.Reader) Announce {
-	var a Announce
-	n := r.Array(MaxRun)
-	if n == 0 {
+	a := Announce{Blocks: readBlocks(read, r)}
+	if len(a.Blocks) == 0 {
 		r.Fail("no blocks")
 	}
-	for range n {
+	return a
+}
+
+func readBlocks(read Reader, r *object.Reader) []*Block {
+	var blocks []*Block
+	for range r.Array(MaxRun) {
 		data := r.Bytes(MaxBlockBytes)
 		if r.Err() != nil {
 			break
@@ -119,9 +133,9 @@ func readAnnounce(read Reader, r *object.Reader) Announce {
 			r.Fail("%v", err)
 			break
 		}
-		a.Blocks = append(a.Blocks, b)
+		blocks = append(blocks, b)
 	}
-	return a
+	return blocks
 }
 
 func readWant(r *object.Reader) Want {

@@ -22,6 +22,7 @@ func messages(tb testing.TB) []consensus.Message {
 		consensus.Announce{Blocks: []*consensus.Block{b, b}}, consensus.Want{ID: b.ID, Have: []object.Hash{h.Parent, h.Content}},
 		consensus.Want{}, consensus.Standing{Head: b.ID, Final: 8, Vote: &vote}, consensus.Standing{}, vote,
 		consensus.Accuse{Evidence: consensus.Evidence{A: sealed, B: sealed}},
+		consensus.Note{Data: []byte("mine"), Blocks: []*consensus.Block{b}, Signer: vote.Signer, Signature: vote.Signature}, consensus.Note{},
 	}
 }
 
@@ -42,7 +43,7 @@ func TestMessagesRoundTrip(t *testing.T) {
 		"no blocks": consensus.EncodeMessage(consensus.Announce{}), "too many blocks": consensus.EncodeMessage(consensus.Want{Have: make([]object.Hash, consensus.MaxRun+1)}),
 		"an announcement for a vote": {0x85, 1, 3, 0x58, 32, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 25, 26, 27,
 			28, 29, 30, 31, 32, 8, 0x48, 0x83, 1, 1, 0x81, 0x43, 0x81, 1, 0x40},
-		"another number": {0x83, 1, 6, 0}, "no number": {0x80, 1, 0}, "another version": {0x83, 2, 1, 0x80}, "nothing": nil, "too much": make([]byte, consensus.MaxMessageBytes+1),
+		"another number": {0x83, 1, 7, 0}, "no number": {0x80, 1, 0}, "another version": {0x83, 2, 1, 0x80}, "nothing": nil, "too much": make([]byte, consensus.MaxMessageBytes+1),
 	} {
 		if _, err := consensus.DecodeMessage(consensus.DecodeHeader, data); !errors.Is(err, object.ErrMalformed) {
 			t.Errorf("%s: %v", name, err)

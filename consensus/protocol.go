@@ -35,6 +35,9 @@ type Genesis struct {
 	SlotMillis uint64      // length of a slot
 	RoundSlots uint64      // slots in which every delegate has a turn
 	Delegates  object.Hash // HashKeys of the first delegates
+	// Prompt says that the engine asks for a block as soon as it is told of Work, and that a slot may have many
+	// blocks. A slot is then the time after which a leader that makes none is replaced.
+	Prompt bool
 }
 
 // SlotAt returns the slot at a time, and 0 before the first slot.
@@ -84,6 +87,7 @@ type View struct {
 	Waits       bool   // too few delegates are online to make a block final; those vote only from time to time
 	Handover    bool   // a handover is under way
 	FinalHeight uint64
+	Quorum      int          // number of Seats that have to be there for a block to become final
 	Prevoted    uint64       // slot of the highest block with a quorum of prevotes
 	Seats       []Seat       // by ascending key
 	Extra       key.Public   // delegate with a second slot in this round

@@ -22,13 +22,14 @@ const (
 	RecordBlock   RecordKind = 1 // Block.Encode
 	RecordPromise RecordKind = 2 // format of the engine, but for the last element: see Block
 	RecordState   RecordKind = 3 // format of the engine, but for the first elements: see StateOf
+	RecordOwn     RecordKind = 4 // like a promise, but all count
 )
 
 // maxRecordItems bounds the number of elements of a promise or state.
 const maxRecordItems = 64
 
 // Block returns the encoded block in a record, and nil if there is none. The last element of a
-// promise is a block or an empty byte string, for every engine. The error wraps
+// promise or RecordOwn is a block or an empty byte string, for every engine. The error wraps
 // object.ErrMalformed.
 func (r Record) Block() ([]byte, error) {
 	switch r.Kind {

@@ -61,6 +61,7 @@ func (n *Node) call(ctx context.Context, v *call) error {
 	n.calls.mu.Lock()
 	n.calls.waiting = append(n.calls.waiting, v)
 	n.calls.mu.Unlock()
+	n.workArrived()
 	var cause error
 	select {
 	case err := <-v.done:

@@ -90,6 +90,7 @@ func (n *Node) contentOf(b *consensus.Block) []byte {
 // tick gives the engine the time, unless the pacemaker has paused its clock.
 func (n *Node) tick() {
 	now := n.opts.Clock()
+	n.sweep(now)
 	if n.pacemaker.isPaused(now) {
 		n.announceBusy(now)
 		return
@@ -142,11 +143,7 @@ func (n *Node) convicted(e consensus.Evidence) {
 
 // send sends a message of the engine, with the contents of the blocks in it.
 func (n *Node) send(out consensus.Send) {
-	var contents [][]byte
-	if a, ok := out.Message.(consensus.Announce); ok {
-		contents = n.contents.of(a.Blocks)
-	}
-	message := consensusMessage(out.Message, contents)
+	message := consensusMessage(out.Message, n.contents.of(consensus.BlocksIn(out.Message)))
 	var err error
 	if out.To == consensus.Everyone {
 		err = n.opts.Peers.Spread(message)
@@ -180,17 +177,15 @@ func (n *Node) receiveConsensus(from peer.ID, m *peerMessage) {
 	for _, data := range m.contents {
 		n.contents.keep(data)
 	}
-	switch m := m.consensus.(type) {
-	case consensus.Announce:
-		for _, b := range m.Blocks {
-			n.sources.note(b.ID, from)
-			if at, known := n.opts.Where(b.Producer); known {
-				n.pacemaker.blockArrived(at, n.opts.Clock())
-			}
+	for _, b := range consensus.BlocksIn(m.consensus) {
+		n.sources.note(b.ID, from)
+		if at, known := n.opts.Where(b.Producer); known {
+			n.pacemaker.blockArrived(at, n.opts.Clock())
 		}
-	case consensus.Standing:
-		n.finals[from] = m.Final
-		n.joinIfBehind(from, m)
+	}
+	if s, ok := m.consensus.(consensus.Standing); ok {
+		n.finals[from] = s.Final
+		n.joinIfBehind(from, s)
 	}
 	n.step(consensus.Received{From: n.number(from), Message: m.consensus})
 }

@@ -33,7 +33,7 @@ func (n *Node) spreadFiles(ctx context.Context, files []object.FileRef) error {
 	defer bringing.Wait()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	need, asked := consensus.Quorum(len(s.Seats)), 0
+	need, asked := s.Quorum, 0
 	answers := make(chan error, len(s.Seats))
 	for _, seat := range s.Seats {
 		if seat.Key == n.key() {
@@ -147,7 +147,7 @@ func (n *Node) isFinalElsewhere(height uint64) bool {
 			said++
 		}
 	}
-	return said > len(v.Seats)-consensus.Quorum(len(v.Seats))
+	return said > len(v.Seats)-v.Quorum
 }
 
 const (

@@ -66,6 +66,7 @@ func (n *Node) spreadUntil(ctx context.Context, moved <-chan struct{}, s repo.Su
 	for {
 		n.changes.add([]repo.Submission{s})
 		n.spreadSubmissions([]repo.Submission{s})
+		n.workArrived()
 		select {
 		case <-again.C: // the message may have been lost
 		case <-moved:

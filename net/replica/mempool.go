@@ -91,6 +91,7 @@ func (n *Node) receiveSubmissions(all []repo.Submission) {
 	}
 	n.changes.add(changes)
 	n.opts.Repo.AddRelayed(batches)
+	n.workArrived()
 }
 
 // maxSpreadBytes bounds the submissions in one message.

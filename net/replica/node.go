@@ -92,6 +92,7 @@ type Node struct {
 	silentTo       uint64
 	changes        mempool
 	calls          callQueue
+	work           workWatch
 	follows        bool      // followTask is queued
 	savingFinality bool      // saveFinalityTask is queued
 	renewed        time.Time // time of the last attempt to register a hash chain
@@ -335,6 +336,7 @@ func (n *Node) listen(ctx context.Context) {
 		}
 		n.waiting.Store(true)
 		n.relaySubmissions(fresh)
+		n.workArrived()
 	}
 }
 

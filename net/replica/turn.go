@@ -23,19 +23,22 @@ type turnResult struct {
 // produce answers a Produce with a block of all waiting work, with an idle block, or not at all.
 func (n *Node) produce(p consensus.Produce) {
 	parent := n.positions[p.Header.Parent]
-	if parent == nil || p.Header.Slot <= n.silentTo {
+	if parent == nil || p.Header.Slot <= n.silentTo && !n.genesis.Prompt {
 		return
 	}
 	// A resting chain never decides about other forks, so calls do not wait for blocks there.
 	if n.newestWork(parent).height <= n.final.height && n.calls.sort(n.isPast, func(id object.Hash) bool { m := n.positions[id]; return m != nil && parent.descendsFrom(m) }) {
 		n.follow()
 	}
-	if !n.calls.any() && !n.changes.any() && !n.opts.Repo.HasRelayed() && !n.waiting.Load() {
+	if !n.hasWork() {
 		n.answer(p, parent, &turnResult{tree: parent.tree})
 		return
 	}
 	ends := time.UnixMilli(int64(n.genesis.StartOf(p.Header.Slot + 1)))
-	n.asked, n.pacemaker.turnBegan = p.Header.Slot, n.opts.Clock()
+	if n.genesis.Prompt {
+		ends = n.opts.Clock().Add(pauseLimit)
+	}
+	n.asked, n.pacemaker.turnBegan, n.work.barren = p.Header.Slot, n.opts.Clock(), true
 	n.worker.enqueue(func(ctx context.Context) func() {
 		m, err := n.turn(ctx, parent, ends)
 		if err != nil {
@@ -44,7 +47,9 @@ func (n *Node) produce(p consensus.Produce) {
 		}
 		return func() {
 			n.pacemaker.turnBegan = time.Time{}
+			n.work.barren = n.work.barren && m.tree == parent.tree
 			n.answer(p, parent, m)
+			n.tellWork()
 		}
 	})
 }
@@ -149,12 +154,14 @@ func (n *Node) answer(p consensus.Produce, parent *position, m *turnResult) {
 	idle := m.tree == parent.tree
 	if idle && p.Rests && len(p.Body) == 0 {
 		n.answerUnchanged(m.calls, parent)
+		n.decline()
 		return
 	}
 	h := p.Header
 	state, known := n.engine.State(parent.id)
 	if !known {
 		n.calls.requeue(m.calls) // the parent's fork has lost in the meantime
+		n.decline()
 		return
 	}
 	body := n.engine.Body(parent.id, p.Body, m.turns)
@@ -182,6 +189,13 @@ func (n *Node) answer(p consensus.Produce, parent *position, m *turnResult) {
 	if _, known := n.engine.State(id); !known {
 		delete(n.positions, id) // the engine has refused it because the slot is over
 		n.calls.lost(id)
+	}
+}
+
+// decline answers a Produce with no block. Only prompt engines wait for that.
+func (n *Node) decline() {
+	if n.genesis.Prompt {
+		n.step(consensus.Built{})
 	}
 }
 
@@ -236,7 +250,7 @@ func (n *Node) followTask(ctx context.Context) func() {
 	for _, v := range done {
 		v.done <- v.found
 	}
-	return nil
+	return n.tellWork
 }
 
 // key returns the public key of this node's delegate, and zero if the node only follows.

@@ -3,6 +3,7 @@ package replicated
 import (
 	"context"
 
+	"aergo/branch"
 	"aergo/consensus"
 	"aergo/consensus/directory"
 	"aergo/consensus/directorytree"
@@ -94,6 +95,32 @@ func (m Machine) AddRelayed(all []repo.Submission) { mempool.RelayedTo(m.Inside(
 
 // HasRelayed says whether the mempool holds batches of other nodes that may still need a block.
 func (m Machine) HasRelayed() bool { return !mempool.RelayedTo(m.Inside()).IsEmpty() }
+
+// ForgetDecided drops the batches of other nodes that final blocks have decided, or whose branch is gone.
+func (m Machine) ForgetDecided(ctx context.Context) error {
+	r := m.Inside()
+	l, err := r.Ledger(ctx)
+	if err != nil {
+		return err
+	}
+	relayed, err := mempool.RelayedTo(r).Open(ctx, l)
+	if err != nil {
+		return err
+	}
+
+	for name, all := range relayed {
+		var undecided []*branch.Accepted
+		b, head, err := mempool.SealingHead(ctx, r, l, name)
+		if err == nil && b.Name != "" {
+			undecided, err = mempool.Undecided(ctx, l, head, all)
+		}
+		if err != nil {
+			return err
+		}
+		mempool.RelayedTo(r).Forget(all, undecided)
+	}
+	return nil
+}
 
 // LeaveSealing leaves it to the network to make blocks of accepted batches: until end is called, callers who
 // wait for a block do not make one themselves.
