@@ -218,7 +218,7 @@ func house() []room {
 		{
 			path: "net/rpc",
 			below: []string{
-				"repo/folder",
+				"repo/mempool", "repo/folder",
 				"net/problem", "net/transfer", "repo", "repo/filetable", "repo/contents", "repo/remote", "repo/archive", "branch", "contract/table", "contract/table/format", "contract/value",
 				"repo/key", "repo/lock", "repo/oplog", "repo/ref", "repo/state/key", "repo/durable", "repo/object",
 			},
@@ -229,7 +229,7 @@ func house() []room {
 			path: "net/problem",
 			// It knows every sentinel that a user can meet.
 			below: []string{
-				"repo/store/bucket", "repo/store/bucket/pipe", "contract/table/format/sheets",
+				"repo/mempool", "repo/store/bucket", "repo/store/bucket/pipe", "contract/table/format/sheets",
 				"repo/fromgit", "repo/worktree", "net/replica", "net/transfer", "net/peer", "repo", "repo/filetable", "repo/contents", "repo/remote", "repo/contracts", "repo/edit", "repo/redact", "repo/archive", "merge", "branch", "branch/frames", "consensus/lightclient", "consensus/directory", "contract", "contract/sql", "contract/table", "contract/table/format/sqlite", "contract/table/format", "contract/program",
 				"contract/value", "repo/key", "repo/lock", "repo/oplog", "repo/ref", "repo/state", "repo/state/key", "repo/store", "repo/object",
 			},
@@ -238,7 +238,7 @@ func house() []room {
 			path: "net/transfer",
 			// It knows no network: streams are given to it.
 			below: []string{
-				"repo", "repo/contents", "repo/remote", "repo/redact", "repo/edit", "branch", "contract", "consensus/lightclient", "repo/state", "repo/state/key", "repo/lock", "repo/ref", "repo/key", "repo/store", "repo/store/compress", "repo/durable", "repo/object",
+				"repo/mempool", "repo", "repo/contents", "repo/remote", "repo/redact", "repo/edit", "branch", "contract", "consensus/lightclient", "repo/state", "repo/state/key", "repo/lock", "repo/ref", "repo/key", "repo/store", "repo/store/compress", "repo/durable", "repo/object",
 			},
 			outside: []string{billy, zstd},
 			tests:   []string{"net/peer", "repo/filetable", "contract/value", "consensus/directorytree", "consensus/directory"},
@@ -277,7 +277,7 @@ func house() []room {
 		{
 			path: "repo/replicated",
 			below: []string{
-				"repo", "repo/remote", "repo/contents", "repo/govern", "repo/mempool", "repo/edit", "repo/redact", "repo/erasure", "repo/finality", "repo/walk", "repo/plumbing", "repo/exchange", "merge", "branch", "branch/runset", "consensus/directory", "consensus/directorytree", "consensus", "repo/ref", "repo/key", "repo/object",
+				"repo/stages", "repo", "repo/remote", "repo/contents", "repo/govern", "repo/mempool", "repo/edit", "repo/redact", "repo/erasure", "repo/finality", "repo/walk", "repo/plumbing", "repo/exchange", "merge", "branch", "branch/runset", "consensus/directory", "consensus/directorytree", "consensus", "repo/ref", "repo/key", "repo/object",
 			},
 			outside: []string{billy},
 			tests:   []string{"consensus/lightclient", "contract/table", "contract/value", "consensus/hashchain", "repo/store", "repo/durable", "internal/test/repotest", "internal/test/chains", "internal/test/faultfs", "internal/test/must"},
@@ -314,7 +314,7 @@ func house() []room {
 		{
 			path: "repo/remote",
 			below: []string{
-				"repo/filetable", "repo/contents", "contract/table", "contract/value", "repo/govern", "repo/mempool", "repo/redact", "repo/edit", "repo/explain", "repo/query", "repo/finality", "repo/walk", "repo/plumbing", "repo/exchange", "merge", "branch", "repo/erasure", "consensus/lightclient", "consensus/directory", "repo/state", "repo/state/key", "repo/lock", "repo/ref", "repo/key", "repo/store", "repo/durable", "repo/object",
+				"repo/words", "repo/filetable", "repo/contents", "contract/table", "contract/value", "repo/govern", "repo/mempool", "repo/redact", "repo/edit", "repo/explain", "repo/query", "repo/finality", "repo/walk", "repo/plumbing", "repo/exchange", "merge", "branch", "repo/erasure", "consensus/lightclient", "consensus/directory", "repo/state", "repo/state/key", "repo/lock", "repo/ref", "repo/key", "repo/store", "repo/durable", "repo/object",
 			},
 			outside: []string{billy},
 		},
@@ -328,8 +328,12 @@ func house() []room {
 		{
 			path: "repo/mempool",
 			below: []string{
-				"contract/program", "repo/edit", "repo/query", "repo/contents", "repo/plumbing", "repo/exchange", "branch", "branch/inbox", "branch/changed", "branch/runset", "contract/table/format/oplines", "contract/table", "contract", "repo/lock", "repo/ref", "repo/key", "repo/store", "repo/object",
+				"repo/stages", "repo/words", "contract/program", "repo/edit", "repo/query", "repo/contents", "repo/plumbing", "repo/exchange", "branch", "branch/inbox", "branch/changed", "branch/runset", "contract/table/format/oplines", "contract/table", "contract", "repo/lock", "repo/ref", "repo/key", "repo/store", "repo/object",
 			},
+		},
+		{
+			path:  "repo/stages",
+			below: []string{"repo/plumbing"},
 		},
 		{
 			path:  "repo/filetable",

@@ -290,7 +290,7 @@ func (c *leagueClient) Submit(ctx context.Context, rows []networkRow) error {
 	c.league.mu.Unlock()
 	out, err := c.to.Submit(ctx, s)
 	switch {
-	case errors.Is(err, repo.ErrFull):
+	case errors.Is(err, repo.ErrFull), errors.Is(err, transfer.ErrBusy):
 		return errBusy
 	case err != nil:
 		return err

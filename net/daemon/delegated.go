@@ -4,12 +4,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 
 	"aergo/net/problem"
 	"aergo/net/replica"
 	"aergo/repo"
 	"aergo/repo/govern"
 	"aergo/repo/key"
+	"aergo/repo/mempool"
 	"aergo/repo/ref"
 	"aergo/repo/replicated"
 )
@@ -103,7 +105,12 @@ func (d *delegated) Merge(ctx context.Context, req repo.MergeRequest) (repo.Merg
 
 // Commit implements repo.Door: what is pending goes to the delegates as a submission does.
 func (d *delegated) Commit(ctx context.Context, req repo.CommitRequest) (repo.Committed, error) {
-	accepted, transactions, err := d.HandOver(ctx, req)
+	var accepted repo.Submitted
+	var transactions uint64
+	err := mempool.Retry(ctx, math.MaxInt64, nil, func() (err error) { // it waits for a busy network as it waits for finality
+		accepted, transactions, err = d.HandOver(ctx, req)
+		return err
+	})
 	if err != nil {
 		return repo.Committed{}, err
 	}

@@ -291,6 +291,7 @@ type State struct {
 	ID         peer.ID
 	Connected  bool          // whether it answers
 	RoundTrip  time.Duration // round trip time of the last ping; 0 if there was none
+	Silent     time.Duration // since its last message, answer or pong; a lost connection can look open for minutes
 	Score      int           // 0, or the negative number of bad messages that still count
 	MutedUntil time.Time     // end of the last muting; zero if there was none
 	In, Out    uint64        // number of messages received from and sent to it

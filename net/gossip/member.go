@@ -13,7 +13,8 @@ import (
 )
 
 const (
-	pingEvery  = 15 * time.Second
+	pingEvery  = time.Second // so that a member that is gone is missed within seconds
+	meetEvery  = 15 * time.Second
 	silentWait = 2 * time.Minute // a stream without data for so long is broken
 
 	firstRetry = 50 * time.Millisecond
@@ -48,6 +49,7 @@ type member struct {
 
 	pinged     time.Time // time of the last ping
 	pingNumber uint64
+	answered   time.Time // time of the last pong or answer
 }
 
 // answer is the result of a request.
@@ -109,7 +111,10 @@ func (m *member) state(now time.Time) State {
 	score, muted := m.account.standing(now)
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return State{ID: m.id, Connected: m.connected, RoundTrip: m.roundTrip, Score: score, MutedUntil: muted, In: m.received.Load(), Out: m.sent.Load()}
+	return State{
+		ID: m.id, Connected: m.connected, RoundTrip: m.roundTrip, Score: score, MutedUntil: muted, In: m.received.Load(), Out: m.sent.Load(),
+		Silent: min(now.Sub(m.answered), now.Sub(time.Unix(0, m.heard.Load()))),
+	}
 }
 
 // run keeps a stream to the member open until the member is removed.
@@ -161,6 +166,8 @@ func (m *member) runStream() error {
 func (m *member) sendLoop(s peer.Stream, heard <-chan error) error {
 	ticker := time.NewTicker(pingEvery)
 	defer ticker.Stop()
+	meetings := time.NewTicker(meetEvery)
+	defer meetings.Stop()
 	for {
 		for f, ok := m.queue.pop(time.Now()); ok; f, ok = m.queue.pop(time.Now()) {
 			together := []frame{f}
@@ -187,6 +194,7 @@ func (m *member) sendLoop(s peer.Stream, heard <-chan error) error {
 			if err := m.ping(s); err != nil {
 				return err
 			}
+		case <-meetings.C:
 			m.net.topic.Meet(m.id)
 		}
 	}
@@ -217,6 +225,7 @@ func (m *member) receiveLoop(s peer.Stream, count int) error {
 func (m *member) receiveAnswer(f frame) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+	m.answered = time.Now()
 	if f.kind == kindPong {
 		if f.number == m.pingNumber {
 			m.roundTrip = time.Since(m.pinged)

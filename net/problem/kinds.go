@@ -35,6 +35,7 @@ import (
 	"aergo/repo/fromgit"
 	"aergo/repo/key"
 	"aergo/repo/lock"
+	"aergo/repo/mempool"
 	"aergo/repo/object"
 	"aergo/repo/oplog"
 	"aergo/repo/redact"
@@ -331,6 +332,7 @@ func storageKinds() []Kind {
 	const full = "make room and run it again; nothing was changed"
 	return []Kind{
 		{ID: "lock.busy", Sentinel: lock.ErrBusy, Exit: ExitBusy, Code: "busy", Hint: "let the other command finish, or wait longer: --wait=1m"},
+		{ID: "repo.busy", Sentinel: mempool.ErrBusy, Exit: ExitBusy, Code: "busy", Hint: "nothing was kept: submit it again after that time; aergo network status at the node says how the network is"},
 		{ID: "repo.full", Sentinel: repo.ErrFull, Exit: ExitBusy, Code: "full", Hint: "submit it again when the next block is made"},
 		{ID: "repo.closed", Sentinel: repo.ErrClosed, Exit: ExitBusy, Code: "busy", Hint: "the daemon is stopping; run it again"},
 		{ID: "replica.stopped", Sentinel: replica.ErrStopped, Exit: ExitBusy, Code: "busy", Hint: "the node is starting or stopping: run it again, and see the daemon's log if this goes on"},

@@ -5,10 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"time"
 
 	"aergo/branch"
 	"aergo/contract/table"
 	"aergo/net/transfer"
+	"aergo/repo/mempool"
 )
 
 // Exit is the exit code of a process, part of the interface (docs/json.md).
@@ -92,6 +94,9 @@ func recognise(ctx context.Context, err error) Kind {
 // Fault returns the word for the rule that a block, or what came with one, breaks
 // (docs/faults.md), empty if an error is about no such thing.
 func Fault(err error) string { return string(branch.FaultOf(err)) }
+
+// RetryAfter returns how long a busy network asks to wait, 0 if an error is about no such thing.
+func RetryAfter(err error) time.Duration { return mempool.RetryAfter(err) }
 
 // Kinds returns every kind, in the order in which errors are compared with their sentinels;
 // those without a sentinel come last.

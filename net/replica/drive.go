@@ -39,7 +39,7 @@ func (n *Node) outputs(all []consensus.Output) {
 		case consensus.Execute:
 			n.execute(out.Block)
 		case consensus.HeadChanged:
-			n.head = n.positions[out.ID]
+			n.moveHead(n.positions[out.ID])
 			n.seated.Store(n.hasSeat())
 			n.follow()
 		case consensus.Finalised:

@@ -40,10 +40,12 @@ func (h *mempool) add(all []repo.Submission) {
 	}
 }
 
-func (h *mempool) any() bool {
+func (h *mempool) any() bool { return h.len() > 0 }
+
+func (h *mempool) len() int {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	return len(h.list) > 0
+	return len(h.list)
 }
 
 // take removes and returns all changes. Their senders repeat those that get into no block.

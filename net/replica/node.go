@@ -100,12 +100,13 @@ type Node struct {
 	// farBehind is the number of final blocks behind another node at which this one uses a snapshot.
 	farBehind uint64
 	// condenseBytes is the size of the journal at which it is condensed.
-	condenseBytes int64
-	retries       map[object.Hash]int
-	finals        map[peer.ID]uint64 // final heights of other nodes
-	fetching      int                // number of blocks that are being fetched
-	base          *base              // base of the journal
-	proofs        proofs
+	condenseBytes   int64
+	retries         map[object.Hash]int
+	finals          map[peer.ID]uint64 // final heights of other nodes
+	fetching        int                // number of blocks that are being fetched
+	base            *base              // base of the journal
+	proofs          proofs
+	reorganisations uint64 // times at which the head has left accepted blocks with content
 
 	// The following fields belong to the worker.
 	sandbox  *replicated.Sandbox

@@ -12,6 +12,7 @@ import (
 	"aergo/net/problem"
 	"aergo/net/transfer"
 	"aergo/repo"
+	"aergo/repo/mempool"
 	"aergo/repo/object"
 )
 
@@ -55,6 +56,7 @@ const (
 	typeColumns = "columns"
 	typeRefused = "refused"
 	typeRemote  = "remote"
+	typeBusy    = "busy"
 )
 
 type applyDetail struct {
@@ -85,6 +87,8 @@ func encodeFault(err error, depth int) fault {
 		f.Type, detail = typeRefused, e
 	case *transfer.RemoteError:
 		f.Type, detail = typeRemote, e
+	case *mempool.BusyError:
+		f.Type, detail = typeBusy, e
 	default:
 		f.Causes = typedInside(err, depth)
 		return f
@@ -183,6 +187,10 @@ func decodeFault(f *fault, depth int) error {
 		}
 	case typeRefused:
 		if e := new(table.RefusedError); json.Unmarshal(f.Detail, e) == nil {
+			return e
+		}
+	case typeBusy:
+		if e := new(mempool.BusyError); json.Unmarshal(f.Detail, e) == nil && e.RetryAfter > 0 {
 			return e
 		}
 	case typeRemote:

@@ -11,6 +11,7 @@ import (
 	"aergo/repo/edit"
 	"aergo/repo/key"
 	"aergo/repo/lock"
+	"aergo/repo/mempool"
 	"aergo/repo/object"
 	"aergo/repo/redact"
 	"aergo/repo/ref"
@@ -87,6 +88,7 @@ func meanings() []meaning {
 		{CodeVersion, object.ErrLater, "use the version of aergo that made it, or a later one"},
 		{CodeProtocol, ErrProtocol, "use the same version of aergo on both sides"},
 		{CodeBusy, ErrBusy, "try again later"},
+		{CodeBusy, mempool.ErrBusy, ""},
 		{CodeTooLarge, ErrTooLarge, "push in parts, or ask for a higher limit"},
 		{CodeTooLarge, repo.ErrTooLarge, "push in parts, or ask for a higher limit"},
 		{CodeFull, repo.ErrFull, "try again when the next block is made"},
@@ -142,12 +144,19 @@ func (e *RemoteError) Is(target error) bool {
 	return e.Code == CodeNoRepository && target == repo.ErrNoRemote
 }
 
-// As gives away the fault.
+// As gives away the fault, and the time to wait that a busy network has named.
 func (e *RemoteError) As(target any) bool {
-	f, ok := target.(*branch.Fault)
-	if ok && e.Fault != "" {
-		*f = e.Fault
-		return true
+	switch target := target.(type) {
+	case *branch.Fault:
+		if e.Fault != "" {
+			*target = e.Fault
+			return true
+		}
+	case **mempool.BusyError:
+		if busy := mempool.ParseBusy(e.Text); e.Code == CodeBusy && busy != nil {
+			*target = busy
+			return true
+		}
 	}
 	return false
 }

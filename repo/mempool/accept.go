@@ -11,6 +11,7 @@ import (
 	"aergo/repo/object"
 	"aergo/repo/plumbing"
 	"aergo/repo/ref"
+	"aergo/repo/stages"
 )
 
 // standing is what has to be known of a branch to accept batches for it.
@@ -69,16 +70,45 @@ func (p *Pool) survey(ctx context.Context, name ref.Name, before standing, group
 // acceptGroup accepts the batches of a group with one write, and sets the answer or the error of each request.
 // If it fails itself, no batch was accepted.
 func acceptGroup(ctx context.Context, r *plumbing.Repository, at standing, q *queue, group []*request) error {
-	b, l, head := at.branch, at.ledger, at.head
-	defer func() { q.show(b.ID, head) }()
-	if !q.stands(l, b.ID, head) {
-		if err := q.rehearse(ctx, l, b, head, nil); err != nil {
-			return err
-		}
+	if len(group) == 0 {
+		return nil
 	}
-	if err := checkSeals(ctx, l.Keys, l.Workers.Workers(), group); err != nil {
+	defer q.show(at.branch.ID, at.head)
+	meter := stages.Of(r)
+
+	end := meter.Begin(stages.Verify)
+	err := checkSeals(ctx, at.ledger.Keys, at.ledger.Workers.Workers(), group)
+	end()
+	if err != nil {
 		return err
 	}
+
+	fresh, err := rehearseGroup(ctx, r, at, q, group)
+	if err != nil || len(fresh) == 0 {
+		return err
+	}
+
+	defer meter.Begin(stages.Store)()
+	if err := q.inbox.Accept(q.contents, fresh); err != nil {
+		q.rehearsal = nil
+		return err
+	}
+	Of(r).notifyAccepted(at.branch.Name, fresh)
+	return nil
+}
+
+// rehearseGroup runs the batches of a group behind the open ones, and sets the answer or the error of each request. It returns
+// the batches that have a new receipt, which is not durable yet.
+func rehearseGroup(ctx context.Context, r *plumbing.Repository, at standing, q *queue, group []*request) ([]*branch.Accepted, error) {
+	defer stages.Of(r).Begin(stages.Rehearse)()
+
+	b, l, head := at.branch, at.ledger, at.head
+	if !q.stands(l, b.ID, head) {
+		if err := q.rehearse(ctx, l, b, head, nil); err != nil {
+			return nil, err
+		}
+	}
+
 	var fresh []*branch.Accepted
 	var freshBytes int
 	for _, req := range group {
@@ -101,7 +131,7 @@ func acceptGroup(ctx context.Context, r *plumbing.Repository, at standing, q *qu
 		if req.err != nil {
 			if q.rehearsal == nil { // the next ones run without this batch
 				if err := q.rehearse(ctx, l, b, head, fresh); err != nil {
-					return err
+					return nil, err
 				}
 			}
 			continue
@@ -109,15 +139,7 @@ func acceptGroup(ctx context.Context, r *plumbing.Repository, at standing, q *qu
 		fresh, freshBytes = append(fresh, accepted), freshBytes+req.SizeBytes()
 		req.out = Submitted{Branch: b.Name, Batch: req.Batch.ID, State: SubmissionAccepted, Receipt: &accepted.Receipt}
 	}
-	if len(fresh) == 0 {
-		return nil
-	}
-	if err := q.inbox.Accept(q.contents, fresh); err != nil {
-		q.rehearsal = nil
-		return err
-	}
-	Of(r).notifyAccepted(b.Name, fresh)
-	return nil
+	return fresh, nil
 }
 
 // receiptSigner returns the owner, who signs receipts. If r lacks the owner's key, and no loop of r seals the

@@ -13,6 +13,7 @@ import (
 	"aergo/repo/object"
 	"aergo/repo/plumbing"
 	"aergo/repo/ref"
+	"aergo/repo/stages"
 )
 
 // ErrClosed says that a repository was used after Close.
@@ -26,6 +27,7 @@ type Pool struct {
 	lock     lock.Lock
 	home     *plumbing.Repository // signs receipts: the callers who submit may lack its key
 	maxGroup int                  // submissions that share one write
+	gate     Gate
 
 	mu          sync.Mutex
 	queues      map[ref.Name]*queue
@@ -47,13 +49,18 @@ func Of(r *plumbing.Repository) *Pool { return plumbing.Shared(r, newPool) }
 
 func newPool(home *plumbing.Repository) *Pool {
 	return &Pool{
-		lock: home.Opts.MempoolLock, home: home, maxGroup: home.Opts.Limits.Together, queues: map[ref.Name]*queue{},
+		lock: home.Opts.MempoolLock, home: home, maxGroup: home.Opts.Limits.Together, gate: Gate{clock: time.Now}, queues: map[ref.Name]*queue{},
 		settled: make(chan struct{}), accepted: make(chan struct{}, 1), unrelayedIn: make(chan struct{}, 1),
 	}
 }
 
+// Gate returns what counts the pool's submissions, and holds back those that a network has no time for.
+func (p *Pool) Gate() *Gate { return &p.gate }
+
 // queue holds the submissions to one branch.
 type queue struct {
+	name ref.Name
+
 	// The pool's mu protects these.
 	waiting []*request
 	busy    bool          // a goroutine accepts the waiting requests
@@ -86,6 +93,8 @@ type request struct {
 
 // submit queues a batch and waits for the answer. If ctx ends before, the batch may still be accepted.
 func (p *Pool) submit(ctx context.Context, by *plumbing.Repository, name ref.Name, a *branch.Accepted) (Submitted, error) {
+	defer stages.Of(p.home).Begin(stages.Intake)()
+
 	req := &request{Accepted: a, by: by, done: make(chan struct{})}
 	p.mu.Lock()
 	if p.closed {
@@ -123,7 +132,7 @@ func (q *queue) add(req *request) {
 func (p *Pool) queue(name ref.Name) *queue {
 	q := p.queues[name]
 	if q == nil {
-		q = &queue{inbox: p.home.Inbox(name)}
+		q = &queue{name: name, inbox: p.home.Inbox(name)}
 		p.queues[name] = q
 	}
 	return q
@@ -200,7 +209,7 @@ func (p *Pool) accept(ctx context.Context, name ref.Name, q *queue, group []*req
 				return err
 			}
 			q.at = at
-			err = acceptGroup(ctx, p.home, at, q, group)
+			err = acceptGroup(ctx, p.home, at, q, p.admitted(q, group))
 			if err != nil || !at.lasts || p.isWanted() || time.Since(began) > lockedFor {
 				return err
 			}
@@ -209,6 +218,24 @@ func (p *Pool) accept(ctx context.Context, name ref.Name, q *queue, group []*req
 		return nil
 	})
 	return more
+}
+
+// admitted returns the requests of a group that pass the gate, and sets the error of the others. It comes before all that
+// takes time, so that a node under overload works for those it accepts. A batch that has a receipt always gets it again.
+func (p *Pool) admitted(q *queue, group []*request) []*request {
+	p.recount(q)
+
+	passed, ahead := make([]*request, 0, len(group)), uint64(0)
+	for _, req := range group {
+		if q.contents.Receipt(req.Batch.ID) == nil {
+			if req.err = p.gate.admit(ahead); req.err != nil {
+				continue
+			}
+			ahead += req.Batch.Count
+		}
+		passed = append(passed, req)
+	}
+	return passed
 }
 
 // answer answers the requests of a group, each with its own error if it has one.
@@ -260,7 +287,36 @@ func (p *Pool) locked(ctx context.Context, q *queue, fn func() error) error {
 			return err
 		}
 	}
+
+	defer p.recount(q)
 	return fn()
+}
+
+// recount tells the gate what is open in a queue. The caller holds the pool's lock.
+func (p *Pool) recount(q *queue) {
+	if q.contents != nil && p.home.Config().Network {
+		p.gate.count(q.name, q.contents.Open, p.home.Now())
+	}
+}
+
+// settle records the outcomes of open batches, durably.
+func (p *Pool) settle(ctx context.Context, q *queue, outcomes []inbox.Settled) error {
+	return p.locked(ctx, q, func() error {
+		before := transactionsOf(q.contents.Open)
+		if err := q.inbox.Settle(q.contents, outcomes); err != nil {
+			return err
+		}
+
+		p.gate.settle(outcomes, before-transactionsOf(q.contents.Open))
+		return nil
+	})
+}
+
+func transactionsOf(batches []*branch.Accepted) (count uint64) {
+	for _, a := range batches {
+		count += a.Batch.Count
+	}
+	return count
 }
 
 // Open returns the accepted batches that wait for a block, by branch.

@@ -34,6 +34,7 @@ type relayedBatch struct {
 	branch.Batch
 	seal     key.Signature
 	verified bool
+	own      bool // it was accepted here
 }
 
 // RelayedTo returns the batches that were relayed to an open repository.
@@ -45,7 +46,7 @@ func RelayedTo(r *plumbing.Repository) *Relayed {
 // verified later, many at once. If there are too many batches the oldest are dropped.
 func (m *Relayed) Add(all []Submission) { m.add(all, false) }
 
-func (m *Relayed) add(all []Submission, verified bool) {
+func (m *Relayed) add(all []Submission, own bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.batches == nil {
@@ -60,7 +61,7 @@ func (m *Relayed) add(all []Submission, verified bool) {
 		if err != nil || len(record.Chunks) != len(s.Chunks) || s.Branch.Check() != nil {
 			continue
 		}
-		b := &relayedBatch{Submission: s, Batch: branch.Batch{ID: id, Batch: record}, verified: verified}
+		b := &relayedBatch{Submission: s, Batch: branch.Batch{ID: id, Batch: record}, verified: own, own: own}
 		if b.seal, err = key.SignatureFromBytes(s.Seal); err != nil {
 			continue
 		}
@@ -83,6 +84,19 @@ func (m *Relayed) IsEmpty() bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return len(m.order) == 0
+}
+
+// FromOthers returns the number of transactions in the batches that other nodes have accepted. See IsEmpty.
+func (m *Relayed) FromOthers() (transactions uint64) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+
+	for _, b := range m.order {
+		if !b.own {
+			transactions += b.Count
+		}
+	}
+	return transactions
 }
 
 // drop removes a batch from all but order. The caller holds mu.

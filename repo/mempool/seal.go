@@ -60,7 +60,7 @@ func SealSubmissions(ctx context.Context, r *plumbing.Repository, name ref.Name)
 	if err != nil || len(settled) == 0 {
 		return out, err
 	}
-	err = p.locked(context.WithoutCancel(ctx), q, func() error { return q.inbox.Settle(q.contents, settled) })
+	err = p.settle(context.WithoutCancel(ctx), q, settled)
 	p.notifySettled()
 	return out, err
 }

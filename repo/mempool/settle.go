@@ -30,8 +30,7 @@ func SettleFinal(ctx context.Context, r *plumbing.Repository, moved []ref.Name) 
 		if len(settled) == 0 {
 			continue
 		}
-		q := Of(r).queueOf(name)
-		if err := Of(r).locked(ctx, q, func() error { return q.inbox.Settle(q.contents, settled) }); err != nil {
+		if err := Of(r).settle(ctx, Of(r).queueOf(name), settled); err != nil {
 			return err
 		}
 		any = true

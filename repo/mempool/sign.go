@@ -27,6 +27,8 @@ type SubmitRequest struct {
 	As      string    // identity that signs; empty for the usual one
 	Date    time.Time // time that the author states; zero for now
 	Wait    Until     // how long to wait after the receipt
+	// Patience is how long the batch is submitted again while a network is busy; 0 for not at all.
+	Patience time.Duration `json:",omitempty"`
 }
 
 // SubmittedLines is the status of a submission that was made of lines with operations.

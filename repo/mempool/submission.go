@@ -13,6 +13,7 @@ import (
 	"aergo/repo/object"
 	"aergo/repo/plumbing"
 	"aergo/repo/ref"
+	"aergo/repo/stages"
 )
 
 var (
@@ -136,8 +137,9 @@ type Submitter interface {
 // the batch, and returns a signed receipt with the verdicts. The next block of SealSubmissions holds the batch; readers
 // do not see it earlier. Submissions at the same time share a write.
 //
-// The error wraps ErrNotPermitted if the author may not write on the branch, ErrFull if too many batches wait,
-// branch.ErrAhead if a call is signed too far ahead of the clock, ErrTooLarge, branch.ErrInvalid or object.ErrMalformed.
+// The error wraps ErrNotPermitted if the author may not write on the branch, ErrFull if too many batches wait, a
+// BusyError if a network has no time for more, branch.ErrAhead if a call is signed too far ahead of the clock, ErrTooLarge,
+// branch.ErrInvalid or object.ErrMalformed.
 func Submit(ctx context.Context, r *plumbing.Repository, s Submission) (Submitted, error) {
 	a, err := readSubmission(ctx, r, s)
 	if err == nil {
@@ -156,6 +158,8 @@ func Submit(ctx context.Context, r *plumbing.Repository, s Submission) (Submitte
 // readSubmission decodes a submission to a branch, and checks what ReadBatch does. The signature is checked with those of others, in
 // checkSeals, unless more than the batch depends on it.
 func readSubmission(ctx context.Context, r *plumbing.Repository, s Submission) (*branch.Accepted, error) {
+	defer stages.Of(r).Begin(stages.Decode)()
+
 	if err := s.Branch.Check(); err != nil {
 		return nil, err
 	}

@@ -14,6 +14,7 @@ import (
 	"aergo/repo/object"
 	"aergo/repo/plumbing"
 	"aergo/repo/ref"
+	"aergo/repo/words"
 )
 
 // SubmitLines signs operations as JSON lines, as of ApplyLines, as one batch, and hands it to a
@@ -49,7 +50,15 @@ func SubmitLines(ctx context.Context, r *plumbing.Repository, in io.Reader, req 
 	if err := bringFiles(ctx, r, to, s); err != nil {
 		return out, err
 	}
-	if out.Submitted, err = to.Submit(ctx, s); err != nil {
+
+	waits := func(busy *mempool.BusyError) {
+		r.Opts.Note(fmt.Sprintf("waiting, since %v: %s", mempool.ErrBusy, words.Clean(busy.Reason)))
+	}
+	err = mempool.Retry(ctx, req.Patience, waits, func() (err error) {
+		out.Submitted, err = to.Submit(ctx, s)
+		return err
+	})
+	if err != nil {
 		return out, err
 	}
 	if err := mempool.CheckReceipt(l, s, out.Submitted); err != nil {

@@ -13,6 +13,7 @@ import (
 	"aergo/repo/plumbing"
 	"aergo/repo/ref"
 	"aergo/repo/remote"
+	"aergo/repo/stages"
 )
 
 // ErrAbsent says that a tree names blocks that are not in the repository. FetchTree gets them.
@@ -68,6 +69,8 @@ func (m Machine) PrefetchPush(ctx context.Context, from exchange.Source, head ob
 // tree to the next. It locks nothing, however long it takes, and neither verifies nor stores the objects. It
 // calls progress now and then while objects arrive.
 func (m Machine) PrefetchProposal(ctx context.Context, at, next *directorytree.Tree, from exchange.Source, progress func()) error {
+	defer stages.Of(m.Inside()).Begin(stages.Fetch)()
+
 	r := m.Inside()
 	l, err := r.Ledger(ctx)
 	if err != nil {

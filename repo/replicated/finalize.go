@@ -13,6 +13,7 @@ import (
 	"aergo/repo/plumbing"
 	"aergo/repo/redact"
 	"aergo/repo/ref"
+	"aergo/repo/stages"
 )
 
 // FinalizeBlock moves the repository's refs to what its delegates have agreed on: branches, tags and Directory
@@ -28,6 +29,8 @@ import (
 //
 // Values that have been erased by the final tree are gone afterwards.
 func (m Machine) FinalizeBlock(ctx context.Context, accepted, final *directorytree.Tree) error {
+	defer stages.Of(m.Inside()).Begin(stages.Commit)()
+
 	r := m.Inside()
 	if now := knownRefs(r).Swap(nil); now != nil {
 		if err := moveRefs(ctx, r, now, accepted, final); err == nil || !isOutdated(err) {

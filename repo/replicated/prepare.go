@@ -17,6 +17,7 @@ import (
 	"aergo/repo/object"
 	"aergo/repo/plumbing"
 	"aergo/repo/ref"
+	"aergo/repo/stages"
 	"aergo/repo/walk"
 )
 
@@ -116,6 +117,8 @@ func (s *Sandbox) checkProposal(ctx context.Context, before, next *directorytree
 // It takes as many submissions as are likely to be executed within a time, but at least one batch for each
 // branch. Changes that are invalid by now are left out.
 func (s *Sandbox) PrepareProposal(ctx context.Context, changes []repo.Submission, within time.Duration) (*directorytree.Tree, error) {
+	defer stages.Of(s.home).Begin(stages.Propose)()
+
 	now, err := s.current(ctx)
 	if err != nil {
 		return nil, err

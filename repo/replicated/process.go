@@ -15,6 +15,7 @@ import (
 	"aergo/repo/object"
 	"aergo/repo/plumbing"
 	"aergo/repo/remote"
+	"aergo/repo/stages"
 	"aergo/repo/walk"
 )
 
@@ -43,6 +44,8 @@ func (s *Sandbox) ProcessFinal(ctx context.Context, next *directorytree.Tree, pr
 
 // process checks a proposal. ready says whether what has come, up to its heads, can be taken now.
 func (s *Sandbox) process(ctx context.Context, next *directorytree.Tree, producer key.Public, from exchange.Source, ready func(*remote.Receiver, []object.Hash) error) error {
+	defer stages.Of(s.home).Begin(stages.Execute)()
+
 	change := directorytree.Diff(s.at, next)
 	if change.IsEmpty() {
 		return nil

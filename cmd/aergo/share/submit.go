@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -47,7 +48,10 @@ The owner of the branch runs them after everything that was accepted before, and
 milliseconds with a signed receipt, which says what becomes of each. A block follows. If the
 branch has moved in between and the block differs from the receipt, --wait=block and --status say
 so and exit with 1. Where delegates run the repository, a block can still be lost until it is
-final; --wait=final waits for that.`,
+final; --wait=final waits for that.
+
+A network accepts no more than becomes final. While it is busy, submit waits as long as it is told
+to and tries again; when the time of --retry is over, it exits with 7.`,
 		Example: `  aergo submit changes.jsonl --to origin -m "Counted"
   generate | aergo submit - --to origin --branch stock --wait=block
   aergo submit --status 3f2a9c1e... --to origin`,
@@ -67,6 +71,9 @@ final; --wait=final waits for that.`,
 			default:
 				return cli.Usagef("--wait=receipt, --wait=block or --wait=final", "submit waits for a receipt, for a block or until that is final, not for %q", f.until)
 			}
+			if f.Patience < 0 {
+				return cli.Usagef("--retry 1m, or --retry 0", "--retry takes no negative time")
+			}
 			if f.branch != "" {
 				name, err := ref.ParseName(f.branch)
 				if err != nil {
@@ -85,6 +92,7 @@ final; --wait=final waits for that.`,
 	flags.StringVar(&f.branch, "branch", "", "`BRANCH` that is to have it (default: the name of what is checked out)")
 	flags.StringVarP(&f.Message, "message", "m", "", "`MESSAGE` that says why")
 	flags.StringVar(&f.until, "wait", untilReceipt, "answer with the `receipt`, or wait for the block, or until that is final")
+	flags.DurationVar(&f.Patience, "retry", 30*time.Second, "try again for this `TIME` while the network is busy; 0 for not at all")
 	flags.BoolVar(&f.strict, "strict", false, "exit with 1 if anything is left out")
 	flags.StringVar(&f.status, "status", "", "say what became of `BATCH`")
 	_ = c.RegisterFlagCompletionFunc("to", a.Complete(RemoteNames))

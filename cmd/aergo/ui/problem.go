@@ -8,6 +8,8 @@ type Problem struct {
 	Fault   string `json:"fault,omitempty"` // the rule that a block breaks; empty for most problems
 	Message string `json:"message"`         // reason, lower case, without a full stop
 	Hint    string `json:"hint"`            // what to do next; may be empty
+
+	RetryAfterMillis int64 `json:"retry_after_millis,omitempty"` // that a busy network asks to wait
 }
 
 // Error writes a problem to Err, also if Quiet: "error: ..." and "hint: ...", or with
