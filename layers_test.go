@@ -497,7 +497,7 @@ func house() []room {
 		{path: "branch/parallel"},
 		{path: "branch/dispute", below: []string{"contract", "repo/state", "repo/state/key", "repo/object"}},
 		{path: "repo/erasure", below: []string{"consensus/directory", "repo/object"}},
-		{path: "consensus/engines", below: []string{"consensus/directory", "consensus/dpos", "consensus/solo", "consensus"}},
+		{path: "consensus/engines", below: []string{"repo/key", "consensus/directory", "consensus/dpos", "consensus/solo", "consensus"}},
 		{
 			path: "consensus/lightclient",
 			below: []string{

@@ -61,7 +61,7 @@ func (l *Ledger) SealDirectory(ctx context.Context, w store.Writer, head Block, 
 	if err := x.Propose(ctx, s.spans); err != nil {
 		return Block{}, nil, err
 	}
-	next, err := nextDelegate(ctx, l.Directory, l.Edition, x.State(), producer.Identity)
+	next, err := nextDelegate(ctx, l.Directory, l.Edition, x.next.TimeMillis(), x.State(), producer.Identity)
 	if err != nil {
 		return Block{}, nil, err
 	}
@@ -119,7 +119,7 @@ func (s *directorySeal) take(ctx context.Context, batch Batch, now uint64) error
 	if err := checkNoneExcluded(x.Entries()); err != nil {
 		return err
 	}
-	if _, err := nextDelegate(ctx, s.Directory, s.Edition, x.State(), object.Identity{}); err != nil {
+	if _, err := nextDelegate(ctx, s.Directory, s.Edition, x.next.TimeMillis(), x.State(), object.Identity{}); err != nil {
 		if FaultOf(err) != "" {
 			return fmt.Errorf("batch %s: %w: %w", batch.ID.Short(), ErrInvalid, err)
 		}

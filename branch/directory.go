@@ -83,7 +83,7 @@ func (p *prepared) checkDirectory(ctx context.Context, after state.Tree) error {
 	if err := checkNoneExcluded(p.body.Entries); err != nil {
 		return err
 	}
-	next, err := nextDelegate(ctx, p.cited, p.edition, after, p.Producer)
+	next, err := nextDelegate(ctx, p.cited, p.edition, p.TimeMillis, after, p.Producer)
 	if err != nil {
 		return fmt.Errorf("%w: %w", ErrInvalid, err)
 	}
@@ -105,10 +105,10 @@ func checkNoneExcluded(entries []object.Entry) error {
 	return nil
 }
 
-// nextDelegate checks the state that a block of an edition on top of d leads to, and returns whom its
+// nextDelegate checks the state that a block of an edition and a time on top of d leads to, and returns whom its
 // header names as the next delegate: the owner by then, or the block's producer if a network
 // runs the repository. Who makes the next block there is not the Directory's to say.
-func nextDelegate(ctx context.Context, d *directory.Directory, edition uint64, after state.Tree, producer object.Identity) (object.Identity, error) {
+func nextDelegate(ctx context.Context, d *directory.Directory, edition, atMillis uint64, after state.Tree, producer object.Identity) (object.Identity, error) {
 	view, err := directory.ReadView(ctx, after)
 	if err != nil {
 		return object.Identity{}, FaultDirectoryRows.Of(err)
@@ -117,6 +117,9 @@ func nextDelegate(ctx context.Context, d *directory.Directory, edition uint64, a
 		return object.Identity{}, FaultDirectoryRule.Of(err)
 	}
 	if err := d.CheckEdition(edition, &view); err != nil {
+		return object.Identity{}, FaultDirectoryRule.Of(err)
+	}
+	if err := d.CheckAmendments(edition, atMillis, &view); err != nil {
 		return object.Identity{}, FaultDirectoryRule.Of(err)
 	}
 	if view.Network() != nil {
@@ -146,8 +149,8 @@ func (l *Ledger) checkDirectoryAuthor(ctx context.Context, c Chain, d *directory
 	if d.Permission(author, directory.AnyBranch, atMillis) >= directory.Admin {
 		return nil
 	}
-	who := d.Holder(author, atMillis)
-	if d.Network() == nil || who == nil || !d.MayRead(author, atMillis) {
+	isOwn := d.WritesOwn(author, atMillis)
+	if isOwn == nil {
 		return fmt.Errorf("%w: its author may not change the Directory", FaultDirectoryAuthor)
 	}
 	if batch.Count > MaxDirectoryTransactions {
@@ -161,10 +164,10 @@ func (l *Ledger) checkDirectoryAuthor(ctx context.Context, c Chain, d *directory
 		}
 		own := true
 		l.Runtime.Declare(tx, dict, nil, func(a contract.Access) {
-			own = own && (who.OwnRow(a.Key) || readsSchema(&a))
+			own = own && (isOwn(a.Key) || readsSchema(&a))
 		})
 		if !own {
-			return fmt.Errorf("%w: transaction %d touches what is not %s's own", FaultDirectoryAuthor, index, who.Name)
+			return fmt.Errorf("%w: transaction %d touches what is not %s's own", FaultDirectoryAuthor, index, d.Holder(author, atMillis).Name)
 		}
 		return nil
 	})
@@ -188,7 +191,7 @@ func (l *Ledger) CommitDirectory(ctx context.Context, w store.Writer, p *Pending
 	if err != nil {
 		return Block{}, Batch{}, err
 	}
-	next, err := nextDelegate(ctx, l.Directory, l.Edition, x.State(), c.Sealer.Identity)
+	next, err := nextDelegate(ctx, l.Directory, l.Edition, x.next.TimeMillis(), x.State(), c.Sealer.Identity)
 	if err != nil {
 		return Block{}, Batch{}, err
 	}

@@ -39,12 +39,19 @@ type Change struct {
 	Candidate *Candidate // without an anchor to keep the current one
 	Vote      *Vote
 	Name      *Name // without addresses to remove it, without a lineage to keep the current one
+
+	Propose *Amendment `json:",omitempty"` // with By, Settings, At and Until
+	Ballot  *Ballot    `json:",omitempty"`
+	Enact   uint64     `json:",omitempty"` // number of an amendment; up to the delegate who has the turn when it is due
+	Replace *Identity  `json:",omitempty"` // new key and addresses of a server; its old key stops counting at once
 }
 
 // NeedsNetwork says whether the change is only possible in a network.
 func (c *Change) NeedsNetwork() bool {
-	return c.Allot != nil || c.Candidate != nil || c.Vote != nil || c.Name != nil
+	return c.Allot != nil || c.Candidate != nil || c.Vote != nil || c.Name != nil || c.amends()
 }
+
+func (c *Change) amends() bool { return c.Propose != nil || c.Ballot != nil || c.Enact != 0 }
 
 // Rotation replaces the key of an identity. From edition KeepsNames on that may be a revoked one.
 type Rotation struct {
@@ -104,6 +111,14 @@ func (a *author) specs(c Change) ([]table.Spec, error) {
 		return a.vote(*c.Vote)
 	case c.Name != nil:
 		return a.name(*c.Name)
+	case c.Propose != nil:
+		return a.propose(*c.Propose)
+	case c.Ballot != nil:
+		return a.ballot(*c.Ballot)
+	case c.Enact != 0:
+		return a.enact(c.Enact)
+	case c.Replace != nil:
+		return a.replace(*c.Replace)
 	}
 	return a.revoke(c.Revoke)
 }
@@ -203,6 +218,23 @@ func (a *author) rotate(r Rotation) ([]table.Spec, error) {
 		current.Fields = append(current.Fields, value.Field{Name: fieldReplaces, Enc: value.AppendBytes(nil, old[len(old)-1].Key[:])})
 	}
 	return []table.Spec{identitySpec(next), current}, nil
+}
+
+// replace is a rotation without a time of grace that also moves the server.
+func (a *author) replace(by Identity) ([]table.Spec, error) {
+	specs, err := a.rotate(Rotation{Name: by.Name, Key: by.Key})
+	if err != nil {
+		return nil, err
+	}
+	known := a.identities[by.Name]
+	if known == nil || known.Kind != Server {
+		return nil, fmt.Errorf("identity %s: %w: it is no server", by.Name, ErrBadChange)
+	}
+
+	next := *known
+	next.Key, next.Addresses = by.Key, by.Addresses
+	specs[0] = identitySpec(next)
+	return specs, a.freeAddresses(next)
 }
 
 func (a *author) revoke(name string) ([]table.Spec, error) {

@@ -9,7 +9,7 @@ import "fmt"
 // A key is never removed and stays with its identity. Its state changes from current to rotated or
 // revoked, and from rotated to revoked, and the row has the height of the last change. The owner's
 // key can be rotated but not revoked, and the owner's validity is unlimited. Network parameters
-// never change (checkElection).
+// change by amendments alone (checkElection).
 func Check(founder Key, before, after *View, height uint64) error {
 	for k, old := range before.keys {
 		now := after.keys[k]

@@ -2,6 +2,7 @@ package directory
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"maps"
 	"math"
@@ -77,6 +78,40 @@ func (v *View) Electorate() consensus.Electorate {
 	return e
 }
 
+// Ranking returns the candidates that can be elected, by descending stake behind them and then by ascending key, as
+// engines rank them.
+func (v *View) Ranking() []*Identity {
+	weight := map[string]uint64{}
+	for name, vote := range v.votes {
+		if v.keyOf(name) != (Key{}) {
+			weight[vote.For] += vote.Stake
+		}
+	}
+
+	var all []*Identity
+	for name, c := range v.candidates {
+		if weight[name] > 0 && !c.Resigned && v.keyOf(name) != (Key{}) {
+			all = append(all, v.identities[name])
+		}
+	}
+	slices.SortFunc(all, func(a, b *Identity) int {
+		return cmp.Or(cmp.Compare(weight[b.Name], weight[a.Name]), bytes.Compare(a.Key[:], b.Key[:]))
+	})
+	return all
+}
+
+// Voters returns the sorted names of those who vote on a new amendment: the first of the ranking, one for each seat.
+func (v *View) Voters() []string {
+	var names []string
+	for _, i := range v.Ranking() {
+		if len(names) < v.network.Seats {
+			names = append(names, i.Name)
+		}
+	}
+	slices.Sort(names)
+	return names
+}
+
 // keyOf returns the current key of an identity, and zero for none.
 func (v *View) keyOf(name string) Key {
 	if i := v.identities[name]; i != nil {
@@ -128,6 +163,9 @@ func (v *View) checkNetwork() error {
 	if err := v.readNetwork(); err != nil {
 		return err
 	}
+	if err := v.readAmendments(); err != nil {
+		return err
+	}
 	if v.network == nil && len(v.tokens)+len(v.candidates)+len(v.votes)+len(v.names) > 0 {
 		return fmt.Errorf("there are tokens, candidates, votes or names, and no network")
 	}
@@ -159,12 +197,12 @@ func (v *View) checkNetwork() error {
 	return v.checkNames()
 }
 
-// checkElection is the part of Check about networks. Parameters never change. Candidates can
-// resign, but not be removed. When a network is founded, the owner must be a candidate with a
-// stake.
+// checkElection is the part of Check about networks. Parameters change only with an enactment, which
+// CheckAmendments checks. Candidates can resign, but not be removed. When a network is founded, the owner must
+// be a candidate with a stake.
 func checkElection(founder Key, before, after *View, height uint64) error {
 	switch {
-	case before.network != nil && (after.network == nil || *after.network != *before.network):
+	case before.network != nil && (after.network == nil || after.network.Amended == before.network.Amended && *after.network != *before.network):
 		return fmt.Errorf("%w: the settings of a network stay as they are", ErrInvalid)
 	case before.network == nil && after.network != nil:
 		return after.checkFounding(founder, height)

@@ -31,16 +31,12 @@ func (a *author) found(f Founding) ([]table.Spec, error) {
 		return nil, fmt.Errorf("%w: there is a network already", ErrBadChange)
 	case rule != "":
 		return nil, fmt.Errorf("network: %w: %s", ErrBadChange, rule)
+	case f.Governor != "":
+		return nil, hinted{fmt.Errorf("network: %w: it is founded without a governor", ErrBadChange), "the delegates vote for one later: aergo network change --governor " + f.Governor}
 	case f.Anchor.IsZero() || f.Stake == 0 || f.Stake > f.Tokens || f.Tokens > maxTokens:
 		return nil, fmt.Errorf("network: %w: its founder needs an anchor, tokens and a stake", ErrBadChange)
 	}
-	var specs []table.Spec
-	for _, s := range f.settings() {
-		specs = append(specs, rowSpec(tableSettings, s.name, value.Field{Name: fieldValue, Enc: value.AppendUint(nil, s.value)}))
-	}
-	if f.Engine != "" {
-		specs = append(specs, rowSpec(tableSettings, settingEngine, text(fieldValue, f.Engine)))
-	}
+	specs := f.specsFrom(&Network{})
 	owner := a.Owner.Name
 	if a.identities[owner] != nil || a.added[owner] {
 		kind := rowSpec(tableIdentities, owner, text(fieldKind, string(Server)))

@@ -41,6 +41,10 @@ func (d *Directory) Allows(edition uint64, c Change) error {
 	switch {
 	case c.Limit != nil:
 		return fmt.Errorf("limit of steps: %w", ErrEdition)
+	case c.amends():
+		return fmt.Errorf("other settings of the network: %w", ErrEdition)
+	case c.Found != nil && c.Found.Engine != DPoS && !c.Found.isOfFirstEditions():
+		return fmt.Errorf("engine %s: %w", c.Found.EngineName(), ErrEdition)
 	case c.Rotate != nil && d.identities[c.Rotate.Name] != nil && d.keyOf(c.Rotate.Name) == Key{}:
 		return fmt.Errorf("identity %s: %w: its key is revoked; add it again with another one", c.Rotate.Name, ErrBadChange)
 	}

@@ -93,16 +93,11 @@ func (v *View) checkNames() error {
 }
 
 // OwnRow says whether an identity in a network may write a row without being an administrator: its
-// candidacy, its vote and its names. The row is given by its key in the state.
+// candidacy, its vote, its names, its amendments and its ballots. The row is given by its key in the state.
 func (i *Identity) OwnRow(stateKey []byte) bool {
-	kind, name, tuple, err := rowkey.Split(stateKey)
-	if err != nil || kind != rowkey.KindRow {
-		return false
+	switch table, who := rowOf(stateKey); table {
+	case tableCandidates, tableVotes, tableNames, tableAmendments, tableBallots:
+		return who == i.Name
 	}
-	comps, err := rowkey.Decode(tuple)
-	if err != nil || len(comps) == 0 {
-		return false
-	}
-	who, ok := comps[0].Text()
-	return ok && who == i.Name && (name == tableCandidates || name == tableVotes || name == tableNames)
+	return false
 }

@@ -1,8 +1,11 @@
 package directory
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 
+	"aergo/repo/object"
 	rowkey "aergo/repo/state/key"
 )
 
@@ -15,14 +18,16 @@ const (
 
 // The names of consensus engines: see package engines.
 const (
-	DPoS = "dpos" // delegated proof of stake; the default
-	Solo = "solo" // a single block producer
+	DPoS    = "dpos"    // delegated proof of stake; the default
+	Solo    = "solo"    // a single block producer
+	Instant = "instant" // one block at a height, final at once
+	Raft    = "raft"    // a leader and a majority, for members who trust each other
 )
 
-// settingEngine is the name of the setting with the engine's name. Networks with DPoS do not have it.
-const settingEngine = "engine"
+// Engines returns the names of the engines that this program has.
+func Engines() []string { return []string{DPoS, Solo} }
 
-// Network is the parameters of a network of delegates that runs a repository. They never change.
+// Network is the parameters of a network of delegates that runs a repository. Only an Amendment changes them.
 type Network struct {
 	Engine          string // empty for DPoS
 	SlotMillis      uint64 // length of a slot
@@ -32,6 +37,20 @@ type Network struct {
 	WindowRounds    uint64 // unit of the exclusion of delegates that miss slots
 	CertifyEvery    uint64 // delegates certify blocks whose height is a multiple
 	Founded         uint64 // height of the Directory block that founded the network
+
+	Governor string `json:",omitempty"` // contract on the default branch that governs the network; empty for none
+	Amended  uint64 `json:",omitempty"` // height of the Directory block that enacted the last amendment; 0 for none
+}
+
+// EngineName returns the name of the engine, which is never empty.
+func (n Network) EngineName() string { return cmp.Or(n.Engine, DPoS) }
+
+// HasLeader says whether one delegate makes all blocks as long as it is there. With other engines they take turns.
+func (n Network) HasLeader() bool { return n.Engine == Solo || n.Engine == Raft }
+
+// isOfFirstEditions says whether programs that know no edition after the first know the parameters.
+func (n Network) isOfFirstEditions() bool {
+	return (n.Engine == "" || n.Engine == Solo) && n.Governor == ""
 }
 
 // setting is a row of the table settings.
@@ -40,14 +59,14 @@ type setting struct {
 	value uint64
 }
 
-// settings returns the numeric settings of a network.
-func (n *Network) settings() []setting {
+// numbers returns the numeric settings of a network.
+func (n *Network) numbers() []setting {
 	return []setting{
-		{"slot_millis", n.SlotMillis},
-		{"tolerance_millis", n.ToleranceMillis},
-		{"seats", uint64(n.Seats)},
-		{"term_rounds", n.TermRounds},
-		{"window_rounds", n.WindowRounds},
+		{SettingSlot, n.SlotMillis},
+		{SettingTolerance, n.ToleranceMillis},
+		{SettingSeats, uint64(n.Seats)},
+		{SettingTerm, n.TermRounds},
+		{SettingWindow, n.WindowRounds},
 		{"certify_every", n.CertifyEvery},
 		{"founded", n.Founded},
 	}
@@ -56,7 +75,7 @@ func (n *Network) settings() []setting {
 // brokenRule returns the rule that the parameters break, and an empty string for none.
 func (n *Network) brokenRule() string {
 	switch {
-	case n.Engine != "" && n.Engine != Solo:
+	case n.Engine == DPoS || !slices.Contains(Engines(), n.EngineName()):
 		return fmt.Sprintf("there is no engine %q", n.Engine)
 	case n.Seats < 1 || n.Seats > maxSeats:
 		return fmt.Sprintf("%d seats, want 1 to %d", n.Seats, maxSeats)
@@ -64,7 +83,7 @@ func (n *Network) brokenRule() string {
 		return fmt.Sprintf("slots of %d ms, want %d to %d", n.SlotMillis, minSlotMillis, maxSlotMillis)
 	case n.ToleranceMillis >= n.SlotMillis:
 		return fmt.Sprintf("a tolerance of %d ms in slots of %d ms", n.ToleranceMillis, n.SlotMillis)
-	case n.TermRounds == 0 || n.WindowRounds == 0 || n.CertifyEvery == 0 || n.Founded == 0:
+	case n.TermRounds == 0 || n.WindowRounds == 0 || n.CertifyEvery == 0:
 		return "a setting of it is zero"
 	}
 	return ""
@@ -84,19 +103,18 @@ func (v *View) settingRow(comps []rowkey.Component, r row) error {
 	if limit := v.limits.named(name[0]); limit != nil {
 		return readLimit(limit, name[0], fields)
 	}
-	if name[0] == settingEngine {
-		v.engine = fields.text(fieldValue)
-		if v.engine == "" {
-			return fmt.Errorf("the engine has no name")
+	if to := map[string]*string{SettingEngine: &v.engine, SettingGovernor: &v.governor}[name[0]]; to != nil {
+		if *to = fields.text(fieldValue); *to == "" {
+			return fmt.Errorf("the %s has no name", name[0])
 		}
 		return fields.end()
 	}
 	known := false
-	for _, s := range (&Network{}).settings() {
+	for _, s := range (&Network{}).numbers() {
 		known = known || s.name == name[0]
 	}
 	if !known {
-		return fmt.Errorf("there is no setting %q", name[0])
+		return v.perhapsLater(fmt.Errorf("there is no setting %q", name[0]))
 	}
 	v.settings[name[0]] = fields.uint(fieldValue)
 	return fields.end()
@@ -104,24 +122,35 @@ func (v *View) settingRow(comps []rowkey.Component, r row) error {
 
 // readNetwork makes the network parameters from the settings. There must be all settings or none.
 func (v *View) readNetwork() error {
-	if len(v.settings) == 0 && v.engine == "" {
+	if len(v.settings) == 0 && v.engine == "" && v.governor == "" {
 		return nil
 	}
 	if v.settings["seats"] > maxSeats {
 		return fmt.Errorf("network: %d seats, at most %d", v.settings["seats"], maxSeats)
 	}
 	n := &Network{
-		Engine:     v.engine,
+		Engine: v.engine, Governor: v.governor,
 		SlotMillis: v.settings["slot_millis"], ToleranceMillis: v.settings["tolerance_millis"], Seats: int(v.settings["seats"]),
 		TermRounds: v.settings["term_rounds"], WindowRounds: v.settings["window_rounds"], CertifyEvery: v.settings["certify_every"],
 		Founded: v.settings["founded"],
 	}
-	if len(v.settings) != len(n.settings()) {
-		return fmt.Errorf("network: it has %d settings of %d", len(v.settings), len(n.settings()))
+	if len(v.settings) != len(n.numbers()) {
+		return fmt.Errorf("network: it has %d settings of %d", len(v.settings), len(n.numbers()))
 	}
 	if rule := n.brokenRule(); rule != "" {
-		return fmt.Errorf("network: %s", rule)
+		return v.perhapsLater(fmt.Errorf("network: %s", rule))
+	}
+	if n.Founded == 0 {
+		return fmt.Errorf("network: a setting of it is zero")
 	}
 	v.network = n
 	return nil
+}
+
+// perhapsLater adds to an error about settings that a later version may know them, if an amendment has made them.
+func (v *View) perhapsLater(err error) error {
+	if len(v.amendmentRows.enacted) == 0 {
+		return err
+	}
+	return fmt.Errorf("%w: %w", err, object.ErrLater)
 }

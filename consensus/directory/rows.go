@@ -110,6 +110,8 @@ func (v *View) row(name string, comps []rowkey.Component, r row) error {
 		return v.voteRow(comps, r)
 	case tableNames:
 		return v.nameRow(comps, r)
+	case tableAmendments, tableBallots, tableEnactments:
+		return v.amendmentRows.add(name, comps, r)
 	}
 	return fmt.Errorf("there is no such table in a Directory")
 }

@@ -117,6 +117,10 @@ type View struct {
 	candidates map[string]*Candidate
 	votes      map[string]*Vote
 	names      []Name
+
+	governor      string // name of the governing contract in the settings; empty for none
+	amendments    []Amendment
+	amendmentRows amendmentRows // until all rows are read
 }
 
 // Identities returns all identities, by name. The caller must not change them.

@@ -161,6 +161,9 @@ func VerifyEvidence(e consensus.Evidence, g *Genesis, read consensus.Reader, ver
 		votes[i] = vote{slot: h.Slot, maxProduced: x.MaxProduced, rank: x.rank()}
 		producers[i] = h.Producer
 	}
+	if votes[0].rank.era>>eraBits != votes[1].rank.era>>eraBits {
+		return key.Public{}, fmt.Errorf("evidence: %w: of two epochs", consensus.ErrInvalid)
+	}
 	if producers[0] != producers[1] || object.Sum(e.A.Raw) == object.Sum(e.B.Raw) || !contradict(votes[0], votes[1]) {
 		return key.Public{}, fmt.Errorf("evidence: %w: no contradiction", consensus.ErrInvalid)
 	}

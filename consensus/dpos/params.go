@@ -11,7 +11,7 @@ import (
 // maxWindowLog bounds the exponent of the exclusion window.
 const maxWindowLog = 16
 
-// Params are the parameters of a chain. They never change.
+// Params are the parameters of a chain. Other ones take a new epoch.
 type Params struct {
 	SlotMillis      uint64 // length of a slot
 	ToleranceMillis uint64 // a node accepts a block so long before its slot; below SlotMillis
@@ -30,7 +30,16 @@ type Genesis struct {
 	TimeMillis uint64      // at which slot 1 begins
 	Params     Params
 	Candidates []Registration // those with the most stake are the first delegates
+
+	// The fields below are those of a chain that goes on from the last block of another engine.
+
+	Epoch      uint64               // greater than that of the engines before; below 2^40
+	Electorate consensus.Electorate // in place of Candidates
 }
+
+// eraBits is the number of low bits of an era that count handovers. The others are the epoch: slots begin again with
+// each, and headers of two epochs must not pass for a contradiction.
+const eraBits = 24
 
 // Registration is one of the first candidates.
 type Registration struct {
@@ -49,7 +58,7 @@ func (g *Genesis) Check() error {
 		return fmt.Errorf("genesis: %w: slots of %d ms with a tolerance of %d ms", consensus.ErrInvalid, p.SlotMillis, p.ToleranceMillis)
 	case p.TermRounds == 0 || p.WindowRounds == 0 || p.CertifyEvery == 0:
 		return fmt.Errorf("genesis: %w: a parameter is zero", consensus.ErrInvalid)
-	case len(g.Candidates) == 0:
+	case len(g.Candidates)+len(g.Electorate.Candidates) == 0:
 		return fmt.Errorf("genesis: %w: no candidates", consensus.ErrInvalid)
 	}
 	return nil

@@ -35,6 +35,9 @@ func newState(g *Genesis) (*state, error) {
 		return nil, err
 	}
 	l, err := newLedger(g.Candidates)
+	if err == nil {
+		l, err = l.Apply(operations(consensus.Change{After: g.Electorate}))
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -44,7 +47,7 @@ func newState(g *Genesis) (*state, error) {
 	}
 	return &state{
 		genesis: g, id: g.ID, height: g.Height, schedule: newSchedule(g, first), sitting: first,
-		votes: votes{final: g.Height, set: first, next: first}, work: g.Height, ledger: l, before: [2]*Ledger{l, l},
+		votes: votes{final: g.Height, rank: rank{era: g.Epoch << eraBits}, set: first, next: first}, work: g.Height, ledger: l, before: [2]*Ledger{l, l},
 	}, nil
 }
 

@@ -16,7 +16,7 @@ func (e *Engine) View() consensus.View {
 		s = s.upTo(e.slot)
 	}
 	v := consensus.View{
-		Now: e.slot, Slot: s.slot, Round: s.schedule.round, Term: s.term, Era: s.votes.rank.era, Rests: s.rests(), Waits: e.timedOut(s),
+		Now: e.slot, Slot: s.slot, Round: s.schedule.round, Term: s.term, Era: s.votes.rank.era % (1 << eraBits), Rests: s.rests(), Waits: e.timedOut(s),
 		Handover: s.votes.inHandover(), FinalHeight: s.votes.final, Prevoted: s.votes.rank.prevoted, Extra: s.schedule.seats[s.schedule.extra].key,
 		Candidates: s.candidates(), Quorum: consensus.Quorum(len(s.schedule.seats)),
 	}

@@ -2,8 +2,8 @@
 // network parameters and the first delegates from there. It is the only package that knows all
 // engines. Nodes and verifiers use the interfaces of package consensus.
 //
-// To add an engine, implement consensus.Protocol, add its name to package directory, and return it
-// here.
+// To add an engine, implement consensus.Protocol, add its name to directory.Engines, and return it
+// from From.
 package engines
 
 import (
@@ -13,6 +13,7 @@ import (
 	"aergo/consensus/directory"
 	"aergo/consensus/dpos"
 	"aergo/consensus/solo"
+	"aergo/repo/key"
 )
 
 // Of returns the protocol of a network. founded is the Directory at the block that founds the
@@ -25,23 +26,39 @@ func Of(founded *directory.Directory, timeMillis uint64) (consensus.Protocol, er
 	if n.Founded != founded.Height {
 		return nil, fmt.Errorf("%w: it is founded at height %d of the Directory, not %d", directory.ErrNoNetwork, n.Founded, founded.Height)
 	}
-	if n.Engine == directory.Solo {
-		return &solo.Protocol{
-			Chain:   consensus.Genesis{Lineage: founded.Lineage, ID: founded.ID, TimeMillis: timeMillis, SlotMillis: n.SlotMillis},
-			Founder: founded.Owner.Key, Electorate: founded.Electorate(), CertifyEvery: n.CertifyEvery,
-		}, nil
+	g := consensus.Genesis{Lineage: founded.Lineage, ID: founded.ID, TimeMillis: timeMillis}
+	return From(*n, g, founded.Electorate(), founded.Owner.Key)
+}
+
+// From returns the protocol with some parameters that goes on from a block, whose lineage, id, height and time are
+// in g. The height is 0 at the founding. The first delegates are elected by e; where a tie is left, owner wins.
+func From(n directory.Network, g consensus.Genesis, e consensus.Electorate, owner key.Public) (consensus.Protocol, error) {
+	g.SlotMillis = n.SlotMillis
+	switch n.EngineName() {
+	case directory.DPoS:
+		return delegated(n, g, e)
+	case directory.Solo:
+		return &solo.Protocol{Chain: g, Founder: owner, Electorate: e, CertifyEvery: n.CertifyEvery}, nil
 	}
+	return nil, fmt.Errorf("engine %q: %w", n.Engine, directory.ErrUnknownSetting)
+}
+
+func delegated(n directory.Network, from consensus.Genesis, e consensus.Electorate) (consensus.Protocol, error) {
 	g := &dpos.Genesis{
-		Lineage: founded.Lineage, ID: founded.ID, TimeMillis: timeMillis,
+		Lineage: from.Lineage, ID: from.ID, Height: from.Height, TimeMillis: from.TimeMillis,
 		Params: dpos.Params{
 			SlotMillis: n.SlotMillis, ToleranceMillis: n.ToleranceMillis, Seats: n.Seats,
 			TermRounds: n.TermRounds, WindowRounds: n.WindowRounds, CertifyEvery: n.CertifyEvery,
 		},
 	}
-	e := founded.Electorate()
-	for _, c := range e.Candidates {
-		g.Candidates = append(g.Candidates, dpos.Registration{Key: c.Key, Anchor: c.Anchor, Stake: ownStake(e, c)})
+	if from.Height > 0 {
+		g.Epoch, g.Electorate = from.Height, e
+	} else {
+		for _, c := range e.Candidates {
+			g.Candidates = append(g.Candidates, dpos.Registration{Key: c.Key, Anchor: c.Anchor, Stake: ownStake(e, c)})
+		}
 	}
+
 	p, err := dpos.NewProtocol(g)
 	if err != nil {
 		return nil, err

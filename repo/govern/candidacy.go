@@ -27,7 +27,7 @@ func complete(d *directory.Directory, author branch.Signer, atMillis uint64, cha
 	}
 	admin := d.Permission(author.Identity.Key, directory.AnyBranch, atMillis) >= directory.Admin
 	// Delegates would drop other changes, and the author would wait for ever.
-	if !admin && (d.Network() == nil || name == "" || !d.MayRead(author.Identity.Key, atMillis)) {
+	if !admin && d.WritesOwn(author.Identity.Key, atMillis) == nil {
 		return nil, plumbing.Ungranted("admin", fmt.Errorf("directory: %w: %s may not administer it", plumbing.ErrNotPermitted, author.Identity.Name))
 	}
 	out := slices.Clone(changes)
@@ -53,6 +53,14 @@ func complete(d *directory.Directory, author branch.Signer, atMillis uint64, cha
 			n := *c.Name
 			n.Identity = cmp.Or(n.Identity, name)
 			c.Name = &n
+		case c.Propose != nil:
+			p := *c.Propose
+			p.By = name
+			c.Propose = &p
+		case c.Ballot != nil:
+			b := *c.Ballot
+			b.Name = name
+			c.Ballot = &b
 		}
 	}
 	return out, nil

@@ -35,6 +35,8 @@ type DirectoryInfo struct {
 	Votes      []directory.Vote      // by name
 	Names      []directory.Name      // of other repositories, by identity and name
 
+	Amendments []directory.Amendment `json:",omitempty"` // by number
+
 	// Former are the changes that let in here whom the repository has let in of which this one is a clone. There are
 	// some only if both have the same owner, and as long as nobody else is known here.
 	Former []directory.Change
@@ -85,6 +87,7 @@ func Directory(ctx context.Context, r *plumbing.Repository) (DirectoryInfo, erro
 	}
 	out.Former = former(d)
 	out.Network, out.Tokens, out.Candidates, out.Votes, out.Names = d.Network(), d.Allotments(), d.Candidates(), d.Votes(), d.Names()
+	out.Amendments = d.Amendments()
 	return out, nil
 }
 

@@ -57,6 +57,7 @@ func newNetworkInit(a Commands) *cobra.Command {
 	var slot time.Duration
 	var req repo.FoundRequest
 	var tickets []string
+	var engine string
 	c := &cobra.Command{
 		Use:   "init",
 		Short: "Hand the repository here over to delegates, of whom you are one",
@@ -86,11 +87,13 @@ reached: aergo daemon --root DIR --show-peer prints its PEER.`,
 				}
 			}
 			req.Network = networkOf(slot, req.Seats, 1+len(tickets))
+			req.Engine = engine
 			return a.foundNetwork(c.Context(), req)
 		},
 	}
 	f := c.Flags()
 	f.DurationVar(&slot, "slot", foundSlot, "`TIME` that each block has: to make it, and for all to hear of it")
+	f.StringVar(&engine, "engine", directory.DPoS, engineHelp())
 	f.IntVar(&req.Seats, "seats", 0, "let `N` delegates be elected at most (default: 7, or as many as found it)")
 	f.StringSliceVar(&req.Addresses, "address", nil, "`ADDRESS` of your daemon for the others: aergo://PEER@HOST:PORT/NAME")
 	f.Uint64Var(&req.Tokens, "tokens", foundTokens, "give each delegate `N` tokens, which it stakes for itself")
@@ -98,6 +101,10 @@ reached: aergo daemon --root DIR --show-peer prints its PEER.`,
 	// Tickets have commas.
 	f.StringArrayVar(&tickets, "delegate", nil, "`TICKET` of another delegate; may be repeated")
 	return c
+}
+
+func engineHelp() string {
+	return "`ENGINE` by which the delegates agree: " + strings.Join(directory.Engines(), ", ")
 }
 
 // networkOf returns the settings of a network; no seats is as many as usual, or as there are delegates.

@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"aergo/cmd/aergo/cli"
+	"aergo/consensus/directory"
 	"aergo/net/localnet"
 	"aergo/repo"
 	"aergo/repo/local"
@@ -28,6 +29,7 @@ type localRequest struct {
 	folder  string
 	nodes   int
 	slot    time.Duration
+	engine  string
 	data    string
 	without []string
 }
@@ -71,6 +73,7 @@ started by itself, in its folder: AERGO_HOME=$PWD/.home aergo daemon`,
 	f := c.Flags()
 	f.IntVarP(&req.nodes, "nodes", "n", req.nodes, "run `N` daemons")
 	f.DurationVar(&req.slot, "slot", req.slot, "`TIME` that each block has")
+	f.StringVar(&req.engine, "engine", directory.DPoS, engineHelp())
 	f.StringVar(&req.data, "data", req.data, "begin with `DATA`: sample, a table of 400 codes, or none")
 	f.StringSliceVar(&req.without, "without", nil, "leave out the node `NAME`, such as d4; may be repeated")
 	return c
@@ -90,8 +93,10 @@ func (a Commands) local(ctx context.Context, req localRequest) error {
 	if err != nil {
 		return err
 	}
+	settings := networkOf(req.slot, max(localSeats, req.nodes), req.nodes)
+	settings.Engine = req.engine
 	err = localnet.Make(ctx, by, dir, localnet.Request{
-		Nodes: req.nodes, Network: networkOf(req.slot, max(localSeats, req.nodes), req.nodes), Tokens: foundTokens,
+		Nodes: req.nodes, Network: settings, Tokens: foundTokens,
 		Sample: req.data == localnet.Repository, Owner: owner, OwnerKey: private.Public(),
 	})
 	if errors.Is(err, localnet.ErrNotEmpty) {

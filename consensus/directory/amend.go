@@ -1,0 +1,140 @@
+package directory
+
+import (
+	"fmt"
+	"slices"
+
+	"aergo/contract/table"
+	"aergo/contract/value"
+	rowkey "aergo/repo/state/key"
+)
+
+// Ballot is the vote of a delegate on an amendment.
+type Ballot struct {
+	Name   string // of the identity
+	Number uint64 // of the amendment
+	Yes    bool
+}
+
+// listAmendments is the hint for who has named the wrong one.
+const listAmendments = "aergo network changes lists them"
+
+// propose makes an amendment of By, Settings, At and Until. A delegate who proposes votes for it.
+func (a *author) propose(p Amendment) ([]table.Spec, error) {
+	if err := a.member(p.By); err != nil {
+		return nil, err
+	}
+	p.Number, p.Voters = uint64(len(a.amendments))+1, a.Voters()
+	switch {
+	case p.By != a.Owner.Name && !slices.Contains(p.Voters, p.By):
+		return nil, fmt.Errorf("%w: only delegates and the owner propose other settings, and %s is neither", ErrBadChange, p.By)
+	case p.Number > maxAmendments:
+		return nil, fmt.Errorf("%w: a network has at most %d amendments", ErrBadChange, maxAmendments)
+	}
+
+	var settings []string
+	for _, s := range p.Settings {
+		settings = append(settings, s.String())
+	}
+	if _, err := parseSettings(settings); err != nil {
+		return nil, fmt.Errorf("amendment: %w", err)
+	}
+
+	specs := []table.Spec{numberedSpec(tableAmendments, p.By, p.Number,
+		value.Field{Name: fieldSettings, Enc: texts(settings)}, value.Field{Name: fieldVoters, Enc: texts(p.Voters)},
+		value.Field{Name: fieldAt, Enc: value.AppendUint(nil, p.At)}, value.Field{Name: fieldUntil, Enc: value.AppendUint(nil, p.Until)},
+	)}
+	if slices.Contains(p.Voters, p.By) {
+		specs = append(specs, ballotSpec(Ballot{p.By, p.Number, true}))
+	}
+	return specs, nil
+}
+
+func (a *author) ballot(b Ballot) ([]table.Spec, error) {
+	m, err := a.amendment(b.Number)
+	if err != nil {
+		return nil, err
+	}
+
+	switch {
+	case !slices.Contains(m.Voters, b.Name):
+		return nil, fmt.Errorf("amendment %d: %w: %s was no delegate when it was proposed", b.Number, ErrBadChange, b.Name)
+	case m.Enacted != 0:
+		return nil, hinted{fmt.Errorf("amendment %d: %w: it is in force already", b.Number, ErrBadChange), listAmendments}
+	case b.Yes && m.ballotOf(b.Name) == "no":
+		return nil, hinted{fmt.Errorf("amendment %d: %w: %s has voted against it", b.Number, ErrBadChange, b.Name), "propose it again: aergo network change"}
+	}
+	return []table.Spec{ballotSpec(b)}, nil
+}
+
+// enact puts an amendment in force.
+func (a *author) enact(number uint64) ([]table.Spec, error) {
+	m, err := a.amendment(number)
+	if err != nil {
+		return nil, err
+	}
+	next, err := a.network.With(m.Settings...)
+	if err != nil {
+		return nil, fmt.Errorf("amendment %d: %w", number, err)
+	}
+
+	enacted := numberedSpec(tableEnactments, "", number, value.Field{Name: fieldHeight, Enc: value.AppendUint(nil, a.height)})
+	return append(next.specsFrom(a.network), enacted), nil
+}
+
+func (a *author) amendment(number uint64) (*Amendment, error) {
+	if number == 0 || number > uint64(len(a.amendments)) {
+		return nil, hinted{fmt.Errorf("%w: there is no amendment %d", ErrBadChange, number), listAmendments}
+	}
+	return &a.amendments[number-1], nil
+}
+
+func ballotSpec(b Ballot) table.Spec {
+	return numberedSpec(tableBallots, b.Name, b.Number, value.Field{Name: fieldYes, Enc: value.AppendBool(nil, b.Yes)})
+}
+
+// numberedSpec returns the operation that replaces a row about an amendment. An empty name is no part of the key.
+func numberedSpec(tableName, name string, number uint64, fields ...value.Field) table.Spec {
+	key := []rowkey.Component{rowkey.Text(name), rowkey.Int(int64(number))}
+	if name == "" {
+		key = key[1:]
+	}
+	return table.Spec{Code: table.Replace, Table: tableName, Key: key, Fields: fields}
+}
+
+// MayEnact says whether a batch with the names of tables and fields in the dictionary of a chunk may enact an amendment.
+func MayEnact(names []string) bool { return slices.Contains(names, tableEnactments) }
+
+// WritesOwn returns the test for the rows that the holder of a key may write at a time without being an administrator, by
+// their keys in the state; nil if there are none. Who may read has rows of his own. Candidates also have those that enact an
+// amendment, since that is up to whoever has the turn.
+func (d *Directory) WritesOwn(k Key, atMillis uint64) func(stateKey []byte) bool {
+	who := d.Holder(k, atMillis)
+	if d.network == nil || who == nil {
+		return nil
+	}
+	reads, enacts := d.MayRead(k, atMillis), len(d.amendments) > 0 && d.candidates[who.Name] != nil
+	if !reads && !enacts {
+		return nil
+	}
+	return func(stateKey []byte) bool { return reads && who.OwnRow(stateKey) || enacts && isOfEnactment(stateKey) }
+}
+
+func isOfEnactment(stateKey []byte) bool {
+	table, first := rowOf(stateKey)
+	return table == tableEnactments || table == tableSettings && isAmendable(first)
+}
+
+// rowOf returns the table of a row, and the first part of its key if that is a text. Both are empty for what is no row.
+func rowOf(stateKey []byte) (table, first string) {
+	kind, name, tuple, err := rowkey.Split(stateKey)
+	if err != nil || kind != rowkey.KindRow {
+		return "", ""
+	}
+	comps, err := rowkey.Decode(tuple)
+	if err != nil || len(comps) == 0 {
+		return "", ""
+	}
+	first, _ = comps[0].Text()
+	return name, first
+}

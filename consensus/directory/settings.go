@@ -1,0 +1,152 @@
+package directory
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"aergo/contract/table"
+	"aergo/contract/value"
+	rowkey "aergo/repo/state/key"
+)
+
+// ErrUnknownSetting says that this program does not know a setting of a network, or the engine that one names.
+var ErrUnknownSetting = errors.New("this version of aergo does not know it")
+
+// The names of the settings that an amendment can change.
+const (
+	SettingEngine    = "engine"
+	SettingGovernor  = "governor"
+	SettingSlot      = "slot_millis"
+	SettingTolerance = "tolerance_millis"
+	SettingSeats     = "seats"
+	SettingTerm      = "term_rounds"
+	SettingWindow    = "window_rounds"
+)
+
+// Bounds of amended settings.
+const (
+	maxSettingBytes = 128     // of the name, and of the value
+	maxRounds       = 1 << 20 // of a term or window, so that no count of rounds overflows
+)
+
+// Setting is a parameter of a network as text. Numbers are decimal.
+type Setting struct{ Name, Value string }
+
+// String returns NAME=VALUE.
+func (s Setting) String() string { return s.Name + "=" + s.Value }
+
+// ParseSetting reads NAME=VALUE. The setting need not be one that this program knows. The error wraps ErrBadChange.
+func ParseSetting(text string) (Setting, error) {
+	name, value, found := strings.Cut(text, "=")
+	if !found || name == "" || len(name) > maxSettingBytes || len(value) > maxSettingBytes || !isPrintable(text) {
+		return Setting{}, fmt.Errorf("%w: %.200q is not NAME=VALUE, with up to %d bytes each", ErrBadChange, text, maxSettingBytes)
+	}
+	return Setting{name, value}, nil
+}
+
+func isPrintable(text string) bool {
+	return !strings.ContainsFunc(text, func(c rune) bool { return c < ' ' || c >= 0x7f && c < 0xa0 })
+}
+
+// Settings returns all settings that an amendment can change.
+func (n Network) Settings() []Setting {
+	number := func(n uint64) string { return strconv.FormatUint(n, 10) }
+	return []Setting{
+		{SettingEngine, n.EngineName()},
+		{SettingSlot, number(n.SlotMillis)},
+		{SettingTolerance, number(n.ToleranceMillis)},
+		{SettingSeats, number(uint64(n.Seats))},
+		{SettingTerm, number(n.TermRounds)},
+		{SettingWindow, number(n.WindowRounds)},
+		{SettingGovernor, n.Governor},
+	}
+}
+
+// With returns the parameters with other settings. The error wraps ErrUnknownSetting, or ErrBadChange if the result
+// breaks a rule.
+func (n Network) With(settings ...Setting) (Network, error) {
+	// What is unknown comes first: a later version may have other rules for the rest.
+	for _, s := range settings {
+		if !isAmendable(s.Name) {
+			return n, fmt.Errorf("setting %s: %w", s.Name, ErrUnknownSetting)
+		}
+		if s.Name == SettingEngine && !slices.Contains(Engines(), s.Value) {
+			return n, fmt.Errorf("engine %q: %w", s.Value, ErrUnknownSetting)
+		}
+	}
+
+	for _, s := range settings {
+		if err := n.set(s); err != nil {
+			return n, err
+		}
+	}
+	if rule := n.brokenRule(); rule != "" {
+		return n, fmt.Errorf("network: %w: %s", ErrBadChange, rule)
+	}
+	return n, nil
+}
+
+func isAmendable(name string) bool {
+	return slices.ContainsFunc(Network{}.Settings(), func(s Setting) bool { return s.Name == name })
+}
+
+func (n *Network) set(s Setting) error {
+	switch s.Name {
+	case SettingEngine:
+		if n.Engine = s.Value; s.Value == DPoS {
+			n.Engine = ""
+		}
+		return nil
+	case SettingGovernor:
+		n.Governor = s.Value
+		return nil
+	}
+
+	number, err := strconv.ParseUint(s.Value, 10, 31)
+	if err != nil {
+		return fmt.Errorf("setting %s: %w: %q is no number, or too large", s.Name, ErrBadChange, s.Value)
+	}
+	if (s.Name == SettingTerm || s.Name == SettingWindow) && number > maxRounds {
+		return fmt.Errorf("setting %s: %w: %d rounds, at most %d", s.Name, ErrBadChange, number, maxRounds)
+	}
+
+	switch s.Name {
+	case SettingSlot:
+		n.SlotMillis = number
+	case SettingTolerance:
+		n.ToleranceMillis = number
+	case SettingSeats:
+		n.Seats = int(number)
+	case SettingTerm:
+		n.TermRounds = number
+	case SettingWindow:
+		n.WindowRounds = number
+	}
+	return nil
+}
+
+// specsFrom returns the operations that turn the rows of other parameters into those of n. A network that is
+// not founded has no rows.
+func (n *Network) specsFrom(old *Network) []table.Spec {
+	var specs []table.Spec
+	was := old.numbers()
+	for i, s := range n.numbers() {
+		if s != was[i] || old.Founded == 0 {
+			specs = append(specs, rowSpec(tableSettings, s.name, value.Field{Name: fieldValue, Enc: value.AppendUint(nil, s.value)}))
+		}
+	}
+
+	for _, s := range [...]struct{ name, was, is string }{{SettingEngine, old.Engine, n.Engine}, {SettingGovernor, old.Governor, n.Governor}} {
+		switch s.is {
+		case s.was:
+		case "":
+			specs = append(specs, table.Spec{Code: table.Del, Table: tableSettings, Key: []rowkey.Component{rowkey.Text(s.name)}})
+		default:
+			specs = append(specs, rowSpec(tableSettings, s.name, text(fieldValue, s.is)))
+		}
+	}
+	return specs
+}
