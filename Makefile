@@ -1,4 +1,4 @@
-# One command for each need. Everything but `lint`, `browser`, `office`, `clients`, `node` and `netns` needs Go alone.
+# One command for each need. Everything but `lint`, `browser`, `office`, `clients`, `proxies`, `node` and `netns` needs Go alone.
 
 GO       ?= go
 FUZZTIME ?= 30s
@@ -56,6 +56,10 @@ office: ## workbooks, edited in turn in LibreOffice and in aergo: needs Debian's
 clients: ## psql, pgjdbc, SQLAlchemy and pandas look at a repository: net/postgres/clients_test.go names Debian's packages
 	$(GO) test -tags clients -count 1 -run TestClients ./net/postgres
 
+.PHONY: proxies
+proxies: ## clones and pushes over HTTPS, through real proxies: needs Debian's nginx and tinyproxy-bin
+	$(GO) test -tags proxies -count 1 -run TestProxies ./cmd/aergo
+
 .PHONY: node
 node: ## the TypeScript client of a contract, compiled and used against a daemon, and random contracts as WebAssembly: needs Node.js, npm and the npm registry
 	$(GO) test -tags node -count 1 -run TypeScript ./net/gateway
@@ -80,7 +84,7 @@ neighbours: ## how long a reader of one repository waits while another one is un
 .PHONY: lint
 lint: $(filter bin/golangci-lint,$(GOLANGCI_LINT)) ## gofmt, go vet, golangci-lint with staticcheck
 	@bad=$$(gofmt -l .); if [ -n "$$bad" ]; then echo "not gofmt'd: $$bad"; exit 1; fi
-	$(GO) vet -tags browser,long,netns,node,office,clients,disk,idle,manual,counted ./... ./.ci/tests
+	$(GO) vet -tags browser,long,netns,node,office,clients,proxies,disk,idle,manual,counted ./... ./.ci/tests
 	$(GOLANGCI_LINT) run ./... ./.ci/tests
 
 # Nothing here runs them, so that the compiler and vet are all that looks at them.

@@ -151,7 +151,7 @@ func house() []room {
 		},
 		{
 			path:    "net/daemon",
-			below:   []string{"net/daemon/service", "net/daemon/setting", "net/postgres", "net/postgres/database", "repo/edit", "repo/mempool", "repo/folder", "net/gateway", "net/rpc", "net/replica", "net/gossip", "net/problem", "net/peer", "net/transfer", "consensus/directory", "repo/shape", "repo/replicated", "repo", "repo/maintain", "repo/govern", "repo/erasure", "repo/key", "repo/lock", "repo/ref", "repo/durable", "repo/object"},
+			below:   []string{"net/tunnel", "net/daemon/service", "net/daemon/setting", "net/postgres", "net/postgres/database", "repo/edit", "repo/mempool", "repo/folder", "net/gateway", "net/rpc", "net/replica", "net/gossip", "net/problem", "net/peer", "net/transfer", "consensus/directory", "repo/shape", "repo/replicated", "repo", "repo/maintain", "repo/govern", "repo/erasure", "repo/key", "repo/lock", "repo/ref", "repo/durable", "repo/object"},
 			outside: []string{billy, metrics},
 			tests:   []string{"repo/filetable", "repo/sqledit", "repo/plumbing", "branch", "contract/table", "contract/value", "repo/state/key", pgx},
 		},
@@ -161,7 +161,7 @@ func house() []room {
 			// The one call by which programs, the command line among them, open a repository: it goes
 			// through a daemon, and reaches remotes over the network.
 			path:  "repo/local",
-			below: []string{"repo/store/bucket", "repo/folder", "net/rpc", "net/problem", "net/transfer", "net/peer", "repo", "repo/key", "repo/lock", "repo/ref", "repo/durable"},
+			below: []string{"net/tunnel", "repo/store/bucket", "repo/folder", "net/rpc", "net/problem", "net/transfer", "net/peer", "repo", "repo/key", "repo/lock", "repo/ref", "repo/durable"},
 			tests: []string{"contract/table", "contract/value", "repo/state/key", "repo/lock"},
 		},
 		{
@@ -229,7 +229,7 @@ func house() []room {
 			path: "net/problem",
 			// It knows every sentinel that a user can meet.
 			below: []string{
-				"repo/mempool", "repo/store/bucket", "repo/store/bucket/pipe", "contract/table/format/sheets",
+				"net/tunnel", "repo/mempool", "repo/store/bucket", "repo/store/bucket/pipe", "contract/table/format/sheets",
 				"repo/fromgit", "repo/worktree", "net/replica", "net/transfer", "net/peer", "repo", "repo/filetable", "repo/contents", "repo/remote", "repo/contracts", "repo/edit", "repo/redact", "repo/archive", "merge", "branch", "branch/frames", "consensus/lightclient", "consensus/directory", "contract", "contract/sql", "contract/table", "contract/table/format/sqlite", "contract/table/format", "contract/program",
 				"contract/value", "repo/key", "repo/lock", "repo/oplog", "repo/ref", "repo/state", "repo/state/key", "repo/store", "repo/object",
 			},
@@ -252,6 +252,7 @@ func house() []room {
 			outside: []string{billy},
 			tests:   []string{"branch", "contract/value", "consensus/directory", "consensus/dpos", "consensus/hashchain", "repo/filetable", "repo/contents", "repo/store", "repo/lock"},
 		},
+		{path: "net/tunnel", below: []string{"repo/key", "repo/object"}},
 		{path: "net/gossip", below: []string{"net/peer"}, tests: []string{billy}},
 		{path: "net/peer", below: []string{"repo/ref", "repo/key", "repo/durable"}, outside: []string{billy, libp2p, pubsub, multi, mstream, quic}},
 		{

@@ -30,7 +30,7 @@ func (s *service) end(signal os.Signal) error {
 }
 
 // cmdServe starts a daemon, and waits until it is ready: serve NAME ARGS... It leaves
-// HOST:PORT in NAME_AT, its key in NAME_PEER, the URL of its status in NAME_STATUS, and its
+// HOST:PORT in NAME_AT, its key in NAME_PEER, the URLs of its status and gateway in NAME_STATUS and NAME_GATEWAY, and its
 // log in the file NAME.log.
 func cmdServe(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) < 1 {
@@ -44,6 +44,8 @@ func cmdServe(ts *testscript.TestScript, neg bool, args []string) {
 	ts.Setenv(name+"_AT", at)
 	ts.Setenv(name+"_PEER", said.Peer)
 	ts.Setenv(name+"_STATUS", said.Status)
+	ts.Setenv(name+"_GATEWAY", said.Gateway)
+	ts.Setenv(name+"_WEB", strings.TrimPrefix(said.Gateway, "http://"))
 }
 
 // startService starts aergo in the background, and returns the first line that it says.

@@ -1,4 +1,4 @@
-//go:build long || disk
+//go:build long || disk || proxies
 
 package main_test
 

@@ -17,6 +17,7 @@ import (
 	"aergo/net/problem"
 	"aergo/net/rpc"
 	"aergo/net/transfer"
+	"aergo/net/tunnel"
 	"aergo/repo"
 	"aergo/repo/durable"
 	"aergo/repo/lock"
@@ -60,6 +61,7 @@ type Daemon struct {
 	metrics      *metrics
 	peers        *peer.Host
 	transfers    *transfer.Server
+	tunnel       *tunnel.Server
 	given        func(folder string) (repo.Options, error) // opts.Repository, as it came
 	sockets      *sockets
 	networks     *networks
@@ -326,6 +328,9 @@ func (d *Daemon) close(ctx context.Context) error {
 		d.sockets.stop()
 	}
 	d.networks.stop()
+	if d.tunnel != nil {
+		d.tunnel.Close()
+	}
 	if d.peers != nil {
 		err = d.peers.Close()
 	}

@@ -86,6 +86,8 @@ func (d *Daemon) startGateway(at string) (*web, error) {
 			opts.Hosts = append(opts.Hosts, strings.ToLower(name))
 		}
 	}
+	d.tunnel = d.newTunnel()
+	opts.Aside = d.tunnel.Answer
 	g, err := gateway.New(opts)
 	if err != nil {
 		return nil, err

@@ -21,6 +21,9 @@ type Options struct {
 	Access       Access
 	// Parts are the routes and pages that other packages bring.
 	Parts []Part
+	// Aside is offered each request for one of Hosts first, and says whether it has answered. It has no turn to wait for, no
+	// Timeout and no Report. It may be nil.
+	Aside func(w http.ResponseWriter, r *http.Request) bool
 	// Session says who sends a request that bears no token, as a cookie may: the zero identity is anybody, and so is nil.
 	Session func(r *http.Request) (object.Identity, error)
 	// Submissions lets identities submit to repositories. Otherwise there is no such address.
@@ -135,6 +138,10 @@ func (g *Gateway) Server() *http.Server {
 
 // ServeHTTP implements http.Handler.
 func (g *Gateway) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	if g.opts.Aside != nil && g.isMeant(r) && g.opts.Aside(w, r) {
+		return
+	}
+
 	began := time.Now()
 	ctx, cancel := context.WithTimeout(r.Context(), g.opts.Timeout)
 	defer cancel()
@@ -177,7 +184,7 @@ func (g *Gateway) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 // answer finds out what is asked, and by whom, and answers it.
 func (v *visit) answer(w http.ResponseWriter) (answer, error) {
 	r := v.req
-	if len(v.g.opts.Hosts) > 0 && !slices.Contains(v.g.opts.Hosts, hostName(r.Host)) {
+	if !v.g.isMeant(r) {
 		return answer{}, &requestError{http.StatusMisdirectedRequest, "misdirected", "this gateway is not known by that name", ""}
 	}
 	// Pages are for browsers, whatever goes wrong on the way to them.
@@ -214,6 +221,11 @@ func (v *visit) answer(w http.ResponseWriter) (answer, error) {
 
 // clientOf returns the address that a request comes from.
 func (g *Gateway) clientOf(r *http.Request) string { return turns.Client(r, g.opts.Proxies) }
+
+// isMeant says whether a request is addressed to a name of the gateway.
+func (g *Gateway) isMeant(r *http.Request) bool {
+	return len(g.opts.Hosts) == 0 || slices.Contains(g.opts.Hosts, hostName(r.Host))
+}
 
 // hostName is the host of a request without its port.
 func hostName(host string) string {

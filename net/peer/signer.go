@@ -14,12 +14,24 @@ import (
 // IdentityOf returns the identity of somebody who signs transactions: who takes their
 // connection knows that their key is at the other end. WriteIdentity does not write it.
 func IdentityOf(private key.Private) (Identity, error) {
-	k := signer{private}
-	id, err := libpeer.IDFromPublicKey(k.GetPublic())
+	id, err := IDOf(private.Public())
 	if err != nil {
-		return Identity{}, fmt.Errorf("identity: %w", err)
+		return Identity{}, err
 	}
-	return Identity{id: ID(id.String()), key: func() crypto.PrivKey { return k }}, nil
+	return Identity{id: id, key: func() crypto.PrivKey { return signer{private} }}, nil
+}
+
+// IDOf returns the ID that names a public key.
+func IDOf(public key.Public) (ID, error) {
+	k, err := crypto.UnmarshalEd25519PublicKey(public[:])
+	if err != nil {
+		return "", fmt.Errorf("identity: %w", err)
+	}
+	id, err := libpeer.IDFromPublicKey(k)
+	if err != nil {
+		return "", fmt.Errorf("identity: %w", err)
+	}
+	return ID(id.String()), nil
 }
 
 // Key returns the public key that the ID names.

@@ -26,6 +26,7 @@ import (
 	"aergo/net/peer"
 	"aergo/net/replica"
 	"aergo/net/transfer"
+	"aergo/net/tunnel"
 	"aergo/repo"
 	"aergo/repo/archive"
 	"aergo/repo/contents"
@@ -252,6 +253,13 @@ func networkKinds() []Kind {
 		{ID: "peer.identity-exists", Sentinel: peer.ErrIdentityExists, Exit: ExitNo, Code: "exists", Hint: "move the old identity file away first"},
 		{ID: "peer.bad-identity", Sentinel: peer.ErrBadIdentity, Exit: ExitIntegrity, Code: "damaged", Hint: "restore the peer's identity file from a backup"},
 		{ID: "peer.bad-known", Sentinel: peer.ErrBadKnown, Exit: ExitIntegrity, Code: "damaged", Hint: "correct the file of known peers: each line is HOST:PORT and a peer's id"},
+		{ID: "tunnel.address", Sentinel: tunnel.ErrAddress, Exit: ExitUsage, Code: "bad-address", Hint: "write https://HOST/REPOSITORY, or the address of the repository's first page"},
+		{ID: "tunnel.certificate", Sentinel: tunnel.ErrCertificate, Exit: ExitNetwork, Code: "certificate", Hint: "check the host's name, and your clock with date -u; then ask who runs the host"},
+		{ID: "tunnel.intercepted", Sentinel: tunnel.ErrIntercepted, Exit: ExitNetwork, Code: "proxy", Hint: "ask who runs the proxy to let POST to addresses that end in /-/transfer through"},
+		{ID: "tunnel.unreachable", Sentinel: tunnel.ErrUnreachable, Exit: ExitNetwork, Code: "unreachable", Hint: "check the address; if your network has a proxy, name it: HTTPS_PROXY=http://PROXY:PORT"},
+		{ID: "tunnel.token", Sentinel: tunnel.ErrToken, Exit: ExitNotPermitted, Code: "denied", Hint: "get another one, or take it out of AERGO_TOKENS and the file tokens in AERGO_HOME, to be known by your key"},
+		{ID: "tunnel.busy", Sentinel: tunnel.ErrBusy, Exit: ExitBusy, Code: "busy", Hint: "try again later"},
+		{ID: "tunnel.refused", Sentinel: tunnel.ErrRefused, Exit: ExitNetwork, Code: "protocol", Hint: versions},
 		{ID: "transfer.denied", Sentinel: transfer.ErrDenied, Exit: ExitNotPermitted, Code: "denied", Hint: "an administrator gives the permission: aergo directory grant NAME write"},
 		{ID: "transfer.busy", Sentinel: transfer.ErrBusy, Exit: ExitBusy, Code: "busy", Hint: "try again later"},
 		{ID: "transfer.too-large", Sentinel: transfer.ErrTooLarge, Exit: ExitUsage, Code: "too-large", Hint: "push in parts, or ask for a higher limit", Status: http.StatusRequestEntityTooLarge},

@@ -8,8 +8,6 @@ import (
 	"path/filepath"
 	"strings"
 
-	"aergo/net/peer"
-	"aergo/net/problem"
 	"aergo/net/transfer"
 	"aergo/repo"
 	"aergo/repo/durable"
@@ -31,23 +29,17 @@ func (c *connector) dial(ctx context.Context, typed string) (repo.Remote, error)
 	if strings.HasPrefix(typed, folder.StoreScheme) {
 		return c.store(typed)
 	}
-	to, err := peer.ParseAddress(typed)
+	way, err := c.wayTo(ctx, typed)
 	if err != nil {
 		return nil, err
 	}
-	if to.Repository == "" {
-		return nil, problem.Usagef("name it behind the address: "+to.String()+"/REPOSITORY", "%s: no repository is named", typed)
-	}
-	host, err := c.host(ctx)
-	if err != nil {
-		return nil, err
-	}
-	client, err := c.open(ctx, host, to)
+
+	client, err := c.open(ctx, way)
 	if err != nil {
 		_ = os.Remove(c.spool())
-		return nil, errors.Join(err, host.Close())
+		return nil, errors.Join(err, way.Close())
 	}
-	return &distant{Client: client, host: host, user: c.user, spool: c.spool()}, nil
+	return &distant{Client: client, way: way, user: c.user, spool: c.spool()}, nil
 }
 
 // store opens a repository in an object store. Its cache is in the user's home, for all who fetch from it.
@@ -70,46 +62,31 @@ func (c *connector) store(typed string) (repo.Remote, error) {
 	return repo.AsRemote(r), nil
 }
 
-// host returns this machine as others meet it: with the key of the identity that signs, so
-// that they know whose rights apply, or with one that was made up, if there is none.
-func (c *connector) host(ctx context.Context) (*peer.Host, error) {
-	var identity peer.Identity
-	private, err := c.keys.Load(ctx, c.user.Identity)
-	switch {
-	case errors.Is(err, key.ErrNoKey):
-		identity, err = peer.NewIdentity(nil)
-	case err == nil:
-		identity, err = peer.IdentityOf(private)
-	}
-	if err != nil {
-		return nil, err
-	}
-	if err := os.MkdirAll(c.user.Home, 0o700); err != nil {
-		return nil, err
-	}
-	return peer.New(peer.Options{Identity: identity, Known: peer.OpenKnown(durable.Disk(c.user.Home), knownPeersFile), Trust: c.trust})
-}
-
-// trust tells the user about a host that is met for the first time.
-func (c *connector) trust(hostPort string, id peer.ID) error {
-	if c.user.Note != nil {
-		c.user.Note(fmt.Sprintf("%s is new here: from now on only its key %s is accepted", hostPort, id))
-	}
-	return nil
-}
-
-func (c *connector) open(ctx context.Context, host *peer.Host, to peer.Address) (*transfer.Client, error) {
+// open begins a conversation with the repository at the end of a way.
+func (c *connector) open(ctx context.Context, to way) (*transfer.Client, error) {
 	if err := os.MkdirAll(c.spool(), 0o777); err != nil {
 		return nil, err
 	}
-	return transfer.Open(ctx, func(ctx context.Context) (transfer.Stream, error) {
-		s, _, err := host.Open(ctx, to, transfer.Protocol)
-		return s, c.locate(err)
-	}, to.Repository, transfer.ClientOptions{
+	first, name, err := to.open(ctx, transfer.Protocol)
+	if err != nil {
+		return nil, err
+	}
+
+	dial := func(ctx context.Context) (s transfer.Stream, err error) {
+		if s, first = first, nil; s == nil {
+			s, _, err = to.open(ctx, transfer.Protocol)
+		}
+		return s, err
+	}
+	client, err := transfer.Open(ctx, dial, name, transfer.ClientOptions{
 		Spool:    durable.Disk(c.spool()),
 		Progress: func(objects, _ uint64) { c.report("receiving", objects) },
 		Sent:     func(objects uint64) { c.report("sending", objects) },
 	})
+	if first != nil { // the name was refused before anything was said
+		first.Close()
+	}
+	return client, err
 }
 
 func (c *connector) report(phase string, objects uint64) {
@@ -120,19 +97,10 @@ func (c *connector) report(phase string, objects uint64) {
 
 func (c *connector) spool() string { return filepath.Join(c.repository, repo.SpoolFolder) }
 
-// locate makes an error name the file of known peers by its path.
-func (c *connector) locate(err error) error {
-	var changed *peer.ChangedKeyError
-	if errors.As(err, &changed) && changed.File != "" {
-		changed.File = filepath.Join(c.user.Home, changed.File)
-	}
-	return err
-}
-
 // distant is a repository that a daemon serves.
 type distant struct {
 	*transfer.Client
-	host  *peer.Host
+	way   way
 	user  User
 	spool string
 }
@@ -145,5 +113,5 @@ func (d *distant) Close() error {
 	if d.user.Detail != nil {
 		d.user.Detail(fmt.Sprintf("%d bytes sent, %d bytes received", sent.Sent, sent.Received))
 	}
-	return errors.Join(err, d.host.Close())
+	return errors.Join(err, d.way.Close())
 }

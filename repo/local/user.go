@@ -57,6 +57,9 @@ type User struct {
 	Note     func(line string)
 	Detail   func(line string)
 
+	// Getenv gives AERGO_TOKENS and AERGO_AUTHORITIES, for addresses with https://, as os.Getenv does; nil gives none.
+	Getenv func(name string) string
+
 	// Clock, Random and Edition are those of repo.Options. A daemon has its own.
 	Clock   func() time.Time
 	Random  io.Reader

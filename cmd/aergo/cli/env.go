@@ -178,9 +178,9 @@ func (a *App) User() (u local.User, done func(), err error) {
 	return u, bars.Done, nil
 }
 
-// User gives a user the clock, the randomness and the edition of the process.
+// User gives a user the variables, the clock, the randomness and the edition of the process.
 func (e Environment) User(u local.User) local.User {
-	u.Clock, u.Random, u.Edition = e.Clock, e.Random, e.Edition
+	u.Getenv, u.Clock, u.Random, u.Edition = e.Getenv, e.Clock, e.Random, e.Edition
 	return u
 }
 

@@ -1,0 +1,51 @@
+package tunnel
+
+import (
+	"fmt"
+	"net/netip"
+	"net/url"
+	"strings"
+)
+
+// Address is where a repository is over HTTP: https://HOST[:PORT][/MOUNT][/r]/NAME. Only the server knows
+// where the name begins.
+type Address struct{ url url.URL }
+
+// IsAddress says whether a text is meant to be an Address.
+func IsAddress(typed string) bool {
+	scheme, _, _ := strings.Cut(strings.ToLower(typed), "://")
+	return scheme == "https" || scheme == "http"
+}
+
+// ParseAddress reads an address. The error wraps ErrAddress.
+func ParseAddress(typed string) (Address, error) {
+	u, err := url.Parse(typed)
+	switch {
+	case err != nil || !IsAddress(typed) || u.Hostname() == "":
+		return Address{}, ErrAddress
+	case u.User != nil:
+		return Address{}, hinted(tokenHint(u.Host), fmt.Errorf("%w: it has a name or a password, which would be kept and shown with it", ErrAddress))
+	case u.RawQuery != "" || u.Fragment != "" || strings.Contains(u.Path, "/-/"):
+		path, _, _ := strings.Cut(u.Path, "/-/")
+		whole := url.URL{Scheme: u.Scheme, Host: u.Host, Path: path}
+		return Address{}, hinted("the repository is at "+whole.String(), fmt.Errorf("%w: it is that of one page", ErrAddress))
+	}
+	return Address{url.URL{Scheme: u.Scheme, Host: u.Host, Path: strings.TrimRight(u.Path, "/")}}, nil
+}
+
+// String returns the address.
+func (a Address) String() string { return a.url.String() }
+
+// Host returns HOST, or HOST:PORT, as it was written.
+func (a Address) Host() string { return a.url.Host }
+
+// authenticated says whether who answers at the address is who it names.
+func (a Address) authenticated() bool {
+	ip, err := netip.ParseAddr(a.url.Hostname())
+	return a.url.Scheme == "https" || a.url.Hostname() == "localhost" || err == nil && ip.IsLoopback()
+}
+
+// names says whether the address can be that of a repository with this name.
+func (a Address) names(repository string) bool {
+	return repository == "" || strings.HasSuffix(a.url.Path, "/"+repository)
+}

@@ -1,0 +1,189 @@
+package tunnel
+
+import (
+	"bytes"
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"net/url"
+	"time"
+
+	"aergo/repo/key"
+	"aergo/repo/object"
+)
+
+// ClientOptions are what a Client gets from outside.
+type ClientOptions struct {
+	// Key is the one that the client proves to have, unless it has a Token.
+	Key   key.Private
+	Token string
+	// Authorities are those whose certificates are accepted; nil is the system's.
+	Authorities *x509.CertPool
+	// Proxy returns the proxy for a request, or nil for none. If it is nil, HTTPS_PROXY, HTTP_PROXY and
+	// NO_PROXY say which.
+	Proxy func(*http.Request) (*url.URL, error)
+}
+
+const (
+	connectWait = 15 * time.Second
+	// answerWait is how long an answer may take to begin, once the request has been sent.
+	answerWait = maxHold + 25*time.Second
+)
+
+// Client opens streams to one address. It is safe for concurrent use.
+type Client struct {
+	to   Address
+	opts ClientOptions
+	http *http.Client
+}
+
+// NewClient returns a client, which the caller closes.
+func NewClient(to Address, opts ClientOptions) *Client {
+	if opts.Proxy == nil {
+		opts.Proxy = http.ProxyFromEnvironment
+	}
+
+	transport := &http.Transport{
+		Proxy: opts.Proxy, OnProxyConnectResponse: checkConnect,
+		DialContext:         (&net.Dialer{Timeout: connectWait}).DialContext,
+		TLSClientConfig:     &tls.Config{RootCAs: opts.Authorities, ClientSessionCache: tls.NewLRUClientSessionCache(2)},
+		TLSHandshakeTimeout: connectWait, ResponseHeaderTimeout: answerWait, DisableCompression: true,
+	}
+	stay := func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
+	return &Client{to: to, opts: opts, http: &http.Client{Transport: transport, CheckRedirect: stay}}
+}
+
+// checkConnect keeps the status with which a forward proxy refuses, which net/http would drop.
+func checkConnect(_ context.Context, proxy *url.URL, _ *http.Request, resp *http.Response) error {
+	if resp.StatusCode == http.StatusOK {
+		return nil
+	}
+
+	err := &statusError{who: "the proxy " + proxy.Host, status: resp.StatusCode}
+	if resp.StatusCode == http.StatusProxyAuthRequired {
+		return err
+	}
+	return hinted("check the address; then ask who runs the proxy to let you reach it, or name the host in NO_PROXY", err)
+}
+
+// Close closes the connections that no stream uses.
+func (c *Client) Close() error {
+	c.http.CloseIdleConnections()
+	return nil
+}
+
+// Open opens a stream of a protocol. ctx bounds the opening only. The error wraps one of this package's.
+func (c *Client) Open(ctx context.Context, protocol string) (*Stream, error) {
+	if c.opts.Token != "" && !c.to.authenticated() {
+		return nil, hinted("write https://", fmt.Errorf("%w: without TLS, anybody on the way could take it", ErrToken))
+	}
+	id, err := c.begin(ctx)
+	if err != nil {
+		return nil, err
+	}
+
+	k := startCourier(c, id)
+	stream := &Stream{Conn: tls.Client(k.conn, innerClient()), raw: k.conn, leave: k.leave}
+	stop := context.AfterFunc(ctx, func() { k.conn.end(ctx.Err()) })
+	defer stop()
+	if err := c.greet(stream, protocol); err != nil {
+		_ = stream.Reset()
+		return nil, err
+	}
+	return stream, nil
+}
+
+// begin has the server make a stream, and returns its name.
+func (c *Client) begin(ctx context.Context) (id streamID, err error) {
+	outcome, rest, err := c.post(ctx, request{verb: verbOpen}, nil)
+	if err != nil {
+		return id, err
+	}
+	defer rest.Close()
+
+	if outcome != stateDone {
+		return id, ErrBusy
+	}
+	if _, err := io.ReadFull(rest, id[:]); err != nil {
+		return id, unanswered(err, c.to, nil)
+	}
+	return id, nil
+}
+
+// greet says who the client is, and notes which repository the server takes the address for.
+func (c *Client) greet(stream *Stream, protocol string) error {
+	_ = stream.SetDeadline(time.Now().Add(greetingWait)) // it never fails
+	answer, err := c.introduce(stream, protocol)
+	switch {
+	case err != nil:
+		return fmt.Errorf("%w: %w", ErrRefused, err)
+	case answer.Refusal == refusedToken:
+		return fmt.Errorf("%w: %s does not know it", ErrToken, c.to.Host())
+	case answer.Refusal == refusedProtocol:
+		return fmt.Errorf("%w: it does not speak %s", ErrRefused, protocol)
+	case answer.Refusal != "":
+		return fmt.Errorf("%w: it says %q", ErrRefused, answer.Refusal)
+	case !c.to.names(answer.Repository):
+		return hinted("ask who runs the proxy to pass on the repository's name as it is",
+			fmt.Errorf("%w: the address leads to another repository, %q", ErrRefused, answer.Repository))
+	}
+
+	stream.Repository = answer.Repository
+	return stream.SetDeadline(time.Time{})
+}
+
+// introduce shakes hands, and returns the reply to the client's greeting.
+func (c *Client) introduce(stream *Stream, protocol string) (answer reply, err error) {
+	if err := stream.Handshake(); err != nil {
+		return reply{}, err
+	}
+
+	hello := greeting{Protocol: protocol, Token: c.opts.Token}
+	if hello.Token == "" {
+		binding, err := stream.binding()
+		if err != nil {
+			return reply{}, err
+		}
+		signature := c.opts.Key.Sign(domain, object.Hash{}, binding)
+		hello.Key, hello.Signature = c.opts.Key.Public().String(), signature[:]
+	}
+
+	if err := stream.say(hello); err != nil {
+		return reply{}, err
+	}
+	err = stream.hear(&answer)
+	return answer, err
+}
+
+// post makes one request, and returns the state and the rest of its answer, which the caller closes.
+func (c *Client) post(ctx context.Context, head request, data []byte) (state, io.ReadCloser, error) {
+	body := append(head.append(make([]byte, 0, requestBytes+len(data))), data...)
+	req, err := http.NewRequestWithContext(ctx, http.MethodPost, c.to.String()+pathSuffix, bytes.NewReader(body))
+	if err != nil {
+		return 0, nil, fmt.Errorf("%w: %w", ErrAddress, err)
+	}
+	req.Header.Set("Content-Type", mediaType)
+	req.Header.Set("User-Agent", "aergo")
+	req.Header["Idempotency-Key"] = nil // is not sent, and lets net/http try again when an idle connection was closed
+
+	resp, err := c.http.Do(req)
+	if err != nil {
+		proxy, _ := c.opts.Proxy(req) // its error is the one that is explained
+		return 0, nil, unanswered(err, c.to, proxy)
+	}
+	if resp.StatusCode != http.StatusOK || resp.Header.Get("Content-Type") != mediaType {
+		defer resp.Body.Close()
+		return 0, nil, statusOf(c.to.Host(), resp)
+	}
+
+	var first [1]byte
+	if _, err := io.ReadFull(resp.Body, first[:]); err != nil {
+		resp.Body.Close()
+		return 0, nil, unanswered(err, c.to, nil)
+	}
+	return state(first[0]), resp.Body, nil
+}

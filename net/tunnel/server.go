@@ -1,0 +1,295 @@
+package tunnel
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"crypto/tls"
+	"errors"
+	"io"
+	"net/http"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"aergo/repo/key"
+	"aergo/repo/object"
+)
+
+// Handler serves a stream that the holder of a key has opened. ctx ends when the server closes.
+type Handler func(ctx context.Context, from key.Public, stream *Stream)
+
+// ServerOptions are what a Server gets from outside.
+type ServerOptions struct {
+	// Handlers serve streams, by the names of their protocols.
+	Handlers map[string]Handler
+	// Token returns the key for which a token stands, or an error that wraps ErrToken. It is asked again while
+	// the stream lasts. If it is nil, no token is known.
+	Token func(ctx context.Context, token string) (key.Public, error)
+	// MaxStreams bounds how many there are at a time: 512 if it is 0. Each holds up to 4 MiB.
+	MaxStreams int
+}
+
+const (
+	// abandonedAfter is how long a stream outlives its last request. A client always has one under way.
+	abandonedAfter = 2 * time.Minute
+	// tokenCheckEvery is how long a token that was revoked may go on working in a stream.
+	tokenCheckEvery = time.Second
+)
+
+var (
+	errAbandoned = errors.New("no more requests have come")
+	errDisplaced = errors.New("the client has not said who it is, and others wait")
+	errStopping  = errors.New("the server stops")
+)
+
+// Server is the other end of clients' streams. It is safe for concurrent use.
+type Server struct {
+	opts  ServerOptions
+	inner func() (*tls.Config, error)
+
+	life    context.Context
+	stop    context.CancelFunc
+	serving sync.WaitGroup
+
+	mu       sync.Mutex
+	sessions map[streamID]*session
+}
+
+// session is a stream as its requests find it. The server's lock guards the fields below idle.
+type session struct {
+	*conn
+	id     streamID
+	opened time.Time
+	idle   *time.Timer
+
+	greeted bool
+	token   string
+	checked time.Time // the token
+}
+
+// NewServer returns a server, which the caller closes.
+func NewServer(opts ServerOptions) *Server {
+	opts.MaxStreams = cmp.Or(opts.MaxStreams, 512)
+	if opts.Token == nil {
+		opts.Token = func(context.Context, string) (key.Public, error) { return key.Public{}, ErrToken }
+	}
+
+	s := &Server{opts: opts, inner: sync.OnceValues(innerServer), sessions: map[streamID]*session{}}
+	s.life, s.stop = context.WithCancel(context.Background())
+	return s
+}
+
+// Close ends all streams, and waits for their handlers.
+func (s *Server) Close() {
+	s.mu.Lock()
+	s.stop()
+	for _, ses := range s.sessions {
+		s.forget(ses, errStopping)
+	}
+	s.mu.Unlock()
+	s.serving.Wait()
+}
+
+// Answer answers a request if it is a tunnel's, and says whether it is. That may take 20 seconds.
+func (s *Server) Answer(w http.ResponseWriter, r *http.Request) bool {
+	path, ok := strings.CutSuffix(r.URL.Path, pathSuffix)
+	if !ok || r.Method != http.MethodPost {
+		return false
+	}
+	if r.Header.Get("Content-Type") != mediaType { // which no page of another site can have a browser send
+		http.Error(w, "this address takes "+mediaType, http.StatusUnsupportedMediaType)
+		return true
+	}
+
+	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, int64(requestBytes+maxSendBytes)))
+	if tooLarge := new(http.MaxBytesError); errors.As(err, &tooLarge) {
+		http.Error(w, "this is more than is taken at once", http.StatusRequestEntityTooLarge)
+		return true
+	}
+	req, data, ok := parseRequest(body)
+	if err != nil || !ok {
+		http.Error(w, "this is no request of a tunnel", http.StatusBadRequest)
+		return true
+	}
+
+	ctx, cancel := context.WithTimeout(r.Context(), min(req.hold, maxHold))
+	defer cancel()
+	var outcome state
+	if req.verb == verbOpen {
+		outcome, data = s.open(repositoryAt(path))
+	} else {
+		outcome, data = s.carry(ctx, req, data)
+	}
+
+	w.Header().Set("Content-Type", mediaType)
+	w.Header().Set("Cache-Control", "no-store, no-transform")
+	w.Header().Set("Content-Length", strconv.Itoa(1+len(data)))
+	_, _ = w.Write([]byte{byte(outcome)}) // a client that misses the answer asks again
+	_, _ = w.Write(data)
+	return true
+}
+
+// repositoryAt returns the name in the path of a repository, which is /NAME, or /r/NAME as its pages have it.
+func repositoryAt(path string) string {
+	if name, ok := strings.CutPrefix(path, "/r/"); ok {
+		return name
+	}
+	return strings.TrimPrefix(path, "/")
+}
+
+// open begins a stream, and returns its name.
+func (s *Server) open(repository string) (state, []byte) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.life.Err() != nil || len(s.sessions) >= s.opts.MaxStreams && !s.displace() {
+		return stateLater, nil
+	}
+
+	ses := &session{conn: newConn(), opened: time.Now()}
+	_, _ = rand.Read(ses.id[:]) // it never fails
+	ses.idle = time.AfterFunc(abandonedAfter, func() { s.end(ses, errAbandoned) })
+	s.sessions[ses.id] = ses
+	s.serving.Go(func() { s.serve(ses, repository) })
+	return stateDone, ses.id[:]
+}
+
+// displace ends the oldest stream that has had no greeting, if there is one: bare requests keep nobody out.
+func (s *Server) displace() bool {
+	var oldest *session
+	for _, ses := range s.sessions {
+		if !ses.greeted && (oldest == nil || ses.opened.Before(oldest.opened)) {
+			oldest = ses
+		}
+	}
+	if oldest != nil {
+		s.forget(oldest, errDisplaced)
+	}
+	return oldest != nil
+}
+
+func (s *Server) end(ses *session, why error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.forget(ses, why)
+}
+
+// forget is end for who holds the lock.
+func (s *Server) forget(ses *session, why error) {
+	delete(s.sessions, ses.id)
+	ses.idle.Stop()
+	ses.end(why)
+}
+
+// carry answers a request about a stream. It waits until ctx ends at most.
+func (s *Server) carry(ctx context.Context, req request, data []byte) (state, []byte) {
+	ses := s.find(ctx, req.stream)
+	if ses == nil {
+		return stateGone, nil
+	}
+
+	var out []byte
+	var err error
+	switch req.verb {
+	case verbSend:
+		err = ses.put(ctx, req.offset, data)
+	case verbReceive:
+		out, err = ses.take(ctx, req.offset, maxBufferBytes)
+	default:
+		s.end(ses, io.ErrUnexpectedEOF) // an orderly end has come in the stream before
+	}
+
+	switch {
+	case err == nil:
+		return stateDone, out
+	case errors.Is(err, io.EOF):
+		return stateEnded, nil
+	case errors.Is(err, errOffset):
+		return stateGone, nil
+	}
+	return stateLater, nil
+}
+
+// find returns the session of a stream, or nil if there is none, or its token holds no longer.
+func (s *Server) find(ctx context.Context, id streamID) *session {
+	s.mu.Lock()
+	ses, token := s.sessions[id], ""
+	if ses != nil {
+		ses.idle.Reset(abandonedAfter)
+		if time.Since(ses.checked) >= tokenCheckEvery {
+			token, ses.checked = ses.token, time.Now()
+		}
+	}
+	s.mu.Unlock()
+
+	if token == "" {
+		return ses
+	}
+	if _, err := s.opts.Token(context.WithoutCancel(ctx), token); err != nil {
+		s.end(ses, err)
+		return nil
+	}
+	return ses
+}
+
+// serve finds out who has opened a stream, and hands it to the handler of its protocol.
+func (s *Server) serve(ses *session, repository string) {
+	config, err := s.inner()
+	if err != nil {
+		s.end(ses, err)
+		return
+	}
+	stream := &Stream{Conn: tls.Server(ses.conn, config), Repository: repository, raw: ses.conn}
+	stream.leave = func(orderly bool) {
+		if !orderly { // otherwise the client has yet to fetch the last bytes
+			s.end(ses, io.ErrClosedPipe)
+		}
+	}
+	defer stream.Close()
+
+	var hello greeting
+	_ = stream.SetDeadline(time.Now().Add(greetingWait)) // it never fails
+	if err := stream.hear(&hello); err != nil {
+		s.end(ses, err)
+		return
+	}
+	from, refusal := s.identify(stream, hello)
+	if refusal == "" {
+		s.mu.Lock()
+		ses.greeted, ses.token, ses.checked = true, hello.Token, time.Now()
+		s.mu.Unlock()
+	}
+	if err := stream.say(reply{Refusal: refusal, Repository: repository}); err != nil || refusal != "" {
+		return
+	}
+
+	_ = stream.SetDeadline(time.Time{})
+	s.opts.Handlers[hello.Protocol](s.life, from, stream)
+}
+
+// identify returns the key that a greeting proves, or why it is refused.
+func (s *Server) identify(stream *Stream, hello greeting) (from key.Public, refusal string) {
+	if s.opts.Handlers[hello.Protocol] == nil {
+		return key.Public{}, refusedProtocol
+	}
+
+	if hello.Token != "" {
+		from, err := s.opts.Token(s.life, hello.Token)
+		switch {
+		case errors.Is(err, ErrToken):
+			return key.Public{}, refusedToken
+		case err != nil:
+			return key.Public{}, refusedInternal
+		}
+		return from, ""
+	}
+
+	from, badKey := key.ParsePublic(hello.Key)
+	signature, badSignature := key.SignatureFromBytes(hello.Signature)
+	binding, err := stream.binding()
+	if cmp.Or(badKey, badSignature, err) != nil || key.Verify(from, domain, object.Hash{}, binding, signature) != nil {
+		return key.Public{}, refusedSignature
+	}
+	return from, ""
+}

@@ -1,0 +1,111 @@
+package local
+
+import (
+	"context"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"aergo/net/problem"
+	"aergo/net/transfer"
+	"aergo/net/tunnel"
+	"aergo/repo/key"
+)
+
+// What a user has for hosts that are reached over HTTPS: a variable, and a file in the home.
+const (
+	tokensVariable, tokensFile           = "AERGO_TOKENS", "tokens"
+	authoritiesVariable, authoritiesFile = "AERGO_AUTHORITIES", "authorities.pem"
+)
+
+// webWay leads over HTTP, through whatever proxies there are.
+type webWay struct {
+	*tunnel.Client
+	to tunnel.Address
+}
+
+func (u User) webWay(typed string, private key.Private) (way, error) {
+	to, err := tunnel.ParseAddress(typed)
+	if err != nil {
+		return nil, err
+	}
+
+	opts := tunnel.ClientOptions{Key: private}
+	if opts.Token, err = u.tokenFor(to.Host()); err != nil {
+		return nil, err
+	}
+	if opts.Authorities, err = u.authorities(); err != nil {
+		return nil, err
+	}
+	return webWay{tunnel.NewClient(to, opts), to}, nil
+}
+
+func (w webWay) open(ctx context.Context, protocol string) (transfer.Stream, string, error) {
+	s, err := w.Open(ctx, protocol)
+	if err != nil {
+		return nil, "", err
+	}
+	if s.Repository == "" {
+		s.Close()
+		return nil, "", unnamed(w.to)
+	}
+	return s, s.Repository, nil
+}
+
+func (u User) getenv(name string) string {
+	if u.Getenv == nil {
+		return ""
+	}
+	return u.Getenv(name)
+}
+
+// tokenFor returns the user's token for HOST or HOST:PORT, or nothing. Each token names its host, so that no
+// other one is shown it.
+func (u User) tokenFor(host string) (string, error) {
+	path := filepath.Join(u.Home, tokensFile)
+	kept, err := os.ReadFile(path)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return "", err
+	}
+
+	for _, source := range [...]struct{ name, text string }{{tokensVariable, u.getenv(tokensVariable)}, {path, string(kept)}} {
+		for i, entry := range strings.Fields(strings.ReplaceAll(source.text, ",", " ")) {
+			token, at, _ := strings.Cut(entry, "@")
+			if token == "" || at == "" { // the message does not show what may be a secret
+				return "", problem.Usagef("write each as TOKEN@HOST, as in aergo-...@"+host, "%s: entry %d is not a token with its host", source.name, i+1)
+			}
+			if strings.EqualFold(at, host) {
+				return token, nil
+			}
+		}
+	}
+	return "", nil
+}
+
+// authorities returns those of the system together with the user's own, or nil if the user has none.
+func (u User) authorities() (*x509.CertPool, error) {
+	path, named := filepath.Join(u.Home, authoritiesFile), u.getenv(authoritiesVariable)
+	if named != "" {
+		path = u.path(named)
+	}
+	text, err := os.ReadFile(path)
+	if named == "" && errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, fmt.Errorf("the certificates of authorities cannot be read: %w", err)
+	}
+
+	pool, err := x509.SystemCertPool()
+	if err != nil {
+		pool = x509.NewCertPool() // a system without any
+	}
+	if !pool.AppendCertsFromPEM(text) {
+		return nil, problem.Usagef("openssl x509 -inform der -in FILE writes a certificate as PEM", "%s holds no certificate in PEM", path)
+	}
+	return pool, nil
+}
