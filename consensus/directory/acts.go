@@ -20,7 +20,7 @@ func (d *Directory) MayAct(k Key, name string, now func() uint64) error {
 	}
 	record, known := d.Record(k)
 	i := d.identities[record.Identity]
-	isCurrent := known && i != nil && i.Key == k
+	isCurrent := known && i != nil && record.State == Current
 	if isServer := isCurrent && i.Kind == Server; record.State != Revoked && !isServer && d.anyoneWrites() {
 		return nil // which takes no identity
 	}

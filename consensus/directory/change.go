@@ -24,13 +24,16 @@ var (
 	ErrNameTaken = errors.New("name is taken")
 )
 
-// Change is one change of a Directory. Exactly one field is set.
+// Change is one change of a Directory. Exactly one field is set, Kept aside.
 type Change struct {
 	Add    *Identity // new identity, or new roles, addresses and validity of a known one
 	Grant  *Grant    // with None to revoke a grant
 	Revoke string    // name of the identity whose key is revoked; Rotate can give it another one
 	Rotate *Rotation
 	Limit  *Limit
+	Attach *KeyOf // a further key of a client
+	Detach *KeyOf // revokes one of several keys
+	Kept   bool   // with Add, Rotate and Attach: a host keeps the new key
 
 	// Found makes a network. The changes below it need one.
 
@@ -89,10 +92,18 @@ type author struct {
 	founded  bool
 	allotted map[string]uint64
 	standing map[string]bool
+
+	kept bool // of the change at hand
 }
 
 func (a *author) specs(c Change) ([]table.Spec, error) {
+	a.kept = c.Kept
+
 	switch {
+	case c.Attach != nil:
+		return a.attach(*c.Attach)
+	case c.Detach != nil:
+		return a.detach(*c.Detach)
 	case c.Add != nil:
 		return a.add(*c.Add)
 	case c.Grant != nil:
@@ -281,6 +292,9 @@ func identitySpec(i Identity) table.Spec {
 func (a *author) keySpec(k Key, name string, state KeyState, until uint64) table.Spec {
 	fields := []value.Field{
 		text(fieldIdentity, name), text(fieldState, string(state)), {Name: fieldChanged, Enc: value.AppendUint(nil, a.height)},
+	}
+	if old := a.keys[k]; old != nil && old.Kept || old == nil && a.kept && state == Current {
+		fields = append(fields, value.Field{Name: fieldKept, Enc: value.AppendBool(nil, true)})
 	}
 	if until != 0 {
 		fields = append(fields, value.Field{Name: fieldUntil, Enc: value.AppendUint(nil, until)})

@@ -19,6 +19,8 @@ func Check(founder Key, before, after *View, height uint64) error {
 		case now.Identity != old.Identity:
 			return fmt.Errorf("%w: key %x changes hands", ErrInvalid, k[:4])
 		case *now == *old:
+		case now.Kept != old.Kept:
+			return fmt.Errorf("%w: key %x is kept by another than before", ErrInvalid, k[:4])
 		case old.State == now.State, old.State == Revoked, now.State == Current:
 			return fmt.Errorf("%w: key %x cannot become %s again", ErrInvalid, k[:4], now.State)
 		}
@@ -53,6 +55,8 @@ func (v *View) checkOwner(founder Key) error {
 		return fmt.Errorf("%w: the owner's key is revoked; it can be rotated", ErrInvalid)
 	case i.Since != 0 || i.Until != 0:
 		return fmt.Errorf("%w: the owner is valid always", ErrInvalid)
+	case len(v.currentKeys(i.Name)) > 1:
+		return fmt.Errorf("%w: the owner has one key", ErrInvalid)
 	}
 	return nil
 }

@@ -6,8 +6,8 @@ import (
 )
 
 // Contracts know people by their names, so who gets a name gets all that it owns. From KeepsNames on a name
-// stays with its first holder: it takes a rotation, which is an administrator's word that the person is the
-// same, to give it another key.
+// stays with its first holder: it takes a rotation, or a further key beside one that counts, to give it
+// another key. Either is an administrator's word that the person is the same.
 
 // KeepsNames is the first edition whose blocks of a Directory give no name to another person, may set limits,
 // and may follow the upstream Directory.
@@ -39,6 +39,8 @@ func (d *Directory) Allows(edition uint64, c Change) error {
 	}
 
 	switch {
+	case c.Attach != nil, c.Detach != nil, c.Kept:
+		return fmt.Errorf("further keys, and keys that a host keeps: %w", ErrEdition)
 	case c.Limit != nil:
 		return fmt.Errorf("limit of steps: %w", ErrEdition)
 	case c.amends():
@@ -115,6 +117,8 @@ func (d *Directory) CheckEdition(edition uint64, after *View) error {
 		switch {
 		case edition < KeepsNames && r.Replaces != Key{}:
 			return fmt.Errorf("%w: key %x replaces another one in a block of edition %d", ErrInvalid, k[:4], edition)
+		case edition < KeepsNames && (r.Kept || after.isFurther(r)):
+			return fmt.Errorf("%w: key %x is kept, or a further one, in a block of edition %d", ErrInvalid, k[:4], edition)
 		case edition < KeepsNames, d.keys[k] != nil:
 			continue
 		}
@@ -141,6 +145,9 @@ func (d *Directory) misgiven(after *View, r *KeyRecord, held bool) string {
 	}
 
 	if old := after.keys[current]; old != nil && old.State == Rotated {
+		return ""
+	}
+	if old := after.keys[current]; old != nil && old.State == Current && r.State == Current {
 		return ""
 	}
 	if old := d.keys[r.Replaces]; old != nil && old.Identity == name && current == (Key{}) {

@@ -48,6 +48,7 @@ const (
 	fieldState      = "state"
 	fieldChanged    = "changed"
 	fieldReplaces   = "replaces"
+	fieldKept       = "kept"
 	fieldMay        = "may"
 	fieldValue      = "value"
 	fieldAmount     = "amount"
@@ -175,6 +176,7 @@ func (v *View) keyRow(comps []rowkey.Component, r row) error {
 	k := &KeyRecord{
 		Key: Key(b), Identity: fields.text(fieldIdentity), State: KeyState(fields.text(fieldState)),
 		Changed: fields.uint(fieldChanged), Until: fields.uint(fieldUntil), Replaces: Key(fields.hash(fieldReplaces)),
+		Kept: fields.flag(fieldKept),
 	}
 	if err := fields.end(); err != nil {
 		return fmt.Errorf("key %x: %w", b[:4], err)
@@ -254,14 +256,15 @@ func (g *Grant) brokenRule() string {
 }
 
 // check returns an error if rows contradict each other. Each key belongs to an identity, and the
-// key of an identity is the current one of its keys.
+// key of an identity is a current one of its keys. Only a client has further ones.
 func (v *View) check() error {
 	for _, k := range v.keys {
 		i := v.identities[k.Identity]
 		if i == nil {
 			return fmt.Errorf("key %x is of %q, who is not known", k.Key[:4], k.Identity)
 		}
-		if (k.State == Current) != (i.Key == k.Key) {
+		further := k.State == Current && i.Key != Key{} && i.Kind == Client
+		if (k.State == Current) != (i.Key == k.Key) && !further {
 			return fmt.Errorf("key %x of %s is %s, and the identity says otherwise", k.Key[:4], k.Identity, k.State)
 		}
 	}

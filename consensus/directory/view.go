@@ -74,7 +74,7 @@ const (
 type Identity struct {
 	Name      string
 	Kind      Kind
-	Key       Key      // current key; zero if it was revoked
+	Key       Key      // the first of its current keys; zero if it was revoked
 	Roles     []string // ascending
 	Addresses []string // addresses of a server, ascending
 	Since     uint64   // beginning of its validity in milliseconds since 1970; 0 for no limit
@@ -94,7 +94,8 @@ type KeyRecord struct {
 	Changed  uint64 // height of the Directory block that set its state
 	Until    uint64 // last time, in milliseconds, at which blocks accept batches that a rotated key signed before the rotation
 
-	Replaces Key `json:",omitzero"` // revoked key that a rotation has replaced by this one; zero for none
+	Replaces Key  `json:",omitzero"` // revoked key that a rotation has replaced by this one; zero for none
+	Kept     bool `json:",omitzero"` // a host keeps it, and signs with it for the identity
 }
 
 // Grant gives a permission on branches.

@@ -56,12 +56,20 @@ const keySuffix = ".key"
 // its own: several of them, in several processes, may use one folder.
 type Keyring struct {
 	fs billy.Filesystem
+
+	guest    string // see With
+	guestKey Private
 }
 
 // NewKeyring returns the keyring in the root of fs. The folder need not exist yet. On
 // disk, fs must be osfs.New(dir, osfs.WithBoundOS()): other kinds hide Sync, and then
 // nothing is durable.
 func NewKeyring(fs billy.Filesystem) *Keyring { return &Keyring{fs: fs} }
+
+// With returns a keyring whose Load gives a key for a name, whatever the folder has. Nothing is written.
+func (k *Keyring) With(name string, priv Private) *Keyring {
+	return &Keyring{fs: k.fs, guest: name, guestKey: priv}
+}
 
 // Create makes a key for a new identity and returns it when its file is durable. random
 // is as in Generate. The error wraps ErrBadName or ErrExists.
@@ -100,6 +108,9 @@ func (k *Keyring) Load(ctx context.Context, name string) (Private, error) {
 	}
 	if err := ctx.Err(); err != nil {
 		return Private{}, fmt.Errorf("key %s: %w", name, err)
+	}
+	if name == k.guest {
+		return k.guestKey, nil
 	}
 	path := name + keySuffix
 	inside, priv, err := ReadFile(k.fs, path)

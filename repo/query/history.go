@@ -301,6 +301,8 @@ type Blamed struct {
 	Author object.Identity
 	Batch  object.Hash
 	Note   string // the batch's message
+
+	SignedByHost bool `json:",omitzero"` // with a key that it keeps for the author
 }
 
 // Blame finds, for every field of a row, the block and the batch that have set the value it has at a revision. It walks
@@ -429,6 +431,7 @@ func setBlame(ctx context.Context, r *plumbing.Repository, b branch.Block, k []b
 		for _, i := range fields {
 			if t.field == out[i].Field || t.field == "" {
 				out[i].Author, out[i].Batch, out[i].Note, out[i].Time = t.batch.Author, t.batch.ID, t.batch.Message, exchange.TimeOf(t.batch.TimeMillis)
+				out[i].SignedByHost = r.Loaded().Directory.IsKept(t.batch.Author.Key)
 			}
 		}
 	}

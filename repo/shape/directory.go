@@ -51,9 +51,10 @@ type Identity struct {
 // KeyRecord is what became of a key.
 type KeyRecord struct {
 	Key    string     `json:"key"`
-	State  string     `json:"state"`  // current, rotated or revoked
-	Height uint64     `json:"height"` // of the Directory block that says so
-	Until  *time.Time `json:"until"`  // to when a rotated key counts for what was marked before
+	State  string     `json:"state"`          // current, rotated or revoked
+	Height uint64     `json:"height"`         // of the Directory block that says so
+	Until  *time.Time `json:"until"`          // to when a rotated key counts for what was marked before
+	Kept   bool       `json:"kept,omitempty"` // a host keeps it, and signs with it for the identity
 }
 
 // Grant permits something.
@@ -79,7 +80,7 @@ func OfDirectory(d repo.DirectoryInfo) Directory {
 		}
 		for _, k := range d.Keys {
 			if k.Identity == i.Name {
-				j.Keys = append(j.Keys, KeyRecord{hex.EncodeToString(k.Key[:]), string(k.State), k.Changed, moment(k.Until)})
+				j.Keys = append(j.Keys, KeyRecord{hex.EncodeToString(k.Key[:]), string(k.State), k.Changed, moment(k.Until), k.Kept})
 			}
 		}
 		out.Identities = append(out.Identities, j)

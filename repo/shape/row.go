@@ -153,12 +153,15 @@ type Blamed struct {
 	Author  string          `json:"author"`
 	Batch   object.Hash     `json:"batch"`
 	Message string          `json:"message"`
+
+	SignedByHost bool `json:"signed_by_host,omitempty"` // with a key that it keeps for the author
 }
 
 // OfBlamed is the shape of who gave a field its value.
 func OfBlamed(b repo.Blamed) Blamed {
 	return Blamed{
 		Field: b.Field, Value: Value(b.Value), Block: b.Block, Height: b.Height, Time: b.Time, Author: b.Author.Name, Batch: b.Batch, Message: b.Note,
+		SignedByHost: b.SignedByHost,
 	}
 }
 

@@ -45,7 +45,11 @@ func (a Commands) blame(ctx context.Context, tableName, key, at string) error {
 				}
 				continue
 			}
-			t.Row(b.Field, cli.Plain(b.Value), b.Block.Short(), cli.When(b.Time), b.Author.Name, cli.FirstLine(b.Note))
+			author := b.Author.Name
+			if b.SignedByHost {
+				author += " (signed by the host)"
+			}
+			t.Row(b.Field, cli.Plain(b.Value), b.Block.Short(), cli.When(b.Time), author, cli.FirstLine(b.Note))
 		}
 		return t.Close()
 	})

@@ -1,0 +1,77 @@
+package directory
+
+import (
+	"fmt"
+	"slices"
+
+	"aergo/contract/table"
+	"aergo/contract/value"
+	rowkey "aergo/repo/state/key"
+)
+
+// From KeepsNames on a client may have further keys beside the one in its row: one that a host keeps, and one
+// for each machine. All stand for the same person, so who counts people goes by names.
+
+// KeyOf is a key of an identity.
+type KeyOf struct {
+	Name string
+	Key  Key
+}
+
+// IsKept says whether a host keeps a key, by the nearest Directory that knows it: this one, or one upstream.
+func (d *Directory) IsKept(k Key) bool {
+	for at := d; at != nil; at = at.Source() {
+		if r := at.keys[k]; r != nil {
+			return r.Kept
+		}
+	}
+	return false
+}
+
+// isFurther says whether a key counts beside the first one of its identity.
+func (v *View) isFurther(r *KeyRecord) bool {
+	i := v.identities[r.Identity]
+	return r.State == Current && i != nil && i.Key != r.Key
+}
+
+// currentKeys returns the keys of an identity that count, the oldest first.
+func (v *View) currentKeys(name string) []KeyRecord {
+	return slices.DeleteFunc(v.Keys(name), func(r KeyRecord) bool { return r.State != Current })
+}
+
+func (a *author) attach(k KeyOf) ([]table.Spec, error) {
+	switch known := a.identities[k.Name]; {
+	case k.Name == a.Owner.Name, known != nil && known.Kind == Server:
+		return nil, fmt.Errorf("identity %s: %w: the owner and servers have one key", k.Name, ErrBadChange)
+	case known == nil:
+		return nil, fmt.Errorf("%q: %w", k.Name, ErrUnknown)
+	case known.Key == Key{}:
+		return nil, fmt.Errorf("identity %s: %w: its key is revoked", k.Name, ErrBadChange)
+	case k.Key == Key{}:
+		return nil, fmt.Errorf("identity %s: %w: it needs a key", k.Name, ErrBadChange)
+	}
+
+	if err := a.free(k.Key, k.Name); err != nil {
+		return nil, err
+	}
+	return []table.Spec{a.keySpec(k.Key, k.Name, Current, 0)}, nil
+}
+
+func (a *author) detach(k KeyOf) ([]table.Spec, error) {
+	if r := a.keys[k.Key]; r == nil || r.Identity != k.Name || r.State != Current {
+		return nil, fmt.Errorf("key %x: %w: it is no current key of %s", k.Key[:4], ErrBadChange, k.Name)
+	}
+	specs := []table.Spec{a.keySpec(k.Key, k.Name, Revoked, 0)}
+	if a.identities[k.Name].Key != k.Key {
+		return specs, nil
+	}
+
+	// The newest of the others becomes the first.
+	others := slices.DeleteFunc(a.currentKeys(k.Name), func(r KeyRecord) bool { return r.Key == k.Key })
+	if len(others) == 0 {
+		return nil, fmt.Errorf("key %x: %w: it is the last one of %s", k.Key[:4], ErrBadChange, k.Name)
+	}
+	first := value.Field{Name: fieldKey, Enc: value.AppendBytes(nil, others[len(others)-1].Key[:])}
+	row := []rowkey.Component{rowkey.Text(k.Name)}
+	return append(specs, table.Spec{Code: table.Put, Table: tableIdentities, Key: row, Fields: []value.Field{first}}), nil
+}

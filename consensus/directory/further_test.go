@@ -1,0 +1,78 @@
+package directory
+
+import (
+	"errors"
+	"testing"
+
+	"aergo/internal/test/must"
+)
+
+func kept(r KeyRecord) KeyRecord {
+	r.Kept = true
+	return r
+}
+
+func TestFurtherKeysStandForThePerson(t *testing.T) {
+	d := foundedBy(1, "ada", nil, held(2, "ben", Current), kept(held(3, "ben", Current)), held(4, "ben", Revoked))
+	d.grants = []Grant{{"ben", "*", Write}}
+	must.Do(t, d.check())
+
+	for n, counts := range map[byte]bool{2: true, 3: true, 4: false} {
+		k := keyOf(n)
+		if acts := d.MayAct(k, "ben", nil) == nil; acts != counts || d.MayWrite(k, 0) != counts || d.Bearer(k).Name != "ben" {
+			t.Errorf("key %d: acts %v, writes %v, is %q", n, acts, d.MayWrite(k, 0), d.Bearer(k).Name)
+		}
+	}
+	if clone := foundedBy(9, "cyd", d); !clone.IsKept(keyOf(3)) || clone.IsKept(keyOf(2)) {
+		t.Error("a clone does not know which key the host keeps")
+	}
+}
+
+func TestFurtherAndKeptKeysNeedTheirEdition(t *testing.T) {
+	ben := held(2, "ben", Current)
+	d := foundedBy(1, "ada", nil, ben)
+	for name, after := range map[string]*View{
+		"a further one": viewOf(held(3, "ben", Current), ben), "another first one": viewOf(ben, held(3, "ben", Current)),
+		"a kept one": viewOf(ben, kept(held(3, "cyd", Current))),
+	} {
+		if err := d.CheckEdition(KeepsNames, after); err != nil {
+			t.Errorf("%s: %v", name, err)
+		}
+		if err := d.CheckEdition(KeepsNames-1, after); !errors.Is(err, ErrInvalid) {
+			t.Errorf("%s, in edition 1: error is %v", name, err)
+		}
+	}
+}
+
+func TestWhoHasOneKey(t *testing.T) {
+	server := viewOf(held(2, "hal", Current), held(3, "hal", Current))
+	server.identities["hal"].Kind = Server
+	if server.check() == nil {
+		t.Error("a server has two keys")
+	}
+	if err := viewOf(held(1, "ada", Current), held(3, "ada", Current)).checkOwner(keyOf(1)); !errors.Is(err, ErrInvalid) {
+		t.Errorf("the owner has two keys: error is %v", err)
+	}
+
+	revoked := held(2, "ben", Revoked)
+	revoked.Changed = 2
+	if err := Check(keyOf(1), viewOf(kept(held(2, "ben", Current))), viewOf(revoked), 2); !errors.Is(err, ErrInvalid) {
+		t.Errorf("a kept key hides that it was: error is %v", err)
+	}
+}
+
+func TestChangesOfFurtherKeysThatMakeNoSense(t *testing.T) {
+	d := foundedBy(1, "ada", nil, held(2, "ben", Current), held(3, "gone", Revoked))
+	for name, c := range map[string]Change{
+		"for the owner":    {Attach: &KeyOf{"ada", keyOf(9)}},
+		"for nobody":       {Attach: &KeyOf{"eve", keyOf(9)}},
+		"for who has left": {Attach: &KeyOf{"gone", keyOf(9)}},
+		"another's":        {Attach: &KeyOf{"ben", keyOf(3)}},
+		"the last one":     {Detach: &KeyOf{"ben", keyOf(2)}},
+		"not his":          {Detach: &KeyOf{"ben", keyOf(3)}},
+	} {
+		if _, err := d.Specs(c); err == nil {
+			t.Errorf("%s: no error", name)
+		}
+	}
+}
