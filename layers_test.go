@@ -82,7 +82,7 @@ func house() []room {
 		},
 		{
 			path:    "cmd/aergo/care",
-			below:   []string{"repo/contents", "repo/folder", "cmd/aergo/cli", "cmd/aergo/ui", "repo/shape", "repo/backup", "repo/archive", "repo", "repo/ref", "repo/store", "repo/object"},
+			below:   []string{"repo/health", "repo/durable", "repo/contents", "repo/folder", "cmd/aergo/cli", "cmd/aergo/ui", "repo/shape", "repo/backup", "repo/archive", "repo", "repo/ref", "repo/store", "repo/object"},
 			outside: []string{cobra},
 		},
 		{
@@ -124,7 +124,7 @@ func house() []room {
 		{
 			path: "cmd/aergo/network",
 			below: []string{
-				"net/daemon/setting", "repo/folder",
+				"repo/health", "net/daemon/setting", "repo/folder",
 				"cmd/aergo/cli", "cmd/aergo/ui", "net/localnet", "net/localweb", "net/daemon", "repo/local", "net/peer", "repo/shape", "repo", "consensus/lightclient", "consensus/directory", "contract/table/format", "repo/ref", "repo/key", "repo/state/key", "repo/object",
 			},
 			outside: []string{cobra},
@@ -144,16 +144,25 @@ func house() []room {
 		{path: "cmd/aergo/demo"},
 		{path: "cmd/aergo/habit"},
 		{path: "cmd/aergo/ui", below: []string{"repo/words"}, outside: []string{lipgloss, ansi, term, termenv}},
-		{path: "net/localweb", below: []string{"net/gateway", "repo", "repo/ref", "repo/object"}, tests: []string{"repo/key", chromedp}},
+		{path: "net/localweb", below: []string{"net/gateway/networkpage", "net/gateway", "repo", "repo/ref", "repo/object"}, tests: []string{"repo/key", chromedp}},
 		{
 			path:  "net/localnet",
 			below: []string{"net/daemon", "repo/local", "net/rpc", "net/peer", "consensus/directory", "repo", "repo/key", "testdata/multicodec"},
 		},
 		{
 			path:    "net/daemon",
-			below:   []string{"net/tunnel", "net/daemon/service", "net/daemon/setting", "net/postgres", "net/postgres/database", "repo/edit", "repo/mempool", "repo/folder", "net/gateway", "net/rpc", "net/replica", "net/gossip", "net/problem", "net/peer", "net/transfer", "consensus/directory", "repo/shape", "repo/replicated", "repo", "repo/maintain", "repo/govern", "repo/erasure", "repo/key", "repo/lock", "repo/ref", "repo/durable", "repo/object"},
+			below:   []string{"net/tunnel", "net/monitor", "net/gateway/networkpage", "repo/health", "net/daemon/service", "net/daemon/setting", "net/postgres", "net/postgres/database", "repo/edit", "repo/mempool", "repo/folder", "net/gateway", "net/rpc", "net/replica", "net/gossip", "net/problem", "net/peer", "net/transfer", "consensus/directory", "repo/shape", "repo/replicated", "repo", "repo/maintain", "repo/govern", "repo/erasure", "repo/key", "repo/lock", "repo/ref", "repo/durable", "repo/object"},
 			outside: []string{billy, metrics},
 			tests:   []string{"repo/filetable", "repo/sqledit", "repo/plumbing", "branch", "contract/table", "contract/value", "repo/state/key", pgx},
+		},
+		{
+			path:  "net/gateway/networkpage",
+			below: []string{"net/gateway", "repo/shape", "repo", "repo/health"},
+		},
+		{
+			path:    "net/monitor",
+			below:   []string{"net/replica", "consensus/directory", "repo", "repo/health", "repo/mempool", "repo/stages", "repo/key", "repo/durable", "repo/object"},
+			outside: []string{billy, metrics},
 		},
 		{path: "net/daemon/service", below: []string{"net/gateway", "net/daemon/setting", "repo", "repo/object"}},
 		{path: "net/daemon/setting", below: []string{"net/problem"}, outside: []string{toml}},
@@ -273,7 +282,7 @@ func house() []room {
 		},
 		{
 			path:  "repo/shape",
-			below: []string{"repo", "repo/filetable", "contract/rule", "contract/engine", "consensus/lightclient", "consensus/directory", "contract/table", "contract/table/format", "contract/value", "repo/ref", "repo/state/key", "repo/object"},
+			below: []string{"repo/health", "repo", "repo/filetable", "contract/rule", "contract/engine", "consensus/lightclient", "consensus/directory", "contract/table", "contract/table/format", "contract/value", "repo/ref", "repo/state/key", "repo/object"},
 		},
 		{
 			path: "repo/replicated",
@@ -318,6 +327,11 @@ func house() []room {
 				"repo/words", "repo/filetable", "repo/contents", "contract/table", "contract/value", "repo/govern", "repo/mempool", "repo/redact", "repo/edit", "repo/explain", "repo/query", "repo/finality", "repo/walk", "repo/plumbing", "repo/exchange", "merge", "branch", "repo/erasure", "consensus/lightclient", "consensus/directory", "repo/state", "repo/state/key", "repo/lock", "repo/ref", "repo/key", "repo/store", "repo/durable", "repo/object",
 			},
 			outside: []string{billy},
+		},
+		{
+			path:  "repo/health",
+			below: []string{"repo/govern", "repo/words"},
+			tests: []string{"consensus/directory"},
 		},
 		{
 			path: "repo/govern",

@@ -22,7 +22,7 @@ import (
 	"aergo/repo/object"
 )
 
-func get(t *testing.T, url string) (int, string) {
+func get(t testing.TB, url string) (int, string) {
 	t.Helper()
 	resp, err := http.Get(url)
 	must.Do(t, err)

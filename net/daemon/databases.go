@@ -17,6 +17,7 @@ import (
 	"aergo/repo/edit"
 	"aergo/repo/key"
 	"aergo/repo/maintain"
+	"aergo/repo/mempool"
 	"aergo/repo/object"
 	"aergo/repo/ref"
 )
@@ -191,6 +192,9 @@ func (g *guest) Write(ctx context.Context, r *repo.Repo, branch ref.Name, messag
 	return out, database.Outcome(submitted)
 }
 
+// statementPatience is how long a statement waits for a busy network. Clients of Postgres know no time to wait.
+const statementPatience = 10 * time.Second
+
 // submit signs what fn writes, and has the branch accept it. Several transactions go into a block at once, so that none is
 // applied without the others. The status is zero if nothing would change.
 func (g *guest) submit(ctx context.Context, r *repo.Repo, branch ref.Name, message string, fn func(*edit.Script) error) (repo.Prepared, repo.Submitted, error) {
@@ -211,7 +215,10 @@ func (g *guest) submit(ctx context.Context, r *repo.Repo, branch ref.Name, messa
 	var submitted repo.Submitted
 	switch {
 	case out.Transactions == 1:
-		submitted, err = served{g.d, g.repository}.Submit(ctx, s)
+		err = mempool.Retry(ctx, statementPatience, nil, func() (err error) {
+			submitted, err = served{g.d, g.repository}.Submit(ctx, s)
+			return err
+		})
 	case r.IsDelegated(): // its blocks decide each transaction by itself, on a state that nobody knows yet
 		return out, submitted, database.NotOne(out.Transactions)
 	default:

@@ -12,6 +12,7 @@ import (
 
 	"aergo/net/daemon/service"
 	"aergo/net/gateway"
+	"aergo/net/gateway/networkpage"
 	"aergo/repo"
 	"aergo/repo/object"
 )
@@ -38,6 +39,7 @@ type listener struct {
 func newHosting(d *Daemon) *hosting {
 	h := &hosting{d: d, ready: make(chan struct{})}
 	h.ctx, h.cancel = context.WithCancel(context.Background())
+	h.Show(networkpage.Part(d.visitedNetwork))
 	return h
 }
 

@@ -8,8 +8,10 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/collectors"
 
+	"aergo/net/monitor"
 	"aergo/net/transfer"
 	"aergo/repo"
+	"aergo/repo/mempool"
 )
 
 // metrics are what a daemon counts, in a registry of its own.
@@ -71,6 +73,7 @@ func newMetrics(d *Daemon) *metrics {
 			height: prometheus.NewDesc("aergo_branch_height", "Height of a branch of a repository that is open.", []string{"repository", "branch"}, nil),
 			pool:   prometheus.NewDesc("aergo_pool_transactions", "Transactions pending on a branch.", []string{"repository", "branch"}, nil),
 		},
+		monitor.Collector(d.samples),
 		collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	return m
 }
@@ -90,6 +93,7 @@ func outcome(err error) string {
 	}{
 		{transfer.ErrDenied, "denied"}, {transfer.ErrBusy, "busy"}, {transfer.ErrTooLarge, "too-large"}, {transfer.ErrProtocol, "protocol"},
 		{transfer.ErrCut, "cut"}, {context.Canceled, "stopped"}, {repo.ErrNoRepository, "no-repository"}, {repo.ErrConflict, "conflict"},
+		{mempool.ErrBusy, "busy"},
 	} {
 		if errors.Is(err, o.is) {
 			return o.word

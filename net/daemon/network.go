@@ -12,6 +12,7 @@ import (
 
 	"aergo/consensus/directory"
 	"aergo/net/gossip"
+	"aergo/net/monitor"
 	"aergo/net/peer"
 	"aergo/net/replica"
 	"aergo/net/transfer"
@@ -34,6 +35,8 @@ type networks struct {
 	open   map[string]*membership // by the repository's name; nil if the node is not there yet
 	failed map[string]bool        // whose node has ended by an error, and is tried again
 	came   chan struct{}          // closed, and replaced, when one of these changes
+
+	monitors map[string]*monitor.Monitor // for each of open
 }
 
 // membership is the daemon's part in one network.
@@ -65,7 +68,7 @@ const restartPause = time.Second
 // startNetworks begins to take part in the networks of the repositories, and goes on looking for
 // new ones.
 func (d *Daemon) startNetworks() error {
-	n := &networks{d: d, open: map[string]*membership{}, failed: map[string]bool{}, came: make(chan struct{})}
+	n := &networks{d: d, open: map[string]*membership{}, failed: map[string]bool{}, came: make(chan struct{}), monitors: map[string]*monitor.Monitor{}}
 	n.ctx, n.cancel = context.WithCancel(context.Background())
 	if err := n.look(); err != nil {
 		n.cancel()
@@ -116,14 +119,17 @@ func (n *networks) begin(name string) {
 	}
 	n.open[name] = nil            // not ready yet
 	n.d.repositories.Forget(name) // which may have been its owner's alone until now
+	watcher := monitor.New(n.d.log.With("repository", name))
+	n.monitors[name] = watcher
 	n.all.Go(func() {
 		for n.ctx.Err() == nil {
-			err := n.d.repositories.Use(n.ctx, name, func(r *repo.Repo) error { return n.run(name, r) })
+			err := n.d.repositories.Use(n.ctx, name, func(r *repo.Repo) error { return n.run(name, r, watcher) })
 			if errors.Is(err, repo.ErrNoRepository) {
 				break
 			}
 			if err != nil && n.ctx.Err() == nil {
 				n.d.log.Error("network", "repository", name, "error", err.Error())
+				watcher.Fail(err)
 				n.ended(name)
 			}
 			pause(n.ctx, restartPause)
@@ -132,6 +138,7 @@ func (n *networks) begin(name string) {
 		defer n.mu.Unlock()
 		delete(n.open, name)
 		delete(n.failed, name)
+		delete(n.monitors, name)
 	})
 }
 
@@ -145,7 +152,7 @@ func pause(ctx context.Context, d time.Duration) {
 }
 
 // run takes part in a network as long as the repository is there.
-func (n *networks) run(name string, r *repo.Repo) error {
+func (n *networks) run(name string, r *repo.Repo, watcher *monitor.Monitor) error {
 	m := &membership{d: n.d, name: name, repo: r, log: n.d.log.With("repository", name), changed: make(chan struct{}, 1)}
 	options, err := m.options(n.ctx)
 	if err != nil {
@@ -163,6 +170,11 @@ func (n *networks) run(name string, r *repo.Repo) error {
 	}
 	defer func() { _ = m.net.Close() }()
 	defer replicated.Machine{Repo: r}.LeaveSealing()() // who sees the node may submit at once, before it runs
+	stopWatching, err := watcher.Watch(n.ctx, monitor.Node{Repo: r, Status: m.node.Status, Peers: m.peers})
+	if err != nil {
+		return err
+	}
+	defer stopWatching()
 	n.set(name, m)
 	defer n.set(name, nil)
 	ctx, cancel := context.WithCancel(n.ctx)

@@ -3,89 +3,62 @@ package daemon
 import (
 	"cmp"
 	"context"
+	"maps"
 	"slices"
 	"time"
 
-	"aergo/consensus/directory"
-	"aergo/net/replica"
+	"aergo/net/gateway"
+	"aergo/net/monitor"
 	"aergo/repo"
-	"aergo/repo/key"
 )
 
-// info says where the network stands: what the files of a repository tell, and what the node
-// knows. A node that has just begun, or is about to end, tells no more than the files.
-func (m *membership) info(ctx context.Context, r *repo.Repo) (repo.NetworkInfo, error) {
-	out, err := r.Network(ctx)
-	if err != nil {
-		return out, err
+// info says where the network of a repository stands: all of it if the daemon is a node, or tries to be.
+func (n *networks) info(ctx context.Context, name string, r *repo.Repo) (repo.NetworkInfo, error) {
+	if m := n.monitorsNow()[name]; m != nil {
+		return m.Info(ctx, r)
 	}
-	soon, cancel := context.WithTimeout(ctx, statusWait)
-	defer cancel()
-	s, err := m.node.Status(soon)
-	if err != nil {
-		out.Joining = true
-		return out, ctx.Err()
-	}
-	d, err := r.Directory(ctx)
-	if err != nil {
-		return out, err
-	}
-	names := map[key.Public]string{}
-	for _, k := range d.Keys {
-		names[k.Key] = k.Identity
-	}
-	out.Running, out.Self, out.Seated = true, names[s.Self], m.node.Seated()
-	out.Slot, out.Round, out.Term = s.Now, s.Round, s.Term
-	out.Height, out.Final = s.HeadHeight, s.Status.FinalHeight
-	out.Rests, out.Waits, out.Handover = s.Rests, s.Waits, s.Handover
-	if s.Now > 0 {
-		protocol, err := r.Protocol(ctx)
-		if err != nil {
-			return out, err
-		}
-		out.SlotBegan = time.UnixMilli(int64(protocol.Genesis().StartOf(s.Now))).UTC()
-	}
-	for _, k := range s.Coming {
-		out.Coming = append(out.Coming, names[k])
-	}
-	out.Delegates = delegates(s, names)
-	out.Peers = m.peers()
-	return out, nil
+	return r.Network(ctx)
 }
 
-// statusWait is how long a node is asked where it stands before the files have to do.
-const statusWait = time.Second
+// monitorsNow returns the monitors of all networks, by the names of their repositories.
+func (n *networks) monitorsNow() map[string]*monitor.Monitor {
+	if n == nil {
+		return nil
+	}
 
-// delegates lists who sits, and who can be elected, most votes first.
-func delegates(s replica.Status, names map[key.Public]string) []repo.NetworkDelegate {
-	var all []repo.NetworkDelegate
-	at := map[key.Public]int{}
-	for _, c := range s.Candidates {
-		at[c.Key] = len(all)
-		all = append(all, repo.NetworkDelegate{Name: names[c.Key], Key: directory.Key(c.Key), Weight: c.Weight, Resigned: c.Resigned, Jailed: c.Jailed})
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return maps.Clone(n.monitors)
+}
+
+// samples returns how all networks were a moment ago, by the names of their repositories.
+func (d *Daemon) samples() map[string]monitor.Sample {
+	if !d.Ready() {
+		return nil // d.networks may not be set yet
 	}
-	for _, seat := range s.Seats {
-		i, known := at[seat.Key]
-		if !known {
-			i, at[seat.Key] = len(all), len(all)
-			all = append(all, repo.NetworkDelegate{Name: names[seat.Key], Key: directory.Key(seat.Key)})
-		}
-		one := &all[i]
-		one.Sits, one.Lost, one.Missed, one.Jailed = true, seat.Lost, seat.Missed, one.Jailed || seat.Jailed
-		if seat.Place < 0 && seat.ExcludeTo > s.Round { // not all whom a round could do without are left out
-			one.Excluded = seat.ExcludeTo
-		}
+
+	all := map[string]monitor.Sample{}
+	for name, m := range d.networks.monitorsNow() {
+		all[name] = m.Latest()
 	}
-	for _, k := range s.Next {
-		if i, known := at[k]; known {
-			all[i].Comes = !all[i].Sits
-		}
-	}
-	slices.SortStableFunc(all, func(a, b repo.NetworkDelegate) int {
-		return cmp.Or(cmp.Compare(b.Weight, a.Weight), cmp.Compare(a.Name, b.Name))
-	})
 	return all
 }
+
+// visitedNetwork implements networkpage.Ask.
+func (d *Daemon) visitedNetwork(v gateway.Visit) (n repo.NetworkInfo, err error) {
+	if !d.Ready() {
+		return n, repo.ErrClosed
+	}
+
+	err = d.repositories.Use(v.Context(), v.Name(), func(r *repo.Repo) error {
+		n, err = d.networks.info(v.Context(), v.Name(), r)
+		return err
+	})
+	return n, err
+}
+
+// absentAfter is how long a node may be silent, though it is pinged every second, before it counts as not there.
+const absentAfter = 4 * time.Second
 
 // peers lists the other nodes by the names of those whose they are.
 func (m *membership) peers() []repo.NetworkPeer {
@@ -98,7 +71,9 @@ func (m *membership) peers() []repo.NetworkPeer {
 		if !known {
 			continue // it has just gone
 		}
-		all = append(all, repo.NetworkPeer{Name: at.identity, Address: at.address.String(), Connected: s.Connected, RoundTrip: s.RoundTrip})
+		all = append(all, repo.NetworkPeer{
+			Name: at.identity, Address: at.address.String(), Connected: s.Connected && s.Silent < absentAfter, RoundTrip: s.RoundTrip,
+		})
 	}
 	slices.SortFunc(all, func(a, b repo.NetworkPeer) int {
 		return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.Address, b.Address))

@@ -20,6 +20,7 @@ import (
 	"aergo/repo"
 	"aergo/repo/erasure"
 	"aergo/repo/key"
+	"aergo/repo/mempool"
 	"aergo/repo/object"
 	"aergo/repo/ref"
 )
@@ -245,7 +246,7 @@ func (s served) Submit(ctx context.Context, what repo.Submission) (out repo.Subm
 		out, err = r.Submit(ctx, what)
 		return err
 	}))
-	if err != nil {
+	if err != nil && !errors.Is(err, mempool.ErrBusy) { // the monitor logs that once
 		s.d.log.Log(ctx, levelOf(ctx, err), "submission refused", "peer", string(peerOf(ctx)), "repository", s.name, "branch", string(what.Branch), "error", err.Error())
 	}
 	s.d.metrics.submissions.WithLabelValues(outcome(err)).Observe(time.Since(began).Seconds())

@@ -163,16 +163,14 @@ func (s *sockets) stop() {
 // door is a repository as a caller sees it. It stays open as long as that.
 type door struct {
 	*repo.Repo
-	part  func() *membership // in the repository's network, nil if it has none now
-	leave func()
+	daemon *Daemon
+	name   string
+	leave  func()
 }
 
 // Network says where the repository's network stands: all of it if the daemon is a node.
 func (d *door) Network(ctx context.Context) (repo.NetworkInfo, error) {
-	if part := d.part(); part != nil {
-		return part.info(ctx, d.Repo)
-	}
-	return d.Repo.Network(ctx)
+	return d.daemon.networks.info(ctx, d.name, d.Repo)
 }
 
 // Close implements io.Closer.
@@ -195,7 +193,7 @@ func (d *Daemon) door(ctx context.Context, name, folder string, caller rpc.Calle
 		as, err := o.repo.As(ctx, d.opts.Caller(caller, filepath.Clean(folder), tell))
 		if err == nil {
 			out := &door{
-				Repo: as, part: func() *membership { return d.networks.of(name) }, leave: sync.OnceFunc(func() { d.repositories.giveBack(name, o) }),
+				Repo: as, daemon: d, name: name, leave: sync.OnceFunc(func() { d.repositories.giveBack(name, o) }),
 			}
 			if m := d.networks.await(ctx, name); m != nil {
 				return &delegated{door: out, member: m}, nil

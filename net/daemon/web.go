@@ -13,6 +13,7 @@ import (
 
 	"aergo/net/gateway"
 	"aergo/net/peer"
+	"aergo/net/problem"
 	"aergo/net/transfer"
 	"aergo/repo"
 	"aergo/repo/key"
@@ -98,7 +99,7 @@ func (d *Daemon) startGateway(at string) (*web, error) {
 func (d *Daemon) reportRequest(r gateway.Report) {
 	d.metrics.requests.WithLabelValues(r.Route, strconv.Itoa(r.Status)).Observe(r.Elapsed.Seconds())
 	level := slog.LevelDebug
-	if r.Status >= http.StatusInternalServerError {
+	if r.Status >= http.StatusInternalServerError && problem.RetryAfter(r.Err) == 0 { // the monitor logs a busy network once
 		level = slog.LevelError
 	}
 	d.log.Log(context.Background(), level, "request", "client", r.Client, "identity", r.Who.Name, "method", r.Method, "route", r.Route,

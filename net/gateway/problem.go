@@ -5,7 +5,9 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"math"
 	"net/http"
+	"strconv"
 	"strings"
 
 	"aergo/net/gateway/turns"
@@ -108,6 +110,8 @@ type problemJSON struct {
 		Fault   string `json:"fault,omitempty"` // problem.Fault
 		Message string `json:"message"`
 		Hint    string `json:"hint"`
+
+		RetryAfterMillis int64 `json:"retry_after_millis,omitempty"` // problem.RetryAfter
 	} `json:"error"`
 }
 
@@ -130,6 +134,10 @@ func (v *visit) failed(err error) answer {
 	if p.Status == http.StatusServiceUnavailable && (own != nil || errors.Is(err, turns.ErrBusy)) {
 		a.header = [][2]string{{"Retry-After", "2"}}
 	}
+	wait := problem.RetryAfter(err)
+	if wait > 0 {
+		a.header = [][2]string{{"Retry-After", strconv.Itoa(int(math.Ceil(wait.Seconds())))}}
+	}
 	if v.route.page {
 		if body, err := v.errorPage(p); err == nil {
 			a.contentType, a.body = pageType, body
@@ -138,6 +146,7 @@ func (v *visit) failed(err error) answer {
 	}
 	var shape problemJSON
 	shape.Error.Code, shape.Error.Fault, shape.Error.Message, shape.Error.Hint = p.Code, problem.Fault(err), p.Message, p.Hint
+	shape.Error.RetryAfterMillis = wait.Milliseconds()
 	a.body = encode(shape)
 	return a
 }

@@ -1,7 +1,10 @@
 package govern
 
 import (
+	"cmp"
 	"context"
+	"encoding/hex"
+	"slices"
 	"time"
 
 	"aergo/consensus/directory"
@@ -14,9 +17,11 @@ import (
 type NetworkInfo struct {
 	Settings directory.Network
 	Genesis  object.Hash // block of the Directory that founds the network
+	Trust    object.Hash // of the founding delegates, with which proofs are checked
 	Branches []NetworkBranch
 
-	Joining bool // a node runs here, and waits for a snapshot of another node
+	Joining bool   // a node runs here, and waits for a snapshot of another node
+	Failure string // the error by which the node here has ended a moment ago; empty if there is none
 
 	// Only a running node knows the fields below.
 
@@ -35,6 +40,23 @@ type NetworkInfo struct {
 	Delegates []NetworkDelegate
 	Coming    []string // producers of the next slots, beginning with the present one
 	Peers     []NetworkPeer
+
+	Quorum          int    // delegates that it takes to make a block final; 0 for more than two thirds
+	Reorganisations uint64 // times at which accepted changes were left for another fork, since the node started
+	Queue           NetworkQueue
+}
+
+// NetworkQueue is what waits at a node to become final.
+type NetworkQueue struct {
+	Transactions uint64        // that this node has accepted
+	Relayed      uint64        // transactions that other nodes have accepted, and that may need a block
+	Changes      int           // pushes, merges and changes of the Directory
+	Unsettled    bool          // an accepted block with changes is not final
+	Stalled      time.Duration // for which work has waited, with enough delegates there, and nothing has become final
+
+	Limit uint64  // of Transactions, at which submissions are told to wait; 0 while all are
+	Rate  float64 // at which Transactions have lately become final, a second
+	Busy  bool    // a submission was told to wait a moment ago, since the limit was reached
 }
 
 // NetworkBranch has the accepted and the final head of a branch.
@@ -53,12 +75,16 @@ type NetworkDelegate struct {
 	Sits     bool   // is a delegate
 	Comes    bool   // becomes a delegate at the end of the handover
 	Weight   uint64 // stake of all votes for it
-	Lost     uint64 // slots missed since it has become a delegate
+	Lost     uint64 // slots missed since it has become a delegate, and all were there once
 	Missed   uint64 // newest slots missed in a row
 	Excluded uint64 // first round in which it has turns again; 0 if it has turns
 	Resigned bool
 	Jailed   bool // convicted by evidence
+	Awaited  bool // the node has never been in touch with it
 }
+
+// Label returns the name, or the first digits of the key if there is none.
+func (d NetworkDelegate) Label() string { return cmp.Or(d.Name, hex.EncodeToString(d.Key[:4])) }
 
 // NetworkPeer is another node.
 type NetworkPeer struct {
@@ -70,20 +96,27 @@ type NetworkPeer struct {
 
 // Ready says whether the node is connected to enough delegates to make blocks final.
 func (n NetworkInfo) Ready() bool {
-	reached := map[string]bool{n.Self: true}
-	for _, p := range n.Peers {
-		reached[p.Name] = reached[p.Name] || p.Connected
-	}
-	seats, connected := 0, 0
+	there, _, needed := n.Presence()
+	return n.Running && there >= needed
+}
+
+// Presence counts the delegates that the node reaches, all of them, and those that it takes to make a block final.
+func (n NetworkInfo) Presence() (there, seats, needed int) {
 	for _, d := range n.Delegates {
 		if d.Sits {
 			seats++
 		}
-		if d.Sits && reached[d.Name] {
-			connected++
+		if d.Sits && n.Reaches(d) {
+			there++
 		}
 	}
-	return n.Running && 3*connected > 2*seats
+	return there, seats, cmp.Or(n.Quorum, 2*seats/3+1)
+}
+
+// Reaches says whether the node is that of a delegate, or is connected to one of its nodes.
+func (n NetworkInfo) Reaches(d NetworkDelegate) bool {
+	connected := func(p NetworkPeer) bool { return p.Connected && p.Name == d.Name }
+	return d.Name != "" && (d.Name == n.Self || slices.ContainsFunc(n.Peers, connected))
 }
 
 // Network returns the state of the repository's network as far as the repository's files have it. A daemon with a node
@@ -102,7 +135,7 @@ func Network(ctx context.Context, r *plumbing.Repository) (NetworkInfo, error) {
 	if err != nil {
 		return out, err
 	}
-	out.Settings, out.Genesis = *n, protocol.Genesis().ID
+	out.Settings, out.Genesis, out.Trust = *n, protocol.Genesis().ID, protocol.Genesis().Delegates
 	branches, err := r.Refs.Branches(ctx)
 	if err != nil {
 		return out, err

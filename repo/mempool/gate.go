@@ -45,7 +45,7 @@ type Flow struct {
 	Waiting  uint64    // transactions that were accepted here and are not final
 	Limit    uint64    // of those, at which submissions are turned away; 0 while all are, or none
 	Rate     float64   // transactions a second that have lately become final, while some waited
-	LastBusy time.Time // when a submission was last turned away; zero if none was
+	LastBusy time.Time // when a submission was last turned away at the limit; zero if none was
 }
 
 const (
@@ -114,6 +114,8 @@ func (g *Gate) admit(ahead uint64) error {
 	case g.halt != "":
 		busy = BusyError{Reason: g.halt, RetryAfter: haltRetryAfter}
 	case g.window > 0 && waiting >= limit && g.total.recent > 0 && g.clock().Sub(g.began) > g.window/burstShare:
+		g.lastBusy = g.clock()
+
 		// The limit is a window's work, which tells how long the excess takes.
 		excess := time.Duration(min(float64(waiting-limit)/float64(limit), 0.5) * float64(g.window))
 		busy = BusyError{
@@ -125,7 +127,6 @@ func (g *Gate) admit(ahead uint64) error {
 	}
 
 	g.counts.Busy++
-	g.lastBusy = g.clock()
 	return &busy
 }
 

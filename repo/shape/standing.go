@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"aergo/repo"
+	"aergo/repo/health"
 	"aergo/repo/object"
 )
 
@@ -40,6 +41,46 @@ type NetworkStatus struct {
 	Delegates  []NetworkDelegate `json:"delegates"`
 	Coming     []string          `json:"coming"` // whose the next slots are
 	Peers      []NetworkPeer     `json:"peers"`
+
+	Trust           object.Hash   `json:"trust"` // of the founding delegates
+	Health          NetworkHealth `json:"health"`
+	Quorum          int           `json:"quorum"` // delegates that it takes to make a block final
+	Reorganisations uint64        `json:"reorganisations"`
+	Queue           NetworkQueue  `json:"queue"`
+}
+
+// NetworkHealth is the verdict on a network.
+type NetworkHealth struct {
+	Healthy  bool             `json:"healthy"`
+	State    string           `json:"state"`
+	Summary  string           `json:"summary"`
+	Hint     string           `json:"hint"`
+	Warnings []NetworkWarning `json:"warnings"`
+}
+
+// NetworkWarning is something that an operator should know.
+type NetworkWarning struct {
+	Code     string `json:"code"`
+	Delegate string `json:"delegate"` // empty if it is about nobody
+	Text     string `json:"text"`
+}
+
+// NetworkQueue is what waits at a node to become final.
+type NetworkQueue struct {
+	Transactions   uint64 `json:"transactions"`
+	Limit          uint64 `json:"limit"`
+	FinalPerSecond uint64 `json:"final_per_second"`
+	Relayed        uint64 `json:"relayed"`
+	Changes        int    `json:"changes"`
+	StalledMillis  int64  `json:"stalled_millis"`
+}
+
+func ofHealth(v health.Verdict) NetworkHealth {
+	out := NetworkHealth{Healthy: v.Green(), State: string(v.State), Summary: v.Summary, Hint: v.Hint, Warnings: []NetworkWarning{}}
+	for _, w := range v.Warnings {
+		out.Warnings = append(out.Warnings, NetworkWarning(w))
+	}
+	return out
 }
 
 // NetworkBranch is a branch as its delegates have it.
@@ -80,6 +121,14 @@ func OfNetworkStatus(n repo.NetworkInfo) NetworkStatus {
 		Joining: n.Joining, Running: n.Running, Ready: n.Ready(), Self: n.Self, Seated: n.Seated, Slot: n.Slot, Round: n.Round, Term: n.Term,
 		Height: n.Height, Final: n.Final, Rests: n.Rests, Waits: n.Waits, Handover: n.Handover,
 		Delegates: []NetworkDelegate{}, Coming: list(n.Coming), Peers: []NetworkPeer{},
+		Trust: n.Trust, Health: ofHealth(health.Of(n)), Reorganisations: n.Reorganisations,
+		Queue: NetworkQueue{
+			Transactions: n.Queue.Transactions, Limit: n.Queue.Limit, FinalPerSecond: uint64(n.Queue.Rate), Relayed: n.Queue.Relayed,
+			Changes: n.Queue.Changes, StalledMillis: n.Queue.Stalled.Milliseconds(),
+		},
+	}
+	if n.Running {
+		_, _, out.Quorum = n.Presence()
 	}
 	if !n.SlotBegan.IsZero() {
 		out.SlotBegan = &n.SlotBegan

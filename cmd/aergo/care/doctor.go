@@ -6,12 +6,15 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 
 	"github.com/spf13/cobra"
 
 	"aergo/cmd/aergo/cli"
 	"aergo/repo"
 	"aergo/repo/contents"
+	"aergo/repo/durable"
+	"aergo/repo/health"
 )
 
 type FindingJSON struct {
@@ -19,6 +22,8 @@ type FindingJSON struct {
 	Sound bool   `json:"sound"`
 	What  string `json:"what,omitempty"` // what is wrong
 	Hint  string `json:"hint,omitempty"` // what to type
+
+	Warnings []string `json:"warnings,omitempty"` // of a network
 }
 
 func (a Commands) Doctor() *cobra.Command {
@@ -26,8 +31,8 @@ func (a Commands) Doctor() *cobra.Command {
 		Use:   "doctor",
 		Short: "Say what is wrong, and what to type",
 		Long: `Look for what keeps commands from working here: the key of your identity, the repository's
-folder, whether it can be written, and what is stored. It changes nothing. Exits with 1 if
-anything is wrong.`,
+folder, whether it can be written, what is stored and, at a node, the network. It changes nothing.
+Exits with 1 if anything is wrong.`,
 		Args: cli.Wants(0, 0),
 		RunE: func(c *cobra.Command, _ []string) error { return a.doctor(c.Context()) },
 	}
@@ -41,38 +46,87 @@ type check struct {
 
 func (a Commands) doctor(ctx context.Context) error {
 	sick := false
-	for _, f := range [...]check{{"your key", a.checkKey}, {"the folder", a.checkFolder}, {"the repository", a.checkRepository}} {
-		err := f.run(ctx)
+	report := func(f FindingJSON) error {
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
-		out := FindingJSON{Check: f.name, Sound: err == nil}
-		if err != nil {
-			sick = true
-			v := cli.Classify(ctx, err)
-			out.What, out.Hint = v.Problem.Message, v.Problem.Hint
-		}
-		if err := a.printFinding(out); err != nil {
+		sick = sick || !f.Sound
+		return a.printFinding(f)
+	}
+
+	for _, c := range [...]check{{"your key", a.checkKey}, {"the folder", a.checkFolder}, {"the repository", a.checkRepository}} {
+		if err := report(findingOf(ctx, c.name, c.run(ctx))); err != nil {
 			return err
 		}
 	}
+	if f, isNode := a.checkNetwork(ctx); isNode {
+		if err := report(f); err != nil {
+			return err
+		}
+	}
+
 	if sick {
 		return cli.ErrNo
 	}
 	return nil
 }
 
+// findingOf returns the finding of a check that has ended with an error, or with nil.
+func findingOf(ctx context.Context, check string, err error) FindingJSON {
+	if err == nil {
+		return FindingJSON{Check: check, Sound: true}
+	}
+
+	v := cli.Classify(ctx, err)
+	return FindingJSON{Check: check, What: v.Problem.Message, Hint: v.Problem.Hint}
+}
+
 func (a Commands) printFinding(f FindingJSON) error {
-	switch {
-	case a.UI.JSON:
+	if a.UI.JSON {
 		return a.UI.PrintJSON(f)
-	case f.Sound:
-		return a.UI.Printf("good   %s\n", f.Check)
 	}
-	if err := a.UI.Printf("wrong  %s: %s\n", f.Check, f.What); err != nil || f.Hint == "" {
+
+	lines := []string{"good   " + f.Check}
+	if !f.Sound {
+		lines[0] = "wrong  " + f.Check + ": " + f.What
+	}
+	lines = append(lines, f.Warnings...)
+	if f.Hint != "" {
+		lines = append(lines, f.Hint)
+	}
+	return a.UI.Printf("%s\n", strings.Join(lines, "\n       "))
+}
+
+// checkNetwork returns the verdict on the network, if the repository is that of a node.
+func (a Commands) checkNetwork(ctx context.Context) (f FindingJSON, isNode bool) {
+	const name = "the network"
+
+	path, err := a.Find()
+	if err == nil {
+		isNode, err = repo.IsDelegatedAt(durable.Disk(path))
+	}
+	if err != nil || !isNode {
+		return f, false // the other checks have told of the error
+	}
+
+	var n repo.NetworkInfo
+	err = a.WithRepository(ctx, func(r repo.Door) (err error) {
+		n, err = r.Network(ctx)
 		return err
+	})
+	if err != nil {
+		return findingOf(ctx, name, err), true
 	}
-	return a.UI.Printf("       %s\n", f.Hint)
+
+	v := health.Of(n)
+	f = FindingJSON{Check: name, Sound: v.Green(), Hint: v.Hint}
+	if !f.Sound {
+		f.What = v.Summary
+	}
+	for _, w := range v.Warnings {
+		f.Warnings = append(f.Warnings, w.Text)
+	}
+	return f, true
 }
 
 func (a Commands) checkKey(ctx context.Context) error {

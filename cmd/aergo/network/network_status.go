@@ -2,11 +2,9 @@ package network
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -15,8 +13,8 @@ import (
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
 	"aergo/consensus/directory"
-	"aergo/net/peer"
 	"aergo/repo"
+	"aergo/repo/health"
 	"aergo/repo/shape"
 )
 
@@ -31,9 +29,10 @@ func newNetworkStatus(a Commands) *cobra.Command {
 	var until string
 	c := &cobra.Command{
 		Use:   "status",
-		Short: "Show who runs the repository here, and what is final",
-		Long: `Show who runs the repository here, and what is final, as the node here sees it. Without a daemon
-it is what the files tell.
+		Short: "Show how the network is, who runs it, and what is final",
+		Long: `Show how the network is, who runs it, what is final, and the hash to trust, as the node here sees
+it. Without a daemon it is what the files tell. The exit code is 0 however the network is; aergo
+doctor exits with 1 unless it is healthy.
 
 With --until it waits first: until the node is in touch with enough delegates to make something
 final (ready), or until a block is final here. --wait limits that.`,
@@ -132,48 +131,39 @@ func printNetwork(s *ui.Streams, n repo.NetworkInfo) error {
 	return printNetworkStatus(s, n)
 }
 
-// printNetworkStatus says where a network stands.
+// printNetworkStatus says how a network is, and then where it stands.
 func printNetworkStatus(s *ui.Streams, n repo.NetworkInfo) error {
-	slot := time.Duration(n.Settings.SlotMillis) * time.Millisecond
-	if !n.Running {
-		said := "No daemon runs here, and this is what the files say. Start one: aergo daemon"
-		if n.Joining {
-			said = "This node has asked other nodes for the state of the network, and none has answered yet.\nThe Directory has to know it: aergo directory add --help"
-		}
-		if err := s.Printf("%s\n\n", said); err != nil {
-			return err
-		}
-		return printNetworkBranches(s, n)
-	}
-	if err := s.Printf("%s\n%s\nSlot %s of %s, round %s, term %s\n\n", s.Strong(mood(n)), place(n), cli.Number(n.Slot), slot, cli.Number(n.Round), cli.Number(n.Term)); err != nil {
+	if err := s.Printf("%s\n", heading(s, n)); err != nil {
 		return err
 	}
 	if err := printNetworkBranches(s, n); err != nil {
 		return err
 	}
-	if err := s.Printf("\n"); err != nil {
-		return err
+
+	if n.Running {
+		if err := printNodes(s, n); err != nil {
+			return err
+		}
 	}
-	if err := printNodes(s, n); err != nil {
-		return err
-	}
-	coming := n.Coming[:min(len(n.Coming), comingMost)]
-	return s.Printf("\nNext slots: %s\n", ui.Clean(strings.Join(coming, ", ")))
+	return s.Printf("\nThe hash to trust, as in aergo verify-proof FILE --delegates HASH:\n%s\n", n.Trust)
 }
 
-// mood says in a sentence how things stand.
-func mood(n repo.NetworkInfo) string {
-	switch {
-	case n.Waits || !n.Ready():
-		return "Waiting: too few delegates are there to make anything final"
-	case n.Handover:
-		return "Other delegates are taking over"
-	case n.Rests:
-		return "At rest: all is final, and there is nothing to do"
-	case n.Height > n.Final:
-		return fmt.Sprintf("At work: %s accepted and not final yet", cli.Count(n.Height-n.Final, "block", ""))
+// heading returns the lines with the verdict, and with what the node here is.
+func heading(s *ui.Streams, n repo.NetworkInfo) string {
+	v := health.Of(n)
+	text := s.Strong(v.Summary) + "\n"
+	for _, w := range v.Warnings {
+		text += "Warning: " + w.Text + "\n"
 	}
-	return "Ready"
+	if v.Hint != "" {
+		text += "What to do: " + v.Hint + "\n"
+	}
+	if !n.Running {
+		return text
+	}
+
+	slot := time.Duration(n.Settings.SlotMillis) * time.Millisecond
+	return text + fmt.Sprintf("%s\nSlot %s of %s, round %s, term %s\n", place(n), cli.Number(n.Slot), slot, cli.Number(n.Round), cli.Number(n.Term))
 }
 
 // place says what the node here is.
@@ -187,32 +177,8 @@ func place(n repo.NetworkInfo) string {
 	return "This node follows the delegates: " + ui.Clean(n.Self) + " has no seat"
 }
 
-// branchesMost is how many branches status shows to people; --json has all.
-const branchesMost = 20
-
-// notable returns the branches that people look for: all if there are few, otherwise those that are at
-// work, and then the longest.
-func notable(all []repo.NetworkBranch) []repo.NetworkBranch {
-	if len(all) <= branchesMost {
-		return all
-	}
-	rank := func(b repo.NetworkBranch) int {
-		if b.Accepted != b.Final {
-			return 0
-		}
-		return 1
-	}
-	first := slices.Clone(all)
-	slices.SortStableFunc(first, func(a, b repo.NetworkBranch) int {
-		return cmp.Or(cmp.Compare(rank(a), rank(b)), cmp.Compare(b.AcceptedHeight, a.AcceptedHeight))
-	})
-	first = first[:branchesMost]
-	slices.SortFunc(first, func(a, b repo.NetworkBranch) int { return cmp.Compare(a.Name, b.Name) })
-	return first
-}
-
 func printNetworkBranches(s *ui.Streams, n repo.NetworkInfo) error {
-	shown := notable(n.Branches)
+	shown := health.NotableBranches(n.Branches)
 	t := s.Table(ui.Column{Title: "BRANCH"}, ui.Column{Title: "FINAL"}, ui.Column{Title: "HEIGHT", Right: true}, ui.Column{Title: "ACCEPTED"}, ui.Column{Title: "HEIGHT", Right: true})
 	for _, b := range shown {
 		t.Row(string(b.Name), b.Final.Short(), cli.Number(b.FinalHeight), b.Accepted.Short(), cli.Number(b.AcceptedHeight))
@@ -223,69 +189,20 @@ func printNetworkBranches(s *ui.Streams, n repo.NetworkInfo) error {
 	return s.Printf("and %s more; --json lists all\n", cli.Count(uint64(len(n.Branches)-len(shown)), "branch", "branches"))
 }
 
-// printNodes lists delegates, candidates and other nodes, and how each is reached.
+// printNodes lists delegates, candidates and other nodes, how each is reached, and whose turns come.
 func printNodes(s *ui.Streams, n repo.NetworkInfo) error {
+	if err := s.Printf("\n"); err != nil {
+		return err
+	}
+
 	t := s.Table(ui.Column{Title: "NAME"}, ui.Column{Title: "SEAT"}, ui.Column{Title: "VOTES", Right: true}, ui.Column{Title: "MISSED", Right: true}, ui.Column{Title: "ROUND TRIP", Right: true}, ui.Column{Title: "AT"})
-	peers := map[string]repo.NetworkPeer{}
-	for _, p := range n.Peers {
-		if known, twice := peers[p.Name]; !twice || p.Connected && !known.Connected {
-			peers[p.Name] = p
-		}
+	for _, one := range health.Nodes(n) {
+		t.Row(one.Name, one.Seat, one.Votes, one.Missed, one.Reached, one.At)
 	}
-	for _, d := range n.Delegates {
-		trip, at := reached(peers[d.Name])
-		if d.Name == n.Self {
-			trip, at = "this node", ""
-		}
-		name := d.Name
-		if name == "" {
-			name = fmt.Sprintf("%x", d.Key[:4])
-		}
-		t.Row(name, seat(d), cli.Number(d.Weight), cli.Number(d.Lost), trip, at)
-		delete(peers, d.Name)
+	if err := t.Close(); err != nil {
+		return err
 	}
-	for _, p := range n.Peers {
-		if _, left := peers[p.Name]; left && p.Name != n.Self {
-			trip, at := reached(p)
-			t.Row(p.Name, "follows", "", "", trip, at)
-		}
-	}
-	return t.Close()
-}
 
-// seat says whether somebody makes blocks.
-func seat(d repo.NetworkDelegate) string {
-	switch {
-	case d.Jailed:
-		return "lost for good: it contradicted itself"
-	case d.Sits && d.Excluded > 0:
-		return "excluded until round " + cli.Number(d.Excluded)
-	case d.Sits && d.Resigned:
-		return "yes, and has resigned"
-	case d.Sits:
-		return "yes"
-	case d.Comes:
-		return "soon"
-	case d.Resigned:
-		return "has resigned"
-	}
-	return "candidate"
-}
-
-// reached says how a node is reached, and where.
-func reached(p repo.NetworkPeer) (trip, at string) {
-	if p.Address != "" {
-		if a, err := peer.ParseAddress(p.Address); err == nil {
-			at = a.HostPort
-		}
-	}
-	switch {
-	case !p.Connected:
-		return "not there", at
-	case p.RoundTrip == 0:
-		return "there", at
-	case p.RoundTrip < time.Millisecond:
-		return "under 1 ms", at
-	}
-	return fmt.Sprintf("%d ms", p.RoundTrip.Milliseconds()), at
+	coming := n.Coming[:min(len(n.Coming), comingMost)]
+	return s.Printf("\nNext slots: %s\n", ui.Clean(strings.Join(coming, ", ")))
 }

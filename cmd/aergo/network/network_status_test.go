@@ -10,6 +10,7 @@ import (
 	"aergo/cmd/aergo/ui"
 	"aergo/consensus/directory"
 	"aergo/repo"
+	"aergo/repo/health"
 	"aergo/repo/object"
 	"aergo/repo/ref"
 )
@@ -41,6 +42,8 @@ func TestNetworkStatusInWords(t *testing.T) {
 		"eve follows":                           func(*repo.NetworkInfo) {},
 		"30 ms 127.0.0.1:1":                     func(*repo.NetworkInfo) {},
 		"not there 127.0.0.1:2":                 func(*repo.NetworkInfo) {},
+		"--delegates HASH: 07000000":            func(n *repo.NetworkInfo) { n.Running, n.Trust = false, object.Hash{7} },
+		"Warning: ben is not there":             func(n *repo.NetworkInfo) { n.Peers = n.Peers[1:] },
 		"Next slots: ada, ben":                  func(*repo.NetworkInfo) {},
 		"Slot 0 of 250ms, round 0, term 0":      func(*repo.NetworkInfo) {},
 	} {
@@ -80,7 +83,7 @@ func TestNetworkStatusOfManyBranches(t *testing.T) {
 			t.Errorf("%q is not in:\n%s", want, text)
 		}
 	}
-	if lines := strings.Count(text, "\n"); lines > branchesMost+5 {
+	if lines := strings.Count(text, "\n"); lines > health.MaxBranches+8 {
 		t.Errorf("it has %d lines", lines)
 	}
 }

@@ -1,0 +1,47 @@
+package monitor
+
+import (
+	"log/slog"
+	"slices"
+
+	"aergo/repo/health"
+)
+
+// journal writes to the log what changes from one verdict to the next: each trouble once when it begins, and once when it ends.
+type journal struct {
+	log      *slog.Logger
+	red      health.State // empty while the network is green
+	warnings []health.Warning
+}
+
+func (j *journal) note(v health.Verdict) {
+	for _, w := range v.Warnings {
+		if !has(j.warnings, w) {
+			j.log.Warn("network warning", "code", w.Code, "delegate", w.Delegate, "what", w.Text)
+		}
+	}
+
+	// A node that has stopped knows nothing of the others, which is no sign that they are back.
+	if v.State != health.Stopped && v.State != health.Joining {
+		for _, w := range j.warnings {
+			if !has(v.Warnings, w) {
+				j.log.Info("network warning is over", "code", w.Code, "delegate", w.Delegate)
+			}
+		}
+		j.warnings = v.Warnings
+	}
+
+	switch {
+	case !v.Green() && v.State != j.red:
+		j.log.Warn("network is not healthy", "state", string(v.State), "what", v.Summary, "hint", v.Hint)
+		j.red = v.State
+	case v.Green() && j.red != "":
+		j.log.Info("network is healthy again", "was", string(j.red))
+		j.red = ""
+	}
+}
+
+// has says whether a warning is among others. Its text may have changed.
+func has(all []health.Warning, w health.Warning) bool {
+	return slices.ContainsFunc(all, func(other health.Warning) bool { return other.Code == w.Code && other.Delegate == w.Delegate })
+}

@@ -1,0 +1,175 @@
+// Package monitor watches a daemon's node of a network. It gathers the facts that package repo/health judges, writes each change of
+// the verdict to the log, tells the mempool how much to accept, and has the figures for Prometheus.
+//
+// It refuses to judge, and to change anything that nodes agree on.
+package monitor
+
+import (
+	"context"
+	"log/slog"
+	"sync"
+	"time"
+
+	"aergo/net/replica"
+	"aergo/repo"
+	"aergo/repo/health"
+	"aergo/repo/mempool"
+	"aergo/repo/stages"
+)
+
+// Node is a running node, and what lies around it.
+type Node struct {
+	Repo   *repo.Repo
+	Status func(ctx context.Context) (replica.Status, error)
+	Peers  func() []repo.NetworkPeer
+}
+
+// Monitor watches the nodes that a daemon runs for one repository, one after the other. It is safe for concurrent use.
+type Monitor struct {
+	mu      sync.Mutex
+	watch   *watch // nil while no node runs
+	latest  Sample
+	failure string // of the last node, until the next one has run for settleTime
+	journal journal
+}
+
+// Sample is a network at one time. Its Info has no branches.
+type Sample struct {
+	Info          repo.NetworkInfo
+	Flow          mempool.Flow
+	Stages        []stages.Reading
+	Inputs, Tasks int // that wait for the node's loop, and for its worker
+}
+
+const (
+	sampleEvery = 500 * time.Millisecond
+	// settleTime is how long a node that starts may take to find the others. Until then nothing is logged, or turned away.
+	settleTime = 5 * time.Second
+	// What is accepted is to become final within minWindow, or within windowRounds turns of each delegate if that is longer.
+	minWindow    = 4 * time.Second
+	windowRounds = 2
+)
+
+// New returns the monitor of a node that is about to start.
+func New(log *slog.Logger) *Monitor {
+	return &Monitor{latest: Sample{Info: repo.NetworkInfo{Joining: true}}, journal: journal{log: log}}
+}
+
+// Watch begins to watch a node, until stop is called. The error is about the file in which it keeps whom it has met.
+func (m *Monitor) Watch(ctx context.Context, node Node) (stop func(), err error) {
+	w, err := newWatch(node, m.journal.log)
+	if err != nil {
+		return nil, err
+	}
+
+	m.mu.Lock()
+	m.watch = w
+	m.mu.Unlock()
+
+	ctx, cancel := context.WithCancel(ctx)
+	var running sync.WaitGroup
+	running.Go(func() {
+		ticks := time.NewTicker(sampleEvery)
+		defer ticks.Stop()
+		for ctx.Err() == nil {
+			m.look(ctx, w)
+			select {
+			case <-ticks.C:
+			case <-ctx.Done():
+			}
+		}
+	})
+
+	return func() {
+		cancel()
+		running.Wait()
+
+		m.mu.Lock()
+		defer m.mu.Unlock()
+		m.watch = nil
+	}, nil
+}
+
+// Fail notes that a node has ended by an error, or could not start.
+func (m *Monitor) Fail(err error) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+
+	m.failure = err.Error()
+	m.latest = Sample{Info: repo.NetworkInfo{Failure: m.failure}}
+	m.journal.note(health.Of(m.latest.Info))
+}
+
+// Latest returns the last sample, without waiting for anything. Nobody may change its lists.
+func (m *Monitor) Latest() Sample {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.latest
+}
+
+// Info returns what the files of the repository say about the network, with what the node knows now.
+func (m *Monitor) Info(ctx context.Context, r *repo.Repo) (repo.NetworkInfo, error) {
+	m.mu.Lock()
+	w := m.watch
+	m.mu.Unlock()
+
+	if w != nil {
+		m.look(ctx, w)
+	}
+
+	files, err := r.Network(ctx)
+	if err != nil {
+		return files, err
+	}
+
+	return withNode(files, m.Latest().Info), ctx.Err()
+}
+
+// withNode adds what a node knows to what the files say.
+func withNode(n, node repo.NetworkInfo) repo.NetworkInfo {
+	n.Joining, n.Failure, n.Running, n.Self, n.Seated = node.Joining, node.Failure, node.Running, node.Self, node.Seated
+	n.Slot, n.SlotBegan, n.Round, n.Term, n.Coming = node.Slot, node.SlotBegan, node.Round, node.Term, node.Coming
+	n.Height, n.Final, n.Reorganisations, n.Queue = node.Height, node.Final, node.Reorganisations, node.Queue
+	n.Rests, n.Waits, n.Handover = node.Rests, node.Waits, node.Handover
+	n.Quorum, n.Delegates, n.Peers = node.Quorum, node.Delegates, node.Peers
+	return n
+}
+
+// look takes a sample, and acts on its verdict.
+func (m *Monitor) look(ctx context.Context, w *watch) {
+	status, err := w.ask(ctx)
+	if ctx.Err() != nil {
+		return
+	}
+
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	s := w.sample(ctx, status, err == nil)
+
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.watch != w {
+		return // the node has ended meanwhile
+	}
+
+	settled := time.Since(w.began) >= settleTime
+	if settled {
+		m.failure = ""
+	}
+	s.Info.Failure = m.failure
+	m.latest = s
+
+	v := health.Of(s.Info)
+	w.speaks = w.speaks || settled || v.Green() && len(v.Warnings) == 0
+
+	halt := ""
+	if w.speaks {
+		m.journal.note(v)
+		if !v.Green() {
+			halt = "nothing can become final (" + string(v.State) + ")"
+		}
+	}
+
+	round := time.Duration(len(s.Info.Coming)) * w.status.SlotLength
+	w.gate.Regulate(max(minWindow, windowRounds*round), halt)
+}

@@ -1,0 +1,133 @@
+package monitor
+
+import (
+	"bytes"
+	"fmt"
+	"log/slog"
+	"os"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/go-git/go-billy/v5/memfs"
+	"github.com/go-git/go-billy/v5/util"
+	"github.com/prometheus/client_golang/prometheus"
+
+	"aergo/consensus/directory"
+	"aergo/internal/test/must"
+	"aergo/repo"
+	"aergo/repo/health"
+	"aergo/repo/stages"
+)
+
+// network returns four delegates, a to d, as a sees them. there has the names of the others that are there.
+func network(there string, lost ...uint64) repo.NetworkInfo {
+	var n repo.NetworkInfo
+	n.Running, n.Self, n.Rests = true, "a", true
+
+	for i, name := range []string{"a", "b", "c", "d"} {
+		d := repo.NetworkDelegate{Name: name, Key: directory.Key{byte(i)}, Sits: true}
+		if len(lost) > 0 {
+			d.Lost = lost[i]
+		}
+		n.Delegates = append(n.Delegates, d)
+		n.Peers = append(n.Peers, repo.NetworkPeer{Name: name, Connected: strings.Contains(there, name)})
+	}
+	return n
+}
+
+func TestNobodyIsBlamedBeforeAllWereThere(t *testing.T) {
+	folder := memfs.New()
+	must.Do(t, util.WriteFile(folder, rollFile, []byte(`{"excused":null,"complete":true}`), 0o600))
+
+	r, now := loadRoll(folder), time.Now()
+	for _, step := range []struct {
+		n    repo.NetworkInfo
+		want string
+	}{
+		{network("", 0, 5, 5, 5), "a 0, b awaited 0, c awaited 0, d awaited 0"},
+		{network("bc", 1, 7, 8, 9), "a 0, b 0, c 0, d awaited 0"},
+		{network("bd", 1, 7, 8, 10), "a 0, b 0, c 0, d 0"},
+		{network("bd", 1, 7, 9, 12), "a 0, b 0, c 0, d 0"},
+		{network("bd", 1, 7, 12, 12), "a 0, b 0, c 3, d 0"},
+		{network("bd", 0, 0, 0, 0), "a 0, b 0, c 0, d 0"},
+		{network("b", 0, 0, 1, 2), "a 0, b 0, c 1, d 2"},
+	} {
+		now = now.Add(arrivalTime)
+		must.Do(t, r.call(&step.n, now))
+		if r.allMet.IsZero() || r.Complete {
+			r = loadRoll(folder) // as if the daemon were started anew
+		}
+
+		var got []string
+		for _, d := range step.n.Delegates {
+			got = append(got, fmt.Sprint(d.Name, map[bool]string{true: " awaited ", false: " "}[d.Awaited], d.Lost))
+		}
+		if said := strings.Join(got, ", "); said != step.want {
+			t.Errorf("%s, and not %s", said, step.want)
+		}
+	}
+}
+
+func TestEachChangeIsLoggedOnce(t *testing.T) {
+	var out bytes.Buffer
+	j := journal{log: slog.New(slog.NewTextHandler(&out, &slog.HandlerOptions{ReplaceAttr: func(_ []string, a slog.Attr) slog.Attr {
+		if a.Key == slog.TimeKey || a.Key == "what" || a.Key == "hint" {
+			return slog.Attr{}
+		}
+		return a
+	}}))}
+
+	for _, there := range []string{"bcd", "bc", "bc", "b", "b", "bd", "bcd", "bcd"} {
+		j.note(health.Of(network(there)))
+	}
+
+	want := `level=WARN msg="network warning" code=absent delegate=d
+level=WARN msg="network warning" code=absent delegate=c
+level=WARN msg="network is not healthy" state=no-quorum
+level=INFO msg="network warning is over" code=absent delegate=d
+level=INFO msg="network is healthy again" was=no-quorum
+level=INFO msg="network warning is over" code=absent delegate=c
+`
+	if out.String() != want {
+		t.Errorf("the log has\n%s", &out)
+	}
+}
+
+func TestANodeThatFailsIsRed(t *testing.T) {
+	m := New(slog.New(slog.DiscardHandler))
+	before := health.Of(m.Latest().Info)
+	m.Fail(os.ErrPermission)
+
+	if v := health.Of(m.Latest().Info); before.State != health.Joining || v.State != health.Stopped || !strings.Contains(v.Summary, "permission denied") {
+		t.Errorf("%+v, and then %+v", before, v)
+	}
+}
+
+// The manual has every metric, and the alerts name none that is not there.
+func TestMetricsAreThoseOfManualAndAlerts(t *testing.T) {
+	registry := prometheus.NewRegistry()
+	sample := Sample{Info: network("b"), Stages: new(stages.Meter).Read()}
+	registry.MustRegister(Collector(func() map[string]Sample { return map[string]Sample{"one": sample, "other": sample} }))
+	families, err := registry.Gather()
+	must.Do(t, err)
+
+	manual, err := os.ReadFile("../../docs/network-health.md")
+	must.Do(t, err)
+	known := map[string]bool{}
+	for _, f := range families {
+		known[f.GetName()] = true
+		if !bytes.Contains(manual, []byte("`"+strings.TrimPrefix(f.GetName(), "aergo_network_")+"`")) {
+			t.Errorf("the manual lacks %s", f.GetName())
+		}
+	}
+
+	alerts, err := os.ReadFile("../../contrib/prometheus/alerts.yml")
+	must.Do(t, err)
+	for _, name := range regexp.MustCompile(`aergo_network_\w+`).FindAllString(string(alerts), -1) {
+		if !known[name] {
+			t.Errorf("the alerts name %s", name)
+		}
+	}
+}

@@ -1,0 +1,161 @@
+package monitor
+
+import (
+	"cmp"
+	"context"
+	"log/slog"
+	"slices"
+	"sync"
+	"time"
+
+	"aergo/consensus/directory"
+	"aergo/net/replica"
+	"aergo/repo"
+	"aergo/repo/key"
+	"aergo/repo/mempool"
+	"aergo/repo/object"
+	"aergo/repo/stages"
+)
+
+// watch gathers the facts about one node.
+type watch struct {
+	node  Node
+	log   *slog.Logger
+	gate  *mempool.Gate
+	began time.Time
+
+	mu       sync.Mutex
+	speaks   bool           // the verdict goes to the log and the gate
+	running  bool           // the node has answered once
+	status   replica.Status // its last answer
+	names    map[key.Public]string
+	namesOf  object.Hash // the block of the Directory that they are from
+	roll     *roll
+	progress time.Time // when something has last become final, or nothing has waited
+}
+
+const (
+	// statusWait is how long a node is asked where it stands before its last answer has to do.
+	statusWait = time.Second
+	// busyFor is how long a node counts as busy after it has turned a submission away.
+	busyFor = 5 * time.Second
+)
+
+func newWatch(node Node, log *slog.Logger) (*watch, error) {
+	folder, err := node.Repo.NetworkFolder()
+	if err != nil {
+		return nil, err
+	}
+
+	now := time.Now()
+	return &watch{node: node, log: log, gate: mempool.Of(node.Repo.Inside()).Gate(), began: now, progress: now, roll: loadRoll(folder)}, nil
+}
+
+func (w *watch) ask(ctx context.Context) (replica.Status, error) {
+	ctx, cancel := context.WithTimeout(ctx, statusWait)
+	defer cancel()
+	return w.node.Status(ctx)
+}
+
+// sample returns the network as it is now. status counts if the node has answered. The caller holds mu.
+func (w *watch) sample(ctx context.Context, status replica.Status, answered bool) Sample {
+	if answered {
+		if status.FinalTree != w.status.FinalTree {
+			w.progress = time.Now()
+		}
+		w.running, w.status = true, status
+		w.readNames(ctx)
+	}
+
+	out := Sample{Flow: w.gate.Flow(), Stages: stages.Of(w.node.Repo.Inside()).Read(), Inputs: w.status.Inputs, Tasks: w.status.Tasks}
+	n, s := &out.Info, &w.status
+	if !w.running {
+		n.Joining = true
+		return out
+	}
+
+	n.Settings.SlotMillis = uint64(s.SlotLength.Milliseconds())
+	n.Running, n.Self, n.Seated = true, w.names[s.Self], s.Self != key.Public{} && s.HasSeat(s.Self)
+	n.Slot, n.SlotBegan, n.Round, n.Term = s.Now, s.SlotBegan, s.Round, s.Term
+	n.Height, n.Final, n.Reorganisations = s.HeadHeight, s.Status.FinalHeight, s.Reorganisations
+	n.Rests, n.Waits, n.Handover, n.Quorum = s.Rests, s.Waits, s.Handover, s.Quorum
+	for _, k := range s.Coming {
+		n.Coming = append(n.Coming, w.names[k])
+	}
+
+	n.Delegates, n.Peers = delegates(s, w.names), w.node.Peers()
+	if err := w.roll.call(n, time.Now()); err != nil {
+		w.log.Warn("whom the node has met is not kept", "error", err.Error())
+	}
+
+	w.addQueue(n, out.Flow, answered)
+	return out
+}
+
+// addQueue adds what waits, and for how long nothing has become final.
+func (w *watch) addQueue(n *repo.NetworkInfo, flow mempool.Flow, answered bool) {
+	q := &n.Queue
+	q.Transactions, q.Limit, q.Rate = flow.Waiting, flow.Limit, flow.Rate
+	q.Busy = time.Since(flow.LastBusy) < busyFor
+	q.Changes = w.status.Calls
+	q.Unsettled = w.status.Unsettled || !answered // a node that hangs makes nothing final
+
+	if n.Seated { // others never look which of those batches still need a block
+		q.Relayed = mempool.RelayedTo(w.node.Repo.Inside()).FromOthers()
+	}
+
+	// Delegates who have just come back have not stalled.
+	if idle := q.Transactions == 0 && q.Changes == 0 && !q.Unsettled; idle || !n.Ready() || n.Waits {
+		w.progress = time.Now()
+	}
+	q.Stalled = time.Since(w.progress).Truncate(time.Millisecond)
+}
+
+// readNames reads the names of keys from the Directory, if that has changed. After an error the old ones have to do.
+func (w *watch) readNames(ctx context.Context) {
+	head := w.node.Repo.Inside().Config().DirectoryHead()
+	if w.names != nil && w.namesOf == head {
+		return
+	}
+
+	d, err := w.node.Repo.Directory(ctx)
+	if err != nil {
+		return
+	}
+
+	w.names, w.namesOf = map[key.Public]string{}, head
+	for _, k := range d.Keys {
+		w.names[k.Key] = k.Identity
+	}
+}
+
+// delegates lists who sits, and who can be elected, most votes first.
+func delegates(s *replica.Status, names map[key.Public]string) []repo.NetworkDelegate {
+	var all []repo.NetworkDelegate
+	at := map[key.Public]int{}
+	for _, c := range s.Candidates {
+		at[c.Key] = len(all)
+		all = append(all, repo.NetworkDelegate{Name: names[c.Key], Key: directory.Key(c.Key), Weight: c.Weight, Resigned: c.Resigned, Jailed: c.Jailed})
+	}
+	for _, seat := range s.Seats {
+		i, known := at[seat.Key]
+		if !known {
+			i, at[seat.Key] = len(all), len(all)
+			all = append(all, repo.NetworkDelegate{Name: names[seat.Key], Key: directory.Key(seat.Key)})
+		}
+		one := &all[i]
+		one.Sits, one.Lost, one.Missed, one.Jailed = true, seat.Lost, seat.Missed, one.Jailed || seat.Jailed
+		if seat.Place < 0 && seat.ExcludeTo > s.Round { // not all whom a round could do without are left out
+			one.Excluded = seat.ExcludeTo
+		}
+	}
+	for _, k := range s.Next {
+		if i, known := at[k]; known {
+			all[i].Comes = !all[i].Sits
+		}
+	}
+	slices.SortStableFunc(all, func(a, b repo.NetworkDelegate) int {
+		return cmp.Or(cmp.Compare(b.Weight, a.Weight), cmp.Compare(a.Name, b.Name))
+	})
+	return all
+}

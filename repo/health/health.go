@@ -1,0 +1,163 @@
+// Package health judges how a network is, from what one of its nodes knows. It is the only place that does: /readyz, the metrics,
+// the log, doctor, network status and the page Network all show its verdict.
+//
+// It refuses to know an engine, to read a clock or a file, and to keep anything: package net/monitor gathers the facts.
+package health
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"aergo/repo/govern"
+	"aergo/repo/words"
+)
+
+// State is a word for how a network is. Scripts branch on it.
+type State string
+
+// The states. Those from NoDaemon on are red.
+const (
+	AtRest   State = "at-rest"   // nothing waits
+	AtWork   State = "at-work"   // what waits is expected to become final
+	Handover State = "handover"  // other delegates are taking over
+	NoDaemon State = "no-daemon" // no node runs here
+	Stopped  State = "stopped"   // the node has ended by an error
+	Joining  State = "joining"   // the node does not have the state of the network yet
+	NoQuorum State = "no-quorum" // too few delegates are there
+	Stalled  State = "stalled"   // enough are there, and blocks do not become final
+)
+
+// States returns all states.
+func States() []State {
+	return []State{AtRest, AtWork, Handover, NoDaemon, Stopped, Joining, NoQuorum, Stalled}
+}
+
+// Verdict is how a network is. Its texts are sentences without a full stop, and safe for a terminal.
+type Verdict struct {
+	State    State
+	Summary  string
+	Hint     string // what to do about a red state; empty for a green one
+	Warnings []Warning
+}
+
+// Warning is something that an operator should know, and that does not by itself keep anything from becoming final.
+type Warning struct {
+	Code     string // a word that scripts branch on
+	Delegate string // whom it is about; empty for nobody
+	Text     string
+}
+
+// Green says whether what is submitted to the node can become final.
+func (v Verdict) Green() bool { return v.State == AtRest || v.State == AtWork || v.State == Handover }
+
+// Details returns the summary and the warnings on one line.
+func (v Verdict) Details() string {
+	parts := []string{v.Summary}
+	for _, w := range v.Warnings {
+		parts = append(parts, w.Text)
+	}
+	return strings.Join(parts, "; ")
+}
+
+// Of judges a network.
+func Of(n govern.NetworkInfo) Verdict {
+	v := stateOf(n)
+	if n.Running {
+		v.Warnings = append(aboutDelegates(n), aboutWork(n, v)...)
+	}
+	return v
+}
+
+// A network has stalled when work has waited for this long, and for so many slots, without anything becoming final.
+const (
+	stallTime  = 20 * time.Second
+	stallSlots = 80
+)
+
+func hasStalled(n govern.NetworkInfo) bool {
+	return n.Queue.Stalled >= max(stallTime, stallSlots*time.Duration(n.Settings.SlotMillis)*time.Millisecond)
+}
+
+func stateOf(n govern.NetworkInfo) Verdict {
+	switch {
+	case n.Failure != "":
+		return Verdict{State: Stopped, Summary: "Stopped: the node has ended by an error: " + words.Clean(n.Failure), Hint: "read the daemon's log; it starts the node again every second"}
+	case n.Joining:
+		return Verdict{
+			State: Joining, Summary: "This node has asked other nodes for the state of the network, and none has answered yet",
+			Hint: "the Directory has to know it: aergo directory add --help",
+		}
+	case !n.Running:
+		return Verdict{State: NoDaemon, Summary: "No daemon runs here, and this is what the files say", Hint: "start one: aergo daemon"}
+	case !n.Ready():
+		there, seats, needed := n.Presence()
+		return Verdict{
+			State: NoQuorum, Summary: fmt.Sprintf("Waiting: too few delegates are there to make anything final: %d of %d, and it takes %d", there, seats, needed),
+			Hint: "start the daemons of the others, or mend the way to them; what was final stays",
+		}
+	case n.Waits:
+		return Verdict{
+			State: NoQuorum, Summary: "Waiting: too few delegates are there to make anything final: enough are in touch, and too few of them vote",
+			Hint: "compare their clocks with date -u, and read their logs",
+		}
+	case hasStalled(n) && (n.Queue.Unsettled || n.Queue.Changes > 0):
+		return Verdict{
+			State: Stalled, Summary: fmt.Sprintf("Stalled: work waits, and nothing has become final for %s", n.Queue.Stalled.Truncate(time.Second)),
+			Hint: "compare the delegates' clocks with date -u, and read their logs",
+		}
+	case n.Handover:
+		return Verdict{State: Handover, Summary: "Other delegates are taking over"}
+	}
+
+	if work := waiting(n); len(work) > 0 {
+		return Verdict{State: AtWork, Summary: "At work: " + strings.Join(work, ", ")}
+	}
+	return Verdict{State: AtRest, Summary: "At rest: all is final, and there is nothing to do"}
+}
+
+// waiting lists what is not final. Blocks without content, which an engine makes for its own ends, are no work once it rests.
+func waiting(n govern.NetworkInfo) []string {
+	var work []string
+	if n.Height > n.Final && (!n.Rests || n.Queue.Unsettled) {
+		work = append(work, words.Count(int64(n.Height-n.Final), "block", "")+" accepted and not final yet")
+	}
+	if count := n.Queue.Transactions + n.Queue.Relayed; count > 0 {
+		work = append(work, words.Count(int64(count), "transaction waits", "transactions wait"))
+	}
+	if n.Queue.Changes > 0 {
+		work = append(work, words.Count(int64(n.Queue.Changes), "push or other change waits", "pushes or other changes wait"))
+	}
+	return work
+}
+
+func aboutDelegates(n govern.NetworkInfo) []Warning {
+	var all []Warning
+	for _, d := range n.Delegates {
+		name := words.Clean(d.Label())
+		switch {
+		case !d.Sits:
+		case d.Jailed:
+			all = append(all, Warning{Code: "convicted", Delegate: name, Text: name + " has contradicted itself, and loses its seat"})
+		case n.Reaches(d):
+		case d.Awaited:
+			all = append(all, Warning{Code: "awaited", Delegate: name, Text: name + " has not been in touch with this node yet"})
+		default:
+			all = append(all, Warning{Code: "absent", Delegate: name, Text: name + " is not there"})
+		}
+	}
+	return all
+}
+
+// aboutWork warns of what a green verdict does not tell. Submissions that no block takes do not make it red: one for a branch that
+// is gone would do so for good.
+func aboutWork(n govern.NetworkInfo, v Verdict) []Warning {
+	var all []Warning
+	if v.Green() && n.Queue.Busy {
+		all = append(all, Warning{Code: "busy", Text: "more is submitted than becomes final, and some is told to wait"})
+	}
+	if v.Green() && hasStalled(n) {
+		all = append(all, Warning{Code: "stuck", Text: fmt.Sprintf("no block has taken the submissions that wait here for %s", n.Queue.Stalled.Truncate(time.Second))})
+	}
+	return all
+}
