@@ -93,12 +93,12 @@ func house() []room {
 		},
 		{
 			path:    "cmd/aergo/merges",
-			below:   []string{"cmd/aergo/share", "cmd/aergo/tables", "cmd/aergo/cli", "cmd/aergo/ui", "repo/worktree", "repo/shape", "repo", "branch", "contract/table", "contract/value", "repo/ref", "repo/state/key", "repo/object"},
+			below:   []string{"repo/remote", "cmd/aergo/share", "cmd/aergo/tables", "cmd/aergo/cli", "cmd/aergo/ui", "repo/worktree", "repo/shape", "repo", "branch", "contract/table", "contract/value", "repo/ref", "repo/state/key", "repo/object"},
 			outside: []string{cobra},
 		},
 		{
 			path:    "cmd/aergo/share",
-			below:   []string{"cmd/aergo/tables", "cmd/aergo/network", "cmd/aergo/cli", "cmd/aergo/ui", "repo/shape", "repo", "repo/ref", "repo/object"},
+			below:   []string{"repo/folder", "repo/store/bucket", "repo/sharing", "repo/durable", "repo/key", "consensus/directory", "cmd/aergo/tables", "cmd/aergo/network", "cmd/aergo/cli", "cmd/aergo/ui", "repo/shape", "repo", "repo/ref", "repo/object"},
 			outside: []string{cobra},
 		},
 		{
@@ -238,7 +238,7 @@ func house() []room {
 			path: "net/problem",
 			// It knows every sentinel that a user can meet.
 			below: []string{
-				"net/tunnel", "repo/mempool", "repo/store/bucket", "repo/store/bucket/pipe", "contract/table/format/sheets",
+				"repo/sharing", "net/tunnel", "repo/mempool", "repo/store/bucket", "repo/store/bucket/pipe", "contract/table/format/sheets",
 				"repo/fromgit", "repo/worktree", "net/replica", "net/transfer", "net/peer", "repo", "repo/filetable", "repo/contents", "repo/remote", "repo/contracts", "repo/edit", "repo/redact", "repo/archive", "merge", "branch", "branch/frames", "consensus/lightclient", "consensus/directory", "contract", "contract/sql", "contract/table", "contract/table/format/sqlite", "contract/table/format", "contract/program",
 				"contract/value", "repo/key", "repo/lock", "repo/oplog", "repo/ref", "repo/state", "repo/state/key", "repo/store", "repo/object",
 			},
@@ -319,6 +319,12 @@ func house() []room {
 			},
 			outside: []string{billy},
 			tests:   []string{"repo", "repo/backup", "internal/test/repotest", "internal/test/must"},
+		},
+		{
+			path:    "repo/sharing",
+			below:   []string{"repo/lock", "repo/remote", "repo/remote", "repo/govern", "repo/plumbing", "branch", "consensus/directory", "repo/ref", "repo/key", "repo/object"},
+			outside: []string{billy},
+			tests:   []string{"repo", "internal/test/repotest", "internal/test/must"},
 		},
 		{path: "repo/archive", below: []string{"repo/durable", "repo/object"}, outside: []string{billy}},
 		{

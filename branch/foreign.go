@@ -83,7 +83,7 @@ func (l *Ledger) homeOf(ctx context.Context, id object.Hash) (Block, *directory.
 		return b, nil, err
 	}
 	home, err := l.DirectoryAt(ctx, b.Directory)
-	if err != nil || l.Directory.Native(home, b.Producer.Key, b.TimeMillis) {
+	if err != nil || l.Directory.Native(home, b.Header) {
 		return b, nil, err
 	}
 	return b, home, nil

@@ -83,8 +83,8 @@ func CheckFollows(b, parent Block) error {
 	return CheckEdition(b, parent)
 }
 
-// checkProducer finds the Directory that a block cites, and checks that the producer is a
-// delegate of it, or one of ours elsewhere.
+// checkProducer finds the Directory that a block cites, and checks that the producer may
+// seal by it, or is one of ours elsewhere.
 func (l *Ledger) checkProducer(ctx context.Context, p *prepared) error {
 	if p.Branch.IsZero() {
 		return l.checkDirectoryHeader(ctx, p)
@@ -93,7 +93,7 @@ func (l *Ledger) checkProducer(ctx context.Context, p *prepared) error {
 	if p.cited, err = l.DirectoryAt(ctx, p.Directory); err != nil {
 		return err
 	}
-	if !l.Directory.Native(p.cited, p.Producer.Key, p.TimeMillis) {
+	if !l.Directory.Native(p.cited, p.Header) {
 		return fmt.Errorf("%w: producer %x may not make blocks here", FaultProducer, p.Producer.Key[:4])
 	}
 	if l.Directory.Answers(p.cited.Genesis) != nil {
@@ -115,13 +115,17 @@ func (l *Ledger) DirectoryAt(ctx context.Context, id object.Hash) (*directory.Di
 }
 
 // checkCitation checks that a block cites the Directory that its parent cites or a later one,
-// if both cite the same chain: so a right that was taken away stays taken away.
+// if both cite the same chain: so a right that was taken away stays taken away. A writer's
+// block is held to the nearest one before it that cites that chain, whatever its parent cites.
 func (l *Ledger) checkCitation(ctx context.Context, p *prepared) error {
 	if p.Branch.IsZero() || p.parent.Header.Directory == p.Directory {
 		return nil
 	}
 	before, err := l.DirectoryAt(ctx, p.parent.Header.Directory)
-	if err != nil || before.Genesis != p.cited.Genesis {
+	if err == nil && p.cited.ByWriter(p.Header) {
+		before, err = l.Directories.LastCited(ctx, l.Objects, p.parent.Header, p.cited.Genesis)
+	}
+	if err != nil || before == nil || before.Genesis != p.cited.Genesis {
 		return err
 	}
 	follows, err := p.cited.Follows(ctx, l.Objects, before)

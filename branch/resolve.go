@@ -33,7 +33,7 @@ type Resolving struct {
 type Resolve struct {
 	Next           Next            // the block of the merge
 	Logic          *MergeLogic     // of the target branch
-	Owner          object.Identity // of the repository where the merge is made: whoever makes the block
+	Owner          object.Identity // of the repository where the merge is made: see directory.Directory.OwnerFor
 	Target, Source Block
 	Grounds        []Block // of the target's chain
 }

@@ -281,7 +281,8 @@ func (l *Ledger) foreseeResolver(ctx context.Context, p *prepared, base state.Tr
 	if err != nil {
 		return nil, err
 	}
-	return l.PrepareResolving(ctx, Resolve{Next: p.next(), Logic: logic, Owner: p.Producer, Target: *p.parent, Source: source, Grounds: grounds}, spans)
+	owner := p.cited.OwnerFor(p.Producer, p.edition)
+	return l.PrepareResolving(ctx, Resolve{Next: p.next(), Logic: logic, Owner: owner, Target: *p.parent, Source: source, Grounds: grounds}, spans)
 }
 
 // mergedIn returns the head that a block's order merges.

@@ -64,7 +64,8 @@ func (p *Plan) resolve(ctx context.Context, l *branch.Ledger, req Request, spans
 		}
 		d.Extensions = []object.Extension{branch.EncodeGrounds(grounds)}
 	}
+	owner := l.Directory.OwnerFor(req.Signer.Identity, l.Edition)
 	return l.PrepareResolving(ctx, branch.Resolve{
-		Next: d.Run.Next(), Logic: req.Logic, Owner: req.Signer.Identity, Target: p.Target, Source: p.Source, Grounds: grounds,
+		Next: d.Run.Next(), Logic: req.Logic, Owner: owner, Target: p.Target, Source: p.Source, Grounds: grounds,
 	}, spans)
 }

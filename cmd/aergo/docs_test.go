@@ -85,6 +85,7 @@ func shapes() map[string]any {
 		"log --excluded":           &shape.LeftOut{},
 		"clone":                    &cli.ClonedJSON{},
 		"remote":                   &share.RemoteJSON{},
+		"share":                    &share.PlaceJSON{},
 		"network known":            &network.KnownNetworkJSON{},
 		"fetch":                    &merges.FetchedJSON{},
 		"pull":                     &merges.PulledJSON{},

@@ -35,7 +35,7 @@ Look at:   status  log  show  diff  blame  get  ls  search  sql  export  web
 Change:    put  incr  del  add  import  file  schema  contract  call  commit
 Take back: undo  restore  reset  stash  revert
 Branch:    branch  tag  checkout  merge  excluded  resolve  cherry-pick
-Share:     clone  remote  fetch  pull  push  sync  submit
+Share:     share  clone  remote  fetch  pull  push  sync  submit
 Serve:     daemon  directory  network
 Care:      doctor  fsck  backup  bundle  verify  gc  prove  checkpoint
 
@@ -154,6 +154,7 @@ func makers(a *cli.App) []maker {
 		{"resolve", groupBranch, m.Resolve},
 		{"cherry-pick", groupBranch, m.CherryPick},
 		{"revert", groupBranch, m.Revert},
+		{"share", groupShare, s.Share},
 		{"clone", groupShare, s.Clone},
 		{"remote", groupShare, s.Remote},
 		{"fetch", groupShare, m.Fetch},

@@ -29,7 +29,7 @@ type Directory struct {
 	Height   uint64
 	Lineage  object.Hash // shared by all forks
 	Founder  object.Identity
-	Owner    object.Identity // with the current key; the producer of all blocks if there is no network
+	Owner    object.Identity // with the current key; the only delegate if there is no network
 	Upstream *Directory      // Directory from which this one was forked; nil for the first one of a lineage
 	Founding Block           // block that founded the network; zero if there is none
 	MadeBy   uint64          // edition of the block
@@ -105,33 +105,6 @@ func (d *Directory) Answers(genesis object.Hash) *Directory {
 		}
 	}
 	return nil
-}
-
-// Produces says whether a key may seal blocks that cite this Directory at a time. Without a network
-// only the owner may. In a network all valid candidates may; the consensus engine decides which of
-// them is elected and has its turn.
-func (d *Directory) Produces(k Key, atMillis uint64) bool {
-	if d.network == nil {
-		return k == d.Owner.Key
-	}
-	who := d.Holder(k, atMillis)
-	return who != nil && d.candidates[who.Name] != nil
-}
-
-// Native says whether a block may be in a branch of this repository, given the Directory that it
-// cites, its producer and its time. It may if the cited Directory is this one or upstream of it. It
-// also may if the owner of one of these has made it in another clone, before there was a network.
-// All other blocks are foreign: a branch takes their transactions only by a merge.
-func (d *Directory) Native(cited *Directory, producer Key, atMillis uint64) bool {
-	if d.Answers(cited.Genesis) != nil {
-		return cited.Produces(producer, atMillis)
-	}
-	for at := d; at != nil; at = at.Upstream {
-		if at.Owner.Key == producer && (at.network == nil || atMillis < at.Founding.TimeMillis) {
-			return true
-		}
-	}
-	return false
 }
 
 // NameOf returns the name of who has, or had, a key: by this Directory, else by those upstream of it. It is empty for a

@@ -151,11 +151,11 @@ func TestWhoProduces(t *testing.T) {
 		{"alone", single, 1, 9000, true}, {"before the network", d, 1, 1999, true}, {"since", d, 1, 2000, false}, {"by a candidate", d, 8, 1999, false},
 		{"in a clone", clone, 1, 2000, false}, {"by who has cloned", clone, 2, 2000, true},
 	} {
-		if got := test.at.Native(other, keyOf(test.by), test.time); got != test.want {
+		if got := test.at.Native(other, sealedBy(test.by, 0, test.time)); got != test.want {
 			t.Errorf("%s: native is %v", test.name, got)
 		}
 	}
-	if !clone.Native(d, keyOf(8), 2500) || clone.Native(d, keyOf(2), 2500) {
+	if !clone.Native(d, sealedBy(8, 0, 2500)) || clone.Native(d, sealedBy(2, 0, 2500)) {
 		t.Error("a network answers for blocks of its candidates alone, in clones too")
 	}
 }

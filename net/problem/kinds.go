@@ -42,6 +42,7 @@ import (
 	"aergo/repo/redact"
 	"aergo/repo/ref"
 	"aergo/repo/remote"
+	"aergo/repo/sharing"
 	"aergo/repo/state"
 	rowkey "aergo/repo/state/key"
 	"aergo/repo/store"
@@ -176,6 +177,8 @@ func answerKinds() []Kind {
 		{ID: "replica.no-seat", Sentinel: replica.ErrNoSeat, Exit: ExitNo, Code: "no-seat", Hint: "work in a clone and push to a delegate: aergo network status shows who they are and where"},
 		{ID: "directory.name-taken", Sentinel: directory.ErrNameTaken, Exit: ExitNo, Code: "exists", Hint: "take the name back first: aergo directory name NAME --remove"},
 		{ID: "edit.key-changed", Sentinel: edit.ErrKeyChanged, Exit: ExitNo, Code: "conflict", Hint: "merge with --ours or --theirs; or give the table its old key on that side, with aergo schema TABLE --key COLUMN and aergo commit, merge, and change the key afterwards"},
+		{ID: "remote.waits", Sentinel: remote.ErrWaits, Exit: ExitNo, Code: "waits", Hint: "aergo status in that folder says what its owner types to merge it"},
+		{ID: "sharing.unfit", Sentinel: sharing.ErrUnfit, Exit: ExitNo, Code: "unfit", Hint: "aergo help share says what it takes"},
 		{ID: "repo.conflict", Sentinel: repo.ErrConflict, Exit: ExitNo, Code: "conflict", Hint: "merge without --strict to leave them out, or with --ours or --theirs"},
 		{ID: "repo.nothing", Sentinel: repo.ErrNothing, Exit: ExitNo, Code: "nothing", Hint: "aergo status shows where you are"},
 		{ID: "merge.nothing", Sentinel: merge.ErrNothing, Exit: ExitNo, Code: "nothing", Hint: "aergo log shows what there is"},

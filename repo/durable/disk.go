@@ -52,13 +52,16 @@ func (d *disk) Open(name string) (billy.File, error) { return d.OpenFile(name, o
 
 // OpenFile implements billy.Filesystem. Folders on the way to a new file are made.
 func (d *disk) OpenFile(name string, flag int, perm os.FileMode) (billy.File, error) {
-	at := d.path(name)
-	f, err := openFile(d.folder, at, flag, perm)
-	if errors.Is(err, fs.ErrNotExist) && flag&os.O_CREATE != 0 {
+	at, open, creates := d.path(name), openFile, flag&os.O_CREATE != 0
+	if creates {
+		open = createFile
+	}
+	f, err := open(d.folder, at, flag, perm)
+	if errors.Is(err, fs.ErrNotExist) && creates {
 		if err := makeFolderOf(at); err != nil {
 			return nil, err
 		}
-		f, err = openFile(d.folder, at, flag, perm)
+		f, err = open(d.folder, at, flag, perm)
 	}
 	if err != nil {
 		return nil, err
@@ -66,7 +69,10 @@ func (d *disk) OpenFile(name string, flag int, perm os.FileMode) (billy.File, er
 	return file{f}, nil
 }
 
-func makeFolderOf(at string) error { return os.MkdirAll(filepath.Dir(at), 0o755) }
+func makeFolderOf(at string) error { return makeFolders(filepath.Dir(at), 0o755) }
+
+// MkdirAll implements billy.Filesystem.
+func (d *disk) MkdirAll(name string, perm os.FileMode) error { return makeFolders(d.path(name), perm) }
 
 // Stat implements billy.Filesystem.
 func (d *disk) Stat(name string) (os.FileInfo, error) { return os.Stat(d.path(name)) }

@@ -9,12 +9,15 @@ import (
 )
 
 // Link gives a file in one folder the same name in another, too, without copying it. Both have to be Disks on one file
-// system. The file has to belong to the user of this process: who owns a file can change it. The new name is durable once the
-// folder is synced.
+// system. The file has to belong to the user of this process, and not lie in a group's folder: others could change it.
+// The new name is durable once the folder is synced.
 func Link(from, to billy.Filesystem, name string) error {
 	there, ok := from.(*disk)
 	here, too := to.(*disk)
 	if !ok || !too {
+		return errors.ErrUnsupported
+	}
+	if _, shared := groupRights(filepath.Dir(there.path(name))); shared {
 		return errors.ErrUnsupported
 	}
 	at := here.path(name)

@@ -6,3 +6,6 @@ import "os"
 
 // isOwn says whether a file belongs to the user of this process. Where that is not known it says no.
 func isOwn(os.FileInfo) bool { return false }
+
+// GroupOf returns the number of a file's group, and KeepGroup where files have none.
+func GroupOf(os.FileInfo) int { return KeepGroup }

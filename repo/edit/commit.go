@@ -101,7 +101,7 @@ func Signers(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, as s
 	if as == "" {
 		as = r.Opts.Identity
 	}
-	if as == r.Config().Owner {
+	if as == sealer.Identity.Name {
 		return sealer, sealer, nil
 	}
 	if author, err = r.Signer(ctx, as); err != nil {

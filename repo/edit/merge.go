@@ -345,5 +345,5 @@ func AllNative(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, so
 	if err != nil {
 		return false, err
 	}
-	return v.IsOwn(ctx, source)
+	return v.MayStand(ctx, source, r.Now)
 }

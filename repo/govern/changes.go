@@ -154,7 +154,7 @@ func SealDirectory(ctx context.Context, c *plumbing.Change, all []*branch.Accept
 	if err != nil {
 		return nil, err
 	}
-	sealer, err := r.Sealer(ctx, l)
+	sealer, err := r.Delegate(ctx, l)
 	if err != nil {
 		return nil, err
 	}
@@ -176,7 +176,7 @@ func SealDirectory(ctx context.Context, c *plumbing.Change, all []*branch.Accept
 	next := r.Config()
 	next.Head = block.ID
 	c.Config = &next
-	return refused, nil
+	return refused, fence(ctx, c, sealer)
 }
 
 // Govern makes a signed change in a repository that its owner runs. It refuses changes of the owner's key and of the

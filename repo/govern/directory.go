@@ -153,7 +153,11 @@ func ChangeDirectory(ctx context.Context, r *plumbing.Repository, req DirectoryC
 		if err != nil {
 			return err
 		}
-		sealer, author, err := edit.Signers(ctx, r, l, req.As)
+		sealer, err := r.Delegate(ctx, l)
+		if err != nil {
+			return err
+		}
+		_, author, err := edit.Signers(ctx, r, l, req.As)
 		if err != nil {
 			return err
 		}
@@ -190,7 +194,7 @@ func ChangeDirectory(ctx context.Context, r *plumbing.Repository, req DirectoryC
 		}
 		c.Config = &next
 		out = DirectoryChanged{Block: block.ID, Height: block.Height, Batch: batch.ID}
-		return nil
+		return fence(ctx, c, sealer)
 	})
 	return out, err
 }

@@ -43,7 +43,7 @@ func Follow(ctx context.Context, c *plumbing.Change, shown object.Hash) error {
 		return nil
 	}
 
-	owner, err := r.Sealer(ctx, l)
+	owner, err := r.Delegate(ctx, l)
 	if errors.Is(err, key.ErrNoKey) || errors.Is(err, plumbing.ErrNotPermitted) {
 		return nil
 	}

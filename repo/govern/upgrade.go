@@ -89,7 +89,7 @@ func upgrade(ctx context.Context, c *plumbing.Change, req UpgradeRequest) (Upgra
 	}
 	next.Edition, out.Remotes = out.To, slices.Sorted(maps.Keys(next.Remotes))
 	if !r.IsFiltered() { // which makes no blocks, and has nothing pending
-		u := upgrading{change: c, owner: owner}
+		u := upgrading{marking{change: c, owner: owner}}
 		if out.Branches, err = u.run(ctx, next, req.DryRun); err != nil {
 			return Upgraded{}, err
 		}
@@ -103,12 +103,7 @@ func upgrade(ctx context.Context, c *plumbing.Change, req UpgradeRequest) (Upgra
 }
 
 // upgrading brings the branches of a repository to the edition of a ledger.
-type upgrading struct {
-	change *plumbing.Change
-	owner  branch.Signer
-	ledger *branch.Ledger
-	to     store.Writer
-}
+type upgrading struct{ marking }
 
 // run returns the branches that get a block. next is the configuration after the upgrade.
 func (u *upgrading) run(ctx context.Context, next plumbing.Config, dry bool) (marked []ref.Name, err error) {
@@ -186,27 +181,4 @@ func (u *upgrading) isHeldElsewhere(ctx context.Context, b ref.Branch) (bool, er
 		}
 	}
 	return false, nil
-}
-
-// mark puts an empty block on a branch, and what is pending behind it. What no longer applies stays as it is.
-func (u *upgrading) mark(ctx context.Context, b ref.Branch) error {
-	r := u.change.Repo
-	head, err := u.ledger.Block(ctx, b.Head)
-	if err != nil {
-		return err
-	}
-	now := r.Now()
-	block, _, err := u.ledger.Commit(ctx, u.to, branch.NewPending(head), branch.Commitment{
-		Branch: b.ID, Head: head, Author: u.owner, Sealer: u.owner, Authored: now, Now: now,
-	})
-	if err != nil {
-		return fmt.Errorf("branch %s: %w", b.Name, err)
-	}
-	moved := b
-	moved.Head = block.ID
-	if err = edit.MoveBranch(ctx, r, u.change, u.ledger, u.to, b, moved); errors.Is(err, branch.ErrStale) {
-		u.change.SetBranch(b, moved)
-		return nil
-	}
-	return err
 }

@@ -78,16 +78,20 @@ func (l *File) Try() (release func(), holder string, err error) {
 
 // open opens the lock file, for those alone who may write in its folder: whoever can open it can hold it.
 func (l *File) open() (*os.File, error) {
-	may := os.FileMode(0o666)
+	may, ofGroup := os.FileMode(0o666), false
 	if folder, err := os.Stat(filepath.Dir(l.path)); err == nil {
 		writable := folder.Mode().Perm() & 0o222
-		may = 0o600 | writable | writable<<1
+		may, ofGroup = 0o600|writable|writable<<1, folder.Mode()&os.ModeSetgid != 0
 	}
 	f, err := os.OpenFile(l.path, os.O_RDWR|os.O_CREATE, may)
 	if err != nil {
 		return nil, fmt.Errorf("open lock file: %w", err)
 	}
-	if info, err := f.Stat(); err == nil && info.Mode().Perm()&^may != 0 {
+	switch info, err := f.Stat(); {
+	case err != nil:
+	case ofGroup && info.Mode().Perm() != may:
+		_ = f.Chmod(may) // whatever the umask is: the next member of the group needs it
+	case info.Mode().Perm()&^may != 0:
 		_ = f.Chmod(may & info.Mode().Perm()) // its owner can, and an earlier version made it open to all
 	}
 	return f, nil

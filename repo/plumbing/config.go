@@ -45,6 +45,9 @@ type Config struct {
 	Partial   *Partial            `json:"partial,omitempty"` // nil for a clone that lacks nothing
 	Network   bool                `json:"network,omitempty"` // whether several delegates run it
 
+	// Shared says that several people write the repository's files themselves, and no daemon judges them first.
+	Shared bool `json:"shared,omitempty"`
+
 	// Edition is the edition that the repository has begun with or was upgraded to. It is 0 for those that
 	// come by themselves, up to directory.AutomaticEdition.
 	Edition uint64 `json:"edition,omitempty"`

@@ -155,9 +155,24 @@ func (r *Repository) Signer(ctx context.Context, name string) (branch.Signer, er
 	return branch.Signer{Identity: object.Identity{Key: priv.Public(), Name: name}, Private: priv}, nil
 }
 
-// Sealer loads the key that signs the blocks made here: that of the Directory's owner or, in a network,
-// that of a candidate.
+// Sealer loads the key that signs the blocks of branches that are made here: the delegate's or, for a caller
+// who lacks it, the caller's own if the Directory lets that seal. Else the error is that of Delegate.
 func (r *Repository) Sealer(ctx context.Context, l *branch.Ledger) (branch.Signer, error) {
+	s, err := r.Delegate(ctx, l)
+	if l.Directory.Network() != nil || !errors.Is(err, key.ErrNoKey) && !errors.Is(err, ErrNotPermitted) {
+		return s, err
+	}
+
+	own, failed := r.Signer(ctx, r.Opts.Identity)
+	if failed == nil && l.Edition >= directory.WritersSeal && l.Directory.Seals(own.Identity.Key, l.Edition, r.Now()) {
+		return own, nil
+	}
+	return s, err
+}
+
+// Delegate loads the key that may seal every block here, those of the Directory included: that of the
+// Directory's owner or, in a network, that of a candidate.
+func (r *Repository) Delegate(ctx context.Context, l *branch.Ledger) (branch.Signer, error) {
 	if err := r.MayExecute(); err != nil {
 		return branch.Signer{}, err
 	}

@@ -40,7 +40,14 @@ func (l local) Objects() exchange.Source { return offered(l) }
 
 // Merge implements Remote.
 func (l local) Merge(ctx context.Context, from exchange.Source, req exchange.RemoteMerge) (exchange.RemoteMerged, error) {
-	return Receive(ctx, l.repo, from, req)
+	refused, err := admitPusher(ctx, l.repo, &req)
+	if err != nil {
+		return exchange.RemoteMerged{}, err
+	}
+
+	out, err := Receive(ctx, l.repo, from, req)
+	out.Refused = append(out.Refused, refused...)
+	return out, err
 }
 
 // TakeFiles implements FileTaker.

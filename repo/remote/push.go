@@ -35,25 +35,11 @@ func lackingPushError(r *plumbing.Repository, err error) error {
 // ofLaterVersion is in what aergo 0.1 says of a block whose rules it does not know: to it the block is invalid.
 const ofLaterVersion = "is unknown to this version"
 
-// tooNew says that the other side cannot read the blocks of a push.
-type tooNew struct{ error }
-
-func (e tooNew) Unwrap() error { return e.error }
-
-// Hint says what to do.
-func (tooNew) Hint() string {
-	return "the block is sound, and the other side runs an earlier version of aergo: that has to be replaced first"
-}
-
-// notUpgraded says that the other side of a push is of an earlier edition.
-type notUpgraded struct{ error }
-
-func (e notUpgraded) Unwrap() error { return e.error }
-
-// Hint says who has to type what.
-func (notUpgraded) Hint() string {
-	return "its owner, or each of its delegates, types aergo upgrade there, with version 0.3 or later; then push again"
-}
+// What to do if the other side of a push cannot read its blocks, and if it is of an earlier edition.
+const (
+	hintTooNew      = "the block is sound, and the other side runs an earlier version of aergo: that has to be replaced first"
+	hintNotUpgraded = "its owner, or each of its delegates, types aergo upgrade there, with version 0.3 or later; then push again"
+)
 
 // PushRequest says what to push, and how it is to be merged.
 type PushRequest struct {
@@ -78,7 +64,7 @@ type Pushed struct {
 	Tags      []ref.Tag
 	Conflicts []exchange.TagConflict
 	Transfer  exchange.Transfer
-	// Left is where the push waits in the remote for its owner to merge it, as in ben/master; empty if it is merged.
+	// Left is where the push waits in the remote for somebody who may merge it, as in ben/master; empty if it is merged.
 	Left string
 }
 
@@ -130,10 +116,10 @@ func Push(ctx context.Context, r *plumbing.Repository, req PushRequest) (Pushed,
 		return out, lackingPushError(r, err)
 	}
 	if errors.Is(err, branch.ErrInvalid) && strings.Contains(err.Error(), ofLaterVersion) {
-		err = tooNew{err}
+		err = hinted{err, hintTooNew}
 	}
 	if errors.Is(err, branch.ErrUpgrade) || branch.FaultOf(err) == branch.FaultLater && r.Config().Edition > directory.AutomaticEdition {
-		err = notUpgraded{err}
+		err = hinted{err, hintNotUpgraded}
 	}
 	if errors.Is(err, edit.ErrConflict) && len(out.Cells) == 0 && r.Config().Edition >= branch.LawEdition {
 		describeRefusal(ctx, r, other.Objects(), b.Head, answer.Branch, &out.Merged)
@@ -257,7 +243,8 @@ func follow(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, rc 
 
 // Receive takes what a block leads to from another repository, and merges it into a
 // branch, which is made if there is none. It is the other side of Push, and checks as
-// Fetch does. The block that a merge makes is signed by this repository's owner.
+// Fetch does. The block that a merge makes is sealed by this repository's owner, or by the caller: see
+// plumbing.Repository.Sealer.
 func Receive(ctx context.Context, r *plumbing.Repository, from exchange.Source, req exchange.RemoteMerge) (out exchange.RemoteMerged, err error) {
 	if r.Config().Network && r.Lower == nil {
 		return out, fmt.Errorf("%w: push to a daemon's address, not to its folder", plumbing.ErrDelegated)
@@ -360,8 +347,8 @@ func mergeReceived(ctx context.Context, r *plumbing.Repository, c *plumbing.Chan
 	return nil
 }
 
-// leave keeps a push for the owner to merge, if who pushes may write: only the owner's key seals blocks, and whoever pushes
-// to a folder has only their own.
+// leave keeps a push for the owner to merge, if who pushes may push to the branch and may not seal: whoever
+// pushes to a folder has only their own key.
 func leave(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, out *exchange.RemoteMerged, head branch.Block, cause error) error {
 	refused := fmt.Errorf("%w: only the owner of the repository may merge there: %w", plumbing.ErrNotPermitted, cause)
 	by, err := r.Signer(ctx, r.Opts.Identity)
@@ -408,7 +395,7 @@ func receiving(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, na
 	}
 	start := head
 	for {
-		own, err := j.IsOwn(ctx, start)
+		own, err := j.MayStand(ctx, start, r.Now)
 		if err != nil {
 			return b, false, err
 		}

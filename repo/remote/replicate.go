@@ -22,36 +22,43 @@ import (
 // name. The identity of opts is who makes blocks here if it is elected. A replication that fails
 // leaves the folder empty. The error wraps directory.ErrNoNetwork if the owner runs the repository alone.
 func Replicate(ctx context.Context, fs billy.Filesystem, opts plumbing.Options, from string, depth uint64) (*plumbing.Repository, Cloned, error) {
-	var out Cloned
-	if opts.Lock == nil {
-		opts.Lock = lock.NewMemory(opts.Who)
-	}
-	if err := prepareFolder(ctx, fs, opts); err != nil {
-		return nil, out, err
-	}
 	other, err := openRemote(ctx, opts, from)
 	if err != nil {
-		return nil, out, err
+		return nil, Cloned{}, err
 	}
 	defer other.Close()
 	refs, err := other.Refs(ctx)
 	if err != nil {
-		return nil, out, fmt.Errorf("remote: %w", err)
+		return nil, Cloned{}, fmt.Errorf("remote: %w", err)
 	}
-	rp := replicating{cloning{peer: &peer{address: from, from: other, refs: refs}, req: CloneRequest{Depth: depth}, out: &out}}
-	r, err := plumbing.Create(ctx, fs, opts, &rp)
+	rp := replicating{cloning: cloning{peer: &peer{address: from, from: other, refs: refs}, req: CloneRequest{Depth: depth}, out: &Cloned{}}}
+	return rp.create(ctx, fs, opts)
+}
+
+// replicating is the Creation of a replica. It differs from a clone in the Directory and the refs.
+type replicating struct {
+	cloning
+	isShared bool // it is no node of a network, but a folder that takes the other repository's place
+}
+
+// create makes the repository in an empty folder.
+func (rp *replicating) create(ctx context.Context, fs billy.Filesystem, opts plumbing.Options) (*plumbing.Repository, Cloned, error) {
+	if opts.Lock == nil {
+		opts.Lock = lock.NewMemory(opts.Who)
+	}
+	if err := prepareFolder(ctx, fs, opts); err != nil {
+		return nil, Cloned{}, err
+	}
+	r, err := plumbing.Create(ctx, fs, opts, rp)
 	if err != nil {
 		return nil, Cloned{}, err
 	}
 	_ = fs.Remove(incomingFile)
 	if contents.IsIncomplete(r) {
-		filesOfClone(ctx, r, other.Objects(), rp.files)
+		filesOfClone(ctx, r, rp.from.Objects(), rp.files)
 	}
-	return r, out, nil
+	return r, *rp.out, nil
 }
-
-// replicating is the Creation of a replica. It differs from a clone in the Directory and the refs.
-type replicating struct{ cloning }
 
 // Genesis implements Creation: the Directory is the other node's.
 func (rp *replicating) Genesis(ctx context.Context, r *plumbing.Repository, w store.Writer, _ branch.Signer) (branch.Block, error) {
@@ -59,7 +66,7 @@ func (rp *replicating) Genesis(ctx context.Context, r *plumbing.Repository, w st
 	if err != nil {
 		return branch.Block{}, err
 	}
-	if upstream.Network() == nil {
+	if upstream.Network() == nil && !rp.isShared {
 		return branch.Block{}, directory.ErrNoNetwork
 	}
 	return branch.Chain{Objects: w}.Block(ctx, upstream.Genesis)
@@ -102,8 +109,10 @@ func (rp *replicating) Fill(ctx context.Context, r *plumbing.Repository, w store
 		}
 	}
 	c := r.Config()
-	c.Head, c.Network = service.ID, true
-	c.Remotes = map[ref.Name]string{DefaultName: rp.address} // which brings what came before a snapshot
+	c.Head, c.Network, c.Shared = service.ID, !rp.isShared, rp.isShared
+	if c.Network {
+		c.Remotes = map[ref.Name]string{DefaultName: rp.address} // which brings what came before a snapshot
+	}
 	r.SetConfig(c)
 	for _, b := range rp.refs.Branches {
 		if err := r.Refs.SetBranch(ctx, ref.Branch{}, b); err != nil {

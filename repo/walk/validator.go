@@ -136,7 +136,7 @@ func (v *Validator) IsOwn(ctx context.Context, b branch.Block) (bool, error) {
 		if err != nil {
 			return false, err
 		}
-		if verdict = v.Ledger.Directory.Native(cited, b.Producer.Key, b.TimeMillis); !verdict || b.Parent.IsZero() {
+		if verdict = v.Ledger.Directory.Native(cited, b.Header); !verdict || b.Parent.IsZero() {
 			break
 		}
 		done, err := v.onOwnChain(ctx, b)
@@ -154,6 +154,32 @@ func (v *Validator) IsOwn(ctx context.Context, b branch.Block) (bool, error) {
 		v.own[id] = verdict
 	}
 	return verdict, nil
+}
+
+// MayStand says whether a branch may be moved to a block, or begin there: the block is our own, and none that
+// would be new on our chains is a writer's who may not seal now. Such a one could have been made after
+// the right was taken away, so its transactions come in by a merge.
+func (v *Validator) MayStand(ctx context.Context, b branch.Block, now func() uint64) (bool, error) {
+	if own, err := v.IsOwn(ctx, b); err != nil || !own {
+		return false, err
+	}
+
+	for {
+		if held, err := v.onOwnChain(ctx, b); err != nil || held {
+			return held, err
+		}
+
+		cited, err := v.Ledger.DirectoryAt(ctx, b.Directory)
+		if err != nil || v.Ledger.Directory.Outlived(cited, b.Header, now) {
+			return false, err
+		}
+		if b.Parent.IsZero() {
+			return true, nil
+		}
+		if b, err = v.Ledger.Block(ctx, b.Parent); err != nil {
+			return false, err
+		}
+	}
 }
 
 // Classified is a block of which a Validator knows whether it is our own.
@@ -224,8 +250,8 @@ func (v *Validator) CheckAll(ctx context.Context, ids []object.Hash, fn func(Cla
 	return nil
 }
 
-// Classify reads a block and finds out whether it is our own. It fails if a foreign block was not made by a
-// delegate of its Directory.
+// Classify reads a block and finds out whether it is our own. It fails if a foreign block was not sealed as
+// its Directory allows.
 func (v *Validator) Classify(ctx context.Context, id object.Hash) (out Classified, err error) {
 	if out.Block, err = v.Ledger.Block(ctx, id); err != nil {
 		return out, err
@@ -303,8 +329,8 @@ func (v *Validator) foreign(ctx context.Context, b Classified) error {
 	return v.batches(ctx, b.Body)
 }
 
-// producer returns the Directory of a foreign block, and checks that one of its delegates made the
-// block.
+// producer returns the Directory of a foreign block, and checks that it lets the producer seal
+// the block.
 func (v *Validator) producer(ctx context.Context, b branch.Block) (*directory.Directory, error) {
 	d, err := v.Ledger.DirectoryAt(ctx, b.Directory)
 	if err != nil {
@@ -313,7 +339,7 @@ func (v *Validator) producer(ctx context.Context, b branch.Block) (*directory.Di
 	if d.Lineage != v.Ledger.Directory.Lineage || b.Lineage != d.Lineage {
 		return nil, fmt.Errorf("%w: %w: its Directory is of lineage %s", branch.FaultLineage, branch.ErrForeign, d.Lineage.Short())
 	}
-	if !d.Produces(b.Producer.Key, b.TimeMillis) {
+	if !d.Sealed(b.Header) {
 		return nil, fmt.Errorf("%w: producer %x is no delegate of its Directory", branch.FaultProducer, b.Producer.Key[:4])
 	}
 	return d, nil

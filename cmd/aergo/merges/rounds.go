@@ -241,15 +241,18 @@ func (s *syncer) exchange(ctx context.Context, r repo.Door) error {
 	}
 
 	pushed, err := r.Push(ctx, repo.PushRequest{Remote: remote, Branch: branch})
-	if err != nil || !pushed.Created && (pushed.UpToDate || pushed.Left != "" && !s.busy) {
+	if err != nil || !pushed.Created && pushed.UpToDate {
 		return hintOrigin(remote, err)
+	}
+	if pushed.Left != "" {
+		return waiting(pushed, named(s.args))
 	}
 	merged := mergedShape(pushed.Merged)
 	if s.done.Pushed, s.busy = &merged, true; s.UI.JSON {
 		return nil
 	}
 	isKnown := pushed.FastForward || len(pushed.Excluded) <= len(pulled.Excluded) // the pull has named what is open
-	if isKnown && pushed.Left == "" && !pushed.Created {
+	if isKnown && !pushed.Created {
 		return s.UI.Printf("Pushed to %s\n", named(s.args))
 	}
 	return s.printPushed(pushed, named(s.args), false)

@@ -1,8 +1,10 @@
 package merges
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -13,6 +15,7 @@ import (
 	"aergo/cmd/aergo/ui"
 	"aergo/repo"
 	"aergo/repo/object"
+	"aergo/repo/remote"
 	"aergo/repo/shape"
 )
 
@@ -209,7 +212,10 @@ func (a Commands) Push() *cobra.Command {
 		Short: "Ask another repository to merge what is checked out",
 		Long: `Ask another repository, named as a remote or by its path, to merge the branch that is
 checked out into a branch of its own, which it makes if there is none. Only what it lacks
-travels. Without a repository it is origin, without a branch the one of the same name.`,
+travels. Without a repository it is origin, without a branch the one of the same name.
+
+In a shared folder your own key seals the merge, if you may write on every branch. Any other push
+waits there for somebody who may, and the command fails: see aergo share.`,
 		Example:           "  aergo push origin:master\n  aergo push ../ada:from-bob --strict\n  aergo push",
 		Args:              cli.Wants(0, 2),
 		ValidArgsFunction: a.Complete(share.RemoteNames),
@@ -248,9 +254,12 @@ func (a Commands) push(ctx context.Context, args []string, req repo.PushRequest)
 			if printErr := a.UI.PrintJSON(out); printErr != nil {
 				return printErr
 			}
-			return err
+			return cmp.Or(err, waiting(p, named(args)))
 		}
 		a.noteConflicts(p.Conflicts)
+		if p.Left != "" {
+			return waiting(p, named(args))
+		}
 		if printErr := a.printPushed(p, named(args), err != nil); printErr != nil {
 			return printErr
 		}
@@ -258,11 +267,19 @@ func (a Commands) push(ctx context.Context, args []string, req repo.PushRequest)
 	})
 }
 
+// waiting returns the error of a push that has arrived in a folder and not on its branch; nil for any other.
+func waiting(p repo.Pushed, where string) error {
+	if p.Left == "" {
+		return nil
+	}
+
+	hint := fmt.Sprintf("the owner types there: aergo merge %s; pushes are merged at once after aergo upgrade there, for who may write on every branch", p.Left)
+	return cli.Hinted(hint, fmt.Errorf("%w %s: it waits in %s as %s, since your key may not seal there", remote.ErrWaits, p.Branch, where, p.Left))
+}
+
 func (a Commands) printPushed(p repo.Pushed, where string, refused bool) error {
 	about := account{what: where, verb: pushing(), refused: refused, followed: !refused && (p.LocalMoved || p.Block == p.Source)}
 	switch {
-	case p.Left != "":
-		return a.UI.Printf("Left it in %s for the owner, who merges it there: aergo merge %s\n", where, p.Left)
 	case p.Created && !refused:
 		if p.Remote != "" { // of which nothing else may have been typed
 			where = string(p.Remote + ":" + p.Branch)

@@ -1,4 +1,5 @@
-// Package share has the commands that copy a repository, name others and hand transactions in: clone, remote, submit.
+// Package share has the commands that copy a repository, share it, name others and hand transactions in: clone,
+// share, remote, submit.
 //
 // It refuses to merge what comes; package merges does.
 package share

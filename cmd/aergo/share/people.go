@@ -1,0 +1,139 @@
+package share
+
+import (
+	"context"
+	"encoding/hex"
+	"errors"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"aergo/cmd/aergo/cli"
+	"aergo/cmd/aergo/network"
+	"aergo/cmd/aergo/ui"
+	"aergo/consensus/directory"
+	"aergo/repo"
+	"aergo/repo/key"
+	"aergo/repo/ref"
+	"aergo/repo/shape"
+	"aergo/repo/sharing"
+)
+
+func (a Commands) addPerson(remote *string) *cobra.Command {
+	var grant string
+	c := &cobra.Command{
+		Use:   "add NAME [KEY]",
+		Short: "Let somebody in, who merges by pushing from then on",
+		Long: `Let somebody in. KEY is what aergo directory key prints for that person; it may be left out
+for who is known there. With write their pushes are merged at once. With propose they push
+to branches of their own, NAME and NAME+..., where the push waits for somebody who may write.`,
+		Example: "  aergo share add ben 4f0c...\n  aergo share add cyd 90ab... --grant propose",
+		Args:    cli.Wants(1, 2),
+		RunE: func(c *cobra.Command, args []string) error {
+			may, ok := directory.ParsePermission(grant)
+			if !ok {
+				return cli.Usagef("use read, propose, write or admin", "%q is no permission", grant)
+			}
+
+			var k key.Public
+			if len(args) == 2 {
+				var err error
+				if k, err = key.ParsePublic(args[1]); err != nil {
+					return cli.Usagef("aergo directory key prints the key of whoever runs it", "%v", err)
+				}
+			}
+
+			done := "Let " + args[0] + " in, who may " + may.String()
+			return a.changePeople(c.Context(), *remote, done, func(p *sharing.People) (repo.DirectoryChanged, error) {
+				return p.Add(c.Context(), args[0], k, may)
+			})
+		},
+	}
+	c.Flags().StringVar(&grant, "grant", directory.Write.String(), "`PERMISSION` on all branches: read, propose, write or admin")
+	return c
+}
+
+func (a Commands) removePerson(remote *string) *cobra.Command {
+	return &cobra.Command{
+		Use:     "remove NAME",
+		Aliases: []string{"rm"},
+		Short:   "Revoke somebody's key: nothing more that it signs comes in",
+		Long: `Revoke somebody's key. What they have pushed stays; nothing else that the key signs or seals comes
+in. They can read the folder, and damage it, as long as they are in its Unix group.`,
+		Args: cli.Wants(1, 1),
+		RunE: func(c *cobra.Command, args []string) error {
+			done := "Revoked the key of " + args[0] + ", who can read the folder until they leave its Unix group"
+			return a.changePeople(c.Context(), *remote, done, func(p *sharing.People) (repo.DirectoryChanged, error) {
+				return p.Remove(c.Context(), args[0])
+			})
+		},
+	}
+}
+
+// withPeople runs fn on those who may use the place that a remote names, or the usual one.
+func (a Commands) withPeople(ctx context.Context, remote ref.Name, fn func(p *sharing.People) error) error {
+	return a.WithFolder(ctx, func(r *repo.Repo) error {
+		p, err := sharing.Open(ctx, r.Inside(), remote)
+		if err != nil {
+			return err
+		}
+		return errors.Join(fn(p), p.Close())
+	})
+}
+
+// changePeople makes a change, and says that it is done.
+func (a Commands) changePeople(ctx context.Context, remote, done string, change func(p *sharing.People) (repo.DirectoryChanged, error)) error {
+	return a.withPeople(ctx, ref.Name(remote), func(p *sharing.People) error {
+		out, err := change(p)
+		switch {
+		case err != nil:
+			return err
+		case a.UI.JSON:
+			return a.UI.PrintJSON(network.DirectoryChangedJSON{Block: out.Block, Height: out.Height, Batch: out.Batch})
+		}
+		return a.UI.Printf("%s\n", ui.Clean(done))
+	})
+}
+
+func (a Commands) showPeople(ctx context.Context, remote ref.Name) error {
+	return a.withPeople(ctx, remote, func(p *sharing.People) error {
+		if a.UI.JSON {
+			return a.UI.PrintJSON(shape.OfDirectory(p.DirectoryInfo))
+		}
+		if err := a.UI.Printf("Shared in %s\n\n", ui.Clean(cli.NonEmpty(p.Address, "this folder"))); err != nil {
+			return err
+		}
+
+		t := a.UI.Table(ui.Column{}, ui.Column{}, ui.Column{})
+		t.Row(ui.Clean(p.Owner.Name), hex.EncodeToString(p.Owner.Key[:4]), "owner")
+		for _, who := range p.Identities {
+			switch who.Key {
+			case p.Owner.Key:
+			case directory.Key{}:
+				t.Row(ui.Clean(who.Name), "revoked", "")
+			default:
+				t.Row(ui.Clean(who.Name), hex.EncodeToString(who.Key[:4]), ui.Clean(grantsOf(who, p.Grants)))
+			}
+		}
+		return t.Close()
+	})
+}
+
+// grantsOf lists what is granted to somebody: by name, by a role, or to anyone.
+func grantsOf(who directory.Identity, grants []directory.Grant) string {
+	var all []string
+	for _, g := range grants {
+		role, isRole := strings.CutPrefix(g.Subject, directory.RolePrefix)
+		if g.Subject != who.Name && g.Subject != directory.Anyone && (!isRole || !slices.Contains(who.Roles, role)) {
+			continue
+		}
+
+		text := "may " + g.May.String()
+		if g.Pattern != "*" {
+			text += " on " + g.Pattern
+		}
+		all = append(all, text)
+	}
+	return cli.NonEmpty(strings.Join(all, ", "), "may do nothing")
+}

@@ -1,0 +1,262 @@
+package share
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"os/user"
+	"path/filepath"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"aergo/cmd/aergo/cli"
+	"aergo/cmd/aergo/tables"
+	"aergo/cmd/aergo/ui"
+	"aergo/repo"
+	"aergo/repo/durable"
+	"aergo/repo/folder"
+	"aergo/repo/ref"
+	"aergo/repo/sharing"
+	"aergo/repo/store/bucket"
+)
+
+const aboutShare = `Share the repository through a folder that all of you can reach, on a shared disk. Whoever you
+let in clones it, and merges by pushing, with a key of their own: nobody waits for you, no
+daemon runs, and no private key lies there.
+
+FOLDER gets all that is committed, and the Directory, which says who may do what. This
+repository becomes a clone of it, and calls it origin. If FOLDER is this repository's own,
+it is shared where it is. s3://BUCKET/PATH is a folder in an object store.
+
+The files there belong to a Unix group, which may read and write them whatever the umask
+is. Without --group it is the one that a new folder gets there.
+
+Without FOLDER it shows who may use the place.`
+
+// PlaceJSON is a place that was made.
+type PlaceJSON struct {
+	Place  string `json:"place"`
+	Remote string `json:"remote,omitempty"` // missing if the repository is shared where it is
+	Group  string `json:"group,omitempty"`  // missing where files have none
+}
+
+// Share returns the command that makes a shared folder, with those that let people in and out.
+func (a Commands) Share() *cobra.Command {
+	var name, group string
+	c := &cobra.Command{
+		Use:   "share [FOLDER]",
+		Short: "Share the repository through a folder, and let people in",
+		Long:  aboutShare,
+		Example: `  aergo share /mnt/team/prices --group staff
+  aergo share add ben 4f0c...
+  aergo share remove ben
+  aergo share`,
+		Args: cli.Wants(0, 1),
+		RunE: func(c *cobra.Command, args []string) error {
+			switch {
+			case len(args) == 0 && group != "":
+				return cli.Usagef("aergo share FOLDER --group "+cli.ShellWord(group), "share: --group is for a folder, and none is named")
+			case len(args) == 0:
+				return a.showPeople(c.Context(), ref.Name(name))
+			}
+			return a.share(c.Context(), args[0], ref.Name(cli.NonEmpty(name, string(repo.DefaultRemote))), group)
+		},
+	}
+	c.PersistentFlags().StringVar(&name, "remote", "", "the place is the remote `NAME` (default: origin)")
+	c.Flags().StringVar(&group, "group", "", "give the files to the Unix `GROUP`")
+	c.AddCommand(a.addPerson(&name), a.removePerson(&name))
+	return c
+}
+
+func (a Commands) share(ctx context.Context, typed string, name ref.Name, groupName string) error {
+	switch isStore := folder.IsStore(typed); {
+	case isStore && groupName != "":
+		return cli.Usagef("leave out --group", "share: files in an object store have no group")
+	case !isStore && strings.Contains(typed, "://"):
+		return cli.Usagef("name a folder, or s3://BUCKET/PATH; to serve this repository: aergo daemon", "share: %q is no folder", typed)
+	}
+
+	group, err := groupNumber(groupName)
+	if err != nil {
+		return err
+	}
+	address, err := a.Address(typed)
+	if err != nil {
+		return err
+	}
+	own, err := a.Find()
+	if err != nil {
+		return err
+	}
+
+	made, to := PlaceJSON{Place: address, Remote: string(name)}, sharing.Place{Address: address, Remote: name}
+	err = a.WithFolder(ctx, func(r *repo.Repo) (err error) {
+		if isSame(own, filepath.Join(address, cli.RepositoryFolder)) {
+			made, err = stay(ctx, r, own, group)
+			return err
+		}
+		if err := sharing.CheckMove(ctx, r.Inside(), name); err != nil {
+			return err
+		}
+		if folder.IsStore(address) {
+			return moveToStore(ctx, r, to)
+		}
+		return a.move(ctx, r, to, group)
+	})
+	if err != nil {
+		return err
+	}
+
+	if !folder.IsStore(made.Place) {
+		made.Group = groupOf(filepath.Join(made.Place, cli.RepositoryFolder))
+	}
+	if me, err := user.Current(); err == nil && groupName == "" && me.Username == made.Group {
+		defer a.UI.Note("the group %s is your own; for one that the others are in: aergo -C %s share . --group GROUP", made.Group, cli.ShellWord(made.Place))
+	}
+	return a.printPlace(made)
+}
+
+// stay shares a repository, whose own folder is at a path, where its files are.
+func stay(ctx context.Context, r *repo.Repo, own string, group int) (PlaceJSON, error) {
+	if err := sharing.InPlace(ctx, r.Inside()); err != nil {
+		return PlaceJSON{}, err
+	}
+
+	switch at, err := folder.StoreOf(own); {
+	case err != nil:
+		return PlaceJSON{}, err
+	case at != nil:
+		return PlaceJSON{Place: at.String()}, nil
+	}
+	return PlaceJSON{Place: filepath.Dir(own)}, giveToGroup(own, group)
+}
+
+// moveToStore has the repository go to an object store, which is tried first.
+func moveToStore(ctx context.Context, r *repo.Repo, to sharing.Place) error {
+	at, err := bucket.ParseAddress(to.Address)
+	if err != nil {
+		return err
+	}
+	if err := folder.Try(ctx, at); err != nil {
+		return err
+	}
+
+	files := folder.In(at, "", nil)
+	to.Files = files
+	return errors.Join(sharing.Move(ctx, r.Inside(), to), files.Close())
+}
+
+// move makes the folder of a place, and has the repository go there. If that fails no folder is left that it has made.
+func (a Commands) move(ctx context.Context, r *repo.Repo, to sharing.Place, group int) error {
+	_, err := os.Stat(to.Address)
+	isNew := errors.Is(err, fs.ErrNotExist)
+	files, err := a.InNewRepository(ctx, to.Address, func(files string, opts repo.Options) error {
+		if err := prepare(files, isNew, group); err != nil {
+			return err
+		}
+		to.Files, to.Lock = cli.OpenFolder(files), opts.Lock
+		return sharing.Move(ctx, r.Inside(), to)
+	})
+	if err != nil {
+		return err
+	}
+
+	if err := tables.Of(a.App).CloneFiles(ctx, files, true); err != nil {
+		return err
+	}
+	return giveToGroup(files, group)
+}
+
+// prepare gives the empty folder of a repository to a group, and keeps others out. So it does with the folder around it
+// if that is new. A folder that holds something is left to who decides whether it can be used.
+func prepare(files string, isNew bool, group int) error {
+	if entries, err := os.ReadDir(files); err != nil || len(entries) > 0 {
+		return err
+	}
+	if err := os.Chmod(files, 0o770); err != nil {
+		return err
+	}
+
+	if isNew {
+		return giveToGroup(filepath.Dir(files), group)
+	}
+	return giveToGroup(files, group)
+}
+
+func giveToGroup(folder string, group int) error {
+	err := durable.GiveToGroup(folder, group)
+	if errors.Is(err, fs.ErrPermission) {
+		return cli.Hinted("the files have to be yours, and the group one of yours: id lists those", err)
+	}
+	return err
+}
+
+func isSame(one, other string) bool {
+	a, err := os.Stat(one)
+	if err != nil {
+		return false
+	}
+	b, err := os.Stat(other)
+	return err == nil && os.SameFile(a, b)
+}
+
+// groupNumber returns the number of a Unix group that was typed by name or by number.
+func groupNumber(typed string) (int, error) {
+	if typed == "" {
+		return durable.KeepGroup, nil
+	}
+
+	number := typed
+	if g, err := user.LookupGroup(typed); err == nil {
+		number = g.Gid
+	}
+	n, err := strconv.ParseUint(number, 10, 31)
+	if err != nil {
+		return 0, cli.Usagef("id lists your groups; one of a directory service is given by its number", "share: no group is called %q", typed)
+	}
+	return int(n), nil
+}
+
+// groupOf returns the name or the number of a folder's group, and nothing where files have none.
+func groupOf(folder string) string {
+	info, err := os.Stat(folder)
+	if err != nil || durable.GroupOf(info) == durable.KeepGroup {
+		return ""
+	}
+
+	number := strconv.Itoa(durable.GroupOf(info))
+	if g, err := user.LookupGroupId(number); err == nil {
+		return g.Name
+	}
+	return number
+}
+
+func (a Commands) printPlace(made PlaceJSON) error {
+	if a.UI.JSON {
+		return a.UI.PrintJSON(made)
+	}
+
+	text, flag := "Shared in "+ui.Clean(made.Place), ""
+	if made.Group != "" {
+		text += " with the group " + ui.Clean(made.Group)
+	}
+	if made.Remote != "" {
+		text += fmt.Sprintf("; this repository is now a clone of it, and calls it %s", made.Remote)
+	}
+	if made.Remote != "" && made.Remote != string(repo.DefaultRemote) {
+		flag = " --remote " + made.Remote
+	}
+
+	return a.UI.Printf(`%s
+
+Each of the others types, and sends you the key that it prints:
+  aergo clone %s
+  aergo directory key
+You let them in:
+  aergo share add NAME KEY%s
+`, text, ui.Clean(cli.ShellWord(made.Place)), flag)
+}

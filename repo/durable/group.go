@@ -1,0 +1,107 @@
+package durable
+
+import (
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+)
+
+// A folder belongs to a group if that may write in it and it has the setgid bit. What a Disk makes there gets the rights
+// of the folder whatever the umask says, so that the next member can change it. What is asked for as private stays so.
+
+const (
+	groupFolder = fs.ModeSetgid | 0o020
+	groupReads  = 0o040
+)
+
+// groupRights returns the rights of a folder that belongs to a group, and false for any other.
+func groupRights(folder string) (fs.FileMode, bool) {
+	info, err := os.Stat(folder)
+	if err != nil || info.Mode()&groupFolder != groupFolder {
+		return 0, false
+	}
+	return info.Mode().Perm(), true
+}
+
+// createFile is openFile for a file that may be new. It gets the rights of its folder if that is a group's.
+func createFile(root, at string, flag int, perm fs.FileMode) (*os.File, error) {
+	rights, shared := groupRights(filepath.Dir(at))
+	f, err := openFile(root, at, flag, perm)
+	if err == nil && shared && perm&groupReads != 0 {
+		_ = f.Chmod(rights &^ 0o111) // it fails for another member's file, who has done the same
+	}
+	return f, err
+}
+
+// makeFolders is os.MkdirAll that hands the rights of a group's folder down.
+func makeFolders(at string, perm fs.FileMode) error {
+	if info, err := os.Stat(at); err == nil && info.IsDir() {
+		return nil
+	}
+
+	above := filepath.Dir(at)
+	if above != at {
+		if err := makeFolders(above, perm); err != nil {
+			return err
+		}
+	}
+	if err := os.MkdirAll(at, perm); err != nil {
+		return err
+	}
+
+	if rights, shared := groupRights(above); shared && perm&groupReads != 0 {
+		_ = os.Chmod(at, rights|fs.ModeSetgid) // some file systems have no such rights
+	}
+	return nil
+}
+
+// KeepGroup as the group of GiveToGroup is the one that the folder has.
+const KeepGroup = -1
+
+// GiveToGroup lets a group, by its number, read and write a folder with all that is in it, and all that a Disk makes
+// there later. Links and sockets stay as they are. It takes the owner of the files.
+func GiveToGroup(folder string, group int) error {
+	if group == KeepGroup {
+		info, err := os.Stat(folder)
+		if err != nil {
+			return err
+		}
+		group = GroupOf(info)
+	}
+
+	return filepath.WalkDir(folder, func(at string, e fs.DirEntry, err error) error {
+		if err == nil {
+			err = giveEntry(at, e, group)
+		}
+		if errors.Is(err, fs.ErrNotExist) && at != folder {
+			return nil // another command has removed it meanwhile
+		}
+		return err
+	})
+}
+
+// giveEntry changes group and rights of one file or folder, unless they are right: it may be another member's.
+func giveEntry(at string, e fs.DirEntry, group int) error {
+	info, err := e.Info()
+	if err != nil {
+		return err
+	}
+
+	mode := info.Mode() | 0o060
+	switch {
+	case info.IsDir():
+		mode |= groupFolder | 0o010
+	case !info.Mode().IsRegular():
+		return nil
+	}
+
+	if GroupOf(info) != group {
+		if err := os.Lchown(at, -1, group); err != nil {
+			return err
+		}
+	} else if mode == info.Mode() {
+		return nil
+	}
+	return os.Chmod(at, mode)
+}
