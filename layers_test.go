@@ -518,7 +518,7 @@ func house() []room {
 		{path: "branch/parallel"},
 		{path: "branch/dispute", below: []string{"contract", "repo/state", "repo/state/key", "repo/object"}},
 		{path: "repo/erasure", below: []string{"consensus/directory", "repo/object"}},
-		{path: "consensus/engines", below: []string{"repo/key", "consensus/directory", "consensus/dpos", "consensus/solo", "consensus"}},
+		{path: "consensus/engines", below: []string{"consensus/instant", "repo/key", "consensus/directory", "consensus/dpos", "consensus/solo", "consensus"}},
 		{
 			path: "consensus/lightclient",
 			below: []string{
@@ -584,6 +584,7 @@ func house() []room {
 		{path: "dtt/optimistic", below: []string{"dtt"}},
 		{path: "dtt", below: []string{"repo/object"}},
 		{path: "consensus/directorytree", below: []string{"repo/ref", "repo/object"}},
+		{path: "consensus/instant", below: []string{"consensus", "repo/key", "repo/object"}},
 		{path: "consensus/dpos", below: []string{"consensus/hashchain", "consensus", "repo/key", "repo/object"}},
 		{path: "consensus/solo", below: []string{"consensus", "repo/key", "repo/object"}},
 		{path: "consensus/hashchain", below: []string{"consensus", "repo/key", "repo/object"}},
@@ -651,7 +652,7 @@ func testRooms() []room {
 		{path: "internal/test/programs", below: []string{"contract/engine"}, tests: []string{"contract/script"}},
 		{path: "internal/test/trees", below: []string{"internal/test/random", "repo", "repo/state/key"}},
 		{path: "internal/test/chains", below: []string{"consensus/lightclient", "consensus/directorytree", "consensus", "repo/key", "repo/object"}},
-		{path: "internal/test/simulator", below: []string{"consensus", "consensus/dpos", "consensus/hashchain", "repo/key", "repo/object"}, tests: []string{"consensus/solo"}},
+		{path: "internal/test/simulator", below: []string{"consensus/instant", "consensus", "consensus/dpos", "consensus/hashchain", "repo/key", "repo/object"}, tests: []string{"consensus/solo"}},
 		{path: "internal/test/conformance", below: []string{"consensus", "repo/key", "repo/object"}},
 		{path: "internal/test/dttbench", below: []string{"dtt", "dtt/optimistic", "internal/test/workload"}},
 		{path: "internal/test/workload", below: []string{"dtt"}, outside: []string{zstd}},

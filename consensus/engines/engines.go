@@ -12,6 +12,7 @@ import (
 	"aergo/consensus"
 	"aergo/consensus/directory"
 	"aergo/consensus/dpos"
+	"aergo/consensus/instant"
 	"aergo/consensus/solo"
 	"aergo/repo/key"
 )
@@ -37,6 +38,12 @@ func From(n directory.Network, g consensus.Genesis, e consensus.Electorate, owne
 	switch n.EngineName() {
 	case directory.DPoS:
 		return delegated(n, g, e)
+	case directory.Instant:
+		p, err := instant.NewProtocol(g, n.Seats, e)
+		if err != nil {
+			return nil, err
+		}
+		return p, nil
 	case directory.Solo:
 		return &solo.Protocol{Chain: g, Founder: owner, Electorate: e, CertifyEvery: n.CertifyEvery}, nil
 	}

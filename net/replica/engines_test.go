@@ -13,7 +13,7 @@ import (
 // TestEngines runs the same network with each engine that a Directory can name. All nodes accept
 // submissions, a delegate executes calls, every node recovers from a crash, and another node joins.
 func TestEngines(t *testing.T) {
-	for _, engine := range []string{directory.DPoS, directory.Solo} {
+	for _, engine := range directory.Engines() {
 		t.Run(engine, func(t *testing.T) {
 			inOwnTime(t, func(t *testing.T) {
 				w := newWorldBy(t, engine, 3)

@@ -1,6 +1,6 @@
 // Package conformance is the test suite that every consensus engine passes, whatever its rules: the
 // same inputs give the same outputs; promises are synced before they are sent; no block is built on
-// invalid content; a node that crashes never makes a second block in a slot; final blocks stay final;
+// invalid content; a node that crashes never makes a second block in a turn; final blocks stay final;
 // invalid messages are ignored; connected nodes agree and make progress; and a driver can replace an
 // engine's records, let a node join, and check blocks by the interfaces of package consensus alone.
 //
@@ -47,7 +47,9 @@ type node struct {
 	writes  uint64
 	status  consensus.Status
 	blocks  map[object.Hash]*consensus.Block // that went out or were executed
-	sent    map[uint64]object.Hash           // slot -> own block that went out
+	sent    map[turn]object.Hash             // own blocks that went out
+	prompt  bool                             // see consensus.Genesis
+	hasWork bool                             // of a prompt engine, which would go on for ever if it always had some
 	own     map[object.Hash]bool             // blocks that this node built
 	mute    bool                             // never says Synced
 	blind   bool                             // never says Executed
@@ -55,6 +57,19 @@ type node struct {
 	// condense says that Engine.Records replaces all records at that write.
 	condense bool
 	outbox   []consensus.Send
+}
+
+// turn is an occasion for one block: a slot or, with a prompt engine, a height and what its extra says.
+type turn struct {
+	slot, height uint64
+	extra        string
+}
+
+func (n *node) turnOf(b *consensus.Block) turn {
+	if n.prompt {
+		return turn{height: b.Height, extra: string(b.Extra)}
+	}
+	return turn{slot: b.Slot}
 }
 
 type lab struct {
@@ -66,7 +81,8 @@ func (c Cluster) start(t *testing.T) *lab {
 	t.Helper()
 	l := &lab{cluster: c}
 	for i := range c.Signers {
-		n := &node{t: t, blocks: map[object.Hash]*consensus.Block{}, sent: map[uint64]object.Hash{}, own: map[object.Hash]bool{}}
+		n := &node{t: t, blocks: map[object.Hash]*consensus.Block{}, sent: map[turn]object.Hash{}, own: map[object.Hash]bool{}}
+		n.prompt = c.Protocol.Genesis().Prompt
 		n.boot(c, i)
 		l.nodes = append(l.nodes, n)
 	}
@@ -113,6 +129,10 @@ func (n *node) do(out consensus.Output) consensus.Input {
 	case consensus.Send:
 		n.send(out)
 	case consensus.Produce:
+		if n.prompt && out.Rests && !n.hasWork {
+			return consensus.Built{}
+		}
+		n.hasWork = false
 		h := out.Header
 		h.Content = object.Sum(fmt.Appendf(nil, "content of slot %d on %s after %d outputs", h.Slot, h.Parent, len(n.trace)))
 		h.Operations = consensus.HashBody(out.Body)
@@ -128,22 +148,18 @@ func (n *node) do(out consensus.Output) consensus.Input {
 	return nil
 }
 
-// send keeps a message for delivery, and holds the node to its word: one block a slot.
+// send keeps a message for delivery, and holds the node to its word: one block a turn.
 func (n *node) send(s consensus.Send) {
 	n.outbox = append(n.outbox, s)
-	a, ok := s.Message.(consensus.Announce)
-	if !ok {
-		return
-	}
-	for _, b := range a.Blocks {
+	for _, b := range consensus.BlocksIn(s.Message) {
 		n.blocks[b.ID] = b
 		if !n.own[b.ID] {
 			continue
 		}
-		if before, twice := n.sent[b.Slot]; twice && before != b.ID {
-			n.t.Fatalf("two blocks of slot %d went out: %s and %s", b.Slot, before.Short(), b.ID.Short())
+		if before, twice := n.sent[n.turnOf(b)]; twice && before != b.ID {
+			n.t.Fatalf("two blocks of turn %+v went out: %s and %s", n.turnOf(b), before.Short(), b.ID.Short())
 		}
-		n.sent[b.Slot] = b.ID
+		n.sent[n.turnOf(b)] = b.ID
 	}
 }
 
@@ -176,7 +192,19 @@ func (l *lab) slots(from, to int) {
 			n.step(consensus.Tick{NowMillis: now})
 			l.deliver()
 		}
+		if g.Prompt && quarter%4 == 0 {
+			l.giveWork(now, quarter/4%len(l.nodes))
+		}
 	}
+}
+
+// giveWork tells prompt engines of work that all have, and that one of them has work of its own.
+func (l *lab) giveWork(now uint64, own int) {
+	for i, n := range l.nodes {
+		n.hasWork = true
+		n.step(consensus.Work{NowMillis: now, Waits: true, Own: i == own})
+	}
+	l.deliver()
 }
 
 // deliver carries messages until there are no more.
@@ -310,12 +338,13 @@ func (c Cluster) ignoresRubbish(t *testing.T) {
 		late.ID = object.Sum(late.Raw)
 		for _, bad := range []*consensus.Block{nil, {}, &forged, &raised, &late} {
 			rubbish = append(rubbish, consensus.Announce{Blocks: []*consensus.Block{bad}})
+			rubbish = append(rubbish, consensus.Note{Data: b.Raw, Blocks: []*consensus.Block{bad}, Signer: b.Producer, Signature: b.Seal})
 		}
 		same := consensus.Sealed{Raw: b.Raw, Seal: b.Seal}
 		rubbish = append(rubbish, consensus.Accuse{Evidence: consensus.Evidence{A: same, B: same}})
 	}
 	vote := consensus.Attestation{Height: before.FinalHeight, ID: before.Final, Signer: key.Public{1}}
-	rubbish = append(rubbish, nil, consensus.Accuse{}, consensus.Announce{}, consensus.Want{}, consensus.Standing{Vote: &vote}, vote)
+	rubbish = append(rubbish, nil, consensus.Accuse{}, consensus.Announce{}, consensus.Note{}, consensus.Want{}, consensus.Standing{Vote: &vote}, vote)
 	for _, m := range rubbish {
 		n.step(consensus.Received{From: 2, Message: m})
 	}
@@ -327,7 +356,7 @@ func (c Cluster) ignoresRubbish(t *testing.T) {
 	}
 	n.writes = 0
 	n.disk = n.disk[:0:0]
-	n.blocks, n.sent = map[object.Hash]*consensus.Block{}, map[uint64]object.Hash{}
+	n.blocks, n.sent = map[object.Hash]*consensus.Block{}, map[turn]object.Hash{}
 	n.boot(c, 0)
 	l.slots(c.Slots, 2*c.Slots+1)
 	if n.status.FinalHeight <= before.FinalHeight {

@@ -4,15 +4,11 @@ import (
 	"bytes"
 
 	"aergo/consensus"
-	"aergo/consensus/dpos"
 	"aergo/repo/object"
 )
 
 // running returns the engine of a host that is up, or nil.
-func running(w *world, host int) *dpos.Engine {
-	e, _ := w.hosts[host].engine.(*dpos.Engine)
-	return e
-}
+func running(w *world, host int) consensus.Engine { return w.hosts[host].engine }
 
 // compare holds all honest hosts to one state after each block.
 func (c *cluster) compare(w *world, host int, id object.Hash) {
@@ -31,7 +27,7 @@ func (c *cluster) compare(w *world, host int, id object.Hash) {
 func (c *cluster) condense(w *world, host int) []consensus.Record {
 	e := running(w, host)
 	records := e.Records()
-	again, err := c.engine(host, records)
+	again, err := w.start(host, records)
 	if err != nil {
 		w.wrong("host %d: does not start from its own records: %v", host, err)
 		return nil

@@ -6,10 +6,13 @@
 // messages (late, twice, out of order, or not at all; not across a partition), let each
 // node see its own wrong clock, stop nodes at any write and start them from what their
 // disks kept, and watch what must hold for every engine: no two final blocks contradict
-// each other, nothing final is taken back, nothing false is built on. The rest is about
-// consensus/dpos: plan.go draws a cluster, its faulty delegates and its weather from a
-// seed; fault.go is what faulty delegates do; oracle.go computes again, in the plainest
-// way, what every block of the resulting chain must say.
+// each other, nothing final is taken back, nothing false is built on. plan.go draws a
+// cluster, its faulty delegates and its weather from a seed.
+//
+// For consensus/dpos, fault.go is what faulty delegates do, and oracle.go computes again, in
+// the plainest way, what every block of the resulting chain must say. Engines that are told
+// of work get their jobs from prompt.go, and bring their own rules: instant.go has those of
+// consensus/instant, with the delegates that break them.
 //
 // Signatures are hashes with the public key here, for speed: nobody in a simulated cluster
 // tries to forge one but by guessing.

@@ -31,10 +31,6 @@ func (c *cluster) honest(host int) bool {
 func (c *cluster) valid(b *consensus.Block) bool { return !c.falsehoods[b.Content] }
 
 func (c *cluster) start(host int, records []consensus.Record) (consensus.Engine, error) {
-	return c.engine(host, records)
-}
-
-func (c *cluster) engine(host int, records []consensus.Record) (*dpos.Engine, error) {
 	d := c.of(host)
 	return dpos.New(dpos.Config{
 		Genesis: c.genesis, Read: consensus.DecodeHeader, Verifier: verifier{}, Signer: d.signer, Chains: hashchain.List(d.chain),

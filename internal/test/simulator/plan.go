@@ -37,8 +37,9 @@ const (
 
 // Options narrow what is drawn from a seed.
 type Options struct {
-	Delegates int // 0 draws 4 to 7, now and then up to 21
-	Faults    int // 0 draws up to f; negative for none
+	Engine    string // "dpos", which is the default, or "instant"
+	Delegates int    // 0 draws 4 to 7, now and then up to 21
+	Faults    int    // 0 draws up to f; negative for none
 	// WithoutOracle leaves out what is computed again at the end: only what must hold of
 	// every engine is watched.
 	WithoutOracle bool

@@ -13,7 +13,7 @@ import (
 func quiet(n int, healAt uint64) (*cluster, *world) {
 	c := newCluster(newPlan(uint64(n), Options{Delegates: n, Faults: -1}))
 	c.work, c.joiner, c.stormEnds = 1, -1, healAt
-	w := c.world()
+	w := c.world(c)
 	w.partitions, w.weather = nil, weather{delay: slotMillis / 5, calmDelay: slotMillis / 5}
 	return c, w
 }
@@ -25,7 +25,7 @@ func (w *world) engine(t *testing.T, host int) *dpos.Engine {
 	for _, v := range w.violations {
 		t.Fatal(v)
 	}
-	return running(w, host)
+	return running(w, host).(*dpos.Engine)
 }
 
 // TestRest looks at clusters that have nothing to do for long: nobody makes blocks or is

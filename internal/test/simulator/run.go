@@ -38,23 +38,42 @@ const catchUpSlots = 2
 
 // Run runs the cluster of a seed: a storm, then calm.
 func Run(seed uint64, o Options) Report {
-	p := newPlan(seed, o)
-	c := newCluster(p)
-	w := c.world()
+	c := newCluster(newPlan(seed, o))
+	switch o.Engine {
+	case "", "dpos":
+		return c.runDPoS(o)
+	case "instant":
+		r, err := newInstantRules(c)
+		if err != nil {
+			return Report{Seed: seed, Violations: []string{err.Error()}}
+		}
+		return c.runPrompt(r)
+	}
+	return Report{Seed: seed, Violations: []string{"there is no engine " + o.Engine}}
+}
+
+func (c *cluster) runDPoS(o Options) Report {
+	w := c.world(c)
 	c.drawCrashes(w)
 	c.drawCondensations(w)
 	w.run(w.healAt)
-	round := uint64(p.genesis.Params.Seats) + 1
+	round := uint64(c.genesis.Params.Seats) + 1
 	// Two whole rounds after the one in which the last node has caught up.
 	last := ((w.slotNow()+catchUpSlots-1)/round + 3) * round
 	resumed, late, excuse := c.awaitProgress(w, last)
 	if len(w.violations) == 0 && !o.WithoutOracle {
 		c.review(w)
 	}
+	r := c.report(w)
+	r.ResumedSlots, r.Late, r.Excuse = resumed, late, excuse
+	return r
+}
+
+func (c *cluster) report(w *world) Report {
 	return Report{
-		Seed: seed, Plan: p.String(), Trace: hex.EncodeToString(w.trace.Sum(nil)), Violations: w.violations, Slots: w.slotNow(), Final: w.top,
+		Seed: c.seed, Plan: c.String(), Trace: hex.EncodeToString(w.trace.Sum(nil)), Violations: w.violations, Slots: w.slotNow(), Final: w.top,
 		Events: w.events, Messages: w.messages, Restarts: w.restarts, Convicted: len(c.convicted), Certified: len(c.certificates),
-		ResumedSlots: resumed, Late: late, Excuse: excuse, RoundSlots: int(round),
+		RoundSlots: c.genesis.Params.Seats + 1,
 	}
 }
 
@@ -66,8 +85,8 @@ func newCluster(p *plan) *cluster {
 }
 
 // world makes the hosts of a plan.
-func (c *cluster) world() *world {
-	w := newWorld(c.seed, c)
+func (c *cluster) world(p protocol) *world {
+	w := newWorld(c.seed, p)
 	w.now, w.slotMillis, w.genesisAt, w.genesis = genesisAt-slotMillis, slotMillis, genesisAt, c.genesis.ID
 	w.weather, w.partitions, w.healAt = c.weather, c.partitions(), genesisAt+c.stormEnds*slotMillis
 	for i := range c.hosts {

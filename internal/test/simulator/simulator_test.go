@@ -12,6 +12,7 @@ import (
 // For long runs: go test ./internal/test/simulator -run TestSeeds -v -seeds 10000 -timeout 2h.
 var (
 	seeds     = flag.Int("seeds", 20, "clusters that TestSeeds runs")
+	engine    = flag.String("engine", "", "the one engine that TestSeeds runs; empty for all")
 	delegates = flag.Int("delegates", 0, "delegates of each cluster; 0 draws them from the seed")
 	oracle    = flag.Bool("oracle", true, "compute every chain again")
 	replay    = flag.Int("replay", 3, "every how many seeds one is run twice and compared")
@@ -20,12 +21,24 @@ var (
 // maxFailures ends a run that has found enough.
 const maxFailures = 5
 
-func TestSeeds(t *testing.T) {
+// eachEngine runs a test for every engine, or for the one that was asked for.
+func eachEngine(t *testing.T, test func(t *testing.T, engine string)) {
+	t.Helper()
+	for _, name := range []string{"dpos", "instant"} {
+		if *engine == "" || *engine == name {
+			t.Run(name, func(t *testing.T) { test(t, name) })
+		}
+	}
+}
+
+func TestSeeds(t *testing.T) { eachEngine(t, runSeeds) }
+
+func runSeeds(t *testing.T, engine string) {
 	begin := time.Now()
 	total, late, bySize := simulator.Report{}, 0, map[int]int{}
 	replayed, active, worst, failed := 0, 0, 0.0, 0
 	first := random.Seed(t)
-	options := simulator.Options{Delegates: *delegates, WithoutOracle: !*oracle}
+	options := simulator.Options{Engine: engine, Delegates: *delegates, WithoutOracle: !*oracle}
 	for i := 0; i < *seeds && failed < maxFailures; i++ {
 		seed := first + uint64(i)
 		r := simulator.Run(seed, options)
@@ -59,6 +72,10 @@ func TestSeeds(t *testing.T) {
 	t.Logf("clusters by number of delegates: %v", bySize)
 	t.Logf("%d slots, %d blocks final, %d events, %d messages, %d restarts, %d convicted, %d certificates",
 		total.Slots, total.Final, total.Events, total.Messages, total.Restarts, total.Convicted, total.Certified)
+	if engine != "dpos" {
+		t.Logf("progress after healing at the latest after %.1f rounds of slots", worst)
+		return
+	}
 	t.Logf("progress after healing within two whole rounds but in %d clusters of %d that had an excuse; at the latest after %.1f rounds", late, active, worst)
 }
 
@@ -90,9 +107,11 @@ func runSizes(t *testing.T, sizes ...int) {
 // TestWithoutFaults runs clusters in which only the network, the clocks and the disks are
 // at fault.
 func TestWithoutFaults(t *testing.T) {
-	for seed := range uint64(20) {
-		if r := simulator.Run(seed, simulator.Options{Faults: -1}); len(r.Violations) > 0 || r.Convicted > 0 {
-			t.Errorf("%s", r)
+	eachEngine(t, func(t *testing.T, engine string) {
+		for seed := range uint64(20) {
+			if r := simulator.Run(seed, simulator.Options{Engine: engine, Faults: -1}); len(r.Violations) > 0 || r.Convicted > 0 {
+				t.Errorf("%s", r)
+			}
 		}
-	}
+	})
 }

@@ -74,7 +74,7 @@ type event struct {
 	sequence uint64 // in the order of scheduling, among those of one time
 	host     int
 	life     int // of the host; events of an earlier life are void
-	what     any // consensus.Input, or one of those below
+	what     any // consensus.Input, a func(*host), or one of those below
 }
 
 type (
@@ -118,6 +118,8 @@ func (w *world) run(until uint64) {
 			if h.life == ev.life && w.now < w.healAt {
 				h.crash(what.downMillis)
 			}
+		case func(*host):
+			what(h)
 		case condenseEvent:
 			h.condense()
 		case tickEvent:

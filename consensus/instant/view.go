@@ -1,0 +1,65 @@
+package instant
+
+import (
+	"maps"
+	"slices"
+
+	"aergo/consensus"
+	"aergo/repo/key"
+)
+
+// misses counts the rounds that a delegate has led in vain, as far as this node's history goes. No rule reads it.
+type misses struct {
+	all   uint64
+	inRow uint64 // since it was last heard
+}
+
+// countMisses blames the leaders of the rounds before the one whose block is final.
+func (e *engine) countMisses(round uint64, after *state) {
+	for r := range min(round, uint64(len(e.head.delegates))) {
+		k := e.head.leader(r)
+		if e.misses[k] == nil {
+			e.misses[k] = &misses{}
+		}
+		e.misses[k].all++
+		e.misses[k].inRow++
+	}
+	maps.DeleteFunc(e.misses, func(k key.Public, _ *misses) bool { return !after.hasSeat(k) })
+}
+
+// stuckAfter is the number of timeouts after which a round that has not ended shows that a quorum is missing.
+const stuckAfter = 4
+
+// View returns the delegates in the order in which they would lead. See consensus.Engine.
+func (e *engine) View() consensus.View {
+	s := &e.head
+	v := consensus.View{
+		Now: e.genesis.SlotAt(e.nowMillis), Slot: s.slot, Round: e.number, FinalHeight: s.height, Quorum: s.quorum(),
+		Rests: e.rests(), Waits: !e.rests() && e.elapsed() > stuckAfter*e.patience(), Handover: s.handsOver(),
+	}
+	if v.Handover {
+		v.Next = s.next
+	}
+
+	first := slices.Index(s.delegates, s.leader(e.number))
+	for i, k := range s.delegates {
+		seat := consensus.Seat{Key: k, Place: (i - first + len(s.delegates)) % len(s.delegates)}
+		if m := e.misses[k]; m != nil {
+			seat.Lost, seat.Missed = m.all, m.inRow
+		}
+		v.Seats = append(v.Seats, seat)
+	}
+	return v
+}
+
+// Producers returns the delegate whose turn it is, and those that would replace it, one after the other. Slots do
+// not determine them. See consensus.Engine.
+func (e *engine) Producers(_ uint64, n int) []key.Public {
+	keys := make([]key.Public, n)
+	for i := range keys {
+		if keys[i] = e.head.leader(e.number + uint64(i)); i == 0 {
+			keys[i] = e.proposer()
+		}
+	}
+	return keys
+}
