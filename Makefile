@@ -1,4 +1,4 @@
-# One command for each need. Everything but `lint`, `browser`, `office`, `clients`, `proxies`, `node` and `netns` needs Go alone.
+# One command for each need. Everything but `lint`, `browser`, `accessibility`, `office`, `clients`, `proxies`, `node` and `netns` needs Go alone.
 
 GO       ?= go
 FUZZTIME ?= 30s
@@ -47,6 +47,12 @@ stores: bin/stores/versitygw ## repositories in object stores, on a real server:
 .PHONY: browser
 browser: ## the daemon's pages, read in a real browser: Debian's chromium, or AERGO_CHROMIUM
 	$(GO) test -tags browser -count 1 -run Browser ./net/gateway ./net/localweb
+
+.PHONY: accessibility
+accessibility: ## the stories of sheets, audited by axe-core: needs what browser needs, npm and the npm registry
+	axe=$$(mktemp -d) && trap 'rm -r "$$axe"' EXIT && \
+	npm install --prefix "$$axe" --no-audit --no-fund --ignore-scripts axe-core@4.14.1 && \
+	AERGO_AXE="$$axe/node_modules/axe-core/axe.min.js" $(GO) test -tags browser -count 1 -run BrowserSheet ./net/localweb
 
 .PHONY: office
 office: ## workbooks, edited in turn in LibreOffice and in aergo: needs Debian's libreoffice-calc and python3-uno, or AERGO_PYTHON

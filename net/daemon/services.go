@@ -1,8 +1,13 @@
 package daemon
 
-import "aergo/net/daemon/service"
+import (
+	"aergo/net/daemon/service"
+	"aergo/net/sheets"
+)
 
 // services returns new ones of all services, in the order in which they start.
 func services() []service.Service {
-	return []service.Service{}
+	return []service.Service{
+		sheets.Service{},
+	}
 }

@@ -10,5 +10,5 @@
 //
 // Every name and value that it shows is taken to be hostile. Pages run no script but the
 // gateway's own, and work without it. Answers, requests, and how many there are at a time are
-// bounded.
+// bounded. All this is said of its own routes: a part documents what it adds.
 package gateway

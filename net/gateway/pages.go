@@ -64,8 +64,9 @@ type frame struct {
 	At         string // the revision that is looked at, if one was named
 	Names      []named
 	Query      string
-	Edit       bool  // there are forms
-	Tabs, Menu []Tab // that parts bring: of the repository, and of the host
+	Edit       bool   // there are forms
+	TablePage  string // the page on which a table opens
+	Tabs, Menu []Tab  // that parts bring: of the repository, and of the host
 	Main       any
 }
 
@@ -130,6 +131,10 @@ func (v *visit) render(a answer, name string, f frame) (answer, error) {
 	}
 	f.Names = v.choices(f.At)
 	f.Tabs, f.Menu = v.tabs()
+	f.TablePage = "table"
+	if _, has := v.g.routes[address{name: "sheet", page: true, repository: true}]; has {
+		f.TablePage = "sheet"
+	}
 
 	body, err := v.g.pages.Render(name, f)
 	a.contentType, a.body = pageType, body

@@ -51,6 +51,8 @@ type Answer struct {
 	Header [][2]string
 	Body   []byte
 	Stream func(w io.Writer) error // writes what comes behind the body; nil if that is all
+
+	fetches bool
 }
 
 // JSON answers with a shape.
@@ -64,6 +66,15 @@ func SeeOther(to string) Answer {
 // Refusal returns an error that is answered as it is given. Other errors mean what net/problem says.
 func Refusal(status int, code, message, hint string) error {
 	return &requestError{status, code, message, hint}
+}
+
+// IsDenial says whether an error is about who asks, and not about what has gone wrong.
+func IsDenial(err error) bool {
+	var own *requestError
+	if errors.As(err, &own) {
+		return own.status == http.StatusUnauthorized || own.status == http.StatusForbidden
+	}
+	return errors.Is(err, repo.ErrNotPermitted)
 }
 
 // Visit is a request as the route of a part sees it. It ends with its answer.
@@ -103,6 +114,9 @@ func (v Visit) Branch(name string) (ref.Branch, bool) {
 	}
 	return v.v.branchNamed(ref.Name(name))
 }
+
+// Branches are those that who asks may read.
+func (v Visit) Branches() []ref.Branch { return v.v.branches }
 
 // SignedIn refuses anybody, so that a browser asks for a token.
 func (v Visit) SignedIn() error {
@@ -150,13 +164,14 @@ type Page struct {
 	Title    string
 	Tab      string // the page whose tab is open, if that is not Template
 	At       string // the revision that is looked at, if one was named
+	Fetches  bool   // its scripts ask the gateway, which the policy of other pages forbids
 	Main     any    // the template has it as .Main, beside .Repository and .Who
 }
 
 // Render fills a page in, within the layout.
 func (v Visit) Render(p Page) (Answer, error) {
 	a, err := v.v.render(answer{}, p.Template, frame{Title: p.Title, Page: p.Tab, At: p.At, Main: p.Main})
-	return Answer{Type: a.contentType, Body: a.body}, err
+	return Answer{Type: a.contentType, Body: a.body, fetches: p.Fetches}, err
 }
 
 // partRoutes are the routes of parts, as the gateway has its own.
@@ -183,7 +198,7 @@ func (r Route) answer(v *visit) (answer, error) {
 	}
 
 	a, err := r.Handle(Visit{v})
-	return answer{status: a.Status, contentType: a.Type, header: a.Header, body: a.Body, stream: a.Stream, transient: true}, err
+	return answer{status: a.Status, contentType: a.Type, header: a.Header, body: a.Body, stream: a.Stream, transient: true, fetches: a.fetches}, err
 }
 
 // tabs returns the links of parts that who asks is shown.

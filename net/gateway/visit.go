@@ -136,6 +136,7 @@ type answer struct {
 	immutable   bool                    // it is so for good
 	transient   bool                    // nobody may keep it
 	ranges      bool                    // parts of it may be asked for
+	fetches     bool                    // it is a page whose scripts ask the gateway
 	header      [][2]string
 }
 
@@ -172,6 +173,9 @@ func (v *visit) write(w http.ResponseWriter, a answer) (status int, sizeBytes in
 	policy := dataPolicy
 	if a.contentType == pageType {
 		policy = pagePolicy
+	}
+	if a.fetches {
+		policy += "; connect-src 'self'"
 	}
 	if a.status != http.StatusNotModified {
 		h.Set("Content-Security-Policy", policy) // what a browser keeps has its own

@@ -45,7 +45,7 @@ func newWorker(t *testing.T) *worker {
 		defer w.mu.Unlock()
 		switch e := event.(type) {
 		case *runtime.EventExceptionThrown:
-			w.complaints = append(w.complaints, "exception: "+e.ExceptionDetails.Text)
+			w.complaints = append(w.complaints, fmt.Sprintf("exception: %s %+v", e.ExceptionDetails.Text, e.ExceptionDetails.Exception))
 		case *page.EventJavascriptDialogOpening:
 			w.complaints = append(w.complaints, "dialog: "+e.Message)
 		}
@@ -118,7 +118,8 @@ func TestBrowserEditsAndSettles(t *testing.T) {
 	if at := w.evaluate("location.pathname"); at != "/r/shop" {
 		t.Errorf("the address that signs in stays: %s", at)
 	}
-	sees(t, w.lead(chromedp.Click(chromedp.CSS(`a[href$="table=stock"]`))), "apple")
+	w.lead(chromedp.Click(chromedp.CSS(`a[href$="table=stock"]`)))
+	sees(t, w.lead(chromedp.Click(chromedp.CSS(`.sheet-foot a[href*="/table?"]`))), "apple")
 	sees(t, w.lead(chromedp.Click(chromedp.CSS(`th.key a`))), "count", "8", hostileText)
 	w.lead(chromedp.Navigate("http://" + s.host() + "/r/shop/-/row?table=stock&key=pear"))
 	w.evaluate(`document.querySelector("details.edit").open = true, ""`)

@@ -1,8 +1,11 @@
-// Package localweb shows one repository to its owner, in a browser on the same machine.
+// Package localweb shows one repository to its owner, in a browser on the same machine, and to the guests whom he names.
 //
 // Whoever opens the address that it gives out is signed in, once: a second browser that comes with it, and whoever reads
 // it in a list of processes later, is not. It listens on a loopback address, answers to no other name than that, and takes
 // forms from its own pages alone. Users of the machine who have not got the address see nothing.
+//
+// Guests come at another address, each with a secret of his own. They read, and edit sheets; the owner's key signs what
+// they commit, under their names. The owner's secrets are refused there.
 //
 // The pages are those of net/gateway. The package opens no repository itself.
 package localweb
@@ -17,10 +20,13 @@ import (
 	"net"
 	"net/http"
 	"runtime"
+	"slices"
+	"strings"
 	"sync"
 	"time"
 
 	"aergo/net/gateway"
+	"aergo/net/sheets"
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/repo/ref"
@@ -36,12 +42,17 @@ type Options struct {
 	Open func(ctx context.Context) (*repo.Repo, error)
 	// Edit opens it for a change. It is called for one change after the other.
 	Edit func(ctx context.Context, fn func(r repo.Door) error) error
+	// Guests are the names of others who may read, and edit sheets. They come at GuestsAt, IP or IP:PORT.
+	Guests   []string
+	GuestsAt string
 }
 
 // Server serves a repository until it is closed.
 type Server struct {
 	opts     Options
 	listener net.Listener
+	outside  net.Listener // for guests; nil if there are none
+	guests   []guest
 	pages    *gateway.Gateway
 	cookie   string // its name; browsers send one to all ports of a host
 
@@ -57,27 +68,37 @@ func Listen(opts Options) (*Server, error) {
 	if err := ref.Name(opts.Name).CheckPart(); err != nil {
 		return nil, err
 	}
-	listener, err := listen()
+	guests, err := guestsOf(opts.Guests, opts.Owner.Name)
 	if err != nil {
 		return nil, err
 	}
-	s := &Server{opts: opts, listener: listener, once: secret(), session: secret()}
-	s.cookie = fmt.Sprintf("aergo-%d", listener.Addr().(*net.TCPAddr).Port)
-	host, _, err := net.SplitHostPort(s.host())
-	if err == nil {
-		s.pages, err = gateway.New(gateway.Options{
-			Repositories: repositories{opts}, Access: access{s}, Hosts: []string{host}, Parts: s.parts(),
-			Edit: func(ctx context.Context, _ string, fn func(r repo.Door) error) error {
-				s.editing.Lock()
-				defer s.editing.Unlock()
-				return opts.Edit(ctx, fn)
-			},
-		})
-	}
+
+	s := &Server{opts: opts, guests: guests, once: secret(), session: secret()}
+	s.pages, err = gateway.New(gateway.Options{
+		Repositories: repositories{opts}, Access: access{s}, Parts: s.parts(), Edit: s.edit,
+		MaxPerClient: 64, // guests may all come through one tunnel
+	})
 	if err != nil {
-		return nil, errors.Join(err, listener.Close())
+		return nil, err
+	}
+
+	if s.listener, err = listen(); err != nil {
+		return nil, err
+	}
+	s.cookie = fmt.Sprintf("aergo-%d", s.listener.Addr().(*net.TCPAddr).Port)
+	if len(guests) > 0 {
+		if s.outside, err = listenForGuests(opts.GuestsAt); err != nil {
+			return nil, errors.Join(err, s.listener.Close())
+		}
 	}
 	return s, nil
+}
+
+// edit is a gateway.Editor.
+func (s *Server) edit(ctx context.Context, _ string, fn func(r repo.Door) error) error {
+	s.editing.Lock()
+	defer s.editing.Unlock()
+	return s.opts.Edit(ctx, fn)
 }
 
 // listen listens on a loopback address. Where all of 127.0.0.0/8 is one, it takes any of them: browsers send the cookies
@@ -118,11 +139,14 @@ const stopWait = 5 * time.Second
 func (s *Server) Serve(ctx context.Context) error {
 	server := s.pages.Server()
 	server.Handler = s
-	served := make(chan error, 1)
+	served := make(chan error, 2)
 	go func() { served <- server.Serve(s.listener) }()
+	if s.outside != nil {
+		go func() { served <- server.Serve(s.outside) }()
+	}
 	select {
 	case err := <-served:
-		return err
+		return errors.Join(err, server.Close())
 	case <-ctx.Done():
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), stopWait)
@@ -135,22 +159,33 @@ func (s *Server) Serve(ctx context.Context) error {
 
 // ServeHTTP implements http.Handler.
 func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	if r.Host != s.host() {
+	// Where a request has come in says whose it is: anybody can write any name into it.
+	at, _ := r.Context().Value(http.LocalAddrContextKey).(net.Addr)
+	isOwner := at != nil && at.String() == s.host()
+	if isOwner && r.Host != s.host() || !isOwner && r.Host != s.guestHost() {
 		refuse(w, http.StatusMisdirectedRequest, "This address has another name.")
 		return
 	}
-	r.Header.Del("Authorization")
-	if len(r.URL.Path) > len(openPath) && r.URL.Path[:len(openPath)] == openPath {
-		s.open(w, r.URL.Path[len(openPath):])
-		return
+
+	token, opens := strings.CutPrefix(r.URL.Path, openPath)
+	if shown, err := r.Cookie(s.cookie); err == nil && !opens {
+		token = shown.Value
 	}
-	shown, err := r.Cookie(s.cookie)
-	if err != nil || !same(shown.Value, s.session) {
+	_, isGuest := s.guestWith(token)
+
+	switch {
+	case isOwner && opens:
+		s.open(w, token)
+	case isOwner && !same(token, s.session):
 		refuse(w, http.StatusUnauthorized, "Open the address that aergo web has printed. It works once: to open another browser, run aergo web again.")
-		return
+	case !isOwner && !isGuest:
+		refuse(w, http.StatusUnauthorized, "Ask the owner of this table for your address. It is a new one each time that aergo web starts.")
+	case opens:
+		s.signIn(w, token, http.SameSiteLaxMode, gateway.Link(s.opts.Name, "sheet")) // a guest follows a link in a mail
+	default:
+		r.Header.Set("Authorization", "Bearer "+token)
+		s.pages.ServeHTTP(w, r)
 	}
-	r.Header.Set("Authorization", "Bearer "+s.session)
-	s.pages.ServeHTTP(w, r)
 }
 
 func same(a, b string) bool { return subtle.ConstantTimeCompare([]byte(a), []byte(b)) == 1 }
@@ -167,10 +202,15 @@ func (s *Server) open(w http.ResponseWriter, token string) {
 		refuse(w, http.StatusForbidden, "This address has been opened before, or is none. Run aergo web again. If it was not you who opened it, end the other aergo web first.")
 		return
 	}
-	http.SetCookie(w, &http.Cookie{Name: s.cookie, Value: s.session, Path: "/", HttpOnly: true, SameSite: http.SameSiteStrictMode})
+	s.signIn(w, s.session, http.SameSiteStrictMode, gateway.Link(s.opts.Name, ""))
+}
+
+// signIn gives a browser its cookie, and leads it on.
+func (s *Server) signIn(w http.ResponseWriter, session string, sameSite http.SameSite, to string) {
+	http.SetCookie(w, &http.Cookie{Name: s.cookie, Value: session, Path: "/", HttpOnly: true, SameSite: sameSite})
 	w.Header().Set("Cache-Control", "no-store")
 	w.Header().Set("Referrer-Policy", "no-referrer")
-	w.Header().Set("Location", "/r/"+s.opts.Name)
+	w.Header().Set("Location", to)
 	w.WriteHeader(http.StatusSeeOther)
 }
 
@@ -183,17 +223,24 @@ func refuse(w http.ResponseWriter, status int, words string) {
 	fmt.Fprintln(w, words)
 }
 
-// access lets the owner do everything. It implements gateway.Access.
+// access lets the owner do everything, and guests read and edit sheets. It implements gateway.Access.
 type access struct{ s *Server }
 
 func (a access) Authenticate(_ context.Context, token string) (object.Identity, error) {
+	if who, isGuest := a.s.guestWith(token); isGuest {
+		return who, nil
+	}
 	if !same(token, a.s.session) {
 		return object.Identity{}, gateway.ErrBadToken
 	}
 	return a.s.opts.Owner, nil
 }
 
-func (a access) Allow(_ context.Context, who object.Identity, _ string, _ gateway.Verb, _ ref.Name) error {
+func (a access) Allow(_ context.Context, who object.Identity, _ string, verb gateway.Verb, _ ref.Name) error {
+	isGuest := slices.ContainsFunc(a.s.guests, func(g guest) bool { return g.who == who })
+	if isGuest && (verb == gateway.Read || verb == sheets.Edit || verb == sheets.Decide) {
+		return nil
+	}
 	if who != a.s.opts.Owner {
 		return gateway.ErrDenied
 	}

@@ -35,7 +35,14 @@ func serve(t *testing.T) (*Server, *repo.Repo) {
 	commit("Counted by Ada", `{"op":"put","table":"stock","key":"apple","fields":{"count":8}}`)
 	_, err := r.Merge(t.Context(), repo.MergeRequest{Source: "other"})
 	must.Do(t, err)
+	return serveTo(t, r), r
+}
+
+// serveTo serves a repository to its owner and to guests, until the test ends.
+func serveTo(t *testing.T, r *repo.Repo, guests ...string) *Server {
+	t.Helper()
 	s, err := Listen(Options{
+		Guests: guests, GuestsAt: "127.0.0.1",
 		Name: "shop", Owner: repotest.Identity("ada"), Open: func(ctx context.Context) (*repo.Repo, error) { return r.As(ctx, repotest.Options(t)) },
 		Edit: func(_ context.Context, fn func(repo.Door) error) error { return fn(r) },
 	})
@@ -49,7 +56,7 @@ func serve(t *testing.T) (*Server, *repo.Repo) {
 			t.Errorf("serving ends with %v", err)
 		}
 	})
-	return s, r
+	return s
 }
 
 // visitor is a browser, as far as it keeps cookies.

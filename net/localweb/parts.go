@@ -3,12 +3,15 @@ package localweb
 import (
 	"aergo/net/gateway"
 	"aergo/net/gateway/networkpage"
+	"aergo/net/sheets"
 	"aergo/repo"
+	"aergo/repo/plumbing"
 )
 
 // parts are the pages that other packages bring, one on each line.
 func (s *Server) parts() []gateway.Part {
 	return []gateway.Part{
+		sheets.Part(sheets.Options{As: s.asOwner, Local: true}),
 		networkpage.Part(network),
 	}
 }
@@ -20,4 +23,9 @@ func network(v gateway.Visit) (n repo.NetworkInfo, err error) {
 		return err
 	})
 	return n, err
+}
+
+// asOwner signs with the owner's key, also for a guest.
+func (s *Server) asOwner(v gateway.Visit, _ string, fn func(*plumbing.Repository, repo.Door) error) error {
+	return s.edit(v.Context(), v.Name(), func(door repo.Door) error { return fn(v.Repository().Inside(), door) })
 }

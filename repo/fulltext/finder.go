@@ -12,15 +12,16 @@ type Finder struct {
 }
 
 // NewFinder returns a Finder of a text.
-func NewFinder(text string) *Finder { return &Finder{wanted: appendFoldedText(nil, []byte(text))} }
+func NewFinder(text string) *Finder { return &Finder{wanted: AppendFolded(nil, []byte(text))} }
 
 // In says whether a text has what is looked for.
 func (f *Finder) In(text []byte) bool {
-	f.folded = appendFoldedText(f.folded[:0], text)
+	f.folded = AppendFolded(f.folded[:0], text)
 	return bytes.Contains(f.folded, f.wanted)
 }
 
-func appendFoldedText(dst, text []byte) []byte {
+// AppendFolded appends a text as a Finder compares it: without capitals and accents.
+func AppendFolded(dst, text []byte) []byte {
 	for rest := decomposed(text); len(rest) > 0; {
 		r, size := utf8.DecodeRune(rest)
 		rest = rest[size:]

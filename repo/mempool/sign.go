@@ -24,9 +24,11 @@ type SubmitRequest struct {
 	Remote  string   // name, path or address of a remote; empty for this repository
 	Branch  ref.Name // branch of the remote; empty for the name of the branch that is checked out
 	Message string
-	As      string    // identity that signs; empty for the usual one
-	Date    time.Time // time that the author states; zero for now
-	Wait    Until     // how long to wait after the receipt
+	As      string // identity that signs; empty for the usual one
+	// Author names who did the work, if it is not who signs; nobody vouches for it but the signer.
+	Author string    `json:",omitempty"`
+	Date   time.Time // time that the author states; zero for now
+	Wait   Until     // how long to wait after the receipt
 	// Patience is how long the batch is submitted again while a network is busy; 0 for not at all.
 	Patience time.Duration `json:",omitempty"`
 }
@@ -59,12 +61,22 @@ func (s *SubmittedLines) Wait(ctx context.Context, to Submitter, until Until) er
 	return nil
 }
 
+// LineError says which line, from 1, cannot be applied.
+type LineError struct {
+	Line int
+	Err  error
+}
+
+func (e *LineError) Error() string { return fmt.Sprintf("line %d: %v", e.Line, e.Err) }
+func (e *LineError) Unwrap() error { return e.Err }
+
 // SignLines makes a signed batch of operations, one on each line. It sets the counts of out.
 func SignLines(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, on Ground, in io.Reader, req SubmitRequest, out *SubmittedLines) (Submission, error) {
 	signer, err := r.Signer(ctx, cmp.Or(req.As, r.Opts.Identity))
 	if err != nil {
 		return Submission{}, err
 	}
+	signer.Identity.Name = cmp.Or(req.Author, signer.Identity.Name)
 	scratch, err := store.NewScratch(ctx, l.Objects)
 	if err != nil {
 		return Submission{}, err
@@ -80,7 +92,7 @@ func SignLines(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, on
 	w.counter = edit.NewCounter(ctx, w.speller, l.State(on.Head))
 	err = oplines.Read(in, schemas.KeyTypes, func(line int, specs []table.Spec) error {
 		if err := w.write(specs); err != nil {
-			return fmt.Errorf("line %d: %w", line, err)
+			return &LineError{line, err}
 		}
 		return nil
 	})

@@ -20,6 +20,8 @@ const (
 	RefsFolder = "refs"
 	// PoolsFolder has a folder for each branch with the transactions that wait for a commit.
 	PoolsFolder = "pools"
+	// DraftsFolder has a file for each person and branch with what is typed into sheets, and not committed.
+	DraftsFolder = "drafts"
 	// InboxesFolder has a folder for each branch with the batches that were accepted and are in no
 	// block yet. It is made when the first batch is accepted.
 	InboxesFolder = "inboxes"

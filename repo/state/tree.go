@@ -150,6 +150,32 @@ func (t Tree) CountRange(ctx context.Context, from, to []byte) (uint64, error) {
 	return high - low, nil
 }
 
+// KeyAfter returns the key that has skip rows before it which are not below from; nil if there are too few. It reads two
+// paths.
+func (t Tree) KeyAfter(ctx context.Context, from []byte, skip uint64) ([]byte, error) {
+	before, err := t.rank(ctx, from)
+	if err != nil {
+		return nil, err
+	}
+
+	skip += before
+	n, err := t.rootNode(ctx)
+	for err == nil {
+		i := 0
+		for ; i < n.len() && skip >= n.count(i); i++ {
+			skip -= n.count(i)
+		}
+		if i == n.len() {
+			return nil, nil
+		}
+		if n.level == 0 {
+			return n.appendKey(nil, i), nil
+		}
+		n, err = t.child(ctx, n, i)
+	}
+	return nil, err
+}
+
 // rank returns the number of rows below key.
 func (t Tree) rank(ctx context.Context, key []byte) (uint64, error) {
 	n, err := t.rootNode(ctx)

@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"aergo/cmd/aergo/cli"
+	"aergo/cmd/aergo/drafts"
 	"aergo/cmd/aergo/merges"
 	"aergo/cmd/aergo/share"
 	"aergo/cmd/aergo/tables"
@@ -86,6 +87,9 @@ func (a Commands) status(ctx context.Context) error {
 			return err
 		}
 		if err := errors.Join(tables.Of(a.App).PrintFiles(files), tables.Of(a.App).PrintBehind(behind, string(st.Branch))); err != nil {
+			return err
+		}
+		if err := drafts.Mention(ctx, a.App); err != nil {
 			return err
 		}
 		if st.Height == 0 && st.Pending == 0 {

@@ -3,6 +3,7 @@ package network
 import (
 	"context"
 	"errors"
+	"net"
 	"os/exec"
 	"path/filepath"
 	"runtime"
@@ -18,31 +19,58 @@ import (
 
 // WebJSON is what aergo web says when it is ready.
 type WebJSON struct {
-	URL        string `json:"url"` // signs in whoever opens it first
-	Repository string `json:"repository"`
+	URL        string           `json:"url"` // signs in whoever opens it first
+	Repository string           `json:"repository"`
+	Guests     []localweb.Guest `json:"guests,omitempty"`
 }
 
 // Web opens the repository in a browser.
 func (a Commands) Web() *cobra.Command {
-	var only bool
+	var o webOptions
 	c := &cobra.Command{
 		Use:   "web",
 		Short: "Open this repository in your browser",
-		Long: `Show this repository in your browser, where you can also edit cells and settle what merges
-left out. Changes are signed by you and committed at once; what is pending stays pending, and
-aergo undo takes the last change back. Enter in a field saves what the fields of its form say.
+		Long: `Show this repository in your browser, where you edit tables like a spreadsheet and decide what
+merges left open. What you type is pending until you press Commit; aergo drafts shows it.
 
 The address signs in whoever opens it first, so do not pass it on. Only this machine can reach
-it. Ctrl-C ends it.`,
-		Example: "  aergo web\n  aergo web --no-browser",
+it. Ctrl-C ends it.
+
+With --guest and --listen, others edit with you. Each gets an address of his own, reads the whole
+repository and edits its sheets. Your key signs what they commit, under their names. Nothing is
+encrypted on the way: use a network that you trust, or a VPN.`,
+		Example: "  aergo web\n  aergo web --no-browser\n  aergo web --listen 192.168.1.20 --guest Bo --guest Cy",
 		Args:    cli.Wants(0, 0),
-		RunE:    func(c *cobra.Command, _ []string) error { return a.web(c.Context(), !only) },
+		RunE:    func(c *cobra.Command, _ []string) error { return a.web(c.Context(), o) },
 	}
-	c.Flags().BoolVar(&only, "no-browser", false, "print the address, and open nothing")
+	c.Flags().BoolVar(&o.noBrowser, "no-browser", false, "print the address, and open nothing")
+	c.Flags().StringArrayVar(&o.guests, "guest", nil, "let `NAME` edit from another machine; once for each person")
+	c.Flags().StringVar(&o.listen, "listen", "", "have guests come at `IP[:PORT]`, an address of this machine")
 	return c
 }
 
-func (a Commands) web(ctx context.Context, browse bool) error {
+type webOptions struct {
+	noBrowser bool
+	guests    []string
+	listen    string
+}
+
+// guestsHint is a command line with an address that this machine has in its network.
+func guestsHint() string {
+	ip := "IP"
+	addresses, _ := net.InterfaceAddrs() // without any, the hint stays general
+	for _, at := range addresses {
+		if own, ok := at.(*net.IPNet); ok && own.IP.IsPrivate() && ip == "IP" {
+			ip = own.IP.String()
+		}
+	}
+	return "aergo web --listen " + ip + " --guest NAME"
+}
+
+func (a Commands) web(ctx context.Context, o webOptions) error {
+	if (o.listen == "") != (len(o.guests) == 0) {
+		return cli.Usagef(guestsHint(), "--guest and --listen go together")
+	}
 	path, err := a.Find()
 	if err != nil {
 		return err
@@ -68,21 +96,30 @@ func (a Commands) web(ctx context.Context, browse bool) error {
 			}
 			return repo.OpenDamaged(files, opts)
 		},
-		Edit: a.WithRepository,
+		Edit: a.WithRepository, Guests: o.guests, GuestsAt: o.listen,
 	})
+	if errors.Is(err, localweb.ErrGuests) {
+		return cli.Usagef(guestsHint(), "%v", err)
+	}
 	if err != nil {
 		return err
 	}
-	out := WebJSON{URL: server.URL(), Repository: filepath.Dir(path)}
+	out := WebJSON{URL: server.URL(), Repository: filepath.Dir(path), Guests: server.Guests()}
 	if a.UI.JSON {
 		err = a.UI.PrintJSON(out)
 	} else {
 		err = a.UI.Printf("%s\n", out.URL)
+		for _, g := range out.Guests {
+			err = errors.Join(err, a.UI.Printf("%s  for %s\n", g.URL, g.Name))
+		}
 	}
 	if err = errors.Join(err, a.UI.Flush()); err != nil {
 		return err
 	}
-	if browse {
+	if len(out.Guests) > 0 {
+		a.UI.Note("the first address is yours; give each guest his own, which works until aergo web ends")
+	}
+	if !o.noBrowser {
 		if err := a.browse(out.URL); err != nil {
 			a.UI.Note("no browser could be opened (%v): open the address above yourself", err)
 		}

@@ -1,0 +1,202 @@
+// Package drafts is aergo drafts: what people have typed into sheets in the browser, and not committed yet. It changes no
+// cell: that is aergo put.
+package drafts
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"aergo/cmd/aergo/cli"
+	"aergo/cmd/aergo/ui"
+	"aergo/repo"
+	"aergo/repo/object"
+	"aergo/repo/plumbing"
+	"aergo/repo/ref"
+	"aergo/repo/sheet"
+)
+
+// DroppedJSON is a draft that is forgotten.
+type DroppedJSON struct {
+	Name string `json:"name"`
+	Rows int    `json:"rows"`
+}
+
+type commands struct {
+	*cli.App
+	branch, message string
+	cache           sheet.Cache
+}
+
+// Command returns aergo drafts.
+func Command(app *cli.App) *cobra.Command {
+	a := &commands{App: app}
+	one := func(use, short string, run func(ctx context.Context, d *sheet.Desk, of sheet.Draft) error) *cobra.Command {
+		return &cobra.Command{
+			Use: use, Short: short, Args: cli.Wants(0, 1),
+			RunE: func(c *cobra.Command, args []string) error {
+				return a.withDraft(c.Context(), strings.Join(args, ""), run)
+			},
+		}
+	}
+	commit := one("commit [NAME]", "Commit your draft, or sign that of NAME under his name", a.commit)
+	commit.Flags().StringVarP(&a.message, "message", "m", "", "what has changed, and why, as `TEXT`")
+
+	c := cli.Family("drafts", "Show what is pending in the browser's sheets",
+		`Show what people have typed into the sheets of aergo web, or of a daemon's pages, and not committed
+yet. Each person has a draft on each branch. It lies beside what is pending on the command line,
+and aergo commit leaves it alone.`,
+		commit, one("drop [NAME]", "Forget your draft, or that of NAME", a.drop))
+	c.Example = "  aergo drafts\n  aergo drafts commit -m \"Prices of March\"\n  aergo drafts drop Bo"
+	c.PersistentFlags().StringVar(&a.branch, "branch", "", "look at `BRANCH` (default: the one that is checked out)")
+	c.RunE = func(c *cobra.Command, args []string) error {
+		if len(args) > 0 {
+			return cli.UnknownCommand(c, args[0])
+		}
+		return a.withDesk(c.Context(), a.list)
+	}
+	return c
+}
+
+// withDesk runs fn with the desk of the user, and the drafts on its branch.
+func (a *commands) withDesk(ctx context.Context, fn func(d *sheet.Desk, all []sheet.Draft) error) error {
+	return a.WithFolder(ctx, func(r *repo.Repo) error {
+		in := r.Inside()
+		me, err := in.Signer(ctx, in.Opts.Identity)
+		if err != nil {
+			return err
+		}
+		seat := sheet.Seat{Branch: ref.Name(a.branch), Who: me.Identity, Local: true}
+		if seat.Branch == "" {
+			b, err := in.CurrentBranch(ctx)
+			if err != nil {
+				return err
+			}
+			seat.Branch = b.Name
+		}
+
+		d, err := sheet.Open(ctx, in, &a.cache, seat)
+		if err != nil {
+			return err
+		}
+		all, err := d.Drafts(ctx)
+		if err != nil {
+			return err
+		}
+		return fn(d, slices.DeleteFunc(all, func(f sheet.Draft) bool { return f.Who == object.Identity{} }))
+	})
+}
+
+// withDraft runs fn at the desk of somebody who has a draft; without a name, of the user.
+func (a *commands) withDraft(ctx context.Context, name string, fn func(context.Context, *sheet.Desk, sheet.Draft) error) error {
+	return a.withDesk(ctx, func(d *sheet.Desk, all []sheet.Draft) error {
+		at := slices.IndexFunc(all, func(f sheet.Draft) bool { return name == "" && f.Mine || f.Name == name })
+		if at < 0 {
+			err := fmt.Errorf("%w: %s has no draft on %s", repo.ErrNothing, cmp.Or(name, d.Who.Name), d.Branch)
+			return cli.Hinted("aergo drafts lists who has one", err)
+		}
+
+		d.Who = all[at].Who
+		return fn(ctx, d, all[at])
+	})
+}
+
+// Mention says in one line who has a draft, if anybody has. A repository without drafts pays for one look at a folder.
+func Mention(ctx context.Context, app *cli.App) error {
+	path, err := app.Find()
+	if err != nil {
+		return err
+	}
+	if files, _ := os.ReadDir(filepath.Join(path, plumbing.DraftsFolder)); len(files) == 0 {
+		return nil
+	}
+
+	var who []string
+	err = (&commands{App: app}).withDesk(ctx, func(_ *sheet.Desk, all []sheet.Draft) error {
+		for _, f := range all {
+			who = append(who, rows(len(f.Changes))+" of "+ui.Clean(f.Name))
+		}
+		return nil
+	})
+	if err != nil {
+		app.UI.Detail("the drafts cannot be read: %v", err) // as where a tag is checked out
+	}
+	if len(who) == 0 {
+		return nil
+	}
+	return app.UI.Printf("Pending in the browser: %s. To see them: aergo drafts\n", strings.Join(who, ", "))
+}
+
+func (a *commands) list(d *sheet.Desk, all []sheet.Draft) error {
+	if len(all) == 0 {
+		a.UI.Note("nobody has a draft on %s", d.Branch)
+	}
+	for _, f := range all {
+		if err := a.print(f); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (a *commands) print(f sheet.Draft) error {
+	if a.UI.JSON {
+		return a.UI.PrintJSON(f)
+	}
+
+	var out strings.Builder
+	fmt.Fprintf(&out, "%s, %s\n", a.UI.Strong(ui.Clean(f.Name)), rows(len(f.Changes)))
+	for _, c := range f.Changes {
+		sign := map[sheet.Kind]string{sheet.Added: "+", sheet.Changed: "~", sheet.Deleted: "-"}[c.Kind]
+		fmt.Fprintf(&out, "  %s %s", sign, ui.Clean(c.Table+"/"+c.Name))
+		if c.Problem != "" {
+			fmt.Fprintf(&out, " (%s)", c.Problem)
+		}
+		out.WriteString("\n")
+
+		for _, x := range c.Cells {
+			line := x.Column + ": " + x.Now
+			if c.Kind == sheet.Changed {
+				line = x.Column + ": " + cmp.Or(x.Was, `""`) + " -> " + cmp.Or(x.Now, `""`)
+			}
+			if x.Clash {
+				line += " (somebody has changed it in the meantime)"
+			}
+			fmt.Fprintf(&out, "      %s\n", ui.Clean(line))
+		}
+	}
+	return a.UI.Printf("%s", out.String())
+}
+
+func rows(n int) string { return ui.Plural(int64(n), "row", "rows") }
+
+func (a *commands) commit(ctx context.Context, d *sheet.Desk, of sheet.Draft) error {
+	return a.WithRepository(ctx, func(r repo.Door) error {
+		out, err := d.Commit(ctx, r, a.message)
+		switch {
+		case err != nil:
+			return err
+		case a.UI.JSON:
+			return a.UI.PrintJSON(out)
+		case out.Excluded > 0:
+			a.UI.Note("somebody was faster with %s; aergo excluded lists what waits", rows(out.Excluded))
+		}
+		return a.UI.Printf("Committed %s of %s on %s: %s\n", rows(out.Rows), ui.Clean(of.Name), d.Branch, out.Block.Short())
+	})
+}
+
+func (a *commands) drop(ctx context.Context, d *sheet.Desk, of sheet.Draft) error {
+	if err := d.Drop(ctx); err != nil {
+		return err
+	}
+	if a.UI.JSON {
+		return a.UI.PrintJSON(DroppedJSON{of.Name, len(of.Changes)})
+	}
+	return a.UI.Printf("Dropped %s of %s\n", rows(len(of.Changes)), ui.Clean(of.Name))
+}

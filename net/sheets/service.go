@@ -1,0 +1,31 @@
+package sheets
+
+import (
+	"aergo/net/daemon/service"
+	"aergo/net/daemon/setting"
+	"aergo/net/gateway"
+	"aergo/repo"
+	"aergo/repo/plumbing"
+)
+
+// Service brings sheets to a daemon's pages. Those edit who may write, and whose keys the daemon keeps.
+type Service struct{}
+
+// Settings implements service.Service. There are none.
+func (Service) Settings() []setting.Setting { return nil }
+
+// Check implements service.Service.
+func (Service) Check() error { return nil }
+
+// Start implements service.Service.
+func (Service) Start(host service.Host) error {
+	as := func(v gateway.Visit, verb string, fn func(*plumbing.Repository, repo.Door) error) error {
+		return host.UseAs(v.Context(), v.Who(), v.Name(), verb, func(r *repo.Repo) error { return fn(r.Inside(), r) })
+	}
+	signs := func(v gateway.Visit) error {
+		return as(v, "edit", func(*plumbing.Repository, repo.Door) error { return nil })
+	}
+
+	host.Show(Part(Options{As: as, Signs: signs}))
+	return nil
+}

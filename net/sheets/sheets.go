@@ -1,0 +1,130 @@
+// Package sheets brings tables that are edited like a spreadsheet to a gateway: a page, its scripts, and the routes that
+// these ask. API.md in net/gateway documents the routes, and repo/sheet does the work.
+//
+// It holds no key and decides no right. Drafts are shown to those alone who may edit the branch.
+package sheets
+
+import (
+	"embed"
+	"net/http"
+
+	"aergo/net/gateway"
+	"aergo/repo"
+	"aergo/repo/plumbing"
+	"aergo/repo/ref"
+	"aergo/repo/sheet"
+)
+
+//go:embed web
+var files embed.FS
+
+// What the gateway's Access is asked, about a branch.
+const (
+	Edit   gateway.Verb = "edit sheets"
+	Decide gateway.Verb = "decide conflicts"
+)
+
+// Options are what sheets get from outside.
+type Options struct {
+	// As calls fn with the repository as it signs for who asks, and with the door through which its branches move.
+	As func(v gateway.Visit, verb string, fn func(signs *plumbing.Repository, door repo.Door) error) error
+	// Signs says why nothing can be signed for who asks; nil is that it always can.
+	Signs func(v gateway.Visit) error
+	// Local shows what is pending on the command line.
+	Local bool
+}
+
+type server struct {
+	Options
+	cache sheet.Cache
+}
+
+// Part returns the page and the routes.
+func Part(opts Options) gateway.Part {
+	s := &server{Options: opts}
+	view := []string{"table", "branch", "sort", "order", "filter", "search", "only"}
+	return gateway.Part{
+		Files: files,
+		Tabs:  []gateway.Tab{{Title: "Sheets", Page: "sheet"}},
+		Routes: []gateway.Route{
+			{Name: "sheet", Page: true, Params: view, Handle: page},
+			{Name: "sheet", Params: append([]string{"from", "limit"}, view...), Handle: s.window},
+			{Name: "sheet-stamp", Params: []string{"branch"}, Handle: s.stamp},
+			{Name: "drafts", Params: []string{"branch"}, Handle: s.drafts},
+			{Name: "draft", Post: true, Params: []string{"table", "branch"}, Handle: s.edit},
+			{Name: "draft-commit", Post: true, Params: []string{"branch"}, Handle: s.commit},
+			{Name: "draft-drop", Post: true, Params: []string{"branch"}, Handle: s.drop},
+			{Name: "decide", Post: true, Params: []string{"table", "branch"}, Handle: s.decide},
+		},
+	}
+}
+
+func branchOf(v gateway.Visit) (ref.Branch, error) {
+	b, known := v.Branch(v.Param("branch"))
+	if !known {
+		return b, gateway.Refusal(http.StatusNotFound, "no-revision", "there is no such branch", "a sheet shows a branch; the overview lists them")
+	}
+	return b, nil
+}
+
+// mayEdit refuses who has no draft on a branch.
+func (s *server) mayEdit(v gateway.Visit, name ref.Name) error {
+	if err := v.SignedIn(); err != nil {
+		return err
+	}
+	if err := v.Allow(Edit, name); err != nil || s.Signs == nil {
+		return err
+	}
+	return s.Signs(v)
+}
+
+// seat returns the place of who asks, who has to be allowed to edit.
+func (s *server) seat(v gateway.Visit) (sheet.Seat, error) {
+	b, err := branchOf(v)
+	if err != nil {
+		return sheet.Seat{}, err
+	}
+	return sheet.Seat{Branch: b.Name, Who: v.Who(), Local: s.Local}, s.mayEdit(v, b.Name)
+}
+
+// desk returns the desk of who asks, who has to be allowed to edit.
+func (s *server) desk(v gateway.Visit) (*sheet.Desk, error) {
+	seat, err := s.seat(v)
+	if err != nil {
+		return nil, err
+	}
+	return sheet.Open(v.Context(), v.Repository().Inside(), &s.cache, seat)
+}
+
+// pageMain is what the page is made of. Its scripts ask for the rest.
+type pageMain struct {
+	Table, Branch string
+	Tables        []repo.Table
+	Branches      []ref.Branch
+}
+
+func page(v gateway.Visit) (gateway.Answer, error) {
+	b, err := branchOf(v)
+	if err != nil {
+		return gateway.Answer{}, err
+	}
+	tables, err := v.Repository().Tables(v.Context(), b.Head.String())
+	if err != nil {
+		return gateway.Answer{}, err
+	}
+
+	m := pageMain{Table: v.Param("table"), Branch: string(b.Name), Branches: v.Branches()}
+	for _, t := range tables {
+		if !sheet.IsReserved(t.Name) || t.Name == m.Table {
+			m.Tables = append(m.Tables, t)
+		}
+	}
+	if m.Table == "" && len(m.Tables) > 0 {
+		m.Table = m.Tables[0].Name
+	}
+	title := m.Table
+	if title == "" {
+		title = "Sheets"
+	}
+	return v.Render(gateway.Page{Template: "sheet", Title: title, Fetches: true, Main: m})
+}

@@ -1,0 +1,96 @@
+// Asks, at the cell of the cursor, what has to be decided there.
+
+import { make } from "./sheet-dom.js";
+
+export class Choices {
+  #box;
+  #parts;
+  #shown; // the question, so that its buttons stay while it does
+
+  constructor(box, parts) {
+    this.#box = box;
+    this.#parts = parts;
+
+    parts.grid.addEventListener("draw", () => this.#draw());
+    box.addEventListener("keydown", (event) => {
+      const next = { ArrowDown: event.target.nextElementSibling, ArrowUp: event.target.previousElementSibling, Escape: parts.grid.element };
+      if (!(event.key in next)) return;
+      event.preventDefault();
+      next[event.key]?.focus({ preventScroll: true });
+    });
+  }
+
+  // focus goes to the first answer, and returns whether there is one.
+  focus() {
+    const first = !this.#box.hidden && this.#box.querySelector("button");
+    if (first) first.focus();
+    return !!first;
+  }
+
+  #draw() {
+    const { rows, grid, editor } = this.#parts;
+    const row = rows.at(grid.cursor.row);
+    const isSingle = grid.cursor.row === grid.corner.row && grid.cursor.column === grid.corner.column;
+    const isAsked = row && isSingle && !rows.readOnly && !rows.isSaving && !editor.isOpen && grid.isDrawn(grid.cursor.row);
+    const question = isAsked && this.#question(row, grid.cursor.column);
+    this.#box.hidden = !question;
+    if (!question) return;
+
+    const shown = JSON.stringify([row, grid.cursor.column]);
+    if (shown !== this.#shown) this.#fill(question);
+    this.#shown = shown;
+    grid.place(this.#box, grid.cursor, true);
+  }
+
+  #fill({ text, answers, typable }) {
+    const [question, buttons, note] = this.#box.children;
+    const hadFocus = this.#box.contains(document.activeElement);
+    question.textContent = text;
+    note.textContent = typable ? "Or type another value into the cell." : "";
+
+    buttons.replaceChildren(
+      ...answers.map(({ text, by, choose }) => {
+        const button = make("button", make("b", text || "(empty)"), " ", make("span", by ?? ""));
+        button.addEventListener("click", () => (this.#parts.grid.focus(), choose()));
+        return button;
+      }),
+    );
+    if (hadFocus) this.#parts.grid.focus(); // not on an answer that nobody has read
+  }
+
+  #question(row, column) {
+    const { rows, actions } = this.#parts;
+    const mark = row.marks?.[column] ?? {};
+    const edit = (...edits) => () => rows.edit(edits);
+    const options = (list, name) => list.map(({ text, by, of }) => ({ text, by, choose: () => actions.decide({ row: row.id, column: name, of }) }));
+
+    if (row.open) return { text: "A merge has left open whether this row stays.", answers: options(row.open) };
+    if (mark.open) return { text: "A merge has left this cell open. Which value is right?", answers: options(mark.open, rows.columns[column].name), typable: true };
+
+    if (row.problem && row.kind === "deleted") {
+      const answers = [
+        { text: "Delete it all the same", choose: edit({ do: "delete", row }) },
+        { text: "Keep it", choose: edit({ do: "restore", row }) },
+      ];
+      return { text: "Somebody has changed this row since you deleted it.", answers };
+    }
+
+    if (row.problem && row.kind === "changed") {
+      const again = () => {
+        const fresh = rows.fresh();
+        return rows.edit([{ do: "revert", row }, ...row.cells.map((text, column) => ({ do: "set", row: fresh, column, text }))]);
+      };
+      const answers = [{ text: "Leave it deleted", choose: edit({ do: "revert", row }) }];
+      if (!Object.values(row.marks).some((m) => m.cut)) answers.unshift({ text: "Add it again, with my changes", choose: again });
+      return { text: "Somebody has deleted this row since you changed it.", answers };
+    }
+
+    if (mark.clash) {
+      const answers = [
+        { text: row.cells[column], by: "mine", choose: edit({ do: "set", row, column, text: row.cells[column] }) },
+        { text: mark.was, by: "committed", choose: edit({ do: "revert", row, column }) },
+      ];
+      return { text: "Somebody has committed another value since you typed yours.", answers, typable: true };
+    }
+  }
+}

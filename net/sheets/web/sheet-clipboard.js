@@ -1,0 +1,38 @@
+// Cells as spreadsheets put them on the clipboard, and take them from there.
+
+// parse returns the rows of a text with tabs. A cell is quoted only if its closing quote ends it: 5" is five inches.
+export function parse(text) {
+  const cell = /"((?:[^"]|"")*)"(?=[\t\r\n]|$)|[^\t\r\n]*/y;
+  const rows = [[]];
+  for (let at = 0; ; ) {
+    cell.lastIndex = at;
+    const [whole, quoted] = cell.exec(text);
+    rows.at(-1).push(quoted === undefined ? whole : quoted.replaceAll('""', '"').replaceAll("\r\n", "\n"));
+
+    at += whole.length;
+    const isTab = text[at] === "\t";
+    at += text.startsWith("\r\n", at) ? 2 : 1;
+    if (isTab) continue;
+    if (at >= text.length) return rows;
+    rows.push([]);
+  }
+}
+
+// plain is the text that parse reads as these rows.
+export function plain(rows) {
+  const cell = (text) => (/^"|[\t\r\n]/.test(text) ? `"${text.replaceAll('"', '""')}"` : text);
+  const text = rows.map((cells) => cells.map(cell).join("\t")).join("\n");
+  return text.endsWith("\n") ? text + "\n" : text; // an empty last row is one, too
+}
+
+// html is a table that spreadsheets prefer to plain text. It tells Excel, LibreOffice and Google Sheets which cells are
+// texts, so that 007 keeps its zeros and =1+1 becomes no formula.
+export function html(rows, columns) {
+  const escape = (text) => text.replace(/[&<>"]/g, (c) => `&#${c.charCodeAt(0)};`);
+  const cell = (text, i) => {
+    const isText = columns[i].type === "text" || !/^[-+(]?\P{L}{0,2}\d[^=]*$|^\p{L}*$/u.test(text) || /^0\d+$/.test(text);
+    const marks = ` style="mso-number-format:'\\@';white-space:pre-wrap" sdnum="1033;0;@" data-sheets-value="${escape(JSON.stringify({ 1: 2, 2: text }))}"`;
+    return `<td${isText ? marks : ""}>${escape(text).replace(/\r?\n/g, '<br style="mso-data-placement:same-cell">')}</td>`;
+  };
+  return `<meta charset="utf-8"><table>${rows.map((cells) => `<tr>${cells.map(cell).join("")}</tr>`).join("")}</table>`;
+}

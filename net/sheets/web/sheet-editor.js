@@ -1,0 +1,133 @@
+// The field in which a cell is typed.
+
+const ARROWS = { ArrowUp: [-1, 0], ArrowDown: [1, 0], ArrowLeft: [0, -1], ArrowRight: [0, 1] };
+
+export class Editor {
+  #field;
+  #parts;
+  #open; // the row as its author has seen it, the column, and the text that it began with
+  #tabbedFrom; // the column to which Enter returns
+
+  constructor(field, parts) {
+    this.#field = field;
+    this.#parts = parts;
+
+    field.addEventListener("keydown", (event) => this.#key(event));
+    field.addEventListener("input", () => this.#place());
+    field.addEventListener("blur", () => document.hasFocus() && this.close());
+    field.addEventListener("paste", (event) => this.#paste(event));
+    parts.grid.addEventListener("draw", () => this.#open && this.#place());
+  }
+
+  get isOpen() {
+    return !!this.#open;
+  }
+
+  // open edits the cell of the cursor. With a text, that replaces the cell's, and arrows leave it as they do in spreadsheets.
+  open(text) {
+    const { rows, grid, actions, alert } = this.#parts;
+    const [row, column] = [rows.at(grid.cursor.row), grid.cursor.column];
+    if (!row) return;
+    const obstacle = actions.obstacle(row, column);
+    if (obstacle) return alert.show(obstacle);
+
+    const field = this.#field;
+    field.value = rows.text(row, column);
+    this.#open = { row, column, began: field.value, arrowsLeave: text !== undefined };
+    field.value = text ?? field.value;
+    field.setAttribute("aria-label", rows.columns[column].name);
+    field.hidden = false;
+
+    grid.moveTo(grid.cursor.row, column);
+    field.focus({ preventScroll: true });
+    field.setSelectionRange(field.value.length, field.value.length);
+  }
+
+  // close stores what is typed, unless keep is false.
+  async close(keep = true) {
+    if (!this.#open) return;
+    const { rows, grid, actions, alert } = this.#parts;
+    const [{ row, column, began }, text] = [this.#open, this.#field.value];
+    this.#open = undefined;
+    if (document.activeElement === this.#field) grid.focus();
+    this.#field.hidden = true;
+    grid.draw();
+
+    const shown = alert.shown;
+    if (!keep || text === began) return;
+    if (await actions.type(row, column, text)) return alert.hide(shown);
+
+    // What was refused comes back for another try, unless its author is at other work by now.
+    if (this.#open || rows.isSaving || document.activeElement !== grid.element) return;
+    const index = rows.indexOf(row.id);
+    if (index < 0 && row.kind !== "added") return;
+    grid.moveTo(index < 0 ? rows.length - 1 : index, column);
+    this.open(text);
+    this.#field.select();
+  }
+
+  // tab moves to the next cell or the one before, over the ends of rows. It returns false at the ends of the sheet.
+  tab(back) {
+    const { rows, grid } = this.#parts;
+    const width = rows.columns.length;
+    const next = grid.cursor.row * width + grid.cursor.column + (back ? -1 : 1);
+    if (next < 0 || next >= rows.length * width) return false;
+
+    const row = Math.floor(next / width);
+    const column = row === grid.cursor.row ? (this.#runStart() ?? grid.cursor.column) : next % width;
+    grid.moveTo(row, next % width);
+    this.#tabbedFrom = { row, column, to: next % width };
+    return true;
+  }
+
+  #key(event) {
+    const { grid, alert } = this.#parts;
+    const arrow = this.#open.arrowsLeave && !event.shiftKey && ARROWS[event.key];
+    if (event.isComposing) return;
+
+    if (event.key === "Enter" && (event.altKey || event.shiftKey)) {
+      document.execCommand("insertText", false, "\n");
+    } else if (event.key === "Enter") {
+      const column = this.#runStart() ?? grid.cursor.column;
+      this.close();
+      grid.moveTo(grid.cursor.row + 1, column);
+    } else if (event.key === "Tab") {
+      this.close();
+      this.tab(event.shiftKey);
+    } else if (event.key === "Escape") {
+      this.close(false);
+      alert.hide();
+    } else if (event.key === "F2") {
+      this.#open.arrowsLeave = false;
+    } else if (arrow) {
+      this.close();
+      grid.moveTo(grid.cursor.row + arrow[0], grid.cursor.column + arrow[1]);
+    } else {
+      return;
+    }
+    event.preventDefault();
+  }
+
+  // #runStart is the column from which Tab has led to the cursor, if it has.
+  #runStart() {
+    const [run, { cursor }] = [this.#tabbedFrom, this.#parts.grid];
+    return run?.row === cursor.row && run.to === cursor.column ? run.column : undefined;
+  }
+
+  // A phone pastes into fields alone, so cells with tabs between them go to the sheet from here.
+  #paste(event) {
+    const text = event.clipboardData.getData("text/plain");
+    if (!text.includes("\t")) return;
+    event.preventDefault();
+    event.stopPropagation();
+    this.close(false);
+    this.#parts.actions.paste(text);
+  }
+
+  #place() {
+    const { grid } = this.#parts;
+    grid.place(this.#field, grid.cursor);
+    this.#field.style.height = "0";
+    this.#field.style.height = `${this.#field.scrollHeight + 4}px`;
+  }
+}

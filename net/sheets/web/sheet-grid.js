@@ -1,0 +1,291 @@
+// Draws the part of a sheet that can be seen, and has the cursor and the selection. It tells of each "draw".
+
+const TALLEST = 8_000_000; // pixels; browsers cut what is much taller, so a longer table scrolls faster
+const BEYOND = 6; // rows that are drawn outside the window
+const NARROW = 600; // pixels, below which only the numbers of rows stay in place
+
+const clamp = (n, low, high) => Math.max(low, Math.min(n, high));
+const isNumber = (column) => column.type === "integer" || column.type === "decimal";
+
+function element(parent, role) {
+  const e = parent.appendChild(document.createElement("div"));
+  e.setAttribute("role", role);
+  return e;
+}
+
+function setText(e, text) {
+  if (e.textContent !== text) e.textContent = text;
+}
+
+export class Grid extends EventTarget {
+  cursor = { row: 0, column: 0 };
+  corner = { row: 0, column: 0 }; // the other one of the selection
+  wholeRows = false;
+
+  #rows;
+  #scroller;
+  #height; // of a row
+  #gutter = 0;
+  #widths = new Map(); // by the names of columns
+  #lefts = [];
+  #lines = new Map(); // elements by the index of their row; the head's is -1
+  #cursorId;
+
+  constructor(scroller, rows) {
+    super();
+    this.#rows = rows;
+    this.#scroller = scroller;
+    this.element = scroller.querySelector("#grid");
+
+    scroller.addEventListener("scroll", () => this.draw());
+    new ResizeObserver(() => this.draw()).observe(scroller);
+    rows.addEventListener("change", ({ detail }) => this.#follow(detail.isNewView));
+  }
+
+  get selection() {
+    const [a, b] = [this.cursor, this.corner];
+    const [left, right] = this.wholeRows ? [0, this.#rows.columns.length - 1] : [Math.min(a.column, b.column), Math.max(a.column, b.column)];
+    return { top: Math.min(a.row, b.row), bottom: Math.max(a.row, b.row), left, right };
+  }
+
+  // rowsPerPage is how far Page Down moves.
+  get rowsPerPage() {
+    return Math.max(1, Math.floor(this.#scroller.clientHeight / this.#height) - 2);
+  }
+
+  focus() {
+    this.element.focus({ preventScroll: true });
+  }
+
+  // moveTo puts the cursor on a cell, or with extend the other corner of the selection.
+  moveTo(row, column, { extend = false, wholeRows = false, reveal = true } = {}) {
+    this.corner = this.#within({ row, column });
+    this.wholeRows = wholeRows;
+    if (!extend) this.cursor = this.corner;
+    if (reveal) this.reveal(this.corner);
+    this.draw();
+  }
+
+  // cellAt returns the place of a point of the window. The head is row -1, and the numbers of rows are column -1.
+  cellAt({ clientX, clientY }) {
+    const box = this.#scroller.getBoundingClientRect();
+    const [x, y] = [clientX - box.left, clientY - box.top];
+    const along = x < this.#frozenWidth ? x : x + this.#scroller.scrollLeft;
+    return {
+      row: y < this.#height ? -1 : Math.floor((y + this.#top) / this.#height) - 1,
+      column: Math.min(this.#lefts.findLastIndex((left) => left <= along), this.#rows.columns.length - 1),
+    };
+  }
+
+  // place lays an element of the canvas over a cell or below it, within the window.
+  place(e, { row, column }, below = false) {
+    const s = this.#scroller;
+    const left = this.#lefts[column] + (column < this.#frozen ? s.scrollLeft : 0);
+    if (!below) e.style.width = `${Math.min(Math.max(this.#width(column), 120), s.clientWidth)}px`;
+
+    let top = this.#y(row) + (below ? this.#height + 2 : 0);
+    const above = this.#y(row) - e.offsetHeight - 2;
+    if (below && top + e.offsetHeight > s.scrollTop + s.clientHeight && above >= s.scrollTop) top = above;
+    e.style.top = `${top}px`;
+    e.style.left = `${Math.max(0, Math.min(left, s.scrollLeft + s.clientWidth - e.offsetWidth))}px`;
+  }
+
+  isDrawn(row) {
+    return this.#lines.has(row);
+  }
+
+  resize(column, by) {
+    this.#widths.set(this.#rows.columns[column].name, Math.max(48, this.#width(column) + by));
+    this.draw();
+  }
+
+  reveal({ row, column }) {
+    this.#measure();
+    const s = this.#scroller;
+    const [highest, lowest] = [(row + 2) * this.#height - s.clientHeight, row * this.#height];
+    if (this.#top > lowest) s.scrollTop = Math.floor(lowest / this.#speed);
+    else if (this.#top < highest) s.scrollTop = Math.ceil(highest / this.#speed);
+
+    if (column < this.#frozen) return;
+    s.scrollLeft = Math.min(Math.max(s.scrollLeft, this.#lefts[column + 1] - s.clientWidth), this.#lefts[column] - this.#frozenWidth);
+  }
+
+  draw() {
+    const rows = this.#rows;
+    if (rows.columns.length === 0) return;
+    this.#measure();
+
+    const first = Math.max(0, Math.floor(this.#top / this.#height) - BEYOND);
+    const last = Math.min(rows.length - 1, first + this.rowsPerPage + 2 + 2 * BEYOND);
+    for (const [index, line] of this.#lines) {
+      if (index < 0 || (index >= first && index <= last)) continue;
+      line.remove();
+      this.#lines.delete(index);
+    }
+
+    const columns = this.#visibleColumns();
+    this.#drawHead(columns);
+    for (let index = last; index >= first; index--) this.#drawRow(index, columns);
+    this.#describe();
+
+    this.#cursorId = rows.at(this.cursor.row)?.id;
+    rows.want(first, last);
+    this.dispatchEvent(new Event("draw"));
+  }
+
+  // #follow keeps the cursor on its row when rows come or go above it.
+  #follow(isNewView) {
+    const index = this.#rows.at(this.cursor.row)?.id === this.#cursorId ? -1 : this.#rows.indexOf(this.#cursorId);
+    const by = isNewView ? -this.cursor.row : index < 0 ? 0 : index - this.cursor.row;
+    this.cursor = this.#within({ ...this.cursor, row: this.cursor.row + by });
+    this.corner = isNewView ? this.cursor : this.#within({ ...this.corner, row: this.corner.row + by });
+
+    if (isNewView) this.#scroller.scrollTop = 0;
+    this.draw();
+  }
+
+  #within({ row, column }) {
+    return { row: clamp(row, 0, this.#rows.length - 1), column: clamp(column, 0, this.#rows.columns.length - 1) };
+  }
+
+  get #fullHeight() {
+    return (this.#rows.length + 1) * this.#height;
+  }
+
+  // #speed is how many pixels of the table one of the scroll bar stands for.
+  get #speed() {
+    const window = this.#scroller.clientHeight;
+    return this.#fullHeight > TALLEST ? (this.#fullHeight - window) / (TALLEST - window) : 1;
+  }
+
+  get #top() {
+    return Math.round(this.#scroller.scrollTop * this.#speed);
+  }
+
+  #y(row) {
+    return this.#scroller.scrollTop + (row + 1) * this.#height - this.#top;
+  }
+
+  // #frozen counts the columns that stay in place.
+  get #frozen() {
+    const window = this.#scroller.clientWidth;
+    return window >= NARROW && this.#width(0) < window / 3 ? 1 : 0;
+  }
+
+  get #frozenWidth() {
+    return this.#lefts[this.#frozen];
+  }
+
+  // #width is at first what the column's first texts need.
+  #width(column) {
+    const { name } = this.#rows.columns[column];
+    if (!this.#widths.has(name)) {
+      const lengths = Array.from({ length: 50 }, (_, i) => this.#rows.at(i)?.cells[column]?.length ?? 0);
+      const widest = Math.min(340, this.#scroller.clientWidth * 0.45);
+      this.#widths.set(name, Math.round(clamp(8 * Math.max(name.length + 3, ...lengths) + 24, Math.min(120, widest / 2), widest)));
+    }
+    return this.#widths.get(name);
+  }
+
+  #measure() {
+    this.#height = parseInt(getComputedStyle(this.element).getPropertyValue("--row"), 10);
+    this.#gutter = 22 + 8 * Math.max(2, String(this.#rows.length).length);
+    this.#lefts = [this.#gutter];
+    this.#rows.columns.forEach((_, i) => this.#lefts.push(this.#lefts[i] + this.#width(i)));
+
+    const canvas = this.element.parentElement.style;
+    canvas.width = `${this.#lefts.at(-1)}px`;
+    canvas.height = `${Math.min(this.#fullHeight, TALLEST)}px`;
+  }
+
+  #visibleColumns() {
+    const { scrollLeft, clientWidth } = this.#scroller;
+    const isNear = (i) => this.#lefts[i + 1] > scrollLeft - clientWidth && this.#lefts[i] < scrollLeft + 2 * clientWidth;
+    return [...this.#rows.columns.keys()].filter((i) => i < this.#frozen || isNear(i));
+  }
+
+  // #line returns the element of a row with a cell for its number and each column. Elements stay, so that clicks find them.
+  #line(index, columns, role) {
+    let line = this.#lines.get(index);
+    if (!line) {
+      line = element(this.element, "row");
+      line.setAttribute("aria-rowindex", index + 2);
+      this.element.insertBefore(line, this.#lines.get(index + 1) ?? null); // readers go by the order
+      this.#lines.set(index, line);
+    }
+    while (line.children.length > columns.length + 1) line.lastChild.remove();
+    while (line.children.length < columns.length + 1) element(line, line.firstChild || index < 0 ? role : "rowheader");
+
+    line.firstChild.style.width = `${this.#gutter}px`;
+    line.firstChild.setAttribute("aria-colindex", 1);
+    columns.forEach((column, i) => {
+      const cell = line.children[i + 1];
+      cell.setAttribute("aria-colindex", column + 2);
+      cell.style.width = `${this.#lefts[column + 1] - this.#lefts[column]}px`;
+      cell.style.marginLeft = `${this.#lefts[column] - this.#lefts[i ? columns[i - 1] + 1 : 0]}px`;
+      cell.style.left = column < this.#frozen ? `${this.#gutter}px` : "";
+    });
+    return line;
+  }
+
+  #drawHead(columns) {
+    const line = this.#line(-1, columns, "columnheader");
+    const { sort, order } = this.#rows.view;
+    line.className = "head";
+    line.firstChild.className = "gutter frozen";
+    setText(line.firstChild, "#");
+
+    columns.forEach((index, i) => {
+      const [cell, column] = [line.children[i + 1], this.#rows.columns[index]];
+      cell.className = classes({ frozen: index < this.#frozen, number: isNumber(column), keyed: column.key });
+      cell.title = [column.name, column.type, column.key && "key", column.counter && "counter"].filter(Boolean).join(" · ");
+      cell.setAttribute("aria-sort", column.name === sort ? (order ?? "ascending") : "none");
+      setText(cell, column.name);
+      if (!cell.lastElementChild) cell.appendChild(document.createElement("span")).className = "grip";
+    });
+  }
+
+  #drawRow(index, columns) {
+    const rows = this.#rows;
+    const [line, row] = [this.#line(index, columns, "gridcell"), rows.at(index)];
+    const isBlank = rows.isBlank(row);
+    line.style.top = `${this.#y(index)}px`;
+    line.className = classes({ [row?.kind]: row?.kind && !isBlank, deleted: row?.hidden || row?.kind === "deleted", problem: row?.problem || row?.open });
+    line.firstChild.className = classes({ gutter: true, frozen: true, others: row?.deleter });
+    setText(line.firstChild, isBlank ? "+" : String(index + 1));
+
+    const { top, bottom, left, right } = this.selection;
+    columns.forEach((column, i) => {
+      const [cell, mark] = [line.children[i + 1], row?.marks?.[column] ?? {}];
+      const isCursor = index === this.cursor.row && column === this.cursor.column;
+      cell.id = `cell-${index}-${column}`;
+      cell.setAttribute("aria-selected", index >= top && index <= bottom && column >= left && column <= right);
+      cell.className = classes({
+        frozen: column < this.#frozen,
+        number: isNumber(rows.columns[column]),
+        cursor: isCursor,
+        typed: mark.was !== undefined,
+        unsaved: row && rows.unsaved(row, column) !== undefined,
+        disputed: mark.clash || mark.open,
+        others: mark.others,
+      });
+      setText(cell, row ? rows.text(row, column).slice(0, 300).replace(/\r?\n/g, " ↵ ") : "");
+    });
+  }
+
+  #describe() {
+    const e = this.element;
+    e.setAttribute("aria-rowcount", this.#rows.length + 1);
+    e.setAttribute("aria-colcount", this.#rows.columns.length + 1);
+    e.setAttribute("aria-readonly", !!this.#rows.readOnly);
+    e.setAttribute("aria-busy", this.#rows.busy);
+
+    const cursor = e.querySelector(".cursor");
+    if (cursor) e.setAttribute("aria-activedescendant", cursor.id);
+    else e.removeAttribute("aria-activedescendant");
+  }
+}
+
+function classes(conditions) {
+  return Object.keys(conditions).filter((name) => conditions[name]).join(" ");
+}

@@ -1,0 +1,121 @@
+// The keyboard, the mouse, fingers and the clipboard, on the grid.
+
+export function listen(parts) {
+  listenToKeys(parts);
+  listenToPointer(parts);
+  listenToClipboard(parts);
+}
+
+function listenToKeys(parts) {
+  const { rows, grid, editor, actions, choices, alert } = parts;
+  let tabLeaves = false; // after Escape, so that the keyboard is not trapped
+
+  const plain = {
+    Enter: () => choices.focus() || editor.open(),
+    F2: () => editor.open(),
+    Delete: () => actions.clear(),
+    Backspace: () => actions.clear(),
+    Escape: () => (alert.hide(), grid.moveTo(grid.cursor.row, grid.cursor.column, { reveal: false })),
+  };
+  const withControl = {
+    a: () => (grid.moveTo(0, 0, { reveal: false }), grid.moveTo(rows.total - 1, Infinity, { extend: true, reveal: false })),
+    d: () => actions.fillDown(),
+    y: () => actions.undo(true),
+    z: (event) => actions.undo(event.shiftKey),
+  };
+
+  grid.element.addEventListener("keydown", (event) => {
+    const control = (event.ctrlKey || event.metaKey) && !event.altKey; // both together are AltGr, which types
+    const leaves = tabLeaves;
+    if (event.key !== "Shift") tabLeaves = event.key === "Escape";
+
+    const target = targetOf(event.key, control, event.shiftKey ? grid.corner : grid.cursor, parts);
+    const action = control ? withControl[event.key.toLowerCase()] : plain[event.key];
+    if (target && (!event.altKey || event.key.startsWith("Page"))) {
+      grid.moveTo(...target, { extend: event.shiftKey, wholeRows: event.shiftKey && grid.wholeRows });
+    } else if (event.key === "Tab") {
+      if (leaves || control || !editor.tab(event.shiftKey)) return;
+    } else if (event.key === " " && event.shiftKey) {
+      grid.moveTo(grid.corner.row, grid.corner.column, { extend: true, wholeRows: true });
+    } else if (action) {
+      action(event);
+    } else {
+      // The key goes on into the editor, so that accents and input methods work.
+      const types = [...event.key].length === 1 || event.key === "Dead" || event.key === "Process";
+      if (!types || control) return;
+      event.stopPropagation();
+      return editor.open("");
+    }
+    event.preventDefault();
+  });
+}
+
+// targetOf returns the row and the column to which a key moves from a cell.
+function targetOf(key, far, { row, column }, { rows, grid }) {
+  const last = Math.max(rows.total - 1, row);
+  return {
+    ArrowUp: [far ? 0 : row - 1, column],
+    ArrowDown: [far ? last : row + 1, column],
+    ArrowLeft: [row, far ? 0 : column - 1],
+    ArrowRight: [row, far ? Infinity : column + 1],
+    Home: [far ? 0 : row, 0],
+    End: [far ? rows.total - 1 : row, Infinity],
+    PageUp: !far && [row - grid.rowsPerPage, column],
+    PageDown: !far && [row + grid.rowsPerPage, column],
+  }[key];
+}
+
+function listenToPointer({ grid, editor, view }) {
+  const e = grid.element;
+  let drag; // what a move of the pointer does while its button is down
+  let isTouch = false;
+  let isGrip = false;
+
+  const select = ({ row, column }, extend, wholeRows = column < 0) => grid.moveTo(row, column, { extend, wholeRows });
+
+  e.addEventListener("pointerdown", (event) => {
+    const at = grid.cellAt(event);
+    isTouch = event.pointerType === "touch";
+    isGrip = event.target.matches(".grip");
+    if (event.button !== 0) return;
+
+    if (isGrip) {
+      let x = event.clientX;
+      drag = ({ clientX }) => (grid.resize(at.column, clientX - x), (x = clientX));
+    } else if (!isTouch && at.row >= 0) {
+      editor.close();
+      select(at, event.shiftKey);
+      drag = (move) => {
+        const to = grid.cellAt(move);
+        if (to.row < 0) to.row = grid.corner.row - 1; // over the head, which scrolls up
+        if (to.row !== grid.corner.row || Math.max(to.column, 0) !== grid.corner.column) select(to, true, at.column < 0);
+      };
+    }
+  });
+  addEventListener("pointermove", (event) => Math.abs(event.movementX) + Math.abs(event.movementY) > 0 && drag?.(event));
+  addEventListener("pointerup", () => (drag = undefined));
+  addEventListener("pointercancel", () => (drag = undefined));
+
+  // A finger scrolls, so it selects when it is lifted. A second tap edits.
+  e.addEventListener("click", (event) => {
+    const at = grid.cellAt(event);
+    if (event.target.closest(".head")) return at.column >= 0 && !isGrip && view.sortBy(at.column);
+    if (!isTouch) return;
+    if (at.row === grid.cursor.row && at.column === grid.cursor.column) editor.open();
+    else select(at, false);
+  });
+  e.addEventListener("dblclick", (event) => !isTouch && event.target.matches("[role=gridcell]") && editor.open());
+}
+
+function listenToClipboard({ grid, actions }) {
+  const on = (type, handle) =>
+    document.addEventListener(type, (event) => {
+      if (document.activeElement !== grid.element) return;
+      event.preventDefault();
+      handle(event.clipboardData);
+    });
+
+  on("copy", (data) => actions.copy(data));
+  on("cut", (data) => actions.copy(data) && actions.clear());
+  on("paste", (data) => data.types.includes("text/plain") && actions.paste(data.getData("text/plain")));
+}

@@ -1,0 +1,99 @@
+// The dialog that lists what everybody has pending, and commits or discards one's own.
+
+import { counted, make } from "./sheet-dom.js";
+
+const LISTED = 200; // rows of one person
+
+export class Pending {
+  #dialog;
+  #form;
+  #parts;
+
+  constructor(dialog, parts) {
+    this.#dialog = dialog;
+    this.#form = dialog.querySelector("form");
+    this.#parts = parts;
+
+    const { close, drop } = this.#form.elements;
+    this.#form.addEventListener("submit", (event) => (event.preventDefault(), this.#commit()));
+    close.addEventListener("click", () => dialog.close());
+    drop.addEventListener("click", () => this.#drop());
+    dialog.addEventListener("close", () => parts.grid.focus());
+  }
+
+  async open() {
+    const { api, rows, editor } = this.#parts;
+    if (rows.readOnly || this.#dialog.open) return;
+    editor.close();
+
+    this.#say("");
+    this.#form.elements.drop.textContent = "Discard mine";
+    this.#dialog.lastElementChild.replaceChildren();
+    this.#dialog.showModal();
+    await this.#step(async () => this.#list(await api.drafts()));
+  }
+
+  #list(drafts) {
+    const mine = drafts.find((draft) => draft.mine);
+    const others = drafts.filter((draft) => !draft.mine);
+    this.#form.elements.commit.disabled = this.#form.elements.drop.disabled = !mine;
+    this.#dialog.lastElementChild.replaceChildren(...(mine ? section(mine) : [make("h3", "You have nothing pending.")]), ...others.flatMap(section));
+  }
+
+  async #commit() {
+    const { api, rows, status } = this.#parts;
+    const { message, commit } = this.#form.elements;
+    let done;
+    commit.disabled = true;
+    const succeeded = await this.#step(async () => (done = await api.commit(message.value)));
+    commit.disabled = false;
+    if (!succeeded) return;
+
+    message.value = "";
+    this.#finish();
+    if (done.proposal) status.announce(`${counted(done.rows, "row")} proposed.`, done.proposal);
+    else status.announce(`${counted(done.rows, "row")} committed.`, api.page("block", { rev: done.block }));
+    if (done.excluded) this.#parts.alert.show(`Somebody was faster with ${counted(done.excluded, "row")}. Your changes of them wait under Excluded.`);
+    if (rows.view.only) this.#parts.view.only("");
+  }
+
+  // #drop asks twice, since no undo brings a draft back.
+  async #drop() {
+    const [button, sure] = [this.#form.elements.drop, "Really discard?"];
+    if (button.textContent !== sure) return void (button.textContent = sure);
+    if (await this.#step(() => this.#parts.api.drop())) this.#finish();
+  }
+
+  #finish() {
+    this.#parts.rows.forgetSteps();
+    this.#dialog.close();
+    this.#parts.grid.draw();
+  }
+
+  #step(work) {
+    return this.#parts.rows.step(work, (error) => this.#say(error.message));
+  }
+
+  #say(text) {
+    this.#form.querySelector("[role=alert]").textContent = text;
+  }
+}
+
+function section({ name, mine, changes }) {
+  const list = make("ul", ...changes.slice(0, LISTED).map(line));
+  if (changes.length > LISTED) list.append(make("li", `and ${counted(changes.length - LISTED, "more row")}`));
+  return [make("h3", `${mine ? "You" : name} · ${counted(changes.length, "row")}`), list];
+}
+
+function line({ table, name, kind, cells = [], problem }) {
+  const short = (text) => (text.length > 120 ? text.slice(0, 120) + "…" : text);
+  const item = make("li", make("b", `${table} / ${short(name)}`));
+  if (kind !== "changed") item.append(make("em", kind));
+
+  for (const { column, was, now } of cells) {
+    item.append(" ", make("span", column, was && make("del", short(was)), make("ins", short(now) || "(empty)")));
+  }
+  const why = problem ?? (cells.some((cell) => cell.clash) && "somebody has committed another value");
+  if (why) item.appendChild(make("strong", why)).className = "bad";
+  return item;
+}

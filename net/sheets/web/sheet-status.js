@@ -1,0 +1,75 @@
+// What stands around the grid: counts, the buttons that depend on them, and a line about the cell of the cursor.
+
+import { byId, counted, make } from "./sheet-dom.js";
+
+export class Status {
+  #parts;
+  #news; // stands in place of the line about the cell until the cursor moves
+
+  constructor(parts) {
+    this.#parts = parts;
+    parts.grid.addEventListener("draw", () => this.#draw());
+  }
+
+  announce(text, address) {
+    const link = make("a", "Look at it");
+    link.href = address;
+    byId("about").replaceChildren(text, link);
+    this.#news = JSON.stringify(this.#parts.grid.cursor);
+  }
+
+  #draw() {
+    const { api, rows, grid } = this.#parts;
+    const row = rows.at(grid.cursor.row);
+    byId("sheet").classList.toggle("editable", !rows.readOnly);
+    byId("sheet").dataset.state = rows.isSaving || rows.busy ? "working" : "ready";
+    byId("undo").disabled = rows.done.length === 0;
+    byId("redo").disabled = rows.undone.length === 0;
+    byId("delete").textContent = row?.kind === "deleted" ? "Restore row" : "Delete row";
+    byId("delete").dataset.short = row?.kind === "deleted" ? "Restore" : "− Row";
+    byId("count").textContent = counted(rows.total, "row") + (rows.view.search || rows.view.filter || rows.view.only ? " found" : "");
+
+    byId("history").hidden = !row?.key || row.hidden;
+    byId("history").href = api.page("row", { table: api.table, key: row?.key ?? "", at: api.branch });
+
+    const mine = rows.pending.find((each) => each.mine);
+    byId("review").textContent = mine ? `Commit ${counted(mine.rows, "row")}` : "Commit";
+    this.#chip("conflicts", rows.conflicts > 0, counted(rows.conflicts, "conflict"));
+    this.#chip("pending", rows.pending.length > 0, "Pending: " + (rows.pending.map((each) => `${each.mine ? "you" : each.name} ${each.rows}`).join(", ") || "nothing"));
+
+    if (this.#news !== JSON.stringify(grid.cursor) || rows.offline) {
+      const text = this.#about(row, grid.cursor.column);
+      if (byId("about").textContent !== text) byId("about").textContent = text;
+      this.#news = undefined;
+    }
+  }
+
+  #chip(only, hasAny, text) {
+    const [chip, isPressed] = [byId(`only-${only}`), this.#parts.rows.view.only === only];
+    chip.hidden = !hasAny && !isPressed;
+    chip.textContent = text;
+    chip.setAttribute("aria-pressed", isPressed);
+  }
+
+  #about(row, column) {
+    const { rows } = this.#parts;
+    if (rows.offline) return rows.isSaving ? "Not stored yet: the server does not answer. Leave this page open." : "The server does not answer.";
+    if (rows.readOnly) return `For reading: ${rows.readOnly}.`;
+    if (!row) return "";
+    if (rows.isBlank(row)) return "Type or paste here to add rows.";
+
+    const mark = row.marks?.[column] ?? {};
+    const quoted = (text) => (text ? `“${text.slice(0, 200)}”` : "nothing");
+    return [
+      (row.open || mark.open || mark.clash) && "A conflict: Enter leads to the choices.",
+      row.problem && `${row.problem[0].toUpperCase()}${row.problem.slice(1)}.`,
+      row.kind === "deleted" && "You have deleted this row.",
+      row.kind === "changed" && mark.was !== undefined && `Pending; committed is ${quoted(mark.was)}.`,
+      ...(mark.others ?? []).map(({ name, text }) => `Pending from ${name}: ${quoted(text)}.`),
+      row.deleter && `Pending from ${row.deleter}: this row is deleted.`,
+      rows.columns[column].counter && "A counter: your difference is added.",
+    ]
+      .filter(Boolean)
+      .join(" ");
+  }
+}

@@ -1,0 +1,56 @@
+// A table that is edited like a spreadsheet. This module puts the parts together; docs/browser.md says how it is used.
+
+import { Actions } from "./sheet-actions.js";
+import { Api } from "./sheet-api.js";
+import { Choices } from "./sheet-choices.js";
+import { Alert, byId } from "./sheet-dom.js";
+import { Editor } from "./sheet-editor.js";
+import { Grid } from "./sheet-grid.js";
+import { listen } from "./sheet-input.js";
+import { Pending } from "./sheet-pending.js";
+import { Rows } from "./sheet-rows.js";
+import { Status } from "./sheet-status.js";
+import { View } from "./sheet-view.js";
+
+const api = new Api(byId("sheet").dataset);
+const rows = new Rows(api);
+const grid = new Grid(byId("scroller"), rows);
+const alert = new Alert(byId("alert"));
+
+const parts = { api, rows, grid, alert };
+parts.actions = new Actions(parts);
+parts.editor = new Editor(byId("editor"), parts);
+parts.choices = new Choices(byId("choices"), parts);
+parts.view = new View(parts);
+parts.status = new Status(parts);
+parts.pending = new Pending(byId("pending"), parts);
+listen(parts);
+
+const { actions, editor, pending, view } = parts;
+rows.addEventListener("trouble", ({ detail }) => alert.show(detail.message));
+
+async function addRow() {
+  if (rows.view.only) await view.only("");
+  grid.moveTo(rows.length - 1, 0);
+  editor.open("");
+}
+
+// A button gives the keyboard back to the grid.
+const buttons = { add: addRow, delete: () => actions.deleteRows(), undo: () => actions.undo(false), redo: () => actions.undo(true), review: () => pending.open() };
+for (const [id, press] of Object.entries(buttons)) {
+  byId(id).addEventListener("click", () => (grid.focus(), press()));
+}
+
+// The browser's own search would find only the rows that are drawn.
+addEventListener("keydown", (event) => {
+  const press = (event.ctrlKey || event.metaKey) && !event.altKey && { f: () => byId("find").select(), s: () => pending.open() }[event.key];
+  if (!press) return;
+  event.preventDefault();
+  press();
+});
+
+addEventListener("beforeunload", (event) => (rows.isSaving || editor.isOpen) && event.preventDefault());
+
+grid.focus();
+await view.begin();
+rows.watch();

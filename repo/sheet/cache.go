@@ -1,0 +1,95 @@
+package sheet
+
+import (
+	"context"
+	"slices"
+	"sync"
+
+	"aergo/repo/object"
+)
+
+// Limits of a cache.
+const (
+	cacheBytes   = 128 << 20 // beside the newest entry
+	cacheEntries = 64
+)
+
+// Cache is what the desks of a process share: the orders of views and what merges have left open, and whose turn it is to
+// commit. The zero value is ready. It is safe for concurrent use, with any repositories.
+type Cache struct {
+	mu      sync.Mutex
+	entries []entry // the last used last
+	turns   map[object.Hash]chan struct{}
+}
+
+type entry struct {
+	name      string
+	value     any
+	sizeBytes int
+}
+
+// remember returns what the cache has under a name, or else what work makes. One piece of work is done at a time, which
+// bounds the memory, and has those who ask for the same wait for the first.
+func remember[T any](ctx context.Context, c *Cache, name string, work func() (value T, sizeBytes int, err error)) (T, error) {
+	if v, ok := c.get(name).(T); ok {
+		return v, nil
+	}
+	done, err := c.turn(ctx, object.Hash{})
+	if err != nil {
+		return *new(T), err
+	}
+	defer done()
+	if v, ok := c.get(name).(T); ok {
+		return v, nil
+	}
+
+	v, size, err := work()
+	if err == nil {
+		c.put(entry{name, v, size})
+	}
+	return v, err
+}
+
+func (c *Cache) get(name string) any {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	at := slices.IndexFunc(c.entries, func(e entry) bool { return e.name == name })
+	if at < 0 {
+		return nil
+	}
+
+	e := c.entries[at]
+	c.entries = append(slices.Delete(c.entries, at, at+1), e)
+	return e.value
+}
+
+func (c *Cache) put(e entry) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	first, size := len(c.entries), 0
+	for first > 0 && len(c.entries)-first < cacheEntries-1 && size+c.entries[first-1].sizeBytes <= cacheBytes {
+		first--
+		size += c.entries[first].sizeBytes
+	}
+	c.entries = append(slices.Delete(c.entries, 0, first), e)
+}
+
+// turn waits until nobody else has the turn of a name. done gives it back.
+func (c *Cache) turn(ctx context.Context, name object.Hash) (done func(), err error) {
+	c.mu.Lock()
+	if c.turns == nil {
+		c.turns = map[object.Hash]chan struct{}{}
+	}
+	if c.turns[name] == nil {
+		c.turns[name] = make(chan struct{}, 1)
+	}
+	turn := c.turns[name]
+	c.mu.Unlock()
+
+	select {
+	case turn <- struct{}{}:
+		return func() { <-turn }, nil
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	}
+}
