@@ -65,12 +65,12 @@ func house() []room {
 			// The program: its tree of commands, and nothing of what they do.
 			path: "cmd/aergo",
 			below: []string{
-				"cmd/aergo/habit", "cmd/aergo/care", "cmd/aergo/contracts", "cmd/aergo/files", "cmd/aergo/history", "cmd/aergo/merges", "cmd/aergo/share", "cmd/aergo/tables", "cmd/aergo/sqlcommand", "cmd/aergo/network", "cmd/aergo/cli", "cmd/aergo/ui", "cmd/aergo/demo", "net/problem", "repo",
+				"cmd/aergo/drafts", "cmd/aergo/habit", "cmd/aergo/care", "cmd/aergo/contracts", "cmd/aergo/files", "cmd/aergo/history", "cmd/aergo/merges", "cmd/aergo/share", "cmd/aergo/tables", "cmd/aergo/sqlcommand", "cmd/aergo/network", "cmd/aergo/cli", "cmd/aergo/ui", "cmd/aergo/demo", "net/problem", "repo",
 				"testdata/multicodec",
 			},
 			outside: []string{cobra, pflag},
 			tests: []string{
-				"repo/store/bucket/s3", "repo/store/bucket/pipe",
+				"repo/store/bucket/s3", "repo/store/bucket/pipe", "repo/sheet",
 				"net/daemon", "net/rpc", "net/transfer", "net/peer", "repo/fromgit", "repo/worktree", "repo/diagram", "repo/shape", "branch", "consensus/directorytree", "consensus/directory", "consensus/dpos", "consensus/hashchain", "consensus",
 				"contract/table", "contract/value", "repo/key", "repo/lock", "repo/ref", "repo/state/key", "repo/store", "repo/object", script, zstd, billy,
 			},
@@ -87,7 +87,7 @@ func house() []room {
 		},
 		{
 			path:    "cmd/aergo/history",
-			below:   []string{"cmd/aergo/habit", "repo/folder", "cmd/aergo/merges", "cmd/aergo/share", "cmd/aergo/tables", "cmd/aergo/cli", "cmd/aergo/ui", "repo/local", "repo/fromgit", "repo/worktree", "repo/diagram", "repo/shape", "repo", "consensus/directory", "repo/oplog", "repo/ref", "repo/store", "repo/object"},
+			below:   []string{"cmd/aergo/drafts", "cmd/aergo/habit", "repo/folder", "cmd/aergo/merges", "cmd/aergo/share", "cmd/aergo/tables", "cmd/aergo/cli", "cmd/aergo/ui", "repo/local", "repo/fromgit", "repo/worktree", "repo/diagram", "repo/shape", "repo", "consensus/directory", "repo/oplog", "repo/ref", "repo/store", "repo/object"},
 			outside: []string{cobra},
 			tests:   []string{"repo/state/key"},
 		},
@@ -141,17 +141,18 @@ func house() []room {
 			tests:   []string{"branch", "net/transfer", "contract/table", "repo/lock", "repo/store"},
 		},
 		{path: "cmd/aergo/sqlshell", outside: []string{lineEditor}},
+		{path: "cmd/aergo/drafts", below: []string{"cmd/aergo/cli", "cmd/aergo/ui", "repo/sheet", "repo", "repo/plumbing", "repo/ref", "repo/object"}, outside: []string{cobra}},
 		{path: "cmd/aergo/demo"},
 		{path: "cmd/aergo/habit"},
 		{path: "cmd/aergo/ui", below: []string{"repo/words"}, outside: []string{lipgloss, ansi, term, termenv}},
-		{path: "net/localweb", below: []string{"net/gateway/networkpage", "net/gateway", "repo", "repo/ref", "repo/object"}, tests: []string{"repo/key", chromedp}},
+		{path: "net/localweb", below: []string{"net/sheets", "repo/plumbing", "net/gateway/networkpage", "net/gateway", "repo", "repo/ref", "repo/object"}, tests: []string{"repo/sheet", "repo/key", chromedp}},
 		{
 			path:  "net/localnet",
 			below: []string{"net/daemon", "repo/local", "net/rpc", "net/peer", "consensus/directory", "repo", "repo/key", "testdata/multicodec"},
 		},
 		{
 			path:    "net/daemon",
-			below:   []string{"net/tunnel", "net/monitor", "net/gateway/networkpage", "repo/health", "net/daemon/service", "net/daemon/setting", "net/postgres", "net/postgres/database", "repo/edit", "repo/mempool", "repo/folder", "net/gateway", "net/rpc", "net/replica", "net/gossip", "net/problem", "net/peer", "net/transfer", "consensus/directory", "repo/shape", "repo/replicated", "repo", "repo/maintain", "repo/govern", "repo/erasure", "repo/key", "repo/lock", "repo/ref", "repo/durable", "repo/object"},
+			below:   []string{"net/sheets", "net/tunnel", "net/monitor", "net/gateway/networkpage", "repo/health", "net/daemon/service", "net/daemon/setting", "net/postgres", "net/postgres/database", "repo/edit", "repo/mempool", "repo/folder", "net/gateway", "net/rpc", "net/replica", "net/gossip", "net/problem", "net/peer", "net/transfer", "consensus/directory", "repo/shape", "repo/replicated", "repo", "repo/maintain", "repo/govern", "repo/erasure", "repo/key", "repo/lock", "repo/ref", "repo/durable", "repo/object"},
 			outside: []string{billy, metrics},
 			tests:   []string{"repo/filetable", "repo/sqledit", "repo/plumbing", "branch", "contract/table", "contract/value", "repo/state/key", pgx},
 		},
@@ -173,6 +174,7 @@ func house() []room {
 			below: []string{"net/tunnel", "repo/store/bucket", "repo/folder", "net/rpc", "net/problem", "net/transfer", "net/peer", "repo", "repo/key", "repo/lock", "repo/ref", "repo/durable"},
 			tests: []string{"contract/table", "contract/value", "repo/state/key", "repo/lock"},
 		},
+		{path: "net/sheets", below: []string{"net/daemon/service", "net/daemon/setting", "net/gateway", "repo/sheet", "repo", "repo/plumbing", "repo/ref", "repo/object"}},
 		{
 			path: "net/postgres",
 			below: []string{
@@ -276,6 +278,16 @@ func house() []room {
 			tests:   []string{"repo/local", excelize},
 		},
 		{path: "repo/worktree/lockfile"},
+		{
+			path: "repo/sheet",
+			below: []string{
+				"repo/mempool", "repo/imports", "repo/resolve", "repo/edit", "repo/explain", "repo/fulltext", "repo/columnar", "repo/query", "repo/plumbing", "repo/exchange",
+				"branch", "branch/law", "contract/table", "contract/table/form", "contract/table/keyless", "contract/table/format", "contract/table/format/notation",
+				"contract/table/spelling", "contract/value", "repo/state", "repo/state/key", "repo/ref", "repo/lock", "repo/durable", "repo/object",
+			},
+			outside: []string{billy},
+			tests:   []string{"repo"},
+		},
 		{
 			path:  "repo/diagram",
 			below: []string{"repo", "contract/table/format", "repo/object", "repo/words"},

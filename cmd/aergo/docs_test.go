@@ -19,9 +19,11 @@ import (
 	"strings"
 	"testing"
 
+	"aergo/cmd/aergo/drafts"
 	"aergo/cmd/aergo/ui"
 	"aergo/repo/fromgit"
 	"aergo/repo/shape"
+	"aergo/repo/sheet"
 )
 
 // shapes are what the headings in docs/json.md document.
@@ -92,6 +94,9 @@ func shapes() map[string]any {
 		"push":                     &merges.PushedJSON{},
 		"sql --serve":              &sqlcommand.ServeJSON{},
 		"web":                      &network.WebJSON{},
+		"drafts":                   &sheet.Draft{},
+		"drafts commit":            &sheet.Committed{},
+		"drafts drop":              &drafts.DroppedJSON{},
 		"daemon":                   &network.DaemonJSON{},
 		"daemon --show-peer":       &network.PeerJSON{},
 		"network init":             &network.NetworkFoundedJSON{},

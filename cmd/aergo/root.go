@@ -9,6 +9,7 @@ import (
 	"aergo/cmd/aergo/care"
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/contracts"
+	"aergo/cmd/aergo/drafts"
 	"aergo/cmd/aergo/files"
 	"aergo/cmd/aergo/history"
 	"aergo/cmd/aergo/merges"
@@ -128,6 +129,7 @@ func makers(a *cli.App) []maker {
 		{"excluded", groupLook, m.Excluded},
 		{"why", groupLook, m.Why},
 		{"web", groupLook, n.Web},
+		{"drafts", groupLook, func() *cobra.Command { return drafts.Command(a) }},
 		{"op", groupLook, h.Op},
 		{"init", groupChange, h.Init},
 		{"add", groupChange, t.Add},

@@ -11,7 +11,7 @@ import (
 )
 
 // cmdVisit opens an address in the story's browser, which keeps its cookies, and prints the page. Fields make a form of
-// it, which goes where the page before was: visit ADDRESS [FIELD=VALUE...]
+// it, which goes where the page before was: visit ADDRESS [FIELD=VALUE... | JSON]
 func cmdVisit(ts *testscript.TestScript, neg bool, args []string) {
 	if len(args) == 0 {
 		ts.Fatalf("usage: visit ADDRESS [FIELD=VALUE...]")
@@ -26,7 +26,11 @@ func cmdVisit(ts *testscript.TestScript, neg bool, args []string) {
 		method = http.MethodPost
 		form.Add(name, value)
 	}
-	r, err := http.NewRequestWithContext(storyOf(ts).ctx, method, args[0], strings.NewReader(form.Encode()))
+	body := form.Encode()
+	if len(args) == 2 && strings.HasPrefix(args[1], "{") {
+		body = args[1]
+	}
+	r, err := http.NewRequestWithContext(storyOf(ts).ctx, method, args[0], strings.NewReader(body))
 	ts.Check(err)
 	r.Header.Set("Content-Type", "application/x-www-form-urlencoded")
 	r.Header.Set("Sec-Fetch-Site", "same-origin")

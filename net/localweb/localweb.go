@@ -42,6 +42,8 @@ type Options struct {
 	Open func(ctx context.Context) (*repo.Repo, error)
 	// Edit opens it for a change. It is called for one change after the other.
 	Edit func(ctx context.Context, fn func(r repo.Door) error) error
+	// Committed is called within Edit when a sheet has moved a branch; nil is nobody.
+	Committed func(ctx context.Context, r repo.Door)
 	// Guests are the names of others who may read, and edit sheets. They come at GuestsAt, IP or IP:PORT.
 	Guests   []string
 	GuestsAt string

@@ -1,6 +1,8 @@
 package localweb
 
 import (
+	"context"
+
 	"aergo/net/gateway"
 	"aergo/net/gateway/networkpage"
 	"aergo/net/sheets"
@@ -27,5 +29,11 @@ func network(v gateway.Visit) (n repo.NetworkInfo, err error) {
 
 // asOwner signs with the owner's key, also for a guest.
 func (s *Server) asOwner(v gateway.Visit, _ string, fn func(*plumbing.Repository, repo.Door) error) error {
-	return s.edit(v.Context(), v.Name(), func(door repo.Door) error { return fn(v.Repository().Inside(), door) })
+	return s.edit(v.Context(), v.Name(), func(door repo.Door) error {
+		err := fn(v.Repository().Inside(), door)
+		if err == nil && s.opts.Committed != nil {
+			s.opts.Committed(context.WithoutCancel(v.Context()), door)
+		}
+		return err
+	})
 }

@@ -371,7 +371,7 @@ func files(fs billy.Filesystem, folder string) ([]string, error) {
 // leftOut says whether a file or a folder can be made again, belongs to a process, or must not be copied.
 func leftOut(name string) bool {
 	switch name {
-	case "lock", "intake", "incoming", "erasing", "spool", "derived", "files", plumbing.VolumesFolder, plumbing.OperationsNote, plumbing.IntentFile, plumbing.NetworkFolder + "/journal":
+	case "lock", "intake", "incoming", "erasing", "spool", "derived", "files", plumbing.DraftsFolder, plumbing.VolumesFolder, plumbing.OperationsNote, plumbing.IntentFile, plumbing.NetworkFolder + "/journal":
 		return true
 	}
 	last := path.Base(name)

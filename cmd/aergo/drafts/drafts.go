@@ -130,7 +130,7 @@ func Mention(ctx context.Context, app *cli.App) error {
 	if len(who) == 0 {
 		return nil
 	}
-	return app.UI.Printf("Pending in the browser: %s. To see them: aergo drafts\n", strings.Join(who, ", "))
+	return app.UI.Printf("Drafts in the browser: %s. To see them: aergo drafts\n", strings.Join(who, ", "))
 }
 
 func (a *commands) list(d *sheet.Desk, all []sheet.Draft) error {

@@ -87,6 +87,10 @@ func (a Commands) web(ctx context.Context, o webOptions) error {
 	if ref.Name(name).CheckPart() != nil {
 		name = "ledger"
 	}
+	// Working files follow a change, and not each time that a page asks the door.
+	writeFiles := a.After
+	a.After = nil
+
 	server, err := localweb.Listen(localweb.Options{
 		Name: name, Owner: object.Identity{Key: signer.Public(), Name: opts.Identity},
 		Open: func(context.Context) (*repo.Repo, error) {
@@ -96,7 +100,7 @@ func (a Commands) web(ctx context.Context, o webOptions) error {
 			}
 			return repo.OpenDamaged(files, opts)
 		},
-		Edit: a.WithRepository, Guests: o.guests, GuestsAt: o.listen,
+		Edit: a.WithRepository, Committed: writeFiles, Guests: o.guests, GuestsAt: o.listen,
 	})
 	if errors.Is(err, localweb.ErrGuests) {
 		return cli.Usagef(guestsHint(), "%v", err)

@@ -191,7 +191,7 @@ func rowsChanged(added, changed, removed uint64) string {
 // writesFiles are the commands after which tables may have other rows than their files.
 var writesFiles = map[string]bool{
 	"add": true, "commit": true, "checkout": true, "pull": true, "push": true, "merge": true, "undo": true, "restore": true, "reset": true, "stash": true, "stash pop": true, "switch": true, "cherry-pick": true, "revert": true,
-	"excluded replay": true, "excluded drop": true, "resolve": true, "schema": true, "erase": true,
+	"excluded replay": true, "excluded drop": true, "resolve": true, "schema": true, "erase": true, "web": true, "drafts commit": true,
 }
 
 // WriteFiles writes into the working files what their tables have after a command. The command has
