@@ -91,6 +91,7 @@ func house() []room {
 			outside: []string{cobra},
 			tests:   []string{"repo/state/key"},
 		},
+		{path: "cmd/aergo/drafts", below: []string{"cmd/aergo/cli", "cmd/aergo/ui", "repo/sheet", "repo", "repo/plumbing", "repo/ref", "repo/object"}, outside: []string{cobra}},
 		{
 			path:    "cmd/aergo/merges",
 			below:   []string{"repo/remote", "cmd/aergo/share", "cmd/aergo/tables", "cmd/aergo/cli", "cmd/aergo/ui", "repo/worktree", "repo/shape", "repo", "branch", "contract/table", "contract/value", "repo/ref", "repo/state/key", "repo/object"},
@@ -141,7 +142,6 @@ func house() []room {
 			tests:   []string{"branch", "net/transfer", "contract/table", "repo/lock", "repo/store"},
 		},
 		{path: "cmd/aergo/sqlshell", outside: []string{lineEditor}},
-		{path: "cmd/aergo/drafts", below: []string{"cmd/aergo/cli", "cmd/aergo/ui", "repo/sheet", "repo", "repo/plumbing", "repo/ref", "repo/object"}, outside: []string{cobra}},
 		{path: "cmd/aergo/demo"},
 		{path: "cmd/aergo/habit"},
 		{path: "cmd/aergo/ui", below: []string{"repo/words"}, outside: []string{lipgloss, ansi, term, termenv}},
@@ -165,6 +165,7 @@ func house() []room {
 			below:   []string{"net/replica", "consensus/directory", "repo", "repo/health", "repo/mempool", "repo/stages", "repo/key", "repo/durable", "repo/object"},
 			outside: []string{billy, metrics},
 		},
+		{path: "net/sheets", below: []string{"net/daemon/service", "net/daemon/setting", "net/gateway", "repo/sheet", "repo", "repo/plumbing", "repo/ref", "repo/object"}},
 		{path: "net/daemon/service", below: []string{"net/gateway", "net/daemon/setting", "repo", "repo/object"}},
 		{path: "net/daemon/setting", below: []string{"net/problem"}, outside: []string{toml}},
 		{
@@ -174,7 +175,6 @@ func house() []room {
 			below: []string{"net/tunnel", "repo/store/bucket", "repo/folder", "net/rpc", "net/problem", "net/transfer", "net/peer", "repo", "repo/key", "repo/lock", "repo/ref", "repo/durable"},
 			tests: []string{"contract/table", "contract/value", "repo/state/key", "repo/lock"},
 		},
-		{path: "net/sheets", below: []string{"net/daemon/service", "net/daemon/setting", "net/gateway", "repo/sheet", "repo", "repo/plumbing", "repo/ref", "repo/object"}},
 		{
 			path: "net/postgres",
 			below: []string{
