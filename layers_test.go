@@ -99,7 +99,7 @@ func house() []room {
 		},
 		{
 			path:    "cmd/aergo/share",
-			below:   []string{"repo/folder", "repo/store/bucket", "repo/sharing", "repo/durable", "repo/key", "consensus/directory", "cmd/aergo/tables", "cmd/aergo/network", "cmd/aergo/cli", "cmd/aergo/ui", "repo/shape", "repo", "repo/ref", "repo/object"},
+			below:   []string{"repo/local", "repo/folder", "repo/store/bucket", "repo/sharing", "repo/durable", "repo/key", "consensus/directory", "cmd/aergo/tables", "cmd/aergo/network", "cmd/aergo/cli", "cmd/aergo/ui", "repo/shape", "repo", "repo/ref", "repo/object"},
 			outside: []string{cobra},
 		},
 		{
@@ -125,7 +125,7 @@ func house() []room {
 		{
 			path: "cmd/aergo/network",
 			below: []string{
-				"repo/health", "net/daemon/setting", "repo/folder",
+				"net/schedule", "repo/health", "net/daemon/setting", "repo/folder",
 				"cmd/aergo/cli", "cmd/aergo/ui", "net/localnet", "net/localweb", "net/daemon", "repo/local", "net/peer", "repo/shape", "repo", "consensus/lightclient", "consensus/directory", "contract/table/format", "repo/ref", "repo/key", "repo/state/key", "repo/object",
 			},
 			outside: []string{cobra},
@@ -152,7 +152,7 @@ func house() []room {
 		},
 		{
 			path:    "net/daemon",
-			below:   []string{"net/sheets", "net/tunnel", "net/monitor", "net/gateway/networkpage", "repo/health", "net/daemon/service", "net/daemon/setting", "net/postgres", "net/postgres/database", "repo/edit", "repo/mempool", "repo/folder", "net/gateway", "net/rpc", "net/replica", "net/gossip", "net/problem", "net/peer", "net/transfer", "consensus/directory", "repo/shape", "repo/replicated", "repo", "repo/maintain", "repo/govern", "repo/erasure", "repo/key", "repo/lock", "repo/ref", "repo/durable", "repo/object"},
+			below:   []string{"net/creation", "net/schedule", "net/sheets", "net/tunnel", "net/monitor", "net/gateway/networkpage", "repo/health", "net/daemon/service", "net/daemon/setting", "net/postgres", "net/postgres/database", "repo/edit", "repo/mempool", "repo/folder", "net/gateway", "net/rpc", "net/replica", "net/gossip", "net/problem", "net/peer", "net/transfer", "consensus/directory", "repo/shape", "repo/replicated", "repo", "repo/maintain", "repo/govern", "repo/erasure", "repo/key", "repo/lock", "repo/ref", "repo/durable", "repo/object"},
 			outside: []string{billy, metrics},
 			tests:   []string{"repo/filetable", "repo/sqledit", "repo/plumbing", "branch", "contract/table", "contract/value", "repo/state/key", pgx},
 		},
@@ -166,8 +166,21 @@ func house() []room {
 			outside: []string{billy, metrics},
 		},
 		{path: "net/sheets", below: []string{"net/daemon/service", "net/daemon/setting", "net/gateway", "repo/sheet", "repo", "repo/plumbing", "repo/ref", "repo/object"}},
-		{path: "net/daemon/service", below: []string{"net/gateway", "net/daemon/setting", "repo", "repo/object"}},
+		{path: "net/daemon/service", below: []string{"net/gateway", "net/daemon/setting", "repo", "repo/object"}, outside: []string{billy}},
 		{path: "net/daemon/setting", below: []string{"net/problem"}, outside: []string{toml}},
+		{
+			path:    "net/creation",
+			below:   []string{"net/daemon/service", "net/daemon/setting", "net/gateway", "net/transfer", "repo", "repo/remote", "repo/contents", "consensus/directory", "repo/ref", "repo/key", "repo/object"},
+			outside: []string{billy},
+		},
+		{
+			path: "net/schedule",
+			below: []string{
+				"net/daemon/service", "net/daemon/setting", "net/gateway", "net/problem", "net/transfer", "net/tunnel", "net/peer",
+				"repo", "repo/edit", "repo/explain", "repo/folder", "repo/plumbing", "repo/ref", "repo/durable", "repo/object",
+			},
+			outside: []string{billy},
+		},
 		{
 			// The one call by which programs, the command line among them, open a repository: it goes
 			// through a daemon, and reaches remotes over the network.

@@ -21,6 +21,7 @@ import (
 
 	"aergo/cmd/aergo/drafts"
 	"aergo/cmd/aergo/ui"
+	"aergo/net/schedule"
 	"aergo/repo/fromgit"
 	"aergo/repo/shape"
 	"aergo/repo/sheet"
@@ -86,6 +87,8 @@ func shapes() map[string]any {
 		"excluded replay --set":    &merges.RepairedJSON{},
 		"log --excluded":           &shape.LeftOut{},
 		"clone":                    &cli.ClonedJSON{},
+		"create":                   &share.CreatedJSON{},
+		"daemon schedules":         &schedule.State{},
 		"remote":                   &share.RemoteJSON{},
 		"share":                    &share.PlaceJSON{},
 		"network known":            &network.KnownNetworkJSON{},

@@ -36,7 +36,7 @@ Look at:   status  log  show  diff  blame  get  ls  search  sql  export  web
 Change:    put  incr  del  add  import  file  schema  contract  call  commit
 Take back: undo  restore  reset  stash  revert
 Branch:    branch  tag  checkout  merge  excluded  resolve  cherry-pick
-Share:     share  clone  remote  fetch  pull  push  sync  submit
+Share:     share  clone  create  remote  fetch  pull  push  sync  submit
 Serve:     daemon  directory  network
 Care:      doctor  fsck  backup  bundle  verify  gc  prove  checkpoint
 
@@ -158,6 +158,7 @@ func makers(a *cli.App) []maker {
 		{"revert", groupBranch, m.Revert},
 		{"share", groupShare, s.Share},
 		{"clone", groupShare, s.Clone},
+		{"create", groupShare, s.Create},
 		{"remote", groupShare, s.Remote},
 		{"fetch", groupShare, m.Fetch},
 		{"pull", groupShare, m.Pull},

@@ -45,6 +45,10 @@ func newHosting(d *Daemon) *hosting {
 
 // start starts the services.
 func (h *hosting) start() error {
+	if err := os.RemoveAll(FolderOf(h.Root(), draftsFolder)); err != nil { // of a daemon that was killed
+		return err
+	}
+
 	for _, each := range h.Services() {
 		if err := each.Start(h); err != nil {
 			return err
@@ -78,9 +82,12 @@ func (h *hosting) Names() ([]string, error) { return h.d.repositories.Names() }
 
 // Folder implements service.Host.
 func (h *hosting) Folder(name string) (string, error) {
-	at := filepath.Join(h.Root(), ownFolder, name)
+	at := FolderOf(h.Root(), name)
 	return at, os.MkdirAll(at, 0o700)
 }
+
+// FolderOf returns the path of a service's folder in a root, which need not be there.
+func FolderOf(root, name string) string { return filepath.Join(root, ownFolder, name) }
 
 // Use implements service.Host.
 func (h *hosting) Use(ctx context.Context, repository string, fn func(*repo.Repo) error) error {

@@ -30,6 +30,8 @@ type Repositories struct {
 	// tend runs as long as a repository is open, until ctx ends; nil is nothing.
 	tend func(ctx context.Context, name string, r *repo.Repo)
 
+	adopting sync.Mutex // is held while a new one takes its name
+
 	mu     sync.Mutex
 	open   map[string]*opened
 	uses   uint64 // counts up

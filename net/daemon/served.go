@@ -353,9 +353,12 @@ func (s source) Seal(ctx context.Context, h object.Hash) (seal []byte, err error
 	return seal, err
 }
 
-// spool returns the folder for what is pushed to a repository.
+// spool returns the folder for what is pushed to a repository, or for new ones if the name is empty.
 func (h host) spool(name string) (billy.Filesystem, error) {
 	folder, err := h.d.repositories.folder(name)
+	if name == "" {
+		folder, err = h.d.hosting.Folder(draftsFolder)
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -1,7 +1,9 @@
 package daemon
 
 import (
+	"aergo/net/creation"
 	"aergo/net/daemon/service"
+	"aergo/net/schedule"
 	"aergo/net/sheets"
 )
 
@@ -9,5 +11,7 @@ import (
 func services() []service.Service {
 	return []service.Service{
 		sheets.Service{},
+		&creation.Service{},
+		&schedule.Service{},
 	}
 }

@@ -264,6 +264,8 @@ func networkKinds() []Kind {
 		{ID: "tunnel.busy", Sentinel: tunnel.ErrBusy, Exit: ExitBusy, Code: "busy", Hint: "try again later"},
 		{ID: "tunnel.refused", Sentinel: tunnel.ErrRefused, Exit: ExitNetwork, Code: "protocol", Hint: versions},
 		{ID: "transfer.denied", Sentinel: transfer.ErrDenied, Exit: ExitNotPermitted, Code: "denied", Hint: "an administrator gives the permission: aergo directory grant NAME write"},
+		{ID: "transfer.no-creator", Sentinel: transfer.ErrNoCreator, Exit: ExitNotPermitted, Code: "denied", Hint: "ask who runs the host to let you; aergo directory key prints the key that they need"},
+		{ID: "transfer.taken", Sentinel: transfer.ErrTaken, Exit: ExitNo, Code: "exists", Hint: "choose another name; if the repository is yours: aergo remote add origin ADDRESS"},
 		{ID: "transfer.busy", Sentinel: transfer.ErrBusy, Exit: ExitBusy, Code: "busy", Hint: "try again later"},
 		{ID: "transfer.too-large", Sentinel: transfer.ErrTooLarge, Exit: ExitUsage, Code: "too-large", Hint: "push in parts, or ask for a higher limit", Status: http.StatusRequestEntityTooLarge},
 		{ID: "transfer.version", Sentinel: transfer.ErrVersion, Exit: ExitNetwork, Code: "version", Hint: versions},

@@ -51,13 +51,19 @@ const (
 	CodeNoContent    Code = "no-content"
 	CodeNoFiles      Code = "no-files" // too many delegates run versions that take none
 	CodeUnmergeable  Code = "unmergeable"
-	CodeUpgrade      Code = "upgrade" // what was sent is of a later edition than the repository
-	CodeAhead        Code = "ahead"   // what was sent lies in the future, by the receiver's clock
+	CodeUpgrade      Code = "upgrade"    // what was sent is of a later edition than the repository
+	CodeNoCreator    Code = "no-creator" // the peer may not make repositories
+	CodeTaken        Code = "taken"      // the name of a new repository
+	CodeAhead        Code = "ahead"      // what was sent lies in the future, by the receiver's clock
 )
 
 var (
 	// ErrDenied says that a peer may not do what it asked. It is what a Host's Allow wraps.
 	ErrDenied = errors.New("denied")
+	// ErrNoCreator says that a peer may not make repositories.
+	ErrNoCreator = errors.New("may not make repositories here")
+	// ErrTaken says that the name of a new repository, or its beginning, is that of something else.
+	ErrTaken = errors.New("is taken on the host")
 	// ErrBusy says that a server has as many conversations as it holds.
 	ErrBusy = errors.New("the other side is busy")
 	// ErrTooLarge says that more was to be received than may be.
@@ -92,6 +98,8 @@ func meanings() []meaning {
 		{CodeTooLarge, ErrTooLarge, "push in parts, or ask for a higher limit"},
 		{CodeTooLarge, repo.ErrTooLarge, "push in parts, or ask for a higher limit"},
 		{CodeFull, repo.ErrFull, "try again when the next block is made"},
+		{CodeNoCreator, ErrNoCreator, ""},
+		{CodeTaken, ErrTaken, ""},
 		{CodeDenied, ErrDenied, "an administrator gives the permission: aergo directory grant NAME write"},
 		{CodeDenied, repo.ErrNotPermitted, "an administrator gives the permission: aergo directory grant NAME write"},
 		{CodeConflict, repo.ErrConflict, "push without --strict to leave out what conflicts"},

@@ -35,6 +35,7 @@ const (
 	maxDownloadHeads = 1 << 16 // from which a history is sent as it lies in packs
 	maxRefs          = 1 << 18 // branches, and tags, of a repository
 	maxTextBytes     = 4 << 10
+	maxOpeningBytes  = 1 << 20 // of the first message, which anybody may send
 	maxCodeBytes     = 64
 	maxPathBytes     = 8 * (ref.NameMaxBytes + 1)
 )
@@ -66,6 +67,9 @@ const (
 
 	numberBring   = 19
 	numberBrought = 20
+
+	numberCreate  = 21
+	numberCreated = 22
 )
 
 // message is one of the types below, in a pointer.
@@ -163,6 +167,10 @@ func kindOf(number uint64) message {
 		return &bring{}
 	case numberBrought:
 		return &brought{}
+	case numberCreate:
+		return &create{}
+	case numberCreated:
+		return &created{}
 	}
 	return nil
 }

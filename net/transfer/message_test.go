@@ -78,6 +78,9 @@ func samples() []message {
 		&bring{},
 		&brought{Failed: refusal{Code: CodeNoContent, Text: "no"}},
 		&brought{},
+		&create{Version: Version, Repository: "team/a"},
+		&create{Version: Version, Repository: "a", From: &refs{repo.RemoteRefs{Head: ref.Head{Branch: "master"}}}},
+		&created{Failed: refusal{Code: CodeTaken, Text: "no"}},
 	}
 }
 

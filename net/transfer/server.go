@@ -49,7 +49,7 @@ type Repository interface {
 // ServerOptions are what a Server gets from outside.
 type ServerOptions struct {
 	Host Host
-	// Spool gives the folder for what is pushed to a repository. It must be there.
+	// Spool gives the folder for what is pushed to a repository, or for a new one if the name is empty. It must be there.
 	Spool func(repository string) (billy.Filesystem, error)
 	// MaxPushBytes bounds what a push brings: 16 GiB if it is 0.
 	MaxPushBytes int64
@@ -146,7 +146,19 @@ func (s *Server) converse(ctx context.Context, w *wire, peer string, report *Rep
 		return err
 	}
 	defer leave()
-	r, name, err := s.greet(ctx, w, peer)
+
+	opening, err := w.receive(maxOpeningBytes, min(helloWait, w.timeouts.Turn))
+	if isEnd(err) {
+		err = fmt.Errorf("%w: %w before it said hello", ErrCut, io.ErrUnexpectedEOF)
+	}
+	if err != nil {
+		return err
+	}
+	if m, ok := opening.(*create); ok {
+		return s.create(ctx, w, peer, m)
+	}
+
+	r, name, err := s.greet(ctx, w, peer, opening)
 	report.Repository = name
 	if err != nil {
 		return err
@@ -215,14 +227,7 @@ func (s *Server) enter(peer string) (leave func(), err error) {
 }
 
 // greet shakes hands.
-func (s *Server) greet(ctx context.Context, w *wire, peer string) (r Repository, name string, err error) {
-	m, err := w.receive(2*maxTextBytes, min(helloWait, w.timeouts.Turn))
-	if isEnd(err) {
-		err = fmt.Errorf("%w: %w before it said hello", ErrCut, io.ErrUnexpectedEOF)
-	}
-	if err != nil {
-		return nil, "", err
-	}
+func (s *Server) greet(ctx context.Context, w *wire, peer string, m message) (r Repository, name string, err error) {
 	h, ok := m.(*hello)
 	switch {
 	case !ok:

@@ -95,7 +95,7 @@ working folder unless it is given.`,
 			f.NoOptDefVal = "true"
 		}
 	}
-	c.AddCommand(newDaemonToken(a))
+	c.AddCommand(newDaemonToken(a), newDaemonSchedules(a))
 	c.Flags().StringVar(&config, "config", "", "read the settings in `FILE`")
 	c.Flags().BoolVar(&show, "show-config", false, "print the settings, and where each comes from, and end")
 	c.Flags().BoolVar(&showPeer, "show-peer", false, "print PEER, the name of the daemon's key, and end; the key is made if there is none")

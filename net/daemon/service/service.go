@@ -8,6 +8,8 @@ import (
 	"context"
 	"log/slog"
 
+	"github.com/go-git/go-billy/v5"
+
 	"aergo/net/daemon/setting"
 	"aergo/net/gateway"
 	"aergo/repo"
@@ -45,6 +47,13 @@ type Host interface {
 	// UseAs is Use with a repository that signs as somebody, and records the verb in its log of operations. It checks no
 	// rights. The error wraps repo.ErrNotPermitted if the daemon does not hold that key.
 	UseAs(ctx context.Context, who object.Identity, repository, verb string, fn func(*repo.Repo) error) error
+
+	// Owner returns the daemon's own identity, which owns the repositories that it makes. The error wraps key.ErrNoKey
+	// if it has no key yet.
+	Owner(ctx context.Context) (object.Identity, error)
+	// Create has fill make a repository in an empty folder, and close it; then it is served by a name. It checks no
+	// rights. If it fails, nothing is left. The error wraps transfer.ErrTaken if the name cannot be had.
+	Create(ctx context.Context, repository string, fill func(billy.Filesystem, repo.Options) error) error
 
 	// Show adds routes and pages to the gateway, if the daemon has one. It is called from Start.
 	Show(part gateway.Part)

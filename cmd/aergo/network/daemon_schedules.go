@@ -1,0 +1,83 @@
+package network
+
+import (
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"aergo/cmd/aergo/cli"
+	"aergo/cmd/aergo/ui"
+	"aergo/net/daemon"
+	"aergo/net/schedule"
+)
+
+func newDaemonSchedules(a Commands) *cobra.Command {
+	var config, root string
+	c := &cobra.Command{
+		Use:   "schedules",
+		Short: "Show how the daemon's mirrors and merges stand",
+		Long: `Show each rule of the settings mirror and merge, as the daemon has last noted it: whether it is ok,
+has failed or has left conflicts, when it was last done, and when it runs next.`,
+		Example: "  aergo daemon schedules --root /srv/ledgers",
+		Args:    cli.Wants(0, 0),
+		RunE: func(*cobra.Command, []string) error {
+			options := map[string][]string{}
+			if root != "" {
+				options["root"] = []string{root}
+			}
+			settings, _, err := a.daemonSettings(config, options)
+			if err != nil {
+				return err
+			}
+
+			all, err := schedule.Read(daemon.FolderOf(settings.Root, schedule.Folder))
+			if err != nil {
+				return err
+			}
+			if len(all) == 0 {
+				a.UI.Note("no daemon has run schedules in %s", settings.Root)
+			}
+			for _, s := range all {
+				if err := a.printSchedule(s); err != nil {
+					return err
+				}
+			}
+			return nil
+		},
+	}
+	c.Flags().StringVar(&root, "root", "", "the daemon's root is `DIR`")
+	c.Flags().StringVar(&config, "config", "", "read the daemon's settings in `FILE`")
+	return c
+}
+
+func (a Commands) printSchedule(s schedule.State) error {
+	if a.UI.JSON {
+		return a.UI.PrintJSON(s)
+	}
+
+	target, done := s.Repository, "never"
+	if s.Into != "" {
+		target += ":" + string(s.Into)
+	}
+	if !s.Succeeded.IsZero() {
+		done = s.Succeeded.Local().Format(time.DateTime)
+	}
+
+	lines := []string{
+		s.Kind + " " + target + " from " + ui.Clean(s.From) + " every " + s.Every + ": " + string(s.Outcome),
+		"last done " + done + ", next " + s.Next.Local().Format(time.DateTime),
+	}
+	if s.Error != "" {
+		lines = append(lines, ui.Clean(s.Error))
+	}
+	if s.Hint != "" {
+		lines = append(lines, ui.Clean(s.Hint))
+	}
+	for _, b := range s.Branches {
+		if b.Open > 0 {
+			lines = append(lines, string(b.Name)+": "+cli.Count(b.Open, "transaction has", "transactions have")+" open conflicts")
+		}
+	}
+	return a.UI.Printf("%s\n", strings.Join(lines, "\n  "))
+}

@@ -1,0 +1,119 @@
+package schedule
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/go-git/go-billy/v5"
+
+	"aergo/repo"
+	"aergo/repo/edit"
+	"aergo/repo/explain"
+	"aergo/repo/object"
+	"aergo/repo/plumbing"
+	"aergo/repo/ref"
+)
+
+// run runs a job once, and returns the branches that it has reached, which it may have in spite of an error.
+func (s *Service) run(ctx context.Context, j job) (branches []Branch, err error) {
+	err = s.host.Use(ctx, j.repository, func(*repo.Repo) error { return nil })
+	if j.isMirror() && errors.Is(err, repo.ErrNoRepository) {
+		err = s.clone(ctx, j)
+	}
+	if err != nil {
+		return nil, err
+	}
+
+	err = s.host.Use(ctx, j.repository, func(r *repo.Repo) error {
+		heads, err := sources(ctx, r, j)
+		if err != nil {
+			return err
+		}
+
+		// One branch that cannot be merged does not hold the others up.
+		for _, from := range heads {
+			into := cmp.Or(j.into, from.Name)
+			b, failed := bring(ctx, r, j, from, into)
+			if failed != nil && err == nil {
+				err = fmt.Errorf("branch %s: %w", into, failed)
+			}
+			if !b.Block.IsZero() {
+				branches = append(branches, b)
+			}
+		}
+		return err
+	})
+	return branches, err
+}
+
+// clone makes the repository of a mirror.
+func (s *Service) clone(ctx context.Context, j job) error {
+	return s.host.Create(ctx, j.repository, func(folder billy.Filesystem, opts repo.Options) error {
+		opts.Args = []string{"mirror", j.remote}
+		r, _, err := repo.Clone(ctx, folder, opts, repo.CloneRequest{From: j.remote})
+		if err != nil {
+			return err
+		}
+		return r.Close()
+	})
+}
+
+// sources returns the branches that a job takes from, and fetches them if they are elsewhere.
+func sources(ctx context.Context, r *repo.Repo, j job) ([]repo.FetchedBranch, error) {
+	if j.remote == "" {
+		head, err := r.Resolve(ctx, string(j.source))
+		return []repo.FetchedBranch{{Name: j.source, Head: head.ID}}, err
+	}
+	fetched, err := r.Fetch(ctx, j.remote, j.source)
+	return fetched.Branches, err
+}
+
+// bring has a branch take what another one has, and returns how it stands then, even if that fails. A mirror makes
+// the branches that it lacks.
+func bring(ctx context.Context, r *repo.Repo, j job, from repo.FetchedBranch, into ref.Name) (Branch, error) {
+	in := r.Inside()
+	target, err := in.Refs.Branch(ctx, into)
+	if j.isMirror() && errors.Is(err, ref.ErrNotFound) {
+		target, err = r.CreateBranch(ctx, into, from.Head.String())
+	}
+	if err != nil {
+		return Branch{}, err
+	}
+
+	stands := repo.Merged{Block: target.Head}
+	if target.Head != from.Head {
+		var head object.Hash
+		if head, err = merge(ctx, in, j, from, into); err == nil {
+			stands.Block = head
+		}
+	}
+	explain.CountOpen(ctx, in, &stands, nil)
+	return Branch{Name: into, Block: stands.Block, Open: stands.Open}, err
+}
+
+// merge is the merge of a pull, into any branch. It returns that branch's head.
+func merge(ctx context.Context, r *plumbing.Repository, j job, from repo.FetchedBranch, into ref.Name) (head object.Hash, err error) {
+	err = r.Update(ctx, "merge", func(c *plumbing.Change) error {
+		l, _, err := c.Begin(ctx)
+		if err != nil {
+			return err
+		}
+		source, err := l.Block(ctx, from.Head)
+		if err != nil {
+			return err
+		}
+		target, err := r.Refs.Branch(ctx, into) // which may have moved before the lock was had
+		if err != nil {
+			return err
+		}
+
+		// Everybody who reads the branch reads the message, so it names no address.
+		req := edit.MergeRequest{Message: fmt.Sprintf("Merge %s into %s, as scheduled", from.Name, into)}
+		merged, err := edit.MergeBlock(ctx, r, c, target, source, req, j.remote != "")
+		head = merged.Block
+		return err
+	})
+	return head, err
+}
