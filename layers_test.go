@@ -152,7 +152,7 @@ func house() []room {
 		},
 		{
 			path:    "net/daemon",
-			below:   []string{"net/creation", "net/schedule", "net/sheets", "net/tunnel", "net/monitor", "net/gateway/networkpage", "repo/health", "net/daemon/service", "net/daemon/setting", "net/postgres", "net/postgres/database", "repo/edit", "repo/mempool", "repo/folder", "net/gateway", "net/rpc", "net/replica", "net/gossip", "net/problem", "net/peer", "net/transfer", "consensus/directory", "repo/shape", "repo/replicated", "repo", "repo/maintain", "repo/govern", "repo/erasure", "repo/key", "repo/lock", "repo/ref", "repo/durable", "repo/object"},
+			below:   []string{"net/gateway/cors", "repo/filetable", "net/creation", "net/schedule", "net/sheets", "net/tunnel", "net/monitor", "net/gateway/networkpage", "repo/health", "net/daemon/service", "net/daemon/setting", "net/postgres", "net/postgres/database", "repo/edit", "repo/mempool", "repo/folder", "net/gateway", "net/rpc", "net/replica", "net/gossip", "net/problem", "net/peer", "net/transfer", "consensus/directory", "repo/shape", "repo/replicated", "repo", "repo/maintain", "repo/govern", "repo/erasure", "repo/key", "repo/lock", "repo/ref", "repo/durable", "repo/object"},
 			outside: []string{billy, metrics},
 			tests:   []string{"repo/filetable", "repo/sqledit", "repo/plumbing", "branch", "contract/table", "contract/value", "repo/state/key", pgx},
 		},
@@ -221,7 +221,7 @@ func house() []room {
 		{
 			path: "net/gateway",
 			below: []string{
-				"repo/sqlquery/param",
+				"net/gateway/cors", "repo/sqlquery/param",
 				"net/gateway/acts", "net/gateway/calling", "net/gateway/cells", "net/gateway/content", "net/gateway/form", "net/gateway/results", "net/gateway/wide",
 				"net/gateway/lanes", "net/gateway/look", "net/gateway/turns", "repo/plumbing",
 				"net/problem", "repo/diagram", "repo/shape", "repo", "repo/filetable", "branch", "contract/table", "contract/table/format/oplines", "contract/table/format", "contract/value",
@@ -276,6 +276,7 @@ func house() []room {
 			outside: []string{billy},
 			tests:   []string{"branch", "contract/value", "consensus/directory", "consensus/dpos", "consensus/hashchain", "repo/filetable", "repo/contents", "repo/store", "repo/lock"},
 		},
+		{path: "net/gateway/cors"},
 		{path: "net/tunnel", below: []string{"repo/key", "repo/object"}},
 		{path: "net/gossip", below: []string{"net/peer"}, tests: []string{billy}},
 		{path: "net/peer", below: []string{"repo/ref", "repo/key", "repo/durable"}, outside: []string{billy, libp2p, pubsub, multi, mstream, quic}},

@@ -57,7 +57,7 @@ func (h *hosting) Create(ctx context.Context, name string, fill func(billy.Files
 	if err != nil {
 		return err
 	}
-	opts.Changed = nil // nobody knows of it yet
+	opts.Changed = nil                                                             // nobody knows of it yet
 	if _, err = opts.Keys.Load(ctx, opts.Identity); errors.Is(err, key.ErrNoKey) { // on a new host
 		_, err = opts.Keys.Create(ctx, opts.Identity, opts.Random)
 	}

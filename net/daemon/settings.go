@@ -8,6 +8,7 @@ import (
 
 	"aergo/net/daemon/service"
 	"aergo/net/daemon/setting"
+	"aergo/net/gateway/cors"
 )
 
 // Settings say how a daemon runs. List has what each is for.
@@ -21,6 +22,7 @@ type Settings struct {
 	Gateway          string
 	GatewayNames     []string
 	Proxies          []string
+	Origins          []string
 	ReadyFile        string
 	LogFormat        string
 	LogLevel         string
@@ -57,6 +59,7 @@ func (s *Settings) settings() []setting.Setting {
 		{Name: "gateway", Help: "show repositories by HTTP, as JSON and as pages, at `IP:PORT` (default: not at all)", Into: &s.Gateway},
 		{Name: "gateway_names", Help: "answer there to those who ask for host `NAME`, as a proxy in front does; may be repeated (default: to who asks for this machine)", Into: &s.GatewayNames},
 		{Name: "proxies", Help: "take the client's address from X-Forwarded-For, as a proxy at `IP` writes it; or a range, as in 10.0.0.0/8; may be repeated", Into: &s.Proxies},
+		{Name: "origins", Help: "let pages of the site `URL`, such as https://app.example.org, use the gateway's API; may be repeated", Into: &s.Origins},
 		{Name: "postgres", Help: "answer clients of Postgres at `IP:PORT` (default: not at all)", Into: &s.Postgres},
 		{Name: "postgres_certificate", Help: "show them the certificate in `FILE` (default: one of the daemon's own)", Into: &s.PostgresCertificate, IsPath: true},
 		{Name: "postgres_key", Help: "the key of that certificate is in `FILE`", Into: &s.PostgresKey, IsPath: true},
@@ -123,6 +126,9 @@ func (s Settings) check() error {
 	}
 	if _, err := s.level(); err != nil {
 		return err
+	}
+	if _, err := cors.Parse(s.Origins); err != nil {
+		return setting.Bad("origins", "%v", err)
 	}
 	if _, err := s.proxies(); err != nil {
 		return err

@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"aergo/net/gateway"
+	"aergo/net/gateway/cors"
 	"aergo/net/peer"
 	"aergo/net/problem"
 	"aergo/net/transfer"
@@ -79,6 +80,9 @@ func (d *Daemon) startGateway(at string) (*web, error) {
 	opts := gateway.Options{Repositories: shown{d}, Access: shown{d}, Report: d.reportRequest, Submissions: true, Lines: shown{d}, Parts: d.hosting.parts}
 	var err error
 	if opts.Proxies, err = d.opts.Settings.proxies(); err != nil {
+		return nil, err
+	}
+	if opts.Origins, err = cors.Parse(d.opts.Settings.Origins); err != nil {
 		return nil, err
 	}
 	if names := d.opts.Settings.GatewayNames; !d.opts.Settings.Public || len(names) > 0 {

@@ -4,9 +4,11 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"strings"
 
 	"aergo/net/problem"
 	"aergo/repo"
+	"aergo/repo/filetable"
 	"aergo/repo/key"
 	"aergo/repo/object"
 	"aergo/repo/ref"
@@ -56,4 +58,19 @@ func (d *Daemon) optionsAs(ctx context.Context, who object.Identity, repository,
 	}
 	opts.Identity, opts.Who, opts.Args = who.Name, who.Name, []string{verb}
 	return opts, nil
+}
+
+// SubmitFile implements gateway.FileSubmitter.
+func (s shown) SubmitFile(ctx context.Context, who object.Identity, repository string, branch ref.Name, p filetable.Placement) (repo.Submitted, error) {
+	var out repo.SubmittedLines
+	err := s.d.hosting.UseAs(ctx, who, repository, "file put", func(r *repo.Repo) error {
+		transactions, err := p.Transactions(ctx, r.Inside(), string(branch))
+		if err != nil {
+			return err
+		}
+		req := repo.SubmitRequest{Branch: branch, Message: "Put " + p.File.Path, Transactions: transactions, Wait: repo.UntilBlock}
+		out, err = r.SubmitLines(ctx, strings.NewReader(""), req)
+		return err
+	})
+	return out.Submitted, err
 }

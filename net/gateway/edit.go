@@ -45,6 +45,9 @@ func (v *visit) form() error {
 }
 
 func (v *visit) checkOrigin() error {
+	if v.bearer && v.g.opts.Origins.Has(v.req) { // no browser adds such a token by itself
+		return nil
+	}
 	if err := http.NewCrossOriginProtection().Check(v.req); err != nil {
 		return &requestError{http.StatusForbidden, "cross-origin", "another site has sent this", "open the page again, and send it from there"}
 	}

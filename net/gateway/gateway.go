@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"aergo/net/gateway/cors"
 	"aergo/net/gateway/form"
 	"aergo/net/gateway/look"
 	"aergo/net/gateway/turns"
@@ -36,6 +37,8 @@ type Options struct {
 	// gateway on a loopback address names what it is known by, so that no other site can
 	// lead a browser to it under a name of its own.
 	Hosts []string
+	// Origins are the sites whose pages may use the API.
+	Origins cors.Origins
 	// MaxRequests bounds how many requests are answered at a time: 64 if it is 0.
 	MaxRequests int
 	// MaxPerClient bounds how many of them come from one address: 16 if it is 0.
@@ -141,6 +144,9 @@ func (g *Gateway) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if g.opts.Aside != nil && g.isMeant(r) && g.opts.Aside(w, r) {
 		return
 	}
+	if strings.HasPrefix(r.URL.Path, apiPrefix) && g.opts.Origins.Admit(w, r) {
+		return
+	}
 
 	began := time.Now()
 	ctx, cancel := context.WithTimeout(r.Context(), g.opts.Timeout)
@@ -160,6 +166,9 @@ func (g *Gateway) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		a = v.failed(err)
 	case a.status == 0:
 		a.status = http.StatusOK
+	}
+	if len(g.opts.Origins) > 0 {
+		a.header = append(a.header, [2]string{"Vary", "Accept, Authorization, Origin"})
 	}
 	status, size, broken := v.write(w, a)
 	report := Report{
@@ -189,14 +198,14 @@ func (v *visit) answer(w http.ResponseWriter) (answer, error) {
 	}
 	// Pages are for browsers, whatever goes wrong on the way to them.
 	v.route.page = !strings.HasPrefix(r.URL.Path, apiPrefix)
-	rt, name, rest, ok := v.g.find(r.URL.Path, r.Method == http.MethodPost)
+	rt, name, rest, ok := v.g.find(r.URL.Path, r.Method == http.MethodPost || r.Method == http.MethodPut)
 	if !ok {
 		return answer{}, errNoPage
 	}
 	v.route, v.rest = rt, rest
 	switch {
-	case rt.post && r.Method != http.MethodPost:
-		return answer{}, &requestError{http.StatusMethodNotAllowed, "method", "this address takes POST alone", ""}
+	case rt.post && r.Method != v.methods():
+		return answer{}, &requestError{http.StatusMethodNotAllowed, "method", "this address takes " + v.methods() + " alone", ""}
 	case !rt.post && r.Method != http.MethodGet && r.Method != http.MethodHead:
 		return answer{}, &requestError{http.StatusMethodNotAllowed, "method", "this address takes GET and HEAD alone", ""}
 	}

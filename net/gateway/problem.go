@@ -152,7 +152,10 @@ func (v *visit) failed(err error) answer {
 }
 
 func (v *visit) methods() string {
-	if v.route.post {
+	switch {
+	case v.route.put:
+		return "PUT"
+	case v.route.post:
 		return "POST"
 	}
 	return "GET, HEAD"

@@ -20,6 +20,7 @@ type route struct {
 	page       bool   // for people
 	repository bool   // it is about one
 	post       bool   // it takes something in
+	put        bool   // by PUT, and not by POST
 	submission bool   // it is about submissions
 	edit       bool   // it takes a form
 	rest       bool   // something stands behind the name
@@ -46,6 +47,8 @@ func apiRoutes() []route {
 	submit.post, submit.submission = true, true
 	upload, join := about("upload", (*visit).upload, "branch"), about("join", (*visit).join, "branch")
 	upload.post, upload.submission, join.post, join.submission = true, true, true, true
+	put := about("file", (*visit).putFile, "path", "table", "branch")
+	put.post, put.put, put.submission = true, true, true
 	submission := about("submission", (*visit).submission, "branch", "batch", "wait")
 	submission.submission = true
 	return []route{
@@ -82,6 +85,7 @@ func apiRoutes() []route {
 		submit,
 		upload,
 		join,
+		put,
 		submission,
 	}
 }

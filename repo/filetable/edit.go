@@ -204,15 +204,20 @@ func Copy(ctx context.Context, r *plumbing.Repository, req CopyRequest) (Changed
 
 // tableOf returns the name of a table and its columns, as they are or will be.
 func tableOf(ctx context.Context, r *plumbing.Repository, name string) (string, columns, error) {
+	return tableAt(ctx, r, name, "")
+}
+
+// tableAt is tableOf at a revision.
+func tableAt(ctx context.Context, r *plumbing.Repository, name, at string) (string, columns, error) {
 	if name == "" {
 		name = DefaultTable
 	}
-	schema, err := query.Schema(ctx, r, name, "")
+	schema, err := query.Schema(ctx, r, name, at)
 	if err != nil {
 		return name, columns{}, err
 	}
 	if schema == nil { // a table without a schema may have rows of any kind
-		err := query.Rows(ctx, r, name, "", func(query.Row) error { return errStop })
+		err := query.Rows(ctx, r, name, at, func(query.Row) error { return errStop })
 		if errors.Is(err, errStop) {
 			schema = &table.Schema{}
 		} else if err := plumbing.Ignore(err, query.ErrNoTable); err != nil {

@@ -58,14 +58,8 @@ func editRows(ctx context.Context, r *plumbing.Repository, verb string, req rowE
 		if err != nil {
 			return err
 		}
-		if s.Ledger.Edition == 0 {
-			return notYet{fmt.Errorf("table %s: %w: files need blocks of edition 1, which not all delegates know yet", req.table, edit.ErrColumns)}
-		}
-		there, err := query.SchemaIn(ctx, s, req.table)
+		there, err := req.checkIn(ctx, s)
 		if err != nil {
-			return err
-		}
-		if err := req.checkClashes(s.Tree.Cursor(ctx)); err != nil {
 			return err
 		}
 		return edit.Prepare(ctx, r, c, &out, func(l *branch.Ledger, p *branch.Pending, head branch.Block) error {
@@ -93,6 +87,18 @@ func editRows(ctx context.Context, r *plumbing.Repository, verb string, req rowE
 		err = at.Err
 	}
 	return out, err
+}
+
+// checkIn fails if the edits cannot be made in a state. It returns the table's schema there, nil for none.
+func (req *rowEdits) checkIn(ctx context.Context, s query.Snapshot) (*table.Schema, error) {
+	if s.Ledger.Edition == 0 {
+		return nil, notYet{fmt.Errorf("table %s: %w: files need blocks of edition 1, which not all delegates know yet", req.table, edit.ErrColumns)}
+	}
+	there, err := query.SchemaIn(ctx, s, req.table)
+	if err != nil {
+		return nil, err
+	}
+	return there, req.checkClashes(s.Tree.Cursor(ctx))
 }
 
 // transactions returns the edits as somebody would type them.

@@ -29,6 +29,8 @@ type SubmitRequest struct {
 	Author string    `json:",omitempty"`
 	Date   time.Time // time that the author states; zero for now
 	Wait   Until     // how long to wait after the receipt
+	// Transactions come before those of the lines.
+	Transactions [][]table.Spec `json:",omitempty"`
 	// Patience is how long the batch is submitted again while a network is busy; 0 for not at all.
 	Patience time.Duration `json:",omitempty"`
 }
@@ -90,6 +92,11 @@ func SignLines(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, on
 		calls: edit.CallWriter{Ctx: ctx, Repo: r, Ledger: l, Overlay: overlay, Pending: p, As: req.As},
 	}
 	w.counter = edit.NewCounter(ctx, w.speller, l.State(on.Head))
+	for _, specs := range req.Transactions {
+		if err := w.write(specs); err != nil {
+			return Submission{}, err
+		}
+	}
 	err = oplines.Read(in, schemas.KeyTypes, func(line int, specs []table.Spec) error {
 		if err := w.write(specs); err != nil {
 			return &LineError{line, err}
