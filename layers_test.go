@@ -71,7 +71,7 @@ func house() []room {
 			outside: []string{cobra, pflag},
 			tests: []string{
 				"repo/store/bucket/s3", "repo/store/bucket/pipe", "repo/sheet",
-				"net/daemon", "net/rpc", "net/transfer", "net/peer", "repo/fromgit", "repo/worktree", "repo/diagram", "repo/shape", "branch", "consensus/directorytree", "consensus/directory", "consensus/dpos", "consensus/hashchain", "consensus",
+				"net/schedule", "net/daemon", "net/rpc", "net/transfer", "net/peer", "repo/fromgit", "repo/worktree", "repo/diagram", "repo/shape", "branch", "consensus/directorytree", "consensus/directory", "consensus/dpos", "consensus/hashchain", "consensus",
 				"contract/table", "contract/value", "repo/key", "repo/lock", "repo/ref", "repo/state/key", "repo/store", "repo/object", script, zstd, billy,
 			},
 		},
@@ -166,8 +166,6 @@ func house() []room {
 			outside: []string{billy, metrics},
 		},
 		{path: "net/sheets", below: []string{"net/daemon/service", "net/daemon/setting", "net/gateway", "repo/sheet", "repo", "repo/plumbing", "repo/ref", "repo/object"}},
-		{path: "net/daemon/service", below: []string{"net/gateway", "net/daemon/setting", "repo", "repo/object"}, outside: []string{billy}},
-		{path: "net/daemon/setting", below: []string{"net/problem"}, outside: []string{toml}},
 		{
 			path:    "net/creation",
 			below:   []string{"net/daemon/service", "net/daemon/setting", "net/gateway", "net/transfer", "repo", "repo/remote", "repo/contents", "consensus/directory", "repo/ref", "repo/key", "repo/object"},
@@ -181,6 +179,8 @@ func house() []room {
 			},
 			outside: []string{billy},
 		},
+		{path: "net/daemon/service", below: []string{"net/gateway", "net/daemon/setting", "repo", "repo/object"}, outside: []string{billy}},
+		{path: "net/daemon/setting", below: []string{"net/problem"}, outside: []string{toml}},
 		{
 			// The one call by which programs, the command line among them, open a repository: it goes
 			// through a daemon, and reaches remotes over the network.

@@ -74,6 +74,9 @@ s3://BUCKET/PATH?endpoint=URL. With -v each command says how many requests it ha
   AERGO_HOME          folder of your keys and settings (default: ~/.config/aergo)
   AERGO_EDITOR        asks for messages; else VISUAL, EDITOR, vi
   AERGO_PAGER         shows long results; else PAGER, less
+  AERGO_TOKENS        TOKEN@HOST, by which a host knows you over HTTPS in place of your key
+  AERGO_AUTHORITIES   file with the certificates of your company's authorities, for HTTPS
+  HTTPS_PROXY         proxy on the way to hosts, but for those in NO_PROXY
   NO_COLOR            if set, nothing is coloured
   AWS_...             about object stores: aergo help object-stores
 

@@ -8,6 +8,7 @@ import (
 
 	"github.com/go-git/go-billy/v5"
 
+	"aergo/net/problem"
 	"aergo/repo"
 	"aergo/repo/edit"
 	"aergo/repo/explain"
@@ -15,6 +16,9 @@ import (
 	"aergo/repo/plumbing"
 	"aergo/repo/ref"
 )
+
+// proposalsBranch has the proposals of a repository, which are its own.
+const proposalsBranch = "aergo.proposals"
 
 // run runs a job once, and returns the branches that it has reached, which it may have in spite of an error.
 func (s *Service) run(ctx context.Context, j job) (branches []Branch, err error) {
@@ -27,13 +31,16 @@ func (s *Service) run(ctx context.Context, j job) (branches []Branch, err error)
 	}
 
 	err = s.host.Use(ctx, j.repository, func(r *repo.Repo) error {
-		heads, err := sources(ctx, r, j)
+		fetched, err := sources(ctx, r, j)
 		if err != nil {
 			return err
 		}
 
 		// One branch that cannot be merged does not hold the others up.
-		for _, from := range heads {
+		for _, from := range fetched.Branches {
+			if j.isMirror() && from.Name == proposalsBranch {
+				continue
+			}
 			into := cmp.Or(j.into, from.Name)
 			b, failed := bring(ctx, r, j, from, into)
 			if failed != nil && err == nil {
@@ -42,6 +49,10 @@ func (s *Service) run(ctx context.Context, j job) (branches []Branch, err error)
 			if !b.Block.IsZero() {
 				branches = append(branches, b)
 			}
+		}
+		if err == nil && j.isMirror() && len(fetched.Conflicts) > 0 {
+			name := string(fetched.Conflicts[0].Name)
+			return problem.WithHint("to follow it, remove the one here: aergo tag -d "+name, fmt.Errorf("tag %s names another block there than here", name))
 		}
 		return err
 	})
@@ -61,13 +72,12 @@ func (s *Service) clone(ctx context.Context, j job) error {
 }
 
 // sources returns the branches that a job takes from, and fetches them if they are elsewhere.
-func sources(ctx context.Context, r *repo.Repo, j job) ([]repo.FetchedBranch, error) {
+func sources(ctx context.Context, r *repo.Repo, j job) (repo.Fetched, error) {
 	if j.remote == "" {
 		head, err := r.Resolve(ctx, string(j.source))
-		return []repo.FetchedBranch{{Name: j.source, Head: head.ID}}, err
+		return repo.Fetched{Branches: []repo.FetchedBranch{{Name: j.source, Head: head.ID}}}, err
 	}
-	fetched, err := r.Fetch(ctx, j.remote, j.source)
-	return fetched.Branches, err
+	return r.Fetch(ctx, j.remote, j.source)
 }
 
 // bring has a branch take what another one has, and returns how it stands then, even if that fails. A mirror makes

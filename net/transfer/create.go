@@ -10,12 +10,12 @@ import (
 	"aergo/repo/store"
 )
 
-// create opens a conversation in place of a hello, and asks for a new repository. The server asks for objects as
-// in a merge, until it answers with a created.
+// create opens a conversation in place of a hello, and asks for a new repository. The server asks for a list, and
+// for objects as in a merge, until it answers with a created.
 type create struct {
 	Version    uint64 // the newest that the client speaks
 	Repository string
-	From       *refs // of the client's repository, which the new one is a clone of; nil for an empty one
+	Empty      bool // otherwise it is a clone of the client's
 }
 
 // created says that the repository is there, or why not.
@@ -27,23 +27,11 @@ const versionCreate = 7
 func (m *create) size() int { return 4 }
 func (m *create) append(b []byte) []byte {
 	b = object.AppendText(object.AppendUint(head(b, m, numberCreate), m.Version), m.Repository)
-	if m.From == nil {
-		return object.AppendArray(b, 0)
-	}
-	return m.From.append(object.AppendArray(b, 1))
+	return appendBool(b, m.Empty)
 }
 
 func (m *create) read(r *object.Reader) {
-	m.Version, m.Repository = r.Uint(), r.Text(maxPathBytes)
-	if r.Array(1) == 0 {
-		return
-	}
-
-	m.From = &refs{}
-	if r.ArrayOf(m.From.size()); r.Uint() != numberRefs {
-		r.Fail("no refs")
-	}
-	m.From.read(r)
+	m.Version, m.Repository, m.Empty = r.Uint(), r.Text(maxPathBytes), readBool(r)
 }
 
 func (m *created) size() int              { return 3 }
@@ -73,25 +61,12 @@ func Create(ctx context.Context, s Stream, name string, from repo.Remote, sent f
 	w := newWire(s, Timeouts{}, limits{})
 	defer w.guard(ctx)()
 
-	m := &create{Version: Version, Repository: name}
-	var objects repo.Source = noObjects{}
-	if from != nil {
-		all, err := from.Refs(ctx)
-		if err != nil {
-			return err
-		}
-		m.From, objects = &refs{all}, from.Objects()
-	}
-	if len(m.append(nil)) > maxOpeningBytes {
-		return fmt.Errorf("%w: %d branches and %d tags at once", ErrTooLarge, len(m.From.Branches), len(m.From.Tags))
-	}
-	if err := w.send(m); err != nil {
+	w.version = versionCreate // nothing that the server asks for has changed since
+	if err := w.send(&create{Version: Version, Repository: name, Empty: from == nil}); err != nil {
 		return interrupted(ctx, err)
 	}
 
-	w.version = versionCreate // nothing that the server asks for has changed since
-	c := &Client{codec: codec, opts: ClientOptions{Sent: sent}}
-	came, err := c.answer(ctx, w, objects)
+	came, err := (&Client{codec: codec, opts: ClientOptions{Sent: sent}}).offer(ctx, w, from)
 	if err != nil {
 		return interrupted(ctx, err)
 	}
@@ -105,7 +80,25 @@ func Create(ctx context.Context, s Stream, name string, from repo.Remote, sent f
 	return nil
 }
 
-// noObjects is the source of who asks for an empty repository.
+// offer answers for a repository, which may be nil, until the other side says what has become of a create.
+func (c *Client) offer(ctx context.Context, w *wire, from repo.Remote) (message, error) {
+	came, err := c.answer(ctx, w, noObjects{})
+	if _, lists := came.(*list); !lists || from == nil {
+		return came, err
+	}
+
+	all, err := from.Refs(ctx)
+	if err == nil {
+		err = w.send(&refs{all})
+	}
+	if err != nil {
+		w.refuse(err)
+		return nil, err
+	}
+	return c.answer(ctx, w, from.Objects())
+}
+
+// noObjects is the source of who has listed nothing.
 type noObjects struct{}
 
 func (noObjects) Get(context.Context, object.Hash) ([]byte, error)  { return nil, store.ErrNotFound }
@@ -128,11 +121,11 @@ func (s *Server) create(ctx context.Context, w *wire, peer string, m *create) er
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	beat := heartbeat(w, cancel)
-	failed, err := s.asking(ctx, w, "", func(objects repo.Source) error {
-		if m.From == nil {
+	failed, err := s.asking(ctx, w, "", func(from *pushedSource) error {
+		if m.Empty {
 			return creator.Create(ctx, peer, m.Repository, nil)
 		}
-		return creator.Create(ctx, peer, m.Repository, offer{m.From.RemoteRefs, objects})
+		return creator.Create(ctx, peer, m.Repository, &offered{source: from})
 	})
 	beat()
 
@@ -147,17 +140,48 @@ func (s *Server) create(ctx context.Context, w *wire, peer string, m *create) er
 	return w.send(&created{})
 }
 
-// offer is a client's repository while the server clones it.
-type offer struct {
-	refs    repo.RemoteRefs
-	objects repo.Source
+// offered is a client's repository while the server clones it. It is used by one goroutine.
+type offered struct {
+	source *pushedSource
+	listed *refs // nil until it has been asked for
 }
 
-func (o offer) Home(context.Context) (repo.Home, error)       { return o.refs.Home, nil }
-func (o offer) Refs(context.Context) (repo.RemoteRefs, error) { return o.refs, nil }
-func (o offer) Objects() repo.Source                          { return o.objects }
-func (o offer) Close() error                                  { return nil }
+// Refs implements repo.Remote. The client is asked once.
+func (o *offered) Refs(ctx context.Context) (repo.RemoteRefs, error) {
+	if o.listed != nil {
+		return o.listed.RemoteRefs, nil
+	}
 
-func (o offer) Merge(context.Context, repo.Source, repo.RemoteMerge) (repo.RemoteMerged, error) {
+	ask := &o.source.asker
+	err := o.source.turn(ctx, func() error {
+		if err := ask.w.send(&list{}); err != nil {
+			return err
+		}
+		m, err := ask.message(ask.w.limits.askedBytes)
+		if o.listed, _ = m.(*refs); err == nil && o.listed == nil {
+			err = unexpected(m)
+		}
+		return err
+	})
+	if err != nil {
+		return repo.RemoteRefs{}, err
+	}
+	return o.listed.RemoteRefs, nil
+}
+
+// Home implements repo.Remote.
+func (o *offered) Home(ctx context.Context) (repo.Home, error) {
+	all, err := o.Refs(ctx)
+	return all.Home, err
+}
+
+// Objects implements repo.Remote.
+func (o *offered) Objects() repo.Source { return o.source }
+
+// Merge implements repo.Remote: a client takes none.
+func (o *offered) Merge(context.Context, repo.Source, repo.RemoteMerge) (repo.RemoteMerged, error) {
 	return repo.RemoteMerged{}, errors.ErrUnsupported
 }
+
+// Close implements repo.Remote. The stream is the conversation's.
+func (o *offered) Close() error { return nil }

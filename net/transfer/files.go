@@ -87,7 +87,7 @@ func (s *Server) bring(ctx context.Context, w *wire, r Repository, peer, name st
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	beat := heartbeat(w, cancel)
-	failed, err := s.asking(ctx, w, name, func(from repo.Source) error { return taker.TakeFiles(ctx, from, m.Branch, m.Files) })
+	failed, err := s.asking(ctx, w, name, func(from *pushedSource) error { return taker.TakeFiles(ctx, from, m.Branch, m.Files) })
 	beat()
 	switch {
 	case failed != nil && ctx.Err() != nil:

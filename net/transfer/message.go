@@ -35,7 +35,6 @@ const (
 	maxDownloadHeads = 1 << 16 // from which a history is sent as it lies in packs
 	maxRefs          = 1 << 18 // branches, and tags, of a repository
 	maxTextBytes     = 4 << 10
-	maxOpeningBytes  = 1 << 20 // of the first message, which anybody may send
 	maxCodeBytes     = 64
 	maxPathBytes     = 8 * (ref.NameMaxBytes + 1)
 )

@@ -79,7 +79,7 @@ func samples() []message {
 		&brought{Failed: refusal{Code: CodeNoContent, Text: "no"}},
 		&brought{},
 		&create{Version: Version, Repository: "team/a"},
-		&create{Version: Version, Repository: "a", From: &refs{repo.RemoteRefs{Head: ref.Head{Branch: "master"}}}},
+		&create{Version: Version, Repository: "a", Empty: true},
 		&created{Failed: refusal{Code: CodeTaken, Text: "no"}},
 	}
 }

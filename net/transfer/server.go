@@ -147,7 +147,7 @@ func (s *Server) converse(ctx context.Context, w *wire, peer string, report *Rep
 	}
 	defer leave()
 
-	opening, err := w.receive(maxOpeningBytes, min(helloWait, w.timeouts.Turn))
+	opening, err := w.receive(2*maxTextBytes, min(helloWait, w.timeouts.Turn))
 	if isEnd(err) {
 		err = fmt.Errorf("%w: %w before it said hello", ErrCut, io.ErrUnexpectedEOF)
 	}
@@ -323,7 +323,7 @@ func (s *Server) mergeOnce(ctx context.Context, w *wire, r Repository, key answe
 		return turn.answer, nil
 	}
 	var out repo.RemoteMerged
-	failed, err := s.asking(ctx, w, key.repository, func(from repo.Source) (err error) {
+	failed, err := s.asking(ctx, w, key.repository, func(from *pushedSource) (err error) {
 		out, err = r.Merge(ctx, from, req)
 		return err
 	})
@@ -341,7 +341,7 @@ func (s *Server) mergeOnce(ctx context.Context, w *wire, r Repository, key answe
 }
 
 // asking calls fn with the objects of the client, and returns its error. failed is an error that ends the conversation.
-func (s *Server) asking(ctx context.Context, w *wire, repository string, fn func(from repo.Source) error) (failed, err error) {
+func (s *Server) asking(ctx context.Context, w *wire, repository string, fn func(from *pushedSource) error) (failed, err error) {
 	folder, err := s.opts.Spool(repository)
 	if err != nil {
 		return err, nil

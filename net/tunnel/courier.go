@@ -10,8 +10,9 @@ import (
 )
 
 const (
-	firstSendBytes = 128 << 10
-	minSendBytes   = 2 << 10
+	firstSendBytes  = 128 << 10
+	modestSendBytes = 32 << 10
+	minSendBytes    = 2 << 10
 	// briskSend is the time within which a request has to be answered for the next one to be larger. Over a slow
 	// line they stay small, so that nobody on the way tires of waiting for their ends.
 	briskSend = 2 * time.Second
@@ -87,8 +88,7 @@ func (k *courier) send(ctx context.Context) error {
 		began := time.Now()
 		outcome, rest, err := k.client.post(ctx, request{verbSend, k.id, offset, pace.hold}, data)
 		if err != nil {
-			// A proxy that finds a body too large says so, or hangs up while it is being sent.
-			if len(data) > minSendBytes && (statusIs(err, http.StatusRequestEntityTooLarge) || errors.Is(err, ErrUnreachable)) {
+			if isTooLarge(err, len(data)) {
 				maxBytes = max(len(data)/2, minSendBytes)
 				sizeBytes = maxBytes
 			} else if !pace.again(ctx, err, began) {
@@ -110,6 +110,15 @@ func (k *courier) send(ctx context.Context) error {
 			return errGone
 		}
 	}
+}
+
+// isTooLarge says whether a request has failed for its size. A proxy says so, or hangs up while the body is on its way;
+// but that may have other reasons, which are not to leave the stream with tiny requests.
+func isTooLarge(err error, sizeBytes int) bool {
+	if errors.Is(err, ErrUnreachable) {
+		return sizeBytes > modestSendBytes
+	}
+	return sizeBytes > minSendBytes && statusIs(err, http.StatusRequestEntityTooLarge)
 }
 
 // receive fetches what the server writes, and returns why there is no more: io.EOF after an orderly end.
