@@ -23,6 +23,14 @@ func (f *Finder) In(text []byte) bool {
 // AppendFolded appends a text as a Finder compares it: without capitals and accents.
 func AppendFolded(dst, text []byte) []byte {
 	for rest := decomposed(text); len(rest) > 0; {
+		if c := rest[0]; c < utf8.RuneSelf { // most are, and tables are searched by the million
+			if 'A' <= c && c <= 'Z' {
+				c += 'a' - 'A'
+			}
+			dst, rest = append(dst, c), rest[1:]
+			continue
+		}
+
 		r, size := utf8.DecodeRune(rest)
 		rest = rest[size:]
 		if !isAccent(r) {

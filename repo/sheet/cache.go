@@ -14,8 +14,8 @@ const (
 	cacheEntries = 64
 )
 
-// Cache is what the desks of a process share: the orders of views and what merges have left open, and whose turn it is to
-// commit. The zero value is ready. It is safe for concurrent use, with any repositories.
+// Cache is what the desks of a process share: the orders of views, the blocks in which nothing is open, and whose turn
+// it is. The zero value is ready. It is safe for concurrent use, with any repositories.
 type Cache struct {
 	mu      sync.Mutex
 	entries []entry // the last used last
@@ -26,28 +26,6 @@ type entry struct {
 	name      string
 	value     any
 	sizeBytes int
-}
-
-// remember returns what the cache has under a name, or else what work makes. One piece of work is done at a time, which
-// bounds the memory, and has those who ask for the same wait for the first.
-func remember[T any](ctx context.Context, c *Cache, name string, work func() (value T, sizeBytes int, err error)) (T, error) {
-	if v, ok := c.get(name).(T); ok {
-		return v, nil
-	}
-	done, err := c.turn(ctx, object.Hash{})
-	if err != nil {
-		return *new(T), err
-	}
-	defer done()
-	if v, ok := c.get(name).(T); ok {
-		return v, nil
-	}
-
-	v, size, err := work()
-	if err == nil {
-		c.put(entry{name, v, size})
-	}
-	return v, err
 }
 
 func (c *Cache) get(name string) any {
@@ -66,6 +44,7 @@ func (c *Cache) get(name string) any {
 func (c *Cache) put(e entry) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	c.entries = slices.DeleteFunc(c.entries, func(old entry) bool { return old.name == e.name })
 	first, size := len(c.entries), 0
 	for first > 0 && len(c.entries)-first < cacheEntries-1 && size+c.entries[first-1].sizeBytes <= cacheBytes {
 		first--

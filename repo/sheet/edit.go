@@ -239,6 +239,9 @@ func (e *editor) seen(ctx context.Context, r *draftRow, c *Column, at object.Has
 		enc, _ = table.Lookup(row, c.field)
 		return enc, name, nil
 	}
-	values, err := e.values(nil, tuple, row)
-	return values[slices.Index(e.columns, c)], name, err
+	values, err := e.values(tuple, row)
+	if err != nil {
+		return nil, "", err
+	}
+	return values[slices.Index(e.columns, c)], name, nil
 }

@@ -175,18 +175,28 @@ func (g *grid) stored(ctx context.Context, at object.Hash, tuple []byte) ([]byte
 }
 
 // values returns what each column has in a row.
-func (g *grid) values(dst [][]byte, tuple, row []byte) ([][]byte, error) {
-	key, err := rowkey.Decode(tuple)
-	for _, c := range g.columns {
+func (g *grid) values(tuple, row []byte) ([][]byte, error) { return g.some(nil, nil, tuple, row) }
+
+// some appends values, with nothing for the columns that are not wanted; nil wants all.
+func (g *grid) some(dst [][]byte, wanted []bool, tuple, row []byte) ([][]byte, error) {
+	for i, c := range g.columns {
 		var enc []byte
-		if !c.Key {
+		switch {
+		case wanted != nil && !wanted[i]:
+		case !c.Key:
 			enc, _ = table.Lookup(row, c.field)
-		} else if c.part < len(key) && err == nil {
-			enc, err = format.ValueOf(nil, key[c.part])
+		default:
+			key, err := rowkey.Decode(tuple)
+			if err == nil && c.part < len(key) {
+				enc, err = format.ValueOf(nil, key[c.part])
+			}
+			if err != nil {
+				return nil, err
+			}
 		}
 		dst = append(dst, enc)
 	}
-	return dst, err
+	return dst, nil
 }
 
 func tupleOf(id string) ([]byte, error) {

@@ -4,230 +4,216 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"encoding/json"
+	"encoding/binary"
 	"fmt"
 	"slices"
 
-	"aergo/contract/value"
-	"aergo/repo/columnar"
-	"aergo/repo/fulltext"
+	"aergo/repo/object"
 	"aergo/repo/plumbing"
+	"aergo/repo/state"
 )
 
-// View says which rows a sheet shows, in which order. The zero value is all of them, by key.
-type View struct {
-	Sort       string // a column; empty cells come last
-	Descending bool
-	Filters    []Filter // which all hold
-	Search     string   // in any cell as it is shown, whatever its capitals and accents
-}
-
-// Filter is a condition on a column.
-type Filter struct {
-	Column string `json:"column"`
-	Is     string `json:"is"` // contains, lacks, =, !=, <, <=, >, >=, empty or filled
-	Text   string `json:"text,omitempty"`
-}
-
-// Limits of a view.
+// Limits of an order.
 const (
-	maxFilters    = 20
 	maxSortBytes  = 256       // of a text, by which it is sorted
 	maxOrderBytes = 256 << 20 // of the keys of its rows, and of what they are sorted by
+	maxFollowed   = 10_000    // changed rows, beyond which it is made anew
 )
 
-func (v View) chooses() bool { return len(v.Filters) > 0 || v.Search != "" }
-
-// chooser says which rows a view has. It is for one goroutine.
-type chooser struct {
-	columns      []*Column
-	tests        []func(values [][]byte) bool
-	text, folded []byte
-}
-
-func (g *grid) chooser(v View) (*chooser, error) {
-	if len(v.Filters) > maxFilters {
-		return nil, refusal{plumbing.ErrTooLarge, fmt.Sprintf("a sheet takes at most %d filters", maxFilters), "aergo sql takes more"}
-	}
-
-	ch := &chooser{columns: g.columns}
-	for _, f := range v.Filters {
-		c, err := g.column(f.Column)
-		if err != nil {
-			return nil, err
-		}
-		test, err := ch.test(c, f)
-		if err != nil {
-			return nil, err
-		}
-		at := slices.Index(g.columns, c)
-		ch.tests = append(ch.tests, func(values [][]byte) bool { return test(values[at]) })
-	}
-
-	if word := fulltext.AppendFolded(nil, []byte(v.Search)); len(word) > 0 {
-		ch.tests = append(ch.tests, func(values [][]byte) bool {
-			for i, c := range g.columns {
-				if bytes.Contains(ch.shown(c, values[i]), word) {
-					return true
-				}
-			}
-			return false
-		})
-	}
-	return ch, nil
-}
-
-func (ch *chooser) has(values [][]byte) bool {
-	for _, test := range ch.tests {
-		if !test(values) {
-			return false
-		}
-	}
-	return true
-}
-
-// shown returns the folded text of a cell, which is valid until the next call.
-func (ch *chooser) shown(c *Column, enc []byte) []byte {
-	ch.text = c.appendText(ch.text[:0], enc)
-	ch.folded = fulltext.AppendFolded(ch.folded[:0], ch.text)
-	return ch.folded
-}
-
-func (ch *chooser) test(c *Column, f Filter) (func(enc []byte) bool, error) {
-	word := fulltext.AppendFolded(nil, []byte(f.Text))
-	switch f.Is {
-	case "contains", "lacks":
-		return func(enc []byte) bool { return bytes.Contains(ch.shown(c, enc), word) == (f.Is == "contains") }, nil
-	case "empty", "filled":
-		return func(enc []byte) bool { return isEmpty(enc) == (f.Is == "empty") }, nil
-	}
-
-	holds, known := map[string][3]bool{ // if the cell is less, equal, greater
-		"=": {false, true, false}, "!=": {true, false, true},
-		"<": {true, false, false}, "<=": {true, true, false}, ">": {false, false, true}, ">=": {false, true, true},
-	}[f.Is]
-	if !known {
-		return nil, refused("a filter is contains, lacks, =, !=, <, <=, >, >=, empty or filled", "no filter is %.40q", f.Is)
-	}
-	with, err := c.parse(f.Text, nil)
-	if err != nil {
-		return nil, err
-	}
-
-	bound := ch.appendRank(nil, c, with)
-	var rank []byte
-	return func(enc []byte) bool {
-		rank = ch.appendRank(rank[:0], c, enc)
-		if rank[0] != bound[0] { // an empty cell, or a text among numbers, is neither less nor greater
-			return f.Is == "!="
-		}
-		return holds[bytes.Compare(rank, bound)+1]
-	}, nil
-}
-
-func isEmpty(enc []byte) bool {
-	text, isText := value.AsText(enc)
-	return isNothing(enc) || isText && len(text) == 0
-}
-
-// The first byte of a rank.
-const (
-	rankOrdered = iota // numbers and dates
-	rankText
-	rankEmpty
-)
-
-// appendRank appends bytes that sort as people expect of a value: numbers by amount, dates by time, texts in either case.
-func (ch *chooser) appendRank(dst []byte, c *Column, enc []byte) []byte {
-	t := c.stated.Type
-	switch {
-	case isEmpty(enc):
-		return append(dst, rankEmpty)
-	case value.IsNumber(enc) && t != value.TypeText:
-		return (&columnar.Field{Type: value.TypeDecimal}).AppendKey(append(dst, rankOrdered), enc)
-	case t.IsDate() && t.Fits(enc):
-		return (&columnar.Field{Type: t}).AppendKey(append(dst, rankOrdered), enc)
-	}
-	return append(append(dst, rankText), ch.shown(c, enc)...)
-}
-
-// order is the encoded keys of the rows of a view.
+// order is the rows of a view in one state. It never changes.
 type order struct {
+	root object.Hash // of the state
 	data []byte
 	rows []span
 }
 
-// span is where a row stands in data: its rank from, its key from, and its end.
+// span is where a row stands in data: its rank from, its encoded key from, and its end.
 type span struct{ rank, key, end uint32 }
 
-func (o *order) tuple(i int) []byte { return o.data[o.rows[i].key:o.rows[i].end] }
-func (o *order) rank(s span) []byte { return o.data[s.rank:s.key] }
-func (o *order) sizeBytes() int     { return cap(o.data) + 12*cap(o.rows) }
+func (o *order) tuple(s span) []byte { return o.data[s.key:s.end] }
+func (o *order) rank(s span) []byte  { return o.data[s.rank:s.key] }
 
-// order returns the rows of a view at the head. It reads the whole table, once for each state of it.
+// order returns the rows of a view at the head. The first time it reads the whole table, and from then on what has changed.
 func (g *grid) order(ctx context.Context, v View) (*order, error) {
-	name, err := json.Marshal([]any{g.desk.head.Header.State, g.Name, v})
+	cache, root := g.desk.cache, g.desk.head.Header.State
+	name := fmt.Sprintf("%s %q %#v", g.desk.id, g.Name, v)
+	for _, c := range g.columns {
+		name += fmt.Sprintf("%#v", *c)
+	}
+	if o, _ := cache.get(name).(*order); o != nil && o.root == root {
+		return o, nil
+	}
+
+	// One is made at a time, which bounds the memory, and has those who ask for the same wait for the first.
+	done, err := cache.turn(ctx, object.Hash{})
 	if err != nil {
 		return nil, err
 	}
-	return remember(ctx, g.desk.cache, string(name), func() (*order, int, error) {
-		o, err := g.scan(ctx, v)
-		if err != nil {
-			return nil, 0, err
+	defer done()
+	old, _ := cache.get(name).(*order)
+	if old != nil && old.root == root {
+		return old, nil
+	}
+
+	s, err := g.sorter(v)
+	if err != nil {
+		return nil, err
+	}
+	if old == nil || s.follow(ctx, old) != nil { // also if the old state is gone
+		if err := s.scan(ctx); err != nil {
+			return nil, err
 		}
-		o.sort(v)
-		return o, o.sizeBytes(), nil
-	})
+	}
+	s.root = root
+	cache.put(entry{name, s.order, cap(s.data) + 12*cap(s.rows)})
+	return s.order, nil
 }
 
-func (g *grid) scan(ctx context.Context, v View) (*order, error) {
+// sorter makes an order.
+type sorter struct {
+	*order
+	grid       *grid
+	chooser    *chooser
+	by         int // column; -1 for the key
+	descending bool
+	values     [][]byte
+}
+
+func (g *grid) sorter(v View) (*sorter, error) {
 	ch, err := g.chooser(v)
+	if err != nil || v.Sort == "" {
+		return &sorter{grid: g, chooser: ch, by: -1}, err
+	}
+
+	c, err := g.column(v.Sort)
 	if err != nil {
 		return nil, err
 	}
-	var by *Column
-	if v.Sort != "" {
-		if by, err = g.column(v.Sort); err != nil {
-			return nil, err
-		}
-	}
-
-	o, at := &order{}, slices.Index(g.columns, by)
-	var values [][]byte
-	c := g.Rows(ctx)
-	for ok := c.Seek(nil, nil); ok; ok = c.Next() {
-		if values, err = g.values(values[:0], c.Tuple(), c.Stored()); err != nil {
-			return nil, err
-		}
-		if !ch.has(values) {
-			continue
-		}
-
-		from := len(o.data)
-		if by != nil {
-			o.data = ch.appendRank(o.data, by, values[at])
-			o.data = o.data[:min(len(o.data), from+maxSortBytes)]
-		}
-		key := len(o.data)
-		if o.data = append(o.data, c.Tuple()...); len(o.data) > maxOrderBytes {
-			return nil, refusal{plumbing.ErrTooLarge, "these are too many rows to sort in a sheet", "add a filter, or use aergo sql"}
-		}
-		o.rows = append(o.rows, span{uint32(from), uint32(key), uint32(len(o.data))})
-	}
-	return o, c.Err()
+	s := &sorter{grid: g, chooser: ch, by: slices.Index(g.columns, c), descending: v.Descending}
+	ch.reads[s.by] = true
+	return s, nil
 }
 
-// sort leaves rows with the same value in the order of their keys.
-func (o *order) sort(v View) {
-	if v.Sort == "" {
-		return
+// add appends a row to data and its span to a list, if there is such a row and the view has it.
+func (s *sorter) add(list []span, tuple, row []byte) (_ []span, err error) {
+	if row == nil {
+		return list, nil
 	}
-	slices.SortFunc(o.rows, func(a, b span) int {
-		x, y := o.rank(a), o.rank(b)
-		by := bytes.Compare(x, y)
-		if v.Descending && x[0] == y[0] {
-			by = -by
+	if s.values, err = s.grid.some(s.values[:0], s.chooser.reads, tuple, row); err != nil || !s.chooser.has(s.values) {
+		return list, err
+	}
+
+	from := len(s.data)
+	if s.by >= 0 {
+		s.data = s.chooser.appendRank(s.data, s.grid.columns[s.by], s.values[s.by])
+		s.data = s.data[:min(len(s.data), from+maxSortBytes)]
+	}
+	key := len(s.data)
+	if s.data = append(s.data, tuple...); len(s.data) > maxOrderBytes {
+		return nil, refusal{plumbing.ErrTooLarge, "these are too many rows to sort in a sheet", "add a filter, or use aergo sql"}
+	}
+	return append(list, span{uint32(from), uint32(key), uint32(len(s.data))}), nil
+}
+
+// compare leaves rows with the same value in the order of their keys, and empty cells last in both directions.
+func (s *sorter) compare(a, b span) int {
+	x, y := s.rank(a), s.rank(b)
+	switch by := bytes.Compare(x, y); {
+	case by == 0:
+		return bytes.Compare(s.tuple(a), s.tuple(b))
+	case s.descending && x[0] == y[0]:
+		return -by
+	default:
+		return by
+	}
+}
+
+// scan makes the order of the whole table.
+func (s *sorter) scan(ctx context.Context) (err error) {
+	s.order = &order{}
+	c := s.grid.Rows(ctx)
+	for ok := c.Seek(nil, nil); ok && err == nil; ok = c.Next() {
+		s.rows, err = s.add(s.rows, c.Tuple(), c.Stored())
+	}
+	if err = cmp.Or(err, c.Err()); err == nil && s.by >= 0 {
+		s.sort()
+	}
+	return err
+}
+
+// sort is compare for many rows. Each takes the start of its rank along, since a look into data misses the processor's caches.
+func (s *sorter) sort() {
+	type item struct {
+		high, low uint64
+		span
+	}
+	items := make([]item, len(s.rows))
+	for i, row := range s.rows {
+		var start [16]byte
+		copy(start[:], s.rank(row))
+		items[i] = item{binary.BigEndian.Uint64(start[:]), binary.BigEndian.Uint64(start[8:]), row}
+		if s.descending { // all but the first byte
+			items[i].high, items[i].low = items[i].high^(1<<56-1), ^items[i].low
 		}
-		return cmp.Or(by, cmp.Compare(a.key, b.key))
+	}
+
+	slices.SortFunc(items, func(a, b item) int {
+		switch {
+		case a.high != b.high:
+			return cmp.Compare(a.high, b.high)
+		case a.low != b.low:
+			return cmp.Compare(a.low, b.low)
+		case a.key-a.rank == b.key-b.rank && a.key-a.rank <= 16:
+			return cmp.Compare(a.key, b.key) // which is the order in which they were read
+		}
+		return s.compare(a.span, b.span)
 	})
+	for i := range items {
+		s.rows[i] = items[i].span
+	}
+}
+
+// follow makes the order of that of another state, and of the rows in which the two differ.
+func (s *sorter) follow(ctx context.Context, old *order) error {
+	s.order = &order{data: slices.Clip(old.data)}
+	now, rows := s.grid.State()
+
+	var gone, come []span
+	changed := 0
+	err := state.DiffWithin(ctx, state.New(s.grid.desk.ledger.Objects, old.root), now, rows, func(key, before, after []byte) (err error) {
+		if changed++; changed > maxFollowed {
+			return errEnough
+		}
+		if gone, err = s.add(gone, key[len(rows.From):], before); err == nil {
+			come, err = s.add(come, key[len(rows.From):], after)
+		}
+		return err
+	})
+	if err != nil {
+		return err
+	}
+
+	changes := slices.Concat(gone, come)
+	slices.SortStableFunc(changes, s.compare) // a row that keeps its place goes before it comes
+	isGone := map[span]bool{}
+	for _, row := range gone {
+		isGone[row] = true
+	}
+
+	rest := old.rows
+	s.rows = make([]span, 0, len(rest)+len(come))
+	for _, row := range changes {
+		at, found := slices.BinarySearchFunc(rest, row, s.compare)
+		s.rows, rest = append(s.rows, rest[:at]...), rest[at:]
+		switch {
+		case found != isGone[row]:
+			return errEnough // an erasure has changed what the old state holds
+		case found:
+			rest = rest[1:]
+		default:
+			s.rows = append(s.rows, row)
+		}
+	}
+	s.rows = append(s.rows, rest...)
+	return nil
 }

@@ -12,6 +12,7 @@ import (
 	"aergo/contract/table"
 	"aergo/contract/value"
 	"aergo/internal/test/must"
+	"aergo/internal/test/random"
 	"aergo/internal/test/repotest"
 	"aergo/repo"
 	"aergo/repo/mempool"
@@ -294,6 +295,31 @@ func TestViews(t *testing.T) {
 		req.Table = "prices"
 		if _, err := s.desk("Bo").Window(t.Context(), req); err == nil {
 			t.Errorf("%+v is shown", req)
+		}
+	}
+}
+
+// TestOrdersFollowCommits compares views that have followed random commits with those that are made anew.
+func TestOrdersFollowCommits(t *testing.T) {
+	s, rng := newShop(t), random.New(t)
+	views := []View{{Sort: "left"}, {Sort: "name", Descending: true}, {Search: "1"}, {Sort: "left", Descending: true, Search: "long"}}
+	for range 25 {
+		for range 4 {
+			line := fmt.Sprintf(`{"op":"put","table":"prices","key":"k%d","fields":{"left":%s,"name":"a long and common start %d"}}`,
+				rng.IntN(12), []string{"null", "-1", "1", "10"}[rng.IntN(4)], rng.IntN(12))
+			repotest.Apply(t, s.r, line)
+		}
+		rows := s.window("Bo", Request{}).Rows
+		_, err := s.r.Commit(t.Context(), repo.CommitRequest{AllowEmpty: true})
+		must.Do(t, err)
+		s.edit("Bo", Edit{Do: Delete, Row: rows[rng.IntN(len(rows))].ID})
+		must.Do(t, s.commit("Bo"))
+
+		anew := &shop{t: t, r: s.r}
+		for _, v := range views {
+			if got, want := asJSON(t, s.window("Bo", Request{View: v})), asJSON(t, anew.window("Bo", Request{View: v})); got != want {
+				t.Fatalf("%+v is\n%s\nwant\n%s", v, got, want)
+			}
 		}
 	}
 }

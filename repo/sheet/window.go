@@ -204,7 +204,7 @@ func (p *painter) choose(ctx context.Context, req Request) (ids []string, inHead
 		return nil, 0, err
 	}
 	for i := req.From; i < len(o.rows) && len(ids) < req.Count; i++ {
-		ids = append(ids, hex.EncodeToString(o.tuple(i)))
+		ids = append(ids, hex.EncodeToString(o.tuple(o.rows[i])))
 	}
 	return ids, len(o.rows), p.addTyped(req.View)
 }
@@ -240,7 +240,7 @@ func (p *painter) addTyped(v View) error {
 		if c.Kind != Changed || c.Problem != "" {
 			continue
 		}
-		values, err := p.values(nil, c.tuple, c.stored)
+		values, err := p.values(c.tuple, c.stored)
 		if err != nil {
 			return err
 		}
@@ -315,5 +315,5 @@ func (p *painter) committed(ctx context.Context, row *Row) ([][]byte, error) {
 		stored = c.stored
 	}
 	row.Key = keyText(tuple)
-	return p.values(nil, tuple, stored)
+	return p.values(tuple, stored)
 }

@@ -13,12 +13,14 @@ export class Actions {
   #rows;
   #grid;
   #alert;
+  #status;
 
-  constructor({ api, rows, grid, alert }) {
+  constructor({ api, rows, grid, alert, status }) {
     this.#api = api;
     this.#rows = rows;
     this.#grid = grid;
     this.#alert = alert;
+    this.#status = status;
   }
 
   // obstacle says why a cell cannot be typed into, and nothing if it can.
@@ -35,19 +37,22 @@ export class Actions {
     return this.#rows.edit([{ do: "set", row, column, text }]);
   }
 
-  decide(decision) {
-    return this.#rows.step(() => this.#api.decide(decision));
+  async decide(decision) {
+    let block;
+    const succeeded = await this.#rows.step(async () => ({ block } = await this.#api.decide(decision)));
+    if (succeeded) this.#status.announce("The decision is committed.", this.#api.page("block", { rev: block }));
+    return succeeded;
   }
 
   // clear empties the selected cells, or deletes the rows if those are selected.
   clear() {
     if (this.#grid.wholeRows) return this.deleteRows();
-    return this.#fill(this.#grid.selection, (row, column) => (this.#isFixed(row, column) || this.#rows.isBlank(row) ? undefined : ""));
+    return this.#fill(this.#grid.selection, (row, column) => (this.#isFixed(row, column) ? undefined : ""));
   }
 
   fillDown() {
     return this.#fill(this.#grid.selection, (row, column, rows) =>
-      this.#isFixed(row, column) || this.#rows.isBlank(row) || rows[0].marks?.[column]?.cut ? undefined : this.#rows.text(rows[0], column),
+      this.#isFixed(row, column) || rows[0].marks?.[column]?.cut ? undefined : this.#rows.text(rows[0], column),
     );
   }
 
@@ -112,8 +117,9 @@ export class Actions {
     }
   }
 
+  // #isFixed says whether a cell is passed over when many are emptied or filled.
   #isFixed(row, column) {
-    return !!this.obstacle(row, column);
+    return !!this.obstacle(row, column) || this.#rows.isBlank(row);
   }
 
   // #fill types into the cells of an area what a function says of each; it leaves those alone of which that says nothing.

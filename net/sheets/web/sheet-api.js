@@ -12,8 +12,8 @@ export class Api {
     Object.assign(this, { repository, table, branch });
   }
 
-  rows(view, from, limit) {
-    return this.#ask("sheet", { ...view, table: this.table, from, limit });
+  rows(view, from, limit, signal) {
+    return this.#ask("sheet", { ...view, table: this.table, from, limit }, undefined, signal);
   }
 
   async stamp() {
@@ -46,12 +46,12 @@ export class Api {
     return `/r/${this.repository}/-/${name}?${new URLSearchParams(parameters)}`;
   }
 
-  async #ask(route, parameters = {}, body) {
+  async #ask(route, parameters = {}, body, signal) {
     const query = new URLSearchParams({ ...parameters, branch: this.branch });
     const post = body && { method: "POST", headers: { "Content-Type": "application/json" }, body: JSON.stringify(body) };
 
     // The page's own address may have a name and a password in it, which fetch refuses.
-    const answer = await fetch(`${location.origin}/api/v1/repositories/${this.repository}/-/${route}?${query}`, post);
+    const answer = await fetch(`${location.origin}/api/v1/repositories/${this.repository}/-/${route}?${query}`, { ...post, signal });
     if (answer.ok) return answer.json();
 
     const { error } = await answer.json().catch(() => ({}));

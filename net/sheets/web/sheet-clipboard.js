@@ -25,14 +25,19 @@ export function plain(rows) {
   return text.endsWith("\n") ? text + "\n" : text; // an empty last row is one, too
 }
 
+// A column of numbers or dates can have texts, too, and one without a type has anything.
+function isText(text, { type }) {
+  if (type === "any") return !/^-?(0|[1-9]\d*)(\.\d+)?$/.test(text);
+  return !/^(integer|decimal|bool|date|time)/.test(type) || /^[=@]|^[-+].*[(|!]/.test(text);
+}
+
 // html is a table that spreadsheets prefer to plain text. It tells Excel, LibreOffice and Google Sheets which cells are
 // texts, so that 007 keeps its zeros and =1+1 becomes no formula.
 export function html(rows, columns) {
   const escape = (text) => text.replace(/[&<>"]/g, (c) => `&#${c.charCodeAt(0)};`);
   const cell = (text, i) => {
-    const isText = columns[i].type === "text" || !/^[-+(]?\P{L}{0,2}\d[^=]*$|^\p{L}*$/u.test(text) || /^0\d+$/.test(text);
     const marks = ` style="mso-number-format:'\\@';white-space:pre-wrap" sdnum="1033;0;@" data-sheets-value="${escape(JSON.stringify({ 1: 2, 2: text }))}"`;
-    return `<td${isText ? marks : ""}>${escape(text).replace(/\r?\n/g, '<br style="mso-data-placement:same-cell">')}</td>`;
+    return `<td${isText(text, columns[i]) ? marks : ""}>${escape(text).replace(/\r?\n/g, '<br style="mso-data-placement:same-cell">')}</td>`;
   };
   return `<meta charset="utf-8"><table>${rows.map((cells) => `<tr>${cells.map(cell).join("")}</tr>`).join("")}</table>`;
 }

@@ -9,6 +9,8 @@ export function listen(parts) {
 function listenToKeys(parts) {
   const { rows, grid, editor, actions, choices, alert } = parts;
   let tabLeaves = false; // after Escape, so that the keyboard is not trapped
+  let tooEarly = false; // the start of a word has gone nowhere, so its end must not go into the cell
+  grid.element.addEventListener("pointerdown", () => (tooEarly = false));
 
   const plain = {
     Enter: () => choices.focus() || editor.open(),
@@ -26,8 +28,8 @@ function listenToKeys(parts) {
 
   grid.element.addEventListener("keydown", (event) => {
     const control = (event.ctrlKey || event.metaKey) && !event.altKey; // both together are AltGr, which types
-    const leaves = tabLeaves;
-    if (event.key !== "Shift") tabLeaves = event.key === "Escape";
+    const [leaves, isEarly] = [tabLeaves, tooEarly];
+    if (event.key !== "Shift") [tabLeaves, tooEarly] = [event.key === "Escape", false];
 
     const target = targetOf(event.key, control, event.shiftKey ? grid.corner : grid.cursor, parts);
     const action = control ? withControl[event.key.toLowerCase()] : plain[event.key];
@@ -44,6 +46,10 @@ function listenToKeys(parts) {
       const types = [...event.key].length === 1 || event.key === "Dead" || event.key === "Process";
       if (!types || control) return;
       event.stopPropagation();
+      if (isEarly || !rows.at(grid.cursor.row)) {
+        tooEarly = true;
+        return alert.show("This row was not here yet. Press Escape, and type again.");
+      }
       return editor.open("");
     }
     event.preventDefault();

@@ -23,6 +23,8 @@ export class Rows extends EventTarget {
 
   #api;
   #stamp;
+  #shown = {}; // the view that the rows are of
+  #search = new AbortController();
   #total = 0;
   #rows = new Map(); // by index
   #added = []; // new rows that the server's total does not count yet
@@ -38,7 +40,7 @@ export class Rows extends EventTarget {
   constructor(api) {
     super();
     this.#api = api;
-    this.#blank = this.#newRow();
+    this.#blank = this.fresh();
   }
 
   get total() {
@@ -81,6 +83,8 @@ export class Rows extends EventTarget {
 
   // show asks for another view, from its first row on.
   async show(view) {
+    this.#search.abort(); // which spares the server the rest of the table
+    this.#search = new AbortController();
     this.view = view;
     this.busy = true;
     this.#wanted = [0, 0];
@@ -105,7 +109,7 @@ export class Rows extends EventTarget {
       if (epoch !== this.#epoch || part.total !== this.#total) throw new Refusal({ message: "the table has just changed", hint: "try again" });
       this.#keep(part, index);
     }
-    return Array.from({ length: last - first + 1 }, (_, i) => this.at(first + i) ?? this.#newRow());
+    return Array.from({ length: last - first + 1 }, (_, i) => this.at(first + i) ?? this.fresh());
   }
 
   // watch follows what others do, for as long as the page is open.
@@ -129,7 +133,7 @@ export class Rows extends EventTarget {
     const from = Math.max(0, this.#wanted[0] - PAGE / 2);
     let part;
     try {
-      part = await this.#api.rows(this.view, from, Math.min(MOST, this.#wanted[1] - from + PAGE));
+      part = await this.#api.rows(this.view, from, Math.min(MOST, this.#wanted[1] - from + PAGE), this.#search.signal);
     } catch (error) {
       if (epoch === this.#epoch) this.#failed(error);
     }
@@ -138,6 +142,7 @@ export class Rows extends EventTarget {
     const isNewView = this.busy && !!part;
     this.busy = false;
     if (part) this.#replace(part, from);
+    else this.view = this.#shown;
     this.#tell("change", { isNewView });
   }
 
@@ -198,26 +203,22 @@ export class Rows extends EventTarget {
     }
   }
 
-  // #newRow makes IDs that ascend, by which the server orders new rows.
-  #newRow() {
+  // fresh returns a row that an edit can add. IDs ascend, and the server orders new rows by them.
+  fresh() {
     this.#lastId = Math.max(this.#lastId + 1, Date.now() * 1000 + Math.floor(Math.random() * 1000));
     return { id: `new-${this.#lastId}`, cells: [], kind: "added", isLocal: true };
-  }
-
-  // fresh returns a row that an edit can add.
-  fresh() {
-    return this.#newRow();
   }
 
   #adopt(row) {
     if (!row.isLocal) return;
     row.isLocal = false;
     this.#added.push(row);
-    this.#blank = this.#newRow();
+    this.#blank = this.fresh();
   }
 
   #replace(part, from) {
     Object.assign(this, { columns: part.columns ?? [], pending: part.pending, conflicts: part.conflicts, readOnly: part.read_only });
+    this.#shown = this.view;
     this.#stamp = part.stamp;
     this.#total = part.total;
     this.#added = [];

@@ -18,11 +18,11 @@ const grid = new Grid(byId("scroller"), rows);
 const alert = new Alert(byId("alert"));
 
 const parts = { api, rows, grid, alert };
+parts.status = new Status(parts);
 parts.actions = new Actions(parts);
 parts.editor = new Editor(byId("editor"), parts);
 parts.choices = new Choices(byId("choices"), parts);
 parts.view = new View(parts);
-parts.status = new Status(parts);
 parts.pending = new Pending(byId("pending"), parts);
 listen(parts);
 
