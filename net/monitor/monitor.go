@@ -45,9 +45,6 @@ const (
 	sampleEvery = 500 * time.Millisecond
 	// settleTime is how long a node that starts may take to find the others. Until then nothing is logged, or turned away.
 	settleTime = 5 * time.Second
-	// What is accepted is to become final within minWindow, or within windowRounds turns of each delegate if that is longer.
-	minWindow    = 4 * time.Second
-	windowRounds = 2
 )
 
 // New returns the monitor of a node that is about to start.
@@ -170,6 +167,5 @@ func (m *Monitor) look(ctx context.Context, w *watch) {
 		}
 	}
 
-	round := time.Duration(len(s.Info.Coming)) * w.status.SlotLength
-	w.gate.Regulate(max(minWindow, windowRounds*round), halt)
+	w.gate.Regulate(w.lag.window(&w.status), halt)
 }

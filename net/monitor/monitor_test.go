@@ -16,8 +16,10 @@ import (
 
 	"aergo/consensus/directory"
 	"aergo/internal/test/must"
+	"aergo/net/replica"
 	"aergo/repo"
 	"aergo/repo/health"
+	"aergo/repo/key"
 	"aergo/repo/stages"
 )
 
@@ -92,6 +94,33 @@ level=INFO msg="network warning is over" code=absent delegate=c
 `
 	if out.String() != want {
 		t.Errorf("the log has\n%s", &out)
+	}
+}
+
+func TestWindowFollowsTheWayToFinality(t *testing.T) {
+	var l lag
+	s, now := &replica.Status{SlotLength: 250 * time.Millisecond, Coming: make([]key.Public, 8)}, time.Now()
+
+	for i, step := range []struct {
+		after       time.Duration
+		head, final uint64
+		noQuorum    bool
+		want        time.Duration
+	}{
+		{head: 5, final: 1, want: 5 * time.Second},
+		{after: 3 * time.Second, head: 8, final: 4, want: 5 * time.Second},
+		{after: time.Second, head: 9, final: 5, want: 7 * time.Second},
+		{after: time.Hour, head: 9, final: 5, noQuorum: true, want: 7 * time.Second},
+		{after: time.Hour, head: 12, final: 9, want: 7 * time.Second},
+		{after: time.Hour, head: 12, final: 12, want: minQueueTime + (4*time.Second+maxLag)/2},
+	} {
+		now = now.Add(step.after)
+		s.HeadHeight, s.Status.FinalHeight, s.Unsettled = step.head, step.final, step.head > step.final
+		l.follow(s, !step.noQuorum, now)
+
+		if got := l.window(s); got != step.want {
+			t.Errorf("step %d: %s, and not %s", i, got, step.want)
+		}
 	}
 }
 

@@ -31,6 +31,7 @@ type watch struct {
 	names    map[key.Public]string
 	namesOf  object.Hash // the block of the Directory that they are from
 	roll     *roll
+	lag      lag
 	progress time.Time // when something has last become final, or nothing has waited
 }
 
@@ -88,6 +89,7 @@ func (w *watch) sample(ctx context.Context, status replica.Status, answered bool
 		w.log.Warn("whom the node has met is not kept", "error", err.Error())
 	}
 
+	w.lag.follow(s, n.Ready() && !n.Waits, time.Now())
 	w.addQueue(n, out.Flow, answered)
 	return out
 }

@@ -56,7 +56,7 @@ const (
 	staleWindows = 10
 	// After a rest all is accepted for one part in burstShare of a window: the rate of a network that had little to do says
 	// nothing about what it can, and what one node rehearses in that time takes the others no more than a few times as long.
-	burstShare = 8
+	burstShare = 6
 
 	minRetryAfter  = 250 * time.Millisecond
 	haltRetryAfter = 2 * time.Second
