@@ -14,6 +14,7 @@ import (
 	"aergo/net/rpc"
 	"aergo/repo"
 	"aergo/repo/health"
+	"aergo/repo/mempool"
 	"aergo/repo/object"
 	"aergo/repo/shape"
 )
@@ -27,12 +28,15 @@ func TestHealth(t *testing.T) {
 	d := l.daemons["d0"]
 	l.wantHealth(d, http.StatusOK, health.AtRest, 0)
 
+	submitAgain := l.submitFirst(d)
+	l.wantHealth(d, http.StatusOK, health.AtRest, 0)
+
 	clone := l.clone("d0", "d0")
 	must.Do(t, errors.Join(l.daemons["d2"].Stop(t.Context()), l.daemons["d3"].Stop(t.Context())))
 	l.wantHealth(d, http.StatusServiceUnavailable, health.NoQuorum, 2)
 	l.wantLines(d.StatusURL()+"/readyz", "not ready\nstock: Waiting: too few delegates", "d2 is not there; d3 is not there")
 	l.wantLines(d.StatusURL()+"/metrics", `aergo_network_healthy{repository="stock"} 0`, `aergo_network_delegate_present{delegate="d3",repository="stock"} 0`)
-	l.wantLines(d.GatewayURL()+"/r/stock/-/network", `class="verdict red"><strong>✗ Not healthy.`, "d2 is not there", `aria-current="page">Network<`)
+	l.wantLines(d.GatewayURL()+"/r/stock/-/network", `class="health red"><strong>✗ Not healthy.`, "d2 is not there", `aria-current="page">Network<`)
 	if code, _ := get(t, d.StatusURL()+"/readyz?repository=other"); code != http.StatusNotFound {
 		t.Errorf("a network that is not there: %d", code)
 	}
@@ -49,6 +53,9 @@ func TestHealth(t *testing.T) {
 		}
 	}
 	l.wantBusyByHTTP(d)
+	if out, err := submitAgain(); err != nil || out.Receipt == nil {
+		t.Errorf("a batch that has a receipt: %+v, %v", out, err)
+	}
 
 	t.Log("who has patience is served when a delegate is back")
 	l.run("d2")
@@ -57,14 +64,40 @@ func TestHealth(t *testing.T) {
 		t.Fatalf("%+v, %v", out, err)
 	}
 	l.wantHealth(d, http.StatusOK, health.AtRest, 1)
-	l.wantLines(d.GatewayURL()+"/r/stock/-/network", `class="verdict green"><strong>✓ Healthy.`)
-	l.wantLines(d.StatusURL()+"/metrics", `aergo_network_receipts_total{outcome="kept",repository="stock"} 1`,
-		`aergo_network_stage_runs_total{repository="stock",stage="store"} 1`, `aergo_network_queue_transactions{repository="stock"} 0`)
+	l.wantLines(d.GatewayURL()+"/r/stock/-/network", `class="health green"><strong>✓ Healthy.`)
+	l.wantLines(d.StatusURL()+"/metrics", `aergo_network_receipts_total{outcome="kept",repository="stock"} 2`,
+		`aergo_network_stage_runs_total{repository="stock",stage="store"} 2`, `aergo_network_queue_transactions{repository="stock"} 0`)
 	for _, want := range []string{`level=WARN msg="network is not healthy" repository=stock state=no-quorum`, `msg="network is healthy again"`} {
 		if !strings.Contains(l.log.String(), want) {
 			t.Errorf("the log lacks %s", want)
 		}
 	}
+}
+
+// submitFirst has a row become final, and returns what submits its batch again.
+func (l *league) submitFirst(d *Daemon) func() (repo.Submitted, error) {
+	t, ctx, to := l.t, l.t.Context(), served{d, "stock"}
+	t.Helper()
+
+	var s repo.Submission
+	must.Do(t, d.repositories.Use(ctx, "stock", func(r *repo.Repo) error {
+		ledger, err := r.Inside().Ledger(ctx)
+		must.Do(t, err)
+		on, err := mempool.GroundOf(ctx, r.Inside(), "master")
+		must.Do(t, err)
+
+		in := strings.NewReader(strings.Replace(aRow, "late", "early", 1))
+		s, err = mempool.SignLines(ctx, r.Inside(), ledger, on, in, repo.SubmitRequest{Branch: "master"}, &repo.SubmittedLines{})
+		return err
+	}))
+
+	must.Do(t, mempool.Retry(ctx, time.Hour, nil, func() error {
+		_, err := to.Submit(ctx, s)
+		return err
+	}))
+	_, err := to.Submission(ctx, "master", object.Sum(s.Batch), repo.UntilFinal)
+	must.Do(t, err)
+	return func() (repo.Submitted, error) { return to.Submit(ctx, s) }
 }
 
 // wantHealth waits until the route of a network has a state, with so many delegates away, and /readyz a status.

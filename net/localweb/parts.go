@@ -14,13 +14,13 @@ import (
 func (s *Server) parts() []gateway.Part {
 	return []gateway.Part{
 		sheets.Part(sheets.Options{As: s.asOwner, Local: true}),
-		networkpage.Part(network),
+		networkpage.Part(s.network),
 	}
 }
 
-// network asks through the door of commands, which reaches the daemon of a node.
-func network(v gateway.Visit) (n repo.NetworkInfo, err error) {
-	err = v.Edit(func(r repo.Door) error {
+// network asks through the door of commands, which reaches the daemon of a node. It changes nothing, so guests may.
+func (s *Server) network(v gateway.Visit) (n repo.NetworkInfo, err error) {
+	err = s.edit(v.Context(), v.Name(), func(r repo.Door) error {
 		n, err = r.Network(v.Context())
 		return err
 	})

@@ -14,7 +14,7 @@ import (
 	"aergo/repo/shape"
 )
 
-//go:embed network.html network.css
+//go:embed network.html network.css network.js
 var files embed.FS
 
 // Ask returns where the network of the visited repository stands.
@@ -73,7 +73,7 @@ func (ask Ask) page(v gateway.Visit) (gateway.Answer, error) {
 	}
 
 	shown := health.NotableBranches(n.Branches)
-	return v.Render(gateway.Page{Template: "network", Title: "Network", Main: view{
+	return v.Render(gateway.Page{Template: "network", Title: "Network", Fetches: true, Main: view{
 		NetworkInfo: n, Verdict: health.Of(n), Nodes: health.Nodes(n), Shown: shown, MoreBranches: uint64(len(n.Branches) - len(shown)),
 		SlotLength: time.Duration(n.Settings.SlotMillis) * time.Millisecond,
 	}})

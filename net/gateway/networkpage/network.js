@@ -1,0 +1,38 @@
+// Keeps the page Network up to date. A page that is left open must not stay green when its daemon is gone.
+"use strict";
+(() => {
+  const everyMillis = 2000;
+  const patienceMillis = 8000;
+
+  // Only what has changed is replaced, so that focus and selection stay, and screen readers repeat nothing.
+  function show(page) {
+    for (const id of ["verdict", "findings", "nodes", "branches", "work"]) {
+      const old = document.getElementById(id);
+      const fresh = page.getElementById(id);
+      old.className = fresh.className;
+      if (old.innerHTML !== fresh.innerHTML) old.replaceChildren(...fresh.childNodes);
+    }
+  }
+
+  function showSilence() {
+    const verdict = document.getElementById("verdict");
+    const words = "✗ Not known. This page gets no answer any more, and what follows is out of date.";
+    verdict.className = "health red";
+    if (verdict.textContent !== words) verdict.textContent = words;
+  }
+
+  async function renew() {
+    try {
+      if (!document.hidden) {
+        const answer = await fetch(location.href, { cache: "no-store", signal: AbortSignal.timeout(patienceMillis) });
+        if (answer.ok) show(new DOMParser().parseFromString(await answer.text(), "text/html"));
+        else showSilence();
+      }
+    } catch {
+      showSilence();
+    }
+    setTimeout(renew, everyMillis);
+  }
+
+  setTimeout(renew, everyMillis);
+})();
