@@ -145,7 +145,7 @@ func house() []room {
 		{path: "cmd/aergo/demo"},
 		{path: "cmd/aergo/habit"},
 		{path: "cmd/aergo/ui", below: []string{"repo/words"}, outside: []string{lipgloss, ansi, term, termenv}},
-		{path: "net/localweb", below: []string{"net/sheets", "repo/plumbing", "net/gateway/networkpage", "net/gateway", "repo", "repo/ref", "repo/object"}, tests: []string{"repo/sheet", "repo/key", chromedp}},
+		{path: "net/localweb", below: []string{"net/sheets", "repo/plumbing", "net/gateway/networkpage", "net/gateway", "repo", "repo/ref", "repo/object"}, tests: []string{"repo/sheet", "repo/key", "repo/durable", chromedp}},
 		{
 			path:  "net/localnet",
 			below: []string{"net/daemon", "repo/local", "net/rpc", "net/peer", "consensus/directory", "repo", "repo/key", "testdata/multicodec"},
