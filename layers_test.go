@@ -55,6 +55,9 @@ const (
 	excelize  = "github.com/xuri/excelize/v2"
 	parquet   = "github.com/parquet-go/parquet-go"
 	pgx       = "github.com/jackc/pgx/v5"
+	openid    = "github.com/coreos/go-oidc/v3"
+	oauth2    = "golang.org/x/oauth2"
+	ldap      = "github.com/go-ldap/ldap/v3"
 	minio     = "github.com/minio/minio-go/v7"
 )
 
@@ -65,7 +68,7 @@ func house() []room {
 			// The program: its tree of commands, and nothing of what they do.
 			path: "cmd/aergo",
 			below: []string{
-				"cmd/aergo/drafts", "cmd/aergo/habit", "cmd/aergo/care", "cmd/aergo/contracts", "cmd/aergo/files", "cmd/aergo/history", "cmd/aergo/merges", "cmd/aergo/share", "cmd/aergo/tables", "cmd/aergo/sqlcommand", "cmd/aergo/network", "cmd/aergo/cli", "cmd/aergo/ui", "cmd/aergo/demo", "net/problem", "repo",
+				"cmd/aergo/staff", "cmd/aergo/drafts", "cmd/aergo/habit", "cmd/aergo/care", "cmd/aergo/contracts", "cmd/aergo/files", "cmd/aergo/history", "cmd/aergo/merges", "cmd/aergo/share", "cmd/aergo/tables", "cmd/aergo/sqlcommand", "cmd/aergo/network", "cmd/aergo/cli", "cmd/aergo/ui", "cmd/aergo/demo", "net/problem", "repo",
 				"testdata/multicodec",
 			},
 			outside: []string{cobra, pflag},
@@ -125,11 +128,12 @@ func house() []room {
 		{
 			path: "cmd/aergo/network",
 			below: []string{
-				"net/schedule", "repo/health", "net/daemon/setting", "repo/folder",
+				"cmd/aergo/staff", "net/schedule", "repo/health", "net/daemon/setting", "repo/folder",
 				"cmd/aergo/cli", "cmd/aergo/ui", "net/localnet", "net/localweb", "net/daemon", "repo/local", "net/peer", "repo/shape", "repo", "consensus/lightclient", "consensus/directory", "contract/table/format", "repo/ref", "repo/key", "repo/state/key", "repo/object",
 			},
 			outside: []string{cobra},
 		},
+		{path: "cmd/aergo/staff", below: []string{"cmd/aergo/cli", "cmd/aergo/ui", "net/people", "net/people/follow"}, outside: []string{cobra}},
 		{
 			// The door's own words: the command line names what lies below it, and does nothing
 			// with it but through the door.
@@ -152,9 +156,9 @@ func house() []room {
 		},
 		{
 			path:    "net/daemon",
-			below:   []string{"net/gateway/cors", "repo/filetable", "net/creation", "net/schedule", "net/sheets", "net/tunnel", "net/monitor", "net/gateway/networkpage", "repo/health", "net/daemon/service", "net/daemon/setting", "net/postgres", "net/postgres/database", "repo/edit", "repo/mempool", "repo/folder", "net/gateway", "net/rpc", "net/replica", "net/gossip", "net/problem", "net/peer", "net/transfer", "consensus/directory", "repo/shape", "repo/replicated", "repo", "repo/maintain", "repo/govern", "repo/erasure", "repo/key", "repo/lock", "repo/ref", "repo/durable", "repo/object"},
+			below:   []string{"net/people", "net/people/reception", "net/gateway/cors", "repo/filetable", "net/creation", "net/schedule", "net/sheets", "net/tunnel", "net/monitor", "net/gateway/networkpage", "repo/health", "net/daemon/service", "net/daemon/setting", "net/postgres", "net/postgres/database", "repo/edit", "repo/mempool", "repo/folder", "net/gateway", "net/rpc", "net/replica", "net/gossip", "net/problem", "net/peer", "net/transfer", "consensus/directory", "repo/shape", "repo/replicated", "repo", "repo/maintain", "repo/govern", "repo/erasure", "repo/key", "repo/lock", "repo/ref", "repo/durable", "repo/object"},
 			outside: []string{billy, metrics},
-			tests:   []string{"repo/filetable", "repo/sqledit", "repo/plumbing", "branch", "contract/table", "contract/value", "repo/state/key", pgx},
+			tests:   []string{"net/people/follow", "repo/filetable", "repo/sqledit", "repo/plumbing", "branch", "contract/table", "contract/value", "repo/state/key", pgx},
 		},
 		{
 			path:  "net/gateway/networkpage",
@@ -166,6 +170,11 @@ func house() []room {
 			outside: []string{billy, metrics},
 		},
 		{path: "net/sheets", below: []string{"net/daemon/service", "net/daemon/setting", "net/gateway", "repo/sheet", "repo", "repo/plumbing", "repo/ref", "repo/object"}},
+		{path: "net/people/reception", below: []string{"consensus/directory", "net/daemon/service", "net/daemon/setting", "net/gateway", "net/people", "net/people/ldap", "net/people/follow", "net/people/oidc", "repo", "repo/govern", "repo/key", "repo/object"}},
+		{path: "net/people/follow", below: []string{"consensus/directory", "net/daemon/service", "net/people", "repo", "repo/govern", "repo/key", "repo/lock", "repo/object"}},
+		{path: "net/people/oidc", below: []string{"net/people"}, outside: []string{openid, oauth2}},
+		{path: "net/people/ldap", below: []string{"net/people"}, outside: []string{ldap}},
+		{path: "net/people", below: []string{"consensus/directory", "net/problem", "repo", "repo/durable", "repo/key", "repo/lock", "repo/object"}},
 		{
 			path:    "net/creation",
 			below:   []string{"net/daemon/service", "net/daemon/setting", "net/gateway", "net/transfer", "repo", "repo/remote", "repo/contents", "consensus/directory", "repo/ref", "repo/key", "repo/object"},
@@ -179,7 +188,7 @@ func house() []room {
 			},
 			outside: []string{billy},
 		},
-		{path: "net/daemon/service", below: []string{"net/gateway", "net/daemon/setting", "repo", "repo/object"}, outside: []string{billy}},
+		{path: "net/daemon/service", below: []string{"repo/key", "net/gateway", "net/daemon/setting", "repo", "repo/object"}, outside: []string{billy}},
 		{path: "net/daemon/setting", below: []string{"net/problem"}, outside: []string{toml}},
 		{
 			// The one call by which programs, the command line among them, open a repository: it goes
@@ -685,6 +694,7 @@ func testRooms() []room {
 		{path: "internal/test/faultfs", outside: []string{billy}},
 		{path: "internal/test/chromium", outside: []string{chromedp}},
 		{path: "internal/test/objectstore", below: []string{"internal/test/loopback", "internal/test/must"}},
+		{path: "internal/test/accounts", below: []string{"internal/test/must"}, outside: []string{ldap, "github.com/go-asn1-ber/asn1-ber", "github.com/go-jose/go-jose/v4"}},
 		{path: "internal/test/loopback", below: []string{"internal/test/must"}},
 		{path: "internal/test/must"},
 		{path: "internal/test/oracle"}, // the standard library only

@@ -16,6 +16,7 @@ import (
 	"aergo/cmd/aergo/network"
 	"aergo/cmd/aergo/share"
 	"aergo/cmd/aergo/sqlcommand"
+	"aergo/cmd/aergo/staff"
 	"aergo/cmd/aergo/tables"
 )
 
@@ -37,7 +38,7 @@ Change:    put  incr  del  add  import  file  schema  contract  call  commit
 Take back: undo  restore  reset  stash  revert
 Branch:    branch  tag  checkout  merge  excluded  resolve  cherry-pick
 Share:     share  clone  create  remote  fetch  pull  push  sync  submit
-Serve:     daemon  directory  network
+Serve:     daemon  directory  people  network
 Care:      doctor  fsck  backup  bundle  verify  gc  prove  checkpoint
 
 aergo help COMMAND tells more, aergo help from-git what git's words are here;
@@ -167,6 +168,7 @@ func makers(a *cli.App) []maker {
 		{"submit", groupShare, s.Submit},
 		{"daemon", groupShare, n.Daemon},
 		{"directory", groupShare, n.Directory},
+		{"people", groupShare, func() *cobra.Command { return staff.Command(a, n.DaemonRoot) }},
 		{"network", groupShare, n.Network},
 		{"verify", groupCare, k.Verify},
 		{"fsck", groupCare, k.Fsck},

@@ -13,7 +13,9 @@ import (
 	"sync/atomic"
 	"time"
 
+	"aergo/net/daemon/service"
 	"aergo/net/peer"
+	"aergo/net/people/reception"
 	"aergo/net/problem"
 	"aergo/net/rpc"
 	"aergo/net/transfer"
@@ -69,6 +71,8 @@ type Daemon struct {
 	gateway      *web
 	postgres     atomic.Pointer[sqlPort] // which metrics may ask for while it starts
 	hosting      *hosting
+	people       *reception.Service
+	present      present
 	unlock       func()
 
 	ready   atomic.Bool
@@ -97,6 +101,9 @@ func Start(ctx context.Context, opts Options) (*Daemon, error) {
 	d.repositories = NewRepositories(opts.Settings.Root, opts.Settings.OpenRepositories, d.opts.Repository)
 	d.repositories.tend = d.seal
 	d.hosting = newHosting(d)
+	d.people = service.Find[*reception.Service](opts.Settings.Services)
+	d.opts.Access = peopleFirst{d, opts.Access}
+	d.hosting.Go(d.cutOffLeft)
 	err = ctx.Err()
 	if err == nil {
 		err = d.start()
@@ -241,6 +248,8 @@ func (d *Daemon) converse(ctx context.Context, from peer.ID, stream peer.Stream)
 	defer d.talking.Add(-1)
 	w := d.watch(stream)
 	defer d.unwatch(w)
+	ctx, leave := d.enterStream(withPeer(ctx, from), stream)
+	defer leave()
 	defer func() {
 		if bug := recover(); bug != nil {
 			d.metrics.panics.Inc()
@@ -251,7 +260,7 @@ func (d *Daemon) converse(ctx context.Context, from peer.ID, stream peer.Stream)
 			}
 		}
 	}()
-	_ = d.transfers.Serve(withStream(withPeer(ctx, from), w), w, string(from)) // report has been told
+	_ = d.transfers.Serve(withStream(ctx, w), w, string(from)) // report has been told
 }
 
 func (d *Daemon) report(r transfer.Report) {

@@ -46,8 +46,10 @@ type guest struct {
 // connect finds the database of a login. To who may not read a repository, it does not exist.
 func (all *databases) connect(ctx context.Context, login postgres.Login) (*database.Database, error) {
 	g := &guest{databases: all, token: login.Password}
+	stay, leave := all.d.present.enter(ctx, func() { login.End(errToken) })
+	context.AfterFunc(ctx, leave)
 	var err error
-	if g.who, err = g.identify(); err != nil {
+	if g.who, err = g.identify(stay); err != nil {
 		return nil, err
 	}
 
@@ -78,14 +80,16 @@ func noDatabase(name string) error {
 	return problem.WithHint(hint, fmt.Errorf("database %.80q: %w", name, repo.ErrNoRepository))
 }
 
+var errToken = problem.WithHint("the password is a token, which the operator makes: aergo daemon token NAME", postgres.ErrPassword)
+
 // identify returns who the token stands for now.
-func (g *guest) identify() (object.Identity, error) {
+func (g *guest) identify(ctx context.Context) (object.Identity, error) {
 	if g.token == "" {
 		return object.Identity{}, nil
 	}
-	who, known, err := TokensOf(g.d.opts.Settings.Root).Find(g.token)
-	if err == nil && !known {
-		err = problem.WithHint("the password is a token, which the operator makes: aergo daemon token NAME", postgres.ErrPassword)
+	who, err := g.d.authenticate(ctx, g.token)
+	if errors.Is(err, gateway.ErrBadToken) {
+		err = errToken
 	}
 	return who, err
 }
@@ -96,7 +100,7 @@ func (g *guest) allow(ctx context.Context, r *repo.Repo, verb transfer.Verb, bra
 
 // mayRead fails if the token has been revoked, or the right to read taken away.
 func (g *guest) mayRead(ctx context.Context, r *repo.Repo) error {
-	if _, err := g.identify(); err != nil {
+	if _, err := g.identify(ctx); err != nil {
 		return err
 	}
 	err := g.allow(ctx, r, transfer.Read, "")
@@ -155,7 +159,7 @@ func (g *guest) May(ctx context.Context, r *repo.Repo, branch ref.Name) error {
 	if g.token == "" {
 		return database.ReadOnly("connect with your name, and a token for the password", "it has no token")
 	}
-	if _, err := g.identify(); err != nil {
+	if _, err := g.identify(ctx); err != nil {
 		return err
 	}
 	if err := g.allow(ctx, r, transfer.Write, branch); errors.Is(err, transfer.ErrDenied) {

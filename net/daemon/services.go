@@ -3,6 +3,7 @@ package daemon
 import (
 	"aergo/net/creation"
 	"aergo/net/daemon/service"
+	"aergo/net/people/reception"
 	"aergo/net/schedule"
 	"aergo/net/sheets"
 )
@@ -10,6 +11,7 @@ import (
 // services returns new ones of all services, in the order in which they start.
 func services() []service.Service {
 	return []service.Service{
+		reception.New(), // first: the others act for its people
 		sheets.Service{},
 		&creation.Service{},
 		&schedule.Service{},

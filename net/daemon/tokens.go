@@ -85,13 +85,18 @@ func (t Tokens) Add(identity object.Identity) (token string, err error) {
 
 // Revoke removes all tokens of an identity, by its name, and returns how many there were.
 func (t Tokens) Revoke(name string) (gone int, err error) {
+	return t.remove(func(who object.Identity) bool { return who.Name == name })
+}
+
+// remove removes the tokens of the identities that are meant.
+func (t Tokens) remove(meant func(object.Identity) bool) (gone int, err error) {
 	all, err := t.read()
 	if err != nil {
 		return 0, err
 	}
 	var left strings.Builder
 	for _, line := range all {
-		if line.identity.Name == name {
+		if meant(line.identity) {
 			gone++
 			continue
 		}

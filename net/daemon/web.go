@@ -92,12 +92,16 @@ func (d *Daemon) startGateway(at string) (*web, error) {
 		}
 	}
 	d.tunnel = d.newTunnel()
+	opts.Session = d.session
 	opts.Aside = d.tunnel.Answer
 	g, err := gateway.New(opts)
 	if err != nil {
 		return nil, err
 	}
-	return d.startWeb("gateway", at, g.Server())
+
+	server := g.Server()
+	server.Handler = d.present.handler(server.Handler)
+	return d.startWeb("gateway", at, server)
 }
 
 func (d *Daemon) reportRequest(r gateway.Report) {
@@ -150,12 +154,8 @@ func (d showing) Submission(ctx context.Context, name ref.Name, batch object.Has
 }
 
 // Authenticate implements gateway.Access.
-func (s shown) Authenticate(_ context.Context, token string) (object.Identity, error) {
-	who, known, err := TokensOf(s.d.opts.Settings.Root).Find(token)
-	if err == nil && !known {
-		err = gateway.ErrBadToken
-	}
-	return who, err
+func (s shown) Authenticate(ctx context.Context, token string) (object.Identity, error) {
+	return s.d.authenticate(ctx, token)
 }
 
 // Allow implements gateway.Access.

@@ -9,7 +9,6 @@ import (
 	"aergo/net/problem"
 	"aergo/repo"
 	"aergo/repo/filetable"
-	"aergo/repo/key"
 	"aergo/repo/object"
 	"aergo/repo/ref"
 )
@@ -51,8 +50,7 @@ func (d *Daemon) optionsAs(ctx context.Context, who object.Identity, repository,
 		return opts, err
 	}
 
-	private, err := opts.Keys.Load(ctx, who.Name)
-	if err != nil || private.Public() != key.Public(who.Key) {
+	if opts.Keys, err = d.keysFor(ctx, who, opts.Keys); err != nil {
 		err := fmt.Errorf("%s as %s: %w: the daemon has no key to sign with", verb, who.Name, repo.ErrNotPermitted)
 		return opts, problem.WithHint("sign it yourself: aergo submit, with the address of the daemon", err)
 	}

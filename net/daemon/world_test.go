@@ -26,6 +26,8 @@ type world struct {
 	root string
 	ring *key.Keyring
 	log  *logged
+
+	edition *uint64 // of new repositories; nil is the newest
 }
 
 // logged is what a daemon has logged.
@@ -59,7 +61,7 @@ func newWorld(t testing.TB) *world {
 }
 
 func (w *world) options(folder string) (repo.Options, error) {
-	return repo.Options{Keys: w.ring, Identity: "ada", Who: "ada", Workers: 2, Lock: lock.NewFile(filepath.Join(folder, "lock"), "test")}, nil
+	return repo.Options{Keys: w.ring, Identity: "ada", Who: "ada", Workers: 2, Edition: w.edition, Lock: lock.NewFile(filepath.Join(folder, "lock"), "test")}, nil
 }
 
 // init makes a repository with a row.

@@ -23,6 +23,7 @@ var ErrPassword = errors.New("the password is not known")
 type Login struct {
 	Password string // empty for Anybody
 	Database string
+	End      func(why error) // ends the connection, at any time; the client is told why
 }
 
 // Options are what a server gets from outside.

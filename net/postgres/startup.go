@@ -43,7 +43,7 @@ func (v *Server) serve(ctx context.Context, conn net.Conn) {
 	defer v.leave(s)
 
 	began := time.Now()
-	err := s.arrive()
+	err := s.arrive(end)
 	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
 		return // a request to cancel, or psql, which leaves to ask for the password
 	}
@@ -57,7 +57,7 @@ func (v *Server) serve(ctx context.Context, conn net.Conn) {
 }
 
 // arrive takes a client from its first message to where it may send statements.
-func (s *session) arrive() error {
+func (s *session) arrive(end context.CancelCauseFunc) error {
 	defer s.server.arrived(s.conn)
 	if err := s.conn.SetReadDeadline(time.Now().Add(loginTime)); err != nil {
 		return err
@@ -68,7 +68,7 @@ func (s *session) arrive() error {
 	}
 
 	s.name = cmp.Or(hello.Parameters["database"], hello.Parameters["user"])
-	login := Login{Database: s.name}
+	login := Login{Database: s.name, End: end}
 	if hello.Parameters["user"] != Anybody {
 		if login.Password, err = s.password(); err != nil {
 			return err

@@ -6,7 +6,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"aergo/cmd/aergo/cli"
+	"aergo/cmd/aergo/staff"
 	"aergo/net/daemon"
+	"aergo/repo/key"
 	"aergo/repo/object"
 )
 
@@ -28,23 +30,20 @@ what that one may. The key is that of the identity of this name among yours unle
 given. The token is printed once; the daemon keeps its hash. --revoke ends all tokens of NAME.
 
 A client of Postgres gives the token as its password. It can change rows if NAME may write, and the
-key of NAME is among yours, so that the daemon can sign with it. aergo directory key NAME makes one.`,
+key of NAME is among yours, so that the daemon can sign with it. aergo directory key NAME makes one.
+
+The host's people have tokens of their own, which --revoke leaves: see aergo people token.`,
 		Example: "  aergo daemon token ben --key 4f0c... --root /srv/ledgers\n  aergo daemon token ben --revoke",
 		Args:    cli.Wants(1, 1),
 		RunE: func(c *cobra.Command, args []string) error {
-			options := map[string][]string{}
-			if root != "" {
-				options["root"] = []string{root}
-			}
-			settings, _, err := a.daemonSettings(config, options)
+			at, err := a.DaemonRoot(config, root)
 			if err != nil {
 				return err
 			}
-			tokens := daemon.TokensOf(settings.Root)
 			if revoke {
-				return a.revokeTokens(tokens, args[0])
+				return a.revokeTokens(c.Context(), at, args[0])
 			}
-			return a.addToken(c.Context(), tokens, args[0], publicKey)
+			return a.addToken(c.Context(), at, args[0], publicKey)
 		},
 	}
 	c.Flags().StringVar(&publicKey, "key", "", "public `KEY` of the identity, as aergo directory key prints it")
@@ -54,7 +53,26 @@ key of NAME is among yours, so that the daemon can sign with it. aergo directory
 	return c
 }
 
-func (a Commands) addToken(ctx context.Context, tokens daemon.Tokens, name, publicKey string) error {
+// DaemonRoot returns the absolute path of a daemon's root by the options --config and --root, which may be empty.
+func (a Commands) DaemonRoot(config, root string) (string, error) {
+	options := map[string][]string{}
+	if root != "" {
+		options["root"] = []string{root}
+	}
+	settings, _, err := a.daemonSettings(config, options)
+	return settings.Root, err
+}
+
+// record notes among the changes of a host's people what has happened to an identity.
+func (a Commands) record(ctx context.Context, root, name, words string) error {
+	book, by, err := staff.Open(a.App, root)
+	if err != nil {
+		return err
+	}
+	return book.Record(ctx, by, name, words)
+}
+
+func (a Commands) addToken(ctx context.Context, root, name, publicKey string) error {
 	identity := object.Identity{Name: name}
 	var err error
 	if publicKey != "" {
@@ -65,7 +83,10 @@ func (a Commands) addToken(ctx context.Context, tokens daemon.Tokens, name, publ
 	if err != nil {
 		return err
 	}
-	token, err := tokens.Add(identity)
+	token, err := daemon.TokensOf(root).Add(identity)
+	if err == nil {
+		err = a.record(ctx, root, name, "gets a token for the key "+key.Public(identity.Key).Short())
+	}
 	if err != nil {
 		return err
 	}
@@ -76,8 +97,11 @@ func (a Commands) addToken(ctx context.Context, tokens daemon.Tokens, name, publ
 	return a.UI.Printf("%s\n", token)
 }
 
-func (a Commands) revokeTokens(tokens daemon.Tokens, name string) error {
-	gone, err := tokens.Revoke(name)
+func (a Commands) revokeTokens(ctx context.Context, root, name string) error {
+	gone, err := daemon.TokensOf(root).Revoke(name)
+	if err == nil && gone > 0 {
+		err = a.record(ctx, root, name, "loses all tokens that aergo daemon token has made")
+	}
 	if err != nil {
 		return err
 	}

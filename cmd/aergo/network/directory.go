@@ -130,10 +130,11 @@ func newDirectoryGrant(a Commands) *cobra.Command {
 	var message string
 	c := &cobra.Command{
 		Use: "grant WHO PERMISSION [BRANCHES]", Short: "Grant a permission on branches, or take it back with none",
-		Long: `Grant a permission on branches. WHO is the name of an identity, role:NAME for a role, or anyone.
+		Long: `Grant a permission on branches. WHO is the name of an identity, @NAME or role:NAME for a team or
+role, or anyone. A daemon lists the members of its teams in the Directory by itself: aergo people.
 PERMISSION is read, propose, write or admin; none takes back what was granted on the same
 branches. BRANCHES is a pattern with * and ?; without it, all branches are meant.`,
-		Example: "  aergo directory grant role:jobs write\n  aergo directory grant ben write 'release-*'\n  aergo directory grant anyone none",
+		Example: "  aergo directory grant @finance write\n  aergo directory grant ben write 'release-*'\n  aergo directory grant anyone none",
 		Args:    cli.Wants(2, 3),
 		RunE: func(c *cobra.Command, args []string) error {
 			pattern := "*"
@@ -148,7 +149,12 @@ branches. BRANCHES is a pattern with * and ?; without it, all branches are meant
 			if g.May == directory.None {
 				done = "Nothing is granted to " + g.Subject + " on " + g.Pattern + " any more"
 			}
-			return a.changeDirectory(c.Context(), repo.DirectoryChange{Changes: []directory.Change{{Grant: &g}}, Message: message}, done)
+			return a.withDirectory(c.Context(), func(r governed) error {
+				if g.Subject, err = subjectOf(c.Context(), r, g.Subject); err != nil {
+					return err
+				}
+				return a.changeDirectoryOf(c.Context(), r, repo.DirectoryChange{Changes: []directory.Change{{Grant: &g}}, Message: message}, done)
+			})
 		},
 	}
 	c.Flags().StringVarP(&message, "message", "m", "", "`MESSAGE` of the change")

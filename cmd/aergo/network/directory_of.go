@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -46,6 +48,20 @@ func (a Commands) withDirectory(ctx context.Context, fn func(d governed) error) 
 		defer func() { err = errors.Join(err, d.Close()) }()
 		return fn(d)
 	})
+}
+
+// subjectOf returns what the Directory calls whom a grant is typed for. @NAME is a role, unless an identity is called so.
+func subjectOf(ctx context.Context, r governed, typed string) (string, error) {
+	team, isTeam := strings.CutPrefix(typed, "@")
+	if !isTeam {
+		return typed, nil
+	}
+
+	d, err := r.Directory(ctx)
+	if slices.ContainsFunc(d.Identities, func(i directory.Identity) bool { return i.Name == typed }) {
+		return typed, err
+	}
+	return directory.RolePrefix + team, err
 }
 
 // ofClone tells who asks for a network in a clone, which its owner runs alone, where the network is.

@@ -13,6 +13,7 @@ import (
 	"aergo/net/daemon/setting"
 	"aergo/net/gateway"
 	"aergo/repo"
+	"aergo/repo/key"
 	"aergo/repo/object"
 )
 
@@ -38,12 +39,19 @@ type Host interface {
 	Folder(name string) (string, error)
 	// Services returns all services of the daemon, in the order of their start.
 	Services() []Service
+	// Keys returns the keys of the daemon's user.
+	Keys() (*key.Keyring, error)
 
 	// Names returns the names of all repositories, sorted.
 	Names() ([]string, error)
 	// Use runs fn with a repository, which acts as its owner. It checks no rights. The error wraps repo.ErrNoRepository if
 	// there is none of this name.
 	Use(ctx context.Context, repository string, fn func(*repo.Repo) error) error
+	// Peek is Use for who goes through all repositories: it does not push out those that others keep open.
+	Peek(ctx context.Context, repository string, fn func(*repo.Repo) error) error
+	// Govern changes a repository's Directory, by its delegates if it has any. who signs, as with UseAs; the zero identity is
+	// the owner, or in a network the daemon's own.
+	Govern(ctx context.Context, who object.Identity, repository string, req repo.DirectoryChange) (repo.DirectoryChanged, error)
 	// UseAs is Use with a repository that signs as somebody, and records the verb in its log of operations. It checks no
 	// rights. The error wraps repo.ErrNotPermitted if the daemon does not hold that key.
 	UseAs(ctx context.Context, who object.Identity, repository, verb string, fn func(*repo.Repo) error) error

@@ -1,0 +1,179 @@
+package daemon
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"path/filepath"
+	"slices"
+
+	"aergo/net/gateway"
+	"aergo/net/people"
+	"aergo/net/transfer"
+	"aergo/repo"
+	"aergo/repo/key"
+	"aergo/repo/object"
+)
+
+// The host's people, as far as the daemon's doors have to do with them. net/people/reception has the rest.
+
+// peopleFirst is an Access that asks the host's people before another one.
+type peopleFirst struct {
+	d    *Daemon
+	then Access
+}
+
+// Allow implements Access.
+func (a peopleFirst) Allow(ctx context.Context, r *repo.Repo, req Request) error {
+	if err := a.d.people.Follower().Admit(ctx, req.Repository, r, req.Who, req.Verb == transfer.Write); err != nil {
+		return denied(err)
+	}
+	return a.then.Allow(ctx, r, req)
+}
+
+// bearerOf returns who a token stands for: one of the people, or an identity that the operator has made a token for.
+// The error wraps gateway.ErrBadToken if it is nobody.
+func (d *Daemon) bearerOf(token string) (object.Identity, error) {
+	book := d.people.Book()
+	p, err := book.WithToken(token)
+	if err != nil {
+		return object.Identity{}, err
+	}
+	if p != nil {
+		return p.Identity(), nil
+	}
+
+	who, known, err := TokensOf(d.opts.Settings.Root).Find(token)
+	if err == nil && known {
+		p, err = book.Named(who.Name)
+	}
+	if err == nil && (!known || p != nil && p.Left || d.isRevoked(who.Key)) {
+		err = gateway.ErrBadToken
+	}
+	return who, err
+}
+
+// isRevoked says whether a key was that of one of the people, and is no more. If the book cannot be read, all are.
+func (d *Daemon) isRevoked(k key.Public) bool {
+	p, err := d.people.Book().WithKey(k)
+	return err != nil || p != nil && !p.Has(k)
+}
+
+// authenticate is bearerOf for a request or a connection, which is cut when the token ends.
+func (d *Daemon) authenticate(ctx context.Context, token string) (object.Identity, error) {
+	who, err := d.bearerOf(token)
+	if err == nil {
+		d.present.watch(ctx, func() bool {
+			_, err := d.bearerOf(token)
+			return err == nil
+		})
+	}
+	return who, err
+}
+
+// session returns who has signed in with the browser of a request, which is cut when the session ends.
+func (d *Daemon) session(r *http.Request) (object.Identity, error) {
+	p, err := d.people.Session(r)
+	if p == nil {
+		return object.Identity{}, err
+	}
+
+	cookies := &http.Request{Header: http.Header{"Cookie": slices.Clone(r.Header["Cookie"])}}
+	d.present.watch(r.Context(), func() bool {
+		p, _ := d.people.Session(cookies)
+		return p != nil
+	})
+	return p.Identity(), nil
+}
+
+// dropTokensOfLeft removes the tokens that the operator has made for those who have left, so that none counts again when
+// its person is restored.
+func (d *Daemon) dropTokensOfLeft() {
+	_, err := TokensOf(d.opts.Settings.Root).remove(func(who object.Identity) bool {
+		p, _ := d.people.Book().Named(who.Name)
+		return p != nil && p.Left
+	})
+	if err != nil {
+		d.log.Error("tokens", "error", err.Error())
+	}
+}
+
+// keysFor returns keys among which is that of an identity. The error wraps key.ErrNoKey if the daemon does not hold it.
+func (d *Daemon) keysFor(ctx context.Context, who object.Identity, own *key.Keyring) (*key.Keyring, error) {
+	p, err := d.people.Book().WithKey(who.Key)
+	if err != nil {
+		return nil, err
+	}
+	if isKept(p, who) {
+		private, err := d.people.Book().PrivateKey(ctx, p)
+		return own.With(who.Name, private), err
+	}
+
+	private, err := own.Load(ctx, who.Name)
+	if err == nil && (private.Public() != key.Public(who.Key) || p != nil && !p.Has(who.Key)) {
+		err = fmt.Errorf("key of %s: %w", who.Name, key.ErrNoKey)
+	}
+	return own, err
+}
+
+func isKept(p *people.Person, who object.Identity) bool {
+	return p != nil && p.Kept && p.Identity() == who
+}
+
+// Keys implements service.Host.
+func (h *hosting) Keys() (*key.Keyring, error) {
+	opts, err := h.d.given(filepath.Join(h.Root(), ownFolder))
+	return opts.Keys, err
+}
+
+// Peek implements service.Host.
+func (h *hosting) Peek(ctx context.Context, repository string, fn func(*repo.Repo) error) error {
+	if !slices.Contains(h.d.repositories.Open(), repository) {
+		defer h.d.repositories.closeIdle(repository)
+	}
+	return h.Use(ctx, repository, fn)
+}
+
+// closeIdle closes a repository, unless somebody uses it.
+func (r *Repositories) closeIdle(name string) {
+	r.mu.Lock()
+	o := r.open[name]
+	idle := o != nil && o.users == 0
+	if idle {
+		delete(r.open, name)
+	}
+	r.mu.Unlock()
+
+	if idle {
+		_ = o.close()
+	}
+}
+
+// Govern implements service.Host.
+func (h *hosting) Govern(ctx context.Context, who object.Identity, repository string, req repo.DirectoryChange) (out repo.DirectoryChanged, err error) {
+	isDaemon := who == object.Identity{}
+	govern := func(r *repo.Repo) error {
+		if r.IsDelegated() {
+			m := h.d.networks.await(ctx, repository)
+			if m == nil {
+				return errors.Join(repo.ErrDelegated, ctx.Err())
+			}
+			out, err = m.node.Govern(ctx, r, req)
+			return err
+		}
+
+		if isDaemon {
+			req.As = r.Inside().Config().Owner
+		}
+		out, err = r.ChangeDirectory(ctx, req)
+		return err
+	}
+
+	if isDaemon {
+		err = h.Use(ctx, repository, govern)
+	} else {
+		err = h.UseAs(ctx, who, repository, "directory", govern)
+	}
+	return out, err
+}

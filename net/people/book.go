@@ -1,0 +1,141 @@
+package people
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"io/fs"
+	"maps"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"aergo/repo/durable"
+	"aergo/repo/key"
+	"aergo/repo/lock"
+)
+
+// Options are what a book gets from outside.
+type Options struct {
+	// Own are the keys of the daemon's user. Their names are not given to whoever signs in. It may be nil.
+	Own *key.Keyring
+	// Clock tells the time; nil is the system's.
+	Clock func() time.Time
+}
+
+// Book is the people of one host. Each answer includes all changes that any process has made until then. It is safe for
+// concurrent use.
+type Book struct {
+	opts            Options
+	folder, journal string
+	kept            *key.Keyring // by the public keys, in hex
+	lock            *lock.File
+
+	mu    sync.RWMutex
+	state state
+	file  fs.FileInfo // the journal that state is from; nil as long as there is none
+	read  int64       // bytes of it
+}
+
+// Open returns the book of the host with a root. It reads and writes nothing yet.
+func Open(root string, opts Options) *Book {
+	if opts.Clock == nil {
+		opts.Clock = time.Now
+	}
+
+	folder := filepath.Join(root, ".daemon", "people")
+	return &Book{
+		opts: opts, folder: folder, journal: filepath.Join(folder, "journal"), state: newState(),
+		kept: key.NewKeyring(durable.Disk(filepath.Join(folder, "keys"))),
+		lock: lock.NewFile(filepath.Join(folder, "lock"), "aergo people"),
+	}
+}
+
+// Folder returns the path of the book's folder, which is there once the book has an entry.
+func (b *Book) Folder() string { return b.folder }
+
+func (b *Book) now() time.Time { return b.opts.Clock().UTC().Truncate(time.Second) }
+
+// look returns what fn finds in the present state.
+func look[T any](b *Book, fn func(s *state) T) (found T, err error) {
+	if err := b.refresh(); err != nil {
+		return found, err
+	}
+
+	b.mu.RLock()
+	defer b.mu.RUnlock()
+	return fn(&b.state), nil
+}
+
+// Last returns the number of the last change, 0 if there is none.
+func (b *Book) Last() (uint64, error) { return look(b, func(s *state) uint64 { return s.last }) }
+
+// IsEmpty says whether nobody is in the book, as far as it has been read.
+func (b *Book) IsEmpty() bool {
+	b.mu.RLock()
+	defer b.mu.RUnlock()
+	return len(b.state.people) == 0
+}
+
+// Named returns who has a name, in any case of its letters, and nil for nobody. That one may have left.
+func (b *Book) Named(name string) (*Person, error) {
+	return look(b, func(s *state) *Person { return s.person(name) })
+}
+
+// WithKey returns who has or had a key, and nil for nobody. Person.Has says whether it counts.
+func (b *Book) WithKey(k key.Public) (*Person, error) {
+	return look(b, func(s *state) *Person { return s.person(s.keys[k]) })
+}
+
+// WithToken returns who a token stands for now, and nil for nobody.
+func (b *Book) WithToken(token string) (*Person, error) {
+	hash := hashOf(token)
+	return look(b, func(s *state) *Person {
+		of := s.tokens[hash]
+		p := s.person(of.person)
+		if p == nil {
+			return nil
+		}
+
+		at := p.token(of.id)
+		if at < 0 || !p.Tokens[at].Until.IsZero() && !b.now().Before(p.Tokens[at].Until) {
+			return nil
+		}
+		return p
+	})
+}
+
+func hashOf(token string) string {
+	sum := sha256.Sum256([]byte(token))
+	return hex.EncodeToString(sum[:])
+}
+
+// Roll is all of the book at one moment.
+type Roll struct {
+	Last   uint64    // number of the last change
+	People []*Person // by name, those who have left among them
+	Teams  []string  // all that anybody has ever been in, ascending
+}
+
+// Roll returns everybody.
+func (b *Book) Roll() (Roll, error) {
+	roll, err := look(b, func(s *state) Roll {
+		return Roll{s.last, slices.Collect(maps.Values(s.people)), slices.Sorted(maps.Keys(s.teams))}
+	})
+	slices.SortFunc(roll.People, func(a, b *Person) int { return strings.Compare(a.Name, b.Name) })
+	return roll, err
+}
+
+// IsTeam says whether anybody has ever been in a team, as far as the book has been read.
+func (b *Book) IsTeam(name string) bool {
+	b.mu.RLock()
+	defer b.mu.RUnlock()
+	return b.state.teams[name]
+}
+
+// PrivateKey returns the key that is kept for a person. The error wraps key.ErrNoKey if there is none.
+func (b *Book) PrivateKey(ctx context.Context, p *Person) (key.Private, error) {
+	return b.kept.Load(ctx, p.Key.String())
+}

@@ -1,0 +1,104 @@
+package people
+
+import (
+	"slices"
+	"time"
+
+	"aergo/repo/key"
+	"aergo/repo/object"
+)
+
+// The teams that mean something to the host itself.
+const (
+	Everyone = "everyone"     // has all people who have not left
+	Admins   = "aergo-admins" // manages people and teams on the pages
+)
+
+// What one person can have.
+const (
+	MaxTeams    = 63 // with Everyone these are the roles that a Directory allows an identity
+	MaxMachines = 16
+	MaxTokens   = 64
+)
+
+// Person is somebody in the book, or a program. It is immutable: a change makes another one.
+type Person struct {
+	Name     string
+	Email    string
+	Accounts []string // by which the person signs in; see Account.ID
+	Invited  bool     // the next new account with this name is this person's
+	Left     bool
+
+	Key      key.Public // the daemon signs with it; zero for who has left
+	Kept     bool       // it is in the book's folder, and not among the keys of the daemon's user
+	Machines []Machine
+	Former   []key.Public // keys that count no more
+	Tokens   []Token
+
+	Joined []string // teams that an administrator has given, ascending
+	Groups []string // teams that the last sign-in has given, ascending
+
+	// Sessions changes when all sessions of the person end.
+	Sessions uint64
+}
+
+// Machine is a key that a person holds.
+type Machine struct {
+	Key   key.Public `json:"key"`
+	Label string     `json:"label"`
+	Added time.Time  `json:"added"`
+}
+
+// Token is what the book knows of a token, which is not the token itself.
+type Token struct {
+	ID    string    `json:"id"`
+	Label string    `json:"label"`
+	Added time.Time `json:"added"`
+	Until time.Time `json:"until,omitzero"`
+}
+
+// Identity returns who the person's requests act as.
+func (p *Person) Identity() object.Identity { return object.Identity{Name: p.Name, Key: p.Key} }
+
+// Teams returns the person's teams but Everyone, ascending.
+func (p *Person) Teams() []string { return set(slices.Concat(p.Joined, p.Groups)) }
+
+// In says whether the person is in a team.
+func (p *Person) In(team string) bool {
+	return !p.Left && (team == Everyone || slices.Contains(p.Joined, team) || slices.Contains(p.Groups, team))
+}
+
+// Keys returns the keys that count, the daemon's first.
+func (p *Person) Keys() []key.Public {
+	if p.Left {
+		return nil
+	}
+
+	keys := []key.Public{p.Key}
+	for _, m := range p.Machines {
+		keys = append(keys, m.Key)
+	}
+	return keys
+}
+
+// Has says whether a key is one of the person's that count.
+func (p *Person) Has(k key.Public) bool { return !p.Left && (k == p.Key || p.machine(k) >= 0) }
+
+func (p *Person) machine(k key.Public) int {
+	return slices.IndexFunc(p.Machines, func(m Machine) bool { return m.Key == k })
+}
+
+func (p *Person) token(id string) int {
+	return slices.IndexFunc(p.Tokens, func(t Token) bool { return t.ID == id })
+}
+
+// set returns names in ascending order, each once.
+func set(names []string) []string { return slices.Compact(slices.Sorted(slices.Values(names))) }
+
+// with returns a list with more elements, and leaves the list as it is: earlier Persons share it.
+func with[T any](list []T, more ...T) []T { return slices.Concat(list, more) }
+
+// without is with for taking elements out.
+func without[T any](list []T, gone func(T) bool) []T {
+	return slices.DeleteFunc(slices.Clone(list), gone)
+}

@@ -1,0 +1,139 @@
+// Package reception is the service of a daemon by which people come in: it signs them in, knows their sessions, has the
+// routes and pages that manage people, teams and grants, and keeps the repositories following the book.
+//
+// It keeps no password, and of a session nothing but the key that signs its cookie. What somebody may do with a repository
+// is for that one's Directory to say.
+package reception
+
+import (
+	"context"
+	"embed"
+	"net/http"
+
+	"aergo/net/daemon/service"
+	"aergo/net/gateway"
+	"aergo/net/people"
+	"aergo/net/people/follow"
+	"aergo/net/people/oidc"
+	"aergo/repo/key"
+)
+
+//go:embed web
+var files embed.FS
+
+// Service implements service.Service. Once it has started it is safe for concurrent use.
+type Service struct {
+	Config
+
+	host     service.Host
+	book     *people.Book
+	follower *follow.Follower
+	provider *oidc.Provider // nil for none
+	cookies  *cookies       // nil if nobody can sign in
+	guesses  guesses
+}
+
+// New returns the service with its default settings.
+func New() *Service { return &Service{Config: defaults()} }
+
+// Start implements service.Service.
+func (s *Service) Start(host service.Host) error {
+	own, err := host.Keys()
+	if err != nil {
+		return err
+	}
+	s.host, s.book = host, people.Open(host.Root(), people.Options{Own: own})
+	if _, err := s.book.Last(); err != nil {
+		return err
+	}
+
+	if s.OIDC.Issuer != "" || s.LDAP.URL != "" {
+		if err := s.startSignIn(); err != nil {
+			return err
+		}
+	}
+	host.Show(gateway.Part{Routes: append(s.peopleRoutes(), s.grantRoutes()...), Tabs: s.tabs(), Files: files})
+
+	s.follower = follow.New(s.book, host)
+	host.Go(s.follower.Run)
+	host.OnChange(s.follower.Changed)
+	return nil
+}
+
+func (s *Service) startSignIn() (err error) {
+	if err := s.readFiles(); err != nil {
+		return err
+	}
+	if s.OIDC.Issuer != "" {
+		s.provider = oidc.New(s.OIDC)
+	}
+
+	if s.cookies, err = openCookies(s.book.Folder(), s.URL); err != nil {
+		return err
+	}
+	s.host.Show(gateway.Part{Routes: s.signInRoutes()})
+	return nil
+}
+
+func (s *Service) tabs() []gateway.Tab {
+	is := func(team string) func(v gateway.Visit) bool {
+		return func(v gateway.Visit) bool {
+			p, _ := s.asker(v)
+			return p != nil && p.In(team)
+		}
+	}
+	return []gateway.Tab{
+		{Title: "People", Page: "people", Host: true, Shown: is(people.Admins)},
+		{Title: "Account", Page: "account", Host: true, Shown: is(people.Everyone)},
+		{Title: "Access", Page: "access", Shown: is(people.Everyone)},
+	}
+}
+
+// Book returns the people of the host.
+func (s *Service) Book() *people.Book { return s.book }
+
+// Follower returns what keeps the repositories up to the book.
+func (s *Service) Follower() *follow.Follower { return s.follower }
+
+// Creator returns whose a key is, and whether that one may make repositories: all may who have not left. The name is empty
+// for a key that is none of the book's.
+func (s *Service) Creator(_ context.Context, k key.Public) (name string, may bool) {
+	p, err := s.book.WithKey(k)
+	if err != nil || p == nil {
+		return "", false
+	}
+	return p.Name, p.Has(k)
+}
+
+// asker returns the person who sends a request, and refuses everybody else.
+func (s *Service) asker(v gateway.Visit) (*people.Person, error) {
+	if err := v.SignedIn(); err != nil {
+		return nil, err
+	}
+	p, err := s.book.WithKey(v.Who().Key)
+	if err != nil {
+		return nil, err
+	}
+
+	if p == nil || !p.Has(v.Who().Key) {
+		return nil, forbidden(v.Who().Name+" is none of the people of this host", "the operator can change that: aergo people add "+v.Who().Name)
+	}
+	return p, nil
+}
+
+// admin is asker for who manages people and teams.
+func (s *Service) admin(v gateway.Visit) (*people.Person, error) {
+	p, err := s.asker(v)
+	if err == nil && !p.In(people.Admins) {
+		return nil, notAdmin(p)
+	}
+	return p, err
+}
+
+func notAdmin(p *people.Person) error {
+	return forbidden(p.Name+" does not manage the people of this host", "the operator can change that: aergo people join "+p.Name+" "+people.Admins)
+}
+
+func forbidden(message, hint string) error {
+	return gateway.Refusal(http.StatusForbidden, "not-permitted", message, hint)
+}

@@ -1,0 +1,56 @@
+package people
+
+// PersonJSON is a person as commands and routes tell of one.
+type PersonJSON struct {
+	Name     string    `json:"name"`
+	State    string    `json:"state"` // active, invited or left
+	Email    string    `json:"email"`
+	Teams    []string  `json:"teams"`
+	Groups   []string  `json:"groups"` // those of the teams that the last sign-in has given
+	Accounts []string  `json:"accounts"`
+	Key      string    `json:"key"` // that the daemon signs with; empty for who has left
+	Machines []Machine `json:"machines"`
+	Tokens   []Token   `json:"tokens"`
+}
+
+// TeamJSON is a team with those who are in it.
+type TeamJSON struct {
+	Name    string   `json:"name"`
+	Members []string `json:"members"`
+}
+
+// JSON returns the person's shape.
+func (p *Person) JSON() PersonJSON {
+	out := PersonJSON{
+		Name: p.Name, State: "active", Email: p.Email, Teams: list(p.Teams()), Groups: list(p.Groups), Accounts: list(p.Accounts),
+		Key: p.Key.String(), Machines: list(p.Machines), Tokens: list(p.Tokens),
+	}
+	switch {
+	case p.Left:
+		out.State, out.Key = "left", ""
+	case p.Invited:
+		out.State = "invited"
+	}
+	return out
+}
+
+// TeamsJSON returns the teams that have members, but Everyone, by name.
+func (r Roll) TeamsJSON() []TeamJSON {
+	members := map[string][]string{}
+	for _, p := range r.People {
+		for _, team := range p.Teams() {
+			members[team] = append(members[team], p.Name)
+		}
+	}
+
+	teams := []TeamJSON{}
+	for _, team := range r.Teams {
+		if len(members[team]) > 0 {
+			teams = append(teams, TeamJSON{team, members[team]})
+		}
+	}
+	return teams
+}
+
+// list returns a list that JSON does not write as null.
+func list[T any](elements []T) []T { return append([]T{}, elements...) }
