@@ -279,7 +279,7 @@ func house() []room {
 		{
 			path: "net/replica",
 			below: []string{
-				// No engine: a repository's Directory names it, and consensus/engines puts it together.
+				"repo/charter", "consensus/epoch", "consensus/directory", // No engine: a repository's Directory names it, and consensus/engines puts it together.
 				"net/gossip", "net/peer", "repo/replicated", "repo", "consensus/lightclient", "consensus/directorytree", "consensus", "repo/key", "repo/ref", "repo/durable", "repo/object",
 			},
 			outside: []string{billy},
@@ -322,7 +322,7 @@ func house() []room {
 		{
 			path: "repo/replicated",
 			below: []string{
-				"repo/stages", "repo", "repo/remote", "repo/contents", "repo/govern", "repo/mempool", "repo/edit", "repo/redact", "repo/erasure", "repo/finality", "repo/walk", "repo/plumbing", "repo/exchange", "merge", "branch", "branch/runset", "consensus/directory", "consensus/directorytree", "consensus", "repo/ref", "repo/key", "repo/object",
+				"repo/charter", "repo/stages", "repo", "repo/remote", "repo/contents", "repo/govern", "repo/mempool", "repo/edit", "repo/redact", "repo/erasure", "repo/finality", "repo/walk", "repo/plumbing", "repo/exchange", "merge", "branch", "branch/runset", "consensus/directory", "consensus/directorytree", "consensus", "repo/ref", "repo/key", "repo/object",
 			},
 			outside: []string{billy},
 			tests:   []string{"consensus/lightclient", "contract/table", "contract/value", "consensus/hashchain", "repo/store", "repo/durable", "internal/test/repotest", "internal/test/chains", "internal/test/faultfs", "internal/test/must"},
@@ -373,6 +373,12 @@ func house() []room {
 			path:  "repo/health",
 			below: []string{"repo/govern", "repo/words"},
 			tests: []string{"consensus/directory"},
+		},
+		{
+			path: "repo/charter",
+			below: []string{
+				"repo/edit", "repo/query", "repo/plumbing", "repo/erasure", "branch", "consensus/epoch", "consensus/directory", "consensus", "contract/program", "contract/table", "contract/value", "repo/key", "repo/object",
+			},
 		},
 		{
 			path: "repo/govern",
@@ -553,6 +559,7 @@ func house() []room {
 		{path: "branch/parallel"},
 		{path: "branch/dispute", below: []string{"contract", "repo/state", "repo/state/key", "repo/object"}},
 		{path: "repo/erasure", below: []string{"consensus/directory", "repo/object"}},
+		{path: "consensus/epoch", below: []string{"consensus/engines", "consensus/directory", "consensus", "repo/key", "repo/object"}},
 		{path: "consensus/engines", below: []string{"consensus/instant", "repo/key", "consensus/directory", "consensus/dpos", "consensus/solo", "consensus"}},
 		{
 			path: "consensus/lightclient",

@@ -26,8 +26,8 @@ func (a *author) propose(p Amendment) ([]table.Spec, error) {
 	}
 	p.Number, p.Voters = uint64(len(a.amendments))+1, a.Voters()
 	switch {
-	case p.By != a.Owner.Name && !slices.Contains(p.Voters, p.By):
-		return nil, fmt.Errorf("%w: only delegates and the owner propose other settings, and %s is neither", ErrBadChange, p.By)
+	case !a.mayPropose(p.By):
+		return nil, fmt.Errorf("%w: only delegates and administrators propose other settings, and %s is neither", ErrBadChange, p.By)
 	case p.Number > maxAmendments:
 		return nil, fmt.Errorf("%w: a network has at most %d amendments", ErrBadChange, maxAmendments)
 	}
@@ -48,6 +48,11 @@ func (a *author) propose(p Amendment) ([]table.Spec, error) {
 		specs = append(specs, ballotSpec(Ballot{p.By, p.Number, true}))
 	}
 	return specs, nil
+}
+
+func (d *Directory) mayPropose(name string) bool {
+	k := d.keyOf(name)
+	return k != Key{} && d.Administers(k) || slices.Contains(d.Voters(), name)
 }
 
 func (a *author) ballot(b Ballot) ([]table.Spec, error) {

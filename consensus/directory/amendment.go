@@ -236,8 +236,8 @@ func (d *Directory) proposalOf(now *Amendment, timeMillis uint64) (*Amendment, e
 	switch voters := d.Voters(); {
 	case len(voters) == 0 || !slices.Equal(now.Voters, voters):
 		return nil, fmt.Errorf("its voters are not the delegates")
-	case now.By != d.Owner.Name && !slices.Contains(voters, now.By):
-		return nil, fmt.Errorf("%s is neither a delegate nor the owner", now.By)
+	case !d.mayPropose(now.By):
+		return nil, fmt.Errorf("%s is neither a delegate nor an administrator", now.By)
 	case now.Until < timeMillis:
 		return nil, fmt.Errorf("its time is over already")
 	}

@@ -2,7 +2,9 @@ package replica
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"slices"
 
 	"aergo/consensus"
 	"aergo/net/peer"
@@ -13,53 +15,86 @@ import (
 // Engines keep more blocks than that for others.
 const farBehind = 500
 
-// joinIfBehind fetches and verifies a snapshot of another node if that one is far ahead.
+// errLaterRules says that a final tree has blocks or settings of a later version than this program's.
+var errLaterRules = errors.New("the network has changed to what this version of aergo does not know")
+
+// joinIfBehind goes by a snapshot of another node if that one is far ahead.
 func (n *Node) joinIfBehind(from peer.ID, s consensus.Standing) {
-	if n.skipping || s.Final < n.final.height+n.farBehind {
+	if s.Final >= n.final.height+n.farBehind {
+		n.catchUp(from, s.Final)
+	}
+}
+
+// catchUp fetches and verifies a snapshot of a node that says it has reached a height, and goes on from there. After an
+// attempt it lets a slot pass.
+func (n *Node) catchUp(from peer.ID, theirs uint64) {
+	if n.skipping || n.opts.Clock().Sub(n.skipped).Abs() < n.slot() {
 		return
 	}
 	n.skipping = true
-	n.log.Info("far behind", "final", n.final.height, "peer", string(from), "theirs", s.Final)
+	n.log.Info("far behind", "final", n.final.height, "peer", string(from), "theirs", theirs)
+
 	n.worker.enqueue(func(ctx context.Context) func() {
 		ahead, err := n.joinBy(ctx, from)
 		if err == nil {
-			err = n.opts.Repo.KeepFinalBlocks(ctx, ahead.blocks)
+			err = n.keep(ctx, ahead)
 		}
 		return func() {
-			n.skipping = false
+			n.skipping, n.skipped = false, n.opts.Clock()
 			if err == nil {
-				err = n.skipTo(ahead)
+				err = n.skipTo(ctx, ahead)
 			}
-			if err != nil {
+			if errors.Is(err, errLaterRules) {
+				n.failure = err
+			} else if err != nil {
 				n.log.Warn("still behind", "peer", string(from), "error", err.Error())
 			}
 		}
 	})
 }
 
-// skipTo restarts the engine from a snapshot of another node. It keeps this node's promises and
-// newer blocks.
-func (n *Node) skipTo(to *startingPoint) error {
-	if len(to.entries) == 0 {
+// skipTo restarts the engine from a snapshot of another node, if that is ahead. Within an epoch it keeps this node's promises
+// and newer blocks; in a later one it has made none.
+func (n *Node) skipTo(ctx context.Context, to *startingPoint) error {
+	if to.finality == nil {
 		return fmt.Errorf("snapshot: %w: it is the beginning", consensus.ErrInvalid)
 	}
-	if _, height, err := consensus.StateOf(to.entries[0].Data); err != nil || height <= n.final.height {
-		return err
-	}
-	for _, r := range n.engine.Records() {
-		if r.Kind != consensus.RecordState {
-			to.entries = append(to.entries, n.entry(r))
+
+	switch here, there := n.rules.Load().height, to.epoch(); {
+	case there < here, there == here && to.history.Size() <= n.final.height:
+		return nil
+	case there == here:
+		for _, r := range n.engine.Records() {
+			if r.Kind != consensus.RecordState {
+				to.own = append(to.own, n.entry(r))
+			}
 		}
 	}
-	if err := n.journal.replace(to.base, to.entries); err != nil {
-		n.failure = err
-		return err
+	n.restart(ctx, to)
+	return n.failure
+}
+
+// restart replaces the journal and the engine by those of a starting point. Callers who wait go on waiting.
+func (n *Node) restart(ctx context.Context, to *startingPoint) {
+	entries := to.entries()
+	if err := n.journal.replace(&to.base, entries); err != nil {
+		n.failure = fmt.Errorf("%s: %w", journalFile, err)
+		return
 	}
-	n.positions, n.past, n.head, n.pending = map[object.Hash]*position{}, nil, nil, nil
-	n.proofs.savedHeight = to.history.Size()
-	if err := n.resume(context.Background(), to.base, to.entries); err != nil {
-		n.failure = err
+
+	n.positions, n.past, n.head, n.pending, n.closing = map[object.Hash]*position{}, nil, nil, nil, nil
+	clear(n.finals)
+	n.proofs.restart(to.snapshot)
+	if to.epoch() != n.rules.Load().height {
+		n.silentTo = 0 // slots begin again
 	}
+	if err := n.resume(ctx, &to.base, entries); err != nil {
+		n.failure = err
+		return
+	}
+
+	n.calls.sort(func(id object.Hash) bool { return n.isPast(id) || slices.Contains(to.blocks, id) }, func(id object.Hash) bool { return n.positions[id] != nil })
+	n.work.barren = false
+	n.tick()
 	n.follow()
-	return nil
 }

@@ -90,6 +90,8 @@ func (n *Node) contentOf(b *consensus.Block) []byte {
 // tick gives the engine the time, unless the pacemaker has paused its clock.
 func (n *Node) tick() {
 	now := n.opts.Clock()
+	n.closeIfEnded()
+	n.voteForOpening(now)
 	n.sweep(now)
 	if n.pacemaker.isPaused(now) {
 		n.announceBusy(now)
@@ -110,6 +112,7 @@ func (n *Node) finalised(out consensus.Finalised) {
 	n.past = n.past[max(len(n.past)-pastBlocks, 0):]
 	n.calls.sort(n.isPast, func(id object.Hash) bool { return n.positions[id] != nil })
 	n.follow()
+	n.closeIfEnded()
 }
 
 // isPast says whether a block is one of the newest final ones.
@@ -143,7 +146,7 @@ func (n *Node) convicted(e consensus.Evidence) {
 
 // send sends a message of the engine, with the contents of the blocks in it.
 func (n *Node) send(out consensus.Send) {
-	message := consensusMessage(out.Message, n.contents.of(consensus.BlocksIn(out.Message)))
+	message := inEpoch(n.rules.Load().height, consensusMessage(out.Message, n.contents.of(consensus.BlocksIn(out.Message))))
 	var err error
 	if out.To == consensus.Everyone {
 		err = n.opts.Peers.Spread(message)
@@ -195,6 +198,9 @@ const pastBlocks = 1100
 
 // condense replaces the records in the journal by Engine.Records.
 func (n *Node) condense() {
+	if n.isClosed(n.final) {
+		return // the next epoch begins another journal, and needs the last block of this one
+	}
 	records := n.engine.Records()
 	id, _, err := consensus.StateOf(records[0].Data)
 	if err != nil {
@@ -205,7 +211,7 @@ func (n *Node) condense() {
 	if i < 0 {
 		return // the journal begins with this state already
 	}
-	g := &base{tree: n.past[i].tree, history: n.past[i].history}
+	g := &base{tree: n.past[i].tree, history: n.past[i].history, opening: n.base.opening}
 	entries := make([]entry, len(records))
 	for i, r := range records {
 		entries[i] = n.entry(r)
@@ -242,6 +248,5 @@ func (n *Node) busy(from peer.ID, slot uint64) {
 	}
 }
 
-func (n *Node) slot() time.Duration {
-	return time.Duration(n.genesis.SlotMillis) * time.Millisecond
-}
+// slot returns the length of a slot. It may be called outside the loop.
+func (n *Node) slot() time.Duration { return n.rules.Load().slot }

@@ -72,6 +72,14 @@ func (n *Node) execute(b *consensus.Block) {
 	if parent == nil {
 		return
 	}
+	if n.isClosed(parent) && (!b.Content.IsZero() || len(b.Body) > 0) {
+		n.executed(b, parent, verdict{}, fmt.Errorf("block %s: %w: its epoch has ended", b.ID.Short(), consensus.ErrInvalid))
+		return
+	}
+	if err := parent.unknownChange(); err != nil && !b.Content.IsZero() {
+		n.failure = err
+		return
+	}
 	if b.Content.IsZero() {
 		m, err := n.positionAfter(parent, b)
 		n.executed(b, parent, verdict{position: m}, err)
@@ -215,7 +223,7 @@ func (n *Node) examineFrom(ctx context.Context, b *consensus.Block, parent *posi
 			if err := process(sandbox, ctx, next.tree, b.Producer, &hurriedSource{Source: other.Objects(), left: max(2*n.slot(), time.Second)}); err != nil {
 				return err
 			}
-			v.turns, err = n.electorates(ctx, parent.tree, next.tree)
+			v.turns, next.charter, err = n.electorates(ctx, parent.tree, next.tree)
 			return err
 		})
 	})

@@ -60,7 +60,7 @@ func (n *Node) GovernSigned(ctx context.Context, s repo.Submission) (repo.Direct
 
 // spreadUntil sends a signed change to all nodes once a round until the final Directory changes.
 func (n *Node) spreadUntil(ctx context.Context, moved <-chan struct{}, s repo.Submission) error {
-	round := n.slot() * time.Duration(n.genesis.RoundSlots)
+	round := n.slot() * time.Duration(n.rules.Load().Genesis().RoundSlots)
 	again := time.NewTicker(max(round, 100*time.Millisecond))
 	defer again.Stop()
 	for {

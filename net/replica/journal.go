@@ -12,6 +12,7 @@ import (
 
 	"aergo/consensus"
 	"aergo/consensus/directorytree"
+	"aergo/consensus/epoch"
 	"aergo/repo/durable"
 	"aergo/repo/object"
 )
@@ -35,6 +36,15 @@ const (
 type base struct {
 	tree    *directorytree.Tree
 	history directorytree.History // history including that block
+	opening *epoch.Opening        // of the epoch, and its genesis; nil in the first
+}
+
+// epoch returns the height of the opening, and 0 in the first epoch.
+func (g *base) epoch() uint64 {
+	if g.opening == nil {
+		return 0
+	}
+	return g.opening.Height
 }
 
 // entry is a record of the engine with the content of its block.
@@ -48,7 +58,8 @@ type entry struct {
 // an error, since a promise may be lost. A journal is not safe for concurrent use.
 //
 // A frame is the length and the CRC-32C of its payload, 4 bytes each, big-endian, and the payload.
-// That is [1, tree, history] for the base and [1, [[kind, data, content], ...]] for entries.
+// That is [1, tree, history] for the base, with the opening as a fourth element after the first epoch, and
+// [1, [[kind, data, content], ...]] for entries.
 type journal struct {
 	fs        billy.Filesystem
 	file      billy.File
@@ -67,17 +78,29 @@ func appendFrame(b, payload []byte) []byte {
 }
 
 func (g *base) encode() []byte {
-	b := object.AppendArray(nil, 3)
-	b = object.AppendUint(b, wireVersion)
-	b = object.AppendBytes(b, g.tree.Encode())
-	return object.AppendBytes(b, g.history.Encode())
+	parts := [][]byte{g.tree.Encode(), g.history.Encode()}
+	if g.opening != nil {
+		parts = append(parts, g.opening.Encode())
+	}
+
+	b := object.AppendUint(object.AppendArray(nil, 1+len(parts)), wireVersion)
+	for _, part := range parts {
+		b = object.AppendBytes(b, part)
+	}
+	return b
 }
 
 func readBase(payload []byte) (*base, error) {
 	r := object.NewReader(payload)
-	r.ArrayOf(3)
+	items := r.Array(4)
 	r.Version(wireVersion)
 	tree, history := r.Bytes(directorytree.MaxTreeBytes), r.Bytes(4096)
+	var opening []byte
+	if items == 4 {
+		opening = r.Bytes(consensus.MaxBlockBytes)
+	} else if items != 3 {
+		r.Fail("base of %d elements", items)
+	}
 	if err := r.End(); err != nil {
 		return nil, err
 	}
@@ -86,7 +109,9 @@ func readBase(payload []byte) (*base, error) {
 	if g.tree, err = directorytree.DecodeTree(tree); err != nil {
 		return nil, err
 	}
-	g.history, err = directorytree.DecodeHistory(history)
+	if g.history, err = directorytree.DecodeHistory(history); err == nil && items == 4 {
+		g.opening, err = epoch.Decode(opening)
+	}
 	return g, err
 }
 

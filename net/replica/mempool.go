@@ -70,8 +70,8 @@ func (n *Node) Receive(from peer.ID, message []byte) gossip.Worth {
 		return gossip.Stale
 	}
 	switch {
-	case m.consensus != nil:
-		n.do(func() { n.receiveConsensus(from, m) })
+	case m.consensus != nil, m.vote != nil, m.epoch > 0:
+		n.do(func() { n.receiveInEpoch(from, m) })
 	case m.busy > 0:
 		n.do(func() { n.busy(from, m.busy) })
 	default:

@@ -16,6 +16,7 @@ import (
 	"aergo/consensus/lightclient"
 	"aergo/net/peer"
 	"aergo/repo"
+	"aergo/repo/charter"
 	"aergo/repo/key"
 	"aergo/repo/object"
 	"aergo/repo/replicated"
@@ -37,7 +38,7 @@ type Options struct {
 	Repo replicated.Machine
 	// Folder is the folder for the node's own files.
 	Folder billy.Filesystem
-	// Protocol is the consensus protocol of the repository.
+	// Protocol is the consensus protocol with which the network was founded. The node finds later ones itself.
 	Protocol consensus.Protocol
 	// First is the first tree of the network. A node without records needs it if the network was founded
 	// here and has no final block yet; nil otherwise.
@@ -71,8 +72,12 @@ type Node struct {
 	ready   chan struct{} // closed when the engine runs
 	failure error         // why the loop ended; read it after ended is closed
 
-	genesis consensus.Genesis
+	rules atomic.Pointer[rules]    // of the present epoch; the loop replaces them
+	tune  func(consensus.Protocol) // lets tests adjust the protocol of a later epoch; may be nil
+
 	// The following fields belong to the loop.
+	genesis   consensus.Genesis // of the present epoch
+	closing   *closing          // nil unless the last block of the epoch is final
 	engine    consensus.Engine
 	journal   *journal
 	positions map[object.Hash]*position // after the last final block and its descendants
@@ -97,6 +102,7 @@ type Node struct {
 	savingFinality bool      // saveFinalityTask is queued
 	renewed        time.Time // time of the last attempt to register a hash chain
 	skipping       bool      // a snapshot of another node is being fetched
+	skipped        time.Time // when the last one had been
 	// farBehind is the number of final blocks behind another node at which this one uses a snapshot.
 	farBehind uint64
 	// condenseBytes is the size of the journal at which it is condensed.
@@ -133,6 +139,8 @@ type position struct {
 	idle    bool
 	content []byte    // content of the block; nil if it is idle
 	before  *snapshot // snapshot after the parent; nil if the block is idle
+
+	charter *charter.Charter // governs the next block; nil for blocks that were final at the start
 }
 
 var (
@@ -156,11 +164,13 @@ func New(o Options) (*Node, error) {
 	if o.Log == nil {
 		o.Log = slog.New(slog.DiscardHandler)
 	}
-	return &Node{
+	n := &Node{
 		opts: o, log: o.Log, genesis: o.Protocol.Genesis(), inputs: make(chan func(), 1024), worker: newWorker(), quit: make(chan struct{}), ended: make(chan struct{}), ready: make(chan struct{}),
 		positions: map[object.Hash]*position{}, contents: newContents(), numbers: map[peer.ID]consensus.Peer{}, finals: map[peer.ID]uint64{},
 		farBehind: farBehind, condenseBytes: condenseBytes, pacemaker: pacemaker{limit: pauseLimit},
-	}, nil
+	}
+	n.rules.Store(firstRules(o.Protocol))
+	return n, nil
 }
 
 // Run takes part in the network until ctx is cancelled or an error occurs. It returns nil after a
@@ -202,10 +212,15 @@ func (n *Node) Run(ctx context.Context) error {
 	go n.listen(ctx)
 	n.fetchers.Go(func() { n.repeatSubmissions(ctx) })
 	n.fetchers.Go(func() { n.completeFiles(ctx) })
-	ticks := time.NewTicker(n.tickEvery())
+	every := n.tickEvery()
+	ticks := time.NewTicker(every)
 	defer ticks.Stop()
 	n.tick()
 	for {
+		if every != n.tickEvery() { // another epoch has begun
+			every = n.tickEvery()
+			ticks.Reset(every)
+		}
 		select {
 		case <-ctx.Done():
 			return n.failure
@@ -272,10 +287,10 @@ func (n *Node) start(ctx context.Context) error {
 			if err != nil {
 				return err
 			}
-			if err := n.opts.Repo.KeepFinalBlocks(ctx, s.blocks); err != nil {
+			if err := n.keep(ctx, s); err != nil {
 				return err
 			}
-			g, entries = s.base, s.entries
+			g, entries = &s.base, s.entries()
 			n.silentTo = 1
 		}
 		if err := j.replace(g, entries); err != nil {
@@ -302,11 +317,16 @@ func (n *Node) resume(ctx context.Context, g *base, entries []entry) error {
 	for i, e := range entries {
 		records[i] = e.Record
 	}
-	engine, err := n.opts.Protocol.NewEngine(n.opts.Signer, records)
+	rules, err := n.rulesAt(ctx, g)
+	if err != nil {
+		return err
+	}
+	engine, err := rules.NewEngine(n.opts.Signer, records)
 	if err != nil {
 		return fmt.Errorf("%s: %w", journalFile, err)
 	}
-	n.engine = engine
+	n.engine, n.genesis = engine, rules.Genesis()
+	n.rules.Store(rules)
 	first, err := basePosition(n.genesis, g, entries)
 	if err != nil {
 		return err
@@ -324,8 +344,15 @@ func (n *Node) resume(ctx context.Context, g *base, entries []entry) error {
 	}
 	n.past = n.settle(n.positions[s.Final])
 	n.seated.Store(n.hasSeat())
-	n.log.Info("network", "height", s.HeadHeight, "final", s.FinalHeight)
-	return n.followTo(ctx, n.head.tree, n.final.tree)
+	n.log.Info("network", "height", s.HeadHeight, "final", s.FinalHeight, "epoch", rules.height)
+
+	if err := n.followTo(ctx, n.head.tree, n.final.tree); err != nil {
+		return err
+	}
+	if err := n.loadCharters(ctx); err != nil {
+		return err
+	}
+	return n.final.unknownChange()
 }
 
 // listen sends submissions that were accepted here to other nodes.
@@ -346,11 +373,9 @@ func (n *Node) listen(ctx context.Context) {
 const repeatSlots = 16
 
 func (n *Node) repeatSubmissions(ctx context.Context) {
-	ticks := time.NewTicker(repeatSlots * n.slot())
-	defer ticks.Stop()
 	for {
 		select {
-		case <-ticks.C:
+		case <-time.After(repeatSlots * n.slot()):
 		case <-ctx.Done():
 			return
 		}

@@ -52,6 +52,7 @@ func (n *Node) positionAfter(parent *position, b *consensus.Block) (*position, e
 		id: b.ID, height: b.Height, raw: b.Raw, parent: parent, tree: parent.tree, history: parent.history.Append(b.ID), idle: b.Content.IsZero(),
 	}
 	if m.idle {
+		m.charter = parent.charter
 		return m, nil
 	}
 	m.content = n.contents.known[b.Content]

@@ -23,12 +23,20 @@ type proofs struct {
 
 // load restores the snapshot of an earlier run and the finality in the repository. Both may be nil.
 func (p *proofs) load(s *snapshot, f *lightclient.Finality) {
-	if s != nil && s.finality != nil {
-		p.earlier = s
-	}
 	if f != nil {
 		p.changes, p.savedHeight = f.Changed(), f.Height()
 	}
+	if s == nil || s.finality == nil {
+		return
+	}
+	if p.earlier = s; s.finality.Height() > p.savedHeight { // the node has joined by it
+		p.changes = s.finality.Changed()
+	}
+}
+
+// restart forgets all but a snapshot from which the node goes on, and whose blocks are saved.
+func (p *proofs) restart(s *snapshot) {
+	*p = proofs{changes: s.finality.Changed(), savedHeight: s.history.Size(), earlier: s}
 }
 
 // add adds the certificate of a final block.

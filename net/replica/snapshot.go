@@ -7,7 +7,6 @@ import (
 	"io"
 	"os"
 	"slices"
-	"time"
 
 	"aergo/consensus"
 	"aergo/consensus/directorytree"
@@ -20,7 +19,8 @@ import (
 
 // snapshot is the data from which a node joins a network: the engine's state, the tree and the
 // history after a block. The finality proves that the next block is final, and that block has the
-// hashes of all three. Before the first certificate a snapshot is the first tree alone.
+// hashes of all three. Before the first certificate a snapshot is the first tree alone. At the opening of an
+// epoch it has no state, and the finality is that of the opening itself.
 type snapshot struct {
 	finality *lightclient.Finality // nil before the first certificate
 	state    []byte
@@ -59,10 +59,15 @@ func readSnapshot(data []byte) (*snapshot, error) {
 	return s, err
 }
 
+// isOpening says whether the snapshot is that after the opening of an epoch.
+func (s *snapshot) isOpening() bool {
+	return s.opening != nil && s.finality != nil && s.finality.ID() == s.opening.ID
+}
+
 // check verifies a snapshot with the founding delegates in the genesis.
 func (s *snapshot) check(g consensus.Genesis) error {
 	if s.finality == nil {
-		if s.tree.Service != g.ID || s.history.Size() != 0 || len(s.state) > 0 {
+		if s.tree.Service != g.ID || s.history.Size() != 0 || len(s.state) > 0 || s.opening != nil {
 			return fmt.Errorf("snapshot: %w: nothing shows that it is final", consensus.ErrInvalid)
 		}
 		return nil
@@ -76,6 +81,12 @@ func (s *snapshot) check(g consensus.Genesis) error {
 		return err
 	}
 	c := s.finality.Content
+	if s.isOpening() {
+		if len(s.state) > 0 || s.history.Root() != final.Log.Root || s.tree.Hash() != c.Tree {
+			return fmt.Errorf("snapshot: %w: opening %s names another tree or history", consensus.ErrInvalid, final.ID.Short())
+		}
+		return nil
+	}
 	id, _, err := consensus.StateOf(s.state)
 	if err != nil {
 		return err
@@ -88,127 +99,6 @@ func (s *snapshot) check(g consensus.Genesis) error {
 		return fmt.Errorf("snapshot: %w: block %s names another state, tree or history", consensus.ErrInvalid, final.ID.Short())
 	}
 	return nil
-}
-
-// Pauses between attempts to get a snapshot. They double from the first to the longest, since
-// connections to other nodes are usually established soon.
-const (
-	firstJoinPause = 25 * time.Millisecond
-	joinPause      = 500 * time.Millisecond
-)
-
-// backOff waits after attempt number attempt, from 0. It returns an error if ctx is cancelled.
-func backOff(ctx context.Context, attempt int) error {
-	timer := time.NewTimer(min(firstJoinPause<<min(attempt, 10), joinPause))
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
-	}
-}
-
-// startingPoint is the base and the records from which an engine starts.
-type startingPoint struct {
-	*base
-	entries []entry
-	blocks  []object.Hash // ids of all blocks of the delegates' chain up to the base
-}
-
-// join gets a snapshot from another node and the blocks in its tree. It tries all nodes until one
-// answers.
-func (n *Node) join(ctx context.Context) (*startingPoint, error) {
-	said := map[peer.ID]string{}
-	for attempt := 0; ; attempt++ {
-		for _, id := range n.opts.Others() {
-			s, err := n.joinBy(ctx, id)
-			if err == nil {
-				return s, nil
-			}
-			if said[id] != err.Error() { // log each error once
-				said[id] = err.Error()
-				n.log.Info("no snapshot", "peer", string(id), "error", err.Error())
-			}
-		}
-		if err := backOff(ctx, attempt); err != nil {
-			return nil, err
-		}
-	}
-}
-
-// joinBy gets the snapshot of one node and the blocks in its tree.
-func (n *Node) joinBy(ctx context.Context, id peer.ID) (*startingPoint, error) {
-	s, err := n.snapshotOf(ctx, id)
-	if err != nil {
-		return nil, err
-	}
-	out := &startingPoint{base: &s.base}
-	if s.finality != nil {
-		out.entries = []entry{{Record: consensus.Record{Kind: consensus.RecordState, Data: s.state}}}
-	}
-	if out.blocks, err = n.blocksOf(ctx, id, s.history); err != nil {
-		return nil, err
-	}
-	return out, n.obtain(ctx, s.tree, id)
-}
-
-func (n *Node) slotNow() uint64 {
-	return n.genesis.SlotAt(uint64(n.opts.Clock().UnixMilli()))
-}
-
-func (n *Node) snapshotOf(ctx context.Context, id peer.ID) (*snapshot, error) {
-	ctx, cancel := context.WithTimeout(ctx, fetchWait)
-	defer cancel()
-	data, err := n.opts.Peers.Ask(ctx, id, (&request{about: askSnapshot}).encode())
-	if err != nil {
-		return nil, err
-	}
-	s, err := readSnapshot(data)
-	if err != nil {
-		return nil, err
-	}
-	return s, s.check(n.genesis)
-}
-
-// blocksOf fetches the ids of all blocks of a history. A node needs them to prove the consistency
-// of checkpoints.
-func (n *Node) blocksOf(ctx context.Context, id peer.ID, want directorytree.History) ([]object.Hash, error) {
-	var ids []object.Hash
-	var got directorytree.History
-	for got.Size() < want.Size() {
-		data, err := n.opts.Peers.Ask(ctx, id, (&request{about: askBlocks, height: got.Size() + 1}).encode())
-		if err != nil {
-			return nil, err
-		}
-		more, err := readBlocksAnswer(data)
-		if err == nil && len(more) == 0 {
-			err = errNoContent
-		}
-		if err != nil {
-			return nil, fmt.Errorf("blocks above height %d: %w", got.Size(), err)
-		}
-		for _, b := range more[:min(uint64(len(more)), want.Size()-got.Size())] {
-			ids, got = append(ids, b), got.Append(b)
-		}
-	}
-	if got.Root() != want.Root() {
-		return nil, fmt.Errorf("blocks up to height %d: %w: they are not those of the history", got.Size(), directorytree.ErrInvalid)
-	}
-	return ids, nil
-}
-
-// obtain fetches the blocks in a tree from one node.
-func (n *Node) obtain(ctx context.Context, tree *directorytree.Tree, from peer.ID) error {
-	other, err := n.opts.Remote(ctx, from)
-	if err != nil {
-		return err
-	}
-	_, err = n.opts.Repo.FollowErasures(ctx, other) // nobody has any more what was erased
-	if err == nil {
-		err = n.opts.Repo.FetchTree(ctx, tree, other.Objects())
-	}
-	return errors.Join(err, other.Close())
 }
 
 // followTo moves the repository's refs to the accepted and the final tree. If blocks are missing
@@ -246,11 +136,11 @@ func (n *Node) fetchMissing(ctx context.Context, tree *directorytree.Tree) error
 }
 
 // snapshotAt returns the snapshot at a position with the engine's state there, and nil without a state.
-func snapshotAt(m *position, state []byte) *snapshot {
+func (n *Node) snapshotAt(m *position, state []byte) *snapshot {
 	if state == nil {
 		return nil
 	}
-	return &snapshot{state: state, base: base{tree: m.tree, history: m.history}}
+	return &snapshot{state: state, base: base{tree: m.tree, history: m.history, opening: n.base.opening}}
 }
 
 // certified handles the certificate of a final block.
@@ -291,7 +181,8 @@ const snapshotFile = "snapshot"
 // snapshot for nodes that join.
 func (n *Node) saveFinality(ctx context.Context, s *snapshot, blocks []object.Hash) error {
 	if n.trust.IsZero() {
-		n.trust = lightclient.Trust{Lineage: n.genesis.Lineage, Delegates: n.genesis.Delegates}
+		founded := n.opts.Protocol.Genesis()
+		n.trust = lightclient.Trust{Lineage: founded.Lineage, Delegates: founded.Delegates}
 	}
 	if _, err := s.finality.Verify(n.trust); err != nil {
 		return err // the certificate of a change of delegates may still be missing

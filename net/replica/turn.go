@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"time"
@@ -8,6 +9,7 @@ import (
 	"aergo/consensus"
 	"aergo/consensus/directorytree"
 	"aergo/repo"
+	"aergo/repo/charter"
 	"aergo/repo/key"
 	"aergo/repo/object"
 	"aergo/repo/replicated"
@@ -18,12 +20,23 @@ type turnResult struct {
 	tree  *directorytree.Tree
 	turns consensus.Change // of the electorate
 	calls []*call
+
+	charter *charter.Charter // of the tree; nil if that is the parent's
 }
 
 // produce answers a Produce with a block of all waiting work, with an idle block, or not at all.
 func (n *Node) produce(p consensus.Produce) {
 	parent := n.positions[p.Header.Parent]
 	if parent == nil || p.Header.Slot <= n.silentTo && !n.genesis.Prompt {
+		return
+	}
+	if n.closing != nil {
+		n.decline()
+		return
+	}
+	if n.isClosed(parent) || parent.unknownChange() != nil {
+		p.Body = nil
+		n.answer(p, parent, &turnResult{tree: parent.tree}) // it only votes
 		return
 	}
 	// A resting chain never decides about other forks, so calls do not wait for blocks there.
@@ -77,15 +90,19 @@ func (n *Node) turn(ctx context.Context, parent *position, ends time.Time) (*tur
 	if erasing, err := sandbox.IsErasing(ctx); err != nil || erasing {
 		return m, err // only idle blocks follow until it is final
 	}
-	changes, within := n.changes.take(), n.slot()/turnShare
-	if m.calls, err = n.calls.run(ctx, sandbox, n.calls.take(), within); err == nil {
-		m.tree, err = sandbox.PrepareProposal(ctx, changes, within)
+	if parent.isDue() {
+		m.tree, err = sandbox.Enact(ctx, parent.charter.Due.Number)
+	} else {
+		changes, within := n.changes.take(), n.slot()/turnShare
+		if m.calls, err = n.calls.run(ctx, sandbox, n.calls.take(), within); err == nil {
+			m.tree, err = sandbox.PrepareProposal(ctx, changes, within)
+		}
 	}
 	if err == nil {
 		_, err = n.openSubmissions(ctx)
 	}
 	if err == nil {
-		m.turns, err = n.electorates(ctx, parent.tree, m.tree)
+		m.turns, m.charter, err = n.electorates(ctx, parent.tree, m.tree)
 	}
 	if err != nil {
 		n.calls.requeue(m.calls)
@@ -133,22 +150,6 @@ func (n *Node) moveSandbox(ctx context.Context, tree *directorytree.Tree) (err e
 	return err
 }
 
-// electorates returns the change of the electorate between two trees.
-func (n *Node) electorates(ctx context.Context, before, after *directorytree.Tree) (consensus.Change, error) {
-	if before.Service == after.Service {
-		return consensus.Change{}, nil
-	}
-	old, err := n.opts.Repo.DirectoryOf(ctx, before)
-	if err != nil {
-		return consensus.Change{}, err
-	}
-	now, err := n.opts.Repo.DirectoryOf(ctx, after)
-	if err != nil {
-		return consensus.Change{}, err
-	}
-	return consensus.Change{Before: old.Electorate(), After: now.Electorate()}, nil
-}
-
 // answer gives the engine a block with the result of a turn.
 func (n *Node) answer(p consensus.Produce, parent *position, m *turnResult) {
 	idle := m.tree == parent.tree
@@ -176,10 +177,11 @@ func (n *Node) answer(p consensus.Produce, parent *position, m *turnResult) {
 	raw := h.Encode()
 	id := object.Sum(raw)
 	n.positions[id] = &position{id: id, height: h.Height, raw: raw, parent: parent, tree: m.tree, history: parent.history.Append(id), idle: idle, content: data}
+	n.positions[id].charter = cmp.Or(m.charter, parent.charter)
 	if idle {
 		n.answerUnchanged(m.calls, parent)
 	} else {
-		n.positions[id].before = snapshotAt(parent, state)
+		n.positions[id].before = n.snapshotAt(parent, state)
 		n.calls.placeIn(m.calls, id)
 	}
 	n.step(consensus.Built{Raw: raw, Body: body})
@@ -216,7 +218,7 @@ func (n *Node) executed(b *consensus.Block, parent *position, v verdict, invalid
 	if n.positions[b.Parent] != nil {
 		n.positions[b.ID] = v.position
 		if !v.position.idle {
-			v.position.before = snapshotAt(parent, state)
+			v.position.before = n.snapshotAt(parent, state)
 		}
 	}
 	n.step(consensus.Executed{ID: b.ID, Valid: true})
@@ -227,9 +229,11 @@ func (n *Node) executed(b *consensus.Block, parent *position, v verdict, invalid
 func (n *Node) followTask(ctx context.Context) func() {
 	var accepted, final *directorytree.Tree
 	var done []*call
+	var unknown error
 	if n.ask(ctx, func() {
 		n.follows = false
 		accepted, final, done = n.head.tree, n.final.tree, n.calls.settled()
+		unknown = n.final.unknownChange()
 	}) != nil {
 		return nil
 	}
@@ -249,6 +253,9 @@ func (n *Node) followTask(ctx context.Context) func() {
 	}
 	for _, v := range done {
 		v.done <- v.found
+	}
+	if unknown != nil {
+		return func() { n.failure = unknown }
 	}
 	return n.tellWork
 }

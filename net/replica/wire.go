@@ -5,6 +5,7 @@ import (
 
 	"aergo/consensus"
 	"aergo/consensus/directorytree"
+	"aergo/consensus/epoch"
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/repo/ref"
@@ -17,6 +18,8 @@ const (
 	aboutConsensus   = 1 // message of an engine, with the contents of the blocks in it
 	aboutSubmissions = 2 // submissions that wait for a block
 	aboutWork        = 3 // the sender's block takes longer than its slot
+	aboutEpoch       = 4 // the sender's epoch, if it is not the first, around a message of an engine, a vote or nothing
+	aboutOpening     = 5 // vote for the opening of the next epoch
 )
 
 // Types of requests.
@@ -33,12 +36,34 @@ const (
 	maxBlockIDs     = 1 << 16 // in one answer
 )
 
-// peerMessage is a decoded message. Exactly one field besides contents is set.
+// peerMessage is a decoded message. At most one field besides contents and epoch is set.
 type peerMessage struct {
 	consensus   consensus.Message
 	contents    [][]byte
 	submissions []repo.Submission
 	busy        uint64 // slot of the block that the sender is making; 0 for none
+	vote        *epoch.Vote
+	epoch       uint64 // height of the opening of the sender's epoch
+}
+
+// inEpoch encodes a message of the epoch that was opened at a height. Those of the first epoch stay as they are.
+func inEpoch(height uint64, message []byte) []byte {
+	if height == 0 {
+		return message
+	}
+	b := object.AppendArray(make([]byte, 0, len(message)+24), 4)
+	b = object.AppendUint(b, wireVersion)
+	b = object.AppendUint(b, aboutEpoch)
+	b = object.AppendUint(b, height)
+	return object.AppendBytes(b, message)
+}
+
+// voteMessage encodes a vote for an opening.
+func voteMessage(v *epoch.Vote) []byte {
+	b := object.AppendArray(nil, 3)
+	b = object.AppendUint(b, wireVersion)
+	b = object.AppendUint(b, aboutOpening)
+	return object.AppendBytes(b, v.Encode())
 }
 
 // busyMessage encodes the message that this node's block for a slot takes longer.
@@ -84,14 +109,19 @@ func appendAll(b []byte, list [][]byte) []byte {
 
 // readMessage decodes a message. It keeps data. The error wraps object.ErrMalformed.
 func readMessage(read consensus.Reader, data []byte) (*peerMessage, error) {
+	return readInEpoch(read, data, 0)
+}
+
+// readInEpoch is readMessage for the inside of a message that names an epoch, or with 0 for a whole one.
+func readInEpoch(read consensus.Reader, data []byte, height uint64) (*peerMessage, error) {
 	if len(data) > maxMessageBytes {
 		return nil, fmt.Errorf("%w: message of %d bytes", object.ErrMalformed, len(data))
 	}
 	r := object.NewReader(data)
 	items := r.Array(4)
 	r.Version(wireVersion)
-	m := &peerMessage{}
-	switch about := r.UintMax(aboutWork); {
+	m := &peerMessage{epoch: height}
+	switch about := r.UintMax(aboutOpening); {
 	case r.Err() != nil:
 	case about == aboutConsensus && items == 4:
 		inner := r.Bytes(consensus.MaxMessageBytes)
@@ -101,6 +131,22 @@ func readMessage(read consensus.Reader, data []byte) (*peerMessage, error) {
 			if m.consensus, err = consensus.DecodeMessage(read, inner); err != nil {
 				return nil, err
 			}
+		}
+	case about == aboutOpening && items == 3:
+		var err error
+		if m.vote, err = epoch.DecodeVote(r.Bytes(consensus.MaxBodyBytes)); err != nil {
+			return nil, err
+		}
+	case height > 0:
+		r.Fail("message %d in an epoch", about)
+	case about == aboutEpoch && items == 4:
+		m.epoch = r.Uint()
+		inner := r.Bytes(maxMessageBytes)
+		if m.epoch == 0 {
+			r.Fail("no epoch")
+		}
+		if r.End() == nil && len(inner) > 0 {
+			return readInEpoch(read, inner, m.epoch)
 		}
 	case about == aboutSubmissions && items == 3:
 		m.submissions = readSubmissions(r)

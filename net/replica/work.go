@@ -26,7 +26,7 @@ const sweepsInSlot = 4
 
 // hasWork says whether something may need a block.
 func (n *Node) hasWork() bool {
-	return n.calls.any() || n.changes.any() || n.opts.Repo.HasRelayed() || n.waiting.Load()
+	return n.calls.any() || n.changes.any() || n.opts.Repo.HasRelayed() || n.waiting.Load() || n.head.isDue()
 }
 
 // workArrived has the loop tell the engine of new work. It must not be called in the loop.

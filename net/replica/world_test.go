@@ -148,7 +148,11 @@ func (w *world) found(r *repo.Repo, engine string, more []directory.Change) {
 	must.Do(t, err)
 	w.protocol, err = r.Protocol(t.Context())
 	must.Do(t, err)
-	if p, ok := w.protocol.(*dpos.Protocol); ok {
+	shortenChains(w.protocol)
+}
+
+func shortenChains(of consensus.Protocol) {
+	if p, ok := of.(*dpos.Protocol); ok {
 		p.ChainLength = chainLength
 	}
 }
@@ -173,6 +177,7 @@ func (m *member) start() {
 	})
 	must.Do(t, err)
 	node.farBehind, node.condenseBytes = cmp.Or(m.farBehind, node.farBehind), cmp.Or(m.condense, node.condenseBytes)
+	node.tune = shortenChains
 	ctx, cancel := context.WithCancel(context.Background())
 	w.mu.Lock()
 	m.repo, m.node, m.end, m.ended = r, node, cancel, make(chan error, 1)

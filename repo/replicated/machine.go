@@ -129,6 +129,9 @@ func (m Machine) LeaveSealing() (end func()) { return mempool.Of(m.Inside()).Add
 // CheckDirectoryChange returns nil if the next block of the Directory could hold a signed change, and else
 // why it could not.
 func (m Machine) CheckDirectoryChange(ctx context.Context, s repo.Submission) error {
+	if mayEnact(s) {
+		return errEnacts
+	}
 	return govern.CheckSigned(ctx, m.Inside(), s)
 }
 

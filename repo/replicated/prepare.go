@@ -164,8 +164,20 @@ func (s *Sandbox) sealBatches(ctx context.Context, within time.Duration) (batche
 	for name, all := range relayed {
 		open[name] = inOrder(open[name], all)
 	}
+	c, err := charterOf(ctx, s.home, s.at)
+	if err != nil {
+		return 0, err
+	}
+
 	room := s.pace.begin(within)
 	for _, name := range slices.Sorted(maps.Keys(open)) {
+		may, err := s.mayContinue(ctx, c, l, name)
+		if err = errors.Join(err, prioritise(ctx, c, open[name])); err != nil {
+			return batches, err
+		}
+		if !may {
+			continue
+		}
 		n, err := s.sealOn(ctx, name, open[name], &room)
 		if err != nil {
 			return batches, fmt.Errorf("branch %s: %w", name, err)
@@ -300,7 +312,7 @@ func (e *earlyCalls) holdsBack(a *branch.Accepted) bool {
 func (s *Sandbox) sealDirectory(ctx context.Context, changes []repo.Submission) error {
 	var open []*branch.Accepted
 	for _, c := range changes {
-		if c.Branch != "" {
+		if c.Branch != "" || mayEnact(c) {
 			continue
 		}
 		if a, err := mempool.ReadBatch(ctx, s.repo, c); err == nil {

@@ -48,10 +48,12 @@ func (t *transition) check(ctx context.Context, change *directorytree.Change) er
 			return fmt.Errorf("%s: %w", name, err)
 		}
 	}
-	if change.Service.IsZero() {
-		return nil
+	if !change.Service.IsZero() {
+		if err := t.checkBlocks(ctx, change.Service, t.from.Service, object.Hash{}); err != nil {
+			return err
+		}
 	}
-	return t.checkBlocks(ctx, change.Service, t.from.Service, object.Hash{})
+	return t.checkCharter(ctx, change)
 }
 
 // checkBranch checks that a known branch continues from its head, or that a new one begins properly.

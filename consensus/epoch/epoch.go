@@ -1,0 +1,133 @@
+// Package epoch is how one consensus engine hands the delegates' chain over to the next.
+//
+// An epoch is a stretch of the chain with one set of parameters. It ends with the block that enacts an amendment.
+// When that is final, every node computes the same Opening on top of it, and the delegates who made it final
+// certify that. To a light client an opening is a change of delegates like any other; to the next engine it is the
+// genesis. So engines know nothing of each other, and any can follow any. consensus/FORMAT.md specifies the record.
+//
+// The package neither decides when an epoch ends nor sends anything: net/replica does.
+package epoch
+
+import (
+	"fmt"
+	"slices"
+
+	"aergo/consensus"
+	"aergo/consensus/directory"
+	"aergo/consensus/engines"
+	"aergo/repo/key"
+	"aergo/repo/object"
+)
+
+// maxBarred bounds each list of keys in an opening, so that both fit its body.
+const maxBarred = 900
+
+// Opening is the first block of an epoch. It has no producer and no seal, and leaves the tree as it is.
+type Opening struct {
+	*consensus.Block
+	Terms
+}
+
+// Terms are what an epoch begins with.
+type Terms struct {
+	Directory object.Hash  // block of the Directory that has enacted its parameters
+	Convicted []key.Public // by the engines so far; they are never elected again
+	Denied    []key.Public // by the governing contract; they are not among the first delegates
+}
+
+// Open returns the opening after the last block of an epoch. content is the hash of its content, and d the Directory that
+// the terms name.
+func Open(last *consensus.Header, id, content object.Hash, d *directory.Directory, t Terms) (*Opening, error) {
+	t.Convicted, t.Denied = asSet(t.Convicted), asSet(t.Denied)
+	body := t.encode()
+	h := consensus.Header{
+		Lineage: last.Lineage, Branch: last.Branch, Height: last.Height + 1, TimeMillis: last.TimeMillis, Parent: id,
+		Content: content, Operations: consensus.HashBody(body), Delegates: last.Delegates,
+	}
+
+	// The first delegates do not depend on the id, which depends on them.
+	p, err := (&Opening{&consensus.Block{Header: h}, t}).Protocol(d)
+	if err != nil {
+		return nil, err
+	}
+	h.NextDelegates = p.Genesis().Delegates
+
+	b, err := consensus.Open(consensus.DecodeHeader, h.Encode(), key.Signature{}, body)
+	if err != nil {
+		return nil, err
+	}
+	return &Opening{b, t}, nil
+}
+
+func asSet(keys []key.Public) []key.Public {
+	keys = slices.Compact(slices.SortedFunc(slices.Values(keys), consensus.CompareKeys))
+	return keys[:min(len(keys), maxBarred)]
+}
+
+// Protocol returns the protocol of the epoch. d is the Directory that the terms name.
+func (o *Opening) Protocol(d *directory.Directory) (consensus.Protocol, error) {
+	n := d.Network()
+	if n == nil || d.ID != o.Directory || n.Amended != d.Height {
+		return nil, fmt.Errorf("opening at height %d: %w: its block of the Directory enacts nothing", o.Height, consensus.ErrInvalid)
+	}
+	g := consensus.Genesis{Lineage: o.Lineage, Branch: o.Branch, ID: o.ID, Height: o.Height, TimeMillis: o.TimeMillis}
+	return engines.From(*n, g, Without(Without(d.Electorate(), o.Denied), o.Convicted), d.Owner.Key)
+}
+
+// Without returns an electorate in which some candidates have resigned, unless nobody could be elected then.
+func Without(e consensus.Electorate, barred []key.Public) consensus.Electorate {
+	if len(barred) == 0 {
+		return e
+	}
+
+	rest := consensus.Electorate{Candidates: slices.Clone(e.Candidates), Accounts: e.Accounts}
+	for i, c := range rest.Candidates {
+		rest.Candidates[i].Resigned = c.Resigned || slices.Contains(barred, c.Key)
+	}
+	if len(rest.Elect(1)) == 0 {
+		return e
+	}
+	return rest
+}
+
+func (t *Terms) encode() []byte {
+	b := object.AppendUint(object.AppendArray(nil, 4), consensus.Version)
+	b = object.AppendHash(b, t.Directory)
+	return appendKeys(appendKeys(b, t.Convicted), t.Denied)
+}
+
+// Decode decodes what Opening.Encode has written. The error wraps object.ErrMalformed.
+func Decode(data []byte) (*Opening, error) {
+	b, err := consensus.DecodeBlock(consensus.DecodeHeader, data)
+	if err != nil {
+		return nil, err
+	}
+
+	r := object.NewReader(b.Body)
+	r.ArrayOf(4)
+	consensus.ReadVersion(r)
+	t := Terms{Directory: r.Hash(), Convicted: readKeys(r, maxBarred), Denied: readKeys(r, maxBarred)}
+	if !b.Producer.IsZero() || b.Height < 2 {
+		r.Fail("block %s opens no epoch", b.ID.Short())
+	}
+	if err := r.End(); err != nil {
+		return nil, err
+	}
+	return &Opening{b, t}, nil
+}
+
+func appendKeys(b []byte, keys []key.Public) []byte {
+	b = object.AppendArray(b, len(keys))
+	for _, k := range keys {
+		b = object.AppendBytes(b, k[:])
+	}
+	return b
+}
+
+func readKeys(r *object.Reader, most int) []key.Public {
+	var keys []key.Public
+	for range r.Array(most) {
+		keys = append(keys, consensus.ReadKey(r))
+	}
+	return keys
+}

@@ -1,0 +1,95 @@
+package epoch
+
+import (
+	"maps"
+	"slices"
+
+	"aergo/consensus"
+	"aergo/repo/key"
+	"aergo/repo/object"
+)
+
+// Vote is the signature of a delegate under an opening, as in its certificate.
+type Vote struct {
+	consensus.Signed
+	Set []key.Public // of the delegates who certify the opening, ascending, for nodes that know its hash alone
+}
+
+// Encode returns the canonical encoding of v.
+func (v *Vote) Encode() []byte {
+	b := object.AppendUint(object.AppendArray(nil, 4), consensus.Version)
+	b = object.AppendBytes(b, v.Key[:])
+	b = object.AppendBytes(b, v.Signature[:])
+	return appendKeys(b, v.Set)
+}
+
+// DecodeVote decodes a vote without verifying it. The error wraps object.ErrMalformed.
+func DecodeVote(data []byte) (*Vote, error) {
+	r := object.NewReader(data)
+	r.ArrayOf(4)
+	consensus.ReadVersion(r)
+	v := &Vote{consensus.Signed{Key: consensus.ReadKey(r), Signature: consensus.ReadSignature(r)}, readKeys(r, consensus.MaxDelegates)}
+	if err := r.End(); err != nil {
+		return nil, err
+	}
+	return v, nil
+}
+
+// Tally collects the votes for an opening. It is not safe for concurrent use.
+//
+// A vote needs no record on disk: the opening follows from a final block, so no delegate ever signs two at one height.
+type Tally struct {
+	*Opening
+	set    []key.Public // nil until it is known
+	quorum int
+	signed map[key.Public]key.Signature
+}
+
+// NewTally returns a tally without votes.
+func NewTally(o *Opening) *Tally { return &Tally{Opening: o, signed: map[key.Public]key.Signature{}} }
+
+// Learn notes the keys of the delegates who certify the opening. It ignores any other list.
+func (t *Tally) Learn(set []key.Public) {
+	if quorum, is := consensus.QuorumOf(t.Delegates, set); is && t.set == nil {
+		t.set, t.quorum = set, quorum
+	}
+}
+
+func (t *Tally) statement() object.Hash {
+	return consensus.Statement(t.Branch, t.Height, t.ID, t.Delegates)
+}
+
+// Sign counts and returns the vote of a delegate; nil unless it is known to be one of those who certify the opening.
+func (t *Tally) Sign(by consensus.Signer) *Vote {
+	if by == nil || !slices.Contains(t.set, by.Public()) {
+		return nil
+	}
+	sig := by.Sign(consensus.DomainCertificate, t.Lineage, t.statement())
+	t.signed[by.Public()] = sig
+	return &Vote{consensus.Signed{Key: by.Public(), Signature: sig}, t.set}
+}
+
+// Add counts the vote of another node if it is valid, and says whether it is new.
+func (t *Tally) Add(v *Vote) bool {
+	t.Learn(v.Set)
+	if _, known := t.signed[v.Key]; known || !slices.Contains(t.set, v.Key) {
+		return false
+	}
+	if key.Verify(v.Key, consensus.DomainCertificate, t.Lineage, t.statement(), v.Signature) != nil {
+		return false
+	}
+	t.signed[v.Key] = v.Signature
+	return true
+}
+
+// Certificate returns the certificate of the opening with the keys of its delegates, and nil while votes are missing.
+func (t *Tally) Certificate() (*consensus.Certificate, []key.Public) {
+	if t.set == nil || len(t.signed) < t.quorum {
+		return nil, nil
+	}
+	c := &consensus.Certificate{Branch: t.Branch, Height: t.Height, ID: t.ID, Delegates: t.Delegates}
+	for _, k := range slices.SortedFunc(maps.Keys(t.signed), consensus.CompareKeys) {
+		c.Signed = append(c.Signed, consensus.Signed{Key: k, Signature: t.signed[k]})
+	}
+	return c, t.set
+}

@@ -1,0 +1,283 @@
+package replica
+
+import (
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"aergo/consensus/directory"
+	"aergo/consensus/directorytree"
+	"aergo/consensus/lightclient"
+	"aergo/internal/test/must"
+	"aergo/internal/test/random"
+	"aergo/repo"
+)
+
+// newGoverned founds and starts a network whose delegates may read it, and so propose and vote.
+func newGoverned(t *testing.T, engine string, n int) *world {
+	t.Helper()
+	w := newWorldBy(t, engine, n, directory.Change{Grant: &directory.Grant{Subject: directory.Anyone, Pattern: "*", May: directory.Write}})
+	for _, name := range w.names {
+		w.member(name).start()
+	}
+	return w
+}
+
+// govern makes a change of the Directory as the member's delegate.
+func (m *member) govern(c directory.Change) error {
+	_, err := m.node.Govern(m.w.t.Context(), m.repo, repo.DirectoryChange{As: m.name, Changes: []directory.Change{c}})
+	return err
+}
+
+// directory returns the member's final Directory.
+func (m *member) directory() repo.DirectoryInfo {
+	d, err := m.repo.Directory(m.w.t.Context())
+	must.Do(m.w.t, err)
+	return d
+}
+
+// propose has d0 propose settings for a height, and returns the number of the amendment.
+func (w *world) propose(at uint64, settings ...string) uint64 {
+	w.t.Helper()
+	p := &directory.Amendment{At: at, Until: math.MaxInt64}
+	for _, text := range settings {
+		s, err := directory.ParseSetting(text)
+		must.Do(w.t, err)
+		p.Settings = append(p.Settings, s)
+	}
+	must.Do(w.t, w.member("d0").govern(directory.Change{Propose: p}))
+	return uint64(len(w.member("d0").directory().Amendments))
+}
+
+// adopt has the next delegates vote for an amendment of d0, as many as it takes.
+func (w *world) adopt(number uint64) {
+	w.t.Helper()
+	a := w.member("d0").directory().Amendments[number-1]
+	for _, name := range slices.DeleteFunc(slices.Clone(a.Voters), func(name string) bool { return name == "d0" })[:a.Needs()-1] {
+		m := w.member(name)
+		must.Become(w.t, name+" knows of it", func() bool { return len(m.directory().Amendments) >= int(number) })
+		must.Do(w.t, m.govern(directory.Change{Ballot: &directory.Ballot{Number: number, Yes: true}}))
+	}
+}
+
+// amend changes settings at once, and waits until all nodes that run go by them.
+func (w *world) amend(settings ...string) {
+	w.t.Helper()
+	number := w.propose(0, settings...)
+	w.adopt(number)
+	w.awaitEpoch(number)
+}
+
+func (w *world) awaitEpoch(number uint64) {
+	w.t.Helper()
+	for _, name := range w.names {
+		if m := w.member(name); m.node != nil {
+			must.Become(w.t, fmt.Sprintf("amendment %d is in force at %s", number, name), func() bool {
+				all := m.directory().Amendments
+				return len(all) >= int(number) && all[number-1].Enacted != 0 && m.node.rules.Load().amended == all[number-1].Enacted
+			})
+		}
+	}
+}
+
+// proves waits until a member proves its head to a light client that trusts the founders alone.
+func (m *member) proves() *lightclient.Finality {
+	t := m.w.t
+	t.Helper()
+	head, err := m.repo.Resolve(t.Context(), "master")
+	must.Do(t, err)
+
+	var f *lightclient.Finality
+	must.Become(t, m.name+" proves its head", func() bool {
+		if f, err = m.repo.Finality(t.Context()); f == nil {
+			return false
+		}
+		b, _ := f.Tree.Branch("master")
+		return b.Head == head.ID
+	})
+	founded := m.w.protocol.Genesis()
+	_, err = f.Verify(lightclient.Trust{Lineage: founded.Lineage, Delegates: founded.Delegates})
+	must.Do(t, err)
+	return f
+}
+
+// tour returns engines in an order in which each follows each, itself included.
+func tour() []string {
+	var order []string
+	all := directory.Engines()
+	for i, a := range all {
+		order = append(order, a)
+		for _, b := range all[i+1:] {
+			order = append(order, a, b)
+		}
+	}
+	return append(order, all[0])
+}
+
+// TestEveryEngineFollowsEvery changes between all engines while rows come. A light client that has seen one epoch follows
+// into the next, and a node joins in the end.
+func TestEveryEngineFollowsEvery(t *testing.T) {
+	inOwnTime(t, func(t *testing.T) {
+		engines := tour()
+		w := newGoverned(t, engines[0], 3)
+		w.member("d1").submit("at first")
+		w.agree(2)
+		seen := w.member("d2").proves()
+
+		for i, engine := range engines[1:] {
+			number := w.propose(0, "engine="+engine, fmt.Sprint("slot_millis=", 100+20*(i%3)), fmt.Sprint("seats=", 3+i%2))
+			w.adopt(number)
+			w.member(w.names[i%3]).submit(fmt.Sprint("during change ", number))
+			w.awaitEpoch(number)
+			w.agree(3 + i)
+
+			now := w.member("d2").proves()
+			if _, err := now.Since(seen.Follow().Height).Verify(seen.Follow()); err != nil {
+				t.Fatalf("from %s to %s: %v", engines[i], engine, err)
+			}
+			if got, want := w.member("d1").node.slot(), time.Duration(100+20*(i%3))*time.Millisecond; got != want {
+				t.Errorf("slots of %s, want %s", got, want)
+			}
+			seen = now
+		}
+
+		late := w.join("late")
+		w.names = append(w.names, "late")
+		w.member("d1").submit("one more")
+		w.agree(2 + len(engines))
+		late.proves()
+		w.sound()
+	})
+}
+
+// TestChangeAtAHeight adopts fewer seats for a later height. One node is away meanwhile, and all crash afterwards.
+func TestChangeAtAHeight(t *testing.T) {
+	inOwnTime(t, func(t *testing.T) {
+		w := newGoverned(t, directory.DPoS, 4)
+		first, away := w.member("d0"), w.member("d3")
+		must.Do(t, first.govern(directory.Change{Allot: &directory.Allotment{Name: "d3", Amount: 1}}))
+		number := w.propose(3, "seats=3")
+		w.adopt(number)
+
+		first.submit("at height 2")
+		w.agree(2)
+		if n := first.directory().Network; n.Seats != 4 {
+			t.Fatalf("below the height it has %d seats", n.Seats)
+		}
+		away.stop()
+		first.submit("at height 3")
+		w.awaitEpoch(number)
+
+		rng := random.New(t)
+		for _, name := range w.names[:3] {
+			w.member(name).kill(rng)
+			w.member(name).start()
+		}
+		away.start()
+		w.agree(3)
+		w.awaitEpoch(number)
+		away.proves()
+
+		away.submit("from the node that has lost its seat")
+		w.agree(4)
+		if f := away.proves(); len(f.Last.Keys) != 3 || away.node.Seated() {
+			t.Errorf("%d delegates have certified it", len(f.Last.Keys))
+		}
+		w.sound()
+	})
+}
+
+// TestCrashesDuringAChange crashes nodes again and again between the last vote and the next epoch.
+func TestCrashesDuringAChange(t *testing.T) {
+	inOwnTime(t, func(t *testing.T) { crashDuringChanges(t, 1) })
+}
+
+func crashDuringChanges(t *testing.T, changes int) {
+	w, rng, engines := newGoverned(t, directory.DPoS, 4), random.New(t), directory.Engines()
+	for i := range changes {
+		number := w.propose(0, "engine="+engines[rng.IntN(len(engines))])
+		w.adopt(number)
+		for range 6 {
+			<-time.After(time.Duration(rng.IntN(3*slotMillis)) * time.Millisecond)
+			m := w.member(w.names[rng.IntN(len(w.names))])
+			m.kill(rng)
+			m.start()
+		}
+
+		w.awaitEpoch(number)
+		w.member("d2").submit(fmt.Sprint("after change ", number))
+		w.agree(2 + i)
+	}
+	for _, name := range w.names {
+		w.member(name).proves()
+	}
+	w.sound()
+}
+
+// TestUnknownChangeStops adopts what no node knows. Each stops at the height, says why, and does so again at its next start.
+func TestUnknownChangeStops(t *testing.T) {
+	for _, setting := range []string{"engine=later", "colour=blue"} {
+		t.Run(setting, func(t *testing.T) {
+			inOwnTime(t, func(t *testing.T) {
+				w := newGoverned(t, directory.DPoS, 2)
+				w.adopt(w.propose(2, setting))
+				w.member("d0").submit("the last row")
+
+				for _, name := range []string{"d0", "d1", "d1"} {
+					m := w.member(name)
+					if m.node == nil {
+						m.start()
+					}
+					err := <-m.ended
+					if !errors.Is(err, directory.ErrUnknownSetting) || !strings.Contains(err.Error(), "adopted change 1") || m.rows() != 2 {
+						t.Errorf("%s ends with %d rows: %v", name, m.rows(), err)
+					}
+					m.ended <- nil
+					if name == "d1" {
+						m.stop()
+					}
+				}
+			})
+		})
+	}
+}
+
+// TestNobodyEnactsEarly has a delegate send the enactment of an amendment that is not due.
+func TestNobodyEnactsEarly(t *testing.T) {
+	inOwnTime(t, func(t *testing.T) {
+		w := newGoverned(t, directory.DPoS, 2)
+		w.adopt(w.propose(100, "seats=5"))
+		m := w.member("d1")
+		early := repo.DirectoryChange{As: "d1", Changes: []directory.Change{{Enact: 1}}}
+		signed, err := m.repo.SignDirectory(t.Context(), early)
+		must.Do(t, err)
+
+		if _, err := m.node.GovernSigned(t.Context(), signed); !errors.Is(err, repo.ErrNotPermitted) {
+			t.Errorf("sent to a node: %v", err)
+		}
+
+		machine := m.node.opts.Repo
+		tree, err := machine.Tree(t.Context())
+		must.Do(t, err)
+		own, err := machine.Sandbox(t.Context(), tree)
+		must.Do(t, err)
+		next, err := own.Enact(t.Context(), 1)
+		must.Do(t, err)
+		must.Do(t, own.MoveTo(t.Context(), tree))
+		err = own.ProcessProposal(t.Context(), next, m.key.Public(), repo.AsRemote(m.repo).Objects())
+		if !errors.Is(err, directorytree.ErrInvalid) || !strings.Contains(err.Error(), "none is due") {
+			t.Errorf("in its own turn: %v", err)
+		}
+
+		m.node.spreadSubmissions([]repo.Submission{signed})
+		m.submit("it goes on")
+		w.agree(2)
+		if n := m.directory().Network; n.Seats != 2 {
+			t.Errorf("%d seats", n.Seats)
+		}
+	})
+}
