@@ -57,6 +57,9 @@ func (d *disk) OpenFile(name string, flag int, perm os.FileMode) (billy.File, er
 		open = createFile
 	}
 	f, err := open(d.folder, at, flag, perm)
+	if errors.Is(err, fs.ErrPermission) && flag&(os.O_WRONLY|os.O_RDWR) != 0 && reclaim(d.folder, at) {
+		f, err = open(d.folder, at, flag, perm)
+	}
 	if errors.Is(err, fs.ErrNotExist) && creates {
 		if err := makeFolderOf(at); err != nil {
 			return nil, err

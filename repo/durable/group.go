@@ -34,6 +34,29 @@ func createFile(root, at string, flag int, perm fs.FileMode) (*os.File, error) {
 	return f, err
 }
 
+// reclaim makes a file anew, or the folder that it is to lie in, that another member of the group has made and could
+// not hand over: that one was killed in between, so it is empty. It says whether it has. The caller is about to write
+// the file, and so keeps other writers away.
+func reclaim(root, at string) bool {
+	info, err := os.Lstat(at)
+	if err != nil {
+		at = filepath.Dir(at)
+		info, err = os.Lstat(at)
+	}
+	if _, shared := groupRights(filepath.Dir(at)); err != nil || !shared || info.Mode()&0o020 != 0 {
+		return false
+	}
+
+	if info.IsDir() {
+		return os.Remove(at) == nil && makeFolders(at, 0o755) == nil // which removes none that holds something
+	}
+	if !info.Mode().IsRegular() || info.Size() > 0 || os.Remove(at) != nil {
+		return false
+	}
+	f, err := createFile(root, at, os.O_WRONLY|os.O_CREATE, 0o644)
+	return err == nil && f.Close() == nil
+}
+
 // makeFolders is os.MkdirAll that hands the rights of a group's folder down.
 func makeFolders(at string, perm fs.FileMode) error {
 	if info, err := os.Stat(at); err == nil && info.IsDir() {

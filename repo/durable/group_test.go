@@ -43,6 +43,24 @@ func TestAGroupsFolderHandsItsRightsDown(t *testing.T) {
 	}
 }
 
+func TestWhatAKilledMemberHasLeftIsReclaimedIfItIsEmpty(t *testing.T) {
+	folder := t.TempDir()
+	must.Do(t, os.Chmod(folder, fs.ModeSetgid|0o770))
+	in := func(name string) string { return filepath.Join(folder, name) }
+	must.Do(t, errors.Join(
+		os.WriteFile(in("empty"), nil, 0o644), os.WriteFile(in("full"), []byte("x"), 0o644),
+		os.Mkdir(in("bare"), 0o755), os.MkdirAll(in("used/by"), 0o755),
+	))
+
+	for name, want := range map[string]bool{"empty": true, "full": false, "bare/new": true, "used/new": false, "used/by/new": false} {
+		if got := reclaim(folder, in(name)); got != want {
+			t.Errorf("%s: reclaimed is %v", name, got)
+		}
+	}
+	wantMode(t, in("empty"), 0o660)
+	wantMode(t, in("bare"), fs.ModeSetgid|0o770)
+}
+
 func TestOtherFoldersHandNothingDown(t *testing.T) {
 	folder := t.TempDir()
 	must.Do(t, os.Chmod(folder, 0o777))

@@ -168,7 +168,7 @@ func (a Commands) verifyProof(file string, trust lightclient.Trust) error {
 	if f := shown.Final; f != nil {
 		t.Row("shown by", fmt.Sprintf("%d of %s, who have agreed on it", f.Signers, cli.Count(uint64(len(f.Delegates)), "delegate", "")))
 	} else {
-		t.Row("shown by", "the owner's seal, "+cli.Who(shown.Owner))
+		t.Row("shown by", "the seal of "+cli.Who(shown.Owner))
 	}
 	printTrust(t, trust, given)
 	if err := t.Close(); err != nil {

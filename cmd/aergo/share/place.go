@@ -73,11 +73,8 @@ func (a Commands) Share() *cobra.Command {
 }
 
 func (a Commands) share(ctx context.Context, typed string, name ref.Name, groupName string) error {
-	switch isStore := folder.IsStore(typed); {
-	case isStore && groupName != "":
-		return cli.Usagef("leave out --group", "share: files in an object store have no group")
-	case !isStore && strings.Contains(typed, "://"):
-		return cli.Usagef("name a folder, or s3://BUCKET/PATH; to serve this repository: aergo daemon", "share: %q is no folder", typed)
+	if err := a.checkPlace(typed, groupName); err != nil {
+		return err
 	}
 
 	group, err := groupNumber(groupName)
@@ -99,25 +96,37 @@ func (a Commands) share(ctx context.Context, typed string, name ref.Name, groupN
 			made, err = stay(ctx, r, own, group)
 			return err
 		}
-		if err := sharing.CheckMove(ctx, r.Inside(), name); err != nil {
-			return err
-		}
-		if folder.IsStore(address) {
-			return moveToStore(ctx, r, to)
-		}
 		return a.move(ctx, r, to, group)
 	})
 	if err != nil {
 		return err
 	}
 
-	if !folder.IsStore(made.Place) {
-		made.Group = groupOf(filepath.Join(made.Place, cli.RepositoryFolder))
+	info, err := os.Stat(filepath.Join(made.Place, cli.RepositoryFolder))
+	if err != nil || durable.GroupOf(info) == durable.KeepGroup { // an object store, or a system without groups
+		return a.printPlace(made)
 	}
-	if me, err := user.Current(); err == nil && groupName == "" && me.Username == made.Group {
-		defer a.UI.Note("the group %s is your own; for one that the others are in: aergo -C %s share . --group GROUP", made.Group, cli.ShellWord(made.Place))
+
+	made.Group = nameOfGroup(durable.GroupOf(info))
+	if groupName == "" && durable.GroupOf(info) == os.Getgid() {
+		defer a.UI.Note("if the others are not in the group %s, name one that they are in: aergo -C %s share . --group GROUP", made.Group, cli.ShellWord(made.Place))
 	}
 	return a.printPlace(made)
+}
+
+// checkPlace refuses what was hardly meant as a place.
+func (a Commands) checkPlace(typed, groupName string) error {
+	_, missing := a.Stat(typed)
+	switch isStore := folder.IsStore(typed); {
+	case isStore && groupName != "":
+		return cli.Usagef("leave out --group", "share: files in an object store have no group")
+	case !isStore && strings.Contains(typed, "://"):
+		return cli.Usagef("name a folder, or s3://BUCKET/PATH; to serve this repository: aergo daemon", "share: %q is no folder", typed)
+	case typed == "" || missing != nil && !strings.ContainsAny(typed, `/\`): // such as list, or somebody's name
+		hint := "aergo share lists the people, and aergo share add NAME KEY lets one in; a new folder here is " + cli.ShellWord("./"+typed)
+		return cli.Usagef(hint, "share: %q is neither a command nor a folder", typed)
+	}
+	return nil
 }
 
 // stay shares a repository, whose own folder is at a path, where its files are.
@@ -150,8 +159,30 @@ func moveToStore(ctx context.Context, r *repo.Repo, to sharing.Place) error {
 	return errors.Join(sharing.Move(ctx, r.Inside(), to), files.Close())
 }
 
-// move makes the folder of a place, and has the repository go there. If that fails no folder is left that it has made.
+// move has the repository go to a place.
 func (a Commands) move(ctx context.Context, r *repo.Repo, to sharing.Place, group int) error {
+	if err := sharing.CheckMove(ctx, r.Inside(), to.Remote); err != nil {
+		return err
+	}
+	before, err := r.Directory(ctx)
+	if err != nil {
+		return err
+	}
+
+	if folder.IsStore(to.Address) {
+		err = moveToStore(ctx, r, to)
+	} else {
+		err = a.moveToFolder(ctx, r, to, group)
+	}
+
+	if err == nil && len(before.Grants) > 0 {
+		a.UI.Note("what was granted here now holds there; if people still push here, or reach it through a daemon: aergo directory adopt")
+	}
+	return err
+}
+
+// moveToFolder makes the folder of a place, and has the repository go there. If that fails no folder is left that it has made.
+func (a Commands) moveToFolder(ctx context.Context, r *repo.Repo, to sharing.Place, group int) error {
 	_, err := os.Stat(to.Address)
 	isNew := errors.Is(err, fs.ErrNotExist)
 	files, err := a.InNewRepository(ctx, to.Address, func(files string, opts repo.Options) error {
@@ -221,14 +252,9 @@ func groupNumber(typed string) (int, error) {
 	return int(n), nil
 }
 
-// groupOf returns the name or the number of a folder's group, and nothing where files have none.
-func groupOf(folder string) string {
-	info, err := os.Stat(folder)
-	if err != nil || durable.GroupOf(info) == durable.KeepGroup {
-		return ""
-	}
-
-	number := strconv.Itoa(durable.GroupOf(info))
+// nameOfGroup returns the name of a Unix group, or its number if it has none.
+func nameOfGroup(group int) string {
+	number := strconv.Itoa(group)
 	if g, err := user.LookupGroupId(number); err == nil {
 		return g.Name
 	}
