@@ -24,8 +24,8 @@ import (
 	"aergo/repo/ref"
 )
 
-// draftsFolder, among the daemon's own, holds repositories until they are whole, and what has come for them.
-const draftsFolder = "drafts"
+// unfinishedFolder, among the daemon's own, holds repositories until they are whole, and what has come for them.
+const unfinishedFolder = "unfinished"
 
 // Owner implements service.Host.
 func (h *hosting) Owner(ctx context.Context) (object.Identity, error) {
@@ -42,14 +42,14 @@ func (h *hosting) Create(ctx context.Context, name string, fill func(billy.Files
 	if err := h.d.repositories.vacant(name); err != nil {
 		return err
 	}
-	drafts, err := h.Folder(draftsFolder)
+	unfinished, err := h.Folder(unfinishedFolder)
 	if err != nil {
 		return err
 	}
-	draft := filepath.Join(drafts, rand.Text())
-	defer os.RemoveAll(draft)
+	made := filepath.Join(unfinished, rand.Text())
+	defer os.RemoveAll(made)
 
-	folder := filepath.Join(draft, repositoryFolder)
+	folder := filepath.Join(made, repositoryFolder)
 	if err := os.MkdirAll(folder, 0o777); err != nil {
 		return err
 	}
@@ -68,7 +68,7 @@ func (h *hosting) Create(ctx context.Context, name string, fill func(billy.Files
 		return err
 	}
 
-	if err := h.d.repositories.adopt(name, draft); err != nil {
+	if err := h.d.repositories.adopt(name, made); err != nil {
 		return err
 	}
 	h.changed(filepath.Join(h.Root(), filepath.FromSlash(name), repositoryFolder))
@@ -103,7 +103,7 @@ func (r *Repositories) vacant(name string) error {
 }
 
 // adopt moves a folder below the root, where it is a repository of a name from then on.
-func (r *Repositories) adopt(name, draft string) error {
+func (r *Repositories) adopt(name, made string) error {
 	r.adopting.Lock()
 	defer r.adopting.Unlock()
 	if err := r.vacant(name); err != nil {
@@ -114,7 +114,7 @@ func (r *Repositories) adopt(name, draft string) error {
 	if err := os.MkdirAll(filepath.Dir(to), 0o777); err != nil {
 		return err
 	}
-	if err := os.Rename(draft, to); err != nil {
+	if err := os.Rename(made, to); err != nil {
 		return err
 	}
 

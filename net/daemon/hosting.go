@@ -45,7 +45,7 @@ func newHosting(d *Daemon) *hosting {
 
 // start starts the services.
 func (h *hosting) start() error {
-	if err := os.RemoveAll(FolderOf(h.Root(), draftsFolder)); err != nil { // of a daemon that was killed
+	if err := os.RemoveAll(FolderOf(h.Root(), unfinishedFolder)); err != nil { // of a daemon that was killed
 		return err
 	}
 

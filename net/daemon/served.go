@@ -357,7 +357,7 @@ func (s source) Seal(ctx context.Context, h object.Hash) (seal []byte, err error
 func (h host) spool(name string) (billy.Filesystem, error) {
 	folder, err := h.d.repositories.folder(name)
 	if name == "" {
-		folder, err = h.d.hosting.Folder(draftsFolder)
+		folder, err = h.d.hosting.Folder(unfinishedFolder)
 	}
 	if err != nil {
 		return nil, err

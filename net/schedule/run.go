@@ -30,7 +30,7 @@ func (s *Service) run(ctx context.Context, j job) (branches []Branch, err error)
 		return nil, err
 	}
 
-	err = s.host.Use(ctx, j.repository, func(r *repo.Repo) error {
+	err = s.use(ctx, j.repository, func(r *repo.Repo) error {
 		fetched, err := sources(ctx, r, j)
 		if err != nil {
 			return err
@@ -57,6 +57,16 @@ func (s *Service) run(ctx context.Context, j job) (branches []Branch, err error)
 		return err
 	})
 	return branches, err
+}
+
+// use runs fn with a repository whose log of operations says that a schedule is at work. A daemon whose own identity
+// has no key works as the repository's owner, under its command line.
+func (s *Service) use(ctx context.Context, repository string, fn func(*repo.Repo) error) error {
+	own, err := s.host.Owner(ctx)
+	if err != nil {
+		return s.host.Use(ctx, repository, fn)
+	}
+	return s.host.UseAs(ctx, own, repository, "schedule", fn)
 }
 
 // clone makes the repository of a mirror.
