@@ -73,10 +73,12 @@ node: ## the TypeScript client of a contract, compiled and used against a daemon
 
 # How often each delegate of make netns has each fault.
 ROUNDS ?= 1
+# The one engine of make netns, sim and soak; empty for all, and for dpos in make soak.
+ENGINE ?=
 
 .PHONY: netns
 netns: ## daemons on machines of their own, network namespaces, some of which fail; needs root, iproute2 and nftables
-	$(GO) test -tags netns -count 1 -timeout 60m -run NetworkFaults ./cmd/aergo -rounds $(ROUNDS)
+	$(GO) test -tags netns -count 1 -timeout 60m -run NetworkFaults ./cmd/aergo -rounds $(ROUNDS) $(if $(ENGINE),-engine $(ENGINE))
 
 .PHONY: disk
 disk: ## a daemon on a disk that becomes read-only and writable again, under load; needs root
@@ -120,12 +122,12 @@ determinism: ## 100,000 random blocks by every tree and number of workers, 1,000
 	$(GO) test ./dtt -count 1 -v -run 'TestDeterminism|TestConflictsAgainstOracle' -blocks 100000 -pairs 1000000 -timeout 30m
 
 .PHONY: sim
-sim: ## consensus: 10,000 clusters from seeds, with all that networks, disks and delegates do
-	$(GO) test ./internal/test/simulator -count 1 -v -run TestSeeds -seeds 10000 -replay 10 -timeout 3h
+sim: ## consensus: 20,000 clusters of each engine from seeds, with all that networks, disks and delegates do
+	$(GO) test ./internal/test/simulator -count 1 -v -run TestSeeds -seeds 20000 -replay 10 -timeout 6h $(if $(ENGINE),-engine $(ENGINE))
 
 .PHONY: soak
 soak: ## nodes of a network that go down, lose their power and do not hear each other, for 5 minutes
-	AERGO_SEED=fresh $(GO) test ./net/replica -count 1 -v -timeout 30m -run 'TestSoak|TestNodesSurviveCrashes' -soak 5m -crashes 200
+	AERGO_SEED=fresh $(GO) test ./net/replica -count 1 -v -timeout 30m -run 'TestSoak|TestNodesSurviveCrashes' -soak 5m -crashes 200 $(if $(ENGINE),-engine $(ENGINE))
 
 .PHONY: mutants
 mutants: ## known bugs in consensus, one at a time; the simulator has to find each

@@ -51,23 +51,31 @@ func QuorumOf(set object.Hash, ascending []key.Public) (int, bool) {
 // CompareKeys is the order of keys in a set.
 func CompareKeys(a, b key.Public) int { return bytes.Compare(a[:], b[:]) }
 
-// Elect returns the candidates with the most votes for so many seats, by ascending key. Of equal ones the lower
-// key wins. Who has resigned or has no vote is not elected, so that the set may be empty.
-func (e Electorate) Elect(seats int) []key.Public {
-	weight := map[key.Public]uint64{}
+// Ranking returns the candidates by descending weight, then by ascending key. It does not know who sits or is jailed.
+func (e Electorate) Ranking() []Candidate {
+	weight, stake := map[key.Public]uint64{}, map[key.Public]uint64{}
 	for _, a := range e.Accounts {
 		weight[a.For] += a.Stake
+		stake[a.Key] = a.Stake
 	}
 
-	var ranked []key.Public
+	var ranked []Candidate
 	for _, c := range e.Candidates {
-		if !c.Resigned && weight[c.Key] > 0 {
-			ranked = append(ranked, c.Key)
+		ranked = append(ranked, Candidate{Key: c.Key, Anchor: c.Anchor, Weight: weight[c.Key], Stake: stake[c.Key], Resigned: c.Resigned})
+	}
+	slices.SortFunc(ranked, func(a, b Candidate) int { return cmp.Or(cmp.Compare(b.Weight, a.Weight), CompareKeys(a.Key, b.Key)) })
+	return ranked
+}
+
+// Elect returns the first of the Ranking for so many seats, by ascending key. Who has resigned or has no vote is not
+// elected, so that the set may be empty.
+func (e Electorate) Elect(seats int) []key.Public {
+	var elected []key.Public
+	for _, c := range e.Ranking() {
+		if !c.Resigned && c.Weight > 0 && len(elected) < seats {
+			elected = append(elected, c.Key)
 		}
 	}
-	slices.SortFunc(ranked, func(a, b key.Public) int { return cmp.Or(cmp.Compare(weight[b], weight[a]), CompareKeys(a, b)) })
-
-	ranked = ranked[:min(len(ranked), seats)]
-	slices.SortFunc(ranked, CompareKeys)
-	return ranked
+	slices.SortFunc(elected, CompareKeys)
+	return elected
 }

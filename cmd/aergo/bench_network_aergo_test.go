@@ -37,17 +37,23 @@ const (
 )
 
 // aergoSettings are those of a network of aergo.
-type aergoSettings struct{ slotMillis uint64 }
+type aergoSettings struct {
+	engine     string // empty for dpos
+	slotMillis uint64
+}
 
-// aergoLocal are those of `aergo network local`, for machines that are close to each other.
-func aergoLocal() aergoSettings { return aergoSettings{slotMillis: 150} }
-
-// aergoDefaults are those of `aergo network init`.
-func aergoDefaults() aergoSettings { return aergoSettings{slotMillis: 250} }
+// settingsOf returns the settings with which an engine is measured. The slot sets the pace of dpos, which has that
+// of `aergo network local` and that of `aergo network init`. For the others it is only a timeout.
+func settingsOf(engine string) []aergoSettings {
+	if engine == directory.DPoS {
+		return []aergoSettings{{slotMillis: 150}, {slotMillis: 250}}
+	}
+	return []aergoSettings{{engine: engine, slotMillis: 300}}
+}
 
 // togetherLoad is as much as a network takes that signs for many rows at once.
 func togetherLoad() networkLoad {
-	return networkLoad{name: batchLoad, clients: 32, open: 2000, rowBytes: networkRowBytes, together: rowsTogether, lasts: networkTime}
+	return networkLoad{name: batchLoad, clients: 32, open: 2000, rowBytes: networkRowBytes, together: rowsTogether, lasts: *networkTime}
 }
 
 // league is a network of aergo's daemons, each with a root, a home and a key of its own, on the
@@ -142,6 +148,7 @@ func (l *league) found(ctx context.Context) error {
 	defer r.Close()
 	req := repo.FoundRequest{
 		Network: directory.Network{
+			Engine:     l.settings.engine,
 			SlotMillis: l.settings.slotMillis, ToleranceMillis: l.settings.slotMillis / 2, Seats: len(l.nodes), TermRounds: 100, WindowRounds: 10, CertifyEvery: 1,
 		},
 		Tokens: 100, Addresses: []string{first.address.String()},
@@ -233,7 +240,12 @@ func (l *league) ready(ctx context.Context) error {
 	return nil
 }
 
-func (l *league) Name() string { return fmt.Sprintf("aergo, slots of %d ms", l.settings.slotMillis) }
+func (l *league) Name() string {
+	if l.settings.engine != "" {
+		return "aergo, " + l.settings.engine
+	}
+	return fmt.Sprintf("aergo, slots of %d ms", l.settings.slotMillis)
+}
 
 func (l *league) Processes() []int {
 	var all []int

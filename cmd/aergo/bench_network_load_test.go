@@ -3,6 +3,7 @@ package main_test
 import (
 	"context"
 	"errors"
+	"flag"
 	"fmt"
 	"math/rand/v2"
 	"os"
@@ -12,14 +13,30 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"aergo/consensus/directory"
 )
+
+var (
+	networkTime = flag.Duration("network-time", 15*time.Second, "how long BenchmarkNetwork measures each load")
+	onlyLoad    = flag.String("network-load", "", "the one load that BenchmarkNetwork measures; empty for all")
+	onlyEngine  = flag.String("engine", "", "the one engine that BenchmarkNetwork and TestNetworkFaults run; empty for all")
+)
+
+// networkWarmUp returns how long a load runs before it is measured.
+func networkWarmUp() time.Duration { return *networkTime / 5 }
+
+// networkEngines returns the engines that are asked for, of those that survive the loss of a delegate.
+func networkEngines() []string {
+	return slices.DeleteFunc(directory.Engines(), func(name string) bool {
+		return name == directory.Solo || *onlyEngine != "" && name != *onlyEngine
+	})
+}
 
 const (
 	networkValidators = 4
 	networkRowBytes   = 250 // key, value and what is between them
 
-	networkWarmUp = 3 * time.Second
-	networkTime   = 15 * time.Second
 	networkDrains = time.Minute // at most, until all that was taken is final
 
 	busyWait = 5 * time.Millisecond
@@ -44,9 +61,9 @@ type networkLoad struct {
 // networkLoads are the loads that every contestant is measured with.
 func networkLoads() []networkLoad {
 	return []networkLoad{
-		{name: allLoad, clients: 32, open: 300, rowBytes: networkRowBytes, together: 1, lasts: networkTime},
-		{name: steadyLoad, clients: 16, open: 100, perSecond: 200, rowBytes: networkRowBytes, together: 1, lasts: networkTime},
-		{name: "one at a time", clients: 1, open: 1, rowBytes: networkRowBytes, together: 1, lasts: networkTime},
+		{name: allLoad, clients: 32, open: 300, rowBytes: networkRowBytes, together: 1, lasts: *networkTime},
+		{name: steadyLoad, clients: 16, open: 100, perSecond: 200, rowBytes: networkRowBytes, together: 1, lasts: *networkTime},
+		{name: "one at a time", clients: 1, open: 1, rowBytes: networkRowBytes, together: 1, lasts: *networkTime},
 	}
 }
 
@@ -97,7 +114,7 @@ type networkRun struct {
 // if anything that was taken is not final in the end.
 func runNetwork(b *testing.B, c contestant, l networkLoad, height uint64) networkFigures {
 	now := time.Now()
-	r := &networkRun{networkLoad: l, contestant: c, started: now, begin: now.Add(networkWarmUp), height: height, rows: map[string]*submission{}}
+	r := &networkRun{networkLoad: l, contestant: c, started: now, begin: now.Add(networkWarmUp()), height: height, rows: map[string]*submission{}}
 	r.end = r.begin.Add(l.lasts)
 	for range l.clients {
 		r.underWay = append(r.underWay, make(chan struct{}, l.open))

@@ -15,6 +15,7 @@ type networkReport struct {
 	load    string // of the machine when the run began
 	figures []networkFigures
 	joined  *joining
+	died    []*death
 	costs   []agreement
 }
 
@@ -24,6 +25,9 @@ func newNetworkReport() *networkReport { return &networkReport{load: loadAverage
 func (r *networkReport) measure(b *testing.B, c contestant, loads []networkLoad) {
 	var height uint64
 	for _, l := range loads {
+		if *onlyLoad != "" && l.name != *onlyLoad {
+			continue
+		}
 		f := runNetwork(b, c, l, height)
 		r.figures, height = append(r.figures, f), f.height
 	}
@@ -36,6 +40,7 @@ func (r *networkReport) print(b *testing.B) {
 	r.alike(&out)
 	r.batches(&out)
 	r.table(&out)
+	r.deaths(&out)
 	r.joining(&out)
 	r.agreements(&out)
 	for _, f := range r.figures {
@@ -65,7 +70,7 @@ it, until it was in a block, and until that was final. Processors are those that
 - System: %s, %s
 - Load when the run began: %s; when it ended: %s. %s
 `,
-		networkValidators, networkRowBytes, networkTime, networkWarmUp, machine(), firstLine("/proc/sys/kernel/osrelease"), runtime.Version(),
+		networkValidators, networkRowBytes, *networkTime, networkWarmUp(), machine(), firstLine("/proc/sys/kernel/osrelease"), runtime.Version(),
 		r.load, loadAverage(), priority())
 }
 

@@ -46,7 +46,7 @@ type finalBlock struct {
 // in one run and with the same loads; how fast a node catches up that joins; and what agreeing
 // costs with more delegates. The outcome is a page on standard output, and in the file that
 // AERGO_NETWORK_REPORT names. The first time it builds CometBFT, which takes minutes; then all of it
-// takes six. Nothing of CometBFT is in go.mod.
+// takes eight, or three with -network-time 5s. Nothing of CometBFT is in go.mod.
 //
 //	go test -run '^$' -bench 'Network$' -benchtime 1x -timeout 60m ./cmd/aergo
 func BenchmarkNetwork(b *testing.B) {
@@ -92,13 +92,20 @@ func (r *networkReport) measurePeer(b *testing.B, program string) {
 	}
 }
 
-// measureOwn measures four daemons of aergo, with short slots and with the usual ones: with a
-// signature for each row, and with one for a hundred. Then a fifth joins.
+// measureOwn measures four daemons of aergo, with each engine: with a signature for each row, and with
+// one for a hundred. Then a fifth joins the first network, and the leader is killed.
 func (r *networkReport) measureOwn(b *testing.B, program string) {
-	for _, settings := range []aergoSettings{aergoLocal(), aergoDefaults()} {
-		l := startLeague(b, program, networkValidators, settings)
-		r.measure(b, l, append(networkLoads(), togetherLoad()))
-		r.joined = l.join(b, program)
-		l.Stop()
+	for _, engine := range networkEngines() {
+		for _, settings := range settingsOf(engine) {
+			l := startLeague(b, program, networkValidators, settings)
+			r.measure(b, l, append(networkLoads(), togetherLoad()))
+			if r.joined == nil && *onlyLoad == "" {
+				r.joined = l.join(b, program)
+			}
+			if d := l.killLeader(b); d != nil {
+				r.died = append(r.died, d)
+			}
+			l.Stop()
+		}
 	}
 }

@@ -11,6 +11,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"aergo/consensus/directory"
 )
 
 // faultReport is the page about networks with faults.
@@ -61,6 +63,9 @@ func (r *faultReport) print(t *told) {
 	r.table(&out)
 	fmt.Printf("\n%s\n", out.Bytes())
 	if path := os.Getenv("AERGO_FAULTS_REPORT"); path != "" && !t.Failed() {
+		if *onlyEngine != directory.DPoS {
+			path = strings.TrimSuffix(path, ".md") + "-" + *onlyEngine + ".md"
+		}
 		if err := os.WriteFile(path, out.Bytes(), 0o644); err != nil {
 			t.Fatal(err)
 		}
@@ -89,6 +94,7 @@ What has to hold in the end, or the test fails:
 - No transaction is there in part, nothing was left out, and nobody was convicted.
 
 `+"```"+`
+Engine   %[11]s
 Rounds   %[1]d
 Machine  %[4]s
 System   %[5]s, %[6]s
@@ -96,7 +102,8 @@ Tools    %[7]s; %[8]s
 Load     %[9]s when the run began, %[10]s when it ended
 `+"```"+`
 `,
-		r.rounds, faultClients, lossPercent, machine(), firstLine("/proc/sys/kernel/osrelease"), runtime.Version(), firstOf(ip), firstOf(nft), r.load, loadAverage())
+		r.rounds, faultClients, lossPercent, machine(), firstLine("/proc/sys/kernel/osrelease"), runtime.Version(), firstOf(ip), firstOf(nft), r.load, loadAverage(),
+		*onlyEngine)
 }
 
 func firstOf(text []byte) string {
@@ -130,6 +137,9 @@ often, how often the answer was a success, and how often it is there in the end.
 			fmt.Fprintf(out, " %d / %d / %d |", p.counts[w].tried, p.counts[w].answered, p.counts[w].in)
 		}
 		out.WriteString("\n")
+	}
+	if *onlyEngine != directory.DPoS {
+		return
 	}
 	out.WriteString(`
 A delegate that has missed two turns in a row has none for some rounds, but counts for the quorum. If another one fails before they

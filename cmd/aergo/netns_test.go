@@ -41,7 +41,8 @@ const (
 // back, one is cut off and healed, one loses packets. In the end all have the same, and it has
 // everything that was answered for, once.
 //
-// It needs root, iproute2 and nftables. With AERGO_FAULTS_REPORT it writes docs/benchmarks/network-faults.md.
+// It needs root, iproute2 and nftables. It runs each engine, or that of -engine. With AERGO_FAULTS_REPORT it
+// writes docs/benchmarks/network-faults.md, for dpos, and pages beside it for the others.
 func TestNetworkFaults(t *testing.T) {
 	if folder := os.Getenv(faultsFolder); folder != "" {
 		runFaults(&told{T: t}, folder)
@@ -52,6 +53,13 @@ func TestNetworkFaults(t *testing.T) {
 			t.Fatalf("this test makes network namespaces: it needs root, iproute2 and nftables (user %d; %s: %v)", os.Geteuid(), program, err)
 		}
 	}
+	for _, engine := range networkEngines() {
+		t.Run(engine, func(t *testing.T) { runApart(t, engine) })
+	}
+}
+
+// runApart runs the test with one engine in namespaces of its own.
+func runApart(t *testing.T, engine string) {
 	program, err := os.Executable()
 	if err != nil {
 		t.Fatal(err)
@@ -61,7 +69,7 @@ func TestNetworkFaults(t *testing.T) {
 	// interfaces, rules and mounts.
 	runtime.LockOSThread() // whose end is what the child hears of
 	defer runtime.UnlockOSThread()
-	cmd := exec.CommandContext(t.Context(), program, "-test.run", "^"+t.Name()+"$", "-test.v", fmt.Sprint("-rounds=", *faultRounds))
+	cmd := exec.CommandContext(t.Context(), program, "-test.run", "^TestNetworkFaults$", "-test.v", "-engine="+engine, fmt.Sprint("-rounds=", *faultRounds))
 	cmd.Env = append(os.Environ(), faultsFolder+"="+t.TempDir())
 	cmd.Stdout, cmd.Stderr = os.Stdout, os.Stderr
 	cmd.SysProcAttr = &syscall.SysProcAttr{Cloneflags: syscall.CLONE_NEWNS | syscall.CLONE_NEWPID | syscall.CLONE_NEWNET, Pdeathsig: syscall.SIGKILL}

@@ -183,7 +183,7 @@ func (w *wires) found(names ...string) []*delegate {
 	first.must("-C", first.repository(), "directory", "grant", "anyone", "read")
 	first.start()
 
-	founding := []string{"-C", first.repository(), "network", "init", "--seats", faultSeats, "--address", first.address}
+	founding := []string{"-C", first.repository(), "network", "init", "--engine", *onlyEngine, "--seats", faultSeats, "--address", first.address}
 	for _, d := range others {
 		d.must("clone", first.address, "work")
 		founding = append(founding, "--delegate", d.tells("ticket", "-C", "work", "network", "ticket", "--address", d.address))

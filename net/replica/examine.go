@@ -99,6 +99,9 @@ func (n *Node) execute(b *consensus.Block) {
 		return func() {
 			n.fetching--
 			if err != nil && !isInvalid(err) {
+				if n.genesis.Prompt { // nobody has the block, so its leader is to be replaced in time
+					n.pacemaker.fetchDone(b.Producer)
+				}
 				n.later(b)
 				return
 			}

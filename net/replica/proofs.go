@@ -3,6 +3,7 @@ package replica
 import (
 	"cmp"
 	"slices"
+	"time"
 
 	"aergo/consensus"
 	"aergo/consensus/directorytree"
@@ -18,6 +19,7 @@ type proofs struct {
 	content     []byte                  // content of last
 	savedHeight uint64                  // height of the last saved finality
 	unsaved     bool
+	nextSave    time.Time // earliest time at which the next one is saved
 	earlier     *snapshot // snapshot of an earlier run; nil when there is a newer one
 }
 

@@ -7,6 +7,7 @@ import (
 	"io"
 	"os"
 	"slices"
+	"time"
 
 	"aergo/consensus"
 	"aergo/consensus/directorytree"
@@ -153,9 +154,13 @@ func (n *Node) certified(out consensus.Certified) {
 	n.proofs.add(m, lightclient.Certified{Raw: m.raw, Certificate: out.Certificate, Keys: out.Delegates}, n.contents)
 	if n.proofs.unsaved && !n.savingFinality {
 		n.savingFinality = true
-		n.worker.enqueue(n.saveFinalityTask)
+		time.AfterFunc(time.Until(n.proofs.nextSave), func() { n.worker.enqueue(n.saveFinalityTask) })
 	}
 }
+
+// savePause is the pause after saving a finality, in times of what that took, and at most a slot. The next block
+// waits for the same worker, and there may be dozens in a second.
+const savePause = 20
 
 // saveFinalityTask saves the newest finality and snapshot.
 func (n *Node) saveFinalityTask(ctx context.Context) func() {
@@ -167,11 +172,14 @@ func (n *Node) saveFinalityTask(ctx context.Context) func() {
 	}) != nil || s == nil {
 		return nil
 	}
+
+	began := time.Now()
 	if err := n.saveFinality(ctx, s, blocks); err != nil && ctx.Err() == nil {
 		n.log.Error("finality not kept", "error", err.Error())
 		return nil
 	}
-	return func() { n.proofs.savedHeight = max(n.proofs.savedHeight, s.finality.Height()) }
+	next := time.Now().Add(min(savePause*time.Since(began), n.slot()))
+	return func() { n.proofs.savedHeight, n.proofs.nextSave = max(n.proofs.savedHeight, s.finality.Height()), next }
 }
 
 // snapshotFile is the file beside the journal with the snapshot for nodes that join.

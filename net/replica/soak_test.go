@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"aergo/consensus/directory"
 	"aergo/internal/test/must"
 	"aergo/internal/test/random"
 	"aergo/internal/test/repotest"
@@ -22,6 +23,7 @@ import (
 var (
 	soak    = flag.Duration("soak", 3*time.Second, "how long things go wrong in TestSoak, by the clock of its nodes")
 	crashes = flag.Int("crashes", 4, "how often TestNodesSurviveCrashes cuts the power")
+	engine  = flag.String("engine", directory.DPoS, "the engine of the networks in tests that name none")
 )
 
 // soaking is a network with random faults, and the results that its callers got.

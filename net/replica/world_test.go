@@ -82,7 +82,7 @@ const (
 // newWorld founds a network of n delegates with the default engine, and makes a repository for each.
 func newWorld(t testing.TB, n int) *world {
 	t.Helper()
-	return newWorldBy(t, directory.DPoS, n)
+	return newWorldBy(t, *engine, n)
 }
 
 // newWorldBy is newWorld with another engine, and with further changes of the Directory.

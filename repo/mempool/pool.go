@@ -36,7 +36,7 @@ type Pool struct {
 	unsealed    int           // batches accepted since a sealing loop has last sealed all
 	unrelayed   []Submission  // batches that AwaitSubmissions has not returned yet
 	relaying    bool          // AwaitSubmissions was called
-	relayed     time.Time     // time of its last answer
+	nextRelay   time.Time     // earliest time of its next answer
 	wanting     int           // callers who wait for the lock
 	unrelayedIn chan struct{} // holds a token when unrelayed has grown
 	sealers     int           // number of loops, here or in the network, that seal accepted batches

@@ -251,11 +251,11 @@ func (s relayedSource) Gather(ctx context.Context, w exchange.Walk) error {
 	return exchange.Gather(ctx, s.from, w)
 }
 
-// AwaitSubmissions waits for more batches, so that they are sent in one message: relayWait after the first one, and
-// until relayPause after its last answer.
+// AwaitSubmissions pauses after an answer, so that many batches are sent in one message: relayPause for each batch of
+// that answer, up to maxRelayPause. A batch that comes alone does not wait.
 const (
-	relayWait  = 5 * time.Millisecond
-	relayPause = 25 * time.Millisecond
+	relayPause    = 4 * time.Millisecond
+	maxRelayPause = 25 * time.Millisecond
 )
 
 // AwaitSubmissions waits until batches are accepted here, and returns those since the last call. It is for one
@@ -265,14 +265,14 @@ func AwaitSubmissions(ctx context.Context, r *plumbing.Repository) ([]Submission
 	p := Of(r)
 	p.mu.Lock()
 	p.relaying = true
-	relayed := p.relayed
+	next := p.nextRelay
 	p.mu.Unlock()
 	select {
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	case <-p.unrelayedIn:
 	}
-	timer := time.NewTimer(max(relayWait, relayPause-time.Since(relayed)))
+	timer := time.NewTimer(time.Until(next))
 	defer timer.Stop()
 	select {
 	case <-ctx.Done():
@@ -281,7 +281,7 @@ func AwaitSubmissions(ctx context.Context, r *plumbing.Repository) ([]Submission
 	}
 	p.mu.Lock()
 	fresh := p.unrelayed
-	p.unrelayed, p.relayed = nil, time.Now()
+	p.unrelayed, p.nextRelay = nil, time.Now().Add(min(time.Duration(len(fresh))*relayPause, maxRelayPause))
 	p.mu.Unlock()
 	RelayedTo(r).add(fresh, true)
 	return fresh, nil

@@ -14,7 +14,6 @@ import (
 // SettleFinal settles the batches that were accepted here for branches whose final heads have moved, if a final block
 // has decided them, or no later block can hold them.
 func SettleFinal(ctx context.Context, r *plumbing.Repository, moved []ref.Name) error {
-	any := false
 	for _, name := range moved {
 		open, err := Of(r).OpenOn(ctx, name)
 		if err != nil {
@@ -33,9 +32,8 @@ func SettleFinal(ctx context.Context, r *plumbing.Repository, moved []ref.Name) 
 		if err := Of(r).settle(ctx, Of(r).queueOf(name), settled); err != nil {
 			return err
 		}
-		any = true
 	}
-	if any {
+	if len(moved) > 0 {
 		Of(r).notifySettled()
 	}
 	return nil

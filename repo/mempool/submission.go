@@ -14,6 +14,7 @@ import (
 	"aergo/repo/plumbing"
 	"aergo/repo/ref"
 	"aergo/repo/stages"
+	"aergo/repo/store"
 )
 
 var (
@@ -149,6 +150,9 @@ func Submit(ctx context.Context, r *plumbing.Repository, s Submission) (Submitte
 		return Submitted{}, fmt.Errorf("submit: %w", err)
 	}
 	out, err := Of(r).submit(ctx, r, s.Branch, a)
+	if errors.Is(err, store.ErrNotFound) && r.Config().Network && Of(r).awaitMark(ctx, s.Branch, a.Batch.Mark) {
+		out, err = Of(r).submit(ctx, r, s.Branch, a)
+	}
 	if err != nil {
 		return Submitted{}, fmt.Errorf("submit: %w", err)
 	}

@@ -1,0 +1,202 @@
+package instant
+
+import (
+	"slices"
+	"testing"
+
+	"aergo/consensus"
+	"aergo/internal/test/must"
+	"aergo/repo/key"
+	"aergo/repo/object"
+)
+
+// bench is the engine of the last of four delegates. A test speaks for the others; the first one leads.
+type bench struct {
+	*engine
+	t       testing.TB
+	p       *Protocol
+	signers []key.Private // by ascending key
+	disk    []consensus.Record
+	said    []statement
+	found   []consensus.Evidence
+}
+
+func newBench(t testing.TB) *bench {
+	t.Helper()
+	b := &bench{t: t}
+	var e consensus.Electorate
+	for i := range byte(4) {
+		s := key.FromSeed([key.SeedSize]byte{i})
+		b.signers = append(b.signers, s)
+		e.Candidates = append(e.Candidates, consensus.Eligible{Key: s.Public()})
+		e.Accounts = append(e.Accounts, consensus.Account{Stake: 1, For: s.Public()})
+	}
+	slices.SortFunc(b.signers, func(x, y key.Private) int { return consensus.CompareKeys(x.Public(), y.Public()) })
+
+	var err error
+	b.p, err = NewProtocol(consensus.Genesis{Lineage: object.Hash{1}, ID: object.Hash{2}, TimeMillis: 1000, SlotMillis: 1000}, 4, e)
+	must.Do(t, err)
+	b.restart()
+	return b
+}
+
+func (b *bench) restart() {
+	b.engine = newEngine(b.p, b.signers[3])
+	must.Do(b.t, b.load(b.disk))
+	b.step(consensus.Tick{NowMillis: 1000})
+}
+
+// step gives the engine an input, syncs its writes and finds every block valid.
+func (b *bench) step(in consensus.Input) {
+	for _, out := range b.Step(in) {
+		switch out := out.(type) {
+		case consensus.Write:
+			b.disk = append(b.disk, out.Record)
+			defer b.step(consensus.Synced{Write: out.Number})
+		case consensus.Execute:
+			defer b.step(consensus.Executed{ID: out.Block.ID, Valid: true})
+		case consensus.Convicted:
+			b.found = append(b.found, out.Evidence)
+		case consensus.Send:
+			if n, ok := out.Message.(consensus.Note); ok && n.Signer == b.self {
+				s, _, _ := decodeStatement(n.Data)
+				b.said = append(b.said, s)
+			}
+		}
+	}
+}
+
+func (b *bench) note(by int, s statement, blocks ...*consensus.Block) consensus.Note {
+	return consensus.SignNote(b.signers[by], b.genesis.Lineage, s.encode(b.genesis, b.signers[by].Public()), blocks...)
+}
+
+func (b *bench) tell(m consensus.Message) { b.step(consensus.Received{From: 1, Message: m}) }
+
+// vote lets delegates vote at height 1.
+func (b *bench) vote(k kind, round uint64, about object.Hash, by ...int) {
+	for _, i := range by {
+		b.tell(b.note(i, statement{k, 1, round, about}))
+	}
+}
+
+// propose lets the leader of a round propose a new block at height 1.
+func (b *bench) propose(round uint64) *consensus.Block {
+	by := b.signers[round]
+	h := b.head.template(b.genesis, by.Public(), 1, round)
+	block, err := consensus.Open(consensus.DecodeHeader, h.Encode(), by.Sign(key.DomainBlock, h.Lineage, object.Sum(h.Encode())), nil)
+	must.Do(b.t, err)
+	b.tell(b.note(int(round), statement{proposal, 1, round, block.ID}, block))
+	return block
+}
+
+func (b *bench) hasVoted(k kind, round uint64, about object.Hash) bool {
+	return slices.Contains(b.said, statement{k, 1, round, about})
+}
+
+// TestLockSurvivesACrash locks a delegate on a block. After a crash it prevotes no other one, until a quorum has.
+func TestLockSurvivesACrash(t *testing.T) {
+	b := newBench(t)
+	first := b.propose(0)
+	b.vote(prevote, 0, first.ID, 0, 1)
+	if !b.hasVoted(precommit, 0, first.ID) {
+		t.Fatalf("it has said %v", b.said)
+	}
+
+	b.restart()
+	second := b.propose(1)
+	b.vote(prevote, 1, second.ID, 1, 2)
+	if b.number != 1 || b.hasVoted(prevote, 1, second.ID) {
+		t.Fatalf("in round %d it has said %v", b.number, b.said)
+	}
+
+	b.vote(prevote, 1, second.ID, 0)
+	b.vote(precommit, 1, second.ID, 0, 1)
+	if s := b.Status(); s.Final != second.ID {
+		t.Errorf("it stands at %+v, and has said %v", s, b.said)
+	}
+}
+
+func TestEvidence(t *testing.T) {
+	b := newBench(t)
+	b.vote(prevote, 0, object.Hash{1}, 1)
+	b.vote(prevote, 1, object.Hash{2}, 1)
+	b.vote(precommit, 0, object.Hash{2}, 1)
+	if len(b.found) > 0 {
+		t.Fatal("votes of other rounds or kinds are evidence")
+	}
+	b.vote(prevote, 0, object.Hash{2}, 1, 1)
+	if len(b.found) != 1 {
+		t.Fatalf("%d reports of a double vote", len(b.found))
+	}
+	if k, err := b.p.VerifyEvidence(b.found[0]); err != nil || k != b.signers[1].Public() {
+		t.Errorf("the evidence convicts %s: %v", k.Short(), err)
+	}
+
+	sealed := func(by int, s statement) consensus.Sealed {
+		n := b.note(by, s)
+		return consensus.Sealed{Raw: n.Data, Seal: n.Signature}
+	}
+	a := b.found[0].A
+	for name, e := range map[string]consensus.Evidence{
+		"the same vote":    {A: a, B: a},
+		"another round":    {A: a, B: sealed(1, statement{prevote, 1, 1, object.Hash{2}})},
+		"another height":   {A: a, B: sealed(1, statement{prevote, 2, 0, object.Hash{2}})},
+		"another kind":     {A: a, B: sealed(1, statement{precommit, 1, 0, object.Hash{2}})},
+		"another delegate": {A: a, B: sealed(2, statement{prevote, 1, 0, object.Hash{2}})},
+		"no signature":     {A: a, B: consensus.Sealed{Raw: b.found[0].B.Raw, Seal: a.Seal}},
+		"two yields":       {A: sealed(1, statement{yield, 1, 0, object.Hash{1}}), B: sealed(1, statement{yield, 1, 0, object.Hash{2}})},
+	} {
+		if _, err := b.p.VerifyEvidence(e); err == nil {
+			t.Errorf("%s is evidence", name)
+		}
+	}
+}
+
+// TestFloodIsBounded lets a delegate and a stranger speak in many rounds and heights.
+func TestFloodIsBounded(t *testing.T) {
+	b := newBench(t)
+	b.signers = append(b.signers, key.FromSeed([key.SeedSize]byte{9}))
+	for i := range uint64(3 * maxWords) {
+		for _, by := range []int{1, 4} {
+			b.tell(b.note(by, statement{prevote, 1, i, object.Hash{1}}))
+			b.tell(b.note(by, statement{prevote, 1 + i, 0, object.Hash{1}}))
+		}
+	}
+
+	if len(b.heard) != maxEarly || len(b.ballots()) != 1 || len(b.ballots()[b.signers[1].Public()].words) != maxWords || b.number != 0 {
+		t.Errorf("in round %d it keeps %d heights, and %v", b.number, len(b.heard), b.ballots())
+	}
+	block := b.propose(0)
+	b.vote(prevote, 0, block.ID, 0, 2)
+	b.vote(precommit, 0, block.ID, 0, 2)
+	if b.Status().Final != block.ID {
+		t.Error("the others do not go on")
+	}
+}
+
+// FuzzFormats reads data as a note with and without a signer, and as each kind of record.
+func FuzzFormats(f *testing.F) {
+	seed := newBench(f)
+	block := seed.propose(0)
+	seed.vote(prevote, 0, block.ID, 0, 1)
+	seed.vote(precommit, 0, block.ID, 0, 1)
+	for _, r := range append(seed.Records(), seed.disk...) {
+		f.Add(r.Data)
+	}
+	f.Add(noteOf(seed.history[0].proof).Data)
+	f.Add(seed.note(0, statement{proposal, 1, 0, block.ID}).Data)
+
+	f.Fuzz(func(t *testing.T, data []byte) {
+		b := &bench{t: t, p: seed.p, signers: seed.signers}
+		b.restart()
+		b.tell(consensus.SignNote(b.signers[0], b.genesis.Lineage, data, block))
+		b.tell(consensus.Note{Data: data, Blocks: []*consensus.Block{block}})
+
+		for _, k := range []consensus.RecordKind{consensus.RecordPromise, consensus.RecordState, consensus.RecordOwn} {
+			if e, err := b.p.NewEngine(b.signers[3], []consensus.Record{{Kind: k, Data: data}}); err == nil {
+				e.Step(consensus.Tick{NowMillis: 1000})
+				e.View()
+			}
+		}
+	})
+}

@@ -1,0 +1,149 @@
+package replica
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"aergo/consensus/directory"
+	"aergo/internal/test/must"
+	"aergo/internal/test/random"
+	"aergo/internal/test/repotest"
+	"aergo/repo"
+	"aergo/repo/ref"
+)
+
+const slot = slotMillis * time.Millisecond
+
+// takesAtMost fails if something takes longer than so much of the nodes' time.
+func takesAtMost(t *testing.T, most time.Duration, what string, do func()) {
+	t.Helper()
+	began := time.Now()
+	if do(); time.Since(began) > most {
+		t.Errorf("%s takes %s, want %s at most", what, time.Since(began), most)
+	}
+}
+
+// finalise submits a row, and returns when it is final at this node.
+func (m *member) finalise(k string) {
+	t := m.w.t
+	t.Helper()
+	_, err := m.repo.SubmitLines(t.Context(), strings.NewReader(repotest.PutLine(k, 1)), repo.SubmitRequest{As: "d0", Branch: "master", Wait: repo.UntilFinal})
+	must.Do(t, err)
+}
+
+func (m *member) tag(name string) {
+	t := m.w.t
+	t.Helper()
+	must.Do(t, m.node.Do(t.Context(), m.repo, func(r *repo.Repo) error {
+		_, err := r.CreateTag(t.Context(), ref.Name(name), "master", "")
+		return err
+	}))
+}
+
+func (m *member) stands() Status {
+	m.w.t.Helper()
+	s, err := m.node.Status(m.w.t.Context())
+	must.Do(m.w.t, err)
+	return s
+}
+
+// letPass lets some of the nodes' time pass.
+func letPass(t *testing.T, d time.Duration) {
+	t.Helper()
+	until := time.Now().Add(d)
+	must.Become(t, "time passes", func() bool { return time.Now().After(until) })
+}
+
+// TestInstantWaitsForNoSlot has rows and calls at every node final within a slot, each in one block, and no block
+// made without work.
+func TestInstantWaitsForNoSlot(t *testing.T) {
+	inOwnTime(t, func(t *testing.T) {
+		w := newWorldBy(t, directory.Instant, 4)
+		w.begin()
+		for _, name := range w.names {
+			letPass(t, 3*slot)
+			takesAtMost(t, slot, "a row at "+name, func() { w.member(name).finalise("from " + name) })
+			letPass(t, 3*slot)
+			takesAtMost(t, slot, "a tag at "+name, func() { w.member(name).tag("by-" + name) })
+		}
+
+		letPass(t, 20*slot)
+		for _, name := range w.names {
+			if s := w.member(name).stands(); !s.Rests || s.HeadHeight != 8 {
+				t.Errorf("%s is at height %d, and rests: %t", name, s.HeadHeight, s.Rests)
+			}
+		}
+		w.sound()
+	})
+}
+
+// TestInstantReplacesItsLeader kills the leader. That costs one timeout, and the next blocks none.
+func TestInstantReplacesItsLeader(t *testing.T) {
+	inOwnTime(t, func(t *testing.T) {
+		w := newWorldBy(t, directory.Instant, 4)
+		w.begin()
+		leads := w.member("d0").stands().Coming[0]
+		i := slices.IndexFunc(w.names, func(name string) bool { return w.member(name).key.Public() == leads })
+		leader, other := w.member(w.names[i]), w.member(w.names[(i+1)%4])
+
+		leader.kill(random.New(t))
+		takesAtMost(t, 5*slot/2, "the first row", func() { other.finalise("without a leader") })
+		for i := range 4 {
+			takesAtMost(t, slot, "a later row", func() { other.finalise(fmt.Sprint("row ", i)) })
+		}
+
+		leader.start()
+		w.agree(6)
+		w.sound()
+	})
+}
+
+// TestInstantChangesDelegates lets one of four resign. The other three go on, and light clients can follow.
+func TestInstantChangesDelegates(t *testing.T) {
+	inOwnTime(t, func(t *testing.T) {
+		w := newWorldBy(t, directory.Instant, 4)
+		w.begin()
+		first, leaving := w.member("d0"), w.member("d3")
+		_, err := first.node.Govern(t.Context(), first.repo, repo.DirectoryChange{
+			As: "d0", Changes: []directory.Change{{Candidate: &directory.Candidate{Name: "d3", Resigned: true}}},
+		})
+		must.Do(t, err)
+		must.Become(t, "it has left", func() bool { return !leaving.node.Seated() })
+
+		leaving.stop()
+		first.finalise("by three")
+		leaving.start()
+		for _, m := range []*member{first, leaving} {
+			must.Become(t, m.name+" can prove it", func() bool {
+				f, err := m.repo.Finality(t.Context())
+				must.Do(t, err)
+				return f != nil && len(f.Changes) == 1 && len(f.Last.Keys) == 3
+			})
+		}
+		w.sound()
+	})
+}
+
+// TestMarkAhead submits a batch to a node that has not got the block yet that the batch was signed on.
+func TestMarkAhead(t *testing.T) {
+	inOwnTime(t, func(t *testing.T) {
+		w := newWorldBy(t, directory.Instant, 4)
+		w.begin()
+		ahead, behind := w.member("d0"), w.member("d1")
+		w.split(map[string]bool{"d1": true})
+		ahead.finalise("the block of the mark")
+
+		w.split(map[string]bool{"d0": true, "d1": true}) // no quorum, but one can catch up with the other
+		ahead.submit("on it")
+		open, err := ahead.node.opts.Repo.OpenSubmissions(t.Context())
+		must.Do(t, err)
+		_, err = behind.repo.Submit(t.Context(), open[0])
+		must.Do(t, err)
+
+		w.split(nil)
+		w.agree(3)
+	})
+}
