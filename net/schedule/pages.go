@@ -38,10 +38,12 @@ func (s *Service) readable(v gateway.Visit) []State {
 
 	out := []State{}
 	for _, state := range s.States() {
-		if state.Repository == v.Name() && !hidden(Branch{Name: state.Into}) {
-			state.Branches = slices.DeleteFunc(slices.Clone(state.Branches), hidden)
-			out = append(out, state)
+		// That a schedule's branch is missing is told to who may read all branches.
+		if state.Repository != v.Name() || hidden(Branch{Name: state.Into}) && v.Allow(gateway.Read, "") != nil {
+			continue
 		}
+		state.Branches = slices.DeleteFunc(slices.Clone(state.Branches), hidden)
+		out = append(out, state)
 	}
 	return out
 }

@@ -43,9 +43,10 @@ func (s *Service) run(ctx context.Context, j job) (branches []Branch, err error)
 			}
 			into := cmp.Or(j.into, from.Name)
 			b, failed := bring(ctx, r, j, from, into)
-			if failed != nil && err == nil {
-				err = fmt.Errorf("branch %s: %w", into, failed)
+			if failed != nil && j.isMirror() {
+				failed = fmt.Errorf("branch %s: %w", into, failed)
 			}
+			err = cmp.Or(err, failed)
 			if !b.Block.IsZero() {
 				branches = append(branches, b)
 			}

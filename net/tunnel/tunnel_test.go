@@ -340,6 +340,19 @@ func TestWhatProxiesSayIsTold(t *testing.T) {
 	}
 }
 
+func TestRequestsWaitLessThanAProxyDoes(t *testing.T) {
+	p := pace{hold: maxHold}
+	if !p.again(t.Context(), &statusError{status: http.StatusGatewayTimeout}, time.Now().Add(-4*time.Second)) || p.hold >= 4*time.Second {
+		t.Errorf("the next request may wait %v", p.hold)
+	}
+	if p.again(t.Context(), &statusError{status: http.StatusForbidden}, time.Now()) {
+		t.Error("what is forbidden is tried again")
+	}
+	if p.failures = maxFailures; p.again(t.Context(), ErrUnreachable, time.Now()) {
+		t.Error("it never gives up")
+	}
+}
+
 func TestAddressesThatAreNone(t *testing.T) {
 	for _, typed := range []string{"https://", "https:///prices", "https://a:b@host/prices", "https://host/r/prices/-/rows", "https://host/prices?at=v1", "https://ho st/x"} {
 		if _, err := ParseAddress(typed); !errors.Is(err, ErrAddress) {
