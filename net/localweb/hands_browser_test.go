@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/chromedp/cdproto/emulation"
 	"github.com/chromedp/cdproto/input"
 	"github.com/chromedp/chromedp"
 
@@ -26,12 +27,15 @@ type hands struct {
 // The widths of a phone and of a desk.
 const phone, desk = 390, 1280
 
-// sit opens an address in a window of a width.
+// sit opens an address in a window of a width. A phone has dark colours, so that both are seen.
 func (w *worker) sit(width int64, address string) *hands {
 	w.t.Helper()
 	h := &hands{worker: w, width: width}
 	if width == phone {
 		h.do(chromedp.EmulateViewport(width, 760, chromedp.EmulateMobile, chromedp.EmulateTouch))
+		dark := emulation.SetEmulatedMediaParams{Features: []*emulation.MediaFeature{{Name: "prefers-color-scheme", Value: "dark"}}}
+		_, err := chromedp.Call(h.ctx, emulation.SetEmulatedMedia, dark)
+		must.Do(w.t, err)
 	} else {
 		h.do(chromedp.EmulateViewport(width, 720))
 	}

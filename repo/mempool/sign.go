@@ -188,6 +188,8 @@ func (w *lineWriter) add(specs []table.Spec) (changed bool, err error) {
 	switch {
 	case err != nil:
 		return false, err
+	case excluded != nil && excluded.Reason == object.ReasonRule:
+		return false, edit.Refusal(excluded) // which names the rule
 	case excluded != nil:
 		return false, fmt.Errorf("%w: %s", edit.ErrRefused, excluded.Reason)
 	case !changed:

@@ -136,8 +136,7 @@ func (d *Desk) changes(ctx context.Context, f *draft) ([]*Change, error) {
 // added describes a new row.
 func (g *grid) added(c *Change, r *draftRow) {
 	c.Kind = Added
-	var key []rowkey.Component
-	lacksKey := false
+	key, lacksKey := make([]rowkey.Component, g.parts), false
 	for _, column := range g.columns {
 		cell, typed := r.Cells[column.field]
 		if typed {
@@ -145,7 +144,7 @@ func (g *grid) added(c *Change, r *draftRow) {
 		}
 		if column.Key {
 			part, ok := format.KeyOf(column.stated.Type, cell.Value)
-			key, lacksKey = append(key, part), lacksKey || !typed || !ok
+			key[column.part], lacksKey = part, lacksKey || !typed || !ok
 		}
 	}
 

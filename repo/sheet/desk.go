@@ -4,9 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"path/filepath"
 	"strings"
 
+	"github.com/go-git/go-billy/v5"
+
 	"aergo/branch"
+	"aergo/repo/durable"
 	"aergo/repo/edit"
 	"aergo/repo/object"
 	"aergo/repo/plumbing"
@@ -34,6 +38,7 @@ type Seat struct {
 type Desk struct {
 	Seat
 	r      *plumbing.Repository
+	folder billy.Filesystem // in which the folder of drafts lies
 	cache  *Cache
 	id     object.Hash // of the branch
 	ledger *branch.Ledger
@@ -44,7 +49,11 @@ type Desk struct {
 
 // Open returns a desk at the head of a branch.
 func Open(ctx context.Context, r *plumbing.Repository, cache *Cache, seat Seat) (*Desk, error) {
-	d := &Desk{Seat: seat, r: r, cache: cache, reader: query.NewReader(r)}
+	d := &Desk{Seat: seat, r: r, folder: r.FS, cache: cache, reader: query.NewReader(r)}
+	if !r.IsDurableWhenSynced() && r.Opts.DerivedPath != "" {
+		// An object store takes changes only under its lock, and too slowly for each cell. Drafts stay on this machine.
+		d.folder = durable.Disk(filepath.Dir(r.Opts.DerivedPath))
+	}
 	return d, d.refresh(ctx)
 }
 

@@ -79,7 +79,7 @@ func (d *Desk) files(fn func(name string, data []byte) error) error {
 	if d.Who == (object.Identity{}) {
 		return nil
 	}
-	names, err := durable.Names(d.r.FS, plumbing.DraftsFolder)
+	names, err := durable.Names(d.folder, plumbing.DraftsFolder)
 	if err != nil {
 		return plumbing.Ignore(err, fs.ErrNotExist)
 	}
@@ -90,7 +90,7 @@ func (d *Desk) files(fn func(name string, data []byte) error) error {
 			continue
 		}
 		name = path.Join(plumbing.DraftsFolder, name)
-		data, err := util.ReadFile(d.r.FS, name)
+		data, err := util.ReadFile(d.folder, name)
 		if err == nil {
 			err = fn(name, data)
 		}
@@ -129,7 +129,7 @@ func (d *Desk) drafts(ctx context.Context) (all []*draft, err error) {
 // load returns the draft of who sits at the desk, which may be empty.
 func (d *Desk) load() (*draft, error) {
 	name := d.fileOf(d.Who)
-	data, err := util.ReadFile(d.r.FS, name)
+	data, err := util.ReadFile(d.folder, name)
 	if errors.Is(err, fs.ErrNotExist) {
 		return &draft{Version: version, Name: d.Who.Name, Key: hex.EncodeToString(d.Who.Key[:])}, nil
 	}
@@ -198,19 +198,19 @@ func (d *Desk) lock(ctx context.Context) (unlock func(), err error) {
 func (d *Desk) save(f *draft) error {
 	name := d.fileOf(d.Who)
 	if len(f.Rows) == 0 {
-		return plumbing.Ignore(d.r.FS.Remove(name), fs.ErrNotExist)
+		return plumbing.Ignore(d.folder.Remove(name), fs.ErrNotExist)
 	}
 
 	data, err := json.Marshal(f)
 	if err != nil {
 		return err
 	}
-	if _, err := d.r.FS.Stat(plumbing.DraftsFolder); err != nil {
-		if err := errors.Join(d.r.FS.MkdirAll(plumbing.DraftsFolder, 0o777), durable.Folder(d.r.FS, ".")); err != nil {
+	if _, err := d.folder.Stat(plumbing.DraftsFolder); err != nil {
+		if err := errors.Join(d.folder.MkdirAll(plumbing.DraftsFolder, 0o777), durable.Folder(d.folder, ".")); err != nil {
 			return err
 		}
 	}
-	return durable.Replace(d.r.FS, name, data, 0o666)
+	return durable.Replace(d.folder, name, data, 0o666)
 }
 
 // Drop forgets the draft of who sits at the desk.

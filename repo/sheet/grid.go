@@ -1,6 +1,7 @@
 package sheet
 
 import (
+	"cmp"
 	"context"
 	"encoding/hex"
 	"errors"
@@ -27,6 +28,7 @@ type grid struct {
 	*query.TableReader
 	desk    *Desk
 	columns []*Column
+	parts   int // of the key, which are among them
 	keyless bool
 }
 
@@ -102,15 +104,15 @@ func (d *Desk) layoutOf(ctx context.Context, name string) (form.Layout, error) {
 	return form.Layout{}, c.Err()
 }
 
-// arrange makes the columns: the key first, each with the notation that it has in the file.
+// arrange makes the columns, in the order and the notation that they have in the file. Without one the key comes first.
 func (g *grid) arrange(found []format.Column, layout form.Layout) {
 	comma := layout.Decimal == ","
-	notations := map[string]written{}
+	notations, places := map[string]written{}, map[string]int{} // by field
 	for name, w := range layout.Notations {
-		if field, renamed := layout.Fields[name]; renamed {
-			name = field
-		}
-		notations[name], comma = w, comma || w.Decimal == ","
+		notations[cmp.Or(layout.Fields[name], name)], comma = w, comma || w.Decimal == ","
+	}
+	for i, name := range layout.Columns {
+		places[cmp.Or(layout.Fields[name], name)] = i - len(layout.Columns) // before those that the file does not have
 	}
 
 	schema := g.Schema.Copy()
@@ -140,7 +142,9 @@ func (g *grid) arrange(found []format.Column, layout form.Layout) {
 			c.Name, c.field = "("+c.Name+")", "("+c.Name+")"
 		}
 	}
+	g.parts = len(g.columns)
 	g.columns = append(g.columns, fields...)
+	slices.SortStableFunc(g.columns, func(a, b *Column) int { return cmp.Compare(places[a.field], places[b.field]) })
 }
 
 func (g *grid) column(name string) (*Column, error) {

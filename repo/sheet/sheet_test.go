@@ -358,6 +358,38 @@ func TestTablesWithoutKeyOrSchema(t *testing.T) {
 	s.shows("Cy", Request{Table: "free"}, "a|007|1", "b|008|2")
 }
 
+func TestColumnsStandAsInTheFile(t *testing.T) {
+	s := newShop(t)
+	s.add("stock", "count,shelf,hall\n5,2,east\n", "hall", "shelf")
+	_, err := s.desk("Bo").Edit(t.Context(), "stock", []Edit{s.set("new-1", "shelf", "1"), s.set("new-1", "hall", "west")})
+	must.Do(t, err)
+
+	// A draft stays with its column under another name.
+	_, err = s.desk("Bo").Edit(t.Context(), "stock", []Edit{s.set("new-1", "count", "7")})
+	must.Do(t, err)
+	_, err = s.r.ChangeSchema(t.Context(), repo.SchemaChange{Table: "stock", Rename: []repo.Renaming{{From: "count", To: "left"}}})
+	must.Do(t, err)
+	repotest.Commit(t, s.r, "Rename")
+
+	must.Do(t, s.commit("Bo"))
+	s.shows("Cy", Request{Table: "stock"}, "5|2|east", "7|1|west")
+}
+
+func TestABrokenRuleNamesItsRowAndKeepsTheDraft(t *testing.T) {
+	s := newShop(t)
+	_, err := s.r.Execute(t.Context(), repo.ExecuteRequest{SQL: "CREATE TABLE stock (sku TEXT PRIMARY KEY, n INTEGER CHECK (n >= 0))"}, nil)
+	must.Do(t, err)
+	repotest.Commit(t, s.r, "Stock")
+
+	_, err = s.desk("Bo").Edit(t.Context(), "stock", []Edit{s.set("new-1", "sku", "ink"), s.set("new-2", "sku", "pen"), s.set("new-2", "n", "-1")})
+	must.Do(t, err)
+	if err := s.commit("Bo"); !errors.Is(err, repo.ErrRefused) || !strings.Contains(err.Error(), "pen") || !strings.Contains(err.Error(), "n >= 0") {
+		t.Errorf("the commit: %v", err)
+	}
+	s.shows("Bo", Request{Table: "stock"}, "ink|", "pen|-1")
+	s.shows("Cy", Request{Table: "stock"})
+}
+
 func TestWhatIsPendingOnTheCommandLineIsSeenAndKept(t *testing.T) {
 	s := newShop(t)
 	repotest.Apply(t, s.r, `{"op":"put","table":"prices","key":"a1","fields":{"left":9}}`)

@@ -37,7 +37,9 @@ export function html(rows, columns) {
   const escape = (text) => text.replace(/[&<>"]/g, (c) => `&#${c.charCodeAt(0)};`);
   const cell = (text, i) => {
     const marks = ` style="mso-number-format:'\\@';white-space:pre-wrap" sdnum="1033;0;@" data-sheets-value="${escape(JSON.stringify({ 1: 2, 2: text }))}"`;
-    return `<td${isText(text, columns[i]) ? marks : ""}>${escape(text).replace(/\r?\n/g, '<br style="mso-data-placement:same-cell">')}</td>`;
+    const lines = escape(text).replace(/\r?\n/g, '<br style="mso-data-placement:same-cell">');
+    const hasSpaces = /^ | $|  |\t/m.test(text); // that LibreOffice would drop outside pre
+    return `<td${isText(text, columns[i]) ? marks : ""}>${hasSpaces ? `<pre>${lines}</pre>` : lines}</td>`;
   };
   return `<meta charset="utf-8"><table>${rows.map((cells) => `<tr>${cells.map(cell).join("")}</tr>`).join("")}</table>`;
 }

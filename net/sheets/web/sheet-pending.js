@@ -27,6 +27,7 @@ export class Pending {
     editor.close();
 
     this.#say("");
+    this.#form.elements.commit.disabled = false; // for who types faster than the list comes
     this.#form.elements.drop.textContent = "Discard mine";
     this.#dialog.lastElementChild.replaceChildren();
     this.#dialog.showModal();
