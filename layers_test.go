@@ -166,7 +166,7 @@ func house() []room {
 		},
 		{
 			path:    "net/monitor",
-			below:   []string{"net/replica", "consensus/directory", "repo", "repo/health", "repo/mempool", "repo/stages", "repo/key", "repo/durable", "repo/object"},
+			below:   []string{"consensus", "net/replica", "consensus/directory", "repo", "repo/health", "repo/mempool", "repo/stages", "repo/key", "repo/durable", "repo/object"},
 			outside: []string{billy, metrics},
 		},
 		{path: "net/sheets", below: []string{"net/daemon/service", "net/daemon/setting", "net/gateway", "repo/sheet", "repo", "repo/plumbing", "repo/ref", "repo/object"}},

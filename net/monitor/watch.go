@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"aergo/consensus"
 	"aergo/consensus/directory"
 	"aergo/net/replica"
 	"aergo/repo"
@@ -29,7 +30,8 @@ type watch struct {
 	running  bool           // the node has answered once
 	status   replica.Status // its last answer
 	names    map[key.Public]string
-	namesOf  object.Hash // the block of the Directory that they are from
+	ranking  []consensus.Candidate
+	readAt   object.Hash // the block of the Directory that names and ranking are from
 	roll     *roll
 	lag      lag
 	progress time.Time // when something has last become final, or nothing has waited
@@ -65,7 +67,10 @@ func (w *watch) sample(ctx context.Context, status replica.Status, answered bool
 			w.progress = time.Now()
 		}
 		w.running, w.status = true, status
-		w.readNames(ctx)
+		w.readDirectory(ctx)
+		if len(status.Candidates) == 0 { // an engine need not keep them
+			w.status.Candidates = w.ranking
+		}
 	}
 
 	out := Sample{Flow: w.gate.Flow(), Stages: stages.Of(w.node.Repo.Inside()).Read(), Inputs: w.status.Inputs, Tasks: w.status.Tasks}
@@ -113,20 +118,25 @@ func (w *watch) addQueue(n *repo.NetworkInfo, flow mempool.Flow, answered bool) 
 	q.Stalled = time.Since(w.progress).Truncate(time.Millisecond)
 }
 
-// readNames reads the names of keys from the Directory, if that has changed. After an error the old ones have to do.
-func (w *watch) readNames(ctx context.Context) {
-	head := w.node.Repo.Inside().Config().DirectoryHead()
-	if w.names != nil && w.namesOf == head {
+// readDirectory reads the names of keys and the candidates, if the Directory has changed. After an error the old ones have to do.
+func (w *watch) readDirectory(ctx context.Context) {
+	r := w.node.Repo
+	head := r.Inside().Config().DirectoryHead()
+	if w.names != nil && w.readAt == head {
 		return
 	}
 
-	d, err := w.node.Repo.Directory(ctx)
+	info, err := r.Directory(ctx)
+	if err != nil {
+		return
+	}
+	l, err := r.Inside().Ledger(ctx)
 	if err != nil {
 		return
 	}
 
-	w.names, w.namesOf = map[key.Public]string{}, head
-	for _, k := range d.Keys {
+	w.names, w.ranking, w.readAt = map[key.Public]string{}, l.Directory.Electorate().Ranking(), head
+	for _, k := range info.Keys {
 		w.names[k.Key] = k.Identity
 	}
 }
