@@ -78,8 +78,8 @@ func samples() []message {
 		&bring{},
 		&brought{Failed: refusal{Code: CodeNoContent, Text: "no"}},
 		&brought{},
-		&create{Version: Version, Repository: "team/a"},
-		&create{Version: Version, Repository: "a", Empty: true},
+		&create{Version: 7, Repository: "team/a"},
+		&create{Version: 7, Repository: "a", Empty: true},
 		&created{Failed: refusal{Code: CodeTaken, Text: "no"}},
 	}
 }
@@ -121,13 +121,19 @@ func TestMessagesSurvive(t *testing.T) {
 
 // TestFormatIsFixed fails when the bytes of a message change: other versions are out there.
 func TestFormatIsFixed(t *testing.T) {
-	const want = "91b1377c"
-	var all []byte
+	var earlier, creating []byte
 	for _, m := range samples() {
-		all = m.append(all)
+		switch m.(type) {
+		case *create, *created:
+			creating = m.append(creating)
+		default:
+			earlier = m.append(earlier)
+		}
 	}
-	if got := object.Sum(all).Short(); got != want {
-		t.Errorf("the samples have the hash %s, want %s", got, want)
+	for want, all := range map[string][]byte{"91b1377c": earlier, "b1810121": creating} {
+		if got := object.Sum(all).Short(); got != want {
+			t.Errorf("the samples have the hash %s, want %s", got, want)
+		}
 	}
 }
 
