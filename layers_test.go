@@ -68,7 +68,7 @@ func house() []room {
 			// The program: its tree of commands, and nothing of what they do.
 			path: "cmd/aergo",
 			below: []string{
-				"cmd/aergo/staff", "cmd/aergo/drafts", "cmd/aergo/habit", "cmd/aergo/care", "cmd/aergo/contracts", "cmd/aergo/files", "cmd/aergo/history", "cmd/aergo/merges", "cmd/aergo/share", "cmd/aergo/tables", "cmd/aergo/sqlcommand", "cmd/aergo/network", "cmd/aergo/cli", "cmd/aergo/ui", "cmd/aergo/demo", "net/problem", "repo",
+				"cmd/aergo/proposals", "cmd/aergo/staff", "cmd/aergo/drafts", "cmd/aergo/habit", "cmd/aergo/care", "cmd/aergo/contracts", "cmd/aergo/files", "cmd/aergo/history", "cmd/aergo/merges", "cmd/aergo/share", "cmd/aergo/tables", "cmd/aergo/sqlcommand", "cmd/aergo/network", "cmd/aergo/cli", "cmd/aergo/ui", "cmd/aergo/demo", "net/problem", "repo",
 				"testdata/multicodec",
 			},
 			outside: []string{cobra, pflag},
@@ -82,6 +82,11 @@ func house() []room {
 			// A program of its own, so that aergo starts without what speaks to object stores.
 			path:  "cmd/aergo-s3",
 			below: []string{"repo/store/bucket/s3"},
+		},
+		{
+			path:    "cmd/aergo/proposals",
+			below:   []string{"cmd/aergo/tables", "cmd/aergo/cli", "cmd/aergo/ui", "repo/shape", "repo", "repo/proposal", "branch/approval", "consensus/directory", "contract/table/format", "repo/ref"},
+			outside: []string{cobra},
 		},
 		{
 			path:    "cmd/aergo/care",
@@ -156,7 +161,7 @@ func house() []room {
 		},
 		{
 			path:    "net/daemon",
-			below:   []string{"net/people", "net/people/reception", "net/gateway/cors", "repo/filetable", "net/creation", "net/schedule", "net/sheets", "net/tunnel", "net/monitor", "net/gateway/networkpage", "repo/health", "net/daemon/service", "net/daemon/setting", "net/postgres", "net/postgres/database", "repo/edit", "repo/mempool", "repo/folder", "net/gateway", "net/rpc", "net/replica", "net/gossip", "net/problem", "net/peer", "net/transfer", "consensus/directory", "repo/shape", "repo/replicated", "repo", "repo/maintain", "repo/govern", "repo/erasure", "repo/key", "repo/lock", "repo/ref", "repo/durable", "repo/object"},
+			below:   []string{"repo/proposal", "net/people", "net/people/reception", "net/gateway/cors", "repo/filetable", "net/creation", "net/schedule", "net/sheets", "net/tunnel", "net/monitor", "net/gateway/networkpage", "repo/health", "net/daemon/service", "net/daemon/setting", "net/postgres", "net/postgres/database", "repo/edit", "repo/mempool", "repo/folder", "net/gateway", "net/rpc", "net/replica", "net/gossip", "net/problem", "net/peer", "net/transfer", "consensus/directory", "repo/shape", "repo/replicated", "repo", "repo/maintain", "repo/govern", "repo/erasure", "repo/key", "repo/lock", "repo/ref", "repo/durable", "repo/object"},
 			outside: []string{billy, metrics},
 			tests:   []string{"net/people/follow", "repo/filetable", "repo/sqledit", "repo/plumbing", "branch", "contract/table", "contract/value", "repo/state/key", pgx},
 		},
@@ -251,7 +256,7 @@ func house() []room {
 		{
 			path: "net/rpc",
 			below: []string{
-				"repo/mempool", "repo/folder",
+				"consensus/directory", "repo/proposal", "repo/mempool", "repo/folder",
 				"net/problem", "net/transfer", "repo", "repo/filetable", "repo/contents", "repo/remote", "repo/archive", "branch", "contract/table", "contract/table/format", "contract/value",
 				"repo/key", "repo/lock", "repo/oplog", "repo/ref", "repo/state/key", "repo/durable", "repo/object",
 			},
@@ -262,7 +267,7 @@ func house() []room {
 			path: "net/problem",
 			// It knows every sentinel that a user can meet.
 			below: []string{
-				"repo/sharing", "net/tunnel", "repo/mempool", "repo/store/bucket", "repo/store/bucket/pipe", "contract/table/format/sheets",
+				"repo/plumbing", "repo/proposal", "repo/sharing", "net/tunnel", "repo/mempool", "repo/store/bucket", "repo/store/bucket/pipe", "contract/table/format/sheets",
 				"repo/fromgit", "repo/worktree", "net/replica", "net/transfer", "net/peer", "repo", "repo/filetable", "repo/contents", "repo/remote", "repo/contracts", "repo/edit", "repo/redact", "repo/archive", "merge", "branch", "branch/frames", "consensus/lightclient", "consensus/directory", "contract", "contract/sql", "contract/table", "contract/table/format/sqlite", "contract/table/format", "contract/program",
 				"contract/value", "repo/key", "repo/lock", "repo/oplog", "repo/ref", "repo/state", "repo/state/key", "repo/store", "repo/object",
 			},
@@ -271,7 +276,7 @@ func house() []room {
 			path: "net/transfer",
 			// It knows no network: streams are given to it.
 			below: []string{
-				"repo/mempool", "repo", "repo/contents", "repo/remote", "repo/redact", "repo/edit", "branch", "contract", "consensus/lightclient", "repo/state", "repo/state/key", "repo/lock", "repo/ref", "repo/key", "repo/store", "repo/store/compress", "repo/durable", "repo/object",
+				"repo/plumbing", "repo/proposal", "repo/mempool", "repo", "repo/contents", "repo/remote", "repo/redact", "repo/edit", "branch", "contract", "consensus/lightclient", "repo/state", "repo/state/key", "repo/lock", "repo/ref", "repo/key", "repo/store", "repo/store/compress", "repo/durable", "repo/object",
 			},
 			outside: []string{billy, zstd},
 			tests:   []string{"net/peer", "repo/filetable", "contract/value", "consensus/directorytree", "consensus/directory"},
@@ -317,7 +322,7 @@ func house() []room {
 		},
 		{
 			path:  "repo/shape",
-			below: []string{"repo/health", "repo", "repo/filetable", "contract/rule", "contract/engine", "consensus/lightclient", "consensus/directory", "contract/table", "contract/table/format", "contract/value", "repo/ref", "repo/state/key", "repo/object"},
+			below: []string{"branch/approval", "repo/proposal", "repo/health", "repo", "repo/filetable", "contract/rule", "contract/engine", "consensus/lightclient", "consensus/directory", "contract/table", "contract/table/format", "contract/value", "repo/ref", "repo/state/key", "repo/object"},
 		},
 		{
 			path: "repo/replicated",
@@ -332,7 +337,7 @@ func house() []room {
 		{
 			path: "repo",
 			below: []string{
-				"repo/filetable", "repo/contents", "repo/rework", "repo/resolve", "repo/contracts", "repo/maintain", "repo/remote", "repo/redact", "repo/govern", "repo/mempool", "repo/imports", "repo/edit", "repo/explain", "repo/sqledit", "repo/sqlquery", "repo/query", "repo/finality", "repo/walk", "repo/plumbing", "repo/exchange", "branch", "consensus/lightclient", "consensus/directory", "contract/sql", "contract/table", "contract", "consensus", "repo/state/key", "repo/oplog", "repo/lock", "repo/ref", "repo/key", "repo/store", "repo/object",
+				"repo/proposal", "repo/filetable", "repo/contents", "repo/rework", "repo/resolve", "repo/contracts", "repo/maintain", "repo/remote", "repo/redact", "repo/govern", "repo/mempool", "repo/imports", "repo/edit", "repo/explain", "repo/sqledit", "repo/sqlquery", "repo/query", "repo/finality", "repo/walk", "repo/plumbing", "repo/exchange", "branch", "consensus/lightclient", "consensus/directory", "contract/sql", "contract/table", "contract", "consensus", "repo/state/key", "repo/oplog", "repo/lock", "repo/ref", "repo/key", "repo/store", "repo/object",
 			},
 			outside: []string{billy},
 			tests:   []string{"branch/frames", "repo/archive", "repo/backup", "repo/erasure", "merge", "contract/table/format", "contract/value", "consensus/directorytree", "repo/state", "internal/test/repotest", "internal/test/chains", "internal/test/faultfs", "internal/test/must", "internal/test/oracle"},
@@ -362,6 +367,15 @@ func house() []room {
 			tests:   []string{"repo", "internal/test/repotest", "internal/test/must"},
 		},
 		{path: "repo/archive", below: []string{"repo/durable", "repo/object"}, outside: []string{billy}},
+		{
+			path: "repo/proposal",
+			below: []string{
+				"repo/remote", "repo/govern", "repo/mempool", "repo/edit", "repo/explain", "repo/query", "repo/plumbing", "repo/exchange", "merge", "branch", "branch/approval",
+				"consensus/directory", "contract/table", "contract/table/format", "contract/value", "contract", "repo/state", "repo/state/key", "repo/ref", "repo/key", "repo/store", "repo/object", "repo/words",
+			},
+			outside: []string{billy},
+			tests:   []string{"repo", "branch/chain"},
+		},
 		{
 			path: "repo/remote",
 			below: []string{
@@ -456,7 +470,7 @@ func house() []room {
 		{
 			path: "repo/edit",
 			below: []string{
-				"branch/ancestry", "contract/engine", "contract/program", "contract/rule", "contract/relation", "contract/script", "repo/explain", "repo/query", "repo/walk", "repo/contents", "repo/plumbing", "repo/exchange", "merge", "branch", "branch/journal", "branch/runset", "branch/conflicts", "branch/dispute", "consensus/directory", "contract/table/keyless", "contract/table/format/oplines", "contract/table/format", "contract/table/format/notation", "contract/table/spelling", "contract/table/long", "contract/sql", "contract/table", "contract/value", "contract", "repo/state", "repo/state/key", "repo/ref", "repo/key", "repo/store", "repo/object",
+				"branch/approval", "branch/ancestry", "contract/engine", "contract/program", "contract/rule", "contract/relation", "contract/script", "repo/explain", "repo/query", "repo/walk", "repo/contents", "repo/plumbing", "repo/exchange", "merge", "branch", "branch/journal", "branch/runset", "branch/conflicts", "branch/dispute", "consensus/directory", "contract/table/keyless", "contract/table/format/oplines", "contract/table/format", "contract/table/format/notation", "contract/table/spelling", "contract/table/long", "contract/sql", "contract/table", "contract/value", "contract", "repo/state", "repo/state/key", "repo/ref", "repo/key", "repo/store", "repo/object",
 			},
 		},
 		{
@@ -505,7 +519,7 @@ func house() []room {
 		{
 			path: "repo/plumbing",
 			below: []string{
-				"repo/exchange", "merge", "branch", "branch/journal", "branch/inbox", "branch/frames", "repo/erasure", "consensus/lightclient", "consensus/directory", "contract/program", "contract/sql", "contract/table", "contract", "dtt", "repo/state", "repo/state/key", "repo/oplog", "repo/lock", "repo/ref", "repo/key", "repo/store", "repo/durable", "repo/object", "repo/dates",
+				"branch/approval", "repo/exchange", "merge", "branch", "branch/journal", "branch/inbox", "branch/frames", "repo/erasure", "consensus/lightclient", "consensus/directory", "contract/program", "contract/sql", "contract/table", "contract", "dtt", "repo/state", "repo/state/key", "repo/oplog", "repo/lock", "repo/ref", "repo/key", "repo/store", "repo/durable", "repo/object", "repo/dates",
 			},
 			outside: []string{billy},
 		},
@@ -539,10 +553,11 @@ func house() []room {
 		{path: "branch/journal", below: []string{"branch", "branch/frames", "branch/runset", "dtt", "repo/object"}, outside: []string{billy}, tests: []string{"repo/durable"}},
 		{
 			path:  "branch",
-			below: []string{"branch/contention", "branch/chain", "branch/conflicts", "branch/law", "branch/discovery", "branch/changed", "branch/ancestry", "branch/dispute", "branch/parallel", "branch/runset", "contract/table/operation", "contract", "dtt", "repo/erasure", "consensus/directory", "repo/state", "repo/state/key", "repo/key", "repo/store", "repo/object"},
+			below: []string{"branch/approval", "branch/contention", "branch/chain", "branch/conflicts", "branch/law", "branch/discovery", "branch/changed", "branch/ancestry", "branch/dispute", "branch/parallel", "branch/runset", "contract/table/operation", "contract", "dtt", "repo/erasure", "consensus/directory", "repo/state", "repo/state/key", "repo/key", "repo/store", "repo/object"},
 			tests: []string{"contract/table", "contract/sql", "contract/value", billy}, // a runtime to run
 		},
 		{path: "branch/frames", below: []string{"repo/bitrot", "repo/durable", "repo/object"}, outside: []string{billy}},
+		{path: "branch/approval", below: []string{"branch/chain", "consensus/directory", "repo/key", "repo/object"}},
 		{path: "branch/chain", below: []string{"branch/ancestry", "branch/conflicts", "branch/dispute", "branch/runset", "dtt", "repo/state", "repo/key", "repo/store", "repo/object"}},
 		{path: "branch/conflicts", below: []string{"branch/law", "branch/dispute", "contract/table/rowcode", "contract", "contract/value", "repo/state", "repo/state/key", "repo/object"}},
 		{

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 
+	"aergo/branch/approval"
 	"aergo/consensus/directory"
 	"aergo/dtt"
 	"aergo/repo/erasure"
@@ -39,6 +40,11 @@ type Ledger struct {
 	// next; without it each block begins with nothing in memory.
 	Nodes  *state.Cache
 	Erased erasure.Source
+}
+
+// Judge returns what holds blocks to the rules of protected branches.
+func (l *Ledger) Judge() approval.Judge {
+	return approval.Judge{Chain: l.Chain, Directories: l.Directories, Keys: l.Keys}
 }
 
 // Signer signs records in the name of an identity.

@@ -171,6 +171,9 @@ func (l *Ledger) prepare(ctx context.Context, b Block) (*prepared, error) {
 	if p.batches, err = l.loadBatches(ctx, ids, p.edition, p.seals); err != nil {
 		return nil, err
 	}
+	if err = l.Judge().Block(ctx, b, p.cited); err != nil {
+		return nil, err
+	}
 	if p.tree, err = l.Tree(ctx, b); err != nil {
 		return nil, err
 	}

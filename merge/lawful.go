@@ -90,6 +90,7 @@ func runFound(ctx context.Context, l *branch.Ledger, w store.Writer, d *branch.D
 // seal signs an order, and seals the block that has carried it out.
 func seal(ctx context.Context, l *branch.Ledger, w store.Writer, d branch.Draft, o *object.Order, req Request, res *Result) error {
 	o.Lineage, o.Branch, o.Message, o.TimeMillis, o.Mark = l.Directory.Lineage, req.Branch, req.Message, req.Now, markOf(*d.Run.Next().Parent)
+	o.Extensions = req.Extensions
 	order, err := branch.PutOrder(w, o, req.Signer)
 	if err != nil {
 		return err

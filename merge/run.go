@@ -28,6 +28,8 @@ type Request struct {
 	Message string             // of the order
 	Signer  branch.Signer      // of the order, of the forced batch, and of the block
 	Now     uint64             // milliseconds since the Unix epoch
+
+	Extensions []object.Extension // of the order
 }
 
 // Result is the account of an order: what became of every transaction that it was about.

@@ -9,6 +9,7 @@ import (
 	"aergo/contract/table"
 	"aergo/repo/object"
 	"aergo/repo/oplog"
+	"aergo/repo/proposal"
 	"aergo/repo/ref"
 	"aergo/repo/remote"
 	rowkey "aergo/repo/state/key"
@@ -23,6 +24,7 @@ type Door interface {
 	Reworking
 	Branching
 	Merging
+	proposal.Door
 	Contracting
 	Governing
 	Proving

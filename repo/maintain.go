@@ -5,6 +5,7 @@ import (
 
 	"aergo/repo/maintain"
 	"aergo/repo/redact"
+	"aergo/repo/walk"
 )
 
 type (
@@ -16,6 +17,8 @@ type (
 	VerifyRequest = maintain.VerifyRequest
 	// Verified counts the blocks, transactions and signatures that a Verify has found valid.
 	Verified = maintain.Verified
+	// GCReport compares a repository before and after a garbage collection.
+	GCReport = walk.GCReport
 	// MendReport says what Mend has done and what is still wrong.
 	MendReport = maintain.MendReport
 	// EraseRequest says what to erase, and Erased what was.

@@ -14,6 +14,7 @@ import (
 	"aergo/repo/lock"
 	"aergo/repo/mempool"
 	"aergo/repo/plumbing"
+	"aergo/repo/proposal"
 	"aergo/repo/remote"
 	"aergo/repo/resolve"
 	"aergo/repo/rework"
@@ -30,17 +31,19 @@ type Repo struct {
 	attesting
 	filing
 	proving
+	proposing
 }
 
 type (
-	filing  = remote.FileVerbs
-	proving = remote.Proofs
+	filing    = remote.FileVerbs
+	proving   = remote.Proofs
+	proposing = proposal.Verbs
 )
 
 // Over returns the door to a repository that a room has opened.
 func Over(in *plumbing.Repository) *Repo {
 	mempool.Of(in) // now, so that closing the repository ends it
-	return &Repo{in, rework.Of(in), resolve.Of(in), contracts.Of(in), finality.Of(in), remote.FilesOf(in), remote.ProofsOf(in)}
+	return &Repo{in, rework.Of(in), resolve.Of(in), contracts.Of(in), finality.Of(in), remote.FilesOf(in), remote.ProofsOf(in), proposal.Of(in)}
 }
 
 // Inside returns what the rooms work on, for those above the door.

@@ -25,6 +25,12 @@ const (
 	FaultAccessRecord  Fault = "access-record"
 )
 
+// Faults of protected branches, which package approval finds.
+const (
+	FaultProtected  Fault = "protected"
+	FaultUnapproved Fault = "unapproved"
+)
+
 // Error returns what is true of every fault; what is particular stands behind it.
 func (f Fault) Error() string { return ErrInvalid.Error() }
 

@@ -57,6 +57,11 @@ func TestTemplateExamples(t *testing.T) {
 	runTour(t, "docs/templates.md", 20)
 }
 
+// TestProposalsGuide runs the commands of docs/proposals.md.
+func TestProposalsGuide(t *testing.T) {
+	runTour(t, "docs/proposals.md", 15)
+}
+
 // runTour runs the commands in a page's blocks of console text, one after the other. There
 // have to be least of them. A block of SQL that begins with the name of a file is saved there.
 func runTour(t *testing.T, name string, least int) {

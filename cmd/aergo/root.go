@@ -14,6 +14,7 @@ import (
 	"aergo/cmd/aergo/history"
 	"aergo/cmd/aergo/merges"
 	"aergo/cmd/aergo/network"
+	"aergo/cmd/aergo/proposals"
 	"aergo/cmd/aergo/share"
 	"aergo/cmd/aergo/sqlcommand"
 	"aergo/cmd/aergo/staff"
@@ -165,6 +166,8 @@ func makers(a *cli.App) []maker {
 		{"pull", groupShare, m.Pull},
 		{"push", groupShare, m.Push},
 		{"sync", groupShare, m.Sync},
+		{"propose", groupShare, proposals.Of(a).Propose},
+		{"proposals", groupShare, proposals.Of(a).Proposals},
 		{"submit", groupShare, s.Submit},
 		{"daemon", groupShare, n.Daemon},
 		{"directory", groupShare, n.Directory},

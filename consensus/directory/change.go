@@ -31,9 +31,11 @@ type Change struct {
 	Revoke string    // name of the identity whose key is revoked; Rotate can give it another one
 	Rotate *Rotation
 	Limit  *Limit
-	Attach *KeyOf // a further key of a client
-	Detach *KeyOf // revokes one of several keys
-	Kept   bool   // with Add, Rotate and Attach: a host keeps the new key
+
+	Protect *Protection `json:",omitempty"`
+	Attach  *KeyOf      // a further key of a client
+	Detach  *KeyOf      // revokes one of several keys
+	Kept    bool        // with Add, Rotate and Attach: a host keeps the new key
 
 	// Found makes a network. The changes below it need one.
 
@@ -110,6 +112,8 @@ func (a *author) specs(c Change) ([]table.Spec, error) {
 		return a.grant(*c.Grant)
 	case c.Rotate != nil:
 		return a.rotate(*c.Rotate)
+	case c.Protect != nil:
+		return a.protect(*c.Protect)
 	case c.Limit != nil:
 		return a.limit(*c.Limit)
 	case c.Found != nil:

@@ -41,6 +41,8 @@ func (d *Directory) Allows(edition uint64, c Change) error {
 	switch {
 	case c.Attach != nil, c.Detach != nil, c.Kept:
 		return fmt.Errorf("further keys, and keys that a host keeps: %w", ErrEdition)
+	case c.Protect != nil:
+		return fmt.Errorf("rule of a branch: %w", ErrEdition)
 	case c.Limit != nil:
 		return fmt.Errorf("limit of steps: %w", ErrEdition)
 	case c.amends():
@@ -107,6 +109,10 @@ func (d *Directory) clash(v *View, name string, k Key) string {
 func (d *Directory) CheckEdition(edition uint64, after *View) error {
 	if edition < KeepsNames && after.limits != (Limits{}) {
 		return fmt.Errorf("%w: a block of edition %d sets a limit of steps", ErrInvalid, edition)
+	}
+
+	if edition < KeepsNames && len(after.protections) > 0 {
+		return fmt.Errorf("%w: a block of edition %d protects a branch", ErrInvalid, edition)
 	}
 
 	held := map[string]bool{}

@@ -77,6 +77,7 @@ func (d *Directory) TellsContractsAs(other *Directory) bool {
 	return maps.EqualFunc(d.keys, other.keys, func(a, b *KeyRecord) bool { return *a == *b }) &&
 		maps.EqualFunc(d.identities, other.identities, sameRoles) &&
 		slices.Equal(d.grants, other.grants) && d.limits == other.limits &&
+		slices.EqualFunc(d.protections, other.protections, (*Protection).Equal) && // for those who review in a clone
 		(d.Upstream == nil || d.Source().ID == other.Source().ID)
 }
 

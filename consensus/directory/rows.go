@@ -109,6 +109,8 @@ func (v *View) row(name string, comps []rowkey.Component, r row) error {
 		return v.candidateRow(comps, r)
 	case tableVotes:
 		return v.voteRow(comps, r)
+	case TableProtections:
+		return v.protectionRow(comps, r)
 	case tableNames:
 		return v.nameRow(comps, r)
 	case tableAmendments, tableBallots, tableEnactments:

@@ -119,6 +119,8 @@ type View struct {
 	votes      map[string]*Vote
 	names      []Name
 
+	protections []*Protection
+
 	governor      string // name of the governing contract in the settings; empty for none
 	amendments    []Amendment
 	amendmentRows amendmentRows // until all rows are read

@@ -22,6 +22,7 @@ import (
 	"aergo/repo/key"
 	"aergo/repo/mempool"
 	"aergo/repo/object"
+	"aergo/repo/proposal"
 	"aergo/repo/ref"
 )
 
@@ -240,6 +241,9 @@ func nameOf(ctx context.Context, r *repo.Repo, id peer.ID) (string, error) {
 
 // Submit implements repo.Submitter.
 func (s served) Submit(ctx context.Context, what repo.Submission) (out repo.Submitted, err error) {
+	if what.Branch == proposal.Branch {
+		return s.review(ctx, what)
+	}
 	began := time.Now()
 	s.d.networks.await(ctx, s.name) // else nobody is known to make blocks of what is accepted
 	err = byNode(s.d.repositories.Use(ctx, s.name, func(r *repo.Repo) error {

@@ -77,7 +77,7 @@ func TestOf(t *testing.T) {
 			"conflict over there", t.Context(), &transfer.RemoteError{Code: transfer.CodeConflict}, "repo.conflict", problem.ExitNo, 409,
 			"push without --strict to leave out what conflicts",
 		},
-		{"denied over there", t.Context(), &transfer.RemoteError{Code: transfer.CodeDenied}, "repo.not-permitted", problem.ExitNotPermitted, 403, "an administrator gives the permission: aergo directory grant NAME write"},
+		{"denied over there", t.Context(), &transfer.RemoteError{Code: transfer.CodeDenied}, "repo.not-permitted", problem.ExitNotPermitted, 403, "an administrator gives the permission: aergo directory grant NAME write; who may propose types aergo propose"},
 		{"a bug over there", t.Context(), &transfer.RemoteError{Code: transfer.CodeInternal}, "transfer.remote", problem.ExitNetwork, 502, ""},
 		{"broken record on the way", t.Context(), fmt.Errorf("%w: %w", transfer.ErrProtocol, object.ErrMalformed), "transfer.protocol", problem.ExitNetwork, 502, ""},
 	} {

@@ -13,6 +13,8 @@ import (
 	"aergo/repo/lock"
 	"aergo/repo/mempool"
 	"aergo/repo/object"
+	"aergo/repo/plumbing"
+	"aergo/repo/proposal"
 	"aergo/repo/redact"
 	"aergo/repo/ref"
 	"aergo/repo/remote"
@@ -55,6 +57,8 @@ const (
 	CodeNoCreator    Code = "no-creator" // the peer may not make repositories
 	CodeTaken        Code = "taken"      // the name of a new repository
 	CodeAhead        Code = "ahead"      // what was sent lies in the future, by the receiver's clock
+	CodeProtected    Code = "protected"  // the branch moves by proposals alone
+	CodeProposal     Code = "proposal"   // does not allow the act as it stands
 )
 
 var (
@@ -100,7 +104,10 @@ func meanings() []meaning {
 		{CodeFull, repo.ErrFull, "try again when the next block is made"},
 		{CodeNoCreator, ErrNoCreator, ""},
 		{CodeTaken, ErrTaken, ""},
-		{CodeDenied, ErrDenied, "an administrator gives the permission: aergo directory grant NAME write"},
+		{CodeProtected, plumbing.ErrProtected, "aergo propose asks for it to be reviewed and merged"},
+		{CodeProposal, proposal.ErrRefused, "aergo proposals show NUMBER says how it stands"},
+		{CodeNoRef, proposal.ErrNotFound, "aergo proposals --all lists them"},
+		{CodeDenied, ErrDenied, "an administrator gives the permission: aergo directory grant NAME write; who may propose types aergo propose"},
 		{CodeDenied, repo.ErrNotPermitted, "an administrator gives the permission: aergo directory grant NAME write"},
 		{CodeConflict, repo.ErrConflict, "push without --strict to leave out what conflicts"},
 		{CodeUnmergeable, edit.ErrKeyChanged, "merge it here first: aergo pull; then push again"},

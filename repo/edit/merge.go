@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"aergo/branch"
+	"aergo/branch/approval"
 	"aergo/branch/journal"
 	"aergo/merge"
 	"aergo/repo/exchange"
@@ -32,6 +33,8 @@ type MergeRequest struct {
 	Message string
 	DryRun  bool // return the result without changing the branch
 	Strict  bool // fail with ErrConflict if a transaction of the source is left to decide, now or before
+	// Approvals are those of the source's head, which the block of the merge carries. A protected branch needs them.
+	Approvals []approval.Approval `json:",omitempty"`
 }
 
 // conclude completes the report of a merge. It fails if the merge is strict and leaves something to decide.
@@ -150,6 +153,9 @@ func MergeBlock(ctx context.Context, r *plumbing.Repository, c *plumbing.Change,
 		err = conclude(ctx, l, head, source, req, &out)
 		return out, err
 	}
+	if err := plumbing.MayTake(l.Directory, target); err != nil && len(req.Approvals) == 0 && !req.DryRun {
+		return out, err
+	}
 	if req.DryRun {
 		if w, err = store.NewScratch(ctx, l.Objects); err != nil {
 			return out, err
@@ -218,8 +224,8 @@ func mergeBlocks(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, 
 
 // mayForward says whether a merge can just move the target to the source's head.
 func mayForward(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, head, source branch.Block, plan *merge.Plan, req MergeRequest, sameBranch bool) (bool, error) {
-	// Delegates make every block of their branches themselves.
-	if !plan.FastForward || req.Mode != object.ModeExclude || r.Config().Network {
+	// Delegates make every block of their branches themselves, and approvals need one that carries them.
+	if !plan.FastForward || req.Mode != object.ModeExclude || r.Config().Network || len(req.Approvals) > 0 {
 		return false, nil
 	}
 	if !r.IsFiltered() { // which makes no blocks, and so has no values of its own
@@ -272,6 +278,7 @@ func replay(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, w sto
 		return nil, err
 	}
 	order := merge.Request{Branch: target.ID, Mode: req.Mode, Message: req.Message, Signer: signer, Now: r.Now()}
+	order.Extensions = approval.Extensions(req.Approvals)
 	if order.Mode == object.ModeExclude {
 		if order.Logic, err = l.MergeLogic(ctx, head, target.ID); err != nil {
 			return nil, err

@@ -100,7 +100,10 @@ func CheckSigned(ctx context.Context, r *plumbing.Repository, s mempool.Submissi
 	if err := a.Put(scratch); err != nil {
 		return err
 	}
-	return permissionError(l.CheckDirectory(ctx, scratch, head, a.Batch, r.Now()), a.Batch)
+	if err := l.CheckDirectory(ctx, scratch, head, a.Batch, r.Now()); err != nil {
+		return permissionError(err, a.Batch)
+	}
+	return CheckRules(ctx, r, a)
 }
 
 // submissionOf returns a stored batch with its signature and chunks.

@@ -2,6 +2,7 @@ package maintain
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
 	"aergo/branch"
@@ -91,7 +92,28 @@ func Verify(ctx context.Context, r *plumbing.Repository, req VerifyRequest) (Ver
 	if err != nil {
 		return v.out, walk.Blame(ctx, taken, err)
 	}
+	if err := protectedHeads(ctx, r, l); err != nil {
+		return v.out, err
+	}
 	return v.out, walk.Executed(ctx, r, ids)
+}
+
+// protectedHeads checks that the protected branches stand on blocks that were made under their rules. Those of remotes
+// are checked as they are fetched.
+func protectedHeads(ctx context.Context, r *plumbing.Repository, l *branch.Ledger) error {
+	for _, rule := range l.Directory.Protections() {
+		b, err := r.Refs.Branch(ctx, ref.Name(rule.Branch))
+		if errors.Is(err, ref.ErrNotFound) { // as in a bundle of other branches
+			continue
+		}
+		if err == nil {
+			err = l.Judge().Shown(ctx, l.Directory, rule.Branch, b.ID, b.Head)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // verification is a running Verify.

@@ -226,6 +226,9 @@ func checkAuthor(ctx context.Context, l *branch.Ledger, re *branch.Rehearsal, b 
 	if err := l.Directory.MayAct(batch.Author.Key, batch.Author.Name, func() uint64 { return now }); err != nil && l.Directory.Holder(batch.Author.Key, now) != nil {
 		return false, fmt.Errorf("batch %s: %w: %w", batch.ID.Short(), plumbing.ErrNotPermitted, err) // a server
 	}
+	if err := plumbing.MayTake(l.Directory, b); err != nil {
+		return false, err
+	}
 	direct, err := re.Direct(ctx, batch, now)
 	if err != nil || direct {
 		return false, err

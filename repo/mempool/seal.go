@@ -288,7 +288,7 @@ func admitAccepted(ctx context.Context, l *branch.Ledger, w store.Writer, b ref.
 				order = needsOrder
 			}
 		}
-		if errors.Is(err, branch.ErrInvalid) || errors.Is(err, plumbing.ErrNotPermitted) {
+		if errors.Is(err, branch.ErrInvalid) || errors.Is(err, plumbing.ErrNotPermitted) || errors.Is(err, plumbing.ErrProtected) {
 			settled = append(settled, inbox.Settled{Receipt: a.Receipt, Refusal: err.Error()})
 			continue
 		}

@@ -158,6 +158,10 @@ const (
 // yet. It is not critical and has no data.
 const ExtensionTimed = 1
 
+// ExtensionApprovals, of an order that merges, has the approvals of its source. It is not critical. See package
+// branch/approval.
+const ExtensionApprovals = 1
+
 // FindExtension returns the data of an extension, if it is there.
 func FindExtension(exts []Extension, id uint64) (data []byte, ok bool) {
 	for _, e := range exts {

@@ -32,6 +32,7 @@ type Change struct {
 	Config   *Config
 
 	Delegated bool // the delegates have agreed on the change
+	Proposing bool // package proposal makes it, so that it may move ProposalsBranch
 }
 
 // RefEdit moves a ref from one record to another. The zero record stands for none: it creates or deletes
@@ -175,6 +176,9 @@ func (c *Change) MovePending(from ref.Name, contents journal.Contents, to ref.Na
 func (c *Change) apply(ctx context.Context, verb string) error {
 	r := c.Repo
 	if err := c.mayApply(); err != nil {
+		return err
+	}
+	if err := c.keepProtections(ctx, verb); err != nil {
 		return err
 	}
 	if err := c.keepEdition(ctx); err != nil {

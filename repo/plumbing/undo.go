@@ -19,6 +19,9 @@ import (
 // moved again.
 var ErrCannotUndo = errors.New("cannot be undone")
 
+// undoVerb names an undo in the operation log.
+const undoVerb = "undo"
+
 // Operations iterates over the operation log, newest first.
 func (r *Repository) Operations(ctx context.Context) iter.Seq2[oplog.Entry, error] {
 	return r.Log.List(ctx)
@@ -39,7 +42,7 @@ func (r *Repository) Undo(ctx context.Context) (oplog.Entry, error) {
 // It returns them, newest first.
 func (r *Repository) UndoSeveral(ctx context.Context, further func(oplog.Entry) bool) ([]oplog.Entry, error) {
 	var undone []oplog.Entry
-	err := r.Update(ctx, "undo", func(c *Change) error {
+	err := r.Update(ctx, undoVerb, func(c *Change) error {
 		for e, err := range r.Log.List(ctx) {
 			if err != nil {
 				return err

@@ -274,10 +274,8 @@ func (cl *cloning) Fill(ctx context.Context, r *plumbing.Repository, w store.Wri
 	if err != nil {
 		return err
 	}
-	for _, b := range cl.refs.Branches {
-		if err := shown.covers(ctx, rc.Ledger.Chain, b); err != nil {
-			return err
-		}
+	if err := rc.checkHeads(ctx, shown, cl.refs.Directory, cl.refs.Branches); err != nil {
+		return err
 	}
 	tags, _, err := rc.Tags(ctx, cl.refs.Tags, func(ref.Name) (object.Hash, bool, error) { return object.Hash{}, false, nil })
 	if err != nil {

@@ -71,6 +71,21 @@ func (d *Directory) take(ctx context.Context) error {
 		return err
 	}
 	c := plumbing.Config{Version: plumbing.FormatVersion, Directory: d.Newest.Genesis, Head: d.Newest.ID, Network: d.Newest.Network() != nil}
+	if c.Edition = d.scratch.Config().Edition; d.Newest.MadeBy > directory.AutomaticEdition {
+		c.Edition = d.Newest.MadeBy
+	}
+	return d.configure(c)
+}
+
+// AssumeEdition has changes signed as for a repository of an edition, which its Directory does not show until it has a
+// block of that. The repository judges them by its own.
+func (d *Directory) AssumeEdition(edition uint64) error {
+	c := d.scratch.Config()
+	c.Edition = max(c.Edition, edition)
+	return d.configure(c)
+}
+
+func (d *Directory) configure(c plumbing.Config) error {
 	d.scratch.SetConfig(c)
 	return plumbing.WriteConfig(d.scratch.FS, c)
 }

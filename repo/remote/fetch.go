@@ -116,10 +116,8 @@ func fetch(ctx context.Context, r *plumbing.Repository, other exchange.Remote, n
 		if err := erased.admit(ctx, c, rc.Ledger, rc.blocks); err != nil {
 			return err
 		}
-		for _, b := range branches {
-			if err := shown.covers(ctx, rc.Ledger.Chain, b); err != nil {
-				return err
-			}
+		if err := rc.checkHeads(ctx, shown, refs.Directory, branches); err != nil {
+			return err
 		}
 		if out.Branches, err = trackAll(ctx, r, c, name, branches); err != nil {
 			return err

@@ -315,7 +315,7 @@ func (s *Sandbox) sealDirectory(ctx context.Context, changes []repo.Submission) 
 		if c.Branch != "" || mayEnact(c) {
 			continue
 		}
-		if a, err := mempool.ReadBatch(ctx, s.repo, c); err == nil {
+		if a, err := mempool.ReadBatch(ctx, s.repo, c); err == nil && govern.CheckRules(ctx, s.repo, a) == nil {
 			open = append(open, a)
 		}
 	}

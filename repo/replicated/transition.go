@@ -53,7 +53,29 @@ func (t *transition) check(ctx context.Context, change *directorytree.Change) er
 			return err
 		}
 	}
+	if !change.Service.IsZero() || len(change.Removed) > 0 {
+		if err := t.checkProtected(ctx); err != nil {
+			return err
+		}
+	}
 	return t.checkCharter(ctx, change)
+}
+
+// checkProtected checks that protected branches stay, and that a new rule begins at the head of its branch. The blocks
+// that such a branch gets cite the Directory in force, and have been held to it.
+func (t *transition) checkProtected(ctx context.Context) error {
+	d, err := t.ledger.DirectoryAt(ctx, t.to.Service)
+	if err != nil {
+		return err
+	}
+
+	for _, rule := range d.Protections() {
+		b, _ := t.to.Branch(ref.Name(rule.Branch))
+		if err := t.ledger.Judge().Head(ctx, d, rule, b.ID, b.Head); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // checkBranch checks that a known branch continues from its head, or that a new one begins properly.

@@ -326,7 +326,15 @@ func (v *Validator) foreign(ctx context.Context, b Classified) error {
 			return err
 		}
 	}
-	return v.batches(ctx, b.Body)
+	if err := v.batches(ctx, b.Body); err != nil || v.HeadersOnly != nil && v.HeadersOnly(b.ID) {
+		return err
+	}
+
+	cited, err := v.Ledger.DirectoryAt(ctx, b.Directory)
+	if err != nil {
+		return err
+	}
+	return v.Ledger.Judge().Block(ctx, b.Block, cited)
 }
 
 // producer returns the Directory of a foreign block, and checks that it lets the producer seal

@@ -1,0 +1,119 @@
+package approval
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+
+	"aergo/consensus/directory"
+)
+
+// Weight says whether an approval counts, or why it does not.
+type Weight string
+
+// The weights. They are words for programs, too.
+const (
+	Counts     Weight = "counts"
+	Own        Weight = "own"         // its signer has written some of what is merged
+	Gone       Weight = "gone"        // the key is revoked or replaced, its time is over, or it may not read
+	Unentitled Weight = "no-standing" // its signer may not write on the branch, and the rule does not ask for him
+)
+
+// Tally counts the approvals of one merge.
+type Tally struct {
+	Needed   int      // people who have to approve
+	Approved []string // people whose approvals count, in the order in which they came
+	Lacking  []string // subjects of the rule from which none has come
+	// Strangers says that some of what is merged is signed by keys that the Directory does not know. They could be an
+	// approver's, so Needed is one more than the rule says, and two of each role have to approve.
+	Strangers bool
+
+	directory *directory.Directory
+	rule      directory.Protection
+	atMillis  uint64
+	authors   map[string]bool
+	from      map[string]int // approvals that count, by subject of the rule
+}
+
+// NewTally begins to count for a merge, at a time, of batches by some authors. A branch without protection has a
+// rule with nothing but its name.
+func NewTally(d *directory.Directory, rule directory.Protection, atMillis uint64, authors []directory.Key) *Tally {
+	t := &Tally{
+		Needed: int(rule.Approvals), Lacking: slices.Clone(rule.From),
+		directory: d, rule: rule, atMillis: atMillis, authors: map[string]bool{}, from: map[string]int{},
+	}
+	for _, k := range authors {
+		t.authors[d.PersonOf(k)] = true
+	}
+
+	if t.Strangers = t.authors[""] && t.Needed > 0; t.Strangers {
+		t.Needed++
+	}
+	return t
+}
+
+// Weigh says whether an approval by a key would count.
+func (t *Tally) Weigh(k directory.Key) Weight {
+	switch who := t.directory.Member(k, t.atMillis); {
+	case who == nil:
+		return Gone
+	case t.authors[who.Name]:
+		return Own
+	case t.directory.Permission(k, t.rule.Branch, t.atMillis) < directory.Write && len(who.Among(t.rule.From)) == 0:
+		return Unentitled
+	}
+	return Counts
+}
+
+// Add counts an approval whose signature has been verified, once for each person, and returns its weight.
+func (t *Tally) Add(k directory.Key) Weight {
+	weight, who := t.Weigh(k), t.directory.Member(k, t.atMillis)
+	if weight != Counts || slices.Contains(t.Approved, who.Name) {
+		return weight
+	}
+
+	t.Approved = append(t.Approved, who.Name)
+	for _, subject := range who.Among(t.rule.From) {
+		t.from[subject]++
+	}
+	t.Lacking = slices.DeleteFunc(t.Lacking, func(subject string) bool {
+		return t.from[subject] > 1 || t.from[subject] == 1 && !(t.Strangers && strings.HasPrefix(subject, directory.RolePrefix))
+	})
+	return Counts
+}
+
+// Met says whether the rule is kept.
+func (t *Tally) Met() bool { return len(t.Approved) >= t.Needed && len(t.Lacking) == 0 }
+
+// String says how far the approvals are, as in "1 of 2 approvals, waits for @finance".
+func (t *Tally) String() string {
+	text := strconv.Itoa(len(t.Approved)) + " of " + strconv.Itoa(t.Needed) + " approval"
+	if t.Needed != 1 {
+		text += "s"
+	}
+	if len(t.Lacking) > 0 {
+		text += ", waits for " + Subjects(t.Lacking)
+	}
+	return text
+}
+
+// Subjects returns identities and roles as people write them: "ben and @finance".
+func Subjects(all []string) string {
+	return strings.ReplaceAll(strings.Join(all, " and "), directory.RolePrefix, "@")
+}
+
+// Demand says what a rule asks for, as in "2 approvals, from @finance among them".
+func Demand(rule *directory.Protection) string {
+	text := "1 approval"
+	if rule.Approvals != 1 {
+		text = strconv.FormatUint(rule.Approvals, 10) + " approvals"
+	}
+
+	switch {
+	case len(rule.From) == 0:
+		return text
+	case rule.Approvals <= uint64(len(rule.From)):
+		return text + " from " + Subjects(rule.From)
+	}
+	return text + ", from " + Subjects(rule.From) + " among them"
+}

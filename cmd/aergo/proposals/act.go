@@ -1,0 +1,126 @@
+package proposals
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"aergo/cmd/aergo/cli"
+	"aergo/cmd/aergo/ui"
+	"aergo/repo"
+	"aergo/repo/proposal"
+	"aergo/repo/ref"
+	"aergo/repo/shape"
+)
+
+// Propose makes the command propose.
+func (a Commands) Propose() *cobra.Command {
+	w, req := where{offline: true}, proposal.Request{Kind: proposal.Open}
+	c := &cobra.Command{
+		Use:   "propose [BRANCH]",
+		Short: "Ask for your commits to be reviewed and merged",
+		Long: `Ask for what is committed here to be merged into master. In a clone this pushes to a branch of
+your own in origin, such as ben+master, and opens a proposal there. The permission propose is
+enough. Type it again after more commits, and the proposal has them, too.
+
+In the repository itself it proposes the branch that is checked out. BRANCH names another one
+that is there already.`,
+		Example: "  aergo propose\n  aergo propose -m 'Prices for 2027' --into release",
+		Args:    cli.Wants(0, 1),
+		RunE: func(c *cobra.Command, args []string) error {
+			if len(args) > 0 {
+				req.From = ref.Name(args[0])
+			}
+			title, text, _ := strings.Cut(strings.TrimSpace(req.Text), "\n")
+			req.Title, req.Text = strings.TrimSpace(title), strings.TrimSpace(text)
+			return a.review(c.Context(), w, req)
+		},
+	}
+
+	w.flags(c)
+	c.Flags().StringVarP(&req.Text, "message", "m", "", "its title, and in further lines of `TEXT` the reason; else the first commit's message")
+	c.Flags().StringVar((*string)(&req.Into), "into", "", "the `BRANCH` that is to take it")
+	c.Flags().StringVar(&req.As, "as", "", "sign as the identity `NAME`")
+	return c
+}
+
+// act makes the command for a kind of act.
+func (a Commands) act(kind proposal.Kind, short string) *cobra.Command {
+	// A verdict is about the head that its signer has seen, so no fetch may come in between.
+	isVerdict := kind == proposal.Approve || kind == proposal.RequestChanges
+	w, req := where{offline: isVerdict}, proposal.Request{Kind: kind}
+	c := &cobra.Command{
+		Use: string(kind) + " NUMBER", Short: short, Args: cli.Wants(1, 1),
+		RunE: func(c *cobra.Command, args []string) (err error) {
+			if req.Number, err = numberOf(args[0]); err != nil {
+				return err
+			}
+			args = append(args, "", "", "")
+			req.Cell = proposal.Cell{Table: args[1], Row: args[2], Field: args[3]}
+			return a.review(c.Context(), w, req)
+		},
+	}
+
+	w.flags(c)
+	c.Flags().StringVarP(&req.Text, "message", "m", "", "the `TEXT` that goes with it")
+	c.Flags().StringVar(&req.As, "as", "", "sign as the identity `NAME`")
+	if isVerdict || kind == proposal.Merge {
+		c.Flags().StringVar(&req.Head, "head", "", "refuse if the proposal has moved on from `BLOCK`, as show prints it")
+	}
+	if kind == proposal.Comment {
+		c.Use, c.Args = c.Use+" [TABLE [KEY [FIELD]]]", cli.Wants(1, 4)
+	}
+	if kind == proposal.Comment || kind == proposal.RequestChanges {
+		_ = c.MarkFlagRequired("message") // the option is there
+	}
+	return c
+}
+
+func (a Commands) review(ctx context.Context, w where, req proposal.Request) error {
+	return a.with(ctx, w, func(r repo.Door, remote string) error {
+		if req.Remote = remote; req.Kind == proposal.Open && req.From == "" {
+			a.notePending(ctx, r)
+		}
+
+		p, err := r.Review(ctx, req)
+		if err != nil {
+			return err
+		}
+		if a.UI.JSON {
+			return a.UI.PrintJSON(shape.OfProposal(p))
+		}
+		return a.UI.Printf("%s\n", ui.Clean(outcome(req, &p)))
+	})
+}
+
+// notePending says that what is not committed stays here.
+func (a Commands) notePending(ctx context.Context, r repo.Door) {
+	if s, err := r.Status(ctx); err == nil && s.Pending > 0 {
+		a.UI.Note("what is pending is not proposed: aergo commit comes first")
+	}
+}
+
+// outcome says what an act has done.
+func outcome(req proposal.Request, p *proposal.Proposal) string {
+	switch req.Kind {
+	case proposal.Open:
+		return fmt.Sprintf("Proposal %d, %q, is at %s on %s, for %s: %s", p.Number, p.Title, p.Head.Short(), p.From, p.Into, p.Standing())
+	case proposal.Approve:
+		return fmt.Sprintf("Approved proposal %d at %s: %s", p.Number, p.Head.Short(), p.Standing())
+	case proposal.RequestChanges:
+		return fmt.Sprintf("Requested changes of proposal %d at %s", p.Number, p.Head.Short())
+	case proposal.Close:
+		return fmt.Sprintf("Closed proposal %d; branch %s keeps its commits", p.Number, p.From)
+	case proposal.Reopen:
+		return fmt.Sprintf("Reopened proposal %d: %s", p.Number, p.Standing())
+	case proposal.Merge:
+		text := fmt.Sprintf("Merged proposal %d into %s, as block %s", p.Number, p.Into, p.Block.Short())
+		if req.Remote != "" {
+			text += "; aergo pull brings it here"
+		}
+		return text
+	}
+	return fmt.Sprintf("Commented on proposal %d", p.Number)
+}

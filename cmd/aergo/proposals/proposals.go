@@ -1,0 +1,163 @@
+// Package proposals has the commands propose and proposals. They turn arguments into calls of the door, and its answers
+// into words.
+package proposals
+
+import (
+	"context"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"aergo/cmd/aergo/cli"
+	"aergo/cmd/aergo/ui"
+	"aergo/repo"
+	"aergo/repo/proposal"
+	"aergo/repo/ref"
+	"aergo/repo/shape"
+)
+
+// Commands are those of this package in one process.
+type Commands struct{ *cli.App }
+
+// Of returns the commands of an app.
+func Of(a *cli.App) Commands { return Commands{a} }
+
+// where says whose proposals are meant.
+type where struct {
+	remote  string
+	here    bool
+	offline bool
+}
+
+func (w *where) flags(c *cobra.Command) {
+	c.Flags().StringVar(&w.remote, "remote", "", "the proposals of `REMOTE`; a clone means origin")
+	c.Flags().BoolVar(&w.here, "here", false, "the proposals of this repository, though it is a clone")
+	c.MarkFlagsMutuallyExclusive("remote", "here")
+}
+
+func (w *where) readFlags(c *cobra.Command) {
+	w.flags(c)
+	c.Flags().BoolVar(&w.offline, "offline", false, "show what was fetched last")
+}
+
+// find returns the remote that has the proposals, and nothing for this repository: that is meant if it has some, or no origin.
+func (w *where) find(ctx context.Context, r repo.Door) (string, error) {
+	remotes, err := r.Remotes(ctx)
+	if err != nil || w.here {
+		return "", err
+	}
+	name := ref.Name(cli.NonEmpty(w.remote, string(repo.DefaultRemote)))
+	isKnown := slices.ContainsFunc(remotes, func(i repo.RemoteInfo) bool { return i.Name == name })
+	if w.remote != "" && !isKnown {
+		return "", cli.Usagef("aergo remote lists them", "there is no remote %q", w.remote)
+	}
+
+	branches, _, err := r.Branches(ctx)
+	hasOwn := slices.ContainsFunc(branches, func(b ref.Branch) bool { return b.Name == proposal.Branch })
+	if err != nil || w.remote == "" && (hasOwn || !isKnown) {
+		return "", err
+	}
+	return string(name), nil
+}
+
+// with calls fn with the repository and the remote that has the proposals, from which it has fetched unless that is not wanted.
+func (a Commands) with(ctx context.Context, w where, fn func(r repo.Door, remote string) error) error {
+	return a.WithRepository(ctx, func(r repo.Door) error {
+		remote, err := w.find(ctx, r)
+		if err == nil && remote != "" && !w.offline {
+			_, err = r.Fetch(ctx, remote, "")
+		}
+		if err != nil {
+			return err
+		}
+		return fn(r, remote)
+	})
+}
+
+// numberOf reads the number of a proposal.
+func numberOf(arg string) (uint64, error) {
+	n, err := strconv.ParseUint(strings.TrimPrefix(arg, "#"), 10, 63)
+	if err != nil || n == 0 {
+		return 0, cli.Usagef("aergo proposals lists them", "%q is not the number of a proposal", arg)
+	}
+	return n, nil
+}
+
+// Proposals makes the command proposals.
+func (a Commands) Proposals() *cobra.Command {
+	c := a.list("proposals")
+	c.Short = "List, review and merge proposals"
+	c.Long = `List the proposals that wait, and review them. Comments and approvals are signed, and lie in the
+ledger, so that every clone has them. In a clone the commands are about the proposals of origin.
+
+An approval is for one head: the next push makes it stale. Nobody approves his own work.
+aergo proposals rule protects a branch, so that it moves by approved proposals alone.`
+	c.Example = `  aergo proposals
+  aergo proposals show 3
+  aergo proposals comment 3 prices bolt price -m 'Is that net?'
+  aergo proposals approve 3
+  aergo proposals merge 3
+  aergo proposals rule master --approvals 2 --from @finance`
+	c.Args = func(c *cobra.Command, args []string) error {
+		if len(args) > 0 {
+			return cli.UnknownCommand(c, args[0])
+		}
+		return nil
+	}
+
+	c.AddCommand(
+		a.list("list"), a.show(), a.diff(),
+		a.act(proposal.Comment, "Comment on a proposal, or on a table, row or cell of it"),
+		a.act(proposal.Approve, "Approve a proposal at the head that you have seen"),
+		a.act(proposal.RequestChanges, "Ask for changes, and take your approval back"),
+		a.act(proposal.Merge, "Merge a proposal that has its approvals and no conflicts"),
+		a.act(proposal.Close, "Close a proposal without merging it"),
+		a.act(proposal.Reopen, "Open a closed proposal again"),
+		a.rule(),
+	)
+	return c
+}
+
+func (a Commands) list(use string) *cobra.Command {
+	var w where
+	var q proposal.Query
+	c := &cobra.Command{
+		Use: use, Short: "List the proposals that wait", Args: cli.Wants(0, 0),
+		RunE: func(c *cobra.Command, _ []string) error {
+			return a.with(c.Context(), w, func(r repo.Door, remote string) error {
+				q.Remote = remote
+				all, err := r.Proposals(c.Context(), q)
+				if err != nil {
+					return err
+				}
+				return a.printList(all)
+			})
+		},
+	}
+	w.readFlags(c)
+	c.Flags().BoolVarP(&q.All, "all", "a", false, "those that are merged or closed, too")
+	c.Flags().IntVarP(&q.Limit, "limit", "n", 0, "the newest `N` alone")
+	return c
+}
+
+func (a Commands) printList(all []proposal.Proposal) error {
+	if a.UI.JSON {
+		for _, p := range all {
+			if err := a.UI.PrintJSON(shape.OfProposal(p)); err != nil {
+				return err
+			}
+		}
+		return nil
+	}
+	if len(all) == 0 {
+		return a.UI.Printf("No proposal waits; aergo propose makes one\n")
+	}
+
+	t := a.UI.Table(ui.Column{Title: "NUMBER", Right: true}, ui.Column{Title: "TITLE"}, ui.Column{Title: "BY"}, ui.Column{Title: "INTO"}, ui.Column{Title: "STATE"})
+	for _, p := range all {
+		t.Row(strconv.FormatUint(p.Number, 10), p.Title, p.Author, string(p.Into), p.Standing())
+	}
+	return t.Close()
+}

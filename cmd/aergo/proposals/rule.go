@@ -1,0 +1,87 @@
+package proposals
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"aergo/branch/approval"
+	"aergo/cmd/aergo/cli"
+	"aergo/cmd/aergo/ui"
+	"aergo/consensus/directory"
+	"aergo/repo"
+	"aergo/repo/proposal"
+	"aergo/repo/shape"
+)
+
+func (a Commands) rule() *cobra.Command {
+	var w where
+	var req proposal.RuleRequest
+	c := &cobra.Command{
+		Use:   "rule [BRANCH]",
+		Short: "Show or set how many have to approve what a branch takes",
+		Long: `Protect a branch: from then on it moves by approved proposals alone, for its owner, too, and
+everybody who clones, fetches or verifies holds its blocks to that. It takes the permission admin.
+Without options the command shows the rules.
+
+An approval counts if its signer may write on the branch, or is named by --from, and has written
+nothing of what is merged. --approvals 0 lifts the protection.`,
+		Example: "  aergo proposals rule master --approvals 2 --from @finance\n  aergo proposals rule",
+		Args:    cli.Wants(0, 1),
+		RunE: func(c *cobra.Command, args []string) error {
+			req.Branch = strings.Join(args, "")
+			sets := c.Flags().Changed("approvals") || c.Flags().Changed("from")
+			if sets && req.Branch == "" {
+				return cli.Usagef("aergo proposals rule master --approvals 1", "name the branch that gets the rule")
+			}
+			if !c.Flags().Changed("approvals") {
+				req.Approvals = uint64(len(req.From))
+			}
+
+			return a.with(c.Context(), w, func(r repo.Door, remote string) (err error) {
+				var rules []directory.Protection
+				if req.Remote = remote; sets {
+					rules, err = r.SetRule(c.Context(), req)
+				} else {
+					rules, err = r.Rules(c.Context(), remote)
+				}
+				if err != nil {
+					return err
+				}
+				return a.printRules(rules, req)
+			})
+		},
+	}
+
+	w.flags(c)
+	c.Flags().Uint64Var(&req.Approvals, "approvals", 0, "`N` people have to approve")
+	c.Flags().StringArrayVar(&req.From, "from", nil, "one of them is `WHO`: a name, or a team such as @finance; may be repeated")
+	c.Flags().StringVar(&req.As, "as", "", "sign as the identity `NAME`")
+	return c
+}
+
+func (a Commands) printRules(rules []directory.Protection, req proposal.RuleRequest) (err error) {
+	if req.Branch != "" {
+		rules = slices.DeleteFunc(rules, func(p directory.Protection) bool { return p.Branch != req.Branch })
+	}
+
+	if len(rules) == 0 && !a.UI.JSON {
+		if req.Branch == "" {
+			return a.UI.Printf("No branch is protected\n")
+		}
+		return a.UI.Printf("%s is not protected\n", ui.Clean(req.Branch))
+	}
+	for _, p := range rules {
+		if a.UI.JSON {
+			err = a.UI.PrintJSON(shape.OfProtection(p))
+		} else {
+			err = a.UI.Printf("%s\n", ui.Clean(fmt.Sprintf("%s moves by proposals alone, with %s", p.Branch, approval.Demand(&p))))
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}

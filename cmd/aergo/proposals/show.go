@@ -1,0 +1,146 @@
+package proposals
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"aergo/cmd/aergo/cli"
+	"aergo/cmd/aergo/tables"
+	"aergo/cmd/aergo/ui"
+	"aergo/contract/table/format"
+	"aergo/repo"
+	"aergo/repo/proposal"
+	"aergo/repo/shape"
+)
+
+// about makes a command that prints something of one proposal.
+func (a Commands) about(use, short string, most int, print func(ctx context.Context, r repo.Door, d *proposal.Details, more []string) error) *cobra.Command {
+	var w where
+	c := &cobra.Command{
+		Use: use, Short: short, Args: cli.Wants(1, most),
+		RunE: func(c *cobra.Command, args []string) error {
+			ctx := c.Context()
+			number, err := numberOf(args[0])
+			if err != nil {
+				return err
+			}
+
+			return a.with(ctx, w, func(r repo.Door, remote string) error {
+				d, err := r.Proposal(ctx, remote, number)
+				if err != nil {
+					return err
+				}
+				return a.Paged(ctx, func() error { return print(ctx, r, &d, args[1:]) })
+			})
+		},
+	}
+	w.readFlags(c)
+	return c
+}
+
+func (a Commands) diff() *cobra.Command {
+	return a.about("diff NUMBER [TABLE]", "Show which fields of which rows a proposal changes", 2,
+		func(ctx context.Context, r repo.Door, d *proposal.Details, more []string) error {
+			print := repo.WholeDifferences(ctx, r, tables.Of(a.App).PrintDifference)
+			return r.Diff(ctx, d.Base.String(), d.Head.String(), strings.Join(more, ""), print)
+		})
+}
+
+func (a Commands) show() *cobra.Command {
+	return a.about("show NUMBER", "Show a proposal, what it brings, and what was said of it", 1,
+		func(ctx context.Context, r repo.Door, d *proposal.Details, _ []string) error {
+			if a.UI.JSON {
+				return a.UI.PrintJSON(shape.OfProposalDetails(*d))
+			}
+
+			changes, err := changeLines(ctx, r, d)
+			if err != nil {
+				return err
+			}
+			head := []string{
+				fmt.Sprintf("Proposal %d: %s", d.Number, d.Title),
+				fmt.Sprintf("%s asks to merge %s, at %s, into %s: %s", d.Author, d.From, d.Head.Short(), d.Into, d.Standing()),
+			}
+			return a.printParagraphs(head, changes, conflictLines(d), eventLines(d), nextLines(d))
+		})
+}
+
+func (a Commands) printParagraphs(all ...[]string) error {
+	var out []string
+	for _, lines := range all {
+		for i := range lines {
+			lines[i] = ui.Clean(lines[i])
+		}
+		if len(lines) > 0 {
+			out = append(out, strings.Join(lines, "\n"))
+		}
+	}
+	return a.UI.Printf("%s\n", strings.Join(out, "\n\n"))
+}
+
+// changeLines lists the commits that a proposal brings, and counts its rows.
+func changeLines(ctx context.Context, r repo.Door, d *proposal.Details) (lines []string, err error) {
+	if _, err := r.Resolve(ctx, d.Head.String()); err != nil {
+		return []string{"Its blocks are not here: " + err.Error()}, ctx.Err()
+	}
+	for _, c := range d.Commits {
+		lines = append(lines, fmt.Sprintf("  %s  %s: %s (%s)", c.Batch.Short(), c.Author.Name, cli.FirstLine(c.Message), cli.Transactions(c.Transactions)))
+	}
+
+	counts, err := tables.CountChanges(ctx, r, d.Base.String(), d.Head.String(), "")
+	for _, c := range counts {
+		lines = append(lines, "  "+c.Table+": "+tables.RowsChanged(c))
+	}
+	return lines, err
+}
+
+func conflictLines(d *proposal.Details) []string {
+	if d.Conflicts == 0 {
+		return nil
+	}
+
+	lines := []string{fmt.Sprintf("%s in conflict with %s:", cli.Count(d.Conflicts, "transaction is", "transactions are"), d.Into)}
+	for i := range d.Cells {
+		if c := &d.Cells[i]; c.Table != "" {
+			lines = append(lines, "  "+proposal.Cell{Table: c.Table, Row: format.FormatKey(c.Key), Field: c.Field}.String())
+		}
+	}
+	return lines
+}
+
+func eventLines(d *proposal.Details) (lines []string) {
+	for i := range d.Events {
+		e := &d.Events[i]
+		line := fmt.Sprintf("%s  %s %s", cli.When(e.Time), e.Name, e.Deed())
+		if caveat := e.Caveat(); caveat != "" {
+			line += " (" + caveat + ")"
+		}
+
+		lines = append(lines, line)
+		for text := range strings.Lines(e.Text) {
+			lines = append(lines, "    "+strings.TrimRight(text, "\r\n"))
+		}
+	}
+	return lines
+}
+
+// nextLines says what to type next.
+func nextLines(d *proposal.Details) []string {
+	switch {
+	case d.State != proposal.IsOpen || len(d.Commits) == 0:
+		return nil
+	case d.Conflicts > 0:
+		return []string{fmt.Sprintf("%s brings %s into it and decides them: aergo pull, aergo resolve, aergo propose", d.Author, d.Into)}
+	case d.Mergeable():
+		return []string{fmt.Sprintf("aergo proposals diff %d shows the cells; aergo proposals merge %[1]d --head %s merges it", d.Number, d.Head.Short())}
+	}
+
+	lines := []string{fmt.Sprintf("aergo proposals diff %d shows the cells; aergo proposals approve %[1]d --head %s approves it", d.Number, d.Head.Short())}
+	if d.Strangers {
+		lines = append(lines, "Some of it is signed by keys that the Directory does not know, so one more person has to approve, of each team, too")
+	}
+	return lines
+}

@@ -1,0 +1,61 @@
+package proposal
+
+import (
+	"cmp"
+	"strings"
+
+	"aergo/branch/approval"
+	"aergo/repo/words"
+)
+
+// The command line and the pages say the same of a proposal.
+
+// Standing says in a few words where a proposal stands, not counting conflicts.
+func (p *Proposal) Standing() string {
+	switch {
+	case p.State != IsOpen:
+		return string(p.State)
+	case p.Waits != "":
+		return p.Waits
+	case len(p.Approved) > 0:
+		return "approved by " + approval.Subjects(p.Approved)
+	}
+	return "needs no approval"
+}
+
+// Mergeable says whether the merge would be made now.
+func (d *Details) Mergeable() bool { return d.State == IsOpen && d.Waits == "" && d.Conflicts == 0 }
+
+// Deed says what the signer has done, to follow his name.
+func (e *Event) Deed() string {
+	deed := map[Kind]string{
+		Open: "proposed", Comment: "commented", Approve: "approved", RequestChanges: "requested changes",
+		Close: "closed it", Reopen: "reopened it", Merge: "merged it",
+	}[e.Kind]
+	if e.Cell.Table != "" {
+		deed += " on " + e.Cell.String()
+	}
+	return cmp.Or(deed, words.Clean(string(e.Kind)))
+}
+
+// Caveat says why an event counts less than it seems, and is empty if it does not.
+func (e *Event) Caveat() string {
+	switch {
+	case e.Stale:
+		return "stale: it is about " + e.Head.Short()
+	case e.Weight == approval.Own:
+		return "does not count: it is the signer's own work"
+	case e.Weight == approval.Gone:
+		return "does not count: its key is no longer valid"
+	case e.Weight == approval.Unentitled:
+		return "does not count: its signer may not write on the branch, and the rule does not name him"
+	case !e.Signed:
+		return "not as it was signed"
+	}
+	return ""
+}
+
+// String names a cell as in "prices/bolt price".
+func (c Cell) String() string {
+	return strings.TrimSpace(strings.TrimSuffix(c.Table+"/"+c.Row, "/") + " " + c.Field)
+}

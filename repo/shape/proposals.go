@@ -1,0 +1,103 @@
+package shape
+
+import (
+	"time"
+
+	"aergo/branch/approval"
+	"aergo/consensus/directory"
+	"aergo/repo/object"
+	"aergo/repo/proposal"
+	"aergo/repo/ref"
+)
+
+// Proposal is a proposal in a list.
+type Proposal struct {
+	Number   uint64         `json:"number"`
+	Title    string         `json:"title"`
+	Author   string         `json:"author"`
+	State    proposal.State `json:"state"`
+	From     ref.Name       `json:"from"`
+	Into     ref.Name       `json:"into"`
+	Head     object.Hash    `json:"head"`
+	Base     object.Hash    `json:"base"`
+	Block    object.Hash    `json:"block,omitzero"`
+	Opened   time.Time      `json:"opened"`
+	Changed  time.Time      `json:"changed"`
+	Comments int            `json:"comments"`
+
+	Needed    int      `json:"approvals_needed"`
+	Approved  []string `json:"approved_by"`
+	Lacking   []string `json:"approvals_lacking"`
+	Objecting []string `json:"changes_requested_by"`
+	Waits     string   `json:"waits,omitempty"`
+}
+
+// OfProposal returns the shape of a proposal.
+func OfProposal(p proposal.Proposal) Proposal {
+	return Proposal{
+		Number: p.Number, Title: p.Title, Author: p.Author, State: p.State, From: p.From, Into: p.Into, Head: p.Head, Base: p.Base,
+		Block: p.Block, Opened: p.Opened, Changed: p.Changed, Comments: p.Comments, Needed: p.Needed, Waits: p.Waits,
+		Approved: append([]string{}, p.Approved...), Lacking: append([]string{}, p.Lacking...), Objecting: append([]string{}, p.Objecting...),
+	}
+}
+
+// ProposalDetails is one proposal with all that was said of it.
+type ProposalDetails struct {
+	Proposal
+	Acts      []ProposalAct    `json:"acts"`
+	Commits   []ProposalCommit `json:"commits"`
+	Conflicts uint64           `json:"conflicts"`
+}
+
+// ProposalAct is something that a person has done with a proposal.
+type ProposalAct struct {
+	Kind   proposal.Kind   `json:"kind"`
+	By     string          `json:"by"`
+	Key    string          `json:"key"`
+	Time   time.Time       `json:"time"`
+	Head   object.Hash     `json:"head"`
+	Text   string          `json:"text,omitempty"`
+	Table  string          `json:"table,omitempty"`
+	Row    string          `json:"row,omitempty"`
+	Field  string          `json:"field,omitempty"`
+	Signed bool            `json:"signed"`
+	Stale  bool            `json:"stale,omitempty"`
+	Weight approval.Weight `json:"weight,omitempty"`
+}
+
+// ProposalCommit is a batch that the merge of a proposal would bring.
+type ProposalCommit struct {
+	Batch        object.Hash `json:"batch"`
+	Author       string      `json:"author"`
+	Time         time.Time   `json:"time"`
+	Message      string      `json:"message"`
+	Transactions uint64      `json:"transactions"`
+}
+
+// OfProposalDetails returns the shape of one proposal.
+func OfProposalDetails(d proposal.Details) ProposalDetails {
+	out := ProposalDetails{Proposal: OfProposal(d.Proposal), Commits: []ProposalCommit{}, Conflicts: d.Conflicts}
+	for i := range d.Events {
+		e := &d.Events[i]
+		out.Acts = append(out.Acts, ProposalAct{
+			Kind: e.Kind, By: e.Name, Key: e.By.String(), Time: e.Time, Head: e.Head, Text: e.Text,
+			Table: e.Cell.Table, Row: e.Cell.Row, Field: e.Cell.Field, Signed: e.Signed, Stale: e.Stale, Weight: e.Weight,
+		})
+	}
+	for _, c := range d.Commits {
+		out.Commits = append(out.Commits, ProposalCommit{c.Batch, c.Author.Name, c.Time, c.Message, c.Transactions})
+	}
+	return out
+}
+
+// Protection is the rule of a protected branch.
+type Protection struct {
+	Branch    string   `json:"branch"`
+	Approvals uint64   `json:"approvals"`
+	From      []string `json:"from"`
+}
+
+// OfProtection returns the shape of a rule.
+func OfProtection(p directory.Protection) Protection {
+	return Protection{p.Branch, p.Approvals, append([]string{}, p.From...)}
+}
