@@ -179,3 +179,18 @@ func TestGuestsNeedNamesAndOneAddress(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyTheScriptsOfASheetMayAsk(t *testing.T) {
+	s := serveTo(t, withTable(t, "sku,price\na,1\n"), "Bo")
+	bo := come(t, s, s.Guests()[0])
+	policy := func(page string) string {
+		answer, err := bo.client.Do(ask(t, http.MethodGet, bo.home+"/r/shop/-/"+page+"?table=prices", ""))
+		must.Do(t, err)
+		must.Do(t, answer.Body.Close())
+		return answer.Header.Get("Content-Security-Policy")
+	}
+
+	if plain, live := policy("table"), policy("sheet"); strings.Contains(plain, "connect-src") || live != plain+"; connect-src 'self'" {
+		t.Errorf("a table has the policy %q, and a sheet %q", plain, live)
+	}
+}
