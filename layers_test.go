@@ -174,7 +174,7 @@ func house() []room {
 			below:   []string{"consensus", "net/replica", "consensus/directory", "repo", "repo/health", "repo/mempool", "repo/stages", "repo/key", "repo/durable", "repo/object"},
 			outside: []string{billy, metrics},
 		},
-		{path: "net/sheets", below: []string{"net/daemon/service", "net/daemon/setting", "net/gateway", "repo/sheet", "repo", "repo/plumbing", "repo/ref", "repo/object"}},
+		{path: "net/sheets", below: []string{"consensus/directory", "net/daemon/service", "net/daemon/setting", "net/gateway", "repo/sheet", "repo", "repo/plumbing", "repo/ref", "repo/object"}},
 		{path: "net/people/reception", below: []string{"consensus/directory", "net/daemon/service", "net/daemon/setting", "net/gateway", "net/people", "net/people/ldap", "net/people/follow", "net/people/oidc", "repo", "repo/govern", "repo/key", "repo/object"}},
 		{path: "net/people/follow", below: []string{"consensus/directory", "net/daemon/service", "net/people", "repo", "repo/govern", "repo/key", "repo/lock", "repo/object"}},
 		{path: "net/people/oidc", below: []string{"net/people"}, outside: []string{openid, oauth2}},
@@ -309,7 +309,7 @@ func house() []room {
 		{
 			path: "repo/sheet",
 			below: []string{
-				"repo/mempool", "repo/imports", "repo/resolve", "repo/edit", "repo/explain", "repo/fulltext", "repo/columnar", "repo/query", "repo/plumbing", "repo/exchange",
+				"repo/proposal", "consensus/directory", "repo/mempool", "repo/imports", "repo/resolve", "repo/edit", "repo/explain", "repo/fulltext", "repo/columnar", "repo/query", "repo/plumbing", "repo/exchange",
 				"branch", "branch/law", "contract/table", "contract/table/form", "contract/table/keyless", "contract/table/format", "contract/table/format/notation",
 				"contract/table/spelling", "contract/value", "repo/state", "repo/state/key", "repo/ref", "repo/lock", "repo/durable", "repo/object",
 			},

@@ -12,16 +12,17 @@ import (
 	"aergo/repo"
 )
 
-// TestWritersEditSheets has bob write with a key that the daemon keeps, cy with one that it does not, and dan read.
+// TestWritersEditSheets has bob write with a key that the daemon keeps, cy with one that it does not, dan read, and ben propose.
 func TestWritersEditSheets(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
+	w.ring = repotest.Keyring(t, "ada", "bob", "ben")
 	w.init("ledger")
 	d := w.start(func(o *Options) { o.Settings.Gateway = "127.0.0.1:0" })
 	use := func(fn func(r *repo.Repo) error) { must.Do(t, d.Repositories().Use(t.Context(), "ledger", fn)) }
 
 	tokens := map[string]string{}
-	for name, may := range map[string]directory.Permission{"bob": directory.Write, "cy": directory.Write, "dan": directory.Read} {
+	for name, may := range map[string]directory.Permission{"bob": directory.Write, "cy": directory.Write, "dan": directory.Read, "ben": directory.Propose} {
 		use(func(r *repo.Repo) (err error) {
 			changes := []directory.Change{repotest.Added(name), repotest.Granted(name, "*", may)}
 			if _, err = r.ChangeDirectory(t.Context(), repo.DirectoryChange{Changes: changes}); err == nil {
@@ -47,6 +48,12 @@ func TestWritersEditSheets(t *testing.T) {
 		{"cy", "draft?table=t", edit, http.StatusForbidden, "no key to sign with", "undo"},
 		{"bob", "draft-commit", `{"message":"Pens"}`, http.StatusOK, `"rows":1`, "error"},
 		{"dan", "sheet?table=t&search=4711", "", http.StatusOK, `"pen"`, "kind"},
+		{"ben", "draft?table=t", strings.ReplaceAll(edit, "pen", "ink"), http.StatusOK, `"undo"`, "error"},
+		{"ben", "sheet?table=t", "", http.StatusOK, `"proposes":true`, "read_only"},
+		{"ben", "decide?table=t", "{}", http.StatusForbidden, "not-permitted", "block"},
+		{"ben", "draft-commit", `{"message":" "}`, http.StatusConflict, "title", "block"},
+		{"ben", "draft-commit", `{"message":"Ink"}`, http.StatusOK, `"proposal":1`, "error"},
+		{"ben", "sheet?table=t", "", http.StatusOK, `"pending":[]`, `"ink"`},
 	} {
 		method := map[bool]string{true: http.MethodGet, false: http.MethodPost}[c.body == ""]
 		r, err := http.NewRequestWithContext(t.Context(), method, d.GatewayURL()+"/api/v1/repositories/ledger/-/"+c.route, strings.NewReader(c.body))

@@ -19,6 +19,7 @@ type windowJSON struct {
 	sheet.Window
 	Stamp    string `json:"stamp"`
 	ReadOnly string `json:"read_only,omitempty"` // why who asks cannot edit
+	Proposes bool   `json:"proposes,omitempty"`  // a commit becomes a proposal
 }
 
 func (s *server) window(v gateway.Visit) (gateway.Answer, error) {
@@ -35,7 +36,7 @@ func (s *server) window(v gateway.Visit) (gateway.Answer, error) {
 	}
 
 	// The stamp comes first, so that what changes in between is asked for again.
-	out := windowJSON{ReadOnly: readOnly}
+	out := windowJSON{ReadOnly: readOnly, Proposes: readOnly == "" && d.Proposes()}
 	if out.Stamp, err = d.Stamp(v.Context()); err == nil {
 		out.Window, err = d.Window(v.Context(), req)
 	}

@@ -1,13 +1,14 @@
 // Package sheets brings tables that are edited like a spreadsheet to a gateway: a page, its scripts, and the routes that
 // these ask. API.md in net/gateway documents the routes, and repo/sheet does the work.
 //
-// It holds no key and decides no right. Drafts are shown to those alone who may edit the branch.
+// It holds no key. Drafts are shown to those alone who may write the branch, or propose for it.
 package sheets
 
 import (
 	"embed"
 	"net/http"
 
+	"aergo/consensus/directory"
 	"aergo/net/gateway"
 	"aergo/repo"
 	"aergo/repo/plumbing"
@@ -72,10 +73,26 @@ func (s *server) mayEdit(v gateway.Visit, name ref.Name) error {
 	if err := v.SignedIn(); err != nil {
 		return err
 	}
-	if err := v.Allow(Edit, name); err != nil || s.Signs == nil {
+	if name == plumbing.ProposalsBranch {
+		return gateway.Refusal(http.StatusForbidden, "not-permitted", "aergo keeps this branch for itself", "aergo proposals changes it")
+	}
+
+	err := v.Allow(Edit, name)
+	if gateway.IsDenial(err) && mayPropose(v, name) {
+		err = nil
+	}
+	if err != nil || s.Signs == nil {
 		return err
 	}
 	return s.Signs(v)
+}
+
+// mayPropose says whether who asks may write branches of his own, and propose them for this one.
+func mayPropose(v gateway.Visit, name ref.Name) bool {
+	r := v.Repository().Inside()
+	l, err := r.Ledger(v.Context())
+	return err == nil && l.Directory.Permission(v.Who().Key, string(name), r.Now()) == directory.Propose &&
+		v.Allow(Edit, ref.Name(v.Who().Name)) == nil
 }
 
 // seat returns the place of who asks, who has to be allowed to edit.
@@ -113,7 +130,12 @@ func page(v gateway.Visit) (gateway.Answer, error) {
 		return gateway.Answer{}, err
 	}
 
-	m := pageMain{Table: v.Param("table"), Branch: string(b.Name), Branches: v.Branches()}
+	m := pageMain{Table: v.Param("table"), Branch: string(b.Name)}
+	for _, b := range v.Branches() {
+		if b.Name != plumbing.ProposalsBranch {
+			m.Branches = append(m.Branches, b)
+		}
+	}
 	for _, t := range tables {
 		if !sheet.IsReserved(t.Name) || t.Name == m.Table {
 			m.Tables = append(m.Tables, t)

@@ -25,11 +25,13 @@ type Committed struct {
 	// Excluded counts the transactions that lost against a change which came in the same moment, by another way than a
 	// sheet. They wait among what is excluded.
 	Excluded int `json:"excluded,omitempty"`
+	// Proposal is the number of the one that was opened, whose branch has the block. See Desk.Proposes.
+	Proposal uint64 `json:"proposal,omitempty"`
 }
 
 // Commit signs the draft of who sits at the desk, hands it to a branch, and waits for its block. The repository's own
 // identity signs, under the name of the desk's. The error wraps edit.ErrConflict while a row is blocked.
-func (d *Desk) Commit(ctx context.Context, to mempool.Submitter, message string) (Committed, error) {
+func (d *Desk) Commit(ctx context.Context, to Door, message string) (Committed, error) {
 	if len(message) > object.MaxMessageBytes {
 		return Committed{}, fmt.Errorf("message of %d bytes: %w: at most %d", len(message), plumbing.ErrTooLarge, object.MaxMessageBytes)
 	}
@@ -42,21 +44,12 @@ func (d *Desk) Commit(ctx context.Context, to mempool.Submitter, message string)
 
 	var out Committed
 	var status mempool.Submitted
-	err = d.change(ctx, func(f *draft) error {
-		s, rows, err := d.sign(ctx, f, message)
-		if err != nil {
-			return err
-		}
-		f.Sent, out.Rows = object.Sum(s.Batch), rows
-		if err := d.save(f); err != nil {
-			return err
-		}
-
-		status, err = to.Submit(ctx, s)
+	err = d.change(ctx, func(f *draft) (err error) {
+		status, out.Rows, err = d.submit(ctx, to, f, message)
 		return err
 	})
 	if err == nil {
-		status, err = to.Submission(ctx, d.Branch, status.Batch, mempool.UntilFinal)
+		status, err = to.Submission(ctx, status.Branch, status.Batch, mempool.UntilFinal)
 	}
 	if err != nil {
 		return out, err
@@ -66,7 +59,36 @@ func (d *Desk) Commit(ctx context.Context, to mempool.Submitter, message string)
 	}
 
 	out.Block, out.Excluded = status.Block, len(status.Excluded)
-	return out, d.change(ctx, func(*draft) error { return nil }) // which settles it
+	err = d.change(ctx, func(*draft) error { return nil }) // which settles it
+	if err == nil && status.Branch != d.Branch {
+		out.Proposal, err = d.propose(ctx, to, status.Branch, message)
+	}
+	return out, err
+}
+
+// submit signs a draft, notes its batch in it, and hands that to a branch.
+func (d *Desk) submit(ctx context.Context, to Door, f *draft, message string) (status mempool.Submitted, rows int, err error) {
+	s, rows, err := d.sign(ctx, f, message)
+	if err != nil {
+		return status, 0, err
+	}
+
+	f.Sent = object.Sum(s.Batch)
+	if d.Proposes() {
+		if err := checkTitle(message); err != nil {
+			return status, 0, err
+		}
+		if s.Branch, err = d.branchFor(ctx, to, f.Sent); err != nil {
+			return status, 0, err
+		}
+		f.SentTo = s.Branch
+	}
+	if err := d.save(f); err != nil {
+		return status, 0, err
+	}
+
+	status, err = to.Submit(ctx, s)
+	return status, rows, err
 }
 
 // sign makes a batch of a draft, on the very head that its cells are compared with.

@@ -1,6 +1,7 @@
 package sheet
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -21,6 +22,7 @@ import (
 	"aergo/repo/mempool"
 	"aergo/repo/object"
 	"aergo/repo/plumbing"
+	"aergo/repo/ref"
 )
 
 // version is that of a draft's file.
@@ -32,7 +34,8 @@ type draft struct {
 	Name    string `json:"name"`
 	Key     string `json:"key"` // in hex
 	// Sent is the batch that a commit has made of the draft. If the branch has it, the draft is over.
-	Sent object.Hash `json:"sent,omitzero"`
+	Sent   object.Hash `json:"sent,omitzero"`
+	SentTo ref.Name    `json:"sent_to,omitempty"` // the branch of a proposal, if it has gone there
 	// Rows are in the order in which they were first edited, which is the order of their transactions.
 	Rows []*draftRow `json:"rows"`
 }
@@ -144,11 +147,11 @@ func (d *Desk) settle(ctx context.Context, f *draft) error {
 	if f.Sent.IsZero() {
 		return nil
 	}
-	status, err := mempool.Await(ctx, d.r, d.Branch, f.Sent, mempool.UntilNow)
+	status, err := mempool.Await(ctx, d.r, cmp.Or(f.SentTo, d.Branch), f.Sent, mempool.UntilNow)
 	if err == nil && status.Refusal == "" {
 		f.Rows = nil
 	}
-	return plumbing.Ignore(err, mempool.ErrNoSubmission)
+	return plumbing.Ignore(plumbing.Ignore(err, ref.ErrNotFound), mempool.ErrNoSubmission)
 }
 
 // change has fn change the draft of who sits at the desk, and makes that durable. If fn fails nothing changes.
@@ -167,7 +170,7 @@ func (d *Desk) change(ctx context.Context, fn func(f *draft) error) error {
 		return err
 	}
 
-	f.Sent = object.Hash{}
+	f.Sent, f.SentTo = object.Hash{}, ""
 	if err := fn(f); err != nil {
 		return err
 	}

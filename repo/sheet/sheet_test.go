@@ -17,6 +17,7 @@ import (
 	"aergo/repo"
 	"aergo/repo/mempool"
 	"aergo/repo/object"
+	"aergo/repo/proposal"
 )
 
 const prices = "sku;name;price;left;since\n" +
@@ -233,10 +234,10 @@ func TestAKeyIsTakenOverFromADeletedRow(t *testing.T) {
 }
 
 // lossy accepts a batch, and its answer does not arrive.
-type lossy struct{ mempool.Submitter }
+type lossy struct{ Door }
 
 func (l lossy) Submit(ctx context.Context, s mempool.Submission) (mempool.Submitted, error) {
-	_, err := l.Submitter.Submit(ctx, s)
+	_, err := l.Door.Submit(ctx, s)
 	return mempool.Submitted{}, errors.Join(err, context.Canceled)
 }
 
@@ -437,6 +438,24 @@ func TestWhatAMergeLeavesOpenIsDecidedAtItsCell(t *testing.T) {
 	}
 	s.shows("Bo", Request{}, "a1|Glue|1,10|10|13.01.2024", "b2|Éclair|3,50|3|01.02.2024", "c3|007|1,30||24.12.2023")
 	s.shows("Bo", Request{Only: "conflicts"})
+}
+
+func TestOnAProtectedBranchACommitIsAProposal(t *testing.T) {
+	s := newShop(t)
+	change, err := proposal.RuleChange(t.Context(), s.r.Inside(), proposal.RuleRequest{Branch: "master", Approvals: 1})
+	must.Do(t, err)
+	_, err = s.r.ChangeDirectory(t.Context(), change)
+	must.Do(t, err)
+
+	s.edit("Bo", s.set("a1", "name", "Paste"))
+	out, err := s.desk("Bo").Commit(t.Context(), s.r, "Another name")
+	must.Do(t, err)
+	s.shows("Bo", Request{}, glue, eclair, bond)
+
+	p, err := s.r.Proposal(t.Context(), "", out.Proposal)
+	if err != nil || p.Title != "Another name" || p.Head != out.Block || p.Into != "master" {
+		t.Errorf("the proposal is %+v: %v", p, err)
+	}
 }
 
 func TestReadersSeeNoDrafts(t *testing.T) {

@@ -184,6 +184,8 @@ func (a *commands) commit(ctx context.Context, d *sheet.Desk, of sheet.Draft) er
 			return err
 		case a.UI.JSON:
 			return a.UI.PrintJSON(out)
+		case out.Proposal > 0:
+			return a.UI.Printf("Proposed %s of %s for %s: aergo proposals show %d\n", rows(out.Rows), ui.Clean(of.Name), d.Branch, out.Proposal)
 		case out.Excluded > 0:
 			a.UI.Note("somebody was faster with %s; aergo excluded lists what waits", rows(out.Excluded))
 		}

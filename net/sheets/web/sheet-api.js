@@ -43,7 +43,7 @@ export class Api {
 
   // page returns the address of another page of the repository.
   page(name, parameters) {
-    return `/r/${this.repository}/-/${name}?${new URLSearchParams(parameters)}`;
+    return `/r/${this.repository}/-/${name}` + (parameters ? `?${new URLSearchParams(parameters)}` : "");
   }
 
   async #ask(route, parameters = {}, body, signal) {

@@ -28,6 +28,7 @@ export class Pending {
 
     this.#say("");
     this.#form.elements.commit.disabled = false; // for who types faster than the list comes
+    this.#form.elements.commit.textContent = rows.proposes ? "Propose" : "Commit";
     this.#form.elements.drop.textContent = "Discard mine";
     this.#dialog.lastElementChild.replaceChildren();
     this.#dialog.showModal();
@@ -52,7 +53,7 @@ export class Pending {
 
     message.value = "";
     this.#finish();
-    if (done.proposal) status.announce(`${counted(done.rows, "row")} proposed.`, done.proposal);
+    if (done.proposal) status.announce(`${counted(done.rows, "row")} proposed.`, api.page(`proposals/${done.proposal}`));
     else status.announce(`${counted(done.rows, "row")} committed.`, api.page("block", { rev: done.block }));
     if (done.excluded) this.#parts.alert.show(`Somebody was faster with ${counted(done.excluded, "row")}. Your changes of them wait under Excluded.`);
     if (rows.view.only) this.#parts.view.only("");

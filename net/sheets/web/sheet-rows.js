@@ -15,6 +15,7 @@ export class Rows extends EventTarget {
   pending = []; // how many rows each person has
   conflicts = 0;
   readOnly = "the sheet is not here yet";
+  proposes = false; // a commit becomes a proposal
   view = {}; // as the route takes it
   busy = false; // another view is on its way
   offline = false;
@@ -218,6 +219,7 @@ export class Rows extends EventTarget {
 
   #replace(part, from) {
     Object.assign(this, { columns: part.columns ?? [], pending: part.pending, conflicts: part.conflicts, readOnly: part.read_only });
+    this.proposes = !!part.proposes;
     this.#shown = this.view;
     this.#stamp = part.stamp;
     this.#total = part.total;

@@ -33,7 +33,8 @@ export class Status {
     byId("history").href = api.page("row", { table: api.table, key: row?.key ?? "", at: api.branch });
 
     const mine = rows.pending.find((each) => each.mine);
-    byId("review").textContent = mine ? `Commit ${counted(mine.rows, "row")}` : "Commit";
+    const verb = rows.proposes ? "Propose" : "Commit";
+    byId("review").textContent = mine ? `${verb} ${counted(mine.rows, "row")}` : verb;
     this.#chip("conflicts", rows.conflicts > 0, counted(rows.conflicts, "conflict"));
     this.#chip("pending", rows.pending.length > 0, "Pending: " + (rows.pending.map((each) => `${each.mine ? "you" : each.name} ${each.rows}`).join(", ") || "nothing"));
 
