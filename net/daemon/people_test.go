@@ -33,9 +33,9 @@ func (c *company) withMachine(v *visitor, name, identity string) key.Public {
 	return repotest.Key(identity).Public()
 }
 
-func (c *company) connectAs(v *visitor) *sqlClient {
+func (c *company) connectAs(v *visitor, repository string) *sqlClient {
 	c.t.Helper()
-	config, err := pgconn.ParseConfig(c.d.PostgresURL() + "/shop?user=somebody&sslmode=disable")
+	config, err := pgconn.ParseConfig(c.d.PostgresURL() + "/" + repository + "?user=somebody&sslmode=disable")
 	must.Do(c.t, err)
 	config.Password = v.token
 	conn, err := pgconn.ConnectConfig(c.t.Context(), config)
@@ -51,7 +51,7 @@ func TestTheHostSignsForItsPeople(t *testing.T) {
 	ben, cyd := c.hire("ben", "finance"), c.hire("cyd", "sales")
 	ben.wants(200, "", submitToShop, repotest.PutLine("by http", 1))
 	cyd.wants(404, "", submitToShop, repotest.PutLine("by cyd", 1))
-	if got := c.connectAs(ben).ask("UPDATE t SET n = 2 WHERE key = 'from shop'"); got != "UPDATE 1" {
+	if got := c.connectAs(ben, "shop").ask("UPDATE t SET n = 2 WHERE key = 'from shop'"); got != "UPDATE 1" {
 		t.Fatal(got)
 	}
 	ben.wants(200, `"signed_by_host":true`, shopAPI+"blame?table=t&key=by+http", nil)
@@ -123,7 +123,7 @@ func TestWhoLeavesIsOutEverywhere(t *testing.T) {
 	var err error
 	earlier.token, err = TokensOf(c.root).Add(repotest.Identity("ben"))
 	must.Do(t, err)
-	sql, staying := c.connectAs(ben), c.connectAs(cyd)
+	sql, staying := c.connectAs(ben, "shop"), c.connectAs(cyd, "shop")
 	_, err = c.connect(c.d, "bob", "shop")
 	must.Do(t, err)
 	req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, c.d.GatewayURL()+shopAPI+"endless", nil)
