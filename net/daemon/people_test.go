@@ -22,6 +22,7 @@ import (
 	"aergo/net/people"
 	"aergo/repo"
 	"aergo/repo/key"
+	"aergo/repo/object"
 )
 
 const submitToShop = shopAPI + "submit?branch=master&wait=block"
@@ -245,6 +246,23 @@ func TestPeopleWhomADirectoryKnewBefore(t *testing.T) {
 	pia.wants(404, "", shopAPI+"status", nil)
 }
 
+// Where delegates run a repository, its Directory follows by their blocks.
+func TestPeopleInANetwork(t *testing.T) {
+	t.Parallel()
+	l := newLeague(t, 1)
+	d := l.daemons["d0"]
+	c := &company{world: l.world, d: d, book: d.people.Book()}
+	grant := directory.Change{Grant: &directory.Grant{Subject: "role:finance", Pattern: "*", May: directory.Write}}
+	_, err := d.hosting.Govern(t.Context(), object.Identity{}, "stock", repo.DirectoryChange{Changes: []directory.Change{grant}})
+	must.Do(t, err)
+
+	c.hire("ben", "finance").wants(200, "", "/api/v1/repositories/stock/-/submit?branch=master&wait=final", repotest.PutLine("a", 1))
+	c.do(people.Request{Verb: people.Revoke, Person: "ben"})
+	if troubles := c.followed(); len(troubles) > 0 || c.directory("stock").Identity("ben").Key != (directory.Key{}) {
+		t.Errorf("he is not revoked: %v", troubles)
+	}
+}
+
 func TestRepositoriesOfEdition1TakeNoPeople(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -276,8 +294,17 @@ func TestWhoManagesWhat(t *testing.T) {
 	}
 	ben.wants(403, "does not manage", change+"join", people.Request{Person: "ben", Teams: []string{people.Admins}})
 	ben.wants(400, "without a proof", change+"add-key", people.Request{Key: repotest.Key("ada").Public().String()})
-	ben.wants(400, "cannot be read", change+"add-key", map[string]any{"Vouched": true})
+	ben.wants(400, "cannot be read", change+"add-key", map[string]any{"ByOperator": true})
 	root.wants(400, "no change", change+"sign-in", people.Request{Person: "ben"})
+
+	// The daemon's own key is the operator's to give.
+	root.wants(403, "the daemon's user", change+"add", people.Request{Person: "ada", Invite: true})
+	c.do(people.Request{Verb: people.Add, Person: "ada", ByOperator: true})
+	root.wants(403, "the daemon's user", change+"invite", people.Request{Person: "ada"})
+	root.wants(403, "only ada", change+"add-token", people.Request{Person: "ada"})
+	owner := c.visitor()
+	owner.token = c.do(people.Request{Verb: people.AddToken, Person: "ada"}).Secret
+	owner.wants(200, `"admin":true`, shopAPI+"grants", nil)
 
 	// By the pages.
 	root.wants(200, "@sales", "/people/add", url.Values{"person": {"cyd"}, "teams": {"@sales, choir"}, "invite": {"on"}})

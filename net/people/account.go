@@ -37,7 +37,7 @@ func (b *Book) Admit(ctx context.Context, a Account) (*Person, error) {
 		case len(set(with(p.Joined, e.Teams...))) > MaxTeams:
 			return e, refused("the operator can choose among them by the setting signin_groups", "%s is in more than %d groups", name, MaxTeams)
 		case p.Key.IsZero():
-			return e, b.giveKey(ctx, &e)
+			return e, b.giveKey(ctx, &e, false)
 		case slices.Contains(p.Accounts, a.ID) && p.Email == a.Email && slices.Equal(p.Groups, e.Teams):
 			return Entry{}, nil
 		}

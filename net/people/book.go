@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"aergo/repo/durable"
@@ -37,6 +38,8 @@ type Book struct {
 	state state
 	file  fs.FileInfo // the journal that state is from; nil as long as there is none
 	read  int64       // bytes of it
+
+	roll atomic.Pointer[Roll] // of state; nil until it is asked for
 }
 
 // Open returns the book of the host with a root. It reads and writes nothing yet.
@@ -119,13 +122,18 @@ type Roll struct {
 	Teams  []string  // all that anybody has ever been in, ascending
 }
 
-// Roll returns everybody.
+// Roll returns everybody. The caller must not change the lists.
 func (b *Book) Roll() (Roll, error) {
-	roll, err := look(b, func(s *state) Roll {
-		return Roll{s.last, slices.Collect(maps.Values(s.people)), slices.Sorted(maps.Keys(s.teams))}
+	return look(b, func(s *state) Roll {
+		if made := b.roll.Load(); made != nil {
+			return *made
+		}
+
+		byName := func(a, b *Person) int { return strings.Compare(a.Name, b.Name) }
+		roll := Roll{s.last, slices.SortedFunc(maps.Values(s.people), byName), slices.Sorted(maps.Keys(s.teams))}
+		b.roll.Store(&roll)
+		return roll
 	})
-	slices.SortFunc(roll.People, func(a, b *Person) int { return strings.Compare(a.Name, b.Name) })
-	return roll, err
 }
 
 // IsTeam says whether anybody has ever been in a team, as far as the book has been read.

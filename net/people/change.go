@@ -36,8 +36,9 @@ type Request struct {
 	Days   int      `json:"days"`   // with AddToken: for how long it counts; 0 is for good
 	Label  string   `json:"label"`  // of a key or token; else why the change is made
 
-	// Vouched takes a key without its proof, on the word of who runs the host.
-	Vouched bool `json:"-"`
+	// ByOperator says that who runs the daemon asks. Nobody else can add a key without its proof, or hand out one of the
+	// daemon's own.
+	ByOperator bool `json:"-"`
 }
 
 // Done is a change that was made.
@@ -127,9 +128,9 @@ func (b *Book) complete(ctx context.Context, e *Entry, p *Person, req Request) (
 			return "", err
 		}
 		e.Invited = req.Invite
-		return "", b.giveKey(ctx, e)
+		return "", b.giveKey(ctx, e, req.ByOperator)
 	case Restore:
-		return "", b.giveKey(ctx, e)
+		return "", b.giveKey(ctx, e, req.ByOperator)
 	case Join:
 		if e.Teams, err = newTeams(p, req.Teams); err == nil && len(e.Teams) == 0 {
 			err = nothing("%s is in these teams already", p.Name)
@@ -146,7 +147,11 @@ func (b *Book) complete(ctx context.Context, e *Entry, p *Person, req Request) (
 		if e.Token = req.Token; p.token(req.Token) < 0 {
 			err = nothing("%s has no token with the id %.20q", p.Name, req.Token)
 		}
-	case Invite, SignOut, Revoke:
+	case Invite:
+		if !p.Kept && !req.ByOperator {
+			err = operatorsOwn(e)
+		}
+	case SignOut, Revoke:
 	default:
 		err = problem.Usagef("docs/people.md lists the changes", "there is no change %.40q", req.Verb)
 	}
@@ -155,14 +160,16 @@ func (b *Book) complete(ctx context.Context, e *Entry, p *Person, req Request) (
 
 // giveKey finds the key with which the daemon is to sign for a person: the one that its user has under this name, else a
 // new one.
-func (b *Book) giveKey(ctx context.Context, e *Entry) error {
+func (b *Book) giveKey(ctx context.Context, e *Entry, byOperator bool) error {
 	if b.opts.Own != nil {
 		private, err := b.opts.Own.Load(ctx, e.Person)
-		if err == nil {
+		switch {
+		case err == nil && !byOperator:
+			return operatorsOwn(e)
+		case err == nil:
 			e.Key, e.Own = private.Public(), true
 			return b.freeKey(e.Key, e.Person)
-		}
-		if !errors.Is(err, key.ErrNoKey) {
+		case !errors.Is(err, key.ErrNoKey):
 			return err
 		}
 	}
@@ -173,6 +180,11 @@ func (b *Book) giveKey(ctx context.Context, e *Entry) error {
 	}
 	e.Key = private.Public()
 	return b.kept.Add(ctx, e.Key.String(), private)
+}
+
+func operatorsOwn(e *Entry) error {
+	err := fmt.Errorf("%s: %w: that is an identity of the daemon's user", e.Person, repo.ErrNotPermitted)
+	return problem.WithHint(fmt.Sprintf("the operator can do it: aergo people %s %s", e.Verb, e.Person), err)
 }
 
 // freeKey returns an error if a key is or was anybody's but the one who is named.
@@ -240,7 +252,7 @@ func (b *Book) newMachine(p *Person, req Request) (key.Public, error) {
 	if len(p.Machines) >= MaxMachines {
 		return key.Public{}, tooMany(p.Name, "keys", MaxMachines, "aergo people key "+p.Name+" --remove KEY")
 	}
-	k, err := readProof(p.Name, req.Key, req.Vouched)
+	k, err := readProof(p.Name, req.Key, req.ByOperator)
 	if err != nil {
 		return k, err
 	}

@@ -74,6 +74,7 @@ func (b *Book) refresh() error {
 
 	b.mu.Lock()
 	defer b.mu.Unlock()
+	b.roll.Store(nil)
 	if info, err = os.Stat(b.journal); err != nil { // one that vanishes does not let those in again who have left
 		return err
 	}

@@ -44,7 +44,7 @@ be added, unless they are to be in teams before their first time: then say --inv
 }
 
 func (a *commands) key() *cobra.Command {
-	req := people.Request{Verb: people.AddKey, Vouched: true}
+	req := people.Request{Verb: people.AddKey}
 	var remove bool
 	c := &cobra.Command{
 		Use: "key NAME KEY", Short: "Register the key of a person's machine, or revoke it",
@@ -167,6 +167,9 @@ it. Give that to the page Account of a host where you are NAME. It has no secret
 				return err
 			}
 
+			if user.Identity != args[0] {
+				a.UI.Note("this is the key of your identity %s: it will count as %s, and log shows its commits as by %[1]s", user.Identity, args[0])
+			}
 			proof := people.Prove(args[0], private)
 			if a.UI.JSON {
 				return a.UI.PrintJSON(ProofJSON{args[0], proof})

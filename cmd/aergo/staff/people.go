@@ -109,6 +109,7 @@ func (a *commands) do(ctx context.Context, req people.Request) error {
 	if err != nil {
 		return err
 	}
+	req.ByOperator = true
 	done, err := book.Do(ctx, by, req)
 
 	switch {
