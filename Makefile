@@ -62,6 +62,12 @@ office: ## workbooks, edited in turn in LibreOffice and in aergo: needs Debian's
 clients: ## psql, pgjdbc, SQLAlchemy and pandas look at a repository: net/postgres/clients_test.go names Debian's packages
 	$(GO) test -tags clients -count 1 -run TestClients ./net/postgres
 
+.PHONY: signin
+signin: ## people sign in at real servers of LDAP and OpenID Connect: needs Debian's slapd, node, npm and the npm registry
+	provider=$$(mktemp -d) && trap 'rm -r "$$provider"' EXIT && \
+	npm install --prefix "$$provider" --no-audit --no-fund --ignore-scripts oidc-provider@8.8.1 && \
+	AERGO_NODE_MODULES="$$provider/node_modules" $(GO) test -tags signin -count 1 -run TestReal ./net/daemon
+
 .PHONY: proxies
 proxies: ## clones and pushes over HTTPS, through real proxies: needs Debian's nginx and tinyproxy-bin
 	$(GO) test -tags proxies -count 1 -run TestProxies ./cmd/aergo
@@ -92,7 +98,7 @@ neighbours: ## how long a reader of one repository waits while another one is un
 .PHONY: lint
 lint: $(filter bin/golangci-lint,$(GOLANGCI_LINT)) ## gofmt, go vet, golangci-lint with staticcheck
 	@bad=$$(gofmt -l .); if [ -n "$$bad" ]; then echo "not gofmt'd: $$bad"; exit 1; fi
-	$(GO) vet -tags browser,long,netns,node,office,clients,proxies,disk,idle,manual,counted ./... ./.ci/tests
+	$(GO) vet -tags browser,long,netns,node,office,clients,proxies,signin,disk,idle,manual,counted ./... ./.ci/tests
 	$(GOLANGCI_LINT) run ./... ./.ci/tests
 
 # Nothing here runs them, so that the compiler and vet are all that looks at them.

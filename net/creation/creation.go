@@ -27,6 +27,8 @@ import (
 type People interface {
 	// Creator returns the name of a key's holder, empty if it is none of them, and whether they may make repositories.
 	Creator(ctx context.Context, k key.Public) (name string, may bool)
+	// Keeps says whether the host keeps a key for one of them.
+	Keeps(k key.Public) bool
 }
 
 // Service makes repositories. It is a service.Service.
@@ -90,6 +92,11 @@ func (s *Service) creator(ctx context.Context, k key.Public) (object.Identity, e
 	return object.Identity{}, fmt.Errorf("the key %s %w", k.Short(), transfer.ErrNoCreator)
 }
 
+func (s *Service) keeps(k key.Public) bool {
+	people := service.Find[People](s.host.Services())
+	return people != nil && people.Keeps(k)
+}
+
 // Create makes a repository for the holder of a key: a clone of another one, with all of its branches, tags and files,
 // or an empty one if from is nil. If it fails, nothing is left. The error wraps transfer.ErrNoCreator or
 // transfer.ErrTaken, among others.
@@ -97,7 +104,7 @@ func (s *Service) Create(ctx context.Context, k key.Public, name string, from re
 	who, err := s.creator(ctx, k)
 	if err == nil {
 		err = s.host.Create(ctx, name, func(folder billy.Filesystem, opts repo.Options) error {
-			return fill(ctx, folder, opts, who, from)
+			return fill(ctx, folder, opts, who, s.keeps(k), from)
 		})
 	}
 
@@ -110,7 +117,7 @@ func (s *Service) Create(ctx context.Context, k key.Public, name string, from re
 }
 
 // fill makes the repository in a folder.
-func fill(ctx context.Context, folder billy.Filesystem, opts repo.Options, who object.Identity, from repo.Remote) (err error) {
+func fill(ctx context.Context, folder billy.Filesystem, opts repo.Options, who object.Identity, kept bool, from repo.Remote) (err error) {
 	opts.Who, opts.Args = who.Name, []string{"create"}
 	var r *repo.Repo
 	var cloned repo.Cloned
@@ -130,7 +137,7 @@ func fill(ctx context.Context, folder billy.Filesystem, opts repo.Options, who o
 			return err
 		}
 	}
-	return entrust(ctx, r, who)
+	return entrust(ctx, r, who, kept)
 }
 
 // proposalsBranch has the proposals of a repository, which are its own.
@@ -156,8 +163,8 @@ func detach(ctx context.Context, r *repo.Repo, cloned repo.Cloned) error {
 	return nil
 }
 
-// entrust lets somebody administer a repository, unless it is theirs.
-func entrust(ctx context.Context, r *repo.Repo, who object.Identity) error {
+// entrust lets somebody administer a repository, unless it is theirs. kept says that the host keeps their key.
+func entrust(ctx context.Context, r *repo.Repo, who object.Identity, kept bool) error {
 	info, err := r.Directory(ctx)
 	if err != nil || info.Owner.Key == who.Key {
 		return err
@@ -166,7 +173,7 @@ func entrust(ctx context.Context, r *repo.Repo, who object.Identity) error {
 	_, err = r.ChangeDirectory(ctx, repo.DirectoryChange{
 		Message: "Let " + who.Name + " administer the repository that they have made",
 		Changes: []directory.Change{
-			{Add: &directory.Identity{Name: who.Name, Kind: directory.Client, Key: who.Key}},
+			{Add: &directory.Identity{Name: who.Name, Kind: directory.Client, Key: who.Key}, Kept: kept && info.Limits != nil}, // edition 1 has neither
 			{Grant: &directory.Grant{Subject: who.Name, Pattern: "*", May: directory.Admin}},
 		},
 	})

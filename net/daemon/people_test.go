@@ -78,6 +78,17 @@ func TestTheHostSignsForItsPeople(t *testing.T) {
 	must.Do(t, err)
 }
 
+func TestPeopleMakeRepositories(t *testing.T) {
+	t.Parallel()
+	c := newCompany(t, nil)
+	ben, cyd := c.hire("ben"), c.hire("cyd", "sales")
+	ben.wants(200, "", "/new", url.Values{"name": {"prices"}})
+	ben.wants(200, "@sales", "/r/prices/-/access", url.Values{"who": {"@sales"}, "may": {"read"}})
+
+	ben.wants(200, "", "/api/v1/repositories/prices/-/submit?branch=master&wait=block", repotest.PutLine("a", 1))
+	cyd.wants(200, "ben (signed by the host)", "/r/prices/-/row?table=t&key=a", nil)
+}
+
 // endless is a service with an answer that goes on until its request ends.
 type endless struct{}
 

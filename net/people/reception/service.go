@@ -105,6 +105,12 @@ func (s *Service) Creator(_ context.Context, k key.Public) (name string, may boo
 	return p.Name, p.Has(k)
 }
 
+// Keeps says whether a key is one that the host keeps for a person.
+func (s *Service) Keeps(k key.Public) bool {
+	p, _ := s.book.WithKey(k)
+	return p != nil && p.Kept && p.Key == k
+}
+
 // asker returns the person who sends a request, and refuses everybody else.
 func (s *Service) asker(v gateway.Visit) (*people.Person, error) {
 	if err := v.SignedIn(); err != nil {

@@ -1,0 +1,65 @@
+//go:build signin && browser
+
+package daemon
+
+import (
+	"context"
+	"os"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/chromedp/chromedp"
+
+	"aergo/consensus/directory"
+	"aergo/internal/test/accounts"
+	"aergo/internal/test/chromium"
+	"aergo/internal/test/must"
+	"aergo/net/people"
+	"aergo/net/people/reception"
+)
+
+// A real browser has its own rules for cookies, forms and the way back from another site.
+func TestRealBrowser(t *testing.T) {
+	provider := accounts.NewProvider(t)
+	provider.Say(claimsOf("eve", people.Admins, "finance"), nil)
+	server, certificate := accounts.NewDirectory(t, staffEntries()...)
+	c := newCompany(t, func(c *reception.Config) {
+		withProvider(t, provider)(c)
+		withLDAP(t, server, certificate)(c)
+		c.Groups, c.Require = nil, ""
+	})
+	c.grant("shop", "role:"+people.Admins, directory.Admin)
+	host := strings.Replace(c.d.GatewayURL(), "127.0.0.1", "localhost", 1) // so that the provider is another site
+
+	ctx, cancel := context.WithTimeout(chromium.Start(t, os.Getenv("AERGO_CHROMIUM")), 2*time.Minute)
+	defer cancel()
+	step := func(says string, actions ...chromedp.Action) {
+		t.Helper()
+		_, err := chromedp.RunResponse(ctx, actions...)
+		must.Do(t, err)
+
+		var text string
+		must.Do(t, chromedp.Run(ctx, chromedp.Text("body", &text)))
+		if !strings.Contains(text, says) {
+			t.Fatalf("want %q in: %s", says, text)
+		}
+		var png []byte                                                                          // SHOT
+		_ = chromedp.Run(ctx, chromedp.EmulateViewport(900, 500), chromedp.FullScreenshot(&png, 100)) // SHOT
+		_ = os.WriteFile("/tmp/w/people_x/"+strings.ReplaceAll(says, " ", "_")+".png", png, 0o644) // SHOT
+	}
+	press := func(form string) chromedp.Action { return chromedp.Click(`form[action="` + form + `"] > button:not([name])`) }
+
+	step("Use a token", chromedp.Navigate(host+"/account"))
+	step("@finance", chromedp.Click(`a[href^="/signin-oidc"]`))
+	step("shown once", press("/people/add-token"))
+	step("Everybody", chromedp.Click(`a[href="/people"]`))
+	step("invited", chromedp.SendKeys(`[name=person]`, "ben"), press("/people/add"))
+	step("as the owner", chromedp.Navigate(host+"/r/shop/-/access"))
+	step("@choir", chromedp.SendKeys(`[list=teams]`, "@choir"), press("/r/shop/-/access"))
+	step("Sessions", chromedp.Click(`a[href="/account"]`))
+	step("Sign in", press("/people/sign-out"))
+
+	step("Password", chromedp.Click(`a[href="/signin"]`))
+	step("shop", chromedp.SendKeys(`[name=name]`, "ben"), chromedp.SendKeys(`[name=password]`, "ben's password"), press("/signin"))
+}
