@@ -1,4 +1,4 @@
-# One command for each need. Everything but `lint`, `browser`, `accessibility`, `office`, `clients`, `proxies`, `node` and `netns` needs Go alone.
+# One command for each need. Everything but `lint`, `browser`, `accessibility`, `office`, `clients`, `proxies`, `signin`, `node` and `netns` needs Go alone.
 
 GO       ?= go
 FUZZTIME ?= 30s
@@ -63,10 +63,10 @@ clients: ## psql, pgjdbc, SQLAlchemy and pandas look at a repository: net/postgr
 	$(GO) test -tags clients -count 1 -run TestClients ./net/postgres
 
 .PHONY: signin
-signin: ## people sign in at real servers of LDAP and OpenID Connect: needs Debian's slapd, node, npm and the npm registry
+signin: ## people sign in at real servers of LDAP and OpenID Connect: needs Debian's slapd and chromium, node, npm and the npm registry
 	provider=$$(mktemp -d) && trap 'rm -r "$$provider"' EXIT && \
 	npm install --prefix "$$provider" --no-audit --no-fund --ignore-scripts oidc-provider@8.8.1 && \
-	AERGO_NODE_MODULES="$$provider/node_modules" $(GO) test -tags signin -count 1 -run TestReal ./net/daemon
+	AERGO_NODE_MODULES="$$provider/node_modules" $(GO) test -tags signin,browser -count 1 -run TestReal ./net/daemon
 
 .PHONY: proxies
 proxies: ## clones and pushes over HTTPS, through real proxies: needs Debian's nginx and tinyproxy-bin

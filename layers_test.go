@@ -73,7 +73,7 @@ func house() []room {
 			},
 			outside: []string{cobra, pflag},
 			tests: []string{
-				"repo/store/bucket/s3", "repo/store/bucket/pipe", "repo/sheet", "repo/folder",
+				"net/people", "repo/store/bucket/s3", "repo/store/bucket/pipe", "repo/sheet", "repo/folder",
 				"net/schedule", "net/daemon", "net/rpc", "net/transfer", "net/peer", "repo/fromgit", "repo/worktree", "repo/diagram", "repo/shape", "branch", "consensus/directorytree", "consensus/directory", "consensus/dpos", "consensus/hashchain", "consensus",
 				"contract/table", "contract/value", "repo/key", "repo/lock", "repo/ref", "repo/state/key", "repo/store", "repo/object", script, zstd, billy,
 			},
@@ -163,7 +163,7 @@ func house() []room {
 			path:    "net/daemon",
 			below:   []string{"repo/proposal", "net/people", "net/people/reception", "net/gateway/cors", "repo/filetable", "net/creation", "net/schedule", "net/sheets", "net/tunnel", "net/monitor", "net/gateway/networkpage", "repo/health", "net/daemon/service", "net/daemon/setting", "net/postgres", "net/postgres/database", "repo/edit", "repo/mempool", "repo/folder", "net/gateway", "net/rpc", "net/replica", "net/gossip", "net/problem", "net/peer", "net/transfer", "consensus/directory", "repo/shape", "repo/replicated", "repo", "repo/maintain", "repo/govern", "repo/erasure", "repo/key", "repo/lock", "repo/ref", "repo/durable", "repo/object"},
 			outside: []string{billy, metrics},
-			tests:   []string{"net/people/follow", "repo/filetable", "repo/sqledit", "repo/plumbing", "branch", "contract/table", "contract/value", "repo/state/key", pgx},
+			tests:   []string{"net/people/follow", "repo/filetable", "repo/sqledit", "repo/plumbing", "branch", "contract/table", "contract/value", "repo/state/key", chromedp, pgx},
 		},
 		{
 			path:  "net/gateway/networkpage",

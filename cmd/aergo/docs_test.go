@@ -20,7 +20,9 @@ import (
 	"testing"
 
 	"aergo/cmd/aergo/drafts"
+	"aergo/cmd/aergo/staff"
 	"aergo/cmd/aergo/ui"
+	"aergo/net/people"
 	"aergo/net/schedule"
 	"aergo/repo/fromgit"
 	"aergo/repo/shape"
@@ -133,6 +135,12 @@ func shapes() map[string]any {
 		"checkpoint verify":        &network.CheckedJSON{},
 		"checkpoint key":           &network.VerifierKeyJSON{},
 		"version":                  &versionJSON{},
+
+		"people, people list, people show": &people.PersonJSON{},
+		"people teams":                     &people.TeamJSON{},
+		"people log, and the commands of people that change something": &people.Done{},
+		"people revoke": &staff.RevokedJSON{},
+		"people prove":  &staff.ProofJSON{},
 	}
 }
 

@@ -152,28 +152,43 @@ func (r *Repositories) closeIdle(name string) {
 
 // Govern implements service.Host.
 func (h *hosting) Govern(ctx context.Context, who object.Identity, repository string, req repo.DirectoryChange) (out repo.DirectoryChanged, err error) {
-	isDaemon := who == object.Identity{}
 	govern := func(r *repo.Repo) error {
-		if r.IsDelegated() {
-			m := h.d.networks.await(ctx, repository)
-			if m == nil {
-				return errors.Join(repo.ErrDelegated, ctx.Err())
-			}
+		if !r.IsDelegated() {
+			out, err = r.ChangeDirectory(ctx, req)
+		} else if m := h.d.networks.await(ctx, repository); m != nil {
 			out, err = m.node.Govern(ctx, r, req)
-			return err
+		} else {
+			err = errors.Join(repo.ErrDelegated, ctx.Err())
 		}
-
-		if isDaemon {
-			req.As = r.Inside().Config().Owner
-		}
-		out, err = r.ChangeDirectory(ctx, req)
 		return err
 	}
 
-	if isDaemon {
-		err = h.Use(ctx, repository, govern)
+	if who == (object.Identity{}) {
+		err = h.Use(ctx, repository, func(r *repo.Repo) error { return h.asOwner(ctx, r, repository, govern) })
 	} else {
 		err = h.UseAs(ctx, who, repository, "directory", govern)
 	}
 	return out, err
+}
+
+// asOwner runs fn with a repository that signs as its owner or, in a network, as the daemon, to change the Directory.
+func (h *hosting) asOwner(ctx context.Context, r *repo.Repo, repository string, fn func(*repo.Repo) error) error {
+	folder, err := h.d.repositories.folder(repository)
+	if err != nil {
+		return err
+	}
+	opts, err := h.d.opts.Repository(folder)
+	if err != nil {
+		return err
+	}
+
+	if opts.Args = []string{"directory"}; !r.IsDelegated() {
+		opts.Identity = r.Inside().Config().Owner
+	}
+	as, err := r.As(ctx, opts)
+	if err != nil {
+		return err
+	}
+	defer as.Close()
+	return fn(as)
 }

@@ -156,7 +156,7 @@ func TestWhoLeavesIsOutEverywhere(t *testing.T) {
 	must.Become(t, "his are cut, though he asks nothing", func() bool {
 		return c.d.present.count() == 1 && c.d.talking.Load() == 0 && c.d.postgresConnections() == 1
 	})
-	if got, others := sql.ask("SELECT 1"), staying.ask("SELECT 1"); got == "[1]" || others != "[1]" {
+	if got, others := sql.ask("SELECT 1"), staying.ask("SELECT 1"); got != "28P01" || others != "[1]" {
 		t.Errorf("he is answered %s, and cyd %s", got, others)
 	}
 

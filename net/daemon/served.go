@@ -14,11 +14,13 @@ import (
 	"github.com/go-git/go-billy/v5"
 	"github.com/go-git/go-billy/v5/osfs"
 
+	"aergo/consensus/directory"
 	"aergo/net/peer"
 	"aergo/net/replica"
 	"aergo/net/transfer"
 	"aergo/repo"
 	"aergo/repo/erasure"
+	"aergo/repo/govern"
 	"aergo/repo/key"
 	"aergo/repo/mempool"
 	"aergo/repo/object"
@@ -224,17 +226,15 @@ func nameOf(ctx context.Context, r *repo.Repo, id peer.ID) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	info, err := r.Directory(ctx)
+	d, err := govern.DirectoryNow(ctx, r.Inside())
 	if err != nil {
 		return "", err
 	}
-	if info.Owner.Key == k {
-		return info.Owner.Name, nil
+	if d.Owner.Key == k {
+		return d.Owner.Name, nil
 	}
-	for _, i := range info.Identities {
-		if i.Key == k {
-			return i.Name, nil
-		}
+	if record, _ := d.Record(k); record.State == directory.Current {
+		return record.Identity, nil
 	}
 	return k.Short(), nil
 }

@@ -34,21 +34,20 @@ func TestRealBrowser(t *testing.T) {
 
 	ctx, cancel := context.WithTimeout(chromium.Start(t, os.Getenv("AERGO_CHROMIUM")), 2*time.Minute)
 	defer cancel()
-	step := func(says string, actions ...chromedp.Action) {
+	step := func(says string, actions ...chromedp.Action[chromedp.Void]) {
 		t.Helper()
 		_, err := chromedp.RunResponse(ctx, actions...)
 		must.Do(t, err)
 
-		var text string
-		must.Do(t, chromedp.Run(ctx, chromedp.Text("body", &text)))
+		text, err := chromedp.Run(ctx, chromedp.Text("body"))
+		must.Do(t, err)
 		if !strings.Contains(text, says) {
 			t.Fatalf("want %q in: %s", says, text)
 		}
-		var png []byte                                                                          // SHOT
-		_ = chromedp.Run(ctx, chromedp.EmulateViewport(900, 500), chromedp.FullScreenshot(&png, 100)) // SHOT
-		_ = os.WriteFile("/tmp/w/people_x/"+strings.ReplaceAll(says, " ", "_")+".png", png, 0o644) // SHOT
 	}
-	press := func(form string) chromedp.Action { return chromedp.Click(`form[action="` + form + `"] > button:not([name])`) }
+	press := func(form string) chromedp.Action[chromedp.Void] {
+		return chromedp.Click(`form[action="` + form + `"] > button:not([name])`)
+	}
 
 	step("Use a token", chromedp.Navigate(host+"/account"))
 	step("@finance", chromedp.Click(`a[href^="/signin-oidc"]`))
@@ -57,7 +56,7 @@ func TestRealBrowser(t *testing.T) {
 	step("invited", chromedp.SendKeys(`[name=person]`, "ben"), press("/people/add"))
 	step("as the owner", chromedp.Navigate(host+"/r/shop/-/access"))
 	step("@choir", chromedp.SendKeys(`[list=teams]`, "@choir"), press("/r/shop/-/access"))
-	step("Sessions", chromedp.Click(`a[href="/account"]`))
+	step("Sign out", chromedp.Click(`a[href="/account"]`))
 	step("Sign in", press("/people/sign-out"))
 
 	step("Password", chromedp.Click(`a[href="/signin"]`))

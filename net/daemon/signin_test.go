@@ -134,6 +134,17 @@ func TestASessionIsTheHostsOwn(t *testing.T) {
 	behindProxy.wants(403, "signin_url", "/signin", nil)
 }
 
+func TestASessionEnds(t *testing.T) {
+	t.Parallel()
+	provider := accounts.NewProvider(t)
+	provider.Say(claimsOf("ben"), nil)
+	c := newCompany(t, func(c *reception.Config) {
+		withProvider(t, provider)(c)
+		c.Lasts = time.Nanosecond // so short that the browser is not told, and keeps the cookie
+	})
+	c.visitor().wants(401, "", "/signin-oidc?next="+accountAPI, nil)
+}
+
 func TestCookiesOfAHostWithHTTPS(t *testing.T) {
 	t.Parallel()
 	provider := accounts.NewProvider(t)

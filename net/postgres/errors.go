@@ -68,7 +68,8 @@ func violation(err error) error {
 	var coded *command.Error
 	var tooLong *pgproto3.ExceededMaxBodyLenErr
 	switch {
-	case errors.As(err, &coded), errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF), errors.Is(err, problem.ErrStopping):
+	case errors.As(err, &coded), errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF), errors.Is(err, problem.ErrStopping),
+		errors.Is(err, ErrPassword):
 		return err
 	case errors.As(err, &tooLong):
 		return errorf(codeLimit, "send less at a time", "a message has more than %d bytes", tooLong.MaxExpectedBodyLen)

@@ -1,4 +1,4 @@
-// Package follow has the Directories of a host's repositories follow its people, so that whoever verifies a clone needs
+// Package follow keeps the Directories of a host's repositories up to its people, so that whoever verifies a clone needs
 // no host. A team is a role there. A Directory lists those who are in a team that it grants something, with their keys
 // and teams, and revokes those who have left.
 //

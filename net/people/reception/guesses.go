@@ -1,7 +1,6 @@
 package reception
 
 import (
-	"maps"
 	"strings"
 	"sync"
 	"time"
@@ -25,27 +24,26 @@ type guessed struct {
 	count int
 }
 
-// folded returns one form for the spellings of a name that LDAP takes for the same.
-func folded(name string) string { return strings.ToLower(strings.Join(strings.Fields(name), "")) }
+// folded returns one form for the spellings of a name that LDAP takes for the same. Beyond ASCII it has too many of them
+// to follow, so all such names count as one.
+func folded(name string) string {
+	if strings.ContainsFunc(name, func(r rune) bool { return r < ' ' || r > '~' }) {
+		return ""
+	}
+	return strings.ToLower(strings.ReplaceAll(name, " ", ""))
+}
 
 // try counts a password before it is checked, and says whether it may be.
 func (g *guesses) try(name string, now time.Time) bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if g.names == nil {
+	if g.names == nil || len(g.names) >= maxGuessed { // refusing instead would let anybody keep all others out
 		g.names = map[string]guessed{}
-	}
-	isOver := func(_ string, n guessed) bool { return now.Sub(n.first) >= guessesWithin }
-	if len(g.names) >= maxGuessed {
-		maps.DeleteFunc(g.names, isOver)
 	}
 
 	name = folded(name)
-	n, known := g.names[name]
-	if !known && len(g.names) >= maxGuessed {
-		return false
-	}
-	if isOver(name, n) {
+	n := g.names[name]
+	if now.Sub(n.first) >= guessesWithin {
 		n = guessed{first: now}
 	}
 	n.count++
