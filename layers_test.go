@@ -154,14 +154,14 @@ func house() []room {
 		{path: "cmd/aergo/demo"},
 		{path: "cmd/aergo/habit"},
 		{path: "cmd/aergo/ui", below: []string{"repo/words"}, outside: []string{lipgloss, ansi, term, termenv}},
-		{path: "net/localweb", below: []string{"net/sheets", "repo/plumbing", "net/gateway/networkpage", "net/gateway", "repo", "repo/ref", "repo/object"}, tests: []string{"repo/sheet", "repo/key", "repo/durable", chromedp}},
+		{path: "net/localweb", below: []string{"net/review", "net/sheets", "repo/plumbing", "net/gateway/networkpage", "net/gateway", "repo", "repo/ref", "repo/object"}, tests: []string{"repo/sheet", "repo/key", "repo/durable", chromedp}},
 		{
 			path:  "net/localnet",
 			below: []string{"net/daemon", "repo/local", "net/rpc", "net/peer", "consensus/directory", "repo", "repo/key", "testdata/multicodec"},
 		},
 		{
 			path:    "net/daemon",
-			below:   []string{"repo/proposal", "net/people", "net/people/reception", "net/gateway/cors", "repo/filetable", "net/creation", "net/schedule", "net/sheets", "net/tunnel", "net/monitor", "net/gateway/networkpage", "repo/health", "net/daemon/service", "net/daemon/setting", "net/postgres", "net/postgres/database", "repo/edit", "repo/mempool", "repo/folder", "net/gateway", "net/rpc", "net/replica", "net/gossip", "net/problem", "net/peer", "net/transfer", "consensus/directory", "repo/shape", "repo/replicated", "repo", "repo/maintain", "repo/govern", "repo/erasure", "repo/key", "repo/lock", "repo/ref", "repo/durable", "repo/object"},
+			below:   []string{"net/review", "repo/proposal", "net/people", "net/people/reception", "net/gateway/cors", "repo/filetable", "net/creation", "net/schedule", "net/sheets", "net/tunnel", "net/monitor", "net/gateway/networkpage", "repo/health", "net/daemon/service", "net/daemon/setting", "net/postgres", "net/postgres/database", "repo/edit", "repo/mempool", "repo/folder", "net/gateway", "net/rpc", "net/replica", "net/gossip", "net/problem", "net/peer", "net/transfer", "consensus/directory", "repo/shape", "repo/replicated", "repo", "repo/maintain", "repo/govern", "repo/erasure", "repo/key", "repo/lock", "repo/ref", "repo/durable", "repo/object"},
 			outside: []string{billy, metrics},
 			tests:   []string{"net/people/follow", "repo/filetable", "repo/sqledit", "repo/plumbing", "branch", "contract/table", "contract/value", "repo/state/key", chromedp, pgx},
 		},
@@ -175,6 +175,7 @@ func house() []room {
 			outside: []string{billy, metrics},
 		},
 		{path: "net/sheets", below: []string{"consensus/directory", "net/daemon/service", "net/daemon/setting", "net/gateway", "repo/sheet", "repo", "repo/plumbing", "repo/ref", "repo/object"}},
+		{path: "net/review", below: []string{"net/daemon/service", "net/daemon/setting", "net/gateway", "net/gateway/cells", "repo/shape", "repo", "repo/proposal", "branch", "branch/approval", "consensus/directory", "contract/table/format", "repo/ref"}},
 		{path: "net/people/reception", below: []string{"consensus/directory", "net/daemon/service", "net/daemon/setting", "net/gateway", "net/people", "net/people/ldap", "net/people/follow", "net/people/oidc", "repo", "repo/govern", "repo/key", "repo/object"}},
 		{path: "net/people/follow", below: []string{"consensus/directory", "net/daemon/service", "net/people", "repo", "repo/govern", "repo/key", "repo/lock", "repo/object"}},
 		{path: "net/people/oidc", below: []string{"net/people"}, outside: []string{openid, oauth2}},
@@ -188,7 +189,7 @@ func house() []room {
 		{
 			path: "net/schedule",
 			below: []string{
-				"net/daemon/service", "net/daemon/setting", "net/gateway", "net/problem", "net/transfer", "net/tunnel", "net/peer",
+				"repo/proposal", "net/daemon/service", "net/daemon/setting", "net/gateway", "net/problem", "net/transfer", "net/tunnel", "net/peer",
 				"repo", "repo/edit", "repo/explain", "repo/folder", "repo/plumbing", "repo/ref", "repo/durable", "repo/object",
 			},
 			outside: []string{billy},

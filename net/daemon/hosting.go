@@ -113,6 +113,17 @@ func (h *hosting) UseAs(ctx context.Context, who object.Identity, repository, ve
 	})
 }
 
+// DoorAs implements service.Host.
+func (h *hosting) DoorAs(ctx context.Context, who object.Identity, repository, verb string, fn func(*repo.Repo, repo.Door) error) error {
+	m := h.d.networks.await(ctx, repository)
+	return h.UseAs(ctx, who, repository, verb, func(r *repo.Repo) error {
+		if m == nil {
+			return fn(r, r)
+		}
+		return fn(r, &delegated{door: &door{Repo: r, daemon: h.d, name: repository, leave: func() {}}, member: m})
+	})
+}
+
 // Show implements service.Host.
 func (h *hosting) Show(part gateway.Part) { h.parts = append(h.parts, part) }
 

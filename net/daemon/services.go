@@ -4,6 +4,7 @@ import (
 	"aergo/net/creation"
 	"aergo/net/daemon/service"
 	"aergo/net/people/reception"
+	"aergo/net/review"
 	"aergo/net/schedule"
 	"aergo/net/sheets"
 )
@@ -13,6 +14,7 @@ func services() []service.Service {
 	return []service.Service{
 		reception.New(), // first: the others act for its people
 		sheets.Service{},
+		review.Service{},
 		&creation.Service{},
 		&schedule.Service{},
 	}

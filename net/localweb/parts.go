@@ -5,6 +5,7 @@ import (
 
 	"aergo/net/gateway"
 	"aergo/net/gateway/networkpage"
+	"aergo/net/review"
 	"aergo/net/sheets"
 	"aergo/repo"
 	"aergo/repo/plumbing"
@@ -14,6 +15,7 @@ import (
 func (s *Server) parts() []gateway.Part {
 	return []gateway.Part{
 		sheets.Part(sheets.Options{As: s.asOwner, Local: true}),
+		review.Part(gateway.Visit.Edit), // no guest signs as the owner
 		networkpage.Part(s.network),
 	}
 }

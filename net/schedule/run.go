@@ -14,11 +14,9 @@ import (
 	"aergo/repo/explain"
 	"aergo/repo/object"
 	"aergo/repo/plumbing"
+	"aergo/repo/proposal"
 	"aergo/repo/ref"
 )
-
-// proposalsBranch has the proposals of a repository, which are its own.
-const proposalsBranch = "aergo.proposals"
 
 // run runs a job once, and returns the branches that it has reached, which it may have in spite of an error.
 func (s *Service) run(ctx context.Context, j job) (branches []Branch, err error) {
@@ -38,7 +36,7 @@ func (s *Service) run(ctx context.Context, j job) (branches []Branch, err error)
 
 		// One branch that cannot be merged does not hold the others up.
 		for _, from := range fetched.Branches {
-			if j.isMirror() && from.Name == proposalsBranch {
+			if j.isMirror() && from.Name == proposal.Branch {
 				continue
 			}
 			into := cmp.Or(j.into, from.Name)

@@ -8,7 +8,7 @@ import (
 	"aergo/repo/plumbing"
 )
 
-// Service brings sheets to a daemon's pages. Those edit who may write, and whose keys the daemon keeps.
+// Service brings sheets to a daemon's pages. Those edit who may write or propose, and whose keys the daemon keeps.
 type Service struct{}
 
 // Settings implements service.Service. There are none.
@@ -20,7 +20,7 @@ func (Service) Check() error { return nil }
 // Start implements service.Service.
 func (Service) Start(host service.Host) error {
 	as := func(v gateway.Visit, verb string, fn func(*plumbing.Repository, repo.Door) error) error {
-		return host.UseAs(v.Context(), v.Who(), v.Name(), verb, func(r *repo.Repo) error { return fn(r.Inside(), r) })
+		return host.DoorAs(v.Context(), v.Who(), v.Name(), verb, func(r *repo.Repo, door repo.Door) error { return fn(r.Inside(), door) })
 	}
 	signs := func(v gateway.Visit) error {
 		return as(v, "edit", func(*plumbing.Repository, repo.Door) error { return nil })

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 
 	"aergo/branch"
 	"aergo/branch/approval"
@@ -236,7 +237,37 @@ func (a *acceptance) merge(ctx context.Context, p *standing) error {
 		return refusedf(p.Number, "it has conflicts with %s: %s merges %s into it, decides them and proposes again", p.Into, p.Author, p.Into)
 	}
 
+	if err != nil {
+		return err
+	}
+
 	a.event.Base, a.event.Block = p.Base, merged.Block
+	return a.tidy(ctx, p)
+}
+
+// tidy deletes the branch of a merged proposal if that was made for it, as ben+master is, and nobody works on it.
+func (a *acceptance) tidy(ctx context.Context, p *standing) error {
+	r := a.repo
+	source, err := a.need(ctx, p.From)
+	if err != nil || !strings.HasPrefix(string(p.From), p.Author+"+") || a.directory.ProtectionOf(source.ID) != nil {
+		return err
+	}
+	if r.Lower != nil { // the node's own folder has what is pending
+		r = r.Lower.Repository
+	}
+
+	head, err := r.Refs.Head(ctx)
+	if err != nil || head.Branch == p.From {
+		return err
+	}
+	pool, err := r.LoadPending(ctx, source)
+	if err != nil || pool.Pending != nil {
+		return err
+	}
+	inbox, err := r.Inbox(p.From).Load()
+	if err == nil && len(inbox.Open) == 0 {
+		a.change.SetBranch(source, ref.Branch{})
+	}
 	return err
 }
 

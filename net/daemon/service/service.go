@@ -62,6 +62,8 @@ type Host interface {
 	// Create has fill make a repository in an empty folder, and close it; then it is served by a name. It checks no
 	// rights. If it fails, nothing is left. The error wraps transfer.ErrTaken if the name cannot be had.
 	Create(ctx context.Context, repository string, fill func(billy.Filesystem, repo.Options) error) error
+	// DoorAs is UseAs that has a door, too, through which branches move where delegates run the repository.
+	DoorAs(ctx context.Context, who object.Identity, repository, verb string, fn func(*repo.Repo, repo.Door) error) error
 
 	// Show adds routes and pages to the gateway, if the daemon has one. It is called from Start.
 	Show(part gateway.Part)
