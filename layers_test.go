@@ -331,7 +331,7 @@ func house() []room {
 				"repo/charter", "repo/stages", "repo", "repo/remote", "repo/contents", "repo/govern", "repo/mempool", "repo/edit", "repo/redact", "repo/erasure", "repo/finality", "repo/walk", "repo/plumbing", "repo/exchange", "merge", "branch", "branch/runset", "consensus/directory", "consensus/directorytree", "consensus", "repo/ref", "repo/key", "repo/object",
 			},
 			outside: []string{billy},
-			tests:   []string{"consensus/lightclient", "contract/table", "contract/value", "consensus/hashchain", "repo/store", "repo/durable", "internal/test/repotest", "internal/test/chains", "internal/test/faultfs", "internal/test/must"},
+			tests:   []string{"repo/proposal", "branch/chain", "consensus/lightclient", "contract/table", "contract/value", "consensus/hashchain", "repo/store", "repo/durable", "internal/test/repotest", "internal/test/chains", "internal/test/faultfs", "internal/test/must"},
 		},
 		{path: "testdata/coin", below: []string{"repo", "contract/table", "contract/value", "repo/state/key", "repo/object"}},
 		{path: "testdata/bank", below: []string{"repo", "contract/table", "contract/value", "repo/state/key"}},

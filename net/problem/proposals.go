@@ -7,7 +7,7 @@ import (
 
 // proposalKinds are what protected branches and proposals refuse.
 func proposalKinds() []Kind {
-	const propose = "commit on another branch, and ask for its merge: aergo checkout -b NAME, aergo commit, aergo propose"
+	const propose = "aergo propose asks for a merge; in the repository itself, commit on another branch first: aergo checkout -b NAME"
 	return []Kind{
 		{ID: "repo.protected", Sentinel: plumbing.ErrProtected, Exit: ExitNotPermitted, Code: "protected", Hint: propose},
 		{ID: "proposal.not-found", Sentinel: proposal.ErrNotFound, Exit: ExitNotFound, Code: "not-found", Hint: "aergo proposals --all lists them"},

@@ -54,7 +54,7 @@ func (e *Event) signed() *Act {
 }
 
 // columns returns the texts and the byte strings of an event, by the names of their fields.
-func (e *Event) columns() (texts map[string]*string, strings map[string][]byte) {
+func (e *Event) columns() (texts map[string]*string, blobs map[string][]byte) {
 	return map[string]*string{
 			"kind": (*string)(&e.Kind), "name": &e.Name, "into": (*string)(&e.Into), "from": (*string)(&e.From), "title": &e.Title,
 			"text": &e.Text, "table": &e.Cell.Table, "row": &e.Cell.Row, "field": &e.Cell.Field,
@@ -70,13 +70,13 @@ func (e *Event) fields() []value.Field {
 		{Name: "recorded_at", Enc: value.AppendUint(nil, uint64(e.Time.UnixMilli()))},
 	}
 
-	texts, strings := e.columns()
+	texts, blobs := e.columns()
 	for name, text := range texts {
 		if *text != "" {
 			out = append(out, value.Field{Name: name, Enc: value.AppendText(nil, *text)})
 		}
 	}
-	for name, b := range strings {
+	for name, b := range blobs {
 		if slices.Max(b) != 0 {
 			out = append(out, value.Field{Name: name, Enc: value.AppendBytes(nil, b)})
 		}
@@ -87,7 +87,7 @@ func (e *Event) fields() []value.Field {
 // eventOf reads a row. What does not belong there is passed over, and then the signature does not hold.
 func eventOf(number uint64, row []byte) Event {
 	e := Event{Act: Act{Number: number}}
-	texts, strings := e.columns()
+	texts, blobs := e.columns()
 
 	for name, enc := range table.Fields(row) {
 		text, _ := value.AsText(enc)
@@ -101,7 +101,7 @@ func eventOf(number uint64, row []byte) Event {
 		case name == "recorded_at":
 			e.Time = exchange.TimeOf(n)
 		default:
-			copy(strings[name], b)
+			copy(blobs[name], b)
 		}
 	}
 	return e

@@ -10,6 +10,7 @@ import (
 
 	"aergo/contract/table/format"
 	"aergo/merge"
+	"aergo/repo/key"
 	"aergo/repo/mempool"
 	"aergo/repo/object"
 	"aergo/repo/plumbing"
@@ -95,6 +96,9 @@ func (v Verbs) after(ctx context.Context, remote, table string, k rowkey.Compone
 	return p.Proposal, nil
 }
 
+// errInFolder is for those who cannot seal a block, where no daemon does it for them.
+var errInFolder = plumbing.Ungranted("write", fmt.Errorf("%w: in a folder that no daemon serves, proposals are for those who may write", plumbing.ErrNotPermitted))
+
 // deliver has an act accepted, and fetches what has become of it.
 func (v Verbs) deliver(ctx context.Context, to string, s mempool.Submission) error {
 	if to == "" {
@@ -102,7 +106,14 @@ func (v Verbs) deliver(ctx context.Context, to string, s mempool.Submission) err
 		return err
 	}
 
-	if err := remote.Deliver(ctx, v.in, to, s, Accept); err != nil {
+	inFolder := func(ctx context.Context, r *plumbing.Repository, s mempool.Submission) (mempool.Submitted, error) {
+		out, err := Accept(ctx, r, s)
+		if errors.Is(err, key.ErrNoKey) {
+			err = errInFolder
+		}
+		return out, err
+	}
+	if err := remote.Deliver(ctx, v.in, to, s, inFolder); err != nil {
 		return err
 	}
 	if _, err := remote.Fetch(ctx, v.in, to, ""); err != nil {
@@ -123,9 +134,11 @@ func (v Verbs) draft(ctx context.Context, req Request, act *Act) error {
 	}
 
 	act.Target, act.Head = p.events[0].Target, p.Head
-	if source, has, err := at.branch(ctx, p.From); err != nil {
-		return err
-	} else if has && req.Kind == Reopen {
+	if req.Kind == Reopen && p.State == IsClosed {
+		source, err := at.need(ctx, p.From)
+		if err != nil {
+			return err
+		}
 		act.Head = source.Head
 	}
 	if req.Head != "" && (len(req.Head) < minHeadDigits || !strings.HasPrefix(act.Head.String(), req.Head)) {
@@ -251,7 +264,7 @@ func (at *place) push(ctx context.Context, source, target ref.Branch, act *Act) 
 
 	pushed, err := remote.Push(ctx, at.repo, remote.PushRequest{Remote: string(at.remote), Branch: act.From})
 	if err == nil && pushed.Left != "" {
-		err = fmt.Errorf("propose: %w: in a folder only those propose who may write on every branch; the push waits as %s", plumbing.ErrNotPermitted, pushed.Left)
+		err = fmt.Errorf("the push waits as %s: %w", pushed.Left, errInFolder)
 	}
 	act.Head = pushed.Block
 	return isOpen, errors.Join(err, pushed.Behind)

@@ -17,7 +17,7 @@ import (
 )
 
 // about makes a command that prints something of one proposal.
-func (a Commands) about(use, short string, most int, print func(ctx context.Context, r repo.Door, d *proposal.Details, more []string) error) *cobra.Command {
+func (a Commands) about(use, short string, most int, tell func(ctx context.Context, r repo.Door, d *proposal.Details, more []string) error) *cobra.Command {
 	var w where
 	c := &cobra.Command{
 		Use: use, Short: short, Args: cli.Wants(1, most),
@@ -33,7 +33,7 @@ func (a Commands) about(use, short string, most int, print func(ctx context.Cont
 				if err != nil {
 					return err
 				}
-				return a.Paged(ctx, func() error { return print(ctx, r, &d, args[1:]) })
+				return a.Paged(ctx, func() error { return tell(ctx, r, &d, args[1:]) })
 			})
 		},
 	}
@@ -44,8 +44,8 @@ func (a Commands) about(use, short string, most int, print func(ctx context.Cont
 func (a Commands) diff() *cobra.Command {
 	return a.about("diff NUMBER [TABLE]", "Show which fields of which rows a proposal changes", 2,
 		func(ctx context.Context, r repo.Door, d *proposal.Details, more []string) error {
-			print := repo.WholeDifferences(ctx, r, tables.Of(a.App).PrintDifference)
-			return r.Diff(ctx, d.Base.String(), d.Head.String(), strings.Join(more, ""), print)
+			each := repo.WholeDifferences(ctx, r, tables.Of(a.App).PrintDifference)
+			return r.Diff(ctx, d.Base.String(), d.Head.String(), strings.Join(more, ""), each)
 		})
 }
 
