@@ -136,7 +136,7 @@ func house() []room {
 				"cmd/aergo/staff", "net/schedule", "repo/health", "net/daemon/setting", "repo/folder",
 				"cmd/aergo/cli", "cmd/aergo/ui", "net/localnet", "net/localweb", "net/daemon", "repo/local", "net/peer", "repo/shape", "repo", "consensus/lightclient", "consensus/directory", "contract/table/format", "repo/ref", "repo/key", "repo/state/key", "repo/object",
 			},
-			outside: []string{cobra},
+			outside: []string{toml, cobra},
 		},
 		{path: "cmd/aergo/staff", below: []string{"cmd/aergo/cli", "cmd/aergo/ui", "net/people", "net/people/follow"}, outside: []string{cobra}},
 		{
@@ -268,7 +268,7 @@ func house() []room {
 			path: "net/problem",
 			// It knows every sentinel that a user can meet.
 			below: []string{
-				"repo/plumbing", "repo/proposal", "repo/sharing", "net/tunnel", "repo/mempool", "repo/store/bucket", "repo/store/bucket/pipe", "contract/table/format/sheets",
+				"repo/charter", "repo/plumbing", "repo/proposal", "repo/sharing", "net/tunnel", "repo/mempool", "repo/store/bucket", "repo/store/bucket/pipe", "contract/table/format/sheets",
 				"repo/fromgit", "repo/worktree", "net/replica", "net/transfer", "net/peer", "repo", "repo/filetable", "repo/contents", "repo/remote", "repo/contracts", "repo/edit", "repo/redact", "repo/archive", "merge", "branch", "branch/frames", "consensus/lightclient", "consensus/directory", "contract", "contract/sql", "contract/table", "contract/table/format/sqlite", "contract/table/format", "contract/program",
 				"contract/value", "repo/key", "repo/lock", "repo/oplog", "repo/ref", "repo/state", "repo/state/key", "repo/store", "repo/object",
 			},
@@ -277,7 +277,7 @@ func house() []room {
 			path: "net/transfer",
 			// It knows no network: streams are given to it.
 			below: []string{
-				"repo/plumbing", "repo/proposal", "repo/mempool", "repo", "repo/contents", "repo/remote", "repo/redact", "repo/edit", "branch", "contract", "consensus/lightclient", "repo/state", "repo/state/key", "repo/lock", "repo/ref", "repo/key", "repo/store", "repo/store/compress", "repo/durable", "repo/object",
+				"repo/charter", "repo/plumbing", "repo/proposal", "repo/mempool", "repo", "repo/contents", "repo/remote", "repo/redact", "repo/edit", "branch", "contract", "consensus/lightclient", "repo/state", "repo/state/key", "repo/lock", "repo/ref", "repo/key", "repo/store", "repo/store/compress", "repo/durable", "repo/object",
 			},
 			outside: []string{billy, zstd},
 			tests:   []string{"net/peer", "repo/filetable", "contract/value", "consensus/directorytree", "consensus/directory"},
@@ -289,7 +289,7 @@ func house() []room {
 				"net/gossip", "net/peer", "repo/replicated", "repo", "consensus/lightclient", "consensus/directorytree", "consensus", "repo/key", "repo/ref", "repo/durable", "repo/object",
 			},
 			outside: []string{billy},
-			tests:   []string{"branch", "contract/value", "consensus/directory", "consensus/dpos", "consensus/hashchain", "repo/filetable", "repo/contents", "repo/store", "repo/lock"},
+			tests:   []string{"contract/templates", "branch", "contract/value", "consensus/directory", "consensus/dpos", "consensus/hashchain", "repo/filetable", "repo/contents", "repo/store", "repo/lock"},
 		},
 		{path: "net/gateway/cors"},
 		{path: "net/tunnel", below: []string{"repo/key", "repo/object"}},
@@ -390,17 +390,17 @@ func house() []room {
 			tests: []string{"consensus/directory"},
 		},
 		{
+			path: "repo/govern",
+			below: []string{
+				"repo/charter", "repo/mempool", "repo/edit", "repo/plumbing", "repo/exchange", "branch", "consensus/engines", "consensus/directory", "contract/table", "consensus/hashchain", "consensus", "repo/ref", "repo/key", "repo/store", "repo/durable", "repo/object",
+			},
+			outside: []string{billy},
+		},
+		{
 			path: "repo/charter",
 			below: []string{
 				"repo/edit", "repo/query", "repo/plumbing", "repo/erasure", "branch", "consensus/epoch", "consensus/directory", "consensus", "contract/program", "contract/table", "contract/value", "repo/key", "repo/object",
 			},
-		},
-		{
-			path: "repo/govern",
-			below: []string{
-				"repo/mempool", "repo/edit", "repo/plumbing", "repo/exchange", "branch", "consensus/engines", "consensus/directory", "contract/table", "consensus/hashchain", "consensus", "repo/ref", "repo/key", "repo/store", "repo/durable", "repo/object",
-			},
-			outside: []string{billy},
 		},
 		{
 			path: "repo/mempool",

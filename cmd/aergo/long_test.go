@@ -66,3 +66,8 @@ func TestLongJobs(t *testing.T) {
 func TestLongNetworkGuide(t *testing.T) {
 	runTour(t, "docs/network.md", 25)
 }
+
+// TestLongNetworkChanges runs those of docs/network-changes.md.
+func TestLongNetworkChanges(t *testing.T) {
+	runTour(t, "docs/network-changes.md", 25)
+}

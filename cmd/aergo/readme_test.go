@@ -238,5 +238,6 @@ func (r *tour) run(line string) string {
 func normal(text string) string {
 	changing := regexp.MustCompile(`\b([0-9a-f]{8}|[0-9a-f]{64}|20\d\d-\d\d-\d\d[ T]\d\d:\d\d(:\d\dZ)?|12D3KooW\w+)\b` +
 		`|at height \d+ on\b|At (rest|work): .*|Slot .*, term .*|Next slots: .*| +[\d,]+ +(under 1 ms|\d+ ms|there|this node)\b`) // the status of a network
-	return changing.ReplaceAllString(text, "\x00")
+	waited := regexp.MustCompile(`(?m)^waiting for aergo daemon .*\n`) // which has held the lock for a moment
+	return changing.ReplaceAllString(waited.ReplaceAllString(text, ""), "\x00")
 }

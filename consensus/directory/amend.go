@@ -29,7 +29,7 @@ func (a *author) propose(p Amendment) ([]table.Spec, error) {
 	case !a.mayPropose(p.By):
 		return nil, fmt.Errorf("%w: only delegates and administrators propose other settings, and %s is neither", ErrBadChange, p.By)
 	case p.Number > maxAmendments:
-		return nil, fmt.Errorf("%w: a network has at most %d amendments", ErrBadChange, maxAmendments)
+		return nil, fmt.Errorf("%w: a network has at most %d changes", ErrBadChange, maxAmendments)
 	}
 
 	var settings []string
@@ -37,7 +37,7 @@ func (a *author) propose(p Amendment) ([]table.Spec, error) {
 		settings = append(settings, s.String())
 	}
 	if _, err := parseSettings(settings); err != nil {
-		return nil, fmt.Errorf("amendment: %w", err)
+		return nil, fmt.Errorf("proposal: %w", err)
 	}
 
 	specs := []table.Spec{numberedSpec(tableAmendments, p.By, p.Number,
@@ -63,11 +63,11 @@ func (a *author) ballot(b Ballot) ([]table.Spec, error) {
 
 	switch {
 	case !slices.Contains(m.Voters, b.Name):
-		return nil, fmt.Errorf("amendment %d: %w: %s was no delegate when it was proposed", b.Number, ErrBadChange, b.Name)
+		return nil, fmt.Errorf("change %d: %w: %s was no delegate when it was proposed", b.Number, ErrBadChange, b.Name)
 	case m.Enacted != 0:
-		return nil, hinted{fmt.Errorf("amendment %d: %w: it is in force already", b.Number, ErrBadChange), listAmendments}
+		return nil, hinted{fmt.Errorf("change %d: %w: it is in force already", b.Number, ErrBadChange), listAmendments}
 	case b.Yes && m.ballotOf(b.Name) == "no":
-		return nil, hinted{fmt.Errorf("amendment %d: %w: %s has voted against it", b.Number, ErrBadChange, b.Name), "propose it again: aergo network change"}
+		return nil, hinted{fmt.Errorf("change %d: %w: %s has voted against it", b.Number, ErrBadChange, b.Name), "propose it again: aergo network change"}
 	}
 	return []table.Spec{ballotSpec(b)}, nil
 }
@@ -80,7 +80,7 @@ func (a *author) enact(number uint64) ([]table.Spec, error) {
 	}
 	next, err := a.network.With(m.Settings...)
 	if err != nil {
-		return nil, fmt.Errorf("amendment %d: %w", number, err)
+		return nil, fmt.Errorf("change %d: %w", number, err)
 	}
 
 	enacted := numberedSpec(tableEnactments, "", number, value.Field{Name: fieldHeight, Enc: value.AppendUint(nil, a.height)})
@@ -89,7 +89,7 @@ func (a *author) enact(number uint64) ([]table.Spec, error) {
 
 func (a *author) amendment(number uint64) (*Amendment, error) {
 	if number == 0 || number > uint64(len(a.amendments)) {
-		return nil, hinted{fmt.Errorf("%w: there is no amendment %d", ErrBadChange, number), listAmendments}
+		return nil, hinted{fmt.Errorf("%w: nobody has proposed a change %d", ErrBadChange, number), listAmendments}
 	}
 	return &a.amendments[number-1], nil
 }

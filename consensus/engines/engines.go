@@ -50,6 +50,25 @@ func From(n directory.Network, g consensus.Genesis, e consensus.Electorate, owne
 	return nil, fmt.Errorf("engine %q: %w", n.Engine, directory.ErrUnknownSetting)
 }
 
+// VerifyEvidence returns the delegate that evidence convicts by the rules of any engine: a network may have had several.
+// founded is as for Of.
+func VerifyEvidence(founded *directory.Directory, e consensus.Evidence) (key.Public, error) {
+	n, g := *founded.Network(), consensus.Genesis{Lineage: founded.Lineage, ID: founded.ID}
+	var refusals []error
+	for _, n.Engine = range directory.Engines() {
+		p, err := From(n, g, founded.Electorate(), founded.Owner.Key)
+		if err != nil {
+			return key.Public{}, err
+		}
+		delegate, err := p.VerifyEvidence(e)
+		if err == nil {
+			return delegate, nil
+		}
+		refusals = append(refusals, err)
+	}
+	return key.Public{}, refusals[0]
+}
+
 func delegated(n directory.Network, from consensus.Genesis, e consensus.Electorate) (consensus.Protocol, error) {
 	g := &dpos.Genesis{
 		Lineage: from.Lineage, ID: from.ID, Height: from.Height, TimeMillis: from.TimeMillis,

@@ -3,7 +3,7 @@
 // An epoch is a stretch of the chain with one set of parameters. It ends with the block that enacts an amendment.
 // When that is final, every node computes the same Opening on top of it, and the delegates who made it final
 // certify that. To a light client an opening is a change of delegates like any other; to the next engine it is the
-// genesis. So engines know nothing of each other, and any can follow any. consensus/FORMAT.md specifies the record.
+// genesis. So engines know nothing of each other, and any can follow any. PROTOCOL.md has the rules.
 //
 // The package neither decides when an epoch ends nor sends anything: net/replica does.
 package epoch

@@ -2,6 +2,7 @@ package hashchain
 
 import (
 	"encoding/binary"
+	"sync"
 
 	"aergo/consensus"
 	"aergo/repo/key"
@@ -35,6 +36,9 @@ func AnchorOf(signer consensus.Signer, lineage object.Hash, number uint64) objec
 
 // IsOwn says whether an anchor belongs to a chain of a signer's key.
 func IsOwn(signer consensus.Signer, lineage, anchor object.Hash) bool {
+	if AnchorOf(signer, object.Hash{}, 0) == anchor {
+		return true
+	}
 	for number := range uint64(maxChains) {
 		if AnchorOf(signer, lineage, number) == anchor {
 			return true
@@ -47,11 +51,19 @@ func IsOwn(signer consensus.Signer, lineage, anchor object.Hash) bool {
 type Chains struct {
 	all  []*Chain
 	make func(number int) *Chain // makes the next chain; nil if there are no more
+	// spare returns the other chain that can be the first; nil if there is none.
+	spare func() *Chain
 }
 
 // Of returns the chains of a delegate. Each has the given length and is computed when it is first used.
+//
+// A machine that has never seen the repository does not know its lineage. So the first chain may also be that of the zero
+// lineage.
 func Of(signer consensus.Signer, lineage object.Hash, length int) *Chains {
-	return &Chains{make: func(number int) *Chain { return New(Seed(signer, lineage, uint64(number)), length) }}
+	return &Chains{
+		make:  func(number int) *Chain { return New(Seed(signer, lineage, uint64(number)), length) },
+		spare: sync.OnceValue(func() *Chain { return New(Seed(signer, object.Hash{}, 0), length) }),
+	}
 }
 
 // List returns a fixed list of chains.
@@ -73,6 +85,11 @@ func (s *Chains) With(value object.Hash) int {
 	for n := 0; s.Number(n) != nil; n++ {
 		if s.all[n].Left(value) >= 0 {
 			return n
+		}
+		if n == 0 && s.spare != nil && s.spare().Left(value) >= 0 {
+			other := s.all[0]
+			s.all[0], s.spare = s.spare(), func() *Chain { return other }
+			return 0
 		}
 	}
 	return -1

@@ -58,6 +58,7 @@ type membership struct {
 // place is where a server of the network has the repository.
 type place struct {
 	address    peer.Address
+	hostPorts  []string // of all its addresses
 	identity   string
 	repository string
 }
@@ -332,7 +333,11 @@ func (m *membership) governed(ctx context.Context) error {
 			if name == "" {
 				name = m.name
 			}
-			members[at.Peer] = place{address: at, identity: s.Name, repository: name}
+			hostPorts := members[at.Peer].hostPorts
+			if at.HostPort != "" {
+				hostPorts = append(hostPorts, at.HostPort)
+			}
+			members[at.Peer] = place{address: at, hostPorts: hostPorts, identity: s.Name, repository: name}
 			owners[key.Public(s.Key)] = at.Peer
 		}
 	}
@@ -354,11 +359,7 @@ func (m *membership) gossips() []gossip.Member {
 	defer m.mu.Unlock()
 	var all []gossip.Member
 	for id, at := range m.members {
-		one := gossip.Member{ID: id}
-		if at.address.HostPort != "" {
-			one.Places = []string{at.address.HostPort}
-		}
-		all = append(all, one)
+		all = append(all, gossip.Member{ID: id, Places: at.hostPorts})
 	}
 	return all
 }

@@ -29,6 +29,7 @@ import (
 	"aergo/net/tunnel"
 	"aergo/repo"
 	"aergo/repo/archive"
+	"aergo/repo/charter"
 	"aergo/repo/contents"
 	"aergo/repo/contracts"
 	"aergo/repo/edit"
@@ -171,9 +172,11 @@ func answerKinds() []Kind {
 		{ID: "directory.key-taken", Sentinel: directory.ErrKeyTaken, Exit: ExitNo, Code: "exists", Hint: "every identity has keys of its own: aergo directory key prints yours"},
 		{ID: "branch.steps", Sentinel: branch.ErrSteps, Exit: ExitNo, Code: "too-many-steps", Hint: "aergo directory shows the limit, and aergo directory limit sets it"},
 		{ID: "directory.edition", Sentinel: directory.ErrEdition, Exit: ExitNo, Code: "needs-upgrade", Hint: "its owner, or each of its delegates, types aergo upgrade in this repository"},
+		{ID: "directory.unknown-setting", Sentinel: directory.ErrUnknownSetting, Exit: ExitIntegrity, Code: "format", Hint: "use a later version of aergo"},
 		{ID: "directory.no-network", Sentinel: directory.ErrNoNetwork, Exit: ExitNo, Code: "no-network", Hint: "its owner alone makes the blocks here; aergo network init hands it over to delegates"},
 		{ID: "repo.delegated", Sentinel: repo.ErrDelegated, Exit: ExitNo, Code: "delegated", Hint: "work in a clone and push: aergo clone REPOSITORY; other changes need its daemon to run here: aergo daemon"},
 		{ID: "branch.upgrade", Sentinel: branch.ErrUpgrade, Exit: ExitNo, Code: "needs-upgrade", Hint: "its owner, or each of its delegates, types aergo upgrade in this repository; version 0.2 cannot read it afterwards"},
+		{ID: "charter.denied", Sentinel: charter.ErrDenied, Exit: ExitNo, Code: "no-seat", Hint: "do it at the node of that delegate; aergo submit works at any node"},
 		{ID: "replica.no-seat", Sentinel: replica.ErrNoSeat, Exit: ExitNo, Code: "no-seat", Hint: "work in a clone and push to a delegate: aergo network status shows who they are and where"},
 		{ID: "directory.name-taken", Sentinel: directory.ErrNameTaken, Exit: ExitNo, Code: "exists", Hint: "take the name back first: aergo directory name NAME --remove"},
 		{ID: "edit.key-changed", Sentinel: edit.ErrKeyChanged, Exit: ExitNo, Code: "conflict", Hint: "merge with --ours or --theirs; or give the table its old key on that side, with aergo schema TABLE --key COLUMN and aergo commit, merge, and change the key afterwards"},

@@ -98,6 +98,12 @@ func (n *Node) tick() {
 		return
 	}
 	n.step(consensus.Tick{NowMillis: uint64(now.UnixMilli())})
+
+	// Seats may change with a round, even if the chain rests by then.
+	if round := (max(n.slotNow(), 1) - 1) / n.genesis.RoundSlots; round != n.seatedIn {
+		n.seatedIn = round
+		n.seated.Store(n.hasSeat())
+	}
 }
 
 // finalised handles a new final block.
@@ -107,6 +113,7 @@ func (n *Node) finalised(out consensus.Finalised) {
 		n.failure = fmt.Errorf("block %s: final, and not known here", out.ID.Short())
 		return
 	}
+	n.logNotices(n.final, final)
 	line := n.settle(final)
 	n.past = append(n.past, line...)
 	n.past = n.past[max(len(n.past)-pastBlocks, 0):]

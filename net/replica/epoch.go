@@ -71,6 +71,18 @@ func (m *position) unknownChange() error {
 	return fmt.Errorf("%w; this node stops at height %d until its program is replaced by a later one", m.charter.Unknown, m.height)
 }
 
+// logNotices logs those of a final block's charter that are new.
+func (n *Node) logNotices(before, after *position) {
+	if before.charter == nil || after.charter == nil {
+		return
+	}
+	for _, notice := range after.charter.Notices {
+		if !slices.Contains(before.charter.Notices, notice) {
+			n.log.Warn("network warning", "code", "governance", "what", notice)
+		}
+	}
+}
+
 // electorates returns the change of the electorate between two trees, and the charter of the second.
 func (n *Node) electorates(ctx context.Context, before, after *directorytree.Tree) (consensus.Change, *charter.Charter, error) {
 	old, err := n.opts.Repo.CharterOf(ctx, before)

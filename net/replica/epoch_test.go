@@ -281,3 +281,24 @@ func TestNobodyEnactsEarly(t *testing.T) {
 		}
 	})
 }
+
+// TestExpiry lets the time of a proposal pass. A vote that was signed in time and comes later does not count.
+func TestExpiry(t *testing.T) {
+	inOwnTime(t, func(t *testing.T) {
+		w := newGoverned(t, directory.Instant, 2)
+		first, until := w.member("d0"), time.Now().Add(2*time.Second)
+		p := &directory.Amendment{Settings: []directory.Setting{{Name: directory.SettingSeats, Value: "5"}}, Until: uint64(until.UnixMilli())}
+		must.Do(t, first.govern(directory.Change{Propose: p}))
+		yes := directory.Change{Ballot: &directory.Ballot{Number: 1, Yes: true}}
+		signed, err := first.repo.SignDirectory(t.Context(), repo.DirectoryChange{As: "d1", Changes: []directory.Change{yes}})
+		must.Do(t, err)
+
+		<-time.After(time.Until(until) + time.Millisecond)
+		if _, err := first.node.GovernSigned(t.Context(), signed); !errors.Is(err, directory.ErrInvalid) {
+			t.Errorf("a late vote: %v", err)
+		}
+		if a := first.directory().Amendments[0]; a.Stage(uint64(time.Now().UnixMilli())) != directory.Expired {
+			t.Errorf("it is %+v", a)
+		}
+	})
+}

@@ -19,3 +19,8 @@ func TestLongCrashes(t *testing.T) {
 	t.Parallel()
 	crashNode(t, 20)
 }
+
+// TestLongCrashesDuringChanges is TestCrashesDuringAChange for many changes between random engines.
+func TestLongCrashesDuringChanges(t *testing.T) {
+	inOwnTime(t, func(t *testing.T) { crashDuringChanges(t, 8) })
+}

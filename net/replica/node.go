@@ -103,6 +103,7 @@ type Node struct {
 	renewed        time.Time // time of the last attempt to register a hash chain
 	skipping       bool      // a snapshot of another node is being fetched
 	skipped        time.Time // when the last one had been
+	seatedIn       uint64    // round in which a tick has last updated seated
 	// farBehind is the number of final blocks behind another node at which this one uses a snapshot.
 	farBehind uint64
 	// condenseBytes is the size of the journal at which it is condensed.

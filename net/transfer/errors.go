@@ -7,6 +7,7 @@ import (
 	"aergo/branch"
 	"aergo/contract"
 	"aergo/repo"
+	"aergo/repo/charter"
 	"aergo/repo/contents"
 	"aergo/repo/edit"
 	"aergo/repo/key"
@@ -30,7 +31,8 @@ const (
 	CodeVersion      Code = "version"       // no version in common
 	CodeNoRepository Code = "no-repository" // or none that the peer may know of
 	CodeDenied       Code = "denied"
-	CodeBusy         Code = "busy" // too many conversations; try later
+	CodeNoTurn       Code = "no-turn" // the contract that governs a network gives the block to another node
+	CodeBusy         Code = "busy"    // too many conversations; try later
 	CodeProtocol     Code = "protocol"
 	CodeTooLarge     Code = "too-large"
 	CodeInternal     Code = "internal"
@@ -86,6 +88,7 @@ type meaning struct {
 // meanings lists them, the more particular first: an error has the first one that it is.
 func meanings() []meaning {
 	return []meaning{
+		{CodeNoTurn, charter.ErrDenied, "push to the node of that delegate: aergo network status says where it is"},
 		{CodeLacking, repo.ErrRemotePartial, "go to the repository that it was cloned from"},
 		{CodeLacking, repo.ErrBeyond, ""},
 		{CodeLacking, repo.ErrLeftOut, ""},

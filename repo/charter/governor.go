@@ -29,7 +29,7 @@ const (
 const QuestionSteps = 20_000
 
 // ErrDenied says that the governor does not let a delegate make a block.
-var ErrDenied = errors.New("the governing contract denies it")
+var ErrDenied = errors.New("the governing contract gives the block to another delegate")
 
 type deniedError struct {
 	governor, who string
@@ -38,15 +38,10 @@ type deniedError struct {
 }
 
 func (e deniedError) Error() string {
-	return fmt.Sprintf("the contract %s does not let %s make the block at height %d", e.governor, e.who, e.height)
+	return fmt.Sprintf("the contract %s gives the block at height %d to %s, not to %s", e.governor, e.height, strings.Join(e.allowed, " or "), e.who)
 }
 
 func (deniedError) Unwrap() error { return ErrDenied }
-
-// Hint says what to do.
-func (e deniedError) Hint() string {
-	return "do it at the node of " + strings.Join(e.allowed, " or ") + "; aergo submit works at any node"
-}
 
 // noAnswer says why the governor gives no answer. It is the same on every node.
 type noAnswer struct{ why string }

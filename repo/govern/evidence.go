@@ -9,6 +9,7 @@ import (
 
 	"aergo/consensus"
 	"aergo/consensus/directory"
+	"aergo/consensus/engines"
 	"aergo/repo/durable"
 	"aergo/repo/key"
 	"aergo/repo/object"
@@ -56,7 +57,7 @@ func Evidence(ctx context.Context, r *plumbing.Repository) ([]Contradiction, err
 	if l.Directory.Network() == nil {
 		return nil, directory.ErrNoNetwork
 	}
-	protocol, err := ProtocolOf(ctx, l, l.Directory)
+	founded, err := l.Directories.At(ctx, l.Objects, l.Directory.Founding.ID)
 	if err != nil {
 		return nil, err
 	}
@@ -74,7 +75,7 @@ func Evidence(ctx context.Context, r *plumbing.Repository) ([]Contradiction, err
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", f.Name(), err)
 		}
-		delegate, err := protocol.VerifyEvidence(e)
+		delegate, err := engines.VerifyEvidence(founded, e)
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", f.Name(), err)
 		}

@@ -22,22 +22,27 @@ var ErrBadTicket = errors.New("not a delegate's ticket")
 type Ticket struct {
 	Name    string
 	Key     key.Public
-	Anchor  object.Hash // anchor of the key's hash chain in this lineage
+	Anchor  object.Hash // anchor of the key's first hash chain
 	Address string      // address of the delegate's daemon: aergo://PEER@HOST:PORT/REPOSITORY
+	More    []string    // its other addresses
 }
+
+// Addresses returns all addresses of the delegate's daemon.
+func (t Ticket) Addresses() []string { return append([]string{t.Address}, t.More...) }
 
 // String returns the ticket in one word, for ParseTicket.
 func (t Ticket) String() string {
-	return strings.Join([]string{t.Name, hex.EncodeToString(t.Key[:]), hex.EncodeToString(t.Anchor[:]), t.Address}, ",")
+	return strings.Join(append([]string{t.Name, hex.EncodeToString(t.Key[:]), hex.EncodeToString(t.Anchor[:])}, t.Addresses()...), ",")
 }
 
 // ParseTicket reads the text form of a ticket.
 func ParseTicket(s string) (Ticket, error) {
 	parts := strings.Split(strings.TrimSpace(s), ",")
-	if len(parts) != 4 {
+	if len(parts) < 4 {
 		return Ticket{}, fmt.Errorf("%w: want NAME,KEY,ANCHOR,ADDRESS", ErrBadTicket)
 	}
 	t := Ticket{Name: parts[0], Address: parts[3]}
+	t.More = append(t.More, parts[4:]...)
 	var err error
 	if t.Key, err = key.ParsePublic(parts[1]); err != nil {
 		return Ticket{}, fmt.Errorf("%w: %w", ErrBadTicket, err)
@@ -59,7 +64,7 @@ func TicketOf(ctx context.Context, r *plumbing.Repository, name string, signer c
 	return NewTicket(d.Lineage, name, signer, address), nil
 }
 
-// NewTicket returns the ticket of a key for the networks of a lineage.
+// NewTicket returns the ticket of a key for the networks of a lineage. With a zero lineage it is for any network.
 func NewTicket(lineage object.Hash, name string, signer consensus.Signer, address string) Ticket {
 	return Ticket{Name: name, Key: signer.Public(), Anchor: hashchain.AnchorOf(signer, lineage, 0), Address: address}
 }
@@ -94,7 +99,7 @@ func (req FoundRequest) Change(owner directory.Identity) DirectoryChange {
 	changes := []directory.Change{{Add: &owner}, {Found: &directory.Founding{Network: req.Network, Tokens: req.Tokens}}}
 	for _, t := range req.Delegates {
 		changes = append(changes,
-			directory.Change{Add: &directory.Identity{Name: t.Name, Kind: directory.Server, Key: directory.Key(t.Key), Addresses: []string{t.Address}}},
+			directory.Change{Add: &directory.Identity{Name: t.Name, Kind: directory.Server, Key: directory.Key(t.Key), Addresses: t.Addresses()}},
 			// Without the right to read a delegate could neither copy the repository nor change its own vote.
 			directory.Change{Grant: &directory.Grant{Subject: t.Name, Pattern: "*", May: directory.Read}},
 			directory.Change{Allot: &directory.Allotment{Name: t.Name, Amount: req.Tokens}},

@@ -31,8 +31,8 @@ func IsDelegatedAt(fs billy.Filesystem) (bool, error) {
 	return c.Network, err
 }
 
-// Protocol returns the consensus protocol of the repository's network. The error wraps directory.ErrNoNetwork if the
-// owner runs the repository alone.
+// Protocol returns the consensus protocol with which the repository's network was founded. The error wraps
+// directory.ErrNoNetwork if the owner runs the repository alone.
 func Protocol(ctx context.Context, r *plumbing.Repository) (consensus.Protocol, error) {
 	l, err := r.Ledger(ctx)
 	if err != nil {
@@ -41,7 +41,7 @@ func Protocol(ctx context.Context, r *plumbing.Repository) (consensus.Protocol, 
 	return ProtocolOf(ctx, l, l.Directory)
 }
 
-// ProtocolOf returns the consensus protocol of the network in a Directory.
+// ProtocolOf returns the consensus protocol with which the network in a Directory was founded.
 func ProtocolOf(ctx context.Context, l *branch.Ledger, d *directory.Directory) (consensus.Protocol, error) {
 	n := d.Network()
 	if n == nil {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"aergo/consensus/directory"
+	"aergo/repo/charter"
 	"aergo/repo/object"
 	"aergo/repo/plumbing"
 	"aergo/repo/ref"
@@ -19,6 +20,7 @@ type NetworkInfo struct {
 	Genesis  object.Hash // block of the Directory that founds the network
 	Trust    object.Hash // of the founding delegates, with which proofs are checked
 	Branches []NetworkBranch
+	Notices  []string // about amendments and the governing contract: see charter.Charter
 
 	Joining bool   // a node runs here, and waits for a snapshot of another node
 	Failure string // the error by which the node here has ended a moment ago; empty if there is none
@@ -136,6 +138,9 @@ func Network(ctx context.Context, r *plumbing.Repository) (NetworkInfo, error) {
 		return out, err
 	}
 	out.Settings, out.Genesis, out.Trust = *n, protocol.Genesis().ID, protocol.Genesis().Delegates
+	if out.Notices, err = notices(ctx, r, l.Directory); err != nil {
+		return out, err
+	}
 	branches, err := r.Refs.Branches(ctx)
 	if err != nil {
 		return out, err
@@ -154,4 +159,20 @@ func Network(ctx context.Context, r *plumbing.Repository) (NetworkInfo, error) {
 		})
 	}
 	return out, nil
+}
+
+// notices returns those of the charter after the last final block.
+func notices(ctx context.Context, r *plumbing.Repository, d *directory.Directory) ([]string, error) {
+	if len(d.Amendments()) == 0 {
+		return nil, nil
+	}
+	governed, err := r.CurrentBranch(ctx)
+	if err != nil {
+		return nil, err
+	}
+	c, err := charter.At(ctx, r, d.ID, governed.Head)
+	if err != nil {
+		return nil, err
+	}
+	return c.Notices, nil
 }

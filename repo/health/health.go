@@ -66,6 +66,9 @@ func Of(n govern.NetworkInfo) Verdict {
 	if n.Running {
 		v.Warnings = append(aboutDelegates(n), aboutWork(n, v)...)
 	}
+	for _, notice := range n.Notices {
+		v.Warnings = append(v.Warnings, Warning{Code: "governance", Text: words.Clean(notice)})
+	}
 	return v
 }
 

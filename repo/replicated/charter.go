@@ -117,10 +117,8 @@ func (t *transition) checkCharter(ctx context.Context, change *directorytree.Cha
 		if err != nil {
 			return err
 		}
-		if err := c.MayProduce(ctx, t.producer, b.Height); errors.Is(err, charter.ErrDenied) {
-			return fmt.Errorf("branch %s: %w: %w", now.Name, directorytree.ErrInvalid, err)
-		} else if err != nil {
-			return err
+		if err := c.MayProduce(ctx, t.producer, b.Height); err != nil {
+			return fmt.Errorf("branch %s: %w", now.Name, err)
 		}
 		at = b.Parent
 	}

@@ -11,6 +11,7 @@ import (
 	"aergo/branch"
 	"aergo/consensus/directorytree"
 	"aergo/repo"
+	"aergo/repo/charter"
 	"aergo/repo/govern"
 	"aergo/repo/key"
 	"aergo/repo/mempool"
@@ -45,7 +46,9 @@ func (s *Sandbox) Execute(ctx context.Context, caller *repo.Repo, verb func(r *r
 			walk.Retain(s.home, after)
 			return nil, nil
 		}
-		refusal = fmt.Errorf("%w, who would refuse it: %w", plumbing.ErrDelegated, refusal)
+		if !errors.Is(refusal, charter.ErrDenied) {
+			refusal = fmt.Errorf("%w, who would refuse it: %w", plumbing.ErrDelegated, refusal)
+		}
 	}
 	if change := directorytree.Diff(before, after); change.IsEmpty() {
 		return refusal, nil

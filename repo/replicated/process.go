@@ -9,6 +9,7 @@ import (
 
 	"aergo/branch"
 	"aergo/consensus/directorytree"
+	"aergo/repo/charter"
 	"aergo/repo/exchange"
 	"aergo/repo/key"
 	"aergo/repo/mempool"
@@ -113,5 +114,6 @@ func sourceError(err error) error { return errors.New("source: " + err.Error()) 
 // isInvalid says whether an error proves that an object is invalid. Its hash was right, so that every source
 // has the same object.
 func isInvalid(err error) bool {
-	return errors.Is(err, directorytree.ErrInvalid) || errors.Is(err, branch.ErrInvalid) || branch.FaultOf(err) != "" || errors.Is(err, object.ErrMalformed)
+	return errors.Is(err, directorytree.ErrInvalid) || errors.Is(err, branch.ErrInvalid) || branch.FaultOf(err) != "" || errors.Is(err, object.ErrMalformed) ||
+		errors.Is(err, charter.ErrDenied)
 }

@@ -28,7 +28,7 @@ type transition struct {
 	transactions uint64 // in the new blocks, counted by check
 }
 
-// check returns an error that wraps directorytree.ErrInvalid if the change breaks a rule.
+// check returns an error that wraps directorytree.ErrInvalid if the change breaks a rule, or charter.ErrDenied.
 func (t *transition) check(ctx context.Context, change *directorytree.Change) error {
 	if change.Default != "" {
 		return fmt.Errorf("%w: the default branch cannot change from %s", directorytree.ErrInvalid, t.from.Default)

@@ -15,6 +15,7 @@ import (
 	"aergo/net/localnet"
 	"aergo/repo"
 	"aergo/repo/local"
+	"aergo/repo/object"
 )
 
 // What a local network is founded with: rounds are short, so that elections are soon.
@@ -22,14 +23,12 @@ const (
 	localNodes = 4
 	localMost  = 16 // nodes; all of them share one machine
 	localSlot  = 150 * time.Millisecond
-	localSeats = 7
 )
 
 type localRequest struct {
 	folder  string
 	nodes   int
-	slot    time.Duration
-	engine  string
+	network directory.Network
 	data    string
 	without []string
 }
@@ -37,6 +36,7 @@ type localRequest struct {
 type LocalJSON struct {
 	Folder string          `json:"folder"`
 	Nodes  []LocalNodeJSON `json:"nodes"`
+	Trust  object.Hash     `json:"trust"` // for verify-proof --delegates
 }
 
 type LocalNodeJSON struct {
@@ -47,7 +47,8 @@ type LocalNodeJSON struct {
 }
 
 func newNetworkLocal(a Commands) *cobra.Command {
-	req := localRequest{nodes: localNodes, slot: localSlot, data: localnet.Repository}
+	req := localRequest{nodes: localNodes, data: localnet.Repository}
+	var options settingOptions
 	c := &cobra.Command{
 		Use:   "local DIR",
 		Short: "Run a network of several daemons on this machine, to try it",
@@ -59,7 +60,7 @@ With --without some daemons stay away: see what happens when delegates fail. Eac
 started by itself, in its folder: AERGO_HOME=$PWD/.home aergo daemon`,
 		Example: "  aergo network local try\n  aergo network local try --without d4",
 		Args:    cli.Wants(1, 1),
-		RunE: func(c *cobra.Command, args []string) error {
+		RunE: func(c *cobra.Command, args []string) (err error) {
 			req.folder = args[0]
 			if req.nodes < 1 || req.nodes > localMost {
 				return cli.Usagef(fmt.Sprintf("take 1 to %d", localMost), "network local: %d nodes", req.nodes)
@@ -67,13 +68,16 @@ started by itself, in its folder: AERGO_HOME=$PWD/.home aergo daemon`,
 			if req.data != localnet.Repository && req.data != "none" {
 				return cli.Usagef("take sample or none", "network local: there is no data %q", req.data)
 			}
+			if req.network, err = options.founding(a, c, localSlot, req.nodes); err != nil {
+				return err
+			}
 			return a.local(c.Context(), req)
 		},
 	}
 	f := c.Flags()
 	f.IntVarP(&req.nodes, "nodes", "n", req.nodes, "run `N` daemons")
-	f.DurationVar(&req.slot, "slot", req.slot, "`TIME` that each block has")
-	f.StringVar(&req.engine, "engine", directory.DPoS, engineHelp())
+	f.DurationVar(&options.slot, "slot", 0, "`TIME` that each block has (default: 150ms, with instant 300ms)")
+	f.StringVar(&options.engine, "engine", directory.DPoS, engineHelp())
 	f.StringVar(&req.data, "data", req.data, "begin with `DATA`: sample, a table of 400 codes, or none")
 	f.StringSliceVar(&req.without, "without", nil, "leave out the node `NAME`, such as d4; may be repeated")
 	return c
@@ -93,10 +97,8 @@ func (a Commands) local(ctx context.Context, req localRequest) error {
 	if err != nil {
 		return err
 	}
-	settings := networkOf(req.slot, max(localSeats, req.nodes), req.nodes)
-	settings.Engine = req.engine
 	err = localnet.Make(ctx, by, dir, localnet.Request{
-		Nodes: req.nodes, Network: settings, Tokens: foundTokens,
+		Nodes: req.nodes, Network: req.network, Tokens: foundTokens,
 		Sample: req.data == localnet.Repository, Owner: owner, OwnerKey: private.Public(),
 	})
 	if errors.Is(err, localnet.ErrNotEmpty) {
@@ -111,11 +113,12 @@ func (a Commands) local(ctx context.Context, req localRequest) error {
 	}
 	nodes = slices.DeleteFunc(nodes, func(n *localnet.Node) bool { return slices.Contains(req.without, n.Name) })
 	err = localnet.Start(ctx, by, nodes)
+	var trust object.Hash
 	if err == nil {
-		err = a.agree(ctx, by, nodes)
+		trust, err = a.agree(ctx, by, nodes)
 	}
 	if err == nil {
-		err = a.announceLocal(dir, nodes)
+		err = a.announceLocal(dir, nodes, trust)
 	}
 	if err == nil {
 		<-ctx.Done()
@@ -123,22 +126,24 @@ func (a Commands) local(ctx context.Context, req localRequest) error {
 	return errors.Join(err, localnet.Stop(context.WithoutCancel(ctx), nodes))
 }
 
-// agree waits until each node is in touch with the others, as far as there are enough of them.
-func (a Commands) agree(ctx context.Context, by localnet.Program, nodes []*localnet.Node) error {
+// agree waits until each node is in touch with the others, as far as there are enough of them. It returns the hash
+// of the founding delegates.
+func (a Commands) agree(ctx context.Context, by localnet.Program, nodes []*localnet.Node) (trust object.Hash, err error) {
 	for _, n := range nodes {
 		r, err := a.Open(ctx, filepath.Join(n.Path(), cli.RepositoryFolder), n.User(by))
 		if err != nil {
-			return err
+			return trust, err
 		}
 		err = a.await(ctx, n.Name+" is ready", func() (bool, error) {
 			s, err := r.Network(ctx)
+			trust = s.Trust
 			return s.Ready() || s.Running && 3*len(nodes) <= 2*seated(s), err
 		})
 		if err = errors.Join(err, r.Close()); err != nil {
-			return err
+			return trust, err
 		}
 	}
-	return nil
+	return trust, nil
 }
 
 // seated returns how many delegates there are.
@@ -153,8 +158,8 @@ func seated(n repo.NetworkInfo) int {
 }
 
 // announceLocal says where the nodes are, and what can be tried.
-func (a Commands) announceLocal(dir string, nodes []*localnet.Node) error {
-	out := LocalJSON{Folder: dir, Nodes: []LocalNodeJSON{}}
+func (a Commands) announceLocal(dir string, nodes []*localnet.Node, trust object.Hash) error {
+	out := LocalJSON{Folder: dir, Nodes: []LocalNodeJSON{}, Trust: trust}
 	for _, n := range nodes {
 		out.Nodes = append(out.Nodes, LocalNodeJSON{Name: n.Name, Address: n.Address(), Repository: n.Path(), Log: n.Log()})
 	}
@@ -169,7 +174,7 @@ func (a Commands) announceLocal(dir string, nodes []*localnet.Node) error {
 		return errors.Join(err, a.UI.Flush())
 	}
 	first, last := out.Nodes[0], out.Nodes[len(nodes)-1]
-	return errors.Join(err, a.UI.Printf(localNext, cli.Count(uint64(len(nodes)), "daemon", ""), first.Address, last.Repository, dir), a.UI.Flush())
+	return errors.Join(err, a.UI.Printf(localNext, cli.Count(uint64(len(nodes)), "daemon", ""), first.Address, last.Repository, dir, trustWords(trust)), a.UI.Flush())
 }
 
 const localNext = `
@@ -183,5 +188,6 @@ const localNext = `
   aergo -C %[3]s log -n 2
   aergo -C %[3]s network status --watch
 
+%[5]s
 Ctrl-C ends them; aergo network local %[4]s goes on from there.
 `

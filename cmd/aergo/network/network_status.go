@@ -19,9 +19,10 @@ import (
 )
 
 const (
-	watchEvery = 250 * time.Millisecond
-	comingMost = 8 // slots that status tells of
-	untilReady = "ready"
+	watchEvery   = 250 * time.Millisecond
+	comingMost   = 8 // slots that status tells of
+	untilReady   = "ready"
+	untilRunning = "running"
 )
 
 func newNetworkStatus(a Commands) *cobra.Command {
@@ -34,8 +35,9 @@ func newNetworkStatus(a Commands) *cobra.Command {
 it. Without a daemon it is what the files tell. The exit code is 0 however the network is; aergo
 doctor exits with 1 unless it is healthy.
 
-With --until it waits first: until the node is in touch with enough delegates to make something
-final (ready), or until a block is final here. --wait limits that.`,
+With --until it waits first: until a daemon runs the node (running), until that is in touch with
+enough delegates to make something final (ready), or until a block is final here. --wait limits
+that.`,
 		Example: "  aergo network status\n  aergo network status --watch\n  aergo network status --until ready --wait 1m",
 		Args:    cli.Wants(0, 0),
 		RunE: func(c *cobra.Command, _ []string) error {
@@ -55,7 +57,7 @@ final (ready), or until a block is final here. --wait limits that.`,
 		},
 	}
 	c.Flags().BoolVar(&watch, "watch", false, "renew it until interrupted")
-	c.Flags().StringVar(&until, "until", "", "wait until `WHAT`: ready, or a block that is to be final here")
+	c.Flags().StringVar(&until, "until", "", "wait until `WHAT`: running, ready, or a block that is to be final here")
 	return c
 }
 
@@ -69,12 +71,12 @@ func (a Commands) networkNow(ctx context.Context) (n repo.NetworkInfo, err error
 	return n, err
 }
 
-// awaitNetwork waits until a node is ready, or until a revision is final.
+// awaitNetwork waits until a node runs or is ready, or until a revision is final.
 func (a Commands) awaitNetwork(ctx context.Context, until string) error {
-	if until == untilReady {
-		return a.await(ctx, "the network is ready", func() (bool, error) {
+	if until == untilReady || until == untilRunning {
+		return a.await(ctx, "the network is "+until, func() (bool, error) {
 			n, err := a.networkNow(ctx)
-			return n.Ready(), err
+			return n.Ready() || until == untilRunning && n.Running, err
 		})
 	}
 	return a.await(ctx, until+" is final", func() (final bool, err error) {
@@ -163,7 +165,11 @@ func heading(s *ui.Streams, n repo.NetworkInfo) string {
 	}
 
 	slot := time.Duration(n.Settings.SlotMillis) * time.Millisecond
-	return text + fmt.Sprintf("%s\nSlot %s of %s, round %s, term %s\n", place(n), cli.Number(n.Slot), slot, cli.Number(n.Round), cli.Number(n.Term))
+	text += fmt.Sprintf("%s\nSlot %s of %s, round %s, term %s", place(n), cli.Number(n.Slot), slot, cli.Number(n.Round), cli.Number(n.Term))
+	if n.Settings.Engine != "" {
+		text += ", engine " + n.Settings.Engine
+	}
+	return text + "\n"
 }
 
 // place says what the node here is.

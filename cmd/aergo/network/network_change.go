@@ -1,0 +1,249 @@
+package network
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"aergo/cmd/aergo/cli"
+	"aergo/cmd/aergo/ui"
+	"aergo/consensus/directory"
+	"aergo/repo"
+	"aergo/repo/shape"
+)
+
+// voteWithin is how long the delegates have for a change unless its author says otherwise.
+const voteWithin = 7 * 24 * time.Hour
+
+// ChangeVotedJSON is a change of a network's settings after a proposal or a vote.
+type ChangeVotedJSON struct {
+	DirectoryChangedJSON
+	Change shape.Amendment `json:"change"`
+}
+
+func newNetworkChange(a Commands) *cobra.Command {
+	var options settingOptions
+	var within time.Duration
+	var at uint64
+	var message string
+	c := &cobra.Command{
+		Use:   "change",
+		Short: "Propose another engine, slot length, number of seats or governing contract",
+		Long: `Propose other settings to the delegates of a network. They come into force on all nodes at once
+when more than two thirds of the delegates have approved, and the default branch has the height of
+--at. A delegate who proposes approves. Administrators may propose, too.
+
+A governor is a contract on the default branch that says who makes blocks, whose submissions come
+first, and which settings may change: aergo contract new NAME --template council. --governor ""
+does without one.`,
+		Example: "  aergo network change --engine instant\n  aergo network change --slot 500ms --seats 9 --at 1200\n  aergo network change --governor council",
+		Args:    cli.Wants(0, 0),
+		RunE: func(c *cobra.Command, _ []string) error {
+			settings, err := options.settings(a, c)
+			switch {
+			case err != nil:
+				return err
+			case len(settings) == 0:
+				return cli.Usagef("give --engine, --slot, --seats, --governor or --settings; aergo network settings shows them", "network change: no setting is named")
+			case within <= 0:
+				return cli.Usagef("give a time such as --within 48h", "network change: the delegates need time to vote")
+			}
+			p := directory.Amendment{Settings: settings, At: at, Until: uint64(a.now().Add(within).UnixMilli())}
+			return a.withDirectory(c.Context(), func(r governed) error { return a.propose(c.Context(), r, p, message) })
+		},
+	}
+	f := c.Flags()
+	f.StringVar(&options.engine, "engine", "", engineHelp())
+	f.DurationVar(&options.slot, "slot", 0, "`TIME` that each block has")
+	f.IntVar(&options.seats, "seats", 0, "let `N` delegates be elected at most")
+	f.StringVar(&options.governor, "governor", "", "let `CONTRACT` govern the network")
+	f.StringVar(&options.file, "settings", "", settingsHelp)
+	f.Uint64Var(&at, "at", 0, "wait until the default branch has the height `N`")
+	f.DurationVar(&within, "within", voteWithin, "`TIME` that the delegates have to approve")
+	f.StringVarP(&message, "message", "m", "", "`MESSAGE` of the change")
+	return c
+}
+
+// networkIn returns the Directory of a repository that a network runs.
+func networkIn(ctx context.Context, r governed) (repo.DirectoryInfo, error) {
+	d, err := r.Directory(ctx)
+	if err == nil && d.Network == nil {
+		err = directory.ErrNoNetwork
+	}
+	return d, err
+}
+
+// propose proposes those of some settings that are not in force already.
+func (a Commands) propose(ctx context.Context, r governed, p directory.Amendment, message string) error {
+	d, err := networkIn(ctx, r)
+	if err != nil {
+		return err
+	}
+	if _, err := d.Network.With(p.Settings...); err != nil {
+		return withKnownSettings(err)
+	}
+	p.Settings = slices.DeleteFunc(p.Settings, func(s directory.Setting) bool { return slices.Contains(d.Network.Settings(), s) })
+	if len(p.Settings) == 0 {
+		return cli.Hinted("aergo network settings shows them", fmt.Errorf("network change: %w: these are its settings already", repo.ErrNothing))
+	}
+
+	out, err := r.ChangeDirectory(ctx, repo.DirectoryChange{Changes: []directory.Change{{Propose: &p}}, Message: message})
+	if err != nil {
+		return err
+	}
+	if d, err = r.Directory(ctx); err != nil {
+		return err
+	}
+	for _, made := range slices.Backward(d.Amendments) { // others may have proposed meanwhile
+		if made.Until == p.Until {
+			return a.printVoted(out, made, "Proposed")
+		}
+	}
+	return errors.New("network change: the Directory does not show the proposal")
+}
+
+func newNetworkApprove(a Commands) *cobra.Command {
+	return &cobra.Command{
+		Use: "approve CHANGE", Short: "Vote for a change of the settings, as a delegate", Args: cli.Wants(1, 1),
+		Example: "  aergo network changes\n  aergo network approve 1",
+		RunE:    func(c *cobra.Command, args []string) error { return a.voteOn(c.Context(), args[0], true) },
+	}
+}
+
+func newNetworkReject(a Commands) *cobra.Command {
+	return &cobra.Command{
+		Use: "reject CHANGE", Short: "Vote against a change of the settings, as a delegate", Args: cli.Wants(1, 1),
+		Long: `Vote against a change of the settings, as a delegate. Until the change is in force this also takes
+an approval back. It cannot be taken back itself.`,
+		RunE: func(c *cobra.Command, args []string) error { return a.voteOn(c.Context(), args[0], false) },
+	}
+}
+
+func (a Commands) voteOn(ctx context.Context, typed string, yes bool) error {
+	number, err := strconv.ParseUint(typed, 10, 32)
+	if err != nil {
+		return cli.Usagef("aergo network changes lists them", "%q is not the number of a change", typed)
+	}
+
+	return a.withDirectory(ctx, func(r governed) error {
+		d, err := networkIn(ctx, r)
+		if err != nil {
+			return err
+		}
+		done := "Rejected"
+		if yes {
+			if done, err = "Approved", a.mayApprove(d, number); err != nil {
+				return err
+			}
+		}
+
+		out, err := r.ChangeDirectory(ctx, repo.DirectoryChange{Changes: []directory.Change{{Ballot: &directory.Ballot{Number: number, Yes: yes}}}})
+		if err != nil {
+			return err
+		}
+		if d, err = r.Directory(ctx); err != nil {
+			return err
+		}
+		if number > uint64(len(d.Amendments)) {
+			return errors.New("network: the Directory does not show the vote")
+		}
+		return a.printVoted(out, d.Amendments[number-1], done)
+	})
+}
+
+// mayApprove refuses a vote that comes too late, and one for what this program could not follow.
+func (a Commands) mayApprove(d repo.DirectoryInfo, number uint64) error {
+	if number == 0 || number > uint64(len(d.Amendments)) {
+		return nil // the Directory refuses it
+	}
+
+	m := d.Amendments[number-1]
+	if stage := m.Stage(uint64(a.now().UnixMilli())); stage == directory.Expired || stage == directory.Rejected {
+		return cli.Hinted("propose it again: aergo network change", fmt.Errorf("change %d: %w: it is %s", number, repo.ErrNothing, stage))
+	}
+	if _, err := d.Network.With(m.Settings...); errors.Is(err, directory.ErrUnknownSetting) {
+		return cli.Hinted("install a later version first: with this one your node would stop at the change", fmt.Errorf("change %d: %w", number, err))
+	}
+	return nil
+}
+
+func (a Commands) printVoted(out repo.DirectoryChanged, m directory.Amendment, done string) error {
+	s := shape.OfAmendment(m, a.now())
+	if a.UI.JSON {
+		return a.UI.PrintJSON(ChangeVotedJSON{DirectoryChangedJSON{out.Block, out.Height, out.Batch}, s})
+	}
+
+	next := ""
+	switch s.State {
+	case directory.Open:
+		next = fmt.Sprintf("It has %d of the %d votes that it needs. Until %s, %s can type:\n  aergo network approve %d",
+			len(s.Yes), s.Needs, s.Until.Format("2006-01-02 15:04 MST"), strings.Join(s.Missing(), ", "), s.Number)
+	case directory.Adopted, directory.Enacted:
+		if next = "It is adopted. aergo network changes says when it is in force"; s.At > 0 {
+			next = fmt.Sprintf("It is adopted for height %s of the default branch. aergo network changes says when it is in force", cli.Number(s.At))
+		}
+	case directory.Rejected, directory.Expired:
+		next = "It is " + string(s.State)
+	}
+	return a.UI.Printf("%s change %d: %s\n%s\n", done, s.Number, settingWords(m.Settings), next)
+}
+
+func settingWords(all []directory.Setting) string {
+	var texts []string
+	for _, s := range all {
+		texts = append(texts, s.String())
+	}
+	return ui.Clean(strings.Join(texts, " "))
+}
+
+func newNetworkChanges(a Commands) *cobra.Command {
+	return &cobra.Command{
+		Use: "changes", Short: "List the proposed changes of the settings, with their votes", Args: cli.Wants(0, 0),
+		RunE: func(c *cobra.Command, _ []string) error {
+			return a.withDirectory(c.Context(), func(r governed) error {
+				d, err := networkIn(c.Context(), r)
+				if err != nil {
+					return err
+				}
+				return a.printChanges(d.Amendments)
+			})
+		},
+	}
+}
+
+func (a Commands) printChanges(all []directory.Amendment) error {
+	if a.UI.JSON {
+		var err error
+		for _, m := range all {
+			err = errors.Join(err, a.UI.PrintJSON(shape.OfAmendment(m, a.now())))
+		}
+		return err
+	}
+	if len(all) == 0 {
+		return a.UI.Printf("Nobody has proposed other settings: aergo network change --help\n")
+	}
+
+	t := a.UI.Table(ui.Column{Title: "CHANGE"}, ui.Column{Title: "STATE"}, ui.Column{Title: "AT HEIGHT"}, ui.Column{Title: "NEEDS"}, ui.Column{Title: "FOR"}, ui.Column{Title: "AGAINST"}, ui.Column{Title: "SETTINGS"})
+	for _, m := range all {
+		s, at := shape.OfAmendment(m, a.now()), "-"
+		if s.At > 0 {
+			at = cli.Number(s.At)
+		}
+		t.Row(cli.Number(s.Number), string(s.State), at, strconv.Itoa(s.Needs), strings.Join(s.Yes, ","), strings.Join(s.No, ","), settingWords(m.Settings))
+	}
+	return t.Close()
+}
+
+// now returns the time by the command's clock.
+func (a Commands) now() time.Time {
+	if a.Env.Clock != nil {
+		return a.Env.Clock()
+	}
+	return time.Now()
+}

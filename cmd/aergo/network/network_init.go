@@ -1,0 +1,203 @@
+package network
+
+import (
+	"context"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"aergo/cmd/aergo/cli"
+	"aergo/cmd/aergo/ui"
+	"aergo/consensus/directory"
+	"aergo/net/peer"
+	"aergo/repo"
+	"aergo/repo/folder"
+	"aergo/repo/object"
+)
+
+// NetworkFoundedJSON is a network that has just been founded.
+type NetworkFoundedJSON struct {
+	DirectoryChangedJSON
+	Delegates []string    `json:"delegates"`
+	Trust     object.Hash `json:"trust"` // for verify-proof --delegates
+}
+
+// founding is what was typed to found a network.
+type founding struct {
+	repo.FoundRequest
+	root    string
+	tickets []string
+}
+
+func newNetworkInit(a Commands) *cobra.Command {
+	var req founding
+	var options settingOptions
+	c := &cobra.Command{
+		Use:   "init",
+		Short: "Hand the repository here over to delegates, of whom you are one",
+		Long: `Hand the repository here over to delegates, of whom you are one. This cannot be taken back. From
+then on daemons make the blocks: nothing changes here without one. The delegates can vote for other
+settings later: aergo network change.
+
+Others who are to be delegates from the beginning send you their tickets: aergo network ticket.
+Whoever comes later is elected. With others you need an address at which your own daemon will be
+reached. It serves the folder around the repository, unless --root names another.`,
+		Example: "  aergo network init\n  aergo network init --address ada.example:7846 --delegate ben,4f0c... --engine instant",
+		Args:    cli.Wants(0, 0),
+		RunE: func(c *cobra.Command, _ []string) (err error) {
+			if len(req.tickets) > 0 && len(req.Addresses) == 0 {
+				return cli.Usagef("aergo network init --address HOST:PORT", "network init: the other delegates have to reach your daemon, and --address is missing")
+			}
+			if req.Network, err = options.founding(a, c, foundSlot, 1+len(req.tickets)); err != nil {
+				return err
+			}
+			return a.foundNetwork(c.Context(), req)
+		},
+	}
+	f := c.Flags()
+	f.StringVar(&options.engine, "engine", directory.DPoS, engineHelp())
+	f.DurationVar(&options.slot, "slot", 0, "`TIME` that each block has: to make it, and for all to hear of it (default: 250ms, with instant 300ms)")
+	f.IntVar(&options.seats, "seats", 0, "let `N` delegates be elected at most (default: 7, or as many as found it)")
+	f.StringVar(&options.file, "settings", "", settingsHelp)
+	f.StringSliceVar(&req.Addresses, "address", nil, addressHelp)
+	f.StringVar(&req.root, "root", "", rootHelp)
+	f.Uint64Var(&req.Tokens, "tokens", foundTokens, "give each delegate `N` tokens, which it stakes for itself")
+	f.StringVarP(&req.Message, "message", "m", "", "`MESSAGE` of the change")
+	// Tickets have commas.
+	f.StringArrayVar(&req.tickets, "delegate", nil, "`TICKET` of another delegate; may be repeated")
+	return c
+}
+
+func (a Commands) foundNetwork(ctx context.Context, req founding) error {
+	path, err := a.Find()
+	if err != nil {
+		return err
+	}
+	store, err := folder.StoreOf(path)
+	if err != nil {
+		return err
+	}
+	if store != nil {
+		return cli.Usagef("make a copy on a disk and hand that over: aergo clone "+store.String()+" DIR", "network: a repository in an object store cannot be handed over")
+	}
+	if err := a.place(&req, filepath.Dir(path)); err != nil {
+		return err
+	}
+
+	return a.WithRepository(ctx, func(r repo.Door) error {
+		d, err := r.Directory(ctx)
+		if err != nil {
+			return err
+		}
+		owner := directory.Identity{Name: d.Owner.Name, Key: d.Owner.Key}
+		for _, i := range d.Identities {
+			if i.Name == owner.Name {
+				owner.Roles = i.Roles
+			}
+		}
+		names, err := foundersOf(owner, req.Delegates)
+		if err != nil {
+			return err
+		}
+
+		out, err := r.ChangeDirectory(ctx, req.Change(owner))
+		if err != nil {
+			return err
+		}
+		n, err := r.Network(ctx)
+		if err != nil {
+			return err
+		}
+		if a.UI.JSON {
+			return a.UI.PrintJSON(NetworkFoundedJSON{DirectoryChangedJSON{out.Block, out.Height, out.Batch}, names, n.Trust})
+		}
+		return a.printFounded(req, names, readersOnly(d, names[1:]), n.Trust)
+	})
+}
+
+// place completes the addresses of the owner and of the tickets for the repository in a folder, and finds its daemon's root.
+func (a Commands) place(req *founding, dir string) (err error) {
+	for _, text := range req.Addresses { // the name in a whole address tells the root
+		at, _ := peer.ParseAddress(text)
+		if root, named := strings.CutSuffix(dir, string(filepath.Separator)+filepath.FromSlash(at.Repository)); named && req.root == "" {
+			req.root = root
+		}
+	}
+	if req.root, err = a.daemonRoot(req.root); err != nil {
+		return err
+	}
+	name, err := filepath.Rel(req.root, dir)
+	if (err != nil || name == "." || !filepath.IsLocal(name)) && len(req.Addresses) > 0 {
+		return cli.Usagef("aergo network init --root "+filepath.Dir(dir), "network init: a daemon that serves %s does not have the repository below it", req.root)
+	}
+
+	for _, typed := range req.tickets {
+		t, err := readTicket(typed, filepath.Base(dir))
+		if err != nil {
+			return err
+		}
+		req.Delegates = append(req.Delegates, t)
+	}
+	req.Addresses, err = nodeAddresses(req.Addresses, req.root, filepath.ToSlash(name))
+	if err != nil {
+		return err
+	}
+	return checkDaemons(req.Addresses, req.Delegates)
+}
+
+// checkDaemons refuses delegates who would share a daemon's key, as two tickets from one folder do.
+func checkDaemons(own []string, others []repo.Ticket) error {
+	whose := map[peer.ID]string{}
+	for _, text := range own {
+		at, _ := peer.ParseAddress(text)
+		whose[at.Peer] = "you"
+	}
+	for _, t := range others {
+		at, _ := peer.ParseAddress(t.Address)
+		if other, taken := whose[at.Peer]; taken {
+			return cli.Usagef("each delegate has a daemon of its own: aergo network ticket --root DIR", "network init: %s and %s have the same daemon", other, t.Name)
+		}
+		whose[at.Peer] = t.Name
+	}
+	return nil
+}
+
+// foundersOf returns the names of the first delegates. New machines often have users of the same name.
+func foundersOf(owner directory.Identity, others []repo.Ticket) ([]string, error) {
+	names, keys := []string{owner.Name}, []directory.Key{owner.Key}
+	for _, t := range others {
+		if slices.Contains(keys, directory.Key(t.Key)) {
+			return nil, cli.Usagef("each delegate has a key of its own: AERGO_IDENTITY=NAME aergo network ticket", "network init: two delegates have the key %s", t.Key.Short())
+		}
+		if slices.ContainsFunc(names, func(name string) bool { return strings.EqualFold(name, t.Name) }) {
+			return nil, cli.Usagef("ask for another ticket: aergo network ticket --name NAME", "network init: two delegates are called %s", t.Name)
+		}
+		names, keys = append(names, t.Name), append(keys, t.Key)
+	}
+	return names, nil
+}
+
+// readersOnly are those of the delegates to whom nothing is granted: to make blocks is no permission to change rows.
+func readersOnly(d repo.DirectoryInfo, delegates []string) []string {
+	return slices.DeleteFunc(slices.Clone(delegates), func(name string) bool {
+		return slices.ContainsFunc(d.Grants, func(g directory.Grant) bool { return g.Subject == name && g.May > directory.Read })
+	})
+}
+
+func (a Commands) printFounded(req founding, names, readers []string, trust object.Hash) error {
+	text := fmt.Sprintf("From now on delegates run this repository: %s\n\n", ui.Clean(strings.Join(names, ", ")))
+	text += fmt.Sprintf("It changes by their blocks only, so each needs a daemon. Yours:\n  %s\n", daemonCommand(req.root, req.Addresses))
+	if len(req.Addresses) > 0 {
+		text += fmt.Sprintf("While it runs, the others make copies where they have made their tickets:\n  aergo network join %s\n", req.Addresses[0])
+	}
+	if len(readers) > 0 {
+		text += "They may read it. To let them change rows, too, when the daemons run:\n"
+	}
+	for _, name := range readers {
+		text += fmt.Sprintf("  aergo directory grant %s write\n", ui.Clean(name))
+	}
+	return a.UI.Printf("%sWho is there, and what is final:\n  aergo network status\n%s", text, trustWords(trust))
+}

@@ -1,0 +1,166 @@
+package network
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"aergo/cmd/aergo/cli"
+	"aergo/consensus/directory"
+	"aergo/net/daemon"
+	"aergo/net/peer"
+	"aergo/repo"
+	"aergo/repo/object"
+)
+
+func newNetworkJoin(a Commands) *cobra.Command {
+	var snapshot bool
+	c := &cobra.Command{
+		Use:   "join REPOSITORY [DIR]",
+		Short: "Make a node's copy of a repository that delegates run",
+		Long: `Make a node's copy of a repository that delegates run: the same branches and the same Directory,
+where a clone would have its own. It follows what the delegates agree on as soon as a daemon
+serves it, and makes blocks itself if you are elected. To work on the repository, clone it.
+
+Every block is executed again. With --snapshot only the newest one of each branch is, from states
+that the delegates' blocks prove; of the history there are headers.`,
+		Example: "  aergo network join aergo://12D3KooW...@ada.example:7846/stock\n  aergo network join /srv/ada/stock ben/stock --snapshot",
+		Args:    cli.Wants(1, 2),
+		RunE: func(c *cobra.Command, args []string) error {
+			dir := filepath.Base(strings.TrimSuffix(strings.TrimSuffix(args[0], "/"), "/"+cli.RepositoryFolder))
+			if len(args) == 2 {
+				dir = args[1]
+			}
+			depth := uint64(0)
+			if snapshot {
+				depth = 1
+			}
+			return a.joinNetwork(c.Context(), args[0], dir, depth)
+		},
+	}
+	c.Flags().BoolVar(&snapshot, "snapshot", false, "begin with the newest states, proved by the delegates' blocks")
+	return c
+}
+
+func (a Commands) joinNetwork(ctx context.Context, typed, dir string, depth uint64) error {
+	from, err := a.Address(typed)
+	if err != nil {
+		return err
+	}
+	var made repo.Cloned
+	var self member
+	var trust object.Hash
+	path, err := a.InNewRepository(ctx, dir, func(path string, opts repo.Options) error {
+		r, out, err := repo.Replicate(ctx, cli.OpenFolder(path), opts, from, depth)
+		if errors.Is(err, directory.ErrNoNetwork) {
+			err = cli.Hinted("clone it instead: aergo clone REPOSITORY; or its owner hands it over to delegates: aergo network init", err)
+		}
+		if err != nil {
+			return err
+		}
+		defer r.Close()
+		made = out
+		n, err := r.Network(ctx)
+		if err != nil {
+			return err
+		}
+		trust = n.Trust
+		d, err := r.Directory(ctx)
+		if err != nil {
+			return err
+		}
+		private, err := opts.Keys.Load(ctx, opts.Identity)
+		if err == nil {
+			self = memberOf(d, opts.Identity, private.Public())
+		}
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	if a.UI.JSON {
+		return a.UI.PrintJSON(cli.ClonedShape(path, made))
+	}
+	if err := a.UI.Printf("Joined with %s in %s, %s at block %s\n\n", cli.Count(uint64(len(made.Branches)), "branch", "branches"), path, made.Branch, made.Head.Short()); err != nil {
+		return err
+	}
+	if err := a.printJoined(path, self); err != nil {
+		return err
+	}
+	if !self.stands {
+		err = a.UI.Printf("To be elected, stand for it, and have others stake for you:\n  aergo directory candidate\n  aergo directory vote %s\n", self.name)
+	}
+	return errors.Join(err, a.UI.Printf("%s", trustWords(trust)))
+}
+
+// member is who joins a network, as its Directory has it.
+type member struct {
+	name      string
+	key       directory.Key
+	known     bool     // by this key
+	addresses []string // of the daemon
+	stands    bool     // for election
+}
+
+func memberOf(d repo.DirectoryInfo, name string, k directory.Key) member {
+	m := member{name: name, key: k}
+	for _, i := range d.Identities {
+		if i.Key != k {
+			continue
+		}
+		m.name, m.known = i.Name, true
+		m.addresses, m.stands = i.Addresses, slices.ContainsFunc(d.Candidates, func(c directory.Candidate) bool { return c.Name == i.Name && !c.Resigned })
+	}
+	return m
+}
+
+// printJoined says what is left to do until the daemon runs.
+func (a Commands) printJoined(path string, self member) error {
+	for _, text := range self.addresses {
+		if at, err := peer.ParseAddress(text); err == nil && at.Peer != "" {
+			return a.printDelegate(filepath.Dir(path), at, self.addresses)
+		}
+	}
+
+	root := filepath.Dir(filepath.Dir(path))
+	id, err := daemon.IdentityOf(root)
+	if err != nil {
+		return err
+	}
+	stranger := "" // what makes somebody known, who may then read
+	if !self.known {
+		stranger = fmt.Sprintf(" --key %x --grant read", self.key)
+	}
+	return a.UI.Printf(`An administrator lets your daemon in, at the HOST:PORT where others reach it:
+  aergo directory add %[2]s --server --address aergo://%[3]s@HOST:PORT/%[4]s%[5]s
+Start it, and it follows the delegates:
+  aergo daemon --root %[1]s --listen HOST:PORT --public
+`, root, self.name, id, filepath.Base(filepath.Dir(path)), stranger)
+}
+
+// printDelegate says how a delegate starts its daemon, or why the others would not find its copy in a folder.
+func (a Commands) printDelegate(dir string, at peer.Address, addresses []string) error {
+	name := filepath.FromSlash(cmp.Or(at.Repository, filepath.Base(dir)))
+	root, named := strings.CutSuffix(dir, string(filepath.Separator)+name)
+	if named {
+		id, err := daemon.IdentityOf(root)
+		if err != nil {
+			return err
+		}
+		if id == at.Peer {
+			return a.UI.Printf("The Directory has your daemon at %s. Start it:\n  %s\n", at.HostPort, daemonCommand(root, addresses))
+		}
+	}
+
+	return a.UI.Printf(`The others would not find this copy: they look for it by the key of the daemon in your ticket. With ROOT for the
+folder where you have made that, move it, and start the daemon there:
+  mv %s %s
+  %s
+`, dir, filepath.Join("ROOT", name), daemonCommand("ROOT", addresses))
+}

@@ -1,0 +1,301 @@
+package network
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net/netip"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"aergo/cmd/aergo/cli"
+	"aergo/cmd/aergo/ui"
+	"aergo/consensus/directory"
+	"aergo/net/daemon"
+	"aergo/net/daemon/setting"
+	"aergo/net/peer"
+	"aergo/repo"
+	"aergo/repo/object"
+)
+
+// TicketJSON is what a newcomer sends to an administrator.
+type TicketJSON struct {
+	Ticket string `json:"ticket"`
+}
+
+const (
+	addressHelp = "`HOST:PORT` at which others reach your daemon, or aergo://PEER@HOST:PORT/NAME; may be repeated"
+	rootHelp    = "`DIR` that your daemon is going to serve, where its key is kept"
+)
+
+func newNetworkTicket(a Commands) *cobra.Command {
+	var addresses []string
+	var root, name string
+	c := &cobra.Command{
+		Use:   "ticket",
+		Short: "Print the line that makes you a delegate: your key and your daemon's addresses",
+		Long: `Print the line with which the owner of a repository makes you a delegate from the beginning, or an
+administrator admits your daemon later, or puts you in the place of a delegate whose key is lost.
+Nothing in it is secret.
+
+The machine needs nothing yet. Your key and that of your daemon are made if there are none. The
+daemon's is kept in the folder that it is going to serve: --root, or else the one that you are in.
+Join the network there.`,
+		Example: "  aergo network ticket --address ben.example:7846\n  aergo network ticket --address 10.0.0.2:7846 --root /srv/aergo --name ben",
+		Args:    cli.Wants(0, 0),
+		RunE: func(c *cobra.Command, _ []string) error {
+			return a.ticket(c.Context(), name, root, addresses)
+		},
+	}
+	f := c.Flags()
+	f.StringSliceVar(&addresses, "address", nil, addressHelp)
+	f.StringVar(&root, "root", "", rootHelp)
+	f.StringVar(&name, "name", "", "`NAME` that you are to have in the network (default: that of your identity)")
+	_ = c.MarkFlagRequired("address")
+	return c
+}
+
+func (a Commands) ticket(ctx context.Context, name, root string, typed []string) error {
+	if name != "" {
+		if err := directory.CheckIdentity(name); err != nil {
+			return err
+		}
+	}
+	root, err := a.daemonRoot(root)
+	if err != nil {
+		return err
+	}
+	addresses, err := nodeAddresses(typed, root, "")
+	if err != nil {
+		return err
+	}
+	own, private, err := a.ownIdentity(ctx, "")
+	if err != nil {
+		return err
+	}
+
+	t := repo.NewTicket(object.Hash{}, cmp.Or(name, own), private, addresses[0])
+	t.More = addresses[1:]
+	if a.UI.JSON {
+		return a.UI.PrintJSON(TicketJSON{t.String()})
+	}
+	return a.UI.Printf("%s\n", t)
+}
+
+// daemonRoot returns the folder that this machine's daemon serves: the one that was typed, or that its settings name, or else
+// the one around the repository here, or the working folder.
+func (a Commands) daemonRoot(typed string) (string, error) {
+	if typed != "" {
+		return a.Path(typed)
+	}
+	settings, all, err := a.daemonSettings("", nil)
+	if err != nil {
+		return "", err
+	}
+
+	stated := slices.ContainsFunc(all, func(s setting.Setting) bool { return s.Name == "root" && s.From != "default" })
+	if path, err := a.Find(); err == nil && !stated {
+		return filepath.Dir(filepath.Dir(path)), nil
+	}
+	return settings.Root, nil
+}
+
+// nodeAddresses returns the addresses by which others find a repository at the daemon of a root. A whole address stays as it
+// is; HOST:PORT gets the daemon's key, which is made if there is none, and the name, which may be empty.
+func nodeAddresses(typed []string, root, name string) ([]string, error) {
+	var all []peer.Address
+	for _, text := range typed {
+		whole := strings.HasPrefix(text, peer.Scheme)
+		at, err := peer.ParseAddress(peer.Scheme + strings.TrimPrefix(text, peer.Scheme))
+		switch ip, _ := netip.ParseAddrPort(at.HostPort); {
+		case whole && err != nil:
+			return nil, err
+		case whole && (at.Peer == "" || at.HostPort == "" || at.Repository == ""):
+			return nil, cli.Usagef("aergo daemon --root DIR --show-peer prints PEER; or give HOST:PORT alone", "%s: want aergo://PEER@HOST:PORT/NAME, all of it", text)
+		case err != nil, at.HostPort == "", strings.HasSuffix(at.HostPort, ":0"), ip.Addr().IsUnspecified():
+			return nil, cli.Usagef("name this machine as the others reach it, such as ben.example:7846", "%q is no HOST:PORT that others can reach", text)
+		}
+		all = append(all, at)
+	}
+
+	var out []string
+	for _, at := range all {
+		if at.Peer == "" {
+			err := os.MkdirAll(root, 0o777)
+			if err == nil {
+				at.Peer, err = daemon.IdentityOf(root)
+			}
+			if err != nil {
+				return nil, err
+			}
+		}
+		at.Repository = cmp.Or(at.Repository, name)
+		out = append(out, at.String())
+	}
+	return out, nil
+}
+
+// readTicket reads a ticket. Its addresses get the name of a repository unless they have one: the one that aergo network join
+// gives its copy.
+func readTicket(typed, name string) (repo.Ticket, error) {
+	t, err := repo.ParseTicket(typed)
+	if err != nil {
+		return t, err
+	}
+
+	all := t.Addresses()
+	for i, text := range all {
+		at, err := peer.ParseAddress(text)
+		if err != nil || at.Peer == "" || at.HostPort == "" {
+			return t, fmt.Errorf("%w: %.300q is no address of a daemon", repo.ErrBadTicket, text)
+		}
+		at.Repository = cmp.Or(at.Repository, name)
+		all[i] = at.String()
+	}
+	t.Address, t.More = all[0], all[1:]
+	return t, nil
+}
+
+// daemonCommand returns the command that starts the daemon of a root for its addresses.
+func daemonCommand(root string, addresses []string) string {
+	var listen []string
+	public := ""
+	for _, text := range addresses {
+		at, err := peer.ParseAddress(text)
+		if err != nil || at.HostPort == "" {
+			continue
+		}
+
+		// The name of a machine may be that of a router in front of it, so the daemon listens on all that it has.
+		ip, _ := netip.ParseAddrPort(at.HostPort)
+		port := at.HostPort[strings.LastIndex(at.HostPort, ":"):]
+		switch {
+		case ip.Addr().IsLoopback():
+		case strings.HasPrefix(at.HostPort, "localhost:"):
+			at.HostPort = "127.0.0.1" + port
+		case ip.Addr().Is6():
+			at.HostPort, public = "[::]"+port, " --public"
+		default:
+			at.HostPort, public = "0.0.0.0"+port, " --public"
+		}
+		if option := " --listen " + at.HostPort; !slices.Contains(listen, option) {
+			listen = append(listen, option)
+		}
+	}
+	return "aergo daemon --root " + root + strings.Join(listen, "") + public
+}
+
+func newNetworkAdmit(a Commands) *cobra.Command {
+	var message string
+	c := &cobra.Command{
+		Use:   "admit TICKET",
+		Short: "Let a newcomer's daemon into the network, and let him read",
+		Long: `Let the daemon of a ticket into a network that runs already, and let its owner read the
+repository. It follows the delegates, and makes blocks only if he is elected. This takes an
+administrator.`,
+		Example: "  aergo network admit cyd,4f0c...",
+		Args:    cli.Wants(1, 1),
+		RunE: func(c *cobra.Command, args []string) error {
+			return a.withDirectory(c.Context(), func(r governed) error { return a.admit(c.Context(), r, args[0], message) })
+		},
+	}
+	c.Flags().StringVarP(&message, "message", "m", "", "`MESSAGE` of the change")
+	return c
+}
+
+func (a Commands) admit(ctx context.Context, r governed, ticket, message string) error {
+	d, err := networkIn(ctx, r)
+	if err != nil {
+		return err
+	}
+	from := otherNode(d, "")
+	t, err := readTicket(ticket, filepath.Base(from.Repository))
+	if err != nil {
+		return err
+	}
+
+	who := directory.Identity{Name: t.Name, Key: t.Key}
+	if i := slices.IndexFunc(d.Identities, func(i directory.Identity) bool { return i.Name == t.Name }); i >= 0 {
+		if who = d.Identities[i]; who.Key != t.Key {
+			hint := "ask for another ticket: aergo network ticket --name NAME; for a lost key: aergo network replace"
+			return cli.Hinted(hint, fmt.Errorf("identity %s: %w: it has another key", t.Name, directory.ErrNameTaken))
+		}
+	}
+	who.Kind, who.Addresses = directory.Server, t.Addresses()
+
+	changes := []directory.Change{{Add: &who}}
+	if !slices.ContainsFunc(d.Grants, func(g directory.Grant) bool { return g.Subject == t.Name }) {
+		changes = append(changes, directory.Change{Grant: &directory.Grant{Subject: t.Name, Pattern: "*", May: directory.Read}})
+	}
+	return a.letIn(ctx, r, repo.DirectoryChange{Changes: changes, Message: message}, "Admitted "+t.Name, from)
+}
+
+// letIn makes a change for a new machine, and says how that joins by another node.
+func (a Commands) letIn(ctx context.Context, r governed, req repo.DirectoryChange, done string, from peer.Address) error {
+	if err := a.changeDirectoryOf(ctx, r, req, done); err != nil || a.UI.JSON {
+		return err
+	}
+	return a.UI.Printf("The new machine makes a copy where it has made its ticket:\n  aergo network join %s\n", ui.Clean(from.String()))
+}
+
+func newNetworkReplace(a Commands) *cobra.Command {
+	var ticket, message string
+	c := &cobra.Command{
+		Use:   "replace NAME --by TICKET",
+		Short: "Give a delegate whose key or disk is lost a new key and address",
+		Long: `Give a delegate whose key or disk is lost the key and the addresses of a ticket, which the new
+machine prints: aergo network ticket. The name keeps its rights, its tokens and the votes for it,
+and the old key stops counting at once. The new one gets the seat at the next election.
+
+It takes an administrator, and enough other delegates to make a block final.`,
+		Example: "  aergo network replace dee --by dee,4f0c...",
+		Args:    cli.Wants(1, 1),
+		RunE: func(c *cobra.Command, args []string) error {
+			return a.withDirectory(c.Context(), func(r governed) error { return a.replace(c.Context(), r, args[0], ticket, message) })
+		},
+	}
+	c.Flags().StringVar(&ticket, "by", "", "`TICKET` of the new machine")
+	c.Flags().StringVarP(&message, "message", "m", "", "`MESSAGE` of the change")
+	_ = c.MarkFlagRequired("by")
+	return c
+}
+
+func (a Commands) replace(ctx context.Context, r governed, name, ticket, message string) error {
+	d, err := networkIn(ctx, r)
+	if err != nil {
+		return err
+	}
+	i := slices.IndexFunc(d.Candidates, func(c directory.Candidate) bool { return c.Name == name })
+	if i < 0 {
+		return cli.Hinted("aergo network status lists the delegates", fmt.Errorf("candidate %q: %w", name, directory.ErrUnknown))
+	}
+
+	from := otherNode(d, name)
+	t, err := readTicket(ticket, filepath.Base(from.Repository))
+	if err != nil {
+		return err
+	}
+	return a.letIn(ctx, r, repo.DirectoryChange{Message: message, Changes: []directory.Change{
+		{Replace: &directory.Identity{Name: name, Key: t.Key, Addresses: t.Addresses()}},
+		{Candidate: &directory.Candidate{Name: name, Anchor: t.Anchor, Resigned: d.Candidates[i].Resigned}},
+	}}, fmt.Sprintf("%s has the key %s", name, t.Key.Short()), from)
+}
+
+// otherNode returns the address of a candidate other than one.
+func otherNode(d repo.DirectoryInfo, than string) peer.Address {
+	for _, i := range d.Identities {
+		if i.Name == than || !slices.ContainsFunc(d.Candidates, func(c directory.Candidate) bool { return c.Name == i.Name && !c.Resigned }) {
+			continue
+		}
+		for _, text := range i.Addresses {
+			if at, err := peer.ParseAddress(text); err == nil && at.Repository != "" {
+				return at
+			}
+		}
+	}
+	return peer.Address{HostPort: "HOST:PORT", Repository: "NAME"}
+}

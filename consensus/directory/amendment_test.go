@@ -1,0 +1,136 @@
+package directory
+
+import (
+	"errors"
+	"slices"
+	"strings"
+	"testing"
+
+	"aergo/internal/test/must"
+)
+
+// voting is a network whose delegates are ada and hal, at height 9, with an amendment that ada has proposed until 5000.
+func voting(t *testing.T) *Directory {
+	t.Helper()
+	d := networked()
+	d.Height, d.candidates["hal"].Resigned = 9, false
+	must.Do(t, d.check())
+	d.amendments = []Amendment{{Number: 1, By: "ada", Settings: []Setting{{SettingSeats, "5"}}, Until: 5000, Voters: []string{"ada", "hal"}, Yes: []string{"ada"}}}
+	return d
+}
+
+func TestStages(t *testing.T) {
+	voters := []string{"a", "b", "c", "d"}
+	for want, a := range map[Stage]Amendment{
+		Open:     {Until: 10, Yes: voters[:2], No: voters[3:]},
+		Expired:  {Until: 9, Yes: voters[:2]},
+		Rejected: {Until: 10, No: voters[:2]},
+		Adopted:  {Until: 9, Yes: voters[:3], No: voters[3:]},
+		Enacted:  {Yes: voters, Enacted: 1},
+	} {
+		if a.Voters = voters; a.Stage(10) != want {
+			t.Errorf("%+v is %s, want %s", a, a.Stage(10), want)
+		}
+	}
+}
+
+func TestAmendmentRules(t *testing.T) {
+	both := []string{"ada", "hal"}
+	adopt := func(v *View) { v.amendments[0].Yes = both }
+	enact := func(v *View) { v.amendments[0].Enacted, v.network.Amended, v.network.Seats = 10, 10, 5 }
+	propose := func(by string, until uint64, voters ...string) func(*View) {
+		return func(v *View) {
+			v.amendments = append(v.amendments, Amendment{Number: 2, By: by, Until: until, Voters: voters})
+		}
+	}
+
+	for _, test := range []struct {
+		name, says    string // says nothing if the block is valid
+		at            uint64
+		before, after func(v *View)
+	}{
+		{"a yes in time", "", 5000, nil, adopt},
+		{"a late yes", "after its time", 5001, nil, adopt},
+		{"a late no", "", 5001, adopt, func(v *View) { v.amendments[0].Yes, v.amendments[0].No = both[:1], both[1:] }},
+		{"a no is taken back", "has voted no", 1, func(v *View) { v.amendments[0].No = both[1:] }, func(v *View) { adopt(v); v.amendments[0].No = nil }},
+		{"a vote is removed", "has voted yes", 1, nil, func(v *View) { v.amendments[0].Yes = nil }},
+		{"other settings", "stays as it was", 1, nil, func(v *View) { v.amendments[0].Settings = []Setting{{SettingSeats, "6"}} }},
+		{"more time", "stays as it was", 1, nil, func(v *View) { v.amendments[0].Until++ }},
+		{"it is forgotten", "forgotten", 1, nil, func(v *View) { v.amendments = nil }},
+
+		{"a proposal", "", 1, nil, propose("hal", 1, both...)},
+		{"of a client", "neither a delegate", 1, nil, propose("gus", 1, both...)},
+		{"with chosen voters", "not the delegates", 1, nil, propose("hal", 1, "hal")},
+		{"for the past", "over already", 2, nil, propose("hal", 1, both...)},
+
+		{"an enactment", "", 9000, adopt, enact},
+		{"without the votes", "not adopted", 1, nil, enact},
+		{"with the last vote", "vote of hal changes", 1, nil, func(v *View) { adopt(v); enact(v) }},
+		{"of more than was adopted", "others than it says", 1, adopt, func(v *View) { enact(v); v.network.SlotMillis++ }},
+		{"at another height", "height of the block", 1, adopt, func(v *View) { enact(v); v.amendments[0].Enacted = 9 }},
+		{"without a candidate", "nobody can be elected", 1, adopt, func(v *View) { enact(v); v.votes = nil }},
+	} {
+		d := voting(t)
+		if test.before != nil {
+			test.before(&d.View)
+		}
+		after, network := d.View, *d.network
+		after.amendments, after.network = slices.Clone(d.amendments), &network
+		test.after(&after)
+
+		err := d.CheckAmendments(KeepsNames, test.at, &after)
+		if test.says == "" && err != nil || test.says != "" && (!errors.Is(err, ErrInvalid) || !strings.Contains(err.Error(), test.says)) {
+			t.Errorf("%s: %v", test.name, err)
+		}
+	}
+}
+
+func TestAmendmentsTakeAnEdition(t *testing.T) {
+	d := voting(t)
+	if err := d.CheckAmendments(1, 1, &d.View); !errors.Is(err, ErrInvalid) {
+		t.Errorf("a block of edition 1: %v", err)
+	}
+	for _, c := range []Change{{Propose: &Amendment{}}, {Ballot: &Ballot{}}, {Found: &Founding{Network: Network{Engine: Instant}}}} {
+		if err := d.Allows(1, c); !errors.Is(err, ErrEdition) {
+			t.Errorf("%+v: %v", c, err)
+		}
+	}
+}
+
+func TestAmendmentBounds(t *testing.T) {
+	d := voting(t)
+	propose := func(settings ...Setting) error {
+		_, err := d.Specs(Change{Propose: &Amendment{By: "ada", Settings: settings}})
+		return err
+	}
+	var many []Setting
+	for i := range maxSettings + 1 {
+		many = append(many, Setting{Name: strings.Repeat("x", maxSettingBytes-i)})
+	}
+
+	must.Do(t, propose(many[:maxSettings]...))
+	for _, settings := range [][]Setting{nil, many, {many[0], many[0]}, {{Name: many[0].Name + "x"}}, {{"x", "\x1b[2J"}}} {
+		if err := propose(settings...); !errors.Is(err, ErrBadChange) {
+			t.Errorf("%q: %v", settings, err)
+		}
+	}
+	d.amendments = make([]Amendment, maxAmendments)
+	if err := propose(many[0]); !errors.Is(err, ErrBadChange) {
+		t.Errorf("one too many: %v", err)
+	}
+}
+
+func TestWith(t *testing.T) {
+	n := *voting(t).Network()
+	if same, err := n.With(n.Settings()...); err != nil || same != n {
+		t.Errorf("with its own settings: %+v, %v", same, err)
+	}
+	for s, want := range map[Setting]error{
+		{SettingSeats, "65"}: ErrBadChange, {SettingSeats, "-1"}: ErrBadChange, {SettingSlot, "19"}: ErrBadChange, {SettingTerm, "1048577"}: ErrBadChange,
+		{SettingTolerance, "1000"}: ErrBadChange, {SettingEngine, "paxos"}: ErrUnknownSetting, {"founded", "1"}: ErrUnknownSetting,
+	} {
+		if _, err := n.With(s); !errors.Is(err, want) {
+			t.Errorf("%s: %v", s, err)
+		}
+	}
+}

@@ -1,0 +1,258 @@
+package replica
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"aergo/consensus/directory"
+	"aergo/consensus/directorytree"
+	"aergo/contract/templates"
+	"aergo/internal/test/must"
+	"aergo/internal/test/repotest"
+	"aergo/repo"
+	"aergo/repo/charter"
+)
+
+// commit commits what fn makes pending as d0, in the turn of a member.
+func (m *member) commit(fn func(r *repo.Repo) error) error {
+	ctx := m.w.t.Context()
+	opts := m.options()
+	opts.Identity = "d0"
+	by, err := m.repo.As(ctx, opts)
+	must.Do(m.w.t, err)
+
+	return m.node.Do(ctx, by, func(r *repo.Repo) error {
+		if err := fn(r); err != nil {
+			return err
+		}
+		_, err := r.Commit(ctx, repo.CommitRequest{Message: "Govern"})
+		return err
+	})
+}
+
+// setGovernor sets the contract council in d0's turn.
+func (w *world) setGovernor(source string) {
+	w.t.Helper()
+	must.Do(w.t, w.member("d0").commit(func(r *repo.Repo) error {
+		_, err := r.SetContract(w.t.Context(), "council", []byte(source))
+		return err
+	}))
+}
+
+// chair calls a function of the contract council in the turn of a member.
+func (m *member) chair(function string, words ...string) error {
+	return m.commit(func(r *repo.Repo) error {
+		req := repo.CallRequest{Words: words}
+		req.Contract, req.Function = "council", function
+		_, err := r.Call(m.w.t.Context(), req)
+		return err
+	})
+}
+
+// newCouncil starts a network of three delegates that the template council governs.
+func newCouncil(t *testing.T, engine string) *world {
+	t.Helper()
+	w := newGoverned(t, engine, 3)
+	source, _ := templates.Source("council", "council")
+	must.Become(t, "the founder has a seat", w.member("d0").node.Seated)
+	w.setGovernor(source)
+	w.amend("governor=council")
+	return w
+}
+
+// head returns the height of the member's final master, and who has made that block.
+func (m *member) head() (height uint64, producer string) {
+	b, err := m.repo.Resolve(m.w.t.Context(), "master")
+	must.Do(m.w.t, err)
+	l, err := m.repo.Inside().Ledger(m.w.t.Context())
+	must.Do(m.w.t, err)
+	block, err := l.Block(m.w.t.Context(), b.ID)
+	must.Do(m.w.t, err)
+	return block.Height, block.Producer.Name
+}
+
+func (m *member) notices() string {
+	n, err := m.repo.Network(m.w.t.Context())
+	must.Do(m.w.t, err)
+	return strings.Join(n.Notices, "\n")
+}
+
+// TestGovernorNamesProducers has the contract give heights to delegates, with each engine in which they take turns.
+func TestGovernorNamesProducers(t *testing.T) {
+	for _, engine := range directory.Engines() {
+		if (directory.Network{Engine: engine}).HasLeader() {
+			continue
+		}
+		t.Run(engine, func(t *testing.T) {
+			inOwnTime(t, func(t *testing.T) {
+				w := newCouncil(t, engine)
+				first, turns := w.member("d0"), []string{"d2", "d2", "d1"}
+				height, _ := first.head()
+				for i, name := range turns {
+					must.Do(t, first.chair("assign", fmt.Sprint(int(height)+len(turns)+1+i), name))
+				}
+
+				if err := first.chair("prefer", "d0", "1"); !errors.Is(err, charter.ErrDenied) {
+					t.Errorf("in the turn of another: %v", err)
+				}
+				first.refusedByAll()
+				must.Do(t, first.node.Do(t.Context(), first.repo, func(r *repo.Repo) error { // the rest goes on
+					_, err := r.CreateTag(t.Context(), "meanwhile", "master", "")
+					return err
+				}))
+
+				for i, want := range turns {
+					first.submit(fmt.Sprint("row ", i))
+					w.agree(2 + i)
+					if _, got := first.head(); got != want {
+						t.Errorf("%s has made block %d, want %s", got, i, want)
+					}
+				}
+			})
+		})
+	}
+}
+
+// refusedByAll makes a block of master that the member may not make, and checks that no node takes it.
+func (m *member) refusedByAll() {
+	t, machine := m.w.t, m.node.opts.Repo
+	before, err := machine.Tree(t.Context())
+	must.Do(t, err)
+	own, err := machine.Sandbox(t.Context(), before)
+	must.Do(t, err)
+
+	next := before
+	_, err = own.Execute(t.Context(), m.repo, func(r *repo.Repo) error {
+		repotest.Put(t, r, "against the contract", "n", 1)
+		b, err := r.Inside().Refs.Branch(t.Context(), "master")
+		change := directorytree.Change{}
+		change.Branches = append(change.Branches, b)
+		next = before.With(change)
+		return err
+	})
+	must.Do(t, err)
+
+	for _, name := range m.w.names {
+		other := m.w.member(name).node.opts.Repo
+		must.Become(t, name+" has the parent", func() bool {
+			tree, err := other.Tree(t.Context())
+			return err == nil && tree.Hash() == before.Hash()
+		})
+		sandbox, err := other.Sandbox(t.Context(), before)
+		must.Do(t, err)
+		err = sandbox.ProcessProposal(t.Context(), next, m.key.Public(), repo.AsRemote(m.repo).Objects())
+		if !errors.Is(err, directorytree.ErrInvalid) || !errors.Is(err, charter.ErrDenied) {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
+}
+
+// TestGovernorBars takes the founder's seat, with every engine. He stays out when the settings change.
+func TestGovernorBars(t *testing.T) {
+	for _, engine := range directory.Engines() {
+		t.Run(engine, func(t *testing.T) {
+			inOwnTime(t, func(t *testing.T) {
+				w := newCouncil(t, engine)
+				barred := w.member("d0")
+				must.Do(t, barred.chair("bar", "d0", "true"))
+				must.Become(t, "he loses his seat", func() bool { return !barred.node.Seated() })
+
+				w.amend("seats=4")
+				barred.submit("by the others")
+				w.agree(2)
+				if _, producer := barred.head(); producer == "d0" || slices.Contains(barred.proves().Last.Keys, barred.key.Public()) {
+					t.Errorf("%s has made the block, or d0 has a seat", producer)
+				}
+			})
+		})
+	}
+}
+
+// TestGovernorOrders has the contract put the later of two waiting submissions first.
+func TestGovernorOrders(t *testing.T) {
+	inOwnTime(t, func(t *testing.T) {
+		w := newCouncil(t, directory.Solo)
+		leader, other := w.member("d0"), w.member("d1")
+		must.Do(t, leader.chair("prefer", "d2", "5"))
+
+		leader.stop()
+		for n, author := range []string{"d1", "d2"} {
+			_, err := other.repo.SubmitLines(t.Context(), strings.NewReader(repotest.PutLine(author, n)), repo.SubmitRequest{As: author, Branch: "master"})
+			must.Do(t, err)
+		}
+		leader.start()
+		w.agree(3)
+
+		l, err := leader.repo.Inside().Ledger(t.Context())
+		must.Do(t, err)
+		b, err := leader.repo.Resolve(t.Context(), "master")
+		must.Do(t, err)
+		block, err := l.Block(t.Context(), b.ID)
+		must.Do(t, err)
+		body, err := l.Body(t.Context(), block)
+		must.Do(t, err)
+
+		var authors []string
+		for _, e := range body.Entries {
+			batch, err := l.Batch(t.Context(), e.Batch)
+			must.Do(t, err)
+			authors = append(authors, batch.Author.Name)
+		}
+		if !slices.Equal(authors, []string{"d2", "d1"}) {
+			t.Errorf("the block has the batches of %v", authors)
+		}
+	})
+}
+
+// TestGovernorHoldsAChange lets the contract keep a setting, until the delegates vote the contract out.
+func TestGovernorHoldsAChange(t *testing.T) {
+	inOwnTime(t, func(t *testing.T) {
+		w := newCouncil(t, directory.Solo)
+		first := w.member("d0")
+		must.Do(t, first.chair("freeze", "seats", "true"))
+		must.Do(t, first.chair("freeze", "governor", "true"))
+
+		held := w.propose(0, "seats=5")
+		w.adopt(held)
+		first.submit("it goes on")
+		w.agree(2)
+		if got := first.notices(); first.directory().Network.Seats != 3 || !strings.Contains(got, "does not allow seats=5") {
+			t.Fatalf("notices: %s", got)
+		}
+
+		w.adopt(w.propose(0, "governor="))
+		w.awaitEpoch(held)
+	})
+}
+
+// TestGovernorWithoutAnswer goes through the ways to give none. Rows become final all the same, and the notices say why.
+func TestGovernorWithoutAnswer(t *testing.T) {
+	const sits, produces = "CREATE FUNCTION may_sit(who TEXT) RETURNS BOOLEAN AS ", "CREATE FUNCTION may_produce(who TEXT, h INTEGER) RETURNS BOOLEAN AS "
+	inOwnTime(t, func(t *testing.T) {
+		w := newGoverned(t, directory.Instant, 3)
+		w.amend("governor=council")
+
+		for i, test := range []struct{ source, want string }{
+			{"", "has no such contract"},
+			{"CREATE FUNCTION other() RETURNS INTEGER AS RETURN 1; END;", "has none of the functions"},
+			{produces + "REQUIRE h < 0 ELSE 'not today'; RETURN true; END;", "not today"},
+			{sits + "LET l = [0, 1, 2, 3, 4, 5, 6, 7, 8, 9]; FOR a IN l LOOP FOR b IN l LOOP FOR c IN l LOOP FOR d IN l LOOP FOR e IN l LOOP LET n = e; " + strings.Repeat("END LOOP; ", 5) + "RETURN true; END;", "steps"},
+			{sits + "RETURN who = 'a stranger'; END;", "may_sit names nobody who can"},
+			{produces + "RETURN false; END;", "may_produce names nobody who can"},
+			{produces + "RETURN NULL; END;", "neither true nor false"},
+			{"CREATE FUNCTION priority() RETURNS INTEGER AS RETURN 1; END;", "priority: "},
+		} {
+			if test.source != "" {
+				w.setGovernor(test.source)
+			}
+			w.member("d1").submit(fmt.Sprint("row ", i))
+			w.agree(2 + i)
+			if got := w.member("d2").notices(); !strings.Contains(got, "council gives no answer") || !strings.Contains(got, test.want) {
+				t.Errorf("%s\nnotices: %s", test.source, got)
+			}
+		}
+	})
+}
