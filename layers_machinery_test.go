@@ -38,7 +38,7 @@ func testRooms() []room {
 		{path: "internal/test/programs", below: []string{"contract/engine"}, tests: []string{"contract/script"}},
 		{path: "internal/test/trees", below: []string{"internal/test/random", "repo", "repo/state/key"}},
 		{path: "internal/test/chains", below: []string{"consensus/lightclient", "consensus/directorytree", "consensus", "repo/key", "repo/object"}},
-		{path: "internal/test/simulator", below: []string{"consensus/instant", "consensus", "consensus/dpos", "consensus/hashchain", "repo/key", "repo/object"}, tests: []string{"consensus/solo"}},
+		{path: "internal/test/simulator", below: []string{"consensus/instant", "consensus/raft", "consensus", "consensus/dpos", "consensus/hashchain", "repo/key", "repo/object"}, tests: []string{"consensus/solo"}},
 		{path: "internal/test/conformance", below: []string{"consensus", "repo/key", "repo/object"}},
 		{path: "internal/test/dttbench", below: []string{"dtt", "dtt/optimistic", "internal/test/workload"}},
 		{path: "internal/test/workload", below: []string{"dtt"}, outside: []string{zstd}},

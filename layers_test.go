@@ -576,7 +576,7 @@ func house() []room {
 		{path: "branch/dispute", below: []string{"contract", "repo/state", "repo/state/key", "repo/object"}},
 		{path: "repo/erasure", below: []string{"consensus/directory", "repo/object"}},
 		{path: "consensus/epoch", below: []string{"consensus/engines", "consensus/directory", "consensus", "repo/key", "repo/object"}},
-		{path: "consensus/engines", below: []string{"consensus/instant", "repo/key", "consensus/directory", "consensus/dpos", "consensus/solo", "consensus"}},
+		{path: "consensus/engines", below: []string{"consensus/raft", "consensus/instant", "repo/key", "consensus/directory", "consensus/dpos", "consensus/solo", "consensus"}},
 		{
 			path: "consensus/lightclient",
 			below: []string{
@@ -643,6 +643,7 @@ func house() []room {
 		{path: "dtt", below: []string{"repo/object"}},
 		{path: "consensus/directorytree", below: []string{"repo/ref", "repo/object"}},
 		{path: "consensus/instant", below: []string{"consensus", "repo/key", "repo/object"}},
+		{path: "consensus/raft", below: []string{"consensus", "repo/key", "repo/object"}, outside: []string{"go.etcd.io/raft/v3"}},
 		{path: "consensus/dpos", below: []string{"consensus/hashchain", "consensus", "repo/key", "repo/object"}},
 		{path: "consensus/solo", below: []string{"consensus", "repo/key", "repo/object"}},
 		{path: "consensus/hashchain", below: []string{"consensus", "repo/key", "repo/object"}},

@@ -25,7 +25,7 @@ const (
 )
 
 // Engines returns the names of the engines that this program has.
-func Engines() []string { return []string{DPoS, Instant, Solo} }
+func Engines() []string { return []string{DPoS, Instant, Raft, Solo} }
 
 // Network is the parameters of a network of delegates that runs a repository. Only an Amendment changes them.
 type Network struct {

@@ -13,6 +13,7 @@ import (
 	"aergo/consensus/directory"
 	"aergo/consensus/dpos"
 	"aergo/consensus/instant"
+	"aergo/consensus/raft"
 	"aergo/consensus/solo"
 	"aergo/repo/key"
 )
@@ -40,6 +41,12 @@ func From(n directory.Network, g consensus.Genesis, e consensus.Electorate, owne
 		return delegated(n, g, e)
 	case directory.Instant:
 		p, err := instant.NewProtocol(g, n.Seats, e)
+		if err != nil {
+			return nil, err
+		}
+		return p, nil
+	case directory.Raft:
+		p, err := raft.NewProtocol(g, n.Seats, e)
 		if err != nil {
 			return nil, err
 		}

@@ -51,7 +51,7 @@ type node struct {
 	prompt  bool                             // see consensus.Genesis
 	hasWork bool                             // of a prompt engine, which would go on for ever if it always had some
 	own     map[object.Hash]bool             // blocks that this node built
-	mute    bool                             // never says Synced
+	mute    bool                             // never says Synced once it has built a block; an election may come before
 	blind   bool                             // never says Executed
 	crashAt uint64                           // write after which nothing reaches the disk; 0 for never
 	// condense says that Engine.Records replaces all records at that write.
@@ -123,7 +123,7 @@ func (n *node) do(out consensus.Output) consensus.Input {
 		if n.disk = append(n.disk, out.Record); n.writes == n.crashAt && n.condense {
 			n.disk = n.engine.Records()
 		}
-		if !n.mute {
+		if !n.mute || len(n.own) == 0 {
 			return consensus.Synced{Write: out.Number}
 		}
 	case consensus.Send:

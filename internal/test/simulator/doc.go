@@ -12,7 +12,7 @@
 // For consensus/dpos, fault.go is what faulty delegates do, and oracle.go computes again, in
 // the plainest way, what every block of the resulting chain must say. Engines that are told
 // of work get their jobs from prompt.go, and bring their own rules: instant.go has those of
-// consensus/instant, with the delegates that break them.
+// consensus/instant, with the delegates that break them, and raft.go those of consensus/raft.
 //
 // Signatures are hashes with the public key here, for speed: nobody in a simulated cluster
 // tries to forge one but by guessing.

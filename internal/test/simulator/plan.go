@@ -22,7 +22,6 @@ const (
 	twins             // runs twice with one key, each half with its own friends
 	lying             // says what is not so: see fault.go
 	skewed            // does as it should, by a clock that is up to an hour off
-	faultKinds
 )
 
 func (f fault) String() string {
@@ -37,8 +36,8 @@ const (
 
 // Options narrow what is drawn from a seed.
 type Options struct {
-	Engine    string // "dpos", which is the default, or "instant"
-	Delegates int    // 0 draws 4 to 7, now and then up to 21
+	Engine    string // "dpos", which is the default, "instant" or "raft"
+	Delegates int    // 0 draws 4 to 7, now and then up to 21; with raft two fewer
 	Faults    int    // 0 draws up to f; negative for none
 	// WithoutOracle leaves out what is computed again at the end: only what must hold of
 	// every engine is watched.
@@ -71,6 +70,9 @@ func newPlan(seed uint64, o Options) *plan {
 	n := 4 + rng.IntN(4)
 	if rng.IntN(20) == 0 {
 		n = 8 + rng.IntN(14)
+	}
+	if o.Engine == "raft" {
+		n -= 2
 	}
 	if o.Delegates > 0 {
 		n = o.Delegates
@@ -123,7 +125,11 @@ func newPlan(seed uint64, o Options) *plan {
 
 // drawFaults makes at most as many delegates faulty as the rest can bear.
 func (p *plan) drawFaults(n int, o Options) {
-	most := n - consensus.Quorum(n)
+	most, kinds := n-consensus.Quorum(n), []fault{silent, withholding, twins, lying, skewed}
+	if o.Engine == "raft" { // it bears more that fail, and none that lies
+		most, kinds = n-consensus.Majority(n), []fault{silent, withholding, skewed}
+	}
+
 	count := p.rng.IntN(most + 1)
 	if p.rng.IntN(2) == 0 {
 		count = most
@@ -136,7 +142,7 @@ func (p *plan) drawFaults(n int, o Options) {
 	}
 	for _, i := range p.rng.Perm(n)[:count] {
 		d := &p.delegates[i]
-		d.fault = silent + fault(p.rng.IntN(int(faultKinds-silent)))
+		d.fault = kinds[p.rng.IntN(len(kinds))]
 		if d.fault != skewed {
 			continue
 		}

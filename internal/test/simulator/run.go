@@ -48,6 +48,12 @@ func Run(seed uint64, o Options) Report {
 			return Report{Seed: seed, Violations: []string{err.Error()}}
 		}
 		return c.runPrompt(r)
+	case "raft":
+		r, err := newRaftRules(c)
+		if err != nil {
+			return Report{Seed: seed, Violations: []string{err.Error()}}
+		}
+		return c.runPrompt(r)
 	}
 	return Report{Seed: seed, Violations: []string{"there is no engine " + o.Engine}}
 }

@@ -24,7 +24,7 @@ const maxFailures = 5
 // eachEngine runs a test for every engine, or for the one that was asked for.
 func eachEngine(t *testing.T, test func(t *testing.T, engine string)) {
 	t.Helper()
-	for _, name := range []string{"dpos", "instant"} {
+	for _, name := range []string{"dpos", "instant", "raft"} {
 		if *engine == "" || *engine == name {
 			t.Run(name, func(t *testing.T) { test(t, name) })
 		}

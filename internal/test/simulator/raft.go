@@ -1,0 +1,151 @@
+package simulator
+
+import (
+	"slices"
+
+	"aergo/consensus"
+	"aergo/consensus/raft"
+	"aergo/repo/key"
+	"aergo/repo/object"
+)
+
+// Kinds of letter, as consensus/raft/PROTOCOL.md numbers them.
+const (
+	letterAppend    = 3
+	letterAskVote   = 5
+	letterVote      = 6
+	letterHeartbeat = 8
+)
+
+// term is a term of Raft, which begins anew in each era.
+type term struct{ era, number uint64 }
+
+// ballot is a host's vote in a term.
+type ballot struct {
+	term
+	host int
+}
+
+// raftRules is the rules of consensus/raft. No delegate breaks them, since the engine would not bear it.
+type raftRules struct {
+	*cluster
+	protocol *raft.Protocol
+	leaders  map[term]int      // host
+	votes    map[ballot]uint64 // number of the delegate; 0 for the host's own
+	checked  uint64            // highest final block that final has looked at
+	sets     [2][]key.Public   // of the two heights after it
+}
+
+func newRaftRules(c *cluster) (*raftRules, error) {
+	order := make([]int, len(c.delegates))
+	for i := range order {
+		order[i] = i
+	}
+	e, g := c.electorate(order), c.genesis
+	p, err := raft.NewProtocol(consensus.Genesis{Lineage: g.Lineage, Branch: g.Branch, ID: g.ID, TimeMillis: genesisAt, SlotMillis: slotMillis}, g.Params.Seats, e)
+	if err != nil {
+		return nil, err
+	}
+
+	p.Verifier = verifier{}
+	first := e.Elect(g.Params.Seats)
+	return &raftRules{cluster: c, protocol: p, leaders: map[term]int{}, votes: map[ballot]uint64{}, sets: [2][]key.Public{first, first}}, nil
+}
+
+func (r *raftRules) start(host int, records []consensus.Record) (consensus.Engine, error) {
+	return r.protocol.NewEngine(r.of(host).signer, records)
+}
+
+// allowance has room for the longest timeout and a wasted term for each faulty delegate, and for three more.
+func (r *raftRules) allowance(*world) uint64 {
+	n := r.genesis.Params.Seats
+	return catchUpSlots + uint64((n-consensus.Majority(n)+3)*(6+n/4))
+}
+
+// filter holds every letter against all that were sent before, over all crashes: a term has one leader, and a
+// delegate one vote in it.
+func (r *raftRules) filter(w *world, host int, s consensus.Send) []consensus.Send {
+	n, isNote := s.Message.(consensus.Note)
+	if !isNote || n.Signer.IsZero() {
+		return []consensus.Send{s}
+	}
+
+	in := object.NewReader(n.Data)
+	in.ArrayOf(11)
+	_, _ = in.Uint(), in.Hash()
+	era, kind, to, number := in.Uint(), in.Uint(), in.Uint(), in.Uint()
+	in.Skip(2)
+	_, refuses := in.Uint(), in.Uint()
+
+	switch t := (term{era, number}); {
+	case in.Err() != nil:
+		w.wrong("host %d: sends a letter that cannot be read: %v", host, in.Err())
+	case kind == letterAppend || kind == letterHeartbeat:
+		if !isOnly(r.leaders, t, host) {
+			w.wrong("host %d: leads term %v, as host %d has", host, t, r.leaders[t])
+		}
+	case kind == letterAskVote && !isOnly(r.votes, ballot{t, host}, 0),
+		kind == letterVote && refuses == 0 && !isOnly(r.votes, ballot{t, host}, to):
+		w.wrong("host %d: votes twice in term %v", host, t)
+	}
+	return []consensus.Send{s}
+}
+
+// isOnly notes the first value for a key, and says whether this one is the same.
+func isOnly[K, V comparable](first map[K]V, k K, v V) bool {
+	if _, known := first[k]; !known {
+		first[k] = v
+	}
+	return first[k] == v
+}
+
+// final checks that a block names the elected delegates, and would survive if all of them lost power now.
+func (r *raftRules) final(w *world, host int, b *consensus.Block) {
+	if b.Height <= r.checked {
+		return
+	}
+	delegates, next := r.sets[0], r.sets[1]
+	quorum := len(delegates)/2 + 1
+	if b.Height != r.checked+1 || b.Delegates != consensus.HashSet(delegates, quorum) || b.NextDelegates != consensus.HashSet(next, len(next)/2+1) {
+		w.wrong("host %d: block %s at height %d names other delegates than were elected", host, b.ID.Short(), b.Height)
+	}
+
+	keepers := 0
+	for i, h := range w.hosts {
+		if slices.Contains(delegates, r.of(i).signer.public) && keeps(h.disk, b) {
+			keepers++
+		}
+	}
+	if keepers < quorum {
+		w.wrong("host %d: block %s at height %d is final, and on %d disks of %d", host, b.ID.Short(), b.Height, keepers, len(delegates))
+	}
+
+	r.checked, r.sets = b.Height, [2][]key.Public{next, next}
+	if body := object.NewReader(b.Body); len(b.Body) > 0 {
+		r.sets[1] = nil
+		for range body.Array(consensus.MaxDelegates) {
+			r.sets[1] = append(r.sets[1], consensus.ReadKey(body))
+		}
+	}
+}
+
+// keeps says whether a disk has a block in its last promise, as a final one, or behind its state.
+func keeps(disk []consensus.Record, b *consensus.Block) bool {
+	promised := false
+	for _, record := range slices.Backward(disk) {
+		if record.Kind == consensus.RecordState {
+			_, height, _ := consensus.StateOf(record.Data) // 0 with an error
+			return height >= b.Height
+		}
+		if record.Kind == consensus.RecordPromise && promised {
+			continue
+		}
+		promised = promised || record.Kind == consensus.RecordPromise
+
+		data, _ := record.Block() // nil with an error
+		if kept, err := consensus.DecodeBlock(consensus.DecodeHeader, data); err == nil && kept.ID == b.ID {
+			return true
+		}
+	}
+	return false
+}
