@@ -105,55 +105,6 @@ func (m *member) proves() *lightclient.Finality {
 	return f
 }
 
-// tour returns engines in an order in which each follows each, itself included.
-func tour() []string {
-	var order []string
-	all := directory.Engines()
-	for i, a := range all {
-		order = append(order, a)
-		for _, b := range all[i+1:] {
-			order = append(order, a, b)
-		}
-	}
-	return append(order, all[0])
-}
-
-// TestEveryEngineFollowsEvery changes between all engines while rows come. A light client that has seen one epoch follows
-// into the next, and a node joins in the end.
-func TestEveryEngineFollowsEvery(t *testing.T) {
-	inOwnTime(t, func(t *testing.T) {
-		engines := tour()
-		w := newGoverned(t, engines[0], 3)
-		w.member("d1").submit("at first")
-		w.agree(2)
-		seen := w.member("d2").proves()
-
-		for i, engine := range engines[1:] {
-			number := w.propose(0, "engine="+engine, fmt.Sprint("slot_millis=", 100+20*(i%3)), fmt.Sprint("seats=", 3+i%2))
-			w.adopt(number)
-			w.member(w.names[i%3]).submit(fmt.Sprint("during change ", number))
-			w.awaitEpoch(number)
-			w.agree(3 + i)
-
-			now := w.member("d2").proves()
-			if _, err := now.Since(seen.Follow().Height).Verify(seen.Follow()); err != nil {
-				t.Fatalf("from %s to %s: %v", engines[i], engine, err)
-			}
-			if got, want := w.member("d1").node.slot(), time.Duration(100+20*(i%3))*time.Millisecond; got != want {
-				t.Errorf("slots of %s, want %s", got, want)
-			}
-			seen = now
-		}
-
-		late := w.join("late")
-		w.names = append(w.names, "late")
-		w.member("d1").submit("one more")
-		w.agree(2 + len(engines))
-		late.proves()
-		w.sound()
-	})
-}
-
 // TestChangeAtAHeight adopts fewer seats for a later height. One node is away meanwhile, and all crash afterwards.
 func TestChangeAtAHeight(t *testing.T) {
 	inOwnTime(t, func(t *testing.T) {

@@ -74,12 +74,6 @@ func (m *member) head() (height uint64, producer string) {
 	return block.Height, block.Producer.Name
 }
 
-func (m *member) notices() string {
-	n, err := m.repo.Network(m.w.t.Context())
-	must.Do(m.w.t, err)
-	return strings.Join(n.Notices, "\n")
-}
-
 // TestGovernorNamesProducers has the contract give heights to delegates, with each engine in which they take turns.
 func TestGovernorNamesProducers(t *testing.T) {
 	for _, engine := range directory.Engines() {
@@ -150,27 +144,6 @@ func (m *member) refusedByAll() {
 	}
 }
 
-// TestGovernorBars takes the founder's seat, with every engine. He stays out when the settings change.
-func TestGovernorBars(t *testing.T) {
-	for _, engine := range directory.Engines() {
-		t.Run(engine, func(t *testing.T) {
-			inOwnTime(t, func(t *testing.T) {
-				w := newCouncil(t, engine)
-				barred := w.member("d0")
-				must.Do(t, barred.chair("bar", "d0", "true"))
-				must.Become(t, "he loses his seat", func() bool { return !barred.node.Seated() })
-
-				w.amend("seats=4")
-				barred.submit("by the others")
-				w.agree(2)
-				if _, producer := barred.head(); producer == "d0" || slices.Contains(barred.proves().Last.Keys, barred.key.Public()) {
-					t.Errorf("%s has made the block, or d0 has a seat", producer)
-				}
-			})
-		})
-	}
-}
-
 // TestGovernorOrders has the contract put the later of two waiting submissions first.
 func TestGovernorOrders(t *testing.T) {
 	inOwnTime(t, func(t *testing.T) {
@@ -203,56 +176,6 @@ func TestGovernorOrders(t *testing.T) {
 		}
 		if !slices.Equal(authors, []string{"d2", "d1"}) {
 			t.Errorf("the block has the batches of %v", authors)
-		}
-	})
-}
-
-// TestGovernorHoldsAChange lets the contract keep a setting, until the delegates vote the contract out.
-func TestGovernorHoldsAChange(t *testing.T) {
-	inOwnTime(t, func(t *testing.T) {
-		w := newCouncil(t, directory.Solo)
-		first := w.member("d0")
-		must.Do(t, first.chair("freeze", "seats", "true"))
-		must.Do(t, first.chair("freeze", "governor", "true"))
-
-		held := w.propose(0, "seats=5")
-		w.adopt(held)
-		first.submit("it goes on")
-		w.agree(2)
-		if got := first.notices(); first.directory().Network.Seats != 3 || !strings.Contains(got, "does not allow seats=5") {
-			t.Fatalf("notices: %s", got)
-		}
-
-		w.adopt(w.propose(0, "governor="))
-		w.awaitEpoch(held)
-	})
-}
-
-// TestGovernorWithoutAnswer goes through the ways to give none. Rows become final all the same, and the notices say why.
-func TestGovernorWithoutAnswer(t *testing.T) {
-	const sits, produces = "CREATE FUNCTION may_sit(who TEXT) RETURNS BOOLEAN AS ", "CREATE FUNCTION may_produce(who TEXT, h INTEGER) RETURNS BOOLEAN AS "
-	inOwnTime(t, func(t *testing.T) {
-		w := newGoverned(t, directory.Instant, 3)
-		w.amend("governor=council")
-
-		for i, test := range []struct{ source, want string }{
-			{"", "has no such contract"},
-			{"CREATE FUNCTION other() RETURNS INTEGER AS RETURN 1; END;", "has none of the functions"},
-			{produces + "REQUIRE h < 0 ELSE 'not today'; RETURN true; END;", "not today"},
-			{sits + "LET l = [0, 1, 2, 3, 4, 5, 6, 7, 8, 9]; FOR a IN l LOOP FOR b IN l LOOP FOR c IN l LOOP FOR d IN l LOOP FOR e IN l LOOP LET n = e; " + strings.Repeat("END LOOP; ", 5) + "RETURN true; END;", "steps"},
-			{sits + "RETURN who = 'a stranger'; END;", "may_sit names nobody who can"},
-			{produces + "RETURN false; END;", "may_produce names nobody who can"},
-			{produces + "RETURN NULL; END;", "neither true nor false"},
-			{"CREATE FUNCTION priority() RETURNS INTEGER AS RETURN 1; END;", "priority: "},
-		} {
-			if test.source != "" {
-				w.setGovernor(test.source)
-			}
-			w.member("d1").submit(fmt.Sprint("row ", i))
-			w.agree(2 + i)
-			if got := w.member("d2").notices(); !strings.Contains(got, "council gives no answer") || !strings.Contains(got, test.want) {
-				t.Errorf("%s\nnotices: %s", test.source, got)
-			}
 		}
 	})
 }

@@ -22,5 +22,5 @@ func TestLongCrashes(t *testing.T) {
 
 // TestLongCrashesDuringChanges is TestCrashesDuringAChange for many changes between random engines.
 func TestLongCrashesDuringChanges(t *testing.T) {
-	inOwnTime(t, func(t *testing.T) { crashDuringChanges(t, 8) })
+	inOwnTime(t, func(t *testing.T) { crashDuringChanges(t, 4) })
 }

@@ -168,7 +168,9 @@ func (n *Node) saveFinalityTask(ctx context.Context) func() {
 	var blocks []object.Hash
 	if n.ask(ctx, func() {
 		n.savingFinality = false
-		s, blocks = n.proofs.takeUnsaved(n.past)
+		if n.closing == nil || !n.closing.saving { // the proof of the opening is a later one
+			s, blocks = n.proofs.takeUnsaved(n.past)
+		}
 	}) != nil || s == nil {
 		return nil
 	}

@@ -1,0 +1,140 @@
+//go:build long
+
+package replica
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"aergo/consensus/directory"
+	"aergo/internal/test/must"
+)
+
+// tour returns engines in an order in which each follows each, itself included.
+func tour() []string {
+	var order []string
+	all := directory.Engines()
+	for i, a := range all {
+		order = append(order, a)
+		for _, b := range all[i+1:] {
+			order = append(order, a, b)
+		}
+	}
+	return append(order, all[0])
+}
+
+// TestLongEveryEngineFollowsEvery changes between all engines while rows come. A light client that has seen one epoch follows
+// into the next, and a node joins in the end.
+func TestLongEveryEngineFollowsEvery(t *testing.T) {
+	inOwnTime(t, func(t *testing.T) {
+		engines := tour()
+		w := newGoverned(t, engines[0], 3)
+		w.member("d1").submit("at first")
+		w.agree(2)
+		seen := w.member("d2").proves()
+
+		for i, engine := range engines[1:] {
+			number := w.propose(0, "engine="+engine, fmt.Sprint("slot_millis=", 100+20*(i%3)), fmt.Sprint("seats=", 3+i%2))
+			w.adopt(number)
+			w.member(w.names[i%3]).submit(fmt.Sprint("during change ", number))
+			w.awaitEpoch(number)
+			w.agree(3 + i)
+
+			now := w.member("d2").proves()
+			if _, err := now.Since(seen.Follow().Height).Verify(seen.Follow()); err != nil {
+				t.Fatalf("from %s to %s: %v", engines[i], engine, err)
+			}
+			if got, want := w.member("d1").node.slot(), time.Duration(100+20*(i%3))*time.Millisecond; got != want {
+				t.Errorf("slots of %s, want %s", got, want)
+			}
+			seen = now
+		}
+
+		late := w.join("late")
+		w.names = append(w.names, "late")
+		w.member("d1").submit("one more")
+		w.agree(2 + len(engines))
+		late.proves()
+		w.sound()
+	})
+}
+
+// TestLongGovernorBars takes the founder's seat, with every engine. He stays out when the settings change.
+func TestLongGovernorBars(t *testing.T) {
+	for _, engine := range directory.Engines() {
+		t.Run(engine, func(t *testing.T) {
+			inOwnTime(t, func(t *testing.T) {
+				w := newCouncil(t, engine)
+				barred := w.member("d0")
+				must.Do(t, barred.chair("bar", "d0", "true"))
+				must.Become(t, "he loses his seat", func() bool { return !barred.node.Seated() })
+
+				w.amend("seats=4")
+				barred.submit("by the others")
+				w.agree(2)
+				if _, producer := barred.head(); producer == "d0" || slices.Contains(barred.proves().Last.Keys, barred.key.Public()) {
+					t.Errorf("%s has made the block, or d0 has a seat", producer)
+				}
+			})
+		})
+	}
+}
+
+// TestLongGovernorHoldsAChange lets the contract keep a setting, until the delegates vote the contract out.
+func TestLongGovernorHoldsAChange(t *testing.T) {
+	inOwnTime(t, func(t *testing.T) {
+		w := newCouncil(t, directory.Solo)
+		first := w.member("d0")
+		must.Do(t, first.chair("freeze", "seats", "true"))
+		must.Do(t, first.chair("freeze", "governor", "true"))
+
+		held := w.propose(0, "seats=5")
+		w.adopt(held)
+		first.submit("it goes on")
+		w.agree(2)
+		if got := first.notices(); first.directory().Network.Seats != 3 || !strings.Contains(got, "does not allow seats=5") {
+			t.Fatalf("notices: %s", got)
+		}
+
+		w.adopt(w.propose(0, "governor="))
+		w.awaitEpoch(held)
+	})
+}
+
+// TestLongGovernorWithoutAnswer goes through the ways to give none. Rows become final all the same, and the notices say why.
+func TestLongGovernorWithoutAnswer(t *testing.T) {
+	const sits, produces = "CREATE FUNCTION may_sit(who TEXT) RETURNS BOOLEAN AS ", "CREATE FUNCTION may_produce(who TEXT, h INTEGER) RETURNS BOOLEAN AS "
+	inOwnTime(t, func(t *testing.T) {
+		w := newGoverned(t, directory.Instant, 3)
+		w.amend("governor=council")
+
+		for i, test := range []struct{ source, want string }{
+			{"", "has no such contract"},
+			{"CREATE FUNCTION other() RETURNS INTEGER AS RETURN 1; END;", "has none of the functions"},
+			{produces + "REQUIRE h < 0 ELSE 'not today'; RETURN true; END;", "not today"},
+			{sits + "LET l = [0, 1, 2, 3, 4, 5, 6, 7, 8, 9]; FOR a IN l LOOP FOR b IN l LOOP FOR c IN l LOOP FOR d IN l LOOP FOR e IN l LOOP LET n = e; " + strings.Repeat("END LOOP; ", 5) + "RETURN true; END;", "steps"},
+			{sits + "RETURN who = 'a stranger'; END;", "may_sit names nobody who can"},
+			{produces + "RETURN false; END;", "may_produce names nobody who can"},
+			{produces + "RETURN NULL; END;", "neither true nor false"},
+			{"CREATE FUNCTION priority() RETURNS INTEGER AS RETURN 1; END;", "priority: "},
+		} {
+			if test.source != "" {
+				w.setGovernor(test.source)
+			}
+			w.member("d1").submit(fmt.Sprint("row ", i))
+			w.agree(2 + i)
+			if got := w.member("d2").notices(); !strings.Contains(got, "council gives no answer") || !strings.Contains(got, test.want) {
+				t.Errorf("%s\nnotices: %s", test.source, got)
+			}
+		}
+	})
+}
+
+func (m *member) notices() string {
+	n, err := m.repo.Network(m.w.t.Context())
+	must.Do(m.w.t, err)
+	return strings.Join(n.Notices, "\n")
+}
