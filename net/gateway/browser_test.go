@@ -115,8 +115,8 @@ func (r *reader) lead(action chromedp.Action[chromedp.Void]) {
 // timeout is how long a step may take on a busy machine.
 const timeout = 2 * time.Minute
 
-// look does what gives something.
-func look[T any](r *reader, action chromedp.Action[T]) T {
+// observe does what gives something.
+func observe[T any](r *reader, action chromedp.Action[T]) T {
 	r.t.Helper()
 	ctx, cancel := context.WithTimeout(r.ctx, timeout)
 	defer cancel()
@@ -131,7 +131,7 @@ func look[T any](r *reader, action chromedp.Action[T]) T {
 // evaluate evaluates an expression on the page.
 func evaluate[T any](r *reader, expression string) T {
 	r.t.Helper()
-	return look(r, chromedp.Evaluate[T](expression))
+	return observe(r, chromedp.Evaluate[T](expression))
 }
 
 func (r *reader) text() string {
@@ -156,7 +156,7 @@ func (r *reader) picture(name string) {
 	if folder == "" {
 		return
 	}
-	data := look(r, chromedp.FullScreenshot(90))
+	data := observe(r, chromedp.FullScreenshot(90))
 	if err := os.WriteFile(filepath.Join(folder, name+".jpeg"), data, 0o666); err != nil {
 		r.t.Fatal(err)
 	}
@@ -314,13 +314,13 @@ func TestBrowserNeedsNoScript(t *testing.T) {
 		t.Fatal(err)
 	}
 	r.open("/r/codecs/-/history?rev=spring")
-	shown := look(r, chromedp.Text(chromedp.CSS("form.choose button")))
-	subject := look(r, chromedp.Text(chromedp.CSS(".graph .subject")))
+	shown := observe(r, chromedp.Text(chromedp.CSS("form.choose button")))
+	subject := observe(r, chromedp.Text(chromedp.CSS(".graph .subject")))
 	if shown != "Show" || !strings.Contains(subject, "Correct what was counted") {
 		t.Errorf("%q, %q", shown, subject)
 	}
 	r.lead(chromedp.Click(chromedp.CSS("form.choose button")))
-	title := look(r, chromedp.Title())
+	title := observe(r, chromedp.Title())
 	if !strings.HasPrefix(title, "History") {
 		t.Errorf("title %q", title)
 	}
