@@ -2,6 +2,7 @@ package daemon
 
 import (
 	"errors"
+	"maps"
 	"net/http"
 	"net/url"
 	"strings"
@@ -80,9 +81,7 @@ func TestAnswersOfAProviderThatProveNothing(t *testing.T) {
 		"key of the daemon":     {"preferred_username": "Ada"},
 	} {
 		claims := claimsOf("ben")
-		for name, v := range change {
-			claims[name] = v
-		}
+		maps.Copy(claims, change)
 		provider.Say(claims, nil)
 		c.visitor().wants(403, says, "/signin-oidc", nil)
 	}

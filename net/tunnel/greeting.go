@@ -63,7 +63,7 @@ func (s *Stream) Close() error {
 
 // Reset ends the stream at once.
 func (s *Stream) Reset() error {
-	s.raw.Close()
+	_ = s.raw.Close()
 	s.leave(false)
 	return nil
 }

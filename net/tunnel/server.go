@@ -246,7 +246,7 @@ func (s *Server) serve(ses *session, repository string) {
 			s.end(ses, io.ErrClosedPipe)
 		}
 	}
-	defer stream.Close()
+	defer func() { _ = stream.Close() }()
 
 	var hello greeting
 	_ = stream.SetDeadline(time.Now().Add(greetingWait)) // it never fails

@@ -50,7 +50,7 @@ func (w webWay) open(ctx context.Context, protocol string) (transfer.Stream, str
 		return nil, "", err
 	}
 	if s.Repository == "" {
-		s.Close()
+		_ = s.Close()
 		return nil, "", unnamed(w.to)
 	}
 	return s, s.Repository, nil

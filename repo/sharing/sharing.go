@@ -91,7 +91,7 @@ func Move(ctx context.Context, r *plumbing.Repository, to Place) error {
 	if err != nil {
 		return err
 	}
-	defer place.Close()
+	defer func() { _ = place.Close() }()
 
 	return r.Update(ctx, "share", func(c *plumbing.Change) error { return becomeClone(ctx, c, place, to) })
 }

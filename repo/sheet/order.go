@@ -36,10 +36,11 @@ func (o *order) rank(s span) []byte  { return o.data[s.rank:s.key] }
 // order returns the rows of a view at the head. The first time it reads the whole table, and from then on what has changed.
 func (g *grid) order(ctx context.Context, v View) (*order, error) {
 	cache, root := g.desk.cache, g.desk.head.Header.State
-	name := fmt.Sprintf("%s %q %#v", g.desk.id, g.Name, v)
+	about := fmt.Appendf(nil, "%s %q %#v", g.desk.id, g.Name, v)
 	for _, c := range g.columns {
-		name += fmt.Sprintf("%#v", *c)
+		about = fmt.Appendf(about, "%#v", *c)
 	}
+	name := string(about)
 	if o, _ := cache.get(name).(*order); o != nil && o.root == root {
 		return o, nil
 	}

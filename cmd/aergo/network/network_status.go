@@ -153,10 +153,11 @@ func printNetworkStatus(s *ui.Streams, n repo.NetworkInfo) error {
 // heading returns the lines with the verdict, and with what the node here is.
 func heading(s *ui.Streams, n repo.NetworkInfo) string {
 	v := health.Of(n)
-	text := s.Strong(v.Summary) + "\n"
+	lines := []string{s.Strong(v.Summary)}
 	for _, w := range v.Warnings {
-		text += "Warning: " + w.Text + "\n"
+		lines = append(lines, "Warning: "+w.Text)
 	}
+	text := strings.Join(lines, "\n") + "\n"
 	if v.Hint != "" {
 		text += "What to do: " + v.Hint + "\n"
 	}

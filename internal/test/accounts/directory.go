@@ -75,7 +75,7 @@ func NewDirectory(t testing.TB, entries ...Entry) (url, certificate string) {
 }
 
 func serve(conn net.Conn, config *tls.Config, entries []Entry) {
-	defer conn.Close()
+	defer func() { _ = conn.Close() }()
 	for {
 		message, err := ber.ReadPacket(conn)
 		if err != nil {

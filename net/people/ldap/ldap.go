@@ -88,7 +88,7 @@ func (s Server) ask(ctx context.Context, name, password string) (people.Account,
 	if err != nil {
 		return people.Account{}, err
 	}
-	defer conn.Close()
+	defer func() { _ = conn.Close() }()
 	if err := s.bindSearcher(conn); err != nil {
 		return people.Account{}, err
 	}

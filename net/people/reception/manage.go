@@ -72,7 +72,7 @@ type listJSON struct {
 }
 
 func (s *Service) everybody(v gateway.Visit) (listJSON, error) {
-	if _, err := s.admin(v); err != nil {
+	if err := s.checkAdmin(v); err != nil {
 		return listJSON{}, err
 	}
 	roll, err := s.book.Roll()
@@ -103,7 +103,7 @@ func (s *Service) teams(v gateway.Visit) (gateway.Answer, error) {
 }
 
 func (s *Service) history(v gateway.Visit) (gateway.Answer, error) {
-	if _, err := s.admin(v); err != nil {
+	if err := s.checkAdmin(v); err != nil {
 		return gateway.Answer{}, err
 	}
 	after, err := number("after", v.Param("after"))

@@ -127,13 +127,13 @@ func (s *Service) asker(v gateway.Visit) (*people.Person, error) {
 	return p, nil
 }
 
-// admin is asker for who manages people and teams.
-func (s *Service) admin(v gateway.Visit) (*people.Person, error) {
+// checkAdmin refuses all but who manages people and teams.
+func (s *Service) checkAdmin(v gateway.Visit) error {
 	p, err := s.asker(v)
 	if err == nil && !p.In(people.Admins) {
-		return nil, notAdmin(p)
+		return notAdmin(p)
 	}
-	return p, err
+	return err
 }
 
 func notAdmin(p *people.Person) error {
