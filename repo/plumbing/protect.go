@@ -28,12 +28,14 @@ func MayTake(d *directory.Directory, b ref.Branch) error {
 		return Protected(rule)
 	}
 	if b.Name == ProposalsBranch {
-		return errProposalsBranch
+		return proposalsBranchError()
 	}
 	return nil
 }
 
-var errProposalsBranch = fmt.Errorf("branch %s: %w: only aergo proposals changes it", ProposalsBranch, ErrNotPermitted)
+func proposalsBranchError() error {
+	return fmt.Errorf("branch %s: %w: only aergo proposals changes it", ProposalsBranch, ErrNotPermitted)
+}
 
 // keepProtections refuses a change after which those who verify would refuse a protected branch. Every verb passes
 // here, whoever seals its blocks. What delegates have agreed on they have checked.
@@ -44,7 +46,7 @@ func (c *Change) keepProtections(ctx context.Context, verb string) error {
 	}
 	for _, e := range c.Branches {
 		if nonEmpty(e.Old.Name, e.New.Name) == ProposalsBranch && !c.Proposing && verb != undoVerb {
-			return errProposalsBranch
+			return proposalsBranchError()
 		}
 		moves = moves || e.Old.Name != ""
 	}

@@ -138,24 +138,24 @@ func actOf(s mempool.Submission) (Act, error) {
 // check returns an error that wraps ErrBadAct or plumbing.ErrTooLarge if an act is wrong in itself.
 func (a *Act) check() error {
 	c, opens := a.Cell, a.Kind == Open
-	bad := func(why string) error { return fmt.Errorf("%s %w", why, ErrBadAct) }
+	bad := func(why string) error { return fmt.Errorf("%w: %s", ErrBadAct, why) }
 	isInvalid := func(text string) bool { return !utf8.ValidString(text) }
 
 	switch {
 	case len(a.Title) > MaxTitleBytes || len(a.Text) > MaxTextBytes || max(len(c.Table), len(c.Row), len(c.Field)) > maxCellBytes:
 		return fmt.Errorf("%w: a title has at most %d bytes, a text %d and a key %d", plumbing.ErrTooLarge, MaxTitleBytes, MaxTextBytes, maxCellBytes)
 	case !slices.Contains([]Kind{Open, Comment, Approve, RequestChanges, Close, Reopen, Merge}, a.Kind):
-		return bad(fmt.Sprintf("%q", a.Kind))
+		return bad(fmt.Sprintf("there is no kind %q", a.Kind))
 	case slices.ContainsFunc([]string{a.Title, a.Text, c.Table, c.Row, c.Field}, isInvalid):
-		return bad("what is not UTF-8")
+		return bad("a text is not UTF-8")
 	case opens && (strings.TrimSpace(a.Title) == "" || strings.ContainsFunc(a.Title, unicode.IsControl)):
-		return bad("a title that is not one line of text")
+		return bad("a title is one line of text")
 	case opens != (a.Number == 0), !opens && (a.Into != "" || a.From != "" || a.Title != ""):
-		return bad("a number at its opening, or a title or branches later,")
+		return bad("the act that opens has a title and branches, and each later one a number")
 	case (a.Kind == Comment || a.Kind == RequestChanges) && strings.TrimSpace(a.Text) == "":
-		return bad("an empty text")
+		return bad("its text is empty")
 	case c != Cell{} && (a.Kind != Comment || c.Table == "" || c.Row == "" && c.Field != ""):
-		return bad("a cell without a comment, or without its table and row,")
+		return bad("a comment alone names a cell, by its table, row and field")
 	}
 	return nil
 }

@@ -26,7 +26,7 @@ var (
 	// approvals or has conflicts.
 	ErrRefused = errors.New("not now")
 	// ErrBadAct says that an act lacks something, or has what its kind has not.
-	ErrBadAct = errors.New("cannot be said of a proposal")
+	ErrBadAct = errors.New("invalid act")
 )
 
 // Door has the verbs of this package. Verbs documents them.

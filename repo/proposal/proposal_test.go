@@ -182,6 +182,8 @@ func TestCommentsAndTheirBounds(t *testing.T) {
 		{" ", cell, proposal.ErrBadAct},
 		{"\xff", cell, proposal.ErrBadAct},
 		{"where?", proposal.Cell{Table: "t", Row: "screw"}, repo.ErrNoRow},
+		{"where?", proposal.Cell{Table: "t", Row: "nut", Field: "m"}, proposal.ErrBadAct},
+		{"where?", proposal.Cell{Table: "u"}, repo.ErrNoTable},
 	} {
 		_, err := o.home.Review(t.Context(), proposal.Request{As: "fay", Kind: proposal.Comment, Number: 1, Text: c.text, Cell: c.cell})
 		if !errors.Is(err, c.want) {

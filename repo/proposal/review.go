@@ -5,10 +5,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
 	"aergo/contract/table/format"
+	"aergo/contract/value"
 	"aergo/merge"
 	"aergo/repo/key"
 	"aergo/repo/mempool"
@@ -96,8 +98,10 @@ func (v Verbs) after(ctx context.Context, remote, table string, k rowkey.Compone
 	return p.Proposal, nil
 }
 
-// errInFolder is for those who cannot seal a block, where no daemon does it for them.
-var errInFolder = plumbing.Ungranted("write", fmt.Errorf("%w: in a folder that no daemon serves, proposals are for those who may write", plumbing.ErrNotPermitted))
+// folderError is for those who cannot seal a block, where no daemon does it for them.
+func folderError() error {
+	return plumbing.Ungranted("write", fmt.Errorf("%w: in a folder that no daemon serves, proposals are for those who may write", plumbing.ErrNotPermitted))
+}
 
 // deliver has an act accepted, and fetches what has become of it.
 func (v Verbs) deliver(ctx context.Context, to string, s mempool.Submission) error {
@@ -109,7 +113,7 @@ func (v Verbs) deliver(ctx context.Context, to string, s mempool.Submission) err
 	inFolder := func(ctx context.Context, r *plumbing.Repository, s mempool.Submission) (mempool.Submitted, error) {
 		out, err := Accept(ctx, r, s)
 		if errors.Is(err, key.ErrNoKey) {
-			err = errInFolder
+			err = folderError()
 		}
 		return out, err
 	}
@@ -154,18 +158,33 @@ func (v Verbs) draft(ctx context.Context, req Request, act *Act) error {
 // minHeadDigits keeps a head that is named from fitting another one by chance.
 const minHeadDigits = 7
 
-// find returns a cell with the key of its row as pages write it. The row is there before the change or after it.
+// find returns a cell with the key of its row as pages write it. It has to be there after the change, or before it.
 func (v Verbs) find(ctx context.Context, p *standing, c Cell) (Cell, error) {
+	found, err := v.findAt(ctx, p.Head, c)
+	if err == nil {
+		return found, nil
+	}
+	if found, failed := v.findAt(ctx, p.Base, c); failed == nil {
+		return found, nil
+	}
+	return c, err
+}
+
+func (v Verbs) findAt(ctx context.Context, block object.Hash, c Cell) (Cell, error) {
 	if c.Row == "" {
-		return c, rowkey.CheckTable(c.Table)
+		tables, err := query.Tables(ctx, v.in, block.String())
+		if err == nil && !slices.ContainsFunc(tables, func(t query.Table) bool { return t.Name == c.Table }) {
+			err = fmt.Errorf("%q: %w", c.Table, query.ErrNoTable)
+		}
+		return c, err
 	}
 
-	row, err := query.Get(ctx, v.in, c.Table, c.Row, p.Head.String())
+	row, err := query.Get(ctx, v.in, c.Table, c.Row, block.String())
 	if err != nil {
-		var failed error
-		if row, failed = query.Get(ctx, v.in, c.Table, c.Row, p.Base.String()); failed != nil {
-			return c, err
-		}
+		return c, err
+	}
+	if c.Field != "" && !slices.ContainsFunc(row.Fields, func(f value.Field) bool { return f.Name == c.Field }) {
+		return c, fmt.Errorf("%w: the row has no field %q; leave it out to comment on the row", ErrBadAct, c.Field)
 	}
 	c.Row = format.FormatKey(row.Key)
 	return c, nil
@@ -264,7 +283,7 @@ func (at *place) push(ctx context.Context, source, target ref.Branch, act *Act) 
 
 	pushed, err := remote.Push(ctx, at.repo, remote.PushRequest{Remote: string(at.remote), Branch: act.From})
 	if err == nil && pushed.Left != "" {
-		err = fmt.Errorf("the push waits as %s: %w", pushed.Left, errInFolder)
+		err = fmt.Errorf("the push waits as %s: %w", pushed.Left, folderError())
 	}
 	act.Head = pushed.Block
 	return isOpen, errors.Join(err, pushed.Behind)

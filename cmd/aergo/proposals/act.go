@@ -112,7 +112,7 @@ func outcome(req proposal.Request, p *proposal.Proposal) string {
 	case proposal.RequestChanges:
 		return fmt.Sprintf("Requested changes of proposal %d at %s", p.Number, p.Head.Short())
 	case proposal.Close:
-		return fmt.Sprintf("Closed proposal %d; branch %s keeps its commits", p.Number, p.From)
+		return fmt.Sprintf("Closed proposal %d, of branch %s", p.Number, p.From)
 	case proposal.Reopen:
 		return fmt.Sprintf("Reopened proposal %d: %s", p.Number, p.Standing())
 	case proposal.Merge:

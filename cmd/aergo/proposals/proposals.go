@@ -126,6 +126,9 @@ func (a Commands) list(use string) *cobra.Command {
 	c := &cobra.Command{
 		Use: use, Short: "List the proposals that wait", Args: cli.Wants(0, 0),
 		RunE: func(c *cobra.Command, _ []string) error {
+			if q.Limit < 0 {
+				return cli.Usagef("aergo proposals -n 10", "the limit is not a number from 0 on")
+			}
 			return a.with(c.Context(), w, func(r repo.Door, remote string) error {
 				q.Remote = remote
 				all, err := r.Proposals(c.Context(), q)
