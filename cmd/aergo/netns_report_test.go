@@ -92,6 +92,7 @@ What has to hold in the end, or the test fails:
 - All four have the same heads, and so have new clones of each. `+"`aergo verify --all`"+` is good at each and in a new clone.
 - Everything that was answered with a success is there, in one block and once. What was answered otherwise is there once or not at all.
 - No transaction is there in part, nothing was left out, and nobody was convicted.
+- The metrics have shown who was killed and who was cut off, and now show all healthy at the same final height.
 
 `+"```"+`
 Engine   %[11]s

@@ -145,6 +145,7 @@ func runFaults(t *told, folder string) {
 			load.avoid(d)
 			d.lose(allPackets)
 			lasts(t, cutLasts)
+			d.shows("healthy", "", 0)
 		})
 		phase("it is healed, until it has caught up"+and, func() {
 			d.lose(0)
@@ -161,6 +162,7 @@ func runFaults(t *told, folder string) {
 			load.avoid(killed)
 			killed.kill()
 			lasts(t, killedLasts)
+			at(0).misses(killed)
 		})
 		phase("it is started again, until it has caught up", func() {
 			killed.start()
@@ -176,6 +178,10 @@ func runFaults(t *told, folder string) {
 	stop()
 	clients.Wait()
 	phase("nothing, and no more work, until all have the same", watch.settled)
+	for _, d := range delegates {
+		d.shows("healthy", "", 1)
+		d.shows("final_height", "", float64(watch.final()))
+	}
 	watch.stop()
 	watch.measure(r)
 	load.account(r)

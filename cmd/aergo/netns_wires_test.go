@@ -211,7 +211,7 @@ func (d *delegate) start() {
 	if err := os.RemoveAll(ready); err != nil {
 		d.t.Fatal(err)
 	}
-	d.daemon = d.command(d.t.Context(), "daemon", "--root", d.root(), "--listen", d.listen(), "--public", "--ready-file", ready)
+	d.daemon = d.command(d.t.Context(), "daemon", "--root", d.root(), "--listen", d.listen(), "--status", faultStatus, "--public", "--ready-file", ready)
 	d.daemon.Stdout, d.daemon.Stderr = log, log
 	if err := d.daemon.Start(); err != nil {
 		d.t.Fatal(err)
