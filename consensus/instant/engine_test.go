@@ -116,6 +116,23 @@ func TestLockSurvivesACrash(t *testing.T) {
 	}
 }
 
+// TestPolkaReleasesALock shows a locked delegate a later polka for another block, when that round is over.
+func TestPolkaReleasesALock(t *testing.T) {
+	b := newBench(t)
+	b.vote(prevote, 0, b.propose(0).ID, 0, 1)
+	second := b.propose(1)
+	b.vote(prevote, 2, object.Hash{}, 0, 1)
+	b.tell(b.note(2, statement{proposal, 1, 2, second.ID}, second))
+	if b.number != 2 || b.hasVoted(prevote, 2, second.ID) {
+		t.Fatalf("in round %d it has said %v", b.number, b.said)
+	}
+
+	b.vote(prevote, 1, second.ID, 0, 1, 2)
+	if !b.hasVoted(prevote, 2, second.ID) {
+		t.Errorf("it has said %v", b.said)
+	}
+}
+
 func TestEvidence(t *testing.T) {
 	b := newBench(t)
 	b.vote(prevote, 0, object.Hash{1}, 1)

@@ -69,6 +69,9 @@ func (r *instantRules) allowance(w *world) uint64 {
 
 func (r *instantRules) filter(w *world, host int, s consensus.Send) []consensus.Send {
 	n, isNote := s.Message.(consensus.Note)
+	if isNote && n.Signer == (key.Public{}) && r.isSpiteful(w) && w.rng.IntN(4) > 0 {
+		return nil // a proof would mend what spoil does
+	}
 	h, err := consensus.DecodeHeader(n.Data)
 	if !isNote || err != nil || h.Extra[0] < proposal {
 		return []consensus.Send{s}
@@ -86,8 +89,34 @@ func (r *instantRules) filter(w *world, host int, s consensus.Send) []consensus.
 	case r.honest(host) && isNew:
 		r.hold(w, host, v)
 		r.flatter(w, host, v)
+		r.trip(w, host, v)
 	}
-	return []consensus.Send{s}
+	return r.spoil(w, s, v)
+}
+
+// isSpiteful says whether the storm aims at the weak spots of the protocol now. In half of the clusters it does.
+func (r *instantRules) isSpiteful(w *world) bool { return r.seed%2 == 0 && w.now < w.healAt }
+
+// trip now and then crashes a host for a moment, when it has just voted for a block.
+func (r *instantRules) trip(w *world, host int, v vote) {
+	if r.isSpiteful(w) && !v.about.IsZero() && w.rng.IntN(8) == 0 {
+		w.hosts[host].doomed, w.hosts[host].down = true, w.rng.Uint64N(slotMillis/4)
+	}
+}
+
+// spoil lets the votes for a block reach only some hosts, so that some are locked and rounds fail.
+func (r *instantRules) spoil(w *world, s consensus.Send, v vote) []consensus.Send {
+	if !r.isSpiteful(w) || v.kind == proposal || v.about.IsZero() {
+		return []consensus.Send{s}
+	}
+
+	var sends []consensus.Send
+	for to := range w.hosts {
+		if v.about[to%len(v.about)]>>(v.round%7)&1 == 0 { // the same hosts, however often it is repeated
+			sends = append(sends, consensus.Send{To: consensus.Peer(to + 1), Message: s.Message})
+		}
+	}
+	return sends
 }
 
 // record notes who has signed a statement, and says whether that is news.
@@ -130,6 +159,9 @@ func (r *instantRules) hold(w *world, host int, v vote) {
 		}
 	}
 	r.said[self] = append(r.said[self], v)
+	if v.round >= maxRounds {
+		w.wrong("host %d: has been led to round %d at height %d", host, v.round, v.height)
+	}
 	if v.about.IsZero() || v.kind == proposal {
 		return
 	}

@@ -28,6 +28,7 @@ type promptCluster struct {
 	rules    rules
 	jobs     []*job                 // that some host may still wait for
 	contents map[object.Hash][]*job // by the content of a block
+	enough   uint64                 // height that a cluster without faults does not need for its last jobs; 0 in the storm
 }
 
 // job is something that waits for a block.
@@ -138,6 +139,9 @@ func (c *promptCluster) found(w *world, host int, out consensus.Output) {
 	}
 	b := w.blocks[head.ID]
 	c.rules.final(w, host, b)
+	if c.enough > 0 && b.Height >= c.enough {
+		w.wrong("host %d: a few jobs have taken the chain to height %d", host, b.Height)
+	}
 	for _, j := range c.contents[b.Content] {
 		if j.final == 0 {
 			j.final = b.Height
@@ -159,6 +163,9 @@ func (c *cluster) runPrompt(r rules) Report {
 	w.run(w.healAt + slotMillis)
 
 	stuck := w.top
+	if c.isSound() {
+		p.enough = stuck + 4*uint64(len(w.hosts))
+	}
 	for i, h := range w.hosts {
 		if c.of(i).fault == sound {
 			p.arrive(h, i%2 == 0)
@@ -215,9 +222,14 @@ func (c *promptCluster) awaitCertificates(w *world) {
 	})
 }
 
+// isSound says whether no delegate is faulty.
+func (p *plan) isSound() bool {
+	return !slices.ContainsFunc(p.delegates, func(d delegate) bool { return d.fault != sound })
+}
+
 // awaitRest expects a cluster without faults to stop making blocks.
 func (c *promptCluster) awaitRest(w *world) {
-	if slices.ContainsFunc(c.delegates, func(d delegate) bool { return d.fault != sound }) {
+	if !c.isSound() {
 		return
 	}
 	c.jobs = nil
