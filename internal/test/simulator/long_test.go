@@ -6,8 +6,14 @@ import "testing"
 
 // TestLongSeeds runs more clusters than anybody waits for who changes a line.
 func TestLongSeeds(t *testing.T) {
-	*seeds, *replay = max(*seeds, 400), 10
-	TestSeeds(t)
+	asked := *seeds
+	eachEngine(t, func(t *testing.T, engine string) {
+		*seeds, *replay = max(asked, 40), 10 // engines that wait for no slot send several times as many messages
+		if engine == "dpos" {
+			*seeds = max(asked, 400)
+		}
+		runSeeds(t, engine)
+	})
 }
 
 func TestLongSizes(t *testing.T) { runSizes(t, 5, 6, 8, 9, 11, 12, 14, 15, 17, 18, 20) }

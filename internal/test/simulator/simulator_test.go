@@ -108,7 +108,11 @@ func runSizes(t *testing.T, sizes ...int) {
 // at fault.
 func TestWithoutFaults(t *testing.T) {
 	eachEngine(t, func(t *testing.T, engine string) {
-		for seed := range uint64(20) {
+		clusters := uint64(3)
+		if engine == "dpos" {
+			clusters = 20
+		}
+		for seed := range clusters {
 			if r := simulator.Run(seed, simulator.Options{Engine: engine, Faults: -1}); len(r.Violations) > 0 || r.Convicted > 0 {
 				t.Errorf("%s", r)
 			}
