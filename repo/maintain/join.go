@@ -5,7 +5,6 @@ import (
 	"path"
 
 	"aergo/repo/durable"
-	"aergo/repo/object"
 	"aergo/repo/plumbing"
 )
 
@@ -18,7 +17,7 @@ const (
 
 // JoinPacks makes a few large packs of the small ones if there are at least so many, and says whether it has. Commits that
 // are small leave many of them in time, and who reads all has as many files open. What was written in a hurry is packed well
-// with them. Nothing is removed.
+// with them, and the rest is copied as it lies. Nothing is removed.
 func JoinPacks(ctx context.Context, r *plumbing.Repository, many int) (bool, error) {
 	infos, err := durable.List(r.FS, plumbing.PacksFolder)
 	if err != nil {
@@ -41,10 +40,10 @@ func JoinPacks(ctx context.Context, r *plumbing.Repository, many int) (bool, err
 		return false, err
 	}
 	disk, ok := r.Store.(interface {
-		Compact(ctx context.Context, keep func(object.Hash) bool) error
+		Join(ctx context.Context) error
 	})
 	if !ok {
 		return false, nil
 	}
-	return true, disk.Compact(ctx, func(object.Hash) bool { return true })
+	return true, disk.Join(ctx)
 }

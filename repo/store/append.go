@@ -158,7 +158,7 @@ func (w *diskWriter) append(f *pendingFrame, how byte, stored []byte) error {
 		}
 	}
 	before := len(o.buf)
-	o.buf = layout.AppendFrame(o.buf, how, f.entries, len(f.plain), stored)
+	o.buf = layout.AppendFrame(o.buf, how, f.entries, max(len(f.plain), f.packedBytes), stored)
 	size := len(o.buf) - before
 	o.group.Frames++
 	o.group.Sums = crc32.Update(o.group.Sums, layout.Castagnoli(), o.buf[len(o.buf)-layout.ChecksumBytes:])
@@ -180,7 +180,9 @@ func (w *diskWriter) appended(f *pendingFrame, s *slot) {
 	plain := f.plain
 	f.plain, f.seals, f.stored = nil, nil, nil
 	w.mu.Unlock()
-	w.d.buffers.Put(&plain)
+	if plain != nil {
+		w.d.buffers.Put(&plain)
+	}
 }
 
 // openPack opens the pack to append to: the store's last one, or a new one.

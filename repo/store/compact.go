@@ -20,6 +20,16 @@ import (
 // damage ends Compact with a *CorruptError, and nothing is removed. keep must give the
 // same answer for a hash each time.
 func (d *Disk) Compact(ctx context.Context, keep func(object.Hash) bool) error {
+	return d.compact(ctx, keep, false)
+}
+
+// Join is Compact that keeps every object, and unpacks next to nothing: it copies frames as they lie, once their checksums are
+// found good. Only what is small, was written in a hurry or shares a frame with what is there twice is verified and packed anew.
+func (d *Disk) Join(ctx context.Context) error {
+	return d.compact(ctx, func(object.Hash) bool { return true }, true)
+}
+
+func (d *Disk) compact(ctx context.Context, keep func(object.Hash) bool, asTheyLie bool) error {
 	w, err := d.begin(ctx, true)
 	if err != nil {
 		return err
@@ -39,7 +49,7 @@ func (d *Disk) Compact(ctx context.Context, keep func(object.Hash) bool) error {
 	}
 	w.replaced = rewritten
 	for _, p := range rewritten {
-		if err := w.copyLive(ctx, p, func(h object.Hash) bool { return keep(h) && !holds(kept, h) }); err != nil {
+		if err := w.copyLive(ctx, p, func(h object.Hash) bool { return keep(h) && !holds(kept, h) }, asTheyLie); err != nil {
 			return errors.Join(fmt.Errorf("compact: %w", err), w.Rollback())
 		}
 	}
@@ -101,7 +111,7 @@ func allLive(p *pack, others []*pack, keep func(object.Hash) bool) bool {
 }
 
 // copyLive puts the live objects of p, in the order in which they lie there.
-func (w *diskWriter) copyLive(ctx context.Context, p *pack, live func(object.Hash) bool) error {
+func (w *diskWriter) copyLive(ctx context.Context, p *pack, live func(object.Hash) bool, asTheyLie bool) error {
 	frames := make([][]uint16, p.slots.len()) // positions of live objects
 	low, high, _ := layout.PrefixRange("")
 	p.index.Scan(low, high, func(h object.Hash, e layout.Entry) bool {
@@ -121,6 +131,14 @@ func (w *diskWriter) copyLive(ctx context.Context, p *pack, live func(object.Has
 		if at == nil {
 			return p.noFrame(i)
 		}
+		if asTheyLie {
+			if copied, err := w.copyFrame(p, at, len(positions)); err != nil {
+				return err
+			} else if copied {
+				continue
+			}
+		}
+
 		f, err := w.d.readFrame(p, at)
 		if err != nil {
 			return err
@@ -133,6 +151,31 @@ func (w *diskWriter) copyLive(ctx context.Context, p *pack, live func(object.Has
 		}
 	}
 	return nil
+}
+
+// copyFrame puts a frame as it lies, if so many live objects are all that it has and packing them anew would gain little.
+func (w *diskWriter) copyFrame(p *pack, s *slot, live int) (copied bool, err error) {
+	b, err := w.d.readWhole(p, s)
+	if err != nil {
+		return false, err
+	}
+	head, entries, err := checkFrame(b)
+	if err != nil {
+		return false, p.corrupt(s.offset, err.Error())
+	}
+
+	hurried := head.Codec == layout.CodecS2 && !w.d.opt.Quick
+	if len(entries) != live || hurried || head.PlainBytes < w.d.opt.FrameBytes/4 {
+		return false, nil
+	}
+
+	out, err := w.addWhole(&pendingFrame{entries: entries, codec: head.Codec, stored: b[head.HeadBytes() : len(b)-layout.ChecksumBytes], packedBytes: head.PlainBytes})
+	if out == nil {
+		return false, err
+	}
+	defer w.sending.Done()
+	w.jobs <- out
+	return true, nil
 }
 
 func (w *diskWriter) copyObject(p *pack, s *slot, f *layout.Frame, pos int) error {

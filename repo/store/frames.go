@@ -213,10 +213,26 @@ func (w *diskWriter) PutFrame(b []byte) (objects, sizeBytes int, err error) {
 	return len(f.Objects), head.PlainBytes, nil
 }
 
-// addFrame adds a frame as it is, unless this store has none like it, or the writer or the store hold any of its objects: then it returns nil. The
-// caller sends the frame to jobs, and has been counted in sending.
+// addFrame is addWhole for a frame that has been unpacked.
 func (w *diskWriter) addFrame(f *layout.Frame, head layout.FrameHeader, b []byte) (*pendingFrame, error) {
-	if head.Codec == layout.CodecColumns && !w.d.opt.Columns {
+	entries := make([]layout.DirEntry, len(f.Objects))
+	sealsAt := 0
+	for i := range f.Objects {
+		entries[i] = f.Objects[i].DirEntry
+		sealsAt += int(entries[i].Size)
+	}
+
+	out := &pendingFrame{plain: f.Plain, seals: f.Plain[sealsAt:], entries: entries}
+	if head.Codec != layout.CodecRaw {
+		out.codec, out.stored = head.Codec, b[head.HeadBytes():len(b)-layout.ChecksumBytes]
+	}
+	return w.addWhole(out)
+}
+
+// addWhole adds a frame as it is, unless this store has none like it, or the writer or the store hold any of its objects: then it returns nil. The
+// caller sends the frame to jobs, and has been counted in sending.
+func (w *diskWriter) addWhole(out *pendingFrame) (*pendingFrame, error) {
+	if out.codec == layout.CodecColumns && !w.d.opt.Columns {
 		return nil, nil
 	}
 	w.mu.Lock()
@@ -224,20 +240,15 @@ func (w *diskWriter) addFrame(f *layout.Frame, head layout.FrameHeader, b []byte
 	if err := w.usable(); err != nil {
 		return nil, err
 	}
-	entries := make([]layout.DirEntry, len(f.Objects))
-	sealsAt := 0
-	for i := range f.Objects {
-		e := f.Objects[i].DirEntry
+
+	entries := out.entries
+	for _, e := range entries {
 		if has, err := w.holds(e.Hash); has || err != nil || w.d.inPlaceOf(e.Hash) != e.Hash {
 			return nil, err
 		}
-		entries[i] = e
-		sealsAt += int(e.Size)
 	}
-	out := &pendingFrame{plain: f.Plain, seals: f.Plain[sealsAt:], entries: entries, id: uint32(len(w.frames))}
-	if head.Codec != layout.CodecRaw {
-		out.codec, out.stored = head.Codec, b[head.HeadBytes():len(b)-layout.ChecksumBytes]
-	}
+
+	out.id = uint32(len(w.frames))
 	before := len(w.pending)
 	for i := range entries {
 		w.pending[entries[i].Hash] = pendingPlace{out.id, uint32(i)}

@@ -60,6 +60,9 @@ type pendingFrame struct {
 	id      uint32  // among the frames of the writer
 	grown   *growth // where it was appended; then plain and seals are gone
 	number  uint32  // among the frames there
+
+	// packedBytes is the size that plain would have, of a frame that has not been unpacked. Nobody reads from such a writer.
+	packedBytes int
 }
 
 // entry returns how an index describes object i of a frame that has been appended.

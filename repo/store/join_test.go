@@ -1,0 +1,90 @@
+package store
+
+import (
+	"errors"
+	"math/rand/v2"
+	"testing"
+
+	"aergo/internal/test/faultfs"
+	"aergo/internal/test/must"
+
+	"github.com/go-git/go-billy/v5"
+	"github.com/go-git/go-billy/v5/util"
+)
+
+// smallPacks returns a store of several small packs, and what it holds.
+func smallPacks(t testing.TB, fs billy.Filesystem, packs, objects int) (*Disk, sample) {
+	all, rng := sample{}, rand.New(rand.NewPCG(1, 2))
+	d := mustOpen(t, fs, Options{SealPackBytes: 16 << 10})
+	for range packs {
+		w := begin(t, d)
+		for _, o := range randomObjects(rng, objects) {
+			if _, twice := all[o.hash()]; !twice {
+				put(t, w, o)
+				all[o.hash()] = o
+			}
+		}
+		must.Do(t, w.Commit(bg))
+	}
+
+	must.Do(t, d.Close())
+	d = mustOpen(t, fs, Options{})
+	must.Do(t, d.refreshAll())
+	return d, all
+}
+
+// storedFrames returns the frames of a store that hold at least so many plain bytes.
+func storedFrames(t *testing.T, d *Disk, plainBytes int) map[string]bool {
+	frames := map[string]bool{}
+	for _, p := range d.packs {
+		for i := range p.slots.len() {
+			head, err := d.header(p, i)
+			must.Do(t, err)
+			b, err := d.readWhole(p, p.slots.at(i))
+			must.Do(t, err)
+			if head.PlainBytes >= plainBytes {
+				frames[string(b)] = true
+			}
+		}
+	}
+	return frames
+}
+
+func TestJoinCopiesFramesAsTheyLie(t *testing.T) {
+	fs := faultfs.New()
+	d, all := smallPacks(t, fs, 5, 100)
+	packs, before := len(d.packs), storedFrames(t, d, d.opt.FrameBytes/4)
+	must.Do(t, d.Join(bg))
+	all.check(t, d)
+	must.Do(t, d.Close())
+
+	d = mustOpen(t, fs, Options{})
+	all.check(t, d)
+	if damage, _ := problems(t, d); len(damage) > 0 || packs < 5 || len(d.packs) != 1 || len(before) == 0 {
+		t.Fatalf("%d packs of %d, with %d frames; %v", len(d.packs), packs, len(before), damage)
+	}
+
+	after := storedFrames(t, d, 0)
+	for frame := range before {
+		if !after[frame] {
+			t.Fatal("a frame was packed anew")
+		}
+	}
+}
+
+func TestJoinStopsAtDamage(t *testing.T) {
+	fs := faultfs.New()
+	d, _ := smallPacks(t, fs, 3, 100)
+	p := d.packs[0]
+	data, err := util.ReadFile(fs, p.name)
+	must.Do(t, err)
+	at := p.slots.at(0)
+	data[at.offset+int64(at.bytes)-10] ^= 1
+	must.Do(t, d.Close())
+	must.Do(t, util.WriteFile(fs, p.name, data, 0o600))
+
+	err = mustOpen(t, fs, Options{}).Join(bg)
+	if _, gone := fs.Stat(p.name); !errors.Is(err, ErrCorrupt) || gone != nil {
+		t.Errorf("%v; the pack: %v", err, gone)
+	}
+}
