@@ -107,7 +107,7 @@ func house() []room {
 		},
 		{
 			path:    "cmd/aergo/share",
-			below:   []string{"repo/local", "repo/folder", "repo/store/bucket", "repo/sharing", "repo/durable", "repo/key", "consensus/directory", "cmd/aergo/tables", "cmd/aergo/network", "cmd/aergo/cli", "cmd/aergo/ui", "repo/shape", "repo", "repo/ref", "repo/object"},
+			below:   []string{"repo/gather", "repo/local", "repo/folder", "repo/store/bucket", "repo/sharing", "repo/durable", "repo/key", "consensus/directory", "cmd/aergo/tables", "cmd/aergo/network", "cmd/aergo/cli", "cmd/aergo/ui", "repo/shape", "repo", "repo/ref", "repo/object"},
 			outside: []string{cobra},
 		},
 		{
@@ -161,7 +161,7 @@ func house() []room {
 		},
 		{
 			path:    "net/daemon",
-			below:   []string{"net/review", "repo/proposal", "net/people", "net/people/reception", "net/gateway/cors", "repo/filetable", "net/creation", "net/schedule", "net/sheets", "net/tunnel", "net/monitor", "net/gateway/networkpage", "repo/health", "net/daemon/service", "net/daemon/setting", "net/postgres", "net/postgres/database", "repo/edit", "repo/mempool", "repo/folder", "net/gateway", "net/rpc", "net/replica", "net/gossip", "net/problem", "net/peer", "net/transfer", "consensus/directory", "repo/shape", "repo/replicated", "repo", "repo/maintain", "repo/govern", "repo/erasure", "repo/key", "repo/lock", "repo/ref", "repo/durable", "repo/object"},
+			below:   []string{"repo/gather", "net/review", "repo/proposal", "net/people", "net/people/reception", "net/gateway/cors", "repo/filetable", "net/creation", "net/schedule", "net/sheets", "net/tunnel", "net/monitor", "net/gateway/networkpage", "repo/health", "net/daemon/service", "net/daemon/setting", "net/postgres", "net/postgres/database", "repo/edit", "repo/mempool", "repo/folder", "net/gateway", "net/rpc", "net/replica", "net/gossip", "net/problem", "net/peer", "net/transfer", "consensus/directory", "repo/shape", "repo/replicated", "repo", "repo/maintain", "repo/govern", "repo/erasure", "repo/key", "repo/lock", "repo/ref", "repo/durable", "repo/object"},
 			outside: []string{billy, metrics},
 			tests:   []string{"net/people/follow", "repo/filetable", "repo/sqledit", "repo/plumbing", "branch", "contract/table", "contract/value", "repo/state/key", chromedp, pgx},
 		},
@@ -236,7 +236,7 @@ func house() []room {
 		{
 			path: "net/gateway",
 			below: []string{
-				"net/gateway/cors", "repo/sqlquery/param",
+				"repo/gather", "net/gateway/cors", "repo/sqlquery/param",
 				"net/gateway/acts", "net/gateway/calling", "net/gateway/cells", "net/gateway/content", "net/gateway/form", "net/gateway/results", "net/gateway/wide",
 				"net/gateway/lanes", "net/gateway/look", "net/gateway/turns", "repo/plumbing",
 				"net/problem", "repo/diagram", "repo/shape", "repo", "repo/filetable", "branch", "contract/table", "contract/table/format/oplines", "contract/table/format", "contract/value",
@@ -323,7 +323,7 @@ func house() []room {
 		},
 		{
 			path:  "repo/shape",
-			below: []string{"branch/approval", "repo/proposal", "repo/health", "repo", "repo/filetable", "contract/rule", "contract/engine", "consensus/lightclient", "consensus/directory", "contract/table", "contract/table/format", "contract/value", "repo/ref", "repo/state/key", "repo/object"},
+			below: []string{"repo/gather", "branch/approval", "repo/proposal", "repo/health", "repo", "repo/filetable", "contract/rule", "contract/engine", "consensus/lightclient", "consensus/directory", "contract/table", "contract/table/format", "contract/value", "repo/ref", "repo/state/key", "repo/object"},
 		},
 		{
 			path: "repo/replicated",
@@ -333,8 +333,12 @@ func house() []room {
 			outside: []string{billy},
 			tests:   []string{"repo/proposal", "branch/chain", "consensus/lightclient", "contract/table", "contract/value", "consensus/hashchain", "repo/store", "repo/durable", "internal/test/repotest", "internal/test/chains", "internal/test/faultfs", "internal/test/must"},
 		},
-		{path: "testdata/coin", below: []string{"repo", "contract/table", "contract/value", "repo/state/key", "repo/object"}},
+		{path: "testdata/coin", below: []string{"repo/gather", "repo", "contract/table", "contract/value", "repo/state/key", "repo/object"}},
 		{path: "testdata/bank", below: []string{"repo", "contract/table", "contract/value", "repo/state/key"}},
+		{
+			path:  "repo/gather",
+			below: []string{"repo", "repo/mempool", "repo/plumbing", "repo/exchange", "branch", "branch/runset", "contract/value", "repo/object"},
+		},
 		{
 			path: "repo",
 			below: []string{
@@ -405,7 +409,7 @@ func house() []room {
 		{
 			path: "repo/mempool",
 			below: []string{
-				"repo/stages", "repo/words", "contract/program", "repo/edit", "repo/query", "repo/contents", "repo/plumbing", "repo/exchange", "branch", "branch/inbox", "branch/changed", "branch/runset", "contract/table/format/oplines", "contract/table", "contract", "repo/lock", "repo/ref", "repo/key", "repo/store", "repo/object",
+				"repo/state", "repo/stages", "repo/words", "contract/program", "repo/edit", "repo/query", "repo/contents", "repo/plumbing", "repo/exchange", "branch", "branch/inbox", "branch/changed", "branch/runset", "contract/table/format/oplines", "contract/table", "contract", "repo/lock", "repo/ref", "repo/key", "repo/store", "repo/object",
 			},
 		},
 		{
@@ -619,7 +623,7 @@ func house() []room {
 			outside: []string{btree},
 		},
 		{path: "contract/languages", below: []string{"contract/script", "contract/engine"}},
-		{path: "contract/clients", below: []string{"contract/engine"}, tests: []string{"contract/script", "contract/program", "repo", "repo/object", "testdata/bank", "testdata/coin"}},
+		{path: "contract/clients", below: []string{"contract/engine"}, tests: []string{"contract/script", "contract/program", "repo", "repo/gather", "repo/object", "testdata/bank", "testdata/coin"}},
 		{path: "contract/rule", below: []string{"contract/relation", "contract/script", "contract/engine", "contract/table/roweffect", "contract/table", "contract", "contract/value", "repo/state/key", "repo/object"}},
 		{path: "contract/relation", below: []string{"contract/engine", "contract/table", "contract/value", "repo/state/key"}},
 		{path: "contract/sql", below: []string{"contract/script", "contract/engine", "contract/table", "contract", "contract/value", "repo/state/key"}, outside: []string{sqlite}},

@@ -114,6 +114,7 @@ func shapes() map[string]any {
 		"daemon token":             &network.TokenJSON{},
 		"daemon --show-config":     &network.SettingJSON{},
 		"submit":                   &share.SubmittedJSON{},
+		"submit --each":            &share.LineJSON{},
 		"submit --status":          &shape.Submitted{},
 		"proposals":                &shape.Proposal{},
 		"proposals show":           &shape.ProposalDetails{},

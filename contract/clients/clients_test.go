@@ -16,6 +16,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
+	"sync"
 	"testing"
 
 	"aergo/contract/clients"
@@ -25,6 +26,7 @@ import (
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
 	"aergo/repo"
+	"aergo/repo/gather"
 	"aergo/repo/object"
 	"aergo/testdata/bank"
 	"aergo/testdata/coin"
@@ -197,4 +199,40 @@ func commit(ctx context.Context, t *testing.T, r repo.Door) {
 	t.Helper()
 	_, err := r.Commit(ctx, repo.CommitRequest{Message: "step"})
 	must.Do(t, err)
+}
+
+// Calls at the same time have a verdict each, and their arguments keep their types on the way through a line.
+func TestAClientSubmits(t *testing.T) {
+	ctx, r := t.Context(), repotest.New(t)
+	source, err := os.ReadFile(filepath.Join(folder, "coin", "coin.sql"))
+	must.Do(t, err)
+	_, err = r.SetContract(ctx, "coin", source)
+	must.Do(t, err)
+	commit(ctx, t, r)
+	stored, err := r.StoreFile(ctx, strings.NewReader("a receipt"))
+	must.Do(t, err)
+
+	s := coin.Submitter{To: gather.NewClient(r, repo.SubmitRequest{Wait: repo.UntilBlock})}
+	applies := func(out gather.Outcome, err error) {
+		if err != nil || out.Applied != 1 || out.State != repo.SubmissionSealed {
+			t.Errorf("%+v, %v", out, err)
+		}
+	}
+
+	var all sync.WaitGroup
+	many := new(big.Int).Exp(big.NewInt(10), big.NewInt(30), nil)
+	for i := range 20 {
+		all.Go(func() { applies(s.Mint(ctx, fmt.Sprint(i), many, "1.10")) })
+	}
+	all.Go(func() { applies(s.Keep(ctx, stored, "00ff")) })
+	all.Go(func() {
+		if _, err := s.To.Call(ctx, "coin.none", strings.Repeat("0", 64), nil, nil); !errors.Is(err, repo.ErrRefused) {
+			t.Errorf("a function that is not there: %v", err)
+		}
+	})
+	all.Wait()
+
+	if got := repotest.Field(t, r, "coins", "19", "amount") + " " + repotest.Field(t, r, "coins", "19", "price"); got != many.String()+" 1.10" {
+		t.Errorf("got %s", got)
+	}
 }

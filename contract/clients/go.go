@@ -4,6 +4,7 @@ import (
 	_ "embed"
 	"fmt"
 	"go/format"
+	"strconv"
 	"strings"
 
 	"aergo/contract/engine"
@@ -61,6 +62,7 @@ import (
 	"aergo/contract/table"
 	"aergo/contract/value"
 	"aergo/repo"
+	"aergo/repo/gather"
 	"aergo/repo/object"%s
 )
 
@@ -68,6 +70,9 @@ const contract = %q
 
 // Client works with the contract in a repository.
 type Client struct{ Repo repo.Door }
+
+// Submitter submits calls to a branch, each for a verdict of its own. Calls at the same time are signed together.
+type Submitter struct{ To *gather.Client }
 
 `
 
@@ -87,6 +92,10 @@ func goClient(c Contract) string {
 	methods, rows, events := names{"Repo"}, names{}, names{}
 	for _, f := range called(c.Program) {
 		goCall(&b, f, methods.of(f.Name, true))
+	}
+	submitted := names{"To"}
+	for _, f := range called(c.Program) {
+		goSubmit(&b, f, submitted.of(f.Name, true))
 	}
 	for _, t := range c.Program.Tables {
 		name := rows.of(t.Name, true)
@@ -132,6 +141,14 @@ func goCall(b *strings.Builder, f *engine.Function, name string) {
 
 	t := goTypeOf(f.Returns)
 	fmt.Fprintf(b, "(Answered[%[1]s], error) {\ncalled, err := c.call(ctx, %[2]s)\nreturn Answered[%[1]s]{called, %[3]s(called.Result)}, err\n}\n", t.answer, passed, t.read)
+}
+
+func goSubmit(b *strings.Builder, f *engine.Function, name string) {
+	about := fmt.Sprintf("%s submits a call of %s. The error wraps repo.ErrRefused if it is refused.", name, signature(f))
+	declared, passed := goArguments(f)
+	types := parameters(f, func(_ string, c engine.Column) string { return strconv.Quote(c.Type) })
+	fmt.Fprintf(b, "\n%sfunc (c Submitter) %s(ctx context.Context, %s) (gather.Outcome, error) {\nreturn c.submit(ctx, []string{%s}, %s)\n}\n",
+		goComment(about, f.Comment), name, declared, types, passed)
 }
 
 func goAsk(b *strings.Builder, f *engine.Function, name string) {

@@ -14,6 +14,11 @@ import (
 //go:embed client.ts.txt
 var tsHelpers string
 
+// tsSubmitter is how it asks a daemon, and its class Submitter.
+//
+//go:embed submitter.ts.txt
+var tsSubmitter string
+
 // tsLedger is the beginning of its class Ledger.
 //
 //go:embed ledger.ts.txt
@@ -105,7 +110,7 @@ func tsClient(c Contract) string {
 	for _, e := range c.Program.Events() {
 		tsEvent(&b, &ledger, c.Name, e, events.of(e.Name, true)+"Event", methods.of(e.Name+"_events", false))
 	}
-	return b.String() + "\n" + tsLedger + ledger.String() + "}\n"
+	return b.String() + "\n" + tsSubmitter + "\n" + tsLedger + ledger.String() + "}\n"
 }
 
 func tsTable(types, ledger *strings.Builder, t *engine.Table, name, method string) {

@@ -22,6 +22,7 @@ import (
 	"aergo/net/tunnel"
 	"aergo/repo"
 	"aergo/repo/durable"
+	"aergo/repo/gather"
 	"aergo/repo/lock"
 )
 
@@ -71,6 +72,7 @@ type Daemon struct {
 	gateway      *web
 	postgres     atomic.Pointer[sqlPort] // which metrics may ask for while it starts
 	hosting      *hosting
+	gatherer     gather.Gatherer // of lines that the gateway has signed
 	people       *reception.Service
 	present      present
 	unlock       func()

@@ -43,7 +43,7 @@ func apiRoutes() []route {
 	}
 	object := about("objects", (*visit).object)
 	object.rest = true
-	submit := about("submit", (*visit).submit, "branch", "wait")
+	submit := about("submit", (*visit).submit, "branch", "wait", "each")
 	submit.post, submit.submission = true, true
 	upload, join := about("upload", (*visit).upload, "branch"), about("join", (*visit).join, "branch")
 	upload.post, upload.submission, join.post, join.submission = true, true, true, true

@@ -91,7 +91,13 @@ func (v *visit) submit() (answer, error) {
 	if err != nil {
 		return answer{}, err
 	}
-	switch media, _, _ := mime.ParseMediaType(v.req.Header.Get("Content-Type")); media {
+	media, _, _ := mime.ParseMediaType(v.req.Header.Get("Content-Type"))
+	if each := v.query["each"]; each == "true" && media == "application/x-ndjson" {
+		return v.submitEach(name, until)
+	} else if each != "" && each != "false" {
+		return answer{}, usage("each is true or false, and goes with operations as application/x-ndjson")
+	}
+	switch media {
 	case "application/json":
 		return v.submitBatch(to, name, until)
 	case "application/x-ndjson":

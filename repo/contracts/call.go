@@ -114,15 +114,9 @@ func argumentsOf(ctx context.Context, r *plumbing.Repository, c *program.Contrac
 	}
 	args := make([][]byte, len(req.Words))
 	for i, word := range req.Words {
-		typ, err := value.ParseType(f.Parameters[i].Type)
-		if err != nil {
-			return nil, err
-		}
-		if word == "null" && typ != value.TypeText {
-			typ = value.TypeAny
-		}
-		args[i], err = value.ParsePlain(nil, typ, []byte(word))
-		if err != nil && typ == value.TypeFile {
+		var err error
+		args[i], err = value.ParseArgument(f.Parameters[i].Type, word)
+		if err != nil && f.Parameters[i].Type == value.TypeFile.String() {
 			return nil, fmt.Errorf("%w: %s is a file, written as @PATH or as HASH/SIZE", ErrArguments, f.Parameters[i].Name)
 		}
 		if err != nil {

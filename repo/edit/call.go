@@ -90,6 +90,7 @@ type CallWriter struct {
 	SignedAt uint64
 
 	by   *[object.PublicSize]byte // in place of that
+	own  *[object.PublicSize]byte // the key of that identity, once it is loaded
 	tell func(program.Step)       // nil if nobody wants a trace
 }
 
@@ -121,11 +122,15 @@ func (w *CallWriter) caller() (k [object.PublicSize]byte, err error) {
 	if w.by != nil {
 		return *w.by, nil
 	}
-	signer, err := w.Repo.Signer(w.Ctx, cmp.Or(w.As, w.Repo.Opts.Identity))
-	if err != nil {
-		return k, err
+	if w.own == nil {
+		signer, err := w.Repo.Signer(w.Ctx, cmp.Or(w.As, w.Repo.Opts.Identity))
+		if err != nil {
+			return k, err
+		}
+		w.own = &signer.Identity.Key
 	}
-	k = signer.Identity.Key
+
+	k = *w.own
 	if w.Pending != nil && w.Pending.Calls != nil && w.Pending.Calls.Key != k {
 		return k, fmt.Errorf("%w, and one commit has one author", branch.ErrCaller)
 	}

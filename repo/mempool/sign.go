@@ -16,6 +16,7 @@ import (
 	"aergo/repo/plumbing"
 	"aergo/repo/query"
 	"aergo/repo/ref"
+	"aergo/repo/state"
 	"aergo/repo/store"
 )
 
@@ -33,6 +34,9 @@ type SubmitRequest struct {
 	Transactions [][]table.Spec `json:",omitempty"`
 	// Patience is how long the batch is submitted again while a network is busy; 0 for not at all.
 	Patience time.Duration `json:",omitempty"`
+	// Each lets each line stand for itself: one that cannot be applied is left out, and SubmittedLines.Lines says so. If no
+	// line is left there is no batch, and no error. There are at most MaxEachLines.
+	Each bool `json:",omitempty"`
 }
 
 // SubmittedLines is the status of a submission that was made of lines with operations.
@@ -46,21 +50,27 @@ type SubmittedLines struct {
 	Exceptions []table.Exceptions `json:",omitempty"`
 	// Counters say of each counter that is edited whether differences are added or numbers written.
 	Counters table.Tallies `json:",omitempty"`
+	// Lines has an element for each line, blank ones too, if the request has Each.
+	Lines []Line `json:",omitempty"`
 }
 
-// Wait waits for the submission, and updates its status. It keeps the first receipt, which the submitter may have
-// forgotten since.
+// Wait waits for the submission, and updates its status.
 func (s *SubmittedLines) Wait(ctx context.Context, to Submitter, until Until) error {
 	after, err := to.Submission(ctx, s.Branch, s.Batch, until)
 	if err != nil {
 		return err
 	}
+	s.Update(after)
+	return nil
+}
+
+// Update takes a later status. It keeps the first receipt, which the submitter may have forgotten since.
+func (s *SubmittedLines) Update(after Submitted) {
 	if given := s.Receipt; given != nil {
 		after.Receipt = given
 		after.Changed = !after.Held() || !given.Kept(after.Runs, after.Excluded)
 	}
 	s.Submitted = after
-	return nil
 }
 
 // LineError says which line, from 1, cannot be applied.
@@ -79,33 +89,19 @@ func SignLines(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, on
 		return Submission{}, err
 	}
 	signer.Identity.Name = cmp.Or(req.Author, signer.Identity.Name)
-	scratch, err := store.NewScratch(ctx, l.Objects)
+
+	var w *lineWriter
+	begin := func() (*lineWriter, error) { return newLineWriter(ctx, r, l, on, req) }
+	if req.Each {
+		w, out.Lines, err = writeEach(ctx, in, begin)
+	} else if w, err = begin(); err == nil {
+		err = w.writeAll(in)
+	}
 	if err != nil {
 		return Submission{}, err
 	}
-	p := branch.NewPending(on.Mark)
-	l.SetTime(p, r.Now())
-	overlay := branch.NewOverlay(ctx, l.Runtime, l.State(on.Head)).Over(on.Changes).In(p.Next(on.Head))
-	schemas := query.NewSchemas(ctx, overlay)
-	w := lineWriter{
-		ledger: l, overlay: overlay, pending: p, scratch: scratch, author: table.NewAuthor(p.Open).Follow(l.Edition), speller: edit.NewSpeller(ctx, l.Edition, l.State(on.Head), overlay),
-		calls: edit.CallWriter{Ctx: ctx, Repo: r, Ledger: l, Overlay: overlay, Pending: p, As: req.As},
-	}
-	w.counter = edit.NewCounter(ctx, w.speller, l.State(on.Head))
-	for _, specs := range req.Transactions {
-		if err := w.write(specs); err != nil {
-			return Submission{}, err
-		}
-	}
-	err = oplines.Read(in, schemas.KeyTypes, func(line int, specs []table.Spec) error {
-		if err := w.write(specs); err != nil {
-			return &LineError{line, err}
-		}
-		return nil
-	})
-	if err != nil {
-		return Submission{}, err
-	}
+
+	p, scratch := w.pending, w.scratch
 	if err := p.CloseChunk(scratch, true); err != nil {
 		return Submission{}, err
 	}
@@ -141,12 +137,56 @@ type lineWriter struct {
 	overlay   *branch.Overlay
 	pending   *branch.Pending
 	scratch   *store.Scratch
+	state     state.Tree // beneath the overlay
+	schemas   *query.Schemas
 	author    *table.Author
 	speller   *edit.Speller
 	counter   *edit.Counter
 	calls     edit.CallWriter
 	sizeBytes int
 	unchanged uint64
+}
+
+// newLineWriter returns a writer on a ground, which has written the transactions of a request.
+func newLineWriter(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, on Ground, req SubmitRequest) (*lineWriter, error) {
+	scratch, err := store.NewScratch(ctx, l.Objects)
+	if err != nil {
+		return nil, err
+	}
+	p := branch.NewPending(on.Mark)
+	l.SetTime(p, r.Now())
+
+	tree := l.State(on.Head)
+	overlay := branch.NewOverlay(ctx, l.Runtime, tree).Over(on.Changes).In(p.Next(on.Head))
+	w := &lineWriter{
+		ledger: l, overlay: overlay, pending: p, scratch: scratch, state: tree, author: table.NewAuthor(p.Open).Follow(l.Edition),
+		calls: edit.CallWriter{Ctx: ctx, Repo: r, Ledger: l, Overlay: overlay, Pending: p, As: req.As},
+	}
+	w.forget(ctx)
+
+	for _, specs := range req.Transactions {
+		if err := w.write(specs); err != nil {
+			return nil, err
+		}
+	}
+	return w, nil
+}
+
+// forget has the writer look up anew what it has learned about tables.
+func (w *lineWriter) forget(ctx context.Context) {
+	w.schemas = query.NewSchemas(ctx, w.overlay)
+	w.speller = edit.NewSpeller(ctx, w.ledger.Edition, w.state, w.overlay)
+	w.counter = edit.NewCounter(ctx, w.speller, w.state)
+}
+
+// writeAll writes lines up to the first that cannot be applied, which is a LineError.
+func (w *lineWriter) writeAll(in io.Reader) error {
+	return oplines.Read(in, w.schemas.KeyTypes, func(line int, specs []table.Spec) error {
+		if err := w.write(specs); err != nil {
+			return &LineError{line, err}
+		}
+		return nil
+	})
 }
 
 func (w *lineWriter) write(specs []table.Spec) error {

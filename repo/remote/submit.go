@@ -44,6 +44,9 @@ func SubmitLines(ctx context.Context, r *plumbing.Repository, in io.Reader, req 
 	}
 	defer done()
 	s, err := mempool.SignLines(ctx, r, l, on, in, req, &out)
+	if req.Each && errors.Is(err, plumbing.ErrNothing) {
+		return out, nil
+	}
 	if err != nil {
 		return out, err
 	}

@@ -18,6 +18,7 @@ import (
 	"aergo/contract/table"
 	"aergo/contract/value"
 	"aergo/repo"
+	"aergo/repo/gather"
 	"aergo/repo/object"
 	"aergo/repo/state/key"
 )
@@ -26,6 +27,9 @@ const contract = "coin"
 
 // Client works with the contract in a repository.
 type Client struct{ Repo repo.Door }
+
+// Submitter submits calls to a branch, each for a verdict of its own. Calls at the same time are signed together.
+type Submitter struct{ To *gather.Client }
 
 // Answered is a call whose function declares the type of its answer. Value is nil for NULL.
 type Answered[T any] struct {
@@ -42,6 +46,11 @@ func (c Client) call(ctx context.Context, function, digest string, words ...stri
 func (c Client) ask(ctx context.Context, at, function, digest string, words ...string) (repo.Called, error) {
 	call := table.Call{Contract: contract, Function: function, Digest: digest}
 	return c.Repo.Call(ctx, repo.CallRequest{Call: call, Words: words, DryRun: true, At: at})
+}
+
+// submit submits a call whose parameters have these types.
+func (c Submitter) submit(ctx context.Context, types []string, function, digest string, words ...string) (gather.Outcome, error) {
+	return c.To.Call(ctx, contract+"."+function, digest, types, words)
 }
 
 func integerWord(n *big.Int) string {
@@ -178,6 +187,31 @@ func (c Client) Echo(ctx context.Context, items []any) (Answered[[]any], error) 
 func (c Client) Keep(ctx context.Context, paper object.FileRef, stamp string) (Answered[*object.FileRef], error) {
 	called, err := c.call(ctx, "keep", "52f1bd715c2e5d43bdcb13b4f5026164fd09542ffaa6fd6846dfdd2d9a17829b", fileWord(paper), stamp)
 	return Answered[*object.FileRef]{called, readFile(called.Result)}, err
+}
+
+// Mint submits a call of mint(who text, n integer, cost decimal). The error wraps repo.ErrRefused if it is refused.
+//
+// Makes coins for somebody who has none.
+// The answer is their price; */ ends no comment.
+func (c Submitter) Mint(ctx context.Context, who string, n *big.Int, cost string) (gather.Outcome, error) {
+	return c.submit(ctx, []string{"text", "integer", "decimal"}, "mint", "7d66fafc798716819127734298d359b460aed9cc598507915b2739297ff4a34e", who, integerWord(n), cost)
+}
+
+// Balance submits a call of balance(who text). The error wraps repo.ErrRefused if it is refused.
+//
+// Tells how many coins somebody has.
+func (c Submitter) Balance(ctx context.Context, who string) (gather.Outcome, error) {
+	return c.submit(ctx, []string{"text"}, "balance", "cf9c03ec420950b507b4ae2ed6ab75eb89eaad3f48714048b652088d6e6efbf3", who)
+}
+
+// Echo submits a call of echo(items list). The error wraps repo.ErrRefused if it is refused.
+func (c Submitter) Echo(ctx context.Context, items []any) (gather.Outcome, error) {
+	return c.submit(ctx, []string{"list"}, "echo", "2b29fcca32591991c2246908e312c1da32637901364c1d5ad14a01e31ae2ef57", listWord(items))
+}
+
+// Keep submits a call of keep(paper file, stamp bytes). The error wraps repo.ErrRefused if it is refused.
+func (c Submitter) Keep(ctx context.Context, paper object.FileRef, stamp string) (gather.Outcome, error) {
+	return c.submit(ctx, []string{"file", "bytes"}, "keep", "52f1bd715c2e5d43bdcb13b4f5026164fd09542ffaa6fd6846dfdd2d9a17829b", fileWord(paper), stamp)
 }
 
 // CoinsRow is a row of table coins. What may be null is a pointer.

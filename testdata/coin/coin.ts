@@ -106,17 +106,120 @@ export interface MintedEvent extends Event {
   values: [who: string | null, n: Digits | null, cost: Digits | null];
 }
 
+/** What a daemon has answered in place of a result. The code is a word to branch on, such as "busy" or "refused". */
+export class Failure extends Error {
+  constructor(readonly code: string, message: string) {
+    super(message);
+  }
+}
+
+const $sleep = (millis: number) => new Promise<void>((resolve) => globalThis.setTimeout(resolve, millis));
+
+/** Asks a daemon, and again after each wait that it asks for while it is busy: then it has kept nothing of the request. */
+async function $request(url: string, token: string, patience: number, verb: string, params: Record<string, string>, lines?: string): Promise<any> {
+  const query = new URLSearchParams(Object.entries(params).filter(([, v]) => v !== ""));
+  const headers: Record<string, string> = token ? { Authorization: "Bearer " + token } : {};
+  if (lines !== undefined) headers["Content-Type"] = "application/x-ndjson";
+
+  for (const ends = Date.now() + patience; ; ) {
+    const answer = await globalThis.fetch(url + "/-/" + verb + "?" + query, { method: lines === undefined ? "GET" : "POST", headers, body: lines ?? null });
+    const body = JSON.parse(exact(await answer.text()));
+    if (answer.ok) return body;
+
+    const wait = body.error?.retry_after_millis ?? 1000 * (Number(answer.headers.get("Retry-After")) || 1);
+    if (body.error?.code !== "busy" || Date.now() + wait > ends) throw new Failure(body.error?.code ?? "", body.error?.message ?? answer.statusText);
+    await $sleep(wait * (1 + Math.random() / 4)); // those who were turned away together do not come back together
+  }
+}
+
+/** What has become of a call: its transactions in a batch, the verdicts on them, and the receipt of that batch. */
+export interface Submitted {
+  state: "accepted" | "sealed" | "final" | "taken-back" | "unchanged";
+  batch: string | null; first: number; transactions: number;
+  applied: number; excluded: { tx: string; reason: string }[]; changed: boolean;
+  block: string | null; height: number; receipt: unknown;
+}
+
+interface $Waiting { line: string; resolve: (s: Submitted) => void; reject: (e: unknown) => void }
+
+/**
+ * Submits calls to a branch of a repository whose daemon has the key of the token's identity. Calls that are made while
+ * others are under way go together, in their order, and are signed once. Each has a verdict of its own.
+ */
+export class Submitter {
+  private readonly waiting: $Waiting[] = [];
+  private readonly followed = new Map<string, Promise<any>>();
+  private working = false;
+
+  /** patience is for how many milliseconds calls are sent again while the network is busy. */
+  constructor(private readonly url: string, private readonly token: string, private readonly branch: string, private readonly patience = 30000) {}
+
+  /** Answers with the receipt, or waits for a block or until that is final. A call that is refused is a Failure. */
+  async submit(c: Call<unknown>, wait: "receipt" | "block" | "final" = "receipt"): Promise<Submitted> {
+    if (c.includes("\n")) throw new RangeError("a call is one line");
+    const accepted = await new Promise<Submitted>((resolve, reject) => {
+      this.waiting.push({ line: c, resolve, reject });
+      if (!this.working) void this.work();
+    });
+    return wait === "receipt" || accepted.batch === null ? accepted : this.follow(accepted, accepted.batch, wait);
+  }
+
+  private async work() {
+    this.working = true;
+    await undefined; // the calls that are made in one go are there by now
+    while (this.waiting.length > 0) {
+      let count = 1;
+      for (let size = 0; count < Math.min(this.waiting.length, 1024) && size < 1 << 18; count++) size += this.waiting[count]!.line.length;
+
+      await this.send(this.waiting.splice(0, count));
+      if (this.waiting.length > 0 && this.waiting.length < 1024) await $sleep(4);
+    }
+    this.working = false;
+  }
+
+  private async send(group: $Waiting[]): Promise<void> {
+    try {
+      const answer = await $request(this.url, this.token, this.patience, "submit", { branch: this.branch, each: "true" }, group.map((w) => w.line).join("\n") + "\n");
+      group.forEach((w, i) => {
+        const { line: _, refusal, ...own } = answer.items[i];
+        if (own.state === "refused") w.reject(new Failure("refused", refusal));
+        else w.resolve({ ...own, receipt: own.batch ? answer.receipt : null });
+      });
+    } catch (e) {
+      const tooMuch = e instanceof Failure && (e.code === "too-large" || e.code === "too-many-steps");
+      if (!tooMuch || group.length === 1) return group.forEach((w) => w.reject(e));
+
+      await this.send(group.slice(0, group.length >> 1));
+      await this.send(group.slice(group.length >> 1));
+    }
+  }
+
+  /** Waits for a call's batch, with one request for all its calls. */
+  private async follow(accepted: Submitted, batch: string, wait: string): Promise<Submitted> {
+    const name = batch + wait;
+    if (!this.followed.has(name)) {
+      const asked = $request(this.url, this.token, this.patience, "submission", { branch: this.branch, batch, wait });
+      this.followed.set(name, asked.finally(() => this.followed.delete(name)));
+    }
+
+    const { state, block, height, refusal, excluded: all } = await this.followed.get(name);
+    if (state === "refused") throw new Failure("refused", refusal);
+    if (state === "taken-back") return { ...accepted, state, applied: 0, excluded: [], changed: true };
+
+    const place = (x: { tx: string }) => Number(x.tx.split(".")[1]) - accepted.first;
+    const excluded = all.filter((x: { tx: string }) => place(x) >= 0 && place(x) < accepted.transactions);
+    const changed = JSON.stringify(excluded) !== JSON.stringify(accepted.excluded);
+    return { ...accepted, state, block, height, excluded, applied: accepted.transactions - excluded.length, changed };
+  }
+}
+
 /** A repository that a daemon serves: https://HOST/api/v1/repositories/NAME. */
 export class Ledger {
-  constructor(private readonly url: string, private readonly token = "") {}
+  /** patience is for how many milliseconds a request is sent again while the daemon is busy. */
+  constructor(private readonly url: string, private readonly token = "", private readonly $patience = 30000) {}
 
-  private async ask(verb: string, params: Record<string, string>): Promise<any> {
-    const query = new URLSearchParams(Object.entries(params).filter(([, v]) => v !== ""));
-    const headers: Record<string, string> = this.token ? { Authorization: "Bearer " + this.token } : {};
-    const answer = await globalThis.fetch(this.url + "/-/" + verb + "?" + query, { headers });
-    const body = JSON.parse(exact(await answer.text()));
-    if (!answer.ok) throw new Error(body.error?.message ?? answer.statusText);
-    return body;
+  private ask(verb: string, params: Record<string, string>): Promise<any> {
+    return $request(this.url, this.token, this.$patience, verb, params);
   }
 
   /** What a call would do now or at a revision, without doing it: its result, events and changes. */

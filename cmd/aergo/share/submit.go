@@ -26,6 +26,7 @@ type submitFlags struct {
 	until  string // what to wait for
 	status string // the batch to ask after
 	strict bool
+	each   bool
 }
 
 // What submit waits for.
@@ -51,9 +52,15 @@ so and exit with 1. Where delegates run the repository, a block can still be los
 final; --wait=final waits for that.
 
 A network accepts no more than becomes final. While it is busy, submit waits as long as it is told
-to and tries again; when the time of --retry is over, it exits with 7.`,
+to and tries again; when the time of --retry is over, it exits with 7.
+
+With --each, every line is submitted as soon as it is read, and gets an answer of its own. Lines
+that come within some milliseconds are signed together, in their order. One that cannot be applied
+is refused alone, and the exit code is 1 in the end. With --to, submit waits until each batch is
+final, and fetches, before it signs the next.`,
 		Example: `  aergo submit changes.jsonl --to origin -m "Counted"
   generate | aergo submit - --to origin --branch stock --wait=block
+  tail -f readings.jsonl | aergo submit - --each --json
   aergo submit --status 3f2a9c1e... --to origin`,
 		Args: func(c *cobra.Command, args []string) error {
 			if f.status != "" {
@@ -95,6 +102,8 @@ to and tries again; when the time of --retry is over, it exits with 7.`,
 	flags.DurationVar(&f.Patience, "retry", 30*time.Second, "try again for this `TIME` while the network is busy; 0 for not at all")
 	flags.BoolVar(&f.strict, "strict", false, "exit with 1 if anything is left out")
 	flags.StringVar(&f.status, "status", "", "say what became of `BATCH`")
+	flags.BoolVar(&f.each, "each", false, "submit and answer each line as it comes, not all of them as one")
+	c.MarkFlagsMutuallyExclusive("each", "status")
 	_ = c.RegisterFlagCompletionFunc("to", a.Complete(RemoteNames))
 	_ = c.RegisterFlagCompletionFunc("branch", a.Complete(cli.BranchNames))
 	return c
@@ -107,6 +116,10 @@ func (a Commands) submit(ctx context.Context, file string, f submitFlags) error 
 			return err
 		}
 		defer in.Close()
+		if f.each {
+			return a.submitEach(ctx, r, in, f)
+		}
+
 		done := a.UI.Waiting("waiting for an answer")
 		out, err := r.SubmitLines(ctx, in, f.SubmitRequest)
 		done()

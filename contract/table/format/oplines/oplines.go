@@ -3,11 +3,13 @@
 package oplines
 
 import (
+	"bytes"
 	"cmp"
 	"io"
 	"slices"
 	"strings"
 	"sync"
+	"unicode/utf8"
 
 	"aergo/contract/table"
 	"aergo/contract/table/format"
@@ -60,6 +62,30 @@ func Read(r io.Reader, keyTypes KeyTypes, fn func(line int, specs []table.Spec) 
 	sent.Finish()
 	return failed
 }
+
+// Line returns the operations of one line as Read does; none if it is blank. An error names the column, and no line.
+func Line(text []byte, keyTypes KeyTypes) ([]table.Spec, error) {
+	text = bytes.TrimPrefix(text, []byte("\ufeff"))
+	if len(bytes.TrimSpace(text)) == 0 {
+		return nil, nil
+	}
+	if !utf8.Valid(text) {
+		return nil, format.Because(format.ErrSyntax, "the line is not in UTF-8")
+	}
+
+	p := opParser{keyTypes: keyTypes, text: text, at: format.Position{Line: 1, Column: 1}}
+	specs, err := p.line()
+	if err != nil {
+		return nil, inLine{p.at.FaultJSON(text, err)}
+	}
+	return specs, nil
+}
+
+// inLine is an error in a line of which only the caller knows the number.
+type inLine struct{ err error }
+
+func (e inLine) Error() string { return strings.TrimPrefix(e.err.Error(), "line 1, ") }
+func (e inLine) Unwrap() error { return e.err }
 
 // oneAtATime lets several goroutines ask for key types.
 func oneAtATime(keyTypes KeyTypes) KeyTypes {

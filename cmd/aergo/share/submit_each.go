@@ -1,0 +1,164 @@
+package share
+
+import (
+	"bufio"
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+
+	"aergo/cmd/aergo/cli"
+	"aergo/cmd/aergo/ui"
+	"aergo/repo"
+	"aergo/repo/gather"
+	"aergo/repo/object"
+	"aergo/repo/shape"
+)
+
+// LineJSON is what became of a line of submit --each. The first line of each batch has what all of them share.
+type LineJSON struct {
+	shape.Line
+	shape.Shared
+}
+
+// These bound what is read and not answered yet: enough to fill the next batch while one is under way.
+const (
+	aheadLines = 16 << 10
+	aheadBytes = 16 << 20
+	aheadShare = aheadBytes / aheadLines // a line takes one place for each so many bytes
+)
+
+// queuedLine is a line that waits for its answer, or what has ended the reading.
+type queuedLine struct {
+	number int
+	places int
+	ticket *gather.Ticket
+	err    error
+}
+
+// submitEach submits lines as they come, and answers each in their order.
+func (a Commands) submitEach(ctx context.Context, r repo.Door, in io.Reader, f submitFlags) error {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+
+	client := gather.NewClient(r, f.SubmitRequest)
+	client.StopAtFailure()
+	queued, places := make(chan queuedLine, aheadLines+1), make(chan struct{}, aheadLines)
+	go queueLines(ctx, in, client, queued, places)
+
+	var answer error
+	var shown object.Hash // the batch of which all that its lines share has been told
+	for {
+		var line queuedLine
+		select {
+		case line = <-queued:
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+		if line.ticket == nil {
+			return errors.Join(line.err, answer)
+		}
+
+		all, err := line.ticket.Wait(ctx, f.Wait)
+		if err != nil && len(all) > 0 {
+			return cli.Hinted("its batch is accepted, as later ones may be; this shows what becomes of it: "+f.follow(all[0].Batch.Batch), atLine(line.number, err))
+		}
+		if err != nil {
+			return fetchFirst(f, atLine(line.number, err))
+		}
+
+		out := all[0]
+		isFirst := out.Batch != nil && out.Batch.Batch != shown
+		if isFirst {
+			shown = out.Batch.Batch
+		}
+		if err := a.printLine(line.number, out, isFirst); err != nil {
+			return err
+		}
+		if out.State == repo.SubmissionRefused || out.Changed || f.strict && len(out.Excluded) > 0 {
+			answer = cli.ErrNo
+		}
+
+		for range line.places {
+			<-places
+		}
+	}
+}
+
+func atLine(number int, err error) error { return fmt.Errorf("from line %d on: %w", number, err) }
+
+// queueLines hands the lines that are not blank to a client, as far as there are places. The last that it queues has no ticket.
+func queueLines(ctx context.Context, in io.Reader, client *gather.Client, queued chan<- queuedLine, places chan<- struct{}) {
+	lines := bufio.NewScanner(in)
+	lines.Buffer(make([]byte, 64<<10), repo.MaxSubmissionBytes)
+
+	number := 1
+	for ; lines.Scan(); number++ {
+		if len(bytes.TrimSpace(lines.Bytes())) == 0 {
+			continue
+		}
+
+		line := queuedLine{number: number, places: 1 + len(lines.Bytes())/aheadShare}
+		for range line.places {
+			select {
+			case places <- struct{}{}:
+			case <-ctx.Done():
+				return
+			}
+		}
+		line.ticket = client.Add(ctx, lines.Bytes())
+		queued <- line
+	}
+
+	err := lines.Err()
+	if errors.Is(err, bufio.ErrTooLong) {
+		err = atLine(number, fmt.Errorf("%w: a line has at most %d bytes", repo.ErrTooLarge, repo.MaxSubmissionBytes))
+	}
+	queued <- queuedLine{err: err}
+}
+
+func (a Commands) printLine(number int, out gather.Outcome, isFirst bool) error {
+	if a.UI.JSON {
+		line := LineJSON{Line: shape.OfLine(number, out)}
+		if isFirst {
+			line.Shared = shape.OfShared(out.Batch)
+		}
+		return a.UI.PrintJSON(line)
+	}
+
+	if isFirst {
+		a.NoteGrown(out.Batch.Grown)
+		cli.NoteExceptions(a.UI, out.Batch.Exceptions)
+	}
+	return a.UI.Printf("Line %d %s\n", number, wordsOf(out))
+}
+
+// wordsOf says what has become of a line.
+func wordsOf(out gather.Outcome) string {
+	switch out.State {
+	case gather.Unchanged:
+		return "would change nothing"
+	case repo.SubmissionRefused:
+		return "is refused: " + ui.Clean(out.Refusal)
+	case repo.SubmissionTakenBack:
+		return "was in a block that was undone"
+	}
+
+	words := "is accepted"
+	if out.Batch.Held() {
+		words = "is in block " + out.Batch.Block.Short()
+	}
+	if out.State == repo.SubmissionFinal {
+		words += ", which is final,"
+	}
+	words += fmt.Sprintf(" as %s", shape.TxID(repo.TxID{Batch: out.Batch.Batch, Index: out.First}))
+
+	if len(out.Excluded) > 0 {
+		words += ", and excluded: " + out.Excluded[0].Reason.String()
+	}
+	if out.Changed {
+		words += "; its receipt promised another outcome"
+	}
+	return words
+}

@@ -1,0 +1,133 @@
+package gather
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+	"sync/atomic"
+
+	"aergo/contract/value"
+	"aergo/repo"
+	"aergo/repo/object"
+)
+
+// Client submits single lines through a door. It is safe for concurrent use.
+type Client struct {
+	gatherer Gatherer
+	to       *doorTarget
+}
+
+// NewClient returns a client that submits as a request says. Its Transactions are not used.
+//
+// Lines for a remote are written on what was fetched from there. So that each sees those before it, the client waits until
+// its last batch is final, and fetches, before it signs the next.
+func NewClient(door repo.Door, req repo.SubmitRequest) *Client {
+	return &Client{to: &doorTarget{door: door, req: req}}
+}
+
+// Submit submits one line of operations, and waits as the client's request says. The error wraps repo.ErrRefused if no block
+// will hold the line. A line that is accepted may still be excluded: the outcome says so.
+func (c *Client) Submit(ctx context.Context, line []byte) (Outcome, error) {
+	out, err := c.Add(ctx, line).Wait(ctx, c.to.req.Wait)
+	if len(out) == 0 {
+		return Outcome{}, err
+	}
+
+	if out[0].State == repo.SubmissionRefused {
+		err = refusal(out[0].Refusal)
+	}
+	return out[0], err
+}
+
+// refusal is repo.ErrRefused with the words of a line's refusal.
+type refusal string
+
+func (r refusal) Error() string { return string(r) }
+func (refusal) Unwrap() error   { return repo.ErrRefused }
+
+// Add is Submit that does not wait, for who has more lines to come: see Gatherer.Add.
+func (c *Client) Add(ctx context.Context, line []byte) *Ticket {
+	return c.gatherer.Add(ctx, c.to, line)
+}
+
+// StopAtFailure has all lines fail that come behind a batch that has failed, so that a stream of lines gets no gap.
+func (c *Client) StopAtFailure() { c.to.stops.Store(true) }
+
+// Call is Submit for the call of a function, "CONTRACT.FUNCTION", in the version of a digest in hex. The words are its arguments
+// as the command line writes them, and there is a type for each.
+func (c *Client) Call(ctx context.Context, function, digest string, types, words []string) (Outcome, error) {
+	if len(words) != len(types) {
+		return Outcome{}, fmt.Errorf("%s: %w: it takes %d arguments", function, repo.ErrRefused, len(types))
+	}
+
+	args := make([]json.RawMessage, len(words))
+	for i, word := range words {
+		enc, err := value.ParseArgument(types[i], word)
+		if err != nil {
+			return Outcome{}, fmt.Errorf("%s, argument %d: %w", function, i+1, err)
+		}
+		args[i] = value.AppendJSON(nil, enc)
+	}
+
+	line, err := json.Marshal(struct {
+		Call   string            `json:"call"`
+		Digest string            `json:"digest"`
+		Args   []json.RawMessage `json:"args"`
+	}{function, digest, args})
+	if err != nil {
+		return Outcome{}, err
+	}
+	return c.Submit(ctx, line)
+}
+
+// doorTarget is the author and the branch of a request.
+type doorTarget struct {
+	door  repo.Door
+	req   repo.SubmitRequest
+	stops atomic.Bool
+
+	// Submit alone uses these.
+	last   object.Hash // the batch before, unless it has been waited for
+	failed error
+}
+
+// Submit implements Target.
+func (d *doorTarget) Submit(ctx context.Context, lines io.Reader) (out repo.SubmittedLines, err error) {
+	if d.failed != nil {
+		return out, d.failed
+	}
+
+	if err = d.catchUp(ctx); err == nil {
+		req := d.req
+		req.Each, req.Wait, req.Transactions = true, repo.UntilNow, nil
+		out, err = d.door.SubmitLines(ctx, lines, req)
+		d.last = out.Batch
+	}
+
+	if err != nil && d.stops.Load() && !IsTooMuch(err) {
+		d.failed = err
+	}
+	return out, err
+}
+
+// catchUp fetches what the remote has made of the last batch.
+func (d *doorTarget) catchUp(ctx context.Context) error {
+	if d.req.Remote == "" {
+		return nil
+	}
+
+	if !d.last.IsZero() {
+		if _, err := d.Follow(ctx, d.last, repo.UntilFinal); err != nil {
+			return err
+		}
+		d.last = object.Hash{}
+	}
+	_, err := d.door.Fetch(ctx, d.req.Remote, d.req.Branch)
+	return err
+}
+
+// Follow implements Target.
+func (d *doorTarget) Follow(ctx context.Context, batch object.Hash, until repo.Until) (repo.Submitted, error) {
+	return d.door.Followed(ctx, d.req.Remote, d.req.Branch, batch, until)
+}

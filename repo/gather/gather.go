@@ -1,0 +1,210 @@
+// Package gather gives single rows the price of batches. It collects the lines that one author sends to one branch within
+// some milliseconds, has them signed once, and tells each caller what has become of his own.
+//
+// It holds no key, and refuses to judge a line: the repository does that.
+package gather
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"aergo/branch"
+	"aergo/repo/mempool"
+	"aergo/repo/object"
+	"aergo/repo/plumbing"
+)
+
+// Target is one author at one branch. Lines are gathered for targets that are equal, so its type must be comparable.
+type Target interface {
+	// Submit submits lines as one batch, with SubmitRequest.Each, and returns with the receipt. One call runs at a time.
+	Submit(ctx context.Context, lines io.Reader) (mempool.SubmittedLines, error)
+	// Follow returns the status of a batch as soon as it has come far enough.
+	Follow(ctx context.Context, batch object.Hash, until mempool.Until) (mempool.Submitted, error)
+}
+
+const (
+	// pause lies between two batches of a target while lines come side by side. A caller who is alone never waits for it.
+	pause = 4 * time.Millisecond
+	// batchBytes of lines fill a batch. As transactions they may take more room, and a submission has four times as much.
+	batchBytes = mempool.MaxSubmissionBytes / 4
+)
+
+// Gatherer submits lines in the order in which they are added. Its zero value is ready, and it is safe for concurrent use.
+// It runs nothing and keeps nothing while no line waits.
+type Gatherer struct {
+	mu     sync.Mutex
+	queues map[Target]*queue // each has a goroutine that works on it
+}
+
+// queue holds the tickets of a target that are in no batch yet.
+type queue struct {
+	waiting []*Ticket
+	load    load
+	full    chan struct{} // holds a token when a batch is full
+}
+
+// load is an amount of lines.
+type load struct{ lines, sizeBytes int }
+
+func (l load) plus(t *Ticket) load  { return load{l.lines + t.lines, l.sizeBytes + len(t.text)} }
+func (l load) minus(t *Ticket) load { return load{l.lines - t.lines, l.sizeBytes - len(t.text)} }
+func (l load) overfills() bool      { return l.lines > mempool.MaxEachLines || l.sizeBytes > batchBytes }
+
+// Add queues lines that are to stand in one batch, and returns at once; who adds without waiting has to bound what is under way.
+// No line may hold a line feed. If ctx ends before their turn they are not submitted; if it ends later they may be.
+func (g *Gatherer) Add(ctx context.Context, to Target, lines ...[]byte) *Ticket {
+	t := &Ticket{ctx: ctx, lines: len(lines), done: make(chan struct{})}
+	t.text = append(bytes.Join(lines, []byte("\n")), '\n')
+	if bytes.Count(t.text, []byte("\n")) != len(lines) {
+		t.fail(errNoLines)
+		return t
+	}
+
+	g.mu.Lock()
+	defer g.mu.Unlock()
+
+	q := g.queues[to]
+	if q == nil {
+		if g.queues == nil {
+			g.queues = map[Target]*queue{}
+		}
+		q = &queue{full: make(chan struct{}, 1)}
+		g.queues[to] = q
+		go g.work(to, q)
+	}
+
+	q.waiting, q.load = append(q.waiting, t), q.load.plus(t)
+	q.noteFull()
+	return t
+}
+
+var errNoLines = errors.New("submit: there is no line, or one that holds a line feed")
+
+// noteFull ends the pause if it would gather nothing more. The caller holds the gatherer's mu.
+func (q *queue) noteFull() {
+	if q.load.overfills() && len(q.full) == 0 {
+		q.full <- struct{}{}
+	}
+}
+
+// work submits batches until nothing waits.
+func (g *Gatherer) work(to Target, q *queue) {
+	for group := g.take(to, q); len(group) > 0; group = g.take(to, q) {
+		crowded := false
+		submit(to, group, func() { crowded = len(group) > 1 || g.isWaitedAt(q) })
+
+		if crowded {
+			select {
+			case <-q.full:
+			case <-time.After(pause):
+			}
+		}
+	}
+}
+
+func (g *Gatherer) isWaitedAt(q *queue) bool {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+
+	return len(q.waiting) > 0
+}
+
+// take removes the tickets of the next batch from a queue. If there are none, the queue is gone.
+func (g *Gatherer) take(to Target, q *queue) (group []*Ticket) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+
+	var taken load
+	for len(q.waiting) > 0 && (len(group) == 0 || !taken.plus(q.waiting[0]).overfills()) {
+		t := q.waiting[0]
+		q.waiting, q.load = q.waiting[1:], q.load.minus(t)
+
+		if err := t.ctx.Err(); err != nil {
+			t.fail(err)
+			continue
+		}
+		group, taken = append(group, t), taken.plus(t)
+	}
+
+	select {
+	case <-q.full:
+	default:
+	}
+	q.noteFull()
+
+	if len(group) == 0 {
+		delete(g.queues, to)
+	}
+	return group
+}
+
+// IsTooMuch says whether an error is about the amount of lines, so that fewer of them may be accepted.
+func IsTooMuch(err error) bool {
+	return errors.Is(err, plumbing.ErrTooLarge) || errors.Is(err, branch.ErrSteps)
+}
+
+// submit submits the lines of tickets, and answers them. It calls answering before it does, when none of their callers can
+// have come again.
+func submit(to Target, group []*Ticket, answering func()) {
+	out, err := send(to, group)
+	if IsTooMuch(err) && len(group) > 1 {
+		submit(to, group[:len(group)/2], answering)
+		submit(to, group[len(group)/2:], answering)
+		return
+	}
+	if IsTooMuch(err) && group[0].lines == 1 {
+		out, err = mempool.SubmittedLines{Lines: []mempool.Line{{Refusal: err.Error()}}}, nil
+	}
+
+	answering()
+	b := &batch{to: to, accepted: out, turn: make(chan struct{}, 1)}
+	first := 0
+	for _, t := range group {
+		t.batch, t.first, t.err = b, first, err
+		first += t.lines
+		close(t.done)
+	}
+}
+
+// send submits the lines of tickets as one batch. It gives up when all their callers have.
+func send(to Target, group []*Ticket) (out mempool.SubmittedLines, err error) {
+	ctx, cancel := context.WithCancel(context.WithoutCancel(group[0].ctx))
+	defer cancel()
+
+	var text bytes.Buffer
+	var gone atomic.Int64
+	lines := 0
+	for _, t := range group {
+		text.Write(t.text)
+		lines += t.lines
+
+		stop := context.AfterFunc(t.ctx, func() {
+			if gone.Add(1) == int64(len(group)) {
+				cancel()
+			}
+		})
+		defer stop()
+	}
+
+	defer func() {
+		if bug := recover(); bug != nil { // no server guards this goroutine
+			err = panicked{bug}
+		}
+	}()
+	out, err = to.Submit(ctx, &text)
+	if err == nil && len(out.Lines) != lines {
+		err = fmt.Errorf("submit: the answer tells of %d lines, and there are %d", len(out.Lines), lines)
+	}
+	return out, err
+}
+
+// panicked carries the value of a panic to the callers, in whose goroutines it goes on.
+type panicked struct{ value any }
+
+func (p panicked) Error() string { return fmt.Sprint("panic: ", p.value) }

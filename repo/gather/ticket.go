@@ -1,0 +1,160 @@
+package gather
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+
+	"aergo/branch"
+	"aergo/branch/runset"
+	"aergo/repo/exchange"
+	"aergo/repo/mempool"
+	"aergo/repo/object"
+)
+
+// Ticket stands for lines that were added together.
+type Ticket struct {
+	ctx   context.Context // of who added them
+	text  []byte
+	lines int
+
+	done  chan struct{} // closed when the rest is set
+	batch *batch
+	first int // of its lines, among those of the batch
+	err   error
+}
+
+func (t *Ticket) fail(err error) {
+	t.err = err
+	close(t.done)
+}
+
+// Unchanged is the state of a line that is left out, since it would change nothing.
+const Unchanged mempool.SubmissionState = "unchanged"
+
+// Outcome is what has become of one line.
+type Outcome struct {
+	// State is that of the line's batch. A line that is in none is Unchanged, or refused.
+	State   mempool.SubmissionState
+	Refusal string // why no block will hold the line
+
+	// First and Count are the line's transactions in the batch: one, or more if it changes a counter or a column besides.
+	First, Count uint64
+	// Applied and Excluded are the verdicts on those: of the block, or else of the receipt.
+	Applied  uint64
+	Excluded []exchange.Exclusion
+	Changed  bool // they are not what the receipt has promised
+
+	// Batch has the receipt, and all that the line shares with others. Nobody may change it. It is nil if Count is 0.
+	Batch *mempool.SubmittedLines
+}
+
+// Wait returns an outcome for each line as soon as their batch has come far enough. A line that is refused is no error: that
+// is for all lines, as a busy network is. If the wait for a block fails, the outcomes of the receipt come with the error.
+func (t *Ticket) Wait(ctx context.Context, until mempool.Until) ([]Outcome, error) {
+	select {
+	case <-t.done:
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	}
+
+	if bug := (panicked{}); errors.As(t.err, &bug) {
+		panic(bug.value)
+	}
+	if t.err != nil {
+		return nil, t.err
+	}
+
+	lines := t.batch.accepted.Lines[t.first : t.first+t.lines]
+	if !slices.ContainsFunc(lines, func(l mempool.Line) bool { return l.Count > 0 }) {
+		until = mempool.UntilNow
+	}
+	status, err := t.batch.follow(ctx, until)
+
+	out := make([]Outcome, len(lines))
+	for i, line := range lines {
+		out[i] = outcomeOf(line, status)
+	}
+	return out, err
+}
+
+// batch is what the tickets of one submission share.
+type batch struct {
+	to       Target
+	accepted mempool.SubmittedLines // as it came with the receipt
+
+	turn   chan struct{} // who holds its token asks for all, and may use the rest
+	newest *mempool.SubmittedLines
+	waited mempool.Until
+}
+
+// follow returns the status of the batch when it has come far enough; with an error, the one that came with the receipt.
+func (b *batch) follow(ctx context.Context, until mempool.Until) (*mempool.SubmittedLines, error) {
+	if b.accepted.Reached(until, true) {
+		return &b.accepted, nil
+	}
+
+	select {
+	case b.turn <- struct{}{}:
+		defer func() { <-b.turn }()
+	case <-ctx.Done():
+		return &b.accepted, ctx.Err()
+	}
+
+	if b.waited < until {
+		status, err := b.to.Follow(ctx, b.accepted.Batch, until)
+		if err != nil {
+			return &b.accepted, err
+		}
+
+		newest := b.accepted
+		newest.Update(status)
+		b.newest, b.waited = &newest, until
+	}
+	return b.newest, nil
+}
+
+// outcomeOf returns a line's share of the status of its batch.
+func outcomeOf(line mempool.Line, s *mempool.SubmittedLines) Outcome {
+	switch {
+	case line.Refusal != "":
+		return Outcome{State: mempool.SubmissionRefused, Refusal: line.Refusal}
+	case line.Count == 0:
+		return Outcome{State: Unchanged}
+	}
+
+	out := Outcome{State: s.State, Refusal: s.Refusal, First: line.First, Count: line.Count, Batch: s}
+	if s.Settled() && !s.Held() {
+		out.Changed = true
+		return out
+	}
+
+	runs, excluded := s.Verdicts()
+	runs, excluded = verdictsOf(line, runs, excluded)
+	for _, run := range runs {
+		if run.Verdict.Applied() {
+			out.Applied += run.Count
+		}
+	}
+	for _, x := range excluded {
+		out.Excluded = append(out.Excluded, exchange.ExclusionOf(s.Batch, x))
+	}
+
+	if s.Changed && s.Receipt != nil {
+		record := *s.Receipt.PoolReceipt
+		record.Runs, record.Excluded = verdictsOf(line, record.Runs, record.Excluded)
+		promise := branch.PoolReceipt{PoolReceipt: &record}
+		out.Changed = !promise.Kept(runs, excluded)
+	}
+	return out
+}
+
+// verdictsOf returns those of a batch's verdicts that are about a line.
+func verdictsOf(line mempool.Line, runs []object.Run, excluded []object.Exclusion) ([]object.Run, []object.Exclusion) {
+	place := func(index uint64) int {
+		i, _ := slices.BinarySearchFunc(excluded, index, func(x object.Exclusion, index uint64) int { return cmp.Compare(x.Index, index) })
+		return i
+	}
+	return runset.Clip(runs, object.Run{First: line.First, Count: line.Count}), excluded[place(line.First):place(line.First+line.Count)]
+}
