@@ -63,7 +63,7 @@ clients: ## psql, pgjdbc, SQLAlchemy and pandas look at a repository: net/postgr
 	$(GO) test -tags clients -count 1 -run TestClients ./net/postgres
 
 .PHONY: signin
-signin: ## people sign in at real servers of LDAP and OpenID Connect: needs Debian's slapd and chromium, node, npm and the npm registry
+signin: ## people sign in at real servers of LDAP and OpenID Connect, and follow docs/hosting.md: needs Debian's slapd, nginx and chromium, node, npm and the npm registry
 	provider=$$(mktemp -d) && trap 'rm -r "$$provider"' EXIT && \
 	npm install --prefix "$$provider" --no-audit --no-fund --ignore-scripts oidc-provider@8.8.1 && \
 	AERGO_NODE_MODULES="$$provider/node_modules" $(GO) test -tags signin,browser -count 1 -run TestReal ./net/daemon

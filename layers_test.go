@@ -74,7 +74,7 @@ func house() []room {
 			outside: []string{cobra, pflag},
 			tests: []string{
 				"net/people", "repo/store/bucket/s3", "repo/store/bucket/pipe", "repo/sheet", "repo/folder",
-				"net/schedule", "net/daemon", "net/rpc", "net/transfer", "net/peer", "repo/fromgit", "repo/worktree", "repo/diagram", "repo/shape", "branch", "consensus/directorytree", "consensus/directory", "consensus/dpos", "consensus/hashchain", "consensus",
+				"net/audit", "net/search", "net/hostbackup", "net/schedule", "net/daemon", "net/rpc", "net/transfer", "net/peer", "repo/fromgit", "repo/worktree", "repo/diagram", "repo/shape", "branch", "consensus/directorytree", "consensus/directory", "consensus/dpos", "consensus/hashchain", "consensus",
 				"contract/table", "contract/value", "repo/key", "repo/lock", "repo/ref", "repo/state/key", "repo/store", "repo/object", script, zstd, billy, unix,
 			},
 		},
@@ -117,7 +117,7 @@ func house() []room {
 		},
 		{
 			path:    "cmd/aergo/tables",
-			below:   []string{"repo/fulltext", "repo/imports", "cmd/aergo/cli", "cmd/aergo/ui", "repo/worktree", "repo/shape", "repo", "repo/erasure", "contract/table", "contract/table/keyless", "contract/table/formats", "contract/table/format/argument", "contract/table/format", "contract/value", "repo/state/key"},
+			below:   []string{"repo/grep", "repo/fulltext", "repo/imports", "cmd/aergo/cli", "cmd/aergo/ui", "repo/worktree", "repo/shape", "repo", "repo/erasure", "contract/table", "contract/table/keyless", "contract/table/formats", "contract/table/format/argument", "contract/table/format", "contract/value", "repo/state/key"},
 			outside: []string{cobra},
 		},
 		{
@@ -133,11 +133,12 @@ func house() []room {
 		{
 			path: "cmd/aergo/network",
 			below: []string{
-				"cmd/aergo/staff", "net/schedule", "repo/health", "net/daemon/setting", "repo/folder",
+				"cmd/aergo/operator", "cmd/aergo/staff", "net/schedule", "repo/health", "net/daemon/setting", "repo/folder",
 				"cmd/aergo/cli", "cmd/aergo/ui", "net/localnet", "net/localweb", "net/daemon", "repo/local", "net/peer", "repo/shape", "repo", "consensus/lightclient", "consensus/directory", "contract/table/format", "repo/ref", "repo/key", "repo/state/key", "repo/object",
 			},
 			outside: []string{toml, cobra},
 		},
+		{path: "cmd/aergo/operator", below: []string{"cmd/aergo/cli", "cmd/aergo/ui", "net/audit", "net/daemon", "net/hostbackup", "net/people", "net/search", "repo", "repo/local"}, outside: []string{cobra}},
 		{path: "cmd/aergo/staff", below: []string{"cmd/aergo/cli", "cmd/aergo/ui", "net/people", "net/people/follow"}, outside: []string{cobra}},
 		{
 			// The door's own words: the command line names what lies below it, and does nothing
@@ -161,7 +162,7 @@ func house() []room {
 		},
 		{
 			path:    "net/daemon",
-			below:   []string{"repo/gather", "net/review", "repo/proposal", "net/people", "net/people/reception", "net/gateway/cors", "repo/filetable", "net/creation", "net/schedule", "net/sheets", "net/tunnel", "net/monitor", "net/gateway/networkpage", "repo/health", "net/daemon/service", "net/daemon/setting", "net/postgres", "net/postgres/database", "repo/edit", "repo/mempool", "repo/folder", "net/gateway", "net/rpc", "net/replica", "net/gossip", "net/problem", "net/peer", "net/transfer", "consensus/directory", "repo/shape", "repo/replicated", "repo", "repo/maintain", "repo/govern", "repo/erasure", "repo/key", "repo/lock", "repo/ref", "repo/durable", "repo/object"},
+			below:   []string{"net/audit", "net/search", "net/hostbackup", "net/quota", "repo/plumbing", "repo/gather", "net/review", "repo/proposal", "net/people", "net/people/reception", "net/gateway/cors", "repo/filetable", "net/creation", "net/schedule", "net/sheets", "net/tunnel", "net/monitor", "net/gateway/networkpage", "repo/health", "net/daemon/service", "net/daemon/setting", "net/postgres", "net/postgres/database", "repo/edit", "repo/mempool", "repo/folder", "net/gateway", "net/rpc", "net/replica", "net/gossip", "net/problem", "net/peer", "net/transfer", "consensus/directory", "repo/shape", "repo/replicated", "repo", "repo/maintain", "repo/govern", "repo/erasure", "repo/key", "repo/lock", "repo/ref", "repo/durable", "repo/object"},
 			outside: []string{billy, metrics},
 			tests:   []string{"net/people/follow", "repo/filetable", "repo/sqledit", "repo/plumbing", "branch", "contract/table", "contract/value", "repo/state/key", chromedp, pgx},
 		},
@@ -175,6 +176,9 @@ func house() []room {
 			outside: []string{billy, metrics},
 		},
 		{path: "net/sheets", below: []string{"consensus/directory", "net/daemon/service", "net/daemon/setting", "net/gateway", "repo/sheet", "repo", "repo/plumbing", "repo/ref", "repo/object"}},
+		{path: "net/audit", below: []string{"branch/approval", "consensus/directory", "net/daemon/service", "net/daemon/setting", "net/gateway", "net/people", "net/people/reception", "net/problem", "net/quota", "repo", "repo/govern", "repo/key", "repo/object", "repo/oplog", "repo/proposal", "repo/ref", "repo/store", "repo/words"}},
+		{path: "net/search", below: []string{"contract/value", "net/daemon/service", "net/daemon/setting", "net/gateway", "net/problem", "repo", "repo/fulltext", "repo/grep"}},
+		{path: "net/hostbackup", below: []string{"net/daemon/service", "net/daemon/setting", "net/people", "net/problem", "net/transfer", "repo", "repo/archive", "repo/backup", "repo/durable", "repo/folder", "repo/lock", "repo/store/bucket"}, outside: []string{metrics}},
 		{path: "net/review", below: []string{"net/daemon/service", "net/daemon/setting", "net/gateway", "net/gateway/cells", "repo/shape", "repo", "repo/proposal", "branch", "branch/approval", "consensus/directory", "contract/table/format", "repo/ref"}},
 		{path: "net/people/reception", below: []string{"consensus/directory", "net/daemon/service", "net/daemon/setting", "net/gateway", "net/people", "net/people/ldap", "net/people/follow", "net/people/oidc", "repo", "repo/govern", "repo/key", "repo/object"}},
 		{path: "net/people/follow", below: []string{"consensus/directory", "net/daemon/service", "net/people", "repo", "repo/govern", "repo/key", "repo/lock", "repo/object"}},
@@ -183,7 +187,7 @@ func house() []room {
 		{path: "net/people", below: []string{"consensus/directory", "net/problem", "repo", "repo/durable", "repo/key", "repo/lock", "repo/object"}},
 		{
 			path:    "net/creation",
-			below:   []string{"net/daemon/service", "net/daemon/setting", "net/gateway", "net/transfer", "repo", "repo/remote", "repo/contents", "consensus/directory", "repo/ref", "repo/key", "repo/object"},
+			below:   []string{"net/quota", "net/daemon/service", "net/daemon/setting", "net/gateway", "net/transfer", "repo", "repo/remote", "repo/contents", "consensus/directory", "repo/ref", "repo/key", "repo/object"},
 			outside: []string{billy},
 		},
 		{
@@ -194,6 +198,7 @@ func house() []room {
 			},
 			outside: []string{billy},
 		},
+		{path: "net/quota", below: []string{"net/daemon/service", "net/daemon/setting", "net/problem", "repo/durable", "repo/plumbing"}, outside: []string{billy, metrics}},
 		{path: "net/daemon/service", below: []string{"repo/key", "net/gateway", "net/daemon/setting", "repo", "repo/object"}, outside: []string{billy}},
 		{path: "net/daemon/setting", below: []string{"net/problem"}, outside: []string{toml}},
 		{
@@ -277,7 +282,7 @@ func house() []room {
 			path: "net/transfer",
 			// It knows no network: streams are given to it.
 			below: []string{
-				"repo/charter", "repo/plumbing", "repo/proposal", "repo/mempool", "repo", "repo/contents", "repo/remote", "repo/redact", "repo/edit", "branch", "contract", "consensus/lightclient", "repo/state", "repo/state/key", "repo/lock", "repo/ref", "repo/key", "repo/store", "repo/store/compress", "repo/durable", "repo/object",
+				"repo/plumbing", "repo/charter", "repo/plumbing", "repo/proposal", "repo/mempool", "repo", "repo/contents", "repo/remote", "repo/redact", "repo/edit", "branch", "contract", "consensus/lightclient", "repo/state", "repo/state/key", "repo/lock", "repo/ref", "repo/key", "repo/store", "repo/store/compress", "repo/durable", "repo/object",
 			},
 			outside: []string{billy, zstd},
 			tests:   []string{"net/peer", "repo/filetable", "contract/value", "consensus/directorytree", "consensus/directory"},
@@ -489,6 +494,7 @@ func house() []room {
 			below:   []string{"repo/fulltext", "contract/value", "repo/columnar", "repo/query", "repo/plumbing", "repo/erasure", "contract/rule", "contract/engine", "contract/table", "repo/state", "repo/state/key", "repo/object"},
 			outside: []string{billy},
 		},
+		{path: "repo/grep", below: []string{"contract/table", "contract/table/format", "contract/value", "repo/fulltext", "repo/query", "repo/state/key"}},
 		{path: "repo/fulltext", outside: []string{xtext}},
 		{
 			path:  "repo/columnar",

@@ -79,6 +79,8 @@ type Options struct {
 	Note func(line string)
 	// Changed is called after each change by any caller, and must not wait; nil is nobody. As ignores it.
 	Changed func()
+	// Room refuses when the repository may not grow by so many bytes; nil is no quota. As ignores it.
+	Room func(moreBytes int64) error
 	// Progress is called now and then during long work; nil is nobody.
 	Progress func(Progress)
 	// DerivedPath is a folder of the operating system for data that can be worked out
@@ -108,7 +110,7 @@ func (o Options) inside() plumbing.Options {
 	in := plumbing.Options{
 		Keys: o.Keys, Identity: o.Identity, Clock: o.Clock, Random: o.Random, Workers: o.Workers, Lock: o.Lock, MempoolLock: o.Intake, Waiting: o.Waiting,
 		Note: o.Note, Progress: o.Progress, DerivedPath: o.DerivedPath, Dial: o.Dial, Edition: o.Edition, Who: o.Who, Args: o.Args,
-		Limits: o.Limits, Packs: o.Packs, Changed: o.Changed, Objects: contents.OpenObjects,
+		Limits: o.Limits, Packs: o.Packs, Changed: o.Changed, Room: o.Room, Objects: contents.OpenObjects,
 	}
 	if o.OpenPath != nil {
 		in.OpenPath = func(ctx context.Context, path string) (*plumbing.Repository, error) {

@@ -11,6 +11,9 @@ import (
 	"aergo/cmd/aergo/share"
 	"aergo/cmd/aergo/sqlcommand"
 	"aergo/cmd/aergo/tables"
+	"aergo/net/audit"
+	"aergo/net/hostbackup"
+	"aergo/net/search"
 
 	"bytes"
 	"encoding/json"
@@ -90,6 +93,10 @@ func shapes() map[string]any {
 		"log --excluded":           &shape.LeftOut{},
 		"clone":                    &cli.ClonedJSON{},
 		"create":                   &share.CreatedJSON{},
+		"daemon audit":             &audit.Event{},
+		"daemon search":            &search.Hit{},
+		"daemon backup":            &hostbackup.Made{},
+		"daemon restore":           &hostbackup.Restored{},
 		"daemon schedules":         &schedule.State{},
 		"remote":                   &share.RemoteJSON{},
 		"share":                    &share.PlaceJSON{},

@@ -15,6 +15,7 @@ import (
 	"aergo/consensus/directory"
 	"aergo/net/daemon/service"
 	"aergo/net/daemon/setting"
+	"aergo/net/quota"
 	"aergo/net/transfer"
 	"aergo/repo"
 	"aergo/repo/contents"
@@ -103,9 +104,7 @@ func (s *Service) keeps(k key.Public) bool {
 func (s *Service) Create(ctx context.Context, k key.Public, name string, from repo.Remote) error {
 	who, err := s.creator(ctx, k)
 	if err == nil {
-		err = s.host.Create(ctx, name, func(folder billy.Filesystem, opts repo.Options) error {
-			return fill(ctx, folder, opts, who, s.keeps(k), from)
-		})
+		err = s.createFor(ctx, who, name, from)
 	}
 
 	if err != nil {
@@ -114,6 +113,24 @@ func (s *Service) Create(ctx context.Context, k key.Public, name string, from re
 	}
 	s.host.Log().Info("created", "repository", name, "identity", who.Name, "key", k.Short())
 	return nil
+}
+
+// createFor makes a repository within the quota of who asks. The daemon's own identity has none.
+func (s *Service) createFor(ctx context.Context, who object.Identity, name string, from repo.Remote) error {
+	if owner, _ := s.host.Owner(ctx); owner.Key != who.Key {
+		done, err := service.Find[*quota.Service](s.host.Services()).Reserve(who.Name)
+		if err != nil {
+			return err
+		}
+		defer done()
+	}
+
+	return s.host.Create(ctx, name, func(folder billy.Filesystem, opts repo.Options) error {
+		if err := fill(ctx, folder, opts, who, s.keeps(who.Key), from); err != nil {
+			return err
+		}
+		return quota.NoteMaker(folder, who.Name)
+	})
 }
 
 // fill makes the repository in a folder.

@@ -47,7 +47,7 @@ func (h *hosting) Create(ctx context.Context, name string, fill func(billy.Files
 		return err
 	}
 	made := filepath.Join(unfinished, rand.Text())
-	defer os.RemoveAll(made)
+	defer func() { _ = os.RemoveAll(made) }()
 
 	folder := filepath.Join(made, repositoryFolder)
 	if err := os.MkdirAll(folder, 0o777); err != nil {
@@ -57,7 +57,8 @@ func (h *hosting) Create(ctx context.Context, name string, fill func(billy.Files
 	if err != nil {
 		return err
 	}
-	opts.Changed = nil                                                             // nobody knows of it yet
+	opts.Changed = nil // nobody knows of it yet
+	opts.Room = h.d.quotas.RoomOfNew(name, folder)
 	if _, err = opts.Keys.Load(ctx, opts.Identity); errors.Is(err, key.ErrNoKey) { // on a new host
 		_, err = opts.Keys.Create(ctx, opts.Identity, opts.Random)
 	}
@@ -66,6 +67,12 @@ func (h *hosting) Create(ctx context.Context, name string, fill func(billy.Files
 	}
 	if err := fill(durable.Disk(folder), opts); err != nil {
 		return err
+	}
+
+	if opts.Room != nil {
+		if err := opts.Room(0); err != nil {
+			return err
+		}
 	}
 
 	if err := h.d.repositories.adopt(name, made); err != nil {

@@ -17,6 +17,7 @@ import (
 	"aergo/net/peer"
 	"aergo/net/people/reception"
 	"aergo/net/problem"
+	"aergo/net/quota"
 	"aergo/net/rpc"
 	"aergo/net/transfer"
 	"aergo/net/tunnel"
@@ -74,6 +75,7 @@ type Daemon struct {
 	hosting      *hosting
 	gatherer     gather.Gatherer // of lines that the gateway has signed
 	people       *reception.Service
+	quotas       *quota.Service
 	present      present
 	unlock       func()
 
@@ -104,6 +106,7 @@ func Start(ctx context.Context, opts Options) (*Daemon, error) {
 	d.repositories.tend = d.seal
 	d.hosting = newHosting(d)
 	d.people = service.Find[*reception.Service](opts.Settings.Services)
+	d.quotas = service.Find[*quota.Service](opts.Settings.Services)
 	d.opts.Access = peopleFirst{d, opts.Access}
 	d.hosting.Go(d.cutOffLeft)
 	err = ctx.Err()
@@ -145,7 +148,7 @@ func (d *Daemon) start() error {
 		return err
 	}
 	d.transfers, err = transfer.NewServer(transfer.ServerOptions{
-		Host: host{d}, Spool: host{d}.spool, Report: d.report,
+		Host: host{d}, Spool: host{d}.spool, Room: d.quotas.Left, Report: d.report,
 		MaxPushBytes: d.opts.Settings.PushBytes, MaxConversations: d.opts.Settings.Conversations,
 		MaxPerPeer: max(d.opts.Settings.Conversations/2, 1),
 	})
@@ -199,6 +202,7 @@ func (d *Daemon) repositoryOptions(folder string) (repo.Options, error) {
 	opts, err := d.given(folder)
 	opts.Note = func(line string) { d.log.Info(line, "folder", folder) }
 	opts.Changed = func() { d.hosting.changed(folder) }
+	opts.Room = d.quotas.Room(d.hosting.nameAt(folder))
 	return opts, err
 }
 

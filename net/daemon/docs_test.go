@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"aergo/internal/test/must"
+	"aergo/net/daemon/service"
+	"aergo/net/quota"
 )
 
 // docs/daemon.md lists the metrics that there are, and no others.
@@ -20,7 +22,7 @@ func TestDocumentedMetrics(t *testing.T) {
 	}
 	w := newWorld(t)
 	w.init("a")
-	d := w.start(nil)
+	d := w.start(func(o *Options) { service.Find[*quota.Service](o.Settings.Services).Host = "1GB" })
 	_, err = w.clone(d, "ada", "a")
 	must.Do(t, err)
 	metrics := d.metrics

@@ -2,6 +2,7 @@ package daemon
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"os"
@@ -13,6 +14,7 @@ import (
 	"aergo/net/daemon/service"
 	"aergo/net/gateway"
 	"aergo/net/gateway/networkpage"
+	"aergo/net/transfer"
 	"aergo/repo"
 	"aergo/repo/object"
 )
@@ -124,6 +126,15 @@ func (h *hosting) DoorAs(ctx context.Context, who object.Identity, repository, v
 	})
 }
 
+// MayRead implements service.Host.
+func (h *hosting) MayRead(ctx context.Context, who object.Identity, repository string, r *repo.Repo) (bool, error) {
+	err := h.d.opts.Access.Allow(ctx, r, Request{Who: who.Key, Repository: repository, Verb: transfer.Read})
+	if errors.Is(err, transfer.ErrDenied) {
+		return false, nil
+	}
+	return err == nil, err
+}
+
 // Show implements service.Host.
 func (h *hosting) Show(part gateway.Part) { h.parts = append(h.parts, part) }
 
@@ -189,13 +200,15 @@ func (h *hosting) next(l *listener) (repository string, ok bool) {
 	return repository, true
 }
 
+// nameAt returns the name of the repository in a folder below the root.
+func (h *hosting) nameAt(folder string) string {
+	name, _ := filepath.Rel(h.Root(), filepath.Dir(folder))
+	return filepath.ToSlash(name)
+}
+
 // changed notes for all listeners that the repository in a folder has changed.
 func (h *hosting) changed(folder string) {
-	name, err := filepath.Rel(h.Root(), filepath.Dir(folder))
-	if err != nil {
-		return
-	}
-	name = filepath.ToSlash(name)
+	name := h.nameAt(folder)
 
 	h.mu.Lock()
 	defer h.mu.Unlock()

@@ -12,6 +12,7 @@ import (
 	"aergo/net/transfer"
 	"aergo/repo"
 	"aergo/repo/mempool"
+	"aergo/repo/plumbing"
 )
 
 // metrics are what a daemon counts, in a registry of its own.
@@ -75,6 +76,11 @@ func newMetrics(d *Daemon) *metrics {
 		},
 		monitor.Collector(d.samples),
 		collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
+	for _, each := range d.opts.Settings.Services {
+		if own, ok := each.(prometheus.Collector); ok {
+			m.registry.MustRegister(own)
+		}
+	}
 	return m
 }
 
@@ -93,7 +99,7 @@ func outcome(err error) string {
 	}{
 		{transfer.ErrDenied, "denied"}, {transfer.ErrBusy, "busy"}, {transfer.ErrTooLarge, "too-large"}, {transfer.ErrProtocol, "protocol"},
 		{transfer.ErrCut, "cut"}, {context.Canceled, "stopped"}, {repo.ErrNoRepository, "no-repository"}, {repo.ErrConflict, "conflict"},
-		{mempool.ErrBusy, "busy"},
+		{mempool.ErrBusy, "busy"}, {plumbing.ErrQuota, "quota"},
 	} {
 		if errors.Is(err, o.is) {
 			return o.word

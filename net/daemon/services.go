@@ -1,11 +1,15 @@
 package daemon
 
 import (
+	"aergo/net/audit"
 	"aergo/net/creation"
 	"aergo/net/daemon/service"
+	"aergo/net/hostbackup"
 	"aergo/net/people/reception"
+	"aergo/net/quota"
 	"aergo/net/review"
 	"aergo/net/schedule"
+	"aergo/net/search"
 	"aergo/net/sheets"
 )
 
@@ -13,9 +17,13 @@ import (
 func services() []service.Service {
 	return []service.Service{
 		reception.New(), // first: the others act for its people
+		&quota.Service{},
 		sheets.Service{},
 		review.Service{},
 		&creation.Service{},
 		&schedule.Service{},
+		&audit.Service{},
+		&search.Service{},
+		&hostbackup.Service{},
 	}
 }

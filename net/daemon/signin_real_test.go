@@ -84,13 +84,14 @@ access to attrs=userPassword by anonymous auth
 access to * by dn.exact="cn=search,dc=example" read by anonymous auth
 `
 
-func TestRealLDAP(t *testing.T) {
+// runSlapd starts a server with staffEntries, and returns its addresses, and the files of its certificate.
+func runSlapd(t *testing.T) (plain, secure, certificate, key string) {
 	slapd, err := exec.LookPath("slapd")
 	if err != nil {
 		slapd = "/usr/sbin/slapd"
 	}
 	folder := t.TempDir()
-	certificate, key := accounts.Certificate(t)
+	certificate, key = accounts.Certificate(t)
 	settings := filepath.Join(folder, "slapd.conf")
 	must.Do(t, os.WriteFile(settings, fmt.Appendf(nil, slapdSettings, filepath.Join(slapd, "../../.."), folder, certificate, key), 0o600))
 
@@ -99,9 +100,13 @@ func TestRealLDAP(t *testing.T) {
 	if said, err := add.CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, said)
 	}
-	plain, secure := loopback.FreePort(t), loopback.FreePort(t)
+	plain, secure = loopback.FreePort(t), loopback.FreePort(t)
 	runServer(t, secure, exec.Command(slapd, "-d", "none", "-f", settings, "-h", "ldap://"+plain+" ldaps://"+secure))
+	return plain, secure, certificate, key
+}
 
+func TestRealLDAP(t *testing.T) {
+	plain, secure, certificate, _ := runSlapd(t)
 	t.Run("StartTLS", func(t *testing.T) { checkLDAP(t, "ldap://"+plain, certificate) })
 	t.Run("ldaps", func(t *testing.T) { checkLDAP(t, "ldaps://"+secure, certificate) })
 }

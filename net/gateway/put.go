@@ -37,7 +37,7 @@ func (v *visit) putFile() (answer, error) {
 		return answer{}, err
 	}
 
-	stored, err := v.repo.StoreFile(v.sending, v.req.Body)
+	stored, err := v.storeFile(v.req.Body)
 	if err != nil {
 		return answer{}, err
 	}

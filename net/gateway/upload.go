@@ -34,6 +34,14 @@ func (v *visit) store(from io.Reader) (answer, error) {
 	if _, _, err := v.submitter(); err != nil {
 		return answer{}, err
 	}
-	ref, err := v.repo.StoreFile(v.sending, from)
+	ref, err := v.storeFile(from)
 	return answer{contentType: jsonType, body: encode(uploadedJSON{ref.Hash, ref.SizeBytes}), transient: true}, err
+}
+
+// storeFile stores what a file holds. A body that is known to be too much for the quota is not read.
+func (v *visit) storeFile(from io.Reader) (object.FileRef, error) {
+	if err := v.repo.Inside().Room(max(v.req.ContentLength, 0)); err != nil {
+		return object.FileRef{}, err
+	}
+	return v.repo.StoreFile(v.sending, from)
 }

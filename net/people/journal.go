@@ -120,6 +120,19 @@ func (b *Book) write(ctx context.Context, by string, compose func() (Entry, erro
 	return e, b.refresh()
 }
 
+// Still runs fn while nobody changes the book, so that a copy of its folder is of one moment.
+func (b *Book) Still(ctx context.Context, fn func() error) error {
+	if err := os.MkdirAll(b.folder, 0o700); err != nil {
+		return err
+	}
+	unlock, err := b.lock.Acquire(ctx, nil)
+	if err != nil {
+		return err
+	}
+	defer unlock()
+	return fn()
+}
+
 // append writes an entry behind the last whole one, and returns when it is durable.
 func (b *Book) append(e Entry, end int64) error {
 	line, err := json.Marshal(e)

@@ -104,6 +104,8 @@ func codeOf(ctx context.Context, err error) string {
 		return codeByWords(err, "23514")
 	case errors.Is(err, repo.ErrStatement):
 		return codeByWords(err, command.CodeSyntax)
+	case kind.Code == "quota":
+		return "53400" // configuration_limit_exceeded
 	case kind.Code == "too-large":
 		return codeLimit
 	default:

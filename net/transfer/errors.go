@@ -58,6 +58,7 @@ const (
 	CodeUpgrade      Code = "upgrade"    // what was sent is of a later edition than the repository
 	CodeNoCreator    Code = "no-creator" // the peer may not make repositories
 	CodeTaken        Code = "taken"      // the name of a new repository
+	CodeQuota        Code = "quota"      // the host takes no more
 	CodeAhead        Code = "ahead"      // what was sent lies in the future, by the receiver's clock
 	CodeProtected    Code = "protected"  // the branch moves by proposals alone
 	CodeProposal     Code = "proposal"   // does not allow the act as it stands
@@ -77,6 +78,9 @@ var (
 	// ErrVersion says that two sides speak no version of the protocol in common.
 	ErrVersion = errors.New("no version of the protocol in common")
 )
+
+// HintQuota says what helps when a quota is used up.
+const HintQuota = "ask who runs the host for a higher quota, or to make room: there, aergo gc frees what deleted branches have held"
 
 // meaning is what a code stands for on both sides.
 type meaning struct {
@@ -105,6 +109,7 @@ func meanings() []meaning {
 		{CodeTooLarge, ErrTooLarge, "push in parts, or ask for a higher limit"},
 		{CodeTooLarge, repo.ErrTooLarge, "push in parts, or ask for a higher limit"},
 		{CodeFull, repo.ErrFull, "try again when the next block is made"},
+		{CodeQuota, plumbing.ErrQuota, HintQuota},
 		{CodeNoCreator, ErrNoCreator, ""},
 		{CodeTaken, ErrTaken, ""},
 		{CodeProtected, plumbing.ErrProtected, "aergo propose asks for it to be reviewed and merged"},

@@ -51,6 +51,9 @@ type ServerOptions struct {
 	Host Host
 	// Spool gives the folder for what is pushed to a repository, or for a new one if the name is empty. It must be there.
 	Spool func(repository string) (billy.Filesystem, error)
+	// Room says how many bytes a push may bring to a repository, or to a new one if the name is empty, and the error with
+	// which more is refused, nil for no bound. It may be nil.
+	Room func(repository string) (leftBytes int64, full error)
 	// MaxPushBytes bounds what a push brings: 16 GiB if it is 0.
 	MaxPushBytes int64
 	// MaxConversations bounds how many go on at the same time: 256 if it is 0.
@@ -349,6 +352,9 @@ func (s *Server) asking(ctx context.Context, w *wire, repository string, fn func
 	sp, err := openSpool(folder, s.opts.MaxPushBytes, s.opts.limits.spoolFiles, s.codec)
 	if err != nil {
 		return err, nil
+	}
+	if s.opts.Room != nil {
+		sp.roomBytes, sp.full = s.opts.Room(repository)
 	}
 	from := &pushedSource{asker: asker{w: w, codec: s.codec}, spool: sp}
 	err = fn(from)

@@ -72,7 +72,7 @@ func ToFolder(ctx context.Context, r *plumbing.Repository, fs billy.Filesystem, 
 		return c.out, err
 	}
 	if keep > 0 {
-		c.out.Removed, err = prune(fs, keep)
+		c.out.Removed, err = Prune(fs, keep)
 	}
 	return c.out, err
 }
@@ -382,8 +382,8 @@ func leftOut(name string) bool {
 	return strings.HasPrefix(last, ".")
 }
 
-// prune removes the oldest backups of a folder, and the packs that no other needs.
-func prune(fs billy.Filesystem, keep int) (removed int, err error) {
+// Prune removes all but the newest backups of a folder, and the packs that no other needs.
+func Prune(fs billy.Filesystem, keep int) (removed int, err error) {
 	numbers, err := archive.Numbers(fs)
 	if err != nil {
 		return 0, err

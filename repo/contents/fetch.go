@@ -32,6 +32,9 @@ func Fetch(ctx context.Context, r *plumbing.Repository, from exchange.Source, fi
 	if err != nil {
 		return nil, err
 	}
+	if err := checkRoom(r, lacking); err != nil {
+		return nil, err
+	}
 	for ref, whole := range lacking {
 		f.deep = f.deep || !whole
 		f.group = append(f.group, ref)
@@ -43,6 +46,20 @@ func Fetch(ctx context.Context, r *plumbing.Repository, from exchange.Source, fi
 	}
 	err = f.take()
 	return f.missing, errors.Join(err, w.Flush())
+}
+
+// checkRoom refuses files for which the repository has no room, before any of them has come.
+func checkRoom(r *plumbing.Repository, files map[object.FileRef]bool) error {
+	if len(files) == 0 {
+		return nil
+	}
+
+	const most = 1 << 61 // others have stated the sizes
+	var sum uint64
+	for ref := range files {
+		sum = min(sum+min(ref.SizeBytes, most), most)
+	}
+	return r.Room(int64(sum))
 }
 
 // groupBytes is from how much on what was asked for together is taken.

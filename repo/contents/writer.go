@@ -52,7 +52,14 @@ func (w *Writer) Put(h object.Hash, data []byte) error {
 }
 
 // Store cuts a file and stores it.
-func (w *Writer) Store(from io.Reader) (object.FileRef, error) { return w.cutter.Cut(from, w.Put) }
+func (w *Writer) Store(from io.Reader) (object.FileRef, error) {
+	return w.cutter.Cut(from, func(h object.Hash, data []byte) error {
+		if err := w.repo.Room(int64(w.bytes + len(data))); err != nil {
+			return err
+		}
+		return w.Put(h, data)
+	})
+}
 
 // Flush returns when all that was put is durable.
 func (w *Writer) Flush() error {

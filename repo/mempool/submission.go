@@ -146,6 +146,9 @@ func Submit(ctx context.Context, r *plumbing.Repository, s Submission) (Submitte
 	if err == nil {
 		err = checkFiles(ctx, r, a)
 	}
+	if err == nil {
+		err = checkRoom(ctx, r, s, a)
+	}
 	if err != nil {
 		return Submitted{}, fmt.Errorf("submit: %w", err)
 	}
@@ -282,4 +285,17 @@ func FilesOf(b *object.Batch, chunks [][]byte) (contents.Set, error) {
 		}
 	}
 	return files, nil
+}
+
+// checkRoom refuses a batch for which the repository has no room, unless it has been taken before: who repeats a
+// submission must not be told that it was refused.
+func checkRoom(ctx context.Context, r *plumbing.Repository, s Submission, a *branch.Accepted) error {
+	full := r.Room(int64(s.SizeBytes()))
+	if full == nil {
+		return nil
+	}
+	if _, err := currentStatus(ctx, r, s.Branch, a.Batch.ID); err == nil {
+		return nil
+	}
+	return full
 }

@@ -21,6 +21,9 @@ func SealWhole(ctx context.Context, r *plumbing.Repository, s Submission) (Submi
 	if err == nil {
 		err = checkFiles(ctx, r, a)
 	}
+	if err == nil {
+		err = checkRoom(ctx, r, s, a)
+	}
 	if err == nil { // its author has seen them
 		_, err = SealSubmissions(ctx, r, s.Branch)
 	}

@@ -43,6 +43,9 @@ type Options struct {
 	// Changed is called after each operation that has changed refs, pending transactions or the Directory, whichever caller
 	// has made it; that of the options which opened the repository counts. It must not wait. It may be nil.
 	Changed func()
+	// Room is asked before the repository grows, with the bytes that are to come and not in its folder yet, and refuses by an
+	// error that wraps ErrQuota; that of the options which opened the repository counts. It may be nil.
+	Room func(moreBytes int64) error
 	// Progress is called now and then during long work; it may be nil.
 	Progress func(Progress)
 	// DerivedPath is a folder of the operating system for data that can be derived

@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"aergo/cmd/aergo/cli"
+	"aergo/cmd/aergo/operator"
 	"aergo/net/daemon"
 	"aergo/net/daemon/setting"
 	"aergo/repo"
@@ -96,6 +97,7 @@ working folder unless it is given.`,
 		}
 	}
 	c.AddCommand(newDaemonToken(a), newDaemonSchedules(a))
+	c.AddCommand(operator.Commands(a.App, a.daemonPlace)...)
 	c.Flags().StringVar(&config, "config", "", "read the settings in `FILE`")
 	c.Flags().BoolVar(&show, "show-config", false, "print the settings, and where each comes from, and end")
 	c.Flags().BoolVar(&showPeer, "show-peer", false, "print PEER, the name of the daemon's key, and end; the key is made if there is none")
@@ -128,18 +130,7 @@ func (v *typedValue) Type() string {
 // daemonSettings returns the settings that hold.
 func (a Commands) daemonSettings(config string, typed map[string][]string) (daemon.Settings, []setting.Setting, error) {
 	var none daemon.Settings
-	stated := true
-	if config == "" {
-		config = a.Env.Getenv("AERGO_DAEMON_CONFIG")
-	}
-	if config == "" {
-		home, err := a.Home()
-		if err != nil {
-			return none, nil, err
-		}
-		config, stated = filepath.Join(home, daemonFile), false
-	}
-	path, err := a.Path(config)
+	path, stated, err := a.settingsFile(config)
 	if err != nil {
 		return none, nil, err
 	}
@@ -157,6 +148,39 @@ func (a Commands) daemonSettings(config string, typed map[string][]string) (daem
 		}
 	}
 	return settings, all, nil
+}
+
+// settingsFile returns the absolute path of the daemon's settings, and whether somebody has named it.
+func (a Commands) settingsFile(config string) (path string, stated bool, err error) {
+	if config = cli.NonEmpty(config, a.Env.Getenv("AERGO_DAEMON_CONFIG")); config != "" {
+		path, err = a.Path(config)
+		return path, true, err
+	}
+	home, err := a.Home()
+	return filepath.Join(home, daemonFile), false, err
+}
+
+// daemonPlace is an operator.Finder.
+func (a Commands) daemonPlace(config, root string) (operator.Place, error) {
+	options := map[string][]string{}
+	if root != "" {
+		options["root"] = []string{root}
+	}
+	settings, _, err := a.daemonSettings(config, options)
+	if err != nil {
+		return operator.Place{}, err
+	}
+
+	out := operator.Place{Root: settings.Root}
+	if file, stated, _ := a.settingsFile(config); stated { // else it is among the files of the home
+		out.Settings = append(out.Settings, file)
+	}
+	for _, named := range settings.Paths() {
+		if *named != settings.ReadyFile {
+			out.Settings = append(out.Settings, *named)
+		}
+	}
+	return out, nil
 }
 
 // showPeer prints the name of the key that the daemon of a root has.

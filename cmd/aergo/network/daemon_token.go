@@ -55,12 +55,8 @@ The host's people have tokens of their own, which --revoke leaves: see aergo peo
 
 // DaemonRoot returns the absolute path of a daemon's root by the options --config and --root, which may be empty.
 func (a Commands) DaemonRoot(config, root string) (string, error) {
-	options := map[string][]string{}
-	if root != "" {
-		options["root"] = []string{root}
-	}
-	settings, _, err := a.daemonSettings(config, options)
-	return settings.Root, err
+	place, err := a.daemonPlace(config, root)
+	return place.Root, err
 }
 
 // record notes among the changes of a host's people what has happened to an identity.

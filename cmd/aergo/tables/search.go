@@ -9,12 +9,10 @@ import (
 
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
-	"aergo/contract/table"
-	"aergo/contract/table/format"
 	"aergo/contract/value"
 	"aergo/repo"
 	"aergo/repo/fulltext"
-	rowkey "aergo/repo/state/key"
+	"aergo/repo/grep"
 )
 
 // FoundJSON is a cell that has the text which is searched for.
@@ -61,7 +59,7 @@ func (a Commands) search(ctx context.Context, r repo.Door, text string, names []
 
 	out := a.UI.Table(ui.Column{Title: "TABLE"}, ui.Column{Title: "KEY"}, ui.Column{Title: "FIELD"}, ui.Column{Title: "VALUE"})
 	none := true
-	inRow := cellsWith(fulltext.NewFinder(text), func(tableName, key string, field value.Field) error {
+	inRow := grep.Cells(fulltext.NewFinder(text), func(tableName, key string, field value.Field) error {
 		none = false
 		if a.UI.JSON {
 			found := FoundJSON{Table: tableName, Key: key, Field: field.Name}
@@ -84,33 +82,4 @@ func (a Commands) search(ctx context.Context, r repo.Door, text string, names []
 		return cli.ErrNo
 	}
 	return out.Close()
-}
-
-// cellsWith returns a function that tells of each cell of a row in which a text is found, and of its key as a field without a name.
-func cellsWith(finder *fulltext.Finder, found func(tableName, key string, field value.Field) error) func(repo.Row) error {
-	var plain []byte
-	return func(row repo.Row) error {
-		components, err := rowkey.Decode(row.Tuple)
-		if err != nil {
-			return err
-		}
-		key := format.FormatKey(components)
-		if plain = append(plain[:0], key...); finder.In(plain) {
-			if err := found(row.Table, key, value.Field{}); err != nil {
-				return err
-			}
-		}
-
-		for _, field := range table.FieldList(row.Data) {
-			if value.KindOf(field.Enc) == value.KindNull { // an empty cell does not have the word null
-				continue
-			}
-			if plain = value.AppendPlain(plain[:0], field.Enc); finder.In(plain) {
-				if err := found(row.Table, key, field); err != nil {
-					return err
-				}
-			}
-		}
-		return nil
-	}
 }

@@ -18,7 +18,7 @@ import (
 )
 
 // Service is a part of a daemon. A new one holds its default settings and has done nothing yet: every start of aergo
-// makes one, to list the options of aergo daemon.
+// makes one, to list the options of aergo daemon. One that is a prometheus.Collector adds to the daemon's metrics.
 type Service interface {
 	// Settings lists its settings, which point into the service. Their names begin with a word of its own.
 	Settings() []setting.Setting
@@ -49,6 +49,8 @@ type Host interface {
 	Use(ctx context.Context, repository string, fn func(*repo.Repo) error) error
 	// Peek is Use for who goes through all repositories: it does not push out those that others keep open.
 	Peek(ctx context.Context, repository string, fn func(*repo.Repo) error) error
+	// MayRead says whether somebody may read all of a repository that Use or Peek has opened; the zero identity is anybody.
+	MayRead(ctx context.Context, who object.Identity, repository string, r *repo.Repo) (bool, error)
 	// Govern changes a repository's Directory, by its delegates if it has any. who signs, as with UseAs; the zero identity is
 	// the owner, or in a network the daemon's own.
 	Govern(ctx context.Context, who object.Identity, repository string, req repo.DirectoryChange) (repo.DirectoryChanged, error)

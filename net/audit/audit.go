@@ -1,0 +1,166 @@
+// Package audit tells who did what on a host, and who let whom in, over all its repositories: as a page, a route, and
+// for aergo daemon audit. It reads what is kept anyway: the book of people, each repository's log of operations, and the
+// blocks of its branches and its Directory. So it cannot differ from what holds.
+//
+// It keeps nothing of its own: what a removed repository has recorded goes with it. It tells of changes and not of who has
+// read something, and it shows no cell and no argument of a command.
+package audit
+
+import (
+	"context"
+	"errors"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"aergo/net/people"
+	"aergo/net/problem"
+	"aergo/repo"
+)
+
+// Kind says what an event is about.
+type Kind string
+
+// The kinds of events.
+const (
+	Access     Kind = "access"     // people, teams, keys, tokens, grants, and the protection of branches
+	Data       Kind = "data"       // branches, tags and what is committed
+	Review     Kind = "review"     // proposals
+	Unreadable Kind = "unreadable" // the rest of a repository's record is missing here; no filter hides that
+)
+
+// Event is something that somebody has done.
+type Event struct {
+	Time       time.Time `json:"time"`
+	Who        string    `json:"who"`
+	Kind       Kind      `json:"kind"`
+	Verb       string    `json:"verb"`
+	Repository string    `json:"repository"` // empty for the host's people
+	Subject    string    `json:"subject"`    // a person, @team, branch or tag
+	What       string    `json:"what"`       // in words
+	Block      string    `json:"block"`      // empty if no block has it
+}
+
+// Filter says which events are wanted. Its zero value is all.
+type Filter struct {
+	Who          string // has done it, or is its subject; in any case of its letters
+	Repository   string // a pattern, as of path.Match
+	Kind         Kind
+	Verb         string
+	Since, Until time.Time // from the first on, and before the second
+	Limit        int       // the newest so many, and those of the same instant as the last of them; 0 is all
+}
+
+func (f Filter) check() error {
+	if _, err := path.Match(f.Repository, ""); err != nil {
+		return problem.Usagef("name a repository, or some, as in finance/*", "%q is no pattern", f.Repository)
+	}
+	if !slices.Contains([]Kind{"", Access, Data, Review}, f.Kind) {
+		return problem.Usagef("the kinds are access, data and review", "there is no kind %q", f.Kind)
+	}
+	return nil
+}
+
+func (f Filter) wants(k Kind) bool { return f.Kind == "" || f.Kind == k }
+
+func (f Filter) covers(repository string) bool {
+	fits, _ := path.Match(f.Repository, repository)
+	return f.Repository == "" || fits && repository != ""
+}
+
+func (f Filter) passes(e Event) bool {
+	return f.wants(e.Kind) && (f.Verb == "" || f.Verb == e.Verb) &&
+		(f.Who == "" || strings.EqualFold(f.Who, e.Who) || strings.EqualFold(f.Who, e.Subject))
+}
+
+// Repositories are those of a host. A service.Host is one.
+type Repositories interface {
+	Names() ([]string, error)
+	Peek(ctx context.Context, repository string, fn func(*repo.Repo) error) error
+}
+
+// Trail is what Read has found.
+type Trail struct {
+	Events []Event // the newest first
+	More   bool    // the limit has left older ones out
+}
+
+// Read returns the events that a filter wants. Each repository is read back as far as the filter's times and its limit
+// reach. The error wraps problem.ErrUsage if the filter makes no sense.
+func Read(ctx context.Context, book *people.Book, from Repositories, f Filter) (Trail, error) {
+	if err := f.check(); err != nil {
+		return Trail{}, err
+	}
+	g := &gathering{Filter: f, Trail: Trail{Events: []Event{}}}
+	if err := g.people(book); err != nil {
+		return Trail{}, err
+	}
+	names, err := from.Names()
+	if err != nil {
+		return Trail{}, err
+	}
+
+	var unreadable []Event
+	for _, name := range slices.DeleteFunc(names, func(name string) bool { return !f.covers(name) }) {
+		err := from.Peek(ctx, name, func(r *repo.Repo) error { return ledger{g, name, r}.read(ctx) })
+		if ctx.Err() != nil {
+			return Trail{}, ctx.Err()
+		}
+		if err != nil && !errors.Is(err, repo.ErrNoRepository) {
+			unreadable = append(unreadable, Event{Time: time.Now().UTC(), Kind: Unreadable, Repository: name, What: err.Error()})
+		}
+	}
+
+	g.trim()
+	g.Events = slices.Insert(g.Events, 0, unreadable...)
+	return g.Trail, nil
+}
+
+// gathering is a trail while it is read.
+type gathering struct {
+	Filter
+	Trail
+	oldest time.Time // that the limit still lets in
+}
+
+// isPast says whether nothing of a time, or before it, is wanted.
+func (g *gathering) isPast(t time.Time) bool { return t.Before(g.Since) || t.Before(g.oldest) }
+
+func (g *gathering) isAhead(t time.Time) bool { return !g.Until.IsZero() && !t.Before(g.Until) }
+
+func (g *gathering) add(e Event) {
+	if g.isPast(e.Time) || g.isAhead(e.Time) || !g.passes(e) {
+		return
+	}
+
+	e.Time = e.Time.UTC()
+	g.Events = append(g.Events, e)
+	if g.Limit > 0 && len(g.Events)%(2*g.Limit) == 0 {
+		g.trim()
+	}
+}
+
+// trim sorts the events, and drops those beyond the limit. It cuts between two instants, so that the time of the last
+// event is where the next page begins.
+func (g *gathering) trim() {
+	slices.SortStableFunc(g.Events, func(a, b Event) int { return b.Time.Compare(a.Time) })
+	if g.Limit == 0 || len(g.Events) <= g.Limit {
+		return
+	}
+
+	last := g.Events[g.Limit-1].Time
+	if cut := slices.IndexFunc(g.Events, func(e Event) bool { return e.Time.Before(last) }); cut >= 0 {
+		g.Events, g.More, g.oldest = g.Events[:cut], true, last
+	}
+}
+
+func (g *gathering) people(book *people.Book) error {
+	if !g.wants(Access) || !g.covers("") {
+		return nil
+	}
+	return book.History(0, func(e people.Entry) error {
+		g.add(Event{Time: e.Time, Who: e.By, Kind: Access, Verb: string(e.Verb), Subject: e.Person, What: e.Words()})
+		return nil
+	})
+}

@@ -1,0 +1,210 @@
+//go:build signin
+
+package daemon
+
+import (
+	"cmp"
+	"crypto/tls"
+	"crypto/x509"
+	"fmt"
+	"net/http"
+	"net/url"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"aergo/internal/test/accounts"
+	"aergo/internal/test/loopback"
+	"aergo/internal/test/must"
+)
+
+// manual is docs/hosting.md, with the names and paths of a machine that lies in a folder.
+type manual struct {
+	t                    *testing.T
+	text                 string
+	machine, programs    string
+	certificate, gateway string
+}
+
+// block returns the block of code in a language.
+func (m manual) block(language string) string {
+	_, rest, _ := strings.Cut(m.text, "```"+language+"\n")
+	code, _, _ := strings.Cut(rest, "```")
+	return code
+}
+
+func (m manual) write(path, text string) {
+	at := filepath.Join(m.machine, path)
+	must.Do(m.t, os.MkdirAll(filepath.Dir(at), 0o700))
+	must.Do(m.t, os.WriteFile(at, []byte(text), 0o600))
+}
+
+// shell returns a command as ada types it. aergo-host is the manual's, but for the change of user.
+func (m manual) shell(line string) *exec.Cmd {
+	alias := regexp.MustCompile(`alias aergo-host='sudo -u aergo (.*)'`).FindStringSubmatch(m.text)[1]
+	if rest, ok := strings.CutPrefix(line, "aergo-host"); ok {
+		line = "exec " + alias + rest
+	}
+
+	cmd := exec.Command("sh", "-c", strings.TrimPrefix(line, "sudo "))
+	cmd.Dir = filepath.Join(m.machine, "ada")
+	cmd.Env = []string{
+		"PATH=" + m.programs + ":" + os.Getenv("PATH"), "AERGO_HOME=" + filepath.Join(m.machine, "ada-home"), "AERGO_IDENTITY=ada",
+		"AERGO_AUTHORITIES=" + m.certificate,
+	}
+	return cmd
+}
+
+// follow runs the manual's line with a beginning, and returns what it has printed, which has to say something.
+func (m manual) follow(beginning, says string) string {
+	m.t.Helper()
+	line := regexp.MustCompile(`(?m)^` + regexp.QuoteMeta(beginning) + `.*$`).FindString(m.text)
+	var notes strings.Builder
+	cmd := m.shell(line)
+	cmd.Stderr = &notes
+
+	out, err := cmd.Output()
+	if m.t.Logf("$ %s\n%s%s", line, &notes, out); err != nil || line == "" || !strings.Contains(string(out), says) {
+		m.t.Fatalf("%q: want %q: %v", beginning, says, err)
+	}
+	return string(out)
+}
+
+// serve starts the daemon as its unit does, and returns what kills it.
+func (m manual) serve() (kill func()) {
+	must.Do(m.t, os.MkdirAll(filepath.Join(m.machine, "var/lib/aergo/root"), 0o700))
+	daemon := m.shell("aergo-host daemon")
+	runServer(m.t, m.gateway, daemon)
+	return func() {
+		must.Do(m.t, daemon.Process.Kill())
+		_ = daemon.Wait()
+	}
+}
+
+// newManual sets up what the manual takes for granted, and follows it as far as the proxy. It returns the host's address.
+func newManual(t *testing.T) (m manual, site string) {
+	m = manual{t: t, machine: t.TempDir(), programs: t.TempDir(), gateway: loopback.FreePort(t)}
+	if said, err := exec.Command("go", "build", "-o", m.programs, "aergo/cmd/aergo").CombinedOutput(); err != nil {
+		t.Fatalf("%v: %s", err, said)
+	}
+
+	front, provider := loopback.FreePort(t), loopback.FreePort(t)
+	site = "https://" + front
+	_, directory, certificate, key := runSlapd(t)
+	program := strings.Replace(providerProgram, "{ben:", "{ada: ['staff'], ben:", 1)
+	node := exec.Command("node", "--input-type=module", "-e", program, provider, accounts.Secret, site+"/signin-callback")
+	node.Dir = os.Getenv("AERGO_NODE_MODULES")
+	runServer(t, provider, node)
+
+	text, err := os.ReadFile("../../docs/hosting.md")
+	must.Do(t, err)
+	m.certificate, m.text = certificate, strings.NewReplacer(
+		"/etc/ssl/tables.example.org.crt", certificate, "/etc/ssl/tables.example.org.key", key, "listen 443", "listen "+front,
+		"https://tables.example.org", site, "tables.example.org", "127.0.0.1", "https://id.example.org", "http://"+provider,
+		"ldap.example.org", directory, "dc=example,dc=org", "dc=example", "/etc/aergo", m.machine+"/etc/aergo", "/var/", m.machine+"/var/",
+		"127.0.0.1:7846", "127.0.0.1:0", "127.0.0.1:7847", "127.0.0.1:0", "127.0.0.1:7848", m.gateway,
+	).Replace(string(text))
+
+	m.write("etc/aergo/daemon.toml", m.block("toml")+fmt.Sprintf("signin_ca = %q\n", certificate))
+	m.write("etc/aergo/oidc-secret", accounts.Secret)
+	m.write("etc/aergo/ldap-password", "search's password")
+	m.write("ada/prices.csv", "item,price\nbolt,0.20\nnut,0.05\n")
+	m.write("nginx/nginx.conf", `daemon off; master_process off; pid nginx.pid; events {}
+http { access_log off; client_body_temp_path b; proxy_temp_path p; fastcgi_temp_path f; uwsgi_temp_path u; scgi_temp_path s;
+`+m.block("nginx")+"}")
+
+	nginx, _ := exec.LookPath("nginx")
+	runServer(t, front, exec.Command(cmp.Or(nginx, "/usr/sbin/nginx"), "-p", filepath.Join(m.machine, "nginx"), "-c", "nginx.conf", "-e", "stderr"))
+	return m, site
+}
+
+// browser returns one that trusts the proxy, and says where its forms come from.
+func (m manual) browser(site string) *visitor {
+	certificate, err := os.ReadFile(m.certificate)
+	must.Do(m.t, err)
+	trusted := x509.NewCertPool()
+	trusted.AppendCertsFromPEM(certificate)
+
+	v := (&company{world: &world{t: m.t}}).visitor()
+	v.client.Transport = &http.Transport{TLSClientConfig: &tls.Config{RootCAs: trusted}}
+	v.header.Set("Origin", site)
+	return v
+}
+
+func found(t *testing.T, pattern, page string) string {
+	t.Helper()
+	match := regexp.MustCompile(pattern).FindStringSubmatch(page)
+	if match == nil {
+		t.Fatalf("%s is not in %s", pattern, page)
+	}
+	return match[1]
+}
+
+// TestRealHosting follows docs/hosting.md from an empty machine to a merged proposal, and then loses the machine. It needs
+// Debian's nginx beside the servers of sign-in. It leaves out what takes root: the package, systemd, and the user aergo.
+func TestRealHosting(t *testing.T) {
+	m, site := newManual(t)
+	began, pages, api := time.Now(), site+"/r/prices/-/", site+"/api/v1/repositories/prices/-/"
+	kill := m.serve()
+	m.follow("aergo-host people add", "ada is added")
+
+	ada := m.browser(site)
+	ada.wants(200, "Sign in", site, nil)
+	ada.wants(200, "Sign-in", site+"/signin-oidc?next=/account", nil)
+	ada.wants(200, "Authorize", ada.at.String(), url.Values{"prompt": {"login"}, "login": {"ada"}, "password": {"any"}})
+	ada.wants(200, "@aergo-admins", ada.at.String(), url.Values{"prompt": {"consent"}})
+	ada.wants(200, "laptop", site+"/people/add-key", url.Values{"key": {strings.TrimSpace(m.follow("aergo people prove", ""))}, "label": {"laptop"}})
+
+	for _, command := range []string{"aergo init", "aergo add", "aergo commit", "aergo create"} {
+		m.follow(command, "")
+	}
+	ada.wants(200, "@finance", pages+"access", url.Values{"who": {"@finance"}, "may": {"propose"}})
+	ada.wants(200, "1 approval", pages+"protections", url.Values{"branch": {"master"}, "approvals": {"1"}})
+
+	ben := m.browser(site)
+	ben.wants(200, "/r/prices", site+"/signin", password("ben", "ben's password"))
+	ben.wants(200, "", pages+"sheet?table=prices", nil)
+	bolt := found(t, `"id":"(\w+)"`, ben.wants(200, "bolt", api+"sheet?table=prices", nil))
+	ben.wants(200, "", api+"draft?table=prices", map[string]any{"edits": []map[string]string{{"do": "set", "row": bolt, "column": "price", "text": "0.25"}}})
+	ben.wants(200, `"proposal":1`, api+"draft-commit", map[string]string{"message": "Bolts cost more"})
+
+	ada.wants(200, "Bolts cost more", pages+"proposals", nil)
+	head := found(t, `name="head" value="(\w+)"`, ada.wants(200, "0.25", pages+"proposals/1", nil))
+	ada.wants(200, "", pages+"proposals/1", url.Values{"kind": {"approve"}, "head": {head}})
+	ada.wants(200, "merged", pages+"proposals/1", url.Values{"kind": {"merge"}, "head": {head}})
+	m.follow("aergo pull", "")
+	if file, err := os.ReadFile(filepath.Join(m.machine, "ada/prices.csv")); err != nil || !strings.Contains(string(file), "bolt,0.25") {
+		t.Errorf("ada's file is %s: %v", file, err)
+	}
+	t.Logf("from the daemon's start to the merged proposal in ada's file: %v", time.Since(began))
+
+	program := m.browser(site)
+	program.token = found(t, `(aergo-[\w-]{43})`, ben.wants(200, "shown once", site+"/people/add-token", url.Values{}))
+	m.follow("aergo-host daemon audit --who", "Bolts cost more")
+	m.follow("aergo-host daemon audit --kind", `"ada","access","grant","prices","'@finance"`)
+	m.follow("aergo-host daemon search", "bolt")
+	trail := ada.wants(200, `"verb":"approve"`, site+"/api/v1/audit", nil)
+	ada.wants(200, "master moves with 1 approval", site+"/audit", nil)
+
+	m.follow("aergo-host daemon backup", "1 repository")
+	kill()
+	must.Do(t, os.RemoveAll(filepath.Join(m.machine, "var/lib")))
+	must.Do(t, os.RemoveAll(filepath.Join(m.machine, "etc")))
+	m.write("etc/aergo/daemon.toml", fmt.Sprintf("root = %q", filepath.Join(m.machine, "var/lib/aergo/root"))) // as the package has it
+	m.follow("aergo-host daemon restore", "1 repository")
+	m.follow("sudo sh -c 'cp", "")
+	m.serve()
+
+	ada.wants(200, trail, site+"/api/v1/audit", nil)
+	program.wants(200, "0.25", site+"/api/v1/search?q=0.25", nil)
+	ben.wants(200, "Still me", pages+"proposals/1", url.Values{"kind": {"comment"}, "text": {"Still me"}})
+	m.browser(site).wants(200, "/r/prices", site+"/signin", password("ben", "ben's password"))
+	m.follow("aergo pull", "")
+
+	m.follow("aergo-host people revoke", "ben is revoked")
+	program.wants(401, "", site+accountAPI, nil)
+}

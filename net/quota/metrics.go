@@ -1,0 +1,29 @@
+package quota
+
+import "github.com/prometheus/client_golang/prometheus"
+
+func usedRatio() *prometheus.Desc {
+	return prometheus.NewDesc("aergo_quota_used_ratio", "How much of its quota a repository takes; without a name, all of them of the host's.", []string{"repository"}, nil)
+}
+
+// Describe implements prometheus.Collector.
+func (s *Service) Describe(to chan<- *prometheus.Desc) { to <- usedRatio() }
+
+// Collect implements prometheus.Collector.
+func (s *Service) Collect(to chan<- prometheus.Metric) {
+	desc := usedRatio()
+	tell := func(repository string, usedBytes, limitBytes int64) {
+		if limitBytes > 0 {
+			to <- prometheus.MustNewConstMetric(desc, prometheus.GaugeValue, float64(usedBytes)/float64(limitBytes), repository)
+		}
+	}
+
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	var total int64
+	for name, u := range s.usage {
+		total += u.bytes
+		tell(name, u.bytes, s.limitOf(name))
+	}
+	tell("", total, s.hostBytes)
+}

@@ -1,0 +1,63 @@
+package quota
+
+import (
+	"errors"
+
+	"github.com/go-git/go-billy/v5"
+	"github.com/go-git/go-billy/v5/util"
+
+	"aergo/repo/durable"
+)
+
+// makerFile, in a repository's folder, has the name of who has made it on this host. So the count follows a repository
+// that is moved, removed or restored.
+const makerFile = "maker"
+
+// Reserve lets a person make one more repository, which counts until done is called. The error wraps plumbing.ErrQuota.
+func (s *Service) Reserve(person string) (done func(), err error) {
+	if s == nil || s.PerPerson == 0 {
+		return func() {}, nil
+	}
+
+	// It counts as under way before the others are counted, so that two at once do not both take the last place.
+	count := s.countMaking(person, 1)
+	done = func() { s.countMaking(person, -1) }
+
+	names, err := s.host.Names()
+	for _, name := range names {
+		if Maker(durable.Disk(s.folder(name))) == person {
+			count++
+		}
+	}
+	if err == nil && count > s.PerPerson {
+		err = tooMany(person, s.PerPerson)
+	}
+	if err != nil {
+		done()
+		return nil, err
+	}
+	return done, nil
+}
+
+func (s *Service) countMaking(person string, change int) int {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.making[person] += change
+	return s.making[person]
+}
+
+// Maker returns who has had a host make the repository in a folder; it is empty for one that has come otherwise.
+func Maker(folder billy.Filesystem) string {
+	name, _ := util.ReadFile(folder, makerFile)
+	return string(name)
+}
+
+// NoteMaker notes in the folder of a new repository who has made it.
+func NoteMaker(folder billy.Filesystem, person string) error {
+	f, err := folder.Create(makerFile)
+	if err != nil {
+		return err
+	}
+	_, err = f.Write([]byte(person))
+	return errors.Join(err, durable.File(f), f.Close())
+}
