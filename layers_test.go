@@ -68,7 +68,7 @@ func house() []room {
 			// The program: its tree of commands, and nothing of what they do.
 			path: "cmd/aergo",
 			below: []string{
-				"cmd/aergo/proposals", "cmd/aergo/staff", "cmd/aergo/drafts", "cmd/aergo/habit", "cmd/aergo/care", "cmd/aergo/contracts", "cmd/aergo/files", "cmd/aergo/history", "cmd/aergo/merges", "cmd/aergo/share", "cmd/aergo/tables", "cmd/aergo/sqlcommand", "cmd/aergo/network", "cmd/aergo/cli", "cmd/aergo/ui", "cmd/aergo/demo", "net/problem", "repo",
+				"cmd/aergo/hooks", "cmd/aergo/proposals", "cmd/aergo/staff", "cmd/aergo/drafts", "cmd/aergo/habit", "cmd/aergo/care", "cmd/aergo/contracts", "cmd/aergo/files", "cmd/aergo/history", "cmd/aergo/merges", "cmd/aergo/share", "cmd/aergo/tables", "cmd/aergo/sqlcommand", "cmd/aergo/network", "cmd/aergo/cli", "cmd/aergo/ui", "cmd/aergo/demo", "net/problem", "repo",
 				"testdata/multicodec",
 			},
 			outside: []string{cobra, pflag},
@@ -139,6 +139,10 @@ func house() []room {
 			outside: []string{toml, cobra},
 		},
 		{path: "cmd/aergo/operator", below: []string{"cmd/aergo/cli", "cmd/aergo/ui", "net/audit", "net/daemon", "net/hostbackup", "net/people", "net/search", "repo", "repo/local"}, outside: []string{cobra}},
+		{
+			path:  "cmd/aergo/hooks",
+			below: []string{"cmd/aergo/cli", "cmd/aergo/ui", "cmd/aergo/staff", "net/daemon", "net/news", "net/news/outbox", "net/people", "net/transfer", "repo"}, outside: []string{cobra},
+		},
 		{path: "cmd/aergo/staff", below: []string{"cmd/aergo/cli", "cmd/aergo/ui", "net/people", "net/people/follow"}, outside: []string{cobra}},
 		{
 			// The door's own words: the command line names what lies below it, and does nothing
@@ -162,9 +166,9 @@ func house() []room {
 		},
 		{
 			path:    "net/daemon",
-			below:   []string{"net/audit", "net/search", "net/hostbackup", "net/quota", "repo/plumbing", "repo/gather", "net/review", "repo/proposal", "net/people", "net/people/reception", "net/gateway/cors", "repo/filetable", "net/creation", "net/schedule", "net/sheets", "net/tunnel", "net/monitor", "net/gateway/networkpage", "repo/health", "net/daemon/service", "net/daemon/setting", "net/postgres", "net/postgres/database", "repo/edit", "repo/mempool", "repo/folder", "net/gateway", "net/rpc", "net/replica", "net/gossip", "net/problem", "net/peer", "net/transfer", "consensus/directory", "repo/shape", "repo/replicated", "repo", "repo/maintain", "repo/govern", "repo/erasure", "repo/key", "repo/lock", "repo/ref", "repo/durable", "repo/object"},
+			below:   []string{"net/news/herald", "contract", "net/audit", "net/search", "net/hostbackup", "net/quota", "repo/plumbing", "repo/gather", "net/review", "repo/proposal", "net/people", "net/people/reception", "net/gateway/cors", "repo/filetable", "net/creation", "net/schedule", "net/sheets", "net/tunnel", "net/monitor", "net/gateway/networkpage", "repo/health", "net/daemon/service", "net/daemon/setting", "net/postgres", "net/postgres/database", "repo/edit", "repo/mempool", "repo/folder", "net/gateway", "net/rpc", "net/replica", "net/gossip", "net/problem", "net/peer", "net/transfer", "consensus/directory", "repo/shape", "repo/replicated", "repo", "repo/maintain", "repo/govern", "repo/erasure", "repo/key", "repo/lock", "repo/ref", "repo/durable", "repo/object"},
 			outside: []string{billy, metrics},
-			tests:   []string{"net/people/follow", "repo/filetable", "repo/sqledit", "repo/plumbing", "branch", "contract/table", "contract/value", "repo/state/key", chromedp, pgx},
+			tests:   []string{"net/news", "net/news/outbox", "net/news/webhook", "net/people/follow", "repo/filetable", "repo/sqledit", "repo/plumbing", "branch", "contract/table", "contract/value", "repo/state/key", chromedp, pgx},
 		},
 		{
 			path:  "net/gateway/networkpage",
@@ -180,11 +184,19 @@ func house() []room {
 		{path: "net/search", below: []string{"contract/value", "net/daemon/service", "net/daemon/setting", "net/gateway", "net/problem", "repo", "repo/fulltext", "repo/grep"}},
 		{path: "net/hostbackup", below: []string{"net/daemon/service", "net/daemon/setting", "net/people", "net/problem", "net/transfer", "repo", "repo/archive", "repo/backup", "repo/durable", "repo/folder", "repo/lock", "repo/store/bucket"}, outside: []string{metrics}},
 		{path: "net/review", below: []string{"net/daemon/service", "net/daemon/setting", "net/gateway", "net/gateway/cells", "repo/shape", "repo", "repo/proposal", "branch", "branch/approval", "consensus/directory", "contract/table/format", "repo/ref"}},
+		{
+			path: "net/news/herald",
+			below: []string{
+				"net/daemon/service", "net/daemon/setting", "net/gateway", "net/news", "net/news/outbox", "net/news/webhook", "net/news/letter",
+				"net/people", "net/people/reception", "consensus/directory", "repo", "repo/govern", "repo/ref", "repo/words", "repo/object",
+			},
+			outside: []string{metrics},
+		},
 		{path: "net/people/reception", below: []string{"consensus/directory", "net/daemon/service", "net/daemon/setting", "net/gateway", "net/people", "net/people/ldap", "net/people/follow", "net/people/oidc", "repo", "repo/govern", "repo/key", "repo/object"}},
 		{path: "net/people/follow", below: []string{"consensus/directory", "net/daemon/service", "net/people", "repo", "repo/govern", "repo/key", "repo/lock", "repo/object"}},
 		{path: "net/people/oidc", below: []string{"net/people"}, outside: []string{openid, oauth2}},
 		{path: "net/people/ldap", below: []string{"net/people"}, outside: []string{ldap}},
-		{path: "net/people", below: []string{"consensus/directory", "net/problem", "repo", "repo/durable", "repo/key", "repo/lock", "repo/object"}},
+		{path: "net/people", below: []string{"net/news/letter", "consensus/directory", "net/problem", "repo", "repo/durable", "repo/key", "repo/lock", "repo/object"}},
 		{
 			path:    "net/creation",
 			below:   []string{"net/quota", "net/daemon/service", "net/daemon/setting", "net/gateway", "net/transfer", "repo", "repo/remote", "repo/contents", "consensus/directory", "repo/ref", "repo/key", "repo/object"},
@@ -196,10 +208,14 @@ func house() []room {
 				"repo/proposal", "net/daemon/service", "net/daemon/setting", "net/gateway", "net/problem", "net/transfer", "net/tunnel", "net/peer",
 				"repo", "repo/edit", "repo/explain", "repo/folder", "repo/plumbing", "repo/ref", "repo/durable", "repo/object",
 			},
-			outside: []string{billy},
+			outside: []string{billy, metrics},
 		},
 		{path: "net/quota", below: []string{"net/daemon/service", "net/daemon/setting", "net/problem", "repo/durable", "repo/plumbing"}, outside: []string{billy, metrics}},
-		{path: "net/daemon/service", below: []string{"repo/key", "net/gateway", "net/daemon/setting", "repo", "repo/object"}, outside: []string{billy}},
+		{path: "net/news/outbox", below: []string{"net/news", "net/news/webhook", "net/problem", "repo/durable", "repo/lock", "repo/ref", "repo/object"}},
+		{path: "net/news/webhook"},
+		{path: "net/news/letter"},
+		{path: "net/news", below: []string{"repo", "repo/explain", "repo/proposal", "contract/table/format", "repo/ref", "repo/words", "repo/object"}},
+		{path: "net/daemon/service", below: []string{"repo/ref", "repo/key", "net/gateway", "net/daemon/setting", "repo", "repo/object"}, outside: []string{billy}},
 		{path: "net/daemon/setting", below: []string{"net/problem"}, outside: []string{toml}},
 		{
 			// The one call by which programs, the command line among them, open a repository: it goes

@@ -12,6 +12,7 @@ import (
 	"aergo/cmd/aergo/drafts"
 	"aergo/cmd/aergo/files"
 	"aergo/cmd/aergo/history"
+	"aergo/cmd/aergo/hooks"
 	"aergo/cmd/aergo/merges"
 	"aergo/cmd/aergo/network"
 	"aergo/cmd/aergo/proposals"
@@ -172,6 +173,7 @@ func makers(a *cli.App) []maker {
 		{"daemon", groupShare, n.Daemon},
 		{"directory", groupShare, n.Directory},
 		{"people", groupShare, func() *cobra.Command { return staff.Command(a, n.DaemonRoot) }},
+		{"hooks", groupShare, func() *cobra.Command { return hooks.Command(a, n.DaemonRoot) }},
 		{"network", groupShare, n.Network},
 		{"verify", groupCare, k.Verify},
 		{"fsck", groupCare, k.Fsck},

@@ -111,6 +111,7 @@ func (d *Daemon) reportStatement(r postgres.Report) {
 		d.metrics.panics.Inc()
 	}
 
+	d.refusedStatement(r)
 	d.metrics.statements.WithLabelValues(r.Verb, result).Observe(r.Elapsed.Seconds())
 	d.log.Log(context.Background(), level, "postgres", "client", r.Client, "identity", r.User, "database", fmt.Sprintf("%.200s", r.Database),
 		"verb", r.Verb, "elapsed", r.Elapsed, "outcome", result, "error", text(r.Err))

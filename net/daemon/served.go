@@ -131,6 +131,7 @@ func (s served) Merge(ctx context.Context, from repo.Source, req repo.RemoteMerg
 		return err
 	})
 	elapsed := time.Since(began)
+	s.refusedPeer(ctx, req.Branch, err)
 	s.d.metrics.merges.WithLabelValues(outcome(err)).Observe(elapsed.Seconds())
 	s.d.log.Info("merge", "peer", string(pusher), "repository", s.name, "branch", string(req.Branch), "head", req.Head.Short(), "applied", out.Merged.Applied,
 		"excluded", len(out.Merged.Excluded), "elapsed", elapsed, "error", text(err))
@@ -253,6 +254,7 @@ func (s served) Submit(ctx context.Context, what repo.Submission) (out repo.Subm
 	if err != nil && !errors.Is(err, mempool.ErrBusy) { // the monitor logs that once
 		s.d.log.Log(ctx, levelOf(ctx, err), "submission refused", "peer", string(peerOf(ctx)), "repository", s.name, "branch", string(what.Branch), "error", err.Error())
 	}
+	s.refusedPeer(ctx, what.Branch, err)
 	s.d.metrics.submissions.WithLabelValues(outcome(err)).Observe(time.Since(began).Seconds())
 	return out, err
 }

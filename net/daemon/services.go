@@ -5,6 +5,7 @@ import (
 	"aergo/net/creation"
 	"aergo/net/daemon/service"
 	"aergo/net/hostbackup"
+	"aergo/net/news/herald"
 	"aergo/net/people/reception"
 	"aergo/net/quota"
 	"aergo/net/review"
@@ -22,6 +23,7 @@ func services() []service.Service {
 		review.Service{},
 		&creation.Service{},
 		&schedule.Service{},
+		&herald.Service{},
 		&audit.Service{},
 		&search.Service{},
 		&hostbackup.Service{},

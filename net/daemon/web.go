@@ -106,6 +106,8 @@ func (d *Daemon) startGateway(at string) (*web, error) {
 
 func (d *Daemon) reportRequest(r gateway.Report) {
 	d.metrics.requests.WithLabelValues(r.Route, strconv.Itoa(r.Status)).Observe(r.Elapsed.Seconds())
+	d.refusedRequest(r)
+
 	level := slog.LevelDebug
 	if r.Status >= http.StatusInternalServerError && problem.RetryAfter(r.Err) == 0 { // the monitor logs a busy network once
 		level = slog.LevelError

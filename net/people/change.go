@@ -14,6 +14,7 @@ import (
 	"unicode/utf8"
 
 	"aergo/consensus/directory"
+	"aergo/net/news/letter"
 	"aergo/net/problem"
 	"aergo/repo"
 	"aergo/repo/key"
@@ -33,6 +34,7 @@ type Request struct {
 	Invite bool     `json:"invite"` // with Add
 	Key    string   `json:"key"`    // with AddKey as Prove writes it; with RemoveKey a public key, or its first digits
 	Token  string   `json:"token"`  // with RemoveToken: its id
+	Email  string   `json:"email"`  // with SetMail
 	Days   int      `json:"days"`   // with AddToken: for how long it counts; 0 is for good
 	Label  string   `json:"label"`  // of a key or token; else why the change is made
 
@@ -150,6 +152,10 @@ func (b *Book) complete(ctx context.Context, e *Entry, p *Person, req Request) (
 	case Invite:
 		if !p.Kept && !req.ByOperator {
 			err = operatorsOwn(e)
+		}
+	case SetMail:
+		if e.Email = req.Email; letter.CheckAddress(req.Email) != nil {
+			err = problem.Usagef("write it as in ben@example.org", "%.80q is no address for mail", req.Email)
 		}
 	case SignOut, Revoke:
 	default:

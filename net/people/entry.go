@@ -22,6 +22,7 @@ const (
 	RemoveKey   Verb = "remove-key"
 	AddToken    Verb = "add-token"
 	RemoveToken Verb = "remove-token"
+	SetMail     Verb = "mail"
 	SignOut     Verb = "sign-out"
 	Revoke      Verb = "revoke"
 	Restore     Verb = "restore"
@@ -65,7 +66,7 @@ func (e Entry) Words() string {
 		Join: "joins " + teams, Leave: "leaves " + teams,
 		AddKey: "gets the key " + e.Key.Short(), RemoveKey: "loses the key " + e.Key.Short(),
 		AddToken: "gets the token " + e.Token, RemoveToken: "loses the token " + e.Token,
-		SignOut: "is signed out", Revoke: "is revoked", Restore: "is restored",
+		SignOut: "is signed out", Revoke: "is revoked", Restore: "is restored", SetMail: "gets mail at " + e.Email,
 	}[e.Verb]
 	switch {
 	case e.Verb == Note:
@@ -146,6 +147,8 @@ func (p *Person) change(e Entry) bool {
 		p.Joined, p.Invited = set(e.Teams), e.Invited
 	case Invite:
 		p.Invited = true
+	case SetMail:
+		p.Email = e.Email
 	case SignIn:
 		p.Groups, p.Email = set(e.Teams), e.Email
 		if !slices.Contains(p.Accounts, e.Account) {

@@ -29,6 +29,7 @@ type Service struct {
 
 	mu     sync.Mutex
 	states []State // in the order of the jobs
+	runs   map[Outcome]int
 }
 
 // Settings implements service.Service.
@@ -72,7 +73,7 @@ func (s *Service) Start(host service.Host) error {
 	if err != nil {
 		return err
 	}
-	s.host, s.running = host, make(chan struct{}, maxRunning)
+	s.host, s.running, s.runs = host, make(chan struct{}, maxRunning), map[Outcome]int{}
 	host.Show(s.part())
 	if s.folder, err = host.Folder(Folder); err != nil {
 		return err
@@ -162,6 +163,10 @@ func (s *Service) record(ctx context.Context, i int, j job, branches []Branch, f
 		state.Outcome = Conflicts
 	}
 	state.plan(j.every, state.Tried)
+
+	if s.runs[state.Outcome]++; state.Failures == 1 {
+		service.Report(s.host, service.Trouble{Kind: service.ScheduleFailed, Repository: j.repository, Branch: j.into, Err: failed})
+	}
 
 	switch {
 	case state.Open() > before.Open():

@@ -43,6 +43,15 @@ be added, unless they are to be in teams before their first time: then say --inv
 	return c
 }
 
+func (a *commands) mail() *cobra.Command {
+	return &cobra.Command{
+		Use: "mail NAME ADDRESS", Short: "Set where a person gets mail, until a sign-in brings the account's address", Args: cli.Wants(2, 2),
+		RunE: func(c *cobra.Command, args []string) error {
+			return a.do(c.Context(), people.Request{Verb: people.SetMail, Person: args[0], Email: args[1]})
+		},
+	}
+}
+
 func (a *commands) key() *cobra.Command {
 	req := people.Request{Verb: people.AddKey}
 	var remove bool

@@ -55,7 +55,7 @@ itself. All people are in @everyone; those in @aergo-admins can do the same as h
 			Use: "log [NAME]", Short: "Show who has changed what, the oldest first", Args: cli.Wants(0, 1),
 			RunE: func(_ *cobra.Command, args []string) error { return a.log(args) },
 		},
-		a.add(), a.key(), a.token(), a.revoke(),
+		a.add(), a.mail(), a.key(), a.token(), a.revoke(),
 		a.plain(people.Join, "join NAME TEAM...", "Put a person into teams", 2, people.MaxTeams+1),
 		a.plain(people.Leave, "leave NAME TEAM...", "Take a person out of teams", 2, people.MaxTeams+1),
 		a.plain(people.Invite, "invite NAME", "Let the next new account that signs in under this name be this person", 1, 1),

@@ -1,0 +1,206 @@
+// Package hooks has aergo hooks: the commands by which who runs a host manages webhooks, and who gets mail.
+//
+// It changes the outbox and sends nothing: the daemon does.
+package hooks
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+
+	"github.com/spf13/cobra"
+
+	"aergo/cmd/aergo/cli"
+	"aergo/cmd/aergo/staff"
+	"aergo/net/daemon"
+	"aergo/net/news"
+	"aergo/net/news/outbox"
+	"aergo/net/people"
+	"aergo/net/transfer"
+	"aergo/repo"
+)
+
+// commands are those below aergo hooks, for one process.
+type commands struct {
+	*cli.App
+	findRoot     staff.RootFinder
+	config, root string
+}
+
+// Command returns aergo hooks.
+func Command(app *cli.App, findRoot staff.RootFinder) *cobra.Command {
+	a := &commands{App: app, findRoot: findRoot}
+	c := &cobra.Command{
+		Use:   "hooks REPOSITORY",
+		Short: "Manage the webhooks and mail of a repository on a host",
+		Long: `List the webhooks of a repository that a daemon serves, with their last deliveries. Run these
+commands on that machine, as the daemon's user; the daemon need not be stopped. Administrators of
+the repository can do the same on its page Webhooks.
+
+The daemon posts each event as JSON, signed as Standard Webhooks says, in order and at least once.
+It posts to addresses that are not public only where its setting hook_allow names them.`,
+		Example: "  aergo hooks add prices https://ci.example.org/aergo --on proposal --root /srv/ledgers\n  aergo hooks test prices 1\n  aergo hooks prices",
+		Args:    cli.Wants(1, 1),
+		RunE:    func(c *cobra.Command, args []string) error { return a.list(c.Context(), args[0]) },
+	}
+
+	below := []*cobra.Command{
+		{Use: "list REPOSITORY", Short: "List webhooks with their last deliveries", Args: c.Args, RunE: c.RunE},
+		a.add(),
+		a.onHook(outbox.Remove, "remove REPOSITORY ID", "Remove a webhook, and what waits for it", 2),
+		a.onHook(outbox.Test, "test REPOSITORY ID", "Queue a test for a webhook, and have all that waits tried now", 2),
+		a.onHook(outbox.Redeliver, "redeliver REPOSITORY ID EVENT", "Queue one of a webhook's last deliveries again", 3),
+		{
+			Use: "watch REPOSITORY NAME LEVEL", Short: "Set what a person gets mail about: all, important, own or none", Args: cli.Wants(3, 3),
+			RunE: func(c *cobra.Command, args []string) error {
+				return a.watch(c.Context(), args[0], args[1], outbox.Level(args[2]))
+			},
+		},
+	}
+	for _, each := range append(below, c) {
+		each.Flags().StringVar(&a.root, "root", "", "the daemon's root is `DIR`")
+		each.Flags().StringVar(&a.config, "config", "", "read the daemon's settings in `FILE`")
+	}
+	c.AddCommand(below...)
+	return c
+}
+
+func (a *commands) add() *cobra.Command {
+	req := outbox.Request{Verb: outbox.Add}
+	c := &cobra.Command{
+		Use: "add REPOSITORY URL", Short: "Add a webhook, and print its secret", Args: cli.Wants(2, 2),
+		RunE: func(c *cobra.Command, args []string) error {
+			req.URL = args[1]
+			return a.do(c.Context(), args[0], req)
+		},
+	}
+	c.Flags().StringSliceVar(&req.Events, "on", nil, "post only `EVENTS`: branch, proposal, rule, merge, schedule, or types such as proposal.merged")
+	c.Flags().StringVar((*string)(&req.Branch), "branch", "", "leave out the events of other branches than `NAME`")
+	return c
+}
+
+// onHook returns the command of a verb that needs a webhook, and perhaps an event.
+func (a *commands) onHook(verb outbox.Verb, use, short string, words int) *cobra.Command {
+	return &cobra.Command{
+		Use: use, Short: short, Args: cli.Wants(words, words),
+		RunE: func(c *cobra.Command, args []string) error {
+			id, err := outbox.ParseID(args[1])
+			if err != nil {
+				return err
+			}
+			req := outbox.Request{Verb: verb, Hook: id}
+			if verb == outbox.Redeliver {
+				req.Event = args[2]
+			}
+			return a.do(c.Context(), args[0], req)
+		},
+	}
+}
+
+// place is a repository of a host.
+type place struct {
+	root, name string
+	box        *outbox.Box
+	follow     func(*outbox.State) // makes a state that of the repository as it stands
+}
+
+func (a *commands) find(ctx context.Context, name string) (*place, error) {
+	root, err := a.findRoot(a.config, a.root)
+	if err != nil {
+		return nil, err
+	}
+	folder := filepath.Join(root, filepath.FromSlash(name), ".aergo")
+	if _, err := os.Stat(folder); err != nil || transfer.CheckRepository(name) != nil {
+		return nil, cli.Hinted("name it as the daemon does, and that one's root by --root DIR", fmt.Errorf("%q in %s: %w", name, root, repo.ErrNoRepository))
+	}
+
+	user, done, err := a.User()
+	if err != nil {
+		return nil, err
+	}
+	defer done()
+	r, err := a.Open(ctx, folder, user)
+	if err != nil {
+		return nil, err
+	}
+	defer r.Close()
+
+	d, err := r.Directory(ctx)
+	if err != nil {
+		return nil, err
+	}
+	heads, err := news.HeadsOf(ctx, r)
+	return &place{root, name, outbox.Open(daemon.FolderOf(root, outbox.Folder)), func(s *outbox.State) { s.Follow(d.Genesis, heads) }}, err
+}
+
+// change changes the repository's state, and lets the daemon know.
+func (p *place) change(ctx context.Context, fn func(*outbox.State) error) error {
+	_, err := p.box.Change(ctx, p.name, func(s *outbox.State) error {
+		p.follow(s)
+		return fn(s)
+	})
+	if err != nil {
+		return err
+	}
+	return p.box.Knock(p.name)
+}
+
+// do does something with a webhook, and says what has happened.
+func (a *commands) do(ctx context.Context, repository string, req outbox.Request) error {
+	at, err := a.find(ctx, repository)
+	if err != nil {
+		return err
+	}
+	_, by, err := staff.Open(a.App, at.root)
+	if err != nil {
+		return err
+	}
+
+	var h outbox.HookJSON
+	err = at.change(ctx, func(s *outbox.State) error {
+		h, err = s.Do(req, by, a.Now().UTC())
+		return err
+	})
+	switch {
+	case err != nil:
+		return err
+	case a.UI.JSON:
+		return a.UI.PrintJSON(h)
+	case req.Verb == outbox.Add:
+		a.UI.Note("%s has webhook %d; its secret is shown once", repository, h.ID)
+		return a.UI.Printf("%s\n", h.Secret)
+	case req.Verb == outbox.Remove:
+		return a.UI.Printf("Removed webhook %d\n", h.ID)
+	}
+	return a.UI.Printf("Queued for webhook %d; aergo hooks %s shows what the daemon makes of it\n", h.ID, repository)
+}
+
+func (a *commands) watch(ctx context.Context, repository, name string, level outbox.Level) error {
+	at, err := a.find(ctx, repository)
+	if err != nil {
+		return err
+	}
+	book, _, err := staff.Open(a.App, at.root)
+	if err != nil {
+		return err
+	}
+	p, err := book.Named(name)
+	if err != nil {
+		return err
+	}
+	if p == nil || p.Left {
+		return people.Unknown(name)
+	}
+
+	if err := at.change(ctx, func(s *outbox.State) error { return s.Watch(p.Name, level) }); err != nil {
+		return err
+	}
+	if p.Email == "" {
+		a.UI.Note("%s has no address yet: aergo people mail %s ADDRESS", p.Name, p.Name)
+	}
+	if a.UI.JSON {
+		return a.UI.PrintJSON(map[string]any{"person": p.Name, "level": level})
+	}
+	return a.UI.Printf("%s watches %s: %s\n", p.Name, repository, level)
+}

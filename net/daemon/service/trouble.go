@@ -1,0 +1,33 @@
+package service
+
+import "aergo/repo/ref"
+
+// TroubleKind is what has gone wrong.
+type TroubleKind int
+
+// The kinds of trouble.
+const (
+	Refused        TroubleKind = iota // a rule of a table, a contract or a branch has kept a change out
+	ScheduleFailed                    // for the first time since it has last worked
+)
+
+// Trouble is something that has gone wrong with a repository, and that its ledger does not show.
+type Trouble struct {
+	Kind       TroubleKind
+	Repository string
+	Branch     ref.Name // empty if it is not known, or all are meant
+	Who        string   // whose change was refused
+	Err        error
+}
+
+// Hearer is a service that hears of troubles. Hear does not wait for anything.
+type Hearer interface{ Hear(t Trouble) }
+
+// Report tells the services that hear of troubles.
+func Report(host Host, t Trouble) {
+	for _, each := range host.Services() {
+		if h, hears := each.(Hearer); hears {
+			h.Hear(t)
+		}
+	}
+}

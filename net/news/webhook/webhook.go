@@ -1,0 +1,145 @@
+// Package webhook posts a message, signed as the Standard Webhooks specification says.
+//
+// It connects to no address that is not public and follows no redirect, unless it is allowed to, and it uses no proxy,
+// behind which it could not tell. It does not try again, and its errors hold nothing of an address but the host.
+package webhook
+
+import (
+	"bytes"
+	"context"
+	"crypto/hmac"
+	"crypto/rand"
+	"crypto/sha256"
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"net/netip"
+	"net/url"
+	"strconv"
+	"strings"
+	"syscall"
+	"time"
+)
+
+const (
+	secretPrefix = "whsec_"
+	secretBytes  = 32
+
+	maxURLBytes    = 2000
+	maxAnswerBytes = 64 << 10 // of the header, and of what is read of the body
+	maxRedirects   = 3
+	timeout        = 15 * time.Second
+)
+
+// NewSecret returns a secret in the form that the scheme's libraries take.
+func NewSecret() string {
+	raw := make([]byte, secretBytes)
+	_, _ = rand.Read(raw) // it never fails
+	return secretPrefix + base64.StdEncoding.EncodeToString(raw)
+}
+
+// Sign returns the value of the header webhook-signature.
+func Sign(secret, id string, at time.Time, body []byte) (string, error) {
+	raw, err := base64.StdEncoding.DecodeString(strings.TrimPrefix(secret, secretPrefix))
+	if err != nil || len(raw) == 0 {
+		return "", errors.New("the webhook's secret is damaged")
+	}
+
+	mac := hmac.New(sha256.New, raw)
+	fmt.Fprintf(mac, "%s.%d.%s", id, at.Unix(), body)
+	return "v1," + base64.StdEncoding.EncodeToString(mac.Sum(nil)), nil
+}
+
+// CheckURL returns an error if nothing can be posted to an address. It looks no name up.
+func CheckURL(typed string) error {
+	u, err := url.Parse(typed)
+	switch {
+	case len(typed) > maxURLBytes:
+		return fmt.Errorf("the address has more than %d bytes", maxURLBytes)
+	case err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Hostname() == "":
+		return errors.New("the address is not http:// or https:// with a host")
+	case u.User != nil:
+		return errors.New("the address has a user or a password in it")
+	}
+	return nil
+}
+
+// Poster posts messages. It is safe for concurrent use.
+type Poster struct{ client http.Client }
+
+// NewPoster returns a poster that may also connect to some ranges of addresses that are not public.
+func NewPoster(allowed []netip.Prefix, followsRedirects bool) *Poster {
+	// Each address is judged as it is connected to, since a name can mean another one each time.
+	dialer := &net.Dialer{Control: func(_, address string, _ syscall.RawConn) error {
+		to, err := netip.ParseAddrPort(address)
+		if err != nil || !MayReach(to.Addr(), allowed) {
+			return ErrPrivate
+		}
+		return nil
+	}}
+
+	return &Poster{http.Client{
+		Transport: &http.Transport{
+			DialContext: dialer.DialContext, IdleConnTimeout: time.Minute, MaxResponseHeaderBytes: maxAnswerBytes, DisableCompression: true,
+		},
+		Timeout: timeout,
+		CheckRedirect: func(next *http.Request, via []*http.Request) error {
+			isWeaker := next.URL.Scheme != "https" && via[len(via)-1].URL.Scheme == "https"
+			if !followsRedirects || next.Method != http.MethodPost || isWeaker || len(via) > maxRedirects {
+				return http.ErrUseLastResponse
+			}
+			next.Header.Del("Referer")
+			return nil
+		},
+	}}
+}
+
+// Close closes the connections that are kept for later messages.
+func (p *Poster) Close() { p.client.CloseIdleConnections() }
+
+// Post posts a body of JSON once. The error is nil for a status of 2xx; the status is 0 if there was no answer.
+func (p *Poster) Post(ctx context.Context, to, secret, id string, body []byte) (status int, err error) {
+	now := time.Now()
+	signature, err := Sign(secret, id, now, body)
+	if err != nil {
+		return 0, err
+	}
+	req, err := http.NewRequestWithContext(ctx, http.MethodPost, to, bytes.NewReader(body))
+	if err != nil {
+		return 0, withoutURL(err)
+	}
+	req.Header.Set("Content-Type", "application/json")
+	req.Header.Set("User-Agent", "aergo")
+	req.Header.Set("Webhook-Id", id)
+	req.Header.Set("Webhook-Timestamp", strconv.FormatInt(now.Unix(), 10))
+	req.Header.Set("Webhook-Signature", signature)
+
+	res, err := p.client.Do(req)
+	if err != nil {
+		return 0, withoutURL(err)
+	}
+	defer res.Body.Close()
+	_, _ = io.CopyN(io.Discard, res.Body, maxAnswerBytes) // so that the connection can be used again
+
+	switch res.StatusCode / 100 {
+	case 2:
+		return res.StatusCode, nil
+	case 3:
+		return res.StatusCode, fmt.Errorf("the receiver redirects with %d, which is not followed", res.StatusCode)
+	}
+	return res.StatusCode, fmt.Errorf("the receiver answers %d %s", res.StatusCode, http.StatusText(res.StatusCode))
+}
+
+// withoutURL takes the address out of an error: many receivers have a token in theirs.
+func withoutURL(err error) error {
+	if errors.Is(err, ErrPrivate) {
+		return ErrPrivate // what a name means in the host's network is none of the caller's business
+	}
+	if wrapped := new(url.Error); errors.As(err, &wrapped) {
+		return wrapped.Err
+	}
+	return err
+}
