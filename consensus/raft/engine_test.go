@@ -1,0 +1,334 @@
+package raft
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+
+	"aergo/consensus"
+	"aergo/internal/test/must"
+	"aergo/repo/key"
+	"aergo/repo/object"
+)
+
+const testSlot = 1000
+
+// hollow signs and verifies without cryptography, which the conformance suite has.
+type hollow key.Public
+
+func (h hollow) Public() key.Public { return key.Public(h) }
+
+func (h hollow) Sign(_ key.Domain, _, id object.Hash) (s key.Signature) {
+	copy(s[copy(s[:], id[:]):], h[:])
+	return s
+}
+
+func (hollow) Verify(k key.Public, d key.Domain, lineage, id object.Hash, s key.Signature) error {
+	if hollow(k).Sign(d, lineage, id) != s {
+		return key.ErrBadSignature
+	}
+	return nil
+}
+
+// bench is six nodes, of which the first three have seats. Messages arrive at once.
+type bench struct {
+	t     testing.TB
+	p     *Protocol
+	nodes []*node
+	now   uint64
+	queue []func()
+	notes []consensus.Note // all that were sent
+	elect []int            // nodes that the next block elects
+}
+
+// node is an engine with its driver.
+type node struct {
+	*engine
+	disk      []consensus.Record
+	waits     bool
+	down      bool
+	slow      bool // it executes nothing
+	refuses   bool // it finds every block invalid
+	certified uint64
+}
+
+func electorate(nodes ...int) (e consensus.Electorate) {
+	for _, i := range nodes {
+		k := key.Public{byte(i + 1)}
+		e.Candidates = append(e.Candidates, consensus.Eligible{Key: k})
+		e.Accounts = append(e.Accounts, consensus.Account{Key: k, Stake: 1, For: k})
+	}
+	return e
+}
+
+func newBench(t testing.TB) *bench {
+	t.Helper()
+	g := consensus.Genesis{Lineage: object.Hash{1}, ID: object.Hash{2}, TimeMillis: testSlot, SlotMillis: testSlot}
+	p, err := NewProtocol(g, 3, electorate(0, 1, 2))
+	must.Do(t, err)
+	p.Verifier = hollow{}
+
+	b := &bench{t: t, p: p, now: testSlot}
+	for i := range 6 {
+		b.nodes = append(b.nodes, &node{})
+		b.start(i)
+	}
+	b.pass(1)
+	return b
+}
+
+func (b *bench) start(i int) {
+	n := b.nodes[i]
+	n.engine, n.down = newEngine(b.p, hollow{byte(i + 1)}), false
+	must.Do(b.t, n.load(n.disk))
+}
+
+// step gives a node an input, and does all that follows from it.
+func (b *bench) step(i int, in consensus.Input) {
+	for b.later(i, in); len(b.queue) > 0; b.queue = b.queue[1:] {
+		b.queue[0]()
+	}
+}
+
+func (b *bench) later(i int, in consensus.Input) {
+	b.queue = append(b.queue, func() {
+		if !b.nodes[i].down {
+			for _, out := range b.nodes[i].Step(in) {
+				b.do(i, out)
+			}
+		}
+	})
+}
+
+func (b *bench) do(i int, out consensus.Output) {
+	switch n := b.nodes[i]; out := out.(type) {
+	case consensus.Write:
+		n.disk = append(n.disk, out.Record)
+		b.later(i, consensus.Synced{Write: out.Number})
+	case consensus.Execute:
+		if !n.slow {
+			b.later(i, consensus.Executed{ID: out.Block.ID, Valid: !n.refuses})
+		}
+	case consensus.Produce:
+		b.later(i, b.build(n, out))
+	case consensus.Certified:
+		must.Do(b.t, out.Certificate.Verify(b.p.genesis.Lineage, out.Delegates, hollow{}))
+		n.certified = max(n.certified, out.Certificate.Height)
+	case consensus.Send:
+		if note, is := out.Message.(consensus.Note); is {
+			b.notes = append(b.notes, note)
+		}
+		for to := range b.nodes {
+			if to != i && (out.To == consensus.Everyone || int(out.To) == to+1) {
+				b.later(to, consensus.Received{From: consensus.Peer(i + 1), Message: out.Message})
+			}
+		}
+	}
+}
+
+func (b *bench) build(n *node, p consensus.Produce) consensus.Built {
+	if !n.waits && p.Rests {
+		return consensus.Built{}
+	}
+	if n.waits {
+		p.Header.Content = object.Sum(fmt.Append(nil, len(b.notes)))
+	}
+
+	body := n.Body(p.Header.Parent, nil, consensus.Change{After: electorate(b.elect...)})
+	n.waits, b.elect, p.Header.Operations = false, nil, consensus.HashBody(body)
+	return consensus.Built{Raw: p.Header.Encode(), Body: body}
+}
+
+// push gives a node work of its own.
+func (b *bench) push(i int) {
+	b.nodes[i].waits = true
+	b.step(i, consensus.Work{NowMillis: b.now, Waits: true, Own: true})
+}
+
+// pass lets quarters of a slot pass.
+func (b *bench) pass(quarters int) {
+	for range quarters {
+		b.now += testSlot / 4
+		for i := range b.nodes {
+			b.step(i, consensus.Tick{NowMillis: b.now})
+		}
+	}
+}
+
+// want fails unless all nodes that run have a final height.
+func (b *bench) want(height uint64, when string) {
+	b.t.Helper()
+	for i, n := range b.nodes {
+		if !n.down && n.head.height != height {
+			b.t.Fatalf("%s node %d is at height %d, want %d", when, i, n.head.height, height)
+		}
+	}
+}
+
+func TestEveryDelegateGetsATurnAtOnce(t *testing.T) {
+	b := newBench(t)
+	for height, i := range []int{2, 0, 1, 1, 0} {
+		b.push(i)
+		b.want(uint64(height+1), "without any time passing")
+		if by := b.nodes[5].history[height].block.Producer; by != b.nodes[i].self || b.nodes[5].certified != uint64(height+1) {
+			t.Errorf("block %d is by %s, and a node without a seat has certificate %d", height+1, by.Short(), b.nodes[5].certified)
+		}
+	}
+}
+
+func TestRestIsSilent(t *testing.T) {
+	b := newBench(t)
+	b.push(0)
+	notes, records := len(b.notes), len(b.nodes[0].disk)
+
+	b.pass(400)
+	if v := b.nodes[0].View(); len(b.notes) != notes || len(b.nodes[0].disk) != records || !v.Rests || v.Quorum != 2 {
+		t.Errorf("%d notes and %d records at rest, and %+v", len(b.notes)-notes, len(b.nodes[0].disk)-records, v)
+	}
+}
+
+func TestTwoOfThreeGoOn(t *testing.T) {
+	b := newBench(t)
+	b.push(0)
+	b.nodes[0].down = true
+	b.push(2)
+	b.pass(5)
+	b.want(2, "five quarters of a slot after the leader's death")
+
+	b.nodes[1].down = true
+	b.push(2)
+	b.pass(40)
+	if b.want(2, "with one of three"); !b.nodes[2].View().Waits {
+		t.Error("the last delegate does not say that it waits for others")
+	}
+
+	b.start(0)
+	b.pass(24)
+	b.want(3, "with two again")
+}
+
+func TestOnlyWhatIsExecutedIsAcknowledged(t *testing.T) {
+	b := newBench(t)
+	b.nodes[1].slow, b.nodes[2].refuses = true, true
+	b.push(0)
+	b.want(0, "before a follower has executed the block")
+
+	for id := range b.nodes[1].candidates {
+		b.step(1, consensus.Executed{ID: id, Valid: true})
+	}
+	if b.nodes[0].head.height != 1 || b.nodes[2].head.height != 0 {
+		t.Errorf("the leader is at height %d, and who has refused the block at %d", b.nodes[0].head.height, b.nodes[2].head.height)
+	}
+}
+
+func TestLeaderWithAnInvalidBlockIsReplaced(t *testing.T) {
+	b := newBench(t)
+	b.nodes[1].refuses, b.nodes[2].refuses = true, true
+	b.push(0)
+	b.nodes[1].refuses, b.nodes[2].refuses = false, false
+
+	b.pass(8)
+	if b.want(1, "after an election"); !b.nodes[0].history[0].block.Content.IsZero() {
+		t.Error("the invalid block is final")
+	}
+}
+
+func TestAllDelegatesChangeAtOnce(t *testing.T) {
+	b := newBench(t)
+	b.elect = []int{3, 4, 5}
+	b.push(0)
+	b.want(2, "after the election and the last block of the old set")
+
+	for _, n := range b.nodes[:4] {
+		n.down = true
+	}
+	b.push(5)
+	b.want(3, "with two of the new set")
+
+	b.start(0)
+	b.push(0)
+	b.pass(12)
+	if b.want(3, "after work at a former delegate"); b.nodes[0].certified != 3 {
+		t.Errorf("a former delegate has certificate %d", b.nodes[0].certified)
+	}
+}
+
+// TestLogIsBounded also has a delegate come back that is behind the leader's log, and be needed.
+func TestLogIsBounded(t *testing.T) {
+	b := newBench(t)
+	const blocks = maxHistory + 8
+	for i := range blocks {
+		b.nodes[2].down = i > blocks-3*consensus.MaxRun
+		b.push(0)
+	}
+
+	leader := b.nodes[0]
+	first, _ := leader.group.log.FirstIndex()
+	if entries, records := leader.group.last()-first+1, len(leader.Records()); entries > keptEntries+1 || records > maxHistory+2 {
+		t.Errorf("%d entries and %d records", entries, records)
+	}
+
+	b.nodes[1].down, b.nodes[2].disk = true, b.nodes[2].Records()
+	b.start(2)
+	b.push(0)
+	b.pass(4)
+	b.want(blocks+1, "with the one that was away")
+}
+
+func TestElectionsAloneDoNotGrowTheLog(t *testing.T) {
+	b := newBench(t)
+	for i := range 3 * maxBlank {
+		b.step(i%3, consensus.Work{NowMillis: b.now, Waits: true, Own: true}) // and then there is nothing to do
+		if n := len(b.nodes[0].promise.entries); n > maxBlank+1 {
+			t.Fatalf("a promise with %d entries", n)
+		}
+	}
+	b.want(3, "after many empty terms")
+}
+
+func TestNodesWithoutASeatMisleadNobody(t *testing.T) {
+	b := newBench(t)
+	b.push(0)
+	g, victim, outsider := &b.p.genesis, b.nodes[1], b.nodes[5].signer
+	h := victim.head.template(g, b.nodes[0].self, 1, mark{term: 9, index: victim.head.index + 1})
+	block, err := consensus.Open(consensus.DecodeHeader, h.Encode(), b.nodes[0].signer.Sign(key.DomainBlock, g.Lineage, object.Sum(h.Encode())), nil)
+	must.Do(t, err)
+
+	l := letter{kind: appending, to: 2, term: 9, at: victim.head.mark, commit: 99, entries: []entry{{term: 9, block: block}}}
+	own := consensus.SignNote(outsider, g.Lineage, l.encode(g), block)
+	forged := own
+	forged.Signer = block.Producer
+	signature := outsider.Sign(consensus.DomainCertificate, g.Lineage, consensus.Statement(g.Branch, 2, block.ID, block.Delegates))
+	run := appendSigned(object.AppendArray(nil, 1), []consensus.Signed{{Key: outsider.Public(), Signature: signature}, {Key: block.Producer, Signature: signature}})
+
+	for _, n := range []consensus.Note{own, forged, {Data: run, Blocks: own.Blocks}} {
+		b.step(1, consensus.Received{From: 6, Message: n})
+	}
+	if b.want(1, "after notes of an outsider"); victim.group.term() >= 9 {
+		t.Error("an outsider has raised the term")
+	}
+}
+
+// FuzzLetter has a delegate sign anything. That may stop the chain, but no node may panic: the library does on
+// messages that no Raft sends.
+func FuzzLetter(f *testing.F) {
+	seeds := newBench(f)
+	seeds.push(0)
+	seeds.push(1)
+	for _, n := range seeds.notes {
+		f.Add(n.Data, n.Signer[0])
+	}
+
+	f.Fuzz(func(t *testing.T, data []byte, by byte) {
+		b := newBench(t)
+		b.push(0)
+		for _, blocks := range [][]*consensus.Block{nil, {seeds.nodes[0].history[1].block}} {
+			n := consensus.SignNote(hollow{by}, b.p.genesis.Lineage, slices.Clone(data), blocks...)
+			for i := range 3 {
+				b.step(i, consensus.Received{From: 6, Message: n})
+			}
+		}
+		b.push(1)
+		b.pass(8)
+	})
+}
