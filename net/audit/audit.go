@@ -159,8 +159,14 @@ func (g *gathering) people(book *people.Book) error {
 	if !g.wants(Access) || !g.covers("") {
 		return nil
 	}
-	return book.History(0, func(e people.Entry) error {
-		g.add(Event{Time: e.Time, Who: e.By, Kind: Access, Verb: string(e.Verb), Subject: e.Person, What: e.Words()})
+
+	var all []people.Entry
+	err := book.History(0, func(e people.Entry) error {
+		all = append(all, e)
 		return nil
 	})
+	for _, e := range slices.Backward(all) { // their times are whole seconds, within which this order stays
+		g.add(Event{Time: e.Time, Who: e.By, Kind: Access, Verb: string(e.Verb), Subject: e.Person, What: e.Words()})
+	}
+	return err
 }

@@ -94,6 +94,16 @@ func moved(e Event, kind string, from, to object.Hash) Event {
 	return e
 }
 
+// committed makes of the event of a branch that of a batch which has come to it.
+func committed(e Event, block object.Hash, batch repo.Batch) Event {
+	e.Who, e.Verb, e.Block = batch.Author.Name, "commit", block.String()
+	e.What = words.Count(int64(min(batch.Transactions, 1<<62)), "transaction", "") + " on " + e.Subject
+	if batch.Message != "" {
+		e.What += ": " + words.FirstLine(batch.Message)
+	}
+	return e
+}
+
 // errReached ends a walk back through blocks.
 var errReached = errors.New("reached the earlier head")
 
@@ -123,12 +133,7 @@ func (l ledger) branch(ctx context.Context, e Event, from, to object.Hash) error
 				return errReached
 			}
 			for _, batch := range b.Batches {
-				e.Who, e.Verb, e.Block = batch.Author.Name, "commit", b.ID.String()
-				e.What = words.Count(int64(min(batch.Transactions, 1<<62)), "transaction", "") + " on " + e.Subject
-				if batch.Message != "" {
-					e.What += ": " + words.FirstLine(batch.Message)
-				}
-				l.add(e)
+				l.add(committed(e, b.ID, batch))
 			}
 			return nil
 		})

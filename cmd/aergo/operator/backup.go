@@ -19,9 +19,10 @@ func (a *commands) backup() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "backup DIR",
 		Short: "Copy the whole host, while it runs",
-		Long: `Copy all repositories, the people with their keys and tokens, what schedules and hooks have noted,
-the daemon's key, the keys in AERGO_HOME, and the settings with the files that they name. Each backup
-in DIR copies only what the earlier ones there do not have. What is copied is checked.
+		Long: `Copy all repositories, the people with their keys and tokens, what schedules and hooks have
+noted, the daemon's key, the keys in AERGO_HOME, and the settings with the files that they name.
+Each backup in DIR copies only what the earlier ones there do not have. What is copied is
+checked.
 
 Who has DIR can sign as the host and as all its people: keep it as secret as the host itself.`,
 		Example: "  aergo daemon backup /var/backups/aergo --keep 30",
@@ -69,10 +70,10 @@ func (a *commands) restore() *cobra.Command {
 	return &cobra.Command{
 		Use:   "restore BACKUP",
 		Short: "Bring a whole host back from a backup",
-		Long: `Bring a host back into an empty root, and its keys into AERGO_HOME. BACKUP is the folder of aergo
-daemon backup, of which the newest is taken, or one of the archives in it. Every file is checked, and
-nothing is written over. Settings that lay outside AERGO_HOME come into its folder settings, and
-it says where they belong.
+		Long: `Bring a host back into an empty root, and its keys into AERGO_HOME. BACKUP is the folder of
+aergo daemon backup, of which the newest is taken, or one of the archives in it. Every file is
+checked, and nothing is written over. Settings that lay outside AERGO_HOME come into its folder
+settings, and it says where they belong.
 
 Who was revoked after the backup is in again: revoke them before you start the daemon.`,
 		Example: "  aergo daemon restore /var/backups/aergo\n  aergo daemon restore /var/backups/aergo/00000017.tar --root /srv/ledgers",
