@@ -13,6 +13,8 @@ import (
 	"aergo/contract/table"
 	"aergo/internal/test/random"
 	"aergo/repo"
+	signing "aergo/repo/key"
+	"aergo/repo/object"
 	"aergo/repo/oplog"
 	"aergo/repo/state/key"
 )
@@ -57,6 +59,8 @@ func (f filler) special(v reflect.Value) bool {
 		x = json.RawMessage([]string{`null`, `{"a":1}`, `[1,"x"]`}[f.IntN(3)])
 	case key.Component:
 		x = []any{key.Text(f.text()), key.Int(f.Int64() - f.Int64()), key.Bytes(f.bytes())}[f.IntN(3)]
+	case signing.Public: // not all bytes are one
+		x = signing.FromSeed(object.Sum(f.bytes())).Public()
 	case table.Schema:
 		data, _ := json.Marshal(map[string]any{"Key": []string{f.text()}, "Columns": []table.Column{{Name: f.text()}}})
 		var s table.Schema
@@ -84,6 +88,8 @@ func (f filler) fill(v reflect.Value, depth int) {
 		v.SetInt(f.Int64() >> f.IntN(64))
 	case reflect.Uint8, reflect.Uint32, reflect.Uint64:
 		v.SetUint(f.Uint64() >> (64 - f.IntN(v.Type().Bits()+1)))
+	case reflect.Float64:
+		v.SetFloat(f.NormFloat64())
 	case reflect.String:
 		v.SetString(f.text())
 	case reflect.Pointer:
