@@ -159,7 +159,7 @@ func house() []room {
 		{path: "cmd/aergo/demo"},
 		{path: "cmd/aergo/habit"},
 		{path: "cmd/aergo/ui", below: []string{"repo/words"}, outside: []string{lipgloss, ansi, term, termenv}},
-		{path: "net/localweb", below: []string{"net/review", "net/sheets", "repo/plumbing", "net/gateway/networkpage", "net/gateway", "repo", "repo/ref", "repo/object"}, tests: []string{"repo/sheet", "repo/key", "repo/durable", chromedp}},
+		{path: "net/localweb", below: []string{"net/review", "net/sheets", "repo/plumbing", "net/gateway/networkpage", "net/gateway", "repo", "repo/ref", "repo/object"}, tests: []string{"repo/sheet", "repo/state/key", "repo/key", "repo/durable", chromedp}},
 		{
 			path:  "net/localnet",
 			below: []string{"net/daemon", "repo/local", "net/rpc", "net/peer", "consensus/directory", "repo", "repo/key", "testdata/multicodec"},
@@ -179,7 +179,7 @@ func house() []room {
 			below:   []string{"consensus", "net/replica", "consensus/directory", "repo", "repo/health", "repo/mempool", "repo/stages", "repo/key", "repo/durable", "repo/object"},
 			outside: []string{billy, metrics},
 		},
-		{path: "net/sheets", below: []string{"consensus/directory", "net/daemon/service", "net/daemon/setting", "net/gateway", "repo/sheet", "repo", "repo/plumbing", "repo/ref", "repo/object"}},
+		{path: "net/sheets", below: []string{"branch", "consensus/directory", "net/daemon/service", "net/daemon/setting", "net/gateway", "repo/sheet", "repo", "repo/plumbing", "repo/ref", "repo/object"}},
 		{path: "net/audit", below: []string{"branch/approval", "consensus/directory", "net/daemon/service", "net/daemon/setting", "net/gateway", "net/people", "net/people/reception", "net/problem", "net/quota", "repo", "repo/govern", "repo/key", "repo/object", "repo/oplog", "repo/proposal", "repo/ref", "repo/store", "repo/words"}},
 		{path: "net/search", below: []string{"contract/value", "net/daemon/service", "net/daemon/setting", "net/gateway", "net/problem", "repo", "repo/fulltext", "repo/grep"}},
 		{path: "net/hostbackup", below: []string{"net/daemon/service", "net/daemon/setting", "net/people", "net/problem", "net/transfer", "repo", "repo/archive", "repo/backup", "repo/durable", "repo/folder", "repo/lock", "repo/store/bucket"}, outside: []string{metrics}},
@@ -199,7 +199,7 @@ func house() []room {
 		{path: "net/people", below: []string{"net/news/letter", "consensus/directory", "net/problem", "repo", "repo/durable", "repo/key", "repo/lock", "repo/object"}},
 		{
 			path:    "net/creation",
-			below:   []string{"net/quota", "net/daemon/service", "net/daemon/setting", "net/gateway", "net/transfer", "repo", "repo/remote", "repo/contents", "consensus/directory", "repo/ref", "repo/key", "repo/object"},
+			below:   []string{"repo/plumbing", "net/quota", "net/daemon/service", "net/daemon/setting", "net/gateway", "net/transfer", "repo", "repo/remote", "repo/contents", "consensus/directory", "repo/ref", "repo/key", "repo/object"},
 			outside: []string{billy},
 		},
 		{
@@ -333,7 +333,7 @@ func house() []room {
 			below: []string{
 				"repo/proposal", "consensus/directory", "repo/mempool", "repo/imports", "repo/resolve", "repo/edit", "repo/explain", "repo/fulltext", "repo/columnar", "repo/query", "repo/plumbing", "repo/exchange",
 				"branch", "branch/law", "contract/table", "contract/table/form", "contract/table/keyless", "contract/table/format", "contract/table/format/notation",
-				"contract/table/spelling", "contract/value", "repo/state", "repo/state/key", "repo/ref", "repo/lock", "repo/durable", "repo/object",
+				"contract/table/spelling", "contract/value", "repo/draft", "repo/state", "repo/state/key", "repo/ref", "repo/object",
 			},
 			outside: []string{billy},
 			tests:   []string{"repo"},
@@ -390,7 +390,7 @@ func house() []room {
 			path:    "repo/sharing",
 			below:   []string{"repo/lock", "repo/remote", "repo/remote", "repo/govern", "repo/plumbing", "branch", "consensus/directory", "repo/ref", "repo/key", "repo/object"},
 			outside: []string{billy},
-			tests:   []string{"repo", "internal/test/repotest", "internal/test/must"},
+			tests:   []string{"merge", "branch/chain", "repo/proposal", "internal/test/faultfs", "repo", "internal/test/repotest", "internal/test/must"},
 		},
 		{path: "repo/archive", below: []string{"repo/durable", "repo/object"}, outside: []string{billy}},
 		{
@@ -452,7 +452,7 @@ func house() []room {
 		{
 			path: "repo/redact",
 			below: []string{
-				"repo/index", "repo/query", "repo/walk", "repo/plumbing", "branch", "branch/inbox", "branch/conflicts", "repo/erasure", "consensus/directory", "contract/table", "contract/value", "repo/state", "repo/state/key", "repo/ref", "repo/key", "repo/store", "repo/durable", "repo/object",
+				"repo/draft", "repo/index", "repo/query", "repo/walk", "repo/plumbing", "branch", "branch/inbox", "branch/conflicts", "repo/erasure", "consensus/directory", "contract/table", "contract/value", "repo/state", "repo/state/key", "repo/ref", "repo/key", "repo/store", "repo/durable", "repo/object",
 			},
 			outside: []string{billy},
 		},
@@ -543,6 +543,7 @@ func house() []room {
 			below:   []string{"repo/store/bucket/pipe", "repo/store/bucket", "repo/durable", "repo/object"},
 			outside: []string{billy},
 		},
+		{path: "repo/draft", below: []string{"repo/plumbing", "repo/lock", "repo/ref", "repo/durable", "repo/object"}, outside: []string{billy}},
 		{
 			path: "repo/plumbing",
 			below: []string{

@@ -21,6 +21,7 @@ import (
 	"aergo/repo/contents"
 	"aergo/repo/key"
 	"aergo/repo/object"
+	"aergo/repo/plumbing"
 	"aergo/repo/remote"
 )
 
@@ -157,9 +158,6 @@ func fill(ctx context.Context, folder billy.Filesystem, opts repo.Options, who o
 	return entrust(ctx, r, who, kept)
 }
 
-// proposalsBranch has the proposals of a repository, which are its own.
-const proposalsBranch = "aergo.proposals"
-
 // detach makes a clone a repository that stands by itself: nobody can fetch from where it has come.
 func detach(ctx context.Context, r *repo.Repo, cloned repo.Cloned) error {
 	if contents.IsIncomplete(r.Inside()) {
@@ -170,7 +168,7 @@ func detach(ctx context.Context, r *repo.Repo, cloned repo.Cloned) error {
 	}
 
 	for _, b := range cloned.Branches {
-		if b.Name == cloned.Branch || b.Name == proposalsBranch {
+		if b.Name == cloned.Branch || b.Name == plumbing.ProposalsBranch {
 			continue
 		}
 		if _, err := r.CreateBranch(ctx, b.Name, b.Head.String()); err != nil {

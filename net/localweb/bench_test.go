@@ -13,6 +13,8 @@ import (
 	"aergo/internal/test/repotest"
 	"aergo/repo"
 	"aergo/repo/durable"
+	"aergo/repo/sheet"
+	rowkey "aergo/repo/state/key"
 )
 
 // BenchmarkSheet asks about a million rows on the disk. As in aergo web, each request opens the repository.
@@ -35,13 +37,23 @@ func BenchmarkSheet(b *testing.B) {
 	defer s.listener.Close()
 
 	const rows = "sheet?table=prices"
+	const one = `{"edits":[{"do":"set","row":"new-1","column":"price","text":"#"}]}`
+	edits := make([]string, sheet.MaxCells-1)
+	for i := range edits {
+		edits[i] = fmt.Sprintf(`{"do":"set","row":"%x","column":"name","text":"New #"}`, rowkey.Append(nil, rowkey.Int(int64(i))))
+	}
+	full := `{"edits":[` + strings.Join(edits, ",") + "]}"
+
 	n := 0 // makes each request another one
 	for _, c := range []struct{ name, method, route, body string }{
 		{"first rows", http.MethodGet, rows, ""},
 		{"rows anywhere", http.MethodGet, rows + "&from=#777", ""},
-		{"store a cell", http.MethodPost, "draft?table=prices", `{"edits":[{"do":"set","row":"new-1","column":"price","text":"#"}]}`},
+		{"store a cell", http.MethodPost, "draft?table=prices", one},
 		{"sort", http.MethodGet, rows + `&sort=price&filter=[{"column":"left","is":"!=","text":"-#"}]`, ""},
 		{"search", http.MethodGet, rows + "&search=item+#", ""},
+		{"fill a draft", http.MethodPost, "draft?table=prices", full},
+		{"store a cell in a full draft", http.MethodPost, "draft?table=prices", one},
+		{"rows with a full draft", http.MethodGet, rows + "&from=#777", ""},
 	} {
 		b.Run(c.name, func(b *testing.B) {
 			for b.Loop() {

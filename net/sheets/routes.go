@@ -32,7 +32,7 @@ func (s *server) window(v gateway.Visit) (gateway.Answer, error) {
 		return gateway.Answer{}, err
 	}
 	if sheet.IsReserved(req.Table) {
-		readOnly = "aergo keeps this table for itself"
+		readOnly = "this table is kept by the program itself"
 	}
 
 	// The stamp comes first, so that what changes in between is asked for again.

@@ -7,7 +7,9 @@ package sheets
 import (
 	"embed"
 	"net/http"
+	"slices"
 
+	"aergo/branch"
 	"aergo/consensus/directory"
 	"aergo/net/gateway"
 	"aergo/repo"
@@ -48,7 +50,7 @@ func Part(opts Options) gateway.Part {
 		Files: files,
 		Tabs:  []gateway.Tab{{Title: "Sheets", Page: "sheet"}},
 		Routes: []gateway.Route{
-			{Name: "sheet", Page: true, Params: view, Handle: page},
+			{Name: "sheet", Page: true, Params: view, Handle: s.page},
 			{Name: "sheet", Params: append([]string{"from", "limit"}, view...), Handle: s.window},
 			{Name: "sheet-stamp", Params: []string{"branch"}, Handle: s.stamp},
 			{Name: "drafts", Params: []string{"branch"}, Handle: s.drafts},
@@ -74,7 +76,7 @@ func (s *server) mayEdit(v gateway.Visit, name ref.Name) error {
 		return err
 	}
 	if name == plumbing.ProposalsBranch {
-		return gateway.Refusal(http.StatusForbidden, "not-permitted", "aergo keeps this branch for itself", "aergo proposals changes it")
+		return gateway.Refusal(http.StatusForbidden, "not-permitted", "this branch is kept by the program itself", "aergo proposals changes it")
 	}
 
 	err := v.Allow(Edit, name)
@@ -117,10 +119,30 @@ func (s *server) desk(v gateway.Visit) (*sheet.Desk, error) {
 type pageMain struct {
 	Table, Branch string
 	Tables        []repo.Table
+	Uncommitted   []string
 	Branches      []ref.Branch
 }
 
-func page(v gateway.Visit) (gateway.Answer, error) {
+// uncommitted returns the tables that are pending on the command line alone, if the sheets show what is pending there.
+func (s *server) uncommitted(v gateway.Visit, b ref.Branch, committed []repo.Table) (names []string, err error) {
+	if !s.Local {
+		return nil, nil
+	}
+	now, err := v.Repository().Inside().Present(v.Context())
+	if err != nil || now.Pending == nil || now.Branch.ID != b.ID {
+		return nil, err
+	}
+
+	tables, err := v.Repository().Tables(v.Context(), "")
+	for _, t := range tables {
+		if !sheet.IsReserved(t.Name) && !slices.ContainsFunc(committed, func(c repo.Table) bool { return c.Name == t.Name }) {
+			names = append(names, t.Name)
+		}
+	}
+	return names, plumbing.Ignore(err, branch.ErrStale)
+}
+
+func (s *server) page(v gateway.Visit) (gateway.Answer, error) {
 	b, err := branchOf(v)
 	if err != nil {
 		return gateway.Answer{}, err
@@ -131,6 +153,9 @@ func page(v gateway.Visit) (gateway.Answer, error) {
 	}
 
 	m := pageMain{Table: v.Param("table"), Branch: string(b.Name)}
+	if m.Uncommitted, err = s.uncommitted(v, b, tables); err != nil {
+		return gateway.Answer{}, err
+	}
 	for _, b := range v.Branches() {
 		if b.Name != plumbing.ProposalsBranch {
 			m.Branches = append(m.Branches, b)
@@ -145,6 +170,9 @@ func page(v gateway.Visit) (gateway.Answer, error) {
 		m.Table = m.Tables[0].Name
 	}
 	title := m.Table
+	if slices.Contains(m.Uncommitted, m.Table) {
+		m.Table = ""
+	}
 	if title == "" {
 		title = "Sheets"
 	}

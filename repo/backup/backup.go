@@ -1,5 +1,5 @@
 // Package backup copies a repository that is in use, and brings it back: history, Directory, grants, pending and
-// accepted work, settings and undo. Bundles hold history alone, to be moved by file.
+// accepted work, drafts, settings and undo. Bundles hold history alone, to be moved by file.
 //
 // It refuses to copy what is damaged, and to write over a repository. It copies no keys, which belong to people, and
 // not what a delegate has promised: a copy of that is older than what others have heard.
@@ -153,6 +153,9 @@ func (c *copying) snapshot(ctx context.Context) (packs []opened, err error) {
 	for _, s := range all {
 		name := s.name
 		f, err := s.fs.Open(s.file)
+		if errors.Is(err, os.ErrNotExist) && path.Dir(name) == plumbing.DraftsFolder {
+			continue // people type without a lock of the repository, and this draft has just ended
+		}
 		if err != nil {
 			return packs, err
 		}
@@ -371,7 +374,7 @@ func files(fs billy.Filesystem, folder string) ([]string, error) {
 // leftOut says whether a file or a folder can be made again, belongs to a process, or must not be copied.
 func leftOut(name string) bool {
 	switch name {
-	case "lock", "intake", "incoming", "erasing", "spool", "derived", "files", plumbing.DraftsFolder, plumbing.VolumesFolder, plumbing.OperationsNote, plumbing.IntentFile, plumbing.NetworkFolder + "/journal":
+	case "lock", "intake", "incoming", "erasing", "spool", "derived", "files", plumbing.VolumesFolder, plumbing.OperationsNote, plumbing.IntentFile, plumbing.NetworkFolder + "/journal":
 		return true
 	}
 	last := path.Base(name)

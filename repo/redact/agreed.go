@@ -62,7 +62,9 @@ func again(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, w stor
 }
 
 // rowsOf returns what an erasure wants of each row.
-func rowsOf(e erasure.Signed) []Wanted {
+func rowsOf(e erasure.Signed) []Wanted { return rowsWith(e.Record.Values, e.Message) }
+
+func rowsWith(erased []erasure.Value, reason string) []Wanted {
 	type row struct{ table, key string }
 	type cell struct {
 		field string
@@ -70,12 +72,12 @@ func rowsOf(e erasure.Signed) []Wanted {
 	}
 	values := map[row]map[cell]bool{}
 	var all []Wanted
-	for _, v := range e.Record.Values {
+	for _, v := range erased {
 		at := row{v.Table, v.Key}
 		if values[at] == nil {
 			values[at] = map[cell]bool{}
 			all = append(all, Wanted{
-				Table: v.Table, Tuple: []byte(v.Key), Reason: e.Message, Nulls: map[string]bool{},
+				Table: v.Table, Tuple: []byte(v.Key), Reason: reason, Nulls: map[string]bool{},
 				Is: func(field string, enc []byte) bool { return values[at][cell{field, object.Sum(enc)}] },
 			})
 		}
@@ -116,7 +118,7 @@ func Agree(ctx context.Context, c *plumbing.Change, fresh []erasure.Signed, head
 		if err != nil {
 			return err
 		}
-		if err := c.Repo.Log.Forget(ctx, found.Words); err != nil {
+		if err := forget(ctx, c.Repo, found); err != nil {
 			return err
 		}
 	}

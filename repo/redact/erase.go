@@ -16,6 +16,7 @@ import (
 	"aergo/consensus/directory"
 	"aergo/contract/table"
 	"aergo/contract/value"
+	"aergo/repo/draft"
 	"aergo/repo/durable"
 	"aergo/repo/erasure"
 	"aergo/repo/index"
@@ -99,7 +100,7 @@ func Erase(ctx context.Context, r *plumbing.Repository, req Request) (Erased, er
 			return err
 		}
 		// What was typed goes first: after a crash nobody knows the words any more.
-		if err := r.Log.Forget(ctx, found.Words); err != nil {
+		if err := forget(ctx, r, found); err != nil {
 			return err
 		}
 		if err := markErasing(r); err != nil {
@@ -112,6 +113,20 @@ func Erase(ctx context.Context, r *plumbing.Repository, req Request) (Erased, er
 		return out, errors.Join(err, unmarkErasing(r))
 	}
 	return out, Purge(ctx, r)
+}
+
+// forget takes what was found out of what people have typed: the arguments in the operation log, and the drafts of sheets.
+func forget(ctx context.Context, r *plumbing.Repository, found Found) error {
+	for _, want := range rowsWith(found.Record.Values, "") {
+		whose, err := draft.Of(r).Forget(ctx, draft.Unwanted{Table: want.Table, Tuple: want.Tuple, Is: want.Is})
+		for _, name := range whose {
+			r.Opts.Note(fmt.Sprintf("the draft of %q had an erased value, and has lost that cell", name))
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return r.Log.Forget(ctx, found.Words)
 }
 
 // hasNetwork says whether delegates run a repository, or one that it was cloned from.

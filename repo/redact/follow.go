@@ -53,7 +53,7 @@ func Follow(ctx context.Context, c *plumbing.Change, fresh []erasure.Signed) (*e
 			if err != nil {
 				return nil, err
 			}
-			if err := r.Log.Forget(ctx, found.Words); err != nil {
+			if err := forget(ctx, r, found); err != nil {
 				return nil, err
 			}
 			if len(found.Record.Blocks) == 0 || r.Config().Network { // delegates agree on all blocks, and so on all tags

@@ -11,6 +11,7 @@ import (
 	"aergo/internal/test/repotest"
 	"aergo/repo"
 	"aergo/repo/key"
+	"aergo/repo/lock"
 	"aergo/repo/object"
 	"aergo/repo/remote"
 	"aergo/repo/sharing"
@@ -21,6 +22,9 @@ type team struct {
 	*repotest.World
 	t   *testing.T
 	ada *repo.Repo
+
+	lock    lock.Lock           // of the place, for those who push at once
+	waiting func(holder string) // hears that one of them waits for it
 }
 
 // newOwner returns a team whose place is an empty folder.
@@ -83,7 +87,9 @@ func (w *team) alone(who string) repo.Options {
 	opts := w.Options(who)
 	opts.Keys = repotest.Keyring(w.t, who)
 	opts.OpenPath = func(_ context.Context, path string) (*repo.Repo, error) {
-		return repo.Open(w.Paths[path], w.alone(who))
+		there := w.alone(who)
+		there.Lock, there.Waiting = w.lock, w.waiting
+		return repo.Open(w.Paths[path], there)
 	}
 	return opts
 }

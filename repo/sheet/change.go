@@ -13,6 +13,7 @@ import (
 	"aergo/contract/table/format"
 	"aergo/contract/table/spelling"
 	"aergo/contract/value"
+	"aergo/repo/draft"
 	"aergo/repo/object"
 	"aergo/repo/plumbing"
 	"aergo/repo/query"
@@ -39,6 +40,8 @@ const (
 	Overtaken Problem = "somebody has changed this row in the meantime"
 	NoKey     Problem = "this row needs a key"
 	KeyTaken  Problem = "another row has this key"
+	// NoTable holds no commit up: the row stays in the draft.
+	NoTable Problem = "somebody has renamed or deleted this table, so the row is not committed"
 )
 
 // Change is what a draft would do to a row of the head.
@@ -85,17 +88,18 @@ const CommandLine = "the command line"
 
 // Drafts returns the drafts on the branch that would change something, by name.
 func (d *Desk) Drafts(ctx context.Context) ([]Draft, error) {
-	files, err := d.drafts(ctx)
+	names, err := d.visible()
 	if err != nil {
 		return nil, err
 	}
 
 	all := []Draft{}
-	for _, f := range files {
-		out := Draft{Name: f.Name, Mine: d.isMine(f), Who: object.Identity{Name: f.Name}}
-		if _, err := hex.Decode(out.Who.Key[:], []byte(f.Key)); err != nil {
+	for _, name := range names {
+		f, err := d.load(ctx, name)
+		if err != nil {
 			return nil, err
 		}
+		out := Draft{Name: f.Who.Name, Mine: f.Who.Key == d.Who.Key, Who: f.Who}
 		if out.Changes, err = d.changes(ctx, f); err != nil {
 			return nil, err
 		}
@@ -108,23 +112,22 @@ func (d *Desk) Drafts(ctx context.Context) ([]Draft, error) {
 	return slices.DeleteFunc(all, func(f Draft) bool { return len(f.Changes) == 0 }), err
 }
 
-// changes sets a draft against the head. What the head has already is left out, and so are tables that are gone.
-func (d *Desk) changes(ctx context.Context, f *draft) ([]*Change, error) {
+// changes sets a draft against the head. What the head has already is left out.
+func (d *Desk) changes(ctx context.Context, f *draft.Draft) ([]*Change, error) {
 	var out []*Change
 	for _, r := range f.Rows {
-		g, err := d.grid(ctx, r.Table)
-		if errors.Is(err, query.ErrNoTable) {
-			continue
-		}
-		if err != nil {
-			return nil, err
-		}
-
 		c := &Change{Table: r.Table, Row: r.ID}
-		if r.isNew() {
-			g.added(c, r)
-		} else if err := g.edited(ctx, c, r); err != nil {
+		switch g, err := d.grid(ctx, r.Table); {
+		case errors.Is(err, query.ErrNoTable):
+			c = stranded(r)
+		case err != nil:
 			return nil, err
+		case r.IsNew():
+			c = g.added(r)
+		default:
+			if err := g.edited(ctx, c, r); err != nil {
+				return nil, err
+			}
 		}
 		if c.Kind != "" {
 			out = append(out, c)
@@ -133,12 +136,30 @@ func (d *Desk) changes(ctx context.Context, f *draft) ([]*Change, error) {
 	return out, d.checkKeys(ctx, out)
 }
 
+// stranded describes a row of a table that the head does not have, so that its author can still read what he has typed.
+func stranded(r *draft.Row) *Change {
+	c := &Change{Table: r.Table, Row: r.ID, Kind: Changed, Problem: NoTable}
+	tuple, _ := hex.DecodeString(r.ID)
+	switch {
+	case r.IsNew():
+		c.Kind, tuple = Added, r.Key
+	case !r.Deleted.IsZero():
+		c.Kind = Deleted
+	}
+
+	c.Name = keyText(tuple)
+	for _, cell := range r.Cells {
+		c.Cells = append(c.Cells, CellChange{Column: cell.Field, Now: new(Column).text(cell.Value)})
+	}
+	return c
+}
+
 // added describes a new row.
-func (g *grid) added(c *Change, r *draftRow) {
-	c.Kind = Added
+func (g *grid) added(r *draft.Row) *Change {
+	c := &Change{Table: r.Table, Row: r.ID, Kind: Added}
 	key, lacksKey := make([]rowkey.Component, g.parts), false
 	for _, column := range g.columns {
-		cell, typed := r.Cells[column.field]
+		cell, typed := r.Cell(column.field)
 		if typed {
 			c.Cells = append(c.Cells, CellChange{Column: column.Name, Now: column.text(cell.Value), column: column, value: cell.Value})
 		}
@@ -157,6 +178,7 @@ func (g *grid) added(c *Change, r *draftRow) {
 	default:
 		c.tuple, c.Name = rowkey.Append(nil, key...), format.FormatKey(key)
 	}
+	return c
 }
 
 // checkKeys finds the new rows whose keys others have, however they are written.
@@ -200,7 +222,7 @@ func (d *Desk) checkKeys(ctx context.Context, changes []*Change) error {
 }
 
 // edited describes what happens to a row that its author saw in the table. It leaves Kind empty if that is nothing.
-func (g *grid) edited(ctx context.Context, c *Change, r *draftRow) (err error) {
+func (g *grid) edited(ctx context.Context, c *Change, r *draft.Row) (err error) {
 	if c.tuple, err = tupleOf(r.ID); err != nil {
 		return err
 	}
@@ -222,18 +244,20 @@ func (g *grid) edited(ctx context.Context, c *Change, r *draftRow) (err error) {
 	return err
 }
 
-func (g *grid) editedCells(ctx context.Context, c *Change, r *draftRow) error {
-	isGone := c.stored == nil
+func (g *grid) editedCells(ctx context.Context, c *Change, r *draft.Row) (err error) {
+	atHead := c.stored
 	for _, column := range g.columns {
-		cell, typed := r.Cells[column.field]
+		cell, typed := r.Cell(column.field)
 		if !typed {
 			continue
 		}
-		then, err := g.stored(ctx, cell.At, c.tuple)
-		if err != nil {
-			return err
+		then := atHead
+		if cell.At != g.desk.head.ID {
+			if then, err = g.stored(ctx, cell.At, c.tuple); err != nil {
+				return err
+			}
 		}
-		if isGone {
+		if atHead == nil {
 			c.stored, c.Problem = then, Gone
 		}
 

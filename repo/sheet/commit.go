@@ -11,6 +11,7 @@ import (
 	"aergo/contract/table/format"
 	"aergo/contract/table/keyless"
 	"aergo/contract/value"
+	"aergo/repo/draft"
 	"aergo/repo/edit"
 	"aergo/repo/mempool"
 	"aergo/repo/object"
@@ -44,7 +45,7 @@ func (d *Desk) Commit(ctx context.Context, to Door, message string) (Committed, 
 
 	var out Committed
 	var status mempool.Submitted
-	err = d.change(ctx, func(f *draft) (err error) {
+	err = d.change(ctx, func(f *draft.Draft) (err error) {
 		status, out.Rows, err = d.submit(ctx, to, f, message)
 		return err
 	})
@@ -59,7 +60,7 @@ func (d *Desk) Commit(ctx context.Context, to Door, message string) (Committed, 
 	}
 
 	out.Block, out.Excluded = status.Block, len(status.Excluded)
-	err = d.change(ctx, func(*draft) error { return nil }) // which settles it
+	err = d.change(ctx, func(*draft.Draft) error { return nil }) // which settles it
 	if err == nil && status.Branch != d.Branch {
 		out.Proposal, err = d.propose(ctx, to, status.Branch, message)
 	}
@@ -67,7 +68,7 @@ func (d *Desk) Commit(ctx context.Context, to Door, message string) (Committed, 
 }
 
 // submit signs a draft, notes its batch in it, and hands that to a branch.
-func (d *Desk) submit(ctx context.Context, to Door, f *draft, message string) (status mempool.Submitted, rows int, err error) {
+func (d *Desk) submit(ctx context.Context, to Door, f *draft.Draft, message string) (status mempool.Submitted, rows int, err error) {
 	s, rows, err := d.sign(ctx, f, message)
 	if err != nil {
 		return status, 0, err
@@ -83,7 +84,7 @@ func (d *Desk) submit(ctx context.Context, to Door, f *draft, message string) (s
 		}
 		f.SentTo = s.Branch
 	}
-	if err := d.save(f); err != nil {
+	if err := d.folder.Write(d.mine(), f); err != nil {
 		return status, 0, err
 	}
 
@@ -92,7 +93,7 @@ func (d *Desk) submit(ctx context.Context, to Door, f *draft, message string) (s
 }
 
 // sign makes a batch of a draft, on the very head that its cells are compared with.
-func (d *Desk) sign(ctx context.Context, f *draft, message string) (_ mempool.Submission, rows int, err error) {
+func (d *Desk) sign(ctx context.Context, f *draft.Draft, message string) (_ mempool.Submission, rows int, err error) {
 	if err := d.refresh(ctx); err != nil {
 		return mempool.Submission{}, 0, err
 	}
@@ -115,13 +116,20 @@ func (d *Desk) sign(ctx context.Context, f *draft, message string) (_ mempool.Su
 	return s, len(changes), err
 }
 
-// ready returns the changes of a draft in the order of their transactions, unless one is blocked.
-func (d *Desk) ready(ctx context.Context, f *draft) ([]*Change, error) {
+// ready returns the changes of a draft in the order of their transactions, unless one is blocked. It marks the rows that stay.
+func (d *Desk) ready(ctx context.Context, f *draft.Draft) ([]*Change, error) {
 	changes, err := d.changes(ctx, f)
 	if err != nil {
 		return nil, err
 	}
-	changes = slices.DeleteFunc(changes, func(c *Change) bool { return c.Kind == Added && len(c.Cells) == 0 })
+	for _, r := range f.Rows {
+		r.Unsent = d.grids[r.Table] == nil
+	}
+
+	changes = slices.DeleteFunc(changes, func(c *Change) bool { return c.Problem == NoTable || c.Kind == Added && len(c.Cells) == 0 })
+	if at := slices.IndexFunc(f.Rows, func(r *draft.Row) bool { return r.Unsent }); at >= 0 && len(changes) == 0 {
+		return nil, refused("aergo drafts shows what was typed", "somebody has renamed or deleted table %s", f.Rows[at].Table)
+	}
 	if len(changes) == 0 {
 		return nil, refusal{plumbing.ErrNothing, d.Who.Name + " has nothing pending in a sheet", "aergo drafts lists who has"}
 	}

@@ -4,18 +4,16 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"path/filepath"
 	"strings"
 
-	"github.com/go-git/go-billy/v5"
-
 	"aergo/branch"
-	"aergo/repo/durable"
+	"aergo/repo/draft"
 	"aergo/repo/edit"
 	"aergo/repo/object"
 	"aergo/repo/plumbing"
 	"aergo/repo/query"
 	"aergo/repo/ref"
+	"aergo/repo/state"
 )
 
 // Limits of what is typed and shown.
@@ -38,22 +36,19 @@ type Seat struct {
 type Desk struct {
 	Seat
 	r      *plumbing.Repository
-	folder billy.Filesystem // in which the folder of drafts lies
+	folder draft.Folder
 	cache  *Cache
 	id     object.Hash // of the branch
 	ledger *branch.Ledger
 	head   branch.Block
 	reader *query.Reader
 	grids  map[string]*grid
+	states map[object.Hash]state.Tree // of the blocks in which authors saw rows
 }
 
 // Open returns a desk at the head of a branch.
 func Open(ctx context.Context, r *plumbing.Repository, cache *Cache, seat Seat) (*Desk, error) {
-	d := &Desk{Seat: seat, r: r, folder: r.FS, cache: cache, reader: query.NewReader(r)}
-	if !r.IsDurableWhenSynced() && r.Opts.DerivedPath != "" {
-		// An object store takes changes only under its lock, and too slowly for each cell. Drafts stay on this machine.
-		d.folder = durable.Disk(filepath.Dir(r.Opts.DerivedPath))
-	}
+	d := &Desk{Seat: seat, r: r, folder: draft.Of(r), cache: cache, reader: query.NewReader(r), states: map[object.Hash]state.Tree{}}
 	return d, d.refresh(ctx)
 }
 

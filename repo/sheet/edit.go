@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"aergo/contract/table"
+	"aergo/repo/draft"
 	"aergo/repo/object"
 	"aergo/repo/plumbing"
 )
@@ -40,7 +41,7 @@ const maxIDBytes = 64
 // the edits that take them back.
 func (d *Desk) Edit(ctx context.Context, tableName string, edits []Edit) (undo []Edit, err error) {
 	if IsReserved(tableName) {
-		return nil, refused("aergo help lists the commands that change it", "aergo keeps table %s for itself", tableName)
+		return nil, refused("aergo help lists the commands that change it", "table %s is kept by the program itself", tableName)
 	}
 	tooMany := refusal{plumbing.ErrTooLarge, fmt.Sprintf("a draft has at most %d cells", MaxCells), "commit in between, or use aergo import"}
 	if len(edits) > 2*MaxCells {
@@ -51,7 +52,7 @@ func (d *Desk) Edit(ctx context.Context, tableName string, edits []Edit) (undo [
 		return nil, err
 	}
 
-	err = d.change(ctx, func(f *draft) error {
+	err = d.change(ctx, func(f *draft.Draft) error {
 		e := newEditor(g, f)
 		for _, edit := range edits {
 			if err := e.apply(ctx, edit); err != nil {
@@ -60,7 +61,7 @@ func (d *Desk) Edit(ctx context.Context, tableName string, edits []Edit) (undo [
 		}
 
 		f.Rows = slices.DeleteFunc(f.Rows, e.isVoid)
-		if undo = e.undo; f.size() > MaxCells {
+		if undo = e.undo; f.Size() > MaxCells {
 			return tooMany
 		}
 		return nil
@@ -75,13 +76,13 @@ func (d *Desk) Edit(ctx context.Context, tableName string, edits []Edit) (undo [
 // editor applies edits to the rows that a draft has of one table.
 type editor struct {
 	*grid
-	draft *draft
-	rows  map[string]*draftRow
+	draft *draft.Draft
+	rows  map[string]*draft.Row
 	undo  []Edit // the last first
 }
 
-func newEditor(g *grid, f *draft) *editor {
-	e := &editor{grid: g, draft: f, rows: map[string]*draftRow{}, undo: []Edit{}}
+func newEditor(g *grid, f *draft.Draft) *editor {
+	e := &editor{grid: g, draft: f, rows: make(map[string]*draft.Row, len(f.Rows)), undo: []Edit{}}
 	for _, r := range f.Rows {
 		if r.Table == g.Name {
 			e.rows[r.ID] = r
@@ -91,8 +92,8 @@ func newEditor(g *grid, f *draft) *editor {
 }
 
 // isVoid says whether a row of the draft has been taken back, or says nothing any more.
-func (e *editor) isVoid(r *draftRow) bool {
-	return r.Table == e.Name && (e.rows[r.ID] != r || !r.isNew() && len(r.Cells) == 0 && r.Deleted.IsZero())
+func (e *editor) isVoid(r *draft.Row) bool {
+	return r.Table == e.Name && (e.rows[r.ID] != r || !r.IsNew() && len(r.Cells) == 0 && r.Deleted.IsZero())
 }
 
 func (e *editor) apply(ctx context.Context, edit Edit) error {
@@ -103,9 +104,9 @@ func (e *editor) apply(ctx context.Context, edit Edit) error {
 	edit.At = cmp.Or(edit.At, e.desk.head.ID)
 
 	switch {
-	case edit.Do == Set && edit.Column == "" && r.isNew():
+	case edit.Do == Set && edit.Column == "" && r.IsNew():
 		return nil
-	case edit.Do == Revert && edit.Column == "", edit.Do == Delete && r.isNew():
+	case edit.Do == Revert && edit.Column == "", edit.Do == Delete && r.IsNew():
 		e.forget(r)
 		return nil
 	case edit.Do == Delete:
@@ -130,13 +131,13 @@ func (e *editor) apply(ctx context.Context, edit Edit) error {
 }
 
 // row returns a row of the draft, which it adds if need be.
-func (e *editor) row(id string) (*draftRow, error) {
+func (e *editor) row(id string) (*draft.Row, error) {
 	if r, known := e.rows[id]; known {
 		return r, nil
 	}
 
-	r := &draftRow{Table: e.Name, ID: id}
-	if r.isNew() && len(id) <= maxIDBytes {
+	r := &draft.Row{Table: e.Name, ID: id}
+	if r.IsNew() && len(id) <= maxIDBytes {
 		e.undo = append(e.undo, Edit{Do: Revert, Row: id})
 	} else if _, err := tupleOf(id); err != nil {
 		return nil, err
@@ -146,18 +147,18 @@ func (e *editor) row(id string) (*draftRow, error) {
 }
 
 // forget takes a row out of the draft.
-func (e *editor) forget(r *draftRow) {
+func (e *editor) forget(r *draft.Row) {
 	e.setDeleted(r, object.Hash{})
 	for _, c := range e.columns {
 		e.setCell(r, c, nil)
 	}
-	if r.isNew() {
+	if r.IsNew() {
 		e.undo = append(e.undo, Edit{Do: Set, Row: r.ID})
 	}
 	delete(e.rows, r.ID)
 }
 
-func (e *editor) setDeleted(r *draftRow, at object.Hash) {
+func (e *editor) setDeleted(r *draft.Row, at object.Hash) {
 	switch {
 	case r.Deleted == at:
 	case r.Deleted.IsZero():
@@ -169,25 +170,24 @@ func (e *editor) setDeleted(r *draftRow, at object.Hash) {
 }
 
 // setCell gives the draft a cell, or takes it away if that is nil.
-func (e *editor) setCell(r *draftRow, c *Column, cell *draftCell) {
-	if old, had := r.Cells[c.field]; had {
+func (e *editor) setCell(r *draft.Row, c *Column, cell *draft.Cell) {
+	if old, had := r.Cell(c.field); had {
 		e.undo = append(e.undo, Edit{Do: Set, Row: r.ID, Column: c.Name, Text: c.text(old.Value), At: old.At})
 	} else if cell != nil {
 		e.undo = append(e.undo, Edit{Do: Revert, Row: r.ID, Column: c.Name})
 	}
 
-	if cell == nil {
-		delete(r.Cells, c.field)
-		return
+	r.Unset(c.field)
+	if cell != nil {
+		r.Cells = append(r.Cells, *cell)
 	}
-	if r.Cells == nil {
-		r.Cells = map[string]draftCell{}
+	if c.Key && r.IsNew() {
+		r.Key = e.added(r).tuple // by which an erasure finds the row
 	}
-	r.Cells[c.field] = *cell
 }
 
 // typeInto reads what is typed into a cell. Who types what he saw there has nothing pending.
-func (e *editor) typeInto(ctx context.Context, r *draftRow, c *Column, edit Edit) error {
+func (e *editor) typeInto(ctx context.Context, r *draft.Row, c *Column, edit Edit) error {
 	seen, name, err := e.seen(ctx, r, c, edit.At)
 	if err != nil {
 		return err
@@ -202,12 +202,12 @@ func (e *editor) typeInto(ctx context.Context, r *draftRow, c *Column, edit Edit
 	case err != nil:
 	case same(enc, seen):
 		e.setCell(r, c, nil)
-	case c.Key && !r.isNew():
+	case c.Key && !r.IsNew():
 		err = refused("add a row with the new key, and delete this one", "%s is the key, which stays as it is", c.Name)
 	case !isTypable(seen):
 		err = refused("aergo put changes it", "%s holds more than a sheet shows", c.Name)
 	default:
-		e.setCell(r, c, &draftCell{enc, edit.At})
+		e.setCell(r, c, &draft.Cell{Field: c.field, Value: enc, At: edit.At})
 	}
 
 	if why := (refusal{}); errors.As(err, &why) {
@@ -218,8 +218,8 @@ func (e *editor) typeInto(ctx context.Context, r *draftRow, c *Column, edit Edit
 }
 
 // seen returns what a cell held in a block, and what people call its row.
-func (e *editor) seen(ctx context.Context, r *draftRow, c *Column, at object.Hash) (enc []byte, name string, err error) {
-	if r.isNew() {
+func (e *editor) seen(ctx context.Context, r *draft.Row, c *Column, at object.Hash) (enc []byte, name string, err error) {
+	if r.IsNew() {
 		return nil, "a new row", nil
 	}
 	tuple, err := tupleOf(r.ID)

@@ -163,7 +163,9 @@ func (g *grid) tree() (state.Tree, []byte) {
 // stored returns the fields of a row as a block has them; nil if the row, or the block, is not there.
 func (g *grid) stored(ctx context.Context, at object.Hash, tuple []byte) ([]byte, error) {
 	tree, prefix := g.tree()
-	if at != g.desk.head.ID {
+	if then, known := g.desk.states[at]; known {
+		tree = then
+	} else if at != g.desk.head.ID {
 		then, err := g.desk.reader.State(ctx, at.String())
 		if errors.Is(err, plumbing.ErrNoRevision) || plumbing.IsLacking(err) {
 			return nil, nil // what the author saw is not known, so all of it clashes
@@ -171,7 +173,7 @@ func (g *grid) stored(ctx context.Context, at object.Hash, tuple []byte) ([]byte
 		if err != nil {
 			return nil, err
 		}
-		tree = then.Tree
+		tree, g.desk.states[at] = then.Tree, then.Tree
 	}
 
 	row, _, err := tree.Get(ctx, append(prefix, tuple...))

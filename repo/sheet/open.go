@@ -130,7 +130,7 @@ type Decision struct {
 func (d *Desk) Request(ctx context.Context, tableName string, x Decision) (resolve.Request, error) {
 	req := resolve.Request{Table: tableName, Field: x.Column, Of: x.Of}
 	if IsReserved(tableName) {
-		return req, refused("aergo resolve decides it", "aergo keeps table %s for itself", tableName)
+		return req, refused("aergo resolve decides it", "table %s is kept by the program itself", tableName)
 	}
 	if b, err := d.r.CurrentBranch(ctx); err != nil || b.ID != d.id {
 		return req, refused("aergo checkout "+string(d.Branch), "conflicts are decided on the branch that is checked out")

@@ -15,6 +15,7 @@ import (
 	"aergo/internal/test/random"
 	"aergo/internal/test/repotest"
 	"aergo/repo"
+	"aergo/repo/draft"
 	"aergo/repo/mempool"
 	"aergo/repo/object"
 	"aergo/repo/proposal"
@@ -71,7 +72,7 @@ func (s *shop) row(name, key string) *Row {
 }
 
 func (s *shop) set(key, column, text string) Edit {
-	if !strings.HasPrefix(key, newPrefix) {
+	if !strings.HasPrefix(key, draft.NewPrefix) {
 		key = s.row("nobody", key).ID
 	}
 	return Edit{Do: Set, Row: key, Column: column, Text: text}
@@ -151,7 +152,7 @@ func TestEditsAreTakenWholeOrNotAtAll(t *testing.T) {
 	s := newShop(t)
 	many := make([]Edit, MaxCells+1)
 	for i := range many {
-		many[i] = Edit{Do: Set, Row: fmt.Sprint(newPrefix, i)}
+		many[i] = Edit{Do: Set, Row: fmt.Sprint(draft.NewPrefix, i)}
 	}
 	for _, edits := range [][]Edit{
 		{s.set("a1", "name", "Paste"), s.set("b2", "price", "much")},
@@ -456,6 +457,43 @@ func TestOnAProtectedBranchACommitIsAProposal(t *testing.T) {
 	if err != nil || p.Title != "Another name" || p.Head != out.Block || p.Into != "master" {
 		t.Errorf("the proposal is %+v: %v", p, err)
 	}
+}
+
+func TestWhatIsTypedIntoATableThatIsGoneStays(t *testing.T) {
+	s := newShop(t)
+	s.add("stock", "sku,n\nink,1\n", "sku")
+	_, err := s.desk("Bo").Edit(t.Context(), "stock", []Edit{s.set("new-1", "sku", "pen")})
+	must.Do(t, err)
+	s.edit("Bo", s.set("a1", "name", "Paste"))
+
+	_, err = s.r.Execute(t.Context(), repo.ExecuteRequest{SQL: "DROP TABLE stock"}, nil)
+	must.Do(t, err)
+	repotest.Commit(t, s.r, "No stock")
+	must.Do(t, s.commit("Bo"))
+	drafts, err := s.desk("Bo").Drafts(t.Context())
+	if err != nil || len(drafts) != 1 || len(drafts[0].Changes) != 1 || drafts[0].Changes[0].Problem != NoTable {
+		t.Errorf("pending is %s: %v", asJSON(t, drafts), err)
+	}
+
+	_, err = s.r.Revert(t.Context(), "HEAD~1", "")
+	must.Do(t, err)
+	must.Do(t, s.commit("Bo"))
+	s.shows("Cy", Request{Table: "stock"}, "ink|1", "pen|")
+}
+
+func TestAnErasureTakesItsValuesOutOfDrafts(t *testing.T) {
+	s := newShop(t)
+	s.edit("Bo", s.set("a1", "name", "Paste"))
+	must.Do(t, s.commit("Bo"))
+	s.edit("Bo", s.set("a1", "name", "Glue"), s.set("a1", "left", "7"), s.set("b2", "name", "Glue"))
+	s.edit("Cy", s.set("new-1", "name", "Glue"), s.set("new-1", "sku", "a1"))
+
+	_, err := s.r.Erase(t.Context(), repo.EraseRequest{Table: "prices", Key: "a1", Reason: "a secret"})
+	must.Do(t, err)
+	const paste = "a1|Paste|9,35|10|13.01.2024"
+	s.shows("Cy", Request{}, paste, eclair, bond, "a1||||")
+	must.Do(t, s.commit("Bo"))
+	s.shows("Bo", Request{}, "a1|Paste|9,35|7|13.01.2024", "b2|Glue|1.200,50|3|01.02.2024", bond)
 }
 
 func TestReadersSeeNoDrafts(t *testing.T) {

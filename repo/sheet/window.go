@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"aergo/repo/draft"
 	"aergo/repo/explain"
 	"aergo/repo/object"
 	"aergo/repo/plumbing"
@@ -297,7 +298,7 @@ func (p *painter) row(ctx context.Context, id string) (*Row, error) {
 
 // committed returns the values of a row without the draft, and gives the row its key.
 func (p *painter) committed(ctx context.Context, row *Row) ([][]byte, error) {
-	if strings.HasPrefix(row.ID, newPrefix) {
+	if strings.HasPrefix(row.ID, draft.NewPrefix) {
 		return make([][]byte, len(p.columns)), nil
 	}
 	tuple, err := tupleOf(row.ID)

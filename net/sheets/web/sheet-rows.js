@@ -24,6 +24,8 @@ export class Rows extends EventTarget {
 
   #api;
   #stamp;
+  #block; // that the rows are of
+  #sight = 0; // counts how often they were forgotten
   #shown = {}; // the view that the rows are of
   #search = new AbortController();
   #total = 0;
@@ -103,11 +105,14 @@ export class Rows extends EventTarget {
 
   // range returns the rows from first to last, and new ones where the table ends before.
   async range(first, last) {
+    const sight = this.#sight;
     for (let index = first; index <= last && index < this.#total; index++) {
       if (this.#rows.has(index)) continue;
-      const epoch = this.#epoch;
-      const part = await this.#api.rows(this.view, index, Math.min(MOST, last - index + 1));
-      if (epoch !== this.#epoch || part.total !== this.#total) throw new Refusal({ message: "the table has just changed", hint: "try again" });
+      const part = await this.#api.rows(this.#shown, index, Math.min(MOST, last - index + 1));
+
+      // Places from two moments must not be mixed: a paste would go into other rows, or add some.
+      const isSame = sight === this.#sight && part.block === this.#block && part.total === this.#total;
+      if (!isSame) throw new Refusal({ message: "the table has just changed", hint: "try again" });
       this.#keep(part, index);
     }
     return Array.from({ length: last - first + 1 }, (_, i) => this.at(first + i) ?? this.fresh());
@@ -225,8 +230,14 @@ export class Rows extends EventTarget {
     this.#total = part.total;
     this.#added = [];
     this.#unsaved.clear();
-    this.#rows.clear();
+    this.#block = part.block;
+    this.#forget();
     this.#keep(part, from);
+  }
+
+  #forget() {
+    this.#rows.clear();
+    this.#sight++;
   }
 
   // Each row remembers its block, so that an edit says what its author has seen.
@@ -250,7 +261,7 @@ export class Rows extends EventTarget {
     if (isCurrent && part.stamp !== this.#stamp && !this.isSaving) {
       await this.refresh(); // rows may have moved
     } else if (isCurrent) {
-      if (this.#rows.size > KEPT) this.#rows.clear();
+      if (this.#rows.size > KEPT) this.#forget();
       this.#keep(part, from);
     }
     this.#loading = false;

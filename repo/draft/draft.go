@@ -1,0 +1,139 @@
+// Package draft keeps what people have typed into sheets and not committed: a file for each person and branch, which is
+// replaced as a whole. Package sheet says what a draft means.
+//
+// It knows no table and no rights, and refuses a file that is damaged or of a later version.
+package draft
+
+import (
+	"fmt"
+	"hash/crc32"
+	"math"
+	"slices"
+	"strings"
+
+	"aergo/repo/object"
+	"aergo/repo/ref"
+)
+
+// Draft is what one person has typed into the tables of one branch.
+type Draft struct {
+	Who object.Identity
+	// Sent is the batch that a commit has made of the draft. If the branch has it, the draft is over.
+	Sent   object.Hash
+	SentTo ref.Name // the branch of a proposal, if it has gone there
+	// Rows are in the order in which they were first edited, which is the order of their transactions.
+	Rows []*Row
+}
+
+// NewPrefix begins the ID of a row that a draft adds.
+const NewPrefix = "new-"
+
+// Row is what is typed into one row.
+type Row struct {
+	Table   string
+	ID      string      // the encoded key in hex, or NewPrefix and any word
+	Key     []byte      // of a new row: the encoded key that is typed into it, if that is whole
+	Deleted object.Hash // the block in which the author saw the row that he has deleted
+	Unsent  bool        // the batch that is Sent does not have the row, so it stays
+	Cells   []Cell
+}
+
+// Cell is a value, and the block in which its author saw what it replaces.
+type Cell struct {
+	Field string
+	Value []byte
+	At    object.Hash
+}
+
+// Size counts the cells, and one for each row that has none.
+func (d *Draft) Size() (n int) {
+	for _, r := range d.Rows {
+		n += max(len(r.Cells), 1)
+	}
+	return n
+}
+
+// IsNew says whether the draft adds the row.
+func (r *Row) IsNew() bool { return strings.HasPrefix(r.ID, NewPrefix) }
+
+// Cell returns what is typed into a field.
+func (r *Row) Cell(field string) (_ Cell, typed bool) {
+	for _, c := range r.Cells {
+		if c.Field == field {
+			return c, true
+		}
+	}
+	return Cell{}, false
+}
+
+// Unset takes back what is typed into a field.
+func (r *Row) Unset(field string) {
+	r.Cells = slices.DeleteFunc(r.Cells, func(c Cell) bool { return c.Field == field })
+}
+
+// version is that of the file, which is two items in the encoding of records. A block that is not set has no bytes.
+//
+//	[1, name, key, sent, sent to, [[table, id, key, deleted, unsent, [[field, value, at]...]]...]], CRC-32 of that
+const version = 1
+
+func (d *Draft) encode() []byte {
+	b := object.AppendUint(object.AppendArray(make([]byte, 0, 128*d.Size()), 6), version)
+	b = object.AppendHash(object.AppendText(b, d.Who.Name), object.Hash(d.Who.Key))
+	b = object.AppendText(appendOptional(b, d.Sent), string(d.SentTo))
+
+	b = object.AppendArray(b, len(d.Rows))
+	for _, r := range d.Rows {
+		b = object.AppendText(object.AppendText(object.AppendArray(b, 6), r.Table), r.ID)
+		b = appendOptional(object.AppendBytes(b, r.Key), r.Deleted)
+		unsent := uint64(0)
+		if r.Unsent {
+			unsent = 1
+		}
+
+		b = object.AppendArray(object.AppendUint(b, unsent), len(r.Cells))
+		for _, c := range r.Cells {
+			b = object.AppendText(object.AppendArray(b, 3), c.Field)
+			b = object.AppendHash(object.AppendBytes(b, c.Value), c.At)
+		}
+	}
+	return object.AppendUint(b, uint64(crc32.ChecksumIEEE(b)))
+}
+
+func appendOptional(b []byte, h object.Hash) []byte {
+	if h.IsZero() {
+		return object.AppendBytes(b, nil)
+	}
+	return object.AppendHash(b, h)
+}
+
+// decode returns a draft whose values share memory with data.
+func decode(data []byte) (*Draft, error) {
+	in, most := object.NewReader(data), len(data)
+	in.Array(most)
+	if v := in.Uint(); v > version {
+		return nil, fmt.Errorf("%w: version %d, this program reads version %d", object.ErrLater, v, version)
+	}
+
+	d := &Draft{}
+	d.Who.Name, d.Who.Key = in.Text(most), [32]byte(in.Hash())
+	d.Sent, d.SentTo = readOptional(in), ref.Name(in.Text(most))
+	for n := in.Array(most); n > 0 && in.Err() == nil; n-- {
+		in.ArrayOf(6)
+		r := &Row{Table: in.Text(most), ID: in.Text(most), Key: in.Bytes(most), Deleted: readOptional(in), Unsent: in.UintMax(1) == 1}
+		for n := in.Array(most); n > 0 && in.Err() == nil; n-- {
+			in.ArrayOf(3)
+			r.Cells = append(r.Cells, Cell{Field: in.Text(most), Value: in.Bytes(most), At: in.Hash()})
+		}
+		d.Rows = append(d.Rows, r)
+	}
+
+	if sum := crc32.ChecksumIEEE(data[:in.Pos()]); in.UintMax(math.MaxUint32) != uint64(sum) {
+		in.Fail("its checksum is wrong")
+	}
+	return d, in.End()
+}
+
+func readOptional(in *object.Reader) (h object.Hash) {
+	copy(h[:], in.Bytes(len(h)))
+	return h
+}

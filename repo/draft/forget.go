@@ -1,0 +1,77 @@
+package draft
+
+import (
+	"bytes"
+	"context"
+	"encoding/hex"
+	"fmt"
+	"slices"
+	"time"
+
+	"aergo/repo/object"
+)
+
+// Unwanted are values of one row that no draft may keep.
+type Unwanted struct {
+	Table string
+	Tuple []byte // the encoded key
+	Is    func(field string, enc []byte) bool
+}
+
+// patience is how long Forget waits for a draft. Its caller holds locks for which a commit of that draft may be waiting.
+const patience = 5 * time.Second
+
+// Forget takes values out of all drafts, and returns the names of those who had typed them.
+func (f Folder) Forget(ctx context.Context, u Unwanted) (whose []string, err error) {
+	names, err := f.Names(object.Hash{})
+	if err != nil {
+		return nil, err
+	}
+
+	for _, name := range names {
+		d, err := f.Read(name)
+		if err != nil {
+			return whose, err
+		}
+		if !u.takeFrom(d) {
+			continue
+		}
+		if err := f.forgetIn(ctx, name, u); err != nil {
+			return whose, fmt.Errorf("the draft of %s has a value that is to be erased: %w", d.Who.Name, err)
+		}
+		whose = append(whose, d.Who.Name)
+	}
+	return whose, nil
+}
+
+func (f Folder) forgetIn(ctx context.Context, name Name, u Unwanted) error {
+	ctx, cancel := context.WithTimeout(ctx, patience)
+	defer cancel()
+	unlock, err := f.Lock(ctx, name)
+	if err != nil {
+		return err
+	}
+	defer unlock()
+
+	d, err := f.Read(name)
+	if err != nil {
+		return err
+	}
+	u.takeFrom(d)
+	return f.Write(name, d)
+}
+
+// takeFrom takes the values out of a draft, and says whether it had any.
+func (u Unwanted) takeFrom(d *Draft) (had bool) {
+	id := hex.EncodeToString(u.Tuple)
+	d.Rows = slices.DeleteFunc(d.Rows, func(r *Row) bool {
+		if r.Table != u.Table || r.ID != id && !bytes.Equal(r.Key, u.Tuple) {
+			return false
+		}
+		before := len(r.Cells)
+		r.Cells = slices.DeleteFunc(r.Cells, func(c Cell) bool { return u.Is(c.Field, c.Value) })
+		had = had || len(r.Cells) < before
+		return len(r.Cells) == 0 && r.Deleted.IsZero()
+	})
+	return had
+}
