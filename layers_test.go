@@ -386,12 +386,7 @@ func house() []room {
 			outside: []string{billy},
 			tests:   []string{"repo", "repo/backup", "internal/test/repotest", "internal/test/must"},
 		},
-		{
-			path:    "repo/sharing",
-			below:   []string{"repo/lock", "repo/remote", "repo/remote", "repo/govern", "repo/plumbing", "branch", "consensus/directory", "repo/ref", "repo/key", "repo/object"},
-			outside: []string{billy},
-			tests:   []string{"merge", "branch/chain", "repo/proposal", "internal/test/faultfs", "repo", "internal/test/repotest", "internal/test/must"},
-		},
+		{path: "repo/sharing", below: []string{"repo/lock", "repo/remote", "repo/govern", "repo/plumbing", "branch", "consensus/directory", "repo/ref", "repo/key", "repo/object"}, outside: []string{billy}, tests: []string{"merge", "branch/chain", "repo/proposal", "internal/test/faultfs", "repo", "internal/test/repotest", "internal/test/must"}},
 		{path: "repo/archive", below: []string{"repo/durable", "repo/object"}, outside: []string{billy}},
 		{
 			path: "repo/proposal",

@@ -43,7 +43,9 @@ func TestBrowserSheetByKeyboard(t *testing.T) {
 		h.row(2, "c3|<img src=x onerror=alert(1)>|0,99|")
 
 		// Typing replaces, F2 and Enter amend, Escape leaves alone, and Enter returns to where Tab began.
-		h.press("ArrowRight", "F2", " stick", "Tab", "9,5", "Enter", "Enter", "never", "Escape")
+		// A cell that is pasted into a text brings no line break along.
+		h.elsewhere(" stick\n", "Ctrl+c")
+		h.press("ArrowRight", "F2", "Ctrl+v", "Tab", "9,5", "Enter", "Enter", "never", "Escape")
 		h.row(0, "a1|Glue stick|9,50|10")
 		h.row(1, "b2|Éclair|12,50|3")
 		h.cursorAt(1, 1)

@@ -12,6 +12,8 @@ import (
 	"aergo/repo"
 	"aergo/repo/plumbing"
 	"aergo/repo/proposal"
+	"aergo/repo/ref"
+	"aergo/repo/sharing"
 )
 
 func errorOf[T any](_ T, err error) error { return err }
@@ -61,6 +63,21 @@ func TestAWriterMovesAProtectedBranchByAnApprovedProposalAlone(t *testing.T) {
 	if _, err := place.Commit(ctx, repo.CommitRequest{}); !errors.Is(err, plumbing.ErrProtected) {
 		t.Errorf("commit: %v", err)
 	}
+}
+
+func TestProposalsMoveToThePlace(t *testing.T) {
+	w := newOwner(t)
+	repotest.Put(t, w.ada, "a", "n", 1)
+	repotest.CheckoutNew(t, w.ada, "more")
+	repotest.Put(t, w.ada, "a", "n", 2)
+	must.Do(t, errorOf(w.ada.Review(t.Context(), proposal.Request{Kind: proposal.Open})))
+
+	must.Do(t, sharing.Move(t.Context(), w.ada.Inside(), w.place()))
+	must.Do(t, errorOf(w.ada.Proposal(t.Context(), "origin", 1)))
+	if _, err := w.ada.Inside().Refs.Branch(t.Context(), proposal.Branch); !errors.Is(err, ref.ErrNotFound) {
+		t.Errorf("the owner's repository keeps proposals of its own: %v", err)
+	}
+	repotest.Sound(t, w.ada)
 }
 
 // A writer can write the folder's files, so those who read it have to hold him to the rule.

@@ -138,7 +138,18 @@ func becomeClone(ctx context.Context, c *plumbing.Change, place *plumbing.Reposi
 
 	next.Directory, next.Head, next.Remotes[to.Remote] = genesis.ID, object.Hash{}, to.Address
 	c.Config = &next
-	return nil
+	return leaveProposals(ctx, c)
+}
+
+// leaveProposals has a change forget the proposals, which go on in the place. A clone with some of its own would show
+// those, and merge them under no rule.
+func leaveProposals(ctx context.Context, c *plumbing.Change) error {
+	b, err := c.Repo.Refs.Branch(ctx, plumbing.ProposalsBranch)
+	if err == nil {
+		c.Proposing = true
+		c.SetBranch(b, ref.Branch{})
+	}
+	return plumbing.Ignore(err, ref.ErrNotFound)
 }
 
 // InPlace makes a repository itself the shared one. It takes the owner's key, and does nothing if it is shared already.

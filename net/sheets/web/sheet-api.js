@@ -55,7 +55,7 @@ export class Api {
     if (answer.ok) return answer.json();
 
     const { error } = await answer.json().catch(() => ({}));
-    if (answer.status >= 502 && error?.code !== "timeout") throw new Error("The server is busy, or away.");
+    if (answer.status === 429 || (answer.status >= 502 && error?.code !== "timeout")) throw new Error("The server is busy, or away.");
     throw new Refusal(error ?? { message: `the server answers ${answer.status}`, hint: "sign in again" });
   }
 }

@@ -1,5 +1,7 @@
 // The field in which a cell is typed.
 
+import { parse } from "./sheet-clipboard.js";
+
 const ARROWS = { ArrowUp: [-1, 0], ArrowDown: [1, 0], ArrowLeft: [0, -1], ArrowRight: [0, 1] };
 
 export class Editor {
@@ -117,11 +119,19 @@ export class Editor {
   // A phone pastes into fields alone, so cells with tabs between them go to the sheet from here.
   #paste(event) {
     const text = event.clipboardData.getData("text/plain");
-    if (!text.includes("\t")) return;
+    if (!text.includes("\t")) return this.#pasteCell(event, text);
     event.preventDefault();
     event.stopPropagation();
     this.close(false);
     this.#parts.actions.paste(text);
+  }
+
+  // Spreadsheets end even a single cell with a line break, which is no part of it.
+  #pasteCell(event, text) {
+    const rows = parse(text);
+    if (rows.length > 1 || !text.endsWith("\n")) return;
+    event.preventDefault();
+    document.execCommand("insertText", false, rows[0][0]);
   }
 
   #place() {
