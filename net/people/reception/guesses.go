@@ -51,9 +51,16 @@ func (g *guesses) try(name string, now time.Time) bool {
 	return n.count <= maxGuesses
 }
 
-// forget is for a name whose password was right.
+// forget is for a name whose password was right. Of the names that count as one it takes back that try alone: else who
+// has an account could make room for guesses at another's.
 func (g *guesses) forget(name string) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	delete(g.names, folded(name))
+
+	name = folded(name)
+	if n := g.names[name]; name == "" && n.count > 1 {
+		g.names[name] = guessed{n.first, n.count - 1}
+		return
+	}
+	delete(g.names, name)
 }
