@@ -67,7 +67,7 @@ func TestTheHostSignsForItsPeople(t *testing.T) {
 	for row, byHost := range map[string]bool{"by http": true, "from shop": true, "by machine": false} {
 		blamed, err := clone.Blame(t.Context(), "t", row, "")
 		must.Do(t, err)
-		if b := blamed[0]; b.SignedByHost != byHost || c.directory("shop").Bearer(b.Author.Key).Name != "ben" {
+		if b := blamed[0]; b.SignedByHost != byHost || b.Author.Name != "ben" || c.directory("shop").Bearer(b.Author.Key).Name != "ben" {
 			t.Errorf("%s: %+v", row, b)
 		}
 	}

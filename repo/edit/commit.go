@@ -101,16 +101,25 @@ func Signers(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, as s
 	if as == "" {
 		as = r.Opts.Identity
 	}
-	if as == sealer.Identity.Name {
-		return sealer, sealer, nil
+
+	if author = sealer; as != sealer.Identity.Name {
+		author, err = otherAuthor(ctx, r, l, as)
 	}
-	if author, err = r.Signer(ctx, as); err != nil {
-		return
+	author.Identity.Name = plumbing.AuthorName(l.Directory, author.Identity)
+	return sealer, author, err
+}
+
+// otherAuthor returns an identity that does not seal here, if the Directory lets it sign batches.
+func otherAuthor(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, name string) (branch.Signer, error) {
+	author, err := r.Signer(ctx, name)
+	if err != nil {
+		return author, err
 	}
+
 	if l.Directory.KeyState(author.Identity.Key) == directory.Revoked {
-		err = fmt.Errorf("key of %s: %w: it is revoked", as, plumbing.ErrNotPermitted)
-	} else if bad := l.Directory.MayAct(author.Identity.Key, as, r.Now); bad != nil {
+		err = fmt.Errorf("key of %s: %w: it is revoked", name, plumbing.ErrNotPermitted)
+	} else if bad := l.Directory.MayAct(author.Identity.Key, name, r.Now); bad != nil {
 		err = fmt.Errorf("%w: %w", plumbing.ErrNotPermitted, bad)
 	}
-	return sealer, author, err
+	return author, err
 }

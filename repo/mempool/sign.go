@@ -88,7 +88,7 @@ func SignLines(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, on
 	if err != nil {
 		return Submission{}, err
 	}
-	signer.Identity.Name = cmp.Or(req.Author, signer.Identity.Name)
+	signer.Identity.Name = cmp.Or(req.Author, plumbing.AuthorName(l.Directory, signer.Identity))
 
 	var w *lineWriter
 	begin := func() (*lineWriter, error) { return newLineWriter(ctx, r, l, on, req) }

@@ -1,0 +1,20 @@
+package plumbing
+
+import (
+	"slices"
+
+	"aergo/consensus/directory"
+	"aergo/repo/object"
+)
+
+// AuthorName returns the name under which an identity writes: its own, unless its key is that of somebody for whom a host
+// keeps one, too. That person has one name, whatever each of his machines calls him.
+func AuthorName(d *directory.Directory, who object.Identity) string {
+	p, known := d.Person(d.Bearer(who.Key).Name)
+	isKept := func(k directory.KeyRecord) bool { return k.Kept }
+
+	if known && p.Name != who.Name && slices.ContainsFunc(p.In.Keys(p.Name), isKept) {
+		return p.Name
+	}
+	return who.Name
+}
