@@ -216,8 +216,11 @@ func (d *delegated) CheckoutNew(ctx context.Context, name ref.Name, at string) (
 }
 
 // ChangeDirectory implements repo.Door. It needs no turn of this node's: others take it, too.
-func (d *delegated) ChangeDirectory(ctx context.Context, req repo.DirectoryChange) (repo.DirectoryChanged, error) {
-	done, err := d.member.node.Govern(ctx, d.Repo, req)
+func (d *delegated) ChangeDirectory(ctx context.Context, req repo.DirectoryChange) (done repo.DirectoryChanged, err error) {
+	if req.Changes, err = d.daemon.people.Follower().Introduce(ctx, d.Repo, req.Changes); err != nil {
+		return done, err
+	}
+	done, err = d.member.node.Govern(ctx, d.Repo, req)
 	return done, undecided(err)
 }
 

@@ -32,6 +32,23 @@ func (a peopleFirst) Allow(ctx context.Context, r *repo.Repo, req Request) error
 	return a.then.Allow(ctx, r, req)
 }
 
+// ChangeDirectory implements repo.Door. A grant may name one of the host's people whom the Directory does not list yet.
+func (d *door) ChangeDirectory(ctx context.Context, req repo.DirectoryChange) (out repo.DirectoryChanged, err error) {
+	if req.Changes, err = d.daemon.people.Follower().Introduce(ctx, d.Repo, req.Changes); err != nil {
+		return out, err
+	}
+	return d.Repo.ChangeDirectory(ctx, req)
+}
+
+// settle waits until a repository's Directory has followed the people, so that nothing counts that a revoked one has signed.
+func (d *Daemon) settle(ctx context.Context, repository string) error {
+	book := d.people.Book()
+	if _, err := book.Last(); err != nil || book.IsEmpty() {
+		return err
+	}
+	return d.hosting.Use(ctx, repository, func(r *repo.Repo) error { return d.people.Follower().Settle(ctx, repository, r) })
+}
+
 // bearerOf returns who a token stands for: one of the people, or an identity that the operator has made a token for.
 // The error wraps gateway.ErrBadToken if it is nobody.
 func (d *Daemon) bearerOf(token string) (object.Identity, error) {

@@ -242,6 +242,9 @@ func nameOf(ctx context.Context, r *repo.Repo, id peer.ID) (string, error) {
 
 // Submit implements repo.Submitter.
 func (s served) Submit(ctx context.Context, what repo.Submission) (out repo.Submitted, err error) {
+	if err := s.d.settle(ctx, s.name); err != nil {
+		return out, byNode(err)
+	}
 	if what.Branch == proposal.Branch {
 		return s.review(ctx, what)
 	}
@@ -274,6 +277,9 @@ func (s served) Govern(ctx context.Context, what repo.Submission) (out repo.Dire
 	err = byNode(s.d.repositories.Use(ctx, s.name, func(r *repo.Repo) error {
 		if m != nil {
 			out, err = m.node.GovernSigned(ctx, what)
+			return err
+		}
+		if err := s.d.settle(ctx, s.name); err != nil {
 			return err
 		}
 		as, err := s.as(ctx, r, peerOf(ctx), "directory")

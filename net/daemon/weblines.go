@@ -40,6 +40,7 @@ func (s shown) HasKey(ctx context.Context, who object.Identity, repository strin
 }
 
 // optionsAs returns what the door of a repository needs to do a verb as an identity, whose key the daemon has to hold.
+// The Directory has followed the people by then.
 func (d *Daemon) optionsAs(ctx context.Context, who object.Identity, repository, verb string) (repo.Options, error) {
 	folder, err := d.repositories.folder(repository)
 	if err != nil {
@@ -55,7 +56,7 @@ func (d *Daemon) optionsAs(ctx context.Context, who object.Identity, repository,
 		return opts, problem.WithHint("sign it yourself: aergo submit, with the address of the daemon", err)
 	}
 	opts.Identity, opts.Who, opts.Args = who.Name, who.Name, []string{verb}
-	return opts, nil
+	return opts, d.settle(ctx, repository)
 }
 
 // SubmitFile implements gateway.FileSubmitter.

@@ -112,6 +112,42 @@ func (f *Follower) Admit(ctx context.Context, name string, r *repo.Repo, k key.P
 	return nil
 }
 
+// Settle returns when a repository's Directory says all that it can of the book. It is for what brings or counts the
+// signatures of others, and takes no more than the right to read: a submission, or the merge of a proposal.
+func (f *Follower) Settle(ctx context.Context, name string, r *repo.Repo) error {
+	_, err := f.follow(ctx, name, r)
+	return err
+}
+
+// Introduce returns changes of a Directory, after those that list the people whom they grant something by name.
+func (f *Follower) Introduce(ctx context.Context, r *repo.Repo, changes []directory.Change) ([]directory.Change, error) {
+	d, err := f.planner(ctx, r)
+	if err != nil {
+		return nil, err
+	}
+
+	all := slices.Clone(changes)
+	for _, c := range changes {
+		if c.Grant == nil || c.Grant.May == directory.None {
+			continue
+		}
+		name := c.Grant.Subject
+		adds := func(c directory.Change) bool { return c.Add != nil && c.Add.Name == name }
+		if d.Identity(name) != nil || name == d.Owner.Name || name == directory.Anyone || slices.ContainsFunc(all, adds) {
+			continue
+		}
+
+		p, err := f.book.Named(name)
+		if err != nil {
+			return nil, err
+		}
+		if p != nil && !p.Left && p.Name == name {
+			all = slices.Insert(all, 0, admission(p))
+		}
+	}
+	return all, nil
+}
+
 // follow brings a repository's Directory up to the book, as far as it takes the changes, and returns it.
 func (f *Follower) follow(ctx context.Context, name string, r *repo.Repo) (*planner, error) {
 	turn, _ := f.of(name)

@@ -67,13 +67,13 @@ func (d *planner) next(p *people.Person) step {
 	case known != nil:
 		s.trouble = fmt.Sprintf("its Directory knows another %s; if that is the same person: aergo people key %[1]s %x", p.Name, known.Key)
 	default:
-		return d.allowed(s, Admission(p))
+		return d.allowed(s, admission(p))
 	}
 	return s
 }
 
-// Admission returns the change that makes a person known to a Directory.
-func Admission(p *people.Person) directory.Change {
+// admission returns the change that makes a person known to a Directory.
+func admission(p *people.Person) directory.Change {
 	roles := append(p.Teams(), people.Everyone)
 	return directory.Change{Add: &directory.Identity{Name: p.Name, Kind: directory.Client, Key: p.Key, Roles: roles}, Kept: p.Kept}
 }

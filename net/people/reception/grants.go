@@ -8,7 +8,6 @@ import (
 	"aergo/consensus/directory"
 	"aergo/net/gateway"
 	"aergo/net/people"
-	"aergo/net/people/follow"
 	"aergo/repo"
 	"aergo/repo/govern"
 	"aergo/repo/object"
@@ -123,15 +122,19 @@ func (s *Service) govern(v gateway.Visit, asked grantJSON) (object.Hash, error) 
 	}
 
 	g := directory.Grant{Subject: asked.Who, Pattern: cmp.Or(asked.Branches, "*"), May: may}
-	var changes []directory.Change
 	if team, isTeam := strings.CutPrefix(asked.Who, "@"); isTeam && d.Identity(asked.Who) == nil {
 		g.Subject = directory.RolePrefix + team
-	} else if p, err := s.book.Named(asked.Who); err != nil {
-		return object.Hash{}, err
-	} else if p != nil && !p.Left && p.Name == asked.Who && d.Identity(p.Name) == nil {
-		changes = append(changes, follow.Admission(p))
 	}
 
-	done, err := s.host.Govern(v.Context(), v.Who(), v.Name(), repo.DirectoryChange{Changes: append(changes, directory.Change{Grant: &g})})
+	changes := []directory.Change{{Grant: &g}}
+	err = s.host.Use(v.Context(), v.Name(), func(r *repo.Repo) error {
+		changes, err = s.Follower().Introduce(v.Context(), r, changes)
+		return err
+	})
+	if err != nil {
+		return object.Hash{}, err
+	}
+
+	done, err := s.host.Govern(v.Context(), v.Who(), v.Name(), repo.DirectoryChange{Changes: changes})
 	return done.Block, err
 }
