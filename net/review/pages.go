@@ -122,7 +122,7 @@ func proposalPage(v gateway.Visit, d proposal.Details) (_ gateway.Answer, err er
 		return gateway.Answer{}, err
 	}
 
-	isReaders := func(c proposal.Commit) bool { return c.Author.Key == v.Who().Key }
+	isReaders := func(c proposal.Commit) bool { return c.Signer == m.May.name }
 	m.IsOwn = m.May.name == d.Author || slices.ContainsFunc(d.Commits, isReaders)
 	m.MayEnd = m.May.name == d.Author || m.May.Write
 	for i := range d.Cells {

@@ -35,7 +35,8 @@ type DirectoryInfo struct {
 	Votes      []directory.Vote      // by name
 	Names      []directory.Name      // of other repositories, by identity and name
 
-	Amendments []directory.Amendment `json:",omitempty"` // by number
+	Amendments  []directory.Amendment  `json:",omitempty"` // by number
+	Protections []directory.Protection `json:",omitempty"` // by branch
 
 	// Former are the changes that let in here whom the repository has let in of which this one is a clone. There are
 	// some only if both have the same owner, and as long as nobody else is known here.
@@ -84,6 +85,9 @@ func Directory(ctx context.Context, r *plumbing.Repository) (DirectoryInfo, erro
 	if l.Edition >= directory.KeepsNames {
 		limits := d.Limits()
 		out.Limits = &limits
+	}
+	for _, p := range d.Protections() {
+		out.Protections = append(out.Protections, *p)
 	}
 	out.Former = former(d)
 	out.Network, out.Tokens, out.Candidates, out.Votes, out.Names = d.Network(), d.Allotments(), d.Candidates(), d.Votes(), d.Names()

@@ -35,7 +35,8 @@ type Details struct {
 // Commit is a batch of which a merge brings something.
 type Commit struct {
 	Batch        object.Hash
-	Author       object.Identity
+	Author       object.Identity // whose name is what the batch says, which can be any
+	Signer       string          // who has its key, by the Directory; empty for a stranger
 	Time         time.Time
 	Message      string
 	Transactions uint64 // that come
@@ -62,20 +63,23 @@ func (v Verbs) Proposal(ctx context.Context, remote string, number uint64) (Deta
 		return out, nil
 	}
 
-	out.Commits = commitsOf(p.plan)
+	out.Commits = at.commitsOf(p.plan)
 	if err = at.try(ctx, p, &out); errors.Is(err, contract.ErrResolver) || errors.Is(err, edit.ErrKeyChanged) {
 		out.Waits, err = err.Error(), nil
 	}
 	return out, plumbing.Ignore(err, merge.ErrNothing)
 }
 
-func commitsOf(plan *merge.Plan) (out []Commit) {
+func (at *place) commitsOf(plan *merge.Plan) (out []Commit) {
 	places := map[object.Hash]int{}
 	for i := range plan.Spans {
 		s := &plan.Spans[i]
 		if _, known := places[s.Batch.ID]; !known {
 			places[s.Batch.ID] = len(out)
-			out = append(out, Commit{Batch: s.Batch.ID, Author: s.Batch.Author, Time: exchange.TimeOf(s.Batch.TimeMillis), Message: s.Batch.Message})
+			out = append(out, Commit{
+				Batch: s.Batch.ID, Author: s.Batch.Author, Signer: at.directory.PersonOf(s.Batch.Author.Key),
+				Time: exchange.TimeOf(s.Batch.TimeMillis), Message: s.Batch.Message,
+			})
 		}
 		out[places[s.Batch.ID]].Transactions += s.Count
 	}

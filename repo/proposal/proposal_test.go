@@ -205,3 +205,37 @@ func TestCommentsAndTheirBounds(t *testing.T) {
 		t.Fatalf("%d comments", d.Comments)
 	}
 }
+
+func TestACommitDoesNotPassForAnothers(t *testing.T) {
+	o := newOffice(t)
+	o.propose("bob", "nut", 2)
+	repotest.Apply(t, o.home, repotest.PutLine("nut", 3))
+	_, err := o.home.Commit(t.Context(), repo.CommitRequest{Message: "Trust me", As: "bob", Author: "fay"})
+	must.Do(t, err)
+
+	var got []string
+	strangers := proposal.Commit{Author: object.Identity{Name: "fay"}}
+	for _, c := range append(o.details(1).Commits, strangers) {
+		got = append(got, c.By())
+	}
+	if want := "bob, fay (signed by bob), fay (signed by an unknown key)"; strings.Join(got, ", ") != want {
+		t.Errorf("the commits are by %q", got)
+	}
+}
+
+func TestAFullProposalCanOnlyEnd(t *testing.T) {
+	for _, end := range []proposal.Kind{proposal.Merge, proposal.Close} {
+		t.Run(string(end), func(t *testing.T) {
+			o := newOffice(t)
+			o.propose("bob", "nut", 2)
+			o.do("dan", proposal.Approve, 1)
+			must.Do(t, proposal.Fill(t.Context(), o.home.Inside(), 1, proposal.MaxActs-1))
+
+			o.do("fay", proposal.Approve, 1)
+			o.refuse("fay", proposal.Comment, 1, repo.ErrTooLarge)
+			o.refuse("carol", proposal.Approve, 1, repo.ErrTooLarge)
+			o.do("carol", end, 1)
+			o.refuse("carol", proposal.Reopen, 1, repo.ErrTooLarge)
+		})
+	}
+}

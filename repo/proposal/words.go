@@ -55,6 +55,17 @@ func (e *Event) Caveat() string {
 	return ""
 }
 
+// By says whose a commit is, so that no reviewer takes a name on trust.
+func (c Commit) By() string {
+	switch c.Signer {
+	case "":
+		return c.Author.Name + " (signed by an unknown key)"
+	case c.Author.Name:
+		return c.Signer
+	}
+	return c.Author.Name + " (signed by " + c.Signer + ")"
+}
+
 // String names a cell as in "prices/bolt price".
 func (c Cell) String() string {
 	return strings.TrimSpace(strings.TrimSuffix(c.Table+"/"+c.Row, "/") + " " + c.Field)

@@ -22,6 +22,8 @@ type Directory struct {
 	Grants     []Grant      `json:"grants"`
 	Limits     *Limits      `json:"limits"`  // null before edition 2
 	Network    *Network     `json:"network"` // null if the owner runs the repository alone
+
+	Protections []Protection `json:"protections,omitempty"`
 }
 
 // Limits is how many steps calls of contracts may take.
@@ -87,6 +89,9 @@ func OfDirectory(d repo.DirectoryInfo) Directory {
 	}
 	for _, g := range d.Grants {
 		out.Grants = append(out.Grants, Grant{g.Subject, g.Pattern, g.May.String()})
+	}
+	for _, p := range d.Protections {
+		out.Protections = append(out.Protections, OfProtection(p))
 	}
 	return out
 }

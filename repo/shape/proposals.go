@@ -97,6 +97,11 @@ type Protection struct {
 	From      []string `json:"from"`
 }
 
+// String says what the rule means, as a sentence.
+func (p Protection) String() string {
+	return p.Branch + " moves by proposals alone, with " + approval.Demand(&directory.Protection{Approvals: p.Approvals, From: p.From})
+}
+
 // OfProtection returns the shape of a rule.
 func OfProtection(p directory.Protection) Protection {
 	return Protection{p.Branch, p.Approvals, append([]string{}, p.From...)}

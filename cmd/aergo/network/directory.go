@@ -131,7 +131,8 @@ func newDirectoryGrant(a Commands) *cobra.Command {
 	c := &cobra.Command{
 		Use: "grant WHO PERMISSION [BRANCHES]", Short: "Grant a permission on branches, or take it back with none",
 		Long: `Grant a permission on branches. WHO is the name of an identity, @NAME or role:NAME for a team or
-role, or anyone. A daemon lists the members of its teams in the Directory by itself: aergo people.
+role, or anyone. A daemon that serves the repository lists the members of its teams in the Directory
+by itself, and a person who is named here on its machine: aergo people.
 PERMISSION is read, propose, write or admin; none takes back what was granted on the same
 branches. BRANCHES is a pattern with * and ?; without it, all branches are meant.`,
 		Example: "  aergo directory grant @finance write\n  aergo directory grant ben write 'release-*'\n  aergo directory grant anyone none",
@@ -240,6 +241,9 @@ func (a Commands) printDirectory(d repo.DirectoryInfo) error {
 	if err := a.printGrants(d.Grants); err != nil {
 		return err
 	}
+	if err := a.printProtections(d.Protections); err != nil {
+		return err
+	}
 	if err := a.printLimits(d.Limits); err != nil {
 		return err
 	}
@@ -262,6 +266,18 @@ func (a Commands) printGrants(grants []directory.Grant) error {
 		t.Row(ui.Clean(g.Subject), "may "+g.May.String(), "on "+ui.Clean(g.Pattern))
 	}
 	return t.Close()
+}
+
+func (a Commands) printProtections(rules []directory.Protection) error {
+	if len(rules) == 0 {
+		return nil
+	}
+
+	var lines strings.Builder
+	for _, p := range rules {
+		lines.WriteString(ui.Clean(shape.OfProtection(p).String()) + "\n")
+	}
+	return a.UI.Printf("\n%s", lines.String())
 }
 
 func keyWord(i directory.Identity) string {

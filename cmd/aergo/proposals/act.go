@@ -83,6 +83,12 @@ func (a Commands) review(ctx context.Context, w where, req proposal.Request) err
 		if req.Remote = remote; req.Kind == proposal.Open && req.From == "" {
 			a.notePending(ctx, r)
 		}
+		if req.Kind == proposal.Approve && req.Head == "" {
+			var err error
+			if req.Head, err = onlyHead(ctx, r, req); err != nil {
+				return err
+			}
+		}
 
 		p, err := r.Review(ctx, req)
 		if err != nil {
@@ -93,6 +99,21 @@ func (a Commands) review(ctx context.Context, w where, req proposal.Request) err
 		}
 		return a.UI.Printf("%s\n", ui.Clean(outcome(req, &p)))
 	})
+}
+
+// onlyHead returns the head of a proposal that has had no other. Of several, nobody can tell which one a reviewer has
+// seen: any fetch since, even that of his comment, may have brought the next.
+func onlyHead(ctx context.Context, r repo.Door, req proposal.Request) (string, error) {
+	d, err := r.Proposal(ctx, req.Remote, req.Number)
+	if err != nil {
+		return "", err
+	}
+
+	if d.State == proposal.IsOpen && d.Head != d.Events[0].Head {
+		hint := fmt.Sprintf("aergo proposals show %d shows it as it is now, and how to approve that", d.Number)
+		return "", cli.Hinted(hint, fmt.Errorf("proposal %d: %w: it has changed since it was opened, and no --head says what you have seen", d.Number, proposal.ErrRefused))
+	}
+	return d.Head.String(), nil
 }
 
 // notePending says that what is not committed stays here.

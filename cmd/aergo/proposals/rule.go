@@ -1,13 +1,11 @@
 package proposals
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
-	"aergo/branch/approval"
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
 	"aergo/consensus/directory"
@@ -77,7 +75,7 @@ func (a Commands) printRules(rules []directory.Protection, req proposal.RuleRequ
 		if a.UI.JSON {
 			err = a.UI.PrintJSON(shape.OfProtection(p))
 		} else {
-			err = a.UI.Printf("%s\n", ui.Clean(fmt.Sprintf("%s moves by proposals alone, with %s", p.Branch, approval.Demand(&p))))
+			err = a.UI.Printf("%s\n", ui.Clean(shape.OfProtection(p).String()))
 		}
 		if err != nil {
 			return err

@@ -87,7 +87,7 @@ func changeLines(ctx context.Context, r repo.Door, d *proposal.Details) (lines [
 		return []string{"Its blocks are not here: " + err.Error()}, ctx.Err()
 	}
 	for _, c := range d.Commits {
-		lines = append(lines, fmt.Sprintf("  %s  %s: %s (%s)", c.Batch.Short(), c.Author.Name, cli.FirstLine(c.Message), cli.Transactions(c.Transactions)))
+		lines = append(lines, fmt.Sprintf("  %s  %s: %s (%s)", c.Batch.Short(), c.By(), cli.FirstLine(c.Message), cli.Transactions(c.Transactions)))
 	}
 
 	counts, err := tables.CountChanges(ctx, r, d.Base.String(), d.Head.String(), "")
