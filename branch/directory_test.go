@@ -1,6 +1,7 @@
 package branch
 
 import (
+	"fmt"
 	"testing"
 
 	"aergo/consensus/directory"
@@ -84,6 +85,26 @@ func TestDirectoryBlocksHold(t *testing.T) {
 	}
 }
 
+func TestDirectoryBlocksAreSmall(t *testing.T) {
+	w := newTown(t)
+	var changes []directory.Change
+	for i := range MaxDirectoryTransactions + 1 {
+		changes = append(changes, directory.Change{Grant: &directory.Grant{Subject: directory.Anyone, Pattern: fmt.Sprint("b", i), May: directory.Read}})
+	}
+
+	if _, err := w.tryChange(w.ada, changes...); FaultOf(err) != FaultDirectorySize {
+		t.Errorf("one too many is committed: %v", err)
+	}
+	specs, err := w.Directory.Specs(changes...)
+	must.Do(t, err)
+	batch := w.stranded(w.ada, w.head, func(b *object.Batch) { b.Scope = w.Directory.Genesis }, specs...)
+	if err := w.Validate(t.Context(), w.blockOf(batch)); FaultOf(err) != FaultDirectorySize {
+		t.Errorf("one too many is valid: %v", err)
+	}
+
+	must.Do(t, w.Validate(t.Context(), w.change(changes[1:]...)))
+}
+
 func TestDirectoryBlocksThatDoNotHold(t *testing.T) {
 	w := newTown(t)
 	block := w.change(w.add(w.ben))
@@ -119,7 +140,11 @@ func TestDirectoryBlocksThatDoNotHold(t *testing.T) {
 // onDirectory makes a block on the Directory of a batch, whether that may be or not.
 func (w *town) onDirectory(by Signer, scope object.Hash, specs ...table.Spec) Block {
 	w.t.Helper()
-	batch := w.stranded(by, w.head, func(b *object.Batch) { b.Scope = scope }, specs)
+	return w.blockOf(w.stranded(by, w.head, func(b *object.Batch) { b.Scope = scope }, specs))
+}
+
+func (w *town) blockOf(batch Batch) Block {
+	w.t.Helper()
 	var block Block
 	w.write(func(s store.Writer) {
 		x := w.NewExecutor(s, After(w.head, w.tick()))

@@ -73,6 +73,7 @@ func (m *membership) peers() []repo.NetworkPeer {
 		}
 		all = append(all, repo.NetworkPeer{
 			Name: at.identity, Address: at.address.String(), Connected: s.Connected && s.Silent < absentAfter, RoundTrip: s.RoundTrip,
+			ID: string(s.ID),
 		})
 	}
 	slices.SortFunc(all, func(a, b repo.NetworkPeer) int {

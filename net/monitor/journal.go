@@ -41,7 +41,9 @@ func (j *journal) note(v health.Verdict) {
 	}
 }
 
-// has says whether a warning is among others. Its text may have changed.
+// has says whether a warning is among others. Its text may have changed, unless nothing else tells it from them.
 func has(all []health.Warning, w health.Warning) bool {
-	return slices.ContainsFunc(all, func(other health.Warning) bool { return other.Code == w.Code && other.Delegate == w.Delegate })
+	return slices.ContainsFunc(all, func(other health.Warning) bool {
+		return other.Code == w.Code && other.Delegate == w.Delegate && (w.Code != health.Governance || other.Text == w.Text)
+	})
 }

@@ -129,6 +129,7 @@ func withNode(n, node repo.NetworkInfo) repo.NetworkInfo {
 	n.Height, n.Final, n.Reorganisations, n.Queue = node.Height, node.Final, node.Reorganisations, node.Queue
 	n.Rests, n.Waits, n.Handover = node.Rests, node.Waits, node.Handover
 	n.Quorum, n.Delegates, n.Peers = node.Quorum, node.Delegates, node.Peers
+	n.Behind, n.BehindFor, n.Producers = node.Behind, node.BehindFor, node.Producers
 	return n
 }
 

@@ -39,6 +39,35 @@ func network(there string, lost ...uint64) repo.NetworkInfo {
 	return n
 }
 
+// A node that keeps up under load always lacks a block, and never the same one for long.
+func TestChase(t *testing.T) {
+	var c chase
+	now := time.Now()
+	for i, step := range []struct{ here, elsewhere, blocks, seconds uint64 }{
+		{5, 0, 0, 0}, {5, 7, 2, 0}, {7, 9, 2, 0}, {8, 20, 12, 1}, {8, 30, 22, 2}, {9, 30, 21, 0}, {10, 30, 20, 1}, {10, 0, 0, 0},
+	} {
+		now = now.Add(time.Second)
+		if blocks, since := c.follow(step.here, step.elsewhere, now); blocks != step.blocks || uint64(since.Seconds()) != step.seconds {
+			t.Errorf("step %d: %d blocks for %s", i, blocks, since)
+		}
+	}
+}
+
+func TestPeersThatDoNotFollowLag(t *testing.T) {
+	s, now := &replica.Status{FinalWork: 9, Finals: map[string]uint64{"follows": 9, "stays": 8, "away": 1}}, time.Now()
+
+	var chases map[string]chase
+	for _, after := range []time.Duration{0, lagTime - time.Millisecond, lagTime} {
+		peers := []repo.NetworkPeer{{ID: "follows", Connected: true}, {ID: "stays", Connected: true}, {ID: "away"}, {ID: "new", Connected: true}}
+		chases = markLagging(peers, s, chases, now.Add(after))
+		for _, p := range peers {
+			if p.Lags != (p.ID == "stays" && after == lagTime) {
+				t.Errorf("after %s: %+v", after, p)
+			}
+		}
+	}
+}
+
 func TestNobodyIsBlamedBeforeAllWereThere(t *testing.T) {
 	folder := memfs.New()
 	must.Do(t, util.WriteFile(folder, rollFile, []byte(`{"excused":null,"complete":true}`), 0o600))

@@ -30,11 +30,14 @@ type watch struct {
 	running  bool           // the node has answered once
 	status   replica.Status // its last answer
 	names    map[key.Public]string
+	replaced map[key.Public]bool // keys of identities that have another one now
 	ranking  []consensus.Candidate
 	readAt   object.Hash // the block of the Directory that names and ranking are from
 	roll     *roll
 	lag      lag
-	progress time.Time // when something has last become final, or nothing has waited
+	chase    chase
+	chases   map[string]chase // of other nodes, by their ids
+	progress time.Time        // when something has last become final, or nothing has waited
 }
 
 const (
@@ -85,11 +88,17 @@ func (w *watch) sample(ctx context.Context, status replica.Status, answered bool
 	n.Slot, n.SlotBegan, n.Round, n.Term = s.Now, s.SlotBegan, s.Round, s.Term
 	n.Height, n.Final, n.Reorganisations = s.HeadHeight, s.Status.FinalHeight, s.Reorganisations
 	n.Rests, n.Waits, n.Handover, n.Quorum = s.Rests, s.Waits, s.Handover, s.Quorum
+	n.Notices, n.Producers = s.Notices, s.Producers
+	n.Behind, n.BehindFor = w.chase.follow(s.HeadHeight, s.FinalElsewhere, time.Now())
 	for _, k := range s.Coming {
 		n.Coming = append(n.Coming, w.names[k])
 	}
 
 	n.Delegates, n.Peers = delegates(s, w.names), w.node.Peers()
+	for i, d := range n.Delegates {
+		n.Delegates[i].Replaced = w.replaced[d.Key] && key.Public(d.Key) != s.Self
+	}
+	w.chases = markLagging(n.Peers, s, w.chases, time.Now())
 	if err := w.roll.call(n, time.Now()); err != nil {
 		w.log.Warn("whom the node has met is not kept", "error", err.Error())
 	}
@@ -136,8 +145,9 @@ func (w *watch) readDirectory(ctx context.Context) {
 	}
 
 	w.names, w.ranking, w.readAt = map[key.Public]string{}, l.Directory.Electorate().Ranking(), head
+	w.replaced = map[key.Public]bool{}
 	for _, k := range info.Keys {
-		w.names[k.Key] = k.Identity
+		w.names[k.Key], w.replaced[k.Key] = k.Identity, k.State == directory.Rotated
 	}
 }
 

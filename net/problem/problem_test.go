@@ -10,6 +10,7 @@ import (
 	"aergo/contract/table"
 	"aergo/net/peer"
 	"aergo/net/problem"
+	"aergo/net/replica"
 	"aergo/net/transfer"
 	"aergo/repo"
 	"aergo/repo/lock"
@@ -78,6 +79,10 @@ func TestOf(t *testing.T) {
 			"push without --strict to leave out what conflicts",
 		},
 		{"denied over there", t.Context(), &transfer.RemoteError{Code: transfer.CodeDenied}, "repo.not-permitted", problem.ExitNotPermitted, 403, "an administrator gives the permission: aergo directory grant NAME write; who may propose types aergo propose"},
+		{
+			"no seat over there", t.Context(), &transfer.RemoteError{Code: transfer.CodeDenied, Text: "denied: " + replica.ErrNoSeat.Error()}, "repo.not-permitted",
+			problem.ExitNotPermitted, 403, "push to the node of a delegate: aergo network status, typed at any node, says where they are",
+		},
 		{"a bug over there", t.Context(), &transfer.RemoteError{Code: transfer.CodeInternal}, "transfer.remote", problem.ExitNetwork, 502, ""},
 		{"broken record on the way", t.Context(), fmt.Errorf("%w: %w", transfer.ErrProtocol, object.ErrMalformed), "transfer.protocol", problem.ExitNetwork, 502, ""},
 	} {

@@ -113,7 +113,6 @@ func (n *Node) finalised(out consensus.Finalised) {
 		n.failure = fmt.Errorf("block %s: final, and not known here", out.ID.Short())
 		return
 	}
-	n.logNotices(n.final, final)
 	line := n.settle(final)
 	n.past = append(n.past, line...)
 	n.past = n.past[max(len(n.past)-pastBlocks, 0):]

@@ -71,18 +71,6 @@ func (m *position) unknownChange() error {
 	return fmt.Errorf("%w; this node stops at height %d until its program is replaced by a later one", m.charter.Unknown, m.height)
 }
 
-// logNotices logs those of a final block's charter that are new.
-func (n *Node) logNotices(before, after *position) {
-	if before.charter == nil || after.charter == nil {
-		return
-	}
-	for _, notice := range after.charter.Notices {
-		if !slices.Contains(before.charter.Notices, notice) {
-			n.log.Warn("network warning", "code", "governance", "what", notice)
-		}
-	}
-}
-
 // electorates returns the change of the electorate between two trees, and the charter of the second.
 func (n *Node) electorates(ctx context.Context, before, after *directorytree.Tree) (consensus.Change, *charter.Charter, error) {
 	old, err := n.opts.Repo.CharterOf(ctx, before)
@@ -191,7 +179,12 @@ func (n *Node) voteForOpening(now time.Time) {
 // receiveInEpoch handles a message of an engine or a vote if it is of this node's epoch. Otherwise one of the two nodes is
 // behind.
 func (n *Node) receiveInEpoch(from peer.ID, m *peerMessage) {
-	switch here := n.rules.Load().height; {
+	here := n.rules.Load().height
+	if m.epoch != here {
+		n.finals[from] = m.epoch // that opening is final there, and no more of what counts here
+	}
+
+	switch {
 	case m.epoch > here:
 		// The votes that have sufficed there are usually on their way.
 		if n.closing == nil || !n.closing.saving && n.opts.Clock().Sub(n.closing.began) > min(n.slot(), time.Second)/2 {

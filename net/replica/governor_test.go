@@ -92,6 +92,9 @@ func TestGovernorNamesProducers(t *testing.T) {
 				if err := first.chair("prefer", "d0", "1"); !errors.Is(err, charter.ErrDenied) {
 					t.Errorf("in the turn of another: %v", err)
 				}
+				if s, err := first.node.Status(t.Context()); err != nil || !slices.Equal(s.Producers, turns[:1]) {
+					t.Errorf("the status names the producers %v: %v", s.Producers, err)
+				}
 				first.refusedByAll()
 				must.Do(t, first.node.Do(t.Context(), first.repo, func(r *repo.Repo) error { // the rest goes on
 					_, err := r.CreateTag(t.Context(), "meanwhile", "master", "")

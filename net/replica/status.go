@@ -2,6 +2,7 @@ package replica
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"aergo/consensus"
@@ -24,6 +25,12 @@ type Status struct {
 	Calls           int         // calls of Do and changes of the Directory that are not final
 	Inputs, Tasks   int         // that wait for the loop, and for the worker
 	Reorganisations uint64      // times at which the head has left accepted blocks with content, since Run began
+
+	FinalWork      uint64            // height of the newest final block with content; 0 if that was long ago
+	Finals         map[string]uint64 // final heights that other nodes have named, by their ids
+	FinalElsewhere uint64            // highest height that so many delegates call final that one of them is honest
+	Notices        []string          // of the charter after the last final block; nobody may change them
+	Producers      []string          // likewise
 }
 
 // Status returns the status of the node. The error is ErrStopped or that of ctx.
@@ -53,7 +60,38 @@ func (n *Node) status() Status {
 
 	s.Unsettled, s.FinalTree = n.head != nil && n.newestWork(n.head).height > n.final.height, n.final.tree.Hash()
 	s.Calls, s.Inputs, s.Tasks = n.calls.len()+n.changes.len(), len(n.inputs), n.worker.len()
+
+	s.Finals, s.FinalElsewhere = make(map[string]uint64, len(n.finals)), n.finalElsewhere(s.Seats)
+	for id, height := range n.finals {
+		s.Finals[string(id)] = height
+	}
+	for _, m := range slices.Backward(n.past) {
+		if !m.idle {
+			s.FinalWork = m.height
+			break
+		}
+	}
+
+	if c := n.final.charter; c != nil {
+		s.Notices, s.Producers = c.Notices, c.Producers
+	}
 	return s
+}
+
+// finalElsewhere returns the highest height that more delegates have called final than may lie.
+func (n *Node) finalElsewhere(seats []consensus.Seat) uint64 {
+	if len(seats) == 0 {
+		return 0
+	}
+
+	said := make([]uint64, len(seats))
+	for i, seat := range seats {
+		if id, known := n.opts.Where(seat.Key); known {
+			said[i] = n.finals[id]
+		}
+	}
+	slices.Sort(said)
+	return said[consensus.Quorum(len(said))-1]
 }
 
 // moveHead follows the engine to another head, and counts a reorganisation if changes that were accepted are left behind.

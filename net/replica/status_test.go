@@ -1,6 +1,44 @@
 package replica
 
-import "testing"
+import (
+	"fmt"
+	"testing"
+
+	"aergo/consensus"
+	"aergo/consensus/directory"
+	"aergo/internal/test/must"
+	"aergo/net/peer"
+	"aergo/repo/key"
+)
+
+// No liar alone makes a node believe that it is behind.
+func TestFinalElsewhere(t *testing.T) {
+	for want, said := range map[uint64][]uint64{9: {9}, 8: {0, 8, 0}, 0: {0, 99, 0, 0}, 7: {7, 99, 0, 3}} {
+		n := &Node{finals: map[peer.ID]uint64{}}
+		n.opts.Where = func(k key.Public) (peer.ID, bool) { return peer.ID(fmt.Sprint(k[0])), true }
+
+		var seats []consensus.Seat
+		for i, height := range said {
+			seats, n.finals[peer.ID(fmt.Sprint(i))] = append(seats, consensus.Seat{Key: key.Public{byte(i)}}), height
+		}
+		if got := n.finalElsewhere(seats); got != want {
+			t.Errorf("%v: %d", said, got)
+		}
+	}
+}
+
+// A node without a seat has no turn in which it would drop the changes of the Directory that it has heard of.
+func TestNothingWaitsAtAFollower(t *testing.T) {
+	inOwnTime(t, func(t *testing.T) {
+		w := newGoverned(t, directory.Solo, 2)
+		w.adopt(w.propose(100, "seats=5"))
+
+		must.Become(t, "nothing waits", func() bool {
+			s, err := w.member("d1").node.Status(t.Context())
+			return err == nil && s.Calls == 0
+		})
+	})
+}
 
 // Only a head that leaves changes behind is a reorganisation.
 func TestReorganisationsAreCounted(t *testing.T) {

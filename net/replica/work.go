@@ -50,9 +50,12 @@ func (n *Node) tellWork() {
 	n.step(consensus.Work{NowMillis: uint64(n.opts.Clock().UnixMilli()), Waits: n.hasWork(), Own: n.calls.any()})
 }
 
-// sweep queues a sweepTask if one is due.
+// sweep queues a sweepTask if one is due. Unless the engine is prompt, those who have a seat have turns instead.
 func (n *Node) sweep(now time.Time) {
-	if !n.genesis.Prompt || n.work.sweeping || now.Sub(n.work.swept).Abs() < n.slot()/sweepsInSlot || !n.hasWork() {
+	if n.work.sweeping || now.Sub(n.work.swept).Abs() < n.slot()/sweepsInSlot {
+		return
+	}
+	if needed := n.genesis.Prompt && n.hasWork() || !n.Seated() && n.changes.any(); !needed {
 		return
 	}
 	n.work.sweeping = true

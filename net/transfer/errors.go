@@ -2,6 +2,7 @@ package transfer
 
 import (
 	"errors"
+	"strings"
 	"syscall"
 
 	"aergo/branch"
@@ -184,8 +185,15 @@ func (e *RemoteError) As(target any) bool {
 	return false
 }
 
+// noSeat ends what a node of a network answers to a push that only a delegate can take. Its code has always been CodeDenied.
+const noSeat = "has no seat among the delegates"
+
 // Hint returns what may help, or nothing.
 func (e *RemoteError) Hint() string {
+	if e.Code == CodeDenied && strings.HasSuffix(e.Text, noSeat) {
+		return "push to the node of a delegate: aergo network status, typed at any node, says where they are"
+	}
+
 	for _, m := range meanings() {
 		if m.code == e.Code {
 			return m.hint

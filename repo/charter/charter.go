@@ -39,6 +39,8 @@ type Charter struct {
 	Denied []key.Public
 	// Notices are sentences about what does not go as its authors may expect.
 	Notices []string
+	// Producers are the names of those who may make the next block of the default branch; nil if all with a seat may.
+	Producers []string
 
 	governor *governor             // nil for none
 	seated   []*directory.Identity // who are elected, or will be at the next election; only with a governor
@@ -121,9 +123,14 @@ func (c *Charter) askGovernor(ctx context.Context, height uint64) error {
 	}
 	c.seated = allowed[:min(len(allowed), c.Directory.Network().Seats)]
 
-	if _, err := c.producers(ctx, height); c.unanswered(err) != nil {
+	producers, err := c.producers(ctx, height)
+	if c.unanswered(err) != nil {
 		return err
 	}
+	if len(producers) < len(c.seated) {
+		c.Producers = namesOf(producers)
+	}
+
 	_, err = c.governor.priority(ctx, c.Directory.Owner.Name)
 	return c.unanswered(err)
 }
@@ -207,12 +214,15 @@ func (c *Charter) MayProduce(ctx context.Context, k directory.Key, height uint64
 	if may, err := c.governor.agrees(ctx, mayProduce, text(who.Identity), integer(height)); may {
 		return plumbing.Ignore(err, errNoAnswer)
 	}
+	return deniedError{c.governor.name, who.Identity, height, namesOf(allowed)}
+}
 
+func namesOf(all []*directory.Identity) []string {
 	var names []string
-	for _, i := range allowed {
+	for _, i := range all {
 		names = append(names, i.Name)
 	}
-	return deniedError{c.governor.name, who.Identity, height, names}
+	return names
 }
 
 // producers returns those with a seat who may make the block at a height.

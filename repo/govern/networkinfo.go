@@ -20,7 +20,8 @@ type NetworkInfo struct {
 	Genesis  object.Hash // block of the Directory that founds the network
 	Trust    object.Hash // of the founding delegates, with which proofs are checked
 	Branches []NetworkBranch
-	Notices  []string // about amendments and the governing contract: see charter.Charter
+	Notices  []string              // about amendments and the governing contract: see charter.Charter
+	Changes  []directory.Amendment // that are open, or adopted and not in force yet
 
 	Joining bool   // a node runs here, and waits for a snapshot of another node
 	Failure string // the error by which the node here has ended a moment ago; empty if there is none
@@ -46,6 +47,10 @@ type NetworkInfo struct {
 	Quorum          int    // delegates that it takes to make a block final; 0 for more than two thirds
 	Reorganisations uint64 // times at which accepted changes were left for another fork, since the node started
 	Queue           NetworkQueue
+
+	Behind    uint64        // blocks that are final at other delegates, and not here
+	BehindFor time.Duration // since the node has heard of a final block that it still lacks
+	Producers []string      // to whom the governing contract gives the next block of the default branch; nil for all
 }
 
 // NetworkQueue is what waits at a node to become final.
@@ -83,10 +88,16 @@ type NetworkDelegate struct {
 	Resigned bool
 	Jailed   bool // convicted by evidence
 	Awaited  bool // the node has never been in touch with it
+	Replaced bool // the identity has another key now, so its node does not vote with this one
 }
 
 // Label returns the name, or the first digits of the key if there is none.
-func (d NetworkDelegate) Label() string { return cmp.Or(d.Name, hex.EncodeToString(d.Key[:4])) }
+func (d NetworkDelegate) Label() string {
+	if d.Replaced {
+		return d.Name + " (old key)"
+	}
+	return cmp.Or(d.Name, hex.EncodeToString(d.Key[:4]))
+}
 
 // NetworkPeer is another node.
 type NetworkPeer struct {
@@ -94,6 +105,8 @@ type NetworkPeer struct {
 	Address   string
 	Connected bool
 	RoundTrip time.Duration // 0 if unknown
+	ID        string        // of its daemon
+	Lags      bool          // it is connected, and has long lacked changes that are final here
 }
 
 // Ready says whether the node is connected to enough delegates to make blocks final.
@@ -118,7 +131,7 @@ func (n NetworkInfo) Presence() (there, seats, needed int) {
 // Reaches says whether the node is that of a delegate, or is connected to one of its nodes.
 func (n NetworkInfo) Reaches(d NetworkDelegate) bool {
 	connected := func(p NetworkPeer) bool { return p.Connected && p.Name == d.Name }
-	return d.Name != "" && (d.Name == n.Self || slices.ContainsFunc(n.Peers, connected))
+	return d.Name != "" && !d.Replaced && (d.Name == n.Self || slices.ContainsFunc(n.Peers, connected))
 }
 
 // Network returns the state of the repository's network as far as the repository's files have it. A daemon with a node
@@ -141,6 +154,12 @@ func Network(ctx context.Context, r *plumbing.Repository) (NetworkInfo, error) {
 	if out.Notices, err = notices(ctx, r, l.Directory); err != nil {
 		return out, err
 	}
+	for _, a := range l.Directory.Amendments() {
+		if stage := a.Stage(r.Now()); stage == directory.Open || stage == directory.Adopted {
+			out.Changes = append(out.Changes, a)
+		}
+	}
+
 	branches, err := r.Refs.Branches(ctx)
 	if err != nil {
 		return out, err

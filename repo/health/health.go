@@ -6,6 +6,7 @@ package health
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -24,13 +25,14 @@ const (
 	NoDaemon State = "no-daemon" // no node runs here
 	Stopped  State = "stopped"   // the node has ended by an error
 	Joining  State = "joining"   // the node does not have the state of the network yet
+	Behind   State = "behind"    // the node lacks blocks that are final at others
 	NoQuorum State = "no-quorum" // too few delegates are there
 	Stalled  State = "stalled"   // enough are there, and blocks do not become final
 )
 
 // States returns all states.
 func States() []State {
-	return []State{AtRest, AtWork, Handover, NoDaemon, Stopped, Joining, NoQuorum, Stalled}
+	return []State{AtRest, AtWork, Handover, NoDaemon, Stopped, Joining, Behind, NoQuorum, Stalled}
 }
 
 // Verdict is how a network is. Its texts are sentences without a full stop, and safe for a terminal.
@@ -48,6 +50,9 @@ type Warning struct {
 	Text     string
 }
 
+// Governance is the code of warnings about the governing contract and adopted changes. There may be several at a time.
+const Governance = "governance"
+
 // Green says whether what is submitted to the node can become final.
 func (v Verdict) Green() bool { return v.State == AtRest || v.State == AtWork || v.State == Handover }
 
@@ -64,10 +69,10 @@ func (v Verdict) Details() string {
 func Of(n govern.NetworkInfo) Verdict {
 	v := stateOf(n)
 	if n.Running {
-		v.Warnings = append(aboutDelegates(n), aboutWork(n, v)...)
+		v.Warnings = slices.Concat(aboutDelegates(n), aboutPeers(n), aboutWork(n, v), aboutProducers(n))
 	}
 	for _, notice := range n.Notices {
-		v.Warnings = append(v.Warnings, Warning{Code: "governance", Text: words.Clean(notice)})
+		v.Warnings = append(v.Warnings, Warning{Code: Governance, Text: words.Clean(notice)})
 	}
 	return v
 }
@@ -82,6 +87,12 @@ func hasStalled(n govern.NetworkInfo) bool {
 	return n.Queue.Stalled >= max(stallTime, stallSlots*time.Duration(n.Settings.SlotMillis)*time.Millisecond)
 }
 
+// A node is behind when it lacks so many final blocks, or has lacked one for so long.
+const (
+	behindBlocks = 500
+	behindTime   = 10 * time.Second
+)
+
 func stateOf(n govern.NetworkInfo) Verdict {
 	switch {
 	case n.Failure != "":
@@ -94,10 +105,11 @@ func stateOf(n govern.NetworkInfo) Verdict {
 	case !n.Running:
 		return Verdict{State: NoDaemon, Summary: "No daemon runs here, and this is what the files say", Hint: "start one: aergo daemon"}
 	case !n.Ready():
-		there, seats, needed := n.Presence()
+		return withoutQuorum(n)
+	case n.Behind >= behindBlocks || n.Behind > 0 && n.BehindFor >= behindTime:
 		return Verdict{
-			State: NoQuorum, Summary: fmt.Sprintf("Waiting: too few delegates are there to make anything final: %d of %d, and it takes %d", there, seats, needed),
-			Hint: "start the daemons of the others, or mend the way to them; what was final stays",
+			State: Behind, Summary: "Behind: this node lacks " + words.Count(int64(n.Behind), "block that is", "blocks that are") + " final at the others",
+			Hint: "use another node until this one has caught up; if it does not, read its log",
 		}
 	case n.Waits:
 		return Verdict{
@@ -117,6 +129,20 @@ func stateOf(n govern.NetworkInfo) Verdict {
 		return Verdict{State: AtWork, Summary: "At work: " + strings.Join(work, ", ")}
 	}
 	return Verdict{State: AtRest, Summary: "At rest: all is final, and there is nothing to do"}
+}
+
+func withoutQuorum(n govern.NetworkInfo) Verdict {
+	there, seats, needed := n.Presence()
+	if seats == 1 {
+		return Verdict{
+			State: NoQuorum, Summary: "Waiting: the only delegate who makes blocks is not there",
+			Hint: "start its daemon, or mend the way to it; what was final stays",
+		}
+	}
+	return Verdict{
+		State: NoQuorum, Summary: fmt.Sprintf("Waiting: too few delegates are there to make anything final: %d of %d, and it takes %d", there, seats, needed),
+		Hint: "start the daemons of the others, or mend the way to them; what was final stays",
+	}
 }
 
 // waiting lists what is not final. Blocks without content, which an engine makes for its own ends, are no work once it rests.
@@ -143,13 +169,38 @@ func aboutDelegates(n govern.NetworkInfo) []Warning {
 		case d.Jailed:
 			all = append(all, Warning{Code: "convicted", Delegate: name, Text: name + " has contradicted itself, and loses its seat"})
 		case n.Reaches(d):
-		case d.Awaited:
+		case d.Awaited && !d.Replaced:
 			all = append(all, Warning{Code: "awaited", Delegate: name, Text: name + " has not been in touch with this node yet"})
 		default:
 			all = append(all, Warning{Code: "absent", Delegate: name, Text: name + " is not there"})
 		}
 	}
 	return all
+}
+
+func aboutPeers(n govern.NetworkInfo) []Warning {
+	var all []Warning
+	for _, p := range n.Peers {
+		if name := words.Clean(p.Name); p.Lags {
+			text := "the node of " + name + " is there, and lacks what is final: its log says why, and it may need a later version of aergo"
+			all = append(all, Warning{Code: "lagging", Delegate: name, Text: text})
+		}
+	}
+	return all
+}
+
+// aboutProducers warns if the governing contract gives the next block to those alone who cannot make it.
+func aboutProducers(n govern.NetworkInfo) []Warning {
+	can := func(d govern.NetworkDelegate) bool {
+		return d.Sits && n.Reaches(d) && slices.Contains(n.Producers, d.Name)
+	}
+	if len(n.Producers) == 0 || slices.ContainsFunc(n.Delegates, can) {
+		return nil
+	}
+
+	text := fmt.Sprintf(`the default branch waits for %s, to whom the governing contract gives its next block; to go on without the contract: aergo network change --governor ""`,
+		words.Clean(strings.Join(n.Producers, " or ")))
+	return []Warning{{Code: Governance, Text: text}}
 }
 
 // aboutWork warns of what a green verdict does not tell. Submissions that no block takes do not make it red: one for a branch that

@@ -21,6 +21,20 @@ func four() govern.NetworkInfo {
 	return n
 }
 
+func TestChanges(t *testing.T) {
+	seats, voters := []directory.Setting{{Name: "seats", Value: "5"}}, []string{"ada", "ben", "cyd", "dee"}
+	got := Changes(govern.NetworkInfo{Changes: []directory.Amendment{
+		{Number: 1, Settings: seats, Voters: voters, Yes: voters[:1], No: voters[3:]},
+		{Number: 2, Settings: seats, Voters: voters, Yes: voters[:3], At: 1200},
+	}})
+
+	const want = `Change 1 (seats=5) has 1 of the 3 votes that it needs; ben, cyd can type: aergo network approve 1
+Change 2 (seats=5) is adopted for height 1,200 of the default branch`
+	if strings.Join(got, "\n") != want {
+		t.Errorf("got %q", got)
+	}
+}
+
 func TestVerdicts(t *testing.T) {
 	type info = govern.NetworkInfo
 	type queue = govern.NetworkQueue
@@ -44,6 +58,14 @@ func TestVerdicts(t *testing.T) {
 		{func(n *info) { n.Peers, n.Delegates = n.Peers[:1], n.Delegates[:3] }, NoQuorum, false, "2 of 3, and it takes 3; cyd is not there"},
 		{func(n *info) { n.Peers, n.Delegates, n.Quorum = n.Peers[:1], n.Delegates[:3], 2 }, AtRest, true, "cyd is not there"},
 		{func(n *info) { n.Self, n.Delegates[0].Name = "", "" }, AtRest, true, "00000000 is not there"},
+		{func(n *info) { n.Peers, n.Delegates = nil, n.Delegates[1:2] }, NoQuorum, false, "who makes blocks is not there; ben is not there"},
+		{func(n *info) { n.Behind, n.BehindFor = behindBlocks-1, behindTime-1 }, AtRest, true, "nothing to do"},
+		{func(n *info) { n.Behind = behindBlocks }, Behind, false, "lacks 500 blocks that are final at the others"},
+		{func(n *info) { n.Behind, n.BehindFor = 1, behindTime }, Behind, false, "lacks 1 block that is final at the others"},
+		{func(n *info) { n.Peers, n.Producers = n.Peers[:2], []string{"cyd", "dee"} }, AtRest, true, "dee is not there"},
+		{func(n *info) { n.Peers, n.Producers = n.Peers[:2], []string{"dee"} }, AtRest, true, `aergo network change --governor ""`},
+		{func(n *info) { n.Peers[0].Lags = true }, AtRest, true, "may need a later version of aergo"},
+		{func(n *info) { n.Peers, n.Delegates[0].Replaced = n.Peers[:2], true }, NoQuorum, false, "ada (old key) is not there; dee is not there"},
 		{func(n *info) { n.Waits = true }, NoQuorum, false, "too few of them vote"},
 		{func(n *info) { n.Queue = queue{Unsettled: true, Stalled: stallTime - 1} }, AtWork, true, "not final yet"},
 		{func(n *info) { n.Queue = queue{Unsettled: true, Stalled: stallTime} }, Stalled, false, "nothing has become final for 20s"},

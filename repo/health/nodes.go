@@ -31,6 +31,13 @@ func Nodes(n govern.NetworkInfo) []Node {
 
 	var all []Node
 	for _, d := range n.Delegates {
+		if d.Replaced {
+			if d.Sits {
+				all = append(all, Node{Name: words.Clean(d.Label()), Seat: "until the next election", Votes: "0", Missed: number(d.Lost), Reached: "not there"})
+			}
+			continue
+		}
+
 		one := nodeOf(peers[d.Name])
 		one.Name, one.Seat, one.Votes, one.Missed = words.Clean(d.Label()), seat(d), number(d.Weight), number(d.Lost)
 		switch {

@@ -1,9 +1,11 @@
 package shape
 
 import (
+	"cmp"
 	"encoding/hex"
 	"time"
 
+	"aergo/consensus/directory"
 	"aergo/repo"
 	"aergo/repo/health"
 	"aergo/repo/object"
@@ -47,6 +49,10 @@ type NetworkStatus struct {
 	Quorum          int           `json:"quorum"` // delegates that it takes to make a block final
 	Reorganisations uint64        `json:"reorganisations"`
 	Queue           NetworkQueue  `json:"queue"`
+
+	Engine  string      `json:"engine"`
+	Behind  uint64      `json:"behind"`  // blocks that are final at other delegates, and not here
+	Changes []Amendment `json:"changes"` // that are open, or adopted and not in force yet
 }
 
 // NetworkHealth is the verdict on a network.
@@ -126,6 +132,10 @@ func OfNetworkStatus(n repo.NetworkInfo) NetworkStatus {
 			Transactions: n.Queue.Transactions, Limit: n.Queue.Limit, FinalPerSecond: uint64(n.Queue.Rate), Relayed: n.Queue.Relayed,
 			Changes: n.Queue.Changes, StalledMillis: n.Queue.Stalled.Milliseconds(),
 		},
+	}
+	out.Engine, out.Behind, out.Changes = cmp.Or(n.Settings.Engine, directory.DPoS), n.Behind, []Amendment{}
+	for _, a := range n.Changes {
+		out.Changes = append(out.Changes, OfAmendment(a, time.UnixMilli(0))) // none has expired
 	}
 	if n.Running {
 		_, _, out.Quorum = n.Presence()

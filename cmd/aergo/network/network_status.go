@@ -161,6 +161,9 @@ func heading(s *ui.Streams, n repo.NetworkInfo) string {
 	if v.Hint != "" {
 		text += "What to do: " + v.Hint + "\n"
 	}
+	for _, change := range health.Changes(n) {
+		text += change + "\n"
+	}
 	if !n.Running {
 		return text
 	}

@@ -61,6 +61,7 @@ type view struct {
 	repo.NetworkInfo
 	Verdict      health.Verdict
 	Nodes        []health.Node
+	Proposed     []string
 	Shown        []repo.NetworkBranch
 	MoreBranches uint64
 	SlotLength   time.Duration
@@ -74,7 +75,8 @@ func (ask Ask) page(v gateway.Visit) (gateway.Answer, error) {
 
 	shown := health.NotableBranches(n.Branches)
 	return v.Render(gateway.Page{Template: "network", Title: "Network", Fetches: true, Main: view{
-		NetworkInfo: n, Verdict: health.Of(n), Nodes: health.Nodes(n), Shown: shown, MoreBranches: uint64(len(n.Branches) - len(shown)),
+		NetworkInfo: n, Verdict: health.Of(n), Nodes: health.Nodes(n), Proposed: health.Changes(n),
+		Shown: shown, MoreBranches: uint64(len(n.Branches) - len(shown)),
 		SlotLength: time.Duration(n.Settings.SlotMillis) * time.Millisecond,
 	}})
 }
