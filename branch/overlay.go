@@ -22,9 +22,10 @@ type Overlay struct {
 	tree    state.Tree
 	rows    map[string]changed.Row
 	out     contract.Outcome
-	after   []changed.Row // of the rows of the last run's effects
-	under   *changed.Rows // between the tree and the rows; nil for none
-	noted   *changed.Rows // gets what transactions change; nil for nobody who wants it
+	after   []changed.Row  // of the rows of the last run's effects
+	under   *changed.Rows  // between the tree and the rows; nil for none
+	noted   *changed.Rows  // gets what transactions change; nil for nobody who wants it
+	trace   *changed.Trace // gets what they read, too; nil for nobody
 	next    Next
 	authorship
 }
@@ -80,6 +81,12 @@ func (d *Overlay) Prefetch(keys [][]byte, workers int) error {
 }
 
 func (d *Overlay) get(k []byte) (changed.Row, error) {
+	r, err := d.find(k)
+	d.trace.Read(k, r)
+	return r, err
+}
+
+func (d *Overlay) find(k []byte) (changed.Row, error) {
 	if r, ok := d.rows[string(k)]; ok {
 		return r, nil
 	}
@@ -119,6 +126,7 @@ func (d *Overlay) Row(k []byte) ([]byte, bool, error) {
 
 // Rows implements contract.View.
 func (d *Overlay) Rows(prefix []byte, fn func(k, row []byte) (bool, error)) error {
+	d.trace.Obscure()
 	return changed.Over(d.ctx, d.under.Below(prefix, d.rows), d.tree, prefix, fn)
 }
 
@@ -202,9 +210,14 @@ func (d *Overlay) run(tx *object.Transaction, dict any, m *contract.Merging, out
 // take makes the effects of the transaction that was run last.
 func (d *Overlay) take(out *contract.Outcome) {
 	for i := range d.after {
-		d.rows[string(out.Effects[i].Key)] = d.after[i]
-		if d.noted != nil {
-			d.noted.Set(string(out.Effects[i].Key), d.after[i])
-		}
+		d.trace.Write(out.Effects[i].Key, d.after[i])
+		d.set(string(out.Effects[i].Key), d.after[i])
+	}
+}
+
+func (d *Overlay) set(k string, r changed.Row) {
+	d.rows[k] = r
+	if d.noted != nil {
+		d.noted.Set(k, r)
 	}
 }

@@ -25,7 +25,8 @@ type Rehearsal struct {
 	marks   map[object.Mark]Block        // known to be blocks of the head's chain
 	decided map[object.Hash][]object.Run // verdicts at the head, of batches that were looked up together
 	isTimed bool
-	steps   uint64 // of the calls of the batch that was run last
+	steps   uint64                         // of the calls of the batch that was run last
+	traces  map[object.Hash]*changed.Trace // of the batches that were run as a whole
 }
 
 // maxKnownMarks bounds the marks that a rehearsal remembers.
@@ -40,7 +41,10 @@ func (l *Ledger) Rehearse(ctx context.Context, branch object.Hash, head Block) *
 	}
 	overlay := NewOverlay(ctx, l.Runtime, tree)
 	overlay.noted = &changed.Rows{}
-	return &Rehearsal{ledger: l, branch: branch, head: head, before: chain.LineOf(l.Chain, head), overlay: overlay, marks: map[object.Mark]Block{}}
+	return &Rehearsal{
+		ledger: l, branch: branch, head: head, before: chain.LineOf(l.Chain, head), overlay: overlay,
+		marks: map[object.Mark]Block{}, traces: map[object.Hash]*changed.Trace{},
+	}
 }
 
 // CheckSteps fails with a *StepsError if the calls of the batch that was run last do not fit a block of their own.
@@ -158,7 +162,13 @@ func without(batch Batch, have []object.Run) []object.Run {
 // one. After an error the rehearsal is void.
 func (r *Rehearsal) Run(batch Batch, chunks []*object.Chunk, which []object.Run, now uint64) (verdicts []object.Run, excluded []object.Exclusion, err error) {
 	r.overlay.By(batch.Author.Key, r.ledger.Directory).In(After(r.head, now))
-	r.steps = 0
+	trace := &changed.Trace{}
+	if runset.Count(which) == batch.Count {
+		r.traces[batch.ID] = trace
+	}
+	r.steps, r.overlay.trace = 0, trace
+	defer func() { r.overlay.trace = nil }()
+
 	first := uint64(0)
 	for _, chunk := range chunks {
 		end := first + uint64(len(chunk.Transactions))
@@ -170,6 +180,9 @@ func (r *Rehearsal) Run(batch Batch, chunks []*object.Chunk, which []object.Run,
 					return nil, nil, fmt.Errorf("transaction %s.%d: %w", batch.ID.Short(), i, err)
 				}
 				r.isTimed = r.isTimed || r.overlay.out.Timed
+				if r.overlay.out.Timed || exclusion != nil { // a call may be left out for its time
+					trace.Obscure()
+				}
 				if chunk.Transactions[i-first].Kind == object.TransactionCall {
 					r.steps += r.overlay.out.CostUnits
 				}
@@ -183,4 +196,18 @@ func (r *Rehearsal) Run(batch Batch, chunks []*object.Chunk, which []object.Run,
 		first = end
 	}
 	return runset.Join(verdicts), excluded, nil
+}
+
+// Repeat has a batch leave what it left in an earlier rehearsal, without running it, if that has run all of it and found the rows
+// as they are here. It says whether it has. The caller knows that both have the same edition, identities and limits.
+func (r *Rehearsal) Repeat(earlier *Rehearsal, batch Batch, which []object.Run) (bool, error) {
+	if earlier == nil || runset.Count(which) != batch.Count {
+		return false, nil
+	}
+
+	repeated, err := earlier.traces[batch.ID].Replay(r.overlay.get, r.overlay.set)
+	if repeated {
+		r.traces[batch.ID] = earlier.traces[batch.ID]
+	}
+	return repeated, err
 }

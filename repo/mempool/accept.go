@@ -177,8 +177,10 @@ func earlierAnswer(ctx context.Context, l *branch.Ledger, b ref.Branch, head bra
 	return s, err
 }
 
-// rehearse begins a new rehearsal on a head, and runs the open batches in it, followed by more.
+// rehearse begins a new rehearsal on a head, and runs the open batches in it, followed by more. Those whose rows
+// are as the rehearsal before has found them are not executed again.
 func (q *queue) rehearse(ctx context.Context, l *branch.Ledger, b ref.Branch, head branch.Block, more []*branch.Accepted) error {
+	earlier := q.rehearsal
 	q.rehearsal, q.rehearsed, q.last = nil, 0, object.Hash{}
 	var open []*branch.Accepted
 	for _, a := range slices.Concat(q.contents.Open, more) {
@@ -190,6 +192,10 @@ func (q *queue) rehearse(ctx context.Context, l *branch.Ledger, b ref.Branch, he
 	if err := re.LookUp(ctx, batchesOf(open)); err != nil {
 		return err
 	}
+	if earlier != nil && (len(open) == 0 || !haveSameRules(ctx, q.ledger, l)) {
+		earlier = nil
+	}
+
 	for _, a := range open {
 		runs, err := re.Admit(ctx, a.Batch)
 		if errors.Is(err, branch.ErrInvalid) {
@@ -201,7 +207,12 @@ func (q *queue) rehearse(ctx context.Context, l *branch.Ledger, b ref.Branch, he
 		if len(runs) == 0 {
 			continue
 		}
-		if _, _, err := re.Run(a.Batch, a.Chunks, runs, max(a.Receipt.TimeMillis, SignedAt(l, a))); err != nil {
+
+		repeated, err := re.Repeat(earlier, a.Batch, runs)
+		if err == nil && !repeated {
+			_, _, err = re.Run(a.Batch, a.Chunks, runs, max(a.Receipt.TimeMillis, SignedAt(l, a)))
+		}
+		if err != nil {
 			return err
 		}
 		q.rehearsed++
@@ -209,6 +220,24 @@ func (q *queue) rehearse(ctx context.Context, l *branch.Ledger, b ref.Branch, he
 	}
 	q.rehearsal, q.ledger = re, l
 	return nil
+}
+
+// haveSameRules says whether transactions are known to come out alike under two ledgers. The Directory of a network has a new
+// block for each of a branch, and seldom a new state.
+func haveSameRules(ctx context.Context, was, is *branch.Ledger) bool {
+	if was.Edition != is.Edition || was.Directory.Owner != is.Directory.Owner {
+		return false
+	}
+	if was.Directory.ID == is.Directory.ID {
+		return true
+	}
+
+	before, err := is.Block(ctx, was.Directory.ID)
+	if err != nil {
+		return false // to run all again is always right
+	}
+	now, err := is.Block(ctx, is.Directory.ID)
+	return err == nil && before.Header.State == now.Header.State && is.Directory.Upstream == nil
 }
 
 func batchesOf(all []*branch.Accepted) []branch.Batch {

@@ -1,0 +1,80 @@
+package branch
+
+import (
+	"reflect"
+	"testing"
+
+	"aergo/internal/test/must"
+	"aergo/internal/test/random"
+	"aergo/repo/object"
+	"aergo/repo/store"
+)
+
+// repeatAll repeats batches on a head, and returns how many had to be run.
+func repeatAll(t *testing.T, b *book, head Block, earlier *Rehearsal, all []*Accepted) (re *Rehearsal, runs int) {
+	t.Helper()
+	re = b.Rehearse(t.Context(), b.branch, head)
+
+	for _, a := range all {
+		whole := []object.Run{{Count: a.Batch.Count}}
+		repeated, err := re.Repeat(earlier, a.Batch, whole)
+		must.Do(t, err)
+		if !repeated {
+			_, _, err := re.Run(a.Batch, a.Chunks, whole, 0)
+			must.Do(t, err)
+			runs++
+		}
+	}
+	return re, runs
+}
+
+// Only what reads a row that has changed is run again.
+func TestRepeatRunsWhatABlockHasTouched(t *testing.T) {
+	b := newBook(t, 1)
+	head := b.commit(b.root, put("a", num("n", 1)), put("b", num("n", 1)))
+	var all []*Accepted
+	for _, key := range []string{"a", "b", "c"} {
+		all = append(all, b.accepted(b.stranded(b.ada, head, nil, put(key, num("m", 2)))))
+	}
+
+	re, first := repeatAll(t, b, head, nil, all)
+	head = b.commit(head, put("other", num("n", 1)))
+	re, untouched := repeatAll(t, b, head, re, all)
+	head = b.commit(head, put("b", num("n", 5)))
+	_, touched := repeatAll(t, b, head, re, all)
+
+	if first != 3 || untouched != 0 || touched != 1 {
+		t.Errorf("%d batches were run, then %d, then %d", first, untouched, touched)
+	}
+}
+
+// Blocks of others come between, and the rows are always those of running everything again.
+func TestRepeatLeavesWhatRunLeaves(t *testing.T) {
+	rng := random.New(t)
+	b, head := seeded(t, rng)
+	c := &crowd{rng: rng, rows: 40, hot: 4, wild: true}
+	var all []*Accepted
+	for range 40 {
+		p := NewPending(head)
+		b.write(func(w store.Writer) { c.fill(b, w, p, head, 1+rng.IntN(2)) })
+		all = append(all, b.accepted(b.sign(b.ada, head, p, nil)))
+	}
+
+	re, _ := repeatAll(t, b, head, nil, all)
+	for len(all) > 1 {
+		at := rng.IntN(len(all))
+		b.write(func(w store.Writer) {
+			x := b.NewExecutor(w, After(head, b.tick()))
+			must.Do(t, x.Propose(t.Context(), []Span{{Batch: all[at].Batch, Count: all[at].Batch.Count}}))
+			var err error
+			head, err = b.Seal(t.Context(), w, Draft{Branch: b.branch, Run: x}, b.ada)
+			must.Do(t, err)
+		})
+		all = append(all[:at], all[at+1:]...)
+
+		re, _ = repeatAll(t, b, head, re, all)
+		if anew, _ := repeatAll(t, b, head, nil, all); !reflect.DeepEqual(re.Changes().Edits(), anew.Changes().Edits()) {
+			t.Fatalf("with %d batches the rows differ", len(all))
+		}
+	}
+}
