@@ -34,23 +34,22 @@ func GroundOf(ctx context.Context, r *plumbing.Repository, name ref.Name) (Groun
 	if err != nil {
 		return Ground{}, err
 	}
-	b, err := r.Refs.Branch(ctx, name)
+	b, g, err := endsOf(ctx, r, l, name)
 	if err != nil {
-		return Ground{}, err
-	}
-	g := Ground{}
-	if g.Mark, err = l.Block(ctx, b.Head); err != nil {
 		return g, err
 	}
-	if g.Head, err = r.Tip(ctx, l, b); err != nil {
-		return g, err
-	}
+
 	q := p.queueOf(name)
 	if s := q.shown.Load(); s != nil && s.branch == b.ID && s.Head.ID == g.Head.ID {
 		g.Changes = s.Changes
 		return g, nil
 	}
+
 	err = p.locked(ctx, q, func() error {
+		// A block may have settled batches meanwhile, which would be neither open nor in the head that was read.
+		if b, g, err = endsOf(ctx, r, l, name); err != nil {
+			return err
+		}
 		if len(q.contents.Open) > 0 && !q.stands(l, b.ID, g.Head) {
 			if err := q.rehearse(context.WithoutCancel(ctx), l, b, g.Head, nil); err != nil {
 				return err
@@ -60,6 +59,18 @@ func GroundOf(ctx context.Context, r *plumbing.Repository, name ref.Name) (Groun
 		return nil
 	})
 	return g, err
+}
+
+// endsOf returns a branch, and its ground without what waits for a block.
+func endsOf(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, name ref.Name) (b ref.Branch, g Ground, err error) {
+	if b, err = r.Refs.Branch(ctx, name); err != nil {
+		return b, g, err
+	}
+	if g.Mark, err = l.Block(ctx, b.Head); err != nil {
+		return b, g, err
+	}
+	g.Head, err = r.Tip(ctx, l, b)
+	return b, g, err
 }
 
 // stands says whether the rehearsal is of what comes behind a head.
