@@ -159,7 +159,7 @@ func house() []room {
 		{path: "cmd/aergo/demo"},
 		{path: "cmd/aergo/habit"},
 		{path: "cmd/aergo/ui", below: []string{"repo/words"}, outside: []string{lipgloss, ansi, term, termenv}},
-		{path: "net/localweb", below: []string{"net/review", "net/sheets", "repo/plumbing", "net/gateway/networkpage", "net/gateway", "repo", "repo/ref", "repo/object"}, tests: []string{"repo/sheet", "repo/state/key", "repo/key", "repo/durable", chromedp}},
+		{path: "net/localweb", below: []string{"net/review", "net/sheets", "repo/plumbing", "net/gateway/networkpage", "net/gateway", "repo", "repo/ref", "repo/object"}, tests: []string{"consensus/directory", "repo/proposal", "repo/sheet", "repo/state/key", "repo/key", "repo/durable", chromedp}},
 		{
 			path:  "net/localnet",
 			below: []string{"net/daemon", "repo/local", "net/rpc", "net/peer", "consensus/directory", "repo", "repo/key", "testdata/multicodec"},
@@ -263,7 +263,7 @@ func house() []room {
 				"net/problem", "repo/diagram", "repo/shape", "repo", "repo/filetable", "branch", "contract/table", "contract/table/format/oplines", "contract/table/format", "contract/value",
 				"repo/key", "repo/ref", "repo/state/key", "repo/object", "repo/words",
 			},
-			tests: []string{"testdata/multicodec", billy, chromedp},
+			tests: []string{"repo/mempool", "testdata/multicodec", billy, chromedp},
 		},
 		{path: "net/gateway/look", below: []string{"net/gateway/acts", "net/gateway/cells", "repo/shape", "repo", "repo/object", "repo/words"}},
 		{path: "net/gateway/acts", below: []string{"net/gateway/cells", "net/gateway/form", "repo/shape", "repo", "contract/table", "contract/table/format", "contract/value", "repo/state/key", "repo/object"}},

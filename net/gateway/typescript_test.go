@@ -34,10 +34,10 @@ func inNode(t *testing.T, dir, name string, args ...string) string {
 }
 
 // compiled returns a folder with the client of a contract and the program that uses it, compiled as strictly as there is.
-func compiled(t *testing.T, contract string) string {
+func compiled(t *testing.T, contract, program string) string {
 	t.Helper()
 	dir := t.TempDir()
-	for _, name := range []string{contract + ".ts", "visit.ts"} {
+	for _, name := range []string{contract + ".ts", program} {
 		text, err := os.ReadFile(filepath.Join("..", "..", "testdata", contract, name))
 		must.Do(t, err)
 		must.Do(t, os.WriteFile(filepath.Join(dir, name), text, 0o600))
@@ -45,13 +45,13 @@ func compiled(t *testing.T, contract string) string {
 	must.Do(t, os.WriteFile(filepath.Join(dir, "package.json"), []byte(`{"private":true,"type":"module"}`), 0o600))
 	inNode(t, dir, "npm", "install", "--no-audit", "--no-fund", "--ignore-scripts", typescript)
 	inNode(t, dir, "node", "node_modules/typescript/bin/tsc", "--strict", "--noUnusedLocals", "--exactOptionalPropertyTypes",
-		"--target", "es2022", "--module", "es2022", "--moduleResolution", "bundler", "--lib", "es2022,dom", "visit.ts")
+		"--target", "es2022", "--module", "es2022", "--moduleResolution", "bundler", "--lib", "es2022,dom", program)
 	return dir
 }
 
 // TestTypeScriptTakesEveryNumber sends numbers that JavaScript would round through arguments, answers, rows and events.
 func TestTypeScriptTakesEveryNumber(t *testing.T) {
-	dir := compiled(t, "coin")
+	dir := compiled(t, "coin", "visit.ts")
 	w, s := farm(t)
 	source, err := os.ReadFile(filepath.Join("..", "..", "testdata", "coin", "coin.sql"))
 	must.Do(t, err)
@@ -72,7 +72,7 @@ func TestTypeScriptTakesEveryNumber(t *testing.T) {
 
 // TestTypeScriptClient has a program read and call a daemon, by a client as release 0.2 has written it.
 func TestTypeScriptClient(t *testing.T) {
-	dir, bank := compiled(t, "bank"), filepath.Join("..", "..", "testdata", "bank")
+	dir, bank := compiled(t, "bank", "visit.ts"), filepath.Join("..", "..", "testdata", "bank")
 	w := newWorld(t)
 	s := w.empty("bank")
 	source, err := os.ReadFile(filepath.Join(bank, "bank.sql"))
