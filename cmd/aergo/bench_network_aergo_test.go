@@ -70,6 +70,7 @@ type league struct {
 	mu       sync.Mutex
 	mark     object.Mark              // the newest final block
 	keys     map[object.Hash][]string // of what is under way, by batch
+	gathered map[string][]string      // the same by the batch's message, if a daemon signs it
 	included map[object.Hash]time.Time
 }
 
@@ -98,7 +99,7 @@ func (n *leagueNode) options() repo.Options {
 // startLeague founds a network of so many delegates and starts their daemons. They end with the
 // benchmark.
 func startLeague(b *testing.B, program string, delegates int, settings aergoSettings) *league {
-	l := &league{settings: settings, keys: map[object.Hash][]string{}, included: map[object.Hash]time.Time{}}
+	l := &league{settings: settings, keys: map[object.Hash][]string{}, gathered: map[string][]string{}, included: map[object.Hash]time.Time{}}
 	folder := b.TempDir()
 	for i := range delegates {
 		l.nodes = append(l.nodes, newLeagueNode(b, folder, fmt.Sprint("d", i)))

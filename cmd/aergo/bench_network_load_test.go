@@ -55,6 +55,7 @@ type networkLoad struct {
 	perSecond float64 // rows of all clients; 0 is as many as open allows
 	rowBytes  int
 	together  int           // rows that a client submits at once
+	gathered  bool          // the rows of all clients of a validator are signed together
 	lasts     time.Duration // after warming up
 }
 

@@ -28,7 +28,11 @@ func (r *networkReport) measure(b *testing.B, c contestant, loads []networkLoad)
 		if *onlyLoad != "" && l.name != *onlyLoad {
 			continue
 		}
-		f := runNetwork(b, c, l, height)
+		through := c
+		if own, ok := c.(*league); ok && l.gathered {
+			through = own.gathering(b)
+		}
+		f := runNetwork(b, through, l, height)
 		r.figures, height = append(r.figures, f), f.height
 	}
 }
@@ -39,6 +43,7 @@ func (r *networkReport) print(b *testing.B) {
 	r.head(&out)
 	r.alike(&out)
 	r.batches(&out)
+	r.gathered(&out)
 	r.table(&out)
 	r.deaths(&out)
 	r.joining(&out)
@@ -133,6 +138,35 @@ aergo with itself alone.
 		for _, one := range r.with(func(one *networkFigures) bool { return one.contestant == f.contestant && one.load == allLoad }) {
 			fmt.Fprintf(out, "| %s | %s | %s | %.1f |\n", f.contestant, number(one.perSecond), number(f.perSecond), f.perSecond/one.perSecond)
 		}
+	}
+}
+
+// gathered compares single rows that are gathered by themselves with those of the networks that know no signatures.
+func (r *networkReport) gathered(out *bytes.Buffer) {
+	all := r.with(func(f *networkFigures) bool { return f.load == gatheredLoad })
+	if len(all) == 0 {
+		return
+	}
+	peers := r.with(func(f *networkFigures) bool { return f.load == allLoad && !r.batched(f.contestant) })
+
+	fmt.Fprintf(out, `
+## Rows that are gathered
+
+%d callers each submit a row and wait for its receipt. Those of one daemon share a [client that gathers](../single-rows.md), so a daemon gets
+many rows in one request, and signs them. CometBFT gets a request for each row.
+
+| network | rows a second |`, gatheringLoad().clients)
+	for _, p := range peers {
+		fmt.Fprintf(out, " times %s |", p.contestant)
+	}
+	out.WriteString("\n|---|--:|" + strings.Repeat("--:|", len(peers)) + "\n")
+
+	for _, f := range all {
+		fmt.Fprintf(out, "| %s | %s |", f.contestant, number(f.perSecond))
+		for _, p := range peers {
+			fmt.Fprintf(out, " %.2f |", f.perSecond/p.perSecond)
+		}
+		out.WriteString("\n")
 	}
 }
 

@@ -125,12 +125,13 @@ func (l *league) blocks(ctx context.Context, head branch.Block, above uint64) ([
 			one.included = now
 		}
 		delete(l.included, b.ID)
-		l.mu.Lock()
 		for _, e := range body.Entries {
-			one.keys = append(one.keys, l.keys[e.Batch]...)
-			delete(l.keys, e.Batch)
+			keys, err := l.takeKeys(ctx, e.Batch)
+			if err != nil {
+				return nil, err
+			}
+			one.keys = append(one.keys, keys...)
 		}
-		l.mu.Unlock()
 		out = append(out, one)
 		if b.Parent.IsZero() {
 			break
@@ -144,4 +145,23 @@ func (l *league) blocks(ctx context.Context, head branch.Block, above uint64) ([
 	l.mark = object.Mark{Block: head.ID, Height: head.Height}
 	l.mu.Unlock()
 	return out, nil
+}
+
+// takeKeys returns the keys of the rows in a batch, once.
+func (l *league) takeKeys(ctx context.Context, id object.Hash) ([]string, error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+
+	if keys, ok := l.keys[id]; ok || len(l.gathered) == 0 {
+		delete(l.keys, id)
+		return keys, nil
+	}
+
+	batch, err := l.chain.Batch(ctx, id)
+	if err != nil {
+		return nil, err
+	}
+	keys := l.gathered[batch.Message]
+	delete(l.gathered, batch.Message)
+	return keys, nil
 }
