@@ -1,6 +1,8 @@
 // Draws the part of a sheet that can be seen, and has the cursor and the selection. It tells of each "draw".
 
-const TALLEST = 8_000_000; // pixels; browsers cut what is much taller, so a longer table scrolls faster
+// Browsers cut what is taller than this many pixels, Chromium by those of the device. So a longer table scrolls faster.
+const tallest = () => Math.min(8_000_000, Math.floor(30_000_000 / devicePixelRatio));
+
 const BEYOND = 6; // rows that are drawn outside the window
 const NARROW = 600; // pixels, below which only the numbers of rows stay in place
 
@@ -28,6 +30,7 @@ export class Grid extends EventTarget {
   #gutter = 0;
   #widths = new Map(); // by the names of columns
   #lefts = [];
+  #frozen = 0; // columns that stay in place
   #lines = new Map(); // elements by the index of their row; the head's is -1
   #cursorId;
 
@@ -115,6 +118,8 @@ export class Grid extends EventTarget {
     if (rows.columns.length === 0) return;
     this.#measure();
 
+    // All sizes are read before any row changes: each reading in between would have the browser lay the page out.
+    const [columns, origin] = [this.#visibleColumns(), this.#y(0)];
     const first = Math.max(0, Math.floor(this.#top / this.#height) - BEYOND);
     const last = Math.min(rows.length - 1, first + this.rowsPerPage + 2 + 2 * BEYOND);
     for (const [index, line] of this.#lines) {
@@ -123,9 +128,8 @@ export class Grid extends EventTarget {
       this.#lines.delete(index);
     }
 
-    const columns = this.#visibleColumns();
     this.#drawHead(columns);
-    for (let index = last; index >= first; index--) this.#drawRow(index, columns);
+    for (let index = last; index >= first; index--) this.#drawRow(index, columns, origin + index * this.#height);
     this.#describe();
 
     this.#cursorId = rows.at(this.cursor.row)?.id;
@@ -155,7 +159,7 @@ export class Grid extends EventTarget {
   // #speed is how many pixels of the table one of the scroll bar stands for.
   get #speed() {
     const window = this.#scroller.clientHeight;
-    return this.#fullHeight > TALLEST ? (this.#fullHeight - window) / (TALLEST - window) : 1;
+    return this.#fullHeight > tallest() ? (this.#fullHeight - window) / (tallest() - window) : 1;
   }
 
   get #top() {
@@ -164,12 +168,6 @@ export class Grid extends EventTarget {
 
   #y(row) {
     return this.#scroller.scrollTop + (row + 1) * this.#height - this.#top;
-  }
-
-  // #frozen counts the columns that stay in place.
-  get #frozen() {
-    const window = this.#scroller.clientWidth;
-    return window >= NARROW && this.#width(0) < window / 3 ? 1 : 0;
   }
 
   get #frozenWidth() {
@@ -192,10 +190,12 @@ export class Grid extends EventTarget {
     this.#gutter = 22 + 8 * Math.max(2, String(this.#rows.length).length);
     this.#lefts = [this.#gutter];
     this.#rows.columns.forEach((_, i) => this.#lefts.push(this.#lefts[i] + this.#width(i)));
+    const window = this.#scroller.clientWidth;
+    this.#frozen = window >= NARROW && this.#lefts[1] - this.#gutter < window / 3 ? 1 : 0;
 
     const canvas = this.element.parentElement.style;
     canvas.width = `${this.#lefts.at(-1)}px`;
-    canvas.height = `${Math.min(this.#fullHeight, TALLEST)}px`;
+    canvas.height = `${Math.min(this.#fullHeight, tallest())}px`;
   }
 
   #visibleColumns() {
@@ -245,11 +245,11 @@ export class Grid extends EventTarget {
     });
   }
 
-  #drawRow(index, columns) {
+  #drawRow(index, columns, y) {
     const rows = this.#rows;
     const [line, row] = [this.#line(index, columns, "gridcell"), rows.at(index)];
     const isBlank = rows.isBlank(row);
-    line.style.top = `${this.#y(index)}px`;
+    line.style.top = `${y}px`;
     line.className = classes({ [row?.kind]: row?.kind && !isBlank, deleted: row?.hidden || row?.kind === "deleted", problem: row?.problem || row?.open });
     line.firstChild.className = classes({ gutter: true, frozen: true, others: row?.deleter });
     setText(line.firstChild, isBlank ? "+" : String(index + 1));
