@@ -192,27 +192,30 @@ func (s *Sandbox) sealBatches(ctx context.Context, within time.Duration) (batche
 
 // inOrder merges the batches that this node has accepted with those that were relayed to it, each once and in
 // the order in which they came here: if blocks are full, nobody's batches wait longer than those of others. A
-// batch that was accepted here is among the relayed ones, too, unless that was long ago.
+// batch that was accepted here is among the relayed ones, too, unless that was long ago or just now. Those keep the
+// order of their receipts in any case, since each may be written on the one before.
 func inOrder(accepted, relayed []*branch.Accepted) []*branch.Accepted {
-	own := make(map[object.Hash]*branch.Accepted, len(accepted))
-	for _, a := range accepted {
-		own[a.Batch.ID] = a
+	places := make(map[object.Hash]int, len(accepted))
+	for i, a := range accepted {
+		places[a.Batch.ID] = i
 	}
-	recent := make([]*branch.Accepted, len(relayed))
-	for i, a := range relayed {
-		recent[i] = a
-		if withReceipt := own[a.Batch.ID]; withReceipt != nil {
-			recent[i] = withReceipt
-			delete(own, a.Batch.ID)
+
+	taken := len(accepted) // of those, from the first on
+	for _, a := range relayed {
+		if i, own := places[a.Batch.ID]; own {
+			taken = min(taken, i)
 		}
 	}
-	var out []*branch.Accepted
-	for _, a := range accepted {
-		if own[a.Batch.ID] != nil {
+
+	out := slices.Clone(accepted[:taken])
+	for _, a := range relayed {
+		if i, own := places[a.Batch.ID]; !own {
 			out = append(out, a)
+		} else if i >= taken {
+			out, taken = append(out, accepted[taken:i+1]...), i+1
 		}
 	}
-	return append(out, recent...)
+	return append(out, accepted[taken:]...)
 }
 
 // sealOn makes a block of batches on one branch, as far as there is room for their transactions.
