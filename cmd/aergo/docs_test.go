@@ -23,8 +23,10 @@ import (
 	"testing"
 
 	"aergo/cmd/aergo/drafts"
+	"aergo/cmd/aergo/hooks"
 	"aergo/cmd/aergo/staff"
 	"aergo/cmd/aergo/ui"
+	"aergo/net/news/outbox"
 	"aergo/net/people"
 	"aergo/net/schedule"
 	"aergo/repo/fromgit"
@@ -64,17 +66,19 @@ func shapes() map[string]any {
 		"file get":                   &files.WrittenJSON{},
 		"sql":                        &map[string]json.RawMessage{},
 		"sql that changes something": &shape.Executed{},
-		"search":                     &tables.FoundJSON{},
-		"ls":                         &shape.Table{},
-		"export to a file":           &tables.ExportedJSON{},
-		"log":                        &shape.Block{},
-		"show":                       &shape.Shown{},
-		"diff":                       &shape.Difference{},
-		"diff --stat":                &shape.DiffStat{},
-		"blame":                      &shape.Blamed{},
-		"why, excluded show":         &shape.Story{},
-		"dtt":                        &shape.Schedule{},
-		"branch, tag":                &shape.Name{},
+		"hooks, hooks list, hooks add, hooks remove, hooks test, hooks redeliver": &outbox.HookJSON{},
+		"hooks watch":        &hooks.WatchJSON{},
+		"search":             &tables.FoundJSON{},
+		"ls":                 &shape.Table{},
+		"export to a file":   &tables.ExportedJSON{},
+		"log":                &shape.Block{},
+		"show":               &shape.Shown{},
+		"diff":               &shape.Difference{},
+		"diff --stat":        &shape.DiffStat{},
+		"blame":              &shape.Blamed{},
+		"why, excluded show": &shape.Story{},
+		"dtt":                &shape.Schedule{},
+		"branch, tag":        &shape.Name{},
 		"directory, directory show, directory export":                                         &shape.Directory{},
 		"directory add, directory adopt, directory grant, directory revoke, directory rotate": &network.DirectoryChangedJSON{},
 		"directory key":                &shape.Person{},

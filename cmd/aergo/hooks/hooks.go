@@ -21,6 +21,12 @@ import (
 	"aergo/repo"
 )
 
+// WatchJSON is how much mail a person gets about a repository.
+type WatchJSON struct {
+	Level  string `json:"level"`
+	Person string `json:"person"`
+}
+
 // commands are those below aergo hooks, for one process.
 type commands struct {
 	*cli.App
@@ -200,7 +206,7 @@ func (a *commands) watch(ctx context.Context, repository, name string, level out
 		a.UI.Note("%s has no address yet: aergo people mail %s ADDRESS", p.Name, p.Name)
 	}
 	if a.UI.JSON {
-		return a.UI.PrintJSON(map[string]any{"person": p.Name, "level": level})
+		return a.UI.PrintJSON(WatchJSON{Level: string(level), Person: p.Name})
 	}
 	return a.UI.Printf("%s watches %s: %s\n", p.Name, repository, level)
 }
