@@ -304,7 +304,7 @@ func (c *leagueClient) Submit(ctx context.Context, rows []networkRow) error {
 	out, err := c.to.Submit(ctx, s)
 	switch {
 	case errors.Is(err, repo.ErrFull), errors.Is(err, transfer.ErrBusy):
-		return errBusy
+		return errors.Join(errBusy, err)
 	case err != nil:
 		return err
 	case len(out.Exclusions()) > 0:

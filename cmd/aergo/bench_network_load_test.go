@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"aergo/consensus/directory"
+	"aergo/net/problem"
 )
 
 var (
@@ -217,14 +218,14 @@ func (r *networkRun) enter(ctx context.Context, client, rows int) error {
 	return nil
 }
 
-// submit submits rows until they are taken.
+// submit submits rows until they are taken, and waits in between as long as it is told to.
 func submit(ctx context.Context, s submitter, rows []networkRow) error {
 	for {
 		err := s.Submit(ctx, rows)
 		if !errors.Is(err, errBusy) {
 			return err
 		}
-		if err := waitUntil(ctx, time.Now().Add(busyWait)); err != nil {
+		if err := waitUntil(ctx, time.Now().Add(max(busyWait, problem.RetryAfter(err)))); err != nil {
 			return err
 		}
 	}

@@ -66,7 +66,7 @@ func TestReadmeFigures(t *testing.T) {
 	for _, f := range []struct{ page, section, row, column, before, after string }{
 		{"commands.md", large, merge, "aergo ms", "takes ", " ms, and git"},
 		{"commands.md", large, merge, "git ms", "and git ", " ms for the same lines"},
-		{"networks.md", "Like for like", "aergo, slots of 150 ms", "times CometBFT, defaults", "carry ", " times as many signed rows"},
+		{"networks.md", "Like for like", "aergo, instant", "times CometBFT, defaults", "carry ", " times as many signed rows"},
 	} {
 		text, err := os.ReadFile("../../docs/benchmarks/" + f.page)
 		if err != nil {
