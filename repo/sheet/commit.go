@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 
 	"aergo/contract/table"
@@ -26,6 +27,8 @@ type Committed struct {
 	// Excluded counts the transactions that lost against a change which came in the same moment, by another way than a
 	// sheet. They wait among what is excluded.
 	Excluded int `json:"excluded,omitempty"`
+	// Columns are those that somebody has removed since cells were typed into them, as TABLE.COLUMN. Those cells are left out.
+	Columns []string `json:"removed_columns,omitempty"`
 	// Proposal is the number of the one that was opened, whose branch has the block. See Desk.Proposes.
 	Proposal uint64 `json:"proposal,omitempty"`
 }
@@ -47,6 +50,7 @@ func (d *Desk) Commit(ctx context.Context, to Door, message string) (Committed, 
 	var status mempool.Submitted
 	err = d.change(ctx, func(f *draft.Draft) (err error) {
 		status, out.Rows, err = d.submit(ctx, to, f, message)
+		out.Columns = d.removedColumns(f)
 		return err
 	})
 	if err == nil {
@@ -65,6 +69,20 @@ func (d *Desk) Commit(ctx context.Context, to Door, message string) (Committed, 
 		out.Proposal, err = d.propose(ctx, to, status.Branch, message)
 	}
 	return out, err
+}
+
+// removedColumns returns the columns that a draft has cells of, and their tables no longer have. Those have been read before.
+func (d *Desk) removedColumns(f *draft.Draft) []string {
+	removed := map[string]bool{}
+	for _, r := range f.Rows {
+		g := d.grids[r.Table]
+		for _, cell := range r.Cells {
+			if g != nil && !slices.ContainsFunc(g.columns, func(c *Column) bool { return c.field == cell.Field }) {
+				removed[r.Table+"."+cell.Field] = true
+			}
+		}
+	}
+	return slices.Sorted(maps.Keys(removed))
 }
 
 // submit signs a draft, notes its batch in it, and hands that to a branch.

@@ -481,6 +481,19 @@ func TestWhatIsTypedIntoATableThatIsGoneStays(t *testing.T) {
 	s.shows("Cy", Request{Table: "stock"}, "ink|1", "pen|")
 }
 
+func TestACommitNamesTheColumnsThatAreGone(t *testing.T) {
+	s := newShop(t)
+	s.edit("Bo", s.set("a1", "name", "Paste"), s.set("a1", "left", "7"))
+	_, err := s.r.Execute(t.Context(), repo.ExecuteRequest{SQL: "ALTER TABLE prices DROP COLUMN name"}, nil)
+	must.Do(t, err)
+	repotest.Commit(t, s.r, "No names")
+
+	out, err := s.desk("Bo").Commit(t.Context(), s.r, "Counted")
+	if err != nil || out.Rows != 1 || !slices.Equal(out.Columns, []string{"prices.name"}) {
+		t.Errorf("the commit is %+v: %v", out, err)
+	}
+}
+
 func TestAnErasureTakesItsValuesOutOfDrafts(t *testing.T) {
 	s := newShop(t)
 	s.edit("Bo", s.set("a1", "name", "Paste"))

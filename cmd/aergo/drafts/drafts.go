@@ -179,6 +179,9 @@ func rows(n int) string { return ui.Plural(int64(n), "row", "rows") }
 func (a *commands) commit(ctx context.Context, d *sheet.Desk, of sheet.Draft) error {
 	return a.WithRepository(ctx, func(r repo.Door) error {
 		out, err := d.Commit(ctx, r, a.message)
+		if len(out.Columns) > 0 {
+			a.UI.Note("somebody has removed %s; what was typed there is left out", ui.Clean(strings.Join(out.Columns, ", ")))
+		}
 		switch {
 		case err != nil:
 			return err

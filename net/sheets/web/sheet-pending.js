@@ -56,6 +56,7 @@ export class Pending {
     if (done.proposal) status.announce(`${counted(done.rows, "row")} proposed.`, api.page(`proposals/${done.proposal}`));
     else status.announce(`${counted(done.rows, "row")} committed.`, api.page("block", { rev: done.block }));
     if (done.excluded) this.#parts.alert.show(`Somebody was faster with ${counted(done.excluded, "row")}. Your changes of them wait under Excluded.`);
+    if (done.removed_columns) this.#parts.alert.show(`Somebody has removed ${done.removed_columns.join(", ")}. What you typed there is left out.`);
     if (rows.view.only) this.#parts.view.only("");
   }
 
