@@ -54,6 +54,7 @@ END;
 -- then: may_sit('ben')  answers true
 CREATE FUNCTION bar(who TEXT, barred BOOLEAN) AS
   CALL checkChair();
+  REQUIRE barred IS NOT NULL ELSE 'barred is true or false';
 
   DELETE FROM {{table}}_barred WHERE name = who;
   IF barred THEN
@@ -68,16 +69,18 @@ END;
 -- then: may_produce('ben', 8)  answers true
 CREATE FUNCTION assign(at_height INTEGER, who TEXT) AS
   CALL checkChair();
+  REQUIRE at_height > 0 ELSE 'a height is above 0';
 
   DELETE FROM {{table}}_turns WHERE height = at_height;
   INSERT INTO {{table}}_turns (height, producer) VALUES (at_height, who);
 END;
 
--- Sets the priority of an author.
+-- Sets the priority of an author. 0 is that of everybody else.
 -- case: prefer('ben', 5) by ada
 -- then: priority('ben')  answers 5
 CREATE FUNCTION prefer(who TEXT, new_level INTEGER) AS
   CALL checkChair();
+  REQUIRE new_level >= 0 ELSE 'a priority is 0 or more';
 
   DELETE FROM {{table}}_ranks WHERE name = who;
   INSERT INTO {{table}}_ranks (name, level) VALUES (who, new_level);
@@ -89,6 +92,7 @@ END;
 -- then: may_change('engine', 'instant')  answers true
 CREATE FUNCTION freeze(which TEXT, frozen BOOLEAN) AS
   CALL checkChair();
+  REQUIRE frozen IS NOT NULL ELSE 'frozen is true or false';
 
   DELETE FROM {{table}}_frozen WHERE setting = which;
   IF frozen THEN

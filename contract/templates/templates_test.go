@@ -83,7 +83,7 @@ var (
 
 // TestBadArguments spoils each argument of a call that succeeds, for every function that somebody signs.
 func TestBadArguments(t *testing.T) {
-	takesBack := []string{"token: approve('ben', 0)", "items: approve(NULL, 'owl')"}
+	takesBack := []string{"token: approve('ben', 0)", "items: approve(NULL, 'owl')", "council: prefer('ben', 0)"}
 	for _, template := range templates.Names() {
 		if template == templates.Starter {
 			continue
