@@ -41,9 +41,12 @@ func serve(t *testing.T) (*Server, *repo.Repo) {
 // serveTo serves a repository to its owner and to guests, until the test ends.
 func serveTo(t *testing.T, r *repo.Repo, guests ...string) *Server {
 	t.Helper()
+	// With locks of its own a reader would take back what another request is writing, as that of a dead process.
+	opts := repotest.Options(t)
+	opts.Lock, opts.Intake = r.Inside().Opts.Lock, r.Inside().Opts.MempoolLock
 	s, err := Listen(Options{
 		Guests: guests, GuestsAt: "127.0.0.1",
-		Name: "shop", Owner: repotest.Identity("ada"), Open: func(ctx context.Context) (*repo.Repo, error) { return r.As(ctx, repotest.Options(t)) },
+		Name: "shop", Owner: repotest.Identity("ada"), Open: func(ctx context.Context) (*repo.Repo, error) { return r.As(ctx, opts) },
 		Edit: func(_ context.Context, fn func(repo.Door) error) error { return fn(r) },
 	})
 	must.Do(t, err)

@@ -70,8 +70,14 @@ func (c *caller) set(w sheet.Window, row int, column, text string) {
 	}
 }
 
-func (c *caller) commit() int {
-	return c.call("draft-commit", map[string]string{"message": "Mine"}, nil)
+// commit commits the draft, and says whether it has to be decided first.
+func (c *caller) commit() (clashes bool) {
+	var said json.RawMessage
+	status := c.call("draft-commit", map[string]string{"message": "Mine"}, &said)
+	if status != http.StatusOK && status != http.StatusConflict {
+		c.t.Errorf("commit: %d %s", status, said)
+	}
+	return status == http.StatusConflict
 }
 
 // TestTenPeopleLoseNoCell has each fill a column of his own in the same rows, and add his name to one cell that all want.
@@ -99,7 +105,7 @@ func TestTenPeopleLoseNoCell(t *testing.T) {
 			c.set(w, 0, "all", w.Rows[0].Cells[1]+" "+g.Name)
 
 			// Each refusal means that somebody else has got through.
-			for tries := 0; c.commit() == http.StatusConflict && tries < people; tries++ {
+			for tries := 0; c.commit() && tries < people; tries++ {
 				w = c.window()
 				c.set(w, 0, "all", *w.Rows[0].Marks[1].Was+" "+g.Name)
 			}

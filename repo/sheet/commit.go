@@ -62,6 +62,9 @@ func (d *Desk) Commit(ctx context.Context, to Door, message string) (Committed, 
 	if status.Refusal != "" {
 		return out, refused("the draft is kept", "no block takes the commit: %s", status.Refusal)
 	}
+	if status.State == mempool.SubmissionTakenBack {
+		return out, refused("the draft is kept", "the branch was moved back before the commit was done")
+	}
 
 	out.Block, out.Excluded = status.Block, len(status.Excluded)
 	err = d.change(ctx, func(*draft.Draft) error { return nil }) // which settles it

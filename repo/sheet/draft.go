@@ -34,7 +34,7 @@ func (d *Desk) load(ctx context.Context, name draft.Name) (*draft.Draft, error) 
 	}
 
 	status, err := mempool.Await(ctx, d.r, cmp.Or(f.SentTo, d.Branch), f.Sent, mempool.UntilNow)
-	if err == nil && status.Refusal == "" {
+	if err == nil && status.Refusal == "" && status.State != mempool.SubmissionTakenBack {
 		f.Rows = slices.DeleteFunc(f.Rows, func(r *draft.Row) bool { return !r.Unsent })
 	}
 	f.Sent, f.SentTo = object.Hash{}, ""
