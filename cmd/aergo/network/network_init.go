@@ -193,11 +193,12 @@ func (a Commands) printFounded(req founding, names, readers []string, trust obje
 	if len(req.Addresses) > 0 {
 		text += fmt.Sprintf("While it runs, the others make copies where they have made their tickets:\n  aergo network join %s\n", req.Addresses[0])
 	}
-	if len(readers) > 0 {
-		text += "They may read it. To let them change rows, too, when the daemons run:\n"
-	}
+	var grants []string
 	for _, name := range readers {
-		text += fmt.Sprintf("  aergo directory grant %s write\n", ui.Clean(name))
+		grants = append(grants, fmt.Sprintf("  aergo directory grant %s write\n", ui.Clean(name)))
+	}
+	if len(grants) > 0 {
+		text += "They may read it. To let them change rows, too, when the daemons run:\n" + strings.Join(grants, "")
 	}
 	return a.UI.Printf("%sWho is there, and what is final:\n  aergo network status\n%s", text, trustWords(trust))
 }

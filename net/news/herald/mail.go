@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -185,11 +186,6 @@ func textOf(e news.Event) string {
 		details = append(details, "  "+words.Clean(d.Error))
 	}
 
-	text := d.Summary + "\n"
-	for _, paragraph := range []string{strings.Join(details, "\n"), d.URL} {
-		if paragraph != "" {
-			text += "\n" + paragraph + "\n"
-		}
-	}
-	return text
+	paragraphs := []string{d.Summary, strings.Join(details, "\n"), d.URL}
+	return strings.Join(slices.DeleteFunc(paragraphs, func(p string) bool { return p == "" }), "\n\n") + "\n"
 }
