@@ -49,8 +49,9 @@ type Flow struct {
 }
 
 const (
-	// minWaiting transactions may wait whatever the rate is: a block of the smallest size has room for them.
-	minWaiting = 256
+	// minWaiting transactions may wait whatever the rate is. The limit grows from there only as they become final, so a
+	// lower one would hold a network with slow finality below its pace for many seconds.
+	minWaiting = 1000
 	// A batch that has waited for so many windows takes no room from others. No block may ever hold it, as when its branch is
 	// gone, and it must not shut the gate for good.
 	staleWindows = 10
