@@ -74,6 +74,7 @@ func play(t *testing.T, test func(t *testing.T, s *script, add func(ctx context.
 		})
 
 		elapse(time.Second)
+		synctest.Wait()
 		if len(g.queues) > 0 {
 			t.Error("a queue is left")
 		}
