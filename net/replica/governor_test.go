@@ -14,6 +14,7 @@ import (
 	"aergo/internal/test/repotest"
 	"aergo/repo"
 	"aergo/repo/charter"
+	"aergo/repo/replicated"
 )
 
 // commit commits what fn makes pending as d0, in the turn of a member.
@@ -151,14 +152,20 @@ func (m *member) refusedByAll() {
 func TestGovernorOrders(t *testing.T) {
 	inOwnTime(t, func(t *testing.T) {
 		w := newCouncil(t, directory.Solo)
-		leader, other := w.member("d0"), w.member("d1")
+		leader := w.member("d0")
 		must.Do(t, leader.chair("prefer", "d2", "5"))
 
+		// Both wait at the leader itself: what others relay can reach him in two turns.
 		leader.stop()
+		stopped, err := repo.Open(leader.disk, leader.options())
+		must.Do(t, err)
+		rest := (replicated.Machine{Repo: stopped}).LeaveSealing()
 		for n, author := range []string{"d1", "d2"} {
-			_, err := other.repo.SubmitLines(t.Context(), strings.NewReader(repotest.PutLine(author, n)), repo.SubmitRequest{As: author, Branch: "master"})
+			_, err := stopped.SubmitLines(t.Context(), strings.NewReader(repotest.PutLine(author, n)), repo.SubmitRequest{As: author, Branch: "master"})
 			must.Do(t, err)
 		}
+		rest()
+		must.Do(t, stopped.Close())
 		leader.start()
 		w.agree(3)
 
