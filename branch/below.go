@@ -93,7 +93,13 @@ func (s *authorship) Administers() bool {
 }
 
 // Block implements contract.View.
-func (s *authorship) Block() contract.Block { return s.block }
+func (s *authorship) Block() contract.Block {
+	b := s.block
+	if s.known != nil {
+		b.Lineage = s.known.Lineage
+	}
+	return b
+}
 
 // Bearer implements contract.View.
 func (s *authorship) Bearer(k [object.PublicSize]byte) (string, uint64) {

@@ -117,6 +117,7 @@ type Block struct {
 	Height     uint64
 	TimeMillis uint64 // since the Unix epoch
 	Parent     object.Hash
+	Lineage    object.Hash // of its repository
 }
 
 // Member is somebody whom the Directory of the repository knows.

@@ -21,7 +21,7 @@ const OnlyAdministrators = "so that only an administrator"
 
 // IsClosed says whether only an administrator changes a contract.
 func (rt *Runtime) IsClosed(view contract.Reader, c *Contract) (bool, error) {
-	if rt.Edition() >= guardEdition && isMarkedClosed(c.row) {
+	if c.builtin != nil || rt.Edition() >= guardEdition && isMarkedClosed(c.row) {
 		return true, nil
 	}
 	for _, made := range c.Tables {
@@ -81,7 +81,7 @@ func (rt *Runtime) closed(view contract.View, effects []contract.Effect) (*objec
 		var err error
 		switch kind, name, tuple, wrong := key.Split(e.Key); {
 		case isSchema(e.Key) && wrong == nil:
-			why, err = closedTable(view, name, e)
+			why, err = rt.closedTable(view, name, e)
 		case kind == key.KindRow && wrong == nil && name == ContractTable:
 			if why, err = rt.closes(view, e.Key, tuple); err == nil && why == "" {
 				why, err = rt.unsound(view, e)
@@ -97,31 +97,41 @@ func (rt *Runtime) closed(view contract.View, effects []contract.Effect) (*objec
 	return nil, nil
 }
 
-// closedTable says why a table's schema cannot change in some way, and nothing if it can.
-func closedTable(view contract.View, name string, e *contract.Effect) (string, error) {
-	closed := closedField()
-	by := func(enc []byte) string {
-		r, err := rule.Parse(value.Field{Name: string(rule.Closed), Enc: enc})
-		if err != nil {
-			return ""
-		}
-		return r.By
+// closedBy returns the contract that the encoded rule of closedField names, and nothing if it names none.
+func closedBy(enc []byte) string {
+	if enc == nil {
+		return ""
 	}
-	enc, ok, err := view.Field(e.Key, closed)
-	if err != nil || !ok || by(enc) == "" {
+	r, err := rule.Parse(value.Field{Name: string(rule.Closed), Enc: enc})
+	if err != nil {
+		return ""
+	}
+	return r.By
+}
+
+// closedTable says why a table's schema cannot change in some way, and nothing if it can.
+func (rt *Runtime) closedTable(view contract.View, name string, e *contract.Effect) (string, error) {
+	closed := closedField()
+	enc, _, err := view.Field(e.Key, closed)
+	if err != nil {
 		return "", err
 	}
+	by := closedBy(enc)
+	if why := rt.builtinTable(name, by, e); why != "" || by == "" {
+		return why, nil
+	}
+
 	onlyReferred := e.Kind == contract.EffectFields
 	for _, f := range e.Fields {
-		if f.Name == closed && f.Kind == contract.FieldSet && by(f.Value) != by(enc) {
-			return fmt.Sprintf("%s: contract %s has closed the table, and no other one can", name, by(enc)), nil
+		if f.Name == closed && f.Kind == contract.FieldSet && closedBy(f.Value) != by {
+			return fmt.Sprintf("%s: contract %s has closed the table, and no other one can", name, by), nil
 		}
 		onlyReferred = onlyReferred && f.Kind == contract.FieldSet && f.Name == table.RuleField(string(rule.Referenced))
 	}
 	if onlyReferred || view.Administers() {
 		return "", nil
 	}
-	return fmt.Sprintf("%s: contract %s has closed the table, %s changes its columns and rules", name, by(enc), OnlyAdministrators), nil
+	return fmt.Sprintf("%s: contract %s has closed the table, %s changes its columns and rules", name, by, OnlyAdministrators), nil
 }
 
 // unsound says why a row of the table of contracts cannot be: it is to be a program, and is none.
@@ -145,6 +155,9 @@ func (rt *Runtime) closes(view contract.View, k, tuple []byte) (why string, err 
 	comps, err := key.Decode(tuple)
 	if err != nil || len(comps) != 1 {
 		return "", err
+	}
+	if rt.IsBuiltin(comps[0].String()) {
+		return fmt.Sprintf("%s: contract %s %s, and no other one has its name", ContractTable, comps[0], BuiltIn), nil
 	}
 	if rt.Edition() >= guardEdition && !view.Administers() {
 		row, _, err := view.Row(k)

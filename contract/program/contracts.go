@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"aergo/contract"
+	"aergo/contract/builtin"
 	"aergo/contract/engine"
 	"aergo/contract/languages"
 	"aergo/contract/table"
@@ -43,6 +44,9 @@ type Contract struct {
 
 	program engine.Program // nil if the row has none that compiles
 	row     []byte
+
+	builtin *builtin.Contract // nil for one that has a row
+	schemas []definition      // of the tables of a built-in one
 }
 
 // contractKey returns the state key of a contract.
@@ -50,6 +54,10 @@ func contractKey(name string) ([]byte, error) { return key.Row(ContractTable, ke
 
 // Find returns a contract, nil if there is none of the name that compiles.
 func (rt *Runtime) Find(view contract.Reader, name string) (*Contract, error) {
+	if c, err := rt.builtin(name); c != nil || err != nil {
+		return c, err
+	}
+
 	k, err := contractKey(name)
 	if err != nil {
 		return nil, nil //nolint:nilerr // nothing has such a name

@@ -53,6 +53,14 @@ func (d *declarer) foresee(call *Call, limit int, add func(contract.Access)) err
 	if err != nil {
 		return err
 	}
+	lacks, err := c.lacking(d.base, fn, args)
+	if err != nil {
+		return err
+	}
+	for _, t := range lacks { // transactions behind it find the table made
+		add(contract.Access{Key: t.key, Part: contract.PartRow, Mode: contract.Write, Premise: contract.PremiseAll})
+	}
+
 	f.begin(c, caller, call)
 	return f.run(fn, args)
 }
@@ -198,7 +206,7 @@ func (f *foresight) Emit(string, []engine.Value) error { return nil }
 
 // Call implements engine.Ledger.
 func (f *foresight) Call(name, fn string, args []engine.Value, _ int) (engine.Value, int, error) {
-	found, err := f.enter(name, fn)
+	found, err := f.enter(f.Self(), name, fn)
 	if err != nil {
 		return engine.Value{}, 0, err
 	}

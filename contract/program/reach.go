@@ -54,6 +54,10 @@ func (rt *Runtime) Reach(view contract.Reader, call *Call) (Reach, error) {
 
 // Written returns the tables whose rows the functions of any contract may change, in any order and perhaps repeatedly.
 func (rt *Runtime) Written(view contract.View) (tables []string, err error) {
+	if tables, err = rt.builtinTables(view); err != nil {
+		return nil, err
+	}
+
 	err = view.Rows(key.TablePrefix(ContractTable), func(k, _ []byte) (bool, error) {
 		_, _, tuple, err := key.Split(k)
 		if err != nil {

@@ -20,6 +20,7 @@ type Runtime struct {
 	*table.Runtime
 	book      rule.Book
 	languages languages.Register
+	builtins  []languages.Builtin
 	compiled  sync.Map // of *Contract, by name
 }
 
@@ -30,7 +31,7 @@ func New() *Runtime { return over(table.NewRuntime()) }
 func Of(edition uint64) *Runtime { return over(table.RuntimeOf(edition)) }
 
 func over(tables *table.Runtime) *Runtime {
-	return &Runtime{Runtime: tables, languages: languages.Of(tables.Edition())}
+	return &Runtime{Runtime: tables, languages: languages.Of(tables.Edition()), builtins: languages.Builtins(tables.Edition())}
 }
 
 // Languages returns those that the runtime knows.
@@ -137,6 +138,9 @@ func (w *work) call(call *Call, limit int, out *contract.Outcome) error {
 		if err := w.upgrade(c, f); err != nil {
 			return err
 		}
+	}
+	if err := w.define(c, f, args); err != nil {
+		return err
 	}
 
 	w.begin(c, caller, call)

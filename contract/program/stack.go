@@ -37,7 +37,7 @@ func (s *stack) begin(c *Contract, caller string, call *Call) {
 }
 
 // enter puts a contract on the stack that the topmost one calls, and returns the function, or refuses.
-func (s *stack) enter(contractName, name string) (*engine.Function, error) {
+func (s *stack) enter(caller engine.Value, contractName, name string) (*engine.Function, error) {
 	c, f, err := s.rt.function(s.reader, contractName, name)
 	if err != nil {
 		return nil, err
@@ -49,6 +49,8 @@ func (s *stack) enter(contractName, name string) (*engine.Function, error) {
 		return nil, engine.Refuse("contracts call each other more than %d deep", maxDepth)
 	case f.Upgrade:
 		return nil, engine.Refuse("%s.%s is an upgrade, which no contract calls", c.Name, f.Name)
+	case c.builtin != nil && c.builtin.MayDefine(f):
+		return nil, engine.Refuse("%s.%s makes tables, so that no contract calls it", c.Name, f.Name)
 	case isRunning && !c.isFirst() && !f.Reentrant:
 		return nil, engine.Refuse("contract %s is running already, and %s is not REENTRANT", c.Name, f.Name)
 	}
@@ -60,7 +62,7 @@ func (s *stack) enter(contractName, name string) (*engine.Function, error) {
 		return nil, err
 	}
 
-	s.frames = append(s.frames, frame{Contract: c, caller: s.Self(), guard: guard})
+	s.frames = append(s.frames, frame{Contract: c, caller: caller, guard: guard})
 	return f, nil
 }
 
@@ -69,7 +71,7 @@ func (s *stack) enter(contractName, name string) (*engine.Function, error) {
 func (s *stack) guard(called *Contract) (string, error) {
 	from := s.top()
 	guard := from.guard
-	if guard == "" && !from.isFirst() {
+	if guard == "" && !from.isFirst() && from.builtin == nil { // which calls for others, as a transaction does
 		closed, err := s.rt.IsClosed(s.reader, from.Contract)
 		if err != nil || !closed {
 			return "", err

@@ -72,10 +72,13 @@ func (w *work) Table(name string) (*engine.Table, error) {
 		if t, err = w.rt.open(w.view, name); err != nil || t == nil {
 			return nil, err
 		}
-		w.byName[name], w.tables[t.Table.Table] = t, t
+		w.keep(t)
 	}
 	return t.Table.Table, nil
 }
+
+// keep notes a table for the rest of the call.
+func (w *work) keep(t *opened) { w.byName[t.Name], w.tables[t.Table.Table] = t, t }
 
 // Row implements engine.Ledger.
 func (w *work) Row(of *engine.Table, k []engine.Value) (engine.Row, error) {
@@ -247,8 +250,13 @@ func (w *work) Emit(name string, args []engine.Value) error {
 
 // Call implements engine.Ledger.
 func (w *work) Call(name, fn string, args []engine.Value, limit int) (engine.Value, int, error) {
+	return w.callAs(w.Self(), name, fn, args, limit)
+}
+
+// callAs runs a function of another contract for a caller.
+func (w *work) callAs(caller engine.Value, name, fn string, args []engine.Value, limit int) (engine.Value, int, error) {
 	from := w.top().Contract
-	f, err := w.enter(name, fn)
+	f, err := w.enter(caller, name, fn)
 	if err != nil {
 		return engine.Value{}, 0, err
 	}

@@ -43,6 +43,11 @@ func (w *world) Row(k []byte) ([]byte, bool, error) {
 	return w.rows[string(k)], w.rows[string(k)] != nil, nil
 }
 
+func (w *world) Field(k []byte, name string) ([]byte, bool, error) {
+	enc, ok := table.Lookup(w.rows[string(k)], name)
+	return enc, ok, nil
+}
+
 func (w *world) Rows(prefix []byte, fn func(k, row []byte) (bool, error)) error {
 	w.scans++
 	for _, k := range slices.Sorted(maps.Keys(w.rows)) {

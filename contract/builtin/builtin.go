@@ -1,0 +1,98 @@
+// Package builtin makes contracts of functions in Go. Such a contract is part of an edition of the rules: every
+// repository has it without setting it, and nobody can change it. It is called like any other, so its calls are signed,
+// merged by running them again, and proven as all are.
+//
+// Its tables are made by the first transaction that calls it. Nothing but its functions changes them: no administrator
+// does.
+//
+// The package refuses to know what such contracts are for; package languages registers them.
+package builtin
+
+import (
+	"crypto/sha256"
+	"strings"
+
+	"aergo/contract/engine"
+)
+
+// Part is some tables and functions of a contract, so that several packages can make one.
+type Part struct {
+	Tables    []*engine.Table
+	Functions []Function
+}
+
+// Function is a function of a contract. New gives it its digest.
+type Function struct {
+	engine.Function
+	// Run is what it does: a pure function of the call. It has one argument for each parameter, NULL or of its type.
+	Run func(c *Call) (engine.Value, error)
+	// Defines returns the tables that a call with such arguments needs besides those of the contract, and may be nil.
+	// They are made, or get these columns, before Run; not if Run refuses. Only a transaction calls such a function.
+	Defines func(args []engine.Value) []*engine.Table
+}
+
+// Contract is a contract of functions in Go. It implements engine.Program.
+type Contract struct {
+	engine.Interface
+	functions map[string]*Function
+}
+
+// New returns the contract that some parts make. All its tables are closed.
+func New(name, comment string, parts ...Part) *Contract {
+	c := &Contract{Interface: engine.Interface{Comment: comment}, functions: map[string]*Function{}}
+	for _, part := range parts {
+		c.Tables = append(c.Tables, part.Tables...)
+		for _, f := range part.Functions {
+			f.Digest = sha256.Sum256([]byte("aergo/builtin/" + name + "." + f.Name))
+			c.Functions, c.functions[f.Name] = append(c.Functions, &f.Function), &f
+		}
+	}
+	return c
+}
+
+// MayDefine says whether a function of the contract makes tables of its own.
+func (c *Contract) MayDefine(f *engine.Function) bool { return c.functions[f.Name].Defines != nil }
+
+// Defines returns the tables that a call needs besides those of the contract.
+func (c *Contract) Defines(f *engine.Function, args []engine.Value) []*engine.Table {
+	if !c.MayDefine(f) || checkArguments(f, args) != nil {
+		return nil
+	}
+	return c.functions[f.Name].Defines(args)
+}
+
+// Run implements engine.Program. The ledger has to be a Host.
+func (c *Contract) Run(l engine.Ledger, in engine.Invocation) (engine.Value, int, error) {
+	if err := checkArguments(in.Function, in.Args); err != nil {
+		return engine.Value{}, 0, err
+	}
+
+	call := &Call{Host: l.(Host), Args: in.Args, Depth: in.Depth, limit: in.Steps}
+	answer, err := c.functions[in.Function.Name].Run(call)
+	return answer, call.steps, err
+}
+
+// checkArguments refuses arguments that are not those of a function.
+func checkArguments(f *engine.Function, args []engine.Value) error {
+	if len(args) != len(f.Parameters) {
+		return engine.Refuse("it takes %d arguments, and not %d", len(f.Parameters), len(args))
+	}
+	for i, p := range f.Parameters {
+		if !fits(p.Type, args[i]) {
+			return engine.Refuse("%s is of type %s, and not %s", p.Name, strings.ToUpper(p.Type), args[i].Kind())
+		}
+	}
+	return nil
+}
+
+func fits(typ string, v engine.Value) bool {
+	switch v.Kind() {
+	case engine.Null:
+		return true
+	case engine.Number:
+		_, isWhole := v.Whole()
+		return typ == "any" || typ == "decimal" || typ == "integer" && isWhole
+	}
+	names := [...]string{engine.Bool: "bool", engine.Text: "text", engine.Bytes: "bytes", engine.List: "list", engine.File: "file", engine.Unknown: ""}
+	return typ == "any" || typ == names[v.Kind()]
+}

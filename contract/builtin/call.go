@@ -1,0 +1,48 @@
+package builtin
+
+import "aergo/contract/engine"
+
+// Host is a ledger, with what it lets only the functions of this package do.
+type Host interface {
+	engine.Ledger
+
+	// CallAs is Call in the name of somebody else, which is what the called function has as its caller.
+	CallAs(caller, contract, function string, args []engine.Value, limit int) (answer engine.Value, steps int, err error)
+	// Administers says whether the author of the transaction is an administrator.
+	Administers() bool
+	// Lineage returns that of the repository: what all its clones have in common, and no other repository.
+	Lineage() [32]byte
+	// Parent returns the id of the block before the one that the call runs in.
+	Parent() [32]byte
+}
+
+// Call is a call under way. Nothing that it does costs a step by itself: its function pays for all.
+type Call struct {
+	Host
+	Args  []engine.Value
+	Depth int // how many contracts wait for it; 0 if the transaction has made it
+
+	limit, steps int
+}
+
+// Pay counts steps, and refuses when they are more than the call may take.
+func (c *Call) Pay(steps int) error {
+	if steps > c.Left() {
+		c.steps = c.limit
+		return engine.Refuse("%s %d steps", engine.TooManySteps, c.limit)
+	}
+	c.steps += steps
+	return nil
+}
+
+// Left returns how many steps the call may still take.
+func (c *Call) Left() int { return c.limit - c.steps }
+
+// Open returns a table of the contract. It refuses if a contract calls before any transaction has.
+func (c *Call) Open(name string) (*engine.Table, error) {
+	t, err := c.Table(name)
+	if err == nil && t == nil {
+		err = engine.Refuse("there is no table %s yet", name)
+	}
+	return t, err
+}

@@ -1,0 +1,21 @@
+package languages
+
+import (
+	"slices"
+
+	"aergo/contract/builtin"
+)
+
+// Builtin is a contract that every repository has.
+type Builtin struct {
+	Name    string
+	Edition uint64 // of the rules of blocks, from which on it is there
+	// New makes the contract. That is left to who needs it, so that other commands do not pay for it.
+	New func(name string) *builtin.Contract
+}
+
+// Builtins returns the contracts that blocks of an edition find in every repository.
+func Builtins(edition uint64) []Builtin {
+	all := []Builtin{}
+	return slices.DeleteFunc(all, func(b Builtin) bool { return b.Edition > edition })
+}

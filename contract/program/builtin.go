@@ -1,0 +1,190 @@
+package program
+
+import (
+	"bytes"
+	"fmt"
+	"slices"
+
+	"aergo/contract"
+	"aergo/contract/builtin"
+	"aergo/contract/engine"
+	"aergo/contract/languages"
+	"aergo/contract/table"
+	"aergo/repo/state/key"
+)
+
+// A built-in contract has no row. Its tables are made by the transactions that call it, and by nothing else: so whatever
+// they hold has passed its functions.
+
+// BuiltIn is part of the words about a change by hand of what is a built-in contract's.
+const BuiltIn = "is built in"
+
+// IsBuiltin says whether a name is that of a contract which every repository has.
+func (rt *Runtime) IsBuiltin(name string) bool { return rt.builtinAt(name) >= 0 }
+
+func (rt *Runtime) builtinAt(name string) int {
+	return slices.IndexFunc(rt.builtins, func(b languages.Builtin) bool { return b.Name == name })
+}
+
+// builtin returns the built-in contract of a name, nil if there is none.
+func (rt *Runtime) builtin(name string) (*Contract, error) {
+	at := rt.builtinAt(name)
+	if at < 0 {
+		return nil, nil
+	}
+	if had, ok := rt.compiled.Load(name); ok {
+		return had.(*Contract), nil
+	}
+
+	made := rt.builtins[at].New(rt.builtins[at].Name)
+	c := &Contract{Name: rt.builtins[at].Name, Interface: made.Describe(), program: made, builtin: made}
+	var err error
+	if c.schemas, err = schemasOf(made.Tables, name); err != nil {
+		return nil, fmt.Errorf("contract %s: %w", name, err)
+	}
+	rt.compiled.Store(c.Name, c)
+	return c, nil
+}
+
+// definition is a table as a built-in contract wants it.
+type definition struct {
+	*engine.Table
+	key, schema []byte // the state key of its schema, and the row
+}
+
+// schemasOf returns the definitions of tables that a contract closes.
+func schemasOf(tables []*engine.Table, by string) (all []definition, err error) {
+	for _, t := range tables {
+		closed := *t
+		closed.Closed = true
+		d := definition{Table: t}
+		if d.key, err = key.Schema(t.Name); err == nil {
+			d.schema, err = schemaOf(&closed, by)
+		}
+		if err != nil {
+			return nil, refuse("table %s cannot be made: %s", t.Name, err)
+		}
+		all = append(all, d)
+	}
+	return all, nil
+}
+
+// lacking returns the tables that a transaction's call needs, and that a state does not have like that.
+func (c *Contract) lacking(state contract.Reader, f *engine.Function, args []engine.Value) (lacks []definition, err error) {
+	if c.builtin == nil {
+		return nil, nil
+	}
+	own, err := schemasOf(c.builtin.Defines(f, args), c.Name)
+	if err != nil {
+		return nil, err
+	}
+
+	for _, d := range slices.Concat(c.schemas, own) {
+		row, _, err := state.Row(d.key)
+		if err != nil {
+			return nil, err
+		}
+		if !bytes.Equal(row, d.schema) {
+			lacks = append(lacks, d)
+		}
+	}
+	return lacks, nil
+}
+
+// define makes the tables that a transaction's call needs. It refuses to take over one that somebody else has made.
+func (w *work) define(c *Contract, f *engine.Function, args []engine.Value) error {
+	lacks, err := c.lacking(w.view, f, args)
+	if err != nil {
+		return err
+	}
+
+	for _, d := range lacks {
+		before, existed, err := w.view.Row(d.key)
+		if err != nil {
+			return err
+		}
+		if err := w.mayDefine(c, d, before); err != nil {
+			return err
+		}
+		t, set, err := w.rt.book.Table(d.Name, d.schema)
+		if err != nil {
+			return err
+		}
+		if t == nil {
+			return refuse("table %s states no key", d.Name)
+		}
+		w.changes.set(&workRow{key: d.key, before: before, now: before, existed: existed, exists: existed}, d.schema)
+		w.keep(&opened{t, set})
+	}
+	return nil
+}
+
+// mayDefine refuses a table whose rows, given its schema so far, are not all a contract's own with the same key.
+func (w *work) mayDefine(c *Contract, d definition, before []byte) error {
+	taken := refuse("there is a table %s already, and contract %s has not made it", d.Name, c.Name)
+	if before == nil {
+		return w.view.Rows(key.TablePrefix(d.Name), func(_, _ []byte) (bool, error) { return false, taken })
+	}
+
+	t, set, err := w.rt.book.Table(d.Name, before)
+	switch {
+	case err != nil:
+		return err
+	case set == nil || set.By != c.Name:
+		return taken
+	case !slices.Equal(t.Key, d.Key):
+		return refuse("table %s has the key %q, and cannot get %q", d.Name, t.Key, d.Key)
+	}
+	return nil
+}
+
+// builtinTable says why an effect on a schema cannot be: the table is a built-in contract's, or is to look like one. It
+// says nothing otherwise. by is who has closed the table so far.
+func (rt *Runtime) builtinTable(name, by string, e *contract.Effect) string {
+	if rt.IsBuiltin(by) {
+		return fmt.Sprintf("%s: contract %s %s, and nobody else changes its tables", name, by, BuiltIn)
+	}
+
+	rule, _ := table.Lookup(e.Row, closedField())
+	for _, f := range e.Fields {
+		if f.Name == closedField() {
+			rule = f.Value
+		}
+	}
+	if claimed := closedBy(rule); rt.IsBuiltin(claimed) {
+		return fmt.Sprintf("%s: contract %s %s, and makes its tables itself", name, claimed, BuiltIn)
+	}
+	return ""
+}
+
+// builtinTables returns the tables of a state that built-in contracts have made.
+func (rt *Runtime) builtinTables(view contract.View) (tables []string, err error) {
+	err = view.Rows([]byte{byte(key.KindSchema)}, func(k, row []byte) (bool, error) {
+		if rule, _ := table.Lookup(row, closedField()); !rt.IsBuiltin(closedBy(rule)) {
+			return true, nil
+		}
+		_, name, _, err := key.Split(k)
+		tables = append(tables, name)
+		return true, err
+	})
+	return tables, err
+}
+
+var _ builtin.Host = (*work)(nil)
+
+// CallAs implements builtin.Host.
+func (w *work) CallAs(caller, name, fn string, args []engine.Value, limit int) (engine.Value, int, error) {
+	return w.callAs(engine.OfText(caller), name, fn, args, limit)
+}
+
+// Administers implements builtin.Host.
+func (w *work) Administers() bool { return w.view.Administers() }
+
+// Lineage implements builtin.Host.
+func (w *work) Lineage() [32]byte { return w.view.Block().Lineage }
+
+// Parent implements builtin.Host.
+func (w *work) Parent() [32]byte {
+	w.isTimed = true
+	return w.view.Block().Parent
+}
