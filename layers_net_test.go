@@ -157,6 +157,7 @@ func netRooms() []room {
 			tests:   []string{"contract/templates", "branch", "contract/value", "consensus/directory", "consensus/dpos", "consensus/hashchain", "repo/filetable", "repo/contents", "repo/store", "repo/lock"},
 		},
 		{path: "net/gateway/cors"},
+		{path: "net/sqlsource", outside: []string{libpq, sqlite}},
 		{path: "net/tunnel", below: []string{"repo/key", "repo/object"}},
 		{path: "net/gossip", below: []string{"net/peer"}, tests: []string{billy}},
 		{path: "net/peer", below: []string{"repo/ref", "repo/key", "repo/durable"}, outside: []string{billy, libp2p, pubsub, multi, mstream, quic}},

@@ -57,6 +57,7 @@ const (
 	excelize  = "github.com/xuri/excelize/v2"
 	parquet   = "github.com/parquet-go/parquet-go"
 	pgx       = "github.com/jackc/pgx/v5"
+	libpq     = "github.com/lib/pq"
 	openid    = "github.com/coreos/go-oidc/v3"
 	oauth2    = "golang.org/x/oauth2"
 	ldap      = "github.com/go-ldap/ldap/v3"

@@ -1,0 +1,171 @@
+// Package sqlsource asks the SQL databases of others: files of SQLite, and servers of PostgreSQL.
+//
+// It makes no database, writes no value into a statement, and its errors and names hold no password.
+package sqlsource
+
+import (
+	"context"
+	"database/sql"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"math"
+	"net/url"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"time"
+	"unicode/utf8"
+
+	"github.com/lib/pq"
+	"github.com/ncruces/go-sqlite3"
+	"github.com/ncruces/go-sqlite3/driver"
+)
+
+// ErrTooMuch says that an answer is larger than its limit.
+var ErrTooMuch = errors.New("the answer is too large")
+
+// Database is a pool of connections. It is safe for concurrent use.
+type Database struct {
+	*sql.DB
+	Name string // "sqlite:FILE" or "postgres://HOST/DATABASE", for people and for ledgers
+
+	mark string // of a parameter
+}
+
+// IsFile says whether an address is the path of a file.
+func IsFile(address string) bool { return !strings.Contains(address, "://") }
+
+// Open returns the database at an address, which is the path of a file or postgres://USER@HOST/DATABASE with the options
+// of libpq. A password that is not empty takes the place of the address's. Nothing is connected to yet.
+func Open(address, password string) (*Database, error) {
+	if IsFile(address) {
+		escaped := strings.ReplaceAll(url.QueryEscape(address), "+", "%20")
+		db, err := driver.Open("file:" + escaped + "?mode=rw&_pragma=busy_timeout(5000)&modeof=" + escaped)
+		return &Database{DB: db, Name: "sqlite:" + filepath.Base(address), mark: "?"}, err
+	}
+
+	u, err := url.Parse(address) // whose error would repeat the password
+	if err != nil || u.Scheme != "postgres" && u.Scheme != "postgresql" {
+		return nil, errors.New("a database is the path of a file of SQLite, or postgres://USER@HOST/DATABASE")
+	}
+	config, err := pq.NewConfig(address)
+	if err != nil {
+		return nil, err
+	}
+	if password != "" {
+		config.Password = password
+	}
+
+	connector, err := pq.NewConnectorConfig(config)
+	if err != nil {
+		return nil, err
+	}
+	return &Database{DB: sql.OpenDB(connector), Name: "postgres://" + u.Host + u.Path, mark: "$"}, nil
+}
+
+// Parameter returns how a statement names its n-th parameter, counted from 1.
+func (d *Database) Parameter(n int) string { return d.mark + strconv.Itoa(n) }
+
+// Result is the answer to a query. A value is nil, a bool, a json.Number with all its digits, a string or a []byte.
+// Dates and times are strings as in RFC 3339.
+type Result struct {
+	Columns []string
+	Rows    [][]any
+}
+
+// Select runs a query in a transaction that cannot write. The error wraps ErrTooMuch if the values have more than
+// limitBytes together.
+func (d *Database) Select(ctx context.Context, limitBytes int, query string, args ...any) (Result, error) {
+	tx, err := d.BeginTx(ctx, &sql.TxOptions{ReadOnly: true})
+	if err != nil {
+		return Result{}, err
+	}
+	defer func() { _ = tx.Rollback() }() // nothing was written
+
+	rows, err := tx.QueryContext(ctx, query, args...)
+	if err != nil {
+		return Result{}, err
+	}
+	defer func() { _ = rows.Close() }()
+	return read(rows, limitBytes)
+}
+
+func read(rows *sql.Rows, limitBytes int) (out Result, err error) {
+	types, err := rows.ColumnTypes()
+	if err != nil {
+		return out, err
+	}
+	for _, t := range types {
+		out.Columns = append(out.Columns, t.Name())
+	}
+
+	for left := limitBytes; rows.Next(); {
+		row, into := make([]any, len(types)), make([]any, len(types))
+		for i := range row {
+			into[i] = &row[i]
+		}
+		if err := rows.Scan(into...); err != nil {
+			return Result{}, err
+		}
+
+		for i, v := range row {
+			row[i] = plain(v, types[i].DatabaseTypeName())
+			left -= sizeOf(row[i])
+		}
+		if left < 0 {
+			return Result{}, fmt.Errorf("%w: it has more than %d bytes", ErrTooMuch, limitBytes)
+		}
+		out.Rows = append(out.Rows, row)
+	}
+	return out, rows.Err()
+}
+
+// plain returns what a driver gives for a column of a type as one of the values of a Result.
+func plain(v any, typeName string) any {
+	switch v := v.(type) {
+	case int64:
+		return json.Number(strconv.FormatInt(v, 10))
+	case float64:
+		digits := strconv.FormatFloat(v, 'f', -1, 64)
+		if math.IsInf(v, 0) || math.IsNaN(v) {
+			return digits
+		}
+		return json.Number(digits)
+	case time.Time:
+		if typeName == "DATE" && v.Equal(v.Truncate(24*time.Hour)) {
+			return v.Format(time.DateOnly)
+		}
+		return v.UTC().Format(time.RFC3339Nano)
+	case []byte: // the driver of PostgreSQL leaves as bytes what it does not know
+		switch {
+		case typeName == "NUMERIC" && json.Valid(v):
+			return json.Number(v)
+		case typeName != "BYTEA" && typeName != "BLOB" && utf8.Valid(v):
+			return string(v)
+		}
+	}
+	return v
+}
+
+func sizeOf(v any) int {
+	switch v := v.(type) {
+	case string:
+		return 1 + len(v)
+	case json.Number:
+		return 1 + len(v)
+	case []byte:
+		return 1 + len(v)
+	}
+	return 1
+}
+
+// IsAboutValues says whether the values of a statement are to blame for an error, so that it would come again.
+func IsAboutValues(err error) bool {
+	if said := pq.As(err); said != nil {
+		const badData, brokenConstraint, pastLimit, raised = "22", "23", "54", "P0"
+		class := said.Code.Class()
+		return class == badData || class == brokenConstraint || class == pastLimit || class == raised
+	}
+	return errors.Is(err, ErrTooMuch) || errors.Is(err, sqlite3.CONSTRAINT) || errors.Is(err, sqlite3.MISMATCH) || errors.Is(err, sqlite3.TOOBIG)
+}
