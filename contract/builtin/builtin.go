@@ -29,6 +29,8 @@ type Function struct {
 	// Defines returns the tables that a call with such arguments needs besides those of the contract, and may be nil.
 	// They are made, or get these columns, before Run; not if Run refuses. Only a transaction calls such a function.
 	Defines func(args []engine.Value) []*engine.Table
+	// HandsOver says that it calls Host.HandOver, for the table that its first argument names.
+	HandsOver bool
 }
 
 // Contract is a contract of functions in Go. It implements engine.Program.
@@ -52,6 +54,9 @@ func New(name, comment string, parts ...Part) *Contract {
 
 // MayDefine says whether a function of the contract makes tables of its own.
 func (c *Contract) MayDefine(f *engine.Function) bool { return c.functions[f.Name].Defines != nil }
+
+// HandsOver says whether a function of the contract hands rows over.
+func (c *Contract) HandsOver(f *engine.Function) bool { return c.functions[f.Name].HandsOver }
 
 // Defines returns the tables that a call needs besides those of the contract.
 func (c *Contract) Defines(f *engine.Function, args []engine.Value) []*engine.Table {

@@ -14,6 +14,9 @@ type Host interface {
 	Lineage() [32]byte
 	// Parent returns the id of the block before the one that the call runs in.
 	Parent() [32]byte
+	// HandOver deletes the rows of a table that meet a condition, also of a closed one, and gives it a rule that keeps
+	// them out for good. It visits all rows in the order of keys. A transaction's own call does so, once.
+	HandOver(t *engine.Table, ledger, condition string, visit func(row engine.Row, leaves bool) error) error
 }
 
 // Call is a call under way. Nothing that it does costs a step by itself: its function pays for all.

@@ -157,10 +157,11 @@ func (rt *Runtime) builtinTable(name, by string, e *contract.Effect) string {
 	return ""
 }
 
-// builtinTables returns the tables of a state that built-in contracts have made.
+// builtinTables returns the tables of a state that built-in contracts have made, or handed rows over from.
 func (rt *Runtime) builtinTables(view contract.View) (tables []string, err error) {
 	err = view.Rows([]byte{byte(key.KindSchema)}, func(k, row []byte) (bool, error) {
-		if rule, _ := table.Lookup(row, closedField()); !rt.IsBuiltin(closedBy(rule)) {
+		_, isSplit := table.Lookup(row, handoverField())
+		if rule, _ := table.Lookup(row, closedField()); !rt.IsBuiltin(closedBy(rule)) && !isSplit {
 			return true, nil
 		}
 		_, name, _, err := key.Split(k)

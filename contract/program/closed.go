@@ -81,7 +81,9 @@ func (rt *Runtime) closed(view contract.View, effects []contract.Effect) (*objec
 		var err error
 		switch kind, name, tuple, wrong := key.Split(e.Key); {
 		case isSchema(e.Key) && wrong == nil:
-			why, err = rt.closedTable(view, name, e)
+			if why, err = rt.closedTable(view, name, e); err == nil && why == "" {
+				why, err = rt.keepsHandovers(view, name, e)
+			}
 		case kind == key.KindRow && wrong == nil && name == ContractTable:
 			if why, err = rt.closes(view, e.Key, tuple); err == nil && why == "" {
 				why, err = rt.unsound(view, e)

@@ -92,6 +92,9 @@ func (d *declarer) Declare(tx *object.Transaction, dict any, resolver contract.R
 		if a.Part == contract.PartRow && a.Mode != contract.Read && isSchema(a.Key) {
 			add(contract.Access{Key: a.Key, Part: contract.PartField, Field: closedField(), Mode: contract.Read})
 		}
+		if a.Part == contract.PartField && a.Field == table.KeyField && isSchema(a.Key) && d.rt.Edition() >= guardEdition {
+			add(contract.Access{Key: a.Key, Part: contract.PartField, Field: handoverField(), Mode: contract.Read})
+		}
 		add(a)
 	})
 	if err != nil || !ruled {

@@ -61,6 +61,11 @@ func (d *declarer) foresee(call *Call, limit int, add func(contract.Access)) err
 		add(contract.Access{Key: t.key, Part: contract.PartRow, Mode: contract.Write, Premise: contract.PremiseAll})
 	}
 
+	if k, err := key.Schema(c.handsOver(fn, args)); err == nil { // and find its new rule
+		add(contract.Access{Key: k, Part: contract.PartRow, Mode: contract.Write, Premise: contract.PremiseAll})
+		add(contract.Access{Part: contract.PartAll})
+	}
+
 	f.begin(c, caller, call)
 	return f.run(fn, args)
 }

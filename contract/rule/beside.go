@@ -103,6 +103,9 @@ func (h *holding) settle(out *contract.Outcome) error {
 			e.Op = at.op
 		}
 	}
+	for _, e := range h.gone {
+		put(string(e.Key), nil, e.Row)
+	}
 	for _, k := range h.order {
 		if n := h.refers[k]; n != nil {
 			if err := h.settleCount(k, n, put); err != nil || h.broken != nil {
@@ -147,8 +150,8 @@ func (h *holding) settleCount(k string, n *count, put func(string, *change, []by
 	}
 	refers += n.by
 	exists := true // rows only give it up
-	if i := slices.IndexFunc(h.changes, func(c change) bool { return bytes.Equal(c.key, n.to) }); i >= 0 {
-		exists = h.changes[i].after != nil
+	if c := h.changed(n.to); c != nil {
+		exists = c.after != nil
 	} else if n.rule != nil {
 		if exists, err = h.view.Exists(n.to); err != nil {
 			return err

@@ -8,6 +8,7 @@ import (
 	"aergo/contract/relation"
 	"aergo/contract/table"
 	"aergo/contract/value"
+	"aergo/repo/state/key"
 )
 
 // What keeping to rules touches beside what an operation does anyway. A row of a table with rules is looked at as a
@@ -24,6 +25,8 @@ func (s *Set) Declare(op *table.Op, add func(contract.Access)) bool {
 	add(contract.Access{Key: op.Key, Part: contract.PartRow, Mode: contract.Write})
 	if op.Code == table.Del {
 		s.DeclareEnd(op.Key, add)
+	} else {
+		s.declareGone(op.Key, add)
 	}
 	isNew := op.Code == table.Insert || op.Code == table.Put && !op.SawRow && op.Flags&table.Force == 0
 	if !s.keeps(op, isNew) {
@@ -55,6 +58,7 @@ func withoutAbsent(fields []value.Field) []value.Field {
 
 // DeclareNew calls add for the entries of a new row. It is false if they cannot be told.
 func (s *Set) DeclareNew(tuple, data []byte, add func(contract.Access)) bool {
+	s.declareGone(key.RowFromEncoded(s.Name, tuple), add)
 	list, err := s.entriesOf(&relation.Row{Table: s.Table, Tuple: tuple, Data: data}, nil)
 	if err != nil {
 		return true // it is refused for that

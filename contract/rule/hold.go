@@ -79,6 +79,9 @@ type holding struct {
 	taken  map[string]*claim // unique entries, by their keys
 	refers map[string]*count
 	order  []string // of both
+
+	gone  []contract.Effect  // the entries of rows that are handed over
+	byKey map[string]*change // nil until it is needed
 }
 
 // claim is what becomes of a unique entry.
@@ -226,6 +229,11 @@ func (h *holding) row(c *change) error {
 		h.breaks(c, nil, OnlyFunctions+" %s change its rows", after.By)
 		return nil
 	}
+	if after != nil && len(after.Handovers) > 0 {
+		if err := h.handovers(before, after, c); err != nil || h.broken != nil {
+			return err
+		}
+	}
 	if row := rowOf(after, c, c.after); row != nil {
 		if err := h.checks(after, after.Rules, c, row); err != nil || h.broken != nil {
 			return err
@@ -248,15 +256,31 @@ func (h *holding) row(c *change) error {
 	return nil
 }
 
-// checks looks at the rules that are about a row alone.
-func (h *holding) checks(set *Set, rules []*Rule, c *change, row *relation.Row) error {
-	look := func(id string) (engine.Value, error) {
-		at := set.Place(id)
+// lookAt returns what reads the columns of a row by their IDs. One that is gone is NULL.
+func lookAt(row *relation.Row) func(id string) (engine.Value, error) {
+	return func(id string) (engine.Value, error) {
+		at := row.Table.Place(id)
 		if at < 0 {
 			return engine.Value{}, nil
 		}
 		return row.Value(at)
 	}
+}
+
+// changed returns what the transaction does to the row of a state key, nil for nothing.
+func (h *holding) changed(k []byte) *change {
+	if h.byKey == nil {
+		h.byKey = make(map[string]*change, len(h.changes))
+		for i := range h.changes {
+			h.byKey[string(h.changes[i].key)] = &h.changes[i]
+		}
+	}
+	return h.byKey[string(k)]
+}
+
+// checks looks at the rules that are about a row alone.
+func (h *holding) checks(set *Set, rules []*Rule, c *change, row *relation.Row) error {
+	look := lookAt(row)
 	for _, r := range rules {
 		switch r.Kind {
 		case engine.RuleRequired:

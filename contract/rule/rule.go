@@ -11,6 +11,7 @@
 //	default      the list of one column, the value: authors put it into new rows that lack the column
 //	referenced   nothing: some other table refers to this one
 //	closed       the contract whose functions alone change rows
+//	handed over  for each ledger that has got rows, its name and the condition that they meet
 //
 // Where it names nothing itself, a rule's ID says all of it, so that two branches that add the same one agree.
 //
@@ -18,6 +19,7 @@
 //
 //	KindSystem, "uniq", hash of [table, ID, value, ...]   the key of the row that has the values
 //	KindSystem, "refs", hash of the row's state key       how many rows refer to the row
+//	KindSystem, "gone", hash of the row's state key       the ledger that has got the row, unless its key tells
 //
 // The package refuses to know transactions, merges and who may change what.
 package rule
@@ -53,6 +55,8 @@ type Rule struct {
 	Table   string        // that it refers to
 	Default []byte        // encoded
 	By      string        // the contract that has closed the table
+	// Handovers are the rows that other ledgers have got, in the order in which they have left.
+	Handovers []Handover
 }
 
 // maxID leaves room for "rule." in a field's name.
@@ -148,6 +152,8 @@ func (r *Rule) Field() value.Field {
 		says = append(says, text(r.Text))
 	case Closed:
 		says = append(says, text(r.By))
+	case HandedOver:
+		says = append(says, encodeHandovers(r.Handovers)...)
 	case Referenced:
 	default:
 		says = append(says, value.AppendList(nil, columns...))
@@ -200,6 +206,9 @@ func Parse(f value.Field) (*Rule, error) {
 	case Closed:
 		r.By = text(1)
 		sound = r.By != ""
+	case HandedOver:
+		r = HandoverRule(parseHandovers(says[1:]))
+		sound = r.ID == f.Name && len(r.Handovers) > 0
 	default:
 		sound = false
 	}
@@ -228,6 +237,8 @@ func (r *Rule) Says(s *table.Schema) string {
 		return "closed by contract " + r.By
 	case Referenced:
 		return "referred to"
+	case HandedOver:
+		return sayHandovers(r.Handovers, s)
 	}
 	return string(r.Kind) + " (" + list + ")"
 }
@@ -239,6 +250,7 @@ type Set struct {
 	By    string // the contract that has closed the table; empty for none
 	// Referenced says that rows of other tables may refer to its rows.
 	Referenced bool
+	Handovers  []Handover
 }
 
 // Of returns the rules of a table by its schema, nil if it has none. A rule that cannot be read is none: whoever changes a
@@ -258,6 +270,8 @@ func Of(name string, s *table.Schema) *Set {
 			set.By = r.By
 		case Referenced:
 			set.Referenced = true
+		case HandedOver:
+			set.Handovers = r.Handovers
 		default:
 			set.Rules = append(set.Rules, r)
 		}

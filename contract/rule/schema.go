@@ -21,8 +21,9 @@ func (h *holding) schema(c *change) error {
 		if err != nil {
 			return err
 		}
+		mayHandOver := h.by == Anyone || before != nil && len(before.Handovers) > 0
 		for _, f := range s.Rules {
-			if _, err := Parse(f); err != nil || relation.Of(c.table, s) == nil {
+			if r, err := Parse(f); err != nil || relation.Of(c.table, s) == nil || r.Kind == HandedOver && !mayHandOver {
 				h.breaks(c, []string{"rule." + f.Name}, "rule %.60q cannot be read, or the table states no key", f.Name)
 				return nil
 			}
@@ -57,15 +58,11 @@ func (h *holding) schema(c *change) error {
 
 // allRows holds the rows that the transaction leaves as they are to rules that are new.
 func (h *holding) allRows(c *change, before, after *Set, fresh, gone []*Rule) error {
-	changed := map[string]bool{}
-	for i := range h.changes {
-		changed[string(h.changes[i].key)] = true
-	}
 	isOne := func(list []*Rule) func(*Rule) bool {
 		return func(r *Rule) bool { return slices.ContainsFunc(list, func(o *Rule) bool { return o.ID == r.ID }) }
 	}
 	return h.view.Rows(key.TablePrefix(c.table), func(k, data []byte) (bool, error) {
-		if changed[string(k)] {
+		if h.changed(k) != nil {
 			return true, nil
 		}
 		_, _, tuple, err := key.Split(k)

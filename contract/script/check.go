@@ -56,13 +56,21 @@ func (c *Check) Never(typeOf func(name string) string) string {
 // Holds says whether a row meets the condition; as in SQL it does where that is unknown. look returns the
 // content of a column. An error is a *engine.Refusal, or that of look.
 func (c *Check) Holds(look func(name string) (engine.Value, error)) (bool, error) {
+	v, err := c.eval(look)
+	return err == nil && (v.Kind() == engine.Null || v.IsTrue()), err
+}
+
+// IsTrue is Holds as WHERE has it: false where the condition is unknown.
+func (c *Check) IsTrue(look func(name string) (engine.Value, error)) (bool, error) {
+	v, err := c.eval(look)
+	return err == nil && v.IsTrue(), err
+}
+
+func (c *Check) eval(look func(name string) (engine.Value, error)) (engine.Value, error) {
 	m := &machine{limit: MaxCheckSteps, look: look}
 	v, err := m.eval(c.X)
-	if err != nil {
-		return false, err
+	if err == nil && v.Kind() != engine.Null && v.Kind() != engine.Bool {
+		err = engine.Refuse("the condition comes to %s, not to a bool", v.Kind())
 	}
-	if v.Kind() != engine.Null && v.Kind() != engine.Bool {
-		return false, engine.Refuse("the condition comes to %s, not to a bool", v.Kind())
-	}
-	return v.Kind() == engine.Null || v.IsTrue(), nil
+	return v, err
 }

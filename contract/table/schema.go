@@ -24,6 +24,9 @@ const (
 	schemaRuleMark   = "rule."
 )
 
+// KeyField is the field of a schema row that lists the columns of the key.
+const KeyField = schemaKeyField
+
 // Schema is what a table's rows must look like. The zero Schema, like one without columns,
 // lets rows have any fields; so does one whose columns are all Open.
 type Schema struct {

@@ -1,0 +1,142 @@
+package rule
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"aergo/contract"
+	"aergo/contract/engine"
+	"aergo/contract/relation"
+	"aergo/contract/script"
+	"aergo/contract/table"
+	"aergo/contract/value"
+	"aergo/repo/object"
+	"aergo/repo/state/key"
+)
+
+// HandedOver is the kind and the ID of the rule that keeps rows out which other ledgers have now. A table gets it from
+// a function alone, and never loses it.
+const HandedOver engine.RuleKind = "handed over"
+
+// HasGone is part of the words about a change of a row that another ledger has.
+const HasGone = "handed over to"
+
+const gonePrefix = string(byte(key.KindSystem)) + "gone"
+
+// Handover is the rows of a table that another ledger has got.
+type Handover struct {
+	Ledger    string
+	Condition *script.Check // that they meet; its columns are IDs
+}
+
+// NewHandover returns the handover of the rows that meet a condition. Its error is that of New.
+func NewHandover(t *relation.Table, ledger, condition string) (Handover, error) {
+	r, err := New(t, engine.Rule{Kind: engine.RuleCheck, Check: condition})
+	if err != nil {
+		return Handover{}, err
+	}
+	return Handover{Ledger: ledger, Condition: r.Check}, nil
+}
+
+// Takes says whether a row meets the condition. The error is a *engine.Refusal if that cannot be told.
+func (h Handover) Takes(row *relation.Row) (bool, error) { return h.Condition.IsTrue(lookAt(row)) }
+
+// Says returns the condition with the names that columns have now.
+func (h Handover) Says(s *table.Schema) string {
+	return h.Condition.Renamed(func(id string) string { return s.Names(id)[0] })
+}
+
+// isByKey says whether the key of a row tells that it is handed over. If not, an entry beside the rows has to.
+func (h Handover) isByKey(t *relation.Table) bool {
+	return !slices.ContainsFunc(h.Condition.Columns(), func(id string) bool { return t.Place(id) < 0 || !t.InKey(t.Place(id)) })
+}
+
+// HandoverRule returns the rule of a table that has made some handovers.
+func HandoverRule(all []Handover) *Rule {
+	r := &Rule{ID: string(HandedOver), Kind: HandedOver, Handovers: all}
+	for _, h := range all {
+		r.Columns = append(r.Columns, h.Condition.Columns()...)
+	}
+	slices.Sort(r.Columns)
+	r.Columns = slices.Compact(r.Columns)
+	return r
+}
+
+// encodeHandovers returns a ledger and a condition for each handover.
+func encodeHandovers(all []Handover) (says [][]byte) {
+	for _, h := range all {
+		condition := h.Condition.Renamed(func(id string) string { return id })
+		says = append(says, value.AppendText(nil, h.Ledger), value.AppendText(nil, condition))
+	}
+	return says
+}
+
+// parseHandovers reads what encodeHandovers has written, as far as that is sound.
+func parseHandovers(says [][]byte) (all []Handover) {
+	for ; len(says) >= 2; says = says[2:] {
+		ledger, _ := value.AsText(says[0])
+		text, _ := value.AsText(says[1])
+		if condition, err := script.CompileCheck(string(text)); err == nil {
+			all = append(all, Handover{Ledger: string(ledger), Condition: condition})
+		}
+	}
+	return all
+}
+
+func sayHandovers(all []Handover, s *table.Schema) string {
+	var parts []string
+	for _, h := range all {
+		parts = append(parts, fmt.Sprintf("%s (%s)", h.Ledger, h.Says(s)))
+	}
+	return HasGone + " " + strings.Join(parts, ", ")
+}
+
+func goneKey(row []byte) []byte {
+	id := object.Sum(row)
+	return append([]byte(gonePrefix), id[:]...)
+}
+
+// declareGone calls add for what says whether the row of a state key has been handed over.
+func (s *Set) declareGone(row []byte, add func(contract.Access)) {
+	if len(s.Handovers) > 0 {
+		add(contract.Access{Key: goneKey(row), Part: contract.PartExistence, Mode: contract.Read})
+		add(contract.Access{Key: goneKey(row), Part: contract.PartRow, Mode: contract.Read})
+	}
+}
+
+// handovers keeps out a row that belongs to another ledger, and notes one that leaves for it.
+func (h *holding) handovers(before, after *Set, c *change) error {
+	if c.after == nil {
+		isLeaving := before == nil || len(before.Handovers) < len(after.Handovers)
+		if last := after.Handovers[len(after.Handovers)-1]; isLeaving && !last.isByKey(after.Table) {
+			h.gone = append(h.gone, contract.Effect{Key: goneKey(c.key), Row: object.AppendText(nil, last.Ledger)})
+		}
+		return nil
+	}
+
+	if c.before == nil {
+		entry, isGone, err := h.view.Row(goneKey(c.key))
+		if err != nil {
+			return err
+		}
+		if isGone {
+			h.breaks(c, nil, "this row has been %s %s", HasGone, object.NewReader(entry).Text(len(entry)))
+			return nil
+		}
+	}
+
+	for _, to := range after.Handovers {
+		takes, err := to.Takes(rowOf(after, c, c.after))
+		switch refused := new(engine.Refusal); {
+		case errors.As(err, &refused):
+			h.breaks(c, nil, "it cannot be told whether the row has been %s %s: %s", HasGone, to.Ledger, refused.Words)
+		case err != nil:
+			return err
+		case takes:
+			h.breaks(c, nil, "rows with %s have been %s %s", to.Says(after.Schema), HasGone, to.Ledger)
+		}
+	}
+	return nil
+}
