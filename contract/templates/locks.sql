@@ -1,0 +1,157 @@
+-- {{name}}: tokens that are locked until a height: for somebody, in a payment channel, or as a guarantee.
+-- It serves any token with the functions of ERC-20. The payer approves contract:{{name}} there first.
+
+CREATE TABLE {{table}}_about (one INTEGER PRIMARY KEY CHECK (one = 1), account TEXT NOT NULL) CLOSED;
+
+-- A lock is known by its payer and the name that he gives it. It stays, so that no name is used twice.
+-- What is still held when it ends goes to the heir. A channel has a payee and a key, a guarantee a judge.
+CREATE TABLE {{table}}_locks (
+  paid_by    TEXT,
+  name       TEXT,
+  currency   TEXT NOT NULL,
+  held       INTEGER NOT NULL CHECK (held >= 0),
+  ends       INTEGER NOT NULL,
+  heir       TEXT NOT NULL,
+  meant_for  TEXT,
+  signing    BYTES,
+  judged_by  TEXT,
+  PRIMARY KEY (paid_by, name)
+) CLOSED;
+
+-- The time tells the contract from those of its name in other repositories.
+-- given: contract coin from token
+-- given: setup() by ada
+-- given: coin.setup() by ada
+-- given: coin.mint('ada', 100) by ada
+-- given: coin.approve(self(), 100) by ada
+CREATE UPGRADE FUNCTION setup() AS
+  INSERT INTO {{table}}_about (one, account) VALUES (1, self() || ' of ' || block_time());
+END;
+
+-- Takes tokens of the caller, which nobody can spend below a height. From then on they are the receiver's.
+-- case: lock('gift', 'ben', 'coin', 60, 9) by ada
+-- emits: Locked('ada', 'gift', 'coin', 60, 9)
+-- then: coin.transfer('cy', 41) by ada  refuses ada has less than 41
+-- then: withdraw('coin') by ben  refuses there is nothing to withdraw
+-- then: release('ada', 'gift') by ben  refuses it is locked until height 9
+-- then: release('ada', 'gift') by ben
+-- then: withdraw('coin') by ben  answers 60
+-- then: release('ada', 'gift') by ben  refuses there is no such lock that holds anything
+-- then: lock('gift', 'ben', 'coin', 5, 99) by ada  refuses you have a lock gift already
+-- case: lock('gift', 'ben', 'coin', 60, 2) by ada  refuses a lock ends at a height that is still to come
+CREATE FUNCTION lock(id TEXT, receiver TEXT, token TEXT, amount INTEGER, until INTEGER) AS
+  REQUIRE id <> '' AND receiver <> '' ELSE 'a lock and its receiver have names';
+  REQUIRE amount > 0 ELSE 'an amount is above zero';
+  REQUIRE until > block_height() ELSE 'a lock ends at a height that is still to come';
+  REQUIRE NOT EXISTS (SELECT 1 FROM {{table}}_locks WHERE paid_by = caller() AND name = id)
+    ELSE 'you have a lock ' || id || ' already';
+
+  INSERT INTO {{table}}_locks (paid_by, name, currency, held, ends, heir) VALUES (caller(), id, token, amount, until, receiver);
+  EMIT Locked(caller(), id, token, amount, until);
+  CALL collect(token, amount);
+END;
+
+-- Lets the heir of a lock that has ended withdraw what it holds; anybody may call. A guarantee whose payment is
+-- confirmed goes back to the guarantor, at any height.
+CREATE FUNCTION release(payer TEXT, id TEXT) AS
+  FOR l IN (SELECT * FROM {{table}}_locks WHERE paid_by = payer AND name = id AND held > 0) LOOP
+    LET arrived = FALSE;
+    LET judge = l.judged_by;
+    IF judge IS NOT NULL THEN
+      LET arrived = CALL judge.confirmed(id);
+    END IF;
+    REQUIRE arrived OR block_height() >= l.ends ELSE 'it is locked until height ' || l.ends;
+
+    LET receiver = iif(arrived, payer, l.heir);
+    UPDATE {{table}}_locks SET held = 0 WHERE paid_by = payer AND name = id;
+    CALL owe(receiver, l.currency, l.held);
+    EMIT Released(payer, id, receiver, l.held);
+    RETURN;
+  END LOOP;
+  REQUIRE FALSE ELSE 'there is no such lock that holds anything';
+END;
+
+-- Vouches for a payment on a slow chain with tokens of the caller, so that its receiver can count on it at once.
+-- The judge is a contract whose function confirmed(payment) says whether it has arrived. If it has not by the
+-- height, the tokens are the receiver's.
+-- given: contract slow from bridges
+-- given: slow_transfers {"id":"cy/1","via":"x","sent_by":"cy","sent_to":"ben","held":9,"began":0,"judges":[],"voted":[],"state":"processed"}
+-- case: guarantee('cy/2', 'ben', 'coin', 60, 8, 'slow') by ada
+-- then: credit('ben', 'coin', 'slow')  answers 60
+-- then: release('ada', 'cy/2') by ada  refuses it is locked until height 8
+-- then: release('ada', 'cy/2') by ada
+-- emits: Released('ada', 'cy/2', 'ben', 60)
+-- then: credit('ben', 'coin', 'slow')  answers 0
+-- case: guarantee('cy/1', 'ben', 'coin', 60, 99, 'slow') by ada
+-- then: release('ada', 'cy/1') by ada
+-- then: withdraw('coin') by ada  answers 60
+-- then: coin.balanceOf(self())  answers 0
+CREATE FUNCTION guarantee(payment TEXT, receiver TEXT, token TEXT, amount INTEGER, until INTEGER, judge TEXT) AS
+  -- A judge who cannot answer would lock the tokens for ever.
+  CALL judge.confirmed(payment);
+  CALL lock(payment, receiver, token, amount, until);
+  UPDATE {{table}}_locks SET judged_by = judge WHERE paid_by = caller() AND name = payment;
+END;
+
+-- What guarantors vouch for to a receiver, before a judge whom he trusts.
+CREATE FUNCTION credit(receiver TEXT, token TEXT, judge TEXT) RETURNS INTEGER AS
+  RETURN coalesce((SELECT sum(held) FROM {{table}}_locks WHERE heir = receiver AND currency = token AND judged_by = judge), 0);
+END;
+
+-- Opens a channel: the caller pays the payee outside the ledger, by receipts that he signs with an Ed25519 key, given
+-- in hexadecimal digits. What the payee has not claimed below the height is the caller's again.
+-- case: open('taxi', 'ben', 'coin', 40, 99, 'd6ff2191263c12d8c6e4e24321435d03a86af991b6a889b71a18c8f36822c418') by ada
+-- case: open('taxi', 'ben', 'coin', 40, 99, 'abcd') by ada  refuses a key has 64 digits
+CREATE FUNCTION open(id TEXT, payee TEXT, token TEXT, amount INTEGER, until INTEGER, key TEXT) AS
+  REQUIRE payee <> '' ELSE 'a payee has a name';
+  REQUIRE length(unhex(key)) = 32 ELSE 'a key has 64 digits';
+
+  CALL lock(id, caller(), token, amount, until);
+  UPDATE {{table}}_locks SET meant_for = payee, signing = unhex(key) WHERE paid_by = caller() AND name = id;
+END;
+
+-- The text that a payer signs: all that he owes in a channel so far, and what for. For data that is its hash.
+-- given: {{table}}_about {"one":1,"account":"test"}
+-- given: open('taxi', 'ben', 'coin', 40, 9, 'd6ff2191263c12d8c6e4e24321435d03a86af991b6a889b71a18c8f36822c418') by ada
+-- case: receipt('ada', 'taxi', 25, 'ride 2')  answers "aergo receipt\ntest\nada\ntaxi\n25\nride 2"
+CREATE FUNCTION receipt(payer TEXT, id TEXT, total INTEGER, goods TEXT) RETURNS TEXT AS
+  LET br = char(10);
+  REQUIRE instr(payer || id, br) = 0 ELSE 'a name has one line';
+
+  RETURN 'aergo receipt' || br || (SELECT account FROM {{table}}_about WHERE one = 1)
+    || br || payer || br || id || br || total || br || goods;
+END;
+
+-- Closes a channel by the payer's last receipt. The payee, who calls, can withdraw its total, and the payer the rest.
+-- case: close('ada', 'taxi', 25, 'ride 2', '62c19c06d9447cbe2bf8c4a25733506e9ba7d17e816341f38bcf6590b472e483bde792244e476e6599ff2a03e81237ab80e34daa59df51f7f6770d26884d940f') by ben
+-- emits: Closed('ada', 'taxi', 25, 'ride 2')
+-- then: close('ada', 'taxi', 25, 'ride 2', '62c19c06d9447cbe2bf8c4a25733506e9ba7d17e816341f38bcf6590b472e483bde792244e476e6599ff2a03e81237ab80e34daa59df51f7f6770d26884d940f') by ben  refuses you have no such open channel
+-- then: withdraw('coin') by ben  answers 25
+-- then: withdraw('coin') by ada  answers 15
+-- case: close('ada', 'taxi', 40, 'data 9f86d081', '4b2269363d79ca9b48c3400e4997c2fda445988dd27ef9f2c2d15aaf47921e31cf7f5568e413b4f8a3ac2b3ba9824b53060fe71a36553f11b04b16b96b0e1b0d') by ben
+-- then: owed('ada', 'coin')  answers 0
+-- case: close('ada', 'taxi', 25, 'ride 2', '62c19c06d9447cbe2bf8c4a25733506e9ba7d17e816341f38bcf6590b472e483bde792244e476e6599ff2a03e81237ab80e34daa59df51f7f6770d26884d940f') by ada  refuses you have no such open channel
+-- then: close('ada', 'taxi', 26, 'ride 2', '62c19c06d9447cbe2bf8c4a25733506e9ba7d17e816341f38bcf6590b472e483bde792244e476e6599ff2a03e81237ab80e34daa59df51f7f6770d26884d940f') by ben  refuses ada has not signed that
+-- then: close('ada', 'taxi', 41, 'ride 3', '896dde97a36875c4f8d3e00c7ef9b889405c26d3c95109ccb86210a5550ace2b8eace04e2a8b9a253078c7470af6c09c0da7585d89ba1d5d991dbc71f818390c') by ben  refuses the channel holds only 40
+-- then: close('ada', 'taxi', 25, 'ride 2', '62c19c06d9447cbe2bf8c4a25733506e9ba7d17e816341f38bcf6590b472e483bde792244e476e6599ff2a03e81237ab80e34daa59df51f7f6770d26884d940f') by ben  refuses the channel has ended at height 9
+-- then: release('ada', 'taxi') by ada
+-- then: withdraw('coin') by ada  answers 40
+CREATE FUNCTION close(payer TEXT, id TEXT, total INTEGER, goods TEXT, signature TEXT) AS
+  FOR l IN (SELECT * FROM {{table}}_locks WHERE paid_by = payer AND name = id AND meant_for = caller() AND held > 0) LOOP
+    LET signed = CALL receipt(payer, id, total, goods);
+    REQUIRE verify_ed25519(l.signing, signed, unhex(signature)) ELSE payer || ' has not signed that';
+    REQUIRE total BETWEEN 1 AND l.held ELSE 'the channel holds only ' || l.held;
+    REQUIRE block_height() < l.ends ELSE 'the channel has ended at height ' || l.ends;
+
+    UPDATE {{table}}_locks SET held = 0 WHERE paid_by = payer AND name = id;
+    CALL owe(caller(), l.currency, total);
+    IF total < l.held THEN
+      CALL owe(payer, l.currency, l.held - total);
+    END IF;
+    EMIT Closed(payer, id, total, goods);
+    RETURN;
+  END LOOP;
+  REQUIRE FALSE ELSE 'you have no such open channel';
+END;
+
+{{payments}}
