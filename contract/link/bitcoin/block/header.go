@@ -1,0 +1,145 @@
+// Package block reads the blocks of Bitcoin: headers and their work, transactions, and the proofs that a block has one.
+//
+// It refuses to run scripts, so it never says that a transaction is valid: only that miners have put it into a block.
+// The words of its errors are stored in blocks of aergo.
+package block
+
+import (
+	"crypto/sha256"
+	"encoding/binary"
+	"encoding/hex"
+	"errors"
+	"math/big"
+	"slices"
+)
+
+// Hash names a block or a transaction. Its bytes are in the order in which they are hashed.
+type Hash [32]byte
+
+// Sum returns SHA-256 of SHA-256.
+func Sum(b []byte) Hash {
+	once := sha256.Sum256(b)
+	return sha256.Sum256(once[:])
+}
+
+// Shown returns the bytes in the order in which nodes show them, the last one first.
+func (h Hash) Shown() [32]byte {
+	slices.Reverse(h[:])
+	return h
+}
+
+// String returns the hash as nodes show it.
+func (h Hash) String() string {
+	shown := h.Shown()
+	return hex.EncodeToString(shown[:])
+}
+
+// ParseHash reads a hash as nodes show it.
+func ParseHash(digits string) (Hash, bool) {
+	b, err := hex.DecodeString(digits)
+	if err != nil || len(b) != len(Hash{}) {
+		return Hash{}, false
+	}
+	return Hash(b).Shown(), true
+}
+
+// HeaderBytes is the size of a header.
+const HeaderBytes = 80
+
+// Header is the header of a block.
+type Header [HeaderBytes]byte
+
+// Hash returns the name of the block.
+func (h Header) Hash() Hash { return Sum(h[:]) }
+
+// Parent returns the name of the block before.
+func (h Header) Parent() Hash { return Hash(h[4:36]) }
+
+// Root returns the root of the Merkle tree of the block's transactions.
+func (h Header) Root() Hash { return Hash(h[36:68]) }
+
+// Time returns the time that the miner states, in seconds since 1970.
+func (h Header) Time() int64 { return int64(binary.LittleEndian.Uint32(h[68:])) }
+
+// Bits returns the target in its short form.
+func (h Header) Bits() uint32 { return binary.LittleEndian.Uint32(h[72:]) }
+
+// Work returns how many hashes it takes on average to find a header with this target. Check it first.
+func (h Header) Work() *big.Int {
+	tries := new(big.Int).Lsh(big.NewInt(1), 256)
+	return tries.Div(tries, new(big.Int).Add(target(h.Bits()), big.NewInt(1)))
+}
+
+// The short form of a target is its length in bytes, a sign, and its first 23 bits.
+const (
+	signBit  = 0x00800000
+	mantissa = 0x007fffff
+)
+
+// target returns the highest hash that some bits allow, and zero if they are negative.
+func target(bits uint32) *big.Int {
+	t := big.NewInt(int64(bits & mantissa))
+	if bits&signBit != 0 {
+		return t.SetInt64(0)
+	}
+	return t.Rsh(t.Lsh(t, 8*uint(bits>>24)), 24)
+}
+
+// shorten returns the bits of a target.
+func shorten(t *big.Int) uint32 {
+	size := uint(t.BitLen()/8 + 1) // with room for the sign
+	first := new(big.Int).Lsh(t, 24)
+	return uint32(size)<<24 | uint32(first.Rsh(first, 8*size).Uint64())
+}
+
+// Rules say how much work the headers of a chain need.
+type Rules struct {
+	Easiest uint32 // the bits of the highest target
+	Adjusts bool   // whether the target changes after each Period
+}
+
+// RulesOf returns the rules of the chain that begins with a block. It knows Bitcoin and its chain for tests, regtest.
+func RulesOf(genesis Hash) (Rules, bool) {
+	switch genesis.String() {
+	case "000000000019d6689c085ae165831e934ff763ae46a2a6c172b3f1b60a8ce26f":
+		return Rules{Easiest: 0x1d00ffff, Adjusts: true}, true
+	case "0f9188f13cb7b2c71f2a335e3a4fc328bf5beb436012afca590b1a11466e2206":
+		return Rules{Easiest: 0x207fffff}, true
+	}
+	return Rules{}, false
+}
+
+const (
+	// Period is the number of blocks that have one target.
+	Period = 2016
+	// periodSeconds is how long they should take.
+	periodSeconds = 14 * 24 * 60 * 60
+)
+
+// CheckWork refuses a header whose hash is above its target, or whose target the chain does not allow.
+func (r Rules) CheckWork(h Header) error {
+	t := target(h.Bits())
+	if t.Sign() == 0 || t.Cmp(target(r.Easiest)) > 0 {
+		return errors.New("its target is none that the chain allows")
+	}
+	if hash := h.Hash().Shown(); new(big.Int).SetBytes(hash[:]).Cmp(t) > 0 {
+		return errors.New("its hash is above its target")
+	}
+	return nil
+}
+
+// NextBits returns the bits that the block at a height has to have. began is the time of the first block of its parent's
+// period, in seconds.
+func (r Rules) NextBits(height int64, parent Header, began int64) uint32 {
+	if !r.Adjusts || height%Period != 0 {
+		return parent.Bits()
+	}
+
+	took := min(max(parent.Time()-began, periodSeconds/4), periodSeconds*4)
+	t := target(parent.Bits())
+	t.Div(t.Mul(t, big.NewInt(took)), big.NewInt(periodSeconds))
+	if t.Cmp(target(r.Easiest)) > 0 {
+		return r.Easiest
+	}
+	return shorten(t)
+}

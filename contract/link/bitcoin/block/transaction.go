@@ -1,0 +1,132 @@
+package block
+
+import (
+	"encoding/binary"
+	"errors"
+	"slices"
+)
+
+var (
+	errTransaction = errors.New("that is no transaction of Bitcoin")
+	errBlock       = errors.New("that is no block of Bitcoin")
+)
+
+// maxSatoshis is all the money that there can be.
+const maxSatoshis = 21_000_000 * 100_000_000
+
+// Transaction is what the root in a header vouches for: a transaction without its segregated witnesses.
+type Transaction struct {
+	Bytes      []byte // which its id is the hash of
+	Outputs    []Output
+	IsCoinbase bool
+}
+
+// Output is an amount, and the script that says who may spend it.
+type Output struct {
+	Satoshis int64
+	Script   []byte
+}
+
+// ID returns the name of a transaction.
+func (t Transaction) ID() Hash { return Sum(t.Bytes) }
+
+// Data returns what an output carries if its script is OP_RETURN and one push, and nil otherwise.
+func (o Output) Data() []byte {
+	const opReturn, opPushData1 = 0x6a, 0x4c
+	switch s := o.Script; {
+	case len(s) < 2 || s[0] != opReturn:
+	case s[1] < opPushData1 && int(s[1]) == len(s)-2:
+		return s[2:]
+	case s[1] == opPushData1 && len(s) > 2 && int(s[2]) == len(s)-3:
+		return s[3:]
+	}
+	return nil
+}
+
+// Parse reads a whole block.
+func Parse(b []byte) (Header, []Transaction, error) {
+	r := reader{rest: b}
+	header := Header(r.take(HeaderBytes))
+
+	var all []Transaction
+	for n := r.count(); n > 0 && !r.failed; n-- {
+		all = append(all, r.transaction())
+	}
+	if r.failed || len(r.rest) > 0 || len(all) == 0 {
+		return header, nil, errBlock
+	}
+	return header, all, nil
+}
+
+// ParseTransaction reads a transaction, with its segregated witnesses or without.
+func ParseTransaction(b []byte) (Transaction, error) {
+	r := reader{rest: b}
+	t := r.transaction()
+	if r.failed || len(r.rest) > 0 {
+		return Transaction{}, errTransaction
+	}
+	return t, nil
+}
+
+// reader takes bytes from the front. Once it has failed, it gives zeros.
+type reader struct {
+	rest   []byte
+	failed bool
+}
+
+func (r *reader) take(n int) []byte {
+	if n > len(r.rest) {
+		r.rest, r.failed = nil, true
+		return make([]byte, n)
+	}
+	taken := r.rest[:n:n]
+	r.rest = r.rest[n:]
+	return taken
+}
+
+// count reads how many of something follow, each of which takes a byte at least.
+func (r *reader) count() int {
+	n := uint64(r.take(1)[0])
+	if n >= 0xfd {
+		var wide [8]byte
+		copy(wide[:], r.take(2<<(n-0xfd)))
+		n = binary.LittleEndian.Uint64(wide[:])
+	}
+	if n > uint64(len(r.rest)) {
+		r.rest, r.failed = nil, true
+		return 0
+	}
+	return int(n)
+}
+
+func (r *reader) transaction() (t Transaction) {
+	version := r.take(4)
+	hasWitnesses := len(r.rest) > 1 && r.rest[0] == 0 && r.rest[1] == 1
+	if hasWitnesses {
+		r.take(2)
+	}
+
+	body := r.rest
+	inputs := r.count()
+	for i := 0; i < inputs && !r.failed; i++ {
+		spent := r.take(36)
+		t.IsCoinbase = inputs == 1 && Hash(spent[:32]) == Hash{}
+		r.take(r.count()) // the script
+		r.take(4)         // the sequence
+	}
+	for n := r.count(); n > 0 && !r.failed; n-- {
+		satoshis := binary.LittleEndian.Uint64(r.take(8))
+		t.Outputs = append(t.Outputs, Output{Satoshis: int64(satoshis), Script: r.take(r.count())})
+		r.failed = r.failed || satoshis > maxSatoshis
+	}
+	body = body[:len(body)-len(r.rest)]
+
+	for i := 0; hasWitnesses && i < inputs && !r.failed; i++ {
+		for range r.count() {
+			r.take(r.count())
+		}
+	}
+	t.Bytes = slices.Concat(version, body, r.take(4))
+	r.failed = r.failed || inputs == 0 || len(t.Outputs) == 0
+	return t
+}
