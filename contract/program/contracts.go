@@ -123,6 +123,11 @@ func textIn(row []byte, field string) (string, bool) {
 
 // function returns a function that may be called with its contract, or refuses.
 func (rt *Runtime) function(view contract.Reader, contractName, name string) (*Contract, *engine.Function, error) {
+	return rt.functionFor(view, contractName, name, false)
+}
+
+// functionFor is function for a caller who may be the contract itself, and then has the private ones, too.
+func (rt *Runtime) functionFor(view contract.Reader, contractName, name string, isOwn bool) (*Contract, *engine.Function, error) {
 	c, err := rt.Find(view, contractName)
 	if err != nil {
 		return nil, nil, err
@@ -131,7 +136,7 @@ func (rt *Runtime) function(view contract.Reader, contractName, name string) (*C
 		return nil, nil, engine.Refuse("there is no contract %s", contractName)
 	}
 	f := c.Function(name)
-	if f == nil || f.Private {
+	if f == nil || f.Private && !isOwn {
 		return nil, nil, engine.Refuse("contract %s has no function %s that others may call", contractName, name)
 	}
 	return c, f, nil

@@ -38,7 +38,8 @@ func (s *stack) begin(c *Contract, caller string, call *Call) {
 
 // enter puts a contract on the stack that the topmost one calls, and returns the function, or refuses.
 func (s *stack) enter(caller engine.Value, contractName, name string) (*engine.Function, error) {
-	c, f, err := s.rt.function(s.reader, contractName, name)
+	isOwn := s.top().builtin != nil && caller.Text() == "contract:"+contractName // a built-in one calls it back
+	c, f, err := s.rt.functionFor(s.reader, contractName, name, isOwn)
 	if err != nil {
 		return nil, err
 	}

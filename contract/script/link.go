@@ -104,7 +104,7 @@ func (l *linked) noteCall(tree *syntax.Program, c *syntax.Call) error {
 		return nil
 	case c.Contract != "":
 		l.Calls = append(l.Calls, engine.Outside{Contract: c.Contract, Function: c.Name})
-		return nil
+		return checkHandlers(tree, c.Handlers)
 	}
 
 	called := tree.Function(c.Name)
@@ -117,6 +117,22 @@ func (l *linked) noteCall(tree *syntax.Program, c *syntax.Call) error {
 		return engine.ErrorAt(tree.Source, c.Offset, "", "%s takes %d arguments, and not %d", c.Name, len(called.Head.Parameters), len(c.Args))
 	}
 	l.runs = append(l.runs, slices.Index(tree.Functions, called))
+	return nil
+}
+
+// checkHandlers refuses functions that cannot take the outcome of a message, or that anybody could call with a false one.
+func checkHandlers(tree *syntax.Program, handlers []*syntax.Call) error {
+	for _, h := range handlers {
+		switch f := tree.Function(h.Name); {
+		case f == nil:
+			return engine.ErrorAt(tree.Source, h.Offset, "ON names a PRIVATE function of this contract", "there is no function %s", h.Name)
+		case !f.Head.Private:
+			return engine.ErrorAt(tree.Source, h.Offset, "write CREATE PRIVATE FUNCTION "+h.Name, "anybody could call %s with a false outcome", h.Name)
+		case len(f.Head.Parameters) != len(h.Args)+1:
+			return engine.ErrorAt(tree.Source, h.Offset, "its last parameter takes the answer, or the words that say why there is none",
+				"%s takes %d arguments, and gets %d with the outcome", h.Name, len(f.Head.Parameters), len(h.Args)+1)
+		}
+	}
 	return nil
 }
 

@@ -43,13 +43,19 @@ func (w *warner) where(is func(*syntax.Function) bool) []*syntax.Function {
 	return slices.DeleteFunc(slices.Clone(w.Functions), func(f *syntax.Function) bool { return !is(f) })
 }
 
-// reached returns some functions and all that they run.
+// reached returns some functions and all that they run, also when a message of theirs ends.
 func (w *warner) reached(from ...*syntax.Function) []*syntax.Function {
 	all := slices.Clone(from)
 	for i := 0; i < len(all); i++ {
 		syntax.EachStatement(all[i].Body, func(s syntax.Statement) {
-			if c := syntax.CallOf(s); c != nil && c.IsOwn() && !slices.Contains(all, w.Function(c.Name)) {
-				all = append(all, w.Function(c.Name))
+			call := syntax.CallOf(s)
+			if call == nil {
+				return
+			}
+			for _, c := range append([]*syntax.Call{call}, call.Handlers...) {
+				if c.IsOwn() && !slices.Contains(all, w.Function(c.Name)) {
+					all = append(all, w.Function(c.Name))
+				}
 			}
 		})
 	}

@@ -105,6 +105,8 @@ type (
 		Through  *Variable
 		Name     string
 		Args     []Expr
+		// Handlers are the functions that a SEND names behind ON. Args has their arguments, too.
+		Handlers []*Call
 	}
 
 	// Return ends a function. X is nil if it gives no answer.

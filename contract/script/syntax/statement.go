@@ -70,6 +70,8 @@ func (p *parser) statement() (Statement, error) {
 		return &Emit{Name: name, Args: args}, err
 	case p.accept("CALL"):
 		return p.call()
+	case p.acceptNew("SEND"):
+		return p.send()
 	case p.acceptNew("TRY"):
 		return p.try()
 	case p.accept("RETURN"):
@@ -79,7 +81,7 @@ func (p *parser) statement() (Statement, error) {
 		x, err := p.expression()
 		return &Return{X: x}, err
 	case p.edition >= Second:
-		return nil, p.wrong("a statement (REQUIRE, LET, IF, FOR, TRY, INSERT, UPDATE, DELETE, EMIT, CALL or RETURN)")
+		return nil, p.wrong("a statement (REQUIRE, LET, IF, FOR, TRY, INSERT, UPDATE, DELETE, EMIT, CALL, SEND or RETURN)")
 	}
 	return nil, p.wrong("a statement (REQUIRE, LET, IF, FOR, INSERT, UPDATE, DELETE, EMIT, CALL or RETURN)")
 }
