@@ -110,7 +110,7 @@ func (p *Proof) verify(t Trust) (Shown, error) {
 	out.Branch, out.Block, out.Height = p.Name, object.Sum(p.Headers[len(p.Headers)-1]), last.Height
 	out.TimeMillis, out.State = last.TimeMillis, last.State
 	if p.Told != nil {
-		out.Told, err = p.Told.verify(last)
+		out.Told, err = p.Told.Verify(last)
 		return out, err
 	}
 	return out, p.row(&out, last)
@@ -267,7 +267,7 @@ func (p *Proof) Encode() []byte {
 	b = object.AppendText(b, p.Table)
 	b = object.AppendBytes(b, p.Key)
 	if p.Told != nil {
-		return object.AppendBytes(b, p.Told.encode())
+		return object.AppendBytes(b, p.Told.Encode())
 	}
 	return object.AppendBytes(b, p.State.Append(nil))
 }

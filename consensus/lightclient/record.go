@@ -165,7 +165,7 @@ func DecodeProof(data []byte) (*Proof, error) {
 	}
 	p.Table, p.Key = r.Text(object.MaxNameBytes), r.Bytes(object.MaxStateKeyBytes)
 	if p.Table == "" && len(p.Key) == 0 {
-		p.Told = nested(r, MaxProofBytes, decodeToldProof)
+		p.Told = nested(r, MaxProofBytes, DecodeToldProof)
 	} else {
 		p.State = nested(r, state.MaxProofBytes, state.DecodeProof)
 	}

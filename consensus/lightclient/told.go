@@ -25,8 +25,8 @@ type ShownCall struct {
 	Index uint64
 }
 
-// verify verifies a call against the header of its block.
-func (t *ToldProof) verify(at *object.Header) (*ShownCall, error) {
+// Verify verifies a call against the header of its block.
+func (t *ToldProof) Verify(at *object.Header) (*ShownCall, error) {
 	for _, part := range []struct {
 		kind object.Kind
 		data []byte
@@ -95,12 +95,14 @@ func resultAt(receipts *object.Receipts, place uint64) object.Hash {
 	return object.Hash{}
 }
 
-func (t *ToldProof) encode() []byte {
+// Encode returns the canonical encoding of t.
+func (t *ToldProof) Encode() []byte {
 	b := object.AppendUint(object.AppendHash(object.AppendArray(nil, 5), t.Batch), t.Index)
 	return object.AppendBytes(object.AppendBytes(object.AppendBytes(b, t.Told), t.Body), t.Receipts)
 }
 
-func decodeToldProof(data []byte) (*ToldProof, error) {
+// DecodeToldProof decodes a proof without verifying it. It keeps data.
+func DecodeToldProof(data []byte) (*ToldProof, error) {
 	r := object.NewReader(data)
 	r.ArrayOf(5)
 	t := &ToldProof{Batch: r.Hash(), Index: r.Uint(), Told: r.Bytes(len(data)), Body: r.Bytes(len(data)), Receipts: r.Bytes(len(data))}

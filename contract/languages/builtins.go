@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"aergo/contract/builtin"
+	"aergo/contract/link"
 )
 
 // Builtin is a contract that every repository has.
@@ -16,6 +17,8 @@ type Builtin struct {
 
 // Builtins returns the contracts that blocks of an edition find in every repository.
 func Builtins(edition uint64) []Builtin {
-	all := []Builtin{}
+	all := []Builtin{
+		{Name: link.Contract, Edition: link.Edition, New: links},
+	}
 	return slices.DeleteFunc(all, func(b Builtin) bool { return b.Edition > edition })
 }

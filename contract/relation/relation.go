@@ -217,3 +217,22 @@ func (t *Table) Field(column int, v engine.Value) (value.Field, error) {
 	}
 	return f, nil
 }
+
+// KeyOf returns the values of an encoded key. It fails unless that has one component for each column of the key.
+func (t *Table) KeyOf(tuple []byte) ([]engine.Value, error) {
+	comps, err := key.Decode(tuple)
+	if err != nil || len(comps) != len(t.Key) {
+		return nil, key.ErrMalformed
+	}
+
+	values := make([]engine.Value, len(comps))
+	for i, at := range t.inKey {
+		if at < 0 {
+			continue
+		}
+		if values[at], err = content(t.types[i], comps[at]); err != nil {
+			return nil, err
+		}
+	}
+	return values, nil
+}

@@ -130,6 +130,14 @@ func DecodeProof(data []byte) (Proof, error) {
 	return p, nil
 }
 
+// Root returns the only root that p can prove anything for; zero for the zero Proof.
+func (p Proof) Root() object.Hash {
+	if len(p.nodes) == 0 {
+		return object.Hash{}
+	}
+	return object.Sum(p.nodes[0])
+}
+
 // Open returns the tree of the given root with the nodes of p, and no others: what it
 // finds, and what it finds to be absent, is so in the whole tree, and where it would need
 // another node it fails with ErrNoNode. Open fails with ErrBadProof if p has nodes that do

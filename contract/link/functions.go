@@ -1,0 +1,218 @@
+package link
+
+import (
+	"strings"
+
+	"aergo/contract/builtin"
+	"aergo/contract/engine"
+)
+
+// Comment describes the contract.
+const Comment = "Links to other ledgers, and what is quoted from them."
+
+// Part returns the tables and functions of links and quotes.
+func (k Kinds) Part() builtin.Part {
+	policy := []string{"depth integer", "delay integer", "max_age integer"}
+	quote := Function("quote", "Puts the rows that a proof shows into the table LINK.TABLE.", k.quote, "link text", "proof bytes")
+	quote.Defines = k.defines
+	keepers := &engine.Table{Name: KeepersTable, Key: []string{"name"}, Columns: Columns("name text")}
+
+	return builtin.Part{
+		Tables: []*engine.Table{linksTable(), quotesTable(), tablesTable(), freezesTable(), keepers},
+		Functions: []builtin.Function{
+			Function("add", "Says whom to trust about another ledger. Times are in milliseconds.", k.add,
+				append([]string{"link text", "kind text", "address text", "lineage text", "branch text", "trust text"}, policy...)...),
+			Function("change", "Gives a link another address and policy.", change, append([]string{"link text", "address text"}, policy...)...),
+			Function("follow", "Moves a link to the block of a proof, or freezes it if that contradicts it.", k.follow, "link text", "proof bytes"),
+			quote,
+			Function("freeze", "Stops a link until it is resumed.", freeze, "link text", "why text"),
+			Function("resume", "Goes on with a link, and marks the quotes above a height as dropped.", k.resume, "link text", "height integer", "trust text"),
+			Function("remove", "Removes a link, and what is quoted from it.", remove, "link text"),
+			Function("allow", "Lets somebody, or contract:NAME, add links and look after those; or ends that.", allow, "keeper text", "may bool"),
+		},
+	}
+}
+
+// Function returns a function of the contract that answers nothing. Parameters are written as for Columns. Which tables it
+// changes depends on the kind of its link, so it may change any.
+func Function(name, comment string, run func(*builtin.Call) error, parameters ...string) builtin.Function {
+	return builtin.Function{
+		Function: engine.Function{Name: name, Comment: comment, Parameters: Columns(parameters...), Writes: []string{Table}, CallsAny: true},
+		Run:      func(c *builtin.Call) (engine.Value, error) { return engine.Value{}, run(c) },
+	}
+}
+
+// OnlyAdministrators is part of the words about somebody who may not look after a link.
+const OnlyAdministrators = "only an administrator"
+
+// keeper returns who calls, and refuses unless that is an administrator or has been allowed to keep links.
+func keeper(c *builtin.Call) (string, error) {
+	caller, err := c.Caller()
+	if err != nil || c.Administers() {
+		return caller.Text(), err
+	}
+
+	allowed, err := Read(c, KeepersTable, caller)
+	if err == nil && allowed == nil {
+		err = engine.Refuse("%s looks after links", OnlyAdministrators)
+	}
+	return caller.Text(), err
+}
+
+// Kept returns the link of a name, and refuses unless an administrator calls, or the keeper who has added it.
+func Kept(c *builtin.Call, name string) (*Link, error) {
+	caller, err := keeper(c)
+	if err != nil {
+		return nil, err
+	}
+	l, err := Get(c, name)
+	if err == nil && !c.Administers() && l.By != caller {
+		err = engine.Refuse("%s looks after link %s, which %s has added", OnlyAdministrators, name, l.By)
+	}
+	return l, err
+}
+
+func allow(c *builtin.Call) error {
+	switch {
+	case !c.Administers():
+		return engine.Refuse("%s says who looks after links", OnlyAdministrators)
+	case c.Args[1].IsTrue():
+		return Write(c, KeepersTable, c.Args[0])
+	}
+	return Delete(c, KeepersTable, c.Args[0])
+}
+
+func (k Kinds) add(c *builtin.Call) (err error) {
+	a := c.Args
+	l := &Link{Name: a[0].Text(), Kind: a[1].Text(), Address: a[2].Text(), Lineage: hashOf(a[3]), Branch: a[4].Text(), Trust: a[5].Text()}
+	if l.By, err = keeper(c); err != nil {
+		return err
+	}
+	if err := CheckName(l.Name); err != nil {
+		return err
+	}
+	if l.Policy, err = policyOf(a[6:]); err != nil {
+		return err
+	}
+	if k[l.Kind] == nil {
+		return engine.Refuse("there is no kind of link %s", a[1])
+	}
+	if l.Lineage.IsZero() && a[3].Text() != "" {
+		return engine.Refuse("a lineage has 64 hexadecimal digits")
+	}
+
+	all, err := All(c)
+	if err != nil {
+		return err
+	}
+	for _, other := range all {
+		if other.Name == l.Name {
+			return engine.Refuse("there is a link %s already", l.Name)
+		}
+	}
+	if len(all) == MaxLinks {
+		return engine.Refuse("a ledger has at most %d links", MaxLinks)
+	}
+
+	if err := k[l.Kind].CheckTrust(c, l); err != nil {
+		return err
+	}
+	return Put(c, l)
+}
+
+// Bounds of a policy.
+const (
+	MaxDepth  = 500 // so that the headers fit into a proof
+	maxMillis = 1 << 50
+)
+
+// policyOf returns the policy of three arguments. NULL is 0.
+func policyOf(args []engine.Value) (Policy, error) {
+	for i, most := range []uint64{MaxDepth, maxMillis, maxMillis} {
+		if v := args[i]; v.Kind() != engine.Null && (count(v) > most || engine.Compare(v, Number(count(v))) != 0) {
+			return Policy{}, engine.Refuse("%s is not between 0 and %d", v, most)
+		}
+	}
+	return Policy{Depth: count(args[0]), DelayMillis: count(args[1]), MaxAgeMillis: count(args[2])}, nil
+}
+
+func change(c *builtin.Call) error {
+	l, err := Kept(c, c.Args[0].Text())
+	if err != nil {
+		return err
+	}
+	l.Address = c.Args[1].Text()
+	if l.Policy, err = policyOf(c.Args[2:]); err != nil {
+		return err
+	}
+	return Put(c, l)
+}
+
+func (k Kinds) follow(c *builtin.Call) error {
+	l, err := Get(c, c.Args[0].Text())
+	if err != nil {
+		return err
+	}
+
+	proof := []byte(c.Args[1].Text())
+	f, err := k.check(c, l, proof)
+	if err != nil {
+		return err
+	}
+	if f.Contradiction != "" {
+		return Freeze(c, l, f.Contradiction, proof)
+	}
+	return advance(c, l, f.Block)
+}
+
+func freeze(c *builtin.Call) error {
+	l, err := Kept(c, c.Args[0].Text())
+	why := strings.TrimSpace(c.Args[1].Text())
+	switch {
+	case err != nil || l.Frozen != "":
+		return err
+	case why == "":
+		return engine.Refuse("say why link %s is to be frozen", l.Name)
+	}
+	return Freeze(c, l, why, nil)
+}
+
+func (k Kinds) resume(c *builtin.Call) error {
+	l, err := Kept(c, c.Args[0].Text())
+	if err != nil {
+		return err
+	}
+	height := count(c.Args[1])
+	if engine.Compare(c.Args[1], Number(height)) != 0 || height > l.Height {
+		return engine.Refuse("link %s goes on from a height between 0 and %d", l.Name, l.Height)
+	}
+	if err := drop(c, l.Name, height); err != nil {
+		return err
+	}
+
+	l.Frozen = ""
+	if height < l.Height {
+		l.Block = Block{Height: height} // whose id the next proof need not agree with
+	}
+	if c.Args[2].Kind() != engine.Null {
+		l.Trust = c.Args[2].Text()
+	}
+	if err := k[l.Kind].CheckTrust(c, l); err != nil {
+		return err
+	}
+	if err := Put(c, l); err != nil {
+		return err
+	}
+	return c.Emit("resumed", []engine.Value{Text(l.Name), Number(height)})
+}
+
+func remove(c *builtin.Call) error {
+	l, err := Kept(c, c.Args[0].Text())
+	if err != nil {
+		return err
+	}
+	if err := forget(c, l.Name); err != nil {
+		return err
+	}
+	return Delete(c, Table, Text(l.Name))
+}

@@ -1,0 +1,120 @@
+package link
+
+import (
+	"maps"
+	"slices"
+
+	"aergo/consensus/lightclient"
+	"aergo/contract/builtin"
+	"aergo/contract/engine"
+)
+
+// Kind is a way to check facts about another ledger. Its methods are pure functions, and refuse in words of their own.
+type Kind interface {
+	// CheckTrust refuses a link whose trust it cannot work with, when that is added or resumed. It may write tables of its
+	// own, and change l.Trust.
+	CheckTrust(c *builtin.Call, l *Link) error
+	// Check returns what a proof shows, or refuses. It pays for signatures, and holds the block to l.Depth. It may write
+	// tables of its own, and change l.Trust; the caller stores l.
+	Check(c *builtin.Call, l *Link, proof []byte) (*Facts, error)
+	// Table returns what Facts.Table will be if the proof holds. It is nil for a proof of no rows or of another kind.
+	Table(proof []byte) *engine.Table
+}
+
+// Facts is what a proof shows: a block, and perhaps rows or a call.
+type Facts struct {
+	Block
+	Table *engine.Table          // by the name that it has there, without rules; nil if the proof is of no table
+	Rows  []Row                  // of that table
+	Call  *lightclient.ShownCall // what a call has answered and emitted in the block; nil for none
+	// IsBuiltIn says that the table is one of this contract in the other ledger, so that nobody has written it by hand.
+	IsBuiltIn bool
+	// Contradiction says why the proof and what the link has followed cannot both be true; empty if they can.
+	Contradiction string
+}
+
+// Row is a row of another ledger, or that there is none.
+type Row struct {
+	Key     []engine.Value // in the order of the table's key
+	Values  Record         // nil if there is no such row
+	Omitted []string       // fields that the row has and Values has not, ascending
+}
+
+// Row returns the row of a table that has a key, nil if it is proven that there is none. It refuses if the proof says
+// nothing about it.
+func (f *Facts) Row(table string, key ...engine.Value) (Record, error) {
+	at := slices.IndexFunc(f.Rows, func(r Row) bool { return engine.CompareAll(r.Key, key) == 0 })
+	if f.Table == nil || f.Table.Name != table || at < 0 {
+		return nil, engine.Refuse("the proof is not about row %s of %s", KeyOf(key).Plain(), table)
+	}
+	return f.Rows[at].Values, nil
+}
+
+// Kinds is all kinds of link, by their names.
+type Kinds map[string]Kind
+
+// Verify checks a proof against the link of a name, pays for that, and moves the link forward if the proof is of a later
+// block. The proof may be of an earlier one: see Facts.Height. It refuses a link that is frozen, and a proof that
+// contradicts it.
+func (k Kinds) Verify(c *builtin.Call, name string, proof []byte) (*Link, *Facts, error) {
+	l, err := Get(c, name)
+	if err != nil {
+		return nil, nil, err
+	}
+	f, err := k.check(c, l, proof)
+	if err != nil {
+		return nil, nil, err
+	}
+	if f.Contradiction != "" {
+		return nil, nil, engine.Refuse("the proof contradicts link %s: %s", name, f.Contradiction)
+	}
+	return l, f, advance(c, l, f.Block)
+}
+
+// check returns what a proof shows by the kind and the policy of a link.
+func (k Kinds) check(c *builtin.Call, l *Link, proof []byte) (*Facts, error) {
+	if l.Frozen != "" {
+		return nil, frozen(l)
+	}
+	if err := c.Pay(len(proof) / bytesPerStep); err != nil {
+		return nil, err
+	}
+	f, err := k[l.Kind].Check(c, l, proof)
+	if err != nil {
+		return nil, err
+	}
+
+	isFollowed := f.Block == l.Block
+	switch {
+	case !f.fits():
+		return nil, engine.Refuse("the height or the time of the block is out of range")
+	case !isFollowed && l.DelayMillis > 0 && f.TimeMillis+l.DelayMillis > count(c.SignedAt()):
+		return nil, engine.Refuse("block %d of %s is not yet %d ms old", f.Height, l.Name, l.DelayMillis)
+	case f.Contradiction == "" && f.Height == l.Height && !l.ID.IsZero() && f.ID != l.ID:
+		f.Contradiction = "it has two blocks at height " + Number(f.Height).Plain() + ", " + l.ID.Short() + " and " + f.ID.Short()
+	}
+	return f, nil
+}
+
+// IsFrozen is part of the words about a link that is frozen.
+const IsFrozen = "is frozen"
+
+func frozen(l *Link) error { return engine.Refuse("link %s %s: %s", l.Name, IsFrozen, l.Frozen) }
+
+// advance stores a link, at a block if that is later than its own.
+func advance(c *builtin.Call, l *Link, to Block) error {
+	if to.Height > l.Height || to.Height == l.Height && l.ID.IsZero() {
+		l.Block, l.FollowedMillis = to, count(c.SignedAt())
+	}
+	return Put(c, l)
+}
+
+// table returns the table that a proof of any kind is about, nil for none.
+func (k Kinds) table(proof []byte) *engine.Table {
+	for _, name := range slices.Sorted(maps.Keys(k)) {
+		if t := k[name].Table(proof); t != nil {
+			return t
+		}
+	}
+	return nil
+}

@@ -1,0 +1,204 @@
+package link
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+
+	"aergo/consensus/lightclient"
+	"aergo/contract/builtin"
+	"aergo/contract/engine"
+	"aergo/repo/key"
+	"aergo/repo/object"
+)
+
+// Aergo is the name of the kind Ledger.
+const Aergo = "aergo"
+
+// Ledger is the kind of a link to another repository, whose owner or delegates vouch for its blocks.
+type Ledger struct{}
+
+// Trust is whom a link of the kind Aergo believes: an owner or delegates.
+type Trust struct {
+	Key    key.Public  `json:"key,omitzero"`    // of the owner; zero once delegates have taken over
+	Branch object.Hash `json:"branch,omitzero"` // id of the branch on which he makes the blocks
+
+	Delegates object.Hash `json:"delegates,omitzero"` // hash of their keys
+	Chain     object.Hash `json:"chain,omitzero"`     // id of their chain
+	Changed   uint64      `json:"changed,omitzero"`   // height in it at which they last changed
+	LogSize   uint64      `json:"log_size,omitzero"`  // of the longest log that they have certified
+	LogRoot   object.Hash `json:"log_root,omitzero"`
+
+	// Blocks that were made before SinceMillis vouch for nothing, except for Start. That keeps out a side which was dropped.
+	SinceMillis uint64      `json:"since,omitzero"`
+	Start       object.Hash `json:"start,omitzero"`
+}
+
+// String returns t as a link holds it.
+func (t Trust) String() string {
+	text, _ := json.Marshal(t) // which fails for no value of these types
+	return string(text)
+}
+
+// ParseTrust reads what Trust.String returns, and refuses all else.
+func ParseTrust(text string) (t Trust, err error) {
+	if json.Unmarshal([]byte(text), &t) != nil || t.String() != text || t.Key.IsZero() == t.Delegates.IsZero() {
+		return t, engine.Refuse("the link names neither an owner nor delegates to trust")
+	}
+	return t, nil
+}
+
+// Of returns t as a light client of a lineage has it.
+func (t Trust) Of(lineage object.Hash) lightclient.Trust {
+	return lightclient.Trust{Lineage: lineage, Delegates: t.Delegates, Owner: t.Key, Chain: t.Chain, Height: t.Changed}
+}
+
+// After returns the trust that follows from a finality which holds for t.
+func (t Trust) After(f *lightclient.Finality) Trust {
+	next := f.Follow()
+	t.Key, t.Branch = key.Public{}, object.Hash{}
+	t.Delegates, t.Chain, t.Changed = next.Delegates, next.Chain, max(t.Changed, next.Height)
+	if log := f.Log(); log.Size > t.LogSize {
+		t.LogSize, t.LogRoot = log.Size, log.Root
+	}
+	return t
+}
+
+// CheckTrust implements Kind.
+func (Ledger) CheckTrust(_ *builtin.Call, l *Link) error {
+	if l.Lineage.IsZero() || l.Branch == "" {
+		return engine.Refuse("a link to a repository names its lineage and a branch")
+	}
+	_, err := ParseTrust(l.Trust)
+	return err
+}
+
+// Table implements Kind.
+func (Ledger) Table(proof []byte) *engine.Table {
+	p, err := DecodeProof(proof)
+	if err != nil {
+		return nil
+	}
+	return p.Describe()
+}
+
+// Check implements Kind.
+func (Ledger) Check(c *builtin.Call, l *Link, proof []byte) (*Facts, error) {
+	p, err := DecodeProof(proof)
+	if err != nil || len(p.Headers) == 0 {
+		return nil, engine.Refuse("that is no proof for link %s", l.Name)
+	}
+	top, last, err := Descend(p.Headers, l.Lineage)
+	if err != nil {
+		return nil, err
+	}
+	f, err := p.Open(object.Sum(p.Headers[len(p.Headers)-1]), last)
+	if err != nil {
+		return nil, err
+	}
+
+	// The link's own block needs nobody's word again, unless the proof has news of the delegates.
+	t, err := ParseTrust(l.Trust)
+	if err != nil || f.ID == l.ID && (p.Finality == nil || p.Finality.Log() == t.log()) {
+		return f, err
+	}
+
+	head := object.Sum(p.Headers[0])
+	if top.TimeMillis < t.SinceMillis && head != t.Start {
+		return nil, engine.Refuse("block %d is from before link %s was added or resumed", top.Height, l.Name)
+	}
+	if f.ID != l.ID && uint64(len(p.Headers)) <= l.Depth {
+		return nil, engine.Refuse("link %s takes a block when %d have come after it", l.Name, l.Depth)
+	}
+	if p.Finality == nil {
+		err = t.checkOwner(c, l, p, top)
+	} else {
+		f.Contradiction, err = t.checkDelegates(c, l, p)
+	}
+	if f.Contradiction == "" {
+		f.Contradiction = l.Against(f.Block)
+	}
+	return f, err
+}
+
+// Descend returns the first and the last of encoded headers of a lineage, and refuses unless each is the parent of the one
+// before. There is at least one.
+func Descend(headers [][]byte, lineage object.Hash) (top, last *object.Header, err error) {
+	for _, raw := range headers {
+		h, err := object.DecodeHeader(raw)
+		if err != nil || h.Lineage != lineage || last != nil && object.Sum(raw) != last.Parent {
+			return nil, nil, engine.Refuse("the headers of the proof are no chain of lineage %s", lineage.Short())
+		}
+		if last = h; top == nil {
+			top = h
+		}
+	}
+	return top, last, nil
+}
+
+// Against says why b and another block of an aergo ledger cannot be of one chain, in which times rise with heights. It says
+// nothing if they can, or b is zero.
+func (b Block) Against(other Block) string {
+	if b.Height > other.Height {
+		b, other = other, b
+	}
+	if b.ID.IsZero() || b.Height == other.Height || b.TimeMillis < other.TimeMillis {
+		return ""
+	}
+	return fmt.Sprintf("it has made block %s at height %d after block %s at height %d", b.ID.Short(), b.Height, other.ID.Short(), other.Height)
+}
+
+func (t Trust) log() lightclient.LogHead {
+	return lightclient.LogHead{Size: t.LogSize, Root: t.LogRoot}
+}
+
+// checkOwner refuses unless the owner has made the first block of a proof, on the link's branch.
+func (t Trust) checkOwner(c *builtin.Call, l *Link, p *Proof, top *object.Header) error {
+	if err := c.Pay(StepsSignature); err != nil {
+		return err
+	}
+	if t.Key.IsZero() || key.Verify(t.Key, key.DomainBlock, l.Lineage, object.Sum(p.Headers[0]), p.Seal) != nil {
+		return engine.Refuse("block %d is not sealed by whom link %s trusts", top.Height, l.Name)
+	}
+	if top.Branch != t.Branch {
+		return engine.Refuse("block %d was not made on branch %s", top.Height, l.Branch)
+	}
+	return nil
+}
+
+// checkDelegates refuses unless the delegates have made the first block of a proof the head of the link's branch. It
+// follows their changes in l.Trust, or says how they contradict themselves.
+func (t Trust) checkDelegates(c *builtin.Call, l *Link, p *Proof) (contradiction string, err error) {
+	if err := t.checkFinality(c, l, p.Finality); err != nil {
+		return "", err
+	}
+	name, head, err := p.Place.Head()
+	if err != nil || p.Place.Tree() != p.Finality.Content.Tree || string(name) != l.Branch || head != object.Sum(p.Headers[0]) {
+		return "", engine.Refuse("the delegates have not put branch %s at that block", l.Branch)
+	}
+
+	if errors.Is(lightclient.Compare(t.log(), p.Finality.Log(), p.Then), lightclient.ErrSplit) {
+		return fmt.Sprintf("its delegates have certified two histories, %s and %s", t.log(), p.Finality.Log()), nil
+	}
+	l.Trust = t.After(p.Finality).String()
+	return "", nil
+}
+
+// checkFinality refuses a finality that does not hold for t.
+func (t Trust) checkFinality(c *builtin.Call, l *Link, f *lightclient.Finality) error {
+	signatures := len(f.Last.Certificate.Signed)
+	for _, change := range f.Since(t.Changed).Changes {
+		signatures += len(change.Certificate.Signed)
+	}
+	if err := c.Pay(StepsSignature * signatures); err != nil {
+		return err
+	}
+
+	if f.Height() <= t.Changed {
+		return engine.Refuse("the proof is from before the delegates of %s last changed", l.Name)
+	}
+	if _, err := f.Verify(t.Of(l.Lineage)); err != nil {
+		return engine.Refuse("the proof is not certified by whom link %s trusts", l.Name)
+	}
+	return nil
+}

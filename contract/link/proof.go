@@ -1,0 +1,76 @@
+package link
+
+import (
+	"aergo/consensus/directorytree"
+	"aergo/consensus/lightclient"
+	"aergo/contract/value"
+	"aergo/repo/key"
+	"aergo/repo/object"
+)
+
+const proofMark = "aergo/link/v1"
+
+// MaxProofBytes bounds a proof of any kind: it is one argument of a call.
+const MaxProofBytes = value.MaxBytes - 1<<10
+
+// Proof is a proof for a link of the kind Aergo.
+type Proof struct {
+	// Finality is the word of the delegates, without its tree and the changes of delegates that the link knows. It is nil
+	// if the owner vouches.
+	Finality *lightclient.Finality
+	Place    directorytree.Place     // of the branch in the tree of Finality
+	Then     lightclient.Consistency // what their log was at the size that the link knows; may be zero
+	Seal     key.Signature           // of the first header, if the owner vouches
+	// Headers are encoded, from the block that is vouched for down to the one that the proof is about. There is at least one.
+	Headers [][]byte
+	Contents
+}
+
+// Encode returns the canonical encoding of p.
+func (p *Proof) Encode() []byte {
+	b := object.AppendText(object.AppendArray(nil, 4), proofMark)
+	if p.Finality == nil {
+		b = object.AppendBytes(b, p.Seal[:])
+	} else {
+		b = object.AppendBytes(object.AppendArray(b, 3), p.Finality.Encode())
+		b = p.Then.Append(object.AppendBytes(b, p.Place.Encode()))
+	}
+
+	b = object.AppendArray(b, len(p.Headers))
+	for _, raw := range p.Headers {
+		b = object.AppendBytes(b, raw)
+	}
+	return p.Contents.Append(b)
+}
+
+// DecodeProof decodes a proof without checking it. It keeps data. The error wraps object.ErrMalformed.
+func DecodeProof(data []byte) (*Proof, error) {
+	r, p := object.NewReader(data), &Proof{}
+	r.ArrayOf(4)
+	if r.Text(len(proofMark)) != proofMark {
+		r.Fail("it is no proof for a link")
+	}
+
+	if r.Peek() == object.ItemArray {
+		p.readFinality(r)
+	} else if copy(p.Seal[:], r.Bytes(len(p.Seal))) != len(p.Seal) {
+		r.Fail("the seal is too short")
+	}
+	for range r.Array(lightclient.MaxHeaders) {
+		p.Headers = append(p.Headers, r.Bytes(MaxProofBytes))
+	}
+	p.Contents = ReadContents(r)
+	return p, r.End()
+}
+
+func (p *Proof) readFinality(r *object.Reader) {
+	var err error
+	r.ArrayOf(3)
+	if p.Finality, err = lightclient.DecodeFinality(r.Bytes(MaxProofBytes)); err != nil {
+		r.Fail("%v", err)
+	}
+	if p.Place, err = directorytree.DecodePlace(r.Bytes(directorytree.MaxPlaceBytes)); err != nil {
+		r.Fail("%v", err)
+	}
+	p.Then = lightclient.ReadConsistency(r)
+}

@@ -1,0 +1,210 @@
+package link
+
+import (
+	"slices"
+	"strings"
+
+	"aergo/contract/builtin"
+	"aergo/contract/engine"
+	"aergo/contract/value"
+	"aergo/repo/object"
+)
+
+// Quote is a row of the table aergo.quotes: where a quoted row is from, or that the other ledger has none of its key.
+type Quote struct {
+	Link, Table  string       // by the name that the table has there
+	Key          engine.Value // see KeyOf
+	Present      bool
+	Block               // without its state
+	QuotedMillis uint64 // when it was last known to be of the newest block that the link has
+	Dropped      bool   // the link was resumed below its block
+	Columns      string // digest of the columns that the table had
+	Omitted      string // fields that are not quoted, with commas between them
+}
+
+func quotesTable() *engine.Table {
+	return &engine.Table{Name: QuotesTable, Key: []string{"link", "table_name", "row_key"}, Columns: Columns(
+		"link text", "table_name text", "row_key any", "present bool", "height integer", "block text", "time integer",
+		"quoted integer", "dropped bool", "columns text", "omitted text",
+	)}
+}
+
+// QuoteOf returns the quote that a row of aergo.quotes says.
+func QuoteOf(r Record) Quote {
+	return Quote{
+		Link: r["link"].Text(), Table: r["table_name"].Text(), Key: r["row_key"], Present: r["present"].IsTrue(),
+		Block:        Block{Height: r.Number("height"), ID: r.Hash("block"), TimeMillis: r.Number("time")},
+		QuotedMillis: r.Number("quoted"), Dropped: r["dropped"].IsTrue(), Columns: r["columns"].Text(), Omitted: r["omitted"].Text(),
+	}
+}
+
+func (q *Quote) write(c *builtin.Call) error {
+	return Write(c, QuotesTable, Text(q.Link), Text(q.Table), q.Key, engine.OfBool(q.Present), Number(q.Height), Hex(q.ID),
+		Number(q.TimeMillis), Number(q.QuotedMillis), engine.OfBool(q.Dropped), Text(q.Columns), Text(q.Omitted))
+}
+
+// KeyOf returns a key as one value: its only one, or else the text of a JSON array, as the command line takes it.
+func KeyOf(key []engine.Value) engine.Value {
+	if len(key) == 1 {
+		return key[0]
+	}
+
+	parts := make([]string, len(key))
+	for i, v := range key {
+		if parts[i] = v.Plain(); v.Kind() != engine.Number || v.Number().Scale() > 0 {
+			parts[i] = string(value.AppendJSON(nil, value.AppendText(nil, v.Plain())))
+		}
+	}
+	return engine.OfText("[" + strings.Join(parts, ",") + "]")
+}
+
+// digest returns a short name for the columns of a table.
+func digest(t *engine.Table) string {
+	var all []byte
+	for _, c := range t.Columns {
+		all = object.AppendText(object.AppendText(all, c.Name), c.Type)
+	}
+	return object.Sum(all).String()[:16]
+}
+
+// defines returns the table into which a call of quote puts its rows.
+func (k Kinds) defines(args []engine.Value) []*engine.Table {
+	there := k.table([]byte(args[1].Text()))
+	if there == nil || CheckName(args[0].Text()) != nil {
+		return nil
+	}
+	return []*engine.Table{{Name: args[0].Text() + "." + there.Name, Key: there.Key, Columns: there.Columns}}
+}
+
+func (k Kinds) quote(c *builtin.Call) error {
+	l, f, err := k.Verify(c, c.Args[0].Text(), []byte(c.Args[1].Text()))
+	if err != nil {
+		return err
+	}
+	if f.Table == nil {
+		return engine.Refuse("the proof is of no table")
+	}
+	t, err := c.Open(l.Name + "." + f.Table.Name)
+	if err != nil {
+		return err
+	}
+	if !slices.Equal(t.Columns, f.Table.Columns) {
+		return engine.Refuse("the proof does not show the columns of %s", t.Name)
+	}
+
+	q := Quote{Link: l.Name, Table: f.Table.Name, Block: f.Block, QuotedMillis: count(c.SignedAt()), Columns: digest(t)}
+	if f.Height < l.Height { // of which nobody can say that it still holds
+		q.QuotedMillis = min(q.QuotedMillis, f.TimeMillis)
+	}
+	if err := noteColumns(c, q); err != nil {
+		return err
+	}
+	for _, row := range f.Rows {
+		if err := quoteRow(c, t, q, row); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// TablesTable has a row for each quoted table, which says from which height its columns are.
+const TablesTable = "aergo.quoted"
+
+func tablesTable() *engine.Table {
+	return &engine.Table{Name: TablesTable, Key: []string{"link", "table_name"}, Columns: Columns(
+		"link text", "table_name text", "columns text", "height integer",
+	)}
+}
+
+// noteColumns notes from which height a table has the columns of a quote, and refuses those of an earlier one.
+func noteColumns(c *builtin.Call, q Quote) error {
+	was, err := Read(c, TablesTable, Text(q.Link), Text(q.Table))
+	switch {
+	case err != nil || was["columns"].Text() == q.Columns:
+		return err
+	case was.Number("height") > q.Height:
+		return engine.Refuse("the columns of %s.%s have changed since block %d", q.Link, q.Table, q.Height)
+	}
+	return Write(c, TablesTable, Text(q.Link), Text(q.Table), Text(q.Columns), Number(q.Height))
+}
+
+// quoteRow puts a row into a table, or takes it out, unless a later block has told of it.
+func quoteRow(c *builtin.Call, t *engine.Table, q Quote, row Row) error {
+	q.Key, q.Present, q.Omitted = KeyOf(row.Key), row.Values != nil, strings.Join(row.Omitted, ",")
+	had, err := Read(c, QuotesTable, Text(q.Link), Text(q.Table), q.Key)
+	if err != nil {
+		return err
+	}
+	if was := QuoteOf(had); had != nil && !was.Dropped {
+		if was.Height > q.Height {
+			return nil
+		}
+		q.QuotedMillis = max(q.QuotedMillis, was.QuotedMillis)
+	}
+	if err := q.write(c); err != nil {
+		return err
+	}
+
+	if !q.Present {
+		return Delete(c, t.Name, row.Key...)
+	}
+	values := make([]engine.Value, len(t.Columns))
+	for i, column := range t.Columns {
+		values[i] = row.Values[column.Name]
+	}
+	return Write(c, t.Name, values...)
+}
+
+// drop marks the quotes of a link that are from above a height.
+func drop(c *builtin.Call, name string, height uint64) error {
+	quotes, err := readPaid(c, QuotesTable, name)
+	if err != nil {
+		return err
+	}
+	for _, r := range quotes {
+		if q := QuoteOf(r); q.Height > height && !q.Dropped {
+			q.Dropped = true
+			if err := q.write(c); err != nil {
+				return err
+			}
+		}
+	}
+
+	tables, err := readPaid(c, TablesTable, name)
+	if err != nil {
+		return err
+	}
+	for _, r := range tables {
+		if err := Write(c, TablesTable, r["link"], r["table_name"], r["columns"], Number(min(r.Number("height"), height))); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// readPaid returns the rows of a table that are about a link.
+func readPaid(c *builtin.Call, table, name string) ([]Record, error) {
+	rows, err := ReadAll(c, table, Text(name))
+	if err != nil {
+		return nil, err
+	}
+	return rows, c.Pay(len(rows))
+}
+
+// forget deletes all that is quoted from a link.
+func forget(c *builtin.Call, name string) error {
+	tables, err := readPaid(c, TablesTable, name)
+	if err != nil {
+		return err
+	}
+	for _, r := range tables {
+		if err := DeleteAll(c, name+"."+r["table_name"].Text()); err != nil {
+			return err
+		}
+	}
+
+	if err := DeleteAll(c, QuotesTable, Text(name)); err != nil {
+		return err
+	}
+	return DeleteAll(c, TablesTable, Text(name))
+}

@@ -1,0 +1,193 @@
+// Package linktest makes ledgers in memory that link each other. It is for tests alone.
+package linktest
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"testing"
+
+	"aergo/consensus/directorytree"
+	"aergo/consensus/lightclient"
+	"aergo/contract/link"
+	"aergo/contract/table"
+	"aergo/contract/value"
+	"aergo/internal/test/chains"
+	"aergo/internal/test/must"
+	"aergo/internal/test/repotest"
+	"aergo/repo"
+	"aergo/repo/key"
+	"aergo/repo/links"
+	"aergo/repo/links/kinds"
+)
+
+// World is ledgers with one clock, which ticks a second with every look. Ada owns them all.
+type World struct {
+	*repotest.World
+	ledgers map[string]*Ledger // by their addresses
+}
+
+// New returns a world without ledgers.
+func New(t testing.TB) *World {
+	w := &World{World: repotest.NewWorld(t), ledgers: map[string]*Ledger{}}
+	w.Dial = func(_ context.Context, _, address string) (repo.Remote, error) {
+		l := w.ledgers[address]
+		if l == nil {
+			return nil, fmt.Errorf("%s: %w", address, repo.ErrNoRemote)
+		}
+		return served{repo.AsRemote(l.Repo), l}, nil
+	}
+	return w
+}
+
+// Ledger is a repository with a client for its links.
+type Ledger struct {
+	*repo.Repo
+	Client        *links.Client
+	Name, Address string
+	// Chain is that of its delegates, nil if its owner vouches for it.
+	Chain *chains.Chain
+
+	t     testing.TB
+	final *lightclient.Finality
+}
+
+// Ledger makes a ledger that its owner runs.
+func (w *World) Ledger(name string) *Ledger { return w.Serve(name, "ada", w.Init(name, "ada")) }
+
+// Serve gives a repository that somebody has open an address and a client.
+func (w *World) Serve(name, who string, r *repo.Repo) *Ledger {
+	l := &Ledger{Repo: r, Client: kinds.Client(r, w.Options(who)), Name: name, Address: "aergo://world/" + name, t: w.T}
+	w.ledgers[l.Address] = l
+	return l
+}
+
+// Network makes a ledger whose delegates certify its branches whenever another ledger asks. None of them runs.
+func (w *World) Network(name string, delegates int) *Ledger {
+	l := w.Ledger(name)
+	home, err := l.Home(w.T.Context())
+	must.Do(w.T, err)
+	l.Chain = chains.New(home.Lineage, Delegates(name, delegates)...)
+	return l
+}
+
+// Delegates returns so many keys, which follow from a name.
+func Delegates(name string, n int) (all []key.Private) {
+	for i := range n {
+		all = append(all, repotest.Key(fmt.Sprint(name, i)))
+	}
+	return all
+}
+
+// Certify has the delegates certify the branches as they stand, and hand over to others if there are any.
+func (l *Ledger) Certify(next ...key.Private) *lightclient.Finality {
+	l.final = l.Chain.Add(l.tree(), next...)
+	return l.final
+}
+
+func (l *Ledger) tree() *directorytree.Tree {
+	refs, err := l.Offer(l.t.Context())
+	must.Do(l.t, err)
+	return directorytree.NewTree(refs.Directory, "master", refs.Branches, nil)
+}
+
+// served is a ledger as others reach it.
+type served struct {
+	repo.Remote
+	l *Ledger
+}
+
+func (served) Close() error { return nil }
+
+// Attest implements repo.Attester.
+func (s served) Attest(_ context.Context, known repo.AttestRequest) (a repo.Attestation, err error) {
+	l := s.l
+	if l.Chain == nil {
+		return a, nil
+	}
+	if l.final == nil || l.final.Tree.Hash() != l.tree().Hash() {
+		l.Certify()
+	}
+
+	a.Finality = l.final.Since(known.Changes)
+	if size := l.final.Height(); known.Size > 0 && known.Size <= size {
+		a.Then, err = lightclient.ProveConsistency(l.Chain.Blocks[:size], known.Size)
+	}
+	return a, err
+}
+
+// Link links another ledger under its name, and follows it.
+func (l *Ledger) Link(to *Ledger, policy ...link.Policy) *link.Link {
+	l.t.Helper()
+	added, err := l.Client.Add(l.t.Context(), &link.Link{Name: to.Name, Address: to.Address, Policy: append(policy, link.Policy{})[0]})
+	must.Do(l.t, err)
+	return added
+}
+
+// Linked returns a link as it stands.
+func (l *Ledger) Linked(name string) *link.Link {
+	l.t.Helper()
+	found, err := l.Client.Link(l.t.Context(), name)
+	must.Do(l.t, err)
+	return found
+}
+
+// Follow follows a link.
+func (l *Ledger) Follow(name string) (*link.Link, error) {
+	return l.Client.Follow(l.t.Context(), l.Linked(name))
+}
+
+// Quote quotes rows of a table; without keys, all.
+func (l *Ledger) Quote(name, table string, keys ...string) {
+	l.t.Helper()
+	must.Do(l.t, l.Client.Quote(l.t.Context(), name, table, keys...))
+}
+
+// SQL runs statements that change rows or tables, and commits them.
+func (l *Ledger) SQL(statements ...string) {
+	l.t.Helper()
+	for _, s := range statements {
+		_, err := l.Execute(l.t.Context(), repo.ExecuteRequest{SQL: s}, func(repo.QueryRow) error { return nil })
+		must.Do(l.t, err)
+	}
+	repotest.Commit(l.t, l, statements[0])
+}
+
+// Set sets a contract, and commits it.
+func (l *Ledger) Set(name, source string) {
+	l.t.Helper()
+	_, err := l.SetContract(l.t.Context(), name, []byte(source))
+	must.Do(l.t, err)
+	repotest.Commit(l.t, l, "Set "+name)
+}
+
+// Do calls CONTRACT.FUNCTION with arguments as people write them, commits the call, and returns its answer as a text.
+func (l *Ledger) Do(function string, words ...string) (string, error) {
+	l.t.Helper()
+	dot := strings.LastIndex(function, ".")
+	called, err := l.Call(l.t.Context(), repo.CallRequest{Call: table.Call{Contract: function[:dot], Function: function[dot+1:]}, Words: words})
+	if err != nil {
+		return "", err
+	}
+	if !called.IsAnswer {
+		repotest.Commit(l.t, l, function)
+	}
+	return string(value.AppendPlain(nil, called.Result)), nil
+}
+
+// Cells returns some columns of all rows of a table: spaces between values, and commas between rows.
+func (l *Ledger) Cells(table string, columns ...string) string {
+	l.t.Helper()
+	rows, err := l.Client.Records(l.t.Context(), table)
+	must.Do(l.t, err)
+
+	var lines []string
+	for _, r := range rows {
+		var words []string
+		for _, v := range r.Values(columns) {
+			words = append(words, v.Plain())
+		}
+		lines = append(lines, strings.Join(words, " "))
+	}
+	return strings.Join(lines, ", ")
+}

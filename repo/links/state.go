@@ -1,0 +1,171 @@
+package links
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"aergo/contract/engine"
+	"aergo/contract/link"
+	"aergo/contract/relation"
+	"aergo/contract/table"
+	"aergo/contract/table/format"
+	"aergo/contract/table/spelling"
+	"aergo/contract/value"
+	"aergo/repo"
+	"aergo/repo/object"
+	"aergo/repo/state"
+	rowkey "aergo/repo/state/key"
+)
+
+// ErrNoKey says that a table states no key, so that its rows cannot be quoted.
+var ErrNoKey = errors.New("it states no key")
+
+// State is the state of another repository after a block. It fetches what is read of it.
+type State struct{ tree state.Tree }
+
+// StateOf returns the state of a root, whose nodes a repository has.
+func StateOf(objects repo.Source, root object.Hash) State {
+	return State{state.New(objects, root)}
+}
+
+// Table returns a table. The error wraps repo.ErrNoTable or ErrNoKey.
+func (s State) Table(ctx context.Context, name string) (*relation.Table, error) {
+	k, err := rowkey.Schema(name)
+	if err != nil {
+		return nil, err
+	}
+	row, stated, err := s.tree.Get(ctx, k)
+	if err != nil {
+		return nil, err
+	}
+
+	var schema *table.Schema
+	if stated {
+		schema, err = table.ParseSchema(row)
+	} else if n, failed := s.count(ctx, name); n == 0 {
+		err = cmp.Or(failed, fmt.Errorf("table %q of the other ledger: %w", name, repo.ErrNoTable))
+	}
+	if err != nil {
+		return nil, err
+	}
+	if t := relation.Of(name, schema); t != nil {
+		return t, nil
+	}
+	return nil, fmt.Errorf("table %q of the other ledger: %w", name, ErrNoKey)
+}
+
+func (s State) count(ctx context.Context, name string) (uint64, error) {
+	prefix := rowkey.TablePrefix(name)
+	return s.tree.CountRange(ctx, prefix, rowkey.PrefixEnd(prefix))
+}
+
+// Records calls fn for the rows of a table whose keys begin with some values, in the order of their keys. There are none if
+// there is no such table. Nothing is proven by it.
+func (s State) Records(ctx context.Context, name string, key []engine.Value, fn func(link.Record) error) error {
+	t, err := s.Table(ctx, name)
+	if errors.Is(err, repo.ErrNoTable) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	tuple, ok, err := t.Tuple(key)
+	if err != nil || !ok {
+		return err
+	}
+
+	skip, from := len(rowkey.TablePrefix(name)), rowkey.RowFromEncoded(name, tuple)
+	return s.tree.Range(ctx, from, append(slices.Clip(from), 0xff), func(k, data []byte) error {
+		if err := table.CheckRow(data); err != nil {
+			return err
+		}
+		r, err := recordOf(name, t.Schema, k[skip:], data)
+		if err != nil {
+			return err
+		}
+		return fn(r)
+	})
+}
+
+// Keys implements Source.
+func (s State) Keys(ctx context.Context, name string, words ...string) (keys [][]engine.Value, err error) {
+	t, err := s.Table(ctx, name)
+	if err != nil {
+		return nil, err
+	}
+	if len(words) == 0 {
+		err := s.Records(ctx, name, nil, func(r link.Record) error {
+			keys = append(keys, r.Values(t.Key))
+			return nil
+		})
+		return keys, err
+	}
+
+	types := make([]value.Type, len(t.Key))
+	for i, column := range t.Key {
+		stated, _ := t.Schema.Column(column)
+		types[i] = stated.Type
+	}
+	for _, word := range words {
+		comps, err := format.ParseKey(word, types)
+		if err != nil {
+			return nil, err
+		}
+		tuple, _, err := s.spelled(ctx, name, comps)
+		if err != nil {
+			return nil, err
+		}
+		key, err := t.KeyOf(tuple)
+		if err != nil {
+			return nil, err
+		}
+		keys = append(keys, key)
+	}
+	return keys, nil
+}
+
+// spelled returns a key as its row has it, encoded; as it is given if there is no such row.
+func (s State) spelled(ctx context.Context, name string, comps []rowkey.Component) (tuple []byte, exists bool, err error) {
+	for _, other := range append([][]rowkey.Component{comps}, spelling.Others(comps)...) {
+		tuple := rowkey.Append(nil, other...)
+		if _, exists, err := s.tree.Get(ctx, rowkey.RowFromEncoded(name, tuple)); err != nil || exists {
+			return tuple, exists, err
+		}
+	}
+	tuple, err = rowkey.Encode(comps...)
+	return tuple, false, err
+}
+
+// Contents returns the proof of rows of a table, or that there are none of these keys. Without a table it proves nothing.
+func (s State) Contents(ctx context.Context, name string, keys ...[]engine.Value) (link.Contents, error) {
+	p := link.Contents{Table: name}
+	if name == "" {
+		return p, nil
+	}
+	if len(keys) > link.MaxRows {
+		return p, fmt.Errorf("%w: it is about %d rows at most", ErrTooLarge, link.MaxRows)
+	}
+	t, err := s.Table(ctx, name)
+	if err != nil {
+		return p, err
+	}
+
+	schema, _ := rowkey.Schema(name) // which Table has found
+	wanted := [][]byte{schema}
+	for _, key := range keys {
+		tuple, ok, err := t.Tuple(key)
+		if err != nil || !ok || len(key) != len(t.Key) {
+			return p, fmt.Errorf("%s: %w of table %s", link.KeyOf(key), rowkey.ErrMalformed, name)
+		}
+		p.Keys, wanted = append(p.Keys, tuple), append(wanted, rowkey.RowFromEncoded(name, tuple))
+	}
+
+	slices.SortFunc(p.Keys, bytes.Compare)
+	p.Keys = slices.CompactFunc(p.Keys, bytes.Equal)
+	p.State, err = s.tree.Prove(ctx, wanted...)
+	return p, err
+}
