@@ -23,6 +23,12 @@ func commandRooms() []room {
 			below: []string{"repo/store/bucket/s3"},
 		},
 		{
+			// A program of its own, so that aergo starts without Ethereum's machine.
+			path:  "cmd/aergo-evm",
+			below: []string{"cmd/aergo-evm/machine"},
+		},
+		{path: "cmd/aergo-evm/machine", below: []string{"contract/evm/pipe"}, outside: []string{geth, uint256}},
+		{
 			path:    "cmd/aergo/proposals",
 			below:   []string{"cmd/aergo/tables", "cmd/aergo/cli", "cmd/aergo/ui", "repo/shape", "repo", "repo/proposal", "branch/approval", "consensus/directory", "contract/table/format", "repo/ref"},
 			outside: []string{cobra},

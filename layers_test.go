@@ -52,6 +52,9 @@ const (
 	xtext    = "golang.org/x/text/unicode/norm"
 	jsontext = "github.com/go-json-experiment/json/jsontext"
 
+	geth    = "github.com/ethereum/go-ethereum"
+	uint256 = "github.com/holiman/uint256"
+
 	encodings = "golang.org/x/text/encoding"
 	transform = "golang.org/x/text/transform"
 	excelize  = "github.com/xuri/excelize/v2"

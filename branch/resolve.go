@@ -128,10 +128,11 @@ func (r *Resolving) Close() error { return r.Logic.Close() }
 
 // merging returns what a merge knows of a transaction of the span, nil for nothing.
 func (s *Span) merging(index uint64, m *contract.Merging) *contract.Merging {
-	if s.Settled == nil && s.Resolving == nil && s.Reconciled == nil {
+	isMoved := s.Merged || s.Replayed
+	if !isMoved && s.Settled == nil && s.Resolving == nil && s.Reconciled == nil {
 		return nil
 	}
-	*m = contract.Merging{Ruling: s.ruling(index), Settled: s.Settled, TimeMillis: s.Batch.TimeMillis}
+	*m = contract.Merging{IsMoved: isMoved, Ruling: s.ruling(index), Settled: s.Settled, TimeMillis: s.Batch.TimeMillis}
 	if r := s.Resolving; r != nil {
 		m.Resolver = r.Logic
 		m.Sides = r.sides[TxID{Batch: s.Batch.ID, Index: index}]

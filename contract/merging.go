@@ -14,6 +14,8 @@ var ErrResolver = errors.New("merge logic")
 // Merging is what a merge knows of a transaction before it runs on the target. The nil
 // Merging is that of a transaction which comes by no merge.
 type Merging struct {
+	// IsMoved says that a merge or a replay has brought it from the place where it was first decided.
+	IsMoved bool
 	// Ruling, if there is one, decides all that the transaction does.
 	Ruling  *Ruling
 	Settled *Settlement

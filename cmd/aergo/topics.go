@@ -15,6 +15,7 @@ func topics() []*cobra.Command {
 		{Use: "revisions", Short: "How blocks are named", Long: aboutRevisions},
 		{Use: "conflicts", Short: "What a merge leaves out, and how to decide it", Long: aboutConflicts},
 		{Use: "object-stores", Short: "Repositories in object stores such as S3", Long: aboutObjectStores},
+		{Use: "ethereum", Short: "Contracts in Solidity, and the program that runs them", Long: aboutEthereum},
 		{Use: "environment", Short: "Variables that are read", Long: aboutEnvironment},
 		{Use: "from-git", Short: "What git's commands are called here", Long: aboutFromGit},
 	}
@@ -68,6 +69,17 @@ besides. Any that speaks the protocol of Amazon S3 and writes on conditions will
 Keys come from AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY or from ~/.aws/credentials, the
 server from AWS_ENDPOINT_URL, as in https://s3.example:9000, or from the address itself:
 s3://BUCKET/PATH?endpoint=URL. With -v each command says how many requests it has made.`
+
+	aboutEthereum = `The built-in contract aergo.evm runs Ethereum's transactions and contracts. Its accounts are
+the rows of evm_accounts and evm_storage.
+
+  aergo call aergo.evm.deploy 0xCODE '(uint256)' '[1000]'
+  aergo call aergo.evm.call 0xADDRESS 'transfer(address,uint256)(bool)' '["0xTO", 5]'
+  aergo call aergo.evm.send 0xSIGNED        run a transaction that a wallet has signed
+
+The machine is the program aergo-evm, which comes with every release. Whoever makes, merges,
+clones or verifies a block with such a call needs it beside aergo or on the PATH. From the
+source: go install ./cmd/aergo-evm`
 
 	aboutEnvironment = `  AERGO_IDENTITY      name of the identity that signs (default: the file identity in
                       AERGO_HOME, else your user name)

@@ -12,7 +12,7 @@ type Ledger interface {
 	// What a call that is refused has done stays until it is reverted.
 	Call(contract, function string, args []Value, limit int) (answer Value, steps int, err error)
 
-	// Mark returns the present point of the call. Each mark is ended by Keep or Revert, the last one first.
+	// Mark returns the present point of the call. Keep or Revert ends a mark, and all later ones with it.
 	Mark() Mark
 	// Keep ends a mark and keeps what was done since, if that leaves the tables to their rules; it returns the steps that
 	// it took to see. Else the error is a *Refusal, and the mark is still to be reverted.

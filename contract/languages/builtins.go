@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"aergo/contract/builtin"
+	"aergo/contract/evm"
 	"aergo/contract/link"
 )
 
@@ -19,6 +20,7 @@ type Builtin struct {
 func Builtins(edition uint64) []Builtin {
 	all := []Builtin{
 		{Name: link.Contract, Edition: link.Edition, New: links},
+		{Name: evm.Name, Edition: 2, New: evm.New},
 	}
 	return slices.DeleteFunc(all, func(b Builtin) bool { return b.Edition > edition })
 }

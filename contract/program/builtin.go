@@ -179,7 +179,10 @@ func (w *work) CallAs(caller, name, fn string, args []engine.Value, limit int) (
 }
 
 // Administers implements builtin.Host.
-func (w *work) Administers() bool { return w.view.Administers() }
+func (w *work) Administers() bool { return len(w.frames) == 1 && w.view.Administers() }
+
+// IsMoved implements builtin.Host.
+func (w *work) IsMoved() bool { return w.isMoved }
 
 // Lineage implements builtin.Host.
 func (w *work) Lineage() [32]byte { return w.view.Block().Lineage }

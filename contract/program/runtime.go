@@ -45,7 +45,9 @@ func (rt *Runtime) Run(tx *object.Transaction, dict any, view contract.View, m *
 			out.Exclude(*m.Ruling.Exclusion)
 			return nil
 		}
-		return rt.runCall(tx, dict, view, out, nil)
+		w := rt.newWork(view, nil)
+		w.isMoved = m != nil && m.IsMoved
+		return w.decide(tx, dict, out)
 	}
 	if err := rt.Runtime.Run(tx, dict, view, m, out); err != nil || len(out.Effects) == 0 {
 		return err
@@ -69,20 +71,20 @@ func (rt *Runtime) Run(tx *object.Transaction, dict any, view contract.View, m *
 // Trace decides a call as Run does, and tells each of its steps, unless tell is nil.
 func (rt *Runtime) Trace(tx *object.Transaction, dict any, view contract.View, out *contract.Outcome, tell func(Step)) error {
 	if tell == nil {
-		return rt.runCall(tx, dict, view, out, nil)
+		return rt.newWork(view, nil).decide(tx, dict, out)
 	}
-	return rt.runCall(tx, dict, view, out, &tracer{tell})
+	return rt.newWork(view, &tracer{tell}).decide(tx, dict, out)
 }
 
-// runCall decides a call on a view.
-func (rt *Runtime) runCall(tx *object.Transaction, dict any, view contract.View, out *contract.Outcome, t *tracer) error {
+// decide decides a call.
+func (w *work) decide(tx *object.Transaction, dict any, out *contract.Outcome) error {
 	out.Reset()
 	c, err := ReadCall(tx, dict)
 	if err != nil {
 		out.Exclude(object.Exclusion{Reason: object.ReasonMalformed})
 		return nil //nolint:nilerr // that is its verdict
 	}
-	err = rt.newWork(view, t).call(c, rt.limit(tx, view), out)
+	err = w.call(c, w.rt.limit(tx, w.view), out)
 	if refused := new(engine.Refusal); errors.As(err, &refused) {
 		out.Exclude(object.Exclusion{Reason: object.ReasonContract, Found: []byte(words(c, refused.Words))})
 		out.Place = contract.Place{Contract: cmp.Or(refused.Contract, c.Contract), Line: refused.Line}

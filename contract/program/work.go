@@ -32,6 +32,7 @@ type work struct {
 	told    int // bytes of them
 	marks   []mark
 	isTimed bool // it has asked for its block
+	isMoved bool // a merge or a replay has brought it
 	tracer  *tracer
 }
 

@@ -1,0 +1,141 @@
+// Package machine runs Ethereum's messages with go-ethereum's interpreter. No other package imports go-ethereum, whose
+// interfaces change from release to release.
+//
+// What a job comes to is stored in blocks, words included: it follows from the job and from the host's answers alone.
+//
+// The package refuses to know rows, branches and who may send what.
+package machine
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"math/big"
+
+	"github.com/ethereum/go-ethereum/common"
+	"github.com/ethereum/go-ethereum/core/tracing"
+	"github.com/ethereum/go-ethereum/core/vm"
+	"github.com/ethereum/go-ethereum/params"
+	"github.com/holiman/uint256"
+
+	"aergo/contract/evm/pipe"
+)
+
+// Serve runs the jobs that come in, until there are no more.
+func Serve(in io.Reader, out io.Writer) error {
+	known := codes{}
+	return pipe.Serve(in, out, func(job *pipe.Job, host pipe.Host) (*pipe.Result, error) {
+		return run(job, newState(host, known))
+	})
+}
+
+// hostError takes an error through the interpreter, whose state has no way to return one.
+type hostError struct{ error }
+
+// must returns an answer of the host, or ends the job.
+func must[T any](answer T, err error) T {
+	if err != nil {
+		panic(hostError{err})
+	}
+	return answer
+}
+
+// refusal says why a message is invalid.
+type refusal string
+
+func (r refusal) Error() string { return string(r) }
+
+func refuse(format string, args ...any) error { return refusal(fmt.Sprintf(format, args...)) }
+
+func run(job *pipe.Job, s *state) (result *pipe.Result, err error) {
+	defer func() {
+		switch p := recover().(type) {
+		case nil:
+		case hostError:
+			err = p.error
+		default:
+			panic(p)
+		}
+	}()
+
+	config, err := configOf(&job.Chain)
+	if err != nil {
+		return nil, err
+	}
+	gate := &gate{state: s}
+	evm := vm.NewEVM(blockOf(&job.Chain, gate), s, config, vm.Config{})
+	defer evm.Release()
+	precompiled := vm.ActivePrecompiledContracts(evm.GetRules())
+	precompiled[gateAddress] = gate
+	evm.SetPrecompiles(precompiled)
+
+	result, err = transact(evm, s, job)
+	if words, ok := errors.AsType[refusal](err); ok {
+		return &pipe.Result{Refusal: string(words)}, nil
+	}
+	return result, err
+}
+
+// configOf returns the rules of a chain that has begun with its fork.
+func configOf(chain *pipe.Chain) (*params.ChainConfig, error) {
+	first, start := new(big.Int), new(uint64)
+	c := &params.ChainConfig{
+		ChainID: new(big.Int).SetUint64(chain.ID), TerminalTotalDifficulty: first,
+		HomesteadBlock: first, EIP150Block: first, EIP155Block: first, EIP158Block: first, ByzantiumBlock: first,
+		ConstantinopleBlock: first, PetersburgBlock: first, IstanbulBlock: first, BerlinBlock: first, LondonBlock: first,
+		ShanghaiTime: start, CancunTime: start,
+	}
+
+	switch chain.Fork {
+	case "cancun":
+	case "prague":
+		c.PragueTime = start
+	case "osaka":
+		c.PragueTime, c.OsakaTime = start, start
+	default:
+		return nil, fmt.Errorf("there is no fork %q", chain.Fork)
+	}
+	return c, nil
+}
+
+// blockOf returns what instructions see of their block.
+func blockOf(chain *pipe.Chain, g *gate) vm.BlockContext {
+	parent := common.Hash(chain.Parent)
+	return vm.BlockContext{
+		Coinbase: chain.Coinbase, GasLimit: chain.GasLimit, Time: chain.Seconds, Random: &parent,
+		BlockNumber: new(big.Int).SetUint64(chain.Number), BaseFee: new(big.Int).SetUint64(chain.BaseFee),
+		Difficulty: new(big.Int), BlobBaseFee: big.NewInt(params.BlobTxMinBlobGasprice),
+
+		GetHash: func(number uint64) common.Hash {
+			if number+1 == chain.Number {
+				return parent
+			}
+			return common.Hash{}
+		},
+		CanTransfer: func(s vm.StateDB, from common.Address, wei *uint256.Int) bool {
+			return !s.GetBalance(from).Lt(wei)
+		},
+		Transfer: func(s vm.StateDB, from, to common.Address, wei *uint256.Int, _ *params.Rules) {
+			g.isOpen = from == bridgeAddress && to == gateAddress
+			s.SubBalance(from, wei, tracing.BalanceChangeTransfer)
+			s.AddBalance(to, wei, tracing.BalanceChangeTransfer)
+		},
+	}
+}
+
+// failureOf returns how a message has failed, in words that do not change with the library.
+func failureOf(err error) string {
+	switch {
+	case err == nil:
+		return ""
+	case errors.Is(err, vm.ErrExecutionReverted):
+		return pipe.Reverted
+	case errors.Is(err, vm.ErrOutOfGas), errors.Is(err, vm.ErrCodeStoreOutOfGas), errors.Is(err, vm.ErrGasUintOverflow):
+		return pipe.OutOfGas
+	case errors.Is(err, vm.ErrContractAddressCollision):
+		return pipe.Collision
+	case errors.Is(err, vm.ErrMaxCodeSizeExceeded):
+		return "max code size exceeded"
+	}
+	return "invalid instruction"
+}

@@ -1,0 +1,106 @@
+package machine
+
+import (
+	"bytes"
+	"math"
+
+	"github.com/ethereum/go-ethereum/common"
+	"github.com/ethereum/go-ethereum/core/types"
+	"github.com/ethereum/go-ethereum/core/vm"
+	"github.com/ethereum/go-ethereum/params"
+	"github.com/holiman/uint256"
+
+	"aergo/contract/evm/pipe"
+)
+
+// message is a message with what a signed transaction adds to it.
+type message struct {
+	pipe.Message
+	nonce          uint64
+	accesses       types.AccessList
+	authorizations []types.SetCodeAuthorization
+	offer, price   uint256.Int // for a unit of gas: at most, and in this block
+}
+
+// messageOf returns the message of a job. It refuses a transaction that is invalid whatever the accounts hold.
+func messageOf(evm *vm.EVM, job *pipe.Job) (*message, error) {
+	if job.Signed == nil {
+		return &message{Message: job.Message}, nil
+	}
+
+	var tx types.Transaction
+	if tx.UnmarshalBinary(job.Signed) != nil || tx.Value().BitLen() > 256 || tx.GasFeeCap().BitLen() > 256 {
+		return nil, refuse("invalid transaction: it is not encoded as Ethereum's are")
+	}
+	if err := checkForm(evm, &tx); err != nil {
+		return nil, err
+	}
+	sender, err := types.Sender(types.NewPragueSigner(evm.ChainConfig().ChainID), &tx)
+	if err != nil {
+		return nil, refuse("invalid sender: the transaction has no valid signature")
+	}
+
+	m := &message{nonce: tx.Nonce(), accesses: tx.AccessList(), authorizations: tx.SetCodeAuthorizations()}
+	m.Sender, m.Gas, m.Data, m.Creates = sender, tx.Gas(), tx.Data(), tx.To() == nil
+	if tx.Value().FillBytes(m.Value[:]); !m.Creates {
+		m.To = *tx.To()
+	}
+	if !job.HasFees {
+		return m, nil
+	}
+
+	tip, err := tx.EffectiveGasTip(evm.Context.BaseFee)
+	switch {
+	case tx.GasTipCapIntCmp(tx.GasFeeCap()) > 0:
+		return nil, refuse("max priority fee per gas higher than max fee per gas")
+	case err != nil:
+		return nil, refuse("max fee per gas less than block base fee, which is %d", job.BaseFee)
+	}
+	m.offer.SetFromBig(tx.GasFeeCap())
+	m.price.AddUint64(uint256.MustFromBig(tip), job.BaseFee)
+	return m, nil
+}
+
+func checkForm(evm *vm.EVM, tx *types.Transaction) error {
+	rules, chain := evm.GetRules(), evm.ChainConfig().ChainID
+	setsCode := tx.Type() == types.SetCodeTxType
+	switch {
+	case tx.Type() > types.DynamicFeeTxType && (!setsCode || !rules.IsPrague):
+		return refuse("transaction type not supported: %d", tx.Type())
+	case setsCode && len(tx.SetCodeAuthorizations()) == 0:
+		return refuse("invalid transaction: it has no authorization")
+	case tx.Protected() && tx.ChainId().Cmp(chain) != 0:
+		return refuse("invalid chain id: this is chain %d", chain)
+	case tx.Nonce() == math.MaxUint64:
+		return refuse("nonce has max value")
+	case rules.IsOsaka && tx.Gas() > params.MaxTxGas:
+		return refuse("transaction gas limit too high: the fork allows %d", params.MaxTxGas)
+	}
+	return nil
+}
+
+// recipient returns nil for a message that creates a contract.
+func (m *message) recipient() *common.Address {
+	if m.Creates {
+		return nil
+	}
+	return (*common.Address)(&m.To)
+}
+
+// fixedGas returns what a message costs before it runs, and what it costs at least (EIP-7623).
+func (m *message) fixedGas(rules params.Rules) (intrinsic, floor uint64) {
+	size, zeros := uint64(len(m.Data)), uint64(bytes.Count(m.Data, []byte{0}))
+	intrinsic = params.TxGas
+	if m.Creates {
+		intrinsic = params.TxGasContractCreation + (size+31)/32*params.InitCodeWordGas
+	}
+	intrinsic += zeros*params.TxDataZeroGas + (size-zeros)*params.TxDataNonZeroGasEIP2028
+	intrinsic += uint64(len(m.accesses)) * params.TxAccessListAddressGas
+	intrinsic += uint64(m.accesses.StorageKeys()) * params.TxAccessListStorageKeyGas
+	intrinsic += uint64(len(m.authorizations)) * params.CallNewAccountGas
+
+	if rules.IsPrague {
+		floor = params.TxGas + (zeros+(size-zeros)*params.TxTokenPerNonZeroByte)*params.TxCostFloorPerToken
+	}
+	return intrinsic, floor
+}

@@ -1,0 +1,296 @@
+package machine
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/ethereum/go-ethereum/common"
+	"github.com/ethereum/go-ethereum/core/stateless"
+	"github.com/ethereum/go-ethereum/core/tracing"
+	"github.com/ethereum/go-ethereum/core/types"
+	"github.com/ethereum/go-ethereum/core/types/bal"
+	"github.com/ethereum/go-ethereum/core/vm"
+	"github.com/ethereum/go-ethereum/crypto"
+	"github.com/ethereum/go-ethereum/params"
+	"github.com/holiman/uint256"
+
+	"aergo/contract/evm/pipe"
+)
+
+// state is the accounts as one job sees them. It implements vm.StateDB. An empty account is the same as none.
+type state struct {
+	host  pipe.Host
+	known codes
+	*layer
+
+	newCode   codes
+	created   map[common.Address]bool
+	destroyed map[common.Address]bool
+	transient map[place]common.Hash
+	warm      map[common.Address]bool
+	warmSlots map[place]bool
+	refund    uint64
+
+	undo []func() // the way back, for snapshots
+}
+
+var _ vm.StateDB = (*state)(nil)
+
+// codes is code by its hash.
+type codes map[common.Hash][]byte
+
+// maxCodes bounds how many a process keeps between jobs.
+const maxCodes = 1024
+
+// place is where a word lies.
+type place struct {
+	address common.Address
+	key     common.Hash
+}
+
+// layer is what has been read of the host, and what has become of it.
+type layer struct {
+	accounts cells[common.Address, pipe.Account]
+	slots    cells[place, common.Hash]
+	logs     []pipe.Log
+}
+
+// cells is values in the order in which they were first needed.
+type cells[K, V comparable] struct {
+	byKey map[K]*cell[V]
+	order []K
+}
+
+type cell[V any] struct{ was, now V }
+
+func (c *cells[K, V]) add(k K, v V) *cell[V] {
+	if c.byKey == nil {
+		c.byKey = map[K]*cell[V]{}
+	}
+	added := &cell[V]{v, v}
+	c.byKey[k], c.order = added, append(c.order, k)
+	return added
+}
+
+func newState(host pipe.Host, known codes) *state {
+	return &state{
+		host: host, known: known, layer: &layer{}, newCode: codes{},
+		created: map[common.Address]bool{}, destroyed: map[common.Address]bool{}, transient: map[place]common.Hash{},
+		warm: map[common.Address]bool{}, warmSlots: map[place]bool{},
+	}
+}
+
+// set changes a variable, and notes the way back.
+func set[T any](s *state, at *T, to T) {
+	was := *at
+	*at, s.undo = to, append(s.undo, func() { *at = was })
+}
+
+// put changes an entry, and notes the way back. Zero values have no entries.
+func put[K, V comparable](s *state, m map[K]V, k K, to V) {
+	write := func(v V) {
+		if m[k] = v; v == *new(V) {
+			delete(m, k)
+		}
+	}
+	if was := m[k]; was != to {
+		write(to)
+		s.undo = append(s.undo, func() { write(was) })
+	}
+}
+
+func (s *state) Snapshot() int { return len(s.undo) }
+
+func (s *state) RevertToSnapshot(n int) {
+	for _, back := range slices.Backward(s.undo[n:]) {
+		back()
+	}
+	s.undo = s.undo[:n]
+}
+
+// changes returns what differs from the host's. At the end of a job, accounts that have destroyed themselves go.
+func (s *state) changes(isEnd bool) pipe.Changes {
+	c := pipe.Changes{Logs: s.logs}
+	for _, a := range s.accounts.order {
+		switch account := s.accounts.byKey[a]; {
+		case isEnd && s.destroyed[a]:
+			c.Accounts = append(c.Accounts, pipe.Changed{Address: a, IsDestroyed: true})
+		case account.now.CodeHash != account.was.CodeHash:
+			c.Accounts = append(c.Accounts, pipe.Changed{Address: a, Account: account.now, Code: s.GetCode(a)})
+		case account.now != account.was:
+			c.Accounts = append(c.Accounts, pipe.Changed{Address: a, Account: account.now})
+		}
+	}
+
+	for _, p := range s.slots.order {
+		if slot := s.slots.byKey[p]; slot.now != slot.was && (!isEnd || !s.destroyed[p.address]) {
+			c.Slots = append(c.Slots, pipe.Slot{Address: p.address, Key: p.key, Value: slot.now})
+		}
+	}
+	return c
+}
+
+func (s *state) account(a common.Address) *pipe.Account {
+	c := s.accounts.byKey[a]
+	if c == nil {
+		c = s.accounts.add(a, must(s.host.Account(a)))
+	}
+	return &c.now
+}
+
+func (s *state) Empty(a common.Address) bool {
+	return a != bridgeAddress && *s.account(a) == pipe.Account{}
+}
+func (s *state) Exist(a common.Address) bool { return !s.Empty(a) }
+
+func (s *state) GetNonce(a common.Address) uint64 { return s.account(a).Nonce }
+
+func (s *state) SetNonce(a common.Address, n uint64, _ tracing.NonceChangeReason) {
+	set(s, &s.account(a).Nonce, n)
+}
+
+func (s *state) GetBalance(a common.Address) *uint256.Int {
+	return new(uint256.Int).SetBytes32(s.account(a).Balance[:])
+}
+
+// AddBalance reads nothing for no wei, so that a call does not depend on accounts that it only passes.
+func (s *state) AddBalance(a common.Address, wei *uint256.Int, _ tracing.BalanceChangeReason) (unused uint256.Int) {
+	if !wei.IsZero() {
+		set(s, &s.account(a).Balance, new(uint256.Int).Add(s.GetBalance(a), wei).Bytes32())
+	}
+	return unused
+}
+
+func (s *state) SubBalance(a common.Address, wei *uint256.Int, why tracing.BalanceChangeReason) uint256.Int {
+	return s.AddBalance(a, new(uint256.Int).Neg(wei), why)
+}
+
+func (s *state) GetCodeSize(a common.Address) int { return len(s.GetCode(a)) }
+
+func (s *state) GetCodeHash(a common.Address) common.Hash {
+	switch {
+	case a == bridgeAddress:
+		return crypto.Keccak256Hash(bridgeCode())
+	case s.Empty(a):
+		return common.Hash{}
+	case s.account(a).CodeHash == pipe.Word{}:
+		return types.EmptyCodeHash
+	}
+	return s.account(a).CodeHash
+}
+
+func (s *state) GetCode(a common.Address) []byte {
+	if a == bridgeAddress {
+		return bridgeCode()
+	}
+	hash := common.Hash(s.account(a).CodeHash)
+	if code := s.newCode[hash]; code != nil || hash == (common.Hash{}) {
+		return code
+	}
+
+	if s.known[hash] == nil {
+		code := must(s.host.Code(hash))
+		if crypto.Keccak256Hash(code) != hash { // other repositories will get it from here
+			panic(hostError{fmt.Errorf("the code of %s does not have its hash", a)})
+		}
+		if len(s.known) == maxCodes {
+			clear(s.known)
+		}
+		s.known[hash] = code
+	}
+	return s.known[hash]
+}
+
+func (s *state) SetCode(a common.Address, code []byte, _ tracing.CodeChangeReason) (unused []byte) {
+	var hash pipe.Word
+	if len(code) > 0 {
+		hash = crypto.Keccak256Hash(code)
+		s.newCode[hash] = slices.Clone(code)
+	}
+	set(s, &s.account(a).CodeHash, hash)
+	return nil
+}
+
+func (s *state) slot(a common.Address, key common.Hash) *cell[common.Hash] {
+	if c := s.slots.byKey[place{a, key}]; c != nil {
+		return c
+	}
+	return s.slots.add(place{a, key}, must(s.host.Slot(a, key)))
+}
+
+func (s *state) GetState(a common.Address, key common.Hash) common.Hash { return s.slot(a, key).now }
+
+func (s *state) GetStateAndCommittedState(a common.Address, key common.Hash) (now, was common.Hash) {
+	c := s.slot(a, key)
+	return c.now, c.was
+}
+
+func (s *state) SetState(a common.Address, key, value common.Hash) (before common.Hash) {
+	c := s.slot(a, key)
+	before = c.now
+	set(s, &c.now, value)
+	return before
+}
+
+func (s *state) GetTransientState(a common.Address, key common.Hash) common.Hash {
+	return s.transient[place{a, key}]
+}
+
+func (s *state) SetTransientState(a common.Address, key, value common.Hash) {
+	put(s, s.transient, place{a, key}, value)
+}
+
+func (s *state) CreateContract(a common.Address)         { put(s, s.created, a, true) }
+func (s *state) IsNewContract(a common.Address) bool     { return s.created[a] }
+func (s *state) SelfDestruct(a common.Address)           { put(s, s.destroyed, a, true) }
+func (s *state) HasSelfDestructed(a common.Address) bool { return s.destroyed[a] }
+
+func (s *state) GetRefund() uint64    { return s.refund }
+func (s *state) AddRefund(gas uint64) { set(s, &s.refund, s.refund+gas) }
+func (s *state) SubRefund(gas uint64) { set(s, &s.refund, s.refund-gas) }
+
+func (s *state) AddressInAccessList(a common.Address) bool { return s.warm[a] }
+func (s *state) AddAddressToAccessList(a common.Address)   { put(s, s.warm, a, true) }
+
+func (s *state) SlotInAccessList(a common.Address, key common.Hash) (hasAddress, hasSlot bool) {
+	return s.warm[a], s.warmSlots[place{a, key}]
+}
+
+func (s *state) AddSlotToAccessList(a common.Address, key common.Hash) {
+	s.AddAddressToAccessList(a)
+	put(s, s.warmSlots, place{a, key}, true)
+}
+
+// Prepare warms what a transaction has paid for in advance.
+func (s *state) Prepare(_ params.Rules, sender, coinbase common.Address, to *common.Address, precompiled []common.Address, list types.AccessList) {
+	s.warm[sender], s.warm[coinbase] = true, true
+	if to != nil {
+		s.warm[*to] = true
+	}
+	for _, a := range precompiled {
+		s.warm[a] = true
+	}
+	for _, listed := range list {
+		s.warm[listed.Address] = true
+		for _, key := range listed.StorageKeys {
+			s.warmSlots[place{listed.Address, key}] = true
+		}
+	}
+}
+
+func (s *state) AddLog(l *types.Log) {
+	added := pipe.Log{Address: l.Address, Data: l.Data}
+	for _, topic := range l.Topics {
+		added.Topics = append(added.Topics, topic)
+	}
+	set(s, &s.logs, append(s.logs, added))
+}
+
+// The rest serves Ethereum's own tries and blocks.
+
+func (*state) CreateAccount(common.Address)                           {}
+func (*state) Touch(common.Address)                                   {}
+func (*state) AddPreimage(common.Hash, []byte)                        {}
+func (*state) SetTxContext(common.Hash, int, uint32)                  {}
+func (*state) Witness() *stateless.Witness                            { return nil }
+func (*state) Finalise(params.Rules) *bal.ConstructionBlockAccessList { return nil }

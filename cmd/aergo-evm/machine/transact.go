@@ -1,0 +1,174 @@
+package machine
+
+import (
+	"maps"
+	"math"
+	"slices"
+
+	"github.com/ethereum/go-ethereum/common"
+	"github.com/ethereum/go-ethereum/core/tracing"
+	"github.com/ethereum/go-ethereum/core/types"
+	"github.com/ethereum/go-ethereum/core/vm"
+	"github.com/ethereum/go-ethereum/params"
+	"github.com/holiman/uint256"
+
+	"aergo/contract/evm/pipe"
+)
+
+// transition is a message under way.
+type transition struct {
+	*message
+	evm   *vm.EVM
+	state *state
+	job   *pipe.Job
+	value *uint256.Int
+}
+
+// transact runs the message of a job as Ethereum runs a transaction, but leaves it to the host which nonce may run.
+func transact(evm *vm.EVM, s *state, job *pipe.Job) (*pipe.Result, error) {
+	m, err := messageOf(evm, job)
+	if err != nil {
+		return nil, err
+	}
+	t := &transition{m, evm, s, job, new(uint256.Int).SetBytes32(m.Value[:])}
+	intrinsic, floor := m.fixedGas(evm.GetRules())
+	if err := t.admit(max(intrinsic, floor)); err != nil {
+		return nil, err
+	}
+	for _, slot := range job.Transient {
+		s.transient[place{slot.Address, slot.Key}] = slot.Value
+	}
+	found := maps.Clone(s.transient)
+
+	s.SubBalance(m.Sender, costOf(m.Gas, &m.price), tracing.BalanceDecreaseGasBuy)
+	result := t.execute(m.Gas - intrinsic)
+	t.settle(result, floor)
+
+	// The job that waits goes on with its own, and could miss a debt that was noted here.
+	if job.IsInner && !maps.Equal(found, s.transient) {
+		result.Refusal = "a call back into Ethereum's machine has to leave the transient storage as it has found it"
+	}
+	for _, a := range slices.SortedFunc(maps.Keys(s.destroyed), common.Address.Cmp) {
+		s.account(a) // which a call of the bridge may have put out of sight
+	}
+	result.Changes = s.changes(true)
+	return result, nil
+}
+
+func costOf(gas uint64, price *uint256.Int) *uint256.Int {
+	return new(uint256.Int).Mul(uint256.NewInt(gas), price)
+}
+
+// admit refuses a message that cannot begin.
+func (t *transition) admit(leastGas uint64) error {
+	s := t.state
+	both := must(s.host.Admit(&pipe.Admission{Route: t.Route, Gas: t.Gas, Nonce: t.nonce}))
+	if s.accounts.add(t.Sender, both[0]); !t.Creates && t.To != t.Sender {
+		s.accounts.add(t.To, both[1])
+	}
+	if t.job.Signed == nil {
+		t.nonce = both[0].Nonce
+	}
+
+	cost, isHuge := new(uint256.Int).MulOverflow(uint256.NewInt(t.Gas), &t.offer)
+	_, isTooHuge := cost.AddOverflow(cost, t.value)
+	switch balance := s.GetBalance(t.Sender); {
+	case t.Gas < leastGas:
+		return refuse("intrinsic gas too low: it has %d, and needs %d", t.Gas, leastGas)
+	case t.Creates && len(t.Data) > params.MaxInitCodeSize:
+		return refuse("max initcode size exceeded: it has %d bytes, and may have %d", len(t.Data), params.MaxInitCodeSize)
+	case isHuge || isTooHuge || balance.Lt(cost):
+		return refuse("insufficient funds for gas * price + value: 0x%x has %s wei", t.Sender, balance.Dec())
+	case t.nonce == math.MaxUint64:
+		return refuse("nonce has max value")
+	case t.job.Signed != nil && t.hasOwnCode(t.Sender):
+		return refuse("sender not an eoa: 0x%x has code", t.Sender)
+	}
+	return nil
+}
+
+// hasOwnCode says whether an account has code other than a reference to that of another (EIP-7702).
+func (t *transition) hasOwnCode(a common.Address) bool {
+	code := t.state.GetCode(a)
+	_, delegates := types.ParseDelegation(code)
+	return len(code) > 0 && (!delegates || !t.evm.GetRules().IsPrague)
+}
+
+// execute runs the message. It does so by the nonce that it was signed with, from which the address of a new contract
+// follows, and leaves the account the greatest that it has had.
+func (t *transition) execute(gas uint64) *pipe.Result {
+	s, rules := t.state, t.evm.GetRules()
+	s.Prepare(rules, t.Sender, t.job.Coinbase, t.recipient(), vm.ActivePrecompiles(rules), t.accesses)
+	t.evm.SetTxContext(vm.TxContext{Origin: t.Sender, GasPrice: &t.price})
+	had := s.GetNonce(t.Sender)
+	s.SetNonce(t.Sender, t.nonce, tracing.NonceChangeEoACall)
+
+	var r pipe.Result
+	var err error
+	left := vm.NewGasBudget(gas, 0)
+	switch {
+	case t.Creates && t.job.IsCall:
+		r.Output, r.Created, left, err = t.evm.Create2(t.Sender, t.Data, left, t.value, new(uint256.Int).SetBytes32(t.job.Salt[:]))
+	case t.Creates:
+		r.Output, r.Created, left, err = t.evm.Create(t.Sender, t.Data, left, t.value)
+	default:
+		t.beginCall()
+		r.Output, left, err = t.evm.Call(t.Sender, t.To, t.Data, left, t.value)
+	}
+
+	s.SetNonce(t.Sender, max(had, s.GetNonce(t.Sender)), tracing.NonceChangeEoACall)
+	r.Failure, r.Gas = failureOf(err), t.Gas-left.ExecutionGas
+	return &r
+}
+
+// beginCall uses the nonce, and lets accounts refer to the code of others, as their holders have signed (EIP-7702).
+func (t *transition) beginCall() {
+	s := t.state
+	if !t.job.IsCall {
+		s.SetNonce(t.Sender, t.nonce+1, tracing.NonceChangeEoACall)
+	}
+	for i := range t.authorizations {
+		t.authorize(&t.authorizations[i])
+	}
+	if other, ok := types.ParseDelegation(s.GetCode(t.To)); ok && t.evm.GetRules().IsPrague {
+		s.AddAddressToAccessList(other)
+	}
+}
+
+// authorize passes over an authorization that is invalid.
+func (t *transition) authorize(a *types.SetCodeAuthorization) {
+	s := t.state
+	if !a.ChainID.IsZero() && a.ChainID.CmpUint64(t.job.ID) != 0 || a.Nonce == math.MaxUint64 {
+		return
+	}
+	holder, err := a.Authority()
+	if err != nil {
+		return
+	}
+	if s.AddAddressToAccessList(holder); t.hasOwnCode(holder) || s.GetNonce(holder) != a.Nonce {
+		return
+	}
+
+	if s.Exist(holder) {
+		s.AddRefund(params.CallNewAccountGas - params.TxAuthTupleGas)
+	}
+	var code []byte
+	if a.Address != (common.Address{}) {
+		code = types.AddressToDelegation(a.Address)
+	}
+	s.SetNonce(holder, a.Nonce+1, tracing.NonceChangeAuthorization)
+	s.SetCode(holder, code, tracing.CodeChangeAuthorization)
+}
+
+// settle works out the refund, gives the sender back what he has not used, and pays the tip.
+func (t *transition) settle(r *pipe.Result, floor uint64) {
+	used := max(r.Gas-min(t.state.refund, r.Gas/params.RefundQuotientEIP3529), floor)
+	r.Gas = max(r.Gas, floor)
+	r.Refund = r.Gas - used
+
+	if !t.price.IsZero() {
+		tip := new(uint256.Int).SubUint64(&t.price, t.job.BaseFee)
+		t.state.AddBalance(t.Sender, costOf(t.Gas-used, &t.price), tracing.BalanceIncreaseGasReturn)
+		t.state.AddBalance(t.job.Coinbase, costOf(used, tip), tracing.BalanceIncreaseRewardTransactionFee)
+	}
+}

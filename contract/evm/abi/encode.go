@@ -1,0 +1,148 @@
+package abi
+
+import (
+	"encoding/binary"
+	"encoding/hex"
+	"math/big"
+	"strings"
+
+	"aergo/contract/engine"
+)
+
+// Encode returns values as a tuple has them.
+func (t *Type) Encode(values []engine.Value) ([]byte, error) {
+	if t.kind != slice && len(values) != t.count() {
+		return nil, engine.Refuse("%s takes %d values, and not %d", t.name, t.count(), len(values))
+	}
+
+	headBytes := 0
+	for i := range values {
+		headBytes += t.part(i).headBytes
+	}
+	var head, tail []byte
+	for i, v := range values {
+		encoded, err := t.part(i).encode(v)
+		switch {
+		case err != nil:
+			return nil, err
+		case t.part(i).isDynamic:
+			head, tail = append(head, wordOf(headBytes+len(tail))...), append(tail, encoded...)
+		default:
+			head = append(head, encoded...)
+		}
+	}
+	return append(head, tail...), nil
+}
+
+// count returns how many values a tuple or an array has.
+func (t *Type) count() int {
+	if t.kind == array {
+		return t.size
+	}
+	return len(t.parts)
+}
+
+func (t *Type) part(i int) *Type {
+	if t.kind == tuple {
+		return &t.parts[i]
+	}
+	return &t.parts[0]
+}
+
+func (t *Type) encode(v engine.Value) ([]byte, error) {
+	b, isBytes := Bytes(v)
+	switch {
+	case t.kind == unsigned || t.kind == signed:
+		if n, ok := Integer(v); ok && t.holds(n) {
+			return new(big.Int).Mod(n, modulus()).FillBytes(make([]byte, wordBytes)), nil
+		}
+	case t.kind == boolean && v.Kind() == engine.Bool:
+		if v.IsTrue() {
+			return wordOf(1), nil
+		}
+		return wordOf(0), nil
+	case t.kind == address && isBytes && len(b) == addressBytes:
+		return append(make([]byte, wordBytes-addressBytes), b...), nil
+	case t.kind == fixedBytes && isBytes && len(b) == t.size:
+		return padded(b), nil
+	case t.kind == anyBytes && isBytes:
+		return append(wordOf(len(b)), padded(b)...), nil
+	case t.kind == text && (v.Kind() == engine.Text || v.Kind() == engine.Number):
+		return append(wordOf(len(v.Plain())), padded([]byte(v.Plain()))...), nil
+	case t.kind >= tuple && v.HasElements():
+		return t.encodeList(v)
+	}
+	return nil, engine.Refuse("%.80s is no %s", v, t.name)
+}
+
+func (t *Type) encodeList(list engine.Value) ([]byte, error) {
+	values, err := Elements(list)
+	if err != nil {
+		return nil, err
+	}
+	encoded, err := t.Encode(values)
+	if t.kind == slice {
+		encoded = append(wordOf(len(values)), encoded...)
+	}
+	return encoded, err
+}
+
+const addressBytes = 20
+
+func modulus() *big.Int { return new(big.Int).Lsh(big.NewInt(1), 8*wordBytes) }
+
+// holds says whether a number is in the range of the type.
+func (t *Type) holds(n *big.Int) bool {
+	switch {
+	case t.kind == unsigned:
+		return n.Sign() >= 0 && n.BitLen() <= t.size
+	case n.Sign() < 0:
+		return new(big.Int).Not(n).BitLen() < t.size
+	}
+	return n.BitLen() < t.size
+}
+
+func wordOf(n int) []byte {
+	return binary.BigEndian.AppendUint64(make([]byte, wordBytes-8, wordBytes), uint64(n))
+}
+
+func padded(b []byte) []byte {
+	return append(b[:len(b):len(b)], make([]byte, -len(b)&(wordBytes-1))...)
+}
+
+// Bytes returns the content of bytes, or of a text of 0x and hexadecimal digits, and whether v is one of the two.
+func Bytes(v engine.Value) ([]byte, bool) {
+	if v.Kind() == engine.Bytes {
+		return []byte(v.Text()), true
+	}
+	digits, ok := strings.CutPrefix(v.Text(), "0x")
+	if !ok || v.Kind() != engine.Text {
+		return nil, false
+	}
+	b, err := hex.DecodeString(digits)
+	return b, err == nil
+}
+
+// Integer returns a whole number, which the caller must not change, and whether v is one.
+func Integer(v engine.Value) (*big.Int, bool) {
+	whole, ok := v.Whole()
+	if !ok {
+		return nil, false
+	}
+	return whole.Number().Coefficient(), true
+}
+
+// Elements returns those of a list. NULL has none.
+func Elements(list engine.Value) (all []engine.Value, err error) {
+	if list.Kind() == engine.Null {
+		return nil, nil
+	}
+	if !list.HasElements() {
+		return nil, engine.Refuse("%.80s is no list", list)
+	}
+	err = list.Elements(0, func(v engine.Value) (bool, error) {
+		all = append(all, v)
+		return true, nil
+	})
+	return all, err
+}

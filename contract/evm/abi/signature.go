@@ -1,0 +1,182 @@
+// Package abi turns values of contracts into the arguments and answers of Solidity's functions, and back.
+//
+// What it takes, what it makes and the words of its refusals are part of what blocks mean. Every error is an
+// *engine.Refusal. The package refuses to know fixed-point numbers, function pointers, and files that describe contracts.
+package abi
+
+import (
+	"strconv"
+	"strings"
+
+	"aergo/contract/engine"
+	"aergo/contract/script/crypt"
+)
+
+// Bounds of a signature.
+const (
+	maxSignatureBytes = 1024
+	maxDepth          = 6        // of arrays and tuples inside each other
+	maxHeadBytes      = 64 << 10 // of a type
+)
+
+const wordBytes = 32
+
+// Signature is a function with its types.
+type Signature struct {
+	Name           string
+	Takes, Returns Type // tuples
+}
+
+type kind uint8
+
+const (
+	unsigned kind = iota
+	signed
+	boolean
+	address
+	fixedBytes
+	anyBytes
+	text
+	tuple
+	array // of a fixed length
+	slice
+)
+
+// Type is a type of Solidity.
+type Type struct {
+	name      string // as selectors have it
+	kind      kind
+	size      int    // bits of a number, bytes of fixedBytes, elements of an array
+	parts     []Type // of a tuple; the one type of the elements of an array or a slice
+	depth     int
+	isDynamic bool // it lies behind the others, and its place among them has an offset
+	headBytes int  // that it takes among the others
+}
+
+// Len returns how many parts a tuple has.
+func (t *Type) Len() int { return len(t.parts) }
+
+// Parse reads a signature such as "balanceOf(address)(uint256)". "returns" may stand between the two lists, and the
+// second one may be left out.
+func Parse(signature string) (*Signature, error) {
+	if len(signature) > maxSignatureBytes {
+		return nil, engine.Refuse("a signature has at most %d bytes", maxSignatureBytes)
+	}
+
+	p := parser{rest: signature}
+	s := &Signature{Name: p.word()}
+	s.Takes = p.tuple()
+	if p.skip("returns") || p.rest != "" {
+		s.Returns = p.tuple()
+	}
+	if p.isWrong || p.rest != "" {
+		return nil, engine.Refuse("%.100q is no signature such as transfer(address,uint256)(bool)", signature)
+	}
+	return s, nil
+}
+
+// Selector returns the four bytes by which a contract knows the function.
+func (s *Signature) Selector() []byte {
+	hash := crypt.Keccak256([]byte(s.Name + s.Takes.name))
+	return hash[:4]
+}
+
+type parser struct {
+	rest    string
+	isWrong bool
+}
+
+// skip takes a token if it comes next, and the spaces around it.
+func (p *parser) skip(token string) bool {
+	rest, ok := strings.CutPrefix(strings.TrimLeft(p.rest, " "), token)
+	p.rest = strings.TrimLeft(rest, " ")
+	return ok
+}
+
+func (p *parser) word() string {
+	end := strings.IndexAny(p.rest+" ", " ()[],")
+	word := p.rest[:end]
+	p.rest = p.rest[end:]
+	return word
+}
+
+func (p *parser) tuple() Type {
+	t := Type{kind: tuple}
+	var names []string
+	p.isWrong = p.isWrong || !p.skip("(")
+	for !p.isWrong && !p.skip(")") {
+		p.isWrong = len(names) > 0 && !p.skip(",")
+		part := p.one()
+		t.parts, names = append(t.parts, part), append(names, part.name)
+		t.depth, t.isDynamic, t.headBytes = max(t.depth, part.depth+1), t.isDynamic || part.isDynamic, t.headBytes+part.headBytes
+	}
+	t.name = "(" + strings.Join(names, ",") + ")"
+	return t
+}
+
+// one reads the type of a parameter or of a part.
+func (p *parser) one() Type {
+	var t Type
+	if strings.HasPrefix(p.rest, "(") {
+		t = p.bounded(p.tuple())
+	} else {
+		t = p.bounded(simple(p.word()))
+	}
+
+	for !p.isWrong && p.skip("[") {
+		length := p.word()
+		outer := Type{name: t.name + "[" + length + "]", kind: slice, parts: []Type{t}, depth: t.depth + 1, isDynamic: true}
+		if length != "" {
+			outer.kind, outer.size, outer.isDynamic = array, number(length, maxHeadBytes/t.headBytes), t.isDynamic
+			outer.headBytes = outer.size * t.headBytes
+		}
+		p.isWrong = !p.skip("]") || length != "" && outer.size == 0
+		t = p.bounded(outer)
+	}
+	return t
+}
+
+// bounded finishes a type, and notes if it is none, is empty, or is too large.
+func (p *parser) bounded(t Type) Type {
+	if t.isDynamic {
+		t.headBytes = wordBytes
+	}
+	p.isWrong = p.isWrong || t.headBytes == 0 || t.headBytes > maxHeadBytes || t.depth > maxDepth
+	return t
+}
+
+// simple returns the type of a name; one of no size if there is none.
+func simple(name string) Type {
+	t := Type{name: name, headBytes: wordBytes}
+	stem := strings.TrimRight(name, "0123456789")
+	switch digits := name[len(stem):]; {
+	case name == "uint", name == "int":
+		return simple(name + "256")
+	case name == "bool":
+		t.kind = boolean
+	case name == "address":
+		t.kind = address
+	case name == "string":
+		t.kind, t.isDynamic = text, true
+	case name == "bytes":
+		t.kind, t.isDynamic = anyBytes, true
+	case stem == "bytes" && number(digits, wordBytes) > 0:
+		t.kind, t.size = fixedBytes, number(digits, wordBytes)
+	case (stem == "uint" || stem == "int") && number(digits, 256) > 0 && number(digits, 256)%8 == 0:
+		if t.size = number(digits, 256); stem == "int" {
+			t.kind = signed
+		}
+	default:
+		return Type{}
+	}
+	return t
+}
+
+// number returns what digits say, and 0 if they are none, begin with a zero, or say more than most.
+func number(digits string, most int) int {
+	n, err := strconv.Atoi(digits)
+	if err != nil || n < 0 || n > most || strconv.Itoa(n) != digits {
+		return 0
+	}
+	return n
+}

@@ -1,0 +1,122 @@
+package evm
+
+import (
+	"cmp"
+
+	"aergo/contract/engine"
+	"aergo/contract/evm/abi"
+	"aergo/contract/evm/pipe"
+)
+
+// People and contracts of other languages call by their own addresses, with values and not with encoded bytes. If the
+// message fails, the call is refused.
+
+// call is the functions call and pay.
+func call(l ledger) (engine.Value, error) { return l.invoke(false) }
+
+func read(l ledger) (engine.Value, error) { return l.invoke(true) }
+
+func (l ledger) invoke(isTried bool) (none engine.Value, err error) {
+	var r reader
+	m := pipe.Message{Route: pipe.Route{To: r.address(l.Args[0])}}
+	if len(l.Args) > 3 {
+		m.Value = r.wei(l.Args[3])
+	}
+	signature, arguments, err := l.encode()
+	if err := cmp.Or(r.err, err); err != nil {
+		return none, err
+	}
+	if signature.Name != "" {
+		m.Data = signature.Selector()
+		if err := l.needCode(m.To); err != nil {
+			return none, err
+		}
+	}
+
+	m.Data = append(m.Data, arguments...)
+	result, err := l.asCaller(m, isTried)
+	if err != nil {
+		return none, err
+	}
+	if err := l.Pay(len(result.Output) / bytesPerStep); err != nil {
+		return none, err
+	}
+	switch results, err := signature.Returns.Decode(result.Output); {
+	case err != nil || len(results) == 0:
+		return none, err
+	case len(results) == 1:
+		return results[0], nil
+	default:
+		return engine.OfList(results)
+	}
+}
+
+// needCode refuses an account without code, whose functions would all succeed.
+func (l ledger) needCode(address pipe.Address) error {
+	a, err := l.account(address)
+	if err == nil && a.CodeHash == (pipe.Word{}) {
+		err = engine.Refuse("there is no contract at %s", ofAddress(address).Text())
+	}
+	return err
+}
+
+func deploy(l ledger) (engine.Value, error) {
+	var r reader
+	code := r.bytes(l.Args[0])
+	r.demand(len(code) > 0, l.Args[0], "code")
+	_, arguments, err := l.encode()
+	if err := cmp.Or(r.err, err); err != nil {
+		return engine.Value{}, err
+	}
+
+	result, err := l.asCaller(pipe.Message{Route: pipe.Route{Creates: true}, Data: append(code, arguments...)}, false)
+	if err != nil {
+		return engine.Value{}, err
+	}
+	return ofAddress(result.Created), nil
+}
+
+// encode reads the signature and the arguments that a call has in second and third place. No signature is "()".
+func (l ledger) encode() (*abi.Signature, []byte, error) {
+	if err := l.Pay((len(l.Args[0].Text())+len(l.Args[1].Text()))/bytesPerStep + len(l.Args[2].Text())/4); err != nil {
+		return nil, nil, err
+	}
+	signature, err := abi.Parse(cmp.Or(l.Args[1].Text(), "()"))
+	if err != nil {
+		return nil, nil, err
+	}
+	values, err := abi.Elements(l.Args[2])
+	if err != nil {
+		return nil, nil, err
+	}
+	encoded, err := signature.Takes.Encode(values)
+	return signature, encoded, err
+}
+
+// asCaller runs a message from the caller's address, and refuses if it fails.
+func (l ledger) asCaller(m pipe.Message, isTried bool) (*pipe.Result, error) {
+	name, err := l.Caller()
+	if err == nil {
+		m.Sender, err = l.addressOf(name)
+	}
+	if err != nil {
+		return nil, err
+	}
+	r, err := l.newRun(m)
+	if err != nil {
+		return nil, err
+	}
+
+	// The address of a new contract must not follow from a nonce, which is another one after a merge.
+	r.job.IsCall, r.job.Salt = true, new(reader).wei(l.SignedAt())
+	result, err := r.finish(isTried)
+	switch {
+	case err != nil:
+		return nil, err
+	case result.Failure != "":
+		return nil, failure(result)
+	case isTried:
+		return result, nil
+	}
+	return result, l.Emit(RanEvent, r.receipt(result, 0))
+}

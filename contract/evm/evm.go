@@ -1,0 +1,170 @@
+// Package evm is the built-in contract aergo.evm: Ethereum's accounts as rows of closed tables, and its transactions as
+// calls. SPEC.md says what each function does, and docs/ethereum.md how to use them.
+//
+// The package refuses to know what an instruction does. That is left to a program of its own, which package pipe reaches.
+// Where it is missing, a call fails to execute and has no verdict.
+package evm
+
+import (
+	"encoding/binary"
+	"strings"
+
+	"aergo/contract/builtin"
+	"aergo/contract/engine"
+	"aergo/contract/script/crypt"
+)
+
+// Name is that of the contract.
+const Name = "aergo.evm"
+
+// The tables of the contract.
+const (
+	AccountTable     = "evm_accounts"
+	CodeTable        = "evm_code"
+	StorageTable     = "evm_storage"
+	TransactionTable = "evm_transactions"
+	PeopleTable      = "evm_people"
+	SettingsTable    = "evm_settings"
+)
+
+// The events of the contract.
+const (
+	LogEvent = "log"
+	RanEvent = "ran"
+)
+
+// GasPerStep is how much gas counts as a step. The steps that a call has by default cover DefaultGasLimit.
+const GasPerStep = 32
+
+// ChainID returns the chain id of a repository whose administrators have set none. It has 52 bits, as wallets demand, and
+// the first two are 01, which keeps it apart from those of public chains and below what MetaMask takes.
+func ChainID(lineage [32]byte) uint64 {
+	hash := crypt.Keccak256(lineage[:])
+	return 1<<50 | binary.BigEndian.Uint64(hash[:])>>14
+}
+
+// receipt is the answer of the functions that run a transaction, and the values of RanEvent.
+const receipt = "hash text, sender text, recipient text, nonce integer, status integer, gas_used integer, created text, output bytes, failure text"
+
+// New returns the contract.
+func New(name string) *builtin.Contract {
+	tables := []*engine.Table{
+		table(AccountTable, 1, "address text, balance integer, nonce integer, code_hash text, owner text"),
+		table(CodeTable, 1, "hash text, code bytes"),
+		table(StorageTable, 2, "address text, slot text, value text"),
+		table(TransactionTable, 1, "hash text, block integer, sender text, nonce integer, status integer, gas_used integer, created text"),
+		table(PeopleTable, 1, "name text, address text, key bytes"),
+		table(SettingsTable, 1, "contract text, fork text, chain_id integer, gas_limit integer, base_fee integer, coinbase text, time_offset integer"),
+	}
+	const about = "Ethereum's accounts and its machine. Bytes may be written as a text that begins with 0x."
+	return builtin.New(name, about, builtin.Part{Tables: tables, Functions: running()},
+		builtin.Part{Functions: naming()}, builtin.Part{Functions: administering()})
+}
+
+// running returns the functions that run the machine.
+func running() []builtin.Function {
+	const message = "(sender text, recipient any, data any, wei integer, gas integer) list"
+	const invocation = "(address text, signature text, arguments list"
+	return []builtin.Function{
+		runs(function("send(transaction any) list", send, "Runs a signed transaction of Ethereum, and answers with its receipt.")),
+		runs(function("send_as"+message, sendAs, "Runs a transaction that its sender has not signed. For administrators.")),
+		function("simulate"+message, simulate, "Answers with the receipt that a transaction would have, and changes nothing."),
+		runs(function("deploy(code any, signature text, arguments list) text", deploy, "Creates a contract, and answers with its address.")),
+		runs(function("call"+invocation+") any", call, "Calls a function, such as transfer(address,uint256)(bool).")),
+		runs(function("pay"+invocation+", wei integer) any", call, "Calls a function with ether. With an empty signature it only pays.")),
+		function("read"+invocation+") any", read, "Answers as a function would, and changes nothing."),
+	}
+}
+
+// naming returns the functions about whom addresses belong to.
+func naming() []builtin.Function {
+	return []builtin.Function{
+		function("address(name text) text", addressOfName, "Answers with the address of a person or a contract, named as by caller()."),
+		function("name(address text) text", nameOfAddress, "Answers with what caller() is when an address calls."),
+		function("statement() text", statement, "Answers with the text that the key of an address has to sign for claim."),
+		writes(function("claim(address text, signature any)", claim, "Makes an address the caller's."), AccountTable, PeopleTable),
+		writes(function("release()", release, "Gives up the address that the caller has claimed."), AccountTable, PeopleTable),
+	}
+}
+
+// administering returns the functions for administrators, and the one that tells what they have set.
+func administering() []builtin.Function {
+	return []builtin.Function{
+		function("setting(name text) any", setting, "Answers with fork, chain_id, gas_limit, base_fee, coinbase or time_offset."),
+		administers("configure(name text, value any)", configure, "Changes a setting; NULL puts its default back.", SettingsTable),
+		administers("warp(timestamp integer)", warp, "Sets time_offset so that this block has that time.", SettingsTable),
+		administers("fund(address text, wei integer)", fund, "Adds new ether to an account.", AccountTable),
+		administers("set_balance(address text, wei integer)", setBalance, "Sets the ether of an account.", AccountTable),
+		administers("set_nonce(address text, nonce integer)", setNonce, "Sets the nonce of an account.", AccountTable),
+		administers("set_code(address text, code any)", setCode, "Sets the code of an account.", AccountTable, CodeTable),
+		administers("set_storage(address text, slot text, value text)", setStorage, "Sets a word of an account's storage.", StorageTable),
+	}
+}
+
+// stepsOfCall is what every function costs, besides its gas.
+const stepsOfCall = 20
+
+// function returns a function that is declared as "name(parameter type, ...) type".
+func function(declared string, run func(ledger) (engine.Value, error), comment string) builtin.Function {
+	name, rest, _ := strings.Cut(declared, "(")
+	parameters, returns, _ := strings.Cut(rest, ")")
+	return builtin.Function{
+		Function: engine.Function{
+			Name: name, Comment: comment, Parameters: columns(parameters), Returns: strings.TrimSpace(returns), Reentrant: true,
+		},
+		Run: func(c *builtin.Call) (engine.Value, error) {
+			if err := c.Pay(stepsOfCall); err != nil {
+				return engine.Value{}, err
+			}
+			return run(ledger{c})
+		},
+	}
+}
+
+func writes(f builtin.Function, tables ...string) builtin.Function {
+	f.Writes = tables
+	return f
+}
+
+// runs declares all that the machine may do.
+func runs(f builtin.Function) builtin.Function {
+	f.Tells, f.CallsAny = true, true
+	f.Emits = []engine.Event{event(LogEvent, "address text, topics list, data bytes"), event(RanEvent, receipt)}
+	return writes(f, AccountTable, CodeTable, StorageTable, TransactionTable)
+}
+
+// administers returns a function for administrators, which has no answer.
+func administers(declared string, run func(ledger) error, comment string, tables ...string) builtin.Function {
+	return writes(function(declared, func(l ledger) (engine.Value, error) {
+		if err := l.mayAdminister(); err != nil {
+			return engine.Value{}, err
+		}
+		return engine.Value{}, run(l)
+	}, comment+" For administrators."), tables...)
+}
+
+func table(name string, keyColumns int, declared string) *engine.Table {
+	t := &engine.Table{Name: name, Columns: columns(declared)}
+	for _, c := range t.Columns[:keyColumns] {
+		t.Key = append(t.Key, c.Name)
+	}
+	return t
+}
+
+func event(name, declared string) engine.Event {
+	e := engine.Event{Name: name}
+	for _, c := range columns(declared) {
+		e.Values, e.Names, e.Types = e.Values+1, append(e.Names, c.Name), append(e.Types, c.Type)
+	}
+	return e
+}
+
+// columns reads "name type, ...".
+func columns(declared string) (all []engine.Column) {
+	for column := range strings.SplitSeq(declared, ", ") {
+		if name, typ, ok := strings.Cut(column, " "); ok {
+			all = append(all, engine.Column{Name: name, Type: typ})
+		}
+	}
+	return all
+}

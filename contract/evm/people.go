@@ -1,0 +1,144 @@
+package evm
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+
+	"aergo/contract/engine"
+	"aergo/contract/evm/pipe"
+	"aergo/contract/script/crypt"
+)
+
+// Everybody who calls has a name and an address. A person who has claimed an address has that one, as long as the key
+// with which he has done so is his. All others have one that follows from their name, and to which nobody has a key.
+
+// namePrefix begins the name of an address that belongs to nobody.
+const namePrefix = "evm:"
+
+// stepsOfSignature is what it costs to find who has signed.
+const stepsOfSignature = 3000
+
+// claimed returns the address that somebody has claimed, NULL if he has not, or if the claim counts no more.
+func (l ledger) claimed(name engine.Value) (engine.Value, error) {
+	c, err := l.get(PeopleTable, name)
+	if c == nil || err != nil {
+		return engine.Value{}, err
+	}
+	return orNull(c[personAddress], engine.Compare(c[personKey], l.Member(name.Text()).Key) == 0), nil
+}
+
+func (l ledger) addressOf(name engine.Value) (pipe.Address, error) {
+	var r reader
+	if address, ok := strings.CutPrefix(name.Text(), namePrefix); ok {
+		return r.address(engine.OfText(address)), r.err
+	}
+	claimed, err := l.claimed(name)
+	if err != nil || claimed.Kind() != engine.Null {
+		return r.address(claimed), err
+	}
+	return addressIn([]byte(Name + "/" + name.Text())), nil
+}
+
+// addressIn returns the end of a hash.
+func addressIn(data []byte) pipe.Address {
+	hash := crypt.Keccak256(data)
+	return pipe.Address(hash[12:])
+}
+
+func (l ledger) nameOf(address pipe.Address) (string, error) {
+	a, err := l.account(address)
+	if err == nil && a.owner.Kind() != engine.Null {
+		var claimed engine.Value
+		if claimed, err = l.claimed(a.owner); claimed.Kind() != engine.Null {
+			return a.owner.Text(), nil
+		}
+	}
+	return namePrefix + ofAddress(address).Text(), err
+}
+
+func addressOfName(l ledger) (engine.Value, error) {
+	if l.Args[0].Kind() == engine.Null {
+		return engine.Value{}, nil
+	}
+	address, err := l.addressOf(l.Args[0])
+	return ofAddress(address), cmp.Or(err, l.Pay(len(l.Args[0].Text())/bytesPerStep))
+}
+
+func nameOfAddress(l ledger) (engine.Value, error) {
+	var r reader
+	address := r.address(l.Args[0])
+	if r.err != nil {
+		return engine.Value{}, r.err
+	}
+	name, err := l.nameOf(address)
+	return engine.OfText(name), err
+}
+
+// person returns who has signed the transaction, and refuses a contract.
+func (l ledger) person() (engine.Value, error) {
+	if l.Depth > 0 {
+		return engine.Value{}, engine.Refuse("only a transaction calls this function, and no contract")
+	}
+	return l.Caller()
+}
+
+func statement(l ledger) (engine.Value, error) {
+	name, err := l.person()
+	if key := l.Member(name.Text()).Key; key.Kind() != engine.Null {
+		name = engine.OfText(fmt.Sprintf("%s (key %x)", name.Text(), key.Text()))
+	}
+	return engine.OfText(fmt.Sprintf("This address belongs to %s in the aergo repository %x.", name.Text(), l.Lineage())), err
+}
+
+func claim(l ledger) (none engine.Value, err error) {
+	var r reader
+	address, signature := r.address(l.Args[0]), r.bytes(l.Args[1])
+	text, err := statement(l)
+	if err := cmp.Or(err, r.err, l.Pay(stepsOfSignature)); err != nil {
+		return none, err
+	}
+	hash := crypt.Keccak256(fmt.Appendf(nil, "\x19Ethereum Signed Message:\n%d%s", len(text.Text()), text.Text()))
+	if key := crypt.RecoverSecp256k1(hash[:], signature); key == nil || addressIn(key) != address {
+		return none, engine.Refuse("the key of %s has not signed what %s.statement answers", ofAddress(address).Text(), Name)
+	}
+
+	name, _ := l.Caller()
+	had, err := l.account(address)
+	if err != nil {
+		return none, err
+	}
+	if had.owner.Kind() != engine.Null { // the holder of the address has signed it over
+		if err := l.disown(had.owner); err != nil {
+			return none, err
+		}
+	}
+	if err := l.disown(name); err != nil {
+		return none, err
+	}
+	if err := l.put(PeopleTable, name, ofAddress(address), l.Member(name.Text()).Key); err != nil {
+		return none, err
+	}
+	return none, l.edit(address, func(a *account) { a.owner = name })
+}
+
+func release(l ledger) (none engine.Value, err error) {
+	name, err := l.person()
+	if err != nil {
+		return none, err
+	}
+	return none, l.disown(name)
+}
+
+// disown ends the claim of a name, if it has one.
+func (l ledger) disown(name engine.Value) error {
+	c, err := l.get(PeopleTable, name)
+	if c == nil || err != nil {
+		return err
+	}
+	var r reader
+	if err := l.edit(r.address(c[personAddress]), func(a *account) { a.owner = engine.Value{} }); err != nil {
+		return err
+	}
+	return l.put(PeopleTable, name)
+}

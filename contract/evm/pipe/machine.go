@@ -1,0 +1,101 @@
+package pipe
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"sync/atomic"
+)
+
+// Failures to execute. None is ever a verdict.
+var (
+	ErrMissing = errors.New("a call needs Ethereum's machine, and the program " + Program + " is not installed")
+	ErrVersion = errors.New("a call needs Ethereum's machine, and the program " + Program + " is of another version than aergo")
+	ErrEnded   = errors.New("the program " + Program + ", Ethereum's machine, has failed")
+)
+
+// Machine is a process that runs jobs. One goroutine uses it at a time.
+type Machine struct {
+	line
+	pipes    [2]*os.File // closing them ends the process
+	hasEnded atomic.Bool
+	jobs     int   // that are under way
+	broken   error // why the line cannot be used any more
+}
+
+// Run runs a job. The host's Call may run another one. The error is the host's, or wraps ErrEnded.
+func (m *Machine) Run(job *Job, h Host) (*Result, error) {
+	m.jobs++
+	result, err := m.converse(job, h)
+	m.jobs-- // which a panic leaves out, so that Close does not keep a machine that waits for an answer
+
+	if m.broken != nil {
+		return nil, fmt.Errorf("%w: %v", ErrEnded, m.broken) //nolint:errorlint // its EOF is not the caller's
+	}
+	return result, err
+}
+
+func (m *Machine) converse(job *Job, h Host) (*Result, error) {
+	m.broken = m.send(kindJob, job)
+	for m.broken == nil {
+		var f frame
+		if f, m.broken = m.receive(); m.broken != nil {
+			break
+		}
+		if f.kind == kindResult {
+			result := &Result{}
+			m.broken = f.read(result)
+			return result, nil
+		}
+
+		fields, err := answer(f, h)
+		switch {
+		case m.broken != nil: // in an inner job
+		case errors.Is(err, errGarbled):
+			m.broken = err
+		case err != nil:
+			m.broken = m.send(kindAbort)
+			return nil, err
+		default:
+			m.broken = m.send(kindAnswer, fields...)
+		}
+	}
+	return nil, m.broken
+}
+
+// answer puts the machine's question to the host.
+func answer(f frame, h Host) ([]any, error) {
+	var address Address
+	var word Word
+	switch f.kind {
+	case kindAdmit:
+		var m Admission
+		var both [2]Account
+		err := f.read(&m)
+		if err == nil {
+			both, err = h.Admit(&m)
+		}
+		return []any{&both[0], &both[1]}, err
+	case kindAccount:
+		return reply(f.read(&address), func() (Account, error) { return h.Account(address) })
+	case kindCode:
+		return reply(f.read(&word), func() ([]byte, error) { return h.Code(word) })
+	case kindSlot:
+		return reply(f.read(&address, &word), func() (Word, error) { return h.Slot(address, word) })
+	case kindCall:
+		var c Outcall
+		return reply(f.read(&c), func() (Returned, error) { return h.Call(&c) })
+	case kindUndo:
+		return nil, h.Undo()
+	}
+	return nil, errGarbled
+}
+
+// reply returns the answer to a question, unless reading that has failed.
+func reply[T any](err error, ask func() (T, error)) ([]any, error) {
+	if err != nil {
+		return nil, err
+	}
+	v, err := ask()
+	return []any{&v}, err
+}

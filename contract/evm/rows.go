@@ -1,0 +1,194 @@
+package evm
+
+import (
+	"aergo/contract/builtin"
+	"aergo/contract/engine"
+	"aergo/contract/evm/pipe"
+)
+
+// ledger is a call under way, which sees rows as accounts. A table that is not made yet has no rows.
+type ledger struct{ *builtin.Call }
+
+// cells is the values of a row in the order of its columns, the key first; nil for no row.
+type cells []engine.Value
+
+// at returns a value; NULL if there is no row.
+func (c cells) at(column int) engine.Value {
+	if c == nil {
+		return engine.Value{}
+	}
+	return c[column]
+}
+
+// Places of columns that are read.
+const (
+	accountBalance, accountNonce, accountCode, accountOwner = 1, 2, 3, 4
+	codeBytes                                               = 1
+	storageValue                                            = 2
+	personAddress, personKey                                = 1, 2
+)
+
+func (l ledger) find(table string, key ...engine.Value) (*engine.Table, engine.Row, error) {
+	t, err := l.Table(table)
+	if err != nil || t == nil {
+		return nil, nil, err
+	}
+	row, err := l.Row(t, key)
+	return t, row, err
+}
+
+func (l ledger) get(table string, key ...engine.Value) (cells, error) {
+	t, row, err := l.find(table, key...)
+	if err != nil || row == nil {
+		return nil, err
+	}
+
+	c := make(cells, len(t.Columns))
+	for i := copy(c, key); i < len(c) && err == nil; i++ {
+		c[i], err = row.Value(i)
+	}
+	return c, err
+}
+
+// put makes a row what the cells say. One that has nothing but its key goes.
+func (l ledger) put(table string, c ...engine.Value) error {
+	t, err := l.Open(table)
+	if err != nil {
+		return err
+	}
+	keyed := len(t.Key)
+	row, err := l.Row(t, c[:keyed])
+	if err != nil {
+		return err
+	}
+
+	names, isEmpty := make([]string, len(c)), true
+	for i := range c {
+		names[i], isEmpty = t.Columns[i].Name, isEmpty && (i < keyed || c[i].Kind() == engine.Null)
+	}
+	switch {
+	case isEmpty && row == nil:
+		return nil
+	case isEmpty:
+		return l.Delete(t, row)
+	case row == nil:
+		return l.Insert(t, names, c)
+	}
+	return l.Update(t, row, names[keyed:], c[keyed:])
+}
+
+// account is the row of an account.
+type account struct {
+	pipe.Account
+	owner engine.Value
+}
+
+func (l ledger) account(a pipe.Address) (account, error) {
+	c, err := l.get(AccountTable, ofAddress(a))
+	if err != nil {
+		return account{}, err
+	}
+	var r reader
+	read := pipe.Account{Balance: r.wei(c.at(accountBalance)), Nonce: r.uint(c.at(accountNonce)), CodeHash: r.word(c.at(accountCode))}
+	return account{read, c.at(accountOwner)}, r.err
+}
+
+// edit changes an account. An empty one has no row, unless it belongs to somebody.
+func (l ledger) edit(a pipe.Address, change func(*account)) error {
+	now, err := l.account(a)
+	if err != nil {
+		return err
+	}
+
+	change(&now)
+	isThere := now.Account != pipe.Account{} || now.owner.Kind() != engine.Null
+	return l.put(AccountTable, ofAddress(a), orNull(ofWei(now.Balance), isThere), orNull(ofUint(now.Nonce), isThere),
+		orNull(ofHex(now.CodeHash[:]), now.CodeHash != pipe.Word{}), now.owner)
+}
+
+// Account implements pipe.Host. It reads the row of the code, too: whether the machine asks for that depends on what it
+// has kept, and what a call touches must not.
+func (l ledger) Account(a pipe.Address) (pipe.Account, error) {
+	found, err := l.account(a)
+	if err == nil && found.CodeHash != (pipe.Word{}) {
+		_, _, err = l.find(CodeTable, ofHex(found.CodeHash[:]))
+	}
+	return found.Account, err
+}
+
+// Code implements pipe.Host.
+func (l ledger) Code(hash pipe.Word) ([]byte, error) {
+	c, err := l.get(CodeTable, ofHex(hash[:]))
+	return []byte(c.at(codeBytes).Text()), err
+}
+
+// Slot implements pipe.Host.
+func (l ledger) Slot(a pipe.Address, key pipe.Word) (pipe.Word, error) {
+	c, err := l.get(StorageTable, ofAddress(a), ofQuantity(key))
+	if err != nil {
+		return pipe.Word{}, err
+	}
+	var r reader
+	return r.word(c.at(storageValue)), r.err
+}
+
+func (l ledger) putSlot(s pipe.Slot) error {
+	return l.put(StorageTable, ofAddress(s.Address), ofQuantity(s.Key), orNull(ofQuantity(s.Value), s.Value != pipe.Word{}))
+}
+
+// putCode keeps code for good, since any number of accounts may have it.
+func (l ledger) putCode(hash pipe.Word, code []byte) error {
+	if len(code) == 0 {
+		return nil
+	}
+	return l.put(CodeTable, ofHex(hash[:]), engine.OfBytes(string(code)))
+}
+
+// apply makes the changes of a job, and emits its logs.
+func (l ledger) apply(c *pipe.Changes) error {
+	for i := range c.Accounts {
+		if err := l.putAccount(&c.Accounts[i]); err != nil {
+			return err
+		}
+	}
+	for _, s := range c.Slots {
+		if err := l.putSlot(s); err != nil {
+			return err
+		}
+	}
+
+	for _, log := range c.Logs {
+		topics := make([]engine.Value, len(log.Topics))
+		for i := range topics {
+			topics[i] = ofHex(log.Topics[i][:])
+		}
+		list, _ := engine.OfList(topics) // which takes four texts
+		if err := l.Emit(LogEvent, []engine.Value{ofAddress(log.Address), list, engine.OfBytes(string(log.Data))}); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (l ledger) putAccount(c *pipe.Changed) error {
+	if err := l.putCode(c.CodeHash, c.Code); err != nil {
+		return err
+	}
+	if err := l.edit(c.Address, func(a *account) { a.Account = c.Account }); err != nil || !c.IsDestroyed {
+		return err
+	}
+
+	t, err := l.Open(StorageTable)
+	if err != nil {
+		return err
+	}
+	var rows []engine.Row
+	err = l.Rows(t, engine.Search{Key: []engine.Value{ofAddress(c.Address)}}, func(row engine.Row) (bool, error) {
+		rows = append(rows, row)
+		return true, nil
+	})
+	for i := 0; i < len(rows) && err == nil; i++ {
+		err = l.Delete(t, rows[i])
+	}
+	return err
+}

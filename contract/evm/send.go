@@ -1,0 +1,141 @@
+package evm
+
+import (
+	"cmp"
+	"fmt"
+
+	"aergo/contract/engine"
+	"aergo/contract/evm/abi"
+	"aergo/contract/evm/pipe"
+	"aergo/contract/script/crypt"
+)
+
+// How much of its output a receipt has.
+const (
+	maxOutput          = 8 << 10 // since it counts among the events
+	maxSimulatedOutput = 400 << 10
+)
+
+func send(l ledger) (engine.Value, error) {
+	var read reader
+	signed := read.bytes(l.Args[0])
+	read.demand(len(signed) > 0, l.Args[0], "transaction")
+	if _, err := l.person(); err != nil || read.err != nil {
+		return engine.Value{}, cmp.Or(err, read.err)
+	}
+	r, err := l.newRun(pipe.Message{})
+	if err != nil {
+		return engine.Value{}, err
+	}
+
+	r.job.Signed = signed
+	return r.transact(crypt.Keccak256(signed))
+}
+
+func sendAs(l ledger) (engine.Value, error) {
+	if err := l.mayAdminister(); err != nil {
+		return engine.Value{}, err
+	}
+	r, err := l.runOfArguments()
+	if err != nil {
+		return engine.Value{}, err
+	}
+
+	sender, err := l.account(r.job.Sender)
+	if err != nil {
+		return engine.Value{}, err
+	}
+	m := &r.job.Message
+	return r.transact(crypt.Keccak256(fmt.Appendf(nil, "%x %d %x %t %x %x %s", m.Sender, sender.Nonce, m.To, m.Creates, m.Value, m.Data, l.SignedAt().Plain())))
+}
+
+func simulate(l ledger) (engine.Value, error) {
+	r, err := l.runOfArguments()
+	if err != nil {
+		return engine.Value{}, err
+	}
+	result, err := r.finish(true)
+	if err != nil {
+		return engine.Value{}, err
+	}
+
+	result.Refund = 0 // it is asked to learn how much gas a transaction has to have
+	return engine.OfList(r.receipt(result, maxSimulatedOutput))
+}
+
+// runOfArguments returns the run of the message that send_as and simulate take.
+func (l ledger) runOfArguments() (*run, error) {
+	var r reader
+	m := pipe.Message{Data: r.bytes(l.Args[2]), Value: r.wei(l.Args[3]), Gas: r.uint(l.Args[4])}
+	if m.Sender, m.Creates = r.address(l.Args[0]), l.Args[1].Kind() == engine.Null; !m.Creates {
+		m.To = r.address(l.Args[1])
+	}
+	if r.err != nil {
+		return nil, r.err
+	}
+	return l.newRun(m)
+}
+
+// mayUse refuses a nonce that is not the next one. A merge brings transactions of a branch that has counted by itself, and
+// each has been the next one there.
+func (r *run) mayUse(nonce, next uint64) error {
+	switch {
+	case nonce == next || r.IsMoved():
+		return nil
+	case nonce < next:
+		return engine.Refuse("nonce too low: it has %d, and the next one is %d", nonce, next)
+	}
+	return engine.Refuse("nonce too high: it has %d, and the next one is %d", nonce, next)
+}
+
+// transact runs a transaction unless the branch has it, and answers with its receipt.
+func (r *run) transact(hash pipe.Word) (none engine.Value, err error) {
+	r.hash = ofHex(hash[:])
+	_, known, err := r.find(TransactionTable, r.hash)
+	if err != nil {
+		return none, err
+	}
+	if known != nil {
+		return none, engine.Refuse("already known: transaction %s has run", r.hash.Text())
+	}
+
+	result, err := r.finish(false)
+	if err != nil {
+		return none, err
+	}
+	if result.Failure != "" && r.IsMoved() { // nobody waits for this receipt, and who merges has to be told
+		return none, failure(result)
+	}
+
+	receipt := r.receipt(result, maxOutput)
+	err = r.put(TransactionTable, r.hash, ofUint(r.job.Number), receipt[1], receipt[3], receipt[4], receipt[5], receipt[6])
+	if err := cmp.Or(err, r.Emit(RanEvent, receipt)); err != nil {
+		return none, err
+	}
+	return engine.OfList(receipt)
+}
+
+// receipt returns the values that the constant of this name lists.
+func (r *run) receipt(result *pipe.Result, outputBytes int) []engine.Value {
+	m, hasFailed := &r.admitted, result.Failure != ""
+	status, output := int64(1), result.Output
+	if hasFailed {
+		status = 0
+	} else if m.Creates && r.hash.Kind() != engine.Null {
+		output = nil // the code, which has a row
+	}
+
+	return []engine.Value{
+		r.hash, ofAddress(m.Sender), orNull(ofAddress(m.To), !m.Creates), ofUint(m.Nonce), engine.OfInt(status),
+		ofUint(result.Gas - result.Refund), orNull(ofAddress(result.Created), m.Creates && !hasFailed),
+		engine.OfBytes(string(output[:min(len(output), outputBytes)])), orNull(engine.OfText(result.Failure), hasFailed),
+	}
+}
+
+// failure returns how a message has failed as a refusal.
+func failure(result *pipe.Result) error {
+	if result.Failure == pipe.Reverted && len(result.Output) > 0 {
+		return engine.Refuse("%s: %.1000s", result.Failure, abi.Reason(result.Output))
+	}
+	return engine.Refuse("%s", result.Failure)
+}

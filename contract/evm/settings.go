@@ -1,0 +1,221 @@
+package evm
+
+import (
+	"cmp"
+	"math/big"
+	"slices"
+	"strings"
+
+	"aergo/contract/engine"
+	"aergo/contract/evm/pipe"
+	"aergo/contract/script/crypt"
+)
+
+// What holds until an administrator says otherwise. Both are part of what blocks mean.
+const (
+	DefaultFork     = "prague"
+	DefaultGasLimit = 30_000_000 // of one transaction
+)
+
+// Bounds of settings.
+const (
+	minGasLimit = 21_000
+	maxGasLimit = 3_000_000_000 // which engine.MaxSteps covers
+	maxChainID  = 1<<52 - 1
+	maxSeconds  = 1 << 48
+	maxCodeSize = 256 << 10 // of set_code
+)
+
+// Places of the settings in their one row.
+const (
+	settingFork = iota + 1
+	settingChainID
+	settingGasLimit
+	settingBaseFee
+	settingCoinbase
+	settingTimeOffset
+)
+
+// settingAt returns the place of a setting.
+func settingAt(name engine.Value) (int, error) {
+	names := []string{"fork", "chain_id", "gas_limit", "base_fee", "coinbase", "time_offset"}
+	if at := slices.Index(names, name.Text()); at >= 0 {
+		return at + 1, nil
+	}
+	return 0, engine.Refuse("%.80s is none of the settings %s", name, strings.Join(names, ", "))
+}
+
+// stated returns the settings as administrators have left them.
+func (l ledger) stated() (cells, error) {
+	c, err := l.get(SettingsTable, engine.OfText(Name))
+	if c == nil {
+		c = append(cells{engine.OfText(Name)}, make(cells, settingTimeOffset)...)
+	}
+	return c, err
+}
+
+// settings returns those that hold.
+func (l ledger) settings() (cells, error) {
+	c, err := l.stated()
+	defaults := cells{
+		settingFork: engine.OfText(DefaultFork), settingChainID: ofUint(ChainID(l.Lineage())),
+		settingGasLimit: engine.OfInt(DefaultGasLimit), settingCoinbase: ofAddress(pipe.Address{}), settingTimeOffset: engine.OfInt(0),
+	}
+	for i := range c {
+		if c[i].Kind() == engine.Null {
+			c[i] = defaults[i]
+		}
+	}
+	return c, err
+}
+
+// chain returns the rules and the block of a job.
+func (l ledger) chain() (pipe.Chain, error) {
+	c, err := l.settings()
+	if err != nil {
+		return pipe.Chain{}, err
+	}
+
+	var r reader
+	height, _ := l.Block()
+	offset, _ := c[settingTimeOffset].Number().Int64()
+	return pipe.Chain{
+		Fork: c[settingFork].Text(), ID: r.uint(c[settingChainID]), GasLimit: r.uint(c[settingGasLimit]),
+		HasFees: c[settingBaseFee].Kind() != engine.Null, BaseFee: r.uint(c[settingBaseFee]), Coinbase: r.address(c[settingCoinbase]),
+		Number: r.uint(height), Seconds: uint64(max(0, l.seconds()+offset)), Parent: l.Parent(),
+	}, r.err
+}
+
+// seconds returns the time of the block.
+func (l ledger) seconds() int64 {
+	_, time := l.Block()
+	millis, _ := time.Number().Int64()
+	return millis / 1000
+}
+
+func setting(l ledger) (engine.Value, error) {
+	at, err := settingAt(l.Args[0])
+	if err != nil {
+		return engine.Value{}, err
+	}
+	c, err := l.settings()
+	return c[at], err
+}
+
+func (l ledger) mayAdminister() error {
+	if !l.Administers() {
+		return engine.Refuse("only an administrator calls this function")
+	}
+	return nil
+}
+
+func configure(l ledger) error {
+	at, err := settingAt(l.Args[0])
+	if err != nil {
+		return err
+	}
+	return l.change(at, l.Args[1])
+}
+
+func warp(l ledger) error {
+	var r reader
+	to := r.natural(l.Args[0], 48, "time in seconds since 1970").Int64()
+	if r.err != nil {
+		return r.err
+	}
+	return l.change(settingTimeOffset, engine.OfInt(to-l.seconds()))
+}
+
+// change sets a setting.
+func (l ledger) change(at int, v engine.Value) error {
+	var r reader
+	within := func(least, most int64) bool {
+		whole, isWhole := v.Whole()
+		n, fits := whole.Number().Int64()
+		return isWhole && fits && least <= n && n <= most
+	}
+	switch {
+	case v.Kind() == engine.Null:
+	case at == settingFork:
+		r.demand(v.Kind() == engine.Text && slices.Contains([]string{"cancun", "prague", "osaka"}, v.Text()), v, "fork: cancun, prague or osaka")
+	case at == settingChainID:
+		r.demand(within(1, maxChainID), v, "chain id from 1 to 2^52 - 1")
+	case at == settingGasLimit:
+		r.demand(within(minGasLimit, maxGasLimit), v, "gas limit from 21000 to 3000000000")
+	case at == settingBaseFee:
+		r.uint(v)
+	case at == settingCoinbase:
+		v = ofAddress(r.address(v))
+	default:
+		r.demand(within(-maxSeconds, maxSeconds), v, "number of seconds within 2^48")
+	}
+
+	c, err := l.stated()
+	if err := cmp.Or(err, r.err); err != nil {
+		return err
+	}
+	c[at] = v
+	return l.put(SettingsTable, c...)
+}
+
+func fund(l ledger) error {
+	var r reader
+	address, wei := r.address(l.Args[0]), r.wei(l.Args[1])
+	had, err := l.account(address)
+	if err := cmp.Or(err, r.err); err != nil {
+		return err
+	}
+
+	sum := new(big.Int).SetBytes(wei[:])
+	if sum.Add(sum, new(big.Int).SetBytes(had.Balance[:])).BitLen() > 8*len(wei) {
+		return engine.Refuse("an account has less than 2^256 wei")
+	}
+	return l.edit(address, func(a *account) { sum.FillBytes(a.Balance[:]) })
+}
+
+func setBalance(l ledger) error {
+	var r reader
+	address, wei := r.address(l.Args[0]), r.wei(l.Args[1])
+	if r.err != nil {
+		return r.err
+	}
+	return l.edit(address, func(a *account) { a.Balance = wei })
+}
+
+func setNonce(l ledger) error {
+	var r reader
+	address, nonce := r.address(l.Args[0]), r.uint(l.Args[1])
+	if r.err != nil {
+		return r.err
+	}
+	return l.edit(address, func(a *account) { a.Nonce = nonce })
+}
+
+func setCode(l ledger) error {
+	var r reader
+	address, code := r.address(l.Args[0]), r.bytes(l.Args[1])
+	if len(code) > maxCodeSize {
+		return engine.Refuse("code has at most %d bytes", maxCodeSize)
+	}
+	if err := cmp.Or(r.err, l.Pay(len(code)/bytesPerStep)); err != nil {
+		return err
+	}
+
+	var hash pipe.Word
+	if len(code) > 0 {
+		hash = crypt.Keccak256(code)
+	}
+	if err := l.putCode(hash, code); err != nil {
+		return err
+	}
+	return l.edit(address, func(a *account) { a.CodeHash = hash })
+}
+
+func setStorage(l ledger) error {
+	var r reader
+	slot := pipe.Slot{Address: r.address(l.Args[0]), Key: r.word(l.Args[1]), Value: r.word(l.Args[2])}
+	if r.err != nil {
+		return r.err
+	}
+	return l.putSlot(slot)
+}
