@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"aergo/internal/test/must"
@@ -89,5 +90,24 @@ func TestSharedObjectsAreHashedBeforeOthersGetThem(t *testing.T) {
 	}
 	if !unexecuted(t, r) {
 		t.Error("status says nothing of it")
+	}
+}
+
+func TestDamageOfASharedPackNamesTheClones(t *testing.T) {
+	w := repotest.NewWorldOnDisk(t)
+	fill(t, w.Init("up", "ada"))
+	first, _ := w.CloneOf("first", "bob", repo.CloneRequest{From: "up", CopyFromBytes: 1})
+	w.CloneOf("second", "bob", repo.CloneRequest{From: "up", CopyFromBytes: 1})
+	pack := func(of string) string { return filepath.Join(w.Paths[of].Root(), "packs", "pack-00000001.aergo") }
+
+	f, err := os.OpenFile(pack("up"), os.O_WRONLY, 0)
+	must.Do(t, err)
+	_, err = f.WriteAt([]byte("damage"), 1<<20)
+	must.Do(t, errors.Join(err, f.Close()))
+
+	report, err := first.Fsck(t.Context())
+	must.Do(t, err)
+	if said := fmt.Sprint(report.Problems); strings.Count(said, pack("up")) != 1 || strings.Count(said, pack("second")) != 1 {
+		t.Errorf("the problems are %s", said)
 	}
 }

@@ -4,6 +4,8 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"slices"
+	"strings"
 
 	"github.com/go-git/go-billy/v5"
 )
@@ -38,5 +40,70 @@ func Link(from, to billy.Filesystem, name string) error {
 	if err != nil {
 		return errors.Join(err, os.Remove(at))
 	}
+
+	noteSharer(filepath.Dir(at), filepath.Dir(there.path(name)))
+	noteSharer(filepath.Dir(there.path(name)), filepath.Dir(at))
 	return nil
+}
+
+// A file does not know its other names. So beside each folder that shares files lies a list of those it has shared with.
+const sharersSuffix = ".shared"
+
+func sharersOf(folder string) []string {
+	text, _ := os.ReadFile(folder + sharersSuffix) // most folders have none
+	return strings.FieldsFunc(string(text), func(c rune) bool { return c == '\n' })
+}
+
+// noteSharer adds another folder to the list of one, and drops those that are gone. Nothing but a message depends on the
+// list, so a failure to write it fails nothing.
+func noteSharer(folder, other string) {
+	other, err := filepath.Abs(other)
+	known := sharersOf(folder)
+	if err != nil || slices.Contains(known, other) {
+		return
+	}
+
+	known = slices.DeleteFunc(known, func(path string) bool {
+		_, err := os.Stat(path)
+		return errors.Is(err, os.ErrNotExist)
+	})
+	_ = os.WriteFile(folder+sharersSuffix, []byte(strings.Join(append(known, other), "\n")+"\n"), 0o644)
+}
+
+// OtherNames returns the paths under which Link has given a file to other folders, directly or not, ascending. more is
+// how many further names it has, as in a folder that has been moved since.
+func OtherNames(fs billy.Filesystem, name string) (paths []string, more int) {
+	on, ok := fs.(*disk)
+	if !ok {
+		return nil, 0
+	}
+	own, err := filepath.Abs(on.path(name))
+	if err != nil {
+		return nil, 0
+	}
+	file, err := os.Stat(own)
+	if err != nil {
+		return nil, 0
+	}
+
+	folders := []string{filepath.Dir(own)}
+	for i := 0; i < len(folders); i++ {
+		for _, other := range sharersOf(folders[i]) {
+			if !slices.ContainsFunc(folders, func(known string) bool { return isSame(known, other) }) {
+				folders = append(folders, other)
+			}
+		}
+		if path := filepath.Join(folders[i], filepath.Base(own)); i > 0 && isSame(own, path) {
+			paths = append(paths, path)
+		}
+	}
+	slices.Sort(paths)
+	return paths, max(0, namesOf(file)-1-len(paths))
+}
+
+// isSame says whether two paths lead to one file.
+func isSame(a, b string) bool {
+	first, err := os.Stat(a)
+	second, otherErr := os.Stat(b)
+	return a == b || err == nil && otherErr == nil && os.SameFile(first, second)
 }

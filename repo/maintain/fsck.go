@@ -186,8 +186,13 @@ func (f *fsck) packs(ctx context.Context) error {
 
 // packsOf reads the packs of a folder.
 func (f *fsck) packsOf(ctx context.Context, folder string, c checkable) error {
+	told := map[string]bool{}
 	stats, err := c.Fsck(ctx, func(e *store.CorruptError) error {
-		f.out.Problems = append(f.out.Problems, Problem{File: path.Join(folder, e.File), Offset: e.Offset, What: e.Reason, Object: e.Object})
+		p := Problem{File: path.Join(folder, e.File), Offset: e.Offset, What: e.Reason, Object: e.Object}
+		if !told[p.File] {
+			p.What, told[p.File] = p.What+f.sharers(p.File), true
+		}
+		f.out.Problems = append(f.out.Problems, p)
 		return nil
 	})
 	f.out.Packs += uint64(stats.Packs)
@@ -195,6 +200,18 @@ func (f *fsck) packsOf(ctx context.Context, folder string, c checkable) error {
 	f.out.Bytes += uint64(stats.PackBytes + stats.IndexBytes)
 	f.out.TornBytes += uint64(stats.TornBytes)
 	return err
+}
+
+// sharers returns words about the clones that have a damaged file, too; none if there are none.
+func (f *fsck) sharers(file string) string {
+	names, more := durable.OtherNames(f.repo.FS, file)
+	if more > 0 {
+		names = append(names, fmt.Sprintf("%d in folders that are not known here", more))
+	}
+	if len(names) == 0 {
+		return ""
+	}
+	return "; clones share the file, and are damaged alike: " + strings.Join(names, ", ")
 }
 
 // operations reads the operation log, and looks for the branches, tags and pools that it left.
