@@ -12,7 +12,7 @@ bin/golangci-lint: .golangci.yml .ci/linter
 	GO="$(GO)" .ci/linter bin
 
 .PHONY: build
-build: ## bin/aergo, and bin/aergo-s3 for object stores
+build: ## bin/aergo
 	$(GO) build -o bin/ ./cmd/aergo ./cmd/aergo-s3
 
 .PHONY: dist

@@ -12,16 +12,12 @@ func commandRooms() []room {
 			},
 			outside: []string{cobra, pflag},
 			tests: []string{
-				"net/news/outbox", "repo/gather", "net/people", "repo/store/bucket/s3", "repo/store/bucket/pipe", "repo/sheet", "repo/folder",
+				"net/news/outbox", "repo/gather", "net/people", "repo/sheet", "repo/folder",
 				"net/audit", "net/search", "net/hostbackup", "net/schedule", "net/daemon", "net/rpc", "net/transfer", "net/peer", "repo/fromgit", "repo/worktree", "repo/diagram", "repo/shape", "branch", "consensus/directorytree", "consensus/directory", "consensus/dpos", "consensus/hashchain", "consensus",
 				"contract/table", "contract/value", "repo/key", "repo/lock", "repo/ref", "repo/state/key", "repo/store", "repo/object", script, zstd, billy, unix,
 			},
 		},
-		{
-			// A program of its own, so that aergo starts without what speaks to object stores.
-			path:  "cmd/aergo-s3",
-			below: []string{"repo/store/bucket/s3"},
-		},
+		{path: "cmd/aergo-s3"},
 		{
 			// A program of its own, so that aergo starts without Ethereum's machine.
 			path:  "cmd/aergo-evm",

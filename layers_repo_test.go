@@ -124,7 +124,7 @@ func repoRooms() []room {
 		{
 			path:  "repo/filetable",
 			below: []string{"repo/edit", "repo/query", "repo/contents", "repo/plumbing", "branch", "repo/state", "contract/table", "contract/value", "repo/state/key", "repo/object"},
-			tests: []string{"repo", "repo/folder", "repo/lock", "repo/store/bucket", "repo/store/bucket/pipe", "repo/store/bucket/s3"},
+			tests: []string{"repo", "repo/folder", "repo/lock", "repo/store/bucket", "repo/store/bucket/s3"},
 		},
 		{
 			path: "repo/sqledit",
@@ -224,7 +224,7 @@ func repoRooms() []room {
 		{
 			// Where the files of a repository lie: nobody else knows that there are object stores.
 			path:    "repo/folder",
-			below:   []string{"repo/store/bucket/pipe", "repo/store/bucket", "repo/durable", "repo/object"},
+			below:   []string{"repo/store/bucket/s3", "repo/store/bucket", "repo/durable", "repo/object"},
 			outside: []string{billy},
 		},
 		{path: "repo/draft", below: []string{"repo/plumbing", "repo/lock", "repo/ref", "repo/durable", "repo/object"}, outside: []string{billy}},

@@ -64,7 +64,6 @@ const (
 	openid    = "github.com/coreos/go-oidc/v3"
 	oauth2    = "golang.org/x/oauth2"
 	ldap      = "github.com/go-ldap/ldap/v3"
-	minio     = "github.com/minio/minio-go/v7"
 )
 
 // house is the map, floor by floor: imports run downwards only.

@@ -22,20 +22,12 @@ import (
 
 	"aergo/branch"
 	"aergo/cmd/aergo/ui"
-	"aergo/repo/store/bucket/pipe"
-	"aergo/repo/store/bucket/s3"
 )
 
 // TestMain makes this binary the program as well: on the PATH of the tests it is called aergo, and
 // behaves so. Commands of stories do without a process, see cmdAergo; shells, daemons and the tours
 // of the documents have one.
 func TestMain(m *testing.M) {
-	if filepath.Base(os.Args[0]) == pipe.Program {
-		if err := s3.Serve(os.Stdin, os.Stdout); err != nil {
-			log.Fatal(err)
-		}
-		return
-	}
 	if filepath.Base(os.Args[0]) == "aergo" {
 		if os.Getenv("STORY_CLOCK") == "" {
 			main()
@@ -62,10 +54,8 @@ func runWithProgram(m *testing.M) int {
 		log.Fatal(err)
 	}
 	defer os.RemoveAll(folder)
-	for _, name := range []string{"aergo", pipe.Program} {
-		if err := os.Symlink(self, filepath.Join(folder, name)); err != nil {
-			log.Fatal(err)
-		}
+	if err := os.Symlink(self, filepath.Join(folder, "aergo")); err != nil {
+		log.Fatal(err)
 	}
 	os.Setenv("PATH", folder+string(os.PathListSeparator)+os.Getenv("PATH"))
 	return m.Run()

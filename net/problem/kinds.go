@@ -48,7 +48,6 @@ import (
 	rowkey "aergo/repo/state/key"
 	"aergo/repo/store"
 	"aergo/repo/store/bucket"
-	"aergo/repo/store/bucket/pipe"
 	"aergo/repo/worktree"
 )
 
@@ -291,7 +290,6 @@ func objectStoreKinds() []Kind {
 		{ID: "bucket.refused", Sentinel: bucket.ErrRefused, Exit: ExitNotPermitted, Code: "denied", Hint: "aergo help object-stores tells where keys come from; putting and getting objects is all that has to be permitted"},
 		{ID: "bucket.damaged", Sentinel: bucket.ErrDamaged, Exit: ExitIntegrity, Code: "damaged", Hint: "has somebody else written there? a backup or a clone has the repository: aergo help object-stores"},
 		{ID: "bucket.absent", Sentinel: bucket.ErrAbsent, Exit: ExitIntegrity, Code: "damaged", Hint: "has somebody deleted objects there? a backup or a clone has the repository: aergo help object-stores"},
-		{ID: "bucket.no-program", Sentinel: pipe.ErrMissing, Exit: ExitStorage, Code: "no-program", Hint: "install it beside aergo: go install ./cmd/aergo-s3 in the source"},
 		{ID: "bucket.silent", Sentinel: bucket.ErrSilent, Exit: ExitNetwork, Code: "unreachable", Hint: "check the address of the server, and that it runs: AWS_ENDPOINT_URL, or ?endpoint=URL behind the address"},
 	}
 }

@@ -5,10 +5,7 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"log"
 	"math/rand/v2"
-	"os"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"sync"
@@ -22,29 +19,12 @@ import (
 	"aergo/repo/filetable"
 	"aergo/repo/folder"
 	"aergo/repo/store/bucket"
-	"aergo/repo/store/bucket/pipe"
 	"aergo/repo/store/bucket/s3"
 )
-
-// TestMain makes this binary the program that speaks to object stores, if it is called so.
-func TestMain(m *testing.M) {
-	if filepath.Base(os.Args[0]) == pipe.Program {
-		if err := s3.Serve(os.Stdin, os.Stdout); err != nil {
-			log.Fatal(err)
-		}
-		return
-	}
-	os.Exit(m.Run())
-}
 
 // BenchmarkStore puts files into a repository in an object store and gets them back, in turns with the client alone, which moves the same
 // bytes to and from the same server. Of each it tells the median in MB a second, and what share of the client's the repository reaches.
 func BenchmarkStore(b *testing.B) {
-	self, err := os.Executable()
-	must.Do(b, err)
-	programs := b.TempDir()
-	must.Do(b, os.Symlink(self, filepath.Join(programs, pipe.Program)))
-	b.Setenv("PATH", programs+string(os.PathListSeparator)+os.Getenv("PATH"))
 	for _, c := range []struct {
 		name      string
 		files     int
@@ -59,8 +39,7 @@ func BenchmarkStore(b *testing.B) {
 				_, _ = rand.NewChaCha8([32]byte{byte(round), byte(c.files)}).Read(data)
 				files := slices.Collect(slices.Chunk(data, c.sizeBytes))
 				at := bucket.Address{Bucket: objectstore.Bucket, Path: c.name + strconv.Itoa(round), Endpoint: url}
-				client, err := s3.Open(at)
-				must.Do(b, err)
+				client := s3.Open(at)
 				for i, fn := range [...]func(){
 					func() { putAlone(b, client, files) },
 					func() { putFiles(b, at, files) },

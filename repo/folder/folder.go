@@ -6,7 +6,6 @@
 package folder
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -21,7 +20,7 @@ import (
 	"aergo/repo/durable"
 	"aergo/repo/object"
 	"aergo/repo/store/bucket"
-	"aergo/repo/store/bucket/pipe"
+	"aergo/repo/store/bucket/s3"
 )
 
 // Names in the folder of a repository whose files lie in an object store.
@@ -33,20 +32,14 @@ const (
 // StoreScheme begins the addresses of object stores.
 const StoreScheme = bucket.Scheme
 
-// Store reads the address of an object store that was typed. What it does not say about the server comes from the variables
-// of the environment that other programs use for that.
+// Store reads the address of an object store that was typed. What it does not say about the server comes from where
+// other programs look for that.
 func Store(typed string, getenv func(string) string) (bucket.Address, error) {
 	at, err := bucket.ParseAddress(typed)
 	if err != nil {
 		return at, err
 	}
-	if at.Endpoint == "" {
-		at.Endpoint = cmp.Or(getenv("AWS_ENDPOINT_URL_S3"), getenv("AWS_ENDPOINT_URL"))
-	}
-	if at.Region == "" {
-		at.Region = cmp.Or(getenv("AWS_REGION"), getenv("AWS_DEFAULT_REGION"))
-	}
-	return bucket.ParseAddress(at.String()) // the endpoint is checked like one that was typed
+	return bucket.ParseAddress(s3.Complete(at, getenv).String()) // the endpoint is checked like one that was typed
 }
 
 // Open returns the files of the repository whose folder is at a path. detail is called when a folder in an object store is closed,
@@ -111,19 +104,20 @@ func TryPlace(ctx context.Context, place string) error {
 
 // Check tries a server, and returns what it has done and what that has cost.
 func Check(ctx context.Context, at bucket.Address, rounds int) (bucket.Checked, bucket.Usage, error) {
-	client := pipe.New(at)
+	client := s3.Open(at)
+	defer client.Close()
 	done, err := bucket.Check(ctx, client, rounds)
-	return done, client.Usage(), errors.Join(err, client.Close())
+	return done, client.Usage(), err
 }
 
 // In returns the folder at a place in an object store, with a cache on this machine.
 func In(at bucket.Address, cache string, detail func(line string)) *bucket.FS {
 	var mu sync.Mutex
-	var clients []*pipe.Client
-	reach := func(at bucket.Address) *pipe.Client {
+	var clients []*s3.Client
+	reach := func(at bucket.Address) *s3.Client {
 		mu.Lock()
 		defer mu.Unlock()
-		clients = append(clients, pipe.New(at))
+		clients = append(clients, s3.Open(at))
 		return clients[len(clients)-1]
 	}
 	closed := sync.OnceFunc(func() {
@@ -133,7 +127,7 @@ func In(at bucket.Address, cache string, detail func(line string)) *bucket.FS {
 		for _, c := range clients {
 			u := c.Usage()
 			all.Requests, all.Sent, all.Received = all.Requests+u.Requests, all.Sent+u.Sent, all.Received+u.Received
-			_ = c.Close() // nothing is under way
+			c.Close() // nothing is under way
 		}
 		if detail != nil {
 			detail(fmt.Sprintf("%d requests to the object store, %d bytes sent, %d bytes received", all.Requests, all.Sent, all.Received))

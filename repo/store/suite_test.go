@@ -77,9 +77,7 @@ func TestConformanceInObjectStores(t *testing.T) {
 			n++
 			at := bucket.Address{Bucket: objectstore.Bucket, Path: fmt.Sprint("suite/", n), Endpoint: way.URL}
 			open := func() compacter {
-				client, err := s3.Open(at)
-				must.Do(t, err)
-				return mustOpen(t, bucket.New(t.Context(), client, bucket.Options{Cache: t.TempDir()}), small())
+				return mustOpen(t, bucket.New(t.Context(), s3.Open(at), bucket.Options{Cache: t.TempDir()}), small())
 			}
 			return open(), open
 		})

@@ -2,13 +2,13 @@
 //
 // Server speaks as much of the protocol of Amazon S3 as aergo needs, in memory, and keeps the promises that versitygw was seen
 // to keep: conditions of writes hold, also between many writers, while an answer may come with the tag of another version than its
-// bytes. It checks no signatures. Where versitygw is installed, Each runs a test on it as well.
+// bytes. Like a bucket with Object Lock it takes no object without a checksum, and it lists pageNames at a time. It checks no signatures.
+// Where versitygw is installed, Each runs a test on it as well.
 package objectstore
 
 import (
-	"bufio"
-	"bytes"
 	"crypto/md5"
+	"encoding/base64"
 	"encoding/hex"
 	"encoding/xml"
 	"errors"
@@ -83,7 +83,7 @@ func (s *Server) Names() []string {
 
 // ServeHTTP implements http.Handler.
 func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	body, err := payload(r)
+	body, err := io.ReadAll(r.Body)
 	if err != nil {
 		refuse(w, http.StatusBadRequest, "IncompleteBody")
 		return
@@ -100,7 +100,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case bucket != Bucket:
 		refuse(w, http.StatusNotFound, "NoSuchBucket")
 	case r.Method == http.MethodGet && name == "":
-		s.list(w, r.URL.Query().Get("prefix"))
+		s.list(w, r.URL.Query().Get("prefix"), r.URL.Query().Get("continuation-token"))
 	case r.Method == http.MethodGet:
 		s.get(w, r, name)
 	case r.Method == http.MethodPut:
@@ -155,6 +155,11 @@ func (s *Server) get(w http.ResponseWriter, r *http.Request, name string) {
 }
 
 func (s *Server) put(w http.ResponseWriter, r *http.Request, name string, data []byte) {
+	sum := md5.Sum(data)
+	if r.Header.Get("Content-Md5") != base64.StdEncoding.EncodeToString(sum[:]) && r.Header.Get("X-Amz-Checksum-Crc32c") == "" {
+		refuse(w, http.StatusBadRequest, "InvalidRequest")
+		return
+	}
 	old, exists := s.objects[name]
 	if match := strings.Trim(r.Header.Get("If-Match"), `"`); match != "" && !s.Loose {
 		if !exists {
@@ -170,54 +175,33 @@ func (s *Server) put(w http.ResponseWriter, r *http.Request, name string, data [
 		refuse(w, http.StatusPreconditionFailed, "PreconditionFailed")
 		return
 	}
-	sum := md5.Sum(data)
 	v := version{data: data, tag: hex.EncodeToString(sum[:]), before: old.tag}
 	s.objects[name] = v
 	w.Header().Set("ETag", `"`+v.tag+`"`)
 }
 
-func (s *Server) list(w http.ResponseWriter, prefix string) {
+const pageNames = 5
+
+func (s *Server) list(w http.ResponseWriter, prefix, after string) {
 	type entry struct {
 		Key  string
 		Size int
 	}
 	var out struct {
-		XMLName     xml.Name `xml:"ListBucketResult"`
-		IsTruncated bool
-		Contents    []entry
+		XMLName               xml.Name `xml:"ListBucketResult"`
+		IsTruncated           bool
+		Contents              []entry
+		NextContinuationToken string
 	}
 	for _, name := range slices.Sorted(maps.Keys(s.objects)) {
-		if strings.HasPrefix(name, prefix) {
-			out.Contents = append(out.Contents, entry{name, len(s.objects[name].data)})
+		if !strings.HasPrefix(name, prefix) || name <= after {
+			continue
 		}
+		if out.IsTruncated = len(out.Contents) == pageNames; out.IsTruncated {
+			break
+		}
+		out.Contents, out.NextContinuationToken = append(out.Contents, entry{name, len(s.objects[name].data)}), name
 	}
 	w.Header().Set("Content-Type", "application/xml")
 	_ = xml.NewEncoder(w).Encode(out)
-}
-
-// payload returns the body of a request. One that is signed in pieces has a line before each.
-func payload(r *http.Request) ([]byte, error) {
-	body, err := io.ReadAll(r.Body)
-	if err != nil || !strings.HasPrefix(r.Header.Get("X-Amz-Content-Sha256"), "STREAMING-") {
-		return body, err
-	}
-	var out bytes.Buffer
-	in := bufio.NewReader(bytes.NewReader(body))
-	for {
-		line, err := in.ReadString('\n')
-		if err != nil {
-			return nil, err
-		}
-		digits, _, _ := strings.Cut(strings.TrimSpace(line), ";")
-		size, err := strconv.ParseInt(digits, 16, 32)
-		if err != nil || size == 0 {
-			return out.Bytes(), err
-		}
-		if _, err := io.CopyN(&out, in, size); err != nil {
-			return nil, err
-		}
-		if _, err := in.Discard(len("\r\n")); err != nil {
-			return nil, err
-		}
-	}
 }

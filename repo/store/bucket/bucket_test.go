@@ -41,7 +41,7 @@ func reaching(t testing.TB, place string) *bucket.FS {
 		if err != nil {
 			return nil, err
 		}
-		return s3.Open(at)
+		return s3.Open(at), nil
 	}
 	objects, err := open(place)
 	must.Do(t, err)
@@ -50,9 +50,7 @@ func reaching(t testing.TB, place string) *bucket.FS {
 
 func client(t testing.TB, url, path string) *s3.Client {
 	t.Helper()
-	c, err := s3.Open(bucket.Address{Bucket: objectstore.Bucket, Path: path, Endpoint: url})
-	must.Do(t, err)
-	return c
+	return s3.Open(bucket.Address{Bucket: objectstore.Bucket, Path: path, Endpoint: url})
 }
 
 func write(t testing.TB, on billy.Filesystem, name, text string) {
@@ -430,8 +428,8 @@ func TestLongFile(t *testing.T) {
 		}
 		piece = piece[:n]
 	}
-	if got := store.Count()["GET"]; got > 8 {
-		t.Errorf("%d requests for 5 parts", got)
+	if got, objects := store.Count()["GET"], len(store.Names()); got > objects+1 {
+		t.Errorf("%d requests for %d objects", got, objects)
 	}
 }
 

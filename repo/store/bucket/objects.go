@@ -3,7 +3,6 @@ package bucket
 import (
 	"context"
 	"errors"
-	"time"
 )
 
 var (
@@ -23,17 +22,6 @@ var (
 // ErrSilent says that a server has not answered.
 var ErrSilent = errors.New("the object store does not answer")
 
-const (
-	// answerTime is how long a request may take, and byteTime what it has besides for each byte.
-	answerTime = 30 * time.Second
-	byteTime   = 20 * time.Microsecond
-)
-
-// Within bounds the time of a request by the bytes that it moves.
-func Within(ctx context.Context, sizeBytes int64) (context.Context, context.CancelFunc) {
-	return context.WithTimeout(ctx, answerTime+time.Duration(sizeBytes)*byteTime)
-}
-
 // Usage is what the requests to an object store have cost until now, those included that were repeated.
 type Usage struct {
 	Requests int64 `json:"requests"`
@@ -48,7 +36,7 @@ type Objects interface {
 	// Load returns an object whole, with the tag of its present version. If that is the given one, the error
 	// wraps ErrUnchanged.
 	Load(ctx context.Context, name, tag string) (data []byte, now string, err error)
-	// Range returns bytes of an object from an offset on, fewer only where the object ends.
+	// Range returns bytes of an object from an offset on. It fails if the object ends before the last of them.
 	Range(ctx context.Context, name string, at, sizeBytes int64) ([]byte, error)
 	// Create writes an object that does not exist; otherwise the error wraps ErrRaced.
 	Create(ctx context.Context, name string, data []byte) (tag string, err error)

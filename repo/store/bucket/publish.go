@@ -311,13 +311,13 @@ func (f *Folder) sealLarge(ctx context.Context, n *inode, limitBytes int) error 
 		if err != nil {
 			return err
 		}
-		whole, first := before.room, len(parts)
-		for len(rest) >= partMaxBytes || limitBytes < partMaxBytes && len(rest) > 0 {
-			piece := rest[:min(len(rest), partMaxBytes)]
+		whole, first, isLarge := before.room, len(parts), len(rest) > joinMaxBytes
+		for len(rest) >= f.sender.partBytes() || limitBytes < partMaxBytes && len(rest) > 0 {
+			piece := rest[:min(len(rest), f.sender.partBytes())]
 			if whole == nil || len(parts) < len(before.Parts) {
 				whole = salted(piece)
 			}
-			p, err := f.send(ctx, whole[:saltBytes+len(piece)], passing && len(piece) > joinMaxBytes)
+			p, err := f.send(ctx, whole[:saltBytes+len(piece)], passing && isLarge)
 			if err != nil {
 				return err
 			}

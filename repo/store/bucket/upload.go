@@ -14,11 +14,20 @@ import (
 // uploadsMax is how many new parts are on their way to the store at the same time. Each is in memory.
 const uploadsMax = 4
 
+// A part that is cut off is sent again as a whole, so parts are as large as the line carries in partTime. Until one has
+// shown how fast that is, they have firstPartBytes.
+const (
+	partTime       = 10 * time.Second
+	firstPartBytes = 2 << 20
+	partMinBytes   = 512 << 10
+)
+
 // sender puts new parts while their files are still being written to. Who publishes a file waits for its parts.
 type sender struct {
 	free chan struct{} // holds one for each part on its way
 
 	mu    sync.Mutex
+	size  int                // of the next parts, in bytes
 	parts map[string]*upload // by name, until they have arrived
 	rooms [][]byte           // memory of parts that have arrived
 	made  int                // rooms until now
@@ -45,7 +54,26 @@ type upload struct {
 const roomBytes = saltBytes + partMaxBytes + 2<<20
 
 func newSender() *sender {
-	return &sender{free: make(chan struct{}, uploadsMax), parts: map[string]*upload{}, freed: make(chan struct{}, 1)}
+	return &sender{free: make(chan struct{}, uploadsMax), size: firstPartBytes, parts: map[string]*upload{}, freed: make(chan struct{}, 1)}
+}
+
+// partBytes returns how large the next part is to be.
+func (s *sender) partBytes() int {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.size
+}
+
+// timed notes how long a part has taken to arrive. Of a small one that says more about the distance than about the line.
+func (s *sender) timed(sizeBytes int, took time.Duration) {
+	if sizeBytes < partMinBytes {
+		return
+	}
+	carried := float64(sizeBytes) * float64(partTime) / float64(max(took, 1))
+
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.size = int(max(partMinBytes, min(carried, partMaxBytes)))
 }
 
 // read fills b with bytes of a part that has not arrived, and says whether it is such a one.
@@ -132,7 +160,8 @@ func (s *sender) send(ctx context.Context, to Objects, name string, data []byte)
 	s.parts[name] = u
 	s.mu.Unlock()
 	go func() {
-		if u.create(ctx, name) == nil {
+		if began := time.Now(); u.create(ctx, name) == nil {
+			s.timed(len(data), time.Since(began))
 			s.forget(name)
 		} else {
 			u.lost = true

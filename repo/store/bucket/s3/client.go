@@ -1,142 +1,80 @@
-// Package s3 reaches a place in an object store over the protocol of Amazon S3, which most object stores speak.
+// Package s3 reaches a place in an object store over the protocol of Amazon S3, which most object stores speak. It has the
+// four requests that package bucket needs. A library for all of the protocol would cost every command 5 ms of its start.
 //
-// Keys come from where the tools of Amazon look for them: the variables AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and
-// AWS_SESSION_TOKEN, else the file ~/.aws/credentials with the profile that AWS_PROFILE names. The package keeps them nowhere,
-// and repeats of a server's answer its code and message alone. It asks no service of a cloud for keys.
+// Keys come from where the tools of Amazon look for them (profile.go). The package writes them nowhere, and repeats of a
+// server's answer its code and message alone. It asks no service of a cloud for keys, and follows no redirection.
 package s3
 
 import (
-	"bytes"
 	"context"
-	"crypto/sha256"
+	"crypto/md5"
+	"encoding/base64"
+	"encoding/binary"
+	"encoding/xml"
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"io"
-	"math/rand/v2"
 	"net/http"
 	"net/url"
-	"path"
+	"os"
 	"strings"
 	"sync/atomic"
 	"time"
 
-	"github.com/minio/minio-go/v7"
-	"github.com/minio/minio-go/v7/pkg/credentials"
-	"github.com/minio/minio-go/v7/pkg/signer"
-
 	"aergo/repo/store/bucket"
-	"aergo/repo/store/bucket/pipe"
 )
 
 // Client is a place in an object store. It is safe for concurrent use.
 type Client struct {
-	core   *minio.Core
-	at     bucket.Address
-	region string
-	usage  *counter
-	pause  time.Duration // before a write is first repeated that the server was too busy for
+	at        bucket.Address
+	keys      keyring
+	transport *http.Transport
+
+	pause    time.Duration // before a request is first repeated
+	patience time.Duration // for which nothing of a request may move
+
+	requests, sent, received atomic.Int64
+	// What the server does with the checksums of large objects: it has been seen to compare one, or to refuse one.
+	comparesCRC, refusesCRC atomic.Bool
 }
 
 var _ bucket.Objects = (*Client)(nil)
 
-const (
-	// amazon is the server that is asked if an address names none.
-	amazon = "https://s3.amazonaws.com"
-	// usualRegion is in the signatures for servers that have no regions.
-	usualRegion = "us-east-1"
-	// tries is how often the client itself repeats a request. The caller does so, too.
-	tries = 3
-	// busyTries is how often a write is sent that the server answers with 409. The pauses between them double
-	// from firstPause on, and add up to about a second.
-	busyTries  = 8
-	firstPause = 10 * time.Millisecond
-)
-
 // Open returns a place in an object store. It asks the server nothing.
-func Open(at bucket.Address) (*Client, error) {
-	endpoint := at.Endpoint
-	if endpoint == "" {
-		endpoint = amazon
-	}
-	u, err := url.Parse(endpoint)
-	if err != nil {
-		return nil, fmt.Errorf("%w: endpoint", bucket.ErrAddress)
-	}
-	transport, err := minio.DefaultTransport(u.Scheme == "https")
-	if err != nil {
-		return nil, err
-	}
-	region := at.Region
-	if region == "" {
-		region = usualRegion
-	}
-	usage := &counter{next: transport}
-	core, err := minio.NewCore(u.Host, &minio.Options{
-		Creds:  credentials.NewChainCredentials([]credentials.Provider{&credentials.EnvAWS{}, &credentials.FileAWSCredentials{}}),
-		Secure: u.Scheme == "https", Region: region, Transport: usage, MaxRetries: tries,
-	})
-	if err != nil {
-		return nil, err
-	}
-	return &Client{core: core, at: at, region: region, usage: usage, pause: firstPause}, nil
+func Open(at bucket.Address) *Client {
+	return &Client{at: at, keys: keyring{getenv: os.Getenv}, transport: newTransport(), pause: firstPause, patience: patience}
 }
+
+// Close ends the connections. Nothing may be under way.
+func (c *Client) Close() { c.transport.CloseIdleConnections() }
 
 // Usage returns how many requests were made, those included that were repeated, and the bytes of their bodies.
 func (c *Client) Usage() bucket.Usage {
-	return bucket.Usage{Requests: c.usage.requests.Load(), Sent: c.usage.sent.Load(), Received: c.usage.received.Load()}
-}
-
-// counter counts requests and bytes.
-type counter struct {
-	next                     http.RoundTripper
-	requests, sent, received atomic.Int64
-}
-
-// RoundTrip implements http.RoundTripper.
-func (c *counter) RoundTrip(r *http.Request) (*http.Response, error) {
-	c.requests.Add(1)
-	c.sent.Add(max(0, r.ContentLength))
-	resp, err := c.next.RoundTrip(r)
-	if err == nil {
-		resp.Body = &countedBody{resp.Body, &c.received}
-	}
-	return resp, err
-}
-
-type countedBody struct {
-	io.ReadCloser
-	received *atomic.Int64
-}
-
-// Read implements io.Reader.
-func (b *countedBody) Read(p []byte) (int, error) {
-	n, err := b.ReadCloser.Read(p)
-	b.received.Add(int64(n))
-	return n, err
+	return bucket.Usage{Requests: c.requests.Load(), Sent: c.sent.Load(), Received: c.received.Load()}
 }
 
 func (c *Client) key(name string) string { return c.at.Path + "/" + name }
 
+// maxLoadBytes bounds an answer that is read whole.
+const maxLoadBytes = 1 << 30
+
 // Load implements bucket.Objects.
-func (c *Client) Load(ctx context.Context, name, tag string) ([]byte, string, error) {
-	ctx, cancel := bucket.Within(ctx, 64<<20)
-	defer cancel()
-	opts := minio.GetObjectOptions{}
+func (c *Client) Load(ctx context.Context, name, tag string) (data []byte, now string, err error) {
+	r := request{method: http.MethodGet, key: c.key(name), headers: http.Header{}}
 	if tag != "" {
-		if err := opts.SetMatchETagExcept(tag); err != nil {
-			return nil, "", err
-		}
+		r.headers.Set("If-None-Match", `"`+tag+`"`)
 	}
-	body, info, _, err := c.core.GetObject(ctx, c.at.Bucket, c.key(name), opts)
-	if err != nil {
-		return nil, "", c.explain(name, err)
-	}
-	data, err := io.ReadAll(body)
-	if err = errors.Join(err, body.Close()); err != nil {
-		return nil, "", c.explain(name, err)
-	}
-	return data, info.ETag, nil
+
+	err = c.do(ctx, r, func(answer *http.Response) (err error) {
+		data, err = io.ReadAll(http.MaxBytesReader(nil, answer.Body, maxLoadBytes))
+		now = tagOf(answer)
+		return err
+	})
+	return data, now, err
 }
+
+func tagOf(answer *http.Response) string { return strings.Trim(answer.Header.Get("ETag"), `"`) }
 
 // Range implements bucket.Objects.
 func (c *Client) Range(ctx context.Context, name string, at, sizeBytes int64) ([]byte, error) {
@@ -147,162 +85,105 @@ func (c *Client) Range(ctx context.Context, name string, at, sizeBytes int64) ([
 	return data, nil
 }
 
-// Fill is Range with memory for the answer.
+// Fill is Range with memory for the answer. It fails if the object ends before.
 func (c *Client) Fill(ctx context.Context, name string, at int64, to []byte) error {
-	ctx, cancel := bucket.Within(ctx, int64(len(to)))
-	defer cancel()
-	opts := minio.GetObjectOptions{}
-	if err := opts.SetRange(at, at+int64(len(to))-1); err != nil {
+	r := request{method: http.MethodGet, key: c.key(name), headers: http.Header{}}
+	r.headers.Set("Range", fmt.Sprintf("bytes=%d-%d", at, at+int64(len(to))-1))
+
+	return c.do(ctx, r, func(answer *http.Response) error {
+		if answer.StatusCode != http.StatusPartialContent { // all of the object comes
+			if _, err := io.CopyN(io.Discard, answer.Body, at); err != nil {
+				return err
+			}
+		}
+		_, err := io.ReadFull(answer.Body, to)
 		return err
-	}
-	var failure error
-	for range tries { // an answer may end too early, which the client does not notice
-		body, _, _, err := c.core.GetObject(ctx, c.at.Bucket, c.key(name), opts)
-		if err != nil {
-			return c.explain(name, err)
-		}
-		_, err = io.ReadFull(body, to)
-		if closeErr := body.Close(); err == nil {
-			err = closeErr
-		}
-		if err == nil {
-			return nil
-		}
-		failure = err
-		if ctx.Err() != nil {
-			break
-		}
-	}
-	return c.explain(name, failure)
+	})
 }
 
 // Create implements bucket.Objects.
 func (c *Client) Create(ctx context.Context, name string, data []byte) (string, error) {
-	opts := minio.PutObjectOptions{}
-	opts.SetMatchETagExcept("*")
-	return c.put(ctx, name, data, opts)
+	return c.put(ctx, name, data, http.Header{"If-None-Match": {"*"}})
 }
 
 // Replace implements bucket.Objects.
 func (c *Client) Replace(ctx context.Context, name, tag string, data []byte) (string, error) {
-	opts := minio.PutObjectOptions{}
-	opts.SetMatchETag(tag)
-	return c.put(ctx, name, data, opts)
+	return c.put(ctx, name, data, http.Header{"If-Match": {`"` + tag + `"`}})
 }
 
-// put writes an object on a condition. The answer 409 stores nothing and leaves open whether the condition
-// holds, so the write is sent again until the server decides.
-func (c *Client) put(ctx context.Context, name string, data []byte, opts minio.PutObjectOptions) (string, error) {
-	for try, pause := 1, c.pause; ; try, pause = try+1, 2*pause {
-		tag, err := c.putOnce(ctx, name, data, opts)
-		if !errors.Is(err, bucket.ErrBusy) || try == busyTries {
-			return tag, err
+// Every object carries a checksum: buckets with Object Lock take none without. All servers know MD5. From largeBytes on
+// the client tries CRC-32C first, which takes a thirtieth of the time.
+const (
+	largeBytes = 1 << 20
+	crcHeader  = "X-Amz-Checksum-Crc32c"
+)
+
+// put writes an object on a condition.
+func (c *Client) put(ctx context.Context, name string, data []byte, condition http.Header) (tag string, err error) {
+	r := request{method: http.MethodPut, key: c.key(name), headers: condition.Clone(), body: data}
+	crc := ""
+	if len(data) < largeBytes || c.refusesCRC.Load() {
+		sum := md5.Sum(data)
+		r.headers.Set("Content-Md5", base64.StdEncoding.EncodeToString(sum[:]))
+	} else {
+		crc = base64.StdEncoding.EncodeToString(binary.BigEndian.AppendUint32(nil, crc32.Checksum(data, crc32.MakeTable(crc32.Castagnoli))))
+		r.headers.Set(crcHeader, crc)
+		r.isUnhashed = c.comparesCRC.Load() // the signature covers the checksum
+	}
+
+	err = c.do(ctx, r, func(answer *http.Response) error {
+		if tag = tagOf(answer); crc != "" && answer.Header.Get(crcHeader) == crc {
+			c.comparesCRC.Store(true)
 		}
-		select {
-		case <-time.After(pause/2 + rand.N(pause/2+1)): // writers that have collided must not stay in step
-		case <-ctx.Done():
-			return "", ctx.Err()
-		}
+		return nil
+	})
+	if no := new(refusal); crc != "" && errors.As(err, &no) && no.isNotUnderstood() {
+		c.refusesCRC.Store(true)
+		return c.put(ctx, name, data, condition)
 	}
-}
-
-func (c *Client) putOnce(ctx context.Context, name string, data []byte, opts minio.PutObjectOptions) (string, error) {
-	ctx, cancel := bucket.Within(ctx, int64(len(data)))
-	defer cancel()
-	info, err := c.core.PutObject(ctx, c.at.Bucket, c.key(name), bytes.NewReader(data), int64(len(data)), "", "", opts)
-	if err != nil {
-		return "", c.explain(name, err)
-	}
-	return info.ETag, nil
-}
-
-// Sign returns the address of a request for an object, and its headers with a signature, for somebody else to send within some minutes. An
-// object that is named by the hash of its bytes arrives with these or not at all, unless the headers say that the bytes are not signed.
-func (c *Client) Sign(ctx context.Context, method, name string, headers http.Header) (string, http.Header, error) {
-	at, err := c.core.Presign(ctx, method, c.at.Bucket, c.key(name), time.Minute, nil)
-	if err != nil {
-		return "", nil, c.explain(name, err)
-	}
-	at.RawQuery = "" // the signature goes into the headers
-	keys, err := c.core.GetCreds()
-	if err != nil {
-		return "", nil, fmt.Errorf("%w: no keys", bucket.ErrRefused)
-	}
-	sum := pipe.Unsigned
-	if hash := path.Base(name); method == http.MethodPut && len(hash) == 2*sha256.Size && headers.Get(pipe.HashHeader) == "" {
-		sum = hash
-	}
-	r, err := http.NewRequestWithContext(ctx, method, at.String(), nil)
-	if err != nil {
-		return "", nil, fmt.Errorf("%w: endpoint", bucket.ErrAddress)
-	}
-	if headers != nil {
-		r.Header = headers.Clone()
-	}
-	r.Header.Set(pipe.HashHeader, sum)
-	return at.String(), signer.SignV4(*r, keys.AccessKeyID, keys.SecretAccessKey, keys.SessionToken, c.region).Header, nil
+	return tag, err
 }
 
 // List implements bucket.Objects.
 func (c *Client) List(ctx context.Context, prefix string, fn func(name string) error) error {
-	ctx, cancel := context.WithCancel(ctx) // which ends the listing if fn fails
-	defer cancel()
-	for o := range c.core.Client.ListObjects(ctx, c.at.Bucket, minio.ListObjectsOptions{Prefix: c.key(prefix), Recursive: true}) {
-		if o.Err != nil {
-			return c.explain(prefix, o.Err)
-		}
-		if err := fn(strings.TrimPrefix(o.Key, c.at.Path+"/")); err != nil {
+	r := request{method: http.MethodGet, query: url.Values{"list-type": {"2"}, "prefix": {c.key(prefix)}}}
+	for {
+		var page listing
+		err := c.do(ctx, r, func(answer *http.Response) error {
+			page = listing{}
+			return xml.NewDecoder(http.MaxBytesReader(nil, answer.Body, maxLoadBytes)).Decode(&page)
+		})
+		if err != nil {
 			return err
 		}
+
+		for _, object := range page.Contents {
+			if err := fn(strings.TrimPrefix(object.Key, c.key(""))); err != nil {
+				return err
+			}
+		}
+		if !page.IsTruncated {
+			return nil
+		}
+		if page.NextContinuationToken == "" || page.NextContinuationToken == r.query.Get("continuation-token") {
+			return fmt.Errorf("%s: the server does not say where its list goes on", c.addressOf(c.key(prefix)))
+		}
+		r.query.Set("continuation-token", page.NextContinuationToken)
 	}
-	return ctx.Err()
+}
+
+// listing is a page of the names in a bucket.
+type listing struct {
+	Contents              []struct{ Key string }
+	IsTruncated           bool
+	NextContinuationToken string
 }
 
 // Delete implements bucket.Objects.
 func (c *Client) Delete(ctx context.Context, name string) error {
-	ctx, cancel := bucket.Within(ctx, 0)
-	defer cancel()
-	if err := c.core.RemoveObject(ctx, c.at.Bucket, c.key(name), minio.RemoveObjectOptions{}); err != nil {
-		return c.explain(name, err)
-	}
-	return nil
-}
-
-// reason returns what was in the way of a request, without its address, which may be signed.
-func reason(err error) error {
-	var request *url.Error
-	if errors.As(err, &request) {
-		return request.Err
+	err := c.do(ctx, request{method: http.MethodDelete, key: c.key(name)}, func(*http.Response) error { return nil })
+	if errors.Is(err, bucket.ErrAbsent) {
+		return nil
 	}
 	return err
-}
-
-// explain makes one of package bucket's errors of a server's answer.
-func (c *Client) explain(name string, err error) error {
-	answer := minio.ToErrorResponse(err)
-	at := bucket.Scheme + c.at.Bucket + "/" + c.key(name)
-	said, _, _ := strings.Cut(strings.TrimSpace(answer.Code+": "+answer.Message), "\n")
-	switch answer.StatusCode {
-	case 0:
-		return fmt.Errorf("%s: %w: %w", at, bucket.ErrSilent, reason(err))
-	case http.StatusNotModified:
-		return fmt.Errorf("%s: %w", at, bucket.ErrUnchanged)
-	case http.StatusPreconditionFailed:
-		return fmt.Errorf("%s: %w", at, bucket.ErrRaced)
-	case http.StatusConflict:
-		return fmt.Errorf("%s: %w: %s", at, bucket.ErrBusy, said)
-	case http.StatusNotFound:
-		if answer.Code == minio.NoSuchBucket {
-			return fmt.Errorf("%w: there is no bucket %s", bucket.ErrRefused, c.at.Bucket)
-		}
-		return fmt.Errorf("%s: %w", at, bucket.ErrAbsent)
-	case http.StatusUnauthorized, http.StatusForbidden:
-		if keys, keyErr := c.core.GetCreds(); keyErr == nil && keys.AccessKeyID == "" {
-			return fmt.Errorf("%s: %w, which was given no keys", at, bucket.ErrRefused)
-		}
-		return fmt.Errorf("%s: %w: %s", at, bucket.ErrRefused, said)
-	case http.StatusBadRequest, http.StatusNotImplemented, http.StatusMethodNotAllowed:
-		return fmt.Errorf("%s: %w: %s", at, bucket.ErrRefused, said)
-	}
-	return fmt.Errorf("%s: the server answers %d: %s", at, answer.StatusCode, said)
 }
