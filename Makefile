@@ -31,11 +31,17 @@ test: ## all tests but long ones: packages, stories of the command line, the REA
 race: ## the same under the race detector
 	@$(TESTS) -race -timeout 20m ./...
 
-# Files with the tag long hold tests that take long by nature: whole networks, thousands of seeds.
+# tagged runs the tests whose names begin in some way, in the packages that have such a one in a file with the tag long.
+tagged = $(TESTS) -tags long -count 1 -timeout 20m -run '^$(1)' \
+	$$(grep -rl --include='*_test.go' '^//go:build long' . | xargs grep -l '^func $(1)' | xargs -n 1 dirname | sort -u)
+
 .PHONY: long
-long: ## tests that take long by nature, all named TestLong: whole networks, soaks, thousands of seeds
-	@folders=$$(grep -rl --include='*_test.go' '^//go:build long' . | xargs -r -n 1 dirname | sort -u); \
-	[ -z "$$folders" ] || $(TESTS) -tags long -count 1 -timeout 20m -run '^TestLong' $$folders
+long: ## tests that take long by nature, all named TestLong: whole networks, faults at every write, large tables
+	@$(call tagged,TestLong)
+
+.PHONY: more
+more: ## random tests of make test with many more rounds, and a daemon under steady load; all named TestMore
+	@$(call tagged,TestMore)
 
 bin/stores/versitygw: $(wildcard .ci/versitygw/*)
 	cd .ci/versitygw && $(GO) build -o $(CURDIR)/$@ .

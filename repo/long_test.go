@@ -12,14 +12,14 @@ func TestLongCrashes(t *testing.T) {
 	t.Run("deepen", TestDeepenCrash)
 }
 
-// TestLongRandomWork takes more histories than TestRandomWork.
-func TestLongRandomWork(t *testing.T) {
+// TestMoreRandomWork takes more histories than TestRandomWork.
+func TestMoreRandomWork(t *testing.T) {
 	*corpora = max(*corpora, 12)
 	TestRandomWork(t)
 }
 
-// TestLongRandomHistoriesInPart takes more histories than TestRandomHistoriesInPart.
-func TestLongRandomHistoriesInPart(t *testing.T) { historiesInPart(t, 3) }
+// TestMoreRandomHistoriesInPart takes more histories than TestRandomHistoriesInPart.
+func TestMoreRandomHistoriesInPart(t *testing.T) { historiesInPart(t, 3) }
 
-// TestLongTeamsInPart takes more histories than TestTeamsInPart.
-func TestLongTeamsInPart(t *testing.T) { teamsInPart(t, 8) }
+// TestMoreTeamsInPart takes more histories than TestTeamsInPart.
+func TestMoreTeamsInPart(t *testing.T) { teamsInPart(t, 8) }

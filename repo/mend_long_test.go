@@ -7,12 +7,12 @@ import (
 	"testing"
 )
 
-var damages = flag.Int("damages", 1_000, "how many random damages TestLongDamages makes")
+var damages = flag.Int("damages", 1_000, "how many random damages TestMoreDamages makes")
 
-// TestLongDamages makes random damages, half of them of one bit.
+// TestMoreDamages makes random damages, half of them of one bit.
 //
-//	go test -tags long -v -timeout 1h -run TestLongDamages ./repo -damages 10000
-func TestLongDamages(t *testing.T) {
+//	go test -tags long -v -timeout 1h -run TestMoreDamages ./repo -damages 10000
+func TestMoreDamages(t *testing.T) {
 	t.Parallel()
 	t.Run("bits", func(t *testing.T) { changeBits(t, *damages/2) })
 	t.Run("packs", func(t *testing.T) { spoilPacks(t, *damages/2) })

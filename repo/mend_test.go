@@ -75,7 +75,7 @@ func mend(t *testing.T, w *repotest.World, fs billy.Filesystem) (repo.MendReport
 // TestOneChangedBitIsSetRight changes a bit anywhere in a repository. It is found, and after the repair nothing is missing.
 func TestOneChangedBitIsSetRight(t *testing.T) {
 	t.Parallel()
-	changeBits(t, 40) // TestLongDamages begins with the same, and goes on
+	changeBits(t, 40) // TestMoreDamages begins with the same, and goes on
 }
 
 func changeBits(t *testing.T, rounds int) {

@@ -21,13 +21,13 @@ import (
 	"aergo/internal/test/must"
 )
 
-var steady = flag.Duration("steady", 90*time.Second, "how long TestLongSteadyMemory keeps a daemon busy")
+var steady = flag.Duration("steady", 90*time.Second, "how long TestMoreSteadyMemory keeps a daemon busy")
 
-// TestLongSteadyMemory keeps a daemon busy with the same small load: submissions, reads, pages, and a clone that
+// TestMoreSteadyMemory keeps a daemon busy with the same small load: submissions, reads, pages, and a clone that
 // pushes. Its memory in the end is what it was after five minutes, or after a third of the time if that is shorter.
 //
-//	go test -tags long -v -timeout 2h -run TestLongSteadyMemory ./cmd/aergo -steady 65m
-func TestLongSteadyMemory(t *testing.T) {
+//	go test -tags long -v -timeout 2h -run TestMoreSteadyMemory ./cmd/aergo -steady 65m
+func TestMoreSteadyMemory(t *testing.T) {
 	t.Parallel()
 	l := newBusyDaemon(t)
 	settled := min(5*time.Minute, *steady/3)

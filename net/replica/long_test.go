@@ -10,7 +10,7 @@ import (
 // These tests are TestSoak and TestNodesSurviveCrashes with the real clock, so that slots pass while
 // nodes compute.
 
-func TestLongSoak(t *testing.T) {
+func TestMoreSoak(t *testing.T) {
 	t.Parallel()
 	soakNodes(t, 30*time.Second)
 }

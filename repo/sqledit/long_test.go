@@ -4,8 +4,8 @@ package sqledit_test
 
 import "testing"
 
-// TestLongChanges runs more scripts than TestChangesAgreeWithSQLite.
-func TestLongChanges(t *testing.T) {
+// TestMoreChanges runs more scripts than TestChangesAgreeWithSQLite.
+func TestMoreChanges(t *testing.T) {
 	*manyChanges = max(*manyChanges, 400)
 	TestChangesAgreeWithSQLite(t)
 }

@@ -4,14 +4,14 @@ package sqlquery_test
 
 import "testing"
 
-// TestLongQueries asks more queries than TestQueriesAgreeWithSQLite.
-func TestLongQueries(t *testing.T) {
+// TestMoreQueries asks more queries than TestQueriesAgreeWithSQLite.
+func TestMoreQueries(t *testing.T) {
 	*manyQueries = max(*manyQueries, 2_000)
 	TestQueriesAgreeWithSQLite(t)
 }
 
-// TestLongWaysOfReading asks more queries than TestAllWaysOfReadingAgree.
-func TestLongWaysOfReading(t *testing.T) {
+// TestMoreWaysOfReading asks more queries than TestAllWaysOfReadingAgree.
+func TestMoreWaysOfReading(t *testing.T) {
 	*manyQueries = max(*manyQueries, 4_000)
 	TestAllWaysOfReadingAgree(t)
 }

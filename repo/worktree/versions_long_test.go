@@ -8,7 +8,7 @@ import (
 	"aergo/internal/test/random"
 )
 
-func TestLongSavedFilesAgainstAModel(t *testing.T) {
+func TestMoreSavedFilesAgainstAModel(t *testing.T) {
 	r := random.New(t)
 	for range 15 {
 		savedFiles(t, r, 60)

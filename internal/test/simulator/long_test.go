@@ -4,8 +4,8 @@ package simulator_test
 
 import "testing"
 
-// TestLongSeeds runs more clusters than anybody waits for who changes a line.
-func TestLongSeeds(t *testing.T) {
+// TestMoreSeeds runs more clusters than anybody waits for who changes a line.
+func TestMoreSeeds(t *testing.T) {
 	asked := *seeds
 	eachEngine(t, func(t *testing.T, engine string) {
 		*seeds, *replay = max(asked, 40), 10 // engines that wait for no slot send several times as many messages
