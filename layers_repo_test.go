@@ -3,8 +3,15 @@ package aergo_test
 // repoRooms are the door and the rooms behind it.
 func repoRooms() []room {
 	return []room{
-		{path: "repo/links/kinds", below: []string{"contract/link", "repo", "repo/links"}},
-		{path: "repo/links", below: []string{"consensus/lightclient", "contract/engine", "contract/link", "contract/relation", "contract/table", "contract/table/format", "contract/table/spelling", "contract/value", "repo", "repo/object", "repo/ref", "repo/state", "repo/state/key"}},
+		{
+			path: "repo/split",
+			below: []string{
+				"consensus/directory", "contract/engine", "contract/languages", "contract/link", "contract/link/handover", "contract/program", "contract/relation", "contract/rule",
+				"contract/script", "contract/script/syntax", "contract/table", "contract/table/format", "contract/templates", "contract/value", "repo", "repo/filetable", "repo/links", "repo/object", "repo/state/key",
+			},
+		},
+		{path: "repo/links/kinds", below: []string{"contract/link", "contract/link/via", "repo", "repo/links"}},
+		{path: "repo/links", below: []string{"consensus/lightclient", "contract/engine", "contract/link", "contract/link/via", "contract/relation", "contract/table", "contract/table/format", "contract/table/spelling", "contract/value", "repo", "repo/object", "repo/ref", "repo/state", "repo/state/key"}},
 		{
 			path:  "repo/fromgit",
 			below: []string{"repo/worktree", "repo", "contract/table/findkey", "contract/table/keyless", "contract/table", "contract/table/formats", "contract/table/format", "contract/value", "repo/ref", "repo/state/key", "repo/object"},

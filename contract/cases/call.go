@@ -25,7 +25,8 @@ type call struct {
 // parseCall reads [CONTRACT.]NAME(LITERAL, ...), and returns what stands behind it.
 func parseCall(text string) (c call, rest string, err error) {
 	if before, _, _ := strings.Cut(text, "("); strings.Contains(before, ".") && !strings.HasPrefix(text, `"`) {
-		c.contract, text, _ = strings.Cut(text, ".")
+		dot := strings.LastIndex(before, ".") // the name of a built-in contract has one, too
+		c.contract, text = text[:dot], text[dot+1:]
 	}
 	c.name, c.args, rest, err = script.ParseCall(text)
 	return c, rest, err

@@ -99,6 +99,7 @@ func (c *Client) Link(ctx context.Context, name string) (*link.Link, error) {
 
 // Call is a call of a function of the contract aergo.links.
 type Call struct {
+	Contract string // in place of aergo.links, such as an index; may be empty
 	Function string
 	Args     []engine.Value
 	Steps    uint64 // that it may take; 0 for the usual limit
@@ -111,7 +112,7 @@ func CallOf(function, name string, proof []byte) Call {
 
 // Encode returns the call as a Door takes it.
 func (c Call) Encode() (*table.Call, error) {
-	out := &table.Call{Contract: link.Contract, Function: c.Function, Steps: c.Steps}
+	out := &table.Call{Contract: cmp.Or(c.Contract, link.Contract), Function: c.Function, Steps: c.Steps}
 	for _, a := range c.Args {
 		enc, err := a.Append(nil)
 		if err != nil {

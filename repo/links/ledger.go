@@ -17,7 +17,7 @@ import (
 // ErrUntrusted says that another repository is not the one that a link trusts.
 var ErrUntrusted = errors.New("not whom the link trusts")
 
-// Ledger is the Source of a link of the kind link.Aergo.
+// Ledger is the Source of a link of the kind link.Aergo or via.Name.
 type Ledger struct {
 	State
 	Remote repo.Remote
@@ -25,6 +25,7 @@ type Ledger struct {
 	head  header     // that is vouched for
 	block header     // that proofs are about
 	proof link.Proof // of that block alone
+	way   *way       // by which others vouch for the head; nil if the link trusts the ledger itself
 	done  func() error
 }
 
@@ -177,7 +178,7 @@ func (s *Ledger) settle(ctx context.Context, l *link.Link, t link.Trust, nowMill
 
 	was := lightclient.LogHead{Size: t.LogSize, Root: t.LogRoot}
 	if err := lightclient.Compare(was, s.proof.Finality.Log(), s.proof.Then); errors.Is(err, lightclient.ErrSplit) {
-		return &Contradiction{Link: l.Name, Why: err.Error(), Evidence: s.proof.Encode()}
+		return &Contradiction{Link: l.Name, Why: err.Error(), Evidence: s.encode(&s.proof)}
 	}
 	s.proof.Then = lightclient.Consistency{} // which only convicts
 	return s.against(l)
@@ -209,7 +210,7 @@ func (s *Ledger) against(l *link.Link) error {
 	if why == "" {
 		return nil
 	}
-	return &Contradiction{Link: l.Name, Why: why, Evidence: s.proof.Encode()}
+	return &Contradiction{Link: l.Name, Why: why, Evidence: s.encode(&s.proof)}
 }
 
 // holdOwner returns a *Contradiction unless the owner's branch still has the block of a link.
@@ -246,7 +247,7 @@ func (s *Ledger) Prove(ctx context.Context, table string, keys ...[]engine.Value
 		return nil, err
 	}
 
-	proof := p.Encode()
+	proof := s.encode(&p)
 	if len(proof) > link.MaxProofBytes {
 		return nil, fmt.Errorf("%w: %d bytes, and at most %d fit into a call", ErrTooLarge, len(proof), link.MaxProofBytes)
 	}

@@ -8,6 +8,7 @@ import (
 
 	"aergo/contract/engine"
 	"aergo/contract/link"
+	"aergo/contract/link/via"
 	"aergo/repo"
 )
 
@@ -50,6 +51,11 @@ func AddCall(l *link.Link) Call {
 	}}
 }
 
+// ApplyCall returns the call that asks an index to keep a link, which gets no policy.
+func ApplyCall(index string, l *link.Link) Call {
+	return Call{Contract: index, Function: "apply", Args: AddCall(l).Args[:6]}
+}
+
 // Add adds a link, and follows it at once if there is a block to follow. One without a kind is met first, on the word of the
 // repository at its address. It returns the link as it is stored.
 func (c *Client) Add(ctx context.Context, l *link.Link) (*link.Link, error) {
@@ -64,7 +70,7 @@ func (c *Client) Add(ctx context.Context, l *link.Link) (*link.Link, error) {
 // start submits a call that leaves a link as given, and follows that if it can.
 func (c *Client) start(ctx context.Context, message string, call Call, l *link.Link) (*link.Link, error) {
 	calls := []Call{call}
-	if l.Kind == link.Aergo {
+	if l.Kind == link.Aergo || l.Kind == via.Name {
 		proof, _, err := c.Prove(ctx, l, "")
 		if err != nil && !errors.Is(err, ErrTooEarly) {
 			return nil, err

@@ -3,6 +3,7 @@ package kinds
 
 import (
 	"aergo/contract/link"
+	"aergo/contract/link/via"
 	"aergo/repo"
 	"aergo/repo/links"
 )
@@ -11,5 +12,6 @@ import (
 func Client(door repo.Door, opts repo.Options) *links.Client {
 	return &links.Client{Door: door, Options: opts, Kinds: map[string]links.Opener{
 		link.Aergo: links.OpenLedger,
+		via.Name:   links.OpenVia,
 	}}
 }

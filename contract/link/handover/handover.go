@@ -1,0 +1,199 @@
+// Package handover moves rows from one ledger to another: it is the part of the contract aergo.links behind aergo split.
+//
+// The old ledger deletes the rows, and notes their digest and who gets them. The new one shows a proof of that note, and
+// that its table has just these rows. A proof of that ends the handover at the old one. Everybody who executes the
+// blocks checks each step.
+//
+// The package refuses to copy rows or to fetch proofs: package split does.
+package handover
+
+import (
+	"aergo/contract/builtin"
+	"aergo/contract/engine"
+	"aergo/contract/link"
+	"aergo/contract/relation"
+	"aergo/repo/object"
+)
+
+// Table has a row for each handover, on both sides.
+const Table = "aergo.handovers"
+
+// The states of a handover.
+const (
+	Sent      = "sent"      // the rows have left the old ledger
+	Received  = "received"  // the new one has them
+	Confirmed = "confirmed" // the old one has a proof of that
+)
+
+// HaveChanged is part of the words about rows that are not those of a digest.
+const HaveChanged = "are not the ones that were meant"
+
+// What a row costs besides its deletion: to look at it, and to hash it.
+const (
+	stepsRow     = 20
+	bytesPerStep = 64
+)
+
+// Handover is a row of the table.
+type Handover struct {
+	Table, Link string
+	State       string
+	Lineage     object.Hash // of the other ledger
+	Condition   string      // that the rows meet
+	Rows        uint64
+	Digest      object.Hash // of the rows: see Digest
+	Block       object.Hash // of the old ledger, in which the sender has read them; nothing that is checked depends on it
+}
+
+// Of returns the handover that a row says, of this ledger or of another one.
+func Of(r link.Record) Handover {
+	return Handover{
+		Table: r["table_name"].Text(), Link: r["link"].Text(), State: r["state"].Text(), Lineage: r.Hash("lineage"),
+		Condition: r["condition"].Text(), Rows: r.Number("row_count"), Digest: r.Hash("digest"), Block: r.Hash("block"),
+	}
+}
+
+func (h *Handover) write(c *builtin.Call) error {
+	err := link.Write(c, Table, link.Text(h.Table), link.Text(h.Link), link.Text(h.State), link.Text(h.Condition),
+		link.Number(h.Rows), link.Hex(h.Digest), link.Hex(h.Lineage), link.Hex(h.Block))
+	if err != nil {
+		return err
+	}
+	return c.Emit("rows_"+h.State, []engine.Value{link.Text(h.Table), link.Text(h.Link), link.Number(h.Rows)})
+}
+
+// Part returns the functions of handovers. Their table is made by the first of them, so that other ledgers do without it.
+func Part(kinds link.Kinds) builtin.Part {
+	p := part{kinds}
+	functions := []builtin.Function{
+		link.Function("hand_over", "Gives the rows that meet a condition to the ledger of a link, if they have a digest.", handOver,
+			"table text", "link text", "condition text", "digest text", "block text"),
+		link.Function("take_over", "Notes that a table has just the rows that a link's ledger has handed over.", p.takeOver,
+			"table text", "link text", "proof bytes"),
+		link.Function("confirm", "Notes that a link's ledger has taken over its rows of a table.", p.confirm,
+			"table text", "link text", "proof bytes"),
+	}
+
+	table := &engine.Table{Name: Table, Key: []string{"table_name", "link"}, Columns: link.Columns(
+		"table_name text", "link text", "state text", "condition text", "row_count integer", "digest text", "lineage text", "block text",
+	)}
+	for i := range functions {
+		functions[i].Defines = func([]engine.Value) []*engine.Table { return []*engine.Table{table} }
+	}
+	functions[0].HandsOver = true
+	return builtin.Part{Functions: functions}
+}
+
+type part struct{ kinds link.Kinds }
+
+// begin returns the table that a call names. It refuses all but an administrator, and a second handover of that table by
+// the same link.
+func begin(c *builtin.Call) (*engine.Table, error) {
+	if !c.Administers() {
+		return nil, engine.Refuse("%s moves rows between ledgers", link.OnlyAdministrators)
+	}
+	had, err := link.Read(c, Table, c.Args[0], c.Args[1])
+	if err != nil {
+		return nil, err
+	}
+	if had != nil {
+		return nil, engine.Refuse("rows of %s have been %s by link %s already", c.Args[0].Text(), Of(had).State, c.Args[1].Text())
+	}
+	return c.Open(c.Args[0].Text())
+}
+
+// add adds a row to a digest, and pays for that.
+func add(c *builtin.Call, d *Digest, r engine.Row) error {
+	row := r.(*relation.Row)
+	d.Add(row.Tuple, row.Table.Schema.Show(row.Data))
+	return c.Pay(stepsRow + (len(row.Tuple)+len(row.Data))/bytesPerStep)
+}
+
+func handOver(c *builtin.Call) error {
+	t, err := begin(c)
+	if err != nil {
+		return err
+	}
+	l, err := link.Get(c, c.Args[1].Text())
+	if err != nil {
+		return err
+	}
+	if l.Frozen != "" || l.Lineage.IsZero() || l.Lineage == c.Lineage() {
+		return engine.Refuse("link %s is frozen, or leads to no other repository", l.Name)
+	}
+
+	var d Digest
+	condition := c.Args[2].Text()
+	err = c.HandOver(t, l.Name, condition, func(row engine.Row, leaves bool) error {
+		if err := c.Pay(stepsRow + len(condition)/bytesPerStep); err != nil || !leaves {
+			return err
+		}
+		return add(c, &d, row)
+	})
+	if err != nil {
+		return err
+	}
+	if d.Sum().String() != c.Args[3].Text() {
+		return engine.Refuse("the rows of %s with %s %s", t.Name, condition, HaveChanged)
+	}
+
+	block, _ := object.ParseHash(c.Args[4].Text())
+	h := Handover{Table: t.Name, Link: l.Name, State: Sent, Lineage: l.Lineage, Condition: condition, Rows: d.Rows, Digest: d.Sum(), Block: block}
+	return h.write(c)
+}
+
+// proven returns the other side of a handover, by the proof of a call, with the link and the lineage of this side.
+func (p part) proven(c *builtin.Call, state string) (Handover, error) {
+	l, f, err := p.kinds.Verify(c, c.Args[1].Text(), []byte(c.Args[2].Text()))
+	if err != nil {
+		return Handover{}, err
+	}
+
+	for _, row := range f.Rows {
+		h := Of(row.Values)
+		if f.IsBuiltIn && f.Table.Name == Table && h.Table == c.Args[0].Text() && h.State == state && h.Lineage == c.Lineage() {
+			h.Link, h.Lineage = l.Name, l.Lineage
+			return h, nil
+		}
+	}
+	return Handover{}, engine.Refuse("the proof does not show that %s has %s rows of %s that concern this ledger", l.Name, state, c.Args[0].Text())
+}
+
+func (p part) takeOver(c *builtin.Call) error {
+	t, err := begin(c)
+	if err != nil {
+		return err
+	}
+	h, err := p.proven(c, Sent)
+	if err != nil {
+		return err
+	}
+
+	var d Digest
+	if err := c.Rows(t, engine.Search{}, func(row engine.Row) (bool, error) { return true, add(c, &d, row) }); err != nil {
+		return err
+	}
+	if d.Sum() != h.Digest {
+		return engine.Refuse("the %d rows of %s %s: %s has sent %d", d.Rows, t.Name, HaveChanged, h.Link, h.Rows)
+	}
+	h.State = Received
+	return h.write(c)
+}
+
+func (p part) confirm(c *builtin.Call) error {
+	there, err := p.proven(c, Received)
+	if err != nil {
+		return err
+	}
+	row, err := link.Read(c, Table, c.Args[0], c.Args[1])
+	if err != nil {
+		return err
+	}
+
+	h := Of(row)
+	if h.State != Sent || h.Lineage != there.Lineage || h.Digest != there.Digest {
+		return engine.Refuse("no such rows of %s are on their way to %s", there.Table, there.Link)
+	}
+	h.State = Confirmed
+	return h.write(c)
+}

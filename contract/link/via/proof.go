@@ -1,0 +1,45 @@
+package via
+
+import (
+	"aergo/contract/link"
+	"aergo/repo/object"
+)
+
+const proofMark = "aergo/via/v1"
+
+// Proof is a proof for a link of this kind.
+type Proof struct {
+	Route string // as Route.String writes it
+	// Hops has a proof for each link of the route, all but the last of the row of the next link. The first is for the kind of
+	// the first link. The others are encoded link.Proofs, whose headers begin at the block that the row before names; who
+	// has sealed them does not count.
+	Hops [][]byte
+}
+
+// Encode returns the encoding of p.
+func (p *Proof) Encode() []byte {
+	b := object.AppendText(object.AppendText(object.AppendArray(nil, 3), proofMark), p.Route)
+	b = object.AppendArray(b, len(p.Hops))
+	for _, hop := range p.Hops {
+		b = object.AppendBytes(b, hop)
+	}
+	return b
+}
+
+// DecodeProof decodes a proof without checking it. It keeps data. The error wraps object.ErrMalformed.
+func DecodeProof(data []byte) (*Proof, error) {
+	r, p := object.NewReader(data), &Proof{}
+	r.ArrayOf(3)
+	if r.Text(len(proofMark)) != proofMark {
+		r.Fail("it is no proof by way of other links")
+	}
+
+	p.Route = r.Text(link.MaxProofBytes)
+	for range r.Array(MaxHops) {
+		p.Hops = append(p.Hops, r.Bytes(link.MaxProofBytes))
+	}
+	if len(p.Hops) == 0 {
+		r.Fail("it has no hops")
+	}
+	return p, r.End()
+}

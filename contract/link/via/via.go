@@ -1,0 +1,181 @@
+// Package via is the kind of link that goes by way of other links. A ledger that is trusted has a row for each of its own
+// links, with the newest block that it has followed. So a proof of that row vouches for a block of the next ledger, and so
+// on: nobody on the way but the first has to be known here.
+//
+// A row vouches also when its link is frozen, as that of a ledger is which an index has dropped: for the blocks up to the
+// last one that was followed. The package refuses to fetch proofs, and to know how the first ledger is believed.
+package via
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+
+	"aergo/contract/builtin"
+	"aergo/contract/engine"
+	"aergo/contract/link"
+	"aergo/repo/object"
+)
+
+// Name is the name of the kind.
+const Name = "via"
+
+// Bounds of a link of this kind.
+const (
+	MaxHops   = 4 // links on a route, this ledger's own included
+	MaxRoutes = 4
+)
+
+// Route is one way to a ledger. A link's trust is its routes with spaces between them, each written as main/child/leaf@SINCE.
+type Route struct {
+	// Links are the names of the links on the way: the first is one of this ledger, and each other is one of the ledger that
+	// the one before leads to.
+	Links []string
+	// SinceMillis is the time of the oldest block of the first ledger that vouches. That keeps out a side which was dropped
+	// before the link was added or resumed.
+	SinceMillis uint64
+}
+
+func (r Route) String() string { return strings.Join(r.Links, "/") }
+
+// Routes returns the routes of a link's trust, or refuses.
+func Routes(trust string) (all []Route, err error) {
+	for text := range strings.FieldsSeq(trust) {
+		names, since, _ := strings.Cut(text, "@")
+		r := Route{Links: strings.Split(names, "/")}
+		r.SinceMillis, _ = strconv.ParseUint(since, 10, 64) // which CheckTrust writes
+		if len(r.Links) < 2 || len(r.Links) > MaxHops {
+			return nil, engine.Refuse("a route has 2 to %d links, and %s has %d", MaxHops, names, len(r.Links))
+		}
+		for _, name := range r.Links {
+			if err := link.CheckName(name); err != nil {
+				return nil, err
+			}
+		}
+		all = append(all, r)
+	}
+	if len(all) == 0 || len(all) > MaxRoutes {
+		return nil, engine.Refuse("a link has 1 to %d routes", MaxRoutes)
+	}
+	return all, nil
+}
+
+// Kind implements link.Kind. It checks the first link of a route by the Kinds that it is one of.
+type Kind struct{ Kinds link.Kinds }
+
+// CheckTrust implements link.Kind.
+func (Kind) CheckTrust(c *builtin.Call, l *link.Link) error {
+	routes, err := Routes(l.Trust)
+	if err != nil {
+		return err
+	}
+	if l.Lineage.IsZero() || l.Branch == "" {
+		return engine.Refuse("a link to a repository names its lineage and a branch")
+	}
+
+	texts := make([]string, len(routes))
+	for i, r := range routes {
+		first, err := firstOf(c, r)
+		if err != nil {
+			return err
+		}
+		texts[i] = r.String() + "@" + strconv.FormatUint(first.TimeMillis, 10)
+	}
+	l.Trust = strings.Join(texts, " ")
+	return nil
+}
+
+// firstOf returns the link with which a route begins. It refuses one of this kind, behind which more hops would hide.
+func firstOf(c *builtin.Call, r Route) (*link.Link, error) {
+	first, err := link.Get(c, r.Links[0])
+	if err == nil && first.Kind == Name {
+		err = engine.Refuse("route %s begins with a link that goes by way of others itself", r)
+	}
+	return first, err
+}
+
+// Table implements link.Kind.
+func (Kind) Table(proof []byte) *engine.Table {
+	p, err := DecodeProof(proof)
+	if err != nil {
+		return nil
+	}
+	return link.Ledger{}.Table(p.Hops[len(p.Hops)-1])
+}
+
+// Check implements link.Kind.
+func (k Kind) Check(c *builtin.Call, l *link.Link, proof []byte) (*link.Facts, error) {
+	p, r, err := routeOf(l, proof)
+	if err != nil {
+		return nil, err
+	}
+	if _, err := firstOf(c, r); err != nil {
+		return nil, err
+	}
+	_, f, err := k.Kinds.Verify(c, r.Links[0], p.Hops[0])
+	if err != nil {
+		return nil, err
+	}
+	if f.TimeMillis < r.SinceMillis {
+		return nil, engine.Refuse("block %d of %s is from before link %s was added or resumed", f.Height, r.Links[0], l.Name)
+	}
+
+	var next *link.Link
+	for i := 1; i < len(r.Links); i++ {
+		if next, err = linkIn(f, r.Links[i-1], r.Links[i]); err != nil {
+			return nil, err
+		}
+		if f, err = open(next, p.Hops[i]); err != nil {
+			return nil, err
+		}
+		if f.ID != next.ID && i < len(r.Links)-1 {
+			return nil, engine.Refuse("the proof is not of the block of %s that %s has followed", next.Name, r.Links[i-1])
+		}
+	}
+
+	switch {
+	case next.Lineage != l.Lineage || next.Branch != l.Branch:
+		return nil, engine.Refuse("route %s leads to another ledger than that of link %s", r, l.Name)
+	case f.ID != l.ID && next.Height-f.Height < l.Depth:
+		return nil, engine.Refuse("link %s takes a block when %d have come after it", l.Name, l.Depth)
+	}
+	f.Contradiction = l.Against(f.Block)
+	return f, nil
+}
+
+// routeOf decodes a proof, and returns the route of a link that it goes.
+func routeOf(l *link.Link, proof []byte) (*Proof, Route, error) {
+	routes, err := Routes(l.Trust)
+	if err != nil {
+		return nil, Route{}, err
+	}
+	if p, err := DecodeProof(proof); err == nil {
+		at := slices.IndexFunc(routes, func(r Route) bool { return r.String() == p.Route && len(r.Links) == len(p.Hops) })
+		if at >= 0 {
+			return p, routes[at], nil
+		}
+	}
+	return nil, Route{}, engine.Refuse("that is no proof for link %s", l.Name)
+}
+
+// linkIn returns a link of the ledger that some facts are about.
+func linkIn(f *link.Facts, ledger, name string) (*link.Link, error) {
+	row, err := f.Row(link.Table, engine.OfText(name))
+	if err == nil && (row == nil || !f.IsBuiltIn) {
+		err = engine.Refuse("%s has no link %s", ledger, name)
+	}
+	return link.Of(row), err
+}
+
+// open returns what a proof shows of the block that a link has followed, or of one before it.
+func open(l *link.Link, proof []byte) (*link.Facts, error) {
+	p, err := link.DecodeProof(proof)
+	if err != nil || len(p.Headers) == 0 || object.Sum(p.Headers[0]) != l.ID {
+		return nil, engine.Refuse("%s is followed up to height %d, and the proof does not begin there", l.Name, l.Height)
+	}
+	_, last, err := link.Descend(p.Headers, l.Lineage)
+	if err != nil {
+		return nil, err
+	}
+	return p.Open(object.Sum(p.Headers[len(p.Headers)-1]), last)
+}

@@ -1,0 +1,147 @@
+package split
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"aergo/contract/engine"
+	"aergo/contract/languages"
+	"aergo/contract/relation"
+	"aergo/contract/rule"
+	"aergo/contract/script"
+	"aergo/contract/value"
+	"aergo/repo"
+)
+
+// findCompany finds the rules and contracts that come along with the rows, and notes why others do not.
+func (s *source) findCompany(ctx context.Context) error {
+	for _, f := range s.schema.Rules {
+		r, err := rule.Parse(f)
+		switch {
+		case err != nil || r.Kind == rule.HandedOver || r.Kind == rule.Referenced:
+			continue
+		case r.Kind == engine.RuleReferences:
+			s.note("The rule that %s stays behind, as the rows that it names may be in another ledger", r.Says(s.schema))
+			continue
+		case r.Kind == engine.RuleUnique:
+			s.note("The rule %s holds within each ledger, and no longer among them", r.Says(s.schema))
+		}
+		s.rules = append(s.rules, r)
+	}
+
+	var names []string
+	err := s.door.Contracts(ctx, s.at, func(c repo.Contract) error {
+		if c.IsProgram() {
+			names = append(names, c.Name)
+		}
+		return nil
+	})
+	for _, name := range names {
+		if err == nil {
+			err = s.findContract(ctx, name)
+		}
+	}
+	return err
+}
+
+// findContract takes a contract along if it needs the table and nothing else. It refuses if one has to stay that has
+// closed the table: in another ledger its rows would be anybody's, or nobody's.
+func (s *source) findContract(ctx context.Context, name string) error {
+	c, err := s.door.Contract(ctx, name, s.at)
+	if err != nil {
+		return err
+	}
+	needs, err := needsOf(&c)
+	if err != nil {
+		return fmt.Errorf("contract %s: %w", name, err)
+	}
+	at := slices.Index(needs, "table "+s.table)
+	if at < 0 {
+		return nil
+	}
+
+	others := strings.Join(slices.Delete(needs, at, at+1), ", ")
+	switch set := rule.Of(s.table, s.schema); {
+	case others == "":
+		s.contracts = append(s.contracts, name)
+		s.note("Contract %s comes along, and sees the rows of its own ledger alone", name)
+	case set != nil && set.By == name:
+		return refuse("aergo contract show "+name+" shows what belongs together",
+			"contract %s has closed %s, and cannot come along: it also needs %s", name, s.table, others)
+	default:
+		s.note("Contract %s stays behind: it also needs %s", name, others)
+	}
+	return nil
+}
+
+// needsOf returns the tables and contracts that a contract names, in words.
+func needsOf(c *repo.Contract) (needs []string, err error) {
+	language, ok := languages.Of(repo.NewEdition).Numbered(c.Language)
+	if !ok {
+		return nil, fmt.Errorf("there is no language %d", c.Language)
+	}
+	p, err := language.Compile(string(c.Source))
+	if err != nil {
+		return nil, err
+	}
+
+	for _, t := range p.Describe().Tables {
+		needs = append(needs, "table "+t.Name)
+	}
+	for _, f := range p.Describe().Functions {
+		for _, name := range f.Writes {
+			needs = append(needs, "table "+name)
+		}
+		for _, out := range f.Calls {
+			needs = append(needs, "contract "+out.Contract)
+		}
+		if f.CallsAny {
+			needs = append(needs, "the contracts that its callers name")
+		}
+	}
+	if p, ok := p.(*script.Program); ok { // which asks for the columns of each table that it reads
+		err = p.CheckNames("", func(name string) ([]string, error) {
+			needs = append(needs, "table "+name)
+			return nil, nil
+		})
+	}
+	slices.Sort(needs)
+	return slices.Compact(needs), err
+}
+
+// schemaOf returns the fields of the table's schema in the ledger of a part: with the rules that come along, and
+// those that keep out what belongs to the others.
+func (s *source) schemaOf(p *Part, all []*Part) ([]value.Field, error) {
+	own := []engine.Rule{{Kind: engine.RuleCheck, Check: p.Condition}}
+	if !slices.Contains(s.schema.Key, s.by) {
+		own = append(own, engine.Rule{Kind: engine.RuleRequired, Columns: []string{s.by}})
+	}
+	if set := rule.Of(s.table, s.schema); set != nil {
+		for _, h := range set.Handovers {
+			if !slices.ContainsFunc(all, func(o *Part) bool { return o.Name == h.Ledger }) {
+				own = append(own, engine.Rule{Kind: engine.RuleCheck, Check: "NOT (" + h.Says(s.schema) + ")"})
+			}
+		}
+	}
+
+	rules := map[string]*rule.Rule{}
+	for _, r := range s.rules {
+		rules[r.ID] = r
+	}
+	for _, d := range own {
+		r, err := rule.New(relation.Of(s.table, s.schema), d)
+		if err != nil {
+			return nil, err
+		}
+		rules[r.ID] = r
+	}
+
+	schema := s.schema.Copy()
+	schema.Rules = nil
+	for _, r := range rules {
+		schema.Rules = append(schema.Rules, r.Field())
+	}
+	return schema.Fields(), nil
+}
