@@ -1,7 +1,9 @@
 package languages
 
 import (
+	"math"
 	"slices"
+	"strings"
 
 	"aergo/contract/builtin"
 	"aergo/contract/evm"
@@ -23,4 +25,14 @@ func Builtins(edition uint64) []Builtin {
 		{Name: evm.Name, Edition: 2, New: evm.New},
 	}
 	return slices.DeleteFunc(all, func(b Builtin) bool { return b.Edition > edition })
+}
+
+// CutName splits CONTRACT.NAME, and says whether there is a name. Built-in contracts have a dot in their own.
+func CutName(s string) (contract, name string, found bool) {
+	for _, b := range Builtins(math.MaxUint64) {
+		if rest, ok := strings.CutPrefix(s, b.Name); ok && (rest == "" || rest[0] == '.') {
+			return b.Name, strings.TrimPrefix(rest, "."), rest != ""
+		}
+	}
+	return strings.Cut(s, ".")
 }

@@ -2,7 +2,6 @@ package contracts
 
 import (
 	"context"
-	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -30,7 +29,7 @@ type FILE write @PATH: what the file holds is stored, and travels with the call.
 		Example: "  aergo call bank.transfer a c 50\n  aergo call --dry-run bank.transfer a c 50\n  aergo call --dry-run --at v1 bank.interest 2.5",
 		Args:    cli.Wants(1, -1),
 		RunE: func(c *cobra.Command, args []string) error {
-			contract, function, ok := strings.Cut(args[0], ".")
+			contract, function, ok := languages.CutName(args[0])
 			if !ok || contract == "" || function == "" {
 				return cli.Usagef("aergo call CONTRACT.FUNCTION; aergo contract lists the contracts", "%q names no function of a contract", args[0])
 			}

@@ -3,12 +3,12 @@ package contracts
 import (
 	"context"
 	"errors"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"aergo/cmd/aergo/cli"
+	"aergo/contract/languages"
 	"aergo/repo"
 	"aergo/repo/shape"
 )
@@ -26,7 +26,7 @@ twice. PLACE may be the id of a block. A shallow clone begins at its boundary, a
 		Args:    cli.Wants(0, 1),
 		RunE: func(c *cobra.Command, args []string) error {
 			if len(args) > 0 {
-				req.Contract, req.Event, _ = strings.Cut(args[0], ".")
+				req.Contract, req.Event, _ = languages.CutName(args[0])
 			}
 			return a.events(c.Context(), req, follow)
 		},

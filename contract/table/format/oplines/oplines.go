@@ -415,8 +415,9 @@ func (p *opParser) call(name string) error {
 	switch name {
 	case "call":
 		word, err := p.word(name)
-		contract, function, ok := strings.Cut(word, ".")
-		if err == nil && (!ok || contract == "" || function == "") {
+		dot := strings.LastIndexByte(word, '.') // built-in contracts have one in their names
+		contract, function := word[:max(dot, 0)], word[dot+1:]
+		if err == nil && (contract == "" || function == "") {
 			err = p.fault(p.reader.Last(), name, format.Because(format.ErrSyntax, "want CONTRACT.FUNCTION"))
 		}
 		c.Contract, c.Function = contract, function
