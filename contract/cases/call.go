@@ -11,6 +11,7 @@ import (
 	"aergo/contract/engine"
 	"aergo/contract/program"
 	"aergo/contract/script"
+	"aergo/contract/script/syntax"
 	"aergo/contract/table"
 	"aergo/contract/value"
 	"aergo/repo/object"
@@ -75,6 +76,9 @@ func (w *world) tryCall(text string) (Tried, error) {
 	t.Want, t.Steps, w.events = strings.TrimSpace(verb+" "+want), int(out.CostUnits), out.Events
 	if out.Exclusion != nil {
 		_, why, _ := strings.Cut(string(out.Exclusion.Found), "."+c.name+": ")
+		if caller == syntax.Links {
+			_, why, _ = strings.Cut(string(out.Exclusion.Found), callBack+": ")
+		}
 		if out.Exclusion.Reason != object.ReasonContract {
 			why = string(out.Exclusion.Found)
 		}
@@ -98,6 +102,8 @@ func (w *world) circumstances(words []string) (caller string, taken int, err err
 		switch words[taken] {
 		case "by":
 			caller = words[taken+1]
+		case "from": // the message of a contract of the same name
+			caller = words[taken+1] + ":" + w.tested
 		case "at":
 			w.block.TimeMillis, err = timeOf(words[taken+1])
 		case "after":
@@ -171,6 +177,12 @@ func (w *world) call(c call, caller string) (*contract.Outcome, error) {
 		if err := w.upgradeAll(); err != nil {
 			return nil, err
 		}
+	}
+	if caller == syntax.Links {
+		if c, err = calledBack(c); err != nil {
+			return nil, err
+		}
+		f = &engine.Function{}
 	}
 	args, err := argumentsOf(f, c.args)
 	if err != nil {

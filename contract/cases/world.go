@@ -44,6 +44,7 @@ func newWorld(tested Source, around Surroundings) (*world, error) {
 		runtime: program.New(), tested: tested.Name, schema: around.Schema, coverage: &coverage{missed: map[int]bool{}},
 		rows: map[string][]byte{}, members: map[string]contract.Member{},
 	}
+	w.runtime.StandIn(standIn())
 	for _, c := range around.Contracts {
 		if c.Name != tested.Name {
 			_ = w.install(c) // one that is unsound is missed by the cases that call it, and by no other

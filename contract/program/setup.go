@@ -7,6 +7,7 @@ import (
 
 	"aergo/contract"
 	"aergo/contract/engine"
+	"aergo/contract/languages"
 	"aergo/contract/relation"
 	"aergo/contract/rule"
 	"aergo/contract/table"
@@ -133,4 +134,9 @@ func (rt *Runtime) Select(view contract.View, name string, columns []string, fn 
 		fn(values)
 		return true, nil
 	})
+}
+
+// StandIn gives the runtime a contract in place of the built-in one of its name, before anything has run.
+func (rt *Runtime) StandIn(b languages.Builtin) {
+	rt.builtins = append([]languages.Builtin{b}, rt.builtins...)
 }

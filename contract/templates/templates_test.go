@@ -83,7 +83,10 @@ var (
 
 // TestBadArguments spoils each argument of a call that succeeds, for every function that somebody signs.
 func TestBadArguments(t *testing.T) {
-	takesBack := []string{"token: approve('ben', 0)", "items: approve(NULL, 'owl')", "council: prefer('ben', 0)"}
+	takesBack := []string{
+		"token: approve('ben', 0)", "items: approve(NULL, 'owl')", "council: prefer('ben', 0)",
+		"coin: approve('ben', 0)", "coin: trust('acme', 0, 0)", "coin: trust('acme', 50, 0)", "hub: charge('cash', 0)", "hub: appoint('kim', 0)",
+	}
 	for _, template := range templates.Names() {
 		if template == templates.Starter {
 			continue

@@ -63,7 +63,10 @@ func (w *warner) reached(from ...*syntax.Function) []*syntax.Function {
 }
 
 func (w *warner) unusedFunctions() {
-	used := w.reached(w.where(func(f *syntax.Function) bool { return !f.Head.Private })...)
+	isHub := strings.Contains(w.Source, `"`+syntax.Links+`".forward`) // whose functions that contract calls
+	used := w.reached(w.where(func(f *syntax.Function) bool {
+		return !f.Head.Private || isHub && (f.Head.Name == "arrived" || f.Head.Name == "ended")
+	})...)
 	for _, f := range w.Functions {
 		// A file that is included has functions for many contracts.
 		if file, _ := include.Locate(w.Source, f.Line); file == "" && !slices.Contains(used, f) {

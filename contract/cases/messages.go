@@ -1,0 +1,55 @@
+package cases
+
+import (
+	"slices"
+
+	"aergo/contract/builtin"
+	"aergo/contract/engine"
+	"aergo/contract/languages"
+	"aergo/contract/script/syntax"
+)
+
+// callBack is the function of the stand-in by which a case calls a handler.
+const callBack = "call_back"
+
+// standIn returns what cases have in place of the contract for links, since there is no other ledger: sending, forwarding
+// and rejecting are events, and a line that says "by aergo.links" calls a function as the outcome of a message does.
+func standIn() languages.Builtin {
+	function := func(name string, parameters int, run func(*builtin.Call) (engine.Value, error)) builtin.Function {
+		untyped := slices.Repeat([]engine.Column{{Type: "any"}}, parameters)
+		return builtin.Function{Function: engine.Function{Name: name, Parameters: untyped, Reentrant: true, Tells: true}, Run: run}
+	}
+	event := func(name string, parameters int) builtin.Function {
+		return function(name, parameters, func(c *builtin.Call) (engine.Value, error) { return engine.Value{}, c.Emit(name, c.Args) })
+	}
+
+	part := builtin.Part{Functions: []builtin.Function{
+		event("forward", 2), event("reject", 3),
+		function("send", 11, func(c *builtin.Call) (engine.Value, error) {
+			route, function, args := c.Args[0], c.Args[2], c.Args[3]
+			return engine.Value{}, c.Emit("send", append([]engine.Value{route, function}, elementsOf(args)...))
+		}),
+		function(callBack, 3, func(c *builtin.Call) (engine.Value, error) {
+			contract, function, args := c.Args[0].Text(), c.Args[1].Text(), c.Args[2]
+			answer, _, err := c.CallAs("contract:"+contract, contract, function, elementsOf(args), c.Left())
+			return answer, err
+		}),
+	}}
+	return languages.Builtin{Name: syntax.Links, New: func(name string) *builtin.Contract { return builtin.New(name, "", part) }}
+}
+
+// calledBack returns the call of the stand-in that makes another one.
+func calledBack(c call) (call, error) {
+	args, err := engine.OfList(c.args)
+	return call{syntax.Links, callBack, []engine.Value{engine.OfText(c.contract), engine.OfText(c.name), args}}, err
+}
+
+func elementsOf(list engine.Value) (all []engine.Value) {
+	if list.HasElements() {
+		_ = list.Elements(0, func(v engine.Value) (bool, error) { // a record ends it
+			all = append(all, v)
+			return true, nil
+		})
+	}
+	return all
+}
