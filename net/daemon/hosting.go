@@ -28,6 +28,8 @@ type hosting struct {
 	work   sync.WaitGroup
 	parts  []gateway.Part
 
+	changes changes
+
 	mu        sync.Mutex
 	listeners []*listener
 }
@@ -209,6 +211,7 @@ func (h *hosting) nameAt(folder string) string {
 // changed notes for all listeners that the repository in a folder has changed.
 func (h *hosting) changed(folder string) {
 	name := h.nameAt(folder)
+	h.changes.add(name)
 
 	h.mu.Lock()
 	defer h.mu.Unlock()

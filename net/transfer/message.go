@@ -12,7 +12,7 @@ import (
 
 // Version is the newest version of the protocol that this package speaks. It speaks all from
 // version 1 on, in which nobody attests.
-const Version = 7
+const Version = 8
 
 const versionAttest = 2
 
@@ -69,6 +69,8 @@ const (
 
 	numberCreate  = 21
 	numberCreated = 22
+
+	numberWatch = 23
 )
 
 // message is one of the types below, in a pointer.
@@ -170,6 +172,8 @@ func kindOf(number uint64) message {
 		return &create{}
 	case numberCreated:
 		return &created{}
+	case numberWatch:
+		return &watch{}
 	}
 	return nil
 }

@@ -81,6 +81,7 @@ func samples() []message {
 		&create{Version: 7, Repository: "team/a"},
 		&create{Version: 7, Repository: "a", Empty: true},
 		&created{Failed: refusal{Code: CodeTaken, Text: "no"}},
+		&watch{Changes: 1 << 40},
 	}
 }
 
@@ -121,16 +122,18 @@ func TestMessagesSurvive(t *testing.T) {
 
 // TestFormatIsFixed fails when the bytes of a message change: other versions are out there.
 func TestFormatIsFixed(t *testing.T) {
-	var earlier, creating []byte
+	var earlier, creating, watching []byte
 	for _, m := range samples() {
 		switch m.(type) {
 		case *create, *created:
 			creating = m.append(creating)
+		case *watch:
+			watching = m.append(watching)
 		default:
 			earlier = m.append(earlier)
 		}
 	}
-	for want, all := range map[string][]byte{"91b1377c": earlier, "b1810121": creating} {
+	for want, all := range map[string][]byte{"91b1377c": earlier, "b1810121": creating, "e333f5c4": watching} {
 		if got := object.Sum(all).Short(); got != want {
 			t.Errorf("the samples have the hash %s, want %s", got, want)
 		}

@@ -37,6 +37,13 @@ type FileTaker interface {
 	TakeFiles(ctx context.Context, from Source, branch ref.Name, files []object.FileRef) error
 }
 
+// Watcher is a Remote that can say when it changes.
+type Watcher interface {
+	// Watch waits until a count of the repository's changes is not the known one, and returns it; or returns the known
+	// one after a while. No count is 0, and it means nothing else. The error wraps errors.ErrUnsupported if there is none.
+	Watch(ctx context.Context, known uint64) (uint64, error)
+}
+
 // Source returns objects by hash. It is safe for concurrent use.
 type Source interface {
 	// Get returns the bytes of an object, which the caller must not change.

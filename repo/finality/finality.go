@@ -72,6 +72,9 @@ func Set(ctx context.Context, r *plumbing.Repository, f *lightclient.Finality, n
 		return err
 	}
 	cached(r).Store(f)
+	if r.Opts.Changed != nil && (known == nil || known.Content.Tree != f.Content.Tree) { // other ledgers believe it only now
+		r.Opts.Changed()
+	}
 	return nil
 }
 

@@ -1,0 +1,70 @@
+package transfer
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"aergo/repo/exchange"
+	"aergo/repo/object"
+)
+
+// versionWatch is the first version in which a client can wait for a change.
+const versionWatch = 8
+
+// watchWait is how long a server waits for a change before it answers that there is none.
+const watchWait = 20 * time.Second
+
+// watch waits until the count of a repository's changes is another one, and is answered by a watch with the count.
+type watch struct{ Changes uint64 }
+
+func (m *watch) size() int              { return 2 }
+func (m *watch) append(b []byte) []byte { return object.AppendUint(head(b, m, numberWatch), m.Changes) }
+func (m *watch) read(r *object.Reader)  { m.Changes = r.Uint() }
+
+// Watch implements exchange.Watcher.
+func (c *Client) Watch(ctx context.Context, known uint64) (changes uint64, err error) {
+	err = c.turn(ctx, func(w *wire) error {
+		if c.home.Version < versionWatch {
+			return nil
+		}
+		if err := w.send(&watch{known}); err != nil {
+			return err
+		}
+		m, err := w.answer()
+		if err != nil {
+			return err
+		}
+
+		answer, ok := m.(*watch)
+		if !ok {
+			return unexpected(m)
+		}
+		changes = answer.Changes
+		return nil
+	})
+	if err == nil && changes == 0 {
+		err = fmt.Errorf("the other side counts no changes: %w", errors.ErrUnsupported)
+	}
+	return changes, err
+}
+
+// watch answers when the repository has changed, or in time for the client to go on waiting.
+func (s *Server) watch(ctx context.Context, w *wire, r Repository, m *watch) error {
+	by, ok := r.(exchange.Watcher)
+	if !ok {
+		return w.send(&watch{})
+	}
+
+	waiting, cancel := context.WithTimeout(ctx, min(watchWait, w.timeouts.Turn/2))
+	defer cancel()
+	changes, err := by.Watch(waiting, m.Changes)
+	if errors.Is(err, context.DeadlineExceeded) {
+		changes, err = m.Changes, ctx.Err()
+	}
+	if err != nil {
+		return err
+	}
+	return w.send(&watch{changes})
+}
