@@ -5,6 +5,7 @@ import (
 
 	"aergo/branch"
 	"aergo/branch/ancestry"
+	"aergo/contract/link"
 	"aergo/contract/program"
 	"aergo/repo/state"
 	rowkey "aergo/repo/state/key"
@@ -51,4 +52,21 @@ func beginning(ctx context.Context, l *branch.Ledger, target, source branch.Bloc
 		}
 	}
 	return state.Tree{}, err
+}
+
+// leavesItsChain says whether a target of a ledger with links would move to a block that this repository has made on another
+// branch. Other ledgers believe only the blocks of the branch itself, and rely on what these have decided: on the other
+// branch a message may have run that has timed out here, or have been sent under another number.
+func leavesItsChain(ctx context.Context, l *branch.Ledger, target, source branch.Block) (bool, error) {
+	if l.Edition < link.Edition || source.Branch == target.Branch {
+		return false, nil
+	}
+	cited, err := l.DirectoryAt(ctx, source.Header.Directory)
+	if err != nil || cited.Genesis != l.Directory.Genesis {
+		return false, err
+	}
+
+	schema, _ := rowkey.Schema(link.Table) // whose name is sound
+	_, hasLinks, err := l.State(source).Get(ctx, schema)
+	return hasLinks, err
 }

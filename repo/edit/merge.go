@@ -235,6 +235,9 @@ func mayForward(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, h
 		if bypasses, err := bypassesClosing(ctx, l, head, source); err != nil || bypasses {
 			return false, err
 		}
+		if leaves, err := leavesItsChain(ctx, l, head, source); err != nil || leaves {
+			return false, err
+		}
 	}
 	if !sameBranch && l.Edition < branch.LawEdition {
 		// A dispute of another branch must not change rows here: it has decided nothing yet.
