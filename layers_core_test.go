@@ -75,7 +75,7 @@ func coreRooms() []room {
 		{path: "contract/table/manner", below: []string{"contract/table/format/notation", "contract/table/spelling", "contract/value"}},
 		{path: "contract/table/format/notation", below: []string{"contract/value"}},
 		{path: "contract/table/spelling", below: []string{"contract/value", "repo/state/key"}, outside: []string{xtext}},
-		{path: "contract/cases", below: []string{"contract/templates", "contract/program", "contract/script", "contract/engine", "contract/table", "contract", "contract/value", "repo/state/key", "repo/object"}},
+		{path: "contract/cases", below: []string{"contract/builtin", "contract/languages", "contract/script/syntax", "contract/templates", "contract/program", "contract/script", "contract/engine", "contract/table", "contract", "contract/value", "repo/state/key", "repo/object"}},
 		{path: "contract/link/bitcoin/block"},
 		{path: "contract/templates", tests: []string{"contract/cases", "contract/languages", "contract/engine"}},
 		{
@@ -86,7 +86,8 @@ func coreRooms() []room {
 		},
 		{path: "contract/link/via", below: []string{"contract/builtin", "contract/engine", "contract/link", "repo/object"}},
 		{path: "contract/link/handover", below: []string{"contract/builtin", "contract/engine", "contract/link", "contract/relation", "contract/table", "contract/value", "repo/object"}},
-		{path: "contract/languages", below: []string{"contract/evm", "contract/link", "contract/link/handover", "contract/link/via", "contract/builtin", "contract/script", "contract/engine"}},
+		{path: "contract/languages", below: []string{"contract/link/message", "contract/evm", "contract/link", "contract/link/handover", "contract/link/via", "contract/builtin", "contract/script", "contract/engine"}},
+		{path: "contract/link/message", below: []string{"contract/link", "contract/builtin", "contract/engine"}, tests: []string{"contract/value"}},
 		{path: "contract/link", below: []string{"consensus/directorytree", "consensus/lightclient", "contract/builtin", "contract/engine", "contract/relation", "contract/rule", "contract/table", "contract/value", "repo/key", "repo/object", "repo/state", "repo/state/key"}},
 		{path: "contract/evm", below: []string{"contract/evm/abi", "contract/evm/pipe", "contract/builtin", "contract/script/crypt", "contract/engine", "contract/exact"}},
 		{path: "contract/evm/abi", below: []string{"contract/script/crypt", "contract/engine", "contract/exact"}, tests: []string{"contract/value"}},

@@ -12,6 +12,10 @@ func repoRooms() []room {
 		},
 		{path: "repo/links/kinds", below: []string{"contract/link", "contract/link/via", "repo", "repo/links"}},
 		{path: "repo/links", below: []string{"consensus/lightclient", "contract/engine", "contract/link", "contract/link/via", "contract/relation", "contract/table", "contract/table/format", "contract/table/spelling", "contract/value", "repo", "repo/object", "repo/ref", "repo/state", "repo/state/key"}},
+			path:  "repo/links/relay",
+			below: []string{"contract/engine", "contract/link", "contract/link/message", "repo", "repo/exchange", "repo/links"},
+			tests: []string{"contract/templates", "repo/ref"},
+		},
 		{
 			path:  "repo/fromgit",
 			below: []string{"repo/worktree", "repo", "contract/table/findkey", "contract/table/keyless", "contract/table", "contract/table/formats", "contract/table/format", "contract/value", "repo/ref", "repo/state/key", "repo/object"},
@@ -187,7 +191,7 @@ func repoRooms() []room {
 		{
 			path: "repo/edit",
 			below: []string{
-				"branch/approval", "branch/ancestry", "contract/engine", "contract/program", "contract/rule", "contract/relation", "contract/script", "repo/explain", "repo/query", "repo/walk", "repo/contents", "repo/plumbing", "repo/exchange", "merge", "branch", "branch/journal", "branch/runset", "branch/conflicts", "branch/dispute", "consensus/directory", "contract/table/keyless", "contract/table/format/oplines", "contract/table/format", "contract/table/format/notation", "contract/table/spelling", "contract/table/long", "contract/sql", "contract/table", "contract/value", "contract", "repo/state", "repo/state/key", "repo/ref", "repo/key", "repo/store", "repo/object",
+				"branch/approval", "branch/ancestry", "contract/engine", "contract/link", "contract/program", "contract/rule", "contract/relation", "contract/script", "repo/explain", "repo/query", "repo/walk", "repo/contents", "repo/plumbing", "repo/exchange", "merge", "branch", "branch/journal", "branch/runset", "branch/conflicts", "branch/dispute", "consensus/directory", "contract/table/keyless", "contract/table/format/oplines", "contract/table/format", "contract/table/format/notation", "contract/table/spelling", "contract/table/long", "contract/sql", "contract/table", "contract/value", "contract", "repo/state", "repo/state/key", "repo/ref", "repo/key", "repo/store", "repo/object",
 			},
 		},
 		{

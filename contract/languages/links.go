@@ -4,6 +4,7 @@ import (
 	"aergo/contract/builtin"
 	"aergo/contract/link"
 	"aergo/contract/link/handover"
+	"aergo/contract/link/message"
 	"aergo/contract/link/via"
 )
 
@@ -16,5 +17,6 @@ func links(name string) *builtin.Contract {
 	return builtin.New(name, link.Comment,
 		kinds.Part(),
 		handover.Part(kinds),
+		message.Part(kinds),
 	)
 }

@@ -57,10 +57,7 @@ func (c *Client) NowMillis() uint64 {
 
 // Records returns the rows of a table of this repository, none if there is no such table.
 func (c *Client) Records(ctx context.Context, name string) (all []link.Record, err error) {
-	at := cmp.Or(string(c.Branch), "HEAD")
-	if c.Pending {
-		at = ""
-	}
+	at := c.Revision()
 	schema, err := c.Door.Schema(ctx, name, at)
 	if err != nil || schema == nil {
 		return nil, err

@@ -1,0 +1,183 @@
+package message
+
+import (
+	"errors"
+	"strings"
+
+	"aergo/contract/engine"
+)
+
+// stepsAfter is kept for what follows the function of a message.
+const stepsAfter = 50_000
+
+// deliver takes a message from the outbox of a linked ledger, and returns its state. A second copy does nothing.
+func (c call) deliver(args Row) (string, error) {
+	from, channel, err := c.channel(args.Text("link"))
+	if err != nil {
+		return "", err
+	}
+	_, facts, err := c.kinds.Verify(c.Call, from.Name, []byte(args["proof"].Text()))
+	if err != nil {
+		return "", err
+	}
+	if facts.Table == nil || facts.Table.Name != Outbox || !facts.IsBuiltIn || len(facts.Rows) != 1 || facts.Rows[0].Values == nil {
+		return "", engine.Refuse("the proof is not of one message in the outbox of %s", from.Name)
+	}
+
+	sent := Row(facts.Rows[0].Values)
+	e := EnvelopeOf(sent)
+	e.Source = from.Lineage.String()
+	row, isNew, err := c.arrive(&e)
+	switch stated := sent.Text("id"); {
+	case err != nil:
+		return "", err
+	case stated != "" && stated != row.Text("id"): // the sender would look for the outcome under the one that is stated
+		return "", engine.Refuse("the message is not the one that its id names")
+	case !isNew:
+		return row.Text("state"), nil
+	}
+
+	row["link"] = text(from.Name)
+	if err := c.put(Channels, channel); err != nil {
+		return "", err
+	}
+	if e.IsLate(c.now()) {
+		return c.close(row, timedOut())
+	}
+	return c.take(&e, row)
+}
+
+// expire notes that a message has come too late, and returns its state. That needs no proof, and so no link: no block
+// from now on would run it.
+func (c call) expire(args Row) (string, error) {
+	e, err := decode(args["envelope"])
+	if err != nil {
+		return "", err
+	}
+	row, isNew, err := c.arrive(&e)
+	switch state := row.Text("state"); {
+	case err != nil:
+		return "", err
+	case !isNew && state != Received:
+		return state, nil
+	case !e.IsLate(c.now()):
+		return "", engine.Refuse("the deadline of the message has not passed")
+	case !isNew:
+		return c.leaveHub(row, timedOut())
+	}
+	return c.close(row, timedOut())
+}
+
+// arrive returns the row of a message in the inbox, or a new one that is not stored yet. It refuses a message for another
+// ledger, and one whose turn has not come.
+func (c call) arrive(e *Envelope) (row Row, isNew bool, err error) {
+	if e.Target != c.lineage() {
+		return nil, false, engine.Refuse("the message is for another ledger")
+	}
+	if len(e.Arguments.Text()) > MaxBytes {
+		return nil, false, engine.Refuse("the arguments of a message have at most %d bytes", MaxBytes)
+	}
+	id, err := e.ID()
+	if err != nil {
+		return nil, false, err
+	}
+	if row, err = c.get(Inbox, text(id)); row != nil || err != nil {
+		return row, false, err
+	}
+
+	if e.After != "" {
+		before, err := c.get(Inbox, text(e.After))
+		if err != nil {
+			return nil, false, err
+		}
+		if before == nil || before.Text("state") == Received {
+			return nil, false, engine.Refuse("the message is in order, and waits for %.12s", e.After)
+		}
+	}
+
+	carrier, err := c.Caller()
+	_, now := c.now()
+	return e.Row().with(Row{"id": text(id), "carrier": carrier, "received_at": integer(now)}), true, err
+}
+
+// take runs the function of a message that is in time, or hands it to the hub, and returns its state.
+func (c call) take(e *Envelope, row Row) (string, error) {
+	// With fewer steps a relay could have the function refuse.
+	if c.Left() < Steps+stepsAfter {
+		return "", engine.Refuse("a message needs %d steps behind its proof, and the call has %d left", Steps+stepsAfter, c.Left())
+	}
+	caller := e.Caller(row.Text("link"))
+	if err := c.Emit("received", []engine.Value{row["id"], text(caller)}); err != nil {
+		return "", err
+	}
+
+	var answer engine.Value
+	words, err := c.try(func() (err error) {
+		if e.Route != "" {
+			return c.enterHub(e, row)
+		}
+		answer, err = c.invoke(e, caller)
+		return err
+	})
+	switch {
+	case err != nil:
+		return "", err
+	case words != "":
+		return c.close(row, Row{"state": text(Refused), "words": text(words)})
+	case e.Route == "":
+		return c.close(row, Row{"state": text(Answered), "answer": answer})
+	}
+	row, err = c.get(Inbox, row["id"])
+	return row.Text("state"), err
+}
+
+// invoke calls the function of a message, and refuses an answer that cannot go back.
+func (c call) invoke(e *Envelope, caller string) (engine.Value, error) {
+	args, err := elements(e.Arguments)
+	if err != nil {
+		return engine.Value{}, err
+	}
+	answer, err := c.run(caller, e.Contract, e.Function, args, Steps)
+	if err != nil {
+		return answer, err
+	}
+
+	if answer.Kind() == engine.File || len(answer.Text()) > MaxBytes {
+		return answer, engine.Refuse("an answer is no file, and has at most %d bytes", MaxBytes)
+	}
+	_, err = answer.Append(nil) // which refuses a number that no row holds
+	return answer, err
+}
+
+// try does something, or else nothing of it, and then returns the words of its refusal.
+func (c call) try(do func() error) (words string, err error) {
+	mark := c.Mark()
+	if err = do(); err == nil {
+		var steps int
+		if steps, err = c.Keep(mark); err == nil {
+			return "", c.Pay(steps)
+		}
+	}
+
+	c.Revert(mark)
+	if refusal := new(engine.Refusal); errors.As(err, &refusal) {
+		return cut(refusal.Words), nil
+	}
+	return "", err
+}
+
+// cut returns words as a row keeps them: bounded, and never empty.
+func cut(words string) string {
+	if words = strings.ToValidUTF8(words[:min(len(words), maxWordsBytes)], ""); words == "" {
+		return "no reason is given"
+	}
+	return words
+}
+
+// close stores a row of the inbox with its outcome, and returns the state.
+func (c call) close(row, outcome Row) (string, error) {
+	_, now := c.now()
+	return outcome.Text("state"), c.put(Inbox, row.with(outcome).with(Row{"ended_at": integer(now)}))
+}
+
+func timedOut() Row { return Row{"state": text(TimedOut), "words": text("the deadline has passed")} }

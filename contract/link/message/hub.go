@@ -1,0 +1,89 @@
+package message
+
+import "aergo/contract/engine"
+
+// Hub is the contract that decides about messages for other ledgers. A ledger without it forwards none.
+//
+//	arrived(id, sender, route, fee, carrier)   is called for each; to refuse the call is to refuse the message
+//	ended(id, state, carrier)                  is called when one has its outcome, unless the hub has rejected it
+//
+// Both may be private. The contract calls forward or reject, in arrived or at any later time before the deadline.
+const Hub = "hub"
+
+// enterHub keeps a message in the inbox, and tells the hub of it.
+func (c call) enterHub(e *Envelope, row Row) error {
+	if err := c.put(Inbox, row.with(Row{"state": text(Received)})); err != nil {
+		return err
+	}
+	return c.callBack(Hub, "arrived", Steps, row["id"], text(e.Caller(row.Text("link"))), text(e.Route), integer(e.Fee), row["carrier"])
+}
+
+// leaveHub gives a message that the hub has taken its outcome, tells the hub, and returns the state.
+func (c call) leaveHub(row, outcome Row) (string, error) {
+	state, err := c.close(row, outcome)
+	if err != nil {
+		return "", err
+	}
+	carrier, err := c.Caller()
+	if err != nil {
+		return "", err
+	}
+	return state, c.callBack(Hub, "ended", c.Left(), row["id"], text(state), carrier)
+}
+
+// forward sends a received message on, and returns the id of the onward one.
+func (c call) forward(args Row) (string, error) {
+	row, err := c.held(args)
+	if err != nil {
+		return "", err
+	}
+	e := EnvelopeOf(row)
+	if e.IsLate(c.now()) {
+		return "", engine.Refuse("the deadline of the message has passed")
+	}
+	if err := c.put(Inbox, row.with(Row{"state": text(Forwarded)})); err != nil {
+		return "", err
+	}
+
+	passed, err := elements(e.Passed)
+	if err != nil {
+		return "", err
+	}
+	if e.Passed, err = engine.OfList(append(passed, text(e.Source))); err != nil {
+		return "", err
+	}
+	e.Origin = Path(row.Text("link"), e.Origin)
+	return c.post(e, Row{"forwards": row["id"]})
+}
+
+// reject refuses a received message, and returns its state.
+func (c call) reject(args Row) (string, error) {
+	row, err := c.held(args)
+	if err != nil {
+		return "", err
+	}
+	return c.close(row, Row{"state": text(Refused), "words": text(cut(args.Text("words")))})
+}
+
+// held returns the row of a message that the hub is deciding about, with who decides.
+func (c call) held(args Row) (Row, error) {
+	caller, err := c.Caller()
+	if err != nil {
+		return nil, err
+	}
+	if caller.Text() != contractPrefix+Hub {
+		return nil, engine.Refuse("only the contract %s decides about messages", Hub)
+	}
+
+	row, err := c.get(Inbox, args["id"])
+	if err != nil {
+		return nil, err
+	}
+	if row.Text("state") != Received {
+		return nil, engine.Refuse("no message %.12s waits for a decision", args.Text("id"))
+	}
+	if args.Text("decider") != "" {
+		row["decider"] = text(cut(args.Text("decider")))
+	}
+	return row, nil
+}

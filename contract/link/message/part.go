@@ -1,0 +1,106 @@
+package message
+
+import (
+	"encoding/hex"
+	"math"
+
+	"aergo/contract/builtin"
+	"aergo/contract/engine"
+	"aergo/contract/link"
+)
+
+// Limits of messages.
+const (
+	MaxHops     = 4
+	MaxUnderWay = 1000     // by one link
+	MaxBytes    = 32 << 10 // of the arguments, of an answer, and of the arguments of each handler
+	MaxDays     = 30       // that a message is given
+	// Steps is how many a function may take for a message, whatever the relay has stated.
+	Steps = 250_000
+
+	maxNameBytes  = 256
+	maxWordsBytes = 1 << 10
+)
+
+// The functions that relays call.
+const (
+	Deliver = "deliver"
+	Expire  = "expire"
+	Settle  = "settle"
+	Relay   = "relay"
+)
+
+// Part returns the tables and functions of messages.
+func Part(kinds link.Kinds) builtin.Part {
+	all := []string{Channels, Inbox, Outbox, Sent}
+	function := func(name, parameters, comment string, byContracts bool, run func(call, Row) (string, error)) builtin.Function {
+		f := engine.Function{
+			Name: name, Parameters: columns(parameters), Returns: "text", Comment: comment,
+			Reentrant: byContracts, Writes: all, Tells: true, CallsAny: !byContracts,
+		}
+		return builtin.Function{Function: f, Run: func(c *builtin.Call) (engine.Value, error) {
+			// From inside a contract, a relay could have the function find that one running, or the calls nested too deep.
+			if !byContracts && c.Depth > 0 {
+				return engine.Value{}, engine.Refuse("only a transaction calls %s", name)
+			}
+
+			args := Row{}
+			for i, p := range f.Parameters {
+				args[p.Name] = c.Args[i]
+			}
+			answer, err := run(call{c, kinds}, args)
+			return text(answer), err
+		}}
+	}
+
+	return builtin.Part{Tables: tables(), Functions: []builtin.Function{
+		function("send", "route text, contract text, function text, arguments list, within integer, unit text, in_order bool, "+
+			"fee integer, on_answer list, on_refusal list, on_timeout list",
+			"Sends a message of the calling contract, as SEND does, and answers with its id.", true, call.send),
+		function(Deliver, "link text, proof bytes",
+			"Runs a message that is proven to be in the outbox of a linked ledger, and answers with its state.", false, call.deliver),
+		function(Expire, "envelope list",
+			"Notes in the inbox that the deadline of a message has passed, and answers with its state.", false, call.expire),
+		function(Settle, "link text, number integer, id text, proof bytes",
+			"Ends a message by a proof about the inbox of its target, and answers with its state.", false, call.settle),
+		function("give_up", "link text, number integer",
+			"Ends a message whose link is frozen or gone, without a proof. Only an administrator does.", false, call.giveUp),
+		function(Relay, "link text, always bool",
+			"Says whether daemons bring the messages and outcomes of a link by themselves.", false, call.relay),
+		function("forward", "id text, decider text",
+			"Sends a received message on. Only the contract hub does.", true, call.forward),
+		function("reject", "id text, decider text, words text",
+			"Refuses a received message. Only the contract hub does.", true, call.reject),
+	}}
+}
+
+// now returns the height and the time of the call's block.
+func (c call) now() (height, timeMillis int) {
+	h, t := c.Block()
+	height, _ = h.Int(0, math.MaxInt)
+	timeMillis, _ = t.Int(0, math.MaxInt)
+	return height, timeMillis
+}
+
+func (c call) lineage() string {
+	lineage := c.Lineage()
+	return hex.EncodeToString(lineage[:])
+}
+
+// run calls a function for a caller, and pays for it.
+func (c call) run(caller, contract, function string, args []engine.Value, limit int) (engine.Value, error) {
+	answer, steps, err := c.CallAs(caller, contract, function, args, limit)
+	if unpaid := c.Pay(min(steps, limit)); err == nil {
+		err = unpaid
+	}
+	return answer, err
+}
+
+// callBack calls a function of a contract in its own name, so that the function may be private.
+func (c call) callBack(contract, function string, limit int, args ...engine.Value) error {
+	_, err := c.run(contractPrefix+contract, contract, function, args, limit)
+	return err
+}
+
+// contractPrefix begins what caller() is for a contract.
+const contractPrefix = "contract:"

@@ -1,0 +1,154 @@
+package message
+
+import (
+	"math"
+	"slices"
+	"strings"
+
+	"aergo/contract/engine"
+)
+
+const dayMillis = 24 * 60 * 60 * 1000
+
+// send puts a message of the calling contract into the outbox, and returns its id.
+func (c call) send(args Row) (string, error) {
+	caller, err := c.Caller()
+	if err != nil {
+		return "", err
+	}
+	sender, isContract := strings.CutPrefix(caller.Text(), contractPrefix)
+	if !isContract {
+		return "", engine.Refuse("only a contract sends messages")
+	}
+	if err := checkSending(args); err != nil {
+		return "", err
+	}
+
+	e := Envelope{
+		Sender: sender, Route: args.Text("route"), Contract: args.Text("contract"), Function: args.Text("function"),
+		Arguments: args["arguments"], Fee: args.Int("fee"), InOrder: args["in_order"].IsTrue(),
+	}
+	_, now := c.now()
+	if e.Blocks, e.LastTime, err = deadline(now, args["within"], args.Text("unit")); err != nil {
+		return "", err
+	}
+	return c.post(e, Row{"on_answer": args["on_answer"], "on_refusal": args["on_refusal"], "on_timeout": args["on_timeout"]})
+}
+
+// checkSending refuses arguments of send that make no message.
+func checkSending(args Row) error {
+	for _, what := range [...]string{"route", "contract", "function"} {
+		if n := len(args.Text(what)); n == 0 || n > maxNameBytes {
+			return engine.Refuse("the %s of a message has 1 to %d bytes", what, maxNameBytes)
+		}
+	}
+	if links := strings.Split(args.Text("route"), "/"); len(links) > MaxHops || slices.Contains(links, "") {
+		return engine.Refuse("a route is 1 to %d names of links with slashes between them, and not %s", MaxHops, args["route"])
+	}
+	if _, ok := args["fee"].Int(0, math.MaxInt); !ok {
+		return engine.Refuse("a fee is a whole number from 0 on, and not %.40s", args["fee"])
+	}
+
+	for _, what := range [...]string{"arguments", "on_answer", "on_refusal", "on_timeout"} {
+		values, err := elements(args[what])
+		switch {
+		case err != nil:
+			return err
+		case len(args[what].Text()) > MaxBytes:
+			return engine.Refuse("the arguments of a message, and those of each handler, have at most %d bytes", MaxBytes)
+		case what != "arguments" && args[what].Kind() != engine.Null && (len(values) == 0 || values[0].Kind() != engine.Text):
+			return engine.Refuse("%s is NULL, or a list of the name of a function and its arguments", what)
+		}
+	}
+	return nil
+}
+
+// deadline returns how many blocks a message is given, 0 for any number, and its last time.
+func deadline(now int, within engine.Value, unit string) (blocks, lastTime int, err error) {
+	if unit == "blocks" {
+		blocks, ok := within.Int(1, math.MaxInt32)
+		if !ok {
+			return 0, 0, engine.Refuse("a message is given 1 to %d blocks, and not %.40s", math.MaxInt32, within)
+		}
+		// A target that rests never reaches the height, so there is a time as well. That it is the end of a day lets a
+		// merge that runs the call again come to the same message, as a rule.
+		return blocks, (now/dayMillis+MaxDays+1)*dayMillis - 1, nil
+	}
+
+	millis := map[string]int{"seconds": 1000, "minutes": 60_000, "hours": 3_600_000, "days": dayMillis}[unit]
+	if millis == 0 {
+		return 0, 0, engine.Refuse("a deadline is in blocks, seconds, minutes, hours or days")
+	}
+	n, ok := within.Int(1, MaxDays*dayMillis/millis)
+	if !ok {
+		return 0, 0, engine.Refuse("a message is given 1 to %d %s, and not %.40s", MaxDays*dayMillis/millis, unit, within)
+	}
+	return 0, now + n*millis, nil
+}
+
+// post addresses an envelope to the first link of its route, puts it into the outbox with some more columns, and returns
+// its id.
+func (c call) post(e Envelope, more Row) (string, error) {
+	name, rest := firstOf(e.Route)
+	to, channel, err := c.channel(name)
+	if err != nil {
+		return "", err
+	}
+	target := to.Lineage.String()
+	passed, err := elements(e.Passed)
+	switch {
+	case err != nil:
+		return "", err
+	case target == c.lineage() || slices.ContainsFunc(passed, func(v engine.Value) bool { return v.Text() == target }):
+		return "", engine.Refuse("link %s leads to a ledger that the message has passed", name)
+	case len(passed) >= MaxHops:
+		return "", engine.Refuse("a message makes at most %d hops", MaxHops)
+	case channel.Int("under_way") >= MaxUnderWay:
+		return "", engine.Refuse("%d messages to %s are under way, and a link takes no more", MaxUnderWay, name)
+	}
+
+	e.Source, e.Target, e.Route, e.Number = c.lineage(), target, rest, channel.Int("sent")+1
+	if e.LastHeight = 0; e.Blocks > 0 {
+		e.LastHeight = int(min(to.Height, math.MaxInt/2)) + e.Blocks
+	}
+	if e.After, err = c.predecessor(name, &e); err != nil {
+		return "", err
+	}
+	id, err := e.ID()
+	if err != nil {
+		return "", err
+	}
+
+	_, now := c.now()
+	if err := c.put(Outbox, e.Row().with(more).with(Row{"id": text(id), "link": text(name), "sent_at": integer(now)})); err != nil {
+		return "", err
+	}
+	if err := c.put(Channels, channel.with(Row{"sent": integer(e.Number), "under_way": integer(channel.Int("under_way") + 1)})); err != nil {
+		return "", err
+	}
+	return id, c.Emit("sent", []engine.Value{text(id), text(name), integer(e.Number)})
+}
+
+// predecessor returns the id of the message that one has to wait for: the last one in order of the same sender that is
+// under way by the link. One that has ended runs no more.
+func (c call) predecessor(name string, e *Envelope) (string, error) {
+	if !e.InOrder {
+		return "", nil
+	}
+
+	t, err := c.Open(Outbox)
+	if err != nil {
+		return "", err
+	}
+	search := engine.Search{Key: []engine.Value{text(name)}, Order: []engine.Sorting{{Column: t.Place("number"), Descending: true}}}
+	for _, column := range [...]string{"in_order", "origin", "sender"} {
+		search.Where = append(search.Where, engine.Condition{Column: t.Place(column), Value: e.Row()[column]})
+	}
+
+	var id engine.Value
+	err = c.Rows(t, search, func(row engine.Row) (more bool, err error) {
+		id, err = row.Value(t.Place("id"))
+		return false, err
+	})
+	return id.Text(), err
+}

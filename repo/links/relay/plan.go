@@ -1,0 +1,283 @@
+package relay
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+
+	"aergo/contract/engine"
+	"aergo/contract/link"
+	"aergo/contract/link/message"
+	"aergo/repo"
+	"aergo/repo/links"
+)
+
+// Why a message is stuck, besides the words of a refusal and what keeps a link from being opened.
+var (
+	ErrRests      = errors.New("the deadline has passed, and the target has made no block since that would prove it")
+	ErrNoLinkBack = errors.New("the target takes no messages from this ledger")
+)
+
+// plan is what one round does for a ledger.
+type plan struct {
+	c       *links.Client
+	lineage string
+	links   map[string]*link.Link
+	outbox  map[string][]message.Row // by link
+	steps   []*step
+	planned map[string]bool // ids of the incoming messages that have a call
+}
+
+// step is what is done about one message.
+type step struct {
+	Report
+	call *links.Call // nil if nothing
+}
+
+func newPlan(ctx context.Context, c *links.Client) (p *plan, err error) {
+	p = &plan{c: c, links: map[string]*link.Link{}, outbox: map[string][]message.Row{}, planned: map[string]bool{}}
+	if p.lineage, err = lineageOf(ctx, c); err != nil {
+		return nil, err
+	}
+	all, err := c.Links(ctx)
+	if err != nil {
+		return nil, err
+	}
+	for _, l := range all {
+		if !l.Lineage.IsZero() {
+			p.links[l.Name] = l
+		}
+	}
+
+	rows, err := c.Records(ctx, message.Outbox)
+	for _, r := range rows {
+		p.outbox[r["link"].Text()] = append(p.outbox[r["link"].Text()], message.Row(r))
+	}
+	return p, err
+}
+
+// names returns those of the links, also of removed ones by which messages are under way.
+func (p *plan) names() []string {
+	return slices.Compact(slices.Sorted(slices.Values(slices.AppendSeq(slices.Collect(maps.Keys(p.links)), maps.Keys(p.outbox)))))
+}
+
+// stop notes that a link carries nothing, in place of all that is planned for it.
+func (p *plan) stop(name string, why error) {
+	p.steps = slices.DeleteFunc(p.steps, func(s *step) bool { return s.Link == name })
+	for _, row := range p.outbox[name] {
+		p.steps = append(p.steps, &step{Report: Report{Link: name, Message: row, Trouble: why}})
+	}
+	if len(p.outbox[name]) == 0 && !errors.Is(why, errors.ErrUnsupported) && !errors.Is(why, links.ErrTooEarly) {
+		p.steps = append(p.steps, &step{Report: Report{Link: name, Trouble: why}})
+	}
+}
+
+// addLink plans what a link has for the ledger. Unless it only looks, it freezes a link that contradicts itself.
+func (p *plan) addLink(ctx context.Context, name string, onlyLooks bool) (err error) {
+	l := p.links[name]
+	if l == nil {
+		return fmt.Errorf("%q: %w", name, links.ErrNoLink)
+	}
+	source, err := p.c.Open(ctx, l)
+	if err != nil && !onlyLooks {
+		err = p.c.Convict(ctx, err)
+	}
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, source.Close()) }()
+
+	from, ok := source.(Reader)
+	if !ok {
+		return fmt.Errorf("link %s: %w: its kind carries no messages", name, errors.ErrUnsupported)
+	}
+	for _, row := range p.outbox[name] {
+		if err := p.addOutcome(ctx, l, from, row); err != nil {
+			return err
+		}
+	}
+
+	incoming, err := read(ctx, from, message.Outbox)
+	for _, row := range incoming {
+		if err == nil && row.Text("target") == p.lineage {
+			err = p.addMessage(ctx, l, from, row)
+		}
+	}
+	return err
+}
+
+// read returns the rows of another ledger whose keys begin with some values.
+func read(ctx context.Context, from Reader, table string, key ...engine.Value) (all []message.Row, err error) {
+	err = from.Records(ctx, table, key, func(r link.Record) error {
+		// A link has as many messages under way at most. What a ledger that keeps to no rules has besides is not read.
+		if all = append(all, message.Row(r)); len(all) > link.MaxLinks*message.MaxUnderWay {
+			return fmt.Errorf("%s of the other ledger: %w", table, repo.ErrTooLarge)
+		}
+		return nil
+	})
+	return all, err
+}
+
+// addOutcome plans to bring the outcome of a message that the ledger has sent.
+func (p *plan) addOutcome(ctx context.Context, l *link.Link, from Reader, row message.Row) error {
+	s := &step{Report: Report{Link: l.Name, Message: row}}
+	p.steps = append(p.steps, s)
+	found, err := read(ctx, from, message.Inbox, row["id"])
+	if err != nil {
+		return err
+	}
+
+	switch e := message.EnvelopeOf(row); {
+	case len(found) > 0 && found[0].Text("state") == message.Received:
+		s.Waits = "the hub to decide"
+		return nil
+	case len(found) > 0 && found[0].Text("state") == message.Forwarded:
+		s.Waits = "the hub to get its outcome"
+		return nil
+	case len(found) == 0 && !e.IsOver(from.Block()):
+		return p.explain(ctx, from, s, e.LastTime)
+	}
+
+	proof, err := from.Prove(ctx, message.Inbox, []engine.Value{row["id"]})
+	if errors.Is(err, repo.ErrNoTable) {
+		return p.explain(ctx, from, s, 0)
+	}
+	s.call = &links.Call{Function: message.Settle, Args: []engine.Value{row["link"], row["number"], row["id"], engine.OfBytes(string(proof))}}
+	return err
+}
+
+// explain says why the target does not have a message yet, which is overdue after a time.
+func (p *plan) explain(ctx context.Context, from Reader, s *step, lastTime int) error {
+	if p.c.NowMillis() > uint64(lastTime) {
+		s.Trouble = ErrRests
+		return nil
+	}
+
+	theirs, err := read(ctx, from, link.Table)
+	switch at := slices.IndexFunc(theirs, func(r message.Row) bool { return r.Text("lineage") == p.lineage }); {
+	case at < 0:
+		s.Trouble = fmt.Errorf("%w: it has no link to it", ErrNoLinkBack)
+	case theirs[at].Text("frozen") != "":
+		s.Trouble = fmt.Errorf("%w: its link %.32q is frozen", ErrNoLinkBack, theirs[at].Text("name"))
+	default:
+		s.Waits = "a relay of " + s.Link
+	}
+	return err
+}
+
+// addMessage plans to bring a message from the outbox of another ledger.
+func (p *plan) addMessage(ctx context.Context, l *link.Link, from Reader, row message.Row) error {
+	e := message.EnvelopeOf(row)
+	e.Source = l.Lineage.String()
+	id, err := e.ID()
+	if err != nil {
+		return err
+	}
+	here, err := p.c.Record(ctx, message.Inbox, engine.OfText(id))
+	if err != nil {
+		return err
+	}
+	if here != nil {
+		return p.addHeld(ctx, l, &e, message.Row(here))
+	}
+
+	if err := p.addPredecessors(ctx, l, from, row); err != nil {
+		return err
+	}
+	proof, err := from.Prove(ctx, message.Outbox, []engine.Value{row["link"], row["number"]})
+	if err != nil {
+		return err
+	}
+	call := links.CallOf(message.Deliver, l.Name, proof)
+	row["id"] = engine.OfText(id)
+	p.addIncoming(l, row, &call)
+	return nil
+}
+
+func (p *plan) addIncoming(l *link.Link, row message.Row, call *links.Call) {
+	p.steps = append(p.steps, &step{Report: Report{Link: l.Name, Message: row, IsIncoming: true}, call: call})
+	p.planned[row.Text("id")] = call != nil
+}
+
+// addHeld plans to end a message that the ledger's hub has not decided about in time.
+func (p *plan) addHeld(ctx context.Context, l *link.Link, e *message.Envelope, here message.Row) error {
+	if here.Text("state") != message.Received {
+		return nil
+	}
+	head, err := p.c.Door.Resolve(ctx, p.c.Revision())
+	if err != nil {
+		return err
+	}
+
+	if !e.IsLate(int(head.Height)+1, int(p.c.NowMillis())) {
+		p.steps = append(p.steps, &step{Report: Report{Link: l.Name, Message: here, IsIncoming: true, Waits: "the hub to decide"}})
+		return nil
+	}
+	call, err := expiring(e)
+	p.addIncoming(l, here, call)
+	return err
+}
+
+// addPredecessors plans to note the messages before one in order that have timed out at their sender, and so have left
+// its outbox without ever arriving.
+func (p *plan) addPredecessors(ctx context.Context, l *link.Link, from Reader, row message.Row) error {
+	after := row.Text("after")
+	if after == "" || p.planned[after] {
+		return nil
+	}
+	if here, err := p.c.Record(ctx, message.Inbox, row["after"]); here != nil || err != nil {
+		return err
+	}
+
+	for n := row.Int("number") - 1; n > max(row.Int("number")-maxLookBack, 0); n-- {
+		found, err := read(ctx, from, message.Sent, row["link"], engine.OfInt(int64(n)))
+		if err != nil {
+			return err
+		}
+		if len(found) == 0 || found[0].Text("id") != after {
+			continue
+		}
+
+		if err := p.addPredecessors(ctx, l, from, found[0]); err != nil {
+			return err
+		}
+		e := message.EnvelopeOf(found[0])
+		call, err := expiring(&e)
+		p.addIncoming(l, found[0], call)
+		return err
+	}
+	return nil
+}
+
+// maxLookBack bounds the search for a predecessor. A message that has one further back times out.
+const maxLookBack = 100 * message.MaxUnderWay
+
+// expiring returns the call that notes that a message has come too late.
+func expiring(e *message.Envelope) (*links.Call, error) {
+	list, err := e.Encode()
+	return &links.Call{Function: message.Expire, Args: []engine.Value{list}}, err
+}
+
+// reports returns those of all steps, with the rows that the calls have left.
+func (p *plan) reports(ctx context.Context) (all []Report, err error) {
+	for _, s := range p.steps {
+		var after link.Record
+		switch {
+		case s.IsCarried && s.IsIncoming:
+			after, err = p.c.Record(ctx, message.Inbox, s.Message["id"])
+		case s.IsCarried:
+			after, err = p.c.Record(ctx, message.Sent, s.Message["link"], s.Message["number"])
+		}
+		if err != nil {
+			return nil, err
+		}
+
+		if after != nil {
+			s.Message = message.Row(after)
+		}
+		all = append(all, s.Report)
+	}
+	return all, nil
+}
