@@ -37,6 +37,10 @@ type SubmitRequest struct {
 	// Each lets each line stand for itself: one that cannot be applied is left out, and SubmittedLines.Lines says so. If no
 	// line is left there is no batch, and no error. There are at most MaxEachLines.
 	Each bool `json:",omitempty"`
+	// Hold has the batch returned, as SubmittedLines.Signed, and not submitted.
+	Hold bool `json:",omitempty"`
+	// Signed is such a batch, to be submitted in the place of lines. However often that is done, a branch counts it once.
+	Signed *Submission `json:",omitempty"`
 }
 
 // SubmittedLines is the status of a submission that was made of lines with operations.
@@ -52,6 +56,8 @@ type SubmittedLines struct {
 	Counters table.Tallies `json:",omitempty"`
 	// Lines has an element for each line, blank ones too, if the request has Each.
 	Lines []Line `json:",omitempty"`
+	// Signed is the batch, if the request has Hold and a line is left.
+	Signed *Submission `json:",omitempty"`
 }
 
 // Wait waits for the submission, and updates its status.
@@ -84,6 +90,10 @@ func (e *LineError) Unwrap() error { return e.Err }
 
 // SignLines makes a signed batch of operations, one on each line. It sets the counts of out.
 func SignLines(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, on Ground, in io.Reader, req SubmitRequest, out *SubmittedLines) (Submission, error) {
+	if req.Signed != nil {
+		return *req.Signed, nil
+	}
+
 	signer, err := r.Signer(ctx, cmp.Or(req.As, r.Opts.Identity))
 	if err != nil {
 		return Submission{}, err

@@ -50,6 +50,10 @@ func SubmitLines(ctx context.Context, r *plumbing.Repository, in io.Reader, req 
 	if err != nil {
 		return out, err
 	}
+	if req.Hold {
+		out.Signed = &s
+		return out, nil
+	}
 	if err := bringFiles(ctx, r, to, s); err != nil {
 		return out, err
 	}
