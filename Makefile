@@ -1,4 +1,4 @@
-# One command for each need. Everything but `lint`, `browser`, `accessibility`, `office`, `clients`, `proxies`, `signin`, `node` and `netns` needs Go alone.
+# One command for each need. Everything but `lint`, `browser`, `accessibility`, `office`, `clients`, `proxies`, `signin`, `agents`, `node` and `netns` needs Go alone.
 
 GO       ?= go
 FUZZTIME ?= 30s
@@ -73,6 +73,12 @@ signin: ## people sign in at real servers of LDAP and OpenID Connect, and follow
 	provider=$$(mktemp -d) && trap 'rm -r "$$provider"' EXIT && \
 	npm install --prefix "$$provider" --no-audit --no-fund --ignore-scripts oidc-provider@8.8.1 && \
 	AERGO_NODE_MODULES="$$provider/node_modules" $(GO) test -tags signin,browser -count 1 -run TestReal ./net/daemon
+
+.PHONY: agents
+agents: ## the examples of docs/agents.md with real servers: needs Debian's slapd, postgresql and exim4-daemon-light, node, npm and the npm registry
+	provider=$$(mktemp -d) && trap 'rm -r "$$provider"' EXIT && \
+	npm install --prefix "$$provider" --no-audit --no-fund --ignore-scripts oidc-provider@8.8.1 && \
+	PATH="$$PATH:/usr/sbin" AERGO_NODE_MODULES="$$provider/node_modules" $(GO) test -tags signin -count 1 -run TestReal ./net/agent
 
 .PHONY: proxies
 proxies: ## clones and pushes over HTTPS, through real proxies: needs Debian's nginx and tinyproxy-bin

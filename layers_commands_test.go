@@ -7,12 +7,12 @@ func commandRooms() []room {
 			// The program: its tree of commands, and nothing of what they do.
 			path: "cmd/aergo",
 			below: []string{
-				"cmd/aergo/hooks", "cmd/aergo/proposals", "cmd/aergo/staff", "cmd/aergo/drafts", "cmd/aergo/habit", "cmd/aergo/care", "cmd/aergo/contracts", "cmd/aergo/files", "cmd/aergo/history", "cmd/aergo/merges", "cmd/aergo/share", "cmd/aergo/tables", "cmd/aergo/sqlcommand", "cmd/aergo/network", "cmd/aergo/cli", "cmd/aergo/ui", "cmd/aergo/demo", "net/problem", "repo",
+				"cmd/aergo/agents", "cmd/aergo/hooks", "cmd/aergo/proposals", "cmd/aergo/staff", "cmd/aergo/drafts", "cmd/aergo/habit", "cmd/aergo/care", "cmd/aergo/contracts", "cmd/aergo/files", "cmd/aergo/history", "cmd/aergo/merges", "cmd/aergo/share", "cmd/aergo/tables", "cmd/aergo/sqlcommand", "cmd/aergo/network", "cmd/aergo/cli", "cmd/aergo/ui", "cmd/aergo/demo", "net/problem", "repo",
 				"testdata/multicodec",
 			},
 			outside: []string{cobra, pflag},
 			tests: []string{
-				"net/news/outbox", "repo/gather", "net/people", "repo/sheet", "repo/folder",
+				"net/agent", "net/news/outbox", "repo/gather", "net/people", "repo/sheet", "repo/folder",
 				"net/audit", "net/search", "net/hostbackup", "net/schedule", "net/daemon", "net/rpc", "net/transfer", "net/peer", "repo/fromgit", "repo/worktree", "repo/diagram", "repo/shape", "branch", "consensus/directorytree", "consensus/directory", "consensus/dpos", "consensus/hashchain", "consensus",
 				"contract/table", "contract/value", "repo/key", "repo/lock", "repo/ref", "repo/state/key", "repo/store", "repo/object", script, zstd, billy, unix,
 			},
@@ -84,6 +84,7 @@ func commandRooms() []room {
 			path:  "cmd/aergo/hooks",
 			below: []string{"cmd/aergo/cli", "cmd/aergo/ui", "cmd/aergo/staff", "net/daemon", "net/news", "net/news/outbox", "net/people", "net/transfer", "repo"}, outside: []string{cobra},
 		},
+		{path: "cmd/aergo/agents", below: []string{"cmd/aergo/cli", "cmd/aergo/ui", "net/agent", "repo", "repo/lock"}, outside: []string{cobra}},
 		{path: "cmd/aergo/staff", below: []string{"cmd/aergo/cli", "cmd/aergo/ui", "net/people", "net/people/follow"}, outside: []string{cobra}},
 		{
 			// The door's own words: the command line names what lies below it, and does nothing

@@ -47,7 +47,7 @@ func testRooms() []room {
 		{path: "internal/test/faultfs", outside: []string{billy}},
 		{path: "internal/test/chromium", outside: []string{chromedp}},
 		{path: "internal/test/objectstore", below: []string{"internal/test/loopback", "internal/test/must"}},
-		{path: "internal/test/accounts", below: []string{"internal/test/must"}, outside: []string{ldap, "github.com/go-asn1-ber/asn1-ber", "github.com/go-jose/go-jose/v4"}},
+		{path: "internal/test/accounts", below: []string{"internal/test/loopback", "internal/test/must"}, outside: []string{ldap, "github.com/go-asn1-ber/asn1-ber", "github.com/go-jose/go-jose/v4"}},
 		{path: "internal/test/loopback", below: []string{"internal/test/must"}},
 		{path: "internal/test/must"},
 		{path: "internal/test/oracle"}, // the standard library only

@@ -36,6 +36,15 @@ func netRooms() []room {
 			},
 			outside: []string{metrics},
 		},
+		{
+			path: "net/agent",
+			below: []string{
+				"net/people", "net/people/ldap", "net/people/oidc", "net/news/letter", "net/news/webhook", "net/sqlsource", "net/problem",
+				"repo/gather", "repo", "repo/contracts", "branch", "contract/engine", "contract/value", "repo/ref", "repo/durable", "repo/object",
+			},
+			outside: []string{billy, toml},
+			tests:   []string{"contract/templates", "contract/table"},
+		},
 		{path: "net/people/reception", below: []string{"consensus/directory", "net/daemon/service", "net/daemon/setting", "net/gateway", "net/people", "net/people/ldap", "net/people/follow", "net/people/oidc", "repo", "repo/govern", "repo/key", "repo/object"}},
 		{path: "net/people/follow", below: []string{"consensus/directory", "net/daemon/service", "net/people", "repo", "repo/govern", "repo/key", "repo/lock", "repo/object"}},
 		{path: "net/people/oidc", below: []string{"net/people"}, outside: []string{openid, oauth2}},

@@ -11,6 +11,7 @@ import (
 	"aergo/cmd/aergo/share"
 	"aergo/cmd/aergo/sqlcommand"
 	"aergo/cmd/aergo/tables"
+	"aergo/net/agent"
 	"aergo/net/audit"
 	"aergo/net/hostbackup"
 	"aergo/net/search"
@@ -87,6 +88,7 @@ func shapes() map[string]any {
 		"contract new":                 &contracts.WrittenJSON{},
 		"contract test":                &contracts.TriedJSON{},
 		"call":                         &shape.Called{},
+		"agent":                        &agent.Report{},
 		"events":                       &shape.TracedEvent{},
 		"checkout":                     &history.CheckoutJSON{},
 		"merge, cherry-pick, excluded replay, excluded drop": &merges.MergedJSON{},

@@ -57,13 +57,18 @@ func TestTemplateExamples(t *testing.T) {
 	runTour(t, "docs/templates.md", 20)
 }
 
+// TestAgentExamples runs those of docs/agents.md.
+func TestAgentExamples(t *testing.T) {
+	runTour(t, "docs/agents.md", 11)
+}
+
 // TestProposalsGuide runs the commands of docs/proposals.md.
 func TestProposalsGuide(t *testing.T) {
 	runTour(t, "docs/proposals.md", 15)
 }
 
 // runTour runs the commands in a page's blocks of console text, one after the other. There
-// have to be least of them. A block of SQL that begins with the name of a file is saved there.
+// have to be least of them. A block of SQL or TOML that begins with the name of a file is saved there.
 func runTour(t *testing.T, name string, least int) {
 	t.Helper()
 	t.Parallel()
@@ -99,7 +104,7 @@ func runTour(t *testing.T, name string, least int) {
 			source += line
 		}
 		switch {
-		case line == "```sql\n":
+		case line == "```sql\n", line == "```toml\n":
 			source = "\n"
 		case line == "```\n" && source != "":
 			tour.save(source[1:])
@@ -152,8 +157,8 @@ func newTour(t *testing.T) *tour {
 func (r *tour) save(source string) {
 	r.t.Helper()
 	first, _, _ := strings.Cut(source, "\n")
-	name, ok := strings.CutPrefix(first, "-- ")
-	if !ok || !strings.HasSuffix(name, ".sql") {
+	mark, name, _ := strings.Cut(first, " ")
+	if kind := mark + filepath.Ext(name); kind != "--.sql" && kind != "#.toml" {
 		return
 	}
 	if err := os.WriteFile(filepath.Join(r.folder, name), []byte(source), 0o600); err != nil {

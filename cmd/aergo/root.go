@@ -6,6 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"aergo/cmd/aergo/agents"
 	"aergo/cmd/aergo/care"
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/contracts"
@@ -174,6 +175,7 @@ func makers(a *cli.App) []maker {
 		{"directory", groupShare, n.Directory},
 		{"people", groupShare, func() *cobra.Command { return staff.Command(a, n.DaemonRoot) }},
 		{"hooks", groupShare, func() *cobra.Command { return hooks.Command(a, n.DaemonRoot) }},
+		{"agent", groupShare, func() *cobra.Command { return agents.Command(a) }},
 		{"network", groupShare, n.Network},
 		{"verify", groupCare, k.Verify},
 		{"fsck", groupCare, k.Fsck},

@@ -78,7 +78,7 @@ func (m manual) follow(beginning, says string) string {
 func (m manual) serve() (kill func()) {
 	must.Do(m.t, os.MkdirAll(filepath.Join(m.machine, "var/lib/aergo/root"), 0o700))
 	daemon := m.shell("aergo-host daemon")
-	runServer(m.t, m.gateway, daemon)
+	accounts.RunServer(m.t, m.gateway, daemon)
 	return func() {
 		must.Do(m.t, daemon.Process.Kill())
 		_ = daemon.Wait()
@@ -94,11 +94,11 @@ func newManual(t *testing.T) (m manual, site string) {
 
 	front, provider := loopback.FreePort(t), loopback.FreePort(t)
 	site = "https://" + front
-	_, directory, certificate, key := runSlapd(t)
-	program := strings.Replace(providerProgram, "{ben:", "{ada: ['staff'], ben:", 1)
+	_, directory, certificate, key := accounts.RunSlapd(t, staffEntries()...)
+	program := strings.Replace(accounts.ProviderProgram, "{ben:", "{ada: ['staff'], ben:", 1)
 	node := exec.Command("node", "--input-type=module", "-e", program, provider, accounts.Secret, site+"/signin-callback")
 	node.Dir = os.Getenv("AERGO_NODE_MODULES")
-	runServer(t, provider, node)
+	accounts.RunServer(t, provider, node)
 
 	text, err := os.ReadFile("../../docs/hosting.md")
 	must.Do(t, err)
@@ -118,7 +118,7 @@ http { access_log off; client_body_temp_path b; proxy_temp_path p; fastcgi_temp_
 `+m.block("nginx")+"}")
 
 	nginx, _ := exec.LookPath("nginx")
-	runServer(t, front, exec.Command(cmp.Or(nginx, "/usr/sbin/nginx"), "-p", filepath.Join(m.machine, "nginx"), "-c", "nginx.conf", "-e", "stderr"))
+	accounts.RunServer(t, front, exec.Command(cmp.Or(nginx, "/usr/sbin/nginx"), "-p", filepath.Join(m.machine, "nginx"), "-c", "nginx.conf", "-e", "stderr"))
 	return m, site
 }
 

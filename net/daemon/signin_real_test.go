@@ -3,21 +3,14 @@
 package daemon
 
 import (
-	"fmt"
-	"maps"
-	"net"
 	"net/url"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"regexp"
-	"slices"
-	"strings"
 	"testing"
 
 	"aergo/internal/test/accounts"
 	"aergo/internal/test/loopback"
-	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
 	"aergo/net/people"
 	"aergo/net/people/reception"
@@ -26,107 +19,11 @@ import (
 // These tests sign in at real servers on the loopback: make signin. They need Debian's slapd, in PATH or /usr/sbin, and
 // node with the package oidc-provider in the folder that AERGO_NODE_MODULES names.
 
-// runServer starts a program, and waits until it answers at an address.
-func runServer(t *testing.T, at string, program *exec.Cmd) {
-	t.Helper()
-	var said logged
-	program.Stdout, program.Stderr = &said, &said
-	must.Do(t, program.Start())
-	t.Cleanup(func() {
-		_ = program.Process.Kill()
-		_ = program.Wait()
-		if t.Failed() {
-			t.Log(said.String())
-		}
-	})
-
-	must.Become(t, program.Path+" answers", func() bool {
-		conn, err := net.Dial("tcp", at)
-		return err == nil && conn.Close() == nil
-	})
-}
-
-// ldif writes staffEntries as OpenLDAP's schemas want them.
-func ldif() string {
-	var text strings.Builder
-	text.WriteString("dn: dc=example\nobjectClass: dcObject\nobjectClass: organization\no: example\n")
-	for _, e := range staffEntries() {
-		class := "groupOfNames"
-		if e["uid"] != nil {
-			class, e["sn"] = "inetOrgPerson", e["uid"]
-		}
-
-		fmt.Fprintf(&text, "\ndn: %s\nobjectClass: %s\n", e["dn"][0], class)
-		delete(e, "dn")
-		for _, name := range slices.Sorted(maps.Keys(e)) {
-			for _, v := range e[name] {
-				fmt.Fprintf(&text, "%s: %s\n", name, v)
-			}
-		}
-	}
-	return text.String()
-}
-
-// slapdSettings let nobody in without TLS, and take a bind without a password for one of anybody.
-const slapdSettings = `include %[1]s/etc/ldap/schema/core.schema
-include %[1]s/etc/ldap/schema/cosine.schema
-include %[1]s/etc/ldap/schema/inetorgperson.schema
-modulepath %[1]s/usr/lib/ldap
-moduleload back_mdb
-TLSCertificateFile %[3]s
-TLSCertificateKeyFile %[4]s
-security tls=1
-allow bind_anon_dn
-database mdb
-suffix dc=example
-directory %[2]s
-access to attrs=userPassword by anonymous auth
-access to * by dn.exact="cn=search,dc=example" read by anonymous auth
-`
-
-// runSlapd starts a server with staffEntries, and returns its addresses, and the files of its certificate.
-func runSlapd(t *testing.T) (plain, secure, certificate, key string) {
-	slapd, err := exec.LookPath("slapd")
-	if err != nil {
-		slapd = "/usr/sbin/slapd"
-	}
-	folder := t.TempDir()
-	certificate, key = accounts.Certificate(t)
-	settings := filepath.Join(folder, "slapd.conf")
-	must.Do(t, os.WriteFile(settings, fmt.Appendf(nil, slapdSettings, filepath.Join(slapd, "../../.."), folder, certificate, key), 0o600))
-
-	add := exec.Command(slapd, "-T", "add", "-f", settings)
-	add.Stdin = strings.NewReader(ldif())
-	if said, err := add.CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, said)
-	}
-	plain, secure = loopback.FreePort(t), loopback.FreePort(t)
-	runServer(t, secure, exec.Command(slapd, "-d", "none", "-f", settings, "-h", "ldap://"+plain+" ldaps://"+secure))
-	return plain, secure, certificate, key
-}
-
 func TestRealLDAP(t *testing.T) {
-	plain, secure, certificate, _ := runSlapd(t)
+	plain, secure, certificate, _ := accounts.RunSlapd(t, staffEntries()...)
 	t.Run("StartTLS", func(t *testing.T) { checkLDAP(t, "ldap://"+plain, certificate) })
 	t.Run("ldaps", func(t *testing.T) { checkLDAP(t, "ldaps://"+secure, certificate) })
 }
-
-// providerProgram is a provider that insists on PKCE, and tells names and groups only when it is asked for them. Its
-// arguments are its address, the client's secret, and the way back to the host.
-const providerProgram = `
-import Provider from 'oidc-provider';
-const [at, secret, callback] = process.argv.slice(1);
-const groups = {ben: ['finance'], cyd: ['aergo-admins']};
-new Provider('http://' + at, {
-  clients: [{client_id: 'aergo', client_secret: secret, redirect_uris: [callback]}],
-  pkce: {required: () => true},
-  claims: {profile: ['preferred_username'], email: ['email', 'email_verified'], groups: ['groups']},
-  findAccount: (_, id) => ({
-    accountId: id,
-    claims: () => ({sub: id, preferred_username: id, email: id + '@example.org', email_verified: true, groups: groups[id]}),
-  }),
-}).listen(at.split(':')[1], '127.0.0.1');
-`
 
 func TestRealOpenID(t *testing.T) {
 	at := loopback.FreePort(t)
@@ -135,9 +32,9 @@ func TestRealOpenID(t *testing.T) {
 	})
 	c.visitor().wants(502, "cannot be asked", "/signin-oidc", nil)
 
-	node := exec.Command("node", "--input-type=module", "-e", providerProgram, at, accounts.Secret, c.d.GatewayURL()+"/signin-callback")
+	node := exec.Command("node", "--input-type=module", "-e", accounts.ProviderProgram, at, accounts.Secret, c.d.GatewayURL()+"/signin-callback")
 	node.Dir = os.Getenv("AERGO_NODE_MODULES")
-	runServer(t, at, node)
+	accounts.RunServer(t, at, node)
 
 	signIn := func(name string, status int, says string) *visitor {
 		v := c.visitor()

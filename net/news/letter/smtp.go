@@ -20,8 +20,12 @@ import (
 // timeout bounds the making of a connection, and the sending of each letter.
 const timeout = time.Minute
 
-// ErrRejected says that a letter will never be taken.
-var ErrRejected = errors.New("the letter is rejected")
+var (
+	// ErrRejected says that a letter will never be taken.
+	ErrRejected = errors.New("the letter is rejected")
+	// ErrClear says that a server could only be spoken to in the clear.
+	ErrClear = errors.New("the server offers no STARTTLS, and the daemon's setting smtp_clear is off")
+)
 
 // Server is a mail server that takes letters.
 type Server struct {
@@ -92,7 +96,7 @@ func (s *Server) greet(conn net.Conn, u *url.URL) (*smtp.Client, error) {
 
 	if u.Scheme == "smtp" && !s.Clear {
 		if offers, _ := c.Extension("STARTTLS"); !offers {
-			return nil, errors.New("the server offers no STARTTLS, and the daemon's setting smtp_clear is off")
+			return nil, ErrClear
 		}
 		if err := c.StartTLS(secure); err != nil {
 			return nil, err

@@ -1,4 +1,5 @@
-// Package ldap asks a directory server whether a name and a password belong together, and for the groups of that person.
+// Package ldap asks a directory server whether a name and a password belong together, for the groups of that person, and
+// for entries.
 //
 // It keeps no password and no connection, follows no referral, and speaks in the clear to this machine alone.
 package ldap

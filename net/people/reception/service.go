@@ -14,6 +14,7 @@ import (
 	"aergo/net/gateway"
 	"aergo/net/people"
 	"aergo/net/people/follow"
+	"aergo/net/people/ldap"
 	"aergo/net/people/oidc"
 	"aergo/repo/key"
 )
@@ -30,7 +31,7 @@ type Service struct {
 	follower *follow.Follower
 	provider *oidc.Provider // nil for none
 	cookies  *cookies       // nil if nobody can sign in
-	guesses  guesses
+	guesses  ldap.Guesses
 }
 
 // New returns the service with its default settings.

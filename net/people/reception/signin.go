@@ -136,7 +136,7 @@ func (s *Service) checkPassword(v gateway.Visit) (gateway.Answer, error) {
 	if len(page.Name) > maxTypedBytes {
 		page.Name = ""
 	}
-	if !s.guesses.try(page.Name, s.cookies.now()) {
+	if !s.guesses.Try(page.Name, s.cookies.now()) {
 		page.Problem = "Too many passwords were tried. Try again in five minutes."
 		return s.renderSignIn(v, http.StatusTooManyRequests, page)
 	}
@@ -150,7 +150,7 @@ func (s *Service) checkPassword(v gateway.Visit) (gateway.Answer, error) {
 		return gateway.Answer{}, s.failed(err)
 	}
 
-	s.guesses.forget(page.Name)
+	s.guesses.Forget(page.Name)
 	return s.admit(v, account, page.Next)
 }
 

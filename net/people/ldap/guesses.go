@@ -1,4 +1,4 @@
-package reception
+package ldap
 
 import (
 	"strings"
@@ -13,8 +13,9 @@ const (
 	maxGuessed    = 1 << 16 // names that are remembered
 )
 
-// guesses counts the passwords that were tried, so that the host is no way to find one out. The zero value is ready.
-type guesses struct {
+// Guesses counts the passwords that were tried, so that who asks the server for others is no way to find one out.
+// The zero value is ready.
+type Guesses struct {
 	mu    sync.Mutex
 	names map[string]guessed
 }
@@ -33,8 +34,8 @@ func folded(name string) string {
 	return strings.ToLower(strings.ReplaceAll(name, " ", ""))
 }
 
-// try counts a password before it is checked, and says whether it may be.
-func (g *guesses) try(name string, now time.Time) bool {
+// Try counts a password before it is checked, and says whether it may be.
+func (g *Guesses) Try(name string, now time.Time) bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if g.names == nil || len(g.names) >= maxGuessed { // refusing instead would let anybody keep all others out
@@ -51,9 +52,9 @@ func (g *guesses) try(name string, now time.Time) bool {
 	return n.count <= maxGuesses
 }
 
-// forget is for a name whose password was right. Of the names that count as one it takes back that try alone: else who
+// Forget is for a name whose password was right. Of the names that count as one it takes back that try alone: else who
 // has an account could make room for guesses at another's.
-func (g *guesses) forget(name string) {
+func (g *Guesses) Forget(name string) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 

@@ -1,4 +1,4 @@
-package reception
+package ldap
 
 import (
 	"testing"
@@ -6,14 +6,14 @@ import (
 )
 
 func TestOnesOwnPasswordMakesNoRoomForGuesses(t *testing.T) {
-	var g guesses
+	var g Guesses
 	now, tried := time.Now(), 0
 	for range 3 * maxGuesses {
-		if g.try("\uff42en", now) { // ben, with a wide b
+		if g.Try("\uff42en", now) { // ben, with a wide b
 			tried++
 		}
-		if g.try("\uff45ve", now) {
-			g.forget("\uff45ve")
+		if g.Try("\uff45ve", now) {
+			g.Forget("\uff45ve")
 		}
 	}
 

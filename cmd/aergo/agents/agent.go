@@ -1,0 +1,168 @@
+// Package agents has aergo agent, which runs the jobs of a file of settings, and puts their reports into words.
+//
+// It does none of the work: package aergo/net/agent does.
+package agents
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+
+	"github.com/spf13/cobra"
+
+	"aergo/cmd/aergo/cli"
+	"aergo/cmd/aergo/ui"
+	"aergo/net/agent"
+	"aergo/repo"
+	"aergo/repo/lock"
+)
+
+const help = `Follow the final events of contracts, act on them, and write back by signed calls. FILE has the
+jobs, and is agent.toml unless you name another:
+
+  [job.price]
+  on = "oracle.Asked"
+  when.topic = "price"
+  sql.database = "stock.db"
+  sql.query = "SELECT price FROM parts WHERE id = {question}"
+  answer = "oracle.answer({asker}, {request}, {@result.price}, {@source}, {@place})"
+
+A job has one trigger:
+  on, with when and after     an event, as CONTRACT.EVENT
+  every, with missed          a timer
+  signin = true               somebody asks for a token, by ldap or oidc
+at most one action:
+  http, webhook               .url .method .headers .body .form .secret
+  mail                        .server .user .password .clear .from .to .domains .subject .text
+  sql                         .database .password .query, or .execute with .done
+  ldap                        .url .bind .password .base .filter .attributes .name .groups
+  oidc                        .issuer .client .secret .name .groups
+and answer, failure, source and give_up. Above the jobs stand identity, remote, branch,
+confirmations, delay, state, ca, listen and url. A secret is "{file:PATH}" or "{env:NAME}".
+
+After a death the agent does at most one thing of each job again, under the same Message-Id or
+Idempotency-Key, and writes no answer twice. docs/agents.md tells more.
+
+With --once the exit code is 1 if a job has to try again, or a contract has refused an answer.`
+
+// command is aergo agent in one process.
+type command struct {
+	*cli.App
+	once, check bool
+	isAmiss     bool // something waits, or was refused
+}
+
+// Command returns aergo agent.
+func Command(app *cli.App) *cobra.Command {
+	a := &command{App: app}
+	c := &cobra.Command{
+		Use:     "agent [FILE]",
+		Short:   "Act on the events of contracts: mail, webhooks, databases, LDAP, timers",
+		Long:    help,
+		Example: "  aergo agent --check\n  aergo agent --once\n  aergo agent /etc/aergo/agent.toml",
+		Args:    cli.Wants(0, 1),
+		RunE: func(c *cobra.Command, args []string) error {
+			return a.run(c.Context(), append(args, "agent.toml")[0])
+		},
+	}
+	c.Flags().BoolVar(&a.once, "once", false, "do what is due, and end")
+	c.Flags().BoolVar(&a.check, "check", false, "check the settings, and do nothing")
+	c.MarkFlagsMutuallyExclusive("once", "check")
+	return c
+}
+
+func (a *command) run(ctx context.Context, file string) error {
+	worker, err := a.newAgent(file)
+	if err != nil {
+		return err
+	}
+	if err := worker.Check(ctx); err != nil {
+		return err
+	}
+	if a.check {
+		a.UI.Note("%s is sound: %s", file, cli.Count(uint64(len(worker.Settings.Job)), "job", "jobs"))
+		return nil
+	}
+
+	state := worker.Settings.State
+	if err := os.MkdirAll(state, 0o700); err != nil {
+		return err
+	}
+	release, holder, err := lock.NewFile(filepath.Join(state, "lock"), "aergo agent").Try()
+	if err != nil {
+		return cli.Hinted("one agent at a time runs a file: let that one end", fmt.Errorf("%s: %w", cmp.Or(holder, state), err))
+	}
+	defer release()
+	worker.State = cli.OpenFolder(state)
+
+	if !a.once {
+		return worker.Run(ctx)
+	}
+	if err := worker.Once(ctx); err != nil || !a.isAmiss {
+		return err
+	}
+	return cli.ErrNo
+}
+
+func (a *command) newAgent(file string) (*agent.Agent, error) {
+	path, err := a.Path(file)
+	if err != nil {
+		return nil, err
+	}
+	settings, err := agent.Read(path, a.Env.Getenv)
+	if err != nil {
+		return nil, cli.HintedAtLeast("aergo help agent shows such a file", err)
+	}
+
+	repository, err := a.Find()
+	if err != nil {
+		return nil, err
+	}
+	user, done, err := a.User()
+	if err != nil {
+		return nil, err
+	}
+	done()
+	user.Waiting, user.Progress, user.Note, user.Detail = nil, nil, nil, nil // jobs run side by side, and tell by reports alone
+
+	open := func(ctx context.Context) (repo.Door, error) { return a.Open(ctx, repository, user) }
+	return &agent.Agent{Settings: settings, Open: open, Report: a.print, Now: a.Env.Clock}, nil
+}
+
+// print prints a report at once. A reader who has left does not stop the jobs.
+func (a *command) print(r agent.Report) {
+	a.isAmiss = a.isAmiss || r.Outcome == agent.Waiting || r.Outcome == agent.Refused
+	if a.UI.JSON {
+		_ = a.UI.PrintJSON(r)
+	} else {
+		_ = a.UI.Printf("%s\n", ui.Clean(wordsOf(r)))
+		if r.Hint != "" {
+			_ = a.UI.Printf("hint: %s\n", ui.Clean(r.Hint))
+		}
+	}
+	_ = a.UI.Flush()
+}
+
+func wordsOf(r agent.Report) string {
+	id := cmp.Or(regexp.MustCompile(`([0-9a-f]{8})[0-9a-f]{56}`).ReplaceAllString(r.ID, "$1"), r.Job)
+
+	switch r.Outcome {
+	case agent.Started:
+		if r.Source != "" {
+			return "The agent is at work, and signs people in at " + r.Source
+		}
+		return "The agent is at work"
+	case agent.Done:
+		return fmt.Sprintf("%s: done at %s", id, r.Source)
+	case agent.Failed:
+		return fmt.Sprintf("%s: failed at %s: %s", id, r.Source, r.Error)
+	case agent.Written:
+		return fmt.Sprintf("%s: %s is in block %.8s", id, r.Call, r.Block)
+	case agent.Refused:
+		return fmt.Sprintf("%s: %s is not written: %s", id, r.Call, r.Error)
+	}
+	return fmt.Sprintf("%s: to be tried again: %s", id, r.Error)
+}

@@ -1,0 +1,157 @@
+-- {{name}}: an oracle, which takes anybody's questions about the world, and answers from one agent alone.
+-- aergo agent follows the event Asked. It also publishes readings by a timer, and admits people who have signed in.
+
+CREATE TABLE {{table}}_about (id INTEGER PRIMARY KEY, keeper TEXT NOT NULL, agent TEXT NOT NULL) CLOSED;
+
+-- A request is known by who asks and the name that he gives it. It is open until it has a source.
+CREATE TABLE {{table}}_requests (
+  asked_by TEXT,
+  name     TEXT,
+  about    TEXT NOT NULL,
+  asks     TEXT NOT NULL,
+  answer   TEXT,
+  error    TEXT,
+  told_by  TEXT,
+  event    TEXT,
+  PRIMARY KEY (asked_by, name)
+) CLOSED;
+
+-- The newest reading of each topic.
+CREATE TABLE {{table}}_readings (about TEXT PRIMARY KEY, taken INTEGER NOT NULL, says TEXT NOT NULL, told_by TEXT NOT NULL) CLOSED;
+
+-- The hashes of the tokens that the agent has handed out.
+CREATE TABLE {{table}}_tokens (digest TEXT PRIMARY KEY, held_by TEXT NOT NULL, told_by TEXT NOT NULL, ends INTEGER NOT NULL) CLOSED;
+
+-- Makes the caller the keeper, and the agent until he appoints another one.
+-- given: setup() by ada
+-- given: appoint('clerk') by ada
+-- given: ask('q1', 'price', 'bolt') by ben
+CREATE UPGRADE FUNCTION setup() AS
+  INSERT INTO {{table}}_about (id, keeper, agent) VALUES (1, caller(), caller());
+END;
+
+-- Says whose answers count from now on.
+-- case: appoint('robot') by ada
+-- emits: Appointed('robot')
+-- then: answer('ben', 'q1', '0.20', 'stock', 'a.1') by clerk  refuses only the agent
+-- then: answer('ben', 'q1', '0.20', 'stock', 'a.1') by robot
+-- case: appoint('clerk') by clerk  refuses only the keeper
+CREATE FUNCTION appoint(who TEXT) AS
+  REQUIRE caller() = (SELECT keeper FROM {{table}}_about WHERE id = 1) ELSE 'only the keeper appoints the agent';
+  REQUIRE who <> '' ELSE 'an agent has a name';
+  UPDATE {{table}}_about SET agent = who WHERE id = 1;
+  EMIT Appointed(who);
+END;
+
+CREATE PRIVATE FUNCTION require_agent(source TEXT) AS
+  REQUIRE caller() = (SELECT agent FROM {{table}}_about WHERE id = 1) ELSE 'only the agent answers';
+  REQUIRE source <> '' ELSE 'an answer names its source';
+END;
+
+-- Asks the agent a question. The topic says which of its jobs is meant.
+-- case: ask('q2', 'price', 'nut') by ben
+-- emits: Asked('ben', 'q2', 'price', 'nut')
+-- case: ask('q1', 'price', 'nut') by ben  refuses you have a request q1 already
+CREATE FUNCTION ask(request TEXT, topic TEXT, question TEXT) AS
+  REQUIRE request <> '' AND topic <> '' ELSE 'a request and its topic have names';
+  REQUIRE length(request) + length(topic) + length(question) <= 4000 ELSE 'a request has at most 4000 characters';
+  REQUIRE NOT EXISTS (SELECT 1 FROM {{table}}_requests WHERE asked_by = caller() AND name = request)
+    ELSE 'you have a request ' || request || ' already';
+
+  LET asker = caller();
+  INSERT INTO {{table}}_requests (asked_by, name, about, asks) VALUES (asker, request, topic, question);
+  EMIT Asked(asker, request, topic, question);
+END;
+
+CREATE PRIVATE FUNCTION close(asker TEXT, request TEXT, source TEXT, place TEXT) AS
+  CALL require_agent(source);
+  REQUIRE place <> '' ELSE 'an answer names the place of its event';
+  REQUIRE EXISTS (SELECT 1 FROM {{table}}_requests WHERE asked_by = asker AND name = request AND told_by IS NULL)
+    ELSE 'there is no such open request';
+  UPDATE {{table}}_requests SET told_by = source, event = place WHERE asked_by = asker AND name = request;
+END;
+
+-- Answers a request, once.
+-- case: answer('ben', 'q1', '0.20', 'stock', 'a.1') by clerk
+-- emits: Answered('ben', 'q1', '0.20', 'stock')
+-- then: result('ben', 'q1')  answers "0.20"
+-- then: answer('ben', 'q1', '0.30', 'stock', 'a.1') by clerk  refuses there is no such open request
+-- case: answer('ben', 'q1', '0.01', 'stock', 'a.1') by ben  refuses only the agent
+-- case: answer('ben', 'q1', '0.01', 'stock', 'a.1') by ada  refuses only the agent
+CREATE FUNCTION answer(asker TEXT, request TEXT, result TEXT, source TEXT, place TEXT) AS
+  CALL close(asker, request, source, place);
+  REQUIRE result IS NOT NULL ELSE 'an answer is not NULL';
+  UPDATE {{table}}_requests SET answer = result WHERE asked_by = asker AND name = request;
+  EMIT Answered(asker, request, result, source);
+END;
+
+-- Says why a request gets no answer.
+-- case: fail('ben', 'q1', 'nothing is found', 'stock', 'a.1') by clerk
+-- emits: Failed('ben', 'q1', 'nothing is found', 'stock')
+-- then: result('ben', 'q1')  refuses nothing is found
+-- case: fail('ben', 'q1', 'no', 'stock', 'a.1') by ben  refuses only the agent
+CREATE FUNCTION fail(asker TEXT, request TEXT, why TEXT, source TEXT, place TEXT) AS
+  CALL close(asker, request, source, place);
+  REQUIRE why <> '' ELSE 'a failure says why';
+  UPDATE {{table}}_requests SET error = why WHERE asked_by = asker AND name = request;
+  EMIT Failed(asker, request, why, source);
+END;
+
+-- The answer to a request, and NULL while it is open. One that has failed refuses, with the agent's words.
+-- case: result('ben', 'q1')  answers null
+-- case: result('ben', 'q9')  refuses there is no such request
+CREATE FUNCTION result(asker TEXT, request TEXT) RETURNS TEXT AS
+  FOR r IN (SELECT * FROM {{table}}_requests WHERE asked_by = asker AND name = request) LOOP
+    REQUIRE r.error IS NULL ELSE r.error;
+    RETURN r.answer;
+  END LOOP;
+  REQUIRE FALSE ELSE 'there is no such request';
+END;
+
+-- Tells a reading that nobody has asked for, with its time in milliseconds. An older one never replaces a newer one.
+-- case: publish('gold', '2400', 'market', 1000) by clerk at 1970-01-01T00:01
+-- emits: Published('gold', '2400', 'market', 1000)
+-- then: publish('gold', '2300', 'market', 1000) by clerk  refuses as new already
+-- then: publish('gold', '2500', 'market', 2000) by clerk
+-- then: latest('gold', 60)  answers "2500"
+-- then: latest('gold', 60) after 1 hour  refuses no reading of gold
+-- case: publish('gold', '1', 'market', 1000) by ben  refuses only the agent
+CREATE FUNCTION publish(topic TEXT, reading TEXT, source TEXT, millis INTEGER) AS
+  CALL require_agent(source);
+  REQUIRE topic <> '' AND reading IS NOT NULL AND millis > 0 ELSE 'a reading has a topic, a value and a time';
+  REQUIRE NOT EXISTS (SELECT 1 FROM {{table}}_readings WHERE about = topic AND taken >= millis)
+    ELSE 'there is a reading that is as new already';
+
+  DELETE FROM {{table}}_readings WHERE about = topic;
+  INSERT INTO {{table}}_readings (about, taken, says, told_by) VALUES (topic, millis, reading, source);
+  EMIT Published(topic, reading, source, millis);
+END;
+
+-- The newest reading of a topic. It refuses if that is older than so many seconds, as when the agent is away.
+CREATE FUNCTION latest(topic TEXT, seconds INTEGER) RETURNS TEXT AS
+  LET reading = (SELECT says FROM {{table}}_readings WHERE about = topic AND taken >= block_time() - seconds * 1000);
+  REQUIRE reading IS NOT NULL ELSE 'there is no reading of ' || topic || ' that is so new';
+  RETURN reading;
+END;
+
+-- Notes for some minutes who holds the token with a hash.
+-- case: admit('41ef4bb0b23661e66301aac36066912dac037827b4ae63a7b1165a5aa93ed4eb', 'cy', 'staff', 60) by clerk
+-- emits: Admitted('cy', 'staff')
+-- then: holder('open sesame')  answers "cy"
+-- then: holder('41ef4bb0b23661e66301aac36066912dac037827b4ae63a7b1165a5aa93ed4eb')  refuses not valid
+-- then: holder('open sesame') after 1 hour  refuses not valid
+-- case: admit('41ef4bb0b23661e66301aac36066912dac037827b4ae63a7b1165a5aa93ed4eb', 'ben', 'staff', 60) by ben  refuses only the agent
+CREATE FUNCTION admit(hash TEXT, person TEXT, source TEXT, minutes INTEGER) AS
+  CALL require_agent(source);
+  REQUIRE length(hash) = 64 AND person <> '' ELSE 'a token has a hash and a holder';
+  REQUIRE minutes BETWEEN 1 AND 525600 ELSE 'a token lasts a minute to a year';
+  INSERT INTO {{table}}_tokens (digest, held_by, told_by, ends) VALUES (hash, person, source, block_time() + minutes * 60000);
+  EMIT Admitted(person, source);
+END;
+
+-- Who holds a token. This is a question, so the token enters no block. Never pass one to a function that writes.
+CREATE FUNCTION holder(token TEXT) RETURNS TEXT AS
+  LET person = (SELECT held_by FROM {{table}}_tokens WHERE digest = hex(sha256(token)) AND ends > block_time());
+  REQUIRE person IS NOT NULL ELSE 'that token is not valid';
+  RETURN person;
+END;

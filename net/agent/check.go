@@ -1,0 +1,118 @@
+package agent
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// Check holds the settings against the ledger: its remotes, and the events and functions of its contracts.
+func (a *Agent) Check(ctx context.Context) error {
+	s := a.Settings
+	if err := a.checkRemote(ctx); err != nil {
+		return err
+	}
+	l, err := a.open(ctx)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = l.Close() }()
+
+	for _, j := range s.jobs {
+		if err := j.check(ctx, l); err != nil {
+			return s.bad(fmt.Errorf("job %s: %w", j.name, err))
+		}
+	}
+	return nil
+}
+
+// checkRemote does not guess which branch counts: the own one of a clone is not final, and nobody sees answers there.
+func (a *Agent) checkRemote(ctx context.Context) error {
+	door, err := a.Open(ctx)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = door.Close() }()
+
+	remotes, err := door.Remotes(ctx)
+	if err == nil && a.Settings.Remote == nil && len(remotes) > 0 {
+		return a.Settings.bad(fmt.Errorf(`say whose branch counts: remote = "%s", or remote = "" for this repository's`, remotes[0].Name))
+	}
+	return err
+}
+
+func (j *jobSettings) check(ctx context.Context, l *ledger) error {
+	for _, c := range []*call{j.answer, j.failure} {
+		if c == nil {
+			continue
+		}
+		if _, err := l.function(ctx, c); err != nil {
+			return err
+		}
+	}
+
+	known, err := j.names(ctx, l)
+	if err != nil {
+		return err
+	}
+	for _, u := range j.uses {
+		there := slices.Clone(known)
+		switch {
+		case u.setting == "failure":
+			there = append(there, "@error")
+		case u.setting == "answer" && j.hasResult():
+			there = append(there, "@result")
+		}
+
+		name, _, _ := strings.Cut(u.name, ".")
+		if !slices.Contains(there, name) {
+			return fmt.Errorf("%s: there is no {%s}, but {%s}", u.setting, name, strings.Join(there, "}, {"))
+		}
+	}
+	return nil
+}
+
+func (j *jobSettings) hasResult() bool {
+	return j.HTTP != nil || j.LDAP != nil || j.OIDC != nil || j.SQL != nil && j.SQL.Query != ""
+}
+
+// names returns those of the values that a job's trigger gives.
+func (j *jobSettings) names(ctx context.Context, l *ledger) ([]string, error) {
+	switch {
+	case j.SignIn:
+		return []string{"@hash", "@source"}, nil
+	case j.Every != 0:
+		return []string{"@id", "@time", "@millis", "@missed", "@source"}, nil
+	}
+
+	offered, err := l.offered(ctx, j.contract, l.head.ID)
+	if err != nil {
+		return nil, fmt.Errorf("on %s: %w", l.request.Branch, err)
+	}
+
+	var names, numbers, others []string
+	for _, e := range offered.Events() {
+		if others = append(others, e.Name); e.Name != j.event {
+			continue
+		}
+		for i, name := range e.Names {
+			if name != "" && !slices.Contains(names, name) {
+				names = append(names, name)
+			}
+			if i == len(numbers) {
+				numbers = append(numbers, strconv.Itoa(i+1))
+			}
+		}
+	}
+
+	switch {
+	case len(others) == 0:
+		return nil, errors.New("contract " + j.contract + " emits no event")
+	case !slices.Contains(others, j.event):
+		return nil, fmt.Errorf("contract %s emits no %s, but %s", j.contract, j.event, strings.Join(others, ", "))
+	}
+	return slices.Concat(names, numbers, []string{"@id", "@place", "@time", "@millis", "@source"}), nil
+}

@@ -1,0 +1,83 @@
+package agent
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"time"
+
+	"github.com/go-git/go-billy/v5/util"
+
+	"aergo/repo"
+	"aergo/repo/durable"
+	"aergo/repo/object"
+)
+
+const memoryVersion = 1
+
+// memory is all that a job keeps. Its file is replaced as a whole, so what is done and what is still to be written never
+// disagree.
+type memory struct {
+	Version int `json:"version"`
+
+	Began string `json:"began,omitempty"` // the setting after, when it was last looked at
+	Acted string `json:"acted,omitempty"` // the place behind the last call whose events it has acted on
+	Seen  string `json:"seen,omitempty"`  // a later place up to which there was nothing to do
+	// Done has the ids of events behind those that are done, while other events of their calls are not.
+	Done []string  `json:"done,omitempty"`
+	Tick time.Time `json:"tick,omitzero"` // the last one of a timer that is done
+
+	Failing time.Time `json:"failing,omitzero"` // since when the next task is tried in vain
+
+	Answers []answer `json:"answers,omitempty"` // that are not final yet, in their order
+	// Signed is the batch of the first InBatch of them. It may have arrived, so no other one is signed for these.
+	Signed  *repo.Submission `json:"signed,omitempty"`
+	InBatch int              `json:"in_batch,omitempty"`
+}
+
+// answer is a call that tells the ledger what has come of a task.
+type answer struct {
+	ID    string `json:"id"`
+	Place string `json:"place,omitempty"`
+	Call  string `json:"call"` // CONTRACT.FUNCTION
+	Line  string `json:"line"`
+}
+
+func (j *job) file() string { return j.name + ".json" }
+
+// recall reads the memory, which is empty if the job is new.
+func (j *job) recall() error {
+	j.memory = memory{Version: memoryVersion}
+	j.saved = jsonOf(j.memory)
+	text, err := util.ReadFile(j.agent.State, j.file())
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+
+	if err := json.Unmarshal(text, &j.memory); err != nil || j.InBatch < 0 || j.InBatch > len(j.Answers) {
+		return fmt.Errorf("%s in %s: %w", j.file(), j.agent.Settings.State, object.ErrMalformed)
+	}
+	if j.Version != memoryVersion {
+		return fmt.Errorf("%s in %s: %w", j.file(), j.agent.Settings.State, object.ErrLater)
+	}
+	j.saved = string(text)
+	return nil
+}
+
+// remember makes the memory durable.
+func (j *job) remember() error {
+	text := jsonOf(j.memory)
+	if text == j.saved {
+		return nil
+	}
+
+	err := durable.Replace(j.agent.State, j.file(), []byte(text), 0o600)
+	if err == nil {
+		j.saved = text
+	}
+	return err
+}

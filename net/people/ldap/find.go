@@ -1,0 +1,56 @@
+package ldap
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	client "github.com/go-ldap/ldap/v3"
+)
+
+// ErrSearch says that a filter makes no sense, or finds too much.
+var ErrSearch = errors.New("the search is refused")
+
+// Escape returns a text as a value in a filter.
+func Escape(text string) string { return client.EscapeFilter(text) }
+
+// IsFilter says whether a text is a filter.
+func IsFilter(text string) bool {
+	_, err := client.CompileFilter(text)
+	return err == nil
+}
+
+// Find returns the entries that a filter finds, each with its "dn" and the values of some attributes. The error wraps
+// ErrSearch if there are more than limit.
+func (s Server) Find(ctx context.Context, filter string, attributes []string, limit int) ([]map[string][]string, error) {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+
+	conn, err := s.connect(ctx)
+	if err != nil {
+		return nil, err
+	}
+	defer func() { _ = conn.Close() }()
+	if err := s.bindSearcher(conn); err != nil {
+		return nil, err
+	}
+
+	found, err := conn.Search(&client.SearchRequest{
+		BaseDN: s.Base, Scope: client.ScopeWholeSubtree, SizeLimit: limit, EnforceSizeLimit: true, Filter: filter, Attributes: attributes,
+	})
+	if errors.Is(err, client.ErrSizeLimitExceeded) || client.IsErrorAnyOf(err, client.LDAPResultSizeLimitExceeded, client.ErrorFilterCompile) {
+		return nil, fmt.Errorf("%w: %w", ErrSearch, err)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("search below %s: %w", s.Base, err)
+	}
+
+	entries := make([]map[string][]string, len(found.Entries))
+	for i, e := range found.Entries {
+		entries[i] = map[string][]string{"dn": {e.DN}}
+		for _, name := range attributes {
+			entries[i][name] = e.GetEqualFoldAttributeValues(name)
+		}
+	}
+	return entries, nil
+}
