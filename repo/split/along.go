@@ -145,3 +145,41 @@ func (s *source) schemaOf(p *Part, all []*Part) ([]value.Field, error) {
 	}
 	return schema.Fields(), nil
 }
+
+// named returns the rows that those of other tables refer to, by their encoded keys, each with such a table. The block
+// would refuse to hand them over, but only when the new ledgers are made.
+func (s *source) named(ctx context.Context) (map[string]string, error) {
+	named, ours := map[string]string{}, relation.Of(s.table, s.schema)
+	for _, other := range s.tables {
+		schema, err := s.door.Schema(ctx, other.Name, s.at)
+		if err != nil {
+			return nil, err
+		}
+		set := rule.Of(other.Name, schema)
+		if set == nil || other.Name == s.table {
+			continue
+		}
+
+		shown := asShown(other.Name, schema)
+		for _, r := range set.Rules {
+			if r.Table != s.table {
+				continue
+			}
+			err := s.door.Rows(ctx, other.Name, s.at, func(row repo.Row) error {
+				key := make([]engine.Value, len(r.Columns))
+				for i, id := range r.Columns {
+					key[i], _ = (&relation.Row{Table: shown, Tuple: row.Tuple, Data: row.Data}).Value(set.Place(id)) // as the rule has
+				}
+				tuple, isKey, err := ours.Tuple(key)
+				if isKey {
+					named[string(tuple)] = other.Name
+				}
+				return err
+			})
+			if err != nil {
+				return nil, err
+			}
+		}
+	}
+	return named, nil
+}

@@ -98,6 +98,7 @@ func (s *source) copyContracts(ctx context.Context, to repo.Door) error {
 		if err != nil {
 			return err
 		}
+		row.Tuple = rowkey.Append(nil, row.Key...)
 		spec, err := s.insertOf(ctx, row, to)
 		if err == nil {
 			_, err = to.Apply(ctx, "split", [][]table.Spec{{spec}})

@@ -133,14 +133,15 @@ func (j *job) linkForth(ctx context.Context, p *Part) error {
 
 // enlist applies for a ledger at the index, and votes for it. It sets the index if there is none.
 func (j *job) enlist(ctx context.Context, l *link.Link) error {
-	_, err := j.old.Door.Contract(ctx, j.Index, "HEAD")
+	_, err := j.old.Door.Contract(ctx, j.Index, "")
 	if errors.Is(err, repo.ErrNoContract) {
 		source, _ := templates.Source("index", j.Index)
-		if _, err = j.old.Door.SetContract(ctx, j.Index, []byte(source)); err == nil {
-			_, err = j.old.Door.Commit(ctx, repo.CommitRequest{Message: "Keep an index of ledgers"})
-		}
+		_, err = j.old.Door.SetContract(ctx, j.Index, []byte(source))
 	}
-	if err != nil {
+	if err == nil {
+		_, err = j.old.Door.Commit(ctx, repo.CommitRequest{Message: "Keep an index of ledgers"})
+	}
+	if err != nil && !errors.Is(err, repo.ErrNothing) {
 		return err
 	}
 
@@ -165,19 +166,25 @@ func (j *job) checkRoom(ctx context.Context, p *Part) error {
 	if err != nil || status.Pending == 0 {
 		return err
 	}
-	isBegun, isOurs := false, true
-	err = door.Diff(ctx, "", "", "", func(d repo.Difference) error {
-		isBegun = isBegun || d.Table == j.Table
-		isOurs = isOurs && slices.Contains([]string{j.Table, program.ContractTable, link.Table, handover.Table}, d.Table)
+	err = checkPending(ctx, door, func(table string) bool { return table == j.Table }, program.ContractTable, link.Table, handover.Table)
+	if err == nil {
+		_, err = door.Restore(ctx, repo.RestoreRequest{})
+	}
+	return err
+}
+
+// checkPending refuses pending transactions unless they are what a split has left: they change a table that it writes,
+// and no other one but some that go with that.
+func checkPending(ctx context.Context, door repo.Door, isWritten func(table string) bool, beside ...string) error {
+	isBegun, isOther := false, false
+	err := door.Diff(ctx, "", "", "", func(d repo.Difference) error {
+		isBegun = isBegun || isWritten(d.Table)
+		isOther = isOther || !isWritten(d.Table) && !slices.Contains(beside, d.Table)
 		return nil
 	})
-	if err != nil {
-		return err
+	if err == nil && (!isBegun || isOther) {
+		err = refuse("aergo commit keeps them, and aergo stash puts them aside", "there are pending transactions")
 	}
-	if !isBegun || !isOurs {
-		return refuse("aergo stash there puts them aside", "it has pending transactions")
-	}
-	_, err = door.Restore(ctx, repo.RestoreRequest{})
 	return err
 }
 

@@ -23,6 +23,7 @@ type source struct {
 	by     string // the column
 	schema *table.Schema
 	rows   uint64
+	tables []repo.Table // all of the block
 
 	rules     []*rule.Rule // that come along
 	contracts []string     // that come along
@@ -40,7 +41,7 @@ func sourceAt(ctx context.Context, door repo.Door, req *Request, block object.Ha
 	if at < 0 {
 		return nil, fmt.Errorf("table %q: %w", s.table, repo.ErrNoTable)
 	}
-	s.rows = tables[at].Rows
+	s.tables, s.rows = tables, tables[at].Rows
 	if s.schema, err = door.Schema(ctx, s.table, s.at); err != nil {
 		return nil, err
 	}
@@ -83,14 +84,23 @@ func (s *source) read(into []Target) (parts []*Part, err error) {
 	return parts, nil
 }
 
-// eachRow calls fn for the rows of some parts, in the order of their keys.
-func (s *source) eachRow(ctx context.Context, parts []*Part, fn func(*Part, repo.Row) error) error {
-	shown := s.schema.Copy() // rows come with the names of their columns
+// asShown returns a table for rows as a Door has them, with the names of their columns.
+func asShown(name string, schema *table.Schema) *relation.Table {
+	shown := schema.Copy()
 	for i := range shown.Columns {
 		shown.Columns[i].ID = ""
 	}
-	t := relation.Of(s.table, shown)
+	return relation.Of(name, shown)
+}
 
+func keyOf(row repo.Row) string {
+	key, _ := rowkey.Decode(row.Tuple) // which a state holds
+	return format.FormatKey(key)
+}
+
+// eachRow calls fn for the rows of some parts, in the order of their keys.
+func (s *source) eachRow(ctx context.Context, parts []*Part, fn func(*Part, repo.Row) error) error {
+	t := asShown(s.table, s.schema)
 	conditions := make([]rule.Handover, len(parts))
 	for i, p := range parts {
 		var err error
@@ -104,9 +114,8 @@ func (s *source) eachRow(ctx context.Context, parts []*Part, fn func(*Part, repo
 		for i, p := range parts {
 			switch takes, err := conditions[i].Takes(seen); {
 			case err != nil:
-				key, _ := rowkey.Decode(row.Tuple)
 				return refuse("give the row another value, or split by another column",
-					"row %s of %s: it cannot be told whether %s: %v", format.FormatKey(key), s.table, p.Condition, err)
+					"row %s of %s: it cannot be told whether %s: %v", keyOf(row), s.table, p.Condition, err)
 			case takes:
 				return fn(p, row)
 			}
@@ -121,7 +130,15 @@ func (s *source) measure(ctx context.Context, parts []*Part) error {
 	for _, p := range parts {
 		digests[p] = &handover.Digest{}
 	}
-	err := s.eachRow(ctx, parts, func(p *Part, row repo.Row) error {
+	named, err := s.named(ctx)
+	if err != nil {
+		return err
+	}
+	err = s.eachRow(ctx, parts, func(p *Part, row repo.Row) error {
+		if by := named[string(row.Tuple)]; by != "" {
+			return refuse("aergo schema "+by+" shows the rule, and --drop-rule takes it away",
+				"rows of %s refer to row %s of %s, which would leave", by, keyOf(row), s.table)
+		}
 		digests[p].Add(row.Tuple, row.Data)
 		return nil
 	})

@@ -10,6 +10,7 @@ import (
 	"aergo/contract/engine"
 	"aergo/contract/link"
 	"aergo/contract/link/handover"
+	"aergo/contract/program"
 	"aergo/repo"
 	"aergo/repo/links"
 	"aergo/repo/object"
@@ -149,7 +150,10 @@ func (j *job) plan(ctx context.Context) error {
 
 	waiting := j.waiting()
 	if len(waiting) > 0 && status.Pending > 0 {
-		return refuse("aergo commit keeps them, and aergo stash puts them aside", "there are pending transactions")
+		isOfIndex := func(table string) bool { return j.Index != "" && strings.HasPrefix(table, j.Index+"_") && table != j.Table }
+		if err := checkPending(ctx, j.old.Door, isOfIndex, program.ContractTable); err != nil {
+			return err
+		}
 	}
 	if err := now.measure(ctx, waiting); err != nil {
 		return err
