@@ -75,7 +75,7 @@ func coreRooms() []room {
 		{path: "contract/table/manner", below: []string{"contract/table/format/notation", "contract/table/spelling", "contract/value"}},
 		{path: "contract/table/format/notation", below: []string{"contract/value"}},
 		{path: "contract/table/spelling", below: []string{"contract/value", "repo/state/key"}, outside: []string{xtext}},
-		{path: "contract/cases", below: []string{"contract/builtin", "contract/languages", "contract/script/syntax", "contract/templates", "contract/program", "contract/script", "contract/engine", "contract/table", "contract", "contract/value", "repo/state/key", "repo/object"}},
+		{path: "contract/cases", below: []string{"contract/link", "contract/builtin", "contract/languages", "contract/script/syntax", "contract/templates", "contract/program", "contract/script", "contract/engine", "contract/table", "contract", "contract/value", "repo/state/key", "repo/object"}},
 		{path: "contract/link/bitcoin/block"},
 		{path: "contract/templates", tests: []string{"contract/cases", "contract/languages", "contract/engine"}},
 		{

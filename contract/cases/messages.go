@@ -6,6 +6,7 @@ import (
 	"aergo/contract/builtin"
 	"aergo/contract/engine"
 	"aergo/contract/languages"
+	"aergo/contract/link"
 	"aergo/contract/script/syntax"
 )
 
@@ -14,6 +15,7 @@ const callBack = "call_back"
 
 // standIn returns what cases have in place of the contract for links, since there is no other ledger: sending, forwarding
 // and rejecting are events, and a line that says "by aergo.links" calls a function as the outcome of a message does.
+// Links to repositories are added and frozen as in a ledger.
 func standIn() languages.Builtin {
 	function := func(name string, parameters int, run func(*builtin.Call) (engine.Value, error)) builtin.Function {
 		untyped := slices.Repeat([]engine.Column{{Type: "any"}}, parameters)
@@ -35,7 +37,8 @@ func standIn() languages.Builtin {
 			return answer, err
 		}),
 	}}
-	return languages.Builtin{Name: syntax.Links, New: func(name string) *builtin.Contract { return builtin.New(name, "", part) }}
+	kinds := link.Kinds{link.Aergo: link.Ledger{}}
+	return languages.Builtin{Name: syntax.Links, New: func(name string) *builtin.Contract { return builtin.New(name, "", part, kinds.Part()) }}
 }
 
 // calledBack returns the call of the stand-in that makes another one.

@@ -35,7 +35,6 @@ CREATE TABLE {{table}}_members (
 -- given: member ada {"may":"admin"}
 -- given: setup() by ada
 -- given: aergo.links.allow(self(), true) by ada
--- given: aergo.links.add('hub', 'aergo', '', '1111111111111111111111111111111111111111111111111111111111111111', 'master', '{"key":"1111111111111111111111111111111111111111111111111111111111111111"}', 0, 0, 0) by ada
 -- given: contract coin from token
 -- given: coin.setup() by ada
 -- given: coin.mint('eve', 100) by ada
@@ -43,7 +42,7 @@ CREATE TABLE {{table}}_members (
 -- given: vote('token', 'coin') by ada
 -- given: vote('deposit', '20') by ada
 -- given: vote('fee', '5') by ada
--- given: apply('eu', 'via', '/eu', '1111111111111111111111111111111111111111111111111111111111111111', 'master', 'hub/eu') by eve
+-- given: apply('eu', 'aergo', '/eu', '1111111111111111111111111111111111111111111111111111111111111111', 'master', '{"key":"1111111111111111111111111111111111111111111111111111111111111111"}') by eve
 CREATE UPGRADE FUNCTION setup() AS
   INSERT INTO {{table}}_terms (id, threshold, scope, treasurer, deposit, fee) VALUES (1, 1, '%', caller(), 0, 0);
   INSERT INTO {{table}}_voters (name) VALUES (caller());
@@ -53,13 +52,13 @@ END;
 -- which stays frozen until the vote: aergo link add NAME ADDRESS --index {{name}} finds them, and makes this call.
 -- case: coin.balanceOf('eve')  answers 75
 -- has: aergo.links {"name":"eu","frozen":"it waits for the vote of the index"}
--- case: apply('eu', 'via', '/eu', '1111111111111111111111111111111111111111111111111111111111111111', 'master', 'hub/eu') by eve  refuses eu has applied before
+-- case: apply('eu', 'aergo', '/eu', '', '', '') by eve  refuses eu has applied before
 -- case: vote('scope', 'eu%') by ada
--- then: apply('us', 'via', '/us', '1111111111111111111111111111111111111111111111111111111111111111', 'master', 'hub/us') by eve  refuses us is outside the scope
+-- then: apply('us', 'aergo', '/us', '1111111111111111111111111111111111111111111111111111111111111111', 'master', '{"key":"1111111111111111111111111111111111111111111111111111111111111111"}') by eve  refuses us is outside the scope
 -- then: vote('invite', 'eve') by ada
--- then: apply('us', 'via', '/us', '1111111111111111111111111111111111111111111111111111111111111111', 'master', 'hub/us') by eve
+-- then: apply('us', 'aergo', '/us', '1111111111111111111111111111111111111111111111111111111111111111', 'master', '{"key":"1111111111111111111111111111111111111111111111111111111111111111"}') by eve
 -- emits: Changed('us', 'applying')
--- then: apply('uk', 'via', '/uk', '1111111111111111111111111111111111111111111111111111111111111111', 'master', 'hub/uk') by eve  refuses uk is outside the scope
+-- then: apply('uk', 'aergo', '/uk', '1111111111111111111111111111111111111111111111111111111111111111', 'master', '{"key":"1111111111111111111111111111111111111111111111111111111111111111"}') by eve  refuses uk is outside the scope
 CREATE FUNCTION apply(ledger TEXT, kind TEXT, address TEXT, lineage TEXT, branch TEXT, trust TEXT) AS
   REQUIRE address <> '' ELSE 'a ledger has an address';
   REQUIRE NOT EXISTS (SELECT 1 FROM {{table}}_members WHERE name = ledger) ELSE ledger || ' has applied before';
@@ -121,7 +120,7 @@ END;
 -- case: vote('admit', 'eu') by ada  answers true
 -- emits: Changed('eu', 'listed')
 -- then: owed('ada', 'coin')  answers 5
--- then: roots()  answers [["eu","via",0,null]]
+-- then: roots()  answers [["eu","aergo",0,null]]
 -- then: lock('eu', 30) by eve
 -- then: vote('treasurer', 'cy') by ada
 -- then: vote('drop', 'eu') by ada
