@@ -166,6 +166,14 @@ func netRooms() []room {
 			tests:   []string{"contract/templates", "branch", "contract/value", "consensus/directory", "consensus/dpos", "consensus/hashchain", "repo/filetable", "repo/contents", "repo/store", "repo/lock"},
 		},
 		{path: "net/gateway/cors"},
+		{
+			path: "net/witnessing",
+			below: []string{
+				"net/sqlsource", "repo/links/bitcoinnode", "repo/links", "repo", "contract/link/bitcoin", "contract/link/bitcoin/block", "contract/link/witness",
+				"contract/link/message", "contract/link", "contract/engine", "contract/table", "contract/value", "repo/key", "repo/object",
+			},
+			tests: []string{"contract/templates"},
+		},
 		{path: "net/sqlsource", outside: []string{libpq, sqlite}},
 		{path: "net/tunnel", below: []string{"repo/key", "repo/object"}},
 		{path: "net/gossip", below: []string{"net/peer"}, tests: []string{billy}},

@@ -132,15 +132,15 @@ func (n *Node) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	_ = json.NewDecoder(r.Body).Decode(&call)
 
-	reply := map[string]any{"result": n.answer(call.Method, append(call.Params, nil)[0])}
+	reply := map[string]any{"result": n.answer(call.Method, append(call.Params, nil, nil))}
 	if reply["result"] == nil {
 		reply["error"] = map[string]any{"code": -5, "message": "not found"}
 	}
 	_ = json.NewEncoder(w).Encode(reply)
 }
 
-func (n *Node) answer(method string, first any) any {
-	chain := n.Chain()
+func (n *Node) answer(method string, params []any) any {
+	chain, first := n.Chain(), params[0]
 	if method == "getblockcount" {
 		return len(chain) - 1
 	}
@@ -149,6 +149,8 @@ func (n *Node) answer(method string, first any) any {
 		switch id := ID(b.Header); {
 		case method == "getblockhash" && first == float64(height):
 			return id
+		case method == "getblockheader" && first == id && params[1] == true:
+			return map[string]int{"height": height}
 		case method == "getblockheader" && first == id:
 			return hex.EncodeToString(b.Header)
 		case method == "getblock" && first == id:

@@ -1,0 +1,292 @@
+package bitcoin
+
+import (
+	"encoding/hex"
+	"fmt"
+	"math"
+	"math/big"
+	"slices"
+
+	"aergo/contract/builtin"
+	"aergo/contract/engine"
+	"aergo/contract/link"
+	"aergo/contract/link/bitcoin/block"
+	"aergo/contract/link/witness"
+)
+
+// The tables.
+const (
+	Headers   = "aergo.headers"   // of all forks, by link and hash
+	Confirmed = "aergo.confirmed" // the hashes of those that count, by link and height; up to the link's own
+)
+
+// Part returns the tables of the kind.
+func Part() builtin.Part {
+	return builtin.Part{Tables: []*engine.Table{
+		{Name: Headers, Key: []string{"link", "hash"}, Columns: link.Columns(
+			"link text", "hash text", "height integer", "work text", "period integer", "arrived integer", "header bytes",
+		)},
+		{Name: Confirmed, Key: []string{"link", "height"}, Columns: link.Columns("link text", "height integer", "hash text")},
+	}}
+}
+
+// Bitcoin's rules for the time of a header.
+const (
+	medianOf     = 11          // it is above the median of so many before
+	aheadSeconds = 2 * 60 * 60 // and at most so far ahead of the clock
+)
+
+const stepsRead = 20
+
+// Entry is a row of aergo.headers.
+type Entry struct {
+	block.Header
+	Height        uint64
+	Sum           *big.Int // of the work since the start, this header's included
+	PeriodSeconds int64    // the time of the first block of its period
+	ArrivedMillis uint64   // the time of the block that has brought it
+}
+
+// EntryOf returns the entry in a row, nil for no row.
+func EntryOf(r link.Record) *Entry {
+	if r == nil {
+		return nil
+	}
+	e := &Entry{Height: r.Number("height"), Sum: new(big.Int), PeriodSeconds: int64(r.Number("period")), ArrivedMillis: r.Number("arrived")}
+	copy(e.Header[:], r["header"].Text())
+	e.Sum.SetString(r["work"].Text(), 16)
+	return e
+}
+
+// Block returns the header as a link follows it.
+func (e *Entry) Block() link.Block {
+	return link.Block{Height: e.Height, ID: e.Hash().Shown(), TimeMillis: uint64(e.Time()) * 1000}
+}
+
+// IsOldEnough says whether a header has waited out the delay of a link. Miners choose its time, so the delay counts from
+// its arrival as well.
+func (e *Entry) IsOldEnough(l *link.Link, nowMillis uint64) bool {
+	return l.DelayMillis == 0 || max(e.ArrivedMillis, e.Block().TimeMillis)+l.DelayMillis <= nowMillis
+}
+
+// headers is those of one link, during a call.
+type headers struct {
+	call  *builtin.Call
+	link  *link.Link
+	trust *witness.Trust
+	chain Chain
+	rules block.Rules
+}
+
+func open(c *builtin.Call, l *link.Link) (h *headers, err error) {
+	rules, ok := block.RulesOf(block.Hash(l.Lineage).Shown())
+	if !ok {
+		return nil, engine.Refuse("the chain is neither Bitcoin nor its regtest")
+	}
+	h = &headers{call: c, link: l, rules: rules}
+	h.trust, h.chain, err = ChainOf(l)
+	return h, err
+}
+
+// entry returns the header of a hash, nil if the link does not have it.
+func (h *headers) entry(hash string) (*Entry, error) {
+	if err := h.call.Pay(stepsRead); err != nil {
+		return nil, err
+	}
+	r, err := link.Read(h.call, Headers, link.Text(h.link.Name), link.Text(hash))
+	return EntryOf(r), err
+}
+
+func (h *headers) put(e *Entry) error {
+	return link.Write(h.call, Headers, link.Text(h.link.Name), link.Text(e.Hash().String()), link.Number(e.Height), link.Text(e.Sum.Text(16)),
+		engine.OfInt(e.PeriodSeconds), link.Number(e.ArrivedMillis), engine.OfBytes(string(e.Header[:])))
+}
+
+// back returns a header and those before it, down to a height or the start.
+func (h *headers) back(hash string, height uint64) (line []*Entry, err error) {
+	for {
+		e, err := h.entry(hash)
+		if err != nil || e == nil {
+			return line, err
+		}
+		if line, hash = append(line, e), e.Parent().String(); e.Height <= height {
+			return line, nil
+		}
+	}
+}
+
+// isConfirmed says whether a header, which may be nil, counts.
+func (h *headers) isConfirmed(e *Entry) (bool, error) {
+	if e == nil || e.Height > h.link.Height {
+		return false, nil
+	}
+	r, err := link.Read(h.call, Confirmed, link.Text(h.link.Name), link.Number(e.Height))
+	return r["hash"].Text() == e.Hash().String(), err
+}
+
+func (h *headers) setConfirmed(e *Entry) error {
+	return link.Write(h.call, Confirmed, link.Text(h.link.Name), link.Number(e.Height), link.Text(e.Hash().String()))
+}
+
+// start makes the trusted header the only one. Others may be left of a link of the same name.
+func (h *headers) start() error {
+	raw, err := hex.DecodeString(h.chain.Start)
+	if err != nil || len(raw) != block.HeaderBytes || h.rules.CheckWork(block.Header(raw)) != nil || h.chain.Height > math.MaxInt32 {
+		return engine.Refuse("link %s names no header to start from", h.link.Name)
+	}
+	if h.rules.Adjusts && h.chain.Height%block.Period != 0 {
+		return engine.Refuse("a link to Bitcoin starts at a multiple of %d, where the target changes", block.Period)
+	}
+	if err := link.DeleteAll(h.call, Headers, link.Text(h.link.Name)); err != nil {
+		return err
+	}
+
+	e := &Entry{Header: block.Header(raw), Height: h.chain.Height}
+	e.Sum, e.PeriodSeconds = e.Work(), e.Time()
+	h.link.Block, h.chain.Tip = e.Block(), e.Hash().String()
+	if err := h.put(e); err != nil {
+		return err
+	}
+	return h.setConfirmed(e)
+}
+
+// resume puts the link on the heaviest chain at its height, and refuses unless that block was confirmed before.
+func (h *headers) resume() error {
+	line, err := h.back(h.chain.Tip, h.link.Height)
+	if err != nil {
+		return err
+	}
+
+	if len(line) > 0 && line[len(line)-1].Height == h.link.Height {
+		e := line[len(line)-1]
+		if is, err := h.isConfirmed(e); err != nil || is {
+			h.link.Block = e.Block()
+			return err
+		}
+	}
+	return engine.Refuse("link %s goes on from a height at which the chains had not parted, and not below %d", h.link.Name, h.chain.Height)
+}
+
+// add checks and stores headers, and moves the tip if they have more work. Of two chains with the same, the first stays.
+func (h *headers) add(all []byte) error {
+	if len(all)%block.HeaderBytes != 0 || len(all) > MaxHeaders*block.HeaderBytes {
+		return engine.Refuse("a proof has up to %d headers of %d bytes", MaxHeaders, block.HeaderBytes)
+	}
+	if len(all) == 0 {
+		return nil
+	}
+
+	first := block.Header(all)
+	parent, err := h.entry(first.Parent().String())
+	if err != nil {
+		return err
+	}
+	if parent == nil {
+		return engine.Refuse("link %s does not have the block before %s", h.link.Name, first.Hash())
+	}
+	recent, err := h.back(parent.Hash().String(), parent.Height-min(parent.Height, medianOf-1))
+	if err != nil {
+		return err
+	}
+
+	for raw := range slices.Chunk(all, block.HeaderBytes) {
+		e, err := h.extend(recent, block.Header(raw))
+		if err != nil {
+			return err
+		}
+		recent = append([]*Entry{e}, recent[:min(len(recent), medianOf-1)]...)
+	}
+
+	tip, err := h.entry(h.chain.Tip)
+	if err == nil && recent[0].Sum.Cmp(tip.Sum) > 0 {
+		h.chain.Tip = recent[0].Hash().String()
+	}
+	return err
+}
+
+// extend stores a header behind some, of which its parent is the first. One that is there keeps its time of arrival.
+func (h *headers) extend(recent []*Entry, next block.Header) (*Entry, error) {
+	parent, now := recent[0], witness.NowMillis(h.call)
+	e := &Entry{Header: next, Height: parent.Height + 1, PeriodSeconds: parent.PeriodSeconds, ArrivedMillis: now}
+	if why := h.fault(e, recent); why != "" {
+		return nil, engine.Refuse("header %s is not valid: %s", next.Hash(), why)
+	}
+	if had, err := h.entry(next.Hash().String()); err != nil || had != nil {
+		return had, err
+	}
+
+	e.Sum = new(big.Int).Add(parent.Sum, e.Work())
+	if e.Height%block.Period == 0 {
+		e.PeriodSeconds = e.Time()
+	}
+	return e, h.put(e)
+}
+
+// fault says why a header cannot come behind some, and nothing if it can.
+func (h *headers) fault(e *Entry, recent []*Entry) string {
+	var times []int64
+	for _, before := range recent {
+		times = append(times, before.Time())
+	}
+	slices.Sort(times)
+
+	switch parent, err := recent[0], h.rules.CheckWork(e.Header); {
+	case err != nil:
+		return err.Error()
+	case e.Parent() != parent.Hash():
+		return "it is no child of the one before"
+	case e.Bits() != h.rules.NextBits(int64(e.Height), parent.Header, parent.PeriodSeconds):
+		return "its target is not the one that is due"
+	case len(times) == medianOf && e.Time() <= times[medianOf/2]: // near the start the median is not known
+		return "its time is not above the median of those before"
+	case e.Time() > int64(e.ArrivedMillis/1000)+aheadSeconds:
+		return "its time is more than two hours ahead"
+	}
+	return ""
+}
+
+// confirm notes the blocks of the heaviest chain that are deep and old enough, and returns the last one. If that chain
+// does not have the link's block, it says so.
+func (h *headers) confirm() (*link.Facts, error) {
+	l := h.link
+	line, err := h.back(h.chain.Tip, l.Height)
+	if err != nil {
+		return nil, err
+	}
+
+	f := &link.Facts{Block: l.Block, Table: outputsTable()}
+	if line[len(line)-1].Block() != l.Block {
+		f.Contradiction, err = h.parting(line[len(line)-1])
+		return f, err
+	}
+
+	for behind := len(line) - 2; behind >= int(l.Depth) && line[behind].IsOldEnough(l, h.signedMillis()); behind-- {
+		if err := h.setConfirmed(line[behind]); err != nil {
+			return nil, err
+		}
+		f.Block = line[behind].Block()
+	}
+	return f, nil
+}
+
+// signedMillis returns when the call was signed, which is never later than its block.
+func (h *headers) signedMillis() uint64 {
+	signed, _ := h.call.SignedAt().Number().Int64()
+	return uint64(signed)
+}
+
+// parting says where the chain of a header has left the confirmed one.
+func (h *headers) parting(e *Entry) (string, error) {
+	for {
+		is, err := h.isConfirmed(e)
+		if err != nil {
+			return "", err
+		}
+		if is {
+			return fmt.Sprintf("a heavier chain has replaced its confirmed blocks above height %d", e.Height), nil
+		}
+		if e, err = h.entry(e.Parent().String()); err != nil {
+			return "", err
+		}
+	}
+}

@@ -1,0 +1,214 @@
+// Package bitcoin is the kind of link to a chain in the format of Bitcoin. The contract keeps its headers from a block
+// on that the administrator trusts, checks their work, and follows the heaviest chain as far as it is confirmed. The
+// outputs of a transaction in a confirmed block can be quoted. If the link has witnesses, headers count only by their
+// statements.
+//
+// The package refuses to say whether an output is spent, or that there is no such transaction: headers prove neither.
+// FORMAT.md of package witness specifies it.
+package bitcoin
+
+import (
+	"encoding/hex"
+	"encoding/json"
+
+	"aergo/contract/builtin"
+	"aergo/contract/engine"
+	"aergo/contract/link"
+	"aergo/contract/link/bitcoin/block"
+	"aergo/contract/link/witness"
+	"aergo/repo/object"
+)
+
+// Name is that of the kind.
+const Name = "bitcoin"
+
+// Outputs is the one table of such a chain.
+const Outputs = "outputs"
+
+// Kind implements link.Kind. The lineage of its links is the hash of the chain's first block.
+type Kind struct{}
+
+// Chain is what a link keeps of its chain, within its witness.Trust.
+type Chain struct {
+	Start  string `json:"start"`         // the header that is trusted, in hexadecimal digits
+	Height uint64 `json:"height"`        // of that header
+	Tip    string `json:"tip,omitempty"` // the hash of the header with the most work behind it; empty for a new link
+}
+
+// ChainOf returns the trust of a link, and the chain in it.
+func ChainOf(l *link.Link) (t *witness.Trust, chain Chain, err error) {
+	if t, err = witness.TrustOf(l); err != nil {
+		return nil, chain, err
+	}
+	if json.Unmarshal(t.Kind, &chain) != nil || string(chain.encode()) != string(t.Kind) {
+		return nil, chain, engine.Refuse("link %s names no header to start from", l.Name)
+	}
+	return t, chain, nil
+}
+
+func (c Chain) encode() []byte {
+	text, _ := json.Marshal(c) // which fails for no value of these types
+	return text
+}
+
+// Within returns a trust with c in it, as a link holds it.
+func (c Chain) Within(t *witness.Trust) string {
+	t.Kind = c.encode()
+	return t.String()
+}
+
+// CheckTrust implements link.Kind.
+func (Kind) CheckTrust(c *builtin.Call, l *link.Link) error {
+	h, err := open(c, l)
+	if err != nil {
+		return err
+	}
+	if h.trust, err = witness.Begin(c, l); err != nil {
+		return err
+	}
+
+	if h.chain.Tip == "" {
+		err = h.start()
+	} else {
+		err = h.resume()
+	}
+	l.Trust = h.chain.Within(h.trust)
+	return err
+}
+
+// Table implements link.Kind.
+func (Kind) Table(proof []byte) *engine.Table {
+	if _, err := DecodeProof(proof); err != nil {
+		return nil
+	}
+	return outputsTable()
+}
+
+func outputsTable() *engine.Table {
+	return &engine.Table{Name: Outputs, Key: []string{"txid", "n"}, Columns: link.Columns(
+		"txid text", "n integer", "satoshis integer", "script text", "data bytes", "coinbase bool", "height integer",
+	)}
+}
+
+// Check implements link.Kind.
+func (Kind) Check(c *builtin.Call, l *link.Link, proof []byte) (*link.Facts, error) {
+	p, err := DecodeProof(proof)
+	if err != nil {
+		return nil, err
+	}
+	h, err := open(c, l)
+	if err != nil {
+		return nil, err
+	}
+
+	headers := p.Headers
+	if len(headers) > 0 && h.trust.NeedsWitnesses() {
+		s, err := witness.Certified(c, l, h.trust, headers)
+		if err != nil {
+			return nil, err
+		}
+		headers = s.Body
+	}
+	if err := h.add(headers); err != nil {
+		return nil, err
+	}
+	l.Trust = h.chain.Within(h.trust)
+
+	f, err := h.confirm()
+	if err != nil || f.Contradiction != "" || p.Inclusion == nil {
+		return f, err
+	}
+	if f.Block != l.Block { // the link moves on, though the transaction is of an earlier block
+		l.Block, l.FollowedMillis = f.Block, h.signedMillis()
+	}
+	return h.outputs(p)
+}
+
+// outputs returns those of a transaction in a confirmed block.
+func (h *headers) outputs(p *Proof) (*link.Facts, error) {
+	e, err := h.entry(p.Block.String())
+	if err != nil {
+		return nil, err
+	}
+	if is, err := h.isConfirmed(e); err != nil {
+		return nil, err
+	} else if !is {
+		return nil, engine.Refuse("the block of the transaction is not confirmed: link %s is at height %d", h.link.Name, h.link.Height)
+	}
+	t, err := p.Inclusion.Check(e.Root())
+	if err != nil {
+		return nil, engine.Refuse("%s", err)
+	}
+
+	f, id := &link.Facts{Block: e.Block(), Table: outputsTable()}, link.Text(t.ID().String())
+	for n, o := range t.Outputs {
+		r := link.Record{
+			"txid": id, "n": engine.OfInt(int64(n)), "satoshis": engine.OfInt(o.Satoshis), "script": engine.OfText(hex.EncodeToString(o.Script)),
+			"coinbase": engine.OfBool(t.IsCoinbase), "height": link.Number(e.Height),
+		}
+		if data := o.Data(); data != nil {
+			r["data"] = engine.OfBytes(string(data))
+		}
+		f.Rows = append(f.Rows, link.Row{Key: r.Values(f.Table.Key), Values: r})
+	}
+	return f, nil
+}
+
+const proofMark = "aergo/bitcoin/v1"
+
+// MaxHeaders bounds the headers of one proof.
+const MaxHeaders = 2000
+
+// Proof brings headers, and may show a transaction.
+type Proof struct {
+	// Headers stand one behind the other, each the child of the one before. If the link has witnesses, this is their
+	// statement with such a body. Without any, the link confirms what has become old enough.
+	Headers []byte
+
+	Block     block.Hash
+	Inclusion *block.Inclusion // of a transaction in that block; may be nil
+}
+
+// Encode returns the canonical encoding of p.
+func (p *Proof) Encode() []byte {
+	b := object.AppendBytes(object.AppendText(object.AppendArray(nil, 3), proofMark), p.Headers)
+	if p.Inclusion == nil {
+		return object.AppendBytes(b, nil)
+	}
+
+	b = object.AppendUint(object.AppendBytes(object.AppendArray(b, 6), p.Block[:]), uint64(p.Inclusion.Position))
+	for _, branch := range []block.Branch{p.Inclusion.Wanted, p.Inclusion.Coinbase} {
+		b = object.AppendArray(object.AppendBytes(b, branch.Transaction), len(branch.Beside))
+		for _, h := range branch.Beside {
+			b = object.AppendBytes(b, h[:])
+		}
+	}
+	return b
+}
+
+// DecodeProof reads what Encode returns, and refuses all else. It keeps data.
+func DecodeProof(data []byte) (*Proof, error) {
+	const mostLevels = 30
+	r, p := object.NewReader(data), &Proof{}
+	r.ArrayOf(3)
+	mark := r.Text(len(proofMark))
+	p.Headers = r.Bytes(link.MaxProofBytes)
+
+	if r.Peek() == object.ItemArray {
+		r.ArrayOf(6)
+		p.Block, p.Inclusion = block.Hash(r.Hash()), &block.Inclusion{}
+		p.Inclusion.Position = int(r.UintMax(1 << mostLevels))
+		for _, branch := range []*block.Branch{&p.Inclusion.Wanted, &p.Inclusion.Coinbase} {
+			branch.Transaction = r.Bytes(link.MaxProofBytes)
+			for range r.Array(mostLevels) {
+				branch.Beside = append(branch.Beside, block.Hash(r.Hash()))
+			}
+		}
+	} else {
+		r.Bytes(0)
+	}
+	if r.End() != nil || mark != proofMark {
+		return nil, engine.Refuse("that is no proof for a link to Bitcoin")
+	}
+	return p, nil
+}

@@ -1,0 +1,196 @@
+package witness
+
+import (
+	"slices"
+	"strings"
+
+	"aergo/contract/builtin"
+	"aergo/contract/engine"
+	"aergo/contract/link"
+	"aergo/contract/value"
+	"aergo/repo/object"
+)
+
+// DatabaseKind is the name of the kind Database.
+const DatabaseKind = "database"
+
+// Database is the kind of a link to anything that has rows and no blocks. A proof is a statement whose body is Rows.
+// Its number serves as the height, and its id as that of the block.
+type Database struct{}
+
+// CheckTrust implements link.Kind.
+func (Database) CheckTrust(c *builtin.Call, l *link.Link) error {
+	t, err := Begin(c, l)
+	switch {
+	case err != nil:
+		return err
+	case !t.NeedsWitnesses():
+		return engine.Refuse("a link to a database needs witnesses")
+	case l.Depth > 0:
+		return engine.Refuse("a database has no blocks to wait for; its link can wait for a time")
+	}
+	l.Trust = t.String()
+	return nil
+}
+
+// Table implements link.Kind.
+func (Database) Table(proof []byte) *engine.Table {
+	s, err := DecodeStatement(proof)
+	if err != nil {
+		return nil
+	}
+	rows, err := DecodeRows(s.Body)
+	if err != nil {
+		return nil
+	}
+	return rows.Table
+}
+
+// The tables by which a database takes part in messages.
+const (
+	inbox  = "aergo.inbox"
+	outbox = "aergo.outbox"
+)
+
+// Check implements link.Kind.
+func (Database) Check(c *builtin.Call, l *link.Link, proof []byte) (*link.Facts, error) {
+	t, err := TrustOf(l)
+	if err != nil {
+		return nil, err
+	}
+	s, err := Certified(c, l, t, proof)
+	if err != nil {
+		return nil, err
+	}
+	rows, err := DecodeRows(s.Body)
+	if err != nil {
+		return nil, err
+	}
+
+	// Nothing keeps a database from taking a message later. So that one has timed out has to be a row, too.
+	if rows.Table.Name == inbox && slices.ContainsFunc(rows.Rows, func(r link.Row) bool { return r.Values == nil }) {
+		return nil, engine.Refuse("that the inbox of a database lacks a message proves nothing")
+	}
+	return &link.Facts{
+		Block: link.Block{Height: s.Number, ID: s.ID(), TimeMillis: s.TimeMillis},
+		Table: rows.Table, Rows: rows.Rows, IsBuiltIn: rows.Table.Name == inbox || rows.Table.Name == outbox,
+	}, nil
+}
+
+// Bounds of Rows.
+const (
+	MaxRows    = 500
+	maxColumns = 1000
+)
+
+// Rows says what a table has for some keys.
+type Rows struct {
+	Table *engine.Table
+	Rows  []link.Row
+}
+
+// Encode returns the body of a statement. It refuses a number that no row can hold.
+func (r *Rows) Encode() ([]byte, error) {
+	t := r.Table
+	b := object.AppendArray(object.AppendText(object.AppendArray(nil, 4), t.Name), 2*len(t.Columns))
+	for _, c := range t.Columns {
+		b = object.AppendText(object.AppendText(b, c.Name), c.Type)
+	}
+	b = object.AppendArray(b, len(t.Key))
+	for _, name := range t.Key {
+		b = object.AppendText(b, name)
+	}
+
+	b = object.AppendArray(b, len(r.Rows))
+	for _, row := range r.Rows {
+		values := slices.Clone(row.Key)
+		if row.Values != nil {
+			values = append(values, row.Values.Values(namesOf(t))...)
+		}
+
+		b = object.AppendArray(b, len(values))
+		for _, v := range values {
+			enc, err := v.Append(nil)
+			if err != nil {
+				return nil, err
+			}
+			b = object.AppendBytes(b, enc)
+		}
+	}
+	return b, nil
+}
+
+func namesOf(t *engine.Table) (names []string) {
+	for _, c := range t.Columns {
+		names = append(names, c.Name)
+	}
+	return names
+}
+
+// DecodeRows reads what Encode returns, and refuses all else.
+func DecodeRows(body []byte) (*Rows, error) {
+	r := object.NewReader(body)
+	r.ArrayOf(4)
+	out := &Rows{Table: readTable(r)}
+	for range r.Array(MaxRows) {
+		out.Rows = append(out.Rows, readRow(r, out.Table))
+	}
+	if r.End() != nil {
+		return nil, engine.Refuse("the statement has no rows of a table")
+	}
+	return out, nil
+}
+
+func readTable(r *object.Reader) *engine.Table {
+	t := &engine.Table{Name: r.Text(value.MaxNameBytes)}
+	for range r.Array(2*maxColumns) / 2 {
+		c := engine.Column{Name: r.Text(value.MaxNameBytes), Type: r.Text(value.MaxNameBytes)}
+		if t.Place(c.Name) >= 0 || !slices.Contains(strings.Fields("text integer decimal bool bytes list any"), c.Type) {
+			r.Fail("a column is there twice, or has no type")
+		}
+		t.Columns = append(t.Columns, c)
+	}
+
+	for range r.Array(len(t.Columns)) {
+		name := r.Text(value.MaxNameBytes)
+		if t.Place(name) < 0 || slices.Contains(t.Key, name) {
+			r.Fail("the key is not made of columns")
+		}
+		t.Key = append(t.Key, name)
+	}
+	if len(t.Key) == 0 {
+		r.Fail("there is no key")
+	}
+	return t
+}
+
+// readRow reads a key, and behind it a value for each column if there is such a row.
+func readRow(r *object.Reader, t *engine.Table) link.Row {
+	values := make([]engine.Value, r.Array(len(t.Key)+len(t.Columns)))
+	for i := range values {
+		enc := r.Bytes(MaxBodyBytes)
+		err := value.Check(enc)
+		if err == nil {
+			values[i], err = engine.Of(enc)
+		}
+		if err != nil {
+			r.Fail("a row has what is no value")
+		}
+	}
+	if len(values) == len(t.Key) {
+		return link.Row{Key: values}
+	}
+	if len(values) != len(t.Key)+len(t.Columns) {
+		r.Fail("a row lacks values")
+		return link.Row{}
+	}
+
+	row := link.Row{Key: values[:len(t.Key)], Values: link.Record{}}
+	for i, c := range t.Columns {
+		row.Values[c.Name] = values[len(t.Key)+i]
+	}
+	if engine.CompareAll(row.Key, row.Values.Values(t.Key)) != 0 {
+		r.Fail("a row has another key")
+	}
+	return row
+}

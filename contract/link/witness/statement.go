@@ -1,0 +1,173 @@
+package witness
+
+import (
+	"encoding/json"
+	"math"
+	"slices"
+
+	"aergo/contract/builtin"
+	"aergo/contract/engine"
+	"aergo/contract/link"
+	"aergo/repo/key"
+	"aergo/repo/object"
+)
+
+// The tables.
+const (
+	Statements   = "aergo.statements"   // those that are voted on, by link and id
+	Certificates = "aergo.certificates" // those that have passed or are rejected, likewise
+	Evidence     = "aergo.evidence"     // of witnesses who have signed both ways, by link and key
+)
+
+// MaxBodyBytes bounds what a statement says.
+const MaxBodyBytes = 192 << 10
+
+const statementMark = "aergo/statement/v1"
+
+// Statement is what witnesses vote on.
+type Statement struct {
+	Link        string
+	SinceMillis uint64 // as the trust of the link has it
+	Number      uint64 // one more than that of the link's statement before
+	TimeMillis  uint64 // when the proposer looked
+	Body        []byte // what he saw, as the kind of the link writes it
+}
+
+// Encode returns the canonical encoding of s.
+func (s *Statement) Encode() []byte {
+	b := object.AppendText(object.AppendText(object.AppendArray(nil, 6), statementMark), s.Link)
+	for _, n := range []uint64{s.SinceMillis, s.Number, s.TimeMillis} {
+		b = object.AppendUint(b, n)
+	}
+	return object.AppendBytes(b, s.Body)
+}
+
+// ID returns the hash of the encoding.
+func (s *Statement) ID() object.Hash { return object.Sum(s.Encode()) }
+
+// DecodeStatement reads what Encode returns, and refuses all else. It keeps data.
+func DecodeStatement(data []byte) (*Statement, error) {
+	r := object.NewReader(data)
+	r.ArrayOf(6)
+	mark := r.Text(len(statementMark))
+	s := &Statement{
+		Link: r.Text(64), SinceMillis: r.Uint(), Number: r.UintMax(math.MaxInt64), TimeMillis: r.UintMax(math.MaxInt64),
+		Body: r.Bytes(MaxBodyBytes),
+	}
+	if r.End() != nil || mark != statementMark {
+		return nil, engine.Refuse("that is no statement of witnesses")
+	}
+	return s, nil
+}
+
+// Word is what a witness signs about a statement.
+type Word string
+
+// The words. To propose is no vote: the witness may have to look again later.
+const (
+	Proposed Word = "proposed"
+	Yes      Word = "yes"
+	No       Word = "no"
+)
+
+// Domain is that of the signatures of witnesses. Their lineage is that of the ledger which has the link.
+const Domain key.Domain = "aergo/witness/v1"
+
+// About returns the hash that is signed to say a word about the statement of an id.
+func (w Word) About(id object.Hash) object.Hash { return object.Sum(append(id[:], w...)) }
+
+// Vote is the signed word of a witness.
+type Vote struct {
+	Key       key.Public `json:"key"`
+	Word      Word       `json:"word"`
+	Signature []byte     `json:"signature"`
+}
+
+// holds says whether v is signed for a statement in a ledger.
+func (v Vote) holds(lineage, id object.Hash) bool {
+	return len(v.Signature) == key.SignatureSize && key.Verify(v.Key, Domain, lineage, v.Word.About(id), key.Signature(v.Signature)) == nil
+}
+
+// The states of a statement.
+const (
+	Open     = "open"
+	Passed   = "passed"
+	Rejected = "rejected"
+)
+
+// Ballot is a statement with its votes: a row of aergo.statements or aergo.certificates.
+type Ballot struct {
+	*Statement
+	State        string
+	OpenedMillis uint64 // the time of the block that has its proposal
+	Witnesses    Panel  // of that time
+	Votes        []Vote // the proposal first
+}
+
+func ballotTable(name string) *engine.Table {
+	return &engine.Table{Name: name, Key: []string{"link", "id"}, Columns: link.Columns(
+		"link text", "id text", "number integer", "state text", "opened integer", "proposer text",
+		"witnesses text", "votes text", "statement bytes",
+	)}
+}
+
+// BallotOf returns the ballot in a row.
+func BallotOf(r link.Record) (*Ballot, error) {
+	s, err := DecodeStatement([]byte(r["statement"].Text()))
+	if err != nil {
+		return nil, err
+	}
+
+	b := &Ballot{Statement: s, State: r["state"].Text(), OpenedMillis: r.Number("opened")}
+	if json.Unmarshal([]byte(r["witnesses"].Text()), &b.Witnesses) != nil || json.Unmarshal([]byte(r["votes"].Text()), &b.Votes) != nil {
+		return nil, engine.Refuse("that is no row of a statement")
+	}
+	return b, nil
+}
+
+// write stores a ballot in the table of its state.
+func (b *Ballot) write(c *builtin.Call) error {
+	table, id := Statements, link.Hex(b.ID())
+	if b.State != Open {
+		table = Certificates
+		if err := link.Delete(c, Statements, link.Text(b.Link), id); err != nil {
+			return err
+		}
+	}
+	return link.Write(c, table, link.Text(b.Link), id, link.Number(b.Number), link.Text(b.State), link.Number(b.OpenedMillis),
+		link.Text(b.Votes[0].Key.String()), link.Text(asJSON(b.Witnesses)), link.Text(asJSON(b.Votes)), engine.OfBytes(string(b.Encode())))
+}
+
+// Said returns the keys that have signed a word, but for some that do not count.
+func (b *Ballot) Said(word Word, struck ...key.Public) (keys []key.Public) {
+	for _, v := range b.Votes {
+		if v.Word == word && !slices.Contains(struck, v.Key) {
+			keys = append(keys, v.Key)
+		}
+	}
+	return keys
+}
+
+// Certifies says whether the signatures of a ballot hold in a ledger, and make a quorum of its witnesses say yes.
+func (b *Ballot) Certifies(lineage object.Hash) bool {
+	id := b.ID()
+	forged := slices.ContainsFunc(b.Votes, func(v Vote) bool { return !v.holds(lineage, id) })
+	return !forged && b.Witnesses.Weight(b.Said(Yes)).Cmp(b.Witnesses.Quorum()) >= 0
+}
+
+// votingMillis is how long witnesses have to vote.
+const votingMillis = 24 * 60 * 60 * 1000
+
+// RipeMillis returns the time from which a yes counts. A database has no blocks, so it is the statement that waits out
+// the delay of the link.
+func (b *Ballot) RipeMillis(l *link.Link) uint64 {
+	if l.Kind == DatabaseKind {
+		return b.OpenedMillis + l.DelayMillis
+	}
+	return b.OpenedMillis
+}
+
+// IsVoid says whether an open ballot takes no more votes: its time is over, or the link has other witnesses.
+func (b *Ballot) IsVoid(l *link.Link, t *Trust, nowMillis uint64) bool {
+	return b.SinceMillis != t.SinceMillis || asJSON(b.Witnesses) != asJSON(t.Witnesses) || nowMillis > b.RipeMillis(l)+votingMillis
+}

@@ -1,0 +1,266 @@
+package witness
+
+import (
+	"slices"
+
+	"aergo/contract/builtin"
+	"aergo/contract/engine"
+	"aergo/contract/link"
+	"aergo/repo/key"
+	"aergo/repo/object"
+)
+
+// MaxOpen bounds the statements of one witness that are voted on.
+const MaxOpen = 16
+
+// A proposal reaches its block within these times of when its witness has looked, by his clock.
+const (
+	earlyMillis = 10 * 1000
+	lateMillis  = 60 * 60 * 1000
+)
+
+const bytesPerStep = 64
+
+// Part returns the tables and functions of witnesses.
+func Part() builtin.Part {
+	evidence := &engine.Table{Name: Evidence, Key: []string{"link", "witness"}, Columns: link.Columns(
+		"link text", "witness text", "statement text", "votes text",
+	)}
+	question := func(name, comment, returns string, run func(*builtin.Call) (engine.Value, error), parameters ...string) builtin.Function {
+		return builtin.Function{Run: run, Function: engine.Function{Name: name, Comment: comment, Returns: returns, Parameters: link.Columns(parameters...)}}
+	}
+
+	return builtin.Part{
+		Tables: []*engine.Table{ballotTable(Statements), ballotTable(Certificates), evidence},
+		Functions: []builtin.Function{
+			link.Function("appoint", "Gives a link other witnesses: a list of names with weights, or the contract that names them.", appoint,
+				"link text", "witnesses any"),
+			link.Function("propose", "Opens the vote on a statement that a witness has signed.", propose,
+				"statement bytes", "witness text", "signature bytes"),
+			link.Function("vote", "Counts the signed yes or no of a witness.", vote,
+				"link text", "id text", "witness text", "word text", "signature bytes"),
+			question("witnesses", "The witnesses of a link, as JSON.", "text", witnesses, "link text"),
+			question("certified", "Whether a statement has passed. It checks the signatures again.", "bool", certified, "link text", "id text"),
+		},
+	}
+}
+
+func witnesses(c *builtin.Call) (engine.Value, error) {
+	_, t, err := current(c, c.Args[0].Text())
+	if err != nil {
+		return engine.Value{}, err
+	}
+	return engine.OfText(asJSON(append(Panel{}, t.Witnesses...))), nil
+}
+
+func certified(c *builtin.Call) (engine.Value, error) {
+	b, err := find(c, Certificates, c.Args[0], c.Args[1])
+	if err != nil || b == nil {
+		return engine.OfBool(false), err
+	}
+	if err := c.Pay(len(b.Votes) * link.StepsSignature); err != nil {
+		return engine.Value{}, err
+	}
+	return engine.OfBool(b.State == Passed && b.Certifies(c.Lineage())), nil
+}
+
+// Certified returns the statement that some bytes encode, and refuses unless it has passed since the link was last added
+// or resumed.
+func Certified(c *builtin.Call, l *link.Link, t *Trust, encoded []byte) (*Statement, error) {
+	b, err := find(c, Certificates, link.Text(l.Name), link.Hex(object.Sum(encoded)))
+	switch {
+	case err != nil:
+		return nil, err
+	case b == nil || b.State != Passed:
+		return nil, engine.Refuse("the witnesses of %s have not passed that statement", l.Name)
+	case b.SinceMillis != t.SinceMillis:
+		return nil, engine.Refuse("the statement is from before link %s was added or resumed", l.Name)
+	}
+	return b.Statement, nil
+}
+
+// find returns the ballot of a key, nil if there is none.
+func find(c *builtin.Call, table string, key ...engine.Value) (*Ballot, error) {
+	r, err := link.Read(c, table, key...)
+	if err != nil || r == nil {
+		return nil, err
+	}
+	return paidFor(c, r)
+}
+
+func paidFor(c *builtin.Call, r link.Record) (*Ballot, error) {
+	if err := c.Pay((len(r["statement"].Text()) + len(r["witnesses"].Text()) + len(r["votes"].Text())) / bytesPerStep); err != nil {
+		return nil, err
+	}
+	return BallotOf(r)
+}
+
+// NowMillis returns the time of a call's block.
+func NowMillis(c *builtin.Call) uint64 {
+	_, now := c.Block()
+	millis, _ := now.Number().Int64()
+	return uint64(millis)
+}
+
+// signed returns a vote, and refuses unless a witness who counts has signed it for the statement of an id.
+func (t *Trust) signed(c *builtin.Call, id object.Hash, who engine.Value, word Word, signature engine.Value) (Vote, error) {
+	k, err := key.ParsePublic(who.Text())
+	v := Vote{Key: k, Word: word, Signature: []byte(signature.Text())}
+	if err != nil || !t.Counts(k) {
+		return v, engine.Refuse("%.64s is no witness of the link", who.Text())
+	}
+	if err := c.Pay(link.StepsSignature); err != nil {
+		return v, err
+	}
+	if !v.holds(c.Lineage(), id) {
+		return v, engine.Refuse("witness %s has not signed that", k.Short())
+	}
+	return v, nil
+}
+
+func propose(c *builtin.Call) error {
+	s, err := DecodeStatement([]byte(c.Args[0].Text()))
+	if err != nil {
+		return err
+	}
+	if err := c.Pay(len(s.Body) / bytesPerStep); err != nil {
+		return err
+	}
+	l, t, err := current(c, s.Link)
+	if err != nil {
+		return err
+	}
+	v, err := t.signed(c, s.ID(), c.Args[1], Proposed, c.Args[2])
+	if err != nil {
+		return err
+	}
+
+	now := NowMillis(c)
+	if s.SinceMillis != t.SinceMillis || s.Number != t.Statements+1 {
+		return engine.Refuse("another statement about %s has come first", l.Name)
+	}
+	if s.TimeMillis > now+earlyMillis || s.TimeMillis+lateMillis < now {
+		return engine.Refuse("the time of the statement is too far from that of its block")
+	}
+	if err := makeRoom(c, l, t, v.Key); err != nil {
+		return err
+	}
+
+	t.Statements++
+	if err := t.store(c, l); err != nil {
+		return err
+	}
+	b := &Ballot{Statement: s, OpenedMillis: now, Witnesses: t.Witnesses, Votes: []Vote{v}}
+	return b.enter(c, Open)
+}
+
+// makeRoom rejects the statements of a witness that are void, and refuses if he has too many others. It leaves those of
+// other witnesses, so that none of them can make his proposals dear.
+func makeRoom(c *builtin.Call, l *link.Link, t *Trust, proposer key.Public) error {
+	table, err := c.Open(Statements)
+	if err != nil {
+		return err
+	}
+	var ids []engine.Value
+	his := engine.Condition{Column: table.Place("proposer"), Relation: engine.Equal, Value: link.Text(proposer.String())}
+	err = c.Rows(table, engine.Search{Key: []engine.Value{link.Text(l.Name)}, Where: []engine.Condition{his}}, func(r engine.Row) (bool, error) {
+		id, err := r.Value(table.Place("id"))
+		ids = append(ids, id)
+		return true, err
+	})
+	if err != nil {
+		return err
+	}
+
+	open := len(ids)
+	for _, id := range ids {
+		b, err := find(c, Statements, link.Text(l.Name), id)
+		if err == nil && b.IsVoid(l, t, NowMillis(c)) {
+			open, err = open-1, b.enter(c, Rejected)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	if open >= MaxOpen {
+		return engine.Refuse("%d statements of witness %s wait for votes, and he may propose no more", MaxOpen, proposer.Short())
+	}
+	return nil
+}
+
+// enter stores a ballot in a new state, and tells of that.
+func (b *Ballot) enter(c *builtin.Call, state string) error {
+	b.State = state
+	if err := b.write(c); err != nil {
+		return err
+	}
+	return c.Emit("statement", []engine.Value{link.Text(b.Link), link.Number(b.Number), link.Text(state)})
+}
+
+func vote(c *builtin.Call) error {
+	l, t, err := current(c, c.Args[0].Text())
+	if err != nil {
+		return err
+	}
+	b, err := find(c, Statements, c.Args[:2]...)
+	if err == nil && b == nil {
+		b, err = find(c, Certificates, c.Args[:2]...)
+	}
+	word := Word(c.Args[3].Text())
+	switch {
+	case err != nil:
+		return err
+	case b == nil:
+		return engine.Refuse("link %s has no such statement", l.Name)
+	case word != Yes && word != No:
+		return engine.Refuse("a vote is yes or no")
+	}
+	v, err := t.signed(c, b.ID(), c.Args[2], word, c.Args[4])
+	if err != nil {
+		return err
+	}
+
+	before := slices.IndexFunc(b.Votes, func(had Vote) bool { return had.Key == v.Key && had.Word != Proposed })
+	switch now := NowMillis(c); {
+	case before >= 0 && b.Votes[before].Word != word:
+		return t.strike(c, l, b.ID(), b.Votes[before], v)
+	case before >= 0 || b.State != Open: // a copy, or not needed any more
+		return nil
+	case b.IsVoid(l, t, now):
+		return b.enter(c, Rejected)
+	case word == Yes && now < b.RipeMillis(l):
+		return engine.Refuse("link %s takes a yes when the statement is %d ms old", l.Name, l.DelayMillis)
+	}
+	b.Votes = append(b.Votes, v)
+	return b.count(c, t.Struck)
+}
+
+// count ends a ballot that has a quorum or can get none, and stores it.
+func (b *Ballot) count(c *builtin.Call, struck []key.Public) error {
+	p := b.Witnesses
+	possible := p.Total()
+	possible.Sub(possible, p.Weight(append(b.Said(No), struck...)))
+
+	switch {
+	case p.Weight(b.Said(Yes, struck...)).Cmp(p.Quorum()) >= 0:
+		return b.enter(c, Passed)
+	case possible.Cmp(p.Quorum()) < 0:
+		return b.enter(c, Rejected)
+	}
+	return b.write(c)
+}
+
+// strike keeps the two votes of a witness who has signed both ways, and ends his say. His weight stays in the total, so
+// that the others need no less.
+func (t *Trust) strike(c *builtin.Call, l *link.Link, id object.Hash, first, second Vote) error {
+	t.Struck = append(t.Struck, first.Key)
+	if err := t.store(c, l); err != nil {
+		return err
+	}
+
+	name, who := link.Text(l.Name), link.Text(first.Key.String())
+	if err := link.Write(c, Evidence, name, who, link.Hex(id), link.Text(asJSON([]Vote{first, second}))); err != nil {
+		return err
+	}
+	return c.Emit("struck", []engine.Value{name, who})
+}
