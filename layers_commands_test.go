@@ -23,7 +23,15 @@ func commandRooms() []room {
 			path:  "cmd/aergo-evm",
 			below: []string{"cmd/aergo-evm/machine"},
 		},
-		{path: "cmd/aergo-evm/machine", below: []string{"contract/evm/pipe"}, outside: []string{geth, uint256}},
+		{
+			path:    "cmd/aergo-evm/machine",
+			below:   []string{"contract/evm/pipe"},
+			outside: []string{geth, uint256},
+			tests: []string{
+				"net/problem", "repo", "branch", "consensus/directory", "dtt", "contract", "contract/program", "contract/languages", "contract/evm", "contract/evm/abi",
+				"contract/engine", "contract/table", "contract/value", "repo/store", "repo/state/key", "repo/object", unix,
+			},
+		},
 		{
 			path:    "cmd/aergo/proposals",
 			below:   []string{"cmd/aergo/tables", "cmd/aergo/cli", "cmd/aergo/ui", "repo/shape", "repo", "repo/proposal", "branch/approval", "consensus/directory", "contract/table/format", "repo/ref"},

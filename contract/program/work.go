@@ -18,6 +18,8 @@ import (
 const (
 	MaxEvents     = contract.MaxEvents
 	maxEventBytes = 64 << 10
+	// maxBuiltinEventBytes holds in a call of a built-in contract: Ethereum's logs have some 300 bytes each.
+	maxBuiltinEventBytes = 512 << 10
 )
 
 // work is a call under way: what it has changed lies on top of the view. It implements engine.Ledger.
@@ -242,8 +244,13 @@ func (w *work) Emit(name string, args []engine.Value) error {
 		e.Values = append(e.Values, enc)
 		w.told += len(enc)
 	}
-	if w.events = append(w.events, e); len(w.events) > MaxEvents || w.told > maxEventBytes {
-		return refuse("a call emits at most %d events of %d bytes together", MaxEvents, maxEventBytes)
+
+	most := maxEventBytes
+	if w.frames[0].builtin != nil {
+		most = maxBuiltinEventBytes
+	}
+	if w.events = append(w.events, e); len(w.events) > MaxEvents || w.told > most {
+		return refuse("a call emits at most %d events of %d bytes together", MaxEvents, most)
 	}
 	w.tracer.emitted(&w.stack, name, args)
 	return nil

@@ -112,6 +112,9 @@ func (c *Contracts) Find(contract, name string) (Function, error) {
 	if err != nil {
 		return Function{}, err
 	}
+	if c.runtime != nil && c.runtime.IsBuiltin(contract) {
+		names = append(names, contract)
+	}
 	var found *program.Contract
 	if at := placeOf(contract, names); at >= 0 {
 		if found, err = c.runtime.Find(c.view, names[at]); err != nil {

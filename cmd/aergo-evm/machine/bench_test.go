@@ -1,0 +1,159 @@
+//go:build ethereum && linux
+
+package machine_test
+
+import (
+	"fmt"
+	"math/big"
+	"runtime"
+	"runtime/debug"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/ethereum/go-ethereum/common"
+	"github.com/ethereum/go-ethereum/consensus/beacon"
+	"github.com/ethereum/go-ethereum/consensus/ethash"
+	"github.com/ethereum/go-ethereum/core"
+	"github.com/ethereum/go-ethereum/core/rawdb"
+	"github.com/ethereum/go-ethereum/core/types"
+	"github.com/ethereum/go-ethereum/core/vm"
+	"github.com/ethereum/go-ethereum/params"
+	"github.com/ethereum/go-ethereum/rlp"
+	"golang.org/x/sys/unix"
+
+	"aergo/contract/evm/pipe"
+	"aergo/contract/table"
+	"aergo/dtt"
+	"aergo/internal/test/must"
+	"aergo/internal/test/repotest"
+	"aergo/repo/store"
+)
+
+const (
+	transfers = 10_000
+	benchRuns = 3
+)
+
+// BenchmarkTransfers validates a block in which strangers each pay OpenZeppelin's ERC-20 to a new account, and has
+// go-ethereum validate a block of the same signed transactions. Both recover the senders, execute, and compute the root
+// of the state and that of the receipts, in memory. Since the machine is another process, taskset says how many
+// processors there are.
+func BenchmarkTransfers(b *testing.B) {
+	defer debug.SetGCPercent(debug.SetGCPercent(400))
+	c, ann := newChain(b), walletOf("ann")
+	creation := c.signed(ann, 0, "", compiled(b, "Coin"))
+	coin := c.send(creation).created
+	gifts, payments := [][]byte{creation}, [][]byte{}
+	for i := range transfers {
+		stranger, payee := walletOf(fmt.Sprint("stranger", i)), common.BigToAddress(big.NewInt(int64(1e9+i)))
+		gifts = append(gifts, c.signed(ann, uint64(i+1), coin, input(b, transfer, stranger, 10)))
+		payments = append(payments, c.signed(stranger, 0, coin, input(b, transfer, payee, 3)))
+	}
+
+	ours, theirs := c.validator(gifts[1:], payments), gethValidator(b, c.id, gifts, payments)
+	var best, cheapest [2]time.Duration
+	for run := range benchRuns {
+		for i, validate := range []func(){ours, theirs} {
+			clock, processor := measure(b, validate)
+			if run == 0 {
+				best[i], cheapest[i] = clock, processor
+			}
+			best[i], cheapest[i] = min(best[i], clock), min(cheapest[i], processor)
+		}
+	}
+	b.ReportMetric(0, "ns/op")
+	b.ReportMetric(float64(best[0].Milliseconds()), "ms-aergo")
+	b.ReportMetric(float64(best[1].Milliseconds()), "ms-geth")
+	b.ReportMetric(best[0].Seconds()/best[1].Seconds(), "times")
+	b.ReportMetric(float64(cheapest[0].Milliseconds()), "cpu-ms-aergo")
+	b.ReportMetric(float64(cheapest[1].Milliseconds()), "cpu-ms-geth")
+}
+
+// measure returns how long some work takes by the clock and in processor time, with the machines that it starts.
+func measure(b *testing.B, work func()) (clock, processor time.Duration) {
+	used := func() (sum time.Duration) {
+		pipe.Use(nil)
+		must.Become(b, "all machines have ended", func() bool { return !hasChildren() })
+		for _, who := range []int{syscall.RUSAGE_SELF, syscall.RUSAGE_CHILDREN} {
+			var u syscall.Rusage
+			must.Do(b, syscall.Getrusage(who, &u))
+			sum += time.Duration(u.Utime.Nano() + u.Stime.Nano())
+		}
+		return sum
+	}
+
+	runtime.GC()
+	before, start := used(), time.Now()
+	work()
+	return time.Since(start), used() - before
+}
+
+func hasChildren() bool {
+	var info unix.Siginfo
+	return unix.Waitid(unix.P_ALL, 0, &info, unix.WEXITED|unix.WNOHANG|unix.WNOWAIT, nil) == nil
+}
+
+// validator makes a block of each series of transactions, and returns what validates the last one.
+func (c *chain) validator(series ...[][]byte) func() {
+	for _, signed := range series {
+		var calls []table.Call
+		for _, raw := range signed {
+			calls = append(calls, callOf(c.t, "aergo.evm.send", raw))
+		}
+		c.commitAll(calls)
+	}
+	c.finds(fmt.Sprint(2*transfers+1), "SELECT sum(status) FROM evm_transactions")
+	block, err := c.Resolve(c.t.Context(), "HEAD")
+	must.Do(c.t, err)
+
+	objects := store.NewMemory()
+	w, err := objects.Begin(c.t.Context())
+	must.Do(c.t, err)
+	repotest.CopyObjects(c.t, c.world.Paths["origin"], w)
+	must.Do(c.t, w.Commit(c.t.Context()))
+	return func() {
+		ledger := repotest.Ledger(c.t, c, objects)
+		ledger.Workers = dtt.NewPool(runtime.GOMAXPROCS(0))
+		defer ledger.Workers.Close()
+		must.Do(c.t, ledger.Validate(c.t.Context(), block))
+	}
+}
+
+// gethValidator does the same with go-ethereum. Its senders have ether, since it takes the fees that they offer.
+func gethValidator(b *testing.B, id *big.Int, series ...[][]byte) func() {
+	config, engine := *params.MergedTestChainConfig, beacon.New(ethash.NewFaker())
+	config.ChainID, config.OsakaTime = id, nil
+	genesis := &core.Genesis{Config: &config, GasLimit: 1 << 40, BaseFee: new(big.Int), Alloc: core.DeveloperGenesisBlock(0, nil).Alloc}
+	genesis.Alloc[walletOf("ann").address] = types.Account{Balance: big.NewInt(9e18)}
+	for i := range transfers {
+		genesis.Alloc[walletOf(fmt.Sprint("stranger", i)).address] = types.Account{Balance: big.NewInt(9e18)}
+	}
+
+	_, blocks, _ := core.GenerateChainWithGenesis(genesis, engine, len(series), func(i int, block *core.BlockGen) {
+		block.SetParentBeaconRoot(common.Hash{})
+		for _, raw := range series[i] {
+			var tx types.Transaction
+			must.Do(b, tx.UnmarshalBinary(raw))
+			block.AddTx(&tx)
+		}
+	})
+	chain, err := core.NewBlockChain(rawdb.NewMemoryDatabase(), genesis, engine, core.DefaultConfig())
+	must.Do(b, err)
+	b.Cleanup(chain.Stop)
+	_, err = chain.InsertChain(blocks[:len(blocks)-1])
+	must.Do(b, err)
+	encoded, err := rlp.EncodeToBytes(blocks[len(blocks)-1])
+	must.Do(b, err)
+
+	return func() {
+		var block types.Block // anew, so that it knows no sender
+		must.Do(b, rlp.DecodeBytes(encoded, &block))
+		core.SenderCacher().RecoverFromBlocks(types.MakeSigner(&config, block.Number(), block.Time()), []*types.Block{&block})
+		state, err := chain.State()
+		must.Do(b, err)
+		result, err := chain.Processor().Process(b.Context(), &block, state, nil, nil, vm.Config{}, nil, nil)
+		must.Do(b, err)
+		must.Do(b, chain.Validator().ValidateState(&block, state, result, false, nil))
+	}
+}

@@ -1,0 +1,245 @@
+package machine_test
+
+import (
+	"crypto/ecdsa"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"log"
+	"math/big"
+	"os"
+	"path/filepath"
+	"runtime"
+	"runtime/debug"
+	"strings"
+	"testing"
+
+	"github.com/ethereum/go-ethereum/common"
+	"github.com/ethereum/go-ethereum/common/hexutil"
+	"github.com/ethereum/go-ethereum/core/types"
+	"github.com/ethereum/go-ethereum/crypto"
+
+	"aergo/cmd/aergo-evm/machine"
+	"aergo/contract/engine"
+	"aergo/contract/evm"
+	"aergo/contract/evm/abi"
+	"aergo/contract/evm/pipe"
+	"aergo/contract/languages"
+	"aergo/contract/table"
+	"aergo/contract/value"
+	"aergo/internal/test/must"
+	"aergo/internal/test/repotest"
+	"aergo/repo"
+)
+
+// The tests of aergo.evm that need the machine are here too, so that go-ethereum is linked once.
+
+// TestMain puts the test's program on the PATH as aergo-evm, so that calls go the way that they go for users.
+func TestMain(m *testing.M) {
+	if len(os.Args) == 2 && os.Args[1] == "serve" {
+		runtime.GOMAXPROCS(1)
+		debug.SetGCPercent(400)
+		if err := machine.Serve(os.Stdin, os.Stdout); err != nil {
+			log.Fatal(err)
+		}
+		return
+	}
+
+	self, err := os.Executable()
+	folder, failed := os.MkdirTemp("", "aergo-evm")
+	if err := errors.Join(err, failed); err != nil {
+		log.Fatal(err)
+	}
+	if err := errors.Join(os.Symlink(self, filepath.Join(folder, pipe.Program)), os.Setenv("PATH", folder+":"+os.Getenv("PATH"))); err != nil {
+		log.Fatal(err)
+	}
+	m.Run()
+	_ = os.RemoveAll(folder)
+}
+
+// chain is a repository with the tests' ways to call it.
+type chain struct {
+	*repo.Repo
+	t     testing.TB
+	world *repotest.World
+	id    *big.Int
+}
+
+func newChain(t testing.TB) *chain {
+	w := repotest.NewWorld(t)
+	c := &chain{Repo: w.Init("origin", "ada"), t: t, world: w}
+	c.id, _ = new(big.Int).SetString(c.do("aergo.evm.setting", "chain_id"), 10)
+	return c
+}
+
+// encoded returns a value of Go as an argument: addresses and bytes as texts, and all as JSON has it.
+func encoded(t testing.TB, v any) []byte {
+	t.Helper()
+	if b, ok := v.([]byte); ok {
+		return value.AppendBytes(nil, b)
+	}
+	text, err := json.Marshal(v)
+	must.Do(t, err)
+	enc, err := value.ParseJSON(text)
+	must.Do(t, err)
+	return enc
+}
+
+func callOf(t testing.TB, function string, args ...any) table.Call {
+	t.Helper()
+	var c table.Call
+	c.Contract, c.Function, _ = languages.CutName(function)
+	for _, a := range args {
+		c.Args = append(c.Args, encoded(t, a))
+	}
+	return c
+}
+
+type list = []any
+
+// try makes a call, and commits it unless it is refused or only answers.
+func (c *chain) try(function string, args ...any) (repo.Called, error) {
+	c.t.Helper()
+	called, err := c.Call(c.t.Context(), repo.CallRequest{Call: callOf(c.t, function, args...)})
+	if err == nil && !called.IsAnswer {
+		repotest.Commit(c.t, c, function)
+	}
+	return called, err
+}
+
+// do makes a call that has to apply, and returns its answer as a text.
+func (c *chain) do(function string, args ...any) string {
+	c.t.Helper()
+	called, err := c.try(function, args...)
+	must.Do(c.t, err)
+	return string(value.AppendPlain(nil, called.Result))
+}
+
+func (c *chain) answers(want, function string, args ...any) {
+	c.t.Helper()
+	if got := c.do(function, args...); got != want {
+		c.t.Errorf("%s%.200v answers %s, want %s", function, args, got, want)
+	}
+}
+
+func (c *chain) refuses(words, function string, args ...any) {
+	c.t.Helper()
+	if _, err := c.try(function, args...); !errors.Is(err, repo.ErrRefused) || !strings.Contains(err.Error(), words) {
+		c.t.Errorf("%s is not refused with %q: %v", function, words, err)
+	}
+}
+
+// finds checks the answer to a query: spaces between values, and commas between rows.
+func (c *chain) finds(want, query string, args ...any) {
+	c.t.Helper()
+	var rows []string
+	must.Do(c.t, c.Query(c.t.Context(), repo.QueryRequest{SQL: fmt.Sprintf(query, args...)}, func(row repo.QueryRow) error {
+		var words []string
+		for _, v := range row.Values {
+			words = append(words, string(value.AppendPlain(nil, v)))
+		}
+		if row.Values != nil {
+			rows = append(rows, strings.Join(words, " "))
+		}
+		return nil
+	}))
+	if got := strings.Join(rows, ", "); got != want {
+		c.t.Errorf("%s finds %q, want %q", query, got, want)
+	}
+}
+
+func (c *chain) set(name, source string) {
+	c.t.Helper()
+	_, err := c.SetContract(c.t.Context(), name, []byte(source))
+	must.Do(c.t, err)
+	repotest.Commit(c.t, c, name)
+}
+
+func (c *chain) merge(source string) repo.Merged {
+	c.t.Helper()
+	merged, err := c.Merge(c.t.Context(), repo.MergeRequest{Source: source})
+	must.Do(c.t, err)
+	return merged
+}
+
+// wallet is somebody with a key of Ethereum.
+type wallet struct {
+	key     *ecdsa.PrivateKey
+	address common.Address
+}
+
+func walletOf(name string) wallet {
+	key := crypto.ToECDSAUnsafe(crypto.Keccak256([]byte(name)))
+	return wallet{key, crypto.PubkeyToAddress(key.PublicKey)}
+}
+
+// String returns the address as rows have it.
+func (w wallet) String() string { return hexutil.Encode(w.address[:]) }
+
+// MarshalText makes the wallet an argument.
+func (w wallet) MarshalText() ([]byte, error) { return w.address.MarshalText() }
+
+func (c *chain) sign(w wallet, tx types.TxData) []byte {
+	c.t.Helper()
+	raw, err := types.MustSignNewTx(w.key, types.NewPragueSigner(c.id), tx).MarshalBinary()
+	must.Do(c.t, err)
+	return raw
+}
+
+// signed returns a transaction that offers a fee, as those of wallets do. Without a recipient it creates a contract.
+func (c *chain) signed(w wallet, nonce uint64, to string, data []byte) []byte {
+	tx := &types.DynamicFeeTx{ChainID: c.id, Nonce: nonce, Gas: 3_000_000, GasFeeCap: big.NewInt(1e9), GasTipCap: big.NewInt(1), Data: data}
+	if to != "" {
+		tx.To = new(common.HexToAddress(to))
+	}
+	return c.sign(w, tx)
+}
+
+// receipt is the answer of send.
+type receipt struct {
+	status, gas, created, output, failure string
+	called                                repo.Called
+}
+
+func (c *chain) send(raw []byte) receipt {
+	c.t.Helper()
+	called, err := c.try(evm.Name+".send", raw)
+	must.Do(c.t, err)
+	v := elements(c.t, called.Result)
+	return receipt{v[4].Plain(), v[5].Plain(), v[6].Text(), abi.Reason([]byte(v[7].Text())), v[8].Text(), called}
+}
+
+func elements(t testing.TB, enc []byte) []engine.Value {
+	t.Helper()
+	v, err := engine.Of(enc)
+	must.Do(t, err)
+	all, err := abi.Elements(v)
+	must.Do(t, err)
+	return all
+}
+
+// input returns the data of a call. Without a name it is the arguments alone.
+func input(t testing.TB, signature string, args ...any) []byte {
+	t.Helper()
+	s, err := abi.Parse(signature)
+	must.Do(t, err)
+	data, err := s.Takes.Encode(elements(t, encoded(t, args)))
+	must.Do(t, err)
+	if s.Name == "" {
+		return data
+	}
+	return append(s.Selector(), data...)
+}
+
+// probeCode returns the code that creates testdata/Probe.sol with a supply.
+func probeCode(t testing.TB, supply int) []byte {
+	t.Helper()
+	digits, err := os.ReadFile("testdata/Probe.hex")
+	must.Do(t, err)
+	return append(common.FromHex(strings.TrimSpace(string(digits))), input(t, "(uint256)", supply)...)
+}
+
+func (c *chain) hasBalance(want, token string, holder any) {
+	c.t.Helper()
+	c.answers(want, "aergo.evm.read", token, "balanceOf(address)(uint256)", list{holder})
+}

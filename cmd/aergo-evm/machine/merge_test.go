@@ -1,0 +1,191 @@
+package machine_test
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"aergo/branch"
+	"aergo/contract/evm/pipe"
+	"aergo/contract/table"
+	"aergo/internal/test/must"
+	"aergo/internal/test/repotest"
+	"aergo/net/problem"
+	"aergo/repo"
+	"aergo/repo/object"
+)
+
+// excludes checks why a merge has left transactions out.
+func (c *chain) excludes(merged repo.Merged, why ...string) {
+	c.t.Helper()
+	for i, x := range merged.Excluded {
+		if i >= len(why) || !strings.Contains(x.Words, why[i]) {
+			c.t.Errorf("exclusion %d: %+v", i, x)
+		}
+	}
+	if len(merged.Excluded) < len(why) {
+		c.t.Errorf("%d exclusions, want %q", len(merged.Excluded), why)
+	}
+}
+
+func TestBranchesUseTheSameNonces(t *testing.T) {
+	c, ann, ben, cay := newChain(t), walletOf("ann"), walletOf("ben"), walletOf("cay")
+	token := c.send(c.signed(ann, 0, "", probeCode(t, 100))).created
+	onBoth := c.signed(ann, 1, token, input(t, transfer, ben, 1))
+
+	repotest.CheckoutNew(t, c, "side")
+	c.send(onBoth)
+	c.send(c.signed(ann, 2, token, input(t, transfer, cay, 30)))
+	c.send(c.signed(ann, 3, token, input(t, transfer, cay, 40)))
+	created := c.send(c.signed(ann, 4, "", probeCode(t, 5))).created
+	c.send(c.signed(ben, 0, "", probeCode(t, 6)))
+	deployed := c.do("aergo.evm.deploy", probeCode(t, 8), nil, nil)
+
+	repotest.Checkout(t, c, "master")
+	c.send(onBoth)
+	c.send(c.signed(ann, 2, token, input(t, transfer, ben, 50)))
+	c.send(c.signed(ben, 0, "", probeCode(t, 7)))
+	c.do("aergo.evm.deploy", probeCode(t, 8), nil, nil)
+
+	c.excludes(c.merge("side"), "already known", "execution reverted: too little", "contract address collision")
+	c.hasBalance("19", token, ann)
+	c.hasBalance("51", token, ben)
+	c.hasBalance("30", token, cay)
+	c.hasBalance("5", created, ann)
+	c.hasBalance("8", deployed, c.do("aergo.evm.address", "ada"))
+	c.finds("5", "SELECT nonce FROM evm_accounts WHERE address = '%s'", ann)
+	c.refuses("nonce too low", "aergo.evm.send", c.signed(ann, 3, token, nil))
+	repotest.Sound(t, c)
+}
+
+func TestAMergeComparesOtherEditsByCell(t *testing.T) {
+	c, ann, ben := newChain(t), walletOf("ann"), walletOf("ben")
+	c.set("notes", notes)
+	token := c.send(c.signed(ann, 0, "", probeCode(t, 100))).created
+	for _, field := range []string{"a", "b", "c"} {
+		repotest.Put(t, c, "row", field, 0)
+	}
+
+	repotest.CheckoutNew(t, c, "side")
+	repotest.Put(t, c, "row", "a", 1)
+	c.send(c.signed(ann, 1, token, input(t, transfer, ben, 1)))
+	repotest.Put(t, c, "row", "b", 1)
+	c.send(c.signed(ann, 2, token, input(t, "around(string,bytes)", "notes.note(uint8)", word(1))))
+	repotest.Put(t, c, "other", "a", 1)
+	repotest.Checkout(t, c, "master")
+	repotest.Put(t, c, "row", "b", 2)
+	c.send(c.signed(ann, 1, token, input(t, transfer, ben, 2)))
+	repotest.Put(t, c, "row", "c", 2)
+
+	if left := c.merge("side").Excluded; len(left) != 1 || left[0].Field != "b" {
+		t.Errorf("left out: %+v", left)
+	}
+	for field, want := range map[string]string{"a": "1", "b": "2", "c": "2"} {
+		repotest.WantField(t, c, "row", field, want)
+	}
+	repotest.WantField(t, c, "other", "a", "1")
+	c.hasBalance("3", token, ben)
+	c.finds("1", "SELECT seen FROM notes")
+	repotest.Sound(t, c)
+}
+
+// commitAll makes a block of calls, and returns it.
+func (c *chain) commitAll(calls []table.Call) branch.Block {
+	c.t.Helper()
+	var transactions [][]table.Spec
+	for i := range calls {
+		transactions = append(transactions, []table.Spec{{Call: &calls[i]}})
+	}
+	_, err := c.Apply(c.t.Context(), "call", transactions)
+	must.Do(c.t, err)
+	repotest.Commit(c.t, c, "Many")
+	block, err := c.Resolve(c.t.Context(), "HEAD")
+	must.Do(c.t, err)
+	return block
+}
+
+func TestStrangersRunSideBySide(t *testing.T) {
+	const strangers = 130 // so many that the block is worth its lists
+	c, ann := newChain(t), walletOf("ann")
+	token := c.send(c.signed(ann, 0, "", probeCode(t, 10*strangers))).created
+	var gifts, payments []table.Call
+	for i := range strangers {
+		stranger, payee := walletOf(fmt.Sprint("stranger", i)), walletOf(fmt.Sprint("payee", i))
+		gifts = append(gifts, callOf(t, "aergo.evm.send", c.signed(ann, uint64(i+1), token, input(t, transfer, stranger, 10))))
+		payments = append(payments, callOf(t, "aergo.evm.send", c.signed(stranger, 0, token, input(t, transfer, payee, 3))))
+	}
+	c.commitAll(gifts)
+	block := c.commitAll(payments)
+
+	data, err := repotest.Chain(c.Repo).Objects.Get(t.Context(), block.Header.Access)
+	must.Do(t, err)
+	access, err := object.DecodeAccess(data)
+	must.Do(t, err)
+	touched := map[uint64]int{}
+	for _, l := range access.Lists {
+		for _, k := range slices.Concat(l.Read, l.Written, l.Below) {
+			touched[k]++
+		}
+	}
+	for _, l := range access.Lists {
+		if len(l.Written) != 4 || len(l.Below) != 0 || slices.ContainsFunc(l.Written, func(k uint64) bool { return touched[k] > 1 }) {
+			t.Errorf("a transfer writes more than its nonce, two balances and its receipt: %+v", l)
+		}
+	}
+	if len(access.Lists) != strangers {
+		t.Errorf("%d lists", len(access.Lists))
+	}
+	c.finds("130 0x3, 130 0x7", "SELECT count(*), value FROM evm_storage GROUP BY value")
+	repotest.Sound(t, c)
+}
+
+func TestWithoutTheMachineThereIsNoVerdict(t *testing.T) {
+	c, ann := newChain(t), walletOf("ann")
+	repotest.Put(t, c, "row", "a", 0)
+	clone := &chain{c.world.Clone("origin", "clone", "ada"), t, c.world, c.id}
+	repotest.CheckoutNew(t, c, "side")
+	c.send(c.signed(ann, 0, ann.String(), nil))
+	repotest.Checkout(t, c, "master")
+	c.send(c.signed(ann, 0, ann.String(), []byte{1}))
+
+	verbs := map[string]func() error{
+		"call":   func() error { return failureOf(c.try("aergo.evm.send", c.signed(ann, 1, ann.String(), nil))) },
+		"verify": func() error { return failureOf(c.Verify(t.Context(), repo.VerifyRequest{All: true})) },
+		"merge":  func() error { return failureOf(c.Merge(t.Context(), repo.MergeRequest{Source: "side"})) },
+		"pull":   func() error { return failureOf(clone.Pull(t.Context(), repo.PullRequest{})) },
+		"clone": func() error {
+			_, _, err := c.world.TryClone("new", "ada", repo.CloneRequest{From: "origin"})
+			return err
+		},
+	}
+	for want, program := range map[error]string{
+		pipe.ErrMissing: "", pipe.ErrVersion: "#!/bin/sh\necho aergo-evm 0\n", pipe.ErrEnded: "#!/bin/sh\necho aergo-evm 1\n",
+	} {
+		t.Run(want.Error(), func(t *testing.T) {
+			folder := t.TempDir()
+			if t.Setenv("PATH", folder); program != "" {
+				must.Do(t, os.WriteFile(filepath.Join(folder, pipe.Program), []byte(program), 0o755))
+			}
+			pipe.Use(nil)
+			defer pipe.Use(nil)
+
+			for name, verb := range verbs {
+				err := verb()
+				if !errors.Is(err, want) || errors.Is(err, branch.ErrInvalid) || problem.Of(t.Context(), err).Code != "no-program" {
+					t.Errorf("%s: %v", name, err)
+				}
+			}
+		})
+	}
+
+	for _, name := range []string{"verify", "pull", "clone", "call", "merge"} {
+		must.Do(t, verbs[name]())
+	}
+	c.finds("3", "SELECT count(*) FROM evm_transactions")
+}
+
+func failureOf[T any](_ T, err error) error { return err }

@@ -1,0 +1,208 @@
+//go:build ethereum
+
+package machine_test
+
+import (
+	"encoding/json"
+	"errors"
+	"flag"
+	"fmt"
+	"io/fs"
+	"maps"
+	"math/big"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/ethereum/go-ethereum/common"
+	"github.com/ethereum/go-ethereum/common/hexutil"
+	"github.com/ethereum/go-ethereum/common/math"
+	"github.com/ethereum/go-ethereum/core"
+	"github.com/ethereum/go-ethereum/core/types"
+	"github.com/ethereum/go-ethereum/core/vm"
+	"github.com/ethereum/go-ethereum/crypto"
+	"github.com/ethereum/go-ethereum/params"
+	"github.com/ethereum/go-ethereum/rlp"
+
+	"aergo/contract"
+	"aergo/internal/test/must"
+)
+
+var (
+	official = flag.String("official", "", "the folder GeneralStateTests of github.com/ethereum/tests")
+	fork     = flag.String("fork", "cancun", "the tests expect results of cancun; for later forks go-ethereum's core says what is right")
+)
+
+// stateTest is a test of github.com/ethereum/tests.
+type stateTest struct {
+	Env struct {
+		CurrentCoinbase                                                  common.Address
+		CurrentRandom                                                    common.Hash
+		CurrentGasLimit, CurrentNumber, CurrentTimestamp, CurrentBaseFee math.HexOrDecimal64
+	}
+	Pre  types.GenesisAlloc
+	Post struct{ Cancun []expected }
+}
+
+type expected struct {
+	TxBytes         hexutil.Bytes
+	Hash, Logs      common.Hash
+	ExpectException string
+}
+
+// mostGas is the highest limit that can be set.
+const mostGas = 3_000_000_000
+
+// TestOfficialStateTests sets the accounts of each test as an administrator does, and sends its signed transaction.
+// What aergo does not do as Ethereum does on purpose is counted by its reason; every other difference fails.
+func TestOfficialStateTests(t *testing.T) {
+	counts := map[string]int{}
+	must.Do(t, filepath.WalkDir(*official, func(path string, _ fs.DirEntry, err error) error {
+		if err != nil || !strings.HasSuffix(path, ".json") {
+			return err
+		}
+		text, err := os.ReadFile(path)
+		must.Do(t, err)
+		var tests map[string]*stateTest
+		must.Do(t, json.Unmarshal(text, &tests))
+
+		for name, test := range tests {
+			before := test.world(t)
+			for i, want := range test.Post.Cancun {
+				if *fork != "cancun" {
+					want = test.byCore(want.TxBytes)
+				}
+				verdict := "passed"
+				if err := test.check(before.copy(), want); err != nil {
+					if verdict = test.excuse(name, err); verdict == "" {
+						verdict = "FAILED"
+						t.Errorf("%s %d: %v", name, i, err)
+					}
+				}
+				counts[verdict]++
+			}
+		}
+		return nil
+	}))
+
+	for _, verdict := range slices.Sorted(maps.Keys(counts)) {
+		t.Logf("%6d %s", counts[verdict], verdict)
+	}
+}
+
+func (s *stateTest) gasLimit() uint64 { return min(uint64(s.Env.CurrentGasLimit), mostGas) }
+
+func (s *stateTest) world(t *testing.T) *world {
+	w := newWorld(t, contract.Block{
+		Height: uint64(s.Env.CurrentNumber), TimeMillis: 1000 * uint64(s.Env.CurrentTimestamp), Parent: [32]byte(s.Env.CurrentRandom),
+	})
+	for name, v := range map[string]any{
+		"fork": *fork, "chain_id": 1, "gas_limit": s.gasLimit(), "base_fee": uint64(s.Env.CurrentBaseFee), "coinbase": s.Env.CurrentCoinbase,
+	} {
+		w.do("configure", name, v)
+	}
+	for address, a := range s.Pre {
+		w.do("set_balance", address, a.Balance)
+		w.do("set_nonce", address, a.Nonce)
+		w.do("set_code", address, a.Code)
+		for slot, v := range a.Storage {
+			w.do("set_storage", address, slot, v)
+		}
+	}
+	return w
+}
+
+func isEmpty(a types.Account) bool { return a.Nonce == 0 && a.Balance.Sign() == 0 && len(a.Code) == 0 }
+
+func hashOf(logs []*types.Log) common.Hash {
+	encoded, _ := rlp.EncodeToBytes(logs)
+	return crypto.Keccak256Hash(encoded)
+}
+
+func (s *stateTest) check(w *world, want expected) error {
+	out := w.call("send", []byte(want.TxBytes))
+	switch isRefused := out.Exclusion != nil; {
+	case isRefused && want.ExpectException != "":
+		return nil
+	case isRefused:
+		return errors.New(string(out.Exclusion.Found))
+	case want.ExpectException != "":
+		return fmt.Errorf("it runs, and has to be refused: %s", want.ExpectException)
+	case hashOf(w.logs(out)) != want.Logs:
+		return errors.New("other logs")
+	}
+
+	// Ethereum's root tells an empty account from none, and no instruction does. Those of the test may have stayed.
+	after := w.accounts()
+	var empty []common.Address
+	for address, a := range s.Pre {
+		if _, isThere := after[address]; isEmpty(a) && !isThere {
+			empty = append(empty, address)
+		}
+	}
+	for staying := range 1 << len(empty) {
+		for i, address := range empty {
+			if delete(after, address); staying>>i&1 == 1 {
+				after[address] = s.Pre[address]
+			}
+		}
+		if stateOf(after).IntermediateRoot(params.Rules{}) == want.Hash {
+			return nil
+		}
+	}
+	return errors.New("another state")
+}
+
+// excuse returns why a test does not come out here as it does on Ethereum, if that is meant.
+func (s *stateTest) excuse(name string, err error) string {
+	for words, why := range map[string]string{
+		"type not supported: 3":   "refused: it has blobs",
+		"exceeds block gas limit": "refused: it asks for more than 3,000,000,000 gas",
+		"emits at most":           "refused: its logs have more than 512 KiB",
+	} {
+		if strings.Contains(err.Error(), words) {
+			return why
+		}
+	}
+	return ""
+}
+
+// byCore returns what go-ethereum makes of a transaction in the fork.
+func (s *stateTest) byCore(raw []byte) expected {
+	config := *params.MergedTestChainConfig
+	if *fork == "prague" {
+		config.OsakaTime = nil
+	}
+	number := new(big.Int).SetUint64(uint64(s.Env.CurrentNumber))
+	block := vm.BlockContext{
+		CanTransfer: core.CanTransfer, Transfer: core.Transfer, Coinbase: s.Env.CurrentCoinbase, GasLimit: s.gasLimit(),
+		BlockNumber: number, Time: uint64(s.Env.CurrentTimestamp), Random: &s.Env.CurrentRandom, Difficulty: new(big.Int),
+		BaseFee: new(big.Int).SetUint64(uint64(s.Env.CurrentBaseFee)), BlobBaseFee: big.NewInt(1),
+		GetHash: func(n uint64) (parent common.Hash) {
+			if n+1 == number.Uint64() {
+				parent = s.Env.CurrentRandom
+			}
+			return parent
+		},
+	}
+
+	var tx types.Transaction
+	var message *core.Message
+	err := tx.UnmarshalBinary(raw)
+	if err == nil {
+		message, err = core.TransactionToMessage(&tx, types.NewPragueSigner(config.ChainID), block.BaseFee)
+	}
+	state := stateOf(s.Pre)
+	state.IntermediateRoot(params.Rules{})
+	machine := vm.NewEVM(block, state, &config, vm.Config{})
+	defer machine.Release()
+	if err == nil {
+		_, err = core.ApplyMessage(machine, message, core.NewGasPool(block.GasLimit))
+	}
+	if err != nil {
+		return expected{TxBytes: raw, ExpectException: err.Error()}
+	}
+	return expected{TxBytes: raw, Hash: state.IntermediateRoot(machine.GetRules()), Logs: hashOf(state.Logs())}
+}

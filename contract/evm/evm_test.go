@@ -1,0 +1,74 @@
+package evm
+
+import (
+	"strings"
+	"testing"
+
+	"aergo/contract/engine"
+	"aergo/contract/evm/abi"
+	"aergo/contract/evm/pipe"
+	"aergo/internal/test/must"
+	"aergo/internal/test/random"
+)
+
+// What needs the machine is tested beside it, in cmd/aergo-evm/machine.
+
+func TestChainIDsSuitWallets(t *testing.T) {
+	const mostOfMetaMask = 4503599627370476
+	seen := map[uint64]bool{}
+	for i := range 256 {
+		id := ChainID([32]byte{byte(i)})
+		if id < 1<<50 || id > mostOfMetaMask || seen[id] {
+			t.Fatalf("chain id %d", id)
+		}
+		seen[id] = true
+	}
+}
+
+func TestWordsComeBackFromRows(t *testing.T) {
+	rng := random.New(t)
+	for size := range 33 {
+		var w pipe.Word
+		for i := range size {
+			w[len(w)-1-i] = byte(rng.Uint32())
+		}
+
+		var r reader
+		text := ofQuantity(w)
+		if r.word(text) != w || r.wei(ofWei(w)) != w || r.err != nil || strings.HasPrefix(text.Text(), "0x0") && text.Text() != "0x0" {
+			t.Errorf("%x is written as %s: %v", w, text, r.err)
+		}
+	}
+}
+
+func TestArgumentsThatAreRefused(t *testing.T) {
+	for name, read := range map[string]func(*reader){
+		"an odd number of digits": func(r *reader) { r.bytes(engine.OfText("0x123")) },
+		"digits without 0x":       func(r *reader) { r.bytes(engine.OfText("12")) },
+		"a short address":         func(r *reader) { r.address(engine.OfText("0x12")) },
+		"no address":              func(r *reader) { r.address(engine.Value{}) },
+		"a long word":             func(r *reader) { r.word(engine.OfText("0x1" + strings.Repeat("0", 64))) },
+		"less than no wei":        func(r *reader) { r.wei(engine.OfInt(-1)) },
+		"a nonce of 65 bits":      func(r *reader) { r.uint(ofWei(pipe.Word{23: 1})) },
+	} {
+		var r reader
+		if read(&r); r.err == nil {
+			t.Errorf("%s is taken", name)
+		}
+	}
+}
+
+func TestTheBridgeKnowsItsFunctions(t *testing.T) {
+	for name, selector := range map[string]string{"run": pipe.RunSelector, "read": pipe.ReadSelector} {
+		s, err := abi.Parse(name + "(string,bytes)")
+		must.Do(t, err)
+		input, err := s.Takes.Encode([]engine.Value{engine.OfText("aergo.evm.statement()"), engine.OfBytes("")})
+		must.Do(t, err)
+
+		r, err := readRequest(append(s.Selector(), input...))
+		must.Do(t, err)
+		if string(s.Selector()) != selector || r.contract != Name || r.function != "statement" || r.onlyReads != (name == "read") {
+			t.Errorf("%s is read as %+v", name, r)
+		}
+	}
+}
