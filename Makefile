@@ -13,7 +13,7 @@ bin/golangci-lint: .golangci.yml .ci/linter
 
 .PHONY: build
 build: ## bin/aergo
-	$(GO) build -o bin/ ./cmd/aergo ./cmd/aergo-s3
+	$(GO) build -o bin/ ./cmd/aergo ./cmd/aergo-evm ./cmd/aergo-s3
 
 .PHONY: dist
 dist: ## into dist: programs for Linux, macOS and Windows, .deb, .rpm and their checksums; docs/install.md tells about them
@@ -89,6 +89,26 @@ node: ## the TypeScript client of a contract, compiled and used against a daemon
 	$(GO) test -tags node -count 1 -run TypeScript ./net/gateway
 	$(GO) test -tags node -count 1 -run Wasm ./internal/test/programs
 
+# The folder GeneralStateTests of a clone of github.com/ethereum/tests, and the fork that they run in.
+STATE_TESTS ?= ../tests/GeneralStateTests
+FORK ?= cancun
+EVM_TESTS = $(GO) test -tags ethereum -count 1 -v -timeout 60m ./cmd/aergo-evm/machine
+
+bin/solidity/node_modules:
+	npm install --prefix bin/solidity --no-audit --no-fund --ignore-scripts solc@0.8.39 @openzeppelin/contracts@5.7.0
+
+.PHONY: statetests
+statetests: ## Ethereum's state tests from STATE_TESTS, as calls of aergo.evm
+	$(EVM_TESTS) -run Official -official $(abspath $(STATE_TESTS)) -fork $(FORK)
+
+.PHONY: openzeppelin
+openzeppelin: bin/solidity/node_modules ## OpenZeppelin's ERC-20 and ERC-721 over three branches: needs Node.js, npm and the npm registry
+	NODE_PATH=$(CURDIR)/$< $(EVM_TESTS) -run OpenZeppelin
+
+.PHONY: transfers
+transfers: bin/solidity/node_modules ## a block of 10,000 ERC-20 transfers against go-ethereum, on one processor and on two: needs the same, and taskset
+	for processors in 0 0,1; do NODE_PATH=$(CURDIR)/$< $(EVM_TESTS) -exec "taskset -c $$processors" -run '^$$' -bench Transfers -benchtime 1x || exit; done
+
 # How often each delegate of make netns has each fault.
 ROUNDS ?= 1
 # The one engine of make netns, sim and soak; empty for all, and for dpos in make soak.
@@ -110,7 +130,7 @@ neighbours: ## how long a reader of one repository waits while another one is un
 .PHONY: lint
 lint: $(filter bin/golangci-lint,$(GOLANGCI_LINT)) ## gofmt, go vet, golangci-lint with staticcheck
 	@bad=$$(gofmt -l .); if [ -n "$$bad" ]; then echo "not gofmt'd: $$bad"; exit 1; fi
-	$(GO) vet -tags browser,long,netns,node,office,clients,proxies,signin,disk,idle,manual,counted ./... ./.ci/tests
+	$(GO) vet -tags browser,long,netns,node,office,clients,proxies,signin,disk,idle,manual,counted,ethereum ./... ./.ci/tests
 	$(GOLANGCI_LINT) run ./... ./.ci/tests
 
 # Nothing here runs them, so that the compiler and vet are all that looks at them.

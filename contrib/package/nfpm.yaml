@@ -10,7 +10,7 @@ description: |
   version control for tables that several people change
   Clone, edit, commit, merge, pull and push as with git, but by rows and cells.
   Every change is signed by its author, and every copy can check all of them.
-license: Apache-2.0
+license: Apache-2.0 AND LGPL-3.0-or-later
 rpm:
   buildhost: localhost
   summary: version control for tables that several people change
@@ -21,6 +21,11 @@ contents:
   - src: aergo
     dst: /usr/bin/aergo
     file_info: {mode: 0755}
+  - src: aergo-evm
+    dst: /usr/bin/aergo-evm
+    file_info: {mode: 0755}
+  - src: NOTICE
+    dst: /usr/share/doc/aergo/NOTICE
   - src: aergo-s3
     dst: /usr/bin/aergo-s3
     file_info: {mode: 0755}
