@@ -61,7 +61,7 @@ func commandRooms() []room {
 		},
 		{
 			path:    "cmd/aergo/contracts",
-			below:   []string{"contract/cases", "repo/contracts", "contract/templates", "contract/program", "contract/script/include", "contract/sql", "repo/object", "contract/languages", "cmd/aergo/tables", "cmd/aergo/cli", "cmd/aergo/ui", "repo/shape", "repo", "contract/clients", "contract/script", "contract/table", "contract/value"},
+			below:   []string{"contract/wasm", "contract/cases", "repo/contracts", "contract/templates", "contract/program", "contract/script/include", "contract/sql", "repo/object", "contract/languages", "cmd/aergo/tables", "cmd/aergo/cli", "cmd/aergo/ui", "repo/shape", "repo", "contract/clients", "contract/script", "contract/table", "contract/value"},
 			outside: []string{cobra},
 		},
 		{

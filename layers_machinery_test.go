@@ -37,6 +37,7 @@ func testRooms() []room {
 			outside: []string{billy},
 		},
 		{path: "internal/test/miner"},
+		{path: "internal/test/modules"},
 		{path: "internal/test/programs", below: []string{"contract/engine"}, tests: []string{"contract/script"}},
 		{path: "internal/test/trees", below: []string{"internal/test/random", "repo", "repo/state/key"}},
 		{path: "internal/test/chains", below: []string{"consensus/lightclient", "consensus/directorytree", "consensus", "repo/key", "repo/object"}},

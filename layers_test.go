@@ -64,6 +64,8 @@ const (
 	openid    = "github.com/coreos/go-oidc/v3"
 	oauth2    = "golang.org/x/oauth2"
 	ldap      = "github.com/go-ldap/ldap/v3"
+	wazero    = "github.com/tetratelabs/wazero"
+	minio     = "github.com/minio/minio-go/v7"
 )
 
 // house is the map, floor by floor: imports run downwards only.

@@ -93,7 +93,7 @@ const (
 type View interface {
 	Reader
 	// Rows calls fn for the rows whose keys begin with a prefix, in the order of keys, until it returns false. It
-	// needs PartBelow of the prefix, or of a shorter one.
+	// needs PartBelow of the prefix, or of a shorter one. The function may return a *Seek, once.
 	Rows(prefix []byte, fn func(key, row []byte) (more bool, err error)) error
 	// Identity returns the name by which blocks of edition 1 know the holder of a key, empty for a stranger. It is
 	// false if the transaction is signed by another key.

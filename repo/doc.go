@@ -16,6 +16,5 @@
 //	plumbing    folder, lock, settings, changes that happen as a whole, revisions
 //	exchange    what repositories say to each other
 //
-// The package refuses to know terminals, arguments or environment variables (cmd/aergo), and to talk to
-// a network: a Remote does that.
+// The package refuses to know terminals, arguments or environment variables (cmd/aergo), and networks (Remote).
 package repo

@@ -115,6 +115,7 @@ type Merging interface {
 // Contracting stores contracts, and calls their functions.
 type Contracting interface {
 	SetContract(ctx context.Context, name string, source []byte) (Prepared, error)
+	SetContractWith(ctx context.Context, name string, source []byte, message string) (Prepared, error)
 	Contract(ctx context.Context, name, at string) (Contract, error)
 	Contracts(ctx context.Context, at string, fn func(Contract) error) error
 	Call(ctx context.Context, req CallRequest) (Called, error)

@@ -6,12 +6,14 @@ package changed
 import (
 	"bytes"
 	"context"
+	"errors"
 	"iter"
 	"slices"
 	"strings"
 
 	"github.com/tidwall/btree"
 
+	"aergo/contract"
 	"aergo/repo/state"
 )
 
@@ -32,37 +34,71 @@ func Over(ctx context.Context, own []Entry, tree state.Tree, prefix []byte, fn f
 	return OverEach(ctx, slices.Values(own), tree, prefix, fn)
 }
 
-// OverEach is Over that takes no more of the changed rows than fn comes to.
+// OverEach is Over that takes no more of the changed rows than fn comes to. fn may return a *contract.Seek, once.
 func OverEach(ctx context.Context, own iter.Seq[Entry], tree state.Tree, prefix []byte, fn func(k, row []byte) (bool, error)) error {
 	c := tree.Cursor(ctx)
-	more := c.Seek(prefix) && bytes.HasPrefix(c.Key(), prefix)
-	advance := func() { more = c.Next() && bytes.HasPrefix(c.Key(), prefix) }
+	err := walk{c, prefix, false}.from(prefix, own, fn)
+	seek, ok := errors.AsType[*contract.Seek](err)
+	if !ok {
+		return err
+	}
+
+	rest := func(yield func(Entry) bool) {
+		for e := range own {
+			if isBelow := bytes.Compare(e.Key, seek.Key) < 0; isBelow == seek.Back && !yield(e) {
+				return
+			}
+		}
+	}
+	if seek.Back {
+		below := slices.Collect(rest)
+		slices.Reverse(below)
+		rest = slices.Values(below)
+	}
+	return walk{c, prefix, seek.Back}.from(seek.Key, rest, fn)
+}
+
+// walk is a way through the rows of a tree whose keys begin with a prefix.
+type walk struct {
+	*state.Cursor
+	prefix []byte
+	isBack bool
+}
+
+// from calls fn for the rows from a key on, or for those below it, with changed ones in the same order on top.
+func (w walk) from(start []byte, own iter.Seq[Entry], fn func(k, row []byte) (bool, error)) error {
+	more, step, before := w.Seek(start), w.Next, -1
+	if w.isBack {
+		more, step, before = w.Prev(), w.Prev, 1
+	}
+	more = more && bytes.HasPrefix(w.Key(), w.prefix)
+	advance := func() { more = step() && bytes.HasPrefix(w.Key(), w.prefix) }
 
 	for e := range own {
-		for ; more && bytes.Compare(c.Key(), e.Key) < 0; advance() {
-			if goesOn, err := fn(c.Key(), c.Value()); err != nil || !goesOn {
+		for ; more && bytes.Compare(w.Key(), e.Key) == before; advance() {
+			if goesOn, err := fn(w.Key(), w.Value()); err != nil || !goesOn {
 				return err
 			}
 		}
-		if c.Err() != nil {
-			return c.Err()
+		if w.Err() != nil {
+			return w.Err()
 		}
 		if e.Exists {
 			if goesOn, err := fn(e.Key, e.Data); err != nil || !goesOn {
 				return err
 			}
 		}
-		if more && bytes.Equal(c.Key(), e.Key) {
+		if more && bytes.Equal(w.Key(), e.Key) {
 			advance()
 		}
 	}
 
 	for ; more; advance() {
-		if goesOn, err := fn(c.Key(), c.Value()); err != nil || !goesOn {
+		if goesOn, err := fn(w.Key(), w.Value()); err != nil || !goesOn {
 			return err
 		}
 	}
-	return c.Err()
+	return w.Err()
 }
 
 // Rows are rows by their keys. A nil *Rows has none, and a copy costs next to nothing. Who changes one shares it with nobody.

@@ -48,6 +48,8 @@ func storyParams(t *testing.T, served bool) testscript.Params {
 			env.Setenv("TZ", "UTC")
 			env.Setenv("GOGC", "100") // else commands in this process set each other's pace
 			env.Setenv("JOBS", "8")
+			puppet, err := filepath.Abs("../../internal/test/modules/puppet.wasm")
+			env.Setenv("PUPPET", puppet)
 			env.Setenv("GORACE", "atexit_sleep_ms=0") // else each command under -race ends a second late
 			env.Values[storyKey{}] = &story{locks: map[string]func(){}, memories: map[string]string{}, services: map[string]*service{}, chains: map[object.Hash]*chains.Chain{}, ctx: env.T().(testing.TB).Context()}
 			env.Defer(func() {
@@ -58,7 +60,7 @@ func storyParams(t *testing.T, served bool) testscript.Params {
 					_ = s.end(os.Kill)
 				}
 			})
-			return nil
+			return err
 		},
 		Condition: func(cond string) (bool, error) {
 			if cond != "served" {

@@ -1,6 +1,7 @@
 package cases
 
 import (
+	"errors"
 	"fmt"
 	"maps"
 	"math"
@@ -168,12 +169,26 @@ func (w *world) Field(k []byte, name string) ([]byte, bool, error) {
 func (w *world) Rows(prefix []byte, fn func(k, row []byte) (bool, error)) error {
 	keys := slices.DeleteFunc(slices.Collect(maps.Keys(w.rows)), func(k string) bool { return !strings.HasPrefix(k, string(prefix)) })
 	slices.Sort(keys)
-	for _, k := range keys {
-		if more, err := fn([]byte(k), w.rows[k]); err != nil || !more {
-			return err
+	each := func(keys []string) error {
+		for _, k := range keys {
+			if more, err := fn([]byte(k), w.rows[k]); err != nil || !more {
+				return err
+			}
 		}
+		return nil
 	}
-	return nil
+
+	err := each(keys)
+	seek, ok := errors.AsType[*contract.Seek](err)
+	if !ok {
+		return err
+	}
+	at, _ := slices.BinarySearch(keys, string(seek.Key))
+	if seek.Back {
+		slices.Reverse(keys)
+		at = len(keys) - at
+	}
+	return each(keys[at:])
 }
 
 // Identity implements contract.View.

@@ -13,6 +13,14 @@ type Language interface {
 	Compile(source string) (Program, error)
 }
 
+// Packer is a Language whose sources are no texts, and too large for a row as they are.
+type Packer interface {
+	// Pack returns a source as its row has it. The error is an *Error.
+	Pack(source string) ([]byte, error)
+	// Unpack returns the source that a row has, and false if it has none. That is part of what blocks mean.
+	Unpack(packed []byte) (string, bool)
+}
+
 // Program is a compiled source. It is immutable, and safe for concurrent use.
 type Program interface {
 	// Describe returns what the program offers. The caller must not change it.
@@ -21,6 +29,12 @@ type Program interface {
 	// invocation and of what the ledger says. The error is a *Refusal if the call does nothing, and else what the ledger
 	// has failed with.
 	Run(l Ledger, in Invocation) (answer Value, steps int, err error)
+}
+
+// Named is a Program whose source names no tables: they are named after its contract.
+type Named interface {
+	// As returns the program as that of a contract.
+	As(contract string) Program
 }
 
 // Foreseer is a Program that can tell what a call touches before it runs. Of other programs that is found by running.
@@ -98,6 +112,9 @@ type Function struct {
 	Reentrant bool
 	// Upgrade says that it runs once, when the contract is set. Until it has, the contract takes no other call.
 	Upgrade bool
+	// Version makes an upgrade run whenever the contract's last upgrade was under another version. A contract that has had
+	// none is new, and needs none.
+	Version string
 
 	// Emits are the events that it emits itself.
 	Emits []Event

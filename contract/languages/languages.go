@@ -9,10 +9,14 @@ import (
 
 	"aergo/contract/engine"
 	"aergo/contract/script"
+	"aergo/contract/wasm"
 )
 
 // First is the language of contracts whose rows name none.
 const First = 1
+
+// WebAssembly is the language of modules.
+const WebAssembly = 3
 
 // Language is a language with its place in the register.
 type Language struct {
@@ -20,6 +24,15 @@ type Language struct {
 	Number  uint64
 	Name    string
 	Edition uint64 // of the rules of blocks, from which on it is known
+}
+
+// CompileAs compiles the source of a contract of some name. The error is an *engine.Error.
+func (l Language) CompileAs(name, source string) (engine.Program, error) {
+	p, err := l.Compile(source)
+	if named, ok := p.(engine.Named); ok {
+		return named.As(name), nil
+	}
+	return p, err
 }
 
 // Register is languages, by ascending number.
@@ -30,6 +43,7 @@ func Of(edition uint64) Register {
 	all := Register{
 		{Number: First, Name: "AERGOSQL 1", Edition: 1, Language: script.Edition(1)},
 		{Number: 2, Name: "AERGOSQL 2", Edition: 2, Language: script.Edition(2)},
+		{Number: WebAssembly, Name: "WebAssembly", Edition: 2, Language: &wasm.Language{}},
 	}
 	return slices.DeleteFunc(all, func(l Language) bool { return l.Edition > edition })
 }

@@ -11,6 +11,7 @@ import (
 	"aergo/contract/languages"
 	"aergo/contract/table"
 	"aergo/contract/value"
+	"aergo/repo/object"
 	"aergo/repo/state/key"
 )
 
@@ -27,6 +28,8 @@ const (
 	LanguageField = "language"
 	// ClosedField is true if only an administrator changes the contract, whether it has closed a table or not.
 	ClosedField = "closed"
+	// ChecksumField has the SHA-256 of a source that is packed, in hexadecimal digits, so that a difference tells which it is.
+	ChecksumField = "checksum"
 	// upgradesField lists the upgrade functions that have run.
 	upgradesField = "upgrades"
 )
@@ -87,11 +90,14 @@ func (rt *Runtime) compile(name string, row []byte) *Contract {
 		number, _ = value.AsUint(enc)
 	}
 	language, known := rt.languages.Numbered(number)
-	source, isText := textIn(row, SourceField)
-	if !known || !isText || !isProgram(row) {
+	if !known || !isProgram(row) {
 		return c
 	}
-	program, err := language.Compile(source)
+	source, ok := SourceIn(row, language)
+	if !ok {
+		return c
+	}
+	program, err := language.CompileAs(name, source)
 	if err != nil {
 		return c
 	}
@@ -99,12 +105,40 @@ func (rt *Runtime) compile(name string, row []byte) *Contract {
 	c.Language, c.program, c.Interface = language, program, program.Describe()
 	ran := c.upgrades()
 	for _, f := range c.Functions {
-		if f.Upgrade && !slices.Contains(ran, f.Name) {
+		if f.Upgrade && !slices.Contains(ran, noteOf(f)) && (f.Version == "" || len(ran) > 0) {
 			c.Waits = append(c.Waits, f)
 		}
 	}
 	return c
 }
+
+// SourceFields returns the fields of a contract's row that hold its source, by ascending names. The error is an
+// *engine.Error.
+func SourceFields(source string, language languages.Language) ([]value.Field, error) {
+	packer, ok := language.Language.(engine.Packer)
+	if !ok {
+		return []value.Field{{Name: SourceField, Enc: value.AppendText(nil, source)}}, nil
+	}
+	packed, err := packer.Pack(source)
+	return []value.Field{
+		{Name: ChecksumField, Enc: value.AppendText(nil, checksumOf(source))}, {Name: SourceField, Enc: value.AppendBytes(nil, packed)},
+	}, err
+}
+
+// SourceIn returns the source in a contract's row, and false if it has none of a language.
+func SourceIn(row []byte, language languages.Language) (string, bool) {
+	packer, ok := language.Language.(engine.Packer)
+	if !ok {
+		return textIn(row, SourceField)
+	}
+	enc, _ := table.Lookup(row, SourceField)
+	packed, _ := value.AsBytes(enc)
+	source, ok := packer.Unpack(packed)
+	checksum, _ := textIn(row, ChecksumField)
+	return source, ok && checksum == checksumOf(source)
+}
+
+func checksumOf(source string) string { return object.Sum([]byte(source)).String() }
 
 // isFirst says whether the contract is of the first language, which knows no files and has no guards.
 func (c *Contract) isFirst() bool { return c.Language.Number == languages.First }

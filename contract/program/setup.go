@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"aergo/contract"
 	"aergo/contract/engine"
@@ -24,7 +25,7 @@ func (rt *Runtime) Install(name, source string, language uint64, closed bool) (m
 	if !ok {
 		return nil, fmt.Errorf("there is no language %d", language)
 	}
-	p, err := in.Compile(source)
+	p, err := in.CompileAs(name, source)
 	if err != nil {
 		return nil, err
 	}
@@ -33,14 +34,18 @@ func (rt *Runtime) Install(name, source string, language uint64, closed bool) (m
 	if err != nil {
 		return nil, err
 	}
-	rows := map[string][]byte{}
-	rows[string(k)], err = table.AppendRow(nil, []value.Field{
+	fields, err := SourceFields(source, in)
+	if err != nil {
+		return nil, err
+	}
+	fields = append(fields, []value.Field{
 		{Name: ClosedField, Enc: value.AppendBool(nil, closed)},
 		{Name: KindField, Enc: value.AppendText(nil, KindProgram)},
 		{Name: LanguageField, Enc: value.AppendUint(nil, language)},
-		{Name: SourceField, Enc: value.AppendText(nil, source)},
-	})
-	if err != nil {
+	}...)
+	slices.SortFunc(fields, func(a, b value.Field) int { return strings.Compare(a.Name, b.Name) })
+	rows := map[string][]byte{}
+	if rows[string(k)], err = table.AppendRow(nil, fields); err != nil {
 		return nil, err
 	}
 

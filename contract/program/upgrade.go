@@ -2,6 +2,7 @@ package program
 
 import (
 	"slices"
+	"strings"
 
 	"aergo/contract"
 	"aergo/contract/engine"
@@ -29,6 +30,28 @@ func (c *Contract) upgrades() (names []string) {
 	return names
 }
 
+// noteOf returns what the contract's row lists when an upgrade function has run.
+func noteOf(f *engine.Function) string {
+	if f.Version == "" {
+		return f.Name
+	}
+	return f.Name + "@" + f.Version
+}
+
+// upgradesAfter returns what the contract's row lists after an upgrade function, which brings it to its present version.
+func (c *Contract) upgradesAfter(ran *engine.Function) []string {
+	notes := c.upgrades()
+	if ran.Version == "" {
+		notes = append(notes, ran.Name)
+	}
+	for _, f := range c.Functions {
+		if f.Version != "" {
+			notes = append(slices.DeleteFunc(notes, func(note string) bool { return strings.HasPrefix(note, f.Name+"@") }), noteOf(f))
+		}
+	}
+	return notes
+}
+
 // HasRun says whether a function of the contract is one of an upgrade that is over.
 func (c *Contract) HasRun(f *engine.Function) bool { return f.Upgrade && !slices.Contains(c.Waits, f) }
 
@@ -51,7 +74,7 @@ func (w *work) upgrade(c *Contract, f *engine.Function) error {
 	}
 
 	note := contract.Effect{Kind: contract.EffectFields}
-	roweffect.AddField(&note, upgradesField, listOf(append(c.upgrades(), f.Name)))
+	roweffect.AddField(&note, upgradesField, listOf(c.upgradesAfter(f)))
 	row, _, err := roweffect.Apply(nil, c.row, true, &note)
 	if err != nil {
 		return engine.Refuse("the row of contract %s has no room for another upgrade", c.Name)

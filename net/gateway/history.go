@@ -99,9 +99,7 @@ func (v *visit) contract() (answer, error) {
 		return a, err
 	}
 	c, err := v.repo.Contract(v.ctx, name, at)
-	out := shape.OfContract(c)
-	out.Source = string(c.Source)
-	a.body = encode(out)
+	a.body = encode(shape.OfSource(c))
 	return a, err
 }
 

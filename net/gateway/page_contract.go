@@ -82,7 +82,7 @@ func (v *visit) contractPage() (answer, error) {
 		return answer{}, err
 	}
 
-	m := contractMain{Contract: c, Source: calling.Source(name, c.Source), At: v.query["at"]}
+	m := contractMain{Contract: c, Source: calling.Source(name, []byte(c.Text())), At: v.query["at"]}
 	if m.Offers, _ = shape.OfInterface(c); len(m.Offers.Events) > 0 { // a resolver offers nothing
 		m.Events, err = v.newestEvents(calling.Request{Contract: m.Offers, From: calling.Place{Block: id}, Events: latestEvents, Blocks: latestBlocks})
 		if err != nil {

@@ -268,6 +268,11 @@ func (c *Client) SetContract(ctx context.Context, name string, source []byte) (r
 	return ask[repo.Prepared](ctx, c, "SetContract", name, source)
 }
 
+// SetContractWith implements repo.Door.
+func (c *Client) SetContractWith(ctx context.Context, name string, source []byte, message string) (repo.Prepared, error) {
+	return ask[repo.Prepared](ctx, c, "SetContractWith", name, source, message)
+}
+
 // Contract implements repo.Door.
 func (c *Client) Contract(ctx context.Context, name, at string) (repo.Contract, error) {
 	return ask[repo.Contract](ctx, c, "Contract", name, at)

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strings"
 
+	"aergo/contract/languages"
 	"aergo/contract/program"
 	"aergo/contract/table"
 	"aergo/contract/value"
@@ -44,7 +45,7 @@ func (v Verbs) Call(ctx context.Context, req CallRequest) (edit.Called, error) {
 		return edit.Called{}, err
 	}
 	if c != nil && c.Function(req.Function) != nil && c.HasRun(c.Function(req.Function)) {
-		return edit.Called{}, upgradedError{req.Contract, req.Function}
+		return edit.Called{}, upgradedError{req.Contract, req.Function, c.Language.Number == languages.WebAssembly}
 	}
 	if len(req.Words) > 0 {
 		if req.Args, err = argumentsOf(ctx, v.in, c, &req); err != nil {
@@ -70,7 +71,10 @@ func (v Verbs) Call(ctx context.Context, req CallRequest) (edit.Called, error) {
 }
 
 // upgradedError says that an upgrade function has run. A block would take another call of it, and do nothing.
-type upgradedError struct{ contract, function string }
+type upgradedError struct {
+	contract, function string
+	isModule           bool
+}
 
 func (e upgradedError) Error() string {
 	return fmt.Sprintf("%v: %s.%s is an upgrade function, and has run already", edit.ErrRefused, e.contract, e.function)
@@ -82,7 +86,12 @@ func (upgradedError) Unwrap() error { return edit.ErrContractRefuses }
 func (upgradedError) Is(target error) bool { return target == edit.ErrRefused }
 
 // Hint says what to type.
-func (upgradedError) Hint() string { return "give it another name, and aergo contract set runs it" }
+func (e upgradedError) Hint() string {
+	if e.isModule {
+		return "aergo contract set NAME FILE MESSAGE runs instantiate for a new name, and migrate for another module"
+	}
+	return "give it another name, and aergo contract set runs it"
+}
 
 // mayOnlyAnswer says whether a function writes nothing by itself.
 func mayOnlyAnswer(c *program.Contract, function string) bool {

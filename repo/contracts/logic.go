@@ -41,8 +41,8 @@ var ErrNoContract = errors.New("contract not found")
 // Contract is a resolver, whose rules in SQL decide the conflicts of merges, or a program, whose functions people call.
 type Contract struct {
 	Name   string
-	Kind   string // resolver or program
-	Source []byte
+	Kind   string      // resolver or program
+	Source []byte      // a text, or a module of WebAssembly
 	Hash   object.Hash // hash of the source
 
 	// Language is the one that the rules of a resolver are in, as contract/sql counts, or that a program is in, as
@@ -64,7 +64,7 @@ func (c *Contract) Closing(closed bool) table.Spec { return closing(c.Name, clos
 // Describe returns what a program offers. The error wraps edit.ErrNoFunction if the contract is none.
 func (c *Contract) Describe() (*engine.Interface, error) {
 	if language, ok := languages.Of(branch.Edition).Numbered(c.Language); ok && c.IsProgram() {
-		if p, err := language.Compile(string(c.Source)); err == nil {
+		if p, err := language.CompileAs(c.Name, string(c.Source)); err == nil {
 			return p.Describe(), nil
 		}
 	}
@@ -95,6 +95,12 @@ func languageOfRules(edition uint64) uint64 {
 // SetContract adds pending transactions that store a contract under a name, and make the tables of a program. The source
 // must compile and pass the test cases in its comments.
 func (v Verbs) SetContract(ctx context.Context, name string, source []byte) (edit.Prepared, error) {
+	return v.SetContractWith(ctx, name, source, "")
+}
+
+// SetContractWith is SetContract with the message for a module's instantiate, if the contract is new, or else for its
+// migrate. The empty one stands for {}. The error wraps ErrArguments if there is a message and nothing takes it.
+func (v Verbs) SetContractWith(ctx context.Context, name string, source []byte, message string) (edit.Prepared, error) {
 	if _, builtin := sql.BuiltinSource(name); builtin {
 		return edit.Prepared{}, fmt.Errorf("contract %q: %w: a built-in contract has this name", name, ref.ErrBadName)
 	}
@@ -124,9 +130,12 @@ func (v Verbs) SetContract(ctx context.Context, name string, source []byte) (edi
 		}
 	}
 	if isProgram {
-		return setProgram(ctx, v.in, name, language, string(source))
+		return setProgram(ctx, v.in, name, language, string(source), message)
 	}
-	row := contractRow(name, kindResolver, string(source))
+	if message != "" {
+		return edit.Prepared{}, unusedMessage{name}
+	}
+	row := contractRow(name, kindResolver, value.Field{Name: contractSource, Enc: value.AppendText(nil, string(source))})
 	if rules := languageOfRules(l.Edition); rules != sql.LanguageSQLite {
 		row.Fields = append(row.Fields, value.Field{Name: rulesLanguage, Enc: value.AppendUint(nil, rules)})
 	}
@@ -134,13 +143,10 @@ func (v Verbs) SetContract(ctx context.Context, name string, source []byte) (edi
 }
 
 // contractRow returns what stores a contract.
-func contractRow(name, kind, source string) table.Spec {
+func contractRow(name, kind string, source ...value.Field) table.Spec {
 	return table.Spec{
 		Code: table.Put, Table: contractTable, Key: []rowkey.Component{rowkey.Text(name)},
-		Fields: []value.Field{
-			{Name: contractKind, Enc: value.AppendText(nil, kind)},
-			{Name: contractSource, Enc: value.AppendText(nil, source)},
-		},
+		Fields: append([]value.Field{{Name: contractKind, Enc: value.AppendText(nil, kind)}}, source...),
 	}
 }
 
@@ -193,18 +199,21 @@ func read(ctx context.Context, r *plumbing.Repository, name, at string) (Contrac
 }
 
 func contractOf(name string, row query.Row) (Contract, error) {
-	enc, _ := table.Lookup(row.Data, contractSource)
-	source, ok := value.AsText(enc)
+	kind, _ := table.Lookup(row.Data, contractKind)
+	word, _ := value.AsText(kind)
+	enc, _ := table.Lookup(row.Data, rulesLanguage)
+	language, _ := value.AsUint(enc)
+	var in languages.Language
+	if string(word) == program.KindProgram {
+		language = max(language, languages.First)
+		in, _ = languages.Of(branch.Edition).Numbered(language)
+	}
+
+	text, ok := program.SourceIn(row.Data, in)
 	if !ok {
 		return Contract{}, fmt.Errorf("contract %q: %w: its row has no source", name, ErrNoContract)
 	}
-	kind, _ := table.Lookup(row.Data, contractKind)
-	word, _ := value.AsText(kind)
-	enc, _ = table.Lookup(row.Data, rulesLanguage)
-	language, _ := value.AsUint(enc)
-	if string(word) == program.KindProgram {
-		language = max(language, languages.First)
-	}
+	source := []byte(text)
 	return Contract{Name: name, Kind: string(word), Source: source, Hash: object.Sum(source), Language: language}, nil
 }
 

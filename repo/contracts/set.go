@@ -19,30 +19,45 @@ import (
 
 // setting is a program on its way into the pending transactions.
 type setting struct {
-	ctx    context.Context
-	script *edit.Script
-	name   string
+	ctx     context.Context
+	script  *edit.Script
+	name    string
+	message string // for an upgrade that takes one
 	*engine.Interface
 }
 
 // setProgram makes pending a program, its tables, and its upgrades that have not run yet.
-func setProgram(ctx context.Context, r *plumbing.Repository, name string, language languages.Language, source string) (edit.Prepared, error) {
-	p, err := language.Compile(source)
+func setProgram(ctx context.Context, r *plumbing.Repository, name string, language languages.Language, source, message string) (edit.Prepared, error) {
+	p, err := language.CompileAs(name, source)
 	if err != nil {
 		return edit.Prepared{}, programError(err)
 	}
-	row := contractRow(name, program.KindProgram, source)
+	fields, err := program.SourceFields(source, language)
+	if err != nil {
+		return edit.Prepared{}, programError(err)
+	}
+	row := contractRow(name, program.KindProgram, fields...)
 	if language.Number != languages.First {
 		row.Fields = append(row.Fields, value.Field{Name: program.LanguageField, Enc: value.AppendUint(nil, language.Number)})
 	}
 
 	return edit.RunScript(ctx, r, "contract", false, func(script *edit.Script) error {
-		s := &setting{ctx: ctx, script: script, name: name, Interface: p.Describe()}
+		s := &setting{ctx: ctx, script: script, name: name, message: message, Interface: p.Describe()}
+		before, _, err := s.find(name)
+		if err != nil {
+			return err
+		}
+		if before != nil && before.Language.Number == languages.WebAssembly && language.Number != languages.WebAssembly {
+			row.Unset = []string{program.ChecksumField}
+		}
 		if err := script.Write([]table.Spec{row}); err != nil { // before it closes tables
 			return err
 		}
 		if err := s.upgrade(); err != nil {
 			return err
+		}
+		if s.message != "" {
+			return unusedMessage{name}
 		}
 		if err := s.makeTables(func(edit.Rule) bool { return true }); err != nil {
 			return err
@@ -76,6 +91,9 @@ func (s *setting) upgrade() error {
 		return err
 	}
 
+	if c.Language.Number == languages.WebAssembly {
+		return s.start(c.Waits[0].Name)
+	}
 	for _, f := range c.Waits {
 		if _, err := s.script.Call(&table.Call{Contract: s.name, Function: f.Name, Steps: engine.MaxSteps}); err != nil {
 			return fmt.Errorf("upgrade: %w", err)

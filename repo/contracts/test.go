@@ -14,6 +14,7 @@ import (
 	"aergo/contract/languages"
 	"aergo/contract/sql"
 	"aergo/contract/table"
+	"aergo/contract/wasm"
 	"aergo/repo/plumbing"
 	"aergo/repo/query"
 )
@@ -72,6 +73,9 @@ func Plain(t cases.Tried) sql.Tried {
 
 // test is Test for a repository of an edition.
 func test(ctx context.Context, in Surroundings, req TestRequest, edition uint64) (Tested, error) {
+	if wasm.IsModule(string(req.Source)) {
+		return Tested{}, checkModule(string(req.Source), edition)
+	}
 	if len(req.Source) > MaxBytes {
 		return Tested{}, fmt.Errorf("contract: %w: %d bytes of at most %d", plumbing.ErrTooLarge, len(req.Source), MaxBytes)
 	}

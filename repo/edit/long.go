@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"aergo/branch"
+	"aergo/contract/program"
 	"aergo/contract/table"
 	"aergo/contract/table/long"
 	"aergo/contract/value"
@@ -57,7 +58,7 @@ func (s *Shortener) specs(overlay *branch.Overlay, specs []table.Spec) ([]table.
 			continue // whoever encodes the operation says so
 		}
 		row, _, err := overlay.Row(k)
-		if err == nil && s.edition > 0 {
+		if err == nil && s.edition > 0 && specs[i].Table != program.ContractTable { // whoever executes blocks needs all of a contract
 			err = long.ShortenSpec(&specs[i], row, s.put)
 		}
 		if err != nil {

@@ -172,10 +172,22 @@ type Contract struct {
 	Hash   object.Hash `json:"hash"`
 	Bytes  int         `json:"bytes"`
 	Source string      `json:"source,omitempty"`
+	Module []byte      `json:"module,omitempty"` // in the place of a source
 	// Language is the number of a program's language, and Closed says that only an administrator changes it.
 	Language uint64 `json:"language,omitempty"`
 	Closed   bool   `json:"closed,omitempty"`
 	Waits    string `json:"waits,omitempty"` // the upgrade function that has to run first
+}
+
+// OfSource is the shape of a contract with its source.
+func OfSource(c repo.Contract) Contract {
+	out := OfContract(c)
+	if c.IsModule() {
+		out.Module = c.Source
+	} else {
+		out.Source = string(c.Source)
+	}
+	return out
 }
 
 // OfContract is the shape of a contract, without its source.

@@ -66,6 +66,9 @@ func kindOf(c repo.Contract) string {
 	if c.IsProgram() && c.Language == languages.First {
 		kind += ", first edition"
 	}
+	if c.IsModule() {
+		kind += ", WebAssembly"
+	}
 	if c.Closed {
 		kind += ", closed"
 	}

@@ -37,17 +37,26 @@ A branch takes its resolver when it is made, for good: aergo branch NAME --merge
 		Use: "list", Short: "List the contracts", Args: cli.Wants(0, 0),
 		RunE: func(c *cobra.Command, _ []string) error { return a.listContracts(c.Context(), at) },
 	}
+	var raw bool
 	show := &cobra.Command{
 		Use: "show NAME", Short: "Show the source of a contract", Args: cli.Wants(1, 1),
-		RunE: func(c *cobra.Command, args []string) error { return a.showContract(c.Context(), args[0], at) },
+		RunE: func(c *cobra.Command, args []string) error { return a.showContract(c.Context(), args[0], at, raw) },
 	}
+	show.Flags().BoolVar(&raw, "raw", false, "write the file that was set, byte for byte")
 	for _, sub := range []*cobra.Command{list, show} {
 		sub.Flags().StringVar(&at, "at", "", "as of `REV`")
 		_ = sub.RegisterFlagCompletionFunc("at", a.Complete(cli.RevisionNames))
 	}
 	set := &cobra.Command{
-		Use: "set NAME FILE", Short: "Store a contract under a name, if it is sound and its cases hold", Args: cli.Wants(2, 2),
-		RunE: func(c *cobra.Command, args []string) error { return a.setContract(c.Context(), args[0], args[1]) },
+		Use: "set NAME FILE [MESSAGE]", Short: "Store a contract under a name, if it is sound and its cases hold", Args: cli.Wants(2, 3),
+		Long: `Store a contract under a name, if it is sound and its cases hold.
+
+The file may be a WebAssembly module with CosmWasm's interface. Its instantiate gets the message if
+the contract is new, and its migrate if it replaces another module. Without one they get {}.`,
+		Example: "  aergo contract set bank bank.sql\n  aergo contract set counter counter.wasm '{\"count\":0}'",
+		RunE: func(c *cobra.Command, args []string) error {
+			return a.setContract(c.Context(), args[0], args[1], strings.Join(args[2:], ""))
+		},
 	}
 	c.AddCommand(list, show, a.new(), set, a.test(), a.client(), a.contractInterface(), a.closing(true), a.closing(false))
 	return c
@@ -75,26 +84,27 @@ func (a Commands) listContracts(ctx context.Context, at string) error {
 	})
 }
 
-func (a Commands) showContract(ctx context.Context, name, at string) error {
+func (a Commands) showContract(ctx context.Context, name, at string, raw bool) error {
 	return a.WithRepository(ctx, func(r repo.Door) error {
 		c, err := r.Contract(ctx, name, at)
 		if err != nil {
 			return err
 		}
 		if a.UI.JSON {
-			shape := shape.OfContract(c)
-			shape.Source = string(c.Source)
-			return a.UI.PrintJSON(shape)
+			return a.UI.PrintJSON(shape.OfSource(c))
+		}
+		if raw {
+			return a.UI.Printf("%s", c.Source)
 		}
 		var b strings.Builder
-		for line := range strings.Lines(string(c.Source)) {
+		for line := range strings.Lines(c.Text()) {
 			b.WriteString(ui.Clean(strings.ReplaceAll(strings.TrimRight(line, "\r\n"), "\t", "  ")) + "\n")
 		}
 		return a.UI.Printf("%s", b.String())
 	})
 }
 
-func (a Commands) setContract(ctx context.Context, name, file string) error {
+func (a Commands) setContract(ctx context.Context, name, file, message string) error {
 	source, err := a.readSource(file)
 	if err != nil {
 		return err
@@ -104,7 +114,12 @@ func (a Commands) setContract(ctx context.Context, name, file string) error {
 		if err != nil {
 			return err
 		}
-		p, err := r.SetContract(ctx, name, []byte(source.Text))
+		var p repo.Prepared
+		if message == "" { // which daemons of earlier versions know
+			p, err = r.SetContract(ctx, name, []byte(source.Text))
+		} else {
+			p, err = r.SetContractWith(ctx, name, []byte(source.Text), message)
+		}
 		if err != nil {
 			return source.Explain(err)
 		}

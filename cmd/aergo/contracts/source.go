@@ -8,6 +8,7 @@ import (
 
 	"aergo/contract/script/include"
 	"aergo/contract/sql"
+	"aergo/contract/wasm"
 	"aergo/repo"
 )
 
@@ -16,6 +17,10 @@ func (a Commands) readSource(file string) (include.Source, error) {
 	text, err := a.readRules(file)
 	if err != nil {
 		return include.Source{}, err
+	}
+
+	if wasm.IsModule(string(text)) {
+		return include.Source{Text: string(text)}, nil
 	}
 
 	source, err := include.Expand(filepath.Base(file), string(text), func(path string) ([]byte, error) {
@@ -38,12 +43,18 @@ type unsound struct{ error }
 func (e unsound) Error() string   { return "contract: " + e.error.Error() }
 func (e unsound) Unwrap() []error { return []error{e.error, sql.ErrProgram} }
 
-// readRules reads a file, or standard input if it is -, as far as rules may go.
+// readRules reads a file, or standard input if it is -, as far as rules or a module may go.
 func (a Commands) readRules(file string) ([]byte, error) {
 	in, err := a.Input(file)
 	if err != nil {
 		return nil, err
 	}
 	defer in.Close()
-	return io.ReadAll(io.LimitReader(in, repo.MaxContractBytes+1))
+
+	text, err := io.ReadAll(io.LimitReader(in, repo.MaxContractBytes+1))
+	if err != nil || !wasm.IsModule(string(text)) {
+		return text, err
+	}
+	rest, err := io.ReadAll(io.LimitReader(in, int64(wasm.MaxBytes+1-len(text))))
+	return append(text, rest...), err
 }

@@ -1,0 +1,60 @@
+package wasm
+
+import (
+	"bytes"
+	"encoding/hex"
+	"unicode/utf8"
+)
+
+// An address is a name as contracts of all languages know their callers: ada, contract:bank, or key: and 64 digits for a
+// stranger. Its canonical form is its own bytes. A stranger's would be too long, so that is a zero and his key.
+const (
+	contractPrefix = "contract:"
+	strangerPrefix = "key:"
+	strangerBytes  = 32
+
+	maxCanonicalBytes = 64  // the room that cosmwasm-std gives one
+	maxAddressBytes   = 256 // that a module may ask about
+)
+
+const noAddress = "an address is a name of 1 to 64 bytes without spaces, contract:NAME, or key: and 64 digits"
+
+// canonicalize returns the canonical form of an address, and false if it is none.
+func canonicalize(address []byte) ([]byte, bool) {
+	if digits, isStranger := bytes.CutPrefix(address, []byte(strangerPrefix)); isStranger {
+		canonical, err := hex.AppendDecode([]byte{0}, digits)
+		return canonical, err == nil && len(digits) == 2*strangerBytes && !bytes.ContainsAny(digits, "ABCDEF")
+	}
+
+	isBlank := func(r rune) bool { return r <= ' ' || r == 0x7f }
+	return address, len(address) > 0 && len(address) <= maxCanonicalBytes && utf8.Valid(address) && !bytes.ContainsFunc(address, isBlank)
+}
+
+// humanize is the inverse of canonicalize.
+func humanize(canonical []byte) ([]byte, bool) {
+	if len(canonical) == 1+strangerBytes && canonical[0] == 0 {
+		return hex.AppendEncode([]byte(strangerPrefix), canonical[1:]), true
+	}
+	_, ok := canonicalize(canonical)
+	return canonical, ok
+}
+
+// converting returns an import that converts an address, and puts it into its second region if it takes one. It
+// returns 0, or a region that says what is wrong.
+func converting(convert func([]byte) ([]byte, bool)) func(*instance, []uint64) (uint64, error) {
+	return func(in *instance, args []uint64) (uint64, error) {
+		from, err := in.take(args[0], maxAddressBytes, "an address")
+		if err != nil {
+			return 0, err
+		}
+
+		to, ok := convert(from)
+		switch {
+		case !ok:
+			return in.give([]byte(noAddress))
+		case len(args) == 1:
+			return 0, nil
+		}
+		return 0, in.fill(args[1], to)
+	}
+}

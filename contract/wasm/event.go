@@ -1,0 +1,92 @@
+package wasm
+
+import (
+	"strconv"
+	"strings"
+
+	"aergo/contract"
+	"aergo/contract/engine"
+)
+
+// event is an event of CosmWasm. The ledger has it under the name wasm, or wasm- and its type, with one value for each
+// attribute: a list of its key and its value.
+type event struct {
+	Type       string      `json:"type"`
+	Attributes []attribute `json:"attributes"`
+}
+
+type attribute struct {
+	Key   string `json:"key"`
+	Value string `json:"value"`
+}
+
+const (
+	eventName    = "wasm"
+	maxTypeBytes = 128
+)
+
+// emit emits the attributes and the events of a response.
+func (c *call) emit(r *response) error {
+	if len(r.Attributes) > 0 {
+		if err := c.emitOne(eventName, r.Attributes); err != nil {
+			return err
+		}
+	}
+	for _, e := range r.Events {
+		if e.Type == "" || len(e.Type) > maxTypeBytes {
+			return engine.Refuse("the type of an event has 1 to %d bytes", maxTypeBytes)
+		}
+		if err := c.emitOne(eventName+"-"+e.Type, e.Attributes); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (c *call) emitOne(name string, attributes []attribute) (err error) {
+	values := make([]engine.Value, len(attributes))
+	for i, a := range attributes {
+		// Keys with _ in front are the chain's: a reply must be able to trust _contract_address.
+		if a.Key == "" || a.Key[0] == '_' {
+			return engine.Refuse("the key of an attribute is empty, or begins with _")
+		}
+		if values[i], err = engine.OfList([]engine.Value{engine.OfText(a.Key), engine.OfText(a.Value)}); err != nil {
+			return err
+		}
+	}
+	return c.Emit(name, values)
+}
+
+// eventsOf returns events of the ledger as a reply gets them. The values of other languages have their places as keys,
+// from 1.
+func eventsOf(emitted []contract.Event) []event {
+	all := make([]event, len(emitted))
+	for i, e := range emitted {
+		isModules := e.Name == eventName || strings.HasPrefix(e.Name, eventName+"-")
+		all[i] = event{e.Name, []attribute{{"_contract_address", contractPrefix + e.Contract}}}
+		if !isModules {
+			all[i].Type = eventName + "-" + e.Name
+		}
+
+		for place, enc := range e.Values {
+			v, _ := engine.OfAny(enc) // it was such a value
+			a := attribute{strconv.Itoa(place + 1), v.Plain()}
+			if pair := elementsOf(v); isModules && len(pair) == 2 && !strings.HasPrefix(pair[0].Text(), "_") {
+				a = attribute{pair[0].Plain(), pair[1].Plain()}
+			}
+			all[i].Attributes = append(all[i].Attributes, a)
+		}
+	}
+	return all
+}
+
+// elementsOf returns the elements of a list, as far as a program can look at them, and none of another value.
+func elementsOf(v engine.Value) (all []engine.Value) {
+	if v.HasElements() {
+		_ = v.Elements(0, func(element engine.Value) (bool, error) {
+			all = append(all, element)
+			return true, nil
+		})
+	}
+	return all
+}

@@ -1,0 +1,101 @@
+package wasm
+
+import (
+	"fmt"
+
+	"aergo/contract/engine"
+	"aergo/contract/wasm/meter"
+)
+
+// imported is a function that modules may import.
+type imported struct {
+	pointers int        // or other numbers of 32 bits, that it takes
+	result   meter.Type // 0 for none
+	steps    int        // beside stepsImport
+	run      func(in *instance, args []uint64) (uint64, error)
+}
+
+const queryChain = "query_chain"
+
+// importOf returns the function of a name, and false if CosmWasm has none.
+func importOf(name string) (imported, bool) {
+	const i32, i64 = meter.I32, meter.I64
+	f, ok := map[string]imported{
+		"abort":    {1, 0, 0, (*instance).abort},
+		"debug":    {1, 0, 0, func(*instance, []uint64) (uint64, error) { return 0, nil }},
+		queryChain: {1, i32, stepsMessage, (*instance).queryChain},
+
+		"db_read":       {1, i32, stepsRow, (*instance).read},
+		"db_write":      {2, 0, stepsWrite, (*instance).write},
+		"db_remove":     {1, 0, stepsWrite, (*instance).remove},
+		"db_scan":       {3, i32, 0, (*instance).scan},
+		"db_next":       {1, i32, stepsSeek, (*instance).next},
+		"db_next_key":   {1, i32, stepsSeek, (*instance).nextKey},
+		"db_next_value": {1, i32, stepsSeek, (*instance).nextValue},
+
+		"addr_validate":     {1, i32, 0, converting(canonicalize)},
+		"addr_canonicalize": {2, i32, 0, converting(canonicalize)},
+		"addr_humanize":     {2, i32, 0, converting(humanize)},
+
+		"secp256k1_verify":         {3, i32, stepsCurve, verifying(verifyK1)},
+		"secp256r1_verify":         {3, i32, stepsCurve, verifying(verifyR1)},
+		"secp256k1_recover_pubkey": {3, i64, stepsCurve, recovering(recoverK1)},
+		"secp256r1_recover_pubkey": {3, i64, stepsCurve, recovering(recoverR1)},
+		"ed25519_verify":           {3, i32, 0, (*instance).verifyEd25519},
+		"ed25519_batch_verify":     {3, i32, 0, (*instance).verifyBatch},
+
+		// cosmwasm-std imports these for contracts that never call them.
+		"bls12_381_aggregate_g1":     {2, i32, 0, noBLS},
+		"bls12_381_aggregate_g2":     {2, i32, 0, noBLS},
+		"bls12_381_pairing_equality": {4, i32, 0, noBLS},
+		"bls12_381_hash_to_g1":       {4, i32, 0, noBLS},
+		"bls12_381_hash_to_g2":       {4, i32, 0, noBLS},
+	}[name]
+	return f, ok
+}
+
+func noBLS(*instance, []uint64) (uint64, error) { return 0, engine.Refuse("BLS12-381 is not offered") }
+
+// resolve returns the functions that a module imports.
+func resolve(imports []meter.Import) (all []imported, err error) {
+	for _, i := range imports {
+		f, ok := importOf(i.Name)
+		if !ok || i.Module != "env" {
+			return nil, fmt.Errorf("it imports %.60q, which CosmWasm does not have", i.Module+"."+i.Name)
+		}
+
+		want := signature(f.pointers)
+		if f.result != 0 {
+			want = signature(f.pointers, f.result)
+		}
+		if !i.Equal(want) {
+			return nil, fmt.Errorf("it imports %s with another type than CosmWasm's", i.Name)
+		}
+		all = append(all, f)
+	}
+	return all, nil
+}
+
+// serve is the machine.Host of an instance.
+func (in *instance) serve(place int, stack []uint64) error {
+	f := &in.imports[place]
+	if err := in.pay(stepsImport + f.steps); err != nil {
+		return err
+	}
+	if in.isAllocating && f.result != 0 { // which might allocate in turn, without end
+		return engine.Refuse("the module calls %s while it allocates", in.module.Imports[place].Name)
+	}
+
+	result, err := f.run(in, stack[:f.pointers])
+	stack[0] = result
+	return err
+}
+
+// abort ends the call with the words of a panic.
+func (in *instance) abort(args []uint64) (uint64, error) {
+	words, err := in.take(args[0], maxResultBytes, "a panic")
+	if err != nil {
+		return 0, err
+	}
+	return 0, engine.Refuse("%s", words)
+}

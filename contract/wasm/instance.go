@@ -1,0 +1,119 @@
+package wasm
+
+import (
+	"bytes"
+	"encoding/binary"
+
+	"aergo/contract/engine"
+	"aergo/contract/wasm/machine"
+)
+
+// instance is an entry point under way. Bytes pass between it and its module in regions: an offset, a capacity and a
+// length, of 32 bits each, in the module's memory.
+type instance struct {
+	*call
+	running      *machine.Instance
+	isQuery      bool
+	isAllocating bool
+	iterators    []iterator
+}
+
+const regionBytes = 12
+
+// returned runs an entry point in a new instance, and returns what that has returned.
+func (c *call) returned(entry string, inputs [][]byte) ([]byte, error) {
+	in := &instance{call: c, isQuery: entry == query}
+	var err error
+	if in.running, err = c.machine.Start(c.module, &c.fuel, in.serve); err != nil {
+		return nil, err
+	}
+	defer in.running.Close()
+
+	pointers := make([]uint64, len(inputs))
+	for i, input := range inputs {
+		if pointers[i], err = in.give(input); err != nil {
+			return nil, err
+		}
+	}
+	results, err := in.running.Call(entry, pointers...)
+	if err != nil {
+		return nil, err
+	}
+	return in.take(results[0], maxResultBytes, "a result")
+}
+
+// region returns the room that a region has, and where its length stands. Both are valid until the module runs again.
+func (in *instance) region(pointer uint64) (room, length []byte, err error) {
+	memory := in.running.Memory()
+	if pointer == 0 || pointer+regionBytes > uint64(len(memory)) {
+		return nil, nil, badRegion()
+	}
+	offset, capacity := uint64(binary.LittleEndian.Uint32(memory[pointer:])), uint64(binary.LittleEndian.Uint32(memory[pointer+4:]))
+	length = memory[pointer+8 : pointer+regionBytes]
+	if offset+capacity > uint64(len(memory)) || uint64(binary.LittleEndian.Uint32(length)) > capacity {
+		return nil, nil, badRegion()
+	}
+	return memory[offset : offset+capacity], length, nil
+}
+
+func badRegion() error {
+	return engine.Refuse("the module names a region that is not in its memory, or too small")
+}
+
+// take returns a copy of what a region holds, and refuses more than so many bytes.
+func (in *instance) take(pointer uint64, most int, what string) ([]byte, error) {
+	room, length, err := in.region(pointer)
+	if err != nil {
+		return nil, err
+	}
+	n := int(binary.LittleEndian.Uint32(length))
+	if n > most {
+		return nil, engine.Refuse("%s has %d bytes, of at most %d", what, n, most)
+	}
+	if err := in.pay(n / bytesPerStep); err != nil {
+		return nil, err
+	}
+	return bytes.Clone(room[:n]), nil
+}
+
+// fill puts bytes into a region.
+func (in *instance) fill(pointer uint64, data []byte) error {
+	room, length, err := in.region(pointer)
+	if err != nil || len(data) > len(room) {
+		return badRegion()
+	}
+	binary.LittleEndian.PutUint32(length, uint32(copy(room, data)))
+	return nil
+}
+
+// give returns a new region of the module with some bytes in it.
+func (in *instance) give(data []byte) (uint64, error) {
+	if err := in.pay(len(data) / bytesPerStep); err != nil {
+		return 0, err
+	}
+	in.isAllocating = true
+	results, err := in.running.Call(allocate, uint64(len(data)))
+	if in.isAllocating = false; err != nil {
+		return 0, err
+	}
+	return results[0], in.fill(results[0], data)
+}
+
+// Several byte strings are passed as sections: each is followed by its length, in 32 bits with the highest first.
+
+func appendSection(dst, section []byte) []byte {
+	return binary.BigEndian.AppendUint32(append(dst, section...), uint32(len(section)))
+}
+
+// sectionsOf returns sections, the last one first. It is false if the data are none, or more than most.
+func sectionsOf(data []byte, most int) (sections [][]byte, ok bool) {
+	for len(data) >= 4 && len(sections) < most {
+		end := len(data) - 4
+		n := uint64(binary.BigEndian.Uint32(data[end:]))
+		if n > uint64(end) {
+			return nil, false
+		}
+		sections, data = append(sections, data[end-int(n):end]), data[:end-int(n)]
+	}
+	return sections, len(data) == 0
+}

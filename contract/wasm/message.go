@@ -1,0 +1,220 @@
+package wasm
+
+import (
+	"encoding/binary"
+	"encoding/json"
+	"maps"
+	"slices"
+	"strings"
+
+	"aergo/contract/engine"
+)
+
+// response is what an entry point returns that may change something.
+type response struct {
+	Messages   []submessage `json:"messages"`
+	Attributes []attribute  `json:"attributes"`
+	Events     []event      `json:"events"`
+	Data       []byte       `json:"data"`
+}
+
+// submessage is a message, with what its sender wants to hear of it.
+type submessage struct {
+	ID       uint64  `json:"id"`
+	Message  request `json:"msg"`
+	Payload  []byte  `json:"payload"`
+	GasLimit *uint64 `json:"gas_limit"` // in steps
+	ReplyOn  string  `json:"reply_on"`
+}
+
+// request is a message or a query. Its JSON names a module of a chain, in that a kind, and in that the fields.
+type request map[string]json.RawMessage
+
+// fields are those of all kinds of request that are served.
+type fields struct {
+	Contract string `json:"contract_addr"`
+	Message  []byte `json:"msg"`
+	Key      []byte `json:"key"`
+	Funds    []coin `json:"funds"`
+	Receiver string `json:"to_address"`
+	Amount   []coin `json:"amount"`
+	Holder   string `json:"address"`
+	Denom    string `json:"denom"`
+}
+
+// read returns the kind of a request, such as bank.send, and its fields. Of one that has another form the kind says as
+// much as can be told.
+func (r request) read() (kind string, f fields) {
+	kind = strings.Join(slices.Sorted(maps.Keys(r)), ",")
+	var inner request
+	if json.Unmarshal(r[kind], &inner) != nil || len(inner) != 1 {
+		return kind, f
+	}
+	for name, text := range inner {
+		if json.Unmarshal(text, &f) == nil {
+			kind += "." + name
+		}
+	}
+	return kind, f
+}
+
+// maxReplies bounds how many replies wait for each other.
+const maxReplies = 32
+
+// act runs an entry point that may change something, emits its events and sends its messages. It returns its data, or
+// that of the last reply which has any.
+func (c *call) act(entry string, inputs ...[]byte) ([]byte, error) {
+	var r response
+	if err := c.enter(entry, inputs, &r); err != nil {
+		return nil, err
+	}
+	if err := c.emit(&r); err != nil {
+		return nil, err
+	}
+
+	for i := range r.Messages {
+		data, err := c.dispatch(&r.Messages[i])
+		if err != nil {
+			return nil, err
+		}
+		if data != nil {
+			r.Data = data
+		}
+	}
+	return r.Data, nil
+}
+
+// dispatch sends a message, and returns the data of the reply if there is one.
+func (c *call) dispatch(m *submessage) ([]byte, error) {
+	if !slices.Contains([]string{"never", "success", "error", "always"}, m.ReplyOn) {
+		return nil, engine.Refuse("a message has no reply_on %.40q", m.ReplyOn)
+	}
+	if m.ReplyOn == "never" {
+		_, err := c.sendWithin(m)
+		return nil, err
+	}
+
+	mark, before := c.Mark(), c.stepsLeft()
+	data, err := c.sendWithin(m)
+	emitted := c.Emitted(mark)
+	if err == nil {
+		err = c.keep(mark)
+	} else {
+		c.Revert(mark)
+	}
+
+	switch refusal := refusalOf(err); {
+	case err == nil && m.ReplyOn != "error":
+		return c.reply(m, before, object{"ok": success(m.Message, data, eventsOf(emitted))})
+	case refusal != nil && m.ReplyOn != "success":
+		if err := c.pay(refusal.ShownBytes / 8); err != nil {
+			return nil, err
+		}
+		return c.reply(m, before, object{"error": refusal.Words})
+	}
+	return nil, err
+}
+
+// keep ends a mark. What was done since is undone if it breaks a rule, or cannot be paid for.
+func (c *call) keep(mark engine.Mark) error {
+	steps, err := c.Keep(mark)
+	if err != nil {
+		c.Revert(mark)
+	}
+	if unpaid := c.pay(steps); unpaid != nil {
+		return unpaid
+	}
+	return err
+}
+
+// success returns what a reply is told of a message that has succeeded. The data of a contract are wrapped in a message
+// of Protocol Buffers, from which cw-utils takes them.
+func success(sent request, data []byte, events []event) object {
+	told := object{"events": events, "data": nil, "msg_responses": []object{}}
+	if sent["wasm"] == nil {
+		return told
+	}
+
+	wrapped := []byte{}
+	if len(data) > 0 {
+		const firstFieldOfBytes = 0x0a
+		wrapped = append(binary.AppendUvarint([]byte{firstFieldOfBytes}, uint64(len(data))), data...)
+		told["data"] = wrapped
+	}
+	told["msg_responses"] = []object{{"type_url": "/cosmwasm.wasm.v1.MsgExecuteContractResponse", "value": wrapped}}
+	return told
+}
+
+// reply tells the module what a message has come to, which was sent when so many steps were left.
+func (c *call) reply(m *submessage, before int, result object) ([]byte, error) {
+	if _, has := c.module.Exports[reply]; !has {
+		return nil, engine.Refuse("a message asks for a reply, and the module does not export one")
+	}
+	if c.replies == maxReplies {
+		return nil, engine.Refuse("replies send messages more than %d deep", maxReplies)
+	}
+	c.replies++
+	defer func() { c.replies-- }()
+
+	told := object{"id": m.ID, "gas_used": before - c.stepsLeft(), "result": result}
+	if len(m.Payload) > 0 {
+		told["payload"] = m.Payload
+	}
+	return c.act(reply, encode(told))
+}
+
+// sendWithin sends a message within its gas limit. To pass that is a refusal of the message, and costs the limit.
+func (c *call) sendWithin(m *submessage) ([]byte, error) {
+	if m.GasLimit == nil || *m.GasLimit >= uint64(c.stepsLeft()) {
+		return c.send(m.Message)
+	}
+
+	spared := c.fuel - int64(*m.GasLimit)*StepFuel
+	c.fuel -= spared
+	data, err := c.send(m.Message)
+	if c.fuel < 0 && isVerdict(err) {
+		c.fuel, err = 0, engine.Refuse("a message takes more than its gas limit of %d steps", *m.GasLimit)
+	}
+	c.fuel += spared
+	return data, err
+}
+
+// send sends a message, and returns the data of the contract that it is for.
+func (c *call) send(r request) ([]byte, error) {
+	if err := c.pay(stepsMessage); err != nil {
+		return nil, err
+	}
+
+	kind, f := r.read()
+	switch kind {
+	case "wasm.execute":
+		return c.execute(f)
+	case "bank.send":
+		return nil, c.move(f.Amount, "transfer", f.Receiver)
+	case "bank.burn":
+		return nil, c.move(f.Amount, "burn")
+	}
+	return nil, engine.Refuse("a message of the kind %.40q is not served: only wasm.execute, bank.send and bank.burn are", kind)
+}
+
+// execute sends a message to a contract. Funds are allowed to one that takes them as a module does, and else transferred.
+func (c *call) execute(f fields) ([]byte, error) {
+	to, err := c.contractAt(f.Contract)
+	switch {
+	case err != nil:
+		return nil, err
+	case to.Interface == nil:
+		return nil, engine.Refuse("there is no contract at the address %.80q", f.Contract)
+	case len(f.Funds) == 0 || !to.takesMessages(execute):
+		if err := c.move(f.Funds, "transfer", f.Contract); err != nil {
+			return nil, err
+		}
+		return c.deliver(to, execute, f.Message)
+	}
+
+	if err := c.move(f.Funds, "approve", f.Contract); err != nil {
+		return nil, err
+	}
+	answer, err := c.invoke(to.name, pay, valueOf(f.Message), engine.OfText(formatCoins(f.Funds)))
+	return dataOf(answer), err
+}

@@ -1,0 +1,172 @@
+package meter
+
+import "slices"
+
+// open reads a block, a loop or an if.
+func (w *rewriter) open(op byte) {
+	b := &w.body
+	s, written := w.blockType()
+	if op == opIf {
+		w.pop(I32)
+	}
+	w.apply(s.Parameters)
+
+	isDropped := !b.isReachable()
+	b.blocks = append(b.blocks, block{op: op, Signature: s, height: len(b.operands), isDropped: isDropped})
+	w.limit(uint64(len(b.blocks)-1), maxNesting, "blocks within each other")
+	w.push(s.Parameters...)
+	if isDropped {
+		return
+	}
+
+	b.run, b.price, b.size = appendSigned(b.run.op(op), written), b.price+1+len(s.Parameters)+len(s.Results), b.size+1
+	if op != opBlock {
+		w.endRun()
+	}
+	if op == opLoop {
+		b.isLoopHead, b.size = true, b.size+len(b.locals)
+	}
+}
+
+// blockType reads the type of a block, and returns it also as the number that is written for it.
+func (w *rewriter) blockType() (Signature, int64) {
+	from := w.at
+	n := w.signed(33)
+	switch {
+	case w.err != nil:
+	case n >= int64(len(w.Types)) || n < 0 && w.at > from+1:
+		w.invalid("there is no type %d", n)
+	case n >= 0:
+		w.limit(uint64(len(w.Types[n].Parameters)), maxResults, "parameters of a block")
+		return w.Types[n], n
+	case Type(w.data[from]) != noType:
+		w.at = from
+		return Signature{Results: []Type{w.valueType()}}, n
+	}
+	return Signature{}, n
+}
+
+// finish checks that the innermost block leaves its results, and nothing else.
+func (w *rewriter) finish() {
+	b := &w.body
+	if w.apply(b.top().Results); len(b.operands) != b.top().height {
+		w.invalid("a block leaves more than its results")
+	}
+}
+
+// otherwise reads an else.
+func (w *rewriter) otherwise() {
+	b, top := &w.body, w.body.top()
+	if top.op != opIf {
+		w.invalid("an else has no if")
+	}
+	w.finish()
+	top.op, top.isLeft = opElse, false
+	w.push(top.Parameters...)
+
+	if !top.isDropped {
+		b.run = b.run.op(opElse)
+		w.endRun()
+	}
+}
+
+// close reads an end.
+func (w *rewriter) close() {
+	b, top := &w.body, *w.body.top()
+	if top.op == opIf && !slices.Equal(top.Parameters, top.Results) {
+		w.invalid("an if without an else leaves other values than it takes")
+	}
+	w.finish()
+	b.blocks = b.blocks[:len(b.blocks)-1]
+	w.push(top.Results...)
+	if top.isDropped {
+		return
+	}
+
+	b.run = b.run.op(opEnd)
+	isJoin := top.op == opIf || top.op == opElse || top.op == opBlock && top.isTarget
+	if isJoin {
+		b.size += len(b.locals)
+	}
+	if isJoin || top.isLeft {
+		w.endRun()
+	}
+}
+
+// target returns the block that a branch goes to, by how many others it leaves.
+func (b *body) target(depth int) *block {
+	to := &b.blocks[len(b.blocks)-1-depth]
+	to.isTarget = to.isTarget || b.isReachable()
+	return to
+}
+
+// branch reads a br, a br_if or a return, and returns its price.
+func (w *rewriter) branch(op byte) int {
+	b := &w.body
+	depth := len(b.blocks) - 1
+	if op == opReturn {
+		op = opBr
+	} else {
+		depth, _ = w.index(len(b.blocks), "label")
+	}
+	b.run = b.run.with(op, depth)
+
+	carried := b.target(depth).takes()
+	if op == opBrIf {
+		w.pop(I32)
+	}
+	if w.apply(carried, carried...); op == opBr {
+		b.leave()
+	}
+	return 1 + len(carried)
+}
+
+// branchTable reads a br_table, and returns its price.
+func (w *rewriter) branchTable() int {
+	b, at, arity := &w.body, w.at, -1
+	w.pop(I32)
+	n := w.u32()
+	b.run = b.run.with(opBrTable, int(n))
+
+	for i := uint64(0); i <= uint64(n) && w.err == nil; i++ {
+		depth, _ := w.index(len(b.blocks), "label")
+		b.run = appendIndex(b.run, depth)
+		to := b.target(depth)
+		if to.checkedAt == at {
+			continue
+		}
+		if arity >= 0 && len(to.takes()) != arity {
+			w.invalid("the labels of a br_table take different numbers of values")
+		}
+		to.checkedAt, arity = at, len(to.takes())
+		w.peek(to.takes()...)
+	}
+	if b.isReachable() && w.err == nil {
+		b.size += int(n)
+	}
+	b.leave()
+	return 1 + arity
+}
+
+// call reads a call or a call_indirect, and returns its price.
+func (w *rewriter) call(op byte) int {
+	b := &w.body
+	var typ int
+	var ok bool
+	if op == opCall {
+		var f int
+		if f, ok = w.index(len(w.functions), "function"); ok {
+			typ, b.run = w.functions[f], b.run.with(op, shifted(f))
+		}
+	} else {
+		typ, _ = w.index(len(w.Types), "type")
+		_, ok = w.index(w.out[sectionTable].count, "table")
+		b.run = b.run.with(op, typ).op(0)
+		w.pop(I32)
+	}
+
+	if ok {
+		w.apply(w.Types[typ].Parameters, w.Types[typ].Results...)
+	}
+	return 1
+}

@@ -1,0 +1,56 @@
+// Package meter validates a WebAssembly module, and writes it anew so that every engine comes to the same: it counts
+// its fuel and its stack itself, and each NaN that it computes has the same bits.
+//
+// What it accepts and what that costs is part of what blocks mean, and fixed for ever: ../SPECIFICATION.md says it. So
+// it asks no engine, and an engine sees only what it has written: no custom section, no unreachable code, no number in
+// an unusual form.
+//
+// The package refuses to run anything, and to know what imports and exports are for.
+package meter
+
+// Limits of a module. Those that cosmwasm-check has, too, are the same.
+const (
+	MaxBytes     = 2 << 20
+	MaxPages     = 512 // of memory, 64 KiB each
+	MaxElements  = 2500
+	MaxImports   = 100
+	MaxFunctions = 20_000 // and as many types, exports, and segments of either kind
+	MaxGlobals   = 1000
+
+	maxParameters = 100    // of a function, and as many other locals
+	maxTogether   = 10_000 // parameters of all functions, and as many other locals
+	maxResults    = 32     // of a function, and what a block takes or leaves
+	maxNesting    = 2048   // of blocks
+	maxOperands   = 1024
+)
+
+// PageBytes is the size of a page of memory.
+const PageBytes = 64 << 10
+
+// Prices, in fuel. An instruction that is not named here costs 1.
+const (
+	PageFuel = 2048 // for a page of memory
+
+	entryFuel    = 16 // to enter a function, and 1 for each parameter and local
+	floatFuel    = 4  // for an instruction that may compute a NaN
+	bulkFuel     = 16 // to grow, copy or fill memory
+	bytesPerFuel = 8  // that are copied or filled
+)
+
+// A function that runs takes FrameSlots of the stack, one for each local and operand, and one for each sizePerSlot of
+// its size: a compiler may keep any of its values in the frame.
+const (
+	FrameSlots  = 128
+	sizePerSlot = 32
+)
+
+// Names in the metered module.
+const (
+	// HostModule is what it imports from, by numbers in decimal digits. Function 0 takes and returns nothing, and is
+	// called when Fuel or Stack is below zero. The module's own imports follow.
+	HostModule = "host"
+	// Fuel and Stack are mutable globals of type i64: what is left of each.
+	Fuel, Stack = "fuel", "stack"
+	// Exported stands before the name of each function that the module exports.
+	Exported = "export "
+)

@@ -1,0 +1,320 @@
+package meter
+
+import (
+	"crypto/sha256"
+	"slices"
+	"strings"
+)
+
+// Magic is what a module begins with.
+const Magic = "\x00asm"
+
+const header = Magic + "\x01\x00\x00\x00"
+
+// Module is a valid module. It is immutable.
+type Module struct {
+	Hash  [sha256.Size]byte // of the module as it was given
+	Bytes int               // likewise
+	Code  []byte            // the metered module
+
+	Types   []Signature
+	Imports []Import
+	Exports map[string]Signature // of functions
+	// Memory is in pages, and Table in elements. Each is nil if there is none.
+	Memory, Table *Limits
+	// Sizes has one for each function: its instructions, and its locals once for each place where branches join.
+	Sizes []int
+}
+
+// Signature is the type of a function.
+type Signature struct{ Parameters, Results []Type }
+
+// Equal says whether two signatures are the same.
+func (s Signature) Equal(other Signature) bool {
+	return slices.Equal(s.Parameters, other.Parameters) && slices.Equal(s.Results, other.Results)
+}
+
+// Import is a function that a module needs.
+type Import struct {
+	Module, Name string
+	Signature
+}
+
+// Limits is how large a memory or a table is at first, and may become.
+type Limits struct {
+	Min, Max uint32
+	HasMax   bool
+}
+
+// The sections, and the order in which they come.
+const (
+	sectionCustom = iota
+	sectionType
+	sectionImport
+	sectionFunction
+	sectionTable
+	sectionMemory
+	sectionGlobal
+	sectionExport
+	sectionStart
+	sectionElement
+	sectionCode
+	sectionData
+	sectionDataCount
+
+	sectionOrder = "\x01\x02\x03\x04\x05\x06\x07\x08\x09\x0c\x0a\x0b"
+)
+
+// The kinds of what is imported and exported.
+const (
+	kindFunction = iota
+	kindTable
+	kindMemory
+	kindGlobal
+)
+
+// rewriter reads a module, and writes the sections of the metered one meanwhile.
+type rewriter struct {
+	reader
+	*Module
+	out [sectionDataCount]section
+
+	functions  []int // the type of each, imported ones first
+	globals    []global
+	resultType map[int]int // by a type of several results, one that has those and no parameters
+	dataCount  int64       // as its section says; -1 without one
+	locals     uint64      // of all functions so far, without parameters
+	body       body        // that is being read; its buffers serve the next one
+}
+
+type global struct {
+	Type
+	isMutable bool
+}
+
+// Rewrite validates a module and meters it, in time that is linear in its size. The error is an *Error.
+func Rewrite(source []byte) (*Module, error) {
+	m := &Module{Bytes: len(source), Exports: map[string]Signature{}}
+	w := &rewriter{reader: reader{data: source, end: len(source)}, Module: m, resultType: map[int]int{}, dataCount: -1}
+	if len(source) > MaxBytes {
+		w.unsupported("it has more than %d bytes", MaxBytes)
+	}
+	if string(w.bytes(uint32(len(header)))) != header {
+		w.invalid("it is no module of WebAssembly's first binary format")
+	}
+
+	for awaited := sectionOrder; w.at < w.end && w.err == nil; {
+		id := w.byte()
+		if at := strings.IndexByte(awaited, id); at >= 0 {
+			awaited = awaited[at+1:]
+		} else if id != sectionCustom {
+			w.invalid("section %d is unknown, or out of its place", id)
+		}
+		w.sized(func() { w.section(id) })
+	}
+	if len(w.Imports)+len(w.Sizes) != len(w.functions) || w.dataCount >= 0 && w.dataCount != int64(w.out[sectionData].count) {
+		w.invalid("there are fewer functions or segments of data than were announced")
+	}
+	if w.err != nil {
+		return nil, w.err
+	}
+
+	m.Hash, m.Code = sha256.Sum256(source), w.assemble()
+	return m, nil
+}
+
+func (w *rewriter) section(id byte) {
+	switch id {
+	case sectionCustom:
+		w.name()
+		w.at = w.end
+	case sectionType:
+		w.each(MaxFunctions, "types", w.signature)
+	case sectionImport:
+		w.each(MaxImports, "imports", w.imported)
+	case sectionFunction:
+		w.declarations()
+	case sectionTable:
+		w.each(1, "tables", w.table)
+	case sectionMemory:
+		w.each(1, "memories", w.memory)
+	case sectionGlobal:
+		w.each(MaxGlobals, "globals", w.global)
+	case sectionExport:
+		names := map[string]bool{}
+		w.each(MaxFunctions, "exports", func() { w.export(names) })
+	case sectionStart:
+		w.unsupported("it has a start function")
+	case sectionElement:
+		w.each(MaxFunctions, "segments of elements", w.elements)
+	case sectionDataCount:
+		w.dataCount = int64(w.u32())
+	case sectionCode:
+		w.each(MaxFunctions, "functions", func() { w.sized(w.function) })
+	case sectionData:
+		w.each(MaxFunctions, "segments of data", w.segment)
+	}
+}
+
+func (w *rewriter) signature() {
+	if w.byte() != functionType {
+		w.invalid("a type is not that of a function")
+	}
+	var s Signature
+	w.each(maxParameters, "parameters of a function", func() { s.Parameters = append(s.Parameters, w.valueType()) })
+	w.each(maxResults, "results of a function", func() { s.Results = append(s.Results, w.valueType()) })
+	w.Types = append(w.Types, s)
+	w.addType(s)
+}
+
+func (w *rewriter) imported() {
+	module, name := w.name(), w.name()
+	if w.byte() != kindFunction {
+		w.unsupported("it imports %.40q, which is no function", name)
+	}
+	if t, ok := w.index(len(w.Types), "type"); ok {
+		w.Imports, w.functions = append(w.Imports, Import{module, name, w.Types[t]}), append(w.functions, t)
+	}
+}
+
+func (w *rewriter) declarations() {
+	parameters := 0
+	w.each(MaxFunctions, "functions", func() {
+		if t, ok := w.index(len(w.Types), "type"); ok {
+			w.functions, parameters = append(w.functions, t), parameters+len(w.Types[t].Parameters)
+			w.out[sectionFunction].add(appendIndex(nil, t))
+		}
+	})
+	w.limit(uint64(parameters), maxTogether, "parameters of all functions")
+}
+
+func (w *rewriter) limits() *Limits {
+	flags := w.byte()
+	if flags > 1 {
+		w.unsupported("a memory or a table is shared, or has 64 bits")
+	}
+	l := &Limits{Min: w.u32(), HasMax: flags == 1}
+	if l.HasMax {
+		l.Max = w.u32()
+	}
+	if l.HasMax && l.Max < l.Min {
+		w.invalid("a memory or a table is larger than it may become")
+	}
+	return l
+}
+
+func (w *rewriter) table() {
+	if Type(w.byte()) != funcRef {
+		w.unsupported("a table holds other things than functions")
+	}
+	w.Table = w.limits()
+	w.limit(uint64(w.Table.Min), MaxElements, "elements of a table")
+	w.out[sectionTable].add(appendLimits([]byte{byte(funcRef)}, w.Table.Min, w.Table.Min)) // nothing grows it
+}
+
+func (w *rewriter) memory() {
+	const addressable = 1 << 16
+	if w.Memory = w.limits(); w.Memory.Max > addressable {
+		w.invalid("a memory may become larger than 4 GiB")
+	}
+	w.limit(uint64(w.Memory.Min), MaxPages, "pages of memory")
+	w.out[sectionMemory].add(appendLimits(nil, w.Memory.Min, w.maxPages()))
+}
+
+// maxPages returns how large the memory may become.
+func (w *rewriter) maxPages() uint32 {
+	if w.Memory.HasMax {
+		return min(w.Memory.Max, MaxPages)
+	}
+	return MaxPages
+}
+
+func (w *rewriter) global() {
+	t, mutability := w.valueType(), w.byte()
+	if mutability > 1 {
+		w.invalid("a global is neither constant nor mutable")
+	}
+	w.expect(constOf(t))
+	entry := w.literal([]byte{byte(t), mutability, constOf(t)}, t)
+	w.expect(opEnd)
+
+	w.globals = append(w.globals, global{t, mutability == 1})
+	w.out[sectionGlobal].add(append(entry, opEnd))
+}
+
+// expect reads an opcode of a constant expression. No global is imported, so that only a constant can be valid.
+func (w *rewriter) expect(op byte) {
+	if w.byte() != op {
+		w.invalid("a global or a segment begins with something else than a constant of its type")
+	}
+}
+
+func (w *rewriter) export(names map[string]bool) {
+	name := w.name()
+	if names[name] {
+		w.invalid("%.40q is exported twice", name)
+	}
+	names[name] = true
+
+	switch w.byte() {
+	case kindFunction:
+		f, ok := w.index(len(w.functions), "function")
+		if ok && f < len(w.Imports) {
+			w.unsupported("it exports %.40q, which it imports", name)
+		} else if ok {
+			w.Exports[name] = w.Types[w.functions[f]]
+			w.addExport(Exported+name, kindFunction, shifted(f))
+		}
+	case kindTable:
+		w.index(w.out[sectionTable].count, "table")
+	case kindMemory:
+		w.index(w.out[sectionMemory].count, "memory")
+	case kindGlobal:
+		w.index(len(w.globals), "global")
+	default:
+		w.invalid("%.40q is of no kind that can be exported", name)
+	}
+}
+
+// place reads where a segment goes in the table or the memory. namesIt says that it has the form that names which.
+func (w *rewriter) place(of *Limits, what string) (offset uint32, namesIt bool) {
+	const formWithIndex = 2
+	form := w.u32()
+	if form != 0 && form != formWithIndex {
+		w.unsupported("a segment is passive, or holds expressions")
+	}
+	if namesIt = form == formWithIndex; namesIt && w.u32() != 0 || of == nil {
+		w.invalid("a segment is for a %s that is not there", what)
+	}
+
+	w.expect(opI32Const)
+	offset = uint32(w.signed(32))
+	w.expect(opEnd)
+	return offset, namesIt
+}
+
+func (w *rewriter) elements() {
+	offset, namesTable := w.place(w.Table, "table")
+	if namesTable && w.byte() != kindFunction {
+		w.invalid("a segment holds other things than functions")
+	}
+	var functions section
+	w.each(MaxElements, "elements of a segment", func() {
+		f, _ := w.index(len(w.functions), "function")
+		functions.add(appendIndex(nil, shifted(f)))
+	})
+
+	if w.err == nil && uint64(offset)+uint64(functions.count) > uint64(w.Table.Min) {
+		w.invalid("a segment does not fit into the table")
+	}
+	w.out[sectionElement].add(functions.appendTo(appendPlace(nil, offset)))
+}
+
+func (w *rewriter) segment() {
+	offset, _ := w.place(w.Memory, "memory")
+	data := w.bytes(w.u32())
+	if w.err == nil && uint64(offset)+uint64(len(data)) > uint64(w.Memory.Min)*PageBytes {
+		w.invalid("a segment does not fit into the memory")
+	}
+	w.out[sectionData].add(appendSized(appendPlace(nil, offset), data))
+}

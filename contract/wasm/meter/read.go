@@ -1,0 +1,158 @@
+package meter
+
+import (
+	"fmt"
+	"unicode/utf8"
+)
+
+// Error says why a module is not accepted.
+type Error struct {
+	Offset int // in the module
+	Words  string
+	// IsUnsupported says that it may be valid WebAssembly, but has a feature that is left out, or passes a limit.
+	IsUnsupported bool
+}
+
+func (e *Error) Error() string { return fmt.Sprintf("byte %d: %s", e.Offset, e.Words) }
+
+// reader reads a module. After its first error it reads zeros.
+type reader struct {
+	data    []byte
+	at, end int // end is that of the part which is being read
+	err     *Error
+}
+
+func (r *reader) invalid(format string, args ...any) {
+	if r.err == nil {
+		r.err = &Error{Offset: r.at, Words: fmt.Sprintf(format, args...)}
+	}
+}
+
+func (r *reader) unsupported(format string, args ...any) {
+	if r.err == nil {
+		r.err = &Error{Offset: r.at, Words: fmt.Sprintf(format, args...), IsUnsupported: true}
+	}
+}
+
+// limit fails if there are more of something than there may be.
+func (r *reader) limit(n uint64, most int, what string) {
+	if n > uint64(most) {
+		r.unsupported("%d %s, of at most %d", n, what, most)
+	}
+}
+
+func (r *reader) byte() byte {
+	if r.at >= r.end {
+		r.invalid("the module, a section or a function ends too early")
+	}
+	if r.err != nil {
+		return 0
+	}
+	r.at++
+	return r.data[r.at-1]
+}
+
+// bytes returns the next bytes, which stay the module's.
+func (r *reader) bytes(n uint32) []byte {
+	if uint64(n) > uint64(r.end-r.at) {
+		r.invalid("the module, a section or a function ends too early")
+	}
+	if r.err != nil {
+		return nil
+	}
+	r.at += int(n)
+	return r.data[r.at-int(n) : r.at]
+}
+
+// sized reads a size, and has read take exactly so many bytes.
+func (r *reader) sized(read func()) {
+	size, outer := len(r.bytes(r.u32())), r.end
+	r.at, r.end = r.at-size, r.at
+	if read(); r.at != r.end {
+		r.invalid("a section or a function is longer than its content")
+	}
+	r.end = outer
+}
+
+func (r *reader) u32() (n uint32) {
+	for shift := 0; ; shift += 7 {
+		b := r.byte()
+		if shift == 28 && b > 0x0f {
+			r.invalid("a number has more than 32 bits")
+			return 0
+		}
+		if n |= uint32(b&0x7f) << shift; b < 0x80 {
+			return n
+		}
+	}
+}
+
+// signed reads a number of so many bits.
+func (r *reader) signed(bits int) (n int64) {
+	for shift := 0; ; shift += 7 {
+		b := r.byte()
+		last := int64(int8(b<<1) >> 1)
+		if left := bits - shift; left <= 7 && (b >= 0x80 || last>>(left-1) != last>>6) {
+			r.invalid("a number has more than %d bits", bits)
+			return 0
+		}
+		if b < 0x80 {
+			return n | last<<shift
+		}
+		n |= int64(b&0x7f) << shift
+	}
+}
+
+// each reads a count, and calls read so many times, or until there is an error.
+func (r *reader) each(most int, what string, read func()) {
+	n := r.u32()
+	r.limit(uint64(n), most, what)
+	for ; n > 0 && r.err == nil; n-- {
+		read()
+	}
+}
+
+// index reads the index of one among so many things. It is false if there is an error.
+func (r *reader) index(count int, what string) (int, bool) {
+	i := r.u32()
+	if uint64(i) >= uint64(count) {
+		r.invalid("there is no %s %d", what, i)
+	}
+	if r.err != nil {
+		return 0, false
+	}
+	return int(i), true
+}
+
+func (r *reader) name() string {
+	b := r.bytes(r.u32())
+	if !utf8.Valid(b) {
+		r.invalid("a name is not UTF-8")
+	}
+	return string(b)
+}
+
+func (r *reader) valueType() Type {
+	t := Type(r.byte())
+	switch t {
+	case I32, I64, F32, F64:
+	case vector, funcRef, externRef:
+		r.unsupported("vectors and references are no values here")
+	default:
+		r.invalid("there is no type %#02x", byte(t))
+	}
+	return t
+}
+
+// literal reads what follows the opcode of a constant of a type, and appends it in its shortest form.
+func (r *reader) literal(dst []byte, t Type) []byte {
+	switch t {
+	case I32:
+		return appendSigned(dst, r.signed(32))
+	case I64:
+		return appendSigned(dst, r.signed(64))
+	case F32:
+		return append(dst, r.bytes(4)...)
+	}
+	return append(dst, r.bytes(8)...)
+}

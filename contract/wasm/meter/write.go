@@ -1,0 +1,102 @@
+package meter
+
+import (
+	"encoding/binary"
+	"strconv"
+)
+
+// functionType stands before a signature.
+const functionType = 0x60
+
+// section is a list of encoded entries.
+type section struct {
+	count   int
+	entries []byte
+}
+
+func (s *section) add(entry []byte) { s.count, s.entries = s.count+1, append(s.entries, entry...) }
+
+func (s *section) appendTo(dst []byte) []byte { return append(appendIndex(dst, s.count), s.entries...) }
+
+// shifted returns the index that a function has in the metered module, whose first import is new. All else that is new
+// stands behind the module's own, where no index of valid code reaches it.
+func shifted(function int) int { return function + 1 }
+
+func (w *rewriter) fuelGlobal() int  { return len(w.globals) }
+func (w *rewriter) stackGlobal() int { return len(w.globals) + 1 }
+
+// addType adds a type to the metered module, and returns its index.
+func (w *rewriter) addType(s Signature) int {
+	entry := []byte{functionType}
+	for _, types := range [...][]Type{s.Parameters, s.Results} {
+		entry = appendIndex(entry, len(types))
+		for _, t := range types {
+			entry = append(entry, byte(t))
+		}
+	}
+	w.out[sectionType].add(entry)
+	return w.out[sectionType].count - 1
+}
+
+func (w *rewriter) addExport(name string, kind byte, index int) {
+	w.out[sectionExport].add(appendIndex(append(appendSized(nil, []byte(name)), kind), index))
+}
+
+// assemble returns the metered module.
+func (w *rewriter) assemble() []byte {
+	for i, t := range append([]int{w.addType(Signature{})}, w.functions[:len(w.Imports)]...) {
+		entry := appendSized(appendSized(nil, []byte(HostModule)), []byte(strconv.Itoa(i)))
+		w.out[sectionImport].add(appendIndex(append(entry, kindFunction), t))
+	}
+	for i, name := range [...]string{Fuel, Stack} {
+		w.out[sectionGlobal].add([]byte{byte(I64), 1, opI64Const, 0, opEnd})
+		w.addExport(name, kindGlobal, w.fuelGlobal()+i)
+	}
+
+	code := []byte(header)
+	for id, s := range w.out {
+		if s.count > 0 {
+			code = appendSized(append(code, byte(id)), s.appendTo(nil))
+		}
+	}
+	return code
+}
+
+func appendIndex(dst []byte, n int) []byte { return binary.AppendUvarint(dst, uint64(n)) }
+
+func appendSized(dst, content []byte) []byte {
+	return append(appendIndex(dst, len(content)), content...)
+}
+
+func appendSigned(dst []byte, n int64) []byte {
+	for ; n < -64 || n >= 64; n >>= 7 {
+		dst = append(dst, byte(n)|0x80)
+	}
+	return append(dst, byte(n)&0x7f)
+}
+
+func appendLimits(dst []byte, least, most uint32) []byte {
+	return appendIndex(appendIndex(append(dst, 1), int(least)), int(most))
+}
+
+// appendPlace appends the beginning of an active segment.
+func appendPlace(dst []byte, offset uint32) []byte {
+	return append(appendSigned(append(dst, 0, opI32Const), int64(int32(offset))), opEnd)
+}
+
+// code is instructions.
+type code []byte
+
+func (c code) op(ops ...byte) code          { return append(c, ops...) }
+func (c code) with(op byte, index int) code { return appendIndex(append(c, op), index) }
+func (c code) i64(n int) code               { return appendSigned(append(c, opI64Const), int64(n)) }
+
+// change appends what adds a number to a global, or takes it away.
+func (c code) change(global int, op byte, n int) code {
+	return c.with(opGlobalGet, global).i64(n).op(op).with(opGlobalSet, global)
+}
+
+// askIfNegative appends what calls the host if the i64 on top is below zero.
+func (c code) askIfNegative() code {
+	return c.i64(0).op(opI64LtS, opIf, byte(noType), opCall, 0, opEnd)
+}

@@ -1,0 +1,175 @@
+//go:build official
+
+package wasm_test
+
+import (
+	"crypto/sha256"
+	"encoding/json"
+	"fmt"
+	"hash"
+	"math"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"aergo/contract"
+	"aergo/contract/wasm/machine"
+	"aergo/internal/test/modules"
+	"aergo/internal/test/must"
+)
+
+// stored returns a contract from the folder AERGO_WASMVM, which is the testdata of CosmWasm's wasmvm.
+func stored(t testing.TB, name string) string {
+	t.Helper()
+	module, err := os.ReadFile(filepath.Join(os.Getenv("AERGO_WASMVM"), name+".wasm"))
+	must.Do(t, err)
+	return string(module)
+}
+
+// TestOfficial runs wasmvm's contracts on both engines.
+func TestOfficial(t *testing.T) {
+	var digests [2]string
+	for i, engine := range []machine.Engine{machine.Interpreter, machine.Compiler} {
+		w, all := newWorld(t, engine), sha256.New()
+		w.each = func(out *contract.Outcome) {
+			_, _ = fmt.Fprintln(all, told(out), out.CostUnits, eventsOf(out), len(out.Effects))
+		}
+		for _, name := range []string{"queue", "hackatom", "reflect", "cyberpunk", "ibc_reflect"} {
+			w.set(name, stored(t, name))
+		}
+		w.set("floaty", stored(t, "floaty_2.0"))
+		w.mint("gold")
+		useQueue(w)
+		useHackatom(w)
+		useReflect(w)
+		useCyberpunk(w)
+		useFloaty(w)
+		w.answers("null", "ibc_reflect.instantiate", `{"reflect_code_id":1}`)
+		w.answers(`{"accounts":[]}`, "ibc_reflect.query", `{"list_accounts":{}}`)
+		digests[i] = sumOf(all)
+	}
+	if t.Logf("digest of wasmvm's contracts: %s", digests[0]); digests[0] != digests[1] {
+		t.Errorf("the compiler comes to %s", digests[1])
+	}
+}
+
+func sumOf(h hash.Hash) string { return fmt.Sprintf("%x", h.Sum(nil)) }
+
+func useQueue(w *world) {
+	w.answers("null", "queue.instantiate", "{}")
+	for _, n := range []int{17, 22, 5} {
+		w.answers("null", "queue.execute", fmt.Sprintf(`{"enqueue":{"value":%d}}`, n))
+	}
+	w.answers(`{"sum":44}`, "queue.query", `{"sum":{}}`)
+	w.answers(`{"counters":[[17,22],[22,0],[5,39]]}`, "queue.query", `{"reducer":{}}`)
+	w.answers(`{"value":17}`, "queue.execute", `{"dequeue":{}}`)
+	w.answers(`{"count":2}`, "queue.query", `{"count":{}}`)
+	w.answers(`{"empty":[],"early":[1,2],"late":[]}`, "queue.query", `{"list":{}}`)
+	w.answers(`{}`, "queue.query", `{"open_iterators":{"count":5000}}`)
+	w.refuses("unknown variant `push`", "queue.execute", `{"push":{}}`)
+}
+
+func useHackatom(w *world) {
+	w.refuses("an address is a name", "hackatom.instantiate", `{"verifier":"a b","beneficiary":"ben"}`)
+	w.answers("null", "hackatom.instantiate", `{"verifier":"fred","beneficiary":"ben"}`)
+	w.answers(`{"verifier":"fred"}`, "hackatom.query", `{"verifier":{}}`)
+	w.refuses("Unauthorized", "hackatom.execute", `{"release":{}}`)
+	w.says(`{"hashed":`, "hackatom.query", `{"recurse":{"depth":3,"work":5}}`)
+	w.refuses("This page intentionally faulted", "hackatom.execute", `{"panic":{}}`)
+	w.refuses("more than 16 deep", "hackatom.execute", `{"message_loop":{}}`)
+	for _, message := range []string{"cpu_loop", "storage_loop", "memory_loop"} {
+		w.refuses("more than 1000000 steps", "hackatom.execute", `{"`+message+`":{}}`)
+	}
+	w.refuses("memory.grow failed", "hackatom.execute", `{"allocate_large_memory":{"pages":1600}}`)
+
+	w.answers("true", "gold.transfer", "contract:hackatom", 10)
+	w.answers("null", "hackatom.sudo", `{"steal_funds":{"recipient":"cy","amount":[{"amount":"7","denom":"gold"}]}}`)
+	w.answers("7", "gold.balanceOf", "cy")
+}
+
+func useReflect(w *world) {
+	w.answers("null", "reflect.instantiate", "{}")
+	sending := func(message string) string {
+		return `{"reflect_sub_msg":{"msgs":[` + modules.Execute("queue", message, "always", "") + `]}}`
+	}
+	w.answers("null", "reflect.execute", sending(`{"dequeue":{}}`))
+	w.says(`"data":"`+modules.Base64("\x0a\x0c"+`{"value":22}`), "reflect.query", `{"sub_msg_result":{"id":7}}`)
+	w.answers("null", "reflect.execute", sending(`{"push":{}}`))
+	w.says(`"result":{"error":"Error parsing`, "reflect.query", `{"sub_msg_result":{"id":7}}`)
+
+	w.answers(`{"data":"`+modules.Base64(`{"value":5}`)+`"}`, "reflect.query", `{"raw":{"contract":"contract:queue","key":"AAAAAg=="}}`)
+	w.answers(`{"data":"`+modules.Base64(`{"amount":{"denom":"gold","amount":"100"}}`)+`"}`,
+		"reflect.query", `{"chain":{"request":{"bank":{"supply":{"denom":"gold"}}}}}`)
+	w.refuses("Unsupported query type", "reflect.query", `{"capitalized":{"text":"a"}}`)
+}
+
+func useCyberpunk(w *world) {
+	w.answers("null", "cyberpunk.instantiate", "{}")
+	w.says(`"height":12,"time":"1700000000123000000"`, "cyberpunk.execute", `{"mirror_env":{}}`)
+	w.refuses("has trapped", "cyberpunk.execute", `{"unreachable":{}}`)
+	w.steps = 20_000_000
+	w.says("$argon2i$", "cyberpunk.execute", `{"argon2":{"mem_cost":256,"time_cost":3}}`)
+	w.steps = 0
+}
+
+// useFloaty runs 70 instructions on 150 seeds each, and wants the hash that wasmvm's test wants of Wasmer.
+func useFloaty(w *world) {
+	w.answers("null", "floaty.instantiate", "{}")
+	var instructions []string
+	must.Do(w.t, json.Unmarshal([]byte(told(w.call("floaty.query", `{"instructions":{}}`))), &instructions))
+	all := sha256.New()
+	for _, name := range instructions {
+		for seed := range 150 {
+			args := told(w.call("floaty.query", fmt.Sprintf(`{"random_args_for":{"instruction":%q,"seed":%d}}`, name, seed)))
+			result := told(w.call("floaty.query", fmt.Sprintf(`{"run":{"instruction":%q,"args":%s}}`, name, args)))
+			if strings.HasSuffix(result, "has trapped") {
+				result = wasmersTrap(w.t, args)
+			}
+			_, _ = fmt.Fprint(all, name, seed, strings.NewReplacer(`{"u`, "U", `{"f`, "F", `":`, "(", "}", ")").Replace(result))
+		}
+	}
+	if got := sumOf(all); got != "95f70fa6451176ab04a9594417a047a1e4d8e2ff809609b8f81099496bee2393" {
+		w.t.Errorf("floats come to %s", got)
+	}
+}
+
+// wasmersTrap returns Wasmer's words about a float that is no integer.
+func wasmersTrap(t testing.TB, args string) string {
+	var floats []struct {
+		F32 uint32
+		F64 uint64
+	}
+	must.Do(t, json.Unmarshal([]byte(args), &floats))
+	if math.IsNaN(float64(math.Float32frombits(floats[0].F32)) + math.Float64frombits(floats[0].F64)) {
+		return "Wasmer runtime error: RuntimeError: invalid conversion to integer"
+	}
+	return "Wasmer runtime error: RuntimeError: integer overflow"
+}
+
+// BenchmarkQueue sets the contract queue and makes its first call, and then calls it again and again.
+func BenchmarkQueue(b *testing.B) {
+	module := stored(b, "queue")
+	for name, engine := range map[string]machine.Engine{"interpreter": machine.Interpreter, "compiler": machine.Compiler} {
+		start := func(b *testing.B) *world {
+			b.StopTimer()
+			w := newWorld(b, engine)
+			w.set("queue", module)
+			b.StartTimer()
+			w.answers("null", "queue.instantiate", "{}")
+			return w
+		}
+		b.Run("first/"+name, func(b *testing.B) {
+			for range b.N {
+				start(b)
+			}
+		})
+		b.Run("again/"+name, func(b *testing.B) {
+			w := start(b)
+			for b.Loop() {
+				b.ReportMetric(float64(w.call("queue.execute", `{"enqueue":{"value":5}}`).CostUnits), "steps")
+				w.call("queue.execute", `{"dequeue":{}}`)
+			}
+		})
+	}
+}

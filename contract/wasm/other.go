@@ -1,0 +1,152 @@
+package wasm
+
+import (
+	"encoding/json"
+	"errors"
+	"strings"
+
+	"aergo/contract/engine"
+	"aergo/contract/value"
+	"aergo/contract/wasm/machine"
+)
+
+// other is a contract that a module names. Its Interface is nil if there is none.
+type other struct {
+	*engine.Interface
+	name string
+}
+
+func (c *call) contractAt(address string) (to other, err error) {
+	name, isContract := strings.CutPrefix(address, contractPrefix)
+	if to.name = name; isContract {
+		to.Interface, err = c.Offers(name)
+	}
+	return to, err
+}
+
+// takesMessages says whether the contract has a function as a module has it, in whichever language.
+func (o other) takesMessages(function string) bool {
+	f := o.Function(function)
+	return f != nil && len(f.Parameters) == 1 && f.Parameters[0].Name == messageParameter
+}
+
+// invoke calls a function of another contract, and pays its steps.
+func (c *call) invoke(contract, function string, args ...engine.Value) (engine.Value, error) {
+	if err := c.pay(stepsMessage); err != nil {
+		return engine.Value{}, err
+	}
+	answer, steps, err := c.Call(contract, function, args, c.stepsLeft())
+	if unpaid := c.pay(steps); unpaid != nil && isVerdict(err) {
+		return engine.Value{}, unpaid
+	}
+	return answer, err
+}
+
+// isVerdict says whether what a call has come to is the same for everybody, and no failure to execute.
+func isVerdict(err error) bool {
+	return err == nil || refusalOf(err) != nil || errors.Is(err, machine.ErrFuel)
+}
+
+// deliver gives a message to a function of a contract that takes messages, and returns its data. For any other contract
+// the message names a function and its arguments, and the answer comes as JSON.
+func (c *call) deliver(to other, function string, message []byte) ([]byte, error) {
+	if to.takesMessages(function) {
+		answer, err := c.invoke(to.name, function, valueOf(message))
+		return dataOf(answer), err
+	}
+
+	if err := c.pay(stepsPerJSON * len(message)); err != nil {
+		return nil, err
+	}
+	f, args, err := to.read(message)
+	if err != nil {
+		return nil, err
+	}
+	answer, err := c.invoke(to.name, f.Name, args...)
+	if err != nil {
+		return nil, err
+	}
+	return encode(jsonOf(answer)), c.pay(stepsPerJSON * len(answer.Text()))
+}
+
+// dataOf returns the answer of a function that takes messages, nil for none.
+func dataOf(answer engine.Value) []byte {
+	if text, ok := answer.AsText(); ok {
+		return []byte(text)
+	}
+	if answer.Kind() == engine.Null {
+		return nil
+	}
+	return encode(jsonOf(answer))
+}
+
+// jsonOf returns a value for encode. Bytes become base64, as CosmWasm's Binary is.
+func jsonOf(v engine.Value) any {
+	switch v.Kind() {
+	case engine.Null:
+		return nil
+	case engine.Bool:
+		return v.IsTrue()
+	case engine.Number:
+		return json.Number(v.Plain())
+	case engine.Bytes:
+		return []byte(v.Text())
+	case engine.List:
+		all := []any{}
+		for _, element := range elementsOf(v) {
+			all = append(all, jsonOf(element))
+		}
+		return all
+	}
+	return v.Plain()
+}
+
+// read returns the call that a message is: {"transfer":{"receiver":"ben","amount":"5"}}, as an enum of Rust is written.
+// A parameter that it leaves out is NULL.
+func (o other) read(message []byte) (f *engine.Function, args []engine.Value, err error) {
+	var calls map[string]map[string]json.RawMessage
+	if json.Unmarshal(message, &calls) != nil || len(calls) != 1 {
+		return nil, nil, engine.Refuse(`a message for contract %s has the form {"FUNCTION":{"PARAMETER":VALUE}}`, o.name)
+	}
+
+	for name, given := range calls {
+		if f = o.Function(name); f == nil || f.Private {
+			return nil, nil, engine.Refuse("contract %s has no function %.80s that others may call", o.name, name)
+		}
+		for _, p := range f.Parameters {
+			v, ok := argumentOf(p.Type, given[p.Name])
+			if !ok {
+				return nil, nil, engine.Refuse("%s of %s.%s is no value of type %s", p.Name, o.name, name, strings.ToUpper(p.Type))
+			}
+			args = append(args, v)
+			delete(given, p.Name)
+		}
+		if len(given) > 0 {
+			return nil, nil, engine.Refuse("the message names a parameter that %s.%s does not have", o.name, name)
+		}
+	}
+	return f, args, nil
+}
+
+// argumentOf returns what JSON stands for as a parameter of a type, and false if nothing. A number may be in quotes, as
+// CosmWasm's Uint128 and Decimal are.
+func argumentOf(typ string, text json.RawMessage) (engine.Value, bool) {
+	if text == nil {
+		return engine.Value{}, true
+	}
+	if text[0] == '"' && typ == "bytes" {
+		var b []byte
+		ok := json.Unmarshal(text, &b) == nil
+		return engine.OfBytes(string(b)), ok
+	}
+	if text[0] == '"' && (typ == "integer" || typ == "decimal") {
+		text = text[1 : len(text)-1]
+	}
+
+	enc, err := value.ParseJSON(text)
+	if err != nil || value.Check(enc) != nil || value.KindOf(enc) == value.KindRecord {
+		return engine.Value{}, false
+	}
+	v, err := engine.Of(enc)
+	return v, err == nil
+}

@@ -1,0 +1,82 @@
+package wasm
+
+import (
+	"encoding/json"
+	"slices"
+	"strings"
+
+	"aergo/contract/engine"
+)
+
+const maxQueryBytes = 64 << 10
+
+// queryChain answers a query of a module. Whatever the contract that is asked changes or emits is undone.
+func (in *instance) queryChain(args []uint64) (uint64, error) {
+	text, err := in.take(args[0], maxQueryBytes, "a query")
+	if err == nil {
+		err = in.pay(stepsPerJSON * len(text))
+	}
+	if err != nil {
+		return 0, err
+	}
+
+	mark := in.Mark()
+	result, err := in.answer(text)
+	in.Revert(mark)
+	if refusal := refusalOf(err); refusal != nil {
+		result, err = object{"ok": object{"error": refusal.Words}}, in.pay(refusal.ShownBytes/8)
+	}
+	if err != nil {
+		return 0, err
+	}
+	return in.give(encode(result))
+}
+
+// answer returns the result of a query. An error in that is the chain's; a refusal is that of the contract that is asked.
+func (c *call) answer(text []byte) (result object, err error) {
+	var r request
+	if json.Unmarshal(text, &r) != nil {
+		return failed("invalid_request", object{"error": "it is no JSON object", "request": text}), nil
+	}
+	kind, f := r.read()
+	to, err := c.contractAt(f.Contract)
+	if err != nil {
+		return nil, err
+	}
+	if to.Interface == nil && strings.HasPrefix(kind, "wasm.") && f.Contract != "" {
+		return failed("no_such_contract", object{"addr": f.Contract}), nil
+	}
+
+	var data []byte
+	switch {
+	case kind == "wasm.smart" && to.Interface != nil:
+		data, err = c.deliver(to, query, f.Message)
+	case kind == "wasm.raw" && to.Interface != nil:
+		data, err = c.stored(to, f.Key)
+	case kind == "wasm.contract_info" && to.Interface != nil:
+		data = encode(object{"code_id": 0, "creator": "", "admin": nil, "pinned": false, "ibc_port": nil})
+	case kind == "bank.balance":
+		data, err = c.count(f.Denom, "balanceOf", f.Holder)
+	case kind == "bank.supply":
+		data, err = c.count(f.Denom, "totalSupply")
+	default:
+		return failed("unsupported_request", object{"kind": kind}), nil
+	}
+	return object{"ok": object{"ok": append([]byte{}, data...)}}, err
+}
+
+// failed returns the result of a query that no contract has been asked.
+func failed(kind string, details object) object { return object{"error": object{kind: details}} }
+
+// stored returns the value of a key in the storage of a contract, and nothing if there is none.
+func (c *call) stored(of other, key []byte) ([]byte, error) {
+	name := storeOf(of.name).Name
+	if !slices.ContainsFunc(of.Tables, func(t *engine.Table) bool { return t.Name == name }) {
+		return nil, nil
+	}
+	at, err := c.find(name, key)
+	if at.row == nil || err != nil {
+		return nil, err
+	}
+	return at.value()
+}

@@ -1,0 +1,225 @@
+package wasm
+
+import (
+	"crypto/ecdsa"
+	"crypto/elliptic"
+	"math/big"
+
+	"github.com/decred/dcrd/dcrec/secp256k1/v4"
+	k1 "github.com/decred/dcrd/dcrec/secp256k1/v4/ecdsa"
+	"github.com/oasisprotocol/curve25519-voi/primitives/ed25519"
+
+	"aergo/contract/engine"
+)
+
+// What the imports for signatures answer, as CosmWasm numbers it. They take more signatures than AERGOSQL does: an s in
+// the upper half, and all that ZIP-215 allows.
+const (
+	valid        = 0
+	invalid      = 1
+	badHash      = 3
+	badSignature = 4
+	badKey       = 5
+	badRecovery  = 6
+	badBatch     = 7
+	badNumbers   = 10 // of the right form, but out of range or not on the curve
+)
+
+// Prices, in steps, as AERGOSQL has them.
+const (
+	stepsCurve   = 5000
+	stepsEd25519 = 1500
+)
+
+// Sizes, in bytes.
+const (
+	scalarBytes     = 32
+	signatureBytes  = 2 * scalarBytes
+	pointBytes      = 1 + 2*scalarBytes
+	maxMessageBytes = 128 << 10
+)
+
+// maxBatch bounds the signatures that are verified together.
+const maxBatch = 256
+
+// takeAll returns what the first regions hold, each of at most so many bytes.
+func (in *instance) takeAll(pointers []uint64, most ...int) (all [][]byte, err error) {
+	all = make([][]byte, len(most))
+	for i := 0; i < len(most) && err == nil; i++ {
+		all[i], err = in.take(pointers[i], most[i], "a message, a signature or a key")
+	}
+	return all, err
+}
+
+func verdict(holds bool) uint64 {
+	if holds {
+		return valid
+	}
+	return invalid
+}
+
+// formOf says what is wrong with the sizes of a hash and a signature of ECDSA, 0 if nothing is.
+func formOf(hash, signature []byte) uint64 {
+	switch {
+	case len(hash) != scalarBytes:
+		return badHash
+	case len(signature) != signatureBytes:
+		return badSignature
+	}
+	return 0
+}
+
+// verifying returns the import that verifies ECDSA on a curve.
+func verifying(verify func(hash, signature, key []byte) uint64) func(*instance, []uint64) (uint64, error) {
+	return func(in *instance, args []uint64) (uint64, error) {
+		all, err := in.takeAll(args, scalarBytes, signatureBytes, pointBytes)
+		if err != nil {
+			return 0, err
+		}
+		hash, signature, key := all[0], all[1], all[2]
+		if wrong := formOf(hash, signature); wrong != 0 {
+			return wrong, nil
+		}
+
+		if isCompressed := len(key) == 1+scalarBytes && key[0]&^1 == 2; !isCompressed && (len(key) != pointBytes || key[0] != 4) {
+			return badKey, nil
+		}
+		return verify(hash, signature, key), nil
+	}
+}
+
+// recovering returns the import that finds the key of a signature on a curve. It answers a region, or in the upper
+// half what is wrong.
+func recovering(find func(hash, signature []byte, parity byte) []byte) func(*instance, []uint64) (uint64, error) {
+	return func(in *instance, args []uint64) (uint64, error) {
+		all, err := in.takeAll(args, scalarBytes, signatureBytes)
+		if err != nil {
+			return 0, err
+		}
+		if wrong := formOf(all[0], all[1]); wrong != 0 {
+			return wrong << 32, nil
+		}
+		if args[2] > 1 {
+			return badRecovery << 32, nil
+		}
+
+		key := find(all[0], all[1], byte(args[2]))
+		if key == nil {
+			return badNumbers << 32, nil
+		}
+		return in.give(key)
+	}
+}
+
+func verifyK1(hash, signature, key []byte) uint64 {
+	var r, s secp256k1.ModNScalar
+	public, err := secp256k1.ParsePubKey(key)
+	if err != nil || r.SetByteSlice(signature[:scalarBytes]) || s.SetByteSlice(signature[scalarBytes:]) || r.IsZero() || s.IsZero() {
+		return badNumbers
+	}
+	return verdict(k1.NewSignature(&r, &s).Verify(hash, public))
+}
+
+func recoverK1(hash, signature []byte, parity byte) []byte {
+	const firstCode = 27
+	public, _, err := k1.RecoverCompact(append([]byte{firstCode + parity}, signature...), hash)
+	if err != nil {
+		return nil
+	}
+	return public.SerializeUncompressed()
+}
+
+// scalarsR1 returns r and s, and whether they are in their range.
+func scalarsR1(signature []byte) (r, s *big.Int, ok bool) {
+	n := elliptic.P256().Params().N
+	r, s = new(big.Int).SetBytes(signature[:scalarBytes]), new(big.Int).SetBytes(signature[scalarBytes:])
+	return r, s, r.Sign() > 0 && s.Sign() > 0 && r.Cmp(n) < 0 && s.Cmp(n) < 0
+}
+
+// pointR1 returns a point without compression.
+func pointR1(x, y *big.Int) []byte {
+	point := append([]byte{4}, x.FillBytes(make([]byte, scalarBytes))...)
+	return append(point, y.FillBytes(make([]byte, scalarBytes))...)
+}
+
+func verifyR1(hash, signature, key []byte) uint64 {
+	if x, y := elliptic.UnmarshalCompressed(elliptic.P256(), key); x != nil {
+		key = pointR1(x, y)
+	}
+	public, err := ecdsa.ParseUncompressedPublicKey(elliptic.P256(), key)
+	r, s, ok := scalarsR1(signature)
+	if err != nil || !ok {
+		return badNumbers
+	}
+	return verdict(ecdsa.Verify(public, hash, r, s))
+}
+
+// recoverR1 computes (sR - zG) / r, as section 4.1.6 of SEC 1 says.
+//
+//nolint:staticcheck // nothing else in the standard library adds points, and none of these numbers is secret
+func recoverR1(hash, signature []byte, parity byte) []byte {
+	curve := elliptic.P256()
+	r, s, ok := scalarsR1(signature)
+	x, y := elliptic.UnmarshalCompressed(curve, append([]byte{2 + parity}, signature[:scalarBytes]...))
+	if !ok || x == nil {
+		return nil
+	}
+
+	n := curve.Params().N
+	inverse := new(big.Int).ModInverse(r, n)
+	overR := func(k *big.Int) []byte { return k.Mod(k.Mul(k, inverse), n).Bytes() }
+	z := new(big.Int).SetBytes(hash)
+	x, y = curve.ScalarMult(x, y, overR(s))
+	gx, gy := curve.ScalarBaseMult(overR(z.Neg(z)))
+	if x, y = curve.Add(x, y, gx, gy); x.Sign() == 0 && y.Sign() == 0 {
+		return nil
+	}
+	return pointR1(x, y)
+}
+
+func (in *instance) verifyEd25519(args []uint64) (uint64, error) {
+	all, err := in.takeAll(args, maxMessageBytes, signatureBytes, ed25519.PublicKeySize)
+	if err != nil {
+		return 0, err
+	}
+	return in.verifyEach(all[0:1], all[1:2], all[2:3])
+}
+
+func (in *instance) verifyBatch(args []uint64) (uint64, error) {
+	all, err := in.takeAll(args, (maxMessageBytes+4)*maxBatch, (signatureBytes+4)*maxBatch, (ed25519.PublicKeySize+4)*maxBatch)
+	if err != nil {
+		return 0, err
+	}
+	var lists [3][][]byte
+	for i := range lists {
+		var ok bool
+		if lists[i], ok = sectionsOf(all[i], maxBatch); !ok {
+			return 0, engine.Refuse("a batch is not three lists of at most %d sections", maxBatch)
+		}
+	}
+	return in.verifyEach(lists[0], lists[1], lists[2])
+}
+
+// verifyEach verifies signatures of Ed25519. All may be of one message, or by one key. The lists have the last one first.
+func (in *instance) verifyEach(messages, signatures, keys [][]byte) (uint64, error) {
+	n := len(signatures)
+	if (len(messages) != n || len(keys) != n && len(keys) != 1) && (len(messages) != 1 || len(keys) != n) {
+		return badBatch, nil
+	}
+
+	holds := true
+	for i := n - 1; i >= 0; i-- {
+		message, key := messages[i%len(messages)], keys[i%len(keys)]
+		switch {
+		case len(signatures[i]) != signatureBytes:
+			return badSignature, nil
+		case len(key) != ed25519.PublicKeySize:
+			return badKey, nil
+		}
+		if err := in.pay(stepsEd25519 + len(message)/bytesPerStep); err != nil {
+			return 0, err
+		}
+		holds = holds && ed25519.VerifyWithOptions(key, message, signatures[i], &ed25519.Options{Verify: ed25519.VerifyOptionsZIP_215})
+	}
+	return verdict(holds), nil
+}

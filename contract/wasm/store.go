@@ -1,0 +1,246 @@
+package wasm
+
+import (
+	"encoding/hex"
+
+	"aergo/contract/engine"
+)
+
+// The columns of a module's table.
+const (
+	keyColumn   = "key"
+	valueColumn = "value"
+)
+
+// Limits of what is stored, in bytes.
+const (
+	maxKeyBytes   = 880 // as the table has it; the keys of rows have a little more
+	maxValueBytes = 128 << 10
+)
+
+// storeOf returns the table that a contract keeps its storage in.
+func storeOf(contract string) *engine.Table {
+	return &engine.Table{
+		Name: contract + "_store", Key: []string{keyColumn}, Closed: true,
+		Columns: []engine.Column{{Name: keyColumn, Type: "text"}, {Name: valueColumn, Type: "any"}},
+	}
+}
+
+// A key is stored as a text that people can read, and that sorts as its bytes do: bytes up to % are written as % and two
+// digits, and those from ~ on as ~ and two digits.
+const (
+	escapeLow, escapeHigh = '%', '~'
+	aboveAllKeys          = "\x7f"
+)
+
+func escape(key []byte) string {
+	text := make([]byte, 0, len(key))
+	for i, b := range key {
+		switch {
+		case b <= escapeLow:
+			text = hex.AppendEncode(append(text, escapeLow), key[i:i+1])
+		case b >= escapeHigh:
+			text = hex.AppendEncode(append(text, escapeHigh), key[i:i+1])
+		default:
+			text = append(text, b)
+		}
+	}
+	return string(text)
+}
+
+// unescape is the inverse of escape. What only a contract of another language can have written stays as it is.
+func unescape(text string) []byte {
+	key := make([]byte, 0, len(text))
+	for i := 0; i < len(text); i++ {
+		key = append(key, text[i])
+		if text[i] != escapeLow && text[i] != escapeHigh || i+3 > len(text) {
+			continue
+		}
+		if b, err := hex.DecodeString(text[i+1 : i+3]); err == nil {
+			key[len(key)-1], i = b[0], i+2
+		}
+	}
+	return key
+}
+
+// open returns the table of a module, and refuses if an administrator has made something else of it.
+func (c *call) open(name string) (*engine.Table, error) {
+	t, err := c.Table(name)
+	if err == nil && (t == nil || len(t.Key) != 1 || t.Key[0] != keyColumn || t.Place(valueColumn) < 0) {
+		err = engine.Refuse("there is no table %s with the key %s and a column %s", name, keyColumn, valueColumn)
+	}
+	return t, err
+}
+
+// keyOf returns a key as tables have it.
+func (c *call) keyOf(key []byte) (string, error) {
+	text := escape(key)
+	if len(text) > maxKeyBytes {
+		return "", engine.Refuse("a key has %d bytes as its table writes it, of at most %d", len(text), maxKeyBytes)
+	}
+	return text, c.pay(len(text) / 4)
+}
+
+// place is where a key is in a table.
+type place struct {
+	table *engine.Table
+	key   engine.Value
+	row   engine.Row // nil if there is none
+}
+
+// find looks for a key in a module's table.
+func (c *call) find(table string, key []byte) (at place, err error) {
+	text, err := c.keyOf(key)
+	if err != nil {
+		return at, err
+	}
+	if at.table, err = c.open(table); err != nil {
+		return at, err
+	}
+	at.key = engine.OfText(text)
+	at.row, err = c.Row(at.table, []engine.Value{at.key})
+	return at, err
+}
+
+// value returns what is stored at a place that has a row.
+func (at place) value() ([]byte, error) {
+	v, err := at.row.Value(at.table.Place(valueColumn))
+	return []byte(v.Text()), err
+}
+
+// own looks for the key that a region holds in the contract's own table.
+func (in *instance) own(pointer uint64, toChange bool) (place, error) {
+	if toChange && in.isQuery {
+		return place{}, engine.Refuse("a query changes nothing")
+	}
+	key, err := in.take(pointer, maxKeyBytes, "a key")
+	if err != nil {
+		return place{}, err
+	}
+	return in.find(in.program.Tables[0].Name, key)
+}
+
+func (in *instance) read(args []uint64) (uint64, error) {
+	at, err := in.own(args[0], false)
+	if at.row == nil || err != nil {
+		return 0, err
+	}
+	return in.giveValue(at)
+}
+
+func (in *instance) giveValue(at place) (uint64, error) {
+	value, err := at.value()
+	if err != nil {
+		return 0, err
+	}
+	return in.give(value)
+}
+
+func (in *instance) write(args []uint64) (uint64, error) {
+	at, err := in.own(args[0], true)
+	if err != nil {
+		return 0, err
+	}
+	value, err := in.take(args[1], maxValueBytes, "a value")
+	if err != nil {
+		return 0, err
+	}
+
+	if at.row == nil {
+		return 0, in.Insert(at.table, []string{keyColumn, valueColumn}, []engine.Value{at.key, valueOf(value)})
+	}
+	return 0, in.Update(at.table, at.row, []string{valueColumn}, []engine.Value{valueOf(value)})
+}
+
+func (in *instance) remove(args []uint64) (uint64, error) {
+	at, err := in.own(args[0], true)
+	if at.row == nil || err != nil {
+		return 0, err
+	}
+	return 0, in.Delete(at.table, at.row)
+}
+
+// iterator is the keys that a scan has yet to come to: from the first bound on, and below the second.
+type iterator struct {
+	bounds       [2]string
+	isDescending bool
+}
+
+// scan returns the number of a new iterator, from 1.
+func (in *instance) scan(args []uint64) (uint64, error) {
+	const ascending, descending = 1, 2
+	order := args[2]
+	if order != ascending && order != descending {
+		return 0, engine.Refuse("a scan has no order %d", order)
+	}
+
+	it := iterator{[2]string{"", aboveAllKeys}, order == descending}
+	for i, pointer := range args[:2] {
+		if pointer == 0 {
+			continue
+		}
+		key, err := in.take(pointer, maxKeyBytes, "a key")
+		if err == nil {
+			it.bounds[i], err = in.keyOf(key)
+		}
+		if err != nil {
+			return 0, err
+		}
+	}
+	in.iterators = append(in.iterators, it)
+	return uint64(len(in.iterators)), nil
+}
+
+// advance returns the next place of an iterator, which has no row at the end.
+func (in *instance) advance(number uint64) (at place, err error) {
+	if number == 0 || number > uint64(len(in.iterators)) {
+		return at, engine.Refuse("there is no iterator %d", number)
+	}
+	it := &in.iterators[number-1]
+	if at.table, err = in.open(in.program.Tables[0].Name); err != nil {
+		return at, err
+	}
+	var passed int
+	if at.row, passed, err = in.First(at.table, it.bounds[0], it.bounds[1], it.isDescending); err == nil {
+		err = in.pay(stepsPassed*passed + (len(it.bounds[0])+len(it.bounds[1]))/bytesPerStep)
+	}
+	if at.row == nil || err != nil {
+		return at, err
+	}
+
+	if at.key, err = at.row.Value(at.table.Place(keyColumn)); it.isDescending {
+		it.bounds[1] = at.key.Text()
+	} else {
+		it.bounds[0] = at.key.Text() + "\x00"
+	}
+	return at, err
+}
+
+// next returns a key and its value as sections, both empty at the end.
+func (in *instance) next(args []uint64) (uint64, error) {
+	at, err := in.advance(args[0])
+	var value []byte
+	if at.row != nil && err == nil {
+		value, err = at.value()
+	}
+	if err != nil {
+		return 0, err
+	}
+	return in.give(appendSection(appendSection(nil, unescape(at.key.Text())), value))
+}
+
+func (in *instance) nextKey(args []uint64) (uint64, error) {
+	at, err := in.advance(args[0])
+	if at.row == nil || err != nil {
+		return 0, err
+	}
+	return in.give(unescape(at.key.Text()))
+}
+
+func (in *instance) nextValue(args []uint64) (uint64, error) {
+	at, err := in.advance(args[0])
+	if at.row == nil || err != nil {
+		return 0, err
+	}
+	return in.giveValue(at)
+}

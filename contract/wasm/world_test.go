@@ -1,0 +1,187 @@
+package wasm_test
+
+import (
+	"errors"
+	"maps"
+	"math"
+	"slices"
+	"strings"
+	"testing"
+
+	"aergo/contract"
+	"aergo/contract/languages"
+	"aergo/contract/program"
+	"aergo/contract/table"
+	"aergo/contract/templates"
+	"aergo/contract/value"
+	"aergo/contract/wasm"
+	"aergo/contract/wasm/machine"
+	"aergo/internal/test/modules"
+	"aergo/internal/test/must"
+	"aergo/repo/object"
+)
+
+// world is rows by state key, on which calls run as those of blocks do. Ada administers it.
+type world struct {
+	t      testing.TB
+	rt     *program.Runtime
+	rows   map[string][]byte
+	caller string
+	steps  uint64 // that calls may take; 0 for the default
+	each   func(*contract.Outcome)
+}
+
+func newWorld(t testing.TB, engine machine.Engine) *world {
+	w := &world{t: t, rt: program.New(), rows: map[string][]byte{}, caller: "ada", each: func(*contract.Outcome) {}}
+	language, _ := w.rt.Languages().Numbered(languages.WebAssembly)
+	language.Language.(*wasm.Language).Machine.Engine = engine
+	return w
+}
+
+// withPuppets returns a world with puppets that are instantiated.
+func withPuppets(t testing.TB, names ...string) *world {
+	w := newWorld(t, machine.Interpreter)
+	for _, name := range names {
+		w.set(name, modules.Puppet)
+		w.answers("null", name+".instantiate", "")
+	}
+	return w
+}
+
+func (w *world) Exists(k []byte) (bool, error) { return w.rows[string(k)] != nil, nil }
+
+func (w *world) Row(k []byte) ([]byte, bool, error) {
+	return w.rows[string(k)], w.rows[string(k)] != nil, nil
+}
+
+func (w *world) Field(k []byte, name string) ([]byte, bool, error) {
+	enc, ok := table.Lookup(w.rows[string(k)], name)
+	return enc, ok, nil
+}
+
+func (w *world) Rows(prefix []byte, fn func(k, row []byte) (bool, error)) error {
+	keys := slices.DeleteFunc(slices.Sorted(maps.Keys(w.rows)), func(k string) bool { return !strings.HasPrefix(k, string(prefix)) })
+	for i := 0; i < len(keys); i++ {
+		more, err := fn([]byte(keys[i]), w.rows[keys[i]])
+		if seek, ok := errors.AsType[*contract.Seek](err); ok {
+			keys, i = slices.DeleteFunc(keys, func(k string) bool { return k < string(seek.Key) != seek.Back }), -1
+			if seek.Back {
+				slices.Reverse(keys)
+			}
+		} else if err != nil || !more {
+			return err
+		}
+	}
+	return nil
+}
+
+func (w *world) Identity([object.PublicSize]byte) (string, bool, error) { return w.caller, true, nil }
+func (w *world) Bearer([object.PublicSize]byte) (string, uint64)        { return w.caller, math.MaxUint64 }
+func (w *world) Administers() bool                                      { return w.caller == "ada" }
+func (w *world) CallSteps() uint64                                      { return 0 }
+
+func (w *world) Block() contract.Block {
+	return contract.Block{Height: 12, TimeMillis: 1_700_000_000_123, Lineage: object.Hash{0xab}}
+}
+
+func (w *world) Member(name string) (contract.Member, bool) {
+	return contract.Member{Permission: map[bool]string{true: "admin", false: "write"}[name == "ada"]}, true
+}
+
+// set stores a closed contract of any language, and makes its tables.
+func (w *world) set(name, source string) {
+	w.t.Helper()
+	language, _ := w.rt.Languages().For(source)
+	rows, err := w.rt.Install(name, source, language.Number, true)
+	must.Do(w.t, err)
+	maps.Copy(w.rows, rows)
+}
+
+// mint stores a token, of which ada has 100.
+func (w *world) mint(name string) {
+	source, _ := templates.Source("token", name)
+	w.set(name, source)
+	w.answers("null", name+".setup")
+	w.answers("true", name+".mint", "ada", 100)
+}
+
+// call makes a call with texts and numbers, and keeps what it does.
+func (w *world) call(name string, args ...any) *contract.Outcome {
+	w.t.Helper()
+	c := &table.Call{Steps: w.steps}
+	c.Contract, c.Function, _ = strings.Cut(name, ".")
+	for _, a := range args {
+		if n, ok := a.(int); ok {
+			c.Args = append(c.Args, value.AppendUint(nil, uint64(n)))
+		} else {
+			c.Args = append(c.Args, value.AppendText(nil, a.(string)))
+		}
+	}
+	names, out := object.NewChunkBuilder(), &contract.Outcome{}
+	tx, err := w.rt.Draft(w, c, [object.PublicSize]byte{}, 0, names)
+	must.Do(w.t, err)
+	must.Do(w.t, w.rt.Run(&tx, w.rt.Prepare(names.Names()), w, nil, out))
+	w.each(out)
+
+	for i := range out.Effects {
+		k := string(out.Effects[i].Key)
+		row, exists, err := w.rt.Apply(w.rows[k], w.rows[k] != nil, &out.Effects[i])
+		must.Do(w.t, err)
+		if w.rows[k] = append([]byte{}, row...); !exists {
+			delete(w.rows, k)
+		}
+	}
+	return out
+}
+
+// told returns the answer of a call as plain text, or why it is refused.
+func told(out *contract.Outcome) string {
+	switch {
+	case out.Exclusion != nil:
+		return "refused: " + string(out.Exclusion.Found)
+	case out.Result == nil:
+		return "null"
+	}
+	return string(value.AppendPlain(nil, out.Result))
+}
+
+func (w *world) answers(want, name string, args ...any) *contract.Outcome {
+	w.t.Helper()
+	out := w.call(name, args...)
+	if got := told(out); got != want {
+		w.t.Errorf("%s%.200q answers %.400q, want %q", name, args, got, want)
+	}
+	return out
+}
+
+// says makes a call whose answer, or else whose refusal, has to have some words in it.
+func (w *world) says(words, name string, args ...any) *contract.Outcome {
+	w.t.Helper()
+	out := w.call(name, args...)
+	if got := told(out); !strings.Contains(got, words) {
+		w.t.Errorf("%s%.200q answers %.600q, want %q in it", name, args, got, words)
+	}
+	return out
+}
+
+// refuses makes a call that has to be refused with some words.
+func (w *world) refuses(words, name string, args ...any) *contract.Outcome {
+	w.t.Helper()
+	out := w.says(words, name, args...)
+	if out.Exclusion == nil {
+		w.t.Errorf("%s%.200q is not refused", name, args)
+	}
+	return out
+}
+
+// eventsOf returns the events of a call, each as contract.name and its values.
+func eventsOf(out *contract.Outcome) (all string) {
+	for _, e := range out.Events {
+		all += e.Contract + "." + e.Name
+		for _, v := range e.Values {
+			all += string(value.AppendJSON(nil, v))
+		}
+		all += " "
+	}
+	return all
+}

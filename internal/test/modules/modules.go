@@ -1,0 +1,113 @@
+// Package modules makes WebAssembly modules for tests: a contract that does what it is told, modules from their parts,
+// and random ones. It knows the binary format by itself, and nothing of how aergo reads it.
+package modules
+
+import (
+	_ "embed" // for the puppet
+	"encoding/base64"
+	"encoding/binary"
+	"fmt"
+	"strings"
+)
+
+// Puppet is the contract of puppet.wat, which says what its messages are.
+//
+//go:embed puppet.wasm
+var Puppet string
+
+// Version returns a module that does what another one does, and has another checksum for each name.
+func Version(module, name string) string { return module + Section(0, Sized(name)) }
+
+// Send returns the message for a puppet that has it send messages, each with the rest of its submessage.
+func Send(submessages ...string) string {
+	return `say {"ok":{"messages":[` + strings.Join(submessages, ",") + `]}}`
+}
+
+// Execute returns a submessage that gives a contract a message. more are further members, each behind a comma.
+func Execute(contract, message, replyOn, more string) string {
+	return fmt.Sprintf(`{"id":7,"reply_on":%q,"msg":{"wasm":{"execute":{"contract_addr":"contract:%s","msg":%q,"funds":[]}}}%s}`,
+		replyOn, contract, Base64(message), more)
+}
+
+// Base64 returns a text as CosmWasm's Binary is written.
+func Base64(text string) string { return base64.StdEncoding.EncodeToString([]byte(text)) }
+
+// The types of values.
+const I32, I64, F32, F64 = "\x7f", "\x7e", "\x7d", "\x7c"
+
+// Module is a module by its parts, each in the binary format.
+type Module struct {
+	Imports       []Function // from env, without code
+	Functions     []Function
+	Table, Memory string // their limits; empty for none
+	Globals       []string
+	Elements      []string
+	Data          []string
+	Exports       []string // beside the functions that have names
+}
+
+// Function has a type of its own, whose index is the same as its own.
+type Function struct {
+	Name                        string
+	Parameters, Results, Locals string // one byte for each
+	Code                        string // without the last end
+}
+
+// String returns the binary format.
+func (m Module) String() string {
+	var types, imports, declared, bodies []string
+	exports := m.Exports
+	for i, f := range append(m.Imports[:len(m.Imports):len(m.Imports)], m.Functions...) {
+		types = append(types, "\x60"+Sized(f.Parameters)+Sized(f.Results))
+		if i < len(m.Imports) {
+			imports = append(imports, Sized("env")+Sized(f.Name)+"\x00"+Number(i))
+			continue
+		}
+		locals := Number(len(f.Locals))
+		for _, t := range []byte(f.Locals) {
+			locals += "\x01" + string(t)
+		}
+		declared, bodies = append(declared, Number(i)), append(bodies, Sized(locals+f.Code+"\x0b"))
+		if f.Name != "" {
+			exports = append(exports[:len(exports):len(exports)], Sized(f.Name)+"\x00"+Number(i))
+		}
+	}
+
+	var tables, memories []string
+	if m.Table != "" {
+		tables = []string{"\x70" + m.Table}
+	}
+	if m.Memory != "" {
+		memories = []string{m.Memory}
+	}
+	var out strings.Builder
+	out.WriteString("\x00asm\x01\x00\x00\x00")
+	for id, entries := range [][]string{1: types, imports, declared, tables, memories, m.Globals, exports, 9: m.Elements, bodies, m.Data} {
+		if len(entries) > 0 {
+			out.WriteString(Section(byte(id), Number(len(entries))+strings.Join(entries, "")))
+		}
+	}
+	return out.String()
+}
+
+// Section returns a section.
+func Section(id byte, content string) string { return string(id) + Sized(content) }
+
+// Sized returns bytes behind their count.
+func Sized(content string) string { return Number(len(content)) + content }
+
+// Number returns a count or an index.
+func Number(n int) string { return string(binary.AppendUvarint(nil, uint64(n))) }
+
+// Const returns an i32.const.
+func Const(n int32) string { return "\x41" + signed(int64(n)) }
+
+// Const64 returns an i64.const.
+func Const64(n int64) string { return "\x42" + signed(n) }
+
+func signed(n int64) string {
+	if n >= -64 && n < 64 {
+		return string([]byte{byte(n) & 0x7f})
+	}
+	return string([]byte{byte(n) | 0x80}) + signed(n>>7)
+}

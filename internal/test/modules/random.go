@@ -1,0 +1,212 @@
+package modules
+
+import (
+	"encoding/binary"
+	"math"
+	"math/rand/v2"
+	"strings"
+)
+
+// Random returns a valid module that ends or traps soon. It exports a memory m, and a function f that takes nothing and
+// returns an i64. Without floats it computes no NaN, so that WebAssembly leaves an engine no choice.
+func Random(r *rand.Rand, withFloats bool) string {
+	g := &generator{Rand: r, types: I32 + I64}
+	if withFloats {
+		g.types += F32 + F64
+	}
+
+	m := Module{Memory: "\x01\x01\x04", Exports: []string{Sized("m") + "\x02\x00"}, Data: []string{"\x00" + Const(8) + "\x0b" + Sized("some bytes")}}
+	for _, t := range []byte(g.types) {
+		m.Globals = append(m.Globals, string(t)+"\x01"+g.constant(t)+"\x0b")
+	}
+	m.Globals = append(m.Globals, I32+"\x01"+Const(40)+"\x0b") // the rounds that all loops have left
+
+	table := ""
+	for i := range 1 + r.IntN(4) {
+		f := Function{Parameters: g.types[:r.IntN(3)], Results: string(g.anyType()), Locals: g.types}
+		g.add(f)
+		table += Number(i)
+	}
+	g.add(Function{Name: "f", Results: I64, Locals: g.types})
+	m.Functions, m.Table = g.functions, "\x00\x05"
+	m.Elements = []string{"\x00" + Const(0) + "\x0b" + Sized(table)}
+	return m.String()
+}
+
+type generator struct {
+	*rand.Rand
+	types     string // that it uses, each also that of the global at its place
+	functions []Function
+	locals    string
+	labels    []byte // what a branch to each carries, the innermost last
+}
+
+// What labels carry beside values.
+const nothing, aLoop = 0x40, 0
+
+func (g *generator) add(f Function) {
+	g.locals, g.labels = f.Parameters+f.Locals, []byte(f.Results)
+	f.Code = g.statements(3) + g.value(f.Results[0], 4)
+	g.functions = append(g.functions, f)
+}
+
+func (g *generator) anyType() byte { return g.types[g.IntN(len(g.types))] }
+
+func (g *generator) local(t byte) string {
+	if g.IntN(2) == 0 {
+		return Number(strings.IndexByte(g.locals, t))
+	}
+	return Number(strings.LastIndexByte(g.locals, t))
+}
+
+func (g *generator) constant(t byte) string {
+	n := []int64{0, 1, -1, 7, 33, math.MinInt32, math.MinInt64, g.Int64(), g.Int64N(1000)}[g.IntN(9)]
+	x := []float64{0, float64(n), 1 / float64(n), math.Inf(-1), math.Float64frombits(0xfff4 << 48), 0.5}[g.IntN(6)]
+	switch string(t) {
+	case I32:
+		return Const(int32(n))
+	case I64:
+		return Const64(n)
+	case F32:
+		bits := math.Float32bits(float32(x))
+		if math.IsNaN(x) { // whose conversion is the processor's choice
+			bits = 0xffa00001
+		}
+		return "\x43" + string(binary.LittleEndian.AppendUint32(nil, bits))
+	}
+	return "\x44" + string(binary.LittleEndian.AppendUint64(nil, math.Float64bits(x)))
+}
+
+// operators are the numeric instructions: their opcodes, what they take, and what they leave.
+var operators = []struct {
+	first, last  byte
+	takes, gives string
+}{
+	{0x45, 0x45, I32, I32}, {0x46, 0x4f, I32 + I32, I32}, {0x50, 0x50, I64, I32}, {0x51, 0x5a, I64 + I64, I32},
+	{0x5b, 0x60, F32 + F32, I32}, {0x61, 0x66, F64 + F64, I32}, {0x67, 0x69, I32, I32}, {0x6a, 0x78, I32 + I32, I32},
+	{0x6a, 0x6c, I32 + I32, I32}, {0x79, 0x7b, I64, I64}, {0x7c, 0x8a, I64 + I64, I64}, {0x7c, 0x7e, I64 + I64, I64},
+	{0x8b, 0x91, F32, F32}, {0x92, 0x98, F32 + F32, F32}, {0x99, 0x9f, F64, F64}, {0xa0, 0xa6, F64 + F64, F64},
+	{0xa7, 0xa7, I64, I32}, {0xa8, 0xa9, F32, I32}, {0xac, 0xad, I32, I64}, {0xb0, 0xb1, F64, I64}, {0xb2, 0xb3, I32, F32},
+	{0xb4, 0xb5, I64, F32}, {0xb6, 0xb6, F64, F32}, {0xb7, 0xb8, I32, F64}, {0xb9, 0xba, I64, F64}, {0xbb, 0xbb, F32, F64},
+	{0xbc, 0xbc, F32, I32}, {0xbd, 0xbd, F64, I64}, {0xbe, 0xbe, I32, F32}, {0xbf, 0xbf, I64, F64}, {0xc0, 0xc1, I32, I32},
+	{0xc2, 0xc4, I64, I64},
+}
+
+func (g *generator) values(types string, depth int) string {
+	var code strings.Builder
+	for _, t := range []byte(types) {
+		code.WriteString(g.value(t, depth))
+	}
+	return code.String()
+}
+
+// small returns code that leaves an i32 within a mask.
+func (g *generator) small(mask int32, depth int) string {
+	return g.values(I32, depth) + Const(mask) + "\x71"
+}
+
+// within returns some code of a block whose label carries something.
+func (g *generator) within(carries byte, code func() string) string {
+	g.labels = append(g.labels, carries)
+	defer func() { g.labels = g.labels[:len(g.labels)-1] }()
+	return code()
+}
+
+// value returns code that leaves a value of a type.
+func (g *generator) value(t byte, depth int) string {
+	place, choice := strings.IndexByte(g.types, t), g.IntN(16)
+	if depth--; depth < 0 {
+		choice %= 3
+	}
+	block := func() string { return g.within(t, func() string { return g.statements(depth-1) + g.value(t, depth) }) }
+
+	switch choice {
+	case 0:
+		return g.constant(t)
+	case 1:
+		return "\x20" + g.local(t)
+	case 2:
+		return "\x23" + Number(place)
+	case 3:
+		return g.small(0xff, depth) + string([]byte{0x28 + byte(place), 0, byte(g.IntN(8))})
+	case 4:
+		return "\x02" + string(t) + block() + "\x0b"
+	case 5:
+		return g.values(I32, depth) + "\x04" + string(t) + block() + "\x05" + block() + "\x0b"
+	case 6:
+		return g.values(string([]byte{t, t})+I32, depth) + "\x1b"
+	case 7:
+		return g.value(t, depth) + "\x22" + g.local(t)
+	case 8, 9:
+		if i := g.IntN(4); i < len(g.functions) && g.functions[i].Results[0] == t {
+			call := []string{"\x10" + Number(i), Const(int32(i)) + "\x11" + Number(i) + "\x00"}[choice-8]
+			return g.values(g.functions[i].Parameters, depth) + call
+		}
+	}
+	for {
+		if o := operators[g.IntN(len(operators))]; o.gives[0] == t && strings.Contains(g.types, o.takes[:1]) {
+			return g.values(o.takes, depth) + string([]byte{o.first + byte(g.IntN(int(o.last-o.first)+1))})
+		}
+	}
+}
+
+func (g *generator) statements(depth int) string {
+	var code strings.Builder
+	for n := g.IntN(4); n > 0 && depth >= 0; n-- {
+		code.WriteString(g.statement(depth - 1))
+	}
+	return code.String()
+}
+
+// statement returns code that leaves nothing.
+func (g *generator) statement(depth int) string {
+	t := g.anyType()
+	place, rounds := strings.IndexByte(g.types, t), Number(len(g.types))
+	block := func(carries byte) string { return g.within(carries, func() string { return g.statements(depth) }) }
+
+	switch g.IntN(12) {
+	case 0:
+		return g.value(t, 2) + "\x24" + Number(place)
+	case 1, 2:
+		return g.small(0xff, 1) + g.value(t, 2) + string([]byte{0x36 + byte(place), 0, 0})
+	case 3:
+		return "\x02\x40" + block(nothing) + "\x0b"
+	case 4:
+		return g.values(I32, 2) + "\x04\x40" + block(nothing) + "\x0b"
+	case 5:
+		return "\x03\x40" + block(aLoop) + "\x23" + rounds + Const(1) + "\x6b\x24" + rounds + "\x23" + rounds + Const(0) + "\x4a\x0d\x00\x0b"
+	case 6, 7:
+		return g.branch()
+	case 8:
+		return g.small(0xff, 1) + g.small(0xff, 1) + g.small(0x3ff, 1) + []string{"\xfc\x0a\x00\x00", "\xfc\x0b\x00"}[g.IntN(2)]
+	case 9:
+		return g.small(3, 1) + "\x40\x00\x21" + g.local(I32[0])
+	}
+	return g.value(t, 3) + "\x21" + g.local(t)
+}
+
+// branch returns code that may leave some blocks. What follows it may be unreachable.
+func (g *generator) branch() string {
+	depth := g.IntN(len(g.labels))
+	carried, dropped := string(g.labels[len(g.labels)-1-depth]), "\x1a"
+	switch carried[0] {
+	case aLoop:
+		return "\x01"
+	case nothing:
+		carried, dropped = "", ""
+	}
+
+	switch g.IntN(8) {
+	case 0:
+		return g.values(carried, 1) + "\x0c" + Number(depth)
+	case 1:
+		return g.value(g.labels[0], 1) + "\x0f"
+	case 2, 3: // to the end of a new block, or on
+		inner := g.within(g.labels[len(g.labels)-1-depth], func() string { return g.values(carried, 1) + g.small(3, 1) })
+		if carried == "" {
+			carried = "\x40"
+		}
+		return "\x02" + carried + inner + "\x0e\x02\x00" + Number(depth+1) + "\x00\x0b" + dropped
+	}
+	return g.values(carried+I32, 1) + "\x0d" + Number(depth) + dropped
+}

@@ -1,0 +1,94 @@
+package contracts
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"strings"
+
+	"aergo/contract/engine"
+	"aergo/contract/languages"
+	"aergo/contract/program"
+	"aergo/contract/table"
+	"aergo/contract/value"
+	"aergo/repo/edit"
+)
+
+// IsModule says whether the contract is a module of WebAssembly, whose source is no text.
+func (c *Contract) IsModule() bool { return c.IsProgram() && c.Language == languages.WebAssembly }
+
+// Text returns the source, and of a module what people can be told in its place.
+func (c *Contract) Text() string {
+	if !c.IsModule() {
+		return string(c.Source)
+	}
+
+	var text strings.Builder
+	fmt.Fprintf(&text, "A WebAssembly module of %d bytes\nchecksum  %s\n", len(c.Source), c.Hash)
+	if offers, err := c.Describe(); err == nil {
+		fmt.Fprintf(&text, "table     %s\n", offers.Tables[0].Name)
+		for _, f := range offers.Functions {
+			var names []string
+			for _, p := range f.Parameters {
+				names = append(names, p.Name)
+			}
+			fmt.Fprintf(&text, "function  %-16s  %s\n", f.Name+"("+strings.Join(names, ", ")+")", f.Comment)
+		}
+	}
+	return text.String()
+}
+
+// checkModule refuses a module that blocks of an edition would not take. It has no cases.
+func checkModule(source string, edition uint64) error {
+	language, ok := languages.Of(edition).Numbered(languages.WebAssembly)
+	if !ok {
+		return &ProgramError{&engine.Error{
+			Message: fmt.Sprintf("blocks of edition %d know no WebAssembly", edition), Help: "aergo upgrade brings the repository to the newest edition",
+		}}
+	}
+	_, err := language.Compile(source)
+	if err == nil {
+		_, err = program.SourceFields(source, language)
+	}
+	return programError(err)
+}
+
+// start calls a module's instantiate or migrate, which takes the message.
+func (s *setting) start(function string) error {
+	message := s.message
+	s.message = ""
+	_, err := s.script.Call(&table.Call{
+		Contract: s.name, Function: function, Args: [][]byte{value.AppendText(nil, cmp.Or(message, "{}"))}, Steps: engine.MaxSteps,
+	})
+	if errors.Is(err, edit.ErrContractRefuses) {
+		return refusedStart{err, s.name, function}
+	}
+	return err
+}
+
+// refusedStart says that a module's instantiate or migrate refuses its message.
+type refusedStart struct {
+	error
+	contract, function string
+}
+
+func (e refusedStart) Unwrap() error { return e.error }
+
+// Hint says what to type.
+func (e refusedStart) Hint() string {
+	return fmt.Sprintf("nothing is set; write the message for %s last: aergo contract set %s FILE '{...}'", e.function, e.contract)
+}
+
+// unusedMessage says that a contract is set with a message, and nothing takes it.
+type unusedMessage struct{ contract string }
+
+func (e unusedMessage) Error() string {
+	return fmt.Sprintf("%v: only the instantiate of a new module, and the migrate of one that replaces another, take a message", ErrArguments)
+}
+
+func (unusedMessage) Unwrap() error { return ErrArguments }
+
+// Hint says what to type.
+func (e unusedMessage) Hint() string {
+	return "leave it out: aergo contract set " + e.contract + " FILE"
+}
