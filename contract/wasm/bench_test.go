@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"aergo/contract/wasm"
 	"aergo/contract/wasm/machine"
+	"aergo/contract/wasm/meter"
 	"aergo/internal/test/modules"
 )
 
@@ -23,10 +23,10 @@ func timeOfSteps(b *testing.B, w *world, message string, contracts ...string) {
 	b.ReportMetric(float64(b.Elapsed())/float64(steps), "ns/step")
 }
 
-// dense returns a contract of nearly the greatest size, whose functions repeat some code and are never called.
-func dense(code string, count int) string {
+// dense returns a contract with nearly the most instructions, whose functions repeat code of some price and are never called.
+func dense(code string, price, count int) string {
 	m := bare("")
-	f := modules.Function{Locals: strings.Repeat(i32, min(100, 10_000/count)), Code: strings.Repeat(code, (wasm.MaxBytes/count-500)/len(code))}
+	f := modules.Function{Locals: strings.Repeat(i32, min(100, 10_000/count)), Code: strings.Repeat(code, max(meter.MaxInstructions/count-300, 0)/price)}
 	m.Functions = append(m.Functions, slices.Repeat(functions{f}, count)...)
 	return m.String()
 }
@@ -50,7 +50,7 @@ func BenchmarkHostile(b *testing.B) {
 	calling.Functions = append(calling.Functions, modules.Function{})
 	locals := bare("\x03\x40\x10\x04\x0c\x00\x0b")
 	locals.Functions = append(locals.Functions, modules.Function{Locals: strings.Repeat(i32, 100)})
-	for name, m := range map[string]string{"calls": calling.String(), "locals": locals.String(), "functions": dense("\x01", 3000)} {
+	for name, m := range map[string]string{"calls": calling.String(), "locals": locals.String(), "functions": dense("", 1, 15000)} {
 		b.Run(name, func(b *testing.B) {
 			w := newWorld(b, machine.Interpreter)
 			w.set("a", m)
@@ -59,12 +59,12 @@ func BenchmarkHostile(b *testing.B) {
 	}
 
 	// More modules than are kept, so that each call loads one.
-	for name, code := range map[string]string{"plain": "\x20\x00\x1a", "branches": "\x20\x00\x0d\x00"} {
-		b.Run("loading "+name, func(b *testing.B) {
+	for code, price := range map[string]int{"\x20\x00\x1a": 2, "\x20\x00\x0d\x00": 6} {
+		b.Run(fmt.Sprintf("loading %x", code), func(b *testing.B) {
 			w, names := newWorld(b, machine.Interpreter), []string{}
 			for i := range 4 {
 				names = append(names, fmt.Sprint("a", i))
-				w.set(names[i], modules.Version(dense(code, 1), names[i]))
+				w.set(names[i], modules.Version(dense(code, price, 1), names[i]))
 			}
 			timeOfSteps(b, w, "", names...)
 		})

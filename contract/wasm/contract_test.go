@@ -126,8 +126,8 @@ func TestStepsAreFixed(t *testing.T) {
 		m := bare("").String()
 		w.set("bare", m)
 		w.set("a", modules.Puppet)
-		// An instance with three pages; three allocations and execute; the environment and the sender in; nine bytes of JSON out.
-		want := (8000+len(m)/2+3*2048+3*(16+1+1)+(16+3+1)+7)/8 + 167/16 + 27/16 + 9
+		// An instance with four functions and three pages; three allocations and execute; the environment and the sender in; nine bytes of JSON out.
+		want := (8000+len(m)/8+2*(36+34+33+32)+3*2048+3*34+36+7)/8 + 167/16 + 27/16 + 9
 		got := []uint64{w.call("bare.execute", "").CostUnits}
 		for _, c := range [][2]string{
 			{"instantiate", "put a 1;put b 2"}, {"execute", "inc a;del b;back _ _;check ben"},
@@ -135,7 +135,7 @@ func TestStepsAreFixed(t *testing.T) {
 		} {
 			got = append(got, w.call("a."+c[0], c[1]).CostUnits)
 		}
-		if !slices.Equal(got, []uint64{uint64(want), 2034, 2841, 6307, 233283, 133585}) {
+		if !slices.Equal(got, []uint64{uint64(want), 2489, 3545, 7864, 235684, 134488}) {
 			t.Errorf("engine %d takes %v steps, and the first are %d", engine, got, want)
 		}
 	}

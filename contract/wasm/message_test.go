@@ -68,7 +68,7 @@ func TestMessagesHaveBounds(t *testing.T) {
 	w.says(`"gas_used":9000,"id":7,"result":{"error":"a message takes more than its gas limit`, "a.query", "get reply")
 	w.answers("", "b.query", "get k")
 
-	w.steps = 0
+	w.steps = 5_000_000
 	w.refuses("more than 32 deep", "a.execute", strings.ReplaceAll("put then M;M", "M", modules.Send(modules.Execute("b", "", "success", ""))))
 	nested := ""
 	for range 16 {

@@ -125,6 +125,8 @@ func useFloaty(w *world) {
 			result := told(w.call("floaty.query", fmt.Sprintf(`{"run":{"instruction":%q,"args":%s}}`, name, args)))
 			if strings.HasSuffix(result, "has trapped") {
 				result = wasmersTrap(w.t, args)
+			} else if strings.Contains(name, "mote") {
+				result = wasmersNaN(w.t, args, result)
 			}
 			_, _ = fmt.Fprint(all, name, seed, strings.NewReplacer(`{"u`, "U", `{"f`, "F", `":`, "(", "}", ")").Replace(result))
 		}
@@ -134,14 +136,30 @@ func useFloaty(w *world) {
 	}
 }
 
+// operand returns the bits of the first argument in one of the two, and whether it is a NaN.
+func operand(t testing.TB, args string) (single, double uint64, isNaN bool) {
+	var floats []struct{ F32, F64 uint64 }
+	must.Do(t, json.Unmarshal([]byte(args), &floats))
+	single, double = floats[0].F32, floats[0].F64
+	return single, double, math.IsNaN(float64(math.Float32frombits(uint32(single))) + math.Float64frombits(double))
+}
+
+// wasmersNaN returns what Wasmer has for a promotion or demotion: it keeps the sign and the payload of a NaN, where
+// aergo has the canonical one.
+func wasmersNaN(t testing.TB, args, result string) string {
+	single, double, isNaN := operand(t, args)
+	switch {
+	case isNaN && result == `{"f64":9221120237041090560}`:
+		return fmt.Sprintf(`{"f64":%d}`, single>>31<<63|0x7ff8<<48|single&0x7fffff<<29)
+	case isNaN && result == `{"f32":2143289344}`:
+		return fmt.Sprintf(`{"f32":%d}`, double>>63<<31|0x7fc00000|double>>29&0x7fffff)
+	}
+	return result
+}
+
 // wasmersTrap returns Wasmer's words about a float that is no integer.
 func wasmersTrap(t testing.TB, args string) string {
-	var floats []struct {
-		F32 uint32
-		F64 uint64
-	}
-	must.Do(t, json.Unmarshal([]byte(args), &floats))
-	if math.IsNaN(float64(math.Float32frombits(floats[0].F32)) + math.Float64frombits(floats[0].F64)) {
+	if _, _, isNaN := operand(t, args); isNaN {
 		return "Wasmer runtime error: RuntimeError: invalid conversion to integer"
 	}
 	return "Wasmer runtime error: RuntimeError: integer overflow"

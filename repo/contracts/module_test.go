@@ -49,7 +49,7 @@ func wantTold(t *testing.T, r *repo.Repo, message, want string) {
 func TestCallsOfAModuleRunInParallel(t *testing.T) {
 	w := repotest.NewWorld(t)
 	r := withPuppet(t, w, modules.Puppet)
-	repotest.Apply(t, r, lines(`{"call":"a.execute","args":["inc #/n;back #/ #0;keep #/seen"]}`, 0, staff)...)
+	repotest.Apply(t, r, lines(`{"call":"a.execute","args":["inc #/n;back #/a #/z;keep #/seen"]}`, 0, staff)...)
 	repotest.Commit(t, r, "Strangers")
 	wantLists(t, r, staff)
 	other := w.Clone("firm", "other", "bob")

@@ -30,7 +30,8 @@ const (
 // The price of an instance, in fuel, beside that of its pages.
 const (
 	instanceFuel = 8000
-	bytesPerFuel = 2 // of its module
+	bytesPerFuel = 8 // of its module
+	loadingFuel  = 2 // for each of its instructions, whether it is loaded already or not
 )
 
 // lentFuel is how much fuel a module has at a time. Nothing interrupts machine code, so it has to come back to Go now
@@ -65,7 +66,7 @@ type running struct{}
 // Start makes an instance, which has to be closed. It takes its own price and that of all calls from *fuel, which the
 // host may do, too. After ErrFuel that is below zero, by an amount that means nothing.
 func (m *Machine) Start(module *meter.Module, fuel *int64, host Host) (*Instance, error) {
-	*fuel -= instanceFuel + int64(module.Bytes/bytesPerFuel)
+	*fuel -= instanceFuel + int64(module.Bytes/bytesPerFuel+loadingFuel*module.Instructions)
 	if module.Memory != nil {
 		*fuel -= int64(module.Memory.Min) * meter.PageFuel
 	}

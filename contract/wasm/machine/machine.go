@@ -31,8 +31,8 @@ const (
 	Compiler                  // at once, on processors for which there is one
 )
 
-// keptBytes bounds the modules that are kept loaded, by their size as they were given.
-const keptBytes = 8 << 20
+// keptInstructions bounds the modules that are kept loaded.
+const keptInstructions = 4 * meter.MaxInstructions
 
 // Machine keeps the modules that were used last, by their hashes. The zero Machine is ready, and safe for concurrent use.
 type Machine struct {
@@ -72,10 +72,10 @@ func (m *Machine) load(module *meter.Module) *loaded {
 	}
 	m.kept = append(m.kept, l)
 
-	const runtimeBytes = 16 << 10 // what the smallest one counts as
+	const forRuntime, bytesForOne = 4000, 32 // what takes as much memory as instructions do
 	total := 0
 	for i, other := range slices.Backward(m.kept) {
-		if total += other.Bytes + runtimeBytes; total > keptBytes {
+		if total += other.Instructions + other.Bytes/bytesForOne + forRuntime; total > keptInstructions {
 			m.kept = slices.Delete(m.kept, 0, i+1)
 			break
 		}

@@ -74,7 +74,7 @@ func doing(code string, others ...modules.Function) string {
 
 // The prices are counted by hand, from the specification.
 func TestFuel(t *testing.T) {
-	const entry = 16 + 1
+	const entry, run = 32 + 1, 4
 	c := modules.Const
 	for name, want := range map[string]struct {
 		code string
@@ -85,10 +85,10 @@ func TestFuel(t *testing.T) {
 		"a sum":               {c(1) + c(2) + "\x6a\x1a", 4, nil},
 		"a float":             {c(1) + "\xb7\x9f\x1a", 3 + 4, nil},
 		"a branch not taken":  {c(0) + "\x04\x40" + c(1) + "\x1a\x0b", 2, nil},
-		"a branch taken":      {c(1) + "\x04\x40" + c(1) + "\x1a\x05\x00\x0b", 4, nil},
-		"a value carried":     {"\x02\x7f" + c(1) + "\x0c\x00" + c(2) + "\x0b\x1a", 2 + 1 + 2 + 1, nil},
-		"ten rounds":          {"\x03\x40\x20\x00" + c(1) + "\x6a\x22\x00" + c(10) + "\x48\x0d\x00\x0b", 1 + 10*7, nil},
-		"a call":              {c(1) + "\x10\x01", 2 + 16 + 2, nil},
+		"a branch taken":      {c(1) + "\x04\x40" + c(1) + "\x1a\x05\x00\x0b", 2 + run + 2, nil},
+		"a value carried":     {"\x02\x7f" + c(1) + "\x0c\x00" + c(2) + "\x0b\x1a", 2 + 1 + 2 + run + 1, nil},
+		"ten rounds":          {"\x03\x40\x20\x00" + c(1) + "\x6a\x22\x00" + c(10) + "\x48\x0d\x00\x0b", 1 + 10*(run+4+7), nil},
+		"a call":              {c(1) + "\x10\x01", 2 + 32 + 2, nil},
 		"three pages":         {c(3) + "\x40\x00\x1a", 2 + 16 + 3*2048, nil},
 		"pages beyond":        {c(512) + "\x40\x00\x1a", 2 + 16, nil},
 		"filling":             {c(0) + c(1) + c(807) + "\xfc\x0b\x00", 3 + 16 + 100, nil},
@@ -107,8 +107,8 @@ func TestFuel(t *testing.T) {
 func TestNothingRunsWithoutEnd(t *testing.T) {
 	c := modules.Const
 	deep := onBoth(t, rewrite(t, doing("\x10\x00")), 1<<30)
-	const frames = MaxSlots/(meter.FrameSlots+1) + 1
-	if !errors.Is(deep.err, ErrStack) || deep.fuel != 18*frames+7*portionFuel {
+	const frames = MaxSlots/(meter.FrameSlots+2) + 1
+	if !errors.Is(deep.err, ErrStack) || deep.fuel != 34*frames+7*portionFuel {
 		t.Errorf("a recursion comes to %v", deep)
 	}
 
@@ -169,7 +169,9 @@ func TestAModuleIsCompiledWhenThatIsPaid(t *testing.T) {
 
 func TestTheModulesThatWereUsedLastAreKept(t *testing.T) {
 	var machine Machine
-	of := func(name byte) *meter.Module { return &meter.Module{Hash: [32]byte{name}, Bytes: meter.MaxBytes} }
+	of := func(name byte) *meter.Module {
+		return &meter.Module{Hash: [32]byte{name}, Instructions: meter.MaxInstructions}
+	}
 	first := machine.load(of('a'))
 	for _, name := range []byte("bcadae") {
 		machine.load(of(name))
@@ -235,7 +237,7 @@ func TestOutcomesAreFixed(t *testing.T) {
 	for range 100 {
 		_, _ = fmt.Fprintln(all, onBoth(t, rewrite(t, modules.Random(r, true)), 1<<19))
 	}
-	if got := fmt.Sprintf("%x", all.Sum(nil)); got != "68b3cf10df6f72093ad02658e39f4fea8a2e90699c0040dd619b2d6b3735501b" {
+	if got := fmt.Sprintf("%x", all.Sum(nil)); got != "88148f26439d4879df9b792303166730ca33bbd67bf0430fc43ccd6ef2247751" {
 		t.Errorf("the digest is %s", got)
 	}
 }
@@ -287,6 +289,40 @@ func BenchmarkLoop(b *testing.B) {
 				}
 			}
 		})
+	}
+}
+
+// BenchmarkCompiling looks for the module that takes the compiler longest, beside the fuel that has to be burnt for it.
+func BenchmarkCompiling(b *testing.B) {
+	times, count := strings.Repeat, ""
+	for i := range 100 {
+		count += "\x20" + modules.Number(i) + "\x41\x01\x6a\x21" + modules.Number(i)
+	}
+	const load, test = "\x20\x00\x28\x00\x00", "\x23\x00"
+	for name, code := range map[string]func(n int) string{
+		"loads":    func(n int) string { return times(load+"\x21\x00", 4*n) },
+		"branches": func(n int) string { return count + times(test+"\x0d\x00", n) + count },
+		"joins":    func(n int) string { return times(test+"\x04\x40"+count[:7]+"\x0b", n) + count },
+		"one join": func(n int) string { return "\x02\x40" + times(count[:7]+test+"\x0d\x00", n) + count + "\x0b" + count },
+		"loops":    func(n int) string { return times("\x03\x40", n) + count + times(test+"\x0d\x00\x0b", n) },
+		"labels": func(n int) string {
+			return "\x03\x40" + count + test + "\x0e" + modules.Sized(times("\x00", 4*n)) + "\x00\x0b"
+		},
+		"calls": func(n int) string { return count + times("\x10\x00", 4*n) + count },
+	} {
+		for _, n := range []int{250, 2000} {
+			m := rewrite(b, modules.Module{
+				Memory: "\x00\x01", Globals: []string{i32 + "\x01\x41\x00\x0b"}, Functions: functions{{Locals: times(i32, 100), Code: code(n)}},
+			}.String())
+			b.Run(fmt.Sprint(name, n), func(b *testing.B) {
+				b.ReportAllocs()
+				for b.Loop() {
+					_, err := prepare(m, Compiler)
+					must.Do(b, err)
+				}
+				b.ReportMetric(float64(b.Elapsed())/float64(int64(b.N)*compilingFuel(m)), "ns/fuel")
+			})
+		}
 	}
 }
 

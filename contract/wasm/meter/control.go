@@ -19,12 +19,12 @@ func (w *rewriter) open(op byte) {
 		return
 	}
 
-	b.run, b.price, b.size = appendSigned(b.run.op(op), written), b.price+1+len(s.Parameters)+len(s.Results), b.size+1
+	b.run, b.price = appendSigned(b.run.op(op), written), b.price+1+len(s.Parameters)+len(s.Results)
 	if op != opBlock {
 		w.endRun()
 	}
 	if op == opLoop {
-		b.isLoopHead, b.size = true, b.size+len(b.locals)
+		b.isLoopHead, b.price, b.joins = true, roundFuel, b.joins+1
 	}
 }
 
@@ -86,7 +86,7 @@ func (w *rewriter) close() {
 	b.run = b.run.op(opEnd)
 	isJoin := top.op == opIf || top.op == opElse || top.op == opBlock && top.isTarget
 	if isJoin {
-		b.size += len(b.locals)
+		b.joins++
 	}
 	if isJoin || top.isLeft {
 		w.endRun()
@@ -142,7 +142,7 @@ func (w *rewriter) branchTable() int {
 		w.peek(to.takes()...)
 	}
 	if b.isReachable() && w.err == nil {
-		b.size += int(n)
+		b.instructions += int(n) + 1
 	}
 	b.leave()
 	return 1 + arity

@@ -16,6 +16,8 @@ const (
 	MaxImports   = 100
 	MaxFunctions = 20_000 // and as many types, exports, and segments of either kind
 	MaxGlobals   = 1000
+	// MaxInstructions bounds Module.Instructions, and so the memory and the time that an engine takes to load a module.
+	MaxInstructions = 1 << 20
 
 	maxParameters = 100    // of a function, and as many other locals
 	maxTogether   = 10_000 // parameters of all functions, and as many other locals
@@ -31,7 +33,9 @@ const PageBytes = 64 << 10
 const (
 	PageFuel = 2048 // for a page of memory
 
-	entryFuel    = 16 // to enter a function, and 1 for each parameter and local
+	entryFuel    = 32 // to enter a function, and 1 for each parameter and local
+	runFuel      = 4  // to enter a run, but for the first of a function and those that cost nothing
+	roundFuel    = 4  // to begin a round of a loop
 	floatFuel    = 4  // for an instruction that may compute a NaN
 	bulkFuel     = 16 // to grow, copy or fill memory
 	bytesPerFuel = 8  // that are copied or filled

@@ -18,8 +18,8 @@ type body struct {
 	isLoopHead bool // it begins a loop
 	entryPrice int  // of the first run, which is paid with the function; -1 during it
 
-	size, mostOperands int
-	needsScratch       bool
+	instructions, joins, mostOperands int
+	needsScratch                      bool
 }
 
 // block is a block, loop or branch of an if that is open, or the function itself.
@@ -61,9 +61,13 @@ func (w *rewriter) function() {
 	}
 	w.endRun()
 
-	w.Sizes = append(w.Sizes, b.size)
+	b.entryPrice, b.instructions = b.entryPrice+entryFuel+len(b.locals), b.instructions+entryFuel+len(b.locals)
+	w.Instructions, w.Sizes = w.Instructions+b.instructions, append(w.Sizes, b.size())
+	w.limit(uint64(w.Instructions), MaxInstructions, "instructions")
 	w.out[sectionCode].add(appendSized(nil, w.wrapped(w.functions[index])))
 }
+
+func (b *body) size() int { return b.instructions + b.joins*len(b.locals) }
 
 func (w *rewriter) declareLocals(parameters int) {
 	b := &w.body
@@ -101,8 +105,8 @@ func (w *rewriter) wrapped(typ int) code {
 	}
 
 	fuel, stack := w.fuelGlobal(), w.stackGlobal()
-	slots := FrameSlots + len(b.locals) + b.mostOperands + b.size/sizePerSlot
-	c = c.change(stack, opI64Sub, slots).change(fuel, opI64Sub, entryFuel+len(b.locals)+b.entryPrice)
+	slots := FrameSlots + len(b.locals) + b.mostOperands + b.size()/sizePerSlot
+	c = c.change(stack, opI64Sub, slots).change(fuel, opI64Sub, b.entryPrice)
 	c = c.with(opGlobalGet, fuel).with(opGlobalGet, stack).op(opI64Or).askIfNegative()
 
 	c = w.appendResultType(c.op(opBlock), typ).op(b.done...)
@@ -131,8 +135,10 @@ func (w *rewriter) endRun() {
 	if b.entryPrice < 0 {
 		b.entryPrice = b.price
 	} else if b.price > 0 {
+		b.price += runFuel
 		b.done = b.done.change(w.fuelGlobal(), opI64Sub, b.price)
 	}
+	b.instructions += b.price
 	if b.isLoopHead {
 		b.done = b.done.with(opGlobalGet, w.fuelGlobal()).askIfNegative()
 	}

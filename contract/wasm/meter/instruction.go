@@ -20,7 +20,7 @@ func (w *rewriter) instruction(op byte) {
 			b.run = b.run[:before]
 			return
 		}
-		if b.price, b.size = b.price+price, b.size+price; op == opBrIf {
+		if b.price += price; op == opBrIf {
 			w.endRun()
 		}
 	}

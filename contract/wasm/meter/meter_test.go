@@ -98,6 +98,9 @@ func TestEachLimitHolds(t *testing.T) {
 		"blocks": {maxNesting, func(n int) modules.Module {
 			return with(modules.Function{Code: times("\x02\x40", n) + times("\x0b", n)})
 		}},
+		"instructions": {MaxInstructions, func(n int) modules.Module {
+			return with(modules.Function{Code: "\x41\x00" + times("\x45", n-entryFuel-2) + "\x1a"})
+		}},
 		"globals": {MaxGlobals, func(n int) modules.Module {
 			return modules.Module{Globals: slices.Repeat([]string{i32 + "\x00\x41\x00\x0b"}, n)}
 		}},

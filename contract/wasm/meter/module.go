@@ -22,7 +22,9 @@ type Module struct {
 	Exports map[string]Signature // of functions
 	// Memory is in pages, and Table in elements. Each is nil if there is none.
 	Memory, Table *Limits
-	// Sizes has one for each function: its instructions, and its locals once for each place where branches join.
+	// Instructions is what entering each function and each run once would cost, and one for each label of a br_table.
+	Instructions int
+	// Sizes has one for each function: its Instructions, and its locals once for each place where branches join.
 	Sizes []int
 }
 
