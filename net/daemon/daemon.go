@@ -72,6 +72,7 @@ type Daemon struct {
 	status       *web
 	gateway      *web
 	postgres     atomic.Pointer[sqlPort] // which metrics may ask for while it starts
+	ethereum     *ethereumPort
 	hosting      *hosting
 	gatherer     gather.Gatherer // of lines that the gateway has signed
 	people       *reception.Service
@@ -182,7 +183,10 @@ func (d *Daemon) start() error {
 		}
 	}
 	d.peers.Handle(transfer.Protocol, d.converse)
-	if err := d.startNetworks(); err != nil || d.opts.Settings.Postgres == "" {
+	if err := d.startNetworks(); err != nil {
+		return err
+	}
+	if err := d.startEthereum(); err != nil || d.opts.Settings.Postgres == "" {
 		return err
 	}
 	port, err := d.startPostgres(d.opts.Settings.Postgres, own)
@@ -334,8 +338,8 @@ func (d *Daemon) Stop(ctx context.Context) error {
 
 // close ends the parts, in the order opposite to that of start.
 func (d *Daemon) close(ctx context.Context) error {
-	var err error
 	d.hosting.stop()
+	err := d.ethereum.stop(ctx)
 	if port := d.postgres.Load(); port != nil {
 		port.stop()
 	}
@@ -347,7 +351,7 @@ func (d *Daemon) close(ctx context.Context) error {
 		d.tunnel.Close()
 	}
 	if d.peers != nil {
-		err = d.peers.Close()
+		err = errors.Join(err, d.peers.Close())
 	}
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()

@@ -34,6 +34,8 @@ type Settings struct {
 	Postgres, PostgresCertificate, PostgresKey string
 	PostgresClear                              bool
 
+	Ethereum, EthereumDev string
+
 	// Services hold their own settings, and serve one daemon. service.Find picks one by its type.
 	Services []service.Service
 }
@@ -64,6 +66,8 @@ func (s *Settings) settings() []setting.Setting {
 		{Name: "postgres_certificate", Help: "show them the certificate in `FILE` (default: one of the daemon's own)", Into: &s.PostgresCertificate, IsPath: true},
 		{Name: "postgres_key", Help: "the key of that certificate is in `FILE`", Into: &s.PostgresKey, IsPath: true},
 		{Name: "postgres_clear", Help: "let other machines send their tokens there without TLS", Into: &s.PostgresClear},
+		{Name: "ethereum", Help: "answer Ethereum's tools and wallets at `IP:PORT` (default: not at all)", Into: &s.Ethereum},
+		{Name: "ethereum_dev", Help: "give `REPOSITORY` a branch dev with funded accounts, on which everybody on this machine may do anything there, without a token", Into: &s.EthereumDev},
 		{Name: "ready_file", Help: "write the addresses as JSON to `FILE` when ready", Into: &s.ReadyFile, IsPath: true},
 		{Name: "log_format", Help: "`FORMAT` of the log on stderr: text or json", Into: &s.LogFormat},
 		{Name: "log_level", Help: "the least `LEVEL` that is logged: debug, info, warn or error", Into: &s.LogLevel},
@@ -121,6 +125,10 @@ func (s Settings) check() error {
 		return fmt.Errorf("%w: open_repositories, conversations and push_bytes are at least 1", ErrBadSetting)
 	case (s.PostgresCertificate == "") != (s.PostgresKey == ""):
 		return fmt.Errorf("%w: postgres_certificate and postgres_key go together", ErrBadSetting)
+	case s.EthereumDev != "" && s.Ethereum == "":
+		return fmt.Errorf("ethereum_dev: %w: it needs an address, as in --ethereum 127.0.0.1:8545", ErrBadSetting)
+	case s.EthereumDev != "" && (s.Public || len(s.GatewayNames)+len(s.Proxies) > 0):
+		return fmt.Errorf("ethereum_dev: %w: it is for this machine alone, and goes with none of public, gateway_names and proxies", ErrBadSetting)
 	case s.StopWait < 0:
 		return fmt.Errorf("stop_wait: %w: it is not below 0", ErrBadSetting)
 	}

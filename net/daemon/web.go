@@ -85,12 +85,7 @@ func (d *Daemon) startGateway(at string) (*web, error) {
 	if opts.Origins, err = cors.Parse(d.opts.Settings.Origins); err != nil {
 		return nil, err
 	}
-	if names := d.opts.Settings.GatewayNames; !d.opts.Settings.Public || len(names) > 0 {
-		opts.Hosts = []string{"localhost", "127.0.0.1", "::1", "[::1]"}
-		for _, name := range names {
-			opts.Hosts = append(opts.Hosts, strings.ToLower(name))
-		}
-	}
+	opts.Hosts = d.opts.Settings.hosts()
 	d.tunnel = d.newTunnel()
 	opts.Session = d.session
 	opts.Aside = d.tunnel.Answer
@@ -102,6 +97,18 @@ func (d *Daemon) startGateway(at string) (*web, error) {
 	server := g.Server()
 	server.Handler = d.present.handler(server.Handler)
 	return d.startWeb("gateway", at, server)
+}
+
+// hosts returns the names that requests may be addressed to, and none if any will do.
+func (s Settings) hosts() []string {
+	if s.Public && len(s.GatewayNames) == 0 {
+		return nil
+	}
+	all := []string{"localhost", "127.0.0.1", "::1", "[::1]"}
+	for _, name := range s.GatewayNames {
+		all = append(all, strings.ToLower(name))
+	}
+	return all
 }
 
 func (d *Daemon) reportRequest(r gateway.Report) {

@@ -10,6 +10,7 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"aergo/net/people"
@@ -113,7 +114,8 @@ type copying struct {
 // repository knows is there, and who was revoked meanwhile is out.
 func (c *copying) run(ctx context.Context) error {
 	own, book := filepath.Join(c.Root, daemonFolder), people.Open(c.Root, people.Options{})
-	err := c.tree(daemonPart, own, func(at string) bool { return at == book.Folder() || at == filepath.Join(own, "unfinished") })
+	skipped := []string{book.Folder(), filepath.Join(own, "unfinished"), filepath.Join(own, "ethereum")} // the last one is derived
+	err := c.tree(daemonPart, own, func(at string) bool { return slices.Contains(skipped, at) })
 	if err != nil {
 		return err
 	}

@@ -89,6 +89,44 @@ func (v Verbs) Reset(ctx context.Context, req ResetRequest) (ResetDone, error) {
 	return out, err
 }
 
+// Rewind has a change move a branch back to a block that it comes from, whether or not it is checked out. It refuses to
+// drop blocks that a remote has, and to leave pending transactions without their ground.
+func Rewind(ctx context.Context, c *plumbing.Change, name ref.Name, id object.Hash) error {
+	b, err := c.Repo.Refs.Branch(ctx, name)
+	if err != nil || b.Head == id {
+		return err
+	}
+	contents, err := c.Repo.LoadPending(ctx, b)
+	if err != nil {
+		return err
+	}
+	if plumbing.PendingIn(contents) != nil {
+		return fmt.Errorf("branch %s: %w: transactions are pending on it", name, ErrShared)
+	}
+
+	l := c.Repo.Loaded()
+	head, err := l.Block(ctx, b.Head)
+	if err != nil {
+		return err
+	}
+	to, err := l.Block(ctx, id)
+	if err != nil {
+		return err
+	}
+	blocks, err := blocksSince(ctx, l, to, head)
+	if err == nil {
+		err = checkUnpublished(ctx, c.Repo, blocks)
+	}
+	if err != nil {
+		return fmt.Errorf("reset to %s: %w", id.Short(), err)
+	}
+
+	moved := b
+	moved.Head = id
+	c.SetBranch(b, moved)
+	return nil
+}
+
 // blocksSince returns the blocks of a branch's own chain behind to up to head, newest first.
 func blocksSince(ctx context.Context, l *branch.Ledger, to, head branch.Block) ([]branch.Block, error) {
 	var blocks []branch.Block

@@ -33,6 +33,7 @@ type DaemonJSON struct {
 	Status       string   `json:"status,omitempty"`   // URL of /healthz, /readyz and /metrics
 	Gateway      string   `json:"gateway,omitempty"`  // URL of the HTTP gateway
 	Postgres     string   `json:"postgres,omitempty"` // URL for clients of Postgres, without user and database
+	Ethereum     string   `json:"ethereum,omitempty"` // URL for Ethereum's tools, without repository and branch
 }
 
 // PeerJSON is the name of a daemon's key.
@@ -279,7 +280,7 @@ func (a Commands) announce(d *daemon.Daemon, settings daemon.Settings) error {
 	}
 	out := DaemonJSON{
 		Peer: string(d.ID()), Addresses: []string{}, Root: settings.Root, Repositories: append([]string{}, names...), Status: d.StatusURL(), Gateway: d.GatewayURL(),
-		Postgres: d.PostgresURL(),
+		Postgres: d.PostgresURL(), Ethereum: d.EthereumURL(),
 	}
 	for _, at := range d.Addresses() {
 		out.Addresses = append(out.Addresses, at.String())
@@ -303,6 +304,12 @@ func (a Commands) announce(d *daemon.Daemon, settings daemon.Settings) error {
 		}
 		if out.Postgres != "" {
 			a.UI.Note("repositories as databases at %s/NAME, with a token for the password", out.Postgres)
+		}
+		if out.Ethereum != "" {
+			a.UI.Note("branches as chains of Ethereum at %s/NAME/BRANCH?token=TOKEN", out.Ethereum)
+		}
+		if settings.EthereumDev != "" {
+			a.UI.Note("branch dev of %s at %s, without a token, and with the accounts of Hardhat and anvil", settings.EthereumDev, out.Ethereum)
 		}
 	}
 	return errors.Join(err, a.UI.Flush())

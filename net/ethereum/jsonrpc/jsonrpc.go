@@ -1,0 +1,159 @@
+// Package jsonrpc answers messages of JSON-RPC 2.0: single requests, batches and notifications, with parameters by
+// position. It knows no method, and not how messages travel.
+package jsonrpc
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+)
+
+// Bounds of one message.
+const (
+	MaxRequestBytes = 5 << 20
+	MaxBatch        = 1000
+	// MaxAnswerBytes is the size from which the remaining requests of a batch are refused.
+	MaxAnswerBytes = 25 << 20
+)
+
+// The codes of errors: those of JSON-RPC, and those that EIP-1474 adds.
+const (
+	CodeParse    = -32700
+	CodeRequest  = -32600
+	CodeNoMethod = -32601
+	CodeParams   = -32602
+	CodeRefused  = -32000
+	CodeLimit    = -32005
+)
+
+// Error is an error as a client gets it. Other errors get CodeRefused and their text.
+type Error struct {
+	Code    int    `json:"code"`
+	Message string `json:"message"`
+	Data    any    `json:"data,omitempty"`
+}
+
+func (e *Error) Error() string { return e.Message }
+
+// Errorf returns an error with a code.
+func Errorf(code int, format string, args ...any) error {
+	return &Error{Code: code, Message: fmt.Sprintf(format, args...)}
+}
+
+// Params are the parameters of a request.
+type Params []json.RawMessage
+
+// Read decodes the parameters, of which the first ones are required. A place whose parameter is missing or null keeps
+// its value.
+func (p Params) Read(required int, into ...any) error {
+	if len(p) > len(into) {
+		return Errorf(CodeParams, "too many arguments: it takes at most %d", len(into))
+	}
+	for i, place := range into {
+		if i >= len(p) || string(p[i]) == "null" {
+			if i < required {
+				return Errorf(CodeParams, "missing value for required argument %d", i)
+			}
+		} else if err := json.Unmarshal(p[i], place); err != nil {
+			return Errorf(CodeParams, "invalid argument %d: %.200s", i, err)
+		}
+	}
+	return nil
+}
+
+// Handler answers one request with what encodes as JSON.
+type Handler func(method string, p Params) (any, error)
+
+type request struct {
+	ID     json.RawMessage `json:"id"` // nil in a notification
+	Method string          `json:"method"`
+	Params json.RawMessage `json:"params"`
+}
+
+type response struct {
+	Version string          `json:"jsonrpc"`
+	ID      json.RawMessage `json:"id"`
+	Result  json.RawMessage `json:"result,omitempty"`
+	Error   *Error          `json:"error,omitempty"`
+}
+
+// Answer returns the message that answers another one: nil if that has notifications only. The requests of a batch are
+// handled in their order, but for those of the methods that wait: they run beside the others, and so can wait for them.
+func Answer(message []byte, handle Handler, waiting ...string) []byte {
+	if !json.Valid(message) {
+		return Failure(Errorf(CodeParse, "the request is not JSON"))
+	}
+	var batch []json.RawMessage
+	if bytes.TrimSpace(message)[0] != '[' || json.Unmarshal(message, &batch) != nil {
+		return read(message).answer(handle)
+	}
+	if len(batch) == 0 || len(batch) > MaxBatch {
+		return Failure(Errorf(CodeRequest, "a batch has 1 to %d requests, and not %d", MaxBatch, len(batch)))
+	}
+
+	var aside sync.WaitGroup
+	answers, sizeBytes := make([][]byte, len(batch)), 0
+	for i, each := range batch {
+		switch req := read(each); {
+		case sizeBytes > MaxAnswerBytes:
+			answers[i] = req.answer(refuseLarge)
+		case slices.Contains(waiting, req.Method):
+			aside.Go(func() { answers[i] = req.answer(handle) })
+		default:
+			answers[i] = req.answer(handle)
+			sizeBytes += len(answers[i])
+		}
+	}
+	aside.Wait()
+
+	if answers = slices.DeleteFunc(answers, func(a []byte) bool { return a == nil }); len(answers) == 0 {
+		return nil
+	}
+	return fmt.Appendf(nil, "[%s]", bytes.Join(answers, []byte(",")))
+}
+
+func refuseLarge(string, Params) (any, error) {
+	return nil, Errorf(CodeLimit, "the batch's answers have more than %d bytes already: send smaller batches", MaxAnswerBytes)
+}
+
+// read returns a request. It has no method if the message is none.
+func read(message []byte) (req request) {
+	if json.Unmarshal(message, &req) != nil {
+		req.Method = ""
+	}
+	return req
+}
+
+func (req request) answer(handle Handler) []byte {
+	if req.Method == "" {
+		return respond(req.ID, nil, Errorf(CodeRequest, "a request is an object with a method"))
+	}
+	var p Params
+	if req.Params != nil && json.Unmarshal(req.Params, &p) != nil {
+		return respond(req.ID, nil, Errorf(CodeParams, "the parameters are not an array"))
+	}
+
+	result, err := handle(req.Method, p)
+	if req.ID == nil {
+		return nil
+	}
+	return respond(req.ID, result, err)
+}
+
+// Failure returns the message that refuses another one as a whole.
+func Failure(err error) []byte { return respond(nil, nil, err) }
+
+func respond(id json.RawMessage, result any, err error) []byte {
+	out := response{Version: "2.0", ID: id}
+	if err == nil {
+		out.Result, err = json.Marshal(result)
+	}
+	if err != nil && !errors.As(err, &out.Error) {
+		out.Error = &Error{Code: CodeRefused, Message: err.Error()}
+	}
+	message, _ := json.Marshal(out) // its parts are JSON already
+	return message
+}
