@@ -80,6 +80,12 @@ agents: ## the examples of docs/agents.md with real servers: needs Debian's slap
 	npm install --prefix "$$provider" --no-audit --no-fund --ignore-scripts oidc-provider@8.8.1 && \
 	PATH="$$PATH:/usr/sbin" AERGO_NODE_MODULES="$$provider/node_modules" $(GO) test -tags signin -count 1 -run TestReal ./net/agent
 
+.PHONY: ethereum-tools
+ethereum-tools: build ## forge, cast, ethers, viem and Hardhat get anvil's receipts: needs Node.js, npm and the npm registry; EXECUTION_APIS=DIR compares shapes, too
+	tools=$$(mktemp -d) && trap 'rm -rf "$$tools"' EXIT && cp -R net/ethereum/testdata/tools/. "$$tools" && cd "$$tools" && \
+	npm install --no-audit --no-fund --ignore-scripts && export PATH="$(CURDIR)/bin:$$PATH" && \
+	node compare.mjs $(if $(EXECUTION_APIS),&& node shapes.mjs "$(abspath $(EXECUTION_APIS))")
+
 .PHONY: proxies
 proxies: ## clones and pushes over HTTPS, through real proxies: needs Debian's nginx and tinyproxy-bin
 	$(GO) test -tags proxies -count 1 -run TestProxies ./cmd/aergo

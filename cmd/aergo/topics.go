@@ -77,6 +77,10 @@ the rows of evm_accounts and evm_storage.
   aergo call aergo.evm.call 0xADDRESS 'transfer(address,uint256)(bool)' '["0xTO", 5]'
   aergo call aergo.evm.send 0xSIGNED        run a transaction that a wallet has signed
 
+forge, Hardhat, ethers, viem and wallets speak to the daemon, where each branch is a chain:
+
+  aergo daemon --ethereum 127.0.0.1:8545 --ethereum-dev REPOSITORY
+
 The machine is the program aergo-evm, which comes with every release. Whoever makes, merges,
 clones or verifies a block with such a call needs it beside aergo or on the PATH. From the
 source: go install ./cmd/aergo-evm`
