@@ -65,28 +65,10 @@ func (f *Finality) verify(t Trust) (Final, error) {
 	if err != nil {
 		return Final{}, err
 	}
-	switch {
-	case !t.Lineage.IsZero() && t.Lineage != h.Lineage:
-		return Final{}, fmt.Errorf("block %s is of lineage %s, not of %s", object.Sum(f.Last.Raw).Short(), h.Lineage.Short(), t.Lineage.Short())
-	case !t.Chain.IsZero() && t.Chain != h.Branch:
-		return Final{}, fmt.Errorf("block %s is of chain %s, not of %s", object.Sum(f.Last.Raw).Short(), h.Branch.Short(), t.Chain.Short())
-	}
-	if t.Delegates, err = f.first(t, h.Lineage); err != nil {
-		return Final{}, err
-	}
-	light := consensus.LightClient{Lineage: h.Lineage, Branch: h.Branch, Delegates: t.Delegates, Height: t.Height}
 	keys := key.NewCache(2 * consensus.MaxDelegates)
-	for _, c := range f.Changes {
-		if c.Certificate.Height <= t.Height {
-			continue
-		}
-		before := light.Delegates
-		if light, err = light.Accept(c.Raw, c.Certificate, c.Keys, consensus.DecodeHeader, keys); err != nil {
-			return Final{}, err
-		}
-		if light.Delegates == before {
-			return Final{}, fmt.Errorf("block %s changes no delegates", c.Certificate.ID.Short())
-		}
+	light, err := f.changed(t, h, keys)
+	if err != nil {
+		return Final{}, err
 	}
 	if _, err = light.Accept(f.Last.Raw, f.Last.Certificate, f.Last.Keys, consensus.DecodeHeader, keys); err != nil {
 		return Final{}, err
@@ -98,6 +80,47 @@ func (f *Finality) verify(t Trust) (Final, error) {
 		Lineage: h.Lineage, Chain: h.Branch, ID: f.Last.Certificate.ID, Height: h.Height, TimeMillis: h.TimeMillis,
 		Delegates: f.Last.Keys, Signers: len(f.Last.Certificate.Signed), Tree: f.Tree, Log: f.Log(),
 	}, nil
+}
+
+// Handover verifies the changes of delegates in f, and nothing else, and returns the trust that follows from them. The
+// error wraps ErrUnproven.
+func (f *Finality) Handover(t Trust) (Trust, error) {
+	var light consensus.LightClient
+	h, err := consensus.DecodeHeader(f.Last.Raw)
+	if err == nil {
+		light, err = f.changed(t, h, key.NewCache(2*consensus.MaxDelegates))
+	}
+	if err != nil {
+		return Trust{}, fmt.Errorf("changes of delegates: %w: %w", ErrUnproven, err)
+	}
+	return Trust{Lineage: light.Lineage, Delegates: light.Delegates, Chain: light.Branch, Height: light.Height}, nil
+}
+
+// changed returns a light client after the changes of delegates in f, whose last header is h.
+func (f *Finality) changed(t Trust, h *consensus.Header, keys consensus.Verifier) (light consensus.LightClient, err error) {
+	switch {
+	case !t.Lineage.IsZero() && t.Lineage != h.Lineage:
+		return light, fmt.Errorf("block %s is of lineage %s, not of %s", object.Sum(f.Last.Raw).Short(), h.Lineage.Short(), t.Lineage.Short())
+	case !t.Chain.IsZero() && t.Chain != h.Branch:
+		return light, fmt.Errorf("block %s is of chain %s, not of %s", object.Sum(f.Last.Raw).Short(), h.Branch.Short(), t.Chain.Short())
+	}
+	if t.Delegates, err = f.first(t, h.Lineage); err != nil {
+		return light, err
+	}
+	light = consensus.LightClient{Lineage: h.Lineage, Branch: h.Branch, Delegates: t.Delegates, Height: t.Height}
+	for _, c := range f.Changes {
+		if c.Certificate.Height <= t.Height {
+			continue
+		}
+		before := light.Delegates
+		if light, err = light.Accept(c.Raw, c.Certificate, c.Keys, consensus.DecodeHeader, keys); err != nil {
+			return light, err
+		}
+		if light.Delegates == before {
+			return light, fmt.Errorf("block %s changes no delegates", c.Certificate.ID.Short())
+		}
+	}
+	return light, nil
 }
 
 // first returns the hash of the delegates that must have signed the first certificate.

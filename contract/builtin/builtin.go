@@ -10,6 +10,7 @@ package builtin
 
 import (
 	"crypto/sha256"
+	"slices"
 	"strings"
 
 	"aergo/contract/engine"
@@ -19,7 +20,12 @@ import (
 type Part struct {
 	Tables    []*engine.Table
 	Functions []Function
+	Guard     Guard // of the contract; one part at most has one
 }
+
+// Guard may refuse a function of another contract that asks for the row of a key, which exists or not, in a table that
+// Function.Defines has made. It changes nothing.
+type Guard func(in engine.Ledger, t *engine.Table, key []engine.Value, exists bool) error
 
 // Function is a function of a contract. New gives it its digest.
 type Function struct {
@@ -28,6 +34,7 @@ type Function struct {
 	Run func(c *Call) (engine.Value, error)
 	// Defines returns the tables that a call with such arguments needs besides those of the contract, and may be nil.
 	// They are made, or get these columns, before Run; not if Run refuses. Only a transaction calls such a function.
+	// A table without a key is to go, and Run deletes its rows.
 	Defines func(args []engine.Value) []*engine.Table
 	// HandsOver says that it calls Host.HandOver, for the table that its first argument names.
 	HandsOver bool
@@ -37,6 +44,7 @@ type Function struct {
 type Contract struct {
 	engine.Interface
 	functions map[string]*Function
+	guard     Guard
 }
 
 // New returns the contract that some parts make. All its tables are closed.
@@ -44,12 +52,23 @@ func New(name, comment string, parts ...Part) *Contract {
 	c := &Contract{Interface: engine.Interface{Comment: comment}, functions: map[string]*Function{}}
 	for _, part := range parts {
 		c.Tables = append(c.Tables, part.Tables...)
+		if part.Guard != nil {
+			c.guard = part.Guard
+		}
 		for _, f := range part.Functions {
 			f.Digest = sha256.Sum256([]byte("aergo/builtin/" + name + "." + f.Name))
 			c.Functions, c.functions[f.Name] = append(c.Functions, &f.Function), &f
 		}
 	}
 	return c
+}
+
+// GuardOf returns the guard of a table that the contract has made, nil for none.
+func (c *Contract) GuardOf(table string) Guard {
+	if slices.ContainsFunc(c.Tables, func(t *engine.Table) bool { return t.Name == table }) {
+		return nil
+	}
+	return c.guard
 }
 
 // MayDefine says whether a function of the contract makes tables of its own.

@@ -79,6 +79,9 @@ func (p *Contents) Open(id object.Hash, h *object.Header) (f *Facts, err error) 
 		if f.Call, err = p.Told.Verify(h); err != nil {
 			return nil, engine.Refuse("block %d does not have that call", h.Height)
 		}
+		f.Table = eventsTable()
+		f.Rows, err = rowsOf(f.Call)
+		return f, err
 	}
 	if p.Table == "" {
 		return f, nil
@@ -87,6 +90,10 @@ func (p *Contents) Open(id object.Hash, h *object.Header) (f *Facts, err error) 
 	rows, there, err := p.table(h.State)
 	if err != nil {
 		return nil, err
+	}
+	if there == nil {
+		f.Table = &engine.Table{Name: p.Table}
+		return f, nil
 	}
 	f.Table, f.IsBuiltIn = asQuoted(there), isBuiltIn(there, h)
 	for _, tuple := range p.Keys {
@@ -111,8 +118,11 @@ func isBuiltIn(there *relation.Table, h *object.Header) bool {
 
 // Describe returns the table that Open will, nil if p is of none.
 func (p *Contents) Describe() *engine.Table {
+	if p.Told != nil {
+		return eventsTable()
+	}
 	_, there, err := p.table(p.State.Root())
-	if err != nil {
+	if err != nil || there == nil {
 		return nil
 	}
 	return asQuoted(there)
@@ -122,10 +132,10 @@ func unproven() error {
 	return engine.Refuse("the proof does not show these rows in the state of its block")
 }
 
-// table returns the part of a state that p has, and the table in it.
+// table returns the part of a state that p has, and the table in it: nil if that has none which states a key.
 func (p *Contents) table(root object.Hash) (state.Tree, *relation.Table, error) {
 	k, err := rowkey.Schema(p.Table)
-	if err != nil {
+	if err != nil || p.Table == EventsTable {
 		return state.Tree{}, nil, unproven()
 	}
 	rows, err := p.State.Open(root)
@@ -137,18 +147,14 @@ func (p *Contents) table(root object.Hash) (state.Tree, *relation.Table, error) 
 		return rows, nil, unproven()
 	}
 	if !exists {
-		return rows, nil, engine.Refuse("the other ledger has no table %s that states a key", p.Table)
+		return rows, nil, nil
 	}
 
 	schema, err := table.ParseSchema(stated)
 	if err != nil {
 		return rows, nil, unproven()
 	}
-	there := relation.Of(p.Table, schema)
-	if there == nil {
-		return rows, nil, engine.Refuse("the other ledger has no table %s that states a key", p.Table)
-	}
-	return rows, there, nil
+	return rows, relation.Of(p.Table, schema), nil
 }
 
 // asQuoted returns the columns that quotes of a table have. A type that was found in the data allows exceptions, so it
@@ -193,10 +199,7 @@ func rowOf(rows state.Tree, there *relation.Table, tuple []byte) (Row, error) {
 		if err != nil { // it is so long that it is stored by itself
 			out.Omitted = append(out.Omitted, c.Name)
 		}
-		if hash, size, isFile := v.AsFile(); isFile {
-			v = engine.OfText(object.Hash([]byte(hash)).String() + "/" + engine.OfInt(size).Plain())
-		}
-		out.Values[c.Name] = v
+		out.Values[c.Name] = named(v)
 	}
 	for name := range table.Fields(there.Schema.Show(data)) {
 		if _, isColumn := out.Values[string(name)]; !isColumn {
@@ -205,4 +208,12 @@ func rowOf(rows state.Tree, there *relation.Table, tuple []byte) (Row, error) {
 	}
 	slices.Sort(out.Omitted)
 	return out, nil
+}
+
+// named returns a file as the text HASH/SIZE, and any other value as it is.
+func named(v engine.Value) engine.Value {
+	if hash, size, isFile := v.AsFile(); isFile {
+		return engine.OfText(object.Hash([]byte(hash)).String() + "/" + engine.OfInt(size).Plain())
+	}
+	return v
 }

@@ -1,6 +1,7 @@
 package link
 
 import (
+	"cmp"
 	"strings"
 
 	"aergo/contract/builtin"
@@ -14,20 +15,24 @@ const Comment = "Links to other ledgers, and what is quoted from them."
 func (k Kinds) Part() builtin.Part {
 	policy := []string{"depth integer", "delay integer", "max_age integer"}
 	quote := Function("quote", "Puts the rows that a proof shows into the table LINK.TABLE.", k.quote, "link text", "proof bytes")
-	quote.Defines = k.defines
+	forget := Function("forget", "Removes the table LINK.TABLE with all its quotes.", forget, "link text", "table_name text")
+	quote.Defines, forget.Defines = k.defines, forgotten
 	keepers := &engine.Table{Name: KeepersTable, Key: []string{"name"}, Columns: Columns("name text")}
 
 	return builtin.Part{
 		Tables: []*engine.Table{linksTable(), quotesTable(), tablesTable(), freezesTable(), keepers},
+		Guard:  guard,
 		Functions: []builtin.Function{
 			Function("add", "Says whom to trust about another ledger. Times are in milliseconds.", k.add,
 				append([]string{"link text", "kind text", "address text", "lineage text", "branch text", "trust text"}, policy...)...),
 			Function("change", "Gives a link another address and policy.", change, append([]string{"link text", "address text"}, policy...)...),
 			Function("follow", "Moves a link to the block of a proof, or freezes it if that contradicts it.", k.follow, "link text", "proof bytes"),
+			Function("handover", "Has a link to a network take in changes of delegates alone.", handover, "link text", "finality bytes"),
 			quote,
+			forget,
 			Function("freeze", "Stops a link until it is resumed.", freeze, "link text", "why text"),
 			Function("resume", "Goes on with a link, and marks the quotes above a height as dropped.", k.resume, "link text", "height integer", "trust text"),
-			Function("remove", "Removes a link, and what is quoted from it.", remove, "link text"),
+			Function("remove", "Removes a link of which no table is quoted.", remove, "link text"),
 			Function("allow", "Lets somebody, or contract:NAME, add links and look after those; or ends that.", allow, "keeper text", "may bool"),
 		},
 	}
@@ -211,8 +216,8 @@ func remove(c *builtin.Call) error {
 	if err != nil {
 		return err
 	}
-	if err := forget(c, l.Name); err != nil {
-		return err
+	if tables, err := ReadAll(c, TablesTable, Text(l.Name)); err != nil || len(tables) > 0 {
+		return cmp.Or(err, engine.Refuse("tables of link %s are quoted, and have to be forgotten first", l.Name))
 	}
 	return Delete(c, Table, Text(l.Name))
 }

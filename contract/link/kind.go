@@ -24,7 +24,9 @@ type Kind interface {
 // Facts is what a proof shows: a block, and perhaps rows or a call.
 type Facts struct {
 	Block
-	Table *engine.Table          // by the name that it has there, without rules; nil if the proof is of no table
+	// Table has the name that it has there, and no rules. It is nil if the proof is of no table, and has no key if the proof
+	// is that there is no such table.
+	Table *engine.Table
 	Rows  []Row                  // of that table
 	Call  *lightclient.ShownCall // what a call has answered and emitted in the block; nil for none
 	// IsBuiltIn says that the table is one of this contract in the other ledger, so that nobody has written it by hand.
@@ -43,6 +45,10 @@ type Row struct {
 // Row returns the row of a table that has a key, nil if it is proven that there is none. It refuses if the proof says
 // nothing about it.
 func (f *Facts) Row(table string, key ...engine.Value) (Record, error) {
+	if f.Table != nil && f.Table.Name == table && f.Table.Key == nil {
+		return nil, nil
+	}
+
 	at := slices.IndexFunc(f.Rows, func(r Row) bool { return engine.CompareAll(r.Key, key) == 0 })
 	if f.Table == nil || f.Table.Name != table || at < 0 {
 		return nil, engine.Refuse("the proof is not about row %s of %s", KeyOf(key).Plain(), table)

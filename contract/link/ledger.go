@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 
 	"aergo/consensus/lightclient"
 	"aergo/contract/builtin"
@@ -186,19 +187,62 @@ func (t Trust) checkDelegates(c *builtin.Call, l *Link, p *Proof) (contradiction
 
 // checkFinality refuses a finality that does not hold for t.
 func (t Trust) checkFinality(c *builtin.Call, l *Link, f *lightclient.Finality) error {
-	signatures := len(f.Last.Certificate.Signed)
-	for _, change := range f.Since(t.Changed).Changes {
-		signatures += len(change.Certificate.Signed)
-	}
-	if err := c.Pay(StepsSignature * signatures); err != nil {
+	if err := pay(c, append(slices.Clip(f.Since(t.Changed).Changes), f.Last)); err != nil {
 		return err
 	}
-
 	if f.Height() <= t.Changed {
 		return engine.Refuse("the proof is from before the delegates of %s last changed", l.Name)
 	}
 	if _, err := f.Verify(t.Of(l.Lineage)); err != nil {
-		return engine.Refuse("the proof is not certified by whom link %s trusts", l.Name)
+		return uncertified(l)
 	}
 	return nil
+}
+
+func uncertified(l *Link) error {
+	return engine.Refuse("the proof is not certified by whom link %s trusts", l.Name)
+}
+
+// pay pays for the signatures of certificates.
+func pay(c *builtin.Call, all []lightclient.Certified) error {
+	signatures := 0
+	for _, one := range all {
+		signatures += len(one.Certificate.Signed)
+	}
+	return c.Pay(StepsSignature * signatures)
+}
+
+// Handover returns the trust that follows for a lineage from the changes of delegates in a finality, which need not be all
+// up to its last block. The error wraps lightclient.ErrUnproven.
+func (t Trust) Handover(lineage object.Hash, f *lightclient.Finality) (Trust, error) {
+	next, err := f.Handover(t.Of(lineage))
+	t.Key, t.Branch = key.Public{}, object.Hash{}
+	t.Delegates, t.Chain, t.Changed = next.Delegates, next.Chain, next.Height
+	return t, err
+}
+
+// handover lets a link catch up with more changes of delegates than one call can check.
+func handover(c *builtin.Call) error {
+	l, err := Get(c, c.Args[0].Text())
+	if err != nil {
+		return err
+	}
+	if l.Frozen != "" {
+		return frozen(l)
+	}
+	t, err := ParseTrust(l.Trust)
+	f, malformed := lightclient.DecodeFinality([]byte(c.Args[1].Text()))
+	if err != nil || malformed != nil || l.Kind != Aergo {
+		return engine.Refuse("that is no proof for link %s", l.Name)
+	}
+
+	changes := f.Since(t.Changed).Changes
+	if err := pay(c, changes); err != nil || len(changes) == 0 {
+		return err
+	}
+	if t, err = t.Handover(l.Lineage, f); err != nil {
+		return uncertified(l)
+	}
+	l.Trust = t.String()
+	return Put(c, l)
 }

@@ -1,6 +1,8 @@
 package link
 
 import (
+	"cmp"
+	"errors"
 	"slices"
 	"strings"
 
@@ -81,7 +83,7 @@ func (k Kinds) quote(c *builtin.Call) error {
 	if err != nil {
 		return err
 	}
-	if f.Table == nil {
+	if f.Table == nil || f.Table.Key == nil {
 		return engine.Refuse("the proof is of no table")
 	}
 	t, err := c.Open(l.Name + "." + f.Table.Name)
@@ -99,12 +101,7 @@ func (k Kinds) quote(c *builtin.Call) error {
 	if err := noteColumns(c, q); err != nil {
 		return err
 	}
-	for _, row := range f.Rows {
-		if err := quoteRow(c, t, q, row); err != nil {
-			return err
-		}
-	}
-	return nil
+	return quoteRows(c, t, q, f.Rows)
 }
 
 // TablesTable has a row for each quoted table, which says from which height its columns are.
@@ -128,31 +125,60 @@ func noteColumns(c *builtin.Call, q Quote) error {
 	return Write(c, TablesTable, Text(q.Link), Text(q.Table), Text(q.Columns), Number(q.Height))
 }
 
-// quoteRow puts a row into a table, or takes it out, unless a later block has told of it.
-func quoteRow(c *builtin.Call, t *engine.Table, q Quote, row Row) error {
-	q.Key, q.Present, q.Omitted = KeyOf(row.Key), row.Values != nil, strings.Join(row.Omitted, ",")
-	had, err := Read(c, QuotesTable, Text(q.Link), Text(q.Table), q.Key)
-	if err != nil {
-		return err
-	}
-	if was := QuoteOf(had); had != nil && !was.Dropped {
-		if was.Height > q.Height {
-			return nil
+// quoteRows puts rows into a table, and takes those out that are gone, unless a later block has told of them.
+func quoteRows(c *builtin.Call, t *engine.Table, from Quote, rows []Row) error {
+	var gone [][]engine.Value
+	for _, row := range rows {
+		q := from
+		q.Key, q.Present, q.Omitted = KeyOf(row.Key), row.Values != nil, strings.Join(row.Omitted, ",")
+		had, err := Read(c, QuotesTable, Text(q.Link), Text(q.Table), q.Key)
+		if err != nil {
+			return err
 		}
-		q.QuotedMillis = max(q.QuotedMillis, was.QuotedMillis)
+		if was := QuoteOf(had); had != nil && !was.Dropped {
+			if was.Height > q.Height {
+				continue
+			}
+			q.QuotedMillis = max(q.QuotedMillis, was.QuotedMillis)
+		}
+
+		if err := q.write(c); err != nil {
+			return err
+		}
+		if !q.Present {
+			gone = append(gone, row.Key)
+		} else if err := Write(c, t.Name, row.Values.Values(names(t))...); err != nil {
+			return err
+		}
 	}
-	if err := q.write(c); err != nil {
-		return err
+	return takeOut(c, t.Name, gone)
+}
+
+// takeOut deletes the rows of some keys, but for those that other rows refer to.
+func takeOut(c *builtin.Call, table string, keys [][]engine.Value) error {
+	if len(keys) == 0 {
+		return nil
 	}
 
-	if !q.Present {
-		return Delete(c, t.Name, row.Key...)
+	mark := c.Mark()
+	for _, key := range keys {
+		if err := Delete(c, table, key...); err != nil {
+			return err
+		}
 	}
-	values := make([]engine.Value, len(t.Columns))
-	for i, column := range t.Columns {
-		values[i] = row.Values[column.Name]
+	steps, err := c.Keep(mark)
+	if !errors.As(err, new(*engine.Refusal)) {
+		return cmp.Or(err, c.Pay(steps))
 	}
-	return Write(c, t.Name, values...)
+
+	c.Revert(mark)
+	if err := c.Pay(steps); err != nil || len(keys) == 1 {
+		return err
+	}
+	if err := takeOut(c, table, keys[:len(keys)/2]); err != nil {
+		return err
+	}
+	return takeOut(c, table, keys[len(keys)/2:])
 }
 
 // drop marks the quotes of a link that are from above a height.
@@ -191,20 +217,29 @@ func readPaid(c *builtin.Call, table, name string) ([]Record, error) {
 	return rows, c.Pay(len(rows))
 }
 
-// forget deletes all that is quoted from a link.
-func forget(c *builtin.Call, name string) error {
-	tables, err := readPaid(c, TablesTable, name)
+// forget deletes all that is quoted of a table. The table itself goes with the call.
+func forget(c *builtin.Call) error {
+	l, err := Kept(c, c.Args[0].Text())
 	if err != nil {
 		return err
 	}
-	for _, r := range tables {
-		if err := DeleteAll(c, name+"."+r["table_name"].Text()); err != nil {
-			return err
-		}
+	if quoted, err := Read(c, TablesTable, c.Args...); err != nil || quoted == nil {
+		return cmp.Or(err, engine.Refuse("nothing is quoted of %s.%s", l.Name, c.Args[1].Text()))
 	}
 
-	if err := DeleteAll(c, QuotesTable, Text(name)); err != nil {
+	if err := DeleteAll(c, l.Name+"."+c.Args[1].Text()); err != nil {
 		return err
 	}
-	return DeleteAll(c, TablesTable, Text(name))
+	if err := DeleteAll(c, QuotesTable, c.Args...); err != nil {
+		return err
+	}
+	return Delete(c, TablesTable, c.Args...)
+}
+
+// forgotten returns the table that a call of forget ends.
+func forgotten(args []engine.Value) []*engine.Table {
+	if CheckName(args[0].Text()) != nil {
+		return nil
+	}
+	return []*engine.Table{{Name: args[0].Text() + "." + args[1].Text()}}
 }

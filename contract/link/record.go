@@ -2,7 +2,6 @@ package link
 
 import (
 	"math"
-	"slices"
 	"strings"
 
 	"aergo/contract/builtin"
@@ -123,18 +122,21 @@ func Write(c *builtin.Call, table string, values ...engine.Value) error {
 		return err
 	}
 
-	var names []string
 	key := make([]engine.Value, len(t.Key))
-	for i, column := range t.Columns {
-		names = append(names, column.Name)
-		if at := slices.Index(t.Key, column.Name); at >= 0 {
-			key[at] = values[i]
-		}
+	for i, column := range t.Key {
+		key[i] = values[t.Place(column)]
 	}
 	if err := Delete(c, table, key...); err != nil {
 		return err
 	}
-	return c.Insert(t, names, values)
+	return c.Insert(t, names(t), values)
+}
+
+func names(t *engine.Table) (all []string) {
+	for _, c := range t.Columns {
+		all = append(all, c.Name)
+	}
+	return all
 }
 
 // Delete deletes the row of a key from a table of the contract, if it is there, and pays for it.

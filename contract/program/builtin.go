@@ -9,6 +9,7 @@ import (
 	"aergo/contract/builtin"
 	"aergo/contract/engine"
 	"aergo/contract/languages"
+	"aergo/contract/relation"
 	"aergo/contract/table"
 	"aergo/repo/state/key"
 )
@@ -49,7 +50,7 @@ func (rt *Runtime) builtin(name string) (*Contract, error) {
 // definition is a table as a built-in contract wants it.
 type definition struct {
 	*engine.Table
-	key, schema []byte // the state key of its schema, and the row
+	key, schema []byte // the state key of its schema, and the row; nil for a table that is to go
 }
 
 // schemasOf returns the definitions of tables that a contract closes.
@@ -58,7 +59,7 @@ func schemasOf(tables []*engine.Table, by string) (all []definition, err error) 
 		closed := *t
 		closed.Closed = true
 		d := definition{Table: t}
-		if d.key, err = key.Schema(t.Name); err == nil {
+		if d.key, err = key.Schema(t.Name); err == nil && t.Key != nil {
 			d.schema, err = schemaOf(&closed, by)
 		}
 		if err != nil {
@@ -106,6 +107,11 @@ func (w *work) define(c *Contract, f *engine.Function, args []engine.Value) erro
 		if err := w.mayDefine(c, d, before); err != nil {
 			return err
 		}
+		w.changes.set(&workRow{key: d.key, before: before, now: before, existed: existed, exists: existed}, d.schema)
+		if d.schema == nil {
+			continue
+		}
+
 		t, set, err := w.rt.book.Table(d.Name, d.schema)
 		if err != nil {
 			return err
@@ -113,7 +119,6 @@ func (w *work) define(c *Contract, f *engine.Function, args []engine.Value) erro
 		if t == nil {
 			return refuse("table %s states no key", d.Name)
 		}
-		w.changes.set(&workRow{key: d.key, before: before, now: before, existed: existed, exists: existed}, d.schema)
 		w.keep(&opened{t, set})
 	}
 	return nil
@@ -132,10 +137,45 @@ func (w *work) mayDefine(c *Contract, d definition, before []byte) error {
 		return err
 	case set == nil || set.By != c.Name:
 		return taken
-	case !slices.Equal(t.Key, d.Key):
+	case d.schema != nil && !slices.Equal(t.Key, d.Key):
 		return refuse("table %s has the key %q, and cannot get %q", d.Name, t.Key, d.Key)
 	}
 	return nil
+}
+
+// guardOf returns what has a say when the topmost contract reads a table, nil for nothing.
+func (s *stack) guardOf(t *opened) (builtin.Guard, error) {
+	if t.set == nil || t.set.By == "" || s.top().builtin != nil {
+		return nil, nil
+	}
+	by, err := s.rt.builtin(t.set.By)
+	if by == nil {
+		return nil, err
+	}
+	return by.builtin.GuardOf(t.Name), nil
+}
+
+// mayRead asks the guard of a table, if it has one, about the row of an encoded key.
+func (w *work) mayRead(t *opened, tuple []byte, exists bool) error {
+	guard, err := w.guardOf(t)
+	if guard == nil {
+		return err
+	}
+	k, err := t.KeyOf(tuple)
+	if err != nil {
+		return refuse("that is no key of table %s", t.Name)
+	}
+	return guard(w, t.Table.Table, k, exists)
+}
+
+// guarded returns fn for the rows of a search, behind the guard of their table.
+func (w *work) guarded(t *opened, fn func(engine.Row) (bool, error)) func(engine.Row) (bool, error) {
+	return func(r engine.Row) (bool, error) {
+		if err := w.mayRead(t, r.(*relation.Row).Tuple, true); err != nil {
+			return false, err
+		}
+		return fn(r)
+	}
 }
 
 // builtinTable says why an effect on a schema cannot be: the table is a built-in contract's, or is to look like one. It

@@ -1,6 +1,7 @@
 package program
 
 import (
+	"cmp"
 	"slices"
 
 	"aergo/contract"
@@ -98,6 +99,9 @@ func (f *foresight) Table(name string) (*engine.Table, error) {
 	t, err := f.rt.open(f.reader, name)
 	if err != nil || t == nil {
 		return nil, err
+	}
+	if guard, err := f.guardOf(t); guard != nil || err != nil { // only running tells what that reads
+		return nil, cmp.Or(err, errAnything)
 	}
 	f.tables[t.Table.Table] = t
 	return t.Table.Table, nil

@@ -23,7 +23,7 @@ func (w *work) Rows(of *engine.Table, s engine.Search, fn func(engine.Row) (bool
 	if err != nil || !ok {
 		return err
 	}
-	below := key.RowFromEncoded(t.Name, tuple)
+	below, fn := key.RowFromEncoded(t.Name, tuple), w.guarded(t, fn)
 
 	if len(s.Where)+len(s.Order) > 0 {
 		x := w.indexes.of(below, s)

@@ -91,6 +91,9 @@ func (w *work) Row(of *engine.Table, k []engine.Value) (engine.Row, error) {
 		return nil, err
 	}
 	at, err := w.at(t, tuple)
+	if err == nil {
+		err = w.mayRead(t, tuple, at.exists)
+	}
 	if err != nil || !at.exists {
 		return nil, err
 	}

@@ -10,6 +10,7 @@ import (
 	"aergo/branch"
 	"aergo/contract"
 	"aergo/contract/engine"
+	"aergo/contract/link"
 	"aergo/contract/program"
 	"aergo/contract/relation"
 	"aergo/contract/rule"
@@ -165,6 +166,9 @@ func (e refused) Statement() (name string, line int) { return e.at.Contract, e.a
 // Hint says where to look, by the names that the words begin with. It is empty where the kind of error says more.
 func (e refused) Hint() string {
 	words := string(e.Found)
+	if hint := link.Hint(words); hint != "" {
+		return hint
+	}
 	if _, by, closed := strings.Cut(words, ": "+rule.OnlyFunctions+" "); closed {
 		by, _, _ = strings.Cut(by, " ")
 		return commandOn("aergo contract show", by, "shows the functions; a call is undone by another one")

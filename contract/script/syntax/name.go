@@ -35,6 +35,15 @@ func (p *parser) named() (Expr, error) {
 	return &Column{Name: first, At: t.from, End: t.to}, nil
 }
 
+// tableName takes the name of a table, which may have dots as acme.orders has, and returns its last part, too.
+func (p *parser) tableName() (whole, last string, err error) {
+	whole, err = p.name("a table")
+	for last = whole; err == nil && p.acceptNew("."); whole += "." + last {
+		last, err = p.afterDot()
+	}
+	return whole, last, err
+}
+
 // afterDot takes the name of a column behind a dot, where no word has another meaning.
 func (p *parser) afterDot() (string, error) {
 	if t := p.now(); t.kind == tokenWord {

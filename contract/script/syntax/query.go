@@ -308,10 +308,9 @@ func (p *parser) sources(q *Query) error {
 func (p *parser) table(others []Source) (Source, error) {
 	s := Source{At: p.now().from}
 	var err error
-	if s.Table, err = p.name("a table"); err != nil {
+	if s.Table, s.Alias, err = p.tableName(); err != nil {
 		return s, err
 	}
-	s.Alias = s.Table
 	named, err := p.alias()
 	if named {
 		s.Alias, err = p.name("a name")

@@ -281,7 +281,7 @@ func assigned(bodies ...[]Statement) (slots []int) {
 func (p *parser) insert() (Statement, error) {
 	s := &Insert{}
 	var err error
-	if s.Table, err = p.name("a table"); err != nil {
+	if s.Table, _, err = p.tableName(); err != nil {
 		return nil, err
 	}
 	if s.Columns, err = p.names(); err != nil {

@@ -183,7 +183,7 @@ func (p *parser) defaults(t *engine.Table, own []string) error {
 func (p *parser) references(t *engine.Table, name string, columns []string) error {
 	r := engine.Rule{Kind: engine.RuleReferences, Name: name, Columns: columns}
 	var err error
-	if r.Table, err = p.name("a table"); err != nil {
+	if r.Table, _, err = p.tableName(); err != nil {
 		return err
 	}
 	if p.now().is("(") {

@@ -1,0 +1,110 @@
+package link
+
+import (
+	"slices"
+	"strings"
+
+	"aergo/contract/engine"
+)
+
+// Why a call may not read a row of a quoted table. The words go on with ": LINK.TABLE/KEY".
+const (
+	NotQuoted    = "not quoted"
+	TooOld       = "quoted too long ago"
+	Dropped      = "quoted from a dropped block"
+	OtherColumns = "quoted with other columns"
+	Gone         = "gone from its ledger"
+)
+
+// Flaw says why a call may not rely on a quote, and nothing if it may. columns is the digest of those that its table has.
+// now returns the time in milliseconds, and is asked only if the link bounds the age of quotes.
+func (q *Quote) Flaw(l *Link, columns string, now func() uint64) string {
+	switch {
+	case q.Dropped:
+		return Dropped
+	case q.Present && q.Columns != columns:
+		return OtherColumns
+	case l.MaxAgeMillis > 0 && q.QuotedMillis+l.MaxAgeMillis < now():
+		return TooOld
+	}
+	return ""
+}
+
+// guard refuses a function that reads a row of a quoted table which it cannot rely on. So that it finds no row means that
+// the other ledger has none, and not that nobody has asked.
+func guard(in engine.Ledger, t *engine.Table, key []engine.Value, exists bool) error {
+	if links, err := in.Table(Table); err != nil || links == nil { // as where the cases of a contract run
+		return err
+	}
+	name, table, _ := strings.Cut(t.Name, ".")
+	l, err := Get(in, name)
+	if err != nil {
+		return err
+	}
+	if l.Frozen != "" {
+		return frozen(l)
+	}
+	r, err := Read(in, QuotesTable, Text(name), Text(table), KeyOf(key))
+	if err != nil {
+		return err
+	}
+
+	q, flaw := QuoteOf(r), NotQuoted
+	if r != nil {
+		flaw = q.Flaw(l, digest(t), func() uint64 { _, now := in.Block(); return count(now) })
+	}
+	if flaw == "" && exists && !q.Present {
+		flaw = Gone
+	}
+	if flaw == "" {
+		return nil
+	}
+	return engine.Refuse("%s: %s/%s", flaw, t.Name, KeyOf(key).Plain())
+}
+
+// Need is a quote that a call lacks.
+type Need struct {
+	Link, Table string
+	Keys        []string // as the command line takes them; none if the table itself is lacking
+}
+
+// NeedOf returns the quote that would mend a refusal, by its words, and whether there is one.
+func NeedOf(words string) (n Need, ok bool) {
+	_, table, ok := strings.Cut(words, ": there is no table ")
+	for _, flaw := range []string{NotQuoted, TooOld, Dropped, OtherColumns} {
+		if _, row, found := strings.Cut(words, ": "+flaw+": "); found && !ok {
+			n.Keys = []string{""}
+			table, n.Keys[0], ok = strings.Cut(row, "/")
+		}
+	}
+
+	n.Link, n.Table, _ = strings.Cut(table, ".")
+	return n, ok && n.Table != "" && CheckName(n.Link) == nil
+}
+
+// Hint returns what to type about a refusal that has to do with a link, by its words; nothing about another one.
+func Hint(words string) string {
+	if strings.Contains(words, " "+IsFrozen+": ") {
+		return "an administrator goes on with aergo link resume"
+	}
+	if strings.HasSuffix(words, ": only functions of contract "+Contract+" change its rows") {
+		return "aergo link and aergo quote change it; a row of another ledger is changed there"
+	}
+	n, ok := NeedOf(words)
+	if !ok {
+		return ""
+	}
+
+	typed := slices.Concat([]string{n.Link, n.Table}, n.Keys)
+	for i, word := range typed {
+		if word == "" || strings.Trim(word, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_.-") != "" {
+			typed[i] = "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
+		}
+	}
+	if len(n.Keys) == 0 {
+		typed = append(typed, "--no-rows")
+	} else if strings.HasPrefix(n.Keys[0], "-") {
+		typed = slices.Insert(typed, 2, "--")
+	}
+	return "aergo quote " + strings.Join(typed, " ") + " fetches it; aergo call --quote fetches all that a call needs"
+}
