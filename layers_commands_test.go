@@ -7,7 +7,7 @@ func commandRooms() []room {
 			// The program: its tree of commands, and nothing of what they do.
 			path: "cmd/aergo",
 			below: []string{
-				"cmd/aergo/agents", "cmd/aergo/hooks", "cmd/aergo/proposals", "cmd/aergo/staff", "cmd/aergo/drafts", "cmd/aergo/habit", "cmd/aergo/care", "cmd/aergo/contracts", "cmd/aergo/files", "cmd/aergo/history", "cmd/aergo/merges", "cmd/aergo/share", "cmd/aergo/tables", "cmd/aergo/sqlcommand", "cmd/aergo/network", "cmd/aergo/cli", "cmd/aergo/ui", "cmd/aergo/demo", "net/problem", "repo",
+				"cmd/aergo/ledgers", "cmd/aergo/agents", "cmd/aergo/hooks", "cmd/aergo/proposals", "cmd/aergo/staff", "cmd/aergo/drafts", "cmd/aergo/habit", "cmd/aergo/care", "cmd/aergo/contracts", "cmd/aergo/files", "cmd/aergo/history", "cmd/aergo/merges", "cmd/aergo/share", "cmd/aergo/tables", "cmd/aergo/sqlcommand", "cmd/aergo/network", "cmd/aergo/cli", "cmd/aergo/ui", "cmd/aergo/demo", "net/problem", "repo",
 				"testdata/multicodec",
 			},
 			outside: []string{cobra, pflag},
@@ -61,9 +61,10 @@ func commandRooms() []room {
 		},
 		{
 			path:    "cmd/aergo/contracts",
-			below:   []string{"contract/wasm", "contract/cases", "repo/contracts", "contract/templates", "contract/program", "contract/script/include", "contract/sql", "repo/object", "contract/languages", "cmd/aergo/tables", "cmd/aergo/cli", "cmd/aergo/ui", "repo/shape", "repo", "contract/clients", "contract/script", "contract/table", "contract/value"},
+			below:   []string{"cmd/aergo/ledgers", "contract/wasm", "contract/cases", "repo/contracts", "contract/templates", "contract/program", "contract/script/include", "contract/sql", "repo/object", "contract/languages", "cmd/aergo/tables", "cmd/aergo/cli", "cmd/aergo/ui", "repo/shape", "repo", "contract/clients", "contract/script", "contract/table", "contract/value"},
 			outside: []string{cobra},
 		},
+		{path: "cmd/aergo/ledgers", below: []string{"cmd/aergo/cli", "cmd/aergo/ui", "consensus/lightclient", "contract/engine", "contract/link", "repo", "repo/key", "repo/links", "repo/links/kinds", "repo/object", "repo/shape"}, outside: []string{cobra}},
 		{
 			path:    "cmd/aergo/tables",
 			below:   []string{"repo/grep", "repo/fulltext", "repo/imports", "cmd/aergo/cli", "cmd/aergo/ui", "repo/worktree", "repo/shape", "repo", "repo/erasure", "contract/table", "contract/table/keyless", "contract/table/formats", "contract/table/format/argument", "contract/table/format", "contract/value", "repo/state/key"},

@@ -10,7 +10,7 @@ func netRooms() []room {
 		},
 		{
 			path:    "net/daemon",
-			below:   []string{"net/news/herald", "contract", "net/audit", "net/search", "net/hostbackup", "net/quota", "repo/plumbing", "repo/gather", "net/review", "repo/proposal", "net/people", "net/people/reception", "net/gateway/cors", "repo/filetable", "net/creation", "net/schedule", "net/sheets", "net/tunnel", "net/monitor", "net/gateway/networkpage", "repo/health", "net/daemon/service", "net/daemon/setting", "net/postgres", "net/postgres/database", "repo/edit", "repo/mempool", "repo/folder", "net/gateway", "net/rpc", "net/replica", "net/gossip", "net/problem", "net/peer", "net/transfer", "consensus/directory", "repo/shape", "repo/replicated", "repo", "repo/maintain", "repo/govern", "repo/erasure", "repo/key", "repo/lock", "repo/ref", "repo/durable", "repo/object"},
+			below:   []string{"net/following", "net/news/herald", "contract", "net/audit", "net/search", "net/hostbackup", "net/quota", "repo/plumbing", "repo/gather", "net/review", "repo/proposal", "net/people", "net/people/reception", "net/gateway/cors", "repo/filetable", "net/creation", "net/schedule", "net/sheets", "net/tunnel", "net/monitor", "net/gateway/networkpage", "repo/health", "net/daemon/service", "net/daemon/setting", "net/postgres", "net/postgres/database", "repo/edit", "repo/mempool", "repo/folder", "net/gateway", "net/rpc", "net/replica", "net/gossip", "net/problem", "net/peer", "net/transfer", "consensus/directory", "repo/shape", "repo/replicated", "repo", "repo/maintain", "repo/govern", "repo/erasure", "repo/key", "repo/lock", "repo/ref", "repo/durable", "repo/object"},
 			outside: []string{billy, metrics},
 			tests:   []string{"net/news", "net/news/outbox", "net/news/webhook", "net/people/follow", "repo/filetable", "repo/sqledit", "repo/plumbing", "branch", "contract/table", "contract/value", "repo/state/key", chromedp, pgx},
 		},
@@ -55,6 +55,7 @@ func netRooms() []room {
 			below:   []string{"repo/plumbing", "net/quota", "net/daemon/service", "net/daemon/setting", "net/gateway", "net/transfer", "repo", "repo/remote", "repo/contents", "consensus/directory", "repo/ref", "repo/key", "repo/object"},
 			outside: []string{billy},
 		},
+		{path: "net/following", below: []string{"net/daemon/service", "net/daemon/setting", "net/transfer", "repo", "repo/links", "repo/links/kinds"}},
 		{
 			path: "net/schedule",
 			below: []string{
@@ -142,7 +143,7 @@ func netRooms() []room {
 			path: "net/problem",
 			// It knows every sentinel that a user can meet.
 			below: []string{
-				"contract/evm/pipe", "repo/charter", "repo/plumbing", "repo/proposal", "repo/sharing", "net/tunnel", "repo/mempool", "repo/store/bucket", "contract/table/format/sheets",
+				"repo/links", "contract/evm/pipe", "repo/charter", "repo/plumbing", "repo/proposal", "repo/sharing", "net/tunnel", "repo/mempool", "repo/store/bucket", "contract/table/format/sheets",
 				"repo/fromgit", "repo/worktree", "net/replica", "net/transfer", "net/peer", "repo", "repo/filetable", "repo/contents", "repo/remote", "repo/contracts", "repo/edit", "repo/redact", "repo/archive", "merge", "branch", "branch/frames", "consensus/lightclient", "consensus/directory", "contract", "contract/sql", "contract/table", "contract/table/format/sqlite", "contract/table/format", "contract/program",
 				"contract/value", "repo/key", "repo/lock", "repo/oplog", "repo/ref", "repo/state", "repo/state/key", "repo/store", "repo/object",
 			},

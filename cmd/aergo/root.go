@@ -14,6 +14,7 @@ import (
 	"aergo/cmd/aergo/files"
 	"aergo/cmd/aergo/history"
 	"aergo/cmd/aergo/hooks"
+	"aergo/cmd/aergo/ledgers"
 	"aergo/cmd/aergo/merges"
 	"aergo/cmd/aergo/network"
 	"aergo/cmd/aergo/proposals"
@@ -41,6 +42,7 @@ Change:    put  incr  del  add  import  file  schema  contract  call  commit
 Take back: undo  restore  reset  stash  revert
 Branch:    branch  tag  checkout  merge  excluded  resolve  cherry-pick
 Share:     share  clone  create  remote  fetch  pull  push  sync  submit
+Link:      link  quote
 Serve:     daemon  directory  people  network
 Care:      doctor  fsck  backup  bundle  verify  gc  prove  checkpoint
 
@@ -171,6 +173,8 @@ func makers(a *cli.App) []maker {
 		{"propose", groupShare, proposals.Of(a).Propose},
 		{"proposals", groupShare, proposals.Of(a).Proposals},
 		{"submit", groupShare, s.Submit},
+		{"link", groupShare, ledgers.Of(a).Link},
+		{"quote", groupShare, ledgers.Of(a).Quote},
 		{"daemon", groupShare, n.Daemon},
 		{"directory", groupShare, n.Directory},
 		{"people", groupShare, func() *cobra.Command { return staff.Command(a, n.DaemonRoot) }},

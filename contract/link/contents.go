@@ -199,7 +199,7 @@ func rowOf(rows state.Tree, there *relation.Table, tuple []byte) (Row, error) {
 		if err != nil { // it is so long that it is stored by itself
 			out.Omitted = append(out.Omitted, c.Name)
 		}
-		out.Values[c.Name] = named(v)
+		out.Values[c.Name] = Named(v)
 	}
 	for name := range table.Fields(there.Schema.Show(data)) {
 		if _, isColumn := out.Values[string(name)]; !isColumn {
@@ -210,8 +210,8 @@ func rowOf(rows state.Tree, there *relation.Table, tuple []byte) (Row, error) {
 	return out, nil
 }
 
-// named returns a file as the text HASH/SIZE, and any other value as it is.
-func named(v engine.Value) engine.Value {
+// Named returns a value as it is quoted: a file as the text HASH/SIZE, and any other value as it is.
+func Named(v engine.Value) engine.Value {
 	if hash, size, isFile := v.AsFile(); isFile {
 		return engine.OfText(object.Hash([]byte(hash)).String() + "/" + engine.OfInt(size).Plain())
 	}

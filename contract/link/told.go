@@ -24,7 +24,7 @@ func rowsOf(call *lightclient.ShownCall) (rows []Row, err error) {
 			if values[i], err = engine.OfAny(enc); err != nil {
 				return err
 			}
-			values[i] = named(values[i])
+			values[i] = Named(values[i])
 		}
 
 		args, err := engine.OfList(values)

@@ -4,6 +4,7 @@ import (
 	"aergo/net/audit"
 	"aergo/net/creation"
 	"aergo/net/daemon/service"
+	"aergo/net/following"
 	"aergo/net/hostbackup"
 	"aergo/net/news/herald"
 	"aergo/net/people/reception"
@@ -23,6 +24,7 @@ func services() []service.Service {
 		review.Service{},
 		&creation.Service{},
 		&schedule.Service{},
+		&following.Service{},
 		&herald.Service{},
 		&audit.Service{},
 		&search.Service{},

@@ -39,10 +39,17 @@ type Operation struct {
 	Call *table.Call `json:",omitempty"`
 }
 
-// CallText returns the call as somebody types it.
+// maxShownBytes bounds the arguments of type bytes that CallText writes out.
+const maxShownBytes = 256
+
+// CallText returns the call as somebody types it, but for long bytes, of which it says how many they are.
 func (o *Operation) CallText() string {
 	text := []byte("call " + o.Call.Contract + "." + o.Call.Function)
 	for _, a := range o.Call.Args {
+		if data, ok := value.AsBytes(a); ok && len(data) > maxShownBytes { // such as a proof
+			text = fmt.Appendf(text, " (%d bytes)", len(data))
+			continue
+		}
 		text = value.AppendPlain(append(text, ' '), a)
 	}
 	return string(text)

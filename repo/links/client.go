@@ -34,6 +34,8 @@ type Client struct {
 	Pending bool
 	// From has addresses to use in place of those of links, by their names.
 	From map[string]string
+	// Getenv gives such addresses as AERGO_LINK_NAME, as os.Getenv does; it may be nil.
+	Getenv func(name string) string
 
 	remotes map[string]repo.Remote // that are reached over the network, by their addresses
 }

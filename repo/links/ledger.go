@@ -48,6 +48,9 @@ func OpenLedger(ctx context.Context, c *Client, l *link.Link) (Source, error) {
 	}
 
 	if err = s.check(l, t); err == nil {
+		err = s.handOver(ctx, c, l)
+	}
+	if err == nil {
 		err = s.settle(ctx, l, t, c.NowMillis())
 	}
 	if err != nil {
@@ -56,8 +59,25 @@ func OpenLedger(ctx context.Context, c *Client, l *link.Link) (Source, error) {
 	return s, nil
 }
 
+// maxChanges bounds the changes of delegates in one call, so that it keeps to the usual limit of steps.
+const maxChanges = 16
+
+// handOver has a link take in the changes of delegates that are too many for one proof.
+func (s *Ledger) handOver(ctx context.Context, c *Client, l *link.Link) error {
+	var calls []Call
+	for f := s.proof.Finality; f != nil && len(f.Changes) > maxChanges; f.Changes = f.Changes[maxChanges:] {
+		some := *f
+		some.Changes = f.Changes[:maxChanges]
+		calls = append(calls, CallOf("handover", l.Name, some.Encode()))
+	}
+	return c.Submit(ctx, "Follow the delegates of "+l.Name, calls...)
+}
+
 // dialLedger opens the repository of a link at the head of its branch. It names the branch if the link does not.
 func dialLedger(ctx context.Context, c *Client, l *link.Link, t link.Trust) (s *Ledger, err error) {
+	if c.Address(l) == "" {
+		return nil, fmt.Errorf("%s: %w", l.Name, ErrNoAddress)
+	}
 	s = &Ledger{}
 	if s.Remote, s.done, err = c.Dial(ctx, c.Address(l)); err != nil {
 		return nil, err
@@ -129,17 +149,15 @@ func (s *Ledger) askOwner(ctx context.Context, l *link.Link) error {
 	if err != nil {
 		return err
 	}
-	seal, err := s.Remote.Objects().Seal(ctx, s.head.id)
-	copy(s.proof.Seal[:], seal)
-	return err
+	return s.seal(ctx, s.head.id)
 }
 
 func (s *Ledger) header(ctx context.Context, id object.Hash) (h header, err error) {
-	h.id = id
-	if h.raw, err = s.Remote.Objects().Get(ctx, id); err == nil {
-		h.Header, err = object.DecodeHeader(h.raw)
+	raw, err := s.Remote.Objects().Get(ctx, id)
+	if err != nil {
+		return h, err
 	}
-	return h, err
+	return headerOf(raw)
 }
 
 // check refuses a repository that the contract will, with better words.
@@ -226,19 +244,76 @@ func (s *Ledger) holdOwner(ctx context.Context, l *link.Link) error {
 	}
 
 	// The contract cannot see a reset below a later block, so whoever follows looks.
+	at, err := s.ancestor(ctx, s.block, l.Height)
+	if err != nil || at.id == l.ID {
+		return err
+	}
+
+	// The owner has sealed the blocks in between, so the evidence need not begin at the head.
 	then := *s
-	for then.block.Height > l.Height {
-		var err error
-		if then.block, err = s.header(ctx, then.block.Parent); err != nil {
-			return err
-		}
-		then.proof.Headers = append(slices.Clip(then.proof.Headers), then.block.raw)
+	near, err := s.ancestor(ctx, s.head, l.Height+l.Depth)
+	if err == nil && s.way == nil && near.Branch == s.head.Branch {
+		then.block, then.proof.Headers = near, [][]byte{near.raw}
+		err = then.seal(ctx, near.id)
+	}
+	if err == nil {
+		err = then.downTo(ctx, l.Height)
+	}
+	if err != nil {
+		return err
 	}
 	return then.against(l)
 }
 
+func (s *Ledger) seal(ctx context.Context, block object.Hash) error {
+	seal, err := s.Remote.Objects().Seal(ctx, block)
+	copy(s.proof.Seal[:], seal)
+	return err
+}
+
+// downTo makes the proof one of an earlier block.
+func (s *Ledger) downTo(ctx context.Context, height uint64) (err error) {
+	s.proof.Headers = slices.Clip(s.proof.Headers)
+	for err == nil && s.block.Height > height {
+		s.block, err = s.header(ctx, s.block.Parent)
+		s.proof.Headers = append(s.proof.Headers, s.block.raw)
+	}
+	return err
+}
+
+// locator is a repo.Remote that can tell which block stands at a height on the way to a later one.
+type locator interface {
+	Ancestor(ctx context.Context, block object.Hash, height uint64) (object.Hash, error)
+}
+
+// ancestor returns the block at a height on the way to a later one. That is the repository's word if it can be asked, which
+// spares the blocks between.
+func (s *Ledger) ancestor(ctx context.Context, from header, height uint64) (_ header, err error) {
+	if by, ok := s.Remote.(locator); ok && from.Height > height {
+		id, err := by.Ancestor(ctx, from.id, height)
+		if err == nil {
+			return s.header(ctx, id)
+		}
+		if !errors.Is(err, errors.ErrUnsupported) {
+			return from, err
+		}
+	}
+
+	for err == nil && from.Height > height {
+		from, err = s.header(ctx, from.Parent)
+	}
+	return from, err
+}
+
 // Block implements Source.
 func (s *Ledger) Block() link.Block { return link.BlockOf(s.block.id, s.block.Header) }
+
+// ProveAbsence returns a proof of the block, and that it has no table of a name.
+func (s *Ledger) ProveAbsence(ctx context.Context, table string) (_ []byte, err error) {
+	p := s.proof
+	p.Contents, err = s.Absence(ctx, table)
+	return s.encode(&p), err
+}
 
 // Prove implements Source.
 func (s *Ledger) Prove(ctx context.Context, table string, keys ...[]engine.Value) (_ []byte, err error) {
@@ -249,9 +324,13 @@ func (s *Ledger) Prove(ctx context.Context, table string, keys ...[]engine.Value
 
 	proof := s.encode(&p)
 	if len(proof) > link.MaxProofBytes {
-		return nil, fmt.Errorf("%w: %d bytes, and at most %d fit into a call", ErrTooLarge, len(proof), link.MaxProofBytes)
+		return nil, tooLarge(proof)
 	}
 	return proof, nil
+}
+
+func tooLarge(proof []byte) error {
+	return fmt.Errorf("%w: %d bytes, and at most %d fit into a call", ErrTooLarge, len(proof), link.MaxProofBytes)
 }
 
 // Close implements Source.

@@ -17,6 +17,10 @@ import (
 var (
 	// ErrFrozen says that a link takes no proofs until it is resumed.
 	ErrFrozen = errors.New("link is frozen")
+	// ErrContradicted is wrapped by every *Contradiction.
+	ErrContradicted = errors.New("contradicts what was followed")
+	// ErrNoAddress says that nobody has said where the ledger of a link is.
+	ErrNoAddress = errors.New("the link has no address")
 	// ErrTooEarly says that the other ledger has no block yet that the link may follow.
 	ErrTooEarly = errors.New("no block can be followed yet")
 	// ErrTooLarge says that a proof does not fit into a call.
@@ -45,8 +49,11 @@ type Contradiction struct {
 }
 
 func (c *Contradiction) Error() string {
-	return fmt.Sprintf("%s contradicts what was followed: %s", c.Link, c.Why)
+	return fmt.Sprintf("%s %v: %s", c.Link, ErrContradicted, c.Why)
 }
+
+// Unwrap returns ErrContradicted.
+func (c *Contradiction) Unwrap() error { return ErrContradicted }
 
 // Open opens the other ledger of a link, by its kind. The error wraps ErrFrozen if the link is.
 func (c *Client) Open(ctx context.Context, l *link.Link) (Source, error) {
@@ -73,7 +80,12 @@ func (c *Client) Prove(ctx context.Context, l *link.Link, table string, keys ...
 }
 
 // Address returns where the proofs of a link are fetched.
-func (c *Client) Address(l *link.Link) string { return cmp.Or(c.From[l.Name], l.Address) }
+func (c *Client) Address(l *link.Link) string {
+	if c.Getenv == nil {
+		return cmp.Or(c.From[l.Name], l.Address)
+	}
+	return cmp.Or(c.From[l.Name], c.Getenv("AERGO_LINK_"+strings.ToUpper(l.Name)), l.Address)
+}
 
 // Dial opens a repository by its path or its address. The caller calls done, and does not close it: connections over the
 // network are kept until the client is closed.

@@ -27,9 +27,12 @@ var ErrNoKey = errors.New("it states no key")
 // State is the state of another repository after a block. It fetches what is read of it.
 type State struct{ tree state.Tree }
 
+// cacheBytes bounds the nodes that a state keeps decoded.
+const cacheBytes = 32 << 20
+
 // StateOf returns the state of a root, whose nodes a repository has.
 func StateOf(objects repo.Source, root object.Hash) State {
-	return State{state.New(objects, root)}
+	return State{state.New(state.NewCache(objects, cacheBytes), root)}
 }
 
 // Table returns a table. The error wraps repo.ErrNoTable or ErrNoKey.
@@ -91,6 +94,19 @@ func (s State) Records(ctx context.Context, name string, key []engine.Value, fn 
 	})
 }
 
+// Row returns the row that a word names, as Keys takes it; nil if there is none. Nothing is proven by it.
+func (s State) Row(ctx context.Context, name, word string) (row link.Record, err error) {
+	keys, err := s.Keys(ctx, name, word)
+	if err != nil {
+		return nil, err
+	}
+	err = s.Records(ctx, name, keys[0], func(r link.Record) error {
+		row = r
+		return nil
+	})
+	return row, err
+}
+
 // Keys implements Source.
 func (s State) Keys(ctx context.Context, name string, words ...string) (keys [][]engine.Value, err error) {
 	t, err := s.Table(ctx, name)
@@ -149,23 +165,64 @@ func (s State) Contents(ctx context.Context, name string, keys ...[]engine.Value
 	if len(keys) > link.MaxRows {
 		return p, fmt.Errorf("%w: it is about %d rows at most", ErrTooLarge, link.MaxRows)
 	}
+
+	var err error
+	p.Keys, p.State, err = s.prove(ctx, name, keys)
+	return p, err
+}
+
+// prove returns some keys of a table, encoded and ascending, and the proof of their rows and the table's schema.
+func (s State) prove(ctx context.Context, name string, keys [][]engine.Value) (tuples [][]byte, p state.Proof, err error) {
 	t, err := s.Table(ctx, name)
 	if err != nil {
-		return p, err
+		return nil, p, err
 	}
 
 	schema, _ := rowkey.Schema(name) // which Table has found
 	wanted := [][]byte{schema}
 	for _, key := range keys {
 		tuple, ok, err := t.Tuple(key)
-		if err != nil || !ok || len(key) != len(t.Key) {
-			return p, fmt.Errorf("%s: %w of table %s", link.KeyOf(key), rowkey.ErrMalformed, name)
+		if err == nil && ok { // its row may have it in another spelling
+			comps, _ := rowkey.Decode(tuple)
+			tuple, _, err = s.spelled(ctx, name, comps)
 		}
-		p.Keys, wanted = append(p.Keys, tuple), append(wanted, rowkey.RowFromEncoded(name, tuple))
+		if !ok || len(key) != len(t.Key) {
+			err = fmt.Errorf("%s: %w of table %s", link.KeyOf(key), rowkey.ErrMalformed, name)
+		}
+		if err != nil {
+			return nil, p, err
+		}
+		tuples, wanted = append(tuples, tuple), append(wanted, rowkey.RowFromEncoded(name, tuple))
 	}
 
-	slices.SortFunc(p.Keys, bytes.Compare)
-	p.Keys = slices.CompactFunc(p.Keys, bytes.Equal)
-	p.State, err = s.tree.Prove(ctx, wanted...)
+	slices.SortFunc(tuples, bytes.Compare)
+	p, err = s.tree.Prove(ctx, wanted...)
+	return slices.CompactFunc(tuples, bytes.Equal), p, err
+}
+
+// Absence returns the proof that there is no table of a name, for who has got repo.ErrNoTable.
+func (s State) Absence(ctx context.Context, name string) (p link.Contents, err error) {
+	schema, err := rowkey.Schema(name)
+	if p.Table = name; err == nil {
+		p.State, err = s.tree.Prove(ctx, schema)
+	}
 	return p, err
+}
+
+// Neighbours counts the rows that a proof of some rows of a table shows besides, by their tables.
+func (s State) Neighbours(ctx context.Context, name string, keys [][]engine.Value) (map[string]int, error) {
+	tuples, p, err := s.prove(ctx, name, keys)
+	return neighbours(p, name, tuples), err
+}
+
+// neighbours counts the rows in a proof by their tables, but for those of some encoded keys of one, which ascend.
+func neighbours(p state.Proof, name string, own [][]byte) map[string]int {
+	counts := map[string]int{}
+	for k := range p.Keys() {
+		kind, table, tuple, err := rowkey.Split(k)
+		if _, isOwn := slices.BinarySearchFunc(own, tuple, bytes.Compare); err == nil && kind == rowkey.KindRow && (!isOwn || table != name) {
+			counts[table]++
+		}
+	}
+	return counts
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"iter"
 	"slices"
 
 	"aergo/repo/object"
@@ -136,6 +137,20 @@ func (p Proof) Root() object.Hash {
 		return object.Hash{}
 	}
 	return object.Sum(p.nodes[0])
+}
+
+// Keys returns the keys whose values p shows, ascending. It passes over nodes that are malformed.
+func (p Proof) Keys() iter.Seq[[]byte] {
+	return func(yield func([]byte) bool) {
+		for _, data := range p.nodes {
+			n, err := decode(data)
+			for i := 0; err == nil && n.level == 0 && i < n.len(); i++ {
+				if !yield(n.appendKey(nil, i)) {
+					return
+				}
+			}
+		}
+	}
 }
 
 // Open returns the tree of the given root with the nodes of p, and no others: what it

@@ -6,6 +6,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"aergo/cmd/aergo/cli"
+	"aergo/cmd/aergo/ledgers"
 	"aergo/cmd/aergo/tables"
 	"aergo/cmd/aergo/ui"
 	"aergo/contract/languages"
@@ -17,6 +18,7 @@ import (
 
 func (a Commands) Call() *cobra.Command {
 	var req repo.CallRequest
+	var quotes bool
 	c := &cobra.Command{
 		Use:   "call CONTRACT.FUNCTION [ARGUMENT...]",
 		Short: "Call a function of a contract",
@@ -34,18 +36,21 @@ type FILE write @PATH: what the file holds is stored, and travels with the call.
 				return cli.Usagef("aergo call CONTRACT.FUNCTION; aergo contract lists the contracts", "%q names no function of a contract", args[0])
 			}
 			req.Call, req.Words = table.Call{Contract: contract, Function: function, Steps: req.Steps}, args[1:]
-			return a.call(c.Context(), req)
+			return a.call(c.Context(), req, quotes)
 		},
 	}
 	c.Flags().BoolVarP(&req.DryRun, "dry-run", "n", false, "only show what the call would do")
 	c.Flags().BoolVar(&req.Record, "record", false, "make it pending even if it writes nothing, so that its answer can be proved")
+	c.Flags().BoolVar(&quotes, "quote", false, "first quote the rows of linked ledgers that it needs")
 	c.Flags().Uint64Var(&req.Steps, "steps", 0, "how many `STEPS` it may take")
 	c.Flags().StringVar(&req.At, "at", "", "with --dry-run, or of a function that writes nothing: as of `REV`")
+	c.MarkFlagsMutuallyExclusive("quote", "dry-run")
+	c.MarkFlagsMutuallyExclusive("quote", "at")
 	_ = c.RegisterFlagCompletionFunc("at", a.Complete(cli.RevisionNames))
 	return c
 }
 
-func (a Commands) call(ctx context.Context, req repo.CallRequest) error {
+func (a Commands) call(ctx context.Context, req repo.CallRequest, quotes bool) error {
 	return a.WithRepository(ctx, func(r repo.Door) error {
 		asksThePast := req.At != "" && !req.DryRun
 		if asksThePast && !mayOnlyAnswer(ctx, r, req) {
@@ -53,6 +58,11 @@ func (a Commands) call(ctx context.Context, req repo.CallRequest) error {
 		}
 		if err := a.storeFiles(ctx, r, &req); err != nil {
 			return err
+		}
+		if quotes {
+			if err := ledgers.Of(a.App).Supply(ctx, r, req); err != nil {
+				return err
+			}
 		}
 		asked := req
 		asked.DryRun = req.DryRun || req.At != ""

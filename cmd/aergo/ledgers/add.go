@@ -1,0 +1,179 @@
+package ledgers
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"aergo/cmd/aergo/cli"
+	"aergo/consensus/lightclient"
+	"aergo/contract/link"
+	"aergo/repo/key"
+	"aergo/repo/links"
+	"aergo/repo/object"
+)
+
+// trustFlags say whom a link is to believe.
+type trustFlags struct{ key, delegates string }
+
+func (f *trustFlags) add(c *cobra.Command) {
+	c.Flags().StringVar(&f.key, "key", "", "trust the owner whose key is `KEY`")
+	c.Flags().StringVar(&f.delegates, "delegates", "", "trust the founding delegates named `HASH`, and those that they hand over to")
+	c.MarkFlagsMutuallyExclusive("key", "delegates")
+}
+
+// trust returns whom the options name, and the zero Trust if there are none.
+func (f *trustFlags) trust() (t link.Trust, err error) {
+	if f.key != "" {
+		if t.Key, err = key.ParsePublic(f.key); err != nil {
+			return t, cli.Usagef("aergo directory key prints the key of whoever runs it", "--key: %v", err)
+		}
+	}
+	if f.delegates != "" {
+		if t.Delegates, err = object.ParseHash(f.delegates); err != nil {
+			return t, cli.Usagef("a hash has 64 hex digits", "--delegates: %v", err)
+		}
+	}
+	return t, nil
+}
+
+// policyFlags say when a link follows, and for how long its quotes count.
+type policyFlags struct {
+	depth         uint64
+	delay, maxAge time.Duration
+}
+
+func (f *policyFlags) add(c *cobra.Command) {
+	c.Flags().Uint64Var(&f.depth, "depth", 0, "follow a block when `N` have come after it")
+	c.Flags().DurationVar(&f.delay, "delay", 0, "follow a block when it is `DURATION` old")
+	c.Flags().DurationVar(&f.maxAge, "max-age", 0, "have calls refuse a quote that was not renewed for `DURATION`")
+}
+
+// apply gives a policy what the options of a command say.
+func (f *policyFlags) apply(c *cobra.Command, p *link.Policy) error {
+	if f.depth > link.MaxDepth || f.delay < 0 || f.maxAge < 0 {
+		return cli.Usagef("as in --depth 6 or --delay 10m", "--depth is at most %d, and no duration is negative", link.MaxDepth)
+	}
+	for name, set := range map[string]func(){
+		"depth":   func() { p.Depth = f.depth },
+		"delay":   func() { p.DelayMillis = uint64(f.delay.Milliseconds()) },
+		"max-age": func() { p.MaxAgeMillis = uint64(f.maxAge.Milliseconds()) },
+	} {
+		if c.Flags().Changed(name) {
+			set()
+		}
+	}
+	return nil
+}
+
+// adding is what aergo link add is told.
+type adding struct {
+	link.Link
+	trust  trustFlags
+	policy policyFlags
+	proof  string
+}
+
+func (a Commands) add() *cobra.Command {
+	var req adding
+	c := &cobra.Command{
+		Use:   "add NAME [ADDRESS]",
+		Short: "Say whom to trust about another ledger",
+		Long: `Link the repository at a path or an address, and follow it to its newest block. That takes an
+administrator. Without --key or --delegates the link trusts whoever vouches for it now, and says who.
+
+A ledger that you may not read can hand over files of aergo prove: --proof links it by one.`,
+		Example: "  aergo link add acme aergo://acme.example/orders\n  aergo link add prices ../prices --delay 10m --max-age 24h",
+		Args:    cli.Wants(1, 2),
+		RunE: func(c *cobra.Command, args []string) (err error) {
+			if req.Name = args[0]; len(args) > 1 {
+				if req.Address, err = a.Address(args[1]); err != nil {
+					return err
+				}
+			}
+			if err := link.CheckName(req.Name); err != nil {
+				return cli.Usagef("as in aergo link add acme ../acme", "%q: %v", req.Name, err)
+			}
+			if err := req.policy.apply(c, &req.Policy); err != nil {
+				return err
+			}
+			return a.WithClient(c.Context(), func(client *links.Client) error { return a.addLink(c.Context(), client, &req) })
+		},
+	}
+	req.trust.add(c)
+	req.policy.add(c)
+	c.Flags().StringVar(&req.Branch, "branch", "", "follow its branch `NAME` (default: the one that it has checked out)")
+	c.Flags().StringVar(&req.proof, "proof", "", "take who vouches for it from a `FILE` of aergo prove")
+	c.MarkFlagsMutuallyExclusive("branch", "proof")
+	return c
+}
+
+func (a Commands) addLink(ctx context.Context, c *links.Client, req *adding) error {
+	if err := a.meet(ctx, c, req); err != nil {
+		return err
+	}
+	l, err := c.Add(ctx, &req.Link)
+	if err != nil {
+		return err
+	}
+
+	if t, err := link.ParseTrust(l.Trust); err == nil && req.trust == (trustFlags{}) {
+		a.UI.Note("%s says itself that %s: compare that with what you know", l.Name, vouching(t))
+	}
+	return a.printLink(ctx, c, l, "Linked %s%s", l.Name, at(l))
+}
+
+// meet fills in whom a new link trusts.
+func (a Commands) meet(ctx context.Context, c *links.Client, req *adding) error {
+	wanted, err := req.trust.trust()
+	switch {
+	case err != nil:
+		return err
+	case req.proof != "":
+		p, err := a.readProof(req.proof)
+		if err != nil {
+			return err
+		}
+		return links.MeetProof(&req.Link, wanted, p)
+	case req.Address == "":
+		return cli.Usagef("aergo link add NAME ADDRESS, or aergo link add NAME --proof FILE", "say where the other ledger is")
+	}
+	return c.Meet(ctx, &req.Link, wanted)
+}
+
+func vouching(t link.Trust) string {
+	if t.Key.IsZero() {
+		return "its delegates are " + t.Delegates.String()
+	}
+	return "its owner has the key " + t.Key.String()
+}
+
+// at returns the words for where a link stands.
+func at(l *link.Link) string {
+	if l.ID.IsZero() {
+		return "; no block is followed yet"
+	}
+	return fmt.Sprintf(" at height %s, block %s", cli.Number(l.Height), l.ID.Short())
+}
+
+// readProof reads a file of aergo prove.
+func (a Commands) readProof(file string) (*lightclient.Proof, error) {
+	in, err := a.Input(file)
+	if err != nil {
+		return nil, err
+	}
+	defer in.Close()
+
+	data, err := io.ReadAll(io.LimitReader(in, lightclient.MaxProofBytes+1))
+	if err != nil {
+		return nil, err
+	}
+	p, err := lightclient.DecodeProof(data)
+	if err != nil {
+		return nil, cli.Hinted("aergo prove makes such a file in the other ledger", cli.InFile(file, err))
+	}
+	return p, nil
+}

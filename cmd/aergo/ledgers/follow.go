@@ -1,0 +1,174 @@
+package ledgers
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+
+	"github.com/spf13/cobra"
+
+	"aergo/cmd/aergo/cli"
+	"aergo/contract/link"
+	"aergo/repo/links"
+)
+
+func (a Commands) follow() *cobra.Command {
+	return &cobra.Command{
+		Use:   "follow [NAME...]",
+		Short: "Take over the newest blocks and delegates of linked ledgers",
+		Long: `Move links, or all of them, to the newest block that each may follow. A ledger that contradicts what
+was followed freezes its link. aergo daemon --links REPOSITORY does this by itself.`,
+		RunE: func(c *cobra.Command, names []string) error {
+			return a.WithClient(c.Context(), func(client *links.Client) error { return a.followAll(c.Context(), client, names) })
+		},
+	}
+}
+
+// followAll follows the links of some names, or all that can be. One that is stuck does not hold the others up.
+func (a Commands) followAll(ctx context.Context, c *links.Client, names []string) (first error) {
+	if len(names) == 0 {
+		all, err := c.Links(ctx)
+		if err != nil {
+			return err
+		}
+		for _, l := range all {
+			if l.Address != "" {
+				names = append(names, l.Name)
+			}
+		}
+	}
+
+	for _, name := range names {
+		err := a.followOne(ctx, c, name)
+		if err != nil && first != nil {
+			a.UI.Note("%s is stuck, too: %v", name, err)
+		}
+		first = cmp.Or(first, err)
+	}
+	return first
+}
+
+func (a Commands) followOne(ctx context.Context, c *links.Client, name string) error {
+	was, err := c.Link(ctx, name)
+	if err != nil {
+		return err
+	}
+	l, err := c.Follow(ctx, was)
+	if err != nil {
+		return err
+	}
+
+	if outdated, err := c.Outdated(ctx, l); err != nil {
+		a.UI.Note("the quotes from %s cannot be compared with their rows: %v", name, err)
+	} else if len(outdated) > 0 {
+		a.UI.Note("%s has changed, deleted or erased %s: aergo quote %[1]s", name, cli.Count(uint64(len(outdated)), "quoted row", ""))
+	}
+	if l.Block == was.Block {
+		return a.printLink(ctx, c, l, "%s is current%s", name, at(l))
+	}
+	return a.printLink(ctx, c, l, "Followed %s from height %s, now%s", name, cli.Number(was.Height), at(l))
+}
+
+func (a Commands) resume() *cobra.Command {
+	var height uint64
+	var flags trustFlags
+	c := &cobra.Command{
+		Use:   "resume NAME --height HEIGHT",
+		Short: "Go on with a link that is frozen, or whose ledger has another owner",
+		Long: `Go on with a link from a height, up to which the other ledger is what it was. Quotes from above it are
+marked as dropped, and calls refuse them until they are quoted again. That takes an administrator.`,
+		Example: "  aergo link resume acme --height 41",
+		Args:    cli.Wants(1, 1),
+		RunE: func(c *cobra.Command, args []string) error {
+			ctx := c.Context()
+			wanted, err := flags.trust()
+			if err != nil {
+				return err
+			}
+			return a.withLink(ctx, args[0], func(client *links.Client, l *link.Link) error {
+				if !c.Flags().Changed("height") {
+					return lacksHeight(ctx, client, l)
+				}
+				return a.resumeLink(ctx, client, l, height, wanted)
+			})
+		},
+	}
+	c.Flags().Uint64Var(&height, "height", 0, "keep what is quoted up to `HEIGHT`")
+	flags.add(c)
+	return c
+}
+
+// lacksHeight returns the error that asks for a height, and proposes one if it can.
+func lacksHeight(ctx context.Context, c *links.Client, l *link.Link) error {
+	hint := fmt.Sprintf("aergo link resume %s --height HEIGHT, at most %d", l.Name, l.Height)
+	if l.Kind == link.Aergo {
+		if kept, err := c.Kept(ctx, l); err == nil {
+			hint = fmt.Sprintf("all that is quoted up to height %d still holds: aergo link resume %s --height %[1]d", kept, l.Name)
+		}
+	}
+	return cli.Usagef(hint, "say from which height link %s is to go on", l.Name)
+}
+
+func (a Commands) resumeLink(ctx context.Context, c *links.Client, l *link.Link, height uint64, wanted link.Trust) error {
+	l, err := c.Resume(ctx, l, height, wanted)
+	if err != nil {
+		return err
+	}
+	shown, err := linkShape(ctx, c, l, links.Status{})
+	if err != nil {
+		return err
+	}
+
+	if shown.Dropped > 0 {
+		a.UI.Note("%s marked as dropped: aergo quote %s fetches what holds now", cli.Count(shown.Dropped, "quote is", "quotes are"), l.Name)
+	}
+	return a.printLink(ctx, c, l, "Resumed %s%s", l.Name, at(l))
+}
+
+func (a Commands) set() *cobra.Command {
+	var address string
+	var policy policyFlags
+	c := &cobra.Command{
+		Use: "set NAME", Short: "Give a link another address, or say anew when it follows", Args: cli.Wants(1, 1),
+		Example: "  aergo link set acme --address aergo://new.acme.example/orders --max-age 1h",
+		RunE: func(c *cobra.Command, args []string) error {
+			return a.withLink(c.Context(), args[0], func(client *links.Client, l *link.Link) (err error) {
+				was := *l
+				if address != "" {
+					l.Address, err = a.Address(address)
+				}
+				if err := cmp.Or(err, policy.apply(c, &l.Policy)); err != nil {
+					return err
+				}
+
+				if *l == was {
+					return a.printLink(c.Context(), client, l, "Link %s is unchanged", l.Name)
+				}
+				if err := client.Change(c.Context(), l); err != nil {
+					return err
+				}
+				return a.printLink(c.Context(), client, l, "Changed link %s", l.Name)
+			})
+		},
+	}
+	c.Flags().StringVar(&address, "address", "", "fetch its proofs at `ADDRESS`")
+	policy.add(c)
+	return c
+}
+
+func (a Commands) remove() *cobra.Command {
+	return &cobra.Command{
+		Use: "remove NAME [TABLE...]", Short: "Remove a link with all that is quoted from it, or only some quoted tables", Args: cli.Wants(1, -1),
+		RunE: func(c *cobra.Command, args []string) error {
+			return a.withLink(c.Context(), args[0], func(client *links.Client, l *link.Link) error {
+				if err := client.Forget(c.Context(), l.Name, args[1:]...); err != nil {
+					return err
+				}
+				if len(args) > 1 {
+					return a.printLink(c.Context(), client, l, "Removed %s of %s", cli.Count(uint64(len(args)-1), "quoted table", ""), l.Name)
+				}
+				return a.printLink(c.Context(), client, l, "Removed link %s", l.Name)
+			})
+		},
+	}
+}

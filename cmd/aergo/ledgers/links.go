@@ -1,0 +1,250 @@
+// Package ledgers has the commands by which a repository relies on other ledgers: link and quote.
+//
+// It checks no proof, and fetches none: package links does.
+package ledgers
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"aergo/cmd/aergo/cli"
+	"aergo/cmd/aergo/ui"
+	"aergo/contract/link"
+	"aergo/repo"
+	"aergo/repo/links"
+	"aergo/repo/links/kinds"
+	"aergo/repo/object"
+	"aergo/repo/shape"
+)
+
+// Commands are those of this package, for one process.
+type Commands struct{ *cli.App }
+
+// Of returns the commands of a process.
+func Of(a *cli.App) Commands { return Commands{a} }
+
+// Link returns aergo link.
+func (a Commands) Link() *cobra.Command {
+	var offline bool
+	c := &cobra.Command{
+		Use:   "link",
+		Short: "Link other ledgers, and show how far each is followed",
+		Long: `List the links to other ledgers: how far each is followed, since when, and which are stuck and why.
+Each ledger is asked where it stands, and nothing changes.
+
+A link says whom to trust about another ledger. aergo quote brings rows of that one here, with
+proofs that everybody checks who has the block. The commands below commit at once.`,
+		Example: "  aergo link add acme aergo://acme.example/orders\n  aergo quote acme orders 4711\n  aergo link",
+		Args:    cobra.ArbitraryArgs,
+		RunE: func(c *cobra.Command, args []string) error {
+			if len(args) > 0 {
+				return cli.UnknownCommand(c, args[0])
+			}
+			return a.WithClient(c.Context(), func(client *links.Client) error { return a.list(c.Context(), client, offline) })
+		},
+	}
+	c.Flags().BoolVar(&offline, "offline", false, "ask no other ledger")
+	c.AddCommand(
+		a.add(),
+		a.set(),
+		a.follow(),
+		a.resume(),
+		a.remove(),
+	)
+	return c
+}
+
+// WithClient runs fn with a client for the links of the repository that the command is about.
+func (a Commands) WithClient(ctx context.Context, fn func(*links.Client) error) error {
+	return a.WithRepository(ctx, func(r repo.Door) error { return a.withClientOf(r, fn) })
+}
+
+func (a Commands) withClientOf(r repo.Door, fn func(*links.Client) error) error {
+	path, err := a.Find()
+	if err != nil {
+		return err
+	}
+	opts, done, err := a.Options(path)
+	if err != nil {
+		return err
+	}
+	defer done()
+
+	c := kinds.Client(r, opts)
+	c.Getenv = a.Env.Getenv
+	return errors.Join(fn(c), c.Close())
+}
+
+// withLink runs fn with a client and one link.
+func (a Commands) withLink(ctx context.Context, name string, fn func(*links.Client, *link.Link) error) error {
+	return a.WithClient(ctx, func(c *links.Client) error {
+		l, err := c.Link(ctx, name)
+		if err != nil {
+			return err
+		}
+		return fn(c, l)
+	})
+}
+
+// LinkJSON is a link, and how it stands.
+type LinkJSON struct {
+	Name     string       `json:"name"`
+	Kind     string       `json:"kind"`
+	Address  string       `json:"address,omitempty"`
+	Lineage  *object.Hash `json:"lineage,omitempty"`
+	Branch   string       `json:"branch,omitempty"`
+	Trust    string       `json:"trust"`
+	Depth    uint64       `json:"depth,omitempty"`
+	Delay    string       `json:"delay,omitempty"`
+	MaxAge   string       `json:"max_age,omitempty"`
+	Height   uint64       `json:"height"`
+	Block    *object.Hash `json:"block,omitempty"`
+	Time     time.Time    `json:"time,omitzero"`
+	Followed time.Time    `json:"followed,omitzero"`
+	Standing string       `json:"standing"`
+	There    uint64       `json:"there,omitempty"`
+	Why      string       `json:"why,omitempty"`
+	Quotes   uint64       `json:"quotes"`
+	Dropped  uint64       `json:"dropped,omitempty"`
+}
+
+// linkShape returns a link that stands in some way.
+func linkShape(ctx context.Context, c *links.Client, l *link.Link, s links.Status) (LinkJSON, error) {
+	out := LinkJSON{
+		Name: l.Name, Kind: l.Kind, Address: l.Address, Lineage: shape.Optional(l.Lineage), Branch: l.Branch, Trust: l.Trust,
+		Depth: l.Depth, Delay: span(l.DelayMillis), MaxAge: span(l.MaxAgeMillis),
+		Height: l.Height, Block: shape.Optional(l.ID), Time: moment(l.TimeMillis), Followed: moment(l.FollowedMillis),
+		Standing: string(s.Standing), There: s.Height, Why: s.Why,
+	}
+	quotes, err := c.Quotes(ctx, l.Name)
+	for _, q := range quotes {
+		if out.Quotes++; q.Dropped {
+			out.Dropped++
+		}
+	}
+	return out, err
+}
+
+func moment(millis uint64) time.Time {
+	if millis == 0 {
+		return time.Time{}
+	}
+	return time.UnixMilli(int64(millis)).UTC()
+}
+
+// span returns a duration as options take it, and nothing for 0.
+func span(millis uint64) string {
+	if millis == 0 {
+		return ""
+	}
+	text := (time.Duration(millis) * time.Millisecond).String()
+	return strings.TrimSuffix(strings.NewReplacer("h0m0s$", "h", "m0s$", "m").Replace(text+"$"), "$")
+}
+
+// askWait bounds how long a list waits for one ledger.
+const askWait = 10 * time.Second
+
+func (a Commands) list(ctx context.Context, c *links.Client, offline bool) error {
+	all, err := c.Links(ctx)
+	if err != nil {
+		return err
+	}
+	if len(all) == 0 {
+		a.UI.Note("there are no links: aergo link add NAME ADDRESS")
+		return nil
+	}
+
+	var shown []LinkJSON
+	for _, l := range all {
+		status := links.Status{Standing: links.Unasked}
+		if !offline || l.Frozen != "" {
+			asking, cancel := context.WithTimeout(ctx, askWait)
+			status = c.Status(asking, l)
+			cancel()
+		}
+		one, err := linkShape(ctx, c, l, status)
+		if err == nil && a.UI.JSON {
+			err = a.UI.PrintJSON(one)
+		}
+		if err != nil {
+			return err
+		}
+		shown = append(shown, one)
+	}
+	if a.UI.JSON {
+		return nil
+	}
+	return a.printList(shown)
+}
+
+// printList prints a line for each link, and below them why some are stuck.
+func (a Commands) printList(all []LinkJSON) error {
+	t := a.UI.Table(
+		ui.Column{Title: "link"}, ui.Column{Title: "height", Right: true}, ui.Column{Title: "since"}, ui.Column{Title: "follows"},
+		ui.Column{Title: "quotes", Right: true}, ui.Column{Title: "standing"},
+	)
+	var below strings.Builder
+	for _, l := range all {
+		since, standing := "", l.Standing
+		if !l.Followed.IsZero() {
+			since = cli.When(l.Followed)
+		}
+		if l.Standing == string(links.Behind) {
+			standing = cli.Count(l.There-l.Height, "block", "") + " behind"
+		}
+		t.Row(l.Name, cli.Number(l.Height), since, policyWords(l), cli.Number(l.Quotes), standing)
+
+		if l.Why != "" {
+			fmt.Fprintf(&below, "%s is stuck: %s%s\n", l.Name, ui.Clean(strings.TrimPrefix(l.Why, l.Name+": ")), remedy(l))
+		}
+		if l.Dropped > 0 {
+			fmt.Fprintf(&below, "%s has %s from dropped blocks: aergo quote %[1]s\n", l.Name, cli.Count(l.Dropped, "quote", ""))
+		}
+	}
+	if err := t.Close(); err != nil {
+		return err
+	}
+	return a.UI.Printf("%s", below.String())
+}
+
+// remedy returns what to type about a link that is stuck, if there is anything.
+func remedy(l LinkJSON) string {
+	switch links.Standing(l.Standing) {
+	case links.Frozen, links.Untrusted:
+		return "; aergo link resume " + l.Name + " goes on"
+	case links.Contradicted:
+		return "; aergo link follow " + l.Name + " freezes it"
+	}
+	return ""
+}
+
+func policyWords(l LinkJSON) string {
+	var waits []string
+	if l.Depth > 0 {
+		waits = append(waits, cli.Count(l.Depth, "block", ""))
+	}
+	if l.Delay != "" {
+		waits = append(waits, l.Delay)
+	}
+	if len(waits) == 0 {
+		return "at once"
+	}
+	return "after " + strings.Join(waits, " and ")
+}
+
+// printLink prints a link that a command has changed: as JSON, or as some words.
+func (a Commands) printLink(ctx context.Context, c *links.Client, l *link.Link, format string, args ...any) error {
+	if !a.UI.JSON {
+		return a.UI.Printf(format+"\n", args...)
+	}
+	shown, err := linkShape(ctx, c, l, links.Status{Standing: links.Unasked})
+	if err != nil {
+		return err
+	}
+	return a.UI.PrintJSON(shown)
+}

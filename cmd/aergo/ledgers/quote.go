@@ -1,0 +1,244 @@
+package ledgers
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"aergo/cmd/aergo/cli"
+	"aergo/cmd/aergo/ui"
+	"aergo/contract/engine"
+	"aergo/contract/link"
+	"aergo/repo"
+	"aergo/repo/links"
+	"aergo/repo/object"
+)
+
+// quoting is what aergo quote is told.
+type quoting struct {
+	link, table, sql string
+	keys             []string
+	noRows           bool
+	proof            string
+}
+
+// Quote returns aergo quote.
+func (a Commands) Quote() *cobra.Command {
+	var req quoting
+	c := &cobra.Command{
+		Use:   "quote LINK [TABLE] [KEY... | QUERY]",
+		Short: "Bring rows of a linked ledger here, with their proofs",
+		Long: `Fetch rows of a linked ledger with their proofs, and put them into the read-only table LINK.TABLE. That
+is pending until it is committed. The table aergo.quotes says from which block each one is.
+
+Without keys all rows of the table are quoted, and without a table all that is quoted is renewed. A
+query is about the other ledger: its answer has the keys of the table behind its first FROM, or of TABLE.
+
+A proof shows some rows beside its own to everybody who can read this repository.`,
+		Example: "  aergo quote acme orders 4711\n  aergo quote acme \"SELECT id FROM orders WHERE state = 'confirmed'\"\n  aergo quote acme --proof order.proof",
+		Args:    cli.Wants(1, -1),
+		RunE: func(c *cobra.Command, args []string) error {
+			if err := req.read(args); err != nil {
+				return err
+			}
+			return a.WithClient(c.Context(), func(client *links.Client) error {
+				client.Pending = true
+				all, err := a.quote(c.Context(), client, req)
+				if err != nil {
+					return err
+				}
+				return a.printQuoted(c.Context(), client, all)
+			})
+		},
+	}
+	c.Flags().BoolVar(&req.noRows, "no-rows", false, "make the table without rows, so that contracts and rules can name it")
+	c.Flags().StringVar(&req.proof, "proof", "", "quote the row or the call in a `FILE` of aergo prove")
+	return c
+}
+
+// read takes in the arguments.
+func (q *quoting) read(args []string) error {
+	const usage = "usage: aergo quote LINK TABLE KEY..., or aergo quote LINK 'SELECT ... FROM TABLE ...'"
+	q.link, args = args[0], args[1:]
+	if n := len(args); n > 0 && n <= 2 && regexp.MustCompile(`(?i)^\s*(select|with)\s`).MatchString(args[n-1]) {
+		q.sql, args = args[n-1], args[:n-1]
+		if from := regexp.MustCompile(`(?i)\bfrom\s+(?:"([^"]+)"|([\pL\pN_.]+))`).FindStringSubmatch(q.sql); from != nil {
+			q.table = from[1] + from[2]
+		}
+	}
+	if len(args) > 0 {
+		q.table, q.keys = args[0], args[1:]
+	}
+
+	switch {
+	case q.proof != "" && (q.table != "" || q.noRows):
+		return cli.Usagef("aergo quote LINK --proof FILE", "a proof says itself what it is about")
+	case q.table == "" && (q.sql != "" || q.noRows):
+		return cli.Usagef(usage, "name the table that is to be quoted")
+	case q.noRows && (q.sql != "" || len(q.keys) > 0):
+		return cli.Usagef(usage, "--no-rows takes no keys and no query")
+	}
+	return nil
+}
+
+func (a Commands) quote(ctx context.Context, c *links.Client, req quoting) (all []links.Quoted, err error) {
+	switch {
+	case req.proof != "":
+		p, err := a.readProof(req.proof)
+		if err != nil {
+			return nil, err
+		}
+		one, err := c.QuoteProof(ctx, req.link, p)
+		return []links.Quoted{one}, err
+	case req.sql != "":
+		return c.QuoteChosen(ctx, req.link, func(s links.Source) (keys map[string][][]engine.Value, err error) {
+			err = a.WithFolder(ctx, func(r *repo.Repo) (err error) {
+				r.Inside().Opts.DerivedPath = "" // nothing of the other ledger is to stay here
+				keys, err = links.Selected(ctx, r, req.table, req.sql)(s)
+				return err
+			})
+			return keys, err
+		})
+	case req.noRows:
+		return c.QuoteChosen(ctx, req.link, func(links.Source) (map[string][][]engine.Value, error) {
+			return map[string][][]engine.Value{req.table: nil}, nil
+		})
+	case req.table == "":
+		return c.QuoteChosen(ctx, req.link, c.Again(ctx, req.link))
+	}
+	return c.QuoteChosen(ctx, req.link, c.Named(ctx, req.link, req.table, req.keys...))
+}
+
+// QuotedJSON is what was quoted of one table.
+type QuotedJSON struct {
+	Link       string         `json:"link"`
+	Table      string         `json:"table"`
+	Height     uint64         `json:"height"`
+	Block      object.Hash    `json:"block"`
+	Time       time.Time      `json:"time,omitzero"`
+	Rows       uint64         `json:"rows"`
+	Absent     []string       `json:"absent,omitempty"`
+	Superseded uint64         `json:"superseded,omitempty"`
+	Omitted    []string       `json:"omitted,omitempty"`
+	Neighbours map[string]int `json:"neighbours,omitempty"`
+}
+
+// quotedShape returns what has become of the rows that were asked for.
+func quotedShape(ctx context.Context, c *links.Client, q links.Quoted) (QuotedJSON, error) {
+	out := QuotedJSON{Link: q.Link, Table: q.Table, Height: q.Height, Block: q.ID, Time: moment(q.TimeMillis), Neighbours: q.Neighbours}
+	asked := map[string]bool{}
+	for _, key := range q.Keys {
+		asked[link.KeyOf(key).String()] = true
+	}
+
+	quotes, err := c.Quotes(ctx, q.Link)
+	for _, one := range quotes {
+		switch {
+		case one.Table != q.Table || !asked[one.Key.String()]:
+		case one.Height > q.Height:
+			out.Superseded++
+		case !one.Present:
+			out.Absent = append(out.Absent, one.Key.Plain())
+		default:
+			out.Rows++
+			out.Omitted = append(out.Omitted, strings.FieldsFunc(one.Omitted, func(r rune) bool { return r == ',' })...)
+		}
+	}
+	out.Omitted = slices.Compact(slices.Sorted(slices.Values(out.Omitted)))
+	return out, err
+}
+
+func (a Commands) printQuoted(ctx context.Context, c *links.Client, all []links.Quoted) error {
+	if len(all) == 0 {
+		a.UI.Note("nothing is quoted that could be renewed: aergo quote LINK TABLE KEY...")
+	}
+	for _, q := range all {
+		shown, err := quotedShape(ctx, c, q)
+		if err != nil {
+			return err
+		}
+
+		a.noteQuoted(shown)
+		if a.UI.JSON {
+			err = a.UI.PrintJSON(shown)
+		} else {
+			err = a.UI.Printf("Quoted %s; pending until aergo commit\n", quotedWords(shown))
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func quotedWords(q QuotedJSON) string {
+	return fmt.Sprintf("%s of %s.%s at height %s, block %s", cli.Count(q.Rows, "row", ""), q.Link, ui.Clean(q.Table), cli.Number(q.Height), q.Block.Short())
+}
+
+// maxNamed bounds the keys that a note names.
+const maxNamed = 5
+
+// noteQuoted says what else somebody should know about a quote.
+func (a Commands) noteQuoted(q QuotedJSON) {
+	if n := len(q.Absent); n > 0 {
+		keys := strings.Join(q.Absent[:min(n, maxNamed)], ", ")
+		if n > maxNamed {
+			keys += fmt.Sprintf(" and %d more", n-maxNamed)
+		}
+		a.UI.Note("it is proven that %s has no row %s in %s", q.Link, keys, q.Table)
+	}
+	if q.Superseded > 0 {
+		a.UI.Note("%s quoted from a later block already, which stays", cli.Count(q.Superseded, "row is", "rows are"))
+	}
+	if len(q.Omitted) > 0 {
+		a.UI.Note("not quoted, for being too long or no columns of the table: %s", strings.Join(q.Omitted, ", "))
+	}
+
+	var shown []string
+	for _, table := range slices.Sorted(maps.Keys(q.Neighbours)) {
+		shown = append(shown, cli.Count(uint64(q.Neighbours[table]), "other row", "")+" of "+table)
+	}
+	if len(shown) > 0 {
+		a.UI.Note("the proof also shows %s to everybody who can read this repository", strings.Join(shown, ", "))
+	}
+}
+
+// maxNeeds bounds how many quotes one call is given.
+const maxNeeds = 1000
+
+// Supply quotes what a call needs, until a dry run is not refused for the lack of a quote. The quotes are pending.
+func (a Commands) Supply(ctx context.Context, r repo.Door, call repo.CallRequest) error {
+	call.DryRun, call.Trace = true, true
+	return a.withClientOf(r, func(c *links.Client) error {
+		c.Pending = true
+		before := ""
+		for range maxNeeds {
+			done, err := r.Call(ctx, call)
+			need, isNeeded := link.NeedOf(done.Refusal)
+			if err != nil || !isNeeded || done.Refusal == before {
+				return err
+			}
+			before = done.Refusal
+
+			all, err := a.quote(ctx, c, quoting{link: need.Link, table: need.Table, keys: need.Keys, noRows: need.Keys == nil})
+			if errors.Is(err, links.ErrNoLink) {
+				return nil // the table has a dot in its name for another reason
+			}
+			if err != nil {
+				return err
+			}
+			if shown, err := quotedShape(ctx, c, all[0]); err == nil && need.Keys != nil {
+				a.UI.Note("quoted %s", quotedWords(shown))
+				a.noteQuoted(shown)
+			}
+		}
+		return nil
+	})
+}

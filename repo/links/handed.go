@@ -1,0 +1,111 @@
+package links
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"aergo/consensus/lightclient"
+	"aergo/contract/link"
+	"aergo/repo/object"
+)
+
+// handed returns the ledger that a proof of aergo prove shows, which has no Remote.
+func handed(p *lightclient.Proof) (s *Ledger, err error) {
+	s = &Ledger{done: func() error { return nil }}
+	s.proof = link.Proof{Finality: p.Finality, Place: p.Place, Headers: p.Headers, Contents: link.Contents{Told: p.Told}}
+	if p.Owner != nil {
+		s.proof.Seal = p.Owner.Seal
+	}
+	if p.Told == nil {
+		s.proof.Contents = link.Contents{Table: p.Table, Keys: [][]byte{p.Key}, State: p.State}
+	}
+
+	if s.head, err = headerOf(p.Headers[0]); err == nil {
+		s.block, err = headerOf(p.Headers[len(p.Headers)-1])
+	}
+	return s, err
+}
+
+func headerOf(raw []byte) (h header, err error) {
+	h.id, h.raw = object.Sum(raw), raw
+	h.Header, err = object.DecodeHeader(raw)
+	return h, err
+}
+
+// MeetProof is Meet for a ledger that cannot be asked, and has handed over a proof.
+func MeetProof(l *link.Link, wanted link.Trust, p *lightclient.Proof) error {
+	s, err := handed(p)
+	if err != nil {
+		return err
+	}
+	if l.Branch = string(p.Name); l.Branch == "" {
+		return fmt.Errorf("%s: %w: the proof is of a block that was made on no branch of its ledger", l.Name, ErrUntrusted)
+	}
+	return s.meet(l, wanted)
+}
+
+// QuoteProof quotes the row or the call of a proof that the other ledger has handed over. That is asked only if the link
+// does not take the proof's own word for its block: for a later block that leads there.
+func (c *Client) QuoteProof(ctx context.Context, name string, p *lightclient.Proof) (Quoted, error) {
+	l, err := c.Link(ctx, name)
+	if err != nil {
+		return Quoted{}, err
+	}
+	s, err := handed(p)
+	if err != nil {
+		return Quoted{}, err
+	}
+	facts, err := s.proof.Open(s.block.id, s.block.Header)
+	if err != nil || facts.Table.Key == nil {
+		return Quoted{}, fmt.Errorf("%w: it shows no call, and no row of a table that states a key", lightclient.ErrUnproven)
+	}
+
+	out := Quoted{Link: name, Table: facts.Table.Name, Block: facts.Block, Neighbours: neighbours(p.State, p.Table, s.proof.Keys)}
+	for _, row := range facts.Rows {
+		out.Keys = append(out.Keys, row.Key)
+	}
+
+	proof, err := c.vouched(ctx, l, s)
+	if err != nil {
+		return Quoted{}, c.Convict(ctx, err)
+	}
+	if len(proof) > link.MaxProofBytes {
+		return Quoted{}, tooLarge(proof)
+	}
+	return out, c.Submit(ctx, fmt.Sprintf("Quote %s at height %d", name, out.Height), CallOf("quote", name, proof))
+}
+
+// vouched returns the proof of a ledger that was handed over, as a link takes it.
+func (c *Client) vouched(ctx context.Context, l *link.Link, s *Ledger) (_ []byte, err error) {
+	t, foreign := link.ParseTrust(l.Trust)
+	isRecent := s.head.TimeMillis >= t.SinceMillis || s.head.id == t.Start
+	if c.Address(l) == "" || foreign == nil && isRecent && uint64(len(s.proof.Headers)) > l.Depth && s.check(l, t) == nil {
+		if f := s.proof.Finality; f != nil {
+			s.proof.Finality = f.Since(t.Changed)
+		}
+		return s.proof.Encode(), s.against(l)
+	}
+
+	source, err := c.Open(ctx, l)
+	if err != nil {
+		return nil, err
+	}
+	defer func() { err = errors.Join(err, source.Close()) }()
+	now, ok := source.(*Ledger)
+	if !ok {
+		return nil, fmt.Errorf("link %s: %w: it leads to no repository", l.Name, errors.ErrUnsupported)
+	}
+
+	if now.block.Height < s.block.Height {
+		return nil, fmt.Errorf("%s: %w: the proof is of height %d", l.Name, ErrTooEarly, s.block.Height)
+	}
+	if err := now.downTo(ctx, s.block.Height); err != nil {
+		return nil, err
+	}
+	if now.block.id != s.block.id {
+		return nil, fmt.Errorf("%w: branch %s of %s does not have block %s", lightclient.ErrUnproven, l.Branch, l.Name, s.block.id.Short())
+	}
+	now.proof.Contents = s.proof.Contents
+	return now.encode(&now.proof), nil
+}
