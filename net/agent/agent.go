@@ -12,6 +12,7 @@ import (
 
 	"aergo/net/problem"
 	"aergo/repo"
+	"aergo/repo/contracts"
 )
 
 // A job looks for work twice a second. After an error it waits twice as long each time, up to lastRetry.
@@ -76,9 +77,13 @@ func (a *Agent) report(r Report) {
 	a.Report(r)
 }
 
-// waits reports that a job has to try again.
+// waits reports that a job has to try again. Only what no waiting mends has a hint.
 func (a *Agent) waits(ctx context.Context, job string, err error) {
-	a.report(Report{Job: job, Outcome: Waiting, Error: err.Error(), Hint: problem.Of(ctx, err).Hint})
+	r := Report{Job: job, Outcome: Waiting, Error: err.Error()}
+	if errors.Is(err, contracts.ErrPlace) || errors.Is(err, repo.ErrNotPermitted) {
+		r.Hint = problem.Of(ctx, err).Hint
+	}
+	a.report(r)
 }
 
 // jobs returns those that follow events or a timer, each with its memory.

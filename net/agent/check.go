@@ -2,14 +2,13 @@ package agent
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strconv"
 	"strings"
 )
 
-// Check holds the settings against the ledger: its remotes, and the events and functions of its contracts.
+// Check holds the settings against the ledger: its remotes, the events and functions of its contracts, and the key that signs.
 func (a *Agent) Check(ctx context.Context) error {
 	s := a.Settings
 	if err := a.checkRemote(ctx); err != nil {
@@ -26,7 +25,14 @@ func (a *Agent) Check(ctx context.Context) error {
 			return s.bad(fmt.Errorf("job %s: %w", j.name, err))
 		}
 	}
-	return nil
+	if !slices.ContainsFunc(s.jobs, func(j *jobSettings) bool { return j.answer != nil || j.failure != nil }) {
+		return nil
+	}
+
+	// Signing no lines tries the key, before anything is done that could not be told.
+	l.request.Each, l.request.Hold = true, true
+	_, err = l.SubmitLines(ctx, strings.NewReader(""), l.request)
+	return err
 }
 
 // checkRemote does not guess which branch counts: the own one of a clone is not final, and nobody sees answers there.
@@ -110,7 +116,7 @@ func (j *jobSettings) names(ctx context.Context, l *ledger) ([]string, error) {
 
 	switch {
 	case len(others) == 0:
-		return nil, errors.New("contract " + j.contract + " emits no event")
+		return nil, fmt.Errorf("contract %s emits no event", j.contract)
 	case !slices.Contains(others, j.event):
 		return nil, fmt.Errorf("contract %s emits no %s, but %s", j.contract, j.event, strings.Join(others, ", "))
 	}

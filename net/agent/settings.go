@@ -170,9 +170,7 @@ func (s *Settings) lookUp(name string) (string, error) {
 	if secret == "" {
 		return "", fmt.Errorf("{%s} is empty", name)
 	}
-	if len(secret) >= minSecretBytes {
-		s.secrets = append(s.secrets, secret)
-	}
+	s.secrets = append(s.secrets, secret)
 	return secret, nil
 }
 
@@ -196,6 +194,9 @@ func (s *Settings) secret(setting, typed string) (string, error) {
 // hide takes the secrets out of a text.
 func (s *Settings) hide(text string) string {
 	for _, secret := range s.secrets {
+		if len(secret) < minSecretBytes {
+			continue
+		}
 		for _, form := range []string{secret, strings.Trim(jsonOf(secret), `"`), escapeURL(secret)} {
 			text = strings.ReplaceAll(text, form, "(secret)")
 		}

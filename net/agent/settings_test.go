@@ -12,6 +12,7 @@ func TestBadSettings(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	w.write("stock.db", "")
+	w.write("short", "1234")
 	const (
 		on   = "[job.a]\non = 'tally.Rung'\n"
 		mail = on + "mail.server = 'smtp://127.0.0.1'\nmail.from = 'a@example.org'\nmail.subject = 's'\n"
@@ -27,6 +28,7 @@ func TestBadSettings(t *testing.T) {
 		{"delay = 30\n" + on, "delay is a second or more"},
 		{on + "every = '1h'", "it takes one of on"},
 		{on, "it does nothing"},
+		{"identity = 'nobody'\n" + on + "answer = 'tally.note(1)'", "nobody"},
 		{"[job.a]\non = 'tally.Rang'\nanswer = 'tally.note(1)'", "emits no Rang, but Rung, Noted"},
 		{on + "answer = 'tally.note'", "is written like"},
 		{on + "answer = 'tally.note(words)'", "is written like"},
@@ -40,6 +42,7 @@ func TestBadSettings(t *testing.T) {
 		{on + "http.url = 'https://127.0.0.1:{words}/'", "values stand behind"},
 		{on + "http.url = '{words}'", "values stand behind"},
 		{on + "http.url = 'http://example.org/?key={env:RATES_TOKEN}'", "secrets go by https"},
+		{on + "http.url = 'http://example.org/?key={file:short}'", "secrets go by https"},
 		{on + "http.url = 'https://127.0.0.1/{env:NONE}'", "{env:NONE} is empty"},
 		{on + "http.url = 'https://127.0.0.1'\nhttp.headers.'a b' = 'c'", "no name of a header"},
 		{on + "webhook = {url = 'https://127.0.0.1', secret = 'open sesame'}", "a secret does not stand in this file"},
