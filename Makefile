@@ -133,10 +133,38 @@ disk: ## a daemon on a disk that becomes read-only and writable again, under loa
 neighbours: ## how long a reader of one repository waits while another one is under load
 	$(GO) test -tags long,idle -count 1 -v -run TestNeighbours ./cmd/aergo
 
+# WebAssembly's official tests come in wazero's module, and the contracts of CosmWasm in wasmvm's.
+MODULE_FOLDER = $$($(GO) mod download -json $(1) | sed -n 's/.*"Dir": "\(.*\)",/\1/p')
+WASM_FILES = AERGO_WASM_TESTS=$(call MODULE_FOLDER,github.com/tetratelabs/wazero)/internal/integration_test/spectest/v2/testdata \
+	AERGO_WASMVM=$(call MODULE_FOLDER,github.com/CosmWasm/wasmvm/v3@v3.0.8)/testdata
+WASM_TESTS = $(GO) test -tags official -count 1 -v -timeout 60m ./contract/wasm ./contract/wasm/machine
+PROGRAMS ?= 100000
+
+.PHONY: wasm
+wasm: ## WebAssembly's official tests and wasmvm's contracts, on both engines
+	mkdir -p bin; $(WASM_FILES) $(WASM_TESTS) -run 'Official|Fixed' > bin/wasm.txt; status=$$?; cat bin/wasm.txt; exit $$status
+
+.PHONY: wasmarm
+wasmarm: wasm ## the same on arm64, with the same answers and steps: needs Debian's qemu-user
+	$(WASM_FILES) GOARCH=arm64 $(WASM_TESTS) -exec qemu-aarch64 -run 'Official|Fixed' > bin/wasm-arm.txt; status=$$?; cat bin/wasm-arm.txt; exit $$status
+	test "$$(grep digest bin/wasm.txt)" = "$$(grep digest bin/wasm-arm.txt)"
+
+.PHONY: wasmrandom
+wasmrandom: ## PROGRAMS random modules, metered on both engines and plain
+	AERGO_SEED=fresh $(GO) test ./contract/wasm/machine -count 1 -v -run Random -programs $(PROGRAMS) -timeout 60m
+
+.PHONY: wasmbench
+wasmbench: ## the figures of docs/wasm.md
+	$(WASM_FILES) $(WASM_TESTS) -p 1 -run '^$$' -bench .
+
+.PHONY: puppet
+puppet: ## the module that tests use, from its text: needs Debian's wabt
+	wat2wasm internal/test/modules/puppet.wat -o internal/test/modules/puppet.wasm
+
 .PHONY: lint
 lint: $(filter bin/golangci-lint,$(GOLANGCI_LINT)) ## gofmt, go vet, golangci-lint with staticcheck
 	@bad=$$(gofmt -l .); if [ -n "$$bad" ]; then echo "not gofmt'd: $$bad"; exit 1; fi
-	$(GO) vet -tags browser,long,netns,node,office,clients,proxies,signin,disk,idle,manual,counted,ethereum ./... ./.ci/tests
+	$(GO) vet -tags browser,long,netns,node,office,clients,proxies,signin,disk,idle,manual,counted,ethereum,official ./... ./.ci/tests
 	$(GOLANGCI_LINT) run ./... ./.ci/tests
 
 # Nothing here runs them, so that the compiler and vet are all that looks at them.

@@ -38,13 +38,12 @@ func TestOfficial(t *testing.T) {
 		for _, name := range []string{"queue", "hackatom", "reflect", "cyberpunk", "ibc_reflect"} {
 			w.set(name, stored(t, name))
 		}
-		w.set("floaty", stored(t, "floaty_2.0"))
 		w.mint("gold")
 		useQueue(w)
 		useHackatom(w)
 		useReflect(w)
 		useCyberpunk(w)
-		useFloaty(w)
+		useFloaty(w, 5)
 		w.answers("null", "ibc_reflect.instantiate", `{"reflect_code_id":1}`)
 		w.answers(`{"accounts":[]}`, "ibc_reflect.query", `{"list_accounts":{}}`)
 		digests[i] = sumOf(all)
@@ -113,14 +112,22 @@ func useCyberpunk(w *world) {
 	w.steps = 0
 }
 
-// useFloaty runs 70 instructions on 150 seeds each, and wants the hash that wasmvm's test wants of Wasmer.
-func useFloaty(w *world) {
+// TestOfficialFloats wants the hash that wasmvm's test wants of Wasmer.
+func TestOfficialFloats(t *testing.T) {
+	if got := useFloaty(newWorld(t, machine.Compiler), 150); got != "95f70fa6451176ab04a9594417a047a1e4d8e2ff809609b8f81099496bee2393" {
+		t.Errorf("floats come to %s", got)
+	}
+}
+
+// useFloaty runs 70 instructions on some seeds each, and returns the hash of the results as Wasmer would have them.
+func useFloaty(w *world, seeds int) string {
+	w.set("floaty", stored(w.t, "floaty_2.0"))
 	w.answers("null", "floaty.instantiate", "{}")
 	var instructions []string
 	must.Do(w.t, json.Unmarshal([]byte(told(w.call("floaty.query", `{"instructions":{}}`))), &instructions))
 	all := sha256.New()
 	for _, name := range instructions {
-		for seed := range 150 {
+		for seed := range seeds {
 			args := told(w.call("floaty.query", fmt.Sprintf(`{"random_args_for":{"instruction":%q,"seed":%d}}`, name, seed)))
 			result := told(w.call("floaty.query", fmt.Sprintf(`{"run":{"instruction":%q,"args":%s}}`, name, args)))
 			if strings.HasSuffix(result, "has trapped") {
@@ -131,9 +138,7 @@ func useFloaty(w *world) {
 			_, _ = fmt.Fprint(all, name, seed, strings.NewReplacer(`{"u`, "U", `{"f`, "F", `":`, "(", "}", ")").Replace(result))
 		}
 	}
-	if got := sumOf(all); got != "95f70fa6451176ab04a9594417a047a1e4d8e2ff809609b8f81099496bee2393" {
-		w.t.Errorf("floats come to %s", got)
-	}
+	return sumOf(all)
 }
 
 // operand returns the bits of the first argument in one of the two, and whether it is a NaN.
@@ -149,10 +154,10 @@ func operand(t testing.TB, args string) (single, double uint64, isNaN bool) {
 func wasmersNaN(t testing.TB, args, result string) string {
 	single, double, isNaN := operand(t, args)
 	switch {
-	case isNaN && result == `{"f64":9221120237041090560}`:
-		return fmt.Sprintf(`{"f64":%d}`, single>>31<<63|0x7ff8<<48|single&0x7fffff<<29)
-	case isNaN && result == `{"f32":2143289344}`:
-		return fmt.Sprintf(`{"f32":%d}`, double>>63<<31|0x7fc00000|double>>29&0x7fffff)
+	case isNaN && result == `{"u64":9221120237041090560}`:
+		return fmt.Sprintf(`{"u64":%d}`, single>>31<<63|0x7ff8<<48|single&0x7fffff<<29)
+	case isNaN && result == `{"u32":2143289344}`:
+		return fmt.Sprintf(`{"u32":%d}`, double>>63<<31|0x7fc00000|double>>29&0x7fffff)
 	}
 	return result
 }

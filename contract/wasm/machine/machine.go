@@ -10,6 +10,7 @@ package machine
 import (
 	"context"
 	"fmt"
+	"math"
 	"slices"
 	"strconv"
 	"sync"
@@ -84,13 +85,16 @@ func (m *Machine) load(module *meter.Module) *loaded {
 }
 
 // compilingFuel returns the fuel that the interpreter burns in the time that the compiler may take for a module. That
-// grows with the square of a function's size.
+// grows with the square of the work for a function. One that would take it hundreds of megabytes is never compiled.
 func compilingFuel(module *meter.Module) int64 {
-	const forAny, perSize, squaredPerFuel = 1 << 20, 100, 256
+	const forAny, perWork, squaredPerFuel, mostWork = 1 << 20, 100, 128, 1 << 19
 	fuel := int64(forAny)
-	for _, size := range module.Sizes {
-		n := int64(size + meter.FrameSlots)
-		fuel += perSize*n + n*n/squaredPerFuel
+	for _, work := range module.Work {
+		if work > mostWork {
+			return math.MaxInt64
+		}
+		n := int64(work)
+		fuel += perWork*n + n*n/squaredPerFuel
 	}
 	return fuel
 }

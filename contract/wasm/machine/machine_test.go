@@ -6,6 +6,7 @@ import (
 	"errors"
 	"flag"
 	"fmt"
+	"math"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -165,6 +166,11 @@ func TestAModuleIsCompiledWhenThatIsPaid(t *testing.T) {
 	if got := run(t, &machine, m, 1000); !errors.Is(got.err, ErrFuel) {
 		t.Errorf("the compiled module comes to %v", got)
 	}
+
+	labels := modules.Const(0) + "\x0e" + modules.Sized(strings.Repeat("\x00", 300_000)) + "\x00"
+	if fuel := compilingFuel(rewrite(t, doing(labels))); fuel != math.MaxInt64 {
+		t.Errorf("a function with 300,000 branches is compiled after %d fuel", fuel)
+	}
 }
 
 func TestTheModulesThatWereUsedLastAreKept(t *testing.T) {
@@ -235,9 +241,10 @@ func TestRandomModulesDoWhatThePlainOnesDo(t *testing.T) {
 func TestOutcomesAreFixed(t *testing.T) {
 	r, all := rand.New(rand.NewPCG(1, 2)), sha256.New()
 	for range 100 {
-		_, _ = fmt.Fprintln(all, onBoth(t, rewrite(t, modules.Random(r, true)), 1<<19))
+		o := onBoth(t, rewrite(t, modules.Random(r, true)), 1<<19)
+		_, _ = fmt.Fprintln(all, o.results, o.err, o.fuel, o.memory)
 	}
-	if got := fmt.Sprintf("%x", all.Sum(nil)); got != "88148f26439d4879df9b792303166730ca33bbd67bf0430fc43ccd6ef2247751" {
+	if got := fmt.Sprintf("%x", all.Sum(nil)); got != "96130f4715e8da8a5c75ca58c14a64dddda2d93014f724e03ad25a41df036887" {
 		t.Errorf("the digest is %s", got)
 	}
 }
@@ -310,7 +317,7 @@ func BenchmarkCompiling(b *testing.B) {
 		},
 		"calls": func(n int) string { return count + times("\x10\x00", 4*n) + count },
 	} {
-		for _, n := range []int{250, 2000} {
+		for _, n := range []int{250, 1000} {
 			m := rewrite(b, modules.Module{
 				Memory: "\x00\x01", Globals: []string{i32 + "\x01\x41\x00\x0b"}, Functions: functions{{Locals: times(i32, 100), Code: code(n)}},
 			}.String())

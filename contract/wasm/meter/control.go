@@ -96,7 +96,9 @@ func (w *rewriter) close() {
 // target returns the block that a branch goes to, by how many others it leaves.
 func (b *body) target(depth int) *block {
 	to := &b.blocks[len(b.blocks)-1-depth]
-	to.isTarget = to.isTarget || b.isReachable()
+	if b.isReachable() {
+		to.isTarget, b.branches = true, b.branches+1
+	}
 	return to
 }
 

@@ -24,8 +24,9 @@ type Module struct {
 	Memory, Table *Limits
 	// Instructions is what entering each function and each run once would cost, and one for each label of a br_table.
 	Instructions int
-	// Sizes has one for each function: its Instructions, and its locals once for each place where branches join.
-	Sizes []int
+	// Work has what a compiler has to do for each function: its Instructions, and its locals once for each branch and each
+	// place where branches join. No block depends on it.
+	Work []int
 }
 
 // Signature is the type of a function.
@@ -114,7 +115,7 @@ func Rewrite(source []byte) (*Module, error) {
 		}
 		w.sized(func() { w.section(id) })
 	}
-	if len(w.Imports)+len(w.Sizes) != len(w.functions) || w.dataCount >= 0 && w.dataCount != int64(w.out[sectionData].count) {
+	if len(w.Imports)+len(w.Work) != len(w.functions) || w.dataCount >= 0 && w.dataCount != int64(w.out[sectionData].count) {
 		w.invalid("there are fewer functions or segments of data than were announced")
 	}
 	if w.err != nil {
