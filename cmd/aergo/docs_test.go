@@ -6,6 +6,7 @@ import (
 	"aergo/cmd/aergo/contracts"
 	"aergo/cmd/aergo/files"
 	"aergo/cmd/aergo/history"
+	"aergo/cmd/aergo/ledgers"
 	"aergo/cmd/aergo/merges"
 	"aergo/cmd/aergo/network"
 	"aergo/cmd/aergo/share"
@@ -156,6 +157,7 @@ func shapes() map[string]any {
 		"people, people list, people show": &people.PersonJSON{},
 		"people teams":                     &people.TeamJSON{},
 		"people log, and the commands of people that change something": &people.Done{},
+		"split":         &ledgers.SplitJSON{},
 		"people revoke": &staff.RevokedJSON{},
 		"people prove":  &staff.ProofJSON{},
 	}

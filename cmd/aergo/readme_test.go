@@ -62,6 +62,11 @@ func TestAgentExamples(t *testing.T) {
 	runTour(t, "docs/agents.md", 11)
 }
 
+// TestSplittingExamples runs those of docs/splitting.md.
+func TestSplittingExamples(t *testing.T) {
+	runTour(t, "docs/splitting.md", 25)
+}
+
 // TestProposalsGuide runs the commands of docs/proposals.md.
 func TestProposalsGuide(t *testing.T) {
 	runTour(t, "docs/proposals.md", 15)

@@ -42,7 +42,7 @@ Change:    put  incr  del  add  import  file  schema  contract  call  commit
 Take back: undo  restore  reset  stash  revert
 Branch:    branch  tag  checkout  merge  excluded  resolve  cherry-pick
 Share:     share  clone  create  remote  fetch  pull  push  sync  submit
-Link:      link  quote
+Link:      link  quote  split
 Serve:     daemon  directory  people  network
 Care:      doctor  fsck  backup  bundle  verify  gc  prove  checkpoint
 
@@ -175,6 +175,7 @@ func makers(a *cli.App) []maker {
 		{"submit", groupShare, s.Submit},
 		{"link", groupShare, ledgers.Of(a).Link},
 		{"quote", groupShare, ledgers.Of(a).Quote},
+		{"split", groupShare, ledgers.Of(a).Split},
 		{"daemon", groupShare, n.Daemon},
 		{"directory", groupShare, n.Directory},
 		{"people", groupShare, func() *cobra.Command { return staff.Command(a, n.DaemonRoot) }},

@@ -23,10 +23,10 @@ func (s *source) findCompany(ctx context.Context) error {
 		case err != nil || r.Kind == rule.HandedOver || r.Kind == rule.Referenced:
 			continue
 		case r.Kind == engine.RuleReferences:
-			s.note("The rule that %s stays behind, as the rows that it names may be in another ledger", r.Says(s.schema))
+			s.note("the rule that %s stays behind, as the rows that it names may be in another ledger", r.Says(s.schema))
 			continue
 		case r.Kind == engine.RuleUnique:
-			s.note("The rule %s holds within each ledger, and no longer among them", r.Says(s.schema))
+			s.note("the rule %s holds within each ledger, and no longer among them", r.Says(s.schema))
 		}
 		s.rules = append(s.rules, r)
 	}
@@ -66,12 +66,12 @@ func (s *source) findContract(ctx context.Context, name string) error {
 	switch set := rule.Of(s.table, s.schema); {
 	case others == "":
 		s.contracts = append(s.contracts, name)
-		s.note("Contract %s comes along, and sees the rows of its own ledger alone", name)
+		s.note("contract %s comes along, and sees the rows of its own ledger alone", name)
 	case set != nil && set.By == name:
 		return refuse("aergo contract show "+name+" shows what belongs together",
 			"contract %s has closed %s, and cannot come along: it also needs %s", name, s.table, others)
 	default:
-		s.note("Contract %s stays behind: it also needs %s", name, others)
+		s.note("contract %s stays behind: it also needs %s", name, others)
 	}
 	return nil
 }

@@ -155,7 +155,7 @@ func TestContractsComeAlongOrSayWhyNot(t *testing.T) {
 	}
 
 	notes := m.split("town", "accounts", "", "east=..m").Notes
-	want(t, strings.Join(notes, "\n"), "Contract bank comes along, and sees the rows of its own ledger alone\nContract report stays behind: it also needs table notes")
+	want(t, strings.Join(notes, "\n"), "contract bank comes along, and sees the rows of its own ledger alone\ncontract report stays behind: it also needs table notes")
 	east := m.at("east")
 	_, err = east.Do("bank.pay", "ada", "bob")
 	must.Do(t, err)

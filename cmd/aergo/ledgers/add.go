@@ -74,6 +74,7 @@ type adding struct {
 	link.Link
 	trust  trustFlags
 	policy policyFlags
+	tree   treeFlags
 	proof  string
 }
 
@@ -86,7 +87,7 @@ func (a Commands) add() *cobra.Command {
 administrator. Without --key or --delegates the link trusts whoever vouches for it now, and says who.
 
 A ledger that you may not read can hand over files of aergo prove: --proof links it by one.`,
-		Example: "  aergo link add acme aergo://acme.example/orders\n  aergo link add prices ../prices --delay 10m --max-age 24h",
+		Example: "  aergo link add acme aergo://acme.example/orders\n  aergo link add prices ../prices --delay 10m --max-age 24h\n  aergo link add leaf --via main/child",
 		Args:    cli.Wants(1, 2),
 		RunE: func(c *cobra.Command, args []string) (err error) {
 			if req.Name = args[0]; len(args) > 1 {
@@ -108,12 +109,16 @@ A ledger that you may not read can hand over files of aergo prove: --proof links
 	c.Flags().StringVar(&req.Branch, "branch", "", "follow its branch `NAME` (default: the one that it has checked out)")
 	c.Flags().StringVar(&req.proof, "proof", "", "take who vouches for it from a `FILE` of aergo prove")
 	c.MarkFlagsMutuallyExclusive("branch", "proof")
+	req.tree.add(c)
 	return c
 }
 
 func (a Commands) addLink(ctx context.Context, c *links.Client, req *adding) error {
 	if err := a.meet(ctx, c, req); err != nil {
 		return err
+	}
+	if req.tree.index != "" {
+		return a.apply(ctx, c, req.tree.index, &req.Link)
 	}
 	l, err := c.Add(ctx, &req.Link)
 	if err != nil {
@@ -132,6 +137,10 @@ func (a Commands) meet(ctx context.Context, c *links.Client, req *adding) error 
 	switch {
 	case err != nil:
 		return err
+	case len(req.tree.via) > 0:
+		return c.MeetVia(ctx, &req.Link, req.tree.routes(req.Name)...)
+	case req.tree.called != "":
+		return cli.Usagef("as in aergo link add leaf --via main --called twig", "--called goes with --via")
 	case req.proof != "":
 		p, err := a.readProof(req.proof)
 		if err != nil {

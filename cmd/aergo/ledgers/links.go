@@ -1,4 +1,4 @@
-// Package ledgers has the commands by which a repository relies on other ledgers: link and quote.
+// Package ledgers has the commands by which a repository relies on other ledgers: link, quote and split.
 //
 // It checks no proof, and fetches none: package links does.
 package ledgers

@@ -1,0 +1,179 @@
+package ledgers
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"aergo/cmd/aergo/cli"
+	"aergo/cmd/aergo/ui"
+	"aergo/contract/link"
+	"aergo/contract/link/handover"
+	"aergo/repo"
+	"aergo/repo/links"
+	"aergo/repo/links/kinds"
+	"aergo/repo/local"
+	"aergo/repo/split"
+)
+
+// Split returns aergo split.
+func (a Commands) Split() *cobra.Command {
+	var req split.Request
+	var into []string
+	c := &cobra.Command{
+		Use:   "split TABLE --into FOLDER=ROWS...",
+		Short: "Move rows of a table into new repositories, with proofs on both sides",
+		Long: `Move rows into new repositories, which are linked with this one. One block hands them over, and they
+cannot come back. Rules, people and the contracts that need no other table come along. That takes an
+administrator. If it is stopped, the same command ends it.
+
+ROWS is VALUE,VALUE... or FROM..TO, which has FROM and not TO, and may lack either. Without it, the
+name of the folder is the value. Rows that no --into names stay here.`,
+		Example: "  aergo split orders --by region --into ../eu=de,fr --into ../us --dry-run\n" +
+			"  aergo split accounts --into ../low=..m --into ../high=m.. --index ledgers",
+		Args:              cli.Wants(1, 1),
+		ValidArgsFunction: a.Complete(cli.TableNames),
+		RunE: func(c *cobra.Command, args []string) (err error) {
+			req.Table = args[0]
+			if req.Into, err = a.targets(into); err != nil {
+				return err
+			}
+			if req.Index != "" && link.CheckName(req.Index) != nil {
+				return cli.Usagef("as in --index ledgers", "the name of an index has small letters, digits and _")
+			}
+			return a.WithClient(c.Context(), func(client *links.Client) error { return a.split(c.Context(), client, req) })
+		},
+	}
+	f := c.Flags()
+	f.StringVar(&req.By, "by", "", "tell the rows apart by `COLUMN` (default: the first of the key)")
+	f.StringArrayVar(&into, "into", nil, "give some rows to a repository, written as `FOLDER=ROWS` (may be repeated)")
+	f.StringVar(&req.Index, "index", "", "list the new repositories in the index `CONTRACT`, which is set if there is none")
+	f.BoolVar(&req.DryRun, "dry-run", false, "say what would move, and change nothing")
+	return c
+}
+
+// targets reads what stands behind each --into.
+func (a Commands) targets(texts []string) (all []split.Target, err error) {
+	const usage = "as in aergo split orders --by region --into ../eu=de,fr"
+	if len(texts) == 0 {
+		return nil, cli.Usagef(usage, "say where the rows are to go")
+	}
+
+	for _, text := range texts {
+		folder, rows, hasRows := strings.Cut(text, "=")
+		if folder == "" || strings.Contains(folder, "://") {
+			return nil, cli.Usagef(usage, "--into %s names no folder of this machine", text)
+		}
+		to := split.Target{Rows: rows}
+		if to.Address, err = a.Path(folder); err != nil {
+			return nil, err
+		}
+		if !hasRows {
+			to.Rows = filepath.Base(to.Address)
+		}
+		to.Name = strings.ToLower(strings.NewReplacer("-", "_", ".", "_", " ", "_").Replace(filepath.Base(to.Address)))
+		all = append(all, to)
+	}
+	return all, nil
+}
+
+func (a Commands) split(ctx context.Context, old *links.Client, req split.Request) (err error) {
+	path, err := a.Find()
+	if err != nil {
+		return err
+	}
+	user, done, err := a.User()
+	if err != nil {
+		return err
+	}
+	defer done()
+
+	var opened []*links.Client
+	defer func() {
+		for _, c := range opened {
+			err = errors.Join(err, c.Close(), c.Door.Close())
+		}
+	}()
+	req.Address = filepath.Dir(path)
+	req.Open = func(ctx context.Context, folder string, create bool) (*links.Client, error) {
+		door, err := a.openAt(ctx, folder, user, create)
+		if err != nil {
+			return nil, err
+		}
+		opened = append(opened, kinds.Client(door, old.Options))
+		return opened[len(opened)-1], nil
+	}
+
+	result, err := split.Run(ctx, old, req)
+	if err != nil {
+		return err
+	}
+	return a.printSplit(&req, &result)
+}
+
+// openAt opens the repository in a folder, and none above it. It makes one if that is asked for.
+func (a Commands) openAt(ctx context.Context, folder string, user local.User, create bool) (door repo.Door, err error) {
+	if _, err = os.Stat(filepath.Join(folder, cli.RepositoryFolder)); err == nil {
+		door, err = a.Open(ctx, folder, user)
+	} else if errors.Is(err, os.ErrNotExist) {
+		err = fmt.Errorf("%s: %w", folder, repo.ErrNoRepository)
+	}
+	if create && errors.Is(err, repo.ErrNoRepository) {
+		return local.Init(ctx, folder, user)
+	}
+	return door, err
+}
+
+// SplitJSON is what a split has moved, or would.
+type SplitJSON struct {
+	Table  string     `json:"table"`
+	Parts  []PartJSON `json:"parts"`
+	Stay   uint64     `json:"stay"`
+	Notes  []string   `json:"notes,omitempty"`
+	DryRun bool       `json:"dry_run,omitempty"`
+}
+
+// PartJSON is the rows that one ledger gets.
+type PartJSON struct {
+	Link      string `json:"link"`
+	Path      string `json:"path"`
+	Condition string `json:"condition"`
+	Rows      uint64 `json:"rows"`
+	Before    string `json:"before,omitempty"`
+}
+
+func (a Commands) printSplit(req *split.Request, result *split.Result) error {
+	out := SplitJSON{Table: req.Table, Stay: result.Stay, Notes: result.Notes, DryRun: req.DryRun}
+	moved := uint64(0)
+	for _, p := range result.Parts {
+		out.Parts = append(out.Parts, PartJSON{Link: p.Name, Path: p.Address, Condition: p.Condition, Rows: p.Count, Before: p.Before})
+		if p.Before != handover.Confirmed {
+			moved += p.Count
+		}
+	}
+	if a.UI.JSON {
+		return a.UI.PrintJSON(out)
+	}
+
+	t := a.UI.Table(ui.Column{Title: "link"}, ui.Column{Title: "rows", Right: true}, ui.Column{Title: "with"}, ui.Column{Title: "folder"})
+	for _, p := range out.Parts {
+		t.Row(p.Link, cli.Number(p.Rows), p.Condition, p.Path)
+	}
+	if err := t.Close(); err != nil {
+		return err
+	}
+	for _, note := range out.Notes {
+		a.UI.Note("%s", note)
+	}
+
+	verb := "Moved"
+	if req.DryRun {
+		verb = "Would move"
+	}
+	return a.UI.Printf("%s %s of %s, and %s here\n", verb, cli.Count(moved, "row", ""), ui.Clean(req.Table), cli.Count(out.Stay, "stays", "stay"))
+}

@@ -1,0 +1,50 @@
+package ledgers
+
+import (
+	"cmp"
+	"context"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"aergo/contract/link"
+	"aergo/repo/links"
+)
+
+// treeFlags say where a new link stands among other ledgers.
+type treeFlags struct {
+	via           []string
+	called, index string
+}
+
+func (f *treeFlags) add(c *cobra.Command) {
+	c.Flags().StringArrayVar(&f.via, "via", nil, "trust what others have followed of it, by the links of `ROUTE`, such as main/child (may be repeated)")
+	c.Flags().StringVar(&f.called, "called", "", "with --via: the last ledger of the route knows it as `NAME`")
+	c.Flags().StringVar(&f.index, "index", "", "apply for it at the index `CONTRACT`, which keeps the link")
+	for _, own := range []string{"key", "delegates", "proof"} {
+		c.MarkFlagsMutuallyExclusive("via", own)
+	}
+	for _, policy := range []string{"depth", "delay", "max-age"} {
+		c.MarkFlagsMutuallyExclusive("index", policy)
+	}
+}
+
+// routes returns the routes to the ledger of a link, with its own name at their ends.
+func (f *treeFlags) routes(name string) (all []string) {
+	for _, route := range f.via {
+		all = append(all, strings.TrimSuffix(route, "/")+"/"+cmp.Or(f.called, name))
+	}
+	return all
+}
+
+// apply asks an index to keep a link.
+func (a Commands) apply(ctx context.Context, c *links.Client, index string, l *link.Link) error {
+	if err := c.Submit(ctx, "Apply for "+l.Name, links.ApplyCall(index, l)); err != nil {
+		return err
+	}
+	l, err := c.Link(ctx, l.Name)
+	if err != nil {
+		return err
+	}
+	return a.printLink(ctx, c, l, "Applied for %s: voters admit it with aergo call %s.vote admit %[1]s", l.Name, index)
+}
