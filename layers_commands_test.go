@@ -23,13 +23,14 @@ func commandRooms() []room {
 			path:  "cmd/aergo-evm",
 			below: []string{"cmd/aergo-evm/machine"},
 		},
+		{path: "cmd/aergo-evm/evmtest"},
 		{
 			path:    "cmd/aergo-evm/machine",
 			below:   []string{"contract/evm/pipe"},
 			outside: []string{geth, uint256},
 			tests: []string{
-				"net/problem", "repo", "branch", "consensus/directory", "dtt", "contract", "contract/program", "contract/languages", "contract/evm", "contract/evm/abi",
-				"contract/engine", "contract/table", "contract/value", "repo/store", "repo/state/key", "repo/object", unix,
+				"cmd/aergo-evm/evmtest", "net/problem", "repo", "branch", "consensus/directory", "dtt", "contract", "contract/program", "contract/languages", "contract/evm", "contract/evm/abi",
+				"contract/engine", "contract/table", "contract/value", "repo/store", "repo/state/key", "repo/object",
 			},
 		},
 		{

@@ -93,7 +93,7 @@ func coreRooms() []room {
 		{path: "contract/link", below: []string{"consensus/directorytree", "consensus/lightclient", "contract/builtin", "contract/engine", "contract/relation", "contract/rule", "contract/table", "contract/value", "repo/key", "repo/object", "repo/state", "repo/state/key"}},
 		{path: "contract/evm", below: []string{"contract/evm/abi", "contract/evm/pipe", "contract/builtin", "contract/script/crypt", "contract/engine", "contract/exact"}},
 		{path: "contract/evm/abi", below: []string{"contract/script/crypt", "contract/engine", "contract/exact"}, tests: []string{"contract/value"}},
-		{path: "contract/evm/pipe"},
+		{path: "contract/evm/pipe", tests: []string{"cmd/aergo-evm/evmtest"}},
 		{
 			path:    "contract/wasm",
 			below:   []string{"contract/wasm/machine", "contract/wasm/meter", "contract/engine", "contract/exact", "contract/value", "contract"},

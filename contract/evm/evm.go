@@ -7,10 +7,12 @@ package evm
 
 import (
 	"encoding/binary"
+	"slices"
 	"strings"
 
 	"aergo/contract/builtin"
 	"aergo/contract/engine"
+	"aergo/contract/evm/pipe"
 	"aergo/contract/script/crypt"
 )
 
@@ -57,40 +59,48 @@ func New(name string) *builtin.Contract {
 		table(SettingsTable, 1, "contract text, fork text, chain_id integer, gas_limit integer, base_fee integer, coinbase text, time_offset integer"),
 	}
 	const about = "Ethereum's accounts and its machine. Bytes may be written as a text that begins with 0x."
-	return builtin.New(name, about, builtin.Part{Tables: tables, Functions: running()},
-		builtin.Part{Functions: naming()}, builtin.Part{Functions: administering()})
+	part, shared := builtin.Part{Tables: tables}, &machines{pool: pipe.NewPool()}
+	for _, f := range slices.Concat(running(), naming(), administering()) {
+		part.Functions = append(part.Functions, builtin.Function{Function: f.Function, Run: func(c *builtin.Call) (engine.Value, error) {
+			if err := c.Pay(stepsOfCall); err != nil {
+				return engine.Value{}, err
+			}
+			return f.run(ledger{c, shared})
+		}})
+	}
+	return builtin.New(name, about, part)
 }
 
 // running returns the functions that run the machine.
-func running() []builtin.Function {
+func running() []function {
 	const message = "(sender text, recipient any, data any, wei integer, gas integer) list"
 	const invocation = "(address text, signature text, arguments list"
-	return []builtin.Function{
-		runs(function("send(transaction any) list", send, "Runs a signed transaction of Ethereum, and answers with its receipt.")),
-		runs(function("send_as"+message, sendAs, "Runs a transaction that its sender has not signed. For administrators.")),
-		function("simulate"+message, simulate, "Answers with the receipt that a transaction would have, and changes nothing."),
-		runs(function("deploy(code any, signature text, arguments list) text", deploy, "Creates a contract, and answers with its address.")),
-		runs(function("call"+invocation+") any", call, "Calls a function, such as transfer(address,uint256)(bool).")),
-		runs(function("pay"+invocation+", wei integer) any", call, "Calls a function with ether. With an empty signature it only pays.")),
-		function("read"+invocation+") any", read, "Answers as a function would, and changes nothing."),
+	return []function{
+		runs(declare("send(transaction any) list", send, "Runs a signed transaction of Ethereum, and answers with its receipt.")),
+		runs(declare("send_as"+message, sendAs, "Runs a transaction that its sender has not signed. For administrators.")),
+		declare("simulate"+message, simulate, "Answers with the receipt that a transaction would have, and changes nothing."),
+		runs(declare("deploy(code any, signature text, arguments list) text", deploy, "Creates a contract, and answers with its address.")),
+		runs(declare("call"+invocation+") any", call, "Calls a function, such as transfer(address,uint256)(bool).")),
+		runs(declare("pay"+invocation+", wei integer) any", call, "Calls a function with ether. With an empty signature it only pays.")),
+		declare("read"+invocation+") any", read, "Answers as a function would, and changes nothing."),
 	}
 }
 
 // naming returns the functions about whom addresses belong to.
-func naming() []builtin.Function {
-	return []builtin.Function{
-		function("address(name text) text", addressOfName, "Answers with the address of a person or a contract, named as by caller()."),
-		function("name(address text) text", nameOfAddress, "Answers with what caller() is when an address calls."),
-		function("statement() text", statement, "Answers with the text that the key of an address has to sign for claim."),
-		writes(function("claim(address text, signature any)", claim, "Makes an address the caller's."), AccountTable, PeopleTable),
-		writes(function("release()", release, "Gives up the address that the caller has claimed."), AccountTable, PeopleTable),
+func naming() []function {
+	return []function{
+		declare("address(name text) text", addressOfName, "Answers with the address of a person or a contract, named as by caller()."),
+		declare("name(address text) text", nameOfAddress, "Answers with what caller() is when an address calls."),
+		declare("statement() text", statement, "Answers with the text that the key of an address has to sign for claim."),
+		writes(declare("claim(address text, signature any)", claim, "Makes an address the caller's."), AccountTable, PeopleTable),
+		writes(declare("release()", release, "Gives up the address that the caller has claimed."), AccountTable, PeopleTable),
 	}
 }
 
 // administering returns the functions for administrators, and the one that tells what they have set.
-func administering() []builtin.Function {
-	return []builtin.Function{
-		function("setting(name text) any", setting, "Answers with fork, chain_id, gas_limit, base_fee, coinbase or time_offset."),
+func administering() []function {
+	return []function{
+		declare("setting(name text) any", setting, "Answers with fork, chain_id, gas_limit, base_fee, coinbase or time_offset."),
 		administers("configure(name text, value any)", configure, "Changes a setting; NULL puts its default back.", SettingsTable),
 		administers("warp(timestamp integer)", warp, "Sets time_offset so that this block has that time.", SettingsTable),
 		administers("fund(address text, wei integer)", fund, "Adds new ether to an account.", AccountTable),
@@ -104,38 +114,35 @@ func administering() []builtin.Function {
 // stepsOfCall is what every function costs, besides its gas.
 const stepsOfCall = 20
 
-// function returns a function that is declared as "name(parameter type, ...) type".
-func function(declared string, run func(ledger) (engine.Value, error), comment string) builtin.Function {
-	name, rest, _ := strings.Cut(declared, "(")
-	parameters, returns, _ := strings.Cut(rest, ")")
-	return builtin.Function{
-		Function: engine.Function{
-			Name: name, Comment: comment, Parameters: columns(parameters), Returns: strings.TrimSpace(returns), Reentrant: true,
-		},
-		Run: func(c *builtin.Call) (engine.Value, error) {
-			if err := c.Pay(stepsOfCall); err != nil {
-				return engine.Value{}, err
-			}
-			return run(ledger{c})
-		},
-	}
+// function is one of the contract's.
+type function struct {
+	engine.Function
+	run func(ledger) (engine.Value, error)
 }
 
-func writes(f builtin.Function, tables ...string) builtin.Function {
+// declare returns a function that is written as "name(parameter type, ...) type".
+func declare(declared string, run func(ledger) (engine.Value, error), comment string) function {
+	name, rest, _ := strings.Cut(declared, "(")
+	parameters, returns, _ := strings.Cut(rest, ")")
+	f := engine.Function{Name: name, Comment: comment, Parameters: columns(parameters), Returns: strings.TrimSpace(returns), Reentrant: true}
+	return function{f, run}
+}
+
+func writes(f function, tables ...string) function {
 	f.Writes = tables
 	return f
 }
 
 // runs declares all that the machine may do.
-func runs(f builtin.Function) builtin.Function {
+func runs(f function) function {
 	f.Tells, f.CallsAny = true, true
 	f.Emits = []engine.Event{event(LogEvent, "address text, topics list, data bytes"), event(RanEvent, receipt)}
 	return writes(f, AccountTable, CodeTable, StorageTable, TransactionTable)
 }
 
 // administers returns a function for administrators, which has no answer.
-func administers(declared string, run func(ledger) error, comment string, tables ...string) builtin.Function {
-	return writes(function(declared, func(l ledger) (engine.Value, error) {
+func administers(declared string, run func(ledger) error, comment string, tables ...string) function {
+	return writes(declare(declared, func(l ledger) (engine.Value, error) {
 		if err := l.mayAdminister(); err != nil {
 			return engine.Value{}, err
 		}

@@ -7,7 +7,10 @@ import (
 )
 
 // ledger is a call under way, which sees rows as accounts. A table that is not made yet has no rows.
-type ledger struct{ *builtin.Call }
+type ledger struct {
+	*builtin.Call
+	*machines
+}
 
 // cells is the values of a row in the order of its columns, the key first; nil for no row.
 type cells []engine.Value

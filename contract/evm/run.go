@@ -29,15 +29,19 @@ type run struct {
 	transient []pipe.Slot   // at the last outcall
 }
 
-// waiting has the runs that wait for a contract of another language, by the transaction that they are part of, which is
-// their builtin.Host. If that contract calls back, the inner run goes on in the same machine.
-var waiting sync.Map
+// machines is what the calls in one repository share.
+type machines struct {
+	pool *pipe.Pool
+	// waiting has the runs that wait for a contract of another language, by the transaction that they are part of, which
+	// is their builtin.Host. If that contract calls back, the inner run goes on in the same machine.
+	waiting sync.Map
+}
 
 // newRun returns the run of a message. Without gas it has as much as it may.
 func (l ledger) newRun(m pipe.Message) (*run, error) {
 	chain, err := l.chain()
 	r := &run{ledger: l, job: pipe.Job{Chain: chain, Message: m}}
-	if outer, ok := waiting.Load(l.Host); ok && err == nil {
+	if outer, ok := l.waiting.Load(l.Host); ok && err == nil {
 		r.machine, r.job.IsInner, r.job.Transient = outer.(*run).machine, true, outer.(*run).transient
 		err = l.Pay(stepsOfSlot * len(r.job.Transient))
 	}
@@ -53,10 +57,10 @@ func (l ledger) newRun(m pipe.Message) (*run, error) {
 func (r *run) finish(isTried bool) (*pipe.Result, error) {
 	if !r.job.IsInner {
 		var err error
-		if r.machine, err = pipe.Open(); err != nil {
+		if r.machine, err = r.pool.Open(); err != nil {
 			return nil, err
 		}
-		defer r.machine.Close()
+		defer r.pool.Close(r.machine)
 	}
 
 	result, err := r.machine.Run(&r.job, r)
@@ -123,10 +127,10 @@ func (r *run) Call(c *pipe.Outcall) (pipe.Returned, error) {
 		return pipe.Returned{}, err
 	}
 
-	if outer, ok := waiting.Swap(r.Host, r); ok {
-		defer waiting.Store(r.Host, outer)
+	if outer, ok := r.waiting.Swap(r.Host, r); ok {
+		defer r.waiting.Store(r.Host, outer)
 	} else {
-		defer waiting.Delete(r.Host)
+		defer r.waiting.Delete(r.Host)
 	}
 	output, steps, err := r.bridge(c)
 

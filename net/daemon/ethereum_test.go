@@ -8,9 +8,9 @@ import (
 	"strings"
 	"testing"
 
+	"aergo/cmd/aergo-evm/evmtest"
 	"aergo/cmd/aergo-evm/machine"
 	"aergo/consensus/directory"
-	"aergo/contract/evm/pipe"
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
 	"aergo/net/ethereum/wallet"
@@ -33,10 +33,11 @@ func askEthereum(t *testing.T, url, method, params string) string {
 	return string(answer.Result) + answer.Error.Message
 }
 
+func TestMain(m *testing.M) { evmtest.Main(m, machine.Serve) }
+
 // A transaction goes to one delegate by the rights of the Directory, and the other one has its receipt.
 func TestEthereumInANetwork(t *testing.T) {
 	t.Parallel()
-	pipe.Use(machine.Serve)
 	l := newLeague(t, 2)
 	urls := map[string]string{}
 	for name, d := range l.daemons {

@@ -9,13 +9,12 @@ import (
 	"log/slog"
 	"net/http"
 	"net/http/httptest"
-	"os"
 	"strings"
 	"sync/atomic"
 	"testing"
 
+	"aergo/cmd/aergo-evm/evmtest"
 	"aergo/cmd/aergo-evm/machine"
-	"aergo/contract/evm/pipe"
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
 	"aergo/net/ethereum/jsonrpc"
@@ -28,10 +27,7 @@ import (
 	"aergo/repo/ref"
 )
 
-func TestMain(m *testing.M) {
-	pipe.Use(machine.Serve)
-	os.Exit(m.Run())
-}
+func TestMain(m *testing.M) { evmtest.Main(m, machine.Serve) }
 
 // world is a server with one repository, team/shop. ada may write there, and bob may read.
 type world struct {

@@ -3,11 +3,15 @@
 package machine_test
 
 import (
+	"bytes"
 	"fmt"
 	"math/big"
+	"os"
+	"path/filepath"
 	"runtime"
 	"runtime/debug"
-	"syscall"
+	"strconv"
+	"strings"
 	"testing"
 	"time"
 
@@ -20,9 +24,7 @@ import (
 	"github.com/ethereum/go-ethereum/core/vm"
 	"github.com/ethereum/go-ethereum/params"
 	"github.com/ethereum/go-ethereum/rlp"
-	"golang.org/x/sys/unix"
 
-	"aergo/contract/evm/pipe"
 	"aergo/contract/table"
 	"aergo/dtt"
 	"aergo/internal/test/must"
@@ -70,28 +72,32 @@ func BenchmarkTransfers(b *testing.B) {
 	b.ReportMetric(float64(cheapest[1].Milliseconds()), "cpu-ms-geth")
 }
 
-// measure returns how long some work takes by the clock and in processor time, with the machines that it starts.
+// measure returns how long some work takes by the clock and in processor time, with that of the machines.
 func measure(b *testing.B, work func()) (clock, processor time.Duration) {
-	used := func() (sum time.Duration) {
-		pipe.Use(nil)
-		must.Become(b, "all machines have ended", func() bool { return !hasChildren() })
-		for _, who := range []int{syscall.RUSAGE_SELF, syscall.RUSAGE_CHILDREN} {
-			var u syscall.Rusage
-			must.Do(b, syscall.Getrusage(who, &u))
-			sum += time.Duration(u.Utime.Nano() + u.Stime.Nano())
-		}
-		return sum
-	}
-
 	runtime.GC()
-	before, start := used(), time.Now()
+	before, start := processorTime(b), time.Now()
 	work()
-	return time.Since(start), used() - before
+	return time.Since(start), processorTime(b) - before
 }
 
-func hasChildren() bool {
-	var info unix.Siginfo
-	return unix.Waitid(unix.P_ALL, 0, &info, unix.WEXITED|unix.WNOHANG|unix.WNOWAIT, nil) == nil
+// processorTime returns what this process and its children have used, the running ones included.
+func processorTime(b *testing.B) (sum time.Duration) {
+	all, err := filepath.Glob("/proc/[0-9]*/stat")
+	must.Do(b, err)
+	self := strconv.Itoa(os.Getpid())
+	for _, path := range all {
+		line, _ := os.ReadFile(path) // the process may have ended
+		id, _, _ := strings.Cut(string(line), " ")
+		fields := strings.Fields(string(line[bytes.LastIndexByte(line, ')')+1:])) // from the third one on: see proc(5)
+		if len(line) == 0 || id != self && fields[1] != self {
+			continue
+		}
+		for _, field := range fields[11:15] {
+			ticks, _ := strconv.Atoi(field)
+			sum += time.Duration(ticks) * 10 * time.Millisecond
+		}
+	}
+	return sum
 }
 
 // validator makes a block of each series of transactions, and returns what validates the last one.

@@ -2,7 +2,6 @@ package machine
 
 import (
 	"math"
-	"sync"
 
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/ethereum/go-ethereum/core/vm"
@@ -29,7 +28,7 @@ const (
 
 // bridgeCode returns the code of the bridge. It passes its input to the gate, behind its gas and its caller, and returns
 // or reverts as the gate does. It takes no ether, and in a static call it only reads.
-var bridgeCode = sync.OnceValue(func() []byte {
+func bridgeCode() []byte {
 	p := program.New()
 	unless := func(ops ...vm.OpCode) { // skips them if the top of the stack is not zero
 		p.Op(vm.PUSH1).Append([]byte{byte(p.Size() + 2 + len(ops))}).Op(vm.JUMPI).Op(ops...).Op(vm.JUMPDEST)
@@ -48,7 +47,7 @@ var bridgeCode = sync.OnceValue(func() []byte {
 	p.Op(vm.RETURNDATASIZE, vm.PUSH0, vm.PUSH0, vm.RETURNDATACOPY)
 	unless(vm.RETURNDATASIZE, vm.PUSH0, vm.REVERT)
 	return p.Op(vm.RETURNDATASIZE, vm.PUSH0, vm.RETURN).Bytes()
-})
+}
 
 // gate is the precompiled contract that calls the host. It implements vm.PrecompiledContract.
 type gate struct {

@@ -23,7 +23,7 @@ import (
 
 // Serve runs the jobs that come in, until there are no more.
 func Serve(in io.Reader, out io.Writer) error {
-	known := codes{}
+	known := newLibrary()
 	return pipe.Serve(in, out, func(job *pipe.Job, host pipe.Host) (*pipe.Result, error) {
 		return run(job, newState(host, known))
 	})

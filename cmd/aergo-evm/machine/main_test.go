@@ -5,12 +5,8 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"log"
 	"math/big"
 	"os"
-	"path/filepath"
-	"runtime"
-	"runtime/debug"
 	"strings"
 	"testing"
 
@@ -19,11 +15,11 @@ import (
 	"github.com/ethereum/go-ethereum/core/types"
 	"github.com/ethereum/go-ethereum/crypto"
 
+	"aergo/cmd/aergo-evm/evmtest"
 	"aergo/cmd/aergo-evm/machine"
 	"aergo/contract/engine"
 	"aergo/contract/evm"
 	"aergo/contract/evm/abi"
-	"aergo/contract/evm/pipe"
 	"aergo/contract/languages"
 	"aergo/contract/table"
 	"aergo/contract/value"
@@ -34,28 +30,7 @@ import (
 
 // The tests of aergo.evm that need the machine are here too, so that go-ethereum is linked once.
 
-// TestMain puts the test's program on the PATH as aergo-evm, so that calls go the way that they go for users.
-func TestMain(m *testing.M) {
-	if len(os.Args) == 2 && os.Args[1] == "serve" {
-		runtime.GOMAXPROCS(1)
-		debug.SetGCPercent(400)
-		if err := machine.Serve(os.Stdin, os.Stdout); err != nil {
-			log.Fatal(err)
-		}
-		return
-	}
-
-	self, err := os.Executable()
-	folder, failed := os.MkdirTemp("", "aergo-evm")
-	if err := errors.Join(err, failed); err != nil {
-		log.Fatal(err)
-	}
-	if err := errors.Join(os.Symlink(self, filepath.Join(folder, pipe.Program)), os.Setenv("PATH", folder+":"+os.Getenv("PATH"))); err != nil {
-		log.Fatal(err)
-	}
-	m.Run()
-	_ = os.RemoveAll(folder)
-}
+func TestMain(m *testing.M) { evmtest.Main(m, machine.Serve) }
 
 // chain is a repository with the tests' ways to call it.
 type chain struct {

@@ -152,6 +152,7 @@ func TestWithoutTheMachineThereIsNoVerdict(t *testing.T) {
 	repotest.Checkout(t, c, "master")
 	c.send(c.signed(ann, 0, ann.String(), []byte{1}))
 
+	c = c.by("ada") // which has started no machine
 	verbs := map[string]func() error{
 		"call":   func() error { return failureOf(c.try("aergo.evm.send", c.signed(ann, 1, ann.String(), nil))) },
 		"verify": func() error { return failureOf(c.Verify(t.Context(), repo.VerifyRequest{All: true})) },
@@ -170,8 +171,6 @@ func TestWithoutTheMachineThereIsNoVerdict(t *testing.T) {
 			if t.Setenv("PATH", folder); program != "" {
 				must.Do(t, os.WriteFile(filepath.Join(folder, pipe.Program), []byte(program), 0o755))
 			}
-			pipe.Use(nil)
-			defer pipe.Use(nil)
 
 			for name, verb := range verbs {
 				err := verb()

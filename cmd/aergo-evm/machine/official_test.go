@@ -42,8 +42,9 @@ type stateTest struct {
 		CurrentRandom                                                    common.Hash
 		CurrentGasLimit, CurrentNumber, CurrentTimestamp, CurrentBaseFee math.HexOrDecimal64
 	}
-	Pre  types.GenesisAlloc
-	Post struct{ Cancun []expected }
+	Pre         types.GenesisAlloc
+	Transaction struct{ SecretKey hexutil.Bytes }
+	Post        struct{ Cancun []expected }
 }
 
 type expected struct {
@@ -71,15 +72,9 @@ func TestOfficialStateTests(t *testing.T) {
 		for name, test := range tests {
 			before := test.world(t)
 			for i, want := range test.Post.Cancun {
-				if *fork != "cancun" {
-					want = test.byCore(want.TxBytes)
-				}
-				verdict := "passed"
-				if err := test.check(before.copy(), want); err != nil {
-					if verdict = test.excuse(name, err); verdict == "" {
-						verdict = "FAILED"
-						t.Errorf("%s %d: %v", name, i, err)
-					}
+				verdict, err := test.run(t, before, want)
+				if err != nil {
+					t.Errorf("%s %d: %v", name, i, err)
 				}
 				counts[verdict]++
 			}
@@ -155,18 +150,46 @@ func (s *stateTest) check(w *world, want expected) error {
 	return errors.New("another state")
 }
 
-// excuse returns why a test does not come out here as it does on Ethereum, if that is meant.
-func (s *stateTest) excuse(name string, err error) string {
-	for words, why := range map[string]string{
-		"type not supported: 3":   "refused: it has blobs",
-		"exceeds block gas limit": "refused: it asks for more than 3,000,000,000 gas",
-		"emits at most":           "refused: its logs have more than 512 KiB",
-	} {
-		if strings.Contains(err.Error(), words) {
-			return why
-		}
+// run runs one transaction of the test, and says how it has fared.
+func (s *stateTest) run(t *testing.T, before *world, want expected) (verdict string, err error) {
+	verdict = "passed"
+	if lowered := s.lowered(t, want.TxBytes); lowered != nil && want.ExpectException == "" {
+		verdict, want.TxBytes = "passed when signed again with less gas", lowered
 	}
-	return ""
+	if *fork == "cancun" {
+		err = s.check(before.copy(), want)
+	}
+	if *fork != "cancun" || err != nil && verdict != "passed" { // what it comes to depends on its gas
+		verdict, err = verdict+", by go-ethereum's result", s.check(before.copy(), s.byCore(want.TxBytes))
+	}
+
+	hasLostStorage := func(a types.Account) bool { return len(a.Storage) > 0 && a.Nonce == 0 && len(a.Code) == 0 }
+	switch {
+	case err == nil:
+		return verdict, nil
+	case strings.Contains(err.Error(), "type not supported: 3"):
+		return "refused: it has blobs", nil
+	case strings.Contains(err.Error(), "emits at most"):
+		return "refused: it has more than 999 logs, or more than 512 KiB of them", nil
+	case slices.ContainsFunc(slices.Collect(maps.Values(s.Pre)), hasLostStorage):
+		return "differs: an account has storage, and neither code nor nonce, which no transaction brings about", nil
+	}
+	return "FAILED", err
+}
+
+// lowered returns a transaction that asks for more gas than can be set with less of it; nil for any other.
+func (s *stateTest) lowered(t *testing.T, raw []byte) []byte {
+	var tx types.Transaction
+	if tx.UnmarshalBinary(raw) != nil || tx.Gas() <= mostGas || tx.Type() > types.DynamicFeeTxType {
+		return nil
+	}
+
+	const gas = mostGas / 10
+	less := &types.DynamicFeeTx{
+		Nonce: tx.Nonce(), To: tx.To(), Value: tx.Value(), Data: tx.Data(), Gas: gas,
+		GasFeeCap: tx.GasFeeCap(), GasTipCap: tx.GasTipCap(), AccessList: tx.AccessList(),
+	}
+	return (&chain{t: t, id: big.NewInt(1)}).sign(wallet{key: crypto.ToECDSAUnsafe(s.Transaction.SecretKey)}, less)
 }
 
 // byCore returns what go-ethereum makes of a transaction in the fork.

@@ -20,7 +20,7 @@ import (
 // state is the accounts as one job sees them. It implements vm.StateDB. An empty account is the same as none.
 type state struct {
 	host  pipe.Host
-	known codes
+	known *library
 	*layer
 
 	newCode   codes
@@ -39,8 +39,19 @@ var _ vm.StateDB = (*state)(nil)
 // codes is code by its hash.
 type codes map[common.Hash][]byte
 
-// maxCodes bounds how many a process keeps between jobs.
+// library is the code that a process keeps between jobs.
+type library struct {
+	codes      codes // at most maxCodes
+	bridge     []byte
+	bridgeHash common.Hash
+}
+
 const maxCodes = 1024
+
+func newLibrary() *library {
+	bridge := bridgeCode()
+	return &library{codes{}, bridge, crypto.Keccak256Hash(bridge)}
+}
 
 // place is where a word lies.
 type place struct {
@@ -72,7 +83,7 @@ func (c *cells[K, V]) add(k K, v V) *cell[V] {
 	return added
 }
 
-func newState(host pipe.Host, known codes) *state {
+func newState(host pipe.Host, known *library) *state {
 	return &state{
 		host: host, known: known, layer: &layer{}, newCode: codes{},
 		created: map[common.Address]bool{}, destroyed: map[common.Address]bool{}, transient: map[place]common.Hash{},
@@ -170,7 +181,7 @@ func (s *state) GetCodeSize(a common.Address) int { return len(s.GetCode(a)) }
 func (s *state) GetCodeHash(a common.Address) common.Hash {
 	switch {
 	case a == bridgeAddress:
-		return crypto.Keccak256Hash(bridgeCode())
+		return s.known.bridgeHash
 	case s.Empty(a):
 		return common.Hash{}
 	case s.account(a).CodeHash == pipe.Word{}:
@@ -181,24 +192,24 @@ func (s *state) GetCodeHash(a common.Address) common.Hash {
 
 func (s *state) GetCode(a common.Address) []byte {
 	if a == bridgeAddress {
-		return bridgeCode()
+		return s.known.bridge
 	}
 	hash := common.Hash(s.account(a).CodeHash)
 	if code := s.newCode[hash]; code != nil || hash == (common.Hash{}) {
 		return code
 	}
 
-	if s.known[hash] == nil {
+	if s.known.codes[hash] == nil {
 		code := must(s.host.Code(hash))
-		if crypto.Keccak256Hash(code) != hash { // other repositories will get it from here
+		if crypto.Keccak256Hash(code) != hash { // later jobs would get it from here
 			panic(hostError{fmt.Errorf("the code of %s does not have its hash", a)})
 		}
-		if len(s.known) == maxCodes {
-			clear(s.known)
+		if len(s.known.codes) == maxCodes {
+			clear(s.known.codes)
 		}
-		s.known[hash] = code
+		s.known.codes[hash] = code
 	}
-	return s.known[hash]
+	return s.known.codes[hash]
 }
 
 func (s *state) SetCode(a common.Address, code []byte, _ tracing.CodeChangeReason) (unused []byte) {

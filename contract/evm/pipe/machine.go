@@ -2,9 +2,7 @@ package pipe
 
 import (
 	"errors"
-	"fmt"
-	"os"
-	"sync/atomic"
+	"time"
 )
 
 // Failures to execute. None is ever a verdict.
@@ -17,20 +15,20 @@ var (
 // Machine is a process that runs jobs. One goroutine uses it at a time.
 type Machine struct {
 	line
-	pipes    [2]*os.File // closing them ends the process
-	hasEnded atomic.Bool
-	jobs     int   // that are under way
-	broken   error // why the line cannot be used any more
+	process
+	jobs   int         // that are under way
+	broken error       // why the line cannot be used any more
+	expiry *time.Timer // ends it while it is idle
 }
 
 // Run runs a job. The host's Call may run another one. The error is the host's, or wraps ErrEnded.
 func (m *Machine) Run(job *Job, h Host) (*Result, error) {
 	m.jobs++
 	result, err := m.converse(job, h)
-	m.jobs-- // which a panic leaves out, so that Close does not keep a machine that waits for an answer
+	m.jobs-- // which a panic leaves out, so that the pool does not keep a machine that waits for an answer
 
 	if m.broken != nil {
-		return nil, fmt.Errorf("%w: %v", ErrEnded, m.broken) //nolint:errorlint // its EOF is not the caller's
+		return nil, m.failure()
 	}
 	return result, err
 }

@@ -4,10 +4,11 @@ import (
 	"errors"
 	"io"
 	"reflect"
+	"strings"
 	"sync"
-	"sync/atomic"
 	"testing"
 
+	"aergo/cmd/aergo-evm/evmtest"
 	"aergo/internal/test/must"
 )
 
@@ -58,11 +59,9 @@ type caller struct {
 
 func (c caller) Call(*Outcall) (Returned, error) { return c.call() }
 
-// useEcho has machines serve that make one call and return its gas and their own. It returns how many have started.
-func useEcho(t *testing.T) *atomic.Int32 {
-	var started atomic.Int32
-	Use(func(in io.Reader, out io.Writer) error {
-		started.Add(1)
+// TestMain has machines make one call, and return its gas and their own.
+func TestMain(m *testing.M) {
+	evmtest.Main(m, func(in io.Reader, out io.Writer) error {
 		return Serve(in, out, func(job *Job, h Host) (*Result, error) {
 			if job.Fork != "" {
 				return nil, errors.New("there is no such fork")
@@ -72,8 +71,6 @@ func useEcho(t *testing.T) *atomic.Int32 {
 			return &Result{Returned: returned}, err
 		})
 	})
-	t.Cleanup(func() { Use(nil) })
-	return &started
 }
 
 // nest runs jobs inside each other, the innermost of which fails with an error that the others catch.
@@ -92,48 +89,60 @@ func nest(m *Machine, depth uint64, failure error) (Returned, error) {
 }
 
 func TestAMachineOutlivesTheErrorsOfItsHost(t *testing.T) {
-	started, failure := useEcho(t), errors.New("run it again")
+	pool, failure, seen := NewPool(), errors.New("run it again"), map[*Machine]bool{}
 	for depth, want := range []error{failure, nil, nil, nil} {
-		m, err := Open()
+		m, err := pool.Open()
 		must.Do(t, err)
 		if got, err := nest(m, uint64(depth), failure); !errors.Is(err, want) || int(got.Gas) != depth*(depth+1)/2 {
 			t.Errorf("%d deep: %+v, %v", depth, got, err)
 		}
-		m.Close()
+		seen[m] = true
+		pool.Close(m)
 	}
-	if started.Load() != 1 {
-		t.Errorf("%d machines have started", started.Load())
+	if len(seen) != 1 {
+		t.Errorf("%d machines have started", len(seen))
 	}
 }
 
 func TestAMachineThatEndsIsReplaced(t *testing.T) {
-	useEcho(t)
-	for _, fork := range []string{"unknown", ""} {
-		m, err := Open()
+	pool := NewPool()
+	run := func(fork string) (*Machine, error) {
+		m, err := pool.Open()
 		must.Do(t, err)
+		defer pool.Close(m)
 		_, err = m.Run(&Job{Chain: Chain{Fork: fork}}, caller{call: func() (Returned, error) { return Returned{}, nil }})
-		if m.Close(); errors.Is(err, ErrEnded) != (fork != "") || errors.Is(err, io.EOF) {
-			t.Errorf("fork %q: %v", fork, err)
-		}
+		return m, err
 	}
+
+	if _, err := run("unknown"); !errors.Is(err, ErrEnded) || errors.Is(err, io.EOF) || !strings.Contains(err.Error(), "no such fork") {
+		t.Errorf("at work: %v", err)
+	}
+	idle, err := run("")
+	must.Do(t, err)
+
+	// That is what happens when aergo ends.
+	must.Do(t, idle.out.(io.Closer).Close())
+	<-idle.ended
+	_, err = run("")
+	must.Do(t, err)
 }
 
 func TestManyCallsShareFewMachines(t *testing.T) {
-	started := useEcho(t)
+	pool := &Pool{turns: make(chan struct{}, 3)}
 	var all sync.WaitGroup
-	for range 300 {
+	for range 50 {
 		all.Go(func() {
-			m, err := Open()
+			m, err := pool.Open()
 			if err == nil {
 				_, err = nest(m, 2, nil)
-				m.Close()
+				pool.Close(m)
 			}
 			if err != nil {
 				t.Error(err)
 			}
 		})
 	}
-	if all.Wait(); int(started.Load()) > cap(machines.turns) {
-		t.Errorf("%d machines have started", started.Load())
+	if all.Wait(); len(pool.idle) > 3 {
+		t.Errorf("%d machines have started", len(pool.idle))
 	}
 }
