@@ -26,6 +26,7 @@ import (
 
 	"aergo/cmd/aergo/drafts"
 	"aergo/cmd/aergo/hooks"
+	"aergo/cmd/aergo/ledgers"
 	"aergo/cmd/aergo/staff"
 	"aergo/cmd/aergo/ui"
 	"aergo/net/news/outbox"
@@ -69,6 +70,8 @@ func shapes() map[string]any {
 		"sql":                        &map[string]json.RawMessage{},
 		"sql that changes something": &shape.Executed{},
 		"hooks, hooks list, hooks add, hooks remove, hooks test, hooks redeliver": &outbox.HookJSON{},
+		"link, link add, link set, link follow, link resume, link remove":         &ledgers.LinkJSON{},
+		"quote":              &ledgers.QuotedJSON{},
 		"hooks watch":        &hooks.WatchJSON{},
 		"search":             &tables.FoundJSON{},
 		"ls":                 &shape.Table{},

@@ -67,6 +67,11 @@ func TestSplittingExamples(t *testing.T) {
 	runTour(t, "docs/splitting.md", 25)
 }
 
+// TestLedgersGuide runs those of docs/ledgers.md.
+func TestLedgersGuide(t *testing.T) {
+	runTour(t, "docs/ledgers.md", 15)
+}
+
 // TestProposalsGuide runs the commands of docs/proposals.md.
 func TestProposalsGuide(t *testing.T) {
 	runTour(t, "docs/proposals.md", 15)

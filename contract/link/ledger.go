@@ -181,6 +181,9 @@ func (t Trust) checkDelegates(c *builtin.Call, l *Link, p *Proof) (contradiction
 	if errors.Is(lightclient.Compare(t.log(), p.Finality.Log(), p.Then), lightclient.ErrSplit) {
 		return fmt.Sprintf("its delegates have certified two histories, %s and %s", t.log(), p.Finality.Log()), nil
 	}
+	if p.Then.Then != (lightclient.LogHead{}) || len(p.Then.Path) > 0 {
+		return "", engine.Refuse("the evidence does not contradict link %s", l.Name)
+	}
 	l.Trust = t.After(p.Finality).String()
 	return "", nil
 }

@@ -19,9 +19,9 @@ type Proof struct {
 	// if the owner vouches.
 	Finality *lightclient.Finality
 	Place    directorytree.Place     // of the branch in the tree of Finality
-	Then     lightclient.Consistency // what their log was at the size that the link knows; may be zero
+	Then     lightclient.Consistency // what their log was at the size that the link knows; zero unless it is split
 	Seal     key.Signature           // of the first header, if the owner vouches
-	// Headers are encoded, from the block that is vouched for down to the one that the proof is about. There is at least one.
+	// Headers are encoded, from the block that is vouched for down to the one that the proof is about.
 	Headers [][]byte
 	Contents
 }

@@ -93,35 +93,53 @@ func (c *Contract) lacking(state contract.Reader, f *engine.Function, args []eng
 }
 
 // define makes the tables that a transaction's call needs. It refuses to take over one that somebody else has made.
-func (w *work) define(c *Contract, f *engine.Function, args []engine.Value) error {
+// It returns the schemas of those that are to go.
+func (w *work) define(c *Contract, f *engine.Function, args []engine.Value) (going []*workRow, err error) {
 	lacks, err := c.lacking(w.view, f, args)
 	if err != nil {
-		return err
+		return nil, err
 	}
 
 	for _, d := range lacks {
 		before, existed, err := w.view.Row(d.key)
 		if err != nil {
-			return err
+			return nil, err
 		}
 		if err := w.mayDefine(c, d, before); err != nil {
-			return err
+			return nil, err
 		}
-		w.changes.set(&workRow{key: d.key, before: before, now: before, existed: existed, exists: existed}, d.schema)
+		row := &workRow{key: d.key, before: before, now: before, existed: existed, exists: existed}
 		if d.schema == nil {
+			going = append(going, row)
 			continue
 		}
+		w.changes.set(row, d.schema)
 
 		t, set, err := w.rt.book.Table(d.Name, d.schema)
 		if err != nil {
-			return err
+			return nil, err
 		}
 		if t == nil {
-			return refuse("table %s states no key", d.Name)
+			return nil, refuse("table %s states no key", d.Name)
 		}
 		w.keep(&opened{t, set})
 	}
-	return nil
+	return going, nil
+}
+
+// undefine ends the tables that a call has emptied. Their rules are held first, since they go with them.
+func (w *work) undefine(going []*workRow) error {
+	if len(going) == 0 {
+		return nil
+	}
+	broken, err := w.broken(w.changes.order)
+	if broken != nil {
+		return refuse("%s", broken.Words)
+	}
+	for _, schema := range going {
+		w.changes.set(schema, nil)
+	}
+	return err
 }
 
 // mayDefine refuses a table whose rows, given its schema so far, are not all a contract's own with the same key.

@@ -141,13 +141,17 @@ func (w *work) call(call *Call, limit int, out *contract.Outcome) error {
 			return err
 		}
 	}
-	if err := w.define(c, f, args); err != nil {
+	going, err := w.define(c, f, args)
+	if err != nil {
 		return err
 	}
 
 	w.begin(c, caller, call)
 	answer, steps, err := w.run(f, args, limit)
 	out.CostUnits, out.Timed = uint64(steps), isTimed || w.isTimed
+	if err == nil {
+		err = w.undefine(going)
+	}
 	if err != nil {
 		return err
 	}

@@ -15,8 +15,8 @@ func linkKinds() []Kind {
 		{ID: "links.dropped", Sentinel: links.ErrDropped, Exit: ExitNo, Code: "dropped", Hint: "name a lower one: aergo link resume NAME --height HEIGHT"},
 		{ID: "links.too-early", Sentinel: links.ErrTooEarly, Exit: ExitBusy, Code: "too-early", Hint: "try again later; aergo link shows for what the link waits"},
 		{ID: "links.too-large", Sentinel: links.ErrTooLarge, Exit: ExitNo, Code: "too-large", Hint: "a proof has the rows beside its own, too: ask the other ledger to keep large values in files"},
-		{ID: "links.no-key", Sentinel: links.ErrNoKey, Exit: ExitNo, Code: "no-key", Hint: "the other ledger states one with aergo schema TABLE --key COLUMN"},
 		{ID: "split.refused", Sentinel: split.ErrSplit, Exit: ExitNo, Code: "refused", Hint: "aergo split --help says what it takes"},
+		{ID: "links.no-key", Sentinel: links.ErrNoKey, Exit: ExitNo, Code: "unkeyed", Hint: "the other ledger makes its tables with a key: aergo import FILE --key COLUMN, or CREATE TABLE in aergo sql"},
 		{ID: "links.select", Sentinel: links.ErrSelect, Exit: ExitUsage, Code: "usage", Hint: `as in aergo quote acme "SELECT id FROM orders WHERE state = 'open'"`},
 		{ID: "links.no-address", Sentinel: links.ErrNoAddress, Exit: ExitNotFound, Code: "no-address", Hint: "hand in a proof with aergo quote LINK --proof FILE, or say where it is: aergo link set NAME --address ADDRESS"},
 	}

@@ -70,7 +70,8 @@ const (
 	numberCreate  = 21
 	numberCreated = 22
 
-	numberWatch = 23
+	numberWatch    = 23
+	numberAncestor = 24
 )
 
 // message is one of the types below, in a pointer.
@@ -174,6 +175,8 @@ func kindOf(number uint64) message {
 		return &created{}
 	case numberWatch:
 		return &watch{}
+	case numberAncestor:
+		return &ancestor{}
 	}
 	return nil
 }

@@ -82,6 +82,7 @@ func samples() []message {
 		&create{Version: 7, Repository: "a", Empty: true},
 		&created{Failed: refusal{Code: CodeTaken, Text: "no"}},
 		&watch{Changes: 1 << 40},
+		&ancestor{Block: object.Hash{1}, Height: 1 << 40},
 	}
 }
 
@@ -127,13 +128,13 @@ func TestFormatIsFixed(t *testing.T) {
 		switch m.(type) {
 		case *create, *created:
 			creating = m.append(creating)
-		case *watch:
+		case *watch, *ancestor:
 			watching = m.append(watching)
 		default:
 			earlier = m.append(earlier)
 		}
 	}
-	for want, all := range map[string][]byte{"91b1377c": earlier, "b1810121": creating, "e333f5c4": watching} {
+	for want, all := range map[string][]byte{"91b1377c": earlier, "b1810121": creating, "aa2c7e15": watching} {
 		if got := object.Sum(all).Short(); got != want {
 			t.Errorf("the samples have the hash %s, want %s", got, want)
 		}

@@ -189,6 +189,8 @@ func (s *Server) converse(ctx context.Context, w *wire, peer string, report *Rep
 			err = s.attest(ctx, w, r, m)
 		case *watch:
 			err = s.watch(ctx, w, r, m)
+		case *ancestor:
+			err = s.ancestor(ctx, w, r.Objects(), m)
 		case *download:
 			err = s.download(ctx, w, r.Objects(), m)
 		case *merge:

@@ -30,6 +30,7 @@ const (
 	// rulesLanguage is the field with the language of a resolver's rules; those from before there was a second one lack it.
 	rulesLanguage = program.LanguageField
 	kindResolver  = "resolver"
+	kindBuiltin   = "built-in"
 )
 
 // MaxBytes bounds the source of a contract.
@@ -41,7 +42,7 @@ var ErrNoContract = errors.New("contract not found")
 // Contract is a resolver, whose rules in SQL decide the conflicts of merges, or a program, whose functions people call.
 type Contract struct {
 	Name   string
-	Kind   string      // resolver or program
+	Kind   string      // resolver, program or built-in
 	Source []byte      // a text, or a module of WebAssembly
 	Hash   object.Hash // hash of the source
 
@@ -63,6 +64,9 @@ func (c *Contract) Closing(closed bool) table.Spec { return closing(c.Name, clos
 
 // Describe returns what a program offers. The error wraps edit.ErrNoFunction if the contract is none.
 func (c *Contract) Describe() (*engine.Interface, error) {
+	if b, ok := builtinNamed(c.Name); ok && c.Kind == kindBuiltin {
+		return b.New(b.Name).Describe(), nil
+	}
 	if language, ok := languages.Of(branch.Edition).Numbered(c.Language); ok && c.IsProgram() {
 		if p, err := language.CompileAs(c.Name, string(c.Source)); err == nil {
 			return p.Describe(), nil
@@ -152,6 +156,10 @@ func contractRow(name, kind string, source ...value.Field) table.Spec {
 
 // Contract returns a contract at a revision. The empty revision includes pending transactions.
 func (v Verbs) Contract(ctx context.Context, name, at string) (Contract, error) {
+	if b, ok := builtinNamed(name); ok {
+		return builtinContract(b), nil
+	}
+
 	c, err := read(ctx, v.in, name, at)
 	if err != nil {
 		return c, err

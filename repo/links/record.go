@@ -8,6 +8,7 @@ import (
 	"aergo/contract/engine"
 	"aergo/contract/link"
 	"aergo/repo"
+	rowkey "aergo/repo/state/key"
 )
 
 // Revision returns the one that the client reads; empty for what is checked out, with what is pending.
@@ -32,5 +33,5 @@ func (c *Client) Record(ctx context.Context, name string, key ...engine.Value) (
 	if err != nil {
 		return nil, err
 	}
-	return recordOf(name, schema, row.Tuple, row.Data)
+	return recordOf(name, schema, rowkey.Append(nil, row.Key...), row.Data)
 }

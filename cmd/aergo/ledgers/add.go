@@ -84,7 +84,7 @@ func (a Commands) add() *cobra.Command {
 		Use:   "add NAME [ADDRESS]",
 		Short: "Say whom to trust about another ledger",
 		Long: `Link the repository at a path or an address, and follow it to its newest block. That takes an
-administrator. Without --key or --delegates the link trusts whoever vouches for it now, and says who.
+administrator. Without --key or --delegates it trusts whoever vouches for it now, and says who.
 
 A ledger that you may not read can hand over files of aergo prove: --proof links it by one.`,
 		Example: "  aergo link add acme aergo://acme.example/orders\n  aergo link add prices ../prices --delay 10m --max-age 24h\n  aergo link add leaf --via main/child",

@@ -75,8 +75,8 @@ func (a Commands) resume() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "resume NAME --height HEIGHT",
 		Short: "Go on with a link that is frozen, or whose ledger has another owner",
-		Long: `Go on with a link from a height, up to which the other ledger is what it was. Quotes from above it are
-marked as dropped, and calls refuse them until they are quoted again. That takes an administrator.`,
+		Long: `Go on with a link from a height, up to which the other ledger is what it was. Quotes from above
+it are marked as dropped, and calls refuse them until they are renewed. It takes an administrator.`,
 		Example: "  aergo link resume acme --height 41",
 		Args:    cli.Wants(1, 1),
 		RunE: func(c *cobra.Command, args []string) error {

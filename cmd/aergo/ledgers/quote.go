@@ -35,11 +35,11 @@ func (a Commands) Quote() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "quote LINK [TABLE] [KEY... | QUERY]",
 		Short: "Bring rows of a linked ledger here, with their proofs",
-		Long: `Fetch rows of a linked ledger with their proofs, and put them into the read-only table LINK.TABLE. That
-is pending until it is committed. The table aergo.quotes says from which block each one is.
+		Long: `Fetch rows of a linked ledger with their proofs, and put them into the read-only table LINK.TABLE.
+That is pending until it is committed. The table aergo.quotes says from which block each one is.
 
 Without keys all rows of the table are quoted, and without a table all that is quoted is renewed. A
-query is about the other ledger: its answer has the keys of the table behind its first FROM, or of TABLE.
+query is about the other ledger, and answers keys of the table behind its first FROM, or of TABLE.
 
 A proof shows some rows beside its own to everybody who can read this repository.`,
 		Example: "  aergo quote acme orders 4711\n  aergo quote acme \"SELECT id FROM orders WHERE state = 'confirmed'\"\n  aergo quote acme --proof order.proof",
@@ -169,7 +169,7 @@ func (a Commands) printQuoted(ctx context.Context, c *links.Client, all []links.
 		if a.UI.JSON {
 			err = a.UI.PrintJSON(shown)
 		} else {
-			err = a.UI.Printf("Quoted %s; pending until aergo commit\n", quotedWords(shown))
+			err = a.UI.Printf("Quoted %s: aergo commit\n", quotedWords(shown))
 		}
 		if err != nil {
 			return err

@@ -38,7 +38,7 @@ func (p *parser) named() (Expr, error) {
 // tableName takes the name of a table, which may have dots as acme.orders has, and returns its last part, too.
 func (p *parser) tableName() (whole, last string, err error) {
 	whole, err = p.name("a table")
-	for last = whole; err == nil && p.acceptNew("."); whole += "." + last {
+	for last = whole; err == nil && (p.isTable || p.edition >= Second) && p.accept("."); whole += "." + last {
 		last, err = p.afterDot()
 	}
 	return whole, last, err

@@ -19,6 +19,7 @@ const (
 
 // parser reads a source by recursive descent: a method for each rule of the grammar.
 type parser struct {
+	isTable bool // the source is the definition of one table, and no program
 	source  string
 	edition Edition
 	tokens  []token

@@ -13,6 +13,7 @@ func ParseTable(text string) (*engine.Table, error) {
 	if err != nil {
 		return nil, err
 	}
+	p.isTable = true
 	t, err := p.definition()
 	if err == nil && p.now().kind != tokenEnd {
 		err = p.wrong("the end of the table")

@@ -51,6 +51,14 @@ func Keys(delegates []key.Private) []key.Public {
 // Idle adds a block that says nothing.
 func (c *Chain) Idle() { c.add(object.Hash{}, c.delegates) }
 
+// Skip adds so many blocks of which nobody will see more than the ids.
+func (c *Chain) Skip(blocks int) {
+	for range blocks {
+		id := object.Sum(object.AppendUint(nil, c.history.Size()))
+		c.Blocks, c.history = append(c.Blocks, id), c.history.Append(id)
+	}
+}
+
 // Add adds a block that makes the tree what it says, after which other delegates count if there
 // are any, and returns what shows that it is final.
 func (c *Chain) Add(tree *directorytree.Tree, next ...key.Private) *lightclient.Finality {

@@ -1,6 +1,7 @@
 package dialect
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -352,6 +353,10 @@ func (p *parser) origin(join string) *source {
 			return
 		default:
 			s.name = p.identifier()
+			for p.accept(".") { // acme.orders is called orders
+				s.alias = new(p.identifier())
+				s.name = nameToken(s.name.name()+"."+s.alias.name(), s.name.at)
+			}
 			if p.accept("(") {
 				s.called = true
 				if !p.is(")") {
@@ -361,7 +366,7 @@ func (p *parser) origin(join string) *source {
 			}
 			p.asOf(s)
 		}
-		s.alias = p.alias()
+		s.alias = cmp.Or(p.alias(), s.alias)
 		p.asOf(s)
 	})
 	return s

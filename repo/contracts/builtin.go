@@ -1,0 +1,34 @@
+package contracts
+
+import (
+	"fmt"
+	"strings"
+
+	"aergo/branch"
+	"aergo/contract/languages"
+	"aergo/repo/object"
+)
+
+// builtinNamed returns the built-in contract of a name, and whether there is one.
+func builtinNamed(name string) (languages.Builtin, bool) {
+	for _, b := range languages.Builtins(branch.Edition) {
+		if b.Name == name {
+			return b, true
+		}
+	}
+	return languages.Builtin{}, false
+}
+
+// builtinContract returns a built-in contract with a list of its functions for a source.
+func builtinContract(b languages.Builtin) Contract {
+	offered := b.New(b.Name).Describe()
+	source := fmt.Appendf(nil, "-- %s\n-- It is built in: every repository has it, and nobody changes it.\n", offered.Comment)
+	for _, f := range offered.Functions {
+		var parameters []string
+		for _, p := range f.Parameters {
+			parameters = append(parameters, p.Name+" "+strings.ToUpper(p.Type))
+		}
+		source = fmt.Appendf(source, "\n-- %s\nFUNCTION %s(%s);\n", f.Comment, f.Name, strings.Join(parameters, ", "))
+	}
+	return Contract{Name: b.Name, Kind: kindBuiltin, Source: source, Hash: object.Sum(source), Closed: true}
+}
