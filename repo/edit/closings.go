@@ -54,19 +54,27 @@ func beginning(ctx context.Context, l *branch.Ledger, target, source branch.Bloc
 	return state.Tree{}, err
 }
 
-// leavesItsChain says whether a target of a ledger with links would move to a block that this repository has made on another
-// branch. Other ledgers believe only the blocks of the branch itself, and rely on what these have decided: on the other
-// branch a message may have run that has timed out here, or have been sent under another number.
-func leavesItsChain(ctx context.Context, l *branch.Ledger, target, source branch.Block) (bool, error) {
-	if l.Edition < link.Edition || source.Branch == target.Branch {
+// leavesItsChain says whether the target, in a ledger with links, would move to a block that was made on another branch or
+// in a clone. Other ledgers believe only the blocks of the branch itself, and rely on what these have decided: elsewhere a
+// message may have run that has timed out here, or have been sent under another number. A clone still moves to what it
+// pulls from the repository that it was cloned from.
+func leavesItsChain(ctx context.Context, l *branch.Ledger, target, source branch.Block, isPushed bool) (bool, error) {
+	if l.Edition < link.Edition || source.Branch == target.Branch && !isPushed {
 		return false, nil
 	}
-	cited, err := l.DirectoryAt(ctx, source.Header.Directory)
-	if err != nil || cited.Genesis != l.Directory.Genesis {
-		return false, err
+	schema, _ := rowkey.Schema(link.Table) // whose name is sound
+	if _, hasLinks, err := l.State(source).Get(ctx, schema); err != nil || !hasLinks || isPushed {
+		return hasLinks, err
 	}
 
-	schema, _ := rowkey.Schema(link.Table) // whose name is sound
-	_, hasLinks, err := l.State(source).Get(ctx, schema)
-	return hasLinks, err
+	cited, err := l.DirectoryAt(ctx, source.Header.Directory)
+	if err != nil {
+		return false, err
+	}
+	for up := l.Directory.Upstream; up != nil; up = up.Upstream {
+		if up.Genesis == cited.Genesis {
+			return false, nil
+		}
+	}
+	return true, nil
 }

@@ -33,6 +33,8 @@ type MergeRequest struct {
 	Message string
 	DryRun  bool // return the result without changing the branch
 	Strict  bool // fail with ErrConflict if a transaction of the source is left to decide, now or before
+	// IsPushed says that another repository has sent the source. Package remote sets it.
+	IsPushed bool `json:"-"`
 	// Approvals are those of the source's head, which the block of the merge carries. A protected branch needs them.
 	Approvals []approval.Approval `json:",omitempty"`
 }
@@ -235,7 +237,7 @@ func mayForward(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, h
 		if bypasses, err := bypassesClosing(ctx, l, head, source); err != nil || bypasses {
 			return false, err
 		}
-		if leaves, err := leavesItsChain(ctx, l, head, source); err != nil || leaves {
+		if leaves, err := leavesItsChain(ctx, l, head, source, req.IsPushed); err != nil || leaves {
 			return false, err
 		}
 	}
