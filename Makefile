@@ -197,6 +197,14 @@ determinism: ## 100,000 random blocks by every tree and number of workers, 1,000
 sim: ## consensus: 20,000 clusters of each engine from seeds, with all that networks, disks and delegates do
 	$(GO) test ./internal/test/simulator -count 1 -v -run TestSeeds -seeds 20000 -replay 10 -timeout 6h $(if $(ENGINE),-engine $(ENGINE))
 
+.PHONY: messages
+messages: ## 10,000 worlds of ledgers whose relays crash, double, delay and lie
+	$(GO) test ./repo/links/relay -count 1 -run TestSimulation -seeds 10000 -timeout 1h
+
+.PHONY: message-latency
+message-latency: ## a message between two networks on this machine, against a push
+	$(GO) test ./net/following -run '^$$' -bench Message -benchtime 21x
+
 .PHONY: soak
 soak: ## nodes of a network that go down, lose their power and do not hear each other, for 5 minutes
 	AERGO_SEED=fresh $(GO) test ./net/replica -count 1 -v -timeout 30m -run 'TestSoak|TestNodesSurviveCrashes' -soak 5m -crashes 200 $(if $(ENGINE),-engine $(ENGINE))

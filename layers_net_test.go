@@ -55,7 +55,8 @@ func netRooms() []room {
 			below:   []string{"repo/plumbing", "net/quota", "net/daemon/service", "net/daemon/setting", "net/gateway", "net/transfer", "repo", "repo/remote", "repo/contents", "consensus/directory", "repo/ref", "repo/key", "repo/object"},
 			outside: []string{billy},
 		},
-		{path: "net/following", below: []string{"net/daemon/service", "net/daemon/setting", "net/transfer", "repo", "repo/links", "repo/links/kinds"}},
+		{path: "net/following", below: []string{"net/daemon/service", "net/daemon/setting", "net/transfer", "repo", "repo/links", "repo/links/kinds", "repo/links/relay"},
+			tests: []string{"consensus/directory", "contract/engine", "contract/link", "contract/link/message", "net/localnet", "net/rpc", "repo/exchange", "repo/key", "repo/local"}},
 		{
 			path: "net/schedule",
 			below: []string{
@@ -143,7 +144,7 @@ func netRooms() []room {
 			path: "net/problem",
 			// It knows every sentinel that a user can meet.
 			below: []string{
-				"repo/split", "repo/links", "contract/evm/pipe", "repo/charter", "repo/plumbing", "repo/proposal", "repo/sharing", "net/tunnel", "repo/mempool", "repo/store/bucket", "contract/table/format/sheets",
+				"repo/split", "repo/links/relay", "repo/links", "contract/evm/pipe", "repo/charter", "repo/plumbing", "repo/proposal", "repo/sharing", "net/tunnel", "repo/mempool", "repo/store/bucket", "contract/table/format/sheets",
 				"repo/fromgit", "repo/worktree", "net/replica", "net/transfer", "net/peer", "repo", "repo/filetable", "repo/contents", "repo/remote", "repo/contracts", "repo/edit", "repo/redact", "repo/archive", "merge", "branch", "branch/frames", "consensus/lightclient", "consensus/directory", "contract", "contract/sql", "contract/table", "contract/table/format/sqlite", "contract/table/format", "contract/program",
 				"contract/value", "repo/key", "repo/lock", "repo/oplog", "repo/ref", "repo/state", "repo/state/key", "repo/store", "repo/object",
 			},

@@ -15,8 +15,11 @@ func repoRooms() []room {
 		{path: "repo/links", below: []string{"consensus/lightclient", "contract/engine", "contract/link", "contract/link/via", "contract/relation", "contract/table", "contract/table/format", "contract/table/spelling", "contract/value", "repo", "repo/object", "repo/query", "repo/ref", "repo/state", "repo/state/key"}},
 		{
 			path:  "repo/links/relay",
-			below: []string{"contract/engine", "contract/link", "contract/link/message", "repo", "repo/exchange", "repo/links"},
-			tests: []string{"contract/templates", "repo/ref"},
+			below: []string{"contract/engine", "contract/link", "contract/link/message", "repo", "repo/links"},
+			tests: []string{
+				"branch", "contract", "contract/builtin", "contract/languages", "contract/program", "contract/relation", "contract/table",
+				"contract/templates", "contract/value", "repo/object", "repo/ref", "repo/state/key", btree,
+			},
 		},
 		{
 			path:  "repo/fromgit",

@@ -30,36 +30,74 @@ type demoJSON struct {
 
 func newDemo(a *cli.App) *cobra.Command {
 	return &cobra.Command{
-		Use:   "demo [DIR]",
+		Use:   "demo [ledgers] [DIR]",
 		Short: "Show what aergo does, on real data",
 		Long: `Play a piece of the real history of a public table: a keeper, two contributors, three pull
 requests, one real conflict. Every command that is shown is run, by several identities, in
 repositories in DIR, which must be empty or not there. Without DIR it is a temporary
-folder that goes at the end. Your own keys and repositories are left alone.`,
-		Example: "  aergo demo\n  aergo demo play",
-		Args:    cli.Wants(0, 1),
+folder that goes at the end. Your own keys and repositories are left alone.
+
+aergo demo ledgers shows three ledgers that trade by messages. A folder of that name is ./ledgers.`,
+		Example: "  aergo demo\n  aergo demo play\n  aergo demo ledgers",
+		Args:    cli.Wants(0, 2),
 		RunE: func(c *cobra.Command, args []string) error {
+			p := codecsPlay()
+			if len(args) > 0 && args[0] == "ledgers" {
+				p, args = ledgersPlay(), args[1:]
+			}
+			if len(args) == 2 {
+				return cli.Usagef("write aergo demo ledgers DIR", "there is no demo %s", args[0])
+			}
 			if len(args) == 1 {
-				return playKept(c.Context(), a, args[0])
+				return playKept(c.Context(), a, p, args[0])
 			}
 			dir, err := os.MkdirTemp("", "aergo-demo-")
 			if err != nil {
 				return err
 			}
-			err = play(c.Context(), a, dir)
+			err = play(c.Context(), a, p, dir)
 			if removeErr := os.RemoveAll(dir); err == nil {
 				err = removeErr
 			}
 			if err != nil || a.UI.JSON {
 				return err
 			}
-			return a.UI.Printf("\n%s\n", "All this is gone again. To keep it and try your own commands on it: aergo demo DIR")
+			return a.UI.Printf("\nAll this is gone again. To keep it and try your own commands on it: %s DIR\n", p.command)
 		},
 	}
 }
 
+// demoPlay is a story with what is around it.
+type demoPlay struct {
+	command, begins string
+	next            string // what to try afterwards, given the home and the folder
+	folder          string
+	files           map[string][]byte
+	scenes          []demo.Scene
+}
+
+func codecsPlay() demoPlay {
+	files := map[string][]byte{"before.csv": multicodec.Before, "after.csv": multicodec.After}
+	return demoPlay{"aergo demo", demoBegins, demoNext, "codecs", files, demo.Scenes()}
+}
+
+func ledgersPlay() demoPlay {
+	files := map[string][]byte{"mill.sql": []byte(demo.Farm), "orders.sql": []byte(demo.Bakery)}
+	return demoPlay{"aergo demo ledgers", demo.LedgersBegins, ledgersNext, "bakery", files, demo.Ledgers()}
+}
+
+const ledgersNext = `
+All this is yours now:
+
+  export AERGO_HOME=%s AERGO_IDENTITY=bea
+  cd %s
+  aergo messages                 what was sent, and what came of it
+  aergo contract show orders     how it was sent
+  aergo link                     how far the market is followed
+`
+
 // playKept plays in a folder that is kept.
-func playKept(ctx context.Context, a *cli.App, typed string) error {
+func playKept(ctx context.Context, a *cli.App, p demoPlay, typed string) error {
 	dir, err := a.Path(typed)
 	if err != nil {
 		return err
@@ -74,10 +112,10 @@ func playKept(ctx context.Context, a *cli.App, typed string) error {
 	if err := os.MkdirAll(dir, 0o777); err != nil {
 		return err
 	}
-	if err := play(ctx, a, dir); err != nil || a.UI.JSON {
+	if err := play(ctx, a, p, dir); err != nil || a.UI.JSON {
 		return err
 	}
-	return a.UI.Printf(demoNext, filepath.Join(dir, demoHome), filepath.Join(dir, "codecs"))
+	return a.UI.Printf(p.next, filepath.Join(dir, demoHome), filepath.Join(dir, p.folder))
 }
 
 const demoNext = `
@@ -97,18 +135,18 @@ about a second.
 `
 
 // play runs the scenes in a folder.
-func play(ctx context.Context, a *cli.App, dir string) error {
+func play(ctx context.Context, a *cli.App, p demoPlay, dir string) error {
 	if !a.UI.JSON {
-		if err := a.UI.Printf("%s", demoBegins); err != nil {
+		if err := a.UI.Printf("%s", p.begins); err != nil {
 			return err
 		}
 	}
-	for name, data := range map[string][]byte{"before.csv": multicodec.Before, "after.csv": multicodec.After} {
+	for name, data := range p.files {
 		if err := os.WriteFile(filepath.Join(dir, name), data, 0o666); err != nil {
 			return err
 		}
 	}
-	for i, s := range demo.Scenes() {
+	for i, s := range p.scenes {
 		if !a.UI.JSON {
 			if err := a.UI.Printf("\n%d. %s\n\n", i+1, s.Text); err != nil {
 				return err

@@ -235,3 +235,18 @@ func multicodecTables(t *testing.T, last int) []map[string][4]string {
 	}
 	return tables
 }
+
+func TestThreeLedgersTrade(t *testing.T) {
+	exit, out, errs := runDemo(t, "ledgers")
+	if exit != 0 || errs != "" {
+		t.Fatalf("exit code %d, and says %s", exit, errs)
+	}
+	for _, want := range []string{
+		`1 +4 +on the cart\n +2 +3 +the mill has only 1 left`, `refused at market: nobody has paid for bakery:coin`,
+		`(?s)totalSupply\n +49\n.*totalSupply\n +41\n.*totalSupply\n +10\n`, `aergo demo ledgers DIR`,
+	} {
+		if !regexp.MustCompile(want).MatchString(out) {
+			t.Errorf("it does not say %s:\n%s", want, out)
+		}
+	}
+}

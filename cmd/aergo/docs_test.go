@@ -93,6 +93,8 @@ func shapes() map[string]any {
 		"contract test":                &contracts.TriedJSON{},
 		"call":                         &shape.Called{},
 		"agent":                        &agent.Report{},
+		"relay":                        &ledgers.RelayedJSON{},
+		"messages":                     &ledgers.MessageJSON{},
 		"events":                       &shape.TracedEvent{},
 		"checkout":                     &history.CheckoutJSON{},
 		"merge, cherry-pick, excluded replay, excluded drop": &merges.MergedJSON{},

@@ -72,6 +72,11 @@ func TestLedgersGuide(t *testing.T) {
 	runTour(t, "docs/ledgers.md", 15)
 }
 
+// TestMessageExamples runs those of docs/messages.md.
+func TestMessageExamples(t *testing.T) {
+	runTour(t, "docs/messages.md", 20)
+}
+
 // TestProposalsGuide runs the commands of docs/proposals.md.
 func TestProposalsGuide(t *testing.T) {
 	runTour(t, "docs/proposals.md", 15)

@@ -176,6 +176,8 @@ func makers(a *cli.App) []maker {
 		{"link", groupShare, ledgers.Of(a).Link},
 		{"quote", groupShare, ledgers.Of(a).Quote},
 		{"split", groupShare, ledgers.Of(a).Split},
+		{"relay", groupShare, ledgers.Of(a).Relay},
+		{"messages", groupShare, ledgers.Of(a).Messages},
 		{"daemon", groupShare, n.Daemon},
 		{"directory", groupShare, n.Directory},
 		{"people", groupShare, func() *cobra.Command { return staff.Command(a, n.DaemonRoot) }},

@@ -1,5 +1,5 @@
-// Package following has a daemon look after the links of repositories: it follows each as its policy says, and freezes one
-// whose ledger contradicts itself.
+// Package following has a daemon look after the links of repositories: it follows each as its policy says, freezes one
+// whose ledger contradicts itself, and relays for those that say so.
 //
 // It does so only for repositories that the operator names. Their administrators write the addresses, and the daemon goes
 // there with its own key and rights.
@@ -7,6 +7,7 @@ package following
 
 import (
 	"context"
+	"log/slog"
 	"os"
 	"slices"
 	"strings"
@@ -17,12 +18,19 @@ import (
 	"aergo/repo"
 	"aergo/repo/links"
 	"aergo/repo/links/kinds"
+	"aergo/repo/links/relay"
 )
 
 // chores returns what a daemon does for each link.
-func chores() []links.Chore {
+func chores(log *slog.Logger) []links.Chore {
+	tell := func(r relay.Report) {
+		if r.Trouble != nil {
+			log.Warn("message is stuck", "link", r.Link, "message", r.Message.Text("id"), "error", r.Trouble.Error())
+		}
+	}
 	return []links.Chore{
 		links.Keep,
+		relay.IfAlways(relay.Chore(tell)),
 	}
 }
 
@@ -109,7 +117,7 @@ func (s *Service) addresses() (map[string]map[string]string, error) {
 // loop returns the loop of a repository.
 func (s *Service) loop(repository string, addresses map[string]string) *links.Loop {
 	return &links.Loop{
-		Chores: chores(),
+		Chores: chores(s.host.Log().With("repository", repository)),
 		Client: func() *links.Client {
 			c := kinds.Client(nil, repo.Options{})
 			c.From = addresses

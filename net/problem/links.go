@@ -2,6 +2,7 @@ package problem
 
 import (
 	"aergo/repo/links"
+	"aergo/repo/links/relay"
 	"aergo/repo/split"
 )
 
@@ -19,5 +20,6 @@ func linkKinds() []Kind {
 		{ID: "links.no-key", Sentinel: links.ErrNoKey, Exit: ExitNo, Code: "unkeyed", Hint: "the other ledger makes its tables with a key: aergo import FILE --key COLUMN, or CREATE TABLE in aergo sql"},
 		{ID: "links.select", Sentinel: links.ErrSelect, Exit: ExitUsage, Code: "usage", Hint: `as in aergo quote acme "SELECT id FROM orders WHERE state = 'open'"`},
 		{ID: "links.no-address", Sentinel: links.ErrNoAddress, Exit: ExitNotFound, Code: "no-address", Hint: "hand in a proof with aergo quote LINK --proof FILE, or say where it is: aergo link set NAME --address ADDRESS"},
+		{ID: "relay.stuck", Sentinel: relay.ErrStuck, Exit: ExitNo, Code: "stuck", Hint: "the lines above say why; aergo link shows how the links stand"},
 	}
 }

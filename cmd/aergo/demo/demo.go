@@ -1,5 +1,5 @@
-// Package demo is the story that aergo demo tells: a piece of the real history of a public table. It has the
-// commands, and refuses to run them.
+// Package demo is the stories that aergo demo tells: a piece of the real history of a public table, and three ledgers
+// that trade. It has the commands, and refuses to run them.
 package demo
 
 import (
@@ -11,9 +11,6 @@ import (
 // what the people made of it. Authors are numbered, as in the data; the keeper stands for
 // the maintainers.
 func Scenes() []Scene {
-	in := func(identity, folder string) func(args ...string) Command {
-		return func(args ...string) Command { return Command{Identity: identity, Folder: folder, Args: args} }
-	}
 	keeper, a012, a004 := in("keeper", "codecs"), in("a012", "zeronet"), in("a004", "formats")
 	return []Scene{
 		{`A table of codes that 105 people keep by pull requests, as it was on 9 June 2019 but for
@@ -77,6 +74,13 @@ func Scenes() []Scene {
 			a012("status"),
 		}},
 	}
+}
+
+// typist returns the commands of somebody in a folder.
+type typist func(args ...string) Command
+
+func in(identity, folder string) typist {
+	return func(args ...string) Command { return Command{Identity: identity, Folder: folder, Args: args} }
 }
 
 // Scene is a part of the story: what to know, and commands.

@@ -111,7 +111,7 @@ func (p *plan) addLink(ctx context.Context, name string, onlyLooks bool) (err er
 // read returns the rows of another ledger whose keys begin with some values.
 func read(ctx context.Context, from Reader, table string, key ...engine.Value) (all []message.Row, err error) {
 	err = from.Records(ctx, table, key, func(r link.Record) error {
-		// A link has as many messages under way at most. What a ledger that keeps to no rules has besides is not read.
+		// No ledger that keeps to the rules has more under way.
 		if all = append(all, message.Row(r)); len(all) > link.MaxLinks*message.MaxUnderWay {
 			return fmt.Errorf("%s of the other ledger: %w", table, repo.ErrTooLarge)
 		}
@@ -141,8 +141,8 @@ func (p *plan) addOutcome(ctx context.Context, l *link.Link, from Reader, row me
 	}
 
 	proof, err := from.Prove(ctx, message.Inbox, []engine.Value{row["id"]})
-	if errors.Is(err, repo.ErrNoTable) {
-		return p.explain(ctx, from, s, 0)
+	if ledger, ok := from.(*links.Ledger); ok && errors.Is(err, repo.ErrNoTable) { // it has no links at all
+		proof, err = ledger.ProveAbsence(ctx, message.Inbox)
 	}
 	s.call = &links.Call{Function: message.Settle, Args: []engine.Value{row["link"], row["number"], row["id"], engine.OfBytes(string(proof))}}
 	return err

@@ -203,13 +203,15 @@ func TestATargetThatRestsAndHasNoLink(t *testing.T) {
 	w := linktest.New(t)
 	shop, acme := chain(w, "shop")[0], chain(w, "acme")[0]
 	shop.Link(acme)
+	do(t, shop, "post.ask acme 2 1")
+	rest(acme, 1)
 	do(t, shop, "post.queue acme 1 10")
 	says(t, carry(t, shop, acme), "it has no link to it")
 
 	pass(shop, 10*time.Minute)
 	want(t, carry(t, shop), relay.ErrRests.Error())
 	want(t, carry(t, shop, acme), "")
-	want(t, log(shop), "1 late: the deadline has passed")
+	want(t, log(shop), "2 failed: the deadline has passed, 1 late: the deadline has passed")
 }
 
 func TestARelayCannotChooseTheOutcome(t *testing.T) {
@@ -341,6 +343,25 @@ func TestBranches(t *testing.T) {
 	mergeBothWays(acme)
 	want(t, log(acme), "shop:post 2, shop:post 1")
 	want(t, log(shop), "2 answered: 4, 1 answered: 2, 3 failed: the deadline has passed")
+}
+
+// TestAPushOfAClone has a clone run a message again under another number, and push what it has then.
+func TestAPushOfAClone(t *testing.T) {
+	w, shop, acme := pair(t)
+	mine := w.Serve("mine", "ada", w.Clone("shop", "mine", "ada"))
+	do(t, mine, "post.ask acme 1 100")
+	do(t, shop, "post.ask acme 2 100")
+	carry(t, acme)
+
+	_, err := mine.Pull(t.Context(), repo.PullRequest{})
+	must.Do(t, err)
+	_, err = mine.Push(t.Context(), repo.PushRequest{})
+	must.Do(t, err)
+	want(t, carry(t, acme, shop)+log(acme), "shop:post 2, shop:post 1")
+
+	pulled, err := mine.Pull(t.Context(), repo.PullRequest{})
+	must.Do(t, err)
+	want(t, fmt.Sprint(pulled.Merged.FastForward, " ", log(mine)), "true 2 answered: 4, 1 answered: 2")
 }
 
 // TestWhatIsNotFinalStaysHome takes a block back before it is as deep as the link wants.

@@ -136,6 +136,12 @@ func TestSimulation(t *testing.T) {
 			s.step()
 			s.checkSums()
 		}
+		s.millis += uint64(s.IntN(2)) * 3_600_000
+		for _, c := range w.chains {
+			for _, row := range c.final.all(message.Outbox) {
+				s.meddle(c, row)
+			}
+		}
 		s.calmDown()
 		s.checkOutcomes()
 	})
@@ -158,8 +164,10 @@ func (s *simulation) step() {
 		s.send(pick(s, s.chains[:3]))
 	case n < 46:
 		s.relay(c)
-	case n < 66 && len(s.recorded) > 0:
+	case n < 58 && len(s.recorded) > 0:
 		s.replay()
+	case n < 70 && len(c.final.all(message.Outbox)) > 0:
+		s.meddle(c, pick(s, c.final.all(message.Outbox)))
 	case n < 76:
 		c.certify()
 	case n < 80:
@@ -191,7 +199,7 @@ func (s *simulation) send(from *simChain) {
 	route, n := pick(s, routes()[from.name]), s.sent*pick(s, []int{1, 1, 1, -1})
 	switch s.IntN(4) {
 	case 0:
-		s.try(from, "ada", callOf("post.ask %s %d %d", route, n, 1+s.IntN(8)))
+		s.try(from, "ada", callOf("post.ask %s %d %d", route, n, 1+s.IntN(6)))
 	case 1:
 		from, route = s.chains[0], pick(s, routes()["a"]) // so that they meet
 		s.try(from, "ada", callOf("post.queue %s %d %d", route, n, 1+s.IntN(90)))
@@ -231,7 +239,7 @@ func (s *simulation) replay() {
 	old := pick(s, s.recorded[max(len(s.recorded)-12, 0)*s.IntN(2):])
 	at, call := old.at, *old.call
 	call.Args = slices.Clone(call.Args)
-	switch s.IntN(8) {
+	switch s.IntN(6) {
 	case 0:
 		at = pick(s, s.chains)
 	case 1:
@@ -239,40 +247,32 @@ func (s *simulation) replay() {
 	case 2:
 		other := pick(s, s.recorded).call.Args
 		call.Args[len(call.Args)-1] = other[len(other)-1]
-	case 3, 4:
-		at, call = s.forge()
 	}
 	s.try(at, "eve", &call)
 }
 
-// forge returns a call about a message under way that no honest relay would make now.
-func (s *simulation) forge() (*simChain, table.Call) {
-	from := pick(s, s.chains)
-	if len(from.final.all(message.Outbox)) == 0 {
-		return from, *callOf("aergo.links.give_up a 1")
-	}
-	row := pick(s, from.final.all(message.Outbox))
+// meddle makes the calls about a message under way that no honest relay would make now: it has the message expire, or ends
+// it and delivers it behind that, perhaps to another ledger.
+func (s *simulation) meddle(from *simChain, row message.Row) {
 	to, e := s.chain(row.Text("link")), message.EnvelopeOf(row)
 	prove := func(of *simChain, table string, key ...engine.Value) engine.Value {
 		proof, _ := source{block: of.final}.Prove(s.t.Context(), table, key)
 		return engine.OfBytes(string(proof))
 	}
-
-	var call links.Call
-	switch s.IntN(4) {
-	case 0:
-		list, _ := e.Encode()
-		call = links.Call{Function: message.Expire, Args: []engine.Value{list}}
-	case 1:
-		call = links.Call{Function: message.Settle, Args: []engine.Value{row["link"], row["number"], row["id"], prove(to, message.Inbox, row["id"])}}
-		to = from
-	default:
-		call = links.Call{Function: message.Deliver, Args: []engine.Value{engine.OfText(from.name), prove(from, message.Outbox, row["link"], row["number"])}}
-		to = pick(s, []*simChain{to, pick(s, s.chains)})
+	try := func(at *simChain, function string, args ...engine.Value) {
+		call, err := links.Call{Function: function, Args: args}.Encode()
+		must.Do(s.t, err)
+		s.try(at, "eve", call)
 	}
-	encoded, err := call.Encode()
-	must.Do(s.t, err)
-	return to, *encoded
+
+	if s.IntN(3) == 0 {
+		list, _ := e.Encode()
+		try(to, message.Expire, list)
+		return
+	}
+	sent := prove(from, message.Outbox, row["link"], row["number"])
+	try(from, message.Settle, row["link"], row["number"], row["id"], prove(to, message.Inbox, row["id"]))
+	try(pick(s, []*simChain{to, to, pick(s, s.chains)}), message.Deliver, engine.OfText(from.name), sent)
 }
 
 // calmDown mends everything, and has an honest relay work until no message is under way. Nobody votes any more.

@@ -285,7 +285,7 @@ func (c *simChain) Rows(_ context.Context, name, _ string, fn func(repo.Row) err
 func (c *simChain) Get(_ context.Context, name, key, _ string) (repo.Row, error) {
 	tuple := rowkey.Append(nil, rowkey.Text(key))
 	if data, ok := c.head.rows.Get(string(rowkey.RowFromEncoded(name, tuple))); ok {
-		return repo.Row{Tuple: tuple, Data: data}, nil
+		return repo.Row{Key: []rowkey.Component{rowkey.Text(key)}, Data: data}, nil
 	}
 	return repo.Row{}, repo.ErrNoRow
 }

@@ -1,0 +1,164 @@
+package ledgers
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"aergo/cmd/aergo/cli"
+	"aergo/cmd/aergo/ui"
+	"aergo/contract/engine"
+	"aergo/contract/link/message"
+	"aergo/contract/value"
+	"aergo/repo/links"
+)
+
+// MessageJSON is a message, as one ledger on its way has it.
+type MessageJSON struct {
+	ID         string          `json:"id"`
+	Incoming   bool            `json:"incoming"`
+	Link       string          `json:"link"`
+	Number     int             `json:"number"`
+	From       string          `json:"from"`
+	To         string          `json:"to"`
+	Function   string          `json:"function"`
+	Arguments  json.RawMessage `json:"arguments"`
+	Time       time.Time       `json:"time,omitzero"`
+	Deadline   time.Time       `json:"deadline"`
+	LastHeight int             `json:"last_height,omitempty"`
+	State      string          `json:"state"`
+	Answer     json.RawMessage `json:"answer,omitempty"`
+	Words      string          `json:"words,omitempty"`
+	Place      string          `json:"place,omitempty"`
+	Decider    string          `json:"decider,omitempty"`
+	Carrier    string          `json:"carrier,omitempty"`
+}
+
+// messageShape returns the message in a row, which goes or has come by a link.
+func messageShape(link string, r message.Row, isIncoming bool) MessageJSON {
+	e := message.EnvelopeOf(r)
+	m := MessageJSON{
+		ID: r.Text("id"), Incoming: isIncoming, Link: link, Number: e.Number, From: e.Sender, To: e.Contract, Function: e.Function,
+		Arguments: jsonOf(e.Row()["arguments"]), Time: moment(uint64(r.Int("sent_at") + r.Int("received_at"))),
+		Deadline: moment(uint64(e.LastTime)), LastHeight: e.LastHeight, State: cmp.Or(r.Text("state"), "under way"),
+		Words: r.Text("words"), Place: r.Text("place"), Decider: r.Text("decider"), Carrier: r.Text("carrier"),
+	}
+	if m.State == message.Answered {
+		m.Answer = jsonOf(r["answer"])
+	}
+
+	origin, route := e.Origin, message.Path(link, e.Route)
+	if isIncoming {
+		origin, route = message.Path(cmp.Or(link, fmt.Sprintf("%.8s", e.Source)), e.Origin), e.Route
+	}
+	if origin != "" {
+		m.From = origin + ":" + m.From
+	}
+	if route != "" {
+		m.To = route + ":" + m.To
+	}
+	return m
+}
+
+func jsonOf(v engine.Value) json.RawMessage {
+	enc, _ := v.Append(nil) // which a row has held
+	return value.AppendJSON(nil, enc)
+}
+
+// shownBytes bounds the arguments and the answer in a line.
+const shownBytes = 40
+
+func shortened(text string) string {
+	if len(text) <= shownBytes {
+		return text
+	}
+	return strings.ToValidUTF8(text[:shownBytes], "") + "..."
+}
+
+func (m *MessageJSON) call() string {
+	return fmt.Sprintf("%s.%s(%s)", m.To, m.Function, shortened(string(m.Arguments[1:len(m.Arguments)-1])))
+}
+
+func (m *MessageJSON) title() string { return fmt.Sprintf("%.8s %s -> %s", m.ID, m.From, m.call()) }
+
+// outcome returns the state of the message, with where, by whom and why it has come to it.
+func (m *MessageJSON) outcome() string {
+	if m.State == message.Answered {
+		return strings.TrimSuffix(m.State+" "+shortened(string(m.Answer)), " null")
+	}
+
+	text := m.State
+	if m.Place != "" {
+		text += " at " + m.Place
+	}
+	if m.Decider != "" {
+		text += " by " + m.Decider
+	}
+	if m.State == message.Refused {
+		text += ": " + m.Words
+	}
+	return text
+}
+
+// Messages returns aergo messages.
+func (a Commands) Messages() *cobra.Command {
+	var isOpen bool
+	c := &cobra.Command{
+		Use:   "messages [ID]",
+		Short: "List the messages to and from other ledgers",
+		Long: `List the messages that this ledger has sent, received or forwarded, the earliest first, or those
+whose ids begin with ID. No other ledger is asked: aergo relay --dry-run says what each awaits.`,
+		Example: "  aergo messages --open\n  aergo messages 3f2a9c1e --json",
+		Args:    cli.Wants(0, 1),
+		RunE: func(c *cobra.Command, args []string) error {
+			return a.WithClient(c.Context(), func(client *links.Client) error {
+				all, err := messagesOf(c.Context(), client)
+				if err != nil {
+					return err
+				}
+				return a.printMessages(slices.DeleteFunc(all, func(m MessageJSON) bool {
+					return isOpen && message.HasEnded(m.State) || len(args) > 0 && !strings.HasPrefix(m.ID, args[0])
+				}))
+			})
+		},
+	}
+	c.Flags().BoolVar(&isOpen, "open", false, "only those that have not ended")
+	return c
+}
+
+func messagesOf(ctx context.Context, c *links.Client) (all []MessageJSON, err error) {
+	for _, table := range []string{message.Inbox, message.Sent, message.Outbox} {
+		rows, err := c.Records(ctx, table)
+		if err != nil {
+			return nil, err
+		}
+		for _, r := range rows {
+			all = append(all, messageShape(r["link"].Text(), message.Row(r), table == message.Inbox))
+		}
+	}
+
+	slices.SortStableFunc(all, func(a, b MessageJSON) int { return cmp.Or(a.Time.Compare(b.Time), a.Number-b.Number) })
+	return all, nil
+}
+
+func (a Commands) printMessages(all []MessageJSON) error {
+	if len(all) == 0 {
+		a.UI.Note("there are no such messages")
+	}
+
+	t := a.UI.Table(ui.Column{Title: "id"}, ui.Column{Title: "time"}, ui.Column{Title: "from"}, ui.Column{Title: "call"}, ui.Column{Title: "state"})
+	for _, m := range all {
+		if !a.UI.JSON {
+			t.Row(fmt.Sprintf("%.8s", m.ID), cli.When(m.Time), m.From, m.call(), m.outcome())
+		} else if err := a.UI.PrintJSON(m); err != nil {
+			return err
+		}
+	}
+	return t.Close()
+}

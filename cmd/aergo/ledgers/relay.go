@@ -1,0 +1,201 @@
+package ledgers
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+
+	"github.com/spf13/cobra"
+
+	"aergo/cmd/aergo/cli"
+	"aergo/cmd/aergo/ui"
+	"aergo/contract/link"
+	"aergo/repo/links"
+	"aergo/repo/links/kinds"
+	"aergo/repo/links/relay"
+)
+
+// RelayedJSON is what a relay says of a message, or of a link that carries none.
+type RelayedJSON struct {
+	Ledger  string       `json:"ledger,omitempty"`
+	Link    string       `json:"link"`
+	Message *MessageJSON `json:"message,omitempty"`
+	Carried bool         `json:"carried"`
+	Waits   string       `json:"waits,omitempty"`
+	Stuck   string       `json:"stuck,omitempty"`
+}
+
+// Relay returns aergo relay.
+func (a Commands) Relay() *cobra.Command {
+	var r relay.Relay
+	var follow, always, byHand bool
+	c := &cobra.Command{
+		Use:   "relay [DIR...]",
+		Short: "Bring messages and their outcomes from linked ledgers",
+		Long: `Bring the messages that linked ledgers have for this one, and the outcomes of those that it has
+sent. Then say what is still under way, and what is stuck and why; in that case the exit code is 1.
+
+A relay writes only here, and reads the other ledgers. Anybody may run one who may write, and nobody
+has to trust him. With folders it works for all those ledgers, until nothing more can be carried.`,
+		Example: "  aergo relay\n  aergo relay shop acme\n  aergo relay --follow\n  aergo relay --link acme --always",
+		RunE: func(c *cobra.Command, folders []string) error {
+			ctx := c.Context()
+			switch {
+			case len(folders) > 0 && (follow || always || byHand):
+				return cli.Usagef("write aergo -C DIR relay", "this is for one ledger")
+			case (always || byHand) && r.Link == "":
+				return cli.Usagef("add --link NAME", "for which link?")
+			case always || byHand:
+				return a.withLink(ctx, r.Link, func(client *links.Client, l *link.Link) error { return a.setAlways(ctx, client, l, always) })
+			case follow:
+				return a.WithClient(ctx, func(client *links.Client) error { return a.keepRelaying(ctx, client, r.Link) })
+			}
+			return a.withClients(ctx, folders, nil, func(clients []*links.Client) error {
+				r.Ledgers = clients
+				return a.relayOnce(ctx, &r, folders)
+			})
+		},
+	}
+
+	f := c.Flags()
+	f.StringVar(&r.Link, "link", "", "only for the link `NAME`")
+	f.BoolVarP(&r.DryRun, "dry-run", "n", false, "say what would be carried, and change nothing")
+	f.BoolVarP(&follow, "follow", "f", false, "go on with what comes")
+	f.BoolVar(&always, "always", false, "have daemons relay for the link from now on")
+	f.BoolVar(&byHand, "by-hand", false, "have them do so no more")
+	c.MarkFlagsMutuallyExclusive("dry-run", "follow", "always", "by-hand")
+	return c
+}
+
+// withClients runs fn with some clients and those of more folders; without any, with that of the command's repository.
+func (a Commands) withClients(ctx context.Context, folders []string, open []*links.Client, fn func([]*links.Client) error) (err error) {
+	if len(folders) == 0 && len(open) > 0 {
+		return fn(open)
+	}
+
+	there := *a.App
+	if len(folders) > 0 {
+		if _, err := a.Stat(folders[0]); err != nil {
+			return err
+		}
+		if there.Folder, err = a.Path(folders[0]); err != nil {
+			return err
+		}
+		folders = folders[1:]
+	}
+	return Of(&there).WithClient(ctx, func(c *links.Client) error { return a.withClients(ctx, folders, append(open, c), fn) })
+}
+
+func (a Commands) relayOnce(ctx context.Context, r *relay.Relay, folders []string) error {
+	names := map[*links.Client]string{}
+	for i, folder := range folders {
+		names[r.Ledgers[i]] = folder
+	}
+
+	told, stuck := 0, uint64(0)
+	r.Tell = func(c *links.Client, report relay.Report) error {
+		if told++; report.Trouble != nil {
+			stuck++
+		}
+		return a.printRelayed(names[c], report, r.DryRun)
+	}
+	if err := r.Run(ctx); err != nil {
+		return err
+	}
+
+	if told == 0 && r.Link != "" {
+		if _, err := r.Ledgers[0].Link(ctx, r.Link); err != nil {
+			return err
+		}
+	}
+	if told == 0 {
+		a.UI.Note("there is nothing to carry")
+	}
+	if stuck > 0 {
+		return fmt.Errorf("%w: %s", relay.ErrStuck, cli.Number(stuck))
+	}
+	return nil
+}
+
+func (a Commands) printRelayed(ledger string, r relay.Report, isDry bool) error {
+	out := RelayedJSON{Ledger: ledger, Link: r.Link, Carried: r.IsCarried, Waits: r.Waits}
+	what := "link " + r.Link
+	if r.Message != nil {
+		m := messageShape(r.Link, r.Message, r.IsIncoming)
+		out.Message, what = &m, m.title()
+	}
+	if r.Trouble != nil {
+		out.Stuck = r.Trouble.Error()
+	}
+	if a.UI.JSON {
+		return errors.Join(a.UI.PrintJSON(out), a.UI.Flush())
+	}
+
+	var how string
+	switch {
+	case out.Stuck != "":
+		how = "stuck: " + out.Stuck
+	case out.Waits != "":
+		how = "waits for " + out.Waits
+	case isDry && r.IsIncoming:
+		how = "would be brought"
+	case isDry:
+		how = "its outcome would be brought"
+	default:
+		how = out.Message.outcome()
+	}
+	if ledger != "" {
+		what = ledger + ": " + what
+	}
+	return errors.Join(a.UI.Printf("%s\n", ui.Clean(what+"  "+how)), a.UI.Flush())
+}
+
+// keepRelaying relays for a link, or for all, until it is interrupted.
+func (a Commands) keepRelaying(ctx context.Context, own *links.Client, name string) error {
+	var only []string
+	if name != "" {
+		if _, err := own.Link(ctx, name); err != nil {
+			return err
+		}
+		only = append(only, name)
+	}
+
+	ctx, stop := context.WithCancelCause(ctx)
+	defer stop(nil)
+	var printing sync.Mutex
+	tell := func(r relay.Report) {
+		printing.Lock()
+		defer printing.Unlock()
+		if err := a.printRelayed("", r, false); err != nil {
+			stop(err)
+		}
+	}
+
+	loop := links.Loop{
+		Chores: []links.Chore{relay.Chore(tell)},
+		Client: func() *links.Client {
+			c := kinds.Client(own.Door, own.Options)
+			c.Getenv = own.Getenv
+			return c
+		},
+		Use: func(_ context.Context, _ *links.Client, fn func() error) error { return fn() },
+		Tell: func(name string, err error) {
+			if err != nil {
+				tell(relay.Report{Link: name, Trouble: err})
+			}
+		},
+	}
+	loop.Run(ctx, only...)
+	return context.Cause(ctx)
+}
+
+func (a Commands) setAlways(ctx context.Context, c *links.Client, l *link.Link, always bool) error {
+	if err := relay.SetAlways(ctx, c, l.Name, always); err != nil {
+		return err
+	}
+	if always {
+		return a.printLink(ctx, c, l, "Daemons relay for %s from now on, if they run with --links for this repository", l.Name)
+	}
+	return a.printLink(ctx, c, l, "No daemon relays for %s any more", l.Name)
+}

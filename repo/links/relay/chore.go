@@ -1,0 +1,55 @@
+package relay
+
+import (
+	"context"
+	"fmt"
+	"sync"
+
+	"aergo/contract/engine"
+	"aergo/contract/link"
+	"aergo/contract/link/message"
+	"aergo/repo/links"
+)
+
+// Chore returns what relays for a link in a links.Loop. tell hears of what is carried, and of the rest when it is new; one
+// call ends before the next begins.
+func Chore(tell func(Report)) links.Chore {
+	var mu sync.Mutex
+	before := map[string]map[string]bool{} // what stands for the reports of the last round, by link
+
+	return func(ctx context.Context, c *links.Client, l *link.Link) error {
+		reports, err := (&Relay{Link: l.Name}).round(ctx, c)
+
+		mu.Lock()
+		defer mu.Unlock()
+		now := map[string]bool{}
+		for _, r := range reports {
+			if r.Message == nil {
+				return r.Trouble
+			}
+			said := fmt.Sprint(r.Message.Text("id"), r.IsCarried, r.Waits, r.Trouble)
+			if now[said] = true; !before[l.Name][said] {
+				tell(r)
+			}
+		}
+		before[l.Name] = now
+		return err
+	}
+}
+
+// IfAlways returns a chore that does another one for the links which say that daemons relay for them.
+func IfAlways(chore links.Chore) links.Chore {
+	return func(ctx context.Context, c *links.Client, l *link.Link) error {
+		channel, err := c.Record(ctx, message.Channels, engine.OfText(l.Name))
+		if err != nil || !channel["relayed"].IsTrue() {
+			return err
+		}
+		return chore(ctx, c, l)
+	}
+}
+
+// SetAlways says whether daemons relay for a link.
+func SetAlways(ctx context.Context, c *links.Client, name string, always bool) error {
+	call := links.Call{Function: message.Relay, Args: []engine.Value{engine.OfText(name), engine.OfBool(always)}}
+	return c.Submit(ctx, "Say who relays for "+name, call)
+}
