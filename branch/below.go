@@ -56,7 +56,7 @@ func (s *stage) eachRow(ctx context.Context, at dtt.Space, prefix []byte, fn fun
 	from, _ := slices.BinarySearchFunc(s.sorted, prefix, func(id uint32, k []byte) int { return bytes.Compare(s.slot(id).key, k) })
 	ids := s.sorted[from:]
 	ids = ids[:sort.Search(len(ids), func(i int) bool { return !bytes.HasPrefix(s.slot(ids[i]).key, prefix) })]
-	if s.alone > 0 { // who runs alone makes slots while he reads
+	if s.alone > 0 { // what runs alone makes slots while it reads
 		ids = slices.Clone(ids)
 	}
 
@@ -71,7 +71,7 @@ func (s *stage) eachRow(ctx context.Context, at dtt.Space, prefix []byte, fn fun
 	return changed.OverEach(ctx, own, s.base, prefix, fn)
 }
 
-// authorship is who has signed a transaction, zeros if nobody has yet, as a repository knows him.
+// authorship is who has signed a transaction, zeros if nobody has yet, as a repository knows them.
 type authorship struct {
 	known  *directory.Directory
 	author [object.PublicSize]byte

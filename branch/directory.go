@@ -15,7 +15,7 @@ import (
 
 // The blocks of a Directory are blocks like any other, but for what stands here. They have no
 // branch id, and cite their parent: the rights before a block judge it. They take batches of
-// who may administer the Directory, scoped to it by its genesis, and no orders; in a network,
+// whoever may administer the Directory, scoped to it by its genesis, and no orders; in a network,
 // also those by which others write rows of their own. What they lead to must pass the
 // Directory's contract (directory.Check).
 
@@ -137,10 +137,9 @@ func (p *prepared) place() object.Hash {
 	return p.Branch
 }
 
-// checkDirectoryAuthor checks that the author of a batch may change the Directory d in a block of
-// time atMillis: an administrator all of it; in a network, whoever it knows and who may read,
-// the rows of his own. What a transaction touches it declares, and running it confines it to
-// that. c holds the batch's chunks.
+// checkDirectoryAuthor checks that the author of a batch may change the Directory d in a block of time atMillis: an
+// administrator all of it; in a network, anybody whom it knows and who may read, their own rows. What a transaction
+// touches it declares, and running it confines it to that. c holds the batch's chunks.
 func (l *Ledger) checkDirectoryAuthor(ctx context.Context, c Chain, d *directory.Directory, batch Batch, atMillis uint64) error {
 	author := batch.Author.Key
 	if batch.Scope != d.Genesis {

@@ -206,7 +206,7 @@ func excludedBefore(runs, have []object.Run) error {
 	return nil
 }
 
-// direct adds what a batch's author takes to the branch himself.
+// direct adds what a batch's author takes to the branch directly.
 func (a *admission) direct(ctx context.Context, batch *admitted, e *object.Entry, runs []object.Run) error {
 	if !batch.direct {
 		if err := a.checkDirect(ctx, a.prepared, batch.Batch); err != nil {

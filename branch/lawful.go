@@ -10,7 +10,7 @@ import (
 )
 
 // From edition 2 on the law says which transactions a merge or a replay takes, in which order, and what each
-// does. Who validates such a block asks it as its maker did, and holds the block to the answer.
+// does. Whoever validates such a block asks it as its maker did, and holds the block to the answer.
 
 // followLaw returns the spans that a block has to run, given those that it says to take.
 func (p *prepared) followLaw(ctx context.Context, l *Ledger, m Sides) ([]Span, error) {

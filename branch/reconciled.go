@@ -11,8 +11,8 @@ import (
 	"aergo/repo/state"
 )
 
-// Merger compares the two sides of merges by the rules of one edition. Who makes a merge and who validates
-// it ask the same one, so it is a pure function of the blocks. It is safe for concurrent use.
+// Merger compares the two sides of merges by the rules of one edition. A merge's producer and its validators ask
+// the same one, so it is a pure function of the blocks. It is safe for concurrent use.
 type Merger interface {
 	// Reconcile compares the two sides of a merge.
 	Reconcile(ctx context.Context, l *Ledger, m Sides) (*Reconciled, error)
@@ -50,7 +50,7 @@ func (l *Ledger) Reconcile(ctx context.Context, edition uint64, m Sides) (*Recon
 type Reconciled struct {
 	// Rulings say what transactions do; one without a ruling runs by its preconditions.
 	Rulings map[TxID]*contract.Ruling
-	// Carried are effects that who merges signs, each as a transaction. In edition 1 they bring values of the
+	// Carried are effects that whoever merges signs, each as a transaction. In edition 1 they bring values of the
 	// source that none of its transactions has made, in later ones they are the choices of a side.
 	Carried []contract.Effect
 

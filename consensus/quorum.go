@@ -67,7 +67,7 @@ func (e Electorate) Ranking() []Candidate {
 	return ranked
 }
 
-// Elect returns the first of the Ranking for so many seats, by ascending key. Who has resigned or has no vote is not
+// Elect returns the first of the Ranking for so many seats, by ascending key. Whoever has resigned or has no vote is not
 // elected, so that the set may be empty.
 func (e Electorate) Elect(seats int) []key.Public {
 	var elected []key.Public

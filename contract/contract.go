@@ -31,8 +31,8 @@ const (
 	// transaction runs alone, after all before it and before all behind it, and nothing
 	// confines it. Access.Key begins the keys of all rows that it may change.
 	PartAll
-	// PartBelow is all rows whose keys begin with Access.Key, those that come and go included. It is
-	// only read: who changes rows that he cannot name runs alone.
+	// PartBelow is all rows whose keys begin with Access.Key, those that come and go included. It is only read: a
+	// transaction that changes rows which it cannot name runs alone.
 	PartBelow
 )
 
@@ -122,10 +122,10 @@ type Block struct {
 
 // Member is somebody whom the Directory of the repository knows.
 type Member struct {
-	Key        [object.PublicSize]byte // his present one
+	Key        [object.PublicSize]byte // their current one
 	Roles      []string                // ascending
 	Permission string                  // on all branches: none, read, propose, write or admin
-	// IsTimed says that he is one for a time alone, so that the answer depends on the block.
+	// IsTimed says that they are one only for a limited time, so that the answer depends on the block.
 	IsTimed bool
 }
 

@@ -66,7 +66,7 @@ func reconcile(ctx context.Context, l *branch.Ledger, w store.Writer, d *branch.
 	return found, err
 }
 
-// runFound runs what the law has found, and then the choices of who signs the order.
+// runFound runs what the law has found, and then the choices of whoever signs the order.
 func runFound(ctx context.Context, l *branch.Ledger, w store.Writer, d *branch.Draft, found *branch.Reconciled, req Request) (*Result, error) {
 	d.Run.Merges(found)
 	if err := d.Run.Propose(ctx, found.Spans); err != nil {

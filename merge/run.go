@@ -107,7 +107,7 @@ func Merge(ctx context.Context, l *branch.Ledger, w store.Writer, p *Plan, req R
 }
 
 // stands says whether the source goes on from the target, so that a merge which brings nothing
-// would only say again what is known; or the other way round. Who chooses a side has said something
+// would only say again what is known; or the other way round. Whoever chooses a side has said something
 // about all that the source has come to.
 func (p *Plan) stands(chooses bool) bool {
 	return len(p.Bases) == 1 && (p.Bases[0].ID == p.Target.ID && !chooses || p.Bases[0].ID == p.Source.ID)
@@ -251,7 +251,7 @@ func force(ctx context.Context, l *branch.Ledger, w store.Writer, x *branch.Exec
 	if err := x.Propose(ctx, []branch.Span{{Batch: batch, Count: batch.Count}}); err != nil {
 		return err
 	}
-	// It is signed by who merges, and accounted for apart from what the source had.
+	// It is signed by whoever merges, and accounted for apart from what the source had.
 	forced := account(x.Entries()[before:])
 	res.Forced += forced.Applied
 	res.Excluded = append(res.Excluded, forced.Excluded...)
@@ -284,7 +284,7 @@ func carry(ctx context.Context, l *branch.Ledger, w store.Writer, x *branch.Exec
 	return nil
 }
 
-// signOwn signs what is pending as a batch of who merges.
+// signOwn signs what is pending as a batch of whoever merges.
 func signOwn(l *branch.Ledger, w store.Writer, p *branch.Pending, message string, target branch.Block, req Request) (branch.Batch, error) {
 	if err := p.CloseChunk(w, true); err != nil {
 		return branch.Batch{}, err

@@ -12,7 +12,7 @@ type (
 	// Contract is a resolver or a program, and MergeLogic the resolver that decides the conflicts of merges into a branch.
 	Contract   = contracts.Contract
 	MergeLogic = contracts.MergeLogic
-	// CallRequest asks for a call, EventsRequest for events, and TracedEvent is one with the call that has told it.
+	// CallRequest asks for a call, EventsRequest for events, and TracedEvent is one with the call that emitted it.
 	CallRequest   = contracts.CallRequest
 	EventsRequest = contracts.EventsRequest
 	TracedEvent   = contracts.TracedEvent
@@ -21,7 +21,7 @@ type (
 // MaxContractBytes bounds the source of a contract.
 const MaxContractBytes = contracts.MaxBytes
 
-// ErrNoContract says that no contract or built-in merge logic has a name.
+// ErrNoContract says that no contract or built-in merge logic has the given name.
 var ErrNoContract = contracts.ErrNoContract
 
 // CompileContract compiles the source of a contract, and returns the results of the test cases in its comments.

@@ -1,7 +1,7 @@
 // Package repo is the door to a repository: one method for each verb.
 //
-// A command, a script's call and a remote's request all come in here. What returns without an error is
-// durable; what returns an error has changed nothing. The work is done in the rooms below, each a package:
+// Commands, programs and remote requests all come in here. A call that returns no error is durable, and one that
+// returns an error has changed nothing. Package local opens a repository. These packages do the work:
 //
 //	maintain    verify, fsck, gc
 //	remote      clone, fetch, pull, push, proofs

@@ -27,9 +27,9 @@ type (
 	MergeRequest = edit.MergeRequest
 	// Checkout is the result of a checkout.
 	Checkout = edit.Checkout
-	// Called is what a call has come to.
+	// Called is the result of a call.
 	Called = edit.Called
-	// Event is what a contract has told by EMIT.
+	// Event is an event that a contract has emitted.
 	Event = contract.Event
 	// Prepared counts the transactions that Apply or Import has made pending.
 	Prepared = edit.Prepared
@@ -39,11 +39,11 @@ type (
 	Renaming = edit.Renaming
 	// Rule is a rule for a table.
 	Rule = edit.Rule
-	// SchemaChanged is what has become of a SchemaChange.
+	// SchemaChanged is the result of a SchemaChange.
 	SchemaChanged = edit.SchemaChanged
-	// Grown is a column that has got another type, since a value did not fit the one that was found in the data.
+	// Grown is a column whose inferred type was widened because a value did not fit.
 	Grown = edit.Grown
-	// ColumnTypeError says that an import asks for another type than a column has.
+	// ColumnTypeError says that an import asks for a type that differs from the column's.
 	ColumnTypeError = imports.ColumnTypeError
 	// ApplyError says which transaction of a call cannot be applied, and why.
 	ApplyError = edit.ApplyError

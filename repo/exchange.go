@@ -4,7 +4,7 @@ import (
 	"aergo/repo/exchange"
 )
 
-// ErrTakesNoFiles says that a FileTaker is of an earlier version, which takes no files ahead.
+// ErrTakesNoFiles says that a FileTaker is of an earlier version, which cannot receive files in advance.
 var ErrTakesNoFiles = exchange.ErrTakesNoFiles
 
 type (
@@ -26,13 +26,13 @@ type (
 	// Remote is the interface through which a repository talks to another one.
 	Remote = exchange.Remote
 
-	// FileTaker is a Remote that takes what files hold ahead of what names them.
+	// FileTaker is a Remote that accepts the contents of files before the transactions that refer to them.
 	FileTaker = exchange.FileTaker
 
 	// Source returns objects by hash.
 	Source = exchange.Source
 
-	// FrameSource is a Source that can send a large history as it lies in its packs.
+	// FrameSource is a Source that can send a large history as it is stored in its packs.
 	FrameSource = exchange.FrameSource
 	// PackedSource is a Source that may have objects in compressed form, so that the receiver need not compress them again.
 	PackedSource = exchange.PackedSource

@@ -72,7 +72,7 @@ func (r *Repo) Upgrade(ctx context.Context, req UpgradeRequest) (Upgraded, error
 	return govern.Upgrade(ctx, r.in, req)
 }
 
-// EditionToTell returns the change that announces the edition that this node's candidate is ready for anyway.
+// EditionToTell returns the change that announces the edition that this node's candidate accepts without a vote.
 func (r *Repo) EditionToTell(ctx context.Context) (req DirectoryChange, needed bool, err error) {
 	return govern.EditionToTell(ctx, r.in)
 }

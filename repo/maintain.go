@@ -21,7 +21,7 @@ type (
 	GCReport = walk.GCReport
 	// MendReport says what Mend has done and what is still wrong.
 	MendReport = maintain.MendReport
-	// EraseRequest says what to erase, and Erased what was.
+	// EraseRequest says what to erase, and Erased what was erased.
 	EraseRequest = redact.Request
 	Erased       = redact.Erased
 )
@@ -46,7 +46,7 @@ func (r *Repo) MoveValues(ctx context.Context, toVolumes bool) (GCReport, error)
 	return maintain.MoveValues(ctx, r.in, toVolumes)
 }
 
-// Erase takes the values that the fields of a row have had out of all of the history, but not those that they have now.
+// Erase removes the earlier values of a row's fields from the whole history. Their current values stay.
 func (r *Repo) Erase(ctx context.Context, req EraseRequest) (Erased, error) {
 	return redact.Erase(ctx, r.in, req)
 }

@@ -63,7 +63,7 @@ var (
 	ErrUnexecuted = plumbing.ErrUnexecuted
 	// ErrNoObject says that the repository holds no object of this hash.
 	ErrNoObject = plumbing.ErrNoObject
-	// ErrReplaced says that a repository's folder holds another repository than the one that was opened.
+	// ErrReplaced says that a repository's folder holds a different repository from the one that was opened.
 	ErrReplaced = plumbing.ErrReplaced
 	// ErrNotPermitted says that the identity may not do what was asked.
 	ErrNotPermitted = plumbing.ErrNotPermitted

@@ -86,7 +86,7 @@ func (r *Repo) Log(ctx context.Context, rev string, limit int, fn func(Block) er
 	return query.Log(ctx, r.in, rev, limit, fn)
 }
 
-// Distances returns how far the branch that is checked out is from those of remotes, where it is at all.
+// Distances returns how far the checked out branch is from its namesakes at remotes, where they differ.
 func (r *Repo) Distances(ctx context.Context) ([]Distance, error) { return query.Distances(ctx, r.in) }
 
 // SearchLog calls fn for the blocks that a request means, newest first.
@@ -114,27 +114,27 @@ func (r *Repo) Get(ctx context.Context, tableName, key, at string) (Row, error) 
 	return query.Get(ctx, r.in, tableName, key, at)
 }
 
-// ReadValue returns the encoding of a value with all that it holds. Rows name long values, and do not hold them.
+// ReadValue returns the encoding of a value in full. Rows only refer to their long values.
 func (r *Repo) ReadValue(ctx context.Context, enc []byte) ([]byte, error) {
 	return query.ReadValue(ctx, r.in, enc)
 }
 
-// WholeRow returns a row with all that its long values hold.
+// WholeRow returns a row with its long values read in full.
 func WholeRow(ctx context.Context, from query.ValueReader, row Row) (Row, error) {
 	return query.WholeRow(ctx, from, row)
 }
 
-// WholeRows returns a function that calls fn with rows that have all that their long values hold.
+// WholeRows returns a function that calls fn with rows whose long values are read in full.
 func WholeRows(ctx context.Context, from query.ValueReader, fn func(Row) error) func(Row) error {
 	return query.WholeRows(ctx, from, fn)
 }
 
-// WholeDifferences returns a function that calls fn with differences that have all that their long values hold.
+// WholeDifferences returns a function that calls fn with differences whose long values are read in full.
 func WholeDifferences(ctx context.Context, from query.ValueReader, fn func(Difference) error) func(Difference) error {
 	return query.WholeDifferences(ctx, from, fn)
 }
 
-// DoubledKeys returns keys of a table that name one row, and two rows have, written differently.
+// DoubledKeys returns the keys that two rows of a table have in different spellings, such as 1 and 1.0.
 func (r *Repo) DoubledKeys(ctx context.Context, tableName, at string) ([][]rowkey.Component, error) {
 	return query.DoubledKeys(ctx, r.in, tableName, at)
 }
@@ -179,10 +179,10 @@ func (r *Repo) QueryWithin(ctx context.Context, view QueryView, req QueryRequest
 	return sqlquery.QueryView(ctx, querySource{r}, view, req, fn)
 }
 
-// IsQuery says whether a script of SQL statements asks only, or is none: then Query runs it, and waits for nobody.
+// IsQuery says whether an SQL script only reads, or is invalid. Query runs those, and waits for no lock.
 func IsQuery(sql string) bool { return sqledit.IsQuery(sql) }
 
-// Execute runs SQL statements. It answers those that ask, and makes pending what the others change: all or nothing.
+// Execute runs SQL statements. It answers queries, and makes changes pending: all of them or none.
 func (r *Repo) Execute(ctx context.Context, req ExecuteRequest, fn func(QueryRow) error) (Executed, error) {
 	return sqledit.Execute(ctx, r.in, querySource{r}, req, fn)
 }

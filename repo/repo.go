@@ -46,7 +46,7 @@ func Over(in *plumbing.Repository) *Repo {
 	return &Repo{in, rework.Of(in), resolve.Of(in), contracts.Of(in), finality.Of(in), remote.FilesOf(in), remote.ProofsOf(in), proposal.Of(in)}
 }
 
-// Inside returns what the rooms work on, for those above the door.
+// Inside returns the underlying repository, for the packages above the door.
 func (r *Repo) Inside() *plumbing.Repository { return r.in }
 
 func over(in *plumbing.Repository, err error) (*Repo, error) {
@@ -73,24 +73,24 @@ type Options struct {
 	// Intake makes processes that accept submissions wait for each other; nil is a lock within
 	// this one. It must not be the same as Lock.
 	Intake lock.Lock
-	// Waiting is called once when another process holds the lock, with who does.
+	// Waiting is called once when another process holds the lock, with a description of it.
 	Waiting func(holder string)
-	// Note is called with a line that the caller should see; nil is nobody.
+	// Note is called with a line that the caller should see; it may be nil.
 	Note func(line string)
-	// Changed is called after each change by any caller, and must not wait; nil is nobody. As ignores it.
+	// Changed is called after each change by any caller, and must not block; it may be nil. As ignores it.
 	Changed func()
-	// Room refuses when the repository may not grow by so many bytes; nil is no quota. As ignores it.
+	// Room returns an error if the repository may not grow by so many bytes; nil means no quota. As ignores it.
 	Room func(moreBytes int64) error
-	// Progress is called now and then during long work; nil is nobody.
+	// Progress is called now and then during long work; it may be nil.
 	Progress func(Progress)
 	// DerivedPath is a folder of the operating system for data that can be worked out
 	// again; empty for none. It is not opened before it is needed.
 	DerivedPath string
-	// OpenPath opens another repository on this machine, by the path of its folder or of
-	// the folder that it serves; nil is nobody who can. The caller closes it.
+	// OpenPath opens another repository on this machine, by the path of its folder or of the folder that it serves;
+	// if it is nil, none can be opened. The caller closes it.
 	OpenPath func(ctx context.Context, path string) (*Repo, error)
-	// Dial opens a repository elsewhere, by an address with a scheme, such as
-	// aergo://host:port/name; nil is nobody who can. The caller closes it.
+	// Dial opens a repository elsewhere, by an address with a scheme, such as aergo://host:port/name; if it is nil,
+	// none can be reached. The caller closes it.
 	Dial func(ctx context.Context, address string) (Remote, error)
 	// Edition is the one that Init begins with, and the last that comes by itself; nil is NewEdition.
 	Edition *uint64
@@ -130,7 +130,7 @@ func Open(fs billy.Filesystem, opts Options) (*Repo, error) {
 	return over(plumbing.Open(fs, opts.inside()))
 }
 
-// OpenDamaged is Open for who mends or copies a repository: what was stopped half way is left to that.
+// OpenDamaged is Open for repairing or copying a repository: it leaves an interrupted operation as it is.
 func OpenDamaged(fs billy.Filesystem, opts Options) (*Repo, error) {
 	c, err := plumbing.ReadConfig(fs)
 	if err != nil {

@@ -16,7 +16,7 @@ const (
 	Counts     Weight = "counts"
 	Own        Weight = "own"         // its signer has written some of what is merged
 	Gone       Weight = "gone"        // the key is revoked or replaced, its time is over, or it may not read
-	Unentitled Weight = "no-standing" // its signer may not write on the branch, and the rule does not ask for him
+	Unentitled Weight = "no-standing" // its signer may not write on the branch, and the rule does not ask for them
 )
 
 // Tally counts the approvals of one merge.

@@ -8,7 +8,7 @@ import (
 	"aergo/repo/store"
 )
 
-// FreshChunks writes chunks, and keeps each until it is read for the first time. Who executes what was just written does not
+// FreshChunks writes chunks, and keeps each until it is read for the first time. Whoever executes what was just written does not
 // read it back from a pack. What was erased is not kept: the writer has something else in its place, and so have all who execute it later.
 type FreshChunks struct {
 	store.Writer

@@ -101,7 +101,7 @@ func (w walk) from(start []byte, own iter.Seq[Entry], fn func(k, row []byte) (bo
 	return w.Err()
 }
 
-// Rows are rows by their keys. A nil *Rows has none, and a copy costs next to nothing. Who changes one shares it with nobody.
+// Rows are rows by their keys. A nil *Rows has none, and a copy costs next to nothing. Whoever changes one shares it with nobody.
 type Rows struct{ rows btree.Map[string, Row] }
 
 // Set notes a row.

@@ -116,7 +116,7 @@ func (k *Book) Edit(e *contract.Effect) (decides bool) {
 	return decides
 }
 
-// Call notes the effect of a call of a contract, which decides nothing: who calls has not looked at the list.
+// Call notes the effect of a call of a contract, which decides nothing: whoever calls has not looked at the list.
 func (k *Book) Call(e *contract.Effect) {
 	if open := k.rows[string(e.Key)].Open; open != nil {
 		k.SetRow(string(e.Key), law.Row{Open: law.Called(open, e)})

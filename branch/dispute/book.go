@@ -96,7 +96,7 @@ func (k *Book) Rule(c Cell, left LeftOut) {
 	k.decideAll(c)
 }
 
-// decideAll notes that somebody has decided what a cell is to be; a row with all its cells. Who decides that there is a
+// decideAll notes that somebody has decided what a cell is to be; a row with all its cells. Whoever decides that there is a
 // row has seen those, and has not said what is right in each.
 func (k *Book) decideAll(c Cell) {
 	end := k.decide

@@ -112,7 +112,7 @@ func (c *cellMerge) becomes(was, merged Cell, other int) []byte {
 	return was.Shown()
 }
 
-// on returns the acts of a list on the cell. Who brings back a hidden row has said nothing about the fields
+// on returns the acts of a list on the cell. Whoever brings back a hidden row has said nothing about the fields
 // that come back as they were.
 func (c *cellMerge) on(l *actList) []*Act {
 	acts := l.of(c.field)
@@ -132,9 +132,9 @@ func (c *cellMerge) on(l *actList) []*Act {
 	return inOrder(acts, implied)
 }
 
-// impliedBy returns what an operation on the whole row writes in the cell without naming it, nil for nothing.
-// Who deletes a row has chosen what its open cells show, and who replaces it, or makes it while it is
-// hidden, has taken away what he leaves out. named are the acts that do name the cell.
+// impliedBy returns what an operation on the whole row writes in the cell without naming it, nil for nothing. Whoever
+// deletes a row has chosen what its open cells show, and whoever replaces it, or makes it while it is hidden, has
+// taken away what they leave out. named are the acts that do name the cell.
 func (c *cellMerge) impliedBy(a *Act, named []*Act) *Act {
 	if !a.deletes() && (a.Chooses || !a.Replaces && !c.unhides(a)) {
 		return nil

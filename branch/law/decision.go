@@ -4,7 +4,7 @@ import "slices"
 
 // Decision is what people have said about a transaction that has waited. It travels with merges.
 type Decision struct {
-	// Round counts how often it was said: who decides has seen all earlier rounds.
+	// Round counts how often it was said: whoever decides has seen all earlier rounds.
 	Round uint64
 	Said  Said
 }

@@ -11,7 +11,7 @@ import (
 type Block = object.Hash
 
 // History answers what a merge asks about the past. Rows are named by their state keys. Its methods return
-// no errors: one that fails answers anything, and who has made the History discards the merge.
+// no errors: one that fails answers anything, and whoever has made the History discards the merge.
 //
 // A block has a transaction if it has taken it in, whether or not its value is shown. It does not have one
 // that waits there, or was given up.
@@ -68,7 +68,7 @@ type Merged struct {
 	// merge had to know.
 	Cells map[string]Cell
 	// Insisted are the open cells that show what an insisted transaction has written, by field, ascending.
-	// Who insists has to choose these values.
+	// Whoever insists has to choose these values.
 	Insisted []string
 	// Ours and Theirs are the rows of the sides.
 	Ours, Theirs Row

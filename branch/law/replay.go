@@ -193,7 +193,7 @@ func (c *cellMerge) isShared(in, other Block, v []byte) bool {
 	})
 }
 
-// hadSeen returns the cell as the author of an act had it, with those of some additions that he had not seen.
+// hadSeen returns the cell as the author of an act had it, with those of some additions that they had not seen.
 func (c *cellMerge) hadSeen(w *Act, acts []*Act) Cell {
 	return c.at(c.Before(w.Tx)).cell(c.field).plus(only(acts, func(d *Act) bool { return d.adds() && !c.sawAct(w, d) }))
 }

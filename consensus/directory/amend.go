@@ -16,7 +16,7 @@ type Ballot struct {
 	Yes    bool
 }
 
-// listAmendments is the hint for who has named the wrong one.
+// listAmendments is the hint for whoever has named the wrong one.
 const listAmendments = "aergo network changes lists them"
 
 // propose makes an amendment of By, Settings, At and Until. A delegate who proposes votes for it.
@@ -110,9 +110,9 @@ func numberedSpec(tableName, name string, number uint64, fields ...value.Field) 
 // MayEnact says whether a batch with the names of tables and fields in the dictionary of a chunk may enact an amendment.
 func MayEnact(names []string) bool { return slices.Contains(names, tableEnactments) }
 
-// WritesOwn returns the test for the rows that the holder of a key may write at a time without being an administrator, by
-// their keys in the state; nil if there are none. Who may read has rows of his own. Candidates also have those that enact an
-// amendment, since that is up to whoever has the turn.
+// WritesOwn returns the test for the rows that the holder of a key may write at a time without being an
+// administrator, by their keys in the state; nil if there are none. Whoever may read has rows of their own.
+// Candidates also have those that enact an amendment, since that is up to whoever has the turn.
 func (d *Directory) WritesOwn(k Key, atMillis uint64) func(stateKey []byte) bool {
 	who := d.Holder(k, atMillis)
 	if d.network == nil || who == nil {

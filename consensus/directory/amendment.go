@@ -262,7 +262,7 @@ func checkBallots(old, now *Amendment, timeMillis uint64) error {
 	return nil
 }
 
-// ballotOf returns "yes" or "no", and an empty string for who has not voted.
+// ballotOf returns "yes" or "no", and an empty string for whoever has not voted.
 func (a *Amendment) ballotOf(name string) string {
 	switch {
 	case slices.Contains(a.Yes, name):

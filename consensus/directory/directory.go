@@ -107,7 +107,7 @@ func (d *Directory) Answers(genesis object.Hash) *Directory {
 	return nil
 }
 
-// NameOf returns the name of who has, or had, a key: by this Directory, else by those upstream of it. It is empty for a
+// NameOf returns the name of whoever has, or had, a key: by this Directory, else by those upstream of it. It is empty for a
 // stranger, and for whoever has a name upstream that somebody else has here. Blocks of edition 1 go by it, later
 // ones by Bearer.
 func (d *Directory) NameOf(k Key) string {

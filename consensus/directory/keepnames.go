@@ -5,7 +5,7 @@ import (
 	"fmt"
 )
 
-// Contracts know people by their names, so who gets a name gets all that it owns. From KeepsNames on a name
+// Contracts know people by their names, so whoever gets a name gets all that it owns. From KeepsNames on a name
 // stays with its first holder: it takes a rotation, or a further key beside one that counts, to give it
 // another key. Either is an administrator's word that the person is the same.
 

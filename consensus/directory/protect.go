@@ -136,7 +136,7 @@ func (a *author) protect(p Protection) ([]table.Spec, error) {
 	return []table.Spec{row}, nil
 }
 
-// PersonOf returns the name of who has or had a key here, in whatever state it is, and nothing for a stranger.
+// PersonOf returns the name of whoever has or had a key here, in whatever state it is, and nothing for a stranger.
 func (d *Directory) PersonOf(k Key) string {
 	if r := d.keys[k]; r != nil {
 		return r.Identity

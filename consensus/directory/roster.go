@@ -139,7 +139,7 @@ func (d *Directory) gives(m *member) bool {
 		return false
 	case d.Upstream == nil:
 		return true
-	case m.founder: // whoever clones calls himself what he likes
+	case m.founder: // whoever clones can choose any name
 		return m.listed && m.nameIn(source) == "" && source.taken[fold(m.Name)] == ""
 	}
 	return m.nameIn(source) != m.Name && d.Upstream.roster().taken[fold(m.Name)] == ""

@@ -8,8 +8,8 @@ type Host interface {
 
 	// CallAs is Call in the name of somebody else, which is what the called function has as its caller.
 	CallAs(caller, contract, function string, args []engine.Value, limit int) (answer engine.Value, steps int, err error)
-	// Administers says whether the author of the transaction is an administrator, and has made this call himself: he
-	// may have signed to pass on what a stranger has written.
+	// Administers says whether the author of the transaction is an administrator, and has made this call directly:
+	// they may have signed to pass on what a stranger has written.
 	Administers() bool
 	// IsMoved says whether a merge or a replay has brought the transaction from where it was first decided.
 	IsMoved() bool

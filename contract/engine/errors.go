@@ -47,7 +47,7 @@ type Refusal struct {
 	// stands nowhere. They are for people: nothing records them.
 	Line     int
 	Contract string
-	// ShownBytes is the size of the values that the words were made from. Who catches refusals again and again pays for it.
+	// ShownBytes is the size of the values that the words were made from. Whoever catches refusals again and again pays for it.
 	ShownBytes int
 }
 

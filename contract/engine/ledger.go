@@ -50,7 +50,7 @@ type Context interface {
 	Self() Value
 	// Caller returns who has signed the call, or the contract that has made it.
 	Caller() (Value, error)
-	// SignedAt returns when the caller says he has signed the call, in milliseconds since the Unix epoch.
+	// SignedAt returns when the caller claims to have signed the call, in milliseconds since the Unix epoch.
 	SignedAt() Value
 	// Block returns the height and the time of the block that the call runs in, in the same unit.
 	Block() (height, time Value)
@@ -60,7 +60,7 @@ type Context interface {
 
 // Member is somebody of the Directory. Of a stranger, and of somebody who has left, all is NULL.
 type Member struct {
-	Key        Value // the bytes of his present public key, of Ed25519
+	Key        Value // the bytes of their current Ed25519 public key
 	Roles      Value // a list of texts
 	Permission Value // on all branches: none, read, propose, write or admin
 }

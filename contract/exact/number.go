@@ -1,5 +1,5 @@
-// Package exact computes with decimal numbers of any length. Nothing is rounded but a quotient that has no end,
-// and what Round is asked for.
+// Package exact computes with decimal numbers of any length. Only non-terminating quotients are rounded, unless
+// Round is called.
 //
 // It knows neither SQL nor how values are stored.
 package exact

@@ -73,7 +73,7 @@ func closedField() string { return table.RuleField(string(rule.Closed)) }
 
 func isSchema(k []byte) bool { return len(k) > 0 && key.Kind(k[0]) == key.KindSchema }
 
-// closed says why the author of some effects may not have them, nil if he may.
+// closed says why the author of some effects may not have them, nil if they may.
 func (rt *Runtime) closed(view contract.View, effects []contract.Effect) (*object.Exclusion, error) {
 	for i := range effects {
 		e := &effects[i]

@@ -16,7 +16,7 @@ import (
 	"aergo/repo/state/key"
 )
 
-// Who tests a contract sets up a state without transactions, and looks at it as a program does.
+// Whoever tests a contract sets up a state without transactions, and looks at it as a program does.
 
 // Install returns the rows, by state key, that store a contract and make its tables. The error is an *engine.Error if the
 // source does not compile.

@@ -67,7 +67,7 @@ func (s *stack) enter(caller engine.Value, contractName, name string) (*engine.F
 	return f, nil
 }
 
-// guard refuses an open contract where a closed one waits: who may only write could change by it what arrives in closed
+// guard refuses an open contract where a closed one waits: whoever may only write could change by it what arrives in closed
 // tables. It returns the name of that closed one.
 func (s *stack) guard(called *Contract) (string, error) {
 	from := s.top()

@@ -15,7 +15,7 @@ import (
 	"aergo/repo/state/key"
 )
 
-// ErrRowExists is wrapped when an insert is authored where a row is.
+// ErrRowExists is wrapped when an insert is authored for a row that exists.
 var ErrRowExists = errors.New("row exists already")
 
 // RefusedError says that a transaction would be excluded from the very state its author
@@ -37,7 +37,7 @@ func (e *RefusedError) Error() string {
 	return fmt.Sprintf("%v on table %q, field %q: %v", e.Code, e.Table, e.Field, e.Reason)
 }
 
-// Spec is what an author wants done, without what it was seen to replace.
+// Spec is an operation as its author asks for it, without preconditions.
 type Spec struct {
 	Code   Code
 	Table  string
@@ -50,7 +50,7 @@ type Spec struct {
 	// Saw has what the author saw in columns, by their names, where that may not be what the row holds by now.
 	// Only counters look at it: see Counting.
 	Saw []value.Field `json:",omitempty"`
-	// Literal says that numbers in counters are written themselves, and are no edits that add a difference.
+	// Literal says that numbers in counters are written as they are, instead of being turned into additions.
 	Literal bool `json:",omitempty"`
 	// Call, in place of all others, asks for a call of a contract. It is alone in its transaction.
 	Call *Call `json:",omitempty"`
@@ -165,8 +165,8 @@ func (a *Author) AppendPayload(dst []byte, view contract.Reader, specs []Spec) (
 	return a.append(dst, view, specs, len(specs))
 }
 
-// AppendUntried is AppendPayload for who runs the transaction next: its last operation, which nothing builds on, is not tried
-// here. If the transaction does not apply, AppendPayload tells why.
+// AppendUntried is AppendPayload for a caller that runs the transaction next: its last operation, which nothing
+// builds on, is not tried here. If the transaction does not apply, AppendPayload tells why.
 func (a *Author) AppendUntried(dst []byte, view contract.Reader, specs []Spec) ([]byte, error) {
 	return a.append(dst, view, specs, len(specs)-1)
 }

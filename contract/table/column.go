@@ -24,7 +24,7 @@ type Column struct {
 	// Declared says that SQL has declared the column one of dates. It is Found, and takes also dates in other layouts
 	// as exceptions, since scripts for aergo 0.2 count on text there.
 	Declared bool `json:",omitempty"`
-	// Digits is how many digits numbers of the column have behind the point, 0 if that differs.
+	// Digits is how many digits numbers of the column have after the decimal point, 0 if that varies.
 	Digits uint64 `json:",omitempty"`
 	// Counter says that an edit of a number adds the difference to what its author saw.
 	Counter bool `json:",omitempty"`
@@ -32,7 +32,7 @@ type Column struct {
 	Open bool `json:",omitempty"`
 	// Dropped says that the column is gone.
 	Dropped bool `json:",omitempty"`
-	// Wants is the name that the column was given, if another one has it as well: two branches gave it.
+	// Wants is the name that the column was given, if another branch gave the same name to another column.
 	Wants string `json:",omitempty"`
 	// Was are the names between its first one and the present one, ascending, each with a line end behind it.
 	Was string `json:",omitempty"`
@@ -61,7 +61,7 @@ func (c *Column) Edition() uint64 {
 }
 
 // TakesExceptions says whether blocks of an edition may write texts into the column that do not fit its type.
-// Who reads asks value.Type.IsException: a merge can leave one in a column whose type the other side has stated.
+// Whoever reads asks value.Type.IsException: a merge can leave one in a column whose type the other side has stated.
 func (c *Column) TakesExceptions(edition uint64) bool {
 	return edition >= TypesEdition && c.Found && c.Type.HasExceptions()
 }

@@ -22,12 +22,12 @@ func Difference(column Column, saw, current, next []byte) (by []byte, counts boo
 	return by, err == nil
 }
 
-// Counting makes additions of the edits of counters. Every put that somebody has typed passes through it.
+// Counting turns edits of counters into additions. Every put that somebody has typed passes through it.
 type Counting struct {
 	View contract.Reader
 	// Schema returns the schema of a table, nil if it has none.
 	Schema func(table string) (*Schema, error)
-	// IsOpen says whether a merge has left a field of a row, by its state key, open. Who edits such a cell
+	// IsOpen says whether a merge has left a field of a row, by its state key, open. Whoever edits such a cell
 	// chooses its value, and adds nothing.
 	IsOpen func(row []byte, field string) (bool, error)
 	// Tallies has what was done to counters so far.

@@ -90,7 +90,8 @@ func (rt *Runtime) Declare(tx *object.Transaction, dict any, resolver contract.R
 // Written returns the tables whose rows calls may change: none, since this runtime runs no calls.
 func (*Runtime) Written(contract.View) ([]string, error) { return nil, nil }
 
-// Declarer returns what tells what the transactions of a block touch. That follows from them alone.
+// Declarer returns the declarer of what a block's transactions touch, which depends on nothing but the
+// transactions.
 func (rt *Runtime) Declarer(contract.View) contract.Declarer { return declarer{rt} }
 
 type declarer struct{ rt *Runtime }

@@ -58,7 +58,7 @@ type columnUse struct {
 	lenient bool // it takes exceptions, in the editions that have them
 }
 
-// Fields returns the fields of the schema row that says s, ascending by name.
+// Fields returns the fields of the schema row that encodes s, ascending by name.
 func (s *Schema) Fields() []value.Field {
 	var names [][]byte
 	for _, k := range s.Key {

@@ -156,7 +156,7 @@ func (s *Schema) Next() uint64 {
 	return next
 }
 
-// Copy returns a schema of its own, an empty one for nil.
+// Copy returns a copy of the schema, an empty one for nil.
 func (s *Schema) Copy() *Schema {
 	out := &Schema{}
 	if s != nil {

@@ -8,8 +8,8 @@ import (
 	"aergo/repo/object"
 )
 
-// Copy writes what a value holds: a text and bytes as they are, any other as JSON. A long one is read piece by piece, and so
-// takes little memory, unless it is a list with changes.
+// Copy writes what a value holds: text and bytes as they are, anything else as JSON. A long one is read piece by
+// piece, and so takes little memory, unless it is a list with changes.
 func Copy(ctx context.Context, to io.Writer, from object.Getter, enc []byte) error {
 	kind, ref, long := AsLong(enc)
 	if HasChanges(enc) {

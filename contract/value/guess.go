@@ -82,8 +82,8 @@ func (g *ColumnGuess) Type() Type {
 	return TypeText
 }
 
-// TypeFrom returns the type that a column grows to which had a type before: that one if all cells fit
-// it, for which 7.00 is an integer, and else a wider one.
+// TypeFrom returns the type for a column that already has one: the same if all cells fit it, counting 7.00 as an
+// integer, and otherwise a wider one.
 func (g *ColumnGuess) TypeFrom(before Type) Type {
 	t := g.Type()
 	if !g.cells || before == TypeInteger && t == TypeDecimal && !g.fraction {
@@ -92,7 +92,7 @@ func (g *ColumnGuess) TypeFrom(before Type) Type {
 	return before.Join(t)
 }
 
-// Digits returns how many digits all numbers have behind the point, 0 if that differs.
+// Digits returns how many digits all numbers have after the decimal point, 0 if that varies.
 func (g *ColumnGuess) Digits() int {
 	if g.Type() != TypeDecimal {
 		return 0

@@ -37,7 +37,7 @@ type JSONError struct {
 
 func (e *JSONError) Error() string { return fmt.Sprintf("json: at byte %d: %v", e.Offset, e.Err) }
 
-// Unwrap returns what is wrong.
+// Unwrap returns the underlying error.
 func (e *JSONError) Unwrap() error { return e.Err }
 
 // syntaxError is a sentence about what is no JSON, or has no place in ours.
@@ -49,14 +49,14 @@ func (e syntaxError) Unwrap() error { return ErrSyntax }
 // fewNames is how many names of an object are compared one by one.
 const fewNames = 32
 
-// Begin begins to read a text.
+// Begin starts reading a text.
 func (r *JSONReader) Begin(text []byte) {
 	r.text, r.in = text, *bytes.NewBuffer(text)
 	r.dec.Reset(&r.in, jsontext.AllowDuplicateNames(true)) // which Members refuses in less time
 	r.seen = r.seen[:0]
 }
 
-// At returns the offset of what stands next.
+// At returns the offset of the next token.
 func (r *JSONReader) At() int {
 	at := int(r.dec.InputOffset())
 	for at < len(r.text) && isBetween(r.text[at]) {
@@ -69,7 +69,7 @@ func (r *JSONReader) At() int {
 // is read.
 func isBetween(c byte) bool { return c <= ' ' || c == ',' || c == ':' }
 
-// Kind returns the first character of what stands next, 0 at the end.
+// Kind returns the first character of the next token, 0 at the end.
 func (r *JSONReader) Kind() byte {
 	if at := r.At(); at < len(r.text) {
 		return r.text[at]
@@ -116,8 +116,7 @@ func (r *JSONReader) bracket() error {
 	return nil
 }
 
-// Members reads the object that stands next. It calls fn at each value, which fn reads, with the
-// name and its offset.
+// Members reads the next value, an object. It calls fn at each value, which fn reads, with the name and its offset.
 func (r *JSONReader) Members(fn func(name []byte, at int) error) error {
 	if err := r.open('{', "object"); err != nil {
 		return err
@@ -157,7 +156,7 @@ func (r *JSONReader) isTwice(name []byte, from int, many map[string]bool) bool {
 	return len(many) == before
 }
 
-// Elements reads the array that stands next. It calls fn at each element, which fn reads.
+// Elements reads the next value, an array. It calls fn at each element, which fn reads.
 func (r *JSONReader) Elements(fn func() error) error {
 	err := r.open('[', "array")
 	for err == nil && r.Kind() != ']' {
@@ -169,7 +168,7 @@ func (r *JSONReader) Elements(fn func() error) error {
 	return r.bracket()
 }
 
-// Skip passes over the value that stands next.
+// Skip skips the next value.
 func (r *JSONReader) Skip() error {
 	if err := r.dec.SkipValue(); err != nil {
 		return r.fault(err)
@@ -186,7 +185,7 @@ func unquoted(raw []byte) []byte {
 	return text
 }
 
-// Text reads the text that stands next; ok is false if it is another value.
+// Text reads the next value as text; ok is false if it is not text.
 func (r *JSONReader) Text() (text []byte, ok bool, err error) {
 	raw, err := r.dec.ReadValue()
 	if err != nil {

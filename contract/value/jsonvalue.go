@@ -16,7 +16,7 @@ const (
 	maxNames     = 16 << 10 // that a JSONReader keeps
 )
 
-// Value appends the value that stands next, as ParseJSON does.
+// Value appends the next value, as ParseJSON does.
 func (r *JSONReader) Value(dst []byte) ([]byte, error) { return r.value(dst, 0) }
 
 // value appends the next value; depth is the number of lists and records around it.
@@ -142,8 +142,7 @@ func (r *JSONReader) blob(isOnly bool, at int) ([]byte, error) {
 	return AppendBytes(nil, b), tooLarge(r.last, len(b))
 }
 
-// Fields reads the object that stands next as ParseJSONObject does. The fields are valid until it
-// is called again.
+// Fields reads the next value, an object, as ParseJSONObject does. The fields are valid until it is called again.
 func (r *JSONReader) Fields() ([]Field, error) {
 	r.fields, r.memory = r.fields[:0], r.memory[:0]
 	at := r.At()

@@ -16,7 +16,7 @@ func TypeOf(enc []byte) Type {
 	return s.Type()
 }
 
-// Grow returns the type that a column gets which had one before.
+// Grow returns the type for a column that already has one.
 func (s KindSet) Grow(t Type) Type {
 	for k := KindBool; k <= KindFile; k++ {
 		if s.Has(k) && k != KindLong {

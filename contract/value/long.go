@@ -101,7 +101,8 @@ func AppendLong(dst, enc []byte, put object.PutBlob) ([]byte, error) {
 	return object.AppendBlobRef(dst, root), nil
 }
 
-// Whole returns the encoding of a value with all that it holds: that of a long one is read, any other is enc.
+// Whole returns the encoding of a value in full: a long value is read from its pieces, and any other is returned as
+// it is.
 func Whole(ctx context.Context, from object.Getter, enc []byte) ([]byte, error) {
 	kind, ref, ok := AsLong(enc)
 	if !ok {

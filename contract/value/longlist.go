@@ -157,11 +157,11 @@ func IsAnew(enc, before []byte) bool {
 	return bytes.HasSuffix(enc, seen[:])
 }
 
-// HasChanges says whether a value is a long list that has changed since it was stored: what equals it shows only when its
-// pieces are read.
+// HasChanges says whether a value is a long list that has changed since it was stored: it can be compared only by
+// reading its pieces.
 func HasChanges(enc []byte) bool { return IsLong(enc) && enc[0] == longChangeHead }
 
-// Holds says whether a list has an element, and whether that is known: of a long list its changes are.
+// Holds says whether a list has an element, and whether that is known: of a long list, only the changes are known.
 func Holds(list, element []byte) (has, known bool) {
 	if !IsLong(list) {
 		return Contains(list, element), true

@@ -291,7 +291,7 @@ func (s *schedule) setBack(c *counter, tx uint32) {
 }
 
 // checkFinished finishes the block if there is no task and nobody who could make one.
-// Who sets a counter back holds a task and counts the setback, so that none goes unseen
+// Whoever sets a counter back holds a task and counts the setback, so that none goes unseen
 // between the looks at the counters and at active.
 func (s *schedule) checkFinished() {
 	setbacks, n := s.setbacks.Load(), int64(s.count)

@@ -96,8 +96,8 @@ func (p *planner) exclusion(in *incoming, row, field string) *object.Exclusion {
 	return x
 }
 
-// choose adds the choices in a row that who merges has to sign: of what he has insisted on, and of his side
-// where the two sides show other values. What others dispute is not his to decide.
+// choose adds the choices in a row that whoever merges has to sign: of what they have insisted on, and of their
+// side where the two sides show different values. What others dispute is not theirs to decide.
 func (p *planner) choose(row string, merged *law.Merged) {
 	chosen := map[string][]byte{}
 	for field, cell := range merged.Open {

@@ -149,7 +149,7 @@ func (j *job) try(ctx context.Context, t task) (line string, err error) {
 			}
 		}
 
-		// Who is asked to stop finishes what he has begun, or it would be done again.
+		// A job that is asked to stop finishes what it has begun, or it would be done again.
 		if err := ctx.Err(); err != nil {
 			return "", err
 		}

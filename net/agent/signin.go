@@ -95,7 +95,7 @@ func (a *Agent) serve(ctx context.Context, listener net.Listener) error {
 	}
 }
 
-// desk answers the requests for one job. It keeps nothing: who gets no token asks again, and nobody has the one that
+// desk answers the requests for one job. It keeps nothing: whoever gets no token asks again, and nobody has the one that
 // belongs to a hash which may have been written.
 type desk struct {
 	*jobSettings

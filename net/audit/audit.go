@@ -2,8 +2,8 @@
 // for aergo daemon audit. It reads what is kept anyway: the book of people, each repository's log of operations, and the
 // blocks of its branches and its Directory. So it cannot differ from what holds.
 //
-// It keeps nothing of its own: what a removed repository has recorded goes with it. It tells of changes and not of who has
-// read something, and it shows no cell and no argument of a command.
+// It keeps nothing of its own: what a removed repository has recorded goes with it. It tells of changes and not of
+// who has read something, and it shows no cell and no argument of a command.
 package audit
 
 import (

@@ -16,7 +16,7 @@ import (
 	"aergo/repo/words"
 )
 
-// directory tells what each block of the repository's Directory has changed, by who has signed it.
+// directory tells what each block of the repository's Directory has changed, by whoever has signed it.
 func (l ledger) directory(ctx context.Context) error {
 	chain, err := govern.RefreshedLedger(ctx, l.repo.Inside())
 	if err != nil {

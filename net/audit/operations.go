@@ -149,7 +149,7 @@ func (l ledger) branch(ctx context.Context, e Event, from, to object.Hash) error
 	return ignoreReached(err)
 }
 
-// reviews tells the acts of proposals, each by who has signed it.
+// reviews tells the acts of proposals, each by whoever has signed it.
 func (l ledger) reviews(ctx context.Context, e Event, from, to object.Hash) error {
 	if !l.wants(Review) || to.IsZero() {
 		return nil

@@ -1,5 +1,5 @@
 // Package creation lets people make repositories on a host: from their own machines, by a route and by a form. The
-// daemon's identity owns such a repository and seals its blocks, and who has asked for it administers it.
+// daemon's identity owns such a repository and seals its blocks, and whoever has asked for it administers it.
 //
 // It lets nobody do so whom the operator has not named, replaces and removes nothing, and fetches from no address.
 package creation
@@ -116,7 +116,7 @@ func (s *Service) Create(ctx context.Context, k key.Public, name string, from re
 	return nil
 }
 
-// createFor makes a repository within the quota of who asks. The daemon's own identity has none.
+// createFor makes a repository within the quota of the caller. The daemon's own identity has none.
 func (s *Service) createFor(ctx context.Context, who object.Identity, name string, from repo.Remote) error {
 	if owner, _ := s.host.Owner(ctx); owner.Key != who.Key {
 		done, err := service.Find[*quota.Service](s.host.Services()).Reserve(who.Name)

@@ -26,7 +26,7 @@ type delegated struct {
 var _ repo.Door = (*delegated)(nil)
 
 // inTurn does something in the node's turn, in the name of whoever by acts for, and returns what the
-// last attempt has found out. Who gives up gets nothing: an attempt may be under way still.
+// last attempt has found out. Whoever gives up gets nothing: an attempt may be under way still.
 func inTurn[T any](ctx context.Context, m *membership, by *repo.Repo, verb func(r *repo.Repo) (T, error)) (T, error) {
 	var found, nothing T
 	err := m.node.Do(ctx, by, func(r *repo.Repo) (err error) {

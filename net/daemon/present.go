@@ -118,7 +118,7 @@ func (d *Daemon) cutOffLeft(ctx context.Context) {
 	tick := time.NewTicker(recheckEvery)
 	defer tick.Stop()
 
-	// Each change is looked at twice, for who was let in just before it, and is watched only just after.
+	// Each change is looked at twice, for whoever was let in just before it, and is watched only just after.
 	var seen [2]uint64
 	for {
 		if last, _ := d.people.Book().Last(); last != seen[0] {

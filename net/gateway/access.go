@@ -78,7 +78,7 @@ func bearerToken(header string) (token string, ok bool) {
 	return strings.TrimSpace(token), strings.EqualFold(scheme, "Bearer")
 }
 
-// identify returns who asks: anybody if no token came with the request. A browser sends the
+// identify returns the caller: anybody if no token came with the request. A browser sends the
 // token as the password of Basic authentication; what is submitted has to bear it, which
 // no other site can have a browser do.
 func (g *Gateway) identify(r *http.Request) (who object.Identity, bearer bool, err error) {

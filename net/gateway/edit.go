@@ -28,7 +28,7 @@ func editRoutes() []route {
 	return []route{form("edit", (*visit).edit), form("settle", (*visit).settle)}
 }
 
-// mayEdit says whether who asks is shown forms.
+// mayEdit says whether the caller is shown forms.
 func (v *visit) mayEdit() bool {
 	return v.g.opts.Edit != nil && v.who != (object.Identity{}) && v.g.opts.Access.Allow(v.ctx, v.who, v.name, Edit, "") == nil
 }

@@ -11,7 +11,7 @@ import (
 	"aergo/repo/shape"
 )
 
-// eventsJSON is a list of events. Who asks again with after=PLACE of the last one misses none.
+// eventsJSON is a list of events. Whoever asks again with after=PLACE of the last one misses none.
 type eventsJSON struct {
 	Items []json.RawMessage `json:"items"`
 	More  bool              `json:"more"`

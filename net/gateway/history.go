@@ -127,7 +127,7 @@ func (v *visit) interfaceOf(name, at string) (shape.Interface, error) {
 }
 
 // object gives the bytes of an object, or a part of them. Objects know nothing of branches, so
-// they are for who may read everything.
+// they are for whoever may read everything.
 func (v *visit) object() (answer, error) {
 	h, err := object.ParseHash(v.rest)
 	if err != nil || !isHash(v.rest) {

@@ -130,7 +130,7 @@ func (v *visit) wantsLines() bool {
 	return strings.HasPrefix(strings.TrimSpace(v.req.Header.Get("Accept")), "application/x-ndjson")
 }
 
-// begin begins an answer about blocks: named by hashes it is so for good. Who has it already
+// begin begins an answer about blocks: named by hashes it is so for good. Whoever has it already
 // gets errNotModified.
 func (v *visit) begin(forGood bool, version string) (answer, error) {
 	if v.wantsLines() {

@@ -29,7 +29,7 @@ type triedMain struct {
 	call table.Call
 }
 
-// branchToCall returns the branch that a page's revision names, and whether who asks may call contracts there.
+// branchToCall returns the branch that a page's revision names, and whether the caller may call contracts there.
 func (v *visit) branchToCall(rev string) (ref.Name, bool) {
 	b, known := v.branchNamed(ref.Name(rev))
 	if rev == "" {

@@ -68,7 +68,7 @@ func Refusal(status int, code, message, hint string) error {
 	return &requestError{status, code, message, hint}
 }
 
-// IsDenial says whether an error is about who asks, and not about what has gone wrong.
+// IsDenial says whether an error is about the caller, and not about what has gone wrong.
 func IsDenial(err error) bool {
 	var own *requestError
 	if errors.As(err, &own) {
@@ -80,13 +80,13 @@ func IsDenial(err error) bool {
 // Visit is a request as the route of a part sees it. It ends with its answer.
 type Visit struct{ v *visit }
 
-// Context ends when the answer has taken too long, or who asks has gone.
+// Context ends when the answer has taken too long, or the caller has gone.
 func (v Visit) Context() context.Context { return v.v.ctx }
 
 // Request is the request. Its body is bounded, and the form that was posted to a page is in PostForm.
 func (v Visit) Request() *http.Request { return v.v.req }
 
-// Who asks; the zero identity is anybody.
+// Who is the caller; the zero identity is anybody.
 func (v Visit) Who() object.Identity { return v.v.who }
 
 // Param returns a parameter of the address, which is empty if it is not there.
@@ -101,13 +101,13 @@ func (v Visit) Rest() string { return v.v.rest }
 // Name is the repository's.
 func (v Visit) Name() string { return v.v.known }
 
-// Repository is all of it, whatever who asks may read: find revisions by Block, and branches by Branch.
+// Repository is all of it, whatever the caller may read: find revisions by Block, and branches by Branch.
 func (v Visit) Repository() Repository { return v.v.repo }
 
-// Block finds the block of a revision, the empty one too, among those that who asks may read.
+// Block finds the block of a revision, the empty one too, among those that the caller may read.
 func (v Visit) Block(rev string) (branch.Block, error) { return v.v.block(rev) }
 
-// Branch returns a branch that who asks may read. Without a name it is the one that the pages begin with.
+// Branch returns a branch that the caller may read. Without a name it is the one that the pages begin with.
 func (v Visit) Branch(name string) (ref.Branch, bool) {
 	if name == "" {
 		return v.v.homeBranch()
@@ -115,7 +115,7 @@ func (v Visit) Branch(name string) (ref.Branch, bool) {
 	return v.v.branchNamed(ref.Name(name))
 }
 
-// Branches are those that who asks may read.
+// Branches are those that the caller may read.
 func (v Visit) Branches() []ref.Branch { return v.v.branches }
 
 // SignedIn refuses anybody, so that a browser asks for a token.
@@ -135,7 +135,7 @@ func (v Visit) Allow(verb Verb, name ref.Name) error {
 	return err
 }
 
-// MayEdit says whether who asks may use Edit.
+// MayEdit says whether the caller may use Edit.
 func (v Visit) MayEdit() bool { return v.v.mayEdit() }
 
 // Edit opens the repository for a change in the name of its own user, which only aergo web offers.
@@ -201,7 +201,7 @@ func (r Route) answer(v *visit) (answer, error) {
 	return answer{status: a.Status, contentType: a.Type, header: a.Header, body: a.Body, stream: a.Stream, transient: true, fetches: a.fetches}, err
 }
 
-// tabs returns the links of parts that who asks is shown.
+// tabs returns the links of parts that the caller is shown.
 func (v *visit) tabs() (ofRepository, ofHost []Tab) {
 	for _, p := range v.g.opts.Parts {
 		for _, t := range p.Tabs {

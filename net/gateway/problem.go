@@ -93,7 +93,7 @@ func (v *visit) problem(err error) explained {
 	return explained{own.status, own.code, own.message, own.hint}
 }
 
-// errNoRepository is the answer to who may not know of a repository, and to who names one
+// errNoRepository is the answer to whoever may not know of a repository, and to whoever names one
 // that is not there.
 func errNoRepository(name string) *requestError {
 	message := "there is no such repository"

@@ -22,7 +22,7 @@ type FileSubmitter interface {
 	SubmitFile(ctx context.Context, who object.Identity, repository string, branch ref.Name, p filetable.Placement) (repo.Submitted, error)
 }
 
-// putFile stores the body as the file of a path, in the name of who asks.
+// putFile stores the body as the file of a path, in the name of the caller.
 func (v *visit) putFile() (answer, error) {
 	_, branch, err := v.submitter()
 	if err != nil {

@@ -19,7 +19,7 @@ type repositoryJSON struct {
 	Name string `json:"name"`
 }
 
-// repositories lists those that who asks may know of.
+// repositories lists those that the caller may know of.
 func (v *visit) repositories() (answer, error) {
 	l, err := v.page()
 	if err != nil {
@@ -33,7 +33,7 @@ func (v *visit) repositories() (answer, error) {
 	return v.answerList(answer{contentType: jsonType}, l, err)
 }
 
-// eachRepository calls fn for the name of every repository after one that who asks may know of.
+// eachRepository calls fn for the name of every repository after one that the caller may know of.
 func (v *visit) eachRepository(after string, fn func(name string) error) error {
 	names, err := v.g.opts.Repositories.Names(v.ctx)
 	if err != nil {
@@ -57,7 +57,7 @@ func (v *visit) eachRepository(after string, fn func(name string) error) error {
 	return nil
 }
 
-// mayKnow says whether who asks may know of a repository. Only if they may not read all of it,
+// mayKnow says whether the caller may know of a repository. Only if they may not read all of it,
 // it is opened.
 func (v *visit) mayKnow(name string) error {
 	if err := v.g.opts.Access.Allow(v.ctx, v.who, name, Read, ""); !errors.Is(err, ErrDenied) {

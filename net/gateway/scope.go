@@ -16,7 +16,7 @@ import (
 	"aergo/repo/ref"
 )
 
-// scope is as much of a repository as who asks may read.
+// scope is as much of a repository as the caller may read.
 type scope struct {
 	all      bool // every branch, and so everything
 	branches []ref.Branch
@@ -88,7 +88,7 @@ func (g *Gateway) narrow(ctx context.Context, who object.Identity, name string, 
 }
 
 // block finds the block of a revision; the empty one is that of the repository's own branch.
-// What leads to no block that who asks may read is not there. Operations and what is known of
+// What leads to no block that the caller may read is not there. Operations and what is known of
 // remotes are nobody's business here.
 func (v *visit) block(rev string) (branch.Block, error) {
 	missing := fmt.Errorf("%s: %w", quoted(rev), repo.ErrNoRevision)
@@ -130,7 +130,7 @@ func (v *visit) block(rev string) (branch.Block, error) {
 	return b, nil
 }
 
-// headOf returns the block of a branch or a tag that who asks may read.
+// headOf returns the block of a branch or a tag that the caller may read.
 func (v *visit) headOf(name ref.Name) (object.Hash, bool) {
 	if b, known := v.branchNamed(name); known {
 		return b.Head, true
@@ -154,7 +154,7 @@ func (v *visit) at(param string) (object.Hash, string, error) {
 	return b.ID, b.ID.String(), err
 }
 
-// story is a transaction with what became of it on the branches that who asks may read: one
+// story is a transaction with what became of it on the branches that the caller may read: one
 // that none of them has decided is not there, unless they may read everything.
 func (v *visit) story(what string) (repo.Story, error) {
 	missing := fmt.Errorf("%s: %w", quoted(what), repo.ErrNoRevision)

@@ -43,7 +43,7 @@ func (s *submissionJSON) decode(to ref.Name) (out repo.Submission, err error) {
 	return out, nil
 }
 
-// submitter is the repository as one that takes submissions from who asks, for a branch.
+// submitter is the repository as one that takes submissions from the caller, for a branch.
 func (v *visit) submitter() (repo.Submitter, ref.Name, error) {
 	if !v.bearer {
 		return nil, "", errNoToken
@@ -106,7 +106,7 @@ func (v *visit) submit() (answer, error) {
 	return answer{}, &requestError{http.StatusUnsupportedMediaType, "media-type", "what is submitted is application/json or application/x-ndjson", "send the header Content-Type: application/x-ndjson with operations, one on each line"}
 }
 
-// submitLines has operations signed with the key of who asks.
+// submitLines has operations signed with the key of the caller.
 func (v *visit) submitLines(to repo.Submitter, name ref.Name, until repo.Until) (answer, error) {
 	if v.g.opts.Lines == nil {
 		return answer{}, v.mayNot("have operations signed here")

@@ -13,7 +13,7 @@ import (
 
 const textType = "text/plain; charset=utf-8"
 
-// value answers with what a field holds, however long it is. Who may read the row may read it.
+// value answers with what a field holds, however long it is. Whoever may read the row may read it.
 func (v *visit) value() (answer, error) {
 	name, err := v.mandatory("field")
 	if err != nil {

@@ -38,7 +38,7 @@ const (
 type visit struct {
 	g   *Gateway
 	ctx context.Context
-	// sending ends when who asks has gone: what is on its way may take longer than an answer to begin.
+	// sending ends when the caller has gone: what is on its way may take longer than an answer to begin.
 	sending context.Context
 	req     *http.Request
 	route   route
@@ -91,7 +91,7 @@ func (v *visit) readQuery() error {
 	return nil
 }
 
-// open finds the repository, if who asks may know of it.
+// open finds the repository, if the caller may know of it.
 func (v *visit) open(name string) error {
 	v.name = name
 	if !isRepositoryName(name) {
@@ -140,10 +140,10 @@ type answer struct {
 	header      [][2]string
 }
 
-// errNotModified is an answer that who asks has already.
+// errNotModified is an answer that the caller has already.
 var errNotModified = errors.New("not modified")
 
-// fresh fails with errNotModified if who asks has what the tag names.
+// fresh fails with errNotModified if the caller has what the tag names.
 func (v *visit) fresh(etag string) error {
 	for _, header := range v.req.Header.Values("If-None-Match") {
 		for tag := range strings.SplitSeq(header, ",") {
@@ -255,7 +255,7 @@ func quoted(name string) string {
 	return `"` + words.Clean(name) + `"`
 }
 
-// branchNamed returns a branch that who asks may read.
+// branchNamed returns a branch that the caller may read.
 func (v *visit) branchNamed(name ref.Name) (ref.Branch, bool) {
 	for _, b := range v.branches {
 		if b.Name == name {

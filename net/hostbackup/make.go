@@ -111,7 +111,7 @@ type copying struct {
 
 // run copies in an order in which a restored daemon catches up by itself. What services have noted of the repositories
 // comes before those, so work is repeated rather than missed. People and keys come after them, so each key that a
-// repository knows is there, and who was revoked meanwhile is out.
+// repository knows is there, and whoever was revoked meanwhile is out.
 func (c *copying) run(ctx context.Context) error {
 	own, book := filepath.Join(c.Root, daemonFolder), people.Open(c.Root, people.Options{})
 	skipped := []string{book.Folder(), filepath.Join(own, "unfinished"), filepath.Join(own, "ethereum")} // the last one is derived

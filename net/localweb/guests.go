@@ -21,7 +21,7 @@ type Guest struct {
 	URL  string `json:"url"` // signs in whoever opens it, until the server stops
 }
 
-// guest has a secret, which is both the end of his address and his cookie.
+// guest has a secret, which is both the end of their address and their cookie.
 type guest struct {
 	who    object.Identity
 	secret string

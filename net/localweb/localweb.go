@@ -1,11 +1,12 @@
-// Package localweb shows one repository to its owner, in a browser on the same machine, and to the guests whom he names.
+// Package localweb shows one repository to its owner, in a browser on the same machine, and to the guests whom the
+// owner names.
 //
 // Whoever opens the address that it gives out is signed in, once: a second browser that comes with it, and whoever reads
 // it in a list of processes later, is not. It listens on a loopback address, answers to no other name than that, and takes
 // forms from its own pages alone. Users of the machine who have not got the address see nothing.
 //
-// Guests come at another address, each with a secret of his own. They read, and edit sheets; the owner's key signs what
-// they commit, under their names. The owner's secrets are refused there.
+// Guests come at another address, each with a secret of their own. They read, and edit sheets; the owner's key
+// signs what they commit, under their names. The owner's secrets are refused there.
 //
 // The pages are those of net/gateway. The package opens no repository itself.
 package localweb

@@ -268,7 +268,7 @@ func (h *Host) Release(id ID, reason string) (kept bool) {
 	return err == nil && h.net.trimmer.Unprotect(p, reason)
 }
 
-// Disconnect ends all connections to a peer. It may come back: who has lost a right is kept
+// Disconnect ends all connections to a peer. It may come back: whoever has lost a right is kept
 // out by whoever asks for that right on each stream.
 func (h *Host) Disconnect(id ID) error {
 	p, err := id.raw()

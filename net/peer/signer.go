@@ -11,7 +11,7 @@ import (
 	"aergo/repo/key"
 )
 
-// IdentityOf returns the identity of somebody who signs transactions: who takes their
+// IdentityOf returns the identity of somebody who signs transactions: whoever takes their
 // connection knows that their key is at the other end. WriteIdentity does not write it.
 func IdentityOf(private key.Private) (Identity, error) {
 	id, err := IDOf(private.Public())

@@ -26,14 +26,14 @@ type TopicOptions struct {
 	// Admit is told what has come from a member: messages, new or not, and bytes. It returns how
 	// long to wait before more is read from there, and whether the messages count at all.
 	Admit func(from ID, messages, sizeBytes int) (wait time.Duration, heard bool)
-	// Receive is called once for each message, with who has passed it on. What it returns says
+	// Receive is called once for each message, with whoever has passed it on. What it returns says
 	// whether the message is passed on from here, too.
 	Receive func(from ID, message []byte) bool
 	// Log takes what the router has to say; nil is nobody.
 	Log *slog.Logger
 }
 
-// Topic is messages that some peers spread among themselves by gossipsub: who has a message
+// Topic is messages that some peers spread among themselves by gossipsub: whoever has a message
 // passes it on, so that it reaches those, too, whom its author cannot reach.
 //
 // Each topic has a router of its own, which knows of no other peers than its members. They

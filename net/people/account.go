@@ -19,7 +19,7 @@ type Account struct {
 }
 
 // Admit returns the person whose account it is, who from now on is in the teams that Groups names. For a new account that
-// is a new person, or the one who was invited under its name. The error wraps repo.ErrNotPermitted for who has left, and
+// is a new person, or the one who was invited under its name. The error wraps repo.ErrNotPermitted for whoever has left, and
 // for a name that is taken or cannot be one.
 func (b *Book) Admit(ctx context.Context, a Account) (*Person, error) {
 	provider, _, _ := strings.Cut(a.ID, " ")

@@ -292,7 +292,7 @@ func (b *Book) newToken(e *Entry, p *Person, days int) (string, error) {
 	return token, nil
 }
 
-// Record notes a change of who may what that was made outside the book. words follow the name in a sentence.
+// Record notes a change of permissions that was made outside the book. words follow the name in a sentence.
 func (b *Book) Record(ctx context.Context, by, name, words string) error {
 	_, err := b.write(ctx, by, func() (Entry, error) { return Entry{Verb: Note, Person: name, Label: words}, nil })
 	return err

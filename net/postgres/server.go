@@ -176,7 +176,7 @@ func (v *Server) leave(s *session) {
 	delete(v.sessions, s.id)
 }
 
-// cancel ends what a session is doing, for who knows its secret.
+// cancel ends what a session is doing, for whoever knows its secret.
 func (v *Server) cancel(id uint32, secret []byte) {
 	v.mu.Lock()
 	s := v.sessions[id]

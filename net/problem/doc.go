@@ -1,6 +1,5 @@
-// Package problem is the one place that says what an error means to who asked: the exit code
-// of the command line, the word that scripts and clients branch on, the status of an answer
-// over HTTP, and a hint with what to try.
+// Package problem is the one place that says what an error means to the caller: the exit code of the command line,
+// the word that scripts and clients branch on, the status of an answer over HTTP, and a hint with what to try.
 //
 // An error is of the first Kind whose sentinel it wraps. The identifiers of kinds go over
 // the wire, too: net/rpc names by them all sentinels that an error wraps, and the other side

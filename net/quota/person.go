@@ -9,7 +9,7 @@ import (
 	"aergo/repo/durable"
 )
 
-// makerFile, in a repository's folder, has the name of who has made it on this host. So the count follows a repository
+// makerFile, in a repository's folder, has the name of whoever has made it on this host. So the count follows a repository
 // that is moved, removed or restored.
 const makerFile = "maker"
 

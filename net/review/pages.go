@@ -22,7 +22,7 @@ func address(repository string, number uint64) string {
 	return gateway.Link(repository, fmt.Sprint("proposals/", number))
 }
 
-// rights are what who asks may do on a branch. They choose the buttons, and decide nothing.
+// rights are what the caller may do on a branch. They choose the buttons, and decide nothing.
 type rights struct {
 	name                  string
 	Speak, Propose, Write bool

@@ -1,7 +1,7 @@
 // Package review brings proposals to a gateway: their list, the page of each with its cells and comments, and the routes
 // for programs. API.md in net/gateway documents those, and repo/proposal does the work.
 //
-// It holds no key and decides no right to act: an act is signed for who asks, and judged as any other.
+// It holds no key and decides no right to act: an act is signed for the caller, and judged as any other.
 package review
 
 import (
@@ -21,7 +21,7 @@ import (
 //go:embed web
 var files embed.FS
 
-// Act calls fn with the door through which a repository signs for who asks. It refuses who may not sign.
+// Act calls fn with the door through which a repository signs for the caller. It refuses who may not sign.
 type Act func(v gateway.Visit, fn func(repo.Door) error) error
 
 type server struct{ act Act }

@@ -29,7 +29,7 @@ const (
 	KeysFolder       = "keys"    // in a home
 )
 
-// Caller is who asks something of a door, as the command line knows it.
+// Caller is the user of a door, as the command line knows it.
 type Caller struct {
 	// Home is the folder of the caller's keys and known peers, an absolute path.
 	Home string `json:"home"`
@@ -75,12 +75,11 @@ func (p *Timeout) UnmarshalJSON(data []byte) error {
 
 // Notes are what a caller is told while it waits; each may be nil.
 type Notes struct {
-	// Waiting is called when another process holds the lock, with who does.
+	// Waiting is called when another process holds the lock, with a description of it.
 	Waiting func(holder string)
 	// Progress is called now and then during long work.
 	Progress func(repo.Progress)
-	// Note is called with a line that the caller should see, Detail with one for who wants to
-	// know more.
+	// Note is called with a line that the caller should see, Detail with one for verbose output.
 	Note, Detail func(line string)
 }
 

@@ -51,7 +51,7 @@ func (s *Server) Serve(ctx context.Context, l net.Listener) error {
 		free <- struct{}{}
 		conn, err := l.Accept()
 		if ours, ok := l.(*listener); err == nil && ok && !Listens(ours) {
-			// The repository is somewhere else now, and its new place leads here still. Who finds nobody
+			// The repository is somewhere else now, and its new place leads here still. Whoever finds nobody
 			// opens it there.
 			err = errors.Join(net.ErrClosed, conn.Close())
 			stop()

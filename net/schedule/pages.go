@@ -29,7 +29,7 @@ func (s *Service) part() gateway.Part {
 	}
 }
 
-// readable returns the schedules of a visit's repository, as far as who asks may read their branches.
+// readable returns the schedules of a visit's repository, as far as the caller may read their branches.
 func (s *Service) readable(v gateway.Visit) []State {
 	hidden := func(b Branch) bool {
 		_, ok := v.Branch(string(b.Name))
@@ -38,7 +38,7 @@ func (s *Service) readable(v gateway.Visit) []State {
 
 	out := []State{}
 	for _, state := range s.States() {
-		// That a schedule's branch is missing is told to who may read all branches.
+		// That a schedule's branch is missing is told to whoever may read all branches.
 		if state.Repository != v.Name() || hidden(Branch{Name: state.Into}) && v.Allow(gateway.Read, "") != nil {
 			continue
 		}
@@ -48,7 +48,7 @@ func (s *Service) readable(v gateway.Visit) []State {
 	return out
 }
 
-// shownTo is readable without sources and errors, which tell of other hosts and branches, for who may not write.
+// shownTo is readable without sources and errors, which tell of other hosts and branches, for whoever may not write.
 func (s *Service) shownTo(v gateway.Visit) []State {
 	out := s.readable(v)
 	for i, state := range out {

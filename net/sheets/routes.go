@@ -144,7 +144,7 @@ func (s *server) drop(v gateway.Visit) (gateway.Answer, error) {
 	return gateway.JSON(struct{}{}), d.Drop(v.Context())
 }
 
-// signing calls fn with a desk that signs for who asks.
+// signing calls fn with a desk that signs for the caller.
 func (s *server) signing(v gateway.Visit, seat sheet.Seat, verb string, fn func(*sheet.Desk, repo.Door) error) error {
 	return s.As(v, verb, func(signs *plumbing.Repository, door repo.Door) error {
 		d, err := sheet.Open(v.Context(), signs, &s.cache, seat)

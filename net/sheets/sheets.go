@@ -29,9 +29,9 @@ const (
 
 // Options are what sheets get from outside.
 type Options struct {
-	// As calls fn with the repository as it signs for who asks, and with the door through which its branches move.
+	// As calls fn with the repository as it signs for the caller, and with the door through which its branches move.
 	As func(v gateway.Visit, verb string, fn func(signs *plumbing.Repository, door repo.Door) error) error
-	// Signs says why nothing can be signed for who asks; nil is that it always can.
+	// Signs says why nothing can be signed for the caller; nil is that it always can.
 	Signs func(v gateway.Visit) error
 	// Local shows what is pending on the command line.
 	Local bool
@@ -89,7 +89,7 @@ func (s *server) mayEdit(v gateway.Visit, name ref.Name) error {
 	return s.Signs(v)
 }
 
-// mayPropose says whether who asks may write branches of his own, and propose them for this one.
+// mayPropose says whether the caller may write branches of their own, and propose them for this one.
 func mayPropose(v gateway.Visit, name ref.Name) bool {
 	r := v.Repository().Inside()
 	l, err := r.Ledger(v.Context())
@@ -97,7 +97,7 @@ func mayPropose(v gateway.Visit, name ref.Name) bool {
 		v.Allow(Edit, ref.Name(v.Who().Name)) == nil
 }
 
-// seat returns the place of who asks, who has to be allowed to edit.
+// seat returns the place of the caller, who has to be allowed to edit.
 func (s *server) seat(v gateway.Visit) (sheet.Seat, error) {
 	b, err := branchOf(v)
 	if err != nil {
@@ -106,7 +106,7 @@ func (s *server) seat(v gateway.Visit) (sheet.Seat, error) {
 	return sheet.Seat{Branch: b.Name, Who: v.Who(), Local: s.Local}, s.mayEdit(v, b.Name)
 }
 
-// desk returns the desk of who asks, who has to be allowed to edit.
+// desk returns the desk of the caller, who has to be allowed to edit.
 func (s *server) desk(v gateway.Visit) (*sheet.Desk, error) {
 	seat, err := s.seat(v)
 	if err != nil {

@@ -42,7 +42,7 @@ type request struct {
 }
 
 // serve answers for objects and history until another message comes, and returns that.
-// The error is io.EOF at an orderly end. Requests are read ahead, so that who asks need
+// The error is io.EOF at an orderly end. Requests are read ahead, so that whoever asks need
 // not wait for answers; no more than maxAhead of them are held.
 func (a *answerer) serve(ctx context.Context, maxBytes int, wait time.Duration) (message, error) {
 	requests := make(chan request, maxAhead)

@@ -213,7 +213,7 @@ func unreached(err error) error {
 	return fmt.Errorf("%w: %w", ErrCut, err)
 }
 
-// turn runs fn with a stream, and again with another one when that is cut. Who has given up asks for nothing.
+// turn runs fn with a stream, and again with another one when that is cut. Whoever has given up asks for nothing.
 func (c *Client) turn(ctx context.Context, fn func(w *wire) error) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -98,7 +98,7 @@ func (c *Client) offer(ctx context.Context, w *wire, from repo.Remote) (message,
 	return c.answer(ctx, w, from.Objects())
 }
 
-// noObjects is the source of who has listed nothing.
+// noObjects is the source of whoever has listed nothing.
 type noObjects struct{}
 
 func (noObjects) Get(context.Context, object.Hash) ([]byte, error)  { return nil, store.ErrNotFound }

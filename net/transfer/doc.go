@@ -8,7 +8,7 @@
 // repository reads them from there, checks signatures and blocks, and stores them.
 //
 // What the package refuses to do: it knows nothing of networks, addresses and keys (a
-// stream and the name of who is at its other end are given to it), it judges no block, and
+// stream and the name of whoever is at its other end are given to it), it judges no block, and
 // it believes nothing that it is sent. It bounds every message before it allocates, and it
 // waits for nobody for ever.
 package transfer

@@ -31,7 +31,7 @@ type Host interface {
 	// with an error that wraps repo.ErrNoRepository.
 	Repository(ctx context.Context, name string) (Repository, error)
 	// Allow says whether a peer may do something with a repository: nil if so, otherwise an
-	// error that wraps ErrDenied. Who may not read is told that there is no such repository.
+	// error that wraps ErrDenied. Whoever may not read is told that there is no such repository.
 	// Writing is about a branch; reading is about none.
 	Allow(ctx context.Context, peer, name string, verb Verb, branch ref.Name) error
 }
@@ -266,7 +266,7 @@ func (s *Server) greet(ctx context.Context, w *wire, peer string, m message) (r 
 	return r, name, w.send(&welcome{Version: w.version, Home: home})
 }
 
-// mayRead fails for who may not read as if there were no repository.
+// mayRead fails for whoever may not read as if there were no repository.
 func (s *Server) mayRead(ctx context.Context, peer, name string) error {
 	err := s.opts.Host.Allow(ctx, peer, name, Read, "")
 	if errors.Is(err, ErrDenied) {

@@ -129,7 +129,7 @@ func (w *wire) write(frame []byte) error {
 }
 
 // refuse tells the other side why a conversation ends, unless it is lost. At worst they
-// learn only that it has ended: who does not listen is not waited for.
+// learn only that it has ended: whoever does not listen is not waited for.
 func (w *wire) refuse(err error) {
 	if errors.Is(err, ErrCut) {
 		return

@@ -1,6 +1,6 @@
 // Package tunnel carries streams of bytes in ordinary HTTP requests, so that they pass every proxy: one that
 // buffers bodies, bounds their size, speaks HTTP/1.0, or ends TLS. A Client opens streams by the name of a
-// protocol, and a Server hands each to that protocol's handler, with the key of who has opened it.
+// protocol, and a Server hands each to that protocol's handler, with the key of whoever has opened it.
 // PROTOCOL.md specifies what they say to each other.
 //
 // The package does not know what streams carry, and gives no rights. It asks for no upgrade and for no body

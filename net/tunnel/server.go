@@ -175,7 +175,7 @@ func (s *Server) end(ses *session, why error) {
 	s.forget(ses, why)
 }
 
-// forget is end for who holds the lock.
+// forget is end for whoever holds the lock.
 func (s *Server) forget(ses *session, why error) {
 	delete(s.sessions, ses.id)
 	ses.idle.Stop()

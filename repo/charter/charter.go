@@ -193,7 +193,7 @@ func (c *Charter) holds(ctx context.Context, a *directory.Amendment) (string, er
 	return "", nil
 }
 
-// Electorate returns the candidates and votes. Whom the governor denies has resigned there.
+// Electorate returns the candidates and votes. Anybody whom the governor denies has resigned there.
 func (c *Charter) Electorate() consensus.Electorate {
 	return epoch.Without(c.Directory.Electorate(), c.Denied)
 }
@@ -209,7 +209,7 @@ func (c *Charter) MayProduce(ctx context.Context, k directory.Key, height uint64
 		return plumbing.Ignore(err, errNoAnswer)
 	}
 
-	// Who is about to lose its seat, or has resigned, may still have a turn.
+	// A delegate that is about to lose its seat, or has resigned, may still have a turn.
 	who, _ := c.Directory.Record(k)
 	if may, err := c.governor.agrees(ctx, mayProduce, text(who.Identity), integer(height)); may {
 		return plumbing.Ignore(err, errNoAnswer)

@@ -25,7 +25,7 @@ func (s Set) Add(ref object.FileRef) error {
 // ErrCollected says that a garbage collection has removed what was being stored, since nothing names it yet.
 var ErrCollected = errors.New("garbage collection has removed parts of the files meanwhile")
 
-// collectedFile changes when a collection removes something. Who stores a file in several steps looks at it before each.
+// collectedFile changes when a collection removes something. Whoever stores a file in several steps looks at it before each.
 const collectedFile = plumbing.ContentsFolder + "/collected"
 
 func collected(r *plumbing.Repository) (string, error) {

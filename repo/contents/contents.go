@@ -1,5 +1,6 @@
-// Package contents keeps what files hold: pieces and the nodes above them, as package object cuts them, in a store of their own beside the
-// packs. So commands that need no file open none of it, and a repository is whole without them.
+// Package contents stores the contents of files: pieces and the nodes above them, as package object cuts them, in a
+// store of their own beside the packs. So commands that need no file open none of it, and a repository is whole
+// without them.
 //
 // Whoever has an object of a file has all that it names: each is stored after those. So one look tells whether a file is here, and what was
 // interrupted goes on with what is missing.
@@ -25,9 +26,9 @@ var ErrNotHere = errors.New("file content not here")
 
 const (
 	cacheBytes = 16 << 20
-	// onceBytes is from how much on who reads a file is taken to read it to its end, and not to come back.
+	// onceBytes is the amount after which a reader is expected to read the file to its end, once.
 	onceBytes = 4 << 20
-	// longBytes is from how much on object stores are told that he does.
+	// longBytes is the amount after which object stores are told to expect that.
 	longBytes = 32 << 20
 )
 

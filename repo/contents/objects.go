@@ -107,7 +107,7 @@ func (s *searched) away() (all []string) {
 	return all
 }
 
-// find reads an object from the volumes if the packs have failed to give it because they lack it. Who is sure that there is one has the volumes
+// find reads an object from the volumes if the packs have failed to give it because they lack it. Whoever is sure that there is one has the volumes
 // opened again if those that were used last lack it.
 func find[T any](o *objects, h object.Hash, failed error, sure bool, read func(disk *store.Disk) (T, error)) (out T, err error) {
 	if !errors.Is(failed, store.ErrNotFound) {
@@ -242,7 +242,7 @@ func (o *objects) Share() (*store.Shared, error) {
 	return o.Disk.Share()
 }
 
-// Frames implements store.FrameReader. What a volume fails to give is left out: who copies asks for it by its hash.
+// Frames implements store.FrameReader. What a volume fails to give is left out: whoever copies asks for it by its hash.
 func (o *objects) Frames(ctx context.Context, wanted func(object.Hash) bool, fn func(frame []byte) error) error {
 	if err := o.Disk.Frames(ctx, wanted, fn); err != nil {
 		return err
@@ -320,7 +320,7 @@ func (w *writer) Seal(ctx context.Context, h object.Hash) ([]byte, error) {
 	return w.of.Seal(ctx, h)
 }
 
-// Has implements store.Reader. Who receives objects stores none that is here: so the volumes are read anew once, as another process may
+// Has implements store.Reader. Whoever receives objects stores none that is here: so the volumes are read anew once, as another process may
 // have removed something there before this one had the lock.
 func (w *writer) Has(ctx context.Context, h object.Hash) (bool, error) {
 	if has, err := w.packsWriter.Has(ctx, h); has || err != nil {

@@ -7,7 +7,7 @@ import (
 	"aergo/repo/store"
 )
 
-// once is an object.Getter for who reads a file from its beginning to its end. What it returns is good until the next call. While somebody uses
+// once is an object.Getter for whoever reads a file from its beginning to its end. What it returns is good until the next call. While somebody uses
 // an object, the next one is read and checked.
 type once struct {
 	from   *Volumes

@@ -25,7 +25,7 @@ type CallRequest struct {
 	Trace bool `json:",omitempty"`
 	// Record makes the call pending even if the function writes nothing, so that its answer can be proved.
 	Record bool `json:",omitempty"`
-	// Caller is the key of who calls in a dry run; nil for the usual identity.
+	// Caller is the key of whoever calls in a dry run; nil for the usual identity.
 	Caller *[object.PublicSize]byte `json:",omitempty"`
 	At     string                   // revision on which a dry run calls; empty for what is checked out, with what is pending
 }

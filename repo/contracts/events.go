@@ -32,7 +32,7 @@ type TracedEvent struct {
 	Time        time.Time // of the block
 	Transaction exchange.TxID
 	Author      object.Identity
-	// Place names the event: who asks for what comes after it misses none and gets none twice.
+	// Place names the event: whoever asks for what comes after it misses none and gets none twice.
 	Place string
 }
 

@@ -7,7 +7,7 @@ import (
 )
 
 // LatestFirst is a heap (container/heap) of blocks that are to be drawn: the latest first, of
-// those of one time the higher ones. Who pushes a block's parents when it has popped the block
+// those of one time the higher ones. Whoever pushes a block's parents when it has popped the block
 // draws it before them, unless its clock was behind theirs.
 type LatestFirst []repo.Block
 

@@ -33,7 +33,7 @@ type Row struct {
 	Table   string
 	ID      string      // the encoded key in hex, or NewPrefix and any word
 	Key     []byte      // of a new row: the encoded key that is typed into it, if that is whole
-	Deleted object.Hash // the block in which the author saw the row that he has deleted
+	Deleted object.Hash // the block in which the author saw the row that they have deleted
 	Unsent  bool        // the batch that is Sent does not have the row, so it stays
 	Cells   []Cell
 }

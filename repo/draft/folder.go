@@ -95,7 +95,7 @@ func (damaged) Unwrap() error   { return object.ErrMalformed }
 // Hint says what to try.
 func (damaged) Hint() string { return "remove that file from the repository's folder" }
 
-// Lock keeps others on this machine from changing a draft. Who commits one takes the locks of the repository afterwards.
+// Lock keeps others on this machine from changing a draft. Whoever commits one takes the locks of the repository afterwards.
 func (f Folder) Lock(ctx context.Context, name Name) (unlock func(), err error) {
 	if f.locks == "" {
 		return func() {}, nil

@@ -12,10 +12,9 @@ import (
 	"github.com/go-git/go-billy/v5/osfs"
 )
 
-// Disk returns a folder of the operating system as a filesystem. Its files have a Sync, and no
-// name leads out of it by dots. Links are followed, as by all programs: what it is for is written by
-// this one alone. Each look at a file is one call of the system, where osfs asks for every folder
-// on the way first.
+// Disk returns a folder of the operating system as a filesystem. Its files have a Sync, and no name leads out of it
+// by dots. Links are followed, as by all programs: the folders that it is meant for are written only by aergo. Each
+// look at a file is one call of the system, where osfs asks for every folder on the way first.
 func Disk(folder string) billy.Filesystem {
 	return &disk{Filesystem: osfs.New(folder, osfs.WithBoundOS()), folder: folder}
 }

@@ -12,8 +12,8 @@ import (
 // used again.
 const stampAge = 2 * time.Second
 
-// Stamp is how a file looked before it was read. While it looks the same it says the same, so that
-// it need not be read again. The zero Stamp is that of no file.
+// Stamp is how a file looked before it was read. While the stamp holds, the file is unchanged and need not be read
+// again. The zero Stamp is that of no file.
 type Stamp struct{ info os.FileInfo }
 
 // StampOf looks at a file that is about to be read. It returns the zero Stamp for one that has

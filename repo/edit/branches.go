@@ -43,8 +43,8 @@ func CreateBranch(ctx context.Context, r *plumbing.Repository, name ref.Name, at
 	return b, err
 }
 
-// MayAct fails if the identity that is at work may bring nothing in. The owner's is not looked at, so that his branches
-// cost nothing.
+// MayAct fails if the identity that is at work may bring nothing in. The owner's is not looked at, so that the
+// owner's branches cost nothing.
 func MayAct(ctx context.Context, r *plumbing.Repository) error {
 	who := r.Opts.Identity
 	if who == "" || who == r.Config().Owner {

@@ -40,8 +40,8 @@ func (u *undecided) decides(tx *object.Transaction, dict any, effects []contract
 	return decides
 }
 
-// bringBack readies operations for rows that a disputed deletion hides. Who edits such a row has decided that
-// it stays, with all that anybody gave it; who deletes it, that it does not. It returns what has to be done
+// bringBack readies operations for rows that a disputed deletion hides. Whoever edits such a row has decided that
+// it stays, with all that anybody gave it; whoever deletes it, that it does not. It returns what has to be done
 // before the operations, each in a transaction of its own.
 func (u *undecided) bringBack(specs []table.Spec) (before, ready []table.Spec) {
 	if !u.open.IsWatching() {

@@ -7,7 +7,7 @@ import (
 
 // A block that was made with a value that has been erased since executes as if the text of the erasure had been typed
 // instead. So its state is the one in the place of that in its header; the cost of its transactions, and the hashes of
-// what was in their way, may be others. Where more differs, the signature of who has erased the value vouches for the
+// what was in their way, may be others. Where more differs, the signature of whoever has erased the value vouches for the
 // block, if it is that of an administrator of this repository or of one that it was cloned from.
 
 // Source returns the present erasures of a repository. The nil Source has none.

@@ -78,7 +78,7 @@ type FrameSource interface {
 	Frames(ctx context.Context, heads []object.Hash, fromBytes int64, fn func(frame []byte) error) error
 }
 
-// Passing is a Source that keeps what has come until the connection ends, for who asks again.
+// Passing is a Source that keeps what has come until the connection ends, for whoever asks again.
 type Passing interface {
 	// Pass calls fn, and forgets what has come meanwhile: the caller has stored it.
 	Pass(fn func() error) error

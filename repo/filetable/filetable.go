@@ -224,7 +224,7 @@ func (v Verbs) Volumes(ctx context.Context) ([]contents.Volume, error) {
 		return all, err
 	}
 	unlock, lockErr := v.in.Acquire(ctx)
-	if lockErr != nil { // who may read alone is told what he sees
+	if lockErr != nil { // a caller who may only read is told what is visible
 		return all, nil
 	}
 	defer unlock()

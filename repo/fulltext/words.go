@@ -1,7 +1,7 @@
-// Package fulltext finds words in texts: whatever their capitals and accents are, by their beginnings, and as phrases.
+// Package fulltext finds words in texts, ignoring case and accents: whole, by prefix, and as phrases.
 //
-// It knows neither tables nor languages: there are no stems and no words that do not count. What it says of a text depends on
-// that text alone, so it is the same at every revision.
+// It knows neither tables nor languages: there is no stemming and there are no stop words. What it says of a text
+// depends on that text alone, so it is the same at every revision.
 package fulltext
 
 import (

@@ -46,7 +46,7 @@ type refusal string
 func (r refusal) Error() string { return string(r) }
 func (refusal) Unwrap() error   { return repo.ErrRefused }
 
-// Add is Submit that does not wait, for who has more lines to come: see Gatherer.Add.
+// Add is Submit that does not wait, for whoever has more lines to come: see Gatherer.Add.
 func (c *Client) Add(ctx context.Context, line []byte) *Ticket {
 	return c.gatherer.Add(ctx, c.to, line)
 }

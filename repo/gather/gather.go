@@ -1,5 +1,5 @@
-// Package gather gives single rows the price of batches. It collects the lines that one author sends to one branch within
-// some milliseconds, has them signed once, and tells each caller what has become of his own.
+// Package gather gives single rows the price of batches. It collects the lines that one author sends to one branch
+// within some milliseconds, has them signed once, and tells each caller what has become of their own.
 //
 // It holds no key, and refuses to judge a line: the repository does that.
 package gather
@@ -56,7 +56,7 @@ func (l load) plus(t *Ticket) load  { return load{l.lines + t.lines, l.sizeBytes
 func (l load) minus(t *Ticket) load { return load{l.lines - t.lines, l.sizeBytes - len(t.text)} }
 func (l load) overfills() bool      { return l.lines > mempool.MaxEachLines || l.sizeBytes > batchBytes }
 
-// Add queues lines that are to stand in one batch, and returns at once; who adds without waiting has to bound what is under way.
+// Add queues lines that are to stand in one batch, and returns at once; whoever adds without waiting has to bound what is under way.
 // No line may hold a line feed. If ctx ends before their turn they are not submitted; if it ends later they may be.
 func (g *Gatherer) Add(ctx context.Context, to Target, lines ...[]byte) *Ticket {
 	t := &Ticket{ctx: ctx, lines: len(lines), done: make(chan struct{})}

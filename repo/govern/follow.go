@@ -12,7 +12,7 @@ import (
 )
 
 // Contracts in a clone know people by the names of the repository that it came from. So that they learn of
-// who comes later, a fetch from there has the clone's Directory absorb the newest block of that one.
+// whoever comes later, a fetch from there has the clone's Directory absorb the newest block of that one.
 
 // MayFollow says whether the Directory of a ledger might follow the block that a remote shows as the newest of
 // its own. Follow can tell once the block is here.

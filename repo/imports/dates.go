@@ -15,7 +15,7 @@ import (
 	"aergo/repo/state/key"
 )
 
-// A column of cells like 01/02/2024 stays text until somebody says which comes first. Who says it of a file
+// A column of cells like 01/02/2024 stays text until somebody says which comes first. Whoever says it of a file
 // that has been taken in already means the table's column, with all its rows.
 
 // SettleDates makes dates of the columns of a file that are text in its table only since nobody had said

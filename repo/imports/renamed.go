@@ -10,7 +10,7 @@ import (
 	"aergo/repo/imports/change"
 )
 
-// Who gives a column another name in a spreadsheet leaves a file without the old column, and with a new one that has its values. That is
+// Whoever gives a column another name in a spreadsheet leaves a file without the old column, and with a new one that has its values. That is
 // the same column: its history stays, and so does what others do to it meanwhile.
 
 // Renamed is a column that has another name in a file than in its table.

@@ -28,7 +28,7 @@ func (r *recent[K, V]) add(k K, v V) {
 	r.put(k, v)
 }
 
-// put is add for who holds the lock.
+// put is add for whoever holds the lock.
 func (r *recent[K, V]) put(k K, v V) {
 	if r.young == nil || len(r.young) >= r.most {
 		r.young, r.old = map[K]V{}, r.young

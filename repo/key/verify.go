@@ -35,10 +35,10 @@ func Verify(pub Public, d Domain, lineage, id object.Hash, sig Signature) error 
 	return nil
 }
 
-// Cache keeps recently used public keys as points of the curve: in their expanded form, about 1.5 KiB each, those that
-// single signatures were verified by, and 250 bytes each those of many. It also keeps which signatures were found to be
-// good lately: who takes part in a network meets the same one again and again. It is bounded and safe for concurrent use.
-// Only keys that are points of the curve enter it.
+// Cache keeps recently used public keys as points of the curve: in their expanded form, about 1.5 KiB each, those
+// that single signatures were verified by, and 250 bytes each those of many. It also keeps which signatures were
+// found to be good lately: a node of a network meets the same one again and again. It is bounded and safe for
+// concurrent use. Only keys that are points of the curve enter it.
 type Cache struct {
 	lru    cache.Cache
 	points recent[Public, *curve.EdwardsPoint]

@@ -79,13 +79,14 @@ func Init(ctx context.Context, folder string, by User) (repo.Door, error) {
 	return made, nil
 }
 
-// Join makes a folder a way to a repository whose files lie in an object store. The server is tried before anything is trusted to it.
+// Join connects a folder to an existing repository in an object store. It checks the server before writing
+// anything.
 func Join(ctx context.Context, at bucket.Address, dir string, by User) (repo.Door, error) {
 	r, _, err := join(ctx, at, dir, by, false)
 	return r, err
 }
 
-// InitIn is Join that makes the repository, as Init does, if there is none yet; then made is true.
+// InitIn is like Join, but creates the repository as Init does if there is none yet; made is then true.
 func InitIn(ctx context.Context, at bucket.Address, dir string, by User) (r repo.Door, made bool, err error) {
 	return join(ctx, at, dir, by, true)
 }
@@ -140,9 +141,9 @@ func Clone(ctx context.Context, folder string, by User, req repo.CloneRequest) (
 	return made, cloned, nil
 }
 
-// Make runs fn with the path of the folder that a new repository in a folder has, and with what its
-// door needs to act for the user, whose identity has a key by then. If fn fails, no folder is left
-// that was not there before, except for what a transfer that was cut has left for the next one.
+// Make prepares a new repository in a folder: it gives the user's identity a key if it has none, and calls fn with
+// the path of the repository's own folder and the options for the user. If fn fails, the folders that Make created
+// are removed, except for what an interrupted transfer has saved for the next attempt.
 func Make(ctx context.Context, folder string, by User, fn func(path string, opts repo.Options) error) (string, error) {
 	by, err := by.complete()
 	if err != nil {

@@ -20,10 +20,10 @@ import (
 // space, and an address or an absolute path. Empty lines and lines that begin with # are left alone.
 const networksFile = "networks"
 
-// ErrNetworks says that the file of networks that have names has a line which is none.
+// ErrNetworks says that the file of named networks has a malformed line.
 var ErrNetworks = errors.New("want NAME ADDRESS")
 
-// Networks are those to which a user has given names.
+// Networks are the networks that a user has named.
 type Networks struct {
 	lines []string
 	at    map[string]string // address by name
@@ -68,8 +68,8 @@ func (n *Networks) Remove(name string) {
 	n.lines = slices.DeleteFunc(n.lines, func(line string) bool { return strings.HasPrefix(line, name+" ") })
 }
 
-// ChangeNetworks changes the networks of a home as a whole; nobody else does meanwhile. who is what
-// others see that wait.
+// ChangeNetworks changes the named networks of a home atomically, under a lock. who is shown to anybody waiting for
+// that lock.
 func ChangeNetworks(ctx context.Context, home, who string, change func(n *Networks) error) error {
 	if err := os.MkdirAll(home, 0o700); err != nil {
 		return err

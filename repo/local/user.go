@@ -26,8 +26,8 @@ const (
 	storesFolder   = "stores"      // in the home; it holds what was read from object stores
 )
 
-// User is who opens a repository. The zero value is the user who runs the program, with the
-// identity and the keys that the command line uses if no variable of the environment names others.
+// User is the person or program that opens a repository. The zero value is the user who runs the program, with the
+// identity and the keys that the command line uses unless environment variables say otherwise.
 type User struct {
 	// Home is the folder of the user's keys and known peers, AERGO_HOME for the command line.
 	// If it is empty, it is the folder aergo where the system keeps the user's configuration.
@@ -42,16 +42,16 @@ type User struct {
 	// its file. Verb is the command that it runs, if it has several. Others who wait for the
 	// repository are told both.
 	Program, Verb string
-	// Args stand in the operation log; without them the door's verb does.
+	// Args are recorded in the operation log; without them, the door's verb is.
 	Args []string
-	// Process is who holds the locks; 0 is this process.
+	// Process is the ID of the process that holds the locks; 0 is this process.
 	Process int
 	// Wait is how long to wait for others who change the repository; nil is until they are done.
 	Wait *time.Duration
 
-	// Waiting is called when somebody else changes the repository, with who does. Progress is
-	// called now and then during long work. Note is called with a line that the user should see,
-	// and Detail with one for who wants to know more. Each may be nil.
+	// Waiting is called when somebody else is changing the repository, with a description of them. Progress is
+	// called now and then during long work. Note is called with a line that the user should see, and Detail with
+	// one for verbose output. Each may be nil.
 	Waiting  func(holder string)
 	Progress func(repo.Progress)
 	Note     func(line string)
@@ -147,8 +147,8 @@ func UsualIdentity(home string, userName func() (string, error)) (string, error)
 	return name, nil
 }
 
-// Options returns what the door needs to act for a user, of whom everything is given, in the
-// repository whose folder is at an absolute path.
+// Options returns what the door needs to act for a user whose fields are all set, in the repository whose folder is
+// at an absolute path.
 func (u User) Options(path string) repo.Options {
 	opts := u.options(path)
 	opts.OpenPath = func(_ context.Context, typed string) (*repo.Repo, error) {
@@ -166,8 +166,8 @@ func (u User) options(path string) repo.Options {
 	return opts
 }
 
-// UserOf returns who has called a daemon, and wants to be told some things. It serves daemons alone
-// and, like what they are made of, may change.
+// UserOf returns the user who has called a daemon, with the callbacks that they asked for. It is only for daemons,
+// and may change.
 func UserOf(c rpc.Caller, tell rpc.Notes) User {
 	u := User{
 		Home: c.Home, Identity: c.Identity, Folder: c.Folder, Program: c.Program, Verb: c.Verb, Args: c.Args, Process: c.Process,

@@ -23,7 +23,7 @@ type File struct {
 // must exist. command says who holds it, for example "aergo import".
 func NewFile(path, command string) *File { return NewFileFor(path, command, os.Getpid()) }
 
-// NewFileFor is NewFile on behalf of another process. Who waits is told of that one.
+// NewFileFor is NewFile on behalf of another process. Whoever waits is told of that one.
 func NewFileFor(path, command string, process int) *File {
 	return &File{path: path, local: NewMemory(fmt.Sprintf("%s (process %d)", command, process))}
 }

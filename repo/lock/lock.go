@@ -6,8 +6,8 @@
 // lock is ever broken by guessing that its holder is gone. The file itself stays and
 // says who holds the lock, for people only: nothing depends on what it says.
 //
-// The package does not work on network filesystems that ignore flock, and does not count
-// nested locking: who acquires a lock twice waits for himself.
+// The package does not work on network filesystems that ignore flock, and does not count nested locking: acquiring
+// a lock twice deadlocks.
 package lock
 
 import (

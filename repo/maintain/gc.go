@@ -47,7 +47,7 @@ func GC(ctx context.Context, r *plumbing.Repository) (walk.GCReport, error) {
 	return report, sweep(ctx, r, r.FS)
 }
 
-// sweep has a folder in an object store delete what no file needs any more. Who may not delete there leaves that to somebody who may.
+// sweep has a folder in an object store delete what no file needs any more. Whoever may not delete there leaves that to somebody who may.
 func sweep(ctx context.Context, r *plumbing.Repository, at any) error {
 	store, ok := at.(interface {
 		Sweep(ctx context.Context, now time.Time) (int, error)

@@ -16,7 +16,7 @@ const (
 )
 
 // JoinPacks makes a few large packs of the small ones if there are at least so many, and says whether it has. Commits that
-// are small leave many of them in time, and who reads all has as many files open. What was written in a hurry is packed well
+// are small leave many of them in time, and whoever reads all has as many files open. What was written in a hurry is packed well
 // with them, and the rest is copied as it lies. Nothing is removed.
 func JoinPacks(ctx context.Context, r *plumbing.Repository, many int) (bool, error) {
 	infos, err := durable.List(r.FS, plumbing.PacksFolder)

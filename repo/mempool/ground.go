@@ -23,8 +23,8 @@ type shown struct {
 	Ground
 }
 
-// GroundOf returns what a branch of this repository is now. It has all that was answered with a receipt, so that whoever writes a
-// row twice changes what he has written himself.
+// GroundOf returns what a branch of this repository is now. It has all that was answered with a receipt, so that
+// whoever writes a row twice changes their own earlier write.
 func GroundOf(ctx context.Context, r *plumbing.Repository, name ref.Name) (Ground, error) {
 	p := Of(r)
 	if err := p.home.RefreshConfig(); err != nil { // somebody may have upgraded the repository

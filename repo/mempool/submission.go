@@ -287,7 +287,7 @@ func FilesOf(b *object.Batch, chunks [][]byte) (contents.Set, error) {
 	return files, nil
 }
 
-// checkRoom refuses a batch for which the repository has no room, unless it has been taken before: who repeats a
+// checkRoom refuses a batch for which the repository has no room, unless it has been taken before: whoever repeats a
 // submission must not be told that it was refused.
 func checkRoom(ctx context.Context, r *plumbing.Repository, s Submission, a *branch.Accepted) error {
 	full := r.Room(int64(s.SizeBytes()))

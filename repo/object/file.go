@@ -40,7 +40,8 @@ func (r *Reader) FileRef() FileRef {
 
 // FileCutter cuts files, one after the other. Its memory does not grow with them.
 type FileCutter struct {
-	// Memory returns empty room for an object of a size; nil is make. Whoever sets it may use the memory again when he needs the object no more.
+	// Memory returns empty room for an object of a size; nil is make. Whoever sets it may use the memory again once
+	// the object is no longer needed.
 	Memory func(sizeBytes int) []byte
 
 	gear   *gear

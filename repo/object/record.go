@@ -150,7 +150,7 @@ const (
 const (
 	// ExtensionValues says that dictionaries of its chunks name long values or files.
 	ExtensionValues = 1
-	// ExtensionMerge says that a merge has made the batch for who signs it, of what its source has come to.
+	// ExtensionMerge says that a merge has made the batch for whoever signs it, of what its source has come to.
 	ExtensionMerge = 2
 )
 

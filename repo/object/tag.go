@@ -1,6 +1,6 @@
 package object
 
-// Tag is a named block. It is sealed by who made it and never changes.
+// Tag is a named block. It is sealed by its maker and never changes.
 type Tag struct {
 	Lineage    Hash
 	Name       string

@@ -279,7 +279,7 @@ func (b *Batch) NamesValues() bool {
 	return ok
 }
 
-// ByMerge says whether a merge has made the batch for who signs it: it is nobody's edit.
+// ByMerge says whether a merge has made the batch for whoever signs it: it is nobody's edit.
 func (b *Batch) ByMerge() bool {
 	_, ok := FindExtension(b.Extensions, ExtensionMerge)
 	return ok

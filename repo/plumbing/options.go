@@ -70,7 +70,7 @@ type Options struct {
 	Limits Limits
 }
 
-// packsCacheBytes is for frames from which more is read soon. Who reads trees over and over has a state.Cache.
+// packsCacheBytes is for frames from which more is read soon. Whoever reads trees over and over has a state.Cache.
 const packsCacheBytes = 32 << 20
 
 // packsFrameBytes has tables take 2 % less room than the default of package store. Reading scattered rows takes 5 % longer, and reading many
@@ -135,7 +135,7 @@ type Limits struct {
 	IndexedBlocks int
 	// FinalityBytes bounds the proof that a block is final: a larger one could not be read back.
 	FinalityBytes int
-	// Patience is how long a reader waits for an operation that is half way, whose lock he cannot have.
+	// Patience is how long a reader waits for an operation that is half way, whose lock it cannot have.
 	Patience time.Duration
 }
 

@@ -20,7 +20,7 @@ const (
 	settlePoll = time.Millisecond
 	// settleQuietly is how long the user is not told of such a wait.
 	settleQuietly = 300 * time.Millisecond
-	// steadyTries is how often a reader tries without the lock. Where many write, he would never be done.
+	// steadyTries is how often a reader tries without the lock. Where many write, it would never be done.
 	steadyTries = 3
 )
 

@@ -26,7 +26,7 @@ func (p *Proposal) Standing() string {
 // Mergeable says whether the merge would be made now.
 func (d *Details) Mergeable() bool { return d.State == IsOpen && d.Waits == "" && d.Conflicts == 0 }
 
-// Deed says what the signer has done, to follow his name.
+// Deed says what the signer has done, to follow their name.
 func (e *Event) Deed() string {
 	deed := map[Kind]string{
 		Open: "proposed", Comment: "commented", Approve: "approved", RequestChanges: "requested changes",

@@ -12,9 +12,9 @@ import (
 	"aergo/repo/store"
 )
 
-// Two erasures can replace one object. If the signer of the later one knew the earlier one, what is in the object's place
-// lacks the values of both. If he did not, since both were made at the same time in two repositories, it has those of the
-// earlier one still. Whoever gets both erases them once more, which a further record says.
+// Two erasures can replace one object. If the signer of the later one knew the earlier one, what is in the object's
+// place lacks the values of both. If they did not, since both were made at the same time in two repositories, it
+// has those of the earlier one still. Whoever gets both erases them once more, which a further record says.
 
 // Together returns the erasures of a repository and further ones as they count.
 func Together(ctx context.Context, r *plumbing.Repository, fresh []erasure.Signed) (*erasure.Set, error) {

@@ -1,8 +1,8 @@
-// Package redact takes values out of a history: it writes the states and the chunks of transactions that hold them anew,
-// and says in a signed record which object is in the place of which. See package erasure.
+// Package redact takes values out of a history: it rewrites the states and the chunks of transactions that hold
+// them, and says in a signed record which object replaces which. See package erasure.
 //
-// It refuses to erase what the signer may not: a block is that of a repository, and who may administer that one, or one
-// that it was cloned from, may erase what the block holds.
+// It refuses to erase what the signer may not: a block is that of a repository, and whoever may administer that
+// one, or one that it was cloned from, may erase what the block holds.
 package redact
 
 import (

@@ -9,8 +9,8 @@ import (
 	"aergo/repo/object"
 )
 
-// Mend sets the refs right in which one bit has changed, and returns their files. Those that are damaged otherwise it
-// removes, and returns them apart. The caller holds the repository's lock.
+// Mend corrects refs in which one bit has changed, and returns their files. It removes those with other damage, and
+// returns them separately. The caller holds the repository's lock.
 func (s *Store) Mend(ctx context.Context) (mended, removed []string, err error) {
 	s.change.Lock()
 	defer s.change.Unlock()

@@ -52,7 +52,7 @@ type Store struct {
 // and then nothing is durable.
 func NewStore(fs billy.Filesystem) *Store { return &Store{fs: fs} }
 
-// NewObserved is NewStore for who asks which refs were edited.
+// NewObserved is NewStore for a caller that asks which refs were edited.
 func NewObserved(fs billy.Filesystem) *Store { return &Store{fs: fs, edited: map[Name]bool{}} }
 
 // Edited returns the names of branches and tags that were set or deleted through the Store, or may
@@ -161,8 +161,8 @@ func (s *Store) SetRemoteBranch(ctx context.Context, old, new RemoteBranch) erro
 	return set(ctx, s, old, new, parseRemote)
 }
 
-// ShowRemoteBranch is SetRemoteBranch for who sets the ref again after a crash: that may bring back the old record. It waits
-// for the disk once in place of twice.
+// ShowRemoteBranch is SetRemoteBranch for a caller that sets the ref again after a crash, which may bring back the
+// old record. It waits for the disk once instead of twice.
 func (s *Store) ShowRemoteBranch(ctx context.Context, old, new RemoteBranch) error {
 	return setBy(ctx, s, s.show, old, new, parseRemote)
 }

@@ -20,7 +20,7 @@ func (e *TwinError) Error() string {
 // Is makes errors.Is(err, ErrNotFound) true.
 func (e *TwinError) Is(target error) bool { return target == ErrNotFound }
 
-// Taken is the error for who wants to make the ref.
+// Taken is the error for whoever wants to make the ref.
 func (e *TwinError) Taken() error {
 	return fmt.Errorf("%s: %w: as %s, and this file system does not tell the two names apart", e.Wanted, ErrExists, e.There)
 }

@@ -123,7 +123,7 @@ func vouched(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, b br
 		return nil, err
 	}
 	err = vouchDelegates(ctx, l.Chain, vouchers, b, p)
-	// Where there are none, the owner answers for his blocks, and in a clone for those that he has added.
+	// Where there are none, the owner answers for the blocks, and in a clone for those that were added there.
 	alone := cited.Network() == nil && (len(vouchers) == 0 || !isOurs && cited.Genesis == l.Directory.Genesis)
 	if errors.Is(err, finality.ErrNoFinality) && alone {
 		err = vouchOwner(ctx, r, l, cited, b, p)

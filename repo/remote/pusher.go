@@ -42,7 +42,7 @@ func admitPusher(ctx context.Context, r *plumbing.Repository, req *exchange.Remo
 
 	var tags []ref.Tag
 	for _, t := range req.Tags {
-		// Erasures are judged by who has signed them, and a tag that is there already is none of the caller's.
+		// Erasures are judged by whoever has signed them, and a tag that is there already is none of the caller's.
 		_, absent := r.Refs.Tag(ctx, t.Name)
 		if absent == nil || strings.HasPrefix(string(t.Name), erasure.Prefix) || d.MayPush(k, string(t.Name), now) {
 			tags = append(tags, t)

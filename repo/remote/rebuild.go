@@ -34,7 +34,7 @@ type rebuilding struct {
 	running   queue            // of our own blocks that are being executed
 }
 
-// queue is used by who reads blocks ahead and by who executes them.
+// queue is used by whoever reads blocks ahead and by whoever executes them.
 type queue struct {
 	mu     sync.Mutex
 	blocks []branch.Block
@@ -164,7 +164,7 @@ func (b *rebuilding) explain(ctx context.Context, failed branch.Block, err error
 	return err
 }
 
-// replaced receives the state in the place of that of a block, if there is one. Who has the erased value still in earlier
+// replaced receives the state in the place of that of a block, if there is one. Whoever has the erased value still in earlier
 // states makes the original by executing the block, and the store does not take that.
 func (b *rebuilding) replaced(ctx context.Context, of branch.Block) error {
 	by := b.erased.InPlaceOf(of.Header.State)

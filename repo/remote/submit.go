@@ -17,11 +17,10 @@ import (
 	"aergo/repo/words"
 )
 
-// SubmitLines signs operations as JSON lines, as of ApplyLines, as one batch, and hands it to a
-// branch: of a remote, or of this repository. It sees the remote's branch as of the last fetch, and its own with all that was
-// accepted. Nothing here changes but what the branch that it is handed
-// to does. The answer is the receipt, verified. If nobody seals what the branch accepts, it is
-// sealed at once.
+// SubmitLines reads operations as JSON lines, as ApplyLines does, signs them as one batch, and submits it to a
+// branch of a remote or of this repository. They are based on the remote's branch as of the last fetch, or on the
+// local branch with everything that it has accepted. Nothing changes locally unless the branch is local. The answer
+// is the verified receipt. If no process is sealing what the branch accepts, the batch is sealed at once.
 func SubmitLines(ctx context.Context, r *plumbing.Repository, in io.Reader, req mempool.SubmitRequest) (mempool.SubmittedLines, error) {
 	var out mempool.SubmittedLines
 	if len(req.Message) > object.MaxMessageBytes {

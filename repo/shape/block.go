@@ -26,7 +26,7 @@ type Status struct {
 	Upgrade    *Upgrade    `json:"upgrade,omitempty"` // in a repository of an earlier edition
 }
 
-// Upgrade says that a repository can go over to a later edition.
+// Upgrade says that a repository can be upgraded to a later edition.
 type Upgrade struct {
 	From    uint64   `json:"from"`
 	To      uint64   `json:"to"`
@@ -174,13 +174,13 @@ func OfUnexecuted(u *repo.Unexecuted) *Unexecuted {
 	return &Unexecuted{Remote: string(u.Remote), Certified: u.Certified}
 }
 
-// Lacking is what a clone of a part does not have.
+// Lacking is what a partial clone does not have.
 type Lacking struct {
 	Boundary []object.Hash `json:"boundary"` // blocks of which there are states, and before which there are headers only
 	Tables   []string      `json:"tables"`   // whose rows alone are here; none for all
 }
 
-// OfLacking is the shape of what a clone of a part does not have, nil for nothing.
+// OfLacking is the shape of what a partial clone does not have, nil for nothing.
 func OfLacking(p *repo.Partial) *Lacking {
 	if p == nil {
 		return nil

@@ -11,7 +11,7 @@ import (
 	"aergo/repo/object"
 )
 
-// Called is what a call of a contract has come to.
+// Called is the result of a contract call.
 type Called struct {
 	Prepared
 	Result  json.RawMessage `json:"result"`
@@ -33,7 +33,7 @@ type Step struct {
 	Text     string `json:"text,omitempty"`
 }
 
-// Event is what a contract has told by EMIT.
+// Event is an event that a contract has emitted.
 type Event struct {
 	Contract string            `json:"contract"`
 	Event    string            `json:"event"`
@@ -92,7 +92,7 @@ func OfCalled(c repo.Called) Called {
 	return out
 }
 
-// Ran is what a call has come to in its block.
+// Ran is the result of a call in its block.
 type Ran struct {
 	Result json.RawMessage `json:"result"`
 	Events []Event         `json:"events"`
@@ -111,7 +111,7 @@ func ranOf(f repo.Fate) *Ran {
 	return out
 }
 
-// TracedEvent is an event with the call that has told it.
+// TracedEvent is an event with the call that emitted it.
 type TracedEvent struct {
 	Event
 	Tx     string      `json:"tx"`

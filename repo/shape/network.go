@@ -19,7 +19,7 @@ type Network struct {
 	Names           []Named     `json:"names"`
 }
 
-// Candidate is who can be elected to make blocks.
+// Candidate is an identity that can be elected to make blocks.
 type Candidate struct {
 	Name     string      `json:"name"`
 	Votes    uint64      `json:"votes"` // all stakes for it

@@ -98,7 +98,7 @@ type NetworkBranch struct {
 	AcceptedHeight uint64      `json:"accepted_height"`
 }
 
-// NetworkDelegate is a delegate, or who can be elected.
+// NetworkDelegate is a delegate, or a candidate.
 type NetworkDelegate struct {
 	Name          string `json:"name"`
 	Key           string `json:"key"`

@@ -22,7 +22,7 @@ type Submitted struct {
 	Receipt  *PoolReceipt `json:"receipt"` // null if it is not known any more
 }
 
-// SubmittedLines is what operations were that were signed and submitted, and what became of them.
+// SubmittedLines describes operations that were signed and submitted, and what became of them.
 type SubmittedLines struct {
 	Submitted
 	Transactions uint64 `json:"transactions"`

@@ -59,7 +59,7 @@ func Open(ctx context.Context, r *plumbing.Repository, name ref.Name) (*People, 
 // Close releases the place.
 func (p *People) Close() error { return p.close() }
 
-// Add lets somebody in with a permission on every branch. The key may be zero for who is known, whose roles and validity
+// Add lets somebody in with a permission on every branch. The key may be zero for whoever is known, whose roles and validity
 // stay. The errors are those of govern.ChangeDirectory.
 func (p *People) Add(ctx context.Context, name string, k key.Public, may directory.Permission) (govern.DirectoryChanged, error) {
 	who := directory.Identity{Name: name, Kind: directory.Client}

@@ -136,7 +136,8 @@ func (d *Desk) changes(ctx context.Context, f *draft.Draft) ([]*Change, error) {
 	return out, d.checkKeys(ctx, out)
 }
 
-// stranded describes a row of a table that the head does not have, so that its author can still read what he has typed.
+// stranded describes a row of a table that the head does not have, so that its author can still read what they have
+// typed.
 func stranded(r *draft.Row) *Change {
 	c := &Change{Table: r.Table, Row: r.ID, Kind: Changed, Problem: NoTable}
 	tuple, _ := hex.DecodeString(r.ID)

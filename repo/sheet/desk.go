@@ -77,7 +77,7 @@ func IsReserved(table string) bool {
 	return false
 }
 
-// refusal is an error in words for who has typed. It is also one that net/problem knows.
+// refusal is an error in words for whoever has typed. It is also one that net/problem knows.
 type refusal struct {
 	kind          error
 	message, hint string

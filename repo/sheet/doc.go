@@ -1,5 +1,5 @@
-// Package sheet shows the tables of a branch as a spreadsheet does, and keeps what each person has typed into them until
-// he commits it.
+// Package sheet shows the tables of a branch as a spreadsheet does, and keeps what each person has typed into them
+// until they commit it.
 //
 // A person's draft lies beside the branch, in a file of its own, so that nobody waits for anybody. Each cell of it names
 // the block in which its author saw the table. A cell that somebody else has changed since is a clash: the draft cannot

@@ -186,7 +186,7 @@ func (e *editor) setCell(r *draft.Row, c *Column, cell *draft.Cell) {
 	}
 }
 
-// typeInto reads what is typed into a cell. Who types what he saw there has nothing pending.
+// typeInto reads what is typed into a cell. Whoever types what they saw there has nothing pending.
 func (e *editor) typeInto(ctx context.Context, r *draft.Row, c *Column, edit Edit) error {
 	seen, name, err := e.seen(ctx, r, c, edit.At)
 	if err != nil {

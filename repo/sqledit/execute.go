@@ -48,7 +48,7 @@ type Request struct {
 	At  string // revision of tables that state none, for queries alone
 	// Params are the values of :id, $1 and ? in Before and SQL. Each has to be used.
 	Params []param.Param `json:",omitempty"`
-	// Before runs first, and what it answers and changes is told to nobody: for who has an open transaction at hand, and
+	// Before runs first, and what it answers and changes is told to nobody: for whoever has an open transaction at hand, and
 	// goes on with it.
 	Before string
 	DryRun bool // keep nothing; a transaction may stay open

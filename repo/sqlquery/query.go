@@ -143,7 +143,7 @@ func (s *session) broken(st *sqlite3.Stmt, cause any) error {
 // errAgain ends an attempt at an answer; session.again says so, too.
 var errAgain = errors.New("exceptions or integers of more than 64 bits")
 
-// run gives the rows of a statement to who has asked.
+// run gives the rows of a statement to whoever has asked.
 func (s *session) run(st *sqlite3.Stmt, q *dialect.Query, p *progress) error {
 	if q.Explains {
 		return s.explain(st, q, p.fn)

@@ -13,8 +13,8 @@ import (
 	"aergo/repo/state/key"
 )
 
-// What CREATE VIEW makes is a row of a table, by its name. So it is signed, merged and cloned like all data. No block does
-// anything with it: its query runs when somebody asks, and with his rights.
+// What CREATE VIEW makes is a row of a table, by its name. So it is signed, merged and cloned like all data. No
+// block does anything with it: its query runs when somebody asks, and with their rights.
 const (
 	ViewTable = "aergo.views"
 	ViewField = "definition"

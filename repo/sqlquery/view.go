@@ -9,7 +9,7 @@ import (
 	"aergo/repo/sqlquery/dialect"
 )
 
-// View is a part of a repository, for who may not read all of it or has to ask for less.
+// View is a part of a repository, for whoever may not read all of it or has to ask for less.
 type View struct {
 	// Resolve returns the block that a revision names. It fails if that is not in the view. The empty revision is what
 	// tables are read at if nobody says more.

@@ -9,8 +9,8 @@ import (
 	"aergo/repo/store/layout"
 )
 
-// FrameReader is a Reader that gives whole frames as they lie in its packs, for who copies a large part of a store:
-// nothing is compressed again.
+// FrameReader is a Reader that gives whole frames as they are stored in its packs, for copying a large part of a
+// store: nothing is compressed again.
 type FrameReader interface {
 	Reader
 	// StoredBytes returns the size of all packs.
@@ -138,7 +138,7 @@ func (d *Disk) partOf(p *pack, s *slot, positions []uint16) ([]byte, error) {
 	return layout.AppendFrame(nil, how, entries, len(plain), stored), nil
 }
 
-// WithoutColumns returns what makes a frame one that those can take who read only packs of version 1.
+// WithoutColumns returns a function that converts a frame for readers that know only packs of version 1.
 func WithoutColumns() func(frame []byte) ([]byte, error) {
 	c := newCodec(Options{})
 	return func(frame []byte) ([]byte, error) {

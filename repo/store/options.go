@@ -19,8 +19,8 @@ type Options struct {
 	// FrameBytes is how much plain data is compressed together: 16 KiB if it is 0, at most
 	// 1 MiB. More compresses better, and makes reading a single object slower.
 	FrameBytes int
-	// Quick compresses at a gigabyte a second, and half as well: for who writes more than that
-	// is worth. Compact of a store that is opened without it compresses again.
+	// Quick compresses at a gigabyte a second, but only half as well. It is for writing so much that better
+	// compression would not pay. Compact of a store that is opened without it compresses again.
 	Quick bool
 	// Columns compresses large records column by column, into two thirds of the room. Releases before the packs of
 	// version 2 cannot read them.
@@ -30,7 +30,8 @@ type Options struct {
 	// Named says what names an object of a tail, such as "refs/branches/master"; empty if nothing does. It is
 	// asked before a writer cuts the tail off, and must not use the store. If it is nil, every tail is cut.
 	Named func(ctx context.Context, t *Tail) (by string, err error)
-	// Elsewhere says of an object that is not in the packs as they are known that it need not be looked for in their files; nil of none.
+	// Elsewhere reports whether an object that the known packs lack is stored somewhere else, so that their files
+	// need not be searched again. It may be nil.
 	Elsewhere func(h object.Hash) bool
 
 	bufferBytes int // how much is gathered before it is written: 256 KiB but in tests
@@ -70,7 +71,7 @@ func (o Options) withDefaults() Options {
 	return o
 }
 
-// InColumns has a store that was opened without Columns write them, beginning with this writer, unless that has written something. Who makes a
+// InColumns has a store that was opened without Columns write them, beginning with this writer, unless that has written something. Whoever makes a
 // repository finds out on the way whether earlier releases are to read it.
 func InColumns(w Writer) {
 	if w, ok := w.(*diskWriter); ok {

@@ -13,8 +13,8 @@ import (
 	"aergo/repo/store/layout"
 )
 
-// PackedReader is a Reader that can give large objects as they are stored, for who passes
-// them on to another store, so that they need not be compressed again.
+// PackedReader is a Reader that can give large objects as they are stored, so that they can be passed to another
+// store without being compressed again.
 type PackedReader interface {
 	Reader
 	// Packed returns h as one zstd frame (RFC 8878, no dictionary), and its plain size. It

@@ -19,11 +19,11 @@ func (d *Disk) Get(ctx context.Context, h object.Hash) ([]byte, error) {
 	return f.Data(i), nil
 }
 
-// Passage is memory for who reads many objects, each once.
+// Passage is memory for reading many objects, each once.
 type Passage struct{ stored, plain []byte }
 
-// GetOnce is Get for who reads much and nothing twice: large objects do not stay in the cache. The bytes are good until the next call with
-// the same memory.
+// GetOnce is Get for a caller that reads much and nothing twice: large objects do not stay in the cache. The bytes
+// are good until the next call with the same memory.
 func (d *Disk) GetOnce(ctx context.Context, h object.Hash, memory *Passage) ([]byte, error) {
 	f, i, err := d.fetch(ctx, d.inPlaceOf(h), func(at place, h object.Hash) (*layout.Frame, error) {
 		if at.slot.cached() != nil || int(at.Size) < d.opt.FrameBytes {

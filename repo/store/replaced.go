@@ -2,8 +2,8 @@ package store
 
 import "aergo/repo/object"
 
-// SetReplaced says in whose places other objects are stored: reading one gives the bytes of the other, whose hash is
-// another. An object that is replaced cannot be put any more, and the next Compact removes it.
+// SetReplaced says which objects are replaced by others: reading one returns the bytes of its replacement, whose
+// hash differs. An object that is replaced cannot be put any more, and the next Compact removes it.
 func (d *Disk) SetReplaced(by map[object.Hash]object.Hash) { d.replaced.Store(&by) }
 
 // inPlaceOf returns the object that is stored in the place of another one, which is h itself for most.

@@ -38,7 +38,7 @@ type SharedWriter interface {
 	// there is nothing.
 	Link(s *Shared) error
 	// PutShared puts all objects of the packs that were linked. It compares the checksums of all frames, and leaves the hashes of the objects to
-	// who reads them. After an error none has been put. It returns how many there are, and their size. The frames of the
+	// whoever reads them. After an error none has been put. It returns how many there are, and their size. The frames of the
 	// other packs are best put before: each of their objects would be looked for here.
 	PutShared(ctx context.Context) (objects, sizeBytes uint64, err error)
 }

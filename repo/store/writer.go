@@ -277,7 +277,7 @@ func (w *diskWriter) work() {
 }
 
 // take returns the next frame to store, nil if there is none. Frames are compressed side by side, and appended in the order in which they come:
-// who reads them so reads on. before is closed when it is this one's turn, and the caller closes done after it.
+// whoever reads them so reads on. before is closed when it is this one's turn, and the caller closes done after it.
 func (w *diskWriter) take() (f *pendingFrame, before <-chan struct{}, done chan struct{}) {
 	w.taking.Lock()
 	defer w.taking.Unlock()

@@ -1,7 +1,7 @@
-// Package words writes numbers and names for people, wherever they read them: on a terminal, in
-// a drawing, on a page. What strangers wrote comes out as one line that does nothing.
+// Package words writes numbers and names for people, wherever they read them: on a terminal, in a drawing, on a
+// page. Untrusted text comes out as a single harmless line.
 //
-// It knows no ledger, and leaves escaping for HTML to who writes HTML.
+// It knows no ledger, and leaves HTML escaping to the caller.
 package words
 
 import (

@@ -275,7 +275,7 @@ func (t *Tree) find(ctx context.Context, p *plan, req Request) error {
 	if err != nil {
 		return err
 	}
-	// Who names a file decides for it, once he has been told what the table has.
+	// Whoever names a file decides for it, once they have been told what the table has.
 	untold := !w.Disputed.Tell(m.Disputed)
 	w.Disputed = w.Disputed.With(m.Disputed)
 	if req.Drops {

@@ -151,7 +151,7 @@ func (t *Tree) isReplaced(ctx context.Context) bool {
 	patient, done := context.WithTimeout(ctx, steadyPatience)
 	defer done()
 	release, err := t.lock.Acquire(patient, nil)
-	if err == nil { // else he has no right to the lock, or whoever has it does more than write files
+	if err == nil { // else the caller has no right to the lock, or whoever has it does more than write files
 		defer release()
 	}
 	now, err := t.own.ReadFile(recordFile)

@@ -58,7 +58,7 @@ func (t *Tree) descend(w *written, e *edits) error {
 		shown, saved := e.File.Within(all), d.saved
 		if score := d.weigh(shown, add); score > best {
 			// One value that goes back, with no other edit, is what somebody meant: nobody saves for nothing.
-			// Who has just saved a counter, though, saves the same number again.
+			// Whoever has just saved a counter, though, saves the same number again.
 			if f := onlyCell(saved); f != nil && len(shown.Then(saved)) == 0 && !(add.Columns[f.Name] && w.Open && i == len(w.Since)-1) {
 				e.returned = change.CellOf(saved[0].Tuple, f.Name, f.After, f.Before)
 				continue
@@ -203,7 +203,7 @@ func (t *Tree) step(w *written, e *edits, wrote, ahead change.List) (err error) 
 	}
 
 	w.Since = append([]string{name}, w.Since...)
-	if t.Own { // who saves what he has dropped means to make it again, so it is no version of its own
+	if t.Own { // whoever saves what they have dropped means to make it again, so it is no version of its own
 		return t.fold(w, e, 0)
 	}
 	if len(w.Since) > keptSteps {

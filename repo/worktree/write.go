@@ -295,9 +295,9 @@ func edit(c imports.File, all change.List) (data []byte, notes []string, err err
 	return data, notes, err
 }
 
-// shaped returns a version of the file with the columns that its table has now: under their present names,
-// with those that are new, and without those that are gone. What somebody has left out stays out, and the
-// columns that he has renamed keep their names.
+// shaped returns a version of the file with the columns that its table has now: under their present names, with
+// those that are new, and without those that are gone. What somebody has left out stays out, and the columns that
+// they have renamed keep their names.
 func (w *written) shaped(t *imports.Table, c imports.File, e *edits) (imports.File, error) {
 	schema := t.Schema
 	shape, has := format.Shape{Names: map[string]string{}, Drop: droppedIn(c)}, c.Names.Reversed()

@@ -184,7 +184,7 @@ func (e Environment) User(u local.User) local.User {
 	return u
 }
 
-// Options returns what a repository, the folder at a path, has to know to act for who has called a
+// Options returns what a repository, the folder at a path, has to know to act for whoever has called a
 // daemon.
 func (e Environment) Options(caller rpc.Caller, path string, tell rpc.Notes) repo.Options {
 	return e.User(local.UserOf(caller, tell)).Options(path)

@@ -21,7 +21,7 @@ const (
 	hugeBytes = 512 << 20
 	// largeBytes is how much memory of its own a command has that works on much data; any has half of it.
 	largeBytes = 4 << 20
-	// firstLook is when its size is looked at first, lastLook how long later it is for the last time: who is small for some
+	// firstLook is when its size is looked at first, lastLook how long later it is for the last time: whoever is small for some
 	// seconds is a server, and remains so.
 	firstLook, lastLook = 2 * time.Millisecond, 500 * time.Millisecond
 )

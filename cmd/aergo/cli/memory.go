@@ -98,7 +98,7 @@ func steadyPercent(live, roots uint64) int {
 // below 512 MiB.
 const roomyBytes = 424 << 20
 
-// boundMemory has memory collected, and given back, when it comes to roomyBytes, unless a limit is set. Who needs more
+// boundMemory has memory collected, and given back, when it comes to roomyBytes, unless a limit is set. Whoever needs more
 // gets more: a limit that what is in use comes close to would have the process do nothing but collect.
 func boundMemory() {
 	if debug.SetMemoryLimit(-1) != math.MaxInt64 {

@@ -67,7 +67,7 @@ func (a Commands) events(ctx context.Context, req repo.EventsRequest, follow boo
 	})
 }
 
-// printEvents prints the events that are asked for, and moves the request behind them. Who has named a place counts on
+// printEvents prints the events that are asked for, and moves the request behind them. Whoever has named a place counts on
 // missing none behind it; all others get what a shallow clone knows.
 func (a Commands) printEvents(ctx context.Context, r repo.Door, req *repo.EventsRequest) error {
 	each := func(e repo.TracedEvent) error {

@@ -1,4 +1,4 @@
-// Package hooks has aergo hooks: the commands by which who runs a host manages webhooks, and who gets mail.
+// Package hooks has aergo hooks: the commands by which a host's operator manages webhooks, and who gets mail.
 //
 // It changes the outbox and sends nothing: the daemon does.
 package hooks

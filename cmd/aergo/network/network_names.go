@@ -128,7 +128,7 @@ func (a Commands) Resolve(ctx context.Context, n networkName) (*directory.Name, 
 // String writes the name as the network has it.
 func (n networkName) String() string { return n.identity + "/" + n.Name }
 
-// asking lends a folder to who asks repositories elsewhere, and needs none of his own.
+// asking lends a folder to a command that asks repositories elsewhere, and needs none of its own.
 func (a Commands) asking(fn func(folder string, opts repo.Options) error) error {
 	folder, err := os.MkdirTemp("", "aergo-asks-")
 	if err != nil {

@@ -1,6 +1,6 @@
 // Package operator has the commands below aergo daemon that are about a whole host: audit, search, backup and restore.
 //
-// They read the folders of the host themselves, whether its daemon runs or not, and check no rights: who may read those
+// They read the folders of the host themselves, whether its daemon runs or not, and check no rights: whoever may read those
 // folders may read everything.
 package operator
 
@@ -57,7 +57,7 @@ func (h host) Peek(ctx context.Context, name string, fn func(*repo.Repo) error) 
 	return h.Use(ctx, name, fn)
 }
 
-// open returns the host that the options mean. Who is in another folder by mistake must not get a backup of that.
+// open returns the host that the options mean. Whoever is in another folder by mistake must not get a backup of that.
 func (a *commands) open() (host, error) {
 	place, err := a.find(a.config, a.root)
 	if err != nil {

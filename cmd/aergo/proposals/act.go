@@ -101,8 +101,8 @@ func (a Commands) review(ctx context.Context, w where, req proposal.Request) err
 	})
 }
 
-// onlyHead returns the head of a proposal that has had no other. Of several, nobody can tell which one a reviewer has
-// seen: any fetch since, even that of his comment, may have brought the next.
+// onlyHead returns the head of a proposal that has had no other. Of several, nobody can tell which one a reviewer
+// has seen: any fetch since, even that of their comment, may have brought the next.
 func onlyHead(ctx context.Context, r repo.Door, req proposal.Request) (string, error) {
 	d, err := r.Proposal(ctx, req.Remote, req.Number)
 	if err != nil {

@@ -203,7 +203,7 @@ func (a Commands) moveToFolder(ctx context.Context, r *repo.Repo, to sharing.Pla
 }
 
 // prepare gives the empty folder of a repository to a group, and keeps others out. So it does with the folder around it
-// if that is new. A folder that holds something is left to who decides whether it can be used.
+// if that is new. A folder that holds something is left to whoever decides whether it can be used.
 func prepare(files string, isNew bool, group int) error {
 	if entries, err := os.ReadDir(files); err != nil || len(entries) > 0 {
 		return err

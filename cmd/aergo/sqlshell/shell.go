@@ -1,8 +1,9 @@
 // Package sqlshell is a prompt for SQL on a terminal: with line editing, a history that outlives it, and completion of
 // keywords, tables and columns.
 //
-// It knows no repository and no SQL beyond where a statement ends: who runs statements is given to it. Its terminal is in
-// raw mode, which the caller sees to; so it reads Ctrl-C itself, and ends the statement that runs.
+// It knows no repository and no SQL beyond where a statement ends: the caller supplies what runs the statements.
+// Its terminal is in raw mode, which the caller sees to; so it reads Ctrl-C itself, and ends the statement that
+// runs.
 package sqlshell
 
 import (

@@ -1,6 +1,6 @@
-// Package staff has aergo people: the commands by which who runs a host manages its people and teams.
+// Package staff has aergo people: the commands by which a host's operator manages its people and teams.
 //
-// It changes the book of net/people and no repository: the daemon has those follow.
+// It changes the book of net/people and no repository: the daemon brings those up to date.
 package staff
 
 import (
@@ -70,7 +70,7 @@ itself. All people are in @everyone; those in @aergo-admins can do the same as h
 	return c
 }
 
-// Open returns the book of the host with a root, and what it records as who makes a change here.
+// Open returns the book of the host with a root, and the name under which it records changes made here.
 func Open(a *cli.App, root string) (book *people.Book, by string, err error) {
 	user, done, err := a.User()
 	if err != nil {

@@ -26,7 +26,7 @@ func filesAt(ctx context.Context, t *worktree.Tree, at string) ([]string, error)
 // newNamed is how many new files are named.
 const newNamed = 10
 
-// PrintNew names the files of this folder that could become working files, for who has just made a repository beside them.
+// PrintNew names the files of this folder that could become working files, for whoever has just made a repository beside them.
 func (a Commands) PrintNew(ctx context.Context, r repo.Door) error {
 	here, err := a.Path(".")
 	if err != nil {

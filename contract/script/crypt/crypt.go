@@ -1,7 +1,7 @@
-// Package crypt has the hashes and signatures of AERGOSQL. What each function answers is part of what blocks
-// mean, and fixed for ever. Keys and signatures of a wrong form are bad signatures, and no errors.
+// Package crypt has the hashes and signatures of AERGOSQL. What each function answers is part of what blocks mean,
+// and fixed for ever. Keys and signatures of a wrong form count as bad signatures, not as errors.
 //
-// The package refuses to sign, and to know whose a key is.
+// The package refuses to sign, and to know who owns a key.
 package crypt
 
 import (

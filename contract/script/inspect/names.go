@@ -13,7 +13,7 @@ import (
 )
 
 // Names refuses names that stand for nothing, and variables that have the name of a column of a table beside
-// them: who reads the program would take one for the other. table returns the columns of a table, nil if
+// them: whoever reads the program would take one for the other. table returns the columns of a table, nil if
 // there is none yet: of its columns nothing is said. The error is an *engine.Error, or that of table.
 func Names(p *syntax.Program, table func(name string) ([]string, error)) error {
 	for _, f := range p.Functions {

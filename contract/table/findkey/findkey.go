@@ -1,5 +1,5 @@
-// Package findkey finds the column of a file that names its rows: one that is called like a key, in any of several
-// languages, or else the first in which no value stands twice.
+// Package findkey finds the column of a file that names its rows: one whose name suggests a key, in any of several
+// languages, or else the first in which no value occurs twice.
 //
 // It refuses to take amounts for a key, since each correction would make another row of them. Where no column fits,
 // the key is that of package keyless.

@@ -1,6 +1,6 @@
-// Package form is all of a file but its table's values: how CSV is written, with its titles and its order of columns,
-// and a workbook with its formulas, looks and other sheets. A form is stored in two fields of a row, so that every clone
-// can write the file as its authors know it.
+// Package form describes everything in a file except its table's values: how CSV is written, with its titles and
+// its order of columns, and a workbook with its formulas, looks and other sheets. A form is stored in two fields of
+// a row, so that every clone can write the file as its authors know it.
 //
 // The package refuses to call it another form when a program has only saved the file in its own way. It knows no
 // repository.

@@ -25,7 +25,7 @@ type FieldChange struct {
 }
 
 // Changes calls fn for every row that differs between two tables, ascending by key. Both are sorted. It compares
-// what a column of both holds, and no others: who leaves a column out of a file does not change it. An empty cell, null and an
+// what a column of both holds, and no others: whoever leaves a column out of a file does not change it. An empty cell, null and an
 // empty text are the same, and so are numbers of one amount. It stops at the first error and returns it.
 func Changes(a, b *Table, fn func(Change) error) error {
 	c := newComparison(a, b)

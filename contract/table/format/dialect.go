@@ -8,7 +8,7 @@ import (
 	"aergo/repo/state/key"
 )
 
-// Dialect is how a CSV file is written, apart from what its rows hold. Who keeps it can write the file again
+// Dialect is how a CSV file is written, apart from what its rows hold. Whoever keeps it can write the file again
 // so that one changed cell changes one line. It can be stored as JSON. The zero value is what NewCSVWriter
 // writes unasked.
 type Dialect struct {

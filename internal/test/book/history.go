@@ -28,7 +28,7 @@ type View struct {
 	// are open. A row that is Gone and nothing else has no fields.
 	Cells            [Rows][1 + Fields][]int
 	Waiting, GivenUp []int // transactions, ascending
-	// Chosen are the transactions that Decide has added, the next ones by number: the choices of who has done
+	// Chosen are the transactions that Decide has added, the next ones by number: the choices of whoever has done
 	// one that waited, against what was in its way.
 	Chosen [][]Act
 	// Fault is what the subject itself has found wrong with a merge. The history is shortened as for any other.
@@ -77,8 +77,8 @@ type Result struct {
 	AsksTooMuch bool
 }
 
-// step is what a person is going to do. What it means depends on what he finds, so that any list of steps is
-// a history, and one with a fault can be shortened.
+// step is what a person is going to do. What it means depends on what they find, so that any list of steps is a
+// history, and one with a fault can be shortened.
 type step struct{ person, what, row, field, value int }
 
 // steps is the length of a history.
@@ -149,7 +149,7 @@ func play(subject Subject, people int, plan []step, opts Options) (*history, *fa
 	return h, h.converge()
 }
 
-// take has a person take a step, if it makes sense on his branch.
+// take has a person take a step, if it makes sense on their branch.
 func (h *history) take(s step) *fault {
 	b := h.heads[s.person]
 	there, cell := b.Cell(s.row, Existence), b.Cell(s.row, s.field)
@@ -218,8 +218,8 @@ func (h *history) do(person int, whole bool, acts ...Act) {
 	h.move(person, h.subject.Do(b.View, h.txs, acts), b.knows|h.noteAll(b, whole, acts), "does %d: %v", h.txs, acts)
 }
 
-// noteAll writes down the acts of the newest transaction, and returns what its branch has with them. Who
-// deletes a row has chosen what its open cells show, and who writes a value that is open has chosen it.
+// noteAll writes down the acts of the newest transaction, and returns what its branch has with them. Whoever
+// deletes a row has chosen what its open cells show, and whoever writes a value that is open has chosen it.
 func (h *history) noteAll(b *branch, whole bool, acts []Act) set {
 	has := b.has
 	for _, a := range acts {

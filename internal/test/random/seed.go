@@ -25,7 +25,7 @@ func New(t testing.TB) *rand.Rand {
 	return rand.New(rand.NewPCG(Seed(t), 0))
 }
 
-// Seed returns the number in AERGO_SEED, one by the clock if that is "fresh", and without it 1: who has
+// Seed returns the number in AERGO_SEED, one by the clock if that is "fresh", and without it 1: whoever has
 // changed nothing sees the same as yesterday.
 func Seed(t testing.TB) uint64 {
 	t.Helper()

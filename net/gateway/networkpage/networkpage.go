@@ -34,7 +34,7 @@ func isDelegated(v gateway.Visit) bool {
 	return r != nil && r.Inside().Config().Network
 }
 
-// visible returns as much of the network as who asks may know.
+// visible returns as much of the network as the caller may know.
 func (ask Ask) visible(v gateway.Visit) (repo.NetworkInfo, error) {
 	n, err := ask(v)
 

@@ -72,7 +72,7 @@ func dueReaders(state *outbox.State, now time.Time) (due []outbox.Reader, pause 
 // errBarred says that somebody gets no mail about a repository.
 var errBarred = errors.New("the person has no address, or may not read the repository")
 
-// sendRound returns the attempts by the names of readers: nil for who is barred, and none where ctx has ended.
+// sendRound returns the attempts by the names of readers: nil for whoever is barred, and none where ctx has ended.
 func (s *Service) sendRound(ctx context.Context, repository string, due []outbox.Reader) map[string]*outbox.Attempt {
 	line := line{server: &s.SMTP}
 	defer line.close()

@@ -43,7 +43,7 @@ func (s *State) Follow(genesis object.Hash, heads news.Heads) {
 	}
 }
 
-// HasAudience says whether anybody asks for more than the proposals that concern him.
+// HasAudience says whether anybody asks for more than the proposals that concern them.
 func (s *State) HasAudience() bool {
 	return len(s.Hooks) > 0 || slices.ContainsFunc(s.Readers, func(r Reader) bool { return r.Level.Watches() })
 }

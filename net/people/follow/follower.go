@@ -85,9 +85,9 @@ func (f *Follower) planner(ctx context.Context, r *repo.Repo) (*planner, error) 
 	return &planner{l.Directory, l.Edition, grantedTeams(l.Directory), f.book.IsTeam}, nil
 }
 
-// Admit is asked before a repository's Directory judges a key, and returns an error that wraps repo.ErrNotPermitted if the
-// book says no. Who reads waits for the Directory only if it is behind in what it says of him. Who writes may bring along
-// what others have signed, and waits until it says all.
+// Admit is asked before a repository's Directory judges a key, and returns an error that wraps repo.ErrNotPermitted
+// if the book says no. A reader waits for the Directory only if it is behind in what it says of them. A writer may
+// bring along what others have signed, and waits until it says all.
 func (f *Follower) Admit(ctx context.Context, name string, r *repo.Repo, k key.Public, writes bool) error {
 	p, err := f.book.WithKey(k)
 	if err != nil || p == nil && (!writes || f.book.IsEmpty()) {

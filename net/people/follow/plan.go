@@ -1,6 +1,6 @@
-// Package follow keeps the Directories of a host's repositories up to its people, so that whoever verifies a clone needs
-// no host. A team is a role there. A Directory lists those who are in a team that it grants something, with their keys
-// and teams, and revokes those who have left.
+// Package follow keeps the Directories of a host's repositories in step with its people, so that whoever verifies a
+// clone needs no host. A team is a role there. A Directory lists those who are in a team that it grants something,
+// with their keys and teams, and revokes those who have left.
 //
 // It grants nothing, and leaves alone the owner, servers, roles that are no teams, and an identity that shares no more
 // than its name with one of the host's people.
@@ -142,8 +142,8 @@ func (d *planner) update(s step, p *people.Person, known directory.Identity) ste
 	return s
 }
 
-// bringBack gives a revoked identity the new key of a person who was restored. Whom the repository's administrators have
-// revoked stays out, as does somebody else of that name.
+// bringBack gives a revoked identity the new key of a person who was restored. Anybody whom the repository's
+// administrators have revoked stays out, as does somebody else of that name.
 func (d *planner) bringBack(s step, p *people.Person) step {
 	wasKept := func(k key.Public) bool {
 		record, _ := d.Record(k)

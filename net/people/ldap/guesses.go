@@ -13,8 +13,8 @@ const (
 	maxGuessed    = 1 << 16 // names that are remembered
 )
 
-// Guesses counts the passwords that were tried, so that who asks the server for others is no way to find one out.
-// The zero value is ready.
+// Guesses counts the passwords that were tried, so that a service that checks them for others cannot be used to
+// guess one. The zero value is ready.
 type Guesses struct {
 	mu    sync.Mutex
 	names map[string]guessed

@@ -36,7 +36,7 @@ func (s *Service) grantRoutes() []gateway.Route {
 	}
 }
 
-// directoryOf returns the Directory of a visit's repository, to who has signed in.
+// directoryOf returns the Directory of a visit's repository, to whoever has signed in.
 func (s *Service) directoryOf(v gateway.Visit) (d *directory.Directory, admin bool, err error) {
 	if err := v.SignedIn(); err != nil {
 		return nil, false, err
@@ -107,7 +107,7 @@ func (s *Service) grantByForm(v gateway.Visit) (gateway.Answer, error) {
 	return gateway.SeeOther(gateway.Link(v.Name(), "access")), err
 }
 
-// govern makes a grant, signed by who asks, and returns the block of the Directory that has it.
+// govern makes a grant, signed by the caller, and returns the block of the Directory that has it.
 func (s *Service) govern(v gateway.Visit, asked grantJSON) (object.Hash, error) {
 	d, admin, err := s.directoryOf(v)
 	if err != nil {

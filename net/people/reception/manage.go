@@ -40,7 +40,7 @@ func (s *Service) signedIn(page func(gateway.Visit) (gateway.Answer, error)) fun
 	}
 }
 
-// meant returns who asks, and the person who is named: who asks, if none is. Only administrators name others.
+// meant returns the caller, and the person who is named: the caller, if none is. Only administrators name others.
 func (s *Service) meant(v gateway.Visit, name string) (asker, p *people.Person, err error) {
 	if asker, err = s.asker(v); err != nil || name == "" || strings.EqualFold(name, asker.Name) {
 		return asker, asker, err
@@ -130,8 +130,8 @@ func number(name, typed string) (int, error) {
 	return int(n), nil
 }
 
-// do makes a change, if who asks may: everybody looks after his own keys, tokens and sessions, and administrators after all
-// else. They make no token for who has an account, since they could sign as that one.
+// do makes a change, if the caller may: everybody looks after their own keys, tokens and sessions, and administrators
+// after all else. They make no token for whoever has an account, since they could sign as that one.
 func (s *Service) do(v gateway.Visit, req people.Request) (people.Done, error) {
 	req.Verb = people.Verb(v.Rest())
 	asker, err := s.asker(v)

@@ -1,6 +1,6 @@
-// Package catalog is where a statement of a Postgres client arrives. A query about pg_catalog or
-// information_schema it answers itself, from the tables that the connection may read, with their columns,
-// keys, rules and indexes. Any other statement it hands back in aergo's SQL.
+// Package catalog is where a statement of a Postgres client arrives. It answers queries about pg_catalog or
+// information_schema itself, from the tables that the connection may read, with their columns, keys, rules and
+// indexes. It hands any other statement back in aergo's SQL.
 //
 // The catalog is that of Postgres 15 with one schema, public, and one role, the user. It is made anew for
 // each query, and only as far as the query asks. It keeps nothing in a repository and cannot be changed. No

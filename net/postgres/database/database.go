@@ -1,5 +1,6 @@
-// Package database is a repository as a client of Postgres' protocol has it: what the name of a database means, what a
-// transaction sees, and where its changes go. It knows no messages, and nobody's rights: who opens a repository for it does.
+// Package database is a repository as a Postgres client sees it: what the name of a database means, what a
+// transaction sees, and where its changes go. It knows no messages, and nobody's rights: those are for the code
+// that opens the repository.
 package database
 
 import (

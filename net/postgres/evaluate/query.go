@@ -75,7 +75,7 @@ func (c *compiler) recursive(named *pgsql.Common, sc *scope) *relation {
 	}
 
 	var latest [][]any
-	turn := c.newFrame() // who reads latest uses it, so that nobody remembers his rows
+	turn := c.newFrame() // whatever reads latest uses it, so that its rows are not remembered
 	start := c.query(q.Left, sc)
 	columns := withNames(start.columns, named.Columns)
 	sc.common[named.Name] = &relation{columns: columns, rows: func() [][]any { return latest }, uses: []*frame{turn}}

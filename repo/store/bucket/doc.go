@@ -24,31 +24,33 @@
 //
 // # A change
 //
-// What is written stays in this process until it is published: the parts are put first, and then the root is replaced under the
-// condition that nobody else has replaced it. That request is the commit. Before it nobody sees anything, and who
-// dies leaves parts that nothing names. After it all of the change is there. So no order of writes has to be kept, and nothing
-// is ever rolled back on the store.
+// What is written stays in this process until it is published: the parts are put first, and then the root is
+// replaced under the condition that nobody else has replaced it. That request is the commit. Before it nobody sees
+// anything, and a writer that dies leaves parts that nothing names. After it all of the change is there. So no
+// order of writes has to be kept, and nothing is ever rolled back on the store.
 //
 // A file or folder that is synced publishes everything, as on a disk. Within Whole nothing is published before its end.
 //
-// Every root has a number that grows, so that no two are the same: tags of objects are mostly hashes of their content,
-// and one that comes back would hide what happened between. It also names the newest changes. Who gets no answer, or whose
-// request was repeated on the way, finds out by reading the root whether his change is there.
+// Every root has a number that grows, so that no two are the same: tags of objects are mostly hashes of their
+// content, and one that comes back would hide what happened between. It also names the newest changes. A writer
+// that gets no answer, or whose request was repeated on the way, finds out by reading the root whether its change
+// is there.
 //
 // # Writers
 //
-// A writer that loses the race for the root reads the new one, and puts his change on top if it touches other files.
-// Writers of the same files would have to start anew, which an import that reads a stream cannot do, and a long one
-// would starve. So a lock lies in the root, too (lock.go). Its holder renews it now and then. Who sees it unchanged for a
-// while, by his own clock, takes it over. The lock is for patience, not for safety: a holder that sleeps and comes
-// back finds at his commit that he has lost it, and changes nothing.
+// A writer that loses the race for the root reads the new one, and puts its change on top if it touches other
+// files. Writers of the same files would have to start anew, which an import that reads a stream cannot do, and a
+// long one would starve. So a lock lies in the root, too (lock.go). Its holder renews it now and then. A writer
+// that sees it unchanged for a while, by its own clock, takes it over. The lock is for patience, not for safety: a
+// holder that sleeps and comes back finds at its commit that it has lost the lock, and changes nothing.
 //
 // # Reading
 //
-// A process reads the root when it begins, which is a short answer if nothing has changed, and parts in blocks through a
-// cache on the local disk (cache.go) whose size is bounded. Who reads on gets more at a time, and the next requests are under way before he
-// needs their answers (reader.go). New parts are put while the next ones are being written (upload.go). Both use their memory again (run.go):
-// a process that touches new memory for each part spends more time on that than on the transfer.
+// A process reads the root when it begins, which is a short answer if nothing has changed, and parts in blocks
+// through a cache on the local disk (cache.go) whose size is bounded. A sequential reader gets more at a time, and
+// the next requests are under way before it needs their answers (reader.go). New parts are put while the next ones
+// are being written (upload.go). Both use their memory again (run.go): a process that touches new memory for each
+// part spends more time on that than on the transfer.
 //
 // The package relies on the conditions, so Check tries a server with many writers before anything is trusted to it. It refuses
 // to work without them. It knows no symbolic links, and keeps no times and no permissions.

@@ -52,7 +52,7 @@ type Folder struct {
 	sender *sender
 	reader *reader
 
-	// publishing is held by who reads or writes the root. It is taken before mu.
+	// publishing is held by whoever reads or writes the root. It is taken before mu.
 	publishing sync.Mutex
 
 	mu      sync.Mutex
@@ -169,7 +169,7 @@ func (f *Folder) ready() error {
 	}
 	if f.publishing.TryLock() {
 		defer f.publishing.Unlock()
-		_ = f.look(f.ctx) // a reader goes on with what he has
+		_ = f.look(f.ctx) // a reader goes on with what it has
 	}
 	return nil
 }
@@ -322,7 +322,7 @@ func (f *Folder) follow(old, next *view) {
 	}
 }
 
-// set gives a path the content of a view. Who has the file open sees what is written to it, but not another file that
+// set gives a path the content of a view. Whoever has the file open sees what is written to it, but not another file that
 // takes its place. The caller holds mu.
 func (f *Folder) set(path string, now *file) {
 	n := f.files[path]

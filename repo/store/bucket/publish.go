@@ -103,7 +103,7 @@ func (f *Folder) sync(n *inode) error {
 	return err
 }
 
-// abandon has files be what others have made of them. Whoever has one open writes to nothing from then on: he
+// abandon has files be what others have made of them. Whoever has one open writes to nothing from then on: they
 // would take back what others have written.
 func (f *Folder) abandon(scope func(path string) bool) {
 	f.mu.Lock()

@@ -10,8 +10,8 @@ import (
 )
 
 const (
-	// aheadBlocks bounds how many blocks a reader who reads on gets with one request, and aheadRuns how many such requests are under
-	// way before he needs their answers.
+	// aheadBlocks bounds how many blocks a sequential reader gets with one request, and aheadRuns how many such
+	// requests are under way before it needs their answers.
 	aheadBlocks = partMaxBytes/blockBytes + 1
 	aheadRuns   = 2
 	// nearRuns is aheadRuns for a file that is passing: memory that a process has never touched is slow. If somebody has to wait for longer

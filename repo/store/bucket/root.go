@@ -27,8 +27,8 @@ const (
 
 	// rootMaxBytes bounds what a root, a table or a list may have when it is unpacked.
 	rootMaxBytes = 256 << 20
-	// rootChanges is how many of the newest changes a root names. Who asks whether his own is among
-	// them has made it a moment ago.
+	// rootChanges is how many of the newest changes a root names. A writer that looks for its own among them has
+	// made it a moment ago.
 	rootChanges = 32
 )
 
@@ -51,8 +51,8 @@ type root struct {
 type holder struct {
 	ID    string `json:"id"`
 	Who   string `json:"who"`   // for people
-	Place string `json:"place"` // the cache that he uses, which only one process at a time locks
-	Beat  uint64 `json:"beat"`  // grows as long as he lives
+	Place string `json:"place"` // the cache that it uses, which only one process at a time locks
+	Beat  uint64 `json:"beat"`  // grows as long as it lives
 }
 
 // file is the content of a file: parts, and behind them a tail. It never changes: a write makes another one.
@@ -62,7 +62,7 @@ type file struct {
 	Parts []part `json:"parts,omitempty"`
 	Tail  []byte `json:"tail,omitempty"`
 
-	// room is the memory of a long tail, which lies in it where the bytes of a part do; else nil. It is used again: who reads such a tail holds
+	// room is the memory of a long tail, which lies in it where the bytes of a part do; else nil. It is used again: whoever reads such a tail holds
 	// the folder's mu.
 	room []byte
 }

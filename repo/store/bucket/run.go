@@ -51,7 +51,7 @@ func (r *reader) hold(name string) *run {
 	return got
 }
 
-// release says that the caller needs the data of a run no more, and whether he has read them to their end.
+// release says that the caller needs the data of a run no more, and whether it has read them to their end.
 func (r *reader) release(got *run, read bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

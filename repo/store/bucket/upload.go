@@ -22,7 +22,7 @@ const (
 	partMinBytes   = 512 << 10
 )
 
-// sender puts new parts while their files are still being written to. Who publishes a file waits for its parts.
+// sender puts new parts while their files are still being written to. Whoever publishes a file waits for its parts.
 type sender struct {
 	free chan struct{} // holds one for each part on its way
 

@@ -9,7 +9,7 @@ import (
 	"aergo/repo/object"
 )
 
-// Scanned finds the objects of a pack that is still appended to. Who looks for a few goes through the directories of the frames, so that a
+// Scanned finds the objects of a pack that is still appended to. Whoever looks for a few goes through the directories of the frames, so that a
 // command costs little. For who looks for more a map is made. The zero value is that of a pack without frames.
 type Scanned struct {
 	frames []Directory // of frames, until there is a map
@@ -39,7 +39,7 @@ func (g Growing) add(number int, d Directory) {
 	}
 }
 
-// Whole returns all objects. Who adds some to it has nobody read meanwhile.
+// Whole returns all objects. Whoever adds some to it has nobody read meanwhile.
 func (s *Scanned) Whole() Growing {
 	if all := s.all.Load(); all != nil {
 		return *all

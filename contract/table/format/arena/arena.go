@@ -1,5 +1,5 @@
 // Package arena keeps the rows of a table as bytes: so that a million rows are neither a million objects nor copied
-// when there come to be more, and so that those that are too many for memory lie in a temporary file.
+// as their number grows, and so that those that do not fit in memory go to a temporary file.
 //
 // It knows nothing of what the cells mean, and refuses no row.
 package arena

@@ -1,5 +1,5 @@
 // Package jsontext looks at JSON as text: where its objects end, where a member stands, and what people and
-// programs write in it that is no JSON. It refuses to read values, which package value does, and to check
+// programs write in it that is not valid JSON. It refuses to read values, which package value does, and to check
 // what it is given.
 package jsontext
 

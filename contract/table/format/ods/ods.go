@@ -123,7 +123,7 @@ func damaged(err error) error {
 	return &format.Error{Err: format.Because(format.ErrFormat, "spreadsheet cannot be read: %v", err)}
 }
 
-// find notes where the sheets begin. It looks at few tags, and leaves the rest to who reads a sheet.
+// find notes where the sheets begin. It looks at few tags, and leaves the rest to whoever reads a sheet.
 func (b *book) find() error {
 	r, err := b.content.Open()
 	if err != nil {
