@@ -26,7 +26,6 @@ import (
 
 	"aergo/cmd/aergo/drafts"
 	"aergo/cmd/aergo/hooks"
-	"aergo/cmd/aergo/ledgers"
 	"aergo/cmd/aergo/staff"
 	"aergo/cmd/aergo/ui"
 	"aergo/net/news/outbox"

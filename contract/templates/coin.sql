@@ -1,6 +1,6 @@
 -- {{name}}: a token that moves between ledgers, and neither doubles nor vanishes on its way.
 -- Each ledger has it under the same name. What leaves one is burnt there, and made anew where it arrives, or here again
--- if it is refused or comes too late. Who sets the contract is its minter, and says which ledgers it trusts.
+-- if it is refused or comes too late. Whoever sets the contract is its minter, and says which ledgers it trusts.
 
 {{token}}
 

@@ -1,5 +1,5 @@
 -- {{name}}: a hub, which forwards messages between the ledgers that this one links, for a fee and by the votes of its keepers.
--- It has to be set as hub. Who sets it is its owner. Until he names a price and keepers, it forwards everything at once.
+-- It has to be set as hub. Whoever sets it is its owner. Without a price and keepers it forwards everything at once.
 
 CREATE TABLE {{table}}_about (
   id       INTEGER PRIMARY KEY CHECK (id = 1),
@@ -67,7 +67,7 @@ CREATE FUNCTION charge(token TEXT, amount INTEGER) AS
   UPDATE {{table}}_about SET currency = token, price = amount WHERE id = 1;
 END;
 
--- Gives a keeper a weight; zero dismisses him. Votes that are cast keep theirs.
+-- Gives a keeper a weight; zero dismisses the keeper. Votes that are cast keep theirs.
 -- case: appoint('lee', 4) by ada
 -- then: appoint('kim', 0) by ada
 -- lacks: {{table}}_keepers {"keeper":"kim"}
@@ -95,7 +95,7 @@ CREATE FUNCTION sponsor(whose TEXT, amount INTEGER) AS
   CALL collect(token, amount);
 END;
 
--- Lets the caller withdraw what he has paid in for a sender, but for what is locked.
+-- Lets the caller withdraw what they have paid in for a sender, but for what is locked.
 -- case: reclaim('shop:coin') by sam
 -- then: withdraw('cash') by sam  answers 25
 -- then: reclaim('shop:coin') by sam  refuses you have no credit

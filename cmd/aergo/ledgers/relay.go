@@ -37,7 +37,7 @@ func (a Commands) Relay() *cobra.Command {
 sent. Then say what is still under way, and what is stuck and why; in that case the exit code is 1.
 
 A relay writes only here, and reads the other ledgers. Anybody may run one who may write, and nobody
-has to trust him. With folders it works for all those ledgers, until nothing more can be carried.`,
+has to trust it. With folders it works for all those ledgers, until nothing more can be carried.`,
 		Example: "  aergo relay\n  aergo relay shop acme\n  aergo relay --follow\n  aergo relay --link acme --always",
 		RunE: func(c *cobra.Command, folders []string) error {
 			ctx := c.Context()

@@ -18,7 +18,7 @@ import (
 	"aergo/repo/links"
 )
 
-// ErrStuck is for who wants to fail if a relay has told of trouble.
+// ErrStuck is for whoever wants to fail if a relay has told of trouble.
 var ErrStuck = errors.New("messages or links that are stuck")
 
 // Reader is a links.Source whose rows can be read. Links of other kinds carry no messages.
