@@ -10,8 +10,8 @@ import (
 	"aergo/contract/script/crypt"
 )
 
-// Everybody who calls has a name and an address. A person who has claimed an address has that one, as long as the key
-// with which he has done so is his. All others have one that follows from their name, and to which nobody has a key.
+// Everybody who calls has a name and an address. People who have claimed an address have that one, as long as the key
+// with which they have done so is theirs. All others have one that follows from their name, and to which nobody has a key.
 
 // namePrefix begins the name of an address that belongs to nobody.
 const namePrefix = "evm:"
@@ -19,7 +19,7 @@ const namePrefix = "evm:"
 // stepsOfSignature is what it costs to find who has signed.
 const stepsOfSignature = 3000
 
-// claimed returns the address that somebody has claimed, NULL if he has not, or if the claim counts no more.
+// claimed returns the address that somebody has claimed, NULL if there is none, or if the claim counts no more.
 func (l ledger) claimed(name engine.Value) (engine.Value, error) {
 	c, err := l.get(PeopleTable, name)
 	if c == nil || err != nil {

@@ -18,7 +18,7 @@ const front = `CREATE TABLE visits (id INTEGER PRIMARY KEY) CLOSED;
 CREATE FUNCTION visit(message TEXT) AS
   LET id = (SELECT count(*) FROM visits) + 1;
   INSERT INTO visits (id) VALUES (id);
-  CALL outer.execute(message);
+  CALL "outer".execute(message);
 END;`
 
 // One transaction goes from AERGOSQL to a module, to Solidity, to another module, and to AERGOSQL again. Each counts.

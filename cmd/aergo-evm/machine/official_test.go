@@ -27,6 +27,7 @@ import (
 	"github.com/ethereum/go-ethereum/rlp"
 
 	"aergo/contract"
+	"aergo/contract/program"
 	"aergo/internal/test/must"
 )
 
@@ -59,7 +60,7 @@ const mostGas = 3_000_000_000
 // TestOfficialStateTests sets the accounts of each test as an administrator does, and sends its signed transaction.
 // What aergo does not do as Ethereum does on purpose is counted by its reason; every other difference fails.
 func TestOfficialStateTests(t *testing.T) {
-	counts := map[string]int{}
+	counts, empty := map[string]int{}, &world{t: t, runtime: program.New(), rows: map[string][]byte{}}
 	must.Do(t, filepath.WalkDir(*official, func(path string, _ fs.DirEntry, err error) error {
 		if err != nil || !strings.HasSuffix(path, ".json") {
 			return err
@@ -70,7 +71,7 @@ func TestOfficialStateTests(t *testing.T) {
 		must.Do(t, json.Unmarshal(text, &tests))
 
 		for name, test := range tests {
-			before := test.world(t)
+			before := test.fill(empty.copy())
 			for i, want := range test.Post.Cancun {
 				verdict, err := test.run(t, before, want)
 				if err != nil {
@@ -89,10 +90,11 @@ func TestOfficialStateTests(t *testing.T) {
 
 func (s *stateTest) gasLimit() uint64 { return min(uint64(s.Env.CurrentGasLimit), mostGas) }
 
-func (s *stateTest) world(t *testing.T) *world {
-	w := newWorld(t, contract.Block{
+// fill gives a world the block and the accounts that the test begins with.
+func (s *stateTest) fill(w *world) *world {
+	w.block = contract.Block{
 		Height: uint64(s.Env.CurrentNumber), TimeMillis: 1000 * uint64(s.Env.CurrentTimestamp), Parent: [32]byte(s.Env.CurrentRandom),
-	})
+	}
 	for name, v := range map[string]any{
 		"fork": *fork, "chain_id": 1, "gas_limit": s.gasLimit(), "base_fee": uint64(s.Env.CurrentBaseFee), "coinbase": s.Env.CurrentCoinbase,
 	} {

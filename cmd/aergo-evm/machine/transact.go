@@ -160,7 +160,7 @@ func (t *transition) authorize(a *types.SetCodeAuthorization) {
 	s.SetCode(holder, code, tracing.CodeChangeAuthorization)
 }
 
-// settle works out the refund, gives the sender back what he has not used, and pays the tip.
+// settle works out the refund, gives the sender back what is not used, and pays the tip.
 func (t *transition) settle(r *pipe.Result, floor uint64) {
 	used := max(r.Gas-min(t.state.refund, r.Gas/params.RefundQuotientEIP3529), floor)
 	r.Gas = max(r.Gas, floor)

@@ -37,10 +37,6 @@ type world struct {
 	block   contract.Block
 }
 
-func newWorld(t *testing.T, b contract.Block) *world {
-	return &world{t: t, runtime: program.New(), rows: map[string][]byte{}, block: b}
-}
-
 func (w *world) copy() *world {
 	return &world{t: w.t, runtime: w.runtime, rows: maps.Clone(w.rows), block: w.block}
 }
