@@ -7,7 +7,7 @@ import (
 )
 
 // An address is a name as contracts of all languages know their callers: ada, contract:bank, or key: and 64 digits for a
-// stranger. Its canonical form is its own bytes. A stranger's would be too long, so that is a zero and his key.
+// stranger. Its canonical form is its own bytes. A stranger's would be too long, so that is a zero and the key.
 const (
 	contractPrefix = "contract:"
 	strangerPrefix = "key:"

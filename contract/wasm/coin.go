@@ -38,7 +38,7 @@ func formatCoins(coins []coin) string {
 	return strings.Join(words, ",")
 }
 
-// collect takes coins from a sender who has allowed it, and returns them. So no caller can claim funds that he has not paid.
+// collect takes coins from a sender who has allowed it, and returns them. So nobody claims funds without paying them.
 func (c *call) collect(sender, funds string) (coins []coin, err error) {
 	if err := c.pay(len(funds)); err != nil {
 		return nil, err

@@ -13,6 +13,7 @@ import (
 	"aergo/cmd/aergo/ui"
 	"aergo/contract/cases"
 	"aergo/contract/script/include"
+	"aergo/contract/wasm"
 	"aergo/repo"
 	"aergo/repo/contracts"
 )
@@ -89,6 +90,10 @@ func (a Commands) testContract(ctx context.Context, file string, with []string) 
 	}
 	if err != nil {
 		return err
+	}
+	if wasm.IsModule(source.Text) {
+		a.UI.Note("the module is sound; it has no cases")
+		return nil
 	}
 	return a.printTested(source, tested)
 }
