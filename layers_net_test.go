@@ -12,7 +12,7 @@ func netRooms() []room {
 			path:    "net/daemon",
 			below:   []string{"net/following", "net/news/herald", "contract", "net/audit", "net/search", "net/hostbackup", "net/quota", "repo/plumbing", "repo/gather", "net/review", "repo/proposal", "net/people", "net/people/reception", "net/gateway/cors", "repo/filetable", "net/creation", "net/schedule", "net/sheets", "net/tunnel", "net/monitor", "net/gateway/networkpage", "repo/health", "net/daemon/service", "net/daemon/setting", "net/postgres", "net/postgres/database", "repo/edit", "repo/mempool", "repo/folder", "net/gateway", "net/rpc", "net/replica", "net/gossip", "net/problem", "net/peer", "net/transfer", "consensus/directory", "repo/shape", "repo/replicated", "repo", "repo/maintain", "repo/govern", "repo/erasure", "repo/key", "repo/lock", "repo/ref", "repo/durable", "repo/object"},
 			outside: []string{billy, metrics},
-			tests:   []string{"net/news", "net/news/outbox", "net/news/webhook", "net/people/follow", "repo/filetable", "repo/sqledit", "repo/plumbing", "branch", "contract/table", "contract/value", "repo/state/key", chromedp, pgx},
+			tests:   []string{"cmd/aergo-evm/evmtest", "cmd/aergo-evm/machine", "net/news", "net/news/outbox", "net/news/webhook", "net/people/follow", "repo/filetable", "repo/sqledit", "repo/plumbing", "branch", "contract/table", "contract/value", "repo/state/key", chromedp, pgx},
 		},
 		{
 			path:  "net/gateway/networkpage",
@@ -161,7 +161,7 @@ func netRooms() []room {
 		{
 			path: "net/replica",
 			below: []string{
-				"repo/charter", "consensus/epoch", "consensus/directory", // No engine: a repository's Directory names it, and consensus/engines puts it together.
+				"contract/evm/pipe", "repo/charter", "consensus/epoch", "consensus/directory", // No engine: a repository's Directory names it, and consensus/engines puts it together.
 				"net/gossip", "net/peer", "repo/replicated", "repo", "consensus/lightclient", "consensus/directorytree", "consensus", "repo/key", "repo/ref", "repo/durable", "repo/object",
 			},
 			outside: []string{billy},

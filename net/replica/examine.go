@@ -11,6 +11,7 @@ import (
 
 	"aergo/consensus"
 	"aergo/consensus/directorytree"
+	"aergo/contract/evm/pipe"
 	"aergo/net/peer"
 	"aergo/repo"
 	"aergo/repo/object"
@@ -135,6 +136,9 @@ func (n *Node) examine(ctx context.Context, b *consensus.Block, parent *position
 	began := n.opts.Clock()
 	v, err = n.examineAny(ctx, b, parent, from, fetchWait<<min(attempt, 6))
 	n.log.Debug("block", "id", b.ID.Short(), "height", b.Height, "slot", b.Slot, "elapsed", n.opts.Clock().Sub(began), "valid", err == nil)
+	if attempt == 0 && (errors.Is(err, pipe.ErrMissing) || errors.Is(err, pipe.ErrVersion) || errors.Is(err, pipe.ErrEnded)) {
+		n.log.Error("block cannot be executed", "block", b.ID.Short(), "error", err.Error(), "hint", "put the aergo-evm of this release beside aergo")
+	}
 	return v, err
 }
 
