@@ -65,6 +65,8 @@ type change struct {
 	table              string
 	tuple              []byte
 	op                 uint64
+	// sets are the rules before and after a change of a schema, once they are read. The book keeps one of them alone.
+	sets *[2]*Set
 }
 
 // holding is the look at one outcome.
@@ -170,6 +172,11 @@ func (h *holding) gather(out *contract.Outcome) error {
 
 // sets returns the rules of a table before and after the transaction, nil for none.
 func (h *holding) sets(name string) (before, after *Set, err error) {
+	c := h.schemas[name]
+	if c != nil && c.sets != nil {
+		return c.sets[0], c.sets[1], nil
+	}
+
 	k, err := key.Schema(name)
 	if err != nil {
 		return nil, nil, err
@@ -183,7 +190,6 @@ func (h *holding) sets(name string) (before, after *Set, err error) {
 			return nil, nil, err
 		}
 	}
-	c := h.schemas[name]
 	switch {
 	case c == nil:
 		return before, before, nil
@@ -191,6 +197,7 @@ func (h *holding) sets(name string) (before, after *Set, err error) {
 		return before, nil, nil
 	}
 	_, after, err = h.book.Table(name, c.after)
+	c.sets = &[2]*Set{before, after}
 	return before, after, err
 }
 

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"aergo/contract/link/handover"
+	"aergo/contract/program"
 	"aergo/contract/relation"
 	"aergo/contract/rule"
 	"aergo/contract/table"
@@ -47,7 +48,9 @@ func sourceAt(ctx context.Context, door repo.Door, req *Request, block object.Ha
 	}
 
 	t := relation.Of(s.table, s.schema)
-	switch {
+	switch set := rule.Of(s.table, s.schema); {
+	case s.table == program.ContractTable || set != nil && program.New().IsBuiltin(set.By):
+		return nil, refuse("aergo ls shows the other tables", "table %s %s, and stays where it is", s.table, program.BuiltIn)
 	case t == nil:
 		return nil, refuse("aergo schema TABLE --key COLUMN states one", "table %s states no key", s.table)
 	case s.by == "":

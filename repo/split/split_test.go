@@ -41,6 +41,8 @@ func TestRowsLeaveInOneBlockAndStayAway(t *testing.T) {
 		}
 	}
 
+	_, err := m.run(m.request("shop", link.Table, "", "all=eu"))
+	refused(t, err, "is built in")
 	refused(t, execute(shop, "INSERT INTO orders (id, region) VALUES (9, 'ch')"), "handed over to eu")
 	refused(t, execute(shop, "INSERT INTO orders (id, region) VALUES (2, 'asia')"), "handed over to us")
 	refused(t, execute(shop, "ALTER TABLE orders DROP COLUMN region"), "keeps its key and the rule")

@@ -88,7 +88,7 @@ func ofJujutsu() []Habit {
 		{"edit, next, prev", "aergo checkout -b NAME REV goes on from a block; aergo web edits tables in a browser"},
 		{"desc, reword", "aergo commit --amend -m MESSAGE gives the last commit another message"},
 		{"squash, amend, absorb", squash},
-		{"split, diffedit, unsquash, uncommit", "aergo reset HEAD^ makes the last commit pending again; aergo restore TABLE KEY leaves a row out"},
+		{"diffedit, unsquash, uncommit", "aergo reset HEAD^ makes the last commit pending again; aergo restore TABLE KEY leaves a row out"},
 		{"duplicate", "aergo cherry-pick REV runs a block's transactions on this branch"},
 		{"backout", "aergo revert REV takes back what a block did"},
 		{"redo", "aergo undo, right after an undo, does it again"},

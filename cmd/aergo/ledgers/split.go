@@ -149,11 +149,11 @@ type PartJSON struct {
 
 func (a Commands) printSplit(req *split.Request, result *split.Result) error {
 	out := SplitJSON{Table: req.Table, Stay: result.Stay, Notes: result.Notes, DryRun: req.DryRun}
-	moved := uint64(0)
+	moved, isOver := uint64(0), true
 	for _, p := range result.Parts {
 		out.Parts = append(out.Parts, PartJSON{Link: p.Name, Path: p.Address, Condition: p.Condition, Rows: p.Count, Before: p.Before})
 		if p.Before != handover.Confirmed {
-			moved += p.Count
+			moved, isOver = moved+p.Count, false
 		}
 	}
 	if a.UI.JSON {
@@ -171,6 +171,9 @@ func (a Commands) printSplit(req *split.Request, result *split.Result) error {
 		a.UI.Note("%s", note)
 	}
 
+	if isOver {
+		return a.UI.Printf("Nothing to do: these rows have moved before\n")
+	}
 	verb := "Moved"
 	if req.DryRun {
 		verb = "Would move"
