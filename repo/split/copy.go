@@ -121,8 +121,8 @@ func copyPeople(ctx context.Context, old, now *repo.DirectoryInfo, to repo.Door)
 
 	var changes []directory.Change
 	known := map[string]bool{}
-	if old.Owner.Key != now.Owner.Key {
-		old.Identities = append(old.Identities, directory.Identity{Name: old.Owner.Name, Key: old.Owner.Key})
+	if !slices.ContainsFunc(old.Identities, func(i directory.Identity) bool { return i.Name == old.Owner.Name }) {
+		old.Identities = append(old.Identities, directory.Identity{Name: old.Owner.Name, Kind: directory.Client, Key: old.Owner.Key})
 		old.Grants = append(old.Grants, directory.Grant{Subject: old.Owner.Name, Pattern: "*", May: directory.Admin})
 	}
 	for _, i := range old.Identities {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"aergo/contract/engine"
 	"aergo/contract/link"
@@ -150,7 +151,9 @@ func (j *job) plan(ctx context.Context) error {
 
 	waiting := j.waiting()
 	if len(waiting) > 0 && status.Pending > 0 {
-		isOfIndex := func(table string) bool { return j.Index != "" && strings.HasPrefix(table, j.Index+"_") && table != j.Table }
+		isOfIndex := func(table string) bool {
+			return j.Index != "" && strings.HasPrefix(table, j.Index+"_") && table != j.Table
+		}
 		if err := checkPending(ctx, j.old.Door, isOfIndex, program.ContractTable); err != nil {
 			return err
 		}
@@ -225,7 +228,7 @@ func (j *job) handOver(ctx context.Context) error {
 	var names []string
 	for _, p := range j.waiting() {
 		args := []engine.Value{link.Text(j.Table), link.Text(p.Name), link.Text(p.Condition), link.Hex(p.digest), link.Text(p.from.at)}
-		calls, names = append(calls, links.Call{Function: "hand_over", Args: args, Steps: engine.MaxSteps}), append(names, p.Name)
+		calls, names = append(calls, links.Call{Function: "send_rows", Args: args, Steps: engine.MaxSteps}), append(names, p.Name)
 	}
 
 	err := j.old.Submit(ctx, "Hand rows of "+j.Table+" over to "+strings.Join(names, ", "), calls...)
@@ -244,7 +247,7 @@ func (j *job) takeOver(ctx context.Context, p *Part) (links.Call, error) {
 	if h.State == "" {
 		pending := *p.ledger
 		pending.Pending = true
-		call, err := j.prove(ctx, p.ledger, "take_over", p.parent, p.Name)
+		call, err := j.prove(ctx, "receive_rows", side{p.ledger, p.parent}, side{j.old, p.Name})
 		if err == nil {
 			err = pending.Submit(ctx, "", call)
 		}
@@ -255,16 +258,40 @@ func (j *job) takeOver(ctx context.Context, p *Part) (links.Call, error) {
 			return links.Call{}, err
 		}
 	}
-	return j.prove(ctx, j.old, "confirm", p.Name, p.parent)
+	return j.prove(ctx, "confirm_rows", side{j.old, p.Name}, side{p.ledger, p.parent})
 }
 
-// prove returns a call with the proof of the other side of a handover. The two sides have names for each other.
-func (j *job) prove(ctx context.Context, c *links.Client, function, other, self string) (links.Call, error) {
-	l, err := c.Link(ctx, other)
+// side is one ledger of a handover, with the name of its link to the other.
+type side struct {
+	*links.Client
+	link string
+}
+
+// How long a split waits for a proof of a block, and how often it asks. A node of a network has that a little later than
+// the block.
+const (
+	proofWait  = 30 * time.Second
+	proofPause = 50 * time.Millisecond
+)
+
+// prove returns a call for one side of a handover, with the proof of what the other has noted.
+func (j *job) prove(ctx context.Context, function string, to, from side) (links.Call, error) {
+	l, err := to.Link(ctx, to.link)
 	if err != nil {
 		return links.Call{}, err
 	}
-	proof, _, err := c.Prove(ctx, l, handover.Table, []engine.Value{link.Text(j.Table), link.Text(self)})
-	args := []engine.Value{link.Text(j.Table), link.Text(other), engine.OfBytes(string(proof))}
-	return links.Call{Function: function, Args: args, Steps: engine.MaxSteps}, err
+	noted, err := from.Door.Status(ctx)
+	if err != nil {
+		return links.Call{}, err
+	}
+
+	for waited := time.Duration(0); waited < proofWait; waited += proofPause {
+		proof, at, err := to.Prove(ctx, l, handover.Table, []engine.Value{link.Text(j.Table), link.Text(from.link)})
+		if at.ID.IsZero() || at.Height >= noted.Height {
+			args := []engine.Value{link.Text(j.Table), link.Text(to.link), engine.OfBytes(string(proof))}
+			return links.Call{Function: function, Args: args, Steps: engine.MaxSteps}, err
+		}
+		time.Sleep(proofPause)
+	}
+	return links.Call{}, fmt.Errorf("%s: %w: height %d is not proven", l.Name, links.ErrTooEarly, noted.Height)
 }

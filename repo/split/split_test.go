@@ -168,6 +168,19 @@ func TestContractsComeAlongOrSayWhyNot(t *testing.T) {
 	}
 }
 
+func TestAnAdministratorSplitsAndTheOwnerComesAlong(t *testing.T) {
+	m, shop := withOrders(t)
+	m.Change(shop, repotest.Added("bob"), repotest.Granted("bob", "*", directory.Admin))
+	bob, err := shop.As(t.Context(), m.Options("bob"))
+	must.Do(t, err)
+	m.open["shop"], m.open["eu"] = m.Serve("shop", "bob", bob), m.Serve("eu", "bob", m.Init("eu", "bob"))
+
+	m.split("shop", "orders", "region", "eu=eu")
+	d, err := m.at("eu").Directory(t.Context())
+	must.Do(t, err)
+	want(t, fmt.Sprint(d.Owner.Name, len(d.Identities), d.Grants), "bob1 [{ada * admin}]")
+}
+
 func TestWhatCannotBeSplitChangesNothing(t *testing.T) {
 	m, shop := withOrders(t)
 	m.at("busy").SQL("CREATE TABLE other (id TEXT PRIMARY KEY)")
@@ -218,7 +231,7 @@ func TestVerifiersHoldBothSidesToTheRows(t *testing.T) {
 
 	give := func(c *links.Client, digest object.Hash) error {
 		args := []engine.Value{link.Text("orders"), link.Text("eu"), link.Text("id = 1"), link.Hex(digest), {}}
-		return c.Submit(t.Context(), "Give", links.Call{Function: "hand_over", Args: args})
+		return c.Submit(t.Context(), "Give", links.Call{Function: "send_rows", Args: args})
 	}
 	show := func(c *links.Client, function, other, self string) error {
 		l, err := c.Link(t.Context(), other)
@@ -236,16 +249,16 @@ func TestVerifiersHoldBothSidesToTheRows(t *testing.T) {
 
 	const orders = "CREATE TABLE orders (id INTEGER PRIMARY KEY, region TEXT, code TEXT, total DECIMAL)"
 	thief.SQL(orders, "INSERT INTO orders VALUES (1, 'eu', 'a', 10.5)")
-	refused(t, show(thief.Client, "take_over", "shop", "eu"), "that concern this ledger")
+	refused(t, show(thief.Client, "receive_rows", "shop", "eu"), "that concern this ledger")
 	eu.SQL(orders, "INSERT INTO orders VALUES (1, 'eu', 'a', 11.5)")
-	refused(t, show(eu.Client, "take_over", "shop", "eu"), handover.HaveChanged)
+	refused(t, show(eu.Client, "receive_rows", "shop", "eu"), handover.HaveChanged)
 	eu.SQL("UPDATE orders SET total = 10.5", "INSERT INTO orders (id) VALUES (2)")
-	refused(t, show(eu.Client, "take_over", "shop", "eu"), handover.HaveChanged)
+	refused(t, show(eu.Client, "receive_rows", "shop", "eu"), handover.HaveChanged)
 	eu.SQL("DELETE FROM orders WHERE id = 2")
-	must.Do(t, show(eu.Client, "take_over", "shop", "eu"))
-	refused(t, show(eu.Client, "take_over", "shop", "eu"), "received by link shop already")
+	must.Do(t, show(eu.Client, "receive_rows", "shop", "eu"))
+	refused(t, show(eu.Client, "receive_rows", "shop", "eu"), "received by link shop already")
 
-	refused(t, show(shop.Client, "confirm", "eu", "other"), "does not show")
-	must.Do(t, show(shop.Client, "confirm", "eu", "shop"))
-	refused(t, show(shop.Client, "confirm", "eu", "shop"), "no such rows")
+	refused(t, show(shop.Client, "confirm_rows", "eu", "other"), "does not show")
+	must.Do(t, show(shop.Client, "confirm_rows", "eu", "shop"))
+	refused(t, show(shop.Client, "confirm_rows", "eu", "shop"), "no such rows")
 }
