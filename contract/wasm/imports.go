@@ -1,6 +1,7 @@
 package wasm
 
 import (
+	"bytes"
 	"fmt"
 
 	"aergo/contract/engine"
@@ -97,5 +98,5 @@ func (in *instance) abort(args []uint64) (uint64, error) {
 	if err != nil {
 		return 0, err
 	}
-	return 0, engine.Refuse("%s", words)
+	return 0, engine.Refuse("%s", bytes.ToValidUTF8(words, []byte("?")))
 }

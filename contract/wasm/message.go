@@ -87,7 +87,7 @@ func (c *call) act(entry string, inputs ...[]byte) ([]byte, error) {
 // dispatch sends a message, and returns the data of the reply if there is one.
 func (c *call) dispatch(m *submessage) ([]byte, error) {
 	if !slices.Contains([]string{"never", "success", "error", "always"}, m.ReplyOn) {
-		return nil, engine.Refuse("a message has no reply_on %.40q", m.ReplyOn)
+		return nil, engine.Refuse("a message has no reply_on %+.40q", m.ReplyOn)
 	}
 	if m.ReplyOn == "never" {
 		_, err := c.sendWithin(m)
@@ -194,7 +194,7 @@ func (c *call) send(r request) ([]byte, error) {
 	case "bank.burn":
 		return nil, c.move(f.Amount, "burn")
 	}
-	return nil, engine.Refuse("a message of the kind %.40q is not served: only wasm.execute, bank.send and bank.burn are", kind)
+	return nil, engine.Refuse("a message of the kind %+.40q is not served: only wasm.execute, bank.send and bank.burn are", kind)
 }
 
 // execute sends a message to a contract. Funds are allowed to one that takes them as a module does, and else transferred.
@@ -204,7 +204,7 @@ func (c *call) execute(f fields) ([]byte, error) {
 	case err != nil:
 		return nil, err
 	case to.Interface == nil:
-		return nil, engine.Refuse("there is no contract at the address %.80q", f.Contract)
+		return nil, engine.Refuse("there is no contract at the address %+.80q", f.Contract)
 	case len(f.Funds) == 0 || !to.takesMessages(execute):
 		if err := c.move(f.Funds, "transfer", f.Contract); err != nil {
 			return nil, err

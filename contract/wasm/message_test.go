@@ -47,6 +47,14 @@ func TestWhatAReplyIsTold(t *testing.T) {
 	w.answers("own", "a.execute", "put k own;put then get k;"+modules.Send(modules.Execute("b", "", "always", "")))
 }
 
+// The bytes that a module is given count for its steps, so they must not change with the version of Go.
+func TestTheJSONOfAReplyIsFixed(t *testing.T) {
+	w := withPuppets(t, "a", "b")
+	w.answers("null", "a.execute", modules.Send(modules.Execute("b", "fail <\b\x01\"\xffé\u2028", "error", "")))
+	w.says(`"result":{"error":"\u003c\b\u0001\"?é\u2028"}`, "a.query", "get reply")
+	w.refuses(`no reply_on "\u00e9"`, "a.execute", modules.Send(modules.Execute("b", "", "é", "")))
+}
+
 func TestMessagesRunInOrderAndDepthFirst(t *testing.T) {
 	w := withPuppets(t, "a", "b")
 	noting := func(word string) string {
