@@ -10,9 +10,6 @@ func repoRooms() []room {
 				"contract/script", "contract/script/syntax", "contract/table", "contract/table/format", "contract/templates", "contract/value", "repo", "repo/filetable", "repo/links", "repo/object", "repo/state/key",
 			},
 		},
-		{path: "repo/links/kinds", below: []string{"repo/links/bitcoinnode", "contract/link/bitcoin", "contract/link", "contract/link/via", "repo", "repo/links"}},
-		{path: "repo/links/bitcoinnode", below: []string{"repo/links", "contract/link/bitcoin", "contract/link/bitcoin/block", "contract/link/witness", "contract/link", "contract/engine"}},
-		{path: "repo/links", below: []string{"consensus/lightclient", "contract/engine", "contract/link", "contract/link/via", "contract/relation", "contract/table", "contract/table/format", "contract/table/spelling", "contract/value", "repo", "repo/object", "repo/query", "repo/ref", "repo/state", "repo/state/key"}},
 		{
 			path:  "repo/links/relay",
 			below: []string{"contract/engine", "contract/link", "contract/link/message", "repo", "repo/links"},
@@ -21,6 +18,9 @@ func repoRooms() []room {
 				"contract/templates", "contract/value", "repo/object", "repo/ref", "repo/state/key", btree,
 			},
 		},
+		{path: "repo/links/kinds", below: []string{"repo/links/bitcoinnode", "contract/link/bitcoin", "contract/link", "contract/link/via", "repo", "repo/links"}},
+		{path: "repo/links/bitcoinnode", below: []string{"repo/links", "contract/link/bitcoin", "contract/link/bitcoin/block", "contract/link/witness", "contract/link", "contract/engine"}},
+		{path: "repo/links", below: []string{"consensus/lightclient", "contract/engine", "contract/link", "contract/link/via", "contract/relation", "contract/table", "contract/table/format", "contract/table/spelling", "contract/value", "repo", "repo/object", "repo/query", "repo/ref", "repo/state", "repo/state/key"}},
 		{
 			path:  "repo/fromgit",
 			below: []string{"repo/worktree", "repo", "contract/table/findkey", "contract/table/keyless", "contract/table", "contract/table/formats", "contract/table/format", "contract/value", "repo/ref", "repo/state/key", "repo/object"},

@@ -151,7 +151,7 @@ func (a Commands) printRelayed(ledger string, r relay.Report, isDry bool) error 
 	return errors.Join(a.UI.Printf("%s\n", ui.Clean(what+"  "+how)), a.UI.Flush())
 }
 
-// keepRelaying relays for a link, or for all, until it is interrupted.
+// keepRelaying relays for a link, or for all, until it is interrupted, which is no failure.
 func (a Commands) keepRelaying(ctx context.Context, own *links.Client, name string) error {
 	var only []string
 	if name != "" {
@@ -161,14 +161,16 @@ func (a Commands) keepRelaying(ctx context.Context, own *links.Client, name stri
 		only = append(only, name)
 	}
 
-	ctx, stop := context.WithCancelCause(ctx)
-	defer stop(nil)
+	ctx, stop := context.WithCancel(ctx)
+	defer stop()
 	var printing sync.Mutex
+	var failed error
 	tell := func(r relay.Report) {
 		printing.Lock()
 		defer printing.Unlock()
 		if err := a.printRelayed("", r, false); err != nil {
-			stop(err)
+			failed = err
+			stop()
 		}
 	}
 
@@ -187,7 +189,7 @@ func (a Commands) keepRelaying(ctx context.Context, own *links.Client, name stri
 		},
 	}
 	loop.Run(ctx, only...)
-	return context.Cause(ctx)
+	return failed
 }
 
 func (a Commands) setAlways(ctx context.Context, c *links.Client, l *link.Link, always bool) error {

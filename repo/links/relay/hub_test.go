@@ -1,12 +1,17 @@
 package relay_test
 
 import (
+	"strings"
 	"testing"
 	"time"
 
+	"aergo/contract/engine"
 	"aergo/contract/link/message"
+	"aergo/contract/table"
 	"aergo/internal/test/linktest"
+	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
+	"aergo/repo/links"
 )
 
 // twoHubs returns the ledgers shop, east, west and acme in a row. Those in the middle are hubs, and those at the ends have
@@ -40,12 +45,19 @@ func TestThroughTwoHubs(t *testing.T) {
 	want(t, log(acme)+", "+log(shop), "west/east/bank:post 21, east/bank:post 4")
 	want(t, bank.Cells(message.Sent, "answer", "place"), "42 east/west/acme, 8 east/shop")
 
+	// What only the ends can read arrives as it was sent.
+	bank.Set("secret", `CREATE FUNCTION tell() AS SEND "east/west/acme".secret.hear(x'ff00c328') WITHIN 1 DAY; END;`)
+	acme.Set("secret", `CREATE FUNCTION hear(sealed BYTES) AS REQUIRE sealed = x'ff00c328'; RETURN 'same'; END;`)
+	do(t, bank, "secret.tell")
+	want(t, carry(t, bank, east, west, acme), "")
+	says(t, bank.Cells(message.Sent, "answer"), "same")
+
 	// A hub can do nothing for a route that is wrong, or that comes back.
 	for _, route := range []string{"east/acme", "east/west/east/shop", "east/bank"} {
 		do(t, bank, "post.ask "+route+" 1 50")
 	}
 	carry(t, bank, east, west)
-	want(t, bank.Cells(message.Sent, "words", "place"), "NULL east/west/acme, NULL east/shop, there is no link acme east, "+
+	want(t, bank.Cells(message.Sent, "words", "place"), "NULL east/west/acme, NULL east/shop, NULL east/west/acme, there is no link acme east, "+
 		"link east leads to a ledger that the message has passed east/west, link bank leads to a ledger that the message has passed east")
 	_, err := east.Do("aergo.links.forward", "x", "ada")
 	says(t, err, "only the contract hub")
@@ -96,4 +108,59 @@ func TestValueComesBackFromEveryHop(t *testing.T) {
 	vote(all[2], "true")
 	want(t, carry(t, all...)+balances(shop)+", "+balances(all[3]), "ada 95, ben 5")
 	want(t, do(t, all[1], "hub.withdraw cash")+" "+do(t, all[1], "cash.balanceOf contract:hub"), "10 15")
+}
+
+// TestStatesAtAHub tries every event in every state. Of the keepers kim has more than two thirds.
+func TestStatesAtAHub(t *testing.T) {
+	s := &simulation{world: found(t), t: t}
+	a, hub := s.chain("a"), s.chain("h")
+	s.submit = func(at *simChain, calls []*table.Call) error {
+		defer at.certify()
+		return at.next("rita", calls...)
+	}
+	must.Do(t, hub.next("ada", callOf("hub.appoint kim 3"), callOf("hub.appoint lee 1")))
+	must.Do(t, a.next("ada", callOf("post.queue h/c 1 60")))
+
+	sent := a.head.all(message.Outbox)[0]
+	e := message.EnvelopeOf(sent)
+	envelope, _ := e.Encode()
+	expire, err := links.Call{Function: message.Expire, Args: []engine.Value{envelope}}.Encode()
+	must.Do(t, err)
+	events := []func(){
+		func() { must.Do(t, s.run(hub.client(false))) },
+		func() { s.try(hub, "kim", callOf("hub.vote %q true", sent.Text("id"))) },
+		func() { s.try(hub, "kim", callOf("hub.vote %q false", sent.Text("id"))) },
+		func() { s.millis += 2 * 3_600_000; s.try(hub, "eve", expire) },
+		func() { must.Do(t, s.run(s.chain("c").client(false), hub.client(false))) },
+	}
+	const bring, yes, no, late, answer = 0, 1, 2, 3, 4
+
+	first := []block{*a.head, *s.chain("b").head, *s.chain("c").head, *hub.head}
+	for state, c := range map[string]struct {
+		by    []int
+		after string // each of the events
+	}{
+		"":          {nil, "received, , , timed out, received"},
+		"received":  {[]int{bring}, "received, forwarded, refused, timed out, received"},
+		"forwarded": {[]int{bring, yes}, "forwarded, forwarded, forwarded, forwarded, answered"},
+		"refused":   {[]int{bring, no}, "refused, refused, refused, refused, refused"},
+		"timed out": {[]int{bring, late}, "timed out, timed out, timed out, timed out, timed out"},
+		"answered":  {[]int{bring, yes, answer}, "answered, answered, answered, answered, answered"},
+	} {
+		var after []string
+		for event := range events {
+			for i, chain := range s.chains {
+				chain.head, s.millis = &first[i], first[0].at.TimeMillis
+				chain.certify()
+			}
+			for _, each := range append(c.by, event) {
+				events[each]()
+				hub.certify()
+			}
+			after = append(after, append(hub.head.all(message.Inbox), nil)[0].Text("state"))
+		}
+		if got := strings.Join(after, ", "); got != c.after {
+			t.Errorf("%q goes on to %s, want %s", state, got, c.after)
+		}
+	}
 }

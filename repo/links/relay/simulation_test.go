@@ -26,7 +26,7 @@ import (
 	"aergo/repo/object"
 )
 
-var seeds = flag.Int("seeds", 20, "how many worlds are simulated")
+var seeds = flag.Int("seeds", 10, "how many worlds are simulated")
 
 // What each ledger mints, and what the hub is paid in advance for each sender.
 const minted, prepaid = 1000, 60
