@@ -1,7 +1,7 @@
 -- {{name}}: an index of ledgers, which says who may join, what that costs, and who leaves.
 -- It keeps a link to each member, by way of which others prove that ledger's rows. An administrator lets it:
 -- aergo call aergo.links.allow contract:{{name}} true
--- Who sets the contract is its first voter. All else is decided by vote.
+-- Whoever sets the contract is its first voter. All else is decided by vote.
 
 CREATE TABLE {{table}}_terms (
   id        INTEGER PRIMARY KEY CHECK (id = 1),
@@ -81,7 +81,7 @@ CREATE FUNCTION apply(ledger TEXT, kind TEXT, address TEXT, lineage TEXT, branch
   END LOOP;
 END;
 
--- Locks tokens of the operator for as long as his ledger is applying or listed. That ledger can quote its row here, and
+-- Locks tokens of the operator for as long as the ledger is applying or listed. That ledger can quote its row here, and
 -- count on them.
 -- case: lock('eu', 30) by eve
 -- has: {{table}}_members {"name":"eu","locked":30}
@@ -95,7 +95,7 @@ CREATE FUNCTION lock(ledger TEXT, amount INTEGER) AS
   CALL collect(token, amount);
 END;
 
--- Takes the caller's ledger off the list, or his application back. He gets all back but the fee of a ledger that was listed.
+-- Takes the caller's ledger off the list, or withdraws its application. All comes back but the fee of a ledger that was listed.
 -- case: leave('eu') by eve
 -- then: withdraw('coin') by eve  answers 25
 -- then: vote('admit', 'eu') by ada  refuses eu is not applying
@@ -111,9 +111,9 @@ CREATE FUNCTION leave(ledger TEXT) AS
 END;
 
 -- Votes for a motion, and answers whether that has carried it. It takes the threshold of voters, or all if they are fewer.
---   admit, refuse LEDGER  decide an application. The treasurer gets the fee; who is refused gets all back
+--   admit, refuse LEDGER  decide an application. The treasurer gets the fee; whoever is refused gets all back
 --   drop LEDGER           takes it off the list. The treasurer gets its deposit, and its operator what is locked
---   invite PERSON         lets him apply once outside the scope
+--   invite PERSON         lets that person apply once outside the scope
 --   scope PATTERN         the names that may apply, as for LIKE; a single - is nobody without an invitation
 --   token CONTRACT, deposit N, fee N, treasurer PERSON   the terms of later applications
 --   seat PERSON, unseat PERSON, threshold N              who votes, and how many have to agree
