@@ -118,8 +118,10 @@ type maker struct {
 	make        func() *cobra.Command
 }
 
-func makers(a *cli.App) []maker {
-	c, h, k, m, n, s, t := contracts.Of(a), history.Of(a), care.Of(a), merges.Of(a), network.Of(a), share.Of(a), tables.Of(a)
+func makers(a *cli.App) []maker { return append(workMakers(a), careMakers(a)...) }
+
+func workMakers(a *cli.App) []maker {
+	c, h, m, n, s, t := contracts.Of(a), history.Of(a), merges.Of(a), network.Of(a), share.Of(a), tables.Of(a)
 	return []maker{
 		{"status", groupLook, h.Status},
 		{"log", groupLook, h.Log},
@@ -184,6 +186,12 @@ func makers(a *cli.App) []maker {
 		{"hooks", groupShare, func() *cobra.Command { return hooks.Command(a, n.DaemonRoot) }},
 		{"agent", groupShare, func() *cobra.Command { return agents.Command(a) }},
 		{"network", groupShare, n.Network},
+	}
+}
+
+func careMakers(a *cli.App) []maker {
+	h, k, n := history.Of(a), care.Of(a), network.Of(a)
+	return []maker{
 		{"verify", groupCare, k.Verify},
 		{"fsck", groupCare, k.Fsck},
 		{"gc", groupCare, k.GC},
