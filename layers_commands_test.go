@@ -65,7 +65,7 @@ func commandRooms() []room {
 			below:   []string{"cmd/aergo/ledgers", "contract/wasm", "contract/cases", "repo/contracts", "contract/templates", "contract/program", "contract/script/include", "contract/sql", "repo/object", "contract/languages", "cmd/aergo/tables", "cmd/aergo/cli", "cmd/aergo/ui", "repo/shape", "repo", "contract/clients", "contract/script", "contract/table", "contract/value"},
 			outside: []string{cobra},
 		},
-		{path: "cmd/aergo/ledgers", below: []string{"contract/link/message", "contract/value", "repo/links/relay", "contract/link/handover", "repo/local", "repo/split", "cmd/aergo/cli", "cmd/aergo/ui", "consensus/lightclient", "contract/engine", "contract/link", "repo", "repo/key", "repo/links", "repo/links/kinds", "repo/object", "repo/shape"}, outside: []string{cobra}},
+		{path: "cmd/aergo/ledgers", below: []string{"net/witnessing", "contract/link/witness", "contract/link/message", "contract/value", "repo/links/relay", "contract/link/handover", "repo/local", "repo/split", "cmd/aergo/cli", "cmd/aergo/ui", "consensus/lightclient", "contract/engine", "contract/link", "repo", "repo/key", "repo/links", "repo/links/kinds", "repo/object", "repo/shape"}, outside: []string{cobra}},
 		{
 			path:    "cmd/aergo/tables",
 			below:   []string{"repo/grep", "repo/fulltext", "repo/imports", "cmd/aergo/cli", "cmd/aergo/ui", "repo/worktree", "repo/shape", "repo", "repo/erasure", "contract/table", "contract/table/keyless", "contract/table/formats", "contract/table/format/argument", "contract/table/format", "contract/value", "repo/state/key"},

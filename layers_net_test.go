@@ -144,6 +144,7 @@ func netRooms() []room {
 			path: "net/problem",
 			// It knows every sentinel that a user can meet.
 			below: []string{
+				"net/witnessing", "repo/links/bitcoinnode", "repo/links/kinds",
 				"repo/split", "repo/links/relay", "repo/links", "contract/evm/pipe", "repo/charter", "repo/plumbing", "repo/proposal", "repo/sharing", "net/tunnel", "repo/mempool", "repo/store/bucket", "contract/table/format/sheets",
 				"repo/fromgit", "repo/worktree", "net/replica", "net/transfer", "net/peer", "repo", "repo/filetable", "repo/contents", "repo/remote", "repo/contracts", "repo/edit", "repo/redact", "repo/archive", "merge", "branch", "branch/frames", "consensus/lightclient", "consensus/directory", "contract", "contract/sql", "contract/table", "contract/table/format/sqlite", "contract/table/format", "contract/program",
 				"contract/value", "repo/key", "repo/lock", "repo/oplog", "repo/ref", "repo/state", "repo/state/key", "repo/store", "repo/object",

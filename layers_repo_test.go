@@ -18,7 +18,7 @@ func repoRooms() []room {
 				"contract/templates", "contract/value", "repo/object", "repo/ref", "repo/state/key", btree,
 			},
 		},
-		{path: "repo/links/kinds", below: []string{"repo/links/bitcoinnode", "contract/link/bitcoin", "contract/link", "contract/link/via", "repo", "repo/links"}},
+		{path: "repo/links/kinds", below: []string{"repo/links/bitcoinnode", "contract/link/bitcoin", "contract/link/witness", "contract/link", "contract/link/via", "repo", "repo/links"}},
 		{path: "repo/links/bitcoinnode", below: []string{"repo/links", "contract/link/bitcoin", "contract/link/bitcoin/block", "contract/link/witness", "contract/link", "contract/engine"}},
 		{path: "repo/links", below: []string{"consensus/lightclient", "contract/engine", "contract/link", "contract/link/via", "contract/relation", "contract/table", "contract/table/format", "contract/table/spelling", "contract/value", "repo", "repo/object", "repo/query", "repo/ref", "repo/state", "repo/state/key"}},
 		{

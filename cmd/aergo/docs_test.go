@@ -161,6 +161,7 @@ func shapes() map[string]any {
 		"people, people list, people show": &people.PersonJSON{},
 		"people teams":                     &people.TeamJSON{},
 		"people log, and the commands of people that change something": &people.Done{},
+		"link witness":  &ledgers.StatementJSON{},
 		"split":         &ledgers.SplitJSON{},
 		"people revoke": &staff.RevokedJSON{},
 		"people prove":  &staff.ProofJSON{},

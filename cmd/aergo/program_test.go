@@ -37,6 +37,10 @@ func TestMain(m *testing.M) {
 		stop()
 		os.Exit(code)
 	}
+	if filepath.Base(os.Args[0]) == "sqlite3" {
+		sqliteShell(os.Args[1], os.Args[2])
+		return
+	}
 	time.Local = time.UTC // where stories take place
 	code := runWithProgram(m)
 	pruneTestLog()

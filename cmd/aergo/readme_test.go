@@ -84,7 +84,7 @@ func TestProposalsGuide(t *testing.T) {
 
 // runTour runs the commands in a page's blocks of console text, one after the other. There
 // have to be least of them. A block of SQL or TOML that begins with the name of a file is saved there.
-func runTour(t *testing.T, name string, least int) {
+func runTour(t *testing.T, name string, least int, prepare ...func(*tour)) {
 	t.Helper()
 	t.Parallel()
 	page := filepath.Join("..", "..", filepath.FromSlash(name))
@@ -93,6 +93,9 @@ func runTour(t *testing.T, name string, least int) {
 		t.Fatal(err)
 	}
 	tour := newTour(t)
+	for _, p := range prepare {
+		p(tour)
+	}
 	var out strings.Builder
 	commands, at, said := 0, 0, "" // said is what the page claims of the last command
 	printed := ""
@@ -168,6 +171,9 @@ func newTour(t *testing.T) *tour {
 	return r
 }
 
+// programs returns a folder in which the shell looks for programs first.
+func (r *tour) programs() string { return filepath.Join(r.home, ".programs") }
+
 // save stores a file whose first line is a comment with its name.
 func (r *tour) save(source string) {
 	r.t.Helper()
@@ -234,7 +240,8 @@ func (r *tour) run(line string) string {
 	cmd := exec.Command("sh", "-c", r.place(line)+"\nstatus=$?\npwd >"+where+"\nexit $status")
 	cmd.Dir = r.folder
 	cmd.Env = []string{
-		"PATH=" + os.Getenv("PATH"), "HOME=" + r.home, "XDG_CONFIG_HOME=" + filepath.Join(r.home, ".config"), "AERGO_IDENTITY=ada", "TZ=UTC", "LC_ALL=C",
+		"PATH=" + r.programs() + string(os.PathListSeparator) + os.Getenv("PATH"),
+		"HOME=" + r.home, "XDG_CONFIG_HOME=" + filepath.Join(r.home, ".config"), "AERGO_IDENTITY=ada", "TZ=UTC", "LC_ALL=C",
 	}
 	var out bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &out, &out

@@ -54,7 +54,7 @@ import (
 // groups returns the kinds in the order in which errors are compared with them.
 func groups() [][]Kind {
 	return [][]Kind{
-		machineKinds(), namedKinds(), partialKinds(), objectStoreKinds(), fileKinds(), usageKinds(), answerKinds(), missingKinds(), proposalKinds(), linkKinds(), hostKinds(), permissionKinds(), networkKinds(), integrityKinds(), contractKinds(), storageKinds(),
+		machineKinds(), namedKinds(), partialKinds(), objectStoreKinds(), fileKinds(), usageKinds(), answerKinds(), missingKinds(), proposalKinds(), linkKinds(), witnessKinds(), hostKinds(), permissionKinds(), networkKinds(), integrityKinds(), contractKinds(), storageKinds(),
 	}
 }
 

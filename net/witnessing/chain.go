@@ -12,6 +12,9 @@ import (
 	"aergo/repo/links/bitcoinnode"
 )
 
+// ErrOnlyHeaders says that a witness of Bitcoin is asked for rows or messages.
+var ErrOnlyHeaders = errors.New("the witnesses of Bitcoin sign only headers")
+
 // chain is a node of Bitcoin as a subject. A statement says that some headers are of its best chain.
 type chain struct {
 	*round
@@ -20,7 +23,7 @@ type chain struct {
 
 func openChain(ctx context.Context, r *round, req Request) (subject, error) {
 	if req.Table != "" || req.Messages {
-		return nil, fmt.Errorf("link %s: %w: the witnesses of Bitcoin sign only headers", req.Link, errors.ErrUnsupported)
+		return nil, fmt.Errorf("link %s: %w", req.Link, ErrOnlyHeaders)
 	}
 	node, err := bitcoinnode.Dial(ctx, r.client, r.link)
 	return chain{r, node}, err
@@ -69,6 +72,8 @@ func (c chain) finish(ctx context.Context, _ Request) error {
 	}
 	return err
 }
+
+func (c chain) Close() error { return c.node.Close() }
 
 func counted(n int, thing string) string {
 	if n == 1 {

@@ -10,6 +10,7 @@ import (
 	"aergo/contract/engine"
 	"aergo/contract/link"
 	"aergo/contract/link/bitcoin"
+	"aergo/contract/link/bitcoin/block"
 	"aergo/internal/test/miner"
 	"aergo/internal/test/must"
 	"aergo/internal/test/random"
@@ -40,7 +41,12 @@ func TestAReorganisationCountsFromTheDepthOn(t *testing.T) {
 	node.Mine(2)
 	node.Mine(3, payment)
 	s.follow()
-	wantError(t, quote(), "not confirmed")
+	wantError(t, quote(), "counts from height 6 on")
+	header, all, err := block.Parse(node.Chain()[3].Bytes())
+	must.Do(t, err)
+	inclusion := block.Include(all, 1)
+	early := links.CallOf("quote", "btc", (&bitcoin.Proof{Block: header.Hash(), Inclusion: &inclusion}).Encode())
+	wantError(t, s.Client.Submit(t.Context(), "Early", early), "not confirmed")
 
 	node.Drop(3)
 	node.Mine(1)
@@ -53,13 +59,13 @@ func TestAReorganisationCountsFromTheDepthOn(t *testing.T) {
 	node.Mine(4)
 	want(t, s.follow().Frozen, "")
 	node.Mine(1)
-	_, _ = s.Follow("btc")
-	want(t, s.Linked("btc").Frozen, "a heavier chain has replaced its confirmed blocks above height 3")
+	wantError(t, second(s.Follow("btc")), "link is frozen: a heavier chain has replaced its confirmed blocks above height 3")
 
 	wantError(t, s.resume("btc", 4), "had not parted")
 	must.Do(t, s.resume("btc", 3))
 	want(t, s.Cells(link.QuotesTable, "dropped"), "true")
 	want(t, s.follow().ID.String(), miner.ID(node.Chain()[5].Header))
+	wantError(t, s.Client.Submit(t.Context(), "Orphan", early), "not confirmed")
 	repotest.Verify(t, s)
 }
 

@@ -133,7 +133,7 @@ func conform(t *testing.T, s *shop, o other) {
 	}
 	o.quote(11)
 
-	must.Do(t, second(s.Do("aergo.links.remove", o.link)))
+	must.Do(t, s.Client.Forget(t.Context(), o.link))
 	want(t, s.Cells(quoted, o.column), "")
 	repotest.Verify(t, s)
 }

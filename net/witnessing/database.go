@@ -180,5 +180,7 @@ func (d database) finish(ctx context.Context, req Request) (err error) {
 	if req.Messages {
 		_, err = d.outgoing(ctx)
 	}
-	return errors.Join(err, d.db.Close())
+	return err
 }
+
+func (d database) Close() error { return d.db.Close() }

@@ -2,7 +2,7 @@ package witnessing
 
 import (
 	"context"
-	"errors"
+	"fmt"
 	"net/url"
 	"strings"
 
@@ -23,9 +23,13 @@ func IsDatabase(address string) bool {
 
 func open(address string) (*sqlsource.Database, error) {
 	if !IsDatabase(address) {
-		return nil, errors.New("the address of a database is sqlite:PATH or postgres://USER@HOST/DATABASE")
+		return nil, fmt.Errorf("%w has an address like sqlite:PATH or postgres://USER@HOST/DATABASE", ErrDatabase)
 	}
-	return sqlsource.Open(strings.TrimPrefix(address, SQLite), "")
+	db, err := sqlsource.Open(strings.TrimPrefix(address, SQLite), "")
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", ErrDatabase, err)
+	}
+	return db, nil
 }
 
 // IsAddress says whether an address is that of a database or of a node of Bitcoin.
@@ -53,22 +57,12 @@ func Meet(ctx context.Context, address string, l *link.Link, t *witness.Trust) e
 	return db.Close()
 }
 
-// WithoutPassword returns such an address as a ledger may hold it.
-func WithoutPassword(address string) string {
-	rest, isNode := strings.CutPrefix(address, bitcoinnode.Prefix)
-	u, err := url.Parse(rest)
-	if err != nil || strings.HasPrefix(address, SQLite) {
-		return address // which is no address, or has no password
+// HasPassword says whether an address is that of a server, and has a password.
+func HasPassword(address string) bool {
+	u, err := url.Parse(strings.TrimPrefix(address, bitcoinnode.Prefix))
+	if err != nil || !IsAddress(address) {
+		return false
 	}
-
-	if u.User != nil {
-		u.User = url.User(u.User.Username())
-	}
-	options := u.Query()
-	options.Del("password")
-	options.Del("sslpassword")
-	if u.RawQuery = options.Encode(); isNode {
-		return bitcoinnode.Prefix + u.String()
-	}
-	return u.String()
+	_, has := u.User.Password()
+	return has || u.Query().Has("password") || u.Query().Has("sslpassword")
 }

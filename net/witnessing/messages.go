@@ -2,7 +2,6 @@ package witnessing
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"math"
@@ -31,8 +30,10 @@ const (
 
 // carry puts the ledger's messages into the database, and returns statements of their outcomes and of its own messages.
 func (d database) carry(ctx context.Context) (bodies [][]byte, err error) {
-	if err := errors.Join(d.execute(ctx, makeInbox), d.execute(ctx, fmt.Sprintf(makeOutbox, d.lineage))); err != nil {
-		return nil, err
+	for _, statement := range []string{makeInbox, fmt.Sprintf(makeOutbox, d.lineage)} {
+		if err := d.execute(ctx, statement); err != nil {
+			return nil, err
+		}
 	}
 	sent, err := d.underWay(ctx)
 	if err != nil {

@@ -17,8 +17,12 @@ import (
 	"aergo/repo/links"
 )
 
-// ErrValue says that a key or a value of a database is none that a quote can have.
-var ErrValue = errors.New("it cannot be quoted")
+var (
+	// ErrDatabase says that a database cannot be reached, or refuses a statement.
+	ErrDatabase = errors.New("the database")
+	// ErrValue says that a key or a value of a database is none that a quote can have.
+	ErrValue = errors.New("it cannot be quoted")
+)
 
 // maxReadBytes bounds the answer to a query, and so a table that is witnessed as a whole.
 const maxReadBytes = 64 << 20
@@ -156,7 +160,7 @@ func identifier(name string) string { return `"` + strings.ReplaceAll(name, `"`,
 func (d database) query(ctx context.Context, statement string, args ...engine.Value) ([]link.Record, error) {
 	answer, err := d.db.Select(ctx, maxReadBytes, statement, arguments(args)...)
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w", d.db.Name, err)
+		return nil, fmt.Errorf("%w %s: %w", ErrDatabase, d.db.Name, err)
 	}
 
 	all := make([]link.Record, len(answer.Rows))
@@ -174,7 +178,7 @@ func (d database) query(ctx context.Context, statement string, args ...engine.Va
 // execute runs a statement that writes. Its parameters are written ?1, ?2 and so on, and it has no other question mark.
 func (d database) execute(ctx context.Context, statement string, args ...engine.Value) error {
 	if _, err := d.db.ExecContext(ctx, d.numbered(statement), arguments(args)...); err != nil {
-		return fmt.Errorf("%s: %w", d.db.Name, err)
+		return fmt.Errorf("%w %s: %w", ErrDatabase, d.db.Name, err)
 	}
 	return nil
 }

@@ -57,8 +57,9 @@ type subject interface {
 	use(ctx context.Context, s *witness.Statement) ([]links.Call, error)
 	// about returns a few words for a body.
 	about(body []byte) string
-	// finish does what is left after a round, and closes the subject.
+	// finish does what is left after a round.
 	finish(ctx context.Context, req Request) error
+	Close() error
 }
 
 // round is one turn of a witness.
@@ -96,11 +97,14 @@ func Witness(ctx context.Context, c *links.Client, req Request) (_ []*Report, er
 	if err != nil {
 		return nil, err
 	}
+	defer func() { err = errors.Join(err, r.subject.Close()) }()
 
-	if err = r.vote(ctx); err == nil {
-		err = r.propose(ctx, req)
+	for _, step := range []func(context.Context, Request) error{r.vote, r.propose, r.subject.finish} {
+		if err := step(ctx, req); err != nil {
+			return r.reports, err
+		}
 	}
-	return r.reports, errors.Join(err, r.subject.finish(ctx, req))
+	return r.reports, nil
 }
 
 // load reads a link and its witnesses, and refuses unless the key is one of theirs.
@@ -152,7 +156,7 @@ func (r *round) pending(ctx context.Context) (all []*witness.Ballot, err error) 
 }
 
 // vote judges the statements on which the witness has not voted yet.
-func (r *round) vote(ctx context.Context) error {
+func (r *round) vote(ctx context.Context, _ Request) error {
 	pending, err := r.pending(ctx)
 	if err != nil {
 		return err

@@ -19,13 +19,18 @@ func (c *Client) Follow(ctx context.Context, l *link.Link) (*link.Link, error) {
 	if err := c.follow(ctx, l, false); err != nil {
 		return nil, err
 	}
-	return c.Link(ctx, l.Name)
+
+	l, err := c.Link(ctx, l.Name)
+	if err == nil && l.Frozen != "" { // by what the proof has shown
+		return nil, fmt.Errorf("%s: %w: %s", l.Name, ErrFrozen, l.Frozen)
+	}
+	return l, err
 }
 
 // Keep is the Chore that follows a link. It passes over blocks that have done nothing but follow: two ledgers that link
 // each other would answer each block with one for ever.
 func Keep(ctx context.Context, c *Client, l *link.Link) error {
-	if err := c.follow(ctx, l, true); !errors.Is(err, ErrTooEarly) {
+	if err := c.follow(ctx, l, true); !errors.Is(err, ErrTooEarly) && !errors.Is(err, errors.ErrUnsupported) {
 		return err
 	}
 	return nil

@@ -72,10 +72,11 @@ func (f *policyFlags) apply(c *cobra.Command, p *link.Policy) error {
 // adding is what aergo link add is told.
 type adding struct {
 	link.Link
-	trust  trustFlags
-	policy policyFlags
-	tree   treeFlags
-	proof  string
+	trust     trustFlags
+	policy    policyFlags
+	tree      treeFlags
+	proof     string
+	witnesses witnessFlags
 }
 
 func (a Commands) add() *cobra.Command {
@@ -86,12 +87,16 @@ func (a Commands) add() *cobra.Command {
 		Long: `Link the repository at a path or an address, and follow it to its newest block. That takes an
 administrator. Without --key or --delegates it trusts whoever vouches for it now, and says who.
 
-A ledger that you may not read can hand over files of aergo prove: --proof links it by one.`,
-		Example: "  aergo link add acme aergo://acme.example/orders\n  aergo link add prices ../prices --delay 10m --max-age 24h\n  aergo link add leaf --via main/child",
-		Args:    cli.Wants(1, 2),
+A ledger that you may not read can hand over files of aergo prove: --proof links it by one.
+
+A database (sqlite:PATH, postgres://USER@HOST/DATABASE) proves nothing, and needs witnesses. A node of
+Bitcoin (bitcoin:http://HOST:PORT) may have some.`,
+		Example: "  aergo link add acme aergo://acme.example/orders\n  aergo link add prices ../prices --delay 10m --max-age 24h\n  aergo link add leaf --via main/child\n" +
+			"  aergo link add bank sqlite:bank.db --witness ada --witness ben",
+		Args: cli.Wants(1, 2),
 		RunE: func(c *cobra.Command, args []string) (err error) {
 			if req.Name = args[0]; len(args) > 1 {
-				if req.Address, err = a.Address(args[1]); err != nil {
+				if req.Address, err = a.address(args[1]); err != nil {
 					return err
 				}
 			}
@@ -106,6 +111,7 @@ A ledger that you may not read can hand over files of aergo prove: --proof links
 	}
 	req.trust.add(c)
 	req.policy.add(c)
+	req.witnesses.add(c)
 	c.Flags().StringVar(&req.Branch, "branch", "", "follow its branch `NAME` (default: the one that it has checked out)")
 	c.Flags().StringVar(&req.proof, "proof", "", "take who vouches for it from a `FILE` of aergo prove")
 	c.MarkFlagsMutuallyExclusive("branch", "proof")
@@ -133,6 +139,10 @@ func (a Commands) addLink(ctx context.Context, c *links.Client, req *adding) err
 
 // meet fills in whom a new link trusts.
 func (a Commands) meet(ctx context.Context, c *links.Client, req *adding) error {
+	if is, err := a.meetWitnessed(ctx, c, req); is || err != nil {
+		return err
+	}
+
 	wanted, err := req.trust.trust()
 	switch {
 	case err != nil:

@@ -9,6 +9,7 @@ import (
 
 	"aergo/cmd/aergo/cli"
 	"aergo/contract/link"
+	"aergo/contract/link/witness"
 	"aergo/repo/links"
 )
 
@@ -32,7 +33,7 @@ func (a Commands) followAll(ctx context.Context, c *links.Client, names []string
 			return err
 		}
 		for _, l := range all {
-			if l.Address != "" {
+			if l.Address != "" && l.Kind != witness.DatabaseKind {
 				names = append(names, l.Name)
 			}
 		}
@@ -135,7 +136,7 @@ func (a Commands) set() *cobra.Command {
 			return a.withLink(c.Context(), args[0], func(client *links.Client, l *link.Link) (err error) {
 				was := *l
 				if address != "" {
-					l.Address, err = a.Address(address)
+					l.Address, err = a.address(address)
 				}
 				if err := cmp.Or(err, policy.apply(c, &l.Policy)); err != nil {
 					return err

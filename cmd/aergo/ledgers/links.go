@@ -55,6 +55,7 @@ proofs that everybody checks who has the block. The commands below commit at onc
 		a.follow(),
 		a.resume(),
 		a.remove(),
+		a.witness(),
 	)
 	return c
 }

@@ -45,7 +45,7 @@ func At(address string) (*Node, error) {
 	rest, isNode := strings.CutPrefix(address, Prefix)
 	u, err := url.Parse(rest) // whose error would repeat the password
 	if err != nil || !isNode || u.Scheme != "http" && u.Scheme != "https" {
-		return nil, errors.New("the address of a node of Bitcoin is bitcoin:http://USER:PASSWORD@HOST:PORT")
+		return nil, fmt.Errorf("%w has an address like bitcoin:http://HOST:PORT", ErrNode)
 	}
 
 	stay := func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }

@@ -192,8 +192,13 @@ func (s *Source) Keys(ctx context.Context, table string, words ...string) (keys 
 			last = &found.Entry
 		}
 	}
+
+	best, err := s.Height(ctx)
+	if err == nil && best < last.Height+s.link.Depth {
+		err = fmt.Errorf("the transaction is at height %d, and counts from height %d on: %w", last.Height, last.Height+s.link.Depth, links.ErrTooEarly)
+	}
 	s.block = last.Block()
-	return keys, nil
+	return keys, err
 }
 
 // Prove implements links.Source. A proof is of one transaction, which Keys has found.

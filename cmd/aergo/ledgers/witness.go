@@ -1,0 +1,158 @@
+package ledgers
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math/big"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"aergo/cmd/aergo/cli"
+	"aergo/cmd/aergo/ui"
+	"aergo/contract/link/witness"
+	"aergo/net/witnessing"
+	"aergo/repo"
+	"aergo/repo/links"
+	"aergo/repo/object"
+)
+
+// witnessFlags say who the witnesses of a link are.
+type witnessFlags struct {
+	named    []string
+	registry string
+}
+
+func (f *witnessFlags) add(c *cobra.Command) {
+	c.Flags().StringArrayVar(&f.named, "witness", nil, "of a database or of Bitcoin: a witness by name or key, as `WHO[=WEIGHT]`")
+	c.Flags().StringVar(&f.registry, "witnesses-from", "", "ask `CONTRACT` who the witnesses are")
+	c.MarkFlagsMutuallyExclusive("witness", "witnesses-from")
+}
+
+func (f *witnessFlags) trust() (*witness.Trust, error) {
+	t := &witness.Trust{Registry: f.registry}
+	for _, word := range f.named {
+		name, digits, hasWeight := strings.Cut(word, "=")
+		weight := big.NewInt(1)
+		if hasWeight {
+			if _, ok := weight.SetString(digits, 10); !ok || weight.Sign() <= 0 {
+				return nil, cli.Usagef("as in --witness ada=2", "--witness %q: a weight is a whole number above zero", word)
+			}
+		}
+		t.Witnesses = append(t.Witnesses, witness.Witness{Name: name, Weight: weight})
+	}
+	return t, nil
+}
+
+// address returns an address that is typed as a link holds it, with a whole path. It refuses one with a password.
+func (a Commands) address(typed string) (string, error) {
+	if path, ok := strings.CutPrefix(typed, witnessing.SQLite); ok {
+		whole, err := a.Path(path)
+		return witnessing.SQLite + whole, err
+	}
+	if witnessing.HasPassword(typed) {
+		return "", cli.Usagef("leave it out here, and give the whole address in AERGO_LINK_NAME", "the address has a password, which everybody could read in the ledger")
+	}
+	if witnessing.IsAddress(typed) {
+		return typed, nil
+	}
+	return a.Address(typed)
+}
+
+// meetWitnessed fills in whom a new link trusts, if it is to a database or to Bitcoin, and says whether it is.
+func (a Commands) meetWitnessed(ctx context.Context, c *links.Client, req *adding) (bool, error) {
+	t, err := req.witnesses.trust()
+	switch isWitnessed := witnessing.IsAddress(req.Address); {
+	case err != nil:
+		return false, err
+	case !isWitnessed && t.NeedsWitnesses():
+		return false, cli.Usagef("the address is sqlite:PATH, postgres://USER@HOST/DATABASE or bitcoin:http://HOST:PORT",
+			"a repository proves its rows, and needs no witnesses")
+	case !isWitnessed:
+		return false, nil
+	case req.trust != trustFlags{} || req.proof != "" || req.Branch != "":
+		return false, cli.Usagef("--witness says whom to trust", "--key, --delegates, --proof and --branch are for repositories")
+	case witnessing.IsDatabase(req.Address) && !t.NeedsWitnesses():
+		return false, cli.Usagef("add --witness NAME for each who may say what it holds", "a database proves nothing, so its link needs witnesses")
+	}
+	return true, witnessing.Meet(ctx, c.Address(&req.Link), &req.Link, t)
+}
+
+func (a Commands) witness() *cobra.Command {
+	var req witnessing.Request
+	c := &cobra.Command{
+		Use:   "witness NAME [TABLE [KEY...]]",
+		Short: "Look at a database or at Bitcoin, sign what is there, and hand it in",
+		Long: `Vote on what the other witnesses of a link have stated, and state what is new: the rows of TABLE that differ
+from their quotes, those of some keys, or the headers of Bitcoin. A statement passes with more than two thirds of
+the weight, and is then quoted. Each witness looks for himself, at the link's address or that in AERGO_LINK_NAME.`,
+		Example: "  aergo link witness bank accounts\n  aergo link witness bank --messages\n  aergo link witness btc",
+		Args:    cli.Wants(1, -1),
+		RunE: func(c *cobra.Command, args []string) error {
+			if req.Link = args[0]; len(args) > 1 {
+				req.Table, req.Keys = args[1], args[2:]
+			}
+			return a.WithClient(c.Context(), func(client *links.Client) error {
+				reports, err := witnessing.Witness(c.Context(), client, req)
+				if len(reports) == 0 && err == nil {
+					a.UI.Note("there is nothing new to witness about %s", req.Link)
+				}
+				return errors.Join(a.printStatements(reports), aboutDatabase(err))
+			})
+		},
+	}
+	c.Flags().BoolVar(&req.Messages, "messages", false, "carry messages, by the tables aergo_inbox and aergo_outbox of the database")
+	return c
+}
+
+// aboutDatabase replaces the hints that are meant for a repository.
+func aboutDatabase(err error) error {
+	if errors.Is(err, repo.ErrNoTable) || errors.Is(err, links.ErrNoKey) {
+		return cli.Hinted("name a table of the database that has a PRIMARY KEY", err)
+	}
+	return err
+}
+
+// StatementJSON is a statement of witnesses, and how it stands.
+type StatementJSON struct {
+	Link   string      `json:"link"`
+	Number uint64      `json:"number"`
+	ID     object.Hash `json:"id"`
+	About  string      `json:"about"`
+	State  string      `json:"state"`
+	Yes    string      `json:"yes"`
+	Quorum string      `json:"quorum"`
+	Ripe   time.Time   `json:"ripe,omitzero"`
+}
+
+func (a Commands) printStatements(reports []*witnessing.Report) (err error) {
+	for _, r := range reports {
+		s := StatementJSON{
+			Link: r.Link, Number: r.Number, ID: r.ID(), About: r.About, State: r.State,
+			Yes: r.Yes.String(), Quorum: r.Witnesses.Quorum().String(), Ripe: moment(r.RipeMillis),
+		}
+		if a.UI.JSON {
+			err = a.UI.PrintJSON(s)
+		} else {
+			err = a.UI.Printf("Statement %s about %s (%s) %s\n", cli.Number(s.Number), s.Link, ui.Clean(s.About), s.standing())
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (s StatementJSON) standing() string {
+	switch {
+	case s.State == witness.Passed:
+		return "has passed"
+	case s.State == witness.Rejected:
+		return "is rejected"
+	case !s.Ripe.IsZero():
+		return "waits until " + cli.When(s.Ripe) + ": witness again then"
+	}
+	return fmt.Sprintf("has a weight of %s, and needs %s", s.Yes, s.Quorum)
+}

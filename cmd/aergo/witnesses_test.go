@@ -1,0 +1,59 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"log"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"aergo/internal/test/miner"
+	"aergo/internal/test/must"
+	"aergo/net/sqlsource"
+)
+
+// TestWitnessExamples runs those of docs/witnesses.md, beside a node of Bitcoin whose third block of nine has a payment.
+func TestWitnessExamples(t *testing.T) {
+	runTour(t, "docs/witnesses.md", 20, func(r *tour) {
+		node := miner.New()
+		node.Mine(2)
+		node.Mine(7, miner.Pay(1, 50_000, []byte{0x51}))
+		server := httptest.NewServer(node)
+		t.Cleanup(server.Close)
+		r.ports["127.0.0.1:18443"] = server.Listener.Addr().String()
+
+		self, err := os.Executable()
+		must.Do(t, err)
+		must.Do(t, os.Mkdir(r.programs(), 0o700))
+		must.Do(t, os.Symlink(self, filepath.Join(r.programs(), "sqlite3")))
+	})
+}
+
+// sqliteShell stands in for sqlite3 FILE SQL, which not every machine has.
+func sqliteShell(path, statement string) {
+	check := func(err error) {
+		if err != nil {
+			log.Fatal(err)
+		}
+	}
+	file, err := os.OpenFile(path, os.O_CREATE, 0o600)
+	check(err)
+	check(file.Close())
+	db, err := sqlsource.Open(path, "")
+	check(err)
+	defer func() { check(db.Close()) }()
+
+	if !strings.HasPrefix(statement, "SELECT") {
+		_, err = db.ExecContext(context.Background(), statement)
+		check(err)
+		return
+	}
+	answer, err := db.Select(context.Background(), 1<<20, statement)
+	check(err)
+	for _, row := range answer.Rows {
+		fmt.Println(strings.TrimSuffix(fmt.Sprintf(strings.Repeat("%v|", len(row)), row...), "|"))
+	}
+}
