@@ -90,14 +90,14 @@ CREATE FUNCTION offers(network TEXT) RETURNS LIST AS
   RETURN listed;
 END;
 
--- The witnesses of a bridge in this epoch, each with his weight. There are none while their stakes are too small.
+-- The witnesses of a bridge in this epoch, each with a weight. There are none while their stakes are too small.
 -- case: witnesses('north')  answers [["ada",30],["cy",20],["dan",10]]
 -- case: witnesses('nowhere')  answers []
 CREATE FUNCTION witnesses(bridge TEXT) RETURNS LIST AS
   RETURN coalesce((SELECT panel FROM {{table}}_bridges WHERE id = bridge), []);
 END;
 
--- Stakes tokens of the caller on a bridge, or adds to his stake. That counts from the next epoch on.
+-- Stakes tokens of the caller on a bridge, or adds to the stake. That counts from the next epoch on.
 -- case: pledge('north', 'coin', 15) by ben
 -- emits: Pledged('north', 'ben', 15)
 -- then: witnesses('north')  answers [["ada",30],["cy",20],["dan",10]]
@@ -117,7 +117,7 @@ CREATE FUNCTION pledge(bridge TEXT, token TEXT, amount INTEGER) AS
   CALL collect(token, amount);
 END;
 
--- Gives up the caller's stake, which he can then withdraw. A witness stays one until the next epoch, and calls again
+-- Gives up the caller's stake, which they can then withdraw. A witness stays one until the next epoch, and calls again
 -- then. Answers whether the stake is free.
 -- case: leave('north') by ben  answers true
 -- then: withdraw('coin') by ben  answers 10
@@ -236,7 +236,7 @@ CREATE FUNCTION vote(transfer TEXT, receiver TEXT, amount INTEGER, next TEXT) RE
 END;
 
 -- Rejects a transfer that is not on hold after an epoch; anybody may. The sender can withdraw the amount. The fee
--- goes to those who have voted, and back to him if nobody has.
+-- goes to those who have voted, and back to the sender if nobody has.
 -- case: vote('ben/rent', 'eve', 50, 'on hold') by ada
 -- then: vote('ben/rent', 'eve', 50, 'on hold') by dan
 -- then: reject('ben/rent') by ben  refuses the vote lasts until height

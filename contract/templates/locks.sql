@@ -3,7 +3,7 @@
 
 CREATE TABLE {{table}}_about (one INTEGER PRIMARY KEY CHECK (one = 1), account TEXT NOT NULL) CLOSED;
 
--- A lock is known by its payer and the name that he gives it. It stays, so that no name is used twice.
+-- A lock is known by its payer and the name that they give it. It stays, so that no name is used twice.
 -- What is still held when it ends goes to the heir. A channel has a payee and a key, a guarantee a judge.
 CREATE TABLE {{table}}_locks (
   paid_by    TEXT,
@@ -93,12 +93,12 @@ CREATE FUNCTION guarantee(payment TEXT, receiver TEXT, token TEXT, amount INTEGE
   UPDATE {{table}}_locks SET judged_by = judge WHERE paid_by = caller() AND name = payment;
 END;
 
--- What guarantors vouch for to a receiver, before a judge whom he trusts.
+-- What guarantors vouch for to a receiver, before a judge whom they trust.
 CREATE FUNCTION credit(receiver TEXT, token TEXT, judge TEXT) RETURNS INTEGER AS
   RETURN coalesce((SELECT sum(held) FROM {{table}}_locks WHERE heir = receiver AND currency = token AND judged_by = judge), 0);
 END;
 
--- Opens a channel: the caller pays the payee outside the ledger, by receipts that he signs with an Ed25519 key, given
+-- Opens a channel: the caller pays the payee outside the ledger, by receipts that are signed with an Ed25519 key, given
 -- in hexadecimal digits. What the payee has not claimed below the height is the caller's again.
 -- case: open('taxi', 'ben', 'coin', 40, 99, 'd6ff2191263c12d8c6e4e24321435d03a86af991b6a889b71a18c8f36822c418') by ada
 -- case: open('taxi', 'ben', 'coin', 40, 99, 'abcd') by ada  refuses a key has 64 digits
@@ -110,7 +110,7 @@ CREATE FUNCTION open(id TEXT, payee TEXT, token TEXT, amount INTEGER, until INTE
   UPDATE {{table}}_locks SET meant_for = payee, signing = unhex(key) WHERE paid_by = caller() AND name = id;
 END;
 
--- The text that a payer signs: all that he owes in a channel so far, and what for. For data that is its hash.
+-- The text that a payer signs: all that they owe in a channel so far, and what for. For data that is its hash.
 -- given: {{table}}_about {"one":1,"account":"test"}
 -- given: open('taxi', 'ben', 'coin', 40, 9, 'd6ff2191263c12d8c6e4e24321435d03a86af991b6a889b71a18c8f36822c418') by ada
 -- case: receipt('ada', 'taxi', 25, 'ride 2')  answers "aergo receipt\ntest\nada\ntaxi\n25\nride 2"

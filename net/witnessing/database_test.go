@@ -115,7 +115,7 @@ func TestMessagesFromADatabase(t *testing.T) {
 	want(t, db.cells("SELECT state, answer FROM aergo_outbox ORDER BY number"), "[[answered 10] [refused not above zero] "+
 		"[refused the arguments are no JSON array, or too long] [timed out the deadline has passed] [<nil> <nil>]]")
 
-	// The witness has died before he wrote the outcome down.
+	// The witness has died before writing the outcome down.
 	db.run("UPDATE aergo_outbox SET state = NULL")
 	s.carry()
 	want(t, s.Cells("log", "what")+db.cells("SELECT state FROM aergo_outbox WHERE number = 1"), "bank:teller: 5[[answered]]")

@@ -33,7 +33,7 @@ func (s *shop) lineage() object.Hash {
 	return info.Lineage
 }
 
-// sign returns the key of somebody, and his signature of a word.
+// sign returns the key of somebody, and their signature of a word.
 func (s *shop) sign(who string, word witness.Word, about *witness.Statement) (key, signature engine.Value) {
 	signed := repotest.Key(who).Sign(witness.Domain, s.lineage(), word.About(about.ID()))
 	return link.Text(repotest.Key(who).Public().String()), engine.OfBytes(string(signed[:]))
@@ -138,7 +138,7 @@ func TestWhoSignsBothWaysIsStruck(t *testing.T) {
 	wantError(t, second(s.try("bob", witnessing.Request{Link: "bank"})), "bob is no witness")
 	wantError(t, s.say("bob", witness.Yes, about), "no witness")
 
-	// His yes no longer counts, and the others need as much as before.
+	// That yes no longer counts, and the others need as much as before.
 	want(t, s.witness("ada", "bank"), "1 open")
 	want(t, s.witness("carol", "bank"), "1 passed")
 }

@@ -168,7 +168,7 @@ func (r *round) vote(ctx context.Context, _ Request) error {
 		if slices.Contains(append(b.Said(witness.Yes), b.Said(witness.No)...), r.key.Public()) {
 			continue
 		}
-		isRipe := r.client.NowMillis() >= b.RipeMillis(r.link) // before he looks
+		isRipe := r.client.NowMillis() >= b.RipeMillis(r.link) // before the look
 		word, err := r.subject.judge(ctx, b.Body)
 		if err != nil {
 			return err

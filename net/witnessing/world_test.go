@@ -112,7 +112,7 @@ func (s *shop) linkChain(policy link.Policy, weights ...int64) *miner.Node {
 	return node
 }
 
-// try has somebody witness, and returns the number and the state of each statement that he reports.
+// try has somebody witness, and returns the number and the state of each statement that is reported.
 func (s *shop) try(who string, req witnessing.Request) (string, error) {
 	client := *s.Client
 	client.Options.Identity = who

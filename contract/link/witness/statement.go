@@ -30,7 +30,7 @@ type Statement struct {
 	SinceMillis uint64 // as the trust of the link has it
 	Number      uint64 // one more than that of the link's statement before
 	TimeMillis  uint64 // when the proposer looked
-	Body        []byte // what he saw, as the kind of the link writes it
+	Body        []byte // what was there, as the kind of the link writes it
 }
 
 // Encode returns the canonical encoding of s.

@@ -21,7 +21,7 @@ const registrySteps = 20_000
 // Witness is somebody whose word has a weight.
 type Witness struct {
 	Name   string     `json:"name"`         // in the Directory, or else the key
-	Key    key.Public `json:"key,omitzero"` // zero if he has none, so that his weight never says yes
+	Key    key.Public `json:"key,omitzero"` // zero if there is none, so that this weight never says yes
 	Weight *big.Int   `json:"weight"`
 }
 
@@ -115,7 +115,7 @@ func Begin(c *builtin.Call, l *link.Link) (*Trust, error) {
 	return t, err
 }
 
-// settle gives the witnesses that an administrator has named their keys, and refuses unless each has his own.
+// settle gives the witnesses that an administrator has named their keys, and refuses unless all differ.
 func (p Panel) settle(c *builtin.Call) error {
 	if err := p.resolve(c); err != nil {
 		return err
@@ -145,7 +145,7 @@ func (p Panel) resolve(c *builtin.Call) error {
 		if !w.Key.IsZero() {
 			continue
 		}
-		// A key comes first, so that nobody gets its weight by taking its digits for his name.
+		// A key comes first, so that nobody gets its weight by taking its digits for a name.
 		if k, err := key.ParsePublic(strings.TrimPrefix(w.Name, "key:")); err == nil {
 			p[i].Key = k
 		} else {
@@ -155,7 +155,7 @@ func (p Panel) resolve(c *builtin.Call) error {
 	return c.Pay(len(p) * link.StepsRow)
 }
 
-// panelOf reads a list of witnesses, each a list of his name and his weight.
+// panelOf reads a list of witnesses, each a list of a name and a weight.
 func panelOf(list engine.Value) (p Panel, err error) {
 	malformed := engine.Refuse("witnesses are a list like [['ada', 2], ['ben', 1]]")
 	if !list.HasElements() {

@@ -13,7 +13,7 @@ import (
 // MaxOpen bounds the statements of one witness that are voted on.
 const MaxOpen = 16
 
-// A proposal reaches its block within these times of when its witness has looked, by his clock.
+// A proposal reaches its block within these times of when its witness has looked.
 const (
 	earlyMillis = 10 * 1000
 	lateMillis  = 60 * 60 * 1000
@@ -154,16 +154,16 @@ func propose(c *builtin.Call) error {
 	return b.enter(c, Open)
 }
 
-// makeRoom rejects the statements of a witness that are void, and refuses if he has too many others. It leaves those of
-// other witnesses, so that none of them can make his proposals dear.
+// makeRoom rejects the statements of a witness that are void, and refuses if too many are left. It leaves those of
+// other witnesses, so that none of them can make this one's proposals dear.
 func makeRoom(c *builtin.Call, l *link.Link, t *Trust, proposer key.Public) error {
 	table, err := c.Open(Statements)
 	if err != nil {
 		return err
 	}
 	var ids []engine.Value
-	his := engine.Condition{Column: table.Place("proposer"), Relation: engine.Equal, Value: link.Text(proposer.String())}
-	err = c.Rows(table, engine.Search{Key: []engine.Value{link.Text(l.Name)}, Where: []engine.Condition{his}}, func(r engine.Row) (bool, error) {
+	own := engine.Condition{Column: table.Place("proposer"), Relation: engine.Equal, Value: link.Text(proposer.String())}
+	err = c.Rows(table, engine.Search{Key: []engine.Value{link.Text(l.Name)}, Where: []engine.Condition{own}}, func(r engine.Row) (bool, error) {
 		id, err := r.Value(table.Place("id"))
 		ids = append(ids, id)
 		return true, err
@@ -183,7 +183,7 @@ func makeRoom(c *builtin.Call, l *link.Link, t *Trust, proposer key.Public) erro
 		}
 	}
 	if open >= MaxOpen {
-		return engine.Refuse("%d statements of witness %s wait for votes, and he may propose no more", MaxOpen, proposer.Short())
+		return engine.Refuse("%d open statements are by witness %s, who may propose no more", MaxOpen, proposer.Short())
 	}
 	return nil
 }
@@ -250,7 +250,7 @@ func (b *Ballot) count(c *builtin.Call, struck []key.Public) error {
 	return b.write(c)
 }
 
-// strike keeps the two votes of a witness who has signed both ways, and ends his say. His weight stays in the total, so
+// strike keeps the two votes of a witness who has signed both ways, whose votes count no more. That weight stays in the total, so
 // that the others need no less.
 func (t *Trust) strike(c *builtin.Call, l *link.Link, id object.Hash, first, second Vote) error {
 	t.Struck = append(t.Struck, first.Key)
