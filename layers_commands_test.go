@@ -12,7 +12,7 @@ func commandRooms() []room {
 			},
 			outside: []string{cobra, pflag},
 			tests: []string{
-				"net/agent", "net/news/outbox", "repo/gather", "net/people", "repo/sheet", "repo/folder",
+				"net/sqlsource", "net/agent", "net/news/outbox", "repo/gather", "net/people", "repo/sheet", "repo/folder",
 				"net/audit", "net/search", "net/hostbackup", "net/schedule", "net/daemon", "net/rpc", "net/transfer", "net/peer", "repo/fromgit", "repo/worktree", "repo/diagram", "repo/shape", "branch", "consensus/directorytree", "consensus/directory", "consensus/dpos", "consensus/hashchain", "consensus",
 				"contract/table", "contract/value", "repo/key", "repo/lock", "repo/ref", "repo/state/key", "repo/store", "repo/object", script, zstd, billy, unix,
 			},
