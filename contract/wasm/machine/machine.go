@@ -1,8 +1,8 @@
 // Package machine runs metered modules on wazero, whose two engines come to the same results and the same fuel on them.
 //
 // A module begins on the interpreter, which is ready soon. Once its calls have burnt as much fuel as compiling it takes
-// time, it is compiled in the background. So a single command never waits for the compiler, nobody makes it work
-// without paying, and no machine code is kept in a file or read from one.
+// time, it is compiled in the background, on amd64. So a single command never waits for the compiler, nobody makes it
+// work without paying, and no machine code is kept in a file or read from one.
 //
 // The package refuses to know what imports do, and what fuel is worth.
 package machine
@@ -11,6 +11,7 @@ import (
 	"context"
 	"fmt"
 	"math"
+	"runtime"
 	"slices"
 	"strconv"
 	"sync"
@@ -29,8 +30,12 @@ type Engine uint8
 const (
 	Either      Engine = iota // the interpreter, and the compiler for modules that are much used
 	Interpreter               // alone
-	Compiler                  // at once, on processors for which there is one
+	Compiler                  // at once, where hasCompiler says so
 )
+
+// hasCompiler says whether the compiler is used on this processor. That for arm64 computes Argon2 wrongly in a
+// contract of wasmvm, at least under qemu.
+const hasCompiler = runtime.GOARCH == "amd64"
 
 // keptInstructions bounds the modules that are kept loaded.
 const keptInstructions = 4 * meter.MaxInstructions
@@ -68,7 +73,7 @@ func (m *Machine) load(module *meter.Module) *loaded {
 	}
 
 	l := &loaded{Module: module, first: sync.OnceValues(func() (*prepared, error) { return prepare(module, m.Engine) })}
-	if m.Engine == Either {
+	if m.Engine == Either && hasCompiler {
 		l.unpaid.Store(compilingFuel(module))
 	}
 	m.kept = append(m.kept, l)
@@ -131,7 +136,7 @@ func prepare(module *meter.Module, engine Engine) (p *prepared, err error) {
 	}()
 
 	ctx, config := context.Background(), wazero.NewRuntimeConfigInterpreter()
-	if engine == Compiler {
+	if engine == Compiler && hasCompiler {
 		config = wazero.NewRuntimeConfig()
 	}
 	p = &prepared{runtime: wazero.NewRuntimeWithConfig(ctx, config.WithCoreFeatures(api.CoreFeaturesV2))}

@@ -158,11 +158,11 @@ func TestAModuleIsCompiledWhenThatIsPaid(t *testing.T) {
 	var machine Machine
 	m := rewrite(t, doing("\x03\x40\x0c\x00\x0b"))
 	run(t, &machine, m, compilingFuel(m)/2)
-	if l := machine.load(m); l.unpaid.Load() <= 0 {
-		t.Fatal("half the price has started the compiler")
+	if waits := machine.load(m).unpaid.Load() > 0; waits != hasCompiler {
+		t.Fatalf("after half the price the compiler waits: %v", waits)
 	}
 	run(t, &machine, m, compilingFuel(m)/2+100)
-	must.Become(t, "the module is compiled", func() bool { return machine.load(m).compiled.Load() != nil })
+	must.Become(t, "the module is compiled", func() bool { return machine.load(m).compiled.Load() != nil == hasCompiler })
 	if got := run(t, &machine, m, 1000); !errors.Is(got.err, ErrFuel) {
 		t.Errorf("the compiled module comes to %v", got)
 	}
