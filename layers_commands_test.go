@@ -40,7 +40,7 @@ func commandRooms() []room {
 		},
 		{
 			path:    "cmd/aergo/care",
-			below:   []string{"repo/health", "repo/durable", "repo/contents", "repo/folder", "cmd/aergo/cli", "cmd/aergo/ui", "repo/shape", "repo/backup", "repo/archive", "repo", "repo/ref", "repo/store", "repo/object"},
+			below:   []string{"contract/link", "repo/health", "repo/durable", "repo/contents", "repo/folder", "cmd/aergo/cli", "cmd/aergo/ui", "repo/shape", "repo/backup", "repo/archive", "repo", "repo/ref", "repo/store", "repo/object"},
 			outside: []string{cobra},
 		},
 		{

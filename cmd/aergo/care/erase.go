@@ -2,10 +2,12 @@ package care
 
 import (
 	"context"
+	"strings"
 
 	"github.com/spf13/cobra"
 
 	"aergo/cmd/aergo/cli"
+	"aergo/contract/link"
 	"aergo/repo"
 )
 
@@ -44,6 +46,11 @@ func (a Commands) erase(ctx context.Context, req repo.EraseRequest) error {
 		e, err := r.Erase(ctx, req)
 		if err != nil {
 			return err
+		}
+		if name, _, hasDot := strings.Cut(req.Table, "."); hasDot {
+			if _, err := r.Get(ctx, link.Table, name, ""); err == nil {
+				a.UI.Note("the proofs by which the row was quoted still have its values: calls are never changed")
+			}
 		}
 		out := ErasedJSON{[]string{}, e.Values, e.Blocks, e.Here}
 		for _, name := range e.Tags {
