@@ -96,7 +96,7 @@ func (c *Client) Dial(ctx context.Context, address string) (_ repo.Remote, done 
 		}
 		r, err := c.Options.OpenPath(ctx, address)
 		if err != nil {
-			return nil, nil, err
+			return nil, nil, fmt.Errorf("%q: %w", address, err)
 		}
 		return repo.AsRemote(r), r.Close, nil
 	}
