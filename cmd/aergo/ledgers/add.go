@@ -89,8 +89,8 @@ administrator. Without --key or --delegates it trusts whoever vouches for it now
 
 A ledger that you may not read can hand over files of aergo prove: --proof links it by one.
 
-A database (sqlite:PATH, postgres://USER@HOST/DATABASE) proves nothing, and needs witnesses. A node of
-Bitcoin (bitcoin:http://HOST:PORT) may have some.`,
+A database (sqlite:PATH, postgres://USER@HOST/DATABASE) proves nothing, and needs witnesses. A
+node of Bitcoin (bitcoin:http://HOST:PORT) may have some.`,
 		Example: "  aergo link add acme aergo://acme.example/orders\n  aergo link add prices ../prices --delay 10m --max-age 24h\n  aergo link add leaf --via main/child\n" +
 			"  aergo link add bank sqlite:bank.db --witness ada --witness ben",
 		Args: cli.Wants(1, 2),

@@ -85,9 +85,10 @@ func (a Commands) witness() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "witness NAME [TABLE [KEY...]]",
 		Short: "Look at a database or at Bitcoin, sign what is there, and hand it in",
-		Long: `Vote on what the other witnesses of a link have stated, and state what is new: the rows of TABLE that differ
-from their quotes, those of some keys, or the headers of Bitcoin. A statement passes with more than two thirds of
-the weight, and is then quoted. Each witness takes a look, at the link's address or that in AERGO_LINK_NAME.`,
+		Long: `Vote on what the other witnesses of a link have stated, and state what is new: the rows of TABLE
+that differ from their quotes, those of some keys, or the headers of Bitcoin. A statement passes
+with more than two thirds of the weight, and is then quoted. Each witness takes a look, at the
+link's address or that in AERGO_LINK_NAME.`,
 		Example: "  aergo link witness bank accounts\n  aergo link witness bank --messages\n  aergo link witness btc",
 		Args:    cli.Wants(1, -1),
 		RunE: func(c *cobra.Command, args []string) error {
