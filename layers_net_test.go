@@ -10,10 +10,24 @@ func netRooms() []room {
 		},
 		{
 			path:    "net/daemon",
-			below:   []string{"net/following", "net/news/herald", "contract", "net/audit", "net/search", "net/hostbackup", "net/quota", "repo/plumbing", "repo/gather", "net/review", "repo/proposal", "net/people", "net/people/reception", "net/gateway/cors", "repo/filetable", "net/creation", "net/schedule", "net/sheets", "net/tunnel", "net/monitor", "net/gateway/networkpage", "repo/health", "net/daemon/service", "net/daemon/setting", "net/postgres", "net/postgres/database", "repo/edit", "repo/mempool", "repo/folder", "net/gateway", "net/rpc", "net/replica", "net/gossip", "net/problem", "net/peer", "net/transfer", "consensus/directory", "repo/shape", "repo/replicated", "repo", "repo/maintain", "repo/govern", "repo/erasure", "repo/key", "repo/lock", "repo/ref", "repo/durable", "repo/object"},
+			below:   []string{"net/ethereum", "net/following", "net/news/herald", "contract", "net/audit", "net/search", "net/hostbackup", "net/quota", "repo/plumbing", "repo/gather", "net/review", "repo/proposal", "net/people", "net/people/reception", "net/gateway/cors", "repo/filetable", "net/creation", "net/schedule", "net/sheets", "net/tunnel", "net/monitor", "net/gateway/networkpage", "repo/health", "net/daemon/service", "net/daemon/setting", "net/postgres", "net/postgres/database", "repo/edit", "repo/mempool", "repo/folder", "net/gateway", "net/rpc", "net/replica", "net/gossip", "net/problem", "net/peer", "net/transfer", "consensus/directory", "repo/shape", "repo/replicated", "repo", "repo/maintain", "repo/govern", "repo/erasure", "repo/key", "repo/lock", "repo/ref", "repo/durable", "repo/object"},
 			outside: []string{billy, metrics},
-			tests:   []string{"cmd/aergo-evm/evmtest", "cmd/aergo-evm/machine", "net/news", "net/news/outbox", "net/news/webhook", "net/people/follow", "repo/filetable", "repo/sqledit", "repo/plumbing", "branch", "contract/table", "contract/value", "repo/state/key", chromedp, pgx},
+			tests:   []string{"net/ethereum/wallet", "net/ethereum/wire", "cmd/aergo-evm/evmtest", "cmd/aergo-evm/machine", "cmd/aergo-evm/evmtest", "cmd/aergo-evm/machine", "net/news", "net/news/outbox", "net/news/webhook", "net/people/follow", "repo/filetable", "repo/sqledit", "repo/plumbing", "branch", "contract/table", "contract/value", "repo/state/key", chromedp, pgx},
 		},
+		{
+			path: "net/ethereum",
+			below: []string{
+				"net/ethereum/jsonrpc", "net/ethereum/receipts", "net/ethereum/wallet", "net/ethereum/wire", "net/gateway", "net/gateway/cors", "net/gateway/turns",
+				"net/problem", "repo", "repo/mempool", "repo/rework", "repo/edit", "repo/query", "repo/plumbing", "branch", "branch/chain", "contract", "contract/program",
+				"contract/evm", "contract/evm/abi", "contract/evm/pipe", "contract/engine", "contract/table", "contract/value", "repo/state/key", "repo/ref", "repo/object",
+			},
+			outside: []string{"github.com/gorilla/websocket"},
+			tests:   []string{"cmd/aergo-evm/evmtest", "cmd/aergo-evm/machine"},
+		},
+		{path: "net/ethereum/receipts", below: []string{"net/ethereum/wire", "branch", "repo/store/derived", "repo/object"}},
+		{path: "net/ethereum/wallet", below: []string{"net/ethereum/wire"}, outside: []string{"github.com/decred/dcrd/dcrec/secp256k1/v4"}},
+		{path: "net/ethereum/wire", below: []string{"contract/script/crypt"}},
+		{path: "net/ethereum/jsonrpc"},
 		{
 			path:  "net/gateway/networkpage",
 			below: []string{"net/gateway", "repo/shape", "repo", "repo/health"},

@@ -48,7 +48,7 @@ const maxNameParts = 16
 
 const needsToken = "add ?token=TOKEN to the address; the operator makes one with aergo daemon token NAME"
 
-// admit returns the endpoint of a request whose sender may read there. To who may not, the repository does not exist.
+// admit returns the endpoint of a request whose sender may read there. For those who may not, the repository does not exist.
 func (s *Server) admit(r *http.Request) (at endpoint, err error) {
 	if err := s.checkSite(r); err != nil {
 		return at, err
@@ -115,7 +115,7 @@ func (s *Server) identify(r *http.Request) (object.Identity, error) {
 	return who, err
 }
 
-// mayWrite refuses who may not send transactions to the branch.
+// mayWrite refuses whoever may not send transactions to the branch.
 func (v *visit) mayWrite() error {
 	switch {
 	case v.isDeveloper:

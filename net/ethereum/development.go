@@ -35,7 +35,7 @@ type development struct {
 	methods  map[string]method
 	accounts []wallet.Account
 
-	turn         sync.Mutex // who holds it moves a branch, so that each transaction has a block of its own
+	turn         sync.Mutex // whoever holds it moves a branch, so that each transaction has a block of its own
 	lastSnapshot uint64     // guarded by turn
 
 	planned      sync.Map // by the name of a branch, the timestamp that its next block is to have
@@ -96,6 +96,9 @@ func (s *Server) develop(ctx context.Context) error {
 		}
 		return v.fund()
 	})
+	if errors.Is(err, repo.ErrNoRepository) {
+		err = problem.WithHint("name a repository below the daemon's root, or make one there with aergo init NAME", err)
+	}
 	if err != nil {
 		return fmt.Errorf("branch %s of %s: %w", at.branch, at.repository, err)
 	}

@@ -3,5 +3,5 @@
 //
 // It executes nothing itself, and links no part of a client of Ethereum: a transaction becomes a submitted call of that
 // contract, eth_call a dry run, and receipts are made of what the calls have told. It refuses to keep a pool of its own:
-// who gets the hash of a transaction has it in a final block. docs/ethereum-tools.md is the page for users.
+// whoever gets the hash of a transaction has it in a final block. docs/ethereum-tools.md is the page for users.
 package ethereum

@@ -3,6 +3,7 @@ package ethereum
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"strings"
 	"time"
 
@@ -10,6 +11,7 @@ import (
 	"aergo/contract/table"
 	"aergo/net/ethereum/jsonrpc"
 	"aergo/net/ethereum/wire"
+	"aergo/net/problem"
 	"aergo/repo"
 	"aergo/repo/edit"
 	"aergo/repo/mempool"
@@ -101,7 +103,7 @@ func (v *visit) send(from wire.Address, nonce wire.Uint, call *table.Call) error
 
 func sentBy(from wire.Address) string { return "Send a transaction of " + from.String() }
 
-// submit has the branch accept calls, in the name of who asks and with the signature of the daemon.
+// submit has the branch accept calls, which the daemon signs. The message names the client, if it has a token.
 func (v *visit) submit(message string, calls ...*table.Call) (repo.Submitted, error) {
 	req := repo.SubmitRequest{Branch: v.branch, Message: message, Patience: networkPatience}
 	if v.who.Name != "" {
@@ -140,10 +142,14 @@ func (v *visit) settle(accepted repo.Submitted) (repo.Submitted, error) {
 
 // inEthereumsWords returns a refusal of the contract without what aergo says around it: tools look for its first words.
 func inEthereumsWords(err error) error {
-	if !errors.Is(err, edit.ErrContractRefuses) {
-		return err
+	switch {
+	case errors.Is(err, edit.ErrNoFunction):
+		const hint = "aergo upgrade brings the repository to an edition that has it"
+		return problem.WithHint(hint, fmt.Errorf("%w: there is no contract %s here", edit.ErrRefused, evm.Name))
+	case errors.Is(err, edit.ErrContractRefuses):
+		return refused("%s", withoutCaller(err.Error()))
 	}
-	return refused("%s", withoutCaller(err.Error()))
+	return err
 }
 
 // withoutCaller returns the words of a refusal behind the name of the function.

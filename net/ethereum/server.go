@@ -15,6 +15,7 @@ import (
 
 	"github.com/gorilla/websocket"
 
+	"aergo/contract/evm/pipe"
 	"aergo/net/ethereum/jsonrpc"
 	"aergo/net/ethereum/receipts"
 	"aergo/net/gateway"
@@ -59,7 +60,7 @@ type Server struct {
 	strangers, known, sockets *turns.Gate
 
 	filters filters
-	senders [64]sync.Mutex   // by the first byte of an address: who holds one submits for those accounts
+	senders [64]sync.Mutex   // by the first byte of an address: whoever holds one submits for those accounts
 	nonces  [maxKnown]signal // see reached
 	changes signal           // of branches
 
@@ -70,6 +71,9 @@ type Server struct {
 
 // New returns a server. It makes the development branch, if there is to be one. The caller closes it.
 func New(ctx context.Context, opts Options) (*Server, error) {
+	if _, err := pipe.Find(); err != nil { // else the first client would find out
+		return nil, err
+	}
 	index, err := receipts.Open(opts.Index)
 	if err != nil {
 		return nil, err
@@ -137,7 +141,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		w.WriteHeader(statusOf(err))
 		answer = jsonrpc.Failure(s.explain(ctx, err))
 	}
-	_, _ = w.Write(answer) // who has gone needs no answer
+	_, _ = w.Write(answer) // a client that has gone needs no answer
 }
 
 // readMessage returns the body of a request. No page can have a browser send one of its type without asking first.
