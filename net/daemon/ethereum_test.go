@@ -51,24 +51,24 @@ func TestEthereumInANetwork(t *testing.T) {
 	door, err := l.daemons["d0"].door(t.Context(), "stock", l.folder("d0"), rpc.Caller{Identity: "d0"}, rpc.Notes{})
 	must.Do(t, err)
 	defer door.Close()
-	if got := askEthereum(t, urls["d1"], "eth_chainId", ""); !strings.Contains(got, "no such repository, or bob may not read it") {
+	if got := askEthereum(t, urls["d0"], "eth_chainId", ""); !strings.Contains(got, "no such repository, or bob may not read it") {
 		t.Errorf("before bob is let in: %s", got)
 	}
 	_, err = door.ChangeDirectory(t.Context(), letIn("bob", directory.Write))
 	must.Do(t, err)
 
 	tx := wire.Transaction{Gas: 21_000, To: &wire.Address{0xab}}
-	must.Become(t, "bob's right at the other delegate", func() bool {
-		return json.Unmarshal([]byte(askEthereum(t, urls["d1"], "eth_chainId", "")), &tx.ChainID) == nil
+	must.Become(t, "bob's right", func() bool {
+		return json.Unmarshal([]byte(askEthereum(t, urls["d0"], "eth_chainId", "")), &tx.ChainID) == nil
 	})
 	tx.SetSignature(wallet.Accounts(1)[0].Sign(tx.Digest()))
-	hash := askEthereum(t, urls["d1"], "eth_sendRawTransaction", fmt.Sprintf(`"%#x"`, tx.Encode()))
-	receipt := askEthereum(t, urls["d1"], "eth_getTransactionReceipt", fmt.Sprintf("%q", wire.Keccak(tx.Encode())))
+	hash := askEthereum(t, urls["d0"], "eth_sendRawTransaction", fmt.Sprintf(`"%#x"`, tx.Encode()))
+	receipt := askEthereum(t, urls["d0"], "eth_getTransactionReceipt", fmt.Sprintf("%q", wire.Keccak(tx.Encode())))
 	if !strings.Contains(receipt, `"status":"0x1"`) {
 		t.Fatalf("%s has the receipt %s", hash, receipt)
 	}
-	must.Become(t, "the same receipt at the first delegate", func() bool {
-		return askEthereum(t, urls["d0"], "eth_getTransactionReceipt", hash) == receipt
+	must.Become(t, "the same receipt at the other delegate", func() bool {
+		return askEthereum(t, urls["d1"], "eth_getTransactionReceipt", hash) == receipt
 	})
 }
 

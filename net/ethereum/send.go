@@ -45,6 +45,8 @@ func (v *visit) sendRawTransaction(p jsonrpc.Params) (any, error) {
 func (v *visit) awaitNonce(from wire.Address, nonce wire.Uint) error {
 	tick := time.NewTicker(lookEvery) // for those that come another way
 	defer tick.Stop()
+	v.waiting.Add(1)
+	defer v.waiting.Add(-1)
 
 	for last, since := wire.Uint(0), time.Now(); ; {
 		reached := v.reached(from, nonce).next()
@@ -120,7 +122,9 @@ func (v *visit) submit(message string, calls ...*table.Call) (repo.Submitted, er
 // settle waits until a final block has what was accepted. The error says so if it has been left out after all.
 func (v *visit) settle(accepted repo.Submitted) (repo.Submitted, error) {
 	defer v.changes.raise()
-	if r := v.repo.Inside(); !r.Config().Network { // the client waits, so the block does not wait for more
+
+	// The client waits, so the block is made at once, unless more transactions are about to join it.
+	if r := v.repo.Inside(); !r.Config().Network && (v.isDeveloper || v.waiting.Load() == 0) {
 		if _, err := mempool.SealSubmissions(v.ctx, r, v.branch); err != nil && v.ctx.Err() == nil {
 			return accepted, err
 		}

@@ -11,6 +11,7 @@ import (
 	"net/netip"
 	"runtime/debug"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/gorilla/websocket"
@@ -62,6 +63,7 @@ type Server struct {
 	filters filters
 	senders [64]sync.Mutex   // by the first byte of an address: whoever holds one submits for those accounts
 	nonces  [maxKnown]signal // see reached
+	waiting atomic.Int64     // transactions, for their nonces
 	changes signal           // of branches
 
 	ctx     context.Context // ends when the server is closed
