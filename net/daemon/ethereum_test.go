@@ -48,21 +48,23 @@ func TestEthereumInANetwork(t *testing.T) {
 		urls[name] = d.EthereumURL() + "/stock?token=" + token
 	}
 
+	tx := wire.Transaction{Gas: 21_000, To: &wire.Address{0xab}}
+	must.Do(t, json.Unmarshal([]byte(askEthereum(t, urls["d0"], "eth_chainId", "")), &tx.ChainID)) // everybody may read
+	tx.SetSignature(wallet.Accounts(1)[0].Sign(tx.Digest()))
+	send := func() string {
+		return askEthereum(t, urls["d0"], "eth_sendRawTransaction", fmt.Sprintf(`"%#x"`, tx.Encode()))
+	}
+	if got := send(); !strings.HasPrefix(got, "bob may not write on branch master") {
+		t.Errorf("before bob is let in: %s", got)
+	}
+
 	door, err := l.daemons["d0"].door(t.Context(), "stock", l.folder("d0"), rpc.Caller{Identity: "d0"}, rpc.Notes{})
 	must.Do(t, err)
 	defer door.Close()
-	if got := askEthereum(t, urls["d0"], "eth_chainId", ""); !strings.Contains(got, "no such repository, or bob may not read it") {
-		t.Errorf("before bob is let in: %s", got)
-	}
 	_, err = door.ChangeDirectory(t.Context(), letIn("bob", directory.Write))
 	must.Do(t, err)
 
-	tx := wire.Transaction{Gas: 21_000, To: &wire.Address{0xab}}
-	must.Become(t, "bob's right", func() bool {
-		return json.Unmarshal([]byte(askEthereum(t, urls["d0"], "eth_chainId", "")), &tx.ChainID) == nil
-	})
-	tx.SetSignature(wallet.Accounts(1)[0].Sign(tx.Digest()))
-	hash := askEthereum(t, urls["d0"], "eth_sendRawTransaction", fmt.Sprintf(`"%#x"`, tx.Encode()))
+	hash := send()
 	receipt := askEthereum(t, urls["d0"], "eth_getTransactionReceipt", fmt.Sprintf("%q", wire.Keccak(tx.Encode())))
 	if !strings.Contains(receipt, `"status":"0x1"`) {
 		t.Fatalf("%s has the receipt %s", hash, receipt)
