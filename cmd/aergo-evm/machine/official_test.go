@@ -197,7 +197,10 @@ func (s *stateTest) lowered(t *testing.T, raw []byte) []byte {
 // byCore returns what go-ethereum makes of a transaction in the fork.
 func (s *stateTest) byCore(raw []byte) expected {
 	config := *params.MergedTestChainConfig
-	if *fork == "prague" {
+	switch *fork {
+	case "cancun":
+		config.PragueTime, config.OsakaTime = nil, nil
+	case "prague":
 		config.OsakaTime = nil
 	}
 	number := new(big.Int).SetUint64(uint64(s.Env.CurrentNumber))
