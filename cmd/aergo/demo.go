@@ -34,8 +34,8 @@ func newDemo(a *cli.App) *cobra.Command {
 		Short: "Show what aergo does, on real data",
 		Long: `Play a piece of the real history of a public table: a keeper, two contributors, three pull
 requests, one real conflict. Every command that is shown is run, by several identities, in
-repositories in DIR, which must be empty or not there. Without DIR it is a temporary
-folder that goes at the end. Your own keys and repositories are left alone.
+repositories in DIR, which must be empty or not exist yet. Without DIR it uses a temporary
+folder, and removes it at the end. Your own keys and repositories are left alone.
 
 aergo demo ledgers shows three ledgers that trade by messages. A folder of that name is ./ledgers.`,
 		Example: "  aergo demo\n  aergo demo play\n  aergo demo ledgers",

@@ -16,7 +16,7 @@ func topics() []*cobra.Command {
 		{Use: "conflicts", Short: "What a merge leaves out, and how to decide it", Long: aboutConflicts},
 		{Use: "object-stores", Short: "Repositories in object stores such as S3", Long: aboutObjectStores},
 		{Use: "ethereum", Short: "Contracts in Solidity, and the program that runs them", Long: aboutEthereum},
-		{Use: "environment", Short: "Variables that are read", Long: aboutEnvironment},
+		{Use: "environment", Short: "Environment variables", Long: aboutEnvironment},
 		{Use: "from-git", Short: "What git's commands are called here", Long: aboutFromGit},
 	}
 }
@@ -34,11 +34,11 @@ const (
 
   master, v1          the head of a branch, the block of a tag
   HEAD, or nothing    what is checked out
-  3f2a9c1e            a block or batch whose hash begins so, with 4 or more digits
+  3f2a9c1e            a block or batch whose hash begins with these 4 or more digits
   origin/master       the branch of a remote, as it was seen last
   master@12           the block at height 12
   master@2026-01-31   the newest block at the end of that day; master@{2 weeks ago}, and with a time
-  2026-01-31          the same of what is checked out, unless a branch or tag has this name
+  2026-01-31          the same for what is checked out, unless a branch or tag has this name
   master~3, master^   3 blocks before, 1 block before
   HEAD@{2}            the head before the last 2 commands that moved the branch
 
@@ -56,13 +56,13 @@ same cell in different ways the branch goes on showing its own value, and lists 
   aergo excluded replay TX              decides for it, with --set FIELD=VALUE in another way
 
 Decisions travel with the branch. merge --strict changes nothing if there is a conflict, merge
---ours and --theirs decide all of them at once, and merge --dry-run only tells.`
+--ours and --theirs decide all of them at once, and merge --dry-run only reports them.`
 
-	aboutObjectStores = `A repository can lie in an object store, which needs no daemon, no database and no locks
-besides. Any that speaks the protocol of Amazon S3 and writes on conditions will do.
+	aboutObjectStores = `A repository can live in an object store, with no daemon, database or lock service. Any store
+will do that speaks the Amazon S3 protocol and supports conditional writes.
 
-  aergo store check s3://BUCKET/PATH        try whether it does
-  aergo init --store s3://BUCKET/PATH DIR   make a repository there; DIR is a way to it
+  aergo store check s3://BUCKET/PATH        check that it does
+  aergo init --store s3://BUCKET/PATH DIR   make a repository there, and connect DIR
                                             (on other machines, too: it is made once)
   aergo clone s3://BUCKET/PATH              make one of your own from it
 
@@ -92,15 +92,15 @@ source: go install ./cmd/aergo-evm`
   AERGO_PAGER         shows long results; else PAGER, less
   AERGO_TOKENS        TOKEN@HOST, by which a host knows you over HTTPS in place of your key
   AERGO_AUTHORITIES   file with the certificates of your company's authorities, for HTTPS
-  HTTPS_PROXY         proxy on the way to hosts, but for those in NO_PROXY
+  HTTPS_PROXY         proxy on the way to hosts, except those in NO_PROXY
   NO_COLOR            if set, nothing is coloured
   AWS_...             about object stores: aergo help object-stores
 
 aergo daemon has settings of its own: aergo daemon --show-config.`
 
-	aboutFromGit = `Most are called the same: init, clone, status, diff, log, show, blame, commit, branch,
-checkout, switch, merge, pull, push, fetch, remote, tag, stash, restore, reset, revert,
-cherry-pick, gc, fsck.
+	aboutFromGit = `Most have the same names: init, clone, status, diff, log, show, blame, commit, branch, checkout,
+switch, merge, pull, push, fetch, remote, tag, stash, restore, reset, revert, cherry-pick, gc,
+fsck.
 
   git add FILE          aergo add FILE, once; afterwards aergo commit -a takes edits in
   git add -p            aergo restore TABLE KEY leaves out what is not to be committed
@@ -110,8 +110,8 @@ cherry-pick, gc, fsck.
   git rebase            aergo merge: transactions are replayed, with their authors' signatures
   git config user.name  AERGO_IDENTITY, or the file identity in AERGO_HOME
 
-Nothing has to be staged: put, import and the like are pending at once, until you commit.
-Type another word of git, Dolt, Kart or jj, and the hint names the command that does it.`
+Changes by put, import and the like need no add: they are pending at once, until you commit. Type
+another word of git, Dolt, Kart or jj, and the hint names the command that does it.`
 )
 
 // newHelp is cobra's help command, but for what there is no help on.
@@ -121,8 +121,8 @@ func newHelp(root *cobra.Command) *cobra.Command {
 		names = append(names, t.Name())
 	}
 	return &cobra.Command{
-		Use: "help [COMMAND|TOPIC]", GroupID: groupHelp, Short: "Tell more about a command or a topic",
-		Long: "Tell more about a command, or about a topic: " + strings.Join(names, ", ") + ".",
+		Use: "help [COMMAND|TOPIC]", GroupID: groupHelp, Short: "Show help on a command or a topic",
+		Long: "Show help on a command, or on a topic: " + strings.Join(names, ", ") + ".",
 		ValidArgsFunction: func(_ *cobra.Command, args []string, _ string) ([]string, cobra.ShellCompDirective) {
 			var names []string
 			if at, _, err := root.Find(args); err == nil {

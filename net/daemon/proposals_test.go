@@ -48,7 +48,7 @@ func (p *proposed) act(v *visitor, kind string, status int, says string) {
 
 func TestNobodyApprovesHimselfByHisOtherKey(t *testing.T) {
 	p := newProposed(t)
-	p.act(p.ben, "approve", 409, "nobody approves his own")
+	p.act(p.ben, "approve", 409, "nobody approves their own")
 	if page := p.ben.wants(200, "ben, 1 transaction", "/r/shop/-/proposals/1", nil); strings.Contains(page, `value="approve"`) {
 		t.Error("his page has the button")
 	}

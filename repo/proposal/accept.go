@@ -188,7 +188,7 @@ func (a *acceptance) add(ctx context.Context) (ref.Branch, error) {
 	case e.Kind == Merge:
 		err = a.merge(ctx, p)
 	case e.Kind == Approve && p.tally.Weigh(e.By) == approval.Own:
-		err = refusedf(e.Number, "%s has proposed it or written some of it, and nobody approves his own", e.Name)
+		err = refusedf(e.Number, "%s has proposed it or written some of it, and nobody approves their own", e.Name)
 	}
 
 	a.transactions = append(a.transactions, record(e, len(p.events), p.From))

@@ -48,7 +48,7 @@ func (e *Event) Caveat() string {
 	case e.Weight == approval.Gone:
 		return "does not count: its key is no longer valid"
 	case e.Weight == approval.Unentitled:
-		return "does not count: its signer may not write on the branch, and the rule does not name him"
+		return "does not count: its signer may not write on the branch, and the rule does not name them"
 	case !e.Signed:
 		return "not as it was signed"
 	}

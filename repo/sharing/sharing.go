@@ -63,7 +63,7 @@ func check(ctx context.Context, r *plumbing.Repository) error {
 	case l.Directory.Network() != nil:
 		return hinted{fmt.Errorf("%w: a network runs it", ErrUnfit), "others clone it from a daemon; aergo directory add NAME --key KEY --grant write lets them in"}
 	case r.Lacking() != nil:
-		return hinted{fmt.Errorf("%w: it is a clone of a part", ErrUnfit), "share a whole clone; aergo fetch --unshallow makes one of a shallow one"}
+		return hinted{fmt.Errorf("%w: it is a partial clone", ErrUnfit), "share a whole clone; aergo fetch --unshallow makes one of a shallow one"}
 	case l.Edition < directory.WritersSeal:
 		return fmt.Errorf("only the owner can merge in a repository of edition %d: %w", l.Edition, branch.ErrUpgrade)
 	}

@@ -40,11 +40,11 @@ at most one action:
   sql                         .database .password .query, or .execute with .done
   ldap                        .url .bind .password .base .filter .attributes .name .groups
   oidc                        .issuer .client .secret .name .groups
-and answer, failure, source and give_up. Above the jobs stand identity, remote, branch,
+and answer, failure, source and give_up. Above the jobs go identity, remote, branch,
 confirmations, delay, state, ca, listen and url. A secret is "{file:PATH}" or "{env:NAME}".
 
-After a death the agent does at most one thing of each job again, under the same Message-Id or
-Idempotency-Key, and writes no answer twice. docs/agents.md tells more.
+After a crash the agent repeats at most one action of each job, under the same Message-Id or
+Idempotency-Key, and writes no answer twice. See docs/agents.md.
 
 With --once the exit code is 1 if a job has to try again, or a contract has refused an answer.`
 
@@ -68,7 +68,7 @@ func Command(app *cli.App) *cobra.Command {
 			return a.run(c.Context(), append(args, "agent.toml")[0])
 		},
 	}
-	c.Flags().BoolVar(&a.once, "once", false, "do what is due, and end")
+	c.Flags().BoolVar(&a.once, "once", false, "do what is due, then exit")
 	c.Flags().BoolVar(&a.check, "check", false, "check the settings, and do nothing")
 	c.MarkFlagsMutuallyExclusive("once", "check")
 	return c

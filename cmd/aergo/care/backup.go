@@ -34,13 +34,13 @@ func (a Commands) Backup() *cobra.Command {
 		Use:   "backup FILE|DIR",
 		Short: "Copy the repository as it is now, while it is in use",
 		Long: `Copy the repository: history, Directory and grants, what is pending and accepted, settings and
-what can be undone. It may be in use, and served: others wait for a moment only. What is
-copied is checked.
+what can be undone. It may be in use, even by a daemon: others wait only a moment. Everything
+that is copied is checked.
 
-In a folder each backup copies only what the earlier ones there do not have. Any other path
-is that of a file, which holds all of it; write DIR/ for a folder that is to be made.
+A backup into a folder copies only what the earlier ones there lack. Any other path names a file
+that holds the whole backup; write DIR/ to create a folder.
 
-Keys are not copied: keep the folder keys of AERGO_HOME elsewhere.`,
+Keys are not copied: back up AERGO_HOME/keys separately.`,
 		Example: "  aergo backup /media/usb/ledger.backup\n  aergo backup /srv/backups/ledger/ --keep 30",
 		Args:    cli.Wants(1, 1),
 		RunE: func(c *cobra.Command, args []string) error {
@@ -51,7 +51,7 @@ Keys are not copied: keep the folder keys of AERGO_HOME elsewhere.`,
 		},
 	}
 	c.AddCommand(a.restoreCommand())
-	c.Flags().IntVar(&keep, "keep", 0, "of the backups in a folder keep the newest `N` (default: all)")
+	c.Flags().IntVar(&keep, "keep", 0, "keep only the newest `N` backups in a folder (default: all)")
 	return c
 }
 
@@ -99,11 +99,11 @@ type RestoredJSON struct {
 func (a Commands) restoreCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "restore BACKUP [DIR]",
-		Short: "Make a repository again from a backup",
-		Long: `Make a repository in DIR, or here, that is what it was when BACKUP was made: a file, or a folder
-of backups, of which the newest is taken. Every file is checked.
+		Short: "Restore a repository from a backup",
+		Long: `Restore a repository into DIR, or here, as it was when BACKUP was made. BACKUP is a file, or a
+folder of backups, of which the newest is used. Every file is checked.
 
-Nothing is written over: move a damaged repository away first.`,
+Nothing is overwritten: move a damaged repository away first.`,
 		Example: "  aergo backup restore /media/usb/ledger.backup ledger\n  aergo backup restore /srv/backups/ledger\n  aergo backup restore /srv/backups/ledger/00000017.tar ledger",
 		Args:    cli.Wants(1, 2),
 		RunE: func(c *cobra.Command, args []string) error {

@@ -116,11 +116,11 @@ func (a Commands) Fsck() *cobra.Command {
 		Long: `Read everything that is stored, and say what is damaged or missing, by file and offset.
 Without --repair it changes nothing. Exits with 5 if anything is wrong.
 
-With --repair it sets right what can be worked out, such as a bit that has changed on the
-disk, sets lost branches and tags to what the operation log says, and takes missing objects
-from the remotes, or from where --from says. All of them are checked. A backup also gives
-back pending work and stashes that are lost, unless newer work has taken their place. Files
-of which a part cannot be read are kept, with the ending .damaged.`,
+With --repair it corrects what can be worked out, such as a bit that has changed on the disk,
+sets lost branches and tags to what the operation log says, and takes missing objects from the
+remotes, or from where --from says. All of them are checked. A backup also gives back pending
+work and stashes that are lost, unless newer work has taken their place. Partly unreadable files
+are kept, with the extension .damaged.`,
 		Example: "  aergo fsck\n  aergo fsck --repair\n  aergo fsck --repair --from /media/usb/ledger.backup",
 		Args:    cli.Wants(0, 0),
 		RunE: func(c *cobra.Command, _ []string) error {
@@ -208,9 +208,9 @@ type GcJSON struct {
 func (a Commands) GC() *cobra.Command {
 	return &cobra.Command{
 		Use:   "gc",
-		Short: "Remove what nothing leads to, and pack the rest",
-		Long: `Remove what neither branches, tags, remotes, pending transactions nor operations that can
-still be undone lead to, and pack the rest. Doing it twice changes nothing.`,
+		Short: "Remove unreachable data, and pack the rest",
+		Long: `Remove everything that no branch, tag, remote, pending transaction or undoable operation leads
+to, and pack the rest. A second run changes nothing.`,
 		Args: cli.Wants(0, 0),
 		RunE: func(c *cobra.Command, _ []string) error { return a.gc(c.Context()) },
 	}

@@ -22,21 +22,21 @@ func (a Commands) Erase() *cobra.Command {
 	var reason string
 	c := &cobra.Command{
 		Use:   "erase TABLE KEY [FIELD...]",
-		Short: "Erase what a row has held from all of the history",
+		Short: "Erase a row's earlier values from the whole history",
 		Long: `Erase the values that fields of a row have had, all fields if none is named, from every branch,
 and from every clone that pulls. What they have now on the branch that is checked out stays:
 change or delete it first.
 
 This cannot be undone. A signed tag says what was erased, when, by whom and why; "erased: " and
-the reason stand in the place of the value. Its hash stays, from which a short value can be
-guessed: change a password all the same.`,
+the reason replace the value. Its hash stays, and a short value can be guessed from that, so
+change a leaked password anyway.`,
 		Example: "  aergo put accounts ada note='call back' && aergo commit -m 'No password here'\n  aergo erase accounts ada note --reason 'a password was pasted'",
 		Args:    cli.Wants(2, -1),
 		RunE: func(c *cobra.Command, args []string) error {
 			return a.erase(c.Context(), repo.EraseRequest{Table: args[0], Key: args[1], Fields: args[2:], Reason: reason})
 		},
 	}
-	c.Flags().StringVar(&reason, "reason", "", "`TEXT` that stands in the place of the value")
+	c.Flags().StringVar(&reason, "reason", "", "`TEXT` that replaces the value")
 	_ = c.MarkFlagRequired("reason")
 	return c
 }

@@ -22,22 +22,22 @@ type StoreJSON struct {
 func (a Commands) Store() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "store",
-		Short: "Say where what files hold lies, and try object stores",
-		Long: `What the files of a repository hold lies in volumes, each of which has all of it. The first is
-the repository's own folder. Long values of tables can lie there, too.`,
+		Short: "Manage where file contents are stored, and check object stores",
+		Long: `The contents of a repository's files are stored in volumes, each of which has a full copy. The
+first is the repository's own folder. Long values of tables can be stored there too.`,
 		Example: "  aergo store volumes\n  aergo store add /mnt/b\n  aergo store repair",
 		Args:    cli.Wants(0, 0),
 		RunE:    func(c *cobra.Command, _ []string) error { return c.Help() },
 	}
 	c.AddCommand(a.volumes(), a.addVolume(), a.removeVolume(), a.repairVolumes(), a.moveValues(), a.extendStore(), &cobra.Command{
 		Use:   "check ADDRESS",
-		Short: "Try whether an object store keeps its promises",
-		Long: `Try whether an object store writes an object only if it is still what the writer has seen.
-Repositories rely on that: where it fails, changes are lost without a word. Many writers replace
+		Short: "Check that an object store keeps its promises",
+		Long: `Check that an object store replaces an object only if it is still the version that the writer has
+seen. Repositories rely on that: where it fails, changes are lost silently. Many writers replace
 one object at the same time, and one may win; then they count to a number together. It needs the
 rights to put and get, writes to one small object of its own, and removes that if it may.
 
-aergo init --store does the same in short before it makes a repository.`,
+aergo init --store runs a shorter check before it makes a repository.`,
 		Example: "  aergo store check s3://ledgers/prices\n  aergo store check 's3://ledgers/prices?endpoint=https://s3.example:9000'",
 		Args:    cli.Wants(1, 1),
 		RunE:    func(c *cobra.Command, args []string) error { return a.checkStore(c.Context(), args[0]) },
@@ -53,12 +53,11 @@ type PlacesJSON struct {
 func (a Commands) extendStore() *cobra.Command {
 	return &cobra.Command{
 		Use:   "extend ADDRESS",
-		Short: "Have a repository in an object store go on in another one",
-		Long: `Have a repository that lies in an object store go on in another place, such as a bucket of
-another server, when it has outgrown the first. What is there stays there, and what is new goes to
-the other place. From then on both addresses lead to the same repository, and both places are
-needed. Others may work meanwhile. Versions of aergo that know one place only refuse the repository
-afterwards.`,
+		Short: "Extend a repository in an object store to a second location",
+		Long: `Extend a repository in an object store to another place, such as a bucket of another server, when
+it has outgrown the first. Existing data stays where it is, and new data goes to the new place.
+From then on both addresses lead to the same repository, and both places are needed. Others may
+work meanwhile. Versions of aergo that lack this feature refuse the repository afterwards.`,
 		Example: "  aergo store extend s3://more/prices\n  aergo store extend 's3://more/prices?endpoint=https://s3.example:9000'",
 		Args:    cli.Wants(1, 1),
 		RunE:    func(c *cobra.Command, args []string) error { return a.extendTo(c.Context(), args[0]) },

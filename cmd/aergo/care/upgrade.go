@@ -28,16 +28,16 @@ func (a Commands) Upgrade() *cobra.Command {
 	var req repo.UpgradeRequest
 	c := &cobra.Command{
 		Use:   "upgrade",
-		Short: "Go over to the newest rules for merges",
-		Long: `Bring a repository that an earlier version has made to edition 2 of the rules, in which an open
-conflict costs no value, however many people merge. Rows, history, open conflicts and what is
-pending stay. It takes the owner's key.
+		Short: "Upgrade the repository to the newest rules for merges",
+		Long: `Upgrade a repository made by an earlier version to edition 2 of the rules, in which an open
+conflict never loses a value, however many people merge. Rows, history, open conflicts and what
+is pending stay. This needs the owner's key.
 
-Version 0.2 cannot read the repository afterwards. Begin with the one that all push to;
+Version 0.2 cannot read the repository afterwards. Begin with the one that everybody pushes to;
 each clone is then told to upgrade when it pulls. aergo undo takes it back.
 
-Where delegates run the repository, this is the vote of the node in whose folder it is typed, and
-is not taken back. The network goes over when all who can be elected have voted.`,
+Where delegates run the repository, this is the vote of the node in whose folder it is run, and
+cannot be taken back. The network upgrades when everybody who can be elected has voted.`,
 		Example: "  aergo upgrade --dry-run\n  aergo upgrade",
 		Args:    cli.Wants(0, 0),
 		RunE:    func(c *cobra.Command, _ []string) error { return a.upgrade(c.Context(), req) },
@@ -72,7 +72,7 @@ func (a Commands) upgrade(ctx context.Context, req repo.UpgradeRequest) error {
 }
 
 // gainWords say what edition 2 changes.
-const gainWords = "an open conflict costs no value, however many people merge"
+const gainWords = "an open conflict never loses a value, however many people merge"
 
 // upgradeWords says what an upgrade by the owner has done, or would do.
 func upgradeWords(u repo.Upgraded) []string {

@@ -26,7 +26,7 @@ type VolumeJSON struct {
 func (a Commands) volumes() *cobra.Command {
 	return &cobra.Command{
 		Use:   "volumes",
-		Short: "List the places where what files hold lies",
+		Short: "List the volumes that store file contents",
 		Args:  cli.Wants(0, 0),
 		RunE: func(c *cobra.Command, _ []string) error {
 			return a.WithRepository(c.Context(), func(r repo.Door) error { return a.listVolumes(c.Context(), r) })
@@ -73,11 +73,11 @@ func (a Commands) moveValues() *cobra.Command {
 	return &cobra.Command{
 		Use:   "values volumes|rows",
 		Short: "Move long values of tables to the volumes, or back beside the rows",
-		Long: `Move long values of tables, those that make a row longer than 63 KiB, to the volumes, each of which
-then has all of them. New ones are written beside the rows, and the next aergo gc moves them. With
-rows they come back, and stay.
+		Long: `Move long values of tables, those that make a row longer than 63 KiB, to the volumes, each of
+which then has all of them. New ones are written beside the rows, and the next aergo gc moves
+them. With the argument rows they move back, and stay there.
 
-Versions of aergo that know no such values refuse the repository as long as they lie in volumes.`,
+Versions of aergo that lack this feature refuse the repository while its values are in volumes.`,
 		Example:   "  aergo store add /mnt/b\n  aergo store remove own\n  aergo store values volumes\n  aergo store values rows",
 		Args:      cli.Wants(1, 1),
 		ValidArgs: []string{inVolumes, besideRows},
@@ -110,10 +110,10 @@ func (a Commands) place(typed string) (string, error) {
 func (a Commands) addVolume() *cobra.Command {
 	return a.changeVolumes(&cobra.Command{
 		Use:   "add PLACE",
-		Short: "Keep a further copy of what files hold, in a folder or an object store",
-		Long: `Keep a further copy of what files hold, in a folder that is there, such as that of another disk, or
-in an object store. What there is already is copied; others may work meanwhile. own is the
-repository's own folder.`,
+		Short: "Keep another copy of file contents, in a folder or an object store",
+		Long: `Keep another copy of file contents, in an existing folder, such as one on another disk, or in an
+object store. Existing contents are copied; others may work meanwhile. own is the repository's
+own folder.`,
 		Example: "  aergo store add /mnt/b\n  aergo store add s3://ledgers/files\n  aergo store remove own",
 	}, repo.Door.AddVolume)
 }
@@ -121,9 +121,9 @@ repository's own folder.`,
 func (a Commands) removeVolume() *cobra.Command {
 	return a.changeVolumes(&cobra.Command{
 		Use:   "remove PLACE",
-		Short: "Keep no copy at a place any more",
-		Long: `Keep no copy at a place any more, once another volume has all that is there. What lies there stays
-for you to delete.`,
+		Short: "Stop using a volume",
+		Long: `Stop using a volume, once another one has everything that it holds. Its files stay for you to
+delete.`,
 		Example: "  aergo store remove /mnt/b",
 	}, repo.Door.RemoveVolume)
 }
@@ -149,10 +149,10 @@ func (a Commands) changeVolumes(c *cobra.Command, change func(r repo.Door, ctx c
 func (a Commands) repairVolumes() *cobra.Command {
 	return &cobra.Command{
 		Use:   "repair [PLACE]",
-		Short: "Bring each volume what it lacks or has damaged",
-		Long: `Read all volumes, and bring each what others have and it lacks, or has damaged. A volume that was
-lost with its disk begins anew if its place is named. One that belongs to the repository of which
-this is a copy stays as it is, and this one gets a folder of its own there.`,
+		Short: "Repair missing or damaged contents from the other volumes",
+		Long: `Read all volumes, and copy what one lacks or has damaged from the others. To rebuild a volume
+that was lost with its disk, name its place. If this repository is a copy of another, the
+original's volume is left alone, and the copy gets its own folder there.`,
 		Example: "  aergo store repair\n  aergo store repair /mnt/b",
 		Args:    cli.Wants(0, 1),
 		RunE: func(c *cobra.Command, args []string) error {

@@ -27,7 +27,7 @@ has the block runs the call again, and so does every merge: what the contract or
 table refuses there is left out, and named.
 
 A function that writes nothing prints its answer, and leaves nothing pending. For a parameter of
-type FILE write @PATH: what the file holds is stored, and travels with the call.`,
+type FILE write @PATH: the file's content is stored, and travels with the call.`,
 		Example: "  aergo call bank.transfer a c 50\n  aergo call --dry-run bank.transfer a c 50\n  aergo call --dry-run --at v1 bank.interest 2.5",
 		Args:    cli.Wants(1, -1),
 		RunE: func(c *cobra.Command, args []string) error {
@@ -43,7 +43,7 @@ type FILE write @PATH: what the file holds is stored, and travels with the call.
 	c.Flags().BoolVar(&req.Record, "record", false, "make it pending even if it writes nothing, so that its answer can be proved")
 	c.Flags().BoolVar(&quotes, "quote", false, "first quote the rows of linked ledgers that it needs")
 	c.Flags().Uint64Var(&req.Steps, "steps", 0, "how many `STEPS` it may take")
-	c.Flags().StringVar(&req.At, "at", "", "with --dry-run, or of a function that writes nothing: as of `REV`")
+	c.Flags().StringVar(&req.At, "at", "", "run as of `REV`; only with --dry-run, or for a function that writes nothing")
 	c.MarkFlagsMutuallyExclusive("quote", "dry-run")
 	c.MarkFlagsMutuallyExclusive("quote", "at")
 	_ = c.RegisterFlagCompletionFunc("at", a.Complete(cli.RevisionNames))

@@ -16,7 +16,7 @@ import (
 // closing returns the command that closes a contract, or the one that opens it again.
 func (a Commands) closing(closed bool) *cobra.Command {
 	c := &cobra.Command{
-		Use: "open NAME", Short: "Let everybody who may write change a contract again", Args: cli.Wants(1, 1),
+		Use: "open NAME", Short: "Let every writer change a contract again", Args: cli.Wants(1, 1),
 		RunE: func(c *cobra.Command, args []string) error {
 			return a.WithRepository(c.Context(), func(r repo.Door) error { return a.close(c.Context(), r, args[0], closed) })
 		},

@@ -15,8 +15,8 @@ import (
 func (a Commands) Contract() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "contract",
-		Short: "Keep contracts: functions that keep to rules, and resolvers for merges",
-		Long: `Keep contracts: programs in SQL, stored in the ledger under a name, which everybody who has the
+		Short: "Manage contracts: functions, rules, and resolvers for merges",
+		Long: `Manage contracts: programs in SQL, stored in the ledger under a name, which everybody who has the
 repository runs alike. A contract has tables with rules, and functions for "aergo call":
 
   CREATE TABLE accounts (id TEXT PRIMARY KEY, balance DECIMAL CHECK (balance >= 0));

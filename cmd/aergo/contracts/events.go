@@ -18,10 +18,10 @@ func (a Commands) Events() *cobra.Command {
 	follow := false
 	c := &cobra.Command{
 		Use:   "events [CONTRACT[.EVENT]]",
-		Short: "Show what contracts have told by EMIT",
-		Long: `Show what contracts have told by EMIT, the earliest first. With --json each event has a place:
---after PLACE goes on behind it, so that a program which has stopped misses none and gets none
-twice. PLACE may be the id of a block. A shallow clone begins at its boundary, and says so.`,
+		Short: "Show the events that contracts have emitted",
+		Long: `Show the events that contracts have emitted, the earliest first. With --json each event has a
+place: --after PLACE resumes after it, so that a program which has stopped misses none and gets
+none twice. PLACE may be the id of a block. A shallow clone begins at its boundary, and says so.`,
 		Example: "  aergo events bank.transferred\n  aergo events --follow --json",
 		Args:    cli.Wants(0, 1),
 		RunE: func(c *cobra.Command, args []string) error {
@@ -32,8 +32,8 @@ twice. PLACE may be the id of a block. A shallow clone begins at its boundary, a
 		},
 	}
 	c.Flags().StringVar(&req.At, "at", "", "up to `REV`")
-	c.Flags().StringVar(&req.After, "after", "", "behind the event at `PLACE`")
-	c.Flags().BoolVarP(&follow, "follow", "f", false, "go on with those of blocks to come")
+	c.Flags().StringVar(&req.After, "after", "", "start after the event at `PLACE`")
+	c.Flags().BoolVarP(&follow, "follow", "f", false, "keep running, and show new events as they come")
 	_ = c.RegisterFlagCompletionFunc("at", a.Complete(cli.RevisionNames))
 	return c
 }

@@ -45,7 +45,7 @@ func Command(app *cli.App) *cobra.Command {
 			},
 		}
 	}
-	commit := one("commit [NAME]", "Commit your draft, or sign that of NAME under his name", a.commit)
+	commit := one("commit [NAME]", "Commit your draft, or sign that of NAME under their name", a.commit)
 	commit.Flags().StringVarP(&a.message, "message", "m", "", "what has changed, and why, as `TEXT`")
 
 	c := cli.Family("drafts", "Show what is pending in the browser's sheets",

@@ -60,8 +60,8 @@ func (a Commands) ls() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "ls [PATH]",
 		Short: "List the files, or those of a folder",
-		Long: `List the files, or those that PATH names: a file, a folder, or a pattern such as '*.png'. Files of
-which this repository has the name alone are marked.`,
+		Long: `List the files, or those that PATH names: a file, a folder, or a pattern such as '*.png'. Files
+whose content is not in this repository are marked.`,
 		Example: "  aergo file ls\n  aergo file ls pictures --at v1\n  aergo file ls '*.pdf' --json",
 		Args:    cli.Wants(0, 1),
 		RunE: func(c *cobra.Command, args []string) error {
@@ -111,7 +111,7 @@ func (a Commands) rm() *cobra.Command {
 	var req filetable.Selection
 	c := &cobra.Command{
 		Use:   "rm PATH...",
-		Short: "Remove files, or folders with all that is in them",
+		Short: "Remove files or whole folders",
 		Long: `Remove files from the next block on. PATH is a file, a folder with all that is in it, or a pattern
 such as '*.tmp'. Earlier blocks still have them.`,
 		Example: "  aergo file rm pictures/old.png\n  aergo file rm drafts '*.tmp'",
@@ -136,8 +136,8 @@ func (a Commands) cp() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "cp FROM TO",
 		Short: "Copy a file or a folder within the repository",
-		Long: `Give a file, or all that is in a folder, a further path. A file goes into TO if that is a folder or
-ends in a slash. What the files hold is not stored again. With --at an earlier version comes back.`,
+		Long: `Copy a file or a whole folder to another path. A file goes into TO if that is a folder or ends in
+a slash. The contents are not stored a second time. With --at an earlier version comes back.`,
 		Example: "  aergo file cp pictures archive/pictures\n  aergo file cp report.pdf report.pdf --at v1",
 		Args:    cli.Wants(2, 2),
 		RunE: func(c *cobra.Command, args []string) error {

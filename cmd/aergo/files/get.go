@@ -30,10 +30,11 @@ func (a Commands) get() *cobra.Command {
 	var o getOptions
 	c := &cobra.Command{
 		Use:   "get PATH",
-		Short: "Write a file, or all that is in a folder, to the disk",
-		Long: `Write a file, a folder, or what a pattern such as '*.png' names, under the same path in the folder
-of the command, or under --to. Files that are there and equal stay; if one differs, nothing is
-written unless --force is given. Every byte is verified. --to - is standard output, for one file.`,
+		Short: "Write a file or a whole folder to the disk",
+		Long: `Write a file, a folder, or what a pattern such as '*.png' names, under the same path in the
+current folder, or under --to. Existing files that are equal are left alone; if one differs,
+nothing is written unless --force is given. Every byte is verified. --to - is standard output,
+for one file.`,
 		Example: `  aergo file get pictures
   aergo file get reports/2026.pdf --to report.pdf
   aergo file get pictures --at v1 --to /tmp/before
@@ -51,7 +52,7 @@ written unless --force is given. Every byte is verified. --to - is standard outp
 	a.tableFlag(c, &o.req.Table)
 	a.atFlag(c, &o.req.At)
 	c.Flags().StringVar(&o.to, "to", "", "write it to `PATH`; a folder if it is one, ends in a slash, or several files are named")
-	c.Flags().BoolVar(&o.force, "force", false, "write over files that differ")
+	c.Flags().BoolVar(&o.force, "force", false, "overwrite files that differ")
 	return c
 }
 

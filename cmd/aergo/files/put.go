@@ -25,10 +25,10 @@ func (a Commands) put() *cobra.Command {
 	var o putOptions
 	c := &cobra.Command{
 		Use:   "put SOURCE...",
-		Short: "Store files, and folders with all that is in them",
-		Long: `Store files and folders under the paths that were typed, or under --to. What is unchanged makes no
-transaction, and what was stored before is not stored again: after an interruption the same
-command goes on. SOURCE may be - for standard input, which needs --to.`,
+		Short: "Store files or whole folders",
+		Long: `Store files and folders under the paths that were typed, or under --to. What is unchanged makes
+no transaction, and what was stored before is not stored again: after an interruption the same
+command resumes. SOURCE may be - for standard input, which needs --to.`,
 		Example: `  aergo file put pictures
   aergo file put /mnt/scans --to scans --mirror
   aergo file put report.pdf --to reports/2026.pdf

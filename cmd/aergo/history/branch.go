@@ -19,9 +19,9 @@ func (a Commands) Branch() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "branch [NAME [REV]]",
 		Short: "List branches, or make one",
-		Long: `List the branches, or make one that starts at what is checked out or at another block.
-The new branch is not checked out: aergo checkout NAME, or aergo checkout -b NAME at once.
-With -a the branches of remotes are listed as well, as last fetched, and with -r they alone.
+		Long: `List the branches, or make one that starts at what is checked out or at another block. The new
+branch is not checked out: aergo checkout NAME, or aergo checkout -b NAME at once. With -a the
+branches of remotes are listed as well, as last fetched, and with -r only those.
 
 With --merge-logic, cells that both sides of a merge into the branch have changed are decided
 by a contract (aergo contract) or by ours, theirs, newest, sum, union, min or max. The logic is
@@ -60,7 +60,7 @@ fixed for good, and everyone who verifies a merge runs it.`,
 	f.StringVar(&logic, "merge-logic", "", "decide conflicts by `NAME`, a contract or built-in logic")
 	f.StringVarP(&remove, "delete", "d", "", "delete `NAME`, if another branch has its blocks")
 	f.StringVarP(&removeAnyway, "delete-anyway", "D", "", "delete `NAME` even if its blocks are nowhere else")
-	f.BoolVarP(&rename, "move", "m", false, "give a branch another name: -m [OLD] NEW")
+	f.BoolVarP(&rename, "move", "m", false, "rename a branch: -m [OLD] NEW")
 	f.BoolVarP(&all, "all", "a", false, "list the branches of remotes, too")
 	f.BoolVarP(&remotes, "remotes", "r", false, "list the branches of remotes")
 	for _, flag := range []string{"delete", "delete-anyway"} {

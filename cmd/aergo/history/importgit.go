@@ -21,15 +21,15 @@ func (a Commands) ImportGit() *cobra.Command {
 	var keys []string
 	c := &cobra.Command{
 		Use:   "import-git PATH [FILE...]",
-		Short: "Make a ledger of a git repository of data files",
+		Short: "Import a git repository of data files, with its history",
 		Long: `Turn a git repository of CSV, TSV or JSON files into the history of this ledger, which has to be
 empty: each file becomes a table, with the commits that changed it, the names and dates of their
-authors, merges, branches and tags. You sign all of it. PATH is a folder, a bundle or what git clone
-takes; without FILE all data files are taken that the newest commit has. Renamed files keep their
-history, and files of one name get a table each.
+authors, merges, branches and tags. You sign all of it. PATH is a folder, a bundle or what git
+clone takes; without FILE it takes all data files of the newest commit. Renamed files keep their
+history, and files with the same name get a table each.
 
-The rows of a table are named by --key, or else by a column that is found as by add. The answer says
-which, names the files that were left out, and says if the history in git is shallow.`,
+A table's key is given by --key, or else found as by aergo add. The output says which it is,
+names the files that were left out, and says if the history in git is shallow.`,
 		Example: "  aergo init prices && cd prices\n  aergo import-git ../prices-in-git\n  aergo import-git ../codes table.csv --key table.csv=name",
 		Args:    cli.Wants(1, -1),
 		RunE: func(c *cobra.Command, args []string) error {

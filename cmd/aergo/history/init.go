@@ -24,9 +24,9 @@ and the branch master with an empty root block. Files in the folder are left alo
 Your identity is AERGO_IDENTITY, or the name in the file identity of AERGO_HOME, or your
 user name. If it has no key, init makes one in AERGO_HOME/keys.
 
-With --store the files of the repository lie in an object store, and DIR has its address and a
-cache. If there is a repository already, DIR becomes another way to it: so several machines
-work in one. aergo help object-stores tells more.`,
+With --store the repository lives in an object store, and DIR has only its address and a cache.
+If the repository exists already, DIR is connected to it, so several machines can work in the
+same one. See aergo help object-stores.`,
 		Example: "  aergo init\n  aergo init ledger && cd ledger\n  aergo init --store s3://ledgers/prices prices",
 		Args:    cli.Wants(0, 1),
 		RunE: func(c *cobra.Command, args []string) error {

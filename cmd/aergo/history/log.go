@@ -68,10 +68,10 @@ have only accepted is under network/BRANCH.`,
 	f.BoolVarP(&o.patch, "patch", "p", false, "show the rows that each block changed")
 	f.BoolVar(&o.stat, "stat", false, "count the rows that each block changed, by table")
 	f.BoolVar(&o.oneline, "oneline", false, "only the hash and the message of each")
-	f.StringVar(&o.search.Author, "author", "", "only blocks with work of `NAME`, or a part of it")
+	f.StringVar(&o.search.Author, "author", "", "only blocks with work by `NAME`, which may be part of a name")
 	f.StringVar(&since, "since", "", "only blocks since `TIME`: 2026-01-31, 12h, 2 weeks ago")
 	f.StringVar(&until, "until", "", "only blocks until `TIME`; a day counts from its beginning")
-	f.BoolVar(&o.graph, "graph", false, "draw how branches and merges hang together")
+	f.BoolVar(&o.graph, "graph", false, "draw the graph of branches and merges")
 	f.BoolVar(&o.excluded, "excluded", false, "list only blocks that excluded transactions, with each of those")
 	c.MarkFlagsMutuallyExclusive("graph", "excluded", "patch", "stat", "oneline")
 	return c

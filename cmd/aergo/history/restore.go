@@ -23,11 +23,11 @@ func (a Commands) Restore() *cobra.Command {
 	return &cobra.Command{
 		Use:   "restore [TABLE|FILE [KEY]]",
 		Short: "Drop what is pending: all, or what is on a table or row",
-		Long: `Drop pending transactions, so that rows are again what they were at the last commit: all of
-them, those on a table, or those on one row. With a key, what you have edited of the row in a
-working file stays there, for a later commit. Without one it is dropped as well, and files
-that are missing are written again. aergo undo brings it back, but for edits of cells that
-others have changed as well.`,
+		Long: `Drop pending transactions, so that rows are again what they were at the last commit: all of them,
+those on a table, or those on one row. With a key, what you have edited of the row in a working
+file stays there, for a later commit. Without one it is dropped as well, and files that are
+missing are written again. aergo undo brings it back, except for edits of cells that others have
+changed as well.`,
 		Example:           "  aergo restore\n  aergo restore accounts\n  aergo restore accounts.csv\n  aergo restore accounts ada",
 		Args:              cli.Wants(0, 2),
 		ValidArgsFunction: a.CompleteRow(0, ""),
@@ -102,8 +102,8 @@ func (a Commands) Reset() *cobra.Command {
 since is pending again, to be committed in another way; with --hard it is dropped, and so is
 what was pending. aergo undo brings it back.
 
-What a remote has is not taken back, since it would count twice when it comes again: use
-aergo revert, or --force if you know better.`,
+Commits that a remote has are not taken back, since they would count twice when they came back:
+use aergo revert, or --force if you know better.`,
 		Example:           "  aergo reset HEAD~1\n  aergo reset --hard v1",
 		Args:              cli.Wants(0, 1),
 		ValidArgsFunction: a.Complete(cli.RevisionNames),

@@ -42,7 +42,7 @@ func Command(app *cli.App, findRoot staff.RootFinder) *cobra.Command {
 		Short: "Manage the webhooks and mail of a repository on a host",
 		Long: `List the webhooks of a repository that a daemon serves, with their last deliveries. Run these
 commands on that machine, as the daemon's user; the daemon need not be stopped. Administrators of
-the repository can do the same on its page Webhooks.
+the repository can do the same on its Webhooks page.
 
 The daemon posts each event as JSON, signed as Standard Webhooks says, in order and at least once.
 It posts to addresses that are not public only where its setting hook_allow names them.`,
@@ -82,7 +82,7 @@ func (a *commands) add() *cobra.Command {
 		},
 	}
 	c.Flags().StringSliceVar(&req.Events, "on", nil, "post only `EVENTS`: branch, proposal, rule, merge, schedule, or types such as proposal.merged")
-	c.Flags().StringVar((*string)(&req.Branch), "branch", "", "leave out the events of other branches than `NAME`")
+	c.Flags().StringVar((*string)(&req.Branch), "branch", "", "leave out the events of branches other than `NAME`")
 	return c
 }
 

@@ -70,10 +70,9 @@ func (a Commands) Revert() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "revert TX|BATCH|BLOCK",
 		Short: "Take back what transactions did, in a new block",
-		Long: `Take back what transactions did on this branch, by new transactions with the opposite
-effects: what was added is subtracted, what was set becomes what it was. If anything of it
-has been changed since, nothing happens; with --keep-changed that stays, and the rest is
-taken back.`,
+		Long: `Take back what transactions did on this branch, by new transactions with the opposite effects:
+what was added is subtracted, what was set becomes what it was. If any of it has been changed
+since, nothing happens; with --keep-changed that stays, and the rest is taken back.`,
 		Example: "  aergo revert master~2\n  aergo revert 3f2a9c1e.17 -m \"Paid twice\"\n  aergo revert 3f2a9c1e --keep-changed",
 		Args:    cli.Wants(1, 1),
 		RunE: func(c *cobra.Command, args []string) error {
@@ -86,7 +85,7 @@ taken back.`,
 		},
 	}
 	c.Flags().StringVarP(&message, "message", "m", "", "`MESSAGE` that says why")
-	c.Flags().BoolVar(&keep, "keep-changed", false, "leave transactions alone whose rows have changed since, and list them")
+	c.Flags().BoolVar(&keep, "keep-changed", false, "skip transactions whose rows have changed since, and list them")
 	return c
 }
 

@@ -32,14 +32,15 @@ func newReplay(a Commands) *cobra.Command {
 		Long: `Try excluded transactions again, as their authors signed them; what conflicts still stays
 excluded. Where a cell lists the value of one, that value is chosen.
 
-A call of yours whose function has changed is signed anew for the present one, in the place of
-the original; you see what it answers, emits and changes. Calls of others are theirs to sign.
+A call of yours whose function has changed is signed again for the current function, replacing
+the original; you see what it answers, emits and changes. Other people's calls have to be signed
+by them.
 
-With --set, do what one transaction wants in another way: a new transaction, signed by you,
-with the fields given, on top of what is there now. The original stays its author's and is
-dropped in the same block; the new one's message names it. FIELD=VALUE is written as for
-put; if the transaction changes several rows, TABLE/KEY:FIELD=VALUE says which is meant. Of
-an incr, append or remove the value is what is added or taken away.`,
+With --set, do what one transaction wants in another way: a new transaction, signed by you, with
+the fields given, on top of what is there now. The original stays its author's and is dropped in
+the same block; the new one's message names it. FIELD=VALUE is written as for put; if the
+transaction changes several rows, TABLE/KEY:FIELD=VALUE says which is meant. For an incr, append
+or remove the value is what is added or taken away.`,
 		Example: `  aergo excluded replay --all --dry-run
   aergo excluded replay 3f2a9c1e.17 --set price=12
   aergo excluded replay 3f2a9c1e.17 --set accounts/ada:balance=5 accounts/bob:balance=7`,

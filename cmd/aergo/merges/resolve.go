@@ -34,8 +34,8 @@ func (a Commands) Resolve() *cobra.Command {
 branch shows, for the other one, for that of an author, or for a new one. The decision is
 committed at once and travels with the branch; aergo undo takes it back.
 
-A transaction that waits because of the cell is done as a whole if it is chosen, and given
-up otherwise. Whatever is given up is printed, with its author.
+A transaction that waits because of the cell is applied as a whole if it is chosen, and given up
+otherwise. Whatever is given up is printed, with its author.
 
 With --schema there is no KEY, and FIELD is a column or a rule of the table.`,
 		Example: `  aergo resolve stock pen price --theirs

@@ -52,9 +52,9 @@ func (a Commands) Sync() *cobra.Command {
 write what others have changed into the files. Without a repository it is origin, if there
 is one.
 
-A file that cannot be taken in, one that a spreadsheet has open, or a remote that is away
-is named, and the rest is done. Conflicts are named and stay open: aergo resolve decides.
-With --watch it goes on until you stop it, and tries again what it had to leave.`,
+A file that cannot be taken in, one that a spreadsheet has open, or an unreachable remote is
+reported, and the rest is done. Conflicts are named and stay open: aergo resolve decides. With
+--watch it runs until you stop it, and retries what it had to skip.`,
 		Example:           "  aergo sync -m \"Count the stock\"\n  aergo sync --watch",
 		Args:              cli.Wants(0, 1),
 		ValidArgsFunction: a.Complete(share.RemoteNames),
@@ -71,8 +71,8 @@ With --watch it goes on until you stop it, and tries again what it had to leave.
 	}
 	f := c.Flags()
 	f.StringVarP(&s.message, "message", "m", "", "`MESSAGE` of the commit (default: one that names the files)")
-	f.BoolVarP(&watch, "watch", "w", false, "do it again and again, until you stop it")
-	f.DurationVar(&every, "every", 5*time.Second, "with --watch, rest for `DURATION` between rounds")
+	f.BoolVarP(&watch, "watch", "w", false, "repeat until you stop it")
+	f.DurationVar(&every, "every", 5*time.Second, "with --watch, wait `DURATION` between rounds")
 	return c
 }
 

@@ -77,8 +77,8 @@ In a shallow clone, --depth and --unshallow also bring older blocks.`,
 			})
 		},
 	}
-	c.Flags().Uint64Var(&depth, "depth", 0, "have the last `N` blocks of each branch whole")
-	c.Flags().BoolVar(&all, "unshallow", false, "have all blocks whole")
+	c.Flags().Uint64Var(&depth, "depth", 0, "fetch the last `N` blocks of each branch in full")
+	c.Flags().BoolVar(&all, "unshallow", false, "fetch all blocks in full")
 	c.MarkFlagsMutuallyExclusive("depth", "unshallow")
 	return c
 }
@@ -210,9 +210,9 @@ func (a Commands) Push() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "push [REPOSITORY[:BRANCH]]",
 		Short: "Ask another repository to merge what is checked out",
-		Long: `Ask another repository, named as a remote or by its path, to merge the branch that is
-checked out into a branch of its own, which it makes if there is none. Only what it lacks
-travels. Without a repository it is origin, without a branch the one of the same name.
+		Long: `Ask another repository, named as a remote or by its path, to merge the branch that is checked out
+into a branch of its own, which it makes if there is none. Only what it lacks is sent. Without a
+repository it is origin, without a branch the one of the same name.
 
 In a shared folder your own key seals the merge, if you may write on every branch. Any other push
 waits there for somebody who may, and the command fails: see aergo share.`,

@@ -169,8 +169,8 @@ func newCheckpointVerify(a Commands) *cobra.Command {
 		Short: "Check who has signed a checkpoint, and whether history goes on",
 		Long: `Check who has signed a checkpoint: delegates, a node, witnesses. It needs no repository, and asks
 nobody. With --against, check that its history goes on from that of an earlier checkpoint. Two
-that are equally long are enough for that; of others, the later one must have been written
-with --since the earlier one.
+checkpoints of the same size can always be compared; otherwise the later one must have been
+written with --since the earlier one.
 
 Exits with 5 if a signature does not hold, or if history was rolled back or split.`,
 		Example: "  aergo checkpoint verify tuesday.checkpoint --against monday.checkpoint",

@@ -55,14 +55,14 @@ func (a Commands) Daemon() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "daemon",
 		Short: "Serve repositories to others",
-		Long: `Serve the repositories in the folders below a root, to others and over the network, until
-it is asked to stop. Others clone, fetch, pull and push with the addresses that it prints:
-aergo://PEER@HOST:PORT, and behind them a slash and the name of a repository, which is the
-path of its folder below the root. The daemon notices repositories that are made or removed.
-It signs the merges of what others push with the key of the repository's owner, which has to be
-among your keys.
+		Long: `Serve the repositories in the folders below a root, to others and over the network, until it is
+asked to stop. Others clone, fetch, pull and push with the addresses that it prints:
+aergo://PEER@HOST:PORT, followed by a slash and the name of a repository, which is the path of
+its folder below the root. The daemon notices repositories that are made or removed. It signs the
+merges of what others push with the key of the repository's owner, which has to be among your
+keys.
 
-Without --public it listens to this machine only. Others are known by their keys: a clone or push
+Without --public it listens only on this machine. Others are known by their keys: a clone or push
 comes with the key of the identity that makes it. The owner of a repository may do everything
 with it, and others what its Directory permits; to those who may not read it, the repository does
 not seem to exist. Your own commands on this machine go through the daemon while it runs.
@@ -70,10 +70,10 @@ not seem to exist. Your own commands on this machine go through the daemon while
 With --store a repository in an object store is served, too. The root needs to hold nothing then:
 a daemon that is lost is replaced by starting another one.
 
-Settings are options, variables of the environment such as AERGO_DAEMON_LISTEN, or lines of a
-TOML file such as listen = ["..."]; the first of these that has a setting counts. The file is the
-one behind --config, else AERGO_DAEMON_CONFIG, else daemon.toml in AERGO_HOME. The root is the
-working folder unless it is given.`,
+Settings are options, environment variables such as AERGO_DAEMON_LISTEN, or lines of a TOML file
+such as listen = ["..."]; the first of these that has a setting counts. The file is the one given
+by --config, else AERGO_DAEMON_CONFIG, else daemon.toml in AERGO_HOME. The root is the working
+folder unless it is given.`,
 		Example: "  aergo daemon --root /srv/ledgers\n  aergo daemon --listen 0.0.0.0:7846 --public --readable 'open/*'\n  aergo daemon --store s3://ledgers/prices\n  aergo daemon --show-config",
 		Args:    cli.Wants(0, 0),
 		RunE: func(c *cobra.Command, _ []string) error {
@@ -100,8 +100,8 @@ working folder unless it is given.`,
 	c.AddCommand(newDaemonToken(a), newDaemonSchedules(a))
 	c.AddCommand(operator.Commands(a.App, a.daemonPlace)...)
 	c.Flags().StringVar(&config, "config", "", "read the settings in `FILE`")
-	c.Flags().BoolVar(&show, "show-config", false, "print the settings, and where each comes from, and end")
-	c.Flags().BoolVar(&showPeer, "show-peer", false, "print PEER, the name of the daemon's key, and end; the key is made if there is none")
+	c.Flags().BoolVar(&show, "show-config", false, "print the settings, and where each comes from, then exit")
+	c.Flags().BoolVar(&showPeer, "show-peer", false, "print PEER, the name of the daemon's key, then exit; the key is made if there is none")
 	return c
 }
 

@@ -16,7 +16,7 @@ func newDaemonSchedules(a Commands) *cobra.Command {
 	var config, root string
 	c := &cobra.Command{
 		Use:   "schedules",
-		Short: "Show how the daemon's mirrors and merges stand",
+		Short: "Show the state of the daemon's mirrors and scheduled merges",
 		Long: `Show each rule of the settings mirror and merge, as the daemon has last noted it: whether it is ok,
 has failed or has left conflicts, when it was last done, and when it runs next.`,
 		Example: "  aergo daemon schedules --root /srv/ledgers",

@@ -25,14 +25,14 @@ func newDaemonToken(a Commands) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "token NAME",
 		Short: "Make a token for clients of HTTP and Postgres",
-		Long: `Make a token by which a client of the daemon's HTTP gateway is the identity NAME, and may see
-what that one may. The key is that of the identity of this name among yours unless another one is
-given. The token is printed once; the daemon keeps its hash. --revoke ends all tokens of NAME.
+		Long: `Make a token with which a client of the daemon's HTTP gateway acts as the identity NAME, and may
+see what NAME may. Unless you give a key, it is that of your own identity of this name. The token
+is printed once; the daemon keeps its hash. --revoke ends all tokens of NAME.
 
 A client of Postgres gives the token as its password. It can change rows if NAME may write, and the
 key of NAME is among yours, so that the daemon can sign with it. aergo directory key NAME makes one.
 
-The host's people have tokens of their own, which --revoke leaves: see aergo people token.`,
+The host's people have tokens of their own, which --revoke leaves alone: see aergo people token.`,
 		Example: "  aergo daemon token ben --key 4f0c... --root /srv/ledgers\n  aergo daemon token ben --revoke",
 		Args:    cli.Wants(1, 1),
 		RunE: func(c *cobra.Command, args []string) error {

@@ -41,8 +41,8 @@ which of these permissions they have on which branches:
 Each includes those above it. Without grants only the owner may use the repository.
 
 In a repository that a network runs, the Directory also says who can be elected to make blocks,
-who stakes how much for whom, and where other repositories are. For that, read is enough: everybody
-changes his own part.
+who stakes how much for whom, and where other repositories are. For that, read is enough:
+everybody changes their own part.
 
 A clone has a Directory of its own, but contracts know people there by the names of the
 repository that it came from. With --of the commands are about the Directory of another
@@ -115,7 +115,7 @@ func newDirectoryAdd(a Commands) *cobra.Command {
 		},
 	}
 	f := c.Flags()
-	f.StringVar(&publicKey, "key", "", "public `KEY`, as aergo directory key prints it; may be left out for who is known")
+	f.StringVar(&publicKey, "key", "", "public `KEY`, as aergo directory key prints it; may be left out for a known identity")
 	f.BoolVar(&server, "server", false, "a server, not a client")
 	f.StringSliceVar(&i.Roles, "role", nil, "`ROLE` to have; may be repeated")
 	f.StringSliceVar(&i.Addresses, "address", nil, "`ADDRESS` of a server; may be repeated")
@@ -187,9 +187,9 @@ func newDirectoryRotate(a Commands) *cobra.Command {
 	c := &cobra.Command{
 		Use: "rotate NAME", Short: "Give an identity another key",
 		Long: `Give an identity another key. What was signed with the old one, on top of blocks from before,
-still counts for a time. The new key has all that the name owns in contracts, so this is for the
-same person alone; the old key may be a revoked one, and stays so. With --to the new key is
-that of an identity of yours, which is made if it is not there; if NAME is the owner, that
+still counts for a time. The new key has all that the name owns in contracts, so use this only
+for the same person. The old key may be a revoked one, and stays revoked. With --to the new key
+is that of an identity of yours, which is made if it is not there; if NAME is the owner, that
 identity seals blocks here from then on.`,
 		Example: "  aergo directory rotate ben --key 77d1...\n  aergo directory rotate ada --to ada-2027",
 		Args:    cli.Wants(1, 1),

@@ -14,10 +14,9 @@ import (
 
 func newDirectoryAdopt(a Commands) *cobra.Command {
 	return &cobra.Command{
-		Use: "adopt", Short: "Let in whom the repository has let in of which this one is a clone",
-		Long: `Add the identities and grants here that a repository of yours had when this one was cloned from
-it, or has last fetched from it. That is for a clone that takes the place of a repository
-which is lost.`,
+		Use: "adopt", Short: "Copy the access rights of the repository that this one was cloned from",
+		Long: `Copy the identities and grants of a repository of yours that this one was cloned from, as they
+were at the last fetch. Use this when a clone replaces a lost repository.`,
 		Args: cli.Wants(0, 0),
 		RunE: func(c *cobra.Command, _ []string) error {
 			return a.withDirectory(c.Context(), func(r governed) error {

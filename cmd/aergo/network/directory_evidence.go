@@ -29,10 +29,10 @@ type SealedHeaderJSON struct {
 
 func newDirectoryEvidence(a Commands) *cobra.Command {
 	return &cobra.Command{
-		Use: "evidence", Short: "Show the delegates that have contradicted themselves, and by what",
-		Long: `Show the delegates that have contradicted themselves: each has sealed two blocks of which an honest
-one makes only one. They take no more turns, and their stake is locked. With --json the headers and
-seals are there, by which anybody can check it.`,
+		Use: "evidence", Short: "Show the delegates that have contradicted themselves, with the evidence",
+		Long: `Show the delegates that have contradicted themselves: each has sealed two blocks where an honest
+delegate makes only one. They take no more turns, and their stake is locked. --json includes the
+headers and seals, with which anybody can check that.`,
 		Args: cli.Wants(0, 0),
 		RunE: func(c *cobra.Command, _ []string) error { return a.showEvidence(c.Context()) },
 	}

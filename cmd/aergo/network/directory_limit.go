@@ -16,9 +16,9 @@ func newDirectoryLimit(a Commands) *cobra.Command {
 	c := &cobra.Command{
 		Use: "limit", Short: "Set how many steps a call of a contract, and all calls of a block, may take",
 		Long: `Set how many steps a call of a contract may take, and all calls of one block together. Everybody
-counts steps alike, and refuses a block that has too many. 0 takes a setting away: then a clone has
-the limit of the repository that it came from, and any other repository the default.
-aergo directory shows the limits, and aergo show the steps of a block.`,
+counts steps alike, and refuses a block that has too many. 0 removes a limit: then a clone has
+the limit of the repository that it came from, and any other repository the default. aergo
+directory shows the limits, and aergo show the steps of a block.`,
 		Example: "  aergo directory limit --call-steps 50000 --block-steps 5000000\n  aergo directory limit --call-steps 0",
 		Args:    cli.Wants(0, 0),
 		RunE: func(c *cobra.Command, _ []string) error {

@@ -37,9 +37,9 @@ func newNetworkInit(a Commands) *cobra.Command {
 	var options settingOptions
 	c := &cobra.Command{
 		Use:   "init",
-		Short: "Hand the repository here over to delegates, of whom you are one",
-		Long: `Hand the repository here over to delegates, of whom you are one. This cannot be taken back. From
-then on daemons make the blocks: nothing changes here without one. The delegates can vote for other
+		Short: "Hand this repository over to delegates, including you",
+		Long: `Hand this repository over to delegates, including you. This cannot be taken back. From then on
+daemons make the blocks: nothing changes here without one. The delegates can vote for other
 settings later: aergo network change.
 
 Others who are to be delegates from the beginning send you their tickets: aergo network ticket.
@@ -60,7 +60,7 @@ reached. It serves the folder around the repository, unless --root names another
 	f := c.Flags()
 	f.StringVar(&options.engine, "engine", directory.DPoS, engineHelp())
 	f.DurationVar(&options.slot, "slot", 0, "`TIME` that each block has: to make it, and for all to hear of it (default: 250ms, with instant 300ms)")
-	f.IntVar(&options.seats, "seats", 0, "let `N` delegates be elected at most (default: 7, or as many as found it)")
+	f.IntVar(&options.seats, "seats", 0, "let `N` delegates be elected at most (default: 7, or the number of founders)")
 	f.StringVar(&options.file, "settings", "", settingsHelp)
 	f.StringSliceVar(&req.Addresses, "address", nil, addressHelp)
 	f.StringVar(&req.root, "root", "", rootHelp)

@@ -52,9 +52,10 @@ func newNetworkLocal(a Commands) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "local DIR",
 		Short: "Run a network of several daemons on this machine, to try it",
-		Long: `Run a network of several daemons on this machine, to try it, until interrupted. Each has a folder,
-a key and a log of its own in DIR, and a port that only this machine reaches; they run a
-repository called sample, in which you may do everything. Run it again to go on with what is there.
+		Long: `Run a network of several daemons on this machine, to try it, until interrupted. Each has a
+folder, a key and a log of its own in DIR, and a port that only this machine reaches; they run a
+repository called sample, in which you may do everything. Run it again to resume the same
+network.
 
 With --without some daemons stay away: see what happens when delegates fail. Each can also be
 started by itself, in its folder: AERGO_HOME=$PWD/.home aergo daemon`,

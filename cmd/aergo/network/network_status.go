@@ -30,10 +30,10 @@ func newNetworkStatus(a Commands) *cobra.Command {
 	var until string
 	c := &cobra.Command{
 		Use:   "status",
-		Short: "Show how the network is, who runs it, and what is final",
-		Long: `Show how the network is, who runs it, what is final, and the hash to trust, as the node here sees
-it. Without a daemon it is what the files tell. The exit code is 0 however the network is; aergo
-doctor exits with 1 unless it is healthy.
+		Short: "Show the network's health, who runs it, and what is final",
+		Long: `Show the network's health, who runs it, what is final, and the hash to trust, as the node here
+sees it. Without a daemon it shows what the files say. The exit code is 0 whatever the health;
+aergo doctor exits with 1 unless it is healthy.
 
 With --until it waits first: until a daemon runs the node (running), until that is in touch with
 enough delegates to make something final (ready), or until a block is final here. --wait limits
@@ -56,7 +56,7 @@ that.`,
 			return printNetwork(a.UI, n)
 		},
 	}
-	c.Flags().BoolVar(&watch, "watch", false, "renew it until interrupted")
+	c.Flags().BoolVar(&watch, "watch", false, "refresh until interrupted")
 	c.Flags().StringVar(&until, "until", "", "wait until `WHAT`: running, ready, or a block that is to be final here")
 	return c
 }

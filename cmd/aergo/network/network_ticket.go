@@ -193,10 +193,10 @@ func newNetworkAdmit(a Commands) *cobra.Command {
 	var message string
 	c := &cobra.Command{
 		Use:   "admit TICKET",
-		Short: "Let a newcomer's daemon into the network, and let him read",
-		Long: `Let the daemon of a ticket into a network that runs already, and let its owner read the
-repository. It follows the delegates, and makes blocks only if he is elected. This takes an
-administrator.`,
+		Short: "Admit a newcomer's daemon to the network, with read access",
+		Long: `Admit the daemon of a ticket to a running network, and let its owner read the repository. It
+follows the delegates, and makes blocks only if its owner is elected. Only an administrator can
+do this.`,
 		Example: "  aergo network admit cyd,4f0c...",
 		Args:    cli.Wants(1, 1),
 		RunE: func(c *cobra.Command, args []string) error {
@@ -251,7 +251,7 @@ func newNetworkReplace(a Commands) *cobra.Command {
 machine prints: aergo network ticket. The name keeps its rights, its tokens and the votes for it,
 and the old key stops counting at once. The new one gets the seat at the next election.
 
-It takes an administrator, and enough other delegates to make a block final.`,
+This needs an administrator, and enough other delegates to make a block final.`,
 		Example: "  aergo network replace dee --by dee,4f0c...",
 		Args:    cli.Wants(1, 1),
 		RunE: func(c *cobra.Command, args []string) error {

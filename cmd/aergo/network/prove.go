@@ -28,7 +28,7 @@ func (a Commands) Prove() *cobra.Command {
 	var output string
 	c := &cobra.Command{
 		Use:   "prove REV TABLE KEY -o FILE | prove REV TX -o FILE",
-		Short: "Write a file that proves what a row was, or what a call has told",
+		Short: "Write a file that proves what a row was, or what a call answered",
 		Long: `Write a file that proves to anybody what a row was at a revision, or that there was no such
 row. To check it, aergo verify-proof needs the file and nothing else.
 
@@ -96,13 +96,13 @@ func (a Commands) VerifyProof() *cobra.Command {
 		Long: `Check a file that aergo prove has written, and say what it shows and on whose word. It needs
 no repository, and asks nobody.
 
-You decide whom to trust: the founder of the ledger, by the ledger's lineage; the owner, by his
-key; or the founding delegates, by their hash. The lineage is enough unless the founder had others
-found a network with him. Without such an option the file itself names one of
-them, which you have to compare. Exits with 5 if the proof does not hold.
+You decide whom to trust: the founder of the ledger, by the ledger's lineage; the owner, by key;
+or the founding delegates, by their hash. The lineage is enough unless the founder started a
+network together with others. Without such an option the file itself names one of them, which you
+have to compare. Exits with 5 if the proof does not hold.
 
-It also checks evidence that delegates have certified two histories. A clone keeps such evidence in
-the folder evidence of its repository, when a remote shows it another history than before.`,
+It also checks evidence that delegates have certified two histories. A clone keeps such evidence
+in its repository's evidence folder when a remote shows it a different history from before.`,
 		Example: "  aergo verify-proof ada.proof\n  aergo verify-proof ada.proof --lineage 3f2a...",
 		Args:    cli.Wants(1, 1),
 		RunE: func(_ *cobra.Command, args []string) error {

@@ -36,16 +36,16 @@ merges left open. What you type is pending until you press Commit; aergo drafts 
 The address signs in whoever opens it first, so do not pass it on. Only this machine can reach
 it. Ctrl-C ends it.
 
-With --guest and --listen, others edit with you. Each gets an address of his own, reads the whole
-repository and edits its sheets. Your key signs what they commit, under their names. Nothing is
-encrypted on the way: use a network that you trust, or a VPN.`,
+With --guest and --listen, others edit with you. Each guest gets a personal address, reads the
+whole repository and edits its sheets. Your key signs what they commit, under their names.
+Nothing is encrypted on the way: use a network that you trust, or a VPN.`,
 		Example: "  aergo web\n  aergo web --no-browser\n  aergo web --listen 192.168.1.20 --guest Bo --guest Cy",
 		Args:    cli.Wants(0, 0),
 		RunE:    func(c *cobra.Command, _ []string) error { return a.web(c.Context(), o) },
 	}
 	c.Flags().BoolVar(&o.noBrowser, "no-browser", false, "print the address, and open nothing")
 	c.Flags().StringArrayVar(&o.guests, "guest", nil, "let `NAME` edit from another machine; once for each person")
-	c.Flags().StringVar(&o.listen, "listen", "", "have guests come at `IP[:PORT]`, an address of this machine")
+	c.Flags().StringVar(&o.listen, "listen", "", "accept guests at `IP[:PORT]`, an address of this machine")
 	return c
 }
 
@@ -121,7 +121,7 @@ func (a Commands) web(ctx context.Context, o webOptions) error {
 		return err
 	}
 	if len(out.Guests) > 0 {
-		a.UI.Note("the first address is yours; give each guest his own, which works until aergo web ends")
+		a.UI.Note("the first address is yours; give each guest their own, which works until aergo web ends")
 	}
 	if !o.noBrowser {
 		if err := a.browse(out.URL); err != nil {

@@ -24,7 +24,7 @@ noted, the daemon's key, the keys in AERGO_HOME, and the settings with the files
 Each backup in DIR copies only what the earlier ones there do not have. What is copied is
 checked.
 
-Who has DIR can sign as the host and as all its people: keep it as secret as the host itself.`,
+Whoever has DIR can sign as the host and as all its people: keep it as secret as the host itself.`,
 		Example: "  aergo daemon backup /var/backups/aergo --keep 30",
 		Args:    cli.Wants(1, 1),
 		RunE: func(c *cobra.Command, args []string) error {
@@ -70,12 +70,13 @@ func (a *commands) restore() *cobra.Command {
 	return &cobra.Command{
 		Use:   "restore BACKUP",
 		Short: "Bring a whole host back from a backup",
-		Long: `Bring a host back into an empty root, and its keys into AERGO_HOME. BACKUP is the folder of
-aergo daemon backup, of which the newest is taken, or one of the archives in it. Every file is
-checked, and nothing is written over. Settings that lay outside AERGO_HOME come into its folder
-settings, and it says where they belong.
+		Long: `Bring a host back into an empty root, and its keys into AERGO_HOME. BACKUP is the folder of aergo
+daemon backup, of which the newest is taken, or one of the archives in it. Every file is checked,
+and nothing is overwritten. Settings that were outside AERGO_HOME go into AERGO_HOME/settings,
+and the output says where they belong.
 
-Who was revoked after the backup is in again: revoke them before you start the daemon.`,
+Anybody who was revoked after the backup has access again: revoke them before you start the
+daemon.`,
 		Example: "  aergo daemon restore /var/backups/aergo\n  aergo daemon restore /var/backups/aergo/00000017.tar --root /srv/ledgers",
 		Args:    cli.Wants(1, 1),
 		RunE:    func(c *cobra.Command, args []string) error { return a.restoreHost(c.Context(), args[0]) },

@@ -15,10 +15,9 @@ func (a *commands) search() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "search TEXT",
 		Short: "Find a text in all repositories",
-		Long: `List the repositories, tables, keys and cells that have TEXT anywhere in them, whatever their
-capitals and accents are, on the branch that each repository has checked out. It exits with 1 if
-there are none. It shows the first hits of each repository; aergo search in its folder shows
-all.`,
+		Long: `List the repositories, tables, keys and cells that have TEXT anywhere in them, ignoring case and
+accents, on the branch that each repository has checked out. It exits with 1 if there are none.
+It shows the first hits of each repository; aergo search in its folder shows all.`,
 		Example: "  aergo daemon search glue\n  aergo daemon search 4711 --in 'finance/*'",
 		Args:    cli.Wants(1, 1),
 		RunE: func(c *cobra.Command, args []string) error {

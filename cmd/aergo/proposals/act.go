@@ -23,7 +23,7 @@ func (a Commands) Propose() *cobra.Command {
 		Short: "Ask for your commits to be reviewed and merged",
 		Long: `Ask for what is committed here to be merged into master. In a clone this pushes to a branch of
 your own in origin, such as ben+master, and opens a proposal there. The permission propose is
-enough. Type it again after more commits, and the proposal has them, too.
+enough. Run it again after more commits to add them to the proposal.
 
 In the repository itself it proposes the branch that is checked out. BRANCH names another one
 that is there already.`,
@@ -40,7 +40,7 @@ that is there already.`,
 	}
 
 	w.flags(c)
-	c.Flags().StringVarP(&req.Text, "message", "m", "", "its title, and in further lines of `TEXT` the reason; else the first commit's message")
+	c.Flags().StringVarP(&req.Text, "message", "m", "", "`TEXT` with the title, and the reason on further lines (default: the first commit's message)")
 	c.Flags().StringVar((*string)(&req.Into), "into", "", "the `BRANCH` that is to take it")
 	c.Flags().StringVar(&req.As, "as", "", "sign as the identity `NAME`")
 	return c

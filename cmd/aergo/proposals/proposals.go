@@ -89,10 +89,11 @@ func numberOf(arg string) (uint64, error) {
 func (a Commands) Proposals() *cobra.Command {
 	c := a.list("proposals")
 	c.Short = "List, review and merge proposals"
-	c.Long = `List the proposals that wait, and review them. Comments and approvals are signed, and lie in the
-ledger, so that every clone has them. In a clone the commands are about the proposals of origin.
+	c.Long = `List the proposals that wait, and review them. Comments and approvals are signed, and stored in
+the ledger, so that every clone has them. In a clone the commands are about the proposals of
+origin.
 
-An approval is for one head: the next push makes it stale. Nobody approves his own work.
+An approval is for one head: the next push makes it stale. Nobody can approve their own work.
 aergo proposals rule protects a branch, so that it moves by approved proposals alone.`
 	c.Example = `  aergo proposals
   aergo proposals show 3
@@ -140,8 +141,8 @@ func (a Commands) list(use string) *cobra.Command {
 		},
 	}
 	w.readFlags(c)
-	c.Flags().BoolVarP(&q.All, "all", "a", false, "those that are merged or closed, too")
-	c.Flags().IntVarP(&q.Limit, "limit", "n", 0, "the newest `N` alone")
+	c.Flags().BoolVarP(&q.All, "all", "a", false, "include merged and closed ones")
+	c.Flags().IntVarP(&q.Limit, "limit", "n", 0, "only the newest `N`")
 	return c
 }
 

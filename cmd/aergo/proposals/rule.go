@@ -19,13 +19,13 @@ func (a Commands) rule() *cobra.Command {
 	var req proposal.RuleRequest
 	c := &cobra.Command{
 		Use:   "rule [BRANCH]",
-		Short: "Show or set how many have to approve what a branch takes",
-		Long: `Protect a branch: from then on it moves by approved proposals alone, for its owner, too, and
-everybody who clones, fetches or verifies holds its blocks to that. It takes the permission admin.
-Without options the command shows the rules.
+		Short: "Show or set the approvals that a branch requires",
+		Long: `Protect a branch: from then on it moves only by approved proposals, even for its owner, and
+everybody who clones, fetches or verifies checks that. This needs the permission admin. Without
+options the command shows the rules.
 
-An approval counts if its signer may write on the branch, or is named by --from, and has written
-nothing of what is merged. --approvals 0 lifts the protection.`,
+An approval counts if its signer may write on the branch, or is named by --from, and wrote none
+of what is merged. --approvals 0 lifts the protection.`,
 		Example: "  aergo proposals rule master --approvals 2 --from @finance\n  aergo proposals rule",
 		Args:    cli.Wants(0, 1),
 		RunE: func(c *cobra.Command, args []string) error {

@@ -24,26 +24,26 @@ the remote origin. You own the clone and may write there; what you make comes ba
 push, or by a pull on the other side.
 
 REPOSITORY is a path, which may be that of a bundle or a backup, an address, or
-IDENTITY/NAME@NETWORK: what the Directory of a network calls so. NETWORK is the address of that,
+IDENTITY/NAME@NETWORK: a name in the Directory of a network. NETWORK is that network's address,
 or its name here (aergo network known). The clone remembers where the repository is, and does not
 ask the network again.
 
-What is larger than a few megabytes is copied first: hashes, signatures and rights are checked, and
-the blocks are executed by the first aergo verify, by a daemon, or before anything of the clone goes
-to others. Until then the status says so. --verify executes them at once.
+A history of more than a few megabytes is copied first: hashes, signatures and rights are
+checked, and the blocks are executed by the first aergo verify, by a daemon, or before the clone
+passes anything on. Until then the status says so. --verify executes them at once.
 
 A clone of your own repository in the same file system shares its files, which takes neither time
-nor room. It is no second copy of your data, unless you clone with --verify.
+nor room. It is not a second copy of your data, unless you clone with --verify.
 
-Three flags fetch less, and go together. With --depth the last blocks of each branch are
+Three flags fetch less, and can be combined. With --depth the last blocks of each branch are
 whole and verified by execution; of those before there are headers only, until aergo fetch
---depth or --unshallow brings more. With --at the clone has one branch, which ends at a
-revision of the other repository. With --filter it has the rows of some tables: it can be
-read, is verified by proof and executes nothing, so it takes no changes.
+--depth or --unshallow brings more. With --at the clone has one branch, which ends at a revision
+of the other repository. With --filter it has the rows of some tables: it can be read, is
+verified by proof and executes nothing, so it takes no changes.
 
-With --files none the clone has the names of stored files, and brings what they hold when aergo
-file get asks for it. With --files '*.png' it has those that the pattern names. Later pulls do the
-same.`
+With --files none the clone has the names of stored files, and fetches their contents when aergo
+file get asks for it. With --files '*.png' it has those that the pattern names. Later pulls do
+the same.`
 
 func (a Commands) Clone() *cobra.Command {
 	var branch, origin, filter string
@@ -90,8 +90,8 @@ func (a Commands) Clone() *cobra.Command {
 	c.Flags().StringVarP(&origin, "origin", "o", "", "call the remote `NAME` (default: origin)")
 	c.Flags().Uint64Var(&req.Depth, "depth", 0, "fetch the last `N` blocks of each branch, of those before only headers")
 	c.Flags().StringVar(&req.At, "at", "", "end at a `REV` of the other repository: fetch nothing later")
-	c.Flags().StringVar(&req.Files, "files", "all", "of stored files, bring the content of `all`, none, or those of a pattern")
-	c.Flags().BoolVar(&noFiles, "no-files", false, "write no working files, which show tables, now and later")
+	c.Flags().StringVar(&req.Files, "files", "all", "fetch the contents of `all` stored files, of none, or of those that match a pattern")
+	c.Flags().BoolVar(&noFiles, "no-files", false, "write no working files, now or later")
 	c.Flags().BoolVar(&verify, "verify", false, "execute every block now, however large the history is")
 	c.Flags().StringVar(&filter, "filter", "", "fetch the rows of some tables: `table=NAME[,NAME...]`")
 	return c

@@ -21,8 +21,9 @@ type CreatedJSON struct {
 	Remote  string `json:"remote,omitempty"` // what it is called here; none if it is empty
 }
 
-const aboutCreate = `Have a host make a repository with the branches, tags and stored files of this one, and remember it
-as the remote origin. What is pending stays here. With --empty it has nothing, and you clone it.
+const aboutCreate = `Have a host make a repository with the branches, tags and stored files of this one, and remember
+it as the remote origin. What is pending stays here. With --empty it starts empty, and you clone
+it.
 
 The host's daemon owns the new repository and seals its blocks. You administer it, and nobody else
 is let in yet: aergo directory --of ADDRESS does that. The host's operator says who may make

@@ -24,9 +24,9 @@ func (a Commands) addPerson(remote *string) *cobra.Command {
 	var grant string
 	c := &cobra.Command{
 		Use:   "add NAME [KEY]",
-		Short: "Let somebody in, who merges by pushing from then on",
-		Long: `Let somebody in. KEY is what aergo directory key prints for that person; it may be left out
-for who is known there. With write their pushes are merged at once. With propose they push
+		Short: "Give somebody access to the shared folder",
+		Long: `Let somebody in. KEY is what aergo directory key prints for that person; it may be left out for
+somebody who is known there. With write their pushes are merged at once. With propose they push
 to branches of their own, NAME and NAME+..., where the push waits for somebody who may write.`,
 		Example: "  aergo share add ben 4f0c...\n  aergo share add cyd 90ab... --grant propose",
 		Args:    cli.Wants(1, 2),

@@ -25,8 +25,8 @@ import (
 )
 
 const aboutShare = `Share the repository through a folder that all of you can reach, on a shared disk. Whoever you
-let in clones it, and merges by pushing, with a key of their own: nobody waits for you, no
-daemon runs, and no private key lies there.
+let in clones it, and merges by pushing, with a key of their own: nobody waits for you, no daemon
+runs, and no private key is stored there.
 
 FOLDER gets all that is committed, and the Directory, which says who may do what. This
 repository becomes a clone of it, and calls it origin. If FOLDER is this repository's own,

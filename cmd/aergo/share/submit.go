@@ -51,13 +51,13 @@ branch has moved in between and the block differs from the receipt, --wait=block
 so and exit with 1. Where delegates run the repository, a block can still be lost until it is
 final; --wait=final waits for that.
 
-A network accepts no more than becomes final. While it is busy, submit waits as long as it is told
-to and tries again; when the time of --retry is over, it exits with 7.
+A network accepts work only as fast as it becomes final. While it is busy, submit waits as long
+as it is told to and tries again; when the time of --retry is over, it exits with 7.
 
 With --each, every line is submitted as soon as it is read, and gets an answer of its own. Lines
-that come within some milliseconds are signed together, in their order. One that cannot be applied
-is refused alone, and the exit code is 1 in the end. With --to, submit waits until each batch is
-final, and fetches, before it signs the next.`,
+that come within a few milliseconds are signed together, in their order. One that cannot be
+applied is refused alone, and the exit code is 1 in the end. With --to, submit waits until each
+batch is final, and fetches, before it signs the next.`,
 		Example: `  aergo submit changes.jsonl --to origin -m "Counted"
   generate | aergo submit - --to origin --branch stock --wait=block
   tail -f readings.jsonl | aergo submit - --each --json
@@ -96,7 +96,7 @@ final, and fetches, before it signs the next.`,
 	}
 	flags := c.Flags()
 	flags.StringVar(&f.Remote, "to", "", "submit to a branch of `REMOTE`, a remote's name or its address")
-	flags.StringVar(&f.branch, "branch", "", "`BRANCH` that is to have it (default: the name of what is checked out)")
+	flags.StringVar(&f.branch, "branch", "", "submit to `BRANCH` (default: the name of what is checked out)")
 	flags.StringVarP(&f.Message, "message", "m", "", "`MESSAGE` that says why")
 	flags.StringVar(&f.until, "wait", untilReceipt, "answer with the `receipt`, or wait for the block, or until that is final")
 	flags.DurationVar(&f.Patience, "retry", 30*time.Second, "try again for this `TIME` while the network is busy; 0 for not at all")

@@ -20,7 +20,7 @@ func Command(a *cli.App) *cobra.Command {
 	var serves bool
 	c := &cobra.Command{
 		Use:   "sql [STATEMENT]",
-		Short: "Ask any revision, and change rows and tables",
+		Short: "Query any revision, and change rows and tables, with SQL",
 		Long: `Run SQL statements, with semicolons between them. Without STATEMENT they are read from
 standard input; a terminal gets a prompt. Numbers are exact. A table AS OF a revision is as it
 was then, and aergo_log, aergo_diff, aergo_history, aergo_blame and others have what has happened.
@@ -75,7 +75,7 @@ prints the address that they connect to, with a password, and runs until Ctrl-C.
 	_ = c.RegisterFlagCompletionFunc("at", a.Complete(cli.RevisionNames))
 	f.StringVar(&format, "format", "", "print as `FORMAT`: table, csv or jsonl (default: table)")
 	f.StringArrayVar(&params, "param", nil, "give a parameter a value: `NAME=VALUE` or NAME:=JSON")
-	f.BoolVar(&serves, "serve", false, "answer clients of Postgres at the PORT or IP:PORT behind it (default: any port)")
+	f.BoolVar(&serves, "serve", false, "serve Postgres clients at the PORT or IP:PORT that follows (default: any port)")
 	f.BoolVar(&req.DryRun, "dry-run", false, "say what would change, and keep nothing")
 	return c
 }

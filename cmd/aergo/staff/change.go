@@ -28,8 +28,8 @@ func (a *commands) add() *cobra.Command {
 	req := people.Request{Verb: people.Add}
 	c := &cobra.Command{
 		Use: "add NAME", Short: "Add a person or a program",
-		Long: `Add a person or a program, for whom the daemon keeps a key from now on. Those who sign in need not
-be added, unless they are to be in teams before their first time: then say --invite.`,
+		Long: `Add a person or a program, for whom the daemon keeps a key from now on. Those who sign in need
+not be added, unless they are to be in teams before their first sign-in: then use --invite.`,
 		Example: "  aergo people add ada --team aergo-admins --invite\n  aergo people add nightly --team jobs",
 		Args:    cli.Wants(1, 1),
 		RunE: func(c *cobra.Command, args []string) error {
@@ -58,8 +58,8 @@ func (a *commands) key() *cobra.Command {
 	c := &cobra.Command{
 		Use: "key NAME KEY", Short: "Register the key of a person's machine, or revoke it",
 		Long: `Register the key of a person's machine, as aergo directory key or aergo people prove prints it
-there. What it signs is by that person, in all repositories. People can do it themselves, on their
-page Account. A repository that knows the key under the same name knows the same person.
+there. What it signs is by that person, in all repositories. People can do it themselves, on
+their Account page. A repository that knows the key under the same name knows the same person.
 
 --remove revokes the key, here and in all Directories; its first eight digits will do.`,
 		Example: "  aergo people key ben 4f0c... --label laptop\n  aergo people key ben 4f0c81d2 --remove",
@@ -82,7 +82,7 @@ func (a *commands) token() *cobra.Command {
 		Use: "token NAME", Short: "Make a token for a person or a program, or end one",
 		Long: `Make a token that stands for a person or a program: in requests to the gateway, as the password
 for Postgres, and for clone and push over HTTPS. It is printed once; the host keeps its hash.
-People can do it themselves, on their page Account.`,
+People can do it themselves, on their Account page.`,
 		Example: "  aergo people token nightly --days 90 --label prices\n  aergo people token nightly --remove 3fa1c09b77d2",
 		Args:    cli.Wants(1, 1),
 		RunE: func(c *cobra.Command, args []string) error {
@@ -108,11 +108,12 @@ type RevokedJSON struct {
 func (a *commands) revoke() *cobra.Command {
 	req := people.Request{Verb: people.Revoke}
 	c := &cobra.Command{
-		Use: "revoke NAME", Short: "Put somebody out everywhere",
-		Long: `Put somebody out everywhere. From that moment on no session, token or key of the person counts on
-this host, nor does signing in again; open downloads, streams and connections are cut. The command
-then waits until the daemon has revoked the keys in the Directories of all repositories, and
-says where it could not. What the person has written stays, and so does the name.`,
+		Use: "revoke NAME", Short: "Revoke all of somebody's access",
+		Long: `Revoke all of somebody's access. From that moment on no session, token or key of the person
+counts on this host, nor does signing in again; open downloads, streams and connections are cut.
+The command then waits until the daemon has revoked the keys in the Directories of all
+repositories, and says where it could not. What the person has written stays, and so does the
+name.`,
 		Example: "  aergo people revoke ben -m 'has left the company'",
 		Args:    cli.Wants(1, 1),
 		RunE: func(c *cobra.Command, args []string) error {
@@ -163,7 +164,7 @@ func (a *commands) prove() *cobra.Command {
 	return &cobra.Command{
 		Use: "prove NAME", Short: "Print your key on this machine, to register it on a host where you are NAME",
 		Long: `Print the public key of your identity on this machine, with a signature that proves that you hold
-it. Give that to the page Account of a host where you are NAME. It has no secret in it.`,
+it. Paste that into the Account page of a host where you are NAME. It has no secret in it.`,
 		Args: cli.Wants(1, 1),
 		RunE: func(c *cobra.Command, args []string) error {
 			user, done, err := a.User()

@@ -35,9 +35,9 @@ func Command(app *cli.App, findRoot RootFinder) *cobra.Command {
 		Long: `Manage the people and teams of a host, once for all repositories that its daemon serves. Run it
 on that machine, as the daemon's user; the daemon need not be stopped, and need not run.
 
-People come by signing in, with OpenID Connect or LDAP, or are added here. The daemon keeps a key
-for each, and signs with it what they do on its pages and with their tokens. A repository grants to
-a team by aergo directory grant @TEAM PERMISSION, and its Directory then lists the members by
+People join by signing in, with OpenID Connect or LDAP, or are added here. The daemon keeps a key
+for each, and signs with it what they do on its pages and with their tokens. A repository grants
+to a team by aergo directory grant @TEAM PERMISSION, and its Directory then lists the members by
 itself. All people are in @everyone; those in @aergo-admins can do the same as here on the pages.`,
 		Example: "  aergo people --root /srv/ledgers\n  aergo people add ben --team finance --invite\n  aergo people token ben\n  aergo people revoke ben -m 'has left'",
 		Args:    cli.Wants(0, 0),

@@ -39,13 +39,13 @@ func (a Commands) Export() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "export TABLE...",
 		Short: "Write a table to a file, or several to a database",
-		Long: `Write a table, by key, with what is pending or as it was at a revision. CSV has the key's
-columns first. json is one array of plain rows, jsonl has a line {"key":K,"fields":{...}}
-for each row, which import reads. What CSV cannot tell apart, a missing field, null
-and an empty text, JSON can. xlsx and sqlite write one sheet or table of a file, and keep the
-others; sqlite takes several tables at once, and all if none is named. The file is written whole
-or not at all. In a database that is there, the rows that differ are changed by key, in one
-transaction, also while another program has it open.`,
+		Long: `Write a table, by key, with what is pending or as it was at a revision. CSV has the key's columns
+first. json is one array of plain rows, jsonl has a line {"key":K,"fields":{...}} for each row,
+which import reads. Unlike CSV, JSON tells a missing field, null and an empty text apart. xlsx
+and sqlite write one sheet or table of a file, and keep the others; sqlite takes several tables
+at once, and all if none is named. The file is written whole or not at all. In an existing
+database, the rows that differ are changed by key, in one transaction, even while another program
+has it open.`,
 		Example: `  aergo export accounts -o accounts.csv
   aergo export accounts -o books.xlsx
   aergo export accounts --at v1 --format jsonl | grep vip

@@ -22,18 +22,17 @@ func (a Commands) Add() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "add FILE|FOLDER...",
 		Short: "Take in what you have edited in working files",
-		Long: `Take in what you have edited in a file; aergo commit signs it. The first time, the file becomes
-a working file: its table is made, and from then on commit, pull, merge and checkout write
-into it what the table has, and leave what you have not taken in yet. It is a file of CSV,
-JSON or JSON lines, or a workbook, one sheet of which has the table.
+		Long: `Take in what you have edited in a file; aergo commit signs it. The first time, the file becomes a
+working file: its table is made, and from then on commit, pull, merge and checkout keep it up to
+date, without touching edits that you have not taken in yet. It can be CSV, JSON, JSON lines, or
+a workbook with the table on one sheet.
 
-Of a folder it takes what you have edited in working files there, and makes working files of all
-others that are CSV, TSV or XLSX.
+Given a folder, it takes in your edits to the working files there, and turns all other CSV, TSV
+and XLSX files into working files.
 
 Only cells that you have edited since the file was written become transactions. Clones get the
-file as well, in its form: separators and titles, and a workbook's formulas and other sheets.
-One that does not lie below the folder of the repository is a working file of this clone alone,
-until you remove it.`,
+file as well, in its form: separators and titles, and a workbook's formulas and other sheets. A
+file outside the repository's folder is a working file of this clone only, until you remove it.`,
 		Example: `  aergo add people.csv
   aergo add .
   aergo add prices.csv --table price_list --key region,sku
@@ -53,14 +52,14 @@ until you remove it.`,
 	}
 	f := c.Flags()
 	f.StringVarP(&req.Table, "table", "t", "", "`NAME` of the table (default: the file's name)")
-	f.StringSliceVarP(&req.Key, "key", "k", nil, "`COLUMN,...` of the key of a new table (default: one that is called like a key, or the first with no value twice)")
-	f.BoolVar(&req.AsIs, "as-is", false, "take the file as it is, also where it undoes what others did, or has lost most rows")
-	f.StringVar((*string)(&req.Form), "form", "", "`WHOSE` titles, formulas and looks count: mine or theirs (default: of who has changed them)")
-	f.StringVar(&reading.Delimiter, "delimiter", "", "`CHARACTER` stands between cells (default: what the first lines show)")
+	f.StringSliceVarP(&req.Key, "key", "k", nil, "`COLUMN,...` of the key of a new table (default: one whose name suggests a key, or the first with no value twice)")
+	f.BoolVar(&req.AsIs, "as-is", false, "take the file as it is, even where it undoes what others did, or has lost most rows")
+	f.StringVar((*string)(&req.Form), "form", "", "`WHOSE` titles, formulas and formatting win: mine or theirs (default: whoever changed them)")
+	f.StringVar(&reading.Delimiter, "delimiter", "", "`CHARACTER` separates cells (default: what the first lines show)")
 	f.StringVar(&reading.Encoding, "encoding", "", "the file is in `ENCODING`, such as windows-1252 (default: UTF-8, or UTF-16 where it shows)")
-	f.StringVar(&reading.Decimal, "decimal", "", "`MARK` stands before decimals: . or , (default: what the cells show)")
+	f.StringVar(&reading.Decimal, "decimal", "", "the decimal `MARK`: . or , (default: what the cells show)")
 	f.StringVar(&reading.Order, "dates", "", "dates like 01/02/2024 are in `ORDER` dmy or mdy (default: what the cells show)")
-	f.IntVar(&reading.HeaderRow, "header-row", 0, "the columns' names stand on line `N` (default: where those of the key do)")
+	f.IntVar(&reading.HeaderRow, "header-row", 0, "the column names are on line `N` (default: where the key's are)")
 	f.IntVar(&reading.LastRow, "last-row", 0, "the table ends on line `N`; what is below is left out")
 	f.StringVar(&reading.Sheet, "sheet", "", "the table is the sheet or member `NAME` of a file that has several")
 	return c

@@ -47,16 +47,16 @@ func (a Commands) Import() *cobra.Command {
 	var types []string
 	c := &cobra.Command{
 		Use:   "import FILE...|- --table TABLE [--key COLUMN,...]",
-		Short: "Make a table's rows those of a file",
-		Long: `Make a table's rows those of a file: new rows are added, rows that differ get the fields
-that differ, the others stay as they are, or go with --delete-missing. Each row is a
-transaction. Several files are read as one. All is imported or nothing.
+		Short: "Import a file into a table",
+		Long: `Import a file into a table: new rows are added, rows that differ get the fields that differ, and
+the others stay, unless --delete-missing is given. Each row is a transaction. Several files are
+read as one. The import is all or nothing.
 
-CSV has a line with the columns' names, which is found by those of the key; what separates
-cells, line ends, UTF-16, decimal commas and titles above are found out as well. What can be
-read in two ways is refused, with the option that settles it. JSON is an array of objects, in
-an envelope or not, or one object after the other. The first import of a table states its
-columns, their types and its key, which is found as by aergo add unless --key names it.`,
+In CSV, the header is found by looking for the key's columns. The separator, line endings,
+UTF-16, decimal commas and titles above the header are detected too. Anything ambiguous is
+refused, with the option that settles it. JSON is an array of objects, in an envelope or not, or
+one object after the other. The first import of a table states its columns, their types and its
+key, which is found as by aergo add unless --key names it.`,
 		Example: `  aergo import accounts.csv --table accounts --key id
   aergo import january.csv february.xlsx --table sales --key id
   aergo import prices.csv --table prices --key region,sku --delete-missing
@@ -79,19 +79,19 @@ columns, their types and its key, which is found as by aergo add unless --key na
 	f := c.Flags()
 	f.StringVarP(&o.Table, "table", "t", "", "`NAME` of the table")
 	f.StringSliceVarP(&o.Key, "key", "k", nil, "`COLUMN,...` of the key, in order (default: the table's, or the one that is found)")
-	f.StringVar(&o.Format, "format", "", "read as `FORMAT`: "+formatNames()+" (default: what the file's name says, else what it begins like)")
+	f.StringVar(&o.Format, "format", "", "read as `FORMAT`: "+formatNames()+" (default: what the file's name says, else what its content shows)")
 	f.StringVar(&null, "null", "", "in CSV, unquoted `WORD` is null (default: nothing is; an empty cell is an empty text)")
 	f.BoolVar(&o.Trim, "trim", false, "in CSV, leave out spaces around names and unquoted cells")
-	f.StringVar(&o.Delimiter, "delimiter", "", "in CSV, `CHARACTER` stands between cells; tab is one (default: what the first lines show)")
+	f.StringVar(&o.Delimiter, "delimiter", "", "in CSV, `CHARACTER` separates cells; tab is one (default: what the first lines show)")
 	f.StringVar(&o.Encoding, "encoding", "", "the file is in `ENCODING`, such as windows-1252 (default: UTF-8, or UTF-16 where it shows)")
-	f.StringVar(&o.Decimal, "decimal", "", "`MARK` stands before decimals: . or , (default: what the cells show)")
+	f.StringVar(&o.Decimal, "decimal", "", "the decimal `MARK`: . or , (default: what the cells show)")
 	f.StringVar(&o.Dates, "dates", "", "dates like 01/02/2024 are in `ORDER` dmy or mdy (default: what the cells show)")
-	f.IntVar(&o.HeaderRow, "header-row", 0, "the columns' names stand on line `N` (default: where those of the key do)")
+	f.IntVar(&o.HeaderRow, "header-row", 0, "the column names are on line `N` (default: where the key's are)")
 	f.IntVar(&o.LastRow, "last-row", 0, "the table ends on line `N`; what is below is left out")
 	f.StringVar(&o.Sheet, "sheet", "", "read the sheet, table or member `NAME` of a file that has several")
 	f.StringSliceVar(&types, "type", nil, "`COLUMN=TYPE,...` where a type is not to be inferred")
-	f.BoolVar(&o.AddColumns, "add-columns", false, "let the table have columns that are new")
-	f.StringVar(&o.base, "base", "", "the file was written from `REV`: take in only what differs from that (default: known of files that export wrote)")
+	f.BoolVar(&o.AddColumns, "add-columns", false, "add the file's new columns to the table")
+	f.StringVar(&o.base, "base", "", "the file was written from `REV`: take in only what differs from that (default: remembered for files that export wrote)")
 	f.BoolVar(&o.DeleteMissing, "delete-missing", false, "delete rows that the file does not have")
 	f.BoolVar(&o.IfChanged, "if-changed", false, "exit with 1 if nothing would change")
 	f.BoolVar(&o.DryRun, "dry-run", false, "change nothing, and show how the file is read and what would change")

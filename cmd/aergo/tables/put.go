@@ -36,11 +36,11 @@ func (a Commands) Put() *cobra.Command {
 		Short: "Set fields of a row, and make the row if there is none",
 		Long: `Set fields of a row, and make the row if there is none. The other fields stay.
 
-FIELD=VALUE takes a number, true, false, null or a JSON array if VALUE is exactly that,
-and a text otherwise; a type that the table's schema states comes first. FIELD:=JSON takes
-any JSON, FIELD:=@FILE what a file holds: a text, or bytes if it is none; in a column of type
-file it may be of any size. @FILE takes a JSON object of fields from a file, @- from standard
-input. KEY is a text or a number; of a table with several key columns it is a JSON array.
+FIELD=VALUE takes a number, true, false, null or a JSON array if VALUE is exactly that, and a
+text otherwise; a type that the table's schema states comes first. FIELD:=JSON takes any JSON,
+FIELD:=@FILE a file's content, as text or else as bytes; in a column of type file it may be of
+any size. @FILE takes a JSON object of fields from a file, @- from standard input. KEY is a text
+or a number; for a table with several key columns it is a JSON array.
 
 In a column that counts (aergo schema TABLE --counter COLUMN), a new number adds its difference
 to the old one, so that two such edits both hold after a merge. --exact writes the number itself.`,

@@ -17,12 +17,12 @@ type ruleOptions struct {
 }
 
 func (o *ruleOptions) flags(c *cobra.Command) {
-	c.Flags().StringArrayVar(&o.check, "check", nil, "hold every row to a `CONDITION`, such as 'balance >= 0' (may be repeated)")
-	c.Flags().StringArrayVar(&o.unique, "unique", nil, "let no two rows have the same in `COLUMN,...` (may be repeated)")
-	c.Flags().StringArrayVar(&o.required, "required", nil, "want a value in each `COLUMN,...`")
-	c.Flags().StringArrayVar(&o.references, "references", nil, "want the key of a row of another table: `COLUMN,...=TABLE` (may be repeated)")
-	c.Flags().StringArrayVar(&o.defaults, "default", nil, "what new rows hold that say nothing: `COLUMN=VALUE` (may be repeated)")
-	c.Flags().StringArrayVar(&o.drop, "drop-rule", nil, "take a `RULE` away, by what it says")
+	c.Flags().StringArrayVar(&o.check, "check", nil, "require every row to meet a `CONDITION`, such as 'balance >= 0' (may be repeated)")
+	c.Flags().StringArrayVar(&o.unique, "unique", nil, "require `COLUMN,...` to be unique (may be repeated)")
+	c.Flags().StringArrayVar(&o.required, "required", nil, "require a value in each `COLUMN,...`")
+	c.Flags().StringArrayVar(&o.references, "references", nil, "require the key of a row of another table: `COLUMN,...=TABLE` (may be repeated)")
+	c.Flags().StringArrayVar(&o.defaults, "default", nil, "the value for new rows that give none: `COLUMN=VALUE` (may be repeated)")
+	c.Flags().StringArrayVar(&o.drop, "drop-rule", nil, "remove a `RULE`, given as it is shown")
 }
 
 func (o *ruleOptions) none() bool {

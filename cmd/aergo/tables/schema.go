@@ -71,7 +71,7 @@ columns that are required, unique, or the key of a row in another table.`,
 	}
 	c.Flags().StringSliceVarP(&o.key, "key", "k", nil, "`COLUMN,...` of the key, in order")
 	c.Flags().StringSliceVar(&o.drop, "drop", nil, "take `COLUMN,...` out of the schema")
-	c.Flags().StringArrayVar(&o.rename, "rename", nil, "call a column by another name: `OLD=NEW` (may be repeated)")
+	c.Flags().StringArrayVar(&o.rename, "rename", nil, "rename a column: `OLD=NEW` (may be repeated)")
 	c.Flags().StringSliceVar(&o.order, "order", nil, "put `COLUMN,...` first, in this order")
 	c.Flags().BoolVar(&o.merge, "merge-keys", false, "make one row of those whose keys are written differently, as 1 and 1.0")
 	c.Flags().StringVar(&o.dates, "dates", "", "`ORDER` of texts that become dates: dmy has the day first, mdy the month")

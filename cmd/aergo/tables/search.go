@@ -28,9 +28,9 @@ func (a Commands) Search() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "search TEXT [TABLE...]",
 		Short: "Find a text in the cells of all tables, or of some",
-		Long: `List the cells and keys that have TEXT anywhere in them, whatever their capitals and accents
-are. It exits with 1 if there are none. Every row is read: in large tables MATCH of aergo sql
-finds whole words faster.`,
+		Long: `List the cells and keys that have TEXT anywhere in them, ignoring case and accents. It exits with
+1 if there are none. Every row is read: in large tables MATCH of aergo sql finds whole words
+faster.`,
 		Example: "  aergo search glue\n  aergo search 9.35 prices --at v1",
 		Args:    cli.Wants(1, -1),
 		RunE: func(c *cobra.Command, args []string) error {
