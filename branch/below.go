@@ -3,6 +3,7 @@ package branch
 import (
 	"bytes"
 	"context"
+	"iter"
 	"slices"
 	"sort"
 
@@ -60,13 +61,12 @@ func (s *stage) eachRow(ctx context.Context, at dtt.Space, prefix []byte, fn fun
 		ids = slices.Clone(ids)
 	}
 
-	own := func(yield func(changed.Entry) bool) {
-		for _, id := range ids {
-			row, exists := s.cell(at, id).read()
-			if !yield(changed.Entry{Key: s.slot(id).key, Row: changed.Row{Data: row, Exists: exists}}) {
-				return
-			}
-		}
+	rowOf := func(id uint32) (r changed.Row) {
+		r.Data, r.Exists = s.cell(at, id).read()
+		return r
+	}
+	own := func(seek contract.Seek) iter.Seq[changed.Entry] {
+		return changed.From(seek, ids, func(id uint32) []byte { return s.slot(id).key }, rowOf)
 	}
 	return changed.OverEach(ctx, own, s.base, prefix, fn)
 }

@@ -29,33 +29,43 @@ type Entry struct {
 	Row
 }
 
-// Over calls fn for the rows of a tree whose keys begin with a prefix, as they are with the changed ones, which ascend, on top.
-func Over(ctx context.Context, own []Entry, tree state.Tree, prefix []byte, fn func(k, row []byte) (bool, error)) error {
-	return OverEach(ctx, slices.Values(own), tree, prefix, fn)
-}
+// Changes gives changed rows in the order of a walk that begins at some key.
+type Changes func(contract.Seek) iter.Seq[Entry]
 
-// OverEach is Over that takes no more of the changed rows than fn comes to. fn may return a *contract.Seek, once.
-func OverEach(ctx context.Context, own iter.Seq[Entry], tree state.Tree, prefix []byte, fn func(k, row []byte) (bool, error)) error {
-	c := tree.Cursor(ctx)
-	err := walk{c, prefix, false}.from(prefix, own, fn)
-	seek, ok := errors.AsType[*contract.Seek](err)
-	if !ok {
-		return err
-	}
-
-	rest := func(yield func(Entry) bool) {
-		for e := range own {
-			if isBelow := bytes.Compare(e.Key, seek.Key) < 0; isBelow == seek.Back && !yield(e) {
+// From gives those of some things, whose keys ascend, that a walk comes to. It asks for no other one's row.
+func From[E any](at contract.Seek, sorted []E, keyOf func(E) []byte, rowOf func(E) Row) iter.Seq[Entry] {
+	return func(yield func(Entry) bool) {
+		i, _ := slices.BinarySearchFunc(sorted, at.Key, func(e E, k []byte) int { return bytes.Compare(keyOf(e), k) })
+		rest := slices.All(sorted[i:])
+		if at.Back {
+			rest = slices.Backward(sorted[:i])
+		}
+		for _, e := range rest {
+			if !yield(Entry{keyOf(e), rowOf(e)}) {
 				return
 			}
 		}
 	}
-	if seek.Back {
-		below := slices.Collect(rest)
-		slices.Reverse(below)
-		rest = slices.Values(below)
+}
+
+// among is From for entries.
+func among(at contract.Seek, sorted []Entry) iter.Seq[Entry] {
+	return From(at, sorted, func(e Entry) []byte { return e.Key }, func(e Entry) Row { return e.Row })
+}
+
+// Over calls fn for the rows of a tree whose keys begin with a prefix, as they are with the changed ones, which ascend, on top.
+func Over(ctx context.Context, own []Entry, tree state.Tree, prefix []byte, fn func(k, row []byte) (bool, error)) error {
+	return OverEach(ctx, func(at contract.Seek) iter.Seq[Entry] { return among(at, own) }, tree, prefix, fn)
+}
+
+// OverEach is Over that takes no more of the changed rows than fn comes to. fn may return a *contract.Seek, once.
+func OverEach(ctx context.Context, own Changes, tree state.Tree, prefix []byte, fn func(k, row []byte) (bool, error)) error {
+	c := tree.Cursor(ctx)
+	err := walk{c, prefix, false}.from(prefix, own(contract.Seek{Key: prefix}), fn)
+	if seek, ok := errors.AsType[*contract.Seek](err); ok {
+		return walk{c, prefix, seek.Back}.from(seek.Key, own(*seek), fn)
 	}
-	return walk{c, prefix, seek.Back}.from(seek.Key, rest, fn)
+	return err
 }
 
 // walk is a way through the rows of a tree whose keys begin with a prefix.
@@ -141,25 +151,35 @@ func (c *Rows) Below(prefix []byte, above map[string]Row) []Entry {
 	return out
 }
 
-// Each gives the rows whose keys begin with a prefix, ascending, with those of above in their place, which ascend too.
-func (c *Rows) Each(prefix []byte, above []Entry) iter.Seq[Entry] {
-	return func(yield func(Entry) bool) {
-		above, from, goesOn := above, string(prefix), true
-		c.rows.Ascend(from, func(k string, r Row) bool {
-			if !strings.HasPrefix(k, from) {
-				return false
-			}
-			for ; goesOn && len(above) > 0 && string(above[0].Key) < k; above = above[1:] {
+// Each gives the rows whose keys begin with a prefix, with those of above in their place, which ascend.
+func (c *Rows) Each(prefix []byte, above []Entry) Changes {
+	return func(at contract.Seek) iter.Seq[Entry] {
+		along, before := c.rows.Ascend, -1
+		if at.Back {
+			along, before = c.rows.Descend, 1
+		}
+
+		return func(yield func(Entry) bool) {
+			above, goesOn := slices.Collect(among(at, above)), true
+			along(string(at.Key), func(k string, r Row) bool {
+				if at.Back && k == string(at.Key) {
+					return true
+				}
+				if !strings.HasPrefix(k, string(prefix)) {
+					return false
+				}
+				for ; goesOn && len(above) > 0 && strings.Compare(string(above[0].Key), k) == before; above = above[1:] {
+					goesOn = yield(above[0])
+				}
+				if goesOn && (len(above) == 0 || string(above[0].Key) != k) {
+					goesOn = yield(Entry{[]byte(k), r})
+				}
+				return goesOn
+			})
+
+			for ; goesOn && len(above) > 0; above = above[1:] {
 				goesOn = yield(above[0])
 			}
-			if goesOn && (len(above) == 0 || string(above[0].Key) != k) {
-				goesOn = yield(Entry{[]byte(k), r})
-			}
-			return goesOn
-		})
-
-		for ; goesOn && len(above) > 0; above = above[1:] {
-			goesOn = yield(above[0])
 		}
 	}
 }

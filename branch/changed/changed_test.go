@@ -1,8 +1,12 @@
 package changed
 
 import (
+	"bytes"
 	"slices"
 	"testing"
+
+	"aergo/contract"
+	"aergo/internal/test/random"
 )
 
 // TestBelow has rows of three layers, of which the upper ones count.
@@ -26,5 +30,45 @@ func TestBelow(t *testing.T) {
 	}
 	if none := (*Rows)(nil).Below([]byte("a/"), nil); len(none) != 0 {
 		t.Errorf("nothing has %v", none)
+	}
+}
+
+// TestEachSeeks holds walks from any key, in both directions, to all rows in their order.
+func TestEachSeeks(t *testing.T) {
+	r := random.New(t)
+	anyKey := func() string { return string([]byte{'a' + byte(r.IntN(3)), byte(r.IntN(8))}[:1+min(r.IntN(5), 1)]) }
+	for range 500 {
+		c, above, prefix := &Rows{}, map[string]Row{}, []byte("b")
+		for range r.IntN(12) {
+			c.Set(anyKey(), Row{Exists: true})
+			above[anyKey()] = Row{}
+		}
+
+		at := contract.Seek{Key: []byte("b" + anyKey()[1:]), Back: r.IntN(2) == 0}
+		want := slices.DeleteFunc(c.Below(prefix, above), func(e Entry) bool { return bytes.Compare(e.Key, at.Key) < 0 != at.Back })
+		if at.Back {
+			slices.Reverse(want)
+		}
+		got := slices.Collect(c.Each(prefix, (*Rows)(nil).Below(prefix, above))(at))
+		if !slices.EqualFunc(got, want, func(a, b Entry) bool { return bytes.Equal(a.Key, b.Key) && a.Exists == b.Exists }) {
+			t.Fatalf("from %v it gives %v, want %v", at, got, want)
+		}
+	}
+}
+
+// A contract pays the same for a seek however many rows its block has changed.
+func TestASeekPassesNoRows(t *testing.T) {
+	keys, asked := make([]uint16, 1<<16), 0
+	for i := range keys {
+		keys[i] = uint16(i)
+	}
+	keyOf := func(k uint16) []byte { asked++; return []byte{byte(k >> 8), byte(k)} }
+	for _, back := range []bool{false, true} {
+		for range From(contract.Seek{Key: []byte{0x80, 0}, Back: back}, keys, keyOf, func(uint16) Row { return Row{} }) {
+			break
+		}
+	}
+	if asked > 40 {
+		t.Errorf("two seeks look at %d keys", asked)
 	}
 }
