@@ -146,7 +146,7 @@ func (rt *Runtime) unsound(view contract.View, e *contract.Effect) (string, erro
 	if err != nil || !exists {
 		return "", nil //nolint:nilerr // the executor leaves it out for that
 	}
-	if isProgram(row) && rt.compile("", row).program == nil { // the words of a compiler may change, and blocks have these for ever
+	if isProgram(row) && !rt.isSound(before, row) { // the words of a compiler may change, and blocks have these for ever
 		return ContractTable + ": the source is no contract: aergo contract set says why, and stores one that is", nil
 	}
 	return "", nil

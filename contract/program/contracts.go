@@ -112,6 +112,21 @@ func (rt *Runtime) compile(name string, row []byte) *Contract {
 	return c
 }
 
+// isSound says whether a change leaves a row that compiles. A packed source takes long to read and no steps, so it is
+// read only for whoever sends it: a change that keeps it has to keep all that says what it is.
+func (rt *Runtime) isSound(before, row []byte) bool {
+	isKept := func(field string) bool {
+		was, _ := table.Lookup(before, field)
+		now, _ := table.Lookup(row, field)
+		return bytes.Equal(was, now)
+	}
+	source, _ := table.Lookup(row, SourceField)
+	if _, isPacked := value.AsBytes(source); isPacked && isKept(SourceField) && rt.Edition() >= guardEdition {
+		return isKept(KindField) && isKept(LanguageField) && isKept(ChecksumField)
+	}
+	return rt.compile("", row).program != nil
+}
+
 // SourceFields returns the fields of a contract's row that hold its source, by ascending names. The error is an
 // *engine.Error.
 func SourceFields(source string, language languages.Language) ([]value.Field, error) {
