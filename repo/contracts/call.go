@@ -44,6 +44,12 @@ func (v Verbs) Call(ctx context.Context, req CallRequest) (edit.Called, error) {
 	if err != nil {
 		return edit.Called{}, err
 	}
+	out, err := v.call(ctx, s, c, req)
+	return out, explain(err, c, req.Function)
+}
+
+// call is Call on a state that has the contract c, or with nil none of its name.
+func (v Verbs) call(ctx context.Context, s query.Snapshot, c *program.Contract, req CallRequest) (out edit.Called, err error) {
 	if c != nil && c.Function(req.Function) != nil && c.HasRun(c.Function(req.Function)) {
 		return edit.Called{}, upgradedError{req.Contract, req.Function, c.Language.Number == languages.WebAssembly}
 	}
@@ -61,7 +67,6 @@ func (v Verbs) Call(ctx context.Context, req CallRequest) (edit.Called, error) {
 			return out, err
 		}
 	}
-	var out edit.Called
 	prepared, err := edit.RunScript(ctx, v.in, "call", false, func(s *edit.Script) (err error) {
 		out, err = s.Call(&req.Call)
 		return err

@@ -61,23 +61,40 @@ func (s *setting) start(function string) error {
 		Contract: s.name, Function: function, Args: [][]byte{value.AppendText(nil, cmp.Or(message, "{}"))}, Steps: engine.MaxSteps,
 	})
 	if errors.Is(err, edit.ErrContractRefuses) {
-		return refusedStart{err, s.name, function}
+		return hinted{err, fmt.Sprintf("nothing is set; write the message for %s last: aergo contract set %s FILE '{...}'", function, s.name)}
 	}
 	return err
 }
 
-// refusedStart says that a module's instantiate or migrate refuses its message.
-type refusedStart struct {
-	error
-	contract, function string
+// explain gives the refusal of a call a hint that fits a module, whose source says nothing to people.
+func explain(err error, c *program.Contract, function string) error {
+	if err == nil || c == nil || c.Language.Number != languages.WebAssembly {
+		return err
+	}
+	var own interface{ Hint() string }
+	if errors.Is(err, edit.ErrSteps) || errors.As(err, &own) && own.Hint() != "" {
+		return err
+	}
+
+	switch {
+	case errors.Is(err, edit.ErrNoFunction) && c.Function(function) == nil:
+		return hinted{err, fmt.Sprintf(`a module takes messages, by execute or query: aergo call %s.execute '{%q:{}}'`, c.Name, function)}
+	case errors.Is(err, edit.ErrContractRefuses):
+		return hinted{err, "the JSON schema that comes with the module has its messages; aergo ls " + c.Tables[0].Name + " shows what it has stored"}
+	}
+	return err
 }
 
-func (e refusedStart) Unwrap() error { return e.error }
+// hinted is an error with what to type.
+type hinted struct {
+	error
+	hint string
+}
+
+func (e hinted) Unwrap() error { return e.error }
 
 // Hint says what to type.
-func (e refusedStart) Hint() string {
-	return fmt.Sprintf("nothing is set; write the message for %s last: aergo contract set %s FILE '{...}'", e.function, e.contract)
-}
+func (e hinted) Hint() string { return e.hint }
 
 // unusedMessage says that a contract is set with a message, and nothing takes it.
 type unusedMessage struct{ contract string }

@@ -2,9 +2,11 @@ package contracts
 
 import (
 	"errors"
+	"fmt"
 	"io"
 	"io/fs"
 	"path/filepath"
+	"strings"
 
 	"aergo/contract/script/include"
 	"aergo/contract/sql"
@@ -21,6 +23,9 @@ func (a Commands) readSource(file string) (include.Source, error) {
 
 	if wasm.IsModule(string(text)) {
 		return include.Source{Text: string(text)}, nil
+	}
+	if hint := moduleHint(file); hint != "" {
+		return include.Source{}, noModule{unsound{fmt.Errorf("%s is no WebAssembly module in the binary format", file)}, hint}
 	}
 
 	source, err := include.Expand(filepath.Base(file), string(text), func(path string) ([]byte, error) {
@@ -42,6 +47,28 @@ type unsound struct{ error }
 
 func (e unsound) Error() string   { return "contract: " + e.error.Error() }
 func (e unsound) Unwrap() []error { return []error{e.error, sql.ErrProgram} }
+
+// moduleHint says how to come to a module from a file whose name promises one, and nothing for other names.
+func moduleHint(file string) string {
+	switch {
+	case strings.HasSuffix(file, ".wasm"):
+		return "build it again: cargo build --release --lib --target wasm32-unknown-unknown"
+	case strings.HasSuffix(file, ".wasm.gz"):
+		return "unpack it first: gunzip FILE"
+	case strings.HasSuffix(file, ".wat"):
+		return "translate it first: wat2wasm FILE"
+	}
+	return ""
+}
+
+// noModule says that a file is meant to be a module, and is none.
+type noModule struct {
+	unsound
+	hint string
+}
+
+// Hint says what to type.
+func (e noModule) Hint() string { return e.hint }
 
 // readRules reads a file, or standard input if it is -, as far as rules or a module may go.
 func (a Commands) readRules(file string) ([]byte, error) {
