@@ -11,6 +11,9 @@ import (
 
 var _ wasm.Ledger = (*work)(nil)
 
+// Session implements wasm.Ledger.
+func (w *work) Session() *wasm.Session { return &w.session }
+
 // Offers implements wasm.Ledger.
 func (w *work) Offers(name string) (*engine.Interface, error) {
 	c, err := w.rt.Find(w.view, name)

@@ -11,6 +11,7 @@ import (
 	"aergo/contract/rule"
 	"aergo/contract/table"
 	"aergo/contract/value"
+	"aergo/contract/wasm"
 	"aergo/repo/state/key"
 )
 
@@ -33,6 +34,7 @@ type work struct {
 	events  []contract.Event
 	told    int // bytes of them
 	marks   []mark
+	session wasm.Session
 	isTimed bool // it has asked for its block
 	isMoved bool // a merge or a replay has brought it
 	tracer  *tracer

@@ -50,7 +50,12 @@ func BenchmarkHostile(b *testing.B) {
 	calling.Functions = append(calling.Functions, modules.Function{})
 	locals := bare("\x03\x40\x10\x04\x0c\x00\x0b")
 	locals.Functions = append(locals.Functions, modules.Function{Locals: strings.Repeat(i32, 100)})
-	for name, m := range map[string]string{"calls": calling.String(), "locals": locals.String(), "functions": dense("", 1, 15000)} {
+	elements := bare("")
+	elements.Table = "\x01" + modules.Number(2500) + modules.Number(2500)
+	elements.Elements = slices.Repeat([]string{"\x00\x41\x00\x0b" + modules.Sized(strings.Repeat("\x00", 2500))}, 50)
+	for name, m := range map[string]string{
+		"calls": calling.String(), "locals": locals.String(), "functions": dense("", 1, 15000), "elements": elements.String(),
+	} {
 		b.Run(name, func(b *testing.B) {
 			w := newWorld(b, machine.Interpreter)
 			w.set("a", m)
@@ -62,6 +67,7 @@ func BenchmarkHostile(b *testing.B) {
 	for code, price := range map[string]int{"\x20\x00\x1a": 2, "\x20\x00\x0d\x00": 6} {
 		b.Run(fmt.Sprintf("loading %x", code), func(b *testing.B) {
 			w, names := newWorld(b, machine.Interpreter), []string{}
+			w.steps = 2_000_000
 			for i := range 4 {
 				names = append(names, fmt.Sprint("a", i))
 				w.set(names[i], modules.Version(dense(code, price, 1), names[i]))

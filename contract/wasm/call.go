@@ -16,6 +16,8 @@ import (
 type Ledger interface {
 	engine.Ledger
 
+	// Session returns that of the transaction. No Revert changes it.
+	Session() *Session
 	// Lineage returns that of the repository: what all its clones have in common, and no other repository.
 	Lineage() [32]byte
 	// Offers returns the interface of a contract, nil if there is none.
@@ -26,6 +28,9 @@ type Ledger interface {
 	// none. The key of the table is one column. passed counts the rows on the way that the call has deleted.
 	First(t *engine.Table, from, to string, last bool) (row engine.Row, passed int, err error)
 }
+
+// Session is the modules that a transaction has paid for loading.
+type Session = machine.Session
 
 // StepFuel is how much fuel, and so how many plain instructions, a step is worth.
 const StepFuel = 8
@@ -80,8 +85,12 @@ func (c *call) pay(steps int) error {
 
 // run runs a function of the contract.
 func (c *call) run(f *engine.Function, args []engine.Value) (engine.Value, error) {
-	if len(args) != len(f.Parameters) {
-		return engine.Value{}, engine.Refuse("%s takes %d arguments, and not %d", f.Name, len(f.Parameters), len(args))
+	switch {
+	case len(args) == len(f.Parameters):
+	case f.Name == pay:
+		return engine.Value{}, engine.Refuse("pay takes two arguments: a message in JSON, and funds such as 5gold")
+	default:
+		return engine.Value{}, engine.Refuse("%s takes one argument: a message in JSON", f.Name)
 	}
 	for i, a := range args {
 		if _, isText := a.AsText(); !isText {

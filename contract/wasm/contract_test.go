@@ -126,8 +126,9 @@ func TestStepsAreFixed(t *testing.T) {
 		m := bare("").String()
 		w.set("bare", m)
 		w.set("a", modules.Puppet)
-		// An instance with four functions and three pages; three allocations and execute; the environment and the sender in; nine bytes of JSON out.
-		want := (8000+len(m)/8+2*(36+34+33+32)+3*2048+3*34+36+7)/8 + 167/16 + 27/16 + 9
+		// Loading four functions with 26 entries; an instance with three pages; three allocations and execute; the
+		// environment and the sender in; nine bytes of JSON out.
+		want := 4000 + 36 + 34 + 33 + 32 + 26 + len(m)/32 + (8000+len(m)/8+8*26+3*2048+3*34+36+7)/8 + 167/16 + 27/16 + 9
 		got := []uint64{w.call("bare.execute", "").CostUnits}
 		for _, c := range [][2]string{
 			{"instantiate", "put a 1;put b 2"}, {"execute", "inc a;del b;back _ _;check ben"},
@@ -135,9 +136,20 @@ func TestStepsAreFixed(t *testing.T) {
 		} {
 			got = append(got, w.call("a."+c[0], c[1]).CostUnits)
 		}
-		if !slices.Equal(got, []uint64{uint64(want), 2489, 3545, 7864, 235684, 134488}) {
+		if !slices.Equal(got, []uint64{uint64(want), 7930, 8986, 12726, 241125, 139929}) {
 			t.Errorf("engine %d takes %v steps, and the first are %d", engine, got, want)
 		}
+	}
+}
+
+// An engine sets each element anew for each instance, which takes about a step's time.
+func TestElementsArePaid(t *testing.T) {
+	w, m := newWorld(t, machine.Interpreter), bare("")
+	m.Table = "\x01" + modules.Number(2500) + modules.Number(2500)
+	m.Elements = slices.Repeat([]string{"\x00\x41\x00\x0b" + modules.Sized(strings.Repeat("\x00", 2500))}, 4)
+	w.set("a", m.String())
+	if steps := w.answers("null", "a.execute", "").CostUnits; steps < 2*10_000 {
+		t.Errorf("to load and set 10,000 elements takes %d steps", steps)
 	}
 }
 

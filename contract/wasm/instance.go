@@ -24,7 +24,7 @@ const regionBytes = 12
 func (c *call) returned(entry string, inputs [][]byte) ([]byte, error) {
 	in := &instance{call: c, isQuery: entry == query}
 	var err error
-	if in.running, err = c.machine.Start(c.module, &c.fuel, in.serve); err != nil {
+	if in.running, err = c.machine.Start(c.Session(), c.module, &c.fuel, in.serve); err != nil {
 		return nil, err
 	}
 	defer in.running.Close()

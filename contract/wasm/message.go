@@ -2,10 +2,7 @@ package wasm
 
 import (
 	"encoding/binary"
-	"encoding/json"
-	"maps"
 	"slices"
-	"strings"
 
 	"aergo/contract/engine"
 )
@@ -25,37 +22,6 @@ type submessage struct {
 	Payload  []byte  `json:"payload"`
 	GasLimit *uint64 `json:"gas_limit"` // in steps
 	ReplyOn  string  `json:"reply_on"`
-}
-
-// request is a message or a query. Its JSON names a module of a chain, in that a kind, and in that the fields.
-type request map[string]json.RawMessage
-
-// fields are those of all kinds of request that are served.
-type fields struct {
-	Contract string `json:"contract_addr"`
-	Message  []byte `json:"msg"`
-	Key      []byte `json:"key"`
-	Funds    []coin `json:"funds"`
-	Receiver string `json:"to_address"`
-	Amount   []coin `json:"amount"`
-	Holder   string `json:"address"`
-	Denom    string `json:"denom"`
-}
-
-// read returns the kind of a request, such as bank.send, and its fields. Of one that has another form the kind says as
-// much as can be told.
-func (r request) read() (kind string, f fields) {
-	kind = strings.Join(slices.Sorted(maps.Keys(r)), ",")
-	var inner request
-	if json.Unmarshal(r[kind], &inner) != nil || len(inner) != 1 {
-		return kind, f
-	}
-	for name, text := range inner {
-		if json.Unmarshal(text, &f) == nil {
-			kind += "." + name
-		}
-	}
-	return kind, f
 }
 
 // maxReplies bounds how many replies wait for each other.
@@ -187,6 +153,8 @@ func (c *call) send(r request) ([]byte, error) {
 
 	kind, f := r.read()
 	switch kind {
+	case malformed:
+		return nil, engine.Refuse("a message is not of CosmWasm's form")
 	case "wasm.execute":
 		return c.execute(f)
 	case "bank.send":
@@ -215,6 +183,5 @@ func (c *call) execute(f fields) ([]byte, error) {
 	if err := c.move(f.Funds, "approve", f.Contract); err != nil {
 		return nil, err
 	}
-	answer, err := c.invoke(to.name, pay, valueOf(f.Message), engine.OfText(formatCoins(f.Funds)))
-	return dataOf(answer), err
+	return c.dataOf(c.invoke(to.name, pay, valueOf(f.Message), engine.OfText(formatCoins(f.Funds))))
 }

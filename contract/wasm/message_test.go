@@ -37,11 +37,11 @@ func TestReplyOn(t *testing.T) {
 func TestWhatAReplyIsTold(t *testing.T) {
 	w := withPuppets(t, "a", "b")
 	const says = `say {"ok":{"data":"aGk=","attributes":[{"key":"a","value":"b"}]}}`
-	alone := w.answers("hi", "b.execute", says).CostUnits
+	w.answers("hi", "b.execute", says)
 	w.answers("null", "a.execute", modules.Send(modules.Execute("b", says, "success", `,"payload":"AQI="`)))
-	w.answers(fmt.Sprintf(`{"gas_used":%d,"id":7,"payload":"AQI=","result":{"ok":{"data":"CgJoaQ==","events":[{"type":"wasm","attributes":[`+
+	w.answers(`{"gas_used":2480,"id":7,"payload":"AQI=","result":{"ok":{"data":"CgJoaQ==","events":[{"type":"wasm","attributes":[`+
 		`{"key":"_contract_address","value":"contract:b"},{"key":"a","value":"b"}]}],`+
-		`"msg_responses":[{"type_url":"/cosmwasm.wasm.v1.MsgExecuteContractResponse","value":"CgJoaQ=="}]}}}`, alone+201), "a.query", "get reply")
+		`"msg_responses":[{"type_url":"/cosmwasm.wasm.v1.MsgExecuteContractResponse","value":"CgJoaQ=="}]}}}`, "a.query", "get reply")
 
 	// Its data take the place of those of execute.
 	w.answers("own", "a.execute", "put k own;put then get k;"+modules.Send(modules.Execute("b", "", "always", "")))
@@ -88,6 +88,48 @@ func TestMessagesHaveBounds(t *testing.T) {
 	w.refuses(`no reply_on "later"`, "b.execute", modules.Send(modules.Execute("a", "", "later", "")))
 	for kind, message := range map[string]string{"staking.delegate": `{"staking":{"delegate":{}}}`, "wasm.instantiate": `{"wasm":{"instantiate":{}}}`, "custom": `{"custom":1}`} {
 		w.refuses(`"`+kind+`" is not served`, "b.execute", modules.Send(`{"reply_on":"never","msg":`+message+`}`))
+	}
+}
+
+// What package json does beyond RFC 8259 is part of what blocks mean, so it must not change with the version of Go.
+func TestTheReadingOfJSONIsFixed(t *testing.T) {
+	w := withPuppets(t, "a")
+	for result, want := range map[string]string{
+		`{"OK":{"Attribute\u017f":[{"\u212aey":"k"}]}}`:                    `a.wasm["k",""] `,
+		`{"ok":{"attributes":[{"key":"k","key":"l","value":null}]}}`:       `a.wasm["l",""] `,
+		`{"ok":{"attributes":[{"key":"k"}],"attributes":[{"value":"v"}]}}`: `a.wasm["k","v"] `,
+		`{"ok":{"attributes":[{"key":"\ud800k"}]}}`:                        "a.wasm[\"\ufffdk\",\"\"] ",
+	} {
+		if got := eventsOf(w.answers("null", "a.execute", "say "+result)); got != want {
+			t.Errorf("%s emits %s", result, got)
+		}
+	}
+	w.answers("hi", "a.execute", `say {"ok":{"data":"aG\nk="}}`)
+	w.answers("hi", "a.execute", `say {"ok":{"data":[104,105]}}`)
+
+	nested := func(n int) string { return `say {"ok":{},"x":` + strings.Repeat("[", n) + strings.Repeat("]", n) + `}` }
+	w.answers("null", "a.execute", nested(9999))
+	w.refuses("no result", "a.execute", nested(10_000))
+}
+
+func TestNoRequestIsReadByHalves(t *testing.T) {
+	w := withPuppets(t, "a", "b")
+	for _, message := range []string{
+		`{"wasm.execute":{"x":{"contract_addr":"contract:b","funds":1}}}`, `{"bank.send":1}`, `{"bank":{"send":{"amount":1}}}`, `{}`,
+	} {
+		w.refuses("not of CosmWasm's form", "a.execute", modules.Send(`{"reply_on":"never","msg":`+message+`}`))
+	}
+	w.says("invalid_request", "a.query", `ask {"wasm.raw":{"x":{"contract_addr":"contract:b","key":1}}}`)
+}
+
+func TestAnAnswerIsPaidAsJSON(t *testing.T) {
+	w := withPuppets(t, "a")
+	w.set("b", `CREATE FUNCTION execute(msg TEXT) AS RETURN CASE msg WHEN 'y' THEN [100000000000000] ELSE [1] END; END;`)
+	steps := func(message string) uint64 {
+		return w.answers("null", "a.execute", modules.Send(modules.Execute("b", message, "never", ""))).CostUnits
+	}
+	if long, short := steps("y"), steps("n"); long < short+12 {
+		t.Errorf("15 digits take %d steps, and one takes %d", long, short)
 	}
 }
 
@@ -152,7 +194,7 @@ func TestQueries(t *testing.T) {
 		raw("b", "k"):                         `{"error":{"no_such_contract":{"addr":"b"}}}`,
 		`ask {"staking":{"bonded_denom":{}}}`: `{"error":{"unsupported_request":{"kind":"staking.bonded_denom"}}}`,
 		`ask {"wasm":{"smart":{}}}`:           `{"error":{"unsupported_request":{"kind":"wasm.smart"}}}`,
-		"ask 1":                               `{"error":{"invalid_request":{"error":"it is no JSON object","request":"MQ=="}}}`,
+		"ask 1":                               `{"error":{"invalid_request":{"error":"it is not of CosmWasm's form","request":"MQ=="}}}`,
 	} {
 		w.answers(want, "a.execute", message)
 	}

@@ -51,8 +51,7 @@ func isVerdict(err error) bool {
 // the message names a function and its arguments, and the answer comes as JSON.
 func (c *call) deliver(to other, function string, message []byte) ([]byte, error) {
 	if to.takesMessages(function) {
-		answer, err := c.invoke(to.name, function, valueOf(message))
-		return dataOf(answer), err
+		return c.dataOf(c.invoke(to.name, function, valueOf(message)))
 	}
 
 	if err := c.pay(stepsPerJSON * len(message)); err != nil {
@@ -66,18 +65,24 @@ func (c *call) deliver(to other, function string, message []byte) ([]byte, error
 	if err != nil {
 		return nil, err
 	}
-	return encode(jsonOf(answer)), c.pay(stepsPerJSON * len(answer.Text()))
+	return c.written(answer)
 }
 
 // dataOf returns the answer of a function that takes messages, nil for none.
-func dataOf(answer engine.Value) []byte {
+func (c *call) dataOf(answer engine.Value, err error) ([]byte, error) {
+	if err != nil || answer.Kind() == engine.Null {
+		return nil, err
+	}
 	if text, ok := answer.AsText(); ok {
-		return []byte(text)
+		return []byte(text), nil
 	}
-	if answer.Kind() == engine.Null {
-		return nil
-	}
-	return encode(jsonOf(answer))
+	return c.written(answer)
+}
+
+// written returns an answer as JSON, and pays for that: a number of a few bytes may have many digits.
+func (c *call) written(answer engine.Value) ([]byte, error) {
+	text := encode(jsonOf(answer))
+	return text, c.pay(stepsPerJSON * len(text))
 }
 
 // jsonOf returns a value for encode. Bytes become base64, as CosmWasm's Binary is.

@@ -35,10 +35,12 @@ func (in *instance) queryChain(args []uint64) (uint64, error) {
 // answer returns the result of a query. An error in that is the chain's; a refusal is that of the contract that is asked.
 func (c *call) answer(text []byte) (result object, err error) {
 	var r request
-	if json.Unmarshal(text, &r) != nil {
-		return failed("invalid_request", object{"error": "it is no JSON object", "request": text}), nil
-	}
+	isObject := json.Unmarshal(text, &r) == nil
 	kind, f := r.read()
+	if !isObject || kind == malformed {
+		return failed("invalid_request", object{"error": "it is not of CosmWasm's form", "request": text}), nil
+	}
+
 	to, err := c.contractAt(f.Contract)
 	if err != nil {
 		return nil, err

@@ -49,7 +49,7 @@ func ask(t *testing.T, name string, args ...any) (uint64, []byte) {
 	must.Do(t, err)
 
 	in := &instance{call: &call{program: &program{module: m, imports: []imported{f}}, fuel: 1 << 30}}
-	in.running, err = new(Language).Machine.Start(m, &in.fuel, in.serve)
+	in.running, err = new(Language).Machine.Start(&Session{}, m, &in.fuel, in.serve)
 	must.Do(t, err)
 	defer in.running.Close()
 	results, err := in.running.Call("f")

@@ -31,7 +31,7 @@ const (
 const (
 	instanceFuel = 8000
 	bytesPerFuel = 8 // of its module
-	loadingFuel  = 2 // for each of its instructions, whether it is loaded already or not
+	entryFuel    = 8 // for each of the module's entries
 )
 
 // lentFuel is how much fuel a module has at a time. Nothing interrupts machine code, so it has to come back to Go now
@@ -63,18 +63,19 @@ type Instance struct {
 // running is the key of the Instance in the context of its calls.
 type running struct{}
 
-// Start makes an instance, which has to be closed. It takes its own price and that of all calls from *fuel, which the
-// host may do, too. After ErrFuel that is below zero, by an amount that means nothing.
-func (m *Machine) Start(module *meter.Module, fuel *int64, host Host) (*Instance, error) {
-	*fuel -= instanceFuel + int64(module.Bytes/bytesPerFuel+loadingFuel*module.Instructions)
+// Start makes an instance, which has to be closed. It takes the price of loading, its own and that of all calls from
+// *fuel, which the host may do, too. After ErrFuel that is below zero, by an amount that means nothing.
+func (m *Machine) Start(s *Session, module *meter.Module, fuel *int64, host Host) (*Instance, error) {
+	*fuel -= instanceFuel + int64(module.Bytes/bytesPerFuel+entryFuel*module.Entries)
 	if module.Memory != nil {
 		*fuel -= int64(module.Memory.Min) * meter.PageFuel
 	}
-	if *fuel < 0 {
-		return nil, ErrFuel
+	of, err := s.load(m, module, fuel)
+	if err != nil {
+		return nil, err
 	}
 
-	in := &Instance{of: m.load(module), host: host, left: fuel, slots: portionSlots, functions: map[string]api.Function{}}
+	in := &Instance{of: of, host: host, left: fuel, slots: portionSlots, functions: map[string]api.Function{}}
 	p, err := in.of.ready()
 	if err != nil {
 		return nil, err

@@ -33,12 +33,12 @@ const (
 	Compiler                  // at once, where hasCompiler says so
 )
 
-// hasCompiler says whether the compiler is used on this processor. That for arm64 computes Argon2 wrongly in a
-// contract of wasmvm, at least under qemu.
+// hasCompiler says whether the compiler is used on this processor. That of wazero 1.12 for arm64 computes remainders
+// wrongly where registers are short (its pull request 2508), and so Argon2 in a contract of wasmvm.
 const hasCompiler = runtime.GOARCH == "amd64"
 
-// keptInstructions bounds the modules that are kept loaded.
-const keptInstructions = 4 * meter.MaxInstructions
+// keptWeight bounds the modules that a Machine keeps loaded.
+const keptWeight = 4 * meter.MaxInstructions
 
 // Machine keeps the modules that were used last, by their hashes. The zero Machine is ready, and safe for concurrent use.
 type Machine struct {
@@ -78,10 +78,9 @@ func (m *Machine) load(module *meter.Module) *loaded {
 	}
 	m.kept = append(m.kept, l)
 
-	const forRuntime, bytesForOne = 4000, 32 // what takes as much memory as instructions do
 	total := 0
 	for i, other := range slices.Backward(m.kept) {
-		if total += other.Instructions + other.Bytes/bytesForOne + forRuntime; total > keptInstructions {
+		if total += weightOf(other.Module); total > keptWeight {
 			m.kept = slices.Delete(m.kept, 0, i+1)
 			break
 		}

@@ -131,7 +131,7 @@ func (s *script) load(c command) string {
 		return "good modules that import from others"
 	}
 
-	in, err := s.machine.Start(m, &s.fuel, func(int, []uint64) error { return nil }) // which would print
+	in, err := s.machine.Start(&Session{}, m, &s.fuel, func(int, []uint64) error { return nil }) // which would print
 	must.Do(s.t, err)
 	s.modules[""], s.modules[c.Name] = in, in
 	return "good modules run"

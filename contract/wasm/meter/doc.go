@@ -18,6 +18,8 @@ const (
 	MaxGlobals   = 1000
 	// MaxInstructions bounds Module.Instructions, and so the memory and the time that an engine takes to load a module.
 	MaxInstructions = 1 << 20
+	// MaxEntries bounds Module.Entries, for the same reason.
+	MaxEntries = 1 << 17
 
 	maxParameters = 100    // of a function, and as many other locals
 	maxTogether   = 10_000 // parameters of all functions, and as many other locals

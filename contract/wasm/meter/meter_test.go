@@ -101,6 +101,14 @@ func TestEachLimitHolds(t *testing.T) {
 		"instructions": {MaxInstructions, func(n int) modules.Module {
 			return with(modules.Function{Code: "\x41\x00" + times("\x45", n-entryFuel-2) + "\x1a"})
 		}},
+		"entries": {MaxEntries, func(n int) modules.Module {
+			const others = 4 // a type, a function, its body and the table
+			m := modules.Module{Table: "\x00" + modules.Number(MaxElements), Functions: functions{{}}}
+			for n -= others; n > 0; n -= MaxElements {
+				m.Elements = append(m.Elements, "\x00\x41\x00\x0b"+modules.Sized(times("\x00", min(n, MaxElements)-1)))
+			}
+			return m
+		}},
 		"globals": {MaxGlobals, func(n int) modules.Module {
 			return modules.Module{Globals: slices.Repeat([]string{i32 + "\x00\x41\x00\x0b"}, n)}
 		}},

@@ -24,6 +24,9 @@ type Module struct {
 	Memory, Table *Limits
 	// Instructions is what entering each function and each run once would cost, and one for each label of a br_table.
 	Instructions int
+	// Entries counts types with their parameters and results, imports, functions and their bodies, groups of locals, the
+	// table, the memory, globals, exports, segments and elements. An engine works for each, however few bytes it has.
+	Entries int
 	// Work has what a compiler has to do for each function: its Instructions, and its locals once for each branch and each
 	// place where branches join. No block depends on it.
 	Work []int
@@ -122,7 +125,7 @@ func Rewrite(source []byte) (*Module, error) {
 		return nil, w.err
 	}
 
-	m.Hash, m.Code = sha256.Sum256(source), w.assemble()
+	m.Hash, m.Code, m.Entries = sha256.Sum256(source), w.assemble(), w.entries
 	return m, nil
 }
 

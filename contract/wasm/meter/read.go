@@ -19,6 +19,7 @@ func (e *Error) Error() string { return fmt.Sprintf("byte %d: %s", e.Offset, e.W
 type reader struct {
 	data    []byte
 	at, end int // end is that of the part which is being read
+	entries int // of all lists so far
 	err     *Error
 }
 
@@ -108,6 +109,8 @@ func (r *reader) each(most int, what string, read func()) {
 	n := r.u32()
 	r.limit(uint64(n), most, what)
 	for ; n > 0 && r.err == nil; n-- {
+		r.entries++
+		r.limit(uint64(r.entries), MaxEntries, "entries of all lists")
 		read()
 	}
 }

@@ -23,11 +23,10 @@ func Random(r *rand.Rand, withFloats bool) string {
 
 	table := ""
 	for i := range 1 + r.IntN(4) {
-		f := Function{Parameters: g.types[:r.IntN(3)], Results: string(g.anyType()), Locals: g.types}
-		g.add(f)
+		g.add(Function{Parameters: g.types[:r.IntN(3)], Results: string(g.anyType())})
 		table += Number(i)
 	}
-	g.add(Function{Name: "f", Results: I64, Locals: g.types})
+	g.add(Function{Name: "f", Results: I64})
 	m.Functions, m.Table = g.functions, "\x00\x05"
 	m.Elements = []string{"\x00" + Const(0) + "\x0b" + Sized(table)}
 	return m.String()
@@ -44,19 +43,43 @@ type generator struct {
 // What labels carry beside values.
 const nothing, aLoop = 0x40, 0
 
+// add gives a function its code. It has up to 48 locals that are set first and stored last, so that a compiler runs out
+// of registers: that is where compilers go wrong.
 func (g *generator) add(f Function) {
+	f.Locals = strings.Repeat(g.types, 1+g.IntN(12))
 	g.locals, g.labels = f.Parameters+f.Locals, []byte(f.Results)
-	f.Code = g.statements(3) + g.value(f.Results[0], 4)
+
+	var first, last strings.Builder
+	for i, t := range []byte(g.locals) {
+		at, place := Const(int32(512+8*i)), byte(strings.IndexByte(g.types, t))
+		if i >= len(f.Parameters) {
+			first.WriteString(g.value(t, 1) + "\x21" + Number(i))
+		}
+		last.WriteString(at + "\x20" + Number(i) + string([]byte{0x36 + place, 0, 0}))
+	}
+	f.Code = first.String() + g.statements(3) + g.value(f.Results[0], 4) + last.String()
 	g.functions = append(g.functions, f)
 }
 
 func (g *generator) anyType() byte { return g.types[g.IntN(len(g.types))] }
 
 func (g *generator) local(t byte) string {
-	if g.IntN(2) == 0 {
-		return Number(strings.IndexByte(g.locals, t))
+	for {
+		if i := g.IntN(len(g.locals)); g.locals[i] == t {
+			return Number(i)
+		}
 	}
-	return Number(strings.LastIndexByte(g.locals, t))
+}
+
+// Loads and stores of all widths, by the place of their type.
+var (
+	loads  = [...]string{"\x28\x2c\x2d\x2e\x2f", "\x29\x30\x31\x32\x33\x34\x35", "\x2a", "\x2b"}
+	stores = [...]string{"\x36\x3a\x3b", "\x37\x3c\x3d\x3e", "\x38", "\x39"}
+)
+
+// access returns one of some loads or stores.
+func (g *generator) access(opcodes string) string {
+	return string([]byte{opcodes[g.IntN(len(opcodes))], 0, byte(g.IntN(8))})
 }
 
 func (g *generator) constant(t byte) string {
@@ -128,7 +151,7 @@ func (g *generator) value(t byte, depth int) string {
 	case 2:
 		return "\x23" + Number(place)
 	case 3:
-		return g.small(0xff, depth) + string([]byte{0x28 + byte(place), 0, byte(g.IntN(8))})
+		return g.small(0xff, depth) + g.access(loads[place])
 	case 4:
 		return "\x02" + string(t) + block() + "\x0b"
 	case 5:
@@ -145,9 +168,26 @@ func (g *generator) value(t byte, depth int) string {
 	}
 	for {
 		if o := operators[g.IntN(len(operators))]; o.gives[0] == t && strings.Contains(g.types, o.takes[:1]) {
-			return g.values(o.takes, depth) + string([]byte{o.first + byte(g.IntN(int(o.last-o.first)+1))})
+			op := o.first + byte(g.IntN(int(o.last-o.first)+1))
+			return g.values(o.takes, depth) + g.guard(op) + string([]byte{op})
 		}
 	}
+}
+
+// guard returns what mostly keeps an instruction from trapping, which would end a module before it has done much.
+func (g *generator) guard(op byte) string {
+	switch {
+	case g.IntN(50) == 0:
+	case op >= 0x6d && op <= 0x70:
+		return Const(1) + "\x72"
+	case op >= 0x7f && op <= 0x82:
+		return Const64(1) + "\x84"
+	case op == 0xa8, op == 0xa9:
+		return "\xfc\x01" + Const(8) + "\x76\xb3"
+	case op == 0xb0, op == 0xb1:
+		return "\xfc\x07" + Const64(8) + "\x88\xba"
+	}
+	return ""
 }
 
 func (g *generator) statements(depth int) string {
@@ -168,7 +208,7 @@ func (g *generator) statement(depth int) string {
 	case 0:
 		return g.value(t, 2) + "\x24" + Number(place)
 	case 1, 2:
-		return g.small(0xff, 1) + g.value(t, 2) + string([]byte{0x36 + byte(place), 0, 0})
+		return g.small(0xff, 1) + g.value(t, 2) + g.access(stores[place])
 	case 3:
 		return "\x02\x40" + block(nothing) + "\x0b"
 	case 4:

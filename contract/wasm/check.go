@@ -1,0 +1,70 @@
+package wasm
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"aergo/contract/wasm/meter"
+)
+
+// checkShape refuses a memory, a table or a type that cosmwasm-check refuses.
+func checkShape(m *meter.Module) error {
+	switch {
+	case m.Memory == nil || m.Memory.HasMax:
+		return fmt.Errorf("it needs one memory without a maximum, and gets up to %d pages", meter.MaxPages)
+	case m.Table != nil && (!m.Table.HasMax || m.Table.Max > meter.MaxElements):
+		return fmt.Errorf("its table needs a maximum of at most %d elements", meter.MaxElements)
+	case slices.ContainsFunc(m.Types, func(s meter.Signature) bool { return len(s.Results) > 1 }):
+		return errors.New("a function has more than one result")
+	}
+	return nil
+}
+
+// version is the export that says which interface a module has.
+const version = "interface_version_8"
+
+// capabilities are those that a module may require: what cosmwasm-check takes unless it is told others. Libraries
+// switch on some that the contract never uses, so messages of staking and IBC are refused when they are sent.
+var capabilities = []string{
+	"iterator", "staking", "stargate", "ibc2",
+	"cosmwasm_1_1", "cosmwasm_1_2", "cosmwasm_1_3", "cosmwasm_1_4", "cosmwasm_2_0", "cosmwasm_2_1", "cosmwasm_2_2",
+}
+
+// checkExports refuses a module that lacks an export, or has one that says that it cannot run here.
+func checkExports(m *meter.Module) error {
+	for _, name := range slices.Sorted(maps.Keys(m.Exports)) {
+		needs, isNeed := strings.CutPrefix(name, "requires_")
+		switch {
+		case strings.HasPrefix(name, "interface_version_") && name != version:
+			return fmt.Errorf("it exports %.40q, and only %s is known", name, version)
+		case isNeed && needs != "" && !slices.Contains(capabilities, needs):
+			return fmt.Errorf("it requires the capability %.40q, and there are only %s", needs, strings.Join(capabilities, ", "))
+		}
+	}
+	for _, name := range [...]string{version, allocate, "deallocate"} {
+		if _, has := m.Exports[name]; !has {
+			return fmt.Errorf("it does not export %s, as contracts of CosmWasm do", name)
+		}
+	}
+
+	for _, e := range entryPoints {
+		s, has := m.Exports[e.name]
+		if has && !s.Equal(signature(min(max(len(s.Parameters), e.least), e.most), meter.I32)) {
+			return fmt.Errorf("its %s has another type than CosmWasm's", e.name)
+		}
+	}
+	return nil
+}
+
+// entryPoints says how many pointers each takes. Since CosmWasm 2.2 migrate may take one more.
+var entryPoints = []struct {
+	name        string
+	least, most int
+}{{allocate, 1, 1}, {instantiate, 3, 3}, {execute, 3, 3}, {query, 2, 2}, {migrate, 2, 3}, {sudo, 2, 2}, {reply, 2, 2}}
+
+func signature(pointers int, results ...meter.Type) meter.Signature {
+	return meter.Signature{Parameters: slices.Repeat([]meter.Type{meter.I32}, pointers), Results: results}
+}

@@ -1,0 +1,88 @@
+package wasm
+
+import "aergo/contract/engine"
+
+// iterator is the keys that a scan has yet to come to: from the first bound on, and below the second.
+type iterator struct {
+	bounds       [2]string
+	isDescending bool
+}
+
+// scan returns the number of a new iterator, from 1.
+func (in *instance) scan(args []uint64) (uint64, error) {
+	const ascending, descending = 1, 2
+	order := args[2]
+	if order != ascending && order != descending {
+		return 0, engine.Refuse("a scan has no order %d", order)
+	}
+
+	it := iterator{[2]string{"", aboveAllKeys}, order == descending}
+	for i, pointer := range args[:2] {
+		if pointer == 0 {
+			continue
+		}
+		key, err := in.take(pointer, maxKeyBytes, "a key")
+		if err == nil {
+			it.bounds[i], err = in.keyOf(key)
+		}
+		if err != nil {
+			return 0, err
+		}
+	}
+	in.iterators = append(in.iterators, it)
+	return uint64(len(in.iterators)), nil
+}
+
+// advance returns the next place of an iterator, which has no row at the end.
+func (in *instance) advance(number uint64) (at place, err error) {
+	if number == 0 || number > uint64(len(in.iterators)) {
+		return at, engine.Refuse("there is no iterator %d", number)
+	}
+	it := &in.iterators[number-1]
+	if at.table, err = in.open(in.program.Tables[0].Name); err != nil {
+		return at, err
+	}
+	var passed int
+	if at.row, passed, err = in.First(at.table, it.bounds[0], it.bounds[1], it.isDescending); err == nil {
+		err = in.pay(stepsPassed*passed + (len(it.bounds[0])+len(it.bounds[1]))/bytesPerStep)
+	}
+	if at.row == nil || err != nil {
+		return at, err
+	}
+
+	if at.key, err = at.row.Value(at.table.Place(keyColumn)); it.isDescending {
+		it.bounds[1] = at.key.Text()
+	} else {
+		it.bounds[0] = at.key.Text() + "\x00"
+	}
+	return at, err
+}
+
+// next returns a key and its value as sections, both empty at the end.
+func (in *instance) next(args []uint64) (uint64, error) {
+	at, err := in.advance(args[0])
+	var value []byte
+	if at.row != nil && err == nil {
+		value, err = at.value()
+	}
+	if err != nil {
+		return 0, err
+	}
+	return in.give(appendSection(appendSection(nil, unescape(at.key.Text())), value))
+}
+
+func (in *instance) nextKey(args []uint64) (uint64, error) {
+	at, err := in.advance(args[0])
+	if at.row == nil || err != nil {
+		return 0, err
+	}
+	return in.give(unescape(at.key.Text()))
+}
+
+func (in *instance) nextValue(args []uint64) (uint64, error) {
+	at, err := in.advance(args[0])
+	if at.row == nil || err != nil {
+		return 0, err
+	}
+	return in.giveValue(at)
+}

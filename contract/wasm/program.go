@@ -1,0 +1,75 @@
+package wasm
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"slices"
+
+	"aergo/contract/engine"
+	"aergo/contract/wasm/machine"
+	"aergo/contract/wasm/meter"
+)
+
+// The entry points.
+const (
+	instantiate = "instantiate"
+	migrate     = "migrate"
+	execute     = "execute"
+	query       = "query"
+	sudo        = "sudo"
+	reply       = "reply"
+	allocate    = "allocate"
+
+	// pay is the function of the contract that runs execute with funds.
+	pay = "pay"
+)
+
+// program is a module that is accepted.
+type program struct {
+	engine.Interface
+	machine *machine.Machine
+	module  *meter.Module
+	imports []imported // by their place in the module
+}
+
+// As implements engine.Named.
+func (p *program) As(name string) engine.Program {
+	named, store := *p, storeOf(name)
+	checksum := hex.EncodeToString(p.module.Hash[:])
+	named.Interface = engine.Interface{Comment: "A WebAssembly module with CosmWasm's interface.", Tables: []*engine.Table{store}}
+	queries := slices.ContainsFunc(p.module.Imports, func(i meter.Import) bool { return i.Name == queryChain })
+
+	// Others may call a module that waits for them: its messages are sent when it has returned.
+	for _, f := range []engine.Function{
+		{Name: instantiate, Comment: "Runs once, when the contract is first set.", Upgrade: true},
+		{Name: migrate, Comment: "Runs once, when the module takes the place of another.", Upgrade: true, Version: checksum},
+		{Name: execute, Comment: "Acts on a message.", Reentrant: true},
+		{Name: pay, Comment: "Takes tokens from the caller, such as 5gold, and acts on a message with them.", Reentrant: true},
+		{Name: query, Comment: "Answers a message.", Reentrant: true, Returns: "any"},
+		{Name: sudo, Comment: "Acts on a message of an administrator."},
+	} {
+		if _, has := p.module.Exports[entryOf(f.Name)]; !has {
+			continue
+		}
+		f.Digest, f.Parameters = sha256.Sum256([]byte(checksum+"."+f.Name)), []engine.Column{{Name: messageParameter, Type: "text"}}
+		if f.Name == pay {
+			f.Parameters = append(f.Parameters, engine.Column{Name: "funds", Type: "text"})
+		}
+		if f.CallsAny = queries; f.Name != query {
+			f.Writes, f.Tells, f.CallsAny = []string{store.Name}, true, true
+		}
+		named.Functions = append(named.Functions, &f)
+	}
+	return &named
+}
+
+// messageParameter is the name of the parameter that takes a message.
+const messageParameter = "msg"
+
+// entryOf returns the entry point that a function of the contract runs.
+func entryOf(function string) string {
+	if function == pay {
+		return execute
+	}
+	return function
+}
