@@ -92,7 +92,7 @@ func TestPacking(t *testing.T) {
 }
 
 func TestEntryPoints(t *testing.T) {
-	w := newWorld(t, machine.Either)
+	w := newWorld(t, machine.Interpreter)
 	w.set("a", modules.Puppet)
 	w.refuses("a.instantiate has to run first", "a.execute", "")
 	w.caller = "ben"

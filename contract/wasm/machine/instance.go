@@ -51,7 +51,6 @@ type Instance struct {
 	memory *memory
 
 	left        *int64 // the owner's fuel, without what is lent
-	lent, burnt int64
 	fuel, stack api.MutableGlobal
 	slots       int64 // that are paid
 
@@ -97,7 +96,6 @@ func (m *Machine) Start(s *Session, module *meter.Module, fuel *int64, host Host
 func (in *Instance) Close() {
 	_ = in.module.Close(in.ctx) // it has no files
 	in.memory.release()
-	in.of.burnt(in.burnt)
 }
 
 // Memory returns the memory, until the module runs again.
@@ -151,17 +149,14 @@ func narrow(values []uint64, types []meter.Type) {
 }
 
 func (in *Instance) lend() {
-	in.lent = min(*in.left, lentFuel)
-	*in.left -= in.lent
-	in.fuel.Set(uint64(in.lent))
+	lent := min(*in.left, lentFuel)
+	*in.left -= lent
+	in.fuel.Set(uint64(lent))
 }
 
 // settle takes back what is left of the fuel that is lent, or the debt.
 func (in *Instance) settle() {
-	rest := int64(in.fuel.Get())
-	*in.left += rest
-	in.burnt += in.lent - max(rest, 0) // a debt may never be paid
-	in.lent = 0
+	*in.left += int64(in.fuel.Get())
 	in.fuel.Set(0)
 }
 

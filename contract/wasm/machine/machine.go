@@ -1,8 +1,7 @@
-// Package machine runs metered modules on wazero, whose two engines come to the same results and the same fuel on them.
+// Package machine runs metered modules on the interpreter of wazero.
 //
-// A module begins on the interpreter, which is ready soon. Once its calls have burnt as much fuel as compiling it takes
-// time, it is compiled in the background, on amd64. So a single command never waits for the compiler, nobody makes it
-// work without paying, and no machine code is kept in a file or read from one.
+// Its compiler is 4 to 100 times as fast, and is only a second opinion for tests. That of version 1.12 is known to get
+// some ordinary Rust wrong (its issue 2516 and pull request 2508), and one wrong result would split a network.
 //
 // The package refuses to know what imports do, and what fuel is worth.
 package machine
@@ -10,12 +9,10 @@ package machine
 import (
 	"context"
 	"fmt"
-	"math"
 	"runtime"
 	"slices"
 	"strconv"
 	"sync"
-	"sync/atomic"
 
 	"github.com/tetratelabs/wazero"
 	"github.com/tetratelabs/wazero/api"
@@ -28,14 +25,9 @@ type Engine uint8
 
 // The engines.
 const (
-	Either      Engine = iota // the interpreter, and the compiler for modules that are much used
-	Interpreter               // alone
-	Compiler                  // at once, where hasCompiler says so
+	Interpreter Engine = iota
+	Compiler           // on amd64; elsewhere it is the interpreter
 )
-
-// hasCompiler says whether the compiler is used on this processor. That of wazero 1.12 for arm64 computes remainders
-// wrongly where registers are short (its pull request 2508), and so Argon2 in a contract of wasmvm.
-const hasCompiler = runtime.GOARCH == "amd64"
 
 // keptWeight bounds the modules that a Machine keeps loaded.
 const keptWeight = 4 * meter.MaxInstructions
@@ -52,9 +44,7 @@ type Machine struct {
 // loaded is a module in an engine. Each has a runtime of its own, which the garbage collector ends with it.
 type loaded struct {
 	*meter.Module
-	first    func() (*prepared, error)
-	compiled atomic.Pointer[prepared]
-	unpaid   atomic.Int64 // fuel that calls have to burn before it is compiled
+	ready func() (*prepared, error)
 }
 
 type prepared struct {
@@ -72,10 +62,7 @@ func (m *Machine) load(module *meter.Module) *loaded {
 		return l
 	}
 
-	l := &loaded{Module: module, first: sync.OnceValues(func() (*prepared, error) { return prepare(module, m.Engine) })}
-	if m.Engine == Either && hasCompiler {
-		l.unpaid.Store(compilingFuel(module))
-	}
+	l := &loaded{Module: module, ready: sync.OnceValues(func() (*prepared, error) { return prepare(module, m.Engine) })}
 	m.kept = append(m.kept, l)
 
 	total := 0
@@ -86,41 +73,6 @@ func (m *Machine) load(module *meter.Module) *loaded {
 		}
 	}
 	return l
-}
-
-// compilingFuel returns the fuel that the interpreter burns in the time that the compiler may take for a module. That
-// grows with the square of the work for a function. One that would take it hundreds of megabytes is never compiled.
-func compilingFuel(module *meter.Module) int64 {
-	const forAny, perWork, squaredPerFuel, mostWork = 1 << 20, 100, 128, 1 << 19
-	fuel := int64(forAny)
-	for _, work := range module.Work {
-		if work > mostWork {
-			return math.MaxInt64
-		}
-		n := int64(work)
-		fuel += perWork*n + n*n/squaredPerFuel
-	}
-	return fuel
-}
-
-// ready returns the best engine that has the module by now.
-func (l *loaded) ready() (*prepared, error) {
-	if p := l.compiled.Load(); p != nil {
-		return p, nil
-	}
-	return l.first()
-}
-
-// burnt notes fuel that an instance has burnt, and starts the compiler when that is paid. If it fails, the interpreter
-// goes on.
-func (l *loaded) burnt(fuel int64) {
-	if left := l.unpaid.Add(-fuel); left <= 0 && left+fuel > 0 {
-		go func() {
-			if p, err := prepare(l.Module, Compiler); err == nil {
-				l.compiled.Store(p)
-			}
-		}()
-	}
 }
 
 // prepare gives a module to an engine.
@@ -135,7 +87,7 @@ func prepare(module *meter.Module, engine Engine) (p *prepared, err error) {
 	}()
 
 	ctx, config := context.Background(), wazero.NewRuntimeConfigInterpreter()
-	if engine == Compiler && hasCompiler {
+	if engine == Compiler && runtime.GOARCH == "amd64" {
 		config = wazero.NewRuntimeConfig()
 	}
 	p = &prepared{runtime: wazero.NewRuntimeWithConfig(ctx, config.WithCoreFeatures(api.CoreFeaturesV2))}

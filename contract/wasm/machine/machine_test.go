@@ -6,7 +6,6 @@ import (
 	"errors"
 	"flag"
 	"fmt"
-	"math"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -151,25 +150,6 @@ func TestInstancesShareNothing(t *testing.T) {
 		if got := run(t, &machine, m, 1<<20); got.results != "[0]" {
 			t.Fatalf("an instance finds %v", got)
 		}
-	}
-}
-
-func TestAModuleIsCompiledWhenThatIsPaid(t *testing.T) {
-	var machine Machine
-	m := rewrite(t, doing("\x03\x40\x0c\x00\x0b"))
-	run(t, &machine, m, compilingFuel(m)/2)
-	if waits := machine.load(m).unpaid.Load() > 0; waits != hasCompiler {
-		t.Fatalf("after half the price the compiler waits: %v", waits)
-	}
-	run(t, &machine, m, compilingFuel(m)/2+100)
-	must.Become(t, "the module is compiled", func() bool { return machine.load(m).compiled.Load() != nil == hasCompiler })
-	if got := run(t, &machine, m, 1000); !errors.Is(got.err, ErrFuel) {
-		t.Errorf("the compiled module comes to %v", got)
-	}
-
-	labels := modules.Const(0) + "\x0e" + modules.Sized(strings.Repeat("\x00", 300_000)) + "\x00"
-	if fuel := compilingFuel(rewrite(t, doing(labels))); fuel != math.MaxInt64 {
-		t.Errorf("a function with 300,000 branches is compiled after %d fuel", fuel)
 	}
 }
 
@@ -330,40 +310,6 @@ func BenchmarkLoop(b *testing.B) {
 				}
 			}
 		})
-	}
-}
-
-// BenchmarkCompiling looks for the module that takes the compiler longest, beside the fuel that has to be burnt for it.
-func BenchmarkCompiling(b *testing.B) {
-	times, count := strings.Repeat, ""
-	for i := range 100 {
-		count += "\x20" + modules.Number(i) + "\x41\x01\x6a\x21" + modules.Number(i)
-	}
-	const load, test = "\x20\x00\x28\x00\x00", "\x23\x00"
-	for name, code := range map[string]func(n int) string{
-		"loads":    func(n int) string { return times(load+"\x21\x00", 4*n) },
-		"branches": func(n int) string { return count + times(test+"\x0d\x00", n) + count },
-		"joins":    func(n int) string { return times(test+"\x04\x40"+count[:7]+"\x0b", n) + count },
-		"one join": func(n int) string { return "\x02\x40" + times(count[:7]+test+"\x0d\x00", n) + count + "\x0b" + count },
-		"loops":    func(n int) string { return times("\x03\x40", n) + count + times(test+"\x0d\x00\x0b", n) },
-		"labels": func(n int) string {
-			return "\x03\x40" + count + test + "\x0e" + modules.Sized(times("\x00", 4*n)) + "\x00\x0b"
-		},
-		"calls": func(n int) string { return count + times("\x10\x00", 4*n) + count },
-	} {
-		for _, n := range []int{250, 1000} {
-			m := rewrite(b, modules.Module{
-				Memory: "\x00\x01", Globals: []string{i32 + "\x01\x41\x00\x0b"}, Functions: functions{{Locals: times(i32, 100), Code: code(n)}},
-			}.String())
-			b.Run(fmt.Sprint(name, n), func(b *testing.B) {
-				b.ReportAllocs()
-				for b.Loop() {
-					_, err := prepare(m, Compiler)
-					must.Do(b, err)
-				}
-				b.ReportMetric(float64(b.Elapsed())/float64(int64(b.N)*compilingFuel(m)), "ns/fuel")
-			})
-		}
 	}
 }
 

@@ -97,7 +97,7 @@ func (w *rewriter) close() {
 func (b *body) target(depth int) *block {
 	to := &b.blocks[len(b.blocks)-1-depth]
 	if b.isReachable() {
-		to.isTarget, b.branches = true, b.branches+1
+		to.isTarget = true
 	}
 	return to
 }

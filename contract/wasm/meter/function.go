@@ -18,8 +18,8 @@ type body struct {
 	isLoopHead bool // it begins a loop
 	entryPrice int  // of the first run, which is paid with the function; -1 during it
 
-	instructions, joins, branches, mostOperands int
-	needsScratch                                bool
+	instructions, joins, mostOperands int
+	needsScratch                      bool
 }
 
 // block is a block, loop or branch of an if that is open, or the function itself.
@@ -44,7 +44,7 @@ func (b *block) takes() []Type {
 
 // function reads the body of the next function, and writes it.
 func (w *rewriter) function() {
-	index := len(w.Imports) + len(w.Work)
+	index := len(w.Imports) + w.bodies
 	if index >= len(w.functions) {
 		w.invalid("there are more functions than were announced")
 		return
@@ -62,7 +62,7 @@ func (w *rewriter) function() {
 	w.endRun()
 
 	b.entryPrice, b.instructions = b.entryPrice+entryFuel+len(b.locals), b.instructions+entryFuel+len(b.locals)
-	w.Instructions, w.Work = w.Instructions+b.instructions, append(w.Work, b.size()+b.branches*len(b.locals))
+	w.Instructions, w.bodies = w.Instructions+b.instructions, w.bodies+1
 	w.limit(uint64(w.Instructions), MaxInstructions, "instructions")
 	w.out[sectionCode].add(appendSized(nil, w.wrapped(w.functions[index])))
 }

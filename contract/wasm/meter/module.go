@@ -27,9 +27,6 @@ type Module struct {
 	// Entries counts types with their parameters and results, imports, functions and their bodies, groups of locals, the
 	// table, the memory, globals, exports, segments and elements. An engine works for each, however few bytes it has.
 	Entries int
-	// Work has what a compiler has to do for each function: its Instructions, and its locals once for each branch and each
-	// place where branches join. No block depends on it.
-	Work []int
 }
 
 // Signature is the type of a function.
@@ -89,6 +86,7 @@ type rewriter struct {
 	globals    []global
 	resultType map[int]int // by a type of several results, one that has those and no parameters
 	dataCount  int64       // as its section says; -1 without one
+	bodies     int         // of functions, that have been read
 	locals     uint64      // of all functions so far, without parameters
 	body       body        // that is being read; its buffers serve the next one
 }
@@ -118,7 +116,7 @@ func Rewrite(source []byte) (*Module, error) {
 		}
 		w.sized(func() { w.section(id) })
 	}
-	if len(w.Imports)+len(w.Work) != len(w.functions) || w.dataCount >= 0 && w.dataCount != int64(w.out[sectionData].count) {
+	if len(w.Imports)+w.bodies != len(w.functions) || w.dataCount >= 0 && w.dataCount != int64(w.out[sectionData].count) {
 		w.invalid("there are fewer functions or segments of data than were announced")
 	}
 	if w.err != nil {
