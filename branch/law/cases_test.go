@@ -58,6 +58,9 @@ var cases = []struct{ name, story string }{
 		ann: r.v=2; bob: r.v=3; cyd: r.v=1; ann < bob; ann < cyd; ann ? r.v 2|3|1`},
 	{"5: a new value beats a choice", `
 		ann: r.v=24; bob: r.v=15; ann < bob; bob < ann; ann: r.v=24; bob: r.v=20; ann < bob; ann ? r.v 20`},
+	{"5: to choose the old value is a change", `
+		ann: r.v=24; bob: r.v=15; ann < bob; bob: r.v=10; ann < bob; ann ? r.v 24|10; ann: r.v=10
+		cyd: r.v=30; dan < cyd; cyd < ann; cyd ? r.v 30|10; ann < dan; ann ? r.v 10|30`},
 	{"6: additions add up, once", `
 		ann: r.n+1; bob: r.n+5; ann < bob; bob < ann; ann < bob; ann ? r.n 26; bob ? r.n 26`},
 	{"6: one writes, the other adds", `
