@@ -31,7 +31,7 @@ func coreRooms() []room {
 			tests: []string{"contract/table", "contract/sql", "contract/value", billy}, // a runtime to run
 		},
 		{path: "branch/frames", below: []string{"repo/bitrot", "repo/durable", "repo/object"}, outside: []string{billy}},
-		{path: "branch/approval", below: []string{"branch/chain", "consensus/directory", "repo/key", "repo/object"}},
+		{path: "branch/approval", below: []string{"branch/chain", "consensus/directory", "repo/key", "repo/object"}, tests: []string{"contract/table", "contract/value", "repo/state", "repo/state/key", "repo/store"}},
 		{path: "branch/chain", below: []string{"branch/ancestry", "branch/conflicts", "branch/dispute", "branch/runset", "dtt", "repo/state", "repo/key", "repo/store", "repo/object"}},
 		{path: "branch/conflicts", below: []string{"branch/law", "branch/dispute", "contract/table/rowcode", "contract", "contract/value", "repo/state", "repo/state/key", "repo/object"}},
 		{

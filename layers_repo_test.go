@@ -108,6 +108,7 @@ func repoRooms() []room {
 				"repo/words", "repo/filetable", "repo/contents", "contract/table", "contract/value", "repo/govern", "repo/mempool", "repo/redact", "repo/edit", "repo/explain", "repo/query", "repo/finality", "repo/walk", "repo/plumbing", "repo/exchange", "merge", "branch", "repo/erasure", "consensus/lightclient", "consensus/directory", "repo/state", "repo/state/key", "repo/lock", "repo/ref", "repo/key", "repo/store", "repo/durable", "repo/object",
 			},
 			outside: []string{billy},
+			tests:   []string{"repo", "repo/backup"},
 		},
 		{
 			path:  "repo/health",
@@ -198,6 +199,7 @@ func repoRooms() []room {
 			below: []string{
 				"branch/approval", "branch/ancestry", "contract/engine", "contract/link", "contract/program", "contract/rule", "contract/relation", "contract/script", "repo/explain", "repo/query", "repo/walk", "repo/contents", "repo/plumbing", "repo/exchange", "merge", "branch", "branch/journal", "branch/runset", "branch/conflicts", "branch/dispute", "consensus/directory", "contract/table/keyless", "contract/table/format/oplines", "contract/table/format", "contract/table/format/notation", "contract/table/spelling", "contract/table/long", "contract/sql", "contract/table", "contract/value", "contract", "repo/state", "repo/state/key", "repo/ref", "repo/key", "repo/store", "repo/object",
 			},
+			tests: []string{"repo"},
 		},
 		{
 			path: "repo/explain",
@@ -250,6 +252,7 @@ func repoRooms() []room {
 				"branch/approval", "repo/exchange", "merge", "branch", "branch/journal", "branch/inbox", "branch/frames", "repo/erasure", "consensus/lightclient", "consensus/directory", "contract/program", "contract/sql", "contract/table", "contract", "dtt", "repo/state", "repo/state/key", "repo/oplog", "repo/lock", "repo/ref", "repo/key", "repo/store", "repo/durable", "repo/object", "repo/dates",
 			},
 			outside: []string{billy},
+			tests:   []string{"repo"},
 		},
 		{
 			path: "repo/exchange",

@@ -3,12 +3,14 @@ package repo_test
 import (
 	"cmp"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"strings"
 	"testing"
 
 	"aergo/contract/table"
 	"aergo/contract/value"
+	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
 	"aergo/repo"
 	"aergo/repo/object"
@@ -384,4 +386,43 @@ func TestModesKeepTheRule(t *testing.T) {
 			t.Errorf("%s: the conflict is %s: %s", mode, sides(c), data)
 		}
 	}
+}
+
+func TestPushOfWhatConflicts(t *testing.T) { sinceEdition(t, 1, pushWhatConflicts) }
+
+func pushWhatConflicts(t *testing.T, edition uint64) {
+	w := repotest.NewWorld(t)
+	w.Opts.Edition = &edition
+	ctx := t.Context()
+	up := w.Init("up", "ada")
+	repotest.Put(t, up, "a", "n", 1)
+	bobs := w.Clone("up", "bobs", "bob")
+	repotest.Put(t, up, "a", "n", 2)
+	repotest.Put(t, bobs, "a", "n", 3)
+	before := repotest.Head(t, up)
+	p, err := bobs.Push(ctx, repo.PushRequest{Strict: true})
+	if !errors.Is(err, repo.ErrConflict) || len(p.Excluded) != 1 || repotest.Head(t, up) != before {
+		t.Errorf("strict push: %+v, %v", p, err)
+	}
+	p, err = bobs.Push(ctx, repo.PushRequest{})
+	must.Do(t, err)
+	if len(p.Excluded) != 1 || p.LocalMoved != (edition == 1) {
+		t.Errorf("pushed %+v", p)
+	}
+	repotest.WantField(t, up, "a", "n", "2")
+	if edition == 1 {
+		repotest.WantField(t, bobs, "a", "n", "2")
+	} else {
+		// Each goes on showing its own value, and lists the other.
+		repotest.WantField(t, bobs, "a", "n", "3")
+		_, err = bobs.Pull(ctx, repo.PullRequest{})
+		must.Do(t, err)
+		for r, want := range map[*repo.Repo]string{up: "t/a n field-changed: 1 2 3@bob", bobs: "t/a n field-changed: 1 3@bob 2"} {
+			if open := stillOpen(t, r); len(open) != 1 || sides(conflicts(t, r)[open[0].Transaction]) != want {
+				t.Errorf("open is %+v, want %s", conflicts(t, r), want)
+			}
+		}
+	}
+	repotest.Sound(t, up)
+	repotest.Sound(t, bobs)
 }

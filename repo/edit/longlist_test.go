@@ -1,6 +1,6 @@
 //go:build long
 
-package repo_test
+package edit_test
 
 import (
 	"bytes"

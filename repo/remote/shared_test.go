@@ -1,4 +1,4 @@
-package repo_test
+package remote_test
 
 import (
 	"errors"

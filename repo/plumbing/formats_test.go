@@ -1,4 +1,4 @@
-package repo_test
+package plumbing_test
 
 import (
 	"encoding/binary"
