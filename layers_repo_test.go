@@ -76,6 +76,7 @@ func repoRooms() []room {
 		{
 			path:  "repo/rework",
 			below: []string{"repo/contracts", "repo/edit", "repo/query", "repo/plumbing", "branch", "branch/journal", "contract", "contract/program", "contract/table", "repo/oplog", "repo/ref", "repo/state/key", "repo/store", "repo/object"},
+			tests: []string{"repo"},
 		},
 		{
 			path:    "repo/backup",
@@ -121,6 +122,7 @@ func repoRooms() []room {
 				"repo/charter", "repo/mempool", "repo/edit", "repo/plumbing", "repo/exchange", "branch", "consensus/engines", "consensus/directory", "contract/table", "consensus/hashchain", "consensus", "repo/ref", "repo/key", "repo/store", "repo/durable", "repo/object",
 			},
 			outside: []string{billy},
+			tests:   []string{"repo"},
 		},
 		{
 			path: "repo/charter",
@@ -156,6 +158,7 @@ func repoRooms() []room {
 				"repo/draft", "repo/index", "repo/query", "repo/walk", "repo/plumbing", "branch", "branch/inbox", "branch/conflicts", "repo/erasure", "consensus/directory", "contract/table", "contract/value", "repo/state", "repo/state/key", "repo/ref", "repo/key", "repo/store", "repo/durable", "repo/object",
 			},
 			outside: []string{billy},
+			tests:   []string{"repo", "repo/archive", "repo/backup"},
 		},
 		{
 			path: "repo/contracts",
@@ -176,6 +179,7 @@ func repoRooms() []room {
 			below: []string{
 				"consensus/directory", "contract/engine", "contract/program", "repo/edit", "repo/explain", "repo/query", "repo/plumbing", "repo/exchange", "merge", "branch", "branch/runset", "branch/conflicts", "branch/law", "contract/table/format", "contract/table/spelling", "contract/table", "contract/value", "contract", "repo/state/key", "repo/ref", "repo/object",
 			},
+			tests: []string{"repo"},
 		},
 		{
 			path: "repo/sqlquery",
@@ -223,6 +227,7 @@ func repoRooms() []room {
 			below: []string{
 				"contract", "branch/discovery", "branch/contention", "repo/erasure", "contract/program", "repo/finality", "repo/plumbing", "repo/exchange", "branch", "consensus/directory", "contract/table/format", "contract/table/spelling", "contract/table/long", "contract/table", "contract/value", "dtt", "repo/state", "repo/state/key", "repo/ref", "repo/object",
 			},
+			tests: []string{"repo"},
 		},
 		{
 			path: "repo/finality",
@@ -237,6 +242,7 @@ func repoRooms() []room {
 				"repo/contents", "repo/plumbing", "repo/exchange", "merge/edition1", "branch", "branch/journal", "branch/frames", "branch/ancestry", "branch/conflicts", "branch/dispute", "consensus/directory", "consensus/directorytree", "contract/table/long", "repo/state", "repo/state/key", "repo/oplog", "repo/ref", "repo/key", "repo/store", "repo/durable", "repo/object",
 			},
 			outside: []string{billy},
+			tests:   []string{"repo"},
 		},
 		{path: "repo/contents", below: []string{"contract/value", "repo/plumbing", "repo/exchange", "repo/folder", "repo/store", "repo/durable", "repo/object"}, outside: []string{billy}},
 		{

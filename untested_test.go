@@ -33,14 +33,8 @@ var untested = []string{
 	"repo/charter",
 	"repo/contents",
 	"repo/finality",
-	"repo/govern",
 	"repo/imports",
 	"repo/links/bitcoinnode",
-	"repo/query",
-	"repo/redact",
-	"repo/resolve",
-	"repo/rework",
-	"repo/walk",
 }
 
 // TestLargePackagesHaveTests has a bug found where it lies, rather than minutes later by a story.

@@ -156,8 +156,13 @@ func live(t *testing.T, r *repo.Repo, action, step int, key, text string) string
 	return out.String()
 }
 
+func note(key, text string) string {
+	return `{"op":"put","table":"t","key":"` + key + `","fields":{"note":"` + text + `"}}`
+}
+
 // TestErasedValuesLeaveVolumes erases a long value that lies in a volume.
 func TestErasedValuesLeaveVolumes(t *testing.T) {
+	const secret = "hunter2-hunter2"
 	w := repotest.NewWorld(t)
 	r := w.Init("a", "ada")
 	text := strings.Repeat("x", 80_000)
@@ -169,7 +174,8 @@ func TestErasedValuesLeaveVolumes(t *testing.T) {
 	must.Do(t, err)
 	folder := w.Paths["a"]
 	before := blobs(t, folder, "contents")
-	erase(t, r)
+	_, err = r.Erase(t.Context(), repo.EraseRequest{Table: "t", Key: "x", Fields: []string{"note"}, Reason: "pasted"})
+	must.Do(t, err)
 	if after := blobs(t, folder, "contents"); after >= before || len(repotest.Holders(t, folder, secret)) > 0 {
 		t.Errorf("the volume had %d objects, and has %d", before, after)
 	}

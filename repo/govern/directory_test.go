@@ -1,4 +1,4 @@
-package repo_test
+package govern_test
 
 import (
 	"errors"
