@@ -1,6 +1,7 @@
 package lightclient
 
 import (
+	"context"
 	"fmt"
 	"slices"
 
@@ -65,12 +66,15 @@ func (f *Finality) verify(t Trust) (Final, error) {
 	if err != nil {
 		return Final{}, err
 	}
-	keys := key.NewCache(2 * consensus.MaxDelegates)
+	keys := newBatch()
 	light, err := f.changed(t, h, keys)
 	if err != nil {
 		return Final{}, err
 	}
 	if _, err = light.Accept(f.Last.Raw, f.Last.Certificate, f.Last.Keys, consensus.DecodeHeader, keys); err != nil {
+		return Final{}, err
+	}
+	if err := keys.check(); err != nil {
 		return Final{}, err
 	}
 	if err := f.checkContent(h); err != nil {
@@ -86,15 +90,31 @@ func (f *Finality) verify(t Trust) (Final, error) {
 // error wraps ErrUnproven.
 func (f *Finality) Handover(t Trust) (Trust, error) {
 	var light consensus.LightClient
+	keys := newBatch()
 	h, err := consensus.DecodeHeader(f.Last.Raw)
 	if err == nil {
-		light, err = f.changed(t, h, key.NewCache(2*consensus.MaxDelegates))
+		light, err = f.changed(t, h, keys)
+	}
+	if err == nil {
+		err = keys.check()
 	}
 	if err != nil {
 		return Trust{}, fmt.Errorf("changes of delegates: %w: %w", ErrUnproven, err)
 	}
 	return Trust{Lineage: light.Lineage, Delegates: light.Delegates, Chain: light.Branch, Height: light.Height}, nil
 }
+
+// batch is a consensus.Verifier that collects signatures, since they cost less together. None counts before check.
+type batch struct{ all *key.Verifier }
+
+func newBatch() batch { return batch{key.NewVerifier(key.NewCache(2 * consensus.MaxDelegates))} }
+
+func (b batch) Verify(pub key.Public, d key.Domain, lineage, id object.Hash, sig key.Signature) error {
+	b.all.Add(pub, d, lineage, id, sig)
+	return nil
+}
+
+func (b batch) check() error { return b.all.VerifyAll(context.Background(), 1) }
 
 // changed returns a light client after the changes of delegates in f, whose last header is h.
 func (f *Finality) changed(t Trust, h *consensus.Header, keys consensus.Verifier) (light consensus.LightClient, err error) {
@@ -198,7 +218,7 @@ func (f *Finality) Changed() []Certified {
 // have certified the last block. f must have all changes of delegates; see After.
 func (f *Finality) Follow() Trust {
 	t := f.Claim()
-	t.Delegates = f.Last.Certificate.Delegates
+	t.Delegates, t.Chain = f.Last.Certificate.Delegates, f.Last.Certificate.Branch // the first change may not have been verified
 	if n := len(f.Changes); n > 0 {
 		t.Height = f.Changes[n-1].Certificate.Height
 	}
