@@ -197,6 +197,8 @@ func (h *Host) connectTo(ctx context.Context, id ID, places ...string) error {
 		return &ChangedKeyError{HostPort: places[0], Known: id, Found: ID(wrong.Actual.String())}
 	case errors.Is(ctx.Err(), context.Canceled):
 		return ctx.Err()
+	case errors.Is(err, syscall.ECONNREFUSED):
+		err = syscall.ECONNREFUSED // which says all, in one line
 	}
 	return fmt.Errorf("%s: %w: %w", places[0], ErrUnreachable, err)
 }
