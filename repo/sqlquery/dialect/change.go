@@ -193,9 +193,19 @@ func (p *parser) remove() *change {
 	return c
 }
 
+// tableName reads the name of a table, which may have dots: acme.orders is called orders.
+func (p *parser) tableName(s *source) {
+	s.name = p.identifier()
+	for p.accept(".") {
+		s.alias = new(p.identifier())
+		s.name = nameToken(s.name.name()+"."+s.alias.name(), s.name.at)
+	}
+}
+
 // target reads the table that a statement changes.
 func (p *parser) target() *source {
-	s := &source{name: p.identifier()}
+	s := &source{}
+	p.tableName(s)
 	if p.is("as") && p.behind(1).word == "of" {
 		p.fail("the past cannot be changed")
 		return s

@@ -352,11 +352,7 @@ func (p *parser) origin(join string) *source {
 			p.expect(")")
 			return
 		default:
-			s.name = p.identifier()
-			for p.accept(".") { // acme.orders is called orders
-				s.alias = new(p.identifier())
-				s.name = nameToken(s.name.name()+"."+s.alias.name(), s.name.at)
-			}
+			p.tableName(s)
 			if p.accept("(") {
 				s.called = true
 				if !p.is(")") {
