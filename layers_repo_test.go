@@ -119,7 +119,7 @@ func repoRooms() []room {
 		{
 			path: "repo/govern",
 			below: []string{
-				"repo/charter", "repo/mempool", "repo/edit", "repo/plumbing", "repo/exchange", "branch", "consensus/engines", "consensus/directory", "contract/table", "consensus/hashchain", "consensus", "repo/ref", "repo/key", "repo/store", "repo/durable", "repo/object",
+				"repo/charter", "repo/mempool", "repo/edit", "repo/plumbing", "repo/exchange", "branch", "consensus/engines", "consensus/directory", "contract/program", "contract/table", "consensus/hashchain", "consensus", "repo/ref", "repo/key", "repo/store", "repo/durable", "repo/object",
 			},
 			outside: []string{billy},
 			tests:   []string{"repo"},

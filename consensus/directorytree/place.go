@@ -78,6 +78,14 @@ func (p Place) Head() (ref.Name, object.Hash, error) {
 	return name, block, r.End()
 }
 
+// Branch returns the branch that p is about, and false for a tag or what is malformed.
+func (p Place) Branch() (ref.Branch, bool) {
+	r := object.NewReader(p.record)
+	r.ArrayOf(7)
+	b := readBranch(r)
+	return b, r.End() == nil
+}
+
 // Encode returns the canonical encoding of p.
 func (p Place) Encode() []byte {
 	b := object.AppendArray(nil, 2)

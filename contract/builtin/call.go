@@ -11,6 +11,8 @@ type Host interface {
 	// Administers says whether the author of the transaction is an administrator, and has made this call directly:
 	// they may have signed to pass on what a stranger has written.
 	Administers() bool
+	// IsClosed says whether there is a contract of a name, and only an administrator changes it.
+	IsClosed(contract string) (bool, error)
 	// IsMoved says whether a merge or a replay has brought the transaction from where it was first decided.
 	IsMoved() bool
 	// Lineage returns that of the repository: what all its clones have in common, and no other repository.

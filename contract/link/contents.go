@@ -1,6 +1,7 @@
 package link
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"slices"
@@ -16,8 +17,13 @@ import (
 	rowkey "aergo/repo/state/key"
 )
 
-// MaxRows bounds the rows that one proof is about.
-const MaxRows = 1000
+// Bounds of what one proof is about.
+const (
+	MaxRows  = 1000
+	MaxCells = 1 << 16 // rows times columns
+	// MaxFields bounds the columns, rules and indexes of the table. It is described before the call has paid a step.
+	MaxFields = 1 << 10
+)
 
 // Contents proves what a block of an aergo ledger holds, to somebody who believes the block: rows, or what a call has told,
 // or nothing. All kinds of links to such ledgers share it.
@@ -26,38 +32,51 @@ type Contents struct {
 	Keys  [][]byte    // encoded tuples, ascending
 	State state.Proof // of the table's schema, and of the rows
 	Told  *lightclient.ToldProof
+
+	// The encoding repeats the schema, so that the table is known without the work of opening the state.
+	schema []byte
+	isRead bool
 }
 
 // Append appends the encoding of p.
 func (p *Contents) Append(b []byte) []byte {
-	b = object.AppendArray(object.AppendText(object.AppendArray(b, 3), p.Table), len(p.Keys))
+	b = object.AppendArray(object.AppendText(object.AppendArray(b, 4), p.Table), len(p.Keys))
 	for _, k := range p.Keys {
 		b = object.AppendBytes(b, k)
 	}
 
+	schema, shown := p.schema, []byte(nil)
 	switch {
 	case p.Table != "":
-		return object.AppendBytes(b, p.State.Append(nil))
+		if !p.isRead {
+			_, schema, _ = p.open(p.State.Root()) // without it Open will refuse, too
+		}
+		shown = p.State.Append(nil)
 	case p.Told != nil:
-		return object.AppendBytes(b, p.Told.Encode())
+		shown = p.Told.Encode()
 	}
-	return object.AppendBytes(b, nil)
+	return object.AppendBytes(object.AppendBytes(b, schema), shown)
 }
 
 // ReadContents reads what Append has written.
 func ReadContents(r *object.Reader) (p Contents) {
-	r.ArrayOf(3)
+	r.ArrayOf(4)
 	p.Table = r.Text(rowkey.MaxTableBytes)
 	for range r.Array(MaxRows) {
-		p.Keys = append(p.Keys, r.Bytes(rowkey.MaxTupleBytes))
+		k := r.Bytes(rowkey.MaxTupleBytes)
+		if n := len(p.Keys); n > 0 && bytes.Compare(p.Keys[n-1], k) >= 0 { // else one large row could count a thousand times
+			r.Fail("the keys do not ascend")
+		}
+		p.Keys = append(p.Keys, k)
 	}
 
 	var err error
+	p.schema, p.isRead = r.Bytes(value.MaxBytes), true
 	switch data := r.Bytes(value.MaxBytes); {
 	case p.Table != "":
 		p.State, err = state.DecodeProof(data)
-	case len(p.Keys) > 0:
-		err = errors.New("there are keys, and no table")
+	case len(p.Keys)+len(p.schema) > 0:
+		err = errors.New("there are keys or a schema, and no table")
 	case len(data) > 0:
 		p.Told, err = lightclient.DecodeToldProof(data)
 	}
@@ -87,7 +106,11 @@ func (p *Contents) Open(id object.Hash, h *object.Header) (f *Facts, err error) 
 		return f, nil
 	}
 
-	rows, there, err := p.table(h.State)
+	rows, schema, err := p.open(h.State)
+	if err != nil || p.isRead && !bytes.Equal(schema, p.schema) {
+		return nil, unproven()
+	}
+	there, err := p.table(schema)
 	if err != nil {
 		return nil, err
 	}
@@ -95,6 +118,10 @@ func (p *Contents) Open(id object.Hash, h *object.Header) (f *Facts, err error) 
 		f.Table = &engine.Table{Name: p.Table}
 		return f, nil
 	}
+	if len(p.Keys)*len(there.Columns) > MaxCells {
+		return nil, engine.Refuse("a proof is about %d cells at most", MaxCells)
+	}
+
 	f.Table, f.IsBuiltIn = asQuoted(there), isBuiltIn(there, h)
 	for _, tuple := range p.Keys {
 		row, err := rowOf(rows, there, tuple)
@@ -116,12 +143,12 @@ func isBuiltIn(there *relation.Table, h *object.Header) bool {
 	return object.NewReader(edition).Uint() >= Edition && rules != nil && rules.By == Contract
 }
 
-// Describe returns the table that Open will, nil if p is of none.
+// Describe returns the table that Open will if it does not refuse, nil if p is of none. p is from ReadContents.
 func (p *Contents) Describe() *engine.Table {
 	if p.Told != nil {
 		return eventsTable()
 	}
-	_, there, err := p.table(p.State.Root())
+	there, err := p.table(p.schema)
 	if err != nil || there == nil {
 		return nil
 	}
@@ -132,29 +159,35 @@ func unproven() error {
 	return engine.Refuse("the proof does not show these rows in the state of its block")
 }
 
-// table returns the part of a state that p has, and the table in it: nil if that has none which states a key.
-func (p *Contents) table(root object.Hash) (state.Tree, *relation.Table, error) {
+// open returns the part of a state that p has, and the schema of the table in it: nil if it has none.
+func (p *Contents) open(root object.Hash) (rows state.Tree, schema []byte, err error) {
 	k, err := rowkey.Schema(p.Table)
 	if err != nil || p.Table == EventsTable {
-		return state.Tree{}, nil, unproven()
-	}
-	rows, err := p.State.Open(root)
-	if err != nil {
 		return rows, nil, unproven()
 	}
-	stated, exists, err := rows.Get(context.Background(), k)
-	if err != nil {
-		return rows, nil, unproven()
+	if rows, err = p.State.Open(root); err == nil {
+		schema, _, err = rows.Get(context.Background(), k)
 	}
-	if !exists {
-		return rows, nil, nil
+	return rows, schema, err
+}
+
+// table returns the table of an encoded schema, nil if there is none or it states no key.
+func (p *Contents) table(stated []byte) (*relation.Table, error) {
+	if len(stated) == 0 {
+		return nil, nil
+	}
+	if table.CheckRow(stated) != nil {
+		return nil, unproven()
+	}
+	if table.FieldCount(stated) > MaxFields {
+		return nil, engine.Refuse("a quoted table has at most %d columns, rules and indexes", MaxFields)
 	}
 
 	schema, err := table.ParseSchema(stated)
 	if err != nil {
-		return rows, nil, unproven()
+		return nil, unproven()
 	}
-	return rows, relation.Of(p.Table, schema), nil
+	return relation.Of(p.Table, schema), nil
 }
 
 // asQuoted returns the columns that quotes of a table have. A type that was found in the data allows exceptions, so it

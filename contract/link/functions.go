@@ -61,7 +61,19 @@ func keeper(c *builtin.Call) (string, error) {
 	if err == nil && allowed == nil {
 		err = engine.Refuse("%s looks after links", OnlyAdministrators)
 	}
+	if name, isContract := strings.CutPrefix(caller.Text(), "contract:"); err == nil && isContract {
+		err = CheckClosed(c, name)
+	}
 	return caller.Text(), err
+}
+
+// CheckClosed refuses an open contract, where one has a say in whom a link trusts: whoever may write could change it.
+func CheckClosed(c *builtin.Call, contract string) error {
+	isClosed, err := c.IsClosed(contract)
+	if err == nil && !isClosed {
+		err = engine.Refuse("contract %.80s is not closed, and only one that is has a say in links", contract)
+	}
+	return err
 }
 
 // Kept returns the link of a name, and refuses unless an administrator calls, or the keeper who has added it.
@@ -119,6 +131,9 @@ func (k Kinds) add(c *builtin.Call) (err error) {
 		return engine.Refuse("a ledger has at most %d links", MaxLinks)
 	}
 
+	if err := checkUnused(c, l.Name); err != nil {
+		return err
+	}
 	if err := k[l.Kind].CheckTrust(c, l); err != nil {
 		return err
 	}
@@ -218,6 +233,9 @@ func remove(c *builtin.Call) error {
 	}
 	if tables, err := ReadAll(c, TablesTable, Text(l.Name)); err != nil || len(tables) > 0 {
 		return cmp.Or(err, engine.Refuse("tables of link %s are quoted, and have to be forgotten first", l.Name))
+	}
+	if err := noteStop(c, l, "it is removed", nil); err != nil {
+		return err
 	}
 	return Delete(c, Table, Text(l.Name))
 }

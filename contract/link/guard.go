@@ -37,6 +37,9 @@ func guard(in engine.Ledger, t *engine.Table, key []engine.Value, exists bool) e
 		return err
 	}
 	name, table, _ := strings.Cut(t.Name, ".")
+	if name == "aergo" { // a table of the contract itself, which a call has made
+		return nil
+	}
 	l, err := Get(in, name)
 	if err != nil {
 		return err

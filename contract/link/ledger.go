@@ -1,6 +1,7 @@
 package link
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -22,7 +23,7 @@ type Ledger struct{}
 // Trust is whom a link of the kind Aergo believes: an owner or delegates.
 type Trust struct {
 	Key    key.Public  `json:"key,omitzero"`    // of the owner; zero once delegates have taken over
-	Branch object.Hash `json:"branch,omitzero"` // id of the branch on which he makes the blocks
+	Branch object.Hash `json:"branch,omitzero"` // id of the branch: no other repository of the lineage has it
 
 	Delegates object.Hash `json:"delegates,omitzero"` // hash of their keys
 	Chain     object.Hash `json:"chain,omitzero"`     // id of their chain
@@ -57,8 +58,7 @@ func (t Trust) Of(lineage object.Hash) lightclient.Trust {
 // After returns the trust that follows from a finality which holds for t.
 func (t Trust) After(f *lightclient.Finality) Trust {
 	next := f.Follow()
-	t.Key, t.Branch = key.Public{}, object.Hash{}
-	t.Delegates, t.Chain, t.Changed = next.Delegates, next.Chain, max(t.Changed, next.Height)
+	t.Key, t.Delegates, t.Chain, t.Changed = key.Public{}, next.Delegates, next.Chain, max(t.Changed, next.Height)
 	if log := f.Log(); log.Size > t.LogSize {
 		t.LogSize, t.LogRoot = log.Size, log.Root
 	}
@@ -93,33 +93,38 @@ func (Ledger) Check(c *builtin.Call, l *Link, proof []byte) (*Facts, error) {
 	if err != nil {
 		return nil, err
 	}
-	f, err := p.Open(object.Sum(p.Headers[len(p.Headers)-1]), last)
+
+	// Rows cost more to open than a signature does, so a stranger's proof is refused first.
+	b := BlockOf(object.Sum(p.Headers[len(p.Headers)-1]), last)
+	contradiction, err := checkVoucher(c, l, p, top, b)
 	if err != nil {
 		return nil, err
 	}
+	f, err := p.Open(b.ID, last)
+	if err != nil {
+		return nil, err
+	}
+	f.Contradiction = cmp.Or(contradiction, l.Against(b))
+	return f, nil
+}
 
+// checkVoucher refuses unless whom a link trusts vouches for the first header of a proof, which leads down to a block.
+func checkVoucher(c *builtin.Call, l *Link, p *Proof, top *object.Header, b Block) (contradiction string, err error) {
 	// The link's own block needs nobody's word again, unless the proof has news of the delegates.
 	t, err := ParseTrust(l.Trust)
-	if err != nil || f.ID == l.ID && (p.Finality == nil || p.Finality.Log() == t.log()) {
-		return f, err
+	if err != nil || b.ID == l.ID && (p.Finality == nil || p.Finality.Log() == t.log()) {
+		return "", err
 	}
 
-	head := object.Sum(p.Headers[0])
-	if top.TimeMillis < t.SinceMillis && head != t.Start {
-		return nil, engine.Refuse("block %d is from before link %s was added or resumed", top.Height, l.Name)
+	switch {
+	case top.TimeMillis < t.SinceMillis && object.Sum(p.Headers[0]) != t.Start:
+		return "", engine.Refuse("block %d is from before link %s was added or resumed", top.Height, l.Name)
+	case b.ID != l.ID && uint64(len(p.Headers)) <= l.Depth:
+		return "", engine.Refuse("link %s takes a block when %d have come after it", l.Name, l.Depth)
+	case p.Finality == nil:
+		return "", t.checkOwner(c, l, p, top)
 	}
-	if f.ID != l.ID && uint64(len(p.Headers)) <= l.Depth {
-		return nil, engine.Refuse("link %s takes a block when %d have come after it", l.Name, l.Depth)
-	}
-	if p.Finality == nil {
-		err = t.checkOwner(c, l, p, top)
-	} else {
-		f.Contradiction, err = t.checkDelegates(c, l, p)
-	}
-	if f.Contradiction == "" {
-		f.Contradiction = l.Against(f.Block)
-	}
-	return f, err
+	return t.checkDelegates(c, l, p)
 }
 
 // Descend returns the first and the last of encoded headers of a lineage, and refuses unless each is the parent of the one
@@ -173,8 +178,10 @@ func (t Trust) checkDelegates(c *builtin.Call, l *Link, p *Proof) (contradiction
 	if err := t.checkFinality(c, l, p.Finality); err != nil {
 		return "", err
 	}
-	name, head, err := p.Place.Head()
-	if err != nil || p.Place.Tree() != p.Finality.Content.Tree || string(name) != l.Branch || head != object.Sum(p.Headers[0]) {
+
+	// The name does not tell: a tag can have it, and so does the branch of a clone that the same delegates run.
+	b, isBranch := p.Place.Branch()
+	if !isBranch || p.Place.Tree() != p.Finality.Content.Tree || b.ID != t.Branch || b.Head != object.Sum(p.Headers[0]) {
 		return "", engine.Refuse("the delegates have not put branch %s at that block", l.Branch)
 	}
 
@@ -219,8 +226,7 @@ func pay(c *builtin.Call, all []lightclient.Certified) error {
 // up to its last block. The error wraps lightclient.ErrUnproven.
 func (t Trust) Handover(lineage object.Hash, f *lightclient.Finality) (Trust, error) {
 	next, err := f.Handover(t.Of(lineage))
-	t.Key, t.Branch = key.Public{}, object.Hash{}
-	t.Delegates, t.Chain, t.Changed = next.Delegates, next.Chain, next.Height
+	t.Key, t.Delegates, t.Chain, t.Changed = key.Public{}, next.Delegates, next.Chain, next.Height
 	return t, err
 }
 

@@ -2,8 +2,8 @@ package link
 
 import (
 	"math"
-	"regexp"
 	"slices"
+	"strings"
 
 	"aergo/contract/builtin"
 	"aergo/contract/engine"
@@ -115,14 +115,30 @@ func Freeze(c *builtin.Call, l *Link, why string, evidence []byte) error {
 		return err
 	}
 
+	if err := noteStop(c, l, why, evidence); err != nil {
+		return err
+	}
+	return c.Emit("frozen", []engine.Value{Text(l.Name), Text(why)})
+}
+
+// noteStop notes for good where and why a link has stopped.
+func noteStop(c *builtin.Call, l *Link, why string, evidence []byte) error {
 	kept := engine.Value{}
 	if evidence != nil {
 		kept = engine.OfBytes(string(evidence))
 	}
-	if err := Write(c, FreezesTable, Text(l.Name), c.SignedAt(), Text(why), Number(l.Height), Hex(l.ID), kept); err != nil {
+	return Write(c, FreezesTable, Text(l.Name), c.SignedAt(), Text(why), Number(l.Height), Hex(l.ID), kept)
+}
+
+// checkUnused refuses a name that a link has had, unless an administrator calls. Contracts go on believing in that name.
+func checkUnused(c *builtin.Call, name string) error {
+	t, err := c.Open(FreezesTable)
+	if err != nil || c.Administers() {
 		return err
 	}
-	return c.Emit("frozen", []engine.Value{Text(l.Name), Text(why)})
+	return c.Rows(t, engine.Search{Key: []engine.Value{Text(name)}}, func(engine.Row) (bool, error) {
+		return false, engine.Refuse("there has been a link %s, and %s uses that name again", name, OnlyAdministrators)
+	})
 }
 
 func freezesTable() *engine.Table {
@@ -133,8 +149,7 @@ func freezesTable() *engine.Table {
 
 // CheckName refuses what cannot name a link: it has to stand before the name of a table, without quotes.
 func CheckName(name string) error {
-	isWord, _ := regexp.MatchString(`^[a-z][a-z0-9_]{0,31}$`, name)
-	if !isWord {
+	if name == "" || len(name) > 32 || name[0] < 'a' || strings.Trim(name, "abcdefghijklmnopqrstuvwxyz0123456789_") != "" {
 		return engine.Refuse("the name of a link has up to 32 small letters, digits and _, and begins with a letter")
 	}
 	if slices.Contains([]string{"aergo", "contract", "key", "temp", "public", "pg_catalog", "information_schema"}, name) {

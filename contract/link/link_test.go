@@ -2,9 +2,12 @@ package link
 
 import (
 	"bytes"
+	"fmt"
 	"testing"
 
 	"aergo/contract/engine"
+	"aergo/contract/table"
+	"aergo/contract/value"
 	"aergo/repo/key"
 	"aergo/repo/object"
 )
@@ -52,6 +55,19 @@ func TestTimesRiseWithHeights(t *testing.T) {
 	for other, contradicts := range map[[2]uint64]bool{{4, 40}: false, {6, 60}: false, {4, 60}: true, {6, 50}: true} {
 		if why := followed.Against(Block{Height: other[0], ID: object.Hash{1}, TimeMillis: other[1]}); (why != "") != contradicts {
 			t.Errorf("%v: %q", other, why)
+		}
+	}
+}
+
+func TestATableThatIsTooWideIsNotDescribed(t *testing.T) {
+	for columns, isDescribed := range map[int]bool{MaxFields - 1: true, MaxFields: false} {
+		s := &table.Schema{Key: []string{"c0"}}
+		for i := range columns {
+			s.Columns = append(s.Columns, table.Column{Name: fmt.Sprint("c", i), Type: value.TypeText, Position: uint64(i)})
+		}
+		row, err := table.AppendRow(nil, s.Fields())
+		if p := (Contents{Table: "wide", schema: row}); err != nil || (p.Describe() != nil) != isDescribed {
+			t.Errorf("%d columns and a key: %v", columns, err)
 		}
 	}
 }

@@ -93,6 +93,9 @@ func (k Kinds) quote(c *builtin.Call) error {
 	if !slices.Equal(t.Columns, f.Table.Columns) {
 		return engine.Refuse("the proof does not show the columns of %s", t.Name)
 	}
+	if err := c.Pay(len(f.Rows) * len(t.Columns)); err != nil {
+		return err
+	}
 
 	q := Quote{Link: l.Name, Table: f.Table.Name, Block: f.Block, QuotedMillis: count(c.SignedAt()), Columns: digest(t)}
 	if f.Height < l.Height { // of which nobody can say that it still holds

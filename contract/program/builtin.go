@@ -116,11 +116,8 @@ func (w *work) define(c *Contract, f *engine.Function, args []engine.Value) (goi
 		w.changes.set(row, d.schema)
 
 		t, set, err := w.rt.book.Table(d.Name, d.schema)
-		if err != nil {
-			return nil, err
-		}
-		if t == nil {
-			return nil, refuse("table %s states no key", d.Name)
+		if err != nil || t == nil { // the call's arguments have said what it is, so that is no failure of the block
+			return nil, refuse("table %s cannot be made with such a key and columns", d.Name)
 		}
 		w.keep(&opened{t, set})
 	}
@@ -215,8 +212,8 @@ func (rt *Runtime) builtinTable(name, by string, e *contract.Effect) string {
 	return ""
 }
 
-// builtinTables returns the tables of a state that built-in contracts have made, or handed rows over from.
-func (rt *Runtime) builtinTables(view contract.View) (tables []string, err error) {
+// BuiltinTables returns the tables of a state that built-in contracts have made, or handed rows over from.
+func (rt *Runtime) BuiltinTables(view contract.View) (tables []string, err error) {
 	err = view.Rows([]byte{byte(key.KindSchema)}, func(k, row []byte) (bool, error) {
 		_, isSplit := table.Lookup(row, handoverField())
 		if rule, _ := table.Lookup(row, closedField()); !rt.IsBuiltin(closedBy(rule)) && !isSplit {
@@ -238,6 +235,15 @@ func (w *work) CallAs(caller, name, fn string, args []engine.Value, limit int) (
 
 // Administers implements builtin.Host.
 func (w *work) Administers() bool { return len(w.frames) == 1 && w.view.Administers() }
+
+// IsClosed implements builtin.Host.
+func (w *work) IsClosed(name string) (bool, error) {
+	c, err := w.rt.Find(w.view, name)
+	if c == nil {
+		return false, err
+	}
+	return w.rt.IsClosed(w.view, c)
+}
 
 // IsMoved implements builtin.Host.
 func (w *work) IsMoved() bool { return w.isMoved }

@@ -54,7 +54,7 @@ func (rt *Runtime) Reach(view contract.Reader, call *Call) (Reach, error) {
 
 // Written returns the tables whose rows the functions of any contract may change, in any order and perhaps repeatedly.
 func (rt *Runtime) Written(view contract.View) (tables []string, err error) {
-	if tables, err = rt.builtinTables(view); err != nil {
+	if tables, err = rt.BuiltinTables(view); err != nil {
 		return nil, err
 	}
 

@@ -62,14 +62,16 @@ func (rt *Runtime) Install(name, source string, language uint64, closed bool) (m
 
 // schemaOf returns the schema row of a table that a contract makes. Other tables may refer to the table.
 func schemaOf(t *engine.Table, contractName string) ([]byte, error) {
-	s := (&table.Schema{Key: t.Key}).Copy()
+	s := &table.Schema{Key: t.Key}
 	for i, c := range t.Columns {
 		typ, err := value.ParseType(c.Type)
 		if err != nil {
 			return nil, err
 		}
-		s = s.With(table.Column{Name: c.Name, Type: typ, Position: uint64(i)})
+		s.Columns = slices.DeleteFunc(s.Columns, func(had table.Column) bool { return had.Name == c.Name })
+		s.Columns = append(s.Columns, table.Column{Name: c.Name, Type: typ, Position: uint64(i)})
 	}
+	s = s.Copy() // which makes the columns findable, once for all
 
 	rel := relation.Of(t.Name, s)
 	s.Rules = append(s.Rules, (&rule.Rule{ID: string(rule.Referenced), Kind: rule.Referenced}).Field())

@@ -68,6 +68,9 @@ func VoteForEdition(ctx context.Context, r *plumbing.Repository, req UpgradeRequ
 	if out.Voter, err = candidateHere(ctx, r, d); err != nil {
 		return Upgraded{}, notTheirs{fmt.Errorf("upgrade: %w", err), "each delegate types aergo upgrade in the folder of its own node; aergo status says whose votes are missing"}
 	}
+	if err := checkClaims(ctx, r, l); err != nil {
+		return Upgraded{}, err
+	}
 	if out.Already = d.EditionOf(out.Voter) >= out.To; !out.Already && !req.DryRun {
 		if _, err := govern(ctx, telling(r, out.Voter, out.To)); err != nil {
 			return Upgraded{}, err

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"aergo/branch"
+	"aergo/contract/program"
 	"aergo/repo/edit"
 	"aergo/repo/key"
 	"aergo/repo/object"
@@ -87,6 +88,10 @@ func upgrade(ctx context.Context, c *plumbing.Change, req UpgradeRequest) (Upgra
 	if err != nil {
 		return Upgraded{}, err
 	}
+	if err := checkClaims(ctx, r, l); err != nil {
+		return Upgraded{}, err
+	}
+
 	next.Edition, out.Remotes = out.To, slices.Sorted(maps.Keys(next.Remotes))
 	if !r.IsFiltered() { // which makes no blocks, and has nothing pending
 		u := upgrading{marking{change: c, owner: owner}}
@@ -100,6 +105,36 @@ func upgrade(ctx context.Context, c *plumbing.Change, req UpgradeRequest) (Upgra
 	}
 	c.Config = &next
 	return out, nil
+}
+
+// checkClaims refuses a branch with a table that passes for one of a built-in contract. Before there were any, whoever may
+// write could make such a table, whose rows the contract and other ledgers would believe from now on.
+func checkClaims(ctx context.Context, r *plumbing.Repository, l *branch.Ledger) error {
+	branches, err := r.Refs.Branches(ctx)
+	if err != nil || r.IsFiltered() {
+		return err
+	}
+
+	runtime := program.New()
+	for _, b := range branches {
+		head, err := l.Block(ctx, b.Head)
+		if err != nil {
+			return err
+		}
+		if edition, _ := branch.EditionOf(head); edition >= branch.LawEdition {
+			continue
+		}
+
+		claimed, err := runtime.BuiltinTables(branch.NewOverlay(ctx, runtime, l.State(head)))
+		if err != nil {
+			return err
+		}
+		if len(claimed) > 0 {
+			err = fmt.Errorf("upgrade: %w: table %s on branch %s passes for one of a built-in contract", plumbing.ErrNotPermitted, claimed[0], b.Name)
+			return notTheirs{err, "somebody has made it by hand: remove it, and type aergo upgrade again"}
+		}
+	}
+	return nil
 }
 
 // upgrading brings the branches of a repository to the edition of a ledger.

@@ -171,6 +171,8 @@ func (s *Ledger) check(l *link.Link, t link.Trust) error {
 		return untrusted("the repository at its address is of lineage %s, not of %s", s.head.Lineage.Short(), l.Lineage.Short())
 	case f != nil && f.Height() <= t.Changed:
 		return fmt.Errorf("%s: %w: the node at its address is behind", l.Name, ErrTooEarly)
+	case f != nil && t.Changed == 0 && !t.Delegates.IsZero() && f.Claim().Delegates != t.Delegates:
+		return untrusted("its founding delegates are %s, not %s", f.Claim().Delegates.Short(), t.Delegates.Short())
 	case f != nil:
 		if _, err := f.Verify(t.Of(l.Lineage)); err != nil {
 			return untrusted("%v", err)
@@ -179,10 +181,21 @@ func (s *Ledger) check(l *link.Link, t link.Trust) error {
 		return untrusted("no delegates vouch for the repository at its address")
 	case t.Key != s.head.Producer.Key:
 		return untrusted("its blocks are made by the key %x, not by %s", s.head.Producer.Key[:4], t.Key.Short())
-	case t.Branch != s.head.Branch:
+	}
+
+	if t.Branch != s.branch() {
 		return untrusted("branch %s is another one than was linked", l.Branch)
 	}
 	return nil
+}
+
+// branch returns the id of the branch that is vouched for; zero if it is a tag.
+func (s *Ledger) branch() object.Hash {
+	if s.proof.Finality == nil {
+		return s.head.Branch
+	}
+	b, _ := s.proof.Place.Branch()
+	return b.ID
 }
 
 // settle goes down from the head to the newest block that a link may follow, and holds that to what the link has.

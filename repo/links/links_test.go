@@ -347,28 +347,3 @@ func followOver(t *testing.T, blocks int) {
 		t.Error("that is too much")
 	}
 }
-
-// BenchmarkQuote runs the call that quotes one row of 10,000 at a block that the link has not followed yet.
-func BenchmarkQuote(b *testing.B) {
-	for _, delegates := range []int{0, 4, 21} {
-		b.Run(fmt.Sprint(delegates, " delegates"), func(b *testing.B) {
-			w := linktest.New(b)
-			acme, shop := withOrders(w.Network("acme", delegates)), w.Ledger("shop")
-			if delegates == 0 {
-				acme.Chain = nil
-			}
-			shop.Link(acme)
-			shop.Quote("acme", "orders", "1")
-			acme.SQL("WITH RECURSIVE n(i) AS (SELECT 3 UNION ALL SELECT i + 1 FROM n WHERE i < 10000) INSERT INTO orders SELECT i, 'open' FROM n")
-			proof := proofOf(b, shop, 4711)
-			call, err := links.CallOf("quote", "acme", proof).Encode()
-			must.Do(b, err)
-
-			for b.Loop() {
-				_, err := shop.Call(b.Context(), repo.CallRequest{Call: *call, DryRun: true})
-				must.Do(b, err)
-			}
-			b.ReportMetric(float64(len(proof)), "proof-bytes")
-		})
-	}
-}

@@ -107,7 +107,7 @@ func (c *Client) Dial(ctx context.Context, address string) (_ repo.Remote, done 
 		}
 		r, err := c.Options.Dial(ctx, address)
 		if err != nil {
-			return nil, nil, fmt.Errorf("%q: %w", address, err)
+			return nil, nil, err // which names the host; the address may have a password
 		}
 		if c.remotes == nil {
 			c.remotes = map[string]repo.Remote{}

@@ -162,11 +162,14 @@ func (s State) Contents(ctx context.Context, name string, keys ...[]engine.Value
 	if name == "" {
 		return p, nil
 	}
-	if len(keys) > link.MaxRows {
-		return p, fmt.Errorf("%w: it is about %d rows at most", ErrTooLarge, link.MaxRows)
+	t, err := s.Table(ctx, name)
+	if err != nil {
+		return p, err
+	}
+	if len(keys) > link.MaxRows || len(keys)*len(t.Columns) > link.MaxCells {
+		return p, fmt.Errorf("%w: it is about %d rows and %d cells at most", ErrTooLarge, link.MaxRows, link.MaxCells)
 	}
 
-	var err error
 	p.Keys, p.State, err = s.prove(ctx, name, keys)
 	return p, err
 }

@@ -8,6 +8,7 @@ import (
 	"aergo/contract/engine"
 	"aergo/contract/link"
 	"aergo/contract/link/via"
+	"aergo/repo/object"
 )
 
 // Meet asks the repository at a link's address who vouches for it, and fills in kind, lineage, branch and trust. What the
@@ -21,6 +22,19 @@ func (c *Client) Meet(ctx context.Context, l *link.Link, wanted link.Trust) erro
 	return errors.Join(s.meet(l, wanted), s.Close())
 }
 
+// Founders returns the hash of the founding delegates that the repository at a link's address names, zero if it has none.
+// Nothing is proven by it.
+func (c *Client) Founders(ctx context.Context, l *link.Link) (founders object.Hash, err error) {
+	s, err := dialLedger(ctx, c, l, link.Trust{})
+	if err != nil {
+		return founders, err
+	}
+	if f := s.proof.Finality; f != nil {
+		founders = f.Claim().Delegates
+	}
+	return founders, s.Close()
+}
+
 func (s *Ledger) meet(l *link.Link, wanted link.Trust) error {
 	t, f := wanted, s.proof.Finality
 	switch {
@@ -30,7 +44,7 @@ func (s *Ledger) meet(l *link.Link, wanted link.Trust) error {
 	default:
 		t.Key = s.head.Producer.Key
 	}
-	l.Kind, l.Lineage, t.Branch = link.Aergo, cmp.Or(l.Lineage, s.head.Lineage), s.head.Branch
+	l.Kind, l.Lineage, t.Branch = link.Aergo, cmp.Or(l.Lineage, s.head.Lineage), s.branch()
 	if err := s.check(l, t); err != nil {
 		return err
 	}

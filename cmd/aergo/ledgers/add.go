@@ -77,6 +77,7 @@ type adding struct {
 	tree      treeFlags
 	proof     string
 	witnesses witnessFlags
+	founders  object.Hash // of a network, as it says itself: unlike the link's delegates, people can compare them
 }
 
 func (a Commands) add() *cobra.Command {
@@ -132,7 +133,7 @@ func (a Commands) addLink(ctx context.Context, c *links.Client, req *adding) err
 	}
 
 	if t, err := link.ParseTrust(l.Trust); err == nil && req.trust == (trustFlags{}) {
-		a.UI.Note("%s says itself that %s: compare that with what you know", l.Name, vouching(t))
+		a.UI.Note("%s says itself that %s: compare that with what you know", l.Name, vouching(t.Key, req.founders))
 	}
 	return a.printLink(ctx, c, l, "Linked %s%s", l.Name, at(l))
 }
@@ -156,18 +157,26 @@ func (a Commands) meet(ctx context.Context, c *links.Client, req *adding) error 
 		if err != nil {
 			return err
 		}
+		if p.Finality != nil {
+			req.founders = p.Finality.Claim().Delegates
+		}
 		return links.MeetProof(&req.Link, wanted, p)
 	case req.Address == "":
 		return cli.Usagef("aergo link add NAME ADDRESS, or aergo link add NAME --proof FILE", "say where the other ledger is")
+	case wanted == link.Trust{}:
+		if req.founders, err = c.Founders(ctx, &req.Link); err != nil {
+			return err
+		}
+		wanted.Delegates = req.founders
 	}
 	return c.Meet(ctx, &req.Link, wanted)
 }
 
-func vouching(t link.Trust) string {
-	if t.Key.IsZero() {
-		return "its delegates are " + t.Delegates.String()
+func vouching(owner key.Public, founders object.Hash) string {
+	if owner.IsZero() {
+		return "its founding delegates are " + founders.String()
 	}
-	return "its owner has the key " + t.Key.String()
+	return "its owner has the key " + owner.String()
 }
 
 // at returns the words for where a link stands.

@@ -216,8 +216,10 @@ func (a Commands) printList(all []LinkJSON) error {
 // remedy returns what to type about a link that is stuck, if there is anything.
 func remedy(l LinkJSON) string {
 	switch links.Standing(l.Standing) {
-	case links.Frozen, links.Untrusted:
+	case links.Frozen:
 		return "; aergo link resume " + l.Name + " goes on"
+	case links.Untrusted:
+		return "; aergo link set " + l.Name + " --address looks elsewhere, and aergo link resume " + l.Name + " trusts others"
 	case links.Contradicted:
 		return "; aergo link follow " + l.Name + " freezes it"
 	}

@@ -193,6 +193,9 @@ func (t *Trust) refresh(c *builtin.Call, name string) error {
 	if err := c.Pay(steps); err != nil {
 		return err
 	}
+	if err := link.CheckClosed(c, t.Registry); err != nil {
+		return err
+	}
 	if t.Witnesses, err = panelOf(answer); err != nil {
 		return err
 	}

@@ -65,10 +65,15 @@ func (w *World) Serve(name, who string, r *repo.Repo) *Ledger {
 // Network makes a ledger whose delegates certify its branches whenever another ledger asks. None of them runs.
 func (w *World) Network(name string, delegates int) *Ledger {
 	l := w.Ledger(name)
-	home, err := l.Home(w.T.Context())
-	must.Do(w.T, err)
-	l.Chain = chains.New(home.Lineage, Delegates(name, delegates)...)
+	l.Found(Delegates(name, delegates)...)
 	return l
+}
+
+// Found gives a ledger a new chain of some delegates.
+func (l *Ledger) Found(delegates ...key.Private) {
+	home, err := l.Home(l.t.Context())
+	must.Do(l.t, err)
+	l.Chain, l.final = chains.New(home.Lineage, delegates...), nil
 }
 
 // Delegates returns so many keys, which follow from a name.
