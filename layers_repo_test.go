@@ -20,7 +20,7 @@ func repoRooms() []room {
 		},
 		{path: "repo/links/kinds", below: []string{"repo/links/bitcoinnode", "contract/link/bitcoin", "contract/link/witness", "contract/link", "contract/link/via", "repo", "repo/links"}},
 		{path: "repo/links/bitcoinnode", below: []string{"repo/links", "contract/link/bitcoin", "contract/link/bitcoin/block", "contract/link/witness", "contract/link", "contract/engine"}},
-		{path: "repo/links", below: []string{"consensus/lightclient", "contract/engine", "contract/link", "contract/link/via", "contract/relation", "contract/table", "contract/table/format", "contract/table/spelling", "contract/value", "repo", "repo/object", "repo/query", "repo/ref", "repo/state", "repo/state/key"}},
+		{path: "repo/links", below: []string{"consensus/lightclient", "contract/engine", "contract/link", "contract/link/via", "contract/relation", "contract/table", "contract/table/format", "contract/table/spelling", "contract/value", "repo", "repo/object", "repo/query", "repo/ref", "repo/state", "repo/state/key"}, tests: []string{"consensus/directorytree", "contract/rule", "repo/key"}},
 		{
 			path:  "repo/fromgit",
 			below: []string{"repo/worktree", "repo", "contract/table/findkey", "contract/table/keyless", "contract/table", "contract/table/formats", "contract/table/format", "contract/value", "repo/ref", "repo/state/key", "repo/object"},

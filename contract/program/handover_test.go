@@ -64,7 +64,7 @@ func TestRowsThatAreHandedOverDoNotComeBack(t *testing.T) {
 	}
 	w.refuses("rows with id >= 'c'", "shop.add", texts("c", "us")...)
 	w.refuses("this row has been", "shop.add", texts("a", "us")...)
-	if written, err := w.rt.builtinTables(w); err != nil || !slices.Contains(written, "orders") {
+	if written, err := w.rt.BuiltinTables(w); err != nil || !slices.Contains(written, "orders") {
 		t.Errorf("built-in contracts have written %q, %v", written, err)
 	}
 }
