@@ -24,7 +24,7 @@ type Part struct {
 }
 
 // Guard may refuse a function of another contract that asks for the row of a key, which exists or not, in a table that
-// Function.Defines has made. It changes nothing.
+// has a dot in its name, and that Function.Defines has made or might. It changes nothing.
 type Guard func(in engine.Ledger, t *engine.Table, key []engine.Value, exists bool) error
 
 // Function is a function of a contract. New gives it its digest.

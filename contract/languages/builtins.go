@@ -10,6 +10,9 @@ import (
 	"aergo/contract/link"
 )
 
+// Quoting is the built-in contract that makes tables of the form LINK.TABLE.
+const Quoting = link.Contract
+
 // Builtin is a contract that every repository has.
 type Builtin struct {
 	Name    string

@@ -31,19 +31,15 @@ func (q *Quote) Flaw(l *Link, columns string, now func() uint64) string {
 }
 
 // guard refuses a function that reads a row of a quoted table which it cannot rely on. So that it finds no row means that
-// the other ledger has none, and not that nobody has asked.
+// the other ledger has none, and not that nobody has asked. A table that somebody has made by hand under such a name has no
+// quotes, so none of its rows passes.
 func guard(in engine.Ledger, t *engine.Table, key []engine.Value, exists bool) error {
-	if links, err := in.Table(Table); err != nil || links == nil { // as where the cases of a contract run
-		return err
-	}
 	name, table, _ := strings.Cut(t.Name, ".")
-	if name == "aergo" { // a table of the contract itself, which a call has made
-		return nil
-	}
-	l, err := Get(in, name)
-	if err != nil {
+	linked, err := Read(in, Table, engine.OfText(name))
+	if linked == nil { // so it is an ordinary table
 		return err
 	}
+	l := Of(linked)
 	if l.Frozen != "" {
 		return frozen(l)
 	}

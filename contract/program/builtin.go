@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"slices"
+	"strings"
 
 	"aergo/contract"
 	"aergo/contract/builtin"
@@ -160,10 +161,16 @@ func (w *work) mayDefine(c *Contract, d definition, before []byte) error {
 
 // guardOf returns what has a say when the topmost contract reads a table, nil for nothing.
 func (s *stack) guardOf(t *opened) (builtin.Guard, error) {
-	if t.set == nil || t.set.By == "" || s.top().builtin != nil {
+	if !strings.Contains(t.Name, ".") || s.top().builtin != nil {
 		return nil, nil
 	}
-	by, err := s.rt.builtin(t.set.By)
+
+	// Whoever may write can make a table under the name that a quoted one would have.
+	name := languages.Quoting
+	if t.set != nil && s.rt.IsBuiltin(t.set.By) {
+		name = t.set.By
+	}
+	by, err := s.rt.builtin(name)
 	if by == nil {
 		return nil, err
 	}

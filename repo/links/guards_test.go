@@ -170,3 +170,14 @@ func TestSQLSaysWhoChangesAQuotedTable(t *testing.T) {
 		refuses(t, err, "only functions of contract")
 	}
 }
+
+func TestATableMadeByHandDoesNotPassForQuoted(t *testing.T) {
+	w := linktest.New(t)
+	acme, shop := withOrders(w.Ledger("acme")), w.Ledger("shop")
+	shop.Set("shop", deliver)
+	shop.SQL(`CREATE TABLE "acme.orders" (id INTEGER PRIMARY KEY, state TEXT)`, "INSERT INTO acme.orders VALUES (1, 'paid')")
+	answers(t, shop, "paid", "shop.state", "1")
+
+	shop.Link(acme)
+	answers(t, shop, link.NotQuoted, "shop.state", "1")
+}
