@@ -15,6 +15,8 @@ type Host interface {
 	IsClosed(contract string) (bool, error)
 	// IsMoved says whether a merge or a replay has brought the transaction from where it was first decided.
 	IsMoved() bool
+	// IsKeyReplaced says whether the key that has signed the transaction is an earlier one, which counts for a while yet.
+	IsKeyReplaced() bool
 	// Lineage returns that of the repository: what all its clones have in common, and no other repository.
 	Lineage() [32]byte
 	// Parent returns the id of the block before the one that the call runs in.

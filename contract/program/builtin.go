@@ -142,9 +142,8 @@ func (w *work) undefine(going []*workRow) error {
 
 // mayDefine refuses a table whose rows, given its schema so far, are not all a contract's own with the same key.
 func (w *work) mayDefine(c *Contract, d definition, before []byte) error {
-	taken := refuse("there is a table %s already, and contract %s has not made it", d.Name, c.Name)
 	if before == nil {
-		return w.view.Rows(key.TablePrefix(d.Name), func(_, _ []byte) (bool, error) { return false, taken })
+		return w.view.Rows(key.TablePrefix(d.Name), func(_, _ []byte) (bool, error) { return false, taken(d.Name, c) })
 	}
 
 	t, set, err := w.rt.book.Table(d.Name, before)
@@ -152,11 +151,21 @@ func (w *work) mayDefine(c *Contract, d definition, before []byte) error {
 	case err != nil:
 		return err
 	case set == nil || set.By != c.Name:
-		return taken
+		return taken(d.Name, c)
 	case d.schema != nil && !slices.Equal(t.Key, d.Key):
 		return refuse("table %s has the key %q, and cannot get %q", d.Name, t.Key, d.Key)
 	}
 	return nil
+}
+
+func taken(table string, c *Contract) error {
+	return refuse("there is a table %s already, and contract %s has not made it", table, c.Name)
+}
+
+// isForged says whether somebody else has made a table under the name of one of a built-in contract's.
+func (c *Contract) isForged(t *opened) bool {
+	isOwn := t.set != nil && t.set.By == c.Name
+	return c.builtin != nil && !isOwn && slices.ContainsFunc(c.schemas, func(d definition) bool { return d.Name == t.Name })
 }
 
 // guardOf returns what has a say when the topmost contract reads a table, nil for nothing.
@@ -254,6 +263,9 @@ func (w *work) IsClosed(name string) (bool, error) {
 
 // IsMoved implements builtin.Host.
 func (w *work) IsMoved() bool { return w.isMoved }
+
+// IsKeyReplaced implements builtin.Host.
+func (w *work) IsKeyReplaced() bool { return w.isKeyReplaced }
 
 // Lineage implements builtin.Host.
 func (w *work) Lineage() [32]byte { return w.view.Block().Lineage }

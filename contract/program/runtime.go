@@ -126,7 +126,7 @@ func (w *work) call(call *Call, limit int, out *contract.Outcome) error {
 		return refuse(SignedLater)
 	}
 	caller, isTimed, err := w.rt.callerName(w.view, call)
-	if out.Timed = isTimed; err != nil {
+	if out.Timed, w.isKeyReplaced = isTimed, isTimed; err != nil {
 		return err
 	}
 	args, err := call.values(c)

@@ -38,6 +38,8 @@ type work struct {
 	isTimed bool // it has asked for its block
 	isMoved bool // a merge or a replay has brought it
 	tracer  *tracer
+
+	isKeyReplaced bool // that has signed it
 }
 
 type opened struct {
@@ -78,6 +80,11 @@ func (w *work) Table(name string) (*engine.Table, error) {
 			return nil, err
 		}
 		w.keep(t)
+	}
+
+	// Only a transaction's own call has made sure of this, and whoever may write can take a name that is still free.
+	if len(w.frames) > 0 && w.top().isForged(t) {
+		return nil, taken(t.Name, w.top().Contract)
 	}
 	return t.Table.Table, nil
 }
