@@ -1,7 +1,9 @@
 package evm
 
 import (
+	"cmp"
 	"encoding/hex"
+	"math"
 	"math/big"
 	"strings"
 
@@ -13,21 +15,28 @@ import (
 
 // How Ethereum's values stand in rows, answers and events.
 
-func ofHex(b []byte) engine.Value { return engine.OfText("0x" + hex.EncodeToString(b)) }
+func ofHex(b []byte) engine.Value {
+	var room [2 + 2*len(pipe.Word{})]byte
+	return engine.OfText(string(hex.AppendEncode(append(room[:0], "0x"...), b)))
+}
 
 func ofAddress(a pipe.Address) engine.Value { return ofHex(a[:]) }
 
 // ofQuantity writes a word without its leading zeros.
 func ofQuantity(w pipe.Word) engine.Value {
-	digits := hex.EncodeToString(w[:])
-	return engine.OfText("0x" + strings.TrimLeft(digits[:len(digits)-1], "0") + digits[len(digits)-1:])
+	return engine.OfText("0x" + cmp.Or(strings.TrimLeft(ofHex(w[:]).Text(), "0x"), "0"))
 }
 
 func ofWei(w pipe.Word) engine.Value {
 	return engine.OfExact(exact.OfBig(new(big.Int).SetBytes(w[:]), 0))
 }
 
-func ofUint(n uint64) engine.Value { return engine.OfExact(exact.OfBig(new(big.Int).SetUint64(n), 0)) }
+func ofUint(n uint64) engine.Value {
+	if n <= math.MaxInt64 {
+		return engine.OfInt(int64(n))
+	}
+	return engine.OfExact(exact.OfBig(new(big.Int).SetUint64(n), 0))
+}
 
 // orNull returns a value if there is one.
 func orNull(v engine.Value, isThere bool) engine.Value {

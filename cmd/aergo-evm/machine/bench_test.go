@@ -4,6 +4,7 @@ package machine_test
 
 import (
 	"bytes"
+	"flag"
 	"fmt"
 	"math/big"
 	"os"
@@ -32,10 +33,9 @@ import (
 	"aergo/repo/store"
 )
 
-const (
-	transfers = 10_000
-	benchRuns = 3
-)
+const benchRuns = 3
+
+var transfers = flag.Int("transfers", 10_000, "how many the block of BenchmarkTransfers has")
 
 // BenchmarkTransfers validates a block in which strangers each pay OpenZeppelin's ERC-20 to a new account, and has
 // go-ethereum validate a block of the same signed transactions. Both recover the senders, execute, and compute the root
@@ -47,7 +47,7 @@ func BenchmarkTransfers(b *testing.B) {
 	creation := c.signed(ann, 0, "", compiled(b, "Coin"))
 	coin := c.send(creation).created
 	gifts, payments := [][]byte{creation}, [][]byte{}
-	for i := range transfers {
+	for i := range *transfers {
 		stranger, payee := walletOf(fmt.Sprint("stranger", i)), common.BigToAddress(big.NewInt(int64(1e9+i)))
 		gifts = append(gifts, c.signed(ann, uint64(i+1), coin, input(b, transfer, stranger, 10)))
 		payments = append(payments, c.signed(stranger, 0, coin, input(b, transfer, payee, 3)))
@@ -109,7 +109,7 @@ func (c *chain) validator(series ...[][]byte) func() {
 		}
 		c.commitAll(calls)
 	}
-	c.finds(fmt.Sprint(2*transfers+1), "SELECT sum(status) FROM evm_transactions")
+	c.finds(fmt.Sprint(*transfers*2+1), "SELECT sum(status) FROM evm_transactions")
 	block, err := c.Resolve(c.t.Context(), "HEAD")
 	must.Do(c.t, err)
 
@@ -132,7 +132,7 @@ func gethValidator(b *testing.B, id *big.Int, series ...[][]byte) func() {
 	config.ChainID, config.OsakaTime = id, nil
 	genesis := &core.Genesis{Config: &config, GasLimit: 1 << 40, BaseFee: new(big.Int), Alloc: core.DeveloperGenesisBlock(0, nil).Alloc}
 	genesis.Alloc[walletOf("ann").address] = types.Account{Balance: big.NewInt(9e18)}
-	for i := range transfers {
+	for i := range *transfers {
 		genesis.Alloc[walletOf(fmt.Sprint("stranger", i)).address] = types.Account{Balance: big.NewInt(9e18)}
 	}
 

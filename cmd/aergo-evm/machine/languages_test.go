@@ -66,7 +66,9 @@ func TestAllThreeLanguagesInOneTransaction(t *testing.T) {
 		must.Do(t, err)
 		return int(called.Steps)
 	}
-	working := func(rounds int) string { return way("never", "around", "never", fmt.Sprintf(`{"work":{"rounds":%d}}`, rounds)) }
+	working := func(rounds int) string {
+		return way("never", "around", "never", fmt.Sprintf(`{"work":{"rounds":%d}}`, rounds))
+	}
 	alone, through := steps("notes.work", 9000)-steps("notes.work", 1000), steps("front.visit", working(9000))-steps("front.visit", working(1000))
 	if alone < 8000 || max(alone-through, through-alone) > 10 { // modules read other digits
 		t.Errorf("work of %d steps takes %d through all languages", alone, through)

@@ -163,13 +163,13 @@ func TestWithoutTheMachineThereIsNoVerdict(t *testing.T) {
 			return err
 		},
 	}
-	for want, program := range map[error]string{
-		pipe.ErrMissing: "", pipe.ErrVersion: "#!/bin/sh\necho aergo-evm 0\n", pipe.ErrEnded: "#!/bin/sh\necho aergo-evm 1\n",
+	for program, want := range map[string]error{
+		"": pipe.ErrMissing, "echo aergo-evm 0": pipe.ErrVersion, "echo aergo-evm 1": pipe.ErrEnded, "exit 1": pipe.ErrEnded,
 	} {
 		t.Run(want.Error(), func(t *testing.T) {
 			folder := t.TempDir()
 			if t.Setenv("PATH", folder); program != "" {
-				must.Do(t, os.WriteFile(filepath.Join(folder, pipe.Program), []byte(program), 0o755))
+				must.Do(t, os.WriteFile(filepath.Join(folder, pipe.Program), []byte("#!/bin/sh\n"+program), 0o755))
 			}
 
 			for name, verb := range verbs {

@@ -29,13 +29,20 @@ var errGarbled = errors.New("a message is garbled")
 type line struct {
 	in  *bufio.Reader
 	out io.Writer
+
+	room [1024]byte // for a frame that is sent, if that is enough
+}
+
+func lineOf(in io.Reader, out io.Writer) line {
+	in, out = direct(in, out)
+	return line{in: bufio.NewReader(in), out: out}
 }
 
 const headBytes = 5
 
 // send writes a frame in one piece. Each of the fields is one that codec.all takes.
 func (l *line) send(k kind, fields ...any) error {
-	c := codec{data: make([]byte, headBytes, 512)}
+	c := codec{data: l.room[:headBytes]}
 	c.all(fields...)
 
 	c.data[0] = byte(k)

@@ -16,9 +16,9 @@ var (
 type Machine struct {
 	line
 	process
-	jobs   int         // that are under way
-	broken error       // why the line cannot be used any more
-	expiry *time.Timer // ends it while it is idle
+	jobs   int       // that are under way
+	broken error     // why the line cannot be used any more
+	rests  time.Time // since when, while it is idle
 }
 
 // Run runs a job. The host's Call may run another one. The error is the host's, or wraps ErrEnded.

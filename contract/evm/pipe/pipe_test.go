@@ -7,6 +7,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"aergo/cmd/aergo-evm/evmtest"
 	"aergo/internal/test/must"
@@ -121,10 +122,30 @@ func TestAMachineThatEndsIsReplaced(t *testing.T) {
 	must.Do(t, err)
 
 	// That is what happens when aergo ends.
-	must.Do(t, idle.out.(io.Closer).Close())
+	must.Do(t, idle.input.Close())
 	<-idle.ended
 	_, err = run("")
 	must.Do(t, err)
+}
+
+func TestIdleMachinesEnd(t *testing.T) {
+	pool := NewPool()
+	var both [2]*Machine
+	for i := range both {
+		var err error
+		both[i], err = pool.Open()
+		must.Do(t, err)
+	}
+	for _, m := range both {
+		pool.Close(m)
+	}
+
+	pool.mu.Lock()
+	both[0].rests, both[1].rests = time.Now().Add(-idleTime), time.Now().Add(time.Hour)
+	pool.mu.Unlock()
+	if pool.expire(); both[0].isRunning() || !both[1].isRunning() {
+		t.Error("not just the machine that has waited long enough has ended")
+	}
 }
 
 func TestManyCallsShareFewMachines(t *testing.T) {

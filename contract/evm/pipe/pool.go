@@ -15,8 +15,9 @@ const idleTime = 10 * time.Second
 type Pool struct {
 	turns chan struct{} // has an element for each machine that is open
 
-	mu   sync.Mutex
-	idle []*Machine
+	mu         sync.Mutex
+	idle       []*Machine // the one that has worked last at the end
+	willExpire bool       // a timer runs; one for each call would wake a thread for each
 }
 
 // NewPool returns a pool of at most four machines for each processor. It starts none yet.
@@ -43,7 +44,7 @@ func (p *Pool) takeIdle() *Machine {
 
 	for _, m := range slices.Backward(p.idle) {
 		p.idle = p.idle[:len(p.idle)-1]
-		if m.expiry.Stop() && m.isRunning() {
+		if m.isRunning() {
 			return m
 		}
 		m.stop()
@@ -61,5 +62,23 @@ func (p *Pool) Close(m *Machine) {
 
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	m.expiry, p.idle = time.AfterFunc(idleTime, m.stop), append(p.idle, m)
+	m.rests, p.idle = time.Now(), append(p.idle, m)
+	if !p.willExpire {
+		p.willExpire = true
+		time.AfterFunc(idleTime, p.expire)
+	}
+}
+
+// expire ends the machines that have waited long enough.
+func (p *Pool) expire() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+
+	for len(p.idle) > 0 && time.Since(p.idle[0].rests) >= idleTime {
+		p.idle[0].stop()
+		p.idle = p.idle[1:]
+	}
+	if p.willExpire = len(p.idle) > 0; p.willExpire {
+		time.AfterFunc(idleTime-time.Since(p.idle[0].rests), p.expire)
+	}
 }

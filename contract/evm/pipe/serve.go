@@ -1,7 +1,6 @@
 package pipe
 
 import (
-	"bufio"
 	"errors"
 	"io"
 )
@@ -16,7 +15,7 @@ func Serve(in io.Reader, out io.Writer, run func(*Job, Host) (*Result, error)) e
 		return err
 	}
 
-	h := &remote{line: line{bufio.NewReader(in), out}, run: run}
+	h := &remote{line: lineOf(in, out), run: run}
 	_, err := h.await()
 	switch {
 	case err == nil:

@@ -1,7 +1,6 @@
 package pipe
 
 import (
-	"bufio"
 	"bytes"
 	"cmp"
 	"errors"
@@ -34,6 +33,7 @@ func Find() (string, error) {
 // process is the program while it runs.
 type process struct {
 	program   *exec.Cmd
+	input     io.WriteCloser
 	output    *os.File
 	complaint bytes.Buffer  // what it has written to its standard error
 	ended     chan struct{} // is closed when it has ended
@@ -46,34 +46,36 @@ func start() (*Machine, error) {
 		return nil, err
 	}
 	m := &Machine{process: process{program: exec.Command(path, "serve"), ended: make(chan struct{})}}
-	input, err := m.begin()
-	if err != nil {
+	if err := m.begin(); err != nil {
 		return nil, fmt.Errorf("%w: %s", ErrEnded, err.Error()) // not wrapped: no file of the repository is at fault
 	}
-	m.line = line{bufio.NewReader(m.output), input}
+	m.line = lineOf(m.output, m.input)
 
 	defer time.AfterFunc(greetingTime, m.stop).Stop()
-	if said, _ := m.in.ReadSlice('\n'); string(said) != greeting {
-		m.stop()
-		return nil, fmt.Errorf("%w: %s", ErrVersion, path)
+	switch said, _ := m.in.ReadSlice('\n'); string(said) {
+	case greeting:
+		return m, nil
+	case "":
+		return nil, m.failure()
 	}
-	return m, nil
+	m.stop()
+	return nil, fmt.Errorf("%w: %s", ErrVersion, path)
 }
 
-// begin starts the program, and returns its input.
-func (p *process) begin() (input io.Writer, err error) {
+// begin starts the program.
+func (p *process) begin() (err error) {
 	var itsEnd *os.File // StdoutPipe would drop what the program has said last
 	if p.output, itsEnd, err = os.Pipe(); err != nil {
-		return nil, err
+		return err
 	}
 	defer func() { _ = itsEnd.Close() }() // the program has its own
 
 	p.program.Stdout, p.program.Stderr, p.program.WaitDelay = itsEnd, &p.complaint, time.Second
-	if input, err = p.program.StdinPipe(); err == nil {
+	if p.input, err = p.program.StdinPipe(); err == nil {
 		err = p.program.Start()
 	}
 	if err != nil {
-		return nil, errors.Join(err, p.output.Close())
+		return errors.Join(err, p.output.Close())
 	}
 	go func() {
 		_ = p.program.Wait() // it has said why
@@ -83,7 +85,7 @@ func (p *process) begin() (input io.Writer, err error) {
 	// Asking for its descriptor makes reads of the pipe block in the kernel, which hands the processor from one process
 	// to the other sooner than Go's poller does.
 	p.output.Fd()
-	return input, nil
+	return nil
 }
 
 func (p *process) isRunning() bool {
