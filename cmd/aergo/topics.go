@@ -82,7 +82,7 @@ forge, Hardhat, ethers, viem and wallets speak to the daemon, where each branch 
   aergo daemon --ethereum 127.0.0.1:8545 --ethereum-dev REPOSITORY
 
 The machine is the program aergo-evm, which comes with every release. Whoever makes, merges,
-clones or verifies a block with such a call needs it beside aergo or on the PATH. From the
+clones or verifies a block with such a call needs it on the PATH or beside aergo. From the
 source: go install ./cmd/aergo-evm`
 
 	aboutEnvironment = `  AERGO_IDENTITY      name of the identity that signs (default: the file identity in

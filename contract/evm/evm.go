@@ -55,14 +55,14 @@ func New(name string) *builtin.Contract {
 		table(CodeTable, 1, "hash text, code bytes"),
 		table(StorageTable, 2, "address text, slot text, value text"),
 		table(TransactionTable, 1, "hash text, block integer, sender text, nonce integer, status integer, gas_used integer, created text"),
-		table(PeopleTable, 1, "name text, address text, key bytes"),
+		table(PeopleTable, 1, "name text, address text, key bytes, claims integer"),
 		table(SettingsTable, 1, "contract text, fork text, chain_id integer, gas_limit integer, base_fee integer, coinbase text, time_offset integer"),
 	}
 	const about = "Ethereum's accounts and its machine. Bytes may be written as a text that begins with 0x."
 	part, shared := builtin.Part{Tables: tables}, &machines{pool: pipe.NewPool()}
 	for _, f := range slices.Concat(running(), naming(), administering()) {
 		part.Functions = append(part.Functions, builtin.Function{Function: f.Function, Run: func(c *builtin.Call) (engine.Value, error) {
-			if err := c.Pay(stepsOfCall); err != nil {
+			if err := c.Pay(priceOf(c)); err != nil {
 				return engine.Value{}, err
 			}
 			return f.run(ledger{c, shared})
@@ -113,6 +113,17 @@ func administering() []function {
 
 // stepsOfCall is what every function costs, besides its gas.
 const stepsOfCall = 20
+
+// priceOf returns what a call costs before it runs. A contract can pass the same long arguments again and again.
+func priceOf(c *builtin.Call) int {
+	size := 0
+	if c.Depth > 0 {
+		for _, a := range c.Args {
+			size += len(a.Text())
+		}
+	}
+	return stepsOfCall + size/bytesPerStep
+}
 
 // function is one of the contract's.
 type function struct {

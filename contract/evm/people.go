@@ -84,11 +84,27 @@ func (l ledger) person() (engine.Value, error) {
 }
 
 func statement(l ledger) (engine.Value, error) {
-	name, err := l.person()
-	if key := l.Member(name.Text()).Key; key.Kind() != engine.Null {
-		name = engine.OfText(fmt.Sprintf("%s (key %x)", name.Text(), key.Text()))
+	name, number, err := l.nextClaim()
+	if err != nil {
+		return engine.Value{}, err
 	}
-	return engine.OfText(fmt.Sprintf("This address belongs to %s in the aergo repository %x.", name.Text(), l.Lineage())), err
+
+	who := name.Text()
+	if key := l.Member(who).Key; key.Kind() != engine.Null {
+		who = fmt.Sprintf("%s (key %x)", who, key.Text())
+	}
+	const form = "This address belongs to %s, who may spend from it in the repository %x. Claim %d in %s."
+	return engine.OfText(fmt.Sprintf(form, who, l.Lineage(), number, Name)), nil
+}
+
+// nextClaim returns who calls, and the number of their next claim. By that a signature serves once, so that nobody takes
+// an address back that has been signed over.
+func (l ledger) nextClaim() (name engine.Value, number uint64, err error) {
+	if name, err = l.person(); err != nil {
+		return name, 0, err
+	}
+	c, err := l.get(PeopleTable, name)
+	return name, new(reader).uint(c.at(personClaims)) + 1, err
 }
 
 func claim(l ledger) (none engine.Value, err error) {
@@ -98,14 +114,17 @@ func claim(l ledger) (none engine.Value, err error) {
 	if err := cmp.Or(err, r.err, l.Pay(stepsOfSignature)); err != nil {
 		return none, err
 	}
+	if l.IsKeyReplaced() { // the claim would last as long as the new one
+		return none, engine.Refuse("the key that has signed the call has been replaced, and claims no address")
+	}
 	hash := crypt.Keccak256(fmt.Appendf(nil, "\x19Ethereum Signed Message:\n%d%s", len(text.Text()), text.Text()))
 	if key := crypt.RecoverSecp256k1(hash[:], signature); key == nil || addressIn(key) != address {
 		return none, engine.Refuse("the key of %s has not signed what %s.statement answers", ofAddress(address).Text(), Name)
 	}
 
-	name, _ := l.Caller()
+	name, number, failed := l.nextClaim()
 	had, err := l.account(address)
-	if err != nil {
+	if err := cmp.Or(failed, err); err != nil {
 		return none, err
 	}
 	if had.owner.Kind() != engine.Null { // the holder of the address has signed it over
@@ -116,7 +135,7 @@ func claim(l ledger) (none engine.Value, err error) {
 	if err := l.disown(name); err != nil {
 		return none, err
 	}
-	if err := l.put(PeopleTable, name, ofAddress(address), l.Member(name.Text()).Key); err != nil {
+	if err := l.put(PeopleTable, name, ofAddress(address), l.Member(name.Text()).Key, ofUint(number)); err != nil {
 		return none, err
 	}
 	return none, l.edit(address, func(a *account) { a.owner = name })
@@ -133,12 +152,12 @@ func release(l ledger) (none engine.Value, err error) {
 // disown ends the claim of a name, if it has one.
 func (l ledger) disown(name engine.Value) error {
 	c, err := l.get(PeopleTable, name)
-	if c == nil || err != nil {
+	if err != nil || c.at(personAddress).Kind() == engine.Null {
 		return err
 	}
 	var r reader
 	if err := l.edit(r.address(c[personAddress]), func(a *account) { a.owner = engine.Value{} }); err != nil {
 		return err
 	}
-	return l.put(PeopleTable, name)
+	return l.put(PeopleTable, name, engine.Value{}, engine.Value{}, c[personClaims])
 }

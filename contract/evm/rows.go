@@ -1,6 +1,8 @@
 package evm
 
 import (
+	"cmp"
+
 	"aergo/contract/builtin"
 	"aergo/contract/engine"
 	"aergo/contract/evm/pipe"
@@ -28,7 +30,7 @@ const (
 	accountBalance, accountNonce, accountCode, accountOwner = 1, 2, 3, 4
 	codeBytes                                               = 1
 	storageValue                                            = 2
-	personAddress, personKey                                = 1, 2
+	personAddress, personKey, personClaims                  = 1, 2, 3
 )
 
 func (l ledger) find(table string, key ...engine.Value) (*engine.Table, engine.Row, error) {
@@ -42,11 +44,17 @@ func (l ledger) find(table string, key ...engine.Value) (*engine.Table, engine.R
 
 func (l ledger) get(table string, key ...engine.Value) (cells, error) {
 	t, row, err := l.find(table, key...)
-	if err != nil || row == nil {
+	if err != nil {
 		return nil, err
 	}
+	return cellsOf(t, row, key...)
+}
 
-	c := make(cells, len(t.Columns))
+func cellsOf(t *engine.Table, row engine.Row, key ...engine.Value) (c cells, err error) {
+	if row == nil {
+		return nil, nil
+	}
+	c = make(cells, len(t.Columns))
 	for i := copy(c, key); i < len(c) && err == nil; i++ {
 		c[i], err = row.Value(i)
 	}
@@ -59,12 +67,16 @@ func (l ledger) put(table string, c ...engine.Value) error {
 	if err != nil {
 		return err
 	}
-	keyed := len(t.Key)
-	row, err := l.Row(t, c[:keyed])
+	row, err := l.Row(t, c[:len(t.Key)])
 	if err != nil {
 		return err
 	}
+	return l.replace(t, row, c...)
+}
 
+// replace is put for a row that has just been looked for, and is nil if there is none.
+func (l ledger) replace(t *engine.Table, row engine.Row, c ...engine.Value) error {
+	keyed := len(t.Key)
 	names, isEmpty := make([]string, len(c)), true
 	for i := range c {
 		names[i], isEmpty = t.Columns[i].Name, isEmpty && (i < keyed || c[i].Kind() == engine.Null)
@@ -91,6 +103,10 @@ func (l ledger) account(a pipe.Address) (account, error) {
 	if err != nil {
 		return account{}, err
 	}
+	return accountOf(c)
+}
+
+func accountOf(c cells) (account, error) {
 	var r reader
 	read := pipe.Account{Balance: r.wei(c.at(accountBalance)), Nonce: r.uint(c.at(accountNonce)), CodeHash: r.word(c.at(accountCode))}
 	return account{read, c.at(accountOwner)}, r.err
@@ -98,14 +114,24 @@ func (l ledger) account(a pipe.Address) (account, error) {
 
 // edit changes an account. An empty one has no row, unless it belongs to somebody.
 func (l ledger) edit(a pipe.Address, change func(*account)) error {
-	now, err := l.account(a)
+	address := ofAddress(a)
+	t, err := l.Open(AccountTable)
 	if err != nil {
+		return err
+	}
+	row, err := l.Row(t, []engine.Value{address})
+	if err != nil {
+		return err
+	}
+	c, failed := cellsOf(t, row, address)
+	now, err := accountOf(c)
+	if err := cmp.Or(failed, err); err != nil {
 		return err
 	}
 
 	change(&now)
 	isThere := now.Account != pipe.Account{} || now.owner.Kind() != engine.Null
-	return l.put(AccountTable, ofAddress(a), orNull(ofWei(now.Balance), isThere), orNull(ofUint(now.Nonce), isThere),
+	return l.replace(t, row, address, orNull(ofWei(now.Balance), isThere), orNull(ofUint(now.Nonce), isThere),
 		orNull(ofHex(now.CodeHash[:]), now.CodeHash != pipe.Word{}), now.owner)
 }
 

@@ -17,6 +17,9 @@ const (
 	stepsToSpare = 100 // which a job that takes all the gas that it can leaves for its answer
 )
 
+// leastGas is what a job costs that is refused before it begins: as much as the cheapest one that runs.
+const leastGas = 21_000
+
 // run is a job under way. It implements pipe.Host.
 type run struct {
 	ledger
@@ -71,7 +74,7 @@ func (r *run) finish(isTried bool) (*pipe.Result, error) {
 	if result != nil {
 		gas = result.Gas
 	}
-	if paid := r.Pay(int((gas + GasPerStep - 1) / GasPerStep)); err == nil {
+	if paid := r.Pay(int((max(gas, leastGas) + GasPerStep - 1) / GasPerStep)); err == nil {
 		err = paid
 	}
 

@@ -91,7 +91,7 @@ func (r *run) mayUse(nonce, next uint64) error {
 // transact runs a transaction unless the branch has it, and answers with its receipt.
 func (r *run) transact(hash pipe.Word) (none engine.Value, err error) {
 	r.hash = ofHex(hash[:])
-	_, known, err := r.find(TransactionTable, r.hash)
+	transactions, known, err := r.find(TransactionTable, r.hash)
 	if err != nil {
 		return none, err
 	}
@@ -108,7 +108,7 @@ func (r *run) transact(hash pipe.Word) (none engine.Value, err error) {
 	}
 
 	receipt := r.receipt(result, maxOutput)
-	err = r.put(TransactionTable, r.hash, ofUint(r.job.Number), receipt[1], receipt[3], receipt[4], receipt[5], receipt[6])
+	err = r.replace(transactions, nil, r.hash, ofUint(r.job.Number), receipt[1], receipt[3], receipt[4], receipt[5], receipt[6])
 	if err := cmp.Or(err, r.Emit(RanEvent, receipt)); err != nil {
 		return none, err
 	}

@@ -191,7 +191,7 @@ func TestAnAddressBelongsToAPerson(t *testing.T) {
 	signature, err = crypto.Sign(accounts.TextHash([]byte(p.do("aergo.evm.statement"))), ann.key)
 	must.Do(t, err)
 	p.do("aergo.evm.claim", ann, signature)
-	p.finds("ada", "SELECT name FROM evm_people")
+	p.finds("ada", "SELECT name FROM evm_people WHERE address IS NOT NULL")
 	p.answers("ada", "aergo.evm.name", ann)
 	p.do("aergo.evm.release")
 	p.answers("evm:"+ann.String(), "aergo.evm.name", ann)

@@ -81,7 +81,7 @@ func (t *transition) admit(leastGas uint64) error {
 		return refuse("insufficient funds for gas * price + value: 0x%x has %s wei", t.Sender, balance.Dec())
 	case t.nonce == math.MaxUint64:
 		return refuse("nonce has max value")
-	case t.job.Signed != nil && t.hasOwnCode(t.Sender):
+	case t.job.Signed != nil && t.hasOwnCode(t.Sender), t.Sender == bridgeAddress: // the gate believes what that sends
 		return refuse("sender not an eoa: 0x%x has code", t.Sender)
 	}
 	return nil
