@@ -5,7 +5,7 @@ version: "2"
 run:
   allow-parallel-runners: true
   timeout: 40m # on a busy machine; it takes two minutes
-  build-tags: [browser, long, netns, node, office, clients, proxies, signin, idle, manual]
+  build-tags: [browser, long, netns, node, office, clients, proxies, signin, idle, manual, ethereum, official]
 
 linters:
   default: standard # errcheck, govet, ineffassign, staticcheck, unused

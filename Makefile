@@ -12,7 +12,7 @@ bin/golangci-lint: .golangci.yml .ci/linter
 	GO="$(GO)" .ci/linter bin
 
 .PHONY: build
-build: ## bin/aergo
+build: ## bin/aergo, and bin/aergo-evm for Ethereum's contracts
 	$(GO) build -o bin/ ./cmd/aergo ./cmd/aergo-evm ./cmd/aergo-s3
 
 .PHONY: dist

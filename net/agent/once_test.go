@@ -281,8 +281,8 @@ func TestTimers(t *testing.T) {
 	for missed, want := range map[string]string{"last": "00:00 0, 03:00 2, 04:00 0", "all": "00:00 0, 01:00 0, 02:00 0, 03:00 0, 04:00 0"} {
 		w := newWorld(t)
 		w.settings(`job.clock = {every = "1h", missed = %q, answer = "tally.note('{@time} {@missed}')"}`, missed)
-		for _, minutes := range []time.Duration{0, 29, 150, -120, 120, 60} {
-			w.now = w.now.Add(minutes * time.Minute)
+		for _, minutes := range []int{0, 29, 150, -120, 120, 60} {
+			w.now = w.now.Add(time.Duration(minutes) * time.Minute)
 			w.once()
 		}
 		got := strings.NewReplacer("2030-01-01T", "", ":00Z", "").Replace(strings.Join(w.told("tally", "Noted"), ", "))

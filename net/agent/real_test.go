@@ -25,7 +25,7 @@ const nobody = 65534
 
 // humble returns a folder, and what makes commands that run there as somebody who is not root: servers insist on that.
 func humble(t *testing.T) (folder string, command func(program string, args ...string) *exec.Cmd) {
-	folder, err := os.MkdirTemp("", "server")
+	folder, err := os.MkdirTemp("", "server") //nolint:usetesting // nobody else may enter the folders of a test
 	must.Do(t, err)
 	t.Cleanup(func() { _ = os.RemoveAll(folder) })
 

@@ -158,7 +158,7 @@ func (s *Settings) readAuthorities() error {
 // lookUp returns the secret that "env:NAME" or "file:PATH" stands for.
 func (s *Settings) lookUp(name string) (string, error) {
 	kind, where, _ := strings.Cut(name, ":")
-	secret := ""
+	var secret string
 	if kind == "env" {
 		secret = s.getenv(where)
 	} else if text, err := os.ReadFile(s.path(where)); err != nil {

@@ -136,7 +136,7 @@ func (q *statement) execute(ctx context.Context, id string, args []any) error {
 
 	noted, err := tx.ExecContext(ctx, "INSERT INTO "+q.Done+" (id) VALUES ("+q.db.Parameter(1)+") ON CONFLICT (id) DO NOTHING", id)
 	if err != nil {
-		return fmt.Errorf("sql.done: %v", err) // whatever it is, the values are not to blame
+		return errors.New("sql.done: " + err.Error()) // whatever it is, the values are not to blame
 	}
 	if n, err := noted.RowsAffected(); n == 0 {
 		return err

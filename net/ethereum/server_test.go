@@ -103,7 +103,7 @@ func TestTransactionsAndCalls(t *testing.T) {
 	w.want(w.ask(master, "eth_getTransactionCount", from, before), "0x1")
 	w.want(w.ask(master, "eth_estimateGas", shape{"to": at, "input": word(7)}, before), pick(receipt, "gasUsed"))
 
-	reason := wire.Bytes(slices.Concat([]byte("\x08\xc3\x79\xa0"), word(32), word(2), []byte("no"), make([]byte, 30)))
+	reason := slices.Concat([]byte("\x08\xc3\x79\xa0"), word(32), word(2), []byte("no"), make([]byte, 30))
 	for _, method := range []string{"eth_call", "eth_estimateGas"} {
 		w.want(w.ask(master, method, shape{"to": at, "data": reason}), "error 3: execution reverted: no "+reason.String())
 		w.want(w.ask(master, method, shape{"to": at, "data": word(8), "gas": "0x5700"}), "error -32000: out of gas")

@@ -37,7 +37,7 @@ func (s *Server) converse(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return nil // it has been answered
 	}
-	defer conn.Close()
+	defer func() { _ = conn.Close() }() // the client may have done so
 	conn.SetReadLimit(jsonrpc.MaxRequestBytes)
 
 	ctx, cancel := context.WithCancel(r.Context())

@@ -150,7 +150,9 @@ func BenchmarkMessage(b *testing.B) {
 				pushes, messages = append(pushes, n.push(b)), append(messages, n.ask(b, i))
 			}
 
-			median := func(all []time.Duration) float64 { return slices.Sorted(slices.Values(all))[len(all)/2].Seconds() * 1000 }
+			median := func(all []time.Duration) float64 {
+				return slices.Sorted(slices.Values(all))[len(all)/2].Seconds() * 1000
+			}
 			b.ReportMetric(median(pushes), "ms/push")
 			b.ReportMetric(median(messages), "ms/message")
 			b.ReportMetric(median(messages)/median(pushes), "pushes/message")

@@ -131,7 +131,7 @@ func (s State) Keys(ctx context.Context, name string, words ...string) (keys [][
 		if err != nil {
 			return nil, err
 		}
-		tuple, _, err := s.spelled(ctx, name, comps)
+		tuple, err := s.spelled(ctx, name, comps)
 		if err != nil {
 			return nil, err
 		}
@@ -145,15 +145,14 @@ func (s State) Keys(ctx context.Context, name string, words ...string) (keys [][
 }
 
 // spelled returns a key as its row has it, encoded; as it is given if there is no such row.
-func (s State) spelled(ctx context.Context, name string, comps []rowkey.Component) (tuple []byte, exists bool, err error) {
+func (s State) spelled(ctx context.Context, name string, comps []rowkey.Component) ([]byte, error) {
 	for _, other := range append([][]rowkey.Component{comps}, spelling.Others(comps)...) {
 		tuple := rowkey.Append(nil, other...)
 		if _, exists, err := s.tree.Get(ctx, rowkey.RowFromEncoded(name, tuple)); err != nil || exists {
-			return tuple, exists, err
+			return tuple, err
 		}
 	}
-	tuple, err = rowkey.Encode(comps...)
-	return tuple, false, err
+	return rowkey.Encode(comps...)
 }
 
 // Contents returns the proof of rows of a table, or that there are none of these keys. Without a table it proves nothing.
@@ -187,7 +186,7 @@ func (s State) prove(ctx context.Context, name string, keys [][]engine.Value) (t
 		tuple, ok, err := t.Tuple(key)
 		if err == nil && ok { // its row may have it in another spelling
 			comps, _ := rowkey.Decode(tuple)
-			tuple, _, err = s.spelled(ctx, name, comps)
+			tuple, err = s.spelled(ctx, name, comps)
 		}
 		if !ok || len(key) != len(t.Key) {
 			err = fmt.Errorf("%s: %w of table %s", link.KeyOf(key), rowkey.ErrMalformed, name)

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"encoding/hex"
 	"math/big"
+	"slices"
 	"strings"
 
 	"aergo/contract/engine"
@@ -107,7 +108,7 @@ func wordOf(n int) []byte {
 }
 
 func padded(b []byte) []byte {
-	return append(b[:len(b):len(b)], make([]byte, -len(b)&(wordBytes-1))...)
+	return append(slices.Clip(b), make([]byte, -len(b)&(wordBytes-1))...)
 }
 
 // Bytes returns the content of bytes, or of a text of 0x and hexadecimal digits, and whether v is one of the two.

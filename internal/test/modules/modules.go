@@ -7,6 +7,7 @@ import (
 	"encoding/base64"
 	"encoding/binary"
 	"fmt"
+	"slices"
 	"strings"
 )
 
@@ -56,20 +57,20 @@ type Function struct {
 // String returns the binary format.
 func (m Module) String() string {
 	var types, imports, declared, bodies []string
-	exports := m.Exports
-	for i, f := range append(m.Imports[:len(m.Imports):len(m.Imports)], m.Functions...) {
+	exports := slices.Clip(m.Exports)
+	for i, f := range slices.Concat(m.Imports, m.Functions) {
 		types = append(types, "\x60"+Sized(f.Parameters)+Sized(f.Results))
 		if i < len(m.Imports) {
 			imports = append(imports, Sized("env")+Sized(f.Name)+"\x00"+Number(i))
 			continue
 		}
-		locals := Number(len(f.Locals))
+		locals := []byte(Number(len(f.Locals)))
 		for _, t := range []byte(f.Locals) {
-			locals += "\x01" + string(t)
+			locals = append(locals, 1, t)
 		}
-		declared, bodies = append(declared, Number(i)), append(bodies, Sized(locals+f.Code+"\x0b"))
+		declared, bodies = append(declared, Number(i)), append(bodies, Sized(string(locals)+f.Code+"\x0b"))
 		if f.Name != "" {
-			exports = append(exports[:len(exports):len(exports)], Sized(f.Name)+"\x00"+Number(i))
+			exports = append(exports, Sized(f.Name)+"\x00"+Number(i))
 		}
 	}
 

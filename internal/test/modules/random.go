@@ -21,14 +21,14 @@ func Random(r *rand.Rand, withFloats bool) string {
 	}
 	m.Globals = append(m.Globals, I32+"\x01"+Const(40)+"\x0b") // the rounds that all loops have left
 
-	table := ""
+	var table strings.Builder
 	for i := range 1 + r.IntN(4) {
 		g.add(Function{Parameters: g.types[:r.IntN(3)], Results: string(g.anyType())})
-		table += Number(i)
+		table.WriteString(Number(i))
 	}
 	g.add(Function{Name: "f", Results: I64})
 	m.Functions, m.Table = g.functions, "\x00\x05"
-	m.Elements = []string{"\x00" + Const(0) + "\x0b" + Sized(table)}
+	m.Elements = []string{"\x00" + Const(0) + "\x0b" + Sized(table.String())}
 	return m.String()
 }
 

@@ -32,9 +32,9 @@ func Include(all []Transaction, position int) Inclusion {
 
 func branchOf(all []Transaction, position int) Branch {
 	b := Branch{Transaction: all[position].Bytes}
-	level := make([]Hash, len(all))
-	for i, t := range all {
-		level[i] = t.ID()
+	level := make([]Hash, 0, len(all)+1)
+	for _, t := range all {
+		level = append(level, t.ID())
 	}
 
 	for ; len(level) > 1; position /= 2 {
