@@ -31,7 +31,7 @@ func TestVersionsAreNumbers(t *testing.T) {
 
 func TestTheNextVersionIsDocumented(t *testing.T) {
 	page, err := os.ReadFile("../../../docs/install.md")
-	if row := "| " + strings.TrimSuffix(nextVersion, ".0") + " | is being made |"; err != nil || !strings.Contains(string(page), row) {
+	if row := "| " + strings.TrimSuffix(nextVersion, ".0") + " | in development |"; err != nil || !strings.Contains(string(page), row) {
 		t.Errorf("docs/install.md has no row %s: %v", row, err)
 	}
 }
