@@ -21,7 +21,7 @@ import (
 type fault struct {
 	Code    string `json:"code,omitempty"` // a word as with --json; of the outermost only
 	Message string `json:"message"`
-	Hint    string `json:"hint,omitempty"` // of the outermost only
+	Hint    string `json:"hint,omitempty"` // of a cause, only one that it gives itself
 	// Kinds are the identifiers of all kinds whose sentinel the error wraps, and "canceled".
 	Kinds []string `json:"kinds,omitempty"`
 	// Fault is the rule that a block breaks (branch.FaultOf), if the error is about that.
@@ -90,6 +90,10 @@ func encodeFault(err error, depth int) fault {
 	case *mempool.BusyError:
 		f.Type, detail = typeBusy, e
 	default:
+		// Commands take a cause out of what wraps it, so it needs its own hint.
+		if hinted := interface{ Hint() string }(nil); errors.As(err, &hinted) {
+			f.Hint = hinted.Hint()
+		}
 		f.Causes = typedInside(err, depth)
 		return f
 	}
@@ -167,7 +171,11 @@ func decodeFault(f *fault, depth int) error {
 		return plain
 	}
 	for i := range f.Causes {
-		plain.causes = append(plain.causes, decodeFault(&f.Causes[i], depth+1))
+		cause := decodeFault(&f.Causes[i], depth+1)
+		if hint := f.Causes[i].Hint; hint != "" {
+			cause = problem.WithHint(hint, cause)
+		}
+		plain.causes = append(plain.causes, cause)
 	}
 	switch f.Type {
 	case typeApply:
