@@ -116,9 +116,10 @@ func TestAFullBatchDoesNotPause(t *testing.T) {
 	play(t, func(t *testing.T, s *script, add func(context.Context, string) []*Ticket) {
 		began, all := time.Now(), add(t.Context(), strings.Repeat("a ", mempool.MaxEachLines+2))
 		outcome(t, all[mempool.MaxEachLines], mempool.UntilNow)
-		synctest.Wait()
+		took := time.Since(began)
 
-		if took := time.Since(began); len(s.batches[1]) != mempool.MaxEachLines || took != 2*time.Millisecond {
+		outcome(t, all[len(all)-1], mempool.UntilNow) // until then the batches are still written to
+		if len(s.batches[1]) != mempool.MaxEachLines || took != 2*time.Millisecond {
 			t.Errorf("%d lines after %s", len(s.batches[1]), took)
 		}
 	})
