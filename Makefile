@@ -24,7 +24,7 @@ TESTS = GO="$(GO)" $(GO) run ./.ci/tests
 
 # The slowest begin first, so that none is left to run alone at the end. The budget is for two quiet cores.
 .PHONY: test
-test: ## all tests but long ones: packages, stories of the command line, the README's tour, style and layers; three minutes at most on two cores
+test: ## all tests but long ones: packages, stories of the command line, the README's tour, style and layers; its budget is three minutes on two cores
 	@$(TESTS) -budget=3m -timeout 30m ./cmd/aergo ./repo ./net/transfer ./net/replica ./repo/... ./... ./.ci/tests
 
 .PHONY: race
