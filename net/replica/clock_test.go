@@ -2,6 +2,7 @@ package replica
 
 import (
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"aergo/internal/test/must"
@@ -42,5 +43,25 @@ func TestDelegateBehind(t *testing.T) {
 		w.member("d0").submit("b")
 		w.member("d3").start()
 		w.agree(3)
+	})
+}
+
+// TestDelegateAheadWasNotHeard has it accept a row while the others are away. No block of its own will ever bring them that.
+func TestDelegateAheadWasNotHeard(t *testing.T) {
+	inOwnTime(t, func(t *testing.T) {
+		w := newWorld(t, 4)
+		w.member("d3").skew = year
+		w.begin()
+
+		others := w.names[:3]
+		for _, name := range others {
+			w.member(name).stop()
+		}
+		w.member("d3").submit("a")
+		synctest.Wait()
+		for _, name := range others {
+			w.member(name).start()
+		}
+		w.agree(2)
 	})
 }

@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -369,24 +370,32 @@ func (n *Node) listen(ctx context.Context) {
 	}
 }
 
-// repeatSlots is the number of slots after which a node that is not a delegate sends its open
-// submissions again, since the delegates may have missed them.
+// repeatSlots is the number of slots after which a node sends its open submissions again, since the delegates may have
+// missed them. A delegate does so only if none of its own blocks gets them in, as when its clock is far ahead.
 const repeatSlots = 16
 
 func (n *Node) repeatSubmissions(ctx context.Context) {
+	var oldest []byte // the first batch that was open the last time
 	for {
 		select {
 		case <-time.After(repeatSlots * n.slot()):
 		case <-ctx.Done():
 			return
 		}
-		if n.Seated() || !n.waiting.Load() {
+		if !n.waiting.Load() {
 			continue
 		}
-		if open, err := n.openSubmissions(ctx); err == nil {
-			n.spreadSubmissions(open)
-		} else if ctx.Err() == nil {
+
+		switch open, err := n.openSubmissions(ctx); {
+		case err != nil && ctx.Err() == nil:
 			n.log.Error("submissions not repeated", "error", err.Error())
+		case err != nil || len(open) == 0:
+		case !n.Seated():
+			n.spreadSubmissions(open)
+		case bytes.Equal(open[0].Batch, oldest):
+			n.relaySubmissions(open)
+		default:
+			oldest = open[0].Batch
 		}
 	}
 }
