@@ -156,6 +156,7 @@ func coreRooms() []room {
 		{path: "repo/store/derived", outside: []string{leveldb}},
 		{path: "repo/inorder"},
 		{path: "repo/bitrot"}, // the standard library only
+		{path: "repo/hint"},
 		{path: "repo/durable", outside: []string{billy}},
 		{path: "repo/object"},
 		{path: "repo/words"},
