@@ -96,6 +96,20 @@ func TestBrowserSheetByKeyboard(t *testing.T) {
 		h.row(0, "i9|Tacks||")
 		h.press("Escape", "Tab")
 		h.until(`document.activeElement.id`, "history")
+
+		// A browser reports late that a dialog has closed. By then the keyboard may be elsewhere, and stays there.
+		h.press("Ctrl+s")
+		h.says("#drafts", "You have nothing pending")
+		focused := h.await(`new Promise((resolve) => {
+			const dialog = document.querySelector("#pending");
+			dialog.close();
+			const first = document.activeElement.id;
+			document.querySelector("#find").focus();
+			dialog.addEventListener("close", () => resolve(first + ", " + document.activeElement.id));
+		})`)
+		if focused != "grid, find" {
+			t.Errorf("after the dialog the keyboard was at %s", focused)
+		}
 	})
 }
 

@@ -18,11 +18,10 @@ export class Pending {
     this.#form.addEventListener("submit", (event) => (event.preventDefault(), this.#commit()));
     close.addEventListener("click", () => dialog.close());
     drop.addEventListener("click", () => this.#drop());
-    dialog.addEventListener("close", () => parts.grid.focus());
   }
 
   async open() {
-    const { api, rows, editor } = this.#parts;
+    const { api, rows, grid, editor } = this.#parts;
     if (rows.readOnly || this.#dialog.open) return;
     editor.close();
 
@@ -31,6 +30,7 @@ export class Pending {
     this.#form.elements.commit.textContent = rows.proposes ? "Propose" : "Commit";
     this.#form.elements.drop.textContent = "Discard mine";
     this.#dialog.lastElementChild.replaceChildren();
+    grid.focus(); // a dialog gives the keyboard back as it closes; its event "close" comes too late for that
     this.#dialog.showModal();
     await this.#step(async () => this.#list(await api.drafts()));
   }

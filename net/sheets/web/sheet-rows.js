@@ -245,7 +245,7 @@ export class Rows extends EventTarget {
     part.rows.forEach((row, i) => this.#rows.set(from + i, { ...row, block: part.block }));
   }
 
-  // #loadWanted has one request on its way at a time, so that who drags the scroll bar asks for where he stops.
+  // #loadWanted has one request on its way at a time, so that dragging the scroll bar asks only for where it stops.
   async #loadWanted() {
     if (this.#loading || this.busy || this.offline) return;
     const last = Math.min(this.#wanted[1] + PAGE / 4, this.#total - 1);
