@@ -1,6 +1,7 @@
-// Package bitcoinnode fetches the proofs for a link to Bitcoin from a node, by the JSON-RPC of Bitcoin Core and btcd.
+// Package bitcoinnode fetches the proofs for a link to Bitcoin from a node, by the JSON-RPC of Bitcoin Core
+// and btcd.
 //
-// It sends no transaction and follows no redirection, and its errors hold no password.
+// It sends no transaction and follows no redirect, and its errors hold no password.
 package bitcoinnode
 
 import (
@@ -39,8 +40,8 @@ type Node struct {
 // Prefix stands before the URL in the address of a node.
 const Prefix = "bitcoin:"
 
-// At returns the node at bitcoin:http://USER:PASSWORD@HOST:PORT, or at such an address with https. Nothing is connected
-// to yet.
+// At returns the node at bitcoin:http://USER:PASSWORD@HOST:PORT, or at such an address with https. Nothing is
+// connected to yet.
 func At(address string) (*Node, error) {
 	rest, isNode := strings.CutPrefix(address, Prefix)
 	u, err := url.Parse(rest) // whose error would repeat the password
@@ -52,7 +53,7 @@ func At(address string) (*Node, error) {
 	return &Node{address: u, client: http.Client{Timeout: patience, CheckRedirect: stay}}, nil
 }
 
-// Height returns that of the node's best block.
+// Height returns the height of the node's best block.
 func (n *Node) Height(ctx context.Context) (height uint64, err error) {
 	err = n.call(ctx, &height, "getblockcount")
 	return height, err
@@ -141,8 +142,8 @@ func (n *Node) call(ctx context.Context, result any, method string, params ...an
 		return n.failure("refuses the user or the password")
 	case reply.Error != nil:
 		return n.failure("answers %s with %q", method, reply.Error.Message)
-	case err != nil:
-		return n.failure("does not answer as one does (%q)", response.Status)
+	case err != nil || response.StatusCode != http.StatusOK:
+		return n.failure("sends no valid answer (%q)", response.Status)
 	}
 	return nil
 }

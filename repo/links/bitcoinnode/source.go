@@ -18,8 +18,8 @@ import (
 // ErrNoTransaction says that something else is to be quoted than transactions by their ids.
 var ErrNoTransaction = errors.New("of Bitcoin only outputs are quoted, by the id of their transaction")
 
-// Meet fills in the kind, the lineage and the trust of a link, on the word of a node. The link starts at the last block
-// that is deep enough and begins a period of one target.
+// Meet fills in the kind, the lineage and the trust of a link, on the word of a node. The link starts at the
+// last block that is deep enough and begins a period of one target.
 func (n *Node) Meet(ctx context.Context, l *link.Link, t *witness.Trust) error {
 	genesis, err := n.Header(ctx, 0)
 	if err != nil {
@@ -89,7 +89,8 @@ func (s *Source) Entry(ctx context.Context, hash string) (*bitcoin.Entry, error)
 	return bitcoin.EntryOf(r), err
 }
 
-// ripen moves the source to the block behind the link's, if the link has that header and would confirm it now.
+// ripen moves the source to the block behind the link's, if the link has that header and would confirm it
+// now.
 func (s *Source) ripen(ctx context.Context) error {
 	_, chain, err := bitcoin.ChainOf(s.link)
 	if err != nil {
@@ -109,8 +110,8 @@ func (s *Source) ripen(ctx context.Context) error {
 	return err
 }
 
-// News returns the headers of the node's best chain that the link lacks, as many as a proof takes, and the last of them.
-// That is nil if there are none.
+// News returns the headers of the node's best chain that the link lacks, as many as a proof takes, and the
+// last of them. That is nil if there are none.
 func (s *Source) News(ctx context.Context) (headers []byte, last *bitcoin.Entry, err error) {
 	best, err := s.Height(ctx)
 	if err != nil {
@@ -134,8 +135,8 @@ func (s *Source) News(ctx context.Context) (headers []byte, last *bitcoin.Entry,
 	return headers, last, nil
 }
 
-// lastKnown returns the height up to which the link has the node's chain. It has the parent of each header that it has,
-// so halving finds that.
+// lastKnown returns the height up to which the link has the node's chain. It has the parent of each header
+// that it has, so halving finds that.
 func (s *Source) lastKnown(ctx context.Context, best uint64) (uint64, error) {
 	_, chain, err := bitcoin.ChainOf(s.link)
 	if err != nil {
@@ -163,11 +164,12 @@ func (s *Source) lastKnown(ctx context.Context, best uint64) (uint64, error) {
 	return known - 1, nil
 }
 
-// Block implements links.Source. The link confirms no later one by a proof, and often only an earlier one. Once Keys has
-// found transactions, it is the block of the last one.
+// Block implements links.Source. The link confirms no later one by a proof, and often only an earlier one.
+// Once Keys has found transactions, it is the block of the last one.
 func (s *Source) Block() link.Block { return s.block }
 
-// Keys implements links.Source. A word is the id of a transaction or the key of an output, and stands for all outputs.
+// Keys implements links.Source. A word is the id of a transaction or the key of an output, and stands for all
+// outputs.
 func (s *Source) Keys(ctx context.Context, table string, words ...string) (keys [][]engine.Value, err error) {
 	if table != bitcoin.Outputs || len(words) == 0 {
 		return nil, ErrNoTransaction
