@@ -63,7 +63,7 @@ func TestWhoMayAsk(t *testing.T) {
 
 	w.isOpen.Store(true)
 	raw := w.sign("/team/shop", 0, wire.Transaction{})
-	w.want(w.ask("/team/shop", "eth_sendRawTransaction", raw), "error -32000: sending takes a token")
+	w.want(w.ask("/team/shop", "eth_sendRawTransaction", raw), "error -32000: sending needs a token")
 	w.want(w.ask("/team/shop?token=bob", "eth_sendRawTransaction", raw), "error -32000: bob may not write on branch master")
 	w.want(w.ask(master, "eth_accounts"), "[]")
 	for _, method := range []string{"evm_snapshot", "hardhat_setBalance", "eth_sendTransaction", "eth_getProof", "mine"} {
@@ -98,6 +98,8 @@ func TestTransactionsAndCalls(t *testing.T) {
 	w.want(w.ask(master, "eth_call", shape{"to": at}, before), word(0))
 	w.want(w.ask(master, "eth_call", shape{"to": at}, "earliest"), "0x")
 	w.want(w.ask(master, "eth_call", shape{"data": "0x435f5260205ff3"}, shape{"blockHash": pick(block, "parentHash")}), word(1)) // NUMBER
+	nested := shape{"blockNumber": shape{"blockNumber": "latest"}}
+	w.want(w.ask(master, "eth_getCode", at, nested), "error -32602: invalid argument 1: blockNumber and blockHash take no object")
 	w.want(w.ask(master, "eth_getStorageAt", at, "0x0"), word(7))
 	w.want(w.ask(master, "eth_getCode", at), register()[9:])
 	w.want(w.ask(master, "eth_getTransactionCount", from, before), "0x1")

@@ -22,7 +22,7 @@ type visit struct {
 	ctx    context.Context
 	repo   gateway.Repository
 	ledger *branch.Ledger
-	socket *socket // by which it has come; nil for none
+	socket *socket // that the message came over; nil for HTTP
 	asked  string  // the name of the method that is being answered
 }
 
@@ -31,7 +31,7 @@ func (s *Server) visit(ctx context.Context, at endpoint, fn func(*visit) error) 
 	s.serving.RLock()
 	defer s.serving.RUnlock()
 	if s.ctx.Err() != nil {
-		return refuse(http.StatusServiceUnavailable, "the daemon stops")
+		return refuse(http.StatusServiceUnavailable, "the daemon is stopping")
 	}
 
 	r, release, err := s.opts.Repositories.Open(ctx, at.repository)
@@ -83,8 +83,8 @@ func onChain[T any](v *visit, fn func(c *receipts.Chain, head branch.Block) (T, 
 	return out, err
 }
 
-// blockName names a block: by a tag, a height or a hash, or by an object with one of them (EIP-1898). The zero value
-// names the head.
+// blockName names a block: by a tag, a height or a hash, or by an object with one of them (EIP-1898). The
+// zero value names the head.
 type blockName struct {
 	height    *wire.Uint
 	hash      *wire.Hash
@@ -106,14 +106,18 @@ func (n *blockName) UnmarshalJSON(text []byte) error {
 		if err := json.Unmarshal(text, &either); err != nil || (either.BlockNumber == nil) == (either.BlockHash == nil) {
 			return errors.New("a block is named by blockNumber or by blockHash")
 		}
-		return n.UnmarshalJSON(append(either.BlockNumber, either.BlockHash...))
+		inner := append(either.BlockNumber, either.BlockHash...)
+		if inner[0] == '{' { // each level would read all the rest again
+			return errors.New("blockNumber and blockHash take no object")
+		}
+		return n.UnmarshalJSON(inner)
 	default:
 		return json.Unmarshal(text, &n.height)
 	}
 	return nil
 }
 
-// find returns a block of a chain, nil if it has no such one.
+// find returns a block of a chain, nil if there is none.
 func (v *visit) find(c *receipts.Chain, head branch.Block, n blockName) (*branch.Block, error) {
 	id, has, err := head.ID, true, error(nil)
 	switch {
