@@ -1,5 +1,6 @@
-// Command versitygw is versitygw as tests need it: its S3 API over a folder, for one user. What else the whole program
-// links takes three times as long to compile. It understands the arguments that tests give to either:
+// Command versitygw is versitygw as tests need it: its S3 API over a folder, for one user. What else the
+// whole program links takes three times as long to compile. It understands the arguments that tests give to
+// either:
 //
 //	versitygw --port HOST:PORT --access ID --secret KEY [--quiet] posix FOLDER
 package main

@@ -21,20 +21,20 @@ const (
 	lastRetry = 5 * time.Minute
 )
 
-// Outcome is what a report says.
+// Outcome says how a step has ended.
 type Outcome string
 
 // The outcomes.
 const (
 	Started Outcome = "started" // the agent as a whole; Source is its address, if it has one
 	Done    Outcome = "done"    // the source has answered, or the receiver has taken it
-	Failed  Outcome = "failed"  // and is not tried again
-	Waiting Outcome = "waiting" // and is tried again
+	Failed  Outcome = "failed"  // the task has failed, and is not tried again
+	Waiting Outcome = "waiting" // the task has failed, and is tried again
 	Written Outcome = "written" // the call is final
-	Refused Outcome = "refused" // the call is, by its contract
+	Refused Outcome = "refused" // the contract has refused the call
 )
 
-// Report tells of one step of a job.
+// Report describes one step of a job.
 type Report struct {
 	Job     string  `json:"job,omitempty"`
 	Outcome Outcome `json:"outcome"`
@@ -47,7 +47,7 @@ type Report struct {
 	Hint    string  `json:"hint,omitempty"`
 }
 
-// Agent does the jobs of its settings.
+// Agent runs the jobs of its settings.
 type Agent struct {
 	Settings *Settings
 	// Open opens the repository. Each job has a door of its own, and closes it.
@@ -77,7 +77,7 @@ func (a *Agent) report(r Report) {
 	a.Report(r)
 }
 
-// waits reports that a job has to try again. Only what no waiting mends has a hint.
+// waits reports that a job has to try again. The report has a hint only if waiting will not help.
 func (a *Agent) waits(ctx context.Context, job string, err error) {
 	r := Report{Job: job, Outcome: Waiting, Error: err.Error()}
 	if errors.Is(err, contracts.ErrPlace) || errors.Is(err, repo.ErrNotPermitted) {
@@ -86,7 +86,7 @@ func (a *Agent) waits(ctx context.Context, job string, err error) {
 	a.report(r)
 }
 
-// jobs returns those that follow events or a timer, each with its memory.
+// jobs returns the jobs that follow events or a timer, each with its memory.
 func (a *Agent) jobs() (all []*job, err error) {
 	for _, settings := range a.Settings.jobs {
 		if settings.SignIn {
@@ -102,8 +102,8 @@ func (a *Agent) jobs() (all []*job, err error) {
 	return all, nil
 }
 
-// Once does what is due, one job after the other, and signs nobody in. A job that cannot go on is reported as waiting,
-// and is no error.
+// Once runs what is due, one job after the other, and signs nobody in. A job that cannot go on is reported as
+// waiting, and is no error.
 func (a *Agent) Once(ctx context.Context) error {
 	jobs, err := a.jobs()
 	for _, j := range jobs {
@@ -118,7 +118,7 @@ func (a *Agent) Once(ctx context.Context) error {
 	return err
 }
 
-// Run does all jobs side by side until ctx ends, and then returns nil. What a job is doing outside is finished first.
+// Run runs all jobs concurrently until ctx ends, and then returns nil. Actions in progress finish first.
 func (a *Agent) Run(ctx context.Context) error {
 	jobs, err := a.jobs()
 	if err != nil {

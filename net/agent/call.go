@@ -63,7 +63,7 @@ func (j *jobSettings) parseCall(setting, typed string) (*call, error) {
 	return c, nil
 }
 
-// in returns the function that is called, if it takes such a call.
+// in returns the function that c calls, and checks the number of arguments.
 func (c *call) in(offered *engine.Interface) (*engine.Function, error) {
 	f := offered.Function(c.function)
 	if f == nil || f.Private {
@@ -119,7 +119,7 @@ func argumentOf(typeName string, v any) ([]byte, error) {
 			v = json.Number(strconv.FormatFloat(f, 'f', -1, 64))
 		}
 	case string:
-		if typ == value.TypeAny { // a text that looks like a number is none
+		if typ == value.TypeAny { // a text stays a text, even if it looks like a number
 			typ = value.TypeText
 		}
 	}

@@ -8,7 +8,8 @@ import (
 	"strings"
 )
 
-// Check holds the settings against the ledger: its remotes, the events and functions of its contracts, and the key that signs.
+// Check checks the settings against the ledger: its remotes, the events and functions of its contracts, and
+// the key that signs.
 func (a *Agent) Check(ctx context.Context) error {
 	s := a.Settings
 	if err := a.checkRemote(ctx); err != nil {
@@ -29,13 +30,14 @@ func (a *Agent) Check(ctx context.Context) error {
 		return nil
 	}
 
-	// Signing no lines tries the key, before anything is done that could not be told.
+	// Signing no lines tries the key, before any action whose result could not be written.
 	l.request.Each, l.request.Hold = true, true
 	_, err = l.SubmitLines(ctx, strings.NewReader(""), l.request)
 	return err
 }
 
-// checkRemote does not guess which branch counts: the own one of a clone is not final, and nobody sees answers there.
+// checkRemote does not guess which branch counts: a clone's local branch is not final, and nobody sees
+// answers there.
 func (a *Agent) checkRemote(ctx context.Context) error {
 	door, err := a.Open(ctx)
 	if err != nil {
@@ -85,7 +87,7 @@ func (j *jobSettings) hasResult() bool {
 	return j.HTTP != nil || j.LDAP != nil || j.OIDC != nil || j.SQL != nil && j.SQL.Query != ""
 }
 
-// names returns those of the values that a job's trigger gives.
+// names returns the names of the values that a job's trigger gives.
 func (j *jobSettings) names(ctx context.Context, l *ledger) ([]string, error) {
 	switch {
 	case j.SignIn:

@@ -28,9 +28,11 @@ import (
 	"aergo/repo"
 )
 
-// These tests run the settings of docs/agents.md, with servers in this process. real_test.go runs them with real ones.
+// These tests run the settings of docs/agents.md, with servers in this process. real_test.go runs them with
+// real ones.
 
-// example gives the agent the block of docs/agents.md that has a job, behind some settings, and with texts replaced.
+// example gives the agent the block of docs/agents.md that has a job, behind some settings, and with texts
+// replaced.
 func (w *world) example(job, above string, oldNew ...string) {
 	w.t.Helper()
 	page, err := os.ReadFile("../../docs/agents.md")
@@ -176,7 +178,8 @@ func takeLetters(c *textproto.Conn, letters chan<- string) {
 	}
 }
 
-// checkMail takes a server that refuses nobody@example.org, and what returns the letters that have come since its last call.
+// checkMail takes a server that refuses nobody@example.org, and what returns the letters that have come since
+// its last call.
 func checkMail(w *world, above, server string, arrived func() []string) {
 	w.example("notice", above, "smtp://mail.example.org", server)
 	w.call(w.shop, []any{"oracle.ask", "first", "notice", "x\r\nBcc: eve@example.org"})
@@ -194,9 +197,9 @@ func checkMail(w *world, above, server string, arrived func() []string) {
 	}
 
 	w.example("notice", above, "smtp://mail.example.org", server, `"{asker}@example.org"`, "'{question}'\nmail.domains = ['example.org']")
-	const none = "that is no address that mail is sent to; "
+	const none = "mail may not be sent to that address; "
 	w.wants("the answers", w.ask("notice", "a@example.com", "a%example.com@example.org", "a@example.org,b@example.org", "nobody@example.org", "b@example.org"),
-		none+none+none+"the mail server takes no such letter; sent")
+		none+none+none+"the mail server rejects this message; sent")
 	w.wants("the letters", len(arrived()), "1")
 }
 

@@ -17,7 +17,7 @@ const (
 	actTimeout   = time.Minute
 	writeTimeout = 2 * time.Minute
 
-	// Answers are signed together when they are so many, so large, or when the first has waited so long.
+	// Answers are signed together once they reach one of these: a number, a size, or the first one's age.
 	batchAnswers = 64
 	batchBytes   = 256 << 10
 	batchWait    = time.Second
@@ -25,24 +25,24 @@ const (
 
 // action is what a job does outside the ledger.
 type action interface {
-	// read checks the settings, and returns a name for the other side that has no secret in it.
+	// read checks the settings, and returns a name for the other side that contains no secret.
 	read(s *Settings, j *jobSettings) (source string, err error)
 	// act returns the result. If the error is no failure, it is called again with the same task.
 	act(ctx context.Context, t task) (result any, err error)
 }
 
-// job is one at work. It is for one goroutine.
+// job is a running job. It is not safe for concurrent use.
 type job struct {
 	*jobSettings
 	memory
 	agent  *Agent
 	ledger *ledger // nil while the repository is not open
 	saved  string  // the memory, as its file has it
-	alone  bool    // each answer gets a batch of its own, since several have been too much
+	alone  bool    // each answer gets a batch of its own, since a batch of several was too large
 }
 
-// round does all that is due. After an error the next round goes on from there, with the repository opened anew: a daemon
-// may have come or gone.
+// round does all that is due. After an error the next round resumes there and reopens the repository, since a
+// daemon may have started or stopped.
 func (j *job) round(ctx context.Context) (err error) {
 	if j.Every != 0 && j.ledger != nil && len(j.Answers) == 0 {
 		if due, _ := j.ticks(); len(due) == 0 {
@@ -143,7 +143,7 @@ func (j *job) do(ctx context.Context, t task) error {
 func (j *job) try(ctx context.Context, t task) (line string, err error) {
 	var result any
 	if j.action != nil {
-		if j.answer != nil { // nothing is done that cannot be told
+		if j.answer != nil { // take no action whose result could not be written
 			if _, err := j.ledger.function(ctx, j.answer); err != nil {
 				return "", err
 			}
@@ -174,7 +174,8 @@ func (j *job) lineOf(ctx context.Context, c *call, t task, name string, v any) (
 	return j.ledger.line(ctx, j.agent.Settings, c, all)
 }
 
-// judge returns the failure that an error of a task is, or has become by lasting. Otherwise the task is tried again.
+// judge returns a failure if a task's error is one, or has lasted too long. Nil means that the task is tried
+// again.
 func (j *job) judge(ctx context.Context, err error) (failed *failure) {
 	if err == nil || errors.As(err, &failed) || ctx.Err() != nil {
 		return failed
@@ -187,7 +188,7 @@ func (j *job) judge(ctx context.Context, err error) (failed *failure) {
 	if now.Sub(j.Failing) < j.GiveUp {
 		return nil
 	}
-	return &failure{fmt.Sprintf("it was tried in vain for %v", j.GiveUp), err}
+	return &failure{fmt.Sprintf("it has kept failing for %v", j.GiveUp), err}
 }
 
 // write submits the answers, and forgets them once they are final.

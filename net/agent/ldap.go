@@ -16,7 +16,7 @@ import (
 // maxEntries bounds what a search finds.
 const maxEntries = 500
 
-// directory searches a server of LDAP, or signs people in there.
+// directory searches an LDAP server, or signs people in there.
 type directory struct {
 	URL, Bind, Password string
 	Base, Filter        string
@@ -74,9 +74,9 @@ func (d *directory) read(s *Settings, j *jobSettings) (source string, err error)
 	}
 	switch {
 	case !ldap.IsFilter(d.filter.with("x")):
-		return "", errors.New("ldap.filter is a filter of LDAP, as (uid={name}) is")
+		return "", errors.New("ldap.filter must be an LDAP filter, such as (uid={name})")
 	case len(d.Attributes) == 0 || slices.ContainsFunc(d.Attributes, isUnfit):
-		return "", errors.New("ldap.attributes names each that is read, and no password")
+		return "", errors.New("ldap.attributes must name each attribute to read, and no password")
 	case d.Name != "" || d.Groups != "":
 		return "", errors.New("ldap.name and ldap.groups are for a job with signin")
 	}
@@ -117,7 +117,7 @@ func (d *directory) act(ctx context.Context, t task) (any, error) {
 	return entries, err
 }
 
-// listOf returns texts as a value. What is no UTF-8 becomes its hexadecimal digits.
+// listOf returns texts as a value. A text that is not UTF-8 becomes hexadecimal digits.
 func listOf(texts []string) []any {
 	list := make([]any, len(texts))
 	for i, text := range texts {

@@ -11,10 +11,10 @@ import (
 	"aergo/repo/ref"
 )
 
-// ledger is the branch that an agent follows and writes to. It is for one goroutine.
+// ledger is the branch that an agent follows and writes to. It is not safe for concurrent use.
 type ledger struct {
 	repo.Door
-	request repo.SubmitRequest // says where, and as who
+	request repo.SubmitRequest // names the branch, the remote and the signer
 	head    branch.Block       // as of the last look
 	offers  map[object.Hash]*engine.Interface
 }

@@ -72,7 +72,7 @@ func (m *mailing) act(ctx context.Context, t task) (any, error) {
 		return nil, err
 	}
 	if !m.mayWriteTo(l.To) {
-		return nil, failf("that is no address that mail is sent to")
+		return nil, failf("mail may not be sent to that address")
 	}
 
 	session, err := m.server.Dial(ctx)
@@ -85,12 +85,13 @@ func (m *mailing) act(ctx context.Context, t task) (any, error) {
 	defer session.Close()
 
 	if err = session.Send(l); errors.Is(err, letter.ErrRejected) {
-		return nil, &failure{"the mail server takes no such letter", err}
+		return nil, &failure{"the mail server rejects this message", err}
 	}
 	return nil, err
 }
 
-// mayWriteTo says whether a text is an address of one of the domains. Some servers read % and ! as the way to another one.
+// mayWriteTo says whether a text is an address of one of the domains. Some servers read % and ! as the way to
+// another one.
 func (m *mailing) mayWriteTo(address string) bool {
 	_, domain, _ := strings.Cut(address, "@")
 	isListed := slices.ContainsFunc(m.Domains, func(d string) bool { return d == "*" || strings.EqualFold(d, domain) })

@@ -16,22 +16,23 @@ import (
 
 const memoryVersion = 1
 
-// memory is all that a job keeps. Its file is replaced as a whole, so what is done and what is still to be written never
-// disagree.
+// memory is all that a job keeps. Its file is replaced as a whole, so what is done and what is still to be
+// written never disagree.
 type memory struct {
 	Version int `json:"version"`
 
 	Began string `json:"began,omitempty"` // the setting after, when it was last looked at
-	Acted string `json:"acted,omitempty"` // the place behind the last call whose events it has acted on
+	Acted string `json:"acted,omitempty"` // the place after the last call whose events it has acted on
 	Seen  string `json:"seen,omitempty"`  // a later place up to which there was nothing to do
-	// Done has the ids of events behind those that are done, while other events of their calls are not.
+	// Done has the ids of later events that are done while other events of the same calls are not.
 	Done []string  `json:"done,omitempty"`
 	Tick time.Time `json:"tick,omitzero"` // the last one of a timer that is done
 
-	Failing time.Time `json:"failing,omitzero"` // since when the next task is tried in vain
+	Failing time.Time `json:"failing,omitzero"` // since when the next task has been failing
 
 	Answers []answer `json:"answers,omitempty"` // that are not final yet, in their order
-	// Signed is the batch of the first InBatch of them. It may have arrived, so no other one is signed for these.
+	// Signed is the batch of the first InBatch of them. It may have arrived, so no other one is signed for
+	// these.
 	Signed  *repo.Submission `json:"signed,omitempty"`
 	InBatch int              `json:"in_batch,omitempty"`
 }

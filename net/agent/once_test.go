@@ -273,7 +273,7 @@ func TestFailures(t *testing.T) {
 	hook.status.Store(http.StatusGone)
 	w.call(w.shop, ring("gone", 1))
 	w.wants("when it refuses", w.once(), "failed written")
-	w.wants("the answers", w.told("tally", "Noted"), "[it was tried in vain for 1h0m0s late last the server answers 410 Gone]")
+	w.wants("the answers", w.told("tally", "Noted"), "[it has kept failing for 1h0m0s late last the server answers 410 Gone]")
 }
 
 func TestTimers(t *testing.T) {

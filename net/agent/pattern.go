@@ -11,8 +11,8 @@ import (
 	"aergo/contract/value"
 )
 
-// values are what braces can name: those of an event by name and by number, and the agent's own, which begin with @.
-// Each is what JSON decodes to, with json.Number for numbers.
+// values are what braces can name: those of an event by name and by number, and the agent's own, which begin
+// with @. Each is what JSON decodes to, with json.Number for numbers.
 type values map[string]any
 
 // failure says that trying again is of no use. Its words may get into the ledger, so they are our own.
@@ -30,8 +30,8 @@ func (f *failure) Error() string {
 
 func failf(format string, args ...any) error { return &failure{words: fmt.Sprintf(format, args...)} }
 
-// get returns the value of a name. Behind dots come members, and elements counted from 1. A list of one element stands for
-// that element. The error is a failure.
+// get returns the value of a name. Dots select members, and elements counted from 1. A list of one element
+// stands for that element. The error is a failure.
 func (v values) get(name string) (any, error) {
 	path := strings.Split(name, ".")
 	at, ok := v[path[0]]
@@ -81,7 +81,7 @@ func jsonOf(v any) string {
 	var text strings.Builder
 	e := json.NewEncoder(&text)
 	e.SetEscapeHTML(false)
-	_ = e.Encode(v) // nothing that JSON lacks is given to it
+	_ = e.Encode(v) // v holds only what JSON can encode
 	return strings.TrimSuffix(text.String(), "\n")
 }
 
@@ -101,7 +101,8 @@ type piece struct{ text, name string }
 
 func (p piece) isSecret() bool { return strings.Contains(p.name, ":") }
 
-// parsePattern cuts a text into pieces. Braces around what is no name are text, and so is one of two that open.
+// parsePattern cuts a text into pieces. Braces around anything but a name are text, and {{ stands for one
+// brace.
 func parsePattern(typed string) (p pattern) {
 	braces := regexp.MustCompile(`\{\{|\{(@?[\pL\pN_][\pL\pN_.-]*|(?:env|file):[^{}]+)\}`)
 	for typed != "" {
@@ -120,7 +121,8 @@ func parsePattern(typed string) (p pattern) {
 	return p
 }
 
-// fill returns the text with values in it, each as escape writes it; nil leaves them as they are. The error is a failure.
+// fill returns the text with values in it, each as escape writes it; nil leaves them as they are. The error
+// is a failure.
 func (p pattern) fill(v values, escape func(string) string) (string, error) {
 	var out strings.Builder
 	for _, each := range p {
@@ -150,7 +152,7 @@ func (p pattern) value(v values) (any, error) {
 	return p.fill(v, nil)
 }
 
-// with returns the text with one and the same in the place of all values.
+// with returns the text with the same placeholder for every value.
 func (p pattern) with(text string) string {
 	var out strings.Builder
 	for _, each := range p {

@@ -18,12 +18,14 @@ import (
 	"aergo/internal/test/must"
 )
 
-// These tests run the examples with real servers on the loopback: make agents. They need Debian's slapd, postgresql and
-// exim4-daemon-light, and node with the package oidc-provider in the folder that AERGO_NODE_MODULES names.
+// These tests run the examples with real servers on the loopback: make agents. They need Debian's slapd,
+// postgresql and exim4-daemon-light, and node with the package oidc-provider in the folder that
+// AERGO_NODE_MODULES names.
 
 const nobody = 65534
 
-// humble returns a folder, and what makes commands that run there as somebody who is not root: servers insist on that.
+// humble returns a folder, and what makes commands that run there as somebody who is not root: servers insist
+// on that.
 func humble(t *testing.T) (folder string, command func(program string, args ...string) *exec.Cmd) {
 	folder, err := os.MkdirTemp("", "server") //nolint:usetesting // nobody else may enter the folders of a test
 	must.Do(t, err)
@@ -70,7 +72,8 @@ func TestRealPostgres(t *testing.T) {
 	w.wants("a text that the server does not take", w.once(), "failed")
 }
 
-// eximSettings have no router, so that letters stay in the queue. Nothing is taken without TLS and a password.
+// eximSettings have no router, so that letters stay in the queue. Nothing is taken without TLS and a
+// password.
 const eximSettings = `spool_directory = %[1]s/spool
 log_file_path = %[1]s/%%slog
 exim_user = %[2]d

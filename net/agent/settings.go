@@ -21,11 +21,12 @@ import (
 
 const (
 	defaultGiveUp = 24 * time.Hour
-	// minSecretBytes is the length from which a secret is looked for in texts. Shorter ones would be found everywhere.
+	// minSecretBytes is the length from which a secret is looked for in texts. Shorter ones would be found
+	// everywhere.
 	minSecretBytes = 8
 )
 
-// Settings is what an agent's file says. docs/agents.md tells about each.
+// Settings is what an agent's file says. docs/agents.md describes each setting.
 type Settings struct {
 	Identity      string
 	Remote        *string
@@ -73,8 +74,8 @@ type jobSettings struct {
 // use is a name in braces, and the setting that has it.
 type use struct{ setting, name string }
 
-// Read reads the file at an absolute path, and the secrets that it names. It checks all that can be checked without the
-// ledger, and connects to nothing.
+// Read reads the file at an absolute path, and the secrets that it names. It checks all that can be checked
+// without the ledger, and connects to nothing.
 func Read(file string, getenv func(name string) string) (*Settings, error) {
 	text, err := os.ReadFile(file)
 	if err != nil {
@@ -181,7 +182,7 @@ func (s *Settings) secret(setting, typed string) (string, error) {
 	}
 	p := parsePattern(typed)
 	if len(p) != 1 || !p[0].isSecret() {
-		return "", fmt.Errorf(`%s: a secret does not stand in this file: write "{file:PATH}" or "{env:NAME}"`, setting)
+		return "", fmt.Errorf(`%s: keep secrets out of this file: write "{file:PATH}" or "{env:NAME}"`, setting)
 	}
 
 	secret, err := s.lookUp(p[0].name)
@@ -286,7 +287,8 @@ func (j *jobSettings) readAction(s *Settings) (err error) {
 	return err
 }
 
-// pattern reads a setting that may have values in it, and notes which. Secrets are put in from s, and refused if that is nil.
+// pattern reads a setting that may have values in it, and notes which. Secrets are put in from s, and refused
+// if that is nil.
 func (j *jobSettings) pattern(setting, typed string, s *Settings) (pattern, error) {
 	p := parsePattern(typed)
 	for i, each := range p {

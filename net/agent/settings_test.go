@@ -37,15 +37,15 @@ func TestBadSettings(t *testing.T) {
 		{on + "answer = 'tally.note({word})'", "there is no {word}, but {words}, {1}"},
 		{on + "answer = 'tally.note({@result})'", "there is no {@result}"},
 		{on + "answer = 'tally.note({env:RATES_TOKEN})'", "is a secret"},
-		{on + "http.url = 'https://{words}/'", "values stand behind"},
-		{on + "http.url = 'https://127.0.0.1{words}'", "values stand behind"},
-		{on + "http.url = 'https://127.0.0.1:{words}/'", "values stand behind"},
-		{on + "http.url = '{words}'", "values stand behind"},
+		{on + "http.url = 'https://{words}/'", "values may appear only after"},
+		{on + "http.url = 'https://127.0.0.1{words}'", "values may appear only after"},
+		{on + "http.url = 'https://127.0.0.1:{words}/'", "values may appear only after"},
+		{on + "http.url = '{words}'", "values may appear only after"},
 		{on + "http.url = 'http://example.org/?key={env:RATES_TOKEN}'", "secrets go by https"},
 		{on + "http.url = 'http://example.org/?key={file:short}'", "secrets go by https"},
 		{on + "http.url = 'https://127.0.0.1/{env:NONE}'", "{env:NONE} is empty"},
-		{on + "http.url = 'https://127.0.0.1'\nhttp.headers.'a b' = 'c'", "no name of a header"},
-		{on + "webhook = {url = 'https://127.0.0.1', secret = 'open sesame'}", "a secret does not stand in this file"},
+		{on + "http.url = 'https://127.0.0.1'\nhttp.headers.'a b' = 'c'", "not a header name"},
+		{on + "webhook = {url = 'https://127.0.0.1', secret = 'open sesame'}", "keep secrets out of this file"},
 		{mail + "mail.to = '{words}'", "mail.domains"},
 		{mail + "mail.to = 'a@{words}.example.org'", "mail.domains"},
 		{ldap + "ldap.filter = 'uid={words}'", "ldap.filter"},
@@ -88,7 +88,8 @@ func TestArguments(t *testing.T) {
 	}
 }
 
-// FuzzAddress holds that no value changes the host of an address that is accepted, or the folder that it names.
+// FuzzAddress holds that no value changes the host of an address that is accepted, or the folder that it
+// names.
 func FuzzAddress(f *testing.F) {
 	for _, v := range []string{"a", "..", "@other", "a/b", "a?b#c", "%2e%2e", ""} {
 		f.Add("https://example.org/a/{v}?q={v}", v)

@@ -48,7 +48,7 @@ func (p *provider) read(s *Settings, j *jobSettings) (source string, err error) 
 	return p.Issuer, err
 }
 
-// checkAddress lets passwords and tokens travel in the clear on this machine alone.
+// checkAddress allows passwords and tokens in clear text on the loopback only.
 func (s *Settings) checkAddress() error {
 	if slices.ContainsFunc(s.jobs, func(j *jobSettings) bool { return j.SignIn }) != (s.Listen != "") {
 		return errors.New(`a job with signin goes with an address, such as listen = "127.0.0.1:7850"`)
@@ -95,8 +95,8 @@ func (a *Agent) serve(ctx context.Context, listener net.Listener) error {
 	}
 }
 
-// desk answers the requests for one job. It keeps nothing: whoever gets no token asks again, and nobody has the one that
-// belongs to a hash which may have been written.
+// desk answers the requests for one job. It keeps no state: a client that gets no token asks again, and a
+// hash that was written without an answer has a token that nobody holds.
 type desk struct {
 	*jobSettings
 	agent    *Agent
@@ -122,7 +122,8 @@ func (d desk) checkPassword(w http.ResponseWriter, r *http.Request) {
 	d.admit(w, r, account, err)
 }
 
-// cookie returns the one in which a browser keeps its attempt. By its prefix no other host can set it.
+// cookie returns the cookie in which a browser keeps its attempt. Its prefix stops other hosts from setting
+// it.
 func (d desk) cookie(text string, lasts time.Duration) *http.Cookie {
 	c := &http.Cookie{Name: "aergo-agent-" + d.name, Value: text, Path: "/", MaxAge: int(lasts.Seconds()), HttpOnly: true, SameSite: http.SameSiteLaxMode}
 	if strings.HasPrefix(d.callback, "https:") {
@@ -210,7 +211,7 @@ func (d desk) write(ctx context.Context, v values) (block string, err error) {
 	return out.Batch.Block.String(), nil
 }
 
-// reply answers with an object of JSON, of names and their texts.
+// reply answers with a JSON object, given as pairs of name and text.
 func reply(w http.ResponseWriter, status int, members ...string) {
 	all := map[string]string{}
 	for pair := range slices.Chunk(members, 2) {
@@ -221,5 +222,5 @@ func reply(w http.ResponseWriter, status int, members ...string) {
 	w.Header().Set("X-Content-Type-Options", "nosniff")
 	w.Header().Set("Cache-Control", "no-store")
 	w.WriteHeader(status)
-	_, _ = io.WriteString(w, jsonOf(all)+"\n") // who has left gets nothing
+	_, _ = io.WriteString(w, jsonOf(all)+"\n") // the client may have gone
 }

@@ -41,7 +41,7 @@ func (q *statement) read(s *Settings, j *jobSettings) (source string, err error)
 			continue
 		}
 		if strings.Count(q.text, "'")%2 == 1 {
-			return "", fmt.Errorf("sql: {%s} becomes a parameter, so it stands without quotes", each.name)
+			return "", fmt.Errorf("sql: {%s} becomes a parameter, so write it without quotes", each.name)
 		}
 		q.params = append(q.params, each.name)
 		q.text += q.db.Parameter(len(q.params))
@@ -58,7 +58,7 @@ func (q *statement) open(s *Settings) error {
 	address := q.Database
 	switch {
 	case address == "":
-		err = errors.New("it is the path of a file of SQLite, or postgres://USER@HOST/DATABASE")
+		err = errors.New("it must be the path of an SQLite file, or postgres://USER@HOST/DATABASE")
 	case sqlsource.IsFile(address):
 		address = s.path(address)
 		_, err = os.Stat(address)

@@ -29,15 +29,15 @@ const (
 
 // task is an event or a tick.
 type task struct {
-	// id is the same at every try. That of an event names its call, and not its block: the block is another one once a
-	// push has merged it.
+	// id is the same at every try. That of an event names its call, and not its block: the block changes when
+	// a push merges it.
 	id     string
 	place  string // of an event, in its block
 	time   time.Time
 	values values
 
 	isWanted bool   // by the job's when
-	pass     func() // moves the memory behind it
+	pass     func() // moves the memory past it
 }
 
 func (j *job) newTask(id string, at time.Time) task {
@@ -49,7 +49,7 @@ func (j *job) newTask(id string, at time.Time) task {
 
 func number(n int64) json.Number { return json.Number(strconv.FormatInt(n, 10)) }
 
-// ticks returns those that are due. They lie at the multiples of the interval since 1970.
+// ticks returns the ticks that are due. They lie at the multiples of the interval since 1970.
 func (j *job) ticks() (due []task, more bool) {
 	every := int64(j.Every / time.Second)
 	last := j.agent.now().Unix() / every
@@ -73,7 +73,8 @@ func (j *job) ticks() (due []task, more bool) {
 // errEnough ends the reading of events.
 var errEnough = errors.New("enough events")
 
-// events returns the next final events. If these are all that the branch has, a last task that nobody wants leads to its head.
+// events returns the next final events. If these are all that the branch has, a last task that nobody wants
+// leads to its head.
 func (j *job) events(ctx context.Context) (due []task, more bool, err error) {
 	if err := j.begin(ctx); err != nil {
 		return nil, false, err
@@ -117,7 +118,7 @@ func (j *job) begin(ctx context.Context) error {
 	return j.remember()
 }
 
-// read returns a page of final events behind a place, and whether the branch has no others.
+// read returns a page of the final events after a place, and whether the branch has no others.
 func (j *job) read(ctx context.Context, after string) (found []repo.TracedEvent, isAll bool, err error) {
 	s, head := j.agent.Settings, j.ledger.head
 	req := repo.EventsRequest{At: head.ID.String(), After: after, Contract: j.contract, Event: j.event}

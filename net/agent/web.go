@@ -64,7 +64,7 @@ func (w *webRequest) read(s *Settings, j *jobSettings) (source string, err error
 
 	for name := range w.headers {
 		if !regexp.MustCompile(`^[\w-]+$`).MatchString(name) {
-			return "", fmt.Errorf("%s.headers: %q is no name of a header", kind, name)
+			return "", fmt.Errorf("%s.headers: %q is not a header name", kind, name)
 		}
 	}
 
@@ -86,10 +86,11 @@ func (w *webRequest) read(s *Settings, j *jobSettings) (source string, err error
 	return host.String(), nil
 }
 
-// host returns the scheme and the host of the address, in which no value has a say. Paths often hold a token.
+// host returns the scheme and the host of the address, which no value can influence. Paths often hold a
+// token.
 func (w *webRequest) host() (*url.URL, error) {
 	if !regexp.MustCompile(`^[^/\x00]*//[^/?#\x00]*([/?]|$)`).MatchString(w.address.with("\x00")) {
-		return nil, errors.New("it begins with http:// or https:// and a host, and values stand behind the next / or ?")
+		return nil, errors.New("it begins with http:// or https:// and a host, and values may appear only after the next / or ?")
 	}
 	if err := webhook.CheckURL(w.address.with("x")); err != nil {
 		return nil, err
@@ -146,7 +147,7 @@ func mapLeaves[T any](tree any, fn func(T) (any, error)) (_ any, err error) {
 		return out, nil
 	case float64:
 		if math.IsNaN(tree) || math.IsInf(tree, 0) {
-			return nil, errors.New("a body has a number that JSON lacks")
+			return nil, errors.New("a body has a number that JSON cannot hold")
 		}
 	case []map[string]any:
 		return nil, errors.New("a list of tables in a body is written in brackets: [{...}, {...}]")
@@ -168,7 +169,8 @@ func (w *webRequest) act(ctx context.Context, t task) (any, error) {
 	}
 	defer res.Body.Close()
 
-	// Those that are tried again say that the server is busy, or that the operator has something to mend.
+	// The statuses that are tried again mean that the server is busy, or that the operator has something to
+	// mend.
 	again := []int{401, 403, 407, 408, 409, 425, 429}
 	switch said := fmt.Sprint("the server answers ", res.StatusCode, " ", http.StatusText(res.StatusCode)); {
 	case res.StatusCode/100 == 4 && !slices.Contains(again, res.StatusCode):
@@ -186,7 +188,7 @@ func (w *webRequest) act(ctx context.Context, t task) (any, error) {
 	case len(body) > maxResultBytes:
 		return nil, failf("the answer has more than %d bytes", maxResultBytes)
 	case !utf8.Valid(body):
-		return nil, failf("the answer is no text in UTF-8")
+		return nil, failf("the answer is not UTF-8 text")
 	}
 	if result, isJSON := decode(body); isJSON {
 		return result, nil
@@ -206,7 +208,7 @@ func (w *webRequest) request(ctx context.Context, t task) (*http.Request, error)
 	}
 	req, err := http.NewRequestWithContext(ctx, w.Method, address, strings.NewReader(body))
 	if err != nil {
-		return nil, failf("the address is none")
+		return nil, failf("the address is not valid")
 	}
 
 	req.Header.Set("User-Agent", "aergo")
@@ -237,8 +239,8 @@ func (w *webRequest) request(ctx context.Context, t task) (*http.Request, error)
 
 func escapeURL(text string) string { return strings.ReplaceAll(url.QueryEscape(text), "+", "%20") }
 
-// fillAddress returns the address with values in it. Many servers decode a path before they resolve it, so escaping is
-// not enough there: a value could lead to the folder above, or to the list of all.
+// fillAddress returns the address with values in it. Many servers decode a path before they resolve it, so
+// escaping is not enough there: a value could lead to the folder above, or to the list of all.
 func (w *webRequest) fillAddress(v values) (string, error) {
 	for _, each := range w.address {
 		if strings.Contains(each.text, "?") {

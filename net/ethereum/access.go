@@ -24,7 +24,7 @@ type endpoint struct {
 
 func (e endpoint) isStranger() bool { return e.who == object.Identity{} && !e.isDeveloper }
 
-// refusal is an error about a request as a whole, with its status of HTTP.
+// refusal is an error about a request as a whole, with its HTTP status.
 type refusal struct {
 	error
 	status int
@@ -48,7 +48,8 @@ const maxNameParts = 16
 
 const needsToken = "add ?token=TOKEN to the address; the operator makes one with aergo daemon token NAME"
 
-// admit returns the endpoint of a request whose sender may read there. For those who may not, the repository does not exist.
+// admit returns the endpoint of a request whose sender may read there. To other senders the repository does
+// not exist.
 func (s *Server) admit(r *http.Request) (at endpoint, err error) {
 	if err := s.checkSite(r); err != nil {
 		return at, err
@@ -79,8 +80,8 @@ func (s *Server) admit(r *http.Request) (at endpoint, err error) {
 	return at, refuse(http.StatusNotFound, "%.80q: no such repository, or %s may not read it", path, at.who.Name)
 }
 
-// checkSite refuses what a page has made a browser send, unless the operator has named its site. Wallets that are
-// extensions of a browser are no pages.
+// checkSite refuses what a page has made a browser send, unless the operator has named its site. Wallets that
+// are browser extensions pass.
 func (s *Server) checkSite(r *http.Request) error {
 	host := strings.ToLower((&url.URL{Host: r.Host}).Hostname())
 	if len(s.opts.Hosts) > 0 && !slices.Contains(s.opts.Hosts, host) {
@@ -96,7 +97,8 @@ func (s *Server) checkSite(r *http.Request) error {
 	return nil
 }
 
-// identify returns who the token of a request stands for: anybody if it has none. Wallets can only put it into the address.
+// identify returns who the token of a request stands for: anybody if it has none. Wallets can only put it
+// into the address.
 func (s *Server) identify(r *http.Request) (object.Identity, error) {
 	token, header := r.URL.Query().Get("token"), r.Header.Get("Authorization")
 	if scheme, rest, _ := strings.Cut(header, " "); strings.EqualFold(scheme, "Bearer") {
@@ -115,13 +117,13 @@ func (s *Server) identify(r *http.Request) (object.Identity, error) {
 	return who, err
 }
 
-// mayWrite refuses whoever may not send transactions to the branch.
+// mayWrite refuses a client that may not send transactions to the branch.
 func (v *visit) mayWrite() error {
 	switch {
 	case v.isDeveloper:
 		return nil
 	case v.isStranger():
-		return refused("sending takes a token: %s", needsToken)
+		return refused("sending needs a token: %s", needsToken)
 	}
 
 	err := v.opts.Access.Allow(v.ctx, v.who, v.repository, gateway.Propose, v.branch)

@@ -40,7 +40,8 @@ func (v *visit) sign(address wire.Address, digest wire.Hash) (any, error) {
 	return wire.Bytes(signature[:]), nil
 }
 
-// signMessage returns a method that signs a message. There are two, which differ in the order of their parameters.
+// signMessage returns a method that signs a message. There are two, which differ in the order of their
+// parameters.
 func signMessage(addressFirst bool) method {
 	return func(v *visit, p jsonrpc.Params) (any, error) {
 		var address wire.Address
@@ -103,7 +104,8 @@ func (d *development) impersonates(address wire.Address) bool {
 	return one == true || all == true
 }
 
-// sendTransaction signs a draft and sends it. For an account whose key is not here, the block shows a call of send_as.
+// sendTransaction signs a draft and sends it. For an account whose key is not here, the block shows a call of
+// send_as.
 func (v *visit) sendTransaction(p jsonrpc.Params) (any, error) {
 	var d draft
 	if err := cmp.Or(p.Read(1, &d), d.check()); err != nil {

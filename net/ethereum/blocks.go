@@ -10,7 +10,7 @@ import (
 	"aergo/net/ethereum/wire"
 )
 
-// shape is an object of JSON.
+// shape is a JSON object.
 type shape = map[string]any
 
 // inBlock answers about a block and its receipts, and with null if the branch has no such block.
@@ -51,7 +51,8 @@ func (v *visit) getBlock(p jsonrpc.Params) (any, error) {
 	})
 }
 
-// aboutBlock returns a method whose one parameter is a block, and that answers with something of its receipts.
+// aboutBlock returns a method whose one parameter is a block, and that answers with something of its
+// receipts.
 func aboutBlock(fn func(all []*receipts.Receipt) any) method {
 	return func(v *visit, p jsonrpc.Params) (any, error) {
 		var n blockName
@@ -92,8 +93,8 @@ func (v *visit) getTransactionByIndex(p jsonrpc.Params) (any, error) {
 	})
 }
 
-// aboutTransaction returns a method whose one parameter is the hash of a transaction. It answers with null if the branch
-// has no such one.
+// aboutTransaction returns a method whose one parameter is the hash of a transaction. It answers with null if
+// the branch does not have it.
 func aboutTransaction(fn func(r *receipts.Receipt) any) method {
 	return func(v *visit, p jsonrpc.Params) (any, error) {
 		var hash wire.Hash

@@ -102,7 +102,8 @@ func (v *visit) estimateGas(p jsonrpc.Params) (any, error) {
 // What an access list costs (EIP-2930), and what a call with a value passes on at the least.
 const accessAddressGas, accessKeyGas, stipendGas = 2400, 1900, 2300
 
-// estimate returns gas with which a draft succeeds in the block behind a state: at most 1/64 more than the least.
+// estimate returns gas with which a draft succeeds in the block after a state: at most 1/64 more than the
+// least.
 func (v *visit) estimate(s *state, d *draft) (wire.Uint, error) {
 	s.snapshot.Next = v.next(s)
 	enough := min(cmp.Or(d.Gas, s.gasLimit), s.gasLimit)
@@ -111,7 +112,8 @@ func (v *visit) estimate(s *state, d *draft) (wire.Uint, error) {
 		return 0, err
 	}
 
-	// As a rule, what it has used will do. If it calls others, it needs the 1/64 on top that each call holds back.
+	// As a rule, what it has used will do. If it calls others, it needs the 1/64 on top that each call holds
+	// back.
 	tooLittle := most.gasUsed - 1
 	guesses := []wire.Uint{most.gasUsed, (most.gasUsed + stipendGas) * 64 / 63}
 	for enough-tooLittle > max(enough/64, 1) {

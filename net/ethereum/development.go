@@ -18,7 +18,8 @@ import (
 	"aergo/repo/ref"
 )
 
-// DevelopmentBranch is the branch on which developers try things. So are those whose names begin with it and a slash.
+// DevelopmentBranch is the branch on which developers try things. So are those whose names begin with it and
+// a slash.
 const DevelopmentBranch = "dev"
 
 const (
@@ -35,15 +36,15 @@ type development struct {
 	methods  map[string]method
 	accounts []wallet.Account
 
-	turn         sync.Mutex // whoever holds it moves a branch, so that each transaction has a block of its own
+	turn         sync.Mutex // held while moving a branch, so that each transaction has a block of its own
 	lastSnapshot uint64     // guarded by turn
 
 	planned      sync.Map // by the name of a branch, the timestamp that its next block is to have
 	impersonated sync.Map // has addresses, and everyone{} if all are
 }
 
-// developmentMethods returns those of development branches. The ones without a family's name can begin with evm_,
-// hardhat_ or anvil_.
+// developmentMethods returns the methods of development branches. The ones without a family's name can begin
+// with evm_, hardhat_ or anvil_.
 func developmentMethods() map[string]method {
 	return map[string]method{
 		"eth_accounts":         (*visit).accounts,
@@ -81,8 +82,8 @@ func (s *Server) developmentBranch(path string) (name ref.Name, is bool) {
 	return ref.Name(rest), is && strings.HasPrefix(rest+"/", DevelopmentBranch+"/")
 }
 
-// develop makes the development branch of the one that is checked out, and funds the accounts there, as far as that has
-// not happened yet.
+// develop makes the development branch of the one that is checked out, and funds the accounts there, as far
+// as that has not happened yet.
 func (s *Server) develop(ctx context.Context) error {
 	s.dev = &development{methods: developmentMethods(), accounts: wallet.Accounts(accountCount)}
 	at := endpoint{repository: s.opts.Development, branch: DevelopmentBranch, isDeveloper: true}
@@ -205,8 +206,8 @@ func (v *visit) increaseTime(p jsonrpc.Params) (any, error) {
 	return uint64(by), v.plan(next + min(by, maxSeconds))
 }
 
-// mineBlocks makes blocks without transactions. evm_mine takes the timestamp of one, and the others their number and the
-// seconds between them.
+// mineBlocks makes blocks without transactions. evm_mine takes the timestamp of one, and the others their
+// number and the seconds between them.
 func (v *visit) mineBlocks(p jsonrpc.Params) (_ any, err error) {
 	var at wire.Uint
 	count, interval := wire.Uint(1), wire.Uint(1)
@@ -253,8 +254,8 @@ func (v *visit) setStorage(p jsonrpc.Params) (any, error) {
 	return v.set(callOf("set_storage", address, wordText(slot), wordText(to)))
 }
 
-// set makes a block of a call that changes an account by hand. It is at the time of the last one, so that a planned time
-// stays ahead.
+// set makes a block of a call that changes an account by hand. It is at the time of the last one, so that a
+// planned time stays ahead.
 func (v *visit) set(call *table.Call) (any, error) {
 	v.dev.turn.Lock()
 	defer v.dev.turn.Unlock()

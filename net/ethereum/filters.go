@@ -113,7 +113,7 @@ func (v *visit) logs(q logQuery) ([]receipts.Log, error) {
 	})
 }
 
-// watched is what a watch tells of new blocks.
+// watched is what a watch reports about new blocks.
 type watched int
 
 const (
@@ -129,10 +129,10 @@ type watch struct {
 	query logQuery
 
 	mu   sync.Mutex
-	seen object.Hash // the last block that it has told of
+	seen object.Hash // the last block that it has reported
 }
 
-// newWatch returns a watch that begins behind the head.
+// newWatch returns a watch that begins after the head.
 func (v *visit) newWatch(what watched, q logQuery) (*watch, error) {
 	if err := q.check(); err != nil {
 		return nil, err
@@ -142,7 +142,8 @@ func (v *visit) newWatch(what watched, q logQuery) (*watch, error) {
 	})
 }
 
-// news returns what a watch has not told yet. If the branch has left blocks, their logs come first, as removed.
+// news returns what a watch has not reported yet. If the branch has dropped blocks, their logs come first, as
+// removed.
 func (v *visit) news(w *watch) ([]any, error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -182,7 +183,7 @@ func (w *watch) covers(height uint64) bool {
 	return w.query.FromBlock.heightOr(height) <= height && height <= w.query.ToBlock.heightOr(height)
 }
 
-// newsOf returns what a watch tells of the block at a height.
+// newsOf returns what a watch reports about the block at a height.
 func (v *visit) newsOf(c *receipts.Chain, w *watch, height uint64) (news []any, err error) {
 	id, err := c.At(height)
 	if err != nil || !w.covers(height) {
@@ -295,7 +296,7 @@ func filterChanges(v *visit, w *watch) (any, error) { return v.news(w) }
 
 func filterLogs(v *visit, w *watch) (any, error) {
 	if w.what != newLogs {
-		return nil, refused("filter not found: that is no filter of logs")
+		return nil, refused("filter not found: it is not a log filter")
 	}
 	return v.logs(w.query)
 }

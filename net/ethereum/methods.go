@@ -11,7 +11,7 @@ import (
 // method answers a request with what encodes as JSON.
 type method func(v *visit, p jsonrpc.Params) (any, error)
 
-// methods returns those of every branch.
+// methods returns the methods that every branch has.
 func methods() map[string]method {
 	return map[string]method{
 		"web3_clientVersion": (*visit).clientVersion,
@@ -78,7 +78,7 @@ func (v *visit) method(name string) (method, error) {
 	why := "docs/ethereum-tools.md lists those that are"
 	switch {
 	case name == "eth_getProof":
-		why = "the state is no trie of Ethereum, and aergo prove proves rows of evm_accounts and evm_storage"
+		why = "the state is not an Ethereum trie; aergo prove proves rows of evm_accounts and evm_storage"
 	case developmentMethods()[own] != nil:
 		why = "it is for the branch dev, which aergo daemon --ethereum-dev REPOSITORY makes"
 	}

@@ -40,8 +40,9 @@ func (v *visit) sendRawTransaction(p jsonrpc.Params) (any, error) {
 	return wire.Keccak(raw), v.send(from, tx.Nonce, withGas(callOf("send", raw), tx.Gas))
 }
 
-// awaitNonce waits for an account to reach a nonce, as long as it gets nearer. Tools send several transactions at once,
-// and these overtake each other on the way. It does not wait for more of them than can be under way.
+// awaitNonce waits for an account to reach a nonce, as long as it gets nearer. Tools send several
+// transactions at once, and these overtake each other on the way. It does not wait for more of them than can
+// be under way.
 func (v *visit) awaitNonce(from wire.Address, nonce wire.Uint) error {
 	tick := time.NewTicker(lookEvery) // for those that come another way
 	defer tick.Stop()
@@ -90,7 +91,8 @@ func (v *visit) send(from wire.Address, nonce wire.Uint, call *table.Call) error
 		return err
 	}
 
-	// One after another, so that of two with the same nonce the second is refused, and not recorded as excluded.
+	// One after another, so that of two with the same nonce the second is refused, and not recorded as
+	// excluded.
 	accepted, err := func() (repo.Submitted, error) {
 		turn := &v.senders[int(from[0])%len(v.senders)]
 		turn.Lock()
@@ -105,7 +107,8 @@ func (v *visit) send(from wire.Address, nonce wire.Uint, call *table.Call) error
 
 func sentBy(from wire.Address) string { return "Send a transaction of " + from.String() }
 
-// submit has the branch accept calls, which the daemon signs. The message names the client, if it has a token.
+// submit has the branch accept calls, which the daemon signs. The message names the client, if it has a
+// token.
 func (v *visit) submit(message string, calls ...*table.Call) (repo.Submitted, error) {
 	req := repo.SubmitRequest{Branch: v.branch, Message: message, Patience: networkPatience}
 	if v.who.Name != "" {
@@ -119,7 +122,8 @@ func (v *visit) submit(message string, calls ...*table.Call) (repo.Submitted, er
 	return out.Submitted, inEthereumsWords(err)
 }
 
-// settle waits until a final block has what was accepted. The error says so if it has been left out after all.
+// settle waits until a final block has what was accepted. The error says so if it has been left out after
+// all.
 func (v *visit) settle(accepted repo.Submitted) (repo.Submitted, error) {
 	defer v.changes.raise()
 
@@ -144,7 +148,7 @@ func (v *visit) settle(accepted repo.Submitted) (repo.Submitted, error) {
 	return out, nil
 }
 
-// inEthereumsWords returns a refusal of the contract without what aergo says around it: tools look for its first words.
+// inEthereumsWords returns a refusal of the contract without aergo's prefix: tools look for its first words.
 func inEthereumsWords(err error) error {
 	switch {
 	case errors.Is(err, edit.ErrNoFunction):
@@ -156,7 +160,7 @@ func inEthereumsWords(err error) error {
 	return err
 }
 
-// withoutCaller returns the words of a refusal behind the name of the function.
+// withoutCaller returns the words of a refusal after the name of the function.
 func withoutCaller(words string) string {
 	if _, rest, found := strings.Cut(words, evm.Name+"."); found {
 		_, words, _ = strings.Cut(rest, ": ")

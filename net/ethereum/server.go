@@ -34,8 +34,8 @@ type Options struct {
 	Hosts   []string
 	Origins cors.Origins
 	Proxies []netip.Prefix
-	// Development names the repository on whose development branches everybody who reaches the server may do anything,
-	// without a token; empty for none.
+	// Development names the repository on whose development branches everybody who reaches the server may do
+	// anything, without a token; empty for none.
 	Development string
 	// Index is the folder of the index of receipts.
 	Index string
@@ -44,10 +44,10 @@ type Options struct {
 	Log     *slog.Logger
 }
 
-// What clients may take.
+// Limits for clients.
 const (
 	timeout = 30 * time.Second // for a message, a batch included
-	// Requests at a time: of those who have no token, of each of them, and of all others.
+	// Concurrent requests: of all clients without a token, of each such client, and of all others.
 	maxStrangers, maxPerStranger, maxKnown = 64, 16, 1024
 )
 
@@ -61,7 +61,7 @@ type Server struct {
 	strangers, known, sockets *turns.Gate
 
 	filters filters
-	senders [64]sync.Mutex   // by the first byte of an address: whoever holds one submits for those accounts
+	senders [64]sync.Mutex   // by the first byte of an address: held while submitting for those accounts
 	nonces  [maxKnown]signal // see reached
 	waiting atomic.Int64     // transactions, for their nonces
 	changes signal           // of branches
@@ -94,7 +94,8 @@ func New(ctx context.Context, opts Options) (*Server, error) {
 	return s, nil
 }
 
-// HTTP returns a server that answers with this one, with limits for headers and times. The caller gives it a listener.
+// HTTP returns a server that answers with this one, with limits for headers and times. The caller gives it a
+// listener.
 func (s *Server) HTTP() *http.Server {
 	return &http.Server{
 		Handler: s, MaxHeaderBytes: 16 << 10, ReadHeaderTimeout: 10 * time.Second, ReadTimeout: timeout, WriteTimeout: 3 * timeout,
@@ -146,7 +147,8 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	_, _ = w.Write(answer) // a client that has gone needs no answer
 }
 
-// readMessage returns the body of a request. No page can have a browser send one of its type without asking first.
+// readMessage returns the body of a request. It insists on JSON, which a page cannot send to another site
+// without a preflight request.
 func readMessage(w http.ResponseWriter, r *http.Request) ([]byte, error) {
 	if r.Method != http.MethodPost {
 		w.Header().Set("Allow", http.MethodPost)
@@ -211,14 +213,14 @@ func (v visit) handle(name string, p jsonrpc.Params) (result any, err error) {
 	return m(&v, p)
 }
 
-// explain returns an error as a client gets it. What lies with this machine is for the log.
+// explain returns an error as a client gets it. Failures of this machine go to the log only.
 func (s *Server) explain(ctx context.Context, err error) error {
 	if own := new(jsonrpc.Error); errors.As(err, &own) {
 		return own
 	}
 	switch {
 	case ctx.Err() != nil:
-		return jsonrpc.Errorf(jsonrpc.CodeLimit, "the request has taken more than %v, or the daemon stops: try again", timeout)
+		return jsonrpc.Errorf(jsonrpc.CodeLimit, "the request has taken more than %v, or the daemon is stopping: try again", timeout)
 	case errors.Is(err, receipts.ErrTooMany):
 		return jsonrpc.Errorf(jsonrpc.CodeLimit, "%v", err)
 	}
@@ -234,7 +236,7 @@ func (s *Server) explain(ctx context.Context, err error) error {
 	return err
 }
 
-// signal wakes all who wait for something. The zero value is ready.
+// signal wakes every goroutine that waits for it. The zero value is ready.
 type signal struct {
 	mu     sync.Mutex
 	raised chan struct{}

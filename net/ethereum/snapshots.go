@@ -14,12 +14,12 @@ import (
 	"aergo/repo/rework"
 )
 
-// A snapshot of a development branch is a branch of its own, snapshot/BRANCH/NUMBER. So it outlasts the daemon, and
-// aergo diff shows what has happened since.
+// A snapshot of a development branch is a branch of its own, snapshot/BRANCH/NUMBER. So it outlasts the
+// daemon, and aergo diff shows what has happened since.
 
 func (v *visit) snapshotPrefix() string { return fmt.Sprintf("snapshot/%s/", v.branch) }
 
-// snapshots returns those of the branch, by their numbers.
+// snapshots returns the branch's snapshots, by their numbers.
 func (v *visit) snapshots() (map[uint64]ref.Branch, error) {
 	branches, err := v.repo.Inside().Refs.Branches(v.ctx)
 	all := map[uint64]ref.Branch{}
@@ -54,8 +54,8 @@ func (v *visit) snapshot(jsonrpc.Params) (any, error) {
 	return wire.Uint(v.dev.lastSnapshot), err
 }
 
-// revert moves the branch back to a snapshot, and deletes that one and the later ones. It answers false if there is no
-// such snapshot. Blocks that a remote has are not taken back.
+// revert moves the branch back to a snapshot, and deletes that one and the later ones. It answers false if
+// there is no such snapshot. Blocks that a remote has are not taken back.
 func (v *visit) revert(p jsonrpc.Params) (any, error) {
 	var number wire.Uint
 	if err := p.Read(1, &number); err != nil {

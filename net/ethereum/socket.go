@@ -14,17 +14,18 @@ import (
 
 const (
 	maxSockets = 512
-	// lookEvery is how often those who wait look for what nobody has told them of, and a socket whether its token counts.
+	// lookEvery is how often waiting requests poll for unannounced changes, and sockets recheck their tokens.
 	lookEvery = time.Second
 )
 
-// socket is a WebSocket. One goroutine answers its messages in their order, and between them tells its subscribers.
+// socket is a WebSocket. One goroutine answers its messages in their order, and notifies subscribers in
+// between.
 type socket struct {
 	conn          *websocket.Conn
 	subscriptions map[string]*watch // by id
 }
 
-// converse serves a WebSocket until it ends. An error says that there has been none.
+// converse serves a WebSocket until it ends. An error means that the connection was not upgraded.
 func (s *Server) converse(w http.ResponseWriter, r *http.Request) error {
 	leave, err := s.sockets.Enter(r.Context(), turns.Client(r, s.opts.Proxies))
 	if err != nil {
@@ -68,8 +69,8 @@ func (k *socket) read(ctx context.Context, into chan<- []byte) {
 	}
 }
 
-// serve answers messages and tells news, as long as the request that has opened the socket would be admitted. It returns
-// why it has ended.
+// serve answers messages and sends notifications, as long as the request that has opened the socket would be
+// admitted. It returns why it has ended.
 func (s *Server) serve(k *socket, r *http.Request, messages <-chan []byte) error {
 	tick := time.NewTicker(lookEvery)
 	defer tick.Stop()
@@ -78,7 +79,7 @@ func (s *Server) serve(k *socket, r *http.Request, messages <-chan []byte) error
 		var message []byte
 		select {
 		case <-r.Context().Done():
-			return refused("the daemon stops")
+			return refused("the daemon is stopping")
 		case message = <-messages:
 		case <-changed:
 			changed = s.changes.next()
@@ -99,7 +100,8 @@ func (s *Server) serve(k *socket, r *http.Request, messages <-chan []byte) error
 	}
 }
 
-// tell sends subscribers their news. It holds the repository only while it gathers those of one.
+// tell sends subscribers their news. It holds the repository only while it gathers the news of one
+// subscription.
 func (s *Server) tell(k *socket, r *http.Request, at endpoint) error {
 	for id, w := range k.subscriptions {
 		var news []any

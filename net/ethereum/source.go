@@ -24,7 +24,8 @@ func (s source) Block(ctx context.Context, id object.Hash) (branch.Block, error)
 	return s.ledger.Block(ctx, id)
 }
 
-// Receipts implements receipts.Source. There is one for each transaction of aergo in which the machine has run.
+// Receipts implements receipts.Source. There is one for each transaction of aergo in which the machine has
+// run.
 func (s source) Receipts(ctx context.Context, b branch.Block) (all []receipts.Receipt, err error) {
 	if may, err := s.mayHaveRun(ctx, b); !may || err != nil {
 		return nil, err
@@ -56,7 +57,8 @@ func (s source) Receipts(ctx context.Context, b branch.Block) (all []receipts.Re
 	return all, err
 }
 
-// mayHaveRun says whether a block is worth running again: the contract has its tables, and a call has told something.
+// mayHaveRun says whether a block is worth running again: the contract has its tables, and a call has told
+// something.
 func (s source) mayHaveRun(ctx context.Context, b branch.Block) (bool, error) {
 	schema, _ := rowkey.Schema(evm.AccountTable) // which is a valid name
 	if _, has, err := s.ledger.State(b).Get(ctx, schema); !has || err != nil {
@@ -69,8 +71,8 @@ func (s source) mayHaveRun(ctx context.Context, b branch.Block) (bool, error) {
 	return slices.ContainsFunc(told.Runs, func(r object.ReceiptRun) bool { return !r.Receipt.Result.IsZero() }), nil
 }
 
-// receiptFrom returns the receipt of a call with all its logs. The run that has ended last, the outermost one, stands
-// for it.
+// receiptFrom returns the receipt of a call with all its logs. It describes the outermost run, which ends
+// last.
 func receiptFrom(events []contract.Event) (r receipts.Receipt, hasRun bool, err error) {
 	var last run
 	for _, e := range events {
@@ -99,7 +101,7 @@ type callReader struct {
 	names   any // of that chunk
 }
 
-// complete gives a transaction what its call has of it.
+// complete fills in a transaction from the arguments of its call.
 func (c *callReader) complete(ctx context.Context, t branch.Traced, tx *wire.Transaction) error {
 	return c.chunks.Transactions(ctx, t.Batch, t.Index, 1, func(_ uint64, stored *object.Transaction, chunk *object.Chunk) error {
 		if chunk != c.last {
@@ -110,7 +112,8 @@ func (c *callReader) complete(ctx context.Context, t branch.Traced, tx *wire.Tra
 			return err
 		}
 
-		// The contract takes its arguments in more forms than this reads. A receipt that lacks them is better than none.
+		// The contract takes its arguments in more forms than this reads. A receipt that lacks them is better
+		// than none.
 		var raw wire.Bytes
 		if call.Function == "send_as" {
 			_ = decode(call.Args, nil, nil, &tx.Data, &tx.Value, &tx.Gas)

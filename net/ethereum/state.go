@@ -89,7 +89,7 @@ func (s *state) price(tx *wire.Transaction) (price wire.Big) {
 	return tx.Price
 }
 
-// sum returns that of two quantities, or the second one if it is too large.
+// sum returns a plus b, or b if that overflows.
 func sum(a, b wire.Big) wire.Big {
 	if n := new(big.Int).Add(a.Int(), b.Int()); n.BitLen() <= 8*len(b) {
 		n.FillBytes(b[:])

@@ -15,7 +15,8 @@ import (
 	"aergo/net/ethereum/wire"
 )
 
-// Ethereum's values as the contract takes and gives them: addresses and words are texts, quantities are integers.
+// Ethereum's values as the contract takes and gives them: addresses and words are texts, quantities are
+// integers.
 
 // callOf returns a call of the contract.
 func callOf(function string, args ...any) *table.Call {
@@ -59,7 +60,8 @@ func encode(arg any) []byte {
 // wordText returns a slot or a word of storage as its table has it.
 func wordText(word wire.Big) string { return fmt.Sprintf("%#x", word.Int()) }
 
-// decode reads values into as many places. A place that is nil, or whose value is null or missing, is left as it is.
+// decode reads values into as many places. A place that is nil, or whose value is null or missing, is left as
+// it is.
 func decode(values [][]byte, into ...any) error {
 	for i, enc := range values[:min(len(values), len(into))] {
 		if into[i] == nil || !isSet(enc) {

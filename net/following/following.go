@@ -1,8 +1,8 @@
-// Package following has a daemon look after the links of repositories: it follows each as its policy says, freezes one
-// whose ledger contradicts itself, and relays for those that say so.
+// Package following lets a daemon look after the links of repositories: it follows each as its policy says,
+// freezes one whose ledger contradicts itself, and relays for those that say so.
 //
-// It does so only for repositories that the operator names. Their administrators write the addresses, and the daemon goes
-// there with its own key and rights.
+// It does so only for repositories that the operator names. Their administrators write the addresses, and the
+// daemon goes there with its own key and rights.
 package following
 
 import (
@@ -54,7 +54,7 @@ func (s *Service) Settings() []setting.Setting {
 func (s *Service) Check() error {
 	for _, name := range s.Repositories {
 		if transfer.CheckRepository(name) != nil {
-			return setting.Bad("links", "%q is no name of a repository", name)
+			return setting.Bad("links", "%q is not a repository name", name)
 		}
 	}
 	return nil
@@ -88,7 +88,8 @@ func (s *Service) Start(host service.Host) error {
 	return nil
 }
 
-// addresses returns those that replace the addresses of links, by repository and link. They may have passwords.
+// addresses returns the overrides for the addresses of links, by repository and link. They may have
+// passwords.
 func (s *Service) addresses() (map[string]map[string]string, error) {
 	all := map[string]map[string]string{}
 	if s.Addresses == "" {

@@ -64,7 +64,7 @@ func (c chain) use(_ context.Context, s *witness.Statement) ([]links.Call, error
 
 func (chain) about(body []byte) string { return counted(len(body)/block.HeaderBytes, "header") }
 
-// finish has the link confirm what has become old enough, and tells if the headers have frozen it.
+// finish makes the link confirm what has become old enough, and reports if the headers have frozen it.
 func (c chain) finish(ctx context.Context, _ Request) error {
 	l, err := c.client.Link(ctx, c.link.Name)
 	if err == nil {

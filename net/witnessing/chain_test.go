@@ -69,7 +69,8 @@ func TestAReorganisationCountsFromTheDepthOn(t *testing.T) {
 	repotest.Verify(t, s)
 }
 
-// TestNoOrphanIsConfirmed lets forks replace fewer blocks than the link waits for, by their number or by their age.
+// TestNoOrphanIsConfirmed lets forks replace fewer blocks than the link waits for, by their number or by
+// their age.
 func TestNoOrphanIsConfirmed(t *testing.T) {
 	const depth = 4
 	for name, policy := range map[string]link.Policy{"depth": {Depth: depth}, "time": {DelayMillis: depth*60_000 + 30_000}} {

@@ -97,7 +97,7 @@ func (d database) news(ctx context.Context, req Request) (bodies [][]byte, err e
 	return bodies, nil
 }
 
-// state appends as few bodies as it takes for some keys.
+// state appends as few bodies as possible for some keys.
 func (d database) state(ctx context.Context, bodies [][]byte, name string, keys [][]engine.Value) ([][]byte, error) {
 	body, err := d.look(ctx, name, keys)
 	switch {
@@ -113,7 +113,8 @@ func (d database) state(ctx context.Context, bodies [][]byte, name string, keys 
 	return d.state(ctx, bodies, name, keys[len(keys)/2:])
 }
 
-// changed returns the keys of the rows that differ from their quotes, ascending. If quotes grow old, that is all.
+// changed returns the keys of the rows that differ from their quotes, ascending. If quotes grow old, that is
+// all.
 func (d database) changed(ctx context.Context, t *engine.Table) (keys [][]engine.Value, err error) {
 	quoted, err := d.client.Records(ctx, d.link.Name+"."+t.Name)
 	if err != nil {

@@ -13,7 +13,7 @@ import (
 	"aergo/repo/object"
 )
 
-// SQLite stands before the path in the address of such a database.
+// SQLite is the prefix of the path in the address of such a database.
 const SQLite = "sqlite:"
 
 // IsDatabase says whether an address is that of a database: sqlite:PATH, or postgres://USER@HOST/DATABASE.
@@ -37,8 +37,8 @@ func IsAddress(address string) bool {
 	return IsDatabase(address) || strings.HasPrefix(address, bitcoinnode.Prefix)
 }
 
-// Meet fills in the kind, the lineage and the trust of a link to the database or the node of Bitcoin at an address. It asks
-// the node where its chain stands; a database need not be in reach.
+// Meet fills in the kind, the lineage and the trust of a link to the database or the node of Bitcoin at an
+// address. It asks the node where its chain stands; a database need not be in reach.
 func Meet(ctx context.Context, address string, l *link.Link, t *witness.Trust) error {
 	if !IsDatabase(address) {
 		node, err := bitcoinnode.At(address)
@@ -48,7 +48,8 @@ func Meet(ctx context.Context, address string, l *link.Link, t *witness.Trust) e
 		return node.Meet(ctx, l, t)
 	}
 
-	// A database has no lineage. This one stays if the link is removed and added again, and so do the ids of its messages.
+	// A database has no lineage. This one stays if the link is removed and added again, and so do the ids of
+	// its messages.
 	l.Kind, l.Lineage, l.Trust = witness.DatabaseKind, object.Sum([]byte("aergo/database/"+l.Name)), t.String()
 	db, err := open(address)
 	if err != nil {

@@ -15,8 +15,8 @@ import (
 	"aergo/repo/links"
 )
 
-// The tables by which the programs of a database get messages and send them. The primary key of the inbox is what lets
-// a message arrive once, and a change of its state from 'received' what lets it end once.
+// The tables by which the programs of a database get messages and send them. The primary key of the inbox is
+// what lets a message arrive once, and a change of its state from 'received' what lets it end once.
 const (
 	makeInbox = `CREATE TABLE IF NOT EXISTS aergo_inbox (
 		id TEXT PRIMARY KEY, source TEXT NOT NULL, number BIGINT NOT NULL, sender TEXT NOT NULL,
@@ -28,7 +28,8 @@ const (
 		state TEXT, answer TEXT)`
 )
 
-// carry puts the ledger's messages into the database, and returns statements of their outcomes and of its own messages.
+// carry puts the ledger's messages into the database, and returns statements of their outcomes and of its own
+// messages.
 func (d database) carry(ctx context.Context) (bodies [][]byte, err error) {
 	for _, statement := range []string{makeInbox, fmt.Sprintf(makeOutbox, d.lineage)} {
 		if err := d.execute(ctx, statement); err != nil {
@@ -90,7 +91,8 @@ func (d database) deliver(ctx context.Context, row link.Record) error {
 	return d.execute(ctx, `UPDATE aergo_inbox SET state = 'timed out' WHERE id = ?1 AND state = 'received'`, row["id"])
 }
 
-// outgoing writes the outcomes of the database's messages into its outbox, and returns those that have not arrived.
+// outgoing writes the outcomes of the database's messages into its outbox, and returns those that have not
+// arrived.
 func (d database) outgoing(ctx context.Context) (waiting []message.Envelope, err error) {
 	rows, err := d.query(ctx, d.numbered(`SELECT * FROM aergo_outbox WHERE target = ?1 AND state IS NULL ORDER BY number`), link.Hex(d.lineage))
 	if err != nil {
@@ -121,7 +123,8 @@ func (d database) outgoing(ctx context.Context) (waiting []message.Envelope, err
 	return waiting, nil
 }
 
-// envelope returns the message in a row of the database's outbox, and its id. That is empty if the row makes none.
+// envelope returns the message in a row of the database's outbox, and its id. That is empty if the row makes
+// none.
 func (d database) envelope(row link.Record) (e message.Envelope, id string) {
 	r := message.Row(row)
 	e = message.Envelope{
@@ -142,8 +145,8 @@ func (d database) envelope(row link.Record) (e message.Envelope, id string) {
 	return e, id
 }
 
-// lookAtMessage returns the body of a statement about one message of the outbox, or one outcome in the inbox; nil if
-// there is no such thing.
+// lookAtMessage returns the body of a statement about one message of the outbox, or one outcome in the inbox;
+// nil if there is no such thing.
 func (d database) lookAtMessage(ctx context.Context, name string, keys [][]engine.Value) ([]byte, error) {
 	table, key := "aergo_inbox", "id"
 	if name == message.Outbox {

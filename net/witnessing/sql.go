@@ -20,7 +20,7 @@ import (
 var (
 	// ErrDatabase says that a database cannot be reached, or refuses a statement.
 	ErrDatabase = errors.New("the database")
-	// ErrValue says that a key or a value of a database is none that a quote can have.
+	// ErrValue says that a key or a value of a database cannot be held by a quote.
 	ErrValue = errors.New("it cannot be quoted")
 )
 
@@ -98,7 +98,8 @@ func keysOf(t *engine.Table, words []string) (keys [][]engine.Value) {
 	return keys
 }
 
-// checkKey refuses what is no key of a table. A database would find the row 7 for the text '7', or none.
+// checkKey refuses a value that is not a key of a table. A database would find the row 7 for the text '7', or
+// none.
 func checkKey(t *engine.Table, key []engine.Value) error {
 	fits := len(key) == len(t.Key)
 	for i := 0; fits && i < len(key); i++ {
@@ -175,7 +176,8 @@ func (d database) query(ctx context.Context, statement string, args ...engine.Va
 	return all, nil
 }
 
-// execute runs a statement that writes. Its parameters are written ?1, ?2 and so on, and it has no other question mark.
+// execute runs a statement that writes. Its parameters are written ?1, ?2 and so on, and it has no other
+// question mark.
 func (d database) execute(ctx context.Context, statement string, args ...engine.Value) error {
 	if _, err := d.db.ExecContext(ctx, d.numbered(statement), arguments(args)...); err != nil {
 		return fmt.Errorf("%w %s: %w", ErrDatabase, d.db.Name, err)

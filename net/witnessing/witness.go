@@ -1,7 +1,8 @@
-// Package witnessing does what a witness of a link does: it looks at a database or a node of Bitcoin, signs what it sees,
-// and hands that in. It keeps nothing between rounds, so it may die at any point.
+// Package witnessing does what a witness of a link does: it reads a database or a Bitcoin node, signs what it
+// sees, and submits that. It keeps nothing between rounds, so it may die at any point.
 //
-// It refuses to sign what it has not seen for itself. It writes to a database only when it is told to carry messages.
+// It refuses to sign what it has not seen for itself. It writes to a database only when it is told to carry
+// messages.
 package witnessing
 
 import (
@@ -31,11 +32,11 @@ var ErrNoWitness = errors.New("no witness")
 // Request says what a witness is to look at, besides what others have proposed.
 type Request struct {
 	Link string
-	// Table is one of a database, or empty. Keys are as the command line takes them; without any, all rows that differ from
-	// their quotes are meant.
+	// Table is one of a database, or empty. Keys are as the command line takes them; without any, all rows
+	// that differ from their quotes are meant.
 	Table string
 	Keys  []string
-	// Messages has the witness carry messages into a database and out of it.
+	// Messages makes the witness carry messages into a database and out of it.
 	Messages bool
 }
 
@@ -73,8 +74,9 @@ type round struct {
 	reports []*Report
 }
 
-// Witness votes on what others have proposed about a link, proposes what the request asks for, and acts on the statements
-// that pass. It signs with the identity of the client's options. The reports say what was done, also with an error.
+// Witness votes on what others have proposed about a link, proposes what the request asks for, and acts on
+// the statements that pass. It signs with the identity of the client's options. The reports say what was
+// done, also with an error.
 func Witness(ctx context.Context, c *links.Client, req Request) (_ []*Report, err error) {
 	r := &round{client: c}
 	if r.key, err = c.Options.Keys.Load(ctx, c.Options.Identity); err != nil {
@@ -236,8 +238,9 @@ func (r *round) voteCall(s *witness.Statement, word witness.Word) links.Call {
 	}}
 }
 
-// handIn submits calls, brings the reports of their statements up to date, and acts on those that have passed. That is a
-// batch of its own: were it refused with the votes, their signatures would be known and not counted.
+// handIn submits calls, brings the reports of their statements up to date, and acts on those that have
+// passed. That is a batch of its own: were it refused with the votes, their signatures would be known and not
+// counted.
 func (r *round) handIn(ctx context.Context, reports []*Report, calls []links.Call) error {
 	if err := r.client.Submit(ctx, "Witness "+r.link.Name, calls...); err != nil {
 		r.reports = r.reports[:len(r.reports)-len(reports)]

@@ -64,7 +64,8 @@ type bank struct {
 	address string
 }
 
-// newBank makes a file of SQLite. With AERGO_TEST_POSTGRES it takes the database at that address, and empties it.
+// newBank makes a file of SQLite. With AERGO_TEST_POSTGRES it takes the database at that address, and empties
+// it.
 func newBank(t *testing.T) *bank {
 	path, server := filepath.Join(t.TempDir(), "bank.db"), os.Getenv("AERGO_TEST_POSTGRES")
 	must.Do(t, os.WriteFile(path, nil, 0o600))

@@ -12,8 +12,9 @@ import (
 	"aergo/repo/links"
 )
 
-// BenchmarkQuote is all that a validator does for a block of quotes. Each is of one row among 100,000, at a block that the link
-// has not followed yet, so that each has signatures of its own. Delegates sign with as many as make a quorum.
+// BenchmarkQuote is all that a validator does for a block of quotes. Each is of one row among 100,000, at a
+// block that the link has not followed yet, so that each has signatures of its own. Delegates sign with as
+// many as make a quorum.
 func BenchmarkQuote(b *testing.B) {
 	const quotes = 10
 	w := linktest.New(b)

@@ -1,5 +1,6 @@
-// Package links works with the links of a repository: it fetches proofs from other ledgers, and makes the calls of the
-// contract aergo.links. It goes through a Door, so it works alike in a folder, through a daemon and on a network.
+// Package links works with the links of a repository: it fetches proofs from other ledgers, and makes the
+// calls of the contract aergo.links. It goes through a Door, so it works alike in a folder, through a daemon
+// and on a network.
 //
 // It trusts nothing that it fetches, and decides nothing: the contract checks every proof.
 package links
@@ -22,15 +23,18 @@ import (
 // ErrNoLink says that no link has this name.
 var ErrNoLink = errors.New("no such link")
 
-// Client works with the links of one repository. It is for one goroutine. Package kinds makes one that knows all kinds.
+// Client works with the links of one repository. It is not safe for concurrent use. Package kinds makes one
+// that knows all kinds.
 type Client struct {
 	Door repo.Door
-	// Options say how other repositories are reached, and what time it is: only OpenPath, Dial and Clock are used.
+	// Options say how other repositories are reached, and what time it is: only OpenPath, Dial and Clock are
+	// used.
 	Options repo.Options
 	Kinds   map[string]Opener
 	// Branch is the one that is read and changed; empty for the one that is checked out.
 	Branch ref.Name
-	// Pending has the client see what is pending, and add its calls to that. Otherwise they get a block of their own.
+	// Pending makes the client read pending changes, and add its calls to them. Otherwise they get a block of
+	// their own.
 	Pending bool
 	// From has addresses to use in place of those of links, by their names.
 	From map[string]string
@@ -57,7 +61,7 @@ func (c *Client) NowMillis() uint64 {
 	return uint64(c.Options.Clock().UnixMilli())
 }
 
-// Records returns the rows of a table of this repository, none if there is no such table.
+// Records returns the rows of a table of this repository, or none if there is no such table.
 func (c *Client) Records(ctx context.Context, name string) (all []link.Record, err error) {
 	at := c.Revision()
 	schema, err := c.Door.Schema(ctx, name, at)
@@ -82,7 +86,7 @@ func (c *Client) Links(ctx context.Context) (all []*link.Link, err error) {
 	return all, err
 }
 
-// Link returns a link. The error wraps ErrNoLink if there is none of the name.
+// Link returns a link. The error wraps ErrNoLink if no link has that name.
 func (c *Client) Link(ctx context.Context, name string) (*link.Link, error) {
 	all, err := c.Links(ctx)
 	if err != nil {
@@ -122,8 +126,9 @@ func (c Call) Encode() (*table.Call, error) {
 	return out, nil
 }
 
-// Submit signs calls with a message as one batch, and returns when its block is final; if the client is Pending, it makes
-// them pending. The error wraps repo.ErrRefused if one is refused; unless the block has decided that, nothing is submitted.
+// Submit signs calls with a message as one batch, and returns when its block is final; if the client is
+// Pending, it makes them pending. The error wraps repo.ErrRefused if one is refused; unless the block has
+// decided that, nothing is submitted.
 func (c *Client) Submit(ctx context.Context, message string, calls ...Call) error {
 	req := repo.SubmitRequest{Branch: c.Branch, Message: message, Wait: repo.UntilFinal, Patience: time.Minute}
 	for _, call := range calls {

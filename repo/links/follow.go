@@ -13,8 +13,9 @@ import (
 	rowkey "aergo/repo/state/key"
 )
 
-// Follow moves a link to the newest block that it may follow, and returns it as it is then. It makes no call if there is no
-// later block, and no change of delegates. If the ledger contradicts itself, the error is that of Convict.
+// Follow moves a link to the newest block that it may follow, and returns it as it is then. It makes no call
+// if there is no later block, and no change of delegates. If the ledger contradicts itself, the error is that
+// of Convict.
 func (c *Client) Follow(ctx context.Context, l *link.Link) (*link.Link, error) {
 	if err := c.follow(ctx, l, false); err != nil {
 		return nil, err
@@ -27,8 +28,8 @@ func (c *Client) Follow(ctx context.Context, l *link.Link) (*link.Link, error) {
 	return l, err
 }
 
-// Keep is the Chore that follows a link. It passes over blocks that have done nothing but follow: two ledgers that link
-// each other would answer each block with one for ever.
+// Keep is the Chore that follows a link. It skips blocks that do nothing but follow. Otherwise two ledgers
+// that link each other would answer each other's blocks for ever.
 func Keep(ctx context.Context, c *Client, l *link.Link) error {
 	if err := c.follow(ctx, l, true); !errors.Is(err, ErrTooEarly) && !errors.Is(err, errors.ErrUnsupported) {
 		return err
@@ -59,12 +60,12 @@ func (c *Client) follow(ctx context.Context, l *link.Link, onlyNews bool) (err e
 	return c.Submit(ctx, fmt.Sprintf("Follow %s to height %d", l.Name, b.Height), CallOf("follow", l.Name, proof))
 }
 
-// hasChanges says whether the delegates are others than the link knows.
+// hasChanges says whether the delegates have changed since the link last followed.
 func (s *Ledger) hasChanges() bool {
 	return s.proof.Finality != nil && len(s.proof.Finality.Changes) > 0
 }
 
-// hasNews says whether more than links has changed since the block of a link, or that cannot be told.
+// hasNews says whether anything but links has changed since a link's block. In doubt it says yes.
 func (s *Ledger) hasNews(ctx context.Context, l *link.Link) bool {
 	if l.State.IsZero() {
 		return true
@@ -79,8 +80,8 @@ func (s *Ledger) hasNews(ctx context.Context, l *link.Link) bool {
 	}) != nil
 }
 
-// Convict freezes a link if an error is a *Contradiction, and returns one that wraps ErrFrozen. It returns any other error,
-// and one for which the caller may not freeze the link, as it is.
+// Convict freezes a link if an error is a *Contradiction, and returns one that wraps ErrFrozen. It returns
+// any other error, and one for which the caller may not freeze the link, as it is.
 func (c *Client) Convict(ctx context.Context, err error) error {
 	found, ok := errors.AsType[*Contradiction](err)
 	if !ok {
@@ -106,7 +107,7 @@ func (c *Client) Convict(ctx context.Context, err error) error {
 	return err
 }
 
-// Standing is how a link stands to its ledger.
+// Standing is the state of a link in relation to its ledger.
 type Standing string
 
 // The standings. A link is stuck in all but the first three.
@@ -128,7 +129,7 @@ type Status struct {
 	Why      string // empty unless it is stuck
 }
 
-// Status asks the ledger of a link how it stands, and changes nothing.
+// Status compares a link with its ledger, and changes nothing.
 func (c *Client) Status(ctx context.Context, l *link.Link) Status {
 	if l.Frozen != "" {
 		return Status{Standing: Frozen, Why: l.Frozen}

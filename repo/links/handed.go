@@ -45,8 +45,9 @@ func MeetProof(l *link.Link, wanted link.Trust, p *lightclient.Proof) error {
 	return s.meet(l, wanted)
 }
 
-// QuoteProof quotes the row or the call of a proof that the other ledger has handed over. That is asked only if the link
-// does not take the proof's own word for its block: for a later block that leads there.
+// QuoteProof quotes the row or the call of a proof that the other ledger has handed over. It contacts that
+// ledger only if the link does not accept the proof's block as it is, to fetch a later block that leads
+// there.
 func (c *Client) QuoteProof(ctx context.Context, name string, p *lightclient.Proof) (Quoted, error) {
 	l, err := c.Link(ctx, name)
 	if err != nil {

@@ -62,7 +62,7 @@ func OpenLedger(ctx context.Context, c *Client, l *link.Link) (Source, error) {
 // maxChanges bounds the changes of delegates in one call, so that it keeps to the usual limit of steps.
 const maxChanges = 16
 
-// handOver has a link take in the changes of delegates that are too many for one proof.
+// handOver submits the changes of delegates that do not fit into one proof.
 func (s *Ledger) handOver(ctx context.Context, c *Client, l *link.Link) error {
 	var calls []Call
 	for f := s.proof.Finality; f != nil && len(f.Changes) > maxChanges; f.Changes = f.Changes[maxChanges:] {
@@ -73,7 +73,8 @@ func (s *Ledger) handOver(ctx context.Context, c *Client, l *link.Link) error {
 	return c.Submit(ctx, "Follow the delegates of "+l.Name, calls...)
 }
 
-// dialLedger opens the repository of a link at the head of its branch. It names the branch if the link does not.
+// dialLedger opens the repository of a link at the head of its branch. It names the branch if the link does
+// not.
 func dialLedger(ctx context.Context, c *Client, l *link.Link, t link.Trust) (s *Ledger, err error) {
 	if c.Address(l) == "" {
 		return nil, fmt.Errorf("%s: %w", l.Name, ErrNoAddress)
@@ -125,8 +126,8 @@ func noBranch(l *link.Link) error {
 	return fmt.Errorf("branch %q of %s: %w", l.Branch, l.Name, ref.ErrNotFound)
 }
 
-// askOwner finds the newest block that the owner has made on a branch. His seal says nothing about where a block of
-// another branch has got to.
+// askOwner finds the newest block that the owner has made on a branch. The seal of a block made on another
+// branch does not show that it has reached this one.
 func (s *Ledger) askOwner(ctx context.Context, l *link.Link) error {
 	refs, err := s.Remote.Refs(ctx)
 	if err != nil {
@@ -160,7 +161,7 @@ func (s *Ledger) header(ctx context.Context, id object.Hash) (h header, err erro
 	return headerOf(raw)
 }
 
-// check refuses a repository that the contract will, with better words.
+// check refuses a repository that the contract would refuse, with a clearer message.
 func (s *Ledger) check(l *link.Link, t link.Trust) error {
 	untrusted := func(format string, args ...any) error {
 		return fmt.Errorf("%s: %w: %s", l.Name, ErrUntrusted, fmt.Sprintf(format, args...))
@@ -198,7 +199,8 @@ func (s *Ledger) branch() object.Hash {
 	return b.ID
 }
 
-// settle goes down from the head to the newest block that a link may follow, and holds that to what the link has.
+// settle goes down from the head to the newest block that a link may follow, and checks it against the link's
+// block.
 func (s *Ledger) settle(ctx context.Context, l *link.Link, t link.Trust, nowMillis uint64) (err error) {
 	if err := s.descend(ctx, l, nowMillis); err != nil {
 		return err
@@ -256,7 +258,7 @@ func (s *Ledger) holdOwner(ctx context.Context, l *link.Link) error {
 		return nil
 	}
 
-	// The contract cannot see a reset below a later block, so whoever follows looks.
+	// The contract cannot see a reset below a later block, so the client checks for one.
 	at, err := s.ancestor(ctx, s.block, l.Height)
 	if err != nil || at.id == l.ID {
 		return err
@@ -299,8 +301,8 @@ type locator interface {
 	Ancestor(ctx context.Context, block object.Hash, height uint64) (object.Hash, error)
 }
 
-// ancestor returns the block at a height on the way to a later one. That is the repository's word if it can be asked, which
-// spares the blocks between.
+// ancestor returns the block at a height on the way to a later one. It takes the repository's word if it can
+// ask, which saves fetching the blocks between.
 func (s *Ledger) ancestor(ctx context.Context, from header, height uint64) (_ header, err error) {
 	if by, ok := s.Remote.(locator); ok && from.Height > height {
 		id, err := by.Ancestor(ctx, from.id, height)

@@ -22,7 +22,8 @@ import (
 	"aergo/repo/ref"
 )
 
-// everyKind runs a test with a customer that its owner runs, and with one that delegates do. Both have two orders.
+// everyKind runs a test with a customer that its owner runs, and with one that delegates do. Both have two
+// orders.
 func everyKind(t *testing.T, test func(t *testing.T, w *linktest.World, acme, shop *linktest.Ledger)) {
 	for name, found := range map[string]func(*linktest.World) *linktest.Ledger{
 		"owner":   func(w *linktest.World) *linktest.Ledger { return w.Ledger("acme") },
@@ -307,7 +308,8 @@ func TestAContractActsOnTwoLedgers(t *testing.T) {
 	repotest.Verify(t, hub)
 }
 
-// followedBytes returns how many bytes of calls it takes to follow a network over some blocks, among which its delegates change.
+// followedBytes returns how many bytes of calls it takes to follow a network over some blocks, among which
+// its delegates change.
 func followedBytes(t *testing.T, blocks, changes int) (size int) {
 	w := linktest.New(t)
 	acme, shop := withOrders(w.Network("acme", 4)), w.Ledger("shop")

@@ -13,18 +13,18 @@ import (
 // Chore is what is done for a link whenever its ledger may have changed.
 type Chore func(ctx context.Context, c *Client, l *link.Link) error
 
-// Loop does chores for the links of one repository, on and on. Each chore goes by itself for each link, so a slow one holds
-// up no other. Frozen links are left alone.
+// Loop runs chores for the links of one repository until it is stopped. Each chore has a goroutine for each
+// link, so a slow one holds up no other. Frozen links are left alone.
 type Loop struct {
 	// Client returns a new client for the repository, without a door.
 	Client func() *Client
 	// Use runs fn with a client that has got a door of the repository.
 	Use    func(ctx context.Context, c *Client, fn func() error) error
 	Chores []Chore
-	// Changed says that the links may be others now. Without it that is seen within some seconds.
+	// Changed signals that the set of links may have changed. Without it the loop notices within seconds.
 	Changed <-chan struct{}
-	// Tell hears when a link gets stuck, or stuck in another way; and nil when it goes on. The name is empty if the links
-	// cannot be read. Several goroutines call it.
+	// Tell is called when a link gets stuck or its error changes, and with nil when it recovers. The name is
+	// empty if the links cannot be read. Several goroutines call it.
 	Tell func(name string, err error)
 }
 
@@ -37,7 +37,7 @@ const (
 // roundsPerConnection bounds how long a connection keeps what has come over it.
 const roundsPerConnection = 500
 
-// Run works for the links of some names, or without any for all, until ctx ends.
+// Run works for the named links, or for all if none is named, until ctx ends.
 func (p *Loop) Run(ctx context.Context, only ...string) {
 	var all sync.WaitGroup
 	defer all.Wait()
@@ -89,7 +89,7 @@ func (p *Loop) start(ctx context.Context, all *sync.WaitGroup, name string) cont
 	return cancel
 }
 
-// tell tells an error unless it is the trouble from before, and returns the trouble from now on.
+// tell reports an error unless it equals the previous one, and returns its text for the next call.
 func (p *Loop) tell(ctx context.Context, name, before string, err error) (now string) {
 	if err != nil {
 		now = err.Error()
@@ -133,7 +133,8 @@ type watcher interface {
 	Watch(ctx context.Context, known uint64) (uint64, error)
 }
 
-// await waits until the count of changes of a link's ledger is not the known one, or for a while, and returns it.
+// await waits until the count of changes of a link's ledger is not the known one, or for a while, and returns
+// it.
 func (c *Client) await(ctx context.Context, l *link.Link, known uint64) (uint64, error) {
 	if w, ok := c.remotes[c.Address(l)].(watcher); ok && l.DelayMillis == 0 { // a block gets old without any change
 		if changes, err := w.Watch(ctx, known); !errors.Is(err, errors.ErrUnsupported) {

@@ -23,8 +23,8 @@ type Quoted struct {
 // Choice returns the keys of the rows that are to be quoted from a source, by their tables.
 type Choice func(s Source) (map[string][][]engine.Value, error)
 
-// Quote quotes the rows of a table that words name, as Source.Keys takes them; without words, all that it has or that are
-// quoted of it.
+// Quote quotes the rows of a table that words name, as Source.Keys takes them; without words, every row that
+// it has or that was quoted from it.
 func (c *Client) Quote(ctx context.Context, name, table string, words ...string) error {
 	_, err := c.QuoteChosen(ctx, name, c.Named(ctx, name, table, words...))
 	return err
@@ -42,7 +42,8 @@ func (c *Client) Named(ctx context.Context, name, table string, words ...string)
 	}
 }
 
-// Again returns the choice of all that is quoted from a link: of some tables, or without any of all.
+// Again returns the choice of all that is quoted from a link: from the named tables, or from all if none is
+// named.
 func (c *Client) Again(ctx context.Context, name string, tables ...string) Choice {
 	return func(s Source) (map[string][][]engine.Value, error) {
 		quotes, err := c.Quotes(ctx, name)
@@ -77,8 +78,8 @@ func (c *Client) Quotes(ctx context.Context, name string) (all []link.Quote, err
 	return all, err
 }
 
-// QuoteChosen quotes some rows of a link's ledger, all at the newest block that it may follow. A table without keys gets its
-// columns alone. If the ledger contradicts itself, the error is that of Convict.
+// QuoteChosen quotes some rows of a link's ledger, all at the newest block that it may follow. A table
+// without keys gets its columns alone. If the ledger contradicts itself, the error is that of Convict.
 func (c *Client) QuoteChosen(ctx context.Context, name string, choose Choice) (all []Quoted, err error) {
 	l, err := c.Link(ctx, name)
 	if err != nil {
@@ -117,7 +118,8 @@ func (c *Client) QuoteChosen(ctx context.Context, name string, choose Choice) (a
 	return all, c.Submit(ctx, fmt.Sprintf("Quote %s at height %d", name, s.Block().Height), calls...)
 }
 
-// Proofs returns proofs of rows of a source, in as few as it takes. Without keys there is one, of the table's columns.
+// Proofs returns proofs of rows of a source, as few as possible. Without keys there is one, of the table's
+// columns.
 func Proofs(ctx context.Context, s Source, table string, keys [][]engine.Value) ([][]byte, error) {
 	proof, err := s.Prove(ctx, table, keys...)
 	if !errors.Is(err, ErrTooLarge) || len(keys) < 2 {
@@ -132,8 +134,8 @@ func Proofs(ctx context.Context, s Source, table string, keys [][]engine.Value) 
 	return append(first, second...), err
 }
 
-// Outdated returns the quotes from a link whose rows are others by now, in the newest block that it may follow. Nothing is
-// proven by it, and only another repository is asked.
+// Outdated returns the quotes from a link whose rows have changed, in the newest block that it may follow.
+// This proves nothing, and only another repository is asked.
 func (c *Client) Outdated(ctx context.Context, l *link.Link) (outdated []link.Quote, err error) {
 	quotes, err := c.Quotes(ctx, l.Name)
 	if err != nil || len(quotes) == 0 || l.State.IsZero() {
@@ -170,7 +172,8 @@ func (c *Client) Outdated(ctx context.Context, l *link.Link) (outdated []link.Qu
 	return outdated, nil
 }
 
-// Forget removes quoted tables of a link with all their quotes; without any, all of them and the link.
+// Forget removes quoted tables of a link with all their quotes; if none is named, all of them and the link
+// itself.
 func (c *Client) Forget(ctx context.Context, name string, tables ...string) error {
 	quotes, err := c.Quotes(ctx, name)
 	if err != nil {
@@ -197,7 +200,7 @@ func (c *Client) Forget(ctx context.Context, name string, tables ...string) erro
 	return c.Submit(ctx, message, append(calls, last...)...)
 }
 
-// stepsFor returns how many steps a call takes at most that changes some quotes with their rows.
+// stepsFor returns the most steps that a call needs to change some quotes and their rows.
 func stepsFor(quotes []link.Quote) uint64 {
 	return uint64(min(engine.DefaultSteps+2*link.StepsRow*len(quotes), engine.MaxSteps))
 }

@@ -11,7 +11,7 @@ import (
 	rowkey "aergo/repo/state/key"
 )
 
-// Revision returns the one that the client reads; empty for what is checked out, with what is pending.
+// Revision returns the revision that the client reads; empty for what is checked out, with what is pending.
 func (c *Client) Revision() string {
 	if c.Pending {
 		return ""

@@ -14,8 +14,8 @@ import (
 // ErrDropped says that a link would keep a block that its ledger does not have any more.
 var ErrDropped = errors.New("the other ledger has dropped that block")
 
-// Resume goes on with a link from a height, and has the quotes above it marked as dropped. wanted is as for Meet; the zero
-// one keeps whom the link trusts. It returns the link as it is stored.
+// Resume resumes a link from a height, and marks the quotes above it as dropped. wanted is as for Meet; its
+// zero value keeps the link's trust. It returns the link as it is stored.
 func (c *Client) Resume(ctx context.Context, l *link.Link, height uint64, wanted link.Trust) (*link.Link, error) {
 	quotes, err := c.Quotes(ctx, l.Name)
 	if err != nil {
@@ -62,7 +62,8 @@ func (c *Client) meetAgain(ctx context.Context, l, next *link.Link, wanted link.
 		return err
 	}
 
-	// A head that is older than what was followed has been gone back to. Nobody knows how much has come after it.
+	// A head older than the followed block means a reset, and nobody knows how many blocks once came after
+	// it.
 	t, err := link.ParseTrust(next.Trust)
 	if t.SinceMillis <= l.TimeMillis && t.Start != l.ID {
 		t.SinceMillis = max(c.NowMillis(), l.TimeMillis+1)
@@ -71,8 +72,8 @@ func (c *Client) meetAgain(ctx context.Context, l, next *link.Link, wanted link.
 	return err
 }
 
-// Kept returns the greatest height up to which the repository of a link of the kind link.Aergo still has all blocks that
-// were followed or quoted.
+// Kept returns the greatest height up to which the repository of a link of the kind link.Aergo still has all
+// blocks that were followed or quoted.
 func (c *Client) Kept(ctx context.Context, l *link.Link) (height uint64, err error) {
 	quotes, err := c.Quotes(ctx, l.Name)
 	if err != nil {

@@ -15,8 +15,8 @@ import (
 // ErrSelect says that a query does not tell which rows are to be quoted.
 var ErrSelect = errors.New("the query names no rows")
 
-// Selected returns the choice of the rows of a table whose keys a query answers. The query is about the tables of the other
-// ledger, and runs here, in a repository that lends it nothing but its SQL.
+// Selected returns the choice of the rows of a table whose keys a query answers. The query is about the
+// tables of the other ledger, and runs here, in a repository that supplies only the SQL engine.
 func Selected(ctx context.Context, in *repo.Repo, table, sql string) Choice {
 	return func(source Source) (map[string][][]engine.Value, error) {
 		s, ok := source.(*Ledger)

@@ -27,22 +27,24 @@ var (
 	ErrTooLarge = errors.New("the proof is too large")
 )
 
-// Opener opens the other ledger of a link of one kind, at the newest block that the link's policy lets it follow. The error
-// is a *Contradiction if the ledger does not go on from the link's block.
+// Opener opens the other ledger of a link of one kind, at the newest block that the link's policy lets it
+// follow. The error is a *Contradiction if the ledger does not continue from the link's block.
 type Opener func(ctx context.Context, c *Client, l *link.Link) (Source, error)
 
 // Source is another ledger at one block. The caller closes it.
 type Source interface {
 	Block() link.Block
-	// Keys returns the keys of a table that words name, as the command line takes them; without words, those of all rows.
+	// Keys returns the keys of a table that words name, as the command line takes them; without words, those
+	// of all rows.
 	Keys(ctx context.Context, table string, words ...string) ([][]engine.Value, error)
-	// Prove returns a proof of the block and of rows, or that there are none of these keys; without a table, of the block
-	// alone. The error wraps ErrTooLarge if fewer keys are to be asked for, and repo.ErrNoTable if there is no such table.
+	// Prove returns a proof of the block and of rows, or of their absence; without a table, of the block
+	// alone. The error wraps ErrTooLarge if fewer keys are to be asked for, and repo.ErrNoTable if there is
+	// no such table.
 	Prove(ctx context.Context, table string, keys ...[]engine.Value) ([]byte, error)
 	Close() error
 }
 
-// Contradiction is the error about a ledger that does not go on from the block that its link has followed.
+// Contradiction is the error about a ledger that does not continue from the block that its link has followed.
 type Contradiction struct {
 	Link, Why string
 	Evidence  []byte // a proof by which follow freezes the link; nil if there is none, as when blocks have only gone
@@ -55,7 +57,7 @@ func (c *Contradiction) Error() string {
 // Unwrap returns ErrContradicted.
 func (c *Contradiction) Unwrap() error { return ErrContradicted }
 
-// Open opens the other ledger of a link, by its kind. The error wraps ErrFrozen if the link is.
+// Open opens the other ledger of a link, by its kind. The error wraps ErrFrozen if the link is frozen.
 func (c *Client) Open(ctx context.Context, l *link.Link) (Source, error) {
 	if l.Frozen != "" {
 		return nil, fmt.Errorf("%s: %w: %s", l.Name, ErrFrozen, l.Frozen)
@@ -87,8 +89,8 @@ func (c *Client) Address(l *link.Link) string {
 	return cmp.Or(c.From[l.Name], c.Getenv("AERGO_LINK_"+strings.ToUpper(l.Name)), l.Address)
 }
 
-// Dial opens a repository by its path or its address. The caller calls done, and does not close it: connections over the
-// network are kept until the client is closed.
+// Dial opens a repository by its path or its address. The caller calls done, and does not close it:
+// connections over the network are kept until the client is closed.
 func (c *Client) Dial(ctx context.Context, address string) (_ repo.Remote, done func() error, err error) {
 	if scheme, _, ok := strings.Cut(address, "://"); !ok || scheme == "file" {
 		if c.Options.OpenPath == nil {

@@ -66,8 +66,8 @@ func (s State) count(ctx context.Context, name string) (uint64, error) {
 	return s.tree.CountRange(ctx, prefix, rowkey.PrefixEnd(prefix))
 }
 
-// Records calls fn for the rows of a table whose keys begin with some values, in the order of their keys. There are none if
-// there is no such table. Nothing is proven by it.
+// Records calls fn for the rows of a table whose keys begin with some values, in the order of their keys.
+// There are or none if there is no such table. This proves nothing.
 func (s State) Records(ctx context.Context, name string, key []engine.Value, fn func(link.Record) error) error {
 	t, err := s.Table(ctx, name)
 	if errors.Is(err, repo.ErrNoTable) {
@@ -94,7 +94,7 @@ func (s State) Records(ctx context.Context, name string, key []engine.Value, fn 
 	})
 }
 
-// Row returns the row that a word names, as Keys takes it; nil if there is none. Nothing is proven by it.
+// Row returns the row that a word names, as Keys takes it; nil if there is none. This proves nothing.
 func (s State) Row(ctx context.Context, name, word string) (row link.Record, err error) {
 	keys, err := s.Keys(ctx, name, word)
 	if err != nil {
@@ -155,7 +155,7 @@ func (s State) spelled(ctx context.Context, name string, comps []rowkey.Componen
 	return rowkey.Encode(comps...)
 }
 
-// Contents returns the proof of rows of a table, or that there are none of these keys. Without a table it proves nothing.
+// Contents returns the proof of rows of a table, or of their absence. Without a table it proves nothing.
 func (s State) Contents(ctx context.Context, name string, keys ...[]engine.Value) (link.Contents, error) {
 	p := link.Contents{Table: name}
 	if name == "" {
@@ -173,7 +173,8 @@ func (s State) Contents(ctx context.Context, name string, keys ...[]engine.Value
 	return p, err
 }
 
-// prove returns some keys of a table, encoded and ascending, and the proof of their rows and the table's schema.
+// prove returns some keys of a table, encoded and ascending, and the proof of their rows and the table's
+// schema.
 func (s State) prove(ctx context.Context, name string, keys [][]engine.Value) (tuples [][]byte, p state.Proof, err error) {
 	t, err := s.Table(ctx, name)
 	if err != nil {
@@ -202,7 +203,7 @@ func (s State) prove(ctx context.Context, name string, keys [][]engine.Value) (t
 	return slices.CompactFunc(tuples, bytes.Equal), p, err
 }
 
-// Absence returns the proof that there is no table of a name, for who has got repo.ErrNoTable.
+// Absence returns the proof that there is no table of a name, for callers that got repo.ErrNoTable.
 func (s State) Absence(ctx context.Context, name string) (p link.Contents, err error) {
 	schema, err := rowkey.Schema(name)
 	if p.Table = name; err == nil {
@@ -217,7 +218,8 @@ func (s State) Neighbours(ctx context.Context, name string, keys [][]engine.Valu
 	return neighbours(p, name, tuples), err
 }
 
-// neighbours counts the rows in a proof by their tables, but for those of some encoded keys of one, which ascend.
+// neighbours counts the rows in a proof by their tables, except for some rows of one table, given as
+// ascending encoded keys.
 func neighbours(p state.Proof, name string, own [][]byte) map[string]int {
 	counts := map[string]int{}
 	for k := range p.Keys() {

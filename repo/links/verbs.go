@@ -11,9 +11,10 @@ import (
 	"aergo/repo/object"
 )
 
-// Meet asks the repository at a link's address who vouches for it, and fills in kind, lineage, branch and trust. What the
-// link and wanted say of them has to be so, or the error wraps ErrUntrusted: wanted may have the key of the owner, or the
-// founding delegates. What they do not say is taken on the repository's word.
+// Meet asks the repository at a link's address who vouches for it, and fills in kind, lineage, branch and
+// trust. What the link and wanted say about these must match, or the error wraps ErrUntrusted: wanted may
+// have the key of the owner, or the founding delegates. What they do not say is taken on the repository's
+// word.
 func (c *Client) Meet(ctx context.Context, l *link.Link, wanted link.Trust) error {
 	s, err := dialLedger(ctx, c, l, link.Trust{})
 	if err != nil {
@@ -22,8 +23,8 @@ func (c *Client) Meet(ctx context.Context, l *link.Link, wanted link.Trust) erro
 	return errors.Join(s.meet(l, wanted), s.Close())
 }
 
-// Founders returns the hash of the founding delegates that the repository at a link's address names, zero if it has none.
-// Nothing is proven by it.
+// Founders returns the hash of the founding delegates that the repository at a link's address names, zero if
+// it has none. This proves nothing.
 func (c *Client) Founders(ctx context.Context, l *link.Link) (founders object.Hash, err error) {
 	s, err := dialLedger(ctx, c, l, link.Trust{})
 	if err != nil {
@@ -70,8 +71,8 @@ func ApplyCall(index string, l *link.Link) Call {
 	return Call{Contract: index, Function: "apply", Args: AddCall(l).Args[:6]}
 }
 
-// Add adds a link, and follows it at once if there is a block to follow. One without a kind is met first, on the word of the
-// repository at its address. It returns the link as it is stored.
+// Add adds a link, and follows it at once if there is a block to follow. One without a kind is met first, on
+// the word of the repository at its address. It returns the link as it is stored.
 func (c *Client) Add(ctx context.Context, l *link.Link) (*link.Link, error) {
 	if l.Kind == "" {
 		if err := c.Meet(ctx, l, link.Trust{}); err != nil {

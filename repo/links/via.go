@@ -21,7 +21,8 @@ type way struct {
 
 func (w *way) last() *link.Link { return w.links[len(w.links)-1] }
 
-// OpenVia is the Opener of the kind via.Name. Its Source is a *Ledger, at the newest block that one of the routes vouches for.
+// OpenVia is the Opener of the kind via.Name. Its Source is a *Ledger, at the newest block that one of the
+// routes vouches for.
 func OpenVia(ctx context.Context, c *Client, l *link.Link) (Source, error) {
 	routes, err := via.Routes(l.Trust)
 	if err != nil {
@@ -141,7 +142,8 @@ func (s *Ledger) encode(p *link.Proof) []byte {
 	return whole.Encode()
 }
 
-// Held says why the ledgers on the way vouch for no later block, and nothing if they may, or the link has no route.
+// Held says why the ledgers on the way vouch for no later block, and nothing if they may, or the link has no
+// route.
 func (s *Ledger) Held() string {
 	for i := 1; s.way != nil && i < len(s.way.links); i++ {
 		if l := s.way.links[i]; l.Frozen != "" {
@@ -151,9 +153,9 @@ func (s *Ledger) Held() string {
 	return ""
 }
 
-// MeetVia makes a link one that goes by some routes, each written as main/child/leaf, and fills in what it lacks of lineage,
-// branch and address. A route may begin with a link that has routes itself. The error wraps ErrUntrusted unless all lead to
-// one ledger.
+// MeetVia makes a link one that goes by some routes, each written as main/child/leaf, and fills in what it
+// lacks of lineage, branch and address. A route may begin with a link that has routes itself. The error wraps
+// ErrUntrusted unless all lead to one ledger.
 func (c *Client) MeetVia(ctx context.Context, l *link.Link, texts ...string) error {
 	texts, err := c.spellOut(ctx, texts)
 	if err != nil {
@@ -179,7 +181,7 @@ func (c *Client) MeetVia(ctx context.Context, l *link.Link, texts ...string) err
 	return nil
 }
 
-// spellOut writes the routes of a link in its place, where a route begins with one that has some.
+// spellOut expands each route that begins with a link which has routes itself.
 func (c *Client) spellOut(ctx context.Context, texts []string) (all []string, err error) {
 	for _, text := range texts {
 		name, rest, _ := strings.Cut(text, "/")

@@ -15,7 +15,8 @@ import (
 	"aergo/repo/links"
 )
 
-// family is a main ledger with two children, one of which has a child with orders. All have followed each other.
+// family is a main ledger with two children, one of which has a child with orders. All have followed each
+// other.
 type family struct{ main, child, leaf, uncle *linktest.Ledger }
 
 func newFamily(t *testing.T, w *linktest.World, main *linktest.Ledger) family {

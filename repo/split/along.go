@@ -46,8 +46,8 @@ func (s *source) findCompany(ctx context.Context) error {
 	return err
 }
 
-// findContract takes a contract along if it needs the table and nothing else. It refuses if one has to stay that has
-// closed the table: in another ledger its rows would be anybody's, or nobody's.
+// findContract takes a contract along if it needs the table and nothing else. It refuses if a contract that
+// has closed the table has to stay: in another ledger its rows would be anybody's, or nobody's.
 func (s *source) findContract(ctx context.Context, name string) error {
 	c, err := s.door.Contract(ctx, name, s.at)
 	if err != nil {
@@ -111,8 +111,8 @@ func needsOf(c *repo.Contract) (needs []string, err error) {
 	return slices.Compact(needs), err
 }
 
-// schemaOf returns the fields of the table's schema in the ledger of a part: with the rules that come along, and
-// those that keep out what belongs to the others.
+// schemaOf returns the fields of the table's schema in the ledger of a part: with the rules that come along,
+// and those that keep out what belongs to the others.
 func (s *source) schemaOf(p *Part, all []*Part) ([]value.Field, error) {
 	own := []engine.Rule{{Kind: engine.RuleCheck, Check: p.Condition}}
 	if !slices.Contains(s.schema.Key, s.by) {
@@ -146,8 +146,8 @@ func (s *source) schemaOf(p *Part, all []*Part) ([]value.Field, error) {
 	return schema.Fields(), nil
 }
 
-// named returns the rows that those of other tables refer to, by their encoded keys, each with such a table. The block
-// would refuse to hand them over, but only when the new ledgers are made.
+// named returns the rows that those of other tables refer to, by their encoded keys, each with such a table.
+// The block would refuse to hand them over, but only when the new ledgers are made.
 func (s *source) named(ctx context.Context) (map[string]string, error) {
 	named, ours := map[string]string{}, relation.Of(s.table, s.schema)
 	for _, other := range s.tables {

@@ -22,8 +22,8 @@ const (
 	portionBytes = 16 << 20
 )
 
-// copyRows makes the rows of a part pending in its ledger. They come before the table has columns, so that nothing
-// writes their values in another way.
+// copyRows makes the rows of a part pending in its ledger. They come before the table has columns, so that
+// nothing writes their values in another way.
 func (s *source) copyRows(ctx context.Context, p *Part) error {
 	var portion [][]table.Spec
 	size := 0
@@ -55,7 +55,8 @@ func (s *source) copyRows(ctx context.Context, p *Part) error {
 	return flush()
 }
 
-// insertOf returns what inserts a row into another ledger, with its long values whole. It stores the row's files there.
+// insertOf returns what inserts a row into another ledger, with its long values whole. It stores the row's
+// files there.
 func (s *source) insertOf(ctx context.Context, row repo.Row, to repo.Door) (table.Spec, error) {
 	key, err := rowkey.Decode(slices.Clone(row.Tuple))
 	spec := table.Spec{Code: table.Insert, Table: row.Table, Key: key, Fields: table.FieldList(slices.Clone(row.Data))}
@@ -90,8 +91,8 @@ func (s *source) copyFile(ctx context.Context, file object.FileRef, to repo.Door
 	return err
 }
 
-// copyContracts makes the contracts pending that come along. Their rows say which upgrade functions have run, so that
-// none runs again.
+// copyContracts makes the contracts pending that come along. Their rows say which upgrade functions have run,
+// so that none runs again.
 func (s *source) copyContracts(ctx context.Context, to repo.Door) error {
 	for _, name := range s.contracts {
 		row, err := s.door.Get(ctx, program.ContractTable, name, s.at)
@@ -113,7 +114,7 @@ func (s *source) copyContracts(ctx context.Context, to repo.Door) error {
 	return nil
 }
 
-// copyPeople lets those into a new ledger who are in the old one, under the names that rows and contracts know them by.
+// copyPeople adds the old ledger's people to a new one, under the names that rows and contracts know them by.
 func copyPeople(ctx context.Context, old, now *repo.DirectoryInfo, to repo.Door) error {
 	if now.Height > 0 {
 		return nil

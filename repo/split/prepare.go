@@ -19,8 +19,8 @@ import (
 // Parent is the name of a new ledger's link to the old one.
 const Parent = "parent"
 
-// prepare does all for a part that can be done before its rows leave: then they are pending in a ledger that is linked
-// both ways, unless that has committed them.
+// prepare does everything for a part that can be done before its rows leave. Afterwards they are pending, or
+// already committed, in a ledger that is linked both ways.
 func (j *job) prepare(ctx context.Context, p *Part) (err error) {
 	p.ledger, err = j.Open(ctx, p.Address, p.Before == "")
 	if errors.Is(err, repo.ErrNoRepository) && p.Before != "" {
@@ -65,7 +65,7 @@ func settle(ctx context.Context, door repo.Door) error {
 	return err
 }
 
-// linkBack links the ledger of a part to the old one, unless it is.
+// linkBack links the ledger of a part to the old one, unless it is linked already.
 func (j *job) linkBack(ctx context.Context, p *Part) error {
 	if err := settle(ctx, p.ledger.Door); err != nil {
 		return err
@@ -102,7 +102,7 @@ func (j *job) linkBack(ctx context.Context, p *Part) error {
 	return err
 }
 
-// linkForth links the old ledger to that of a part, unless it is.
+// linkForth links the old ledger to a part's ledger, unless it is linked already.
 func (j *job) linkForth(ctx context.Context, p *Part) error {
 	met := &link.Link{Name: p.Name, Address: p.Address}
 	if err := j.old.Meet(ctx, met, link.Trust{}); err != nil {
@@ -150,8 +150,8 @@ func (j *job) enlist(ctx context.Context, l *link.Link) error {
 	return j.old.Submit(ctx, "List "+l.Name, allow, links.ApplyCall(j.Index, l), vote)
 }
 
-// checkRoom refuses a ledger that has the table, or pending work of somebody else. What an earlier run has left pending
-// it takes back: that is known by the table.
+// checkRoom refuses a ledger that has the table, or pending work of somebody else. It discards what an
+// earlier run has left pending, which it recognises by the table.
 func (j *job) checkRoom(ctx context.Context, p *Part) error {
 	door := p.ledger.Door
 	tables, err := door.Tables(ctx, "HEAD")
@@ -173,8 +173,8 @@ func (j *job) checkRoom(ctx context.Context, p *Part) error {
 	return err
 }
 
-// checkPending refuses pending transactions unless they are what a split has left: they change a table that it writes,
-// and no other one but some that go with that.
+// checkPending refuses pending transactions unless they are what a split has left: they change a table that
+// it writes, and no other one but some that go with that.
 func checkPending(ctx context.Context, door repo.Door, isWritten func(table string) bool, beside ...string) error {
 	isBegun, isOther := false, false
 	err := door.Diff(ctx, "", "", "", func(d repo.Difference) error {
@@ -188,7 +188,8 @@ func checkPending(ctx context.Context, door repo.Door, isWritten func(table stri
 	return err
 }
 
-// fill makes the rows of a part pending in its ledger, with their table and contracts, and sees that they are the same.
+// fill makes the rows of a part pending in its ledger, with their table and contracts, and checks that they
+// match their originals.
 func (j *job) fill(ctx context.Context, p *Part) error {
 	door := p.ledger.Door
 	schema, err := p.from.schemaOf(p, j.Parts)

@@ -27,11 +27,13 @@ type Request struct {
 	Into  []Target
 	// Address is where the new ledgers find the old one.
 	Address string
-	// Index is the contract that is to list the new ledgers; empty for none. It is set from its template if it is missing.
+	// Index is the contract that is to list the new ledgers; empty for none. It is set from its template if
+	// it is missing.
 	Index  string
 	DryRun bool
-	// Open opens the repository at an address, and makes it if there is none and that is asked for. Otherwise the error
-	// wraps repo.ErrNoRepository. The caller closes what it has opened, when the split has returned.
+	// Open opens the repository at an address, and makes it if there is none and that is asked for. Otherwise
+	// the error wraps repo.ErrNoRepository. The caller closes what it has opened, when the split has
+	// returned.
 	Open func(ctx context.Context, address string, create bool) (*links.Client, error)
 }
 
@@ -82,7 +84,8 @@ type job struct {
 	old *links.Client
 }
 
-// Run splits a table of the branch that a client's repository has checked out, or ends a split that was stopped.
+// Run splits a table of the branch that a client's repository has checked out, or finishes an interrupted
+// split.
 func Run(ctx context.Context, old *links.Client, req Request) (Result, error) {
 	j := &job{Request: &req, old: old}
 	if err := j.plan(ctx); err != nil || req.DryRun {
@@ -169,8 +172,8 @@ func (j *job) plan(ctx context.Context) error {
 	return nil
 }
 
-// status returns that of the old ledger, once all is in a block that an earlier run has submitted. It refuses a clone:
-// its origin would keep the rows.
+// status returns the old ledger's status, once all is in a block that an earlier run has submitted. It
+// refuses a clone: its origin would keep the rows.
 func (j *job) status(ctx context.Context) (status repo.Status, err error) {
 	remotes, err := j.old.Door.Remotes(ctx)
 	if err != nil {
@@ -267,8 +270,8 @@ type side struct {
 	link string
 }
 
-// How long a split waits for a proof of a block, and how often it asks. A node of a network has that a little later than
-// the block.
+// How long a split waits for a proof of a block, and how often it asks. A node of a network has that a little
+// later than the block.
 const (
 	proofWait  = 30 * time.Second
 	proofPause = 50 * time.Millisecond

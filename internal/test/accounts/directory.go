@@ -51,8 +51,8 @@ func writePEM(t testing.TB, kind string, der []byte) string {
 	return path
 }
 
-// NewDirectory starts an LDAP server, and returns its address and the path of its certificate. Like many real ones it says
-// yes to a bind without a password. It takes no password before StartTLS.
+// NewDirectory starts an LDAP server, and returns its address and the path of its certificate. Like many real
+// ones it says yes to a bind without a password. It takes no password before StartTLS.
 func NewDirectory(t testing.TB, entries ...Entry) (url, certificate string) {
 	t.Helper()
 	certificate, key := Certificate(t)

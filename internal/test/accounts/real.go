@@ -73,7 +73,8 @@ access to attrs=userPassword by anonymous auth
 access to * by dn.exact="cn=search,dc=example" read by anonymous auth
 `
 
-// RunSlapd starts a server with entries below dc=example, and returns its addresses, and the files of its certificate.
+// RunSlapd starts a server with entries below dc=example, and returns its addresses, and the files of its
+// certificate.
 func RunSlapd(t *testing.T, entries ...Entry) (plain, secure, certificate, key string) {
 	slapd, err := exec.LookPath("slapd")
 	if err != nil {
@@ -94,8 +95,8 @@ func RunSlapd(t *testing.T, entries ...Entry) (plain, secure, certificate, key s
 	return plain, secure, certificate, key
 }
 
-// ProviderProgram is a provider that insists on PKCE, and tells names and groups only when it is asked for them. Its
-// arguments are its address, the client's secret, and the way back to the host.
+// ProviderProgram is a provider that insists on PKCE, and tells names and groups only when it is asked for
+// them. Its arguments are its address, the client's secret, and the way back to the host.
 const ProviderProgram = `
 import Provider from 'oidc-provider';
 const [at, secret, callback] = process.argv.slice(1);

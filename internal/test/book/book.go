@@ -1,6 +1,6 @@
-// Package book judges merges by who has seen and written what. It plays random histories of several people on a
-// Subject, writes down every act with all that its author had, and says after each merge what may not be missing
-// and what may not be back.
+// Package book judges merges by who has seen and written what. It plays random histories of several people on
+// a Subject, writes down every act with all that its author had, and says after each merge what may not be
+// missing and what may not be back.
 //
 // The package refuses to know how anything is merged: it imports nothing of the product.
 package book
@@ -125,10 +125,10 @@ type verdict struct {
 	isLoose   bool // the book has no objection to other values either
 }
 
-// judge returns the verdict on a field. A value may be there until somebody who has seen it replaces it. It has to
-// be there unless somebody has replaced the same value as they had it from elsewhere: equal values are one. Choices
-// have to be there only if no written value has, and until somebody writes a new one in place of the value that
-// they chose.
+// judge returns the verdict on a field. A value may be there until somebody who has seen it replaces it. It
+// has to be there unless somebody has replaced the same value as they had it from elsewhere: equal values are
+// one. Choices have to be there only if no written value has, and until somebody writes a new one in place of
+// the value that they chose.
 func (b book) judge(in set, row, field int) (v verdict) {
 	if field == Existence {
 		return b.judgeRow(in, row)
@@ -172,8 +172,8 @@ func (b book) judge(in set, row, field int) (v verdict) {
 	return v
 }
 
-// isMadeInVain says whether two have made a deleted row anew, and one has deleted theirs again without knowing of
-// the other. Whether anything is left of theirs depends on who has merged it meanwhile.
+// isMadeInVain says whether two have made a deleted row anew, and one has deleted theirs again without
+// knowing of the other. Whether anything is left of theirs depends on who has merged it meanwhile.
 func (b book) isMadeInVain(in set, row int) bool {
 	deletions := b.on(in, row, Existence, Delete)
 	if len(deletions) < 2 {
@@ -189,9 +189,9 @@ func (b book) isMadeInVain(in set, row int) bool {
 	return false
 }
 
-// judgeRow returns the verdict on whether a row is there. Every act but a deletion says that it is, and that has to
-// be asked about as long as the act makes a difference. Whoever has overruled one deletion has overruled all that they
-// could not know of.
+// judgeRow returns the verdict on whether a row is there. Every act but a deletion says that it is, and that
+// has to be asked about as long as the act makes a difference. Whoever has overruled one deletion has
+// overruled all that they could not know of.
 func (b book) judgeRow(in set, row int) (v verdict) {
 	acts := b.find(in, func(e *entry) bool { return e.Row == row })
 	deletes := func(n int) bool { return n != start && b[n].Kind == Delete }

@@ -24,14 +24,15 @@ type Subject interface {
 // View is a branch of a subject at one time.
 type View struct {
 	Head any // the subject's own
-	// Cells has for each row whether it is there, and its fields: the value that is shown, and then those that
-	// are open. A row that is Gone and nothing else has no fields.
+	// Cells has for each row whether it is there, and its fields: the value that is shown, and then those
+	// that are open. A row that is Gone and nothing else has no fields.
 	Cells            [Rows][1 + Fields][]int
 	Waiting, GivenUp []int // transactions, ascending
-	// Chosen are the transactions that Decide has added, the next ones by number: the choices of whoever has done
-	// one that waited, against what was in its way.
+	// Chosen are the transactions that Decide has added, the next ones by number: the choices of whoever has
+	// done one that waited, against what was in its way.
 	Chosen [][]Act
-	// Fault is what the subject itself has found wrong with a merge. The history is shortened as for any other.
+	// Fault is what the subject itself has found wrong with a merge. The history is shortened as for any
+	// other.
 	Fault error
 }
 
@@ -66,7 +67,8 @@ type Options struct {
 	Groups   bool // some transactions have several operations, and people decide about those that wait
 	Mirrored bool // each merge is made the other way round, too, and has to come to the same
 	Strict   bool // a question too many is a fault
-	// MayDiffer counts it as a question too many if branches with the same acts have other values, each by the book.
+	// MayDiffer counts it as a question too many if branches with the same acts have other values, each by
+	// the book.
 	MayDiffer bool
 }
 
@@ -77,8 +79,8 @@ type Result struct {
 	AsksTooMuch bool
 }
 
-// step is what a person is going to do. What it means depends on what they find, so that any list of steps is a
-// history, and one with a fault can be shortened.
+// step is what a person is going to do. What it means depends on what they find, so that any list of steps is
+// a history, and one with a fault can be shortened.
 type step struct{ person, what, row, field, value int }
 
 // steps is the length of a history.

@@ -14,8 +14,8 @@ import (
 	"github.com/chromedp/chromedp"
 )
 
-// Start returns the context of a browser, which ends with the test: the program that AERGO_CHROMIUM names, or else
-// Debian's chromium or its like.
+// Start returns the context of a browser, which ends with the test: the program that AERGO_CHROMIUM names, or
+// else Debian's chromium or its like.
 func Start(t *testing.T, named string) context.Context {
 	t.Helper()
 	options := append(chromedp.DefaultExecAllocatorOptions[:], chromedp.ExecPath(find(t, named)), chromedp.UserDataDir(t.TempDir()))

@@ -17,7 +17,8 @@ import (
 	rowkey "aergo/repo/state/key"
 )
 
-// A merge that does not follow the law is refused, though it is executed as it says and all in it fits together.
+// A merge that does not follow the law is refused, though it is executed as it says and all in it fits
+// together.
 func TestForgedMergesByLaw(t *testing.T) {
 	v := newVictims(t)
 	v.run(t, plain(slices.Concat(horizonForgeries(), takingForgeries(), recordForgeries())))

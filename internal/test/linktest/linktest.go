@@ -62,7 +62,8 @@ func (w *World) Serve(name, who string, r *repo.Repo) *Ledger {
 	return l
 }
 
-// Network makes a ledger whose delegates certify its branches whenever another ledger asks. None of them runs.
+// Network makes a ledger whose delegates certify its branches whenever another ledger asks. None of them
+// runs.
 func (w *World) Network(name string, delegates int) *Ledger {
 	l := w.Ledger(name)
 	l.Found(Delegates(name, delegates)...)
@@ -166,7 +167,8 @@ func (l *Ledger) Set(name, source string) {
 	repotest.Commit(l.t, l, "Set "+name)
 }
 
-// Do calls CONTRACT.FUNCTION with arguments as people write them, commits the call, and returns its answer as a text.
+// Do calls CONTRACT.FUNCTION with arguments as people write them, commits the call, and returns its answer as
+// a text.
 func (l *Ledger) Do(function string, words ...string) (string, error) {
 	l.t.Helper()
 	dot := strings.LastIndex(function, ".")

@@ -1,5 +1,5 @@
-// Package miner makes chains in the format of Bitcoin's regtest, and serves them as a node does. It shares no code with
-// what reads them, and refuses to check anything.
+// Package miner makes chains in the format of Bitcoin's regtest, and serves them as a node does. It shares no
+// code with what reads them, and refuses to check anything.
 package miner
 
 import (
@@ -43,8 +43,8 @@ func ID(b []byte) string {
 	return hex.EncodeToString(h)
 }
 
-// Pay returns a transaction with one output. It spends what has an id that begins with from, and is a coinbase if that
-// is zero.
+// Pay returns a transaction with one output. It spends what has an id that begins with from, and is a
+// coinbase if that is zero.
 func Pay(from byte, satoshis uint64, script []byte) []byte {
 	input := append([]byte{from}, make([]byte, 36+1+4-1)...)
 	amount := binary.LittleEndian.AppendUint64(nil, satoshis)

@@ -1,5 +1,5 @@
-// Package modules makes WebAssembly modules for tests: a contract that does what it is told, modules from their parts,
-// and random ones. It knows the binary format by itself, and nothing of how aergo reads it.
+// Package modules makes WebAssembly modules for tests: a contract that does what it is told, modules from
+// their parts, and random ones. It knows the binary format by itself, and nothing of how aergo reads it.
 package modules
 
 import (
@@ -24,7 +24,8 @@ func Send(submessages ...string) string {
 	return `say {"ok":{"messages":[` + strings.Join(submessages, ",") + `]}}`
 }
 
-// Execute returns a submessage that gives a contract a message. more are further members, each behind a comma.
+// Execute returns a submessage that gives a contract a message. more are further members, each behind a
+// comma.
 func Execute(contract, message, replyOn, more string) string {
 	return fmt.Sprintf(`{"id":7,"reply_on":%q,"msg":{"wasm":{"execute":{"contract_addr":"contract:%s","msg":%q,"funds":[]}}}%s}`,
 		replyOn, contract, Base64(message), more)

@@ -7,8 +7,9 @@ import (
 	"strings"
 )
 
-// Random returns a valid module that ends or traps soon. It exports a memory m, and a function f that takes nothing and
-// returns an i64. Without floats it computes no NaN, so that WebAssembly leaves an engine no choice.
+// Random returns a valid module that ends or traps soon. It exports a memory m, and a function f that takes
+// nothing and returns an i64. Without floats it computes no NaN, so that WebAssembly leaves an engine no
+// choice.
 func Random(r *rand.Rand, withFloats bool) string {
 	g := &generator{Rand: r, types: I32 + I64}
 	if withFloats {
@@ -43,8 +44,8 @@ type generator struct {
 // What labels carry beside values.
 const nothing, aLoop = 0x40, 0
 
-// add gives a function its code. It has up to 48 locals that are set first and stored last, so that a compiler runs out
-// of registers: that is where compilers go wrong.
+// add gives a function its code. It has up to 48 locals that are set first and stored last, so that a
+// compiler runs out of registers: that is where compilers go wrong.
 func (g *generator) add(f Function) {
 	f.Locals = strings.Repeat(g.types, 1+g.IntN(12))
 	g.locals, g.labels = f.Parameters+f.Locals, []byte(f.Results)
@@ -174,7 +175,8 @@ func (g *generator) value(t byte, depth int) string {
 	}
 }
 
-// guard returns what mostly keeps an instruction from trapping, which would end a module before it has done much.
+// guard returns what mostly keeps an instruction from trapping, which would end a module before it has done
+// much.
 func (g *generator) guard(op byte) string {
 	switch {
 	case g.IntN(50) == 0:

@@ -23,7 +23,8 @@ func Each(t *testing.T, test func(t *testing.T, url string)) {
 	}
 }
 
-// Real returns where versitygw listens, which ends with the test. Where it is not installed, the test is about a Server.
+// Real returns where versitygw listens, which ends with the test. Where it is not installed, the test is
+// about a Server.
 func Real(t testing.TB) (url string) {
 	t.Helper()
 	t.Setenv("AWS_ACCESS_KEY_ID", KeyID)

@@ -1,9 +1,10 @@
 // Package objectstore gives tests an object store, and faults on the way to it.
 //
-// Server speaks as much of the protocol of Amazon S3 as aergo needs, in memory, and keeps the promises that versitygw was seen
-// to keep: conditions of writes hold, also between many writers, while an answer may come with the tag of another version than its
-// bytes. Like a bucket with Object Lock it takes no object without a checksum, and it lists pageNames at a time. It checks no signatures.
-// Where versitygw is installed, Each runs a test on it as well.
+// Server speaks as much of the protocol of Amazon S3 as aergo needs, in memory, and keeps the promises that
+// versitygw was seen to keep: conditions of writes hold, also between many writers, while an answer may come
+// with the tag of another version than its bytes. Like a bucket with Object Lock it takes no object without a
+// checksum, and it lists pageNames at a time. It checks no signatures. Where versitygw is installed, Each
+// runs a test on it as well.
 package objectstore
 
 import (

@@ -11,8 +11,8 @@ import (
 	"testing"
 )
 
-// fresh is one number for all of a process, so that a test which asks several times can be given it back. Each run has
-// another number of its process, and go test another folder.
+// fresh is one number for all of a process, so that a test which asks several times can be given it back.
+// Each run has another number of its process, and go test another folder.
 func fresh() uint64 {
 	h := fnv.New64a()
 	fmt.Fprint(h, os.Getpid(), os.Getppid(), os.Args)

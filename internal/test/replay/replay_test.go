@@ -70,8 +70,8 @@ type expected struct {
 	edited       map[int]int // transactions by hand, by merge
 }
 
-// histories returns what each comes to. A no-op is what the target has already, or what a branch deletes again
-// before it is merged.
+// histories returns what each comes to. A no-op is what the target has already, or what a branch deletes
+// again before it is merged.
 func histories() map[string]expected {
 	all := map[string]expected{"multicodec": {
 		folder: shipped, commits: 224, branches: 16, transactions: 2435,

@@ -54,7 +54,8 @@ func (o objects) Has(ctx context.Context, h object.Hash) (bool, error) {
 	return err == nil, err
 }
 
-// Ledger makes blocks of a repository past its door: what it seals is what its caller wants, be it right or not.
+// Ledger makes blocks of a repository past its door: what it seals is what its caller wants, be it right or
+// not.
 func Ledger(t testing.TB, r repo.Door, objects store.Reader) *branch.Ledger {
 	t.Helper()
 	info, err := r.Directory(t.Context())

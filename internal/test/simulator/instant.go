@@ -55,7 +55,8 @@ func (r *instantRules) start(host int, records []consensus.Record) (consensus.En
 	return r.protocol.NewEngine(r.of(host).signer, records)
 }
 
-// allowance has room for a round with all its timeouts for each faulty delegate and three more, and for a handover.
+// allowance has room for a round with all its timeouts for each faulty delegate and three more, and for a
+// handover.
 func (r *instantRules) allowance(w *world) uint64 {
 	n, round := r.genesis.Params.Seats, uint64(0)
 	for i, h := range w.hosts {
@@ -94,7 +95,8 @@ func (r *instantRules) filter(w *world, host int, s consensus.Send) []consensus.
 	return r.spoil(w, s, v)
 }
 
-// isSpiteful says whether the storm aims at the weak spots of the protocol now. In half of the clusters it does.
+// isSpiteful says whether the storm aims at the weak spots of the protocol now. In half of the clusters it
+// does.
 func (r *instantRules) isSpiteful(w *world) bool { return r.seed%2 == 0 && w.now < w.healAt }
 
 // trip now and then crashes a host for a moment, when it has just voted for a block.
@@ -223,7 +225,8 @@ func (r *instantRules) note(host int, v vote, blocks ...*consensus.Block) consen
 	return consensus.SignNote(d, g.Lineage, h.Encode(), blocks...)
 }
 
-// flatter lets the lying delegates tell an honest one that they vote as it does. So each sees its own opinion win.
+// flatter lets the lying delegates tell an honest one that they vote as it does. So each sees its own opinion
+// win.
 func (r *instantRules) flatter(w *world, host int, v vote) {
 	for liar := range w.hosts {
 		if r.of(liar).fault == lying && v.kind != proposal && w.rng.IntN(3) > 0 {
@@ -294,7 +297,8 @@ func (r *instantRules) inNameOf(host int, n consensus.Note) consensus.Note {
 	return n
 }
 
-// hollowProof returns a proof of precommits that has only a host's own signature: once, or in the names of all.
+// hollowProof returns a proof of precommits that has only a host's own signature: once, or in the names of
+// all.
 func (r *instantRules) hollowProof(w *world, host int, v vote) consensus.Message {
 	b := w.blocks[v.about]
 	if b == nil {

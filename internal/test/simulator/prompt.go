@@ -12,8 +12,8 @@ import (
 type rules interface {
 	// start makes a host's engine from what is left of its records.
 	start(host int, records []consensus.Record) (consensus.Engine, error)
-	// filter returns what really goes out when a host's engine sends something. It sees every message, so it is also
-	// where faulty delegates act and where honest ones are held to the rules.
+	// filter returns what really goes out when a host's engine sends something. It sees every message, so it
+	// is also where faulty delegates act and where honest ones are held to the rules.
 	filter(w *world, host int, s consensus.Send) []consensus.Send
 	// final hears that an honest host takes a block for final.
 	final(w *world, host int, b *consensus.Block)
@@ -21,8 +21,8 @@ type rules interface {
 	allowance(w *world) uint64
 }
 
-// promptCluster is the protocol of a plan with engines that are told of work (consensus.Genesis.Prompt). It does
-// for them what a driver does, and holds them to getting every job done.
+// promptCluster is the protocol of a plan with engines that are told of work (consensus.Genesis.Prompt). It
+// does for them what a driver does, and holds them to getting every job done.
 type promptCluster struct {
 	*cluster
 	rules    rules
@@ -91,7 +91,8 @@ func (c *promptCluster) sweep(h *host) {
 	w.schedule(slotMillis/2, h.index, 0, c.sweep)
 }
 
-// build makes a block of the jobs that wait, now and then with an election. A withholding host often makes none.
+// build makes a block of the jobs that wait, now and then with an election. A withholding host often makes
+// none.
 func (c *promptCluster) build(w *world, host int, p consensus.Produce) *consensus.Built {
 	if c.of(host).fault == withholding && w.rng.IntN(2) == 0 {
 		return nil
@@ -151,7 +152,8 @@ func (c *promptCluster) found(w *world, host int, out consensus.Output) {
 	w.schedule(1, host, 0, c.tell)
 }
 
-// runPrompt runs a storm, then calm, in which the chain has to go on, get all jobs done, certify them and rest.
+// runPrompt runs a storm, then calm, in which the chain has to go on, get all jobs done, certify them and
+// rest.
 func (c *cluster) runPrompt(r rules) Report {
 	p := &promptCluster{cluster: c, rules: r, contents: map[object.Hash][]*job{}}
 	w := c.world(p)

@@ -38,8 +38,8 @@ func Ask(c *sqlite3.Conn, sql string) (string, error) {
 	return Answer(rows), st.Err()
 }
 
-// Answer joins the rows of an answer, whose cells are JSON, in an order of their own. Numbers are written in one way, and
-// true is 1.
+// Answer joins the rows of an answer, whose cells are JSON, in an order of their own. Numbers are written in
+// one way, and true is 1.
 func Answer(rows [][]string) string {
 	lines := make([]string, len(rows))
 	for i, cells := range rows {

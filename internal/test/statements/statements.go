@@ -1,7 +1,9 @@
-// Package statements writes random SQL that means the same to aergo and to a plain SQLite, for tests that compare the two.
+// Package statements writes random SQL that means the same to aergo and to a plain SQLite, for tests that
+// compare the two.
 //
-// There are two tables, t and u, of the columns id, a, b, c (integers), d (quarters, which floats have exactly) and s (texts).
-// What is known to differ is left out: the division of integers, remainders of decimals, and rows in no order with a limit.
+// There are two tables, t and u, of the columns id, a, b, c (integers), d (quarters, which floats have
+// exactly) and s (texts). What is known to differ is left out: the division of integers, remainders of
+// decimals, and rows in no order with a limit.
 package statements
 
 import (

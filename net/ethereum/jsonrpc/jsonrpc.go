@@ -1,5 +1,5 @@
-// Package jsonrpc answers messages of JSON-RPC 2.0: single requests, batches and notifications, with parameters by
-// position. It knows no method, and not how messages travel.
+// Package jsonrpc answers messages of JSON-RPC 2.0: single requests, batches and notifications, with
+// parameters by position. It knows neither methods nor transports.
 package jsonrpc
 
 import (
@@ -46,8 +46,8 @@ func Errorf(code int, format string, args ...any) error {
 // Params are the parameters of a request.
 type Params []json.RawMessage
 
-// Read decodes the parameters, of which the first ones are required. A place whose parameter is missing or null keeps
-// its value.
+// Read decodes the parameters, of which the first ones are required. A place whose parameter is missing or
+// null keeps its value.
 func (p Params) Read(required int, into ...any) error {
 	if len(p) > len(into) {
 		return Errorf(CodeParams, "too many arguments: it takes at most %d", len(into))
@@ -80,8 +80,9 @@ type response struct {
 	Error   *Error          `json:"error,omitempty"`
 }
 
-// Answer returns the message that answers another one: nil if that has notifications only. The requests of a batch are
-// handled in their order, but for those of the methods that wait: they run beside the others, and so can wait for them.
+// Answer returns the message that answers another one: nil if that has notifications only. The requests of a
+// batch are handled in their order, except for the waiting methods, which run concurrently and so can wait
+// for the others.
 func Answer(message []byte, handle Handler, waiting ...string) []byte {
 	if !json.Valid(message) {
 		return Failure(Errorf(CodeParse, "the request is not JSON"))
@@ -119,7 +120,7 @@ func refuseLarge(string, Params) (any, error) {
 	return nil, Errorf(CodeLimit, "the batch's answers have more than %d bytes already: send smaller batches", MaxAnswerBytes)
 }
 
-// read returns a request. It has no method if the message is none.
+// read returns a request. It has no method if the message is malformed.
 func read(message []byte) (req request) {
 	if json.Unmarshal(message, &req) != nil {
 		req.Method = ""

@@ -11,7 +11,8 @@ import (
 	"aergo/repo/store/derived"
 )
 
-// Chain is a head and the blocks that it follows, by their parents. It is used during Index.Use, by one goroutine.
+// Chain is a head and the blocks that it follows, by their parents. It is used during Index.Use, by one
+// goroutine.
 type Chain struct {
 	ctx  context.Context
 	db   *derived.Index
@@ -24,15 +25,15 @@ type step struct {
 	Height uint64
 }
 
-// link leads from a block to earlier ones. The jumps are those of Myers' random-access stack: with them, the way to any
-// height takes a logarithmic number of links.
+// link leads from a block to earlier ones. The jumps are those of Myers' random-access stack: with them, the
+// way to any height takes a logarithmic number of links.
 type link struct {
 	Height uint64
 	Parent object.Hash
 	Jump   step
 }
 
-// link returns that of a block. The error is derived.ErrLost if it has none.
+// link returns a block's link. The error is derived.ErrLost if it has none.
 func (c *Chain) link(id object.Hash) (l link, err error) {
 	record, has, err := c.db.Get(keyOf(keyLink, id[:]))
 	if err != nil {
@@ -96,7 +97,7 @@ func (c *Chain) Has(id object.Hash) (bool, error) {
 	return there == id, err
 }
 
-// Receipts returns those of a block, in their order.
+// Receipts returns a block's receipts, in their order.
 func (c *Chain) Receipts(block object.Hash) (all []*Receipt, err error) {
 	err = c.db.Range(c.ctx, keyOf(keyReceipt, block[:]), nil, func(_, record []byte) error {
 		all = append(all, &Receipt{})
@@ -105,7 +106,7 @@ func (c *Chain) Receipts(block object.Hash) (all []*Receipt, err error) {
 	return all, err
 }
 
-// Receipt returns that of a transaction by its place, nil if the block has no such one.
+// Receipt returns a transaction's receipt by its place, nil if there is none.
 func (c *Chain) Receipt(block object.Hash, index uint64) (r *Receipt, err error) {
 	record, has, err := c.db.Get(keyOf(keyReceipt, block[:], number(index)))
 	if has {

@@ -1,7 +1,9 @@
-// Package receipts finds Ethereum's blocks, transactions and logs on a branch: by height, by hash, by address and topic.
+// Package receipts finds Ethereum's blocks, transactions and logs on a branch: by height, by hash, by address
+// and topic.
 //
-// Its index is derived from blocks, and says nothing about branches. What it notes of a block is true for ever, and a
-// Chain picks those blocks that a head leads to. So a new branch costs nothing, and a reset or a merge takes nothing out.
+// Its index is derived from blocks, and says nothing about branches. What it notes of a block is true for
+// ever, and a Chain picks those blocks that a head leads to. So a new branch costs nothing, and a reset or a
+// merge takes nothing out.
 //
 // It refuses to know how transactions are executed, and who may read them.
 package receipts
@@ -54,7 +56,8 @@ type Log struct {
 // Source has the blocks of a repository.
 type Source interface {
 	Block(ctx context.Context, id object.Hash) (branch.Block, error)
-	// Receipts returns those of a block in their order. The index fills in what follows from the order, and the block.
+	// Receipts returns a block's receipts in their order. The index fills in what follows from the order, and
+	// the block.
 	Receipts(ctx context.Context, b branch.Block) ([]Receipt, error)
 }
 
@@ -72,7 +75,7 @@ const format = "1"
 // Index is the index of any number of repositories. It is safe for concurrent use.
 type Index struct {
 	db    *derived.Index
-	turns sync.Map // a channel for each lineage: whoever has sent to it adds blocks
+	turns sync.Map // a semaphore for each lineage, held while adding blocks
 }
 
 // Open opens the index in a folder, and makes it if need be.
@@ -90,8 +93,8 @@ func Open(path string) (*Index, error) {
 // Close implements io.Closer.
 func (x *Index) Close() error { return x.db.Close() }
 
-// Use adds the blocks up to a head that the index lacks, and runs fn with their chain: twice if the index turns out to
-// be damaged. What was added stays when ctx ends.
+// Use adds the blocks up to a head that the index lacks, and runs fn with their chain: twice if the index
+// turns out to be damaged. What was added stays when ctx ends.
 func (x *Index) Use(ctx context.Context, from Source, head branch.Block, fn func(*Chain) error) error {
 	c := &Chain{ctx: ctx, db: x.db, head: head}
 	return x.db.Use(ctx,

@@ -18,7 +18,7 @@ const MaxLogs = 10_000
 // ErrTooMany says that more than MaxLogs logs match.
 var ErrTooMany = errors.New("query returned more than 10000 results")
 
-// Filter picks logs. An empty list matches all, and any other one what it has.
+// Filter picks logs. An empty list matches anything; another list matches its elements.
 type Filter struct {
 	Addresses []wire.Address
 	Topics    [][]wire.Hash // by position; a log has at least as many
@@ -37,7 +37,7 @@ func (f Filter) Matches(l *Log) bool {
 	return true
 }
 
-// A term is what logs are found by: one of these, or the position of a topic, and behind that the value.
+// A term is what logs are found by: one of these, or the position of a topic, followed by the value.
 const (
 	termAny     = '*'
 	termAddress = 'a'
@@ -79,8 +79,8 @@ type candidate struct {
 	index uint64
 }
 
-// Logs returns the logs that a filter picks from one height up to another, in their order. It costs as much as there are
-// transactions that meet the filter's rarest condition.
+// Logs returns the logs that a filter picks from one height up to another, in their order. Its cost follows
+// the number of transactions that meet the filter's rarest condition.
 func (c *Chain) Logs(f Filter, first, last uint64) ([]Log, error) {
 	all, err := c.rarest(f.conditions(), first, last)
 	if err != nil {
@@ -122,8 +122,8 @@ var (
 	errCommon = errors.New("more candidates than were asked for")
 )
 
-// rarest returns the candidates of the condition that has about the fewest. It reads all conditions up to a bound, which
-// grows until one of them ends.
+// rarest returns the candidates of the condition that has about the fewest. It reads all conditions up to a
+// bound, which grows until one of them ends.
 func (c *Chain) rarest(conditions [][][]byte, first, last uint64) ([]candidate, error) {
 	for most := 64; ; most *= 4 {
 		for _, terms := range conditions {
@@ -157,8 +157,8 @@ func (c *Chain) candidates(terms [][]byte, first, last uint64, most int) (all []
 	return all, nil
 }
 
-// Since returns how the chain differs from that of an earlier head: the logs that a filter has picked there and that are
-// gone, marked as removed, and the first height whose block is new.
+// Since returns how the chain differs from that of an earlier head: the logs that a filter has picked there
+// and that are gone, marked as removed, and the first height whose block is new.
 func (c *Chain) Since(f Filter, earlier object.Hash) (removed []Log, firstNew uint64, err error) {
 	for id := earlier; !id.IsZero(); {
 		l, err := c.link(id)

@@ -16,7 +16,8 @@ import (
 	"aergo/repo/object"
 )
 
-// tree is blocks with their receipts, and the model of the index: it finds things by walking through all of them.
+// tree is blocks with their receipts, and the model of the index: it finds things by walking through all of
+// them.
 type tree struct {
 	blocks   map[object.Hash]branch.Block
 	receipts map[object.Hash][]Receipt

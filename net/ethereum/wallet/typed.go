@@ -52,7 +52,7 @@ func (d *TypedData) encode(typ string, value json.RawMessage, depth int) (wire.H
 
 	var members map[string]json.RawMessage
 	if json.Unmarshal(value, &members) != nil {
-		return wire.Hash{}, errors.New("it is no object")
+		return wire.Hash{}, errors.New("it is not an object")
 	}
 	signature := wire.Keccak([]byte(d.signature(typ)))
 	words := signature[:]
@@ -69,7 +69,7 @@ func (d *TypedData) encode(typ string, value json.RawMessage, depth int) (wire.H
 func (d *TypedData) encodeArray(element string, value json.RawMessage, depth int) (wire.Hash, error) {
 	var all []json.RawMessage
 	if json.Unmarshal(value, &all) != nil {
-		return wire.Hash{}, errors.New("it is no array")
+		return wire.Hash{}, errors.New("it is not an array")
 	}
 
 	var words []byte
@@ -83,7 +83,7 @@ func (d *TypedData) encodeArray(element string, value json.RawMessage, depth int
 	return wire.Keccak(words), nil
 }
 
-// signature describes a struct, and behind it those that it is made of, by their names.
+// signature describes a struct, followed by the structs that it contains, sorted by name.
 func (d *TypedData) signature(primary string) string {
 	texts := map[string]string{}
 	for open := []string{primary}; len(open) > 0; open = open[1:] {
@@ -131,7 +131,7 @@ func encodeAtom(typ string, value json.RawMessage) (word wire.Hash, err error) {
 			return word, nil
 		}
 	}
-	return word, fmt.Errorf("it is no value of type %.40q", typ)
+	return word, fmt.Errorf("it is not a value of type %.40q", typ)
 }
 
 func fits(n *big.Int, bits int, signed bool) bool {

@@ -1,5 +1,5 @@
-// Package wallet has the accounts that Hardhat and anvil give to developers, and signs with them. Everybody knows their
-// keys, so the package keeps nothing secret, and takes no other key.
+// Package wallet has the accounts that Hardhat and anvil give to developers, and signs with them. Everybody
+// knows their keys, so the package keeps nothing secret, and takes no other key.
 package wallet
 
 import (

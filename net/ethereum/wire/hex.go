@@ -1,5 +1,5 @@
-// Package wire has Ethereum's values and transactions in the forms in which they travel: JSON with hexadecimal digits,
-// and RLP. It judges no transaction: whether one is valid is for the machine to say.
+// Package wire has Ethereum's values and transactions in the forms in which they travel: JSON with
+// hexadecimal digits, and RLP. It judges no transaction: whether one is valid is for the machine to say.
 package wire
 
 import (
@@ -28,7 +28,7 @@ type Uint uint64
 // Big is a quantity of up to 256 bits, with its most significant byte first.
 type Big [32]byte
 
-// Keccak returns the hash of some parts, one behind the other.
+// Keccak returns the hash of some parts, concatenated.
 func Keccak(parts ...[]byte) Hash { return crypt.Keccak256(slices.Concat(parts...)) }
 
 // BigOf returns a number as a Big.
@@ -86,7 +86,8 @@ func fill(into, text []byte) error {
 	return nil
 }
 
-// UnmarshalJSON implements json.Unmarshaler. Like that of Big, it takes decimal digits too, as some tools send them.
+// UnmarshalJSON implements json.Unmarshaler. Like that of Big, it takes decimal digits too, as some tools
+// send them.
 func (n *Uint) UnmarshalJSON(text []byte) error {
 	read, err := quantity(text, 64)
 	if read != nil {
@@ -128,5 +129,5 @@ func Integer(text []byte) (*big.Int, error) {
 			return n, nil
 		}
 	}
-	return nil, errors.New("it is no integer")
+	return nil, errors.New("it is not an integer")
 }

@@ -6,8 +6,8 @@ import (
 	"errors"
 )
 
-// The first bytes of RLP's items. One below that of strings stands for itself. Lengths up to maxShort are added to them;
-// of a greater one its own length is added to that, and it follows.
+// The first bytes of RLP's items. One below that of strings stands for itself. Lengths up to maxShort are
+// added to them; of a greater one its own length is added to that, and it follows.
 const (
 	rlpString = 0x80
 	rlpList   = 0xc0

@@ -17,7 +17,8 @@ const (
 	SetCode    Uint = 4 // EIP-7702
 )
 
-// The v of a legacy transaction has the parity of the signature, and from EIP-155 on twice the id of the chain.
+// The v of a legacy transaction has the parity of the signature, and from EIP-155 on twice the id of the
+// chain.
 const (
 	unprotectedV = 27
 	protectedV   = 35
@@ -45,7 +46,7 @@ type Access struct {
 	Keys    []Hash  `json:"storageKeys"`
 }
 
-// Authorization is the signed word of an account that it is to run the code of another one.
+// Authorization is an account's signed permission to run another account's code.
 type Authorization struct {
 	ChainID Big     `json:"chainId"`
 	Address Address `json:"address"`

@@ -11,8 +11,8 @@ import (
 	"aergo/repo/links"
 )
 
-// Chore returns what relays for a link in a links.Loop. tell hears of what is carried, and of the rest when it is new; one
-// call ends before the next begins.
+// Chore returns what relays for a link in a links.Loop. tell is called, never concurrently, for each message
+// that is carried and each report that is new.
 func Chore(tell func(Report)) links.Chore {
 	var mu sync.Mutex
 	before := map[string]map[string]bool{} // what stands for the reports of the last round, by link

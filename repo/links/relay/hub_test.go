@@ -14,8 +14,8 @@ import (
 	"aergo/repo/links"
 )
 
-// twoHubs returns the ledgers shop, east, west and acme in a row. Those in the middle are hubs, and those at the ends have
-// a coin that trusts the other one; shop has 100 of it.
+// twoHubs returns the ledgers shop, east, west and acme in a row. Those in the middle are hubs, and those at
+// the ends have a coin that trusts the other one; shop has 100 of it.
 func twoHubs(t *testing.T) (w *linktest.World, all []*ledger) {
 	w = linktest.New(t)
 	all = chain(w, "shop", "east", "west", "acme")
@@ -64,7 +64,8 @@ func TestThroughTwoHubs(t *testing.T) {
 	repotest.Verify(t, east)
 }
 
-// TestValueComesBackFromEveryHop has each hub refuse, by a vote and by having none in time, and then the target.
+// TestValueComesBackFromEveryHop has each hub refuse, by a vote and by having none in time, and then the
+// target.
 func TestValueComesBackFromEveryHop(t *testing.T) {
 	_, all := twoHubs(t)
 	shop := all[0]

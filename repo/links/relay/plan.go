@@ -58,7 +58,7 @@ func newPlan(ctx context.Context, c *links.Client) (p *plan, err error) {
 	return p, err
 }
 
-// names returns those of the links, also of removed ones by which messages are under way.
+// names returns the names of the links, including removed ones that still have messages under way.
 func (p *plan) names() []string {
 	return slices.Compact(slices.Sorted(slices.Values(slices.AppendSeq(slices.Collect(maps.Keys(p.links)), maps.Keys(p.outbox)))))
 }
@@ -74,7 +74,8 @@ func (p *plan) stop(name string, why error) {
 	}
 }
 
-// addLink plans what a link has for the ledger. Unless it only looks, it freezes a link that contradicts itself.
+// addLink plans what a link has for the ledger. Unless it only looks, it freezes a link that contradicts
+// itself.
 func (p *plan) addLink(ctx context.Context, name string, onlyLooks bool) (err error) {
 	l := p.links[name]
 	if l == nil {
@@ -220,8 +221,8 @@ func (p *plan) addHeld(ctx context.Context, l *link.Link, e *message.Envelope, h
 	return err
 }
 
-// addPredecessors plans to note the messages before one in order that have timed out at their sender, and so have left
-// its outbox without ever arriving.
+// addPredecessors plans to note the messages before one in order that have timed out at their sender, and so
+// have left its outbox without ever arriving.
 func (p *plan) addPredecessors(ctx context.Context, l *link.Link, from Reader, row message.Row) error {
 	after := row.Text("after")
 	if after == "" || p.planned[after] {
@@ -260,7 +261,7 @@ func expiring(e *message.Envelope) (*links.Call, error) {
 	return &links.Call{Function: message.Expire, Args: []engine.Value{list}}, err
 }
 
-// reports returns those of all steps, with the rows that the calls have left.
+// reports returns the reports of all steps, with the rows that the calls have left.
 func (p *plan) reports(ctx context.Context) (all []Report, err error) {
 	for _, s := range p.steps {
 		var after link.Record

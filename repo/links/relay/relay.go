@@ -1,8 +1,9 @@
-// Package relay carries messages between ledgers. A relay works for the ledger at which it may write, and only reads the
-// others: it brings the messages that linked ledgers have for this one, and the outcomes of those that this one has sent.
+// Package relay carries messages between ledgers. A relay works for the ledger at which it may write, and
+// only reads the others: it brings the messages that linked ledgers have for this one, and the outcomes of
+// those that this one has sent.
 //
-// It keeps nothing between rounds, so it may die at any point, and any number of them may run. It refuses to decide
-// anything: the contract checks every proof, and does nothing for a second copy.
+// It keeps nothing between rounds, so it may die at any point, and any number of them may run. It refuses to
+// decide anything: the contract checks every proof, and does nothing for a second copy.
 package relay
 
 import (
@@ -18,13 +19,14 @@ import (
 	"aergo/repo/links"
 )
 
-// ErrStuck is for whoever wants to fail if a relay has told of trouble.
+// ErrStuck is for callers that want to fail if a relay has reported trouble.
 var ErrStuck = errors.New("messages or links that are stuck")
 
 // Reader is a links.Source whose rows can be read. Links of other kinds carry no messages.
 type Reader interface {
 	links.Source
-	// Records calls fn for the rows of a table whose keys begin with some values, ascending; for none if there is no table.
+	// Records calls fn for the rows of a table whose keys begin with some values, ascending; for none if
+	// there is no table.
 	Records(ctx context.Context, table string, key []engine.Value, fn func(link.Record) error) error
 }
 
@@ -38,21 +40,21 @@ type Report struct {
 	Trouble    error  // why it is stuck; nil if it is not
 }
 
-// Relay works for some ledgers. It is for one goroutine.
+// Relay works for some ledgers. It is not safe for concurrent use.
 type Relay struct {
 	Ledgers []*links.Client
 	// Link is the name of the only link to relay for; empty for all.
 	Link string
-	// DryRun has it say what it would carry, as if it had.
+	// DryRun reports what would be carried, and carries nothing.
 	DryRun bool
-	// Tell hears of what is carried at once, and of all else when nothing more can be.
+	// Tell is called at once for what is carried, and for the rest at the end.
 	Tell func(c *links.Client, r Report) error
 }
 
 // maxRounds ends a run among contracts that answer each message with another one.
 const maxRounds = 64
 
-// Run carries until nothing more can be carried. What is stuck is told, and is no error.
+// Run carries until nothing more can be carried. What is stuck is reported, and is not an error.
 func (r *Relay) Run(ctx context.Context) error {
 	left := make([][]Report, len(r.Ledgers))
 	for round, goesOn := 0, true; goesOn && round < maxRounds; round++ {
@@ -77,7 +79,7 @@ func (r *Relay) Run(ctx context.Context) error {
 	return nil
 }
 
-// turn is a round for a ledger that tells what it has carried, and returns the rest.
+// turn runs one round for a ledger, reports what was carried, and returns the other reports.
 func (r *Relay) turn(ctx context.Context, c *links.Client) (left []Report, hasMoved bool, err error) {
 	reports, err := r.round(ctx, c)
 	for _, report := range reports {
@@ -134,7 +136,8 @@ func (r *Relay) round(ctx context.Context, c *links.Client) ([]Report, error) {
 // maxCalls bounds the calls of one batch.
 const maxCalls = 100
 
-// submit makes the calls of some steps, in their order. Those that are refused are found by halving, and get their words.
+// submit makes the calls of some steps, in their order. Those that are refused are found by halving, and get
+// their words.
 func submit(ctx context.Context, c *links.Client, steps []*step) error {
 	calls, from := make([]links.Call, len(steps)), make([]string, len(steps))
 	for i, s := range steps {
@@ -155,8 +158,9 @@ func submit(ctx context.Context, c *links.Client, steps []*step) error {
 	return submit(ctx, c, steps[len(steps)/2:])
 }
 
-// wake has a ledger of the relay note that a message for it is overdue, and says whether one has. That makes a block by
-// which the next round proves it, even where the target has no link to the sender.
+// wake marks an overdue message as expired at its target, if that is one of the relay's ledgers, and says
+// whether it did. The next round proves the timeout from that block, even where the target has no link to the
+// sender.
 func (r *Relay) wake(ctx context.Context, row message.Row) (bool, error) {
 	e := message.EnvelopeOf(row)
 	call, err := expiring(&e)

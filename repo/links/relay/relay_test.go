@@ -137,7 +137,8 @@ func proof(t *testing.T, at *ledger, name, table string, key ...engine.Value) []
 	return p
 }
 
-// delivery returns the call that brings a message of a linked ledger, which has it by the link of another name.
+// delivery returns the call that brings a message of a linked ledger, which has it by the link of another
+// name.
 func delivery(t *testing.T, at *ledger, from, to string, number int64) links.Call {
 	t.Helper()
 	return links.CallOf(message.Deliver, from, proof(t, at, from, message.Outbox, engine.OfText(to), engine.OfInt(number)))
@@ -312,8 +313,8 @@ func TestInOrder(t *testing.T) {
 	want(t, log(shop), "2 late: the deadline has passed, 4 answered: 8, 1 answered: 2, 3 answered: 6")
 }
 
-// TestBranches sends on two branches, and delivers on one whose merge comes too late. Each branch has merged the other
-// before, so that git would only move it forward.
+// TestBranches sends on two branches, and delivers on one whose merge comes too late. Each branch has merged
+// the other before, so that git would only move it forward.
 func TestBranches(t *testing.T) {
 	_, shop, acme := pair(t)
 	mergeBothWays := func(l *ledger) {

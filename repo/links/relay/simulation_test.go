@@ -111,8 +111,9 @@ type submitted struct {
 
 var errCrash = errors.New("the relay has died")
 
-// TestSimulation has relays crash, double, delay and lie, ledgers fork, targets and handlers refuse, and links freeze.
-// At every step no token has doubled or vanished. In the end every message has had one outcome, which is the true one.
+// TestSimulation has relays crash, double, delay and lie, ledgers fork, targets and handlers refuse, and
+// links freeze. At every step no token has doubled or vanished. In the end every message has had one outcome,
+// which is the true one.
 func TestSimulation(t *testing.T) {
 	w, seen := found(t), map[string]int{}
 	var first []*block
@@ -251,8 +252,8 @@ func (s *simulation) replay() {
 	s.try(at, "eve", &call)
 }
 
-// meddle makes the calls about a message under way that no honest relay would make now: it has the message expire, or ends
-// it and delivers it behind that, perhaps to another ledger.
+// meddle makes the calls about a message under way that no honest relay would make now: it has the message
+// expire, or ends it and delivers it behind that, perhaps to another ledger.
 func (s *simulation) meddle(from *simChain, row message.Row) {
 	to, e := s.chain(row.Text("link")), message.EnvelopeOf(row)
 	prove := func(of *simChain, table string, key ...engine.Value) engine.Value {
@@ -275,7 +276,8 @@ func (s *simulation) meddle(from *simChain, row message.Row) {
 	try(pick(s, []*simChain{to, to, pick(s, s.chains)}), message.Deliver, engine.OfText(from.name), sent)
 }
 
-// calmDown mends everything, and has an honest relay work until no message is under way. Nobody votes any more.
+// calmDown mends everything, and has an honest relay work until no message is under way. Nobody votes any
+// more.
 func (s *simulation) calmDown() {
 	s.submit = func(at *simChain, calls []*table.Call) error {
 		defer at.certify()
@@ -301,7 +303,8 @@ func (s *simulation) calmDown() {
 	s.checkSums()
 }
 
-// checkSums holds the final blocks to what was minted: each token is in a balance, or in an outbox and nowhere else.
+// checkSums holds the final blocks to what was minted: each token is in a balance, or in an outbox and
+// nowhere else.
 func (s *simulation) checkSums() {
 	sum, hasArrived := 0, map[string]bool{}
 	for _, c := range s.chains[:3] {

@@ -27,8 +27,9 @@ import (
 	rowkey "aergo/repo/state/key"
 )
 
-// The simulation runs the real contracts and the real relay on ledgers that are maps. Hashes and signatures are left out:
-// a proof names a block, and holds if that block is final. What forged proofs come to is tested with package link.
+// The simulation runs the real contracts and the real relay on ledgers that are maps. Hashes and signatures
+// are left out: a proof names a block, and holds if that block is final. What forged proofs come to is tested
+// with package link.
 
 // world is ledgers with one clock. It is the kind of their links, too.
 type world struct {
