@@ -1,7 +1,6 @@
 package consensus
 
 import (
-	"bytes"
 	"fmt"
 
 	"aergo/repo/key"
@@ -35,6 +34,17 @@ func Statement(branch object.Hash, height uint64, id, delegates object.Hash) obj
 	b = object.AppendUint(b, height)
 	b = object.AppendHash(b, id)
 	return object.Sum(object.AppendHash(b, delegates))
+}
+
+// Attest returns a delegate's attestation of a final block.
+func Attest(by Signer, b *Block) Attestation {
+	signature := by.Sign(DomainCertificate, b.Lineage, Statement(b.Branch, b.Height, b.ID, b.Delegates))
+	return Attestation{Height: b.Height, ID: b.ID, Delegates: b.Delegates, Signer: by.Public(), Signature: signature}
+}
+
+// Verify verifies the signature of an attestation. The engine decides whether the signer counts.
+func (a *Attestation) Verify(lineage, branch object.Hash, verifier Verifier) error {
+	return verifier.Verify(a.Signer, DomainCertificate, lineage, Statement(branch, a.Height, a.ID, a.Delegates), a.Signature)
 }
 
 // Verify verifies a certificate with the keys of its delegates, in ascending order. The error wraps
@@ -72,13 +82,7 @@ func (c *Certificate) Encode() []byte {
 	b = object.AppendUint(b, c.Height)
 	b = object.AppendHash(b, c.ID)
 	b = object.AppendHash(b, c.Delegates)
-	b = object.AppendArray(b, len(c.Signed))
-	for _, s := range c.Signed {
-		b = object.AppendArray(b, 2)
-		b = object.AppendBytes(b, s.Key[:])
-		b = object.AppendBytes(b, s.Signature[:])
-	}
-	return b
+	return AppendSigned(b, c.Signed)
 }
 
 // DecodeCertificate decodes a certificate without verifying it. The error wraps object.ErrMalformed.
@@ -86,23 +90,35 @@ func DecodeCertificate(data []byte) (*Certificate, error) {
 	r := object.NewReader(data)
 	r.ArrayOf(6)
 	ReadVersion(r)
-	c := &Certificate{Branch: r.Hash(), Height: r.Uint(), ID: r.Hash(), Delegates: r.Hash()}
-	n := r.Array(MaxDelegates)
-	for range n {
-		r.ArrayOf(2)
-		s := Signed{Key: ReadKey(r), Signature: ReadSignature(r)}
-		if last := len(c.Signed) - 1; last >= 0 && bytes.Compare(c.Signed[last].Key[:], s.Key[:]) >= 0 {
-			r.Fail("signer %s out of order", s.Key.Short())
-		}
-		if r.Err() != nil {
-			break
-		}
-		c.Signed = append(c.Signed, s)
-	}
+	c := &Certificate{Branch: r.Hash(), Height: r.Uint(), ID: r.Hash(), Delegates: r.Hash(), Signed: ReadSigned(r)}
 	if err := r.End(); err != nil {
 		return nil, err
 	}
 	return c, nil
+}
+
+// AppendSigned appends a list of signatures.
+func AppendSigned(b []byte, all []Signed) []byte {
+	b = object.AppendArray(b, len(all))
+	for _, s := range all {
+		b = object.AppendArray(b, 2)
+		b = object.AppendBytes(b, s.Key[:])
+		b = object.AppendBytes(b, s.Signature[:])
+	}
+	return b
+}
+
+// ReadSigned reads a list of signatures without verifying them. Their keys must ascend, so that none counts twice.
+func ReadSigned(r *object.Reader) []Signed {
+	var all []Signed
+	for i := range r.Array(MaxDelegates) {
+		r.ArrayOf(2)
+		all = append(all, Signed{Key: ReadKey(r), Signature: ReadSignature(r)})
+		if i > 0 && CompareKeys(all[i-1].Key, all[i].Key) >= 0 {
+			r.Fail("signer %s out of order", all[i].Key.Short())
+		}
+	}
+	return all
 }
 
 // LightClient follows the changes of delegates of a chain by certificates and headers alone. It

@@ -15,6 +15,6 @@
 // certificates, evidence, and the common part of records. FORMAT.md specifies them.
 //
 // The package does not know the contents of blocks, executes no transactions, and does not decide
-// who may be a delegate. The packages dpos, instant, raft and solo below it are engines. Every
-// engine passes internal/test/conformance.
+// who may be a delegate. The packages dpos, instant, raft and solo below it are engines; prompt has
+// what instant and raft share. Every engine passes internal/test/conformance.
 package consensus

@@ -1,6 +1,7 @@
 package consensus
 
 import (
+	"bytes"
 	"fmt"
 
 	"aergo/repo/key"
@@ -85,6 +86,13 @@ func (h *Header) Encode() []byte {
 	}
 	b = object.AppendBytes(b, h.Producer[:])
 	return object.AppendBytes(b, h.Extra)
+}
+
+// Equal says whether two headers have the same fields.
+func (h *Header) Equal(other *Header) bool {
+	return h.Lineage == other.Lineage && h.Branch == other.Branch && h.Height == other.Height && h.Slot == other.Slot && h.TimeMillis == other.TimeMillis &&
+		h.Parent == other.Parent && h.Content == other.Content && h.Operations == other.Operations && h.Delegates == other.Delegates &&
+		h.NextDelegates == other.NextDelegates && h.Producer == other.Producer && bytes.Equal(h.Extra, other.Extra)
 }
 
 // DecodeHeader is the Reader for headers that Encode has written. The error wraps object.ErrMalformed.

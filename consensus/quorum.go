@@ -31,11 +31,25 @@ func HashSet(ascending []key.Public, quorum int) object.Hash {
 		b = object.AppendUint(object.AppendArray(b, 2), uint64(quorum))
 	}
 
-	b = object.AppendArray(b, len(ascending))
-	for _, k := range ascending {
+	return object.Sum(AppendKeys(b, ascending))
+}
+
+// AppendKeys appends a list of public keys.
+func AppendKeys(b []byte, keys []key.Public) []byte {
+	b = object.AppendArray(b, len(keys))
+	for _, k := range keys {
 		b = object.AppendBytes(b, k[:])
 	}
-	return object.Sum(b)
+	return b
+}
+
+// ReadKeys reads a list of at most limit public keys, in any order.
+func ReadKeys(r *object.Reader, limit int) []key.Public {
+	var keys []key.Public
+	for range r.Array(limit) {
+		keys = append(keys, ReadKey(r))
+	}
+	return keys
 }
 
 // QuorumOf returns the quorum of the set with a hash, and false if the set has other keys.

@@ -68,6 +68,33 @@ func StateOf(data []byte) (id object.Hash, height uint64, err error) {
 	return id, height, nil
 }
 
+// BeginState encodes the first elements of a state that has so many: those that StateOf describes.
+func (g Genesis) BeginState(items int, id object.Hash, height uint64) []byte {
+	b := object.AppendUint(object.AppendArray(nil, items), Version)
+	b = object.AppendHash(b, g.Lineage)
+	b = object.AppendHash(b, g.Branch)
+	b = object.AppendHash(b, id)
+	return object.AppendUint(b, height)
+}
+
+// DecodeState decodes a state of so many elements. It calls read for those from the id on. The error wraps
+// object.ErrMalformed, or ErrInvalid if the state belongs to another chain.
+func (g Genesis) DecodeState(data []byte, items int, read func(*object.Reader)) error {
+	r := object.NewReader(data)
+	r.ArrayOf(items)
+	ReadVersion(r)
+	lineage, branch := r.Hash(), r.Hash()
+	read(r)
+	if err := r.End(); err != nil {
+		return err
+	}
+
+	if lineage != g.Lineage || branch != g.Branch {
+		return fmt.Errorf("state: %w: of another chain", ErrInvalid)
+	}
+	return nil
+}
+
 // Evidence is two contradicting headers that one delegate has sealed.
 type Evidence struct{ A, B Sealed }
 

@@ -71,8 +71,7 @@ func (e *Engine) startCertificate(at *node) {
 		n.drop(0)
 	}
 	if e.Signer != nil && at.voters.index(e.self) >= 0 {
-		a := consensus.Attestation{Height: b.Height, ID: b.ID, Delegates: b.Delegates, Signer: e.self}
-		a.Signature = e.Signer.Sign(consensus.DomainCertificate, b.Lineage, consensus.Statement(b.Branch, a.Height, a.ID, a.Delegates))
+		a := consensus.Attest(e.Signer, b)
 		n.own = append(n.own, &a)
 		if len(n.own) > maxPending {
 			n.own = n.own[1:]
@@ -94,8 +93,7 @@ func (e *Engine) collect(a consensus.Attestation) {
 	if e.head.state.sitting.index(a.Signer) < 0 && e.head.state.votes.next.index(a.Signer) < 0 {
 		return
 	}
-	what := consensus.Statement(e.Genesis.Branch, a.Height, a.ID, a.Delegates)
-	if err := e.Verifier.Verify(a.Signer, consensus.DomainCertificate, e.Genesis.Lineage, what, a.Signature); err != nil {
+	if a.Verify(e.Genesis.Lineage, e.Genesis.Branch, e.Verifier) != nil {
 		return
 	}
 	e.certifier.put(a)
@@ -114,7 +112,7 @@ func (e *Engine) complete(height uint64) {
 	for i, d := range e.certifier.pending {
 		if d.height == height {
 			if c := e.certify(d); c != nil {
-				e.emit(consensus.Certified{Certificate: c, Delegates: d.voters.keys()})
+				e.out.Emit(consensus.Certified{Certificate: c, Delegates: d.voters.keys()})
 				e.certifier.drop(i)
 			}
 			return

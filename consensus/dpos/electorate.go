@@ -1,8 +1,6 @@
 package dpos
 
 import (
-	"bytes"
-
 	"aergo/consensus"
 	"aergo/repo/key"
 )
@@ -80,8 +78,7 @@ func pairs[T any](before, after []T, of func(T) key.Public, fn func(old, now *T)
 		case len(after) == 0:
 			order = -1
 		default:
-			a, b := of(before[0]), of(after[0])
-			order = bytes.Compare(a[:], b[:])
+			order = consensus.CompareKeys(of(before[0]), of(after[0]))
 		}
 		var old, now *T
 		if order <= 0 {

@@ -119,7 +119,7 @@ func readSchedule(r *object.Reader, slot uint64) schedule {
 			key: consensus.ReadKey(r), anchor: r.Hash(), in: r.Hash(), signature: r.Hash(), revealed: r.UintMax(1) == 1,
 			lost: r.Uint(), missed: r.UintMax(1), failures: r.Uint(), until: r.Uint(),
 		}
-		if last := len(t.seats) - 1; last >= 0 && bytes.Compare(t.seats[last].key[:], s.key[:]) >= 0 {
+		if last := len(t.seats) - 1; last >= 0 && consensus.CompareKeys(t.seats[last].key, s.key) >= 0 {
 			r.Fail("seat of %s out of order", s.key.Short())
 		}
 		t.seats = append(t.seats, s)
@@ -238,7 +238,7 @@ func readSet(r *object.Reader, known *Set) *Set {
 	for range n {
 		r.ArrayOf(2)
 		m := Delegate{Key: consensus.ReadKey(r), Anchor: r.Hash()}
-		if last := len(members) - 1; last >= 0 && bytes.Compare(members[last].Key[:], m.Key[:]) >= 0 {
+		if last := len(members) - 1; last >= 0 && consensus.CompareKeys(members[last].Key, m.Key) >= 0 {
 			r.Fail("delegate %s out of order", m.Key.Short())
 		}
 		members = append(members, m)
@@ -294,7 +294,7 @@ func readLedger(outer *object.Reader, last *Ledger) *Ledger {
 	r.ArrayOf(2)
 	var before key.Public
 	ordered := func(i int, k key.Public) {
-		if i > 0 && bytes.Compare(before[:], k[:]) >= 0 {
+		if i > 0 && consensus.CompareKeys(before, k) >= 0 {
 			r.Fail("key %s out of order", k.Short())
 		}
 		before = k

@@ -48,13 +48,12 @@ type Engine struct {
 	} // head and slot for which another delegate is the producer
 	pacemaker pacemaker
 
-	written  uint64 // number of the last Write
-	synced   uint64 // number of the last one that survives a crash
+	synced   uint64 // number of the last write that survives a crash
 	deferred []deferred
 
 	evidence  evidencePool
 	certifier certifier
-	outputs   []consensus.Output
+	out       consensus.Outbox
 }
 
 // deferred is a block or messages that wait until a write is synced.
@@ -110,7 +109,7 @@ func New(cfg Config, records []consensus.Record) (*Engine, error) {
 	if c, known := e.head.state.ledger.candidates[e.self]; known && cfg.Signer != nil {
 		e.Chains.With(c.anchor) // making a hash chain takes long, so make it before the delegate's first slot
 	}
-	e.outputs = nil
+	e.out.Take() // the driver knows these blocks
 	return e, nil
 }
 
@@ -154,7 +153,6 @@ func (e *Engine) Status() consensus.Status {
 
 // Step takes one input. See consensus.Engine.
 func (e *Engine) Step(in consensus.Input) []consensus.Output {
-	e.outputs = nil
 	switch in := in.(type) {
 	case consensus.Tick:
 		e.tick(in.NowMillis)
@@ -167,20 +165,12 @@ func (e *Engine) Step(in consensus.Input) []consensus.Output {
 	case consensus.Executed:
 		e.executed(in)
 	}
-	return e.outputs
-}
-
-func (e *Engine) emit(o consensus.Output) { e.outputs = append(e.outputs, o) }
-
-// write emits a Write of a record.
-func (e *Engine) write(kind consensus.RecordKind, data []byte) {
-	e.written++
-	e.emit(consensus.Write{Number: e.written, Record: consensus.Record{Kind: kind, Data: data}})
+	return e.out.Take()
 }
 
 // deferUntilSynced defers h until all writes so far are synced.
 func (e *Engine) deferUntilSynced(h deferred) {
-	h.after = e.written
+	h.after = e.out.Written()
 	e.deferred = append(e.deferred, h)
 	e.release(e.synced)
 }
@@ -197,12 +187,12 @@ func (e *Engine) release(synced uint64) {
 		}
 		if h.own != nil {
 			if n := e.connect(h.own); n != nil {
-				e.write(consensus.RecordBlock, h.own.Encode())
+				e.out.Write(consensus.Record{Kind: consensus.RecordBlock, Data: h.own.Encode()})
 				e.adopt(n)
 			}
 		}
 		for _, s := range h.sends {
-			e.emit(s)
+			e.out.Emit(s)
 		}
 	}
 }
@@ -262,7 +252,7 @@ func (e *Engine) propose() {
 	h.Extra = x.Encode()
 	e.attempted, e.proposal = e.slot, &h
 	ops := e.evidence.convictions(ahead.ledger)
-	e.emit(consensus.Produce{Header: h, Body: EncodeOperations(ops), Rests: len(ops) == 0 && e.mayRest(ahead)})
+	e.out.Emit(consensus.Produce{Header: h, Body: EncodeOperations(ops), Rests: len(ops) == 0 && e.mayRest(ahead)})
 }
 
 // renewAt is the number of values left in a hash chain at which the next one is registered.
@@ -278,7 +268,7 @@ func (e *Engine) reveal(last object.Hash) (object.Hash, bool) {
 	chain := e.Chains.Number(number)
 	if chain.Left(last) <= renewAt && e.head.state.ledger.candidates[e.self].anchor == chain.Anchor() {
 		if next := e.Chains.Number(number + 1); next != nil {
-			e.emit(consensus.Renew{Anchor: next.Anchor()})
+			e.out.Emit(consensus.Renew{Anchor: next.Anchor()})
 		}
 	}
 	return chain.Next(last)
@@ -298,7 +288,7 @@ func (e *Engine) built(in consensus.Built) {
 	due := *want
 	due.Content, due.Operations = b.Content, b.Operations
 	parent := e.nodes[b.Parent]
-	if !sameHeader(&due, &b.Header) || parent == nil {
+	if !due.Equal(&b.Header) || parent == nil {
 		return
 	}
 	if _, err := parent.state.apply(b); err != nil {
@@ -307,7 +297,7 @@ func (e *Engine) built(in consensus.Built) {
 	b.Seal = e.Signer.Sign(key.DomainBlock, b.Lineage, b.ID)
 	r := parent.state.votes.rank
 	e.promise = Promise{Slot: b.Slot, Era: r.era, Prevoted: r.prevoted, Block: b.Encode()}
-	e.write(consensus.RecordPromise, e.promise.Encode())
+	e.out.Write(consensus.Record{Kind: consensus.RecordPromise, Data: e.promise.Encode()})
 	e.deferUntilSynced(deferred{own: b, sends: []consensus.Send{
 		{To: consensus.Everyone, Message: consensus.Announce{Blocks: []*consensus.Block{b}}},
 	}})

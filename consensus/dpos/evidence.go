@@ -76,9 +76,9 @@ func (e *Engine) addEvidence(evidence consensus.Evidence, tell bool) {
 		return
 	}
 	e.evidence.convicted[k] = evidence
-	e.emit(consensus.Convicted{Evidence: evidence})
+	e.out.Emit(consensus.Convicted{Evidence: evidence})
 	if tell {
-		e.emit(consensus.Send{To: consensus.Everyone, Message: consensus.Accuse{Evidence: evidence}})
+		e.out.Send(consensus.Everyone, consensus.Accuse{Evidence: evidence})
 	}
 }
 

@@ -1,7 +1,6 @@
 package dpos
 
 import (
-	"bytes"
 	"cmp"
 	"fmt"
 	"iter"
@@ -123,7 +122,7 @@ func (l *Ledger) clone() *Ledger {
 
 // ascending returns keys sorted.
 func ascending(keys iter.Seq[key.Public]) []key.Public {
-	return slices.SortedFunc(keys, func(a, b key.Public) int { return bytes.Compare(a[:], b[:]) })
+	return slices.SortedFunc(keys, consensus.CompareKeys)
 }
 
 func (l *Ledger) total() uint64 {
@@ -154,7 +153,7 @@ func (l *Ledger) ranking() []Delegate {
 		}
 	}
 	slices.SortFunc(ranked, func(a, b Delegate) int {
-		return cmp.Or(cmp.Compare(weight[b.Key], weight[a.Key]), bytes.Compare(a.Key[:], b.Key[:]))
+		return cmp.Or(cmp.Compare(weight[b.Key], weight[a.Key]), consensus.CompareKeys(a.Key, b.Key))
 	})
 	return ranked
 }

@@ -1,11 +1,11 @@
 package dpos
 
 import (
-	"bytes"
 	"encoding/binary"
 	"math/bits"
 	"slices"
 
+	"aergo/consensus"
 	"aergo/repo/key"
 	"aergo/repo/object"
 )
@@ -151,7 +151,7 @@ func (r *schedule) reseat(set *Set, places []int) []int {
 }
 
 func findSeat(seats []seat, k key.Public) int {
-	i, found := slices.BinarySearchFunc(seats, k, func(s seat, k key.Public) int { return bytes.Compare(s.key[:], k[:]) })
+	i, found := slices.BinarySearchFunc(seats, k, func(s seat, k key.Public) int { return consensus.CompareKeys(s.key, k) })
 	if !found {
 		return -1
 	}

@@ -1,7 +1,6 @@
 package dpos
 
 import (
-	"bytes"
 	"slices"
 
 	"aergo/consensus"
@@ -23,7 +22,7 @@ type Set struct {
 
 // NewSet returns a set of delegates. It keeps the slice and sorts it.
 func NewSet(members []Delegate) *Set {
-	slices.SortFunc(members, func(a, b Delegate) int { return bytes.Compare(a.Key[:], b.Key[:]) })
+	slices.SortFunc(members, func(a, b Delegate) int { return consensus.CompareKeys(a.Key, b.Key) })
 	s := &Set{members: members}
 	s.hash = consensus.HashKeys(s.keys())
 	return s
@@ -52,7 +51,7 @@ func (s *Set) Quorum() int { return consensus.Quorum(len(s.members)) }
 
 // index returns the index of a delegate in the set, or -1.
 func (s *Set) index(k key.Public) int {
-	i, found := slices.BinarySearchFunc(s.members, k, func(m Delegate, k key.Public) int { return bytes.Compare(m.Key[:], k[:]) })
+	i, found := slices.BinarySearchFunc(s.members, k, func(m Delegate, k key.Public) int { return consensus.CompareKeys(m.Key, k) })
 	if !found {
 		return -1
 	}

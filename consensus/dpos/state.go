@@ -1,7 +1,7 @@
 package dpos
 
 import (
-	"bytes"
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -167,13 +167,7 @@ func (s *state) excluded() []int {
 	}
 	slices.SortStableFunc(list, func(a, b int) int {
 		x, y := s.schedule.seats[a], s.schedule.seats[b]
-		if x.until != y.until {
-			if x.until > y.until {
-				return -1
-			}
-			return 1
-		}
-		return bytes.Compare(x.key[:], y.key[:])
+		return cmp.Or(cmp.Compare(y.until, x.until), consensus.CompareKeys(x.key, y.key))
 	})
 	return list
 }
@@ -202,7 +196,7 @@ func (s *state) apply(b *consensus.Block) (*state, error) {
 	n := s.upTo(b.Slot)
 	want := n.template()
 	want.Content, want.Operations, want.Extra = b.Content, b.Operations, b.Extra
-	if !sameHeader(&want, &b.Header) {
+	if !want.Equal(&b.Header) {
 		return nil, fmt.Errorf("block %s: %w: not the header due in slot %d at height %d", b.ID.Short(), consensus.ErrInvalid, b.Slot, want.Height)
 	}
 	x, err := DecodeExtra(b.Extra)
@@ -251,10 +245,4 @@ func (s *state) reveal(b *consensus.Block, x Extra) error {
 	}
 	seat.missed = 0
 	return nil
-}
-
-func sameHeader(a, b *consensus.Header) bool {
-	return a.Lineage == b.Lineage && a.Branch == b.Branch && a.Height == b.Height && a.Slot == b.Slot && a.TimeMillis == b.TimeMillis &&
-		a.Parent == b.Parent && a.Content == b.Content && a.Operations == b.Operations && a.Delegates == b.Delegates &&
-		a.NextDelegates == b.NextDelegates && a.Producer == b.Producer && bytes.Equal(a.Extra, b.Extra)
 }

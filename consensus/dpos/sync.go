@@ -33,7 +33,7 @@ func (e *Engine) receive(from consensus.Peer, m consensus.Message) {
 		if !e.knows(m.Head) {
 			e.request(from, m.Head)
 		} else if from != consensus.Everyone && e.isAhead(m.Head) {
-			e.emit(consensus.Send{To: from, Message: e.standing()})
+			e.out.Send(from, e.standing())
 		}
 	case consensus.Attestation:
 		e.collect(m)
@@ -74,7 +74,7 @@ func (e *Engine) request(from consensus.Peer, id object.Hash) {
 			clear(e.wanted)
 		}
 		e.wanted[from] = at
-		e.emit(consensus.Send{To: from, Message: consensus.Want{ID: at, Have: e.locator()}})
+		e.out.Send(from, consensus.Want{ID: at, Have: e.locator()})
 	}
 }
 
@@ -87,7 +87,7 @@ func (e *Engine) requestRest(from consensus.Peer, got []*consensus.Block) {
 	last, wanted := got[consensus.MaxRun-1].ID, e.wanted[from]
 	if e.knows(last) && !e.knows(wanted) {
 		have := append([]object.Hash{last}, e.locator()...)
-		e.emit(consensus.Send{To: from, Message: consensus.Want{ID: wanted, Have: have[:min(len(have), consensus.MaxRun)]}})
+		e.out.Send(from, consensus.Want{ID: wanted, Have: have[:min(len(have), consensus.MaxRun)]})
 	}
 }
 
@@ -127,12 +127,12 @@ func (e *Engine) serve(to consensus.Peer, w consensus.Want) {
 		return
 	}
 	slices.Reverse(line)
-	e.emit(consensus.Send{To: to, Message: consensus.Announce{Blocks: line[:min(len(line), consensus.MaxRun)]}})
+	e.out.Send(to, consensus.Announce{Blocks: line[:min(len(line), consensus.MaxRun)]})
 }
 
 // announceStanding sends this node's head and final height to everyone.
 func (e *Engine) announceStanding() {
-	e.emit(consensus.Send{To: consensus.Everyone, Message: e.standing()})
+	e.out.Send(consensus.Everyone, e.standing())
 }
 
 func (e *Engine) standing() consensus.Standing {

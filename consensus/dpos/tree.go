@@ -82,7 +82,7 @@ func (e *Engine) grow(b *consensus.Block) {
 func (e *Engine) execute(n *node) {
 	if n.parent.executed && !n.asked {
 		n.asked = true
-		e.emit(consensus.Execute{Block: n.block})
+		e.out.Emit(consensus.Execute{Block: n.block})
 	}
 }
 
@@ -93,7 +93,7 @@ func (e *Engine) executed(in consensus.Executed) {
 	if n == nil || !n.asked || n.executed || !in.Valid {
 		return
 	}
-	e.write(consensus.RecordBlock, n.block.Encode())
+	e.out.Write(consensus.Record{Kind: consensus.RecordBlock, Data: n.block.Encode()})
 	e.adopt(n)
 }
 
@@ -115,7 +115,7 @@ func (e *Engine) consider(n *node) {
 		return
 	}
 	e.head = n
-	e.emit(consensus.HeadChanged{ID: n.state.id, Height: n.state.height})
+	e.out.Emit(consensus.HeadChanged{ID: n.state.id, Height: n.state.height})
 	if n.state.votes.final <= e.root.state.height {
 		return
 	}
@@ -131,7 +131,7 @@ func (e *Engine) consider(n *node) {
 		e.archive.add(line[i].block)
 	}
 	e.checkpoint()
-	e.emit(consensus.Finalised{ID: line[0].state.id, Height: line[0].state.height})
+	e.out.Emit(consensus.Finalised{ID: line[0].state.id, Height: line[0].state.height})
 	for i := len(line) - 1; i >= 0; i-- {
 		e.startCertificate(line[i])
 	}

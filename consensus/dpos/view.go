@@ -46,7 +46,7 @@ func (s *state) candidates() []consensus.Candidate {
 		})
 	}
 	slices.SortFunc(list, func(a, b consensus.Candidate) int {
-		return cmp.Or(cmp.Compare(b.Weight, a.Weight), slices.Compare(a.Key[:], b.Key[:]))
+		return cmp.Or(cmp.Compare(b.Weight, a.Weight), consensus.CompareKeys(a.Key, b.Key))
 	})
 	return list
 }

@@ -93,7 +93,7 @@ func Without(e consensus.Electorate, barred []key.Public) consensus.Electorate {
 func (t *Terms) encode() []byte {
 	b := object.AppendUint(object.AppendArray(nil, 4), consensus.Version)
 	b = object.AppendHash(b, t.Directory)
-	return appendKeys(appendKeys(b, t.Convicted), t.Denied)
+	return consensus.AppendKeys(consensus.AppendKeys(b, t.Convicted), t.Denied)
 }
 
 // Decode decodes what Opening.Encode has written. The error wraps object.ErrMalformed.
@@ -106,7 +106,7 @@ func Decode(data []byte) (*Opening, error) {
 	r := object.NewReader(b.Body)
 	r.ArrayOf(4)
 	consensus.ReadVersion(r)
-	t := Terms{Directory: r.Hash(), Convicted: readKeys(r, maxBarred), Denied: readKeys(r, maxBarred)}
+	t := Terms{Directory: r.Hash(), Convicted: consensus.ReadKeys(r, maxBarred), Denied: consensus.ReadKeys(r, maxBarred)}
 	if !b.Producer.IsZero() || b.Height < 2 {
 		r.Fail("block %s opens no epoch", b.ID.Short())
 	}
@@ -114,20 +114,4 @@ func Decode(data []byte) (*Opening, error) {
 		return nil, err
 	}
 	return &Opening{b, t}, nil
-}
-
-func appendKeys(b []byte, keys []key.Public) []byte {
-	b = object.AppendArray(b, len(keys))
-	for _, k := range keys {
-		b = object.AppendBytes(b, k[:])
-	}
-	return b
-}
-
-func readKeys(r *object.Reader, most int) []key.Public {
-	var keys []key.Public
-	for range r.Array(most) {
-		keys = append(keys, consensus.ReadKey(r))
-	}
-	return keys
 }

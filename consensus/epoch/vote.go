@@ -20,7 +20,7 @@ func (v *Vote) Encode() []byte {
 	b := object.AppendUint(object.AppendArray(nil, 4), consensus.Version)
 	b = object.AppendBytes(b, v.Key[:])
 	b = object.AppendBytes(b, v.Signature[:])
-	return appendKeys(b, v.Set)
+	return consensus.AppendKeys(b, v.Set)
 }
 
 // DecodeVote decodes a vote without verifying it. The error wraps object.ErrMalformed.
@@ -28,7 +28,7 @@ func DecodeVote(data []byte) (*Vote, error) {
 	r := object.NewReader(data)
 	r.ArrayOf(4)
 	consensus.ReadVersion(r)
-	v := &Vote{consensus.Signed{Key: consensus.ReadKey(r), Signature: consensus.ReadSignature(r)}, readKeys(r, consensus.MaxDelegates)}
+	v := &Vote{consensus.Signed{Key: consensus.ReadKey(r), Signature: consensus.ReadSignature(r)}, consensus.ReadKeys(r, consensus.MaxDelegates)}
 	if err := r.End(); err != nil {
 		return nil, err
 	}

@@ -4,80 +4,59 @@ import (
 	"slices"
 
 	"aergo/consensus"
+	"aergo/consensus/prompt"
 	"aergo/repo/key"
-	"aergo/repo/object"
 )
 
 // engine is the consensus.Engine of one node.
 type engine struct {
-	genesis  *consensus.Genesis
-	seats    int
-	verifier consensus.Verifier
-	signer   consensus.Signer // nil for a node that only follows
-	self     key.Public
-
-	head    state       // after the last final block
-	base    state       // before the oldest block of the history
-	history []*decision // newest final blocks, oldest first
+	*prompt.Node[state]
 
 	contest                    // for the height above the head
 	heard   map[uint64]ballots // by height, from that one on
-	decided map[uint64]*proof  // by height: blocks that are final, and not executed here yet
 	work    consensus.Work
 	wished  uint64 // highest height at which this node has asked for the turn
 
 	promise promise
-	written uint64   // number of the last write
 	held    []spoken // notes that wait for their promise to be synced, oldest first
 	spoken  []spoken // notes that have gone out and still matter
 
-	nowMillis uint64 // by the driver's clock
-	clock     uint64 // milliseconds that have passed for timeouts: see tick
-	lastTick  uint64
-	peers     peers
-
 	misses    map[key.Public]*misses // of the delegates that have missed a turn
 	convicted map[key.Public]bool
-	outputs   []consensus.Output
 }
 
 func newEngine(p *Protocol, signer consensus.Signer) *engine {
-	e := &engine{
-		genesis: &p.genesis, seats: p.seats, verifier: p.newVerifier(), signer: signer,
-		base:  state{id: p.genesis.ID, height: p.genesis.Height, delegates: p.first, next: p.first},
-		heard: map[uint64]ballots{}, decided: map[uint64]*proof{}, misses: map[key.Public]*misses{}, convicted: map[key.Public]bool{},
-		peers: peers{asked: map[consensus.Peer]bool{}},
+	return &engine{
+		Node:  prompt.NewNode(state{Tip: p.Origin()}, signer),
+		heard: map[uint64]ballots{}, misses: map[key.Public]*misses{}, convicted: map[key.Public]bool{},
 	}
-	if signer != nil {
-		e.self = signer.Public()
-	}
-	return e
 }
 
 // Step handles one input. See consensus.Engine.
 func (e *engine) Step(in consensus.Input) []consensus.Output {
-	e.outputs = nil
 	e.synced(0) // votes of an earlier run go out in the first step
 
 	switch in := in.(type) {
 	case consensus.Tick:
-		e.tick(in.NowMillis)
+		e.Tick(in.NowMillis)
+		e.repeat()
+		e.TellStanding(e.rests())
 	case consensus.Work:
-		e.work, e.nowMillis = in, in.NowMillis
+		e.work, e.NowMillis = in, in.NowMillis
 	case consensus.Received:
 		if !e.receive(in.From, in.Message) {
-			return e.outputs
+			return e.Take()
 		}
 	case consensus.Synced:
 		e.synced(in.Write)
 	case consensus.Built:
 		e.built(in)
 	case consensus.Executed:
-		e.executed(in)
+		e.Executed(in)
 	}
 
 	e.advance()
-	return e.outputs
+	return e.Take()
 }
 
 // advance applies every rule whose condition holds. One pass is enough, since this node's own votes count only
@@ -87,7 +66,7 @@ func (e *engine) advance() {
 	for e.finalise() {
 		e.noteCommit()
 	}
-	if e.decided[e.height()] != nil {
+	if e.Decided[e.Height()] != nil {
 		return // only its execution is missing
 	}
 
@@ -97,18 +76,6 @@ func (e *engine) advance() {
 	e.prevote()
 	e.precommit()
 	e.askForTurn()
-}
-
-// tick lets time pass. Timeouts count at most a quarter of a slot for a tick: a driver pauses its ticks while a
-// large block is under way, and a clock may jump.
-func (e *engine) tick(nowMillis uint64) {
-	if e.lastTick > 0 && nowMillis > e.lastTick {
-		e.clock += min(nowMillis-e.lastTick, (e.genesis.SlotMillis+3)/4)
-	}
-	e.lastTick, e.nowMillis = nowMillis, nowMillis
-
-	e.repeat()
-	e.beat()
 }
 
 // receive handles a message, and says whether that may have changed what the rules of a round look at.
@@ -123,11 +90,11 @@ func (e *engine) receive(from consensus.Peer, m consensus.Message) bool {
 	case consensus.Attestation:
 		e.receiveAttestation(m)
 	case consensus.Standing:
-		e.receiveStanding(from, m)
+		e.ReceiveStanding(from, m)
 	case consensus.Want:
-		e.serve(from, m)
+		e.Serve(from, m)
 	case consensus.Accuse:
-		if k, err := verifyEvidence(m.Evidence, e.genesis.Lineage, e.verifier); err == nil && e.maySpeak(k) {
+		if k, err := verifyEvidence(m.Evidence, e.Genesis.Lineage, e.Verifier); err == nil && e.maySpeak(k) {
 			e.convict(k, m.Evidence)
 		}
 	}
@@ -140,23 +107,23 @@ const maxEarly = 8
 // receiveStatement verifies and keeps a statement of a delegate, and says whether it is new.
 func (e *engine) receiveStatement(from consensus.Peer, n consensus.Note) bool {
 	s, _, err := decodeStatement(n.Data)
-	if err != nil || s.height < e.height() || !slices.Equal(n.Data, s.encode(e.genesis, n.Signer)) {
+	if err != nil || s.height < e.Height() || !slices.Equal(n.Data, s.encode(e.Genesis, n.Signer)) {
 		return false
 	}
-	if s.height > e.height()+1 {
-		e.catchUp(from, s.height-1)
+	if s.height > e.Height()+1 {
+		e.CatchUp(from, s.height-1)
 	}
-	if s.height > e.head.height+maxEarly || !e.maySpeak(n.Signer) {
+	if s.height > e.Head.Height+maxEarly || !e.maySpeak(n.Signer) {
 		return false
 	}
 
 	earlier := e.heard[s.height][n.Signer].said(s.kind, s.round)
-	if earlier != nil && (earlier.about == s.about || !s.kind.binds()) || n.Verify(e.genesis.Lineage, e.verifier) != nil {
+	if earlier != nil && (earlier.about == s.about || !s.kind.binds()) || n.Verify(e.Genesis.Lineage, e.Verifier) != nil {
 		return false
 	}
 	if earlier != nil {
 		e.convict(n.Signer, consensus.Evidence{
-			A: consensus.Sealed{Raw: earlier.encode(e.genesis, n.Signer), Seal: earlier.signature},
+			A: consensus.Sealed{Raw: earlier.encode(e.Genesis, n.Signer), Seal: earlier.signature},
 			B: consensus.Sealed{Raw: slices.Clone(n.Data), Seal: n.Signature},
 		})
 		return false
@@ -173,7 +140,7 @@ func (e *engine) hear(s statement, n consensus.Note) {
 		if len(n.Blocks) != 1 {
 			return
 		}
-		if w.block = copyOf(n.Blocks[0]); w.block == nil || w.block.ID != s.about || !e.isSealed(w.block) {
+		if w.block = prompt.CopyOf(n.Blocks[0]); w.block == nil || w.block.ID != s.about || !e.IsSealed(w.block) {
 			return
 		}
 	}
@@ -186,18 +153,25 @@ func (e *engine) hear(s statement, n consensus.Note) {
 	}
 }
 
+// receiveAttestation counts an attestation of a final block, and keeps one that has come before its block is final here.
+func (e *engine) receiveAttestation(a consensus.Attestation) {
+	switch {
+	case a.Height < e.Height():
+		e.Collect(a)
+	case a.Height <= e.Head.Height+maxEarly && e.maySpeak(a.Signer) && e.IsSigned(a):
+		e.ballotsAt(a.Height).of(a.Signer).attested = &a
+	}
+}
+
 // convict reports a delegate that has contradicted itself, once.
 func (e *engine) convict(k key.Public, evidence consensus.Evidence) {
 	if e.convicted[k] {
 		return
 	}
 	e.convicted[k] = true
-	e.emit(consensus.Convicted{Evidence: evidence})
-	e.send(consensus.Everyone, consensus.Accuse{Evidence: evidence})
+	e.Emit(consensus.Convicted{Evidence: evidence})
+	e.Send(consensus.Everyone, consensus.Accuse{Evidence: evidence})
 }
-
-// height returns the height that is being decided.
-func (e *engine) height() uint64 { return e.head.height + 1 }
 
 // ballotsAt returns what has been said at a height above the head.
 func (e *engine) ballotsAt(height uint64) ballots {
@@ -208,55 +182,13 @@ func (e *engine) ballotsAt(height uint64) ballots {
 }
 
 // ballots returns what has been said at the height that is being decided.
-func (e *engine) ballots() ballots { return e.ballotsAt(e.height()) }
+func (e *engine) ballots() ballots { return e.ballotsAt(e.Height()) }
 
 // maySpeak says whether a key is that of a delegate of this height or the next one.
-func (e *engine) maySpeak(k key.Public) bool { return e.head.hasSeat(k) || contains(e.head.next, k) }
+func (e *engine) maySpeak(k key.Public) bool { return e.Head.Delegates.Has(k) || e.Head.Next.Has(k) }
 
 // votes says whether this node's delegate takes part at this height. It does not if it has voted at a higher one,
 // since it no longer knows what it said at this one.
 func (e *engine) votes() bool {
-	return e.signer != nil && e.head.hasSeat(e.self) && e.promise.height <= e.height()
-}
-
-func (e *engine) isSealed(b *consensus.Block) bool {
-	return e.verifier.Verify(b.Producer, key.DomainBlock, e.genesis.Lineage, b.ID, b.Seal) == nil
-}
-
-func (e *engine) emit(o consensus.Output) { e.outputs = append(e.outputs, o) }
-
-func (e *engine) send(to consensus.Peer, m consensus.Message) {
-	e.emit(consensus.Send{To: to, Message: m})
-}
-
-func (e *engine) write(r consensus.Record) {
-	e.written++
-	e.emit(consensus.Write{Number: e.written, Record: r})
-}
-
-// Status returns the head, which is also the last final block.
-func (e *engine) Status() consensus.Status {
-	s := &e.head
-	return consensus.Status{Head: s.id, HeadHeight: s.height, HeadSlot: s.slot, Final: s.id, FinalHeight: s.height}
-}
-
-// State returns the encoded state after the head or a valid block that was proposed on it. See consensus.Engine.
-func (e *engine) State(block object.Hash) ([]byte, bool) {
-	if block == e.head.id {
-		return e.head.encode(e.genesis), true
-	}
-	if c := e.candidates[block]; c != nil && c.verdict == valid {
-		return c.after.encode(e.genesis), true
-	}
-	return nil, false
-}
-
-// Body returns the next set of delegates if a change of the electorate elects another one, and nil otherwise. See
-// consensus.Engine.
-func (e *engine) Body(parent object.Hash, _ []byte, c consensus.Change) []byte {
-	elected := c.After.Elect(e.seats)
-	if parent != e.head.id || len(elected) == 0 || slices.Equal(elected, e.head.next) {
-		return nil
-	}
-	return appendKeys(nil, elected)
+	return e.Signer != nil && e.Head.Delegates.Has(e.Self) && e.promise.height <= e.Height()
 }

@@ -58,7 +58,7 @@ func (b *bench) step(in consensus.Input) {
 		case consensus.Convicted:
 			b.found = append(b.found, out.Evidence)
 		case consensus.Send:
-			if n, ok := out.Message.(consensus.Note); ok && n.Signer == b.self {
+			if n, ok := out.Message.(consensus.Note); ok && n.Signer == b.Self {
 				s, _, _ := decodeStatement(n.Data)
 				b.said = append(b.said, s)
 			}
@@ -67,7 +67,7 @@ func (b *bench) step(in consensus.Input) {
 }
 
 func (b *bench) note(by int, s statement, blocks ...*consensus.Block) consensus.Note {
-	return consensus.SignNote(b.signers[by], b.genesis.Lineage, s.encode(b.genesis, b.signers[by].Public()), blocks...)
+	return consensus.SignNote(b.signers[by], b.Genesis.Lineage, s.encode(b.Genesis, b.signers[by].Public()), blocks...)
 }
 
 func (b *bench) tell(m consensus.Message) { b.step(consensus.Received{From: 1, Message: m}) }
@@ -82,7 +82,7 @@ func (b *bench) vote(k kind, round uint64, about object.Hash, by ...int) {
 // propose lets the leader of a round propose a new block at height 1.
 func (b *bench) propose(round uint64) *consensus.Block {
 	by := b.signers[round]
-	h := b.head.template(b.genesis, by.Public(), 1, round)
+	h := b.Head.Template(by.Public(), 1, object.AppendUint(nil, round))
 	block, err := consensus.Open(consensus.DecodeHeader, h.Encode(), by.Sign(key.DomainBlock, h.Lineage, object.Sum(h.Encode())), nil)
 	must.Do(b.t, err)
 	b.tell(b.note(int(round), statement{proposal, 1, round, block.ID}, block))
@@ -200,13 +200,13 @@ func FuzzFormats(f *testing.F) {
 	for _, r := range append(seed.Records(), seed.disk...) {
 		f.Add(r.Data)
 	}
-	f.Add(noteOf(seed.history[0].proof).Data)
+	f.Add(append(object.AppendArray(nil, 1), seed.History[0].Proof...))
 	f.Add(seed.note(0, statement{proposal, 1, 0, block.ID}).Data)
 
 	f.Fuzz(func(t *testing.T, data []byte) {
 		b := &bench{t: t, p: seed.p, signers: seed.signers}
 		b.restart()
-		b.tell(consensus.SignNote(b.signers[0], b.genesis.Lineage, data, block))
+		b.tell(consensus.SignNote(b.signers[0], b.Genesis.Lineage, data, block))
 		b.tell(consensus.Note{Data: data, Blocks: []*consensus.Block{block}})
 
 		for _, k := range []consensus.RecordKind{consensus.RecordPromise, consensus.RecordState, consensus.RecordOwn} {

@@ -1,78 +1,53 @@
 package instant
 
 import (
-	"fmt"
-
 	"aergo/consensus"
-	"aergo/repo/key"
+	"aergo/consensus/prompt"
 	"aergo/repo/object"
 )
 
-// maxHistory is the number of final blocks that are kept for other nodes.
-const maxHistory = 1024
-
-// decision is a final block with its precommits, and the attestations for its certificate.
-type decision struct {
-	*proof
-	delegates []key.Public
-	attested  []consensus.Signed // by ascending key
-	certified bool               // the driver has its certificate
+// decide notes that a quorum has precommitted a block.
+func (e *engine) decide(p *proof) {
+	e.Decided[p.block.Height] = &prompt.Decision{Block: p.block, Proof: p.appendTo(nil)}
 }
 
 // finalise makes the block that is decided at this height the head, once it has been executed here.
 func (e *engine) finalise() bool {
-	p := e.decided[e.height()]
-	if p == nil || e.examine(p.block) != valid {
+	d, after := e.NextFinal()
+	if d == nil {
 		return false
 	}
 
 	early := e.ballots()
-	d := e.extend(p, e.candidates[p.block.ID].after)
-	e.write(d.record())
-	e.emit(consensus.HeadChanged{ID: e.head.id, Height: e.head.height})
-	e.emit(consensus.Finalised{ID: e.head.id, Height: e.head.height})
+	e.extend(d, after)
+	e.Announce(d)
 
-	e.attest(d, early)
-	e.goOnCatchingUp()
+	e.Attest(d)
+	for _, k := range d.Delegates {
+		if v := early[k]; v != nil && v.attested != nil {
+			d.Add(*v.attested)
+		}
+	}
+	e.Certify(d)
+
+	e.GoOnCatchingUp(e.Height()) // if only the next block is missing, its votes are probably under way
 	return true
 }
 
 // extend makes a final block the head, and begins the next height.
-func (e *engine) extend(p *proof, after state) *decision {
-	e.countMisses(roundOf(p.block), &after)
-	d := &decision{proof: p, delegates: e.head.delegates}
-	e.history = append(e.history, d)
-	if len(e.history) > maxHistory {
-		e.base, _ = e.base.apply(e.genesis, e.history[0].block) // it was valid before
-		e.history[0], e.history = nil, e.history[1:]
-	}
+func (e *engine) extend(d *prompt.Decision, after state) {
+	e.countMisses(roundOf(d.Block), &after)
+	e.Extend(d, after)
 
-	delete(e.heard, after.height)
-	delete(e.decided, after.height)
-	e.moveTo(after)
-	return d
-}
-
-func (e *engine) moveTo(s state) {
-	e.head, e.work, e.contest = s, consensus.Work{}, contest{candidates: map[object.Hash]*candidate{}}
+	delete(e.heard, after.Height)
+	e.work, e.polka = consensus.Work{}, nil
 	e.begin(0)
-}
-
-// decisionAt returns the decision at a height, and nil if it is not in the history.
-func (e *engine) decisionAt(height uint64) *decision {
-	if height <= e.base.height || height > e.head.height {
-		return nil
-	}
-	return e.history[height-e.base.height-1]
 }
 
 // Records returns the state before the newest final blocks, those blocks, and the promise. See consensus.Engine.
 func (e *engine) Records() []consensus.Record {
-	records := []consensus.Record{{Kind: consensus.RecordState, Data: e.base.encode(e.genesis)}}
-	for _, d := range e.history {
-		records = append(records, d.record())
-	}
-	if e.promise.height > e.head.height {
+	records := e.HistoryRecords()
+	if e.promise.height > e.Head.Height {
 		records = append(records, e.promise.record())
 	}
 	return records
@@ -80,62 +55,16 @@ func (e *engine) Records() []consensus.Record {
 
 // load continues from the records of an earlier engine.
 func (e *engine) load(records []consensus.Record) error {
-	e.moveTo(e.base)
-	for i, r := range records {
-		var err error
-		switch {
-		case r.Kind == consensus.RecordState && i == 0:
-			e.base, err = decodeState(e.genesis, r.Data)
-			e.moveTo(e.base)
-		case r.Kind == consensus.RecordPromise:
+	err := e.Load(records, prompt.Loader[state]{
+		State: decodeState, Extend: e.extend,
+		Proof: func(r *object.Reader) []byte { return readProof(r).appendTo(nil) },
+		Promise: func(r consensus.Record) (err error) {
 			e.promise, err = decodePromise(r.Data)
-		case r.Kind == consensus.RecordOwn:
-			err = e.loadDecision(r.Data)
-		default:
-			err = fmt.Errorf("%w: kind %d", object.ErrMalformed, r.Kind)
-		}
-		if err != nil {
-			return fmt.Errorf("record %d: %w", i, err)
-		}
-	}
-
-	e.resume()
-	return nil
-}
-
-const decisionItems = 4
-
-func (d *decision) record() consensus.Record {
-	b := object.AppendArray(nil, decisionItems)
-	b = object.AppendUint(b, consensus.Version)
-	b = appendSigned(d.appendTo(b), d.attested)
-	return consensus.Record{Kind: consensus.RecordOwn, Data: object.AppendBytes(b, d.block.Encode())}
-}
-
-// loadDecision takes a final block from its record. A later record of the same block has its certificate. Blocks
-// before the state from which the engine starts are left out.
-func (e *engine) loadDecision(data []byte) error {
-	r := object.NewReader(data)
-	r.ArrayOf(decisionItems)
-	consensus.ReadVersion(r)
-	p, attested, block := readProof(r), readSigned(r), r.Bytes(consensus.MaxBlockBytes)
-	err := r.End()
-	if err == nil {
-		p.block, err = consensus.DecodeBlock(consensus.DecodeHeader, block)
-	}
-	if err != nil {
-		return err
-	}
-
-	if p.block.Height == e.height() {
-		after, err := e.head.apply(e.genesis, p.block)
-		if err != nil {
 			return err
-		}
-		e.extend(p, after)
+		},
+	})
+	if err == nil {
+		e.resume()
 	}
-	if d := e.decisionAt(p.block.Height); d != nil && d.block.ID == p.block.ID {
-		d.attested = attested
-	}
-	return nil
+	return err
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"aergo/consensus"
+	"aergo/consensus/prompt"
 	"aergo/repo/object"
 )
 
@@ -27,14 +28,14 @@ type spoken struct {
 // hasSaid says whether this node has made a statement of a kind that binds in this round.
 func (e *engine) hasSaid(k kind) bool {
 	_, said := e.promise.said[k]
-	return said && e.promise.height == e.height() && e.promise.round == e.number
+	return said && e.promise.height == e.Height() && e.promise.round == e.number
 }
 
 // vow makes a statement that binds. It goes out, and counts here, when the promise is synced.
 func (e *engine) vow(k kind, about object.Hash, blocks ...*consensus.Block) {
 	p := &e.promise
-	if p.height != e.height() {
-		*p = promise{height: e.height()}
+	if p.height != e.Height() {
+		*p = promise{height: e.Height()}
 	}
 	if p.round != e.number || p.said == nil {
 		p.round, p.said = e.number, map[kind]object.Hash{}
@@ -44,18 +45,18 @@ func (e *engine) vow(k kind, about object.Hash, blocks ...*consensus.Block) {
 	if k == precommit && !about.IsZero() {
 		p.locked, p.lockedIn = about, e.number
 	}
-	if e.polka != nil && e.examine(e.polka.block) == valid {
+	if e.polka != nil && e.Examine(e.polka.block) == prompt.Valid {
 		p.polka = e.polka
 	}
-	e.write(p.record())
+	e.Write(p.record())
 
 	s := e.sign(e.statement(k, about), blocks...)
-	s.write = e.written
+	s.write = e.Written()
 	e.held = append(e.held, s)
 }
 
 func (e *engine) sign(s statement, blocks ...*consensus.Block) spoken {
-	return spoken{statement: s, note: consensus.SignNote(e.signer, e.genesis.Lineage, s.encode(e.genesis, e.self), blocks...)}
+	return spoken{statement: s, note: consensus.SignNote(e.Signer, e.Genesis.Lineage, s.encode(e.Genesis, e.Self), blocks...)}
 }
 
 // synced sends the notes whose promises are on disk.
@@ -68,8 +69,8 @@ func (e *engine) synced(write uint64) {
 
 // speak sends a note of this node to everyone, and counts it.
 func (e *engine) speak(s spoken) {
-	e.send(consensus.Everyone, s.note)
-	if s.height >= e.height() {
+	e.Send(consensus.Everyone, s.note)
+	if s.height >= e.Height() {
 		e.hear(s.statement, s.note)
 	}
 	if e.matters(s.statement) {
@@ -79,33 +80,33 @@ func (e *engine) speak(s spoken) {
 
 // matters says whether a statement is of this round or a later height.
 func (e *engine) matters(s statement) bool {
-	return s.height > e.height() || s.height == e.height() && s.round == e.number
+	return s.height > e.Height() || s.height == e.Height() && s.round == e.number
 }
 
 // repeat sends this node's notes and the latest polka again while a round lasts, since messages may be lost.
 func (e *engine) repeat() {
-	if e.clock-max(e.began, e.repeated) < e.genesis.SlotMillis/2 {
+	if e.Clock-max(e.began, e.repeated) < e.Genesis.SlotMillis/2 {
 		return
 	}
 
-	e.repeated = e.clock
+	e.repeated = e.Clock
 	if e.polka != nil && e.votes() {
-		e.send(consensus.Everyone, noteOf(e.polka))
+		e.Send(consensus.Everyone, e.polka.note())
 	}
 	for _, s := range e.spoken {
-		e.send(consensus.Everyone, s.note)
+		e.Send(consensus.Everyone, s.note)
 	}
 }
 
 // resume goes on where a promise of an earlier run has left off. A proposal is not repeated: its block is lost.
 func (e *engine) resume() {
 	p := &e.promise
-	if p.height != e.height() || !e.votes() {
+	if p.height != e.Height() || !e.votes() {
 		return
 	}
 
 	e.begin(p.round)
-	if p.polka != nil && e.admit(p.polka.block, valid) {
+	if p.polka != nil && e.Admit(p.polka.block, prompt.Valid) {
 		e.polka = p.polka
 	}
 	for _, k := range [...]kind{prevote, precommit} {

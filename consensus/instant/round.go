@@ -4,13 +4,13 @@ import (
 	"slices"
 
 	"aergo/consensus"
+	"aergo/consensus/prompt"
 	"aergo/repo/object"
 )
 
 // contest is the state of this node at the height that is being decided, besides its promise.
 type contest struct {
-	candidates map[object.Hash]*candidate
-	polka      *proof // quorum of prevotes for a block, of the highest round that is known to have one
+	polka *proof // quorum of prevotes for a block, of the highest round that is known to have one
 	round
 }
 
@@ -38,63 +38,17 @@ func (t *timer) hasRun(millis, clock uint64) bool {
 	return clock-t.began >= millis
 }
 
-// candidate is a block that may become final at this height.
-type candidate struct {
-	block   *consensus.Block
-	after   state
-	verdict verdict
-}
-
-type verdict uint8
-
-const (
-	pending verdict = iota
-	valid
-	invalid
-)
-
-// examine returns the verdict on a sealed block. It has the driver execute the block when it first sees it.
-func (e *engine) examine(b *consensus.Block) verdict {
-	if c := e.candidates[b.ID]; c != nil {
-		return c.verdict
-	}
-	if !e.admit(b, pending) {
-		return invalid
-	}
-	e.emit(consensus.Execute{Block: b})
-	return pending
-}
-
-// admit makes a block a candidate if its header is due.
-func (e *engine) admit(b *consensus.Block, v verdict) bool {
-	after, err := e.head.apply(e.genesis, b)
-	if err == nil {
-		e.candidates[b.ID] = &candidate{block: b, after: after, verdict: v}
-	}
-	return err == nil
-}
-
-func (e *engine) executed(in consensus.Executed) {
-	c := e.candidates[in.ID]
-	if c == nil || c.verdict != pending {
-		return
-	}
-	if c.verdict = invalid; in.Valid {
-		c.verdict = valid
-	}
-}
-
 // patience returns how long a round waits for its proposal, in milliseconds. It grows with the round, so that
 // delegates agree in the end however slow their network is. They wait half as long for the last votes.
-func (e *engine) patience() uint64 { return e.genesis.SlotMillis * (2 + e.number) / 2 }
+func (e *engine) patience() uint64 { return e.Genesis.SlotMillis * (2 + e.number) / 2 }
 
 // elapsed returns how long this round has lasted, in milliseconds.
-func (e *engine) elapsed() uint64 { return e.clock - e.began }
+func (e *engine) elapsed() uint64 { return e.Clock - e.began }
 
 // needsBlock says whether this height has to be decided, if only by an idle block: once a delegate has spoken,
 // others wait for that.
 func (e *engine) needsBlock() bool {
-	return e.number > 0 || e.polka != nil || e.head.handsOver() || !e.ballots().areEmpty(e.head.delegates)
+	return e.number > 0 || e.polka != nil || e.Head.HandsOver() || !e.ballots().areEmpty(e.Head.Delegates)
 }
 
 // rests says whether this node knows no reason for a block. No timeout runs then.
@@ -102,18 +56,18 @@ func (e *engine) rests() bool { return !(e.work.Waits && e.votes()) && !e.needsB
 
 // begin begins a round.
 func (e *engine) begin(number uint64) {
-	e.round = round{number: number, began: e.clock, repeated: e.clock}
+	e.round = round{number: number, began: e.Clock, repeated: e.Clock}
 	e.spoken = slices.DeleteFunc(e.spoken, func(s spoken) bool { return !e.matters(s.statement) })
 }
 
 // changeRound goes to a later round that honest delegates have reached, or to the next one if this one has failed.
 func (e *engine) changeRound() {
 	if e.rests() {
-		e.began = e.clock
+		e.began = e.Clock
 		return
 	}
 
-	to := e.ballots().reached(e.head.delegates)
+	to := e.ballots().reached(e.Head.Delegates)
 	if e.polka != nil {
 		to = max(to, e.polka.round)
 	}
@@ -131,52 +85,52 @@ func (e *engine) hasFailed() bool {
 	if !e.hasTurnout(precommit) {
 		return false
 	}
-	return e.precommits.hasRun(e.patience()/2, e.clock) || e.proposal() == nil && e.isRefused(precommit)
+	return e.precommits.hasRun(e.patience()/2, e.Clock) || e.proposal() == nil && e.isRefused(precommit)
 }
 
 func (e *engine) hasTurnout(k kind) bool {
-	return e.ballots().turnout(e.head.delegates, k, e.number) >= e.head.quorum()
+	return e.ballots().turnout(e.Head.Delegates, k, e.number) >= e.Head.Quorum()
 }
 
 // isRefused says whether a quorum has voted for no block in this round.
 func (e *engine) isRefused(k kind) bool {
-	return len(e.ballots().signed(e.head.delegates, e.statement(k, object.Hash{}))) >= e.head.quorum()
+	return len(e.ballots().signed(e.Head.Delegates, e.statement(k, object.Hash{}))) >= e.Head.Quorum()
 }
 
 // statement returns a statement in this round.
 func (e *engine) statement(k kind, about object.Hash) statement {
-	return statement{kind: k, height: e.height(), round: e.number, about: about}
+	return statement{kind: k, height: e.Height(), round: e.number, about: about}
 }
 
 // prevote prevotes the proposal of this round, or no block if that is invalid or late. Nodes that do not vote
 // execute it, too, so that they are ready when it is final.
 func (e *engine) prevote() {
-	b, v := e.proposal(), pending
+	b, v := e.proposal(), prompt.Executing
 	if b != nil {
-		v = e.examine(b)
+		v = e.Examine(b)
 	}
 	if !e.votes() || e.hasSaid(prevote) || e.hasSaid(precommit) || e.rests() {
 		return
 	}
 
 	switch {
-	case v == valid && e.isTimely(b) && e.isFreeFor(b):
+	case v == prompt.Valid && e.isTimely(b) && e.isFreeFor(b):
 		e.vow(prevote, b.ID)
-	case v == invalid || e.elapsed() >= e.patience():
+	case v == prompt.Invalid || e.elapsed() >= e.patience():
 		e.vow(prevote, object.Hash{})
 	}
 }
 
 // isTimely says whether the slot of a block has come, or will within half a slot.
 func (e *engine) isTimely(b *consensus.Block) bool {
-	return b.Slot <= e.genesis.SlotAt(e.nowMillis+e.genesis.SlotMillis/2)
+	return b.Slot <= e.Genesis.SlotAt(e.NowMillis+e.Genesis.SlotMillis/2)
 }
 
 // isFreeFor says whether this node's lock lets it prevote a block. The block that it has precommitted may be final
 // elsewhere, unless a quorum has prevoted another one since.
 func (e *engine) isFreeFor(b *consensus.Block) bool {
 	p := &e.promise
-	if p.height != e.height() || p.locked.IsZero() || p.locked == b.ID {
+	if p.height != e.Height() || p.locked.IsZero() || p.locked == b.ID {
 		return true
 	}
 	return e.polka != nil && e.polka.block.ID == b.ID && e.polka.round > p.lockedIn
@@ -189,10 +143,10 @@ func (e *engine) precommit() {
 	}
 
 	switch {
-	case e.polka != nil && e.polka.round == e.number && e.examine(e.polka.block) == valid:
+	case e.polka != nil && e.polka.round == e.number && e.Examine(e.polka.block) == prompt.Valid:
 		e.vow(precommit, e.polka.block.ID)
 	case !e.hasSaid(prevote) || !e.hasTurnout(prevote):
-	case e.isRefused(prevote) || e.prevotes.hasRun(e.patience()/2, e.clock):
+	case e.isRefused(prevote) || e.prevotes.hasRun(e.patience()/2, e.Clock):
 		e.vow(precommit, object.Hash{})
 	}
 }
@@ -210,31 +164,31 @@ func (e *engine) notePolka() {
 func (e *engine) keepPolka(p *proof) {
 	if e.polka == nil || p.round > e.polka.round {
 		e.polka = p
-		e.examine(p.block)
+		e.Examine(p.block)
 	}
 }
 
 // noteCommit looks for a quorum of precommits in any round.
 func (e *engine) noteCommit() {
-	if e.decided[e.height()] != nil {
+	if e.Decided[e.Height()] != nil {
 		return
 	}
 	if p := e.quorumOf(precommit); p != nil {
-		e.decided[e.height()] = p
+		e.decide(p)
 	}
 }
 
 // quorumOf returns the proof of the latest quorum of votes of a kind, and nil if there is none or its block is not here.
 func (e *engine) quorumOf(k kind) *proof {
-	vote, found := e.ballots().winner(e.head.delegates, k)
+	vote, found := e.ballots().winner(e.Head.Delegates, k)
 	if !found {
 		return nil
 	}
 
-	p := &proof{kind: k, round: vote.round, signed: e.ballots().signed(e.head.delegates, vote)}
-	if c := e.candidates[vote.about]; c != nil {
-		p.block = c.block
-	} else if p.block = e.ballots().proposed(e.head.delegates, vote.about); p.block == nil {
+	p := &proof{kind: k, round: vote.round, signed: e.ballots().signed(e.Head.Delegates, vote)}
+	if c := e.Candidates[vote.about]; c != nil {
+		p.block = c.Block
+	} else if p.block = e.ballots().proposed(e.Head.Delegates, vote.about); p.block == nil {
 		return nil
 	}
 	return p

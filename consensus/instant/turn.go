@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"aergo/consensus"
+	"aergo/consensus/prompt"
 	"aergo/repo/key"
 	"aergo/repo/object"
 )
@@ -12,8 +13,8 @@ import (
 // does not depend on who proposes. A leader yields only in round 0, so that a delegate that asks for turns and
 // wastes them cannot stop the chain.
 func (e *engine) proposer() key.Public {
-	leader := e.head.leader(e.number)
-	if w := e.ballots()[leader].said(yield, 0); w != nil && e.number == 0 && e.head.hasSeat(key.Public(w.about)) {
+	leader := e.Head.leader(e.number)
+	if w := e.ballots()[leader].said(yield, 0); w != nil && e.number == 0 && e.Head.Delegates.Has(key.Public(w.about)) {
 		return key.Public(w.about)
 	}
 	return leader
@@ -37,7 +38,7 @@ func (e *engine) proposal() *consensus.Block {
 
 // mayPropose says whether it is the turn of this node's delegate, and it has not used it.
 func (e *engine) mayPropose() bool {
-	return e.votes() && e.proposer() == e.self && !e.hasSaid(proposal) && !e.hasSaid(prevote) && !e.hasSaid(precommit)
+	return e.votes() && e.proposer() == e.Self && !e.hasSaid(proposal) && !e.hasSaid(prevote) && !e.hasSaid(precommit)
 }
 
 // takeTurn proposes the block with the latest polka again, yields the turn, or asks the driver for a new block.
@@ -47,38 +48,37 @@ func (e *engine) takeTurn() {
 	}
 
 	if e.polka != nil {
-		if e.examine(e.polka.block) == valid {
-			e.send(consensus.Everyone, noteOf(e.polka))
+		if e.Examine(e.polka.block) == prompt.Valid {
+			e.Send(consensus.Everyone, e.polka.note())
 			e.vow(proposal, e.polka.block.ID, e.polka.block)
 		}
 		return
 	}
 
-	if to := e.nextInLine(); to != e.self {
+	if to := e.nextInLine(); to != e.Self {
 		e.speak(e.sign(e.statement(yield, object.Hash(to))))
 		return
 	}
 
-	slot := max(e.genesis.SlotAt(e.nowMillis), e.head.slot, 1)
 	e.asked, e.optional, e.work = true, !e.needsBlock(), consensus.Work{}
-	e.emit(consensus.Produce{Header: e.head.template(e.genesis, e.self, slot, e.number), Rests: e.optional})
+	e.Produce(object.AppendUint(nil, e.number), e.optional)
 }
 
 // nextInLine returns whom this node gives its turn to: of those that wish for it, the first after the producer of
 // the last block. It is this node if nobody does, or if the turn cannot be passed on.
 func (e *engine) nextInLine() key.Public {
-	if e.number > 0 || e.head.leader(0) != e.self {
-		return e.self
+	if e.number > 0 || e.Head.leader(0) != e.Self {
+		return e.Self
 	}
 
-	all := e.head.delegates
-	last := slices.Index(all, e.head.producer)
+	all := e.Head.Delegates
+	last := slices.Index(all, e.Head.producer)
 	for i := range all {
-		if k := all[(last+1+i)%len(all)]; e.ballots()[k].said(wish, 0) != nil || k == e.self && e.work.Own {
+		if k := all[(last+1+i)%len(all)]; e.ballots()[k].said(wish, 0) != nil || k == e.Self && e.work.Own {
 			return k
 		}
 	}
-	return e.self
+	return e.Self
 }
 
 // built seals and proposes the block that answers a Produce, unless its round is over.
@@ -89,11 +89,11 @@ func (e *engine) built(in consensus.Built) {
 	}
 
 	b, err := consensus.Open(consensus.DecodeHeader, in.Raw, key.Signature{}, in.Body)
-	if err != nil || !e.mayPropose() || b.Producer != e.self || roundOf(b) != e.number {
+	if err != nil || !e.mayPropose() || b.Producer != e.Self || roundOf(b) != e.number {
 		return
 	}
-	b.Seal = e.signer.Sign(key.DomainBlock, e.genesis.Lineage, b.ID)
-	if !e.admit(b, valid) {
+	b.Seal = e.Signer.Sign(key.DomainBlock, e.Genesis.Lineage, b.ID)
+	if !e.Admit(b, prompt.Valid) {
 		return
 	}
 
@@ -110,7 +110,7 @@ func (e *engine) askForTurn() {
 		return
 	}
 
-	height, taken := e.height(), e.number > 0 || e.asked || len(e.candidates) > 0
+	height, taken := e.Height(), e.number > 0 || e.asked || len(e.Candidates) > 0
 	switch {
 	case e.work.Own && taken:
 		height++

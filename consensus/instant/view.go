@@ -16,15 +16,15 @@ type misses struct {
 
 // countMisses blames the leaders of the rounds before the one whose block is final.
 func (e *engine) countMisses(round uint64, after *state) {
-	for r := range min(round, uint64(len(e.head.delegates))) {
-		k := e.head.leader(r)
+	for r := range min(round, uint64(len(e.Head.Delegates))) {
+		k := e.Head.leader(r)
 		if e.misses[k] == nil {
 			e.misses[k] = &misses{}
 		}
 		e.misses[k].all++
 		e.misses[k].inRow++
 	}
-	maps.DeleteFunc(e.misses, func(k key.Public, _ *misses) bool { return !after.hasSeat(k) })
+	maps.DeleteFunc(e.misses, func(k key.Public, _ *misses) bool { return !after.Delegates.Has(k) })
 }
 
 // stuckAfter is the number of timeouts after which a round that has not ended shows that a quorum is missing.
@@ -32,18 +32,13 @@ const stuckAfter = 4
 
 // View returns the delegates in the order in which they would lead. See consensus.Engine.
 func (e *engine) View() consensus.View {
-	s := &e.head
-	v := consensus.View{
-		Now: e.genesis.SlotAt(e.nowMillis), Slot: s.slot, Round: e.number, FinalHeight: s.height, Quorum: s.quorum(),
-		Rests: e.rests(), Waits: !e.rests() && e.elapsed() > stuckAfter*e.patience(), Handover: s.handsOver(),
-	}
-	if v.Handover {
-		v.Next = s.next
-	}
+	s, v := &e.Head, e.BaseView()
+	v.Round, v.Rests = e.number, e.rests()
+	v.Waits = !v.Rests && e.elapsed() > stuckAfter*e.patience()
 
-	first := slices.Index(s.delegates, s.leader(e.number))
-	for i, k := range s.delegates {
-		seat := consensus.Seat{Key: k, Place: (i - first + len(s.delegates)) % len(s.delegates)}
+	first := slices.Index(s.Delegates, s.leader(e.number))
+	for i, k := range s.Delegates {
+		seat := consensus.Seat{Key: k, Place: (i - first + len(s.Delegates)) % len(s.Delegates)}
 		if m := e.misses[k]; m != nil {
 			seat.Lost, seat.Missed = m.all, m.inRow
 		}
@@ -57,7 +52,7 @@ func (e *engine) View() consensus.View {
 func (e *engine) Producers(_ uint64, n int) []key.Public {
 	keys := make([]key.Public, n)
 	for i := range keys {
-		if keys[i] = e.head.leader(e.number + uint64(i)); i == 0 {
+		if keys[i] = e.Head.leader(e.number + uint64(i)); i == 0 {
 			keys[i] = e.proposer()
 		}
 	}

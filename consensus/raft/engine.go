@@ -1,98 +1,71 @@
 package raft
 
 import (
-	"slices"
-
 	"aergo/consensus"
+	"aergo/consensus/prompt"
 	"aergo/repo/key"
-	"aergo/repo/object"
 )
 
-// engine is the consensus.Engine of one node. It has two layers. The chain is the final blocks, which every node
+// engine is the consensus.Engine of one node. It has two layers. The Node is the final blocks, which every node
 // follows. The group decides the next one, and only delegates have it.
 type engine struct {
-	genesis  *consensus.Genesis
-	seats    int
-	verifier consensus.Verifier
-	signer   consensus.Signer // nil for a node that only follows
-	self     key.Public
-
-	chain
-	peers peers
+	*prompt.Node[state]
+	early  map[uint64][]consensus.Attestation // by height above the head; their signatures hold
+	routes map[key.Public]consensus.Peer      // where a delegate's last letter came from; without one, letters go to everyone
 
 	group   *group  // nil unless this node takes part in the era of the head
 	promise promise // the last one written
 	office          // in the era of the head
 	work    backlog
 
-	written, synced uint64           // numbers of writes
-	barrier         uint64           // write that has to be synced before the group says more
-	held            []consensus.Send // until then
-	outputs         []consensus.Output
-
-	nowMillis uint64 // by the driver's clock
-	lastTick  uint64
-	clock     uint64 // milliseconds that have passed for timeouts: see tick
+	synced  uint64           // number of the last write that is synced
+	barrier uint64           // write that has to be synced before the group says more
+	held    []consensus.Send // until then
 }
 
 func newEngine(p *Protocol, signer consensus.Signer) *engine {
-	g := &p.genesis
-	e := &engine{
-		genesis: g, seats: p.seats, verifier: p.Verifier, signer: signer,
-		chain: newChain(state{id: g.ID, height: g.Height, delegates: p.first, next: p.first, era: g.Height, mark: origin()}),
-		peers: peers{asked: map[consensus.Peer]bool{}, routes: map[key.Public]consensus.Peer{}},
+	return &engine{
+		Node:  prompt.NewNode(state{Tip: p.Origin(), era: p.Genesis().Height, mark: origin()}, signer),
+		early: map[uint64][]consensus.Attestation{}, routes: map[key.Public]consensus.Peer{},
 	}
-	if e.verifier == nil {
-		e.verifier = key.NewCache(1 << 8)
-	}
-	if signer != nil {
-		e.self = signer.Public()
-	}
-	return e
 }
 
 // Step handles one input. See consensus.Engine.
 func (e *engine) Step(in consensus.Input) []consensus.Output {
-	e.outputs = nil
-
 	switch in := in.(type) {
 	case consensus.Tick:
 		e.tick(in.NowMillis)
 	case consensus.Work:
-		e.nowMillis = in.NowMillis
-		e.work.learn(in, e.clock)
+		e.NowMillis = in.NowMillis
+		e.work.learn(in, e.Clock)
 	case consensus.Received:
 		e.receive(in.From, in.Message)
 	case consensus.Synced:
-		e.synced = max(e.synced, min(in.Write, e.written))
+		e.synced = max(e.synced, min(in.Write, e.Written()))
 	case consensus.Built:
 		e.built(in)
 	case consensus.Executed:
-		e.executed(in)
+		e.Executed(in)
 	}
 
 	for e.flush(); e.takeAppend() || e.finalise() || e.act(); {
 		e.flush()
 	}
-	return e.outputs
+	return e.Take()
 }
 
-// tick lets time pass. Timeouts count at most a quarter of a slot for a tick: a driver pauses its ticks while a
-// large block is under way, and a clock may jump.
+// tick lets time pass. No timeout runs while the chain rests.
 func (e *engine) tick(nowMillis uint64) {
-	if e.rests() {
-		defer e.restartTimeout()
+	rests := e.rests()
+	e.Tick(nowMillis)
+	e.TellStanding(rests)
+	if rests {
+		e.restartTimeout()
 	}
-	if e.lastTick > 0 && nowMillis > e.lastTick {
-		e.clock += min(nowMillis-e.lastTick, e.quarters(1))
-	}
-	e.lastTick, e.nowMillis = nowMillis, nowMillis
-
-	e.tellStanding()
 }
 
 // quarters returns so many quarters of a slot, in milliseconds.
-func (e *engine) quarters(n uint64) uint64 { return (n*e.genesis.SlotMillis + 3) / 4 }
+func (e *engine) quarters(n uint64) uint64 { return (n*e.Genesis.SlotMillis + 3) / 4 }
 
 func (e *engine) receive(from consensus.Peer, m consensus.Message) {
 	switch m := m.(type) {
@@ -105,9 +78,9 @@ func (e *engine) receive(from consensus.Peer, m consensus.Message) {
 	case consensus.Attestation:
 		e.receiveAttestation(from, m)
 	case consensus.Standing:
-		e.receiveStanding(from, m)
+		e.ReceiveStanding(from, m)
 	case consensus.Want:
-		e.serve(from, m)
+		e.Serve(from, m)
 	}
 }
 
@@ -127,7 +100,7 @@ func (e *engine) act() bool {
 func (e *engine) flush() {
 	for e.synced >= e.barrier {
 		for _, s := range e.held {
-			e.emit(s)
+			e.Emit(s)
 		}
 		e.held = nil
 		if e.group == nil {
@@ -139,10 +112,10 @@ func (e *engine) flush() {
 			return
 		}
 		if news.binds {
-			e.vow(e.group.promise(&e.head))
+			e.vow(e.group.promise(&e.Head))
 		}
 		for _, b := range news.committed {
-			e.decide(&decision{block: b})
+			e.decide(&prompt.Decision{Block: b})
 		}
 		for _, l := range news.letters {
 			e.post(l)
@@ -153,8 +126,8 @@ func (e *engine) flush() {
 // vow writes a promise.
 func (e *engine) vow(p promise) {
 	e.promise = p
-	e.write(p.record())
-	e.barrier = e.written
+	e.Write(p.record())
+	e.barrier = e.Written()
 }
 
 // post signs a letter, and holds it until the promise is synced.
@@ -163,56 +136,18 @@ func (e *engine) post(l letter) {
 		e.seeElection()
 	}
 
-	l.era = e.head.era
-	note := consensus.SignNote(e.signer, e.genesis.Lineage, l.encode(e.genesis), l.blocks()...)
-	e.held = append(e.held, consensus.Send{To: e.peers.routes[e.head.delegates[l.to-1]], Message: note})
+	l.era = e.Head.era
+	note := consensus.SignNote(e.Signer, e.Genesis.Lineage, l.encode(e.Genesis), l.blocks()...)
+	e.held = append(e.held, consensus.Send{To: e.routes[e.Head.Delegates[l.to-1]], Message: note})
 }
 
 // regroup makes the group anew from the promise and the head, as after a crash. A promise that is ahead of the head
 // keeps the delegate out until the head has caught up.
 func (e *engine) regroup() {
-	e.group, e.barrier = nil, e.written
+	e.group, e.barrier = nil, e.Written()
 
-	number := e.head.delegates.number(e.self)
-	if p, fits := e.promise.above(&e.head); fits && number > 0 {
-		e.group = newGroup(number, len(e.head.delegates), p)
+	number := e.Head.Delegates.Number(e.Self)
+	if p, fits := e.promise.above(&e.Head); fits && number > 0 {
+		e.group = newGroup(number, len(e.Head.Delegates), p)
 	}
-}
-
-func (e *engine) emit(o consensus.Output) { e.outputs = append(e.outputs, o) }
-
-func (e *engine) send(to consensus.Peer, m consensus.Message) {
-	e.emit(consensus.Send{To: to, Message: m})
-}
-
-func (e *engine) write(r consensus.Record) {
-	e.written++
-	e.emit(consensus.Write{Number: e.written, Record: r})
-}
-
-// Status returns the head, which is also the last final block.
-func (e *engine) Status() consensus.Status {
-	s := &e.head
-	return consensus.Status{Head: s.id, HeadHeight: s.height, HeadSlot: s.slot, Final: s.id, FinalHeight: s.height}
-}
-
-// State returns the encoded state after the head or a valid block on it. See consensus.Engine.
-func (e *engine) State(block object.Hash) ([]byte, bool) {
-	if block == e.head.id {
-		return e.head.encode(e.genesis), true
-	}
-	if c := e.candidates[block]; c != nil && c.verdict == valid {
-		return c.after.encode(e.genesis), true
-	}
-	return nil, false
-}
-
-// Body returns the next set of delegates if a change of the electorate elects another one, and nil otherwise. See
-// consensus.Engine.
-func (e *engine) Body(parent object.Hash, _ []byte, c consensus.Change) []byte {
-	elected := set(c.After.Elect(e.seats))
-	if parent != e.head.id || len(elected) == 0 || slices.Equal(elected, e.head.next) {
-		return nil
-	}
-	return elected.appendTo(nil)
 }

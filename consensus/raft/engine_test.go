@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"aergo/consensus"
+	"aergo/consensus/prompt"
 	"aergo/internal/test/must"
 	"aergo/repo/key"
 	"aergo/repo/object"
@@ -112,7 +113,7 @@ func (b *bench) do(i int, out consensus.Output) {
 	case consensus.Produce:
 		b.later(i, b.build(n, out))
 	case consensus.Certified:
-		must.Do(b.t, out.Certificate.Verify(b.p.genesis.Lineage, out.Delegates, hollow{}))
+		must.Do(b.t, out.Certificate.Verify(b.p.Genesis().Lineage, out.Delegates, hollow{}))
 		n.certified = max(n.certified, out.Certificate.Height)
 	case consensus.Send:
 		if note, is := out.Message.(consensus.Note); is {
@@ -159,8 +160,8 @@ func (b *bench) pass(quarters int) {
 func (b *bench) want(height uint64, when string) {
 	b.t.Helper()
 	for i, n := range b.nodes {
-		if !n.down && n.head.height != height {
-			b.t.Fatalf("%s node %d is at height %d, want %d", when, i, n.head.height, height)
+		if !n.down && n.Head.Height != height {
+			b.t.Fatalf("%s node %d is at height %d, want %d", when, i, n.Head.Height, height)
 		}
 	}
 }
@@ -170,7 +171,7 @@ func TestEveryDelegateGetsATurnAtOnce(t *testing.T) {
 	for height, i := range []int{2, 0, 1, 1, 0} {
 		b.push(i)
 		b.want(uint64(height+1), "without any time passing")
-		if by := b.nodes[5].history[height].block.Producer; by != b.nodes[i].self || b.nodes[5].certified != uint64(height+1) {
+		if by := b.nodes[5].History[height].Block.Producer; by != b.nodes[i].Self || b.nodes[5].certified != uint64(height+1) {
 			t.Errorf("block %d is by %s, and a node without a seat has certificate %d", height+1, by.Short(), b.nodes[5].certified)
 		}
 	}
@@ -213,11 +214,11 @@ func TestOnlyWhatIsExecutedIsAcknowledged(t *testing.T) {
 	b.push(0)
 	b.want(0, "before a follower has executed the block")
 
-	for id := range b.nodes[1].candidates {
+	for id := range b.nodes[1].Candidates {
 		b.step(1, consensus.Executed{ID: id, Valid: true})
 	}
-	if b.nodes[0].head.height != 1 || b.nodes[2].head.height != 0 {
-		t.Errorf("the leader is at height %d, and who has refused the block at %d", b.nodes[0].head.height, b.nodes[2].head.height)
+	if b.nodes[0].Head.Height != 1 || b.nodes[2].Head.Height != 0 {
+		t.Errorf("the leader is at height %d, and who has refused the block at %d", b.nodes[0].Head.Height, b.nodes[2].Head.Height)
 	}
 }
 
@@ -228,7 +229,7 @@ func TestLeaderWithAnInvalidBlockIsReplaced(t *testing.T) {
 	b.nodes[1].refuses, b.nodes[2].refuses = false, false
 
 	b.pass(8)
-	if b.want(1, "after an election"); !b.nodes[0].history[0].block.Content.IsZero() {
+	if b.want(1, "after an election"); !b.nodes[0].History[0].Block.Content.IsZero() {
 		t.Error("the invalid block is final")
 	}
 }
@@ -256,7 +257,7 @@ func TestAllDelegatesChangeAtOnce(t *testing.T) {
 // TestLogIsBounded also has a delegate come back that is behind the leader's log, and be needed.
 func TestLogIsBounded(t *testing.T) {
 	b := newBench(t)
-	const blocks = maxHistory + 8
+	const blocks = prompt.MaxHistory + 8
 	for i := range blocks {
 		b.nodes[2].down = i > blocks-3*consensus.MaxRun
 		b.push(0)
@@ -264,7 +265,7 @@ func TestLogIsBounded(t *testing.T) {
 
 	leader := b.nodes[0]
 	first, _ := leader.group.log.FirstIndex()
-	if entries, records := leader.group.last()-first+1, len(leader.Records()); entries > keptEntries+1 || records > maxHistory+2 {
+	if entries, records := leader.group.last()-first+1, len(leader.Records()); entries > keptEntries+1 || records > prompt.MaxHistory+2 {
 		t.Errorf("%d entries and %d records", entries, records)
 	}
 
@@ -289,17 +290,17 @@ func TestElectionsAloneDoNotGrowTheLog(t *testing.T) {
 func TestNodesWithoutASeatMisleadNobody(t *testing.T) {
 	b := newBench(t)
 	b.push(0)
-	g, victim, outsider := &b.p.genesis, b.nodes[1], b.nodes[5].signer
-	h := victim.head.template(g, b.nodes[0].self, 1, mark{term: 9, index: victim.head.index + 1})
-	block, err := consensus.Open(consensus.DecodeHeader, h.Encode(), b.nodes[0].signer.Sign(key.DomainBlock, g.Lineage, object.Sum(h.Encode())), nil)
+	g, victim, outsider := b.nodes[0].Genesis, b.nodes[1], b.nodes[5].Signer
+	h := victim.Head.Template(b.nodes[0].Self, 1, mark{term: 9, index: victim.Head.index + 1}.appendTo(nil))
+	block, err := consensus.Open(consensus.DecodeHeader, h.Encode(), b.nodes[0].Signer.Sign(key.DomainBlock, g.Lineage, object.Sum(h.Encode())), nil)
 	must.Do(t, err)
 
-	l := letter{kind: appending, to: 2, term: 9, at: victim.head.mark, commit: 99, entries: []entry{{term: 9, block: block}}}
+	l := letter{kind: appending, to: 2, term: 9, at: victim.Head.mark, commit: 99, entries: []entry{{term: 9, block: block}}}
 	own := consensus.SignNote(outsider, g.Lineage, l.encode(g), block)
 	forged := own
 	forged.Signer = block.Producer
 	signature := outsider.Sign(consensus.DomainCertificate, g.Lineage, consensus.Statement(g.Branch, 2, block.ID, block.Delegates))
-	run := appendSigned(object.AppendArray(nil, 1), []consensus.Signed{{Key: outsider.Public(), Signature: signature}, {Key: block.Producer, Signature: signature}})
+	run := consensus.AppendSigned(object.AppendArray(nil, 1), []consensus.Signed{{Key: block.Producer, Signature: signature}, {Key: outsider.Public(), Signature: signature}})
 
 	for _, n := range []consensus.Note{own, forged, {Data: run, Blocks: own.Blocks}} {
 		b.step(1, consensus.Received{From: 6, Message: n})
@@ -322,8 +323,8 @@ func FuzzLetter(f *testing.F) {
 	f.Fuzz(func(t *testing.T, data []byte, by byte) {
 		b := newBench(t)
 		b.push(0)
-		for _, blocks := range [][]*consensus.Block{nil, {seeds.nodes[0].history[1].block}} {
-			n := consensus.SignNote(hollow{by}, b.p.genesis.Lineage, slices.Clone(data), blocks...)
+		for _, blocks := range [][]*consensus.Block{nil, {seeds.nodes[0].History[1].Block}} {
+			n := consensus.SignNote(hollow{by}, b.p.Genesis().Lineage, slices.Clone(data), blocks...)
 			for i := range 3 {
 				b.step(i, consensus.Received{From: 6, Message: n})
 			}

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"aergo/consensus"
+	"aergo/consensus/prompt"
 )
 
 // office is what a delegate knows of the lead in one era. Times are those of the engine's clock.
@@ -32,15 +33,15 @@ type asking struct {
 // maxAppends bounds the letters that wait. A leader repeats what is dropped.
 const maxAppends = consensus.MaxRun
 
-func (e *engine) restartTimeout() { e.since = e.clock }
+func (e *engine) restartTimeout() { e.since = e.Clock }
 
 // seeElection gives an election time in which this delegate stands or has voted.
-func (e *engine) seeElection() { e.since, e.patient = e.clock, true }
+func (e *engine) seeElection() { e.since, e.patient = e.Clock, true }
 
 // seeLeader notes that a delegate leads a term.
 func (e *engine) seeLeader(number, term uint64) {
-	e.leader, e.leaderTerm, e.heardAt = number, term, e.clock
-	e.since, e.patient, e.roused, e.campaigns = e.clock, true, false, 0
+	e.leader, e.leaderTerm, e.heardAt = number, term, e.Clock
+	e.since, e.patient, e.roused, e.campaigns = e.Clock, true, false, 0
 }
 
 // hasLeader says whether this follower knows and trusts the leader of its term.
@@ -51,19 +52,19 @@ func (e *engine) hasLeader() bool {
 
 // receiveLetter verifies a letter to this node's delegate, and handles it.
 func (e *engine) receiveLetter(from consensus.Peer, n consensus.Note) {
-	l, g := readLetter(e.genesis, n), e.group
-	if l != nil && l.era > e.head.era {
+	l, g := readLetter(e.Genesis, n), e.group
+	if l != nil && l.era > e.Head.era {
 		e.hearOf(from, l.era)
 	}
-	if l == nil || g == nil || l.era != e.head.era || l.to != g.self {
+	if l == nil || g == nil || l.era != e.Head.era || l.to != g.self {
 		return
 	}
 
-	l.from = e.head.delegates.number(n.Signer)
-	if l.from == 0 || l.from == g.self || n.Verify(e.genesis.Lineage, e.verifier) != nil {
+	l.from = e.Head.Delegates.Number(n.Signer)
+	if l.from == 0 || l.from == g.self || n.Verify(e.Genesis.Lineage, e.Verifier) != nil {
 		return
 	}
-	e.peers.routes[n.Signer] = from
+	e.routes[n.Signer] = from
 
 	switch l.kind {
 	case appending, heartbeat:
@@ -83,7 +84,7 @@ func (e *engine) receivePrevote(l *letter) {
 	switch {
 	case e.group.leads():
 		e.group.heartbeat()
-	case !e.hasLeader() || e.clock-e.heardAt >= e.quarters(2):
+	case !e.hasLeader() || e.Clock-e.heardAt >= e.quarters(2):
 		e.roused = true
 		e.group.step(l)
 	}
@@ -107,7 +108,7 @@ func (e *engine) receiveFromLeader(from consensus.Peer, l *letter) {
 	}
 	if l.commit > e.group.last() {
 		// This node has lost entries that it has acknowledged. Only a new leader sends them again.
-		p := e.group.promise(&e.head)
+		p := e.group.promise(&e.Head)
 		p.term, p.vote = l.term+1, 0
 		e.vow(p)
 		e.regroup()
@@ -118,13 +119,13 @@ func (e *engine) receiveFromLeader(from consensus.Peer, l *letter) {
 // queueAppend has an append wait for its turn. Its blocks that the leader has committed are final at once.
 func (e *engine) queueAppend(from consensus.Peer, l *letter) {
 	blocks := l.blocks()
-	if slices.ContainsFunc(blocks, func(b *consensus.Block) bool { return !e.isSealed(b) }) {
+	if slices.ContainsFunc(blocks, func(b *consensus.Block) bool { return !e.IsSealed(b) }) {
 		return
 	}
 	for _, b := range blocks {
 		if markOf(b).index <= l.commit {
-			e.decide(&decision{block: b})
-		} else if b.Height > e.height() {
+			e.decide(&prompt.Decision{Block: b})
+		} else if b.Height > e.Height() {
 			e.hearOf(from, b.Height-1)
 		}
 	}
@@ -142,11 +143,11 @@ func (e *engine) takeAppend() bool {
 
 	l := e.appends[0]
 	switch e.judge(l) {
-	case executing:
+	case prompt.Executing:
 		return false
-	case valid:
+	case prompt.Valid:
 		e.group.step(l)
-	case invalid:
+	case prompt.Invalid:
 		e.distrusted = max(e.distrusted, l.term)
 	}
 	e.appends = e.appends[1:]
@@ -154,32 +155,32 @@ func (e *engine) takeAppend() bool {
 }
 
 // judge returns the verdict on the entries of an append.
-func (e *engine) judge(l *letter) verdict {
+func (e *engine) judge(l *letter) prompt.Verdict {
 	if l.term < e.group.term() {
-		return valid // the library only answers
+		return prompt.Valid // the library only answers
 	}
 
 	for i, x := range l.entries {
 		index, b := l.at.index+1+uint64(i), x.block
 		switch {
-		case index <= e.head.index:
+		case index <= e.Head.index:
 			if term := e.group.termAt(index); term != 0 && term != x.term {
-				return invalid // its leader has been deposed, and does not know yet
+				return prompt.Invalid // its leader has been deposed, and does not know yet
 			}
 		case b == nil:
-		case b.Height > e.height():
-			return executing // of the blocks before it
-		case index > l.commit && b.TimeMillis > e.nowMillis+e.quarters(2):
+		case b.Height > e.Height():
+			return prompt.Executing // of the blocks before it
+		case index > l.commit && b.TimeMillis > e.NowMillis+e.quarters(2):
 			e.distrusted = max(e.distrusted, l.term) // until the block's time has come
-			return executing
+			return prompt.Executing
 		default:
-			if v := e.examine(b); v != valid {
+			if v := e.Examine(b); v != prompt.Valid {
 				return v
 			}
 			e.distrusted = 0
 		}
 	}
-	return valid
+	return prompt.Valid
 }
 
 // follow has a follower with work ask its leader for a sign of life or for the lead, and stand for election if there
@@ -189,11 +190,11 @@ func (e *engine) follow() bool {
 		return false
 	}
 
-	quiet := e.clock - e.since
+	quiet := e.Clock - e.since
 	if quiet >= e.timeout() {
 		e.campaigns++
 		e.seeElection()
-		clear(e.peers.routes) // one of them may be the reason
+		clear(e.routes) // one of them may be the reason
 		e.group.campaign()
 		return true
 	}
@@ -202,9 +203,9 @@ func (e *engine) follow() bool {
 	}
 
 	isLate := quiet >= e.quarters(2)
-	now := asking{term: e.leaderTerm, at: e.clock, forTheLead: e.wantsTheLead(isLate)}
+	now := asking{term: e.leaderTerm, at: e.Clock, forTheLead: e.wantsTheLead(isLate)}
 	isRepeated := now.term == e.asking.term && (e.asking.forTheLead || !now.forTheLead)
-	if !isLate && !now.forTheLead || isRepeated && e.clock-e.asking.at < e.quarters(1) {
+	if !isLate && !now.forTheLead || isRepeated && e.Clock-e.asking.at < e.quarters(1) {
 		return false
 	}
 
@@ -222,7 +223,7 @@ const maxBackoff = 6
 // timeout returns how long a follower with work waits for a leader. It grows with the distance from the last leader,
 // where Raft has chance keep candidates apart.
 func (e *engine) timeout() uint64 {
-	place := e.head.delegates.between(e.leader, e.group.self)
+	place := e.Head.between(e.leader, e.group.self)
 	switch {
 	case e.patient:
 		return e.quarters(4 + place + 2*min(e.campaigns, maxBackoff))

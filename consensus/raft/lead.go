@@ -1,9 +1,11 @@
 package raft
 
 import (
+	"cmp"
 	"slices"
 
 	"aergo/consensus"
+	"aergo/consensus/prompt"
 	"aergo/repo/key"
 )
 
@@ -23,7 +25,7 @@ type tenure struct {
 // begin begins the tenure of a leader that has just been elected.
 func (e *engine) begin() {
 	if term := e.group.term(); e.tenure.term != term {
-		e.tenure = tenure{term: term, answered: map[uint64]bool{}, beatAt: e.clock}
+		e.tenure = tenure{term: term, answered: map[uint64]bool{}, beatAt: e.Clock}
 		e.seeLeader(e.group.self, term)
 	}
 }
@@ -56,29 +58,29 @@ func (e *engine) receiveFromFollower(l *letter) {
 func (e *engine) lead() bool {
 	e.begin()
 	g, t := e.group, &e.tenure
-	if !t.asked && len(t.answered)+1 >= e.head.delegates.quorum() {
+	if !t.asked && len(t.answered)+1 >= e.Head.Quorum() {
 		e.restartTimeout()
 		clear(t.answered)
 	}
 
 	switch {
-	case e.clock-e.since > e.quarters(8):
+	case e.Clock-e.since > e.quarters(8):
 		// Without a majority, or without its block, its heartbeats would only keep a better leader away.
 		e.restartTimeout()
 		e.regroup()
 		return true
-	case !e.rests() && e.clock-t.beatAt >= e.quarters(1):
-		t.beatAt = e.clock
+	case !e.rests() && e.Clock-t.beatAt >= e.quarters(1):
+		t.beatAt = e.Clock
 		g.heartbeat()
 		return true
-	case g.yields() && e.clock-t.yieldAt >= e.quarters(4):
+	case g.yields() && e.Clock-t.yieldAt >= e.quarters(4):
 		g.yieldTo(g.self)
 		return true
 	case g.yields() || t.asked || len(blocksOf(g.open())) > 0:
 		return false
 	}
 
-	hasWork := e.work.Waits || e.needsBlock() && e.clock >= t.retryAt
+	hasWork := e.work.Waits || e.needsBlock() && e.Clock >= t.retryAt
 	if len(t.wishes) > 0 && (t.served || !hasWork) {
 		e.yield()
 		return true
@@ -91,20 +93,18 @@ func (e *engine) lead() bool {
 
 // yield passes the lead to the next delegate that has asked for it, so that all get their turn.
 func (e *engine) yield() {
-	g, t, all := e.group, &e.tenure, e.head.delegates
-	slices.SortFunc(t.wishes, func(a, b uint64) int { return int(all.between(g.self, a)) - int(all.between(g.self, b)) })
+	g, t := e.group, &e.tenure
+	slices.SortFunc(t.wishes, func(a, b uint64) int { return cmp.Compare(e.Head.between(g.self, a), e.Head.between(g.self, b)) })
 
 	g.yieldTo(t.wishes[0])
-	t.wishes, t.yieldAt, t.served = t.wishes[1:], e.clock, false
+	t.wishes, t.yieldAt, t.served = t.wishes[1:], e.Clock, false
 }
 
 // produce asks the driver for a block. The log has none above the head, so the head is the last final block.
 func (e *engine) produce() {
 	e.tenure.asked, e.tenure.served = true, true
-	e.work.take(e.clock)
-
-	slot := max(e.genesis.SlotAt(e.nowMillis), e.head.slot, 1)
-	e.emit(consensus.Produce{Header: e.head.template(e.genesis, e.self, slot, e.nextMark()), Rests: !e.needsBlock()})
+	e.work.take(e.Clock)
+	e.Produce(e.nextMark().appendTo(nil), !e.needsBlock())
 }
 
 // nextMark returns the place of this leader's next entry.
@@ -119,16 +119,16 @@ func (e *engine) built(in consensus.Built) {
 
 	b, err := consensus.Open(consensus.DecodeHeader, in.Raw, key.Signature{}, in.Body)
 	if err != nil {
-		t.asked, t.retryAt, e.work.inVain = false, e.clock+1, true
+		t.asked, t.retryAt, e.work.inVain = false, e.Clock+1, true
 		return
 	}
-	if b.Producer != e.self || markOf(b) != e.nextMark() {
+	if b.Producer != e.Self || markOf(b) != e.nextMark() {
 		return // it answers the Produce of an earlier term
 	}
 
 	t.asked = false
-	b.Seal = e.signer.Sign(key.DomainBlock, e.genesis.Lineage, b.ID)
-	if e.admit(b, valid) {
+	b.Seal = e.Signer.Sign(key.DomainBlock, e.Genesis.Lineage, b.ID)
+	if e.Admit(b, prompt.Valid) {
 		e.work.owed = true
 		g.propose(b)
 	}

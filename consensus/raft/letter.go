@@ -1,12 +1,10 @@
 package raft
 
 import (
-	"bytes"
-
 	"go.etcd.io/raft/v3/raftpb"
 
 	"aergo/consensus"
-	"aergo/repo/key"
+	"aergo/consensus/prompt"
 	"aergo/repo/object"
 )
 
@@ -128,7 +126,7 @@ func readEntries(r *object.Reader, at mark, term uint64, blocks []*consensus.Blo
 		at = mark{term: x.term, index: at.index + 1}
 		if !id.IsZero() {
 			if len(blocks) > 0 {
-				x.block, blocks = copyOf(blocks[0]), blocks[1:]
+				x.block, blocks = prompt.CopyOf(blocks[0]), blocks[1:]
 			}
 			if x.block == nil || x.block.ID != id || markOf(x.block) != at {
 				r.Fail("entry %d lacks its block", at.index)
@@ -142,17 +140,4 @@ func readEntries(r *object.Reader, at mark, term uint64, blocks []*consensus.Blo
 		r.Fail("%d blocks without an entry", len(blocks))
 	}
 	return entries
-}
-
-// maxBlockBytes bounds header and body of a valid block: the body has at most a set of delegates.
-const maxBlockBytes = 512 + consensus.MaxDelegates*(key.PublicSize+2)
-
-// copyOf returns a copy of another node's block, which does not keep a whole message in memory; nil if the block
-// cannot be valid.
-func copyOf(b *consensus.Block) *consensus.Block {
-	if b == nil || len(b.Raw)+len(b.Body) > maxBlockBytes {
-		return nil
-	}
-	c, _ := consensus.Open(consensus.DecodeHeader, bytes.Clone(b.Raw), b.Seal, bytes.Clone(b.Body)) // nil with an error
-	return c
 }

@@ -1,9 +1,8 @@
 package raft
 
 import (
-	"fmt"
-
 	"aergo/consensus"
+	"aergo/consensus/prompt"
 	"aergo/repo/object"
 )
 
@@ -79,80 +78,31 @@ func decodePromise(record consensus.Record) (promise, error) {
 	return p, r.End()
 }
 
-const decisionItems = 3
-
-func (d *decision) record() consensus.Record {
-	b := object.AppendUint(object.AppendArray(nil, decisionItems), consensus.Version)
-	b = appendSigned(b, d.attested)
-	return consensus.Record{Kind: consensus.RecordOwn, Data: object.AppendBytes(b, d.block.Encode())}
-}
-
 // Records returns the state before the newest final blocks, those blocks, and the promise. See consensus.Engine.
 func (e *engine) Records() []consensus.Record {
-	records := []consensus.Record{{Kind: consensus.RecordState, Data: e.base.encode(e.genesis)}}
-	for _, d := range e.history {
-		records = append(records, d.record())
-	}
-
-	p, fits := e.promise.above(&e.head)
+	p, fits := e.promise.above(&e.Head)
 	if !fits {
 		p = e.promise
 	}
-	return append(records, p.record())
+	return append(e.HistoryRecords(), p.record())
 }
 
 // load continues from the records of an earlier engine.
 func (e *engine) load(records []consensus.Record) error {
-	for i, r := range records {
-		var err error
-		switch {
-		case r.Kind == consensus.RecordState && i == 0:
-			var s state
-			s, err = decodeState(e.genesis, r.Data)
-			e.chain = newChain(s)
-		case r.Kind == consensus.RecordPromise:
+	err := e.Load(records, prompt.Loader[state]{
+		State: decodeState, Extend: e.Extend,
+		Promise: func(r consensus.Record) (err error) {
 			e.promise, err = decodePromise(r)
-		case r.Kind == consensus.RecordOwn:
-			err = e.loadDecision(r.Data)
-		default:
-			err = fmt.Errorf("%w: kind %d", object.ErrMalformed, r.Kind)
-		}
-		if err != nil {
-			return fmt.Errorf("record %d: %w", i, err)
-		}
-	}
-
-	for _, b := range blocksOf(e.promise.entries) {
-		e.admit(b, valid) // it was executed before it came into the log
-	}
-	e.regroup()
-	return nil
-}
-
-// loadDecision takes a final block from its record. A later record of the same block has its certificate. Blocks
-// that do not follow the state from which the engine starts are left out.
-func (e *engine) loadDecision(data []byte) error {
-	r := object.NewReader(data)
-	r.ArrayOf(decisionItems)
-	consensus.ReadVersion(r)
-	attested, encoded := readSigned(r), r.Bytes(consensus.MaxBlockBytes)
-	if err := r.End(); err != nil {
-		return err
-	}
-	b, err := consensus.DecodeBlock(consensus.DecodeHeader, encoded)
+			return err
+		},
+	})
 	if err != nil {
 		return err
 	}
 
-	if b.Height == e.height() {
-		after, err := e.head.apply(e.genesis, b)
-		if err != nil {
-			return err
-		}
-		e.extend(&decision{block: b}, after)
+	for _, b := range blocksOf(e.promise.entries) {
+		e.Admit(b, prompt.Valid) // it was executed before it came into the log
 	}
-	if d := e.decisionAt(b.Height); d != nil && d.block.ID == b.ID {
-		d.attested = attested
-	}
+	e.regroup()
 	return nil
 }

@@ -34,21 +34,21 @@ func (b *backlog) settle() { b.Work, b.inVain, b.owed = consensus.Work{}, false,
 
 // needsBlock says whether a delegate needs a block even without work.
 func (e *engine) needsBlock() bool {
-	return e.head.handsOver() || e.work.owed || e.group.last()-e.head.index >= maxBlank
+	return e.Head.HandsOver() || e.work.owed || e.group.last()-e.Head.index >= maxBlank
 }
 
 // wantsTheLead says whether a follower has work that its leader cannot do, or seems not to have. isLate says that
 // the leader has been quiet for half a slot.
 func (e *engine) wantsTheLead(isLate bool) bool {
 	w := &e.work
-	return w.Own || w.owed && isLate || w.Waits && (isLate && !w.inVain || e.clock-w.since >= e.quarters(longWait))
+	return w.Own || w.owed && isLate || w.Waits && (isLate && !w.inVain || e.Clock-w.since >= e.quarters(longWait))
 }
 
 // rests says whether nothing is to be decided, as far as this node knows. No timeout runs then, and no heartbeat
 // is sent.
 func (e *engine) rests() bool {
 	g := e.group
-	if e.work.Waits || len(e.ahead) > 0 {
+	if e.work.Waits || len(e.Decided) > 0 {
 		return false
 	}
 	if g == nil {

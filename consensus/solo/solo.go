@@ -52,8 +52,7 @@ type Engine struct {
 	votes    []*consensus.Attestation // newest signatures of this node, oldest first
 	// certified are the blocks whose certificates are complete, oldest first.
 	certified []object.Hash
-	written   uint64
-	outputs   []consensus.Output
+	out       consensus.Outbox
 }
 
 // New returns an engine that continues from the records of an earlier one. See consensus.Protocol.
@@ -83,7 +82,7 @@ func New(cfg Config, records []consensus.Record) (*Engine, error) {
 			e.sign(b)
 		}
 	}
-	e.outputs = nil
+	e.out.Take() // the driver knows these blocks
 	return e, nil
 }
 
@@ -97,10 +96,10 @@ func (e *Engine) Status() consensus.Status {
 func (e *Engine) Records() []consensus.Record {
 	records := []consensus.Record{{Kind: consensus.RecordState, Data: e.base.encode(&e.Genesis)}}
 	for _, b := range e.history {
-		records = append(records, consensus.Record{Kind: consensus.RecordBlock, Data: b.Encode()})
+		records = append(records, recordOf(b))
 	}
 	if e.own != nil {
-		records = append(records, consensus.Record{Kind: consensus.RecordBlock, Data: e.own.Encode()})
+		records = append(records, recordOf(e.own))
 	}
 	return records
 }
@@ -138,7 +137,6 @@ func (e *Engine) View() consensus.View {
 
 // Step handles one input. See consensus.Engine.
 func (e *Engine) Step(in consensus.Input) []consensus.Output {
-	e.outputs = nil
 	switch in := in.(type) {
 	case consensus.Tick:
 		e.tick(in.NowMillis)
@@ -152,14 +150,11 @@ func (e *Engine) Step(in consensus.Input) []consensus.Output {
 		e.executed(in)
 	}
 	e.executeNext()
-	return e.outputs
+	return e.out.Take()
 }
 
-func (e *Engine) out(o consensus.Output) { e.outputs = append(e.outputs, o) }
-
-func (e *Engine) write(b *consensus.Block) {
-	e.written++
-	e.out(consensus.Write{Number: e.written, Record: consensus.Record{Kind: consensus.RecordBlock, Data: b.Encode()}})
+func recordOf(b *consensus.Block) consensus.Record {
+	return consensus.Record{Kind: consensus.RecordBlock, Data: b.Encode()}
 }
 
 // tick sends the standing of this node once a slot, and asks for a block if this node's delegate leads.
@@ -170,7 +165,7 @@ func (e *Engine) tick(nowMillis uint64) {
 		if n := uint64(len(e.votes)); n > 0 {
 			s.Vote = e.votes[e.slot%n]
 		}
-		e.out(consensus.Send{Message: s})
+		e.out.Send(consensus.Everyone, s)
 	}
 	if before == 0 {
 		for _, a := range e.votes { // made again from the records
@@ -183,7 +178,7 @@ func (e *Engine) tick(nowMillis uint64) {
 	e.asked = e.slot
 	h := e.head.template(&e.Genesis, e.slot)
 	e.proposal = &h
-	e.out(consensus.Produce{Header: h, Rests: e.head.leader == e.head.next}) // the head is final already
+	e.out.Emit(consensus.Produce{Header: h, Rests: e.head.leader == e.head.next}) // the head is final already
 }
 
 // built seals the block that answers a Produce. The block is sent once it is synced.
@@ -198,8 +193,8 @@ func (e *Engine) built(in consensus.Built) {
 		return
 	}
 	b.Seal = e.Signer.Sign(key.DomainBlock, b.Lineage, b.ID)
-	e.write(b)
-	e.own, e.ownAt = b, e.written
+	e.out.Write(recordOf(b))
+	e.own, e.ownAt = b, e.out.Written()
 }
 
 func (e *Engine) synced(write uint64) {
@@ -209,9 +204,9 @@ func (e *Engine) synced(write uint64) {
 	b := e.own
 	e.own = nil
 	e.extend(b)
-	e.out(consensus.Send{Message: consensus.Announce{Blocks: []*consensus.Block{b}}})
+	e.out.Send(consensus.Everyone, consensus.Announce{Blocks: []*consensus.Block{b}})
 	if a := e.sign(b); a != nil {
-		e.out(consensus.Send{Message: *a})
+		e.out.Send(consensus.Everyone, *a)
 		e.collect(*a)
 	}
 }
@@ -226,7 +221,7 @@ func (e *Engine) executed(in consensus.Executed) {
 		e.refused = b.ID
 		return
 	}
-	e.write(b)
+	e.out.Write(recordOf(b))
 	e.extend(b)
 }
 
@@ -239,7 +234,7 @@ func (e *Engine) executeNext() {
 	delete(e.ahead, e.head.id)
 	if _, err := e.head.apply(&e.Genesis, b); err == nil && b.ID != e.refused {
 		e.next = b
-		e.out(consensus.Execute{Block: b})
+		e.out.Emit(consensus.Execute{Block: b})
 	}
 }
 
@@ -260,8 +255,8 @@ func (e *Engine) extend(b *consensus.Block) {
 			delete(e.ahead, parent)
 		}
 	}
-	e.out(consensus.HeadChanged{ID: b.ID, Height: b.Height})
-	e.out(consensus.Finalised{ID: b.ID, Height: b.Height})
+	e.out.Emit(consensus.HeadChanged{ID: b.ID, Height: b.Height})
+	e.out.Emit(consensus.Finalised{ID: b.ID, Height: b.Height})
 }
 
 func (e *Engine) isSealed(b *consensus.Block) bool {

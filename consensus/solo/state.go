@@ -21,32 +21,16 @@ const stateItems = 8
 
 // encode returns the canonical encoding of a state. FORMAT.md of package consensus specifies it.
 func (s *state) encode(g *consensus.Genesis) []byte {
-	b := object.AppendArray(nil, stateItems)
-	b = object.AppendUint(b, consensus.Version)
-	b = object.AppendHash(b, g.Lineage)
-	b = object.AppendHash(b, g.Branch)
-	b = object.AppendHash(b, s.id)
-	b = object.AppendUint(b, s.height)
-	b = object.AppendUint(b, s.slot)
+	b := object.AppendUint(g.BeginState(stateItems, s.id, s.height), s.slot)
 	b = object.AppendBytes(b, s.leader[:])
 	return object.AppendBytes(b, s.next[:])
 }
 
-// decodeState decodes a state. The error wraps object.ErrMalformed, or consensus.ErrInvalid if the
-// state is of another chain.
-func decodeState(g *consensus.Genesis, data []byte) (state, error) {
-	r := object.NewReader(data)
-	r.ArrayOf(stateItems)
-	consensus.ReadVersion(r)
-	lineage, branch := r.Hash(), r.Hash()
-	s := state{id: r.Hash(), height: r.Uint(), slot: r.Uint(), leader: consensus.ReadKey(r), next: consensus.ReadKey(r)}
-	if err := r.End(); err != nil {
-		return s, err
-	}
-	if lineage != g.Lineage || branch != g.Branch {
-		return s, fmt.Errorf("state: %w: of another chain", consensus.ErrInvalid)
-	}
-	return s, nil
+func decodeState(g *consensus.Genesis, data []byte) (s state, err error) {
+	err = g.DecodeState(data, stateItems, func(r *object.Reader) {
+		s = state{id: r.Hash(), height: r.Uint(), slot: r.Uint(), leader: consensus.ReadKey(r), next: consensus.ReadKey(r)}
+	})
+	return s, err
 }
 
 // template returns the header of the next block without Content and Operations.
@@ -65,8 +49,8 @@ func (s *state) apply(g *consensus.Genesis, b *consensus.Block) (state, error) {
 		return next, fmt.Errorf("block %s: %w: slot %d after slot %d", b.ID.Short(), consensus.ErrInvalid, b.Slot, s.slot)
 	}
 	want := s.template(g, b.Slot)
-	if b.Lineage != want.Lineage || b.Branch != want.Branch || b.Height != want.Height || b.TimeMillis != want.TimeMillis || b.Parent != want.Parent ||
-		b.Delegates != want.Delegates || b.NextDelegates != want.NextDelegates || b.Producer != want.Producer || len(b.Extra) > 0 {
+	want.Content, want.Operations = b.Content, b.Operations
+	if !want.Equal(&b.Header) {
 		return next, fmt.Errorf("block %s: %w: not the header due in slot %d at height %d", b.ID.Short(), consensus.ErrInvalid, b.Slot, want.Height)
 	}
 	if len(b.Body) > 0 {
@@ -81,7 +65,7 @@ func (s *state) apply(g *consensus.Genesis, b *consensus.Block) (state, error) {
 }
 
 // body returns the body of a block that elects another leader.
-func body(to key.Public) []byte { return object.AppendBytes(object.AppendArray(nil, 1), to[:]) }
+func body(to key.Public) []byte { return consensus.AppendKeys(nil, []key.Public{to}) }
 
 // leader returns the candidate with the most votes. Of equal candidates the current leader stays,
 // otherwise the one with the lowest key wins. Without any candidate the current leader stays, too.

@@ -18,7 +18,7 @@ func (e *Engine) receive(from consensus.Peer, m consensus.Message) {
 		}
 	case consensus.Standing:
 		if m.Final > e.head.height {
-			e.out(consensus.Send{To: from, Message: consensus.Want{ID: m.Head, Have: []object.Hash{e.head.id}}})
+			e.out.Send(from, consensus.Want{ID: m.Head, Have: []object.Hash{e.head.id}})
 		}
 		if m.Vote != nil {
 			e.collect(*m.Vote)
@@ -45,7 +45,7 @@ func (e *Engine) serve(to consensus.Peer, w consensus.Want) {
 		}
 	}
 	if line := e.history[first:]; len(line) > 0 {
-		e.out(consensus.Send{To: to, Message: consensus.Announce{Blocks: line[:min(len(line), consensus.MaxRun)]}})
+		e.out.Send(to, consensus.Announce{Blocks: line[:min(len(line), consensus.MaxRun)]})
 	}
 }
 
@@ -55,8 +55,7 @@ func (e *Engine) sign(b *consensus.Block) *consensus.Attestation {
 	if b.Height%e.CertifyEvery != 0 && b.Delegates == b.NextDelegates {
 		return nil
 	}
-	a := &consensus.Attestation{Height: b.Height, ID: b.ID, Delegates: b.Delegates, Signer: b.Producer}
-	a.Signature = e.Signer.Sign(consensus.DomainCertificate, b.Lineage, consensus.Statement(b.Branch, a.Height, a.ID, a.Delegates))
+	a := new(consensus.Attest(e.Signer, b))
 	if e.votes = append(e.votes, a); len(e.votes) > maxVotes {
 		e.votes = e.votes[1:]
 	}
@@ -80,5 +79,5 @@ func (e *Engine) collect(a consensus.Attestation) {
 	if e.certified = append(e.certified, b.ID); len(e.certified) > maxHistory {
 		e.certified = e.certified[1:]
 	}
-	e.out(consensus.Certified{Certificate: c, Delegates: keys})
+	e.out.Emit(consensus.Certified{Certificate: c, Delegates: keys})
 }
