@@ -87,7 +87,7 @@ func (l *league) submitFirst(d *Daemon) func() (repo.Submitted, error) {
 		must.Do(t, err)
 
 		in := strings.NewReader(strings.Replace(aRow, "late", "early", 1))
-		s, err = mempool.SignLines(ctx, r.Inside(), ledger, on, in, repo.SubmitRequest{Branch: "master"}, &repo.SubmittedLines{})
+		s, _, err = mempool.SignLines(ctx, r.Inside(), ledger, on, in, repo.SubmitRequest{Branch: "master"})
 		return err
 	}))
 

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"aergo/branch"
+	"aergo/branch/inbox"
 	"aergo/repo/key"
 	"aergo/repo/object"
 	"aergo/repo/plumbing"
@@ -14,11 +15,16 @@ import (
 	"aergo/repo/stages"
 )
 
+// tip is a branch with the block that the next one follows, and the ledger that executes them.
+type tip struct {
+	ledger *branch.Ledger
+	branch ref.Branch
+	head   branch.Block
+}
+
 // standing is what has to be known of a branch to accept batches for it.
 type standing struct {
-	branch   ref.Branch
-	ledger   *branch.Ledger
-	head     branch.Block
+	tip
 	producer branch.Signer // who signs the receipts
 	lasts    bool          // it holds for other groups, too: the receipts are signed here, and durable when they are synced
 	from     inputs
@@ -73,7 +79,7 @@ func acceptGroup(ctx context.Context, r *plumbing.Repository, at standing, q *qu
 	if len(group) == 0 {
 		return nil
 	}
-	defer q.show(at.branch.ID, at.head)
+	defer q.show(at.tip)
 	meter := stages.Of(r)
 
 	end := meter.Begin(stages.Verify)
@@ -102,9 +108,9 @@ func acceptGroup(ctx context.Context, r *plumbing.Repository, at standing, q *qu
 func rehearseGroup(ctx context.Context, r *plumbing.Repository, at standing, q *queue, group []*request) ([]*branch.Accepted, error) {
 	defer stages.Of(r).Begin(stages.Rehearse)()
 
-	b, l, head := at.branch, at.ledger, at.head
-	if !q.stands(l, b.ID, head) {
-		if err := q.rehearse(ctx, l, b, head, nil); err != nil {
+	b := at.branch
+	if !q.stands(at.tip) {
+		if err := q.rehearse(ctx, at.tip, nil); err != nil {
 			return nil, err
 		}
 	}
@@ -115,7 +121,7 @@ func rehearseGroup(ctx context.Context, r *plumbing.Repository, at standing, q *
 		if req.err != nil {
 			continue
 		}
-		if req.out, req.err = earlierAnswer(ctx, l, b, head, q, fresh, req.Batch); req.err != nil || req.out.State != "" {
+		if req.out, req.err = at.earlierAnswer(ctx, q.contents, fresh, req.Batch); req.err != nil || req.out.State != "" {
 			continue
 		}
 		if q.contents.OpenBytes+freshBytes+req.SizeBytes() > r.Opts.Limits.PoolBytes {
@@ -125,12 +131,12 @@ func rehearseGroup(ctx context.Context, r *plumbing.Repository, at standing, q *
 		var accepted *branch.Accepted
 		accepted, req.err = accept(ctx, r, q, b, at.producer, req.Accepted)
 		if req.err == nil && accepted == nil {
-			req.out, req.err = statusOf(ctx, l, b, head, q.contents, req.Batch.ID, &req.Batch)
+			req.out, req.err = at.status(ctx, q.contents, req.Batch.ID, &req.Batch)
 			continue
 		}
 		if req.err != nil {
 			if q.rehearsal == nil { // the next ones run without this batch
-				if err := q.rehearse(ctx, l, b, head, fresh); err != nil {
+				if err := q.rehearse(ctx, at.tip, fresh); err != nil {
 					return nil, err
 				}
 			}
@@ -161,16 +167,16 @@ func receiptSigner(ctx context.Context, r *plumbing.Repository, l *branch.Ledger
 
 // earlierAnswer returns the status of a batch that was submitted before. The status has no state if the batch is
 // new, or may enter again. fresh are the batches of the same group that were accepted before it.
-func earlierAnswer(ctx context.Context, l *branch.Ledger, b ref.Branch, head branch.Block, q *queue, fresh []*branch.Accepted, batch branch.Batch) (Submitted, error) {
+func (t tip) earlierAnswer(ctx context.Context, c *inbox.Contents, fresh []*branch.Accepted, batch branch.Batch) (Submitted, error) {
 	for _, a := range fresh {
 		if a.Batch.ID == batch.ID {
-			return Submitted{Branch: b.Name, Batch: batch.ID, State: SubmissionAccepted, Receipt: &a.Receipt}, nil
+			return Submitted{Branch: t.branch.Name, Batch: batch.ID, State: SubmissionAccepted, Receipt: &a.Receipt}, nil
 		}
 	}
-	if q.contents.Receipt(batch.ID) == nil {
+	if c.Receipt(batch.ID) == nil {
 		return Submitted{}, nil
 	}
-	s, err := statusOf(ctx, l, b, head, q.contents, batch.ID, &batch)
+	s, err := t.status(ctx, c, batch.ID, &batch)
 	if s.State == SubmissionTakenBack || s.State == SubmissionRefused {
 		return Submitted{}, err // it may enter again
 	}
@@ -179,8 +185,8 @@ func earlierAnswer(ctx context.Context, l *branch.Ledger, b ref.Branch, head bra
 
 // rehearse begins a new rehearsal on a head, and runs the open batches in it, followed by more. Those whose rows
 // are as the rehearsal before has found them are not executed again.
-func (q *queue) rehearse(ctx context.Context, l *branch.Ledger, b ref.Branch, head branch.Block, more []*branch.Accepted) error {
-	earlier := q.rehearsal
+func (q *queue) rehearse(ctx context.Context, at tip, more []*branch.Accepted) error {
+	l, b, head, earlier := at.ledger, at.branch, at.head, q.rehearsal
 	q.rehearsal, q.rehearsed, q.last = nil, 0, object.Hash{}
 	var open []*branch.Accepted
 	for _, a := range slices.Concat(q.contents.Open, more) {

@@ -3,6 +3,7 @@ package mempool
 import (
 	"fmt"
 	"math"
+	"sort"
 	"sync"
 	"time"
 
@@ -16,6 +17,9 @@ import (
 // accepted here become final, and lets as many wait as that rate clears within a window of time. Each node goes by its own
 // share, so that the shares of all add up to what the network does. Until Regulate is called it only counts.
 //
+// That rate says what a network can do only while batches queue for blocks. Otherwise it is just the load, and an old one, since
+// finality takes time. So the limit does not apply while blocks keep up.
+//
 // It is safe for concurrent use.
 type Gate struct {
 	clock func() time.Time
@@ -25,7 +29,6 @@ type Gate struct {
 	halt     string // why nothing can become final; empty if something can
 	backlogs map[ref.Name]backlog
 	total    backlog
-	began    time.Time // since when something has waited without a break
 	rate     rate
 	counts   Counts
 	lastBusy time.Time
@@ -49,15 +52,14 @@ type Flow struct {
 }
 
 const (
-	// minWaiting transactions may wait whatever the rate is. The limit grows from there only as they become final, so a
-	// lower one would hold a network with slow finality below its pace for many seconds.
+	// minWaiting transactions may wait whatever the rate is.
 	minWaiting = 1000
 	// A batch that has waited for so many windows takes no room from others. No block may ever hold it, as when its branch is
 	// gone, and it must not shut the gate for good.
 	staleWindows = 10
-	// After a rest all is accepted for one part in burstShare of a window: the rate of a network that had little to do says
-	// nothing about what it can, and what one node rehearses in that time takes the others no more than a few times as long.
-	burstShare = 6
+	// Blocks keep up if they take batches within one part in promptShare of a window. What one node rehearses in that time takes
+	// the network no more than a few times as long.
+	promptShare = 8
 
 	minRetryAfter  = 250 * time.Millisecond
 	haltRetryAfter = 2 * time.Second
@@ -101,9 +103,23 @@ func (g *Gate) advance() {
 	g.rate.advance(g.clock(), g.window, g.total.recent > 0 && g.halt == "")
 }
 
-// admit returns a BusyError unless there is room for a batch behind so many transactions that are not counted yet. A batch of any
-// size enters while there is some room, or else large ones would never.
-func (g *Gate) admit(ahead uint64) error {
+// keepsUp says whether blocks keep up with the open batches of a branch, which are in the order of their receipts: all but the
+// newest are in accepted blocks, and none has waited for finality for a whole window. It calls isInBlock at most once.
+func (g *Gate) keepsUp(open []*branch.Accepted, nowMillis uint64, isInBlock func(*branch.Accepted) bool) bool {
+	g.mu.Lock()
+	window := g.window
+	g.mu.Unlock()
+
+	olderThan := func(age time.Duration) int {
+		return sort.Search(len(open), func(i int) bool { return open[i].Receipt.TimeMillis+uint64(age.Milliseconds()) >= nowMillis })
+	}
+	stale, late, due := olderThan(staleWindows*window), olderThan(window), olderThan(window/promptShare)
+	return late == stale && (due == stale || isInBlock(open[due-1]))
+}
+
+// admit returns a BusyError unless blocks keep up, or there is room for a batch behind so many transactions that are not counted
+// yet. A batch of any size enters while there is some room, or else large ones would never.
+func (g *Gate) admit(ahead uint64, keepsUp bool) error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 
@@ -114,11 +130,12 @@ func (g *Gate) admit(ahead uint64) error {
 	switch {
 	case g.halt != "":
 		busy = BusyError{Reason: g.halt, RetryAfter: haltRetryAfter}
-	case g.window > 0 && waiting >= limit && g.total.recent > 0 && g.clock().Sub(g.began) > g.window/burstShare:
+	case g.window > 0 && waiting >= limit && !keepsUp:
 		g.lastBusy = g.clock()
 
-		// The limit is a window's work, which tells how long the excess takes.
-		excess := time.Duration(min(float64(waiting-limit)/float64(limit), 0.5) * float64(g.window))
+		// The limit is a window's work, which tells how long the excess takes. But it is too low when the load has just risen,
+		// and blocks must not run empty while clients stay away.
+		excess := time.Duration(min(float64(waiting-limit)/float64(limit), 1.0/promptShare) * float64(g.window))
 		busy = BusyError{
 			Reason:     fmt.Sprintf("%s transactions wait to become final", words.Number(int64(waiting))),
 			RetryAfter: max(excess, minRetryAfter).Round(10 * time.Millisecond),
@@ -146,10 +163,6 @@ func (g *Gate) count(name ref.Name, open []*branch.Accepted, nowMillis uint64) {
 	}
 
 	g.advance()
-	if g.total.recent == 0 {
-		g.began = g.clock()
-	}
-
 	before := g.backlogs[name]
 	g.total = backlog{all: g.total.all - before.all + now.all, recent: g.total.recent - before.recent + now.recent}
 	if g.backlogs == nil {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -15,22 +16,30 @@ import (
 
 const testWindow = 4 * time.Second
 
-// line is a gate before a network that makes so many transactions a second final, a second after their receipts at the earliest.
+// line is a gate before a model of a network. In each slot a block takes the oldest batches, as many as the network has capacity
+// for, and is final after a lag.
 type line struct {
 	Gate
-	now     time.Time
-	open    []*branch.Accepted
-	final   int
-	longest time.Duration // that a batch has waited
+	slot, lag time.Duration
+	obedient  bool // clients that are turned away stay away for as long as they are told
+
+	now, away time.Time
+	open      []*branch.Accepted
+	finalAt   []time.Time // of the first open batches, which are in blocks
+	final     int
+	longest   time.Duration // that a batch has waited
 }
 
-const batchSize = 10
+const (
+	batchSize = 10
+	tick      = 50 * time.Millisecond
+)
 
 func (l *line) millis() uint64 { return uint64(l.now.UnixMilli()) }
 
 func (l *line) offer(transactions uint64) error {
-	l.count("master", l.open, l.millis())
-	if err := l.admit(0); err != nil {
+	keepsUp := l.keepsUp(l.open, l.millis(), func(a *branch.Accepted) bool { return slices.Index(l.open, a) < len(l.finalAt) })
+	if err := l.admit(0, keepsUp); err != nil {
 		return err
 	}
 
@@ -41,28 +50,37 @@ func (l *line) offer(transactions uint64) error {
 	return nil
 }
 
-// run offers transactions for a time, in steps of a tenth of a second. Rates are by the second.
+// run offers transactions for a time. Rates are by the second.
 func (l *line) run(d time.Duration, offered, capacity int) {
-	for range d / (100 * time.Millisecond) {
-		l.now = l.now.Add(100 * time.Millisecond)
-		for range offered / 10 / batchSize {
-			if l.offer(batchSize) != nil {
+	batchesIn := func(d time.Duration, rate int) int { return int(d.Milliseconds()) * rate / 1000 / batchSize }
+	for range d / tick {
+		l.now = l.now.Add(tick)
+		l.count("master", l.open, l.millis())
+		for i := 0; i < batchesIn(tick, offered) && !l.now.Before(l.away); i++ {
+			if err := l.offer(batchSize); err != nil && l.obedient {
+				l.away = l.now.Add(RetryAfter(err))
+			} else if err != nil {
 				break
 			}
 		}
 
+		if l.now.UnixMilli()%l.slot.Milliseconds() == 0 {
+			taken := min(len(l.open)-len(l.finalAt), batchesIn(l.slot, capacity))
+			l.finalAt = append(l.finalAt, slices.Repeat([]time.Time{l.now.Add(l.lag)}, taken)...)
+		}
+
 		n := 0
-		for ; n < min(len(l.open), capacity/10/batchSize) && l.open[n].Receipt.TimeMillis+1000 <= l.millis(); n++ {
+		for ; n < len(l.finalAt) && !l.finalAt[n].After(l.now); n++ {
 			l.longest = max(l.longest, time.Duration(l.millis()-l.open[n].Receipt.TimeMillis)*time.Millisecond)
 		}
 		l.settle(nil, transactionsOf(l.open[:n]))
-		l.open, l.final = l.open[n:], l.final+n*batchSize
+		l.open, l.finalAt, l.final = l.open[n:], l.finalAt[n:], l.final+n*batchSize
 		l.count("master", l.open, l.millis())
 	}
 }
 
 func newLine() *line {
-	l := &line{now: time.UnixMilli(1e12)}
+	l := &line{now: time.UnixMilli(1e12), slot: 100 * time.Millisecond, lag: time.Second}
 	l.clock = func() time.Time { return l.now }
 	l.Regulate(testWindow, "")
 	return l
@@ -82,6 +100,43 @@ func TestGateUnderOverload(t *testing.T) {
 	}
 }
 
+// The figures are one node's share in docs/benchmarks/networks.md: slots of 250 ms, which take six slots to become final. A gate
+// that went by the measured rate alone would need many seconds to find out what such a network can do.
+func TestGateLetsASlowlyFinalNetworkWorkAtOnce(t *testing.T) {
+	const lag, window, measured = 1500 * time.Millisecond, 4500 * time.Millisecond, 12 * time.Second
+
+	for name, c := range map[string]struct{ before, offered, capacity int }{
+		"single rows after a rest":       {0, 800, 800},
+		"single rows after a light load": {200, 800, 800},
+		"batches after a rest":           {0, 20_000, 4800},
+		"batches after a light load":     {200, 20_000, 4800},
+		"batches that just fit":          {200, 4800, 4800},
+	} {
+		l := newLine()
+		l.slot, l.lag, l.obedient = 250*time.Millisecond, lag, true
+		l.Regulate(window, "")
+		l.run(10*time.Second, c.before, c.capacity)
+
+		l.run(measured/5, c.offered, c.capacity)
+		l.final = 0
+		l.run(measured, c.offered, c.capacity)
+
+		if share := float64(l.final) / measured.Seconds() / float64(c.capacity); share < 0.95 || l.longest > window*5/4 {
+			t.Errorf("%s: it carries %.2f of its capacity, and the longest wait is %s", name, share, l.longest)
+		}
+	}
+}
+
+// Blocks that take everything at once do not open the gate if they never become final.
+func TestGateWhileBlocksAreNotFinal(t *testing.T) {
+	l := newLine()
+	l.lag = time.Hour
+	l.run(5*testWindow, 1000, 1000)
+	if f := l.Flow(); f.Waiting > uint64((testWindow+tick).Seconds()*1000) {
+		t.Errorf("%d have piled up", f.Waiting)
+	}
+}
+
 func TestGateFollowsLoadThatIsCarried(t *testing.T) {
 	l := newLine()
 	l.run(3*time.Second, 2000, 5000)
@@ -95,7 +150,7 @@ func TestGateFollowsLoadThatIsCarried(t *testing.T) {
 
 func TestGateWhileNothingBecomesFinal(t *testing.T) {
 	l := newLine()
-	l.run(20*time.Second, 100, 0)
+	l.run(20*time.Second, 200, 0)
 	if f := l.Flow(); f.Waiting > minWaiting+batchSize {
 		t.Errorf("%d have piled up", f.Waiting)
 	}

@@ -34,52 +34,60 @@ func GroundOf(ctx context.Context, r *plumbing.Repository, name ref.Name) (Groun
 	if err != nil {
 		return Ground{}, err
 	}
-	b, g, err := endsOf(ctx, r, l, name)
+	at, g, err := endsOf(ctx, r, l, name)
 	if err != nil {
 		return g, err
 	}
 
 	q := p.queueOf(name)
-	if s := q.shown.Load(); s != nil && s.branch == b.ID && s.Head.ID == g.Head.ID {
+	if s := q.shown.Load(); s != nil && s.branch == at.branch.ID && s.Head.ID == g.Head.ID {
 		g.Changes = s.Changes
 		return g, nil
 	}
 
 	err = p.locked(ctx, q, func() error {
 		// A block may have settled batches meanwhile, which would be neither open nor in the head that was read.
-		if b, g, err = endsOf(ctx, r, l, name); err != nil {
+		if at, g, err = endsOf(ctx, r, l, name); err != nil {
 			return err
 		}
-		if len(q.contents.Open) > 0 && !q.stands(l, b.ID, g.Head) {
-			if err := q.rehearse(context.WithoutCancel(ctx), l, b, g.Head, nil); err != nil {
+		if len(q.contents.Open) > 0 && !q.stands(at) {
+			if err := q.rehearse(context.WithoutCancel(ctx), at, nil); err != nil {
 				return err
 			}
 		}
-		g.Changes = q.show(b.ID, g.Head)
+		g.Changes = q.show(at)
 		return nil
 	})
 	return g, err
 }
 
-// endsOf returns a branch, and its ground without what waits for a block.
-func endsOf(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, name ref.Name) (b ref.Branch, g Ground, err error) {
-	if b, err = r.Refs.Branch(ctx, name); err != nil {
-		return b, g, err
+// tipOf returns a branch at its newest block. In a network that block is accepted, and need not be final.
+func tipOf(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, name ref.Name) (at tip, err error) {
+	at.ledger = l
+	if at.branch, err = r.Refs.Branch(ctx, name); err == nil {
+		at.head, err = r.Tip(ctx, l, at.branch)
 	}
-	if g.Mark, err = l.Block(ctx, b.Head); err != nil {
-		return b, g, err
-	}
-	g.Head, err = r.Tip(ctx, l, b)
-	return b, g, err
+	return at, err
 }
 
-// stands says whether the rehearsal is of what comes behind a head.
-func (q *queue) stands(l *branch.Ledger, b object.Hash, head branch.Block) bool {
-	return q.rehearsal != nil && q.ledger == l && q.rehearsal.Head().ID == head.ID && q.rehearsal.Branch() == b
+// endsOf returns the tip of a branch, and its ground without the batches that wait for a block.
+func endsOf(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, name ref.Name) (tip, Ground, error) {
+	at, err := tipOf(ctx, r, l, name)
+	if err != nil {
+		return at, Ground{}, err
+	}
+	mark, err := l.Block(ctx, at.branch.Head)
+	return at, Ground{Mark: mark, Head: at.head}, err
 }
 
-// show shows those who write operations what was accepted on a head. The caller holds the pool's lock.
-func (q *queue) show(b object.Hash, head branch.Block) *changed.Rows {
+// stands says whether the rehearsal continues from a tip.
+func (q *queue) stands(at tip) bool {
+	return q.rehearsal != nil && q.ledger == at.ledger && q.rehearsal.Head().ID == at.head.ID && q.rehearsal.Branch() == at.branch.ID
+}
+
+// show publishes the changes that were accepted on a tip, for GroundOf. The caller holds the pool's lock.
+func (q *queue) show(at tip) *changed.Rows {
+	b, head := at.branch.ID, at.head
 	s := &shown{branch: b, Ground: Ground{Head: head}}
 	switch {
 	case q.rehearsal != nil && q.rehearsal.Branch() == b && q.rehearsal.Head().ID == head.ID:

@@ -209,7 +209,7 @@ func (p *Pool) accept(ctx context.Context, name ref.Name, q *queue, group []*req
 				return err
 			}
 			q.at = at
-			err = acceptGroup(ctx, p.home, at, q, p.admitted(q, group))
+			err = acceptGroup(ctx, p.home, at, q, p.admitted(ctx, at.tip, q, group))
 			if err != nil || !at.lasts || p.isWanted() || time.Since(began) > lockedFor {
 				return err
 			}
@@ -222,13 +222,17 @@ func (p *Pool) accept(ctx context.Context, name ref.Name, q *queue, group []*req
 
 // admitted returns the requests of a group that pass the gate, and sets the error of the others. It comes before all that
 // takes time, so that a node under overload works for those it accepts. A batch that has a receipt always gets it again.
-func (p *Pool) admitted(q *queue, group []*request) []*request {
+func (p *Pool) admitted(ctx context.Context, at tip, q *queue, group []*request) []*request {
 	p.recount(q)
+	keepsUp := p.gate.keepsUp(q.contents.Open, p.home.Now(), func(a *branch.Accepted) bool {
+		undecided, err := at.ledger.Undecided(ctx, at.head, a.Batch)
+		return err == nil && len(undecided) == 0 // the rehearsal reports an error
+	})
 
 	passed, ahead := make([]*request, 0, len(group)), uint64(0)
 	for _, req := range group {
 		if q.contents.Receipt(req.Batch.ID) == nil {
-			if req.err = p.gate.admit(ahead); req.err != nil {
+			if req.err = p.gate.admit(ahead, keepsUp); req.err != nil {
 				continue
 			}
 			ahead += req.Batch.Count

@@ -102,8 +102,8 @@ func sealAllOf(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, 
 	if err != nil {
 		return out, nil, err
 	}
-	now := blockTime(l, open, r.Now())
-	spans, settled, err := admitAccepted(ctx, l, w, b, head, open, now)
+	at, now := tip{l, b, head}, blockTime(l, open, r.Now())
+	spans, settled, err := at.admit(ctx, w, open, now)
 	out.Refused = uint64(len(settled))
 	if err != nil || len(spans) == 0 {
 		return out, settled, err
@@ -112,7 +112,7 @@ func sealAllOf(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, 
 	if err != nil {
 		return out, nil, err
 	}
-	orders, err := orderSpans(l, w, b, head, sealer, spans, now)
+	orders, err := at.orderSpans(w, sealer, spans, now)
 	if err != nil {
 		return out, nil, err
 	}
@@ -243,7 +243,7 @@ func joinEntries(entries []object.Entry) []object.Entry {
 const needsOrder = 1
 
 // orderSpans signs as many orders as it takes for the spans that need one, and returns the ids of the orders.
-func orderSpans(l *branch.Ledger, w store.Writer, b ref.Branch, head branch.Block, signer branch.Signer, spans []branch.Span, now uint64) ([]object.Hash, error) {
+func (t tip) orderSpans(w store.Writer, signer branch.Signer, spans []branch.Span, now uint64) ([]object.Hash, error) {
 	var items []object.Selection
 	for i := range spans {
 		if s := &spans[i]; s.Order == needsOrder {
@@ -254,8 +254,8 @@ func orderSpans(l *branch.Ledger, w store.Writer, b ref.Branch, head branch.Bloc
 	var orders []object.Hash
 	for part := range slices.Chunk(items, object.MaxOrderItems) {
 		id, err := branch.PutOrder(w, &object.Order{
-			Lineage: l.Directory.Lineage, Kind: object.OrderPick, Branch: b.ID, Message: "Submissions", TimeMillis: now,
-			Mark: object.Mark{Block: head.ID, Height: head.Height}, Items: part,
+			Lineage: t.ledger.Directory.Lineage, Kind: object.OrderPick, Branch: t.branch.ID, Message: "Submissions", TimeMillis: now,
+			Mark: object.Mark{Block: t.head.ID, Height: t.head.Height}, Items: part,
 		}, signer)
 		if err != nil {
 			return nil, err
@@ -265,9 +265,10 @@ func orderSpans(l *branch.Ledger, w store.Writer, b ref.Branch, head branch.Bloc
 	return orders, nil
 }
 
-// admitAccepted stores the accepted batches that may enter the next block, and returns the spans of their undecided
+// admit stores the accepted batches that may enter the next block, and returns the spans of their undecided
 // transactions. It returns the outcomes of the other batches.
-func admitAccepted(ctx context.Context, l *branch.Ledger, w store.Writer, b ref.Branch, head branch.Block, open []*branch.Accepted, now uint64) (spans []branch.Span, settled []inbox.Settled, err error) {
+func (t tip) admit(ctx context.Context, w store.Writer, open []*branch.Accepted, now uint64) (spans []branch.Span, settled []inbox.Settled, err error) {
+	l, b, head := t.ledger, t.branch, t.head
 	var re *branch.Rehearsal
 	if b.Name != "" {
 		re = l.Rehearse(ctx, b.ID, head)

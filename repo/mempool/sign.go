@@ -88,15 +88,16 @@ type LineError struct {
 func (e *LineError) Error() string { return fmt.Sprintf("line %d: %v", e.Line, e.Err) }
 func (e *LineError) Unwrap() error { return e.Err }
 
-// SignLines makes a signed batch of operations, one on each line. It sets the counts of out.
-func SignLines(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, on Ground, in io.Reader, req SubmitRequest, out *SubmittedLines) (Submission, error) {
+// SignLines makes a signed batch of operations, one on each line. out has the counts, and no status yet. It also comes
+// with an error that wraps ErrNothing.
+func SignLines(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, on Ground, in io.Reader, req SubmitRequest) (s Submission, out SubmittedLines, err error) {
 	if req.Signed != nil {
-		return *req.Signed, nil
+		return *req.Signed, out, nil
 	}
 
 	signer, err := r.Signer(ctx, cmp.Or(req.As, r.Opts.Identity))
 	if err != nil {
-		return Submission{}, err
+		return s, out, err
 	}
 	signer.Identity.Name = cmp.Or(req.Author, plumbing.AuthorName(l.Directory, signer.Identity))
 
@@ -107,32 +108,40 @@ func SignLines(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, on
 	} else if w, err = begin(); err == nil {
 		err = w.writeAll(in)
 	}
+	if err == nil {
+		err = w.pending.CloseChunk(w.scratch, true)
+	}
 	if err != nil {
-		return Submission{}, err
+		return s, out, err
 	}
 
-	p, scratch := w.pending, w.scratch
-	if err := p.CloseChunk(scratch, true); err != nil {
-		return Submission{}, err
-	}
 	out.Exceptions, out.Counters = w.speller.Exceptions(), w.counter.Take()
-	if out.Transactions, out.Unchanged, out.Grown = p.Count(), w.unchanged, w.speller.Grown(); p.Count() == 0 {
-		return Submission{}, fmt.Errorf("submit: %w: no line would change anything", plumbing.ErrNothing)
+	if out.Transactions, out.Unchanged, out.Grown = w.pending.Count(), w.unchanged, w.speller.Grown(); out.Transactions == 0 {
+		return s, out, fmt.Errorf("submit: %w: no line would change anything", plumbing.ErrNothing)
 	}
+
 	at := r.Now()
 	if !req.Date.IsZero() {
 		at = uint64(max(req.Date.UnixMilli(), 0))
 	}
+	s, err = w.sign(ctx, signer, req, on.Mark, at)
+	return s, out, err
+}
+
+// sign returns the closed chunks as a submission whose batch names a block and a time.
+func (w *lineWriter) sign(ctx context.Context, by branch.Signer, req SubmitRequest, mark branch.Block, atMillis uint64) (Submission, error) {
+	p := w.pending
 	_, record, seal, err := branch.SignBatch(&object.Batch{
-		Lineage: l.Directory.Lineage, Message: req.Message, TimeMillis: at, Mark: object.Mark{Block: on.Mark.ID, Height: on.Mark.Height},
+		Lineage: w.ledger.Directory.Lineage, Message: req.Message, TimeMillis: atMillis, Mark: object.Mark{Block: mark.ID, Height: mark.Height},
 		Count: p.Count(), Chunks: p.Closed, Extensions: p.Extensions(),
-	}, signer)
+	}, by)
 	if err != nil {
 		return Submission{}, err
 	}
+
 	s := Submission{Branch: req.Branch, Batch: record, Seal: seal[:]}
 	for _, chunk := range p.Closed {
-		data, err := scratch.Get(ctx, chunk.Hash)
+		data, err := w.scratch.Get(ctx, chunk.Hash)
 		if err != nil {
 			return Submission{}, err
 		}

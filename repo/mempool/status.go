@@ -113,10 +113,10 @@ func exclusionsFrom(ctx context.Context, l *branch.Ledger, at branch.Block, batc
 	return out, nil
 }
 
-// statusOf returns the status of a batch on a branch, by its blocks and its inbox. It has no state if neither knows the
+// status returns the status of a batch on a branch, by its blocks and its inbox. It has no state if neither knows the
 // batch. The batch itself is nil if it is not stored here.
-func statusOf(ctx context.Context, l *branch.Ledger, b ref.Branch, head branch.Block, c *inbox.Contents, id object.Hash, batch *branch.Batch) (Submitted, error) {
-	out := Submitted{Branch: b.Name, Batch: id}
+func (t tip) status(ctx context.Context, c *inbox.Contents, id object.Hash, batch *branch.Batch) (Submitted, error) {
+	out := Submitted{Branch: t.branch.Name, Batch: id}
 	var settled *inbox.Settled
 	for _, a := range c.Open {
 		if a.Batch.ID == id {
@@ -135,11 +135,11 @@ func statusOf(ctx context.Context, l *branch.Ledger, b ref.Branch, head branch.B
 	if batch == nil {
 		return out, nil
 	}
-	undecided, err := l.Undecided(ctx, head, *batch)
+	undecided, err := t.ledger.Undecided(ctx, t.head, *batch)
 	if err != nil || len(undecided) > 0 {
 		return out, err
 	}
-	s, err := decisionOn(ctx, l, head, *batch, out.Receipt, settled)
+	s, err := decisionOn(ctx, t.ledger, t.head, *batch, out.Receipt, settled)
 	if err != nil {
 		return out, err
 	}
@@ -203,11 +203,7 @@ func currentStatus(ctx context.Context, r *plumbing.Repository, name ref.Name, i
 	q := p.queueOf(name)
 	err = p.locked(ctx, q, func() error {
 		// Read under the lock, since a branch moves before its inbox names the new block.
-		b, err := r.Refs.Branch(ctx, name)
-		if err != nil {
-			return err
-		}
-		head, err := r.Tip(ctx, l, b)
+		at, err := tipOf(ctx, r, l, name)
 		if err != nil {
 			return err
 		}
@@ -215,9 +211,9 @@ func currentStatus(ctx context.Context, r *plumbing.Repository, name ref.Name, i
 		if err != nil {
 			return err
 		}
-		out, err = statusOf(ctx, l, b, head, q.contents, id, batch)
+		out, err = at.status(ctx, q.contents, id, batch)
 		if err == nil && out.State == SubmissionSealed && r.Config().Network {
-			err = out.checkFinal(ctx, l, b, *batch)
+			err = out.checkFinal(ctx, l, at.branch, *batch)
 		}
 		return err
 	})

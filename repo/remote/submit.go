@@ -42,7 +42,7 @@ func SubmitLines(ctx context.Context, r *plumbing.Repository, in io.Reader, req 
 		return out, err
 	}
 	defer done()
-	s, err := mempool.SignLines(ctx, r, l, on, in, req, &out)
+	s, out, err := mempool.SignLines(ctx, r, l, on, in, req)
 	if req.Each && errors.Is(err, plumbing.ErrNothing) {
 		return out, nil
 	}

@@ -129,7 +129,7 @@ func (d *Desk) sign(ctx context.Context, f *draft.Draft, message string) (_ memp
 
 	on := mempool.Ground{Mark: d.head, Head: d.head}
 	req := mempool.SubmitRequest{Branch: d.Branch, Message: message, Author: d.Who.Name}
-	s, err := mempool.SignLines(ctx, d.r, d.ledger, on, bytes.NewReader(lines), req, new(mempool.SubmittedLines))
+	s, _, err := mempool.SignLines(ctx, d.r, d.ledger, on, bytes.NewReader(lines), req)
 	if at := new(mempool.LineError); errors.As(err, &at) {
 		c := changes[at.Line-1]
 		err = fmt.Errorf("row %s of %s: %w", format.Short(c.Name), c.Table, at.Err)
