@@ -142,6 +142,14 @@ func (h *holding) gather(out *contract.Outcome) error {
 			continue // what lies beside tables
 		}
 		before, exists, err := h.view.Row(e.Key)
+		if errors.Is(err, contract.ErrUndeclared) && h.by == "" && e.Kind == contract.EffectFields {
+			// In a table without rules an operation declares only its fields. No rule asks more about such a row
+			// than whether it exists afterwards.
+			if kind != key.KindSchema {
+				h.changes = append(h.changes, change{key: e.Key, after: []byte{}, table: name, tuple: tuple, op: e.Op})
+			}
+			continue
+		}
 		if err != nil {
 			return err
 		}
