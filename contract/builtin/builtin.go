@@ -99,11 +99,11 @@ func (c *Contract) Run(l engine.Ledger, in engine.Invocation) (engine.Value, int
 // checkArguments refuses arguments that are not those of a function.
 func checkArguments(f *engine.Function, args []engine.Value) error {
 	if len(args) != len(f.Parameters) {
-		return engine.Refuse("it takes %d arguments, and not %d", len(f.Parameters), len(args))
+		return engine.Refuse("it takes %d arguments, not %d", len(f.Parameters), len(args))
 	}
 	for i, p := range f.Parameters {
 		if !fits(p.Type, args[i]) {
-			return engine.Refuse("%s is of type %s, and not %s", p.Name, strings.ToUpper(p.Type), args[i].Kind())
+			return engine.Refuse("%s must be of type %s, not %s", p.Name, strings.ToUpper(p.Type), args[i].Kind())
 		}
 	}
 	return nil

@@ -78,7 +78,7 @@ func nameOfAddress(l ledger) (engine.Value, error) {
 // person returns who has signed the transaction, and refuses a contract.
 func (l ledger) person() (engine.Value, error) {
 	if l.Depth > 0 {
-		return engine.Value{}, engine.Refuse("only a transaction calls this function, and no contract")
+		return engine.Value{}, engine.Refuse("only a transaction can call this function, not a contract")
 	}
 	return l.Caller()
 }
@@ -115,11 +115,11 @@ func claim(l ledger) (none engine.Value, err error) {
 		return none, err
 	}
 	if l.IsKeyReplaced() { // the claim would last as long as the new one
-		return none, engine.Refuse("the key that has signed the call has been replaced, and claims no address")
+		return none, engine.Refuse("the key that has signed the call has been replaced and cannot claim an address")
 	}
 	hash := crypt.Keccak256(fmt.Appendf(nil, "\x19Ethereum Signed Message:\n%d%s", len(text.Text()), text.Text()))
 	if key := crypt.RecoverSecp256k1(hash[:], signature); key == nil || addressIn(key) != address {
-		return none, engine.Refuse("the key of %s has not signed what %s.statement answers", ofAddress(address).Text(), Name)
+		return none, engine.Refuse("the key of %s has not signed the text that %s.statement returns", ofAddress(address).Text(), Name)
 	}
 
 	name, number, failed := l.nextClaim()

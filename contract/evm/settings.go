@@ -42,7 +42,7 @@ func settingAt(name engine.Value) (int, error) {
 	if at := slices.Index(names, name.Text()); at >= 0 {
 		return at + 1, nil
 	}
-	return 0, engine.Refuse("%.80s is none of the settings %s", name, strings.Join(names, ", "))
+	return 0, engine.Refuse("%.80s is not one of the settings %s", name, strings.Join(names, ", "))
 }
 
 // stated returns the settings as administrators have left them.
@@ -104,7 +104,7 @@ func setting(l ledger) (engine.Value, error) {
 
 func (l ledger) mayAdminister() error {
 	if !l.Administers() {
-		return engine.Refuse("only an administrator calls this function")
+		return engine.Refuse("only an administrator can call this function")
 	}
 	return nil
 }
@@ -168,7 +168,7 @@ func fund(l ledger) error {
 
 	sum := new(big.Int).SetBytes(wei[:])
 	if sum.Add(sum, new(big.Int).SetBytes(had.Balance[:])).BitLen() > 8*len(wei) {
-		return engine.Refuse("an account has less than 2^256 wei")
+		return engine.Refuse("a balance must be less than 2^256 wei")
 	}
 	return l.edit(address, func(a *account) { sum.FillBytes(a.Balance[:]) })
 }

@@ -51,13 +51,13 @@ type reader struct{ err error }
 
 func (r *reader) demand(ok bool, v engine.Value, what string) {
 	if !ok && r.err == nil {
-		r.err = engine.Refuse("%.80s is no %s", v, what)
+		r.err = engine.Refuse("%.80s is not a valid %s", v, what)
 	}
 }
 
 func (r *reader) bytes(v engine.Value) []byte {
 	b, ok := abi.Bytes(v)
-	r.demand(ok || v.Kind() == engine.Null, v, "series of bytes: 0x and two hexadecimal digits for each")
+	r.demand(ok || v.Kind() == engine.Null, v, "byte string: 0x and two hexadecimal digits for each")
 	return b
 }
 

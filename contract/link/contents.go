@@ -76,7 +76,7 @@ func ReadContents(r *object.Reader) (p Contents) {
 	case p.Table != "":
 		p.State, err = state.DecodeProof(data)
 	case len(p.Keys)+len(p.schema) > 0:
-		err = errors.New("there are keys or a schema, and no table")
+		err = errors.New("it has keys or a schema but no table")
 	case len(data) > 0:
 		p.Told, err = lightclient.DecodeToldProof(data)
 	}
@@ -119,7 +119,7 @@ func (p *Contents) Open(id object.Hash, h *object.Header) (f *Facts, err error) 
 		return f, nil
 	}
 	if len(p.Keys)*len(there.Columns) > MaxCells {
-		return nil, engine.Refuse("a proof is about %d cells at most", MaxCells)
+		return nil, engine.Refuse("a proof covers at most %d cells", MaxCells)
 	}
 
 	f.Table, f.IsBuiltIn = asQuoted(there), isBuiltIn(there, h)
@@ -210,7 +210,7 @@ func asQuoted(there *relation.Table) *engine.Table {
 func rowOf(rows state.Tree, there *relation.Table, tuple []byte) (Row, error) {
 	key, err := there.KeyOf(tuple)
 	if err != nil {
-		return Row{}, engine.Refuse("the proof has what is no key of %s", there.Name)
+		return Row{}, engine.Refuse("the proof has an invalid key for %s", there.Name)
 	}
 	data, exists, err := rows.Get(context.Background(), rowkey.RowFromEncoded(there.Name, tuple))
 	if err != nil || exists && table.CheckRow(data) != nil {
@@ -219,7 +219,7 @@ func rowOf(rows state.Tree, there *relation.Table, tuple []byte) (Row, error) {
 
 	// One key can be spelled in two ways. That no row has the odd spelling says nothing about the key.
 	if usual, _, err := there.Tuple(key); err != nil || !exists && string(usual) != string(tuple) {
-		return Row{}, engine.Refuse("the proof has what is no key of %s", there.Name)
+		return Row{}, engine.Refuse("the proof has an invalid key for %s", there.Name)
 	}
 	if !exists {
 		return Row{Key: key}, nil

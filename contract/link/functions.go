@@ -59,7 +59,7 @@ func keeper(c *builtin.Call) (string, error) {
 
 	allowed, err := Read(c, KeepersTable, caller)
 	if err == nil && allowed == nil {
-		err = engine.Refuse("%s looks after links", OnlyAdministrators)
+		err = engine.Refuse("%s can manage links", OnlyAdministrators)
 	}
 	if name, isContract := strings.CutPrefix(caller.Text(), "contract:"); err == nil && isContract {
 		err = CheckClosed(c, name)
@@ -71,7 +71,7 @@ func keeper(c *builtin.Call) (string, error) {
 func CheckClosed(c *builtin.Call, contract string) error {
 	isClosed, err := c.IsClosed(contract)
 	if err == nil && !isClosed {
-		err = engine.Refuse("contract %.80s is not closed, and only one that is has a say in links", contract)
+		err = engine.Refuse("contract %.80s is not closed, so it cannot manage links or witnesses", contract)
 	}
 	return err
 }
@@ -84,7 +84,7 @@ func Kept(c *builtin.Call, name string) (*Link, error) {
 	}
 	l, err := Get(c, name)
 	if err == nil && !c.Administers() && l.By != caller {
-		err = engine.Refuse("%s looks after link %s, which %s has added", OnlyAdministrators, name, l.By)
+		err = engine.Refuse("%s can manage link %s, which %s added", OnlyAdministrators, name, l.By)
 	}
 	return l, err
 }
@@ -92,7 +92,7 @@ func Kept(c *builtin.Call, name string) (*Link, error) {
 func allow(c *builtin.Call) error {
 	switch {
 	case !c.Administers():
-		return engine.Refuse("%s says who looks after links", OnlyAdministrators)
+		return engine.Refuse("%s can appoint keepers of links", OnlyAdministrators)
 	case c.Args[1].IsTrue():
 		return Write(c, KeepersTable, c.Args[0])
 	}
@@ -105,6 +105,7 @@ func (k Kinds) add(c *builtin.Call) (err error) {
 	if l.By, err = keeper(c); err != nil {
 		return err
 	}
+	l.ByKeeper = !c.Administers()
 	if err := CheckName(l.Name); err != nil {
 		return err
 	}
@@ -192,7 +193,7 @@ func freeze(c *builtin.Call) error {
 	case err != nil || l.Frozen != "":
 		return err
 	case why == "":
-		return engine.Refuse("say why link %s is to be frozen", l.Name)
+		return engine.Refuse("freezing link %s needs a reason", l.Name)
 	}
 	return Freeze(c, l, why, nil)
 }
@@ -204,7 +205,7 @@ func (k Kinds) resume(c *builtin.Call) error {
 	}
 	height := count(c.Args[1])
 	if engine.Compare(c.Args[1], Number(height)) != 0 || height > l.Height {
-		return engine.Refuse("link %s goes on from a height between 0 and %d", l.Name, l.Height)
+		return engine.Refuse("link %s must resume at a height between 0 and %d", l.Name, l.Height)
 	}
 	if err := drop(c, l.Name, height); err != nil {
 		return err
@@ -232,9 +233,9 @@ func remove(c *builtin.Call) error {
 		return err
 	}
 	if tables, err := ReadAll(c, TablesTable, Text(l.Name)); err != nil || len(tables) > 0 {
-		return cmp.Or(err, engine.Refuse("tables of link %s are quoted, and have to be forgotten first", l.Name))
+		return cmp.Or(err, engine.Refuse("tables of link %s are still quoted and must be forgotten first", l.Name))
 	}
-	if err := noteStop(c, l, "it is removed", nil); err != nil {
+	if err := noteStop(c, l, "it was removed", nil); err != nil {
 		return err
 	}
 	return Delete(c, Table, Text(l.Name))

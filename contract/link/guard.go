@@ -81,10 +81,16 @@ func NeedOf(words string) (n Need, ok bool) {
 	return n, ok && n.Table != "" && CheckName(n.Link) == nil
 }
 
+// NotApproved is part of the refusal of a message by a link that a keeper added.
+const NotApproved = "carries no messages until an administrator approves it"
+
 // Hint returns what to type about a refusal that has to do with a link, by its words; nothing about another one.
 func Hint(words string) string {
 	if strings.Contains(words, " "+IsFrozen+": ") {
 		return "an administrator goes on with aergo link resume"
+	}
+	if strings.HasSuffix(words, NotApproved) {
+		return "an administrator approves it with aergo relay --link NAME --by-hand, or --always"
 	}
 	if strings.HasSuffix(words, ": only functions of contract "+Contract+" change its rows") {
 		return "aergo link and aergo quote change it; a row of another ledger is changed there"

@@ -24,7 +24,7 @@ type Kind interface {
 // Facts is what a proof shows: a block, and perhaps rows or a call.
 type Facts struct {
 	Block
-	// Table has the name that it has there, and no rules. It is nil if the proof is of no table, and has no key if the proof
+	// Table has the name that it has there, and no rules. It is nil if the proof does not show a table, and has no key if the proof
 	// is that there is no such table.
 	Table *engine.Table
 	Rows  []Row                  // of that table

@@ -68,7 +68,7 @@ func (t Trust) After(f *lightclient.Finality) Trust {
 // CheckTrust implements Kind.
 func (Ledger) CheckTrust(_ *builtin.Call, l *Link) error {
 	if l.Lineage.IsZero() || l.Branch == "" {
-		return engine.Refuse("a link to a repository names its lineage and a branch")
+		return engine.Refuse("a link to a repository needs a lineage and a branch")
 	}
 	_, err := ParseTrust(l.Trust)
 	return err
@@ -87,7 +87,7 @@ func (Ledger) Table(proof []byte) *engine.Table {
 func (Ledger) Check(c *builtin.Call, l *Link, proof []byte) (*Facts, error) {
 	p, err := DecodeProof(proof)
 	if err != nil || len(p.Headers) == 0 {
-		return nil, engine.Refuse("that is no proof for link %s", l.Name)
+		return nil, engine.Refuse("this is not a proof for link %s", l.Name)
 	}
 	top, last, err := Descend(p.Headers, l.Lineage)
 	if err != nil {
@@ -120,7 +120,7 @@ func checkVoucher(c *builtin.Call, l *Link, p *Proof, top *object.Header, b Bloc
 	case top.TimeMillis < t.SinceMillis && object.Sum(p.Headers[0]) != t.Start:
 		return "", engine.Refuse("block %d is from before link %s was added or resumed", top.Height, l.Name)
 	case b.ID != l.ID && uint64(len(p.Headers)) <= l.Depth:
-		return "", engine.Refuse("link %s takes a block when %d have come after it", l.Name, l.Depth)
+		return "", engine.Refuse("link %s accepts a block only after %d more have followed it", l.Name, l.Depth)
 	case p.Finality == nil:
 		return "", t.checkOwner(c, l, p, top)
 	}
@@ -133,7 +133,7 @@ func Descend(headers [][]byte, lineage object.Hash) (top, last *object.Header, e
 	for _, raw := range headers {
 		h, err := object.DecodeHeader(raw)
 		if err != nil || h.Lineage != lineage || last != nil && object.Sum(raw) != last.Parent {
-			return nil, nil, engine.Refuse("the headers of the proof are no chain of lineage %s", lineage.Short())
+			return nil, nil, engine.Refuse("the headers of the proof do not form a chain of lineage %s", lineage.Short())
 		}
 		if last = h; top == nil {
 			top = h
@@ -164,7 +164,7 @@ func (t Trust) checkOwner(c *builtin.Call, l *Link, p *Proof, top *object.Header
 		return err
 	}
 	if t.Key.IsZero() || key.Verify(t.Key, key.DomainBlock, l.Lineage, object.Sum(p.Headers[0]), p.Seal) != nil {
-		return engine.Refuse("block %d is not sealed by whom link %s trusts", top.Height, l.Name)
+		return engine.Refuse("block %d is not sealed by a key that link %s trusts", top.Height, l.Name)
 	}
 	if top.Branch != t.Branch {
 		return engine.Refuse("block %d was not made on branch %s", top.Height, l.Branch)
@@ -210,7 +210,7 @@ func (t Trust) checkFinality(c *builtin.Call, l *Link, f *lightclient.Finality) 
 }
 
 func uncertified(l *Link) error {
-	return engine.Refuse("the proof is not certified by whom link %s trusts", l.Name)
+	return engine.Refuse("the proof is not certified by the delegates that link %s trusts", l.Name)
 }
 
 // pay pays for the signatures of certificates.
@@ -242,7 +242,7 @@ func handover(c *builtin.Call) error {
 	t, err := ParseTrust(l.Trust)
 	f, malformed := lightclient.DecodeFinality([]byte(c.Args[1].Text()))
 	if err != nil || malformed != nil || l.Kind != Aergo {
-		return engine.Refuse("that is no proof for link %s", l.Name)
+		return engine.Refuse("this is not a proof for link %s", l.Name)
 	}
 
 	changes := f.Since(t.Changed).Changes

@@ -34,7 +34,8 @@ type Link struct {
 	Block                 // the newest that is followed; zero before the first
 	FollowedMillis uint64 // when the call was signed that has brought that block
 	Frozen         string // why the link takes no proofs; empty if it does
-	By             string // who has added it
+	By             string // who added it
+	ByKeeper       bool   // it was added by a keeper who was not an administrator
 }
 
 // Policy says when a block of the other ledger counts, and for how long a quote does. Zero means at once, and for ever.
@@ -59,7 +60,8 @@ func linksTable() *engine.Table {
 	return &engine.Table{Name: Table, Key: []string{"name"}, Columns: Columns(
 		"name text", "kind text", "address text", "lineage text", "branch text", "trust text",
 		"depth integer", "delay integer", "max_age integer",
-		"height integer", "block text", "time integer", "state text", "followed integer", "frozen text", "added_by text",
+		"height integer", "block text", "time integer", "state text", "followed integer", "frozen text",
+		"added_by text", "by_keeper bool",
 	)}
 }
 
@@ -68,7 +70,8 @@ func (l *Link) values() []engine.Value {
 	return []engine.Value{
 		Text(l.Name), Text(l.Kind), Text(l.Address), Hex(l.Lineage), Text(l.Branch), Text(l.Trust),
 		Number(l.Depth), Number(l.DelayMillis), Number(l.MaxAgeMillis),
-		Number(l.Height), Hex(l.ID), Number(l.TimeMillis), Hex(l.State), Number(l.FollowedMillis), Text(l.Frozen), Text(l.By),
+		Number(l.Height), Hex(l.ID), Number(l.TimeMillis), Hex(l.State), Number(l.FollowedMillis), Text(l.Frozen),
+		Text(l.By), engine.OfBool(l.ByKeeper),
 	}
 }
 
@@ -80,7 +83,8 @@ func Of(r Record) *Link {
 		Policy: Policy{Depth: r.Number("depth"), DelayMillis: r.Number("delay"), MaxAgeMillis: r.Number("max_age")},
 		Block:  Block{Height: r.Number("height"), ID: r.Hash("block"), TimeMillis: r.Number("time"), State: r.Hash("state")},
 
-		FollowedMillis: r.Number("followed"), Frozen: r["frozen"].Text(), By: r["added_by"].Text(),
+		FollowedMillis: r.Number("followed"), Frozen: r["frozen"].Text(),
+		By: r["added_by"].Text(), ByKeeper: r["by_keeper"].IsTrue(),
 	}
 }
 
@@ -137,7 +141,7 @@ func checkUnused(c *builtin.Call, name string) error {
 		return err
 	}
 	return c.Rows(t, engine.Search{Key: []engine.Value{Text(name)}}, func(engine.Row) (bool, error) {
-		return false, engine.Refuse("there has been a link %s, and %s uses that name again", name, OnlyAdministrators)
+		return false, engine.Refuse("there has been a link %s, and %s can reuse that name", name, OnlyAdministrators)
 	})
 }
 
@@ -150,7 +154,7 @@ func freezesTable() *engine.Table {
 // CheckName refuses what cannot name a link: it has to stand before the name of a table, without quotes.
 func CheckName(name string) error {
 	if name == "" || len(name) > 32 || name[0] < 'a' || strings.Trim(name, "abcdefghijklmnopqrstuvwxyz0123456789_") != "" {
-		return engine.Refuse("the name of a link has up to 32 small letters, digits and _, and begins with a letter")
+		return engine.Refuse("the name of a link has up to 32 lowercase letters, digits and _, and begins with a letter")
 	}
 	if slices.Contains([]string{"aergo", "contract", "key", "temp", "public", "pg_catalog", "information_schema"}, name) {
 		return engine.Refuse("no link can be called %s", name)

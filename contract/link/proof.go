@@ -48,7 +48,7 @@ func DecodeProof(data []byte) (*Proof, error) {
 	r, p := object.NewReader(data), &Proof{}
 	r.ArrayOf(4)
 	if r.Text(len(proofMark)) != proofMark {
-		r.Fail("it is no proof for a link")
+		r.Fail("it is not a proof for a link")
 	}
 
 	if r.Peek() == object.ItemArray {

@@ -84,7 +84,7 @@ func (k Kinds) quote(c *builtin.Call) error {
 		return err
 	}
 	if f.Table == nil || f.Table.Key == nil {
-		return engine.Refuse("the proof is of no table")
+		return engine.Refuse("the proof does not show a table")
 	}
 	t, err := c.Open(l.Name + "." + f.Table.Name)
 	if err != nil {

@@ -66,7 +66,7 @@ func (p *program) Run(l engine.Ledger, in engine.Invocation) (engine.Value, int,
 	case errors.Is(err, machine.ErrFuel): // one more than it may take tells those who wait for it that nobody catches this
 		return answer, in.Steps + 1, engine.Refuse("%s %d steps", engine.TooManySteps, in.Steps)
 	case errors.Is(err, machine.ErrStack):
-		err = engine.Refuse("the module's functions call each other too deep")
+		err = engine.Refuse("the module's functions call each other too deeply")
 	case errors.Is(err, machine.ErrTrap):
 		err = engine.Refuse("the module has trapped")
 	}
@@ -94,7 +94,7 @@ func (c *call) run(f *engine.Function, args []engine.Value) (engine.Value, error
 	}
 	for i, a := range args {
 		if _, isText := a.AsText(); !isText {
-			return engine.Value{}, engine.Refuse("%s of %s takes a text, and not %s", f.Parameters[i].Name, f.Name, a.Kind())
+			return engine.Value{}, engine.Refuse("%s of %s must be a text, not %s", f.Parameters[i].Name, f.Name, a.Kind())
 		}
 	}
 	inputs, err := c.inputs(f.Name, args)
@@ -126,7 +126,7 @@ func (c *call) inputs(function string, args []engine.Value) ([][]byte, error) {
 	switch function {
 	case sudo:
 		if c.Member(sender).Permission.Text() != "admin" {
-			return nil, engine.Refuse("only an administrator calls sudo")
+			return nil, engine.Refuse("only an administrator can call sudo")
 		}
 		return [][]byte{message}, nil
 	case query:
@@ -173,7 +173,7 @@ func (c *call) enter(entry string, inputs [][]byte, answer any) error {
 	case isJSON && result.Error != nil:
 		return engine.Refuse("%s", *result.Error)
 	case !isJSON || json.Unmarshal(result.Ok, answer) != nil:
-		return engine.Refuse("%s returns no result of CosmWasm's form", entry)
+		return engine.Refuse("%s does not return a valid CosmWasm result", entry)
 	}
 	return nil
 }

@@ -46,14 +46,14 @@ func checkExports(m *meter.Module) error {
 	}
 	for _, name := range [...]string{version, allocate, "deallocate"} {
 		if _, has := m.Exports[name]; !has {
-			return fmt.Errorf("it does not export %s, as contracts of CosmWasm do", name)
+			return fmt.Errorf("it does not export %s, which CosmWasm requires", name)
 		}
 	}
 
 	for _, e := range entryPoints {
 		s, has := m.Exports[e.name]
 		if has && !s.Equal(signature(min(max(len(s.Parameters), e.least), e.most), meter.I32)) {
-			return fmt.Errorf("its %s has another type than CosmWasm's", e.name)
+			return fmt.Errorf("its %s does not have the type that CosmWasm requires", e.name)
 		}
 	}
 	return nil

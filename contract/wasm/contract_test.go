@@ -46,13 +46,13 @@ func TestWhatCosmWasmCheckRefusesIsRefused(t *testing.T) {
 		"does not export deallocate":        func(m *modules.Module) { m.Functions[2].Name = "" },
 		"only interface_version_8":          adding(modules.Function{Name: "interface_version_7"}),
 		`capability "osmosis"`:              adding(modules.Function{Name: "requires_osmosis"}),
-		"query has another type":            adding(modules.Function{Name: "query"}),
+		"query does not have the type":      adding(modules.Function{Name: "query"}),
 		"more than one result":              adding(modules.Function{Results: i32 + i32, Code: "\x00"}),
 		"without a maximum":                 func(m *modules.Module) { m.Memory = "\x01\x03\x03" },
 		"needs one memory":                  func(m *modules.Module) { m.Memory, m.Data = "", nil },
 		"table needs a maximum":             func(m *modules.Module) { m.Table = "\x00\x01" },
 		"CosmWasm does not have":            func(m *modules.Module) { m.Imports = functions{{Name: "fd_write"}} },
-		"db_read with another type":         func(m *modules.Module) { m.Imports = functions{{Name: "db_read"}} },
+		"db_read with a type that":          func(m *modules.Module) { m.Imports = functions{{Name: "db_read"}} },
 	} {
 		m := bare("")
 		change(&m)
@@ -105,13 +105,13 @@ func TestEntryPoints(t *testing.T) {
 
 	w.answers(`{"block":{"chain_id":"aergo-ab000000000000000000000000000000","height":12,"time":"1700000000123000000"},`+
 		`"contract":{"address":"contract:a"},"transaction":null}`, "a.query", "env")
-	w.refuses("a query changes nothing", "a.query", "put k v")
-	w.refuses("a query changes nothing", "a.query", "del owner")
+	w.refuses("a query cannot write", "a.query", "put k v")
+	w.refuses("a query cannot write", "a.query", "del owner")
 	w.refuses("a.execute: no money", "a.execute", `put k v;say {"error":"no money"}`)
 	w.refuses("a.execute: at line 5", "a.execute", "fail at line 5")
 	w.refuses("has trapped", "a.execute", "trap")
-	w.refuses("no result of CosmWasm's form", "a.execute", "say {}")
-	w.refuses("takes a text", "a.execute", 5)
+	w.refuses("valid CosmWasm result", "a.execute", "say {}")
+	w.refuses("must be a text", "a.execute", 5)
 	w.answers("", "a.query", "get k")
 
 	w.answers("ada", "a.sudo", "get owner")
@@ -167,8 +167,8 @@ func TestStorage(t *testing.T) {
 	}
 
 	w.answers("v", "a.execute", strings.ReplaceAll("put K v;get K", "K", strings.Repeat("k", 880)))
-	w.refuses("of at most 880", "a.execute", "put "+strings.Repeat("k", 881)+" v")
-	w.refuses("as its table writes it", "a.execute", "get "+strings.Repeat("é", 147))
+	w.refuses("the limit is 880", "a.execute", "put "+strings.Repeat("k", 881)+" v")
+	w.refuses("as stored in its table", "a.execute", "get "+strings.Repeat("é", 147))
 	w.answers("null", "a.execute", "put k "+strings.Repeat("v", 128<<10))
 	w.refuses("a value has 131073 bytes", "a.execute", "put k v"+strings.Repeat("v", 128<<10))
 
@@ -214,7 +214,7 @@ func TestAHostileModuleIsRefused(t *testing.T) {
 		"a value has 131073":  bare(c(16)+c(48)+"\x10\x00", writing),
 		"while it allocates":  circular,
 		"there is no iterato": bare(c(1)+"\x10\x00\x1a", modules.Function{Name: "db_next", Parameters: i32, Results: i32}),
-		"has no order 3":      bare(c(0)+c(0)+c(3)+"\x10\x00\x1a", modules.Function{Name: "db_scan", Parameters: i32 + i32 + i32, Results: i32}),
+		"3 is not a valid":    bare(c(0)+c(0)+c(3)+"\x10\x00\x1a", modules.Function{Name: "db_scan", Parameters: i32 + i32 + i32, Results: i32}),
 		"a query has 131073":  bare(c(48)+"\x10\x00\x1a", modules.Function{Name: "query_chain", Parameters: i32, Results: i32}),
 		"BLS12-381":           bare(c(0)+c(0)+"\x10\x00\x1a", modules.Function{Name: "bls12_381_aggregate_g1", Parameters: i32 + i32, Results: i32}),
 	} {

@@ -55,7 +55,9 @@ func importOf(name string) (imported, bool) {
 	return f, ok
 }
 
-func noBLS(*instance, []uint64) (uint64, error) { return 0, engine.Refuse("BLS12-381 is not offered") }
+func noBLS(*instance, []uint64) (uint64, error) {
+	return 0, engine.Refuse("BLS12-381 is not supported")
+}
 
 // resolve returns the functions that a module imports.
 func resolve(imports []meter.Import) (all []imported, err error) {
@@ -70,7 +72,7 @@ func resolve(imports []meter.Import) (all []imported, err error) {
 			want = signature(f.pointers, f.result)
 		}
 		if !i.Equal(want) {
-			return nil, fmt.Errorf("it imports %s with another type than CosmWasm's", i.Name)
+			return nil, fmt.Errorf("it imports %s with a type that differs from CosmWasm's", i.Name)
 		}
 		all = append(all, f)
 	}

@@ -68,7 +68,7 @@ func (in *instance) take(pointer uint64, most int, what string) ([]byte, error) 
 	}
 	n := int(binary.LittleEndian.Uint32(length))
 	if n > most {
-		return nil, engine.Refuse("%s has %d bytes, of at most %d", what, n, most)
+		return nil, engine.Refuse("%s has %d bytes, and the limit is %d", what, n, most)
 	}
 	if err := in.pay(n / bytesPerStep); err != nil {
 		return nil, err

@@ -13,7 +13,7 @@ func (in *instance) scan(args []uint64) (uint64, error) {
 	const ascending, descending = 1, 2
 	order := args[2]
 	if order != ascending && order != descending {
-		return 0, engine.Refuse("a scan has no order %d", order)
+		return 0, engine.Refuse("%d is not a valid order for a scan", order)
 	}
 
 	it := iterator{[2]string{"", aboveAllKeys}, order == descending}

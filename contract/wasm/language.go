@@ -46,7 +46,7 @@ func (*Language) Pack(source string) ([]byte, error) {
 		}
 	}
 	if out.Len() > MaxPackedBytes {
-		return nil, &engine.Error{Message: fmt.Sprintf("the module is compressed to %d bytes, of at most %d", out.Len(), MaxPackedBytes), Help: helpBuild}
+		return nil, &engine.Error{Message: fmt.Sprintf("the module is compressed to %d bytes, and the limit is %d", out.Len(), MaxPackedBytes), Help: helpBuild}
 	}
 	return out.Bytes(), nil
 }

@@ -53,7 +53,7 @@ func (c *call) act(entry string, inputs ...[]byte) ([]byte, error) {
 // dispatch sends a message, and returns the data of the reply if there is one.
 func (c *call) dispatch(m *submessage) ([]byte, error) {
 	if !slices.Contains([]string{"never", "success", "error", "always"}, m.ReplyOn) {
-		return nil, engine.Refuse("a message has no reply_on %+.40q", m.ReplyOn)
+		return nil, engine.Refuse("%+.40q is not a valid reply_on", m.ReplyOn)
 	}
 	if m.ReplyOn == "never" {
 		_, err := c.sendWithin(m)
@@ -154,7 +154,7 @@ func (c *call) send(r request) ([]byte, error) {
 	kind, f := r.read()
 	switch kind {
 	case malformed:
-		return nil, engine.Refuse("a message is not of CosmWasm's form")
+		return nil, engine.Refuse("a message is not in CosmWasm's format")
 	case "wasm.execute":
 		return c.execute(f)
 	case "bank.send":
@@ -162,7 +162,7 @@ func (c *call) send(r request) ([]byte, error) {
 	case "bank.burn":
 		return nil, c.move(f.Amount, "burn")
 	}
-	return nil, engine.Refuse("a message of the kind %+.40q is not served: only wasm.execute, bank.send and bank.burn are", kind)
+	return nil, engine.Refuse("a message of the kind %+.40q is not supported: only wasm.execute, bank.send and bank.burn are", kind)
 }
 
 // execute sends a message to a contract. Funds are allowed to one that takes them as a module does, and else transferred.

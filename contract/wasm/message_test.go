@@ -52,7 +52,7 @@ func TestTheJSONOfAReplyIsFixed(t *testing.T) {
 	w := withPuppets(t, "a", "b")
 	w.answers("null", "a.execute", modules.Send(modules.Execute("b", "fail <\b\x01\"\xffé\u2028", "error", "")))
 	w.says(`"result":{"error":"\u003c\b\u0001\"?é\u2028"}`, "a.query", "get reply")
-	w.refuses(`no reply_on "\u00e9"`, "a.execute", modules.Send(modules.Execute("b", "", "é", "")))
+	w.refuses(`"\u00e9" is not a valid reply_on`, "a.execute", modules.Send(modules.Execute("b", "", "é", "")))
 }
 
 func TestMessagesRunInOrderAndDepthFirst(t *testing.T) {
@@ -85,9 +85,9 @@ func TestMessagesHaveBounds(t *testing.T) {
 	w.refuses("more than 16 deep", "b.execute", nested)
 
 	w.refuses("no contract at the address", "b.execute", modules.Send(modules.Execute("c", "", "never", "")))
-	w.refuses(`no reply_on "later"`, "b.execute", modules.Send(modules.Execute("a", "", "later", "")))
+	w.refuses(`"later" is not a valid reply_on`, "b.execute", modules.Send(modules.Execute("a", "", "later", "")))
 	for kind, message := range map[string]string{"staking.delegate": `{"staking":{"delegate":{}}}`, "wasm.instantiate": `{"wasm":{"instantiate":{}}}`, "custom": `{"custom":1}`} {
-		w.refuses(`"`+kind+`" is not served`, "b.execute", modules.Send(`{"reply_on":"never","msg":`+message+`}`))
+		w.refuses(`"`+kind+`" is not supported`, "b.execute", modules.Send(`{"reply_on":"never","msg":`+message+`}`))
 	}
 }
 
@@ -109,7 +109,7 @@ func TestTheReadingOfJSONIsFixed(t *testing.T) {
 
 	nested := func(n int) string { return `say {"ok":{},"x":` + strings.Repeat("[", n) + strings.Repeat("]", n) + `}` }
 	w.answers("null", "a.execute", nested(9999))
-	w.refuses("no result", "a.execute", nested(10_000))
+	w.refuses("valid CosmWasm result", "a.execute", nested(10_000))
 }
 
 func TestNoRequestIsReadByHalves(t *testing.T) {
@@ -117,7 +117,7 @@ func TestNoRequestIsReadByHalves(t *testing.T) {
 	for _, message := range []string{
 		`{"wasm.execute":{"x":{"contract_addr":"contract:b","funds":1}}}`, `{"bank.send":1}`, `{"bank":{"send":{"amount":1}}}`, `{}`,
 	} {
-		w.refuses("not of CosmWasm's form", "a.execute", modules.Send(`{"reply_on":"never","msg":`+message+`}`))
+		w.refuses("not in CosmWasm's format", "a.execute", modules.Send(`{"reply_on":"never","msg":`+message+`}`))
 	}
 	w.says("invalid_request", "a.query", `ask {"wasm.raw":{"x":{"contract_addr":"contract:b","key":1}}}`)
 }
@@ -161,7 +161,7 @@ func TestModulesAndAERGOSQLCallEachOther(t *testing.T) {
 	w.says(`"data":"`+modules.Base64("\x0a"+modules.Sized(answer))+`","events":[{"type":"wasm-Noted","attributes":[`+
 		`{"key":"_contract_address","value":"contract:notes"},{"key":"1","value":"5"}]}]`, "a.query", "get reply")
 	w.refuses("a row with this key", "a.execute", noting(`{"id":5}`))
-	w.refuses("id of notes.note is no value of type INTEGER", "a.execute", noting(`{"id":"five"}`))
+	w.refuses("id of notes.note is not a value of type INTEGER", "a.execute", noting(`{"id":"five"}`))
 	w.refuses("names a parameter", "a.execute", noting(`{"id":6,"other":1}`))
 	w.refuses("has the form", "a.execute", noting(`6`))
 
@@ -194,7 +194,7 @@ func TestQueries(t *testing.T) {
 		raw("b", "k"):                         `{"error":{"no_such_contract":{"addr":"b"}}}`,
 		`ask {"staking":{"bonded_denom":{}}}`: `{"error":{"unsupported_request":{"kind":"staking.bonded_denom"}}}`,
 		`ask {"wasm":{"smart":{}}}`:           `{"error":{"unsupported_request":{"kind":"wasm.smart"}}}`,
-		"ask 1":                               `{"error":{"invalid_request":{"error":"it is not of CosmWasm's form","request":"MQ=="}}}`,
+		"ask 1":                               `{"error":{"invalid_request":{"error":"it is not in CosmWasm's format","request":"MQ=="}}}`,
 	} {
 		w.answers(want, "a.execute", message)
 	}

@@ -121,7 +121,7 @@ func (o other) read(message []byte) (f *engine.Function, args []engine.Value, er
 		for _, p := range f.Parameters {
 			v, ok := argumentOf(p.Type, given[p.Name])
 			if !ok {
-				return nil, nil, engine.Refuse("%s of %s.%s is no value of type %s", p.Name, o.name, name, strings.ToUpper(p.Type))
+				return nil, nil, engine.Refuse("%s of %s.%s is not a value of type %s", p.Name, o.name, name, strings.ToUpper(p.Type))
 			}
 			args = append(args, v)
 			delete(given, p.Name)

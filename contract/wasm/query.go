@@ -38,7 +38,7 @@ func (c *call) answer(text []byte) (result object, err error) {
 	isObject := json.Unmarshal(text, &r) == nil
 	kind, f := r.read()
 	if !isObject || kind == malformed {
-		return failed("invalid_request", object{"error": "it is not of CosmWasm's form", "request": text}), nil
+		return failed("invalid_request", object{"error": "it is not in CosmWasm's format", "request": text}), nil
 	}
 
 	to, err := c.contractAt(f.Contract)

@@ -76,7 +76,7 @@ func (c *call) open(name string) (*engine.Table, error) {
 func (c *call) keyOf(key []byte) (string, error) {
 	text := escape(key)
 	if len(text) > maxKeyBytes {
-		return "", engine.Refuse("a key has %d bytes as its table writes it, of at most %d", len(text), maxKeyBytes)
+		return "", engine.Refuse("a key has %d bytes as stored in its table, and the limit is %d", len(text), maxKeyBytes)
 	}
 	return text, c.pay(len(text) / 4)
 }
@@ -111,7 +111,7 @@ func (at place) value() ([]byte, error) {
 // own looks for the key that a region holds in the contract's own table.
 func (in *instance) own(pointer uint64, toChange bool) (place, error) {
 	if toChange && in.isQuery {
-		return place{}, engine.Refuse("a query changes nothing")
+		return place{}, engine.Refuse("a query cannot write")
 	}
 	key, err := in.take(pointer, maxKeyBytes, "a key")
 	if err != nil {

@@ -61,7 +61,7 @@ func TestAReorganisationCountsFromTheDepthOn(t *testing.T) {
 	node.Mine(1)
 	wantError(t, second(s.Follow("btc")), "link is frozen: a heavier chain has replaced its confirmed blocks above height 3")
 
-	wantError(t, s.resume("btc", 4), "had not parted")
+	wantError(t, s.resume("btc", 4), "before the chains forked")
 	must.Do(t, s.resume("btc", 3))
 	want(t, s.Cells(link.QuotesTable, "dropped"), "true")
 	want(t, s.follow().ID.String(), miner.ID(node.Chain()[5].Header))
@@ -114,11 +114,11 @@ func TestBadHeadersAreRefused(t *testing.T) {
 	}
 	for words, headers := range map[string][][]byte{
 		"above its target":   {lazy},
-		"that is due":        {miner.Header(tip, root, now, miner.Easy-1)},
+		"expected one":       {miner.Header(tip, root, now, miner.Easy-1)},
 		"median":             {miner.Header(tip, root, first+6, miner.Easy)},
 		"two hours":          {miner.Header(tip, root, now+7300, miner.Easy)},
 		"the block before":   {miner.Header(good, root, now, miner.Easy)},
-		"no child":           {good, good},
+		"not a child":        {good, good},
 		"headers of 80":      {good[:79]},
 		"up to 2000 headers": slices.Repeat([][]byte{good}, bitcoin.MaxHeaders+1),
 	} {

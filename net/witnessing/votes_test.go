@@ -57,13 +57,13 @@ func TestTwoThirdsAreNotEnough(t *testing.T) {
 
 	b := s.ballot(witness.Statements)
 	must.Do(t, s.say("ada", witness.Yes, b.Statement))
-	wantError(t, s.say("mallory", witness.Yes, b.Statement), "no witness")
+	wantError(t, s.say("mallory", witness.Yes, b.Statement), "not a witness")
 	wantError(t, s.Client.Submit(t.Context(), "Early", links.CallOf("quote", "bank", b.Encode())), "have not passed")
 	carol, _ := s.sign("carol", witness.Yes, b.Statement)
 	for who, word := range map[string]witness.Word{"ada": witness.Yes, "carol": witness.No} {
 		_, signature := s.sign(who, word, b.Statement)
 		args := []engine.Value{link.Text("bank"), link.Hex(b.ID()), carol, link.Text("yes"), signature}
-		wantError(t, s.Client.Submit(t.Context(), "Forged", links.Call{Function: "vote", Args: args}), "has not signed")
+		wantError(t, s.Client.Submit(t.Context(), "Forged", links.Call{Function: "vote", Args: args}), "is not valid")
 	}
 	want(t, s.Cells(witness.Statements, "state")+s.Cells("bank.accounts", "id"), "open")
 
@@ -136,7 +136,7 @@ func TestWhoSignsBothWaysIsStruck(t *testing.T) {
 	must.Do(t, s.say("bob", witness.No, about))
 	want(t, s.Cells(witness.Evidence, "witness", "statement"), fmt.Sprint(repotest.Key("bob").Public(), " ", about.ID()))
 	wantError(t, second(s.try("bob", witnessing.Request{Link: "bank"})), "bob is no witness")
-	wantError(t, s.say("bob", witness.Yes, about), "no witness")
+	wantError(t, s.say("bob", witness.Yes, about), "not a witness")
 
 	// That yes no longer counts, and the others need as much as before.
 	want(t, s.witness("ada", "bank"), "1 open")
@@ -152,7 +152,7 @@ func TestProposalsAreBounded(t *testing.T) {
 	for next.Number = 2; next.Number <= witness.MaxOpen; next.Number++ {
 		must.Do(t, s.say("ada", witness.Proposed, &next))
 	}
-	wantError(t, s.say("ada", witness.Proposed, &next), "may propose no more")
+	wantError(t, s.say("ada", witness.Proposed, &next), "open statements is reached")
 	must.Do(t, s.say("bob", witness.Proposed, &next))
 
 	s.pass(25 * time.Hour)
@@ -199,5 +199,5 @@ func TestARegistryNamesTheWitnesses(t *testing.T) {
 	do([]string{"bridges.leave", "bank"}, []string{"bridges.elect", "bank"})
 	next := *s.ballot(witness.Certificates).Statement
 	next.Number++
-	wantError(t, s.say("ada", witness.Proposed, &next), "no witness")
+	wantError(t, s.say("ada", witness.Proposed, &next), "not a witness")
 }

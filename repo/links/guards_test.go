@@ -101,7 +101,7 @@ func TestAProofIsAboutEachRowOnceAndNotTooManyCells(t *testing.T) {
 
 	p := decoded(t, proofOf(t, shop, 1))
 	p.Keys = slices.Repeat(p.Keys, 2)
-	refuses(t, submit(t, shop, "quote", p.Encode()), "no proof")
+	refuses(t, submit(t, shop, "quote", p.Encode()), "not a proof")
 
 	s, err := shop.Client.Open(t.Context(), shop.Linked("acme"))
 	must.Do(t, err)
@@ -115,7 +115,7 @@ func TestAProofIsAboutEachRowOnceAndNotTooManyCells(t *testing.T) {
 
 	p = decoded(t, halves[0])
 	p.Keys = append(p.Keys, decoded(t, halves[1]).Keys...)
-	refuses(t, submit(t, shop, "quote", p.Encode()), "cells at most")
+	refuses(t, submit(t, shop, "quote", p.Encode()), "covers at most")
 	must.Do(t, submit(t, shop, "quote", halves[0]))
 }
 

@@ -96,8 +96,8 @@ func TestNoHopOfAProofCanBeExchanged(t *testing.T) {
 		f.refuses(t, p, "does not begin there")
 	}
 	p := f.proof(t)
-	f.refuses(t, &via.Proof{Route: "main/child", Hops: p.Hops[:2]}, "no proof for link leaf")
-	f.refuses(t, &via.Proof{Route: p.Route, Hops: p.Hops[:2]}, "no proof for link leaf")
+	f.refuses(t, &via.Proof{Route: "main/child", Hops: p.Hops[:2]}, "not a proof for link leaf")
+	f.refuses(t, &via.Proof{Route: p.Route, Hops: p.Hops[:2]}, "not a proof for link leaf")
 
 	// The child gives the name to another ledger.
 	_, err := f.child.Do("aergo.links.remove", "leaf")
@@ -114,7 +114,7 @@ func TestNoHopOfAProofCanBeExchanged(t *testing.T) {
 	must.Do(t, err)
 	p, err = via.DecodeProof(data)
 	must.Do(t, err)
-	f.refuses(t, p, "leads to another ledger")
+	f.refuses(t, p, "does not lead to the ledger")
 }
 
 func TestALedgerThatIsDroppedIsProvenUpToThen(t *testing.T) {
@@ -192,7 +192,7 @@ func TestARouteHasFourLinksAtMost(t *testing.T) {
 
 	hidden := *next.Linked("d")
 	hidden.Name, hidden.Trust = "e", "d/e"
-	if err := next.Client.Submit(t.Context(), "Link", links.AddCall(&hidden)); err == nil || !strings.Contains(err.Error(), "by way of others itself") {
+	if err := next.Client.Submit(t.Context(), "Link", links.AddCall(&hidden)); err == nil || !strings.Contains(err.Error(), "via other links") {
 		t.Errorf("hidden hops come to %v", err)
 	}
 }

@@ -126,7 +126,7 @@ func TestAFailureUndoesAllOrWhatIsCaught(t *testing.T) {
 	p.has("4", "0")
 
 	for f, want := range map[string]string{
-		"notes.note(uint8)": "13", "notes.none()": "no function none", "notes(": "is no signature", "notes.work(uint8)(bool)": "NULL is no bool",
+		"notes.note(uint8)": "13", "notes.none()": "no function none", "notes(": "is not a signature", "notes.work(uint8)(bool)": "NULL is not a valid bool",
 	} {
 		if why := p.do("aergo.evm.call", p.address, "catchRefusal(string,bytes)(string)", list{f, word(13)}); !strings.Contains(why, want) {
 			t.Errorf("%s is caught as %q, want %q", f, why, want)
@@ -166,7 +166,7 @@ func TestTheBridgeKeepsEthereumsGuarantees(t *testing.T) {
 	// A guard against reentrancy that lies in transient storage is seen from the inside, and cannot be lifted there.
 	const withWords = "locked(string,bytes)(uint256,uint256,uint256,uint256)" // the count; offset, length and content
 	p.answers("[2,64,32,7]", "aergo.evm.call", p.address, withWords, list{"notes.peek(address)(uint256)", p.itself})
-	p.refuses("leave the transient storage", "aergo.evm.call", p.address, "locked(string,bytes)", list{"notes.unlock(address)", p.itself})
+	p.refuses("leave transient storage", "aergo.evm.call", p.address, "locked(string,bytes)", list{"notes.unlock(address)", p.itself})
 }
 
 func TestAnAddressBelongsToAPerson(t *testing.T) {

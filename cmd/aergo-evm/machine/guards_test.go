@@ -68,7 +68,7 @@ func TestAReplacedKeyClaimsNothing(t *testing.T) {
 	c.world.Change(c, directory.Change{Rotate: &directory.Rotation{Name: "bob", Key: repotest.Key("carol").Public(), Until: 1 << 45}})
 
 	bob := c.by("bob")
-	bob.refuses("claims no address", "aergo.evm.claim", ann, bob.consent(ann))
+	bob.refuses("cannot claim an address", "aergo.evm.claim", ann, bob.consent(ann))
 }
 
 func TestAMessageThatIsRefusedHasItsPrice(t *testing.T) {

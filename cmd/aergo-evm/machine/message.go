@@ -30,7 +30,7 @@ func messageOf(evm *vm.EVM, job *pipe.Job) (*message, error) {
 
 	var tx types.Transaction
 	if tx.UnmarshalBinary(job.Signed) != nil || tx.Value().BitLen() > 256 || tx.GasFeeCap().BitLen() > 256 {
-		return nil, refuse("invalid transaction: it is not encoded as Ethereum's are")
+		return nil, refuse("invalid transaction: its encoding is malformed")
 	}
 	if err := checkForm(evm, &tx); err != nil {
 		return nil, err

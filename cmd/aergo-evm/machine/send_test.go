@@ -67,7 +67,7 @@ func TestInvalidTransactionsAreRefused(t *testing.T) {
 		"invalid chain id":           elsewhere.signed(ann, 1, ann.String(), nil),
 		"invalid sender":             unsigned,
 		"invalid transaction":        first[:len(first)-1],
-		"is no transaction":          {},
+		"is not a valid transaction": {},
 		"intrinsic gas too low":      legacy(20_999, 0),
 		"insufficient funds":         legacy(21_000, 1),
 		"exceeds block gas limit":    legacy(evm.DefaultGasLimit+1, 0),
@@ -104,9 +104,9 @@ func TestSettingsAndFees(t *testing.T) {
 	if c.id.BitLen() > 52 {
 		t.Errorf("chain id %d", c.id)
 	}
-	c.refuses("is no fork", "aergo.evm.configure", "fork", "latest")
-	c.refuses("none of the settings", "aergo.evm.configure", "colour", 1)
-	c.refuses("is no gas limit", "aergo.evm.configure", "gas_limit", 3_000_000_001)
+	c.refuses("is not a valid fork", "aergo.evm.configure", "fork", "latest")
+	c.refuses("not one of the settings", "aergo.evm.configure", "colour", 1)
+	c.refuses("is not a valid gas limit", "aergo.evm.configure", "gas_limit", 3_000_000_001)
 
 	c.do("aergo.evm.configure", "chain_id", 31337)
 	c.do("aergo.evm.warp", 4_000_000_000)

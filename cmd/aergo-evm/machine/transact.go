@@ -46,7 +46,7 @@ func transact(evm *vm.EVM, s *state, job *pipe.Job) (*pipe.Result, error) {
 
 	// The job that waits goes on with its own, and could miss a debt that was noted here.
 	if job.IsInner && !maps.Equal(found, s.transient) {
-		result.Refusal = "a call back into Ethereum's machine has to leave the transient storage as it has found it"
+		result.Refusal = "a call back into the EVM must leave transient storage unchanged"
 	}
 	for _, a := range slices.SortedFunc(maps.Keys(s.destroyed), common.Address.Cmp) {
 		s.account(a) // which a call of the bridge may have put out of sight

@@ -17,7 +17,7 @@ func (t *Type) Decode(data []byte) ([]engine.Value, error) {
 	d := decoder{left: len(data)}
 	values := d.all(t, t.count(), data)
 	if d.isWrong {
-		return nil, engine.Refuse("%d bytes are no values of the types %s", len(data), t.name)
+		return nil, engine.Refuse("%d bytes cannot be decoded as %s", len(data), t.name)
 	}
 	return values, nil
 }

@@ -13,7 +13,7 @@ import (
 // Encode returns values as a tuple has them.
 func (t *Type) Encode(values []engine.Value) ([]byte, error) {
 	if t.kind != slice && len(values) != t.count() {
-		return nil, engine.Refuse("%s takes %d values, and not %d", t.name, t.count(), len(values))
+		return nil, engine.Refuse("%s takes %d values, not %d", t.name, t.count(), len(values))
 	}
 
 	headBytes := 0
@@ -73,7 +73,7 @@ func (t *Type) encode(v engine.Value) ([]byte, error) {
 	case t.kind >= tuple && v.HasElements():
 		return t.encodeList(v)
 	}
-	return nil, engine.Refuse("%.80s is no %s", v, t.name)
+	return nil, engine.Refuse("%.80s is not a valid %s", v, t.name)
 }
 
 func (t *Type) encodeList(list engine.Value) ([]byte, error) {
@@ -139,7 +139,7 @@ func Elements(list engine.Value) (all []engine.Value, err error) {
 		return nil, nil
 	}
 	if !list.HasElements() {
-		return nil, engine.Refuse("%.80s is no list", list)
+		return nil, engine.Refuse("%.80s is not a list", list)
 	}
 	err = list.Elements(0, func(v engine.Value) (bool, error) {
 		all = append(all, v)

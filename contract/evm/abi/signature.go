@@ -70,7 +70,7 @@ func Parse(signature string) (*Signature, error) {
 		s.Returns = p.tuple()
 	}
 	if p.isWrong || p.rest != "" {
-		return nil, engine.Refuse("%.100q is no signature such as transfer(address,uint256)(bool)", signature)
+		return nil, engine.Refuse("%.100q is not a signature such as transfer(address,uint256)(bool)", signature)
 	}
 	return s, nil
 }

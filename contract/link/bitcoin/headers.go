@@ -164,7 +164,7 @@ func (h *headers) resume() error {
 			return err
 		}
 	}
-	return engine.Refuse("link %s goes on from a height at which the chains had not parted, and not below %d", h.link.Name, h.chain.Height)
+	return engine.Refuse("link %s must resume at a height before the chains forked, and not below %d", h.link.Name, h.chain.Height)
 }
 
 // add checks and stores headers, and moves the tip if they have more work. Of two chains with the same, the first stays.
@@ -234,9 +234,9 @@ func (h *headers) fault(e *Entry, recent []*Entry) string {
 	case err != nil:
 		return err.Error()
 	case e.Parent() != parent.Hash():
-		return "it is no child of the one before"
+		return "it is not a child of the previous header"
 	case e.Bits() != h.rules.NextBits(int64(e.Height), parent.Header, parent.PeriodSeconds):
-		return "its target is not the one that is due"
+		return "its target is not the expected one"
 	case len(times) == medianOf && e.Time() <= times[medianOf/2]: // near the start the median is not known
 		return "its time is not above the median of those before"
 	case e.Time() > int64(e.ArrivedMillis/1000)+aheadSeconds:

@@ -208,7 +208,7 @@ func DecodeProof(data []byte) (*Proof, error) {
 		r.Bytes(0)
 	}
 	if r.End() != nil || mark != proofMark {
-		return nil, engine.Refuse("that is no proof for a link to Bitcoin")
+		return nil, engine.Refuse("this is not a proof for a link to Bitcoin")
 	}
 	return p, nil
 }

@@ -26,7 +26,7 @@ const (
 )
 
 // HaveChanged is part of the words about rows that are not those of a digest.
-const HaveChanged = "are not the ones that were meant"
+const HaveChanged = "do not match the digest"
 
 // What a row costs besides its deletion: to look at it, and to hash it.
 const (
@@ -90,7 +90,7 @@ type part struct{ kinds link.Kinds }
 // the same link.
 func begin(c *builtin.Call) (*engine.Table, error) {
 	if !c.Administers() {
-		return nil, engine.Refuse("%s moves rows between ledgers", link.OnlyAdministrators)
+		return nil, engine.Refuse("%s can move rows between ledgers", link.OnlyAdministrators)
 	}
 	had, err := link.Read(c, Table, c.Args[0], c.Args[1])
 	if err != nil {
@@ -119,7 +119,7 @@ func handOver(c *builtin.Call) error {
 		return err
 	}
 	if l.Frozen != "" || l.Lineage.IsZero() || l.Lineage == c.Lineage() {
-		return engine.Refuse("link %s is frozen, or leads to no other repository", l.Name)
+		return engine.Refuse("link %s is frozen, or does not lead to another repository", l.Name)
 	}
 
 	var d Digest
@@ -192,7 +192,7 @@ func (p part) confirm(c *builtin.Call) error {
 
 	h := Of(row)
 	if h.State != Sent || h.Lineage != there.Lineage || h.Digest != there.Digest {
-		return engine.Refuse("no such rows of %s are on their way to %s", there.Table, there.Link)
+		return engine.Refuse("no such rows of %s have been sent to %s", there.Table, there.Link)
 	}
 	h.State = Confirmed
 	return h.write(c)

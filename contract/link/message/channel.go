@@ -8,8 +8,14 @@ import (
 // channel returns a link that can carry messages, with its row of Channels, which may not be stored yet.
 //
 // Contracts know other ledgers by the names of links. So a name that has carried messages never stands for another
-// ledger, and a ledger has one such name: else a relay could choose the one that a function refuses.
-func (c call) channel(name string) (*link.Link, Row, error) {
+// ledger, and a ledger has only one such name; otherwise a relay could choose a name that a function refuses.
+//
+// The first link to carry a message therefore takes its lineage for ever. A keeper can add a link with any lineage
+// and a trust of their own choice, so such a link carries nothing until an administrator has approved it.
+func (c call) channel(name string) (*link.Link, Row, error) { return c.openChannel(name, false) }
+
+// openChannel is channel for a call that may approve the link.
+func (c call) openChannel(name string, approves bool) (*link.Link, Row, error) {
 	l, err := link.Get(c, name)
 	switch {
 	case err != nil:
@@ -17,7 +23,7 @@ func (c call) channel(name string) (*link.Link, Row, error) {
 	case l.Frozen != "":
 		return nil, nil, engine.Refuse("link %s %s: %s", name, link.IsFrozen, l.Frozen)
 	case l.Lineage.IsZero():
-		return nil, nil, engine.Refuse("link %s names no lineage, to which a message could be addressed", name)
+		return nil, nil, engine.Refuse("link %s has no lineage, so it cannot carry messages", name)
 	}
 
 	lineage := link.Hex(l.Lineage)
@@ -29,21 +35,25 @@ func (c call) channel(name string) (*link.Link, Row, error) {
 		return l, row, err
 	}
 
+	if l.ByKeeper && !approves {
+		return nil, nil, engine.Refuse("link %s was added by a keeper and %s", name, link.NotApproved)
+	}
+
 	all, err := link.ReadAll(c, Channels)
 	for _, other := range all {
 		if other["lineage"].Text() == lineage.Text() {
-			return nil, nil, engine.Refuse("the messages of that ledger go by the name %s", other["link"].Text())
+			return nil, nil, engine.Refuse("the messages of that ledger already use link %s", other["link"].Text())
 		}
 	}
 	return l, Row{"link": text(name), "lineage": lineage, "sent": integer(0), "under_way": integer(0)}, err
 }
 
-// relay notes whether daemons relay for a link by themselves.
+// relay notes whether daemons relay for a link by themselves. An administrator's call also approves the link.
 func (c call) relay(args Row) (string, error) {
 	if _, err := link.Kept(c.Call, args.Text("link")); err != nil {
 		return "", err
 	}
-	_, row, err := c.channel(args.Text("link"))
+	_, row, err := c.openChannel(args.Text("link"), c.Administers())
 	if err != nil {
 		return "", err
 	}

@@ -21,7 +21,7 @@ func (c call) deliver(args Row) (string, error) {
 		return "", err
 	}
 	if facts.Table == nil || facts.Table.Name != Outbox || !facts.IsBuiltIn || len(facts.Rows) != 1 || facts.Rows[0].Values == nil {
-		return "", engine.Refuse("the proof is not of one message in the outbox of %s", from.Name)
+		return "", engine.Refuse("the proof does not show exactly one message in the outbox of %s", from.Name)
 	}
 
 	sent := Row(facts.Rows[0].Values)
@@ -32,7 +32,7 @@ func (c call) deliver(args Row) (string, error) {
 	case err != nil:
 		return "", err
 	case stated != "" && stated != row.Text("id"): // the sender would look for the outcome under the one that is stated
-		return "", engine.Refuse("the message is not the one that its id names")
+		return "", engine.Refuse("the message does not match its id")
 	case !isNew:
 		return row.Text("state"), nil
 	}
@@ -91,7 +91,7 @@ func (c call) arrive(e *Envelope) (row Row, isNew bool, err error) {
 			return nil, false, err
 		}
 		if before == nil || before.Text("state") == Received {
-			return nil, false, engine.Refuse("the message is in order, and waits for %.12s", e.After)
+			return nil, false, engine.Refuse("the message was sent IN ORDER and must wait for %.12s", e.After)
 		}
 	}
 
@@ -104,7 +104,7 @@ func (c call) arrive(e *Envelope) (row Row, isNew bool, err error) {
 func (c call) take(e *Envelope, row Row) (string, error) {
 	// With fewer steps a relay could have the function refuse.
 	if c.Left() < Steps+stepsAfter {
-		return "", engine.Refuse("a message needs %d steps behind its proof, and the call has %d left", Steps+stepsAfter, c.Left())
+		return "", engine.Refuse("a message needs %d steps after its proof, and the call has %d left", Steps+stepsAfter, c.Left())
 	}
 	caller := e.Caller(row.Text("link"))
 	if err := c.Emit("received", []engine.Value{row["id"], text(caller)}); err != nil {
@@ -143,7 +143,7 @@ func (c call) invoke(e *Envelope, caller string) (engine.Value, error) {
 	}
 
 	if answer.Kind() == engine.File || len(answer.Text()) > MaxBytes {
-		return answer, engine.Refuse("an answer is no file, and has at most %d bytes", MaxBytes)
+		return answer, engine.Refuse("an answer cannot be a file or exceed %d bytes", MaxBytes)
 	}
 	_, err = answer.Append(nil) // which refuses a number that no row holds
 	return answer, err
@@ -169,7 +169,7 @@ func (c call) try(do func() error) (words string, err error) {
 // cut returns words as a row keeps them: bounded, and never empty.
 func cut(words string) string {
 	if words = strings.ToValidUTF8(words[:min(len(words), maxWordsBytes)], ""); words == "" {
-		return "no reason is given"
+		return "no reason was given"
 	}
 	return words
 }

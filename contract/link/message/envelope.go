@@ -121,7 +121,7 @@ func decode(list engine.Value) (Envelope, error) {
 	}
 	e := EnvelopeOf(r)
 	if again, err := e.Encode(); err != nil || again.Text() != list.Text() {
-		return Envelope{}, engine.Refuse("this is no envelope of a message")
+		return Envelope{}, engine.Refuse("this is not a message envelope")
 	}
 	return e, nil
 }

@@ -72,7 +72,7 @@ func (c call) held(args Row) (Row, error) {
 		return nil, err
 	}
 	if caller.Text() != contractPrefix+Hub {
-		return nil, engine.Refuse("only the contract %s decides about messages", Hub)
+		return nil, engine.Refuse("only the contract %s can forward or reject messages", Hub)
 	}
 
 	row, err := c.get(Inbox, args["id"])
@@ -80,7 +80,7 @@ func (c call) held(args Row) (Row, error) {
 		return nil, err
 	}
 	if row.Text("state") != Received {
-		return nil, engine.Refuse("no message %.12s waits for a decision", args.Text("id"))
+		return nil, engine.Refuse("message %.12s is not waiting for a decision", args.Text("id"))
 	}
 	if args.Text("decider") != "" {
 		row["decider"] = text(cut(args.Text("decider")))

@@ -18,7 +18,7 @@ func (c call) send(args Row) (string, error) {
 	}
 	sender, isContract := strings.CutPrefix(caller.Text(), contractPrefix)
 	if !isContract {
-		return "", engine.Refuse("only a contract sends messages")
+		return "", engine.Refuse("only a contract can send messages")
 	}
 	if err := checkSending(args); err != nil {
 		return "", err
@@ -43,10 +43,10 @@ func checkSending(args Row) error {
 		}
 	}
 	if links := strings.Split(args.Text("route"), "/"); len(links) > MaxHops || slices.Contains(links, "") {
-		return engine.Refuse("a route is 1 to %d names of links with slashes between them, and not %s", MaxHops, args["route"])
+		return engine.Refuse("a route must be 1 to %d link names separated by slashes, not %s", MaxHops, args["route"])
 	}
 	if _, ok := args["fee"].Int(0, math.MaxInt); !ok {
-		return engine.Refuse("a fee is a whole number from 0 on, and not %.40s", args["fee"])
+		return engine.Refuse("a fee must be a whole number of 0 or more, not %.40s", args["fee"])
 	}
 
 	for _, what := range [...]string{"arguments", "on_answer", "on_refusal", "on_timeout"} {
@@ -57,7 +57,7 @@ func checkSending(args Row) error {
 		case len(args[what].Text()) > MaxBytes:
 			return engine.Refuse("the arguments of a message, and those of each handler, have at most %d bytes", MaxBytes)
 		case what != "arguments" && args[what].Kind() != engine.Null && (len(values) == 0 || values[0].Kind() != engine.Text):
-			return engine.Refuse("%s is NULL, or a list of the name of a function and its arguments", what)
+			return engine.Refuse("%s must be NULL, or a list of a function's name and its arguments", what)
 		}
 	}
 	return nil
@@ -68,7 +68,7 @@ func deadline(now int, within engine.Value, unit string) (blocks, lastTime int, 
 	if unit == "blocks" {
 		blocks, ok := within.Int(1, math.MaxInt32)
 		if !ok {
-			return 0, 0, engine.Refuse("a message is given 1 to %d blocks, and not %.40s", math.MaxInt32, within)
+			return 0, 0, engine.Refuse("a deadline must be 1 to %d blocks, not %.40s", math.MaxInt32, within)
 		}
 		// A target that rests never reaches the height, so there is a time as well. That it is the end of a day lets a
 		// merge that runs the call again come to the same message, as a rule.
@@ -77,11 +77,11 @@ func deadline(now int, within engine.Value, unit string) (blocks, lastTime int, 
 
 	millis := map[string]int{"seconds": 1000, "minutes": 60_000, "hours": 3_600_000, "days": dayMillis}[unit]
 	if millis == 0 {
-		return 0, 0, engine.Refuse("a deadline is in blocks, seconds, minutes, hours or days")
+		return 0, 0, engine.Refuse("a deadline must be in blocks, seconds, minutes, hours or days")
 	}
 	n, ok := within.Int(1, MaxDays*dayMillis/millis)
 	if !ok {
-		return 0, 0, engine.Refuse("a message is given 1 to %d %s, and not %.40s", MaxDays*dayMillis/millis, unit, within)
+		return 0, 0, engine.Refuse("a deadline must be 1 to %d %s, not %.40s", MaxDays*dayMillis/millis, unit, within)
 	}
 	return 0, now + n*millis, nil
 }
@@ -100,11 +100,11 @@ func (c call) post(e Envelope, more Row) (string, error) {
 	case err != nil:
 		return "", err
 	case target == c.lineage() || slices.ContainsFunc(passed, func(v engine.Value) bool { return v.Text() == target }):
-		return "", engine.Refuse("link %s leads to a ledger that the message has passed", name)
+		return "", engine.Refuse("link %s leads to a ledger that the message has already passed through", name)
 	case len(passed) >= MaxHops:
 		return "", engine.Refuse("a message makes at most %d hops", MaxHops)
 	case channel.Int("under_way") >= MaxUnderWay:
-		return "", engine.Refuse("%d messages to %s are under way, and a link takes no more", MaxUnderWay, name)
+		return "", engine.Refuse("%d messages to %s are under way, which is the limit for a link", MaxUnderWay, name)
 	}
 
 	e.Source, e.Target, e.Route, e.Number = c.lineage(), target, rest, channel.Int("sent")+1

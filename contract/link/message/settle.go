@@ -36,7 +36,7 @@ func (c call) settle(args Row) (string, error) {
 	case there == nil:
 		return "", engine.Refuse("%s may still take the message", to.Name)
 	case !HasEnded(Row(there).Text("state")):
-		return "", engine.Refuse("%s has the message, and no outcome yet", to.Name)
+		return "", engine.Refuse("%s has received the message but has no outcome yet", to.Name)
 	}
 	return c.end(row, outcomeOf(Row(there), to.Name))
 }
@@ -59,7 +59,7 @@ func outcomeOf(there Row, name string) Row {
 // giveUp ends a message that no proof can end. The target may have run it, so an administrator has to decide that.
 func (c call) giveUp(args Row) (string, error) {
 	if !c.Administers() {
-		return "", engine.Refuse("only an administrator gives a message up")
+		return "", engine.Refuse("only an administrator can give up a message")
 	}
 	row, err := c.get(Outbox, args["link"], args["number"])
 	if err != nil {
@@ -80,7 +80,7 @@ func (c call) giveUp(args Row) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return c.end(row, Row{"state": text(GivenUp), "words": text("an administrator has given it up"), "decider": decider})
+	return c.end(row, Row{"state": text(GivenUp), "words": text("an administrator gave it up"), "decider": decider})
 }
 
 // end moves a message out of the outbox, tells its sender the outcome, and returns the state. If the handler refuses, so

@@ -31,7 +31,7 @@ func DecodeProof(data []byte) (*Proof, error) {
 	r, p := object.NewReader(data), &Proof{}
 	r.ArrayOf(3)
 	if r.Text(len(proofMark)) != proofMark {
-		r.Fail("it is no proof by way of other links")
+		r.Fail("it is not a proof via other links")
 	}
 
 	p.Route = r.Text(link.MaxProofBytes)

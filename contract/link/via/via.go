@@ -70,7 +70,7 @@ func (Kind) CheckTrust(c *builtin.Call, l *link.Link) error {
 		return err
 	}
 	if l.Lineage.IsZero() || l.Branch == "" {
-		return engine.Refuse("a link to a repository names its lineage and a branch")
+		return engine.Refuse("a link to a repository needs a lineage and a branch")
 	}
 
 	texts := make([]string, len(routes))
@@ -89,7 +89,7 @@ func (Kind) CheckTrust(c *builtin.Call, l *link.Link) error {
 func firstOf(c *builtin.Call, r Route) (*link.Link, error) {
 	first, err := link.Get(c, r.Links[0])
 	if err == nil && first.Kind == Name {
-		err = engine.Refuse("route %s begins with a link that goes by way of others itself", r)
+		err = engine.Refuse("route %s begins with a link that itself goes via other links", r)
 	}
 	return first, err
 }
@@ -129,15 +129,15 @@ func (k Kind) Check(c *builtin.Call, l *link.Link, proof []byte) (*link.Facts, e
 			return nil, err
 		}
 		if f.ID != next.ID && i < len(r.Links)-1 {
-			return nil, engine.Refuse("the proof is not of the block of %s that %s has followed", next.Name, r.Links[i-1])
+			return nil, engine.Refuse("the proof is not about the block of %s that %s has followed", next.Name, r.Links[i-1])
 		}
 	}
 
 	switch {
 	case next.Lineage != l.Lineage || next.Branch != l.Branch:
-		return nil, engine.Refuse("route %s leads to another ledger than that of link %s", r, l.Name)
+		return nil, engine.Refuse("route %s does not lead to the ledger of link %s", r, l.Name)
 	case f.ID != l.ID && next.Height-f.Height < l.Depth:
-		return nil, engine.Refuse("link %s takes a block when %d have come after it", l.Name, l.Depth)
+		return nil, engine.Refuse("link %s accepts a block only after %d more have followed it", l.Name, l.Depth)
 	}
 	f.Contradiction = l.Against(f.Block)
 	return f, nil
@@ -155,7 +155,7 @@ func routeOf(l *link.Link, proof []byte) (*Proof, Route, error) {
 			return p, routes[at], nil
 		}
 	}
-	return nil, Route{}, engine.Refuse("that is no proof for link %s", l.Name)
+	return nil, Route{}, engine.Refuse("this is not a proof for link %s", l.Name)
 }
 
 // linkIn returns a link of the ledger that some facts are about.

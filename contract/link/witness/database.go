@@ -69,7 +69,7 @@ func (Database) Check(c *builtin.Call, l *link.Link, proof []byte) (*link.Facts,
 
 	// Nothing keeps a database from taking a message later. So that one has timed out has to be a row, too.
 	if rows.Table.Name == inbox && slices.ContainsFunc(rows.Rows, func(r link.Row) bool { return r.Values == nil }) {
-		return nil, engine.Refuse("that the inbox of a database lacks a message proves nothing")
+		return nil, engine.Refuse("a database cannot prove that a message is missing from its inbox")
 	}
 	return &link.Facts{
 		Block: link.Block{Height: s.Number, ID: s.ID(), TimeMillis: s.TimeMillis},
@@ -174,7 +174,7 @@ func readRow(r *object.Reader, t *engine.Table) link.Row {
 			values[i], err = engine.Of(enc)
 		}
 		if err != nil {
-			r.Fail("a row has what is no value")
+			r.Fail("a row has an invalid value")
 		}
 	}
 	if len(values) == len(t.Key) {

@@ -55,7 +55,7 @@ func DecodeStatement(data []byte) (*Statement, error) {
 		Body: r.Bytes(MaxBodyBytes),
 	}
 	if r.End() != nil || mark != statementMark {
-		return nil, engine.Refuse("that is no statement of witnesses")
+		return nil, engine.Refuse("this is not a witness statement")
 	}
 	return s, nil
 }
@@ -120,7 +120,7 @@ func BallotOf(r link.Record) (*Ballot, error) {
 
 	b := &Ballot{Statement: s, State: r["state"].Text(), OpenedMillis: r.Number("opened")}
 	if json.Unmarshal([]byte(r["witnesses"].Text()), &b.Witnesses) != nil || json.Unmarshal([]byte(r["votes"].Text()), &b.Votes) != nil {
-		return nil, engine.Refuse("that is no row of a statement")
+		return nil, engine.Refuse("the stored statement is malformed")
 	}
 	return b, nil
 }

@@ -92,7 +92,7 @@ const maxTrustBytes = 32 << 10
 func TrustOf(l *link.Link) (*Trust, error) {
 	t := &Trust{}
 	if len(l.Trust) > maxTrustBytes || json.Unmarshal([]byte(l.Trust), t) != nil || t.String() != l.Trust {
-		return nil, engine.Refuse("link %s is none that has witnesses", l.Name)
+		return nil, engine.Refuse("link %s has no witnesses", l.Name)
 	}
 	return t, nil
 }
@@ -157,7 +157,7 @@ func (p Panel) resolve(c *builtin.Call) error {
 
 // panelOf reads a list of witnesses, each a list of a name and a weight.
 func panelOf(list engine.Value) (p Panel, err error) {
-	malformed := engine.Refuse("witnesses are a list like [['ada', 2], ['ben', 1]]")
+	malformed := engine.Refuse("witnesses must be a list like [['ada', 2], ['ben', 1]]")
 	if !list.HasElements() {
 		return nil, malformed
 	}
@@ -246,7 +246,7 @@ func appoint(c *builtin.Call) error {
 		return err
 	}
 	if !t.NeedsWitnesses() {
-		return engine.Refuse("name a witness at least")
+		return engine.Refuse("at least one witness is needed")
 	}
 	return t.store(c, l)
 }

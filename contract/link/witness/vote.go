@@ -107,13 +107,13 @@ func (t *Trust) signed(c *builtin.Call, id object.Hash, who engine.Value, word W
 	k, err := key.ParsePublic(who.Text())
 	v := Vote{Key: k, Word: word, Signature: []byte(signature.Text())}
 	if err != nil || !t.Counts(k) {
-		return v, engine.Refuse("%.64s is no witness of the link", who.Text())
+		return v, engine.Refuse("%.64s is not a witness of the link", who.Text())
 	}
 	if err := c.Pay(link.StepsSignature); err != nil {
 		return v, err
 	}
 	if !v.holds(c.Lineage(), id) {
-		return v, engine.Refuse("witness %s has not signed that", k.Short())
+		return v, engine.Refuse("the signature of witness %s is not valid", k.Short())
 	}
 	return v, nil
 }
@@ -183,7 +183,7 @@ func makeRoom(c *builtin.Call, l *link.Link, t *Trust, proposer key.Public) erro
 		}
 	}
 	if open >= MaxOpen {
-		return engine.Refuse("%d open statements are by witness %s, who may propose no more", MaxOpen, proposer.Short())
+		return engine.Refuse("the limit of %d open statements is reached for witness %s", MaxOpen, proposer.Short())
 	}
 	return nil
 }
@@ -213,7 +213,7 @@ func vote(c *builtin.Call) error {
 	case b == nil:
 		return engine.Refuse("link %s has no such statement", l.Name)
 	case word != Yes && word != No:
-		return engine.Refuse("a vote is yes or no")
+		return engine.Refuse("a vote must be yes or no")
 	}
 	v, err := t.signed(c, b.ID(), c.Args[2], word, c.Args[4])
 	if err != nil {
@@ -229,7 +229,7 @@ func vote(c *builtin.Call) error {
 	case b.IsVoid(l, t, now):
 		return b.enter(c, Rejected)
 	case word == Yes && now < b.RipeMillis(l):
-		return engine.Refuse("link %s takes a yes when the statement is %d ms old", l.Name, l.DelayMillis)
+		return engine.Refuse("link %s accepts a yes only once the statement is %d ms old", l.Name, l.DelayMillis)
 	}
 	b.Votes = append(b.Votes, v)
 	return b.count(c, t.Struck)

@@ -13,7 +13,7 @@ func (w *rewriter) open(op byte) {
 
 	isDropped := !b.isReachable()
 	b.blocks = append(b.blocks, block{op: op, Signature: s, height: len(b.operands), isDropped: isDropped})
-	w.limit(uint64(len(b.blocks)-1), maxNesting, "blocks within each other")
+	w.limit(uint64(len(b.blocks)-1), maxNesting, "nested blocks")
 	w.push(s.Parameters...)
 	if isDropped {
 		return

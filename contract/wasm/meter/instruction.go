@@ -112,7 +112,7 @@ func (w *rewriter) choose(op byte) {
 	t := anyType
 	if op == opSelectTyped {
 		if w.u32() != 1 {
-			w.invalid("a select has not one type")
+			w.invalid("a select does not have exactly one type")
 		}
 		t = w.valueType()
 	}

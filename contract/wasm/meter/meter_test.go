@@ -29,7 +29,7 @@ func wantError(t *testing.T, name, module, words string, isUnsupported bool) {
 
 func TestWhatIsInvalidIsRefused(t *testing.T) {
 	for name, c := range map[string][2]string{
-		"a text":                 {"CREATE TABLE", "no module"},
+		"a text":                 {"CREATE TABLE", "not a module"},
 		"a section twice":        {doing("") + modules.Section(10, "\x00"), "out of its place"},
 		"the fuel":               {doing("\x42\x7f\x24\x01"), "no global 1"},
 		"the stack":              {doing("\x42\x7f\x24\x02"), "no global 2"},
@@ -63,7 +63,7 @@ func TestWhatIsLeftOutIsRefused(t *testing.T) {
 		"threads":       {modules.Module{Memory: "\x03\x01\x01"}.String(), "shared"},
 		"tail calls":    {doing("\x12\x00"), "0x12"},
 		"table.grow":    {doing("\xfc\x0f\x00"), "0xfc 15"},
-		"references":    {modules.Module{Functions: functions{{Locals: "\x6f"}}}.String(), "references"},
+		"references":    {modules.Module{Functions: functions{{Locals: "\x6f"}}}.String(), "reference"},
 		"a start":       {modules.Module{}.String() + modules.Section(8, "\x00"), "start"},
 		"passive data":  {modules.Module{Data: []string{"\x01\x00"}}.String(), "passive"},
 		"2^32-1 locals": {strings.Replace(doing("\x01\x01\x01\x01"), "\x01\x7f\x01\x01\x01\x01", "\xff\xff\xff\xff\x0f\x7f", 1), "locals"},

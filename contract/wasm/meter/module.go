@@ -104,7 +104,7 @@ func Rewrite(source []byte) (*Module, error) {
 		w.unsupported("it has more than %d bytes", MaxBytes)
 	}
 	if string(w.bytes(uint32(len(header)))) != header {
-		w.invalid("it is no module of WebAssembly's first binary format")
+		w.invalid("it is not a module in version 1 of WebAssembly's binary format")
 	}
 
 	for awaited := sectionOrder; w.at < w.end && w.err == nil; {
@@ -174,7 +174,7 @@ func (w *rewriter) signature() {
 func (w *rewriter) imported() {
 	module, name := w.name(), w.name()
 	if w.byte() != kindFunction {
-		w.unsupported("it imports %.40q, which is no function", name)
+		w.unsupported("it imports %.40q, which is not a function", name)
 	}
 	if t, ok := w.index(len(w.Types), "type"); ok {
 		w.Imports, w.functions = append(w.Imports, Import{module, name, w.Types[t]}), append(w.functions, t)
@@ -209,7 +209,7 @@ func (w *rewriter) limits() *Limits {
 
 func (w *rewriter) table() {
 	if Type(w.byte()) != funcRef {
-		w.unsupported("a table holds other things than functions")
+		w.unsupported("a table holds something other than functions")
 	}
 	w.Table = w.limits()
 	w.limit(uint64(w.Table.Min), MaxElements, "elements of a table")
@@ -249,7 +249,7 @@ func (w *rewriter) global() {
 // expect reads an opcode of a constant expression. No global is imported, so that only a constant can be valid.
 func (w *rewriter) expect(op byte) {
 	if w.byte() != op {
-		w.invalid("a global or a segment begins with something else than a constant of its type")
+		w.invalid("a global or a segment is not initialized by a constant of its type")
 	}
 }
 
@@ -276,7 +276,7 @@ func (w *rewriter) export(names map[string]bool) {
 	case kindGlobal:
 		w.index(len(w.globals), "global")
 	default:
-		w.invalid("%.40q is of no kind that can be exported", name)
+		w.invalid("%.40q is of a kind that cannot be exported", name)
 	}
 }
 
@@ -300,7 +300,7 @@ func (w *rewriter) place(of *Limits, what string) (offset uint32, namesIt bool) 
 func (w *rewriter) elements() {
 	offset, namesTable := w.place(w.Table, "table")
 	if namesTable && w.byte() != kindFunction {
-		w.invalid("a segment holds other things than functions")
+		w.invalid("a segment holds something other than functions")
 	}
 	var functions section
 	w.each(MaxElements, "elements of a segment", func() {

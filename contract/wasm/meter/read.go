@@ -38,7 +38,7 @@ func (r *reader) unsupported(format string, args ...any) {
 // limit fails if there are more of something than there may be.
 func (r *reader) limit(n uint64, most int, what string) {
 	if n > uint64(most) {
-		r.unsupported("%d %s, of at most %d", n, what, most)
+		r.unsupported("%d %s, and the limit is %d", n, what, most)
 	}
 }
 
@@ -140,7 +140,7 @@ func (r *reader) valueType() Type {
 	switch t {
 	case I32, I64, F32, F64:
 	case vector, funcRef, externRef:
-		r.unsupported("vectors and references are no values here")
+		r.unsupported("vector and reference types are not supported")
 	default:
 		r.invalid("there is no type %#02x", byte(t))
 	}

@@ -58,7 +58,7 @@ func TestThroughTwoHubs(t *testing.T) {
 	}
 	carry(t, bank, east, west)
 	want(t, bank.Cells(message.Sent, "words", "place"), "NULL east/west/acme, NULL east/shop, NULL east/west/acme, there is no link acme east, "+
-		"link east leads to a ledger that the message has passed east/west, link bank leads to a ledger that the message has passed east")
+		"link east leads to a ledger that the message has already passed through east/west, link bank leads to a ledger that the message has already passed through east")
 	_, err := east.Do("aergo.links.forward", "x", "ada")
 	says(t, err, "only the contract hub")
 	repotest.Verify(t, east)

@@ -223,7 +223,7 @@ func TestARelayCannotChooseTheOutcome(t *testing.T) {
 	call := delivery(t, acme, "shop", "acme", 1)
 
 	says(t, submit(t, other, delivery(t, other, "shop", "acme", 1)), "for another ledger")
-	says(t, submit(t, acme, delivery(t, acme, "shop", "acme", 2)), "not of one message")
+	says(t, submit(t, acme, delivery(t, acme, "shop", "acme", 2)), "not show exactly one message")
 	says(t, submit(t, acme, links.Call{Function: call.Function, Args: call.Args, Steps: message.Steps}), "steps")
 	rows, err := shop.Client.Records(t.Context(), message.Outbox)
 	must.Do(t, err)
@@ -234,16 +234,44 @@ func TestARelayCannotChooseTheOutcome(t *testing.T) {
 
 	acme.Set("inside", `CREATE FUNCTION f() AS CALL "aergo.links".deliver('shop', x'00'); END;`)
 	_, err = acme.Do("inside.f")
-	says(t, err, "only a transaction calls deliver")
+	says(t, err, "only a transaction can call deliver")
 	_, err = shop.Do("aergo.links.send", "acme", "post", "take", "[1]", "1", "blocks", "false", "0", "[]", "[]", "[]")
-	says(t, err, "only a contract sends")
+	says(t, err, "only a contract can send")
 	_, err = shop.Do("post.ended", "1", "answered", "2")
 	says(t, err, "no function")
 
 	want(t, carry(t, shop, acme, other)+log(shop), "1 answered: 2")
 	_, err = acme.Client.Add(t.Context(), &link.Link{Name: "twin", Address: shop.Address})
 	must.Do(t, err)
-	says(t, submit(t, acme, links.CallOf(message.Deliver, "twin", nil)), "go by the name shop")
+	says(t, submit(t, acme, links.CallOf(message.Deliver, "twin", nil)), "already use link shop")
+}
+
+func TestAKeeperCannotOccupyTheChannelOfALedger(t *testing.T) {
+	w := linktest.New(t)
+	shop, acme, other := chain(w, "shop")[0], chain(w, "acme")[0], chain(w, "other")[0]
+	shop.Set("keeper", `CREATE TABLE kept (id INTEGER PRIMARY KEY) CLOSED;
+		CREATE FUNCTION keep(name TEXT, kind TEXT, address TEXT, lineage TEXT, branch TEXT, trust TEXT) AS
+			CALL "aergo.links".add(name, kind, address, lineage, branch, trust, 0, 0, 0);
+		END;`)
+	do(t, shop, "aergo.links.allow contract:keeper true")
+	keep := func(name string, to *ledger) {
+		l := shop.Link(to)
+		l.Name = name
+		must.Do(t, submit(t, shop, links.Call{Contract: "keeper", Function: "keep", Args: links.AddCall(l).Args[:6]}))
+		to.Link(shop)
+	}
+
+	keep("twin", acme)
+	_, err := shop.Do("post.ask", "twin", "1", "100")
+	says(t, err, link.NotApproved)
+	says(t, submit(t, shop, links.CallOf(message.Deliver, "twin", nil)), link.NotApproved)
+	do(t, shop, "post.ask acme 1 100")
+	says(t, relay.SetAlways(t.Context(), shop.Client, "twin", false), "already use link acme")
+
+	keep("approved", other)
+	must.Do(t, relay.SetAlways(t.Context(), shop.Client, "approved", false))
+	do(t, shop, "post.ask approved 2 100")
+	want(t, shop.Cells(message.Channels, "link", "sent"), "acme 1, approved 1")
 }
 
 func TestAnOutboxByHandSendsNothing(t *testing.T) {
@@ -255,7 +283,7 @@ func TestAnOutboxByHandSendsNothing(t *testing.T) {
 	shop.SQL(fmt.Sprintf(`INSERT INTO "aergo.outbox" VALUES ('acme', 1, '%s', 'post')`, info.Lineage))
 
 	acme.Link(shop)
-	says(t, carry(t, acme), "not of one message")
+	says(t, carry(t, acme), "not show exactly one message")
 }
 
 func TestAHandlerThatRefusesIsTriedAgain(t *testing.T) {
@@ -292,7 +320,7 @@ func TestFrozenAndRemovedLinks(t *testing.T) {
 
 	do(t, shop, "aergo.links.remove acme")
 	shop.Link(acme)
-	want(t, carry(t, shop)+log(shop), "2 failed: an administrator has given it up, 1 answered: 2")
+	want(t, carry(t, shop)+log(shop), "2 failed: an administrator gave it up, 1 answered: 2")
 	want(t, shop.Cells(message.Sent, "state", "decider"), "answered NULL, given up ada")
 }
 
@@ -302,7 +330,7 @@ func TestInOrder(t *testing.T) {
 	do(t, shop, "post.queue acme 2 10")
 	do(t, shop, "post.queue acme 3 1000")
 	do(t, shop, "post.ask acme 4 100")
-	says(t, submit(t, acme, delivery(t, acme, "shop", "acme", 3)), "in order, and waits")
+	says(t, submit(t, acme, delivery(t, acme, "shop", "acme", 3)), "IN ORDER and must wait")
 	must.Do(t, submit(t, acme, delivery(t, acme, "shop", "acme", 4)))
 
 	// The second one times out without ever arriving, which holds up no other.
@@ -393,7 +421,7 @@ func TestBounds(t *testing.T) {
 		SEND shop.big.answer() WITHIN 1 DAY; SEND shop.big.spin() WITHIN 1 DAY; SEND shop.big.text(1) WITHIN 1 DAY;
 		SEND shop."aergo.links".give_up('acme', 1) WITHIN 1 DAY; SEND "shop/acme".post.take(1) WITHIN 1 DAY; END;`)
 	do(t, acme, "probe.f")
-	want(t, carry(t, shop, acme)+acme.Cells(message.Sent, "words"), "an answer is no file, and has at most 32768 bytes, "+
+	want(t, carry(t, shop, acme)+acme.Cells(message.Sent, "words"), "an answer cannot be a file or exceed 32768 bytes, "+
 		"the call takes more than 250000 steps, contract big has no function text that others may call, "+
 		"contract aergo.links is running already, and give_up is not REENTRANT, there is no contract hub")
 
@@ -401,8 +429,8 @@ func TestBounds(t *testing.T) {
 		do(t, shop, "big.many 200")
 	}
 	for call, words := range map[string]string{
-		"big.long": "at most 32768 bytes", "big.many 1": "1000 messages to acme are under way", "post.ask a/b/c/d/e 1 1": "1 to 4 names",
-		"post.ask acme/ 1 1": "1 to 4 names", "post.ask acme 1 0": "1 to 2147483647 blocks", "post.queue acme 1 43201": "1 to 43200 minutes",
+		"big.long": "at most 32768 bytes", "big.many 1": "1000 messages to acme are under way", "post.ask a/b/c/d/e 1 1": "1 to 4 link names",
+		"post.ask acme/ 1 1": "1 to 4 link names", "post.ask acme 1 0": "1 to 2147483647 blocks", "post.queue acme 1 43201": "1 to 43200 minutes",
 		"post.ask bank 1 1": "there is no link bank",
 	} {
 		_, err := shop.Do(strings.Fields(call)[0], strings.Fields(call)[1:]...)

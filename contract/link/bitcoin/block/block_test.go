@@ -40,7 +40,7 @@ func TestWork(t *testing.T) {
 		t.Error("a header is taken without work")
 	}
 	for name, bits := range map[string]uint32{"zero": 0x1d000000, "negative": 0x1d80ffff, "easy": miner.Easy, "overflowing": 0xff123456} {
-		if err := rules.CheckWork(with(h, 1, bits)); err == nil || !strings.Contains(err.Error(), "allows") {
+		if err := rules.CheckWork(with(h, 1, bits)); err == nil || !strings.Contains(err.Error(), "does not allow") {
 			t.Errorf("a target that is %s: %v", name, err)
 		}
 	}

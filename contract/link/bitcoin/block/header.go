@@ -120,7 +120,7 @@ const (
 func (r Rules) CheckWork(h Header) error {
 	t := target(h.Bits())
 	if t.Sign() == 0 || t.Cmp(target(r.Easiest)) > 0 {
-		return errors.New("its target is none that the chain allows")
+		return errors.New("the chain does not allow its target")
 	}
 	if hash := h.Hash().Shown(); new(big.Int).SetBytes(hash[:]).Cmp(t) > 0 {
 		return errors.New("its hash is above its target")

@@ -7,8 +7,8 @@ import (
 )
 
 var (
-	errTransaction = errors.New("that is no transaction of Bitcoin")
-	errBlock       = errors.New("that is no block of Bitcoin")
+	errTransaction = errors.New("this is not a Bitcoin transaction")
+	errBlock       = errors.New("this is not a Bitcoin block")
 )
 
 // maxSatoshis is all the money that there can be.
