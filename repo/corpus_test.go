@@ -5,17 +5,14 @@ import (
 	"compress/gzip"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"math/rand/v2"
 	"os"
-	"path"
 	"testing"
 
 	"github.com/go-git/go-billy/v5"
 	"github.com/go-git/go-billy/v5/util"
 
-	"aergo/branch"
 	"aergo/contract"
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
@@ -160,57 +157,6 @@ func (c *corpus) step(i int) {
 	c.must(err)
 }
 
-// kinds counts what the blocks of a repository decide, by how they put it.
-func kinds(t testing.TB, r *repo.Repo) map[string]int {
-	t.Helper()
-	seen := map[string]int{}
-	l := repotest.Chain(r)
-	refs, err := r.Offer(t.Context())
-	must.Do(t, err)
-	remotes, err := r.Remotes(t.Context())
-	must.Do(t, err)
-	next, known := []object.Hash{refs.Directory}, map[object.Hash]bool{{}: true}
-	for _, b := range refs.Branches {
-		next = append(next, b.Head)
-	}
-	for _, remote := range remotes {
-		for _, b := range remote.Branches {
-			next = append(next, b.Head)
-		}
-	}
-	for len(next) > 0 {
-		id := next[len(next)-1]
-		next = next[:len(next)-1]
-		if known[id] {
-			continue
-		}
-		known[id] = true
-		b, err := l.Block(t.Context(), id)
-		must.Do(t, err)
-		next = append(next, b.Parent, b.Absorbed)
-		body, err := l.Body(t.Context(), b)
-		must.Do(t, err)
-		edition, err := branch.EditionOf(b)
-		must.Do(t, err)
-		seen[fmt.Sprint("edition ", edition)]++
-		seen[fmt.Sprint("mode ", b.MergeMode)]++
-		for _, o := range body.Orders {
-			order, err := l.Order(t.Context(), o)
-			must.Do(t, err)
-			seen[fmt.Sprint("order ", order.Kind)]++
-		}
-		for _, e := range body.Entries {
-			for _, run := range e.Runs {
-				seen[fmt.Sprint("verdict ", run.Verdict)]++
-			}
-			for _, x := range e.Excluded {
-				seen[fmt.Sprint("reason ", x.Reason)]++
-			}
-		}
-	}
-	return seen
-}
-
 // packCorpus writes what a repository's blocks need to a file.
 func packCorpus(t testing.TB, folder billy.Filesystem, file string) {
 	t.Helper()
@@ -237,25 +183,4 @@ func packCorpus(t testing.TB, folder billy.Filesystem, file string) {
 		}))
 	}
 	must.Do(t, errors.Join(out.Close(), zipped.Close()))
-}
-
-// unpackCorpus is the inverse of packCorpus.
-func unpackCorpus(t testing.TB, file string, to billy.Filesystem) {
-	t.Helper()
-	f, err := os.Open(file)
-	must.Do(t, err)
-	defer f.Close()
-	unzipped, err := gzip.NewReader(f)
-	must.Do(t, err)
-	for in := tar.NewReader(unzipped); ; {
-		entry, err := in.Next()
-		if errors.Is(err, io.EOF) {
-			return
-		}
-		must.Do(t, err)
-		data, err := io.ReadAll(in)
-		must.Do(t, err)
-		must.Do(t, to.MkdirAll(path.Dir(entry.Name), 0o755))
-		must.Do(t, util.WriteFile(to, entry.Name, data, 0o644))
-	}
 }

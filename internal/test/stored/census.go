@@ -1,0 +1,145 @@
+package stored
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"aergo/branch"
+	"aergo/branch/conflicts"
+	"aergo/contract/program"
+	"aergo/internal/test/must"
+	"aergo/internal/test/repotest"
+	"aergo/repo"
+	"aergo/repo/object"
+	"aergo/repo/state"
+)
+
+// Census counts kinds of things in blocks: "verdict applied", "reason rule", "call bank.transfer", "opaque" and so on.
+type Census map[string]int
+
+// Calls returns the kinds for applied calls of a contract's functions, which are given with spaces between them.
+func Calls(contract string, functions ...string) (kinds []string) {
+	for name := range strings.FieldsSeq(strings.Join(functions, " ")) {
+		kinds = append(kinds, "call "+contract+"."+name)
+	}
+	return kinds
+}
+
+// Require fails unless each of some kinds has been counted.
+func (c Census) Require(t testing.TB, kinds ...string) {
+	t.Helper()
+	for _, kind := range kinds {
+		if c[kind] == 0 {
+			t.Errorf("no stored block has: %s", kind)
+		}
+	}
+}
+
+func (c Census) addIf(kind string, isThere bool) {
+	if isThere {
+		c[kind]++
+	}
+}
+
+// addRepository counts the blocks that the Directory, the branches and the branches of remotes lead to.
+func (c Census) addRepository(t testing.TB, r *repo.Repo) {
+	refs, err := r.Offer(t.Context())
+	must.Do(t, err)
+	remotes, err := r.Remotes(t.Context())
+	must.Do(t, err)
+	next := []object.Hash{refs.Directory}
+	for _, b := range refs.Branches {
+		next = append(next, b.Head)
+	}
+	for _, remote := range remotes {
+		for _, b := range remote.Branches {
+			next = append(next, b.Head)
+		}
+	}
+
+	l := repotest.Ledger(t, r, repotest.Chain(r).Objects)
+	for known := (map[object.Hash]bool{{}: true}); len(next) > 0; next = next[1:] {
+		if known[next[0]] {
+			continue
+		}
+		known[next[0]] = true
+		b, err := l.Block(t.Context(), next[0])
+		must.Do(t, err)
+		next = append(next, b.Parent, b.Absorbed)
+
+		c.addHeader(t, l, b)
+		c.addBody(t, l, b)
+	}
+}
+
+func (c Census) addHeader(t testing.TB, l *branch.Ledger, b branch.Block) {
+	edition, err := branch.EditionOf(b)
+	must.Do(t, err)
+	c[fmt.Sprint("edition ", edition)]++
+	c[fmt.Sprint("mode ", b.MergeMode)]++
+	c.addIf("horizon", has(b.Extensions, object.ExtensionHorizon))
+	c.addIf("opaque", has(b.Extensions, object.ExtensionOpaque))
+	c.addIf("access lists", !b.Header.Access.IsZero())
+	if b.Branch.IsZero() {
+		c.addIf("Directory follows its source", !b.Absorbed.IsZero())
+		return
+	}
+
+	cited, err := l.DirectoryAt(t.Context(), b.Header.Directory)
+	must.Do(t, err)
+	c.addIf("sealed by a writer", cited.ByWriter(b.Header))
+	c.addIf("network", cited.Network() != nil)
+
+	tree := state.New(l.Objects, b.Header.State)
+	isOpen, err := conflicts.AnyOpen(t.Context(), tree)
+	must.Do(t, err)
+	c.addIf("open cells", isOpen)
+	standings, err := conflicts.Standings(t.Context(), tree)
+	must.Do(t, err)
+	for _, s := range standings {
+		c.addIf("waiting transaction", s.Waits())
+	}
+}
+
+func (c Census) addBody(t testing.TB, l *branch.Ledger, b branch.Block) {
+	body, err := l.Body(t.Context(), b)
+	must.Do(t, err)
+	for _, id := range body.Orders {
+		order, err := l.Order(t.Context(), id)
+		must.Do(t, err)
+		c[fmt.Sprint("order ", order.Kind)]++
+		c.addIf("approvals", has(order.Extensions, object.ExtensionApprovals))
+	}
+
+	chunks, runtime := branch.ChunkReader{Chain: l.Chain}, program.New()
+	addCall := func(_ uint64, tx *object.Transaction, chunk *object.Chunk) error {
+		if tx.Kind != object.TransactionCall {
+			return nil
+		}
+		call, err := program.ReadCall(tx, runtime.Prepare(chunk.Names))
+		if err == nil {
+			c["call "+call.Contract+"."+call.Function]++
+		}
+		return err
+	}
+	for _, e := range body.Entries {
+		batch, err := l.Batch(t.Context(), e.Batch)
+		must.Do(t, err)
+		c.addIf("call signed anew", has(batch.Extensions, object.ExtensionStandIn))
+		for _, run := range e.Runs {
+			c[fmt.Sprint("verdict ", run.Verdict)]++
+			if run.Verdict.Applied() {
+				must.Do(t, chunks.Transactions(t.Context(), batch, run.First, run.Count, addCall))
+			}
+		}
+		for _, x := range e.Excluded {
+			c[fmt.Sprint("reason ", x.Reason)]++
+		}
+	}
+}
+
+func has(extensions []object.Extension, id uint64) bool {
+	_, found := object.FindExtension(extensions, id)
+	return found
+}

@@ -1,0 +1,104 @@
+// Package stored opens and executes the blocks in testdata/editions, and says what kinds of things they hold. It is
+// for tests alone.
+package stored
+
+import (
+	"archive/tar"
+	"compress/gzip"
+	"errors"
+	"io"
+	"os"
+	"path"
+	"strings"
+	"testing"
+
+	"github.com/go-git/go-billy/v5"
+	"github.com/go-git/go-billy/v5/util"
+
+	"aergo/internal/test/faultfs"
+	"aergo/internal/test/must"
+	"aergo/internal/test/repotest"
+	"aergo/repo"
+)
+
+// Open opens the repositories of an archive in memory, by the names of their folders. An archive that has a single
+// repository at its top gives it the name ".".
+func Open(t testing.TB, archive string) map[string]*repo.Repo {
+	t.Helper()
+	all := map[string]*repo.Repo{}
+	for name, folder := range unpack(t, archive) {
+		r, err := repo.Open(folder, repotest.Options(t))
+		must.Do(t, err)
+		t.Cleanup(func() { _ = r.Close() })
+		all[name] = r
+	}
+	return all
+}
+
+func unpack(t testing.TB, archive string) map[string]billy.Filesystem {
+	f, err := os.Open(archive)
+	must.Do(t, err)
+	defer func() { _ = f.Close() }()
+	unzipped, err := gzip.NewReader(f)
+	must.Do(t, err)
+
+	folders := map[string]billy.Filesystem{}
+	for in := tar.NewReader(unzipped); ; {
+		entry, err := in.Next()
+		if errors.Is(err, io.EOF) {
+			return folders
+		}
+		must.Do(t, err)
+		if entry.Typeflag == tar.TypeDir {
+			continue
+		}
+
+		name, file, _ := strings.Cut(entry.Name, "/")
+		if name == "config.json" || name == "packs" || name == "refs" {
+			name, file = ".", entry.Name
+		}
+		if folders[name] == nil {
+			folders[name] = faultfs.New()
+		}
+		data, err := io.ReadAll(in)
+		must.Do(t, err)
+		must.Do(t, folders[name].MkdirAll(path.Dir(file), 0o755))
+		must.Do(t, util.WriteFile(folders[name], file, data, 0o644))
+	}
+}
+
+// Execute executes all blocks of some repositories again, fails unless each comes to what it states, and counts what
+// they hold.
+func Execute(t *testing.T, all map[string]*repo.Repo) Census {
+	census := Census{}
+	for name, r := range all {
+		t.Run(name, func(t *testing.T) {
+			v := repotest.Sound(t, r)
+			if v.Foreign > 0 {
+				t.Errorf("%d blocks were not executed", v.Foreign)
+			}
+			census["blocks"] += int(v.Blocks)
+			census["transactions"] += int(v.Transactions)
+			census.addRepository(t, r)
+		})
+	}
+	if t.Failed() {
+		t.FailNow()
+	}
+	return census
+}
+
+// RequireRows fails unless each query finds a row. A query is what follows SELECT 1 FROM.
+func RequireRows(t testing.TB, r *repo.Repo, queries ...string) {
+	t.Helper()
+	for _, query := range queries {
+		found := false
+		err := r.Query(t.Context(), repo.QueryRequest{SQL: "SELECT 1 FROM " + query}, func(row repo.QueryRow) error {
+			found = found || row.Values != nil
+			return nil
+		})
+		if !found {
+			t.Errorf("the stored blocks have no row of %s: %v", query, err)
+		}
+	}
+}
