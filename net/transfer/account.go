@@ -148,7 +148,7 @@ func appendExclusions(b []byte, all []repo.Exclusion) []byte {
 // versionWords is the first version in which exclusions have the words of rules and contracts.
 const versionWords = 6
 
-// wordless returns the answer for who speaks an earlier version.
+// wordless returns the answer for a client of an earlier version.
 func (m *merged) wordless() *merged {
 	out := *m
 	out.Merged.Excluded = slices.Clone(m.Merged.Excluded)

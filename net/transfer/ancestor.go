@@ -13,8 +13,8 @@ import (
 // maxDescent bounds how far a server goes down for one ancestor.
 const maxDescent = 1 << 16
 
-// ancestor asks for the block at a height on the way to a later one, and is answered by an ancestor with the block that the
-// server has come to. There is none before versionWatch.
+// ancestor asks for the block at a height on the way to a later one, and is answered by an ancestor with the
+// block that the server has come to. There is none before versionWatch.
 type ancestor struct {
 	Block  object.Hash
 	Height uint64
@@ -26,30 +26,25 @@ func (m *ancestor) append(b []byte) []byte {
 }
 func (m *ancestor) read(r *object.Reader) { m.Block, m.Height = r.Hash(), r.Uint() }
 
-// Ancestor returns the block at a height that the parents of a block lead to, on the server's word. The error wraps
-// errors.ErrUnsupported if the server is of an earlier version.
+// Ancestor returns the block at a height that the parents of a block lead to, on the server's word. The error
+// wraps errors.ErrUnsupported if the server is of an earlier version.
 func (c *Client) Ancestor(ctx context.Context, block object.Hash, height uint64) (object.Hash, error) {
 	at, isKnown := ancestor{Block: block, Height: math.MaxUint64}, false
 	err := c.turn(ctx, func(w *wire) error {
 		for isKnown = c.home.Version >= versionWatch; isKnown && at.Height > height; {
-			if err := w.send(&ancestor{at.Block, height}); err != nil {
-				return err
-			}
-			m, err := w.answer()
+			next, err := call[*ancestor](w, &ancestor{at.Block, height})
 			if err != nil {
 				return err
 			}
-
-			next, ok := m.(*ancestor)
-			if !ok || next.Height > height && next.Height > at.Height-min(at.Height, maxDescent) {
-				return unexpected(m)
+			if next.Height > height && next.Height > at.Height-min(at.Height, maxDescent) {
+				return unexpected(next)
 			}
 			at = *next
 		}
 		return nil
 	})
 	if err == nil && !isKnown {
-		err = fmt.Errorf("the other side finds no ancestors: %w", errors.ErrUnsupported)
+		err = fmt.Errorf("the other side cannot look up ancestors: %w", errors.ErrUnsupported)
 	}
 	return at.Block, err
 }

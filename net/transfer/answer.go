@@ -12,7 +12,7 @@ import (
 	"aergo/repo/store"
 )
 
-// answerer answers for the objects of a source. It is used by one goroutine.
+// answerer serves the objects of a source. It is used by one goroutine.
 type answerer struct {
 	w      *wire
 	codec  *codec
@@ -42,8 +42,8 @@ type request struct {
 }
 
 // serve answers for objects and history until another message comes, and returns that.
-// The error is io.EOF at an orderly end. Requests are read ahead, so that whoever asks need
-// not wait for answers; no more than maxAhead of them are held.
+// The error is io.EOF at an orderly end. Requests are read ahead, so that the other side need not wait for
+// answers; no more than maxAhead of them are held.
 func (a *answerer) serve(ctx context.Context, maxBytes int, wait time.Duration) (message, error) {
 	requests := make(chan request, maxAhead)
 	go func() {
@@ -68,7 +68,7 @@ func (a *answerer) serve(ctx context.Context, maxBytes int, wait time.Duration) 
 			if failed == nil {
 				err := a.want(ctx, m.Hashes)
 				if err == nil && len(requests) == 0 {
-					err = a.flush(0) // who asked waits for it
+					err = a.flush(0) // the other side waits for it
 				}
 				failed = a.endReading(err)
 			}
@@ -94,7 +94,7 @@ func (a *answerer) serve(ctx context.Context, maxBytes int, wait time.Duration) 
 // lastWords is how long the other side may take to say why it hangs up.
 const lastWords = 5 * time.Second
 
-// endReading sees to it that no more requests are waited for after an error.
+// endReading stops waiting for requests after an error.
 func (a *answerer) endReading(err error) error {
 	if err == nil {
 		return nil
@@ -107,8 +107,7 @@ func (a *answerer) endReading(err error) error {
 	return err
 }
 
-// want readies objects, in parts of a size that both sides can hold, and sends those that
-// there are too many of.
+// want queues objects in parts that both sides can hold, and sends the oldest parts if the queue is full.
 func (a *answerer) want(ctx context.Context, hashes []object.Hash) error {
 	p := a.empty()
 	for i, h := range hashes {
@@ -138,8 +137,8 @@ func (a *answerer) want(ctx context.Context, hashes []object.Hash) error {
 	return a.ready(p)
 }
 
-// packed returns a parcel of one object as it is stored, compressed by itself; nil if it is not, or if the other side
-// cannot read that.
+// packed returns a parcel of one object as it is stored, compressed by itself; nil if it is not, or if the
+// other side cannot read that.
 func (a *answerer) packed(ctx context.Context, h object.Hash) *parcel {
 	source, ok := a.source.(repo.StoredSource)
 	if !ok {
@@ -154,7 +153,7 @@ func (a *answerer) packed(ctx context.Context, h object.Hash) *parcel {
 	return p
 }
 
-// ready has a parcel compressed, unless it is, and sends those that there are too many of. It
+// ready queues a parcel, starts to compress it if need be, and sends the oldest ones if the queue is full. It
 // does nothing with an empty one.
 func (a *answerer) ready(p *parcel) error {
 	switch {

@@ -38,13 +38,9 @@ func (a *asker) want(hashes []object.Hash) error {
 // receive waits for a part of the answer to the oldest request, and calls fn for each
 // object in it, in the order in which they were asked for.
 func (a *asker) receive(fn func(reply) error) error {
-	m, err := a.message(maxPartBytes + 16*maxWant)
+	part, err := expect[*objects](a.message(maxPartBytes + 16*maxWant))
 	if err != nil {
 		return err
-	}
-	part, ok := m.(*objects)
-	if !ok {
-		return unexpected(m)
 	}
 	if len(a.unanswered) == 0 || len(part.Sizes)/2 > a.unanswered[0] {
 		return fmt.Errorf("%w: objects that nobody asked for", ErrProtocol)
@@ -78,13 +74,9 @@ func (a *asker) history(heads []object.Hash, limit int) ([]object.Hash, error) {
 	if err := a.w.send(&history{Heads: heads, Limit: uint64(limit)}); err != nil {
 		return nil, err
 	}
-	m, err := a.message(maxHistory*object.HashSize + 64)
+	b, err := expect[*blocks](a.message(maxHistory*object.HashSize + 64))
 	if err != nil {
 		return nil, err
-	}
-	b, ok := m.(*blocks)
-	if !ok {
-		return nil, unexpected(m)
 	}
 	if len(b.IDs) > limit {
 		return nil, fmt.Errorf("%w: %d blocks listed, asked for %d", ErrProtocol, len(b.IDs), limit)

@@ -43,16 +43,9 @@ func (c *Client) Attest(ctx context.Context, known repo.AttestRequest) (repo.Att
 		if c.home.Version < versionAttest {
 			return nil
 		}
-		if err := w.send(&attest{known}); err != nil {
-			return err
-		}
-		m, err := w.answer()
+		a, err := call[*attested](w, &attest{known})
 		if err != nil {
 			return err
-		}
-		a, ok := m.(*attested)
-		if !ok {
-			return unexpected(m)
 		}
 		out = repo.Attestation{Then: a.Then}
 		if len(a.Finality) == 0 {

@@ -18,27 +18,24 @@ import (
 // Dialer opens a stream to the other side, which must be the same one each time.
 type Dialer func(ctx context.Context) (Stream, error)
 
-// ClientOptions are what a Client gets from outside.
+// ClientOptions configure a Client.
 type ClientOptions struct {
-	// Spool is a folder for what has come and has not been taken yet. It must be there. It
-	// may be shared with other transfers, at the same time too; what a transfer that was cut
-	// has left in it, the next one need not ask for.
+	// Spool is an existing folder for received objects that the repository has not stored yet. Transfers may
+	// share it, even concurrently, and resume from the objects that an interrupted one has left.
 	Spool billy.Filesystem
 	// MaxBytes bounds what the spool holds: 64 GiB if it is 0.
 	MaxBytes int64
-	// Lineage is the one that the repository must be of; zero for any.
+	// Lineage is the required lineage of the repository; zero for any.
 	Lineage object.Hash
 	// Timeouts bound the waiting for the other side.
 	Timeouts Timeouts
-	// Attempts is how often a stream that is lost is opened again without anything having
-	// come by the last one: 5 if it is 0, never if it is below.
+	// Attempts bounds the reconnections in a row that bring no object: 5 if it is 0, none if it is negative.
 	Attempts int
 	// Wait passes the time between two attempts; nil is a real wait.
 	Wait func(ctx context.Context, d time.Duration) error
-	// Progress is told how many objects have come, now and then; nil is nobody.
+	// Progress is called from time to time with the totals received; it may be nil.
 	Progress func(objects, bytes uint64)
-	// Sent is told how many objects have gone to the other side in a merge, now and then; nil
-	// is nobody.
+	// Sent is called from time to time with the number of objects sent in a merge; it may be nil.
 	Sent func(objects uint64)
 
 	limits limits
@@ -70,6 +67,7 @@ type Client struct {
 	opts       ClientOptions
 	codec      *codec
 	spool      *spool
+	source     *remoteSource
 
 	mu      sync.Mutex
 	w       *wire // nil if it is lost
@@ -77,7 +75,6 @@ type Client struct {
 	keep    bool // the spool, for the next transfer
 	objects uint64
 	bytes   uint64
-	singles uint64  // objects that were asked for one by one
 	wire    Traffic // of streams that are over
 }
 
@@ -106,6 +103,7 @@ func Open(ctx context.Context, dial Dialer, repository string, opts ClientOption
 		c.w.abort()
 		return nil, err
 	}
+	c.source = &remoteSource{c: c, source: source{spool: c.spool, came: c.count, turn: c.ask}}
 	return c, nil
 }
 
@@ -123,7 +121,7 @@ func (c *Client) connect(ctx context.Context) error {
 	}
 	if !c.home.Lineage.IsZero() && home.Lineage != c.home.Lineage {
 		w.abort()
-		return fmt.Errorf("%w: another repository answers by the name of %q now", ErrProtocol, c.repository)
+		return fmt.Errorf("%w: the name %q now belongs to another repository", ErrProtocol, c.repository)
 	}
 	w.version = home.Version
 	c.w, c.home = w, *home
@@ -141,7 +139,7 @@ func (c *Client) greet(ctx context.Context, w *wire) (*welcome, error) {
 	}
 	m, err := w.receive(2*maxTextBytes, w.timeouts.Turn)
 	if isEnd(err) {
-		err = fmt.Errorf("%w: the other side hangs up", ErrCut)
+		err = fmt.Errorf("%w: the other side hung up", ErrCut)
 	}
 	if err != nil {
 		return nil, err
@@ -153,7 +151,7 @@ func (c *Client) greet(ctx context.Context, w *wire) (*welcome, error) {
 	case home.Version < 1 || home.Version > Version:
 		return nil, fmt.Errorf("%w: it chose %d", ErrVersion, home.Version)
 	case home.Lineage.IsZero() || !want.IsZero() && home.Lineage != want:
-		return nil, fmt.Errorf("%w: it welcomes to the lineage %s", ErrProtocol, home.Lineage.Short())
+		return nil, fmt.Errorf("%w: it answers with the lineage %s", ErrProtocol, home.Lineage.Short())
 	}
 	return home, nil
 }
@@ -203,8 +201,7 @@ func (c *Client) again(ctx context.Context, attempt int, cause error) error {
 	}
 }
 
-// unreached makes the error of a connection that could not be made one that is worth
-// another try, unless it says that there is no use in that.
+// unreached marks the error of a failed connection as worth another try, unless it is permanent.
 func unreached(err error) error {
 	var remote *RemoteError
 	if errors.As(err, &remote) && remote.Code != CodeBusy || errors.Is(err, ErrProtocol) || errors.Is(err, ErrVersion) || errors.Is(err, ErrCut) {
@@ -213,7 +210,7 @@ func unreached(err error) error {
 	return fmt.Errorf("%w: %w", ErrCut, err)
 }
 
-// turn runs fn with a stream, and again with another one when that is cut. Whoever has given up asks for nothing.
+// turn runs fn with a stream, and again with another one when that is cut. It sends nothing if ctx has ended.
 func (c *Client) turn(ctx context.Context, fn func(w *wire) error) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -257,16 +254,9 @@ func (c *Client) Home(context.Context) (repo.Home, error) {
 func (c *Client) Refs(ctx context.Context) (repo.RemoteRefs, error) {
 	var out repo.RemoteRefs
 	err := c.turn(ctx, func(w *wire) error {
-		if err := w.send(&list{}); err != nil {
-			return err
-		}
-		m, err := w.answer()
+		r, err := call[*refs](w, &list{})
 		if err != nil {
 			return err
-		}
-		r, ok := m.(*refs)
-		if !ok {
-			return unexpected(m)
 		}
 		if r.Lineage != c.home.Lineage { // its Directory may have grown
 			return fmt.Errorf("%w: it lists the refs of another repository", ErrProtocol)
@@ -278,7 +268,7 @@ func (c *Client) Refs(ctx context.Context) (repo.RemoteRefs, error) {
 }
 
 // Objects implements repo.Remote. The source is a repo.Gatherer.
-func (c *Client) Objects() repo.Source { return &remoteSource{c} }
+func (c *Client) Objects() repo.Source { return c.source }
 
 // Merge implements repo.Remote. A merge that is asked for again after a cut is made once
 // only, as long as the other side remembers it.
@@ -297,26 +287,17 @@ func (c *Client) Merge(ctx context.Context, from repo.Source, req repo.RemoteMer
 		if err := w.send(m); err != nil {
 			return err
 		}
-		came, err := c.answer(ctx, w, from)
-		if err != nil {
-			return err
-		}
-		var ok bool
-		if out, ok = came.(*merged); !ok {
-			return unexpected(came)
-		}
-		return nil
+		out, err = expect[*merged](c.answer(ctx, w, from))
+		return err
 	})
 	if err != nil {
 		return repo.RemoteMerged{}, err
 	}
-	if out.Failed.Code != "" {
-		err = out.Failed.err()
-	}
-	return out.RemoteMerged, err
+	return out.RemoteMerged, out.Failed.failure()
 }
 
-// answer answers for the objects of a source until the other side says what became of a request, and returns that.
+// answer serves the objects of a source until the other side reports the outcome of a request, and returns
+// that message.
 func (c *Client) answer(ctx context.Context, w *wire, from repo.Source) (message, error) {
 	a := &answerer{w: w, codec: c.codec, source: from, sent: c.opts.Sent}
 	for {
@@ -334,8 +315,7 @@ func (c *Client) answer(ctx context.Context, w *wire, from repo.Source) (message
 	}
 }
 
-// Close implements repo.Remote. What has come is kept for the next transfer if this one
-// was cut.
+// Close implements repo.Remote. The spool is kept for the next transfer if this one was cut.
 func (c *Client) Close() error {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -10,8 +10,8 @@ import (
 	"aergo/repo/store"
 )
 
-// create opens a conversation in place of a hello, and asks for a new repository. The server asks for a list, and
-// for objects as in a merge, until it answers with a created.
+// create opens a conversation in place of a hello, and asks for a new repository. The server asks for a list,
+// and for objects as in a merge, until it answers with a created.
 type create struct {
 	Version    uint64 // the newest that the client speaks
 	Repository string
@@ -40,14 +40,15 @@ func (m *created) read(r *object.Reader)  { m.Failed.readFrom(r) }
 
 // Creator is a Host that makes repositories for peers.
 type Creator interface {
-	// Create makes a repository by a name, which CheckRepository has passed: a clone of another one, or an empty
-	// one if that is nil. It reads nothing of from unless the peer may, and otherwise fails with an error that
-	// wraps ErrNoCreator. If it fails, nothing is left.
+	// Create makes a repository by a name, which CheckRepository has passed: a clone of another one, or an
+	// empty one if that is nil. It reads nothing of from unless the peer may, and otherwise fails with an
+	// error that wraps ErrNoCreator. If it fails, nothing is left.
 	Create(ctx context.Context, peer, name string, from repo.Remote) error
 }
 
-// Create asks the other side of a stream to make a repository, as a clone of one that is here, or empty if from is
-// nil. sent is told how many objects have gone, now and then, and may be nil. The caller closes the stream.
+// Create asks the other side of a stream to make a repository, as a clone of one that is here, or empty if
+// from is nil. sent is told how many objects have gone, now and then, and may be nil. The caller closes the
+// stream.
 //
 // The error is a *RemoteError if the other side refuses. After ErrCut the repository may be there or not.
 func Create(ctx context.Context, s Stream, name string, from repo.Remote, sent func(objects uint64)) error {
@@ -66,18 +67,11 @@ func Create(ctx context.Context, s Stream, name string, from repo.Remote, sent f
 		return interrupted(ctx, err)
 	}
 
-	came, err := (&Client{codec: codec, opts: ClientOptions{Sent: sent}}).offer(ctx, w, from)
+	out, err := expect[*created]((&Client{codec: codec, opts: ClientOptions{Sent: sent}}).offer(ctx, w, from))
 	if err != nil {
 		return interrupted(ctx, err)
 	}
-	out, ok := came.(*created)
-	switch {
-	case !ok:
-		return unexpected(came)
-	case out.Failed.Code != "":
-		return out.Failed.err()
-	}
-	return nil
+	return out.Failed.failure()
 }
 
 // offer answers for a repository, which may be nil, until the other side says what has become of a create.
@@ -98,13 +92,13 @@ func (c *Client) offer(ctx context.Context, w *wire, from repo.Remote) (message,
 	return c.answer(ctx, w, from.Objects())
 }
 
-// noObjects is the source of whoever has listed nothing.
+// noObjects is the source of a client that has listed no refs.
 type noObjects struct{}
 
 func (noObjects) Get(context.Context, object.Hash) ([]byte, error)  { return nil, store.ErrNotFound }
 func (noObjects) Seal(context.Context, object.Hash) ([]byte, error) { return nil, store.ErrNotFound }
 
-// create has the host make a repository, whose objects come from the other side of the wire.
+// create asks the host to make a repository, whose objects come from the other side of the wire.
 func (s *Server) create(ctx context.Context, w *wire, peer string, m *create) error {
 	creator, ok := s.opts.Host.(Creator)
 	switch {
@@ -118,26 +112,20 @@ func (s *Server) create(ctx context.Context, w *wire, peer string, m *create) er
 	}
 	w.version = min(m.Version, Version)
 
-	ctx, cancel := context.WithCancelCause(ctx)
-	defer cancel(nil)
-	beat := heartbeat(w, cancel)
-	failed, err := s.asking(ctx, w, "", func(from *pushedSource) error {
-		if m.Empty {
-			return creator.Create(ctx, peer, m.Repository, nil)
-		}
-		return creator.Create(ctx, peer, m.Repository, &offered{source: from})
+	var answer created
+	err := keepWaiting(ctx, w, func(ctx context.Context) (err error) {
+		answer.Failed, err = s.asking(ctx, w, "", func(from *pushedSource) error {
+			if m.Empty {
+				return creator.Create(ctx, peer, m.Repository, nil)
+			}
+			return creator.Create(ctx, peer, m.Repository, &offered{source: from})
+		})
+		return err
 	})
-	beat()
-
-	switch {
-	case failed != nil && ctx.Err() != nil:
-		return context.Cause(ctx)
-	case failed != nil:
-		return failed
-	case err != nil:
-		return w.send(&created{Failed: *refuse(err)})
+	if err != nil {
+		return err
 	}
-	return w.send(&created{})
+	return w.send(&answer)
 }
 
 // offered is a client's repository while the server clones it. It is used by one goroutine.
@@ -152,14 +140,10 @@ func (o *offered) Refs(ctx context.Context) (repo.RemoteRefs, error) {
 		return o.listed.RemoteRefs, nil
 	}
 
-	ask := &o.source.asker
-	err := o.source.turn(ctx, func() error {
-		if err := ask.w.send(&list{}); err != nil {
-			return err
-		}
-		m, err := ask.message(ask.w.limits.askedBytes)
-		if o.listed, _ = m.(*refs); err == nil && o.listed == nil {
-			err = unexpected(m)
+	err := o.source.turn(ctx, func(a *asker) error {
+		err := a.w.send(&list{})
+		if err == nil {
+			o.listed, err = expect[*refs](a.message(a.w.limits.askedBytes))
 		}
 		return err
 	})

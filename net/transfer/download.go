@@ -15,7 +15,8 @@ import (
 // versionDownload is the first version in which a history can be had as it lies in packs.
 const versionDownload = 4
 
-// download asks for what the heads lead to, as frames of packs, and is answered by frames until one of those has none.
+// download asks for what the heads lead to, as frames of packs, and is answered by frames until one of those
+// has none.
 type download struct {
 	Heads     []object.Hash
 	FromBytes uint64 // if the packs have fewer, there is nothing to come
@@ -56,34 +57,35 @@ func (m *frames) read(r *object.Reader) {
 
 // download sends what a source has of a history, as it lies in its packs.
 func (s *Server) download(ctx context.Context, w *wire, from repo.Source, m *download) error {
-	ctx, cancel := context.WithCancelCause(ctx)
-	defer cancel(nil)
-	beat := heartbeat(w, cancel) // finding out what the heads lead to takes a while
+	packs, ok := from.(repo.FrameSource)
+	if !ok {
+		return w.send(&frames{})
+	}
+
 	part, sizeBytes := &frames{}, 0
 	plainer := store.WithoutColumns()
-	var err error
-	if packs, ok := from.(repo.FrameSource); ok {
-		err = packs.Frames(ctx, m.Heads, int64(min(m.FromBytes, 1<<62)), func(frame []byte) error {
-			if m.Skip > 0 {
-				m.Skip--
-				return nil
+	add := func(frame []byte) (err error) {
+		if m.Skip > 0 {
+			m.Skip--
+			return nil
+		}
+		if w.version < versionColumns {
+			if frame, err = plainer(frame); err != nil {
+				return err
 			}
-			if w.version < versionColumns {
-				var err error
-				if frame, err = plainer(frame); err != nil {
-					return err
-				}
-			}
-			part.Frames, sizeBytes = append(part.Frames, frame), sizeBytes+len(frame)
-			if sizeBytes < partBytes && len(part.Frames) < maxFrames {
-				return nil
-			}
-			err := w.send(part)
-			part.Frames, sizeBytes = nil, 0
-			return err
-		})
+		}
+		part.Frames, sizeBytes = append(part.Frames, frame), sizeBytes+len(frame)
+		if sizeBytes < partBytes && len(part.Frames) < maxFrames {
+			return nil
+		}
+		err = w.send(part)
+		part.Frames, sizeBytes = nil, 0
+		return err
 	}
-	beat()
+
+	err := keepWaiting(ctx, w, func(ctx context.Context) error { // finding out what the heads lead to takes a while
+		return packs.Frames(ctx, m.Heads, int64(min(m.FromBytes, 1<<62)), add)
+	})
 	if err == nil && len(part.Frames) > 0 {
 		err = w.send(part)
 	}
@@ -93,8 +95,8 @@ func (s *Server) download(ctx context.Context, w *wire, from repo.Source, m *dow
 	return w.send(&frames{})
 }
 
-// A connection that brings less than this in this time is one over which only what has been signed should travel: states
-// are several times as much, and what was signed is kept when the connection is cut.
+// A connection is slow if it carries less than fastBytes in fastTime. Then only signed objects are fetched:
+// states are several times as large, and a download of packs cannot be resumed by a later process.
 const (
 	fastBytes = 4 << 20
 	fastTime  = 400 * time.Millisecond
@@ -103,7 +105,8 @@ const (
 // errSlow says that a connection is slow.
 var errSlow = errors.New("the connection is slow")
 
-// Frames implements repo.FrameSource. Over a slow connection, and from a server of an earlier version, nothing comes.
+// Frames implements repo.FrameSource. Over a slow connection, and from a server of an earlier version,
+// nothing comes.
 func (s *remoteSource) Frames(ctx context.Context, heads []object.Hash, fromBytes int64, fn func(frame []byte) error) error {
 	if len(heads) > maxDownloadHeads {
 		return nil
@@ -114,11 +117,7 @@ func (s *remoteSource) Frames(ctx context.Context, heads []object.Hash, fromByte
 			return nil
 		}
 		err := d.run(w, &download{Heads: heads, FromBytes: uint64(fromBytes), Skip: d.given})
-		if errors.Is(err, errSlow) {
-			s.c.drop()
-			return nil
-		}
-		if d.failed != nil {
+		if errors.Is(err, errSlow) || d.failed != nil {
 			s.c.drop()
 			return nil
 		}
@@ -151,16 +150,9 @@ func (d *downloading) run(w *wire, m *download) error {
 		return err
 	}
 	for {
-		answer, err := w.answer()
+		part, err := await[*frames](w)
 		if err != nil {
 			return err
-		}
-		part, ok := answer.(*frames)
-		if _, works := answer.(*working); works {
-			continue
-		}
-		if !ok {
-			return unexpected(answer)
 		}
 		if err := d.take(part.Frames); err != nil {
 			return err

@@ -37,8 +37,8 @@ func TestLargeHistoriesComeAsTheyLie(t *testing.T) {
 	if !w.copied("down") {
 		t.Error("it came object by object")
 	}
-	if c := w.clients[len(w.clients)-1]; c.singles > 0 {
-		t.Errorf("%d objects were asked for one by one", c.singles)
+	if c := w.clients[len(w.clients)-1]; c.source.singles.Load() > 0 {
+		t.Errorf("%d objects were asked for one by one", c.source.singles.Load())
 	}
 	nothingLeft(t, w.client.Spool)
 }

@@ -70,18 +70,18 @@ var (
 	ErrDenied = errors.New("denied")
 	// ErrNoCreator says that a peer may not make repositories.
 	ErrNoCreator = errors.New("may not make repositories here")
-	// ErrTaken says that the name of a new repository, or its beginning, is that of something else.
+	// ErrTaken says that the name of a new repository, or a prefix of it, is in use.
 	ErrTaken = errors.New("is taken on the host")
-	// ErrBusy says that a server has as many conversations as it holds.
+	// ErrBusy says that a server has reached its limit of conversations.
 	ErrBusy = errors.New("the other side is busy")
-	// ErrTooLarge says that more was to be received than may be.
-	ErrTooLarge = errors.New("too much to receive")
+	// ErrTooLarge says that a transfer exceeds a limit.
+	ErrTooLarge = errors.New("transfer too large")
 	// ErrVersion says that two sides speak no version of the protocol in common.
 	ErrVersion = errors.New("no version of the protocol in common")
 )
 
 // HintQuota says what helps when a quota is used up.
-const HintQuota = "ask who runs the host for a higher quota, or to make room: there, aergo gc frees what deleted branches have held"
+const HintQuota = "ask the host's operator for a higher quota, or to run aergo gc, which frees the space of deleted branches"
 
 // meaning is what a code stands for on both sides.
 type meaning struct {
@@ -90,14 +90,14 @@ type meaning struct {
 	hint string
 }
 
-// meanings lists them, the more particular first: an error has the first one that it is.
+// meanings lists the more specific errors first, since the first match decides.
 func meanings() []meaning {
 	return []meaning{
 		{CodeNoTurn, charter.ErrDenied, "push to the node of that delegate: aergo network status says where it is"},
 		{CodeLacking, repo.ErrRemotePartial, "go to the repository that it was cloned from"},
 		{CodeLacking, repo.ErrBeyond, ""},
 		{CodeLacking, repo.ErrLeftOut, ""},
-		{CodeNoContent, contents.ErrNotHere, "aergo file get brings what the files hold, if a remote has it; then push again"},
+		{CodeNoContent, contents.ErrNotHere, "aergo file get fetches the contents of the files, if a remote has them; then push again"},
 		{CodeNoFiles, remote.ErrNetworkFiles, "try again when more of its delegates run aergo 0.2 or later"},
 		{CodeErased, redact.ErrErased, "aergo pull erases it here, too; then push again"},
 		{CodeUpgrade, branch.ErrUpgrade, "its owner, or each of its delegates, types aergo upgrade there"},
@@ -116,25 +116,25 @@ func meanings() []meaning {
 		{CodeProtected, plumbing.ErrProtected, "aergo propose asks for it to be reviewed and merged"},
 		{CodeProposal, proposal.ErrRefused, "aergo proposals show NUMBER says how it stands"},
 		{CodeNoRef, proposal.ErrNotFound, "aergo proposals --all lists them"},
-		{CodeDenied, ErrDenied, "an administrator gives the permission: aergo directory grant NAME write; who may propose types aergo propose"},
+		{CodeDenied, ErrDenied, "an administrator gives the permission: aergo directory grant NAME write; with the permission propose, type aergo propose"},
 		{CodeDenied, repo.ErrNotPermitted, "an administrator gives the permission: aergo directory grant NAME write"},
-		{CodeConflict, repo.ErrConflict, "push without --strict to leave out what conflicts"},
+		{CodeConflict, repo.ErrConflict, "push without --strict to leave out the conflicting transactions"},
 		{CodeUnmergeable, edit.ErrKeyChanged, "merge it here first: aergo pull; then push again"},
 		{CodeUnmergeable, contract.ErrResolver, "merge it here first: aergo pull; then push again"},
 		{CodeForeign, branch.ErrForeign, "only clones of one repository share transactions"},
 		{CodeSignature, key.ErrBadSignature, "aergo verify says which block is not sound"},
 		{CodeInvalid, branch.ErrInvalid, "aergo verify says which block is not sound"},
-		{CodeNoRepository, repo.ErrNoRepository, "check the name; a private repository answers those alone whose key it knows: aergo directory key prints yours"},
-		{CodeNoRepository, repo.ErrNoRemote, "check the name; a private repository answers those alone whose key it knows: aergo directory key prints yours"},
+		{CodeNoRepository, repo.ErrNoRepository, "check the name; a private repository answers only keys that it knows: aergo directory key prints yours"},
+		{CodeNoRepository, repo.ErrNoRemote, "check the name; a private repository answers only keys that it knows: aergo directory key prints yours"},
 		{CodeNoKey, key.ErrNoKey, "the other side lacks the key that signs its blocks"},
 		{CodeNoRef, ref.ErrNotFound, ""},
 		{CodeNoRef, repo.ErrNoSubmission, ""},
 		{CodeExists, ref.ErrExists, ""},
 		{CodeBadName, ref.ErrBadName, ""},
-		{CodeNoSpace, syscall.ENOSPC, "ask who runs the other side to make room; nothing was changed"},
-		{CodeNoSpace, syscall.EDQUOT, "ask who runs the other side to make room; nothing was changed"},
-		{CodeReadOnly, syscall.EROFS, "ask who runs the other side to look at its disk; nothing was changed"},
-		{CodeStale, branch.ErrStale, "what is pending on the other side stands in the way"},
+		{CodeNoSpace, syscall.ENOSPC, "ask the operator of the other side to make room; nothing was changed"},
+		{CodeNoSpace, syscall.EDQUOT, "ask the operator of the other side to make room; nothing was changed"},
+		{CodeReadOnly, syscall.EROFS, "ask the operator of the other side to check its disk; nothing was changed"},
+		{CodeStale, branch.ErrStale, "pending transactions on the other side are in the way"},
 		{CodeBusy, lock.ErrBusy, "try again later"},
 		{CodeDamaged, store.ErrCorrupt, "aergo fsck says what is damaged"},
 		{CodeMalformed, object.ErrMalformed, "aergo fsck says what is damaged"},
@@ -142,8 +142,8 @@ func meanings() []meaning {
 	}
 }
 
-// RemoteError is what the other side said when it refused. It is the error that its code
-// stands for, too, such as repo.ErrConflict, and has the fault as branch.FaultOf finds it.
+// RemoteError is a refusal by the other side. It matches the error that its code stands for, such as
+// repo.ErrConflict, and branch.FaultOf finds its fault.
 type RemoteError struct {
 	Code  Code
 	Fault branch.Fault // the rule that was broken; empty if the other side did not say
@@ -165,10 +165,10 @@ func (e *RemoteError) Is(target error) bool {
 			return true
 		}
 	}
-	return e.Code == CodeNoRepository && target == repo.ErrNoRemote
+	return false
 }
 
-// As gives away the fault, and the time to wait that a busy network has named.
+// As extracts the fault, and the time to wait that a busy network has named.
 func (e *RemoteError) As(target any) bool {
 	switch target := target.(type) {
 	case *branch.Fault:
@@ -185,7 +185,8 @@ func (e *RemoteError) As(target any) bool {
 	return false
 }
 
-// noSeat ends what a node of a network answers to a push that only a delegate can take. Its code has always been CodeDenied.
+// noSeat ends what a node of a network answers to a push that only a delegate can take. Its code has always
+// been CodeDenied.
 const noSeat = "has no seat among the delegates"
 
 // Hint returns what may help, or nothing.
@@ -202,8 +203,8 @@ func (e *RemoteError) Hint() string {
 	return ""
 }
 
-// refuse puts an error in the words of the protocol. What nobody foresaw may tell what
-// is nobody's business, so it is not told.
+// refuse turns an error into a refusal. The text of an unexpected error is withheld, since it may reveal
+// private details.
 func refuse(err error) *refusal {
 	var remote *RemoteError
 	if errors.As(err, &remote) {
@@ -222,6 +223,22 @@ func refuse(err error) *refusal {
 		return &refusal{Code: m.code, Fault: branch.FaultOf(err), Text: err.Error()}
 	}
 	return &refusal{Code: CodeInternal, Text: "something went wrong on the other side; its log says what"}
+}
+
+// refusalOf returns the field Failed of an answer: zero for no error.
+func refusalOf(err error) refusal {
+	if err == nil {
+		return refusal{}
+	}
+	return *refuse(err)
+}
+
+// failure returns the error in the field Failed of an answer, and nil if there is none.
+func (m *refusal) failure() error {
+	if m.Code == "" {
+		return nil
+	}
+	return m.err()
 }
 
 func (m *refusal) err() error { return &RemoteError{Code: m.Code, Fault: m.Fault, Text: m.Text} }

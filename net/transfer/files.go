@@ -13,7 +13,8 @@ import (
 // versionFiles is the first version in which files can be brought ahead of what names them.
 const versionFiles = 5
 
-// bring asks the server to take what files hold, for which it asks as in a merge. It is answered by a brought.
+// bring asks the server to take what files hold, for which it asks as in a merge. It is answered by a
+// brought.
 type bring struct {
 	Branch ref.Name // to which the files are going to be submitted; empty between nodes of a network
 	Files  []object.FileRef
@@ -48,28 +49,21 @@ func (m *brought) read(r *object.Reader)  { m.Failed.readFrom(r) }
 func (c *Client) TakeFiles(ctx context.Context, from repo.Source, branch ref.Name, files []object.FileRef) error {
 	for some := range slices.Chunk(files, maxFiles) {
 		var out *brought
-		err := c.turn(ctx, func(w *wire) error {
+		err := c.turn(ctx, func(w *wire) (err error) {
 			if c.home.Version < versionFiles {
 				return fmt.Errorf("%w: it speaks version %d", repo.ErrTakesNoFiles, c.home.Version)
 			}
 			if err := w.send(&bring{branch, some}); err != nil {
 				return err
 			}
-			came, err := c.answer(ctx, w, from)
-			if err != nil {
-				return err
-			}
-			var ok bool
-			if out, ok = came.(*brought); !ok {
-				return unexpected(came)
-			}
-			return nil
+			out, err = expect[*brought](c.answer(ctx, w, from))
+			return err
 		})
+		if err == nil {
+			err = out.Failed.failure()
+		}
 		if err != nil {
 			return err
-		}
-		if out.Failed.Code != "" {
-			return out.Failed.err()
 		}
 	}
 	return nil
@@ -84,20 +78,16 @@ func (s *Server) bring(ctx context.Context, w *wire, r Repository, peer, name st
 	if !ok {
 		return w.send(&brought{Failed: *refuse(repo.ErrTakesNoFiles)})
 	}
-	ctx, cancel := context.WithCancelCause(ctx)
-	defer cancel(nil)
-	beat := heartbeat(w, cancel)
-	failed, err := s.asking(ctx, w, name, func(from *pushedSource) error { return taker.TakeFiles(ctx, from, m.Branch, m.Files) })
-	beat()
-	switch {
-	case failed != nil && ctx.Err() != nil:
-		return context.Cause(ctx)
-	case failed != nil:
-		return failed
-	case err != nil:
-		return w.send(&brought{Failed: *refuse(err)})
+
+	var answer brought
+	err := keepWaiting(ctx, w, func(ctx context.Context) (err error) {
+		answer.Failed, err = s.asking(ctx, w, name, func(from *pushedSource) error { return taker.TakeFiles(ctx, from, m.Branch, m.Files) })
+		return err
+	})
+	if err != nil {
+		return err
 	}
-	return w.send(&brought{})
+	return w.send(&answer)
 }
 
 var _ repo.FileTaker = (*Client)(nil)

@@ -9,6 +9,7 @@ import (
 	"os"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/klauspost/compress/zstd"
@@ -294,8 +295,11 @@ func TestBombs(t *testing.T) {
 	}
 }
 
-// Who says nothing, or too little at a time, holds nobody up for long.
-func TestSlowPeers(t *testing.T) {
+// A peer that says nothing, or too little at a time, holds nobody up for long. The time is simulated, so that
+// only such peers miss the short timeouts.
+func TestSlowPeers(t *testing.T) { synctest.Test(t, slowPeers) }
+
+func slowPeers(t *testing.T) {
 	w := newWorld(t)
 	repotest.Put(t, w.init("up", "ada"), "a", "n", 1)
 	w.client.Timeouts = hasty()

@@ -19,10 +19,6 @@ const versionAttest = 2
 // versionColumns is the first version in which what is stored in columns travels so.
 const versionColumns = 7
 
-// ProtocolID names the protocol where streams are told apart by name. Its number is that
-// of the frames and of the first message, which agree on everything else.
-const ProtocolID = "/aergo/transfer/1"
-
 // Limits of messages. What is beyond them breaks the protocol.
 const (
 	maxWant    = 512     // objects that are asked for at once

@@ -78,8 +78,8 @@ func TestPartsOverTheWire(t *testing.T) {
 		}
 		got := c.Traffic()
 		t.Logf("%s: %d bytes came, %d%% of %d", test.name, got.Received, 100*got.Received/all.Received, all.Received)
-		if 100*got.Received > test.share*all.Received || c.singles > 2 {
-			t.Errorf("%s: %d bytes came, %d%%; %d objects were asked for one by one", test.name, got.Received, 100*got.Received/all.Received, c.singles)
+		if 100*got.Received > test.share*all.Received || c.source.singles.Load() > 2 {
+			t.Errorf("%s: %d bytes came, %d%%; %d objects were asked for one by one", test.name, got.Received, 100*got.Received/all.Received, c.source.singles.Load())
 		}
 		repotest.Sound(t, r)
 	}
@@ -102,8 +102,8 @@ func TestPartsOverTheWire(t *testing.T) {
 	_, err = r.Deepen(t.Context(), repo.DeepenRequest{Depth: repo.Unshallow})
 	must.Do(t, err)
 	c = w.clients[len(w.clients)-1]
-	if v, err := r.Verify(t.Context(), repo.VerifyRequest{All: true}); err != nil || v.Beyond != 0 || c.singles > 2 {
-		t.Errorf("verified %+v: %v; %d objects were asked for one by one", v, err, c.singles)
+	if v, err := r.Verify(t.Context(), repo.VerifyRequest{All: true}); err != nil || v.Beyond != 0 || c.source.singles.Load() > 2 {
+		t.Errorf("verified %+v: %v; %d objects were asked for one by one", v, err, c.source.singles.Load())
 	}
 	t.Logf("deepening: %+v, then %+v", before, c.Traffic())
 	repotest.Sound(t, r)

@@ -5,12 +5,6 @@ import (
 	"io"
 )
 
-// Pass implements repo.Passing.
-func (s *remoteSource) Pass(fn func() error) error { return s.c.spool.pass(fn) }
-
-// Pass implements repo.Passing.
-func (s *pushedSource) Pass(fn func() error) error { return s.spool.pass(fn) }
-
 // pass calls fn, and forgets what has come meanwhile. After an error it stays for the next transfer.
 func (s *spool) pass(fn func() error) error {
 	s.mu.Lock()

@@ -75,12 +75,9 @@ func readTags(r *object.Reader) []ref.Tag {
 
 // readName reads a name and refuses one that is not safe.
 func readName(r *object.Reader) ref.Name {
-	n := ref.Name(r.Text(ref.NameMaxBytes))
-	if r.Err() != nil {
-		return ""
-	}
-	if err := n.Check(); err != nil {
-		r.Fail("%v", err)
+	n := readOptionalName(r)
+	if n == "" {
+		r.Fail("%v", n.Check())
 	}
 	return n
 }

@@ -50,14 +50,14 @@ func (w *world) overLibp2p(limits peer.Limits) *peer.Host {
 		return h
 	}
 	server := start("127.0.0.1:0")
-	server.Handle(ProtocolID, func(ctx context.Context, from peer.ID, s peer.Stream) {
+	server.Handle(Protocol, func(ctx context.Context, from peer.ID, s peer.Stream) {
 		_ = w.server.Serve(ctx, s, string(from))
 	})
 	client := start()
 	at := server.Addresses()[0]
 	w.dial = func(string) Dialer {
 		return func(ctx context.Context) (Stream, error) {
-			s, _, err := client.Open(ctx, peer.Address{HostPort: at.HostPort}, ProtocolID)
+			s, _, err := client.Open(ctx, peer.Address{HostPort: at.HostPort}, Protocol)
 			if err != nil {
 				return nil, err
 			}
@@ -286,8 +286,8 @@ func remoteVerbs(t *testing.T, w *world, y way) {
 	}
 	repotest.WantField(t, bobs, "c", "n", "2")
 	for _, c := range w.clients {
-		if c.singles != 0 {
-			t.Errorf("%d objects were asked for one by one", c.singles)
+		if c.source.singles.Load() != 0 {
+			t.Errorf("%d objects were asked for one by one", c.source.singles.Load())
 		}
 	}
 	if infos, err := w.client.Spool.ReadDir(""); err == nil && len(infos) != 0 {

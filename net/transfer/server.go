@@ -25,20 +25,19 @@ const (
 	Write Verb = "write" // merge into its branches
 )
 
-// Host is the repositories that a Server answers for.
+// Host provides the repositories that a Server serves.
 type Host interface {
 	// Repository returns a repository by its name, which CheckRepository has passed, or fails
 	// with an error that wraps repo.ErrNoRepository.
 	Repository(ctx context.Context, name string) (Repository, error)
 	// Allow says whether a peer may do something with a repository: nil if so, otherwise an
-	// error that wraps ErrDenied. Whoever may not read is told that there is no such repository.
+	// error that wraps ErrDenied. A peer that may not read is told that there is no such repository.
 	// Writing is about a branch; reading is about none.
 	Allow(ctx context.Context, peer, name string, verb Verb, branch ref.Name) error
 }
 
-// Repository is one of them. It is a repo.Remote, but for its end, and safe for concurrent
-// use. One that is a repo.Submitter, too, takes submissions; one that is a repo.Attester
-// says what the network vouches for that runs it.
+// Repository is a repo.Remote without Close, and is safe for concurrent use. If it is also a repo.Submitter
+// it accepts submissions, and if it is a repo.Attester it proves which blocks its network has made final.
 type Repository interface {
 	Home(ctx context.Context) (repo.Home, error)
 	Refs(ctx context.Context) (repo.RemoteRefs, error)
@@ -46,13 +45,14 @@ type Repository interface {
 	Merge(ctx context.Context, from repo.Source, req repo.RemoteMerge) (repo.RemoteMerged, error)
 }
 
-// ServerOptions are what a Server gets from outside.
+// ServerOptions configure a Server.
 type ServerOptions struct {
 	Host Host
-	// Spool gives the folder for what is pushed to a repository, or for a new one if the name is empty. It must be there.
+	// Spool returns an existing folder for objects that are pushed to a repository, or to a new one if the
+	// name is empty.
 	Spool func(repository string) (billy.Filesystem, error)
-	// Room says how many bytes a push may bring to a repository, or to a new one if the name is empty, and the error with
-	// which more is refused, nil for no bound. It may be nil.
+	// Room says how many bytes a push may bring to a repository, or to a new one if the name is empty, and
+	// the error with which more is refused, nil for no bound. It may be nil.
 	Room func(repository string) (leftBytes int64, full error)
 	// MaxPushBytes bounds what a push brings: 16 GiB if it is 0.
 	MaxPushBytes int64
@@ -62,14 +62,14 @@ type ServerOptions struct {
 	MaxPerPeer int
 	// Timeouts bound the waiting for clients.
 	Timeouts Timeouts
-	// Report is told of each conversation that has ended; nil is nobody. It must be safe for
+	// Report is called at the end of each conversation, and may be nil. It must be safe for
 	// concurrent use.
 	Report func(Report)
 
 	limits limits
 }
 
-// Report is what became of a conversation.
+// Report is the outcome of a conversation.
 type Report struct {
 	Peer       string
 	Repository string // empty if it was not named
@@ -122,9 +122,9 @@ func NewServer(opts ServerOptions) (*Server, error) {
 // helloWait is how long a client may take to say what it wants.
 const helloWait = 10 * time.Second
 
-// Serve holds one conversation with a peer, whose name the stream's maker vouches for, and
+// Serve holds one conversation with a peer, which the caller has authenticated, and
 // closes the stream. It returns why the conversation ended, nil if in order; ctx ends it
-// at once. What a panic in a repository leaves behind is the caller's to judge.
+// at once. It does not recover from a panic in a repository.
 func (s *Server) Serve(ctx context.Context, stream Stream, peer string) error {
 	w := newWire(stream, s.opts.Timeouts, s.opts.limits)
 	began := time.Now()
@@ -175,7 +175,7 @@ func (s *Server) converse(ctx context.Context, w *wire, peer string, report *Rep
 		if err != nil {
 			return err
 		}
-		// What a peer may do can end while it talks.
+		// A permission can be revoked during a conversation.
 		if err := s.mayRead(ctx, peer, name); err != nil {
 			return err
 		}
@@ -266,7 +266,7 @@ func (s *Server) greet(ctx context.Context, w *wire, peer string, m message) (r 
 	return r, name, w.send(&welcome{Version: w.version, Home: home})
 }
 
-// mayRead fails for whoever may not read as if there were no repository.
+// mayRead tells a peer that may not read that there is no such repository.
 func (s *Server) mayRead(ctx context.Context, peer, name string) error {
 	err := s.opts.Host.Allow(ctx, peer, name, Read, "")
 	if errors.Is(err, ErrDenied) {
@@ -275,7 +275,7 @@ func (s *Server) mayRead(ctx context.Context, peer, name string) error {
 	return err
 }
 
-// absentError is told to the other side in the same words, whatever the reason.
+// absentError reaches the other side with the same text, whatever its cause.
 type absentError struct {
 	name  string
 	cause error
@@ -301,15 +301,13 @@ func (s *Server) merge(ctx context.Context, w *wire, r Repository, peer, name st
 	if err := s.opts.Host.Allow(ctx, peer, name, Write, m.Branch); err != nil {
 		return err
 	}
-	ctx, cancel := context.WithCancelCause(ctx)
-	defer cancel(nil)
-	beat := heartbeat(w, cancel)
-	answer, err := s.mergeOnce(ctx, w, r, answerKey{peer, name, m.Nonce, object.Sum(m.append(nil))}, m.RemoteMerge)
-	beat()
+
+	var answer *merged
+	err := keepWaiting(ctx, w, func(ctx context.Context) (err error) {
+		answer, err = s.mergeOnce(ctx, w, r, answerKey{peer, name, m.Nonce, object.Sum(m.append(nil))}, m.RemoteMerge)
+		return err
+	})
 	if err != nil {
-		if ctx.Err() != nil {
-			err = context.Cause(ctx)
-		}
 		return err
 	}
 	if w.version < versionWords {
@@ -329,17 +327,14 @@ func (s *Server) mergeOnce(ctx context.Context, w *wire, r Repository, key answe
 	if turn.answer != nil {
 		return turn.answer, nil
 	}
-	var out repo.RemoteMerged
-	failed, err := s.asking(ctx, w, key.repository, func(from *pushedSource) (err error) {
-		out, err = r.Merge(ctx, from, req)
+
+	answer := &merged{}
+	answer.Failed, err = s.asking(ctx, w, key.repository, func(from *pushedSource) (err error) {
+		answer.RemoteMerged, err = r.Merge(ctx, from, req)
 		return err
 	})
-	if failed != nil {
-		return nil, failed
-	}
-	answer := &merged{RemoteMerged: out}
 	if err != nil {
-		answer.Failed = *refuse(err)
+		return nil, err
 	}
 	if len(answer.append(nil)) <= s.opts.limits.mergeBytes {
 		turn.answer = answer
@@ -347,30 +342,45 @@ func (s *Server) mergeOnce(ctx context.Context, w *wire, r Repository, key answe
 	return answer, nil
 }
 
-// asking calls fn with the objects of the client, and returns its error. failed is an error that ends the conversation.
-func (s *Server) asking(ctx context.Context, w *wire, repository string, fn func(from *pushedSource) error) (failed, err error) {
+// asking calls fn with the objects of the client, and returns its error as a refusal, which is zero if it has
+// succeeded. err ends the conversation.
+func (s *Server) asking(ctx context.Context, w *wire, repository string, fn func(from *pushedSource) error) (_ refusal, err error) {
 	folder, err := s.opts.Spool(repository)
 	if err != nil {
-		return err, nil
+		return refusal{}, err
 	}
 	sp, err := openSpool(folder, s.opts.MaxPushBytes, s.opts.limits.spoolFiles, s.codec)
 	if err != nil {
-		return err, nil
+		return refusal{}, err
 	}
 	if s.opts.Room != nil {
 		sp.roomBytes, sp.full = s.opts.Room(repository)
 	}
-	from := &pushedSource{asker: asker{w: w, codec: s.codec}, spool: sp}
+
+	from := newPushedSource(sp, asker{w: w, codec: s.codec})
 	err = fn(from)
-	_ = sp.close(from.cut) // a file that stays is no harm, and what fn does is done or not
+	_ = sp.close(from.cut) // a file that stays does no harm, and changes nothing about the outcome
 	if err == nil {
-		return nil, nil
+		return refusal{}, nil
 	}
-	return cmp.Or(from.failed, ctx.Err()), err
+	return *refuse(err), cmp.Or(from.failed, ctx.Err())
 }
 
-// heartbeat tells the other side that something goes on, until stop is called. If nobody
-// listens any more, it cancels.
+// keepWaiting calls fn, and meanwhile tells the client from time to time that the server is working. If the
+// client no longer listens, the context of fn ends, and an error of fn is replaced by the cause.
+func keepWaiting(ctx context.Context, w *wire, fn func(context.Context) error) error {
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	defer heartbeat(w, cancel)()
+
+	err := fn(ctx)
+	if err != nil && ctx.Err() != nil {
+		return context.Cause(ctx)
+	}
+	return err
+}
+
+// heartbeat sends a working message at intervals until stop is called. It cancels if that fails.
 func heartbeat(w *wire, cancel context.CancelCauseFunc) (stop func()) {
 	every := min(w.limits.heartbeat, w.timeouts.Turn/4)
 	var mu sync.Mutex

@@ -9,8 +9,8 @@ import (
 	"aergo/repo/ref"
 )
 
-// versionSlashes is the first version in which branches and tags may have a slash in their names. A side that speaks
-// an earlier one takes such a name for a mistake: it is not told of them.
+// versionSlashes is the first version in which branches and tags may have a slash in their names. A side that
+// speaks an earlier one takes such a name for a mistake: it is not told of them.
 const versionSlashes = 3
 
 func hasSlash(name ref.Name) bool { return strings.Contains(string(name), "/") }

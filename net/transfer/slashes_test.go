@@ -13,8 +13,8 @@ import (
 	"aergo/repo/ref"
 )
 
-// TestOldClientsHearOfNoSlashes has a client of version 2 list a repository: one name that it takes for a mistake would
-// cost it all others.
+// TestOldClientsHearOfNoSlashes has a client of version 2 list a repository: one name that it takes for a
+// mistake would cost it all others.
 func TestOldClientsHearOfNoSlashes(t *testing.T) {
 	w := newWorld(t)
 	up := w.init("up", "ada")

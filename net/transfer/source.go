@@ -5,59 +5,65 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync"
+	"sync/atomic"
 
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/repo/store"
 )
 
-// remoteSource is the objects of the repository at the other side of a Client. It is a
-// repo.Gatherer.
-type remoteSource struct{ c *Client }
+// source is the objects of the other side of a stream, by way of a spool. It is a repo.Gatherer.
+type source struct {
+	spool *spool
+	came  func(sizeBytes int)                                    // is told of each object that is gathered
+	turn  func(ctx context.Context, fn func(*asker) error) error // runs fn with the stream
+
+	singles atomic.Uint64 // objects that were not gathered, and were asked for one by one
+}
 
 // Gather implements repo.Gatherer.
-func (s *remoteSource) Gather(ctx context.Context, w repo.Walk) error {
-	g, err := newGathering(ctx, s.c.spool, w, s.c.count)
+func (s *source) Gather(ctx context.Context, w repo.Walk) error {
+	g, err := newGathering(ctx, s.spool, w, s.came)
 	if err != nil {
 		return err
 	}
-	err = s.c.turn(ctx, func(line *wire) error { return g.run(ctx, &asker{w: line, codec: s.c.codec}) })
-	s.c.ended(ctx, err)
-	return err
+	return s.turn(ctx, func(a *asker) error { return g.run(ctx, a) })
 }
 
-// Get implements repo.Source: it asks for what was not gathered.
-func (s *remoteSource) Get(ctx context.Context, h object.Hash) ([]byte, error) {
+// Get implements repo.Source: it asks for an object that was not gathered.
+func (s *source) Get(ctx context.Context, h object.Hash) ([]byte, error) {
 	data, _, err := s.object(ctx, h)
 	return data, err
 }
 
-// Stored implements repo.StoredSource.
-func (s *remoteSource) Stored(ctx context.Context, h object.Hash) (packed []byte, sizeBytes int) {
-	return s.c.spool.packed(ctx, h)
-}
-
 // Seal implements repo.Source.
-func (s *remoteSource) Seal(ctx context.Context, h object.Hash) ([]byte, error) {
+func (s *source) Seal(ctx context.Context, h object.Hash) ([]byte, error) {
 	_, seal, err := s.object(ctx, h)
 	return seal, err
 }
 
-func (s *remoteSource) object(ctx context.Context, h object.Hash) (data, seal []byte, err error) {
-	if data, seal, err = s.c.spool.get(ctx, h); !errors.Is(err, store.ErrNotFound) {
+// Stored implements repo.StoredSource.
+func (s *source) Stored(ctx context.Context, h object.Hash) (packed []byte, sizeBytes int) {
+	return s.spool.packed(ctx, h)
+}
+
+// Pass implements repo.Passing.
+func (s *source) Pass(fn func() error) error { return s.spool.pass(fn) }
+
+func (s *source) object(ctx context.Context, h object.Hash) (data, seal []byte, err error) {
+	if data, seal, err = s.spool.get(ctx, h); !errors.Is(err, store.ErrNotFound) {
 		return data, seal, err
 	}
-	err = s.c.turn(ctx, func(w *wire) error {
-		data, seal, err = one(&asker{w: w, codec: s.c.codec}, s.c.spool, h)
+	err = s.turn(ctx, func(a *asker) error {
+		data, seal, err = one(a, s.spool, h)
 		return err
 	})
-	s.c.ended(ctx, err)
 	if err != nil {
 		return nil, nil, err
 	}
-	s.c.mu.Lock()
-	s.c.singles++
-	s.c.mu.Unlock()
+
+	s.singles.Add(1)
 	if data == nil {
 		return nil, nil, fmt.Errorf("%s: %w on the other side", h, store.ErrNotFound)
 	}
@@ -82,6 +88,12 @@ func one(a *asker, s *spool, h object.Hash) (data, seal []byte, err error) {
 	return data, seal, err
 }
 
+// remoteSource is the objects of a server, for its Client.
+type remoteSource struct {
+	source
+	c *Client
+}
+
 // progressEvery is how many objects come between two reports of progress.
 const progressEvery = 256
 
@@ -93,9 +105,44 @@ func (c *Client) count(sizeBytes int) {
 	}
 }
 
-// ended notes whether what has come is to be kept: after a cut it is.
-func (c *Client) ended(ctx context.Context, err error) {
+// ask is a turn in which objects are asked for. After a cut the spool is kept for the next transfer.
+func (c *Client) ask(ctx context.Context, fn func(*asker) error) error {
+	err := c.turn(ctx, func(w *wire) error { return fn(&asker{w: w, codec: c.codec}) })
+
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.keep = err != nil && (errors.Is(err, ErrCut) || ctx.Err() != nil)
+	return err
+}
+
+// pushedSource is the objects of a client that pushes, for the server.
+type pushedSource struct {
+	source
+
+	mu     sync.Mutex
+	asker  asker
+	failed error // first error of the stream, which is useless from then on
+	cut    bool  // the spool is worth keeping
+}
+
+func newPushedSource(sp *spool, a asker) *pushedSource {
+	s := &pushedSource{asker: a}
+	s.source = source{spool: sp, came: func(int) {}, turn: s.ask}
+	return s
+}
+
+// ask runs fn with the stream, unless that has failed.
+func (s *pushedSource) ask(ctx context.Context, fn func(*asker) error) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.failed != nil {
+		return s.failed
+	}
+
+	defer s.asker.w.guard(ctx)()
+	if err := fn(&s.asker); err != nil {
+		s.failed = interrupted(ctx, err)
+		s.cut = errors.Is(err, ErrCut) || ctx.Err() != nil
+	}
+	return s.failed
 }

@@ -24,8 +24,8 @@ import (
 //	hash (32 bytes), size (4), size of the seal (2), the object, the seal
 //
 // Sizes are big-endian. An object that was compressed by itself when it came stays so: then the seal's
-// size is packedFlag, and the size is that of what follows, the plain size (4) and what came. What does not hold, at the end of a file that a crash has cut or
-// anywhere else, ends the file for a reader.
+// size is packedFlag, and the size is that of what follows, the plain size (4) and what came. A reader stops
+// at the first invalid record, such as one torn by a crash.
 const (
 	spoolSuffix      = ".spool"
 	spoolRecordBytes = object.HashSize + 6
@@ -37,9 +37,9 @@ const (
 )
 
 // spool keeps objects whose hashes are right, but of which nothing else is known yet,
-// until the repository takes them. It is there for whoever transfers next, when a transfer
-// is cut; nobody needs it afterwards. Several processes may use one folder: each writes a
-// file of its own, and reads those that it finds.
+// until the repository takes them. It lets the next transfer resume one that was cut, and is not needed
+// afterwards. Several processes may use one folder: each writes a file of its own, and reads those that it
+// finds.
 //
 // Its memory is a buffer and some 30 bytes for each object.
 type spool struct {
@@ -86,7 +86,7 @@ func openSpool(fs billy.Filesystem, maxBytes int64, maxFiles int, c *codec) (*sp
 	return s, nil
 }
 
-// scan takes in the records of a file as far as they hold.
+// scan indexes the records of a file up to the first invalid one.
 func (s *spool) scan(number uint64, f billy.File) {
 	offset := int64(0)
 	for {
@@ -225,8 +225,7 @@ func (s *spool) flush() error {
 }
 
 // get returns an object and its seal, or store.ErrNotFound. The bytes are the caller's.
-// They are those that were put, but for what the machine or somebody else has done to the
-// file: whoever relies on them checks the hash.
+// The file may have been damaged or changed since, so the caller checks the hash.
 func (s *spool) get(ctx context.Context, h object.Hash) (data, seal []byte, err error) {
 	r, err := s.read(ctx, h)
 	if err != nil {
@@ -307,9 +306,4 @@ func (s *spool) close(keep bool) error {
 }
 
 // baseName is the last part of a name: some filesystems name files by whole paths.
-func baseName(name string) string {
-	if i := strings.LastIndexAny(name, "/\\"); i >= 0 {
-		return name[i+1:]
-	}
-	return name
-}
+func baseName(name string) string { return name[strings.LastIndexAny(name, "/\\")+1:] }

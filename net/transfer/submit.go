@@ -123,19 +123,19 @@ func (s *Server) submit(ctx context.Context, w *wire, r Repository, do func(cont
 	if !ok {
 		return fmt.Errorf("%w: the repository %w", ErrProtocol, repo.ErrNotSubmittable)
 	}
-	ctx, cancel := context.WithCancelCause(ctx)
-	defer cancel(nil)
-	beat := heartbeat(w, cancel)
-	out, err := do(ctx, to)
-	beat()
-	if ctx.Err() != nil {
-		return context.Cause(ctx)
-	}
-	answer := &submitted{Submitted: out}
+
+	var answer submitted
+	err := keepWaiting(ctx, w, func(ctx context.Context) error {
+		out, err := do(ctx, to)
+		if answer.Failed = refusalOf(err); err == nil {
+			answer.Submitted = out
+		}
+		return ctx.Err()
+	})
 	if err != nil {
-		answer = &submitted{Failed: *refuse(err)}
+		return err
 	}
-	return w.send(answer)
+	return w.send(&answer)
 }
 
 // Submit implements repo.Submitter. A submission that is made again after a cut is taken once.
@@ -165,29 +165,17 @@ func (c *Client) Submission(ctx context.Context, name ref.Name, batch object.Has
 func (c *Client) submitted(ctx context.Context, m message) (repo.Submitted, error) {
 	var out *submitted
 	err := c.turn(ctx, func(w *wire) error {
-		if err := w.send(m); err != nil {
-			return err
+		err := w.send(m)
+		if err == nil {
+			out, err = await[*submitted](w)
 		}
-		for {
-			came, err := w.answer()
-			if err != nil {
-				return err
-			}
-			switch came := came.(type) {
-			case *working:
-			case *submitted:
-				out = came
-				return nil
-			default:
-				return unexpected(came)
-			}
-		}
+		return err
 	})
-	switch {
-	case err != nil:
+	if err == nil {
+		err = out.Failed.failure()
+	}
+	if err != nil {
 		return repo.Submitted{}, err
-	case out.Failed.Code != "":
-		return repo.Submitted{}, out.Failed.err()
 	}
 	return out.Submitted, nil
 }

@@ -63,7 +63,8 @@ func TestSubmissionsOverAStream(t *testing.T) {
 	repotest.Sound(t, up)
 }
 
-// TestFilesComeWithSubmissions submits a row with a file that the other side lacks. Who may not write to the branch brings none.
+// TestFilesComeWithSubmissions submits a row with a file that the other side lacks. Who may not write to the
+// branch brings none.
 func TestFilesComeWithSubmissions(t *testing.T) {
 	ctx := t.Context()
 	w := newWorld(t)

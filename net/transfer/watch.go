@@ -16,7 +16,8 @@ const versionWatch = 8
 // watchWait is how long a server waits for a change before it answers that there is none.
 const watchWait = 20 * time.Second
 
-// watch waits until the count of a repository's changes is another one, and is answered by a watch with the count.
+// watch waits until the count of a repository's changes is another one, and is answered by a watch with the
+// count.
 type watch struct{ Changes uint64 }
 
 func (m *watch) size() int              { return 2 }
@@ -29,23 +30,14 @@ func (c *Client) Watch(ctx context.Context, known uint64) (changes uint64, err e
 		if c.home.Version < versionWatch {
 			return nil
 		}
-		if err := w.send(&watch{known}); err != nil {
-			return err
+		answer, err := call[*watch](w, &watch{known})
+		if err == nil {
+			changes = answer.Changes
 		}
-		m, err := w.answer()
-		if err != nil {
-			return err
-		}
-
-		answer, ok := m.(*watch)
-		if !ok {
-			return unexpected(m)
-		}
-		changes = answer.Changes
-		return nil
+		return err
 	})
 	if err == nil && changes == 0 {
-		err = fmt.Errorf("the other side counts no changes: %w", errors.ErrUnsupported)
+		err = fmt.Errorf("the other side cannot watch for changes: %w", errors.ErrUnsupported)
 	}
 	return changes, err
 }

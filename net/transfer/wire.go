@@ -11,19 +11,20 @@ import (
 	"time"
 )
 
-// Protocol is the name of this package's streams, where streams are opened by name.
+// Protocol is the name of this package's streams, where streams are opened by name. Its number is the version
+// of the frames and of the first message, which negotiates everything else.
 const Protocol = "/aergo/transfer/1"
 
 // Stream is a two-way stream of bytes, such as a net.Conn. If it has a Reset, that ends
-// both directions at once; otherwise Close is taken to.
+// both directions at once; otherwise Close is assumed to do so.
 type Stream interface {
 	io.ReadWriteCloser
 	SetReadDeadline(time.Time) error
 	SetWriteDeadline(time.Time) error
 }
 
-// ErrCut is wrapped when a stream ends, or is silent for too long, in the midst of a
-// conversation. What came before is kept, so that trying again takes up from there.
+// ErrCut is wrapped when a stream ends, or is silent for too long, in the middle of a conversation. The
+// objects received so far are kept, so that another attempt resumes from there.
 var ErrCut = errors.New("connection lost")
 
 // ErrProtocol is wrapped when the other side breaks a rule of the protocol.
@@ -79,7 +80,7 @@ func newWire(s Stream, t Timeouts, l limits) *wire {
 	return &wire{stream: s, timeouts: t.withDefaults(), limits: l.withDefaults()}
 }
 
-// abort ends the stream at once, and with it whoever waits for it.
+// abort ends the stream at once, which unblocks reads and writes.
 func (w *wire) abort() {
 	if r, ok := w.stream.(interface{ Reset() error }); ok {
 		_ = r.Reset() // it is over either way
@@ -128,8 +129,8 @@ func (w *wire) write(frame []byte) error {
 	return cut(err)
 }
 
-// refuse tells the other side why a conversation ends, unless it is lost. At worst they
-// learn only that it has ended: whoever does not listen is not waited for.
+// refuse tells the other side why a conversation ends, unless it is lost. It waits at most a second for a
+// side that does not read.
 func (w *wire) refuse(err error) {
 	if errors.Is(err, ErrCut) {
 		return
@@ -145,6 +146,34 @@ func (w *wire) answer() (message, error) {
 		err = fmt.Errorf("%w: %w", ErrCut, io.ErrUnexpectedEOF)
 	}
 	return m, err
+}
+
+// call sends a request and returns its answer, which has to be of type T.
+func call[T message](w *wire, request message) (T, error) {
+	if err := w.send(request); err != nil {
+		return expect[T](nil, err)
+	}
+	return expect[T](w.answer())
+}
+
+// await returns the next message but those that say that the other side is still working. It has to be of
+// type T.
+func await[T message](w *wire) (T, error) {
+	for {
+		m, err := w.answer()
+		if _, works := m.(*working); !works {
+			return expect[T](m, err)
+		}
+	}
+}
+
+// expect returns the result of a receive if it is a message of type T, and an error otherwise.
+func expect[T message](m message, err error) (T, error) {
+	got, ok := m.(T)
+	if err == nil && !ok {
+		err = unexpected(m)
+	}
+	return got, err
 }
 
 // receive waits at most so long for a message to begin, and returns it. What it holds may

@@ -30,7 +30,7 @@ func host(t *testing.T, limits peer.Limits, listen ...string) *peer.Host {
 func (w *world) served(t *testing.T, limits peer.Limits) *peer.Host {
 	t.Helper()
 	server := host(t, limits, "127.0.0.1:0")
-	server.Handle(transfer.ProtocolID, func(ctx context.Context, from peer.ID, s peer.Stream) {
+	server.Handle(transfer.Protocol, func(ctx context.Context, from peer.ID, s peer.Stream) {
 		_ = w.server.Serve(ctx, s, string(from))
 	})
 	return server
@@ -40,7 +40,7 @@ func (w *world) served(t *testing.T, limits peer.Limits) *peer.Host {
 func over(from, to *peer.Host) transfer.Dialer {
 	at := peer.Address{HostPort: to.Addresses()[0].HostPort}
 	return func(ctx context.Context) (transfer.Stream, error) {
-		s, _, err := from.Open(ctx, at, transfer.ProtocolID)
+		s, _, err := from.Open(ctx, at, transfer.Protocol)
 		return s, err
 	}
 }
