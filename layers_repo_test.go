@@ -129,6 +129,7 @@ func repoRooms() []room {
 			below: []string{
 				"repo/edit", "repo/query", "repo/plumbing", "repo/erasure", "branch", "consensus/epoch", "consensus/directory", "consensus", "contract/program", "contract/table", "contract/value", "repo/key", "repo/object",
 			},
+			tests: []string{"repo", "repo/govern", "repo/mempool"},
 		},
 		{
 			path: "repo/mempool",
@@ -235,6 +236,7 @@ func repoRooms() []room {
 				"repo/plumbing", "branch", "consensus/lightclient", "repo/ref", "repo/durable", "repo/object",
 			},
 			outside: []string{billy},
+			tests:   []string{"consensus/directory", "consensus/directorytree"},
 		},
 		{
 			path: "repo/walk",

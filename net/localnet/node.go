@@ -121,6 +121,9 @@ func Read(dir string) ([]*Node, error) {
 		if err != nil {
 			return nil, err
 		}
+		if len(settings.Listen) == 0 {
+			return nil, fmt.Errorf("%s: listen names no address", filepath.Join(n.home(), settingsFile))
+		}
 		n.listen = settings.Listen[0]
 		if n.peer, err = daemon.IdentityOf(n.Root); err != nil {
 			return nil, err
