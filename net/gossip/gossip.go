@@ -1,12 +1,13 @@
 package gossip
 
 import (
+	"cmp"
 	"context"
-	"crypto/rand"
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"log/slog"
+	"maps"
+	"math/rand/v2"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -100,9 +101,7 @@ func Join(o Options) (*Net, error) {
 		o.Log = slog.New(slog.DiscardHandler)
 	}
 	n := &Net{host: o.Host, name: o.Name, handler: o.Handler, limits: o.Limits.withDefaults(), log: o.Log, members: map[peer.ID]*member{}}
-	var seed [8]byte
-	_, _ = rand.Read(seed[:]) // it never fails
-	n.run = binary.BigEndian.Uint64(seed[:])
+	n.run = rand.Uint64()
 	n.ctx, n.cancel = context.WithCancel(context.Background())
 	var err error
 	n.topic, err = o.Host.Join(peer.TopicOptions{
@@ -139,11 +138,7 @@ func (n *Net) member(id peer.ID) *member {
 func (n *Net) all() []*member {
 	n.mu.RLock()
 	defer n.mu.RUnlock()
-	out := make([]*member, 0, len(n.members))
-	for _, m := range n.members {
-		out = append(out, m)
-	}
-	return out
+	return slices.Collect(maps.Values(n.members))
 }
 
 // SetMembers replaces the members of the network. It connects to new members in the background, and
@@ -303,12 +298,7 @@ func (n *Net) Members() []State {
 	for _, m := range n.all() {
 		out = append(out, m.state(time.Now()))
 	}
-	slices.SortFunc(out, func(a, b State) int {
-		if a.ID < b.ID {
-			return -1
-		}
-		return 1
-	})
+	slices.SortFunc(out, func(a, b State) int { return cmp.Compare(a.ID, b.ID) })
 	return out
 }
 

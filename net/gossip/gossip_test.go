@@ -16,7 +16,7 @@ import (
 
 // Messages right after the start reach all members without warnings in the log.
 func TestFirstMessagesReachAll(t *testing.T) {
-	nodes := start(t, 5, Limits{MessageTTL: waitLimit})
+	nodes := start(t, 5, Limits{})
 	for i, n := range nodes {
 		must.Do(t, n.net.Spread(fmt.Appendf(nil, "from %d", i)))
 	}
@@ -116,11 +116,7 @@ func TestMembersPassMessagesOn(t *testing.T) {
 	a.join(network, Limits{}, []Member{unreachable(b), between.member()})
 	b.join(network, Limits{}, []Member{unreachable(a), between.member()})
 	must.Become(t, "both are connected to the one between", func() bool { return len(between.net.topic.Peers()) == 2 && len(a.net.topic.Peers()) == 1 })
-	// Forwarding begins with the next heartbeat.
-	must.Become(t, "passed on", func() bool {
-		must.Do(t, a.net.Spread([]byte("through")))
-		return b.has("through")
-	})
+	a.reaches("through", b) // forwarding begins with the next heartbeat
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if from := b.got[0].from; from != between.host.ID() {

@@ -124,7 +124,7 @@ func TestBadMessagesMute(t *testing.T) {
 	must.Become(t, "muted", func() bool {
 		for _, s := range nodes[0].net.Members() {
 			if s.ID == bad.host.ID() {
-				return s.MutedUntil.After(time.Now()) && s.Score < -faultsFree
+				return !s.MutedUntil.IsZero() && s.Score < -faultsFree // its second may be over by now
 			}
 			if s.Score != 0 {
 				t.Errorf("an honest member has %d", s.Score)

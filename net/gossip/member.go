@@ -90,8 +90,8 @@ func (m *member) isConnected() bool {
 	return m.connected
 }
 
-// presentFor is how long a member counts as present after a message. A connection can be lost for minutes before a write fails; what
-// members of a network with work to do have to say is never that far apart.
+// presentFor is how long a member counts as present after a message. A connection can be lost for minutes
+// before a write fails; what members of a network with work to do have to say is never that far apart.
 const presentFor = time.Second
 
 // isPresent says whether the member is connected, and was so a moment ago.

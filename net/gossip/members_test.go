@@ -32,11 +32,8 @@ func TestMembersGoAndComeBack(t *testing.T) {
 		n.net.SetMembers(members(nodes...))
 	}
 	settled(t, nodes)
-	must.Do(t, out.net.Spread([]byte("back")))
-	must.Do(t, nodes[0].net.Spread([]byte("welcome")))
-	nodes[0].awaitText("back")
-	nodes[1].awaitText("back")
-	out.awaitText("welcome")
+	out.reaches("back", nodes[:2]...)
+	nodes[0].reaches("welcome", out)
 }
 
 // A member that restarts at another port reconnects to the others, and others with the new address
@@ -47,8 +44,8 @@ func TestMembersMove(t *testing.T) {
 		identity := newIdentity(t)
 		moving.host = newHost(t, identity, peer.Limits{})
 		who := members(first, moving)
-		first.join(network, Limits{MessageTTL: waitLimit}, who)
-		moving.join(network, Limits{MessageTTL: waitLimit}, who)
+		first.join(network, Limits{}, who)
+		moving.join(network, Limits{}, who)
 		settled(t, []*node{first, moving})
 		must.Do(t, moving.net.Close())
 		must.Do(t, moving.host.Close())
@@ -58,15 +55,14 @@ func TestMembersMove(t *testing.T) {
 		again := newNode(t)
 		again.host = newHost(t, identity, peer.Limits{})
 		if finds {
-			again.join(network, Limits{MessageTTL: waitLimit}, who)
+			again.join(network, Limits{}, who)
 		} else {
-			again.join(network, Limits{MessageTTL: waitLimit}, []Member{{ID: first.host.ID()}})
+			again.join(network, Limits{}, []Member{{ID: first.host.ID()}})
 			first.net.SetMembers(members(again))
 		}
 		again.awaitText("while it was away")
 		settled(t, []*node{first, again})
-		must.Do(t, again.net.Spread([]byte("here")))
-		first.awaitText("here")
+		again.reaches("here", first)
 	}
 }
 
@@ -156,11 +152,11 @@ func TestClosedNetworks(t *testing.T) {
 	// The host can join again.
 	nodes[0].join(network, Limits{}, members(nodes...))
 	settled(t, nodes)
-	must.Do(t, nodes[1].net.Spread([]byte("again")))
-	nodes[0].awaitText("again")
+	nodes[1].reaches("again", nodes[0])
 }
 
-// Nobody forwards messages while all members have been heard lately. One that is silent or gone may be reached by others.
+// Nobody forwards messages while all members have been heard lately. One that is silent or gone may be
+// reached by others.
 func TestPresence(t *testing.T) {
 	now := time.Now()
 	heard := func(connected bool, since time.Duration) *member {

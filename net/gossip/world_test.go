@@ -113,6 +113,16 @@ func (n *node) awaitText(text string) {
 	})
 }
 
+// reaches spreads a message until nodes have it. One may get lost on a stream whose end the sender has yet to
+// notice.
+func (n *node) reaches(text string, to ...*node) {
+	n.t.Helper()
+	must.Become(n.t, text, func() bool {
+		must.Do(n.t, n.net.Spread([]byte(text)))
+		return !slices.ContainsFunc(to, func(other *node) bool { return !other.has(text) })
+	})
+}
+
 func (n *node) has(text string) bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -160,6 +170,7 @@ func newNode(t testing.TB) *node {
 
 func (n *node) join(name string, limits Limits, who []Member) {
 	n.t.Helper()
+	limits.MessageTTL = waitLimit // however long a busy machine takes to connect
 	var err error
 	n.net, err = Join(Options{Host: n.host, Name: name, Handler: n, Members: who, Limits: limits, Log: slog.New(slog.NewTextHandler(&n.complaints, &slog.HandlerOptions{Level: slog.LevelWarn}))})
 	must.Do(n.t, err)

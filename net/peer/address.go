@@ -16,12 +16,12 @@ import (
 // Scheme begins every address.
 const Scheme = "aergo://"
 
-// ErrBadAddress says that something is no address.
+// ErrBadAddress says that a text is not an address.
 var ErrBadAddress = errors.New("bad address")
 
 // Address is where a repository is to be found, in one of three forms:
 //
-//	aergo://HOST:PORT/REPOSITORY       whoever answers there
+//	aergo://HOST:PORT/REPOSITORY       any peer that answers there
 //	aergo://PEER@HOST:PORT/REPOSITORY  the peer with this key, there
 //	aergo://PEER/REPOSITORY            the peer with this key, where it was last
 //
@@ -110,7 +110,7 @@ func cleanHostPort(s string) (string, error) {
 	}
 	if ip, err := netip.ParseAddr(host); err == nil {
 		if ip.Zone() != "" {
-			return "", errors.New("an IP with a zone has a meaning on one machine only")
+			return "", errors.New("an IP address with a zone is valid on one machine only")
 		}
 		return netip.AddrPortFrom(ip.Unmap(), uint16(n)).String(), nil
 	}

@@ -13,8 +13,9 @@ import (
 	manet "github.com/multiformats/go-multiaddr/net"
 )
 
-// arriving are the connections by TCP that have not shown a key yet. There is room for so many; then the oldest that
-// has said nothing goes, or else the oldest. So those who connect and stay silent keep nobody out.
+// arriving are the connections by TCP that have not shown a key yet. There is room for so many; then the
+// oldest that has said nothing goes, or else the oldest. So those who connect and stay silent keep nobody
+// out.
 type arriving struct {
 	limit int
 

@@ -20,14 +20,13 @@ var (
 	// ErrUnreachable says that a peer could not be reached in time.
 	ErrUnreachable = errors.New("cannot reach the peer")
 	// ErrUnknownPeer says that it is not known where a peer is.
-	ErrUnknownPeer = errors.New("it is not known where this peer is")
+	ErrUnknownPeer = errors.New("the address of this peer is not known")
 	// ErrRefused says that a peer was reached and opened no stream.
-	ErrRefused = errors.New("the peer takes no such stream")
+	ErrRefused = errors.New("the peer refuses this kind of stream")
 )
 
-// Open opens a stream of a protocol to whoever an address leads to, and returns whose key
-// is at the other end. The error wraps ErrUnreachable, ErrUnknownPeer or ErrRefused, or is
-// a *ChangedKeyError.
+// Open opens a stream of a protocol to the peer at an address, and returns that peer's ID. The error wraps
+// ErrUnreachable, ErrUnknownPeer or ErrRefused, or is a *ChangedKeyError.
 //
 // That there is a stream does not mean that the peer wants to talk: it may have ended the
 // connection already. The first message that comes back tells.
@@ -46,8 +45,8 @@ func (h *Host) Open(ctx context.Context, to Address, protocolName string) (Strea
 }
 
 // OpenTo opens a stream of a protocol to a peer whose key is certain: over the connection that
-// there is, or else over a new one to one of some places, HOST:PORT each. What is noted about
-// known peers is neither asked nor changed. The error is one of Open.
+// there is, or else over a new one to one of some places, HOST:PORT each. The file of known peers is neither
+// read nor changed. The error is one of Open.
 func (h *Host) OpenTo(ctx context.Context, id ID, places []string, protocolName string) (Stream, error) {
 	ctx, cancel := context.WithTimeout(ctx, h.opts.DialTimeout)
 	defer cancel()
@@ -76,7 +75,7 @@ func (h *Host) open(ctx context.Context, id ID, protocolName, called string) (St
 	return s, nil
 }
 
-// connect sees to it that there is a connection to whoever an address leads to.
+// connect connects to the peer at an address, unless there is a connection.
 func (h *Host) connect(ctx context.Context, to Address) (ID, error) {
 	switch {
 	case to.HostPort == "" && to.Peer == "":
@@ -126,10 +125,9 @@ func (h *Host) connectStated(ctx context.Context, to Address) error {
 	return err
 }
 
-// connectNew goes to a host that nobody is known at.
+// connectNew connects to an address that has no pinned key.
 func (h *Host) connectNew(ctx context.Context, hostPort string) (ID, error) {
-	// A connection has to be made to somebody. One to a key that was just made up, and that
-	// nobody has, fails, and tells whose key is there.
+	// libp2p dials only known keys. Dialling a random one fails with an error that names the real key.
 	nobody, err := NewIdentity(nil)
 	if err != nil {
 		return "", err

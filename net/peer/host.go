@@ -1,6 +1,7 @@
 package peer
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -28,13 +29,13 @@ type Stream interface {
 	Reset() error
 }
 
-// Options are what a Host gets from outside.
+// Options configure a Host.
 type Options struct {
 	Identity Identity
-	// Listen is where peers may come: HOST:PORT each, by TCP and QUIC alike. Port 0 is any
-	// that is free. Empty is nowhere.
+	// Listen has the addresses at which the host accepts TCP and QUIC, HOST:PORT each. Port 0 picks a free
+	// one. It may be empty.
 	Listen []string
-	// Public lets Listen have addresses that others than this machine can reach.
+	// Public allows addresses in Listen that other machines can reach.
 	Public bool
 	// Known is the file of known peers.
 	Known *Known
@@ -43,8 +44,8 @@ type Options struct {
 	Trust func(hostPort string, id ID) error
 	// Limits bound what peers may take.
 	Limits Limits
-	// Log takes what libp2p has to say; nil is nobody. The hosts of a process share one: what
-	// has spoken once keeps the log that it spoke to.
+	// Log receives the log of libp2p; nil discards it. It is global to the process, and a part of libp2p that
+	// has logged once keeps its handler.
 	Log slog.Handler
 	// DialTimeout bounds how long it takes to reach a peer: 15 seconds if it is 0.
 	DialTimeout time.Duration
@@ -54,7 +55,7 @@ type Options struct {
 
 // ErrNotLoopback says that a host was to listen where others can reach it, and was not told
 // that it may.
-var ErrNotLoopback = errors.New("others than this machine can reach this address")
+var ErrNotLoopback = errors.New("other machines can reach this address")
 
 // Host is this machine among its peers. It is safe for concurrent use.
 type Host struct {
@@ -108,8 +109,8 @@ func New(opts Options) (*Host, error) {
 	return out, nil
 }
 
-// isAnyOfNoFamily says whether a host was to listen at all addresses of a family, such as [::], of which the machine has
-// none.
+// isAnyOfNoFamily says whether a host was to listen at all addresses of a family, such as [::], of which the
+// machine has none.
 func isAnyOfNoFamily(hostPort string, err error) bool {
 	at, parseErr := netip.ParseAddrPort(hostPort)
 	return parseErr == nil && at.Addr().IsUnspecified() && (errors.Is(err, syscall.EAFNOSUPPORT) || errors.Is(err, syscall.EADDRNOTAVAIL))
@@ -214,21 +215,11 @@ func (h *Host) Addresses() []Address {
 			found = append(found, Address{Peer: h.ID(), HostPort: at.String()})
 		}
 	}
-	slices.SortFunc(found, func(a, b Address) int { return compareText(a.HostPort, b.HostPort) })
+	slices.SortFunc(found, func(a, b Address) int { return cmp.Compare(a.HostPort, b.HostPort) })
 	return slices.Compact(found)
 }
 
-func compareText(a, b string) int {
-	switch {
-	case a < b:
-		return -1
-	case a > b:
-		return 1
-	}
-	return 0
-}
-
-// Handle has fn called for every stream of a protocol that a peer opens, each in a goroutine
+// Handle calls fn for every stream of a protocol that a peer opens, each in a goroutine
 // of its own. fn closes the stream. ctx ends when the host is closed, which waits for fn.
 func (h *Host) Handle(name string, fn func(ctx context.Context, from ID, s Stream)) {
 	h.handle(protocol.ID(name), func(ctx context.Context, s network.Stream) {
@@ -254,8 +245,7 @@ func (h *Host) handle(id protocol.ID, fn func(ctx context.Context, s network.Str
 // Unhandle refuses streams of a protocol from now on. Those that are open go on.
 func (h *Host) Unhandle(name string) { h.net.protocols.RemoveHandler(protocol.ID(name)) }
 
-// Keep has the connections to a peer kept, for a reason that has a name, when there are too
-// many and others have to go.
+// Keep protects the connections to a peer, for a named reason, from being closed when there are too many.
 func (h *Host) Keep(id ID, reason string) {
 	if p, err := id.raw(); err == nil {
 		h.net.trimmer.Protect(p, reason)
@@ -268,8 +258,8 @@ func (h *Host) Release(id ID, reason string) (kept bool) {
 	return err == nil && h.net.trimmer.Unprotect(p, reason)
 }
 
-// Disconnect ends all connections to a peer. It may come back: whoever has lost a right is kept
-// out by whoever asks for that right on each stream.
+// Disconnect ends all connections to a peer. The peer may connect again: the handlers of streams check
+// permissions.
 func (h *Host) Disconnect(id ID) error {
 	p, err := id.raw()
 	if err != nil {
@@ -278,7 +268,7 @@ func (h *Host) Disconnect(id ID) error {
 	return h.net.ClosePeer(p)
 }
 
-// Peers returns who is connected, sorted.
+// Peers returns the connected peers, sorted.
 func (h *Host) Peers() []ID {
 	var all []ID
 	for _, p := range h.net.Peers() {

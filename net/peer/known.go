@@ -17,7 +17,7 @@ import (
 
 // Known is the file of peers that were met: lines of HOST:PORT, a space, and the peer's ID,
 // in the order in which they were met. Empty lines and lines that begin with # are left
-// alone. What stands first about a HOST:PORT holds. Several processes may use one file.
+// alone. The first line about a HOST:PORT counts. Several processes may use one file.
 type Known struct {
 	fs   billy.Filesystem
 	name string
@@ -25,10 +25,10 @@ type Known struct {
 }
 
 var (
-	// ErrBadKnown says that the file of known peers has a line that is none.
+	// ErrBadKnown says that the file of known peers has an invalid line.
 	ErrBadKnown = errors.New("bad file of known peers")
 	// ErrChangedKey is matched by every ChangedKeyError.
-	ErrChangedKey = errors.New("another key than the known one")
+	ErrChangedKey = errors.New("a different key than the known one")
 )
 
 // ChangedKeyError says that a host answers with another key than it did.
@@ -54,9 +54,9 @@ func (e *ChangedKeyError) Is(target error) bool { return target == ErrChangedKey
 // Hint says what to do.
 func (e *ChangedKeyError) Hint() string {
 	if e.File == "" {
-		return "somebody may be in between: ask who runs the host for its key"
+		return "the connection may be intercepted: ask the host's operator for its key"
 	}
-	return fmt.Sprintf("somebody may be in between: ask who runs the host, and only if the new key is right remove line %d of %s", e.Line, e.File)
+	return fmt.Sprintf("the connection may be intercepted: ask the host's operator, and only if the new key is right remove line %d of %s", e.Line, e.File)
 }
 
 // OpenKnown returns the file by this name in fs, which need not be there yet.
@@ -133,7 +133,7 @@ func (k *Known) lookup(hostPort string) (entry, error) {
 	return entry{}, nil
 }
 
-// Peer returns who is known at a HOST:PORT, or nobody.
+// Peer returns the peer that is pinned at a HOST:PORT, and an empty ID for none.
 func (k *Known) Peer(hostPort string) (ID, error) {
 	e, err := k.lookup(hostPort)
 	return e.id, err

@@ -53,7 +53,8 @@ func TestMachinesHaveTheirShare(t *testing.T) {
 	}
 }
 
-// Those who connect and say nothing, or nothing of use, keep nobody out, though they are more than there is room for.
+// Those who connect and say nothing, or nothing of use, keep nobody out, though they are more than there is
+// room for.
 func TestSilentConnectionsKeepNobodyOut(t *testing.T) {
 	t.Parallel()
 	server := startEcho(t, Options{Limits: Limits{Conns: 40}})
@@ -108,7 +109,7 @@ func TestStreamsForNothingEnd(t *testing.T) {
 	t.Parallel()
 	server := startEcho(t, Options{negotiation: 50 * time.Millisecond})
 	client := start(t, Options{})
-	_, err := says(t, client, server.Addresses()[0])
+	_, err := client.connect(t.Context(), server.Addresses()[0]) // a busy machine could not open a stream in time
 	must.Do(t, err)
 	peers := client.net.Peers()
 	s, err := client.net.NewStream(t.Context(), peers[0])

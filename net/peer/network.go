@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"time"
 
 	"github.com/libp2p/go-libp2p/core/crypto"
@@ -243,8 +244,8 @@ func (n *connections) Close() error {
 	if n.Swarm != nil {
 		err = n.Swarm.Close()
 	}
-	for i := len(n.closers) - 1; i >= 0; i-- {
-		err = errors.Join(err, n.closers[i].Close())
+	for _, c := range slices.Backward(n.closers) {
+		err = errors.Join(err, c.Close())
 	}
 	return err
 }

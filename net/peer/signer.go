@@ -11,8 +11,8 @@ import (
 	"aergo/repo/key"
 )
 
-// IdentityOf returns the identity of somebody who signs transactions: whoever takes their
-// connection knows that their key is at the other end. WriteIdentity does not write it.
+// IdentityOf returns the peer identity of a key that signs transactions, so that a connection proves
+// possession of that key. WriteIdentity does not write it.
 func IdentityOf(private key.Private) (Identity, error) {
 	id, err := IDOf(private.Public())
 	if err != nil {

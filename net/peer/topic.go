@@ -14,27 +14,27 @@ import (
 	"github.com/libp2p/go-libp2p/core/protocol"
 )
 
-// TopicOptions are what a Topic gets from outside. Its functions are called from several
+// TopicOptions configure a Topic. Its functions are called from several
 // goroutines, and must not call the Topic.
 type TopicOptions struct {
 	// Name is that of the protocol, and of the topic in it.
 	Name string
 	// MaxBytes bounds a message.
 	MaxBytes int
-	// Member says who takes part. With nobody else anything is exchanged.
+	// Member says who takes part. Nothing is exchanged with other peers.
 	Member func(ID) bool
 	// Admit is told what has come from a member: messages, new or not, and bytes. It returns how
 	// long to wait before more is read from there, and whether the messages count at all.
 	Admit func(from ID, messages, sizeBytes int) (wait time.Duration, heard bool)
-	// Receive is called once for each message, with whoever has passed it on. What it returns says
-	// whether the message is passed on from here, too.
+	// Receive is called once for each message, with the peer that has forwarded it. It returns whether this
+	// host forwards it, too.
 	Receive func(from ID, message []byte) bool
-	// Log takes what the router has to say; nil is nobody.
+	// Log receives the router's log; nil discards it.
 	Log *slog.Logger
 }
 
-// Topic is messages that some peers spread among themselves by gossipsub: whoever has a message
-// passes it on, so that it reaches those, too, whom its author cannot reach.
+// Topic is messages that some peers spread among themselves by gossipsub: each forwards a message, so that it
+// also reaches peers that its author cannot reach.
 //
 // Each topic has a router of its own, which knows of no other peers than its members. They
 // share the host's connections, not what is known about them.
@@ -165,7 +165,7 @@ func (t *Topic) Publish(ctx context.Context, message []byte) error {
 	return t.topic.Publish(ctx, message)
 }
 
-// Peers returns who gets what is published now.
+// Peers returns the peers that a message published now would be sent to.
 func (t *Topic) Peers() []ID {
 	var all []ID
 	for _, p := range t.topic.ListPeers() {
