@@ -108,7 +108,8 @@ func AppendSigned(b []byte, all []Signed) []byte {
 	return b
 }
 
-// ReadSigned reads a list of signatures without verifying them. Their keys must ascend, so that none counts twice.
+// ReadSigned reads a list of signatures without verifying them. Their keys must ascend, so that none counts
+// twice.
 func ReadSigned(r *object.Reader) []Signed {
 	var all []Signed
 	for i := range r.Array(MaxDelegates) {

@@ -77,8 +77,8 @@ type Synced struct{ Write uint64 }
 // Operations is the hash of Body. The engine keeps both slices.
 type Built struct{ Raw, Body []byte }
 
-// Work tells a prompt engine what waits for a block at this node. The engine forgets it when it asks for a block
-// and when one is final; the driver then tells it again what is left.
+// Work tells a prompt engine what waits for a block at this node. The engine forgets it when it asks for a
+// block and when one is final; the driver then tells it again what is left.
 type Work struct {
 	NowMillis uint64
 	Waits     bool // something may need a block; the other delegates have been sent it, unless it is Own

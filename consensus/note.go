@@ -13,8 +13,8 @@ const MaxNoteBytes = 1 << 20
 
 // Note is a message in an engine's own format. Drivers read only its blocks, whose contents they send along.
 //
-// The signature covers Data alone, so Data has to name the chain and the blocks that it speaks of. A note that
-// proves itself, such as one with the signatures of a quorum, needs no signer.
+// The signature covers Data alone, so Data has to name the chain and the blocks that it speaks of. A note
+// that proves itself, such as one with the signatures of a quorum, needs no signer.
 type Note struct {
 	Data      []byte
 	Blocks    []*Block   // at most MaxRun, parents before children

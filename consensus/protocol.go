@@ -35,8 +35,8 @@ type Genesis struct {
 	SlotMillis uint64      // length of a slot
 	RoundSlots uint64      // slots in which every delegate has a turn
 	Delegates  object.Hash // HashKeys of the first delegates
-	// Prompt says that the engine asks for a block as soon as it is told of Work, and that a slot may have many
-	// blocks. A slot is then the time after which a leader that makes none is replaced.
+	// Prompt says that the engine asks for a block as soon as it is told of Work, and that a slot may have
+	// many blocks. A slot is then the time after which a leader that makes none is replaced.
 	Prompt bool
 }
 

@@ -23,8 +23,8 @@ func Majority(n int) int { return n/2 + 1 }
 // than two thirds. The keys must be in ascending order.
 func HashKeys(ascending []key.Public) object.Hash { return HashSet(ascending, Quorum(len(ascending))) }
 
-// HashSet is HashKeys for a quorum of any size from Majority to Quorum. The hash covers the quorum, so whoever
-// trusts a set knows how many of it have to sign, without knowing its engine.
+// HashSet is HashKeys for a quorum of any size from Majority to Quorum. The hash covers the quorum, so a
+// verifier that trusts a set knows how many of it have to sign, without knowing its engine.
 func HashSet(ascending []key.Public, quorum int) object.Hash {
 	b := make([]byte, 0, 16+len(ascending)*(key.PublicSize+2))
 	if quorum != Quorum(len(ascending)) {
@@ -65,7 +65,8 @@ func QuorumOf(set object.Hash, ascending []key.Public) (int, bool) {
 // CompareKeys is the order of keys in a set.
 func CompareKeys(a, b key.Public) int { return bytes.Compare(a[:], b[:]) }
 
-// Ranking returns the candidates by descending weight, then by ascending key. It does not know who sits or is jailed.
+// Ranking returns the candidates by descending weight, then by ascending key. It does not know who sits or is
+// jailed.
 func (e Electorate) Ranking() []Candidate {
 	weight, stake := map[key.Public]uint64{}, map[key.Public]uint64{}
 	for _, a := range e.Accounts {
@@ -81,8 +82,8 @@ func (e Electorate) Ranking() []Candidate {
 	return ranked
 }
 
-// Elect returns the first of the Ranking for so many seats, by ascending key. Whoever has resigned or has no vote is not
-// elected, so that the set may be empty.
+// Elect returns the first of the Ranking for so many seats, by ascending key. A candidate that has resigned
+// or has no vote is not elected, so that the set may be empty.
 func (e Electorate) Elect(seats int) []key.Public {
 	var elected []key.Public
 	for _, c := range e.Ranking() {

@@ -42,8 +42,8 @@ type aergoSettings struct {
 	slotMillis uint64
 }
 
-// settingsOf returns the settings with which an engine is measured. The slot sets the pace of dpos, which has that
-// of `aergo network local` and that of `aergo network init`. For the others it is only a timeout.
+// settingsOf returns the settings with which an engine is measured. The slot sets the pace of dpos, which has
+// that of `aergo network local` and that of `aergo network init`. For the others it is only a timeout.
 func settingsOf(engine string) []aergoSettings {
 	if engine == directory.DPoS {
 		return []aergoSettings{{slotMillis: 150}, {slotMillis: 250}}

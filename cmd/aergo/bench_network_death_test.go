@@ -19,8 +19,8 @@ type death struct {
 	took       time.Duration
 }
 
-// killLeader kills the delegate whose turn is next, and submits a row. The first daemon is the one that is watched,
-// so the result is nil if that one never gives up the lead.
+// killLeader kills the delegate whose turn is next, and submits a row. The first daemon is the one that is
+// watched, so the result is nil if that one never gives up the lead.
 func (l *league) killLeader(b *testing.B) *death {
 	ctx, stop := context.WithTimeout(b.Context(), networkDrains)
 	defer stop()

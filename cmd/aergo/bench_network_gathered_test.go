@@ -16,8 +16,8 @@ import (
 
 const gatheredLoad = "all it takes, gathered"
 
-// gatheringLoad is as much as a network takes from many callers who each submit a row and wait for its receipt. The daemons
-// write and sign the rows, so that their time has that, too.
+// gatheringLoad is as much as a network takes from many callers who each submit a row and wait for its
+// receipt. The daemons write and sign the rows, so that their time has that, too.
 func gatheringLoad() networkLoad {
 	return networkLoad{name: gatheredLoad, clients: 2048, open: 32, rowBytes: networkRowBytes, together: 1, gathered: true, lasts: *networkTime}
 }
@@ -80,7 +80,8 @@ func (d notingDoor) SubmitLines(ctx context.Context, in io.Reader, req repo.Subm
 		keys = append(keys, string(key))
 	}
 
-	// The batch may be final before its receipt is here. So the league learns of the rows beforehand, by a message that names them.
+	// The batch may be final before its receipt is here. So the league learns of the rows beforehand, by a
+	// message that names them.
 	req.Message = keys[0]
 	d.league.mu.Lock()
 	d.league.gathered[req.Message] = keys

@@ -141,7 +141,8 @@ aergo with itself alone.
 	}
 }
 
-// gathered compares single rows that are gathered by themselves with those of the networks that know no signatures.
+// gathered compares single rows that are gathered by themselves with those of the networks that know no
+// signatures.
 func (r *networkReport) gathered(out *bytes.Buffer) {
 	all := r.with(func(f *networkFigures) bool { return f.load == gatheredLoad })
 	if len(all) == 0 {

@@ -93,7 +93,8 @@ func (r *networkReport) measurePeer(b *testing.B, program string) {
 }
 
 // measureOwn measures four daemons of aergo, with each engine: with a signature for each row, with
-// one for a hundred, and with rows that are gathered. Then a fifth joins the first network, and the leader is killed.
+// one for a hundred, and with rows that are gathered. Then a fifth joins the first network, and the leader is
+// killed.
 func (r *networkReport) measureOwn(b *testing.B, program string) {
 	for _, engine := range networkEngines() {
 		for _, settings := range settingsOf(engine) {

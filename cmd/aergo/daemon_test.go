@@ -30,8 +30,8 @@ func (s *service) end(signal os.Signal) error {
 }
 
 // cmdServe starts a daemon, and waits until it is ready: serve NAME ARGS... It leaves
-// HOST:PORT in NAME_AT, its key in NAME_PEER, the URLs of its status and gateway in NAME_STATUS and NAME_GATEWAY, and its
-// log in the file NAME.log.
+// HOST:PORT in NAME_AT, its key in NAME_PEER, the URLs of its status and gateway in NAME_STATUS and
+// NAME_GATEWAY, and its log in the file NAME.log.
 func cmdServe(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) < 1 {
 		ts.Fatalf("usage: serve NAME ARGS...")

@@ -40,7 +40,8 @@ func (m *site) dial(ctx context.Context, network, address string) (conn net.Conn
 	return conn, err
 }
 
-// metric returns the value of the first series of a metric of networks that has a label, or any if that is empty.
+// metric returns the value of the first series of a metric of networks that has a label, or any if that is
+// empty.
 func (d *delegate) metric(name, label string) (float64, error) {
 	client := http.Client{Transport: &http.Transport{DialContext: d.dial, DisableKeepAlives: true}, Timeout: commandTakes}
 	answer, err := client.Get("http://" + faultStatus + "/metrics")

@@ -23,8 +23,9 @@ import (
 
 var steady = flag.Duration("steady", 90*time.Second, "how long TestMoreSteadyMemory keeps a daemon busy")
 
-// TestMoreSteadyMemory keeps a daemon busy with the same small load: submissions, reads, pages, and a clone that
-// pushes. Its memory in the end is what it was after five minutes, or after a third of the time if that is shorter.
+// TestMoreSteadyMemory keeps a daemon busy with the same small load: submissions, reads, pages, and a clone
+// that pushes. Its memory in the end is what it was after five minutes, or after a third of the time if that
+// is shorter.
 //
 //	go test -tags long -v -timeout 2h -run TestMoreSteadyMemory ./cmd/aergo -steady 65m
 func TestMoreSteadyMemory(t *testing.T) {

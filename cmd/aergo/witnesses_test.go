@@ -15,7 +15,8 @@ import (
 	"aergo/net/sqlsource"
 )
 
-// TestWitnessExamples runs those of docs/witnesses.md, beside a node of Bitcoin whose third block of nine has a payment.
+// TestWitnessExamples runs those of docs/witnesses.md, beside a node of Bitcoin whose third block of nine has
+// a payment.
 func TestWitnessExamples(t *testing.T) {
 	runTour(t, "docs/witnesses.md", 20, func(r *tour) {
 		node := miner.New()

@@ -10,10 +10,10 @@ import (
 // ErrMayNotAct says that an identity is unknown, is not valid now, or is a server, and so brings nothing in.
 var ErrMayNotAct = errors.New("this identity may bring nothing in")
 
-// MayAct returns nil if the holder of a key may bring something in at all: transactions, branches or tags. Where it may, its
-// permissions say. As long as the Directory knows nobody, its owner decides alone, by signing. A server is no client; but
-// whoever runs a node of a network has one key for both. now is the time in milliseconds since 1970, and is asked for only
-// where it matters.
+// MayAct returns nil if the holder of a key may bring something in at all: transactions, branches or tags.
+// Its permissions say on which branches. As long as the Directory knows nobody, its owner decides alone, by
+// signing. A server may not act, except in a network, where a node and its operator share one key. now is the
+// time in milliseconds since 1970, and is asked for only where it matters.
 func (d *Directory) MayAct(k Key, name string, now func() uint64) error {
 	if k == d.Owner.Key || len(d.identities) == 0 {
 		return nil

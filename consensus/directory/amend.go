@@ -16,7 +16,7 @@ type Ballot struct {
 	Yes    bool
 }
 
-// listAmendments is the hint for whoever has named the wrong one.
+// listAmendments is the hint for a wrong number of an amendment.
 const listAmendments = "aergo network changes lists them"
 
 // propose makes an amendment of By, Settings, At and Until. A delegate who proposes votes for it.
@@ -98,7 +98,8 @@ func ballotSpec(b Ballot) table.Spec {
 	return numberedSpec(tableBallots, b.Name, b.Number, value.Field{Name: fieldYes, Enc: value.AppendBool(nil, b.Yes)})
 }
 
-// numberedSpec returns the operation that replaces a row about an amendment. An empty name is no part of the key.
+// numberedSpec returns the operation that replaces a row about an amendment. An empty name is no part of the
+// key.
 func numberedSpec(tableName, name string, number uint64, fields ...value.Field) table.Spec {
 	key := []rowkey.Component{rowkey.Text(name), rowkey.Int(int64(number))}
 	if name == "" {
@@ -107,12 +108,14 @@ func numberedSpec(tableName, name string, number uint64, fields ...value.Field) 
 	return table.Spec{Code: table.Replace, Table: tableName, Key: key, Fields: fields}
 }
 
-// MayEnact says whether a batch with the names of tables and fields in the dictionary of a chunk may enact an amendment.
+// MayEnact says whether a batch with the names of tables and fields in the dictionary of a chunk may enact an
+// amendment.
 func MayEnact(names []string) bool { return slices.Contains(names, tableEnactments) }
 
 // WritesOwn returns the test for the rows that the holder of a key may write at a time without being an
-// administrator, by their keys in the state; nil if there are none. Whoever may read has rows of their own.
-// Candidates also have those that enact an amendment, since that is up to whoever has the turn.
+// administrator, by their keys in the state; nil if there are none. Every identity that may read has rows of
+// its own. Candidates also have those that enact an amendment, since the delegate that has the turn does
+// that.
 func (d *Directory) WritesOwn(k Key, atMillis uint64) func(stateKey []byte) bool {
 	who := d.Holder(k, atMillis)
 	if d.network == nil || who == nil {
@@ -130,7 +133,8 @@ func isOfEnactment(stateKey []byte) bool {
 	return table == tableEnactments || table == tableSettings && isAmendable(first)
 }
 
-// rowOf returns the table of a row, and the first part of its key if that is a text. Both are empty for what is no row.
+// rowOf returns the table of a row, and the first part of its key if that is a text. Both are empty for what
+// is no row.
 func rowOf(stateKey []byte) (table, first string) {
 	kind, name, tuple, err := rowkey.Split(stateKey)
 	if err != nil || kind != rowkey.KindRow {

@@ -81,7 +81,8 @@ type amendmentRows struct {
 	enacted  map[uint64]uint64
 }
 
-// numberedKey returns the parts of a key that is a name, if the table has one, and the number of an amendment.
+// numberedKey returns the parts of a key that is a name, if the table has one, and the number of an
+// amendment.
 func numberedKey(comps []rowkey.Component, named bool) (name string, number uint64, err error) {
 	if named && len(comps) == 2 {
 		name, _ = comps[0].Text()
@@ -182,8 +183,8 @@ func (v *View) readAmendments() error {
 	return nil
 }
 
-// CheckAmendments is the part of the system contract about amendments: it returns an error if the next block, which is of
-// an edition and a time and has passed Check, may not lead to a view. The error wraps ErrInvalid.
+// CheckAmendments is the part of the system contract about amendments: it returns an error if the next block,
+// which is of an edition and a time and has passed Check, may not lead to a view. The error wraps ErrInvalid.
 func (d *Directory) CheckAmendments(edition, timeMillis uint64, after *View) error {
 	if err := d.checkAmendments(edition, timeMillis, after); err != nil {
 		return fmt.Errorf("%w: %w", ErrInvalid, err)
@@ -244,8 +245,8 @@ func (d *Directory) proposalOf(now *Amendment, timeMillis uint64) (*Amendment, e
 	return &Amendment{Voters: now.Voters, Until: now.Until}, nil
 }
 
-// checkBallots checks the votes of one block. Until an amendment is in force a yes can become a no, and a no stays: so
-// what is rejected or has expired is never adopted.
+// checkBallots checks the votes of one block. Until an amendment is in force a yes can become a no, and a no
+// stays: so what is rejected or has expired is never adopted.
 func checkBallots(old, now *Amendment, timeMillis uint64) error {
 	for _, name := range now.Voters {
 		was, is := old.ballotOf(name), now.ballotOf(name)
@@ -273,8 +274,8 @@ func (a *Amendment) ballotOf(name string) string {
 	return ""
 }
 
-// checkEnactment checks that the settings become those of an adopted amendment. Whether it is due is not the Directory's
-// to say: see package charter.
+// checkEnactment checks that the settings become those of an adopted amendment. Whether it is due is not the
+// Directory's to say: see package charter.
 func (d *Directory) checkEnactment(old, now *Amendment, after *View) error {
 	if old.Stage(0) != Adopted || now.Enacted != d.Height+1 {
 		return fmt.Errorf("it is not adopted, or not enacted at the height of the block")

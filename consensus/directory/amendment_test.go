@@ -9,7 +9,8 @@ import (
 	"aergo/internal/test/must"
 )
 
-// voting is a network whose delegates are ada and hal, at height 9, with an amendment that ada has proposed until 5000.
+// voting is a network whose delegates are ada and hal, at height 9, with an amendment that ada has proposed
+// until 5000.
 func voting(t *testing.T) *Directory {
 	t.Helper()
 	d := networked()

@@ -82,8 +82,8 @@ func (d *Directory) MayWrite(k Key, atMillis uint64) bool {
 	return d.Permission(k, AnyBranch, atMillis) >= Write
 }
 
-// Administers says whether a key is an administrator's, here or upstream. Execution asks for it, and knows no time: so it is
-// false for an identity that is valid for a time alone.
+// Administers says whether a key is an administrator's, here or upstream. Execution asks for it, and knows no
+// time: so it is false for an identity that is valid for a time alone.
 func (d *Directory) Administers(k Key) bool {
 	for at := d; at != nil; at = at.Upstream {
 		switch {
@@ -107,9 +107,9 @@ func (d *Directory) Answers(genesis object.Hash) *Directory {
 	return nil
 }
 
-// NameOf returns the name of whoever has, or had, a key: by this Directory, else by those upstream of it. It is empty for a
-// stranger, and for whoever has a name upstream that somebody else has here. Blocks of edition 1 go by it, later
-// ones by Bearer.
+// NameOf returns the name of the present or former holder of a key: by this Directory, else by those upstream
+// of it. It is empty for a stranger, and for a holder whose upstream name belongs to somebody else here.
+// Blocks of edition 1 go by it, later ones by Bearer.
 func (d *Directory) NameOf(k Key) string {
 	var names []string // of the Directories that have been asked
 	for at := d; at != nil; at = at.Upstream {

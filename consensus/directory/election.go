@@ -78,8 +78,8 @@ func (v *View) Electorate() consensus.Electorate {
 	return e
 }
 
-// Ranking returns the candidates that can be elected, by descending stake behind them and then by ascending key, as
-// engines rank them.
+// Ranking returns the candidates that can be elected, by descending stake behind them and then by ascending
+// key, as engines rank them.
 func (v *View) Ranking() []*Identity {
 	weight := map[string]uint64{}
 	for name, vote := range v.votes {
@@ -100,7 +100,8 @@ func (v *View) Ranking() []*Identity {
 	return all
 }
 
-// Voters returns the sorted names of those who vote on a new amendment: the first of the ranking, one for each seat.
+// Voters returns the sorted names of those who vote on a new amendment: the first of the ranking, one for
+// each seat.
 func (v *View) Voters() []string {
 	var names []string
 	for _, i := range v.Ranking() {
@@ -198,8 +199,8 @@ func (v *View) checkNetwork() error {
 }
 
 // checkElection is the part of Check about networks. Parameters change only with an enactment, which
-// CheckAmendments checks. Candidates can resign, but not be removed. When a network is founded, the owner must
-// be a candidate with a stake.
+// CheckAmendments checks. Candidates can resign, but not be removed. When a network is founded, the owner
+// must be a candidate with a stake.
 func checkElection(founder Key, before, after *View, height uint64) error {
 	switch {
 	case before.network != nil && (after.network == nil || after.network.Amended == before.network.Amended && *after.network != *before.network):

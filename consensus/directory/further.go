@@ -10,7 +10,7 @@ import (
 )
 
 // From KeepsNames on a client may have further keys beside the one in its row: one that a host keeps, and one
-// for each machine. All stand for the same person, so who counts people goes by names.
+// for each machine. All stand for the same person, so people are counted by name.
 
 // KeyOf is a key of an identity.
 type KeyOf struct {

@@ -5,7 +5,7 @@ import (
 	"fmt"
 )
 
-// Contracts know people by their names, so whoever gets a name gets all that it owns. From KeepsNames on a name
+// Contracts know people by their names, so a name carries all that it owns. From KeepsNames on a name
 // stays with its first holder: it takes a rotation, or a further key beside one that counts, to give it
 // another key. Either is an administrator's word that the person is the same.
 
@@ -105,7 +105,8 @@ func (d *Directory) clash(v *View, name string, k Key) string {
 }
 
 // CheckEdition is the part of the system contract that differs between editions: it returns an error if the
-// next block, which is of an edition and has passed Check, may not lead to a view. The error wraps ErrInvalid.
+// next block, which is of an edition and has passed Check, may not lead to a view. The error wraps
+// ErrInvalid.
 func (d *Directory) CheckEdition(edition uint64, after *View) error {
 	if edition < KeepsNames && after.limits != (Limits{}) {
 		return fmt.Errorf("%w: a block of edition %d sets a limit of steps", ErrInvalid, edition)

@@ -45,7 +45,8 @@ type Network struct {
 // EngineName returns the name of the engine, which is never empty.
 func (n Network) EngineName() string { return cmp.Or(n.Engine, DPoS) }
 
-// HasLeader says whether one delegate makes all blocks as long as it is there. With other engines they take turns.
+// HasLeader says whether one delegate makes all blocks as long as it is there. With other engines they take
+// turns.
 func (n Network) HasLeader() bool { return n.Engine == Solo || n.Engine == Raft }
 
 // isOfFirstEditions says whether programs that know no edition after the first know the parameters.
@@ -147,7 +148,8 @@ func (v *View) readNetwork() error {
 	return nil
 }
 
-// perhapsLater adds to an error about settings that a later version may know them, if an amendment has made them.
+// perhapsLater adds to an error about settings that a later version may know them, if an amendment has made
+// them.
 func (v *View) perhapsLater(err error) error {
 	if len(v.amendmentRows.enacted) == 0 {
 		return err

@@ -29,8 +29,8 @@ const (
 	maxBranchBytes = 100
 )
 
-// Protection says that a branch takes nothing but merges which people have approved. Package branch/approval holds
-// blocks to it.
+// Protection says that a branch takes nothing but merges which people have approved. Package branch/approval
+// holds blocks to it.
 type Protection struct {
 	Branch    string      // its name
 	ID        object.Hash // of the branch, which is what blocks state
@@ -48,7 +48,8 @@ func (p *Protection) Equal(q *Protection) bool {
 // Protections returns those of all branches, by name. The caller must not change them.
 func (v *View) Protections() []*Protection { return v.protections }
 
-// ProtectionOf returns the protection of the branch with an id, and nil for none. A fork has none of its source's.
+// ProtectionOf returns the protection of the branch with an id, and nil for none. A fork has none of its
+// source's.
 func (v *View) ProtectionOf(branch object.Hash) *Protection {
 	for _, p := range v.protections {
 		if p.ID == branch {
@@ -136,7 +137,8 @@ func (a *author) protect(p Protection) ([]table.Spec, error) {
 	return []table.Spec{row}, nil
 }
 
-// PersonOf returns the name of whoever has or had a key here, in whatever state it is, and nothing for a stranger.
+// PersonOf returns the name of the present or former holder of a key here, and an empty string for a
+// stranger.
 func (d *Directory) PersonOf(k Key) string {
 	if r := d.keys[k]; r != nil {
 		return r.Identity
@@ -147,8 +149,9 @@ func (d *Directory) PersonOf(k Key) string {
 	return ""
 }
 
-// Member returns who may read the repository with a key at a time, and nil for nobody. The owner has an identity
-// even without a row. A server is a member only in a network, where it stands for who runs it.
+// Member returns the identity that may read the repository with a key at a time, and nil for none. The owner
+// has an identity even without a row. A server is a member only in a network, where it stands for who runs
+// it.
 func (d *Directory) Member(k Key, atMillis uint64) *Identity {
 	who := d.Holder(k, atMillis)
 	switch {

@@ -9,8 +9,9 @@ import (
 	"aergo/repo/key"
 )
 
-// From KeepsNames on, contracts know people by the roster of the Directory that a block cites. A clone's roster
-// is that of its source, with the identities that the clone has added itself. DIRECTORY.md has the rules.
+// From KeepsNames on, contracts know people by the roster of the Directory that a block cites. A clone's
+// roster is that of its source, with the identities that the clone has added itself. DIRECTORY.md has the
+// rules.
 
 // Forever is the time until which a key bears its name if it has not been replaced.
 const Forever = math.MaxUint64
@@ -21,7 +22,7 @@ type Bearer struct {
 	Until uint64 // last time of a block, in milliseconds since the Unix epoch, in which it does
 }
 
-// Person is who has a name, in the Directory that says what that one may do.
+// Person is the holder of a name, with the Directory that has their permissions.
 type Person struct {
 	*Identity
 	In *Directory
@@ -63,7 +64,7 @@ func (d *Directory) Bearer(k Key) Bearer {
 	return Bearer{Until: Forever}
 }
 
-// Person returns who has one of the names that Bearer returns, and false if nobody has.
+// Person returns the holder of a name that Bearer returns, and false if there is none.
 func (d *Directory) Person(name string) (Person, bool) {
 	p, known := d.roster().people[name]
 	return p, known

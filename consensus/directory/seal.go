@@ -11,8 +11,8 @@ import (
 const WritersSeal = 2
 
 // Produces says whether a key is a delegate's at a time: one that may seal every block that cites this
-// Directory, the next one of the Directory included. Without a network that is the owner's. In a network it is
-// that of a valid candidate; the consensus engine decides which of them is elected and has its turn.
+// Directory, the next one of the Directory included. Without a network that is the owner's. In a network it
+// is that of a valid candidate; the consensus engine decides which of them is elected and has its turn.
 func (d *Directory) Produces(k Key, atMillis uint64) bool {
 	if d.network == nil {
 		return k == d.Owner.Key
@@ -40,7 +40,8 @@ func (d *Directory) Sealed(h *object.Header) bool {
 	return d.Seals(h.Producer.Key, madeBy(h), h.TimeMillis)
 }
 
-// ByWriter says whether a branch's block, which cites this Directory, is sealed by a writer who is no delegate.
+// ByWriter says whether a branch's block, which cites this Directory, is sealed by a writer who is no
+// delegate.
 func (d *Directory) ByWriter(h *object.Header) bool {
 	return d.Sealed(h) && !d.Produces(h.Producer.Key, h.TimeMillis)
 }
@@ -56,8 +57,9 @@ func (d *Directory) OwnerFor(producer object.Identity, edition uint64) object.Id
 
 // Native says whether a block may be in a branch of this repository, given the Directory that it
 // cites. It may if the cited Directory is this one or upstream of it, and lets its producer seal it. It
-// also may if the owner of one of these has made it in another clone, before there was a network, and not as a
-// writer in somebody else's. All other blocks are foreign: a branch takes their transactions only by a merge.
+// also may if the owner of one of these has made it in another clone, before there was a network, and not as
+// a writer in somebody else's. All other blocks are foreign: a branch takes their transactions only by a
+// merge.
 func (d *Directory) Native(cited *Directory, h *object.Header) bool {
 	if d.Answers(cited.Genesis) != nil {
 		return cited.Sealed(h)
@@ -74,9 +76,9 @@ func (d *Directory) Native(cited *Directory, h *object.Header) bool {
 	return false
 }
 
-// Outlived says whether a block is a writer's who has lost the right to seal by now, as far as this Directory
-// knows. The block is valid all the same, but nothing shows that it was not made afterwards. now is the time in
-// milliseconds, and is asked for only where it matters.
+// Outlived says whether a block was sealed by a writer who has since lost the right to seal, as far as this
+// Directory knows. The block is valid all the same, but nothing shows that it was not made afterwards. now is
+// the time in milliseconds, and is asked for only where it matters.
 func (d *Directory) Outlived(cited *Directory, h *object.Header, now func() uint64) bool {
 	switch {
 	case !cited.ByWriter(h):
@@ -89,7 +91,8 @@ func (d *Directory) Outlived(cited *Directory, h *object.Header, now func() uint
 	return !d.Seals(h.Producer.Key, madeBy(h), now())
 }
 
-// Unseats says whether a writer's key that seals by an earlier Directory at a time does not by this one.
+// Unseats says whether this Directory takes the right to seal from a writer who has it, at a time, in an
+// earlier one.
 func (d *Directory) Unseats(earlier *Directory, atMillis uint64) bool {
 	for k := range earlier.keys {
 		if earlier.isWriter(k, atMillis) && !d.isWriter(k, atMillis) {
@@ -99,8 +102,8 @@ func (d *Directory) Unseats(earlier *Directory, atMillis uint64) bool {
 	return false
 }
 
-// LastCited returns what the nearest block cites of the Directory with a genesis, from a header of a branch
-// back along its parents; nil if none cites that Directory.
+// LastCited walks back from a header of a branch, and returns the first cited Directory that has a genesis;
+// nil if no block cites one.
 func (s *Set) LastCited(ctx context.Context, objects store.Reader, h *object.Header, genesis object.Hash) (*Directory, error) {
 	for {
 		cited, err := s.At(ctx, objects, h.Directory)

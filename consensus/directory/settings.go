@@ -12,7 +12,8 @@ import (
 	rowkey "aergo/repo/state/key"
 )
 
-// ErrUnknownSetting says that this program does not know a setting of a network, or the engine that one names.
+// ErrUnknownSetting says that this program does not know a setting of a network, or the engine that one
+// names.
 var ErrUnknownSetting = errors.New("this version of aergo does not know it")
 
 // The names of the settings that an amendment can change.
@@ -38,7 +39,8 @@ type Setting struct{ Name, Value string }
 // String returns NAME=VALUE.
 func (s Setting) String() string { return s.Name + "=" + s.Value }
 
-// ParseSetting reads NAME=VALUE. The setting need not be one that this program knows. The error wraps ErrBadChange.
+// ParseSetting reads NAME=VALUE. The setting need not be one that this program knows. The error wraps
+// ErrBadChange.
 func ParseSetting(text string) (Setting, error) {
 	name, value, found := strings.Cut(text, "=")
 	if !found || name == "" || len(name) > maxSettingBytes || len(value) > maxSettingBytes || !isPrintable(text) {
@@ -65,8 +67,8 @@ func (n Network) Settings() []Setting {
 	}
 }
 
-// With returns the parameters with other settings. The error wraps ErrUnknownSetting, or ErrBadChange if the result
-// breaks a rule.
+// With returns the parameters with other settings. The error wraps ErrUnknownSetting, or ErrBadChange if the
+// result breaks a rule.
 func (n Network) With(settings ...Setting) (Network, error) {
 	// What is unknown comes first: a later version may have other rules for the rest.
 	for _, s := range settings {

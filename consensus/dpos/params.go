@@ -37,8 +37,8 @@ type Genesis struct {
 	Electorate consensus.Electorate // in place of Candidates
 }
 
-// eraBits is the number of low bits of an era that count handovers. The others are the epoch: slots begin again with
-// each, and headers of two epochs must not pass for a contradiction.
+// eraBits is the number of low bits of an era that count handovers. The others are the epoch: slots begin
+// again with each, and headers of two epochs must not pass for a contradiction.
 const eraBits = 24
 
 // Registration is one of the first candidates.

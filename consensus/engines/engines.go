@@ -32,8 +32,9 @@ func Of(founded *directory.Directory, timeMillis uint64) (consensus.Protocol, er
 	return From(*n, g, founded.Electorate(), founded.Owner.Key)
 }
 
-// From returns the protocol with some parameters that goes on from a block, whose lineage, id, height and time are
-// in g. The height is 0 at the founding. The first delegates are elected by e; where a tie is left, owner wins.
+// From returns the protocol with some parameters that goes on from a block, whose lineage, id, height and
+// time are in g. The height is 0 at the founding. The first delegates are elected by e; where a tie is left,
+// owner wins.
 func From(n directory.Network, g consensus.Genesis, e consensus.Electorate, owner key.Public) (consensus.Protocol, error) {
 	g.SlotMillis = n.SlotMillis
 	switch n.EngineName() {
@@ -57,8 +58,8 @@ func From(n directory.Network, g consensus.Genesis, e consensus.Electorate, owne
 	return nil, fmt.Errorf("engine %q: %w", n.Engine, directory.ErrUnknownSetting)
 }
 
-// VerifyEvidence returns the delegate that evidence convicts by the rules of any engine: a network may have had several.
-// founded is as for Of.
+// VerifyEvidence returns the delegate that evidence convicts by the rules of any engine: a network may have
+// had several. founded is as for Of.
 func VerifyEvidence(founded *directory.Directory, e consensus.Evidence) (key.Public, error) {
 	n, g := *founded.Network(), consensus.Genesis{Lineage: founded.Lineage, ID: founded.ID}
 	var refusals []error

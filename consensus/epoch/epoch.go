@@ -1,9 +1,10 @@
 // Package epoch is how one consensus engine hands the delegates' chain over to the next.
 //
-// An epoch is a stretch of the chain with one set of parameters. It ends with the block that enacts an amendment.
-// When that is final, every node computes the same Opening on top of it, and the delegates who made it final
-// certify that. To a light client an opening is a change of delegates like any other; to the next engine it is the
-// genesis. So engines know nothing of each other, and any can follow any. PROTOCOL.md has the rules.
+// An epoch is a stretch of the chain with one set of parameters. It ends with the block that enacts an
+// amendment. When that is final, every node computes the same Opening on top of it, and the delegates who
+// made it final certify that. To a light client an opening is a change of delegates like any other; to the
+// next engine it is the genesis. So engines know nothing of each other, and any can follow any. PROTOCOL.md
+// has the rules.
 //
 // The package neither decides when an epoch ends nor sends anything: net/replica does.
 package epoch
@@ -35,8 +36,8 @@ type Terms struct {
 	Denied    []key.Public // by the governing contract; they are not among the first delegates
 }
 
-// Open returns the opening after the last block of an epoch. content is the hash of its content, and d the Directory that
-// the terms name.
+// Open returns the opening after the last block of an epoch. content is the hash of its content, and d the
+// Directory that the terms name.
 func Open(last *consensus.Header, id, content object.Hash, d *directory.Directory, t Terms) (*Opening, error) {
 	t.Convicted, t.Denied = asSet(t.Convicted), asSet(t.Denied)
 	body := t.encode()

@@ -37,7 +37,8 @@ func DecodeVote(data []byte) (*Vote, error) {
 
 // Tally collects the votes for an opening. It is not safe for concurrent use.
 //
-// A vote needs no record on disk: the opening follows from a final block, so no delegate ever signs two at one height.
+// A vote needs no record on disk: the opening follows from a final block, so no delegate ever signs two at
+// one height.
 type Tally struct {
 	*Opening
 	set    []key.Public // nil until it is known
@@ -59,7 +60,8 @@ func (t *Tally) statement() object.Hash {
 	return consensus.Statement(t.Branch, t.Height, t.ID, t.Delegates)
 }
 
-// Sign counts and returns the vote of a delegate; nil unless it is known to be one of those who certify the opening.
+// Sign counts and returns the vote of a delegate; nil unless it is known to be one of those who certify the
+// opening.
 func (t *Tally) Sign(by consensus.Signer) *Vote {
 	if by == nil || !slices.Contains(t.set, by.Public()) {
 		return nil
@@ -82,7 +84,8 @@ func (t *Tally) Add(v *Vote) bool {
 	return true
 }
 
-// Certificate returns the certificate of the opening with the keys of its delegates, and nil while votes are missing.
+// Certificate returns the certificate of the opening with the keys of its delegates, and nil while votes are
+// missing.
 func (t *Tally) Certificate() (*consensus.Certificate, []key.Public) {
 	if t.set == nil || len(t.signed) < t.quorum {
 		return nil, nil

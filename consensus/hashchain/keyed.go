@@ -57,8 +57,8 @@ type Chains struct {
 
 // Of returns the chains of a delegate. Each has the given length and is computed when it is first used.
 //
-// A machine that has never seen the repository does not know its lineage. So the first chain may also be that of the zero
-// lineage.
+// A machine that has never seen the repository does not know its lineage. So the first chain may also be that
+// of the zero lineage.
 func Of(signer consensus.Signer, lineage object.Hash, length int) *Chains {
 	return &Chains{
 		make:  func(number int) *Chain { return New(Seed(signer, lineage, uint64(number)), length) },

@@ -54,8 +54,8 @@ func (v *voice) add(w word) {
 	}
 }
 
-// ballots is what has been said at one height. Its methods count only the delegates that they are given, since a
-// node does not know those of later heights yet when it hears of them.
+// ballots is what has been said at one height. Its methods count only the delegates that they are given,
+// since a node does not know those of later heights yet when it hears of them.
 type ballots map[key.Public]*voice
 
 // of returns the voice of a delegate, to add to it.

@@ -59,8 +59,8 @@ func (e *engine) Step(in consensus.Input) []consensus.Output {
 	return e.Take()
 }
 
-// advance applies every rule whose condition holds. One pass is enough, since this node's own votes count only
-// after the next Synced.
+// advance applies every rule whose condition holds. One pass is enough, since this node's own votes count
+// only after the next Synced.
 func (e *engine) advance() {
 	e.noteCommit()
 	for e.finalise() {
@@ -153,7 +153,8 @@ func (e *engine) hear(s statement, n consensus.Note) {
 	}
 }
 
-// receiveAttestation counts an attestation of a final block, and keeps one that has come before its block is final here.
+// receiveAttestation counts an attestation of a final block, and keeps one that has come before its block is
+// final here.
 func (e *engine) receiveAttestation(a consensus.Attestation) {
 	switch {
 	case a.Height < e.Height():
@@ -187,8 +188,8 @@ func (e *engine) ballots() ballots { return e.ballotsAt(e.Height()) }
 // maySpeak says whether a key is that of a delegate of this height or the next one.
 func (e *engine) maySpeak(k key.Public) bool { return e.Head.Delegates.Has(k) || e.Head.Next.Has(k) }
 
-// votes says whether this node's delegate takes part at this height. It does not if it has voted at a higher one,
-// since it no longer knows what it said at this one.
+// votes says whether this node's delegate takes part at this height. It does not if it has voted at a higher
+// one, since it no longer knows what it said at this one.
 func (e *engine) votes() bool {
 	return e.Signer != nil && e.Head.Delegates.Has(e.Self) && e.promise.height <= e.Height()
 }

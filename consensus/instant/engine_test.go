@@ -93,7 +93,8 @@ func (b *bench) hasVoted(k kind, round uint64, about object.Hash) bool {
 	return slices.Contains(b.said, statement{k, 1, round, about})
 }
 
-// TestLockSurvivesACrash locks a delegate on a block. After a crash it prevotes no other one, until a quorum has.
+// TestLockSurvivesACrash locks a delegate on a block. After a crash it prevotes no other one, until a quorum
+// has.
 func TestLockSurvivesACrash(t *testing.T) {
 	b := newBench(t)
 	first := b.propose(0)

@@ -44,7 +44,8 @@ func (e *engine) extend(d *prompt.Decision, after state) {
 	e.begin(0)
 }
 
-// Records returns the state before the newest final blocks, those blocks, and the promise. See consensus.Engine.
+// Records returns the state before the newest final blocks, those blocks, and the promise. See
+// consensus.Engine.
 func (e *engine) Records() []consensus.Record {
 	records := e.HistoryRecords()
 	if e.promise.height > e.Head.Height {

@@ -98,7 +98,8 @@ func (e *engine) repeat() {
 	}
 }
 
-// resume goes on where a promise of an earlier run has left off. A proposal is not repeated: its block is lost.
+// resume goes on where a promise of an earlier run has left off. A proposal is not repeated: its block is
+// lost.
 func (e *engine) resume() {
 	p := &e.promise
 	if p.height != e.Height() || !e.votes() {

@@ -9,7 +9,8 @@ import (
 // Protocol implements consensus.Protocol for one chain.
 type Protocol struct{ *prompt.Chain }
 
-// NewProtocol returns the protocol of a chain whose first delegates an electorate elects. See prompt.NewChain.
+// NewProtocol returns the protocol of a chain whose first delegates an electorate elects. See
+// prompt.NewChain.
 func NewProtocol(g consensus.Genesis, seats int, e consensus.Electorate) (*Protocol, error) {
 	c, err := prompt.NewChain(g, seats, e, consensus.Quorum)
 	if err != nil {

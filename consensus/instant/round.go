@@ -45,8 +45,8 @@ func (e *engine) patience() uint64 { return e.Genesis.SlotMillis * (2 + e.number
 // elapsed returns how long this round has lasted, in milliseconds.
 func (e *engine) elapsed() uint64 { return e.Clock - e.began }
 
-// needsBlock says whether this height has to be decided, if only by an idle block: once a delegate has spoken,
-// others wait for that.
+// needsBlock says whether this height has to be decided, if only by an idle block: once a delegate has
+// spoken, others wait for that.
 func (e *engine) needsBlock() bool {
 	return e.number > 0 || e.polka != nil || e.Head.HandsOver() || !e.ballots().areEmpty(e.Head.Delegates)
 }
@@ -60,7 +60,8 @@ func (e *engine) begin(number uint64) {
 	e.spoken = slices.DeleteFunc(e.spoken, func(s spoken) bool { return !e.matters(s.statement) })
 }
 
-// changeRound goes to a later round that honest delegates have reached, or to the next one if this one has failed.
+// changeRound goes to a later round that honest delegates have reached, or to the next one if this one has
+// failed.
 func (e *engine) changeRound() {
 	if e.rests() {
 		e.began = e.Clock
@@ -79,8 +80,9 @@ func (e *engine) changeRound() {
 	}
 }
 
-// hasFailed says whether this node has waited long enough for a quorum of precommits for a block. After a round with
-// a proposal it waits in any case, so that the next leader can hear of a polka that only some have seen.
+// hasFailed says whether this node has waited long enough for a quorum of precommits for a block. After a
+// round with a proposal it waits in any case, so that the next leader can hear of a polka that only some have
+// seen.
 func (e *engine) hasFailed() bool {
 	if !e.hasTurnout(precommit) {
 		return false
@@ -126,8 +128,8 @@ func (e *engine) isTimely(b *consensus.Block) bool {
 	return b.Slot <= e.Genesis.SlotAt(e.NowMillis+e.Genesis.SlotMillis/2)
 }
 
-// isFreeFor says whether this node's lock lets it prevote a block. The block that it has precommitted may be final
-// elsewhere, unless a quorum has prevoted another one since.
+// isFreeFor says whether this node's lock lets it prevote a block. The block that it has precommitted may be
+// final elsewhere, unless a quorum has prevoted another one since.
 func (e *engine) isFreeFor(b *consensus.Block) bool {
 	p := &e.promise
 	if p.height != e.Height() || p.locked.IsZero() || p.locked == b.ID {
@@ -136,7 +138,8 @@ func (e *engine) isFreeFor(b *consensus.Block) bool {
 	return e.polka != nil && e.polka.block.ID == b.ID && e.polka.round > p.lockedIn
 }
 
-// precommit precommits the block that a quorum has prevoted in this round, or no block if there will be no such quorum.
+// precommit precommits the block that a quorum has prevoted in this round, or no block if there will be no
+// such quorum.
 func (e *engine) precommit() {
 	if !e.votes() || e.hasSaid(precommit) {
 		return
@@ -178,7 +181,8 @@ func (e *engine) noteCommit() {
 	}
 }
 
-// quorumOf returns the proof of the latest quorum of votes of a kind, and nil if there is none or its block is not here.
+// quorumOf returns the proof of the latest quorum of votes of a kind, and nil if there is none or its block
+// is not here.
 func (e *engine) quorumOf(k kind) *proof {
 	vote, found := e.ballots().winner(e.Head.Delegates, k)
 	if !found {

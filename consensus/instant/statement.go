@@ -30,8 +30,8 @@ type statement struct {
 	about         object.Hash // zero for no block
 }
 
-// encode returns the data of the note in which a delegate makes a statement. It has the form of a header, so that
-// two of them are consensus.Evidence. It is signed in another domain, and so never passes for a block.
+// encode returns the data of the note in which a delegate makes a statement. It has the form of a header, so
+// that two of them are consensus.Evidence. It is signed in another domain, and so never passes for a block.
 func (s statement) encode(g *consensus.Genesis, by key.Public) []byte {
 	h := consensus.Header{
 		Lineage: g.Lineage, Branch: g.Branch, Parent: g.ID, Height: s.height, Slot: s.round, Content: s.about, Producer: by,

@@ -5,8 +5,8 @@ import (
 	"aergo/consensus/prompt"
 )
 
-// receiveProofs verifies and keeps quorums that another node has seen. It stops at the first one that does not
-// hold, or whose delegates are not known here yet.
+// receiveProofs verifies and keeps quorums that another node has seen. It stops at the first one that does
+// not hold, or whose delegates are not known here yet.
 func (e *engine) receiveProofs(from consensus.Peer, proofs []*proof) {
 	for _, p := range proofs {
 		height := p.block.Height
@@ -30,7 +30,8 @@ func (e *engine) isProven(p *proof, delegates prompt.Set) bool {
 	return len(delegates) > 0 && p.holds(e.Genesis, delegates, e.Verifier) && e.IsSealed(p.block)
 }
 
-// delegatesAt returns the delegates of a height above the head, as far as final blocks tell them, and else nil.
+// delegatesAt returns the delegates of a height above the head, as far as final blocks tell them, and else
+// nil.
 func (e *engine) delegatesAt(height uint64) prompt.Set {
 	switch before := e.Decided[height-1]; {
 	case height == e.Height():

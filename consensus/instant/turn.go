@@ -9,9 +9,9 @@ import (
 	"aergo/repo/object"
 )
 
-// proposer returns the delegate whose turn it is: the leader of this round, or whom that has yielded to. Safety
-// does not depend on who proposes. A leader yields only in round 0, so that a delegate that asks for turns and
-// wastes them cannot stop the chain.
+// proposer returns the delegate whose turn it is: the leader of this round, or whom that has yielded to.
+// Safety does not depend on who proposes. A leader yields only in round 0, so that a delegate that asks for
+// turns and wastes them cannot stop the chain.
 func (e *engine) proposer() key.Public {
 	leader := e.Head.leader(e.number)
 	if w := e.ballots()[leader].said(yield, 0); w != nil && e.number == 0 && e.Head.Delegates.Has(key.Public(w.about)) {
@@ -20,8 +20,8 @@ func (e *engine) proposer() key.Public {
 	return leader
 }
 
-// proposal returns the block that is proposed in this round, or nil. It is a new one of the proposer, or the one
-// with the latest polka.
+// proposal returns the block that is proposed in this round, or nil. It is a new one of the proposer, or the
+// one with the latest polka.
 func (e *engine) proposal() *consensus.Block {
 	proposer := e.proposer()
 	w := e.ballots()[proposer].said(proposal, e.number)
@@ -41,7 +41,8 @@ func (e *engine) mayPropose() bool {
 	return e.votes() && e.proposer() == e.Self && !e.hasSaid(proposal) && !e.hasSaid(prevote) && !e.hasSaid(precommit)
 }
 
-// takeTurn proposes the block with the latest polka again, yields the turn, or asks the driver for a new block.
+// takeTurn proposes the block with the latest polka again, yields the turn, or asks the driver for a new
+// block.
 func (e *engine) takeTurn() {
 	if e.asked || e.rests() || !e.mayPropose() {
 		return
@@ -64,8 +65,8 @@ func (e *engine) takeTurn() {
 	e.Produce(object.AppendUint(nil, e.number), e.optional)
 }
 
-// nextInLine returns whom this node gives its turn to: of those that wish for it, the first after the producer of
-// the last block. It is this node if nobody does, or if the turn cannot be passed on.
+// nextInLine returns whom this node gives its turn to: of those that wish for it, the first after the
+// producer of the last block. It is this node if nobody does, or if the turn cannot be passed on.
 func (e *engine) nextInLine() key.Public {
 	if e.number > 0 || e.Head.leader(0) != e.Self {
 		return e.Self
@@ -103,8 +104,8 @@ func (e *engine) built(in consensus.Built) {
 	}
 }
 
-// askForTurn tells the others that this node has work: at once if only this node can do it, and otherwise when
-// the leader seems not to have it. If the turn at this height is taken, it asks for the next one.
+// askForTurn tells the others that this node has work: at once if only this node can do it, and otherwise
+// when the leader seems not to have it. If the turn at this height is taken, it asks for the next one.
 func (e *engine) askForTurn() {
 	if !e.work.Waits || !e.votes() {
 		return

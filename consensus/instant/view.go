@@ -8,7 +8,8 @@ import (
 	"aergo/repo/key"
 )
 
-// misses counts the rounds that a delegate has led in vain, as far as this node's history goes. No rule reads it.
+// misses counts the rounds that a delegate has led in vain, as far as this node's history goes. No rule reads
+// it.
 type misses struct {
 	all   uint64
 	inRow uint64 // since it was last heard
@@ -47,8 +48,8 @@ func (e *engine) View() consensus.View {
 	return v
 }
 
-// Producers returns the delegate whose turn it is, and those that would replace it, one after the other. Slots do
-// not determine them. See consensus.Engine.
+// Producers returns the delegate whose turn it is, and those that would replace it, one after the other.
+// Slots do not determine them. See consensus.Engine.
 func (e *engine) Producers(_ uint64, n int) []key.Public {
 	keys := make([]key.Public, n)
 	for i := range keys {

@@ -49,9 +49,6 @@ func ParseWitness(vkey string) (Witness, error) {
 	return Witness{w}, nil
 }
 
-// Name returns the name of the witness.
-func (w Witness) Name() string { return w.verifier.Name() }
-
 // timeOf returns the time of a signature in seconds since 1970, and 0 if it has none.
 func (w Witness) timeOf(s note.Signature) uint64 {
 	data, err := base64.StdEncoding.DecodeString(s.Base64)

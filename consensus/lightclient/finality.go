@@ -86,8 +86,8 @@ func (f *Finality) verify(t Trust) (Final, error) {
 	}, nil
 }
 
-// Handover verifies the changes of delegates in f, and nothing else, and returns the trust that follows from them. The
-// error wraps ErrUnproven.
+// Handover verifies the changes of delegates in f, and nothing else, and returns the trust that follows from
+// them. The error wraps ErrUnproven.
 func (f *Finality) Handover(t Trust) (Trust, error) {
 	var light consensus.LightClient
 	keys := newBatch()
@@ -104,7 +104,8 @@ func (f *Finality) Handover(t Trust) (Trust, error) {
 	return Trust{Lineage: light.Lineage, Delegates: light.Delegates, Chain: light.Branch, Height: light.Height}, nil
 }
 
-// batch is a consensus.Verifier that collects signatures, since they cost less together. None counts before check.
+// batch is a consensus.Verifier that collects signatures, since they cost less together. None counts before
+// check.
 type batch struct{ all *key.Verifier }
 
 func newBatch() batch { return batch{key.NewVerifier(key.NewCache(2 * consensus.MaxDelegates))} }

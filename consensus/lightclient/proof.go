@@ -21,9 +21,9 @@ const (
 	MaxHeaders    = 1 << 16   // bounds the blocks between a branch's head and the block of the row
 )
 
-// Proof proves the value of a row at a block, or that the row did not exist, or what a call has told in the block. The block is proven by
-// delegates, through the tree that they agreed on, or by the owner of a repository without a
-// network.
+// Proof proves the value of a row at a block, or that the row did not exist, or what a call has told in the
+// block. The block is proven by delegates, through the tree that they agreed on, or by the owner of a
+// repository without a network.
 type Proof struct {
 	Finality *Finality // nil if the owner has sealed the block
 	Owner    *Ownership
@@ -179,8 +179,8 @@ func (p *Proof) row(out *Shown, last *object.Header) error {
 	return nil
 }
 
-// schema returns the columns of the table, nil if it has none. Columns have had names of their own since edition 1; proofs
-// for earlier blocks do not tell of them.
+// schema returns the columns of the table, nil if it has none. Columns have had names of their own since
+// edition 1; proofs for earlier blocks do not tell of them.
 func (p *Proof) schema(rows state.Tree, at *object.Header) (*table.Schema, error) {
 	if _, later := object.FindExtension(at.Extensions, object.ExtensionEdition); !later {
 		return nil, nil

@@ -8,8 +8,9 @@ import (
 	"aergo/repo/object"
 )
 
-// ToldProof proves what a call of a contract has answered and emitted in a block. The block's header names its body, which
-// says where the call stands, and its receipts, which have there the hash of what it has told.
+// ToldProof proves what a call of a contract has answered and emitted in a block. The block's header names
+// its body, which says where the call stands, and its receipts, which have there the hash of what it has
+// told.
 type ToldProof struct {
 	Batch    object.Hash
 	Index    uint64 // of the transaction in its batch

@@ -13,7 +13,8 @@ import (
 // ErrUnproven is wrapped by errors about records that do not prove their claim to the holder of a Trust.
 var ErrUnproven = errors.New("proof does not hold")
 
-// ErrFounders is wrapped where a lineage is trusted, and the network has more founders than the one whom that determines.
+// ErrFounders is wrapped where a lineage is trusted, and the network has more founders than the one whom that
+// determines.
 var ErrFounders = errors.New("the lineage alone does not tell the founding delegates")
 
 // Trust is the keys or hashes that a verifier trusts in advance. For a network that its owner

@@ -7,14 +7,14 @@ import (
 	"aergo/repo/key"
 )
 
-// Light clients know nothing of an engine's votes. So delegates attest each block once it is final, and a quorum of
-// attestations is its certificate. Nothing waits for that.
+// Light clients know nothing of an engine's votes. So delegates attest each block once it is final, and a
+// quorum of attestations is its certificate. Nothing waits for that.
 
 // Decision is a final block with the attestations for its certificate.
 type Decision struct {
 	Block *consensus.Block
-	// Proof is one encoded element that convinces other nodes that the block is final. It is empty for an engine
-	// whose nodes believe attestations.
+	// Proof is one encoded element that convinces other nodes that the block is final. It is empty for an
+	// engine whose nodes believe attestations.
 	Proof     []byte
 	Delegates Set                // of its height
 	Attested  []consensus.Signed // by ascending key
@@ -70,8 +70,8 @@ func (n *Node[S]) Collect(a consensus.Attestation) {
 	}
 }
 
-// Certify reports the certificate of a block once it is complete. That of a change of delegates is written down:
-// every light client needs it, and its signers may leave.
+// Certify reports the certificate of a block once it is complete. That of a change of delegates is written
+// down: every light client needs it, and its signers may leave.
 func (n *Node[S]) Certify(d *Decision) {
 	if d.certified || len(d.Attested) < n.Head.tip().chain.quorum(len(d.Delegates)) {
 		return
@@ -86,8 +86,8 @@ func (n *Node[S]) Certify(d *Decision) {
 	n.Emit(consensus.Certified{Certificate: c, Delegates: d.Delegates})
 }
 
-// completeCertificates asks for the attestations that proofs still need: those of changes of delegates, and of the
-// newest block with content.
+// completeCertificates asks for the attestations that proofs still need: those of changes of delegates, and
+// of the newest block with content.
 func (n *Node[S]) completeCertificates() {
 	seenContent := false
 	for _, d := range slices.Backward(n.History) {

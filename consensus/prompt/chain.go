@@ -21,9 +21,9 @@ type Chain struct {
 	first   Set // delegates at the genesis
 }
 
-// NewChain returns a chain whose first delegates an electorate elects. quorum says how many of so many delegates
-// make a block final. NewChain fills in Delegates, RoundSlots and Prompt of the genesis. The error wraps
-// consensus.ErrInvalid.
+// NewChain returns a chain whose first delegates an electorate elects. quorum says how many of so many
+// delegates make a block final. NewChain fills in Delegates, RoundSlots and Prompt of the genesis. The error
+// wraps consensus.ErrInvalid.
 func NewChain(g consensus.Genesis, seats int, e consensus.Electorate, quorum func(delegates int) int) (*Chain, error) {
 	if seats < 1 || seats > consensus.MaxDelegates || g.SlotMillis == 0 {
 		return nil, fmt.Errorf("genesis: %w: %d seats and slots of %d ms", consensus.ErrInvalid, seats, g.SlotMillis)
@@ -87,8 +87,8 @@ func readSet(r *object.Reader) Set {
 // maxBlockBytes bounds header and body of a valid block: the body has at most a set of delegates.
 const maxBlockBytes = 512 + consensus.MaxDelegates*(key.PublicSize+2)
 
-// CopyOf returns a copy of another node's block, and nil if the block cannot be valid. The original would keep its
-// whole message in memory.
+// CopyOf returns a copy of another node's block, and nil if the block cannot be valid. The original would
+// keep its whole message in memory.
 func CopyOf(b *consensus.Block) *consensus.Block {
 	if b == nil || len(b.Raw)+len(b.Body) > maxBlockBytes {
 		return nil

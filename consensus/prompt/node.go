@@ -15,8 +15,8 @@ const (
 	MaxAhead = 2 * consensus.MaxRun
 )
 
-// Node is the final blocks of one node, and what it knows of the next ones. It implements Status, State and Body
-// of consensus.Engine.
+// Node is the final blocks of one node, and what it knows of the next ones. It implements Status, State and
+// Body of consensus.Engine.
 type Node[S State[S]] struct {
 	consensus.Outbox
 	Genesis  *consensus.Genesis
@@ -71,8 +71,8 @@ func NewNode[S State[S]](at S, signer consensus.Signer) *Node[S] {
 // Height returns the height that is being decided.
 func (n *Node[S]) Height() uint64 { return n.Head.tip().Height + 1 }
 
-// Tick lets time pass. Timeouts count at most a quarter of a slot for a tick: a driver pauses its ticks while a
-// large block is under way, and a clock may jump.
+// Tick lets time pass. Timeouts count at most a quarter of a slot for a tick: a driver pauses its ticks while
+// a large block is under way, and a clock may jump.
 func (n *Node[S]) Tick(nowMillis uint64) {
 	if n.lastTick > 0 && nowMillis > n.lastTick {
 		n.Clock += min(nowMillis-n.lastTick, (n.Genesis.SlotMillis+3)/4)
@@ -80,8 +80,8 @@ func (n *Node[S]) Tick(nowMillis uint64) {
 	n.lastTick, n.NowMillis = nowMillis, nowMillis
 }
 
-// Produce asks the driver for a block of this node's delegate on the head. rests says that none is needed unless
-// there is work.
+// Produce asks the driver for a block of this node's delegate on the head. rests says that none is needed
+// unless there is work.
 func (n *Node[S]) Produce(extra []byte, rests bool) {
 	head := n.Head.tip()
 	slot := max(n.Genesis.SlotAt(n.NowMillis), head.Slot, 1)
@@ -102,7 +102,8 @@ func (n *Node[S]) Admit(b *consensus.Block, v Verdict) bool {
 	return err == nil
 }
 
-// Examine returns the verdict on a sealed block on the head. The first call asks the driver to execute the block.
+// Examine returns the verdict on a sealed block on the head. The first call asks the driver to execute the
+// block.
 func (n *Node[S]) Examine(b *consensus.Block) Verdict {
 	if c := n.Candidates[b.ID]; c != nil {
 		return c.verdict
@@ -125,7 +126,8 @@ func (n *Node[S]) Executed(in consensus.Executed) {
 	}
 }
 
-// NextFinal returns the final block on the head with the state after it, and nil unless it has been found valid here.
+// NextFinal returns the final block on the head with the state after it, and nil unless it has been found
+// valid here.
 func (n *Node[S]) NextFinal() (d *Decision, after S) {
 	if d = n.Decided[n.Height()]; d == nil || n.Examine(d.Block) != Valid {
 		return nil, after
@@ -180,8 +182,8 @@ func (n *Node[S]) State(block object.Hash) ([]byte, bool) {
 	return nil, false
 }
 
-// Body returns the next set of delegates if a change of the electorate elects another one, and nil otherwise. See
-// consensus.Engine.
+// Body returns the next set of delegates if a change of the electorate elects another one, and nil otherwise.
+// See consensus.Engine.
 func (n *Node[S]) Body(parent object.Hash, _ []byte, c consensus.Change) []byte {
 	head := n.Head.tip()
 	elected := c.After.Elect(head.chain.seats)

@@ -7,8 +7,8 @@ import (
 	"aergo/repo/object"
 )
 
-// decisionItems is the number of elements in the record of a decision without a proof: version, attestations and
-// block. A proof comes after the version.
+// decisionItems is the number of elements in the record of a decision without a proof: version, attestations
+// and block. A proof comes after the version.
 const decisionItems = 3
 
 func (d *Decision) record() consensus.Record {
@@ -21,8 +21,8 @@ func (d *Decision) record() consensus.Record {
 	return consensus.Record{Kind: consensus.RecordOwn, Data: object.AppendBytes(b, d.Block.Encode())}
 }
 
-// HistoryRecords returns the state before the newest final blocks, and those blocks. With the engine's promise they
-// are its Records.
+// HistoryRecords returns the state before the newest final blocks, and those blocks. With the engine's
+// promise they are its Records.
 func (n *Node[S]) HistoryRecords() []consensus.Record {
 	records := []consensus.Record{{Kind: consensus.RecordState, Data: n.base.Encode()}}
 	for _, d := range n.History {
@@ -61,8 +61,8 @@ func (n *Node[S]) Load(records []consensus.Record, by Loader[S]) error {
 	return nil
 }
 
-// loadDecision takes a final block from its record. A later record of the same block has its certificate. Blocks
-// before the state from which the engine starts are left out.
+// loadDecision takes a final block from its record. A later record of the same block has its certificate.
+// Blocks before the state from which the engine starts are left out.
 func (n *Node[S]) loadDecision(data []byte, by Loader[S]) error {
 	r, d, items := object.NewReader(data), &Decision{}, decisionItems
 	if by.Proof != nil {

@@ -17,8 +17,8 @@ type peers struct {
 	aheadAt uint64                  // height of that block
 }
 
-// TellStanding tells the others once a slot where this node stands; once a round of slots while the chain rests.
-// An engine calls it at every tick.
+// TellStanding tells the others once a slot where this node stands; once a round of slots while the chain
+// rests. An engine calls it at every tick.
 func (n *Node[S]) TellStanding(rests bool) {
 	p, standing := &n.peers, n.standing()
 	slot := n.Clock/n.Genesis.SlotMillis + 1
@@ -44,7 +44,8 @@ func (n *Node[S]) standing() consensus.Standing {
 	return consensus.Standing{Head: head.ID, Final: head.Height}
 }
 
-// ReceiveStanding asks a peer that is ahead for its blocks, and tells one that is behind where this node stands.
+// ReceiveStanding asks a peer that is ahead for its blocks, and tells one that is behind where this node
+// stands.
 func (n *Node[S]) ReceiveStanding(from consensus.Peer, s consensus.Standing) {
 	switch own := n.standing(); {
 	case s.Final > own.Final:
@@ -81,8 +82,8 @@ func (n *Node[S]) GoOnCatchingUp(above uint64) {
 	}
 }
 
-// Serve answers a Want: with the final blocks after the one that the peer has, or else with the attestations of the
-// one that it names.
+// Serve answers a Want: with the final blocks after the one that the peer has, or else with the attestations
+// of the one that it names.
 func (n *Node[S]) Serve(to consensus.Peer, w consensus.Want) {
 	if len(w.Have) > 0 {
 		n.serveBlocks(to, w.Have[0])
@@ -100,8 +101,8 @@ func (n *Node[S]) Serve(to consensus.Peer, w consensus.Want) {
 	}
 }
 
-// serveBlocks sends the final blocks after one in an unsigned note. Its data has an element for each block: the proof,
-// or else the attestations.
+// serveBlocks sends the final blocks after one in an unsigned note. Its data has an element for each block:
+// the proof, or else the attestations.
 func (n *Node[S]) serveBlocks(to consensus.Peer, after object.Hash) {
 	at := slices.IndexFunc(n.History, func(d *Decision) bool { return d.Block.Parent == after })
 	if at < 0 {

@@ -10,12 +10,12 @@ import (
 	"aergo/repo/object"
 )
 
-// State is the state of a chain after one of its blocks: a struct that embeds a Tip. The validity of the next block
-// depends on nothing else.
+// State is the state of a chain after one of its blocks: a struct that embeds a Tip. The validity of the next
+// block depends on nothing else.
 type State[S any] interface {
 	tip() Tip
-	// Apply returns the state after the next block, or an error if the block is invalid. It checks neither the seal
-	// nor the content.
+	// Apply returns the state after the next block, or an error if the block is invalid. It checks neither
+	// the seal nor the content.
 	Apply(*consensus.Block) (S, error)
 	// Encode returns the canonical encoding.
 	Encode() []byte
@@ -48,8 +48,8 @@ func (t Tip) Template(producer key.Public, slot uint64, extra []byte) consensus.
 	}
 }
 
-// After returns the tip after the next block. It fails unless a delegate has made the block from the Template with
-// this extra, and its body is empty or the next set of delegates.
+// After returns the tip after the next block. It fails unless a delegate has made the block from the Template
+// with this extra, and its body is empty or the next set of delegates.
 func (t Tip) After(b *consensus.Block, extra []byte) (Tip, error) {
 	due := t.Template(b.Producer, b.Slot, extra)
 	due.Content, due.Operations = b.Content, b.Operations

@@ -9,8 +9,8 @@ func (e *engine) decide(d *prompt.Decision) {
 	}
 }
 
-// decideAttested takes a candidate for final if a delegate has attested it. Nodes believe a single attestation; light
-// clients want those of a majority.
+// decideAttested takes a candidate for final if a delegate has attested it. Nodes believe a single
+// attestation; light clients want those of a majority.
 func (e *engine) decideAttested() {
 	for _, a := range e.early[e.Height()] {
 		if c := e.Candidates[a.ID]; c != nil && a.Delegates == c.Block.Delegates && e.Head.Delegates.Has(a.Signer) {
@@ -19,8 +19,8 @@ func (e *engine) decideAttested() {
 	}
 }
 
-// finalise makes the next final block the head once it has been executed here, and says whether it has done so. That
-// block is known from the log, from another node's history, or from an attestation.
+// finalise makes the next final block the head once it has been executed here, and says whether it has done
+// so. That block is known from the log, from another node's history, or from an attestation.
 func (e *engine) finalise() bool {
 	e.decideAttested()
 	d, after := e.NextFinal()

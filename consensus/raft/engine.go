@@ -6,8 +6,8 @@ import (
 	"aergo/repo/key"
 )
 
-// engine is the consensus.Engine of one node. It has two layers. The Node is the final blocks, which every node
-// follows. The group decides the next one, and only delegates have it.
+// engine is the consensus.Engine of one node. It has two layers. The Node is the final blocks, which every
+// node follows. The group decides the next one, and only delegates have it.
 type engine struct {
 	*prompt.Node[state]
 	early  map[uint64][]consensus.Attestation // by height above the head; their signatures hold
@@ -95,8 +95,8 @@ func (e *engine) act() bool {
 	return e.follow()
 }
 
-// flush takes over what the library has to say: it writes the promise, sends the messages once that is synced, and
-// notes the blocks that are committed.
+// flush takes over what the library has to say: it writes the promise, sends the messages once that is
+// synced, and notes the blocks that are committed.
 func (e *engine) flush() {
 	for e.synced >= e.barrier {
 		for _, s := range e.held {
@@ -141,8 +141,8 @@ func (e *engine) post(l letter) {
 	e.held = append(e.held, consensus.Send{To: e.routes[e.Head.Delegates[l.to-1]], Message: note})
 }
 
-// regroup makes the group anew from the promise and the head, as after a crash. A promise that is ahead of the head
-// keeps the delegate out until the head has caught up.
+// regroup makes the group anew from the promise and the head, as after a crash. A promise that is ahead of
+// the head keeps the delegate out until the head has caught up.
 func (e *engine) regroup() {
 	e.group, e.barrier = nil, e.Written()
 

@@ -310,8 +310,8 @@ func TestNodesWithoutASeatMisleadNobody(t *testing.T) {
 	}
 }
 
-// FuzzLetter has a delegate sign anything. That may stop the chain, but no node may panic: the library does on
-// messages that no Raft sends.
+// FuzzLetter has a delegate sign anything. That may stop the chain, but no node may panic: the library does
+// on messages that no Raft sends.
 func FuzzLetter(f *testing.F) {
 	seeds := newBench(f)
 	seeds.push(0)

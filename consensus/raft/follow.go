@@ -79,7 +79,8 @@ func (e *engine) receiveLetter(from consensus.Peer, n consensus.Note) {
 	}
 }
 
-// receivePrevote lets a delegate stand only if the leader seems to be gone, so that one who was away disturbs nobody.
+// receivePrevote lets a delegate stand only if the leader seems to be gone, so that one who was away disturbs
+// nobody.
 func (e *engine) receivePrevote(l *letter) {
 	switch {
 	case e.group.leads():
@@ -134,8 +135,9 @@ func (e *engine) queueAppend(from consensus.Peer, l *letter) {
 	e.appends = append(e.appends[max(len(e.appends)+1-maxAppends, 0):], l)
 }
 
-// takeAppend gives the library the oldest append once its blocks have been executed, so that a follower acknowledges
-// nothing else. To the library that is a slow network. It says whether an append has left the queue.
+// takeAppend gives the library the oldest append once its blocks have been executed, so that a follower
+// acknowledges nothing else. To the library that is a slow network. It says whether an append has left the
+// queue.
 func (e *engine) takeAppend() bool {
 	if len(e.appends) == 0 || e.group == nil || e.group.waits() {
 		return false
@@ -183,8 +185,8 @@ func (e *engine) judge(l *letter) prompt.Verdict {
 	return prompt.Valid
 }
 
-// follow has a follower with work ask its leader for a sign of life or for the lead, and stand for election if there
-// is no answer. It says whether it has done anything.
+// follow has a follower with work ask its leader for a sign of life or for the lead, and stand for election
+// if there is no answer. It says whether it has done anything.
 func (e *engine) follow() bool {
 	if e.rests() {
 		return false
@@ -220,8 +222,8 @@ func (e *engine) follow() bool {
 // maxBackoff bounds the half slots by which failed campaigns prolong the timeout.
 const maxBackoff = 6
 
-// timeout returns how long a follower with work waits for a leader. It grows with the distance from the last leader,
-// where Raft has chance keep candidates apart.
+// timeout returns how long a follower with work waits for a leader. It grows with the distance from the last
+// leader, where Raft has chance keep candidates apart.
 func (e *engine) timeout() uint64 {
 	place := e.Head.between(e.leader, e.group.self)
 	switch {

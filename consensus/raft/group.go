@@ -12,18 +12,19 @@ import (
 )
 
 const (
-	// never is the library's election timeout in ticks. It adds a random part, so it must not run out: only leaders
-	// get ticks, one for each heartbeat.
+	// never is the library's election timeout in ticks. It adds a random part, so it must not run out: only
+	// leaders get ticks, one for each heartbeat.
 	never = 1 << 29
-	// keptEntries is the number of entries up to the head that the log keeps for followers that are a little behind.
-	// All blocks of a log fit into one note.
+	// keptEntries is the number of entries up to the head that the log keeps for followers that are a little
+	// behind. All blocks of a log fit into one note.
 	keptEntries = consensus.MaxRun / 2
 )
 
 // group is one delegate's part in the Raft of an era. It is all that speaks to the library.
 //
-// The members of a group never change, and the library's snapshots are never sent: the chain does both jobs. The
-// library returns errors only for indexes outside the log and for messages that it ignores, so none is passed on.
+// The members of a group never change, and the library's snapshots are never sent: the chain does both jobs.
+// The library returns errors only for indexes outside the log and for messages that it ignores, so none is
+// passed on.
 type group struct {
 	self  uint64 // number of the delegate
 	node  *etcd.RawNode

@@ -25,8 +25,8 @@ const (
 	maxLetterItems = 1 << 16 // entries
 )
 
-// letter is a message from one delegate to another. It travels as a signed note, in a format of ours: that of the
-// library is not canonical, and can say much that no delegate should.
+// letter is a message from one delegate to another. It travels as a signed note, in a format of ours: that of
+// the library is not canonical, and can say much that no delegate should.
 type letter struct {
 	kind     raftpb.MessageType
 	era      uint64
@@ -80,7 +80,8 @@ func (l *letter) encode(g *consensus.Genesis) []byte {
 	return appendEntries(b, l.entries)
 }
 
-// readLetter returns the letter in a note, and nil if it is malformed or of another chain. It verifies no signature.
+// readLetter returns the letter in a note, and nil if it is malformed or of another chain. It verifies no
+// signature.
 func readLetter(g *consensus.Genesis, n consensus.Note) *letter {
 	r := object.NewReader(n.Data)
 	r.ArrayOf(letterItems)
@@ -111,8 +112,8 @@ func appendEntries(b []byte, entries []entry) []byte {
 	return b
 }
 
-// readEntries reads the entries after a mark, up to a term. They have to name exactly the given blocks, each at the
-// place that it was made for.
+// readEntries reads the entries after a mark, up to a term. They have to name exactly the given blocks, each
+// at the place that it was made for.
 func readEntries(r *object.Reader, at mark, term uint64, blocks []*consensus.Block) []entry {
 	var entries []entry
 	for range r.Array(maxLetterItems) {

@@ -6,8 +6,8 @@ import (
 	"aergo/repo/object"
 )
 
-// promise is what Raft has a delegate keep on disk: its term, its vote, and its log above a final block. Each one
-// replaces the one before, so the log on disk does not grow.
+// promise is what Raft has a delegate keep on disk: its term, its vote, and its log above a final block. Each
+// one replaces the one before, so the log on disk does not grow.
 type promise struct {
 	era, term uint64
 	vote      uint64 // number of a delegate; 0 for none
@@ -15,8 +15,8 @@ type promise struct {
 	entries   []entry // at most one has a block
 }
 
-// above returns what is left of a promise when the head is at a state, and false if the promise was made after a
-// later block.
+// above returns what is left of a promise when the head is at a state, and false if the promise was made
+// after a later block.
 func (p promise) above(s *state) (promise, bool) {
 	rest := promise{era: s.era, term: s.term, base: s.mark}
 	switch {
@@ -78,7 +78,8 @@ func decodePromise(record consensus.Record) (promise, error) {
 	return p, r.End()
 }
 
-// Records returns the state before the newest final blocks, those blocks, and the promise. See consensus.Engine.
+// Records returns the state before the newest final blocks, those blocks, and the promise. See
+// consensus.Engine.
 func (e *engine) Records() []consensus.Record {
 	p, fits := e.promise.above(&e.Head)
 	if !fits {

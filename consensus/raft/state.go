@@ -36,8 +36,8 @@ type state struct {
 	mark        // of the block in the log of that era
 }
 
-// between returns how many delegates stand between two, counting upwards and cyclically. The library knows a delegate
-// by its prompt.Set.Number; 0 stands before the first.
+// between returns how many delegates stand between two, counting upwards and cyclically. The library knows a
+// delegate by its prompt.Set.Number; 0 stands before the first.
 func (s state) between(from, to uint64) uint64 {
 	n := uint64(len(s.Delegates))
 	return (to + n - from - 1) % n

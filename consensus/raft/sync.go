@@ -8,7 +8,8 @@ import (
 	"aergo/repo/object"
 )
 
-// receiveAttestation counts an attestation of a final block, and keeps one that has come before its block is final here.
+// receiveAttestation counts an attestation of a final block, and keeps one that has come before its block is
+// final here.
 func (e *engine) receiveAttestation(from consensus.Peer, a consensus.Attestation) {
 	if a.Height <= e.Head.Height {
 		e.Collect(a)
@@ -24,7 +25,8 @@ func (e *engine) receiveAttestation(from consensus.Peer, a consensus.Attestation
 	e.hearOf(from, a.Height)
 }
 
-// hearOf notes that a peer has a final block above the head, and asks for it unless another peer has been asked.
+// hearOf notes that a peer has a final block above the head, and asks for it unless another peer has been
+// asked.
 func (e *engine) hearOf(from consensus.Peer, height uint64) {
 	if e.IsCatchingUp() {
 		e.NoteAhead(from, height)
@@ -33,8 +35,8 @@ func (e *engine) hearOf(from consensus.Peer, height uint64) {
 	e.CatchUp(from, height)
 }
 
-// receiveRun keeps the final blocks in the answer to a Want. It stops at the first one that does not follow from
-// the head, or that none of its delegates has attested.
+// receiveRun keeps the final blocks in the answer to a Want. It stops at the first one that does not follow
+// from the head, or that none of its delegates has attested.
 func (e *engine) receiveRun(n consensus.Note) {
 	r := object.NewReader(n.Data)
 	r.ArrayOf(min(len(n.Blocks), consensus.MaxRun))

@@ -36,8 +36,8 @@ func (e *engine) View() consensus.View {
 	return v
 }
 
-// Producers returns the leader, and those that would replace it, one after the other. Slots do not determine them.
-// See consensus.Engine.
+// Producers returns the leader, and those that would replace it, one after the other. Slots do not determine
+// them. See consensus.Engine.
 func (e *engine) Producers(_ uint64, n int) []key.Public {
 	all, first := e.Head.Delegates, int(e.firstInLine())-1
 	keys := make([]key.Public, n)

@@ -3,10 +3,11 @@ package raft
 import "aergo/consensus"
 
 const (
-	// maxBlank is the number of entries without a block after which a leader makes one, so that the log can be cut.
+	// maxBlank is the number of entries without a block after which a leader makes one, so that the log can
+	// be cut.
 	maxBlank = 16
-	// longWait is the number of quarters of a slot after which a follower does waiting work itself, although the
-	// leader is making blocks: the leader may not have been sent it.
+	// longWait is the number of quarters of a slot after which a follower does waiting work itself, although
+	// the leader is making blocks: the leader may not have been sent it.
 	longWait = 64
 )
 
@@ -37,15 +38,15 @@ func (e *engine) needsBlock() bool {
 	return e.Head.HandsOver() || e.work.owed || e.group.last()-e.Head.index >= maxBlank
 }
 
-// wantsTheLead says whether a follower has work that its leader cannot do, or seems not to have. isLate says that
-// the leader has been quiet for half a slot.
+// wantsTheLead says whether a follower has work that its leader cannot do, or seems not to have. isLate says
+// that the leader has been quiet for half a slot.
 func (e *engine) wantsTheLead(isLate bool) bool {
 	w := &e.work
 	return w.Own || w.owed && isLate || w.Waits && (isLate && !w.inVain || e.Clock-w.since >= e.quarters(longWait))
 }
 
-// rests says whether nothing is to be decided, as far as this node knows. No timeout runs then, and no heartbeat
-// is sent.
+// rests says whether nothing is to be decided, as far as this node knows. No timeout runs then, and no
+// heartbeat is sent.
 func (e *engine) rests() bool {
 	g := e.group
 	if e.work.Waits || len(e.Decided) > 0 {

@@ -7,8 +7,8 @@ import (
 	"aergo/repo"
 )
 
-// chase measures for how long a node has been behind the others. Under load every node lacks the newest block for a moment, so
-// the time counts from when it has heard of one that it still lacks.
+// chase measures for how long a node has been behind the others. Under load every node lacks the newest block
+// for a moment, so the time counts from when it has heard of one that it still lacks.
 type chase struct {
 	target uint64 // a height that was final elsewhere
 	since  time.Time
@@ -22,14 +22,15 @@ func (c *chase) follow(here, elsewhere uint64, now time.Time) (uint64, time.Dura
 	return elsewhere - min(here, elsewhere), now.Sub(c.since).Truncate(time.Millisecond)
 }
 
-// Another node lags when it has lacked a final change for so long, and for so many rounds: at rest it speaks once in each.
+// Another node lags when it has lacked a final change for so long, and for so many rounds: at rest it speaks
+// once in each.
 const (
 	lagTime   = 20 * time.Second
 	lagRounds = 3
 )
 
-// markLagging marks the peers that are there and do not follow, and returns what the next call needs. Such a node may be unable to
-// say so itself: one of version 0.2 calls a network at rest whose blocks it refuses.
+// markLagging marks the peers that are there and do not follow, and returns what the next call needs. Such a
+// node may be unable to say so itself: one of version 0.2 calls a network at rest whose blocks it refuses.
 func markLagging(peers []repo.NetworkPeer, s *replica.Status, before map[string]chase, now time.Time) map[string]chase {
 	patience := max(lagTime, lagRounds*time.Duration(len(s.Coming))*s.SlotLength)
 

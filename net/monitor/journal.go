@@ -7,7 +7,8 @@ import (
 	"aergo/repo/health"
 )
 
-// journal writes to the log what changes from one verdict to the next: each trouble once when it begins, and once when it ends.
+// journal writes to the log what changes from one verdict to the next: each trouble once when it begins, and
+// once when it ends.
 type journal struct {
 	log      *slog.Logger
 	red      health.State // empty while the network is green
@@ -41,7 +42,8 @@ func (j *journal) note(v health.Verdict) {
 	}
 }
 
-// has says whether a warning is among others. Its text may have changed, unless nothing else tells it from them.
+// has says whether a warning is among others. Its text may have changed, unless nothing else tells it from
+// them.
 func has(all []health.Warning, w health.Warning) bool {
 	return slices.ContainsFunc(all, func(other health.Warning) bool {
 		return other.Code == w.Code && other.Delegate == w.Delegate && (w.Code != health.Governance || other.Text == w.Text)

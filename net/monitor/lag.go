@@ -6,8 +6,8 @@ import (
 	"aergo/net/replica"
 )
 
-// lag measures how long an accepted block takes to become final, by following one block at a time. That time is no queue: a gate
-// that allowed less would hold a slow network below what it carries.
+// lag measures how long an accepted block takes to become final, by following one block at a time. That time
+// is no queue: a gate that allowed less would hold a slow network below what it carries.
 type lag struct {
 	average time.Duration // 0 before the first block
 	height  uint64        // of the block that is followed
@@ -41,7 +41,8 @@ func (l *lag) follow(s *replica.Status, quorum bool, now time.Time) {
 	}
 }
 
-// window returns the time within which what is accepted is to become final: its wait for a block, and the way of that block.
+// window returns the time within which what is accepted is to become final: its wait for a block, and the way
+// of that block.
 func (l *lag) window(s *replica.Status) time.Duration {
 	round := time.Duration(len(s.Coming)) * s.SlotLength
 	if l.average == 0 {

@@ -6,12 +6,14 @@ import (
 	"aergo/repo/health"
 )
 
-// Collector returns the metrics of networks. samples returns their latest samples, by the names of their repositories.
+// Collector returns the metrics of networks. samples returns their latest samples, by the names of their
+// repositories.
 func Collector(samples func() map[string]Sample) prometheus.Collector { return collector(samples) }
 
 type collector func() map[string]Sample
 
-// Describe implements prometheus.Collector. It names nothing, which is how a collector says that its metrics come and go.
+// Describe implements prometheus.Collector. It names nothing, which is how a collector says that its metrics
+// come and go.
 func (collector) Describe(chan<- *prometheus.Desc) {}
 
 // Collect implements prometheus.Collector.

@@ -1,7 +1,8 @@
-// Package monitor watches a daemon's node of a network. It gathers the facts that package repo/health judges, writes each change of
-// the verdict to the log, tells the mempool how much to accept, and has the figures for Prometheus.
+// Package monitor watches a daemon's node of a network. It gathers the facts that package repo/health judges,
+// writes each change of the verdict to the log, tells the mempool how much to accept, and has the figures for
+// Prometheus.
 //
-// It refuses to judge, and to change anything that nodes agree on.
+// It makes no judgement itself, and changes nothing that nodes agree on.
 package monitor
 
 import (
@@ -17,14 +18,15 @@ import (
 	"aergo/repo/stages"
 )
 
-// Node is a running node, and what lies around it.
+// Node is a running node with its repository and peers.
 type Node struct {
 	Repo   *repo.Repo
 	Status func(ctx context.Context) (replica.Status, error)
 	Peers  func() []repo.NetworkPeer
 }
 
-// Monitor watches the nodes that a daemon runs for one repository, one after the other. It is safe for concurrent use.
+// Monitor watches the nodes that a daemon runs for one repository, one after the other. It is safe for
+// concurrent use.
 type Monitor struct {
 	mu      sync.Mutex
 	watch   *watch // nil while no node runs
@@ -43,7 +45,8 @@ type Sample struct {
 
 const (
 	sampleEvery = 500 * time.Millisecond
-	// settleTime is how long a node that starts may take to find the others. Until then nothing is logged, or turned away.
+	// settleTime is how long a node that starts may take to find the others. Until then nothing is logged, or
+	// turned away.
 	settleTime = 5 * time.Second
 )
 
@@ -52,7 +55,8 @@ func New(log *slog.Logger) *Monitor {
 	return &Monitor{latest: Sample{Info: repo.NetworkInfo{Joining: true}}, journal: journal{log: log}}
 }
 
-// Watch begins to watch a node, until stop is called. The error is about the file in which it keeps whom it has met.
+// Watch begins to watch a node, until stop is called. The error is about the file that lists the delegates it
+// has seen.
 func (m *Monitor) Watch(ctx context.Context, node Node) (stop func(), err error) {
 	w, err := newWatch(node, m.journal.log)
 	if err != nil {

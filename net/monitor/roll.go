@@ -15,8 +15,9 @@ import (
 // rollFile, in the folder of a node, holds its roll as JSON.
 const rollFile = "met"
 
-// roll is whom a node has met. The founders of a network start their daemons one after the other, hours apart perhaps, and an engine
-// counts all that time against the late ones. So nobody is blamed for a turn that was missed before all were there once.
+// roll lists the delegates that a node has seen. The founders of a network start their daemons one after the
+// other, hours apart perhaps, and an engine counts all that time against the late ones. So nobody is blamed
+// for a turn that was missed before all were there once.
 type roll struct {
 	// Excused has the delegates that were there once, by their keys in hex, with the turns that do not count.
 	Excused  map[string]uint64 `json:"excused"`
@@ -29,7 +30,8 @@ type roll struct {
 // arrivalTime is how long the last delegate who comes has to catch up before turns count.
 const arrivalTime = 10 * time.Second
 
-// loadRoll reads the roll of a node. One that is lost or damaged begins anew: nothing but words depends on it.
+// loadRoll reads the roll of a node. One that is lost or damaged begins anew: nothing but words depends on
+// it.
 func loadRoll(folder billy.Filesystem) *roll {
 	r := &roll{folder: folder}
 	if data, err := util.ReadFile(folder, rollFile); err != nil || json.Unmarshal(data, r) != nil || r.Excused == nil {
@@ -38,8 +40,8 @@ func loadRoll(folder billy.Filesystem) *roll {
 	return r
 }
 
-// call notes who is there, marks the delegates that never were, and takes the excused turns from the missed ones. The error says
-// that a change was not saved; it is not tried again before the next one.
+// call notes who is there, marks the delegates that never were, and takes the excused turns from the missed
+// ones. The error says that a change was not saved; it is not tried again before the next one.
 func (r *roll) call(n *repo.NetworkInfo, now time.Time) error {
 	changed, all := false, true
 	for i := range n.Delegates {

@@ -100,7 +100,7 @@ func (w *watch) sample(ctx context.Context, status replica.Status, answered bool
 	}
 	w.chases = markLagging(n.Peers, s, w.chases, time.Now())
 	if err := w.roll.call(n, time.Now()); err != nil {
-		w.log.Warn("whom the node has met is not kept", "error", err.Error())
+		w.log.Warn("cannot save the list of delegates seen", "error", err.Error())
 	}
 
 	w.lag.follow(s, n.Ready() && !n.Waits, time.Now())
@@ -127,7 +127,8 @@ func (w *watch) addQueue(n *repo.NetworkInfo, flow mempool.Flow, answered bool) 
 	q.Stalled = time.Since(w.progress).Truncate(time.Millisecond)
 }
 
-// readDirectory reads the names of keys and the candidates, if the Directory has changed. After an error the old ones have to do.
+// readDirectory reads the names of keys and the candidates, if the Directory has changed. After an error the
+// old ones have to do.
 func (w *watch) readDirectory(ctx context.Context) {
 	r := w.node.Repo
 	head := r.Inside().Config().DirectoryHead()

@@ -72,13 +72,13 @@ func TestOf(t *testing.T) {
 		},
 		{
 			"another key", t.Context(), &peer.ChangedKeyError{HostPort: "h:1", File: "known", Line: 3}, "peer.changed-key", problem.ExitNetwork, 502,
-			"somebody may be in between: ask who runs the host, and only if the new key is right remove line 3 of known",
+			"the connection may be intercepted: ask the host's operator, and only if the new key is right remove line 3 of known",
 		},
 		{
 			"conflict over there", t.Context(), &transfer.RemoteError{Code: transfer.CodeConflict}, "repo.conflict", problem.ExitNo, 409,
-			"push without --strict to leave out what conflicts",
+			"push without --strict to leave out the conflicting transactions",
 		},
-		{"denied over there", t.Context(), &transfer.RemoteError{Code: transfer.CodeDenied}, "repo.not-permitted", problem.ExitNotPermitted, 403, "an administrator gives the permission: aergo directory grant NAME write; who may propose types aergo propose"},
+		{"denied over there", t.Context(), &transfer.RemoteError{Code: transfer.CodeDenied}, "repo.not-permitted", problem.ExitNotPermitted, 403, "an administrator gives the permission: aergo directory grant NAME write; with the permission propose, type aergo propose"},
 		{
 			"no seat over there", t.Context(), &transfer.RemoteError{Code: transfer.CodeDenied, Text: "denied: " + replica.ErrNoSeat.Error()}, "repo.not-permitted",
 			problem.ExitNotPermitted, 403, "push to the node of a delegate: aergo network status, typed at any node, says where they are",

@@ -23,7 +23,8 @@ CREATE FUNCTION look(n INTEGER) AS
   INSERT INTO seen (id) VALUES (n);
 END;`
 
-// Delegates agree on a block with access lists, and on the erasure of a value that is in them. One is away meanwhile.
+// Delegates agree on a block with access lists, and on the erasure of a value that is in them. One is away
+// meanwhile.
 func TestLongAccessListsInANetwork(t *testing.T) {
 	inOwnTime(t, func(t *testing.T) {
 		w := newWorld(t, 4)

@@ -16,7 +16,7 @@ import (
 const farBehind = 500
 
 // errLaterRules says that a final tree has blocks or settings of a later version than this program's.
-var errLaterRules = errors.New("the network has changed to what this version of aergo does not know")
+var errLaterRules = errors.New("the network uses rules that this version of aergo does not know")
 
 // joinIfBehind goes by a snapshot of another node if that one is far ahead.
 func (n *Node) joinIfBehind(from peer.ID, s consensus.Standing) {
@@ -25,8 +25,8 @@ func (n *Node) joinIfBehind(from peer.ID, s consensus.Standing) {
 	}
 }
 
-// catchUp fetches and verifies a snapshot of a node that says it has reached a height, and goes on from there. After an
-// attempt it lets a slot pass.
+// catchUp fetches and verifies a snapshot of a node that says it has reached a height, and goes on from
+// there. After an attempt it lets a slot pass.
 func (n *Node) catchUp(from peer.ID, theirs uint64) {
 	if n.skipping || n.opts.Clock().Sub(n.skipped).Abs() < n.slot() {
 		return
@@ -53,8 +53,8 @@ func (n *Node) catchUp(from peer.ID, theirs uint64) {
 	})
 }
 
-// skipTo restarts the engine from a snapshot of another node, if that is ahead. Within an epoch it keeps this node's promises
-// and newer blocks; in a later one it has made none.
+// skipTo restarts the engine from a snapshot of another node, if that is ahead. Within an epoch it keeps this
+// node's promises and newer blocks; in a later one it has made none.
 func (n *Node) skipTo(ctx context.Context, to *startingPoint) error {
 	if to.finality == nil {
 		return fmt.Errorf("snapshot: %w: it is the beginning", consensus.ErrInvalid)

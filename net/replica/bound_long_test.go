@@ -10,8 +10,8 @@ import (
 	"aergo/consensus/directory"
 )
 
-// TestLongFinalWithinTheBound submits at each node in turn, at rest and right after other work, and holds the time to what
-// docs/network.md promises.
+// TestLongFinalWithinTheBound submits at each node in turn, at rest and right after other work, and holds the
+// time to what docs/network.md promises.
 func TestLongFinalWithinTheBound(t *testing.T) {
 	for _, engine := range directory.Engines() {
 		t.Run(engine, func(t *testing.T) {

@@ -47,12 +47,8 @@ func (n *Node) DoAlone(ctx context.Context, by *repo.Repo, fn func(r *repo.Repo)
 }
 
 func (n *Node) call(ctx context.Context, v *call) error {
-	select {
-	case <-n.ready:
-	case <-n.quit:
-		return ErrStopped
-	case <-ctx.Done():
-		return ctx.Err()
+	if err := n.awaitReady(ctx); err != nil {
+		return err
 	}
 	if !n.Seated() {
 		return ErrNoSeat
@@ -170,7 +166,8 @@ func (v *callQueue) lost(block object.Hash) {
 	v.waiting = append(again, v.waiting...)
 }
 
-// sort settles the calls in final blocks, which it reports, and has those wait for a turn that are in no block that counts.
+// sort settles the calls in final blocks, which it reports, and has those wait for a turn that are in no
+// block that counts.
 func (v *callQueue) sort(isFinal, counts func(block object.Hash) bool) (settled bool) {
 	v.mu.Lock()
 	defer v.mu.Unlock()

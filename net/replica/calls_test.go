@@ -7,7 +7,8 @@ import (
 	"aergo/repo/object"
 )
 
-// TestCallsFollowTheFork sorts a call that was in blocks of two forks. It is executed again while neither counts, and only then.
+// TestCallsFollowTheFork sorts a call that was in blocks of two forks. It is executed again while neither
+// counts, and only then.
 func TestCallsFollowTheFork(t *testing.T) {
 	one, other := object.Hash{1}, object.Hash{2}
 	among := func(all ...object.Hash) func(object.Hash) bool {

@@ -10,8 +10,8 @@ import (
 
 const year = 365 * 24 * time.Hour
 
-// TestDelegateAhead has one of four delegates date its blocks a year ahead. None of them becomes final, and the
-// others take over what it has accepted.
+// TestDelegateAhead has one of four delegates date its blocks a year ahead. None of them becomes final, and
+// the others take over what it has accepted.
 func TestDelegateAhead(t *testing.T) {
 	inOwnTime(t, func(t *testing.T) {
 		w := newWorld(t, 4)
@@ -46,7 +46,8 @@ func TestDelegateBehind(t *testing.T) {
 	})
 }
 
-// TestDelegateAheadWasNotHeard has it accept a row while the others are away. No block of its own will ever bring them that.
+// TestDelegateAheadWasNotHeard has it accept a row while the others are away. No block of its own will ever
+// bring them that.
 func TestDelegateAheadWasNotHeard(t *testing.T) {
 	inOwnTime(t, func(t *testing.T) {
 		w := newWorld(t, 4)

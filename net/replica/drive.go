@@ -153,14 +153,24 @@ func (n *Node) convicted(e consensus.Evidence) {
 // send sends a message of the engine, with the contents of the blocks in it.
 func (n *Node) send(out consensus.Send) {
 	message := inEpoch(n.rules.Load().height, consensusMessage(out.Message, n.contents.of(consensus.BlocksIn(out.Message))))
-	var err error
 	if out.To == consensus.Everyone {
-		err = n.opts.Peers.Spread(message)
-	} else if id, known := n.named(out.To); known {
-		err = n.opts.Peers.Send(id, message)
+		n.spread(message)
+	} else if int(out.To) <= len(n.names) {
+		n.sendTo(n.names[out.To-1], message)
 	}
-	if err != nil {
+}
+
+// spread sends a message to all other nodes. An error counts as a lost message.
+func (n *Node) spread(message []byte) {
+	if err := n.opts.Peers.Spread(message); err != nil {
 		n.log.Debug("message not sent", "error", err.Error())
+	}
+}
+
+// sendTo is spread for one node.
+func (n *Node) sendTo(id peer.ID, message []byte) {
+	if err := n.opts.Peers.Send(id, message); err != nil {
+		n.log.Debug("message not sent", "peer", string(id), "error", err.Error())
 	}
 }
 
@@ -172,13 +182,6 @@ func (n *Node) number(id peer.ID) consensus.Peer {
 	n.names = append(n.names, id)
 	n.numbers[id] = consensus.Peer(len(n.names))
 	return n.numbers[id]
-}
-
-func (n *Node) named(p consensus.Peer) (peer.ID, bool) {
-	if p == consensus.Everyone || int(p) > len(n.names) {
-		return "", false
-	}
-	return n.names[p-1], true
 }
 
 // receiveConsensus handles a message from another node's engine.
@@ -235,9 +238,7 @@ func (n *Node) announceBusy(now time.Time) {
 	}
 	n.saidBusy = now
 	for _, id := range n.opts.Others() {
-		if err := n.opts.Peers.Send(id, busyMessage(n.asked)); err != nil {
-			n.log.Debug("message not sent", "error", err.Error())
-		}
+		n.sendTo(id, busyMessage(n.asked))
 	}
 }
 

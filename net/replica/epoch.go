@@ -16,9 +16,10 @@ import (
 	"aergo/repo/object"
 )
 
-// A block that enacts an amendment closes its epoch: the engine gets only empty blocks on top of it, and those count for
-// nothing. When it is final the delegates certify the opening of the next epoch, and each node makes a new engine from
-// there. A node that has missed that hears of the later epoch from others, and goes by a snapshot of theirs.
+// A block that enacts an amendment closes its epoch: the engine gets only empty blocks on top of it, and
+// those count for nothing. When it is final the delegates certify the opening of the next epoch, and each
+// node makes a new engine from there. A node that has missed that hears of the later epoch from others, and
+// goes by a snapshot of theirs.
 
 // rules are the protocol of an epoch and what it began with. They are immutable.
 type rules struct {
@@ -169,15 +170,13 @@ func (n *Node) voteForOpening(now time.Time) {
 	}
 
 	if vote := c.Sign(n.opts.Signer); vote != nil {
-		if err := n.opts.Peers.Spread(inEpoch(n.rules.Load().height, voteMessage(vote))); err != nil {
-			n.log.Debug("message not sent", "error", err.Error())
-		}
+		n.spread(inEpoch(n.rules.Load().height, voteMessage(vote)))
 	}
 	n.openIfCertified()
 }
 
-// receiveInEpoch handles a message of an engine or a vote if it is of this node's epoch. Otherwise one of the two nodes is
-// behind.
+// receiveInEpoch handles a message of an engine or a vote if it is of this node's epoch. Otherwise one of the
+// two nodes is behind.
 func (n *Node) receiveInEpoch(from peer.ID, m *peerMessage) {
 	here := n.rules.Load().height
 	if m.epoch != here {
@@ -191,13 +190,12 @@ func (n *Node) receiveInEpoch(from peer.ID, m *peerMessage) {
 			n.catchUp(from, m.epoch)
 		}
 	case m.epoch < here:
-		if err := n.opts.Peers.Send(from, inEpoch(here, nil)); err != nil {
-			n.log.Debug("message not sent", "error", err.Error())
-		}
+		n.sendTo(from, inEpoch(here, nil))
 	case m.consensus != nil:
 		n.receiveConsensus(from, m)
 	case m.vote != nil && n.closing != nil && n.closing.Add(m.vote):
-		// Its sender may have been the first, when nobody counted votes yet; this node's vote may have come too early, too.
+		// Its sender may have been the first, when nobody counted votes yet; this node's vote may have come
+		// too early, too.
 		n.closing.voted = time.Time{}
 		n.voteForOpening(n.opts.Clock())
 	}

@@ -26,8 +26,8 @@ func tour() []string {
 	return append(order, all[0])
 }
 
-// TestLongEveryEngineFollowsEvery changes between all engines while rows come. A light client that has seen one epoch follows
-// into the next, and a node joins in the end.
+// TestLongEveryEngineFollowsEvery changes between all engines while rows come. A light client that has seen
+// one epoch follows into the next, and a node joins in the end.
 func TestLongEveryEngineFollowsEvery(t *testing.T) {
 	inOwnTime(t, func(t *testing.T) {
 		engines := tour()
@@ -104,7 +104,8 @@ func TestLongGovernorHoldsAChange(t *testing.T) {
 	})
 }
 
-// TestLongGovernorWithoutAnswer goes through the ways to give none. Rows become final all the same, and the notices say why.
+// TestLongGovernorWithoutAnswer goes through the ways to give none. Rows become final all the same, and the
+// notices say why.
 func TestLongGovernorWithoutAnswer(t *testing.T) {
 	const sits, produces = "CREATE FUNCTION may_sit(who TEXT) RETURNS BOOLEAN AS ", "CREATE FUNCTION may_produce(who TEXT, h INTEGER) RETURNS BOOLEAN AS "
 	inOwnTime(t, func(t *testing.T) {

@@ -105,7 +105,8 @@ func (m *member) proves() *lightclient.Finality {
 	return f
 }
 
-// TestChangeAtAHeight adopts fewer seats for a later height. One node is away meanwhile, and all crash afterwards.
+// TestChangeAtAHeight adopts fewer seats for a later height. One node is away meanwhile, and all crash
+// afterwards.
 func TestChangeAtAHeight(t *testing.T) {
 	inOwnTime(t, func(t *testing.T) {
 		w := newGoverned(t, directory.DPoS, 4)
@@ -169,7 +170,8 @@ func crashDuringChanges(t *testing.T, changes int) {
 	w.sound()
 }
 
-// TestUnknownChangeStops adopts what no node knows. Each stops at the height, says why, and does so again at its next start.
+// TestUnknownChangeStops adopts what no node knows. Each stops at the height, says why, and does so again at
+// its next start.
 func TestUnknownChangeStops(t *testing.T) {
 	for _, setting := range []string{"engine=later", "colour=blue"} {
 		t.Run(setting, func(t *testing.T) {

@@ -55,8 +55,8 @@ func wantErased(t *testing.T, m *member, key string) {
 	}
 }
 
-// TestEraseInANetwork erases a secret at one of four delegates, while one is away that has the secret, and one that has
-// missed it. All of them drop it, and go on together.
+// TestEraseInANetwork erases a secret at one of four delegates, while one is away that has the secret, and
+// one that has missed it. All of them drop it, and go on together.
 func TestEraseInANetwork(t *testing.T) {
 	for name, far := range map[string]uint64{"block by block": 0, "by a snapshot": 5} {
 		t.Run(name, func(t *testing.T) { inOwnTime(t, func(t *testing.T) { eraseInANetwork(t, far) }) })

@@ -142,29 +142,30 @@ func (n *Node) examine(ctx context.Context, b *consensus.Block, parent *position
 	return v, err
 }
 
-// followErasures erases what other nodes have erased while this one was away. Without that it cannot get the blocks that were
-// made with the values.
+// followErasures erases what other nodes have erased while this one was away. Without that it cannot get the
+// blocks that were made with the values.
 func (n *Node) followErasures(ctx context.Context, from []peer.ID) {
 	for _, id := range from {
 		other, err := n.remotes.open(ctx, id, n.opts.Remote)
 		if err != nil {
 			continue
 		}
-		followed := false
+		var followed atomic.Bool // the worker goes on if ctx ends
 		err = n.onWorker(ctx, func(ctx context.Context) error {
-			followed, err = n.opts.Repo.FollowErasures(ctx, other)
+			did, err := n.opts.Repo.FollowErasures(ctx, other)
+			followed.Store(did)
 			return err
 		})
 		if err != nil {
 			n.log.Debug("erasures not followed", "peer", string(id), "error", err.Error())
 		}
-		if followed || ctx.Err() != nil {
+		if followed.Load() || ctx.Err() != nil {
 			return
 		}
 	}
 }
 
-var errNobody = errors.New("nobody is there to be asked for it")
+var errNobody = errors.New("no other node can be asked for it")
 
 // examineAny asks one node after the other. If a node makes no progress, the next one is asked,
 // too: the first may be disconnected while others have all objects.
@@ -187,7 +188,7 @@ func (n *Node) examineAny(ctx context.Context, b *consensus.Block, parent *posit
 			if a.err == nil || isInvalid(a.err) || ctx.Err() != nil {
 				return a.verdict, a.err
 			}
-			n.log.Debug("block not to be had", "block", b.ID.Short(), "peer", string(a.from), "error", a.err.Error())
+			n.log.Debug("block not available", "block", b.ID.Short(), "peer", string(a.from), "error", a.err.Error())
 			under, err = under-1, a.err
 		case <-idle.C:
 			if quiet := time.Since(time.Unix(0, came.Load())); quiet < silentSlots*n.slot() {
@@ -308,7 +309,7 @@ func (n *Node) fetchPosition(ctx context.Context, b *consensus.Block, parent *po
 // if the engine has forgotten the parent.
 func (n *Node) checkBody(b *consensus.Block, parent *position, v verdict, state []byte) error {
 	if want := n.engine.Body(parent.id, b.Body, v.turns); !bytes.Equal(want, b.Body) {
-		return fmt.Errorf("block %s: %w: it changes who can be elected otherwise than the Directory does", b.ID.Short(), consensus.ErrInvalid)
+		return fmt.Errorf("block %s: %w: its change of the electorate differs from the Directory's", b.ID.Short(), consensus.ErrInvalid)
 	}
 	if b.Content.IsZero() {
 		return nil

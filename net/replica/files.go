@@ -16,14 +16,17 @@ import (
 	"aergo/repo/replicated"
 )
 
-// The contents of files travel apart from blocks, so that slow ones hold up nobody but whoever brings them:
+// The contents of files travel apart from blocks, so that a slow transfer delays only its sender:
 //
-//   - Who takes new files has a quorum of delegates take them (spreadFiles) before a batch that names them may get into a block.
-//   - A delegate without them votes for no block that names them, and fetches them meanwhile (takeFiles). The others go on.
-//   - Blocks that others have made final need no vote. A node that catches up takes them as they are, and the files afterwards
-//     (completeFiles).
+//   - The node that receives new files sends them to a quorum of delegates (spreadFiles) before a batch that
+//     names them may get into a block.
+//   - A delegate without them votes for no block that names them, and fetches them meanwhile (takeFiles). The
+//     others go on.
+//   - Blocks that others have made final need no vote. A node that catches up takes them as they are, and the
+//     files afterwards (completeFiles).
 
-// spreadFiles returns when a quorum of the delegates has some files, all of which are here. It waits for them as a push does.
+// spreadFiles returns when a quorum of the delegates has some files, all of which are here. It waits for them
+// as a push does.
 func (n *Node) spreadFiles(ctx context.Context, files []object.FileRef) error {
 	s, err := n.Status(ctx)
 	if err != nil {
@@ -51,7 +54,7 @@ func (n *Node) spreadFiles(ctx context.Context, files []object.FileRef) error {
 			if err == nil {
 				need--
 			}
-		case <-late: // who needs much longer than the others gets them with the block
+		case <-late: // a delegate that is much slower than the others gets them with the block
 			return nil
 		case <-n.quit:
 			return ErrStopped
@@ -63,12 +66,12 @@ func (n *Node) spreadFiles(ctx context.Context, files []object.FileRef) error {
 		}
 	}
 	if need > 0 {
-		return fmt.Errorf("%w: %d more delegates have to run a version that takes some", replicated.ErrNetworkFiles, need)
+		return fmt.Errorf("%w: %d more delegates have to run a version that supports files", replicated.ErrNetworkFiles, need)
 	}
 	return nil
 }
 
-// bringFiles has a delegate take files from this node. It tries again until that has worked, unless the delegate takes none.
+// bringFiles sends files to a delegate. It tries again until that has worked, unless the delegate takes none.
 func (n *Node) bringFiles(ctx context.Context, to key.Public, files []object.FileRef) error {
 	for attempt := 0; ; attempt++ {
 		err := errNobody
@@ -113,9 +116,9 @@ func (n *Node) takeFiles(ctx context.Context, from peer.ID, files []object.FileR
 // processor is ProcessProposal or ProcessFinal.
 type processor func(s *replicated.Sandbox, ctx context.Context, next *directorytree.Tree, producer key.Public, from repo.Source) error
 
-// withFiles calls a function that checks a block. If files are missing that the block names, they are fetched from
-// a node, and the function is called again. A block that lies ahead of the clock fails, and is looked at again later.
-// Neither holds up one that others have made final already.
+// withFiles calls a function that checks a block. If files are missing that the block names, they are fetched
+// from a node, and the function is called again. A block that lies ahead of the clock fails, and is looked at
+// again later. Neither holds up one that others have made final already.
 func (n *Node) withFiles(ctx context.Context, b *consensus.Block, from peer.ID, wait time.Duration, check func(processor) error) error {
 	err := check((*replicated.Sandbox).ProcessProposal)
 	var absent *replicated.AbsentFilesError
@@ -167,7 +170,6 @@ func (n *Node) completeFiles(ctx context.Context) {
 		select {
 		case <-timer.C:
 		case <-ctx.Done():
-			timer.Stop()
 			return
 		}
 		if !n.opts.Repo.LacksFiles() {
@@ -175,7 +177,7 @@ func (n *Node) completeFiles(ctx context.Context) {
 			continue
 		}
 		if err := n.completeFrom(ctx); err != nil && ctx.Err() == nil {
-			n.log.Info("files are missing still", "error", err.Error())
+			n.log.Info("files are still missing", "error", err.Error())
 			pause = min(2*pause, maxCompletePause)
 		}
 	}

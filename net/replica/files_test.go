@@ -128,8 +128,8 @@ func (m *member) merge(ctx context.Context, from *repo.Repo) error {
 	})
 }
 
-// TestFilesSurviveADelegate pushes a file to one of four delegates, which is lost as soon as the push is final. The others have what the
-// file holds, and so has a clone of each.
+// TestFilesSurviveADelegate pushes a file to one of four delegates, which is lost as soon as the push is
+// final. The others have what the file holds, and so has a clone of each.
 func TestFilesSurviveADelegate(t *testing.T) {
 	inOwnTime(t, func(t *testing.T) {
 		w := newFileWorld(t, 4)
@@ -221,8 +221,8 @@ func TestFilesForWhoWasAway(t *testing.T) {
 	})
 }
 
-// TestFilesNobodyElseHas has a delegate propose a file that it keeps from the others: they do not vote for it, and go on. When they can get
-// the file, they do.
+// TestFilesNobodyElseHas has a delegate propose a file that it keeps from the others: they do not vote for
+// it, and go on. When they can get the file, they do.
 func TestFilesNobodyElseHas(t *testing.T) {
 	inOwnTime(t, func(t *testing.T) {
 		w := newFileWorld(t, 4)

@@ -37,12 +37,8 @@ func (n *Node) Govern(ctx context.Context, by *repo.Repo, req repo.DirectoryChan
 // GovernSigned is Govern for a change that was signed elsewhere. If a contradicting change becomes
 // final first, it returns an error, and the author has to sign again.
 func (n *Node) GovernSigned(ctx context.Context, s repo.Submission) (repo.DirectoryChanged, error) {
-	select {
-	case <-n.ready:
-	case <-n.quit:
-		return repo.DirectoryChanged{}, ErrStopped
-	case <-ctx.Done():
-		return repo.DirectoryChanged{}, ctx.Err()
+	if err := n.awaitReady(ctx); err != nil {
+		return repo.DirectoryChanged{}, err
 	}
 	for {
 		moved := n.directoryChanged.changed()

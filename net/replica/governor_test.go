@@ -75,7 +75,8 @@ func (m *member) head() (height uint64, producer string) {
 	return block.Height, block.Producer.Name
 }
 
-// TestGovernorNamesProducers has the contract give heights to delegates, with each engine in which they take turns.
+// TestGovernorNamesProducers has the contract give heights to delegates, with each engine in which they take
+// turns.
 func TestGovernorNamesProducers(t *testing.T) {
 	for _, engine := range directory.Engines() {
 		if (directory.Network{Engine: engine}).HasLeader() {
@@ -155,7 +156,7 @@ func TestGovernorOrders(t *testing.T) {
 		leader := w.member("d0")
 		must.Do(t, leader.chair("prefer", "d2", "5"))
 
-		// Both wait at the leader itself: what others relay can reach him in two turns.
+		// Both wait at the leader itself: what others relay can reach it in two turns.
 		leader.stop()
 		stopped, err := repo.Open(leader.disk, leader.options())
 		must.Do(t, err)

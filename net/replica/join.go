@@ -23,10 +23,8 @@ const (
 
 // backOff waits after attempt number attempt, from 0. It returns an error if ctx is cancelled.
 func backOff(ctx context.Context, attempt int) error {
-	timer := time.NewTimer(min(firstJoinPause<<min(attempt, 10), joinPause))
-	defer timer.Stop()
 	select {
-	case <-timer.C:
+	case <-time.After(min(firstJoinPause<<min(attempt, 10), joinPause)):
 		return nil
 	case <-ctx.Done():
 		return ctx.Err()
@@ -48,8 +46,8 @@ func (s *startingPoint) entries() []entry {
 	return append([]entry{{Record: consensus.Record{Kind: consensus.RecordState, Data: s.state}}}, s.own...)
 }
 
-// keep saves what proves a snapshot of another node, unless this one has saved a later proof. No later proof holds
-// without the changes of delegates in it.
+// keep saves what proves a snapshot of another node, unless this one has saved a later proof. No later proof
+// holds without the changes of delegates in it.
 func (n *Node) keep(ctx context.Context, s *startingPoint) error {
 	if err := n.opts.Repo.KeepFinalBlocks(ctx, s.blocks); err != nil || s.finality == nil {
 		return err
@@ -107,7 +105,8 @@ func (n *Node) joinBy(ctx context.Context, id peer.ID) (*startingPoint, error) {
 	return out, n.checkEpoch(ctx, out)
 }
 
-// checkEpoch checks that a snapshot has the opening of the epoch that its tree is in. The blocks of the tree are here.
+// checkEpoch checks that a snapshot has the opening of the epoch that its tree is in. The blocks of the tree
+// are here.
 func (n *Node) checkEpoch(ctx context.Context, s *startingPoint) error {
 	if o := s.opening; o != nil && (o.Height > uint64(len(s.blocks)) || s.blocks[o.Height-1] != o.ID) {
 		return fmt.Errorf("snapshot: %w: its opening is no block of the chain", consensus.ErrInvalid)

@@ -99,27 +99,19 @@ func (n *Node) receiveSubmissions(all []repo.Submission) {
 // maxSpreadBytes bounds the submissions in one message.
 const maxSpreadBytes = 256 << 10
 
-// relaySubmissions sends submissions that were just accepted to each other node. They do not forward them to each
-// other: a node that misses one finds it in the next block.
+// relaySubmissions sends submissions that were just accepted to each other node. They do not forward them to
+// each other: a node that misses one finds it in the next block.
 func (n *Node) relaySubmissions(all []repo.Submission) {
 	others := n.opts.Others()
 	sendSubmissions(all, func(message []byte) {
 		for _, id := range others {
-			if err := n.opts.Peers.Send(id, message); err != nil {
-				n.log.Debug("submissions not sent", "peer", string(id), "error", err.Error())
-			}
+			n.sendTo(id, message)
 		}
 	})
 }
 
 // spreadSubmissions sends submissions to all other nodes, which forward them.
-func (n *Node) spreadSubmissions(all []repo.Submission) {
-	sendSubmissions(all, func(message []byte) {
-		if err := n.opts.Peers.Spread(message); err != nil {
-			n.log.Debug("submissions not spread", "error", err.Error())
-		}
-	})
-}
+func (n *Node) spreadSubmissions(all []repo.Submission) { sendSubmissions(all, n.spread) }
 
 // sendSubmissions sends submissions in as many messages as it takes.
 func sendSubmissions(all []repo.Submission, send func(message []byte)) {

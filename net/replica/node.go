@@ -39,7 +39,8 @@ type Options struct {
 	Repo replicated.Machine
 	// Folder is the folder for the node's own files.
 	Folder billy.Filesystem
-	// Protocol is the consensus protocol with which the network was founded. The node finds later ones itself.
+	// Protocol is the consensus protocol with which the network was founded. The node finds later ones
+	// itself.
 	Protocol consensus.Protocol
 	// First is the first tree of the network. A node without records needs it if the network was founded
 	// here and has no final block yet; nil otherwise.
@@ -248,6 +249,18 @@ func (n *Node) tickEvery() time.Duration {
 	return max(n.slot()/8, 2*time.Millisecond)
 }
 
+// awaitReady waits until the engine runs. The error is ErrStopped or that of ctx.
+func (n *Node) awaitReady(ctx context.Context) error {
+	select {
+	case <-n.ready:
+		return nil
+	case <-n.quit:
+		return ErrStopped
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
 // do runs fn in the loop. It returns false if the loop has ended.
 func (n *Node) do(fn func()) bool {
 	select {
@@ -258,7 +271,8 @@ func (n *Node) do(fn func()) bool {
 	}
 }
 
-// ask runs fn in the loop and waits for it.
+// ask runs fn in the loop and waits for it. After an error fn may still run, so the caller must not read what
+// it writes.
 func (n *Node) ask(ctx context.Context, fn func()) error {
 	done := make(chan struct{})
 	if !n.do(func() { fn(); close(done) }) {
@@ -301,7 +315,7 @@ func (n *Node) start(ctx context.Context) error {
 	}
 	earlier, err := n.loadSnapshot()
 	if errors.Is(err, ErrDamaged) { // the next final block replaces it
-		n.log.Warn("what others join by is lost", "error", err.Error())
+		n.log.Warn("the snapshot for joining nodes is lost", "error", err.Error())
 	} else if err != nil {
 		return err
 	}
@@ -342,7 +356,7 @@ func (n *Node) resume(ctx context.Context, g *base, entries []entry) error {
 	s := engine.Status()
 	n.head = n.positions[s.Head]
 	if n.positions[s.Head] == nil || n.positions[s.Final] == nil {
-		return fmt.Errorf("%w: it has not all blocks that the engine goes on from", ErrDamaged)
+		return fmt.Errorf("%w: it lacks blocks that the engine needs", ErrDamaged)
 	}
 	n.past = n.settle(n.positions[s.Final])
 	n.seated.Store(n.hasSeat())
@@ -370,8 +384,9 @@ func (n *Node) listen(ctx context.Context) {
 	}
 }
 
-// repeatSlots is the number of slots after which a node sends its open submissions again, since the delegates may have
-// missed them. A delegate does so only if none of its own blocks gets them in, as when its clock is far ahead.
+// repeatSlots is the number of slots after which a node sends its open submissions again, since the delegates
+// may have missed them. A delegate does so only if none of its own blocks gets them in, as when its clock is
+// far ahead.
 const repeatSlots = 16
 
 func (n *Node) repeatSubmissions(ctx context.Context) {

@@ -57,8 +57,8 @@ func letPass(t *testing.T, d time.Duration) {
 	must.Become(t, "time passes", func() bool { return time.Now().After(until) })
 }
 
-// TestInstantWaitsForNoSlot has rows and calls at every node final within a slot, each in one block, and no block
-// made without work.
+// TestInstantWaitsForNoSlot has rows and calls at every node final within a slot, each in one block, and no
+// block made without work.
 func TestInstantWaitsForNoSlot(t *testing.T) {
 	inOwnTime(t, func(t *testing.T) {
 		w := newWorldBy(t, directory.Instant, 4)

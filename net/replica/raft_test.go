@@ -9,8 +9,8 @@ import (
 	"aergo/repo"
 )
 
-// TestRaftGoesOnWithTwoOfThree cuts the power of each leader in turn. A row or a call at another node then takes a
-// timeout, and the next one none.
+// TestRaftGoesOnWithTwoOfThree cuts the power of each leader in turn. A row or a call at another node then
+// takes a timeout, and the next one none.
 func TestRaftGoesOnWithTwoOfThree(t *testing.T) {
 	inOwnTime(t, func(t *testing.T) {
 		w, rng := newWorldBy(t, directory.Raft, 3), random.New(t)
@@ -31,7 +31,8 @@ func TestRaftGoesOnWithTwoOfThree(t *testing.T) {
 	})
 }
 
-// TestRaftChangesDelegates lets the leader of five resign. Three of the other four go on, and light clients follow.
+// TestRaftChangesDelegates lets the leader of five resign. Three of the other four go on, and light clients
+// follow.
 func TestRaftChangesDelegates(t *testing.T) {
 	inOwnTime(t, func(t *testing.T) {
 		w := newWorldBy(t, directory.Raft, 5)

@@ -118,7 +118,7 @@ func (n *Node) followTo(ctx context.Context, accepted, final *directorytree.Tree
 		if err == nil {
 			continue
 		}
-		n.log.Warn("blocks are missing still", "error", err.Error())
+		n.log.Warn("blocks are still missing", "error", err.Error())
 		if err := backOff(ctx, attempt); err != nil {
 			return err
 		}
@@ -158,8 +158,8 @@ func (n *Node) certified(out consensus.Certified) {
 	}
 }
 
-// savePause is the pause after saving a finality, in times of what that took, and at most a slot. The next block
-// waits for the same worker, and there may be dozens in a second.
+// savePause is the pause after saving a finality, in times of what that took, and at most a slot. The next
+// block waits for the same worker, and there may be dozens in a second.
 const savePause = 20
 
 // saveFinalityTask saves the newest finality and snapshot.
@@ -258,7 +258,10 @@ func (n *Node) Answer(ctx context.Context, _ peer.ID, data []byte) ([]byte, erro
 			answer = contentsAnswer(list)
 		}
 	})
-	return answer, err
+	if err != nil {
+		return nil, err // the loop may still write to answer
+	}
+	return answer, nil
 }
 
 var errNotReady = errors.New("this node is about to start")

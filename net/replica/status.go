@@ -35,12 +35,8 @@ type Status struct {
 
 // Status returns the status of the node. The error is ErrStopped or that of ctx.
 func (n *Node) Status(ctx context.Context) (Status, error) {
-	select {
-	case <-n.ready:
-	case <-n.quit:
-		return Status{}, ErrStopped
-	case <-ctx.Done():
-		return Status{}, ctx.Err()
+	if err := n.awaitReady(ctx); err != nil {
+		return Status{}, err
 	}
 
 	var s Status
@@ -94,7 +90,8 @@ func (n *Node) finalElsewhere(seats []consensus.Seat) uint64 {
 	return said[consensus.Quorum(len(said))-1]
 }
 
-// moveHead follows the engine to another head, and counts a reorganisation if changes that were accepted are left behind.
+// moveHead follows the engine to another head, and counts a reorganisation if changes that were accepted are
+// left behind.
 func (n *Node) moveHead(to *position) {
 	if n.head != nil && to != nil {
 		if work := n.newestWork(n.head); work.height > n.final.height && !to.descendsFrom(work) {

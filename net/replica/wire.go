@@ -46,7 +46,8 @@ type peerMessage struct {
 	epoch       uint64 // height of the opening of the sender's epoch
 }
 
-// inEpoch encodes a message of the epoch that was opened at a height. Those of the first epoch stay as they are.
+// inEpoch encodes a message of the epoch that was opened at a height. Those of the first epoch stay as they
+// are.
 func inEpoch(height uint64, message []byte) []byte {
 	if height == 0 {
 		return message

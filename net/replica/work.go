@@ -20,8 +20,8 @@ type workWatch struct {
 	swept    time.Time
 }
 
-// sweepsInSlot is how often in a slot a node looks whether its submissions still need a block. An engine takes
-// work that waits for half a slot as a sign that the leader has not got it.
+// sweepsInSlot is how often in a slot a node looks whether its submissions still need a block. An engine
+// takes work that waits for half a slot as a sign that the leader has not got it.
 const sweepsInSlot = 4
 
 // hasWork says whether something may need a block.
@@ -50,7 +50,8 @@ func (n *Node) tellWork() {
 	n.step(consensus.Work{NowMillis: uint64(n.opts.Clock().UnixMilli()), Waits: n.hasWork(), Own: n.calls.any()})
 }
 
-// sweep queues a sweepTask if one is due. Unless the engine is prompt, those who have a seat have turns instead.
+// sweep queues a sweepTask if one is due. Unless the engine is prompt, those who have a seat have turns
+// instead.
 func (n *Node) sweep(now time.Time) {
 	if n.work.sweeping || now.Sub(n.work.swept).Abs() < n.slot()/sweepsInSlot {
 		return
@@ -62,8 +63,8 @@ func (n *Node) sweep(now time.Time) {
 	n.worker.enqueue(n.sweepTask)
 }
 
-// sweepTask forgets the submissions that final blocks have decided. A turn does that, too, but a node may have
-// none for a long time.
+// sweepTask forgets the submissions that final blocks have decided. A turn does that, too, but a node may
+// have none for a long time.
 func (n *Node) sweepTask(ctx context.Context) func() {
 	err := n.opts.Repo.ForgetDecided(ctx)
 	if err == nil {

@@ -16,9 +16,9 @@ import (
 	"aergo/repo/object"
 )
 
-// ClientOptions are what a Client gets from outside.
+// ClientOptions configure a Client.
 type ClientOptions struct {
-	// Key is the one that the client proves to have, unless it has a Token.
+	// Key authenticates the client, unless it has a Token.
 	Key   key.Private
 	Token string
 	// Authorities are those whose certificates are accepted; nil is the system's.
@@ -67,7 +67,7 @@ func checkConnect(_ context.Context, proxy *url.URL, _ *http.Request, resp *http
 	if resp.StatusCode == http.StatusProxyAuthRequired {
 		return err
 	}
-	return hinted("check the address; then ask who runs the proxy to let you reach it, or name the host in NO_PROXY", err)
+	return hinted("check the address; then ask the proxy's operator to let you reach it, or name the host in NO_PROXY", err)
 }
 
 // Close closes the connections that no stream uses.
@@ -97,7 +97,7 @@ func (c *Client) Open(ctx context.Context, protocol string) (*Stream, error) {
 	return stream, nil
 }
 
-// begin has the server make a stream, and returns its name.
+// begin asks the server for a new stream, and returns its name.
 func (c *Client) begin(ctx context.Context) (id streamID, err error) {
 	outcome, rest, err := c.post(ctx, request{verb: verbOpen}, nil)
 	if err != nil {
@@ -128,7 +128,7 @@ func (c *Client) greet(stream *Stream, protocol string) error {
 	case answer.Refusal != "":
 		return fmt.Errorf("%w: it says %q", ErrRefused, answer.Refusal)
 	case !c.to.names(answer.Repository):
-		return hinted("ask who runs the proxy to pass on the repository's name as it is",
+		return hinted("ask the proxy's operator to pass on the repository's name as it is",
 			fmt.Errorf("%w: the address leads to another repository, %q", ErrRefused, answer.Repository))
 	}
 

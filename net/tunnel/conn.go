@@ -45,8 +45,8 @@ func (c *conn) wake() {
 	c.changed = make(chan struct{})
 }
 
-// await waits until ready says so, ctx ends or a deadline has passed. The deadline may be nil or zero, and may
-// move meanwhile. The caller holds the lock.
+// await waits until ready says so, ctx ends or a deadline has passed. The deadline may be nil or zero, and
+// may move meanwhile. The caller holds the lock.
 func (c *conn) await(ctx context.Context, deadline *time.Time, ready func() bool) error {
 	for {
 		bounded := deadline != nil && !deadline.IsZero()
@@ -131,7 +131,8 @@ func (c *conn) end(why error) {
 	})
 }
 
-// put takes bytes that begin at an offset, less those that have come before. It waits for room until ctx ends.
+// put takes bytes that begin at an offset, less those that have come before. It waits for room until ctx
+// ends.
 func (c *conn) put(ctx context.Context, offset uint64, data []byte) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()

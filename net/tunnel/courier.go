@@ -13,8 +13,8 @@ const (
 	firstSendBytes  = 128 << 10
 	modestSendBytes = 32 << 10
 	minSendBytes    = 2 << 10
-	// briskSend is the time within which a request has to be answered for the next one to be larger. Over a slow
-	// line they stay small, so that nobody on the way tires of waiting for their ends.
+	// briskSend is the time within which a request has to be answered for the next one to be larger. Over a
+	// slow line they stay small, so that nobody on the way tires of waiting for their ends.
 	briskSend = 2 * time.Second
 
 	minHold     = 250 * time.Millisecond
@@ -23,8 +23,8 @@ const (
 	leaveWait   = 2 * time.Second
 )
 
-// courier carries a client's stream: one request at a time brings the server what was written, and another one
-// waits there for what is to be read.
+// courier carries a client's stream: one request at a time brings the server what was written, and another
+// one waits there for what is to be read.
 type courier struct {
 	client *Client
 	id     streamID
@@ -112,8 +112,8 @@ func (k *courier) send(ctx context.Context) error {
 	}
 }
 
-// isTooLarge says whether a request has failed for its size. A proxy says so, or hangs up while the body is on its way;
-// but that may have other reasons, which are not to leave the stream with tiny requests.
+// isTooLarge says whether a request has failed for its size. A proxy says so, or hangs up while the body is
+// on its way; but that may have other reasons, which are not to leave the stream with tiny requests.
 func isTooLarge(err error, sizeBytes int) bool {
 	if errors.Is(err, ErrUnreachable) {
 		return sizeBytes > modestSendBytes

@@ -31,7 +31,7 @@ var (
 	ErrRefused = errors.New("the host refuses the stream")
 
 	errGone = hinted("run it again; if several daemons share the address, the proxy has to keep each client with one of them",
-		fmt.Errorf("%w: the daemon has ended the stream, or is another one now", ErrUnreachable))
+		fmt.Errorf("%w: the daemon has ended the stream, or was restarted", ErrUnreachable))
 )
 
 // hintedError is an error that knows what may help.
@@ -89,20 +89,20 @@ func (e *statusError) Error() string {
 
 // Hint says what may help.
 func (e *statusError) Hint() string {
-	const exempt = "ask who runs the proxy to let POST to addresses that end in " + pathSuffix + " through as it is"
+	const exempt = "ask the proxy's operator to let POST to addresses that end in " + pathSuffix + " through as it is"
 	switch {
 	case e.location != "":
 		return "if the repository has moved, use that address; if it is a page to sign in, " + exempt
 	case e.status == http.StatusProxyAuthRequired:
 		return "give the proxy your name and password: HTTPS_PROXY=http://NAME:PASSWORD@PROXY:PORT"
 	case e.status == http.StatusMisdirectedRequest:
-		return "ask who runs the daemon to add the host's name to gateway_names"
+		return "ask the daemon's operator to add the host's name to gateway_names"
 	case e.status == http.StatusRequestEntityTooLarge:
-		return "ask who runs the proxy to allow larger requests: client_max_body_size 1m in nginx"
+		return "ask the proxy's operator to allow larger requests: client_max_body_size 1m in nginx"
 	case e.status == http.StatusNotFound, e.status == http.StatusMethodNotAllowed:
 		return "check the address: it is that of the repository's pages, on a daemon that is later than version 0.2"
 	case e.status >= http.StatusInternalServerError:
-		return "the proxy gets no answer from behind it: try again later, or ask who runs the host whether the daemon does"
+		return "the proxy gets no answer from the daemon: try again later, or ask the host's operator whether the daemon runs"
 	}
 	return exempt
 }

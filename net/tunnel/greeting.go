@@ -69,7 +69,7 @@ func (s *Stream) Reset() error {
 }
 
 // binding returns what a client signs. Both ends of one handshake have the same, and no other handshake has:
-// a signature is of no use to whoever has recorded it, or to a host that passes it on to another one.
+// a signature is of no use to an eavesdropper, or to a host that passes it on to another one.
 func (s *Stream) binding() (object.Hash, error) {
 	state := s.ConnectionState()
 	secret, err := state.ExportKeyingMaterial(string(domain), nil, object.HashSize)
@@ -105,8 +105,8 @@ func (s *Stream) hear(into any) error {
 	return json.Unmarshal(text, into)
 }
 
-// innerClient returns the settings of the TLS inside a stream. It is there to tie the client's proof to the stream.
-// The TLS of the requests has already identified the server, so its certificate says nothing.
+// innerClient returns the settings of the TLS inside a stream. It is there to tie the client's proof to the
+// stream. The TLS of the requests has already identified the server, so its certificate says nothing.
 func innerClient() *tls.Config {
 	return &tls.Config{MinVersion: tls.VersionTLS13, InsecureSkipVerify: true, DynamicRecordSizingDisabled: true}
 }

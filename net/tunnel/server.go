@@ -20,12 +20,12 @@ import (
 // Handler serves a stream that the holder of a key has opened. ctx ends when the server closes.
 type Handler func(ctx context.Context, from key.Public, stream *Stream)
 
-// ServerOptions are what a Server gets from outside.
+// ServerOptions configure a Server.
 type ServerOptions struct {
 	// Handlers serve streams, by the names of their protocols.
 	Handlers map[string]Handler
-	// Token returns the key for which a token stands, or an error that wraps ErrToken. It is asked again while
-	// the stream lasts. If it is nil, no token is known.
+	// Token returns the key for which a token stands, or an error that wraps ErrToken. It is asked again
+	// while the stream lasts. If it is nil, no token is known.
 	Token func(ctx context.Context, token string) (key.Public, error)
 	// MaxStreams bounds how many there are at a time: 512 if it is 0. Each holds up to 4 MiB.
 	MaxStreams int
@@ -110,7 +110,7 @@ func (s *Server) Answer(w http.ResponseWriter, r *http.Request) bool {
 	}
 	req, data, ok := parseRequest(body)
 	if err != nil || !ok {
-		http.Error(w, "this is no request of a tunnel", http.StatusBadRequest)
+		http.Error(w, "this is not a tunnel request", http.StatusBadRequest)
 		return true
 	}
 
@@ -175,7 +175,7 @@ func (s *Server) end(ses *session, why error) {
 	s.forget(ses, why)
 }
 
-// forget is end for whoever holds the lock.
+// forget is end for a caller that holds the lock.
 func (s *Server) forget(ses *session, why error) {
 	delete(s.sessions, ses.id)
 	ses.idle.Stop()

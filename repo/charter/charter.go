@@ -1,10 +1,10 @@
-// Package charter says what governs the next block of a network: who can be elected, who may continue the default
-// branch, whose submissions come first, and which amendment is due. It reads that from the Directory and from the
-// contract that the Directory names as its governor.
+// Package charter says what governs the next block of a network: who can be elected, who may continue the
+// default branch, whose submissions come first, and which amendment is due. It reads that from the Directory
+// and from the contract that the Directory names as its governor.
 //
-// Every answer is a function of two blocks, the newest of the Directory and the head of the default branch, so all nodes
-// come to the same one, whatever their engine is. A contract that gives no answer decides nothing: the network goes on
-// as without it, and Notices says why.
+// Every answer is a function of two blocks, the newest of the Directory and the head of the default branch,
+// so all nodes come to the same one, whatever their engine is. A contract that gives no answer decides
+// nothing: the network goes on as without it, and Notices says why.
 //
 // The package changes nothing, and knows no turns.
 package charter
@@ -33,13 +33,15 @@ type Charter struct {
 	Directory *directory.Directory
 	// Due is the amendment that the next block has to enact; nil for none.
 	Due *directory.Amendment
-	// Unknown wraps directory.ErrUnknownSetting if this program cannot go on with the settings of Due; else it is nil.
+	// Unknown wraps directory.ErrUnknownSetting if this program cannot go on with the settings of Due; else
+	// it is nil.
 	Unknown error
 	// Denied are the candidates whom the governor does not let be elected.
 	Denied []key.Public
-	// Notices are sentences about what does not go as its authors may expect.
+	// Notices are warnings for people: the governor gives no answer, or an adopted amendment is held up.
 	Notices []string
-	// Producers are the names of those who may make the next block of the default branch; nil if all with a seat may.
+	// Producers names the delegates that may make the next block of the default branch; nil if all with a
+	// seat may.
 	Producers []string
 
 	governor *governor             // nil for none
@@ -168,8 +170,8 @@ func (c *Charter) findDue(ctx context.Context, height uint64) error {
 	return nil
 }
 
-// holds returns why an adopted amendment has to wait, and an empty string if it need not. The governor has no say about who
-// governs: so the delegates can always get rid of it.
+// holds returns why an adopted amendment has to wait, and an empty string if it need not. The governor has no
+// say about who governs: so the delegates can always get rid of it.
 func (c *Charter) holds(ctx context.Context, a *directory.Amendment) (string, error) {
 	if len(c.Directory.Ranking()) == 0 {
 		return "nobody can be elected", nil
@@ -198,8 +200,8 @@ func (c *Charter) Electorate() consensus.Electorate {
 	return epoch.Without(c.Directory.Electorate(), c.Denied)
 }
 
-// MayProduce returns nil if the holder of a key may make the block of the default branch at a height. Otherwise the error
-// wraps ErrDenied, or is about reading.
+// MayProduce returns nil if the holder of a key may make the block of the default branch at a height.
+// Otherwise the error wraps ErrDenied, or is about reading.
 func (c *Charter) MayProduce(ctx context.Context, k directory.Key, height uint64) error {
 	if c.governor == nil {
 		return nil
@@ -233,8 +235,8 @@ func (c *Charter) producers(ctx context.Context, height uint64) ([]*directory.Id
 	return c.governor.allows(ctx, mayProduce, c.seated, integer(height))
 }
 
-// Priorities returns the priority of each of some authors: the submissions of the higher ones come first. It is nil if all
-// are the same, as they are when the governor gives no answer about one of them.
+// Priorities returns the priority of each of some authors: the submissions of the higher ones come first. It
+// is nil if all are the same, as they are when the governor gives no answer about one of them.
 func (c *Charter) Priorities(ctx context.Context, authors []directory.Key) (map[directory.Key]int64, error) {
 	if c.governor == nil || !c.governor.has(priority) {
 		return nil, nil

@@ -25,7 +25,8 @@ const (
 	priority   = "priority"    // (name TEXT) RETURNS INTEGER
 )
 
-// QuestionSteps bounds the work of one answer. It is part of the rules, since a function that takes more gives none.
+// QuestionSteps bounds the work of one answer. It is part of the rules, since a function that takes more
+// gives none.
 const QuestionSteps = 20_000
 
 // ErrDenied says that the governor does not let a delegate make a block.
@@ -60,7 +61,8 @@ type governor struct {
 	state    query.Snapshot
 }
 
-// governorAt returns the contract of a name after a block. The error is a noAnswer if there is none that governs.
+// governorAt returns the contract of a name after a block. The error is a noAnswer if there is none that
+// governs.
 func governorAt(ctx context.Context, r *plumbing.Repository, d *directory.Directory, head branch.Block, name string) (*governor, error) {
 	// No clock has a say: a function that asks for the time gets the earliest that the next block can have.
 	l := r.NewLedger(r.Store, d)
@@ -111,7 +113,8 @@ func (g *governor) agrees(ctx context.Context, function string, args ...[]byte) 
 	return true, noAnswer{function + " answers neither true nor false"}
 }
 
-// allows returns those for whose names a function says yes. All are allowed unless it answers about each, and allows one.
+// allows returns those for whose names a function says yes. All are allowed unless it answers about each, and
+// allows one.
 func (g *governor) allows(ctx context.Context, function string, all []*directory.Identity, more ...[]byte) ([]*directory.Identity, error) {
 	var allowed []*directory.Identity
 	for _, who := range all {

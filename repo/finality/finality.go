@@ -78,8 +78,8 @@ func Set(ctx context.Context, r *plumbing.Repository, f *lightclient.Finality, n
 	return nil
 }
 
-// appendBlocks writes those ids of the blocks above a height that are not stored yet. It overwrites an id that
-// a crash has cut short.
+// appendBlocks writes those ids of the blocks above a height that are not stored yet. It overwrites an id
+// that a crash has cut short.
 func appendBlocks(fs billy.Filesystem, height uint64, ids []object.Hash) (err error) {
 	f, err := fs.OpenFile(BlocksFile, os.O_RDWR|os.O_CREATE, 0o644)
 	if err != nil {

@@ -14,8 +14,8 @@ type Verbs struct{ in *plumbing.Repository }
 // Of returns the verbs for a repository.
 func Of(r *plumbing.Repository) Verbs { return Verbs{r} }
 
-// SetFinality stores the proof that a block of the Tree of Life is final, in place of the earlier proof, and the ids of
-// the final blocks up to that one, which is the last of newBlocks.
+// SetFinality stores the proof that a block of the Tree of Life is final, in place of the earlier proof, and
+// the ids of the final blocks up to that one, which is the last of newBlocks.
 func (v Verbs) SetFinality(ctx context.Context, f *lightclient.Finality, newBlocks []object.Hash) error {
 	return Set(ctx, v.in, f, newBlocks)
 }

@@ -20,14 +20,15 @@ type Client struct {
 
 // NewClient returns a client that submits as a request says. Its Transactions are not used.
 //
-// Lines for a remote are written on what was fetched from there. So that each sees those before it, the client waits until
-// its last batch is final, and fetches, before it signs the next.
+// Lines for a remote are written on what was fetched from there. So that each sees those before it, the
+// client waits until its last batch is final, and fetches, before it signs the next.
 func NewClient(door repo.Door, req repo.SubmitRequest) *Client {
 	return &Client{to: &doorTarget{door: door, req: req}}
 }
 
-// Submit submits one line of operations, and waits as the client's request says. The error wraps repo.ErrRefused if no block
-// will hold the line. A line that is accepted may still be excluded: the outcome says so.
+// Submit submits one line of operations, and waits as the client's request says. The error wraps
+// repo.ErrRefused if no block will hold the line. A line that is accepted may still be excluded: the outcome
+// says so.
 func (c *Client) Submit(ctx context.Context, line []byte) (Outcome, error) {
 	out, err := c.Add(ctx, line).Wait(ctx, c.to.req.Wait)
 	if len(out) == 0 {
@@ -46,16 +47,16 @@ type refusal string
 func (r refusal) Error() string { return string(r) }
 func (refusal) Unwrap() error   { return repo.ErrRefused }
 
-// Add is Submit that does not wait, for whoever has more lines to come: see Gatherer.Add.
+// Add is Submit that does not wait, for a caller with more lines to come: see Gatherer.Add.
 func (c *Client) Add(ctx context.Context, line []byte) *Ticket {
 	return c.gatherer.Add(ctx, c.to, line)
 }
 
-// StopAtFailure has all lines fail that come behind a batch that has failed, so that a stream of lines gets no gap.
+// StopAtFailure makes all lines after a failed batch fail, too, so that a stream of lines gets no gap.
 func (c *Client) StopAtFailure() { c.to.stops.Store(true) }
 
-// Call is Submit for the call of a function, "CONTRACT.FUNCTION", in the version of a digest in hex. The words are its arguments
-// as the command line writes them, and there is a type for each.
+// Call is Submit for the call of a function, "CONTRACT.FUNCTION", in the version of a digest in hex. The
+// words are its arguments as the command line writes them, and there is a type for each.
 func (c *Client) Call(ctx context.Context, function, digest string, types, words []string) (Outcome, error) {
 	if len(words) != len(types) {
 		return Outcome{}, fmt.Errorf("%s: %w: it takes %d arguments", function, repo.ErrRefused, len(types))

@@ -16,7 +16,8 @@ import (
 	"aergo/repo/mempool"
 )
 
-// A refused line leaves nothing in the batch, though its first transaction has applied or a column has grown for it.
+// A refused line leaves nothing in the batch, though its first transaction has applied or a column has grown
+// for it.
 func TestARefusedLineLeavesNothing(t *testing.T) {
 	r := repotest.New(t)
 	_, err := r.SetContract(t.Context(), "shop", []byte(`CREATE TABLE t (id TEXT PRIMARY KEY, n INTEGER CHECK (n >= 0));`))

@@ -1,7 +1,8 @@
-// Package gather gives single rows the price of batches. It collects the lines that one author sends to one branch
-// within some milliseconds, has them signed once, and tells each caller what has become of their own.
+// Package gather makes single rows as cheap as batches. It collects the lines that one author sends to one
+// branch within a few milliseconds, submits them with one signature, and tells each caller the outcome of
+// their own lines.
 //
-// It holds no key, and refuses to judge a line: the repository does that.
+// It holds no key, and validates no line: the repository does that.
 package gather
 
 import (
@@ -20,23 +21,27 @@ import (
 	"aergo/repo/plumbing"
 )
 
-// Target is one author at one branch. Lines are gathered for targets that are equal, so its type must be comparable.
+// Target is one author at one branch. Lines are gathered for targets that are equal, so its type must be
+// comparable.
 type Target interface {
-	// Submit submits lines as one batch, with SubmitRequest.Each, and returns with the receipt. One call runs at a time.
+	// Submit submits lines as one batch, with SubmitRequest.Each, and returns with the receipt. One call runs
+	// at a time.
 	Submit(ctx context.Context, lines io.Reader) (mempool.SubmittedLines, error)
 	// Follow returns the status of a batch as soon as it has come far enough.
 	Follow(ctx context.Context, batch object.Hash, until mempool.Until) (mempool.Submitted, error)
 }
 
 const (
-	// pause lies between two batches of a target while lines come side by side. A caller who is alone never waits for it.
+	// pause lies between two batches of a target while lines come side by side. A caller who is alone never
+	// waits for it.
 	pause = 4 * time.Millisecond
-	// batchBytes of lines fill a batch. As transactions they may take more room, and a submission has four times as much.
+	// batchBytes of lines fill a batch. As transactions they may take more room, and a submission has four
+	// times as much.
 	batchBytes = mempool.MaxSubmissionBytes / 4
 )
 
-// Gatherer submits lines in the order in which they are added. Its zero value is ready, and it is safe for concurrent use.
-// It runs nothing and keeps nothing while no line waits.
+// Gatherer submits lines in the order in which they are added. Its zero value is ready, and it is safe for
+// concurrent use. It runs nothing and keeps nothing while no line waits.
 type Gatherer struct {
 	mu     sync.Mutex
 	queues map[Target]*queue // each has a goroutine that works on it
@@ -56,8 +61,9 @@ func (l load) plus(t *Ticket) load  { return load{l.lines + t.lines, l.sizeBytes
 func (l load) minus(t *Ticket) load { return load{l.lines - t.lines, l.sizeBytes - len(t.text)} }
 func (l load) overfills() bool      { return l.lines > mempool.MaxEachLines || l.sizeBytes > batchBytes }
 
-// Add queues lines that are to stand in one batch, and returns at once; whoever adds without waiting has to bound what is under way.
-// No line may hold a line feed. If ctx ends before their turn they are not submitted; if it ends later they may be.
+// Add queues lines that are to stand in one batch, and returns at once; a caller that does not wait has to
+// bound the tickets under way. No line may hold a line feed. If ctx ends before their turn they are not
+// submitted; if it ends later they may be.
 func (g *Gatherer) Add(ctx context.Context, to Target, lines ...[]byte) *Ticket {
 	t := &Ticket{ctx: ctx, lines: len(lines), done: make(chan struct{})}
 	t.text = append(bytes.Join(lines, []byte("\n")), '\n')
@@ -84,7 +90,7 @@ func (g *Gatherer) Add(ctx context.Context, to Target, lines ...[]byte) *Ticket 
 	return t
 }
 
-var errNoLines = errors.New("submit: there is no line, or one that holds a line feed")
+var errNoLines = errors.New("submit: there are no lines, or a line contains a line feed")
 
 // noteFull ends the pause if it would gather nothing more. The caller holds the gatherer's mu.
 func (q *queue) noteFull() {
@@ -149,8 +155,8 @@ func IsTooMuch(err error) bool {
 	return errors.Is(err, plumbing.ErrTooLarge) || errors.Is(err, branch.ErrSteps)
 }
 
-// submit submits the lines of tickets, and answers them. It calls answering before it does, when none of their callers can
-// have come again.
+// submit submits the lines of tickets, and answers them. It calls answering before it does, when none of
+// their callers can have come again.
 func submit(to Target, group []*Ticket, answering func()) {
 	out, err := send(to, group)
 	if IsTooMuch(err) && len(group) > 1 {
@@ -199,7 +205,7 @@ func send(to Target, group []*Ticket) (out mempool.SubmittedLines, err error) {
 	}()
 	out, err = to.Submit(ctx, &text)
 	if err == nil && len(out.Lines) != lines {
-		err = fmt.Errorf("submit: the answer tells of %d lines, and there are %d", len(out.Lines), lines)
+		err = fmt.Errorf("submit: the answer covers %d lines, want %d", len(out.Lines), lines)
 	}
 	return out, err
 }

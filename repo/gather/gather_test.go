@@ -57,7 +57,8 @@ func (s *script) Follow(context.Context, object.Hash, mempool.Until) (mempool.Su
 // elapse moves the clock of a play on, which takes no time.
 func elapse(d time.Duration) { <-time.After(d) }
 
-// play runs a test by a clock of its own. add adds each word as a line, while the batch of the first is under way.
+// play runs a test by a clock of its own. add adds each word as a line, while the batch of the first is under
+// way.
 func play(t *testing.T, test func(t *testing.T, s *script, add func(ctx context.Context, words string) []*Ticket)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {

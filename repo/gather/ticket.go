@@ -15,7 +15,7 @@ import (
 
 // Ticket stands for lines that were added together.
 type Ticket struct {
-	ctx   context.Context // of who added them
+	ctx   context.Context // of the caller that added them
 	text  []byte
 	lines int
 
@@ -33,25 +33,28 @@ func (t *Ticket) fail(err error) {
 // Unchanged is the state of a line that is left out, since it would change nothing.
 const Unchanged mempool.SubmissionState = "unchanged"
 
-// Outcome is what has become of one line.
+// Outcome is the result of one line.
 type Outcome struct {
 	// State is that of the line's batch. A line that is in none is Unchanged, or refused.
 	State   mempool.SubmissionState
 	Refusal string // why no block will hold the line
 
-	// First and Count are the line's transactions in the batch: one, or more if it changes a counter or a column besides.
+	// First and Count are the line's transactions in the batch: one, or more if it changes a counter or a
+	// column besides.
 	First, Count uint64
 	// Applied and Excluded are the verdicts on those: of the block, or else of the receipt.
 	Applied  uint64
 	Excluded []exchange.Exclusion
 	Changed  bool // they are not what the receipt has promised
 
-	// Batch has the receipt, and all that the line shares with others. Nobody may change it. It is nil if Count is 0.
+	// Batch has the receipt, and all that the line shares with others. Nobody may change it. It is nil if
+	// Count is 0.
 	Batch *mempool.SubmittedLines
 }
 
-// Wait returns an outcome for each line as soon as their batch has come far enough. A line that is refused is no error: that
-// is for all lines, as a busy network is. If the wait for a block fails, the outcomes of the receipt come with the error.
+// Wait returns an outcome for each line as soon as their batch has come far enough. A refused line is not an
+// error: errors, such as a busy network, concern all lines. If the wait for a block fails, the outcomes of
+// the receipt come with the error.
 func (t *Ticket) Wait(ctx context.Context, until mempool.Until) ([]Outcome, error) {
 	select {
 	case <-t.done:
@@ -84,12 +87,13 @@ type batch struct {
 	to       Target
 	accepted mempool.SubmittedLines // as it came with the receipt
 
-	turn   chan struct{} // who holds its token asks for all, and may use the rest
+	turn   chan struct{} // its holder asks for all tickets, and may use the fields below
 	newest *mempool.SubmittedLines
 	waited mempool.Until
 }
 
-// follow returns the status of the batch when it has come far enough; with an error, the one that came with the receipt.
+// follow returns the status of the batch when it has come far enough; with an error, the one that came with
+// the receipt.
 func (b *batch) follow(ctx context.Context, until mempool.Until) (*mempool.SubmittedLines, error) {
 	if b.accepted.Reached(until, true) {
 		return &b.accepted, nil

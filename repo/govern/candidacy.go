@@ -2,18 +2,17 @@ package govern
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 
 	"aergo/branch"
 	"aergo/consensus/directory"
 	"aergo/consensus/hashchain"
 	"aergo/repo/object"
-	"aergo/repo/plumbing"
 )
 
-// complete returns changes with the defaults filled in: the author's name, and the anchor of the author's hash chain. It
-// fails unless the author is an administrator at time atMillis, or has an identity in the Directory of a network.
+// complete returns changes with the defaults filled in: the author's name, and the anchor of the author's
+// hash chain. It fails unless the author is an administrator at time atMillis, or has an identity in the
+// Directory of a network.
 func complete(d *directory.Directory, author branch.Signer, atMillis uint64, changes []directory.Change) ([]directory.Change, error) {
 	if d.Network() == nil && !slices.ContainsFunc(changes, func(c directory.Change) bool { return c.Found != nil }) &&
 		slices.ContainsFunc(changes, func(c directory.Change) bool { return c.NeedsNetwork() }) {
@@ -28,7 +27,7 @@ func complete(d *directory.Directory, author branch.Signer, atMillis uint64, cha
 	admin := d.Permission(author.Identity.Key, directory.AnyBranch, atMillis) >= directory.Admin
 	// Delegates would drop other changes, and the author would wait for ever.
 	if !admin && d.WritesOwn(author.Identity.Key, atMillis) == nil {
-		return nil, plumbing.Ungranted("admin", fmt.Errorf("directory: %w: %s may not administer it", plumbing.ErrNotPermitted, author.Identity.Name))
+		return nil, notAdmin(author.Identity)
 	}
 	out := slices.Clone(changes)
 	for i := range out {
@@ -66,8 +65,8 @@ func complete(d *directory.Directory, author branch.Signer, atMillis uint64, cha
 	return out, nil
 }
 
-// anchorOf returns the present anchor of a candidate if it belongs to a hash chain of the author's key. Otherwise, for
-// example after a key rotation, it returns the anchor of the key's first chain.
+// anchorOf returns the present anchor of a candidate if it belongs to a hash chain of the author's key.
+// Otherwise, for example after a key rotation, it returns the anchor of the key's first chain.
 func anchorOf(d *directory.Directory, author branch.Signer, name string) object.Hash {
 	first := hashchain.AnchorOf(author.Private, d.Lineage, 0)
 	for _, c := range d.Candidates() {

@@ -14,23 +14,24 @@ import (
 	"aergo/repo/store"
 )
 
-// A change of the Directory can be signed at one place and sealed at another, by a delegate or the owner. In between it
-// is a batch that names no branch.
+// A change of the Directory can be signed at one place and sealed at another, by a delegate or the owner. In
+// between it is a batch that names no branch.
 
-// Governor accepts signed changes of its Directory. Repositories that their owners run implement it, and some remotes.
+// Governor accepts signed changes of its Directory. Repositories that their owners run implement it, and some
+// remotes.
 type Governor interface {
-	// Govern makes a signed change of the Directory, and returns when the change is final. The rights of its author
-	// count, not those of the caller. It is idempotent. The errors are those of ChangeDirectory.
+	// Govern makes a signed change of the Directory, and returns when the change is final. The rights of its
+	// author count, not those of the caller. It is idempotent. The errors are those of ChangeDirectory.
 	Govern(ctx context.Context, s mempool.Submission) (DirectoryChanged, error)
 }
 
-// SignDirectory signs a change on top of the newest Directory that is known here, for the producer of its next block.
-// It changes nothing here. The errors are those of ChangeDirectory.
+// SignDirectory signs a change on top of the newest Directory that is known here, for the producer of its
+// next block. It changes nothing here. The errors are those of ChangeDirectory.
 func SignDirectory(ctx context.Context, r *plumbing.Repository, req DirectoryChange) (mempool.Submission, error) {
 	if len(req.Message) > object.MaxMessageBytes {
 		return mempool.Submission{}, fmt.Errorf("message of %d bytes: %w: at most %d", len(req.Message), plumbing.ErrTooLarge, object.MaxMessageBytes)
 	}
-	l, err := RefreshedLedger(ctx, r)
+	l, head, err := directoryHead(ctx, r)
 	if err != nil {
 		return mempool.Submission{}, err
 	}
@@ -39,10 +40,6 @@ func SignDirectory(ctx context.Context, r *plumbing.Repository, req DirectoryCha
 		return mempool.Submission{}, fmt.Errorf("directory: %w: it has a later edition already", plumbing.ErrNothing)
 	}
 	author, err := r.Signer(ctx, cmp.Or(req.As, r.Opts.Identity))
-	if err != nil {
-		return mempool.Submission{}, err
-	}
-	head, err := l.Block(ctx, l.Directory.ID)
 	if err != nil {
 		return mempool.Submission{}, err
 	}
@@ -65,31 +62,32 @@ func SignDirectory(ctx context.Context, r *plumbing.Repository, req DirectoryCha
 	}
 	// The author would not learn later that the next block cannot hold the change.
 	if err := l.CheckDirectory(ctx, scratch, head, batch, now); err != nil {
-		return mempool.Submission{}, permissionError(err, batch)
+		return mempool.Submission{}, permissionError(err, batch.Author)
 	}
 	return submissionOf(ctx, scratch, batch)
 }
 
-// permissionError returns an error that wraps ErrNotPermitted if a change was refused because of its author, and err
-// itself otherwise.
-func permissionError(err error, batch branch.Batch) error {
+// permissionError returns an error that wraps ErrNotPermitted if a change was refused because of its author,
+// and err itself otherwise.
+func permissionError(err error, author object.Identity) error {
 	if branch.FaultOf(err) == branch.FaultDirectoryAuthor {
-		return plumbing.Ungranted("admin", fmt.Errorf("directory: %w: %s may not administer it", plumbing.ErrNotPermitted, batch.Author.Name))
+		return notAdmin(author)
 	}
 	return err
 }
 
-// CheckSigned returns nil if the next block of the Directory could hold a signed change, and else why it could not.
+func notAdmin(who object.Identity) error {
+	return plumbing.Ungranted("admin", fmt.Errorf("directory: %w: %s may not administer it", plumbing.ErrNotPermitted, who.Name))
+}
+
+// CheckSigned returns nil if the next block of the Directory could hold a signed change, and else why it
+// could not.
 func CheckSigned(ctx context.Context, r *plumbing.Repository, s mempool.Submission) error {
 	a, err := mempool.ReadBatch(ctx, r, s)
 	if err != nil {
 		return err
 	}
-	l, err := RefreshedLedger(ctx, r)
-	if err != nil {
-		return err
-	}
-	head, err := l.Block(ctx, l.Directory.ID)
+	l, head, err := directoryHead(ctx, r)
 	if err != nil {
 		return err
 	}
@@ -101,7 +99,7 @@ func CheckSigned(ctx context.Context, r *plumbing.Repository, s mempool.Submissi
 		return err
 	}
 	if err := l.CheckDirectory(ctx, scratch, head, a.Batch, r.Now()); err != nil {
-		return permissionError(err, a.Batch)
+		return permissionError(err, a.Batch.Author)
 	}
 	return CheckRules(ctx, r, a)
 }
@@ -126,17 +124,14 @@ func submissionOf(ctx context.Context, from store.Reader, batch branch.Batch) (m
 	return s, nil
 }
 
-// DirectoryDecided returns the final block of the Directory that holds a signed change; false if there is none yet.
+// DirectoryDecided returns the final block of the Directory that holds a signed change; false if there is
+// none yet.
 func DirectoryDecided(ctx context.Context, r *plumbing.Repository, s mempool.Submission) (DirectoryChanged, bool, error) {
 	record, err := object.DecodeBatch(s.Batch)
 	if err != nil {
 		return DirectoryChanged{}, false, err
 	}
-	l, err := RefreshedLedger(ctx, r)
-	if err != nil {
-		return DirectoryChanged{}, false, err
-	}
-	head, err := l.Block(ctx, l.Directory.ID)
+	l, head, err := directoryHead(ctx, r)
 	if err != nil {
 		return DirectoryChanged{}, false, err
 	}
@@ -149,8 +144,8 @@ func DirectoryDecided(ctx context.Context, r *plumbing.Repository, s mempool.Sub
 	return DirectoryChanged{Block: by.Block, Height: by.Height, Batch: batch.ID}, err == nil, err
 }
 
-// SealDirectory makes a block of the Directory with those of the signed changes that are valid, and no block if none is.
-// refused has the reason for each change that is left out, and nil for the others.
+// SealDirectory makes a block of the Directory with those of the signed changes that are valid, and no block
+// if none is. refused has the reason for each change that is left out, and nil for the others.
 func SealDirectory(ctx context.Context, c *plumbing.Change, all []*branch.Accepted) (refused []error, err error) {
 	r := c.Repo
 	l, w, err := c.Begin(ctx)
@@ -182,8 +177,8 @@ func SealDirectory(ctx context.Context, c *plumbing.Change, all []*branch.Accept
 	return refused, fence(ctx, c, sealer)
 }
 
-// Govern makes a signed change in a repository that its owner runs. It refuses changes of the owner's key and of the
-// network: the owner has to make them in the repository's own folder.
+// Govern makes a signed change in a repository that its owner runs. It refuses changes of the owner's key and
+// of the network: the owner has to make them in the repository's own folder.
 func Govern(ctx context.Context, r *plumbing.Repository, s mempool.Submission) (DirectoryChanged, error) {
 	a, err := mempool.ReadBatch(ctx, r, s)
 	if err != nil {
@@ -201,7 +196,7 @@ func Govern(ctx context.Context, r *plumbing.Repository, s mempool.Submission) (
 		}
 		refused, err := SealDirectory(ctx, c, []*branch.Accepted{a})
 		if err == nil {
-			err = permissionError(refused[0], a.Batch)
+			err = permissionError(refused[0], a.Batch.Author)
 		}
 		if err != nil {
 			return err

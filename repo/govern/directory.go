@@ -38,19 +38,20 @@ type DirectoryInfo struct {
 	Amendments  []directory.Amendment  `json:",omitempty"` // by number
 	Protections []directory.Protection `json:",omitempty"` // by branch
 
-	// Former are the changes that let in here whom the repository has let in of which this one is a clone. There are
-	// some only if both have the same owner, and as long as nobody else is known here.
+	// Former are the changes that copy the access rights of the repository that this one was cloned from.
+	// There are some only if both have the same owner, and this Directory knows nobody else yet.
 	Former []directory.Change
 }
 
 // DirectoryChange asks for changes of the Directory. Either all of them are made or none.
 type DirectoryChange struct {
-	// Changes may leave out the signer's own name in a candidacy, a vote or the name of a repository, and the anchor of
-	// the signer's hash chain.
+	// Changes may leave out the signer's own name in a candidacy, a vote or the name of a repository, and the
+	// anchor of the signer's hash chain.
 	Changes []directory.Change
 	Message string
 	As      string // identity that signs; empty for the repository's usual one
-	// Owner is the new name of the owner's key in the keyring, for a rotation of that key; empty to keep the name.
+	// Owner is the new name of the owner's key in the keyring, for a rotation of that key; empty to keep the
+	// name.
 	Owner string
 }
 
@@ -63,15 +64,11 @@ type DirectoryChanged struct {
 
 // Directory describes the present Directory.
 func Directory(ctx context.Context, r *plumbing.Repository) (DirectoryInfo, error) {
-	l, err := RefreshedLedger(ctx, r)
+	l, head, err := directoryHead(ctx, r)
 	if err != nil {
 		return DirectoryInfo{}, err
 	}
 	d := l.Directory
-	head, err := l.Block(ctx, d.ID)
-	if err != nil {
-		return DirectoryInfo{}, err
-	}
 	out := DirectoryInfo{
 		Genesis: d.Genesis, Block: d.ID, Height: d.Height, Time: exchange.TimeOf(head.TimeMillis), Lineage: d.Lineage, Owner: d.Owner, Grants: d.Grants(),
 	}
@@ -127,7 +124,8 @@ func former(d *directory.Directory) []directory.Change {
 	return nil
 }
 
-// DirectoryNow returns the present Directory, which another process may have changed since the repository was opened.
+// DirectoryNow returns the present Directory, which another process may have changed since the repository was
+// opened.
 func DirectoryNow(ctx context.Context, r *plumbing.Repository) (*directory.Directory, error) {
 	l, err := RefreshedLedger(ctx, r)
 	if err != nil {
@@ -144,9 +142,20 @@ func RefreshedLedger(ctx context.Context, r *plumbing.Repository) (*branch.Ledge
 	return r.Ledger(ctx)
 }
 
-// ChangeDirectory makes a block of the Directory with changes. An administrator may sign all changes; in a network other
-// identities may sign changes of their own votes, candidacies and names. The block is sealed by the owner, or by a
-// delegate of the network. The error wraps ErrNotPermitted, or an error of package directory.
+// directoryHead returns RefreshedLedger with the newest block of its Directory.
+func directoryHead(ctx context.Context, r *plumbing.Repository) (*branch.Ledger, branch.Block, error) {
+	l, err := RefreshedLedger(ctx, r)
+	if err != nil {
+		return nil, branch.Block{}, err
+	}
+	head, err := l.Block(ctx, l.Directory.ID)
+	return l, head, err
+}
+
+// ChangeDirectory makes a block of the Directory with changes. An administrator may sign all changes; in a
+// network other identities may sign changes of their own votes, candidacies and names. The block is sealed by
+// the owner, or by a delegate of the network. The error wraps ErrNotPermitted, or an error of package
+// directory.
 func ChangeDirectory(ctx context.Context, r *plumbing.Repository, req DirectoryChange) (DirectoryChanged, error) {
 	var out DirectoryChanged
 	if len(req.Message) > object.MaxMessageBytes {
@@ -181,11 +190,8 @@ func ChangeDirectory(ctx context.Context, r *plumbing.Repository, req DirectoryC
 		block, batch, err := l.CommitDirectory(ctx, w, p, branch.Commitment{
 			Head: head, Author: author, Sealer: sealer, Message: req.Message, Authored: now, Now: now,
 		})
-		if branch.FaultOf(err) == branch.FaultDirectoryAuthor {
-			return plumbing.Ungranted("admin", fmt.Errorf("directory: %w: %s may not administer it", plumbing.ErrNotPermitted, author.Identity.Name))
-		}
 		if err != nil {
-			return err
+			return permissionError(err, author.Identity)
 		}
 		next, err := r.FreshConfig()
 		if err != nil {
@@ -239,8 +245,8 @@ func directoryPending(ctx context.Context, l *branch.Ledger, head branch.Block, 
 	return p, nil
 }
 
-// MayRead returns nil if the holder of a key may read the repository. Otherwise it returns ErrNoRepository, which does
-// not reveal that the repository exists.
+// MayRead returns nil if the holder of a key may read the repository. Otherwise it returns ErrNoRepository,
+// which does not reveal that the repository exists.
 func MayRead(ctx context.Context, r *plumbing.Repository, k directory.Key) error {
 	d, err := DirectoryNow(ctx, r)
 	if err != nil {
@@ -252,8 +258,8 @@ func MayRead(ctx context.Context, r *plumbing.Repository, k directory.Key) error
 	return nil
 }
 
-// MayPush returns nil if the holder of a key may push to a branch. Otherwise the error wraps ErrNotPermitted, or
-// ErrNoRepository if the holder may not read the repository either.
+// MayPush returns nil if the holder of a key may push to a branch. Otherwise the error wraps ErrNotPermitted,
+// or ErrNoRepository if the holder may not read the repository either.
 func MayPush(ctx context.Context, r *plumbing.Repository, k directory.Key, branchName string) error {
 	if err := MayRead(ctx, r, k); err != nil {
 		return err

@@ -53,8 +53,8 @@ func candidateHere(ctx context.Context, r *plumbing.Repository, d *directory.Dir
 	return who.Name, nil
 }
 
-// VoteForEdition is Upgrade in a network: it has govern publish that the candidate of this node is ready for
-// the newest edition. The network goes over with the last vote.
+// VoteForEdition is Upgrade in a network: it publishes, by calling govern, that the candidate of this node is
+// ready for the newest edition. The network goes over with the last vote.
 func VoteForEdition(ctx context.Context, r *plumbing.Repository, req UpgradeRequest, govern func(context.Context, DirectoryChange) (DirectoryChanged, error)) (Upgraded, error) {
 	l, err := RefreshedLedger(ctx, r)
 	if err != nil {

@@ -19,8 +19,8 @@ import (
 // evidenceFolder has a file for each convicted delegate, named by its key.
 const evidenceFolder = plumbing.NetworkFolder + "/evidence"
 
-// Contradiction is evidence against a delegate: two headers of the delegates' chain that contradict each other, both
-// sealed by this delegate. Anybody can verify it.
+// Contradiction is evidence against a delegate: two headers of the delegates' chain that contradict each
+// other, both sealed by this delegate. Anybody can verify it.
 type Contradiction struct {
 	Name    string // identity of the delegate; empty if the Directory does not know the key
 	Key     directory.Key

@@ -11,19 +11,20 @@ import (
 	"aergo/repo/plumbing"
 )
 
-// Contracts in a clone know people by the names of the repository that it came from. So that they learn of
-// whoever comes later, a fetch from there has the clone's Directory absorb the newest block of that one.
+// Contracts in a clone know people by the names of the repository that it came from. To let them learn of
+// people who are added later, a fetch from there makes the clone's Directory absorb the newest block of the
+// source's.
 
-// MayFollow says whether the Directory of a ledger might follow the block that a remote shows as the newest of
-// its own. Follow can tell once the block is here.
+// MayFollow says whether the Directory of a ledger might follow the block that a remote shows as the newest
+// of its own. Follow can tell once the block is here.
 func MayFollow(l *branch.Ledger, shown object.Hash) bool {
 	d := l.Directory
 	return l.Edition >= directory.KeepsNames && d.Network() == nil && d.Upstream != nil && d.Source().ID != shown
 }
 
-// Follow has a change bring the Directory up to a block that the change has received and checked. It
+// Follow brings the Directory up to a block that a change has received and checked. It
 // does nothing if that block is of another repository than the clone's source, if it
-// tells contracts nothing new, or if whoever fetches cannot make blocks here.
+// tells contracts nothing new, or if the caller cannot make blocks here.
 func Follow(ctx context.Context, c *plumbing.Change, shown object.Hash) error {
 	r, l := c.Repo, c.Ledger
 	source, err := r.Directories.At(ctx, c.Writer, shown)

@@ -64,7 +64,8 @@ func TicketOf(ctx context.Context, r *plumbing.Repository, name string, signer c
 	return NewTicket(d.Lineage, name, signer, address), nil
 }
 
-// NewTicket returns the ticket of a key for the networks of a lineage. With a zero lineage it is for any network.
+// NewTicket returns the ticket of a key for the networks of a lineage. With a zero lineage it is for any
+// network.
 func NewTicket(lineage object.Hash, name string, signer consensus.Signer, address string) Ticket {
 	return Ticket{Name: name, Key: signer.Public(), Anchor: hashchain.AnchorOf(signer, lineage, 0), Address: address}
 }
@@ -78,8 +79,8 @@ type FoundRequest struct {
 	Message           string
 }
 
-// FoundNetwork hands a repository over to a network of delegates, with the owner as one of them. From then on only
-// blocks of the delegates' daemons change its branches.
+// FoundNetwork hands a repository over to a network of delegates, with the owner as one of them. From then on
+// only blocks of the delegates' daemons change its branches.
 func FoundNetwork(ctx context.Context, r *plumbing.Repository, req FoundRequest) (DirectoryChanged, error) {
 	d, err := DirectoryNow(ctx, r)
 	if err != nil {
@@ -92,8 +93,8 @@ func FoundNetwork(ctx context.Context, r *plumbing.Repository, req FoundRequest)
 	return ChangeDirectory(ctx, r, req.Change(owner))
 }
 
-// Change returns the change of the Directory that founds the network. owner is the present identity of the repository's
-// owner.
+// Change returns the change of the Directory that founds the network. owner is the present identity of the
+// repository's owner.
 func (req FoundRequest) Change(owner directory.Identity) DirectoryChange {
 	owner.Kind, owner.Addresses = directory.Server, req.Addresses
 	changes := []directory.Change{{Add: &owner}, {Found: &directory.Founding{Network: req.Network, Tokens: req.Tokens}}}

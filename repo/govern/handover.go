@@ -16,9 +16,9 @@ import (
 )
 
 // HandOver signs the pending transactions of the checked out branch, as Commit does, and submits them to the
-// repository's delegates. It returns the receipt and the number of transactions, and leaves nothing pending. If an
-// earlier call was interrupted after its submission, the same batch is not signed again. The errors are those of Commit
-// and Submit.
+// repository's delegates. It returns the receipt and the number of transactions, and leaves nothing pending.
+// If an earlier call was interrupted after its submission, the same batch is not signed again. The errors are
+// those of Commit and Submit.
 func HandOver(ctx context.Context, r *plumbing.Repository, req edit.CommitRequest) (mempool.Submitted, uint64, error) {
 	b, err := r.CurrentBranch(ctx)
 	if err != nil {
@@ -46,8 +46,8 @@ func HandOver(ctx context.Context, r *plumbing.Repository, req edit.CommitReques
 	})
 }
 
-// signPending signs pending transactions for a branch. It returns the submission of an earlier call if that has the same
-// transactions.
+// signPending signs pending transactions for a branch. It returns the submission of an earlier call if that
+// has the same transactions.
 func signPending(ctx context.Context, r *plumbing.Repository, b ref.Branch, p *branch.Pending, req edit.CommitRequest) (mempool.Submission, error) {
 	l, err := RefreshedLedger(ctx, r)
 	if err != nil {

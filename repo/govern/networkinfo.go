@@ -115,7 +115,8 @@ func (n NetworkInfo) Ready() bool {
 	return n.Running && there >= needed
 }
 
-// Presence counts the delegates that the node reaches, all of them, and those that it takes to make a block final.
+// Presence counts the delegates that the node reaches, all of them, and those that it takes to make a block
+// final.
 func (n NetworkInfo) Presence() (there, seats, needed int) {
 	for _, d := range n.Delegates {
 		if d.Sits {
@@ -134,8 +135,9 @@ func (n NetworkInfo) Reaches(d NetworkDelegate) bool {
 	return d.Name != "" && !d.Replaced && (d.Name == n.Self || slices.ContainsFunc(n.Peers, connected))
 }
 
-// Network returns the state of the repository's network as far as the repository's files have it. A daemon with a node
-// of the network knows more. The error wraps directory.ErrNoNetwork if the owner runs the repository alone.
+// Network returns the state of the repository's network as far as the repository's files have it. A daemon
+// with a node of the network knows more. The error wraps directory.ErrNoNetwork if the owner runs the
+// repository alone.
 func Network(ctx context.Context, r *plumbing.Repository) (NetworkInfo, error) {
 	var out NetworkInfo
 	l, err := RefreshedLedger(ctx, r)

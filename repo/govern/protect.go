@@ -11,8 +11,8 @@ import (
 	"aergo/repo/store"
 )
 
-// CheckRules fails with directory.ErrBadChange if a signed change protects a branch that has moved since. A delegate
-// has to know that of each change beforehand, or one of them would spoil the block of all.
+// CheckRules fails with directory.ErrBadChange if a signed change protects a branch that has moved since. A
+// delegate has to know that of each change beforehand, or one of them would spoil the block of all.
 func CheckRules(ctx context.Context, r *plumbing.Repository, a *branch.Accepted) error {
 	protects := func(c *object.Chunk) bool { return slices.Contains(c.Names, directory.TableProtections) }
 	if !slices.ContainsFunc(a.Chunks, protects) {

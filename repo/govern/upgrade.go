@@ -107,8 +107,9 @@ func upgrade(ctx context.Context, c *plumbing.Change, req UpgradeRequest) (Upgra
 	return out, nil
 }
 
-// checkClaims refuses a branch with a table that passes for one of a built-in contract. Before there were any, whoever may
-// write could make such a table, whose rows the contract and other ledgers would believe from now on.
+// checkClaims refuses a branch with a table that passes for one of a built-in contract. Before there were
+// any, any writer could make such a table, whose rows the contract and other ledgers would believe from now
+// on.
 func checkClaims(ctx context.Context, r *plumbing.Repository, l *branch.Ledger) error {
 	branches, err := r.Refs.Branches(ctx)
 	if err != nil || r.IsFiltered() {

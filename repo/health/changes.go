@@ -9,7 +9,8 @@ import (
 	"aergo/repo/words"
 )
 
-// Changes returns a sentence for each change of the settings that is proposed, or adopted and not in force yet.
+// Changes returns a sentence for each change of the settings that is proposed, or adopted and not in force
+// yet.
 func Changes(n govern.NetworkInfo) []string {
 	var all []string
 	for _, a := range n.Changes {

@@ -1,7 +1,7 @@
-// Package health judges how a network is, from what one of its nodes knows. It is the only place that does: /readyz, the metrics,
-// the log, doctor, network status and the page Network all show its verdict.
+// Package health judges the health of a network from what one of its nodes knows. It is the only place that
+// does: /readyz, the metrics, the log, doctor, network status and the page Network all show its verdict.
 //
-// It refuses to know an engine, to read a clock or a file, and to keep anything: package net/monitor gathers the facts.
+// It knows no engine, reads no clock or file, and keeps no state: package net/monitor gathers the facts.
 package health
 
 import (
@@ -14,7 +14,7 @@ import (
 	"aergo/repo/words"
 )
 
-// State is a word for how a network is. Scripts branch on it.
+// State is the health of a network in one word. Scripts branch on it.
 type State string
 
 // The states. Those from NoDaemon on are red.
@@ -23,7 +23,7 @@ const (
 	AtWork   State = "at-work"   // what waits is expected to become final
 	Handover State = "handover"  // other delegates are taking over
 	NoDaemon State = "no-daemon" // no node runs here
-	Stopped  State = "stopped"   // the node has ended by an error
+	Stopped  State = "stopped"   // the node has failed
 	Joining  State = "joining"   // the node does not have the state of the network yet
 	Behind   State = "behind"    // the node lacks blocks that are final at others
 	NoQuorum State = "no-quorum" // too few delegates are there
@@ -35,7 +35,7 @@ func States() []State {
 	return []State{AtRest, AtWork, Handover, NoDaemon, Stopped, Joining, Behind, NoQuorum, Stalled}
 }
 
-// Verdict is how a network is. Its texts are sentences without a full stop, and safe for a terminal.
+// Verdict is the health of a network. Its texts are sentences without a full stop, and safe for a terminal.
 type Verdict struct {
 	State    State
 	Summary  string
@@ -43,14 +43,16 @@ type Verdict struct {
 	Warnings []Warning
 }
 
-// Warning is something that an operator should know, and that does not by itself keep anything from becoming final.
+// Warning is something that an operator should know, and that does not by itself keep anything from becoming
+// final.
 type Warning struct {
 	Code     string // a word that scripts branch on
 	Delegate string // whom it is about; empty for nobody
 	Text     string
 }
 
-// Governance is the code of warnings about the governing contract and adopted changes. There may be several at a time.
+// Governance is the code of warnings about the governing contract and adopted changes. There may be several
+// at a time.
 const Governance = "governance"
 
 // Green says whether what is submitted to the node can become final.
@@ -77,7 +79,8 @@ func Of(n govern.NetworkInfo) Verdict {
 	return v
 }
 
-// A network has stalled when work has waited for this long, and for so many slots, without anything becoming final.
+// A network has stalled when work has waited for this long, and for so many slots, without anything becoming
+// final.
 const (
 	stallTime  = 20 * time.Second
 	stallSlots = 80
@@ -96,7 +99,7 @@ const (
 func stateOf(n govern.NetworkInfo) Verdict {
 	switch {
 	case n.Failure != "":
-		return Verdict{State: Stopped, Summary: "Stopped: the node has ended by an error: " + words.Clean(n.Failure), Hint: "read the daemon's log; it starts the node again every second"}
+		return Verdict{State: Stopped, Summary: "Stopped: the node has failed: " + words.Clean(n.Failure), Hint: "read the daemon's log; it restarts the node every second"}
 	case n.Joining:
 		return Verdict{
 			State: Joining, Summary: "This node has asked other nodes for the state of the network, and none has answered yet",
@@ -113,7 +116,7 @@ func stateOf(n govern.NetworkInfo) Verdict {
 		}
 	case n.Waits:
 		return Verdict{
-			State: NoQuorum, Summary: "Waiting: too few delegates are there to make anything final: enough are in touch, and too few of them vote",
+			State: NoQuorum, Summary: "Waiting: too few delegates are there to make anything final: enough are connected, but too few of them vote",
 			Hint: "compare their clocks with date -u, and read their logs",
 		}
 	case hasStalled(n) && (n.Queue.Unsettled || n.Queue.Changes > 0):
@@ -136,16 +139,17 @@ func withoutQuorum(n govern.NetworkInfo) Verdict {
 	if seats == 1 {
 		return Verdict{
 			State: NoQuorum, Summary: "Waiting: the only delegate who makes blocks is not there",
-			Hint: "start its daemon, or mend the way to it; what was final stays",
+			Hint: "start its daemon, or restore the connection to it; final blocks are safe",
 		}
 	}
 	return Verdict{
 		State: NoQuorum, Summary: fmt.Sprintf("Waiting: too few delegates are there to make anything final: %d of %d, and it takes %d", there, seats, needed),
-		Hint: "start the daemons of the others, or mend the way to them; what was final stays",
+		Hint: "start the daemons of the others, or restore the connections to them; final blocks are safe",
 	}
 }
 
-// waiting lists what is not final. Blocks without content, which an engine makes for its own ends, are no work once it rests.
+// waiting lists what is not final. Blocks without content, which an engine makes for its own ends, are no
+// work once it rests.
 func waiting(n govern.NetworkInfo) []string {
 	var work []string
 	if n.Height > n.Final && (!n.Rests || n.Queue.Unsettled) {
@@ -182,14 +186,14 @@ func aboutPeers(n govern.NetworkInfo) []Warning {
 	var all []Warning
 	for _, p := range n.Peers {
 		if name := words.Clean(p.Name); p.Lags {
-			text := "the node of " + name + " is there, and lacks what is final: its log says why, and it may need a later version of aergo"
+			text := "the node of " + name + " is connected, but lacks final blocks: its log says why, and it may need a later version of aergo"
 			all = append(all, Warning{Code: "lagging", Delegate: name, Text: text})
 		}
 	}
 	return all
 }
 
-// aboutProducers warns if the governing contract gives the next block to those alone who cannot make it.
+// aboutProducers warns if the governing contract gives the next block only to delegates that cannot make it.
 func aboutProducers(n govern.NetworkInfo) []Warning {
 	can := func(d govern.NetworkDelegate) bool {
 		return d.Sits && n.Reaches(d) && slices.Contains(n.Producers, d.Name)
@@ -203,12 +207,12 @@ func aboutProducers(n govern.NetworkInfo) []Warning {
 	return []Warning{{Code: Governance, Text: text}}
 }
 
-// aboutWork warns of what a green verdict does not tell. Submissions that no block takes do not make it red: one for a branch that
-// is gone would do so for good.
+// aboutWork warns of what a green verdict does not tell. Submissions that no block takes do not make it red:
+// one for a branch that is gone would do so for good.
 func aboutWork(n govern.NetworkInfo, v Verdict) []Warning {
 	var all []Warning
 	if v.Green() && n.Queue.Busy {
-		all = append(all, Warning{Code: "busy", Text: "more is submitted than becomes final, and some is told to wait"})
+		all = append(all, Warning{Code: "busy", Text: "submissions arrive faster than they become final, so some clients are told to wait"})
 	}
 	if v.Green() && hasStalled(n) {
 		all = append(all, Warning{Code: "stuck", Text: fmt.Sprintf("no block has taken the submissions that wait here for %s", n.Queue.Stalled.Truncate(time.Second))})

@@ -49,7 +49,7 @@ func TestVerdicts(t *testing.T) {
 		{func(n *info) { n.Queue.Transactions, n.Queue.Relayed = 1000, 1 }, AtWork, true, "At work: 1,001 transactions wait"},
 		{func(n *info) { n.Queue.Changes = 1 }, AtWork, true, "1 push or other change waits"},
 		{func(n *info) { n.Queue.Unsettled = true }, AtWork, true, "2 blocks accepted and not final yet"},
-		{func(n *info) { n.Queue = queue{Transactions: 5, Busy: true} }, AtWork, true, "some is told to wait"},
+		{func(n *info) { n.Queue = queue{Transactions: 5, Busy: true} }, AtWork, true, "some clients are told to wait"},
 		{func(n *info) { n.Handover = true }, Handover, true, "taking over"},
 		{func(n *info) { n.Peers = n.Peers[:2] }, AtRest, true, "nothing to do; dee is not there"},
 		{func(n *info) { n.Peers, n.Delegates[3].Awaited = n.Peers[:2], true }, AtRest, true, "dee has not been in touch with this node yet"},

@@ -103,8 +103,8 @@ func seat(d govern.NetworkDelegate) string {
 // MaxBranches is how many branches people are shown.
 const MaxBranches = 20
 
-// NotableBranches returns the branches that people look for: all if there are few, otherwise those that are at
-// work, and then the longest.
+// NotableBranches returns the branches that people look for: all if there are few, otherwise those that are
+// at work, and then the longest.
 func NotableBranches(all []govern.NetworkBranch) []govern.NetworkBranch {
 	if len(all) <= MaxBranches {
 		return all

@@ -30,8 +30,8 @@ type standing struct {
 	from     inputs
 }
 
-// inputs are what a standing follows from. In a network, where only the node in this process moves branches, a standing holds for
-// as long as this stays the same.
+// inputs are what a standing follows from. In a network, where only the node in this process moves branches,
+// a standing holds for as long as this stays the same.
 type inputs struct {
 	network   bool
 	sealer    bool   // a loop makes blocks
@@ -40,8 +40,8 @@ type inputs struct {
 	owner     string
 }
 
-// survey looks up what a group needs. What was looked up for the one before holds while the branch ends where it did: a
-// batch may have been made on a block that is newer.
+// survey looks up what a group needs. What was looked up for the one before holds while the branch ends where
+// it did: a batch may have been made on a block that is newer.
 func (p *Pool) survey(ctx context.Context, name ref.Name, before standing, group []*request) (at standing, err error) {
 	r := p.home
 	if err := r.RefreshConfig(); err != nil {
@@ -55,7 +55,8 @@ func (p *Pool) survey(ctx context.Context, name ref.Name, before standing, group
 	if at.branch, err = r.Refs.Branch(ctx, name); err != nil {
 		return at, err
 	}
-	// The changes may have been of other refs. What delegates have accepted may have moved though this branch has not.
+	// The changes may have been of other refs. What delegates have accepted may have moved though this branch
+	// has not.
 	before.from.changes = at.from.changes
 	if before.lasts && before.from == at.from && at.branch == before.branch {
 		if at.head, err = r.Tip(ctx, before.ledger, at.branch); err != nil || at.head.ID == before.head.ID {
@@ -73,8 +74,8 @@ func (p *Pool) survey(ctx context.Context, name ref.Name, before standing, group
 	return at, err
 }
 
-// acceptGroup accepts the batches of a group with one write, and sets the answer or the error of each request.
-// If it fails itself, no batch was accepted.
+// acceptGroup accepts the batches of a group with one write, and sets the answer or the error of each
+// request. If it fails itself, no batch was accepted.
 func acceptGroup(ctx context.Context, r *plumbing.Repository, at standing, q *queue, group []*request) error {
 	if len(group) == 0 {
 		return nil
@@ -103,8 +104,8 @@ func acceptGroup(ctx context.Context, r *plumbing.Repository, at standing, q *qu
 	return nil
 }
 
-// rehearseGroup runs the batches of a group behind the open ones, and sets the answer or the error of each request. It returns
-// the batches that have a new receipt, which is not durable yet.
+// rehearseGroup runs the batches of a group behind the open ones, and sets the answer or the error of each
+// request. It returns the batches that have a new receipt, which is not durable yet.
 func rehearseGroup(ctx context.Context, r *plumbing.Repository, at standing, q *queue, group []*request) ([]*branch.Accepted, error) {
 	defer stages.Of(r).Begin(stages.Rehearse)()
 
@@ -165,8 +166,8 @@ func receiptSigner(ctx context.Context, r *plumbing.Repository, l *branch.Ledger
 	return producer, fmt.Errorf("%w: only the owner of the repository signs receipts there: %w", plumbing.ErrNotPermitted, err)
 }
 
-// earlierAnswer returns the status of a batch that was submitted before. The status has no state if the batch is
-// new, or may enter again. fresh are the batches of the same group that were accepted before it.
+// earlierAnswer returns the status of a batch that was submitted before. The status has no state if the batch
+// is new, or may enter again. fresh are the batches of the same group that were accepted before it.
 func (t tip) earlierAnswer(ctx context.Context, c *inbox.Contents, fresh []*branch.Accepted, batch branch.Batch) (Submitted, error) {
 	for _, a := range fresh {
 		if a.Batch.ID == batch.ID {
@@ -183,8 +184,8 @@ func (t tip) earlierAnswer(ctx context.Context, c *inbox.Contents, fresh []*bran
 	return s, err
 }
 
-// rehearse begins a new rehearsal on a head, and runs the open batches in it, followed by more. Those whose rows
-// are as the rehearsal before has found them are not executed again.
+// rehearse begins a new rehearsal on a head, and runs the open batches in it, followed by more. Those whose
+// rows are as the rehearsal before has found them are not executed again.
 func (q *queue) rehearse(ctx context.Context, at tip, more []*branch.Accepted) error {
 	l, b, head, earlier := at.ledger, at.branch, at.head, q.rehearsal
 	q.rehearsal, q.rehearsed, q.last = nil, 0, object.Hash{}
@@ -228,8 +229,8 @@ func (q *queue) rehearse(ctx context.Context, at tip, more []*branch.Accepted) e
 	return nil
 }
 
-// haveSameRules says whether transactions are known to come out alike under two ledgers. The Directory of a network has a new
-// block for each of a branch, and seldom a new state.
+// haveSameRules says whether transactions are known to come out alike under two ledgers. The Directory of a
+// network has a new block for each of a branch, and seldom a new state.
 func haveSameRules(ctx context.Context, was, is *branch.Ledger) bool {
 	if was.Edition != is.Edition || was.Directory.Owner != is.Directory.Owner {
 		return false
@@ -275,8 +276,8 @@ func checkAuthor(ctx context.Context, l *branch.Ledger, re *branch.Rehearsal, b 
 	return true, nil
 }
 
-// accept runs a batch in the rehearsal and signs its receipt. It returns nil if a block has decided the batch.
-// After an error the rehearsal is nil if it has to begin anew.
+// accept runs a batch in the rehearsal and signs its receipt. It returns nil if a block has decided the
+// batch. After an error the rehearsal is nil if it has to begin anew.
 func accept(ctx context.Context, r *plumbing.Repository, q *queue, b ref.Branch, producer branch.Signer, a *branch.Accepted) (*branch.Accepted, error) {
 	re, now := q.rehearsal, r.Now()
 	if _, err := checkAuthor(ctx, q.ledger, re, b, a.Batch, now); err != nil {

@@ -18,7 +18,8 @@ type BusyError struct {
 	RetryAfter time.Duration // in whole milliseconds
 }
 
-// retryWords come before the time at the end of the text of a BusyError. They are part of the protocol between repositories.
+// retryWords come before the time at the end of the text of a BusyError. They are part of the protocol
+// between repositories.
 const retryWords = "; try again in "
 
 // maxRetryAfter bounds the wait that another machine can ask for.
@@ -32,7 +33,8 @@ func (e *BusyError) Error() string {
 // Unwrap returns ErrBusy.
 func (e *BusyError) Unwrap() error { return ErrBusy }
 
-// ParseBusy returns the BusyError with which the text of an error from another machine ends; nil if there is none.
+// ParseBusy returns the BusyError with which the text of an error from another machine ends; nil if there is
+// none.
 func ParseBusy(text string) *BusyError {
 	_, rest, _ := strings.Cut(text, ErrBusy.Error()+": ")
 	reason, wait, _ := strings.Cut(rest, retryWords)
@@ -53,8 +55,9 @@ func RetryAfter(err error) time.Duration {
 	return 0
 }
 
-// Retry calls submit, and again after each wait that a busy network asks for, as long as that wait ends within patience of the
-// first call. It calls waits, unless that is nil, before the first wait. The error is the last one of submit, or that of ctx.
+// Retry calls submit, and again after each wait that a busy network asks for, as long as that wait ends
+// within patience of the first call. It calls waits, unless that is nil, before the first wait. The error is
+// the last one of submit, or that of ctx.
 func Retry(ctx context.Context, patience time.Duration, waits func(*BusyError), submit func() error) error {
 	began := time.Now()
 	for {

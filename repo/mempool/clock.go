@@ -6,11 +6,12 @@ import (
 	"aergo/repo/object"
 )
 
-// A block leaves out a call that is signed later than its own time. A client whose clock is a little ahead must
-// not lose a call by that: where an owner makes the blocks, the block takes the client's time. Delegates wait for it.
+// A block leaves out a call that is signed later than its own time. A client whose clock is a little ahead
+// must not lose a call by that: where an owner makes the blocks, the block takes the client's time. Delegates
+// wait for it.
 
-// SignedAt returns the latest time at which a call of a batch says that it was signed, in milliseconds since the
-// Unix epoch. It is 0 if the batch has no call, or if the ledger's blocks do not look at that time.
+// SignedAt returns the latest time at which a call of a batch says that it was signed, in milliseconds since
+// the Unix epoch. It is 0 if the batch has no call, or if the ledger's blocks do not look at that time.
 func SignedAt(l *branch.Ledger, a *branch.Accepted) uint64 {
 	if l.Edition < branch.TimeEdition {
 		return 0
@@ -35,8 +36,8 @@ func SignedAt(l *branch.Ledger, a *branch.Accepted) uint64 {
 	return latest
 }
 
-// timeFor returns the earliest time from now on at which a block can hold all calls of a batch. The error wraps
-// branch.ErrAhead if that is too far ahead.
+// timeFor returns the earliest time from now on at which a block can hold all calls of a batch. The error
+// wraps branch.ErrAhead if that is too far ahead.
 func timeFor(l *branch.Ledger, a *branch.Accepted, now uint64) (uint64, error) {
 	signed := SignedAt(l, a)
 	if branch.IsAhead(signed, now) {

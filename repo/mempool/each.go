@@ -12,18 +12,19 @@ import (
 	"aergo/repo/store"
 )
 
-// MaxEachLines bounds the lines of a submission in which each stands for itself.
+// MaxEachLines bounds the lines of a submission whose lines are independent: see SubmitRequest.Each.
 const MaxEachLines = 4096
 
-// Line says what has become of a line that stands for itself when its batch was signed.
+// Line is the outcome of an independent line when its batch was signed.
 type Line struct {
-	// First and Count are its transactions in the batch. It has none if it is refused, or would change nothing.
+	// First and Count are its transactions in the batch. It has none if it is refused, or would change
+	// nothing.
 	First, Count uint64
 	Refusal      string `json:",omitempty"` // why it cannot be applied
 }
 
-// ReadEach reads lines that stand for themselves, and returns them without their ends. The error wraps ErrTooLarge if they are
-// more than one submission takes.
+// ReadEach reads independent lines, and returns them without their ends. The error wraps ErrTooLarge if they
+// are more than one submission takes.
 func ReadEach(in io.Reader) ([][]byte, error) {
 	text, err := io.ReadAll(io.LimitReader(in, MaxSubmissionBytes+1))
 	if err != nil {
@@ -39,8 +40,9 @@ func ReadEach(in io.Reader) ([][]byte, error) {
 
 // writeEach writes the lines that can be applied with a writer from begin, and says what has become of each.
 //
-// A writer cannot take anything back. So one pass finds the lines that are refused, and another one writes the rest: then
-// nothing of a refused line is in the batch, not even a name or a column that has grown for it.
+// A writer cannot take anything back. So one pass finds the lines that are refused, and another one writes
+// the rest: then nothing of a refused line is in the batch, not even a name or a column that has grown for
+// it.
 func writeEach(ctx context.Context, in io.Reader, begin func() (*lineWriter, error)) (*lineWriter, []Line, error) {
 	texts, err := ReadEach(in)
 	if err != nil {

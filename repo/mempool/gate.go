@@ -13,12 +13,13 @@ import (
 	"aergo/repo/words"
 )
 
-// Gate keeps a node of a network from accepting more than becomes final. It measures the rate at which the transactions that were
-// accepted here become final, and lets as many wait as that rate clears within a window of time. Each node goes by its own
-// share, so that the shares of all add up to what the network does. Until Regulate is called it only counts.
+// Gate keeps a node of a network from accepting more than becomes final. It measures the rate at which the
+// transactions that were accepted here become final, and lets as many wait as that rate clears within a
+// window of time. Each node goes by its own share, so that the shares of all add up to what the network does.
+// Until Regulate is called it only counts.
 //
-// That rate says what a network can do only while batches queue for blocks. Otherwise it is just the load, and an old one, since
-// finality takes time. So the limit does not apply while blocks keep up.
+// That rate says what a network can do only while batches queue for blocks. Otherwise it is just the load,
+// and an old one, since finality takes time. So the limit does not apply while blocks keep up.
 //
 // It is safe for concurrent use.
 type Gate struct {
@@ -54,11 +55,11 @@ type Flow struct {
 const (
 	// minWaiting transactions may wait whatever the rate is.
 	minWaiting = 1000
-	// A batch that has waited for so many windows takes no room from others. No block may ever hold it, as when its branch is
-	// gone, and it must not shut the gate for good.
+	// A batch that has waited for so many windows takes no room from others. No block may ever hold it, as
+	// when its branch is gone, and it must not shut the gate for good.
 	staleWindows = 10
-	// Blocks keep up if they take batches within one part in promptShare of a window. What one node rehearses in that time takes
-	// the network no more than a few times as long.
+	// Blocks keep up if they take batches within one part in promptShare of a window. What one node rehearses
+	// in that time takes the network no more than a few times as long.
 	promptShare = 8
 
 	minRetryAfter  = 250 * time.Millisecond
@@ -68,8 +69,9 @@ const (
 // backlog is the transactions of open batches.
 type backlog struct{ all, recent uint64 }
 
-// Regulate sets the time within which what is accepted is to become final. It has to be longer than finality takes without load.
-// halt says why nothing can become final, and turns all submissions away; it is empty otherwise.
+// Regulate sets the time within which what is accepted is to become final. It has to be longer than finality
+// takes without load. halt says why nothing can become final, and turns all submissions away; it is empty
+// otherwise.
 func (g *Gate) Regulate(window time.Duration, halt string) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -91,20 +93,21 @@ func (g *Gate) Flow() Flow {
 	return f
 }
 
-// limit returns how many transactions may wait. While the network keeps up they become final in less than the window, so the
-// limit grows with the load. The caller holds mu.
+// limit returns how many transactions may wait. While the network keeps up they become final in less than the
+// window, so the limit grows with the load. The caller holds mu.
 func (g *Gate) limit() uint64 {
 	return max(minWaiting, uint64(g.rate.perSecond()*g.window.Seconds()))
 }
 
-// advance brings the rate up to the present. Time in which nothing waits, or nothing can become final, says nothing about what the
-// network is able to do. The caller holds mu.
+// advance brings the rate up to the present. Time in which nothing waits, or nothing can become final, says
+// nothing about what the network is able to do. The caller holds mu.
 func (g *Gate) advance() {
 	g.rate.advance(g.clock(), g.window, g.total.recent > 0 && g.halt == "")
 }
 
-// keepsUp says whether blocks keep up with the open batches of a branch, which are in the order of their receipts: all but the
-// newest are in accepted blocks, and none has waited for finality for a whole window. It calls isInBlock at most once.
+// keepsUp says whether blocks keep up with the open batches of a branch, which are in the order of their
+// receipts: all but the newest are in accepted blocks, and none has waited for finality for a whole window.
+// It calls isInBlock at most once.
 func (g *Gate) keepsUp(open []*branch.Accepted, nowMillis uint64, isInBlock func(*branch.Accepted) bool) bool {
 	g.mu.Lock()
 	window := g.window
@@ -117,8 +120,9 @@ func (g *Gate) keepsUp(open []*branch.Accepted, nowMillis uint64, isInBlock func
 	return late == stale && (due == stale || isInBlock(open[due-1]))
 }
 
-// admit returns a BusyError unless blocks keep up, or there is room for a batch behind so many transactions that are not counted
-// yet. A batch of any size enters while there is some room, or else large ones would never.
+// admit returns a BusyError unless blocks keep up, or there is room for a batch behind so many transactions
+// that are not counted yet. A batch of any size enters while there is some room, or else large ones would
+// never.
 func (g *Gate) admit(ahead uint64, keepsUp bool) error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -133,8 +137,8 @@ func (g *Gate) admit(ahead uint64, keepsUp bool) error {
 	case g.window > 0 && waiting >= limit && !keepsUp:
 		g.lastBusy = g.clock()
 
-		// The limit is a window's work, which tells how long the excess takes. But it is too low when the load has just risen,
-		// and blocks must not run empty while clients stay away.
+		// The limit is a window's work, which tells how long the excess takes. But it is too low when the
+		// load has just risen, and blocks must not run empty while clients stay away.
 		excess := time.Duration(min(float64(waiting-limit)/float64(limit), 1.0/promptShare) * float64(g.window))
 		busy = BusyError{
 			Reason:     fmt.Sprintf("%s transactions wait to become final", words.Number(int64(waiting))),
@@ -191,7 +195,8 @@ func (g *Gate) settle(outcomes []inbox.Settled, transactions uint64) {
 	}
 }
 
-// rate is a moving average of work in time. Both fade at the same pace, so their quotient is right from the first block on.
+// rate is a moving average of work in time. Both fade at the same pace, so their quotient is right from the
+// first block on.
 type rate struct {
 	done    float64 // transactions
 	seconds float64

@@ -11,13 +11,14 @@ import (
 
 	"aergo/branch"
 	"aergo/branch/inbox"
+	"aergo/internal/test/must"
 	"aergo/repo/object"
 )
 
 const testWindow = 4 * time.Second
 
-// line is a gate before a model of a network. In each slot a block takes the oldest batches, as many as the network has capacity
-// for, and is final after a lag.
+// line is a gate before a model of a network. In each slot a block takes the oldest batches, as many as the
+// network has capacity for, and is final after a lag.
 type line struct {
 	Gate
 	slot, lag time.Duration
@@ -86,7 +87,8 @@ func newLine() *line {
 	return l
 }
 
-// Under five times the load that a network carries, it stays at work, and nothing waits much longer than the window.
+// Under five times the load that a network carries, it stays at work, and nothing waits much longer than the
+// window.
 func TestGateUnderOverload(t *testing.T) {
 	l := newLine()
 	l.run(time.Minute, 5000, 1000)
@@ -100,8 +102,9 @@ func TestGateUnderOverload(t *testing.T) {
 	}
 }
 
-// The figures are one node's share in docs/benchmarks/networks.md: slots of 250 ms, which take six slots to become final. A gate
-// that went by the measured rate alone would need many seconds to find out what such a network can do.
+// The figures are one node's share in docs/benchmarks/networks.md: slots of 250 ms, which take six slots to
+// become final. A gate that went by the measured rate alone would need many seconds to find out what such a
+// network can do.
 func TestGateLetsASlowlyFinalNetworkWorkAtOnce(t *testing.T) {
 	const lag, window, measured = 1500 * time.Millisecond, 4500 * time.Millisecond, 12 * time.Second
 
@@ -174,6 +177,8 @@ func TestGateBehindAStuckBatch(t *testing.T) {
 	l.now = l.now.Add(testWindow)
 	second := l.offer(1)
 	l.now = l.now.Add(staleWindows * testWindow)
+	l.count("master", l.open, l.millis())
+	must.Do(t, l.admit(0, false)) // it takes no room, whether blocks keep up or not
 	third := l.offer(1)
 
 	if first != nil || !errors.Is(second, ErrBusy) || third != nil || l.Flow().Waiting != 100_001 {

@@ -10,7 +10,8 @@ import (
 	"aergo/repo/ref"
 )
 
-// Ground is what operations are written on: a block, and what batches have changed that wait for the next one.
+// Ground is the state on which operations are written: a block, and the changes of the batches that wait for
+// the next one.
 type Ground struct {
 	Mark    branch.Block // that the batch names: nobody takes it back
 	Head    branch.Block
@@ -23,8 +24,8 @@ type shown struct {
 	Ground
 }
 
-// GroundOf returns what a branch of this repository is now. It has all that was answered with a receipt, so that
-// whoever writes a row twice changes their own earlier write.
+// GroundOf returns the present state of a branch of this repository. It includes every batch that has a
+// receipt, so that a second write to a row builds on the first.
 func GroundOf(ctx context.Context, r *plumbing.Repository, name ref.Name) (Ground, error) {
 	p := Of(r)
 	if err := p.home.RefreshConfig(); err != nil { // somebody may have upgraded the repository
@@ -46,7 +47,8 @@ func GroundOf(ctx context.Context, r *plumbing.Repository, name ref.Name) (Groun
 	}
 
 	err = p.locked(ctx, q, func() error {
-		// A block may have settled batches meanwhile, which would be neither open nor in the head that was read.
+		// A block may have settled batches meanwhile, which would be neither open nor in the head that was
+		// read.
 		if at, g, err = endsOf(ctx, r, l, name); err != nil {
 			return err
 		}

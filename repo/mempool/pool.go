@@ -20,9 +20,9 @@ import (
 var ErrClosed = plumbing.ErrClosed
 
 // Pool holds the submissions that this repository has accepted. It has a lock of its own beside the
-// repository's, so that authors wait neither for a long import nor for a block. Code that needs both locks takes
-// the repository's first. Other processes accept and seal, too, so whatever the pool has in memory is checked
-// against its files under the lock.
+// repository's, so that authors wait neither for a long import nor for a block. Code that needs both locks
+// takes the repository's first. Other processes accept and seal, too, so whatever the pool has in memory is
+// checked against its files under the lock.
 type Pool struct {
 	lock     lock.Lock
 	home     *plumbing.Repository // signs receipts: the callers who submit may lack its key
@@ -157,10 +157,10 @@ func (p *Pool) work(ctx context.Context, name ref.Name, q *queue) {
 	}
 }
 
-// takeGroup removes and returns the waiting requests. If several callers submit at the same time, again and again,
-// it waits a little until all of them are there, as databases delay a commit among others (commit_delay in
-// PostgreSQL). A caller who submits alone never waits. again says that a group was just answered, whose callers may come
-// again.
+// takeGroup removes and returns the waiting requests. If several callers submit at the same time, again and
+// again, it waits a little until all of them are there, as databases delay a commit among others
+// (commit_delay in PostgreSQL). A caller who submits alone never waits. again says that a group was just
+// answered, whose callers may come again.
 func (p *Pool) takeGroup(q *queue, again bool) []*request {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -184,8 +184,8 @@ func (p *Pool) takeGroup(q *queue, again bool) []*request {
 // lockedFor is how long groups that follow each other share the lock, unless somebody else wants it before.
 const lockedFor = 50 * time.Millisecond
 
-// accept accepts the batches of a group, and of those that wait then, and answers their requests. It says whether others
-// may be waiting.
+// accept accepts the batches of a group, and of those that wait then, and answers their requests. It says
+// whether others may be waiting.
 func (p *Pool) accept(ctx context.Context, name ref.Name, q *queue, group []*request) (more bool) {
 	var err error
 	defer func() {
@@ -220,8 +220,9 @@ func (p *Pool) accept(ctx context.Context, name ref.Name, q *queue, group []*req
 	return more
 }
 
-// admitted returns the requests of a group that pass the gate, and sets the error of the others. It comes before all that
-// takes time, so that a node under overload works for those it accepts. A batch that has a receipt always gets it again.
+// admitted returns the requests of a group that pass the gate, and sets the error of the others. It comes
+// before all that takes time, so that a node under overload works for those it accepts. A batch that has a
+// receipt always gets it again.
 func (p *Pool) admitted(ctx context.Context, at tip, q *queue, group []*request) []*request {
 	p.recount(q)
 	keepsUp := p.gate.keepsUp(q.contents.Open, p.home.Now(), func(a *branch.Accepted) bool {

@@ -8,8 +8,8 @@ import (
 	"aergo/repo/plumbing"
 )
 
-// Callers who submit at the same time again and again are accepted together, at most five here, and none waits
-// long for a caller who does not come. A caller who submits alone does not wait.
+// Callers who submit at the same time again and again are accepted together, at most five here, and none
+// waits long for a caller who does not come. A caller who submits alone does not wait.
 func TestGroupsAreTakenTogether(t *testing.T) {
 	for name, c := range map[string]struct {
 		crowd, first int             // of the last time, and of those who are there at once

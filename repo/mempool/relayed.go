@@ -16,9 +16,9 @@ import (
 	"aergo/repo/ref"
 )
 
-// Relayed holds, in memory only, the batches that nodes of the network have accepted and that may need a block.
-// Every delegate takes them into its blocks, so that a batch need not wait for the turn of the node that has
-// accepted it. And nodes that hold a batch need not fetch it with the block.
+// Relayed holds, in memory only, the batches that nodes of the network have accepted and that may need a
+// block. Every delegate takes them into its blocks, so that a batch need not wait for the turn of the node
+// that has accepted it. And nodes that hold a batch need not fetch it with the block.
 type Relayed struct {
 	maxBytes int
 
@@ -42,8 +42,8 @@ func RelayedTo(r *plumbing.Repository) *Relayed {
 	return plumbing.Shared(r, func(home *plumbing.Repository) *Relayed { return &Relayed{maxBytes: home.Opts.Limits.RelayedBytes} })
 }
 
-// Add adds batches that another node has sent, and keeps their bytes. Malformed ones are ignored; signatures are
-// verified later, many at once. If there are too many batches the oldest are dropped.
+// Add adds batches that another node has sent, and keeps their bytes. Malformed ones are ignored; signatures
+// are verified later, many at once. If there are too many batches the oldest are dropped.
 func (m *Relayed) Add(all []Submission) { m.add(all, false) }
 
 func (m *Relayed) add(all []Submission, own bool) {
@@ -108,8 +108,8 @@ func (m *Relayed) drop(b *relayedBatch) {
 	m.bytes -= b.SizeBytes()
 }
 
-// Verify verifies the signatures of new batches, all at once, and drops the batches with a bad signature or of
-// another repository.
+// Verify verifies the signatures of new batches, all at once, and drops the batches with a bad signature or
+// of another repository.
 func (m *Relayed) Verify(ctx context.Context, l *branch.Ledger) error {
 	m.mu.Lock()
 	var fresh []*relayedBatch
@@ -150,7 +150,8 @@ func (m *Relayed) Verify(ctx context.Context, l *branch.Ledger) error {
 	return nil
 }
 
-// Open returns the verified batches by branch, oldest first. They have no receipts, and their chunks are not decoded.
+// Open returns the verified batches by branch, oldest first. They have no receipts, and their chunks are not
+// decoded.
 func (m *Relayed) Open(ctx context.Context, l *branch.Ledger) (map[ref.Name][]*branch.Accepted, error) {
 	if err := m.Verify(ctx, l); err != nil {
 		return nil, err
@@ -238,8 +239,8 @@ func (s relayedSource) Stored(ctx context.Context, id object.Hash) (packed []byt
 	return nil, 0
 }
 
-// Gather implements exchange.Gatherer: relayed batches are not fetched. Neither are the blocks that they refer to,
-// which as a rule are here; the repository asks for the others when it needs them.
+// Gather implements exchange.Gatherer: relayed batches are not fetched. Neither are the blocks that they
+// refer to, which as a rule are here; the repository asks for the others when it needs them.
 func (s relayedSource) Gather(ctx context.Context, w exchange.Walk) error {
 	known := w.Known
 	w.Known = func(ctx context.Context, id object.Hash) (bool, error) {
@@ -251,16 +252,16 @@ func (s relayedSource) Gather(ctx context.Context, w exchange.Walk) error {
 	return exchange.Gather(ctx, s.from, w)
 }
 
-// AwaitSubmissions pauses after an answer, so that many batches are sent in one message: relayPause for each batch of
-// that answer, up to maxRelayPause. A batch that comes alone does not wait.
+// AwaitSubmissions pauses after an answer, so that many batches are sent in one message: relayPause for each
+// batch of that answer, up to maxRelayPause. A batch that comes alone does not wait.
 const (
 	relayPause    = 4 * time.Millisecond
 	maxRelayPause = 25 * time.Millisecond
 )
 
-// AwaitSubmissions waits until batches are accepted here, and returns those since the last call. It is for one
-// caller, who sends them to the other nodes. It also adds them to the relayed batches, since another delegate may
-// make a block of them first. The error is that of ctx.
+// AwaitSubmissions waits until batches are accepted here, and returns those since the last call. It is for
+// one caller, who sends them to the other nodes. It also adds them to the relayed batches, since another
+// delegate may make a block of them first. The error is that of ctx.
 func AwaitSubmissions(ctx context.Context, r *plumbing.Repository) ([]Submission, error) {
 	p := Of(r)
 	p.mu.Lock()

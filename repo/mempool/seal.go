@@ -24,13 +24,14 @@ type SealedSubmissions struct {
 	Batches uint64 // number of batches in the block
 	Changed uint64 // batches in the block whose verdicts differ from those of their receipts
 	Refused uint64 // batches that no block can hold any more
-	// Postponed counts the last batches, which wait for another block because their calls take too many steps.
+	// Postponed counts the last batches, which wait for another block because their calls take too many
+	// steps.
 	Postponed uint64
 }
 
-// SealSubmissions makes one block of the accepted batches of a branch, in the order of their receipts. If the branch
-// has moved since, all of them are executed again on the new head. Batches that can enter no block any more are
-// settled as refused, and do not hold up the others.
+// SealSubmissions makes one block of the accepted batches of a branch, in the order of their receipts. If the
+// branch has moved since, all of them are executed again on the new head. Batches that can enter no block any
+// more are settled as refused, and do not hold up the others.
 func SealSubmissions(ctx context.Context, r *plumbing.Repository, name ref.Name) (SealedSubmissions, error) {
 	out := SealedSubmissions{Branch: name}
 	p := Of(r)
@@ -65,8 +66,8 @@ func SealSubmissions(ctx context.Context, r *plumbing.Repository, name ref.Name)
 	return out, err
 }
 
-// Seal adds a block of accepted batches to a change of the repository. It returns the outcome of each batch, which
-// holds once the change is made. The block ends before the batch with which calls would take too many
+// Seal adds a block of accepted batches to a change of the repository. It returns the outcome of each batch,
+// which holds once the change is made. The block ends before the batch with which calls would take too many
 // steps; one that takes too many by itself is refused.
 func Seal(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, name ref.Name, open []*branch.Accepted) (SealedSubmissions, []inbox.Settled, error) {
 	var refused []inbox.Settled
@@ -150,7 +151,8 @@ func sealAllOf(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, 
 	return out, settled, nil
 }
 
-// SealingHead returns a branch and its head. Both are zero if the branch was deleted; then its batches are refused.
+// SealingHead returns a branch and its head. Both are zero if the branch was deleted; then its batches are
+// refused.
 func SealingHead(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, name ref.Name) (ref.Branch, branch.Block, error) {
 	b, err := r.Refs.Branch(ctx, name)
 	if err != nil {
@@ -160,7 +162,8 @@ func SealingHead(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, 
 	return b, head, err
 }
 
-// outcomesIn returns the outcomes of the batches in a new block, with those verdicts that differ from the receipts.
+// outcomesIn returns the outcomes of the batches in a new block, with those verdicts that differ from the
+// receipts.
 func outcomesIn(block branch.Block, x *branch.Executor, open []*branch.Accepted) []inbox.Settled {
 	receipts := make(map[object.Hash]branch.PoolReceipt, len(open))
 	for _, a := range open {
@@ -177,8 +180,8 @@ func outcomesIn(block branch.Block, x *branch.Executor, open []*branch.Accepted)
 	return out
 }
 
-// executeAccepted executes the transactions of a new block. Batches that no block can hold are left out, and returned as
-// refused.
+// executeAccepted executes the transactions of a new block. Batches that no block can hold are left out, and
+// returned as refused.
 func executeAccepted(ctx context.Context, l *branch.Ledger, w store.Writer, next branch.Next, spans []branch.Span, open []*branch.Accepted) (*branch.Executor, []inbox.Settled, error) {
 	x := l.NewExecutor(w, next)
 	err := x.Propose(ctx, spans)
@@ -193,8 +196,8 @@ func executeAccepted(ctx context.Context, l *branch.Ledger, w store.Writer, next
 	return x, refused, x.Propose(ctx, rest)
 }
 
-// withoutUndeclared finds batches with a transaction that reads or writes more than it declares. No block can hold it,
-// and it must not hold up other batches. withoutUndeclared returns the spans of the other batches.
+// withoutUndeclared finds batches with a transaction that reads or writes more than it declares. No block can
+// hold it, and it must not hold up other batches. withoutUndeclared returns the spans of the other batches.
 func withoutUndeclared(ctx context.Context, l *branch.Ledger, next branch.Next, spans []branch.Span, open []*branch.Accepted) (rest []branch.Span, refused []inbox.Settled, err error) {
 	fault := fmt.Errorf("no transaction does so by itself: %w", contract.ErrUndeclared)
 	for _, a := range open {
@@ -225,7 +228,8 @@ func withoutUndeclared(ctx context.Context, l *branch.Ledger, next branch.Next, 
 	return rest, refused, fault
 }
 
-// joinEntries joins the entries of each batch into one. A batch has several if parts of it came by different orders.
+// joinEntries joins the entries of each batch into one. A batch has several if parts of it came by different
+// orders.
 func joinEntries(entries []object.Entry) []object.Entry {
 	var out []object.Entry
 	for _, e := range entries {

@@ -29,8 +29,8 @@ const (
 	lastSealWait = 5 * time.Second
 )
 
-// KeepSealing makes blocks of accepted batches until ctx ends, and once more then. It begins with batches that
-// an earlier process has left. While it runs, callers who wait for a block do not make one themselves.
+// KeepSealing makes blocks of accepted batches until ctx ends, and once more then. It begins with batches
+// that an earlier process has left. While it runs, callers who wait for a block do not make one themselves.
 func KeepSealing(ctx context.Context, r *plumbing.Repository, policy SealPolicy) error {
 	if policy.Interval <= 0 {
 		policy.Interval = defaultSealInterval
@@ -85,8 +85,8 @@ func Branches(r *plumbing.Repository) ([]ref.Name, error) {
 	return r.BranchFolders(plumbing.InboxesFolder)
 }
 
-// AddSealer registers a loop, here or in the network, that makes blocks of accepted batches. Until remove is called,
-// callers who wait for a block do not make one themselves.
+// AddSealer registers a loop, here or in the network, that makes blocks of accepted batches. Until remove is
+// called, callers who wait for a block do not make one themselves.
 func (p *Pool) AddSealer() (remove func()) {
 	p.countSealers(1)
 	return func() { p.countSealers(-1) }
@@ -132,8 +132,8 @@ func (p *Pool) notifySettled() {
 	p.settled = make(chan struct{})
 }
 
-// awaitBatches waits until a batch is accepted, and then until there are enough for a block, or for the length of a
-// pause. After a failure it just waits for the pause.
+// awaitBatches waits until a batch is accepted, and then until there are enough for a block, or for the
+// length of a pause. After a failure it just waits for the pause.
 func (p *Pool) awaitBatches(ctx context.Context, enough int, pause time.Duration, failed bool) error {
 	for !failed && p.countUnsealed() == 0 {
 		select {

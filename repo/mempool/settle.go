@@ -11,8 +11,8 @@ import (
 	"aergo/repo/ref"
 )
 
-// SettleFinal settles the batches that were accepted here for branches whose final heads have moved, if a final block
-// has decided them, or no later block can hold them.
+// SettleFinal settles the batches that were accepted here for branches whose final heads have moved, if a
+// final block has decided them, or no later block can hold them.
 func SettleFinal(ctx context.Context, r *plumbing.Repository, moved []ref.Name) error {
 	for _, name := range moved {
 		open, err := Of(r).OpenOn(ctx, name)
@@ -39,7 +39,8 @@ func SettleFinal(ctx context.Context, r *plumbing.Repository, moved []ref.Name) 
 	return nil
 }
 
-// outcomesOn returns the final outcomes of batches on a branch. It leaves out those that may still enter a block.
+// outcomesOn returns the final outcomes of batches on a branch. It leaves out those that may still enter a
+// block.
 func outcomesOn(ctx context.Context, r *plumbing.Repository, name ref.Name, open []*branch.Accepted) ([]inbox.Settled, error) {
 	l, err := r.Ledger(ctx)
 	if err != nil {
@@ -89,7 +90,8 @@ func checkEntry(b ref.Branch, head branch.Block, a *branch.Accepted) error {
 
 var errBranchGone = errors.New("its branch is gone")
 
-// decisionSearch finds the blocks that have decided batches. It reads the blocks back from a head once for all batches.
+// decisionSearch finds the blocks that have decided batches. It reads the blocks back from a head once for
+// all batches.
 type decisionSearch struct {
 	ledger    *branch.Ledger
 	head      branch.Block

@@ -26,7 +26,7 @@ type SubmitRequest struct {
 	Branch  ref.Name // branch of the remote; empty for the name of the branch that is checked out
 	Message string
 	As      string // identity that signs; empty for the usual one
-	// Author names who did the work, if it is not who signs; nobody vouches for it but the signer.
+	// Author names the person who did the work, if that is not the signer. Only the signer vouches for it.
 	Author string    `json:",omitempty"`
 	Date   time.Time // time that the author states; zero for now
 	Wait   Until     // how long to wait after the receipt
@@ -34,12 +34,13 @@ type SubmitRequest struct {
 	Transactions [][]table.Spec `json:",omitempty"`
 	// Patience is how long the batch is submitted again while a network is busy; 0 for not at all.
 	Patience time.Duration `json:",omitempty"`
-	// Each lets each line stand for itself: one that cannot be applied is left out, and SubmittedLines.Lines says so. If no
-	// line is left there is no batch, and no error. There are at most MaxEachLines.
+	// Each makes the lines independent: one that cannot be applied is left out, and SubmittedLines.Lines says
+	// so. If no line is left there is no batch, and no error. There are at most MaxEachLines.
 	Each bool `json:",omitempty"`
-	// Hold has the batch returned, as SubmittedLines.Signed, and not submitted.
+	// Hold returns the batch as SubmittedLines.Signed instead of submitting it.
 	Hold bool `json:",omitempty"`
-	// Signed is such a batch, to be submitted in the place of lines. However often that is done, a branch counts it once.
+	// Signed is such a batch, to be submitted in the place of lines. However often that is done, a branch
+	// counts it once.
 	Signed *Submission `json:",omitempty"`
 }
 
@@ -88,8 +89,8 @@ type LineError struct {
 func (e *LineError) Error() string { return fmt.Sprintf("line %d: %v", e.Line, e.Err) }
 func (e *LineError) Unwrap() error { return e.Err }
 
-// SignLines makes a signed batch of operations, one on each line. out has the counts, and no status yet. It also comes
-// with an error that wraps ErrNothing.
+// SignLines makes a signed batch of operations, one on each line. out has the counts, and no status yet. It
+// also comes with an error that wraps ErrNothing.
 func SignLines(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, on Ground, in io.Reader, req SubmitRequest) (s Submission, out SubmittedLines, err error) {
 	if req.Signed != nil {
 		return *req.Signed, out, nil
@@ -191,7 +192,7 @@ func newLineWriter(ctx context.Context, r *plumbing.Repository, l *branch.Ledger
 	return w, nil
 }
 
-// forget has the writer look up anew what it has learned about tables.
+// forget drops what the writer has cached about tables.
 func (w *lineWriter) forget(ctx context.Context) {
 	w.schemas = query.NewSchemas(ctx, w.overlay)
 	w.speller = edit.NewSpeller(ctx, w.ledger.Edition, w.state, w.overlay)

@@ -16,8 +16,8 @@ import (
 	"aergo/repo/store"
 )
 
-// Undecided returns the batches of which no block up to a head has decided all transactions. It returns each batch once,
-// even if its author has submitted it to several nodes.
+// Undecided returns the batches of which no block up to a head has decided all transactions. It returns each
+// batch once, even if its author has submitted it to several nodes.
 func Undecided(ctx context.Context, l *branch.Ledger, head branch.Block, all []*branch.Accepted) ([]*branch.Accepted, error) {
 	seen := make(map[object.Hash]bool, len(all))
 	var once []*branch.Accepted
@@ -41,8 +41,9 @@ func Undecided(ctx context.Context, l *branch.Ledger, head branch.Block, all []*
 	return out, nil
 }
 
-// FindDecision returns the outcome of a batch that a head or a block before it has decided, with the newest block that
-// has decided a part of it. If a receipt is given, verdicts are only returned if they differ from it.
+// FindDecision returns the outcome of a batch that a head or a block before it has decided, with the newest
+// block that has decided a part of it. If a receipt is given, verdicts are only returned if they differ from
+// it.
 func FindDecision(ctx context.Context, l *branch.Ledger, head branch.Block, batch branch.Batch, receipt *branch.PoolReceipt) (inbox.Settled, error) {
 	runs, err := l.Account(head).Runs(ctx, batch.Mark.Height, batch.ID)
 	if err != nil {
@@ -76,8 +77,8 @@ func FindDecision(ctx context.Context, l *branch.Ledger, head branch.Block, batc
 	return s, nil
 }
 
-// exclusionsFrom returns the reasons why transactions of a batch are excluded, ascending. It searches from a block
-// backwards.
+// exclusionsFrom returns the reasons why transactions of a batch are excluded, ascending. It searches from a
+// block backwards.
 func exclusionsFrom(ctx context.Context, l *branch.Ledger, at branch.Block, batch object.Hash, runs []object.Run) ([]object.Exclusion, error) {
 	wanted := map[uint64]bool{}
 	for _, run := range runs {
@@ -113,8 +114,8 @@ func exclusionsFrom(ctx context.Context, l *branch.Ledger, at branch.Block, batc
 	return out, nil
 }
 
-// status returns the status of a batch on a branch, by its blocks and its inbox. It has no state if neither knows the
-// batch. The batch itself is nil if it is not stored here.
+// status returns the status of a batch on a branch, by its blocks and its inbox. It has no state if neither
+// knows the batch. The batch itself is nil if it is not stored here.
 func (t tip) status(ctx context.Context, c *inbox.Contents, id object.Hash, batch *branch.Batch) (Submitted, error) {
 	out := Submitted{Branch: t.branch.Name, Batch: id}
 	var settled *inbox.Settled
@@ -151,8 +152,8 @@ func (t tip) status(ctx context.Context, c *inbox.Contents, id object.Hash, batc
 	return out, nil
 }
 
-// decisionOn returns the outcome of a decided batch: the recorded one if its block is an ancestor of the head, and else
-// that of FindDecision.
+// decisionOn returns the outcome of a decided batch: the recorded one if its block is an ancestor of the
+// head, and else that of FindDecision.
 func decisionOn(ctx context.Context, l *branch.Ledger, head branch.Block, batch branch.Batch, receipt *branch.PoolReceipt, recorded *inbox.Settled) (inbox.Settled, error) {
 	if recorded != nil && !recorded.Block.IsZero() && recorded.Height <= head.Height {
 		at, err := l.AtHeight(ctx, head, recorded.Height)
@@ -163,8 +164,8 @@ func decisionOn(ctx context.Context, l *branch.Ledger, head branch.Block, batch 
 	return FindDecision(ctx, l, head, batch, receipt)
 }
 
-// Await returns the status of a batch as soon as it has come far enough. If no loop makes blocks of accepted batches,
-// Await makes one.
+// Await returns the status of a batch as soon as it has come far enough. If no loop makes blocks of accepted
+// batches, Await makes one.
 func Await(ctx context.Context, r *plumbing.Repository, name ref.Name, id object.Hash, until Until) (Submitted, error) {
 	for {
 		p := Of(r)

@@ -134,13 +134,13 @@ type Submitter interface {
 	Submission(ctx context.Context, name ref.Name, batch object.Hash, until Until) (Submitted, error)
 }
 
-// Submit verifies a batch, and executes it on top of the branch's head and the batches accepted before it. It stores
-// the batch, and returns a signed receipt with the verdicts. The next block of SealSubmissions holds the batch; readers
-// do not see it earlier. Submissions at the same time share a write.
+// Submit verifies a batch, and executes it on top of the branch's head and the batches accepted before it. It
+// stores the batch, and returns a signed receipt with the verdicts. The next block of SealSubmissions holds
+// the batch; readers do not see it earlier. Submissions at the same time share a write.
 //
-// The error wraps ErrNotPermitted if the author may not write on the branch, ErrFull if too many batches wait, a
-// BusyError if a network has no time for more, branch.ErrAhead if a call is signed too far ahead of the clock, ErrTooLarge,
-// branch.ErrInvalid or object.ErrMalformed.
+// The error wraps ErrNotPermitted if the author may not write on the branch, ErrFull if too many batches
+// wait, a BusyError if a network has no time for more, branch.ErrAhead if a call is signed too far ahead of
+// the clock, ErrTooLarge, branch.ErrInvalid or object.ErrMalformed.
 func Submit(ctx context.Context, r *plumbing.Repository, s Submission) (Submitted, error) {
 	a, err := readSubmission(ctx, r, s)
 	if err == nil {
@@ -162,8 +162,8 @@ func Submit(ctx context.Context, r *plumbing.Repository, s Submission) (Submitte
 	return out, nil
 }
 
-// readSubmission decodes a submission to a branch, and checks what ReadBatch does. The signature is checked with those of others, in
-// checkSeals, unless more than the batch depends on it.
+// readSubmission decodes a submission to a branch, and checks what ReadBatch does. The signature is checked
+// with those of others, in checkSeals, unless more than the batch depends on it.
 func readSubmission(ctx context.Context, r *plumbing.Repository, s Submission) (*branch.Accepted, error) {
 	defer stages.Of(r).Begin(stages.Decode)()
 
@@ -177,8 +177,8 @@ func readSubmission(ctx context.Context, r *plumbing.Repository, s Submission) (
 	return a, err
 }
 
-// ReadBatch decodes a submission, which may be a change of the Directory. It checks size, lineage and signature, but
-// not whether the batch may enter a block.
+// ReadBatch decodes a submission, which may be a change of the Directory. It checks size, lineage and
+// signature, but not whether the batch may enter a block.
 func ReadBatch(ctx context.Context, r *plumbing.Repository, s Submission) (*branch.Accepted, error) {
 	a, l, err := readUnverified(ctx, r, s)
 	if err == nil {
@@ -195,8 +195,8 @@ func checkSeal(keys *key.Cache, a *branch.Accepted) error {
 	return nil
 }
 
-// checkSeals sets the error of each request whose batch has a bad signature. It checks those of a group at once, which takes half
-// as long as one by one.
+// checkSeals sets the error of each request whose batch has a bad signature. It checks those of a group at
+// once, which takes half as long as one by one.
 func checkSeals(ctx context.Context, keys *key.Cache, workers int, group []*request) error {
 	if len(group) > 1 {
 		v := key.NewVerifier(keys)
@@ -239,7 +239,8 @@ func readUnverified(ctx context.Context, r *plumbing.Repository, s Submission) (
 	return a, l, nil
 }
 
-// checkStored refuses a batch that names long values, which nothing would bring, or says so and names nothing.
+// checkStored refuses a batch that names long values, which nothing would bring, or says so and names
+// nothing.
 func checkStored(a *branch.Accepted) error {
 	if !a.Batch.NamesValues() {
 		return nil
@@ -253,7 +254,8 @@ func checkStored(a *branch.Accepted) error {
 	return nil
 }
 
-// checkFiles refuses a batch that names files whose contents are not here, and has other delegates take those that are.
+// checkFiles refuses a batch that names files whose contents are not here, and sends the contents to other
+// delegates.
 func checkFiles(ctx context.Context, r *plumbing.Repository, a *branch.Accepted) error {
 	files, err := FilesOf(a.Batch.Batch, a.Data)
 	if err != nil {
@@ -287,8 +289,8 @@ func FilesOf(b *object.Batch, chunks [][]byte) (contents.Set, error) {
 	return files, nil
 }
 
-// checkRoom refuses a batch for which the repository has no room, unless it has been taken before: whoever repeats a
-// submission must not be told that it was refused.
+// checkRoom refuses a batch for which the repository has no room, unless it has been taken before: a client
+// that repeats a submission must not be told that it was refused.
 func checkRoom(ctx context.Context, r *plumbing.Repository, s Submission, a *branch.Accepted) error {
 	full := r.Room(int64(s.SizeBytes()))
 	if full == nil {

@@ -13,9 +13,10 @@ import (
 // errNotWhole takes back a block that has not applied all of its batch.
 var errNotWhole = errors.New("not all of the batch applies")
 
-// SealWhole makes a block of one batch at once, behind the batches that are accepted, if all of its transactions apply there.
-// Otherwise the status is SubmissionRefused, and nothing of the batch is kept. The batch gets no receipt and never waits in the
-// inbox, so that no crash can leave it to a later state. It is for a repository whose owner makes the blocks.
+// SealWhole makes a block of one batch at once, behind the batches that are accepted, if all of its
+// transactions apply there. Otherwise the status is SubmissionRefused, and nothing of the batch is kept. The
+// batch gets no receipt and never waits in the inbox, so that no crash can leave it to a later state. It is
+// for a repository whose owner makes the blocks.
 func SealWhole(ctx context.Context, r *plumbing.Repository, s Submission) (Submitted, error) {
 	a, err := ReadBatch(ctx, r, s)
 	if err == nil {
@@ -41,7 +42,8 @@ func SealWhole(ctx context.Context, r *plumbing.Repository, s Submission) (Submi
 	return out, plumbing.Ignore(err, errNotWhole)
 }
 
-// sealAlone adds a block of one batch to a change. The status is SubmissionRefused if the block leaves something out.
+// sealAlone adds a block of one batch to a change. The status is SubmissionRefused if the block leaves
+// something out.
 func sealAlone(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, s Submission, a *branch.Accepted) (Submitted, error) {
 	out := Submitted{Branch: s.Branch, Batch: a.Batch.ID, State: SubmissionRefused}
 	b, err := r.Refs.Branch(ctx, s.Branch)

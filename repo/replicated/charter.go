@@ -32,8 +32,8 @@ func charterOf(ctx context.Context, r *plumbing.Repository, t *directorytree.Tre
 	return charter.At(ctx, r, t.Service, governed.Head)
 }
 
-// Enact puts an amendment in force that is due at the sandbox's tree, and returns the tree that this node's delegate
-// proposes. That proposal has nothing else.
+// Enact puts an amendment in force that is due at the sandbox's tree, and returns the tree that this node's
+// delegate proposes. That proposal has nothing else.
 func (s *Sandbox) Enact(ctx context.Context, amendment uint64) (*directorytree.Tree, error) {
 	signed, err := govern.SignDirectory(ctx, s.repo, govern.DirectoryChange{
 		As: s.repo.Config().Owner, Message: fmt.Sprintf("Change %d", amendment), Changes: []directory.Change{{Enact: amendment}},
@@ -56,7 +56,8 @@ func (s *Sandbox) Enact(ctx context.Context, amendment uint64) (*directorytree.T
 	return s.commit(ctx)
 }
 
-// mayEnact says whether a signed change may enact an amendment. A block with it would be refused unless that is due.
+// mayEnact says whether a signed change may enact an amendment. A block with it would be refused unless that
+// is due.
 func mayEnact(s repo.Submission) bool {
 	return slices.ContainsFunc(s.Chunks, func(data []byte) bool {
 		chunk, err := object.DecodeChunk(data)
@@ -82,7 +83,8 @@ func (s *Sandbox) mayContinue(ctx context.Context, c *charter.Charter, l *branch
 	return err == nil, plumbing.Ignore(err, charter.ErrDenied)
 }
 
-// prioritise sorts batches by the priorities that the governor gives their authors. Those of equal ones keep their order.
+// prioritise sorts batches by the priorities that the governor gives their authors. Those of equal ones keep
+// their order.
 func prioritise(ctx context.Context, c *charter.Charter, batches []*branch.Accepted) error {
 	if c.Directory.Network().Governor == "" {
 		return nil
@@ -99,8 +101,8 @@ func prioritise(ctx context.Context, c *charter.Charter, batches []*branch.Accep
 	return err
 }
 
-// checkCharter checks that a change enacts the amendment that is due, and only that, and that the governor allows its
-// blocks.
+// checkCharter checks that a change enacts the amendment that is due, and only that, and that the governor
+// allows its blocks.
 func (t *transition) checkCharter(ctx context.Context, change *directorytree.Change) error {
 	c, err := charterOf(ctx, t.repo, t.from)
 	if err != nil {

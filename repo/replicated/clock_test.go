@@ -12,8 +12,8 @@ import (
 	"aergo/repo"
 )
 
-// TestDelegatesWaitForTheTime has a client sign a call five seconds ahead of the delegate, who is a minute ahead of
-// another node.
+// TestDelegatesWaitForTheTime has a client sign a call five seconds ahead of the delegate, who is a minute
+// ahead of another node.
 func TestDelegatesWaitForTheTime(t *testing.T) {
 	ctx := t.Context()
 	w, now := repotest.NewWorld(t), time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)

@@ -5,6 +5,6 @@
 //	Sandbox.ProcessProposal   a node checks the change that another delegate proposes
 //	Machine.FinalizeBlock     a node moves its branches, tags and Directory to what is final
 //
-// What delegates agree on is a directorytree.Tree: the heads of all branches, the tags and the newest block of
-// the Directory. The package knows nothing of votes, slots and peers: net/replica drives it.
+// What delegates agree on is a directorytree.Tree: the heads of all branches, the tags and the newest block
+// of the Directory. The package knows nothing of votes, slots and peers: net/replica drives it.
 package replicated

@@ -16,9 +16,9 @@ import (
 	"aergo/repo/remote"
 )
 
-// What a block gives can depend on what older states hold: a merge looks at the common ancestor, a revert at what was
-// there before. So all nodes have to read the same, which of them has erased something already and which has not. This is
-// how they do:
+// What a block gives can depend on what older states hold: a merge looks at the common ancestor, a revert at
+// what was there before. So all nodes have to read the same values, whether or not they have applied an
+// erasure yet. Three rules ensure that:
 //
 //   - an erasure comes alone in a block of the delegates' chain,
 //   - nothing but idle blocks follows until it is final,
@@ -86,8 +86,8 @@ func (s *Sandbox) checkErasures(ctx context.Context, c *plumbing.Change, objects
 	return nil
 }
 
-// IsErasing says whether the tree at which the sandbox stands has erasures that are not final here yet. Then no changes may
-// follow, nor be checked.
+// IsErasing says whether the tree at which the sandbox stands has erasures that are not final here yet. Then
+// no changes may follow, nor be checked.
 func (s *Sandbox) IsErasing(ctx context.Context) (bool, error) {
 	left := s.erasing[:0]
 	for _, t := range s.erasing {
@@ -106,8 +106,8 @@ func (s *Sandbox) IsErasing(ctx context.Context) (bool, error) {
 	return len(left) > 0, nil
 }
 
-// erase has a change do what erasures among new final tags say. It says whether there are any: then redact.Finish has to
-// follow.
+// erase applies the erasures among new final tags in a change. It says whether there are any: then
+// redact.Finish has to follow.
 func erase(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, tags []ref.Tag, final *directorytree.Tree) (bool, error) {
 	l, err := r.Ledger(ctx)
 	if err != nil {
@@ -136,9 +136,9 @@ func erase(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, tags
 // CheckNonePending fails if transactions are pending here, which could hold what is to be erased.
 func (m Machine) CheckNonePending() error { return redact.CheckNonePending(m.Inside()) }
 
-// FollowErasures erases what another node has erased, and says whether there was anything. A node that was away needs that
-// before it gets the blocks that it has missed: nobody has the values any more with which they were made. The tags are
-// ahead of the final tree then, and stay.
+// FollowErasures erases what another node has erased, and says whether there was anything. A node that was
+// away needs that before it gets the blocks that it has missed: nobody has the values any more with which
+// they were made. The tags are ahead of the final tree then, and stay.
 func (m Machine) FollowErasures(ctx context.Context, other repo.Remote) (bool, error) {
 	return remote.FollowErasures(ctx, m.Inside(), other)
 }

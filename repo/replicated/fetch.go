@@ -57,7 +57,8 @@ func receiveTags(ctx context.Context, rc *remote.Receiver, change *directorytree
 }
 
 // PrefetchPush fetches the objects of a pushed block ahead of the delegate's turn, so that the turn does not
-// wait for them. They are neither verified nor stored yet. Only the contents of files are, here and at other delegates.
+// wait for them. They are neither verified nor stored yet. Only the contents of files are, here and at other
+// delegates.
 func (m Machine) PrefetchPush(ctx context.Context, from exchange.Source, head object.Hash) error {
 	if err := remote.GatherOfEdition(ctx, m.Inside(), from, head); err != nil {
 		return err

@@ -13,8 +13,8 @@ import (
 	"aergo/repo/remote"
 )
 
-// What files hold is no part of a proposal, and travels apart from it. A node keeps it before it votes for the proposal, so that what a quorum
-// has voted for is not lost with one of them.
+// The contents of files are not part of a proposal, and travel separately. A node stores them before it votes
+// for the proposal, so that losing one delegate loses nothing that a quorum has voted for.
 
 // AbsentFilesError says that a proposal names files whose contents are not here.
 type AbsentFilesError = remote.AbsentFilesError
@@ -22,7 +22,8 @@ type AbsentFilesError = remote.AbsentFilesError
 // ErrNetworkFiles says that too many delegates run versions that take no files.
 var ErrNetworkFiles = remote.ErrNetworkFiles
 
-// withFiles returns the batches whose files are here, and the others, which are left to delegates that have theirs.
+// withFiles returns the batches whose files are here, and the others, which are left to delegates that have
+// theirs.
 func withFiles(r *plumbing.Repository, all []*branch.Accepted) (ready, others []*branch.Accepted, err error) {
 	if !slices.ContainsFunc(all, func(a *branch.Accepted) bool { return a.Batch.NamesValues() }) {
 		return all, nil, nil
@@ -50,26 +51,28 @@ func (m Machine) SpreadMerged(ctx context.Context, source object.Hash) error {
 	return remote.SpreadMerged(ctx, m.Inside(), source)
 }
 
-// SpreadFilesBy has a function called with new files whose contents are here, before anything names them in a proposal of this
-// node. It returns when enough delegates have them. The node calls end when it stops.
+// SpreadFilesBy registers a function that is called with new files whose contents are here, before a proposal
+// of this node names them. The function returns when enough delegates have them. The node calls end when it
+// stops.
 func (m Machine) SpreadFilesBy(fn func(ctx context.Context, files []object.FileRef) error) (end func()) {
 	return contents.SpreadBy(m.Inside(), fn)
 }
 
-// TakeFiles takes what files hold from another node. What it takes before an error is kept, so that a later call goes on.
+// TakeFiles fetches the contents of files from another node. After an error a later call resumes.
 func (m Machine) TakeFiles(ctx context.Context, from exchange.Source, files []object.FileRef) error {
 	return remote.Local(m.Inside()).(exchange.FileTaker).TakeFiles(ctx, from, "", files)
 }
 
-// FindLackingFiles has LacksFiles notice what an earlier version has not taken.
+// FindLackingFiles looks for contents that an earlier version did not fetch, so that LacksFiles reports them.
 func (m Machine) FindLackingFiles(ctx context.Context) error {
 	return remote.FindLacking(ctx, m.Inside())
 }
 
-// LacksFiles says whether contents of files are still to come that final blocks name.
+// LacksFiles says whether final blocks name files whose contents are still missing.
 func (m Machine) LacksFiles() bool { return contents.IsIncomplete(m.Inside()) }
 
-// CompleteFiles takes what is still to come from another node, and returns how many files that one lacks, too.
+// CompleteFiles fetches the missing contents from another node, and returns how many files that one lacks,
+// too.
 func (m Machine) CompleteFiles(ctx context.Context, from exchange.Source) (missing int, err error) {
 	return remote.CompleteFiles(ctx, m.Inside(), from)
 }

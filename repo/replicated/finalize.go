@@ -16,13 +16,13 @@ import (
 	"aergo/repo/stages"
 )
 
-// FinalizeBlock moves the repository's refs to what its delegates have agreed on: branches, tags and Directory
-// to the final tree, and the remote branches of NetworkRemote to the accepted one, whose block may still lose
-// against another. It then settles the submissions that the final blocks have decided.
+// FinalizeBlock moves the repository's refs to what its delegates have agreed on: branches, tags and
+// Directory to the final tree, and the remote branches of NetworkRemote to the accepted one, whose block may
+// still lose against another. It then settles the submissions that the final blocks have decided.
 //
 // The error wraps ErrAbsent if blocks of the two trees are not here. Pending transactions of a branch are
-// moved onto its new head if they still apply there, and stay where they are otherwise. A ref that is ahead of
-// the final tree stays there until the tree catches up.
+// moved onto its new head if they still apply there, and stay where they are otherwise. A ref that is ahead
+// of the final tree stays there until the tree catches up.
 //
 // The cost depends on what has changed since the last call, not on the number of refs: those are read again
 // only if another program has moved one of them in between.
@@ -52,7 +52,8 @@ func (m Machine) FinalizeBlock(ctx context.Context, accepted, final *directorytr
 // refTrees are the trees that the refs of a repository stand for.
 type refTrees struct{ accepted, final *directorytree.Tree }
 
-// knownRefs holds the trees that the last FinalizeBlock has moved all refs to; nil if the refs have to be read.
+// knownRefs holds the trees that the last FinalizeBlock has moved all refs to; nil if the refs have to be
+// read.
 func knownRefs(r *plumbing.Repository) *atomic.Pointer[refTrees] {
 	return plumbing.Shared(r, func(*plumbing.Repository) *atomic.Pointer[refTrees] { return &atomic.Pointer[refTrees]{} })
 }
@@ -79,7 +80,8 @@ func (m Machine) readRefs(ctx context.Context) (*refTrees, error) {
 	return &refTrees{accepted: directorytree.NewTree(object.Hash{}, "", accepted, nil), final: final}, nil
 }
 
-// moveRefs moves the refs from the trees that they stand for to others. What is final moves in one atomic change.
+// moveRefs moves the refs from the trees that they stand for to others. What is final moves in one atomic
+// change.
 func moveRefs(ctx context.Context, r *plumbing.Repository, now *refTrees, accepted, final *directorytree.Tree) error {
 	if change := directorytree.Diff(now.final, final); change.IsEmpty() {
 		return showAccepted(ctx, r, now, &refTrees{accepted, final})
@@ -176,9 +178,9 @@ func moveDirectory(ctx context.Context, r *plumbing.Repository, c *plumbing.Chan
 	return true, nil
 }
 
-// isLower says whether a block is lower than another one, which is final. That happens to a node that joins: it
-// may have been given newer blocks than the network's newest certificate vouches for. No block is lower than, or
-// above, the zero hash.
+// isLower says whether a block is lower than another one, which is final. That happens to a node that joins:
+// it may have been given newer blocks than the network's newest certificate vouches for. No block is lower
+// than, or above, the zero hash.
 func isLower(ctx context.Context, r *plumbing.Repository, id, final object.Hash) (bool, error) {
 	if id.IsZero() || final.IsZero() {
 		return false, nil

@@ -7,7 +7,8 @@ import (
 	"aergo/repo/object"
 )
 
-// Small letters are batches that were accepted here. One that is not relayed yet does not overtake those before it.
+// Small letters are batches that were accepted here. One that is not relayed yet does not overtake those
+// before it.
 func TestBatchesKeepTheOrderOfTheirReceipts(t *testing.T) {
 	batches := func(letters string) (all []*branch.Accepted) {
 		for _, letter := range []byte(letters) {

@@ -22,8 +22,8 @@ import (
 	"aergo/repo/walk"
 )
 
-// Execute runs a verb of the repository in the sandbox, with the keys, the identity and the checked out branch
-// of a caller. The next PrepareProposal proposes what the verb has changed.
+// Execute runs a verb of the repository in the sandbox, with the keys, the identity and the checked out
+// branch of a caller. The next PrepareProposal proposes what the verb has changed.
 //
 // refusal is the verb's own error, or wraps repo.ErrDelegated if other delegates would refuse its change, and
 // with it the whole proposal. Then the sandbox is as it was before. ctx is the node's, not the caller's: if a
@@ -76,8 +76,8 @@ func (s *Sandbox) checkout(ctx context.Context, caller *plumbing.Repository) err
 	return s.repo.Refs.SetHead(ctx, ours, theirs)
 }
 
-// checkProposal returns why other delegates would refuse a proposal of the next tree. They would accept one of
-// the tree before, which the verbs executed so far have led to.
+// checkProposal returns why other delegates would refuse a proposal of the next tree. They would accept one
+// of the tree before, which the verbs executed so far have led to.
 func (s *Sandbox) checkProposal(ctx context.Context, before, next *directorytree.Tree) error {
 	change, latest := directorytree.Diff(s.at, next), directorytree.Diff(before, next)
 	if change.IsEmpty() {
@@ -113,9 +113,9 @@ func (s *Sandbox) checkProposal(ctx context.Context, before, next *directorytree
 	return t.check(ctx, &change)
 }
 
-// PrepareProposal makes blocks of the submissions in the mempool and of signed changes of the Directory, on top
-// of what Execute has changed. It returns the tree that this node's delegate proposes: the one that the sandbox
-// was moved to, if nothing has changed.
+// PrepareProposal makes blocks of the submissions in the mempool and of signed changes of the Directory, on
+// top of what Execute has changed. It returns the tree that this node's delegate proposes: the one that the
+// sandbox was moved to, if nothing has changed.
 //
 // It takes as many submissions as are likely to be executed within a time, but at least one batch for each
 // branch. Changes that are invalid by now are left out.
@@ -192,8 +192,8 @@ func (s *Sandbox) sealBatches(ctx context.Context, within time.Duration) (batche
 
 // inOrder merges the batches that this node has accepted with those that were relayed to it, each once and in
 // the order in which they came here: if blocks are full, nobody's batches wait longer than those of others. A
-// batch that was accepted here is among the relayed ones, too, unless that was long ago or just now. Those keep the
-// order of their receipts in any case, since each may be written on the one before.
+// batch that was accepted here is among the relayed ones, too, unless that was long ago or just now. Those
+// keep the order of their receipts in any case, since each may be written on the one before.
 func inOrder(accepted, relayed []*branch.Accepted) []*branch.Accepted {
 	places := make(map[object.Hash]int, len(accepted))
 	for i, a := range accepted {
@@ -262,7 +262,8 @@ func (s *Sandbox) sealOn(ctx context.Context, name ref.Name, open []*branch.Acce
 	return out.Batches, err
 }
 
-// withReceipt returns a batch as the mempool seals it on a branch, and nil for a relayed one that cannot be read.
+// withReceipt returns a batch as the mempool seals it on a branch, and nil for a relayed one that cannot be
+// read.
 func withReceipt(a *branch.Accepted, on ref.Branch) *branch.Accepted {
 	if a.Receipt.PoolReceipt != nil {
 		return a
@@ -293,8 +294,9 @@ func (s *Sandbox) seal(ctx context.Context, name ref.Name, batches []*branch.Acc
 	return out, err
 }
 
-// earlyCalls finds the batches that wait for a later block because a call is signed ahead of this node's clock. If
-// the block took their time, every client could bring it to the edge of what other delegates vote for.
+// earlyCalls finds the batches that wait for a later block because a call is signed ahead of this node's
+// clock. If the block took their time, every client could bring it to the edge of what other delegates vote
+// for.
 type earlyCalls struct {
 	ledger  *branch.Ledger
 	now     func() uint64
@@ -342,18 +344,19 @@ const (
 	maxTurnTransactions   = 1 << 15
 )
 
-// A block of up to firstTurnTransactions may take leisure times as long as a larger one. Most of its time does not depend on how many
-// they are, and more blocks with fewer of them would take more in all.
+// A block of up to firstTurnTransactions may take leisure times as long as a larger one. Most of its time
+// does not depend on how many they are, and more blocks with fewer of them would take more in all.
 const leisure = 3
 
-// pace adapts the room in a proposal: it shrinks after each block that has taken too long, of this delegate or
-// another, and grows after each large block that has not.
+// pace adapts the room in a proposal: it shrinks after each block that has taken too long, of this delegate
+// or another, and grows after each large block that has not.
 type pace struct {
 	room   uint64        // in transactions
 	within time.Duration // limit for the execution of a block; zero before the first turn
 }
 
-// begin starts a turn with a time limit for the execution of its blocks, and returns the room in transactions.
+// begin starts a turn with a time limit for the execution of its blocks, and returns the room in
+// transactions.
 func (p *pace) begin(within time.Duration) uint64 {
 	if p.within = within; p.room == 0 {
 		p.room = firstTurnTransactions

@@ -25,9 +25,9 @@ import (
 // proposal is valid. The sandbox stays where it is.
 //
 // An error that wraps directorytree.ErrInvalid proves that the proposal is invalid, and no other source can
-// help. After any other error the proposal may still be valid. If it is an AbsentFilesError, the proposal names files
-// whose contents are not here: TakeFiles brings them. If it wraps branch.ErrAhead, the proposal has to wait for
-// its time.
+// help. After any other error the proposal may still be valid. If it is an AbsentFilesError, the proposal
+// names files whose contents are not here: TakeFiles brings them. If it wraps branch.ErrAhead, the proposal
+// has to wait for its time.
 func (s *Sandbox) ProcessProposal(ctx context.Context, next *directorytree.Tree, producer key.Public, from exchange.Source) error {
 	return s.process(ctx, next, producer, from, func(rc *remote.Receiver, heads []object.Hash) error {
 		if err := rc.CheckTimes(ctx, s.home, heads...); err != nil {
@@ -37,8 +37,8 @@ func (s *Sandbox) ProcessProposal(ctx context.Context, next *directorytree.Tree,
 	})
 }
 
-// ProcessFinal is ProcessProposal for a proposal that other nodes have made final without this one. It is taken
-// whatever the clock here says, and the contents of files may come later: see Machine.CompleteFiles.
+// ProcessFinal is ProcessProposal for a proposal that other nodes have made final without this one. It is
+// taken whatever the clock here says, and the contents of files may come later: see Machine.CompleteFiles.
 func (s *Sandbox) ProcessFinal(ctx context.Context, next *directorytree.Tree, producer key.Public, from exchange.Source) error {
 	return s.process(ctx, next, producer, from, func(rc *remote.Receiver, _ []object.Hash) error { return rc.LeaveFiles(s.home) })
 }
@@ -107,8 +107,8 @@ func (s *Sandbox) process(ctx context.Context, next *directorytree.Tree, produce
 	return err
 }
 
-// sourceError returns an error with the same text that wraps nothing: the answer of another node must not pass
-// for proof that a proposal is invalid.
+// sourceError returns an error with the same text that wraps nothing: the answer of another node must not
+// pass for proof that a proposal is invalid.
 func sourceError(err error) error { return errors.New("source: " + err.Error()) }
 
 // isInvalid says whether an error proves that an object is invalid. Its hash was right, so that every source

@@ -21,8 +21,8 @@ import (
 )
 
 // Sandbox is the repository as it stands at some tree, whatever its own refs say. Changes in it move refs in
-// memory only, and write new objects to the repository's store. So delegates make and check blocks by the same
-// code as everybody else, and nothing has to be undone if the others decide against a block.
+// memory only, and write new objects to the repository's store. So delegates make and check blocks by the
+// same code as everybody else, and nothing has to be undone if the others decide against a block.
 //
 // It is used by one goroutine. After an error it is in no defined state, and has to be replaced.
 type Sandbox struct {
@@ -45,8 +45,8 @@ func (m Machine) Sandbox(ctx context.Context, at *directorytree.Tree) (*Sandbox,
 	return s, s.MoveTo(ctx, at)
 }
 
-// MoveTo moves the sandbox to another tree, and so discards what it holds besides. The error wraps ErrAbsent if
-// the tree names blocks that are not here.
+// MoveTo moves the sandbox to another tree, and so discards what it holds besides. The error wraps ErrAbsent
+// if the tree names blocks that are not here.
 func (s *Sandbox) MoveTo(ctx context.Context, to *directorytree.Tree) error {
 	// The operation log in memory grows with each use.
 	if s.repo == nil || s.uses == s.home.Opts.Limits.SandboxUses {
@@ -149,7 +149,8 @@ func (s *Sandbox) commit(ctx context.Context) (*directorytree.Tree, error) {
 	return s.at, nil
 }
 
-// current returns the tree that the sandbox's refs stand for. It reads those that have changed since its last call.
+// current returns the tree that the sandbox's refs stand for. It reads those that have changed since its last
+// call.
 func (s *Sandbox) current(ctx context.Context) (*directorytree.Tree, error) {
 	refs, c := s.repo.Refs, directorytree.Change{Service: s.repo.Config().DirectoryHead(), Default: s.at.Default}
 	s.edited = append(s.edited, refs.Edited()...)

@@ -11,7 +11,8 @@ import (
 	"aergo/repo"
 )
 
-// TestDelegatesKeepToTheLimitOfSteps has a batch wait in front that fits no block any more, and would fill a turn.
+// TestDelegatesKeepToTheLimitOfSteps has a batch wait in front that fits no block any more, and would fill a
+// turn.
 func TestDelegatesKeepToTheLimitOfSteps(t *testing.T) {
 	ctx, w := t.Context(), repotest.NewWorld(t)
 	r := w.Init("origin", "ada")

@@ -16,8 +16,8 @@ import (
 	"aergo/repo/ref"
 )
 
-// transition checks the rules by which one tree follows another. consensus/directorytree/FORMAT.md lists them.
-// The new blocks have been executed already.
+// transition checks the rules by which one tree follows another. consensus/directorytree/FORMAT.md lists
+// them. The new blocks have been executed already.
 type transition struct {
 	repo      *plumbing.Repository
 	ledger    *branch.Ledger
@@ -28,7 +28,8 @@ type transition struct {
 	transactions uint64 // in the new blocks, counted by check
 }
 
-// check returns an error that wraps directorytree.ErrInvalid if the change breaks a rule, or charter.ErrDenied.
+// check returns an error that wraps directorytree.ErrInvalid if the change breaks a rule, or
+// charter.ErrDenied.
 func (t *transition) check(ctx context.Context, change *directorytree.Change) error {
 	if change.Default != "" {
 		return fmt.Errorf("%w: the default branch cannot change from %s", directorytree.ErrInvalid, t.from.Default)
@@ -61,8 +62,8 @@ func (t *transition) check(ctx context.Context, change *directorytree.Change) er
 	return t.checkCharter(ctx, change)
 }
 
-// checkProtected checks that protected branches stay, and that a new rule begins at the head of its branch. The blocks
-// that such a branch gets cite the Directory in force, and have been held to it.
+// checkProtected checks that protected branches stay, and that a new rule begins at the head of its branch.
+// The blocks that such a branch gets cite the Directory in force, and have been held to it.
 func (t *transition) checkProtected(ctx context.Context) error {
 	d, err := t.ledger.DirectoryAt(ctx, t.to.Service)
 	if err != nil {
@@ -141,9 +142,9 @@ func (t *transition) checkRoot(ctx context.Context, root branch.Block) error {
 	return fmt.Errorf("%w: no branch has the block that it begins with", directorytree.ErrInvalid)
 }
 
-// checkBlocks checks the blocks of a branch after one block up to a new head: the delegate whose turn it is has
-// made them all, and they cite the Directory as it was before the turn. The branch of the Directory has the
-// zero id.
+// checkBlocks checks the blocks of a branch after one block up to a new head: the delegate whose turn it is
+// has made them all, and they cite the Directory as it was before the turn. The branch of the Directory has
+// the zero id.
 func (t *transition) checkBlocks(ctx context.Context, head, after, id object.Hash) error {
 	start, err := t.ledger.Block(ctx, after)
 	if err != nil {

@@ -1,6 +1,6 @@
 // Package stages counts the work in each stage of the pipeline that leads from a submission to a final block.
 //
-// It refuses to run or to bound that work, and knows no format of metrics.
+// It neither runs nor bounds that work, and knows no format of metrics.
 package stages
 
 import (
@@ -40,7 +40,8 @@ func Of(r *plumbing.Repository) *Meter {
 	return plumbing.Shared(r, func(*plumbing.Repository) *Meter { return &Meter{} })
 }
 
-// Begin notes that a piece of work enters a stage. The caller calls end once, when it leaves, whether it has failed or not.
+// Begin notes that a piece of work enters a stage. The caller calls end once, when it leaves, whether it has
+// failed or not.
 func (m *Meter) Begin(s Stage) (end func()) {
 	began := time.Now()
 	m[s].active.Add(1)
