@@ -107,7 +107,7 @@ func commandRooms() []room {
 			outside: []string{billy, cobra, pflag},
 			tests:   []string{"branch", "net/transfer", "contract/table", "repo/lock", "repo/store"},
 		},
-		{path: "cmd/aergo/sqlshell", outside: []string{lineEditor}},
+		{path: "cmd/aergo/sqlshell", below: []string{"repo/sqlquery/lexeme"}, outside: []string{lineEditor}},
 		{path: "cmd/aergo/demo"},
 		{path: "cmd/aergo/habit"},
 		{path: "cmd/aergo/ui", below: []string{"repo/words"}, outside: []string{lipgloss, ansi, term, termenv}},

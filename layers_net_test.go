@@ -96,7 +96,7 @@ func netRooms() []room {
 		{
 			path: "net/postgres",
 			below: []string{
-				"net/postgres/catalog", "net/postgres/database", "net/postgres/command", "net/postgres/copyformat", "net/postgres/wiretype", "net/problem",
+				"net/postgres/catalog", "net/postgres/database", "net/postgres/command", "net/postgres/pgsql", "repo/sqlquery/lexeme", "net/postgres/copyformat", "net/postgres/wiretype", "net/problem",
 				"repo/shape", "repo", "repo/edit", "repo/sqledit", "repo/sqlquery/dialect", "repo/sqlquery/param", "contract/table", "contract/value", "repo/ref", "repo/words",
 			},
 			outside: []string{pgx + "/pgproto3"},
@@ -109,20 +109,20 @@ func netRooms() []room {
 				"repo/state", "repo/ref", "repo/store", "repo/object",
 			},
 		},
-		{path: "net/postgres/command"},
+		{path: "net/postgres/command", below: []string{"net/postgres/pgsql", "repo/sqlquery/lexeme"}},
 		{path: "net/postgres/copyformat"},
 		{
 			path: "net/postgres/catalog",
 			below: []string{
-				"repo/index", "net/postgres/evaluate", "net/postgres/translate", "net/postgres/pgsql", "net/postgres/wiretype", "repo/sqlquery", "repo/query",
+				"repo/index", "net/postgres/evaluate", "net/postgres/translate", "net/postgres/pgsql", "net/postgres/wiretype", "repo/sqlquery", "repo/sqlquery/lexeme", "repo/query",
 				"contract/rule", "contract/engine", "contract/exact", "contract/table/keyless", "contract/table/format", "contract/table", "contract/value",
 			},
 			tests: []string{"repo", "repo/sqlquery/param"},
 		},
-		{path: "net/postgres/evaluate", below: []string{"net/postgres/pgsql", "contract/exact"}},
-		{path: "net/postgres/translate", below: []string{"net/postgres/wiretype", "contract/table/format", "net/postgres/pgsql", "contract/table/keyless", "contract/table", "contract/value"}},
-		{path: "net/postgres/pgsql"},
-		{path: "net/postgres/wiretype", below: []string{"contract/exact", "contract/value"}},
+		{path: "net/postgres/evaluate", below: []string{"net/postgres/pgsql", "repo/sqlquery/lexeme", "contract/exact"}},
+		{path: "net/postgres/translate", below: []string{"net/postgres/wiretype", "contract/table/format", "net/postgres/pgsql", "repo/sqlquery/lexeme", "contract/table/keyless", "contract/table", "contract/value"}},
+		{path: "net/postgres/pgsql", below: []string{"repo/sqlquery/lexeme"}},
+		{path: "net/postgres/wiretype", below: []string{"net/postgres/pgsql", "contract/exact", "contract/value"}},
 		{
 			path: "net/gateway",
 			below: []string{

@@ -149,7 +149,7 @@ func repoRooms() []room {
 		{
 			path: "repo/sqledit",
 			below: []string{
-				"repo/index", "contract/engine", "contract/script", "contract/table/keyless", "repo/edit", "repo/sqlquery", "repo/sqlquery/dialect", "repo/sqlquery/param", "repo/query", "repo/plumbing", "contract/table/format", "contract/table/spelling", "contract/table", "contract/value", "repo/state/key",
+				"repo/index", "contract/engine", "contract/script", "contract/table/keyless", "repo/edit", "repo/sqlquery", "repo/sqlquery/dialect", "repo/sqlquery/lexeme", "repo/sqlquery/param", "repo/query", "repo/plumbing", "contract/table/format", "contract/table/spelling", "contract/table", "contract/value", "repo/state/key",
 			},
 			tests: []string{"repo", sqlite},
 		},
@@ -185,7 +185,7 @@ func repoRooms() []room {
 		{
 			path: "repo/sqlquery",
 			below: []string{
-				"repo/sqlquery/routine", "repo/sqlquery/advice", "repo/fulltext", "repo/words", "repo/sqlquery/calendar", "repo/index", "repo/columnar", "repo/sqlquery/dialect", "repo/sqlquery/param", "contract/exact", "repo/query", "repo/exchange", "contract/table/format", "contract/table", "contract/value", "repo/state/key", "repo/ref",
+				"repo/sqlquery/routine", "repo/sqlquery/advice", "repo/sqlquery/lexeme", "repo/fulltext", "repo/words", "repo/sqlquery/calendar", "repo/index", "repo/columnar", "repo/sqlquery/dialect", "repo/sqlquery/param", "contract/exact", "repo/query", "repo/exchange", "contract/table/format", "contract/table", "contract/value", "repo/state/key", "repo/ref",
 			},
 			outside: []string{sqlite},
 			tests:   []string{"repo", "branch"},

@@ -15,6 +15,7 @@ import (
 	"aergo/net/postgres/command"
 	"aergo/net/postgres/copyformat"
 	"aergo/net/postgres/wiretype"
+	"aergo/repo/sqlquery/lexeme"
 	"aergo/repo/sqlquery/param"
 )
 
@@ -190,7 +191,7 @@ func (b *batch) insert(ctx context.Context) (err error) {
 func (b *batch) sql() string {
 	var names []string
 	for _, c := range b.all.natural {
-		names = append(names, `"`+strings.ReplaceAll(c.Name, `"`, `""`)+`"`)
+		names = append(names, lexeme.Quote(c.Name))
 	}
 
 	sql := fmt.Appendf(nil, "INSERT INTO %s (%s) VALUES ($1", b.table, strings.Join(names, ", "))

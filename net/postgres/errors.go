@@ -10,9 +10,9 @@ import (
 	"github.com/jackc/pgx/v5/pgproto3"
 
 	"aergo/contract/table"
-	"aergo/net/postgres/command"
 	"aergo/net/postgres/copyformat"
 	"aergo/net/postgres/database"
+	"aergo/net/postgres/pgsql"
 	"aergo/net/postgres/wiretype"
 	"aergo/net/problem"
 	"aergo/repo"
@@ -26,7 +26,7 @@ import (
 const (
 	codeDone               = "00000"
 	codeProtocol           = "08P01"
-	codeUnsupported        = command.CodeUnsupported
+	codeUnsupported        = pgsql.CodeUnsupported
 	codeOutOfRange         = "22003"
 	codeBadValue           = "22023"
 	codeBadCopy            = "22P04"
@@ -60,12 +60,12 @@ const (
 var errBug = errors.New("a bug has ended the connection")
 
 func errorf(code, hint, format string, args ...any) error {
-	return command.Errorf(code, hint, format, args...)
+	return pgsql.Errorf(code, format, args...).WithHint(hint)
 }
 
 // violation returns what a failure to read a message means.
 func violation(err error) error {
-	var coded *command.Error
+	var coded *pgsql.Error
 	var tooLong *pgproto3.ExceededMaxBodyLenErr
 	switch {
 	case errors.As(err, &coded), errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF), errors.Is(err, problem.ErrStopping),
@@ -103,7 +103,7 @@ func codeOf(ctx context.Context, err error) string {
 	case errors.Is(err, edit.ErrBreaksRule):
 		return codeByWords(err, "23514")
 	case errors.Is(err, repo.ErrStatement):
-		return codeByWords(err, command.CodeSyntax)
+		return codeByWords(err, pgsql.CodeSyntax)
 	case kind.Code == "quota":
 		return "53400" // configuration_limit_exceeded
 	case kind.Code == "too-large":

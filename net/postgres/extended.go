@@ -6,6 +6,7 @@ import (
 	"github.com/jackc/pgx/v5/pgproto3"
 
 	"aergo/net/postgres/command"
+	"aergo/net/postgres/pgsql"
 )
 
 // What a connection may keep.
@@ -30,7 +31,7 @@ func (s *session) parse(msg *pgproto3.Parse) error {
 
 	all := append(command.Split(msg.Query), "")
 	if len(all) > 2 {
-		return errorf(command.CodeSyntax, "prepare them one by one", "there are %d statements", len(all)-1)
+		return errorf(pgsql.CodeSyntax, "prepare them one by one", "there are %d statements", len(all)-1)
 	}
 	st, err := s.prepare(all[0], msg.ParameterOIDs)
 	if err != nil {

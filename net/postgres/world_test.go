@@ -7,6 +7,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
@@ -45,13 +46,28 @@ func newWorld(t testing.TB, tune ...func(*Options)) *world {
 
 	ctx, cancel := context.WithCancel(context.Background())
 	var serving sync.WaitGroup
-	serving.Go(func() { w.server.Serve(ctx, l) })
+	serving.Go(func() { w.server.Serve(ctx, unhurried{l}) })
 	w.stop = func() {
 		cancel()
 		serving.Wait()
 	}
 	t.Cleanup(w.stop)
 	return w
+}
+
+// unhurried gives writes a minute more than the server allows. With a short Patience a stalled machine would
+// otherwise lose the message that a test waits for.
+type unhurried struct{ net.Listener }
+
+func (l unhurried) Accept() (net.Conn, error) {
+	conn, err := l.Listener.Accept()
+	return unhurriedConn{conn}, err
+}
+
+type unhurriedConn struct{ net.Conn }
+
+func (c unhurriedConn) SetWriteDeadline(at time.Time) error {
+	return c.Conn.SetWriteDeadline(at.Add(time.Minute))
 }
 
 func (w *world) own() Own {

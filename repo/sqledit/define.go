@@ -10,15 +10,9 @@ import (
 	"aergo/contract/value"
 	"aergo/repo/edit"
 	"aergo/repo/query"
+	"aergo/repo/sqlquery"
 	"aergo/repo/sqlquery/dialect"
 )
-
-// types are those of columns, by the kinds of package dialect.
-var types = map[dialect.Kind]value.Type{
-	dialect.Integer: value.TypeInteger, dialect.Number: value.TypeDecimal, dialect.Text: value.TypeText, dialect.Bool: value.TypeBool,
-	dialect.Bytes: value.TypeBytes, dialect.JSON: value.TypeList, dialect.Any: value.TypeAny,
-	dialect.Date: value.TypeDate, dialect.Time: value.TypeTime, dialect.Timestamp: value.TypeTimestamp, dialect.TimestampZ: value.TypeTimestampZ,
-}
 
 // define changes the columns of a table, as aergo schema does, or makes or drops a table.
 func (x *executor) define(st *dialect.Statement, effect *Effect) error {
@@ -53,9 +47,10 @@ func (x *executor) define(st *dialect.Statement, effect *Effect) error {
 			}
 			return st.ErrorAt("ALTER TABLE "+t.name+" ADD "+c.Name+" ... adds it", "%s has no column %s", t.name, c.Name)
 		}
+		typ := sqlquery.TypeOf(c.Kind)
 		// Scripts for aergo 0.2 put any text into a new DATE, TIME or TIMESTAMP, so these take exceptions.
-		lenient := types[c.Kind].IsDate() && c.Kind != dialect.TimestampZ && !known
-		req.Columns = append(req.Columns, table.Column{Name: c.Name, Type: types[c.Kind], Found: lenient})
+		lenient := typ.IsDate() && c.Kind != dialect.TimestampZ && !known
+		req.Columns = append(req.Columns, table.Column{Name: c.Name, Type: typ, Found: lenient})
 	}
 	if d.Ruled != "" {
 		if err = takeRules(st, &req); err != nil {

@@ -118,9 +118,9 @@ func (x *executor) all(script []*dialect.Statement) error {
 		if err := x.run(st); err != nil {
 			return err
 		}
-		tell := x.fn
-		if !x.leftOut {
-			tell = func(sqlquery.Row) error { return nil }
+		tell := ignore
+		if x.leftOut {
+			tell = x.fn
 		}
 		if err := x.queries.TellLeftOut(tell); err != nil {
 			return err
@@ -128,6 +128,8 @@ func (x *executor) all(script []*dialect.Statement) error {
 	}
 	return nil
 }
+
+func ignore(sqlquery.Row) error { return nil }
 
 // executor runs the statements of a script.
 type executor struct {
@@ -162,7 +164,7 @@ type answerer interface {
 // newExecutor returns one that still needs a context and an answerer.
 func newExecutor(s *edit.Script, source sqlquery.Source) *executor {
 	return &executor{
-		script: s, source: source, fn: func(sqlquery.Row) error { return nil }, tables: map[string]string{}, keys: map[string]func() string{},
+		script: s, source: source, fn: ignore, tables: map[string]string{}, keys: map[string]func() string{},
 		mostBytes: math.MaxInt64,
 	}
 }
@@ -218,8 +220,11 @@ func (x *executor) run(st *dialect.Statement) error {
 	x.script.Begin()
 	known := len(x.effects)
 	err := x.change(st)
-	x.effects = x.effects[:known]
-	return errors.Join(err, x.explain(x.script.Rollback(), err))
+	transactions := x.script.Rollback()
+	if x.effects = x.effects[:known]; err != nil {
+		return err
+	}
+	return x.explain(transactions)
 }
 
 func (x *executor) change(st *dialect.Statement) error {
@@ -276,11 +281,8 @@ func (x *executor) about(st *dialect.Statement, err error) error {
 }
 
 // explain gives the operations of transactions that were taken back.
-func (x *executor) explain(transactions [][]table.Spec, err error) error {
-	if err != nil {
-		return nil
-	}
-	err = x.fn(sqlquery.Row{Columns: []sqlquery.Column{
+func (x *executor) explain(transactions [][]table.Spec) error {
+	err := x.fn(sqlquery.Row{Columns: []sqlquery.Column{
 		{Name: "transaction", Type: value.TypeInteger}, {Name: "operation", Type: value.TypeText}, {Name: "table", Type: value.TypeText},
 		{Name: "key", Type: value.TypeText}, {Name: "fields"},
 	}})

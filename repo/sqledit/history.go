@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"aergo/repo/edit"
-	"aergo/repo/sqlquery"
 	"aergo/repo/sqlquery/param"
 )
 
@@ -35,7 +34,7 @@ func (t *Transaction) again(ctx context.Context, on edit.Base) (*Transaction, er
 			within, cancel = context.WithTimeout(ctx, left)
 		}
 		began := time.Now()
-		_, err := again.Run(within, was.sql, was.params.unpack(), func(sqlquery.Row) error { return nil })
+		_, err := again.Run(within, was.sql, was.params.unpack(), ignore)
 		if cancel(); !was.changes {
 			left -= time.Since(began)
 		}

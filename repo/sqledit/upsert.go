@@ -3,13 +3,13 @@ package sqledit
 import (
 	"encoding/hex"
 	"slices"
-	"strings"
 
 	"aergo/contract/table"
 	"aergo/contract/table/spelling"
 	"aergo/contract/value"
 	"aergo/repo/sqlquery"
 	"aergo/repo/sqlquery/dialect"
+	"aergo/repo/sqlquery/lexeme"
 )
 
 // upsert is an INSERT that updates the rows that are there. Several of its own can have one key: then each has to find what those
@@ -109,12 +109,11 @@ func literals(rows [][][]byte) [][]string {
 }
 
 func literal(enc []byte) string {
-	quoted := func(text string) string { return "'" + strings.ReplaceAll(text, "'", "''") + "'" }
 	if data, ok := value.AsBytes(enc); ok {
 		return "x'" + hex.EncodeToString(data) + "'"
 	}
 	if text, ok := value.AsText(enc); ok {
-		return quoted(string(text))
+		return lexeme.Literal(string(text))
 	}
 	switch plain := string(value.AppendPlain(nil, enc)); {
 	case isNull(enc):
@@ -122,5 +121,5 @@ func literal(enc []byte) string {
 	case value.IsNumber(enc), value.KindOf(enc) == value.KindBool:
 		return plain
 	}
-	return "json(" + quoted(string(value.AppendJSON(nil, enc))) + ")"
+	return "json(" + lexeme.Literal(string(value.AppendJSON(nil, enc))) + ")"
 }

@@ -56,6 +56,17 @@ var kindsOfTypes = map[value.Type]dialect.Kind{
 	value.TypeDate: dialect.Date, value.TypeTime: dialect.Time, value.TypeTimestamp: dialect.Timestamp, value.TypeTimestampZ: dialect.TimestampZ,
 }
 
+// KindOf returns the kind of the values in a column of a type.
+func KindOf(typ value.Type) dialect.Kind { return kindsOfTypes[typ] }
+
+// TypeOf returns the type that the values of a kind are answered with. Floats become decimals.
+func TypeOf(kind dialect.Kind) value.Type {
+	if kind == dialect.Float {
+		return value.TypeDecimal
+	}
+	return typeOf(kind)
+}
+
 // typeOf is the type of values of a kind.
 func typeOf(k dialect.Kind) value.Type {
 	if k == dialect.Dated {
@@ -77,7 +88,7 @@ var declarations = map[dialect.Kind]string{
 }
 
 // columnsOf returns the columns of a table, those of the key first: what its schema states, or else what its rows have.
-func (s *session) columnsOf(name string, t *query.TableReader) ([]column, error) {
+func (s *Session) columnsOf(name string, t *query.TableReader) ([]column, error) {
 	var stated []format.Column
 	if schema := t.Schema; !schema.IsOpen() && len(schema.Key) > 0 {
 		stated = format.SchemaColumns(schema)
@@ -124,7 +135,7 @@ func (s *session) columnsOf(name string, t *query.TableReader) ([]column, error)
 func keyOf(name string) string { return name + "/key" }
 
 // scan reads all rows of a table that states no columns.
-func (s *session) scan(t *query.TableReader) ([]format.Column, error) {
+func (s *Session) scan(t *query.TableReader) ([]format.Column, error) {
 	var keys []value.KindSet
 	fields := map[string]*value.KindSet{}
 	rows := t.Rows(s.ctx)
@@ -185,7 +196,7 @@ func kindOfComponent(c key.Component) value.Kind {
 }
 
 // whole returns a value with all that it holds: rows name long ones.
-func (s *session) whole(enc []byte) ([]byte, error) {
+func (s *Session) whole(enc []byte) ([]byte, error) {
 	if !value.IsLong(enc) {
 		return enc, nil
 	}

@@ -34,7 +34,7 @@ type oddColumn struct {
 }
 
 // oddColumnOf returns what is known of the exceptions of a column, nil if none was met.
-func (s *session) oddColumnOf(tableName, name string) *oddColumn {
+func (s *Session) oddColumnOf(tableName, name string) *oddColumn {
 	for _, o := range s.odd {
 		if o.table == tableName && o.column.Name == name {
 			return o
@@ -71,7 +71,7 @@ func unmarked(marked []byte) (text, column []byte, ok bool) {
 }
 
 // leaveOut says whether a text is an exception, and notes that it was not taken for a value.
-func (s *session) leaveOut(marked []byte) bool {
+func (s *Session) leaveOut(marked []byte) bool {
 	text, column, ok := unmarked(marked)
 	if !ok {
 		return false
@@ -82,8 +82,8 @@ func (s *session) leaveOut(marked []byte) bool {
 	return true
 }
 
-// tellLeftOut calls fn with the exceptions that were read and not taken for values, if any, and forgets them.
-func (s *session) tellLeftOut(fn func(Row) error) error {
+// TellLeftOut calls fn with the exceptions that were read and not taken for values, if any, and forgets them.
+func (s *Session) TellLeftOut(fn func(Row) error) error {
 	var out []table.Exceptions
 	for _, o := range s.odd {
 		for _, tuple := range slices.Sorted(maps.Keys(o.read)) {
@@ -101,7 +101,7 @@ func (s *session) tellLeftOut(fn func(Row) error) error {
 }
 
 // registerExceptions gives SQLite the functions and collations that package dialect writes around exceptions.
-func (s *session) registerExceptions() error {
+func (s *Session) registerExceptions() error {
 	textOf := func(v sqlite3.Value) []byte {
 		if v.Type() != sqlite3.TEXT {
 			return nil
@@ -136,7 +136,7 @@ func (s *session) registerExceptions() error {
 }
 
 // sortingLast returns a collation by which exceptions are larger than all values, or with a negative sign smaller.
-func (s *session) sortingLast(compare func(a, b []byte) int, sign int) func(a, b []byte) int {
+func (s *Session) sortingLast(compare func(a, b []byte) int, sign int) func(a, b []byte) int {
 	return func(a, b []byte) int {
 		switch oddA, oddB := s.leaveOut(a), s.leaveOut(b); {
 		case oddA && oddB:

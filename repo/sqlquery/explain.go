@@ -13,7 +13,7 @@ import (
 
 // explain answers EXPLAIN with a row for each place at which a table is read, in the order of SQLite's plan. A table
 // is searched for each row of those before it in its join.
-func (s *session) explain(st *sqlite3.Stmt, q *dialect.Query, fn func(Row) error) error {
+func (s *Session) explain(st *sqlite3.Stmt, q *dialect.Query, fn func(Row) error) error {
 	var rows [][]string
 	for _, name := range q.Counted {
 		rows = append(rows, []string{name, "count", "", "", ""})
@@ -49,7 +49,7 @@ func explainColumns() []Column {
 }
 
 // explained returns the row for a line of SQLite's plan, nil if that is about no table.
-func (s *session) explained(line string) []string {
+func (s *Session) explained(line string) []string {
 	before, after, ok := strings.Cut(line, " VIRTUAL TABLE INDEX ")
 	if !ok {
 		return nil

@@ -17,7 +17,7 @@ import (
 const pure = sqlite3.DETERMINISTIC | sqlite3.INNOCUOUS
 
 // register gives SQLite the collations and the functions that package dialect writes.
-func (s *session) register() error {
+func (s *Session) register() error {
 	err := errors.Join(
 		s.conn.CreateCollation("exact", exact.Compare), s.conn.CreateCollation(dialect.DateCollation, compareDates), s.registerExceptions(),
 		s.registerPostgres(), s.registerStatistics(), s.registerWords(),
@@ -175,7 +175,7 @@ func extreme(sign int) sqlite3.ScalarFunction {
 
 // integers makes a function of SQLite's of one on integers of 64 bits. Where these are too few, or an argument is no
 // integer, the attempt at an answer ends.
-func (s *session) integers(do func(a, b int64) (int64, bool)) sqlite3.ScalarFunction {
+func (s *Session) integers(do func(a, b int64) (int64, bool)) sqlite3.ScalarFunction {
 	return func(to sqlite3.Context, args ...sqlite3.Value) {
 		var n [2]int64
 		for i, a := range args {
@@ -198,7 +198,7 @@ func (s *session) integers(do func(a, b int64) (int64, bool)) sqlite3.ScalarFunc
 }
 
 // widen ends an attempt at an answer, so that the next one has integers of any length.
-func (s *session) widen(to sqlite3.Context) {
+func (s *Session) widen(to sqlite3.Context) {
 	s.again, s.wide = true, true
 	to.ResultError(errAgain)
 }
@@ -216,7 +216,7 @@ func magnitude(n int64) uint64 {
 }
 
 // truncate is CAST(x AS INTEGER).
-func (s *session) truncate(to sqlite3.Context, args ...sqlite3.Value) {
+func (s *Session) truncate(to sqlite3.Context, args ...sqlite3.Value) {
 	if args[0].Type() == sqlite3.NULL {
 		return
 	}

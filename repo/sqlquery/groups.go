@@ -27,7 +27,7 @@ func (t *rowsTable) canGroup(info *sqlite3.IndexInfo, fixed int) bool {
 }
 
 // group sorts rows by their texts in a column, null before all texts. Those of one text keep their order.
-func (s *session) group(rows []int32, by *columnar.Vector) error {
+func (s *Session) group(rows []int32, by *columnar.Vector) error {
 	groups := map[string]*[]int32{}
 	var name []byte
 	var size int64
@@ -61,6 +61,6 @@ func (s *session) group(rows []int32, by *columnar.Vector) error {
 // groupBytes is about what a group takes beside its text.
 const groupBytes = 128
 
-func (s *session) errTooMuchToSort() error {
+func (s *Session) errTooMuchToSort() error {
 	return fmt.Errorf("%w: more than %d MB to sort or to group", ErrLimit, s.memoryBytes>>20)
 }

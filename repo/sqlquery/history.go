@@ -1,6 +1,7 @@
 package sqlquery
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"iter"
@@ -14,11 +15,12 @@ import (
 	"aergo/repo/exchange"
 	"aergo/repo/query"
 	"aergo/repo/sqlquery/dialect"
+	"aergo/repo/sqlquery/lexeme"
 )
 
 // history is a virtual table whose rows are made while they are read: the log, a diff and the like.
 type history struct {
-	session   *session
+	session   *Session
 	name      string
 	columns   []dialect.Column
 	arguments []string // what they are called
@@ -40,10 +42,10 @@ func columnsOfKinds(list string) []dialect.Column {
 func (h *history) declaration() string {
 	var columns []string
 	for _, c := range h.columns {
-		columns = append(columns, quote(c.Name)+" "+declarations[c.Kind])
+		columns = append(columns, lexeme.Quote(c.Name)+" "+declarations[c.Kind])
 	}
 	for _, a := range h.arguments {
-		columns = append(columns, quote("of "+a)+" HIDDEN")
+		columns = append(columns, lexeme.Quote("of "+a)+" HIDDEN")
 	}
 	return "CREATE TABLE x (" + strings.Join(columns, ", ") + ")"
 }
@@ -162,7 +164,7 @@ func (c *historyCursor) Column(to sqlite3.Context, n int) error {
 }
 
 // allHistories returns the tables about the history of the repository and what it has.
-func (s *session) allHistories() []*history {
+func (s *Session) allHistories() []*history {
 	all := []*history{
 		{name: "aergo_log", columns: columnsOfKinds("block, height integer, time, author, message, applied integer, excluded integer, producer"), arguments: []string{"REVISION"}, rows: s.log},
 		{name: "aergo_diff", columns: columnsOfKinds("table_name, key, kind, field, before any, after any"), arguments: []string{"TABLE", "FROM", "TO"}, rows: s.diff},
@@ -184,19 +186,10 @@ func (s *session) allHistories() []*history {
 }
 
 // revision is the one that was given, or else that of the query.
-func (s *session) revision(given string) string {
-	if given == "" {
-		return s.at
-	}
-	return given
-}
+func (s *Session) revision(given string) string { return cmp.Or(given, s.at) }
 
-func (s *session) log(arguments []string, yield func(...any) error) error {
-	rev := s.revision(arguments[0])
-	if rev == "" {
-		rev = "HEAD"
-	}
-	return s.source.Log(s.ctx, rev, 0, func(b query.Block) error {
+func (s *Session) log(arguments []string, yield func(...any) error) error {
+	return s.source.Log(s.ctx, cmp.Or(s.revision(arguments[0]), "HEAD"), 0, func(b query.Block) error {
 		author, message := b.Producer.Name, ""
 		if len(b.Batches) > 0 {
 			author, message = b.Batches[0].Author.Name, b.Batches[0].Message
@@ -210,7 +203,7 @@ func (s *session) log(arguments []string, yield func(...any) error) error {
 
 // named returns the name of the table that an argument means at one of some revisions, whatever its capitals are, and false if there
 // is none.
-func (s *session) named(name string, revisions ...string) (string, bool) {
+func (s *Session) named(name string, revisions ...string) (string, bool) {
 	for _, rev := range revisions {
 		if _, err := s.reader.Table(s.ctx, name, rev); !errors.Is(err, query.ErrNoTable) {
 			return name, true // or another error, which comes up again
@@ -222,16 +215,12 @@ func (s *session) named(name string, revisions ...string) (string, bool) {
 	return name, false
 }
 
-func (s *session) diff(arguments []string, yield func(...any) error) error {
+func (s *Session) diff(arguments []string, yield func(...any) error) error {
 	from, to := arguments[1], s.revision(arguments[2])
 	name := arguments[0]
 	if name != "" {
-		before := from
-		if before == "" {
-			before = "HEAD"
-		}
 		var ok bool
-		if name, ok = s.named(name, to, before); !ok && (from != "" || to == "") {
+		if name, ok = s.named(name, to, cmp.Or(from, "HEAD")); !ok && (from != "" || to == "") {
 			return fmt.Errorf("table %q: %w", name, query.ErrNoTable)
 		}
 	}
@@ -251,7 +240,7 @@ func (s *session) diff(arguments []string, yield func(...any) error) error {
 	})
 }
 
-func (s *session) history(arguments []string, yield func(...any) error) error {
+func (s *Session) history(arguments []string, yield func(...any) error) error {
 	rev := s.revision(arguments[2])
 	name, _ := s.named(arguments[0], rev)
 	return s.source.History(s.ctx, name, arguments[1], rev, func(c query.Change) error {
@@ -259,7 +248,7 @@ func (s *session) history(arguments []string, yield func(...any) error) error {
 	})
 }
 
-func (s *session) blame(arguments []string, yield func(...any) error) error {
+func (s *Session) blame(arguments []string, yield func(...any) error) error {
 	rev := s.revision(arguments[2])
 	name, _ := s.named(arguments[0], rev)
 	fields, err := s.source.Blame(s.ctx, name, arguments[1], rev)
@@ -271,7 +260,7 @@ func (s *session) blame(arguments []string, yield func(...any) error) error {
 	return err
 }
 
-func (s *session) branches(_ []string, yield func(...any) error) error {
+func (s *Session) branches(_ []string, yield func(...any) error) error {
 	all, current, err := s.source.Branches(s.ctx)
 	for _, b := range all {
 		if err := yield(string(b.Name), b.Head.String(), string(b.Parent), b.Name == current); err != nil {
@@ -281,7 +270,7 @@ func (s *session) branches(_ []string, yield func(...any) error) error {
 	return err
 }
 
-func (s *session) tags(_ []string, yield func(...any) error) error {
+func (s *Session) tags(_ []string, yield func(...any) error) error {
 	all, err := s.source.Tags(s.ctx)
 	for _, t := range all {
 		if err := yield(string(t.Name), t.Block.String()); err != nil {
@@ -291,7 +280,7 @@ func (s *session) tags(_ []string, yield func(...any) error) error {
 	return err
 }
 
-func (s *session) tableNames(arguments []string, yield func(...any) error) error {
+func (s *Session) tableNames(arguments []string, yield func(...any) error) error {
 	all, err := s.source.Tables(s.ctx, s.revision(arguments[0]))
 	for _, t := range all {
 		if err := yield(t.Name, t.Rows); err != nil {
@@ -304,7 +293,7 @@ func (s *session) tableNames(arguments []string, yield func(...any) error) error
 	return s.viewNames(arguments, func(view ...any) error { return yield(view[0]) })
 }
 
-func (s *session) columnNames(arguments []string, yield func(...any) error) error {
+func (s *Session) columnNames(arguments []string, yield func(...any) error) error {
 	rev := s.revision(arguments[0])
 	all, err := s.source.Tables(s.ctx, rev)
 	if err != nil {
@@ -328,7 +317,7 @@ func (s *session) columnNames(arguments []string, yield func(...any) error) erro
 	return s.viewColumns(rev, yield)
 }
 
-func (s *session) excluded(arguments []string, yield func(...any) error) error {
+func (s *Session) excluded(arguments []string, yield func(...any) error) error {
 	return s.source.Excluded(s.ctx, s.revision(arguments[0]), func(x exchange.Exclusion) error {
 		var key any
 		if len(x.Key) > 0 {

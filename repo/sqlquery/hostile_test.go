@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -76,6 +77,32 @@ func TestQueriesAreBounded(t *testing.T) {
 	})
 	if !errors.Is(err, enough) || n != 5_000 {
 		t.Errorf("%v after %d rows", err, n)
+	}
+}
+
+// lateEnd is a context that ends once it has been asked a number of times.
+type lateEnd struct {
+	context.Context
+	left *atomic.Int64
+}
+
+func (c lateEnd) Err() error {
+	if c.left.Add(-1) < 0 {
+		return context.Canceled
+	}
+	return nil
+}
+
+// TestQueryEndsWithItsContextAtAnyMoment ends one while SQLite starts, prepares and runs. Callers tell a timeout
+// from a failure by the error.
+func TestQueryEndsWithItsContextAtAnyMoment(t *testing.T) {
+	for asked := range int64(20) {
+		ctx := lateEnd{t.Context(), new(atomic.Int64)}
+		ctx.left.Store(asked)
+		err := sqlquery.QueryWithin(ctx, 16<<20, 1<<20, nowhere{}, endless+"count(*) FROM c", func(sqlquery.Row) error { return nil })
+		if !errors.Is(err, context.Canceled) {
+			t.Errorf("after %d looks at the context: %v", asked, err)
+		}
 	}
 }
 

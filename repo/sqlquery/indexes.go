@@ -7,7 +7,7 @@ import (
 )
 
 // hasIndexes says whether a table that the script has named has an index.
-func (s *session) hasIndexes() bool {
+func (s *Session) hasIndexes() bool {
 	for _, t := range s.tables {
 		if t.indexes != nil {
 			return true
@@ -17,7 +17,7 @@ func (s *session) hasIndexes() bool {
 }
 
 // indexNames gives the rows of aergo_indexes.
-func (s *session) indexNames(arguments []string, yield func(...any) error) error {
+func (s *Session) indexNames(arguments []string, yield func(...any) error) error {
 	revision := s.revision(arguments[0])
 	all, err := s.source.Tables(s.ctx, revision)
 	if err != nil {

@@ -17,7 +17,7 @@ import (
 
 // registerPostgres gives SQLite those functions of dates and texts that the tools of Postgres write.
 // Each is NULL if an argument is.
-func (s *session) registerPostgres() (err error) {
+func (s *Session) registerPostgres() (err error) {
 	add := func(name string, arguments int, do func(args []sqlite3.Value) (any, error)) {
 		if err == nil {
 			err = s.conn.CreateFunction(name, arguments, pure, strict(do))

@@ -1,6 +1,7 @@
 package sqlquery
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -21,7 +22,7 @@ var (
 
 // Query answers the statements of a script, one after the other. It looks at all of them before it runs the first.
 func Query(ctx context.Context, source Source, req Request, fn func(Row) error) error {
-	return within(ctx, limits{memoryBytes: memoryBytes, valueBytes: valueBytes}, source, req, fn)
+	return within(ctx, limitsOf(memoryBytes), source, req, fn)
 }
 
 func within(ctx context.Context, most limits, source Source, req Request, fn func(Row) error) error {
@@ -38,18 +39,18 @@ func within(ctx context.Context, most limits, source Source, req Request, fn fun
 		return err
 	}
 	s := newSession(ctx, most, source, req.At, words)
-	defer s.close()
+	defer s.Close()
 	if len(script) > 1 {
 		for _, st := range script {
-			if err := s.try(st, nil); err != nil {
+			if _, err := s.Describe(st); err != nil {
 				return err
 			}
 		}
 	}
 	for _, st := range script {
-		err := NoteCut(fn, func(fn func(Row) error) error { return s.answer(st, fn) })
+		err := NoteCut(fn, func(fn func(Row) error) error { return s.Answer(st, fn) })
 		if err == nil && req.LeftOut {
-			err = s.tellLeftOut(fn)
+			err = s.TellLeftOut(fn)
 		}
 		if err != nil {
 			return err
@@ -58,37 +59,20 @@ func within(ctx context.Context, most limits, source Source, req Request, fn fun
 	return nil
 }
 
-// Session answers queries one by one, about a present state that can change between them.
-type Session struct{ in *session }
-
-// NewSession returns a session for a script that has names, in lower case. ctx bounds all of it.
-func NewSession(ctx context.Context, source Source, names map[string]bool) *Session {
-	return &Session{newSession(ctx, limits{memoryBytes: memoryBytes, valueBytes: valueBytes}, source, "", names)}
-}
-
-// Answer calls fn with the answer to a query.
-func (s *Session) Answer(st *dialect.Statement, fn func(Row) error) error { return s.in.answer(st, fn) }
-
-// TellLeftOut calls fn with the exceptions that were left out since the last call, if there are any.
-func (s *Session) TellLeftOut(fn func(Row) error) error { return s.in.tellLeftOut(fn) }
-
-// Refresh has the next query see the state that the source has now.
+// Refresh makes the next query see the state that the source has now.
 func (s *Session) Refresh() {
-	s.in.reader = s.in.source.Reader()
-	clear(s.in.tables)
-	clear(s.in.modules)
+	s.reader = s.source.Reader()
+	clear(s.tables)
+	clear(s.modules)
 }
 
-// Close ends the session.
-func (s *Session) Close() { s.in.close() }
-
-// answer runs a statement. It begins in the way that is fast and fits nearly all: with integers of 64 bits. Where a
-// larger one turns up, or an exception, it begins again, and passes over the rows that fn has had.
-func (s *session) answer(st *dialect.Statement, fn func(Row) error) error {
+// Answer calls fn with the answer to a query. It starts with 64-bit integers and no exceptions, which is fast
+// and nearly always enough. If it is not, Answer starts again and skips the rows that fn has had.
+func (s *Session) Answer(st *dialect.Statement, fn func(Row) error) error {
 	p := &progress{fn: fn}
 	defer clear(s.rowByRow)
 	for {
-		err := s.try(st, p)
+		err := s.try(st, func(prepared *sqlite3.Stmt, q *dialect.Query) error { return s.run(prepared, q, p) })
 		if !s.again {
 			return err
 		}
@@ -96,8 +80,34 @@ func (s *session) answer(st *dialect.Statement, fn func(Row) error) error {
 	}
 }
 
-// try prepares a statement, and runs it unless p is nil.
-func (s *session) try(st *dialect.Statement, p *progress) (err error) {
+// Describe returns the columns of the answer to a query without running it. Its parameters need no values.
+func (s *Session) Describe(st *dialect.Statement) (columns []Column, err error) {
+	err = s.try(st, func(prepared *sqlite3.Stmt, q *dialect.Query) error {
+		if q.Explains {
+			columns = explainColumns()
+			return nil
+		}
+		for i, kind := range kindsOf(prepared, q) {
+			columns = append(columns, Column{Name: prepared.ColumnName(i), Type: TypeOf(kind)})
+		}
+		return nil
+	})
+	return columns, err
+}
+
+// kindsOf returns the kinds of the columns of a result. They are unknown if SQLite counts other columns.
+func kindsOf(prepared *sqlite3.Stmt, q *dialect.Query) []dialect.Kind {
+	kinds := make([]dialect.Kind, prepared.ColumnCount())
+	if len(q.Columns) == len(kinds) {
+		for i, c := range q.Columns {
+			kinds[i] = c.Kind
+		}
+	}
+	return kinds
+}
+
+// try makes one attempt at a statement: it prepares and binds it, and calls use with it.
+func (s *Session) try(st *dialect.Statement, use func(*sqlite3.Stmt, *dialect.Query) error) (err error) {
 	var prepared *sqlite3.Stmt
 	defer s.endAttempt()
 	defer func() {
@@ -106,33 +116,33 @@ func (s *session) try(st *dialect.Statement, p *progress) (err error) {
 		}
 	}()
 	if err := s.open(); err != nil {
-		return err
+		return cmp.Or(s.ctx.Err(), err) // SQLite reports an interrupted start in words of its own
 	}
 	q, err := st.Write(s, s.wide)
 	if err != nil {
 		return err
 	}
+
 	s.query, s.failed = q, nil
-	prepared, _, err = s.conn.Prepare(q.Text)
-	if err != nil {
+	if prepared, _, err = s.conn.Prepare(q.Text); err != nil {
 		return s.fault(q, err)
 	}
 	if err = bind(prepared, q.Values); err != nil {
 		err = s.fault(q, err)
-	} else if p != nil {
-		err = s.run(prepared, q, p)
+	} else {
+		err = use(prepared, q)
 	}
-	_ = prepared.Close() // says again what Step has said
+	_ = prepared.Close() // only repeats the error of Step
 	return err
 }
 
 // broken returns what a panic below a statement means, and gives back the memory of an SQLite that has none left.
-func (s *session) broken(st *sqlite3.Stmt, cause any) error {
+func (s *Session) broken(st *sqlite3.Stmt, cause any) error {
 	func() {
 		defer func() { _ = recover() }()
 		_ = st.Close()
 	}()
-	s.close()
+	s.Close()
 	s.conn = nil
 	if text := fmt.Sprint(cause); !strings.Contains(text, "out of memory") {
 		return fmt.Errorf("sqlite: %s", text)
@@ -144,17 +154,11 @@ func (s *session) broken(st *sqlite3.Stmt, cause any) error {
 var errAgain = errors.New("exceptions or integers of more than 64 bits")
 
 // run gives the rows of a statement to whoever has asked.
-func (s *session) run(st *sqlite3.Stmt, q *dialect.Query, p *progress) error {
+func (s *Session) run(st *sqlite3.Stmt, q *dialect.Query, p *progress) error {
 	if q.Explains {
 		return s.explain(st, q, p.fn)
 	}
-	n := st.ColumnCount()
-	kinds := make([]dialect.Kind, n)
-	if len(q.Columns) == n {
-		for i, c := range q.Columns {
-			kinds[i] = c.Kind
-		}
-	}
+	kinds := kindsOf(st, q)
 	if p.columns == nil {
 		for i, kind := range kinds {
 			p.columns = append(p.columns, Column{Name: st.ColumnName(i), Type: typeOf(kind)})
@@ -169,7 +173,7 @@ func (s *session) run(st *sqlite3.Stmt, q *dialect.Query, p *progress) error {
 }
 
 // step takes the rows of a statement, whose columns have these kinds.
-func (s *session) step(st *sqlite3.Stmt, q *dialect.Query, kinds []dialect.Kind, p *progress) error {
+func (s *Session) step(st *sqlite3.Stmt, q *dialect.Query, kinds []dialect.Kind, p *progress) error {
 	p.begin(q.HasSeveralTables())
 	var cells []byte
 	ends := make([]int, len(kinds))
@@ -191,7 +195,7 @@ func (s *session) step(st *sqlite3.Stmt, q *dialect.Query, kinds []dialect.Kind,
 }
 
 // fault returns what an error of SQLite's means.
-func (s *session) fault(q *dialect.Query, err error) error {
+func (s *Session) fault(q *dialect.Query, err error) error {
 	detail := strings.TrimPrefix(strings.TrimPrefix(err.Error(), "sqlite3: "), "SQL logic error: ")
 	switch {
 	case s.ctx.Err() != nil:
@@ -224,4 +228,25 @@ func (s *session) fault(q *dialect.Query, err error) error {
 		at = len(q.Text) - len(e.SQL())
 	}
 	return q.ErrorAt(at, help, "%s", detail)
+}
+
+// bind gives a statement the values of its parameters. One that gets none is NULL.
+func bind(st *sqlite3.Stmt, values []any) error {
+	for i, v := range values {
+		var err error
+		switch v := v.(type) {
+		case bool:
+			err = st.BindBool(i+1, v)
+		case int64:
+			err = st.BindInt64(i+1, v)
+		case string:
+			err = st.BindText(i+1, v)
+		case []byte:
+			err = st.BindBlob(i+1, v)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }

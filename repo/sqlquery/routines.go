@@ -14,7 +14,7 @@ import (
 )
 
 // Routine implements dialect.Catalogue. The number that it gives serves one attempt at an answer.
-func (s *session) Routine(contract, name, revision string) (dialect.Routine, error) {
+func (s *Session) Routine(contract, name, revision string) (dialect.Routine, error) {
 	contracts, err := routine.At(s.ctx, s.reader, s.revision(revision))
 	if err != nil {
 		return dialect.Routine{}, err
@@ -52,7 +52,7 @@ func typeCalled(name string) value.Type {
 }
 
 // callRoutine is dialect.RoutineFunction.
-func (s *session) callRoutine(to sqlite3.Context, args ...sqlite3.Value) {
+func (s *Session) callRoutine(to sqlite3.Context, args ...sqlite3.Value) {
 	f := s.routines[args[0].Int()]
 	values := make([][]byte, len(f.Parameters))
 	for i, p := range f.Parameters {
@@ -109,7 +109,7 @@ func argumentOf(v sqlite3.Value, kind dialect.Kind, typ value.Type) []byte {
 }
 
 // routineNames gives the rows of aergo_functions.
-func (s *session) routineNames(arguments []string, yield func(...any) error) error {
+func (s *Session) routineNames(arguments []string, yield func(...any) error) error {
 	contracts, err := routine.At(s.ctx, s.reader, s.revision(arguments[0]))
 	if err != nil {
 		return err

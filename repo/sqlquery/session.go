@@ -31,8 +31,14 @@ const (
 	maxColumns  = 1_900 // of a table in SQLite, which takes 2,000
 )
 
-// session is an SQLite that knows the tables of a repository. It is a dialect.Catalogue.
-type session struct {
+// limitsOf returns the usual limits for a memory bound.
+func limitsOf(memoryBytes int64) limits {
+	return limits{memoryBytes: memoryBytes, valueBytes: min(valueBytes, int(memoryBytes))}
+}
+
+// Session answers queries one at a time, about a state that may change between them. It is an SQLite that
+// knows the tables of a repository, and implements dialect.Catalogue. It is for one goroutine.
+type Session struct {
 	limits
 	ctx    context.Context
 	source Source
@@ -74,7 +80,7 @@ func (l limits) newAttempt() attempt {
 }
 
 // endAttempt gives back what an attempt has, also if SQLite has broken down in it.
-func (s *session) endAttempt() {
+func (s *Session) endAttempt() {
 	for c := range s.cursors {
 		c.stop()
 	}
@@ -87,16 +93,21 @@ type tableRef struct {
 	each           bool
 }
 
-func newSession(ctx context.Context, most limits, source Source, at string, names map[string]bool) *session {
+// NewSession returns a session for a script that has these names, in lower case. ctx bounds all of it.
+func NewSession(ctx context.Context, source Source, names map[string]bool) *Session {
+	return newSession(ctx, limitsOf(memoryBytes), source, "", names)
+}
+
+func newSession(ctx context.Context, most limits, source Source, at string, names map[string]bool) *Session {
 	most.steps = cmp.Or(most.steps, routine.StatementSteps)
-	return &session{
+	return &Session{
 		ctx: ctx, limits: most, source: source, at: at, reader: source.Reader(), tables: map[tableRef]*rowsTable{}, modules: map[string]*rowsTable{},
 		histories: map[string]*dialect.Table{}, words: names, misfits: map[string]bool{}, rowByRow: map[string]bool{},
 		attempt: most.newAttempt(),
 	}
 }
 
-func (s *session) open() error {
+func (s *Session) open() error {
 	if s.conn != nil {
 		return nil
 	}
@@ -129,7 +140,8 @@ func (s *session) open() error {
 	return err
 }
 
-func (s *session) close() {
+// Close ends the session.
+func (s *Session) Close() {
 	vfs.Unregister(s.files)
 	s.indexes.Close()
 	if s.conn == nil {
@@ -157,7 +169,7 @@ func authorise(action sqlite3.AuthorizerActionCode, name, function, _, _ string)
 }
 
 // fail remembers an error of ours, of which SQLite keeps the text alone.
-func (s *session) fail(err error) error {
+func (s *Session) fail(err error) error {
 	if s.failed == nil {
 		s.failed = err
 	}
@@ -165,18 +177,15 @@ func (s *session) fail(err error) error {
 }
 
 // misfit has an attempt end, and the next one take the columns of a table for what they hold.
-func (s *session) misfit(what string) error {
+func (s *Session) misfit(what string) error {
 	s.again, s.wide, s.misfits[what] = true, true, true
 	clear(s.tables)
 	return errAgain
 }
 
 // Table implements dialect.Catalogue.
-func (s *session) Table(name, revision string, each bool) (*dialect.Table, error) {
-	if revision == "" {
-		revision = s.at
-	}
-	ref := tableRef{name, revision, each}
+func (s *Session) Table(name, revision string, each bool) (*dialect.Table, error) {
+	ref := tableRef{name, s.revision(revision), each}
 	if t := s.tables[ref]; t != nil {
 		return t.described(), nil
 	}
@@ -193,7 +202,7 @@ func (s *session) Table(name, revision string, each bool) (*dialect.Table, error
 }
 
 // declare makes a table known to SQLite, in the place of one that had its name.
-func (s *session) declare(t *rowsTable) error {
+func (s *Session) declare(t *rowsTable) error {
 	connect := func(db *sqlite3.Conn, _, _, _ string, _ ...string) (*rowsTable, error) {
 		return t, db.DeclareVTab(t.declaration())
 	}
@@ -201,7 +210,7 @@ func (s *session) declare(t *rowsTable) error {
 }
 
 // Function implements dialect.Catalogue.
-func (s *session) Function(name string) (*dialect.Table, error) {
+func (s *Session) Function(name string) (*dialect.Table, error) {
 	if name == "json_each" || name == "json_tree" {
 		return jsonTable(name), nil
 	}
@@ -234,7 +243,7 @@ func jsonTable(name string) *dialect.Table {
 }
 
 // Count implements dialect.Catalogue.
-func (s *session) Count(described *dialect.Table, all []dialect.Condition) (n uint64, known bool, err error) {
+func (s *Session) Count(described *dialect.Table, all []dialect.Condition) (n uint64, known bool, err error) {
 	t := s.modules[described.Name]
 	if t == nil || t.ref.each {
 		return 0, false, nil

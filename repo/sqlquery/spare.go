@@ -15,12 +15,12 @@ const briefly = 10 * time.Millisecond
 // Use calls fn with a session, as NewSession makes them, that may take so much memory: see View.MemoryBytes. That has to be the
 // same each time.
 func (p *Spare) Use(ctx context.Context, source Source, names map[string]bool, memoryBytes int64, fn func(s *Session) error) (err error) {
-	s := &Session{newSession(ctx, limits{memoryBytes: memoryBytes, valueBytes: min(valueBytes, int(memoryBytes))}, source, "", names)}
+	s := newSession(ctx, limitsOf(memoryBytes), source, "", names)
 	if old := p.kept; old != nil {
-		s.in.conn, s.in.files = old.in.conn, old.in.files
-		*old.in = *s.in // at the address that SQLite's functions know
+		s.conn, s.files = old.conn, old.files
+		*old = *s // at the address that SQLite's functions know
 		s, p.kept = old, nil
-		s.in.conn.SetInterrupt(ctx)
+		s.conn.SetInterrupt(ctx)
 	}
 
 	keep := false
@@ -29,13 +29,13 @@ func (p *Spare) Use(ctx context.Context, source Source, names map[string]bool, m
 			s.Close()
 			return
 		}
-		s.in.indexes.Close()
+		s.indexes.Close()
 		p.kept = s
 	}()
 
 	began := time.Now()
 	err = fn(s)
-	keep = err == nil && p.kept == nil && s.in.conn != nil && time.Since(began) < briefly
+	keep = err == nil && p.kept == nil && s.conn != nil && time.Since(began) < briefly
 	return err
 }
 

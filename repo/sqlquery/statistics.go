@@ -11,7 +11,7 @@ import (
 )
 
 // registerStatistics gives SQLite the median, and the measures of how numbers spread.
-func (s *session) registerStatistics() error {
+func (s *Session) registerStatistics() error {
 	err := s.conn.CreateWindowFunction("num_median", 1, pure, func() sqlite3.AggregateFunction { return &median{session: s} })
 	for name, kind := range map[string]spread{
 		"num_var_pop": {}, "num_var_samp": {isSample: true}, "num_stddev_pop": {isRoot: true}, "num_stddev_samp": {isSample: true, isRoot: true},
@@ -95,7 +95,7 @@ func rootOfQuotient(a, b exact.Number, least int) exact.Number {
 
 // median keeps all its numbers. It sorts them when it is first asked, and keeps them so for the further rows of a window.
 type median struct {
-	session   *session
+	session   *Session
 	numbers   []exact.Number
 	isSorted  bool
 	sizeBytes int64

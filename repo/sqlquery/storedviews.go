@@ -10,6 +10,7 @@ import (
 	"aergo/contract/value"
 	"aergo/repo/query"
 	"aergo/repo/sqlquery/dialect"
+	"aergo/repo/sqlquery/lexeme"
 	"aergo/repo/state/key"
 )
 
@@ -24,7 +25,7 @@ const (
 type storedView struct{ name, definition string }
 
 // viewsAt returns the views at a revision, by their names.
-func (s *session) viewsAt(revision string) (all []storedView, err error) {
+func (s *Session) viewsAt(revision string) (all []storedView, err error) {
 	t, err := s.reader.Table(s.ctx, ViewTable, revision)
 	if errors.Is(err, query.ErrNoTable) || err != nil && s.reader.Repository().MayRead(ViewTable) != nil {
 		return nil, nil // a clone of some tables has none
@@ -51,7 +52,7 @@ func (s *session) viewsAt(revision string) (all []storedView, err error) {
 }
 
 // viewAt returns the view that a name means, whatever its capitals are; the zero one if there is none.
-func (s *session) viewAt(name, revision string) (storedView, error) {
+func (s *Session) viewAt(name, revision string) (storedView, error) {
 	all, err := s.viewsAt(revision)
 	at := slices.IndexFunc(all, func(v storedView) bool { return v.name == name })
 	if at < 0 {
@@ -65,12 +66,12 @@ func (s *session) viewAt(name, revision string) (storedView, error) {
 
 // ViewName returns the name of the view that a statement means by one, and the empty text if there is none.
 func (s *Session) ViewName(name string) (string, error) {
-	v, err := s.in.viewAt(name, "")
+	v, err := s.viewAt(name, "")
 	return v.name, err
 }
 
 // viewInstead returns the view that has the name of a table which is missing, and else the error about that.
-func (s *session) viewInstead(ref tableRef, missing error) (*dialect.Table, error) {
+func (s *Session) viewInstead(ref tableRef, missing error) (*dialect.Table, error) {
 	v, err := s.viewAt(ref.name, ref.revision)
 	switch {
 	case err != nil:
@@ -86,7 +87,7 @@ func (s *session) viewInstead(ref tableRef, missing error) (*dialect.Table, erro
 }
 
 // viewNames gives the rows of aergo_views.
-func (s *session) viewNames(arguments []string, yield func(...any) error) error {
+func (s *Session) viewNames(arguments []string, yield func(...any) error) error {
 	all, err := s.viewsAt(s.revision(arguments[0]))
 	for _, v := range all {
 		if err := yield(v.name, v.definition); err != nil {
@@ -97,16 +98,16 @@ func (s *session) viewNames(arguments []string, yield func(...any) error) error 
 }
 
 // viewColumns gives the rows that aergo_columns has for views. One whose query fails has none.
-func (s *session) viewColumns(revision string, yield func(...any) error) error {
+func (s *Session) viewColumns(revision string, yield func(...any) error) error {
 	all, err := s.viewsAt(revision)
 	if err != nil {
 		return err
 	}
-	other := &Session{newSession(s.ctx, s.limits, s.source, revision, map[string]bool{})} // this SQLite is in the middle of a statement
+	other := newSession(s.ctx, s.limits, s.source, revision, map[string]bool{}) // this SQLite is in the middle of a statement
 	defer other.Close()
 
 	for _, v := range all {
-		script, _, err := dialect.Parse("SELECT * FROM " + quote(v.name))
+		script, _, err := dialect.Parse("SELECT * FROM " + lexeme.Quote(v.name))
 		if err != nil {
 			return err
 		}

@@ -12,12 +12,13 @@ import (
 	"aergo/repo/index"
 	"aergo/repo/query"
 	"aergo/repo/sqlquery/dialect"
+	"aergo/repo/sqlquery/lexeme"
 	"aergo/repo/state/key"
 )
 
 // rowsTable is a table of the repository as a virtual table of SQLite's.
 type rowsTable struct {
-	session *session
+	session *Session
 	ref     tableRef
 	module  string // by which SQLite knows it
 	rows    *query.TableReader
@@ -36,7 +37,7 @@ type rowsTable struct {
 	only     func() (tuples [][]byte, ok bool, err error) // the keys of the rows that may count, ascending; nil or false for all
 }
 
-func (s *session) newTable(ref tableRef) (*rowsTable, error) {
+func (s *Session) newTable(ref tableRef) (*rowsTable, error) {
 	rows, err := s.reader.Table(s.ctx, ref.name, ref.revision)
 	if errors.Is(err, query.ErrNoTable) {
 		if name, ok := s.inOtherCase(ref); ok {
@@ -93,7 +94,7 @@ func keysAmong(columns []column) (keys []int) {
 }
 
 // inOtherCase returns the name of the only table that a name means if capitals do not count, as they do not in SQL.
-func (s *session) inOtherCase(ref tableRef) (name string, ok bool) {
+func (s *Session) inOtherCase(ref tableRef) (name string, ok bool) {
 	all, err := s.source.Tables(s.ctx, ref.revision)
 	for _, t := range all {
 		if strings.EqualFold(t.Name, ref.name) {
@@ -110,7 +111,7 @@ func (s *session) inOtherCase(ref tableRef) (name string, ok bool) {
 const firstInteger = 0x03
 
 // isMentioned says whether a script has all parts of a column's name.
-func (s *session) isMentioned(name string) bool {
+func (s *Session) isMentioned(name string) bool {
 	for part := range strings.SplitSeq(strings.ToLower(name), ".") {
 		if !s.words[part] && !s.words[strings.ToLower(name)] {
 			return false
@@ -130,8 +131,6 @@ func (t *rowsTable) described() *dialect.Table {
 	return out
 }
 
-func quote(name string) string { return `"` + strings.ReplaceAll(name, `"`, `""`) + `"` }
-
 // declaration is the table as SQLite is told of it. Its key tells rows apart, as a rowid would.
 func (t *rowsTable) declaration() string {
 	var columns, keys []string
@@ -141,19 +140,19 @@ func (t *rowsTable) declaration() string {
 			declared, _, _ = strings.Cut(declared, " ")
 			declared += " HIDDEN"
 		}
-		columns = append(columns, quote(c.name)+" "+declared)
+		columns = append(columns, lexeme.Quote(c.name)+" "+declared)
 		if c.key >= 0 {
-			keys = append(keys, quote(c.name))
+			keys = append(keys, lexeme.Quote(c.name))
 		}
 	}
 	if t.measures != nil { // SQLite would say that it uses all of those
-		keys = []string{quote(dialect.KeyColumn)}
+		keys = []string{lexeme.Quote(dialect.KeyColumn)}
 	}
 	revision := "revision"
 	for slices.ContainsFunc(t.columns, func(c column) bool { return strings.EqualFold(c.name, revision) }) {
 		revision += "~"
 	}
-	return "CREATE TABLE x (" + strings.Join(columns, ", ") + ", " + quote(revision) + " HIDDEN, " + quote(dialect.KeyColumn) + " HIDDEN, PRIMARY KEY (" + strings.Join(keys, ", ") + ")) WITHOUT ROWID"
+	return "CREATE TABLE x (" + strings.Join(columns, ", ") + ", " + lexeme.Quote(revision) + " HIDDEN, " + lexeme.Quote(dialect.KeyColumn) + " HIDDEN, PRIMARY KEY (" + strings.Join(keys, ", ") + ")) WITHOUT ROWID"
 }
 
 // isKeyed says whether rows are sorted by this part of the key as SQLite sorts it.

@@ -17,7 +17,7 @@ import (
 const patternHelp = `write fox* "red fox" OR wolf, and AND NOT text MATCH '...' for words that are not to be there`
 
 // registerWords gives SQLite the functions that look for words.
-func (s *session) registerWords() error {
+func (s *Session) registerWords() error {
 	return errors.Join(
 		s.conn.CreateFunction("matches", -1, pure, s.ranking(func(to sqlite3.Context, rank float64) { to.ResultBool(rank > 0) })),
 		s.conn.CreateFunction("match_rank", -1, pure, s.ranking(func(to sqlite3.Context, rank float64) {
@@ -27,7 +27,7 @@ func (s *session) registerWords() error {
 }
 
 // ranking makes a function of texts and a pattern, which gives what answer makes of their rank. NULL has no words.
-func (s *session) ranking(answer func(to sqlite3.Context, rank float64)) sqlite3.ScalarFunction {
+func (s *Session) ranking(answer func(to sqlite3.Context, rank float64)) sqlite3.ScalarFunction {
 	var written string
 	var pattern *fulltext.Pattern
 	var texts [][]byte

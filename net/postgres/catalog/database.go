@@ -16,9 +16,9 @@ import (
 	"aergo/contract/table/keyless"
 	"aergo/contract/value"
 	"aergo/net/postgres/evaluate"
-	"aergo/net/postgres/pgsql"
 	"aergo/net/postgres/wiretype"
 	"aergo/repo/index"
+	"aergo/repo/sqlquery/lexeme"
 )
 
 // relation is a table, a view or an index.
@@ -291,7 +291,7 @@ func literal(enc []byte, t evaluate.Type) string {
 	} else if value.KindOf(enc) == value.KindNull || value.Absent(enc) {
 		return ""
 	}
-	return pgsql.Literal(text) + "::" + t.String()
+	return lexeme.Literal(text) + "::" + t.String()
 }
 
 // constrain adds a constraint to a table, with its index. Without a name it gets the one that Postgres would

@@ -107,8 +107,6 @@ func ofKind(all []*relation, kind string) []*relation {
 	return slices.DeleteFunc(slices.Clone(all), func(r *relation) bool { return r.kind != kind })
 }
 
-func number(n int64) exact.Number { return exact.Int(n) }
-
 func (d *database) databases() []string {
 	var all []string
 	if d.session.Databases != nil {
@@ -132,7 +130,7 @@ func databaseRow(name string) row {
 func classRow(r *relation) row {
 	out := row{
 		"oid": r.oid, "relname": r.name, "relnamespace": r.schema, "relowner": userOID, "relkind": r.kind,
-		"reltuples": number(r.rows), "relhasindex": r.indexes != nil, "relnatts": len(r.columns), "relpersistence": "p",
+		"reltuples": exact.Int(r.rows), "relhasindex": r.indexes != nil, "relnatts": len(r.columns), "relpersistence": "p",
 		"relispopulated": true, "relreplident": "n",
 	}
 	if r.kind == "r" {

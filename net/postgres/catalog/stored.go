@@ -9,6 +9,7 @@ import (
 	"aergo/net/postgres/pgsql"
 	"aergo/net/postgres/wiretype"
 	"aergo/repo/sqlquery"
+	"aergo/repo/sqlquery/lexeme"
 )
 
 // ask returns the rows of an answer in aergo's SQL.
@@ -27,7 +28,7 @@ func (d *database) ask(sql string) (rows [][]any) {
 
 // columnsFound returns the columns that a query finds in a view, or in a table which does not state them.
 func (d *database) columnsFound(name string) (columns []column, err error) {
-	err = d.session.Query(d.ctx, "SELECT * FROM "+pgsql.Quote(name)+" LIMIT 0", func(r sqlquery.Row) error {
+	err = d.session.Query(d.ctx, "SELECT * FROM "+lexeme.Quote(name)+" LIMIT 0", func(r sqlquery.Row) error {
 		for _, c := range r.Columns {
 			columns = append(columns, column{name: c.Name, typ: evaluate.Type(wiretype.Of(c.Type))})
 		}

@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"aergo/contract/exact"
 	"aergo/net/postgres/evaluate"
 	"aergo/net/postgres/pgsql"
 )
@@ -140,7 +141,7 @@ func zero(t evaluate.Type) any {
 	case category == "A":
 		return evaluate.Array{}
 	case t == evaluate.Float4:
-		return number(0)
+		return exact.Int(0)
 	case category == "N" || category == "U":
 		return int64(0)
 	}

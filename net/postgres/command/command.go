@@ -2,8 +2,6 @@
 // cursors and COPY. It cuts scripts into statements, too. It runs nothing, and leaves all other statements to others.
 package command
 
-import "fmt"
-
 // Command is one of the types below.
 type Command interface{ isCommand() }
 
@@ -82,27 +80,3 @@ type Modes struct {
 	Isolation string // in lower case
 	ReadOnly  string // on or off
 }
-
-// Error is what is wrong with a command.
-type Error struct {
-	Code, Message, Help string
-}
-
-func (e *Error) Error() string { return e.Message }
-
-// SQLState returns the code by which clients tell errors apart.
-func (e *Error) SQLState() string { return e.Code }
-
-// Hint returns what to try, if anything.
-func (e *Error) Hint() string { return e.Help }
-
-// Errorf returns an error with an SQLSTATE and a hint.
-func Errorf(code, hint, format string, args ...any) *Error {
-	return &Error{Code: code, Message: fmt.Sprintf(format, args...), Help: hint}
-}
-
-// The SQLSTATEs of this package.
-const (
-	CodeUnsupported = "0A000"
-	CodeSyntax      = "42601"
-)

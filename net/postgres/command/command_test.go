@@ -17,6 +17,8 @@ var commands = map[string]Command{
 	`SET LOCAL "TimeZone" = -1.5`:        Set{Name: "timezone", Value: "-1.5", IsLocal: true, Tag: "SET"},
 	`SET a.b TO E'\t''\'', $x$'$x$`:      Set{Name: "a.b", Value: "\t'', '", Tag: "SET"},
 	"SET SESSION AUTHORIZATION DEFAULT":  Set{Name: "session_authorization", IsDefault: true, Tag: "SET"},
+	`SET a.b = E'\xc3\xa4'`:              Set{Name: "a.b", Value: "ä", Tag: "SET"},
+	"SET statement_timeout=5S":           Set{Name: "statement_timeout", Value: "5s", Tag: "SET"},
 	"RESET ALL":                          Set{IsDefault: true, Tag: "RESET"},
 	"DEALLOCATE PREPARE ALL":             Deallocate{},
 	"FETCH FORWARD ALL FROM c":           Fetch{Name: "c"},
@@ -43,6 +45,14 @@ func TestSplit(t *testing.T) {
 	got := Split("; a ';' \";\" -- ;\n b; /* ; */ ; $1; $t$;$$;$t$ E'\\';'; 'open ;")
 	if want := []string{"a ';' \";\" -- ;\n b", "$1", "$t$;$$;$t$ E'\\';'", "'open ;"}; !slices.Equal(got, want) {
 		t.Errorf("got %q", got)
+	}
+}
+
+func TestEveryVerbBeginsACommand(t *testing.T) {
+	for _, verb := range verbs {
+		if c, err := Parse(verb); c == nil && err == nil {
+			t.Errorf("%s would be passed on as SQL", verb)
+		}
 	}
 }
 

@@ -4,115 +4,100 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"aergo/net/postgres/pgsql"
+	"aergo/repo/sqlquery/lexeme"
 )
 
-// Parse reads one statement. It returns nil if that is no command. Errors are of type *Error.
-func Parse(sql string) (Command, error) {
-	p := &parser{source: sql, next: scan(sql, 0)}
-	c := p.command()
-	if c != nil && p.next.kind != tokenEnd {
-		p.unexpected()
+// Split cuts a script at its semicolons, and leaves out empty statements. It accepts any text, since the
+// statements may be in aergo's SQL too.
+func Split(script string) (all []string) {
+	from, to := 0, 0 // of the statement so far
+	for t := range lexeme.Postgres.Tokens(script) {
+		switch {
+		case t.Word != ";" && from == to:
+			from, to = t.At, t.After()
+		case t.Word != ";":
+			to = t.After()
+		case from < to:
+			all, from = append(all, script[from:to]), to
+		}
 	}
-	if p.fault != nil {
-		return nil, p.fault
+	if from < to {
+		all = append(all, script[from:to])
+	}
+	return all
+}
+
+// verbs are the words that commands begin with.
+var verbs = [...]string{
+	"begin", "start", "commit", "end", "rollback", "abort", "savepoint", "release", "set", "reset", "show", "discard",
+	"deallocate", "unlisten", "listen", "notify", "prepare", "execute", "declare", "fetch", "move", "close", "copy",
+}
+
+// Parse parses one statement. It returns nil, without reading further, if the first word is not that of a
+// command. Errors are of type *pgsql.Error.
+func Parse(sql string) (_ Command, err error) {
+	defer pgsql.Catch(&err)
+	if !slices.Contains(verbs[:], lexeme.Postgres.Scan(sql, 0).Word) {
+		return nil, nil
+	}
+
+	p := &parser{lexeme.Postgres.Cursor(sql)}
+	c := p.command()
+	if p.Next().Kind != lexeme.End {
+		p.unexpected()
 	}
 	return c, nil
 }
 
-// parser reads tokens. After a fault it reads nothing more.
-type parser struct {
-	source string
-	next   token
-	fault  *Error
-}
+// parser reads tokens. At the first error it panics, for pgsql.Catch.
+type parser struct{ lexeme.Cursor }
 
-// word returns the next token in lower case, and nothing if that stands in quotes.
-func (p *parser) word() string {
-	if p.next.kind != tokenWord && p.next.kind != tokenSign {
-		return ""
-	}
-	return strings.ToLower(p.source[p.next.at:p.next.end])
-}
-
-// take returns the next token as it is written.
-func (p *parser) take() string {
-	t := p.next
-	p.next = scan(p.source, t.end)
-	return p.source[t.at:t.end]
-}
-
-// accept takes words if all of them stand next.
-func (p *parser) accept(words ...string) bool {
-	before := p.next
-	for _, w := range words {
-		if p.word() != w {
-			p.next = before
-			return false
-		}
-		p.take()
-	}
-	return true
-}
-
-// oneOf takes one of some words, and returns it; nothing if none stands next.
+// oneOf takes one of the words and returns it, or returns "" if none comes next.
 func (p *parser) oneOf(words ...string) string {
-	if !slices.Contains(words, p.word()) {
+	if !p.Is(words...) {
 		return ""
 	}
-	return strings.ToLower(p.take())
+	return p.Take().Word
 }
 
 func (p *parser) expect(words ...string) {
-	if !p.accept(words...) {
+	if !p.Accept(words...) {
 		p.unexpected()
 	}
 }
 
-func (p *parser) fail(err *Error) {
-	if p.fault == nil {
-		p.fault = err
-	}
-	p.next = token{tokenEnd, len(p.source), len(p.source)}
-}
-
 func (p *parser) unexpected() {
-	if p.next.kind == tokenEnd {
-		p.fail(Errorf(CodeSyntax, "", "the statement ends too early"))
-		return
+	if p.Next().Kind == lexeme.End {
+		panic(pgsql.Errorf(pgsql.CodeSyntax, "the statement ends too early"))
 	}
-	p.fail(Errorf(CodeSyntax, "", "%.40s is not expected here", p.take()))
+	panic(pgsql.Errorf(pgsql.CodeSyntax, "%.40s is not expected here", p.Next().Text))
 }
 
-func (p *parser) unsupported(what, hint string) {
-	p.fail(Errorf(CodeUnsupported, hint, "aergo does not support %s", what))
-}
+func (p *parser) unsupported(what, hint string) { panic(pgsql.Unsupported("%s", what).WithHint(hint)) }
 
-// name reads a name, which is in lower case unless it stands in quotes.
+// name reads a name or a number, in lower case unless it is quoted.
 func (p *parser) name() string {
-	switch p.next.kind {
-	case tokenWord:
-		return strings.ToLower(p.take())
-	case tokenName:
-		if name := unquote(p.take()); name != "" {
-			return name
-		}
+	switch t := p.Next(); {
+	case t.Kind == lexeme.Word, t.Kind == lexeme.Number:
+		return strings.ToLower(p.Take().Text)
+	case t.Kind != lexeme.Name || t.Unquoted() == "":
+		p.unexpected()
 	}
-	p.unexpected()
-	return ""
+	return p.Take().Unquoted()
 }
 
 // nameOrAll reads a name, or ALL, for which it returns nothing.
 func (p *parser) nameOrAll() string {
-	if p.accept("all") {
+	if p.Accept("all") {
 		return ""
 	}
 	return p.name()
 }
 
 func (p *parser) command() Command {
-	verb := p.word()
-	p.take()
-	switch verb {
+	switch verb := p.Take().Word; verb {
 	case "begin", "start":
 		p.oneOf("work", "transaction")
 		return Begin{p.modes()}
@@ -121,7 +106,7 @@ func (p *parser) command() Command {
 	case "savepoint":
 		return Savepoint{p.name()}
 	case "release":
-		p.accept("savepoint")
+		p.Accept("savepoint")
 		return Release{p.name()}
 	case "set":
 		return p.set()
@@ -136,10 +121,10 @@ func (p *parser) command() Command {
 		}
 		return Discard{strings.ToUpper(strings.TrimSuffix(what, "orary"))}
 	case "deallocate":
-		p.accept("prepare")
+		p.Accept("prepare")
 		return Deallocate{p.nameOrAll()}
 	case "unlisten":
-		p.take()
+		p.Take()
 		return Nothing{"UNLISTEN"}
 	case "listen", "notify":
 		p.unsupported(strings.ToUpper(verb), "SELECT * FROM aergo_log shows what has happened")
@@ -161,20 +146,20 @@ func (p *parser) modes() Modes {
 	var m Modes
 	for {
 		switch {
-		case p.accept("isolation", "level"):
+		case p.Accept("isolation", "level"):
 			for _, level := range [...]string{"serializable", "repeatable read", "read committed", "read uncommitted"} {
-				if m.Isolation == "" && p.accept(strings.Fields(level)...) {
+				if m.Isolation == "" && p.Accept(strings.Fields(level)...) {
 					m.Isolation = level
 				}
 			}
 			if m.Isolation == "" {
 				p.unexpected()
 			}
-		case p.accept("read", "only"):
+		case p.Accept("read", "only"):
 			m.ReadOnly = "on"
-		case p.accept("read", "write"):
+		case p.Accept("read", "write"):
 			m.ReadOnly = "off"
-		case p.accept("deferrable"), p.accept("not", "deferrable"), p.accept(","):
+		case p.Accept("deferrable"), p.Accept("not", "deferrable"), p.Accept(","):
 		default:
 			return m
 		}
@@ -183,49 +168,47 @@ func (p *parser) modes() Modes {
 
 func (p *parser) end(commits bool) Command {
 	p.oneOf("work", "transaction")
-	if !commits && p.accept("to") {
-		p.accept("savepoint")
+	if !commits && p.Accept("to") {
+		p.Accept("savepoint")
 		return Return{p.name()}
 	}
-	p.accept("and", "no", "chain")
-	return End{Commits: commits, Chains: p.accept("and", "chain")}
+	p.Accept("and", "no", "chain")
+	return End{Commits: commits, Chains: p.Accept("and", "chain")}
 }
 
 // setting reads the name of a setting, or ALL, for which it returns nothing.
 func (p *parser) setting() string {
 	switch {
-	case p.accept("time", "zone"):
+	case p.Accept("time", "zone"):
 		return "timezone"
-	case p.accept("transaction", "isolation", "level"):
+	case p.Accept("transaction", "isolation", "level"):
 		return "transaction_isolation"
-	case p.accept("session", "authorization"):
+	case p.Accept("session", "authorization"):
 		return "session_authorization"
-	case p.accept("names"):
+	case p.Accept("names"):
 		return "client_encoding"
-	case p.accept("schema"):
+	case p.Accept("schema"):
 		return "search_path"
 	}
 	parts := []string{p.nameOrAll()}
-	for p.accept(".") {
+	for p.Accept(".") {
 		parts = append(parts, p.name())
 	}
 	return strings.ToLower(strings.Join(parts, "."))
 }
 
 func (p *parser) set() Command {
-	if p.accept("session", "characteristics", "as", "transaction") {
+	if p.Accept("session", "characteristics", "as", "transaction") {
 		return SetModes{Modes: p.modes(), ForSession: true}
 	}
 	c := Set{Tag: "SET"}
-	if before := p.next; p.accept("session", "authorization") {
-		p.next = before
-	} else {
+	if !p.Has("session", "authorization") {
 		c.IsLocal = p.oneOf("session", "local") == "local"
 	}
-	if p.accept("transaction") {
+	if p.Accept("transaction") {
 		return SetModes{Modes: p.modes()}
 	}
-	if p.accept("constraints") {
+	if p.Accept("constraints") {
 		p.unsupported("SET CONSTRAINTS", "rules hold after each row: change rows in an order that keeps them")
 	}
 
@@ -233,24 +216,20 @@ func (p *parser) set() Command {
 		p.unexpected()
 	}
 	p.oneOf("to", "=")
-	if c.IsDefault = p.accept("default") || c.Name == "timezone" && p.accept("local"); c.IsDefault {
+	if c.IsDefault = p.Accept("default") || c.Name == "timezone" && p.Accept("local"); c.IsDefault {
 		return c
 	}
-	values := []string{p.value()}
-	for p.accept(",") {
-		values = append(values, p.value())
-	}
-	c.Value = strings.Join(values, ", ")
+	c.Value = strings.Join(lexeme.List(&p.Cursor, p.value), ", ")
 	return c
 }
 
 // value reads a string, a name or a number.
 func (p *parser) value() string {
-	if p.next.kind == tokenString {
-		return unquote(p.take())
+	if p.Next().Kind == lexeme.String {
+		return p.Take().Unquoted()
 	}
 	v := p.oneOf("-", "+") + p.name()
-	if p.accept(".") {
+	if p.Accept(".") {
 		v += "." + p.name()
 	}
 	return v
@@ -258,35 +237,34 @@ func (p *parser) value() string {
 
 func (p *parser) declare() Command {
 	c := Declare{Name: p.name()}
-	if p.accept("binary") {
+	if p.Accept("binary") {
 		p.unsupported("BINARY cursors", "leave BINARY out")
 	}
 	p.oneOf("insensitive", "asensitive")
-	p.accept("no", "scroll")
-	if p.accept("scroll") {
+	p.Accept("no", "scroll")
+	if p.Accept("scroll") {
 		p.unsupported("cursors that go backwards", "leave SCROLL out")
 	}
 	p.expect("cursor")
-	p.accept("without", "hold")
-	if p.accept("with", "hold") {
+	p.Accept("without", "hold")
+	if p.Accept("with", "hold") {
 		p.unsupported("cursors that outlast their transaction", "leave WITH HOLD out, and write BEGIN first")
 	}
 	p.expect("for")
-	c.Query = p.source[p.next.at:]
-	p.next = scan(p.source, len(p.source))
+	c.Query, p.Pos = p.Source[p.Next().At:], len(p.Tokens)-1
 	return c
 }
 
 func (p *parser) fetch(moves bool) Command {
 	c := Fetch{Count: 1, Moves: moves}
-	if p.oneOf("prior", "first", "last", "absolute", "relative", "backward", "-", "0") != "" {
+	if p.Is("prior", "first", "last", "absolute", "relative", "backward", "-") || p.Next().Text == "0" {
 		p.unsupported("cursors that go anywhere but forwards", "write FETCH 100 FROM NAME")
 	}
 	p.oneOf("next", "forward")
-	if n, err := strconv.ParseUint(p.word(), 10, 64); err == nil && n > 0 {
+	if n, err := strconv.ParseUint(p.Next().Text, 10, 64); err == nil && n > 0 {
 		c.Count = n
-		p.take()
-	} else if p.accept("all") {
+		p.Take()
+	} else if p.Accept("all") {
 		c.Count = 0
 	}
 	p.oneOf("from", "in")
@@ -296,30 +274,29 @@ func (p *parser) fetch(moves bool) Command {
 
 func (p *parser) copy() Command {
 	c := Copy{Options: map[string]string{}}
-	if p.word() == "(" {
+	if p.Is("(") {
 		c.Query = p.brackets()
 	} else {
-		from, end := p.next.at, 0
-		for more := true; more; more = p.accept(".") {
-			end = p.next.end
+		from := p.Pos
+		for more := true; more; more = p.Accept(".") {
 			p.name()
 		}
-		if c.Table = p.source[from:end]; p.word() == "(" {
+		if c.Table = p.Since(from); p.Is("(") {
 			c.Columns = p.brackets()
 		}
 	}
 
 	switch {
-	case c.Query == "" && p.accept("from", "stdin"):
+	case c.Query == "" && p.Accept("from", "stdin"):
 		c.IsFrom = true
-	case p.accept("to", "stdout"):
-	case p.oneOf("from", "to") != "":
+	case p.Accept("to", "stdout"):
+	case p.Is("from", "to"):
 		p.unsupported("COPY with files or programs of the server", `write FROM STDIN or TO STDOUT, as \copy of psql does`)
 	default:
 		p.unexpected()
 	}
-	p.accept("with")
-	if p.accept("(") {
+	p.Accept("with")
+	if p.Accept("(") {
 		p.options(c.Options)
 	} else {
 		p.oldOptions(c.Options)
@@ -330,16 +307,16 @@ func (p *parser) copy() Command {
 // brackets returns what stands in brackets, as it is written.
 func (p *parser) brackets() string {
 	p.expect("(")
-	from := p.next.at
-	for depth := 0; p.next.kind != tokenEnd && (depth > 0 || p.word() != ")"); p.take() {
-		switch p.word() {
+	from := p.Pos
+	for depth := 0; p.Next().Kind != lexeme.End && (depth > 0 || !p.Is(")")); p.Take() {
+		switch p.Next().Word {
 		case "(":
 			depth++
 		case ")":
 			depth--
 		}
 	}
-	inside := strings.TrimSpace(p.source[from:p.next.at])
+	inside := p.Since(from)
 	if inside == "" {
 		p.unexpected()
 	}
@@ -349,12 +326,12 @@ func (p *parser) brackets() string {
 
 // options reads those of COPY up to their closing bracket.
 func (p *parser) options(into map[string]string) {
-	for more := true; more; more = p.accept(",") {
-		switch name := p.name(); p.word() {
+	for more := true; more; more = p.Accept(",") {
+		switch name := p.name(); p.Next().Word {
 		case ",", ")":
 			into[name] = "true"
 		case "*":
-			into[name] = p.take()
+			into[name] = p.Take().Text
 		case "(":
 			into[name] = p.brackets()
 		default:
@@ -373,12 +350,12 @@ func (p *parser) oldOptions(into map[string]string) {
 		case "header":
 			into[word] = "true"
 		case "":
-			if !p.accept("force", "quote", "*") {
+			if !p.Accept("force", "quote", "*") {
 				return
 			}
 			into["force_quote"] = "*"
 		default:
-			p.accept("as")
+			p.Accept("as")
 			into[word] = p.value()
 		}
 	}

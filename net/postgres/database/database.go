@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"aergo/contract/table"
+	"aergo/net/problem"
 	"aergo/repo"
 	"aergo/repo/edit"
 	"aergo/repo/ref"
@@ -86,7 +87,6 @@ type Transaction struct {
 	db      *Database
 	repo    *repo.Repo
 	release func()
-	source  sqlquery.Source
 	branch  ref.Name // empty for a revision
 }
 
@@ -99,8 +99,9 @@ func (db *Database) Begin(ctx context.Context) (*Transaction, error) {
 
 	t := &Transaction{db: db, repo: r, release: release}
 	opts := sqledit.Options{Repo: r.Inside(), Spare: &db.spare, MayWrite: t.MayWrite, MemoryBytes: db.MemoryBytes, WriteBytes: db.WriteBytes}
-	if opts.Base, err = t.find(ctx); err == nil {
-		opts.Source = t.source
+	at := &revisions{repo: r, isOwn: db.IsOwn, blocks: map[string]string{}}
+	if opts.Base, err = t.find(ctx, at); err == nil {
+		opts.Source = sqlquery.Resolving(source{r, t.branch}, at.resolve, at.state)
 		t.Transaction, err = sqledit.Begin(ctx, opts)
 	}
 	if err != nil {
@@ -110,8 +111,8 @@ func (db *Database) Begin(ctx context.Context) (*Transaction, error) {
 	return t, nil
 }
 
-// find sets the branch and the source of a transaction, and returns what it begins on.
-func (t *Transaction) find(ctx context.Context) (on edit.Base, err error) {
+// find sets the branch of the transaction and the HEAD of its revisions, and returns what it begins on.
+func (t *Transaction) find(ctx context.Context, at *revisions) (on edit.Base, err error) {
 	in := t.repo.Inside()
 	if err := in.RefreshConfig(); err != nil {
 		return on, err
@@ -124,12 +125,11 @@ func (t *Transaction) find(ctx context.Context) (on edit.Base, err error) {
 		return on, err
 	}
 
-	source := &source{Repo: t.repo, isOwn: t.db.IsOwn, blocks: map[string]string{}}
 	switch name := t.db.Name; {
 	case name.Revision != "" || name.Branch == "" && now.Head.Tag != "":
-		source.head, err = source.resolve(ctx, cmp.Or(name.Revision, "HEAD"))
+		at.head, err = at.resolve(ctx, cmp.Or(name.Revision, "HEAD"))
 	case name.Branch == "" || name.Branch == now.Branch.Name:
-		t.branch, source.head = now.Branch.Name, now.Branch.Head.String()
+		t.branch, at.head = now.Branch.Name, now.Branch.Head.String()
 		if t.db.IsOwn {
 			on.Pending = now.Pending
 		}
@@ -138,14 +138,13 @@ func (t *Transaction) find(ctx context.Context) (on edit.Base, err error) {
 		if err = name.Branch.Check(); err == nil {
 			b, err = in.Refs.Branch(ctx, name.Branch)
 		}
-		t.branch, source.head = b.Name, b.Head.String()
+		t.branch, at.head = b.Name, b.Head.String()
 	}
 	if err != nil {
 		return on, err
 	}
 
-	source.branch, t.source = t.branch, source
-	on.Head, err = t.repo.Resolve(ctx, source.head)
+	on.Head, err = t.repo.Resolve(ctx, at.head)
 	return on, err
 }
 
@@ -209,14 +208,7 @@ func (t *Transaction) Commit(ctx context.Context, how sqledit.Ending, message st
 // Close ends the transaction. What was not committed is lost.
 func (t *Transaction) Close() { t.release() }
 
-// readOnlyError says why a connection only reads, and what to do about it.
-type readOnlyError struct{ why, hint string }
-
-func (e *readOnlyError) Error() string { return ErrReadOnly.Error() + ": " + e.why }
-func (e *readOnlyError) Unwrap() error { return ErrReadOnly }
-func (e *readOnlyError) Hint() string  { return e.hint }
-
 // ReadOnly returns an error that wraps ErrReadOnly.
 func ReadOnly(hint, format string, args ...any) error {
-	return &readOnlyError{why: fmt.Sprintf(format, args...), hint: hint}
+	return problem.WithHint(hint, fmt.Errorf("%w: %s", ErrReadOnly, fmt.Sprintf(format, args...)))
 }

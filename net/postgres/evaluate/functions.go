@@ -9,6 +9,7 @@ import (
 	"unicode/utf8"
 
 	"aergo/net/postgres/pgsql"
+	"aergo/repo/sqlquery/lexeme"
 )
 
 // functions returns those that need no catalog, by their names.
@@ -52,7 +53,7 @@ func textFunctions() map[string]Function {
 
 	return map[string]Function{
 		"lower": mapping(strings.ToLower), "upper": mapping(strings.ToUpper),
-		"quote_ident": mapping(pgsql.Identifier), "quote_literal": mapping(pgsql.Literal),
+		"quote_ident": mapping(pgsql.Identifier), "quote_literal": mapping(lexeme.Literal),
 		"btrim": trimming(strings.Trim), "ltrim": trimming(strings.TrimLeft), "rtrim": trimming(strings.TrimRight),
 		"length": length, "char_length": length, "substring": part, "substr": part, "position": place, "strpos": place,
 
@@ -216,7 +217,7 @@ func format(v []any) any {
 		case rest[0] == 's':
 			b.WriteString(text)
 		case isText:
-			b.WriteString(pgsql.Literal(text))
+			b.WriteString(lexeme.Literal(text))
 		default:
 			b.WriteString("NULL")
 		}

@@ -1,6 +1,7 @@
 package evaluate
 
 import (
+	"cmp"
 	"slices"
 
 	"aergo/net/postgres/pgsql"
@@ -146,10 +147,7 @@ func (t Type) Info() TypeInfo {
 // String returns the name of a type in standard SQL.
 func (t Type) String() string {
 	info := t.Info()
-	if info.Standard != "" {
-		return info.Standard
-	}
-	return info.Name
+	return cmp.Or(info.Standard, info.Name)
 }
 
 // TypeOf returns the type that a statement names, 0 if there is none.

@@ -39,6 +39,12 @@ func Unsupported(format string, args ...any) *Error {
 	return Errorf(CodeUnsupported, "aergo does not support "+format, args...)
 }
 
+// WithHint sets what to try, and returns the error.
+func (e *Error) WithHint(help string) *Error {
+	e.Help = help
+	return e
+}
+
 func (e *Error) Error() string { return e.Message }
 
 // SQLState returns the code by which clients tell errors apart.

@@ -3,6 +3,8 @@ package pgsql
 import (
 	"slices"
 	"strconv"
+
+	"aergo/repo/sqlquery/lexeme"
 )
 
 // How tight operators bind.
@@ -24,7 +26,7 @@ const (
 
 // level returns how tight the operator binds that stands next, 0 if there is none.
 func (p *parser) level() int {
-	switch word, after := p.next().word(), p.behind(1).word(); word {
+	switch word, after := p.Next().Word, p.Peek(1).Word; word {
 	case "or":
 		return levelOr
 	case "and":
@@ -56,18 +58,23 @@ func (p *parser) level() int {
 	case "collate":
 		return levelCollate
 	}
-	if p.next().kind == tokenOperator {
+	if p.Next().IsOperator() {
 		return levelOther
 	}
 	return 0
 }
 
-func (p *parser) expressions() []*Expr {
-	var all []*Expr
-	for more := true; more; more = p.accept(",") {
-		all = append(all, p.expression(0))
+// value reads a whole expression.
+func (p *parser) value() *Expr { return p.expression(0) }
+
+func (p *parser) expressions() []*Expr { return lexeme.List(&p.Cursor, p.value) }
+
+// clause reads the expression after a keyword, and returns nil if the keyword does not come next.
+func (p *parser) clause(keyword string) *Expr {
+	if !p.Accept(keyword) {
+		return nil
 	}
-	return all
+	return p.value()
 }
 
 // expression reads an expression whose operators bind tighter than a level.
@@ -98,27 +105,27 @@ func negated(not bool, e *Expr) *Expr {
 // it.
 func (p *parser) prefixed() *Expr {
 	switch {
-	case p.accept("not"):
+	case p.Accept("not"):
 		return operation("not", p.expression(levelNot))
-	case p.is("-", "+", "~"):
-		return operation(p.take().text, p.expression(levelPrefix))
+	case p.Is("-", "+", "~"):
+		return operation(p.text(), p.expression(levelPrefix))
 	}
 
 	e := p.primary()
 	for n := 0; ; n++ {
 		chain(n)
 		switch {
-		case p.accept("::"):
+		case p.Accept("::"):
 			e = &Expr{Op: Cast, Args: []*Expr{e}, Type: p.typeName()}
-		case p.accept("["):
-			e = &Expr{Op: Index, Args: []*Expr{e, p.expression(0)}}
-			if p.is(":") {
+		case p.Accept("["):
+			e = &Expr{Op: Index, Args: []*Expr{e, p.value()}}
+			if p.Is(":") {
 				panic(Unsupported("slices of arrays"))
 			}
 			p.expect("]")
-		case p.accept(".", "*"):
+		case p.Accept(".", "*"):
 			panic(Unsupported("a star behind brackets"))
-		case p.accept("."):
+		case p.Accept("."):
 			e = &Expr{Op: Field, Args: []*Expr{e}, Text: p.label()}
 		default:
 			return e
@@ -129,16 +136,16 @@ func (p *parser) prefixed() *Expr {
 // infix reads an operator and what follows it.
 func (p *parser) infix(left *Expr) *Expr {
 	level := p.level()
-	not := p.accept("not")
+	not := p.Accept("not")
 	p.refuse("similar", "to")
 	p.refuse("overlaps")
 
-	operator := p.take().text
+	operator := p.text()
 	switch operator {
 	case "isnull", "notnull":
 		return negated(operator == "notnull", &Expr{Op: Is, Text: "null", Args: []*Expr{left}})
 	case "is":
-		return negated(p.accept("not"), p.test(left))
+		return negated(p.Accept("not"), p.test(left))
 	case "between":
 		p.refuse("symmetric")
 		low := p.expression(levelLike)
@@ -149,7 +156,7 @@ func (p *parser) infix(left *Expr) *Expr {
 		return negated(not, &Expr{Op: In, Args: append([]*Expr{left}, list...), Query: q})
 	case "collate":
 		e := &Expr{Op: Collate, Args: []*Expr{left}, Text: p.label()}
-		for p.accept(".") {
+		for p.Accept(".") {
 			e.Text = p.label()
 		}
 		return e
@@ -158,11 +165,11 @@ func (p *parser) infix(left *Expr) *Expr {
 		return &Expr{Op: Call, Text: "timezone", Args: []*Expr{p.expression(level), left}, Call: &Clauses{}}
 	case "operator":
 		p.expect("(")
-		p.accept("pg_catalog", ".")
-		if p.next().kind != tokenOperator {
+		p.Accept("pg_catalog", ".")
+		if !p.Next().IsOperator() {
 			p.fail("an operator")
 		}
-		operator = p.take().text
+		operator = p.text()
 		p.expect(")")
 	}
 	return p.binary(left, canonical(operator, not), level)
@@ -189,8 +196,8 @@ func canonical(operator string, not bool) string {
 // binary reads the right side of an operator.
 func (p *parser) binary(left *Expr, operator string, level int) *Expr {
 	e := operation(operator, left)
-	if p.is("any", "some", "all") && level >= levelCompare {
-		if e.Op = Any; p.take().text == "all" {
+	if p.Is("any", "some", "all") && level >= levelCompare {
+		if e.Op = Any; p.text() == "all" {
 			e.Op = All
 		}
 		list, q := p.bracketed()
@@ -201,7 +208,7 @@ func (p *parser) binary(left *Expr, operator string, level int) *Expr {
 		return e
 	}
 
-	if e.Args = append(e.Args, p.expression(level)); level == levelLike && p.accept("escape") {
+	if e.Args = append(e.Args, p.expression(level)); level == levelLike && p.Accept("escape") {
 		e.Args = append(e.Args, p.expression(level))
 	}
 	return e
@@ -211,11 +218,11 @@ func (p *parser) binary(left *Expr, operator string, level int) *Expr {
 func (p *parser) test(left *Expr) *Expr {
 	e := &Expr{Op: Is, Text: "null", Args: []*Expr{left}}
 	switch {
-	case p.accept("distinct", "from"):
+	case p.Accept("distinct", "from"):
 		e.Text, e.Args = "distinct", append(e.Args, p.expression(levelIs))
-	case p.is("null", "true", "false"):
-		e.Text = p.take().text
-	case !p.accept("unknown"):
+	case p.Is("null", "true", "false"):
+		e.Text = p.text()
+	case !p.Accept("unknown"):
 		p.fail("NULL, TRUE, FALSE or DISTINCT FROM")
 	}
 	return e
@@ -235,21 +242,21 @@ func (p *parser) bracketed() (list []*Expr, q *Query) {
 
 // primary reads an expression that has no operator outside brackets.
 func (p *parser) primary() *Expr {
-	switch t := p.next(); {
-	case t.kind == tokenNumber:
-		return &Expr{Op: Number, Text: p.take().text}
-	case t.kind == tokenString:
-		return &Expr{Op: String, Text: p.take().text}
-	case t.kind == tokenBits:
-		return &Expr{Op: Bits, Text: p.take().text}
-	case t.kind == tokenParam:
-		n, err := strconv.Atoi(p.take().text)
+	switch t := p.Next(); {
+	case t.Kind == lexeme.Number:
+		return &Expr{Op: Number, Text: p.text()}
+	case t.Kind == lexeme.String:
+		return &Expr{Op: String, Text: p.text()}
+	case t.Kind == lexeme.Bytes:
+		return &Expr{Op: Bits, Text: p.text()}
+	case t.Kind == lexeme.Parameter:
+		n, err := strconv.Atoi(p.take().Text[1:])
 		if err != nil || n < 1 || n > maxParams {
-			panic(Errorf(CodeNoParameter, "there is no parameter $%.20s", t.text))
+			panic(Errorf(CodeNoParameter, "there is no parameter %.21s", t.Text))
 		}
 		p.found.Params = max(p.found.Params, n)
 		return &Expr{Op: Param, N: n}
-	case p.is("("):
+	case p.Is("("):
 		list, q := p.bracketed()
 		if q != nil {
 			return &Expr{Op: Subquery, Query: q}
@@ -270,43 +277,39 @@ func (p *parser) primary() *Expr {
 
 // keyword reads an expression that begins with a keyword, and returns nil if none does.
 func (p *parser) keyword() *Expr {
-	switch word := p.next().word(); {
-	case p.accept("null"):
+	switch word := p.Next().Word; {
+	case p.Accept("null"):
 		return &Expr{Op: Null}
-	case p.accept("default"):
+	case p.Accept("default"):
 		return &Expr{Op: Default}
-	case p.is("true", "false"):
-		return &Expr{Op: Bool, Text: p.take().text}
-	case p.accept("case"):
+	case p.Is("true", "false"):
+		return &Expr{Op: Bool, Text: p.text()}
+	case p.Accept("case"):
 		return p.choice()
-	case p.accept("cast", "("):
-		e := &Expr{Op: Cast, Args: []*Expr{p.expression(0)}}
+	case p.Accept("cast", "("):
+		e := &Expr{Op: Cast, Args: []*Expr{p.value()}}
 		p.expect("as")
 		e.Type = p.typeName()
 		p.expect(")")
 		return e
-	case p.accept("exists", "("):
-		e := &Expr{Op: Exists, Query: p.query()}
-		p.expect(")")
-		return e
-	case p.accept("array", "("):
-		e := &Expr{Op: Array, Query: p.query()}
-		p.expect(")")
-		return e
-	case p.accept("array", "[", "]"):
+	case p.Has("exists", "(") && p.Accept("exists"):
+		return &Expr{Op: Exists, Query: p.subquery()}
+	case p.Has("array", "(") && p.Accept("array"):
+		return &Expr{Op: Array, Query: p.subquery()}
+	case p.Accept("array", "[", "]"):
 		return &Expr{Op: Array}
-	case p.accept("array", "["):
+	case p.Accept("array", "["):
 		e := &Expr{Op: Array, Args: p.expressions()}
 		p.expect("]")
 		return e
-	case p.accept("row", "("):
+	case p.Accept("row", "("):
 		e := &Expr{Op: Row, Args: p.expressions()}
 		p.expect(")")
 		return e
-	case p.is("left", "right", "current_schema") && p.behind(1).word() == "(":
-		return p.call(p.take().text)
+	case p.Is("left", "right", "current_schema") && p.Peek(1).Word == "(":
+		return p.call(p.text())
 	case isNiladic(word):
-		return &Expr{Op: Call, Text: p.take().text, Call: &Clauses{}}
+		return &Expr{Op: Call, Text: p.text(), Call: &Clauses{}}
 	}
 	return nil
 }
@@ -322,18 +325,18 @@ func isNiladic(word string) bool {
 // typedLiteral reads a type with a string behind it, as in DATE '2026-01-31', and returns nil if there is
 // none.
 func (p *parser) typedLiteral() *Expr {
-	isLong := p.is("time", "timestamp") && p.behind(2).word() == "time" && p.behind(3).word() == "zone"
-	if !isLong && (!p.isName() || p.behind(1).kind != tokenString) {
+	isLong := p.Is("time", "timestamp") && p.Peek(2).Word == "time" && p.Peek(3).Word == "zone"
+	if !isLong && (!p.isName() || p.Peek(1).Kind != lexeme.String) {
 		return nil
 	}
 
 	t := p.typeName()
-	if p.next().kind != tokenString {
+	if p.Next().Kind != lexeme.String {
 		p.fail("a string")
 	}
-	text := p.take().text
-	if t.Name == "interval" && p.is("year", "month", "day", "hour", "minute", "second") {
-		text += " " + p.take().text
+	text := p.text()
+	if t.Name == "interval" && p.Is("year", "month", "day", "hour", "minute", "second") {
+		text += " " + p.text()
 	}
 	return &Expr{Op: Cast, Args: []*Expr{{Op: String, Text: text}}, Type: t}
 }
@@ -344,14 +347,14 @@ func (p *parser) reference() *Expr {
 		p.fail("an expression")
 	}
 	names := []string{p.name()}
-	for p.accept(".") {
-		if p.accept("*") {
+	for p.Accept(".") {
+		if p.Accept("*") {
 			return &Expr{Op: Star, Names: names}
 		}
 		names = append(names, p.label())
 	}
 
-	if !p.is("(") {
+	if !p.Is("(") {
 		return &Expr{Op: Column, Names: names}
 	}
 	if len(names) > 1 && slices.Contains([]string{"pg_catalog", "information_schema", "public"}, names[0]) {
@@ -365,21 +368,16 @@ func (p *parser) reference() *Expr {
 // choice reads what stands behind CASE.
 func (p *parser) choice() *Expr {
 	e := &Expr{Op: Case, Args: []*Expr{nil}}
-	if !p.is("when") {
-		e.Args[0] = p.expression(0)
+	if !p.Is("when") {
+		e.Args[0] = p.value()
 	}
 	p.expect("when")
-	for more := true; more; more = p.accept("when") {
-		when := p.expression(0)
+	for more := true; more; more = p.Accept("when") {
+		when := p.value()
 		p.expect("then")
-		e.Args = append(e.Args, when, p.expression(0))
+		e.Args = append(e.Args, when, p.value())
 	}
-
-	var otherwise *Expr
-	if p.accept("else") {
-		otherwise = p.expression(0)
-	}
-	e.Args = append(e.Args, otherwise)
+	e.Args = append(e.Args, p.clause("else"))
 	p.expect("end")
 	return e
 }

@@ -3,6 +3,8 @@ package pgsql
 import (
 	"slices"
 	"strings"
+
+	"aergo/repo/sqlquery/lexeme"
 )
 
 // reserved are the words that Postgres takes for names only in quotes, behind AS or behind a dot, in order.
@@ -27,27 +29,21 @@ func isReserved(word string) bool {
 	return found
 }
 
-// Quote returns a name in double quotes.
-func Quote(name string) string { return `"` + strings.ReplaceAll(name, `"`, `""`) + `"` }
-
 // Identifier returns a name as a statement has to write it: in quotes only if it needs them.
 func Identifier(name string) string {
-	plain := span(name, func(c byte) bool { return c == '_' || c >= 'a' && c <= 'z' || isDigit(c) }) == len(name)
-	if plain && name != "" && !isDigit(name[0]) && !isReserved(name) {
+	isPlain := strings.Trim(name, "abcdefghijklmnopqrstuvwxyz_0123456789") == ""
+	if isPlain && name != "" && name[0] > '9' && !isReserved(name) {
 		return name
 	}
-	return Quote(name)
+	return lexeme.Quote(name)
 }
-
-// Literal returns a text in single quotes.
-func Literal(text string) string { return "'" + strings.ReplaceAll(text, "'", "''") + "'" }
 
 // ParseName reads names with dots between them, such as public."Orders".
 func ParseName(text string) (names []string, err error) {
 	defer Catch(&err)
 
 	p := newParser(text)
-	for more := true; more; more = p.accept(".") {
+	for more := true; more; more = p.Accept(".") {
 		names = append(names, p.label())
 	}
 	p.finish()
@@ -67,27 +63,25 @@ func ParseType(text string) (t *Type, err error) {
 // typeName reads a type.
 func (p *parser) typeName() *Type {
 	t := &Type{}
-	isQuoted := p.next().kind == tokenName
-	for t.Name = p.name(); p.accept("."); {
+	isQuoted := p.Next().Kind == lexeme.Name
+	for t.Name = p.name(); p.Accept("."); {
 		t.Name = p.label()
 	}
 	if !isQuoted {
 		t.Name = p.standardType(t.Name)
 	}
 
-	if p.accept("(") {
-		for more := true; more; more = p.accept(",") {
-			t.Modifiers = append(t.Modifiers, p.integer())
-		}
+	if p.Accept("(") {
+		t.Modifiers = lexeme.List(&p.Cursor, p.integer)
 		p.expect(")")
 	}
 	if t.Name == "time" || t.Name == "timestamp" {
-		if p.accept("with", "time", "zone") {
+		if p.Accept("with", "time", "zone") {
 			t.Name += "tz"
 		}
-		p.accept("without", "time", "zone")
+		p.Accept("without", "time", "zone")
 	}
-	for p.accept("[", "]") {
+	for p.Accept("[", "]") {
 		t.IsArray = true
 	}
 	return t
@@ -110,10 +104,10 @@ func (p *parser) standardType(word string) string {
 	case "real":
 		return "float4"
 	case "float", "double":
-		p.accept("precision")
+		p.Accept("precision")
 		return "float8"
 	case "char", "character":
-		if p.accept("varying") {
+		if p.Accept("varying") {
 			return "varchar"
 		}
 		return "bpchar"

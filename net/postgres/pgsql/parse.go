@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"aergo/repo/sqlquery/lexeme"
 )
 
 // Bounds of a statement.
@@ -24,7 +26,7 @@ func Parse(source string) (st *Statement, err error) {
 
 	p := newParser(source)
 	p.statement()
-	p.accept(";")
+	p.Accept(";")
 	p.finish()
 	return p.found, nil
 }
@@ -34,16 +36,14 @@ func Parse(source string) (st *Statement, err error) {
 func IsMeant(source string) bool {
 	var ignored error // what cannot be cut into tokens may be anybody's
 	defer Catch(&ignored)
-	return slices.ContainsFunc(lex(source), func(t token) bool {
-		return t.word() == "::" || t.word() == "pg_catalog" || t.word() == "information_schema"
+	return slices.ContainsFunc(lex(source).Tokens, func(t lexeme.Token) bool {
+		return t.Word == "::" || t.Word == "pg_catalog" || t.Word == "information_schema"
 	})
 }
 
 // parser reads tokens. It leaves with a panic that Catch takes.
 type parser struct {
-	source   string
-	tokens   []token
-	pos      int
+	lexeme.Cursor
 	depth    int
 	common   []string // names that WITH has given, and that hold here
 	found    *Statement
@@ -51,60 +51,44 @@ type parser struct {
 }
 
 func newParser(source string) *parser {
-	return &parser{source: source, tokens: lex(source), found: &Statement{}}
+	return &parser{Cursor: lex(source), found: &Statement{}}
 }
 
-func (p *parser) next() token { return p.tokens[p.pos] }
-
-// behind returns a token further on.
-func (p *parser) behind(n int) token { return p.tokens[min(p.pos+n, len(p.tokens)-1)] }
-
-func (p *parser) take() token {
-	if p.next().kind == tokenEnd {
+// take is Take where the statement must not end.
+func (p *parser) take() lexeme.Token {
+	if p.Next().Kind == lexeme.End {
 		p.fail("something")
 	}
-	p.pos++
-	return p.tokens[p.pos-1]
+	return p.Take()
 }
 
-// is says whether one of some words stands next.
-func (p *parser) is(words ...string) bool { return slices.Contains(words, p.next().word()) }
-
-// accept takes words if they all stand next, in their order.
-func (p *parser) accept(words ...string) bool {
-	for i, word := range words {
-		if p.behind(i).word() != word {
-			return false
-		}
-	}
-	p.pos += len(words)
-	return true
-}
+// text takes a token, and returns its meaning.
+func (p *parser) text() string { return meaning(p.take()) }
 
 func (p *parser) expect(words ...string) {
-	if !p.accept(words...) {
+	if !p.Accept(words...) {
 		p.fail(strings.ToUpper(strings.Join(words, " ")))
 	}
 }
 
 // fail ends the reading, because something is missing before the next token.
 func (p *parser) fail(missing string) {
-	if t := p.next(); t.kind != tokenEnd {
-		panic(Errorf(CodeSyntax, "%s is missing before %.40s", missing, p.source[t.at:t.end]))
+	if t := p.Next(); t.Kind != lexeme.End {
+		panic(Errorf(CodeSyntax, "%s is missing before %.40s", missing, t.Text))
 	}
 	panic(Errorf(CodeSyntax, "%s is missing at the end", missing))
 }
 
 // refuse ends the reading if words stand next that begin something which nothing here can run.
 func (p *parser) refuse(words ...string) {
-	if p.accept(words...) {
+	if p.Accept(words...) {
 		panic(Unsupported("%s", strings.ToUpper(strings.TrimSuffix(strings.Join(words, " "), " ("))))
 	}
 }
 
 func (p *parser) finish() {
-	if t := p.next(); t.kind != tokenEnd {
-		panic(Errorf(CodeSyntax, "%.40s is not expected here", p.source[t.at:t.end]))
+	if t := p.Next(); t.Kind != lexeme.End {
+		panic(Errorf(CodeSyntax, "%.40s is not expected here", t.Text))
 	}
 }
 
@@ -132,44 +116,41 @@ func column(n int) {
 }
 
 func (p *parser) isName() bool {
-	t := p.next()
-	return t.kind == tokenName || t.kind == tokenWord && !isReserved(t.text)
+	t := p.Next()
+	return t.Kind == lexeme.Name || t.Kind == lexeme.Word && !isReserved(t.Word)
 }
 
 func (p *parser) name() string {
 	if !p.isName() {
 		p.fail("a name")
 	}
-	return p.take().text
+	return p.text()
 }
 
 // label reads a name where any word is one.
 func (p *parser) label() string {
-	if p.next().kind == tokenWord {
-		return p.take().text
+	if p.Next().Kind == lexeme.Word {
+		return p.text()
 	}
 	return p.name()
 }
 
 // names reads names in brackets, if a bracket stands next.
 func (p *parser) names() []string {
-	if !p.accept("(") {
+	if !p.Accept("(") {
 		return nil
 	}
-	var names []string
-	for more := true; more; more = p.accept(",") {
-		names = append(names, p.name())
-	}
+	names := lexeme.List(&p.Cursor, p.name)
 	p.expect(")")
 	return names
 }
 
 func (p *parser) integer() int {
-	n, err := strconv.Atoi(p.next().text)
-	if err != nil || p.next().kind != tokenNumber {
+	n, err := strconv.Atoi(p.Next().Text)
+	if err != nil || p.Next().Kind != lexeme.Number {
 		p.fail("a whole number")
 	}
-	p.pos++
+	p.Pos++
 	return n
 }
 
@@ -177,13 +158,13 @@ func (p *parser) integer() int {
 func (p *parser) statement() {
 	st := p.found
 	st.With = p.with()
-	if p.isQuery() || p.is("(", "table") {
+	if p.isQuery() || p.Is("(", "table") {
 		st.Query, st.With = p.queryWith(st.With), nil
 		return
 	}
 
-	st.Verb = p.next().word()
-	for p.next().kind != tokenEnd && !p.is(";") {
+	st.Verb = p.Next().Word
+	for p.Next().Kind != lexeme.End && !p.Is(";") {
 		p.piece()
 	}
 }
@@ -192,36 +173,36 @@ func (p *parser) statement() {
 func (p *parser) piece() {
 	st := p.found
 	add := func(piece Piece) { st.Pieces = append(st.Pieces, piece) }
-	previous := p.tokens[max(p.pos-1, 0)].word()
+	previous := p.Peek(-1).Word
 	changes := st.Verb == "insert" || st.Verb == "update" || st.Verb == "delete"
 
 	switch {
 	case p.isQuery() && (changes && previous != "default" || previous == "as" || previous == "explain"):
 		add(Piece{Query: p.query()})
 		return
-	case previous != "." && p.next().text == "public" && p.next().kind != tokenString && p.behind(1).word() == ".":
-		p.pos += 2 // all tables are in this schema
+	case previous != "." && meaning(p.Next()) == "public" && p.Next().Kind != lexeme.String && p.Peek(1).Word == ".":
+		p.Pos += 2 // all tables are in this schema
 		return
-	case p.is("::") && p.tokens[max(p.pos-1, 0)].kind == tokenString: // DEFAULT 'new'::text
-		p.pos++
+	case p.Is("::") && p.Peek(-1).Kind == lexeme.String: // DEFAULT 'new'::text
+		p.Pos++
 		p.typeName()
-		p.copiedTo = p.tokens[p.pos-1].end
+		p.copiedTo = p.Peek(-1).After()
 		return
 	}
 
 	t := p.take()
-	copied := Piece{Word: t.word(), Text: p.source[t.at:t.end], Glued: t.at == p.copiedTo}
-	if p.copiedTo = t.end; t.kind == tokenString {
-		copied.Text = Literal(t.text)
+	copied := Piece{Word: t.Word, Text: t.Text, Glued: t.At == p.copiedTo}
+	if p.copiedTo = t.After(); t.Kind == lexeme.String {
+		copied.Text = lexeme.Literal(t.Unquoted())
 	}
 	add(copied)
 
-	switch word := t.word(); {
-	case word == "explain" && p.is("insert", "update", "delete"):
-		st.Verb = p.next().word()
+	switch word := t.Word; {
+	case word == "explain" && p.Is("insert", "update", "delete"):
+		st.Verb = p.Next().Word
 	case !changes:
 	case word == "=", word == "where":
-		add(Piece{Expr: p.expression(0)})
+		add(Piece{Expr: p.value()})
 	case word == "returning":
 		add(Piece{Items: p.items()})
 	case word == "from" && st.Verb == "update":

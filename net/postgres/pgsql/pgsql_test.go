@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"aergo/internal/test/must"
+	"aergo/repo/sqlquery/lexeme"
 )
 
 // shape writes an expression with all its brackets.
@@ -105,7 +106,7 @@ func FuzzParse(f *testing.F) {
 		if names, err := ParseName(Identifier(text)); err != nil || len(names) != 1 || names[0] != text {
 			t.Errorf("the name comes back as %q, %v", names, err)
 		}
-		if st, err := Parse("SELECT " + Literal(text)); err != nil || st.Query.Select.Items[0].Value.Text != text {
+		if st, err := Parse("SELECT " + lexeme.Literal(text)); err != nil || st.Query.Select.Items[0].Value.Text != text {
 			t.Errorf("the text does not come back: %v", err)
 		}
 	})

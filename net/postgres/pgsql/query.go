@@ -1,15 +1,19 @@
 package pgsql
 
-import "slices"
+import (
+	"slices"
+
+	"aergo/repo/sqlquery/lexeme"
+)
 
 // isQuery says whether a query begins at the next token.
 func (p *parser) isQuery() bool {
-	return p.is("select", "with") || p.is("values") && p.behind(1).word() == "("
+	return p.Is("select", "with") || p.Is("values") && p.Peek(1).Word == "("
 }
 
 // continuesQuery says whether the next token goes on with a query that has stood in brackets.
 func (p *parser) continuesQuery() bool {
-	return p.is("union", "intersect", "except", "order", "limit", "offset", "fetch")
+	return p.Is("union", "intersect", "except", "order", "limit", "offset", "fetch")
 }
 
 func (p *parser) query() *Query {
@@ -19,6 +23,14 @@ func (p *parser) query() *Query {
 	outer := len(p.common)
 	q := p.queryWith(p.with())
 	p.common = p.common[:outer]
+	return q
+}
+
+// subquery reads a query in brackets.
+func (p *parser) subquery() *Query {
+	p.expect("(")
+	q := p.query()
+	p.expect(")")
 	return q
 }
 
@@ -43,7 +55,7 @@ func around(q *Query) *Query {
 // queryFrom reads the rest of a query that begins with an operand.
 func (p *parser) queryFrom(first *Query) *Query {
 	q := p.intersections(first)
-	for n := 0; p.is("union", "except"); n++ {
+	for n := 0; p.Is("union", "except"); n++ {
 		chain(n)
 		q = p.setOperation(q)
 		q.Right = p.intersections(p.operand())
@@ -62,7 +74,7 @@ func (p *parser) queryFrom(first *Query) *Query {
 }
 
 func (p *parser) intersections(q *Query) *Query {
-	for n := 0; p.is("intersect"); n++ {
+	for n := 0; p.Is("intersect"); n++ {
 		chain(n)
 		q = p.setOperation(q)
 		q.Right = p.operand()
@@ -72,27 +84,27 @@ func (p *parser) intersections(q *Query) *Query {
 
 // setOperation reads the words between two queries.
 func (p *parser) setOperation(left *Query) *Query {
-	q := &Query{Set: p.take().text, Left: left}
-	if q.All = p.accept("all"); !q.All {
-		p.accept("distinct")
+	q := &Query{Set: p.text(), Left: left}
+	if q.All = p.Accept("all"); !q.All {
+		p.Accept("distinct")
 	}
 	return q
 }
 
 // limits reads LIMIT, OFFSET and FETCH FIRST.
 func (p *parser) limits(q *Query) {
-	rows := func() bool { return p.accept("row") || p.accept("rows") }
+	rows := func() bool { return p.Accept("row") || p.Accept("rows") }
 	for {
 		switch {
-		case p.accept("limit", "all"):
-		case q.Limit == nil && p.accept("limit"):
-			q.Limit = p.expression(0)
-		case q.Offset == nil && p.accept("offset"):
-			q.Offset = p.expression(0)
+		case p.Accept("limit", "all"):
+		case q.Limit == nil && p.Accept("limit"):
+			q.Limit = p.value()
+		case q.Offset == nil && p.Accept("offset"):
+			q.Offset = p.value()
 			rows()
-		case q.Limit == nil && (p.accept("fetch", "first") || p.accept("fetch", "next")):
+		case q.Limit == nil && (p.Accept("fetch", "first") || p.Accept("fetch", "next")):
 			if q.Limit = (&Expr{Op: Number, Text: "1"}); !rows() {
-				q.Limit = p.expression(0)
+				q.Limit = p.value()
 				rows()
 			}
 			p.refuse("with", "ties")
@@ -105,19 +117,19 @@ func (p *parser) limits(q *Query) {
 
 // with reads the queries that WITH names, if it stands next.
 func (p *parser) with() []*Common {
-	if !p.accept("with") {
+	if !p.Accept("with") {
 		return nil
 	}
-	recursive := p.accept("recursive")
+	recursive := p.Accept("recursive")
 
 	var all []*Common
-	for more := true; more; more = p.accept(",") {
+	for more := true; more; more = p.Accept(",") {
 		chain(len(p.common))
 		c := &Common{Name: p.name(), Columns: p.names(), Recursive: recursive}
 		p.expect("as")
-		_ = p.accept("materialized") || p.accept("not", "materialized")
+		_ = p.Accept("materialized") || p.Accept("not", "materialized")
 		p.expect("(")
-		if p.is("insert", "update", "delete") {
+		if p.Is("insert", "update", "delete") {
 			panic(Unsupported("changes inside WITH"))
 		}
 		if recursive {
@@ -133,19 +145,17 @@ func (p *parser) with() []*Common {
 // operand reads a SELECT up to ORDER BY, VALUES, TABLE, or a query in brackets.
 func (p *parser) operand() *Query {
 	switch {
-	case p.accept("("):
-		q := p.query()
-		p.expect(")")
-		return q
-	case p.accept("values"):
+	case p.Is("("):
+		return p.subquery()
+	case p.Accept("values"):
 		q := &Query{}
-		for more := true; more; more = p.accept(",") {
+		for more := true; more; more = p.Accept(",") {
 			p.expect("(")
 			q.Values = append(q.Values, p.expressions())
 			p.expect(")")
 		}
 		return q
-	case p.accept("table"):
+	case p.Accept("table"):
 		return &Query{Select: &Select{Items: []Item{{Value: &Expr{Op: Star}}}, From: []*Source{p.origin()}}}
 	}
 	p.expect("select")
@@ -155,35 +165,31 @@ func (p *parser) operand() *Query {
 // selection reads what stands behind SELECT.
 func (p *parser) selection() *Select {
 	s := &Select{}
-	if p.accept("distinct", "on", "(") {
+	if p.Accept("distinct", "on", "(") {
 		s.DistinctOn = p.expressions()
 		p.expect(")")
-	} else if s.Distinct = p.accept("distinct"); !s.Distinct {
-		p.accept("all")
+	} else if s.Distinct = p.Accept("distinct"); !s.Distinct {
+		p.Accept("all")
 	}
 	s.Items = p.items()
-	if p.is("into") {
+	if p.Is("into") {
 		panic(Unsupported("SELECT INTO"))
 	}
 
-	if p.accept("from") {
+	if p.Accept("from") {
 		s.From = p.sources()
 	}
-	if p.accept("where") {
-		s.Where = p.expression(0)
-	}
-	if p.accept("group", "by") {
-		for more := true; more; more = p.accept(",") {
+	s.Where = p.clause("where")
+	if p.Accept("group", "by") {
+		for more := true; more; more = p.Accept(",") {
 			p.refuse("grouping", "sets")
 			p.refuse("rollup", "(")
 			p.refuse("cube", "(")
-			s.Group = append(s.Group, p.expression(0))
+			s.Group = append(s.Group, p.value())
 		}
 	}
-	if p.accept("having") {
-		s.Having = p.expression(0)
-	}
-	for more := p.accept("window"); more; more = p.accept(",") {
+	s.Having = p.clause("having")
+	for more := p.Accept("window"); more; more = p.Accept(",") {
 		name := p.name()
 		p.expect("as")
 		w := p.window()
@@ -194,13 +200,13 @@ func (p *parser) selection() *Select {
 
 func (p *parser) items() []Item {
 	var all []Item
-	for more := true; more; more = p.accept(",") {
-		if column(len(all)); p.accept("*") {
+	for more := true; more; more = p.Accept(",") {
+		if column(len(all)); p.Accept("*") {
 			all = append(all, Item{Value: &Expr{Op: Star}})
 			continue
 		}
-		item := Item{Value: p.expression(0)}
-		if p.accept("as") || p.isName() {
+		item := Item{Value: p.value()}
+		if p.Accept("as") || p.isName() {
 			item.Alias = p.label()
 		}
 		all = append(all, item)
@@ -211,13 +217,13 @@ func (p *parser) items() []Item {
 // ordering reads ORDER BY, if it stands next.
 func (p *parser) ordering() []Term {
 	var all []Term
-	for more := p.accept("order", "by"); more; more = p.accept(",") {
+	for more := p.Accept("order", "by"); more; more = p.Accept(",") {
 		column(len(all))
-		t := Term{Value: p.expression(0)}
-		if t.Descending = p.accept("desc"); !t.Descending {
-			p.accept("asc")
+		t := Term{Value: p.value()}
+		if t.Descending = p.Accept("desc"); !t.Descending {
+			p.Accept("asc")
 		}
-		t.NullsFirst = p.accept("nulls", "first") || !p.accept("nulls", "last") && t.Descending
+		t.NullsFirst = p.Accept("nulls", "first") || !p.Accept("nulls", "last") && t.Descending
 		all = append(all, t)
 	}
 	return all
@@ -227,21 +233,21 @@ func (p *parser) ordering() []Term {
 func (p *parser) window() *Window {
 	w := &Window{}
 	p.expect("(")
-	if p.isName() && !p.is("partition", "rows", "range", "groups") {
+	if p.isName() && !p.Is("partition", "rows", "range", "groups") {
 		w.Base = p.name()
 	}
-	if p.accept("partition", "by") {
+	if p.Accept("partition", "by") {
 		w.Partition = p.expressions()
 	}
 	w.Order = p.ordering()
 
-	for n := 0; !p.accept(")"); n++ {
+	for n := 0; !p.Accept(")"); n++ {
 		chain(n)
 		t := p.take()
-		if t.kind != tokenWord && t.kind != tokenNumber {
+		if t.Kind != lexeme.Word && t.Kind != lexeme.Number {
 			panic(Unsupported("a frame of a window that is not made of plain numbers"))
 		}
-		w.Frame += " " + t.text
+		w.Frame += " " + meaning(t)
 	}
 	return w
 }
@@ -249,7 +255,7 @@ func (p *parser) window() *Window {
 // sources reads what stands behind FROM.
 func (p *parser) sources() []*Source {
 	var all []*Source
-	for more := true; more; more = p.accept(",") {
+	for more := true; more; more = p.Accept(",") {
 		chain(len(all))
 		all = append(all, p.joins())
 	}
@@ -261,15 +267,15 @@ func (p *parser) joins() *Source {
 	defer p.leave()
 
 	s := p.origin()
-	for n := 0; p.is("natural", "cross", "inner", "left", "right", "full", "join"); n++ {
+	for n := 0; p.Is("natural", "cross", "inner", "left", "right", "full", "join"); n++ {
 		chain(n)
-		s = &Source{Join: "inner", Left: s, Natural: p.accept("natural")}
-		isCross := p.accept("cross")
-		if p.is("left", "right", "full") {
-			s.Join = p.take().text
-			p.accept("outer")
+		s = &Source{Join: "inner", Left: s, Natural: p.Accept("natural")}
+		isCross := p.Accept("cross")
+		if p.Is("left", "right", "full") {
+			s.Join = p.text()
+			p.Accept("outer")
 		} else {
-			p.accept("inner")
+			p.Accept("inner")
 		}
 		p.expect("join")
 
@@ -277,11 +283,11 @@ func (p *parser) joins() *Source {
 			s.Right = p.origin()
 			continue
 		}
-		if s.Right = p.joins(); p.accept("using") { // a JOIN b JOIN c ON ... ON ...
+		if s.Right = p.joins(); p.Accept("using") { // a JOIN b JOIN c ON ... ON ...
 			s.Using = p.names()
 		} else {
 			p.expect("on")
-			s.On = p.expression(0)
+			s.On = p.value()
 		}
 	}
 	return s
@@ -289,11 +295,11 @@ func (p *parser) joins() *Source {
 
 // origin reads a table, a call, a query or a join in brackets, with its alias.
 func (p *parser) origin() *Source {
-	s := &Source{Lateral: p.accept("lateral")}
+	s := &Source{Lateral: p.Accept("lateral")}
 	p.refuse("rows", "from")
-	p.accept("only")
+	p.Accept("only")
 
-	if p.accept("(") {
+	if p.Accept("(") {
 		if p.isQuery() {
 			s.Query = p.query()
 		} else if inner := p.joins(); inner.Query != nil && inner.Alias == "" {
@@ -307,7 +313,7 @@ func (p *parser) origin() *Source {
 	}
 
 	p.asOf(s)
-	if p.accept("as") || p.isName() {
+	if p.Accept("as") || p.isName() {
 		s.Alias, s.Columns = p.name(), p.names()
 	}
 	p.asOf(s)
@@ -317,17 +323,17 @@ func (p *parser) origin() *Source {
 
 // named reads a table or a call.
 func (p *parser) named(s *Source) {
-	if isNiladic(p.next().word()) {
+	if isNiladic(p.Next().Word) {
 		s.Call = p.primary()
 		return
 	}
-	for s.Name = p.name(); p.accept("."); { // a database before the schema can only be this one
+	for s.Name = p.name(); p.Accept("."); { // a database before the schema can only be this one
 		s.Schema, s.Name = s.Name, p.label()
 	}
 
-	if p.is("(") {
+	if p.Is("(") {
 		s.Call = p.call(s.Name)
-		s.Ordinality = p.accept("with", "ordinality")
+		s.Ordinality = p.Accept("with", "ordinality")
 	} else if s.IsCommon = s.Schema == "" && slices.Contains(p.common, s.Name); !s.IsCommon {
 		p.found.Tables = append(p.found.Tables, s)
 	}
@@ -335,13 +341,13 @@ func (p *parser) named(s *Source) {
 
 // asOf reads AS OF and a revision, if they stand next. A plain name is a revision, not a column.
 func (p *parser) asOf(s *Source) {
-	if s.Revision != nil || s.Name == "" || !p.accept("as", "of") {
+	if s.Revision != nil || s.Name == "" || !p.Accept("as", "of") {
 		return
 	}
-	if t, after := p.next(), p.behind(1).word(); t.kind == tokenWord && after != "." && after != "(" {
-		s.Revision = &Expr{Op: String, Text: p.source[p.take().at:t.end]}
-	} else if t.kind == tokenName && after != "." {
-		s.Revision = &Expr{Op: String, Text: p.take().text}
+	if t, after := p.Next(), p.Peek(1).Word; t.Kind == lexeme.Word && after != "." && after != "(" {
+		s.Revision = &Expr{Op: String, Text: p.take().Text}
+	} else if t.Kind == lexeme.Name && after != "." {
+		s.Revision = &Expr{Op: String, Text: p.text()}
 	} else {
 		s.Revision = p.expression(levelLike)
 	}

@@ -1,9 +1,9 @@
-// Package pgsql reads statements in the dialect of Postgres: a query into a tree, and any other statement
-// into its words with the queries and expressions between them. It also reads aergo's AS OF.
+// Package pgsql parses statements in the dialect of Postgres. A query becomes a tree; any other statement
+// becomes its tokens, with trees for the queries and expressions among them. It also accepts aergo's AS OF.
 //
-// It has a lexer of its own, since Postgres differs from SQLite in quotes, brackets, comments and operators.
-// It knows no table, type or function. What Postgres has and nothing here can run is refused by name, with
-// SQLSTATE 0A000.
+// The grammar is separate from that of aergo's SQL, since the two differ in precedence, joins, casts and
+// reserved words. The package knows no tables, types or functions. Features of Postgres that aergo cannot run
+// are refused by name, with SQLSTATE 0A000.
 package pgsql
 
 // Statement is a query, or the pieces of another statement.

@@ -8,6 +8,7 @@ import (
 
 	"aergo/contract/value"
 	"aergo/net/postgres/pgsql"
+	"aergo/repo/sqlquery/lexeme"
 )
 
 // now is the present in UTC.
@@ -91,7 +92,7 @@ func (t *translator) call(e *pgsql.Expr) string {
 	case w == nil:
 		return text
 	case w.Base != "" && w.Partition == nil && w.Order == nil && w.Frame == "":
-		return text + " OVER " + pgsql.Quote(w.Base) // which may have a frame
+		return text + " OVER " + lexeme.Quote(w.Base) // which may have a frame
 	default:
 		return text + " OVER " + t.window(w)
 	}
@@ -167,7 +168,7 @@ func (t *translator) niladic(name string) string {
 		return "((random() & 1099511627775) * 0.0000000000009094947)" // 40 bits, by a little less than 2^-40
 	case "current_user", "session_user", "current_role", "user":
 		if t.User != "" {
-			return pgsql.Literal(t.User)
+			return lexeme.Literal(t.User)
 		}
 	}
 	return ""

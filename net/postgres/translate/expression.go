@@ -7,6 +7,7 @@ import (
 
 	"aergo/contract/value"
 	"aergo/net/postgres/pgsql"
+	"aergo/repo/sqlquery/lexeme"
 )
 
 // expr translates an expression, of which nil has the empty text.
@@ -37,7 +38,7 @@ func (t *translator) node(e *pgsql.Expr) string {
 	case pgsql.Default:
 		panic(pgsql.Unsupported("DEFAULT in the place of a value"))
 	case pgsql.String:
-		return pgsql.Literal(e.Text)
+		return lexeme.Literal(e.Text)
 	case pgsql.Param:
 		return "$" + strconv.Itoa(e.N)
 	case pgsql.Column:
@@ -93,7 +94,7 @@ func withoutSchema(names []string, kept int) (out []string) {
 	}
 	for _, name := range names {
 		if slices.Contains(reserved[:], name) {
-			out = append(out, pgsql.Quote(name))
+			out = append(out, lexeme.Quote(name))
 		} else {
 			out = append(out, pgsql.Identifier(name))
 		}

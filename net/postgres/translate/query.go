@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"aergo/net/postgres/pgsql"
+	"aergo/repo/sqlquery/lexeme"
 )
 
 // list translates several things, and puts commas between them.
@@ -28,7 +29,7 @@ func bracketed(names []string) string {
 	if names == nil {
 		return ""
 	}
-	return " (" + list(names, pgsql.Quote) + ")"
+	return " (" + list(names, lexeme.Quote) + ")"
 }
 
 func (t *translator) query(q *pgsql.Query) string {
@@ -80,7 +81,7 @@ func (t *translator) with(all []*pgsql.Common) string {
 		return ""
 	}
 	return "WITH " + list(all, func(c *pgsql.Common) string {
-		return pgsql.Quote(c.Name) + bracketed(c.Columns) + " AS (" + t.query(c.Query) + ")"
+		return lexeme.Quote(c.Name) + bracketed(c.Columns) + " AS (" + t.query(c.Query) + ")"
 	}) + " "
 }
 
@@ -121,14 +122,12 @@ func (t *translator) ordering(terms []pgsql.Term) string {
 func (t *translator) selection(s *pgsql.Select) string {
 	text := "SELECT "
 	if s.DistinctOn != nil {
-		err := pgsql.Unsupported("DISTINCT ON")
-		err.Help = "number the rows with row_number() OVER (PARTITION BY ...), and keep the first"
-		panic(err)
+		panic(pgsql.Unsupported("DISTINCT ON").WithHint("number the rows with row_number() OVER (PARTITION BY ...), and keep the first"))
 	} else if s.Distinct {
 		text += "DISTINCT "
 	}
 
-	named := func(w *pgsql.Window) string { return pgsql.Quote(w.Name) + " AS " + t.window(w) }
+	named := func(w *pgsql.Window) string { return lexeme.Quote(w.Name) + " AS " + t.window(w) }
 	return text + t.items(s.Items) + clause("FROM", t.sources(s.From)) + clause("WHERE", t.expr(s.Where)) +
 		clause("GROUP BY", list(s.Group, t.expr)) + clause("HAVING", t.expr(s.Having)) + clause("WINDOW", list(s.Windows, named))
 }
@@ -139,14 +138,14 @@ func (t *translator) items(all []pgsql.Item) string {
 		if item.Value.Op == pgsql.Star || item.Value.Op == pgsql.Column && item.Alias == "" {
 			return t.expr(item.Value)
 		}
-		return t.expr(item.Value) + " AS " + pgsql.Quote(item.Name())
+		return t.expr(item.Value) + " AS " + lexeme.Quote(item.Name())
 	})
 }
 
 func (t *translator) window(w *pgsql.Window) string {
 	text := clause("PARTITION BY", list(w.Partition, t.expr)) + t.ordering(w.Order) + w.Frame
 	if w.Base != "" {
-		text = pgsql.Quote(w.Base) + text
+		text = lexeme.Quote(w.Base) + text
 	}
 	return "(" + strings.TrimSpace(text) + ")"
 }
@@ -175,16 +174,14 @@ func (t *translator) source(s *pgsql.Source) (text string) {
 	case s.Join != "":
 		return t.join(s)
 	case s.Schema != "" && s.Schema != "public" && s.Call == nil:
-		err := pgsql.Errorf(pgsql.CodeUndefinedTable, "table %s.%s does not exist", s.Schema, s.Name)
-		err.Help = "all tables are in the schema public"
-		panic(err)
+		panic(pgsql.Errorf(pgsql.CodeUndefinedTable, "table %s.%s does not exist", s.Schema, s.Name).WithHint("all tables are in the schema public"))
 	case s.Query != nil:
 		text = "(" + t.query(s.Query) + ")"
 	case s.Call != nil:
 		t.refuseForeign(s.Call.Text)
-		text = pgsql.Quote(s.Call.Text) + "(" + list(s.Call.Args, t.expr) + ")"
+		text = lexeme.Quote(s.Call.Text) + "(" + list(s.Call.Args, t.expr) + ")"
 	default:
-		text = pgsql.Quote(s.Name)
+		text = lexeme.Quote(s.Name)
 	}
 
 	if s.Revision != nil {
@@ -195,7 +192,7 @@ func (t *translator) source(s *pgsql.Source) (text string) {
 		text = "(WITH " + name + bracketed(s.Columns) + " AS (SELECT * FROM " + text + ") SELECT * FROM " + name + ")"
 	}
 	if s.Alias != "" {
-		text += " AS " + pgsql.Quote(s.Alias)
+		text += " AS " + lexeme.Quote(s.Alias)
 	}
 	return text
 }

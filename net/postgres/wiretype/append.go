@@ -12,6 +12,7 @@ import (
 
 	"aergo/contract/exact"
 	"aergo/contract/value"
+	"aergo/net/postgres/pgsql"
 )
 
 // epoch is when the binary forms of dates begin, in seconds since that of Unix.
@@ -147,7 +148,7 @@ func appendNumber(dst []byte, o OID, isBinary bool, enc []byte) ([]byte, bool) {
 func appendBool(dst []byte, isBinary bool, enc []byte) ([]byte, bool) {
 	v, ok := value.AsBool(enc)
 	if !ok {
-		if v, ok = readBool(string(value.AppendPlain(nil, enc))); !ok {
+		if v, ok = pgsql.ParseBool(string(value.AppendPlain(nil, enc))); !ok {
 			return dst, false
 		}
 	}

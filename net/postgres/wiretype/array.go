@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"aergo/contract/value"
+	"aergo/net/postgres/pgsql"
 )
 
 // Arrays have one dimension here. Their binary form is a list of 32-bit numbers: how many dimensions there are, whether an
@@ -100,52 +101,19 @@ func appendArrayText(dst []byte, forms [][]byte) []byte {
 }
 
 func parseArrayText(element OID, text string) ([]byte, bool) {
-	text, opens := strings.CutPrefix(text, "{")
-	text, closes := strings.CutSuffix(text, "}")
-	if !opens || !closes {
+	forms, ok := pgsql.ParseArray(text)
+	elements := make([][]byte, len(forms))
+	for i := 0; ok && i < len(forms); i++ {
+		if form, isText := forms[i].(string); isText {
+			elements[i], ok = parseText(element, []byte(form))
+		} else {
+			elements[i] = value.AppendNull(nil)
+		}
+	}
+	if !ok {
 		return nil, false
 	}
-
-	var elements [][]byte
-	for more := strings.TrimSpace(text) != ""; more; text, more = strings.CutPrefix(text, ",") {
-		var form []byte
-		var ok bool
-		if form, text, ok = cutElement(text); !ok {
-			return nil, false
-		}
-		enc := value.AppendNull(nil)
-		if form != nil {
-			if enc, ok = parseText(element, form); !ok {
-				return nil, false
-			}
-		}
-		elements = append(elements, enc)
-	}
-	return value.AppendList(nil, elements...), text == ""
-}
-
-// cutElement reads an element up to its comma. NULL is nil.
-func cutElement(text string) (form []byte, rest string, ok bool) {
-	text = strings.TrimSpace(text)
-	if !strings.HasPrefix(text, `"`) {
-		bare, _, _ := strings.Cut(text, ",")
-		if rest, bare = text[len(bare):], strings.TrimSpace(bare); strings.EqualFold(bare, "NULL") {
-			return nil, rest, true
-		}
-		return []byte(bare), rest, bare != "" && !strings.ContainsAny(bare, `{}"\`)
-	}
-
-	form = []byte{}
-	for i := 1; i < len(text); i++ {
-		if text[i] == '"' {
-			return form, strings.TrimSpace(text[i+1:]), true
-		}
-		if text[i] == '\\' && i+1 < len(text) {
-			i++
-		}
-		form = append(form, text[i])
-	}
-	return nil, "", false
+	return value.AppendList(nil, elements...), true
 }
 
 func parseArrayBinary(element OID, data []byte) ([]byte, bool) {

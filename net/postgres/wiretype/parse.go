@@ -8,11 +8,11 @@ import (
 	"fmt"
 	"math"
 	"strconv"
-	"strings"
 	"time"
 
 	"aergo/contract/exact"
 	"aergo/contract/value"
+	"aergo/net/postgres/pgsql"
 )
 
 // Parse returns the encoded value that a client has sent as one of a type. Floats become the shortest decimals that they
@@ -38,7 +38,7 @@ func parseText(o OID, data []byte) ([]byte, bool) {
 	case Numeric, Float4, Float8:
 		return parseNumber(trimmed)
 	case Bool:
-		v, ok := readBool(string(trimmed))
+		v, ok := pgsql.ParseBool(string(data))
 		return value.AppendBool(nil, v), ok
 	case Date, Time, Timestamp, TimestampZ:
 		at, ok := readDate(o, trimmed)
@@ -121,16 +121,6 @@ func parseNumber(text []byte) ([]byte, bool) {
 	}
 	enc, err := value.AppendDecimal(nil, n.Coefficient(), n.Scale())
 	return enc, err == nil
-}
-
-func readBool(text string) (v, ok bool) {
-	switch strings.ToLower(text) {
-	case "t", "true", "y", "yes", "on", "1":
-		return true, true
-	case "f", "false", "n", "no", "off", "0":
-		return false, true
-	}
-	return false, false
 }
 
 // readDate reads ISO 8601. Drivers write a zone behind dates and times too, which Postgres passes over for these.

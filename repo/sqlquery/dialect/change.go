@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"aergo/repo/sqlquery/lexeme"
 )
 
 // Verb is what a statement does.
@@ -74,68 +76,39 @@ type assignment struct {
 	value  *expr
 }
 
-// verbOf returns what a statement does that begins with a word.
-func verbOf(word string) (Verb, bool) {
-	switch word {
-	case "select", "values", "with":
-		return Select, true
-	case "insert", "replace":
-		return Insert, true
-	case "update":
-		return Update, true
-	case "delete":
-		return Delete, true
-	case "create":
-		return Create, true
-	case "alter":
-		return Alter, true
-	case "drop":
-		return Drop, true
-	case "begin", "start":
-		return Begin, true
-	case "commit", "end":
-		return Commit, true
-	case "rollback":
-		return Rollback, true
-	}
-	return Select, false
-}
-
 // boundary reads BEGIN, COMMIT or ROLLBACK.
-func (p *parser) boundary() {
-	p.take()
+func (p *parser) boundary(verb Verb) Verb {
+	p.Take()
 	for _, word := range [...]string{"deferred", "immediate", "exclusive", "transaction", "work"} {
-		p.accept(word)
+		p.Accept(word)
 	}
+	return verb
 }
 
 // insert reads an INSERT.
 func (p *parser) insert() *change {
 	c := &change{}
-	if p.accept("replace") {
+	if p.Accept("replace") {
 		c.conflict = ConflictReplaces
-	} else if p.expect("insert"); p.accept("or") {
-		switch t := p.take(); t.word {
-		case "replace":
+	} else if p.expect("insert"); p.Accept("or") {
+		switch {
+		case p.Accept("replace"):
 			c.conflict = ConflictReplaces
-		case "ignore":
+		case p.Accept("ignore"):
 			c.conflict = ConflictIgnores
-		case "abort", "fail", "rollback":
+		case p.Accept("abort"), p.Accept("fail"), p.Accept("rollback"):
 		default:
-			p.pos--
-			p.fail("IGNORE or REPLACE is missing before %s", p.shown())
+			p.miss("IGNORE or REPLACE")
 		}
 	}
+
 	p.expect("into")
 	c.target = p.target()
-	if p.accept("(") {
-		for more := true; more; more = p.accept(",") {
-			c.columns = append(c.columns, p.column())
-		}
-		p.expect(")")
+	if p.Is("(") {
+		c.columns = bracketed(p, p.column)
 	}
 	c.rows = p.query()
-	if p.accept("on") {
+	if p.Accept("on") {
 		p.onConflict(c)
 	}
 	return c
@@ -147,58 +120,43 @@ func (p *parser) onConflict(c *change) {
 		p.fail("ON CONFLICT does not go with OR")
 	}
 	p.expect("conflict")
-	if p.accept("(") {
-		for more := true; more; more = p.accept(",") {
-			c.conflictOn = append(c.conflictOn, p.column())
-		}
-		p.expect(")")
+	if p.Is("(") {
+		c.conflictOn = bracketed(p, p.column)
 	}
 	p.expect("do")
-	if p.accept("nothing") {
+	if p.Accept("nothing") {
 		c.conflict = ConflictIgnores
 		return
 	}
 	p.expect("update")
 	c.conflict = ConflictUpdates
 	p.assignments(c)
-	if p.accept("where") {
-		c.where = p.expression(0)
-	}
+	c.where = p.clause("where")
 }
 
 // update reads an UPDATE.
 func (p *parser) update() *change {
-	c := &change{}
-	p.expect("update")
-	c.target = p.target()
+	c := &change{target: p.target()}
 	p.assignments(c)
-	if p.accept("from") {
+	if p.Accept("from") {
 		c.from = p.sources()
 	}
-	if p.accept("where") {
-		c.where = p.expression(0)
-	}
+	c.where = p.clause("where")
 	return c
 }
 
 // remove reads a DELETE.
 func (p *parser) remove() *change {
-	c := &change{}
-	p.expect("delete")
 	p.expect("from")
-	c.target = p.target()
-	if p.accept("where") {
-		c.where = p.expression(0)
-	}
-	return c
+	return &change{target: p.target(), where: p.clause("where")}
 }
 
 // tableName reads the name of a table, which may have dots: acme.orders is called orders.
 func (p *parser) tableName(s *source) {
 	s.name = p.identifier()
-	for p.accept(".") {
+	for p.Accept(".") {
 		s.alias = new(p.identifier())
-		s.name = nameToken(s.name.name()+"."+s.alias.name(), s.name.at)
+		s.name = nameToken(s.name.Unquoted()+"."+s.alias.Unquoted(), s.name.At)
 	}
 }
 
@@ -206,11 +164,10 @@ func (p *parser) tableName(s *source) {
 func (p *parser) target() *source {
 	s := &source{}
 	p.tableName(s)
-	if p.is("as") && p.behind(1).word == "of" {
+	if p.Has("as", "of") {
 		p.fail("the past cannot be changed")
-		return s
 	}
-	if p.accept("as") || !p.is("set", "default", "returning") && (p.next().kind == tokenName || p.next().kind == tokenWord && !isReserved(p.next().word)) {
+	if p.Accept("as") || !p.Is("set", "default", "returning") && isPlainName(p.Next()) {
 		s.alias = new(p.identifier())
 	}
 	return s
@@ -219,9 +176,9 @@ func (p *parser) target() *source {
 // column reads the name of a column.
 func (p *parser) column() name {
 	t := p.identifier()
-	n := name{token: t, text: t.name()}
-	for p.accept(".") {
-		n.text += "." + p.take().name()
+	n := name{token: t, text: t.Unquoted()}
+	for p.Accept(".") {
+		n.text += "." + p.Take().Unquoted()
 	}
 	return n
 }
@@ -229,27 +186,23 @@ func (p *parser) column() name {
 // assignments reads SET and what follows.
 func (p *parser) assignments(c *change) {
 	p.expect("set")
-	for more := true; more; more = p.accept(",") {
-		if !p.accept("(") {
+	for more := true; more; more = p.Accept(",") {
+		if !p.Is("(") {
 			column := p.column()
 			p.expect("=")
-			c.sets = append(c.sets, assignment{column, p.expression(0)})
+			c.sets = append(c.sets, assignment{column, p.value()})
 			continue
 		}
-		var columns []name
-		for more := true; more; more = p.accept(",") {
-			columns = append(columns, p.column())
-		}
-		p.expect(")")
+
+		columns := bracketed(p, p.column)
 		p.expect("=")
-		if p.is("(") && slices.Contains([]string{"select", "values", "with"}, p.behind(1).word) {
+		if p.atSubquery() {
 			p.together(c, columns)
 			continue
 		}
 		values := p.operand()
 		if values.does != opList || len(values.args) != len(columns) {
 			p.fail("as many values as columns are missing before %s", p.shown())
-			return
 		}
 		for i, v := range values.args {
 			c.sets = append(c.sets, assignment{columns[i], v})
@@ -259,23 +212,18 @@ func (p *parser) assignments(c *change) {
 
 // together reads a query that gives columns their values, once for each of them.
 func (p *parser) together(c *change, columns []name) {
-	from := p.pos
+	from := p.Pos
 	for i, column := range columns {
-		p.pos = from
-		at := p.next().at
-		p.expect("(")
-		given := &common{name: nameToken("the query", at), query: p.query()}
-		p.expect(")")
+		p.Pos = from
+		at := p.Next().At
+		given := &common{name: nameToken("the query", at), query: p.subquery()}
 		for n := range columns {
 			given.columns = append(given.columns, nameToken(strconv.Itoa(n), at))
 		}
 		s := &source{name: given.name}
 		one := &part{items: []*item{{value: columnOf(s, strconv.Itoa(i), at)}}, from: []*source{s}}
-		value := &expr{does: opQuery, token: token{kind: tokenSign, at: at, text: "("}, query: &query{at: at, common: []*common{given}, parts: []*part{one}}}
+		value := &expr{does: opQuery, token: token{Kind: lexeme.Sign, At: at, Text: "("}, query: &query{at: at, common: []*common{given}, parts: []*part{one}}}
 		c.sets = append(c.sets, assignment{column, value})
-		if p.fault != nil {
-			return
-		}
 	}
 }
 
@@ -289,7 +237,7 @@ func (s *Statement) IsExplained() bool { return s.explain != "" }
 func (s *Statement) Target() string {
 	switch {
 	case s.change != nil:
-		return s.change.target.name.name()
+		return s.change.target.name.Unquoted()
 	case s.definition != nil:
 		return s.definition.Table
 	}
@@ -306,24 +254,21 @@ func (s *Statement) Conflict() Conflict { return s.change.conflict }
 func (s *Statement) IsConditional() bool { return s.change.where != nil }
 
 // Of returns the same INSERT of other rows, the values of which are written as in SQL.
-func (s *Statement) Of(rows [][]string) (*Statement, error) {
-	var text strings.Builder
+func (s *Statement) Of(rows [][]string) (_ *Statement, err error) {
+	defer catch(&err)
+
+	lists := make([]string, len(rows))
 	for i, row := range rows {
-		text.WriteString([]string{"VALUES (", ", ("}[min(i, 1)] + strings.Join(row, ", ") + ")")
+		lists[i] = "(" + strings.Join(row, ", ") + ")"
 	}
-	tokens, err := lex(text.String())
-	if err != nil {
-		return nil, err
+	p := newParser("VALUES " + strings.Join(lists, ", "))
+	p.Source = s.source // errors point at the statement
+	for i := range p.Tokens {
+		p.Tokens[i].At = s.at
 	}
-	for i := range tokens {
-		tokens[i].at = s.at
-	}
-	p := &parser{source: s.source, tokens: tokens}
+
 	out, change := *s, *s.change
 	change.rows, out.change = p.query(), &change
-	if p.fault != nil {
-		return nil, p.fault
-	}
 	return &out, nil
 }
 
@@ -361,12 +306,12 @@ func (s *Statement) ErrorIn(column, help, format string, args ...any) *Error {
 	if s.change != nil {
 		for _, n := range slices.Concat(s.change.columns, s.change.conflictOn) {
 			if n.text == column {
-				at = n.token.at
+				at = n.token.At
 			}
 		}
 		for _, a := range s.change.sets {
 			if a.column.text == column {
-				at = a.column.token.at
+				at = a.column.token.At
 			}
 		}
 	}

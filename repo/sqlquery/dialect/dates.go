@@ -35,29 +35,28 @@ func (e *expr) makeDated() {
 
 // checkDates refuses to compare a date by size with a text such as '01.03.2024', since every answer would be
 // wrong. The beginning of a date, '2024-03', sorts before all dates that begin so.
-func (r *resolver) checkDates(e *expr) error {
+func (r *resolver) checkDates(e *expr) {
 	if e.does != opBetween && (e.does != opInfix || levelOf(e.word) != levelCompare) {
-		return nil
+		return
 	}
 	at := slices.IndexFunc(e.args, func(a *expr) bool { return a.kind.isDate() && a.kind != Dated })
 	if at < 0 {
-		return nil
+		return
 	}
 	digits, next, example := 4, "-", "'2026-01-31' or '2026-01-31 14:30'"
 	if e.args[at].kind == Time {
 		digits, next, example = 2, ":", "'09:30'"
 	}
 	for _, a := range e.args {
-		if a.does != opLiteral || a.token.kind != tokenText {
+		if !a.isString() {
 			continue
 		}
-		text := a.token.name()
+		text := a.token.Unquoted()
 		rest := strings.TrimLeft(text, "0123456789")
 		if text != "" && (len(text)-len(rest) != digits || rest != "" && !strings.HasPrefix(rest, next)) {
-			return r.at(a.token, "write it in ISO 8601: "+example, "%.40s is no date or time", a.token.text)
+			r.refuse(a.token, "write it in ISO 8601: "+example, "%.40s is no date or time", a.token.Text)
 		}
 	}
-	return nil
 }
 
 // kindOfCalendar returns what a call gives of a function that computes with dates as Postgres does.

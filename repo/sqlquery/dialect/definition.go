@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"aergo/repo/sqlquery/advice"
+	"aergo/repo/sqlquery/lexeme"
 )
 
 // Definition is what a CREATE, ALTER or DROP says.
@@ -56,88 +57,76 @@ var typeWords = map[Kind][]string{
 	Any:        {"any"},
 }
 
-// ifExists reads IF EXISTS or IF NOT EXISTS.
-func (p *parser) ifExists(not bool) bool {
-	if !p.accept("if") {
+// ifExists reads IF EXISTS, or IF NOT EXISTS if it is passed "not".
+func (p *parser) ifExists(not ...string) bool {
+	if !p.Accept("if") {
 		return false
 	}
-	if not {
-		p.expect("not")
-	}
-	p.expect("exists")
+	p.expect(append(not, "exists")...)
 	return true
 }
 
 // create reads a CREATE TABLE.
 func (p *parser) create() *Definition {
-	d := &Definition{}
-	p.expect("create")
-	if !p.accept("table") {
-		p.fail("a repository has no %s of its own", strings.ToUpper(p.shown()))
-		p.fault.Help = "CREATE TABLE makes a table, CREATE VIEW a view; contracts are set by aergo contract set"
-		return d
+	if !p.Accept("table") {
+		p.refuse("CREATE TABLE makes a table, CREATE VIEW a view; contracts are set by aergo contract set",
+			"a repository has no %s of its own", strings.ToUpper(p.shown()))
 	}
-	d.Tolerant = p.ifExists(true)
-	from, ruled := p.next().at, false
-	d.Table = p.identifier().name()
-	if p.is("as") {
-		p.fail("a new table states its columns")
-		p.fault.Help = "CREATE TABLE t (id INTEGER PRIMARY KEY, ...), then INSERT INTO t SELECT ..."
-		return d
+	d := &Definition{Tolerant: p.ifExists("not")}
+	from := p.Pos
+	if d.Table = p.identifier().Unquoted(); p.Is("as") {
+		p.refuse("CREATE TABLE t (id INTEGER PRIMARY KEY, ...), then INSERT INTO t SELECT ...", "a new table states its columns")
 	}
-	p.expect("(")
-	for more := true; more; more = p.accept(",") {
-		if p.is("constraint") && p.behind(2).word == "primary" {
-			p.pos += 2
+
+	hasRules := bracketed(p, func() bool { return p.element(d) })
+	if slices.Contains(hasRules, true) || d.sized || len(d.filled) > 0 {
+		text, begin := []byte(p.Since(from)), p.Tokens[from].At
+		for _, at := range d.dates { // AERGOSQL treats dates as texts, and lacks some of their type names
+			copy(text[at[0]-begin:], "TEXT"+strings.Repeat(" ", at[1]-at[0]-len("TEXT")))
 		}
-		if p.is("key", "index") && p.behind(2).word == "(" && p.behind(3).kind != tokenNumber {
-			p.fail("an index is made by a statement of its own")
-			p.fault.Help = "CREATE INDEX ON " + d.Table + " (COLUMN, ...), behind this one"
-		}
-		if p.is("primary") {
-			p.pos++
-			p.expect("key")
-			for _, t := range p.names() {
-				d.Key = append(d.Key, t.name())
-			}
-			continue
-		}
-		if isConstraint(p.next().word) {
-			ruled = true
-			p.pass()
-			continue
-		}
-		if p.define(d); isConstraint(p.next().word) {
-			ruled = true
-			if p.pass() {
-				d.Key = append(d.Key, d.Columns[len(d.Columns)-1].Name)
-			}
-		}
+		d.Ruled, d.ruledAt = string(text), begin
 	}
-	end := p.next().at
-	p.expect(")")
-	if ruled = ruled || d.sized || len(d.filled) > 0; ruled && p.fault == nil {
-		text := []byte(p.source[from : end+1])
-		for _, at := range d.dates { // AERGOSQL takes dates for texts, and lacks some of their names
-			copy(text[at[0]-from:], "TEXT"+strings.Repeat(" ", at[1]-at[0]-len("TEXT")))
-		}
-		d.Ruled, d.ruledAt = string(text), from
-	}
-	for p.is("without", "strict") { // rowid: rows are found by their keys always
-		if p.take().word == "without" {
+
+	for p.Is("without", "strict") { // rows are always found by their keys
+		if p.Take().Word == "without" {
 			p.expect("rowid")
 		}
-		p.accept(",")
+		p.Accept(",")
 	}
 	p.sound(d)
 	return d
 }
 
+// element reads a column, the key or a rule of a new table, and says whether it has passed over rules.
+func (p *parser) element(d *Definition) (hasRules bool) {
+	if p.Is("constraint") && p.Peek(2).Word == "primary" {
+		p.Pos += 2
+	}
+	switch {
+	case p.Is("key", "index") && p.Peek(2).Word == "(" && p.Peek(3).Kind != lexeme.Number:
+		p.refuse("CREATE INDEX ON "+d.Table+" (COLUMN, ...), behind this one", "an index is made by a statement of its own")
+	case p.Accept("primary"):
+		p.expect("key")
+		for _, t := range p.names() {
+			d.Key = append(d.Key, t.Unquoted())
+		}
+		return false
+	case isConstraint(p.Next().Word):
+		p.pass()
+		return true
+	}
+
+	p.define(d)
+	if hasRules = isConstraint(p.Next().Word); hasRules && p.pass() {
+		d.Key = append(d.Key, d.Columns[len(d.Columns)-1].Name)
+	}
+	return hasRules
+}
+
 // sound refuses a table without a key, and columns that are there twice or not at all.
 func (p *parser) sound(d *Definition) {
-	if p.fault == nil && len(d.Key) == 0 {
-		p.fail("table %s has no PRIMARY KEY", d.Table)
-		p.fault.Help = "rows are found by their key: write PRIMARY KEY behind a column, or PRIMARY KEY (a, b) behind the last"
+	if len(d.Key) == 0 {
+		p.refuse("rows are found by their key: write PRIMARY KEY behind a column, or PRIMARY KEY (a, b) behind the last", "table %s has no PRIMARY KEY", d.Table)
 	}
 	for i, c := range d.Columns {
 		if slices.ContainsFunc(d.Columns[:i], func(o Column) bool { return o.Name == c.Name }) {
@@ -154,8 +143,8 @@ func (p *parser) sound(d *Definition) {
 // define reads a column with its type.
 func (p *parser) define(d *Definition) {
 	c := Column{Name: p.column().text, Kind: p.columnType(d)}
-	for p.is("primary", "not", "null") {
-		switch t := p.take(); t.word {
+	for p.Is("primary", "not", "null") {
+		switch t := p.Take(); t.Word {
 		case "primary":
 			p.expect("key")
 			d.Key = append(d.Key, c.Name)
@@ -169,20 +158,18 @@ func (p *parser) define(d *Definition) {
 
 // pass passes over rules, which AERGOSQL reads, up to the next part of the definition. It says whether PRIMARY KEY is among them.
 func (p *parser) pass() (isKey bool) {
-	for depth := 0; p.next().kind != tokenEnd && p.fault == nil; p.pos++ {
-		help := advice.OnRule(p.next().word)
+	for depth := 0; p.Next().Kind != lexeme.End; p.Pos++ {
+		help := advice.OnRule(p.Next().Word)
 		switch {
-		case depth == 0 && p.is(",", ")"):
+		case depth == 0 && p.Is(",", ")"):
 			return isKey
 		case depth == 0 && help != "":
-			p.fail("%s is no rule of tables here", strings.ToUpper(p.shown()))
-			p.fault.Help = help
-			return false
-		case depth == 0 && p.is("primary"):
+			p.refuse(help, "%s is no rule of tables here", strings.ToUpper(p.shown()))
+		case depth == 0 && p.Is("primary"):
 			isKey = true
-		case p.is("("):
+		case p.Is("("):
 			depth++
-		case p.is(")"):
+		case p.Is(")"):
 			depth--
 		}
 	}
@@ -192,28 +179,26 @@ func (p *parser) pass() (isKey bool) {
 // columnType reads a type. DECIMAL(p, s) is a rule of the table. Other lengths in brackets have no meaning: values are kept
 // whole.
 func (p *parser) columnType(d *Definition) Kind {
-	first := p.next()
+	first := p.Next()
 	var words []string
-	for p.next().kind == tokenWord && !p.is("primary", "not", "null", "using") && !isConstraint(p.next().word) {
-		words = append(words, p.take().word)
+	for p.Next().Kind == lexeme.Word && !p.Is("primary", "not", "null", "using") && !isConstraint(p.Next().Word) {
+		words = append(words, p.Take().Word)
 	}
 	if len(words) == 0 {
 		return Any
 	}
 	written := strings.Join(words, " ")
 	kind, known := kindOfType(written)
-	if !known && p.fault == nil {
-		p.fault = ErrorAt(p.source, first.at, advice.OnType(written), "no type is called %s", written)
-		p.pos = len(p.tokens) - 1
+	if !known {
+		p.refuseAt(first, advice.OnType(written), "no type is called %s", written)
 	}
 	if kind.isDate() {
-		last := p.tokens[p.pos-1]
-		d.dates = append(d.dates, [2]int{first.at, last.at + len(last.text)})
+		d.dates = append(d.dates, [2]int{first.At, p.Peek(-1).After()})
 	}
-	if p.accept("(") {
+	if p.Accept("(") {
 		d.sized = d.sized || len(words) == 1 && slices.Contains([]string{"decimal", "numeric", "number"}, words[0])
-		for p.next().kind == tokenNumber || p.is(",") {
-			p.pos++
+		for p.Next().Kind == lexeme.Number || p.Is(",") {
+			p.Pos++
 		}
 		p.expect(")")
 	}
@@ -233,62 +218,50 @@ func isConstraint(word string) bool {
 	return slices.Contains([]string{"unique", "check", "default", "references", "foreign", "constraint", "collate", "generated", "autoincrement", "auto_increment"}, word)
 }
 
-// noConstraint refuses rules where a column is added, rather than to promise them.
-func (p *parser) noConstraint(table string) {
-	if isConstraint(p.next().word) {
-		p.refuseConstraint(p.next(), table, strings.ToUpper(p.next().text))
-	}
-}
-
+// refuseConstraint refuses a rule in ALTER TABLE, rather than accept one that would not be enforced.
 func (p *parser) refuseConstraint(at token, table, word string) {
-	if p.fault == nil {
-		p.fault = ErrorAt(p.source, at.at, "aergo schema "+table+" --check, --required, --unique, --references and --default add rules", "ALTER TABLE adds no %s", word)
-	}
-	p.pos = len(p.tokens) - 1
+	p.refuseAt(at, "aergo schema "+table+" --check, --required, --unique, --references and --default add rules", "ALTER TABLE adds no %s", word)
 }
 
 // alter reads an ALTER TABLE.
 func (p *parser) alter() *Definition {
-	p.expect("alter")
 	p.expect("table")
-	d := &Definition{Table: p.identifier().name()}
-	first := p.next()
-	for more := true; more; more = p.accept(",") {
+	d := &Definition{Table: p.identifier().Unquoted()}
+	first := p.Next()
+	for more := true; more; more = p.Accept(",") {
 		switch {
-		case p.accept("add"):
-			p.accept("column")
-			before := len(d.Key)
-			if p.define(d); len(d.Key) == before {
-				p.noConstraint(d.Table)
-			} else {
-				p.fail("a new column cannot be the key")
-				p.fault.Help = "aergo schema " + d.Table + " --key COLUMN makes other columns the key"
+		case p.Accept("add"):
+			p.Accept("column")
+			if p.define(d); d.Key != nil {
+				p.refuse("aergo schema "+d.Table+" --key COLUMN makes other columns the key", "a new column cannot be the key")
+			}
+			if isConstraint(p.Next().Word) {
+				p.refuseConstraint(p.Next(), d.Table, strings.ToUpper(p.shown()))
 			}
 			for _, n := range d.filled {
 				p.refuseConstraint(n.token, d.Table, "NOT NULL")
 			}
-		case p.accept("drop"):
-			p.accept("column")
+		case p.Accept("drop"):
+			p.Accept("column")
 			d.Drop = append(d.Drop, p.column().text)
-		case p.is("rename") && p.behind(1).word == "to":
-			p.fail("tables keep their names")
-			p.fault.Help = "CREATE TABLE with the new name, then INSERT INTO ... SELECT * FROM " + d.Table
-		case p.accept("rename"):
-			p.accept("column")
+		case p.Has("rename", "to"):
+			p.refuse("CREATE TABLE with the new name, then INSERT INTO ... SELECT * FROM "+d.Table, "tables keep their names")
+		case p.Accept("rename"):
+			p.Accept("column")
 			from := p.column().text
 			p.expect("to")
 			d.Rename = append(d.Rename, [2]string{from, p.column().text})
-		case p.accept("alter"):
-			p.accept("column")
+		case p.Accept("alter"):
+			p.Accept("column")
 			name := p.column().text
-			if p.accept("set") {
+			if p.Accept("set") {
 				p.expect("data")
 			}
 			p.expect("type")
 			d.Columns = append(d.Columns, Column{Name: name, Kind: p.columnType(d)})
 			d.Altered = append(d.Altered, name)
 		default:
-			p.fail("ADD, ALTER, DROP or RENAME is missing before %s", p.shown())
+			p.miss("ADD, ALTER, DROP or RENAME")
 		}
 	}
 	if d.sized {
@@ -299,14 +272,7 @@ func (p *parser) alter() *Definition {
 
 // drop reads a DROP TABLE, which deletes all rows first.
 func (p *parser) drop() (*Definition, *change) {
-	d := &Definition{}
-	p.expect("drop")
-	if !p.accept("table") {
-		p.fail("TABLE is missing before %s", p.shown())
-		return d, nil
-	}
-	d.Tolerant = p.ifExists(false)
-	name := p.identifier()
-	d.Table = name.name()
-	return d, &change{target: &source{name: name}}
+	p.expect("table")
+	isTolerant, name := p.ifExists(), p.identifier()
+	return &Definition{Tolerant: isTolerant, Table: name.Unquoted()}, &change{target: &source{name: name}}
 }

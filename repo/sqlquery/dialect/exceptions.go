@@ -112,10 +112,10 @@ func (e *expr) looksForText(operand *expr) bool {
 		return false
 	}
 	return slices.ContainsFunc(e.args, func(other *expr) bool {
-		if other == nil || other.does != opLiteral || other.token.kind != tokenText {
+		if !other.isString() {
 			return false
 		}
-		text := []byte(other.token.name())
+		text := []byte(other.token.Unquoted())
 		_, isNumber := exact.Parse(text)
 		_, _, isDate := value.ParseDate(text)
 		return operand.kind.isDate() && !isDate || !operand.kind.isDate() && !isNumber
@@ -167,11 +167,11 @@ func (t *term) sortLast(results []Column) {
 func (t *term) among(results []Column) int {
 	switch e := t.value; {
 	case e.does == opLiteral && e.kind == Integer && e.parameter == nil:
-		if n, err := strconv.Atoi(e.token.text); err == nil && n >= 1 && n <= len(results) {
+		if n, err := strconv.Atoi(e.token.Text); err == nil && n >= 1 && n <= len(results) {
 			return n - 1
 		}
 	case e.does == opColumn && len(e.names) == 1:
-		return slices.IndexFunc(results, func(c Column) bool { return strings.EqualFold(c.Name, e.names[0].name()) })
+		return slices.IndexFunc(results, func(c Column) bool { return strings.EqualFold(c.Name, e.names[0].Unquoted()) })
 	}
 	return -1
 }

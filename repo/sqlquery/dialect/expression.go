@@ -3,6 +3,8 @@ package dialect
 import (
 	"slices"
 	"strings"
+
+	"aergo/repo/sqlquery/lexeme"
 )
 
 // How tight operators bind, as in SQLite.
@@ -46,13 +48,17 @@ func levelOf(word string) int {
 	return 0
 }
 
-// expressions reads a list.
-func (p *parser) expressions() []*expr {
-	var all []*expr
-	for more := true; more; more = p.accept(",") {
-		all = append(all, p.expression(0))
+// value reads a whole expression.
+func (p *parser) value() *expr { return p.expression(0) }
+
+func (p *parser) expressions() []*expr { return lexeme.List(&p.Cursor, p.value) }
+
+// clause reads the expression after a keyword, and returns nil if the keyword does not come next.
+func (p *parser) clause(keyword string) *expr {
+	if !p.Accept(keyword) {
+		return nil
 	}
-	return all
+	return p.value()
 }
 
 // node counts how deep an expression is.
@@ -69,46 +75,43 @@ func (p *parser) node(e *expr) *expr {
 }
 
 // expression reads an expression whose operators bind tighter than a level.
-func (p *parser) expression(above int) (left *expr) {
-	left = &expr{token: p.next()}
-	p.nest(func() {
-		left = p.operand()
-		for p.fault == nil {
-			level := levelOf(p.next().word)
-			if level <= above || p.is("not") && !slices.Contains([]string{"null", "like", "glob", "regexp", "match", "between", "in"}, p.behind(1).word) {
-				return
-			}
-			left = p.node(p.operator(left, level))
+func (p *parser) expression(above int) *expr {
+	p.enter()
+	defer p.leave()
+
+	for left := p.operand(); ; {
+		level := levelOf(p.Next().Word)
+		if level <= above || p.Is("not") && !slices.Contains([]string{"null", "like", "glob", "regexp", "match", "between", "in"}, p.Peek(1).Word) {
+			return left
 		}
-	})
-	return left
+		left = p.node(p.operator(left, level))
+	}
 }
 
 // operator reads what follows an expression.
 func (p *parser) operator(left *expr, level int) *expr {
-	t := p.take()
-	e := &expr{does: opInfix, token: t, word: t.word}
-	switch t.word {
+	t := p.Take()
+	e := &expr{does: opInfix, token: t, word: t.Word}
+	switch t.Word {
 	case "isnull", "notnull":
 		e.does, e.args = opPostfix, []*expr{left}
 		return e
 	case "collate":
-		e.does, e.word, e.args = opCollate, p.identifier().text, []*expr{left}
+		e.does, e.word, e.args = opCollate, p.identifier().Text, []*expr{left}
 		return e
 	case "is":
-		if p.accept("not") {
+		if p.Accept("not") {
 			e.word = "is not"
 		}
-		if p.is("distinct") && p.behind(1).word == "from" {
-			p.pos += 2
+		if p.Accept("distinct", "from") {
 			e.word += " distinct from"
 		}
 	case "not":
-		if p.accept("null") {
+		if p.Accept("null") {
 			e.does, e.word, e.args = opPostfix, "notnull", []*expr{left}
 			return e
 		}
-		e.word = "not " + p.take().word
+		e.word = "not " + p.Take().Word
 	}
 	switch strings.TrimPrefix(e.word, "not ") {
 	case "between":
@@ -128,7 +131,7 @@ func (p *parser) operator(left *expr, level int) *expr {
 		e.does, e.word, e.args = opList, "", []*expr{p.node(&expr{does: opPrefix, token: t, word: "not", args: []*expr{p.node(search)}})}
 	case "like", "glob", "regexp":
 		e.args = []*expr{left, p.expression(level)}
-		if p.accept("escape") {
+		if p.Accept("escape") {
 			e.args = append(e.args, p.expression(levelEscape))
 		}
 	default:
@@ -139,67 +142,59 @@ func (p *parser) operator(left *expr, level int) *expr {
 
 // set reads what an expression is looked for in.
 func (p *parser) set(e *expr) {
-	if !p.is("(") { // a table with one column
-		s := p.origin("")
-		e.query = &query{parts: []*part{{items: []*item{{star: true}}, from: []*source{s}}}}
-		return
-	}
-	p.pos++
 	switch {
-	case p.is("select", "values", "with"):
-		e.query = p.query()
-	case !p.is(")"):
-		e.args = append(e.args, p.expressions()...)
+	case !p.Is("("): // a table with one column
+		e.query = &query{parts: []*part{{items: []*item{{star: true}}, from: []*source{p.origin("")}}}}
+	case p.atSubquery():
+		e.query = p.subquery()
+	case !p.Accept("(", ")"):
+		e.args = append(e.args, bracketed(p, p.value)...)
 	}
-	p.expect(")")
 }
 
 // operand reads an expression that begins with no operand of its own.
 func (p *parser) operand() *expr {
-	t := p.next()
-	e := &expr{does: opLiteral, token: t, word: t.word}
+	t := p.Next()
+	e := &expr{does: opLiteral, token: t, word: t.Word}
 	switch {
-	case t.kind == tokenText, t.kind == tokenBytes, t.kind == tokenNumber:
-		p.pos++
-	case t.kind == tokenParameter:
+	case t.Kind == lexeme.String, t.Kind == lexeme.Bytes, t.Kind == lexeme.Number:
+		p.Pos++
+	case t.Kind == lexeme.Parameter:
 		p.parameter(e)
-	case p.is("null", "true", "false", "current_date", "current_time", "current_timestamp") && p.behind(1).word != ".":
-		p.pos++
-	case p.is("-", "+", "~"):
-		p.pos++
+	case p.Is("null", "true", "false", "current_date", "current_time", "current_timestamp") && p.Peek(1).Word != ".":
+		p.Pos++
+	case p.Is("-", "+", "~"):
+		p.Pos++
 		e.does, e.args = opPrefix, []*expr{p.expression(levelCollate)}
-	case p.accept("not"):
+	case p.Accept("not"):
 		e.does, e.args = opPrefix, []*expr{p.expression(levelNot)}
-	case p.accept("("):
-		p.brackets(e)
-	case p.is("case", "cast", "exists") && slices.Contains([]string{",", ")", "=", "from"}, p.behind(1).word):
+	case p.atSubquery():
+		e.does, e.query = opQuery, p.subquery()
+	case p.Is("("):
+		e.does, e.args = opList, bracketed(p, p.value)
+	case p.Is("case", "cast", "exists") && slices.Contains([]string{",", ")", "=", "from"}, p.Peek(1).Word):
 		p.refuseKeyword()
-	case p.is("case"):
+	case p.Accept("case"):
 		p.choice(e)
-	case p.is("exists"):
-		p.pos++
-		p.expect("(")
-		e.does, e.query = opExists, p.query()
-		p.expect(")")
-	case p.is("cast"):
+	case p.Accept("exists"):
+		e.does, e.query = opExists, p.subquery()
+	case p.Accept("cast"):
 		p.conversion(e)
-	case t.kind == tokenWord && p.behind(1).word == "(" && (!isReserved(t.word) || p.is("like", "glob", "regexp", "match", "left", "right")):
+	case t.Kind == lexeme.Word && p.Peek(1).Word == "(" && (!isReserved(t.Word) || p.Is("like", "glob", "regexp", "match", "left", "right")):
 		p.function(e)
-	case p.isName() && p.behind(1).word == "." && p.behind(3).word == "(": // of a contract
-		e.names = []token{p.take(), p.behind(1)}
-		e.word = e.names[0].name() + "." + e.names[1].name()
-		p.pos++
+	case p.isName() && p.Peek(1).Word == "." && p.Peek(3).Word == "(": // of a contract
+		e.names = []token{p.Take(), p.Peek(1)}
+		e.word = e.names[0].Unquoted() + "." + e.names[1].Unquoted()
+		p.Pos++
 		p.function(e)
 	case p.isName():
 		e.does = opColumn
-		e.names = []token{p.take()}
-		for p.accept(".") {
-			part := p.take() // behind a point any word is a name
-			if part.kind != tokenWord && part.kind != tokenName {
-				p.pos--
-				p.fail("a name is missing before %s", p.shown())
+		e.names = []token{p.Take()}
+		for p.Accept(".") {
+			if kind := p.Next().Kind; kind != lexeme.Word && kind != lexeme.Name { // after a dot any word is a name
+				p.miss("a name")
 			}
-			e.names = append(e.names, part)
+			e.names = append(e.names, p.Take())
 		}
 	default:
 		p.missName("an expression")
@@ -207,80 +202,60 @@ func (p *parser) operand() *expr {
 	return p.node(e)
 }
 
-// brackets reads what stands in brackets: a query, an expression or several.
-func (p *parser) brackets(e *expr) {
-	if p.is("select", "values", "with") {
-		e.does, e.query = opQuery, p.query()
-	} else {
-		e.does, e.args = opList, p.expressions()
-	}
-	p.expect(")")
-}
-
 // choice reads CASE ... END. Its first argument is what it compares with, its last what ELSE says; both may be nil.
 func (p *parser) choice(e *expr) {
-	p.expect("case")
 	e.does, e.args = opCase, []*expr{nil}
-	if !p.is("when") {
-		e.args[0] = p.expression(0)
+	if !p.Is("when") {
+		e.args[0] = p.value()
 	}
-	for p.accept("when") {
-		when := p.expression(0)
+	p.expect("when")
+	for more := true; more; more = p.Accept("when") {
+		when := p.value()
 		p.expect("then")
-		e.args = append(e.args, when, p.expression(0))
+		e.args = append(e.args, when, p.value())
 	}
-	if len(e.args) == 1 {
-		p.fail("WHEN is missing before %s", p.shown())
-	}
-	var otherwise *expr
-	if p.accept("else") {
-		otherwise = p.expression(0)
-	}
-	e.args = append(e.args, otherwise)
+	e.args = append(e.args, p.clause("else"))
 	p.expect("end")
 }
 
 // conversion reads CAST(value AS type), with what the type has in brackets as further arguments.
 func (p *parser) conversion(e *expr) {
-	p.expect("cast")
 	p.expect("(")
-	e.does, e.args = opCast, []*expr{p.expression(0)}
+	e.does, e.args = opCast, []*expr{p.value()}
 	p.expect("as")
 	var words []string
-	for p.next().kind == tokenWord || p.next().kind == tokenName {
-		words = append(words, strings.ToLower(p.take().name()))
+	for p.Next().Kind == lexeme.Word || p.Next().Kind == lexeme.Name {
+		words = append(words, strings.ToLower(p.Take().Unquoted()))
 	}
 	e.word = strings.Join(words, " ")
-	if p.accept("(") {
-		e.args = append(e.args, p.expressions()...)
-		p.expect(")")
+	if p.Is("(") {
+		e.args = append(e.args, bracketed(p, p.value)...)
 	}
 	p.expect(")")
 }
 
 // function reads a call.
 func (p *parser) function(e *expr) {
-	p.take()
+	p.Take()
 	p.expect("(")
 	e.does, e.call = opCall, &call{}
-	if e.call.distinct = p.accept("distinct"); !e.call.distinct {
-		p.accept("all") // which is what is meant anyhow
+	if e.call.distinct = p.Accept("distinct"); !e.call.distinct {
+		p.Accept("all") // which is what is meant anyhow
 	}
-	if p.accept("*") {
+	if p.Accept("*") {
 		e.call.star = true
-	} else if !p.is(")") {
+	} else if !p.Is(")") {
 		e.args = p.expressions()
 		e.call.order = p.ordering()
 	}
 	p.expect(")")
-	if p.is("filter") && p.behind(1).word == "(" {
-		p.pos += 2
+	if p.Accept("filter", "(") {
 		p.expect("where")
-		e.call.filter = p.expression(0)
+		e.call.filter = p.value()
 		p.expect(")")
 	}
-	if p.accept("over") {
-		if p.is("(") {
+	if p.Accept("over") {
+		if p.Is("(") {
 			e.call.over = p.window()
 			return
 		}
@@ -294,39 +269,34 @@ func (p *parser) ordering() []*term {
 	if !p.acceptBy("order") {
 		return nil
 	}
-	var all []*term
-	for more := true; more; more = p.accept(",") {
-		t := &term{value: p.expression(0)}
-		for p.is("asc", "desc", "nulls", "first", "last") {
-			t.words += " " + strings.ToUpper(p.take().text)
+	return lexeme.List(&p.Cursor, func() *term {
+		t := &term{value: p.value()}
+		for p.Is("asc", "desc", "nulls", "first", "last") {
+			t.words += " " + strings.ToUpper(p.Take().Text)
 		}
-		all = append(all, t)
-	}
-	return all
+		return t
+	})
 }
 
 // window reads what a window is, in brackets.
 func (p *parser) window() *window {
 	w := &window{}
 	p.expect("(")
-	if t := p.next(); (t.kind == tokenName || t.kind == tokenWord && !isReserved(t.word)) && !p.is("partition", "rows", "range", "groups") {
-		w.base = new(p.take())
+	if isPlainName(p.Next()) && !p.Is("partition", "rows", "range", "groups") {
+		w.base = new(p.Take())
 	}
-	if p.accept("partition") {
+	if p.Accept("partition") {
 		p.expect("by")
 		w.partition = p.expressions()
 	}
 	w.order = p.ordering()
-	for depth := 0; depth > 0 || !p.is(")"); { // ROWS BETWEEN ...: nothing in it is ours
-		if p.next().kind == tokenEnd || p.is(";") {
-			break
-		}
-		if p.is("(") {
+	for depth := 0; !p.atEnd() && (depth > 0 || !p.Is(")")); { // ROWS BETWEEN ... goes to SQLite unchanged
+		if p.Is("(") {
 			depth++
-		} else if p.is(")") {
+		} else if p.Is(")") {
 			depth--
 		}
-		w.frame = append(w.frame, p.take())
+		w.frame = append(w.frame, p.Take())
 	}
 	p.expect(")")
 	return w

@@ -3,6 +3,8 @@ package dialect
 import (
 	"slices"
 	"strings"
+
+	"aergo/repo/sqlquery/lexeme"
 )
 
 // What Found has of each column that is set.
@@ -76,16 +78,16 @@ func (s *Statement) asking(q *query) *Statement {
 }
 
 func (s *Statement) both(word string, a, b *expr) *expr {
-	return &expr{does: opInfix, word: word, token: token{kind: tokenSign, at: s.at, text: word, word: word}, args: []*expr{a, b}}
+	return &expr{does: opInfix, word: word, token: token{Kind: lexeme.Sign, At: s.at, Text: word, Word: word}, args: []*expr{a, b}}
 }
 
 func nameToken(name string, at int) token {
-	return token{kind: tokenName, at: at, text: quote(name)}
+	return token{Kind: lexeme.Name, At: at, Text: lexeme.Quote(name)}
 }
 
 func literal(word string, at int) *expr {
 	lower := strings.ToLower(word)
-	return &expr{does: opLiteral, word: lower, token: token{kind: tokenWord, at: at, text: word, word: lower}}
+	return &expr{does: opLiteral, word: lower, token: token{Kind: lexeme.Word, At: at, Text: word, Word: lower}}
 }
 
 func columnOf(s *source, name string, at int) *expr {
@@ -94,7 +96,7 @@ func columnOf(s *source, name string, at int) *expr {
 
 // keyOf is the encoded key of a row.
 func keyOf(s *source) *item {
-	return &item{value: &expr{does: opKey, token: s.name, keyOf: s}, alias: new(nameToken(KeyColumn, s.name.at))}
+	return &item{value: &expr{does: opKey, token: s.name, keyOf: s}, alias: new(nameToken(KeyColumn, s.name.At))}
 }
 
 // adding finds out what an assignment adds to its column: 5 for n = n + 5. Two branches can both add.
@@ -105,7 +107,7 @@ type adding struct {
 
 // items returns what Found has of an assignment.
 func (a adding) items(set assignment) []*item {
-	at := set.column.token.at
+	at := set.column.token.At
 	added, ok := a.rest(set.value, set.column.text)
 	if !ok || added == nil {
 		added = literal("NULL", at)
@@ -146,11 +148,7 @@ func (a adding) rest(e *expr, column string) (*expr, bool) {
 
 // isColumn says whether an expression is a column of the row that is changed.
 func (a adding) isColumn(e *expr, column string) bool {
-	var parts []string
-	for _, t := range e.names {
-		parts = append(parts, t.name())
-	}
-	written := strings.Join(parts, ".")
+	written := strings.Join(e.nameParts(), ".")
 	return strings.EqualFold(written, column) || strings.EqualFold(written, a.target.calledName()+"."+column)
 }
 
@@ -163,7 +161,7 @@ func (a adding) isFree(e *expr) bool {
 		return false // a function may give another value each time
 	}
 	if e.does == opColumn {
-		return len(e.names) > 1 && slices.ContainsFunc(a.others, func(s *source) bool { return strings.EqualFold(s.calledName(), e.names[0].name()) })
+		return len(e.names) > 1 && slices.ContainsFunc(a.others, func(s *source) bool { return strings.EqualFold(s.calledName(), e.names[0].Unquoted()) })
 	}
 	return !slices.ContainsFunc(e.args, func(arg *expr) bool { return !a.isFree(arg) })
 }

@@ -15,20 +15,15 @@ var results = map[string]Kind{
 }
 
 // call resolves a call of a function.
-func (r *resolver) call(e *expr, sc *scope) error {
+func (r *resolver) call(e *expr, sc *scope) {
 	if e.names != nil {
-		return r.routine(e)
+		r.routine(e)
+		return
 	}
-	if err := r.terms(e.call.order, sc, nil); err != nil {
-		return err
-	}
-	if err := r.values(sc, e.call.filter); err != nil {
-		return err
-	}
+	r.terms(e.call.order, sc, nil)
+	r.values(sc, e.call.filter)
 	if e.call.over != nil {
-		if err := r.window(e.call.over, sc); err != nil {
-			return err
-		}
+		r.window(e.call.over, sc)
 	}
 	native := joined(Bool, kindOf(e.args...)).isNative() && !r.wide
 	r.isRandom = r.isRandom || e.word == "random" || e.word == "randomblob"
@@ -84,7 +79,6 @@ func (r *resolver) call(e *expr, sc *scope) error {
 		e.kind = results[e.word]
 		e.inJSON()
 	}
-	return nil
 }
 
 // inJSON has functions that make JSON take exact numbers for numbers, and JSON for what it is.

@@ -4,6 +4,8 @@ import (
 	"errors"
 	"strings"
 	"testing"
+
+	"aergo/repo/sqlquery/lexeme"
 )
 
 // anyTable is a catalogue that has every table but "missing", each with a column of most kinds.
@@ -100,13 +102,9 @@ func wantPlace(t *testing.T, script string, err error) {
 // wantOneStatement fails if a quote is left open, or if SQLite would stop before the end.
 func wantOneStatement(t *testing.T, written string) {
 	t.Helper()
-	tokens, err := lex(written)
-	if err != nil {
-		t.Fatalf("%s: %v", written, err)
-	}
-	for _, token := range tokens {
-		if token.word == ";" {
-			t.Fatalf("several statements: %s", written)
+	for token := range lexeme.SQLite.Tokens(written) {
+		if token.Word == ";" || token.Kind >= lexeme.Stray {
+			t.Fatalf("%s is in %s", token.Text, written)
 		}
 	}
 }

@@ -7,74 +7,50 @@ type Index struct {
 	Unique  bool
 }
 
-// particular returns what the statement that stands next does, whose first word says a verb.
-func (p *parser) particular(verb Verb) Verb {
-	switch second := p.behind(1).word; {
-	case verb == Create && (second == "index" || second == "unique"):
-		return CreateIndex
-	case verb == Drop && second == "index":
-		return DropIndex
-	case verb == Create && (second == "view" || second == "or" && p.behind(3).word == "view"):
-		return CreateView
-	case verb == Drop && second == "view":
-		return DropView
-	}
-	return verb
-}
-
 // createIndex reads a CREATE INDEX.
 func (p *parser) createIndex() *Definition {
 	p.expect("create")
-	x := Index{Unique: p.accept("unique")}
+	x := Index{Unique: p.Accept("unique")}
 	p.expect("index")
-	p.accept("concurrently") // nobody waits for an index
+	p.Accept("concurrently") // nobody waits for an index
 
-	d := &Definition{Tolerant: p.ifExists(true)}
-	if !p.is("on") {
-		x.Name = p.identifier().name()
+	d := &Definition{Tolerant: p.ifExists("not")}
+	if !p.Is("on") {
+		x.Name = p.identifier().Unquoted()
 	}
 	p.expect("on")
-	d.Table = p.identifier().name()
-	if p.is("using") && (p.behind(1).word == "btree" || p.behind(1).word == "hash") {
-		p.pos += 2
+	d.Table = p.identifier().Unquoted()
+	if !p.Accept("using", "btree") {
+		p.Accept("using", "hash")
 	}
 
-	if x.Columns = p.indexColumns(); p.is("where") {
-		p.fail("an index is of all rows")
-		p.fault.Help = "leave WHERE out, or name its column first"
+	if x.Columns = bracketed(p, p.indexColumn); p.Is("where") {
+		p.refuse("leave WHERE out, or name its column first", "an index is of all rows")
 	}
 	d.Index = x
 	return d
 }
 
-// indexColumns reads the columns of an index, in brackets. It serves both directions.
-func (p *parser) indexColumns() []string {
-	var columns []string
-	p.expect("(")
-	for more := true; more; more = p.accept(",") {
-		columns = append(columns, p.column().text)
-		if !p.accept("asc") {
-			p.accept("desc")
-		}
-		if !p.is(",", ")") && p.fault == nil {
-			p.fail("an index is of columns as they are")
-			p.fault.Help = "keep what you look for in a column of its own"
-		}
+// indexColumn reads a column of an index. Its direction is ignored, since an index serves both.
+func (p *parser) indexColumn() string {
+	column := p.column()
+	if !p.Accept("asc") {
+		p.Accept("desc")
 	}
-	p.expect(")")
-	return columns
+	if !p.Is(",", ")") {
+		p.refuse("keep what you look for in a column of its own", "an index is of columns as they are")
+	}
+	return column.text
 }
 
 // dropIndex reads a DROP INDEX. The table is empty unless ON names it.
 func (p *parser) dropIndex() *Definition {
-	p.expect("drop")
-	p.expect("index")
-	p.accept("concurrently")
+	p.Accept("concurrently")
 
-	d := &Definition{Tolerant: p.ifExists(false)}
-	d.Index.Name = p.identifier().name()
-	if p.accept("on") {
-		d.Table = p.identifier().name()
+	d := &Definition{Tolerant: p.ifExists()}
+	d.Index.Name = p.identifier().Unquoted()
+	if p.Accept("on") {
+		d.Table = p.identifier().Unquoted()
 	}
 	return d
 }

@@ -43,76 +43,60 @@ func kindOf(all ...*expr) Kind {
 	return joined(kinds...)
 }
 
-func (r *resolver) all(list []*expr, sc *scope) error {
+func (r *resolver) all(list []*expr, sc *scope) {
 	for _, e := range list {
 		if e != nil {
-			if err := r.expr(e, sc); err != nil {
-				return err
-			}
+			r.expr(e, sc)
 		}
 	}
-	return nil
 }
 
 // values resolves expressions that a clause takes for values, as WHERE does.
-func (r *resolver) values(sc *scope, list ...*expr) error {
-	err := r.all(list, sc)
+func (r *resolver) values(sc *scope, list ...*expr) {
+	r.all(list, sc)
 	for _, e := range list {
 		e.guardBy(guardValue)
 	}
-	return err
 }
 
 // terms resolves what is sorted by. results are the columns that a term can mean by their names or numbers.
-func (r *resolver) terms(list []*term, sc *scope, results []Column) error {
+func (r *resolver) terms(list []*term, sc *scope, results []Column) {
 	for _, t := range list {
-		if err := r.expr(t.value, sc); err != nil {
-			return err
-		}
+		r.expr(t.value, sc)
 		t.sortLast(results)
 	}
-	return nil
 }
 
-func (r *resolver) window(w *window, sc *scope) error {
-	if err := r.all(w.partition, sc); err != nil {
-		return err
-	}
-	err := r.terms(w.order, sc, nil)
-	isRange := slices.ContainsFunc(w.frame, func(t token) bool { return t.word == "range" })
-	hasOffset := slices.ContainsFunc(w.frame, func(t token) bool { return t.kind == tokenNumber })
+func (r *resolver) window(w *window, sc *scope) {
+	r.all(w.partition, sc)
+	r.terms(w.order, sc, nil)
+	isRange := slices.ContainsFunc(w.frame, func(t token) bool { return t.Word == "range" })
+	hasOffset := slices.ContainsFunc(w.frame, func(t token) bool { return t.Kind == lexeme.Number })
 	for _, t := range w.order {
 		if isRange && hasOffset && t.value.odd { // SQLite measures distances between its own numbers only
 			t.value.guard, t.value.wrap, t.collation = guardValue, wrapInteger, ""
 		}
 	}
-	return err
 }
 
 // expr finds out which kind of values an expression has, and how it has to be written for that.
-func (r *resolver) expr(e *expr, sc *scope) error {
+func (r *resolver) expr(e *expr, sc *scope) {
 	e.kind, e.source, e.as, e.wrap = Unknown, nil, "", wrapNone
 	e.odd, e.guard, e.instead = false, "", nil
 	if e.isSearch() {
 		e.spread(sc)
 	}
-	if err := r.all(e.args, sc); err != nil {
-		return err
-	}
+	r.all(e.args, sc)
 	if e.query != nil {
-		if err := r.query(e.query, sc, nil); err != nil {
-			return err
-		}
+		r.query(e.query, sc, nil)
 	}
 	if r.hasParameters {
 		e.expectOperands()
 	}
 	r.mixesKinds = r.mixesKinds || e.does == opCollate || e.does == opIn && e.query != nil && !e.isInOwnKind()
-	if err := r.operation(e, sc); err != nil {
-		return err
-	}
+	r.operation(e, sc)
 	e.guardOperands()
-	return r.checkDates(e)
+	r.checkDates(e)
 }
 
 // isInOwnKind says whether an IN looks for a value among those of a query that have the same kind.
@@ -121,14 +105,14 @@ func (e *expr) isInOwnKind() bool {
 }
 
 // operation resolves an expression whose operands are resolved.
-func (r *resolver) operation(e *expr, sc *scope) error {
+func (r *resolver) operation(e *expr, sc *scope) {
 	switch e.does {
 	case opLiteral:
-		return r.literal(e)
+		r.literal(e)
 	case opColumn:
 		sc.column(e)
 	case opCall:
-		return r.call(e, sc)
+		r.call(e, sc)
 	case opPrefix:
 		r.prefix(e)
 	case opInfix:
@@ -176,7 +160,6 @@ func (r *resolver) operation(e *expr, sc *scope) error {
 	case opKey:
 		e.kind = Bytes
 	}
-	return nil
 }
 
 // result sets the kind of an expression that SQLite makes of values of that kind, without their collation.
@@ -193,24 +176,24 @@ func (e *expr) function(name string) {
 	e.as, e.kind, e.wrap = "num_"+name, Number, wrapExact
 }
 
-func (r *resolver) literal(e *expr) error {
+func (r *resolver) literal(e *expr) {
 	if e.parameter != nil {
 		e.take(Null)
-		return nil
+		return
 	}
-	switch e.token.kind {
-	case tokenText:
+	switch e.token.Kind {
+	case lexeme.String:
 		e.kind = Text
-	case tokenBytes:
+	case lexeme.Bytes:
 		e.kind = Bytes
-	case tokenNumber:
-		if e.kind = Integer; lexeme.IsHex(e.token.text) {
-			return nil
+	case lexeme.Number:
+		if e.kind = Integer; lexeme.IsHex(e.token.Text) {
+			return
 		}
-		e.as = strings.ReplaceAll(e.token.text, "_", "") // 1_000
+		e.as = strings.ReplaceAll(e.token.Text, "_", "") // 1_000
 		n, ok := exact.Read([]byte(e.as))
 		if !ok {
-			return r.at(e.token, "", "%s is no number", e.token.text)
+			r.refuse(e.token, "", "%s is no number", e.token.Text)
 		}
 		if _, fits := n.Int64(); !fits || n.Scale() > 0 || n.Coefficient().String() != e.as {
 			e.kind, e.wrap, e.as = Number, wrapExact, "'"+string(n.Append(nil))+"'"
@@ -225,14 +208,13 @@ func (r *resolver) literal(e *expr) error {
 			e.kind = Text
 		}
 	}
-	return nil
 }
 
 // shortDigits is how many digits a float has exactly.
 const shortDigits = 15
 
 // isShort says whether an expression is a literal that SQLite compares with integers as it should.
-func (e *expr) isShort() bool { return e.does == opLiteral && len(e.token.text) <= shortDigits }
+func (e *expr) isShort() bool { return e.does == opLiteral && len(e.token.Text) <= shortDigits }
 
 // alike makes values comparable: native integers become exact numbers if others are, and dates get their collation.
 func alike(all ...*expr) {

@@ -3,11 +3,12 @@ package dialect
 import (
 	"cmp"
 	"encoding/hex"
+	"maps"
 	"slices"
 	"strconv"
-	"strings"
 
 	"aergo/contract/value"
+	"aergo/repo/sqlquery/lexeme"
 	"aergo/repo/sqlquery/param"
 )
 
@@ -25,44 +26,43 @@ type parameter struct {
 }
 
 // nameParameters gives each parameter its name for a word, behind a $. A ? follows the highest number before it.
-func nameParameters(tokens []token) []token {
+func nameParameters(tokens []token) {
 	highest := 0
 	for i, t := range tokens {
-		if t.kind != tokenParameter {
+		if t.Kind != lexeme.Parameter {
 			continue
 		}
-		name := t.text[1:]
+		name := t.Text[1:]
 		if name == "" {
 			name = strconv.Itoa(highest + 1)
 		}
 		if n, err := strconv.ParseInt(name, 10, 32); err == nil {
 			name, highest = strconv.Itoa(int(n)), max(highest, int(n))
 		}
-		tokens[i].word = "$" + name
+		tokens[i].Word = "$" + name
 	}
-	return tokens
 }
 
 // parameter reads one in the place of a value.
 func (p *parser) parameter(e *expr) {
-	t := p.take()
-	name := t.word[1:]
+	t := p.Take()
+	name := t.Word[1:]
 	if p.parameters[name] == nil {
 		p.parameters[name] = &parameter{first: t, kind: Null}
 	}
 	e.parameter = p.parameters[name]
-	p.values[t.at] = true
+	p.values[t.At] = true
 }
 
 // checkParameters refuses parameters that were not read as values, among the tokens of a statement.
 func (p *parser) checkParameters(tokens []token) {
 	for _, t := range tokens {
-		if t.kind == tokenParameter && !p.values[t.at] && p.fault == nil {
-			p.fault = ErrorAt(p.source, t.at, "write the value itself", "a parameter cannot stand here")
+		if t.Kind == lexeme.Parameter && !p.values[t.At] {
+			p.refuseAt(t, "write the value itself", "a parameter cannot stand here")
 		}
 	}
-	if len(p.parameters) > maxParameters && p.fault == nil {
-		p.fault = ErrorAt(p.source, tokens[0].at, "write several statements", "the statement has more than %d parameters", maxParameters)
+	if len(p.parameters) > maxParameters {
+		p.refuseAt(tokens[0], "write several statements", "the statement has more than %d parameters", maxParameters)
 	}
 }
 
@@ -87,7 +87,7 @@ func Bind(script []*Statement, params []param.Param) error {
 		for _, name := range s.Parameters() {
 			p := s.parameters[name]
 			if p.given, used[name] = given[name], true; p.given == nil {
-				return ErrorAt(s.source, p.first.at, "give it one, as aergo sql --param "+name+"=VALUE does", "parameter %s has no value", p.first.text)
+				return ErrorAt(s.source, p.first.At, "give it one, as aergo sql --param "+name+"=VALUE does", "parameter %s has no value", p.first.Text)
 			}
 		}
 	}
@@ -101,12 +101,7 @@ func Bind(script []*Statement, params []param.Param) error {
 
 // Parameters returns the names of the statement's parameters, in the order in which they first stand.
 func (s *Statement) Parameters() []string {
-	names := make([]string, 0, len(s.parameters))
-	for name := range s.parameters {
-		names = append(names, name)
-	}
-	slices.SortFunc(names, func(a, b string) int { return s.parameters[a].first.at - s.parameters[b].first.at })
-	return names
+	return slices.SortedFunc(maps.Keys(s.parameters), func(a, b string) int { return s.parameters[a].first.At - s.parameters[b].first.At })
 }
 
 // Give gives values to those parameters that the statement has, and takes them from all others. Without all values it can
@@ -168,15 +163,15 @@ var typesOfKinds = [Dated + 1]value.Type{
 // take makes a literal of a parameter, in a place for values of a kind.
 func (e *expr) take(kind Kind) {
 	e.as, e.wrap = "", wrapNone
-	become := func(token tokenKind, text string, k Kind, bound any) {
-		e.token.kind, e.token.text, e.kind, e.bound = token, text, k, bound
+	become := func(token lexeme.Kind, text string, k Kind, bound any) {
+		e.token.Kind, e.token.Text, e.kind, e.bound = token, text, k, bound
 	}
 	given := e.parameter.given
 	if given == nil {
 		if kind == Null {
 			kind = Text
 		}
-		become(tokenWord, "NULL", kind, nil)
+		become(lexeme.Word, "NULL", kind, nil)
 		return
 	}
 
@@ -191,24 +186,24 @@ func (e *expr) take(kind Kind) {
 
 	switch value.KindOf(enc) {
 	case value.KindNull, value.KindAbsent:
-		become(tokenWord, "NULL", Null, nil)
+		become(lexeme.Word, "NULL", Null, nil)
 	case value.KindBool:
 		v, _ := value.AsBool(enc)
-		become(tokenWord, strconv.FormatBool(v), Bool, v)
+		become(lexeme.Word, strconv.FormatBool(v), Bool, v)
 	case value.KindBytes:
 		data, _ := value.AsBytes(enc)
-		become(tokenBytes, "x'"+hex.EncodeToString(data)+"'", Bytes, data)
+		become(lexeme.Bytes, "x'"+hex.EncodeToString(data)+"'", Bytes, data)
 	case value.KindInteger, value.KindDecimal:
 		digits := string(value.AppendPlain(nil, enc))
 		if n, err := strconv.ParseInt(digits, 10, 64); err == nil {
-			become(tokenNumber, digits, Integer, n)
+			become(lexeme.Number, digits, Integer, n)
 		} else {
-			become(tokenNumber, digits, Number, digits)
+			become(lexeme.Number, digits, Number, digits)
 			e.wrap = wrapExact
 		}
 	default:
 		text := string(value.AppendPlain(nil, enc))
-		if become(tokenText, "'"+strings.ReplaceAll(text, "'", "''")+"'", Text, text); value.KindOf(enc) == value.KindList {
+		if become(lexeme.String, lexeme.Literal(text), Text, text); value.KindOf(enc) == value.KindList {
 			e.kind = JSON
 		}
 	}
@@ -314,17 +309,17 @@ func kindOfCast(typeName string) Kind {
 // binding is a parameter as one or more places read it.
 type binding struct {
 	parameter *parameter
-	token     tokenKind
+	token     lexeme.Kind
 	kind      Kind
 }
 
 // literal writes a value, or the place of a parameter, whose value it notes.
 func (w *writer) literal(e *expr) {
 	if e.parameter == nil {
-		w.copy(e.token, cmp.Or(e.as, e.token.text))
+		w.copy(e.token, cmp.Or(e.as, e.token.Text))
 		return
 	}
-	at := binding{e.parameter, e.token.kind, e.kind}
+	at := binding{e.parameter, e.token.Kind, e.kind}
 	if w.places[at] == 0 {
 		w.values = append(w.values, e.bound)
 		w.places[at] = len(w.values)

@@ -2,10 +2,10 @@ package dialect
 
 import (
 	"cmp"
-	"slices"
 	"strings"
 
 	"aergo/repo/sqlquery/advice"
+	"aergo/repo/sqlquery/lexeme"
 )
 
 // Statement is a statement of a script.
@@ -33,45 +33,37 @@ const (
 
 // Parse reads a script: statements with semicolons between them. It returns the names in it, too, in lower case. Errors
 // are of type *Error.
-func Parse(source string) ([]*Statement, map[string]bool, error) {
+func Parse(source string) (_ []*Statement, _ map[string]bool, err error) {
+	defer catch(&err)
 	if len(source) > MaxScriptBytes {
 		return nil, nil, ErrorAt(source, 0, "run several scripts, or aergo import for rows in a file", "the script has more than %d MiB", MaxScriptBytes>>20)
 	}
-	tokens, err := lex(source)
-	if err != nil {
-		return nil, nil, err
+
+	p := newParser(source)
+	var script []*Statement
+	for p.Next().Kind != lexeme.End {
+		if from := p.Pos; !p.Accept(";") && !p.foreignKeys() {
+			script = append(script, p.statement())
+			p.checkParameters(p.Tokens[from:p.Pos])
+		}
 	}
+
 	names := map[string]bool{}
-	for _, t := range tokens {
-		if t.kind == tokenWord || t.kind == tokenName {
-			names[strings.ToLower(t.name())] = true
+	for _, t := range p.Tokens {
+		if t.Kind == lexeme.Word || t.Kind == lexeme.Name {
+			names[strings.ToLower(t.Unquoted())] = true
 		}
 	}
-	p := &parser{source: source, tokens: tokens, values: map[int]bool{}}
-	var all []*Statement
-	for p.fault == nil {
-		for p.accept(";") || p.foreignKeys() {
-		}
-		if p.next().kind == tokenEnd {
-			break
-		}
-		from := p.pos
-		all = append(all, p.statement())
-		p.checkParameters(tokens[from:p.pos])
-	}
-	if p.fault != nil {
-		return nil, nil, p.fault
-	}
-	return all, names, nil
+	return script, names, nil
 }
 
 // foreignKeys passes over PRAGMA foreign_keys=OFF, with which SQLite begins what it writes for others. References hold all the same.
 func (p *parser) foreignKeys() bool {
-	if !p.is("pragma") || p.behind(1).word != "foreign_keys" || p.behind(2).word != "=" {
+	if !p.Accept("pragma", "foreign_keys", "=") {
 		return false
 	}
-	for p.next().kind != tokenEnd && !p.is(";") {
-		p.pos++
+	for !p.atEnd() {
+		p.Pos++
 	}
 	return true
 }
@@ -79,67 +71,81 @@ func (p *parser) foreignKeys() bool {
 // statement reads a statement up to its semicolon.
 func (p *parser) statement() *Statement {
 	p.parameters = map[string]*parameter{}
-	s := &Statement{source: p.source, at: p.next().at, parameters: p.parameters}
-	if p.accept("explain") {
+	s := &Statement{source: p.Source, at: p.Next().At, parameters: p.parameters}
+	if p.Accept("explain") {
 		s.explain = "EXPLAIN"
-		if p.accept("query") {
+		if p.Accept("query") {
 			p.expect("plan")
 			s.explain = "EXPLAIN QUERY PLAN"
 		}
 	}
+
 	common := p.with()
-	verb, known := verbOf(p.next().word)
-	if !known || common != nil && verb != Select && !verb.ChangesRows() {
-		p.refuse()
-		return s
-	}
-	s.verb = p.particular(verb)
-	if s.explain != "" && s.verb != Select && !s.verb.ChangesRows() || s.explain == "EXPLAIN QUERY PLAN" && s.verb != Select {
-		p.fail("%s is not for %s", s.explain, s.verb)
-	}
-	switch s.verb {
-	case Select:
+	first := p.Next()
+	switch {
+	case p.Is("select", "values", "with"):
 		s.query = p.query()
 		s.query.common = append(common, s.query.common...)
-	case Insert:
-		s.change = p.insert()
-	case Update:
-		s.change = p.update()
-	case Delete:
-		s.change = p.remove()
-	case Create:
-		s.definition = p.create()
-	case Alter:
-		s.definition = p.alter()
-	case Drop:
-		s.definition, s.change = p.drop()
-	case CreateIndex:
-		s.definition = p.createIndex()
-	case DropIndex:
-		s.definition = p.dropIndex()
-	case CreateView:
-		s.definition, s.query = p.createView()
-	case DropView:
-		s.definition = p.dropView()
+	case p.Is("insert", "replace"):
+		s.verb, s.change = Insert, p.insert()
+	case p.Accept("update"):
+		s.verb, s.change = Update, p.update()
+	case p.Accept("delete"):
+		s.verb, s.change = Delete, p.remove()
+	case common != nil:
+		p.refuseStatement()
 	default:
-		p.boundary()
+		p.definitionOrBoundary(s)
 	}
 	if s.verb.ChangesRows() {
 		s.change.common, s.change.returning = common, p.returning()
 	}
-	if p.next().kind != tokenEnd && !p.is(";") {
-		chosen := s.verb != Select && p.is("order", "limit")
-		if p.fail("%s is not expected here", p.shown()); chosen {
-			p.fault.Help = advice.OnLimit
-		}
+
+	switch {
+	case s.explain != "" && s.verb != Select && !s.verb.ChangesRows(), s.explain == "EXPLAIN QUERY PLAN" && s.verb != Select:
+		p.refuseAt(first, "", "%s is not for %s", s.explain, s.verb)
+	case s.verb != Select && p.Is("order", "limit"):
+		p.refuse(advice.OnLimit, "%s is not expected here", p.shown())
+	case !p.atEnd():
+		p.fail("%s is not expected here", p.shown())
 	}
 	return s
 }
 
-// refuse says what to do in place of a statement that there is not.
-func (p *parser) refuse() {
+// definitionOrBoundary reads a statement that defines something, or that begins or ends a transaction.
+func (p *parser) definitionOrBoundary(s *Statement) {
+	switch {
+	case p.Has("create", "index"), p.Has("create", "unique"):
+		s.verb, s.definition = CreateIndex, p.createIndex()
+	case p.Has("create", "view"), p.Has("create", "or") && p.Peek(3).Word == "view":
+		s.verb = CreateView
+		s.definition, s.query = p.createView()
+	case p.Accept("create"):
+		s.verb, s.definition = Create, p.create()
+	case p.Accept("alter"):
+		s.verb, s.definition = Alter, p.alter()
+	case p.Accept("drop", "index"):
+		s.verb, s.definition = DropIndex, p.dropIndex()
+	case p.Accept("drop", "view"):
+		s.verb, s.definition = DropView, &Definition{Tolerant: p.ifExists(), Table: p.identifier().Unquoted()}
+	case p.Accept("drop"):
+		s.verb = Drop
+		s.definition, s.change = p.drop()
+	case p.Is("begin", "start"):
+		s.verb = p.boundary(Begin)
+	case p.Is("commit", "end"):
+		s.verb = p.boundary(Commit)
+	case p.Is("rollback"):
+		s.verb = p.boundary(Rollback)
+	default:
+		p.refuseStatement()
+	}
+}
+
+// refuseStatement fails at a statement that does not exist here, and says what to use instead.
+func (p *parser) refuseStatement() {
 	var help string
-	switch p.next().word {
+	switch p.Next().Word {
 	case "savepoint", "release":
 		help = "BEGIN, COMMIT and ROLLBACK are there, and aergo undo takes back a command"
 	case "truncate":
@@ -148,163 +154,138 @@ func (p *parser) refuse() {
 		help = "SELECT * FROM aergo_tables and aergo_columns tell what there is"
 	default:
 		p.fail("a statement begins with SELECT, INSERT, UPDATE or DELETE, and not with %s", p.shown())
-		return
 	}
-	p.fail("%s is not for aergo sql", strings.ToUpper(p.next().word))
-	p.fault.Help = help
+	p.refuse(help, "%s is not for aergo sql", strings.ToUpper(p.Next().Word))
 }
 
 // query reads a SELECT with all that belongs to it.
 func (p *parser) query() *query {
-	q := &query{at: p.next().at}
-	p.nest(func() {
-		q.common = p.with()
-		if !p.is("select", "values") {
-			p.fail("SELECT is missing before %s", p.shown())
-			return
+	p.enter()
+	defer p.leave()
+
+	q := &query{at: p.Next().At}
+	q.common = p.with()
+	q.parts = []*part{p.part()}
+	for p.Is("union", "except", "intersect") {
+		join := strings.ToUpper(p.Take().Text)
+		if join == "UNION" && p.Accept("all") {
+			join = "UNION ALL"
 		}
+		q.joins = append(q.joins, join)
 		q.parts = append(q.parts, p.part())
-		for p.is("union", "except", "intersect") {
-			join := strings.ToUpper(p.take().text)
-			if join == "UNION" && p.accept("all") {
-				join = "UNION ALL"
-			}
-			q.joins = append(q.joins, join)
-			q.parts = append(q.parts, p.part())
+	}
+
+	q.order = p.ordering()
+	if p.Accept("limit") {
+		q.limit = append(q.limit, p.value())
+		if p.Accept("offset") {
+			q.limit = append(q.limit, p.value())
+		} else if p.Accept(",") { // the offset comes first
+			q.limit = append([]*expr{p.value()}, q.limit...)
 		}
-		q.order = p.ordering()
-		if p.accept("limit") {
-			q.limit = append(q.limit, p.expression(0))
-			if p.accept("offset") {
-				q.limit = append(q.limit, p.expression(0))
-			} else if p.accept(",") { // the offset comes first
-				q.limit = append([]*expr{p.expression(0)}, q.limit...)
-			}
-		}
-	})
+	}
 	return q
+}
+
+// subquery reads a query in brackets.
+func (p *parser) subquery() *query {
+	p.expect("(")
+	q := p.query()
+	p.expect(")")
+	return q
+}
+
+// atSubquery says whether a query in brackets comes next.
+func (p *parser) atSubquery() bool {
+	return p.Has("(", "select") || p.Has("(", "values") || p.Has("(", "with")
 }
 
 // with reads the queries that WITH names, if it stands next.
 func (p *parser) with() []*common {
-	if !p.accept("with") {
+	if !p.Accept("with") {
 		return nil
 	}
-	p.accept("recursive") // every one may be
-	var all []*common
-	for more := true; more; more = p.accept(",") {
-		all = append(all, p.common())
-	}
-	return all
+	p.Accept("recursive") // every one may be
+	return lexeme.List(&p.Cursor, p.common)
 }
 
 func (p *parser) common() *common {
 	c := &common{name: p.identifier()}
-	if p.is("(") {
+	if p.Is("(") {
 		c.columns = p.names()
 	}
 	p.expect("as")
-	if p.is("not") && p.behind(1).word == "materialized" {
-		p.pos++
-		c.hint = "NOT "
+	if p.Accept("not", "materialized") {
+		c.hint = "NOT MATERIALIZED"
+	} else if p.Accept("materialized") {
+		c.hint = "MATERIALIZED"
 	}
-	if p.accept("materialized") {
-		c.hint += "MATERIALIZED"
-	}
-	p.expect("(")
-	c.query = p.query()
-	p.expect(")")
+	c.query = p.subquery()
 	return c
 }
 
 // names reads names in brackets.
-func (p *parser) names() []token {
-	var names []token
-	p.expect("(")
-	for more := true; more; more = p.accept(",") {
-		names = append(names, p.identifier())
-	}
-	p.expect(")")
-	return names
-}
+func (p *parser) names() []token { return bracketed(p, p.identifier) }
 
 // identifier reads a name.
 func (p *parser) identifier() token {
 	if !p.isName() {
 		p.missName("a name")
-		return token{kind: tokenWord, text: "missing"}
 	}
-	return p.take()
+	return p.Take()
 }
 
 // part reads SELECT ... up to ORDER BY, or VALUES.
 func (p *parser) part() *part {
 	c := &part{}
-	if p.accept("values") {
-		for more := true; more; more = p.accept(",") {
-			p.expect("(")
-			c.values = append(c.values, p.expressions())
-			p.expect(")")
-		}
+	if p.Accept("values") {
+		c.values = lexeme.List(&p.Cursor, func() []*expr { return bracketed(p, p.value) })
 		return c
 	}
 	p.expect("select")
-	if p.is("distinct", "all") {
-		c.distinct = strings.ToUpper(p.take().text)
+	if p.Is("distinct", "all") {
+		c.distinct = strings.ToUpper(p.Take().Text)
 	}
-	for more := true; more; more = p.accept(",") {
-		c.items = append(c.items, p.item())
-	}
-	if p.accept("from") {
+	c.items = lexeme.List(&p.Cursor, p.item)
+
+	if p.Accept("from") {
 		c.from = p.sources()
 	}
-	if p.accept("where") {
-		c.where = p.expression(0)
-	}
+	c.where = p.clause("where")
 	if p.acceptBy("group") {
 		c.group = p.expressions()
 	}
-	if p.accept("having") {
-		c.having = p.expression(0)
-	}
-	if p.accept("window") {
-		for more := true; more; more = p.accept(",") {
-			name := p.identifier()
-			p.expect("as")
-			w := p.window()
-			w.name = &name
-			c.windows = append(c.windows, w)
-		}
+	c.having = p.clause("having")
+	for more := p.Accept("window"); more; more = p.Accept(",") {
+		name := p.identifier()
+		p.expect("as")
+		w := p.window()
+		w.name, c.windows = &name, append(c.windows, w)
 	}
 	return c
 }
 
 func (p *parser) item() *item {
-	if p.accept("*") {
+	if p.Accept("*") {
 		return &item{star: true}
 	}
-	if p.behind(1).word == "." && p.behind(2).word == "*" {
+	if p.Peek(1).Word == "." && p.Peek(2).Word == "*" {
 		of := p.identifier()
-		p.expect(".")
-		p.expect("*")
+		p.expect(".", "*")
 		return &item{star: true, of: &of}
 	}
-	from := p.pos
-	return &item{value: p.expression(0), text: p.textSince(from), alias: p.alias()}
+	from := p.Pos
+	return &item{value: p.value(), text: p.Since(from), alias: p.alias()}
 }
 
 // alias reads another name, with or without AS, if there is one.
 func (p *parser) alias() *token {
-	t := p.next()
-	if p.is("as") && p.behind(1).word != "of" {
-		p.pos++
-		if t = p.next(); t.kind == tokenText { // which SQLite takes, too
-			return new(p.take())
-		}
+	hasAs := !p.Has("as", "of") && p.Accept("as")
+	switch {
+	case p.Next().Kind == lexeme.String: // which SQLite accepts too
+		return new(p.Take())
+	case hasAs, isPlainName(p.Next()) && !p.Is("returning"):
 		return new(p.identifier())
-	}
-	if t.kind == tokenName || t.kind == tokenText || t.kind == tokenWord && !isReserved(t.word) && t.word != "returning" {
-		return new(p.take())
 	}
 	return nil
 }
@@ -315,23 +296,22 @@ func (p *parser) sources() []*source {
 	for {
 		words := ""
 		for p.isJoin() {
-			words += strings.ToUpper(p.take().text) + " "
+			words += strings.ToUpper(p.Take().Text) + " "
 		}
 		switch {
-		case words == "" && p.accept(","):
+		case words == "" && p.Accept(","):
 			words = ","
-		case p.accept("join"):
+		case p.Accept("join"):
 			words += "JOIN"
 		case words != "":
-			p.fail("JOIN is missing before %s", p.shown())
-			return all
+			p.miss("JOIN")
 		default:
 			return all
 		}
 		s := p.origin(words)
-		if p.accept("on") {
-			s.on = p.expression(0)
-		} else if p.accept("using") {
+		if p.Accept("on") {
+			s.on = p.value()
+		} else if p.Accept("using") {
 			s.using = p.names()
 		}
 		all = append(all, s)
@@ -340,47 +320,42 @@ func (p *parser) sources() []*source {
 
 // origin reads a table, a query or a join in brackets.
 func (p *parser) origin(join string) *source {
-	s := &source{join: join, name: p.next()}
-	p.nest(func() {
-		switch {
-		case p.is("(") && slices.Contains([]string{"select", "values", "with"}, p.behind(1).word):
-			p.pos++
-			s.query = p.query()
-			p.expect(")")
-		case p.accept("("):
-			s.inner = p.sources()
-			p.expect(")")
-			return
-		default:
-			p.tableName(s)
-			if p.accept("(") {
-				s.called = true
-				if !p.is(")") {
-					s.arguments = p.expressions()
-				}
-				p.expect(")")
-			}
-			p.asOf(s)
+	p.enter()
+	defer p.leave()
+
+	s := &source{join: join, name: p.Next()}
+	switch {
+	case p.atSubquery():
+		s.query = p.subquery()
+	case p.Accept("("):
+		s.inner = p.sources()
+		p.expect(")")
+		return s
+	default:
+		p.tableName(s)
+		if s.called = p.Is("("); s.called && !p.Accept("(", ")") {
+			s.arguments = bracketed(p, p.value)
 		}
-		s.alias = cmp.Or(p.alias(), s.alias)
 		p.asOf(s)
-	})
+	}
+
+	s.alias = cmp.Or(p.alias(), s.alias)
+	p.asOf(s)
 	return s
 }
 
 // asOf reads AS OF and a revision, if they stand next.
 func (p *parser) asOf(s *source) {
-	if !p.is("as") || p.behind(1).word != "of" || s.revision != nil || s.query != nil {
+	if s.revision != nil || s.query != nil || !p.Accept("as", "of") {
 		return
 	}
-	p.pos += 2
-	if t := p.next(); (t.kind == tokenWord || t.kind == tokenName) && p.behind(1).word != "." && p.behind(1).word != "(" {
-		name := t.name()
+	if t := p.Next(); (t.Kind == lexeme.Word || t.Kind == lexeme.Name) && p.Peek(1).Word != "." && p.Peek(1).Word != "(" {
+		name := t.Unquoted()
 		// v1.2 comes as a word and a number, with nothing between them.
-		for p.pos++; strings.HasPrefix(p.next().text, ".") && p.next().at == t.at+len(name); p.pos++ {
-			name += p.next().text
+		for p.Pos++; strings.HasPrefix(p.Next().Text, ".") && p.Next().At == t.At+len(name); p.Pos++ {
+			name += p.Next().Text
 		}
-		s.revision = &expr{does: opLiteral, token: token{kind: tokenText, at: t.at, text: "'" + strings.ReplaceAll(name, "'", "''") + "'"}}
+		s.revision = &expr{does: opLiteral, token: token{Kind: lexeme.String, At: t.At, Text: lexeme.Literal(name)}}
 		return
 	}
 	s.revision = p.expression(levelCompare) // what is behind belongs to the join

@@ -1,99 +1,107 @@
 package dialect
 
 import (
-	"slices"
 	"strings"
 
 	"aergo/repo/sqlquery/advice"
+	"aergo/repo/sqlquery/lexeme"
 )
 
-// parser reads tokens. After a fault it reads nothing more.
+type token = lexeme.Token
+
+// parser reads tokens. At the first error it panics with a failure.
 type parser struct {
-	source string
-	tokens []token
-	pos    int
-	depth  int
-	fault  *Error
+	lexeme.Cursor
+	depth int
 
 	parameters map[string]*parameter // of the statement, by name
-	values     map[int]bool          // bytes of the source at which parameters were read
+	values     map[int]bool          // offsets in the source at which parameters were read
 }
 
-func (p *parser) next() token { return p.tokens[p.pos] }
-
-// behind returns a token further on.
-func (p *parser) behind(n int) token { return p.tokens[min(p.pos+n, len(p.tokens)-1)] }
-
-func (p *parser) take() token {
-	t := p.next()
-	if t.kind != tokenEnd {
-		p.pos++
+// newParser scans a source, and refuses what the lexer could not read.
+func newParser(source string) *parser {
+	p := &parser{Cursor: lexeme.SQLite.Cursor(source), values: map[int]bool{}}
+	for i, t := range p.Tokens {
+		switch {
+		case t.Kind == lexeme.OpenComment:
+			p.refuseAt(t, "write */ behind it", "the comment has no end")
+		case t.Kind == lexeme.OpenQuote:
+			p.refuseAt(t, "texts stand in 'single quotes', with '' for a quote inside", "the closing quote is missing")
+		case t.Kind == lexeme.Stray && strings.HasPrefix(source[t.At:], "::"):
+			p.refuseAt(t, "write CAST(x AS TYPE)", ":: has no meaning here")
+		case t.Kind == lexeme.Stray:
+			p.refuseAt(t, "", "%q has no meaning here", t.Text[0])
+		case t.Kind == lexeme.String && (p.Peek(i+1).Word == "." || p.Peek(i-1).Word == "."):
+			p.Tokens[i].Kind = lexeme.Name // as in SQLite: 'accounts'.* and accounts.'id' can mean nothing else
+		}
 	}
-	return t
+	nameParameters(p.Tokens)
+	return p
 }
 
-func (p *parser) is(words ...string) bool {
-	return p.next().word != "" && slices.Contains(words, p.next().word)
-}
-
-// accept takes a word if it stands next.
-func (p *parser) accept(word string) bool {
-	if p.is(word) {
-		p.pos++
-		return true
-	}
-	return false
-}
-
-// expect takes a word that has to stand next.
-func (p *parser) expect(word string) {
-	if !p.accept(word) {
-		p.fail("%s is missing before %s", strings.ToUpper(word), p.shown())
+// expect takes words that have to come next.
+func (p *parser) expect(words ...string) {
+	for _, word := range words {
+		if !p.Accept(word) {
+			p.miss(strings.ToUpper(word))
+		}
 	}
 }
 
-// fail ends the reading at the next token.
+// miss fails because something should have come next.
+func (p *parser) miss(what string) { p.fail("%s is missing before %s", what, p.shown()) }
+
+// fail fails at the next token, with any advice that there is for that word.
 func (p *parser) fail(format string, args ...any) {
-	if p.fault == nil {
-		p.fault = ErrorAt(p.source, p.next().at, advice.OnWord(p.next().word), format, args...)
-	}
-	p.pos = len(p.tokens) - 1
+	p.refuse(advice.OnWord(p.Next().Word), format, args...)
 }
 
+// refuse fails at the next token, with a hint.
+func (p *parser) refuse(help, format string, args ...any) {
+	p.refuseAt(p.Next(), help, format, args...)
+}
+
+func (p *parser) refuseAt(t token, help, format string, args ...any) {
+	panic(failure{ErrorAt(p.Source, t.At, help, format, args...)})
+}
+
+// shown returns the next token for a message.
 func (p *parser) shown() string {
-	if t := p.next(); t.kind != tokenEnd {
-		return t.text
+	if t := p.Next(); t.Kind != lexeme.End {
+		return t.Text
 	}
 	return "the end"
 }
 
-// nest runs fn one level deeper.
-func (p *parser) nest(fn func()) {
+// enter goes one level deeper, and leave comes back.
+func (p *parser) enter() {
 	if p.depth++; p.depth > maxDepth {
 		p.fail("more than %d levels lie in each other here", maxDepth)
-	} else {
-		fn()
 	}
-	p.depth--
 }
 
-// acceptBy takes ORDER BY or GROUP BY if it stands next. Without BY the word was meant as a name, unless a name follows.
+func (p *parser) leave() { p.depth-- }
+
+// acceptBy takes ORDER BY or GROUP BY if it comes next. Without BY the word was meant as a name, unless a
+// name follows.
 func (p *parser) acceptBy(word string) bool {
-	if after := p.behind(1); p.is(word) && (after.kind == tokenSign || after.kind == tokenEnd || isReserved(after.word)) {
+	if after := p.Peek(1); p.Is(word) && (after.Kind == lexeme.Sign || after.Kind == lexeme.End || isReserved(after.Word)) {
 		p.refuseKeyword()
 	}
-	if !p.accept(word) {
+	if !p.Accept(word) {
 		return false
 	}
 	p.expect("by")
 	return true
 }
 
-// textSince returns the source of the tokens that were taken since a position.
-func (p *parser) textSince(from int) string {
-	if p.pos <= from {
-		return ""
-	}
-	last := p.tokens[p.pos-1]
-	return p.source[p.tokens[from].at : last.at+len(last.text)]
+// atEnd says whether the statement ends here.
+func (p *parser) atEnd() bool { return p.Next().Kind == lexeme.End || p.Is(";") }
+
+// bracketed reads a list in brackets.
+func bracketed[T any](p *parser, item func() T) []T {
+	p.expect("(")
+	all := lexeme.List(&p.Cursor, item)
+	p.expect(")")
+	return all
 }

@@ -71,7 +71,7 @@ func (s *Statement) Write(c Catalogue, wide bool) (*Query, error) {
 	if s.view != "" {
 		r.views = []string{s.view}
 	}
-	if err := r.query(s.query, nil, nil); err != nil {
+	if err := r.resolve(s.query); err != nil {
 		return nil, err
 	}
 	w := &writer{marks: []mark{{0, s.query.at}}, places: map[binding]int{}, named: map[string]bool{}}

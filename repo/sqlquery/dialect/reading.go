@@ -3,9 +3,11 @@ package dialect
 import (
 	"cmp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"aergo/contract/exact"
+	"aergo/repo/sqlquery/lexeme"
 )
 
 // Reading is what one place of a statement wants of a table, beside its columns.
@@ -22,23 +24,20 @@ type Reading struct {
 }
 
 // narrow tells the catalogue what a resolved query wants of each of its tables.
-func (r *resolver) narrow(q *query) error {
+func (r *resolver) narrow(q *query) {
 	alone := q
 	if len(q.parts) > 1 {
 		alone = nil
 	}
 	for _, p := range q.parts {
-		if err := r.narrowPart(p, alone); err != nil {
-			return err
-		}
+		r.narrowPart(p, alone)
 	}
-	return nil
 }
 
 // narrowPart is narrow for a part. q is its query, if that has no other parts.
-func (r *resolver) narrowPart(p *part, q *query) error {
+func (r *resolver) narrowPart(p *part, q *query) {
 	if p.count != "" || slices.ContainsFunc(p.from, func(s *source) bool { return s.inner != nil }) {
-		return nil
+		return
 	}
 
 	var tables []*source
@@ -52,23 +51,15 @@ func (r *resolver) narrowPart(p *part, q *query) error {
 	for i, s := range tables {
 		conditions, decided := p.conditionsOn(s)
 		words := p.wordsOn(s)
-		if i == 0 && !r.isRandom && words == nil {
-			if done, err := r.summarize(p, q, s, conditions, decided); err != nil {
-				return err
-			} else if done {
-				continue
-			}
-		}
-		if conditions == nil && words == nil {
+		if i == 0 && !r.isRandom && words == nil && r.summarize(p, q, s, conditions, decided) {
 			continue
 		}
-		t, err := r.catalogue.Narrow(s.table, Reading{Conditions: conditions, Words: words})
-		if err != nil {
-			return err
+		if conditions != nil || words != nil {
+			t, err := r.catalogue.Narrow(s.table, Reading{Conditions: conditions, Words: words})
+			check(err)
+			s.table = cmp.Or(t, s.table)
 		}
-		s.table = cmp.Or(t, s.table)
 	}
-	return nil
 }
 
 // conditionsOn returns the conditions of a WHERE about a table, and the expressions that say these and nothing else.
@@ -108,7 +99,7 @@ func (s *source) column(name string) Column {
 
 // isUnambiguous says whether the name of a column can mean nothing but the one that it was resolved to.
 func (p *part) isUnambiguous(e *expr) bool {
-	isQualified := len(e.names) > 1 && strings.EqualFold(e.names[0].name(), e.source.calledName())
+	isQualified := len(e.names) > 1 && strings.EqualFold(e.names[0].Unquoted(), e.source.calledName())
 	return !slices.ContainsFunc(p.from, func(s *source) bool {
 		return s != e.source && has(s.columns, e.as) && (!isQualified || strings.EqualFold(s.calledName(), e.source.calledName()))
 	})
@@ -124,25 +115,24 @@ func (c Condition) isOfKind(k Kind) bool {
 }
 
 // count finds out what a part gives that only counts the rows of a table, or of a range of its keys.
-func (r *resolver) count(p *part) error {
+func (r *resolver) count(p *part) {
 	p.count = ""
 	if len(p.from) != 1 || p.from[0].table == nil || len(p.group) > 0 || p.having != nil || len(p.windows) > 0 {
-		return nil
+		return
 	}
 	for _, i := range p.items {
 		if i.star || i.value.does != opCall || i.value.word != "count" || !i.value.call.star || i.value.call.filter != nil || i.value.call.over != nil {
-			return nil
+			return
 		}
 	}
 	conditions, ok := conditionsOf(p.from[0], p.where, nil)
 	if !ok || slices.ContainsFunc(conditions, func(c Condition) bool { return c.Kind == Number }) {
-		return nil
+		return
 	}
 	n, known, err := r.catalogue.Count(p.from[0].table, conditions)
-	if known {
-		p.count = formatCount(n)
+	if check(err); known {
+		p.count = strconv.FormatUint(n, 10)
 	}
-	return err
 }
 
 // conditionsOf takes an expression apart into conditions that all have to hold, and says whether it is made of such.
@@ -176,8 +166,8 @@ func condition(s *source, column *expr, operator string, value *expr, all []Cond
 	if value.does == opPrefix && value.word == "-" {
 		minus, value = "-", value.args[0]
 	}
-	isText := value.token.kind == tokenText
-	if column.does != opColumn || column.source != s || value.does != opLiteral || !isText && value.token.kind != tokenNumber || isText && minus != "" {
+	isText := value.token.Kind == lexeme.String
+	if column.does != opColumn || column.source != s || value.does != opLiteral || !isText && value.token.Kind != lexeme.Number || isText && minus != "" {
 		return all, false
 	}
 	switch operator {
@@ -188,7 +178,7 @@ func condition(s *source, column *expr, operator string, value *expr, all []Cond
 		return all, false
 	}
 
-	c := Condition{Column: column.as, Operator: operator, Value: minus + value.token.name(), Kind: value.kind}
+	c := Condition{Column: column.as, Operator: operator, Value: minus + value.token.Unquoted(), Kind: value.kind}
 	if isText {
 		c.Kind = Text
 	} else if n, ok := value.number(); ok && value.kind == Number {
@@ -199,8 +189,8 @@ func condition(s *source, column *expr, operator string, value *expr, all []Cond
 
 // number returns the number that a literal is in decimal digits, and false if it is none.
 func (e *expr) number() (exact.Number, bool) {
-	if e.token.kind != tokenNumber {
+	if e.token.Kind != lexeme.Number {
 		return exact.Number{}, false
 	}
-	return exact.Read([]byte(strings.ReplaceAll(e.token.text, "_", "")))
+	return exact.Read([]byte(strings.ReplaceAll(e.token.Text, "_", "")))
 }

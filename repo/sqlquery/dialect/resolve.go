@@ -79,21 +79,23 @@ type scope struct {
 	items   []*item
 }
 
+// resolve resolves a statement or a view, and returns the error at which the other methods panic.
+func (r *resolver) resolve(q *query) (err error) {
+	defer catch(&err)
+	r.query(q, nil, nil)
+	return nil
+}
+
 // query resolves a query, and what it gives is in its columns. first is called when those of its first part are known.
-func (r *resolver) query(q *query, outer *scope, first func([]Column)) error {
+func (r *resolver) query(q *query, outer *scope, first func([]Column)) {
 	sc := &scope{outer: outer}
 	for _, c := range q.common {
-		if err := r.common(c, sc); err != nil {
-			return err
-		}
+		r.common(c, sc)
 	}
 	var all [][]Column
 	var inner *scope
 	for i, p := range q.parts {
-		columns, within, err := r.part(p, sc)
-		if err != nil {
-			return err
-		}
+		columns, within := r.part(p, sc)
 		if all = append(all, columns); i == 0 {
 			inner = within
 			if first != nil {
@@ -113,19 +115,15 @@ func (r *resolver) query(q *query, outer *scope, first func([]Column)) error {
 			p.unify(i, c.Kind)
 		}
 	}
-	if err := r.terms(q.order, inner, q.columns); err != nil {
-		return err
-	}
+	r.terms(q.order, inner, q.columns)
 	if len(q.parts) == 1 { // else terms have to be results as they stand
 		for _, t := range q.order {
 			t.findBools(q.parts[0], q.columns)
 		}
 	}
-	if err := r.values(sc, q.limit...); err != nil {
-		return err
-	}
+	r.values(sc, q.limit...)
 	expectAll(Integer, q.limit...)
-	return r.narrow(q)
+	r.narrow(q)
 }
 
 // unify makes a column of a part exact, or gives it the collation of dates, if the other parts have it so.
@@ -155,11 +153,11 @@ func (e *expr) makeExact() {
 
 // common resolves a query that WITH names. From its second part on it can be about itself, and what that part gives
 // can make a column of integers one of exact numbers: then all is looked at again.
-func (r *resolver) common(c *common, sc *scope) error {
+func (r *resolver) common(c *common, sc *scope) {
 	named := func(columns []Column) []Column {
 		columns = slices.Clone(columns)
 		for i := range min(len(columns), len(c.columns)) {
-			columns[i].Name = c.columns[i].name()
+			columns[i].Name = c.columns[i].Unquoted()
 		}
 		return columns
 	}
@@ -167,32 +165,27 @@ func (r *resolver) common(c *common, sc *scope) error {
 	c.result = nil
 	for {
 		sc.common = before
-		err := r.query(c.query, sc, func(columns []Column) {
+		r.query(c.query, sc, func(columns []Column) {
 			if c.result == nil {
 				c.result = named(columns)
 			}
 			sc.common = append(slices.Clone(before), c)
 		})
-		if err != nil {
-			return err
-		}
 		known := c.result
 		c.result = named(c.query.columns)
 		if slices.Equal(c.result, known) || r.repeated == maxRepeated {
-			return nil
+			return
 		}
 		r.repeated++
 	}
 }
 
 // part resolves a part, and returns its columns and what names mean in it.
-func (r *resolver) part(p *part, outer *scope) ([]Column, *scope, error) {
+func (r *resolver) part(p *part, outer *scope) ([]Column, *scope) {
 	sc := &scope{outer: outer}
 	var columns []Column
 	for i, row := range p.values {
-		if err := r.all(row, sc); err != nil {
-			return nil, nil, err
-		}
+		r.all(row, sc)
 		for j, e := range row {
 			if p.fill(j, e); i == 0 {
 				columns = append(columns, Column{Kind: e.kind, Odd: e.odd})
@@ -204,144 +197,128 @@ func (r *resolver) part(p *part, outer *scope) ([]Column, *scope, error) {
 	for i := range columns {
 		columns[i].Name = "column" + strconv.Itoa(i+1)
 	}
-	if err := r.sources(p.from, sc); err != nil {
-		return nil, nil, err
-	}
+	r.sources(p.from, sc)
 	for _, i := range p.items {
 		if i.star {
 			for _, s := range sc.sources {
-				if s.table != nil && s.table.Part && (i.of == nil || strings.EqualFold(i.of.name(), s.calledName())) {
-					return nil, nil, r.at(s.name, "name the columns that you want", "%s has more columns than a query can show", s.name.name())
+				if s.table != nil && s.table.Part && (i.of == nil || strings.EqualFold(i.of.Unquoted(), s.calledName())) {
+					r.refuse(s.name, "name the columns that you want", "%s has more columns than a query can show", s.name.Unquoted())
 				}
 			}
 			columns = append(columns, sc.star(i.of)...)
 			continue
 		}
-		if err := r.expr(i.value, sc); err != nil {
-			return nil, nil, err
-		}
+		r.expr(i.value, sc)
 		p.fill(len(columns), i.value)
 		columns = append(columns, Column{Name: i.name(), Kind: i.value.kind, Odd: i.value.odd})
 	}
 	sc.items = p.items
-	if err := r.values(sc, p.where, p.having); err != nil {
-		return nil, nil, err
-	}
+	r.values(sc, p.where, p.having)
 	expectAll(Bool, p.where, p.having)
-	if err := r.all(p.group, sc); err != nil {
-		return nil, nil, err
-	}
+	r.all(p.group, sc)
 	for _, w := range p.windows {
-		if err := r.window(w, sc); err != nil {
-			return nil, nil, err
-		}
+		r.window(w, sc)
 	}
-	return columns, sc, r.count(p)
+	r.count(p)
+	return columns, sc
 }
 
 // name returns what a column of a result is called.
 func (i *item) name() string {
 	switch {
 	case i.alias != nil:
-		return i.alias.name()
+		return i.alias.Unquoted()
 	case i.value.does == opColumn && i.value.source != nil:
 		return i.value.as
 	case i.value.does == opColumn:
-		return i.value.names[len(i.value.names)-1].name()
+		return i.value.names[len(i.value.names)-1].Unquoted()
 	}
 	return i.text
 }
 
 // sources resolves what a FROM names. Arguments may be about the tables before.
-func (r *resolver) sources(all []*source, sc *scope) error {
+func (r *resolver) sources(all []*source, sc *scope) {
 	for _, s := range all {
-		if err := r.origin(s, sc); err != nil {
-			return err
-		}
-		if err := r.values(sc, s.on); err != nil {
-			return err
-		}
+		r.origin(s, sc)
+		r.values(sc, s.on)
 	}
-	return nil
 }
 
-func (r *resolver) origin(s *source, sc *scope) error {
+func (r *resolver) origin(s *source, sc *scope) {
 	if s.inner != nil {
-		return r.sources(s.inner, sc)
+		r.sources(s.inner, sc)
+		return
 	}
+
 	s.table, s.view, s.columns, s.isSeenInside = nil, nil, nil, false
-	if s.query != nil {
-		if err := r.query(s.query, sc.outer, nil); err != nil {
-			return err
-		}
+	switch c := sc.find(s.name.Unquoted()); {
+	case s.query != nil:
+		r.query(s.query, sc.outer, nil)
 		s.columns = s.query.columns
-		sc.sources = append(sc.sources, s)
-		return nil
-	}
-	if c := sc.find(s.name.name()); c != nil && !s.called && s.revision == nil && s.keys == nil {
+	case c != nil && !s.called && s.revision == nil && s.keys == nil:
 		s.columns = c.result
-		sc.sources = append(sc.sources, s)
-		return nil
+	default:
+		r.table(s, sc)
+		r.met = append(r.met, s)
 	}
+	sc.sources = append(sc.sources, s)
+}
+
+// table resolves a source that the catalogue has to know: a table, a view or a table function.
+func (r *resolver) table(s *source, sc *scope) {
 	arguments := s.arguments
 	if s.revision != nil {
 		arguments = []*expr{s.revision}
 	}
-	if err := r.values(sc, arguments...); err != nil {
-		return err
-	}
+	r.values(sc, arguments...)
 	expectAll(Text, arguments...)
+
 	var err error
-	name, revision := s.name.name(), r.revision
-	if s.table, err = r.catalogue.Function(strings.ToLower(name)); err == nil && s.table == nil {
-		each := false
-		if len(arguments) > 1 {
-			return r.at(s.name, "write "+name+" AS OF 'REVISION'", "%s takes a revision and nothing else", name)
-		} else if len(arguments) == 1 {
-			if each = arguments[0].does != opLiteral || arguments[0].token.kind != tokenText; !each {
-				revision = cmp.Or(arguments[0].token.name(), revision)
-			}
-		}
-		s.table, err = r.catalogue.Table(name, revision, each)
-	} else if err == nil && s.revision != nil {
-		err = r.at(s.revision.token, "write "+name+"('REVISION')", "AS OF is for tables")
+	name, revision := s.name.Unquoted(), r.revision
+	switch s.table, err = r.catalogue.Function(strings.ToLower(name)); {
+	case err != nil:
+	case s.table != nil && s.revision != nil:
+		r.refuse(s.revision.token, "write "+name+"('REVISION')", "AS OF is for tables")
+	case s.table != nil:
+	case len(arguments) > 1:
+		r.refuse(s.name, "write "+name+" AS OF 'REVISION'", "%s takes a revision and nothing else", name)
+	case len(arguments) == 1 && arguments[0].isString():
+		revision = cmp.Or(arguments[0].token.Unquoted(), revision)
+		s.table, err = r.catalogue.Table(name, revision, false)
+	default:
+		s.table, err = r.catalogue.Table(name, revision, len(arguments) == 1)
 	}
-	if err != nil {
-		return r.about(s.name, err)
-	}
+	r.checkAt(s.name, err)
 
 	switch s.columns = s.table.Columns; {
 	case s.table.View != "":
-		err = r.view(s, revision)
+		r.view(s, revision)
 	case s.keys != nil:
 		s.table, err = r.catalogue.Narrow(s.table, Reading{Keys: s.keys})
+		check(err)
 	}
-	r.met = append(r.met, s)
-	sc.sources = append(sc.sources, s)
-	return err
 }
 
-// about gives an error of the catalogue a place, unless it has one.
-func (r *resolver) about(t token, err error) error {
-	if e := new(Error); errors.As(err, &e) && e.Line == 0 {
-		return r.at(t, e.Help, "%s", e.Detail)
-	} else if e.Line > 0 {
-		return err
+// checkAt fails if the catalogue has returned an error, which it places at a token unless it has a position.
+func (r *resolver) checkAt(t token, err error) {
+	if e := new(Error); err != nil && !errors.As(err, &e) {
+		e = ErrorAt(r.source, t.At, "", "%v", err)
+		e.Err, err = err, e
+	} else if err != nil && e.Line == 0 {
+		r.refuse(t, e.Help, "%s", e.Detail)
 	}
-	e := ErrorAt(r.source, t.at, "", "%v", err)
-	e.Err = err
-	return e
+	check(err)
 }
 
-func (r *resolver) at(t token, help, format string, args ...any) error {
-	return ErrorAt(r.source, t.at, help, format, args...)
+func (r *resolver) refuse(t token, help, format string, args ...any) {
+	panic(failure{ErrorAt(r.source, t.At, help, format, args...)})
 }
 
 // find returns what WITH has named, nil if it has not.
 func (sc *scope) find(name string) *common {
 	for ; sc != nil; sc = sc.outer {
 		for _, c := range slices.Backward(sc.common) {
-			if strings.EqualFold(c.name.name(), name) {
+			if strings.EqualFold(c.name.Unquoted(), name) {
 				return c
 			}
 		}
@@ -352,20 +329,20 @@ func (sc *scope) find(name string) *common {
 // calledName is the name of a source in expressions.
 func (s *source) calledName() string {
 	if s.alias != nil {
-		return s.alias.name()
+		return s.alias.Unquoted()
 	}
-	return s.name.name()
+	return s.name.Unquoted()
 }
 
 // star returns what * stands for, or the * of one source. A join by names has those once.
 func (sc *scope) star(of *token) []Column {
 	var all []Column
 	for _, s := range sc.sources {
-		if of != nil && !strings.EqualFold(s.calledName(), of.name()) {
+		if of != nil && !strings.EqualFold(s.calledName(), of.Unquoted()) {
 			continue
 		}
 		for _, c := range s.columns {
-			twice := func(t token) bool { return strings.EqualFold(t.name(), c.Name) }
+			twice := func(t token) bool { return strings.EqualFold(t.Unquoted(), c.Name) }
 			if of == nil && (slices.ContainsFunc(s.using, twice) || strings.HasPrefix(s.join, "NATURAL") && has(all, c.Name)) {
 				continue
 			}
@@ -381,10 +358,7 @@ func has(columns []Column, name string) bool {
 
 // column finds what a name means. The name of a nested field has points in it.
 func (sc *scope) column(e *expr) {
-	var parts []string
-	for _, t := range e.names {
-		parts = append(parts, t.name())
-	}
+	parts := e.nameParts()
 	whole := strings.Join(parts, ".")
 	for own := sc; sc != nil; sc = sc.outer {
 		for _, s := range sc.sources {
@@ -401,7 +375,7 @@ func (sc *scope) column(e *expr) {
 			}
 		}
 		for _, i := range sc.items {
-			if len(parts) == 1 && i.alias != nil && strings.EqualFold(i.alias.name(), whole) {
+			if len(parts) == 1 && i.alias != nil && strings.EqualFold(i.alias.Unquoted(), whole) {
 				e.kind, e.odd = i.value.kind, i.value.odd
 				return
 			}

@@ -8,13 +8,10 @@ const aggregates = " avg count group_concat json_group_array json_group_object m
 
 // returning reads RETURNING and its columns, if it stands next.
 func (p *parser) returning() (items []*item) {
-	for more := p.accept("returning"); more; more = p.accept(",") {
-		from := p.pos
-		i := p.item()
-		if !i.value.every(isOfOneRow) && p.fault == nil {
-			p.pos = from
-			p.fail("RETURNING is about one row at a time")
-			p.fault.Help = "a SELECT behind the statement adds rows up"
+	for more := p.Accept("returning"); more; more = p.Accept(",") {
+		first, i := p.Next(), p.item()
+		if !i.value.every(isOfOneRow) {
+			p.refuseAt(first, "a SELECT behind the statement adds rows up", "RETURNING is about one row at a time")
 		}
 		items = append(items, i)
 	}

@@ -3,6 +3,7 @@ package dialect
 import (
 	"strconv"
 
+	"aergo/repo/sqlquery/lexeme"
 	"aergo/repo/words"
 )
 
@@ -18,13 +19,11 @@ type Routine struct {
 const RoutineFunction = "contract call"
 
 // routine resolves the call of a contract's function.
-func (r *resolver) routine(e *expr) error {
-	f, err := r.catalogue.Routine(e.names[0].name(), e.names[1].name(), r.revision)
-	if err != nil {
-		return r.about(e.token, err)
-	}
+func (r *resolver) routine(e *expr) {
+	f, err := r.catalogue.Routine(e.names[0].Unquoted(), e.names[1].Unquoted(), r.revision)
+	r.checkAt(e.token, err)
 	if c := e.call; len(e.args) != len(f.Parameters) || c.star || c.distinct || c.order != nil || c.filter != nil || c.over != nil {
-		return r.at(e.token, "SELECT * FROM aergo_functions shows them", "%s is called with %s, and nothing else",
+		r.refuse(e.token, "SELECT * FROM aergo_functions shows them", "%s is called with %s, and nothing else",
 			e.word, words.Count(int64(len(f.Parameters)), "argument", ""))
 	}
 	for i, a := range e.args {
@@ -33,12 +32,11 @@ func (r *resolver) routine(e *expr) error {
 
 	e.result(f.Result)
 	e.instead = func(w *writer) {
-		w.copy(e.token, quote(RoutineFunction)+" ( "+strconv.Itoa(f.Number))
+		w.copy(e.token, lexeme.Quote(RoutineFunction)+" ( "+strconv.Itoa(f.Number))
 		for _, a := range e.args {
 			w.put(",", strconv.Itoa(int(a.kind)), ",")
 			w.expr(a)
 		}
 		w.put(")")
 	}
-	return nil
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"aergo/contract/exact"
+	"aergo/repo/sqlquery/lexeme"
 )
 
 // Most of the time of a sum by group goes into handing each row to SQLite. So the largest table of such a query gives one
@@ -78,35 +79,35 @@ type summing struct {
 
 // summarize has a table of a part give groups, if the answer stays the same and the catalogue agrees. The table decides
 // some conditions then, for which some expressions stand.
-func (r *resolver) summarize(p *part, q *query, s *source, conditions []Condition, decided []*expr) (bool, error) {
+func (r *resolver) summarize(p *part, q *query, s *source, conditions []Condition, decided []*expr) bool {
 	m := &summing{part: p, table: s, named: map[string]bool{}, measures: []Measure{{Function: "count", Kind: Integer}}}
 	if !m.findAggregates(q) || !m.nameInClauses(decided) {
-		return false, nil
+		return false
 	}
 
 	instead := map[*expr]func(*writer){}
 	for _, e := range m.aggregates {
 		var ok bool
 		if instead[e], ok = m.rewrite(e); !ok {
-			return false, nil
+			return false
 		}
 	}
 	if !m.pays(q) || slices.ContainsFunc(conditions, func(c Condition) bool { return s.column(c.Column).Odd }) {
-		return false, nil
+		return false
 	}
 
 	t, err := r.catalogue.Narrow(s.table, Reading{Conditions: conditions, Measures: m.measures})
-	if t == nil || err != nil {
-		return false, err
+	if check(err); t == nil {
+		return false
 	}
 	s.table = t
 	for e, write := range instead {
 		e.instead = write
 	}
 	for _, e := range decided { // a row that an outer join makes up fulfils no condition
-		e.instead = func(w *writer) { w.put(m.hidden(0), "IS NOT NULL") }
+		e.instead = putting(m.hidden(0) + " IS NOT NULL")
 	}
-	return true, nil
+	return true
 }
 
 // findAggregates looks at all that the part says about groups, and says whether it has groups and all is understood.
@@ -128,9 +129,9 @@ func (p *part) groupsBy(place int) bool {
 	it := p.items[place]
 	return it.value.kind.isAlike() && slices.ContainsFunc(p.group, func(e *expr) bool {
 		if e.does == opLiteral {
-			return e.parameter == nil && e.token.text == strconv.Itoa(place+1)
+			return e.parameter == nil && e.token.Text == strconv.Itoa(place+1)
 		}
-		return e.does == opColumn && e.source == nil && it.alias != nil && strings.EqualFold(e.names[0].name(), it.alias.name())
+		return e.does == opColumn && e.source == nil && it.alias != nil && strings.EqualFold(e.names[0].Unquoted(), it.alias.Unquoted())
 	})
 }
 
@@ -220,7 +221,7 @@ func (m *summing) rewrite(e *expr) (write func(*writer), ok bool) {
 		return nil, false
 	}
 	if e.call.star {
-		return m.total(e, nil, func(w *writer) { w.put(m.weight()) }), !e.call.distinct
+		return m.total(e, nil, putting(m.weight())), !e.call.distinct
 	}
 
 	of := e.args[0]
@@ -242,7 +243,7 @@ func (m *summing) rewrite(e *expr) (write func(*writer), ok bool) {
 		if e.word == "count" || e.word == "avg" {
 			count = m.measure(Measure{Function: "count", Of: f, Kind: Integer})
 		}
-		return m.total(e, func(w *writer) { w.put(sum) }, func(w *writer) { w.put(count) }), true
+		return m.total(e, putting(sum), putting(count)), true
 	}
 
 	// Decimals would make nearly as many groups as rows.
@@ -266,7 +267,7 @@ func (m *summing) extreme(e *expr) (write func(*writer), ok bool) {
 	} else if of.kind.isCollated() {
 		column += " COLLATE " + DateCollation
 	}
-	return func(w *writer) { w.aggregate(e, e.word, func(w *writer) { w.put(column) }) }, true
+	return func(w *writer) { w.aggregate(e, e.word, putting(column)) }, true
 }
 
 // formula returns the formula of an expression, nil if it is none. If anyKind, a column need not be one of numbers.
@@ -304,7 +305,7 @@ func (m *summing) measure(wanted Measure) string {
 }
 
 func (m *summing) hidden(place int) string {
-	return quote(m.table.calledName()) + "." + quote(MeasureColumn(place))
+	return lexeme.Quote(m.table.calledName()) + "." + lexeme.Quote(MeasureColumn(place))
 }
 
 // weight is how many rows a row stands for. One that an outer join makes up stands for itself.
@@ -348,6 +349,9 @@ func (m *summing) total(e *expr, sum, count func(*writer)) func(*writer) {
 		}
 	}
 }
+
+// putting returns a function that writes a fixed text.
+func putting(text string) func(*writer) { return func(w *writer) { w.put(text) } }
 
 // aggregate writes a call in the place of another one, with its FILTER.
 func (w *writer) aggregate(e *expr, function string, argument func(*writer)) {

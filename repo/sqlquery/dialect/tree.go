@@ -1,5 +1,7 @@
 package dialect
 
+import "aergo/repo/sqlquery/lexeme"
+
 // Kind is what is known of an expression's values before it runs.
 type Kind uint8
 
@@ -164,6 +166,19 @@ type expr struct {
 	guard  guard // inside wrap
 
 	instead func(*writer) // writes it, inside guard, if a table does some of its work
+}
+
+// isString says whether the expression is a string literal, or a parameter that has a string as its value.
+func (e *expr) isString() bool {
+	return e != nil && e.does == opLiteral && e.token.Kind == lexeme.String
+}
+
+// nameParts returns the unquoted parts of a column's name.
+func (e *expr) nameParts() (parts []string) {
+	for _, t := range e.names {
+		parts = append(parts, t.Unquoted())
+	}
+	return parts
 }
 
 // wrapping is what is written around an expression.

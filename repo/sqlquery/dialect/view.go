@@ -16,25 +16,25 @@ const (
 // createView reads a CREATE VIEW, and returns its query too.
 func (p *parser) createView() (*Definition, *query) {
 	p.expect("create")
-	d := &Definition{Replaces: p.accept("or")}
+	d := &Definition{Replaces: p.Accept("or")}
 	if d.Replaces {
 		p.expect("replace")
 	}
 	p.expect("view")
-	d.Tolerant, d.Table = p.ifExists(true), p.identifier().name()
+	d.Tolerant, d.Table = p.ifExists("not"), p.identifier().Unquoted()
 
-	named := &common{name: nameToken("the view", p.next().at)}
-	from := p.pos
-	if p.is("(") {
+	named := &common{name: nameToken("the view", p.Next().At)}
+	from := p.Pos
+	if p.Is("(") {
 		named.columns = p.names()
 	}
-	columns := p.textSince(from)
+	columns := p.Since(from)
 	p.expect("as")
-	from = p.pos
+	from = p.Pos
 	q := p.query()
 
-	if d.Query = p.textSince(from); named.columns != nil {
-		named.query, d.Query = q, "WITH "+named.name.text+" "+columns+" AS ("+d.Query+") SELECT * FROM "+named.name.text
+	if d.Query = p.Since(from); named.columns != nil {
+		named.query, d.Query = q, "WITH "+named.name.Text+" "+columns+" AS ("+d.Query+") SELECT * FROM "+named.name.Text
 		q = &query{at: q.at, common: []*common{named}, parts: []*part{{items: []*item{{star: true}}, from: []*source{{name: named.name}}}}}
 	}
 	if len(d.Query) > maxViewBytes {
@@ -42,12 +42,6 @@ func (p *parser) createView() (*Definition, *query) {
 	}
 	clear(p.values) // so that its parameters are refused
 	return d, q
-}
-
-// dropView reads a DROP VIEW.
-func (p *parser) dropView() *Definition {
-	p.pos += 2
-	return &Definition{Tolerant: p.ifExists(false), Table: p.identifier().name()}
 }
 
 // Viewed returns the query of a CREATE VIEW, which may not lead to the view itself.
@@ -59,35 +53,34 @@ func (s *Statement) Viewed() *Statement {
 
 // view resolves a source that has turned out to be a view. Its query is read anew for each place, and sees nothing of the
 // statement. Those of its tables that state no revision have that of the view.
-func (r *resolver) view(s *source, revision string) error {
+func (r *resolver) view(s *source, revision string) {
 	name, text := s.table.Name, s.table.View
 	switch r.viewUses++; {
 	case slices.ContainsFunc(r.views, func(outer string) bool { return strings.EqualFold(outer, name) }):
-		return r.at(s.name, "WITH RECURSIVE is for a query that reads itself", "view %s would read itself", name)
+		r.refuse(s.name, "WITH RECURSIVE is for a query that reads itself", "view %s would read itself", name)
 	case len(r.views) == maxViewDepth:
-		return r.at(s.name, "let some of them read tables", "more than %d views lie in each other", maxViewDepth)
+		r.refuse(s.name, "let some of them read tables", "more than %d views lie in each other", maxViewDepth)
 	case r.viewUses > maxViewUses:
-		return r.at(s.name, "WITH names a view once for several places", "the statement reads views at more than %d places", maxViewUses)
+		r.refuse(s.name, "WITH names a view once for several places", "the statement reads views at more than %d places", maxViewUses)
 	case s.table.Takes:
-		return r.at(s.name, "write "+name+" AS OF 'REVISION'", "view %s has one revision for all rows", name)
+		r.refuse(s.name, "write "+name+" AS OF 'REVISION'", "view %s has one revision for all rows", name)
 	}
 
 	script, _, err := Parse(text[:min(len(text), maxViewBytes)])
 	if err != nil || len(text) > maxViewBytes || len(script) != 1 || script[0].verb != Select || script[0].explain != "" || len(script[0].parameters) > 0 {
-		return r.at(s.name, "CREATE OR REPLACE VIEW gives it one", "view %s has no sound query", name)
+		r.refuse(s.name, "CREATE OR REPLACE VIEW gives it one", "view %s has no sound query", name)
 	}
 
 	outer := r.place
 	r.place = place{source: text, revision: revision, views: append(slices.Clip(r.views), name)}
-	err = r.query(script[0].query, nil, nil)
+	err = r.resolve(script[0].query)
 	r.place = outer
 	if inner := new(Error); errors.As(err, &inner) {
-		e := ErrorAt(r.source, s.name.at, inner.Help, "in view %s: %s", name, inner.Detail)
-		e.Err = inner.Err
-		return e
+		e := ErrorAt(r.source, s.name.At, inner.Help, "in view %s: %s", name, inner.Detail)
+		e.Err, err = inner.Err, e
 	}
+	check(err)
 	s.table, s.view, s.columns = nil, script[0].query, script[0].query.columns
-	return err
 }
 
 // view writes the query of a view. What SQLite says of any part of it is about its name.

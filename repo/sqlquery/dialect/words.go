@@ -22,15 +22,15 @@ func (e *expr) spread(sc *scope) {
 	if len(e.args) != 2 || first.does != opColumn || len(first.names) != 1 {
 		return
 	}
-	at := slices.IndexFunc(sc.sources, func(s *source) bool { return strings.EqualFold(s.calledName(), first.names[0].name()) })
+	at := slices.IndexFunc(sc.sources, func(s *source) bool { return strings.EqualFold(s.calledName(), first.names[0].Unquoted()) })
 	if sc.column(first); at < 0 || first.source != nil {
 		return
 	}
 
-	texts := []*expr{literal("NULL", first.token.at)} // for a table that has none
+	texts := []*expr{literal("NULL", first.token.At)} // for a table that has none
 	for _, c := range sc.sources[at].columns {
 		if c.Kind.HasWords() {
-			texts = append(texts, columnOf(sc.sources[at], c.Name, first.token.at))
+			texts = append(texts, columnOf(sc.sources[at], c.Name, first.token.At))
 		}
 	}
 	e.args = append(texts[min(1, len(texts)-1):], e.args[1])
@@ -47,8 +47,8 @@ func (p *part) wordsOn(s *source) *Words {
 		}
 		texts, pattern := e.args[:len(e.args)-1], e.args[len(e.args)-1]
 		isOther := func(a *expr) bool { return a.does != opColumn || a.source != s || !a.kind.HasWords() }
-		if pattern.does == opLiteral && pattern.token.kind == tokenText && !slices.ContainsFunc(texts, isOther) {
-			want := &Words{Pattern: pattern.token.name()}
+		if pattern.isString() && !slices.ContainsFunc(texts, isOther) {
+			want := &Words{Pattern: pattern.token.Unquoted()}
 			for _, a := range texts {
 				want.Columns = append(want.Columns, a.as)
 			}

@@ -1,11 +1,11 @@
 package dialect
 
 import (
-	"strconv"
+	"cmp"
 	"strings"
-)
 
-func formatCount(n uint64) string { return strconv.FormatUint(n, 10) }
+	"aergo/repo/sqlquery/lexeme"
+)
 
 // writer writes words with spaces between them.
 type writer struct {
@@ -30,11 +30,9 @@ func (w *writer) put(words ...string) {
 
 // copy writes a word that stands for a token of the source.
 func (w *writer) copy(t token, word string) {
-	w.marks = append(w.marks, mark{w.text.Len(), t.at})
+	w.marks = append(w.marks, mark{w.text.Len(), t.At})
 	w.put(word)
 }
-
-func quote(name string) string { return `"` + strings.ReplaceAll(name, `"`, `""`) + `"` }
 
 func (w *writer) query(q *query) {
 	for i, c := range q.common {
@@ -43,7 +41,7 @@ func (w *writer) query(q *query) {
 		} else {
 			w.put(",")
 		}
-		w.copy(c.name, quote(c.name.name()))
+		w.copy(c.name, lexeme.Quote(c.name.Unquoted()))
 		w.names(c.columns)
 		w.put("AS", c.hint, "(")
 		w.query(c.query)
@@ -65,8 +63,8 @@ func (w *writer) query(q *query) {
 func (w *writer) names(names []token) {
 	for i, t := range names {
 		w.put([]string{"(", ","}[min(i, 1)])
-		w.copy(t, quote(t.name()))
-		w.named[strings.ToLower(t.name())] = true
+		w.copy(t, lexeme.Quote(t.Unquoted()))
+		w.named[strings.ToLower(t.Unquoted())] = true
 	}
 	if len(names) > 0 {
 		w.put(")")
@@ -90,7 +88,7 @@ func (w *writer) part(p *part) {
 		w.item(it, p.count)
 	}
 	if p.count != "" {
-		w.counted = append(w.counted, p.from[0].name.name())
+		w.counted = append(w.counted, p.from[0].name.Unquoted())
 		return
 	}
 	if p.from != nil {
@@ -104,7 +102,7 @@ func (w *writer) part(p *part) {
 	}
 	w.clause("HAVING", p.having)
 	for i, win := range p.windows {
-		w.put([]string{"WINDOW", ","}[min(i, 1)], quote(win.name.name()), "AS")
+		w.put([]string{"WINDOW", ","}[min(i, 1)], lexeme.Quote(win.name.Unquoted()), "AS")
 		w.window(win)
 	}
 }
@@ -120,7 +118,7 @@ func (w *writer) item(i *item, count string) {
 	w.namesAll = w.namesAll || i.star
 	switch {
 	case i.of != nil:
-		w.copy(*i.of, quote(i.of.name())+".*")
+		w.copy(*i.of, lexeme.Quote(i.of.Unquoted())+".*")
 		return
 	case i.star:
 		w.put("*")
@@ -131,7 +129,7 @@ func (w *writer) item(i *item, count string) {
 		w.expr(i.value)
 	}
 	if i.alias != nil || i.value.does != opColumn || i.value.wrap != wrapNone {
-		w.put("AS", quote(i.name()))
+		w.put("AS", lexeme.Quote(i.name()))
 	}
 }
 
@@ -151,9 +149,9 @@ func (w *writer) sources(all []*source) {
 		case s.view != nil:
 			w.view(s)
 		case s.table == nil:
-			w.copy(s.name, quote(s.name.name()))
+			w.copy(s.name, lexeme.Quote(s.name.Unquoted()))
 		default:
-			w.copy(s.name, quote(s.table.Name))
+			w.copy(s.name, lexeme.Quote(s.table.Name))
 			if arguments := s.passed(); arguments != nil {
 				w.put("(")
 				w.list(arguments)
@@ -161,7 +159,7 @@ func (w *writer) sources(all []*source) {
 			}
 		}
 		if s.alias != nil || s.table != nil || s.view != nil {
-			w.put("AS", quote(s.calledName()))
+			w.put("AS", lexeme.Quote(s.calledName()))
 		}
 		w.clause("ON", s.on)
 		if s.using != nil {
@@ -212,7 +210,7 @@ func (w *writer) order(terms []*term) {
 func (w *writer) window(win *window) {
 	w.put("(")
 	if win.base != nil {
-		w.put(quote(win.base.name()))
+		w.put(lexeme.Quote(win.base.Unquoted()))
 	}
 	if win.partition != nil {
 		w.put("PARTITION BY")
@@ -220,32 +218,23 @@ func (w *writer) window(win *window) {
 	}
 	w.order(win.order)
 	for _, t := range win.frame {
-		w.copy(t, t.text)
+		w.copy(t, t.Text)
 	}
 	w.put(")")
 }
 
+// wrappers are the texts before and after an expression, for each wrapping.
+var wrappers = [...][2]string{
+	wrapExact:   {"( CAST (", "AS TEXT ) COLLATE exact )"},
+	wrapJSON:    {"json (", ")"},
+	wrapInteger: {"int_whole (", ")"},
+	wrapDates:   {"( (", ") COLLATE " + DateCollation + " )"},
+}
+
 func (w *writer) expr(e *expr) {
-	switch e.wrap {
-	case wrapExact:
-		w.put("( CAST (")
-		w.guarded(e)
-		w.put("AS TEXT ) COLLATE exact )")
-	case wrapJSON:
-		w.put("json (")
-		w.guarded(e)
-		w.put(")")
-	case wrapInteger:
-		w.put("int_whole (")
-		w.guarded(e)
-		w.put(")")
-	case wrapDates:
-		w.put("( (")
-		w.guarded(e)
-		w.put(") COLLATE", DateCollation, ")")
-	default:
-		w.guarded(e)
-	}
+	w.put(wrappers[e.wrap][0])
+	w.guarded(e)
+	w.put(wrappers[e.wrap][1])
 }
 
 // bare writes an expression without what is around it.
@@ -278,11 +267,11 @@ func (w *writer) bare(e *expr) {
 		w.put(")")
 	case opCollate:
 		w.expr(e.args[0])
-		w.copy(e.token, "COLLATE "+quote(e.word))
+		w.copy(e.token, "COLLATE "+lexeme.Quote(e.word))
 	case opCase:
 		w.choice(e)
 	case opKey:
-		w.copy(e.token, quote(e.keyOf.calledName())+"."+quote(KeyColumn))
+		w.copy(e.token, lexeme.Quote(e.keyOf.calledName())+"."+lexeme.Quote(KeyColumn))
 	default:
 		w.operation(e)
 	}
@@ -295,15 +284,15 @@ func (w *writer) column(e *expr) {
 			if i > 0 {
 				w.put(".")
 			}
-			w.copy(t, t.text)
-			w.named[strings.ToLower(t.name())] = true
+			w.copy(t, t.Text)
+			w.named[strings.ToLower(t.Unquoted())] = true
 		}
 		return
 	}
 	w.named[strings.ToLower(e.as)] = true
-	name := quote(e.as)
+	name := lexeme.Quote(e.as)
 	if len(e.names) > 1 || e.source.isMain {
-		name = quote(e.source.calledName()) + "." + name
+		name = lexeme.Quote(e.source.calledName()) + "." + name
 	}
 	w.copy(e.names[0], name)
 }
@@ -320,7 +309,7 @@ func (w *writer) operation(e *expr) {
 	case e.does == opCast:
 		w.copy(e.token, "CAST (")
 		w.expr(e.args[0])
-		w.put("AS", quote(e.word), ")")
+		w.put("AS", lexeme.Quote(e.word), ")")
 		if k := e.args[0].kind; k.isExact() || k.isCollated() {
 			w.put("COLLATE BINARY")
 		}
@@ -370,11 +359,7 @@ func (w *writer) choice(e *expr) {
 }
 
 func (w *writer) call(e *expr) {
-	name := e.token.text
-	if e.as != "" {
-		name = e.as
-	}
-	w.copy(e.token, name+" (")
+	w.copy(e.token, cmp.Or(e.as, e.token.Text)+" (")
 	if e.call.distinct {
 		w.put("DISTINCT")
 	}
@@ -387,7 +372,7 @@ func (w *writer) call(e *expr) {
 	w.filter(e.call.filter)
 	if over := e.call.over; over != nil {
 		if w.put("OVER"); over.plain {
-			w.put(quote(over.name.name()))
+			w.put(lexeme.Quote(over.name.Unquoted()))
 		} else {
 			w.window(over)
 		}
