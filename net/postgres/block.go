@@ -120,7 +120,7 @@ func (s *session) tellCommitted(done database.Committed) {
 			shape.ExceptionWords(e, namedExceptions)))
 	}
 	if done.Split {
-		s.notice(levelNotice, errorf(codeDone, "", "the changes are too many for one transaction of aergo's: all are written, and merges decide them row by row"))
+		s.notice(levelNotice, errorf(codeDone, "", "the changes do not fit in one aergo transaction: all are written, and merges decide them row by row"))
 	}
 }
 
@@ -140,7 +140,7 @@ func (s *session) savepoint(name string) error {
 		return errorf(codeNoTransaction, "write BEGIN before it", "a savepoint needs a transaction")
 	}
 	if len(b.savepoints) == maxSavepoints {
-		return errorf(codeLimit, "RELEASE gives them up", "a transaction has at most %d savepoints", maxSavepoints)
+		return errorf(codeLimit, "RELEASE frees them", "a transaction has at most %d savepoints", maxSavepoints)
 	}
 
 	p := savepoint{name: name, settings: s.settings.values, portals: s.opened}

@@ -128,7 +128,7 @@ func (s *session) discard(what string) error {
 		return nil
 	}
 	if s.block.isExplicit {
-		return errorf(codeInTransaction, "write COMMIT or ROLLBACK before it", "DISCARD ALL cannot stand in a transaction")
+		return errorf(codeInTransaction, "write COMMIT or ROLLBACK before it", "DISCARD ALL is not allowed in a transaction")
 	}
 	s.closePortals()
 	_, _ = s.deallocateNamed("")
@@ -169,7 +169,7 @@ func (s *session) prepareQuery(ctx context.Context, sql string, params []paramet
 	case err != nil:
 		return nil, err
 	case st.verb != verbSelect:
-		return nil, errorf(codeUnsupported, "", "only a query can stand here, and no %s", st.verb)
+		return nil, errorf(codeUnsupported, "", "only a query is allowed here, not %s", st.verb)
 	case len(st.params) > len(params):
 		return nil, errorf(codeNoParameter, "", "parameter $%d has no value", len(st.params))
 	}
@@ -182,7 +182,7 @@ func (s *session) fetchFrom(ctx context.Context, p *portal, c command.Fetch) (ta
 		return "", err
 	}
 	if cursor.verb != verbSelect {
-		return "", errorf(codeNoCursor, "", "%.40q is no query", c.Name)
+		return "", errorf(codeNoCursor, "", "%.40q is not a query", c.Name)
 	}
 
 	out := s.newRows(p)

@@ -103,7 +103,7 @@ func copyResponse(st *statement, format copyformat.Format) *pgproto3.CopyInRespo
 // copyFrom inserts the client's rows into a table. all asks for the columns that they have.
 func (s *session) copyFrom(ctx context.Context, tableName string, all *statement, format copyformat.Format) (uint64, error) {
 	if all.translated.Own {
-		return 0, errorf(codeNotPermitted, "", "the catalog cannot change")
+		return 0, errorf(codeNotPermitted, "", "the catalog is read-only")
 	}
 	if err := s.block.tx.MayWrite(ctx); err != nil {
 		return 0, err

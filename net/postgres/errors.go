@@ -117,10 +117,11 @@ func codeOf(ctx context.Context, err error) string {
 func codeByWords(err error, otherwise string) string {
 	for _, k := range [...][2]string{
 		{"there is a row with this", "23505"}, {"there is no row in", "23503"}, {"other rows refer to", "23503"},
-		{" is required", "23502"}, {"a row without a value for", "23502"},
+		{" is required", "23502"}, {"has no value for key column", "23502"},
 		{"no such column", "42703"}, {" has no column ", "42703"}, {"ambiguous column", "42702"}, {"no such function", "42883"},
 		{" has no function ", "42883"}, {"there is no contract ", "42883"}, {"there is a view ", "42P07"}, {"there is no view ", "42P01"},
-		{"there is a table ", "42P07"}, {" has values of type ", "22P02"}, {" is no number", "22P02"}, {" is no date", "22007"},
+		{"there is a table ", "42P07"}, {" has values of type ", "22P02"}, {" is not a date", "22007"},
+		{" is not a number", "22P02"}, {" is no number", "22P02"}, // the second is how contracts say it
 	} {
 		if strings.Contains(err.Error(), k[0]) {
 			return k[1]

@@ -136,7 +136,7 @@ func (s *session) handle(msg pgproto3.FrontendMessage) {
 	case *pgproto3.Close:
 		s.forget(msg)
 	case *pgproto3.FunctionCall:
-		s.fail(errorf(codeUnsupported, "keep large objects in columns of bytes", "aergo does not support calls of functions by their numbers"))
+		s.fail(errorf(codeUnsupported, "keep large objects in columns of bytes", "aergo does not support function calls by OID"))
 		_ = s.ready()
 	case *pgproto3.CopyData, *pgproto3.CopyDone, *pgproto3.CopyFail: // what is left of a COPY that has failed
 	default:
@@ -185,7 +185,7 @@ func (s *session) runAlone(sql string) (tag string, err error) {
 		return "", err
 	}
 	if len(st.params) > 0 {
-		return "", errorf(codeNoParameter, `send values apart from the statement; psql has \bind`, "parameter $1 has no value")
+		return "", errorf(codeNoParameter, `send the values separately from the statement; psql has \bind`, "parameter $1 has no value")
 	}
 
 	p := &portal{statement: st}
@@ -208,7 +208,7 @@ func (s *session) work(verb string, fn func(ctx context.Context) error) error {
 		most = s.db.MaxTime
 	}
 	if most > 0 {
-		late := errorf(codeCanceled, "ask for less; SHOW statement_timeout tells your own limit", "the statement has taken more than %v", most)
+		late := errorf(codeCanceled, "ask for less; SHOW statement_timeout shows your own limit", "the statement has taken more than %v", most)
 		defer time.AfterFunc(most, func() { cancel(late) }).Stop()
 	}
 

@@ -255,7 +255,7 @@ func checked(name, value string) (string, error) {
 		ok = ok && isDuration
 	}
 	if !ok {
-		return "", errorf(codeBadValue, "", "%.40q is no value for %.40s", lower, name)
+		return "", errorf(codeBadValue, "", "%.40q is not a valid value for %.40s", lower, name)
 	}
 	return value, nil
 }

@@ -124,7 +124,7 @@ func (s *session) hello() (*pgproto3.StartupMessage, error) {
 			return nil, err
 		}
 	}
-	return nil, violation(errors.New("the client does not say who it is"))
+	return nil, violation(errors.New("the client has not sent a startup message"))
 }
 
 func (s *session) hasTLS() bool {
@@ -151,7 +151,7 @@ func (s *session) negotiate(hello *pgproto3.StartupMessage) {
 func (s *session) password() (string, error) {
 	from, _ := s.conn.RemoteAddr().(*net.TCPAddr)
 	if isNear := from != nil && from.IP.IsLoopback(); !isNear && !s.hasTLS() && !s.server.opts.Clear {
-		return "", errorf(codeNoEntry, "connect with sslmode=require", "a token does not cross the network without TLS")
+		return "", errorf(codeNoEntry, "connect with sslmode=require", "a token must not cross the network without TLS")
 	}
 
 	s.send(&pgproto3.AuthenticationCleartextPassword{})

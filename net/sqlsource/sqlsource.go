@@ -47,7 +47,7 @@ func Open(address, password string) (*Database, error) {
 
 	u, err := url.Parse(address) // whose error would repeat the password
 	if err != nil || u.Scheme != "postgres" && u.Scheme != "postgresql" {
-		return nil, errors.New("a database is the path of a file of SQLite, or postgres://USER@HOST/DATABASE")
+		return nil, errors.New("a database is the path of an SQLite file, or postgres://USER@HOST/DATABASE")
 	}
 	config, err := pq.NewConfig(address)
 	if err != nil {

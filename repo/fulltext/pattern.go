@@ -75,7 +75,7 @@ func cutPiece(text string) (piece, rest string, err error) {
 
 	// Other programs give these a meaning, and taking them for words would find the wrong rows.
 	if piece = text[:len(text)-len(rest)]; piece == "AND" || piece == "NOT" || len(piece) > 1 && piece[0] == '-' {
-		return "", "", fmt.Errorf("%.40s has no meaning in a pattern, which wants all its words", piece)
+		return "", "", fmt.Errorf("%.40s has no meaning in a pattern: all its words must match", piece)
 	}
 	return piece, rest, nil
 }

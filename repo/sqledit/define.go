@@ -66,7 +66,7 @@ func (x *executor) define(st *dialect.Statement, effect *Effect) error {
 func (x *executor) changeSchema(st *dialect.Statement, req edit.SchemaChange, effect *Effect) (err error) {
 	effect.Lost, err = x.script.ChangeSchema(req)
 	if errors.Is(err, edit.ErrRowsFirst) {
-		return st.ErrorAt("change columns right behind BEGIN, or before it", "%s stands behind changes of rows in its transaction", st.Verb())
+		return st.ErrorAt("change columns right after BEGIN, or before it", "%s cannot follow changes to rows in the same transaction", st.Verb())
 	}
 	clear(x.tables)
 	return err
@@ -114,7 +114,7 @@ func (x *executor) drop(st *dialect.Statement, t target, effect *Effect) error {
 		if refers, err := x.script.Refers(other.Name, t.name); err != nil {
 			return err
 		} else if refers {
-			return st.ErrorAt("drop "+other.Name+" first, or the rule: aergo schema "+other.Name+" shows it, and --drop-rule takes it away", "%s refers to %s", other.Name, t.name)
+			return st.ErrorAt("drop "+other.Name+" first, or the rule: aergo schema "+other.Name+" shows it, and --drop-rule removes it", "%s refers to %s", other.Name, t.name)
 		}
 	}
 	if err := x.update(st, effect); err != nil || t.schema == nil {

@@ -81,7 +81,7 @@ func Execute(ctx context.Context, r *plumbing.Repository, source sqlquery.Source
 		return Executed{}, sqlquery.Query(ctx, source, sqlquery.Request{SQL: req.SQL, At: req.At, Params: req.Params, LeftOut: req.LeftOut}, fn)
 	}
 	if req.At != "" {
-		return Executed{}, script[max(first, 0)].ErrorAt("write AS OF '"+req.At+"' behind tables that you read", "%s cannot change the past", script[max(first, 0)].Verb())
+		return Executed{}, script[max(first, 0)].ErrorAt("write AS OF '"+req.At+"' after the tables that you read", "%s cannot change the past", script[max(first, 0)].Verb())
 	}
 	if err := dialect.Bind(slices.Concat(before, script), req.Params); err != nil {
 		return Executed{}, err
@@ -102,7 +102,7 @@ func Execute(ctx context.Context, r *plumbing.Repository, source sqlquery.Source
 			return err
 		}
 		if s.IsOpen() && !req.DryRun {
-			return script[len(script)-1].ErrorAt("write COMMIT behind it, or ROLLBACK", "the transaction has no end")
+			return script[len(script)-1].ErrorAt("end it with COMMIT or ROLLBACK", "the transaction is left open")
 		}
 		out.Effects = x.effects[min(known, len(x.effects)):]
 		return nil
@@ -202,7 +202,7 @@ func (x *executor) run(st *dialect.Statement) error {
 		return nil
 	case dialect.Commit, dialect.Rollback:
 		if !x.script.IsOpen() {
-			return st.ErrorAt("a transaction begins with BEGIN; aergo commit signs what is pending", "%s ends no transaction", verb)
+			return st.ErrorAt("a transaction begins with BEGIN; aergo commit signs what is pending", "there is no transaction for %s to end", verb)
 		}
 		defer x.changed()
 		if verb == dialect.Rollback {
@@ -265,15 +265,15 @@ func (x *executor) about(st *dialect.Statement, err error) error {
 	help := ""
 	switch {
 	case errors.Is(err, table.ErrRowExists):
-		help = "INSERT ... ON CONFLICT DO UPDATE SET ... changes rows that are there, DO NOTHING leaves them"
+		help = "INSERT ... ON CONFLICT DO UPDATE SET ... updates existing rows, and DO NOTHING skips them"
 	case st.Verb() == dialect.Insert && st.Conflict() == dialect.ConflictIgnores && errors.Is(edit.RefusalOf(err), edit.ErrBreaksRule):
-		help = "it ignores rows whose key is there, and no others: SELECT ... WHERE NOT EXISTS (...) leaves those out"
+		help = "only rows with an existing key are ignored; skip others with SELECT ... WHERE NOT EXISTS (...)"
 	case errors.Is(err, table.ErrTooManyOps):
 		help = "without BEGIN and COMMIT each row is a transaction of its own, and the script still happens as a whole"
 	case x.writtenBytes > x.mostBytes:
 		help = "commit fewer rows at a time; aergo import reads a file of any size"
 	case errors.Is(err, query.ErrNoTable):
-		help = "CREATE TABLE makes a table; SELECT * FROM aergo_tables shows those that there are"
+		help = "CREATE TABLE makes a table; SELECT * FROM aergo_tables lists them"
 	}
 	e := st.ErrorAt(help, "%s: %v", st.Verb(), err)
 	e.Err = edit.RefusalOf(err)

@@ -108,7 +108,7 @@ func TestRowsThatComeTwice(t *testing.T) {
 		{"INSERT INTO stock (id, n) VALUES ('a', 1), ('a', 1), ('a', 1) ON CONFLICT DO UPDATE SET n = n + 1 WHERE n < 12", "INSERT stock 3-1"},
 		{"INSERT INTO stock (id, price, tags, sold) VALUES ('d', 0, NULL, false), ('d', 2.50, '[1,\"a\"]', true) ON CONFLICT DO UPDATE SET price = excluded.price, tags = excluded.tags, sold = excluded.sold", "INSERT stock 2-0"},
 		{"SELECT id, n, price, tags, sold FROM stock WHERE id IN ('a', 'd')", `"a"|12|null|null|null; "d"|null|2.50|[1,"a"]|true`},
-		{"INSERT INTO stock (n) VALUES (1) ON CONFLICT DO UPDATE SET n = 1", "error: line 1, column 1: a row without a value for id, which is in the key"},
+		{"INSERT INTO stock (n) VALUES (1) ON CONFLICT DO UPDATE SET n = 1", "error: line 1, column 1: a row has no value for key column id"},
 		{"CREATE TABLE days (day INTEGER PRIMARY KEY, n INTEGER)", "CREATE TABLE days 0-0"},
 		{"INSERT INTO days WITH RECURSIVE c(x) AS (SELECT 1 UNION ALL SELECT x + 1 FROM c WHERE x < 5000) SELECT x % 700, x FROM c WHERE true ON CONFLICT DO UPDATE SET n = max(n, excluded.n)", "INSERT days 5000-0"},
 		{"SELECT count(*), min(n), max(n) FROM days", "700|4301|5000"},
@@ -164,12 +164,12 @@ func TestTransactions(t *testing.T) {
 	steps{
 		{"BEGIN; UPDATE stock SET n = n - 2 WHERE id = 'a'; UPDATE stock SET n = n + 2 WHERE id = 'b'; SELECT n FROM stock; COMMIT", "3; 9; UPDATE stock 1-0; UPDATE stock 1-0"},
 		{"BEGIN; DELETE FROM stock; SELECT count(*) FROM stock; ROLLBACK; SELECT count(*) FROM stock", "0; 2"},
-		{"BEGIN; INSERT INTO stock (id) VALUES ('x'); UPDATE stock SET n = 1 WHERE id = 'x'", "error: line 1, column 45: the transaction has no end"},
-		{"COMMIT", "error: line 1, column 1: COMMIT ends no transaction"},
+		{"BEGIN; INSERT INTO stock (id) VALUES ('x'); UPDATE stock SET n = 1 WHERE id = 'x'", "error: line 1, column 45: the transaction is left open"},
+		{"COMMIT", "error: line 1, column 1: there is no transaction for COMMIT to end"},
 		{"BEGIN; BEGIN", "error: line 1, column 8: a transaction has begun already"},
 		{"BEGIN; CREATE TABLE q (id INTEGER PRIMARY KEY); INSERT INTO q VALUES (1), (2); COMMIT; SELECT * FROM q", "1; 2; CREATE TABLE q 0-0; INSERT q 2-0"},
 		{"BEGIN; INSERT INTO q VALUES (3); CREATE TABLE w (id INTEGER PRIMARY KEY, q INTEGER REFERENCES q); INSERT INTO w VALUES (1, 3); COMMIT; SELECT * FROM w", "1|3; INSERT q 1-0; CREATE TABLE w 0-0; INSERT w 1-0"},
-		{"BEGIN; INSERT INTO w VALUES (2, 1); ALTER TABLE w ADD n INTEGER; COMMIT", "error: line 1, column 37: ALTER TABLE stands behind changes of rows in its transaction"},
+		{"BEGIN; INSERT INTO w VALUES (2, 1); ALTER TABLE w ADD n INTEGER; COMMIT", "error: line 1, column 37: ALTER TABLE cannot follow changes to rows in the same transaction"},
 		{"UPDATE stock SET n = 0; UPDATE stock SET nn = 1", "error: line 1, column 42: stock has no column nn"},
 		{"SELECT id, n FROM stock", `"a"|3; "b"|9`},
 	}.check(t, r)
@@ -285,12 +285,12 @@ func TestTablesOfOtherDatabases(t *testing.T) {
 		{"CREATE TABLE c (id INTEGER PRIMARY KEY, b INTEGER,\n  CONSTRAINT fk FOREIGN KEY (b) REFERENCES b (up))", "error: line 1, column 1: CREATE TABLE: table c: not a rule: rows of b are referred to by their key, id, and not by up"},
 		{"CREATE TABLE c (id INTEGER PRIMARY KEY, up INTEGER REFERENCES c (up))", "error: line 1, column 1: CREATE TABLE: table c: not a rule: rows of c are referred to by their key, id, and not by up"},
 		{"SELECT 1;\nCREATE TABLE c (id INTEGER PRIMARY KEY,\n  at TEXT DEFAULT CURRENT_TIMESTAMP)", "error: line 3, column 19: a default is a number, a text, true, false or NULL"},
-		{"CREATE TABLE c (id INTEGER PRIMARY KEY AUTOINCREMENT)", "error: line 1, column 40: AUTOINCREMENT is no rule of tables here"},
-		{"CREATE TABLE c (id INTEGER PRIMARY KEY, n INTEGER, INDEX by_n (n))", "error: line 1, column 52: an index is made by a statement of its own"},
-		{"CREATE TABLE c (id INTEGER PRIMARY KEY, n INTEGER, n TEXT)", "error: line 1, column 59: column n stands twice"},
+		{"CREATE TABLE c (id INTEGER PRIMARY KEY AUTOINCREMENT)", "error: line 1, column 40: AUTOINCREMENT is not supported in a table definition"},
+		{"CREATE TABLE c (id INTEGER PRIMARY KEY, n INTEGER, INDEX by_n (n))", "error: line 1, column 52: an index needs a separate statement"},
+		{"CREATE TABLE c (id INTEGER PRIMARY KEY, n INTEGER, n TEXT)", "error: line 1, column 59: column n appears twice"},
 		{"CREATE TABLE c (key TEXT PRIMARY KEY, n DECIMAL(4,1))", "CREATE TABLE c 0-0"},
 		{"PRAGMA foreign_keys=OFF;\nBEGIN TRANSACTION;\nCREATE TABLE d (id INTEGER PRIMARY KEY);\nINSERT INTO d VALUES(1);\nCREATE TABLE e (id INTEGER PRIMARY KEY);\nINSERT INTO e VALUES(2);\nCOMMIT;\n", "CREATE TABLE d 0-0; INSERT d 1-0; CREATE TABLE e 0-0; INSERT e 1-0"},
-		{"PRAGMA foreign_keys", "error: line 1, column 1: PRAGMA is not for aergo sql"},
+		{"PRAGMA foreign_keys", "error: line 1, column 1: aergo sql does not support PRAGMA"},
 	}.check(t, r)
 }
 
@@ -301,18 +301,18 @@ func TestStatementsThatAreRefused(t *testing.T) {
 	steps{
 		{"INSERT INTO nothing VALUES (1)", `error: line 1, column 1: INSERT: table "nothing": table not found`},
 		{"INSERT INTO stock (id, n) VALUES ('b')", "error: line 1, column 1: 1 values for 2 columns"},
-		{"INSERT INTO stock (n) VALUES (1)", "error: line 1, column 1: a row without a value for id, which is in the key"},
+		{"INSERT INTO stock (n) VALUES (1)", "error: line 1, column 1: a row has no value for key column id"},
 		{"INSERT INTO stock (id, n) VALUES ('b', 'many')", "error: line 1, column 24: n has values of type integer, and 'many' is none"},
 		{"UPDATE stock SET n = 'many'", "error: line 1, column 18: n has values of type integer, and 'many' is none"},
 		{"UPDATE stock SET n = 2.5", "error: line 1, column 18: n has values of type integer, and '2.5' is none"},
 		{"UPDATE stock SET n = n + 0.5", "error: line 1, column 18: n has values of type integer, and '5.5' is none"},
-		{"UPDATE stock SET n = 1, n = 2", "error: line 1, column 25: column n stands twice"},
+		{"UPDATE stock SET n = 1, n = 2", "error: line 1, column 25: column n appears twice"},
 		{"UPDATE stock AS OF 'v1' SET n = 1", "error: line 1, column 14: the past cannot be changed"},
 		{"DELETE stock", "error: line 1, column 8: FROM is missing before stock"},
 		{"CREATE TABLE q (id INTEGER PRIMARY KEY, n INTEGER CHECK (m > 0))", "error: line 1, column 14: table q has no column m"},
 		{"CREATE TABLE q (id INTEGER)", "error: line 1, column 28: table q has no PRIMARY KEY"},
 		{"CREATE TABLE q (id POINT PRIMARY KEY)", "error: line 1, column 20: no type is called point"},
-		{"CREATE TRIGGER i ON stock (n)", "error: line 1, column 8: a repository has no TRIGGER of its own"},
+		{"CREATE TRIGGER i ON stock (n)", "error: line 1, column 8: CREATE TRIGGER is not supported"},
 	}.check(t, r)
 	if now := pending(t, r); now != before {
 		t.Errorf("%d transactions more", now-before)

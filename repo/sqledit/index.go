@@ -84,7 +84,7 @@ func (x *executor) dropIndex(st *dialect.Statement, effect *Effect) error {
 	case err != nil || found == nil && d.Tolerant:
 		return err
 	case found == nil:
-		return st.ErrorAt("SELECT * FROM aergo_indexes shows those that there are", "there is no index %s", name)
+		return st.ErrorAt("SELECT * FROM aergo_indexes lists them", "there is no index %s", name)
 	case found[0].Table != found[len(found)-1].Table:
 		return st.ErrorAt("DROP INDEX "+name+" ON "+found[0].Table+" drops one of them", "several tables have an index %s", name)
 	}
@@ -97,7 +97,7 @@ func (x *executor) dropIndex(st *dialect.Statement, effect *Effect) error {
 	case index.Unique:
 		req.DropRules = []string{it.Name}
 	default:
-		return st.ErrorAt("aergo schema "+it.Table+" --drop-rule takes both away", "index %s belongs to a reference", name)
+		return st.ErrorAt("aergo schema "+it.Table+" --drop-rule removes both", "index %s belongs to a reference", name)
 	}
 	effect.Table, effect.Index = it.Table, it.Name
 	return x.changeSchema(st, req, effect)

@@ -57,8 +57,8 @@ func TestParameters(t *testing.T) {
 		{"SELECT :a", "error: line 1, column 1: no statement has a parameter b", "a=1", "b=2"},
 		{"SELECT :a", "error: line 1, column 1: parameter a has two values", "a=1", "a=2"},
 		{"SELECT * FROM :a", "error: line 1, column 15: a name is missing before :a", "a=stock"},
-		{"SELECT sum(n) OVER (ROWS :a PRECEDING) FROM stock", "error: line 1, column 26: a parameter cannot stand here", "a=1"},
-		{"CREATE TABLE t (id INT PRIMARY KEY CHECK (id > :a))", "error: line 1, column 48: a parameter cannot stand here", "a=1"},
+		{"SELECT sum(n) OVER (ROWS :a PRECEDING) FROM stock", "error: line 1, column 26: a parameter is not allowed here", "a=1"},
+		{"CREATE TABLE t (id INT PRIMARY KEY CHECK (id > :a))", "error: line 1, column 48: a parameter is not allowed here", "a=1"},
 	} {
 		var params []param.Param
 		for _, arg := range c[2:] {

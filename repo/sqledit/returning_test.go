@@ -20,7 +20,7 @@ func TestReturning(t *testing.T) {
 		{"WITH t2(id) AS (VALUES (5), (11)) DELETE FROM t WHERE id IN t2 RETURNING id, n, (SELECT count(*) FROM t2)", "5|1|2; 11|7|2; DELETE t 2-0"},
 		{"BEGIN; UPDATE t SET n = n + 1 WHERE id = 1 RETURNING n; DELETE FROM t WHERE id = 1 RETURNING n; ROLLBACK", "8; 8"},
 
-		{"DELETE FROM t RETURNING count(*)", "error: line 1, column 25: RETURNING is about one row at a time"},
+		{"DELETE FROM t RETURNING count(*)", "error: line 1, column 25: RETURNING cannot use aggregates or windows"},
 		{"DELETE FROM t RETURNING cost", "error: line 1, column 25: no such column: cost"},
 		{"SELECT id FROM t", "1; 3; 4; 20"},
 

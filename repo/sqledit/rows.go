@@ -36,7 +36,7 @@ func (x *executor) insert(st *dialect.Statement, effect *Effect) error {
 		return err
 	}
 	if on, err := t.named(st, st.ConflictColumns()); err != nil || len(on) > 0 && !slices.Equal(slices.Sorted(slices.Values(on)), slices.Sorted(slices.Values(t.key))) {
-		return errors.Join(err, st.ErrorAt("", "rows of %s are told apart by %s alone", t.name, strings.Join(t.key, ", ")))
+		return errors.Join(err, st.ErrorAt("", "ON CONFLICT must name the key of %s, which is %s", t.name, strings.Join(t.key, ", ")))
 	}
 	for _, name := range t.key {
 		if !slices.Contains(columns, name) && (!keyless.Is(t.key) || st.Conflict() == dialect.ConflictUpdates) {

@@ -104,7 +104,7 @@ func (t target) fit(st *dialect.Statement, name string, enc []byte) ([]byte, err
 	if !fixed {
 		return enc, nil
 	}
-	return nil, st.ErrorIn(name, "aergo schema "+t.name+" shows the columns", "%s has values of type %s, and '%.40s' is none", name, typ, plain)
+	return nil, st.ErrorIn(name, "aergo schema "+t.name+" shows the columns", "%s has values of type %s, and '%.40s' is not one", name, typ, plain)
 }
 
 // keyOf returns the key of a row whose fields in the key are given, nil for one that is missing.
@@ -121,7 +121,7 @@ func (t target) keyOf(st *dialect.Statement, values map[string][]byte) ([]rowkey
 			k, ok = format.KeyOf(value.TypeText, enc)
 		}
 		if !ok {
-			return nil, st.ErrorIn(name, "", "%s has values of type %s, and '%.40s' is none", name, typ, value.AppendPlain(nil, enc))
+			return nil, st.ErrorIn(name, "", "%s has values of type %s, and '%.40s' is not one", name, typ, value.AppendPlain(nil, enc))
 		}
 		key = append(key, k)
 	}
@@ -133,9 +133,9 @@ func (t target) keyOf(st *dialect.Statement, values map[string][]byte) ([]rowkey
 func (t target) withoutKey(st *dialect.Statement, name string) error {
 	help := "the key of " + t.name + " is " + strings.Join(t.key, ", ")
 	if typ, _ := t.column(name); typ == value.TypeInteger && len(t.key) == 1 {
-		help = "rows get no number by themselves: (SELECT coalesce(max(" + name + "), 0) + 1 FROM " + t.name + ") is the next one"
+		help = "rows are not numbered automatically: (SELECT coalesce(max(" + name + "), 0) + 1 FROM " + t.name + ") is the next one"
 	}
-	return st.ErrorIn(name, help, "a row without a value for %s, which is in the key", name)
+	return st.ErrorIn(name, help, "a row has no value for key column %s", name)
 }
 
 // inKey returns the values of columns that are in the key.
@@ -163,7 +163,7 @@ func (t target) named(st *dialect.Statement, names []string) ([]string, error) {
 	out := slices.Clone(names)
 	for i, name := range names {
 		if slices.Contains(names[:i], name) {
-			return nil, st.ErrorIn(name, "", "column %s stands twice", name)
+			return nil, st.ErrorIn(name, "", "column %s appears twice", name)
 		}
 		if slices.Contains(t.key, name) {
 			continue
@@ -190,7 +190,7 @@ func (t target) named(st *dialect.Statement, names []string) ([]string, error) {
 // all returns the columns of the table as SELECT * shows them.
 func (t target) all(st *dialect.Statement) ([]string, error) {
 	if t.schema.IsOpen() {
-		return nil, st.ErrorAt("INSERT INTO "+t.name+" (COLUMN, ...)", "%s states no columns: name those that the values are for", t.name)
+		return nil, st.ErrorAt("INSERT INTO "+t.name+" (COLUMN, ...)", "%s has no fixed columns: list the ones that you insert", t.name)
 	}
 	columns := format.SchemaColumns(t.schema)
 	names := make([]string, len(columns))
@@ -198,7 +198,7 @@ func (t target) all(st *dialect.Statement) ([]string, error) {
 		names[i] = c.Name
 	}
 	if !slices.IsSortedFunc(columns, func(a, b format.Column) int { return a.Position - b.Position }) {
-		return nil, st.ErrorAt("INSERT INTO "+t.name+" ("+strings.Join(names, ", ")+")", "the key of %s stands behind other columns: name the columns that the values are for", t.name)
+		return nil, st.ErrorAt("INSERT INTO "+t.name+" ("+strings.Join(names, ", ")+")", "the key of %s comes after other columns: list the columns that you insert", t.name)
 	}
 	return names, nil
 }

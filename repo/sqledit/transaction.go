@@ -83,7 +83,7 @@ func parseOne(sql string, params []param.Param) (statement, error) {
 	}
 	st := script[0]
 	if verb := st.Verb(); verb == dialect.Begin || verb == dialect.Commit || verb == dialect.Rollback {
-		return statement{}, st.ErrorAt("", "%s cannot stand inside a transaction", verb)
+		return statement{}, st.ErrorAt("", "%s is not allowed inside a transaction", verb)
 	}
 	st.Give(params)
 	return statement{st, names}, nil
@@ -174,7 +174,7 @@ func (t *Transaction) Look(ctx context.Context, sql string, fn func(sqlquery.Row
 		return err
 	}
 	if st.Verb() != dialect.Select {
-		return st.ErrorAt("", "%s is no query", st.Verb())
+		return st.ErrorAt("", "%s is not a query", st.Verb())
 	}
 	return t.ask(ctx, st, func(s *sqlquery.Session) error { return s.Answer(st.Statement, fn) })
 }

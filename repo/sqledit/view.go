@@ -42,7 +42,7 @@ func (x *executor) createView(st *dialect.Statement, effect *Effect) error {
 	}
 	for i, c := range columns {
 		if slices.ContainsFunc(columns[:i], func(other sqlquery.Column) bool { return strings.EqualFold(other.Name, c.Name) }) {
-			return st.ErrorAt("AS gives one of them another name", "column %s stands twice", c.Name)
+			return st.ErrorAt("AS gives one of them another name", "column %s appears twice", c.Name)
 		}
 	}
 
@@ -54,7 +54,7 @@ func (x *executor) createView(st *dialect.Statement, effect *Effect) error {
 func checkViewName(st *dialect.Statement) error {
 	name := strings.ToLower(st.Target())
 	if strings.HasPrefix(name, "aergo_") || strings.HasPrefix(name, "aergo.") || name == "json_each" || name == "json_tree" {
-		return st.ErrorAt("give the view another name", "the name %s is kept for aergo's own tables", st.Target())
+		return st.ErrorAt("give the view another name", "the name %s is reserved for aergo's own tables", st.Target())
 	}
 	return rowkey.CheckTable(st.Target())
 }
@@ -66,7 +66,7 @@ func (x *executor) dropView(st *dialect.Statement, effect *Effect) error {
 	case err != nil || name == "" && st.Definition().Tolerant:
 		return err
 	case name == "":
-		return st.ErrorAt("SELECT * FROM aergo_views shows those that there are", "there is no view %s", st.Target())
+		return st.ErrorAt("SELECT * FROM aergo_views lists them", "there is no view %s", st.Target())
 	}
 	effect.Table, effect.Rows = name, 1
 	return x.writeView(table.Del, name)
@@ -86,5 +86,5 @@ func (x *executor) refuseView(st *dialect.Statement, missing error) error {
 	case st.Verb().ChangesRows():
 		return st.ErrorAt("change the rows of its tables; SELECT * FROM aergo_views shows its query", "%s is a view, which has no rows of its own", name)
 	}
-	return st.ErrorAt("CREATE OR REPLACE VIEW changes it, and DROP VIEW drops it", "%s is a view, and no table", name)
+	return st.ErrorAt("CREATE OR REPLACE VIEW changes it, and DROP VIEW drops it", "%s is a view, not a table", name)
 }

@@ -28,13 +28,13 @@ func TestViews(t *testing.T) {
 
 		{"CREATE VIEW DEAR AS SELECT 1", "error: line 1, column 1: there is a view dear already"},
 		{"CREATE VIEW t AS SELECT 1", "error: line 1, column 1: there is a table t already"},
-		{"CREATE VIEW aergo_log AS SELECT 1", "error: line 1, column 1: the name aergo_log is kept for aergo's own tables"},
+		{"CREATE VIEW aergo_log AS SELECT 1", "error: line 1, column 1: the name aergo_log is reserved for aergo's own tables"},
 		{"CREATE VIEW v AS SELECT cost FROM t", "error: line 1, column 25: no such column: cost"},
-		{"CREATE VIEW v AS SELECT id, id FROM t", "error: line 1, column 1: column id stands twice"},
-		{"CREATE VIEW v AS SELECT :id", "error: line 1, column 25: a parameter cannot stand here"},
+		{"CREATE VIEW v AS SELECT id, id FROM t", "error: line 1, column 1: column id appears twice"},
+		{"CREATE VIEW v AS SELECT :id", "error: line 1, column 25: a parameter is not allowed here"},
 		{"CREATE VIEW v AS SELECT '" + strings.Repeat("x", 64<<10) + "'", "error: line 1, column 65563: a view has at most 64 KiB"},
 		{"CREATE OR REPLACE VIEW dear AS SELECT * FROM whole", "error: line 1, column 46: in view whole: view dear would read itself"},
-		{"CREATE TABLE dear (id INT PRIMARY KEY)", "error: line 1, column 1: dear is a view, and no table"},
+		{"CREATE TABLE dear (id INT PRIMARY KEY)", "error: line 1, column 1: dear is a view, not a table"},
 		{"UPDATE dear SET twice = 1", "error: line 1, column 1: dear is a view, which has no rows of its own"},
 		{"DROP VIEW t", "error: line 1, column 1: there is no view t"},
 
@@ -53,7 +53,7 @@ func TestViewsOfThePast(t *testing.T) {
 		{"DELETE FROM t WHERE id = 1; CREATE OR REPLACE VIEW v AS SELECT count(*) AS n FROM t", "DELETE t 1-0; CREATE VIEW v 1-0"},
 		{"SELECT a.n, b.n FROM outer_v a, outer_v AS OF 'HEAD' b", "2|19.85"},
 		{"CREATE VIEW old AS SELECT count(*) FROM t AS OF 'HEAD'; SELECT * FROM old", "3; CREATE VIEW old 1-0"},
-		{"SELECT n FROM aergo_log l, v(l.block)", "error: line 1, column 28: view v has one revision for all rows"},
+		{"SELECT n FROM aergo_log l, v(l.block)", "error: line 1, column 28: view v needs the same revision for all rows"},
 	}.check(t, r)
 
 	// A view has the rights of who asks.
@@ -88,8 +88,8 @@ func TestViewsThatNoStatementMakes(t *testing.T) {
 	repotest.Apply(t, r, ops...)
 
 	for name, want := range map[string]string{
-		"a": "view a would read itself", "harm": "view harm has no sound query",
-		"deep15": "1", "deep16": "more than 16 views lie in each other", "wide15": "the statement reads views at more than 1000 places",
+		"a": "view a would read itself", "harm": "view harm has an invalid query",
+		"deep15": "1", "deep16": "more than 16 views are nested", "wide15": "the statement reads views at more than 1000 places",
 	} {
 		if got := run(t, r, "SELECT * FROM "+name); !strings.HasSuffix(got, want) {
 			t.Errorf("%s: got %s, want %s", name, got, want)

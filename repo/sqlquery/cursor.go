@@ -148,7 +148,7 @@ func (c *rowsCursor) Column(to sqlite3.Context, n int) error {
 	}
 	place := c.plan.places[n]
 	if place < 0 {
-		return t.session.fail(fmt.Errorf("sqlite: it has not said that it reads column %s", col.name))
+		return t.session.fail(fmt.Errorf("sqlite: column %s is read but was not in the plan", col.name))
 	}
 	enc, err := t.session.whole(c.batch.Columns[place].At(c.row))
 	if err == nil && c.batch.IsIrregular(c.plan.fields, place, c.row) && col.stated.IsException(enc) {

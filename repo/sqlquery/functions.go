@@ -100,7 +100,7 @@ func number(v sqlite3.Value) (exact.Number, error) {
 	return exact.Number{}, fmt.Errorf("'%.40s'%s", v.Text(), notNumber)
 }
 
-const notNumber = " is no number"
+const notNumber = " is not a number"
 
 // numeric makes a function of SQLite's of one on exact numbers. It is NULL if an argument is, or if do says false.
 func numeric(do func(n []exact.Number) (exact.Number, bool)) sqlite3.ScalarFunction {
@@ -126,7 +126,7 @@ func numeric(do func(n []exact.Number) (exact.Number, bool)) sqlite3.ScalarFunct
 // give makes a number the result of a function. It returns the scratch for the next one.
 func give(to sqlite3.Context, n exact.Number, scratch []byte) []byte {
 	if n.IsTooLong() {
-		to.ResultError(fmt.Errorf("a number of more than %d digits", exact.MaxDigits))
+		to.ResultError(fmt.Errorf("a number has more than %d digits", exact.MaxDigits))
 		return scratch
 	}
 	scratch = n.Append(scratch[:0])
@@ -240,7 +240,7 @@ func wholeNumber(to sqlite3.Context, args ...sqlite3.Value) {
 	n, err := number(args[0])
 	small, ok := n.Int64()
 	if err == nil && !ok {
-		err = fmt.Errorf("%s is no integer of 64 bits, as operators on bits want it", n.Append(nil))
+		err = fmt.Errorf("%s is not a 64-bit integer, which bitwise operators need", n.Append(nil))
 	}
 	if err != nil {
 		to.ResultError(err)

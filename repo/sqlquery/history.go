@@ -92,7 +92,7 @@ func (c *historyCursor) Filter(_ int, plan string, args ...sqlite3.Value) error 
 		}
 	}
 	if given < h.needs {
-		return h.session.fail(dialect.ErrorAt("", 0, "", "%s wants arguments: %s('%s')", h.name, h.name, strings.Join(h.arguments, "', '")))
+		return h.session.fail(dialect.ErrorAt("", 0, "", "%s needs arguments: %s('%s')", h.name, h.name, strings.Join(h.arguments, "', '")))
 	}
 	_ = c.Close()
 	c.n = 0

@@ -78,7 +78,7 @@ func dated(argument int, do dateFunction) func(args []sqlite3.Value) (any, error
 	return func(args []sqlite3.Value) (any, error) {
 		at, is, ok := value.ParseDate(args[argument].RawText())
 		if !ok {
-			return nil, fmt.Errorf("'%.40s' is no date or time in ISO 8601", args[argument].Text())
+			return nil, fmt.Errorf("'%.40s' is not a date or time in ISO 8601", args[argument].Text())
 		}
 		return do(at.UTC(), is, args)
 	}

@@ -32,7 +32,7 @@ func within(ctx context.Context, most limits, source Source, req Request, fn fun
 	}
 	for _, st := range script {
 		if st.Verb() != dialect.Select {
-			return st.ErrorAt("SELECT asks", "%s is not answered here, where nothing changes", st.Verb())
+			return st.ErrorAt("send a SELECT", "%s is not allowed here: only queries are", st.Verb())
 		}
 	}
 	if err := dialect.Bind(script, req.Params); err != nil {
@@ -167,7 +167,7 @@ func (s *Session) run(st *sqlite3.Stmt, q *dialect.Query, p *progress) error {
 
 	err := s.step(st, q, kinds, p)
 	if errors.Is(err, errOtherRows) {
-		return q.ErrorAt(0, "say in which order rows are to come: ORDER BY", "%v came up behind rows that were given already", errAgain)
+		return q.ErrorAt(0, "add ORDER BY", "%v turned up after rows had been returned", errAgain)
 	}
 	return err
 }
@@ -219,7 +219,7 @@ func (s *Session) fault(q *dialect.Query, err error) error {
 	} else if name, ok := strings.CutPrefix(detail, "no such function: "); ok {
 		help = advice.OnFunction(name)
 	} else if strings.HasSuffix(detail, notNumber) {
-		help = "WHERE leaves such rows out"
+		help = "leave such rows out with WHERE"
 	} else if word, ok := strings.CutSuffix(strings.TrimPrefix(detail, `near "`), `": syntax error`); ok && s.words[strings.ToLower(word)] {
 		help = dialect.KeywordHelp(word)
 	}

@@ -199,7 +199,7 @@ func TestRevisionsAndFields(t *testing.T) {
 		{"SELECT height FROM aergo_log('v1') WHERE height > 0", "1"},
 		{"SELECT COUNT(*) FROM Later AS L", "1"},
 		{"SELECT * FROM aergo_excluded", ""},
-		{"SELECT sum(n) FROM t", "error: line 1, column 1: 'many' is no number"},
+		{"SELECT sum(n) FROM t", "error: line 1, column 1: 'many' is not a number"},
 	}.check(t, r, "")
 	cases{{"SELECT sum(n), count(*) FROM t", "3.5|2"}, {"SELECT max(height) FROM aergo_log", "1"}}.check(t, r, "v1")
 }

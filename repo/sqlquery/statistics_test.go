@@ -23,8 +23,8 @@ func TestStatistics(t *testing.T) {
 		{all + of("(NULL)"), "null|null|null|null|null|null|null"},
 		{"SELECT median(x), variance(x), stddev(x)" + of("(1e30 + 1), (1e30 + 2), (1e30 + 3)"), "1000000000000000000000000000002|1|1"},
 		{"SELECT median(DISTINCT x), median(x) FILTER (WHERE x > 1), median(x) > 10" + of("(1), (1), (1), (9), (100)"), "9|54.5|false"},
-		{"SELECT median('many')", "error: line 1, column 1: 'many' is no number"},
-		{"SELECT stddev('many')", "error: line 1, column 1: 'many' is no number"},
+		{"SELECT median('many')", "error: line 1, column 1: 'many' is not a number"},
+		{"SELECT stddev('many')", "error: line 1, column 1: 'many' is not a number"},
 	}.check(t, r, "")
 
 	err := sqlquery.QueryWithin(t.Context(), 4<<20, 1<<20, nowhere{}, endless+"median(x) FROM c", func(sqlquery.Row) error { return nil })

@@ -28,7 +28,7 @@ func QueryView(ctx context.Context, source Source, view View, req Request, fn fu
 		return err
 	}
 	if len(script) != 1 {
-		return dialect.ErrorAt(req.SQL, 0, "ask with one SELECT", "there are %d statements", len(script))
+		return dialect.ErrorAt(req.SQL, 0, "send a single SELECT", "there are %d statements", len(script))
 	}
 	return within(ctx, limitsOf(view.MemoryBytes), viewed{Resolving(source, view.Resolve, view.Resolve), view}, req, fn)
 }

@@ -14,7 +14,7 @@ import (
 	"aergo/repo/sqlquery/dialect"
 )
 
-const patternHelp = `write fox* "red fox" OR wolf, and AND NOT text MATCH '...' for words that are not to be there`
+const patternHelp = `write fox* "red fox" OR wolf, and AND NOT text MATCH '...' to exclude words`
 
 // registerWords gives SQLite the functions that look for words.
 func (s *Session) registerWords() error {

@@ -40,7 +40,7 @@ func (r *Reader) readBinary() ([][]byte, error) {
 			return nil, err
 		}
 		if string(beginning) != binaryBeginning {
-			return nil, fmt.Errorf("%w: the data does not begin as the format binary does", ErrRow)
+			return nil, fmt.Errorf("%w: the data lacks the header of the binary format", ErrRow)
 		}
 	}
 	if _, err := r.in.Peek(1); err != nil { // pgx sends nothing behind its last row

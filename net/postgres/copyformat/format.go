@@ -31,7 +31,7 @@ type Format struct {
 func FormatOf(options map[string]string) (Format, error) {
 	if strings.EqualFold(options["format"], "binary") {
 		if len(options) > 1 {
-			return Format{}, fmt.Errorf("%w: the format binary takes no others", ErrOption)
+			return Format{}, fmt.Errorf("%w: the binary format takes no other options", ErrOption)
 		}
 		return Format{IsBinary: true}, nil
 	}

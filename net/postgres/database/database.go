@@ -159,7 +159,7 @@ func (t *Transaction) MayRead(ctx context.Context) error {
 // MayWrite says whether the transaction can change something. If not, the error wraps ErrReadOnly and says why.
 func (t *Transaction) MayWrite(ctx context.Context) error {
 	if t.branch == "" {
-		return ReadOnly("connect to "+t.db.Repository+"/BRANCH", "a revision cannot change")
+		return ReadOnly("connect to "+t.db.Repository+"/BRANCH", "a revision cannot be changed")
 	}
 	return t.db.Writer.May(ctx, t.repo, t.branch)
 }

@@ -63,7 +63,7 @@ func (c *compiler) call(e *pgsql.Expr, sc *scope) *expr {
 		return result
 	}
 	if sc.phases == nil {
-		panic(pgsql.Unsupported("%s in this place, since it returns rows", e.Text))
+		panic(pgsql.Unsupported("%s here, since it returns rows", e.Text))
 	}
 	c.touched = append(c.touched, sc.phases.sets.frame)
 	return sc.phases.sets.add(result.Column, result)
@@ -87,9 +87,9 @@ func (c *compiler) function(e *pgsql.Expr, sc *scope) (result *expr, isSet bool)
 	case len(args) < len(f.Args)-f.Optional || len(args) > len(f.Args) && !f.Variadic:
 		panic(pgsql.Unsupported("the function %s with %d arguments", e.Text, len(args)))
 	case with.Star || with.Distinct || with.Order != nil || with.Filter != nil:
-		panic(pgsql.Errorf(pgsql.CodeSyntax, "%s is no aggregate", e.Text))
+		panic(pgsql.Errorf(pgsql.CodeSyntax, "%s is not an aggregate", e.Text))
 	case f.IsSet && sc.phases.countSets() > before:
-		panic(pgsql.Unsupported("functions that return rows inside each other"))
+		panic(pgsql.Unsupported("nested functions that return rows"))
 	}
 
 	for i := range args {
@@ -116,7 +116,7 @@ func (c *compiler) passed(arg *expr, to Type, first *expr) *expr {
 		to = first.Type.Element()
 	}
 	if arg.Type.class() == numbers && to.isWhole() {
-		panic(pgsql.Unsupported("%s as an argument in the place of %s", arg.Type, to))
+		panic(pgsql.Unsupported("%s as an argument of type %s", arg.Type, to))
 	}
 
 	switch to {

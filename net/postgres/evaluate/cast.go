@@ -205,7 +205,7 @@ func (c *compiler) parse(text string, t Type) any {
 	default:
 		panic(pgsql.Unsupported("values of the type %s in a query about the catalog", t))
 	}
-	panic(pgsql.Errorf(pgsql.CodeInvalidText, "%.60q is no value of the type %s", text, t))
+	panic(pgsql.Errorf(pgsql.CodeInvalidText, "%.60q is not a value of type %s", text, t))
 }
 
 func (c *compiler) parseArray(text string, t Type) (Array, bool) {

@@ -172,7 +172,7 @@ func field(of *expr, name string) *expr {
 func element(array Column) Column {
 	t := array.Type.Element()
 	if t == 0 {
-		panic(pgsql.Errorf(pgsql.CodeTypeMismatch, "an array is needed in the place of %s", array.Type))
+		panic(pgsql.Errorf(pgsql.CodeTypeMismatch, "an array is needed, not %s", array.Type))
 	}
 	return Column{Type: t, Fields: array.Fields}
 }
@@ -275,7 +275,7 @@ func (c *compiler) scalar(q *pgsql.Query, sc *scope) *expr {
 		case 1:
 			return found[0]
 		}
-		panic(pgsql.Errorf(pgsql.CodeCardinality, "a query that stands for a value has several rows"))
+		panic(pgsql.Errorf(pgsql.CodeCardinality, "a subquery that is used as a value returns several rows"))
 	}}
 }
 

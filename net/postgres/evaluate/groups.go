@@ -51,7 +51,7 @@ func isAggregate(name string) bool {
 
 func (c *compiler) aggregate(e *pgsql.Expr, sc *scope) *expr {
 	if sc.phases == nil {
-		panic(pgsql.Errorf(pgsql.CodeGrouping, "the aggregate %s cannot stand here", e.Text))
+		panic(pgsql.Errorf(pgsql.CodeGrouping, "the aggregate %s is not allowed here", e.Text))
 	}
 	mark, inner := len(c.touched), &scope{outer: sc.outer, bindings: sc.bindings}
 

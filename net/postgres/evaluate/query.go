@@ -164,7 +164,7 @@ func (c *compiler) values(list [][]*pgsql.Expr, sc *scope) *relation {
 	columns := make([][]*expr, len(list[0]))
 	for _, row := range list {
 		if len(row) != len(columns) {
-			panic(pgsql.Errorf(pgsql.CodeSyntax, "the rows of VALUES differ in their lengths"))
+			panic(pgsql.Errorf(pgsql.CodeSyntax, "the rows of VALUES differ in length"))
 		}
 		for i, e := range c.exprs(row, sc) {
 			columns[i] = append(columns[i], e)

@@ -20,7 +20,7 @@ func (c *compiler) window(e *pgsql.Expr, sc *scope) *expr {
 		panic(pgsql.Unsupported("%s over this window in a query about the catalog", e.Text))
 	}
 	if sc.phases == nil {
-		panic(pgsql.Errorf(pgsql.CodeGrouping, "a window cannot stand here"))
+		panic(pgsql.Errorf(pgsql.CodeGrouping, "a window function is not allowed here"))
 	}
 
 	w := &window{name: e.Text, partition: c.exprs(over.Partition, sc)}

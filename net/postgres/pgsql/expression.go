@@ -124,7 +124,7 @@ func (p *parser) prefixed() *Expr {
 			}
 			p.expect("]")
 		case p.Accept(".", "*"):
-			panic(Unsupported("a star behind brackets"))
+			panic(Unsupported(".* after brackets"))
 		case p.Accept("."):
 			e = &Expr{Op: Field, Args: []*Expr{e}, Text: p.label()}
 		default:

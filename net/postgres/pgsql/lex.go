@@ -16,7 +16,7 @@ func lex(source string) lexeme.Cursor {
 	for _, t := range c.Tokens {
 		switch rest := source[t.After():]; {
 		case t.Kind == lexeme.OpenComment:
-			panic(Errorf(CodeSyntax, "the comment has no end"))
+			panic(Errorf(CodeSyntax, "the comment is not closed"))
 		case t.Kind == lexeme.OpenQuote:
 			panic(Errorf(CodeSyntax, "the closing quote is missing"))
 		case t.Text == "$":
@@ -24,9 +24,9 @@ func lex(source string) lexeme.Cursor {
 		case t.Kind == lexeme.Stray, t.Kind == lexeme.Name && t.Text[0] != '"':
 			panic(Errorf(CodeSyntax, "%q has no meaning here", t.Text[0]))
 		case t.Kind == lexeme.Number && !isDecimal(t.Text):
-			panic(Errorf(CodeSyntax, "%.40s is no number", t.Text))
+			panic(Errorf(CodeSyntax, "%.40s is not a number", t.Text))
 		case t.Kind == lexeme.String && strings.EqualFold(t.Text[:1], "e") && !isText(t.Unquoted()):
-			panic(Errorf(CodeInvalidText, "the escapes of a string do not make a text in UTF-8"))
+			panic(Errorf(CodeInvalidText, "the escapes of a string do not produce valid UTF-8"))
 		case t.Word == "u" && (strings.HasPrefix(rest, "&'") || strings.HasPrefix(rest, `&"`)):
 			panic(Unsupported("U& before quotes"))
 		}

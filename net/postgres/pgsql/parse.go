@@ -95,7 +95,7 @@ func (p *parser) finish() {
 // enter goes one level deeper, and leave comes back.
 func (p *parser) enter() {
 	if p.depth++; p.depth > maxDepth {
-		panic(Errorf(CodeLimit, "more than %d levels lie in each other", maxDepth))
+		panic(Errorf(CodeLimit, "more than %d levels are nested", maxDepth))
 	}
 }
 
@@ -104,7 +104,7 @@ func (p *parser) leave() { p.depth-- }
 // chain refuses the nth link of a row that is too long.
 func chain(n int) {
 	if n > maxChain {
-		panic(Errorf(CodeLimit, "more than %d operations hang together", maxChain))
+		panic(Errorf(CodeLimit, "more than %d operations are chained", maxChain))
 	}
 }
 

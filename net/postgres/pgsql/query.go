@@ -245,7 +245,7 @@ func (p *parser) window() *Window {
 		chain(n)
 		t := p.take()
 		if t.Kind != lexeme.Word && t.Kind != lexeme.Number {
-			panic(Unsupported("a frame of a window that is not made of plain numbers"))
+			panic(Unsupported("window frames with offsets other than plain numbers"))
 		}
 		w.Frame += " " + meaning(t)
 	}

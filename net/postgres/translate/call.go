@@ -221,7 +221,7 @@ func (t *translator) cast(e *pgsql.Expr, to *pgsql.Type) string {
 	case "bytea", "blob":
 		if digits, isHex := strings.CutPrefix(e.Text, `\x`); isHex && e.Op == pgsql.String {
 			if _, err := hex.DecodeString(digits); err != nil {
-				panic(pgsql.Errorf(pgsql.CodeInvalidText, "%.60q is no value of the type bytea", e.Text))
+				panic(pgsql.Errorf(pgsql.CodeInvalidText, "%.60q is not a value of type bytea", e.Text))
 			}
 			return "x'" + digits + "'"
 		}
@@ -249,7 +249,7 @@ func (t *translator) toBool(e *pgsql.Expr) string {
 	case e.Op == pgsql.String:
 		truth, ok := pgsql.ParseBool(e.Text)
 		if !ok {
-			panic(pgsql.Errorf(pgsql.CodeInvalidText, "%.60q is no value of the type boolean", e.Text))
+			panic(pgsql.Errorf(pgsql.CodeInvalidText, "%.60q is not a value of type boolean", e.Text))
 		}
 		return strconv.FormatBool(truth)
 	case typ == value.TypeBool, e.Op == pgsql.Param:

@@ -36,7 +36,7 @@ func (t *translator) node(e *pgsql.Expr) string {
 	case pgsql.Null:
 		return "NULL"
 	case pgsql.Default:
-		panic(pgsql.Unsupported("DEFAULT in the place of a value"))
+		panic(pgsql.Unsupported("DEFAULT as a value"))
 	case pgsql.String:
 		return lexeme.Literal(e.Text)
 	case pgsql.Param:
@@ -177,7 +177,7 @@ func (t *translator) membership(e *pgsql.Expr) string {
 	if e.Op == pgsql.All && e.Text == "<>" {
 		words = " NOT IN ("
 	} else if e.Op != pgsql.In && (e.Op != pgsql.Any || e.Text != "=") {
-		panic(pgsql.Unsupported("ANY but behind =, and ALL but behind <>"))
+		panic(pgsql.Unsupported("ANY and ALL other than = ANY and <> ALL"))
 	}
 
 	candidate := func(e *pgsql.Expr) string { return t.expr(t.beside(e, left)) }
@@ -216,7 +216,7 @@ func (t *translator) membership(e *pgsql.Expr) string {
 func elementsOf(array string) (all []*pgsql.Expr) {
 	elements, ok := pgsql.ParseArray(array)
 	if !ok {
-		panic(pgsql.Errorf(pgsql.CodeInvalidText, "%.60q is no array", array))
+		panic(pgsql.Errorf(pgsql.CodeInvalidText, "%.60q is not an array", array))
 	}
 	for _, element := range elements {
 		if text, ok := element.(string); ok {

@@ -170,7 +170,7 @@ func (t *translator) source(s *pgsql.Source) (text string) {
 	case s.Ordinality:
 		panic(pgsql.Unsupported("WITH ORDINALITY"))
 	case s.Join != "" && s.Alias != "":
-		panic(pgsql.Unsupported("a name for a join"))
+		panic(pgsql.Unsupported("an alias for a join"))
 	case s.Join != "":
 		return t.join(s)
 	case s.Schema != "" && s.Schema != "public" && s.Call == nil:

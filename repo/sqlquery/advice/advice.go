@@ -13,24 +13,24 @@ var elsewhere = map[string]string{
 	"ignore":      "INSERT OR IGNORE INTO ...",
 	"set":         "INSERT INTO t (a, b) VALUES (1, 2)",
 	"default":     "INSERT INTO t (a, b) VALUES (1, 2): columns that are not named get their defaults",
-	"engine":      "CREATE TABLE ends with its bracket",
-	"ilike":       "LIKE takes capitals for small letters",
-	"interval":    "date('2026-01-31', '+1 month') counts with dates",
-	"system_time": "a table is read as it was by AS OF 'REVISION'",
-	"fetch":       "LIMIT 10 OFFSET 20 stands at the end",
-	"rows":        "LIMIT 10 OFFSET 20 stands at the end",
+	"engine":      "leave out what follows the closing bracket",
+	"ilike":       "LIKE ignores case",
+	"interval":    "date('2026-01-31', '+1 month') does arithmetic on dates",
+	"system_time": "AS OF 'REVISION' reads a table as it was",
+	"fetch":       "write LIMIT 10 OFFSET 20 at the end",
+	"rows":        "write LIMIT 10 OFFSET 20 at the end",
 	"call":        "aergo call CONTRACT.FUNCTION ARGUMENT... calls a function",
-	"~":           "a revision stands in quotes: AS OF 'HEAD~1'",
+	"~":           "put the revision in quotes: AS OF 'HEAD~1'",
 	"&":           "write AND",
 }
 
 // OnWord returns the advice for a word in lower case at which a statement cannot be read on; empty if there is none.
 func OnWord(word string) string { return elsewhere[word] }
 
-const numberHelp = "rows get no number by themselves: (SELECT coalesce(max(id), 0) + 1 FROM t) is the next one"
+const numberHelp = "rows are not numbered automatically: (SELECT coalesce(max(id), 0) + 1 FROM t) is the next one"
 
 // OnLimit is for an UPDATE or a DELETE of some rows.
-const OnLimit = "WHERE id IN (SELECT id FROM t ORDER BY ... LIMIT 10) says which rows"
+const OnLimit = "WHERE id IN (SELECT id FROM t ORDER BY ... LIMIT 10) selects the rows"
 
 // functionsElsewhere are those of other databases.
 var functionsElsewhere = map[string]string{
@@ -47,14 +47,14 @@ func OnFunction(name string) string {
 	if instead, ok := functionsElsewhere[strings.ToLower(name)]; ok {
 		return instead + " does that"
 	}
-	return "functions are those of SQLite"
+	return "aergo has the functions of SQLite"
 }
 
 // ruleHelp is about rules of other databases.
 var ruleHelp = map[string]string{
 	"autoincrement": numberHelp, "auto_increment": numberHelp,
-	"collate":   "lower(a) = lower(b) takes capitals for small letters",
-	"generated": "a query computes it",
+	"collate":   "lower(a) = lower(b) ignores case",
+	"generated": "compute the value in a query",
 	"on":        "leave it out: a row that others refer to cannot be deleted, and its key cannot change",
 }
 

@@ -65,7 +65,7 @@ func Truncate(at time.Time, unit string) (time.Time, error) {
 		n := (at.Year()*12 + int(at.Month()) - 1) / months * months
 		return time.Date(n/12, time.Month(n%12+1), 1, 0, 0, 0, 0, time.UTC), nil
 	}
-	return at, fmt.Errorf("%.40q is no unit of time", unit)
+	return at, fmt.Errorf("%.40q is not a unit of time", unit)
 }
 
 // Part returns a field of a time, such as its year, or with epoch the seconds since 1970.
@@ -107,7 +107,7 @@ func Part(at time.Time, field string) (exact.Number, error) {
 	case "isoyear":
 		n, _ = at.ISOWeek()
 	default:
-		return exact.Number{}, fmt.Errorf("%.40q is no part of a date", field)
+		return exact.Number{}, fmt.Errorf("%.40q is not a part of a date", field)
 	}
 	return exact.Int(int64(n)), nil
 }
@@ -119,7 +119,7 @@ var ErrRange = errors.New("a date lies outside the years 1 to 9999")
 func Add(at time.Time, interval string, times exact.Number) (time.Time, error) {
 	months, nanoseconds, ok := parseInterval(interval)
 	if !ok {
-		return at, fmt.Errorf("%.40q is no interval", interval)
+		return at, fmt.Errorf("%.40q is not an interval", interval)
 	}
 	if months = months.Mul(times); months.Cmp(months.Truncate()) != 0 {
 		return at, fmt.Errorf("an interval has %s months, and only whole ones can be added", months.Append(nil))

@@ -117,7 +117,7 @@ func (p *parser) insert() *change {
 // onConflict reads what stands behind ON.
 func (p *parser) onConflict(c *change) {
 	if c.conflict != ConflictFails {
-		p.fail("ON CONFLICT does not go with OR")
+		p.fail("ON CONFLICT cannot be combined with INSERT OR")
 	}
 	p.expect("conflict")
 	if p.Is("(") {
@@ -202,7 +202,7 @@ func (p *parser) assignments(c *change) {
 		}
 		values := p.operand()
 		if values.does != opList || len(values.args) != len(columns) {
-			p.fail("as many values as columns are missing before %s", p.shown())
+			p.fail("the number of values before %s differs from the number of columns", p.shown())
 		}
 		for i, v := range values.args {
 			c.sets = append(c.sets, assignment{columns[i], v})

@@ -54,7 +54,7 @@ func (r *resolver) checkDates(e *expr) {
 		text := a.token.Unquoted()
 		rest := strings.TrimLeft(text, "0123456789")
 		if text != "" && (len(text)-len(rest) != digits || rest != "" && !strings.HasPrefix(rest, next)) {
-			r.refuse(a.token, "write it in ISO 8601: "+example, "%.40s is no date or time", a.token.Text)
+			r.refuse(a.token, "write it in ISO 8601: "+example, "%.40s is not a date or time", a.token.Text)
 		}
 	}
 }

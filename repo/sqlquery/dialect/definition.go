@@ -70,12 +70,12 @@ func (p *parser) ifExists(not ...string) bool {
 func (p *parser) create() *Definition {
 	if !p.Accept("table") {
 		p.refuse("CREATE TABLE makes a table, CREATE VIEW a view; contracts are set by aergo contract set",
-			"a repository has no %s of its own", strings.ToUpper(p.shown()))
+			"CREATE %s is not supported", strings.ToUpper(p.shown()))
 	}
 	d := &Definition{Tolerant: p.ifExists("not")}
 	from := p.Pos
 	if d.Table = p.identifier().Unquoted(); p.Is("as") {
-		p.refuse("CREATE TABLE t (id INTEGER PRIMARY KEY, ...), then INSERT INTO t SELECT ...", "a new table states its columns")
+		p.refuse("CREATE TABLE t (id INTEGER PRIMARY KEY, ...), then INSERT INTO t SELECT ...", "a new table must list its columns")
 	}
 
 	hasRules := bracketed(p, func() bool { return p.element(d) })
@@ -104,7 +104,7 @@ func (p *parser) element(d *Definition) (hasRules bool) {
 	}
 	switch {
 	case p.Is("key", "index") && p.Peek(2).Word == "(" && p.Peek(3).Kind != lexeme.Number:
-		p.refuse("CREATE INDEX ON "+d.Table+" (COLUMN, ...), behind this one", "an index is made by a statement of its own")
+		p.refuse("CREATE INDEX ON "+d.Table+" (COLUMN, ...), after this statement", "an index needs a separate statement")
 	case p.Accept("primary"):
 		p.expect("key")
 		for _, t := range p.names() {
@@ -126,16 +126,16 @@ func (p *parser) element(d *Definition) (hasRules bool) {
 // sound refuses a table without a key, and columns that are there twice or not at all.
 func (p *parser) sound(d *Definition) {
 	if len(d.Key) == 0 {
-		p.refuse("rows are found by their key: write PRIMARY KEY behind a column, or PRIMARY KEY (a, b) behind the last", "table %s has no PRIMARY KEY", d.Table)
+		p.refuse("rows are found by their key: write PRIMARY KEY after a column, or PRIMARY KEY (a, b) after the last", "table %s has no PRIMARY KEY", d.Table)
 	}
 	for i, c := range d.Columns {
 		if slices.ContainsFunc(d.Columns[:i], func(o Column) bool { return o.Name == c.Name }) {
-			p.fail("column %s stands twice", c.Name)
+			p.fail("column %s appears twice", c.Name)
 		}
 	}
 	for _, k := range d.Key {
 		if !slices.ContainsFunc(d.Columns, func(c Column) bool { return c.Name == k }) {
-			p.fail("column %s of the key is not stated", k)
+			p.fail("key column %s is not defined", k)
 		}
 	}
 }
@@ -164,7 +164,7 @@ func (p *parser) pass() (isKey bool) {
 		case depth == 0 && p.Is(",", ")"):
 			return isKey
 		case depth == 0 && help != "":
-			p.refuse(help, "%s is no rule of tables here", strings.ToUpper(p.shown()))
+			p.refuse(help, "%s is not supported in a table definition", strings.ToUpper(p.shown()))
 		case depth == 0 && p.Is("primary"):
 			isKey = true
 		case p.Is("("):
@@ -220,7 +220,7 @@ func isConstraint(word string) bool {
 
 // refuseConstraint refuses a rule in ALTER TABLE, rather than accept one that would not be enforced.
 func (p *parser) refuseConstraint(at token, table, word string) {
-	p.refuseAt(at, "aergo schema "+table+" --check, --required, --unique, --references and --default add rules", "ALTER TABLE adds no %s", word)
+	p.refuseAt(at, "aergo schema "+table+" --check, --required, --unique, --references and --default add rules", "ALTER TABLE cannot add %s", word)
 }
 
 // alter reads an ALTER TABLE.
@@ -245,7 +245,7 @@ func (p *parser) alter() *Definition {
 			p.Accept("column")
 			d.Drop = append(d.Drop, p.column().text)
 		case p.Has("rename", "to"):
-			p.refuse("CREATE TABLE with the new name, then INSERT INTO ... SELECT * FROM "+d.Table, "tables keep their names")
+			p.refuse("CREATE TABLE with the new name, then INSERT INTO ... SELECT * FROM "+d.Table, "a table cannot be renamed")
 		case p.Accept("rename"):
 			p.Accept("column")
 			from := p.column().text
@@ -265,7 +265,7 @@ func (p *parser) alter() *Definition {
 		}
 	}
 	if d.sized {
-		p.refuseConstraint(first, d.Table, "DECIMAL of some digits")
+		p.refuseConstraint(first, d.Table, "DECIMAL with a precision")
 	}
 	return d
 }

@@ -69,7 +69,7 @@ func (p *parser) node(e *expr) *expr {
 		}
 	}
 	if e.depth > maxChain {
-		p.fail("more than %d operations hang together here", maxChain)
+		p.fail("more than %d operations are chained here", maxChain)
 	}
 	return e
 }

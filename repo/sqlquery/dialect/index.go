@@ -25,7 +25,7 @@ func (p *parser) createIndex() *Definition {
 	}
 
 	if x.Columns = bracketed(p, p.indexColumn); p.Is("where") {
-		p.refuse("leave WHERE out, or name its column first", "an index is of all rows")
+		p.refuse("leave WHERE out, or make its column the first of the index", "partial indexes are not supported")
 	}
 	d.Index = x
 	return d
@@ -38,7 +38,7 @@ func (p *parser) indexColumn() string {
 		p.Accept("desc")
 	}
 	if !p.Is(",", ")") {
-		p.refuse("keep what you look for in a column of its own", "an index is of columns as they are")
+		p.refuse("store the value in a column, and index that", "indexes on expressions are not supported")
 	}
 	return column.text
 }

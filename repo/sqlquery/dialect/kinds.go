@@ -193,7 +193,7 @@ func (r *resolver) literal(e *expr) {
 		e.as = strings.ReplaceAll(e.token.Text, "_", "") // 1_000
 		n, ok := exact.Read([]byte(e.as))
 		if !ok {
-			r.refuse(e.token, "", "%s is no number", e.token.Text)
+			r.refuse(e.token, "", "%s is not a number", e.token.Text)
 		}
 		if _, fits := n.Int64(); !fits || n.Scale() > 0 || n.Coefficient().String() != e.as {
 			e.kind, e.wrap, e.as = Number, wrapExact, "'"+string(n.Append(nil))+"'"

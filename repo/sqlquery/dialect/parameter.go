@@ -58,7 +58,7 @@ func (p *parser) parameter(e *expr) {
 func (p *parser) checkParameters(tokens []token) {
 	for _, t := range tokens {
 		if t.Kind == lexeme.Parameter && !p.values[t.At] {
-			p.refuseAt(t, "write the value itself", "a parameter cannot stand here")
+			p.refuseAt(t, "write the value itself", "a parameter is not allowed here")
 		}
 	}
 	if len(p.parameters) > maxParameters {

@@ -103,7 +103,7 @@ func (p *parser) statement() *Statement {
 
 	switch {
 	case s.explain != "" && s.verb != Select && !s.verb.ChangesRows(), s.explain == "EXPLAIN QUERY PLAN" && s.verb != Select:
-		p.refuseAt(first, "", "%s is not for %s", s.explain, s.verb)
+		p.refuseAt(first, "", "%s does not work with %s", s.explain, s.verb)
 	case s.verb != Select && p.Is("order", "limit"):
 		p.refuse(advice.OnLimit, "%s is not expected here", p.shown())
 	case !p.atEnd():
@@ -147,15 +147,15 @@ func (p *parser) refuseStatement() {
 	var help string
 	switch p.Next().Word {
 	case "savepoint", "release":
-		help = "BEGIN, COMMIT and ROLLBACK are there, and aergo undo takes back a command"
+		help = "use BEGIN, COMMIT and ROLLBACK; aergo undo takes back a command"
 	case "truncate":
 		help = "DELETE FROM, without WHERE, deletes all rows"
 	case "pragma", "attach", "detach", "vacuum", "analyze", "reindex", "show", "describe", "use":
-		help = "SELECT * FROM aergo_tables and aergo_columns tell what there is"
+		help = "SELECT * FROM aergo_tables and aergo_columns list the tables and columns"
 	default:
 		p.fail("a statement begins with SELECT, INSERT, UPDATE or DELETE, and not with %s", p.shown())
 	}
-	p.refuse(help, "%s is not for aergo sql", strings.ToUpper(p.Next().Word))
+	p.refuse(help, "aergo sql does not support %s", strings.ToUpper(p.Next().Word))
 }
 
 // query reads a SELECT with all that belongs to it.

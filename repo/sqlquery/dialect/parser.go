@@ -24,9 +24,9 @@ func newParser(source string) *parser {
 	for i, t := range p.Tokens {
 		switch {
 		case t.Kind == lexeme.OpenComment:
-			p.refuseAt(t, "write */ behind it", "the comment has no end")
+			p.refuseAt(t, "close it with */", "the comment is not closed")
 		case t.Kind == lexeme.OpenQuote:
-			p.refuseAt(t, "texts stand in 'single quotes', with '' for a quote inside", "the closing quote is missing")
+			p.refuseAt(t, "put a text in 'single quotes', with '' for a quote inside", "the closing quote is missing")
 		case t.Kind == lexeme.Stray && strings.HasPrefix(source[t.At:], "::"):
 			p.refuseAt(t, "write CAST(x AS TYPE)", ":: has no meaning here")
 		case t.Kind == lexeme.Stray:
@@ -76,7 +76,7 @@ func (p *parser) shown() string {
 // enter goes one level deeper, and leave comes back.
 func (p *parser) enter() {
 	if p.depth++; p.depth > maxDepth {
-		p.fail("more than %d levels lie in each other here", maxDepth)
+		p.fail("more than %d levels are nested here", maxDepth)
 	}
 }
 

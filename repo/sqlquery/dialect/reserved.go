@@ -37,7 +37,7 @@ func (p *parser) refuseKeyword() {
 
 // KeywordHelp says how a keyword becomes a name.
 func KeywordHelp(word string) string {
-	return "as a name it stands in double quotes: " + lexeme.Quote(word)
+	return "to use it as a name, put it in double quotes: " + lexeme.Quote(word)
 }
 
 // isReserved says whether a word can be no name unless it stands in quotes.

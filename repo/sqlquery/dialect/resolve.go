@@ -278,7 +278,7 @@ func (r *resolver) table(s *source, sc *scope) {
 	switch s.table, err = r.catalogue.Function(strings.ToLower(name)); {
 	case err != nil:
 	case s.table != nil && s.revision != nil:
-		r.refuse(s.revision.token, "write "+name+"('REVISION')", "AS OF is for tables")
+		r.refuse(s.revision.token, "write "+name+"('REVISION')", "AS OF only applies to tables")
 	case s.table != nil:
 	case len(arguments) > 1:
 		r.refuse(s.name, "write "+name+" AS OF 'REVISION'", "%s takes a revision and nothing else", name)

@@ -11,7 +11,7 @@ func (p *parser) returning() (items []*item) {
 	for more := p.Accept("returning"); more; more = p.Accept(",") {
 		first, i := p.Next(), p.item()
 		if !i.value.every(isOfOneRow) {
-			p.refuseAt(first, "a SELECT behind the statement adds rows up", "RETURNING is about one row at a time")
+			p.refuseAt(first, "use a SELECT after the statement", "RETURNING cannot use aggregates or windows")
 		}
 		items = append(items, i)
 	}

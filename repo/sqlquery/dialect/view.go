@@ -59,16 +59,16 @@ func (r *resolver) view(s *source, revision string) {
 	case slices.ContainsFunc(r.views, func(outer string) bool { return strings.EqualFold(outer, name) }):
 		r.refuse(s.name, "WITH RECURSIVE is for a query that reads itself", "view %s would read itself", name)
 	case len(r.views) == maxViewDepth:
-		r.refuse(s.name, "let some of them read tables", "more than %d views lie in each other", maxViewDepth)
+		r.refuse(s.name, "make some of them read tables directly", "more than %d views are nested", maxViewDepth)
 	case r.viewUses > maxViewUses:
-		r.refuse(s.name, "WITH names a view once for several places", "the statement reads views at more than %d places", maxViewUses)
+		r.refuse(s.name, "read a view once in WITH, and use that name", "the statement reads views at more than %d places", maxViewUses)
 	case s.table.Takes:
-		r.refuse(s.name, "write "+name+" AS OF 'REVISION'", "view %s has one revision for all rows", name)
+		r.refuse(s.name, "write "+name+" AS OF 'REVISION'", "view %s needs the same revision for all rows", name)
 	}
 
 	script, _, err := Parse(text[:min(len(text), maxViewBytes)])
 	if err != nil || len(text) > maxViewBytes || len(script) != 1 || script[0].verb != Select || script[0].explain != "" || len(script[0].parameters) > 0 {
-		r.refuse(s.name, "CREATE OR REPLACE VIEW gives it one", "view %s has no sound query", name)
+		r.refuse(s.name, "CREATE OR REPLACE VIEW gives it one", "view %s has an invalid query", name)
 	}
 
 	outer := r.place

@@ -60,7 +60,7 @@ func Of(values ...any) ([]Param, error) {
 
 func encode(v any, depth int) ([]byte, error) {
 	if depth > value.MaxDepth {
-		return nil, fmt.Errorf("more than %d levels lie in each other", value.MaxDepth)
+		return nil, fmt.Errorf("more than %d levels are nested", value.MaxDepth)
 	}
 	in := reflect.ValueOf(v)
 	if v == nil || in.Kind() == reflect.Pointer && in.IsNil() {
@@ -101,13 +101,13 @@ func encode(v any, depth int) ([]byte, error) {
 		}
 		return value.AppendList(nil, elements...), nil
 	}
-	return nil, fmt.Errorf("a %T is no value of a table", v)
+	return nil, fmt.Errorf("a %T cannot be stored in a table", v)
 }
 
 // Float returns the shortest decimal that a float of 32 or 64 bits is the nearest to.
 func Float(f float64, bits int) ([]byte, error) {
 	if math.IsNaN(f) || math.IsInf(f, 0) {
-		return nil, fmt.Errorf("%v is no number", f)
+		return nil, fmt.Errorf("%v is not a number", f)
 	}
 	if f == 0 { // -0 has no plain form
 		return value.AppendInt(nil, 0), nil
@@ -157,7 +157,7 @@ func ParseJSON(text string) ([]Param, error) {
 	case '[':
 		err = r.Elements(func() error { return read(strconv.Itoa(len(all) + 1)) })
 	default:
-		return nil, fmt.Errorf("%w: the values stand in a JSON object or array", ErrValue)
+		return nil, fmt.Errorf("%w: the values must be in a JSON object or array", ErrValue)
 	}
 	if err == nil {
 		err = r.End()
