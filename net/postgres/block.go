@@ -16,7 +16,8 @@ const (
 	maxSavepoints = 1000
 )
 
-// block is the transaction of a session, as its client knows it. One that has no BEGIN ends with its script, or with Sync.
+// block is the transaction of a session, as its client sees it. An implicit one, without BEGIN, ends with
+// its script or at Sync.
 type block struct {
 	tx         *database.Transaction // nil until something is read
 	isExplicit bool
@@ -32,7 +33,7 @@ type savepoint struct {
 	portals  uint64 // that had been opened
 }
 
-// admits fails for all but the commands that end a transaction, if that has failed.
+// admits refuses all commands but those that end or roll back a transaction, once that has failed.
 func (b *block) admits(c command.Command) error {
 	switch c.(type) {
 	case command.End, command.Return:
@@ -44,8 +45,8 @@ func (b *block) admits(c command.Command) error {
 	return nil
 }
 
-// transaction returns that of the block, which begins now unless it has. It fails if the user may no longer read: a client
-// can keep a transaction open for ever, and name later revisions in it.
+// transaction returns the block's transaction, and begins one if necessary. It fails if the user may no
+// longer read: a client can keep a transaction open indefinitely, and name later revisions in it.
 func (s *session) transaction() (*database.Transaction, error) {
 	var err error
 	switch b := &s.block; {
@@ -66,7 +67,7 @@ func (s *session) begin(modes command.Modes) error {
 	return s.setModes(command.SetModes{Modes: modes})
 }
 
-// end does COMMIT or ROLLBACK, and returns which of them it has come to.
+// end does COMMIT or ROLLBACK, and returns which of the two has happened.
 func (s *session) end(ctx context.Context, c command.End) (tag string, err error) {
 	if !s.block.isExplicit {
 		s.notice(levelWarning, errorf(codeNoTransaction, "a transaction begins with BEGIN", "there is no transaction to end"))

@@ -15,7 +15,7 @@ import (
 // certificateYears is how long a certificate of a server's own holds.
 const certificateYears = 20
 
-// NewCertificate returns a certificate for this machine that its own new key has signed, and that key, both in PEM.
+// NewCertificate returns a self-signed certificate for this machine and its new key, both in PEM.
 func NewCertificate() (certificate, key []byte, err error) {
 	private, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader) // which all drivers know, unlike Ed25519
 	if err != nil {
@@ -36,7 +36,7 @@ func NewCertificate() (certificate, key []byte, err error) {
 	return pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: signed}), pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: encoded}), err
 }
 
-// TLSOf returns what Options.TLS needs to show a certificate.
+// TLSOf returns the value for Options.TLS that presents a certificate.
 func TLSOf(certificate, key []byte) (*tls.Config, error) {
 	pair, err := tls.X509KeyPair(certificate, key)
 	if err != nil {

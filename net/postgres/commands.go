@@ -45,7 +45,7 @@ func (s *session) describeCommand(st *statement) error {
 	return nil
 }
 
-// runCommand runs one, and returns the words that tell the client so.
+// runCommand runs a command, and returns its completion tag.
 func (s *session) runCommand(ctx context.Context, p *portal) (tag string, err error) {
 	switch c := p.command.(type) {
 	case command.Begin:
@@ -135,7 +135,7 @@ func (s *session) discard(what string) error {
 	return s.set(command.Set{IsDefault: true})
 }
 
-// deallocateNamed forgets a statement, or without a name all that have one.
+// deallocateNamed drops a prepared statement, or all named ones if name is empty.
 func (s *session) deallocateNamed(name string) (tag string, err error) {
 	if name != "" {
 		_, err := s.statement(name)

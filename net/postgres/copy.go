@@ -120,7 +120,7 @@ func (s *session) copyFrom(ctx context.Context, tableName string, all *statement
 		cells, err := in.Read()
 		switch {
 		case errors.Is(err, io.EOF):
-			if _, err := io.Copy(io.Discard, data); err != nil { // what stands behind \.
+			if _, err := io.Copy(io.Discard, data); err != nil { // what follows \.
 				return 0, err
 			}
 			err = b.insert(ctx)

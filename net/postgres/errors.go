@@ -63,7 +63,7 @@ func errorf(code, hint, format string, args ...any) error {
 	return pgsql.Errorf(code, format, args...).WithHint(hint)
 }
 
-// violation returns what a failure to read a message means.
+// violation turns a failure to read a message into the error for the client.
 func violation(err error) error {
 	var coded *pgsql.Error
 	var tooLong *pgproto3.ExceededMaxBodyLenErr
@@ -113,7 +113,7 @@ func codeOf(ctx context.Context, err error) string {
 	}
 }
 
-// codeByWords tells errors apart that are of one kind to aergo, and of several to programs that catch them.
+// codeByWords tells apart errors that are of one kind in aergo but have different SQLSTATEs.
 func codeByWords(err error, otherwise string) string {
 	for _, k := range [...][2]string{
 		{"there is a row with this", "23505"}, {"there is no row in", "23503"}, {"other rows refer to", "23503"},
@@ -152,7 +152,7 @@ func codeOfExit(exit problem.Exit) string {
 	return codeInternal
 }
 
-// IsServers says whether an SQLSTATE is about a failure of the server, and not about what a client has asked.
+// IsServers says whether an SQLSTATE reports a failure of the server rather than a bad request.
 func IsServers(code string) bool {
 	return strings.HasPrefix(code, "XX") || strings.HasPrefix(code, "58")
 }
@@ -177,7 +177,7 @@ func placed(err error, sql string) error {
 	return &placedError{error: err, position: utf8.RuneCountInString(before) + at.Column}
 }
 
-// shifted moves the position of an error behind what stands before its statement.
+// shifted moves the position of an error past the text that precedes its statement.
 func shifted(err error, before string) error {
 	if at := new(placedError); errors.As(err, &at) && at.position > 0 {
 		at.position += utf8.RuneCountInString(before)
@@ -185,7 +185,7 @@ func shifted(err error, before string) error {
 	return err
 }
 
-// hintOf returns what to try. Errors of the protocol are of no kind that package problem knows, and no bugs for all that.
+// hintOf returns what to try. Package problem does not know protocol errors, but they are not bugs.
 func hintOf(ctx context.Context, err error) string {
 	var own interface{ Hint() string }
 	switch kind := problem.Of(ctx, err); {
@@ -221,7 +221,7 @@ func (s *session) explain(severity string, err error) *pgproto3.ErrorResponse {
 	return out
 }
 
-// forWire returns a text that can stand in a message, where a zero ends it.
+// forWire makes a text safe for a message, in which a zero byte would end it.
 func forWire(text string) string {
 	return strings.ToValidUTF8(strings.ReplaceAll(text, "\x00", `\0`), "\ufffd")
 }
@@ -243,7 +243,7 @@ func (s *session) abort(err error) {
 	_ = s.flush()
 }
 
-// notice tells the client something that is no failure, unless it wants to hear less.
+// notice sends the client a notice or a warning, unless client_min_messages suppresses it.
 func (s *session) notice(level string, about error) {
 	if least, _ := s.settings.get("client_min_messages"); strings.EqualFold(least, "error") || strings.EqualFold(least, "warning") && level == levelNotice {
 		return

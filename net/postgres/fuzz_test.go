@@ -23,7 +23,7 @@ func encoded(t testing.TB, all ...pgproto3.FrontendMessage) (data []byte) {
 	return data
 }
 
-// FuzzConversation sends any bytes behind a login. The server has to end, and must not blame itself.
+// FuzzConversation sends any bytes after a login. The server has to end, and must not blame itself.
 func FuzzConversation(f *testing.F) {
 	f.Add(encoded(f, &pgproto3.Query{String: "BEGIN; SAVEPOINT a; DELETE FROM accounts; ROLLBACK TO a; DECLARE c CURSOR FOR SELECT 1; FETCH c; SHOW ALL"}))
 	f.Add(encoded(f, &pgproto3.Query{String: "COPY accounts FROM STDIN CSV"}, &pgproto3.CopyData{Data: []byte("3,\"Cy\",1\n")}, &pgproto3.CopyFail{}))

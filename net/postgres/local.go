@@ -27,8 +27,8 @@ type Own struct {
 	Report     func(Report)
 }
 
-// NewOwnServer returns a server of one repository for a listener on this machine, and the address by which clients find it. That
-// holds a password, which is new each time. Changes become pending.
+// NewOwnServer returns a server of one repository for a local listener, and the URL for clients, which
+// contains a new random password. Changes become pending.
 func NewOwnServer(own Own, at net.Addr) (*Server, string, error) {
 	certificate, key, err := NewCertificate() // some drivers insist on TLS
 	if err != nil {

@@ -101,8 +101,8 @@ func (p *portal) description() *pgproto3.RowDescription {
 	return &pgproto3.RowDescription{Fields: fields}
 }
 
-// run runs a portal, and sends at most so many rows of a query; 0 is all. It returns the words that tell the client what was done,
-// and none if there may be more rows.
+// run runs a portal, and sends at most most rows of a query; 0 means all. It returns the completion tag, or
+// "" if there may be more rows.
 func (s *session) run(p *portal, most uint64) (tag string, err error) {
 	if err := s.block.admits(p.command); err != nil {
 		return "", err
@@ -133,7 +133,7 @@ func (s *session) run(p *portal, most uint64) (tag string, err error) {
 	return tag, err
 }
 
-// change runs a statement that is no query, and calls fn with the rows that it answers with.
+// change runs a statement that is not a query, and calls fn with the rows that it answers with.
 func (s *session) change(ctx context.Context, p *portal, fn func(values [][]byte) error) (tag string, err error) {
 	tx, err := s.transaction()
 	if err != nil {
@@ -158,7 +158,7 @@ func (s *session) change(ctx context.Context, p *portal, fn func(values [][]byte
 	return p.verb, err
 }
 
-// hearing returns what takes the answer of aergo's SQL to a portal, and calls fn with its rows.
+// hearing returns the callback for the answer to a portal in aergo's SQL. It passes the rows to fn.
 func (s *session) hearing(ctx context.Context, p *portal, fn func(values [][]byte) error) func(repo.QueryRow) error {
 	return func(row repo.QueryRow) error {
 		switch {

@@ -25,7 +25,8 @@ type rows struct {
 	misfits map[int]*misfits // by column
 }
 
-// misfits are texts in a column of another type: exceptions, of which Postgres knows nothing.
+// misfits are the exceptions in a column: texts among values of another type, which Postgres cannot
+// represent.
 type misfits struct {
 	count int64
 	first string
@@ -65,7 +66,8 @@ func (r *rows) cells(values [][]byte) ([][]byte, error) {
 	return r.row.Values, nil
 }
 
-// misfit notes a value that is not of its column's type. Only a text can become NULL for that.
+// misfit records a value that does not fit its column's type. A text is sent as NULL; anything else is an
+// error.
 func (r *rows) misfit(column int, enc []byte, why error) error {
 	text, isText := value.AsText(enc)
 	if !isText {

@@ -13,13 +13,13 @@ import (
 	"aergo/net/problem"
 )
 
-// Anybody is the user who is asked for no password.
+// Anybody is the user name that needs no password.
 const Anybody = "anybody"
 
-// ErrPassword is what Options.Connect answers to a password that it does not know.
+// ErrPassword is returned by Options.Connect for a wrong password.
 var ErrPassword = errors.New("the password is not known")
 
-// Login is what a client has said when it connected.
+// Login is what a client has sent to log in.
 type Login struct {
 	Password string // empty for Anybody
 	Database string
@@ -28,18 +28,18 @@ type Login struct {
 
 // Options are what a server gets from outside.
 type Options struct {
-	// Connect returns what a client may use. The error wraps ErrPassword, or repo.ErrNoRepository for a database that is not
-	// there or none of the client's business.
+	// Connect returns the database that a client may use. The error wraps ErrPassword, or
+	// repo.ErrNoRepository for a database that does not exist or is hidden from the client.
 	Connect func(ctx context.Context, login Login) (*database.Database, error)
 	TLS     *tls.Config
 	Clear   bool // other machines may do without TLS
-	// Connections bounds those that have logged in, of which one user has half at most if Shared. As many again
-	// may be logging in from one machine, and twice as many from all.
+	// Connections bounds the clients that are logged in; if Shared, one user gets at most half of them. As
+	// many again may be logging in from one machine, and twice as many in total.
 	Connections int
 	Shared      bool // there are several users
 	// Patience is how long a client may leave a transaction idle, or an answer unread: ten minutes if it is 0.
 	Patience time.Duration
-	// Report is told of each login and statement. It may be nil.
+	// Report is called for each login and statement. It may be nil.
 	Report func(Report)
 }
 
@@ -49,7 +49,7 @@ const (
 	VerbBug     = "BUG"
 )
 
-// Report is what has become of a login or a statement.
+// Report is the outcome of a login or a statement.
 type Report struct {
 	Client, User, Database string
 	Verb                   string // SELECT, COMMIT and so on
@@ -109,7 +109,7 @@ func (v *Server) Serve(ctx context.Context, l net.Listener) {
 	}
 }
 
-// Connections returns how many have logged in.
+// Connections returns how many clients are logged in.
 func (v *Server) Connections() int {
 	v.mu.Lock()
 	defer v.mu.Unlock()
@@ -176,7 +176,7 @@ func (v *Server) leave(s *session) {
 	delete(v.sessions, s.id)
 }
 
-// cancel ends what a session is doing, for whoever knows its secret.
+// cancel interrupts a session, if the secret is right.
 func (v *Server) cancel(id uint32, secret []byte) {
 	v.mu.Lock()
 	s := v.sessions[id]

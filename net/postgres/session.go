@@ -178,7 +178,7 @@ func (s *session) query(script string) error {
 	return nil
 }
 
-// runAlone runs a statement without parameters, and sends its rows as text behind their description.
+// runAlone runs a statement without parameters, and sends its rows as text after their description.
 func (s *session) runAlone(sql string) (tag string, err error) {
 	st, err := s.prepare(sql, nil)
 	if err != nil {
@@ -196,7 +196,8 @@ func (s *session) runAlone(sql string) (tag string, err error) {
 	return s.run(p, 0)
 }
 
-// work runs fn, which ends when the client cancels it or its time is over, and reports it.
+// work runs fn with a context that ends when the client cancels or the statement times out, and reports the
+// outcome.
 func (s *session) work(verb string, fn func(ctx context.Context) error) error {
 	ctx, cancel := context.WithCancelCause(s.ctx)
 	defer cancel(nil)

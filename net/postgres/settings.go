@@ -22,7 +22,7 @@ const (
 // messageSetting is the message of the blocks that a connection to a daemon makes.
 const messageSetting = "aergo.message"
 
-// setting is one that clients know of Postgres.
+// setting is a setting of Postgres that clients rely on.
 type setting struct {
 	name, value string
 	isTold      bool     // the client hears of it unasked
@@ -128,7 +128,7 @@ func (s *settings) start(given map[string]string, user string) error {
 	return nil
 }
 
-// keep has what was set outlast its transaction.
+// keep makes what was set outlast its transaction.
 func (s *settings) keep() { s.kept = s.session }
 
 // takeBack ends a transaction.
@@ -174,7 +174,7 @@ func (s *settings) all() map[string]string {
 	return all
 }
 
-// news returns the settings that the client has to hear of, and has not.
+// news returns the changed settings that the client has yet to be told about.
 func (s *settings) news() iter.Seq2[string, string] {
 	return func(yield func(name, value string) bool) {
 		for _, k := range known {
@@ -260,7 +260,7 @@ func checked(name, value string) (string, error) {
 	return value, nil
 }
 
-// durationOf reads a number with ms, s, min or h behind it, or milliseconds.
+// durationOf reads a number with ms, s, min or h after it, or milliseconds.
 func durationOf(text string) (time.Duration, bool) {
 	if _, err := strconv.ParseUint(text, 10, 32); err == nil {
 		text += "ms"

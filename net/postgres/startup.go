@@ -38,7 +38,7 @@ func (v *Server) serve(ctx context.Context, conn net.Conn) {
 		end(nil)
 		_ = s.conn.Close()
 	}()
-	// Whoever waits for the client has a moment left to say why the connection ends.
+	// Leave a blocked read or write a moment to tell the client why the connection ends.
 	defer context.AfterFunc(ctx, func() { _ = conn.SetDeadline(time.Now().Add(farewellTime)) })()
 	defer v.leave(s)
 
@@ -95,7 +95,7 @@ func (s *session) arrive(end context.CancelCauseFunc) error {
 // hello returns the message that names user and database, with TLS from there on if the client has asked for it.
 func (s *session) hello() (*pgproto3.StartupMessage, error) {
 	for range 3 { // GSS and TLS are asked for once
-		// A new reader drops what has come behind a request for TLS, in clear.
+		// A new reader drops what has come after a request for TLS, in clear.
 		s.in = pgproto3.NewBackend(s.conn, nil)
 		msg, err := s.in.ReceiveStartupMessage()
 		if err != nil {
@@ -147,7 +147,8 @@ func (s *session) negotiate(hello *pgproto3.StartupMessage) {
 	}
 }
 
-// password asks for it as it is: the daemon keeps hashes of tokens, with which SCRAM cannot work.
+// password asks for the password in clear text: the daemon keeps only hashes of tokens, which SCRAM cannot
+// use.
 func (s *session) password() (string, error) {
 	from, _ := s.conn.RemoteAddr().(*net.TCPAddr)
 	if isNear := from != nil && from.IP.IsLoopback(); !isNear && !s.hasTLS() && !s.server.opts.Clear {

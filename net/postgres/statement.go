@@ -26,7 +26,7 @@ const (
 // errStale says that a table has changed since a statement was prepared. Drivers know these words.
 var errStale = errors.New("cached plan must not change result type")
 
-// statement is one that is prepared: nothing, a command, a query about the catalog, or aergo's SQL.
+// statement is a prepared statement: empty, a command, a query about the catalog, or aergo's SQL.
 type statement struct {
 	sql     string // as the client has written it
 	verb    string
@@ -47,7 +47,8 @@ type parameter struct {
 	takesAny bool // its place is one for values of any type
 }
 
-// prepare reads a statement and finds out its columns and parameters. stated are the types that the client gives these, or 0.
+// prepare parses a statement and works out its columns and parameters. stated are the client's types for
+// the parameters, 0 where it gives none.
 func (s *session) prepare(sql string, stated []uint32) (*statement, error) {
 	st := &statement{sql: sql}
 	for _, oid := range stated {
@@ -93,7 +94,7 @@ func (st *statement) param(i int) *parameter {
 	return &st.params[i]
 }
 
-// describeSQL describes a statement that is no command.
+// describeSQL describes a statement that is not a command.
 func (s *session) describeSQL(ctx context.Context, st *statement) (err error) {
 	tx, err := s.transaction()
 	if err != nil {

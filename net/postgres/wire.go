@@ -71,12 +71,12 @@ func (s *session) receive() (pgproto3.FrontendMessage, error) {
 // inbound reads ahead of a session, so that a query ends when its client has gone.
 type inbound struct {
 	session *session
-	chunks  chan []byte // closed behind the last
+	chunks  chan []byte // closed after the last
 	rest    []byte
 }
 
-// readAhead starts to read. It calls gone a moment after the connection has ended: what a client has sent before it left is done
-// if that takes no longer.
+// readAhead starts reading. It calls gone shortly after the connection has ended, so that what a client
+// sent before leaving still runs if it is quick.
 func (s *session) readAhead(gone context.CancelCauseFunc) *inbound {
 	in := &inbound{session: s, chunks: make(chan []byte)}
 	go func(conn net.Conn) {

@@ -1,6 +1,7 @@
-// Package sqlsource asks the SQL databases of others: files of SQLite, and servers of PostgreSQL.
+// Package sqlsource queries external SQL databases: SQLite files and PostgreSQL servers.
 //
-// It makes no database, writes no value into a statement, and its errors and names hold no password.
+// It never creates a database or puts a value into the text of a statement, and its errors and names
+// contain no password.
 package sqlsource
 
 import (
@@ -36,8 +37,8 @@ type Database struct {
 // IsFile says whether an address is the path of a file.
 func IsFile(address string) bool { return !strings.Contains(address, "://") }
 
-// Open returns the database at an address, which is the path of a file or postgres://USER@HOST/DATABASE with the options
-// of libpq. A password that is not empty takes the place of the address's. Nothing is connected to yet.
+// Open returns the database at an address: the path of a file, or postgres://USER@HOST/DATABASE with the
+// options of libpq. A non-empty password overrides the one in the address. It does not connect yet.
 func Open(address, password string) (*Database, error) {
 	if IsFile(address) {
 		escaped := strings.ReplaceAll(url.QueryEscape(address), "+", "%20")
@@ -160,7 +161,8 @@ func sizeOf(v any) int {
 	return 1
 }
 
-// IsAboutValues says whether the values of a statement are to blame for an error, so that it would come again.
+// IsAboutValues says whether an error was caused by the values of a statement, so that a retry would fail
+// again.
 func IsAboutValues(err error) bool {
 	if said := pq.As(err); said != nil {
 		const badData, brokenConstraint, pastLimit, raised = "22", "23", "54", "P0"

@@ -12,7 +12,7 @@ import (
 // MaxBatchBytes bounds a batch: a vector counts its bytes in 32 bits.
 const MaxBatchBytes = 1 << 30
 
-// Vector is what some rows have in a column: encoded values, null where a row has none.
+// Vector is the values of some rows in one column, encoded, with null where a row has none.
 type Vector struct {
 	data      []byte
 	ends      []uint32
@@ -106,7 +106,7 @@ func NewSplitter(fields []Field) *Splitter {
 	return s
 }
 
-// Split makes a batch hold one row, which is given by its encoded key and fields.
+// Split makes a batch hold a single row, given by its encoded key and fields.
 func (s *Splitter) Split(to *Batch, tuple, row []byte) {
 	if to.Columns == nil {
 		to.Columns = make([]Vector, len(s.fields))

@@ -9,7 +9,7 @@ import (
 	"aergo/repo/plumbing"
 )
 
-// CacheBytes bounds the columns that a process keeps, of all its open repositories together.
+// CacheBytes bounds the columns that a process caches, over all its open repositories.
 const CacheBytes = 128 << 20
 
 // shelf keeps the columns of several caches within one bound. It has two generations: a column that is used moves to the
@@ -54,7 +54,7 @@ func cacheOf(r *plumbing.Repository) *cache {
 // Forget drops the columns that an open repository keeps.
 func Forget(r *plumbing.Repository) { _ = cacheOf(r).Close() }
 
-// Close drops all columns, as the repository has it do when it is closed. It never fails.
+// Close drops all columns. The repository calls it when it is closed. It never fails.
 func (c *cache) Close() error {
 	c.shelf.mu.Lock()
 	defer c.shelf.mu.Unlock()
@@ -73,7 +73,7 @@ func (c *cache) drop() {
 func (c *cache) get(k cacheKey, under *erasure.Set) (Vector, bool) {
 	c.shelf.mu.Lock()
 	defer c.shelf.mu.Unlock()
-	if c.erasures != under { // erasures put other rows in the place of a hash
+	if c.erasures != under { // erasures put other rows instead of a hash
 		c.drop()
 		c.erasures = under
 	}

@@ -1,7 +1,8 @@
-// Package columnar reads tables column by column: only the fields that a question names, on all processors, and in
-// batches of some hundred rows. It leaves out rows that cannot fulfil a condition, adds up rows that agree in some
-// columns, and finds rows by their values. An open repository keeps the columns that were read last.
+// Package columnar reads tables column by column: only the fields that a query names, on all processors, in
+// batches of a few hundred rows. It filters rows, aggregates groups, and finds rows by their values. An
+// open repository caches the most recently read columns.
 //
-// Values compare as they do in SQL: see [Field.AppendKey]. A value that does not fit its column, such as an exception, is
-// irregular. The package refuses to judge those: their rows pass every condition, and are not added up. It knows no SQL.
+// Values compare as they do in SQL: see [Field.AppendKey]. A value that does not fit its column, such as an
+// exception, is irregular. The package does not judge those: their rows pass every condition, and are not
+// aggregated. It knows no SQL.
 package columnar

@@ -21,13 +21,13 @@ var operatorSigns = [...]string{"=", "<", "<=", ">", ">="}
 
 func (o Operator) String() string { return operatorSigns[o] }
 
-// OperatorOf returns the operator that a sign stands for, which has to be one of theirs.
+// OperatorOf returns the operator for a sign, which must be one of = < <= > >=.
 func OperatorOf(sign string) Operator { return Operator(slices.Index(operatorSigns[:], sign)) }
 
-// IsLowerBound says whether the operator asks for values from some one on.
+// IsLowerBound says whether the operator is > or >=.
 func (o Operator) IsLowerBound() bool { return o == Greater || o == AtLeast }
 
-// Condition compares the values of a column with others. Null fulfils none.
+// Condition compares the values of a column with given ones. Null never satisfies it.
 type Condition struct {
 	Column   int // among the fields that are read
 	Operator Operator
@@ -66,7 +66,7 @@ type filter struct {
 	key    []byte
 }
 
-// passes says whether a row fulfils all conditions, or has an irregular value in any column that is read.
+// passes says whether a row satisfies all conditions, or has an irregular value in any column that is read.
 func (f *filter) passes(b *Batch, row int) bool {
 	for column := range f.fields {
 		if b.IsIrregular(f.fields, column, row) {

@@ -7,12 +7,12 @@ import (
 	"slices"
 )
 
-// Hash finds the rows of a batch by their values in some columns. A join asks it at random places, and then waits for
-// memory most of the time. So it holds numbers of rows alone, which take a fraction of what a map does.
+// Hash finds the rows of a batch by their values in some columns. A join probes it at random, and mostly
+// waits for memory. So it holds only row numbers, which take a fraction of the space of a map.
 type Hash struct {
 	Batch *Batch
 
-	keys      Vector // of each row: those of its values, one behind the other
+	keys      Vector // of each row: the keys of its values, concatenated
 	seed      maphash.Seed
 	firsts    []int32 // for each key 1 + its first row, at its slot; a power of two of them, at least half of which are 0
 	next      []int32 // 1 + the row that follows each among those with its key; nil if no two have the same
@@ -22,8 +22,8 @@ type Hash struct {
 // HashRowBytes is what a Hash takes for each row, at most, beside the keys of its values.
 const HashRowBytes = 64
 
-// NewHash returns the hash of a batch that was read with some fields, by some of these. Without any it is by the
-// encoded keys of the rows.
+// NewHash indexes a batch that was read with these fields by the columns in by, or by the rows' encoded
+// keys if by is nil.
 func NewHash(b *Batch, fields []Field, by []int) *Hash {
 	h := &Hash{Batch: b, keys: b.Keys, seed: maphash.MakeSeed(), firsts: make([]int32, 2<<bits.Len(uint(b.Len())))}
 	if by != nil {
@@ -48,7 +48,7 @@ func NewHash(b *Batch, fields []Field, by []int) *Hash {
 	return h
 }
 
-// keysOf returns for each row the keys of its regular values in some columns, one behind the other.
+// keysOf returns for each row the keys of its regular values in some columns, concatenated.
 func keysOf(b *Batch, fields []Field, by []int) (keys Vector) {
 	var key []byte
 	for row := range b.Len() {
@@ -73,8 +73,8 @@ func (h *Hash) slot(key []byte) *int32 {
 	}
 }
 
-// AppendRows appends, in their order, the rows whose values have these keys, one behind the other, and those that have
-// an irregular value in one of the columns.
+// AppendRows appends, in order, the rows whose concatenated value keys equal key, and those with an
+// irregular value in one of the columns.
 func (h *Hash) AppendRows(dst []int32, key []byte) []int32 {
 	start := len(dst)
 	for n := *h.slot(key); n != 0; n = h.next[n-1] {

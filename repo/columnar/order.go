@@ -16,7 +16,7 @@ type Field struct {
 	Type  value.Type
 }
 
-// IsNull says whether a value of a vector stands for none.
+// IsNull says whether a value of a vector is null.
 func IsNull(enc []byte) bool {
 	k := value.KindOf(enc)
 	return k == value.KindNull || k == value.KindAbsent || k == value.KindInvalid
@@ -50,9 +50,9 @@ const (
 // FirstKey is above the key of null, and below all others.
 const FirstKey = "\x01"
 
-// AppendKey appends the key of a regular value. Keys sort as the values do, equal values have the same one, and no key
-// begins with another one. Null is first. Numbers go by their amount, and in a column of anything texts come behind
-// them; dates go by their moments, and all else by its bytes.
+// AppendKey appends the sort key of a regular value. Keys sort as their values do, equal values have equal
+// keys, and no key is a prefix of another. Null comes first. Numbers sort numerically, and before texts in
+// a column of any type. Dates sort by time, and everything else by its bytes.
 func (f *Field) AppendKey(dst, enc []byte) []byte {
 	if f.IsByAmount() {
 		if coefficient, scale, ok := value.AsSmall(enc); ok {
@@ -78,7 +78,7 @@ func (f *Field) AppendKey(dst, enc []byte) []byte {
 	return f.AppendTextKey(dst, value.AppendPlain(nil, enc))
 }
 
-// IsByAmount says whether the column sorts numbers by their amount. False is 0 there, and true 1.
+// IsByAmount says whether the column sorts numbers numerically. False counts as 0, and true as 1.
 func (f *Field) IsByAmount() bool {
 	return f.Type.IsNumber() || f.Type == value.TypeAny || f.Type == value.TypeBool
 }
@@ -120,7 +120,7 @@ func appendAmount(dst, coefficient []byte, scale int) []byte {
 	return append(dst, invert)
 }
 
-// appendEscaped appends the key of a text: its bytes, with 0xff behind each zero, and two zeros.
+// appendEscaped appends the key of a text: its bytes, with 0xff after each zero, and two zeros.
 func appendEscaped(dst, text []byte) []byte {
 	dst = append(dst, tagText)
 	for {

@@ -13,8 +13,8 @@ type Table struct {
 	shown bool
 }
 
-// NewTable returns a table whose fields are named by the IDs of their columns or, if shown, as the schema shows them.
-// Columns that are read as they are shown are not kept.
+// NewTable returns a table whose fields are named by column IDs or, if shown, as the schema shows them.
+// Columns that are read as shown are not cached.
 func NewTable(rows *query.TableReader, shown bool) *Table {
 	return &Table{rows: rows, shown: shown && rows.Schema != nil}
 }
@@ -27,15 +27,15 @@ func (t *Table) show(stored []byte) []byte {
 	return stored
 }
 
-// A reader begins with few rows, since a question may want no more, and takes twice as many each time. Behind
+// A reader begins with few rows, since a question may want no more, and takes twice as many each time. After
 // lastBatchRows it takes whole parts of the tree.
 const (
 	firstBatchRows = 8
 	lastBatchRows  = 128
 )
 
-// Reader reads some columns of a table, in the order of the keys. A search goes on from where the last one ended, so
-// that those of a join find most nodes on their way. It is for one goroutine.
+// Reader reads some columns of a table in key order. Each search continues from where the last one ended,
+// so the searches of a join reuse most nodes. It is for one goroutine.
 type Reader struct {
 	ctx      context.Context
 	table    *Table
@@ -54,7 +54,8 @@ type Reader struct {
 	parts  *scan // nil unless it has come to whole parts
 }
 
-// NewReader returns a reader of some fields that has nothing to read yet. ctx bounds all reading.
+// NewReader returns a reader of some fields. It returns no rows until Range or Keys is called. ctx bounds
+// all reading.
 func (t *Table) NewReader(ctx context.Context, fields []Field) *Reader {
 	return &Reader{
 		ctx: ctx, table: t, splitter: NewSplitter(fields), filter: filter{fields: fields},
@@ -74,7 +75,7 @@ func (r *Reader) Range(from, to []byte, backwards bool, where []Condition) {
 	}
 }
 
-// Keys is Range for the rows of some encoded keys, which come in the order of these.
+// Keys is like Range, for the rows with these encoded keys, in this order.
 func (r *Reader) Keys(tuples [][]byte, where []Condition) {
 	r.Stop()
 	r.filter.where, r.tuples = where, tuples
@@ -91,7 +92,7 @@ func (r *Reader) Stop() {
 // Read returns how many rows the reader has looked at in all searches.
 func (r *Reader) Read() uint64 { return r.read }
 
-// Next returns the next rows, which are valid until the next call, and nil behind the last.
+// Next returns the next rows, which are valid until the next call, and nil after the last.
 func (r *Reader) Next() (*Batch, error) {
 	for {
 		b, err := r.next()
@@ -104,7 +105,7 @@ func (r *Reader) Next() (*Batch, error) {
 	}
 }
 
-// next is Next, but for that no row of a batch may have passed.
+// next is like Next, but may return an empty batch.
 func (r *Reader) next() (*Batch, error) {
 	if r.ok && !r.back && r.size > lastBatchRows {
 		r.parts, r.ok = newScan(r, r.cursor.Tuple(), r.to), false

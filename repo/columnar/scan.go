@@ -63,7 +63,7 @@ func newScan(r *Reader, from, to []byte) *scan {
 	return s
 }
 
-// next returns the rows of the next part, nil behind the last, and how many more rows were looked at.
+// next returns the rows of the next part, nil after the last, and how many more rows were looked at.
 func (s *scan) next() (b *Batch, read int, err error) {
 	for {
 		if err := s.workAhead(); err != nil || len(s.tasks) == 0 {

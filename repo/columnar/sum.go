@@ -9,8 +9,8 @@ import (
 	"aergo/contract/value"
 )
 
-// Function is what a measure makes of the rows of a group. All but Rows leave out null, and all but Rows and Count are
-// null if nothing is left.
+// Function is an aggregate function. All but Rows ignore nulls, and all but Rows and Count are null if no
+// value remains.
 type Function uint8
 
 // The functions.
@@ -42,12 +42,12 @@ const (
 	maxGroupBytes = 64 << 20
 )
 
-// ErrNoSummary says that rows are not added up: they have irregular values, or make too many groups.
+// ErrNoSummary says that rows cannot be aggregated: they have irregular values, or form too many groups.
 var ErrNoSummary = errors.New("the rows cannot be added up")
 
-// Summary reads the rest of the search, and returns a row for each group of rows whose values in some columns are
-// written alike. That row is the first of its group, with a column for each measure behind the fields. Groups are in
-// the order of these rows. The summary takes about maxBytes at most.
+// Summary reads the rest of the search, and returns one row for each group of rows whose values in the
+// columns by are identical. It is the first row of its group, with a column for each measure after the
+// fields. Groups come in the order of these rows. The summary takes at most about maxBytes.
 func (r *Reader) Summary(by []int, measures []Measure, maxBytes int) (*Batch, error) {
 	s := newSummary(r.filter.fields, by, measures, maxBytes)
 	for {
@@ -218,7 +218,7 @@ func (s *summary) hasTies() bool {
 	return false
 }
 
-// finish writes the measures behind the first rows.
+// finish writes the measures after the first rows.
 func (s *summary) finish() (*Batch, error) {
 	if s.hasTies() {
 		return nil, ErrNoSummary

@@ -5,8 +5,8 @@ import (
 	"unicode/utf8"
 )
 
-// A Finder looks for one text anywhere in others, whatever their capitals and accents are. Unlike a Pattern it knows no words
-// and no syntax: every character stands for itself. It is not for several goroutines at once.
+// A Finder looks for one text anywhere in others, ignoring case and accents. Unlike a Pattern it has no
+// words and no syntax: every character is literal. It is not safe for concurrent use.
 type Finder struct {
 	wanted, folded []byte
 }
@@ -14,13 +14,13 @@ type Finder struct {
 // NewFinder returns a Finder of a text.
 func NewFinder(text string) *Finder { return &Finder{wanted: AppendFolded(nil, []byte(text))} }
 
-// In says whether a text has what is looked for.
+// In says whether a text contains the one that is looked for.
 func (f *Finder) In(text []byte) bool {
 	f.folded = AppendFolded(f.folded[:0], text)
 	return bytes.Contains(f.folded, f.wanted)
 }
 
-// AppendFolded appends a text as a Finder compares it: without capitals and accents.
+// AppendFolded appends a text as a Finder compares it: in lower case and without accents.
 func AppendFolded(dst, text []byte) []byte {
 	for rest := decomposed(text); len(rest) > 0; {
 		if c := rest[0]; c < utf8.RuneSelf { // most are, and tables are searched by the million

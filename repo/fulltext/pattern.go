@@ -9,10 +9,11 @@ import (
 	"unicode"
 )
 
-// MaxWords bounds those of a pattern.
+// MaxWords bounds the words of a pattern.
 const MaxWords = 64
 
-// Pattern is what is looked for: any of its alternatives, of which each wants all of its phrases. One without words finds nothing.
+// Pattern matches if any of its alternatives does, and an alternative if all its phrases do. A pattern
+// without words matches nothing.
 type Pattern struct {
 	Alternatives [][]Phrase
 }
@@ -23,8 +24,8 @@ type Phrase struct {
 	IsOpen bool     // the last one may go on
 }
 
-// Parse reads a pattern: words, "phrases in quotes", a * behind either for what begins so, and OR between them. Words that
-// hang together, as in e-mail, are a phrase.
+// Parse parses a pattern: words, "phrases in quotes", a * after either for a prefix, and OR between them.
+// Words that are joined, as in e-mail, are a phrase.
 func Parse(text string) (*Pattern, error) {
 	p := &Pattern{}
 	var all []Phrase
@@ -61,7 +62,7 @@ func Parse(text string) (*Pattern, error) {
 	return p, nil
 }
 
-// cutPiece cuts a text behind the quotes that it begins with and their star, or else before the next space or quote.
+// cutPiece cuts a text after the quotes that it begins with and their star, or else before the next space or quote.
 func cutPiece(text string) (piece, rest string, err error) {
 	if inner, ok := strings.CutPrefix(text, `"`); ok {
 		_, rest, ok = strings.Cut(inner, `"`)
@@ -87,7 +88,8 @@ const (
 	usualWords  = 32
 )
 
-// Rank returns how well the texts of a row fit the pattern, and 0 if they do not. More hits, in fewer words, give more.
+// Rank returns how well the texts of a row match the pattern, or 0 if they do not. More hits in fewer words
+// rank higher.
 func (p *Pattern) Rank(texts ...[]byte) float64 {
 	var searches []search
 	for _, phrases := range p.Alternatives {

@@ -12,7 +12,7 @@ import (
 	"golang.org/x/text/unicode/norm"
 )
 
-// Version changes with the words that a text has. Indexes of another one are of no use.
+// Version changes whenever texts are split into words differently. Indexes of another version are unusable.
 const Version = "1 " + unicode.Version + " " + norm.Version
 
 // Words returns the words of a text, folded: runs of letters and digits, and each character of scripts that write no spaces. A
@@ -53,7 +53,7 @@ func Words(text []byte) iter.Seq[[]byte] {
 	}
 }
 
-// decomposed returns a text in which accents stand behind their letters, and ligatures are taken apart.
+// decomposed returns a text in which accents stand after their letters, and ligatures are taken apart.
 func decomposed(text []byte) []byte {
 	if norm.NFKD.QuickSpan(text) == len(text) {
 		return text

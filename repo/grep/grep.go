@@ -1,4 +1,4 @@
-// Package grep finds the cells of rows that have a text anywhere in them.
+// Package grep finds the cells that contain a text.
 //
 // It keeps no index, and reads no table: its callers bring the rows.
 package grep
@@ -12,7 +12,8 @@ import (
 	rowkey "aergo/repo/state/key"
 )
 
-// Cells returns a function that tells of each cell of a row in which a text is found, and of its key as a field without a name.
+// Cells returns a function that calls found for each cell of a row in which the finder finds its text. A
+// match in the key is reported as a field without a name.
 func Cells(finder *fulltext.Finder, found func(tableName, key string, field value.Field) error) func(query.Row) error {
 	var plain []byte
 	return func(row query.Row) error {

@@ -73,7 +73,7 @@ type place struct {
 	from, to uint32
 }
 
-// add takes the data with one more entry behind them, or with none.
+// add takes the data with one more entry after them, or with none.
 func (s *sorter) add(data []byte) {
 	if len(data) > len(s.data) {
 		var head [16]byte

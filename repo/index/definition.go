@@ -36,8 +36,8 @@ type Definition struct {
 	isOfWords bool
 }
 
-// Of returns the indexes of a table: those that its schema declares, then those of its rules. One whose column is gone,
-// as after a merge, is none. The schema may be nil.
+// Of returns the indexes of a table: those that its schema declares, then those of its rules. An index
+// whose column is gone, as can happen in a merge, is left out. The schema may be nil.
 func Of(name string, s *table.Schema) []Definition {
 	if s.IsOpen() || len(s.Key) == 0 {
 		return nil
@@ -87,7 +87,7 @@ func (d *Definition) id(erased object.Hash) object.Hash {
 }
 
 // An entry is the keys of a row's values (see columnar.Field.AppendKey), each cut to maxKeyBytes, then the encoded key
-// of the row, and its length in two bytes. A row with an irregular value has irregularMark in the place of all keys. One
+// of the row, and its length in two bytes. A row with an irregular value has irregularMark instead of all keys. One
 // with null in the first column has no entry.
 const (
 	maxKeyBytes   = 128
@@ -125,7 +125,7 @@ func (d *Definition) entriesOf(b *columnar.Batch, row int) [][]byte {
 	return nil
 }
 
-// tupleOf returns the encoded key of an entry's row, and false if it is no entry.
+// tupleOf returns the encoded key of an entry's row, and false if it is not an entry.
 func tupleOf(entry []byte) ([]byte, bool) {
 	end := len(entry) - 2
 	if end < 0 || int(binary.BigEndian.Uint16(entry[end:])) > end {
@@ -136,13 +136,13 @@ func tupleOf(entry []byte) ([]byte, bool) {
 
 // Search asks for rows by the keys of their values: see columnar.Field.AppendKey.
 type Search struct {
-	// Equal has, for each of the first columns, the keys of which a row is to have one.
+	// Equal lists, for each of the leading columns, the keys that a row may have there.
 	Equal [][][]byte
-	// From and To are the least and the greatest key that it is to have in the next column; nil for any.
+	// From and To are the least and the greatest key in the next column; nil for no bound.
 	From, To []byte
 }
 
-// maxSpans bounds the spans of a search, if columns behind the first would make more.
+// maxSpans bounds the spans of a search, if columns after the first would make more.
 const maxSpans = 1024
 
 // spans returns where the entries of the rows lie, with those of irregular values.

@@ -36,7 +36,7 @@ type entry struct {
 	gone  bool
 }
 
-// entries returns the next of some ascending entries, which is valid until the next call. Behind the last one its bytes
+// entries returns the next of some ascending entries, which is valid until the next call. After the last one its bytes
 // are nil.
 type entries func() (entry, error)
 
@@ -79,7 +79,7 @@ func writeFile(to io.Writer, seal object.Hash, next entries) error {
 	return w.Flush()
 }
 
-// appendShortened appends an entry as it stands behind another one in a block.
+// appendShortened appends an entry as it follows another one in a block.
 func appendShortened(block, last []byte, e entry) []byte {
 	shared := 0
 	for shared < len(last) && shared < len(e.bytes) && last[shared] == e.bytes[shared] {

@@ -22,7 +22,7 @@ func unavailable(cause error) error { return fmt.Errorf("%w: %w", ErrUnavailable
 // IsKept says whether a repository has a place for indexes.
 func IsKept(r *plumbing.Repository) bool { return r.Opts.DerivedPath != "" }
 
-// Finder looks into indexes, and keeps them open. It is for one goroutine. The zero Finder is ready.
+// Finder searches indexes, and keeps them open. It is for one goroutine. The zero Finder is ready to use.
 type Finder struct {
 	open map[object.Hash]*index // by the IDs of their definitions
 }
@@ -68,12 +68,12 @@ type Lookup struct {
 	folder folder
 }
 
-// In returns an index, which is one that Of has returned for the table. It reads nothing yet.
+// In returns the lookup for an index that Of or OfWords has returned for the table. It reads nothing yet.
 func (f *Finder) In(t *query.TableReader, d *Definition) *Lookup {
 	return &Lookup{finder: f, table: t, def: d, folder: folderOf(t.Repository(), d, t.Erasures)}
 }
 
-// Prepare does what the first search would have to: it makes the index, or brings it to the table's state.
+// Prepare builds or updates the index now, so that the first search need not.
 func (l *Lookup) Prepare(ctx context.Context) error {
 	_, err := l.index(ctx)
 	return err
@@ -82,7 +82,7 @@ func (l *Lookup) Prepare(ctx context.Context) error {
 func (l *Lookup) index(ctx context.Context) (*index, error) {
 	f := l.finder
 	if x := f.open[l.folder.id]; x != nil {
-		// A finder that lives long begins anew now and then, so that what has changed comes out of memory into a file.
+		// A finder that lives long begins again now and then, so that what has changed comes out of memory into a file.
 		if x.behind < x.opened+moreRows && x.advance(ctx, l.table, fewRows) {
 			return x, nil
 		}
@@ -101,8 +101,8 @@ func (l *Lookup) index(ctx context.Context) (*index, error) {
 	return x, nil
 }
 
-// Find returns the encoded keys of the rows that a search may be about, ascending, and false if there are more than most.
-// Those with an irregular value are always among them.
+// Find returns the encoded keys of the rows that may match a search, ascending, and false if there are more
+// than most. Rows with an irregular value are always included.
 func (l *Lookup) Find(ctx context.Context, s Search, most int) (tuples [][]byte, ok bool, err error) {
 	for range 2 {
 		x, err := l.index(ctx)

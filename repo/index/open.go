@@ -14,8 +14,8 @@ import (
 	"aergo/repo/state"
 )
 
-// What a difference costs is not known before it is read. So all files are tried for a difference of few rows, then
-// for one of more, and the newest for one that still costs less than to read the table.
+// The size of a difference is unknown until it is read. So all files are tried with a small limit, then
+// with a larger one, and finally the newest with a limit that is still cheaper than reading the table.
 const (
 	fewRows  = 256
 	moreRows = 8192
@@ -53,7 +53,7 @@ type opener struct {
 	def    *Definition
 }
 
-// bring returns the index of a state from the files of any other one, or makes it anew.
+// bring returns the index of a state from the files of any other one, or makes it again.
 func (o opener) bring(ctx context.Context, t *query.TableReader) (*index, error) {
 	count, err := t.Count(ctx, nil, nil)
 	if err != nil {
@@ -148,8 +148,9 @@ func (o opener) files(n name, tree state.Tree) (*index, error) {
 // errTooFar ends a difference.
 var errTooFar = errors.New("the states differ in too many rows")
 
-// advance brings an index to the state of a table, and says whether it could: they differ in so many rows at most, and
-// its own state can still be read. What is wrong with the table's comes out when its rows are read.
+// advance brings an index to the state of a table. It returns false if the two states differ in more than
+// most rows, or if its own state is no longer readable. Errors in the table's state surface when its rows
+// are read.
 func (x *index) advance(ctx context.Context, t *query.TableReader, most int) bool {
 	tree, rows := t.State()
 	if tree.Root() == x.tree.Root() {

@@ -79,8 +79,8 @@ func wanted(ctx context.Context, r *plumbing.Repository) (map[object.Hash]folder
 // usualDerivedFolder is where the command line keeps derived data, in the folder of a repository.
 const usualDerivedFolder = "derived"
 
-// Forget removes all that queries have kept of the values of a repository: the files of all indexes, and the columns in
-// memory. A query that runs meanwhile may make new ones.
+// Forget removes every value of the repository that queries have cached: all index files, and the columns
+// in memory. A query that runs meanwhile may create new ones.
 func Forget(r *plumbing.Repository) error {
 	columnar.Forget(r)
 

@@ -17,7 +17,7 @@ func OfWords(name string, fields []columnar.Field) *Definition {
 	return &Definition{Table: name, fields: fields, isOfWords: true}
 }
 
-// wordEntries returns an entry for each word of a row, ascending: the word and a zero in the place of keys. A row with a long
+// wordEntries returns an entry for each word of a row, ascending: the word and a zero instead of keys. A row with a long
 // value, of which it holds the name only, is irregular.
 func (d *Definition) wordEntries(b *columnar.Batch, row int) (all [][]byte) {
 	tuple := b.Keys.At(row)
@@ -47,8 +47,8 @@ func (d *Definition) wordEntries(b *columnar.Batch, row int) (all [][]byte) {
 	return slices.CompactFunc(all, bytes.Equal)
 }
 
-// FindWords is Find for the rows that may fit a pattern, in an index of OfWords. A word that more rows have than most is not
-// looked at, as long as another one is rarer.
+// FindWords is like Find, for the rows that may match a pattern in an index of OfWords. A word in more than
+// most rows is ignored, as long as another is rarer.
 func (l *Lookup) FindWords(ctx context.Context, p *fulltext.Pattern, most int) (tuples [][]byte, ok bool, err error) {
 	for _, phrases := range p.Alternatives {
 		found, ok, err := l.findAll(ctx, phrases, most)

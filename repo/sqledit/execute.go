@@ -34,7 +34,8 @@ type Effect struct {
 	Lost      []string `json:",omitempty"` // values that have gone with a column, in words
 }
 
-// Affected returns the rows that other databases count: an INSERT does not count those that it has left as they are.
+// Affected returns the row count that other databases report: an INSERT does not count rows that it left
+// unchanged.
 func (e Effect) Affected() uint64 {
 	if e.Statement == dialect.Insert.String() {
 		return e.Rows - e.Unchanged
@@ -48,15 +49,15 @@ type Request struct {
 	At  string // revision of tables that state none, for queries alone
 	// Params are the values of :id, $1 and ? in Before and SQL. Each has to be used.
 	Params []param.Param `json:",omitempty"`
-	// Before runs first, and what it answers and changes is told to nobody: for whoever has an open transaction at hand, and
-	// goes on with it.
+	// Before runs first, and its answers and effects are not reported. It lets a caller continue an open
+	// transaction.
 	Before string
 	DryRun bool // keep nothing; a transaction may stay open
-	// LeftOut asks for a row behind each statement that has left out exceptions: see sqlquery.Row.
+	// LeftOut asks for a row after each statement that has left out exceptions: see sqlquery.Row.
 	LeftOut bool `json:",omitempty"`
 }
 
-// IsQuery says whether a script has queries only, or is none.
+// IsQuery says whether a script consists of queries only, or is invalid.
 func IsQuery(sql string) bool {
 	script, _, err := dialect.Parse(sql)
 	return err != nil || !slices.ContainsFunc(script, changes)
@@ -64,8 +65,8 @@ func IsQuery(sql string) bool {
 
 func changes(st *dialect.Statement) bool { return st.Verb() != dialect.Select }
 
-// Execute runs the statements of a script, calls fn with the answers to queries in it, and makes pending what the others
-// change. If one fails, nothing has changed. A script of queries alone waits for nobody.
+// Execute runs the statements of a script. It calls fn with the answers to queries, and makes all changes
+// pending. If a statement fails, nothing changes. A script of queries alone takes no lock.
 func Execute(ctx context.Context, r *plumbing.Repository, source sqlquery.Source, req Request, fn func(sqlquery.Row) error) (Executed, error) {
 	before, names, err := dialect.Parse(req.Before)
 	if err != nil {
@@ -161,7 +162,7 @@ type answerer interface {
 	Refresh()
 }
 
-// newExecutor returns one that still needs a context and an answerer.
+// newExecutor returns an executor that still needs a context and an answerer.
 func newExecutor(s *edit.Script, source sqlquery.Source) *executor {
 	return &executor{
 		script: s, source: source, fn: ignore, tables: map[string]string{}, keys: map[string]func() string{},
@@ -169,7 +170,7 @@ func newExecutor(s *edit.Script, source sqlquery.Source) *executor {
 	}
 }
 
-// state is what the present statement sees, however much of it has been done.
+// state returns the state that the current statement sees, which does not include its own changes.
 func (x *executor) state() (query.Snapshot, error) {
 	if !x.pinned {
 		now, err := x.script.State()
@@ -181,7 +182,7 @@ func (x *executor) state() (query.Snapshot, error) {
 	return x.now, nil
 }
 
-// changed has the next statement see what was done.
+// changed makes the next statement see the changes so far.
 func (x *executor) changed() {
 	if x.pinned {
 		x.pinned = false
@@ -257,7 +258,7 @@ func (x *executor) change(st *dialect.Statement) error {
 	return nil
 }
 
-// about says which statement an error is about, unless it says so itself.
+// about adds the position of a statement to an error that has none.
 func (x *executor) about(st *dialect.Statement, err error) error {
 	if e := new(dialect.Error); err == nil || errors.As(err, &e) || x.ctx.Err() != nil {
 		return err
@@ -280,7 +281,7 @@ func (x *executor) about(st *dialect.Statement, err error) error {
 	return e
 }
 
-// explain gives the operations of transactions that were taken back.
+// explain answers EXPLAIN with the operations of transactions that were rolled back.
 func (x *executor) explain(transactions [][]table.Spec) error {
 	err := x.fn(sqlquery.Row{Columns: []sqlquery.Column{
 		{Name: "transaction", Type: value.TypeInteger}, {Name: "operation", Type: value.TypeText}, {Name: "table", Type: value.TypeText},

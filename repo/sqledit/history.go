@@ -11,7 +11,7 @@ import (
 	"aergo/repo/sqlquery/param"
 )
 
-// maxAskingAgain bounds how long others wait while the queries of a transaction are asked again.
+// maxAskingAgain bounds how long others wait while the queries of a transaction are run again.
 const maxAskingAgain = time.Second
 
 // again runs the statements on another base.
@@ -70,7 +70,7 @@ type step struct {
 // stepBytes is about what a step takes beside its text and values.
 const stepBytes = 256
 
-// add notes a statement, unless all would take more than so many bytes.
+// add records a statement, or gives up the history if it would exceed mostBytes.
 func (h *history) add(sql string, params []param.Param, changes bool, mostBytes int64) *step {
 	s := &step{sql: sql, params: pack(params), changes: changes}
 	s.answer.SetSeed(h.seed)
@@ -87,7 +87,8 @@ func (h *history) add(sql string, params []param.Param, changes bool, mostBytes 
 	return s
 }
 
-// cut forgets the changes behind so many steps. Queries among them may have seen these, and cannot be asked again.
+// cut forgets all but the first steps. Queries among the rest may have seen changes that are gone, and
+// cannot be run again.
 func (h *history) cut(steps int) {
 	if h.isLost {
 		return

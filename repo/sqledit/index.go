@@ -15,7 +15,7 @@ import (
 	"aergo/repo/sqlquery/dialect"
 )
 
-// createIndex declares an index. One that is unique is the rule of that name.
+// createIndex declares an index. A unique index is a rule of that name.
 func (x *executor) createIndex(st *dialect.Statement, effect *Effect) error {
 	d := st.Definition()
 	t, err := x.target(st)
@@ -50,7 +50,7 @@ func (x *executor) createIndex(st *dialect.Statement, effect *Effect) error {
 	return x.changeSchema(st, req, effect)
 }
 
-// spelled returns the name of a column as its table has it, whatever its capitals are.
+// spelled returns the name of a column as its table spells it, ignoring case.
 func spelled(s *table.Schema, name string) string {
 	if _, ok := s.Column(name); ok || s == nil {
 		return name
@@ -61,7 +61,8 @@ func spelled(s *table.Schema, name string) string {
 	return name
 }
 
-// freeName returns the name that Postgres would give an index. Two branches that make the same one agree in it.
+// freeName returns the name that Postgres would give an index, so two branches that make the same index
+// agree on it.
 func freeName(tableName string, columns []string, had []index.Definition) string {
 	first := tableName + "_" + strings.Join(columns, "_") + "_idx"
 	name := first
@@ -103,7 +104,7 @@ func (x *executor) dropIndex(st *dialect.Statement, effect *Effect) error {
 	return x.changeSchema(st, req, effect)
 }
 
-// indexesCalled returns the indexes of a name that a table has, or that any has if its name is empty.
+// indexesCalled returns the indexes of a name in a table, or in all tables if tableName is empty.
 func (x *executor) indexesCalled(name, tableName string) (found []index.Definition, err error) {
 	all, err := x.source.Tables(x.ctx, "")
 	if err != nil {
@@ -126,8 +127,8 @@ func (x *executor) indexesCalled(name, tableName string) (found []index.Definiti
 	return found, nil
 }
 
-// prepareIndexes makes the entries of the indexes that a script has created, so that the first query need not. The
-// script has happened by now, and holds no lock. What fails here is left to that query.
+// prepareIndexes builds the indexes that a script has created, so that the first query need not. The script
+// is done by now, and holds no lock. If this fails, that query tries again.
 func prepareIndexes(ctx context.Context, source sqlquery.Source, effects []Effect) {
 	var finder index.Finder
 	defer finder.Close()

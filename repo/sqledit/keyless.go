@@ -7,7 +7,7 @@ import (
 	rowkey "aergo/repo/state/key"
 )
 
-// newKey returns a key for a row behind all others in a table whose files show none.
+// newKey returns a key that sorts after all others, for a table whose files show no key.
 func (x *executor) newKey(t target) ([]rowkey.Component, error) {
 	if x.keys[t.name] == nil {
 		last, err := x.lastKey(t.name)
@@ -19,7 +19,8 @@ func (x *executor) newKey(t target) ([]rowkey.Component, error) {
 	return []rowkey.Component{rowkey.Text(x.keys[t.name]())}, nil
 }
 
-// lastKey returns the highest key of a table that begins with a digit, as those do that aergo makes; empty if it has none.
+// lastKey returns the highest key of a table that begins with a digit, as generated keys do, or "" if there
+// is none.
 func (x *executor) lastKey(tableName string) (string, error) {
 	now, err := x.script.State()
 	if err != nil {

@@ -7,8 +7,9 @@ import (
 	"aergo/repo/sqlquery/param"
 )
 
-// packed is the parameters of a statement in one piece of memory, which takes a fifth of what they do by themselves: a
-// transaction keeps all values of a COPY. Each is a byte for Untyped, then its name and its value behind their lengths.
+// packed is the parameters of a statement in one allocation, at a fifth of their usual size: a transaction
+// keeps all values of a COPY. Each is a byte for Untyped, then its name and its value, prefixed by their
+// lengths.
 type packed []byte
 
 func pack(params []param.Param) packed {
@@ -37,7 +38,7 @@ func (p packed) unpack() []param.Param {
 	return params
 }
 
-// cut returns the bytes behind the length with which p begins, and what follows them.
+// cut returns the length-prefixed bytes that p begins with, and the rest.
 func (p packed) cut() (first []byte, rest packed) {
 	length, from := binary.Uvarint(p)
 	to := from + int(length)

@@ -30,8 +30,9 @@ func (x *executor) touch(st *dialect.Statement, t target, key []rowkey.Component
 	return nil
 }
 
-// returning answers the RETURNING of a statement that has run. It reads the rows again, so that they are what the table has made of
-// them, and gives them in the order in which they were written. It gives none unless it can give all.
+// returning answers the RETURNING of a statement that has run. It reads the rows back, so that they show
+// what the table stored, and returns them in the order in which they were written. It returns all of them
+// or none.
 func (x *executor) returning(st *dialect.Statement) error {
 	if st.Verb() != dialect.Delete {
 		x.changed()

@@ -60,8 +60,8 @@ func (x *executor) insert(st *dialect.Statement, effect *Effect) error {
 	})
 }
 
-// add adds a row with values for columns. Others get their defaults, also in a row that takes the place of another one; what is
-// NULL in the statement stays so.
+// add inserts a row with values for some columns. Other columns get their defaults, even when the row
+// replaces another. An explicit NULL stays NULL.
 func (x *executor) add(st *dialect.Statement, t target, columns []string, values [][]byte, effect *Effect) error {
 	spec := table.Spec{Code: table.Insert, Table: t.name, Whole: true}
 	for i, name := range columns {
@@ -194,8 +194,8 @@ func (x *executor) set(st *dialect.Statement, t target, sets []string, found [][
 	return x.writeRow(st, t, key, specs...)
 }
 
-// changesOf returns the key of a row that was found, and the operations that set columns of it. What adds to a number becomes an
-// incr, which holds beside those of other branches.
+// changesOf returns the key of a row that was found, and the operations that set its columns. An addition
+// to a number becomes an incr, which merges with those of other branches.
 func (x *executor) changesOf(st *dialect.Statement, t target, sets []string, found [][]byte) ([]rowkey.Component, []table.Spec, error) {
 	key, err := decodeKey(found[0])
 	if err != nil {
@@ -235,7 +235,7 @@ func (x *executor) changesOf(st *dialect.Statement, t target, sets []string, fou
 	return key, specs, err
 }
 
-// move returns the operations that give a row another key, and do others to it behind that.
+// move returns the operations that give a row another key, followed by further operations on it.
 func (x *executor) move(st *dialect.Statement, t target, key []rowkey.Component, values map[string][]byte, then []table.Spec) ([]table.Spec, error) {
 	fields, _, err := x.script.Row(t.name, key)
 	if err != nil {

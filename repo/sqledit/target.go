@@ -25,7 +25,7 @@ type target struct {
 	defaults []value.Field // by the names of their columns
 }
 
-// target returns the table that a statement names. Capitals do not count in SQL, unless tables differ by them alone.
+// target returns the table that a statement names. Case is ignored, unless two tables differ by it alone.
 func (x *executor) target(st *dialect.Statement) (target, error) {
 	name, known := x.tables[st.Target()]
 	if !known {
@@ -68,8 +68,8 @@ func (x *executor) find(name string) (string, error) {
 	return same[0], nil
 }
 
-// column returns the type that values of a column have to have, and whether that is fixed: a type that was found in the
-// data grows with them.
+// column returns the type of a column, and whether it is fixed. A type that was inferred from the data
+// widens with it.
 func (t target) column(name string) (typ value.Type, fixed bool) {
 	c, ok := t.schema.Column(name)
 	return c.Type, ok && !c.Found
@@ -85,7 +85,7 @@ func (t target) kinds(columns []string) []dialect.Kind {
 	return kinds
 }
 
-// fit returns a value as a column takes it: '5' for a number where the column has numbers, and 1 for true.
+// fit converts a value for a column: '5' to a number where the column has numbers, and 1 to true.
 func (t target) fit(st *dialect.Statement, name string, enc []byte) ([]byte, error) {
 	typ, fixed := t.column(name)
 	if typ.Fits(enc) {
@@ -107,7 +107,7 @@ func (t target) fit(st *dialect.Statement, name string, enc []byte) ([]byte, err
 	return nil, st.ErrorIn(name, "aergo schema "+t.name+" shows the columns", "%s has values of type %s, and '%.40s' is not one", name, typ, plain)
 }
 
-// keyOf returns the key of a row whose fields in the key are given, nil for one that is missing.
+// keyOf returns the key of a row from the values of its key columns.
 func (t target) keyOf(st *dialect.Statement, values map[string][]byte) ([]rowkey.Component, error) {
 	var key []rowkey.Component
 	for _, name := range t.key {
@@ -128,8 +128,8 @@ func (t target) keyOf(st *dialect.Statement, values map[string][]byte) ([]rowkey
 	return key, nil
 }
 
-// withoutKey is the error about a row that lacks a column of its key. Other databases number such rows; here two branches would
-// give one number to different rows.
+// withoutKey is the error for a row that lacks a key column. Other databases number such rows; here two
+// branches would give the same number to different rows.
 func (t target) withoutKey(st *dialect.Statement, name string) error {
 	help := "the key of " + t.name + " is " + strings.Join(t.key, ", ")
 	if typ, _ := t.column(name); typ == value.TypeInteger && len(t.key) == 1 {

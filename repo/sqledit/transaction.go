@@ -31,9 +31,10 @@ type Options struct {
 	MemoryBytes, WriteBytes int64
 }
 
-// Transaction runs statements one by one, for a client that takes its time. They see one state with their own changes, which
-// stay in memory until WriteTo: no lock is held. It is for one goroutine, on which the answer to a query may be under way while
-// other statements run. After a change has failed, only Return makes it useful again.
+// Transaction runs statements one by one, for a client that may take its time. They see one state plus
+// their own changes, which stay in memory until WriteTo, so no lock is held. It is for one goroutine, which
+// may run other statements while the answer to a query is suspended. After a failed change it is unusable
+// until Return.
 type Transaction struct {
 	ctx  context.Context
 	opts Options
@@ -89,16 +90,16 @@ func parseOne(sql string, params []param.Param) (statement, error) {
 	return statement{st, names}, nil
 }
 
-// Description is what is known of a statement before it runs.
+// Description is what is known about a statement before it runs.
 type Description struct {
 	Verb    string // SELECT, INSERT, CREATE TABLE and so on
 	Changes bool
 	Columns []sqlquery.Column // nil if it answers with no rows
-	// Params have the types that their places ask for: text where none does, any where every value fits.
+	// Params have the types that their uses expect: text if none does, any if every value fits.
 	Params []sqlquery.Column
 }
 
-// Describe looks at a statement, and does not run it. Parameters that have values count with the types of these.
+// Describe describes a statement without running it. Parameters that have values take the types of those.
 func (t *Transaction) Describe(ctx context.Context, sql string, params []param.Param) (Description, error) {
 	st, err := parseOne(sql, params)
 	if err != nil {
@@ -167,7 +168,7 @@ func (t *Transaction) Run(ctx context.Context, sql string, params []param.Param,
 	return effect, err
 }
 
-// Look answers a query that the client has not asked for, and that the transaction does not rely on.
+// Look answers a query that the client did not send, and that the transaction does not depend on.
 func (t *Transaction) Look(ctx context.Context, sql string, fn func(sqlquery.Row) error) error {
 	st, err := parseOne(sql, nil)
 	if err != nil {
@@ -229,10 +230,10 @@ func (t *Transaction) open(ctx context.Context) error {
 	return nil
 }
 
-// Savepoint is a place in a transaction. The zero Savepoint is its beginning.
+// Savepoint is a point in a transaction. The zero Savepoint is its beginning.
 type Savepoint struct{ mark, steps int }
 
-// Save returns the present place.
+// Save returns the current point.
 func (t *Transaction) Save() Savepoint {
 	at := Savepoint{steps: len(t.history.steps)}
 	if t.draft != nil {
@@ -241,7 +242,8 @@ func (t *Transaction) Save() Savepoint {
 	return at
 }
 
-// Return takes back the changes behind a savepoint, which still count towards WriteBytes. Later savepoints are no longer valid.
+// Return rolls back the changes since a savepoint. They still count towards WriteBytes. Later savepoints
+// become invalid.
 func (t *Transaction) Return(to Savepoint) {
 	t.history.cut(to.steps)
 	if t.draft != nil {
@@ -250,7 +252,7 @@ func (t *Transaction) Return(to Savepoint) {
 	}
 }
 
-// Release says that nobody will return to a savepoint later than one.
+// Release frees all savepoints after the given one.
 func (t *Transaction) Release(behind Savepoint) {
 	if t.draft != nil {
 		t.draft.Forget(max(behind.mark, 1))
@@ -263,13 +265,13 @@ func (t *Transaction) HasChanges() bool { return t.draft != nil && !t.draft.IsEm
 // Ending says how the changes of a transaction are written.
 type Ending struct {
 	AsOne bool // as one transaction of aergo's, and not as one for each row
-	// Serializable wants all that was read to be as it was, and not only the rows that are written.
+	// Serializable requires everything that was read to be unchanged, not only the rows that are written.
 	Serializable bool
 }
 
-// WriteTo writes the changes to a script on what the branch is now. If others have changed the same rows meanwhile, the statements
-// run again there; unless each has the answer that it had, the error wraps ErrOvertaken. split says that the changes were too many
-// for one transaction of aergo's.
+// WriteTo writes the changes to a script on the current state of the branch. If others have changed the
+// same rows meanwhile, the statements run again on that state, and the error wraps ErrOvertaken unless each
+// gives the same answer as before. split says that the changes did not fit in one aergo transaction.
 func (t *Transaction) WriteTo(ctx context.Context, s *edit.Script, how Ending) (split bool, err error) {
 	now, err := s.State()
 	if err != nil {
@@ -292,7 +294,7 @@ func (t *Transaction) WriteTo(ctx context.Context, s *edit.Script, how Ending) (
 	return again.draft.WriteTo(s, how.AsOne)
 }
 
-// rowBytes is about what an operation or a value takes beside its content.
+// rowBytes is the approximate overhead of an operation or a value.
 const rowBytes = 64
 
 // count adds operations to the size of the changes, and fails if these are too large then.

@@ -12,8 +12,9 @@ import (
 	"aergo/repo/sqlquery/lexeme"
 )
 
-// upsert is an INSERT that updates the rows that are there. Several of its own can have one key: then each has to find what those
-// before it have made of the row. The query sees the table as it was before the statement, so such rows wait for another one.
+// upsert is an INSERT that updates existing rows. If several of its rows share a key, each has to see what
+// the earlier ones did. The query sees the table as it was before the statement, so such rows wait for a
+// further query.
 type upsert struct {
 	x             *executor
 	st            *dialect.Statement
@@ -54,7 +55,8 @@ func (u *upsert) ask(st *dialect.Statement) error {
 	})
 }
 
-// take adds a row, or updates the one that is there: found says whether it is to be updated, and what dialect.Statement.Found does.
+// take inserts a row, or updates the existing one. found is whether to update it, followed by the columns
+// of dialect.Statement.Found.
 func (u *upsert) take(values, found [][]byte) error {
 	key, err := u.t.keyOf(u.st, u.t.inKey(u.columns, values))
 	if err != nil {

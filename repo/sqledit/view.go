@@ -50,7 +50,7 @@ func (x *executor) createView(st *dialect.Statement, effect *Effect) error {
 	return x.writeView(table.Put, effect.Table, value.Field{Name: sqlquery.ViewField, Enc: value.AppendText(nil, d.Query)})
 }
 
-// checkViewName refuses what no table could be called, and the names of aergo's own.
+// checkViewName refuses names that no table could have, and those that aergo reserves.
 func checkViewName(st *dialect.Statement) error {
 	name := strings.ToLower(st.Target())
 	if strings.HasPrefix(name, "aergo_") || strings.HasPrefix(name, "aergo.") || name == "json_each" || name == "json_tree" {
@@ -77,7 +77,8 @@ func (x *executor) writeView(code table.Code, name string, fields ...value.Field
 	return x.write(target{name: sqlquery.ViewTable}, key, table.Spec{Code: code, Table: sqlquery.ViewTable, Key: key, Fields: fields})
 }
 
-// refuseView returns the error about a statement whose table is missing: another one if a view has its name.
+// refuseView returns the error for a statement whose table is missing, or a clearer one if a view has that
+// name.
 func (x *executor) refuseView(st *dialect.Statement, missing error) error {
 	name, err := x.queries.ViewName(st.Target())
 	switch {

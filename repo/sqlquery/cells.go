@@ -32,7 +32,7 @@ func appendCell(dst []byte, st *sqlite3.Stmt, column int, kind dialect.Kind) []b
 	return value.AppendNull(dst)
 }
 
-// appendFloat appends the shortest number that a float is the nearest to. Values have no floats.
+// appendFloat appends the shortest decimal that rounds to a float. Values have no floats.
 func appendFloat(dst []byte, f float64) []byte {
 	if digits := strconv.AppendFloat(nil, f, 'f', -1, 64); !math.IsInf(f, 0) {
 		if out, ok := appendNumber(dst, digits); ok {
@@ -51,7 +51,7 @@ func appendText(dst, text []byte, kind dialect.Kind) []byte {
 		if out, ok := appendNumber(dst, text); ok {
 			return out
 		}
-	case dialect.Any: // 02134 is no number there
+	case dialect.Any: // 02134 is not a number there
 		if out, err := value.ParsePlain(dst, value.TypeAny, text); err == nil {
 			return out
 		}
@@ -69,8 +69,8 @@ func appendText(dst, text []byte, kind dialect.Kind) []byte {
 	return value.AppendText(dst, string(bytes.ToValidUTF8(text, []byte("\ufffd"))))
 }
 
-// appendNumber appends the number that a text has the digits of. It says false if there is none, or none that values
-// can be: then the digits stay a text.
+// appendNumber appends the number that some digits spell. It returns false if they spell none, or one that
+// no value can hold.
 func appendNumber(dst, digits []byte) ([]byte, bool) {
 	if out, err := value.ParsePlain(dst, value.TypeDecimal, digits); err == nil {
 		return out, true

@@ -31,7 +31,8 @@ type column struct {
 	read   columnar.Field
 }
 
-// asField returns how the column is read. What the schema would not have in it is irregular, however SQLite gets it.
+// asField returns how the column is read. Values that do not fit its schema are irregular, whatever type
+// SQLite sees.
 func (c *column) asField(shown bool) columnar.Field {
 	f := columnar.Field{Name: c.id, Type: c.typ}
 	switch {
@@ -80,14 +81,15 @@ func typeOf(k dialect.Kind) value.Type {
 	return value.TypeAny
 }
 
-// declarations are what SQLite is told of columns: how to compare them.
+// declarations tell SQLite how to compare the values of each kind.
 var declarations = map[dialect.Kind]string{
 	dialect.Integer: "INTEGER COLLATE exact", dialect.Bool: "INTEGER", dialect.Number: "TEXT COLLATE exact", dialect.Any: "TEXT COLLATE exact",
 	dialect.Text: "TEXT", dialect.JSON: "TEXT", dialect.Bytes: "BLOB",
 	dialect.Date: "TEXT", dialect.Time: "TEXT", dialect.Timestamp: "TEXT", dialect.TimestampZ: "TEXT COLLATE " + dialect.DateCollation,
 }
 
-// columnsOf returns the columns of a table, those of the key first: what its schema states, or else what its rows have.
+// columnsOf returns the columns of a table, key first: those of its schema, or else those found in its
+// rows.
 func (s *Session) columnsOf(name string, t *query.TableReader) ([]column, error) {
 	var stated []format.Column
 	if schema := t.Schema; !schema.IsOpen() && len(schema.Key) > 0 {
@@ -195,7 +197,7 @@ func kindOfComponent(c key.Component) value.Kind {
 	return value.KindText
 }
 
-// whole returns a value with all that it holds: rows name long ones.
+// whole returns a value with its content loaded: rows hold only the names of long values.
 func (s *Session) whole(enc []byte) ([]byte, error) {
 	if !value.IsLong(enc) {
 		return enc, nil
@@ -207,7 +209,7 @@ func (s *Session) whole(enc []byte) ([]byte, error) {
 	return enc, nil
 }
 
-// give gives SQLite a value. It says false if the column is not for such values.
+// give passes a value to SQLite. It returns false if the value does not fit the column.
 func (c *column) give(to sqlite3.Context, enc []byte, scratch *[]byte) bool {
 	switch c.kind {
 	case dialect.Integer:

@@ -26,7 +26,7 @@ type rowsCursor struct {
 	revision *string          // of the reader, if it can differ
 	counted  uint64           // of the rows that the reader has read, those that the plan knows of
 
-	batch       *columnar.Batch // nil behind the last row
+	batch       *columnar.Batch // nil after the last row
 	isStreaming bool            // the reader has further batches, and all rows of each are given
 	order       []int32         // else the rows that are given
 	at          int             // among these
@@ -88,7 +88,7 @@ func (c *rowsCursor) fetch() (err error) {
 	return nil
 }
 
-// show goes to the first of those rows of a batch that stand in the order, once that is the one which the plan promises.
+// show goes to the first of the chosen rows of a batch, after sorting them as the plan promises.
 func (c *rowsCursor) show(b *columnar.Batch) error {
 	if p := c.plan; p.groupBy >= 0 {
 		if err := c.table.session.group(c.order, &b.Columns[p.places[p.groupBy]]); err != nil {
@@ -119,7 +119,7 @@ func (c *rowsCursor) Next() error {
 // EOF implements sqlite3.VTabCursor.
 func (c *rowsCursor) EOF() bool { return c.batch == nil }
 
-// RowID implements sqlite3.VTabCursor. Nobody asks for it: the table has a key.
+// RowID implements sqlite3.VTabCursor. It is never called, since the table has a key.
 func (c *rowsCursor) RowID() (int64, error) { return 0, nil }
 
 // tuple returns the encoded key of the row.

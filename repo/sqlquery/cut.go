@@ -6,8 +6,8 @@ import (
 	"aergo/repo/words"
 )
 
-// NoteCut calls answer with a function that gives rows to fn. If answer fails by itself behind some rows, the error says
-// that these are not all.
+// NoteCut calls answer with a function that passes rows to fn. If answer fails after some rows, and not
+// because of fn, the error says that the answer is incomplete.
 func NoteCut(fn func(Row) error, answer func(fn func(Row) error) error) error {
 	var given int64
 	var refused error

@@ -10,15 +10,15 @@ import (
 	"aergo/repo/state/key"
 )
 
-// compareDates is the collation of dates. A date is its midnight, what has no zone is in UTC, and a text that is
-// no date, such as 2024-03, has its place among them as a text.
+// compareDates is the collation of dates. A date counts as its midnight, a value without a zone is in UTC,
+// and a text that is not a date, such as 2024-03, sorts among them as a text.
 func compareDates(a, b []byte) int {
 	var bufA, bufB [columnar.MaxDateBytes]byte
 	return bytes.Compare(columnar.SortableDate(bufA[:0], a), columnar.SortableDate(bufB[:0], b))
 }
 
-// dateComponent returns the key that a text is compared with in a column of dates, and false if there is none.
-// What the column's type has no place for is cut off, so that a range of keys may be too wide.
+// dateComponent returns the key that a text is compared with in a column of dates, and false if there is
+// none. Precision that the column's type lacks is cut off, so a range of keys may be too wide.
 func (c *column) dateComponent(text []byte) (key.Component, bool) {
 	at, t, ok := value.ParseDate(text)
 	if !ok {
@@ -46,7 +46,7 @@ func (c *column) giveDate(to sqlite3.Context, text []byte, scratch *[]byte) {
 	to.ResultRawText(text)
 }
 
-// timestamp is CAST(x AS TIMESTAMP). It keeps a zone, and is NULL for what is no date.
+// timestamp is CAST(x AS TIMESTAMP). It keeps a zone, and is NULL for anything but a date.
 func timestamp(to sqlite3.Context, args ...sqlite3.Value) {
 	if args[0].Type() != sqlite3.TEXT {
 		return

@@ -15,9 +15,9 @@ import (
 	"aergo/repo/sqlquery/dialect"
 )
 
-// An attempt at an answer expects no exceptions. The first one in a column ends it, and the next attempt has
-// package dialect write what deals with them. SQLite gets an exception as the number of its column between two
-// marks, and then its text.
+// An attempt at an answer assumes that there are no exceptions. The first one in a column ends the attempt,
+// and for the next one package dialect writes SQL that handles them. SQLite gets an exception as the number
+// of its column between two marks, followed by its text.
 
 // mark is a byte that no text has.
 const mark = "\xff"
@@ -70,7 +70,7 @@ func unmarked(marked []byte) (text, column []byte, ok bool) {
 	return nil, nil, false
 }
 
-// leaveOut says whether a text is an exception, and notes that it was not taken for a value.
+// leaveOut says whether a text is an exception, and records that it was left out.
 func (s *Session) leaveOut(marked []byte) bool {
 	text, column, ok := unmarked(marked)
 	if !ok {
@@ -82,7 +82,7 @@ func (s *Session) leaveOut(marked []byte) bool {
 	return true
 }
 
-// TellLeftOut calls fn with the exceptions that were read and not taken for values, if any, and forgets them.
+// TellLeftOut calls fn with the exceptions that were left out since the last call, if there are any.
 func (s *Session) TellLeftOut(fn func(Row) error) error {
 	var out []table.Exceptions
 	for _, o := range s.odd {

@@ -54,7 +54,7 @@ func (s *Session) explained(line string) []string {
 	if !ok {
 		return nil
 	}
-	_, called, _ := strings.Cut(before, " ") // behind SCAN
+	_, called, _ := strings.Cut(before, " ") // after SCAN
 	number, way, _ := strings.Cut(after, ":")
 	n, err := strconv.Atoi(number)
 	if err != nil || n < 0 || n >= len(s.plans) || !strings.HasPrefix(way, s.plans[n].way()) {
@@ -88,7 +88,7 @@ func (s *Session) explained(line string) []string {
 	return []string{called, p.way(), strings.Join(conditions, ", "), strings.Join(columns, ", "), strings.Join(sums, ", ")}
 }
 
-// way says by what a plan finds its rows.
+// way says how a plan finds its rows.
 func (p *plan) way() string {
 	switch {
 	case p.table.only != nil && !p.isPoint():

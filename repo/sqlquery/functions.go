@@ -13,7 +13,7 @@ import (
 	"aergo/repo/sqlquery/dialect"
 )
 
-// pure is said of functions that give the same for the same and do nothing else.
+// pure marks functions that are deterministic and have no side effects.
 const pure = sqlite3.DETERMINISTIC | sqlite3.INNOCUOUS
 
 // register gives SQLite the collations and the functions that package dialect writes.
@@ -102,7 +102,8 @@ func number(v sqlite3.Value) (exact.Number, error) {
 
 const notNumber = " is not a number"
 
-// numeric makes a function of SQLite's of one on exact numbers. It is NULL if an argument is, or if do says false.
+// numeric turns a function on exact numbers into one for SQLite. The result is NULL if an argument is, or
+// if do returns false.
 func numeric(do func(n []exact.Number) (exact.Number, bool)) sqlite3.ScalarFunction {
 	var scratch []byte
 	var numbers [3]exact.Number
@@ -173,8 +174,8 @@ func extreme(sign int) sqlite3.ScalarFunction {
 	}
 }
 
-// integers makes a function of SQLite's of one on integers of 64 bits. Where these are too few, or an argument is no
-// integer, the attempt at an answer ends.
+// integers turns a function on 64-bit integers into one for SQLite. On overflow, or if an argument is not
+// an integer, the attempt at an answer ends.
 func (s *Session) integers(do func(a, b int64) (int64, bool)) sqlite3.ScalarFunction {
 	return func(to sqlite3.Context, args ...sqlite3.Value) {
 		var n [2]int64
@@ -232,7 +233,7 @@ func (s *Session) truncate(to sqlite3.Context, args ...sqlite3.Value) {
 	s.widen(to)
 }
 
-// wholeNumber is for operators on bits.
+// wholeNumber converts an operand of a bitwise operator.
 func wholeNumber(to sqlite3.Context, args ...sqlite3.Value) {
 	if args[0].Type() == sqlite3.NULL {
 		return

@@ -12,8 +12,8 @@ import (
 	"aergo/repo/sqlquery/dialect"
 )
 
-// canGroup says whether rows are asked for by a column of texts, to be grouped. SQLite would sort them all, each with its
-// text; here there are as many texts to sort as groups.
+// canGroup says whether SQLite wants rows ordered by a text column in order to group them. It would sort
+// every row with its text; here only one text per group is sorted.
 func (t *rowsTable) canGroup(info *sqlite3.IndexInfo, fixed int) bool {
 	if len(info.OrderBy) != 1 || info.OrderBy[0].Desc || fixed > 0 || t.ref.each || info.Distinct() == 0 && !t.session.words["group"] {
 		return false

@@ -201,7 +201,7 @@ func (s *Session) log(arguments []string, yield func(...any) error) error {
 	})
 }
 
-// named returns the name of the table that an argument means at one of some revisions, whatever its capitals are, and false if there
+// named returns the table that an argument names at one of the revisions, ignoring case, and false if there
 // is none.
 func (s *Session) named(name string, revisions ...string) (string, bool) {
 	for _, rev := range revisions {

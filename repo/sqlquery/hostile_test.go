@@ -106,7 +106,7 @@ func TestQueryEndsWithItsContextAtAnyMoment(t *testing.T) {
 	}
 }
 
-// TestNonsenseIsAnError asks with words in any order. Whatever is no query is an error of a known kind.
+// TestNonsenseIsAnError asks with words in any order. Whatever is not a query is an error of a known kind.
 func TestNonsenseIsAnError(t *testing.T) {
 	r := repotest.New(t)
 	load(t, r, map[string]string{"p": "id,n\n1,5\n"})

@@ -13,7 +13,7 @@ import (
 // Once these searches have cost as much as reading the table, it is read into a hash, in which the further ones are made.
 type joining struct {
 	searches int
-	work     uint64 // in rows that are read one after the other
+	work     uint64 // in rows that are read sequentially
 
 	lookup      *index.Lookup
 	isUnindexed bool // the index is not available

@@ -10,7 +10,7 @@ import (
 	"aergo/repo/sqlquery/dialect"
 )
 
-// Narrow implements dialect.Catalogue. The table that it makes serves one attempt at an answer.
+// Narrow implements dialect.Catalogue. The table that it returns is valid for one attempt at an answer.
 func (s *Session) Narrow(described *dialect.Table, want dialect.Reading) (*dialect.Table, error) {
 	whole := s.modules[described.Name]
 	if whole == nil || want.Measures != nil && s.rowByRow[whole.ref.name] {

@@ -11,8 +11,8 @@ import (
 	"aergo/repo/sqlquery/dialect"
 )
 
-// plan is a way to read a table. Whatever it is, rows come in the order of their keys unless another one is asked for, so
-// that no answer shows which way it was.
+// plan is a way to read a table. With every plan rows come in key order unless another order is asked for,
+// so answers do not depend on the plan.
 type plan struct {
 	table    *rowsTable
 	revision int // the argument of Filter that has it; -1 for none
@@ -204,7 +204,8 @@ func (p *plan) chooseOrder(info *sqlite3.IndexInfo) {
 	}
 }
 
-// chooseFields finds out what is to be read, by a bit for each column that SQLite uses. The last one is for all further ones.
+// chooseFields works out which columns to read. used has a bit for each column that SQLite uses; the last
+// bit covers all further ones.
 func (p *plan) chooseFields(used uint64) {
 	t := p.table
 	p.places = slices.Repeat([]int{-1}, len(t.columns))
@@ -225,7 +226,7 @@ func (p *plan) chooseFields(used uint64) {
 	}
 }
 
-// read has a column read, and returns its place among the fields.
+// read adds a column to those that are read, and returns its index among the fields.
 func (p *plan) read(column int) int {
 	if p.places[column] < 0 {
 		p.places[column] = len(p.fields)
@@ -253,7 +254,7 @@ func (p *plan) formulaOf(f *dialect.Formula) *columnar.Formula {
 	return &columnar.Formula{Column: -1, Number: f.Number}
 }
 
-// What SQLite is told that a search costs, in rows that are read one after the other.
+// The costs that SQLite is told, in rows read sequentially.
 const (
 	searchCost     = 10
 	indexedRowCost = 16
@@ -276,14 +277,14 @@ func (p *plan) estimate(info *sqlite3.IndexInfo) {
 		rows = min(rows, p.indexedRows())
 		cost = min(cost/2, rows*indexedRowCost)
 	case p.hashed() != nil:
-		rows /= 2 // enough to be taken in the place of a scan, and too little to turn a join around
+		rows /= 2 // enough to be taken instead of a scan, and too little to turn a join around
 	case slices.ContainsFunc(p.filters, term.isGiven) && t.session.hasIndexes():
 		rows /= 4 // so that this table is read first, and the index of another one finds the rest
 	}
 	info.EstimatedCost, info.EstimatedRows = searchCost+cost, int64(rows)+1
 }
 
-// narrowed guesses how many of some rows fulfil all terms.
+// narrowed guesses how many of some rows satisfy all terms.
 func narrowed(rows float64, terms []term) float64 {
 	for _, k := range terms {
 		if k.operator == columnar.Equal {

@@ -15,8 +15,8 @@ import (
 	"aergo/repo/sqlquery/calendar"
 )
 
-// registerPostgres gives SQLite those functions of dates and texts that the tools of Postgres write.
-// Each is NULL if an argument is.
+// registerPostgres gives SQLite the date and text functions that Postgres tools use. Each returns NULL if
+// an argument is NULL.
 func (s *Session) registerPostgres() (err error) {
 	add := func(name string, arguments int, do func(args []sqlite3.Value) (any, error)) {
 		if err == nil {
@@ -52,7 +52,7 @@ func (s *Session) registerPostgres() (err error) {
 	return err
 }
 
-// strict makes a function of SQLite's of one that returns a text or a bool.
+// strict turns a function that returns a text or a bool into one for SQLite that passes NULL through.
 func strict(do func(args []sqlite3.Value) (any, error)) sqlite3.ScalarFunction {
 	return func(to sqlite3.Context, args ...sqlite3.Value) {
 		for _, a := range args {
@@ -116,8 +116,8 @@ func fromEpoch(args []sqlite3.Value) (any, error) {
 	return written(at, value.TypeTimestampZ, err)
 }
 
-// inZone returns AT TIME ZONE: what clocks there show at a moment, or the moment at which they show a
-// timestamp.
+// inZone returns AT TIME ZONE: the local time in a zone at a moment, or the moment at which the zone has a
+// local time.
 func inZone() dateFunction {
 	zone := time.UTC
 	return func(at time.Time, is value.Type, args []sqlite3.Value) (any, error) {

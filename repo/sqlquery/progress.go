@@ -6,12 +6,11 @@ import (
 	"slices"
 )
 
-// progress is how far the answer to a statement has come. An attempt that follows another one passes over the rows that
-// were given already.
+// progress tracks how much of an answer has been returned, so that a later attempt can skip those rows.
 //
-// It finds them in the same order if the statement reads one table. A join may be made in another way once a column is
-// known to have exceptions. So its first rows are held back, which settles most answers, and those behind them are known
-// by their hashes.
+// If the statement reads one table, the rows come in the same order again. A join may be planned
+// differently once a column is known to have exceptions. So the first rows of a join are held back, which
+// covers most answers, and later ones are recognised by their hashes.
 type progress struct {
 	fn      func(Row) error
 	columns []Column // of the first attempt
@@ -38,7 +37,7 @@ const (
 	maxKnownRows = 1 << 22
 )
 
-// heldRow is the values of a row, one behind the other, and where each ends.
+// heldRow is the values of a row, concatenated, and where each ends.
 type heldRow struct {
 	cells []byte
 	ends  []int

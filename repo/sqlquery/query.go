@@ -14,13 +14,13 @@ import (
 )
 
 var (
-	// ErrStatement is wrapped by errors about statements that are no queries, or none that can be answered.
+	// ErrStatement is wrapped by errors about statements that are invalid or cannot be answered.
 	ErrStatement = dialect.ErrStatement
-	// ErrLimit is wrapped by errors about queries that take more than they may.
+	// ErrLimit is wrapped by errors about queries that exceed a limit.
 	ErrLimit = errors.New("the query takes too much")
 )
 
-// Query answers the statements of a script, one after the other. It looks at all of them before it runs the first.
+// Query answers the statements of a script in order. It checks all of them before it runs the first.
 func Query(ctx context.Context, source Source, req Request, fn func(Row) error) error {
 	return within(ctx, limitsOf(memoryBytes), source, req, fn)
 }
@@ -136,7 +136,7 @@ func (s *Session) try(st *dialect.Statement, use func(*sqlite3.Stmt, *dialect.Qu
 	return err
 }
 
-// broken returns what a panic below a statement means, and gives back the memory of an SQLite that has none left.
+// broken turns a panic during a statement into an error, and frees an SQLite that has run out of memory.
 func (s *Session) broken(st *sqlite3.Stmt, cause any) error {
 	func() {
 		defer func() { _ = recover() }()
@@ -153,7 +153,7 @@ func (s *Session) broken(st *sqlite3.Stmt, cause any) error {
 // errAgain ends an attempt at an answer; session.again says so, too.
 var errAgain = errors.New("exceptions or integers of more than 64 bits")
 
-// run gives the rows of a statement to whoever has asked.
+// run passes the rows of a statement on to the caller.
 func (s *Session) run(st *sqlite3.Stmt, q *dialect.Query, p *progress) error {
 	if q.Explains {
 		return s.explain(st, q, p.fn)
@@ -194,7 +194,7 @@ func (s *Session) step(st *sqlite3.Stmt, q *dialect.Query, kinds []dialect.Kind,
 	return p.end()
 }
 
-// fault returns what an error of SQLite's means.
+// fault translates an error of SQLite.
 func (s *Session) fault(q *dialect.Query, err error) error {
 	detail := strings.TrimPrefix(strings.TrimPrefix(err.Error(), "sqlite3: "), "SQL logic error: ")
 	switch {

@@ -35,7 +35,7 @@ func (s *Session) Routine(contract, name, revision string) (dialect.Routine, err
 	return out, nil
 }
 
-// hinted makes an error about a statement of a refusal to call a function.
+// hinted turns a refusal to call a function into an error about the statement.
 func hinted(err error) error {
 	if refusal := new(routine.Refusal); errors.As(err, &refusal) {
 		return &dialect.Error{Detail: refusal.Words, Help: refusal.Help}
@@ -82,7 +82,8 @@ func (s *Session) callRoutine(to sqlite3.Context, args ...sqlite3.Value) {
 	as.give(to, answer, new([]byte))
 }
 
-// argumentOf encodes a value of some kind for a parameter of a type. What cannot become one is left for the function to refuse.
+// argumentOf encodes a value for a parameter of a type. A value that cannot be converted is left for the
+// function to refuse.
 func argumentOf(v sqlite3.Value, kind dialect.Kind, typ value.Type) []byte {
 	var enc []byte
 	switch v.Type() {

@@ -11,7 +11,8 @@ import (
 	"aergo/repo/state/key"
 )
 
-// Filter implements sqlite3.VTabCursor. SQLite looks at every row again: a search may find too many, and not too few.
+// Filter implements sqlite3.VTabCursor. SQLite checks every row again, so a search may find too many but
+// never too few.
 func (c *rowsCursor) Filter(number int, _ string, args ...sqlite3.Value) error {
 	s := c.table.session
 	err := c.search(s.plans[number], args)
@@ -67,7 +68,8 @@ func isNullIn(args []sqlite3.Value) func(term) bool {
 	return func(k term) bool { return !k.isGiven() && !k.isList && args[k.argument].Type() == sqlite3.NULL }
 }
 
-// rest returns all that the reader has yet to give, as groups if the table gives such, and false if it takes more memory.
+// rest returns the reader's remaining rows, or their groups if the table returns groups, and false if they
+// exceed maxBytes.
 func (c *rowsCursor) rest(maxBytes int) (*columnar.Batch, bool, error) {
 	if p := c.plan; p.measures != nil {
 		all, err := c.reader.Summary(p.kept, p.measures, maxBytes)
@@ -76,7 +78,7 @@ func (c *rowsCursor) rest(maxBytes int) (*columnar.Batch, bool, error) {
 	return c.reader.All(maxBytes)
 }
 
-// start has the reader begin with the rows that the key, the index and some of the filters leave.
+// start starts the reader on the rows that the key, the index and some of the filters select.
 func (c *rowsCursor) start(filters []term, args []sqlite3.Value) error {
 	p := c.plan
 	var where []columnar.Condition
@@ -148,14 +150,14 @@ func (c *rowsCursor) keyRange(args []sqlite3.Value) (from, to []byte, isPoint bo
 	return from, to, false
 }
 
-// A row that an index has found costs as much as indexedRowWork rows that are read one after the other: it lies in a
+// A row that an index has found costs as much as indexedRowWork rows that are read sequentially: it lies in a
 // frame of its own. So where an index finds many, the table is read instead.
 const (
 	indexedRowWork = 256
 	fewIndexedRows = 64
 )
 
-// searchIndex returns the keys of the rows that may fulfil some conditions, and false if the table is to be read.
+// searchIndex returns the keys of the rows that may satisfy some conditions, and false if the table is to be read.
 func (c *rowsCursor) searchIndex(terms []term, where []columnar.Condition) (tuples [][]byte, ok bool, err error) {
 	p, t := c.plan, c.table
 	if t.only != nil {

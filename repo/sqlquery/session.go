@@ -79,7 +79,7 @@ func (l limits) newAttempt() attempt {
 	return attempt{cursors: map[*rowsCursor]bool{}, leftSteps: l.steps}
 }
 
-// endAttempt gives back what an attempt has, also if SQLite has broken down in it.
+// endAttempt frees what an attempt holds, even if SQLite has crashed during it.
 func (s *Session) endAttempt() {
 	for c := range s.cursors {
 		c.stop()
@@ -168,7 +168,7 @@ func authorise(action sqlite3.AuthorizerActionCode, name, function, _, _ string)
 	return sqlite3.AUTH_DENY
 }
 
-// fail remembers an error of ours, of which SQLite keeps the text alone.
+// fail records an error of ours, since SQLite keeps only its text.
 func (s *Session) fail(err error) error {
 	if s.failed == nil {
 		s.failed = err
@@ -176,7 +176,7 @@ func (s *Session) fail(err error) error {
 	return err
 }
 
-// misfit has an attempt end, and the next one take the columns of a table for what they hold.
+// misfit ends an attempt, and makes the next one derive the types of a table's columns from their values.
 func (s *Session) misfit(what string) error {
 	s.again, s.wide, s.misfits[what] = true, true, true
 	clear(s.tables)
@@ -201,7 +201,7 @@ func (s *Session) Table(name, revision string, each bool) (*dialect.Table, error
 	return t.described(), s.declare(t)
 }
 
-// declare makes a table known to SQLite, in the place of one that had its name.
+// declare makes a table known to SQLite, instead of one that had its name.
 func (s *Session) declare(t *rowsTable) error {
 	connect := func(db *sqlite3.Conn, _, _, _ string, _ ...string) (*rowsTable, error) {
 		return t, db.DeclareVTab(t.declaration())

@@ -12,8 +12,8 @@ import (
 	"aergo/repo/sqlquery/param"
 )
 
-// Source is what queries need of a repository. Revisions are written as for its door; the empty one includes what is
-// pending.
+// Source is what queries need from a repository. Revisions are written as for the door; the empty one
+// includes pending changes.
 type Source interface {
 	Reader() *query.Reader
 	Tables(ctx context.Context, at string) ([]query.Table, error)
@@ -26,7 +26,7 @@ type Source interface {
 	Tags(ctx context.Context) ([]ref.Tag, error)
 }
 
-// MaxBytes bounds a script.
+// MaxBytes bounds the size of a script.
 const MaxBytes = dialect.MaxScriptBytes
 
 // Request is a script to answer.
@@ -35,7 +35,7 @@ type Request struct {
 	At  string // revision of the tables that state none; the empty one includes what is pending
 	// Params are the values of :id, $1 and ? in the script. Each has to be used.
 	Params []param.Param `json:",omitempty"`
-	// LeftOut asks for a last row behind each answer that has left out exceptions: see Row.LeftOut.
+	// LeftOut asks for a last row after each answer that has left out exceptions: see Row.LeftOut.
 	LeftOut bool `json:",omitempty"`
 }
 
@@ -45,12 +45,12 @@ type Column struct {
 	Type value.Type // any if that is not known beforehand
 }
 
-// Row is a row of an answer. The first of each statement has the columns, and no values. A statement
-// that fails before it has found a row gives none at all.
+// Row is a row of an answer. The first row of each statement has the columns and no values. A statement
+// that fails before its first result returns no row at all.
 type Row struct {
 	Columns []Column
 	Values  [][]byte // encoded (see contract/value), null and records among them; valid until the next row
-	// LeftOut are the exceptions that a statement has not taken for values. Its row has nothing else, and comes
+	// LeftOut lists the exceptions that a statement has left out. Such a row has nothing else, and comes
 	// only if the request asks for it.
 	LeftOut []table.Exceptions `json:",omitempty"`
 }

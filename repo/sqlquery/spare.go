@@ -5,15 +5,17 @@ import (
 	"time"
 )
 
-// Spare keeps an SQLite from one short session for the next, since starting one takes longer than finding a row. Nothing that a
-// session has read is used by the next. The zero Spare is ready. It is for one goroutine, whose sessions may overlap.
+// Spare keeps an SQLite from one short session for the next, since starting one takes longer than finding a
+// row. No data is carried over. The zero Spare is ready to use. It is for one goroutine, whose sessions may
+// overlap.
 type Spare struct{ kept *Session }
 
-// briefly is how long a session may have lasted whose SQLite is kept. That never gives memory back, and cannot have taken much then.
+// briefly is how long a session may last for its SQLite to be kept. SQLite never returns memory, but cannot
+// have taken much in that time.
 const briefly = 10 * time.Millisecond
 
-// Use calls fn with a session, as NewSession makes them, that may take so much memory: see View.MemoryBytes. That has to be the
-// same each time.
+// Use calls fn with a session like those of NewSession. memoryBytes is as in View, and must be the same in
+// every call.
 func (p *Spare) Use(ctx context.Context, source Source, names map[string]bool, memoryBytes int64, fn func(s *Session) error) (err error) {
 	s := newSession(ctx, limitsOf(memoryBytes), source, "", names)
 	if old := p.kept; old != nil {
@@ -39,7 +41,7 @@ func (p *Spare) Use(ctx context.Context, source Source, names map[string]bool, m
 	return err
 }
 
-// Close gives up what is kept.
+// Close frees the SQLite that is kept.
 func (p *Spare) Close() {
 	if p.kept != nil {
 		p.kept.Close()

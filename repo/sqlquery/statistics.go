@@ -21,7 +21,7 @@ func (s *Session) registerStatistics() error {
 	return err
 }
 
-// operandIn returns the number that an aggregate is given. It says false for NULL, and for what ends the statement.
+// operandIn returns the number that an aggregate is given. It returns false for NULL, and for what ends the statement.
 func operandIn(to sqlite3.Context, v sqlite3.Value) (exact.Number, bool) {
 	if v.Type() == sqlite3.NULL {
 		return exact.Number{}, false
@@ -74,10 +74,10 @@ func (v *spread) Value(to sqlite3.Context) {
 	}
 }
 
-// rootDigits is how many digits more than its numbers a root may have behind the point, as a quotient does.
+// rootDigits is how many digits more than its numbers a root may have after the decimal point, as a quotient does.
 const rootDigits = 6
 
-// rootOfQuotient returns the square root of a / b for a whole b, rounded once, with at least so many digits behind the point.
+// rootOfQuotient returns the square root of a / b for a whole b, rounded once, with at least so many digits after the decimal point.
 func rootOfQuotient(a, b exact.Number, least int) exact.Number {
 	power := func(n int) *big.Int { return new(big.Int).Exp(big.NewInt(10), big.NewInt(int64(n)), nil) }
 	digits := least + rootDigits

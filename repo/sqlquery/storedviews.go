@@ -14,8 +14,8 @@ import (
 	"aergo/repo/state/key"
 )
 
-// What CREATE VIEW makes is a row of a table, by its name. So it is signed, merged and cloned like all data. No
-// block does anything with it: its query runs when somebody asks, and with their rights.
+// A view is a row of a table, keyed by its name, so it is signed, merged and cloned like all data. Blocks
+// never run its query: that happens when somebody reads the view, and with their rights.
 const (
 	ViewTable = "aergo.views"
 	ViewField = "definition"
@@ -51,7 +51,7 @@ func (s *Session) viewsAt(revision string) (all []storedView, err error) {
 	return all, rows.Err()
 }
 
-// viewAt returns the view that a name means, whatever its capitals are; the zero one if there is none.
+// viewAt returns the view of a name, ignoring case, or the zero view if there is none.
 func (s *Session) viewAt(name, revision string) (storedView, error) {
 	all, err := s.viewsAt(revision)
 	at := slices.IndexFunc(all, func(v storedView) bool { return v.name == name })
@@ -64,7 +64,7 @@ func (s *Session) viewAt(name, revision string) (storedView, error) {
 	return all[at], nil
 }
 
-// ViewName returns the name of the view that a statement means by one, and the empty text if there is none.
+// ViewName returns the stored name of the view that a statement names, or "" if there is none.
 func (s *Session) ViewName(name string) (string, error) {
 	v, err := s.viewAt(name, "")
 	return v.name, err

@@ -93,7 +93,7 @@ func keysAmong(columns []column) (keys []int) {
 	return keys
 }
 
-// inOtherCase returns the name of the only table that a name means if capitals do not count, as they do not in SQL.
+// inOtherCase returns the only table whose name matches if case is ignored, as it is in SQL.
 func (s *Session) inOtherCase(ref tableRef) (name string, ok bool) {
 	all, err := s.source.Tables(s.ctx, ref.revision)
 	for _, t := range all {
@@ -192,7 +192,8 @@ func (c *column) literal(text string) (key.Component, bool) {
 	return key.Component{}, false
 }
 
-// keysOf returns the range of encoded keys that fulfil all conditions, and false if there is none for exactly these.
+// keysOf returns the range of encoded keys that satisfy all conditions, and false if no range matches them
+// exactly.
 func (t *rowsTable) keysOf(all []dialect.Condition) (from, to []byte, ok bool) {
 	var prefix []byte
 	part := 0

@@ -9,10 +9,10 @@ import (
 	"aergo/repo/sqlquery/dialect"
 )
 
-// View is a part of a repository, for whoever may not read all of it or has to ask for less.
+// View is the part of a repository that a caller with limited rights or resources may query.
 type View struct {
-	// Resolve returns the block that a revision names. It fails if that is not in the view. The empty revision is what
-	// tables are read at if nobody says more.
+	// Resolve returns the block that a revision names, and fails if that is outside the view. The empty
+	// revision is the default for tables.
 	Resolve  func(ctx context.Context, rev string) (string, error)
 	Branches []ref.Branch
 	Current  ref.Name

@@ -63,8 +63,9 @@ const (
 	wordRowsShare = 16
 )
 
-// wordSearch returns the function that finds the rows which may have some words, nil if all are to be read. There is an index for
-// each single column and one for all of them, so that nobody makes more than these by asking.
+// wordSearch returns a function that finds the rows which may contain some words, or nil if all rows have
+// to be read. There is one index per column and one for all columns together, so queries cannot create more
+// than these.
 func (t *rowsTable) wordSearch(want *dialect.Words) func() ([][]byte, bool, error) {
 	pattern, err := fulltext.Parse(want.Pattern)
 	if err != nil || t.isShown || t.part || t.count < leastWordRows || !index.IsKept(t.rows.Repository()) {

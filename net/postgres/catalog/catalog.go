@@ -1,8 +1,8 @@
-// Package catalog is where a statement of a Postgres client arrives. It answers queries about pg_catalog or
-// information_schema itself, from the tables that the connection may read, with their columns, keys, rules and
-// indexes. It hands any other statement back in aergo's SQL.
+// Package catalog is the first stop for the statements of a Postgres client. It answers queries about
+// pg_catalog or information_schema itself, from the tables that the connection may read, with their
+// columns, keys, rules and indexes. It translates any other statement into aergo's SQL.
 //
-// The catalog is that of Postgres 15 with one schema, public, and one role, the user. It is made anew for
+// The catalog is that of Postgres 15 with one schema, public, and one role, the user. It is made again for
 // each query, and only as far as the query asks. It keeps nothing in a repository and cannot be changed. No
 // query is recognized by its text.
 package catalog
@@ -51,7 +51,7 @@ type Catalog struct {
 // New returns the catalog of a connection. It reads nothing yet.
 func New(s Session) *Catalog { return &Catalog{session: s} }
 
-// Statement is a statement that is prepared.
+// Statement is a prepared statement.
 type Statement struct {
 	// Own says that Run answers it. Else SQL is the statement in aergo's SQL, with the same parameters.
 	Own bool
@@ -70,8 +70,8 @@ type Column struct {
 	Type wiretype.OID
 }
 
-// Prepare reads one statement. What is not in the syntax of Postgres may be in aergo's, and comes back as it
-// is. Errors about the statement are of type *pgsql.Error.
+// Prepare parses one statement. Text that is not in the syntax of Postgres may be in aergo's, and is
+// returned unchanged. Errors about the statement are of type *pgsql.Error.
 func (c *Catalog) Prepare(ctx context.Context, sql string) (*Statement, error) {
 	parsed, err := pgsql.Parse(sql)
 	if hasCode(err, pgsql.CodeSyntax) && !pgsql.IsMeant(sql) {
@@ -144,8 +144,8 @@ func (d *database) translate(parsed *pgsql.Statement) (*Statement, error) {
 	return st, nil
 }
 
-// Run answers a statement that is Own. Parameters and values are encoded (see contract/value); a text stands
-// for what it spells in the type of its parameter. Values are valid until fn returns.
+// Run answers a statement that is Own. Parameters and values are encoded (see contract/value); a text is
+// parsed as the type of its parameter. Values are valid until fn returns.
 func (c *Catalog) Run(ctx context.Context, st *Statement, params [][]byte, fn func(values [][]byte) error) error {
 	d := c.newDatabase(ctx)
 	q, err := evaluate.Compile(ctx, st.parsed, d, c.session.MemoryBytes)

@@ -119,7 +119,7 @@ func (d *database) register(object any, names ...string) int64 {
 	return oid
 }
 
-// userTables returns the tables of the repository, and behind them its views.
+// userTables returns the tables of the repository, and after them its views.
 func (d *database) userTables() []*relation {
 	if d.isRead {
 		return d.tables
@@ -320,7 +320,7 @@ func (d *database) constrain(r *relation, c *constraint, name string) {
 	r.constraints = append(r.constraints, c)
 }
 
-// unique takes a name, with a number behind it if something has it already.
+// unique takes a name, with a number after it if something has it already.
 func (d *database) unique(wanted string) string {
 	for n, name := 1, wanted; ; n, name = n+1, wanted+strconv.Itoa(n) {
 		if _, isTaken := d.taken[name]; !isTaken {

@@ -1,5 +1,6 @@
-// Package command reads the statements of Postgres that are about a connection and not about tables: transactions, settings,
-// cursors and COPY. It cuts scripts into statements, too. It runs nothing, and leaves all other statements to others.
+// Package command parses the statements of Postgres that concern a connection rather than tables:
+// transactions, settings, cursors and COPY. It also splits scripts into statements. It runs nothing, and
+// parses no other statements.
 package command
 
 // Command is one of the types below.
@@ -10,9 +11,9 @@ type (
 	Begin struct{ Modes Modes }
 	// End is COMMIT or ROLLBACK.
 	End struct{ Commits, Chains bool }
-	// Savepoint sets one.
+	// Savepoint sets a savepoint.
 	Savepoint struct{ Name string }
-	// Release gives a savepoint up.
+	// Release frees a savepoint.
 	Release struct{ Name string }
 	// Return is ROLLBACK TO a savepoint.
 	Return struct{ Name string }
@@ -29,24 +30,24 @@ type (
 		Modes      Modes
 		ForSession bool
 	}
-	// Show asks for a setting, or without a name for all.
+	// Show asks for a setting, or for all if Name is empty.
 	Show struct{ Name string }
 	// Discard forgets what a session has: ALL, PLANS, SEQUENCES or TEMP.
 	Discard struct{ What string }
-	// Deallocate forgets a prepared statement, or without a name all.
+	// Deallocate drops a prepared statement, or all if Name is empty.
 	Deallocate struct{ Name string }
-	// Nothing is a statement that has nothing to do here, such as UNLISTEN.
+	// Nothing is a statement that has no effect here, such as UNLISTEN.
 	Nothing struct{ Tag string }
 
 	// Declare opens a cursor.
 	Declare struct{ Name, Query string }
-	// Fetch asks for rows of a cursor, or passes over them.
+	// Fetch asks for rows of a cursor, or skips them.
 	Fetch struct {
 		Name  string
 		Count uint64 // 0 for all
 		Moves bool
 	}
-	// Close closes a cursor, or without a name all.
+	// Close closes a cursor, or all if Name is empty.
 	Close struct{ Name string }
 
 	// Copy takes rows from the client or gives it some.
@@ -75,7 +76,7 @@ func (Fetch) isCommand()      {}
 func (Close) isCommand()      {}
 func (Copy) isCommand()       {}
 
-// Modes are those of a transaction. What is empty is not stated.
+// Modes are the modes of a transaction. An empty field was not specified.
 type Modes struct {
 	Isolation string // in lower case
 	ReadOnly  string // on or off

@@ -304,7 +304,7 @@ func (p *parser) copy() Command {
 	return c
 }
 
-// brackets returns what stands in brackets, as it is written.
+// brackets returns the text in brackets, as it is written.
 func (p *parser) brackets() string {
 	p.expect("(")
 	from := p.Pos

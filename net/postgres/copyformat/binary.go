@@ -10,10 +10,10 @@ import (
 
 // The format binary begins with a signature, 32 bits of flags and the length of an extension, which are zero. A row is the count
 // of its cells in 16 bits, and each cell its length in 32 bits and its bytes. All bits are set in the length of NULL, and in
-// the count behind the last row.
+// the count after the last row.
 const binaryBeginning = "PGCOPY\n\xff\r\n\x00" + "\x00\x00\x00\x00" + "\x00\x00\x00\x00"
 
-// Frame returns what stands before the first row, and behind the last.
+// Frame returns the bytes before the first row and after the last.
 func (f Format) Frame() (before, behind []byte) {
 	if !f.IsBinary {
 		return nil, nil
@@ -43,7 +43,7 @@ func (r *Reader) readBinary() ([][]byte, error) {
 			return nil, fmt.Errorf("%w: the data lacks the header of the binary format", ErrRow)
 		}
 	}
-	if _, err := r.in.Peek(1); err != nil { // pgx sends nothing behind its last row
+	if _, err := r.in.Peek(1); err != nil { // pgx sends nothing after its last row
 		return nil, err
 	}
 

@@ -1,5 +1,6 @@
-// Package copyformat writes and reads the rows of Postgres' COPY, in its formats text, csv and binary. A cell is its bytes, and
-// nil for NULL: the package knows no types. Package encoding/csv would not do, since quotes tell an empty text from NULL.
+// Package copyformat writes and reads the rows of Postgres' COPY in the text, CSV and binary formats. A
+// cell is its bytes, or nil for NULL: the package knows no types. Package encoding/csv would not do, since
+// quotes distinguish an empty text from NULL.
 package copyformat
 
 import (

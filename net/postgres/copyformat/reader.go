@@ -23,12 +23,12 @@ type Reader struct {
 	ended     bool
 }
 
-// NewReader returns a reader of rows that have at most so many bytes each.
+// NewReader returns a reader of rows that have at most mostBytes each.
 func NewReader(in io.Reader, f Format, mostBytes int) *Reader {
 	return &Reader{format: f, in: bufio.NewReader(in), mostBytes: mostBytes}
 }
 
-// Read returns the next row, which is the caller's, and io.EOF behind the last.
+// Read returns the next row, which the caller owns, or io.EOF after the last.
 func (r *Reader) Read() ([][]byte, error) {
 	if r.ended {
 		return nil, io.EOF
@@ -96,7 +96,7 @@ func (r *Reader) split() ([][]byte, error) {
 	}
 }
 
-// endLine passes over the line feed behind a carriage return.
+// endLine skips the line feed after a carriage return.
 func (r *Reader) endLine(c byte) error {
 	if c != '\r' {
 		return nil
@@ -141,7 +141,7 @@ func unescape(written []byte) []byte {
 	return cell
 }
 
-// escapedByte returns what s means behind a backslash, and how many of its bytes say so.
+// escapedByte returns what s means after a backslash, and how many of its bytes say so.
 func escapedByte(s []byte) (c byte, n int) {
 	if i := strings.IndexByte(letters, s[0]); i >= 0 {
 		return controls[i], 1

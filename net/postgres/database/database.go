@@ -1,6 +1,6 @@
-// Package database is a repository as a Postgres client sees it: what the name of a database means, what a
-// transaction sees, and where its changes go. It knows no messages, and nobody's rights: those are for the code
-// that opens the repository.
+// Package database is a repository as a Postgres client sees it: what a database name means, what a
+// transaction sees, and where its changes go. It knows neither protocol messages nor rights; the code that
+// opens the repository checks those.
 package database
 
 import (
@@ -27,15 +27,15 @@ var (
 	ErrUnknown = errors.New("the transaction is submitted, and may still be committed")
 )
 
-// Name is a repository, and what of it is meant.
+// Name is a repository, with the branch or revision that a database name selects.
 type Name struct {
 	Repository string
-	Branch     ref.Name // behind a slash
-	Revision   string   // behind an @
+	Branch     ref.Name // after a slash
+	Revision   string   // after an @
 }
 
-// Readings returns what the name of a database can mean, the longest name of a repository first. Both repositories and
-// branches may have slashes in their names.
+// Readings returns the possible meanings of a database name, longest repository name first. Both
+// repositories and branches may have slashes in their names.
 func Readings(name string) []Name {
 	if repository, revision, ok := strings.Cut(name, "@"); ok {
 		return []Name{{Repository: repository, Revision: revision}}
@@ -50,7 +50,7 @@ func Readings(name string) []Name {
 	return all
 }
 
-// Database is what one connection is about.
+// Database is the repository that one connection uses.
 type Database struct {
 	Name
 	User string
@@ -61,7 +61,8 @@ type Database struct {
 	// Others returns the repositories that the user may read, this one among them.
 	Others func(ctx context.Context) ([]string, error)
 	Writer Writer
-	// IsOwn says that the user sees all: what is pending, earlier operations, and what is known of remotes.
+	// IsOwn says that the user owns the repository, and so also sees pending changes, earlier operations
+	// and remote branches.
 	IsOwn bool
 
 	MemoryBytes, WriteBytes int64         // see sqledit.Options
@@ -70,18 +71,19 @@ type Database struct {
 	spare sqlquery.Spare
 }
 
-// Close gives up what is kept from one transaction for the next.
+// Close frees what is kept between transactions.
 func (db *Database) Close() { db.spare.Close() }
 
 // Writer takes the changes of transactions. It is safe for concurrent use.
 type Writer interface {
 	// May says whether changes can go to a branch. If not, the error wraps ErrReadOnly.
 	May(ctx context.Context, r *repo.Repo, branch ref.Name) error
-	// Write calls fn with a script on what the branch is now, and keeps all that fn writes, or nothing.
+	// Write calls fn with a script on the current state of the branch, and keeps all that fn writes or
+	// nothing.
 	Write(ctx context.Context, r *repo.Repo, branch ref.Name, message string, fn func(s *edit.Script) error) (repo.Prepared, error)
 }
 
-// Transaction is one on a database. It keeps the repository open until Close.
+// Transaction is a transaction on a database. It keeps the repository open until Close.
 type Transaction struct {
 	*sqledit.Transaction
 	db      *Database
@@ -90,7 +92,7 @@ type Transaction struct {
 	branch  ref.Name // empty for a revision
 }
 
-// Begin begins a transaction on what the database is now. ctx bounds all of it.
+// Begin begins a transaction on the current state of the database. ctx bounds all of it.
 func (db *Database) Begin(ctx context.Context) (*Transaction, error) {
 	r, release, err := db.Open(ctx)
 	if err != nil {
@@ -182,13 +184,13 @@ func (t *Transaction) Schema(ctx context.Context, name string) (*table.Schema, e
 	return t.repo.Schema(ctx, name, "")
 }
 
-// Committed is what became of the changes of a transaction.
+// Committed is the outcome of a commit.
 type Committed struct {
 	repo.Prepared
 	Split bool // they were too many for one transaction of aergo's
 }
 
-// Commit writes the changes, if there are any. A message is for the block, where there is one.
+// Commit writes the changes, if there are any. The message is used if the Writer makes a block.
 func (t *Transaction) Commit(ctx context.Context, how sqledit.Ending, message string) (out Committed, err error) {
 	if !t.HasChanges() {
 		return out, nil

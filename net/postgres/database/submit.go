@@ -17,8 +17,8 @@ import (
 	"aergo/repo/store"
 )
 
-// Sign calls fn with a script on a branch and on what it has accepted, and signs what fn writes as the repository's user.
-// The submission has no batch if that changes nothing.
+// Sign calls fn with a script on a branch, including the submissions that the branch has accepted, and
+// signs what fn writes as the repository's user. The submission has no batch if nothing changes.
 func Sign(ctx context.Context, r *repo.Repo, name ref.Name, message string, fn func(s *edit.Script) error) (repo.Submission, repo.Prepared, error) {
 	in, s := r.Inside(), repo.Submission{Branch: name}
 	if len(message) > object.MaxMessageBytes {
@@ -87,14 +87,15 @@ func baseOf(ctx context.Context, r *plumbing.Repository, ground mempool.Ground) 
 	return edit.Base{Ledger: &own, Head: head}, err
 }
 
-// NotOne is the error for changes that are so many transactions, where only one is sure to be applied as a whole.
+// NotOne is the error for changes that need several transactions where only a single one is applied
+// atomically.
 func NotOne(transactions uint64) error {
 	const hint = "commit each change of columns by itself, and up to 512 KiB of rows at a time; or make the changes in a clone, and push them"
 	return problem.WithHint(hint, fmt.Errorf("%w: a network applies only one aergo transaction atomically, and these changes need %d", repo.ErrTooLarge, transactions))
 }
 
-// Outcome returns nil if a block has applied a submission, and otherwise what has become of it. The submission is one
-// transaction, or has been sealed as a whole.
+// Outcome returns nil if a block has applied a submission, and otherwise an error that says what happened.
+// The submission must be a single transaction, or have been sealed as a whole.
 func Outcome(s repo.Submitted) error {
 	if !s.Held() {
 		return fmt.Errorf("%w: no block holds the transaction: %s", sqledit.ErrOvertaken, s.Refusal)

@@ -4,7 +4,7 @@
 // does not say of which type a result is. Tools need all of these, and the catalog is small: here a query
 // becomes closures over rows in memory, and a join looks up what is equal in a hash table.
 //
-// The package reads no table of a repository and computes with no date. What it lacks it refuses by name.
+// The package reads no table of a repository and does no date arithmetic. What it lacks is refused by name.
 package evaluate
 
 import (
@@ -30,7 +30,7 @@ type Column struct {
 	Name   string
 	Type   Type
 	Fields []Column // of a record
-	// IsSystem says that a table has the column for those who name it: it is not part of a star.
+	// IsSystem says that the column can be named but is not part of a star.
 	IsSystem bool
 }
 
@@ -48,8 +48,8 @@ const (
 	maxTextBytes = 16 << 20  // of what a function makes of several texts
 )
 
-// compiler makes closures of a query, and holds what they share while they run. Both leave with a panic that
-// pgsql.Catch takes.
+// compiler turns a query into closures, and holds what they share while they run. At the first error both
+// panic, for pgsql.Catch.
 type compiler struct {
 	ctx       context.Context
 	catalog   Catalog
@@ -64,8 +64,8 @@ type compiler struct {
 	steps     int
 }
 
-// Compile checks a query and finds out its types. ctx bounds Run, too, and maxBytes what both make on their
-// way, all counted together; 0 stands for 256 MiB.
+// Compile checks a query and infers its types. ctx also bounds Run. maxBytes bounds the total that both
+// allocate; 0 means 256 MiB.
 func Compile(ctx context.Context, st *pgsql.Statement, catalog Catalog, maxBytes int64) (q *Query, err error) {
 	defer pgsql.Catch(&err)
 

@@ -302,7 +302,7 @@ func (c *compiler) quantified(e *pgsql.Expr, sc *scope) *expr {
 	}
 
 	var of Column
-	var all func() ([]any, bool) // false for NULL in the place of an array
+	var all func() ([]any, bool) // false for NULL instead of an array
 	switch {
 	case e.Query != nil:
 		var list func() []any

@@ -36,7 +36,7 @@ func (p *phases) countSets() int {
 
 // aggregate is a call of an aggregate function.
 type aggregate struct {
-	inputs   []*expr // its arguments, and behind them what it is sorted by
+	inputs   []*expr // its arguments, and after them what it is sorted by
 	filter   *expr
 	order    func(a, b []any) int
 	distinct bool
@@ -148,7 +148,8 @@ func joinRows(rows [][]any) any {
 	return join(parts[1:], "")
 }
 
-// grouping compiles GROUP BY and HAVING. It refuses columns of tables of which nothing is grouped by.
+// grouping compiles GROUP BY and HAVING. It refuses columns of a table if none of that table's columns is
+// grouped by.
 func (c *compiler) grouping(s *selection, q *pgsql.Select, sc *scope) {
 	ungrouped := s.phases.from
 	for _, e := range q.Group {

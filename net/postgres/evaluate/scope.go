@@ -30,7 +30,7 @@ func (f *frame) column(at int, of Column) *expr {
 	return &expr{Column: of, eval: eval, uses: []*frame{f}, frame: f, at: at}
 }
 
-// tracing calls compile, and returns the frames from outside that what it has compiled reads.
+// tracing calls compile, and returns the outer frames that the compiled expressions read.
 func (c *compiler) tracing(compile func()) []*frame {
 	mark, last := len(c.touched), c.frames
 	compile()
@@ -49,7 +49,7 @@ func (c *compiler) tracing(compile func()) []*frame {
 type binding struct {
 	table  string
 	value  *expr // which has its name
-	hidden bool  // by USING: it is found only behind the name of its table
+	hidden bool  // by USING: it is found only after the name of its table
 }
 
 // scope is what names mean in a part of a query.
@@ -113,7 +113,7 @@ func (sc *scope) knows(table string) bool {
 	return sc != nil && (slices.ContainsFunc(sc.bindings, has) || sc.outer.knows(table))
 }
 
-// star returns the columns that * stands for behind some names.
+// star returns the columns that * stands for after some names.
 func (c *compiler) star(names []string, sc *scope) []*expr {
 	for in := sc; in != nil; in = in.outer {
 		var all []*expr

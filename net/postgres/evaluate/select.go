@@ -14,7 +14,7 @@ type selection struct {
 
 	group  []*expr
 	having *expr
-	// outputs are the columns of the result, and behind them what else it is sorted by.
+	// outputs are the columns of the result, and after them what else it is sorted by.
 	outputs []*expr
 	columns []Column
 }

@@ -128,7 +128,7 @@ var builtin = [...]TypeInfo{
 	{RegRole, 4097, "regrole", "", 4, "N", objects},
 }
 
-// Types returns all types but those of arrays.
+// Types returns all types except array types.
 func Types() []TypeInfo { return slices.Clone(builtin[:]) }
 
 // Info returns what is known of a type. Its OID is 0 if there is no such type.
@@ -163,7 +163,7 @@ func TypeOf(named *pgsql.Type) Type {
 	return 0
 }
 
-// Element returns the type of an array's elements, 0 for a type that is none of arrays.
+// Element returns the element type of an array type, or 0 for other types.
 func (t Type) Element() Type {
 	switch t {
 	case 0:

@@ -1,6 +1,6 @@
 package pgsql
 
-// call reads the brackets behind the name of a function, and the clauses behind them.
+// call reads the brackets after the name of a function, and the clauses after them.
 func (p *parser) call(name string) *Expr {
 	e := &Expr{Op: Call, Text: name, Call: &Clauses{}}
 	p.expect("(")

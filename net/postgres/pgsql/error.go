@@ -22,7 +22,7 @@ const (
 	CodeLimit           = "54000"
 )
 
-// Error is what is wrong with a statement.
+// Error is an error in a statement.
 type Error struct {
 	Code    string // SQLSTATE
 	Message string
@@ -34,7 +34,7 @@ func Errorf(code, format string, args ...any) *Error {
 	return &Error{Code: code, Message: fmt.Sprintf(format, args...)}
 }
 
-// Unsupported returns the error about something that Postgres has and aergo lacks. The format names it.
+// Unsupported returns the error for a feature of Postgres that aergo lacks. The format names the feature.
 func Unsupported(format string, args ...any) *Error {
 	return Errorf(CodeUnsupported, "aergo does not support "+format, args...)
 }
@@ -53,8 +53,8 @@ func (e *Error) SQLState() string { return e.Code }
 // Hint returns what to try.
 func (e *Error) Hint() string { return e.Help }
 
-// Catch stores in err the *Error that a function has panicked with, and lets other panics pass. Code that
-// walks a tree leaves it so, and defers Catch in the function that its callers know.
+// Catch stores in err the *Error that a function has panicked with, and lets other panics pass. Recursive
+// code panics at its first error, and the exported function that calls it defers Catch.
 func Catch(err *error) {
 	switch cause := recover().(type) {
 	case nil:

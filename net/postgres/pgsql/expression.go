@@ -7,7 +7,7 @@ import (
 	"aergo/repo/sqlquery/lexeme"
 )
 
-// How tight operators bind.
+// Operator precedence.
 const (
 	levelOr = iota + 1
 	levelAnd
@@ -24,7 +24,7 @@ const (
 	levelPrefix
 )
 
-// level returns how tight the operator binds that stands next, 0 if there is none.
+// level returns the precedence of the next operator, or 0 if none comes next.
 func (p *parser) level() int {
 	switch word, after := p.Next().Word, p.Peek(1).Word; word {
 	case "or":
@@ -101,7 +101,7 @@ func negated(not bool, e *Expr) *Expr {
 	return e
 }
 
-// prefixed reads an operand with the operators before it, and with the casts, subscripts and fields behind
+// prefixed reads an operand with the operators before it, and with the casts, subscripts and fields after
 // it.
 func (p *parser) prefixed() *Expr {
 	switch {
@@ -214,7 +214,7 @@ func (p *parser) binary(left *Expr, operator string, level int) *Expr {
 	return e
 }
 
-// test reads what stands behind IS or IS NOT.
+// test reads what follows IS or IS NOT.
 func (p *parser) test(left *Expr) *Expr {
 	e := &Expr{Op: Is, Text: "null", Args: []*Expr{left}}
 	switch {
@@ -322,7 +322,7 @@ func isNiladic(word string) bool {
 	}, word)
 }
 
-// typedLiteral reads a type with a string behind it, as in DATE '2026-01-31', and returns nil if there is
+// typedLiteral reads a type with a string after it, as in DATE '2026-01-31', and returns nil if there is
 // none.
 func (p *parser) typedLiteral() *Expr {
 	isLong := p.Is("time", "timestamp") && p.Peek(2).Word == "time" && p.Peek(3).Word == "zone"
@@ -341,7 +341,7 @@ func (p *parser) typedLiteral() *Expr {
 	return &Expr{Op: Cast, Args: []*Expr{{Op: String, Text: text}}, Type: t}
 }
 
-// reference reads a column, a star behind a name, or a call.
+// reference reads a column, a star after a name, or a call.
 func (p *parser) reference() *Expr {
 	if !p.isName() {
 		p.fail("an expression")
@@ -365,7 +365,7 @@ func (p *parser) reference() *Expr {
 	return e
 }
 
-// choice reads what stands behind CASE.
+// choice reads what follows CASE.
 func (p *parser) choice() *Expr {
 	e := &Expr{Op: Case, Args: []*Expr{nil}}
 	if !p.Is("when") {

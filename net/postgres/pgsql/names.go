@@ -7,7 +7,7 @@ import (
 	"aergo/repo/sqlquery/lexeme"
 )
 
-// reserved are the words that Postgres takes for names only in quotes, behind AS or behind a dot, in order.
+// reserved are the words, sorted, that Postgres accepts as names only in quotes, after AS or after a dot.
 var reserved = [...]string{
 	"all", "analyse", "analyze", "and", "any", "array", "as", "asc", "asymmetric", "authorization", "binary", "both",
 	"case", "cast", "check", "collate", "collation", "column", "concurrently", "constraint", "create", "cross",
@@ -21,7 +21,7 @@ var reserved = [...]string{
 	"where", "window", "with",
 }
 
-// Reserved returns the words that are no names unless they stand in quotes.
+// Reserved returns the words that have to be quoted to be names.
 func Reserved() []string { return slices.Clone(reserved[:]) }
 
 func isReserved(word string) bool {

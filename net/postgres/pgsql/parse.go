@@ -31,8 +31,8 @@ func Parse(source string) (st *Statement, err error) {
 	return p.found, nil
 }
 
-// IsMeant says whether a text has what only Postgres has, :: or the name of its catalog. If such a text cannot be
-// read, the words of another parser about it would mislead.
+// IsMeant says whether a text contains something that only Postgres has: :: or the name of its catalog. If
+// such a text cannot be parsed, another parser's error would mislead.
 func IsMeant(source string) bool {
 	var ignored error // what cannot be cut into tokens may be anybody's
 	defer Catch(&ignored)
@@ -41,7 +41,7 @@ func IsMeant(source string) bool {
 	})
 }
 
-// parser reads tokens. It leaves with a panic that Catch takes.
+// parser reads tokens. At the first error it panics, for Catch.
 type parser struct {
 	lexeme.Cursor
 	depth    int
@@ -71,7 +71,7 @@ func (p *parser) expect(words ...string) {
 	}
 }
 
-// fail ends the reading, because something is missing before the next token.
+// fail fails because something is missing before the next token.
 func (p *parser) fail(missing string) {
 	if t := p.Next(); t.Kind != lexeme.End {
 		panic(Errorf(CodeSyntax, "%s is missing before %.40s", missing, t.Text))
@@ -79,7 +79,7 @@ func (p *parser) fail(missing string) {
 	panic(Errorf(CodeSyntax, "%s is missing at the end", missing))
 }
 
-// refuse ends the reading if words stand next that begin something which nothing here can run.
+// refuse fails if the words come next, since they begin something that aergo cannot run.
 func (p *parser) refuse(words ...string) {
 	if p.Accept(words...) {
 		panic(Unsupported("%s", strings.ToUpper(strings.TrimSuffix(strings.Join(words, " "), " ("))))
@@ -101,7 +101,7 @@ func (p *parser) enter() {
 
 func (p *parser) leave() { p.depth-- }
 
-// chain refuses the nth link of a row that is too long.
+// chain refuses the nth link of a chain that is too long.
 func chain(n int) {
 	if n > maxChain {
 		panic(Errorf(CodeLimit, "more than %d operations are chained", maxChain))
@@ -135,7 +135,7 @@ func (p *parser) label() string {
 	return p.name()
 }
 
-// names reads names in brackets, if a bracket stands next.
+// names reads names in brackets, if a bracket comes next.
 func (p *parser) names() []string {
 	if !p.Accept("(") {
 		return nil
@@ -169,7 +169,7 @@ func (p *parser) statement() {
 	}
 }
 
-// piece reads the next piece of a statement that is no query, and what that piece announces.
+// piece reads the next piece of a statement that is not a query, and what that piece announces.
 func (p *parser) piece() {
 	st := p.found
 	add := func(piece Piece) { st.Pieces = append(st.Pieces, piece) }

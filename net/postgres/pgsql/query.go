@@ -34,7 +34,7 @@ func (p *parser) subquery() *Query {
 	return q
 }
 
-// queryWith reads a query behind its WITH.
+// queryWith reads a query after its WITH.
 func (p *parser) queryWith(common []*Common) *Query {
 	q := p.queryFrom(p.operand())
 	if common == nil {
@@ -115,7 +115,7 @@ func (p *parser) limits(q *Query) {
 	}
 }
 
-// with reads the queries that WITH names, if it stands next.
+// with reads the queries that WITH names, if it comes next.
 func (p *parser) with() []*Common {
 	if !p.Accept("with") {
 		return nil
@@ -162,7 +162,7 @@ func (p *parser) operand() *Query {
 	return &Query{Select: p.selection()}
 }
 
-// selection reads what stands behind SELECT.
+// selection reads what follows SELECT.
 func (p *parser) selection() *Select {
 	s := &Select{}
 	if p.Accept("distinct", "on", "(") {
@@ -214,7 +214,7 @@ func (p *parser) items() []Item {
 	return all
 }
 
-// ordering reads ORDER BY, if it stands next.
+// ordering reads ORDER BY, if it comes next.
 func (p *parser) ordering() []Term {
 	var all []Term
 	for more := p.Accept("order", "by"); more; more = p.Accept(",") {
@@ -252,7 +252,7 @@ func (p *parser) window() *Window {
 	return w
 }
 
-// sources reads what stands behind FROM.
+// sources reads what follows FROM.
 func (p *parser) sources() []*Source {
 	var all []*Source
 	for more := true; more; more = p.Accept(",") {
@@ -339,7 +339,7 @@ func (p *parser) named(s *Source) {
 	}
 }
 
-// asOf reads AS OF and a revision, if they stand next. A plain name is a revision, not a column.
+// asOf reads AS OF and a revision, if they come next. A plain name is a revision, not a column.
 func (p *parser) asOf(s *Source) {
 	if s.Revision != nil || s.Name == "" || !p.Accept("as", "of") {
 		return

@@ -10,7 +10,7 @@ package pgsql
 type Statement struct {
 	Query *Query
 
-	Verb   string    // the first word of what is no query
+	Verb   string    // the first word of what is not a query
 	With   []*Common // before INSERT, UPDATE or DELETE
 	Pieces []Piece
 
@@ -18,7 +18,8 @@ type Statement struct {
 	Params int       // the highest n of $n
 }
 
-// Piece is a part of a statement that is no query. It has one of its fields, or Word and Text.
+// Piece is a part of a statement other than a query. It has either Word and Text, or one of the other
+// fields.
 type Piece struct {
 	Word  string // a keyword, a sign or a plain name, in lower case
 	Text  string // a token as standard SQL writes it
@@ -106,7 +107,7 @@ const (
 	String      // Text
 	Bits        // Text is x'00'
 	Param       // N, from 1
-	Default     // in VALUES and behind SET
+	Default     // in VALUES and after SET
 	Column      // Names
 	Star        // Names are those before the star
 	Field       // Text of Args[0]
@@ -139,7 +140,7 @@ type Expr struct {
 	Call  *Clauses
 }
 
-// Clauses are what a call says beside its arguments.
+// Clauses are the parts of a call other than its arguments.
 type Clauses struct {
 	Star     bool
 	Distinct bool
@@ -148,7 +149,7 @@ type Clauses struct {
 	Over     *Window
 }
 
-// Window is what stands behind OVER, or behind WINDOW name AS.
+// Window is what follows OVER, or after WINDOW name AS.
 type Window struct {
 	Name      string // that WINDOW gives it
 	Base      string // of the window that it begins with

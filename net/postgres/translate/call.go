@@ -47,8 +47,8 @@ func renamed(name string, arguments int) string {
 	return name
 }
 
-// refuseForeign refuses the functions that need Postgres' arrays or its catalog, and format, which is another
-// one here.
+// refuseForeign refuses the functions that need Postgres' arrays or catalog, and format, which means
+// something else here.
 func (t *translator) refuseForeign(name string) {
 	has := func(prefix string) bool { return strings.HasPrefix(name, prefix) }
 	if slices.ContainsFunc([]string{"pg_", "_pg_", "array_", "generate_", "quote_", "unnest"}, has) ||
@@ -174,7 +174,7 @@ func (t *translator) niladic(name string) string {
 	return ""
 }
 
-// extreme translates greatest and least, which pass over NULL as min and max of several values do not.
+// extreme translates greatest and least, which skip NULL as min and max of several values do not.
 func (t *translator) extreme(name string, args []*pgsql.Expr) string {
 	all := list(args, t.expr)
 	if len(args) == 1 {

@@ -18,8 +18,7 @@ func (t *translator) expr(e *pgsql.Expr) string {
 	return t.count(t.node(e))
 }
 
-// tight translates an operand. The two dialects differ in how tight operators bind, so it gets brackets if it
-// has one.
+// tight translates an operand. The two dialects differ in precedence, so an operation gets brackets.
 func (t *translator) tight(e *pgsql.Expr) string {
 	if e.Op == pgsql.Operator && e.Text == "-" && len(e.Args) == 1 {
 		return t.expr(e) // binds tightest in both
@@ -151,7 +150,7 @@ func (t *translator) operation(e *pgsql.Expr) string {
 	return t.tight(a) + " " + operator + " " + t.tight(b)
 }
 
-// match translates LIKE, which tells capitals from small letters in Postgres alone, and regular expressions.
+// match translates LIKE, which is case-sensitive only in Postgres, and regular expressions.
 func (t *translator) match(e *pgsql.Expr) string {
 	not, flags := "", "''"
 	if strings.HasPrefix(e.Text, "!") {

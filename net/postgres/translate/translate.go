@@ -1,6 +1,6 @@
-// Package translate writes statements of Postgres' dialect in aergo's SQL: schemas, casts, patterns,
-// intervals, the place of NULL in an order, the names of results, and the types and missing keys of new
-// tables.
+// Package translate rewrites statements from the dialect of Postgres into aergo's SQL. It handles schemas,
+// casts, patterns, intervals, the sort order of NULL, the names of result columns, and the types and
+// missing keys of new tables.
 //
 // Arithmetic stays aergo's, which is exact: 7 / 2 is 3.5. What aergo's SQL cannot say, such as arrays and
 // LATERAL, is refused by name. The package runs nothing.
@@ -15,11 +15,12 @@ import (
 	"aergo/net/postgres/pgsql"
 )
 
-// Context is what a translation knows beside the statement.
+// Context is what a translation needs besides the statement.
 type Context struct {
 	// User is what current_user stands for. If it is empty, that is refused.
 	User string
-	// Schema returns that of a table, nil if it has none or is not there. It is asked only where a type matters.
+	// Schema returns the schema of a table, or nil if it has none or does not exist. It is called only
+	// where a type matters.
 	Schema func(table string) *table.Schema
 	// IsForeign says whether a function is known to exist only for queries about the catalog.
 	IsForeign func(function string) bool
@@ -44,7 +45,7 @@ func Statement(st *pgsql.Statement, ctx Context) (out Result, err error) {
 	return Result{SQL: t.query(st.Query), Params: t.params, Columns: statedTypes(st.Query)}, nil
 }
 
-// translator returns the text for parts of a tree. It leaves with a panic that pgsql.Catch takes.
+// translator returns the text for parts of a tree. At the first error it panics, for pgsql.Catch.
 type translator struct {
 	Context
 	params  []*pgsql.Type
@@ -52,8 +53,7 @@ type translator struct {
 	written int             // bytes, in all texts on the way
 }
 
-// maxWrittenBytes bounds the work on a statement, in which a call such as greatest has its arguments several
-// times.
+// maxWrittenBytes bounds the work on a statement, since calls such as greatest repeat their arguments.
 const maxWrittenBytes = 8 * pgsql.MaxBytes
 
 func (t *translator) spend(bytes int) {
@@ -80,7 +80,7 @@ func statedTypes(q *pgsql.Query) (all []*pgsql.Type) {
 	return all
 }
 
-// pieces translates a statement that is no query.
+// pieces translates a statement that is not a query.
 func (t *translator) pieces(st *pgsql.Statement) string {
 	all := st.Pieces
 	if st.Verb == "create" || st.Verb == "alter" {
@@ -120,7 +120,7 @@ func (t *translator) piece(piece pgsql.Piece) string {
 }
 
 // definition returns the pieces of a CREATE or an ALTER without the words that mean nothing to aergo. A new
-// table without a key gets the one that rows of files get which have none.
+// table without a key gets the same generated key as a file without one.
 func definition(all []pgsql.Piece) (out []pgsql.Piece) {
 	is := func(at int, words ...string) bool {
 		return at+len(words) <= len(all) && slices.EqualFunc(all[at:at+len(words)], words,

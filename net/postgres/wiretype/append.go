@@ -20,8 +20,8 @@ const epoch = 946_684_800
 
 const secondsPerDay = 24 * 60 * 60
 
-// Append appends an encoded value, which is not null, as one of a type: in its binary form, or else as text.
-// A text that spells such a value is taken for it. The error wraps ErrMisfit; then dst is returned as it was.
+// Append appends an encoded, non-null value as a value of a type, in binary or text format. A text that
+// spells such a value is converted. The error wraps ErrMisfit; then dst is returned unchanged.
 func Append(dst []byte, o OID, isBinary bool, enc []byte) ([]byte, error) {
 	out, ok := appendAs(dst, o, isBinary, enc)
 	if !ok {

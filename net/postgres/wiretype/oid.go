@@ -1,5 +1,5 @@
-// Package wiretype names the types of Postgres, and turns aergo's values into their text and binary forms and back.
-// It knows no messages and no statements. NULL has no form: callers deal with it.
+// Package wiretype names the types of Postgres, and converts aergo's values to and from their text and
+// binary wire formats. It knows no messages and no statements. NULL has no wire format: callers handle it.
 package wiretype
 
 import (
@@ -39,7 +39,7 @@ const (
 	JSONB      OID = 3802
 )
 
-// ErrMisfit is wrapped by errors about what is no value of a type.
+// ErrMisfit is wrapped by errors about values that do not fit a type.
 var ErrMisfit = errors.New("no value of type")
 
 // facts are what is known of a type.
@@ -94,7 +94,7 @@ func (o OID) facts() *facts {
 	return nil
 }
 
-// Element returns the type of the elements of an array, 0 if o is no array.
+// Element returns the element type of an array type, or 0 for other types.
 func (o OID) Element() OID {
 	for i := range types {
 		if types[i].array == o {

@@ -15,8 +15,9 @@ import (
 	"aergo/net/postgres/pgsql"
 )
 
-// Parse returns the encoded value that a client has sent as one of a type. Floats become the shortest decimals that they
-// are the nearest to, arrays and JSON arrays become lists, and other JSON its text. The error wraps ErrMisfit.
+// Parse returns the encoded value that a client has sent as a value of a type. Floats become the shortest
+// decimals that round to them, arrays and JSON arrays become lists, and other JSON becomes its text. The
+// error wraps ErrMisfit.
 func Parse(o OID, isBinary bool, data []byte) ([]byte, error) {
 	parse := parseText
 	if isBinary {
@@ -123,7 +124,7 @@ func parseNumber(text []byte) ([]byte, bool) {
 	return enc, err == nil
 }
 
-// readDate reads ISO 8601. Drivers write a zone behind dates and times too, which Postgres passes over for these.
+// readDate reads ISO 8601. Drivers write a zone after dates and times too, which Postgres skips for these.
 func readDate(o OID, text []byte) (time.Time, bool) {
 	at, typ, ok := value.ParseDate(text)
 	if zone := bytes.LastIndexAny(text, "+-"); !ok && zone > 0 {

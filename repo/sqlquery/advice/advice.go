@@ -1,5 +1,5 @@
-// Package advice says what to write in the place of words that other databases know and aergo's SQL does not. It reads no
-// statement.
+// Package advice suggests what to write instead of words that other databases know and aergo's SQL does
+// not. It parses nothing.
 package advice
 
 import (
@@ -24,15 +24,15 @@ var elsewhere = map[string]string{
 	"&":           "write AND",
 }
 
-// OnWord returns the advice for a word in lower case at which a statement cannot be read on; empty if there is none.
+// OnWord returns the advice for the lower-case word at which parsing has failed, or "" if there is none.
 func OnWord(word string) string { return elsewhere[word] }
 
 const numberHelp = "rows are not numbered automatically: (SELECT coalesce(max(id), 0) + 1 FROM t) is the next one"
 
-// OnLimit is for an UPDATE or a DELETE of some rows.
+// OnLimit is the advice for an UPDATE or a DELETE with ORDER BY or LIMIT.
 const OnLimit = "WHERE id IN (SELECT id FROM t ORDER BY ... LIMIT 10) selects the rows"
 
-// functionsElsewhere are those of other databases.
+// functionsElsewhere maps functions of other databases to their equivalents here.
 var functionsElsewhere = map[string]string{
 	"now": "datetime('now')", "getdate": "datetime('now')", "sysdate": "datetime('now')", "curdate": "date('now')", "today": "date('now')",
 	"year": "strftime('%Y', day)", "month": "strftime('%m', day)", "day": "strftime('%d', day)", "date_format": "strftime('%Y-%m', day)",
@@ -42,7 +42,7 @@ var functionsElsewhere = map[string]string{
 	"isnull": "coalesce(a, b)", "left": "substr(text, 1, n)", "right": "substr(text, -n)", "least": "min(a, b)", "greatest": "max(a, b)",
 }
 
-// OnFunction says what to call in place of a function that there is not.
+// OnFunction says what to call instead of a function that does not exist.
 func OnFunction(name string) string {
 	if instead, ok := functionsElsewhere[strings.ToLower(name)]; ok {
 		return instead + " does that"
@@ -58,10 +58,10 @@ var ruleHelp = map[string]string{
 	"on":        "leave it out: a row that others refer to cannot be deleted, and its key cannot change",
 }
 
-// OnRule returns the advice for a word that begins a rule elsewhere, and the empty text for other words.
+// OnRule returns the advice for a word that begins a constraint in other databases, or "" for other words.
 func OnRule(word string) string { return ruleHelp[word] }
 
-// typeHelp says what to write in place of types of other databases.
+// typeHelp says what to write instead of types of other databases.
 var typeHelp = map[string]string{
 	"enum": "TEXT CHECK (size IN ('small', 'large'))", "int unsigned": "INTEGER CHECK (n >= 0)", "integer unsigned": "INTEGER CHECK (n >= 0)",
 	"bigint unsigned": "INTEGER CHECK (n >= 0)", "serial": numberHelp, "bigserial": numberHelp,
@@ -70,7 +70,7 @@ var typeHelp = map[string]string{
 
 const jsonHelp = "LIST holds a list; members of an object are columns: address.city TEXT"
 
-// OnType says what to write in place of a type that there is not.
+// OnType says what to write instead of a type that does not exist.
 func OnType(name string) string {
 	return cmp.Or(typeHelp[name], "types are integer, decimal, text, date, time, timestamp, timestamptz, bool, bytes, list and any")
 }

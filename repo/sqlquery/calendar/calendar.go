@@ -1,5 +1,6 @@
-// Package calendar computes with dates as Postgres does: it cuts them to a unit, takes their parts, adds
-// intervals and writes them by a pattern. It works in the zone that a time has, and knows no SQL.
+// Package calendar computes with dates as Postgres does: it truncates them, extracts their parts, adds
+// intervals and formats them by a pattern. It works in the zone of the time that it is given, and knows no
+// SQL.
 package calendar
 
 import (
@@ -55,7 +56,7 @@ func lengthOf(unit string) (months int, fixed time.Duration) {
 	return 0, 0
 }
 
-// Truncate returns the beginning of the unit that a time in UTC lies in. Weeks begin on Monday.
+// Truncate returns the start of the unit that contains a time in UTC. Weeks start on Monday.
 func Truncate(at time.Time, unit string) (time.Time, error) {
 	months, fixed := lengthOf(unitOf(unit))
 	switch {
@@ -112,10 +113,11 @@ func Part(at time.Time, field string) (exact.Number, error) {
 	return exact.Int(int64(n)), nil
 }
 
-// ErrRange is about a date that cannot be written.
+// ErrRange is returned for a date outside the years 1 to 9999.
 var ErrRange = errors.New("a date lies outside the years 1 to 9999")
 
-// Add adds an interval such as "1 month 2 days" some times. A day that the new month lacks becomes its last.
+// Add adds a multiple of an interval such as "1 month 2 days". If the new month lacks the day, its last day
+// is used.
 func Add(at time.Time, interval string, times exact.Number) (time.Time, error) {
 	months, nanoseconds, ok := parseInterval(interval)
 	if !ok {
@@ -135,7 +137,7 @@ func Add(at time.Time, interval string, times exact.Number) (time.Time, error) {
 	return FromEpoch(seconds.Add(nanoseconds.Mul(times).Mul(exact.Of(1, 9))))
 }
 
-// FromEpoch returns the time in UTC that lies some seconds behind the beginning of 1970.
+// FromEpoch returns the time in UTC at a number of seconds since the start of 1970.
 func FromEpoch(seconds exact.Number) (time.Time, error) {
 	const first, last = -62_135_596_800, 253_402_300_799
 	whole, fits := seconds.Floor().Int64()

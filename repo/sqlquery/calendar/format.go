@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// Format writes a time by a pattern of Postgres' to_char, such as YYYY-MM-DD HH24:MI. Letters that are no
-// part of a field stand in double quotes.
+// Format formats a time by a pattern of Postgres' to_char, such as YYYY-MM-DD HH24:MI. Literal letters go
+// in double quotes.
 func Format(at time.Time, pattern string) (string, error) {
 	var b strings.Builder
 	for pattern != "" {
@@ -44,7 +44,7 @@ func field(at time.Time, pattern string) (text string, n int) {
 	for _, f := range [...]struct {
 		name, layout string
 		value        any
-	}{ // a name stands before those that it begins with
+	}{ // a name precedes those that it begins with
 		{"YYYY", "%04d", at.Year()}, {"YY", "%02d", at.Year() % 100}, {"IYYY", "%04d", isoYear}, {"IW", "%02d", week},
 		{"Q", "%d", (at.Month() + 2) / 3}, {"MONTH", "%-9s", at.Month()}, {"MON", "%.3s", at.Month()}, {"MM", "%02d", at.Month()},
 		{"DAY", "%-9s", at.Weekday()}, {"DY", "%.3s", at.Weekday()}, {"DDD", "%03d", at.YearDay()}, {"DD", "%02d", at.Day()},

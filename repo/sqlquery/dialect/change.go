@@ -39,10 +39,10 @@ func (v Verb) String() string { return verbNames[v] }
 // ChangesRows says whether a statement of the verb writes rows.
 func (v Verb) ChangesRows() bool { return v == Insert || v == Update || v == Delete }
 
-// Conflict says what an INSERT does with a row whose key a table has already.
+// Conflict says what an INSERT does with a row whose key already exists.
 type Conflict uint8
 
-// What can be done.
+// The ways to handle a conflict.
 const (
 	ConflictFails    Conflict = iota
 	ConflictIgnores           // INSERT OR IGNORE, ON CONFLICT DO NOTHING
@@ -64,7 +64,7 @@ type change struct {
 	returning  []*item
 }
 
-// name is the name of a column, which may have points in it.
+// name is the name of a column, which may contain dots.
 type name struct {
 	token token // where it begins
 	text  string
@@ -114,7 +114,7 @@ func (p *parser) insert() *change {
 	return c
 }
 
-// onConflict reads what stands behind ON.
+// onConflict reads what follows ON.
 func (p *parser) onConflict(c *change) {
 	if c.conflict != ConflictFails {
 		p.fail("ON CONFLICT cannot be combined with INSERT OR")
@@ -210,7 +210,8 @@ func (p *parser) assignments(c *change) {
 	}
 }
 
-// together reads a query that gives columns their values, once for each of them.
+// together reads a subquery that gives several columns their values. It parses the subquery once per
+// column.
 func (p *parser) together(c *change, columns []name) {
 	from := p.Pos
 	for i, column := range columns {
@@ -230,7 +231,7 @@ func (p *parser) together(c *change, columns []name) {
 // Verb returns what the statement does.
 func (s *Statement) Verb() Verb { return s.verb }
 
-// IsExplained says whether EXPLAIN stands before the statement.
+// IsExplained says whether the statement begins with EXPLAIN.
 func (s *Statement) IsExplained() bool { return s.explain != "" }
 
 // Target returns the name of the table that the statement changes.
@@ -247,13 +248,13 @@ func (s *Statement) Target() string {
 // IsJoined says whether an UPDATE reads other tables.
 func (s *Statement) IsJoined() bool { return len(s.change.from) > 0 }
 
-// Conflict returns what an INSERT does with rows that are there.
+// Conflict returns what an INSERT does with existing rows.
 func (s *Statement) Conflict() Conflict { return s.change.conflict }
 
 // IsConditional says whether the statement has a WHERE of its own.
 func (s *Statement) IsConditional() bool { return s.change.where != nil }
 
-// Of returns the same INSERT of other rows, the values of which are written as in SQL.
+// Of returns the same INSERT with other rows, whose values are given as SQL literals.
 func (s *Statement) Of(rows [][]string) (_ *Statement, err error) {
 	defer catch(&err)
 
@@ -272,7 +273,7 @@ func (s *Statement) Of(rows [][]string) (_ *Statement, err error) {
 	return &out, nil
 }
 
-// Columns returns the columns that an INSERT names; none for all.
+// Columns returns the columns that an INSERT lists, or nil if it lists none.
 func (s *Statement) Columns() []string { return texts(s.change.columns) }
 
 func texts(names []name) []string {
@@ -283,7 +284,7 @@ func texts(names []name) []string {
 	return out
 }
 
-// Sets returns the columns that the statement sets in rows that are there.
+// Sets returns the columns that the statement sets in existing rows.
 func (s *Statement) Sets() []string {
 	var names []string
 	for _, a := range s.change.sets {
@@ -292,7 +293,7 @@ func (s *Statement) Sets() []string {
 	return names
 }
 
-// ConflictColumns returns what stands in brackets behind ON CONFLICT.
+// ConflictColumns returns the columns in brackets after ON CONFLICT.
 func (s *Statement) ConflictColumns() []string { return texts(s.change.conflictOn) }
 
 // ErrorAt returns an error about the statement as a whole.

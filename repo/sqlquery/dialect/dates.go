@@ -11,10 +11,10 @@ const DateCollation = "dates"
 // isDate says whether values of a kind are compared as dates.
 func (k Kind) isDate() bool { return k >= Date && k <= Dated }
 
-// isCollated says whether dates of a kind need their collation even to be sorted among themselves.
+// isCollated says whether dates of a kind need their collation even when compared with each other.
 func (k Kind) isCollated() bool { return k == TimestampZ || k == Dated }
 
-// alikeDates has values compared as dates if one of them is a date.
+// alikeDates makes values compare as dates if one of them is a date.
 func alikeDates(all ...*expr) {
 	if !slices.ContainsFunc(all, func(e *expr) bool { return e != nil && e.kind.isDate() }) {
 		return
@@ -33,8 +33,8 @@ func (e *expr) makeDated() {
 	}
 }
 
-// checkDates refuses to compare a date by size with a text such as '01.03.2024', since every answer would be
-// wrong. The beginning of a date, '2024-03', sorts before all dates that begin so.
+// checkDates refuses to order a date against a text such as '01.03.2024', since every answer would be
+// wrong. A prefix such as '2024-03' is allowed, and sorts before all dates that begin with it.
 func (r *resolver) checkDates(e *expr) {
 	if e.does != opBetween && (e.does != opInfix || levelOf(e.word) != levelCompare) {
 		return
@@ -59,7 +59,7 @@ func (r *resolver) checkDates(e *expr) {
 	}
 }
 
-// kindOfCalendar returns what a call gives of a function that computes with dates as Postgres does.
+// kindOfCalendar returns the result kind of a function that computes with dates as Postgres does.
 func (e *expr) kindOfCalendar() Kind {
 	switch e.word {
 	case "as_date":

@@ -8,7 +8,7 @@ import (
 	"aergo/repo/sqlquery/lexeme"
 )
 
-// Definition is what a CREATE, ALTER or DROP says.
+// Definition is the content of a CREATE, ALTER or DROP.
 type Definition struct {
 	Table    string
 	Tolerant bool // IF NOT EXISTS, or IF EXISTS
@@ -29,7 +29,7 @@ type Definition struct {
 	dates   [][2]int // where types of dates stand in the source, from and to
 }
 
-// Definition returns what a CREATE, ALTER or DROP says.
+// Definition returns the content of a CREATE, ALTER or DROP.
 func (s *Statement) Definition() *Definition { return s.definition }
 
 // ErrorInRules returns an error about a line and a column of Definition.Ruled.
@@ -123,7 +123,7 @@ func (p *parser) element(d *Definition) (hasRules bool) {
 	return hasRules
 }
 
-// sound refuses a table without a key, and columns that are there twice or not at all.
+// sound refuses a table without a key, duplicate columns, and key columns that are not defined.
 func (p *parser) sound(d *Definition) {
 	if len(d.Key) == 0 {
 		p.refuse("rows are found by their key: write PRIMARY KEY after a column, or PRIMARY KEY (a, b) after the last", "table %s has no PRIMARY KEY", d.Table)
@@ -156,7 +156,8 @@ func (p *parser) define(d *Definition) {
 	d.Columns = append(d.Columns, c)
 }
 
-// pass passes over rules, which AERGOSQL reads, up to the next part of the definition. It says whether PRIMARY KEY is among them.
+// pass skips rules, which AERGOSQL parses, up to the next element of the definition. It says whether
+// PRIMARY KEY was among them.
 func (p *parser) pass() (isKey bool) {
 	for depth := 0; p.Next().Kind != lexeme.End; p.Pos++ {
 		help := advice.OnRule(p.Next().Word)

@@ -9,7 +9,7 @@
 //   - A field that is nested is a column, address.city.
 //   - A count of all rows, or of a range of keys, is known without reading them.
 //
-// The package reads SELECT as SQLite does, finds out what kind of value each expression has, and writes it anew. Of a
-// statement that changes rows it makes the query which finds them, with the values that they get. It knows no
-// repository: a Catalogue tells it which tables there are.
+// The package parses SELECT as SQLite does, infers the kind of each expression, and writes the statement
+// again. A statement that changes rows becomes a query that finds those rows and their new values. The
+// package knows no repository: a Catalogue tells it which tables exist.
 package dialect

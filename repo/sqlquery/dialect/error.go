@@ -7,7 +7,7 @@ import (
 	"unicode/utf8"
 )
 
-// Error is what is wrong with a statement, and where.
+// Error is a problem with a statement, and its position.
 type Error struct {
 	Line, Column int // from 1, the column in characters
 	Detail       string
@@ -15,7 +15,7 @@ type Error struct {
 	Err          error  // what it is about, if that is not the statement itself
 }
 
-// ErrStatement is wrapped by errors about a statement that is no query, or none that can be answered.
+// ErrStatement is wrapped by errors about a statement that is invalid or cannot be answered.
 var ErrStatement = errors.New("not a query")
 
 func (e *Error) Error() string {
@@ -30,10 +30,10 @@ func (e *Error) Unwrap() error {
 	return ErrStatement
 }
 
-// Hint returns what to try, if there is something better than for all such errors.
+// Hint returns what to try, or "" if there is no specific advice.
 func (e *Error) Hint() string { return e.Help }
 
-// ErrorAt returns an error about a byte of the source.
+// ErrorAt returns an error at a byte offset in the source.
 func ErrorAt(source string, offset int, help, format string, args ...any) *Error {
 	before := source[:min(offset, len(source))]
 	start := strings.LastIndexByte(before, '\n') + 1

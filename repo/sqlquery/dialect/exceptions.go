@@ -21,7 +21,8 @@ const (
 	guardText  guard = "shown" // its text
 )
 
-// guardOperands says what an expression does with exceptions among its operands, and whether it may be one itself.
+// guardOperands decides how an expression treats exceptions among its operands, and whether it may be one
+// itself.
 func (e *expr) guardOperands() {
 	if e.does == opQuery && len(e.query.columns) == 1 {
 		e.odd = e.query.columns[0].Odd
@@ -54,7 +55,7 @@ func (e *expr) guardBy(g guard) {
 	}
 }
 
-// handsOn says whether an expression may have the value of an operand as it is.
+// handsOn says whether an expression may return an operand unchanged.
 func (e *expr) handsOn(operand int) bool {
 	last := len(e.args) - 1
 	switch e.does {
@@ -77,7 +78,7 @@ func (e *expr) handsOn(operand int) bool {
 	return false
 }
 
-// readsText says whether an expression takes its operands for texts.
+// readsText says whether an expression treats its operands as texts.
 func (e *expr) readsText() bool {
 	switch e.does {
 	case opPostfix:
@@ -98,8 +99,8 @@ func (e *expr) readsText() bool {
 	return false
 }
 
-// looksForText says whether an expression asks if an operand equals a text that is no value of its kind, as
-// price = 'n/a' does. So does IS, which has an answer for every pair.
+// looksForText says whether an expression compares an operand for equality with a text that is not a value
+// of its kind, as price = 'n/a' does. IS counts too, since it has an answer for every pair.
 func (e *expr) looksForText(operand *expr) bool {
 	switch {
 	case e.does == opInfix && strings.HasPrefix(e.word, "is"):
@@ -122,7 +123,7 @@ func (e *expr) looksForText(operand *expr) bool {
 	})
 }
 
-// leavesOut says whether an expression takes NULL for the exceptions of a column.
+// leavesOut says whether an expression treats the exceptions of a column as NULL.
 func (e *expr) leavesOut(column *expr) bool {
 	if e == nil {
 		return false
@@ -143,8 +144,8 @@ func (e *expr) mentions(column *expr) bool {
 	return slices.ContainsFunc(e.args, func(a *expr) bool { return a.mentions(column) })
 }
 
-// sortLast gives a term the collation that puts exceptions behind all values, in its direction. A collation
-// works for the names and numbers of results too, which no function can stand around.
+// sortLast gives a term the collation that sorts exceptions after all values, in either direction. Unlike a
+// function, a collation also works for terms that are the name or number of a result column.
 func (t *term) sortLast(results []Column) {
 	by := Column{Kind: t.value.kind, Odd: t.value.odd}
 	if i := t.among(results); i >= 0 {
@@ -176,7 +177,8 @@ func (t *term) among(results []Column) int {
 	return -1
 }
 
-// findBools finds the expression behind a term of a single SELECT, if it has exceptions among bools.
+// findBools finds the expression that a term of a single SELECT sorts by, if that is a bool with
+// exceptions.
 func (t *term) findBools(p *part, results []Column) {
 	by := t.value
 	if i := t.among(results); i >= 0 && len(p.items) == len(results) && !p.items[i].star {

@@ -7,7 +7,7 @@ import (
 	"aergo/repo/sqlquery/lexeme"
 )
 
-// How tight operators bind, as in SQLite.
+// Operator precedence, as in SQLite.
 const (
 	levelOr = iota + 1
 	levelAnd
@@ -23,7 +23,7 @@ const (
 	levelPrefix
 )
 
-// levelOf returns how tight an operator binds that stands between two expressions, 0 if the word is none.
+// levelOf returns the precedence of an infix operator, or 0 if the word is not one.
 func levelOf(word string) int {
 	switch word {
 	case "or":
@@ -61,7 +61,7 @@ func (p *parser) clause(keyword string) *expr {
 	return p.value()
 }
 
-// node counts how deep an expression is.
+// node records the depth of an expression, and refuses one that is too deep.
 func (p *parser) node(e *expr) *expr {
 	for _, a := range e.args {
 		if a != nil {
@@ -88,7 +88,7 @@ func (p *parser) expression(above int) *expr {
 	}
 }
 
-// operator reads what follows an expression.
+// operator reads an infix or postfix operator, and its other operands.
 func (p *parser) operator(left *expr, level int) *expr {
 	t := p.Take()
 	e := &expr{does: opInfix, token: t, word: t.Word}
@@ -140,7 +140,7 @@ func (p *parser) operator(left *expr, level int) *expr {
 	return e
 }
 
-// set reads what an expression is looked for in.
+// set reads the right side of IN.
 func (p *parser) set(e *expr) {
 	switch {
 	case !p.Is("("): // a table with one column
@@ -152,7 +152,7 @@ func (p *parser) set(e *expr) {
 	}
 }
 
-// operand reads an expression that begins with no operand of its own.
+// operand reads an expression that does not begin with another expression.
 func (p *parser) operand() *expr {
 	t := p.Next()
 	e := &expr{does: opLiteral, token: t, word: t.Word}
@@ -202,7 +202,7 @@ func (p *parser) operand() *expr {
 	return p.node(e)
 }
 
-// choice reads CASE ... END. Its first argument is what it compares with, its last what ELSE says; both may be nil.
+// choice reads CASE ... END. The first argument is the operand and the last is the ELSE; either may be nil.
 func (p *parser) choice(e *expr) {
 	e.does, e.args = opCase, []*expr{nil}
 	if !p.Is("when") {
@@ -264,7 +264,7 @@ func (p *parser) function(e *expr) {
 	}
 }
 
-// ordering reads ORDER BY, if it stands next.
+// ordering reads ORDER BY, if it comes next.
 func (p *parser) ordering() []*term {
 	if !p.acceptBy("order") {
 		return nil
@@ -278,7 +278,7 @@ func (p *parser) ordering() []*term {
 	})
 }
 
-// window reads what a window is, in brackets.
+// window reads the definition of a window, in brackets.
 func (p *parser) window() *window {
 	w := &window{}
 	p.expect("(")

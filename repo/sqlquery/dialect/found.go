@@ -7,7 +7,7 @@ import (
 	"aergo/repo/sqlquery/lexeme"
 )
 
-// What Found has of each column that is set.
+// The columns that Found returns for each column that is set.
 const (
 	FoundCurrent = iota // its value
 	FoundNext           // the value that it gets
@@ -15,7 +15,7 @@ const (
 	foundPerSet
 )
 
-// FoundSet returns the place that a column which is set has behind the encoded key of the row.
+// FoundSet returns the index of one of these columns in a row of Found.
 func FoundSet(set, what int) int { return 1 + set*foundPerSet + what }
 
 // Found returns the query that finds the rows which an UPDATE or a DELETE changes. Its first column is the encoded key
@@ -36,8 +36,8 @@ func (s *Statement) Found() *Statement {
 	return s.asking(&query{at: s.at, common: c.common, parts: []*part{p}})
 }
 
-// Inserted returns the query for the rows that an INSERT writes. If it updates rows that are there, its columns are
-// followed by those of Found, with whether the row is to be updated in front of them. The key is NULL if there is no such row.
+// Inserted returns the query for the rows that an INSERT writes. If it updates existing rows, each row goes
+// on with whether to update, and then the columns of Found. The key is NULL if there is no existing row.
 func (s *Statement) Inserted(columns, key []string) *Statement {
 	c := s.change
 	if c.conflict != ConflictUpdates {
@@ -105,7 +105,7 @@ type adding struct {
 	others []*source // whose columns do not depend on the row that is changed
 }
 
-// items returns what Found has of an assignment.
+// items returns the columns of Found for an assignment.
 func (a adding) items(set assignment) []*item {
 	at := set.column.token.At
 	added, ok := a.rest(set.value, set.column.text)
@@ -116,8 +116,8 @@ func (a adding) items(set assignment) []*item {
 	return []*item{{value: columnOf(a.target, set.column.text, at)}, {value: next}, {value: added.clone()}}
 }
 
-// rest takes a column out of a sum, and returns what is left of it, nil for nothing. It is false if the expression is
-// something else, and if what is left depends on the row or on a query.
+// rest removes a column from a sum and returns the remainder, or nil if nothing remains. It returns false
+// if the expression is not such a sum, or if the remainder depends on the row or on a query.
 func (a adding) rest(e *expr, column string) (*expr, bool) {
 	switch {
 	case e.does == opList && len(e.args) == 1:
@@ -166,7 +166,8 @@ func (a adding) isFree(e *expr) bool {
 	return !slices.ContainsFunc(e.args, func(arg *expr) bool { return !a.isFree(arg) })
 }
 
-// clone returns an expression of its own, so that each can be resolved where it stands. There are neither queries nor calls in it.
+// clone returns a deep copy, so that each copy can be resolved in its own place. The expression must
+// contain no queries or calls.
 func (e *expr) clone() *expr {
 	out := *e
 	out.args = slices.Clone(e.args)

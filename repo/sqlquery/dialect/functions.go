@@ -1,6 +1,6 @@
 package dialect
 
-// results are the kinds that functions of SQLite's give, where that does not depend on their arguments.
+// results are the result kinds of SQLite's functions, where these do not depend on the arguments.
 var results = map[string]Kind{
 	"count": Integer, "length": Integer, "octet_length": Integer, "instr": Integer, "unicode": Integer, "sign": Integer, "row_number": Integer,
 	"rank": Integer, "dense_rank": Integer, "ntile": Integer, "json_array_length": Integer, "unixepoch": Integer,
@@ -81,7 +81,8 @@ func (r *resolver) call(e *expr, sc *scope) {
 	}
 }
 
-// inJSON has functions that make JSON take exact numbers for numbers, and JSON for what it is.
+// inJSON makes functions that build JSON treat exact numbers as numbers, and JSON as JSON, rather than as
+// strings.
 func (e *expr) inJSON() {
 	from, every := 0, 1 // which arguments are values
 	switch e.word {

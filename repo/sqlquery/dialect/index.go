@@ -1,6 +1,6 @@
 package dialect
 
-// Index is what CREATE INDEX or DROP INDEX says.
+// Index is the content of a CREATE INDEX or DROP INDEX.
 type Index struct {
 	Name    string // empty if a new one is given none
 	Columns []string

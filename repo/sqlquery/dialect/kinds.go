@@ -8,7 +8,7 @@ import (
 	"aergo/repo/sqlquery/lexeme"
 )
 
-// joined returns the kind of values that are of several kinds.
+// joined returns the common kind of values of several kinds.
 func joined(kinds ...Kind) Kind {
 	out := Null
 	for _, k := range kinds {
@@ -51,7 +51,7 @@ func (r *resolver) all(list []*expr, sc *scope) {
 	}
 }
 
-// values resolves expressions that a clause takes for values, as WHERE does.
+// values resolves expressions that a clause uses as values, as WHERE does.
 func (r *resolver) values(sc *scope, list ...*expr) {
 	r.all(list, sc)
 	for _, e := range list {
@@ -59,7 +59,7 @@ func (r *resolver) values(sc *scope, list ...*expr) {
 	}
 }
 
-// terms resolves what is sorted by. results are the columns that a term can mean by their names or numbers.
+// terms resolves the terms of ORDER BY. results are the columns that a term can refer to by name or number.
 func (r *resolver) terms(list []*term, sc *scope, results []Column) {
 	for _, t := range list {
 		r.expr(t.value, sc)
@@ -79,7 +79,7 @@ func (r *resolver) window(w *window, sc *scope) {
 	}
 }
 
-// expr finds out which kind of values an expression has, and how it has to be written for that.
+// expr infers the kind of an expression, and how it has to be written for that kind.
 func (r *resolver) expr(e *expr, sc *scope) {
 	e.kind, e.source, e.as, e.wrap = Unknown, nil, "", wrapNone
 	e.odd, e.guard, e.instead = false, "", nil
@@ -162,7 +162,7 @@ func (r *resolver) operation(e *expr, sc *scope) {
 	}
 }
 
-// result sets the kind of an expression that SQLite makes of values of that kind, without their collation.
+// result sets the kind of an expression in which SQLite passes values on and drops their collation.
 func (e *expr) result(kind Kind) {
 	if e.kind = kind; kind.isExact() {
 		e.wrap = wrapExact
@@ -171,7 +171,7 @@ func (e *expr) result(kind Kind) {
 	}
 }
 
-// function has an operation done by an exact function.
+// function hands an operation to an exact function.
 func (e *expr) function(name string) {
 	e.as, e.kind, e.wrap = "num_"+name, Number, wrapExact
 }
@@ -210,10 +210,10 @@ func (r *resolver) literal(e *expr) {
 	}
 }
 
-// shortDigits is how many digits a float has exactly.
+// shortDigits is how many decimal digits a float holds exactly.
 const shortDigits = 15
 
-// isShort says whether an expression is a literal that SQLite compares with integers as it should.
+// isShort says whether an expression is a literal that SQLite compares correctly with integers.
 func (e *expr) isShort() bool { return e.does == opLiteral && len(e.token.Text) <= shortDigits }
 
 // alike makes values comparable: native integers become exact numbers if others are, and dates get their collation.
@@ -246,7 +246,7 @@ func (r *resolver) prefix(e *expr) {
 	}
 }
 
-// wholeNumber makes an expression an integer of SQLite's, as its operators on bits want it.
+// wholeNumber makes an expression a native integer, which bitwise operators need.
 func (e *expr) wholeNumber() {
 	if !e.kind.isNative() {
 		e.wrap = wrapInteger
@@ -279,7 +279,7 @@ func (r *resolver) infix(e *expr) {
 	}
 }
 
-// cast resolves a CAST. SQLite's own would take decimals for floats, and a date for its year.
+// cast resolves a CAST. SQLite's own would turn decimals into floats, and a date into its year.
 func (r *resolver) cast(e *expr) {
 	is := func(words ...string) bool {
 		return slices.ContainsFunc(words, func(w string) bool { return strings.Contains(e.word, w) })

@@ -12,20 +12,21 @@ import (
 	"aergo/repo/sqlquery/param"
 )
 
-// A parameter is a literal whose token comes from its value, each time that it is resolved. So all that holds for
-// literals holds for it. SQLite gets it as a bound value, and never in the text of a statement.
+// A parameter is a literal whose token is made from its value each time it is resolved, so everything that
+// holds for literals holds for it. SQLite gets it as a bound value, never in the text of a statement.
 
-// maxParameters bounds those of a statement, as SQLite does.
+// maxParameters bounds the parameters of a statement, as SQLite does.
 const maxParameters = 32766
 
-// parameter is what all places of a statement share that have one name.
+// parameter is shared by all occurrences of one name in a statement.
 type parameter struct {
 	first token
 	given *param.Param // nil while a statement is only described
 	kind  Kind         // that its places ask for; Null if none does
 }
 
-// nameParameters gives each parameter its name for a word, behind a $. A ? follows the highest number before it.
+// nameParameters sets the Word of each parameter to $ and its name. A bare ? gets the highest number so far
+// plus one.
 func nameParameters(tokens []token) {
 	highest := 0
 	for i, t := range tokens {
@@ -43,7 +44,7 @@ func nameParameters(tokens []token) {
 	}
 }
 
-// parameter reads one in the place of a value.
+// parameter reads a parameter where a value is expected.
 func (p *parser) parameter(e *expr) {
 	t := p.Take()
 	name := t.Word[1:]
@@ -66,7 +67,8 @@ func (p *parser) checkParameters(tokens []token) {
 	}
 }
 
-// Bind gives the parameters of a script their values. Each has to get one, and each value has to be used.
+// Bind gives the parameters of a script their values. Every parameter needs a value, and every value must
+// be used.
 func Bind(script []*Statement, params []param.Param) error {
 	given := make(map[string]*param.Param, len(params))
 	fail := func(format string, args ...any) error {
@@ -99,13 +101,13 @@ func Bind(script []*Statement, params []param.Param) error {
 	return nil
 }
 
-// Parameters returns the names of the statement's parameters, in the order in which they first stand.
+// Parameters returns the names of the statement's parameters, in order of first appearance.
 func (s *Statement) Parameters() []string {
 	return slices.SortedFunc(maps.Keys(s.parameters), func(a, b string) int { return s.parameters[a].first.At - s.parameters[b].first.At })
 }
 
-// Give gives values to those parameters that the statement has, and takes them from all others. Without all values it can
-// be written, to learn its columns, and must not run.
+// Give sets the values of the statement's parameters, ignoring names that it lacks and clearing those not
+// given. A statement with missing values can be written, to learn its columns, but must not run.
 func (s *Statement) Give(params []param.Param) {
 	for _, p := range s.parameters {
 		p.given = nil
@@ -117,7 +119,8 @@ func (s *Statement) Give(params []param.Param) {
 	}
 }
 
-// ParameterKind returns what the places of a parameter ask for, once the statement has been written: Null if none does.
+// ParameterKind returns the kind that the uses of a parameter expect, or Null if none does. It is known
+// once the statement has been written.
 func (s *Statement) ParameterKind(name string) Kind {
 	if p := s.parameters[name]; p != nil {
 		return p.kind
@@ -132,14 +135,14 @@ func (s *Statement) Into(kinds []Kind) {
 	}
 }
 
-// fill has the parameters among the values of a row ask for the kinds of the columns that they fill.
+// fill makes a parameter among the values of a row expect the kind of the column that it fills.
 func (p *part) fill(column int, e *expr) {
 	if column < len(p.into) {
 		e.expect(p.into[column])
 	}
 }
 
-// expect resolves an expression anew if it is a parameter, in a place for values of a kind.
+// expect resolves an expression again if it is a parameter, now that a kind is expected of it.
 func (e *expr) expect(kind Kind) {
 	switch {
 	case e == nil || kind == Null:
@@ -160,7 +163,7 @@ var typesOfKinds = [Dated + 1]value.Type{
 	Text: value.TypeText, Date: value.TypeText, Time: value.TypeText, Timestamp: value.TypeText, TimestampZ: value.TypeText, Dated: value.TypeText,
 }
 
-// take makes a literal of a parameter, in a place for values of a kind.
+// take turns a parameter into a literal, where a value of the kind is expected.
 func (e *expr) take(kind Kind) {
 	e.as, e.wrap = "", wrapNone
 	become := func(token lexeme.Kind, text string, k Kind, bound any) {
@@ -209,7 +212,7 @@ func (e *expr) take(kind Kind) {
 	}
 }
 
-// expectOperands tells the parameters among the operands of an expression what their places ask for.
+// expectOperands tells the parameters among the operands of an expression which kinds are expected.
 func (e *expr) expectOperands() {
 	switch e.does {
 	case opPrefix, opInfix:
@@ -288,7 +291,7 @@ func expectAll(kind Kind, all ...*expr) {
 	}
 }
 
-// expectAlike has parameters ask for the kind of the other values that they stand beside.
+// expectAlike makes parameters expect the kind of the other values in the list.
 func expectAlike(all ...*expr) {
 	kind := Null
 	for _, e := range all {
@@ -313,7 +316,7 @@ type binding struct {
 	kind      Kind
 }
 
-// literal writes a value, or the place of a parameter, whose value it notes.
+// literal writes a value, or a placeholder for a parameter, whose value it records.
 func (w *writer) literal(e *expr) {
 	if e.parameter == nil {
 		w.copy(e.token, cmp.Or(e.as, e.token.Text))

@@ -31,8 +31,8 @@ const (
 	maxChain = 900 // of operators, as in a OR b OR c
 )
 
-// Parse reads a script: statements with semicolons between them. It returns the names in it, too, in lower case. Errors
-// are of type *Error.
+// Parse parses a script of statements separated by semicolons. It also returns all names in it, in lower
+// case. Errors are of type *Error.
 func Parse(source string) (_ []*Statement, _ map[string]bool, err error) {
 	defer catch(&err)
 	if len(source) > MaxScriptBytes {
@@ -57,7 +57,8 @@ func Parse(source string) (_ []*Statement, _ map[string]bool, err error) {
 	return script, names, nil
 }
 
-// foreignKeys passes over PRAGMA foreign_keys=OFF, with which SQLite begins what it writes for others. References hold all the same.
+// foreignKeys skips PRAGMA foreign_keys=OFF, with which SQLite begins its dumps. References are enforced
+// regardless.
 func (p *parser) foreignKeys() bool {
 	if !p.Accept("pragma", "foreign_keys", "=") {
 		return false
@@ -200,7 +201,7 @@ func (p *parser) atSubquery() bool {
 	return p.Has("(", "select") || p.Has("(", "values") || p.Has("(", "with")
 }
 
-// with reads the queries that WITH names, if it stands next.
+// with reads the queries that WITH names, if it comes next.
 func (p *parser) with() []*common {
 	if !p.Accept("with") {
 		return nil
@@ -290,7 +291,7 @@ func (p *parser) alias() *token {
 	return nil
 }
 
-// sources reads what stands behind FROM.
+// sources reads what follows FROM.
 func (p *parser) sources() []*source {
 	all := []*source{p.origin("")}
 	for {
@@ -344,7 +345,7 @@ func (p *parser) origin(join string) *source {
 	return s
 }
 
-// asOf reads AS OF and a revision, if they stand next.
+// asOf reads AS OF and a revision, if they come next.
 func (p *parser) asOf(s *source) {
 	if s.revision != nil || s.query != nil || !p.Accept("as", "of") {
 		return
@@ -358,5 +359,5 @@ func (p *parser) asOf(s *source) {
 		s.revision = &expr{does: opLiteral, token: token{Kind: lexeme.String, At: t.At, Text: lexeme.Literal(name)}}
 		return
 	}
-	s.revision = p.expression(levelCompare) // what is behind belongs to the join
+	s.revision = p.expression(levelCompare) // what is after belongs to the join
 }

@@ -26,12 +26,12 @@ type Query struct {
 // HasSeveralTables says whether the statement reads tables at more than one place.
 func (q *Query) HasSeveralTables() bool { return len(q.met) > 1 }
 
-// MayName says whether the text may mean a column of a name.
+// MayName says whether the text may refer to a column of this name.
 func (q *Query) MayName(column string) bool {
 	return q.names == nil || q.names[strings.ToLower(column)]
 }
 
-// Help says which columns there are in the place of one that there is not.
+// Help returns a hint for a column that does not exist: which columns do.
 func (q *Query) Help(name string) string {
 	if text, ok := strings.CutPrefix(name, `"`); ok {
 		text, _, _ = strings.Cut(text, `"`)
@@ -55,17 +55,17 @@ func (q *Query) Help(name string) string {
 
 const maxHelpColumns = 20
 
-// mark says where a piece of the text stands in the source.
+// mark maps an offset in the text to one in the source.
 type mark struct{ text, source int }
 
-// ErrorAt returns an error about a byte of the text.
+// ErrorAt returns an error at the position in the source that corresponds to a byte offset in Text.
 func (q *Query) ErrorAt(offset int, help, format string, args ...any) *Error {
 	i := sort.Search(len(q.marks), func(i int) bool { return q.marks[i].text > offset })
 	return ErrorAt(q.source, q.marks[max(i-1, 0)].source, help, format, args...)
 }
 
-// Write returns the statement for SQLite, with the tables of a catalogue. If wide, integers that an operation makes may
-// have more than 64 bits; the functions whose names begin with int_ fail where that is needed.
+// Write returns the statement as SQLite runs it, with the tables of a catalogue. If wide, integer results
+// may have more than 64 bits. Otherwise the functions named int_* fail on overflow.
 func (s *Statement) Write(c Catalogue, wide bool) (*Query, error) {
 	r := &resolver{place: place{source: s.source}, catalogue: c, wide: wide, hasParameters: len(s.parameters) > 0}
 	if s.view != "" {

@@ -10,12 +10,12 @@ import (
 	"aergo/repo/sqlquery/lexeme"
 )
 
-// Reading is what one place of a statement wants of a table, beside its columns.
+// Reading is what one use of a table in a statement needs from it, besides its columns.
 type Reading struct {
 	// Conditions hold for all rows that count. They compare values of the column's own kind. Without measures the statement
 	// looks at the rows again, so that the table may give others too.
 	Conditions []Condition
-	// Measures ask for groups in the place of rows: see summary.go. The first one is the number of rows.
+	// Measures ask for groups instead of rows: see summary.go. The first one is the number of rows.
 	Measures []Measure
 	// Keys are the encoded keys of the only rows that it wants, ascending; nil for all.
 	Keys [][]byte
@@ -62,7 +62,8 @@ func (r *resolver) narrowPart(p *part, q *query) {
 	}
 }
 
-// conditionsOn returns the conditions of a WHERE about a table, and the expressions that say these and nothing else.
+// conditionsOn returns the conditions that a WHERE puts on a table, and the expressions that they fully
+// replace.
 func (p *part) conditionsOn(s *source) (all []Condition, decided []*expr) {
 	for _, e := range conjuncts(p.where, nil) {
 		conditions, ok := conditionsOf(s, e, nil)
@@ -74,7 +75,7 @@ func (p *part) conditionsOn(s *source) (all []Condition, decided []*expr) {
 	return all, decided
 }
 
-// conjuncts appends the expressions that all have to hold for one to hold.
+// conjuncts appends the operands of a chain of ANDs.
 func conjuncts(e *expr, all []*expr) []*expr {
 	switch {
 	case e == nil:
@@ -105,7 +106,7 @@ func (p *part) isUnambiguous(e *expr) bool {
 	})
 }
 
-// isOfKind says whether the value of a condition is compared with those of a kind as these are with each other.
+// isOfKind says whether the value of a condition compares with values of a kind as they do with each other.
 func (c Condition) isOfKind(k Kind) bool {
 	if c.Kind == Text {
 		return k == Text || k == Any || k.isDate()
@@ -114,7 +115,7 @@ func (c Condition) isOfKind(k Kind) bool {
 	return isNumber && (k == Integer || k.isExact())
 }
 
-// count finds out what a part gives that only counts the rows of a table, or of a range of its keys.
+// count computes the result of a part that only counts the rows of a table, or of a range of its keys.
 func (r *resolver) count(p *part) {
 	p.count = ""
 	if len(p.from) != 1 || p.from[0].table == nil || len(p.group) > 0 || p.having != nil || len(p.windows) > 0 {

@@ -7,8 +7,8 @@ import (
 	"aergo/repo/sqlquery/lexeme"
 )
 
-// isName says whether the next token is a name, where one has to stand. As in SQLite, LEFT and the other words of
-// joins are: stock has a column "left".
+// isName says whether the next token can be a name where one is required. As in SQLite, LEFT and the other
+// join words can: a table may have a column "left".
 func (p *parser) isName() bool { return isPlainName(p.Next()) || p.isJoin() }
 
 // isPlainName says whether a token is a name wherever it appears.
@@ -20,7 +20,8 @@ func (p *parser) isJoin() bool {
 	return p.Is("natural", "left", "right", "full", "inner", "outer", "cross")
 }
 
-// missName fails where a name or an expression is missing. A keyword there was probably meant as one, unless its clause follows.
+// missName fails where a name or an expression is missing. A keyword there was probably meant as a name,
+// unless its clause follows.
 func (p *parser) missName(what string) {
 	after := p.Peek(1)
 	begins := after.Word == "by" || p.Is("from", "where") && isPlainName(after)
@@ -30,17 +31,17 @@ func (p *parser) missName(what string) {
 	p.miss(what)
 }
 
-// refuseKeyword fails at a keyword that stands where a name does.
+// refuseKeyword fails at a keyword that is used as a name.
 func (p *parser) refuseKeyword() {
 	p.refuse(KeywordHelp(p.shown()), "%s is a keyword", strings.ToUpper(p.shown()))
 }
 
-// KeywordHelp says how a keyword becomes a name.
+// KeywordHelp says how to use a keyword as a name.
 func KeywordHelp(word string) string {
 	return "to use it as a name, put it in double quotes: " + lexeme.Quote(word)
 }
 
-// isReserved says whether a word can be no name unless it stands in quotes.
+// isReserved says whether a word has to be quoted to be a name.
 func isReserved(word string) bool {
 	return slices.Contains(reserved[:], word)
 }

@@ -39,7 +39,7 @@ type Catalogue interface {
 	Table(name, revision string, each bool) (*Table, error)
 	// Function returns a table that takes arguments, nil if there is none of this name.
 	Function(name string) (*Table, error)
-	// Count returns how many rows of a table fulfil all conditions, if that is known without reading them.
+	// Count returns how many rows of a table satisfy all conditions, if that is known without reading them.
 	Count(t *Table, all []Condition) (n uint64, known bool, err error)
 	// Narrow returns a table of the repository that gives what one place of a statement wants of it, nil if it cannot.
 	Narrow(t *Table, want Reading) (*Table, error)
@@ -68,10 +68,10 @@ type place struct {
 	views    []string // that lead there
 }
 
-// maxRepeated bounds them: such queries can lie in each other.
+// maxRepeated bounds how often common queries are resolved again, since they can be nested.
 const maxRepeated = 100
 
-// scope is what names can mean at a place.
+// scope is what names can refer to at some point of a query.
 type scope struct {
 	outer   *scope
 	common  []*common // what WITH has named so far
@@ -86,7 +86,7 @@ func (r *resolver) resolve(q *query) (err error) {
 	return nil
 }
 
-// query resolves a query, and what it gives is in its columns. first is called when those of its first part are known.
+// query resolves a query and sets its columns. It calls first once the columns of the first part are known.
 func (r *resolver) query(q *query, outer *scope, first func([]Column)) {
 	sc := &scope{outer: outer}
 	for _, c := range q.common {
@@ -151,8 +151,8 @@ func (e *expr) makeExact() {
 	}
 }
 
-// common resolves a query that WITH names. From its second part on it can be about itself, and what that part gives
-// can make a column of integers one of exact numbers: then all is looked at again.
+// common resolves a query that WITH names. Its later parts can refer to the query itself, and can turn a
+// column of integers into one of exact numbers. Then the whole query is resolved again.
 func (r *resolver) common(c *common, sc *scope) {
 	named := func(columns []Column) []Column {
 		columns = slices.Clone(columns)
@@ -236,7 +236,7 @@ func (i *item) name() string {
 	return i.text
 }
 
-// sources resolves what a FROM names. Arguments may be about the tables before.
+// sources resolves what a FROM names. Arguments may refer to earlier tables.
 func (r *resolver) sources(all []*source, sc *scope) {
 	for _, s := range all {
 		r.origin(s, sc)
@@ -334,7 +334,7 @@ func (s *source) calledName() string {
 	return s.name.Unquoted()
 }
 
-// star returns what * stands for, or the * of one source. A join by names has those once.
+// star returns the columns of *, or of one source's *. Columns shared by USING or NATURAL appear once.
 func (sc *scope) star(of *token) []Column {
 	var all []Column
 	for _, s := range sc.sources {
@@ -356,7 +356,7 @@ func has(columns []Column, name string) bool {
 	return slices.ContainsFunc(columns, func(c Column) bool { return strings.EqualFold(c.Name, name) })
 }
 
-// column finds what a name means. The name of a nested field has points in it.
+// column resolves the name of a column. The name of a nested field contains dots.
 func (sc *scope) column(e *expr) {
 	parts := e.nameParts()
 	whole := strings.Join(parts, ".")

@@ -6,7 +6,7 @@ import "strings"
 const aggregates = " avg count group_concat json_group_array json_group_object median stddev stddev_pop stddev_samp string_agg sum total " +
 	"var_pop var_samp variance "
 
-// returning reads RETURNING and its columns, if it stands next.
+// returning reads RETURNING and its columns, if it comes next.
 func (p *parser) returning() (items []*item) {
 	for more := p.Accept("returning"); more; more = p.Accept(",") {
 		first, i := p.Next(), p.item()
@@ -26,8 +26,8 @@ func isOfOneRow(e *expr) bool {
 // Returns says whether the statement has RETURNING.
 func (s *Statement) Returns() bool { return s.change != nil && s.change.returning != nil }
 
-// Returning returns the query for what RETURNING says of the rows that have some encoded keys, which ascend. Its last column is
-// the key of a row.
+// Returning returns the query for the RETURNING clause over the rows with these encoded keys, which must
+// ascend. Its last column is the key of the row.
 func (s *Statement) Returning(keys [][]byte) *Statement {
 	rows := &source{name: s.change.target.name, alias: s.change.target.alias, keys: append([][]byte{}, keys...)}
 	p := &part{items: append(append([]*item{}, s.change.returning...), keyOf(rows)), from: []*source{rows}}

@@ -14,8 +14,8 @@ type Routine struct {
 	Result     Kind
 }
 
-// RoutineFunction is what SQLite calls in its place, with its number, and then the kind and the value of each argument. No
-// statement can name it.
+// RoutineFunction is the function that SQLite calls for a routine: with its number, and then the kind and
+// the value of each argument. No statement can name it.
 const RoutineFunction = "contract call"
 
 // routine resolves the call of a contract's function.

@@ -11,13 +11,15 @@ import (
 	"aergo/repo/sqlquery/lexeme"
 )
 
-// Most of the time of a sum by group goes into handing each row to SQLite. So the largest table of such a query gives one
-// row for all rows that agree in the columns which the statement still names, with their measures in hidden columns:
+// A grouped sum spends most of its time handing rows to SQLite. So the largest table of such a query
+// returns one row for each set of rows that agree in the columns which the statement still uses, with their
+// measures in hidden columns:
 //
 //	SELECT c.city, sum(o.amount) FROM orders o JOIN customers c ON c.id = o.customer WHERE o.quantity > 5 GROUP BY 1
 //
-// gets a row for each customer, and adds up their sums. Joins, groups and all else stay SQLite's. Each such row is the
-// first of those that it stands for, and they come in the order of these, so that the answer is the same in every digit.
+// gets one row per customer, and adds up their sums. SQLite still does the joins, the grouping and all
+// else. Each such row is the first of its set, and they come in that order, so the answer is the same to
+// the last digit.
 
 // Measure is a value that a table works out for a group of its rows.
 type Measure struct {
@@ -40,7 +42,7 @@ func (m Measure) String() string {
 // MeasureColumn returns the name of the hidden column that has a measure, by its place.
 func MeasureColumn(place int) string { return "\x01" + strconv.Itoa(place) }
 
-// maxMeasures leaves room for the columns of a table among the 64 of which SQLite says whether it uses them.
+// maxMeasures leaves room for a table's own columns among the 64 whose use SQLite reports.
 const maxMeasures = 32
 
 // Formula is a column, a number, or +, - or * of two formulas.
@@ -66,7 +68,7 @@ const scalars = " abs ceil ceiling char coalesce concat concat_ws date datetime 
 	"json_array json_object julianday length like ln log log10 log2 lower ltrim max min mod nullif pow power printf quote replace " +
 	"round rtrim sign sqrt strftime substr substring time trim trunc typeof unixepoch upper "
 
-// summing finds out whether a part can do with the groups of a table.
+// summing works out whether a part can use the groups of a table instead of its rows.
 type summing struct {
 	part  *part
 	table *source
@@ -77,8 +79,8 @@ type summing struct {
 	measures   []Measure
 }
 
-// summarize has a table of a part give groups, if the answer stays the same and the catalogue agrees. The table decides
-// some conditions then, for which some expressions stand.
+// summarize makes a table of a part return groups, if the answer stays the same and the catalogue agrees.
+// The table then applies the conditions itself, which replace the decided expressions.
 func (r *resolver) summarize(p *part, q *query, s *source, conditions []Condition, decided []*expr) bool {
 	m := &summing{part: p, table: s, named: map[string]bool{}, measures: []Measure{{Function: "count", Kind: Integer}}}
 	if !m.findAggregates(q) || !m.nameInClauses(decided) {
@@ -104,7 +106,7 @@ func (r *resolver) summarize(p *part, q *query, s *source, conditions []Conditio
 	for e, write := range instead {
 		e.instead = write
 	}
-	for _, e := range decided { // a row that an outer join makes up fulfils no condition
+	for _, e := range decided { // a row that an outer join makes up satisfies no condition
 		e.instead = putting(m.hidden(0) + " IS NOT NULL")
 	}
 	return true
@@ -135,7 +137,7 @@ func (p *part) groupsBy(place int) bool {
 	})
 }
 
-// isAlike says whether equal values of a kind are written alike, as 1.10 and 1.1 are not.
+// isAlike says whether equal values of a kind are always written the same way. 1.10 and 1.1 are not.
 func (k Kind) isAlike() bool { return k.isNative() || k == Text || k.isDate() && !k.isCollated() }
 
 // look finds the aggregates in an expression about groups.
@@ -197,7 +199,8 @@ func (m *summing) nameInClauses(decided []*expr) bool {
 	return !slices.ContainsFunc(append(all, m.part.group...), func(e *expr) bool { return !m.name(e) })
 }
 
-// pays says whether there may be fewer groups than rows, and whether all rows would have been read anyway.
+// pays says whether grouping is worth it: there may be fewer groups than rows, and all rows would be read
+// anyway.
 func (m *summing) pays(q *query) bool {
 	key := m.table.table.Key
 	isNamed := func(column string) bool { return m.named[column] }
@@ -212,7 +215,8 @@ func (m *summing) pays(q *query) bool {
 	return len(m.part.group) > 0 || len(m.aggregates) > 1 || !isExtreme(m.aggregates[0]) || len(m.measures) > 1
 }
 
-// rewrite returns what writes an aggregate over groups, nil if it stays as it is, and false if there is no way.
+// rewrite returns a function that writes an aggregate over groups. It returns nil if the aggregate stays as
+// it is, and false if it cannot be computed from groups.
 func (m *summing) rewrite(e *expr) (write func(*writer), ok bool) {
 	isOwn := func(a *expr) bool {
 		return a.query == nil && !a.isAggregate() && (a.does != opColumn || slices.Contains(m.part.from, a.source))
@@ -311,7 +315,8 @@ func (m *summing) hidden(place int) string {
 // weight is how many rows a row stands for. One that an outer join makes up stands for itself.
 func (m *summing) weight() string { return "coalesce ( " + m.hidden(0) + " , 1 )" }
 
-// weighed returns what writes a sum, an average or a count of values that SQLite works out, once for each group.
+// weighed returns a function that writes a sum, an average or a count of values that SQLite computes once
+// per group.
 func (m *summing) weighed(e *expr) func(*writer) {
 	sum := func(w *writer) {
 		if e.kind == Integer {
@@ -330,7 +335,7 @@ func (m *summing) weighed(e *expr) func(*writer) {
 	return m.total(e, sum, count)
 }
 
-// total returns what writes a sum, an average or a count from the sums and counts of groups.
+// total returns a function that writes a sum, an average or a count from the sums and counts of groups.
 func (m *summing) total(e *expr, sum, count func(*writer)) func(*writer) {
 	return func(w *writer) {
 		switch e.word {
@@ -353,7 +358,7 @@ func (m *summing) total(e *expr, sum, count func(*writer)) func(*writer) {
 // putting returns a function that writes a fixed text.
 func putting(text string) func(*writer) { return func(w *writer) { w.put(text) } }
 
-// aggregate writes a call in the place of another one, with its FILTER.
+// aggregate writes a call instead of another one, with its FILTER.
 func (w *writer) aggregate(e *expr, function string, argument func(*writer)) {
 	w.copy(e.token, function+" (")
 	argument(w)

@@ -2,7 +2,7 @@ package dialect
 
 import "aergo/repo/sqlquery/lexeme"
 
-// Kind is what is known of an expression's values before it runs.
+// Kind is what is known about the values of an expression before it runs.
 type Kind uint8
 
 // The kinds.
@@ -77,7 +77,7 @@ type item struct {
 	of    *token // in accounts.*
 	value *expr
 	alias *token
-	text  string // as it stands in the source
+	text  string // as written in the source
 }
 
 // source is what a FROM names: a table, a query or a join in brackets.
@@ -110,7 +110,7 @@ type term struct {
 	bools     *expr  // what it sorts by, if that has exceptions among bools: SQLite asks no collation about those
 }
 
-// window is what stands behind OVER or WINDOW ... AS.
+// window is what follows OVER or WINDOW ... AS.
 type window struct {
 	name      *token // of its own, or of the one that OVER means
 	base      *token
@@ -192,7 +192,7 @@ const (
 	wrapDates            // the collation of dates
 )
 
-// call is what a call of a function says beside its arguments.
+// call holds the clauses of a function call, other than its arguments.
 type call struct {
 	star     bool
 	distinct bool

@@ -44,15 +44,15 @@ func (p *parser) createView() (*Definition, *query) {
 	return d, q
 }
 
-// Viewed returns the query of a CREATE VIEW, which may not lead to the view itself.
+// Viewed returns the query of a CREATE VIEW, which must not refer to the view itself.
 func (s *Statement) Viewed() *Statement {
 	q := s.asking(s.query)
 	q.view = s.Target()
 	return q
 }
 
-// view resolves a source that has turned out to be a view. Its query is read anew for each place, and sees nothing of the
-// statement. Those of its tables that state no revision have that of the view.
+// view resolves a source that has turned out to be a view. Its query is parsed again for each use, and sees
+// nothing of the statement. Tables in it that name no revision are read at the view's.
 func (r *resolver) view(s *source, revision string) {
 	name, text := s.table.Name, s.table.View
 	switch r.viewUses++; {
@@ -83,7 +83,7 @@ func (r *resolver) view(s *source, revision string) {
 	s.table, s.view, s.columns = nil, script[0].query, script[0].query.columns
 }
 
-// view writes the query of a view. What SQLite says of any part of it is about its name.
+// view writes the query of a view. Errors of SQLite in any part of it point at the view's name.
 func (w *writer) view(s *source) {
 	w.copy(s.name, "(")
 	marks := len(w.marks)

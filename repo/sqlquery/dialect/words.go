@@ -16,7 +16,7 @@ func (e *expr) isSearch() bool {
 	return e.does == opCall && (e.word == "matches" || e.word == "match_rank") && len(e.args) > 1
 }
 
-// spread puts all columns of a table that can hold texts in the place of its name, in a search.
+// spread replaces a table's name in a search by all its columns that can hold texts.
 func (e *expr) spread(sc *scope) {
 	first := e.args[0]
 	if len(e.args) != 2 || first.does != opColumn || len(first.names) != 1 {
@@ -36,7 +36,7 @@ func (e *expr) spread(sc *scope) {
 	e.args = append(texts[min(1, len(texts)-1):], e.args[1])
 }
 
-// HasWords says whether the values of a kind are searched where a whole table is.
+// HasWords says whether columns of a kind are included when a whole table is searched.
 func (k Kind) HasWords() bool { return k == Text || k == Any || k == JSON }
 
 // wordsOn returns what a WHERE wants all rows of a table to match, nil if nothing.

@@ -28,7 +28,7 @@ func (w *writer) put(words ...string) {
 	}
 }
 
-// copy writes a word that stands for a token of the source.
+// copy writes a word, and records which token of the source it comes from.
 func (w *writer) copy(t token, word string) {
 	w.marks = append(w.marks, mark{w.text.Len(), t.At})
 	w.put(word)
@@ -237,7 +237,7 @@ func (w *writer) expr(e *expr) {
 	w.put(wrappers[e.wrap][1])
 }
 
-// bare writes an expression without what is around it.
+// bare writes an expression without its wrapping and guard.
 func (w *writer) bare(e *expr) {
 	if e.instead != nil {
 		e.instead(w)
@@ -277,7 +277,7 @@ func (w *writer) bare(e *expr) {
 	}
 }
 
-// column writes a column by the name of its source if its own would mean another one there.
+// column writes a column, qualified by its source where the bare name would be ambiguous.
 func (w *writer) column(e *expr) {
 	if e.source == nil {
 		for i, t := range e.names {

@@ -85,7 +85,7 @@ func (x Syntax) Scan(source string, at int) Token {
 	return t
 }
 
-// skip passes over white space and comments. If a comment is not closed, it returns where that begins.
+// skip skips white space and comments. If a comment is not closed, it returns where that begins.
 func (x Syntax) skip(source string, at int) (next int, isClosed bool) {
 	depth, opened := 0, at
 	for at < len(source) {

@@ -1,5 +1,5 @@
-// Package param has the values that SQL statements get apart from their text, and makes them of Go's values, of
-// arguments of a command line and of JSON. It knows no statements.
+// Package param holds the values of parameters in SQL statements, and makes them from Go values,
+// command-line arguments and JSON. It knows no statements.
 package param
 
 import (
@@ -16,15 +16,16 @@ import (
 	"aergo/contract/value"
 )
 
-// ErrValue is wrapped by errors about what cannot be a parameter.
+// ErrValue is wrapped by errors about values that cannot be parameters.
 var ErrValue = errors.New("bad parameter")
 
 // Param is the value of a parameter.
 type Param struct {
 	Name  string // id for :id, and 1 for $1 or the first ?
 	Value []byte // encoded: see contract/value
-	// Untyped says that Value is a text which is read by the type of what the statement compares it with, or stores it in.
-	// Where there is none, or the text is no value of that type, it is read as value.TypeAny.
+	// Untyped says that Value is a text that is parsed as the type of whatever the statement compares it
+	// with or stores it in. If there is no such type, or the text does not fit it, it is parsed as
+	// value.TypeAny.
 	Untyped bool `json:",omitempty"`
 }
 
@@ -33,7 +34,7 @@ type named struct {
 	value any
 }
 
-// Named returns a value for Of that is meant for :name.
+// Named returns a value for Of that binds to :name.
 func Named(name string, v any) any { return named{name, v} }
 
 // Of makes parameters of Go's values, which are numbered from 1 unless Named names them. It takes nil, bools, integers,
@@ -104,7 +105,7 @@ func encode(v any, depth int) ([]byte, error) {
 	return nil, fmt.Errorf("a %T cannot be stored in a table", v)
 }
 
-// Float returns the shortest decimal that a float of 32 or 64 bits is the nearest to.
+// Float returns the shortest decimal that rounds to a float of 32 or 64 bits.
 func Float(f float64, bits int) ([]byte, error) {
 	if math.IsNaN(f) || math.IsInf(f, 0) {
 		return nil, fmt.Errorf("%v is not a number", f)

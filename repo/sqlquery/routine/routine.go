@@ -1,7 +1,7 @@
-// Package routine calls the functions of contracts for queries: those that write nothing, on the state that the query reads.
+// Package routine calls read-only functions of contracts for queries, on the state that the query reads.
 //
-// A query has no caller, so that its answer is the same for all who may ask it. The package refuses to keep anything of a call, and
-// to let the calls of one statement take more than a budget of steps.
+// A query has no caller, so its answer is the same for everybody. The package keeps no effects of a call,
+// and limits the calls of one statement to a budget of steps.
 package routine
 
 import (
@@ -33,7 +33,7 @@ type Refusal struct{ Words, Help string }
 
 func (r *Refusal) Error() string { return r.Words }
 
-// Contracts are those of a state.
+// Contracts are the contracts of a state.
 type Contracts struct {
 	ctx     context.Context
 	repo    *plumbing.Repository
@@ -56,7 +56,7 @@ func At(ctx context.Context, reader *query.Reader, revision string) (*Contracts,
 	return c, nil
 }
 
-// Function is one that a query may call.
+// Function is a function that a query may call.
 type Function struct {
 	*engine.Function
 	Contract string
@@ -103,7 +103,8 @@ func (c *Contracts) names() (names []string, err error) {
 	return names, rows.Err()
 }
 
-// Find returns a function, whatever the capitals of the names are. The error is a *Refusal if there is none for queries.
+// Find returns a function, ignoring the case of the names. The error is a *Refusal if queries cannot call
+// it.
 func (c *Contracts) Find(contract, name string) (Function, error) {
 	if err := c.repo.MayExecute(); err != nil {
 		return Function{}, err
@@ -159,8 +160,8 @@ func (f Function) refuseWriting() error {
 	return &Refusal{fmt.Sprintf("%s.%s writes, and a query changes nothing", f.Contract, f.Name), strings.Join(command, " ") + " calls it"}
 }
 
-// Call returns the answer to encoded arguments, and takes its steps from those that are left. The error wraps edit.ErrRefused if
-// the function refuses, and is a *Refusal if it has turned out to write.
+// Call calls the function with encoded arguments, and subtracts its steps from leftSteps. The error wraps
+// edit.ErrRefused if the function refuses, and is a *Refusal if it turns out to write.
 func (f Function) Call(args [][]byte, leftSteps *int64) ([]byte, error) {
 	c := f.in
 	if err := c.ctx.Err(); err != nil {
