@@ -2,7 +2,6 @@ package sqledit
 
 import (
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -30,7 +29,7 @@ func (x *executor) target(st *dialect.Statement) (target, error) {
 	name, known := x.tables[st.Target()]
 	if !known {
 		var err error
-		if name, err = x.find(st.Target()); errors.Is(err, query.ErrNoTable) {
+		if name, err = sqlquery.FindTable(x.ctx, x.source, st.Target(), ""); errors.Is(err, query.ErrNoTable) {
 			return target{}, x.refuseView(st, err)
 		} else if err != nil {
 			return target{}, err
@@ -46,26 +45,6 @@ func (x *executor) target(st *dialect.Statement) (target, error) {
 		t.defaults = append(t.defaults, value.Field{Name: schema.Names(f.Name)[0], Enc: f.Enc})
 	}
 	return t, err
-}
-
-func (x *executor) find(name string) (string, error) {
-	all, err := x.source.Tables(x.ctx, "")
-	if err != nil {
-		return "", err
-	}
-	var same []string
-	for _, t := range all {
-		if t.Name == name {
-			return name, nil
-		}
-		if strings.EqualFold(t.Name, name) {
-			same = append(same, t.Name)
-		}
-	}
-	if len(same) != 1 {
-		return "", fmt.Errorf("table %q: %w", name, query.ErrNoTable)
-	}
-	return same[0], nil
 }
 
 // column returns the type of a column, and whether it is fixed. A type that was inferred from the data

@@ -20,7 +20,7 @@ func (x *executor) createView(st *dialect.Statement, effect *Effect) error {
 	if err := checkViewName(st); err != nil {
 		return err
 	}
-	if name, err := x.find(d.Table); err == nil {
+	if name, err := sqlquery.FindTable(x.ctx, x.source, d.Table, ""); err == nil {
 		return st.ErrorAt("give the view another name", "there is a table %s already", name)
 	} else if !errors.Is(err, query.ErrNoTable) {
 		return err

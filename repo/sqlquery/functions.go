@@ -102,6 +102,19 @@ func number(v sqlite3.Value) (exact.Number, error) {
 
 const notNumber = " is not a number"
 
+// operandIn returns the number that a function is given. It returns false for NULL, and for a value that is
+// not a number, which ends the statement with an error.
+func operandIn(to sqlite3.Context, v sqlite3.Value) (exact.Number, bool) {
+	if v.Type() == sqlite3.NULL {
+		return exact.Number{}, false
+	}
+	n, err := number(v)
+	if err != nil {
+		to.ResultError(err)
+	}
+	return n, err == nil
+}
+
 // numeric turns a function on exact numbers into one for SQLite. The result is NULL if an argument is, or
 // if do returns false.
 func numeric(do func(n []exact.Number) (exact.Number, bool)) sqlite3.ScalarFunction {
@@ -109,12 +122,8 @@ func numeric(do func(n []exact.Number) (exact.Number, bool)) sqlite3.ScalarFunct
 	var numbers [3]exact.Number
 	return func(to sqlite3.Context, args ...sqlite3.Value) {
 		for i, a := range args {
-			if a.Type() == sqlite3.NULL {
-				return
-			}
-			var err error
-			if numbers[i], err = number(a); err != nil {
-				to.ResultError(err)
+			var ok bool
+			if numbers[i], ok = operandIn(to, a); !ok {
 				return
 			}
 		}
@@ -218,36 +227,28 @@ func magnitude(n int64) uint64 {
 
 // truncate is CAST(x AS INTEGER).
 func (s *Session) truncate(to sqlite3.Context, args ...sqlite3.Value) {
-	if args[0].Type() == sqlite3.NULL {
+	n, ok := operandIn(to, args[0])
+	if !ok {
 		return
 	}
-	n, err := number(args[0])
-	if err != nil {
-		to.ResultError(err)
-		return
-	}
-	if small, ok := n.Truncate().Int64(); ok {
+	if small, fits := n.Truncate().Int64(); fits {
 		to.ResultInt64(small)
-		return
+	} else {
+		s.widen(to)
 	}
-	s.widen(to)
 }
 
 // wholeNumber converts an operand of a bitwise operator.
 func wholeNumber(to sqlite3.Context, args ...sqlite3.Value) {
-	if args[0].Type() == sqlite3.NULL {
+	n, ok := operandIn(to, args[0])
+	if !ok {
 		return
 	}
-	n, err := number(args[0])
-	small, ok := n.Int64()
-	if err == nil && !ok {
-		err = fmt.Errorf("%s is not a 64-bit integer, which bitwise operators need", n.Append(nil))
+	if small, fits := n.Int64(); fits {
+		to.ResultInt64(small)
+	} else {
+		to.ResultError(fmt.Errorf("%s is not a 64-bit integer, which bitwise operators need", n.Append(nil)))
 	}
-	if err != nil {
-		to.ResultError(err)
-		return
-	}
-	to.ResultInt64(small)
 }
 
 // aggregate adds up numbers, for sum, avg and total.
@@ -255,36 +256,25 @@ type aggregate struct {
 	name  string
 	sum   exact.Number
 	count int64
-	err   error
 }
 
 // Step implements sqlite3.AggregateFunction.
-func (a *aggregate) Step(_ sqlite3.Context, args ...sqlite3.Value) { a.add(args[0], 1) }
+func (a *aggregate) Step(to sqlite3.Context, args ...sqlite3.Value) {
+	if n, ok := operandIn(to, args[0]); ok {
+		a.count, a.sum = a.count+1, a.sum.Add(n)
+	}
+}
 
 // Inverse implements sqlite3.WindowFunction.
-func (a *aggregate) Inverse(_ sqlite3.Context, args ...sqlite3.Value) { a.add(args[0], -1) }
-
-func (a *aggregate) add(v sqlite3.Value, sign int64) {
-	if a.err != nil || v.Type() == sqlite3.NULL {
-		return
+func (a *aggregate) Inverse(to sqlite3.Context, args ...sqlite3.Value) {
+	if n, ok := operandIn(to, args[0]); ok {
+		a.count, a.sum = a.count-1, a.sum.Sub(n)
 	}
-	n, err := number(v)
-	if err != nil {
-		a.err = err
-		return
-	}
-	if sign < 0 {
-		n = n.Neg()
-	}
-	a.sum = a.sum.Add(n)
-	a.count += sign
 }
 
 // Value implements sqlite3.AggregateFunction.
 func (a *aggregate) Value(to sqlite3.Context) {
 	switch {
-	case a.err != nil:
-		to.ResultError(a.err)
 	case a.count == 0 && a.name != "total": // NULL
 	case a.name == "avg":
 		give(to, a.sum.Quo(exact.Int(a.count)), nil)

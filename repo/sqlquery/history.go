@@ -208,7 +208,7 @@ func (s *Session) named(name string, revisions ...string) (string, bool) {
 		if _, err := s.reader.Table(s.ctx, name, rev); !errors.Is(err, query.ErrNoTable) {
 			return name, true // or another error, which comes up again
 		}
-		if other, ok := s.inOtherCase(tableRef{name: name, revision: rev}); ok {
+		if other, err := FindTable(s.ctx, s.source, name, rev); err == nil {
 			return other, true
 		}
 	}

@@ -21,18 +21,6 @@ func (s *Session) registerStatistics() error {
 	return err
 }
 
-// operandIn returns the number that an aggregate is given. It returns false for NULL, and for what ends the statement.
-func operandIn(to sqlite3.Context, v sqlite3.Value) (exact.Number, bool) {
-	if v.Type() == sqlite3.NULL {
-		return exact.Number{}, false
-	}
-	n, err := number(v)
-	if err != nil {
-		to.ResultError(err)
-	}
-	return n, err == nil
-}
-
 // spread is a variance, or its root. Its sums are exact, so nothing is lost where numbers are large and near each other.
 type spread struct {
 	isSample, isRoot bool

@@ -1,7 +1,9 @@
 package sqlquery
 
 import (
+	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -40,7 +42,7 @@ type rowsTable struct {
 func (s *Session) newTable(ref tableRef) (*rowsTable, error) {
 	rows, err := s.reader.Table(s.ctx, ref.name, ref.revision)
 	if errors.Is(err, query.ErrNoTable) {
-		if name, ok := s.inOtherCase(ref); ok {
+		if name, err := FindTable(s.ctx, s.source, ref.name, ref.revision); err == nil && name != ref.name {
 			ref.name = name
 			return s.newTable(ref)
 		}
@@ -93,18 +95,26 @@ func keysAmong(columns []column) (keys []int) {
 	return keys
 }
 
-// inOtherCase returns the only table whose name matches if case is ignored, as it is in SQL.
-func (s *Session) inOtherCase(ref tableRef) (name string, ok bool) {
-	all, err := s.source.Tables(s.ctx, ref.revision)
+// FindTable returns the name of the table that a statement means at a revision. Case is ignored, unless that
+// is ambiguous. The error wraps query.ErrNoTable if there is no such table.
+func FindTable(ctx context.Context, source Source, name, revision string) (string, error) {
+	all, err := source.Tables(ctx, revision)
+	if err != nil {
+		return "", err
+	}
+
+	var similar []string
 	for _, t := range all {
-		if strings.EqualFold(t.Name, ref.name) {
-			if ok {
-				return "", false
-			}
-			name, ok = t.Name, true
+		if t.Name == name {
+			return name, nil
+		} else if strings.EqualFold(t.Name, name) {
+			similar = append(similar, t.Name)
 		}
 	}
-	return name, ok && err == nil
+	if len(similar) != 1 {
+		return "", fmt.Errorf("table %q: %w", name, query.ErrNoTable)
+	}
+	return similar[0], nil
 }
 
 // firstInteger is above all encoded texts and below all encoded integers (see package key).

@@ -5,6 +5,7 @@ import (
 	"math"
 	"strconv"
 	"strings"
+	"sync"
 
 	"aergo/contract/exact"
 	"aergo/net/postgres/pgsql"
@@ -36,7 +37,7 @@ func (c *compiler) coerce(e *expr, to Type) *expr {
 		return c.cast(e.eval(), e.Type, to)
 	}
 	if e.isConstant {
-		out.eval = once(out.eval)
+		out.eval = sync.OnceValue(out.eval)
 	}
 	return &out
 }
@@ -47,18 +48,6 @@ func isKept(from, to Type) bool {
 		return to != Char
 	}
 	return from.isWhole() && to.isWhole() && to != Int2 && (to != Int4 || from == Int2)
-}
-
-// once returns a function that calls fn the first time, and remembers the answer.
-func once[T any](fn func() T) func() T {
-	var known bool
-	var answer T
-	return func() T {
-		if !known {
-			answer, known = fn(), true
-		}
-		return answer
-	}
 }
 
 // unify gives expressions the type that they have in common.

@@ -3,6 +3,7 @@ package evaluate
 import (
 	"slices"
 	"strconv"
+	"sync"
 
 	"aergo/contract/exact"
 	"aergo/net/postgres/pgsql"
@@ -261,7 +262,7 @@ func (c *compiler) single(q *pgsql.Query, sc *scope) (Column, func() []any) {
 		return out
 	}
 	if len(rel.uses) == 0 {
-		all = once(all)
+		all = sync.OnceValue(all)
 	}
 	return settled(rel.columns)[0], all
 }

@@ -3,6 +3,7 @@ package evaluate
 import (
 	"cmp"
 	"slices"
+	"sync"
 
 	"aergo/net/postgres/pgsql"
 )
@@ -69,7 +70,7 @@ func (c *compiler) table(s *pgsql.Source, sc *scope) *relation {
 	}
 	columns, rows, err := c.catalog.Relation(s.Schema, s.Name)
 	check(err)
-	return &relation{columns: columns, rows: once(rows)}
+	return &relation{columns: columns, rows: sync.OnceValue(rows)}
 }
 
 // called returns the rows of a function in FROM.

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 
 	"aergo/net/postgres/pgsql"
 )
@@ -18,7 +19,7 @@ type relation struct {
 // remembered has a relation make its rows once, if they are the same each time.
 func (r *relation) remembered() *relation {
 	if len(r.uses) == 0 {
-		r.rows = once(r.rows)
+		r.rows = sync.OnceValue(r.rows)
 	}
 	return r
 }

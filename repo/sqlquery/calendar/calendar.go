@@ -13,57 +13,50 @@ import (
 	"aergo/contract/exact"
 )
 
-// unitOf returns the one name of a unit, which may be written in the plural or short.
-func unitOf(word string) string {
-	word = strings.ToLower(word)
-	for _, names := range [...][]string{
-		{"microsecond", "us", "usec"}, {"millisecond", "ms", "msec"}, {"second", "s", "sec"}, {"minute", "m", "min"},
-		{"hour", "h", "hr"}, {"day", "d"}, {"week", "w"}, {"month", "mon"}, {"quarter"}, {"year", "y", "yr"}, {"decade"},
-	} {
-		if slices.Contains(names, word) || len(word) > 2 && slices.Contains(names, strings.TrimSuffix(word, "s")) {
-			return names[0]
-		}
-	}
-	return word
+// timeUnit is a unit of time. Its length is in months if those differ in length, and fixed otherwise.
+type timeUnit struct {
+	name   string
+	short  []string
+	months int
+	fixed  time.Duration
 }
 
-// lengthOf returns how long a unit is: in months if that differs between them.
-func lengthOf(unit string) (months int, fixed time.Duration) {
-	switch unit {
-	case "microsecond":
-		return 0, time.Microsecond
-	case "millisecond":
-		return 0, time.Millisecond
-	case "second":
-		return 0, time.Second
-	case "minute":
-		return 0, time.Minute
-	case "hour":
-		return 0, time.Hour
-	case "day":
-		return 0, 24 * time.Hour
-	case "week":
-		return 0, 7 * 24 * time.Hour
-	case "month":
-		return 1, 0
-	case "quarter":
-		return 3, 0
-	case "year":
-		return 12, 0
-	case "decade":
-		return 120, 0
+var timeUnits = [...]timeUnit{
+	{"microsecond", []string{"us", "usec"}, 0, time.Microsecond},
+	{"millisecond", []string{"ms", "msec"}, 0, time.Millisecond},
+	{"second", []string{"s", "sec"}, 0, time.Second},
+	{"minute", []string{"m", "min"}, 0, time.Minute},
+	{"hour", []string{"h", "hr"}, 0, time.Hour},
+	{"day", []string{"d"}, 0, 24 * time.Hour},
+	{"week", []string{"w"}, 0, 7 * 24 * time.Hour},
+	{"month", []string{"mon"}, 1, 0},
+	{"quarter", nil, 3, 0},
+	{"year", []string{"y", "yr"}, 12, 0},
+	{"decade", nil, 120, 0},
+}
+
+// unitOf returns the unit of a name, which may be short or in the plural. Any other word has no length.
+func unitOf(word string) timeUnit {
+	word = strings.ToLower(word)
+	singular := word
+	if len(word) > 2 {
+		singular = strings.TrimSuffix(word, "s")
 	}
-	return 0, 0
+	for _, u := range timeUnits {
+		if u.name == singular || slices.Contains(u.short, singular) {
+			return u
+		}
+	}
+	return timeUnit{name: word}
 }
 
 // Truncate returns the start of the unit that contains a time in UTC. Weeks start on Monday.
 func Truncate(at time.Time, unit string) (time.Time, error) {
-	months, fixed := lengthOf(unitOf(unit))
-	switch {
-	case fixed > 0:
-		return at.Truncate(fixed), nil // counts from 1 January of the year 1, a Monday
-	case months > 0:
-		n := (at.Year()*12 + int(at.Month()) - 1) / months * months
+	switch u := unitOf(unit); {
+	case u.fixed > 0:
+		return at.Truncate(u.fixed), nil // counts from 1 January of the year 1, a Monday
+	case u.months > 0:
+		n := (at.Year()*12 + int(at.Month()) - 1) / u.months * u.months
 		return time.Date(n/12, time.Month(n%12+1), 1, 0, 0, 0, 0, time.UTC), nil
 	}
 	return at, fmt.Errorf("%.40q is not a unit of time", unit)
@@ -80,7 +73,7 @@ func Part(at time.Time, field string) (exact.Number, error) {
 	}
 
 	var n int
-	switch unitOf(field) {
+	switch unitOf(field).name {
 	case "epoch":
 		return seconds(at.Unix()), nil
 	case "second":
@@ -170,13 +163,13 @@ func parseInterval(text string) (months, nanoseconds exact.Number, ok bool) {
 
 		for i, amount := range amounts {
 			n, isNumber := exact.Read([]byte(amount))
-			inMonths, fixed := lengthOf(unitOf(units[i]))
-			if !isNumber || inMonths == 0 && fixed == 0 {
+			u := unitOf(units[i])
+			if !isNumber || u.months == 0 && u.fixed == 0 {
 				return months, nanoseconds, false
 			} else if i > 0 && digits[0] == '-' {
 				n = n.Neg()
 			}
-			months, nanoseconds = months.Add(n.Mul(exact.Int(int64(inMonths)))), nanoseconds.Add(n.Mul(exact.Int(int64(fixed))))
+			months, nanoseconds = months.Add(n.Mul(exact.Int(int64(u.months)))), nanoseconds.Add(n.Mul(exact.Int(int64(u.fixed))))
 		}
 	}
 	return months, nanoseconds, len(words) > 0
