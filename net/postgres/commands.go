@@ -162,7 +162,7 @@ func (s *session) declare(ctx context.Context, p *portal, c command.Declare) err
 	return s.openPortal(c.Name, &portal{statement: st, values: p.values})
 }
 
-// prepareQuery prepares the query in a command that has values for so many parameters.
+// prepareQuery prepares the query inside a command, which may use only the command's parameters.
 func (s *session) prepareQuery(ctx context.Context, sql string, params []parameter) (*statement, error) {
 	st, err := s.prepareInner(ctx, sql, params)
 	switch {

@@ -19,7 +19,7 @@ import (
 	"aergo/repo/sqlquery/param"
 )
 
-// COPY FROM runs an INSERT whenever it has so many values, or bytes.
+// COPY FROM runs an INSERT whenever it has collected this many values or bytes.
 const (
 	batchValues = 2000
 	batchBytes  = 1 << 20

@@ -101,7 +101,7 @@ func (p *portal) description() *pgproto3.RowDescription {
 	return &pgproto3.RowDescription{Fields: fields}
 }
 
-// run runs a portal, and sends at most most rows of a query; 0 means all. It returns the completion tag, or
+// run runs a portal, and sends up to most rows of a query; 0 means all. It returns the completion tag, or
 // "" if there may be more rows.
 func (s *session) run(p *portal, most uint64) (tag string, err error) {
 	if err := s.block.admits(p.command); err != nil {
@@ -174,7 +174,8 @@ func (s *session) hearing(ctx context.Context, p *portal, fn func(values [][]byt
 	}
 }
 
-// fetch calls fn with the next rows of a query, at most so many; 0 is all. The portal is done if it has come to the end.
+// fetch calls fn with the next rows of a query, up to most of them; 0 means all. The portal is done once it
+// has reached the end.
 func (s *session) fetch(ctx context.Context, p *portal, most uint64, fn func(values [][]byte) error) error {
 	if p.isDone {
 		return nil

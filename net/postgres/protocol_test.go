@@ -144,7 +144,8 @@ func TestStatementOfAChangedTable(t *testing.T) {
 	c.check(`DEALLOCATE "all"`, "DEALLOCATE", `DEALLOCATE "all"`, "26000")
 }
 
-// talk sends messages, and returns the kinds of those that come back up to one that says ready, with the first cells of rows.
+// talk sends messages, and returns the kinds of those that come back up to one that says ready, with the
+// first cells of rows.
 func (c *client) talk(all ...pgproto3.FrontendMessage) string {
 	c.t.Helper()
 	f := c.PgConn().Frontend()
@@ -313,7 +314,8 @@ func TestStoppingTellsWhatHasFailed(t *testing.T) {
 	}
 }
 
-// TestClientThatDoesNotRead asks for rows without end and reads only the first: others commit, and it can cancel.
+// TestClientThatDoesNotRead asks for rows without end and reads only the first: others commit, and it can
+// cancel.
 func TestClientThatDoesNotRead(t *testing.T) {
 	w := newWorld(t)
 	slow := w.connect("shop")

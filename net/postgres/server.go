@@ -37,7 +37,8 @@ type Options struct {
 	// many again may be logging in from one machine, and twice as many in total.
 	Connections int
 	Shared      bool // there are several users
-	// Patience is how long a client may leave a transaction idle, or an answer unread: ten minutes if it is 0.
+	// Patience is how long a client may leave a transaction idle, or an answer unread: ten minutes if it is
+	// 0.
 	Patience time.Duration
 	// Report is called for each login and statement. It may be nil.
 	Report func(Report)
@@ -82,7 +83,8 @@ func NewServer(opts Options) *Server {
 // acceptPause follows a failure to accept, such as for want of file descriptors.
 const acceptPause = 100 * time.Millisecond
 
-// Serve answers until ctx ends. Then it closes the listener, takes back open transactions, and waits for all connections to end.
+// Serve answers until ctx ends. Then it closes the listener, takes back open transactions, and waits for all
+// connections to end.
 func (v *Server) Serve(ctx context.Context, l net.Listener) {
 	within, stop := context.WithCancelCause(context.WithoutCancel(ctx))
 	var running sync.WaitGroup

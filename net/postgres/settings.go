@@ -85,7 +85,8 @@ func spelled(name string) string {
 	return name
 }
 
-// values are what a client has set, by names in lower case. The maps are replaced and never changed, so that a copy is cheap.
+// values are what a client has set, by names in lower case. The maps are replaced and never changed, so that
+// a copy is cheap.
 type values struct {
 	session map[string]string
 	local   map[string]string // until the transaction ends

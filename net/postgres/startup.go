@@ -92,7 +92,8 @@ func (s *session) arrive(end context.CancelCauseFunc) error {
 	return s.conn.SetReadDeadline(time.Time{})
 }
 
-// hello returns the message that names user and database, with TLS from there on if the client has asked for it.
+// hello returns the message that names user and database, with TLS from there on if the client has asked for
+// it.
 func (s *session) hello() (*pgproto3.StartupMessage, error) {
 	for range 3 { // GSS and TLS are asked for once
 		// A new reader drops what has come after a request for TLS, in clear.

@@ -133,7 +133,8 @@ func code(err error) string {
 	return err.Error()
 }
 
-// ask returns what a script of the simple protocol comes to: the rows of each statement or else its tag, or an SQLSTATE.
+// ask returns what a script of the simple protocol comes to: the rows of each statement or else its tag, or
+// an SQLSTATE.
 func (c *client) ask(script string) string {
 	results, err := c.PgConn().Exec(c.t.Context(), script).ReadAll()
 	if err != nil {

@@ -68,15 +68,15 @@ func Open(address, password string) (*Database, error) {
 // Parameter returns how a statement names its n-th parameter, counted from 1.
 func (d *Database) Parameter(n int) string { return d.mark + strconv.Itoa(n) }
 
-// Result is the answer to a query. A value is nil, a bool, a json.Number with all its digits, a string or a []byte.
-// Dates and times are strings as in RFC 3339.
+// Result is the answer to a query. A value is nil, a bool, a json.Number with all its digits, a string or a
+// []byte. Dates and times are strings as in RFC 3339.
 type Result struct {
 	Columns []string
 	Rows    [][]any
 }
 
-// Select runs a query in a transaction that cannot write. The error wraps ErrTooMuch if the values have more than
-// limitBytes together.
+// Select runs a query in a transaction that cannot write. The error wraps ErrTooMuch if the values have more
+// than limitBytes together.
 func (d *Database) Select(ctx context.Context, limitBytes int, query string, args ...any) (Result, error) {
 	tx, err := d.BeginTx(ctx, &sql.TxOptions{ReadOnly: true})
 	if err != nil {

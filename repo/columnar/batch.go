@@ -78,7 +78,8 @@ func (b *Batch) add(from *Batch, row int) {
 	}
 }
 
-// IsIrregular says whether the value of a row in a column is irregular. The batch has been read with these fields.
+// IsIrregular says whether the value of a row in a column is irregular. The batch has been read with these
+// fields.
 func (b *Batch) IsIrregular(fields []Field, column, row int) bool {
 	v := &b.Columns[column]
 	return v.irregular && !fields[column].isRegular(v.At(row))
@@ -159,8 +160,8 @@ func (s *Splitter) put(to *Batch, column int, enc []byte) {
 	v.irregular = v.irregular || !s.fields[column].isRegular(enc)
 }
 
-// appendComponent appends the value that a part of a key is. An integer of more than 64 bits becomes the bytes of its
-// digits, which are irregular.
+// appendComponent appends the value that a part of a key is. An integer of more than 64 bits becomes the
+// bytes of its digits, which are irregular.
 func appendComponent(dst []byte, c key.Component) []byte {
 	if n, ok := c.Int(); ok {
 		return value.AppendInt(dst, n)

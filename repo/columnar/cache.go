@@ -12,8 +12,8 @@ import (
 // CacheBytes bounds the columns that a process caches, over all its open repositories.
 const CacheBytes = 128 << 20
 
-// shelf keeps the columns of several caches within one bound. It has two generations: a column that is used moves to the
-// young one, which becomes the old one when it has half of the memory.
+// shelf keeps the columns of several caches within one bound. It has two generations: a column that is used
+// moves to the young one, which becomes the old one when it has half of the memory.
 type shelf struct {
 	maxBytes int
 
@@ -29,8 +29,8 @@ type shelfKey struct {
 	cacheKey
 }
 
-// cache keeps the columns of a repository by the hashes of the parts that they were read from, so that they serve every
-// revision with these rows. It is safe for concurrent use: the lock of its shelf guards it.
+// cache keeps the columns of a repository by the hashes of the parts that they were read from, so that they
+// serve every revision with these rows. It is safe for concurrent use: the lock of its shelf guards it.
 type cache struct {
 	shelf    *shelf
 	erasures *erasure.Set // under which they were read

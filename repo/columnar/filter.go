@@ -31,8 +31,8 @@ func (o Operator) IsLowerBound() bool { return o == Greater || o == AtLeast }
 type Condition struct {
 	Column   int // among the fields that are read
 	Operator Operator
-	// Keys are those of the other values, ascending: see Field.AppendKey. Equal takes any number of them, and asks for
-	// one of these. The other operators take one.
+	// Keys are those of the other values, ascending: see Field.AppendKey. Equal takes any number of them, and
+	// asks for one of these. The other operators take one.
 	Keys [][]byte
 }
 

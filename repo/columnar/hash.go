@@ -63,7 +63,8 @@ func keysOf(b *Batch, fields []Field, by []int) (keys Vector) {
 	return keys
 }
 
-// slot returns the place of a key among the firsts: the next one, from where its hash points, that has it or is free.
+// slot returns the place of a key among the firsts: the next one, from where its hash points, that has it or
+// is free.
 func (h *Hash) slot(key []byte) *int32 {
 	mask := uint64(len(h.firsts) - 1)
 	for i := maphash.Bytes(h.seed, key); ; i++ {

@@ -83,8 +83,8 @@ func (f *Field) IsByAmount() bool {
 	return f.Type.IsNumber() || f.Type == value.TypeAny || f.Type == value.TypeBool
 }
 
-// AppendTextKey appends the key of a text that is compared with the values of the column: digits are a number where it
-// sorts by amount.
+// AppendTextKey appends the key of a text that is compared with the values of the column: digits are a number
+// where it sorts by amount.
 func (f *Field) AppendTextKey(dst, text []byte) []byte {
 	if f.Type.IsDate() {
 		var buf [MaxDateBytes]byte
@@ -98,8 +98,8 @@ func (f *Field) AppendTextKey(dst, text []byte) []byte {
 	return appendEscaped(dst, text)
 }
 
-// appendAmount appends the key of coefficient / 10^scale: its sign, the place of its first digit, and its digits up to
-// the last that is not 0. Those of negative numbers are inverted.
+// appendAmount appends the key of coefficient / 10^scale: its sign, the place of its first digit, and its
+// digits up to the last that is not 0. Those of negative numbers are inverted.
 func appendAmount(dst, coefficient []byte, scale int) []byte {
 	if coefficient[0] == '0' {
 		return append(dst, tagZero)
@@ -135,7 +135,8 @@ func appendEscaped(dst, text []byte) []byte {
 // MaxDateBytes is room for the canonical form of any date.
 const MaxDateBytes = 40
 
-// SortableDate returns the shortest canonical form of a date in UTC, written into buf, and any other text as it is.
+// SortableDate returns the shortest canonical form of a date in UTC, written into buf, and any other text as
+// it is.
 func SortableDate(buf, text []byte) []byte {
 	if len(text) == len("2024-03-01") && text[4] == '-' {
 		return text

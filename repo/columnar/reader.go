@@ -63,8 +63,8 @@ func (t *Table) NewReader(ctx context.Context, fields []Field) *Reader {
 	}
 }
 
-// Range begins a search for the rows with from <= key < to that pass all conditions. A nil to is the end. The arguments
-// must not change until the next search or Stop.
+// Range begins a search for the rows with from <= key < to that pass all conditions. A nil to is the end. The
+// arguments must not change until the next search or Stop.
 func (r *Reader) Range(from, to []byte, backwards bool, where []Condition) {
 	r.Stop()
 	r.filter.where, r.back, r.to = where, backwards, to

@@ -11,14 +11,16 @@ import (
 	"aergo/repo/state"
 )
 
-// maxTaskParts is how many parts a goroutine reads. Neighbours lie in the same frames of a pack, so that they are
-// best read together.
+// maxTaskParts is how many parts a goroutine reads. Neighbours lie in the same frames of a pack, so that they
+// are best read together.
 const maxTaskParts = 8
 
-// maxTaskBytes bounds the columns of a task that has more than one part, if these are as large as the one before.
+// maxTaskBytes bounds the columns of a task that has more than one part, if these are as large as the one
+// before.
 const maxTaskBytes = 2 << 20
 
-// scan reads a range of keys part by part. Goroutines work ahead of the caller, and the further the more it has taken.
+// scan reads a range of keys part by part. Goroutines work ahead of the caller, and the further the more it
+// has taken.
 type scan struct {
 	ctx    context.Context
 	cancel func()
@@ -162,7 +164,7 @@ func (s *scan) kept(part state.Part) (*Batch, bool) {
 	return b, ok
 }
 
-// read reads the table's rows in a part, and has the cache keep their columns.
+// read reads the table's rows in a part, and caches their columns.
 func (s *scan) read(part state.Part, scratch *Batch) (*Batch, error) {
 	_, all := s.table.rows.State()
 	splitter := NewSplitter(s.fields)

@@ -201,8 +201,8 @@ func numberOf(enc []byte) (exact.Number, bool) {
 	return exact.OfBig(n.Coefficient, n.Scale), true
 }
 
-// hasTies says whether the least or greatest values of two groups are equal and written differently, as 1.1 and 1.10 are.
-// Once the groups are taken together, nothing tells which of them came first.
+// hasTies says whether the least or greatest values of two groups are equal and written differently, as 1.1
+// and 1.10 are. Once the groups are taken together, nothing tells which of them came first.
 func (s *summary) hasTies() bool {
 	written := map[string]string{}
 	for i, t := range s.totals {

@@ -62,7 +62,8 @@ func Parse(text string) (*Pattern, error) {
 	return p, nil
 }
 
-// cutPiece cuts a text after the quotes that it begins with and their star, or else before the next space or quote.
+// cutPiece cuts a text after the quotes that it begins with and their star, or else before the next space or
+// quote.
 func cutPiece(text string) (piece, rest string, err error) {
 	if inner, ok := strings.CutPrefix(text, `"`); ok {
 		_, rest, ok = strings.Cut(inner, `"`)

@@ -1,7 +1,7 @@
 // Package fulltext finds words in texts, ignoring case and accents: whole, by prefix, and as phrases.
 //
-// It knows neither tables nor languages: there is no stemming and there are no stop words. What it says of a text
-// depends on that text alone, so it is the same at every revision.
+// It knows neither tables nor languages: there is no stemming and there are no stop words. What it says of a
+// text depends on that text alone, so it is the same at every revision.
 package fulltext
 
 import (
@@ -15,8 +15,8 @@ import (
 // Version changes whenever texts are split into words differently. Indexes of another version are unusable.
 const Version = "1 " + unicode.Version + " " + norm.Version
 
-// Words returns the words of a text, folded: runs of letters and digits, and each character of scripts that write no spaces. A
-// word is valid until the next one.
+// Words returns the words of a text, folded: runs of letters and digits, and each character of scripts that
+// write no spaces. A word is valid until the next one.
 func Words(text []byte) iter.Seq[[]byte] {
 	return func(yield func([]byte) bool) {
 		word := make([]byte, 0, 64)
@@ -61,7 +61,8 @@ func decomposed(text []byte) []byte {
 	return norm.NFKD.Bytes(text)
 }
 
-// isAccent says whether a character is a mark of Latin, Greek or Cyrillic letters, or a soft hyphen. Other scripts spell with theirs.
+// isAccent says whether a character is a mark of Latin, Greek or Cyrillic letters, or a soft hyphen. Other
+// scripts spell with theirs.
 func isAccent(r rune) bool { return r >= 0x300 && r <= 0x36f || r == 0xad }
 
 func standsAlone(r rune) bool {

@@ -71,7 +71,8 @@ func Of(name string, s *table.Schema) []Definition {
 	return all
 }
 
-// version changes whenever files or entries are written in another way. Those of other versions are not found.
+// version changes whenever files or entries are written in another way. Those of other versions are not
+// found.
 const version = 1
 
 // id names the entries under the sum of some erasures. Indexes of the same columns share them.
@@ -86,9 +87,9 @@ func (d *Definition) id(erased object.Hash) object.Hash {
 	return object.Sum(b)
 }
 
-// An entry is the keys of a row's values (see columnar.Field.AppendKey), each cut to maxKeyBytes, then the encoded key
-// of the row, and its length in two bytes. A row with an irregular value has irregularMark instead of all keys. One
-// with null in the first column has no entry.
+// An entry is the keys of a row's values (see columnar.Field.AppendKey), each cut to maxKeyBytes, then the
+// encoded key of the row, and its length in two bytes. A row with an irregular value has irregularMark
+// instead of all keys. One with null in the first column has no entry.
 const (
 	maxKeyBytes   = 128
 	irregularMark = 0xff

@@ -15,11 +15,11 @@ import (
 
 // A file has entries in ascending order, each of which is there or gone:
 //
-//	blocks      for each entry: how many bytes it shares with the one before in its block; twice the number of its other
-//	            bytes, and one more if it is gone; these bytes
+//	blocks      for each entry: how many bytes it shares with the one before in its block; twice the
+//	            number of its other bytes, plus one if it is gone; these bytes
 //	directory   for each block: its length, its checksum, the length of its first entry, that entry
-//	trailer     the hash of the file's definition and name; the number of entries and the length of the directory, in
-//	            eight bytes each; the checksum of the directory and all this, in four
+//	trailer     the hash of the file's definition and name; the number of entries and the length of the
+//	            directory, in eight bytes each; the checksum of the directory and all this, in four
 //
 // Other numbers are unsigned varints. Checksums are CRC-32 (IEEE), and numbers of a fixed length big-endian.
 const (
@@ -36,8 +36,8 @@ type entry struct {
 	gone  bool
 }
 
-// entries returns the next of some ascending entries, which is valid until the next call. After the last one its bytes
-// are nil.
+// entries returns the next of some ascending entries, which is valid until the next call. After the last one
+// its bytes are nil.
 type entries func() (entry, error)
 
 // writeFile writes a file, which is to be opened with the same seal.

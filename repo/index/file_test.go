@@ -25,7 +25,8 @@ func collect(t testing.TB, next entries) (all [][]byte) {
 	}
 }
 
-// Entries that do not fit into memory go through drafts, and come out of a file as they would from a sorted list.
+// Entries that do not fit into memory go through drafts, and come out of a file as they would from a sorted
+// list.
 func TestEntriesAreSortedThroughFiles(t *testing.T) {
 	rng := random.New(t)
 	s := &sorter{folder: folder{path: t.TempDir()}}

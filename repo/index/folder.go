@@ -38,8 +38,8 @@ func folderOf(r *plumbing.Repository, d *Definition, under *erasure.Set) folder 
 // prefixOf returns what the names of folders begin with under the sum of some erasures.
 func prefixOf(erased object.Hash) string { return erased.String()[:8] + "-" }
 
-// removeErased removes the folders that were made under other erasures. An erasure does that itself, but not on the other
-// machines that share an object store.
+// removeErased removes the folders that were made under other erasures. An erasure does that itself, but not
+// on the other machines that share an object store.
 func (f folder) removeErased() {
 	root := filepath.Dir(f.path)
 	found, _ := os.ReadDir(root)
@@ -106,7 +106,8 @@ func (f folder) open(n name) (*file, error) {
 	return openFile(f.pathOf(n), f.seal(n))
 }
 
-// remove removes a file if it can. One that stays, as it does on Windows while it is open, goes at another time.
+// remove removes a file if it can. One that stays, as it does on Windows while it is open, goes at another
+// time.
 func (f folder) remove(n name) { _ = os.Remove(f.pathOf(n)) }
 
 // draft makes a file that nobody else looks at. It fails with ErrUnavailable.

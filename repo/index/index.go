@@ -13,8 +13,8 @@ import (
 	"aergo/repo/state"
 )
 
-// ErrUnavailable is wrapped when an index has no file and cannot get one, as in a folder that is read-only. The table
-// has to be read instead.
+// ErrUnavailable is wrapped when an index has no file and cannot get one, as in a folder that is read-only.
+// The table has to be read instead.
 var ErrUnavailable = errors.New("the index is not available")
 
 func unavailable(cause error) error { return fmt.Errorf("%w: %w", ErrUnavailable, cause) }
@@ -27,7 +27,8 @@ type Finder struct {
 	open map[object.Hash]*index // by the IDs of their definitions
 }
 
-// index is the entries of a state: those of a file, what a second file changes in them, and what is changed in those.
+// index is the entries of a state: those of a file, what a second file changes in them, and what is changed
+// in those.
 type index struct {
 	def     *Definition
 	name    name // of the second file, or of the first if there is none
@@ -82,7 +83,8 @@ func (l *Lookup) Prepare(ctx context.Context) error {
 func (l *Lookup) index(ctx context.Context) (*index, error) {
 	f := l.finder
 	if x := f.open[l.folder.id]; x != nil {
-		// A finder that lives long begins again now and then, so that what has changed comes out of memory into a file.
+		// A finder that lives long begins again now and then, so that what has changed comes out of memory
+		// into a file.
 		if x.behind < x.opened+moreRows && x.advance(ctx, l.table, fewRows) {
 			return x, nil
 		}

@@ -25,7 +25,8 @@ func listedFrom(all []entry, least []byte) entries {
 	return listed(all[at:])
 }
 
-// merged returns the entries of two runs in one. What both have has come in one and gone in the other, and is left out.
+// merged returns the entries of two runs in one. What both have has come in one and gone in the other, and is
+// left out.
 func merged(a, b entries) entries {
 	runs := [2]entries{a, b}
 	var heads [2]entry

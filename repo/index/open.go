@@ -19,8 +19,8 @@ import (
 const (
 	fewRows  = 256
 	moreRows = 8192
-	// tableShare is how many times as many rows the table has as such a difference, and how many times as many entries the
-	// first file has as the second, at least.
+	// tableShare is how many times as many rows the table has as such a difference, and how many times as
+	// many entries the first file has as the second, at least.
 	tableShare = 16
 	// rewriteShare is how many entries are written again, at most, to save others the reading of one change.
 	rewriteShare = 2048
@@ -29,7 +29,8 @@ const (
 	maxChangedEntries = 8 * maxChangedRows
 )
 
-// open returns an index for the state of a table. It fails with ErrUnavailable, or because the table cannot be read.
+// open returns an index for the state of a table. It fails with ErrUnavailable, or because the table cannot
+// be read.
 func open(ctx context.Context, f folder, d *Definition, t *query.TableReader) (*index, error) {
 	if !IsKept(f.repo) {
 		return nil, ErrUnavailable
@@ -66,7 +67,8 @@ func (o opener) bring(ctx context.Context, t *query.TableReader) (*index, error)
 		}
 	}
 
-	// Nobody could take the difference from a state that is in no pack. What is pending begins with the committed one.
+	// Nobody could take the difference from a state that is in no pack. What is pending begins with the
+	// committed one.
 	from := t
 	tree, _ := t.State()
 	if stored, err := isStored(ctx, o.folder.repo, tree.Root()); err != nil {
@@ -102,7 +104,8 @@ func (o opener) make(ctx context.Context, t *query.TableReader) (*index, error) 
 	return o.files(name{state: tree.Root()}, tree)
 }
 
-// nearest returns the index of a state from files whose own state differs in so many rows at most, nil if there are none.
+// nearest returns the index of a state from files whose own state differs in up to most rows, or nil if
+// there are none.
 func (o opener) nearest(ctx context.Context, t *query.TableReader, most int) *index {
 	chain, err := o.folder.repo.Chain()
 	if err != nil {
@@ -199,7 +202,8 @@ func appendMissing(changes []entry, all, others [][]byte, gone bool) []entry {
 	return changes
 }
 
-// save writes a file for the state of an index, if that pays and can be done, and returns the index to go on with.
+// save writes a file for the state of an index, if that pays and can be done, and returns the index to go on
+// with.
 func (o opener) save(ctx context.Context, x *index) *index {
 	changed := uint64(len(x.changes))
 	if x.since != nil {

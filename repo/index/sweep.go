@@ -15,8 +15,8 @@ import (
 	"aergo/repo/query"
 )
 
-// Sweep removes the files of indexes that no branch has, those for states that the repository no longer has, and drafts.
-// What it cannot remove stays.
+// Sweep removes the files of indexes that no branch has, those for states that the repository no longer has,
+// and drafts. What it cannot remove stays.
 func Sweep(ctx context.Context, r *plumbing.Repository) error {
 	root := filepath.Join(r.Opts.DerivedPath, indexesFolder)
 	if _, err := os.Stat(root); err != nil || !IsKept(r) {
@@ -51,7 +51,8 @@ func Sweep(ctx context.Context, r *plumbing.Repository) error {
 	})
 }
 
-// wanted returns the folders of the indexes that some branch has, or the present state. A state that cannot be read has none.
+// wanted returns the folders of the indexes that some branch has, or the present state. A state that cannot
+// be read has none.
 func wanted(ctx context.Context, r *plumbing.Repository) (map[object.Hash]folder, error) {
 	branches, err := r.Refs.Branches(ctx)
 	if err != nil {

@@ -11,14 +11,14 @@ import (
 	"aergo/repo/fulltext"
 )
 
-// OfWords returns the index of the words in some fields of a table. Nobody declares it: the first search makes it, and Sweep
-// removes it.
+// OfWords returns the index of the words in some fields of a table. Nobody declares it: the first search
+// makes it, and Sweep removes it.
 func OfWords(name string, fields []columnar.Field) *Definition {
 	return &Definition{Table: name, fields: fields, isOfWords: true}
 }
 
-// wordEntries returns an entry for each word of a row, ascending: the word and a zero instead of keys. A row with a long
-// value, of which it holds the name only, is irregular.
+// wordEntries returns an entry for each word of a row, ascending: the word and a zero instead of keys. A row
+// with a long value, of which it holds the name only, is irregular.
 func (d *Definition) wordEntries(b *columnar.Batch, row int) (all [][]byte) {
 	tuple := b.Keys.At(row)
 	var data, text []byte // of all entries, and of a value

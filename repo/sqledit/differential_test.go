@@ -17,8 +17,8 @@ import (
 
 var manyChanges = flag.Int("changes", 120, "how many random scripts TestChangesAgreeWithSQLite runs")
 
-// TestChangesAgreeWithSQLite runs random scripts here and in a plain SQLite, and compares the tables: while the changes are
-// pending, and when they are signed.
+// TestChangesAgreeWithSQLite runs random scripts here and in a plain SQLite, and compares the tables: while
+// the changes are pending, and when they are signed.
 func TestChangesAgreeWithSQLite(t *testing.T) {
 	w := &statements.Writer{Rand: random.New(t)}
 	r := repotest.New(t)

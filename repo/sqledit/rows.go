@@ -100,7 +100,8 @@ func (x *executor) add(st *dialect.Statement, t target, columns []string, values
 	return x.writeRow(st, t, spec.Key, spec)
 }
 
-// writeRow adds the operations that a statement has for a row, if it has any, and notes the row for RETURNING.
+// writeRow adds the operations that a statement has for a row, if it has any, and notes the row for
+// RETURNING.
 func (x *executor) writeRow(st *dialect.Statement, t target, key []rowkey.Component, specs ...table.Spec) error {
 	if len(specs) > 0 {
 		if err := x.write(t, key, specs...); err != nil {

@@ -16,7 +16,8 @@ import (
 	"aergo/repo/sqlquery/param"
 )
 
-// ErrOvertaken says that others have changed what a transaction has relied on. It may succeed when it is run again.
+// ErrOvertaken says that others have changed what a transaction has relied on. It may succeed when it is run
+// again.
 var ErrOvertaken = errors.New("others have changed rows since the transaction began")
 
 // Options say what a transaction works on, and how much it may take.
@@ -140,8 +141,8 @@ func (d describer) Answer(st *dialect.Statement, fn func(sqlquery.Row) error) er
 	return fn(sqlquery.Row{Columns: columns})
 }
 
-// Run runs a statement, and calls fn with its answer and with the exceptions that it has left out. Parameters without a value
-// are NULL.
+// Run runs a statement, and calls fn with its answer and with the exceptions that it has left out. Parameters
+// without a value are NULL.
 func (t *Transaction) Run(ctx context.Context, sql string, params []param.Param, fn func(sqlquery.Row) error) (Effect, error) {
 	st, err := parseOne(sql, params)
 	if err != nil {

@@ -14,7 +14,8 @@ import (
 	"aergo/repo"
 )
 
-// BenchmarkQueries asks a repository and a plain SQLite in memory about the same 200,000 orders of 20,000 customers.
+// BenchmarkQueries asks a repository and a plain SQLite in memory about the same 200,000 orders of 20,000
+// customers.
 func BenchmarkQueries(b *testing.B) {
 	rng := rand.New(rand.NewPCG(1, 1))
 	var orders, customers strings.Builder

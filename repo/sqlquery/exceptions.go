@@ -135,7 +135,8 @@ func (s *Session) registerExceptions() error {
 	)
 }
 
-// sortingLast returns a collation by which exceptions are larger than all values, or with a negative sign smaller.
+// sortingLast returns a collation by which exceptions are larger than all values, or with a negative sign
+// smaller.
 func (s *Session) sortingLast(compare func(a, b []byte) int, sign int) func(a, b []byte) int {
 	return func(a, b []byte) int {
 		switch oddA, oddB := s.leaveOut(a), s.leaveOut(b); {

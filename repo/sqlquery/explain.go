@@ -11,8 +11,8 @@ import (
 	"aergo/repo/sqlquery/dialect"
 )
 
-// explain answers EXPLAIN with a row for each place at which a table is read, in the order of SQLite's plan. A table
-// is searched for each row of those before it in its join.
+// explain answers EXPLAIN with a row for each place at which a table is read, in the order of SQLite's plan.
+// A table is searched for each row of those before it in its join.
 func (s *Session) explain(st *sqlite3.Stmt, q *dialect.Query, fn func(Row) error) error {
 	var rows [][]string
 	for _, name := range q.Counted {

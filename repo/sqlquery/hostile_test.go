@@ -93,8 +93,8 @@ func (c lateEnd) Err() error {
 	return nil
 }
 
-// TestQueryEndsWithItsContextAtAnyMoment ends one while SQLite starts, prepares and runs. Callers tell a timeout
-// from a failure by the error.
+// TestQueryEndsWithItsContextAtAnyMoment ends one while SQLite starts, prepares and runs. Callers tell a
+// timeout from a failure by the error.
 func TestQueryEndsWithItsContextAtAnyMoment(t *testing.T) {
 	for asked := range int64(20) {
 		ctx := lateEnd{t.Context(), new(atomic.Int64)}

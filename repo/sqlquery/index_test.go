@@ -21,7 +21,8 @@ import (
 	"aergo/repo"
 )
 
-// people returns a repository with a committed table of 1,000 rows, an index of their mail, and its folder for derived data.
+// people returns a repository with a committed table of 1,000 rows, an index of their mail, and its folder
+// for derived data.
 func people(t *testing.T) (*repo.Repo, string) {
 	r, derived := withIndexes(t)
 	csv := "id,mail,team\n"
@@ -263,7 +264,8 @@ func TestNoIndexKeepsWhatIsErased(t *testing.T) {
 	}
 }
 
-// An index changes neither what is said about exceptions nor which rows come, also if one turns up late in a join.
+// An index changes neither what is said about exceptions nor which rows come, also if one turns up late in a
+// join.
 func TestIndexesAndExceptions(t *testing.T) {
 	r, _ := people(t)
 	load(t, r, map[string]string{"teams": "id,n\n1,1\n2,2\n"})

@@ -9,8 +9,9 @@ import (
 	"aergo/repo/index"
 )
 
-// joining is what the searches of a plan have in common. SQLite joins by searching one table for each row of another.
-// Once these searches have cost as much as reading the table, it is read into a hash, in which the further ones are made.
+// joining is what the searches of a plan have in common. SQLite joins by searching one table for each row of
+// another. Once these searches have cost as much as reading the table, it is read into a hash, in which the
+// further ones are made.
 type joining struct {
 	searches int
 	work     uint64 // in rows that are read sequentially
@@ -74,7 +75,8 @@ func (c *rowsCursor) hashKey(args []sqlite3.Value) (key []byte, ok bool) {
 	return c.prefix, true
 }
 
-// makeHash reads the rows that any search of the plan may find, unless the statement has no memory left for them.
+// makeHash reads the rows that any search of the plan may find, unless the statement has no memory left for
+// them.
 func (c *rowsCursor) makeHash() error {
 	p, s := c.plan, c.table.session
 	switch p.by, p.isUnhashed = p.hashed(), true; {

@@ -52,7 +52,8 @@ func (t *rowsTable) placeOf(name string) int {
 	return slices.IndexFunc(t.columns, func(c column) bool { return c.name == name })
 }
 
-// placesOf returns the places of columns by their names in the schema; -1 for one that the script does not name.
+// placesOf returns the places of columns by their names in the schema; -1 for one that the script does not
+// name.
 func (t *rowsTable) placesOf(fields []string) []int {
 	places := make([]int, len(fields))
 	for i, field := range fields {

@@ -47,7 +47,8 @@ func (k term) operand(args []sqlite3.Value) operand {
 // endOfList is SQLITE_DONE, which the library has no name for.
 const endOfList = sqlite3.ExtendedErrorCode(101)
 
-// condition returns what a term asks of a column in a search, and false if there is no telling which rows satisfy it.
+// condition returns what a term asks of a column in a search, and false if there is no telling which rows
+// satisfy it.
 func (k term) condition(c *column, args []sqlite3.Value) (out columnar.Condition, ok bool, err error) {
 	out.Operator = k.operator
 	if !k.isList {
@@ -88,15 +89,15 @@ func (c *column) comparesBy(collation string, op columnar.Operator) bool {
 	return c.isNative() || c.findsBy(collation, op)
 }
 
-// isOrdered says whether the values of the column are read in the order that SQLite has for them. Bools that it gets as
-// texts are not.
+// isOrdered says whether the values of the column are read in the order that SQLite has for them. Bools that
+// it gets as texts are not.
 func (c *column) isOrdered() bool { return c.read.Type != value.TypeBool || c.typ == value.TypeBool }
 
 // floatDigits is how many digits a float has exactly.
 const floatDigits = 15
 
-// appendKey appends the key that a value has among those of the column. It returns false if SQLite might compare the two in
-// another way, as it does when it takes texts for numbers.
+// appendKey appends the key that a value has among those of the column. It returns false if SQLite might
+// compare the two in another way, as it does when it takes texts for numbers.
 func (c *column) appendKey(dst []byte, o operand) ([]byte, bool) {
 	var buf [16]byte
 	switch {

@@ -93,8 +93,8 @@ func (t *rowsTable) BestIndex(info *sqlite3.IndexInfo) error {
 	return nil
 }
 
-// terms returns the conditions of the statement, and then SQLite's usable constraints that say something else and that
-// a function accepts.
+// terms returns the conditions of the statement, and then SQLite's usable constraints that say something else
+// and that a function accepts.
 func (t *rowsTable) terms(info *sqlite3.IndexInfo, accepts func(c *column, collation string, op columnar.Operator) bool) []term {
 	all := slices.Clone(t.given)
 	for i, c := range info.Constraint {
@@ -110,8 +110,8 @@ func (t *rowsTable) terms(info *sqlite3.IndexInfo, accepts func(c *column, colla
 	return all
 }
 
-// leading returns the terms that fix the first ones of some columns, then those that bound the next one, and how many
-// of them fix one.
+// leading returns the terms that fix the first ones of some columns, then those that bound the next one, and
+// how many of them fix one.
 func leading(all []term, columns []int) (found []term, fixed int) {
 	add := func(column int, is func(columnar.Operator) bool) bool {
 		i := slices.IndexFunc(all, func(k term) bool { return k.column == column && is(k.operator) })
@@ -143,12 +143,14 @@ func (p *plan) chooseKey(info *sqlite3.IndexInfo) {
 // isPoint says whether the whole key is fixed.
 func (p *plan) isPoint() bool { return p.fixed == len(p.table.keys) }
 
-// chooseFilters takes the terms that the key does not serve, and an index that serves more of them than it does.
+// chooseFilters takes the terms that the key does not serve, and an index that serves more of them than it
+// does.
 func (p *plan) chooseFilters(info *sqlite3.IndexInfo) {
 	t := p.table
 	var all []term
 	for _, k := range t.terms(info, (*column).comparesBy) {
-		// SQLite tells of its first 32 constraints whether they are lists. A join would hand one over for each row.
+		// SQLite tells of its first 32 constraints whether they are lists. A join would hand one over for
+		// each row.
 		k.isList = !k.isGiven() && k.argument < 32 && info.In(k.argument, -1)
 		isKeyed := slices.ContainsFunc(p.keyed, k.isSame)
 		if k.isGiven() || !p.isPoint() && !t.ref.each && (!k.isList || !isKeyed && !p.hasVaryingKey() && !t.session.query.MixesKinds) {
@@ -260,7 +262,8 @@ const (
 	indexedRowCost = 16
 )
 
-// estimate tells SQLite what a search costs and how many rows it finds. By these it chooses the order of a join.
+// estimate tells SQLite what a search costs and how many rows it finds. By these it chooses the order of a
+// join.
 func (p *plan) estimate(info *sqlite3.IndexInfo) {
 	t := p.table
 	rows := narrowed(float64(max(t.count, 1)), p.keyed)

@@ -14,7 +14,8 @@ import (
 	"aergo/repo"
 )
 
-// shop writes rows and questions for a table with a column of each type. Values come often enough to be found.
+// shop writes rows and questions for a table with a column of each type. Values come often enough to be
+// found.
 type shop struct {
 	*rand.Rand
 	odd bool // some values are exceptions
@@ -69,7 +70,8 @@ func (s shop) insert(table string, from, to int) string {
 	return "INSERT INTO " + table + " (id, " + strings.Join(shopColumns, ", ") + ") VALUES " + strings.Join(rows, ", ") + ";"
 }
 
-// create makes the tables t and u. The types of some columns are found in a file, so that they take exceptions.
+// create makes the tables t and u. The types of some columns are found in a file, so that they take
+// exceptions.
 func (s shop) create(t *testing.T, rows int, all ...repo.Door) {
 	script := ""
 	for _, table := range []string{"t", "u"} {
@@ -165,8 +167,8 @@ func withIndexes(t testing.TB) (r *repo.Repo, derived string) {
 	return repotest.Init(t, faultfs.New(), opts), opts.DerivedPath
 }
 
-// TestAllWaysOfReadingAgree asks two repositories with the same history, one of which has indexes. Both have to answer
-// as SQLite does when it gets every row by itself.
+// TestAllWaysOfReadingAgree asks two repositories with the same history, one of which has indexes. Both have
+// to answer as SQLite does when it gets every row by itself.
 func TestAllWaysOfReadingAgree(t *testing.T) {
 	for _, odd := range []bool{false, true} {
 		s := shop{random.New(t), odd}

@@ -7,10 +7,11 @@ import (
 	"github.com/ncruces/go-sqlite3/vfs"
 )
 
-// scratch is where SQLite puts what it sorts and groups: files that are in memory and have no names. It is a vfs.VFS.
+// scratch is where SQLite puts what it sorts and groups: files that are in memory and have no names. It is a
+// vfs.VFS.
 //
-// SQLite sorts many small pieces, which fit a processor's cache, faster than one large one. It does so only if it may
-// write them to files.
+// SQLite sorts many small pieces, which fit a processor's cache, faster than one large one. It does so only
+// if it may write them to files.
 type scratch struct{ leftBytes int64 }
 
 const scratchPieceBytes = 64 << 10

@@ -157,7 +157,8 @@ const (
 	fewIndexedRows = 64
 )
 
-// searchIndex returns the keys of the rows that may satisfy some conditions, and false if the table is to be read.
+// searchIndex returns the keys of the rows that may satisfy some conditions, and false if the table is to be
+// read.
 func (c *rowsCursor) searchIndex(terms []term, where []columnar.Condition) (tuples [][]byte, ok bool, err error) {
 	p, t := c.plan, c.table
 	if t.only != nil {

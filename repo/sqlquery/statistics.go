@@ -21,7 +21,8 @@ func (s *Session) registerStatistics() error {
 	return err
 }
 
-// spread is a variance, or its root. Its sums are exact, so nothing is lost where numbers are large and near each other.
+// spread is a variance, or its root. Its sums are exact, so nothing is lost where numbers are large and near
+// each other.
 type spread struct {
 	isSample, isRoot bool
 
@@ -62,10 +63,12 @@ func (v *spread) Value(to sqlite3.Context) {
 	}
 }
 
-// rootDigits is how many digits more than its numbers a root may have after the decimal point, as a quotient does.
+// rootDigits is how many digits more than its numbers a root may have after the decimal point, as a quotient
+// does.
 const rootDigits = 6
 
-// rootOfQuotient returns the square root of a / b for a whole b, rounded once, with at least so many digits after the decimal point.
+// rootOfQuotient returns the square root of a / b for a whole b, rounded once, with no fewer than least
+// decimals.
 func rootOfQuotient(a, b exact.Number, least int) exact.Number {
 	power := func(n int) *big.Int { return new(big.Int).Exp(big.NewInt(10), big.NewInt(int64(n)), nil) }
 	digits := least + rootDigits
@@ -81,7 +84,8 @@ func rootOfQuotient(a, b exact.Number, least int) exact.Number {
 	return root
 }
 
-// median keeps all its numbers. It sorts them when it is first asked, and keeps them so for the further rows of a window.
+// median keeps all its numbers. It sorts them when it is first asked, and keeps them so for the further rows
+// of a window.
 type median struct {
 	session   *Session
 	numbers   []exact.Number
@@ -140,7 +144,8 @@ func (m *median) sort() {
 	}
 }
 
-// compareNumbers sorts by amount, and 2.5 before 2.50, so that the order of rows does not show in a median's digits.
+// compareNumbers sorts by amount, and 2.5 before 2.50, so that the order of rows does not show in a median's
+// digits.
 func compareNumbers(a, b exact.Number) int {
 	if order := a.Cmp(b); order != 0 {
 		return order

@@ -170,8 +170,8 @@ func (c *column) isKeyed() bool {
 	return c.kind == dialect.Integer || c.kind == dialect.Text || c.kind == dialect.Bytes || c.typ.IsDate() && c.kind != dialect.TimestampZ
 }
 
-// isSorted says whether rows come in an order that is asked for, read forwards or backwards, if the first parts of the
-// key are fixed.
+// isSorted says whether rows come in an order that is asked for, read forwards or backwards, if the first
+// parts of the key are fixed.
 func (t *rowsTable) isSorted(by []sqlite3.IndexOrderBy, fixed int) bool {
 	part := 0
 	for _, o := range by {
@@ -186,7 +186,8 @@ func (t *rowsTable) isSorted(by []sqlite3.IndexOrderBy, fixed int) bool {
 	return len(by) > 0
 }
 
-// literal returns the part of a key that equals a text or a number in digits, and false if there may be others.
+// literal returns the part of a key that equals a text or a number in digits, and false if there may be
+// others.
 func (c *column) literal(text string) (key.Component, bool) {
 	switch c.kind {
 	case dialect.Text:

@@ -26,7 +26,8 @@ func (s *Session) registerWords() error {
 	)
 }
 
-// ranking makes a function of texts and a pattern, which gives what answer makes of their rank. NULL has no words.
+// ranking makes a function of texts and a pattern, which gives what answer makes of their rank. NULL has no
+// words.
 func (s *Session) ranking(answer func(to sqlite3.Context, rank float64)) sqlite3.ScalarFunction {
 	var written string
 	var pattern *fulltext.Pattern
@@ -57,7 +58,8 @@ func (s *Session) ranking(answer func(to sqlite3.Context, rank float64)) sqlite3
 	}
 }
 
-// An index of words is made for tables of some size, and used unless it finds more than a share of their rows.
+// An index of words is made for tables of some size, and used unless it finds more than a share of their
+// rows.
 const (
 	leastWordRows = 256
 	wordRowsShare = 16

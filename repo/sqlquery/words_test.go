@@ -27,7 +27,8 @@ func TestWordsAreFound(t *testing.T) {
 	}.check(t, r, "")
 }
 
-// TestIndexesOfWordsAreRightAtEveryRevision asks with the pattern as it stands, and with one that no index can be asked for.
+// TestIndexesOfWordsAreRightAtEveryRevision asks with the pattern as it stands, and with one that no index
+// can be asked for.
 func TestIndexesOfWordsAreRightAtEveryRevision(t *testing.T) {
 	r, derived := withIndexes(t)
 	rng := random.New(t)

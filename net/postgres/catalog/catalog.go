@@ -56,8 +56,8 @@ type Statement struct {
 	// Own says that Run answers it. Else SQL is the statement in aergo's SQL, with the same parameters.
 	Own bool
 	SQL string
-	// Columns and Params are complete if the statement is Own. Else they have the types that its casts state and
-	// 0 for the others, and Columns have no names and may be missing.
+	// Columns and Params are complete if the statement is Own. Else they have the types that its casts state
+	// and 0 for the others, and Columns have no names and may be missing.
 	Columns []Column
 	Params  []wiretype.OID
 

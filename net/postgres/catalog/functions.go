@@ -138,8 +138,8 @@ func (d *database) objectFunctions() map[string]ev.Function {
 	return all
 }
 
-// absentFunctions are those about what aergo lacks: comments on tables, sizes of files, partitions, triggers and the
-// like.
+// absentFunctions are those about what aergo lacks: comments on tables, sizes of files, partitions, triggers
+// and the like.
 func absentFunctions() map[string]ev.Function {
 	all := map[string]ev.Function{
 		"pg_is_in_recovery":          fixed(ev.Bool, false),

@@ -37,7 +37,8 @@ func (d *database) columnsFound(name string) (columns []column, err error) {
 	return columns, err
 }
 
-// views returns those of the repository. One that cannot be asked, as when its table has gone, has no columns.
+// views returns those of the repository. One that cannot be asked, as when its table has gone, has no
+// columns.
 func (d *database) views() (all []*relation) {
 	for _, found := range d.ask("SELECT name, definition FROM aergo_views") {
 		r := &relation{schema: public, name: text(found[0]), kind: "v", definition: text(found[1])}

@@ -8,9 +8,9 @@ import (
 	"math"
 )
 
-// The format binary begins with a signature, 32 bits of flags and the length of an extension, which are zero. A row is the count
-// of its cells in 16 bits, and each cell its length in 32 bits and its bytes. All bits are set in the length of NULL, and in
-// the count after the last row.
+// The format binary begins with a signature, 32 bits of flags and the length of an extension, which are zero.
+// A row is the count of its cells in 16 bits, and each cell its length in 32 bits and its bytes. All bits are
+// set in the length of NULL, and in the count after the last row.
 const binaryBeginning = "PGCOPY\n\xff\r\n\x00" + "\x00\x00\x00\x00" + "\x00\x00\x00\x00"
 
 // Frame returns the bytes before the first row and after the last.
@@ -75,7 +75,7 @@ func (r *Reader) readBinary() ([][]byte, error) {
 	return cells, nil
 }
 
-// take reads so many bytes, which have to be there.
+// take reads exactly n bytes.
 func (r *Reader) take(n int) ([]byte, error) {
 	data := make([]byte, n)
 	_, err := io.ReadFull(r.in, data)

@@ -23,7 +23,7 @@ type Reader struct {
 	ended     bool
 }
 
-// NewReader returns a reader of rows that have at most mostBytes each.
+// NewReader returns a reader of rows that have up to mostBytes each.
 func NewReader(in io.Reader, f Format, mostBytes int) *Reader {
 	return &Reader{format: f, in: bufio.NewReader(in), mostBytes: mostBytes}
 }

@@ -56,7 +56,8 @@ type Database struct {
 	User string
 	// Open opens the repository for a transaction, as the user, and fails if the user may no longer read it.
 	Open func(ctx context.Context) (r *repo.Repo, release func(), err error)
-	// Allow fails if the user may no longer read a repository that Open has returned. It is nil if that cannot happen.
+	// Allow fails if the user may no longer read a repository that Open has returned. It is nil if that
+	// cannot happen.
 	Allow func(ctx context.Context, r *repo.Repo) error
 	// Others returns the repositories that the user may read, this one among them.
 	Others func(ctx context.Context) ([]string, error)
@@ -158,7 +159,8 @@ func (t *Transaction) MayRead(ctx context.Context) error {
 	return t.db.Allow(ctx, t.repo)
 }
 
-// MayWrite says whether the transaction can change something. If not, the error wraps ErrReadOnly and says why.
+// MayWrite says whether the transaction can change something. If not, the error wraps ErrReadOnly and says
+// why.
 func (t *Transaction) MayWrite(ctx context.Context) error {
 	if t.branch == "" {
 		return ReadOnly("connect to "+t.db.Repository+"/BRANCH", "a revision cannot be changed")

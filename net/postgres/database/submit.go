@@ -62,7 +62,8 @@ func Sign(ctx context.Context, r *repo.Repo, name ref.Name, message string, fn f
 	return s, out, err
 }
 
-// baseOf returns the head of a ground with the state that the accepted batches lead to. That state is in memory alone.
+// baseOf returns the head of a ground with the state that the accepted batches lead to. That state is in
+// memory alone.
 func baseOf(ctx context.Context, r *plumbing.Repository, ground mempool.Ground) (edit.Base, error) {
 	l, err := r.Ledger(ctx)
 	if err != nil {

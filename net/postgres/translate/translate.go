@@ -29,8 +29,8 @@ type Context struct {
 // Result is a statement in aergo's SQL. Its parameters have kept their numbers.
 type Result struct {
 	SQL string
-	// Params and Columns have the types that the statement states for its parameters and for the columns of its
-	// result, and nil for the others. Columns is nil where a star hides how many there are.
+	// Params and Columns have the types that the statement states for its parameters and for the columns of
+	// its result, and nil for the others. Columns is nil where a star hides how many there are.
 	Params, Columns []*pgsql.Type
 }
 

@@ -11,8 +11,9 @@ import (
 	"aergo/net/postgres/pgsql"
 )
 
-// Arrays have one dimension here. Their binary form is a list of 32-bit numbers: how many dimensions there are, whether an
-// element is NULL, the type of the elements, their count and the index of the first. Then each has its length and its bytes.
+// Arrays have one dimension here. Their binary form is a list of 32-bit numbers: how many dimensions there
+// are, whether an element is NULL, the type of the elements, their count and the index of the first. Then
+// each has its length and its bytes.
 
 const nullLength = math.MaxUint32
 

@@ -9,8 +9,9 @@ import (
 	"aergo/contract/value"
 )
 
-// The binary form of a numeric is a list of 16-bit numbers: how many digits follow, the power of 10,000 that the first
-// stands for, the sign, the decimal digits after the decimal point, and the digits to the base 10,000.
+// The binary form of a numeric is a list of 16-bit numbers: how many digits follow, the power of 10,000 that
+// the first stands for, the sign, the decimal digits after the decimal point, and the digits to the base
+// 10,000.
 
 const (
 	numericNegative = 0x4000

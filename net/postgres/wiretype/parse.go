@@ -142,7 +142,8 @@ func encodeDate(o OID, at time.Time) ([]byte, bool) {
 	return value.AppendText(nil, string(value.AppendDate(nil, o.Type(), at))), at.Year() >= 1 && at.Year() <= 9999
 }
 
-// readBytea reads \x and hexadecimal digits, or the older form in which only some bytes are escaped, in octal.
+// readBytea reads \x and hexadecimal digits, or the older form in which only some bytes are escaped, in
+// octal.
 func readBytea(text []byte) ([]byte, bool) {
 	if digits, ok := bytes.CutPrefix(text, []byte(`\x`)); ok {
 		raw, err := hex.AppendDecode(nil, digits)

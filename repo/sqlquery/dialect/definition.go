@@ -177,8 +177,8 @@ func (p *parser) pass() (isKey bool) {
 	return isKey
 }
 
-// columnType reads a type. DECIMAL(p, s) is a rule of the table. Other lengths in brackets have no meaning: values are kept
-// whole.
+// columnType reads a type. DECIMAL(p, s) is a rule of the table. Other lengths in brackets have no meaning:
+// values are kept whole.
 func (p *parser) columnType(d *Definition) Kind {
 	first := p.Next()
 	var words []string

@@ -9,9 +9,9 @@ import (
 	"aergo/contract/value"
 )
 
-// An exception, such as n/a among prices, travels through SQLite as a text with a mark that no value has. It keeps
-// the mark while it is only handed on, to a result or to another query. Wherever it is used, one of two functions
-// stands around it. Statements about columns without exceptions are written without any of this.
+// An exception, such as n/a among prices, travels through SQLite as a text with a mark that no value has. It
+// keeps the mark while it is only handed on, to a result or to another query. Wherever it is used, one of two
+// functions stands around it. Statements about columns without exceptions are written without any of this.
 
 // guard is the function around an expression that may be an exception.
 type guard string

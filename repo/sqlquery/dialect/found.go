@@ -18,8 +18,8 @@ const (
 // FoundSet returns the index of one of these columns in a row of Found.
 func FoundSet(set, what int) int { return 1 + set*foundPerSet + what }
 
-// Found returns the query that finds the rows which an UPDATE or a DELETE changes. Its first column is the encoded key
-// of a row; see FoundSet for those that follow.
+// Found returns the query that finds the rows which an UPDATE or a DELETE changes. Its first column is the
+// encoded key of a row; see FoundSet for those that follow.
 func (s *Statement) Found() *Statement {
 	c := s.change
 	p := &part{items: []*item{keyOf(c.target)}, from: []*source{c.target}, where: c.where}

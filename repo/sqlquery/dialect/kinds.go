@@ -216,7 +216,8 @@ const shortDigits = 15
 // isShort says whether an expression is a literal that SQLite compares correctly with integers.
 func (e *expr) isShort() bool { return e.does == opLiteral && len(e.token.Text) <= shortDigits }
 
-// alike makes values comparable: native integers become exact numbers if others are, and dates get their collation.
+// alike makes values comparable: native integers become exact numbers if others are, and dates get their
+// collation.
 func alike(all ...*expr) {
 	alikeDates(all...)
 	if !slices.ContainsFunc(all, func(e *expr) bool { return e != nil && e.kind.isExact() && !e.isShort() }) {

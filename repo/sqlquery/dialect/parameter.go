@@ -157,7 +157,8 @@ func (e *expr) expect(kind Kind) {
 	}
 }
 
-// typesOfKinds are the types by which untyped parameters are read. Dates are texts, which their columns understand.
+// typesOfKinds are the types by which untyped parameters are read. Dates are texts, which their columns
+// understand.
 var typesOfKinds = [Dated + 1]value.Type{
 	Bool: value.TypeBool, Integer: value.TypeDecimal, Number: value.TypeDecimal, Float: value.TypeDecimal, Bytes: value.TypeBytes,
 	Text: value.TypeText, Date: value.TypeText, Time: value.TypeText, Timestamp: value.TypeText, TimestampZ: value.TypeText, Dated: value.TypeText,

@@ -10,10 +10,11 @@ type Query struct {
 	Text    string
 	Columns []Column // of the result
 	Values  []any    // to bind to ?1, ?2 and so on: nil, bool, int64, string or []byte
-	// MixesKinds says that an IN may compare by another collation than that of its left side, which SQLite tells no table.
+	// MixesKinds says that an IN may compare by another collation than that of its left side, which SQLite
+	// tells no table.
 	MixesKinds bool
-	// Explains says that SQLite answers with its plan, which is to be told in our words. Counted are the tables that
-	// are not in it, since their rows are counted without being read.
+	// Explains says that SQLite answers with its plan, which is to be told in our words. Counted are the
+	// tables that are not in it, since their rows are counted without being read.
 	Explains bool
 	Counted  []string
 

@@ -12,8 +12,8 @@ import (
 
 // Reading is what one use of a table in a statement needs from it, besides its columns.
 type Reading struct {
-	// Conditions hold for all rows that count. They compare values of the column's own kind. Without measures the statement
-	// looks at the rows again, so that the table may give others too.
+	// Conditions hold for all rows that count. They compare values of the column's own kind. Without measures
+	// the statement looks at the rows again, so that the table may give others too.
 	Conditions []Condition
 	// Measures ask for groups instead of rows: see summary.go. The first one is the number of rows.
 	Measures []Measure
@@ -136,7 +136,8 @@ func (r *resolver) count(p *part) {
 	}
 }
 
-// conditionsOf takes an expression apart into conditions that all have to hold, and says whether it is made of such.
+// conditionsOf takes an expression apart into conditions that all have to hold, and says whether it is made
+// of such.
 func conditionsOf(s *source, e *expr, all []Condition) ([]Condition, bool) {
 	if e == nil {
 		return all, true

@@ -13,7 +13,7 @@ type Table struct {
 	Name    string // by which SQLite knows it
 	Columns []Column
 	Takes   bool   // arguments, or a revision that can differ from row to row
-	Part    bool   // it has more columns than these, so that nobody can have *
+	Part    bool   // it has more columns than these, so * is refused
 	View    string // the query of a view, of which nothing else is known but its name
 
 	// Of a table of the repository:
@@ -34,14 +34,15 @@ type Condition struct {
 
 // Catalogue knows the tables of a repository.
 type Catalogue interface {
-	// Table returns a table as it was at a revision, or as the whole script asks for if that is empty. If each, the
-	// revision is the table's only argument instead, and can differ from row to row.
+	// Table returns a table as it was at a revision, or as the whole script asks for if that is empty. If
+	// each, the revision is the table's only argument instead, and can differ from row to row.
 	Table(name, revision string, each bool) (*Table, error)
 	// Function returns a table that takes arguments, nil if there is none of this name.
 	Function(name string) (*Table, error)
 	// Count returns how many rows of a table satisfy all conditions, if that is known without reading them.
 	Count(t *Table, all []Condition) (n uint64, known bool, err error)
-	// Narrow returns a table of the repository that gives what one place of a statement wants of it, nil if it cannot.
+	// Narrow returns a table of the repository that gives what one place of a statement wants of it, nil if
+	// it cannot.
 	Narrow(t *Table, want Reading) (*Table, error)
 	// Routine returns a function of a contract at a revision, as for Table.
 	Routine(contract, name, revision string) (Routine, error)

@@ -15,7 +15,8 @@ import (
 // returns one row for each set of rows that agree in the columns which the statement still uses, with their
 // measures in hidden columns:
 //
-//	SELECT c.city, sum(o.amount) FROM orders o JOIN customers c ON c.id = o.customer WHERE o.quantity > 5 GROUP BY 1
+//	SELECT c.city, sum(o.amount) FROM orders o JOIN customers c ON c.id = o.customer
+//	WHERE o.quantity > 5 GROUP BY 1
 //
 // gets one row per customer, and adds up their sums. SQLite still does the joins, the grouping and all
 // else. Each such row is the first of its set, and they come in that order, so the answer is the same to
@@ -112,7 +113,8 @@ func (r *resolver) summarize(p *part, q *query, s *source, conditions []Conditio
 	return true
 }
 
-// findAggregates looks at all that the part says about groups, and says whether it has groups and all is understood.
+// findAggregates looks at all that the part says about groups, and says whether it has groups and all is
+// understood.
 func (m *summing) findAggregates(q *query) bool {
 	p := m.part
 	for i, it := range p.items {
@@ -184,7 +186,8 @@ func (m *summing) name(e *expr) bool {
 	})
 }
 
-// nameInClauses notes the columns that choose, join and group rows, and says whether groups can stand for rows there.
+// nameInClauses notes the columns that choose, join and group rows, and says whether groups can stand for
+// rows there.
 func (m *summing) nameInClauses(decided []*expr) bool {
 	all := slices.DeleteFunc(conjuncts(m.part.where, nil), func(e *expr) bool { return slices.Contains(decided, e) })
 	for _, s := range m.part.from {
@@ -274,7 +277,8 @@ func (m *summing) extreme(e *expr) (write func(*writer), ok bool) {
 	return func(w *writer) { w.aggregate(e, e.word, putting(column)) }, true
 }
 
-// formula returns the formula of an expression, nil if it is none. If anyKind, a column need not be one of numbers.
+// formula returns the formula of an expression, nil if it is none. If anyKind, a column need not be one of
+// numbers.
 func (m *summing) formula(e *expr, anyKind bool) *Formula {
 	switch {
 	case e.does == opList && len(e.args) == 1:

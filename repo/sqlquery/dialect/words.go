@@ -11,7 +11,8 @@ type Words struct {
 	Pattern string
 }
 
-// isSearch says whether an expression looks for words. Its last argument is the pattern, and the others are the texts.
+// isSearch says whether an expression looks for words. Its last argument is the pattern, and the others are
+// the texts.
 func (e *expr) isSearch() bool {
 	return e.does == opCall && (e.word == "matches" || e.word == "match_rank") && len(e.args) > 1
 }

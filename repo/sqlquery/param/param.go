@@ -37,8 +37,9 @@ type named struct {
 // Named returns a value for Of that binds to :name.
 func Named(name string, v any) any { return named{name, v} }
 
-// Of makes parameters of Go's values, which are numbered from 1 unless Named names them. It takes nil, bools, integers,
-// floats, strings, []byte, time.Time, *big.Int, json.Number for exact decimals, and slices of these and pointers to them.
+// Of makes parameters of Go's values, which are numbered from 1 unless Named names them. It takes nil, bools,
+// integers, floats, strings, []byte, time.Time, *big.Int, json.Number for exact decimals, and slices of these
+// and pointers to them.
 func Of(values ...any) ([]Param, error) {
 	all := make([]Param, len(values))
 	number := 0
@@ -137,7 +138,8 @@ func ParseArgument(arg string) (Param, error) {
 	return p, nil
 }
 
-// ParseJSON reads an object of parameters by name, or an array of parameters by number. An empty text has none.
+// ParseJSON reads an object of parameters by name, or an array of parameters by number. An empty text has
+// none.
 func ParseJSON(text string) ([]Param, error) {
 	if text == "" {
 		return nil, nil
