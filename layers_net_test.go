@@ -108,6 +108,7 @@ func netRooms() []room {
 				"net/problem", "repo", "repo/mempool", "repo/edit", "repo/sqledit", "repo/sqlquery", "repo/query", "repo/plumbing", "branch", "contract/table",
 				"repo/state", "repo/ref", "repo/store", "repo/object",
 			},
+			tests: []string{"contract/value"},
 		},
 		{path: "net/postgres/command", below: []string{"net/postgres/pgsql", "repo/sqlquery/lexeme"}},
 		{path: "net/postgres/copyformat"},
@@ -121,8 +122,8 @@ func netRooms() []room {
 		},
 		{path: "net/postgres/evaluate", below: []string{"net/postgres/pgsql", "repo/sqlquery/lexeme", "contract/exact"}},
 		{path: "net/postgres/translate", below: []string{"net/postgres/wiretype", "contract/table/format", "net/postgres/pgsql", "repo/sqlquery/lexeme", "contract/table/keyless", "contract/table", "contract/value"}},
-		{path: "net/postgres/pgsql", below: []string{"repo/sqlquery/lexeme"}},
 		{path: "net/postgres/wiretype", below: []string{"net/postgres/pgsql", "contract/exact", "contract/value"}},
+		{path: "net/postgres/pgsql", below: []string{"repo/sqlquery/lexeme"}},
 		{
 			path: "net/gateway",
 			below: []string{

@@ -134,7 +134,7 @@ func TestDatesCompareAsDates(t *testing.T) {
 		{"SELECT count(*) FROM t WHERE day <= '2024-03-32' AND day > ''", "2"},
 	}.check(t, r, "")
 
-	if got := answer(t, r, "", "SELECT day FROM t WHERE day > '01.03.2024'"); !strings.Contains(got, "'01.03.2024' is no date") {
+	if got := answer(t, r, "", "SELECT day FROM t WHERE day > '01.03.2024'"); !strings.Contains(got, "'01.03.2024' is not a date") {
 		t.Errorf("a date in another notation gives %s", got)
 	}
 	if plan := answer(t, r, "", "EXPLAIN SELECT * FROM t a, t b WHERE b.day = a.note"); !strings.Contains(plan, `"t b"|"key"|"day ="`) {
