@@ -12,7 +12,7 @@ func commandRooms() []room {
 			},
 			outside: []string{cobra, pflag},
 			tests: []string{
-				"net/sqlsource", "net/agent", "net/news/outbox", "repo/gather", "net/people", "repo/sheet", "repo/folder",
+				"repo/local", "net/sqlsource", "net/agent", "net/news/outbox", "repo/gather", "net/people", "repo/sheet", "repo/folder",
 				"net/audit", "net/search", "net/hostbackup", "net/schedule", "net/daemon", "net/rpc", "net/transfer", "net/peer", "repo/fromgit", "repo/worktree", "repo/diagram", "repo/shape", "branch", "consensus/directorytree", "consensus/directory", "consensus/dpos", "consensus/hashchain", "consensus",
 				"contract/table", "contract/value", "repo/key", "repo/lock", "repo/ref", "repo/state/key", "repo/store", "repo/object", script, zstd, billy, unix,
 			},
@@ -37,11 +37,13 @@ func commandRooms() []room {
 			path:    "cmd/aergo/proposals",
 			below:   []string{"cmd/aergo/tables", "cmd/aergo/cli", "cmd/aergo/ui", "repo/shape", "repo", "repo/proposal", "branch/approval", "consensus/directory", "contract/table/format", "repo/ref"},
 			outside: []string{cobra},
+			tests:   []string{"net/problem", "repo/object"},
 		},
 		{
 			path:    "cmd/aergo/care",
 			below:   []string{"contract/link", "repo/health", "repo/durable", "repo/contents", "repo/folder", "cmd/aergo/cli", "cmd/aergo/ui", "repo/shape", "repo/backup", "repo/archive", "repo", "repo/ref", "repo/store", "repo/object"},
 			outside: []string{cobra},
+			tests:   []string{"net/problem", "repo/maintain"},
 		},
 		{
 			path:    "cmd/aergo/history",
@@ -64,22 +66,26 @@ func commandRooms() []room {
 			path:    "cmd/aergo/contracts",
 			below:   []string{"cmd/aergo/ledgers", "contract/wasm", "contract/cases", "repo/contracts", "contract/templates", "contract/program", "contract/script/include", "contract/sql", "repo/object", "contract/languages", "cmd/aergo/tables", "cmd/aergo/cli", "cmd/aergo/ui", "repo/shape", "repo", "contract/clients", "contract/script", "contract/table", "contract/value"},
 			outside: []string{cobra},
+			tests:   []string{"net/problem", "branch", "contract"},
 		},
 		{path: "cmd/aergo/ledgers", below: []string{"net/witnessing", "contract/link/witness", "contract/link/message", "contract/value", "repo/links/relay", "contract/link/handover", "repo/local", "repo/split", "cmd/aergo/cli", "cmd/aergo/ui", "consensus/lightclient", "contract/engine", "contract/link", "repo", "repo/key", "repo/links", "repo/links/kinds", "repo/object", "repo/shape"}, outside: []string{cobra}},
 		{
 			path:    "cmd/aergo/tables",
 			below:   []string{"repo/grep", "repo/fulltext", "repo/imports", "cmd/aergo/cli", "cmd/aergo/ui", "repo/worktree", "repo/shape", "repo", "repo/erasure", "contract/table", "contract/table/keyless", "contract/table/formats", "contract/table/format/argument", "contract/table/format", "contract/value", "repo/state/key"},
 			outside: []string{cobra},
+			tests:   []string{"net/problem", "branch", "repo/ref"},
 		},
 		{
 			path:    "cmd/aergo/files",
 			below:   []string{"cmd/aergo/cli", "cmd/aergo/ui", "repo/shape", "repo", "repo/filetable", "repo/contents", "repo/remote", "repo/object"},
 			outside: []string{cobra},
+			tests:   []string{"net/problem"},
 		},
 		{
 			path:    "cmd/aergo/sqlcommand",
 			below:   []string{"net/postgres", "repo/ref", "cmd/aergo/sqlshell", "cmd/aergo/cli", "cmd/aergo/ui", "repo/shape", "repo", "repo/sqlquery/param", "contract/table", "contract/value"},
 			outside: []string{cobra, term},
+			tests:   []string{"net/problem"},
 		},
 		{
 			path: "cmd/aergo/network",
@@ -89,13 +95,13 @@ func commandRooms() []room {
 			},
 			outside: []string{toml, cobra},
 		},
-		{path: "cmd/aergo/operator", below: []string{"cmd/aergo/cli", "cmd/aergo/ui", "net/audit", "net/daemon", "net/hostbackup", "net/people", "net/search", "repo", "repo/local"}, outside: []string{cobra}},
+		{path: "cmd/aergo/operator", below: []string{"cmd/aergo/cli", "cmd/aergo/ui", "net/audit", "net/daemon", "net/hostbackup", "net/people", "net/search", "repo", "repo/local"}, outside: []string{cobra}, tests: []string{"net/problem"}},
 		{
 			path:  "cmd/aergo/hooks",
 			below: []string{"cmd/aergo/cli", "cmd/aergo/ui", "cmd/aergo/staff", "net/daemon", "net/news", "net/news/outbox", "net/people", "net/transfer", "repo"}, outside: []string{cobra},
 		},
 		{path: "cmd/aergo/agents", below: []string{"cmd/aergo/cli", "cmd/aergo/ui", "net/agent", "repo", "repo/lock"}, outside: []string{cobra}},
-		{path: "cmd/aergo/staff", below: []string{"cmd/aergo/cli", "cmd/aergo/ui", "net/people", "net/people/follow"}, outside: []string{cobra}},
+		{path: "cmd/aergo/staff", below: []string{"cmd/aergo/cli", "cmd/aergo/ui", "net/people", "net/people/follow"}, outside: []string{cobra}, tests: []string{"net/problem"}},
 		{
 			// The door's own words: the command line names what lies below it, and does nothing
 			// with it but through the door.

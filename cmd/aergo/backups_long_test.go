@@ -20,8 +20,9 @@ import (
 
 var backups = flag.Duration("backups", 15*time.Second, "how long TestLongBackups takes a backup each second")
 
-// TestLongBackups takes a backup each second while others put rows, count, commit and collect garbage as fast as they can.
-// Every backup is restored: it is sound, verifies, and has all that was acknowledged before it began.
+// TestLongBackups takes a backup each second while others put rows, count, commit and collect garbage as fast
+// as they can. Every backup is restored: it is sound, verifies, and has all that was acknowledged before it
+// began.
 //
 //	go test -tags long -v -timeout 2h -run TestLongBackups ./cmd/aergo -backups 10m
 func TestLongBackups(t *testing.T) {

@@ -45,7 +45,8 @@ func (t *tableBench) aergoExports(folder string) {
 	t.remove(out)
 }
 
-// aergoVerbs are how aergo is asked. Unless the two sides are meant to clash, a merge fails if anything is excluded.
+// aergoVerbs are how aergo is asked. Unless the two sides are meant to clash, a merge fails if anything is
+// excluded.
 func aergoVerbs() verbs {
 	return verbs{
 		data: ".aergo", commit: []string{"commit", "-m", "A commit"}, diff: []string{"diff", "HEAD~1", "HEAD"},

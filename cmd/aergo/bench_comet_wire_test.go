@@ -148,7 +148,8 @@ const (
 	length16               = 126 // the length follows in 2 bytes, and after 127 in 8
 )
 
-// write sends a message of less than 64 KiB. A client has to mask what it sends; a mask of zeros changes nothing.
+// write sends a message of less than 64 KiB. A client has to mask what it sends; a mask of zeros changes
+// nothing.
 func (c *cometConn) write(op byte, payload []byte) error {
 	frame := []byte{frameEnds | op}
 	if n := len(payload); n < length16 {

@@ -34,8 +34,8 @@ func (t *tableBench) gitAdds() string {
 	return folder
 }
 
-// gitVerbs are how git is asked. Where every change conflicts its merge leaves the file with markers, and exits with 1. A copy has to forget
-// that its files have moved.
+// gitVerbs are how git is asked. Where every change conflicts its merge leaves the file with markers, and
+// exits with 1. A copy has to forget that its files have moved.
 func gitVerbs() verbs {
 	return verbs{
 		data: ".git", settles: []string{"update-index", "-q", "--refresh"}, commit: []string{"commit", "-q", "-m", "A commit"}, diff: []string{"diff", "HEAD~1", "HEAD"},

@@ -120,8 +120,8 @@ func (w *whole) remove(path string) {
 	}
 }
 
-// clone copies a folder, so that a run finds what the run before it found. It waits until the copy is on the disk: a
-// command that syncs a few bytes would wait for all of it.
+// clone copies a folder, so that a run finds what the run before it found. It waits until the copy is on the
+// disk: a command that syncs a few bytes would wait for all of it.
 func (w *whole) clone(folder string) string {
 	to := w.fresh()
 	if err := os.CopyFS(to, os.DirFS(folder)); err != nil {

@@ -14,7 +14,8 @@ import (
 	"time"
 )
 
-// question is a query that all three programs understand, with how many times as fast as Dolt aergo is to answer it.
+// question is a query that all three programs understand, with how many times as fast as Dolt aergo is to
+// answer it.
 type question struct {
 	name, sql string
 	target    float64 // 0 for none
@@ -45,9 +46,9 @@ const (
 // noteOf returns a text that one order alone has. Neighbours have texts that are far apart.
 func noteOf(id int) string { return fmt.Sprintf("order %016x", uint64(id)*0x9e3779b97f4a7c15) }
 
-// BenchmarkQuestions measures whole processes of aergo, of sqlite3 and, if there is one, of Dolt, which answer the same
-// queries about 1,000,000 orders. The outcome is a page on standard output, and in the file that AERGO_SQL_REPORT names.
-// With -short there are 200,000 orders.
+// BenchmarkQuestions measures whole processes of aergo, of sqlite3 and, if there is one, of Dolt, which
+// answer the same queries about 1,000,000 orders. The outcome is a page on standard output, and in the file
+// that AERGO_SQL_REPORT names. With -short there are 200,000 orders.
 //
 //	go test -run '^$' -bench Questions -benchtime 1x -timeout 60m ./cmd/aergo
 func BenchmarkQuestions(b *testing.B) {
@@ -98,7 +99,8 @@ func (s *sqlBench) writeFiles() {
 	})
 }
 
-// ask measures the questions, each of which follows the arguments of a command. The first run of each warms up.
+// ask measures the questions, each of which follows the arguments of a command. The first run of each warms
+// up.
 func (s *sqlBench) ask(t tool, folder string, command ...string) (took []cost) {
 	for _, q := range questions() {
 		took = append(took, median(s.repeat(t, folder, 1+shortRuns, same(append(command, q.sql)...))[1:]))

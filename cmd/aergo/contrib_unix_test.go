@@ -21,7 +21,8 @@ func textOfContrib(t *testing.T, name string) string {
 	return string(text)
 }
 
-// The dashboard and the alerts ask for metrics that the manuals list, and other tests hold those lists to the daemon.
+// The dashboard and the alerts ask for metrics that the manuals list, and other tests hold those lists to the
+// daemon.
 func TestContribMetrics(t *testing.T) {
 	dashboard := textOfContrib(t, "contrib/grafana/aergo.json")
 	if !json.Valid([]byte(dashboard)) {

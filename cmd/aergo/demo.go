@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -55,14 +56,11 @@ aergo demo ledgers shows three ledgers that trade by messages. A folder of that 
 			if err != nil {
 				return err
 			}
-			err = play(c.Context(), a, p, dir)
-			if removeErr := os.RemoveAll(dir); err == nil {
-				err = removeErr
-			}
-			if err != nil || a.UI.JSON {
+			if err := cmp.Or(play(c.Context(), a, p, dir), os.RemoveAll(dir)); err != nil || a.UI.JSON {
 				return err
 			}
-			return a.UI.Printf("\nAll this is gone again. To keep it and try your own commands on it: %s DIR\n", p.command)
+			a.UI.Printf("\nThe demo's folder has been removed. To keep it and try your own commands on it: %s DIR\n", p.command)
+			return nil
 		},
 	}
 }
@@ -115,7 +113,8 @@ func playKept(ctx context.Context, a *cli.App, p demoPlay, typed string) error {
 	if err := play(ctx, a, p, dir); err != nil || a.UI.JSON {
 		return err
 	}
-	return a.UI.Printf(p.next, filepath.Join(dir, demoHome), filepath.Join(dir, p.folder))
+	a.UI.Printf(p.next, filepath.Join(dir, demoHome), filepath.Join(dir, p.folder))
+	return nil
 }
 
 const demoNext = `
@@ -137,9 +136,7 @@ about a second.
 // play runs the scenes in a folder.
 func play(ctx context.Context, a *cli.App, p demoPlay, dir string) error {
 	if !a.UI.JSON {
-		if err := a.UI.Printf("%s", p.begins); err != nil {
-			return err
-		}
+		a.UI.Printf("%s", p.begins)
 	}
 	for name, data := range p.files {
 		if err := os.WriteFile(filepath.Join(dir, name), data, 0o666); err != nil {
@@ -148,9 +145,7 @@ func play(ctx context.Context, a *cli.App, p demoPlay, dir string) error {
 	}
 	for i, s := range p.scenes {
 		if !a.UI.JSON {
-			if err := a.UI.Printf("\n%d. %s\n\n", i+1, s.Text); err != nil {
-				return err
-			}
+			a.UI.Printf("\n%d. %s\n\n", i+1, s.Text)
 		}
 		for _, c := range s.Commands {
 			if err := playCommand(ctx, a, dir, c); err != nil {
@@ -186,15 +181,11 @@ func playCommand(ctx context.Context, a *cli.App, dir string, c demo.Command) er
 	if a.UI.JSON {
 		return a.UI.PrintJSON(demoJSON{c.Identity, c.Folder, append([]string{"aergo"}, c.Args...), exit})
 	}
-	if err := a.UI.Printf("  %s\n", a.UI.Strong(c.String())); err != nil {
-		return err
-	}
+	a.UI.Printf("  %s\n", a.UI.Strong(c.String()))
 	// The folder is different every time; what is said of it is not.
 	text := strings.ReplaceAll(said.String(), dir+string(filepath.Separator), "")
 	for line := range strings.Lines(text) {
-		if err := a.UI.Printf("    %s", line); err != nil {
-			return err
-		}
+		a.UI.Printf("    %s", line)
 	}
 	return a.UI.Flush()
 }

@@ -17,9 +17,9 @@ import (
 	"aergo/internal/test/must"
 )
 
-// TestDiskRemounts has a daemon's disk become read-only and writable again, while others submit and commit. Reads and
-// backups go on, what is refused says so, the log has errors, and what was acknowledged is there in the end. It mounts a
-// file system in memory, and so needs root.
+// TestDiskRemounts has a daemon's disk become read-only and writable again, while others submit and commit.
+// Reads and backups go on, what is refused says so, the log has errors, and what was acknowledged is there in
+// the end. It mounts a file system in memory, and so needs root.
 func TestDiskRemounts(t *testing.T) {
 	folder := t.TempDir()
 	p := program{t, append(os.Environ(), "AERGO_HOME="+filepath.Join(folder, "home"), "AERGO_IDENTITY=ada")}

@@ -46,7 +46,7 @@ func shapes() map[string]any {
 			Error ui.Problem `json:"error"`
 		}{},
 		"init": &cli.InitialisedJSON{},
-		"put, incr, del, apply, schema with columns": &cli.PreparedJSON{},
+		"put, incr, del, apply, schema with columns": &shape.Prepared{},
 		"sync":                  &merges.SyncedJSON{},
 		"import":                &tables.ImportedJSON{},
 		"schema":                &shape.Schema{},

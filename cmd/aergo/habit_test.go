@@ -8,7 +8,8 @@ import (
 	"aergo/cmd/aergo/habit"
 )
 
-// TestHabitsGetTheirHints types each word and option of other programs: none has become one of ours, or hides another.
+// TestHabitsGetTheirHints types each word and option of other programs: none has become one of ours, or hides
+// another.
 func TestHabitsGetTheirHints(t *testing.T) {
 	d := newDesk(t)
 	d.must("init")

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"strings"
@@ -8,7 +9,7 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// printUsage prints what can be typed behind a command: examples first, options last.
+// printUsage prints the usage of a command: examples first, options last.
 func printUsage(c *cobra.Command) error {
 	w := c.OutOrStdout()
 	if c.HasParent() {
@@ -53,10 +54,7 @@ func printOptions(w io.Writer, title, usages string) {
 
 // printHelp prints what a command does, and its usage.
 func printHelp(c *cobra.Command, _ []string) {
-	text := c.Long
-	if text == "" {
-		text = c.Short + "."
-	}
+	text := cmp.Or(c.Long, c.Short+".")
 	fmt.Fprintf(c.OutOrStdout(), "%s\n\n", text)
 	if !c.IsAdditionalHelpTopicCommand() {
 		_ = printUsage(c)

@@ -1,6 +1,6 @@
 // Command aergo is version control for tables that several people change.
 //
-// Each command is a thin thing in a file of its own, in a package for its kind below this one: it
+// Each command is a thin layer in a file of its own, in one of the packages below this one: it
 // turns arguments into one call of the door, package aergo/repo, and what comes back into words or
 // JSON. What scripts may rely on is documented in docs/json.md.
 //
@@ -57,10 +57,7 @@ func run(ctx context.Context, args []string, streams *ui.Streams, env cli.Enviro
 	root.SetIn(streams.In)
 	root.SetOut(streams.Out)
 	root.SetErr(streams.Err)
-	err := root.ExecuteContext(ctx)
-	if flushErr := streams.Flush(); err == nil {
-		err = flushErr
-	}
+	err := cmp.Or(root.ExecuteContext(ctx), streams.Flush())
 	if err == nil {
 		return int(problem.ExitDone)
 	}

@@ -17,13 +17,13 @@ import (
 
 var memoryRows = flag.Int("memoryrows", 1_000_000, "how many rows the table of TestLongMemory has")
 
-// TestLongMemory works on a large table, a hundredth of which changes on each of two branches, and wants no command to
-// take more than mostMiB of memory. With ten million rows it takes minutes, and 3 GB of disk.
+// TestLongMemory works on a large table, a hundredth of which changes on each of two branches, and wants no
+// command to take more than mostMiB of memory. With ten million rows it takes minutes, and 3 GB of disk.
 //
 //	go test -tags long -v -timeout 2h -run TestLongMemory ./cmd/aergo -memoryrows 10000000
 func TestLongMemory(t *testing.T) {
-	// Not in parallel: Linux counts a process as large as its parent has been, and stories make this one large. Those that
-	// are over are forgotten.
+	// Not in parallel: Linux counts a process as large as its parent has been, and stories make this one
+	// large. Those that are over are forgotten.
 	debug.FreeOSMemory()
 	must.Do(t, os.WriteFile("/proc/self/clear_refs", []byte("5"), 0))
 

@@ -16,10 +16,10 @@ import (
 	"aergo/internal/test/must"
 )
 
-// TestNeighbours asks a daemon for rows of one repository while another one is under load: 99 of 100 answers come
-// within twice the time that they take when nothing else happens, or within some milliseconds. Who makes the load
-// would have a machine of his own: here he gets the time of a processor that nobody else wants, by chrt of util-linux.
-// What the daemon's answers take while he has the same rights as it is told, and not judged.
+// TestNeighbours asks a daemon for rows of one repository while another one is under load: 99 of 100 answers
+// come within twice the time that they take when nothing else happens, or within some milliseconds. The
+// client that makes the load would have a machine of its own: here it gets only idle processor time, by chrt
+// of util-linux. How long answers take while it has the daemon's priority is logged, and not judged.
 func TestNeighbours(t *testing.T) {
 	l := newBusyDaemon(t)
 	quiet := filepath.Join(l.folder, "root", "quiet")
@@ -52,8 +52,8 @@ func TestNeighbours(t *testing.T) {
 // answersFor is how long answers are measured.
 const answersFor = 15 * time.Second
 
-// slowestBeside is slowest while a client, started by a program that sets its priority, submits rows to another repository; it
-// returns how many of them a second, too.
+// slowestBeside is slowest while a client, started by a program that sets its priority, submits rows to
+// another repository; it returns how many of them a second, too.
 func (l *busyDaemon) slowestBeside(starter ...string) (answer time.Duration, rowsPerSecond int) {
 	const rows = 500
 	stop, done := make(chan struct{}), make(chan int)

@@ -1,8 +1,6 @@
 package main
 
 import (
-	"aergo/cmd/aergo/cli"
-
 	"bytes"
 	"context"
 	"crypto/sha256"
@@ -21,7 +19,10 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 
 	"aergo/branch"
+	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
+	"aergo/repo"
+	"aergo/repo/local"
 )
 
 // TestMain makes this binary the program as well: on the PATH of the tests it is called aergo, and
@@ -77,7 +78,10 @@ func storyEnvironment(getenv func(string) string) cli.Environment {
 	}
 	env.Edition = storyEdition(getenv)
 	if control := getenv("STORY_SERVER"); control != "" {
-		env.Arrive = func(repository string) { arrive(control, repository) }
+		env.Open = func(ctx context.Context, path string, by local.User) (repo.Door, error) {
+			arrive(control, path)
+			return local.Open(ctx, path, by)
+		}
 	}
 	return env
 }
@@ -116,8 +120,8 @@ func tick(path string) int {
 	return int(at) - 1
 }
 
-// ticks returns how many commands of a story have begun. Those that go on, such as daemons, keep their clock by it: else
-// they would refuse the blocks of later ones for being ahead.
+// ticks returns how many commands of a story have begun. Those that go on, such as daemons, keep their clock
+// by it: else they would refuse the blocks of later ones for being ahead.
 func ticks(path string) int {
 	info, err := os.Stat(path)
 	if err != nil {

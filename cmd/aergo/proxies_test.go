@@ -23,8 +23,8 @@ import (
 	"aergo/internal/test/must"
 )
 
-// nginxSettings has one process in the foreground. Its first location has nothing but nginx's defaults: buffered
-// bodies of 1 MiB at most, and HTTP/1.0 to the daemon.
+// nginxSettings has one process in the foreground. Its first location has nothing but nginx's defaults:
+// buffered bodies of 1 MiB at most, and HTTP/1.0 to the daemon.
 const nginxSettings = `daemon off; master_process off; pid nginx.pid; error_log error.log;
 events {}
 http {

@@ -24,7 +24,7 @@ import (
 	"aergo/cmd/aergo/tables"
 )
 
-// welcome is what aergo says when it is asked nothing.
+// welcome is what aergo prints without arguments.
 const welcome = `aergo is version control for tables that several people change.
 
   aergo init                               make a repository here
@@ -77,7 +77,8 @@ func newRoot(a *cli.App) *cobra.Command {
 			if len(args) > 0 {
 				return cli.UnknownCommand(c, args[0])
 			}
-			return a.UI.Printf("%s", welcome)
+			a.UI.Printf("%s", welcome)
+			return nil
 		},
 	}
 	root.SetVersionTemplate("aergo {{.Version}}\n")
@@ -210,8 +211,8 @@ func careMakers(a *cli.App) []maker {
 	}
 }
 
-// addCommands adds the commands that the arguments of the process name, or all of them if something else comes first:
-// help, completion and what is misspelt are about all.
+// addCommands adds the commands that the arguments of the process name, or all of them if something else
+// comes first: help, completion and what is misspelt are about all.
 func addCommands(root *cobra.Command, a *cli.App) {
 	all := makers(a)
 	first := behindFolder(a.Args)
@@ -229,7 +230,7 @@ func addCommands(root *cobra.Command, a *cli.App) {
 	}
 }
 
-// behindFolder returns the arguments without the options before them that name a folder.
+// behindFolder returns the arguments after any leading -C options.
 func behindFolder(args []string) []string {
 	for len(args) > 2 && (args[0] == "-C" || args[0] == "--directory") {
 		args = args[2:]

@@ -7,7 +7,8 @@ import (
 	"aergo/cmd/aergo/ui"
 )
 
-// TestMakersKnowTheirCommands finds each command by the name under which it is made, alone and behind a folder.
+// TestMakersKnowTheirCommands finds each command by the name under which it is made, alone and behind a
+// folder.
 func TestMakersKnowTheirCommands(t *testing.T) {
 	for _, m := range makers(&cli.App{UI: &ui.Streams{}}) {
 		for _, args := range [][]string{{m.name}, {"-C", "dir", m.name}} {

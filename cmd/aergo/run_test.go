@@ -1,13 +1,13 @@
 package main
 
 import (
-	"aergo/cmd/aergo/cli"
-
+	"bufio"
 	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -15,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
 	"aergo/net/problem"
 	"aergo/net/rpc"
@@ -192,6 +193,29 @@ func TestWaitsForTheLock(t *testing.T) {
 	d.must("put", "t", "a", "n=1")
 	if want := fmt.Sprintf("waiting for aergo import (process %d)\n", os.Getpid()); said.String() != want {
 		t.Errorf("said %q, want %q", said.String(), want)
+	}
+}
+
+// TestEachLineIsAnsweredBeforeTheNext sends a line to submit --each, and ends the input only when its answer
+// is out.
+func TestEachLineIsAnsweredBeforeTheNext(t *testing.T) {
+	d := newDesk(t)
+	d.must("init")
+
+	answered, answer := context.WithTimeout(t.Context(), 5*time.Minute)
+	defer answer()
+	in := io.MultiReader(strings.NewReader(`{"op":"put","table":"t","key":"a","fields":{"n":1}}`+"\n"), readerFunc(func([]byte) (int, error) {
+		<-answered.Done()
+		return 0, io.EOF
+	}))
+	out := bufio.NewWriter(writerFunc(func(b []byte) (int, error) {
+		answer()
+		return len(b), nil
+	}))
+
+	code := run(t.Context(), []string{"submit", "-", "--each"}, &ui.Streams{In: in, Out: out, Err: &d.err}, d.env)
+	if code != 0 || !errors.Is(answered.Err(), context.Canceled) {
+		t.Errorf("exit code %d, and the answer: %v\n%s", code, answered.Err(), &d.err)
 	}
 }
 

@@ -26,7 +26,7 @@ func TestShareThroughAStore(t *testing.T) {
 		ada.must("share", "remove", "ben")
 		ada.must("pull")
 		if out := ada.must("get", "prices", "eggs", "cents"); out != "250\n" {
-			t.Errorf("after his push: %q", out)
+			t.Errorf("after ben's push: %q", out)
 		}
 	})
 }

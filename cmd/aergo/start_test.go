@@ -26,7 +26,8 @@ var updateStart = flag.Bool("update-start", false, "record the work of a start a
 // startGrowth is how much a command may take longer than when its work was recorded.
 const startGrowth = 500 * time.Microsecond
 
-// work is what a process has done. It stands for its time, and is the same on a busy machine as on an idle one.
+// work is what a process has done. It stands for its time, and is the same on a busy machine as on an idle
+// one.
 type work struct {
 	Packages   int `json:"packages"` // of others, that are initialised before main
 	Allocs     int `json:"allocs"`
@@ -35,7 +36,8 @@ type work struct {
 }
 
 // beyond returns the time that w takes more than before. The prices cover the dearest kinds of work
-// that were timed (docs/benchmarks/start.md). What has shrunk pays for nothing else, as it may have been cheap.
+// that were timed (docs/benchmarks/start.md). What has shrunk pays for nothing else, as it may have been
+// cheap.
 func (w work) beyond(before work) time.Duration {
 	more := func(now, before, nanos int) time.Duration { return time.Duration(max(now-before, 0) * nanos) }
 	return more(w.Packages, before.Packages, 20_000) + more(w.Allocs, before.Allocs, 1200) +
@@ -138,8 +140,9 @@ func (p countedProgram) makeRepository() {
 	}
 }
 
-// run runs a command, and returns what it prints and the folder with its counts of statements. What would make
-// its work depend on the machine is off: collections, further processors, and tables for their extensions.
+// run runs a command, and returns what it prints and the folder with its counts of statements. What would
+// make its work depend on the machine is off: collections, further processors, and tables for their
+// extensions.
 func (p countedProgram) run(line string) (printed, counts string) {
 	p.t.Helper()
 	counts = p.t.TempDir()

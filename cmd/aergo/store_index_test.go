@@ -9,7 +9,8 @@ import (
 	"aergo/internal/test/must"
 )
 
-// TestIndexesInStore has each machine keep the entries in its own folder, and lose those that the other one has erased.
+// TestIndexesInStore has each machine keep the entries in its own folder, and lose those that the other one
+// has erased.
 func TestIndexesInStore(t *testing.T) {
 	inStores(t, func(t *testing.T, d *overlay, store string) {
 		d.must("init", "--store", store, "one")

@@ -38,13 +38,14 @@ func (d *overlay) requests() int {
 	return n
 }
 
-// TestRepositoryInStore goes the way of docs/object-stores.md: two machines work in one repository, and a clone pushes to it.
+// TestRepositoryInStore goes the way of docs/object-stores.md: two machines work in one repository, and a
+// clone pushes to it.
 func TestRepositoryInStore(t *testing.T) {
 	inStores(t, func(t *testing.T, d *overlay, store string) {
 		if out := d.must("init", "--store", store, "one"); !strings.Contains(out, "Made an empty repository in s3://") {
 			t.Errorf("init: %s", out)
 		}
-		if out := d.must("init", "--store", store, "two"); !strings.Contains(out, "is now a way to the repository in s3://") {
+		if out := d.must("init", "--store", store, "two"); !strings.Contains(out, "is now connected to the repository in s3://") {
 			t.Errorf("init on another machine: %s", out)
 		}
 		d.must("-C", "one", "put", "prices", "milk", "cents=99")
@@ -146,7 +147,8 @@ func TestMachinesCommitTogether(t *testing.T) {
 	})
 }
 
-// startDaemon serves a repository of a store from an empty root, and returns its address, and what ends the daemon.
+// startDaemon serves a repository of a store from an empty root, and returns its address, and what ends the
+// daemon.
 func (d *overlay) startDaemon(root, store string) (address string, stop func()) {
 	t := d.t
 	t.Helper()
@@ -172,7 +174,8 @@ func (d *overlay) startDaemon(root, store string) (address string, stop func()) 
 	}
 }
 
-// TestDaemonsOfStore has two daemons with empty roots serve one repository at the same time. Many push to both.
+// TestDaemonsOfStore has two daemons with empty roots serve one repository at the same time. Many push to
+// both.
 func TestDaemonsOfStore(t *testing.T) {
 	inStores(t, func(t *testing.T, d *overlay, store string) {
 		const clones, pushes = 4, 3
@@ -207,14 +210,15 @@ func TestDaemonsOfStore(t *testing.T) {
 	})
 }
 
-// TestDaemonsOfTwoStores has a repository go on in a second store. A daemon at either serves the same heads and proofs, and takes pushes.
+// TestDaemonsOfTwoStores has a repository go on in a second store. A daemon at either serves the same heads
+// and proofs, and takes pushes.
 func TestDaemonsOfTwoStores(t *testing.T) {
 	inStores(t, func(t *testing.T, d *overlay, store string) {
 		second := "s3://" + objectstore.Bucket + "/more/prices?endpoint=" + objectstore.New(t).URL
 		d.must("init", "--store", store, "here")
 		d.must("-C", "here", "put", "prices", "milk", "cents=99")
 		d.must("-C", "here", "commit", "-m", "First")
-		if out := d.must("-C", "here", "store", "extend", second); !strings.Contains(out, "goes on in "+second) {
+		if out := d.must("-C", "here", "store", "extend", second); !strings.Contains(out, "continues in "+second) {
 			t.Errorf("extend: %s", out)
 		}
 		if code := d.run(t.Context(), "-C", "here", "store", "extend", second); code != int(problem.ExitNo) {

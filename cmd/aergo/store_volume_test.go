@@ -59,8 +59,8 @@ func (d *overlay) says(repository string, words ...string) {
 	d.t.Errorf("no line has %q: %s", words, out)
 }
 
-// TestVolumesInStore has two repositories share a place in an object store: what their files hold is copied there, read back when the own
-// folder is lost, repaired, and moved.
+// TestVolumesInStore has two repositories share a place in an object store: what their files hold is copied
+// there, read back when the own folder is lost, repaired, and moved.
 func TestVolumesInStore(t *testing.T) {
 	inStores(t, func(t *testing.T, d *overlay, store string) {
 		for _, name := range []string{"one", "two"} {
@@ -71,7 +71,7 @@ func TestVolumesInStore(t *testing.T) {
 			d.must("-C", name, "store", "add", store)
 			d.says(name, "s3://", "complete")
 		}
-		if out := d.must("-C", "one", "status"); !strings.Contains(out, "What files hold lies in own, s3://") {
+		if out := d.must("-C", "one", "status"); !strings.Contains(out, "File contents are stored in own, s3://") {
 			t.Errorf("status: %s", out)
 		}
 		contents := filepath.Join(d.folder, "one", ".aergo", "contents")
@@ -101,7 +101,8 @@ func TestVolumesInStore(t *testing.T) {
 	})
 }
 
-// TestSilentVolume has the object store of a volume not answer: files are read and stored without it, and it gets them later.
+// TestSilentVolume has the object store of a volume not answer: files are read and stored without it, and it
+// gets them later.
 func TestSilentVolume(t *testing.T) {
 	inStores(t, func(t *testing.T, d *overlay, store string) {
 		path, url, _ := strings.Cut(store, "?endpoint=")
@@ -122,8 +123,8 @@ func TestSilentVolume(t *testing.T) {
 	})
 }
 
-// TestValuesInStore has long values of tables lie in an object store: as a volume of a repository on this machine, and as where the whole
-// repository lies, which two machines use.
+// TestValuesInStore has long values of tables lie in an object store: as a volume of a repository on this
+// machine, and as where the whole repository lies, which two machines use.
 func TestValuesInStore(t *testing.T) {
 	inStores(t, func(t *testing.T, d *overlay, store string) {
 		text := strings.Repeat("a long text, ", 20_000)
@@ -163,7 +164,8 @@ func TestValuesInStore(t *testing.T) {
 	})
 }
 
-// TestRowsNeedNoStore has long values lie in an object store, and works with the other ones: none of that asks the store.
+// TestRowsNeedNoStore has long values lie in an object store, and works with the other ones: none of that
+// asks the store.
 func TestRowsNeedNoStore(t *testing.T) {
 	inStores(t, func(t *testing.T, d *overlay, store string) {
 		path, url, _ := strings.Cut(store, "?endpoint=")

@@ -21,8 +21,8 @@ func topics() []*cobra.Command {
 	}
 }
 
-// topicsFor returns the topics, but for one that the arguments take for a command, as in "conflicts resolve": showing its
-// page would look like success.
+// topicsFor returns the topics, except one that the arguments use as a command, as in "conflicts resolve":
+// showing its page would look like success.
 func topicsFor(args []string) []*cobra.Command {
 	return slices.DeleteFunc(topics(), func(topic *cobra.Command) bool {
 		return len(args) > 1 && args[0] == topic.Name() && !strings.HasPrefix(args[1], "-")
@@ -81,7 +81,7 @@ forge, Hardhat, ethers, viem and wallets speak to the daemon, where each branch 
 
   aergo daemon --ethereum 127.0.0.1:8545 --ethereum-dev REPOSITORY
 
-The machine is the program aergo-evm, which comes with every release. Whoever makes, merges,
+The machine is the program aergo-evm, which comes with every release. Anyone who makes, merges,
 clones or verifies a block with such a call needs it on the PATH or beside aergo. From the
 source: go install ./cmd/aergo-evm`
 
@@ -114,7 +114,7 @@ Changes by put, import and the like need no add: they are pending at once, until
 another word of git, Dolt, Kart or jj, and the hint names the command that does it.`
 )
 
-// newHelp is cobra's help command, but for what there is no help on.
+// newHelp is like cobra's help command, but fails for an unknown topic.
 func newHelp(root *cobra.Command) *cobra.Command {
 	var names []string
 	for _, t := range topics() {

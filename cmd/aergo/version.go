@@ -19,7 +19,7 @@ func newVersion(a *cli.App) *cobra.Command {
 	return &cobra.Command{
 		Use:   "version",
 		Short: "Print the version of this program",
-		Long: `Print the version of this program: 0.3.0 for a release, and on the way there 0.3.0-dev, with
+		Long: `Print the version of this program: 0.3.0 for a release, and before that 0.3.0-dev, with
 the time and the hash of the commit that it was built from.`,
 		Args: cli.Wants(0, 0),
 		RunE: func(*cobra.Command, []string) error {
@@ -30,7 +30,8 @@ the time and the hash of the commit that it was built from.`,
 				}
 				return a.UI.PrintJSON(out)
 			}
-			return a.UI.Printf("aergo %s\n", cli.Version())
+			a.UI.Printf("aergo %s\n", cli.Version())
+			return nil
 		},
 	}
 }

@@ -10,8 +10,8 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 )
 
-// cmdVisit opens an address in the story's browser, which keeps its cookies, and prints the page. Fields make a form of
-// it, which goes where the page before was: visit ADDRESS [FIELD=VALUE... | JSON]
+// cmdVisit opens an address in the story's browser, which keeps its cookies, and prints the page. Fields make
+// a form of it, which goes where the page before was: visit ADDRESS [FIELD=VALUE... | JSON]
 func cmdVisit(ts *testscript.TestScript, neg bool, args []string) {
 	if len(args) == 0 {
 		ts.Fatalf("usage: visit ADDRESS [FIELD=VALUE...]")

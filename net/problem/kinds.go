@@ -58,20 +58,20 @@ func groups() [][]Kind {
 	}
 }
 
-// namedKinds are what comes between a repository's name in a network and the repository. They come
-// before what kept its addresses from answering.
+// namedKinds are failures to find a repository by its name in a network. They take precedence over the errors
+// of its addresses.
 func namedKinds() []Kind {
 	return []Kind{
 		{ID: "repo.no-name", Sentinel: repo.ErrNoName, Exit: ExitNotFound, Code: "no-name", Hint: "aergo directory show --of NETWORK lists the names"},
-		{ID: "repo.other-lineage", Sentinel: repo.ErrOtherLineage, Exit: ExitIntegrity, Code: "other-lineage", Hint: "ask whoever has registered the name where the repository is now"},
-		{ID: "repo.no-answer", Sentinel: repo.ErrNoAnswer, Exit: ExitNetwork, Code: "no-answer", Hint: "try again later, or ask whoever has registered the name where the repository is now"},
+		{ID: "repo.other-lineage", Sentinel: repo.ErrOtherLineage, Exit: ExitIntegrity, Code: "other-lineage", Hint: "ask the person who registered the name where the repository is now"},
+		{ID: "repo.no-answer", Sentinel: repo.ErrNoAnswer, Exit: ExitNetwork, Code: "no-answer", Hint: "try again later, or ask the person who registered the name where the repository is now"},
 	}
 }
 
-// fileKinds are what working files can have.
+// fileKinds are problems with working files, stored files and imports from git.
 func fileKinds() []Kind {
 	return []Kind{
-		{ID: "fromgit.failed", Sentinel: fromgit.ErrGit, Exit: ExitNotFound, Code: "no-file", Hint: "name the folder of a git repository, a bundle, or what git clone takes; the program git has to be there"},
+		{ID: "fromgit.failed", Sentinel: fromgit.ErrGit, Exit: ExitNotFound, Code: "no-file", Hint: "name the folder of a git repository, a bundle, or what git clone takes; git has to be installed"},
 		{ID: "fromgit.not-empty", Sentinel: fromgit.ErrNotEmpty, Exit: ExitNo, Code: "exists", Hint: "make a new one for it: aergo init DIR, then aergo -C DIR import-git PATH"},
 		{ID: "fromgit.no-data", Sentinel: fromgit.ErrNoData, Exit: ExitNotFound, Code: "no-file", Hint: "name its data files, and the columns whose values name the rows: aergo import-git PATH FILE --key FILE=COLUMN"},
 		{ID: "filetable.path", Sentinel: filetable.ErrPath, Exit: ExitUsage, Code: "usage", Hint: "paths of files are relative, as in pictures/ada.png, and UTF-8 without control characters: rename the file, or give it another path: aergo file put FILE --to PATH"},
@@ -80,21 +80,21 @@ func fileKinds() []Kind {
 		{ID: "contents.not-here", Sentinel: contents.ErrNotHere, Exit: ExitNotFound, Code: "not-here", Hint: "aergo file get, or aergo pull, brings it from a remote that has it; aergo file put stores it again"},
 		{ID: "remote.network-files", Sentinel: remote.ErrNetworkFiles, Exit: ExitNo, Code: "delegated", Hint: "try again when more of its delegates run aergo 0.2 or later; aergo network status lists them"},
 		{ID: "contents.volume", Sentinel: contents.ErrVolume, Exit: ExitNo, Code: "volume", Hint: "aergo store volumes lists them; aergo store repair PLACE rebuilds one that is lost or belongs to another copy"},
-		{ID: "contents.collected", Sentinel: contents.ErrCollected, Exit: ExitBusy, Code: "busy", Hint: "run the same command again: it goes on with what is missing"},
+		{ID: "contents.collected", Sentinel: contents.ErrCollected, Exit: ExitBusy, Code: "busy", Hint: "run the same command again: it resumes with what is missing"},
 		{ID: "files.path", Sentinel: worktree.ErrPath, Exit: ExitUsage, Code: "usage", Hint: "aergo import FILE --table TABLE reads a file from anywhere, once"},
 		{ID: "files.untied", Sentinel: worktree.ErrUntied, Exit: ExitNotFound, Code: "not-found", Hint: "move it away, and aergo checkout writes the table; or take it as it is: aergo add --as-is FILE"},
-		{ID: "files.disputed", Sentinel: worktree.ErrDisputed, Exit: ExitNo, Code: "disputed", Hint: "put into the file what is right, then aergo add FILE"},
-		{ID: "files.most-rows", Sentinel: worktree.ErrMostRows, Exit: ExitNo, Code: "most-rows", Hint: "if they are to go: aergo add --as-is FILE"},
+		{ID: "files.disputed", Sentinel: worktree.ErrDisputed, Exit: ExitNo, Code: "disputed", Hint: "correct the file, then aergo add FILE"},
+		{ID: "files.most-rows", Sentinel: worktree.ErrMostRows, Exit: ExitNo, Code: "most-rows", Hint: "to delete them: aergo add --as-is FILE"},
 		{ID: "files.zeros", Sentinel: worktree.ErrZeros, Exit: ExitNo, Code: "lost-zeros", Hint: "format the column as text in the spreadsheet and write them again, or take the file as it is: aergo add --as-is FILE"},
 		{ID: "files.open", Sentinel: worktree.ErrOpen, Exit: ExitBusy, Code: "busy", Hint: "close it there, or remove the lock file if that program has crashed; then aergo sync"},
 		{ID: "files.cut", Sentinel: worktree.ErrCut, Exit: ExitNo, Code: "most-rows", Hint: "save it again; if it is whole: aergo add FILE"},
-		{ID: "files.form", Sentinel: worktree.ErrForm, Exit: ExitNo, Code: "disputed", Hint: "aergo add FILE --form mine gives others yours, and --form theirs gives you theirs; your rows are taken in by both"},
+		{ID: "files.form", Sentinel: worktree.ErrForm, Exit: ExitNo, Code: "disputed", Hint: "aergo add FILE --form mine gives others yours, and --form theirs gives you theirs; either way your rows are taken in"},
 		{ID: "files.key", Sentinel: worktree.ErrKey, Exit: ExitUsage, Code: "usage", Hint: "name the column whose values name the rows: aergo add FILE --key COLUMN"},
 	}
 }
 
-// partialKinds are what a clone of a part does not have. They come early: what is lacking is
-// also not found, and on the other side.
+// partialKinds are about what a partial clone lacks. They come early, since such errors also wrap more
+// general ones.
 func partialKinds() []Kind {
 	const whole = "fetch from or push to the repository that it was cloned from, or complete it there: aergo fetch --unshallow"
 	return []Kind{
@@ -107,7 +107,7 @@ func partialKinds() []Kind {
 	}
 }
 
-// usageKinds are what is wrong with what was typed or with a file that was given.
+// usageKinds are mistakes in a command line or in an input file.
 func usageKinds() []Kind {
 	const input = "correct the input and run it again; nothing was changed"
 	return []Kind{
@@ -119,7 +119,7 @@ func usageKinds() []Kind {
 		{ID: "peer.bad-address", Sentinel: peer.ErrBadAddress, Exit: ExitUsage, Code: "bad-address", Hint: "write aergo://HOST:PORT/REPOSITORY or aergo://PEER@HOST:PORT/REPOSITORY"},
 		{ID: "peer.bad-id", Sentinel: peer.ErrBadID, Exit: ExitUsage, Code: "bad-address", Hint: "a daemon prints its peer id when it starts; copy it whole"},
 		{ID: "peer.not-loopback", Sentinel: peer.ErrNotLoopback, Exit: ExitUsage, Code: "not-loopback", Hint: "let other machines in on purpose: aergo daemon --public"},
-		{ID: "directory.bad-change", Sentinel: directory.ErrBadChange, Exit: ExitUsage, Code: "bad-change", Hint: "aergo directory show says how things are, aergo directory --help what can be"},
+		{ID: "directory.bad-change", Sentinel: directory.ErrBadChange, Exit: ExitUsage, Code: "bad-change", Hint: "aergo directory show shows the Directory, and aergo directory --help the possible changes"},
 		{ID: "repo.erase-reason", Sentinel: redact.ErrReason, Exit: ExitUsage, Code: "usage", Hint: "aergo erase TABLE KEY FIELD --reason 'a password was pasted'"},
 		{ID: "repo.bad-ticket", Sentinel: repo.ErrBadTicket, Exit: ExitUsage, Code: "bad-ticket", Hint: "aergo network ticket prints one; copy it whole"},
 		{ID: "ref.bad-name", Sentinel: ref.ErrBadName, Exit: ExitUsage, Code: "bad-name", Hint: "use letters, digits, - _ . and +, and a slash in names of branches and tags"},
@@ -133,7 +133,7 @@ func usageKinds() []Kind {
 		{ID: "repo.arguments", Sentinel: contracts.ErrArguments, Exit: ExitUsage, Code: "usage", Hint: "write the arguments one after another, as in aergo call bank.transfer a c 50"},
 		{ID: "program.other-version", Sentinel: program.ErrOtherVersion, Exit: ExitNo, Code: "other-version", Hint: "write the client again: aergo contract client NAME --lang go"},
 		{ID: "repo.place", Sentinel: contracts.ErrPlace, Exit: ExitUsage, Code: "place", Hint: "aergo events --json gives the place of each event"},
-		{ID: "branch.caller", Sentinel: branch.ErrCaller, Exit: ExitNo, Code: "caller", Hint: "commit what is pending as whoever made the calls: aergo commit --as NAME"},
+		{ID: "branch.caller", Sentinel: branch.ErrCaller, Exit: ExitNo, Code: "caller", Hint: "commit what is pending as the identity that made the calls: aergo commit --as NAME"},
 		{ID: "repo.too-large", Sentinel: repo.ErrTooLarge, Exit: ExitUsage, Code: "too-large", Hint: input},
 		{ID: "state.too-large", Sentinel: state.ErrTooLarge, Exit: ExitUsage, Code: "too-large", Hint: input},
 		{ID: "oplog.bad-entry", Sentinel: oplog.ErrBadEntry, Exit: ExitUsage, Code: "too-large", Hint: "type less on one line; use a file"},
@@ -143,9 +143,9 @@ func usageKinds() []Kind {
 		{ID: "format.limit", Sentinel: format.ErrLimit, Exit: ExitUsage, Code: "too-large", Hint: input},
 		{ID: "format.type", Sentinel: format.ErrType, Exit: ExitUsage, Code: "type", Hint: "aergo schema TABLE shows the columns' types"},
 		{ID: "format.encoding", Sentinel: format.ErrEncoding, Exit: ExitUsage, Code: "syntax", Hint: "name the encoding of the file, as in --encoding windows-1252, or save it as UTF-8"},
-		{ID: "format.header", Sentinel: format.ErrHeader, Exit: ExitUsage, Code: "syntax", Hint: "--key names a column of the file, --header-row N the line with the columns' names, --delimiter what stands between cells"},
+		{ID: "format.header", Sentinel: format.ErrHeader, Exit: ExitUsage, Code: "syntax", Hint: "--key names a column of the file, --header-row N the line with the columns' names, --delimiter the separator"},
 		{ID: "format.layout", Sentinel: format.ErrLayout, Exit: ExitUsage, Code: "syntax", Hint: "correct the line; if the table ends above it, --last-row N names its last line"},
-		{ID: "sheets.no-result", Sentinel: sheets.ErrNoResult, Exit: ExitUsage, Code: "syntax", Hint: "open the workbook in a spreadsheet and save it, or have a copy calculated: soffice --convert-to xlsx --outdir calculated FILE"},
+		{ID: "sheets.no-result", Sentinel: sheets.ErrNoResult, Exit: ExitUsage, Code: "syntax", Hint: "open the workbook in a spreadsheet and save it, or recalculate a copy: soffice --convert-to xlsx --outdir calculated FILE"},
 		{ID: "format.foreign", Sentinel: format.ErrForeign, Exit: ExitUsage, Code: "syntax", Hint: "unpack it, or save it as XLSX, ODS or CSV in the program that made it: soffice --convert-to xlsx FILE"},
 		{ID: "format.format", Sentinel: format.ErrFormat, Exit: ExitUsage, Code: "syntax", Hint: "--format says how a file is read; aergo import --help lists the formats"},
 		{ID: "format.refused", Sentinel: format.ErrRefused, Exit: ExitUsage, Code: "type", Hint: "write it in another format: --format jsonl holds every table"},
@@ -231,7 +231,7 @@ func missingKinds() []Kind {
 	}
 }
 
-// permissionKinds are what the identity may not do, or cannot.
+// permissionKinds are missing rights and keys.
 func permissionKinds() []Kind {
 	return []Kind{
 		{ID: "key.missing", Sentinel: key.ErrNoKey, Exit: ExitNotPermitted, Code: "no-key", Hint: "put the key back into the keys folder, or set AERGO_IDENTITY to an identity whose key you have; if the owner's is lost, go on in a clone: aergo clone REPOSITORY"},
@@ -244,11 +244,11 @@ func permissionKinds() []Kind {
 	}
 }
 
-// networkKinds are what comes between two sides, and what the other side refuses.
+// networkKinds are failed connections, and refusals by the other side.
 func networkKinds() []Kind {
 	const versions = "use the same version of aergo on both sides"
 	return []Kind{
-		{ID: "peer.changed-key", Sentinel: peer.ErrChangedKey, Exit: ExitNetwork, Code: "changed-key", Hint: "somebody may be in between: ask who runs the host for its key"},
+		{ID: "peer.changed-key", Sentinel: peer.ErrChangedKey, Exit: ExitNetwork, Code: "changed-key", Hint: "somebody may be intercepting the connection: ask the host's operator for its key"},
 		{ID: "peer.unreachable", Sentinel: peer.ErrUnreachable, Exit: ExitNetwork, Code: "unreachable", Hint: "check the address, and that a daemon runs there"},
 		{ID: "peer.unknown", Sentinel: peer.ErrUnknownPeer, Exit: ExitNetwork, Code: "unreachable", Hint: "say once where it is: aergo://PEER@HOST:PORT/REPOSITORY"},
 		{ID: "peer.refused", Sentinel: peer.ErrRefused, Exit: ExitNetwork, Code: "unreachable", Hint: "something else may answer at this address; check the port"},
@@ -259,53 +259,53 @@ func networkKinds() []Kind {
 		{ID: "peer.bad-identity", Sentinel: peer.ErrBadIdentity, Exit: ExitIntegrity, Code: "damaged", Hint: "restore the peer's identity file from a backup"},
 		{ID: "peer.bad-known", Sentinel: peer.ErrBadKnown, Exit: ExitIntegrity, Code: "damaged", Hint: "correct the file of known peers: each line is HOST:PORT and a peer's id"},
 		{ID: "tunnel.address", Sentinel: tunnel.ErrAddress, Exit: ExitUsage, Code: "bad-address", Hint: "write https://HOST/REPOSITORY, or the address of the repository's first page"},
-		{ID: "tunnel.certificate", Sentinel: tunnel.ErrCertificate, Exit: ExitNetwork, Code: "certificate", Hint: "check the host's name, and your clock with date -u; then ask who runs the host"},
-		{ID: "tunnel.intercepted", Sentinel: tunnel.ErrIntercepted, Exit: ExitNetwork, Code: "proxy", Hint: "ask who runs the proxy to let POST to addresses that end in /-/transfer through"},
+		{ID: "tunnel.certificate", Sentinel: tunnel.ErrCertificate, Exit: ExitNetwork, Code: "certificate", Hint: "check the host's name, and your clock with date -u; then ask the host's operator"},
+		{ID: "tunnel.intercepted", Sentinel: tunnel.ErrIntercepted, Exit: ExitNetwork, Code: "proxy", Hint: "ask the proxy's operator to let POST to addresses that end in /-/transfer through"},
 		{ID: "tunnel.unreachable", Sentinel: tunnel.ErrUnreachable, Exit: ExitNetwork, Code: "unreachable", Hint: "check the address; if your network has a proxy, name it: HTTPS_PROXY=http://PROXY:PORT"},
 		{ID: "tunnel.token", Sentinel: tunnel.ErrToken, Exit: ExitNotPermitted, Code: "denied", Hint: "get another one, or take it out of AERGO_TOKENS and the file tokens in AERGO_HOME, to be known by your key"},
 		{ID: "tunnel.busy", Sentinel: tunnel.ErrBusy, Exit: ExitBusy, Code: "busy", Hint: "try again later"},
 		{ID: "tunnel.refused", Sentinel: tunnel.ErrRefused, Exit: ExitNetwork, Code: "protocol", Hint: versions},
 		{ID: "transfer.denied", Sentinel: transfer.ErrDenied, Exit: ExitNotPermitted, Code: "denied", Hint: "an administrator gives the permission: aergo directory grant NAME write"},
-		{ID: "transfer.no-creator", Sentinel: transfer.ErrNoCreator, Exit: ExitNotPermitted, Code: "denied", Hint: "ask who runs the host to let you; aergo directory key prints the key that they need"},
+		{ID: "transfer.no-creator", Sentinel: transfer.ErrNoCreator, Exit: ExitNotPermitted, Code: "denied", Hint: "ask the host's operator to let you; aergo directory key prints the key that they need"},
 		{ID: "transfer.taken", Sentinel: transfer.ErrTaken, Exit: ExitNo, Code: "exists", Hint: "choose another name; if the repository is yours: aergo remote add origin ADDRESS"},
 		{ID: "transfer.busy", Sentinel: transfer.ErrBusy, Exit: ExitBusy, Code: "busy", Hint: "try again later"},
 		{ID: "transfer.too-large", Sentinel: transfer.ErrTooLarge, Exit: ExitUsage, Code: "too-large", Hint: "push in parts, or ask for a higher limit", Status: http.StatusRequestEntityTooLarge},
 		{ID: "transfer.version", Sentinel: transfer.ErrVersion, Exit: ExitNetwork, Code: "version", Hint: versions},
 		{ID: "transfer.protocol", Sentinel: transfer.ErrProtocol, Exit: ExitNetwork, Code: "protocol", Hint: versions},
-		{ID: "transfer.cut", Sentinel: transfer.ErrCut, Exit: ExitNetwork, Code: "cut", Hint: "run it again: it goes on where it stopped"},
+		{ID: "transfer.cut", Sentinel: transfer.ErrCut, Exit: ExitNetwork, Code: "cut", Hint: "run it again: it resumes where it stopped"},
 	}
 }
 
-// objectStoreKinds are what object stores say, and what is wrong with them. They come before what is wrong with files: a folder in a store
-// says so of its files.
+// objectStoreKinds are the errors of object stores. They take precedence over errors of files, which a folder
+// in a store also wraps.
 func objectStoreKinds() []Kind {
 	return []Kind{
 		{ID: "bucket.address", Sentinel: bucket.ErrAddress, Exit: ExitUsage, Code: "bad-address", Hint: "aergo help object-stores shows what addresses look like"},
 		{ID: "bucket.occupied", Sentinel: bucket.ErrOccupied, Exit: ExitNo, Code: "exists", Hint: "name a place that is still empty"},
-		{ID: "bucket.promise", Sentinel: bucket.ErrPromise, Exit: ExitStorage, Code: "no-conditions", Hint: "repositories cannot be stored there: take a newer version of the server, or another one"},
+		{ID: "bucket.promise", Sentinel: bucket.ErrPromise, Exit: ExitStorage, Code: "no-conditions", Hint: "repositories cannot be stored there: use a newer version of the server, or another one"},
 		{ID: "bucket.lost", Sentinel: bucket.ErrLost, Exit: ExitBusy, Code: "busy", Hint: "run it again"},
 		{ID: "bucket.conflict", Sentinel: bucket.ErrConflict, Exit: ExitBusy, Code: "busy", Hint: "run it again"},
 		{ID: "bucket.unclear", Sentinel: bucket.ErrUnclear, Exit: ExitNetwork, Code: "cut", Hint: "when the store answers again, aergo op log shows whether it happened"},
-		{ID: "bucket.busy", Sentinel: bucket.ErrBusy, Exit: ExitBusy, Code: "busy", Hint: "run it again; aergo store check tries whether the server takes writes"},
-		{ID: "bucket.refused", Sentinel: bucket.ErrRefused, Exit: ExitNotPermitted, Code: "denied", Hint: "aergo help object-stores tells where keys come from; putting and getting objects is all that has to be permitted"},
+		{ID: "bucket.busy", Sentinel: bucket.ErrBusy, Exit: ExitBusy, Code: "busy", Hint: "run it again; aergo store check tests whether the server accepts writes"},
+		{ID: "bucket.refused", Sentinel: bucket.ErrRefused, Exit: ExitNotPermitted, Code: "denied", Hint: "aergo help object-stores says where keys come from; only the rights to put and get objects are needed"},
 		{ID: "bucket.damaged", Sentinel: bucket.ErrDamaged, Exit: ExitIntegrity, Code: "damaged", Hint: "has somebody else written there? a backup or a clone has the repository: aergo help object-stores"},
 		{ID: "bucket.absent", Sentinel: bucket.ErrAbsent, Exit: ExitIntegrity, Code: "damaged", Hint: "has somebody deleted objects there? a backup or a clone has the repository: aergo help object-stores"},
-		{ID: "bucket.silent", Sentinel: bucket.ErrSilent, Exit: ExitNetwork, Code: "unreachable", Hint: "check the address of the server, and that it runs: AWS_ENDPOINT_URL, or ?endpoint=URL behind the address"},
+		{ID: "bucket.silent", Sentinel: bucket.ErrSilent, Exit: ExitNetwork, Code: "unreachable", Hint: "check the address of the server, and that it runs: AWS_ENDPOINT_URL, or ?endpoint=URL after the address"},
 	}
 }
 
-// integrityKinds are what is not as it was written.
+// integrityKinds are damaged or invalid data.
 func integrityKinds() []Kind {
-	const fsck = "aergo fsck says what is damaged; aergo fsck --repair sets it right"
+	const fsck = "aergo fsck says what is damaged; aergo fsck --repair repairs it"
 	return []Kind{
-		{ID: "repo.newest", Sentinel: repo.ErrNewest, Exit: ExitIntegrity, Code: "damaged", Hint: "was it copied while in use? aergo fsck --repair goes back to the newest block that is here; aergo backup makes copies that have all"},
-		{ID: "repo.vanished", Sentinel: repo.ErrVanished, Exit: ExitIntegrity, Code: "damaged", Hint: "aergo fsck --repair sets right what can be, and says what is lost"},
+		{ID: "repo.newest", Sentinel: repo.ErrNewest, Exit: ExitIntegrity, Code: "damaged", Hint: "was it copied while in use? aergo fsck --repair goes back to the newest block that is here; aergo backup makes complete copies"},
+		{ID: "repo.vanished", Sentinel: repo.ErrVanished, Exit: ExitIntegrity, Code: "damaged", Hint: "aergo fsck --repair repairs what it can, and says what is lost"},
 		{ID: "repo.format", Sentinel: repo.ErrFormat, Exit: ExitIntegrity, Code: "format", Hint: "use the version of aergo that made it, or a later one"},
 		{ID: "key.later", Sentinel: key.ErrLater, Exit: ExitIntegrity, Code: "format", Hint: "use the version of aergo that made it, or a later one"},
 		{ID: "object.later", Sentinel: object.ErrLater, Exit: ExitIntegrity, Code: "format", Hint: "use the version of aergo that made it, or a later one"},
 		{ID: "repo.replaced", Sentinel: repo.ErrReplaced, Exit: ExitIntegrity, Code: "format", Hint: "start the daemon again: the repository that it serves is another one now"},
-		{ID: "witness.split", Sentinel: lightclient.ErrSplit, Exit: ExitIntegrity, Code: "split", Hint: "different people are shown different histories: ask others what they see; evidence, if there is some, lies in the folder evidence of the repository"},
-		{ID: "witness.rolled-back", Sentinel: lightclient.ErrRolledBack, Exit: ExitIntegrity, Code: "rolled-back", Hint: "what was final is missing there: ask who runs it, and fetch from another node"},
+		{ID: "witness.split", Sentinel: lightclient.ErrSplit, Exit: ExitIntegrity, Code: "split", Hint: "different people are shown different histories: ask others what they see; any evidence is in the repository's evidence folder"},
+		{ID: "witness.rolled-back", Sentinel: lightclient.ErrRolledBack, Exit: ExitIntegrity, Code: "rolled-back", Hint: "what was final is missing there: ask its operator, and fetch from another node"},
 		{ID: "witness.founders", Sentinel: lightclient.ErrFounders, Exit: ExitIntegrity, Code: "unproven", Hint: "ask somebody whom you trust for the founding delegates, and pass them as --delegates HASH: aergo verify-proof shows them for a proof of their own"},
 		{ID: "witness.unproven", Sentinel: lightclient.ErrUnproven, Exit: ExitIntegrity, Code: "unproven", Hint: "ask for the lineage or the key of those you mean to trust, and for the file again"},
 		{ID: "key.bad-key-file", Sentinel: key.ErrBadKeyFile, Exit: ExitIntegrity, Code: "damaged", Hint: "restore the key file from a backup"},
@@ -330,7 +330,7 @@ func integrityKinds() []Kind {
 	}
 }
 
-// contractKinds are what rules have said, or what is wrong with them.
+// contractKinds are refusals by resolvers, and mistakes in contracts.
 func contractKinds() []Kind {
 	const test = "aergo contract test FILE tries rules before they are used"
 	return []Kind{
@@ -341,12 +341,12 @@ func contractKinds() []Kind {
 	}
 }
 
-// storageKinds are waits that ended, and what the machine beneath says.
+// storageKinds are timeouts, and errors of the operating system.
 func storageKinds() []Kind {
 	const full = "make room and run it again; nothing was changed"
 	return []Kind{
 		{ID: "lock.busy", Sentinel: lock.ErrBusy, Exit: ExitBusy, Code: "busy", Hint: "let the other command finish, or wait longer: --wait=1m"},
-		{ID: "repo.busy", Sentinel: mempool.ErrBusy, Exit: ExitBusy, Code: "busy", Hint: "nothing was kept: submit it again after that time; aergo network status at the node says how the network is"},
+		{ID: "repo.busy", Sentinel: mempool.ErrBusy, Exit: ExitBusy, Code: "busy", Hint: "nothing was kept: submit it again after that time; aergo network status at the node shows the network's health"},
 		{ID: "repo.full", Sentinel: repo.ErrFull, Exit: ExitBusy, Code: "full", Hint: "submit it again when the next block is made"},
 		{ID: "repo.closed", Sentinel: repo.ErrClosed, Exit: ExitBusy, Code: "busy", Hint: "the daemon is stopping; run it again"},
 		{ID: "replica.stopped", Sentinel: replica.ErrStopped, Exit: ExitBusy, Code: "busy", Hint: "the node is starting or stopping: run it again, and see the daemon's log if this goes on"},
@@ -370,7 +370,7 @@ func storageKinds() []Kind {
 	}
 }
 
-// refusedKind is a transaction that its table does not take; what of it may be unknown.
+// refusedKind is a transaction that its table refuses. Any field of e may be empty.
 func refusedKind(e table.RefusedError) Kind {
 	k := Kind{ID: "table.refused", Exit: ExitUsage, Code: "refused", Hint: "aergo schema " + cmp.Or(e.Table, "TABLE") + " shows what the table takes"}
 	odd := func(c rune) bool {

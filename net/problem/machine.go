@@ -2,8 +2,8 @@ package problem
 
 import "aergo/contract/evm/pipe"
 
-// machineKinds are failures to run Ethereum's machine. They say nothing about the block that has needed it, whatever
-// other error they are wrapped in.
+// machineKinds are failures to run Ethereum's machine. They say nothing about the block that has needed it,
+// whatever other error they are wrapped in.
 func machineKinds() []Kind {
 	const install = "put the aergo-evm of this release beside aergo, and try again: aergo help ethereum"
 	return []Kind{

@@ -65,7 +65,7 @@ var (
 // the kind whose ID is "bug". err is not nil.
 func Of(ctx context.Context, err error) Kind {
 	k := recognise(ctx, err)
-	if hint := hintOf(err); hint != "" {
+	if hint := HintOf(err); hint != "" {
 		k.Hint = hint
 	}
 	return k
@@ -165,8 +165,8 @@ func WithHint(hint string, err error) error {
 	return &hintedError{hint, err}
 }
 
-// hintOf returns the outermost hint among an error and what it wraps.
-func hintOf(err error) string {
+// HintOf returns the outermost hint among an error and what it wraps.
+func HintOf(err error) string {
 	var h interface {
 		error
 		Hint() string

@@ -6,7 +6,7 @@ import (
 	"aergo/repo/links/kinds"
 )
 
-// witnessKinds are what comes between a ledger and a database or Bitcoin.
+// witnessKinds are problems with links to databases and Bitcoin.
 func witnessKinds() []Kind {
 	return []Kind{
 		{ID: "witness.needed", Sentinel: kinds.ErrWitnessed, Exit: ExitNo, Code: "witnessed", Hint: "its witnesses run aergo link witness NAME TABLE, or with --messages"},

@@ -1,4 +1,5 @@
-// Package agents has aergo agent, which runs the jobs of a file of settings, and puts their reports into words.
+// Package agents has aergo agent, which runs the jobs of a file of settings, and puts their reports into
+// words.
 //
 // It does none of the work: package aergo/net/agent does.
 package agents
@@ -65,7 +66,7 @@ func Command(app *cli.App) *cobra.Command {
 		Example: "  aergo agent --check\n  aergo agent --once\n  aergo agent /etc/aergo/agent.toml",
 		Args:    cli.Wants(0, 1),
 		RunE: func(c *cobra.Command, args []string) error {
-			return a.run(c.Context(), append(args, "agent.toml")[0])
+			return a.run(c.Context(), cmp.Or(cli.Arg(args, 0), "agent.toml"))
 		},
 	}
 	c.Flags().BoolVar(&a.once, "once", false, "do what is due, then exit")
@@ -83,7 +84,7 @@ func (a *command) run(ctx context.Context, file string) error {
 		return err
 	}
 	if a.check {
-		a.UI.Note("%s is sound: %s", file, cli.Count(uint64(len(worker.Settings.Job)), "job", "jobs"))
+		a.UI.Note("%s is sound: %s", file, cli.Count(len(worker.Settings.Job), "job", "jobs"))
 		return nil
 	}
 
@@ -121,12 +122,10 @@ func (a *command) newAgent(file string) (*agent.Agent, error) {
 	if err != nil {
 		return nil, err
 	}
-	user, done, err := a.User()
+	user, err := a.SilentUser() // jobs run in parallel, and only their reports are printed
 	if err != nil {
 		return nil, err
 	}
-	done()
-	user.Waiting, user.Progress, user.Note, user.Detail = nil, nil, nil, nil // jobs run side by side, and tell by reports alone
 
 	open := func(ctx context.Context) (repo.Door, error) { return a.Open(ctx, repository, user) }
 	return &agent.Agent{Settings: settings, Open: open, Report: a.print, Now: a.Env.Clock}, nil
@@ -138,9 +137,9 @@ func (a *command) print(r agent.Report) {
 	if a.UI.JSON {
 		_ = a.UI.PrintJSON(r)
 	} else {
-		_ = a.UI.Printf("%s\n", ui.Clean(wordsOf(r)))
+		a.UI.Printf("%s\n", ui.Clean(wordsOf(r)))
 		if r.Hint != "" {
-			_ = a.UI.Printf("hint: %s\n", ui.Clean(r.Hint))
+			a.UI.Printf("hint: %s\n", ui.Clean(r.Hint))
 		}
 	}
 	_ = a.UI.Flush()

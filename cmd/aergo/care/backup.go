@@ -1,6 +1,7 @@
 package care
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -20,6 +21,7 @@ import (
 	"aergo/repo/ref"
 )
 
+// BackupJSON is a backup that was made.
 type BackupJSON struct {
 	Path        string `json:"path"`
 	Files       int    `json:"files"`
@@ -61,7 +63,7 @@ func (a Commands) backup(ctx context.Context, typed string, keep int) error {
 		return err
 	}
 	if slices.Contains(strings.Split(filepath.ToSlash(path), "/"), cli.RepositoryFolder) {
-		return cli.Usagef("aergo backup /media/usb/ledger.backup", "backup: %s lies in the repository, and would be lost with it", typed)
+		return cli.Usagef("aergo backup /media/usb/ledger.backup", "backup: %s is inside the repository, and would be lost with it", typed)
 	}
 	info, err := os.Stat(path)
 	isFolder := err == nil && info.IsDir() || strings.HasSuffix(typed, "/")
@@ -84,13 +86,12 @@ func (a Commands) backup(ctx context.Context, typed string, keep int) error {
 			return err
 		}
 		at := filepath.Join(folder, made.Archive)
-		if a.UI.JSON {
-			return a.UI.PrintJSON(BackupJSON{at, made.Files, made.Bytes, made.CopiedBytes, made.Removed})
-		}
-		return a.UI.Printf("Copied and checked %s in %s, %s of it new, into %s\n", ui.Bytes(made.Bytes), cli.Count(uint64(made.Files), "file", ""), ui.Bytes(made.CopiedBytes), at)
+		return a.UI.Result(BackupJSON{at, made.Files, made.Bytes, made.CopiedBytes, made.Removed},
+			"Copied and checked %s in %s, %s of it new, into %s\n", ui.Bytes(made.Bytes), cli.Count(made.Files, "file", ""), ui.Bytes(made.CopiedBytes), at)
 	})
 }
 
+// RestoredJSON is a repository that was restored from a backup.
 type RestoredJSON struct {
 	Path string    `json:"path"`
 	Made time.Time `json:"made"` // when the backup was
@@ -107,7 +108,7 @@ Nothing is overwritten: move a damaged repository away first.`,
 		Example: "  aergo backup restore /media/usb/ledger.backup ledger\n  aergo backup restore /srv/backups/ledger\n  aergo backup restore /srv/backups/ledger/00000017.tar ledger",
 		Args:    cli.Wants(1, 2),
 		RunE: func(c *cobra.Command, args []string) error {
-			return a.restore(c.Context(), args[0], append(args, ".")[1])
+			return a.restore(c.Context(), args[0], cmp.Or(cli.Arg(args, 1), "."))
 		},
 	}
 }
@@ -118,7 +119,7 @@ func (a Commands) restore(ctx context.Context, typed, dir string) error {
 		return err
 	}
 	if from.Manifest.Kind != backup.Kind {
-		return cli.Usagef("aergo clone "+typed, "restore: %s is a %s, and no backup", typed, from.Manifest.Kind)
+		return cli.Usagef("aergo clone "+typed, "restore: %s is a %s, not a backup", typed, from.Manifest.Kind)
 	}
 	path, err := a.Path(filepath.Join(dir, cli.RepositoryFolder))
 	if err != nil {
@@ -135,10 +136,8 @@ func (a Commands) restore(ctx context.Context, typed, dir string) error {
 	if err := backup.Restore(ctx, from, cli.OpenFolder(path)); err != nil {
 		return errors.Join(err, os.RemoveAll(path))
 	}
-	if a.UI.JSON {
-		return a.UI.PrintJSON(RestoredJSON{path, from.Manifest.Made})
-	}
-	return a.UI.Printf("Restored %s as it was at %s\n", path, from.Manifest.Made.Format(time.RFC3339))
+	return a.UI.Result(RestoredJSON{path, from.Manifest.Made},
+		"Restored %s as it was at %s\n", path, from.Manifest.Made.Format(time.RFC3339))
 }
 
 // openArchive opens a backup or a bundle.
@@ -157,6 +156,7 @@ func (a Commands) openArchive(typed string) (*archive.Folder, error) {
 	return from, err
 }
 
+// BundleJSON is a bundle that was written.
 type BundleJSON struct {
 	Path     string `json:"path"`
 	Branches int    `json:"branches"`
@@ -185,7 +185,7 @@ aergo verify --all does.`,
 		Args:    cli.Wants(1, 1),
 		RunE:    func(c *cobra.Command, args []string) error { return a.verifyBundle(c.Context(), args[0]) },
 	}
-	return cli.Family("bundle", "Move history by file", `Move history by file, where no network leads: a bundle holds branches, their history and its tags.`, create, verify)
+	return cli.Family("bundle", "Move history by file", `Move history by file, without a network: a bundle holds branches, their history and its tags.`, create, verify)
 }
 
 func (a Commands) bundle(ctx context.Context, typed string, names []string) error {
@@ -204,10 +204,8 @@ func (a Commands) bundle(ctx context.Context, typed string, names []string) erro
 		if err != nil {
 			return err
 		}
-		if a.UI.JSON {
-			return a.UI.PrintJSON(BundleJSON{path, len(b.Branches), len(b.Tags), b.Objects, b.Bytes})
-		}
-		return a.UI.Printf("Wrote %s and %s, %s in %s, into %s\n", cli.Count(uint64(len(b.Branches)), "branch", "branches"), cli.Count(uint64(len(b.Tags)), "tag", ""),
+		return a.UI.Result(BundleJSON{path, len(b.Branches), len(b.Tags), b.Objects, b.Bytes},
+			"Wrote %s and %s, %s in %s, into %s\n", cli.Count(len(b.Branches), "branch", "branches"), cli.Count(len(b.Tags), "tag", ""),
 			cli.Count(b.Objects, "object", ""), ui.Bytes(b.Bytes), path)
 	})
 }

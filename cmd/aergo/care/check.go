@@ -14,6 +14,7 @@ import (
 	"aergo/repo/store"
 )
 
+// VerifiedJSON counts what verify has checked.
 type VerifiedJSON struct {
 	Blocks       uint64 `json:"blocks"`
 	Foreign      uint64 `json:"foreign"`
@@ -44,9 +45,7 @@ are checked by proof.`,
 		Args:              cli.Wants(0, 1),
 		ValidArgsFunction: a.Complete(cli.RevisionNames),
 		RunE: func(c *cobra.Command, args []string) error {
-			if len(args) == 1 {
-				req.Rev = args[0]
-			}
+			req.Rev = cli.Arg(args, 0)
 			if req.All && req.Rev != "" {
 				return cli.Usagef("usage: "+c.UseLine(), "verify: --all takes no revision")
 			}
@@ -67,9 +66,6 @@ func (a Commands) verifyIn(ctx context.Context, r repo.Door, req repo.VerifyRequ
 	if err != nil {
 		return err
 	}
-	if a.UI.JSON {
-		return a.UI.PrintJSON(VerifiedJSON{v.Blocks, v.Foreign, v.Transactions, v.Signatures, v.Excluded, v.Tags, v.Beyond, v.Proved, v.Erased})
-	}
 	line := fmt.Sprintf("Good: %s with %s executed again, %s checked", cli.Count(v.Blocks, "block", ""), cli.Transactions(v.Transactions), cli.Count(v.Signatures, "signature", ""))
 	if v.Foreign > 0 {
 		line += fmt.Sprintf("; %s of other repositories by hash, link and signature", cli.Count(v.Foreign, "block", ""))
@@ -83,9 +79,11 @@ func (a Commands) verifyIn(ctx context.Context, r repo.Door, req repo.VerifyRequ
 	if v.Beyond > 0 {
 		line += fmt.Sprintf("; %s before the boundary by header", cli.Count(v.Beyond, "block", ""))
 	}
-	return a.UI.Printf("%s\n", line)
+	out := VerifiedJSON{v.Blocks, v.Foreign, v.Transactions, v.Signatures, v.Excluded, v.Tags, v.Beyond, v.Proved, v.Erased}
+	return a.UI.Result(out, "%s\n", line)
 }
 
+// ProblemJSON is damage that fsck has found.
 type ProblemJSON struct {
 	File   string       `json:"file"`
 	Offset int64        `json:"offset"` // in bytes; -1 for the whole file
@@ -93,6 +91,7 @@ type ProblemJSON struct {
 	Object *object.Hash `json:"object,omitempty"`
 }
 
+// FsckJSON is the report of fsck.
 type FsckJSON struct {
 	Packs      uint64        `json:"packs"`
 	Objects    uint64        `json:"objects"`
@@ -147,7 +146,7 @@ func (a Commands) fsck(ctx context.Context) error {
 		if err := a.printFsck(f); err != nil || len(f.Problems) == 0 {
 			return err
 		}
-		return cli.Hinted("aergo fsck --repair sets right what can be, and takes the rest from the remotes", &damagedError{len(f.Problems)})
+		return cli.Hinted("aergo fsck --repair repairs what it can, and takes the rest from the remotes", &damagedError{len(f.Problems)})
 	})
 }
 
@@ -155,7 +154,7 @@ func (a Commands) fsck(ctx context.Context) error {
 type damagedError struct{ problems int }
 
 func (e *damagedError) Error() string {
-	return "repository is damaged: " + cli.Count(uint64(e.problems), "problem", "")
+	return "repository is damaged: " + cli.Count(e.problems, "problem", "")
 }
 
 func (e *damagedError) Unwrap() error { return store.ErrCorrupt }
@@ -180,9 +179,7 @@ func (a Commands) printFsck(f repo.FsckReport) error {
 		}
 		t.Row(p.File, offset, p.What)
 	}
-	if err := t.Close(); err != nil {
-		return err
-	}
+	t.Close()
 	if f.TornBytes > 0 {
 		a.UI.Note("%s at the end of a file are left from an interrupted command, and do no harm", ui.Bytes(int64(f.TornBytes)))
 	}
@@ -193,10 +190,12 @@ func (a Commands) printFsck(f repo.FsckReport) error {
 	if len(f.Problems) > 0 {
 		word = "Read"
 	}
-	return a.UI.Printf("%s: %s in %s, %s; %s, %s\n", word, cli.Count(f.Objects, "object", ""), cli.Count(f.Packs, "pack", ""),
+	a.UI.Printf("%s: %s in %s, %s; %s, %s\n", word, cli.Count(f.Objects, "object", ""), cli.Count(f.Packs, "pack", ""),
 		ui.Bytes(int64(f.Bytes)), cli.Count(f.Refs, "ref", ""), cli.Count(f.Operations, "operation", ""))
+	return nil
 }
 
+// GcJSON is the size of a repository before and after gc.
 type GcJSON struct {
 	BytesBefore   uint64 `json:"bytes_before"`
 	BytesAfter    uint64 `json:"bytes_after"`
@@ -212,20 +211,19 @@ func (a Commands) GC() *cobra.Command {
 		Long: `Remove everything that no branch, tag, remote, pending transaction or undoable operation leads
 to, and pack the rest. A second run changes nothing.`,
 		Args: cli.Wants(0, 0),
-		RunE: func(c *cobra.Command, _ []string) error { return a.gc(c.Context()) },
+		RunE: a.InRepository(a.gc),
 	}
 }
 
-func (a Commands) gc(ctx context.Context) error {
-	return a.WithRepository(ctx, func(r repo.Door) error {
-		g, err := r.GC(ctx)
-		if err != nil {
-			return err
-		}
-		if a.UI.JSON {
-			return a.UI.PrintJSON(GcJSON{g.BytesBefore, g.BytesAfter, g.ObjectsBefore, g.ObjectsAfter, g.Pools})
-		}
-		gone := g.ObjectsBefore - min(g.ObjectsAfter, g.ObjectsBefore)
-		return a.UI.Printf("Removed %s; %s before, %s now\n", cli.Count(gone, "object", ""), ui.Bytes(int64(g.BytesBefore)), ui.Bytes(int64(g.BytesAfter)))
-	})
+func (a Commands) gc(ctx context.Context, r repo.Door, _ []string) error {
+	g, err := r.GC(ctx)
+	if err != nil {
+		return err
+	}
+	if a.UI.JSON {
+		return a.UI.PrintJSON(GcJSON{g.BytesBefore, g.BytesAfter, g.ObjectsBefore, g.ObjectsAfter, g.Pools})
+	}
+	gone := g.ObjectsBefore - min(g.ObjectsAfter, g.ObjectsBefore)
+	a.UI.Printf("Removed %s; %s before, %s now\n", cli.Count(gone, "object", ""), ui.Bytes(int64(g.BytesBefore)), ui.Bytes(int64(g.BytesAfter)))
+	return nil
 }

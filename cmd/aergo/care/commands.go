@@ -1,5 +1,5 @@
-// Package care has the commands that check, tidy, mend and copy a repository: verify, fsck, gc, doctor, backup
-// and bundle.
+// Package care has the commands that check, tidy, mend and copy a repository: verify, fsck, gc, doctor,
+// backup and bundle.
 //
 // It refuses to change what a ledger says.
 package care

@@ -17,6 +17,7 @@ import (
 	"aergo/repo/health"
 )
 
+// FindingJSON is the result of one check of doctor.
 type FindingJSON struct {
 	Check string `json:"check"`
 	Sound bool   `json:"sound"`
@@ -30,7 +31,7 @@ func (a Commands) Doctor() *cobra.Command {
 	return &cobra.Command{
 		Use:   "doctor",
 		Short: "Say what is wrong, and what to type",
-		Long: `Look for what keeps commands from working here: the key of your identity, the repository's
+		Long: `Look for anything that stops commands from working: the key of your identity, the repository's
 folder, whether it can be written, what is stored and, at a node, the network. It changes nothing.
 Exits with 1 if anything is wrong.`,
 		Args: cli.Wants(0, 0),
@@ -82,10 +83,6 @@ func findingOf(ctx context.Context, check string, err error) FindingJSON {
 }
 
 func (a Commands) printFinding(f FindingJSON) error {
-	if a.UI.JSON {
-		return a.UI.PrintJSON(f)
-	}
-
 	lines := []string{"good   " + f.Check}
 	if !f.Sound {
 		lines[0] = "wrong  " + f.Check + ": " + f.What
@@ -94,7 +91,7 @@ func (a Commands) printFinding(f FindingJSON) error {
 	if f.Hint != "" {
 		lines = append(lines, f.Hint)
 	}
-	return a.UI.Printf("%s\n", strings.Join(lines, "\n       "))
+	return a.UI.Result(f, "%s\n", strings.Join(lines, "\n       "))
 }
 
 // checkNetwork returns the verdict on the network, if the repository is that of a node.
@@ -156,7 +153,8 @@ func (a Commands) checkFolder(context.Context) error {
 	return errors.Join(err, f.Close(), os.Remove(f.Name()))
 }
 
-// checkRepository is fsck with its first problem as the error, or else a volume that is lost or lacks something.
+// checkRepository is fsck with its first problem as the error, or else a volume that is lost or lacks
+// something.
 func (a Commands) checkRepository(ctx context.Context) error {
 	return a.WithFolder(ctx, func(r *repo.Repo) error {
 		f, err := r.Fsck(ctx)
@@ -170,7 +168,7 @@ func (a Commands) checkRepository(ctx context.Context) error {
 		p := f.Problems[0]
 		more := ""
 		if n := len(f.Problems) - 1; n > 0 {
-			more = fmt.Sprintf(", and %s", cli.Count(uint64(n), "other problem", ""))
+			more = fmt.Sprintf(", and %s", cli.Count(n, "other problem", ""))
 		}
 		return cli.Hinted("aergo fsck --repair", fmt.Errorf("%s: %s%s", filepath.Join(cli.RepositoryFolder, p.File), p.What, more))
 	})
@@ -180,7 +178,7 @@ func (a Commands) checkRepository(ctx context.Context) error {
 func volumeFault(all []contents.Volume) error {
 	for _, v := range all {
 		if !v.There {
-			return cli.Hinted("bring it back, or begin it anew in an empty folder: aergo store repair "+v.Place, fmt.Errorf("%w: %s is not there", contents.ErrVolume, v.Place))
+			return cli.Hinted("bring it back, or rebuild it in an empty folder: aergo store repair "+v.Place, fmt.Errorf("%w: %s is not there", contents.ErrVolume, v.Place))
 		}
 	}
 	for _, v := range all {

@@ -11,6 +11,7 @@ import (
 	"aergo/repo"
 )
 
+// ErasedJSON is what erase has removed.
 type ErasedJSON struct {
 	Tags   []string `json:"tags"` // the signed records
 	Values uint64   `json:"values"`
@@ -32,36 +33,35 @@ the reason replace the value. Its hash stays, and a short value can be guessed f
 change a leaked password anyway.`,
 		Example: "  aergo put accounts ada note='call back' && aergo commit -m 'No password here'\n  aergo erase accounts ada note --reason 'a password was pasted'",
 		Args:    cli.Wants(2, -1),
-		RunE: func(c *cobra.Command, args []string) error {
-			return a.erase(c.Context(), repo.EraseRequest{Table: args[0], Key: args[1], Fields: args[2:], Reason: reason})
-		},
+		RunE: a.InRepository(func(ctx context.Context, r repo.Door, args []string) error {
+			return a.erase(ctx, r, repo.EraseRequest{Table: args[0], Key: args[1], Fields: args[2:], Reason: reason})
+		}),
 	}
 	c.Flags().StringVar(&reason, "reason", "", "`TEXT` that replaces the value")
 	_ = c.MarkFlagRequired("reason")
 	return c
 }
 
-func (a Commands) erase(ctx context.Context, req repo.EraseRequest) error {
-	return a.WithRepository(ctx, func(r repo.Door) error {
-		e, err := r.Erase(ctx, req)
-		if err != nil {
-			return err
+func (a Commands) erase(ctx context.Context, r repo.Door, req repo.EraseRequest) error {
+	e, err := r.Erase(ctx, req)
+	if err != nil {
+		return err
+	}
+	if name, _, hasDot := strings.Cut(req.Table, "."); hasDot {
+		if _, err := r.Get(ctx, link.Table, name, ""); err == nil {
+			a.UI.Note("the proofs by which the row was quoted still have its values: calls are never changed")
 		}
-		if name, _, hasDot := strings.Cut(req.Table, "."); hasDot {
-			if _, err := r.Get(ctx, link.Table, name, ""); err == nil {
-				a.UI.Note("the proofs by which the row was quoted still have its values: calls are never changed")
-			}
-		}
-		out := ErasedJSON{[]string{}, e.Values, e.Blocks, e.Here}
-		for _, name := range e.Tags {
-			out.Tags = append(out.Tags, string(name))
-		}
-		if a.UI.JSON {
-			return a.UI.PrintJSON(out)
-		}
-		if err := a.UI.Printf("Erased %s from %s; tag %s says so\n", cli.Count(e.Values, "value", ""), cli.Count(e.Blocks, "block", ""), out.Tags[0]); err != nil || !e.Here {
-			return err
-		}
-		return a.UI.Printf("That is this clone alone: its network erases them when you type the command in the folder of a delegate\n")
-	})
+	}
+	out := ErasedJSON{[]string{}, e.Values, e.Blocks, e.Here}
+	for _, name := range e.Tags {
+		out.Tags = append(out.Tags, string(name))
+	}
+	if a.UI.JSON {
+		return a.UI.PrintJSON(out)
+	}
+	a.UI.Printf("Erased %s from %s; tag %s says so\n", cli.Count(e.Values, "value", ""), cli.Count(e.Blocks, "block", ""), out.Tags[0])
+	if e.Here {
+		a.UI.Printf("Only this clone is affected: to erase them in its network, run the command in the folder of a delegate\n")
+	}
+	return nil
 }

@@ -11,6 +11,7 @@ import (
 	"aergo/repo/backup"
 )
 
+// MendedJSON is the report of fsck --repair.
 type MendedJSON struct {
 	Done     []string `json:"done"`     // a line for each thing that was mended, or is lost
 	Received uint64   `json:"received"` // objects that came from remotes and backups
@@ -41,9 +42,7 @@ func (a Commands) repair(ctx context.Context, from []string) error {
 			err = a.UI.PrintJSON(MendedJSON{append([]string{}, m.Done...), m.Received, fsckShape(m.Left)})
 		} else {
 			for _, line := range m.Done {
-				if err := a.UI.Printf("%s\n", line); err != nil {
-					return err
-				}
+				a.UI.Printf("%s\n", line)
 			}
 			err = a.printFsck(m.Left)
 		}
@@ -54,7 +53,8 @@ func (a Commands) repair(ctx context.Context, from []string) error {
 	})
 }
 
-// mendSettings brings back a lost configuration, without which no repository can be opened. It returns a line for people if it did.
+// mendSettings brings back a lost configuration, without which no repository can be opened. It returns a line
+// for people if it did.
 func (a Commands) mendSettings(ctx context.Context, from []string) ([]string, error) {
 	path, err := a.Find()
 	if err != nil {

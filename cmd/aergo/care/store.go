@@ -77,10 +77,8 @@ func (a Commands) extendTo(ctx context.Context, typed string) error {
 	if err != nil {
 		return err
 	}
-	if a.UI.JSON {
-		return a.UI.PrintJSON(PlacesJSON{places})
-	}
-	return a.UI.Printf("The repository goes on in %s; it needs %s, too\n", to, strings.Join(places[:len(places)-1], " and "))
+	return a.UI.Result(PlacesJSON{places},
+		"The repository continues in %s; it still needs %s\n", to, strings.Join(places[:len(places)-1], " and "))
 }
 
 func (a Commands) checkStore(ctx context.Context, typed string) error {
@@ -92,9 +90,7 @@ func (a Commands) checkStore(ctx context.Context, typed string) error {
 	if err != nil {
 		return err
 	}
-	if a.UI.JSON {
-		return a.UI.PrintJSON(StoreJSON{Store: at.String(), Writers: done.Writers, Rounds: done.Rounds, Changes: done.Added, Requests: cost.Requests})
-	}
-	return a.UI.Printf("%s keeps its promises: in %d rounds one of %d writers has won, and of %d changes none is lost (%d requests)\n",
+	return a.UI.Result(StoreJSON{Store: at.String(), Writers: done.Writers, Rounds: done.Rounds, Changes: done.Added, Requests: cost.Requests},
+		"%s keeps its promises: in %d rounds one of %d writers has won, and of %d changes none is lost (%d requests)\n",
 		at, done.Rounds, done.Writers, done.Added, cost.Requests)
 }

@@ -63,9 +63,7 @@ func (a Commands) upgrade(ctx context.Context, req repo.UpgradeRequest) error {
 			lines = voteWords(u)
 		}
 		for _, line := range lines {
-			if err := a.UI.Printf("%s\n", ui.Clean(line)); err != nil {
-				return err
-			}
+			a.UI.Printf("%s\n", ui.Clean(line))
 		}
 		return nil
 	})
@@ -100,7 +98,7 @@ func voteWords(u repo.Upgraded) []string {
 		did, goes = "would vote", "That would be the last vote; nothing was changed"
 	}
 	if len(u.Missing) > 0 {
-		goes = "The network goes over when these have typed aergo upgrade, too: " + strings.Join(u.Missing, ", ")
+		goes = "The network upgrades once these have run aergo upgrade, too: " + strings.Join(u.Missing, ", ")
 	}
 	return []string{
 		fmt.Sprintf("%s %s for edition %d, in which %s", u.Voter, did, u.To, gainWords), goes,
@@ -116,7 +114,7 @@ func someOf(names []ref.Name) string {
 		words = append(words, string(name))
 	}
 	if len(names) > few {
-		return strings.Join(words, ", ") + " and " + cli.Number(uint64(len(names)-few)) + " more"
+		return strings.Join(words, ", ") + " and " + cli.Number(len(names)-few) + " more"
 	}
 	return strings.Join(words, ", ")
 }

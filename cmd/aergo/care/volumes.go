@@ -12,7 +12,7 @@ import (
 	"aergo/repo/folder"
 )
 
-// VolumeJSON is a place where what files hold lies.
+// VolumeJSON is a place where file contents are stored.
 type VolumeJSON struct {
 	Place   string `json:"place"`
 	There   bool   `json:"there"`
@@ -28,9 +28,9 @@ func (a Commands) volumes() *cobra.Command {
 		Use:   "volumes",
 		Short: "List the volumes that store file contents",
 		Args:  cli.Wants(0, 0),
-		RunE: func(c *cobra.Command, _ []string) error {
-			return a.WithRepository(c.Context(), func(r repo.Door) error { return a.listVolumes(c.Context(), r) })
-		},
+		RunE: a.InRepository(func(ctx context.Context, r repo.Door, _ []string) error {
+			return a.listVolumes(ctx, r)
+		}),
 	}
 }
 
@@ -41,12 +41,6 @@ func (a Commands) listVolumes(ctx context.Context, r repo.Door) error {
 	}
 	out := a.UI.Table(ui.Column{Title: "PLACE"}, ui.Column{Title: "OBJECTS", Right: true}, ui.Column{Title: "SIZE", Right: true}, ui.Column{Title: "STATE"})
 	for _, v := range all {
-		if a.UI.JSON {
-			if err := a.UI.PrintJSON(VolumeJSON{v.Place, v.There, v.Objects, v.Lacking, v.SizeBytes, v.Shared, v.Values}); err != nil {
-				return err
-			}
-			continue
-		}
 		state := "complete"
 		if v.Lacking > 0 {
 			state = "lacks " + cli.Count(v.Lacking, "object", "")
@@ -57,15 +51,14 @@ func (a Commands) listVolumes(ctx context.Context, r repo.Door) error {
 		if !v.There {
 			state = "not there"
 		}
-		out.Row(v.Place, cli.Number(v.Objects), ui.Bytes(int64(min(v.SizeBytes, 1<<62))), state)
+		shown := VolumeJSON{v.Place, v.There, v.Objects, v.Lacking, v.SizeBytes, v.Shared, v.Values}
+		out.Item(shown, v.Place, cli.Number(v.Objects), ui.Bytes(int64(min(v.SizeBytes, 1<<62))), state)
 	}
-	if a.UI.JSON {
-		return nil
+	out.Close()
+	if !a.UI.JSON && all[0].Values {
+		a.UI.Printf("Long values of tables are stored there, too\n")
 	}
-	if err := out.Close(); err != nil || !all[0].Values {
-		return err
-	}
-	return a.UI.Printf("Long values of tables lie there, too\n")
+	return nil
 }
 
 func (a Commands) moveValues() *cobra.Command {
@@ -95,7 +88,8 @@ Versions of aergo that lack this feature refuse the repository while its values 
 	}
 }
 
-// place returns the place that was typed: an absolute path, one in an object store with its server, or the repository's own folder.
+// place returns the place that was typed: an absolute path, one in an object store with its server, or the
+// repository's own folder.
 func (a Commands) place(typed string) (string, error) {
 	if typed == contents.OwnPlace {
 		return typed, nil

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"context"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -8,21 +9,59 @@ import (
 
 	"aergo/cmd/aergo/habit"
 	"aergo/cmd/aergo/ui"
+	"aergo/repo"
 )
 
-// Family is a command that only holds others.
+// Family returns a command that holds others. By itself it prints its help, unless it is given another RunE.
 func Family(use, short, long string, children ...*cobra.Command) *cobra.Command {
-	c := &cobra.Command{Use: use, Short: short, Long: long, Args: cobra.ArbitraryArgs, RunE: func(c *cobra.Command, args []string) error {
-		if len(args) > 0 {
-			return UnknownCommand(c, args[0])
-		}
-		return c.Help()
-	}}
+	c := &cobra.Command{Use: use, Short: short, Long: long, Args: WantsSubcommand}
+	c.RunE = func(c *cobra.Command, _ []string) error { return c.Help() }
 	c.AddCommand(children...)
 	return c
 }
 
-// Wants checks the number of arguments; most below 0 is any number.
+// WantsSubcommand refuses any argument as an unknown subcommand.
+func WantsSubcommand(c *cobra.Command, args []string) error {
+	if len(args) > 0 {
+		return UnknownCommand(c, args[0])
+	}
+	return nil
+}
+
+// Arg returns an optional argument, or "" if it is missing.
+func Arg(args []string, i int) string {
+	if i < len(args) {
+		return args[i]
+	}
+	return ""
+}
+
+// InRepository returns the RunE of a command that does all its work in the repository. A command that checks
+// its arguments first calls WithRepository afterwards, so that a usage error needs no repository.
+func (a *App) InRepository(fn func(ctx context.Context, r repo.Door, args []string) error) func(*cobra.Command, []string) error {
+	return func(c *cobra.Command, args []string) error {
+		return a.WithRepository(c.Context(), func(r repo.Door) error { return fn(c.Context(), r, args) })
+	}
+}
+
+// RevisionFlag adds the option --at, for which a shell completes revisions.
+func (a *App) RevisionFlag(c *cobra.Command, at *string, usage string) {
+	c.Flags().StringVar(at, "at", "", usage)
+	_ = c.RegisterFlagCompletionFunc("at", a.Complete(RevisionNames))
+}
+
+// AtUsage describes the option --at of a command that reads rows.
+const AtUsage = "as it was at `REV` (default: with what is pending)"
+
+// HostFlags adds the options that say where a daemon's root is.
+func HostFlags(config, root *string, to ...*cobra.Command) {
+	for _, c := range to {
+		c.Flags().StringVar(root, "root", "", "the daemon's root is `DIR`")
+		c.Flags().StringVar(config, "config", "", "read the daemon's settings in `FILE`")
+	}
+}
+
+// Wants checks the number of arguments. If most is negative there is no upper limit.
 func Wants(least, most int) cobra.PositionalArgs {
 	return func(c *cobra.Command, args []string) error {
 		hint := "usage: " + c.UseLine()
@@ -36,7 +75,7 @@ func Wants(least, most int) cobra.PositionalArgs {
 	}
 }
 
-// UnknownCommand is the error for a word that is no command, with the one that was
+// UnknownCommand is the error for an unknown command, with the one that was
 // probably meant.
 func UnknownCommand(parent *cobra.Command, word string) error {
 	var names []string
@@ -83,8 +122,8 @@ func unknownOption(err error) string {
 // exclusiveFlags is how cobra marks options that do not go together.
 const exclusiveFlags = "cobra_annotation_mutually_exclusive"
 
-// CheckFlags finds before cobra does, for errors of our own, that options are missing or do
-// not go together.
+// CheckFlags reports options that are missing or exclude each other. It runs before cobra's own check, whose
+// errors have no hint.
 func CheckFlags(c *cobra.Command) error {
 	var missing, clash []string
 	hint := "usage: " + c.UseLine()

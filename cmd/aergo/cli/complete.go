@@ -12,11 +12,11 @@ import (
 	"aergo/repo/ref"
 )
 
-// completer says what may stand at an argument's place; nil for nothing that is known.
+// completer lists the possible values of an argument. A nil completer offers none.
 type completer func(ctx context.Context, r repo.Door) []string
 
-// Complete makes a shell complete the arguments of a command, one completer for each place
-// and the last for all after it.
+// Complete makes a shell complete the arguments of a command, with one completer for each position. The last
+// one serves all further positions.
 func (a *App) Complete(places ...completer) cobra.CompletionFunc {
 	return func(c *cobra.Command, args []string, _ string) ([]string, cobra.ShellCompDirective) {
 		var words []string
@@ -31,6 +31,7 @@ func (a *App) Complete(places ...completer) cobra.CompletionFunc {
 	}
 }
 
+// BranchNames completes the names of branches.
 func BranchNames(ctx context.Context, r repo.Door) []string {
 	var names []string
 	all, _, _ := r.Branches(ctx)
@@ -40,6 +41,7 @@ func BranchNames(ctx context.Context, r repo.Door) []string {
 	return names
 }
 
+// TagNames completes the names of tags.
 func TagNames(ctx context.Context, r repo.Door) []string {
 	var names []string
 	all, _ := r.Tags(ctx)
@@ -49,10 +51,12 @@ func TagNames(ctx context.Context, r repo.Door) []string {
 	return names
 }
 
+// RevisionNames completes the names of branches and tags.
 func RevisionNames(ctx context.Context, r repo.Door) []string {
 	return append(BranchNames(ctx, r), TagNames(ctx, r)...)
 }
 
+// TableNames completes the names of tables.
 func TableNames(ctx context.Context, r repo.Door) []string {
 	var names []string
 	all, _ := r.Tables(ctx, "")
@@ -62,7 +66,7 @@ func TableNames(ctx context.Context, r repo.Door) []string {
 	return names
 }
 
-// MeantName adds the name that was probably meant to an error about one that is not there.
+// MeantName suggests a similar name as the hint of an error about an unknown revision or table.
 func MeantName(ctx context.Context, r repo.Door, name string, names completer, err error) error {
 	if !errors.Is(err, repo.ErrNoRevision) && !errors.Is(err, ref.ErrNotFound) && !errors.Is(err, repo.ErrNoTable) {
 		return err

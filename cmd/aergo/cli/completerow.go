@@ -15,14 +15,14 @@ import (
 	rowkey "aergo/repo/state/key"
 )
 
-// How long somebody at a shell waits for keys, and how many are of use.
+// How long a completion looks for keys, and how many it offers.
 const (
 	completionWait = 300 * time.Millisecond
 	completionKeys = 100
 )
 
-// CompleteRow makes a shell complete a table, a key in it, and as many fields of the row, with something behind them; below
-// 0 is any number.
+// CompleteRow makes a shell complete a table, a key in it, and up to so many fields of the row, each followed
+// by behind. If fields is negative there is no limit.
 func (a *App) CompleteRow(fields int, behind string) cobra.CompletionFunc {
 	return func(c *cobra.Command, args []string, begun string) ([]string, cobra.ShellCompDirective) {
 		var words []string
@@ -60,7 +60,7 @@ func isPlain(word string) bool {
 	})
 }
 
-// keysOf returns keys of a table that begin in a way, as far as they are found soon.
+// keysOf returns the keys of a table that have a prefix, as many as it finds within completionWait.
 func keysOf(ctx context.Context, r repo.Door, tableName, begun string) []string {
 	ctx, cancel := context.WithTimeout(ctx, completionWait)
 	defer cancel()

@@ -8,7 +8,8 @@ import (
 	"aergo/contract/value"
 )
 
-// CounterLines returns the lines of an answer that say whether edits of counters have added or written numbers.
+// CounterLines returns the lines of an answer that say whether edits of counters have added or written
+// numbers.
 func CounterLines(all table.Tallies) string {
 	var lines strings.Builder
 	for _, t := range all {

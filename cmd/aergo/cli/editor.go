@@ -16,12 +16,12 @@ const messageHelp = `
 # commits nothing.
 `
 
-// AsksMessage says whether there is somebody to write a message: on a terminal, or by an AERGO_EDITOR that was set for it.
+// AsksMessage says whether an editor can ask for a message: on a terminal, or if AERGO_EDITOR is set.
 func (a *App) AsksMessage() bool {
 	return a.UI.InIsTerminal && a.UI.IsTerminal || a.Env.Getenv("AERGO_EDITOR") != ""
 }
 
-// AskMessage has the user write a message in an editor: AERGO_EDITOR, VISUAL, EDITOR, or vi. An empty one is an error.
+// AskMessage asks for a message in an editor: AERGO_EDITOR, VISUAL, EDITOR, or vi. An empty one is an error.
 func (a *App) AskMessage(ctx context.Context) (string, error) {
 	f, err := os.CreateTemp("", "aergo-message-*.txt")
 	if err != nil {
@@ -29,10 +29,7 @@ func (a *App) AskMessage(ctx context.Context) (string, error) {
 	}
 	defer os.Remove(f.Name())
 	_, err = f.WriteString(messageHelp)
-	if closeErr := f.Close(); err == nil {
-		err = closeErr
-	}
-	if err != nil {
+	if err = cmp.Or(err, f.Close()); err != nil {
 		return "", err
 	}
 	editor := cmp.Or(a.Env.Getenv("AERGO_EDITOR"), a.Env.Getenv("VISUAL"), a.Env.Getenv("EDITOR"), "vi")

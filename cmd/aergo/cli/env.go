@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -59,14 +60,11 @@ func (a *App) WithRepository(ctx context.Context, fn func(r repo.Door) error) er
 	if err == nil && a.After != nil {
 		a.After(ctx, r)
 	}
-	if closeErr := r.Close(); err == nil {
-		err = closeErr
-	}
-	return err
+	return cmp.Or(err, r.Close())
 }
 
-// WithFolder runs fn on the folder of the repository itself, whether a daemon serves it or not, and even if it is
-// damaged. Others wait for it by the locks of the folder.
+// WithFolder runs fn on the folder of the repository itself, whether a daemon serves it or not, and even if
+// it is damaged. The folder's locks keep other processes out.
 func (a *App) WithFolder(ctx context.Context, fn func(r *repo.Repo) error) error {
 	path, err := a.Find()
 	if err != nil {
@@ -104,8 +102,8 @@ func (a *App) Stat(typed string) (os.FileInfo, error) {
 
 // Open opens a repository, the folder at a path.
 func (a *App) Open(ctx context.Context, path string, by local.User) (repo.Door, error) {
-	if a.Env.Arrive != nil {
-		a.Env.Arrive(path)
+	if a.Env.Open != nil {
+		return a.Env.Open(ctx, path, by)
 	}
 	return local.Open(ctx, path, by)
 }
@@ -139,7 +137,7 @@ func (a *App) Path(typed string) (string, error) {
 	return filepath.Join(base, typed), nil
 }
 
-// Options returns what a repository has to know that is not opened by its path. The caller calls
+// Options returns the options for a repository that the caller opens itself. The caller calls
 // done at the end.
 func (a *App) Options(repository string) (opts repo.Options, done func(), err error) {
 	user, done, err := a.User()
@@ -149,7 +147,7 @@ func (a *App) Options(repository string) (opts repo.Options, done func(), err er
 	return user.Options(repository), done, nil
 }
 
-// User is who runs the command, and is told on the terminal what there is to tell meanwhile. The
+// User returns the person who runs the command, with notes and progress going to the terminal. The
 // caller calls done at the end.
 func (a *App) User() (u local.User, done func(), err error) {
 	home, err := a.Home()
@@ -178,14 +176,24 @@ func (a *App) User() (u local.User, done func(), err error) {
 	return u, bars.Done, nil
 }
 
+// SilentUser is User without notes and progress, for work that does not own the terminal.
+func (a *App) SilentUser() (local.User, error) {
+	u, done, err := a.User()
+	if err != nil {
+		return u, err
+	}
+	done()
+	u.Waiting, u.Progress, u.Note, u.Detail = nil, nil, nil, nil
+	return u, nil
+}
+
 // User gives a user the variables, the clock, the randomness and the edition of the process.
 func (e Environment) User(u local.User) local.User {
 	u.Getenv, u.Clock, u.Random, u.Edition = e.Getenv, e.Clock, e.Random, e.Edition
 	return u
 }
 
-// Options returns what a repository, the folder at a path, has to know to act for whoever has called a
-// daemon.
+// Options returns the options with which the repository at a path acts for the caller of a daemon.
 func (e Environment) Options(caller rpc.Caller, path string, tell rpc.Notes) repo.Options {
 	return e.User(local.UserOf(caller, tell)).Options(path)
 }
@@ -228,11 +236,11 @@ type Environment struct {
 	Random     io.Reader        // nil is the system's
 	Memory     *Memory          // nil leaves the memory as it is
 	Edition    *uint64          // that new repositories begin with; nil is repo.NewEdition
-	// Arrive is called before a command knocks at a repository's door; nil in the program.
-	Arrive func(repository string)
+	// Open opens a repository in place of local.Open. It is nil in the program.
+	Open func(ctx context.Context, path string, by local.User) (repo.Door, error)
 }
 
-// Address is what is kept of a repository's place: an absolute path, or a URL as it is.
+// Address returns a repository's location as it is stored: an absolute path, or a URL as it is.
 func (a *App) Address(typed string) (string, error) {
 	if strings.HasPrefix(typed, folder.StoreScheme) {
 		at, err := folder.Store(typed, a.Env.Getenv)
@@ -244,8 +252,8 @@ func (a *App) Address(typed string) (string, error) {
 	return a.Path(typed)
 }
 
-// InNewRepository runs fn with the folder of the repository that dir is about to have, and as who the
-// user is there, who gets a key. It returns the folder; if fn fails, nothing is left of it.
+// InNewRepository makes the folder for a new repository in dir, and runs fn with it and the user's options.
+// The user gets a key if they have none. It returns the folder; if fn fails, nothing is left of it.
 func (a *App) InNewRepository(ctx context.Context, dir string, fn func(path string, opts repo.Options) error) (string, error) {
 	user, done, err := a.User()
 	if err != nil {
@@ -265,4 +273,15 @@ func (a *App) Input(name string) (io.ReadCloser, error) {
 		return nil, err
 	}
 	return os.Open(path)
+}
+
+// ReadInput reads a file that was named, or standard input for "-". It stops one byte after maxBytes, so that
+// the caller can tell an input that is too long.
+func (a *App) ReadInput(name string, maxBytes int64) ([]byte, error) {
+	in, err := a.Input(name)
+	if err != nil {
+		return nil, err
+	}
+	defer in.Close()
+	return io.ReadAll(io.LimitReader(in, maxBytes+1))
 }

@@ -3,6 +3,7 @@ package cli
 import (
 	"aergo/cmd/aergo/ui"
 	"aergo/contract/table"
+	"aergo/repo"
 	"aergo/repo/shape"
 )
 
@@ -12,7 +13,7 @@ const namedExceptions = 3
 // NoteExceptions says which values have gone into their columns as exceptions.
 func NoteExceptions(to *ui.Streams, list []table.Exceptions) {
 	for _, e := range list {
-		count := ui.Plural(int64(e.Count), "exception", "")
+		count := Count(e.Count, "exception", "")
 		to.Note("column %s of %s stays %s, and takes %s: %s", e.Column, e.Table, e.Type, count, shape.ExceptionWords(e, namedExceptions))
 	}
 }
@@ -20,7 +21,14 @@ func NoteExceptions(to *ui.Streams, list []table.Exceptions) {
 // NoteLeftOut says which exceptions a statement has not taken for values.
 func NoteLeftOut(to *ui.Streams, list []table.Exceptions) {
 	for _, e := range list {
-		count := ui.Plural(int64(e.Count), "exception", "")
+		count := Count(e.Count, "exception", "")
 		to.Note("left out %s in column %s of %s: %s", count, e.Column, e.Table, shape.ExceptionWords(e, namedExceptions))
+	}
+}
+
+// NoteGrown says which columns have changed their type to hold new values.
+func NoteGrown(to *ui.Streams, grown []repo.Grown) {
+	for _, g := range grown {
+		to.Note("column %s of %s is of type %s now, not %s", g.Column, g.Table, g.To, g.From)
 	}
 }

@@ -10,7 +10,7 @@ import (
 	"aergo/repo/key"
 )
 
-// verdict is what an error means to who ran the command.
+// verdict is what an error means to the user.
 type verdict struct {
 	Exit    problem.Exit
 	Problem ui.Problem
@@ -26,19 +26,15 @@ func Usagef(hint, format string, args ...any) error { return problem.Usagef(hint
 // Hinted gives an error a better hint than its kind has.
 func Hinted(hint string, err error) error { return problem.WithHint(hint, err) }
 
-// HintedAtLeast gives an error a hint if it has none of its own, as one from a server may have.
+// HintedAtLeast gives an error a hint, unless it has one already, as an error from a server may.
 func HintedAtLeast(hint string, err error) error {
-	var own interface {
-		error
-		Hint() string
-	}
-	if errors.As(err, &own) && own.Hint() != "" {
+	if problem.HintOf(err) != "" {
 		return err
 	}
 	return Hinted(hint, err)
 }
 
-// LacksKey says whether an error is that a key is not there to sign with.
+// LacksKey says whether an error is about a missing signing key.
 func LacksKey(err error) bool { return errors.Is(err, key.ErrNoKey) }
 
 // Classify turns an error into an exit code, a word for scripts and a hint, by the table of

@@ -21,7 +21,7 @@ import (
 	"aergo/repo/store"
 )
 
-// Who interrupts a command is told so in his words.
+// A user who interrupts a command reads "interrupted", not "context canceled".
 func TestInterruptionIsTold(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()

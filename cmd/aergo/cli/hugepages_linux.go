@@ -19,17 +19,18 @@ import (
 const (
 	// hugeBytes is how much of the heap gets huge pages.
 	hugeBytes = 512 << 20
-	// largeBytes is how much memory of its own a command has that works on much data; any has half of it.
+	// largeBytes is how much memory of its own a command has when it works on much data; every command has
+	// half as much.
 	largeBytes = 4 << 20
-	// firstLook is when its size is looked at first, lastLook how long later it is for the last time: whoever is small for some
-	// seconds is a server, and remains so.
+	// firstLook and lastLook are the first and the last pause between two checks of its size. A process that
+	// stays small for some seconds is a server, and will stay small.
 	firstLook, lastLook = 2 * time.Millisecond, 500 * time.Millisecond
 )
 
-// WatchMemory bounds the memory of a process that has become large, and asks for huge pages. In pages of 4 KiB a heap that
-// fills up within seconds costs a fault for each of them, and their addresses do not fit the processor's tables: on a virtual
-// machine that can be more than half of the time of a merge. Linux usually gives pages of 2 MiB to programs that ask for
-// them, and Go does not.
+// WatchMemory bounds the memory of a process that has become large, and asks for huge pages. In pages of 4
+// KiB a heap that fills up within seconds costs a fault for each of them, and their addresses do not fit the
+// processor's tables: on a virtual machine that can be more than half of the time of a merge. Linux usually
+// gives pages of 2 MiB to programs that ask for them, and Go does not.
 func WatchMemory() *Memory {
 	m := &Memory{}
 	m.large = sync.OnceFunc(func() {
@@ -49,7 +50,7 @@ func WatchMemory() *Memory {
 	return m
 }
 
-// ownBytes returns how much memory this process has that is no file's.
+// ownBytes returns how much memory this process has that is not mapped from files.
 func ownBytes() int {
 	sizes, err := os.ReadFile("/proc/self/statm")
 	fields := bytes.Fields(sizes)
@@ -61,7 +62,8 @@ func ownBytes() int {
 	return (resident - files) * os.Getpagesize()
 }
 
-// useHugePages makes the heap large once, without touching it, and marks that room: what comes later lies in it.
+// useHugePages makes the heap large once, without touching it, and marks that room: what comes later lies in
+// it.
 func (m *Memory) useHugePages() {
 	asks, err := os.ReadFile("/sys/kernel/mm/transparent_hugepage/enabled")
 	if err != nil || !bytes.Contains(asks, []byte("[madvise]")) || !mayReserve() {
@@ -79,8 +81,8 @@ func (m *Memory) useHugePages() {
 	debug.SetGCPercent(percent)
 }
 
-// mayReserve says whether memory that is not used counts for nothing: no limit is set, and the system promises more than
-// it has.
+// mayReserve says whether memory that is not used counts for nothing: no limit is set, and the system
+// promises more than it has.
 func mayReserve() bool {
 	var limit syscall.Rlimit
 	strict, err := os.ReadFile("/proc/sys/vm/overcommit_memory")

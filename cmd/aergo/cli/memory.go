@@ -13,16 +13,18 @@ import (
 
 // How far memory grows, in percent of what is in use, before it is collected. An import
 // holds much for long that has no pointers: collecting soon keeps it small, and takes some
-// 3 % more time than the usual pace. Merging and its like allocate much, keep most of it, and end within seconds:
-// collecting would find little. More memory than that costs more than it saves, since the system clears each page.
+// 3 % more time than the usual pace. Merging and its like allocate much, keep most of it, and end within
+// seconds: collecting would find little. More memory than that costs more than it saves, since the system
+// clears each page.
 const (
 	ThriftyGCPercent = 30
 	LavishGCPercent  = 250
 )
 
-// Memory is how this process uses its memory. The nil Memory is that of a program which decides itself, as tests are.
+// Memory is how this process uses its memory. A nil Memory is for programs that manage it themselves, such as
+// tests.
 type Memory struct {
-	pace      sync.Mutex   // held by who sets the pace of collection
+	pace      sync.Mutex   // held while setting the pace of collection
 	large     func()       // does once what is good for a process that needs much
 	largeFrom atomic.Int64 // at how many bytes it is called
 }
@@ -53,19 +55,19 @@ func (a *App) ExpectInput(in io.Reader) {
 	}
 }
 
-// largeInputBytes is from how much input on more memory is needed than any command has.
+// largeInputBytes is the size of input from which a command needs more memory than it starts with.
 const largeInputBytes = 32 << 10
 
 // largeServerBytes is how much memory a server has that is large from the start.
 const largeServerBytes = 24 << 20
 
-// steadyBytes is the heap at which a server's memory is collected for the first time, and later on, too, for as long as half
-// of it is enough for what is in use.
+// steadyBytes is the heap at which a server's memory is collected for the first time, and later on, too, for
+// as long as half of it is enough for what is in use.
 const steadyBytes = 32 << 20
 
-// CollectSteadily has a server's memory collected when it comes to steadyBytes, unless the user has set a pace. The usual pace
-// follows what is in use: that is little in the beginning, so memory would be collected all the time, and grow for as long as
-// caches fill.
+// CollectSteadily collects a server's garbage when its heap reaches steadyBytes, unless the user has set a
+// pace. The usual pace follows what is in use: that is little in the beginning, so memory would be collected
+// all the time, and grow for as long as caches fill.
 func (a *App) CollectSteadily() {
 	if m := a.Env.Memory; m != nil {
 		m.largeFrom.Store(largeServerBytes)
@@ -84,8 +86,9 @@ func (a *App) CollectSteadily() {
 	afterCollection(adapt)
 }
 
-// steadyPercent returns the pace at which a heap of which so much is in use is collected at steadyBytes. Go counts roots, which
-// are stacks and globals, to what may double, and lets any heap grow to 4 MiB at the usual pace.
+// steadyPercent returns the pace at which a heap of which so much is in use is collected at steadyBytes. Go
+// counts roots, which are stacks and globals, to what may double, and lets any heap grow to 4 MiB at the
+// usual pace.
 func steadyPercent(live, roots uint64) int {
 	const usual, most, step = 100, 100 * steadyBytes / (4 << 20), 20
 	if live >= steadyBytes/2 {
@@ -94,12 +97,12 @@ func steadyPercent(live, roots uint64) int {
 	return min(most, max(usual, int((steadyBytes-live)*100/max(live+roots, 1)/step*step)))
 }
 
-// roomyBytes is how much memory Go may use before it collects at any pace. With what it does not count, a process stays
-// below 512 MiB.
+// roomyBytes is how much memory Go may use before it collects at any pace. With what it does not count, a
+// process stays below 512 MiB.
 const roomyBytes = 424 << 20
 
-// boundMemory has memory collected, and given back, when it comes to roomyBytes, unless a limit is set. Whoever needs more
-// gets more: a limit that what is in use comes close to would have the process do nothing but collect.
+// boundMemory collects garbage, and gives memory back, when the process reaches roomyBytes, unless a limit is
+// set. The limit grows with the live heap: close to the limit, the process would do nothing but collect.
 func boundMemory() {
 	if debug.SetMemoryLimit(-1) != math.MaxInt64 {
 		return
@@ -114,8 +117,8 @@ func boundMemory() {
 	})
 }
 
-// limitFor returns the limit for a process that has so many bytes in use. One that needs more than roomyBytes anyway is
-// collected when it has grown by half, so that it does other things, too.
+// limitFor returns the limit for a process that has so many bytes in use. One that needs more than roomyBytes
+// anyway is collected when it has grown by half, so that it does other things, too.
 func limitFor(live uint64) int64 {
 	if live > roomyBytes {
 		return int64(live + live/2)

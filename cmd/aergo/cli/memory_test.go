@@ -10,7 +10,8 @@ import (
 	"aergo/internal/test/must"
 )
 
-// TestMemoryIsBounded wants a process to have a limit that leaves it room beside what it uses, and one that is set to stay.
+// TestMemoryIsBounded wants a process to have a limit that leaves it room beside what it uses, and one that
+// is set to stay.
 func TestMemoryIsBounded(t *testing.T) {
 	before := debug.SetMemoryLimit(1 << 30)
 	defer debug.SetMemoryLimit(before)
@@ -28,7 +29,8 @@ func TestMemoryIsBounded(t *testing.T) {
 	}
 }
 
-// TestSteadyPercent wants a heap to be collected at about steadyBytes, whatever part of the first half of it is in use.
+// TestSteadyPercent wants a heap to be collected at about steadyBytes, whatever part of the first half of it
+// is in use.
 func TestSteadyPercent(t *testing.T) {
 	const roots = 1 << 20
 	for live := uint64(5 << 20); live <= steadyBytes/2; live += 1 << 20 {

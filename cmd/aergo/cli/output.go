@@ -2,6 +2,7 @@ package cli
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -13,8 +14,8 @@ import (
 	"aergo/cmd/aergo/ui"
 )
 
-// WriteFile writes a file that appears whole or not at all. Of a link the target is written, and
-// what is no plain file, such as a pipe or a device, is written into and stays what it is.
+// WriteFile writes a file that appears whole or not at all. It follows symbolic links, and writes directly
+// into anything that is not a regular file, such as a pipe or a device.
 func WriteFile(path string, fn func(io.Writer) error) error {
 	info, err := os.Stat(path)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -45,22 +46,21 @@ func WriteFile(path string, fn func(io.Writer) error) error {
 	if err == nil {
 		err = temp.Sync()
 	}
-	if closeErr := temp.Close(); err == nil {
-		err = closeErr
-	}
+	err = cmp.Or(err, temp.Close())
 	if err == nil {
 		err = os.Rename(temp.Name(), path)
 	}
 	return err
 }
 
-// Replaceable says whether WriteFile may fail and be called again without a trace: not with a pipe or a device.
+// Replaceable says whether WriteFile may fail and be called again without a trace: not with a pipe or a
+// device.
 func Replaceable(path string) bool {
 	info, err := os.Stat(path)
 	return (err != nil || info.Mode().IsRegular()) && !isDescriptor(path)
 }
 
-// buffered has fn write to a file in large pieces.
+// buffered runs fn with a large buffer in front of a file.
 func buffered(f *os.File, fn func(io.Writer) error) error {
 	w := bufio.NewWriterSize(f, 1<<20)
 	if err := fn(w); err != nil {
@@ -76,14 +76,11 @@ func writeThrough(path string, fn func(io.Writer) error) error {
 		return err
 	}
 	err = buffered(f, fn)
-	if closeErr := f.Close(); err == nil {
-		err = closeErr
-	}
-	return err
+	return cmp.Or(err, f.Close())
 }
 
 // isDescriptor says whether a path names an open file of a process, as /dev/stdout does. Such a file
-// belongs to whoever has opened it. /dev/shm is a folder of ordinary files.
+// belongs to the process that opened it. /dev/shm is a folder of ordinary files.
 func isDescriptor(path string) bool {
 	return strings.HasPrefix(path, "/dev/") && !strings.HasPrefix(path, "/dev/shm/") || strings.HasPrefix(path, "/proc/")
 }
@@ -119,10 +116,7 @@ func (a *App) Paged(ctx context.Context, fn func() error) error {
 		return err
 	}
 	stop := a.UI.Page()
-	err := fn()
-	if stopErr := stop(); err == nil {
-		err = stopErr
-	}
+	err := cmp.Or(fn(), stop())
 	if errors.Is(err, ui.ErrPagerClosed) {
 		return nil
 	}

@@ -11,16 +11,16 @@ import (
 	"aergo/cmd/aergo/ui"
 )
 
-// importBytes returns how much memory an import takes at least: three times its file or, of a large one, whose rows lie in
-// a temporary file, 256 MiB and half of it.
+// importBytes returns how much memory an import takes at least: three times its file or, of a large one,
+// whose rows lie in a temporary file, 256 MiB and half of it.
 func importBytes(fileBytes int64) int64 { return min(3*fileBytes, 256<<20+fileBytes/2) }
 
-// reservedBytes is what Go reserves of a process's addresses, 64 MiB at a time, before it needs them. They count where
-// addresses are limited, as do those of the file, which is mapped.
+// reservedBytes is what Go reserves of a process's addresses, 64 MiB at a time, before it needs them. They
+// count where addresses are limited, as do those of the file, which is mapped.
 const reservedBytes = 128 << 20
 
-// FitsMemory fails with ENOMEM if files of so many bytes are too large to be imported in the memory that is free. What
-// runs out of memory later ends without a word of what to do about it.
+// FitsMemory fails with ENOMEM if files of so many bytes are too large to be imported in the memory that is
+// free. Running out of memory later would end the process without any advice.
 func FitsMemory(fileBytes int64) error {
 	needed, free := importBytes(fileBytes), memoryFree("/")
 	if addresses := addressesFree("/"); addresses < math.MaxInt64 {
@@ -32,8 +32,8 @@ func FitsMemory(fileBytes int64) error {
 	return fmt.Errorf("the file has %s, an import of it takes at least %s of memory, and %s are free: %w", ui.Bytes(fileBytes), ui.Bytes(needed), ui.Bytes(free), syscall.ENOMEM)
 }
 
-// memoryFree returns how many bytes this process may still take, by what Linux says below a folder about the machine and
-// the group of processes. Where it says nothing there is no bound.
+// memoryFree returns how many bytes this process may still take, by what Linux says below a folder about the
+// machine and the group of processes. Where it says nothing there is no bound.
 func memoryFree(root string) int64 {
 	read := func(name string) string { return readText(root + name) }
 	free := int64(math.MaxInt64)
@@ -50,7 +50,8 @@ func memoryFree(root string) int64 {
 	return free
 }
 
-// addressesFree returns how many further addresses this process may have, as ulimit -v says it: memoryFree for them.
+// addressesFree returns how many further addresses this process may have, as ulimit -v says it: memoryFree
+// for them.
 func addressesFree(root string) int64 {
 	_, line, _ := strings.Cut(readText(root+"proc/self/limits"), "Max address space")
 	if limit := strings.Fields(line); len(limit) > 0 {

@@ -17,18 +17,7 @@ type InitialisedJSON struct {
 	Block  object.Hash `json:"block"`
 }
 
-// PreparedJSON is what commands that change rows add to the pool.
-type PreparedJSON = shape.Prepared
-
-func PreparedShape(p repo.Prepared) PreparedJSON { return shape.OfPrepared(p) }
-
-// NoteGrown says which columns have got another type.
-func (a *App) NoteGrown(grown []repo.Grown) {
-	for _, g := range grown {
-		a.UI.Note("column %s of %s is of type %s now, not %s", g.Column, g.Table, g.To, g.From)
-	}
-}
-
+// CommittedJSON is a block that a command has made.
 type CommittedJSON struct {
 	Block        object.Hash `json:"block"`
 	Batch        object.Hash `json:"batch"`
@@ -43,6 +32,7 @@ func CommittedShape(done repo.Committed) CommittedJSON {
 	return CommittedJSON{done.Block, done.Batch, done.Transactions, string(done.Branch), done.Height, shape.OfExclusions(done.Excluded)}
 }
 
+// ClonedJSON is a new clone.
 type ClonedJSON struct {
 	InitialisedJSON
 	Height   uint64       `json:"height"`

@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// ShellWord is an argument as it has to be typed.
+// ShellWord quotes an argument for a shell, if it needs that.
 func ShellWord(word string) string {
 	if regexp.MustCompile(`^[\pL\pN_./:@%+,=-]+$`).MatchString(word) {
 		return word

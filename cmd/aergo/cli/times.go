@@ -14,11 +14,15 @@ func (a *App) Now() time.Time {
 	return time.Now()
 }
 
-// ParseTime reads a point in time as people type it; a day or a month is its beginning.
-func ParseTime(text string, now time.Time) (time.Time, error) {
-	span, ok := dates.Parse(text, now)
+// ParseTime reads a point in time as people type it. A day or a month stands for its beginning, and an empty
+// text for the zero time.
+func (a *App) ParseTime(text string) (time.Time, error) {
+	if text == "" {
+		return time.Time{}, nil
+	}
+	span, ok := dates.Parse(text, a.Now())
 	if !ok {
-		return time.Time{}, Usagef("write it as in "+dates.Example, "%q is no time", text)
+		return time.Time{}, Usagef("write it as in "+dates.Example, "%q is not a time", text)
 	}
 	return span.First, nil
 }

@@ -37,7 +37,7 @@ func versionOf(info *debug.BuildInfo) string {
 	return nextVersion + "-dev" + when + commit + changed
 }
 
-// digit has strings.Map keep digits alone.
+// digit makes strings.Map keep only digits.
 func digit(r rune) rune {
 	if r < '0' || r > '9' {
 		return -1

@@ -2,8 +2,6 @@ package cli
 
 import (
 	"fmt"
-	"maps"
-	"slices"
 	"strings"
 	"time"
 
@@ -12,26 +10,32 @@ import (
 	"aergo/contract/value"
 	"aergo/repo"
 	"aergo/repo/object"
-	"aergo/repo/ref"
 	rowkey "aergo/repo/state/key"
 	"aergo/repo/words"
 )
 
-// Count returns a number with its word: count(2, "batch", "batches") is "2 batches".
-func Count(n uint64, one, many string) string { return ui.Plural(int64(min(n, 1<<62)), one, many) }
+// Count returns a number with its noun: Count(2, "batch", "batches") is "2 batches". An empty plural is the
+// singular with an s.
+func Count[N int | uint64](n N, one, many string) string {
+	return words.Count(int64(min(uint64(n), 1<<62)), one, many)
+}
 
+// Transactions is Count for transactions.
 func Transactions(n uint64) string { return Count(n, "transaction", "") }
 
-func Number(n uint64) string { return ui.Count(int64(min(n, 1<<62))) }
+// Number returns a count with separators: "1,000".
+func Number[N int | uint64](n N) string { return words.Number(int64(min(uint64(n), 1<<62))) }
 
 // RowName is a row as people write it: accounts/ada.
 func RowName(table string, key []rowkey.Component) string { return table + "/" + format.FormatKey(key) }
 
+// Plain returns an encoded value as text, without escapes.
 func Plain(enc []byte) string { return string(value.AppendPlain(nil, enc)) }
 
 // When is a time in the user's own zone.
 func When(t time.Time) string { return t.Local().Format("2006-01-02 15:04") }
 
+// FirstLine returns the subject of a message.
 func FirstLine(message string) string { return words.FirstLine(message) }
 
 // Who is an identity for people: the name, and enough of the key to tell namesakes apart.
@@ -42,7 +46,7 @@ const ExclusionRowsMax = 20
 
 // PrintExclusions writes a table of transactions that were left out, at most limit of them
 // if limit is above 0, and says how many more there are.
-func PrintExclusions(s *ui.Streams, list []repo.Exclusion, limit int) error {
+func PrintExclusions(s *ui.Streams, list []repo.Exclusion, limit int) {
 	t := s.Table(ui.Column{Title: "TX"}, ui.Column{Title: "REASON"}, ui.Column{Title: "TABLE"}, ui.Column{Title: "KEY"}, ui.Column{Title: "FIELD"})
 	for i, x := range list {
 		if limit > 0 && i == limit {
@@ -54,13 +58,10 @@ func PrintExclusions(s *ui.Streams, list []repo.Exclusion, limit int) error {
 		}
 		t.Row(x.Transaction.String(), ReasonText(x), x.Table, key, x.Field)
 	}
-	if err := t.Close(); err != nil {
-		return err
-	}
+	t.Close()
 	if more := len(list) - limit; limit > 0 && more > 0 {
-		s.Note("and %s more", Number(uint64(more)))
+		s.Note("and %s more", Number(more))
 	}
-	return nil
 }
 
 // ReasonText is why a transaction was left out, whether that is about a part of it, and whether
@@ -79,15 +80,6 @@ func ReasonText(x repo.Exclusion) string {
 	return text
 }
 
-func SortedNames[V any](m map[ref.Name]V) []ref.Name { return slices.Sorted(maps.Keys(m)) }
-
-func NonEmpty(s, otherwise string) string {
-	if s == "" {
-		return otherwise
-	}
-	return s
-}
-
 // InFile names the file that an error is about.
 func InFile(name string, err error) error {
 	if name == "-" {
@@ -97,10 +89,9 @@ func InFile(name string, err error) error {
 }
 
 // PrintSigned prints what somebody signed, with the message below.
-func (a *App) PrintSigned(what string, by object.Identity, at time.Time, message string) error {
-	var text strings.Builder
+func (a *App) PrintSigned(what string, by object.Identity, at time.Time, message string) {
+	a.UI.Printf("\n%s by %s, %s\n", what, ui.Clean(Who(by)), When(at))
 	for line := range strings.Lines(message) {
-		text.WriteString("    " + ui.Clean(strings.TrimRight(line, "\r\n")) + "\n")
+		a.UI.Printf("    %s\n", ui.Clean(strings.TrimRight(line, "\r\n")))
 	}
-	return a.UI.Printf("\n%s by %s, %s\n%s", what, ui.Clean(Who(by)), When(at), text.String())
 }

@@ -43,10 +43,9 @@ type FILE write @PATH: the file's content is stored, and travels with the call.`
 	c.Flags().BoolVar(&req.Record, "record", false, "make it pending even if it writes nothing, so that its answer can be proved")
 	c.Flags().BoolVar(&quotes, "quote", false, "first quote the rows of linked ledgers that it needs")
 	c.Flags().Uint64Var(&req.Steps, "steps", 0, "how many `STEPS` it may take")
-	c.Flags().StringVar(&req.At, "at", "", "run as of `REV`; only with --dry-run, or for a function that writes nothing")
+	a.RevisionFlag(c, &req.At, "run as of `REV`; only with --dry-run, or for a function that writes nothing")
 	c.MarkFlagsMutuallyExclusive("quote", "dry-run")
 	c.MarkFlagsMutuallyExclusive("quote", "at")
-	_ = c.RegisterFlagCompletionFunc("at", a.Complete(cli.RevisionNames))
 	return c
 }
 
@@ -77,38 +76,38 @@ func (a Commands) call(ctx context.Context, req repo.CallRequest, quotes bool) e
 		if err != nil {
 			return err
 		}
-		if a.UI.JSON {
-			return a.UI.PrintJSON(shape.OfCalled(done))
-		}
-		if done.IsAnswer && !req.DryRun {
-			return a.UI.Printf("%s\n", ui.Clean(cli.Plain(done.Result)))
-		}
-		name, returns := ui.Clean(req.Contract+"."+req.Function), ""
-		if value.KindOf(done.Result) != value.KindNull {
-			returns = ": it returns " + ui.Clean(cli.Plain(done.Result))
-		}
-		if req.DryRun {
-			err = a.UI.Printf("%s would be called%s\n", name, returns)
-		} else {
-			err = a.UI.Printf("Called %s on %s, %s pending%s\n", name, done.Branch, cli.Number(done.Pending), returns)
-		}
-		for _, e := range done.Events {
-			if err == nil {
-				err = a.UI.Printf("%s\n", cli.EventLine(e))
-			}
-		}
-		if req.DryRun || a.UI.Verbose {
-			for _, d := range done.Changes {
-				if err == nil {
-					err = tables.Of(a.App).PrintDifference(d)
-				}
-			}
-		}
-		if err != nil {
-			return err
-		}
-		return a.printTrace(done)
+		return a.printCalled(req, done)
 	})
+}
+
+// printCalled prints the answer of a call, or what it has done or would do.
+func (a Commands) printCalled(req repo.CallRequest, done repo.Called) error {
+	if a.UI.JSON || done.IsAnswer && !req.DryRun {
+		return a.UI.Result(shape.OfCalled(done), "%s\n", ui.Clean(cli.Plain(done.Result)))
+	}
+
+	name, returns := ui.Clean(req.Contract+"."+req.Function), ""
+	if value.KindOf(done.Result) != value.KindNull {
+		returns = ": it returns " + ui.Clean(cli.Plain(done.Result))
+	}
+	if req.DryRun {
+		a.UI.Printf("%s would be called%s\n", name, returns)
+	} else {
+		a.UI.Printf("Called %s on %s, %s pending%s\n", name, done.Branch, cli.Number(done.Pending), returns)
+	}
+
+	for _, e := range done.Events {
+		a.UI.Printf("%s\n", cli.EventLine(e))
+	}
+	if req.DryRun || a.UI.Verbose {
+		for _, d := range done.Changes {
+			if err := tables.Of(a.App).PrintDifference(d); err != nil {
+				return err
+			}
+		}
+	}
+	a.printTrace(done)
+	return nil
 }
 
 func errPast() error {

@@ -1,6 +1,7 @@
 package contracts
 
 import (
+	"context"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -19,26 +20,25 @@ the repository, in TypeScript for those that read it over HTTP. A client that wa
 another version of a function is told so.`,
 		Example: "  aergo contract client bank --lang go > bank/bank.go\n  aergo contract client bank --lang ts > bank.ts",
 		Args:    cli.Wants(1, 1),
-		RunE: func(c *cobra.Command, args []string) error {
-			return a.WithRepository(c.Context(), func(r repo.Door) error {
-				found, err := r.Contract(c.Context(), args[0], at)
-				if err != nil {
-					return err
-				}
-				p, err := found.Describe()
-				if err != nil {
-					return cli.Usagef("aergo contract list shows the contracts and their kinds", "contract %s has rules for merges, and no functions to call", args[0])
-				}
-				text, ok := clients.Write(clients.Contract{Name: found.Name, Hash: found.Hash.String(), Program: p}, language)
-				if !ok {
-					return cli.Usagef("write --lang "+strings.Join(clients.Languages(), " or --lang "), "no client is written in %q", language)
-				}
-				return a.UI.Printf("%s", text)
-			})
-		},
+		RunE: a.InRepository(func(ctx context.Context, r repo.Door, args []string) error {
+			found, err := r.Contract(ctx, args[0], at)
+			if err != nil {
+				return err
+			}
+			p, err := found.Describe()
+			if err != nil {
+				return cli.Usagef("aergo contract list shows the contracts and their kinds", "contract %s has rules for merges, and no functions to call", args[0])
+			}
+			text, ok := clients.Write(clients.Contract{Name: found.Name, Hash: found.Hash.String(), Program: p}, language)
+			if !ok {
+				return cli.Usagef("write --lang "+strings.Join(clients.Languages(), " or --lang "), "no client is written in %q", language)
+			}
+			a.UI.Printf("%s", text)
+			return nil
+		}),
 	}
 	c.Flags().StringVar(&language, "lang", "", "`LANGUAGE` of the client: go or ts")
-	c.Flags().StringVar(&at, "at", "", "as of `REV`")
+	a.RevisionFlag(c, &at, "as of `REV`")
 	_ = c.RegisterFlagCompletionFunc("lang", cobra.FixedCompletions(clients.Languages(), cobra.ShellCompDirectiveNoFileComp))
 	return c
 }

@@ -11,15 +11,16 @@ import (
 	"aergo/contract/languages"
 	"aergo/contract/table"
 	"aergo/repo"
+	"aergo/repo/shape"
 )
 
 // closing returns the command that closes a contract, or the one that opens it again.
 func (a Commands) closing(closed bool) *cobra.Command {
 	c := &cobra.Command{
 		Use: "open NAME", Short: "Let every writer change a contract again", Args: cli.Wants(1, 1),
-		RunE: func(c *cobra.Command, args []string) error {
-			return a.WithRepository(c.Context(), func(r repo.Door) error { return a.close(c.Context(), r, args[0], closed) })
-		},
+		RunE: a.InRepository(func(ctx context.Context, r repo.Door, args []string) error {
+			return a.close(ctx, r, args[0], closed)
+		}),
 	}
 	if closed {
 		c.Use, c.Short = "close NAME", "Let only administrators change a contract, so that closed ones may call it"
@@ -36,7 +37,7 @@ func (a Commands) close(ctx context.Context, r repo.Door, name string, closed bo
 		return cli.Usagef("aergo contract list shows the contracts and their kinds", "contract %s has rules for merges, which a branch takes for good", name)
 	}
 	if c.Language == languages.First {
-		return cli.Usagef("aergo contract set stores it in the second, after aergo upgrade if that is due", "contract %s is in the first edition of the language", name)
+		return cli.Usagef("aergo contract set stores it in the second edition; the repository may need aergo upgrade first", "contract %s is in the first edition of the language", name)
 	}
 
 	p, err := r.Apply(ctx, "contract", [][]table.Spec{{c.Closing(closed)}})
@@ -44,7 +45,7 @@ func (a Commands) close(ctx context.Context, r repo.Door, name string, closed bo
 		return err
 	}
 	if a.UI.JSON {
-		return a.UI.PrintJSON(cli.PreparedShape(p))
+		return a.UI.PrintJSON(shape.OfPrepared(p))
 	}
 	if c, err = r.Contract(ctx, name, ""); err != nil {
 		return err
@@ -57,7 +58,8 @@ func (a Commands) close(ctx context.Context, r repo.Door, name string, closed bo
 	if c.Closed && !closed {
 		a.UI.Note("it has closed tables: set a version of it without CLOSED")
 	}
-	return a.UI.Printf("Contract %s is %s on %s, %s pending\n", ui.Clean(name), is, p.Branch, cli.Number(p.Pending))
+	a.UI.Printf("Contract %s is %s on %s, %s pending\n", ui.Clean(name), is, p.Branch, cli.Number(p.Pending))
+	return nil
 }
 
 // kindOf returns what a list says of a contract.

@@ -44,8 +44,7 @@ A branch takes its resolver when it is made, for good: aergo branch NAME --merge
 	}
 	show.Flags().BoolVar(&raw, "raw", false, "write the file that was set, byte for byte")
 	for _, sub := range []*cobra.Command{list, show} {
-		sub.Flags().StringVar(&at, "at", "", "as of `REV`")
-		_ = sub.RegisterFlagCompletionFunc("at", a.Complete(cli.RevisionNames))
+		a.RevisionFlag(sub, &at, "as of `REV`")
 	}
 	set := &cobra.Command{
 		Use: "set NAME FILE [MESSAGE]", Short: "Store a contract under a name, if it is sound and its cases hold", Args: cli.Wants(2, 3),
@@ -55,7 +54,7 @@ The file may be a WebAssembly module with CosmWasm's interface. Its instantiate 
 the contract is new, and its migrate if it replaces another module. Without one they get {}.`,
 		Example: "  aergo contract set bank bank.sql\n  aergo contract set counter counter.wasm '{\"count\":0}'",
 		RunE: func(c *cobra.Command, args []string) error {
-			return a.setContract(c.Context(), args[0], args[1], strings.Join(args[2:], ""))
+			return a.setContract(c.Context(), args[0], args[1], cli.Arg(args, 2))
 		},
 	}
 	c.AddCommand(list, show, a.new(), set, a.test(), a.client(), a.contractInterface(), a.closing(true), a.closing(false))
@@ -68,10 +67,7 @@ func (a Commands) listContracts(ctx context.Context, at string) error {
 		found := false
 		err := r.Contracts(ctx, at, func(c repo.Contract) error {
 			found = true
-			if a.UI.JSON {
-				return a.UI.PrintJSON(shape.OfContract(c))
-			}
-			t.Row(c.Name, c.Hash.Short(), cli.Count(uint64(len(c.Source)), "byte", ""), kindOf(c))
+			t.Item(shape.OfContract(c), c.Name, c.Hash.Short(), cli.Count(len(c.Source), "byte", ""), kindOf(c))
 			return nil
 		})
 		if err != nil {
@@ -80,7 +76,8 @@ func (a Commands) listContracts(ctx context.Context, at string) error {
 		if !found {
 			a.UI.Note("there are no contracts: aergo contract set NAME FILE")
 		}
-		return t.Close()
+		t.Close()
+		return nil
 	})
 }
 
@@ -94,13 +91,13 @@ func (a Commands) showContract(ctx context.Context, name, at string, raw bool) e
 			return a.UI.PrintJSON(shape.OfSource(c))
 		}
 		if raw {
-			return a.UI.Printf("%s", c.Source)
+			a.UI.Printf("%s", c.Source)
+			return nil
 		}
-		var b strings.Builder
 		for line := range strings.Lines(c.Text()) {
-			b.WriteString(ui.Clean(strings.ReplaceAll(strings.TrimRight(line, "\r\n"), "\t", "  ")) + "\n")
+			a.UI.Printf("%s\n", ui.Clean(strings.ReplaceAll(strings.TrimRight(line, "\r\n"), "\t", "  ")))
 		}
-		return a.UI.Printf("%s", b.String())
+		return nil
 	})
 }
 
@@ -126,12 +123,9 @@ func (a Commands) setContract(ctx context.Context, name, file, message string) e
 		if err := a.noteClosed(ctx, r, name, before); err != nil {
 			return err
 		}
-		if a.UI.JSON {
-			return a.UI.PrintJSON(cli.PreparedShape(p))
-		}
 		if p.Transactions == 0 {
-			return a.UI.Printf("Contract %s is unchanged\n", ui.Clean(name))
+			return a.UI.Result(shape.OfPrepared(p), "Contract %s is unchanged\n", ui.Clean(name))
 		}
-		return a.UI.Printf("Contract %s set on %s, %s pending: aergo commit\n", ui.Clean(name), p.Branch, cli.Number(p.Pending))
+		return a.UI.Result(shape.OfPrepared(p), "Contract %s set on %s, %s pending: aergo commit\n", ui.Clean(name), p.Branch, cli.Number(p.Pending))
 	})
 }

@@ -10,8 +10,8 @@ import (
 	"aergo/repo/object"
 )
 
-// storeFiles stores what the words @PATH name that stand for parameters of type file, and puts the files'
-// names in their places. A dry run stores nothing.
+// storeFiles stores the file of each argument @PATH for a parameter of type file, and replaces the argument
+// by the file's reference. A dry run stores nothing.
 func (a Commands) storeFiles(ctx context.Context, r repo.Door, req *repo.CallRequest) error {
 	if !slices.ContainsFunc(req.Words, func(word string) bool { return strings.HasPrefix(word, "@") }) {
 		return nil

@@ -1,8 +1,8 @@
 package contracts
 
 import (
+	"context"
 	"encoding/json"
-	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -19,18 +19,15 @@ func (a Commands) contractInterface() *cobra.Command {
 call with their comments, and its events. With --json it is one line.`,
 		Example: "  aergo contract interface bank > bank.json",
 		Args:    cli.Wants(1, 1),
-		RunE: func(c *cobra.Command, args []string) error {
-			return a.WithRepository(c.Context(), func(r repo.Door) error {
-				found, err := r.Contract(c.Context(), args[0], at)
-				if err != nil {
-					return err
-				}
-				return a.printInterface(found)
-			})
-		},
+		RunE: a.InRepository(func(ctx context.Context, r repo.Door, args []string) error {
+			found, err := r.Contract(ctx, args[0], at)
+			if err != nil {
+				return err
+			}
+			return a.printInterface(found)
+		}),
 	}
-	c.Flags().StringVar(&at, "at", "", "as of `REV`")
-	_ = c.RegisterFlagCompletionFunc("at", a.Complete(cli.RevisionNames))
+	a.RevisionFlag(c, &at, "as of `REV`")
 	return c
 }
 
@@ -43,12 +40,8 @@ func (a Commands) printInterface(c repo.Contract) error {
 		return a.UI.PrintJSON(offered)
 	}
 
-	var text strings.Builder
-	enc := json.NewEncoder(&text)
+	enc := json.NewEncoder(a.UI.Out)
 	enc.SetEscapeHTML(false)
 	enc.SetIndent("", "  ")
-	if err := enc.Encode(offered); err != nil {
-		return err
-	}
-	return a.UI.Printf("%s", text.String())
+	return enc.Encode(offered)
 }

@@ -21,13 +21,13 @@ type WrittenJSON struct {
 func (a Commands) new() *cobra.Command {
 	var template string
 	c := &cobra.Command{
-		Use: "new NAME", Short: "Write NAME.sql, a contract to begin with", Args: cli.Wants(1, 1),
+		Use: "new NAME", Short: "Write NAME.sql, a contract to start from", Args: cli.Wants(1, 1),
 		Example: "  aergo contract new shop\n  aergo contract new coin --template token",
 		RunE: func(_ *cobra.Command, args []string) error {
 			return a.writeContract(strings.TrimSuffix(args[0], ".sql"), template)
 		},
 	}
-	c.Flags().StringVar(&template, "template", templates.Starter, "`TEMPLATE` to begin with: token, items, registry, escrow, signers, auction, orderbook, oracle, locks, bridges, election or council")
+	c.Flags().StringVar(&template, "template", templates.Starter, "`TEMPLATE` to start from: token, items, registry, escrow, signers, auction, orderbook, oracle, locks, bridges, election or council")
 	_ = c.RegisterFlagCompletionFunc("template", func(*cobra.Command, []string, string) ([]string, cobra.ShellCompDirective) {
 		return templates.Names(), cobra.ShellCompDirectiveNoFileComp
 	})
@@ -56,8 +56,5 @@ func (a Commands) writeContract(name, template string) error {
 		return err
 	}
 
-	if a.UI.JSON {
-		return a.UI.PrintJSON(WrittenJSON{path})
-	}
-	return a.UI.Printf("Wrote %s.sql: aergo contract test %s.sql\n", name, name)
+	return a.UI.Result(WrittenJSON{path}, "Wrote %s.sql: aergo contract test %s.sql\n", name, name)
 }

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"aergo/cmd/aergo/cli"
 	"aergo/contract/script/include"
 	"aergo/contract/sql"
 	"aergo/contract/wasm"
@@ -25,7 +26,7 @@ func (a Commands) readSource(file string) (include.Source, error) {
 		return include.Source{Text: string(text)}, nil
 	}
 	if hint := moduleHint(file); hint != "" {
-		return include.Source{}, noModule{unsound{fmt.Errorf("%s is no WebAssembly module in the binary format", file)}, hint}
+		return include.Source{}, cli.Hinted(hint, unsound{fmt.Errorf("%s is not a WebAssembly module in the binary format", file)})
 	}
 
 	source, err := include.Expand(filepath.Base(file), string(text), func(path string) ([]byte, error) {
@@ -42,13 +43,14 @@ func (a Commands) readSource(file string) (include.Source, error) {
 	return source, nil
 }
 
-// unsound says that a source is no contract.
+// unsound says that a source is not a valid contract.
 type unsound struct{ error }
 
 func (e unsound) Error() string   { return "contract: " + e.error.Error() }
 func (e unsound) Unwrap() []error { return []error{e.error, sql.ErrProgram} }
 
-// moduleHint says how to come to a module from a file whose name promises one, and nothing for other names.
+// moduleHint says how to get a binary module from a file whose name suggests WebAssembly. It is empty for
+// other names.
 func moduleHint(file string) string {
 	switch {
 	case strings.HasSuffix(file, ".wasm"):
@@ -60,15 +62,6 @@ func moduleHint(file string) string {
 	}
 	return ""
 }
-
-// noModule says that a file is meant to be a module, and is none.
-type noModule struct {
-	unsound
-	hint string
-}
-
-// Hint says what to type.
-func (e noModule) Hint() string { return e.hint }
 
 // readRules reads a file, or standard input if it is -, as far as rules or a module may go.
 func (a Commands) readRules(file string) ([]byte, error) {

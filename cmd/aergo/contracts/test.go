@@ -33,8 +33,8 @@ func (a Commands) test() *cobra.Command {
 	c := &cobra.Command{
 		Use: "test FILE", Short: "Check a contract, and try the cases in its comments",
 		Long: `Check a contract without storing it, and try the cases in its comments. They reach the other
-contracts of the repository, with empty tables. It tells the steps of each call, the lines that no
-case reaches, and what is probably a mistake.
+contracts of the repository, with empty tables. It reports the steps of each call, the lines that no
+case reaches, and likely mistakes.
 
   -- given: accounts {"id":"a","balance":100}
   -- case: pay('a', -500) by ada  refuses balance >= 0
@@ -99,7 +99,7 @@ func (a Commands) testContract(ctx context.Context, file string, with []string) 
 }
 
 func (a Commands) printTested(source include.Source, tested contracts.Tested) error {
-	var count, wrong uint64
+	wrong := 0
 	hasSteps := slices.ContainsFunc(tested.Tried, func(c cases.Tried) bool { return c.IsCall }) // a resolver has none
 	columns := []ui.Column{{}, {}, {}}
 	if hasSteps {
@@ -114,32 +114,23 @@ func (a Commands) printTested(source include.Source, tested contracts.Tested) er
 			wrong++
 		}
 		if c.IsCall {
-			steps = cli.Count(uint64(c.Steps), "step", "")
+			steps = cli.Count(c.Steps, "step", "")
 		}
-		count++
 
-		if a.UI.JSON {
-			old := contracts.Plain(c)
-			if err := a.UI.PrintJSON(TriedJSON{c.Line, c.Case, old.Want, old.Got, c.Holds, c.Steps}); err != nil {
-				return err
-			}
-			continue
-		}
 		row := []string{ui.Clean(source.Place(c.Line)), ui.Clean(strings.TrimSpace(c.Case + "  " + c.Want)), ui.Clean(word)}
 		if hasSteps {
 			row = slices.Insert(row, 2, steps)
 		}
-		t.Row(row...)
+		old := contracts.Plain(c)
+		t.Item(TriedJSON{c.Line, c.Case, old.Want, old.Got, c.Holds, c.Steps}, row...)
 	}
-	if err := t.Close(); err != nil {
-		return err
-	}
+	t.Close()
 
 	for _, w := range tested.Warnings {
 		a.UI.Note("warning: %s: %s", ui.Clean(source.Place(w.Line)), ui.Clean(strings.TrimSuffix(w.Message+"; "+w.Help, "; ")))
 	}
 	a.noteCoverage(source, tested)
-	a.UI.Note("the rules are sound: %s, %s not as stated", cli.Count(count, "case", ""), cli.Number(wrong))
+	a.UI.Note("the rules are sound: %s, %s not as stated", cli.Count(len(tested.Tried), "case", ""), cli.Number(wrong))
 	if wrong > 0 {
 		return cli.ErrNo
 	}
@@ -166,5 +157,5 @@ func (a Commands) noteCoverage(source include.Source, tested contracts.Tested) {
 		missed += " and more"
 	}
 	reached := tested.Lines - len(tested.Missed)
-	a.UI.Note("coverage: %d%%, the cases reach %d of %s%s", 100*reached/tested.Lines, reached, cli.Count(uint64(tested.Lines), "line", ""), ui.Clean(missed))
+	a.UI.Note("coverage: %d%%, the cases reach %d of %s%s", 100*reached/tested.Lines, reached, cli.Count(tested.Lines, "line", ""), ui.Clean(missed))
 }

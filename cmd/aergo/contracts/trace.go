@@ -14,10 +14,11 @@ import (
 // shownSteps is how many lines of a trace are printed without --verbose.
 const shownSteps = 100
 
-// printTrace prints what a call has done, each with the line that did it; with --verbose all lines that it has reached.
-func (a Commands) printTrace(done repo.Called) error {
+// printTrace prints what a call has done, each with the line that did it; with --verbose all lines that it
+// has reached.
+func (a Commands) printTrace(done repo.Called) {
 	if len(done.Trace) == 0 || a.UI.JSON {
-		return nil
+		return
 	}
 
 	var out []string
@@ -28,13 +29,13 @@ func (a Commands) printTrace(done repo.Called) error {
 		case program.StepCall:
 			depth, text, lines[s.Depth] = s.Depth, "call "+s.Contract+"."+s.Text, 0
 		case program.StepLine:
-			if lines[s.Depth], text = s.Line, "after "+cli.Count(uint64(s.Steps), "step", ""); !a.UI.Verbose {
+			if lines[s.Depth], text = s.Line, "after "+cli.Count(s.Steps, "step", ""); !a.UI.Verbose {
 				continue
 			}
 		case program.StepUndo:
 			text = "catch a refusal, and undo what led to it"
 		case program.StepReturn, program.StepRefuse:
-			text += ", after " + cli.Count(uint64(s.Steps), "step", "")
+			text += ", after " + cli.Count(s.Steps, "step", "")
 		}
 		if line := lines[depth-1]; line > 0 {
 			text = fmt.Sprintf("line %d: %s", line, text)
@@ -45,14 +46,12 @@ func (a Commands) printTrace(done repo.Called) error {
 	if len(out) > shownSteps && !a.UI.Verbose {
 		out = append(out[:shownSteps], "  and more: --verbose shows it")
 	}
-	return a.UI.Printf("Trace:\n%s\n", strings.Join(out, "\n"))
+	a.UI.Printf("Trace:\n%s\n", strings.Join(out, "\n"))
 }
 
 // refused prints the trace of a dry run that is refused, and returns the error that the call would meet.
 func (a Commands) refused(ctx context.Context, r repo.Door, req repo.CallRequest, done repo.Called) error {
-	if err := a.printTrace(done); err != nil {
-		return err
-	}
+	a.printTrace(done)
 	if _, err := r.Call(ctx, req); err != nil {
 		return err
 	}

@@ -1,5 +1,5 @@
-// Package demo is the stories that aergo demo tells: a piece of the real history of a public table, and three ledgers
-// that trade. It has the commands, and refuses to run them.
+// Package demo has the stories that aergo demo tells: a piece of the real history of a public table, and
+// three ledgers that trade. It has the commands, and refuses to run them.
 package demo
 
 import (
@@ -46,7 +46,7 @@ func Scenes() []Scene {
 			a004("push", "origin:master"),
 		}},
 		{`Then messagepack. git stopped again, with the same words; this time somebody has to
-   decide, for the code is taken. The row keeps its values, and lists the others.`, []Command{
+   decide, because the code is taken. The row keeps its values, and lists the others.`, []Command{
 			a004("checkout", "messagepack"),
 			a004("push", "origin:master"),
 			keeper("excluded"),
@@ -62,7 +62,7 @@ func Scenes() []Scene {
 			a004("push", "origin:master"),
 		}},
 		{`Row by row, that is the table that the people had on 28 July 2019: importing it changes
-   nothing. And the ledger knows whose every field is.`, []Command{
+   nothing. And the ledger knows who wrote every field.`, []Command{
 			keeper("import", "../after.csv", "--table", "codecs", "--delete-missing"),
 			keeper("blame", "codecs", "0x1000"),
 			keeper("log", "--graph"),

@@ -1,5 +1,5 @@
-// Package drafts is aergo drafts: what people have typed into sheets in the browser, and not committed yet. It changes no
-// cell: that is aergo put.
+// Package drafts is aergo drafts: what people have typed into sheets in the browser, and not committed yet.
+// It changes no cell: that is aergo put.
 package drafts
 
 import (
@@ -41,7 +41,7 @@ func Command(app *cli.App) *cobra.Command {
 		return &cobra.Command{
 			Use: use, Short: short, Args: cli.Wants(0, 1),
 			RunE: func(c *cobra.Command, args []string) error {
-				return a.withDraft(c.Context(), strings.Join(args, ""), run)
+				return a.withDraft(c.Context(), cli.Arg(args, 0), run)
 			},
 		}
 	}
@@ -50,15 +50,12 @@ func Command(app *cli.App) *cobra.Command {
 
 	c := cli.Family("drafts", "Show what is pending in the browser's sheets",
 		`Show what people have typed into the sheets of aergo web, or of a daemon's pages, and not committed
-yet. Each person has a draft on each branch. It lies beside what is pending on the command line,
-and aergo commit leaves it alone.`,
+yet. Each person has a draft on each branch. It is separate from what is pending on the command
+line, and aergo commit leaves it alone.`,
 		commit, one("drop [NAME]", "Forget your draft, or that of NAME", a.drop))
 	c.Example = "  aergo drafts\n  aergo drafts commit -m \"Prices of March\"\n  aergo drafts drop Bo"
 	c.PersistentFlags().StringVar(&a.branch, "branch", "", "look at `BRANCH` (default: the one that is checked out)")
-	c.RunE = func(c *cobra.Command, args []string) error {
-		if len(args) > 0 {
-			return cli.UnknownCommand(c, args[0])
-		}
+	c.RunE = func(c *cobra.Command, _ []string) error {
 		return a.withDesk(c.Context(), a.list)
 	}
 	return c
@@ -107,7 +104,8 @@ func (a *commands) withDraft(ctx context.Context, name string, fn func(context.C
 	})
 }
 
-// Mention says in one line who has a draft, if anybody has. A repository without drafts pays for one look at a folder.
+// Mention says in one line who has a draft, if anybody has. A repository without drafts pays for one look at
+// a folder.
 func Mention(ctx context.Context, app *cli.App) error {
 	path, err := app.Find()
 	if err != nil {
@@ -130,7 +128,8 @@ func Mention(ctx context.Context, app *cli.App) error {
 	if len(who) == 0 {
 		return nil
 	}
-	return app.UI.Printf("Drafts in the browser: %s. To see them: aergo drafts\n", strings.Join(who, ", "))
+	app.UI.Printf("Drafts in the browser: %s. To see them: aergo drafts\n", strings.Join(who, ", "))
+	return nil
 }
 
 func (a *commands) list(d *sheet.Desk, all []sheet.Draft) error {
@@ -150,15 +149,14 @@ func (a *commands) print(f sheet.Draft) error {
 		return a.UI.PrintJSON(f)
 	}
 
-	var out strings.Builder
-	fmt.Fprintf(&out, "%s, %s\n", a.UI.Strong(ui.Clean(f.Name)), rows(len(f.Changes)))
+	a.UI.Printf("%s, %s\n", a.UI.Strong(ui.Clean(f.Name)), rows(len(f.Changes)))
 	for _, c := range f.Changes {
 		sign := map[sheet.Kind]string{sheet.Added: "+", sheet.Changed: "~", sheet.Deleted: "-"}[c.Kind]
-		fmt.Fprintf(&out, "  %s %s", sign, ui.Clean(c.Table+"/"+c.Name))
+		a.UI.Printf("  %s %s", sign, ui.Clean(c.Table+"/"+c.Name))
 		if c.Problem != "" {
-			fmt.Fprintf(&out, " (%s)", c.Problem)
+			a.UI.Printf(" (%s)", c.Problem)
 		}
-		out.WriteString("\n")
+		a.UI.Printf("\n")
 
 		for _, x := range c.Cells {
 			line := x.Column + ": " + x.Now
@@ -168,13 +166,13 @@ func (a *commands) print(f sheet.Draft) error {
 			if x.Clash {
 				line += " (somebody has changed it in the meantime)"
 			}
-			fmt.Fprintf(&out, "      %s\n", ui.Clean(line))
+			a.UI.Printf("      %s\n", ui.Clean(line))
 		}
 	}
-	return a.UI.Printf("%s", out.String())
+	return nil
 }
 
-func rows(n int) string { return ui.Plural(int64(n), "row", "rows") }
+func rows(n int) string { return cli.Count(n, "row", "rows") }
 
 func (a *commands) commit(ctx context.Context, d *sheet.Desk, of sheet.Draft) error {
 	return a.WithRepository(ctx, func(r repo.Door) error {
@@ -188,11 +186,13 @@ func (a *commands) commit(ctx context.Context, d *sheet.Desk, of sheet.Draft) er
 		case a.UI.JSON:
 			return a.UI.PrintJSON(out)
 		case out.Proposal > 0:
-			return a.UI.Printf("Proposed %s of %s for %s: aergo proposals show %d\n", rows(out.Rows), ui.Clean(of.Name), d.Branch, out.Proposal)
+			a.UI.Printf("Proposed %s of %s for %s: aergo proposals show %d\n", rows(out.Rows), ui.Clean(of.Name), d.Branch, out.Proposal)
+			return nil
 		case out.Excluded > 0:
-			a.UI.Note("somebody was faster with %s; aergo excluded lists what waits", rows(out.Excluded))
+			a.UI.Note("somebody else changed %s first; aergo excluded lists what waits", rows(out.Excluded))
 		}
-		return a.UI.Printf("Committed %s of %s on %s: %s\n", rows(out.Rows), ui.Clean(of.Name), d.Branch, out.Block.Short())
+		a.UI.Printf("Committed %s of %s on %s: %s\n", rows(out.Rows), ui.Clean(of.Name), d.Branch, out.Block.Short())
+		return nil
 	})
 }
 
@@ -200,8 +200,5 @@ func (a *commands) drop(ctx context.Context, d *sheet.Desk, of sheet.Draft) erro
 	if err := d.Drop(ctx); err != nil {
 		return err
 	}
-	if a.UI.JSON {
-		return a.UI.PrintJSON(DroppedJSON{of.Name, len(of.Changes)})
-	}
-	return a.UI.Printf("Dropped %s of %s\n", rows(len(of.Changes)), ui.Clean(of.Name))
+	return a.UI.Result(DroppedJSON{of.Name, len(of.Changes)}, "Dropped %s of %s\n", rows(len(of.Changes)), ui.Clean(of.Name))
 }

@@ -1,7 +1,7 @@
 // Package files has the commands that keep files beside tables: file put, get, ls, rm and cp.
 //
-// It refuses to write outside of the folder that was named, whatever the paths in a repository say, and over files that differ unless it is
-// forced to.
+// It refuses to write outside of the folder that was named, whatever the paths in a repository say. It
+// overwrites a file that differs only with --force.
 package files
 
 import (
@@ -30,7 +30,7 @@ type ChangedJSON struct {
 	Removed uint64 `json:"removed"`
 }
 
-// FileJSON is a file, and whether this repository has what it holds.
+// FileJSON is a file, and whether this repository has its content.
 type FileJSON struct {
 	shape.File
 	Here bool `json:"here"`
@@ -38,7 +38,7 @@ type FileJSON struct {
 
 // File returns the family of commands.
 func (a Commands) File() *cobra.Command {
-	c := cli.Family("file", "Keep files beside tables", `Pictures, documents and whatever else belongs to the data lie in the same branches, and arrive
+	c := cli.Family("file", "Keep files beside tables", `Pictures, documents and whatever else belongs to the data live in the same branches, and arrive
 with the same commits. They are rows of the table files: the path is the key, and what a file
 holds stands apart, so that it is stored once however often it is named.`, a.put(), a.get(), a.ls(), a.rm(), a.cp())
 	c.Example = "  aergo file put pictures\n  aergo commit -m \"Add pictures\"\n  aergo file ls pictures\n  aergo file get pictures --to /tmp/pictures"
@@ -50,11 +50,6 @@ func (a Commands) tableFlag(c *cobra.Command, table *string) {
 	_ = c.RegisterFlagCompletionFunc("table", a.Complete(cli.TableNames))
 }
 
-func (a Commands) atFlag(c *cobra.Command, at *string) {
-	c.Flags().StringVar(at, "at", "", "as it was at `REV` (default: with what is pending)")
-	_ = c.RegisterFlagCompletionFunc("at", a.Complete(cli.RevisionNames))
-}
-
 func (a Commands) ls() *cobra.Command {
 	var req filetable.ListRequest
 	c := &cobra.Command{
@@ -64,46 +59,34 @@ func (a Commands) ls() *cobra.Command {
 whose content is not in this repository are marked.`,
 		Example: "  aergo file ls\n  aergo file ls pictures --at v1\n  aergo file ls '*.pdf' --json",
 		Args:    cli.Wants(0, 1),
-		RunE: func(c *cobra.Command, args []string) error {
-			if req.Here = true; len(args) > 0 {
-				req.Path = args[0]
-			}
-			return a.list(c.Context(), req)
-		},
+		RunE: a.InRepository(func(ctx context.Context, r repo.Door, args []string) error {
+			req.Here, req.Path = true, cli.Arg(args, 0)
+			return a.list(ctx, r, req)
+		}),
 	}
 	a.tableFlag(c, &req.Table)
-	a.atFlag(c, &req.At)
+	a.RevisionFlag(c, &req.At, cli.AtUsage)
 	return c
 }
 
-func (a Commands) list(ctx context.Context, req filetable.ListRequest) error {
-	return a.WithRepository(ctx, func(r repo.Door) error {
-		return a.Paged(ctx, func() error {
-			if a.UI.JSON {
-				return r.ListFiles(ctx, req, func(f filetable.File) error {
-					return a.UI.PrintJSON(FileJSON{shape.OfFile(&f), f.Here})
-				})
+func (a Commands) list(ctx context.Context, r repo.Door, req filetable.ListRequest) error {
+	return a.Paged(ctx, func() error {
+		out := a.UI.Table(ui.Column{Title: "BYTES", Right: true}, ui.Column{Title: "TYPE"}, ui.Column{Title: "PATH"}, ui.Column{})
+		found := false
+		err := r.ListFiles(ctx, req, func(f filetable.File) error {
+			found = true
+			mark := ""
+			if !f.Here {
+				mark = "not here"
 			}
-			out := a.UI.Table(ui.Column{Title: "BYTES", Right: true}, ui.Column{Title: "TYPE"}, ui.Column{Title: "PATH"}, ui.Column{})
-			found := false
-			err := r.ListFiles(ctx, req, func(f filetable.File) error {
-				found = true
-				mark := ""
-				if !f.Here {
-					mark = "not here"
-				}
-				out.Row(cli.Number(f.SizeBytes), f.Type, f.Path, mark)
-				return nil
-			})
-			if err == nil && !found {
-				a.UI.Note("no files yet: aergo file put FILE")
-				return nil
-			}
-			if closeErr := out.Close(); err == nil {
-				err = closeErr
-			}
-			return err
+			out.Item(FileJSON{shape.OfFile(&f), f.Here}, cli.Number(f.SizeBytes), f.Type, f.Path, mark)
+			return a.UI.Failed()
 		})
+		out.Close()
+		if err == nil && !found && !a.UI.JSON {
+			a.UI.Note("no files yet: aergo file put FILE")
+		}
+		return err
 	})
 }
 
@@ -116,16 +99,14 @@ func (a Commands) rm() *cobra.Command {
 such as '*.tmp'. Earlier blocks still have them.`,
 		Example: "  aergo file rm pictures/old.png\n  aergo file rm drafts '*.tmp'",
 		Args:    cli.Wants(1, -1),
-		RunE: func(c *cobra.Command, args []string) error {
+		RunE: a.InRepository(func(ctx context.Context, r repo.Door, args []string) error {
 			req.Paths = args
-			return a.WithRepository(c.Context(), func(r repo.Door) error {
-				done, err := r.RemoveFiles(c.Context(), req)
-				if err != nil {
-					return err
-				}
-				return a.tell(done, "Removed "+cli.Count(done.Removed, "file", "files"))
-			})
-		},
+			done, err := r.RemoveFiles(ctx, req)
+			if err != nil {
+				return err
+			}
+			return a.tell(done, "Removed "+cli.Count(done.Removed, "file", "files"))
+		}),
 	}
 	a.tableFlag(c, &req.Table)
 	return c
@@ -140,29 +121,25 @@ func (a Commands) cp() *cobra.Command {
 a slash. The contents are not stored a second time. With --at an earlier version comes back.`,
 		Example: "  aergo file cp pictures archive/pictures\n  aergo file cp report.pdf report.pdf --at v1",
 		Args:    cli.Wants(2, 2),
-		RunE: func(c *cobra.Command, args []string) error {
+		RunE: a.InRepository(func(ctx context.Context, r repo.Door, args []string) error {
 			req.From, req.To = args[0], args[1]
-			return a.WithRepository(c.Context(), func(r repo.Door) error {
-				done, err := r.CopyFiles(c.Context(), req)
-				if err != nil {
-					return err
-				}
-				return a.tell(done, "Copied "+cli.Count(done.Files, "file", "files"))
-			})
-		},
+			done, err := r.CopyFiles(ctx, req)
+			if err != nil {
+				return err
+			}
+			return a.tell(done, "Copied "+cli.Count(done.Files, "file", "files"))
+		}),
 	}
 	a.tableFlag(c, &req.Table)
-	a.atFlag(c, &req.At)
+	a.RevisionFlag(c, &req.At, cli.AtUsage)
 	return c
 }
 
 // tell says what has become of files.
 func (a Commands) tell(done filetable.Changed, what string) error {
-	if a.UI.JSON {
-		return a.UI.PrintJSON(ChangedJSON{shape.OfPrepared(done.Prepared), done.Files, done.SizeBytes, done.Removed})
-	}
+	out := ChangedJSON{shape.OfPrepared(done.Prepared), done.Files, done.SizeBytes, done.Removed}
 	if done.Transactions == 0 {
-		return a.UI.Printf("%s, nothing changed\n", what)
+		return a.UI.Result(out, "%s, nothing changed\n", what)
 	}
-	return a.UI.Printf("%s on %s, %s pending\n", what, done.Branch, cli.Number(done.Pending))
+	return a.UI.Result(out, "%s on %s, %s pending\n", what, done.Branch, cli.Number(done.Pending))
 }

@@ -1,6 +1,7 @@
 package files
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -40,17 +41,17 @@ for one file.`,
   aergo file get pictures --at v1 --to /tmp/before
   aergo file get dumps/sales.sql --to - | psql sales`,
 		Args: cli.Wants(1, 1),
-		RunE: func(c *cobra.Command, args []string) error {
+		RunE: a.InRepository(func(ctx context.Context, r repo.Door, args []string) error {
 			o.req.Here = true
 			o.req.Path = strings.TrimSuffix(args[0], "/")
 			if o.req.Path == "." {
 				o.req.Path = ""
 			}
-			return a.getAll(c.Context(), o)
-		},
+			return a.getAll(ctx, r, o)
+		}),
 	}
 	a.tableFlag(c, &o.req.Table)
-	a.atFlag(c, &o.req.At)
+	a.RevisionFlag(c, &o.req.At, cli.AtUsage)
 	c.Flags().StringVar(&o.to, "to", "", "write it to `PATH`; a folder if it is one, ends in a slash, or several files are named")
 	c.Flags().BoolVar(&o.force, "force", false, "overwrite files that differ")
 	return c
@@ -62,36 +63,34 @@ type target struct {
 	name string // below the root, as the system has it
 }
 
-func (a Commands) getAll(ctx context.Context, o getOptions) error {
-	return a.WithRepository(ctx, func(r repo.Door) error {
-		var all []target
-		var clashes filetable.Clashes
-		err := r.ListFiles(ctx, o.req, func(f filetable.File) error {
-			all = append(all, target{File: f})
-			clashes.Add(f.Path)
-			return nil
-		})
-		if err == nil {
-			err = clashes.Err()
-		}
-		if err != nil {
-			return err
-		}
-		if err := a.bring(ctx, r, all); err != nil {
-			return err
-		}
-		if o.to == "-" {
-			if len(all) != 1 {
-				return cli.Usagef("aergo file ls "+o.req.Path+" lists them", "standard output is for one file, and %s names %d", o.req.Path, len(all))
-			}
-			return read(ctx, r, &all[0].File, a.UI.Out)
-		}
-		folder, err := a.place(all, o)
-		if err != nil {
-			return err
-		}
-		return a.writeAll(ctx, r, folder, all, o.force)
+func (a Commands) getAll(ctx context.Context, r repo.Door, o getOptions) error {
+	var all []target
+	var clashes filetable.Clashes
+	err := r.ListFiles(ctx, o.req, func(f filetable.File) error {
+		all = append(all, target{File: f})
+		clashes.Add(f.Path)
+		return nil
 	})
+	if err == nil {
+		err = clashes.Err()
+	}
+	if err != nil {
+		return err
+	}
+	if err := a.bring(ctx, r, all); err != nil {
+		return err
+	}
+	if o.to == "-" {
+		if len(all) != 1 {
+			return cli.Usagef("aergo file ls "+o.req.Path+" lists them", "standard output is for one file, and %s names %d", o.req.Path, len(all))
+		}
+		return read(ctx, r, &all[0].File, a.UI.Out)
+	}
+	folder, err := a.place(all, o)
+	if err != nil {
+		return err
+	}
+	return a.writeAll(ctx, r, folder, all, o.force)
 }
 
 // bring takes from the remotes what is not here.
@@ -114,11 +113,7 @@ func (a Commands) bring(ctx context.Context, r repo.Door, all []target) error {
 
 // place returns the folder that files are written below, and gives each its name there.
 func (a Commands) place(all []target, o getOptions) (string, error) {
-	typed := o.to
-	if typed == "" {
-		typed = "."
-	}
-	folder, err := a.Path(typed)
+	folder, err := a.Path(cmp.Or(o.to, "."))
 	if err != nil {
 		return "", err
 	}
@@ -136,7 +131,7 @@ func (a Commands) place(all []target, o getOptions) (string, error) {
 		}
 		all[i].name = filepath.FromSlash(below)
 		if filetable.CheckPath(all[i].Path) != nil || !filepath.IsLocal(all[i].name) {
-			return "", fmt.Errorf("%w: %q is no name of a file on this machine", filetable.ErrPath, all[i].Path)
+			return "", fmt.Errorf("%w: %q is not a valid file name on this machine", filetable.ErrPath, all[i].Path)
 		}
 	}
 	return folder, nil
@@ -172,13 +167,11 @@ func (a Commands) writeAll(ctx context.Context, r repo.Door, folder string, all 
 		}
 		bytes += missing[i].SizeBytes
 	}
-	if a.UI.JSON {
-		return a.UI.PrintJSON(WrittenJSON{folder, uint64(len(missing)), uint64(len(all) - len(missing)), bytes})
-	}
+	out := WrittenJSON{folder, uint64(len(missing)), uint64(len(all) - len(missing)), bytes}
 	if len(missing) == 0 {
-		return a.UI.Printf("%s there already\n", cli.Count(uint64(len(all)), "file is", "files are"))
+		return a.UI.Result(out, "%s there already\n", cli.Count(len(all), "file is", "files are"))
 	}
-	return a.UI.Printf("Wrote %s, %s bytes\n", cli.Count(uint64(len(missing)), "file", "files"), cli.Number(bytes))
+	return a.UI.Result(out, "Wrote %s, %s bytes\n", cli.Count(len(missing), "file", "files"), cli.Number(bytes))
 }
 
 // WrittenJSON says what was written to the disk.
@@ -230,7 +223,7 @@ func write(ctx context.Context, r repo.Door, root *os.Root, t *target) (err erro
 	return err
 }
 
-// read writes what a file holds.
+// read copies the content of a file to a writer.
 func read(ctx context.Context, r repo.Door, f *filetable.File, to io.Writer) error {
 	return r.ReadFile(ctx, filetable.ReadRequest{SizeBytes: f.SizeBytes, Hash: f.Hash, Count: f.SizeBytes}, func(part []byte) error {
 		_, err := to.Write(part)

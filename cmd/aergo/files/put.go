@@ -152,7 +152,7 @@ func (a Commands) pack(ctx context.Context, p *filetable.Packer, sources []sourc
 				return nil
 			}
 			if !entry.Type().IsRegular() {
-				a.UI.Note("%s is left out: it is no plain file", name)
+				a.UI.Note("%s is left out: it is not a regular file", name)
 				return nil
 			}
 			below, err := filepath.Rel(s.from, name)
@@ -174,12 +174,7 @@ func (a Commands) packFile(p *filetable.Packer, from, to string) error {
 		return err
 	}
 	if from == "-" {
-		in, err := a.Input(from)
-		if err != nil {
-			return err
-		}
-		defer in.Close()
-		return p.Add(h, in)
+		return p.Add(h, a.UI.In)
 	}
 	f, err := os.Open(from)
 	if err != nil {

@@ -1,6 +1,7 @@
-// Package habit says which command does here what people type from habit: the words and options of git, Dolt, Kart and jj.
+// Package habit says which command does here what people type from habit: the words and options of git, Dolt,
+// Kart and jj.
 //
-// It only names that command, and never runs it in the place of what was typed: the two are seldom quite the same.
+// It only names that command, and never runs it instead: the two are seldom quite the same.
 package habit
 
 import (
@@ -8,7 +9,7 @@ import (
 	"strings"
 )
 
-// A Habit is what people type behind the name of another program, and what does it here.
+// A Habit is a command of another program, and its counterpart here.
 type Habit struct {
 	// Typed has the ways to type it, with ", " between them: words, or a command of aergo and an option.
 	Typed string
@@ -38,7 +39,8 @@ func OfWords(args []string) string {
 	return hint
 }
 
-// OfOption returns the hint for an option that a command does not have, or "". The option is written with its dashes.
+// OfOption returns the hint for an option that a command does not have, or "". The option is written with its
+// dashes.
 func OfOption(command, option string) string {
 	for _, h := range Options() {
 		if slices.Contains(strings.Split(h.Typed, ", "), command+" "+option) {

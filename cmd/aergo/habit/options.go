@@ -61,7 +61,7 @@ func branching() []Habit {
 		{"branch --merged, branch --no-merged, branch --contains", "aergo log HEAD..BRANCH lists what a branch has and this one does not"},
 		{"branch --copy, branch -c", "aergo branch NEW OLD makes a branch where another one is"},
 		{"branch -M", "aergo branch -m OLD NEW gives a branch another name"},
-		{"branch --force, branch -f, checkout -B", "aergo reset --hard REV moves this branch back; aergo branch -D NAME deletes one, to be made anew"},
+		{"branch --force, branch -f, checkout -B", "aergo reset --hard REV moves this branch back; aergo branch -D NAME deletes one, so that you can make it again"},
 		{"branch --set-upstream-to, branch -u, branch --track, checkout --track, checkout -t", "a branch goes with the remote's of the same name; aergo pull REMOTE:BRANCH names another"},
 		{"checkout --force, checkout -f, switch --force, switch -f, switch --discard-changes", "what is pending stays with its branch: aergo restore drops it, then aergo checkout BRANCH"},
 		{"checkout --detach, switch --detach, switch -d", "aergo tag NAME REV names a block, and aergo checkout NAME looks at it"},
@@ -88,7 +88,7 @@ func sharing() []Habit {
 		{"pull --rebase, pull -r, pull --no-rebase", noRebase + "aergo pull"},
 		{"push --force, push -f, push --force-with-lease", "a remote's history is never replaced; aergo revert takes back what was pushed"},
 		{"push --tags, push --follow-tags", "tags travel with what they name: aergo push"},
-		{"push --delete, push -d", "a branch is deleted where it lies: aergo branch -d NAME, in that repository"},
+		{"push --delete, push -d", "a branch is deleted in its own repository: aergo branch -d NAME, in that repository"},
 		{"push --all, push -a", "push one branch at a time: aergo push origin:BRANCH"},
 	}
 }

@@ -2,7 +2,7 @@ package habit
 
 import "slices"
 
-// Words returns the commands of other programs that are none here.
+// Words returns the commands of other programs that aergo does not have.
 func Words() []Habit { return slices.Concat(ofGit(), ofDolt(), ofKart(), ofJujutsu()) }
 
 func ofGit() []Habit {
@@ -35,7 +35,7 @@ func ofGit() []Habit {
 		{"difftool, gui, gitk, instaweb", "aergo web shows the history and its changes in a browser"},
 		{"worktree, workspace", "aergo clone . DIR makes another copy to work in"},
 		{"submodule, subtree", "aergo clone brings each repository into a folder of its own"},
-		{"sparse-checkout, sparse, read-tables", "aergo clone REPOSITORY --filter TABLE brings some tables alone"},
+		{"sparse-checkout, sparse, read-tables", "aergo clone REPOSITORY --filter TABLE brings only some tables"},
 		{"lfs, lfs+, annex", "aergo file put FILE keeps a file of any size beside the tables"},
 		{"filter-branch, filter-repo", "history is signed, and stays: aergo revert REV takes back what it did, aergo erase TABLE KEY removes values"},
 		{"notes", "aergo tag NAME REV -m MESSAGE says something about a block"},
@@ -46,7 +46,7 @@ func ofGit() []Habit {
 		{"stash show", "aergo stash list lists what is stashed; aergo stash pop, then aergo diff, shows it"},
 		{"stash clear", "aergo stash drop forgets the newest stash"},
 		{"remote show, remote get-url", "aergo remote lists the remotes, aergo branch -r their branches"},
-		{"remote rename, remote set-url", "aergo remote rm NAME forgets a remote, aergo remote add NAME REPOSITORY names it anew"},
+		{"remote rename, remote set-url", "aergo remote rm NAME forgets a remote, aergo remote add NAME REPOSITORY adds it again"},
 		{"remote update, remote prune", "aergo fetch REMOTE brings its branches up to date"},
 		{"bundle unbundle", "aergo clone FILE and aergo pull FILE read a bundle"},
 	}
@@ -66,7 +66,7 @@ func ofDolt() []Habit {
 		{"sql-server, serve", "aergo sql --serve answers clients of Postgres; aergo daemon serves repositories to others"},
 		{"sql-client, query", "aergo sql runs a statement, or gives you a prompt"},
 		{"query-diff", "aergo sql compares two revisions of a table by AS OF, or by aergo_diff"},
-		{"login, creds", "you are known by your key: aergo directory key prints it, to be let in with"},
+		{"login, creds", "you are known by your key: aergo directory key prints it, for an administrator to add"},
 		{"backup add, backup sync, backup sync-url", "aergo backup DIR copies the repository there"},
 	}
 }

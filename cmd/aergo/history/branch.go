@@ -1,6 +1,7 @@
 package history
 
 import (
+	"cmp"
 	"context"
 	"errors"
 
@@ -34,7 +35,7 @@ fixed for good, and everyone who verifies a merge runs it.`,
 				return cli.Usagef("usage: aergo branch -a", "branch: a list takes no name")
 			case rename:
 				if len(args) == 0 || block != "" || logic != "" || remove != "" || removeAnyway != "" {
-					return cli.Usagef("usage: aergo branch -m [OLD] NEW", "branch: a branch gets another name, and nothing else")
+					return cli.Usagef("usage: aergo branch -m [OLD] NEW", "branch: -m takes one or two names, and no other option")
 				}
 				return a.renameBranch(c.Context(), args)
 			case len(args) == 2 && block != "":
@@ -45,12 +46,9 @@ fixed for good, and everyone who verifies a merge runs it.`,
 				}
 				return a.deleteBranch(c.Context(), remove+removeAnyway, removeAnyway != "")
 			case len(args) > 0:
-				if len(args) == 2 { // as git has it
-					block = args[1]
-				}
-				return a.createBranch(c.Context(), args[0], block, logic)
+				return a.createBranch(c.Context(), args[0], cmp.Or(block, cli.Arg(args, 1)), logic)
 			case block != "" || logic != "":
-				return cli.Usagef("usage: aergo branch NAME --block=HASH", "branch: no name")
+				return cli.Usagef("usage: aergo branch NAME --block=HASH", "branch: the name is missing")
 			}
 			return a.listBranches(c.Context(), !remotes || all, remotes || all)
 		},
@@ -83,10 +81,7 @@ func (a Commands) createBranch(ctx context.Context, name, at, logic string) erro
 		if err != nil {
 			return err
 		}
-		if a.UI.JSON {
-			return a.UI.PrintJSON(shape.Name{Name: name, Block: b.Head})
-		}
-		return a.UI.Printf("Made branch %s at block %s\n", b.Name, b.Head.Short())
+		return a.UI.Result(shape.Name{Name: name, Block: b.Head}, "Made branch %s at block %s\n", b.Name, b.Head.Short())
 	})
 }
 
@@ -99,10 +94,8 @@ func (a Commands) foundBranch(ctx context.Context, r repo.Door, name ref.Name, a
 	if err != nil {
 		return err
 	}
-	if a.UI.JSON {
-		return a.UI.PrintJSON(shape.Name{Name: string(name), Block: b.Head, Logic: shape.OfLogic(fixed)})
-	}
-	return a.UI.Printf("Made branch %s at block %s, with merge logic %s (%s)\n", b.Name, b.Head.Short(), logic, fixed.Hash.Short())
+	return a.UI.Result(shape.Name{Name: string(name), Block: b.Head, Logic: shape.OfLogic(fixed)},
+		"Made branch %s at block %s, with merge logic %s (%s)\n", b.Name, b.Head.Short(), logic, fixed.Hash.Short())
 }
 
 // renameBranch renames the first of two branches to the second, or the one that is checked out.
@@ -123,10 +116,8 @@ func (a Commands) renameBranch(ctx context.Context, args []string) error {
 		if err != nil {
 			return cli.MeantName(ctx, r, string(old), cli.BranchNames, err)
 		}
-		if a.UI.JSON {
-			return a.UI.PrintJSON(shape.Name{Name: string(b.Name), Block: b.Head})
-		}
-		return a.UI.Printf("The branch is called %s now, at block %s\n", b.Name, b.Head.Short())
+		return a.UI.Result(shape.Name{Name: string(b.Name), Block: b.Head},
+			"The branch is called %s now, at block %s\n", b.Name, b.Head.Short())
 	})
 }
 
@@ -140,10 +131,8 @@ func (a Commands) deleteBranch(ctx context.Context, name string, anyway bool) er
 		if err != nil {
 			return cli.MeantName(ctx, r, name, cli.BranchNames, err)
 		}
-		if a.UI.JSON {
-			return a.UI.PrintJSON(shape.Name{Name: name, Block: b.Head, Deleted: true})
-		}
-		return a.UI.Printf("Deleted branch %s, which was at block %s\n", b.Name, b.Head.Short())
+		return a.UI.Result(shape.Name{Name: name, Block: b.Head, Deleted: true},
+			"Deleted branch %s, which was at block %s\n", b.Name, b.Head.Short())
 	})
 }
 
@@ -167,7 +156,8 @@ func (a Commands) listBranches(ctx context.Context, own, remotes bool) error {
 				}
 			}
 		}
-		return a.printNames(list)
+		a.printNames(list)
+		return nil
 	})
 }
 
@@ -193,24 +183,17 @@ func ownBranches(ctx context.Context, r repo.Door) ([]shape.Name, error) {
 }
 
 // printNames lists branches or tags.
-func (a Commands) printNames(list []shape.Name) error {
+func (a Commands) printNames(list []shape.Name) {
 	t := a.UI.Table(ui.Column{}, ui.Column{}, ui.Column{}, ui.Column{})
 	for _, n := range list {
-		if a.UI.JSON {
-			if err := a.UI.PrintJSON(n); err != nil {
-				return err
-			}
-			continue
-		}
-		mark := ""
+		mark, logic := "", ""
 		if n.Current {
 			mark = "*"
 		}
-		logic := ""
 		if n.Logic != nil {
 			logic = "merges by " + n.Logic.Name
 		}
-		t.Row(mark, n.Name, n.Block.Short(), logic)
+		t.Item(n, mark, n.Name, n.Block.Short(), logic)
 	}
-	return t.Close()
+	t.Close()
 }

@@ -15,6 +15,7 @@ import (
 	"aergo/repo/ref"
 )
 
+// CheckoutJSON is what is checked out after checkout or switch.
 type CheckoutJSON struct {
 	Branch  string      `json:"branch"` // empty for a tag
 	Tag     string      `json:"tag,omitempty"`
@@ -41,15 +42,12 @@ that only one remote has is made here, too.`,
 				return cli.Usagef(habit.OldFile, "%s: too many arguments, beginning with %q", c.CommandPath(), args[1])
 			}
 
-			target := ""
-			if len(args) == 1 {
-				target = args[0]
-			}
+			target := cli.Arg(args, 0)
 			switch {
 			case create != "":
 				return a.checkoutNew(c.Context(), create, target)
 			case target == "":
-				return cli.Usagef("usage: "+c.UseLine(), "checkout: no branch or tag")
+				return cli.Usagef("usage: "+c.UseLine(), "checkout: the branch or tag is missing")
 			}
 			return a.checkout(c.Context(), target)
 		},
@@ -58,13 +56,12 @@ that only one remote has is made here, too.`,
 	return c
 }
 
-// Switch is checkout for hands that know git's newer word.
+// Switch returns aergo switch, which is checkout under git's newer name.
 func (a Commands) Switch() *cobra.Command {
 	c := a.Checkout()
 	c.Use, c.Aliases = "switch BRANCH|TAG | -c NEW [REV]", nil
 	c.Short, c.Long = "Work on another branch, as checkout does", ""
 	c.Example = "  aergo switch master\n  aergo switch -c feature"
-	c.Flags().Lookup("branch").Shorthand = ""
 	create := c.Flags().Lookup("branch")
 	c.ResetFlags()
 	create.Name, create.Shorthand = "create", "c"
@@ -103,7 +100,8 @@ func (a Commands) checkout(ctx context.Context, name string) error {
 	})
 }
 
-// checkoutOfRemote makes a branch here that a remote has, and checks it out. If none has it, or several do, it fails as before.
+// checkoutOfRemote makes a branch here that a remote has, and checks it out. If none has it, or several do,
+// it fails as before.
 func (a Commands) checkoutOfRemote(ctx context.Context, r repo.Door, name ref.Name, before error) (repo.Checkout, error) {
 	remotes, err := r.Remotes(ctx)
 	if err != nil {
@@ -153,9 +151,11 @@ func (a Commands) printCheckout(done repo.Checkout) error {
 	}
 	switch {
 	case done.Tag != "":
-		return a.UI.Printf("On tag %s at block %s, read-only\n", done.Tag, done.Block.Short())
+		a.UI.Printf("On tag %s at block %s, read-only\n", done.Tag, done.Block.Short())
 	case done.Created:
-		return a.UI.Printf("On new branch %s at block %s\n", done.Branch, done.Block.Short())
+		a.UI.Printf("On new branch %s at block %s\n", done.Branch, done.Block.Short())
+	default:
+		a.UI.Printf("On branch %s at block %s\n", done.Branch, done.Block.Short())
 	}
-	return a.UI.Printf("On branch %s at block %s\n", done.Branch, done.Block.Short())
+	return nil
 }

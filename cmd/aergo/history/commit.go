@@ -44,7 +44,7 @@ After commit -a an undo takes back the commit, and what came from files stays pe
 				return cli.Usagef(`aergo commit -m "what and why"`, "commit: the message is empty, so nothing was committed")
 			}
 			var err error
-			if req.Date, err = a.timeOf(date); err != nil {
+			if req.Date, err = a.ParseTime(date); err != nil {
 				return err
 			}
 			return a.commit(c.Context(), all, func(ctx context.Context, r repo.Door) (repo.Committed, error) {
@@ -87,12 +87,11 @@ func (a Commands) commit(ctx context.Context, all bool, seal func(context.Contex
 		}
 		left := ""
 		if n := len(done.Excluded); n > 0 {
-			left = ", " + cli.Number(uint64(n)) + " excluded: aergo excluded list"
+			left = ", " + cli.Number(n) + " excluded: aergo excluded list"
 		}
-		if err := a.UI.Printf("Committed %s to %s as block %s, height %s%s\n",
-			cli.Transactions(done.Transactions), done.Branch, done.Block.Short(), cli.Number(done.Height), left); err != nil || left == "" {
-			return err
-		}
-		return cli.PrintExclusions(a.UI, done.Excluded, cli.ExclusionRowsMax)
+		a.UI.Printf("Committed %s to %s as block %s, height %s%s\n",
+			cli.Transactions(done.Transactions), done.Branch, done.Block.Short(), cli.Number(done.Height), left)
+		cli.PrintExclusions(a.UI, done.Excluded, cli.ExclusionRowsMax)
+		return nil
 	})
 }

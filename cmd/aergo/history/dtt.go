@@ -20,7 +20,7 @@ func (a Commands) DTT() *cobra.Command {
 	var workers int
 	c := &cobra.Command{
 		Use:   "dtt [REV]",
-		Short: "Show in what order a block's transactions run, and which side by side",
+		Short: "Show the order of a block's transactions, and which run in parallel",
 		Long: `Show a block's Deterministic Transaction Tree: which transactions run one after the other and
 which may run side by side, with the same result for any number of workers. Costs are
 units that every machine counts alike. Two transactions meet at a row if one changes what
@@ -31,14 +31,10 @@ each worker.`,
 		Args:              cli.Wants(0, 1),
 		ValidArgsFunction: a.Complete(cli.RevisionNames),
 		RunE: func(c *cobra.Command, args []string) error {
-			rev := ""
-			if len(args) == 1 {
-				rev = args[0]
-			}
 			if workers < 1 || workers > diagram.WorkersMax {
 				return cli.Usagef("", "--workers: %d is not from 1 to %d", workers, diagram.WorkersMax)
 			}
-			return a.dtt(c.Context(), rev, svg, workers)
+			return a.dtt(c.Context(), cli.Arg(args, 0), svg, workers)
 		},
 	}
 	c.Flags().StringVar(&svg, "svg", "", "draw the tree into `FILE`")
@@ -64,57 +60,54 @@ func (a Commands) dtt(ctx context.Context, rev, svg string, workers int) error {
 		if a.UI.JSON {
 			return a.UI.PrintJSON(shape.OfSchedule(s))
 		}
-		if err := a.printSchedule(s); err != nil || svg == "" {
-			return err
+		a.printSchedule(s)
+		if svg != "" {
+			a.UI.Printf("Drew it into %s\n", ui.Clean(svg))
 		}
-		return a.UI.Printf("Drew it into %s\n", ui.Clean(svg))
+		return nil
 	})
 }
 
-func (a Commands) printSchedule(s repo.Schedule) error {
-	if err := a.printFigures(s); err != nil || s.Transactions == 0 {
-		return err
+func (a Commands) printSchedule(s repo.Schedule) {
+	a.printFigures(s)
+	if s.Transactions == 0 {
+		return
 	}
 	if len(s.Root.Children) == 0 {
-		return a.UI.Printf("\n%s\n", oneLeaf(s))
+		a.UI.Printf("\n%s\n", oneLeaf(s))
+		return
 	}
 	v := diagram.NewView(s)
 	if len(v.Hot) > 0 {
-		if err := a.UI.Printf("\n"); err != nil {
-			return err
-		}
+		a.UI.Printf("\n")
 		t := a.UI.Table(ui.Column{}, ui.Column{Title: "MEET", Right: true}, ui.Column{Title: "AT ROW"}, ui.Column{Title: "FIELD"})
 		for _, row := range v.Hot {
-			t.Row(v.Letters[row.ScheduleRow], cli.Number(uint64(row.Transactions)), diagram.ShortRowName(row.ScheduleRow), strings.Join(row.Fields, ", "))
+			t.Row(v.Letters[row.ScheduleRow], cli.Number(row.Transactions), diagram.ShortRowName(row.ScheduleRow), strings.Join(row.Fields, ", "))
 		}
-		if err := t.Close(); err != nil {
-			return err
-		}
+		t.Close()
 	}
-	if err := a.UI.Printf("\n"); err != nil {
-		return err
-	}
+	a.UI.Printf("\n")
 	t := a.UI.Table(ui.Column{Title: "BRANCH"}, ui.Column{Title: "LENGTH", Right: true}, ui.Column{Title: "COST", Right: true}, ui.Column{Title: "PATH", Right: true}, ui.Column{Title: "MEET AT"})
 	for _, l := range v.Lines {
 		t.Row(l.Prefix+l.Label, cli.Number(l.Count), cli.Number(l.Cost), cli.Number(l.Span), l.Note)
 	}
-	return t.Close()
+	t.Close()
 }
 
 // printFigures says what a tree is good for.
-func (a Commands) printFigures(s repo.Schedule) error {
+func (a Commands) printFigures(s repo.Schedule) {
 	t := a.UI.Table(ui.Column{}, ui.Column{})
 	t.Row("block", s.Block.Short()+", height "+cli.Number(s.Height))
 	meeting := ""
 	if s.Meeting > 0 {
-		meeting = ", " + cli.Number(uint64(s.Meeting)) + " of which meet others"
+		meeting = ", " + cli.Number(s.Meeting) + " of which meet others"
 	}
-	t.Row("transactions", cli.Number(uint64(s.Transactions))+meeting)
+	t.Row("transactions", cli.Number(s.Transactions)+meeting)
 	if s.Transactions > 0 {
 		t.Row("work", cli.Count(s.Work, "unit", ""))
 	}
 	if len(s.Root.Children) > 0 {
-		t.Row("tree", fmt.Sprintf("%s, %s, depth %d", cli.Count(uint64(s.Leaves), "leaf", "leaves"), cli.Count(uint64(s.Cuts), "cut", ""), s.Depth))
+		t.Row("tree", fmt.Sprintf("%s, %s, depth %d", cli.Count(s.Leaves, "leaf", "leaves"), cli.Count(s.Cuts, "cut", ""), s.Depth))
 		t.Row("critical path", fmt.Sprintf("%s: at most %.2f times as fast as one worker", cli.Count(s.CriticalPath, "unit", ""), s.Bound()))
 		var list []string
 		for _, workers := range []int{2, 4, 8, 16} {
@@ -122,20 +115,20 @@ func (a Commands) printFigures(s repo.Schedule) error {
 		}
 		t.Row("speed-up", strings.Join(list, ", ")+" workers")
 	}
-	return t.Close()
+	t.Close()
 }
 
 // oneLeaf says why a block is not shared.
 func oneLeaf(s repo.Schedule) string {
 	if s.Transactions == 1 {
-		return "It is alone: there is nothing to share."
+		return "There is only one transaction, so nothing runs in parallel."
 	}
 	if len(s.Hot) == 0 {
-		return "One after another: too small to share."
+		return "One after another: too small to run in parallel."
 	}
 	at := ui.Clean(diagram.HotName(s.Hot[0].ScheduleRow))
 	if s.Hot[0].Transactions == s.Transactions {
-		return fmt.Sprintf("One after another: all %s meet at %s.", cli.Number(uint64(s.Transactions)), at)
+		return fmt.Sprintf("One after another: all %s meet at %s.", cli.Number(s.Transactions), at)
 	}
-	return fmt.Sprintf("One after another: too small to share. %s of %s meet at %s.", cli.Number(uint64(s.Hot[0].Transactions)), cli.Number(uint64(s.Transactions)), at)
+	return fmt.Sprintf("One after another: too small to run in parallel. %s of %s meet at %s.", cli.Number(s.Hot[0].Transactions), cli.Number(s.Transactions), at)
 }

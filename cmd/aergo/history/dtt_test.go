@@ -79,12 +79,12 @@ BRANCH                 LENGTH   COST  PATH  MEET AT
 func TestSmallBlocksAreOneSentence(t *testing.T) {
 	row := &repo.ScheduleRow{Table: "t", Key: []rowkey.Component{rowkey.Text("a")}, Fields: []string{"n"}}
 	for want, s := range map[string]repo.Schedule{
-		"It is alone: there is nothing to share.":                        {Transactions: 1},
-		"One after another: too small to share.":                         {Transactions: 3},
-		"One after another: all 3 meet at t/a (n).":                      {Transactions: 3, Hot: []repo.HotRow{{ScheduleRow: row, Transactions: 3}}},
-		"One after another: too small to share. 2 of 3 meet at t/a (n).": {Transactions: 3, Hot: []repo.HotRow{{ScheduleRow: row, Transactions: 2}}},
-		"One after another: all 3 meet at the columns of t.":             {Transactions: 3, Hot: []repo.HotRow{{ScheduleRow: &repo.ScheduleRow{Table: "t"}, Transactions: 3}}},
-		"One after another: all 3 meet at the whole state.":              {Transactions: 3, Hot: []repo.HotRow{{ScheduleRow: &repo.ScheduleRow{}, Transactions: 3}}},
+		"There is only one transaction, so nothing runs in parallel.":              {Transactions: 1},
+		"One after another: too small to run in parallel.":                         {Transactions: 3},
+		"One after another: all 3 meet at t/a (n).":                                {Transactions: 3, Hot: []repo.HotRow{{ScheduleRow: row, Transactions: 3}}},
+		"One after another: too small to run in parallel. 2 of 3 meet at t/a (n).": {Transactions: 3, Hot: []repo.HotRow{{ScheduleRow: row, Transactions: 2}}},
+		"One after another: all 3 meet at the columns of t.":                       {Transactions: 3, Hot: []repo.HotRow{{ScheduleRow: &repo.ScheduleRow{Table: "t"}, Transactions: 3}}},
+		"One after another: all 3 meet at the whole state.":                        {Transactions: 3, Hot: []repo.HotRow{{ScheduleRow: &repo.ScheduleRow{}, Transactions: 3}}},
 	} {
 		s.Root = trees.Leaf(0, s.Transactions, 10)
 		if got := printed(t, s, 80); !strings.HasSuffix(got, "\n\n"+want+"\n") {
@@ -98,8 +98,6 @@ func printed(t *testing.T, s repo.Schedule, width int) string {
 	t.Helper()
 	var out bytes.Buffer
 	a := &cli.App{UI: &ui.Streams{Out: &out, IsTerminal: width > 0, Width: width}}
-	if err := Of(a).printSchedule(s); err != nil {
-		t.Fatal(err)
-	}
+	Of(a).printSchedule(s)
 	return out.String()
 }

@@ -55,11 +55,9 @@ func (a Commands) logGraph(ctx context.Context, r repo.Door, o logOptions) error
 			t.Row(line)
 		}
 	}
-	err = t.Close()
-	if err == nil {
-		share.Of(a.App).NoteBoundary(seen, 0)
-	}
-	return err
+	t.Close()
+	share.Of(a.App).NoteBoundary(seen, 0)
+	return nil
 }
 
 // history returns everything that a revision leads back to, and its own block.

@@ -37,7 +37,7 @@ names the files that were left out, and says if the history in git is shallow.`,
 			for _, k := range keys {
 				file, columns, found := strings.Cut(k, "=")
 				if !found {
-					return cli.Usagef("write it as in --key prices.csv=id", "%q is no file with its key", k)
+					return cli.Usagef("write it as in --key prices.csv=id", "%q is not of the form FILE=COLUMN", k)
 				}
 				req.Keys[file] = strings.Split(columns, "+")
 			}
@@ -67,27 +67,28 @@ func (a Commands) importGit(ctx context.Context, req fromgit.Request) error {
 			return a.UI.PrintJSON(done)
 		}
 		a.noteLeftOut(done)
-		return a.UI.Printf("Took in %s of git: %s with %s on %s; %s, %s\n%s%s", cli.Count(uint64(done.Commits), "commit", ""),
+		a.UI.Printf("Took in %s of git: %s with %s on %s; %s, %s\n%s%s", cli.Count(done.Commits, "commit", ""),
 			ui.Clean(cmp.Or(strings.Join(done.Tables, ", "), "no table")), cli.Count(done.Blocks, "block", ""), done.Branch,
-			cli.Count(uint64(done.Branches), "branch", "branches"), cli.Count(uint64(done.Tags), "tag", ""), otherNames(done), foundKeys(done.Keys))
+			cli.Count(done.Branches, "branch", "branches"), cli.Count(done.Tags, "tag", ""), otherNames(done), foundKeys(done.Keys))
+		return nil
 	})
 }
 
 // leftOutLines bounds the files that are named as left out.
 const leftOutLines = 20
 
-// noteLeftOut says what git has and the ledger has not.
+// noteLeftOut says what git has that was not imported.
 func (a Commands) noteLeftOut(done *fromgit.Done) {
 	for _, s := range done.Skipped {
 		a.UI.Note("%s: left as it was by %s that cannot be read; the first is commit %.8s: %s",
-			ui.Clean(s.File), cli.Count(uint64(s.Revisions), "revision", ""), s.Commit, ui.Clean(s.Reason))
+			ui.Clean(s.File), cli.Count(s.Revisions, "revision", ""), s.Commit, ui.Clean(s.Reason))
 		if s.Newest {
 			a.UI.Note("%s: the newest revision is one of them, so its rows are not in the ledger", ui.Clean(s.File))
 		}
 	}
 	for i, l := range done.LeftOut {
 		if i == leftOutLines {
-			a.UI.Note("%s left out; --json lists all", cli.Count(uint64(len(done.LeftOut)-i), "more file is", "more files are"))
+			a.UI.Note("%s left out; --json lists all", cli.Count(len(done.LeftOut)-i, "more file is", "more files are"))
 			break
 		}
 		if l.NeedsKey {
@@ -103,7 +104,8 @@ func (a Commands) noteLeftOut(done *fromgit.Done) {
 	}
 }
 
-// otherNames returns the lines about tables that are not called like their files, and files that were renamed.
+// otherNames returns the lines about tables that are not called like their files, and files that were
+// renamed.
 func otherNames(done *fromgit.Done) string {
 	var lines strings.Builder
 	for _, k := range done.Keys {
@@ -112,14 +114,14 @@ func otherNames(done *fromgit.Done) string {
 		}
 	}
 	for _, r := range done.Renamed {
-		lines.WriteString("  " + ui.Clean(r.File) + " has been called " + ui.Clean(strings.Join(r.Was, ", ")) + "\n")
+		lines.WriteString("  " + ui.Clean(r.File) + " used to be called " + ui.Clean(strings.Join(r.Was, ", ")) + "\n")
 	}
 	return lines.String()
 }
 
 const keyOption = "aergo import-git PATH --key FILE=COLUMN"
 
-// foundKeys returns the lines that name the keys which nobody has stated.
+// foundKeys returns the lines that name the keys that were detected, not given.
 func foundKeys(all []fromgit.Key) string {
 	var lines strings.Builder
 	for _, k := range all {

@@ -1,6 +1,7 @@
 package history
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"path/filepath"
@@ -30,48 +31,38 @@ same one. See aergo help object-stores.`,
 		Example: "  aergo init\n  aergo init ledger && cd ledger\n  aergo init --store s3://ledgers/prices prices",
 		Args:    cli.Wants(0, 1),
 		RunE: func(c *cobra.Command, args []string) error {
-			dir := "."
-			if len(args) == 1 {
-				dir = args[0]
-			}
-			if store != "" {
-				return a.initStore(c.Context(), store, dir)
-			}
-			return a.init(c.Context(), dir)
+			return a.init(c.Context(), cmp.Or(cli.Arg(args, 0), "."), store)
 		},
 	}
 	c.Flags().StringVar(&store, "store", "", "keep the files at `ADDRESS`, as in s3://BUCKET/PATH")
 	return c
 }
 
-func (a Commands) initStore(ctx context.Context, typed, dir string) error {
-	at, err := folder.Store(typed, a.Env.Getenv)
-	if err != nil {
-		return err
-	}
+// init makes a repository for a folder: in the folder, or in an object store if one is named.
+func (a Commands) init(ctx context.Context, dir, store string) error {
 	user, done, err := a.User()
 	if err != nil {
 		return err
 	}
 	defer done()
+
+	if store == "" {
+		r, err := local.Init(ctx, dir, user)
+		if err != nil {
+			return err
+		}
+		return errors.Join(a.initialised(ctx, r, dir, true, ""), r.Close())
+	}
+
+	at, err := folder.Store(store, a.Env.Getenv)
+	if err != nil {
+		return err
+	}
 	r, made, err := local.InitIn(ctx, at, dir, user)
 	if err != nil {
 		return err
 	}
 	return errors.Join(a.initialised(ctx, r, dir, made, at.String()), r.Close())
-}
-
-func (a Commands) init(ctx context.Context, dir string) error {
-	user, done, err := a.User()
-	if err != nil {
-		return err
-	}
-	defer done()
-	r, err := local.Init(ctx, dir, user)
-	if err != nil {
-		return err
-	}
-	return errors.Join(a.initialised(ctx, r, dir, true, ""), r.Close())
 }
 
 // initialised says what a folder has become. store is where the files of the repository lie, if not there.
@@ -84,14 +75,12 @@ func (a Commands) initialised(ctx context.Context, r repo.Door, dir string, made
 	if err != nil {
 		return err
 	}
-	if a.UI.JSON {
-		return a.UI.PrintJSON(cli.InitialisedJSON{Path: path, Branch: string(st.Branch), Block: st.Head})
-	}
+	out := cli.InitialisedJSON{Path: path, Branch: string(st.Branch), Block: st.Head}
 	switch {
 	case !made:
-		return a.UI.Printf("%s is now a way to the repository in %s, on branch %s\n", path, store, st.Branch)
+		return a.UI.Result(out, "%s is now connected to the repository in %s, on branch %s\n", path, store, st.Branch)
 	case store != "":
-		return a.UI.Printf("Made an empty repository in %s, on branch %s; %s is a way to it\n", store, st.Branch, path)
+		return a.UI.Result(out, "Made an empty repository in %s, on branch %s; %s is connected to it\n", store, st.Branch, path)
 	}
-	return a.UI.Printf("Made an empty repository in %s, on branch %s\n", path, st.Branch)
+	return a.UI.Result(out, "Made an empty repository in %s, on branch %s\n", path, st.Branch)
 }

@@ -1,11 +1,11 @@
 package history
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
@@ -54,10 +54,10 @@ have only accepted is under network/BRANCH.`,
 				return cli.Usagef("write a number of blocks", "log: -n %d is below 0", o.search.Limit)
 			}
 			var err error
-			if o.search.Since, err = a.timeOf(since); err != nil {
+			if o.search.Since, err = a.ParseTime(since); err != nil {
 				return err
 			}
-			if o.search.Until, err = a.timeOf(until); err != nil {
+			if o.search.Until, err = a.ParseTime(until); err != nil {
 				return err
 			}
 			return a.log(c.Context(), args, o)
@@ -75,14 +75,6 @@ have only accepted is under network/BRANCH.`,
 	f.BoolVar(&o.excluded, "excluded", false, "list only blocks that excluded transactions, with each of those")
 	c.MarkFlagsMutuallyExclusive("graph", "excluded", "patch", "stat", "oneline")
 	return c
-}
-
-// timeOf returns the time that somebody has typed, zero for none.
-func (a Commands) timeOf(text string) (time.Time, error) {
-	if text == "" {
-		return time.Time{}, nil
-	}
-	return cli.ParseTime(text, a.Now())
 }
 
 func (a Commands) log(ctx context.Context, args []string, o logOptions) error {
@@ -119,7 +111,7 @@ func (o *logOptions) read(ctx context.Context, r repo.Door, args []string) error
 	}
 	rest := args[1:]
 	if from, to, found := strings.Cut(args[0], ".."); found {
-		o.search.Without, o.search.Rev = cli.NonEmpty(from, "HEAD"), cli.NonEmpty(to, "HEAD")
+		o.search.Without, o.search.Rev = cmp.Or(from, "HEAD"), cmp.Or(to, "HEAD")
 	} else if _, err := r.Resolve(ctx, args[0]); err == nil {
 		o.search.Rev = args[0]
 	} else if all := cli.TableNames(ctx, r); slices.Contains(all, args[0]) {
@@ -150,17 +142,16 @@ func (a Commands) logChain(ctx context.Context, r repo.Door, o logOptions) error
 			return a.UI.PrintJSON(shape.OfBlock(b))
 		case o.oneline:
 			cells := logCells(b)
-			return a.UI.Printf("%s %s\n", a.UI.Strong(cells[0]), ui.Clean(cells[5]))
+			a.UI.Printf("%s %s\n", a.UI.Strong(cells[0]), ui.Clean(cells[5]))
+			return a.UI.Failed()
 		case t == nil:
 			t = a.UI.Table(logColumns(b)...)
 		}
 		t.Row(logRow(b)...)
-		return nil
+		return a.UI.Failed()
 	})
 	if t != nil {
-		if closeErr := t.Close(); err == nil {
-			err = closeErr
-		}
+		t.Close()
 	}
 	if err == nil && o.search == (repo.LogRequest{Rev: o.search.Rev, Limit: o.search.Limit}) {
 		share.Of(a.App).NoteBoundary(seen, o.search.Limit)
@@ -173,15 +164,13 @@ func (a Commands) logChanges(ctx context.Context, r repo.Door, o logOptions) err
 	n := 0
 	return r.SearchLog(ctx, o.search, func(b repo.Block) error {
 		n++
-		if a.UI.JSON {
-			if err := a.UI.PrintJSON(shape.OfBlock(b)); err != nil {
-				return err
-			}
-		} else if err := a.printHeadline(b, n > 1); err != nil {
+		if !a.UI.JSON {
+			a.printHeadline(b, n > 1)
+		} else if err := a.UI.PrintJSON(shape.OfBlock(b)); err != nil {
 			return err
 		}
-		if len(b.Parents) == 0 {
-			return nil
+		if err := a.UI.Failed(); err != nil || len(b.Parents) == 0 {
+			return err
 		}
 		before, after := b.Parents[0].String(), b.ID.String()
 		if o.stat {
@@ -220,12 +209,12 @@ func logCells(b repo.Block) []string {
 		n += x.Transactions
 	}
 	if len(b.Excluded) > 0 {
-		message += " (" + cli.Number(uint64(len(b.Excluded))) + " excluded)"
+		message += " (" + cli.Number(len(b.Excluded)) + " excluded)"
 	}
 	return []string{b.ID.Short(), cli.Number(b.Height), cli.When(b.Authored()), author, cli.Number(n), message}
 }
 
-// mergedFrom returns what a merge took in, as its message says for which nobody has written one: "Merge feature into master".
+// mergedFrom returns what a merge took in, if its message is the default one: "Merge feature into master".
 func mergedFrom(message string) (name string, found bool) {
 	words := strings.Fields(message)
 	if len(words) != 4 || words[0] != "Merge" || words[2] != "into" {
@@ -234,7 +223,8 @@ func mergedFrom(message string) (name string, found bool) {
 	return words[1], true
 }
 
-// wordsOf returns who has done what a block brings, and what they say about it. Whoever merged it says less.
+// wordsOf returns the author and the message that a log shows for a block. For a merge with the default
+// message they are those of the merged commits.
 func wordsOf(b repo.Block) (author, message string) {
 	if len(b.Parents) == 0 {
 		return b.Producer.Name, "root"
@@ -257,7 +247,7 @@ func wordsOf(b repo.Block) (author, message string) {
 	last := b.Batches[len(b.Batches)-1]
 	message = cli.FirstLine(last.Message)
 	if more := len(b.Batches) - 1; more > 0 {
-		message += " and " + cli.Count(uint64(more), "commit", "") + " more"
+		message += " and " + cli.Count(more, "commit", "") + " more"
 	}
 	if !isHash(from) { // a branch's name says something
 		message = "Merge " + from + ": " + message
@@ -292,7 +282,8 @@ func (a Commands) logExcluded(ctx context.Context, r repo.Door, o logOptions) er
 		if a.UI.JSON {
 			return a.UI.PrintJSON(shape.OfLeftOut(b))
 		}
-		return a.printLeftOutBy(b, n > 1)
+		a.printLeftOutBy(b, n > 1)
+		return a.UI.Failed()
 	})
 	if errors.Is(err, errListed) {
 		return nil
@@ -310,21 +301,17 @@ func (a Commands) logExcluded(ctx context.Context, r repo.Door, o logOptions) er
 var errListed = errors.New("listed")
 
 // printHeadline prints a block on one line, apart from what is above it.
-func (a Commands) printHeadline(b repo.Block, apart bool) error {
+func (a Commands) printHeadline(b repo.Block, apart bool) {
 	if apart {
-		if err := a.UI.Printf("\n"); err != nil {
-			return err
-		}
+		a.UI.Printf("\n")
 	}
 	cells := logCells(b)
-	return a.UI.Printf("%s  height %s, %s, %s: %s\n", a.UI.Strong(cells[0]), cells[1], cells[2], ui.Clean(cells[3]), ui.Clean(cells[5]))
+	a.UI.Printf("%s  height %s, %s, %s: %s\n", a.UI.Strong(cells[0]), cells[1], cells[2], ui.Clean(cells[3]), ui.Clean(cells[5]))
 }
 
 // printLeftOutBy prints a block, and below it a line for each transaction that it excluded.
-func (a Commands) printLeftOutBy(b repo.Block, apart bool) error {
-	if err := a.printHeadline(b, apart); err != nil {
-		return err
-	}
+func (a Commands) printLeftOutBy(b repo.Block, apart bool) {
+	a.printHeadline(b, apart)
 	authors := map[object.Hash]string{}
 	for _, x := range b.Batches {
 		authors[x.ID] = x.Author.Name
@@ -337,5 +324,5 @@ func (a Commands) printLeftOutBy(b repo.Block, apart bool) error {
 		}
 		t.Row("  "+x.Transaction.String(), authors[x.Transaction.Batch], x.Reason.String(), row, x.Field)
 	}
-	return t.Close()
+	t.Close()
 }

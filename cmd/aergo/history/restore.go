@@ -22,7 +22,7 @@ type RestoredJSON struct {
 func (a Commands) Restore() *cobra.Command {
 	return &cobra.Command{
 		Use:   "restore [TABLE|FILE [KEY]]",
-		Short: "Drop what is pending: all, or what is on a table or row",
+		Short: "Drop pending changes: all, or those of one table or row",
 		Long: `Drop pending transactions, so that rows are again what they were at the last commit: all of them,
 those on a table, or those on one row. With a key, what you have edited of the row in a working
 file stays there, for a later commit. Without one it is dropped as well, and files that are
@@ -31,34 +31,27 @@ changed as well.`,
 		Example:           "  aergo restore\n  aergo restore accounts\n  aergo restore accounts.csv\n  aergo restore accounts ada",
 		Args:              cli.Wants(0, 2),
 		ValidArgsFunction: a.CompleteRow(0, ""),
-		RunE: func(c *cobra.Command, args []string) error {
-			var req repo.RestoreRequest
-			if len(args) > 0 && args[0] != "." { // which is all, for hands that know git
-				req.Table = args[0]
+		RunE: a.InRepository(func(ctx context.Context, r repo.Door, args []string) error {
+			req := repo.RestoreRequest{Table: cli.Arg(args, 0), Key: cli.Arg(args, 1)}
+			if req.Table == "." { // everything, as in git
+				req.Table = ""
 			}
-			if len(args) > 1 {
-				req.Key = args[1]
-			}
-			return a.restore(c.Context(), req)
-		},
+			return a.restore(ctx, r, req)
+		}),
 	}
 }
 
-func (a Commands) restore(ctx context.Context, req repo.RestoreRequest) error {
-	return a.WithRepository(ctx, func(r repo.Door) error {
-		done, err := a.dropEdited(ctx, r, req)
-		if err != nil {
-			return err
-		}
-		if a.UI.JSON {
-			return a.UI.PrintJSON(RestoredJSON{string(done.Branch), done.Dropped, done.Pending})
-		}
-		return a.UI.Printf("Dropped %s on %s, %s pending\n", cli.Transactions(done.Dropped), done.Branch, cli.Number(done.Pending))
-	})
+func (a Commands) restore(ctx context.Context, r repo.Door, req repo.RestoreRequest) error {
+	done, err := a.dropEdited(ctx, r, req)
+	if err != nil {
+		return err
+	}
+	return a.UI.Result(RestoredJSON{string(done.Branch), done.Dropped, done.Pending},
+		"Dropped %s on %s, %s pending\n", cli.Transactions(done.Dropped), done.Branch, cli.Number(done.Pending))
 }
 
-// dropEdited drops pending transactions, and with them what was edited in the working files of the same tables: that becomes
-// pending first, so that an undo finds it.
+// dropEdited drops pending transactions, and with them what was edited in the working files of the same
+// tables: that becomes pending first, so that an undo finds it.
 func (a Commands) dropEdited(ctx context.Context, r repo.Door, req repo.RestoreRequest) (repo.Restored, error) {
 	files := tables.Of(a.App)
 	var err error
@@ -107,28 +100,22 @@ use aergo revert, or --force if you know better.`,
 		Example:           "  aergo reset HEAD~1\n  aergo reset --hard v1",
 		Args:              cli.Wants(0, 1),
 		ValidArgsFunction: a.Complete(cli.RevisionNames),
-		RunE: func(c *cobra.Command, args []string) error {
-			if len(args) == 1 {
-				req.To = args[0]
-			}
-			return a.reset(c.Context(), req)
-		},
+		RunE: a.InRepository(func(ctx context.Context, r repo.Door, args []string) error {
+			req.To = cli.Arg(args, 0)
+			return a.reset(ctx, r, req)
+		}),
 	}
 	c.Flags().BoolVar(&req.Hard, "hard", false, "drop what was committed since, and what is pending")
 	c.Flags().BoolVar(&req.Force, "force", false, "also take back what a remote has")
 	return c
 }
 
-func (a Commands) reset(ctx context.Context, req repo.ResetRequest) error {
-	return a.WithRepository(ctx, func(r repo.Door) error {
-		done, err := r.Reset(ctx, req)
-		if err != nil {
-			return cli.MeantName(ctx, r, req.To, cli.RevisionNames, err)
-		}
-		if a.UI.JSON {
-			return a.UI.PrintJSON(ResetJSON{string(done.Branch), done.Block, done.Height, done.Dropped, done.Pending})
-		}
-		return a.UI.Printf("Branch %s is at block %s, height %s: %s taken back, %s pending\n", done.Branch, done.Block.Short(), cli.Number(done.Height),
-			cli.Count(done.Dropped, "block", ""), cli.Transactions(done.Pending))
-	})
+func (a Commands) reset(ctx context.Context, r repo.Door, req repo.ResetRequest) error {
+	done, err := r.Reset(ctx, req)
+	if err != nil {
+		return cli.MeantName(ctx, r, req.To, cli.RevisionNames, err)
+	}
+	return a.UI.Result(ResetJSON{string(done.Branch), done.Block, done.Height, done.Dropped, done.Pending},
+		"Branch %s is at block %s, height %s: %s taken back, %s pending\n", done.Branch, done.Block.Short(), cli.Number(done.Height),
+		cli.Count(done.Dropped, "block", ""), cli.Transactions(done.Pending))
 }

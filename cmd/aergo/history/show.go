@@ -23,39 +23,33 @@ func (a Commands) Show() *cobra.Command {
 		Example:           "  aergo show\n  aergo show master~1 -p",
 		Args:              cli.Wants(0, 1),
 		ValidArgsFunction: a.Complete(cli.RevisionNames),
-		RunE: func(c *cobra.Command, args []string) error {
-			rev := ""
-			if len(args) == 1 {
-				rev = args[0]
-			}
-			return a.show(c.Context(), rev, patch)
-		},
+		RunE: a.InRepository(func(ctx context.Context, r repo.Door, args []string) error {
+			return a.show(ctx, r, cli.Arg(args, 0), patch)
+		}),
 	}
 	c.Flags().BoolVarP(&patch, "patch", "p", false, "show the rows that it changed, too")
 	return c
 }
 
-func (a Commands) show(ctx context.Context, rev string, patch bool) error {
-	return a.WithRepository(ctx, func(r repo.Door) error {
-		b, err := r.Show(ctx, rev)
-		if err != nil {
-			return cli.MeantName(ctx, r, rev, cli.RevisionNames, err)
+func (a Commands) show(ctx context.Context, r repo.Door, rev string, patch bool) error {
+	b, err := r.Show(ctx, rev)
+	if err != nil {
+		return cli.MeantName(ctx, r, rev, cli.RevisionNames, err)
+	}
+	return a.Paged(ctx, func() error {
+		if a.UI.JSON {
+			err = a.UI.PrintJSON(shape.OfShown(b))
+		} else {
+			a.printBlock(b)
 		}
-		return a.Paged(ctx, func() error {
-			if a.UI.JSON {
-				err = a.UI.PrintJSON(shape.OfShown(b))
-			} else {
-				err = a.printBlock(b)
-			}
-			if err != nil || !patch || len(b.Parents) == 0 {
-				return err
-			}
-			return r.Diff(ctx, b.Parents[0].String(), b.ID.String(), "", repo.WholeDifferences(ctx, r, tables.Of(a.App).PrintDifference))
-		})
+		if err != nil || !patch || len(b.Parents) == 0 {
+			return err
+		}
+		return r.Diff(ctx, b.Parents[0].String(), b.ID.String(), "", repo.WholeDifferences(ctx, r, tables.Of(a.App).PrintDifference))
 	})
 }
 
-func (a Commands) printBlock(b repo.Block) error {
+func (a Commands) printBlock(b repo.Block) {
 	var parents []string
 	for _, p := range b.Parents {
 		parents = append(parents, p.Short())
@@ -68,13 +62,11 @@ func (a Commands) printBlock(b repo.Block) error {
 	t.Row("producer", cli.Who(b.Producer))
 	t.Row("state", b.State.String())
 	t.Row("applied", cli.Number(b.Applied))
-	t.Row("excluded", cli.Number(uint64(len(b.Excluded))))
+	t.Row("excluded", cli.Number(len(b.Excluded)))
 	if b.Steps > 0 {
 		t.Row("steps", cli.Number(b.Steps))
 	}
-	if err := t.Close(); err != nil {
-		return err
-	}
+	t.Close()
 	for _, o := range b.Orders {
 		what := o.Kind.String()
 		if !o.Source.IsZero() {
@@ -83,24 +75,18 @@ func (a Commands) printBlock(b repo.Block) error {
 		if o.Mode != object.ModeExclude {
 			what += " (" + o.Mode.String() + ")"
 		}
-		if err := a.PrintSigned(what, o.Signer, o.Time, o.Message); err != nil {
-			return err
-		}
+		a.PrintSigned(what, o.Signer, o.Time, o.Message)
 	}
 	for _, x := range b.Batches {
 		what := "batch " + x.ID.Short() + ", " + cli.Transactions(x.Transactions)
 		if x.Transactions != x.Total {
 			what += " of " + cli.Number(x.Total)
 		}
-		if err := a.PrintSigned(what, x.Author, x.Time, x.Message); err != nil {
-			return err
-		}
+		a.PrintSigned(what, x.Author, x.Time, x.Message)
 	}
 	if len(b.Excluded) == 0 {
-		return nil
+		return
 	}
-	if err := a.UI.Printf("\n"); err != nil {
-		return err
-	}
-	return cli.PrintExclusions(a.UI, b.Excluded, 0)
+	a.UI.Printf("\n")
+	cli.PrintExclusions(a.UI, b.Excluded, 0)
 }

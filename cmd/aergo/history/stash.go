@@ -38,13 +38,10 @@ then. Stashes stay in this repository.`,
 			Use:   "list",
 			Short: "List what is stashed, newest first",
 			Args:  cli.Wants(0, 0),
-			RunE:  func(c *cobra.Command, _ []string) error { return a.listStashes(c.Context()) },
+			RunE:  a.InRepository(a.listStashes),
 		})
 	c.Example = "  aergo stash\n  aergo stash pop"
-	c.RunE = func(c *cobra.Command, args []string) error {
-		if len(args) > 0 {
-			return cli.UnknownCommand(c, args[0])
-		}
+	c.RunE = func(c *cobra.Command, _ []string) error {
 		return a.changeStash(c.Context(), "Stashed", func(ctx context.Context, r repo.Door) (repo.Stash, error) {
 			// What no longer applies goes aside without what was edited in files, which stays there.
 			if err := tables.Of(a.App).TakeAll(ctx, r); err != nil && !errors.Is(err, repo.ErrStale) {
@@ -70,7 +67,7 @@ func popStash(r repo.Door, ctx context.Context, n uint64) (repo.Stash, error) {
 	return s, cli.Hinted(mergeStash(all[at]), fmt.Errorf("stash %d: %w", all[at].N, err))
 }
 
-// mergeStash says how the rest of a stash arrives as the work of others does.
+// mergeStash says how to merge a stash that no longer applies, by way of a branch.
 func mergeStash(s repo.Stash) string {
 	return fmt.Sprintf("merge it: aergo checkout -b stashed %s && aergo stash pop %d && aergo commit, then check out your branch, and aergo merge stashed; or forget it: aergo stash drop %d", s.Base.Short(), s.N, s.N)
 }
@@ -86,7 +83,7 @@ func (a Commands) stashCommand(use, short, done string, call func(repo.Door, con
 			if len(args) == 1 {
 				var err error
 				if n, err = strconv.ParseUint(strings.TrimSuffix(strings.TrimPrefix(args[0], "stash@{"), "}"), 10, 32); err != nil || n == 0 {
-					return cli.Usagef("aergo stash list shows the numbers", "%q is no number of a stash", args[0])
+					return cli.Usagef("aergo stash list shows the numbers", "%q is not the number of a stash", args[0])
 				}
 			}
 			return a.changeStash(c.Context(), done, func(ctx context.Context, r repo.Door) (repo.Stash, error) { return call(r, ctx, n) })
@@ -100,11 +97,7 @@ func (a Commands) changeStash(ctx context.Context, done string, call func(contex
 		if err != nil {
 			return err
 		}
-		if a.UI.JSON {
-			err = a.UI.PrintJSON(stashShape(s))
-		} else {
-			err = a.UI.Printf("%s %s: stash %d\n", done, cli.Transactions(s.Transactions), s.N)
-		}
+		err = a.UI.Result(stashShape(s), "%s %s: stash %d\n", done, cli.Transactions(s.Transactions), s.N)
 		if err != nil || s.Left == 0 {
 			return err
 		}
@@ -121,22 +114,15 @@ func (e *leftError) Error() string {
 
 func (e *leftError) Unwrap() error { return repo.ErrStale }
 
-func (a Commands) listStashes(ctx context.Context) error {
-	return a.WithRepository(ctx, func(r repo.Door) error {
-		all, err := r.Stashes(ctx)
-		if err != nil {
-			return err
-		}
-		t := a.UI.Table(ui.Column{Title: "N", Right: true}, ui.Column{Title: "TXS", Right: true}, ui.Column{Title: "MADE ON BLOCK"})
-		for _, s := range all {
-			if a.UI.JSON {
-				if err := a.UI.PrintJSON(stashShape(s)); err != nil {
-					return err
-				}
-				continue
-			}
-			t.Row(strconv.FormatUint(s.N, 10), cli.Number(s.Transactions), s.Base.Short())
-		}
-		return t.Close()
-	})
+func (a Commands) listStashes(ctx context.Context, r repo.Door, _ []string) error {
+	all, err := r.Stashes(ctx)
+	if err != nil {
+		return err
+	}
+	t := a.UI.Table(ui.Column{Title: "N", Right: true}, ui.Column{Title: "TXS", Right: true}, ui.Column{Title: "MADE ON BLOCK"})
+	for _, s := range all {
+		t.Item(stashShape(s), strconv.FormatUint(s.N, 10), cli.Number(s.Transactions), s.Base.Short())
+	}
+	t.Close()
+	return nil
 }

@@ -3,6 +3,8 @@ package history
 import (
 	"context"
 	"errors"
+	"maps"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -26,7 +28,7 @@ func (a Commands) Status() *cobra.Command {
 		Short:   "Show what is checked out and what is pending",
 		Aliases: []string{"st"},
 		Args:    cli.Wants(0, 0),
-		RunE:    func(c *cobra.Command, _ []string) error { return a.status(c.Context()) },
+		RunE:    a.InRepository(a.status),
 	}
 }
 
@@ -39,7 +41,7 @@ type StatusJSON struct {
 	Stale   string            `json:"stale,omitempty"`        // why the pending transactions no longer apply
 	Remotes []repo.Distance   `json:"remotes,omitempty"`      // whose branch of this name is elsewhere, as last seen
 	Missing bool              `json:"missing,omitempty"`      // the block at head is not here, and no more than its name is known
-	Volumes []string          `json:"volumes,omitempty"`      // where what files hold lies, if not in the repository's own folder alone
+	Volumes []string          `json:"volumes,omitempty"`      // where file contents are stored, if not in the repository's own folder alone
 	Away    []string          `json:"volumes_away,omitempty"` // of these, those on this machine that are not there
 	Values  bool              `json:"values_in_volumes,omitempty"`
 }
@@ -47,97 +49,85 @@ type StatusJSON struct {
 // statusTransactions is how many pending transactions status looks at to count the rows that they change.
 const statusTransactions = 10_000
 
-func (a Commands) status(ctx context.Context) error {
-	return a.WithRepository(ctx, func(r repo.Door) error {
-		st, err := r.Status(ctx)
-		if errors.Is(err, repo.ErrNewest) && !st.Head.IsZero() { // a daemon that is asked says the error alone
-			return a.printMissing(st)
-		}
-		if err != nil {
-			return err
-		}
-		standing, err := standingOf(ctx, r, st)
-		if err != nil {
-			return err
-		}
-		files, behind, stale := tables.Of(a.App).EditedFiles(ctx, r)
-		if stale != nil && !errors.Is(stale, repo.ErrStale) {
+func (a Commands) status(ctx context.Context, r repo.Door, _ []string) error {
+	st, err := r.Status(ctx)
+	if errors.Is(err, repo.ErrNewest) && !st.Head.IsZero() { // a daemon that is asked says the error alone
+		return a.printMissing(st)
+	}
+	if err != nil {
+		return err
+	}
+	standing, err := standingOf(ctx, r, st)
+	if err != nil {
+		return err
+	}
+	files, behind, stale := tables.Of(a.App).EditedFiles(ctx, r)
+	if stale != nil && !errors.Is(stale, repo.ErrStale) {
+		return stale
+	}
+	out := StatusJSON{Status: shape.OfStatus(st), Files: files, Behind: behind, Volumes: st.Volumes, Away: st.Away, Values: st.Values}
+	out.Network = standing
+	if out.Remotes, err = r.Distances(ctx); err != nil {
+		return err
+	}
+	if stale == nil && st.Pending > 0 && st.Pending <= statusTransactions {
+		if out.Tables, stale = tables.CountChanges(ctx, r, "", "", ""); stale != nil && !errors.Is(stale, repo.ErrStale) {
 			return stale
 		}
-		out := StatusJSON{Status: shape.OfStatus(st), Files: files, Behind: behind, Volumes: st.Volumes, Away: st.Away, Values: st.Values}
-		out.Network = standing
-		if out.Remotes, err = r.Distances(ctx); err != nil {
+	}
+	if stale != nil {
+		out.Stale = stale.Error()
+	}
+	if a.UI.JSON {
+		return a.UI.PrintJSON(out)
+	}
+	a.printStatus(st, out)
+	a.printStanding(st, standing)
+	tables.Of(a.App).PrintFiles(files)
+	tables.Of(a.App).PrintBehind(behind, string(st.Branch))
+	if err := drafts.Mention(ctx, a.App); err != nil {
+		return err
+	}
+	if st.Height == 0 && st.Pending == 0 {
+		if err := tables.Of(a.App).PrintNew(ctx, r); err != nil {
 			return err
 		}
-		if stale == nil && st.Pending > 0 && st.Pending <= statusTransactions {
-			if out.Tables, stale = tables.CountChanges(ctx, r, "", "", ""); stale != nil && !errors.Is(stale, repo.ErrStale) {
-				return stale
-			}
-		}
-		if stale != nil {
-			out.Stale = stale.Error()
-		}
-		if a.UI.JSON {
-			return a.UI.PrintJSON(out)
-		}
-		if err := a.printStatus(st, out); err != nil {
-			return err
-		}
-		if err := a.printStanding(st, standing); err != nil {
-			return err
-		}
-		if err := errors.Join(tables.Of(a.App).PrintFiles(files), tables.Of(a.App).PrintBehind(behind, string(st.Branch))); err != nil {
-			return err
-		}
-		if err := drafts.Mention(ctx, a.App); err != nil {
-			return err
-		}
-		if st.Height == 0 && st.Pending == 0 {
-			if err := tables.Of(a.App).PrintNew(ctx, r); err != nil {
-				return err
-			}
-		}
-		if err := share.Of(a.App).PrintUnexecuted(st.Unexecuted); err != nil {
-			return err
-		}
-		if err := share.Of(a.App).PrintLacking(st.Lacking); err != nil {
-			return err
-		}
-		return a.printOutdated(st)
-	})
+	}
+	share.Of(a.App).PrintUnexecuted(st.Unexecuted)
+	share.Of(a.App).PrintLacking(st.Lacking)
+	a.printOutdated(st)
+	return nil
 }
 
-// printOutdated says what an earlier edition lacks, and who ends that.
-func (a Commands) printOutdated(st repo.Status) error {
+// printOutdated says what an earlier edition lacks, and who can upgrade it.
+func (a Commands) printOutdated(st repo.Status) {
 	o := st.Outdated
 	if o == nil {
-		return nil
+		return
 	}
-	how := "Its owner ends that with: aergo upgrade"
+	how := "Its owner can fix that with: aergo upgrade"
 	switch {
 	case len(o.Missing) > 0:
-		how = "Each delegate votes to end that with: aergo upgrade. Votes are missing of " + ui.Clean(strings.Join(o.Missing, ", "))
+		how = "To fix that, each delegate votes with: aergo upgrade. Still to vote: " + ui.Clean(strings.Join(o.Missing, ", "))
 	case o.Network:
-		how = "Each delegate votes to end that with: aergo upgrade"
+		how = "To fix that, each delegate votes with: aergo upgrade"
 	case o.Clone:
-		how = "First where it was cloned from, then here, its owner ends that with: aergo upgrade"
+		how = "To fix that, upgrade the repository that it was cloned from, and then this one: aergo upgrade"
 	}
-	return a.UI.Printf("This repository is of edition %d: with three or more people, an open conflict can cost a value\n%s\n", o.Edition, how)
+	a.UI.Printf("This repository is of edition %d: with three or more people, an open conflict can cost a value\n%s\n", o.Edition, how)
 }
 
-// printMissing says what a folder lacks that was copied while somebody committed. That is an answer, as the others of
-// status are; whatever needs the block fails.
+// printMissing reports a missing head, as in a folder that was copied during a commit. For status that is an
+// answer, not an error; commands that need the block fail.
 func (a Commands) printMissing(st repo.Status) error {
-	if a.UI.JSON {
-		return a.UI.PrintJSON(StatusJSON{Status: shape.OfStatus(st), Missing: true})
-	}
-	return a.UI.Printf(`On %s, whose newest block %s is missing
+	return a.UI.Result(StatusJSON{Status: shape.OfStatus(st), Missing: true}, `On %s, whose newest block %s is missing
 Was this folder copied while it was in use? To go back to the newest block that is here: aergo fsck --repair
-Copies that have all: aergo backup
+To make complete copies: aergo backup
 `, st.Branch+st.Tag, st.Head.Short())
 }
 
-// standingOf returns where the delegates of a repository have the branch that is checked out; nil if it has none.
+// standingOf returns where the delegates of a repository have the branch that is checked out; nil if it has
+// none.
 func standingOf(ctx context.Context, r repo.Door, st repo.Status) (*shape.Standing, error) {
 	n, err := r.Network(ctx)
 	if errors.Is(err, directory.ErrNoNetwork) {
@@ -155,18 +145,18 @@ func standingOf(ctx context.Context, r repo.Door, st repo.Status) (*shape.Standi
 	return out, nil
 }
 
-func (a Commands) printStanding(st repo.Status, s *shape.Standing) error {
+func (a Commands) printStanding(st repo.Status, s *shape.Standing) {
 	if s == nil {
-		return nil
+		return
 	}
 	said := "Delegates run this repository, and that block is final"
 	if s.Height > st.Height {
 		said += "; accepted and not final yet: block " + s.Accepted.Short() + ", height " + cli.Number(s.Height)
 	}
-	if err := a.UI.Printf("%s\n", said); err != nil || s.Running {
-		return err
+	a.UI.Printf("%s\n", said)
+	if !s.Running {
+		a.UI.Printf("No daemon runs here, so this copy does not follow the delegates. Start one: aergo daemon\n")
 	}
-	return a.UI.Printf("No daemon runs here, so this copy does not follow the delegates. Start one: aergo daemon\n")
 }
 
 // distanceWords says how far a remote is, and what to type.
@@ -189,70 +179,60 @@ func distanceWords(d repo.Distance) string {
 	return blocks(d.Ahead) + " ahead of " + d.Name + " and " + cli.Number(d.Behind) + " behind: aergo pull, then aergo push"
 }
 
-func (a Commands) printStatus(st repo.Status, more StatusJSON) error {
+func (a Commands) printStatus(st repo.Status, more StatusJSON) {
 	if st.Tag != "" {
-		return a.UI.Printf("On tag %s, read-only, at block %s, height %s\nTo make changes, start a branch here: aergo checkout -b NAME\n",
+		a.UI.Printf("On tag %s, read-only, at block %s, height %s\nTo make changes, start a branch here: aergo checkout -b NAME\n",
 			st.Tag, st.Head.Short(), cli.Number(st.Height))
+		return
 	}
-	if err := a.UI.Printf("On branch %s at block %s, height %s\n", st.Branch, st.Head.Short(), cli.Number(st.Height)); err != nil {
-		return err
-	}
+	a.UI.Printf("On branch %s at block %s, height %s\n", st.Branch, st.Head.Short(), cli.Number(st.Height))
 	pending := "Nothing is pending"
 	if st.Pending > 0 {
 		pending = cli.Transactions(st.Pending) + " pending: aergo diff, aergo commit -m MESSAGE"
 	}
 	if more.Stale != "" { // a submission waits for nobody's pending work
-		pending = cli.Transactions(st.Pending) + " pending, on which others have gone ahead: " + ui.Clean(more.Stale) +
+		pending = cli.Transactions(st.Pending) + " pending, but the branch has changed since: " + ui.Clean(more.Stale) +
 			"\nTo put what is pending aside: aergo stash. To drop it: aergo restore"
 	}
 	for _, d := range more.Remotes {
-		if err := a.UI.Printf("%s\n", ui.Clean(distanceWords(d))); err != nil {
-			return err
-		}
+		a.UI.Printf("%s\n", ui.Clean(distanceWords(d)))
 	}
-	if err := a.UI.Printf("%s\n", pending); err != nil {
-		return err
-	}
+	a.UI.Printf("%s\n", pending)
 	for _, t := range more.Tables {
-		if err := a.UI.Printf("  %s: %s\n", ui.Clean(t.Table), tables.RowsChanged(t)); err != nil {
-			return err
-		}
+		a.UI.Printf("  %s: %s\n", ui.Clean(t.Table), tables.RowsChanged(t))
 	}
 	if st.Open > 0 {
-		if err := a.UI.Printf("%s: aergo excluded\n", merges.LeftOpen(st.Open)); err != nil {
-			return err
-		}
+		a.UI.Printf("%s: aergo excluded\n", merges.LeftOpen(st.Open))
 	}
+	a.printVolumes(st)
+	a.pendingElsewhere(st.Others)
+}
+
+// printVolumes says where file contents are stored, unless that is the repository's own folder alone.
+func (a Commands) printVolumes(st repo.Status) {
 	if len(st.Volumes) > 0 || st.Values {
-		what, places := "What files hold lies", st.Volumes
+		what, places := "File contents are stored", st.Volumes
 		if st.Values {
-			what = "What files hold and long values of tables lie"
+			what = "File contents and long values of tables are stored"
 		}
 		if len(places) == 0 {
 			places = []string{"the volume of the repository's own folder"}
 		}
-		if err := a.UI.Printf("%s in %s: aergo store volumes\n", what, ui.Clean(strings.Join(places, ", "))); err != nil {
-			return err
-		}
+		a.UI.Printf("%s in %s: aergo store volumes\n", what, ui.Clean(strings.Join(places, ", ")))
 	}
 	for _, place := range st.Away {
-		if err := a.UI.Printf("Volume %s is not there: bring it back, or begin it anew with aergo store repair %s\n", ui.Clean(place), ui.Clean(place)); err != nil {
-			return err
-		}
+		a.UI.Printf("Volume %s is not there: bring it back, or rebuild it with aergo store repair %s\n", ui.Clean(place), ui.Clean(place))
 	}
-	return a.pendingElsewhere(st.Others)
 }
 
-func (a Commands) pendingElsewhere(others map[ref.Name]uint64) error {
+func (a Commands) pendingElsewhere(others map[ref.Name]uint64) {
 	if len(others) == 0 {
-		return nil
+		return
 	}
-	if err := a.UI.Printf("Pending on other branches:\n"); err != nil {
-		return err
-	}
+	a.UI.Printf("Pending on other branches:\n")
 	t := a.UI.Table(ui.Column{}, ui.Column{Right: true})
-	for _, name := range cli.SortedNames(others) {
+	for _, name := range slices.Sorted(maps.Keys(others)) {
 		t.Row("  "+string(name), cli.Number(others[name]))
 	}
-	return t.Close()
+	t.Close()
 }

@@ -1,6 +1,7 @@
 package history
 
 import (
+	"cmp"
 	"context"
 
 	"github.com/spf13/cobra"
@@ -29,12 +30,9 @@ func (a Commands) Tag() *cobra.Command {
 			case len(args) == 2 && block != "":
 				return cli.Usagef("usage: aergo tag NAME [REV]", "tag: %q and --block both name a block", args[1])
 			case len(args) > 0:
-				if len(args) == 2 { // as git has it
-					block = args[1]
-				}
-				return a.createTag(c.Context(), args[0], block, message)
+				return a.createTag(c.Context(), args[0], cmp.Or(block, cli.Arg(args, 1)), message)
 			case block != "" || message != "":
-				return cli.Usagef("usage: aergo tag NAME --block=HASH", "tag: no name")
+				return cli.Usagef("usage: aergo tag NAME --block=HASH", "tag: the name is missing")
 			}
 			return a.listTags(c.Context())
 		},
@@ -58,10 +56,7 @@ func (a Commands) createTag(ctx context.Context, name, at, message string) error
 		if err != nil {
 			return err
 		}
-		if a.UI.JSON {
-			return a.UI.PrintJSON(shape.Name{Name: name, Block: t.Block})
-		}
-		return a.UI.Printf("Tagged block %s as %s\n", t.Block.Short(), t.Name)
+		return a.UI.Result(shape.Name{Name: name, Block: t.Block}, "Tagged block %s as %s\n", t.Block.Short(), t.Name)
 	})
 }
 
@@ -75,10 +70,8 @@ func (a Commands) deleteTag(ctx context.Context, name string) error {
 		if err != nil {
 			return cli.MeantName(ctx, r, name, cli.TagNames, err)
 		}
-		if a.UI.JSON {
-			return a.UI.PrintJSON(shape.Name{Name: name, Block: t.Block, Deleted: true})
-		}
-		return a.UI.Printf("Deleted tag %s, which named block %s\n", t.Name, t.Block.Short())
+		return a.UI.Result(shape.Name{Name: name, Block: t.Block, Deleted: true},
+			"Deleted tag %s, which named block %s\n", t.Name, t.Block.Short())
 	})
 }
 
@@ -96,6 +89,7 @@ func (a Commands) listTags(ctx context.Context) error {
 		for _, t := range all {
 			list = append(list, shape.Name{Name: string(t.Name), Block: t.Block, Current: t.Name == st.Tag})
 		}
-		return a.printNames(list)
+		a.printNames(list)
+		return nil
 	})
 }

@@ -60,7 +60,7 @@ func (a Commands) Undo() *cobra.Command {
 		Long: `Take back what the last command changed: branches, tags, what is checked out and what is
 pending become what they were. Undoing twice does it again.
 
-With N the last N commands are taken back at once, with --to all that came after a line of
+With N the last N commands are taken back at once; with --to, all those after a line of
 aergo op log. Undoing once more brings all of them back.`,
 		Example: "  aergo undo\n  aergo undo 3\n  aergo undo --to 12",
 		Args:    cli.Wants(0, 1),
@@ -74,7 +74,7 @@ aergo op log. Undoing once more brings all of them back.`,
 			case len(args) > 0:
 				n, err := strconv.ParseUint(args[0], 10, 32)
 				if err != nil || n == 0 {
-					return cli.Usagef("aergo op log counts the commands", "undo: %q is no number of commands", args[0])
+					return cli.Usagef("aergo op log counts the commands", "undo: %q is not a number of commands", args[0])
 				}
 				req.Count = n
 			}
@@ -107,26 +107,19 @@ func (a Commands) undoMany(ctx context.Context, req repo.UndoRequest) error {
 
 func (a Commands) printUndone(undone []oplog.Entry) error {
 	for _, e := range undone {
-		if a.UI.JSON {
-			if err := a.UI.PrintJSON(operationShape(e)); err != nil {
-				return err
-			}
-			continue
-		}
-		if err := a.UI.Printf("Undid operation %s: %s\n", cli.Number(e.N), commandLine(e)); err != nil {
+		if err := a.UI.Result(operationShape(e), "Undid operation %s: %s\n", cli.Number(e.N), commandLine(e)); err != nil {
 			return err
 		}
 	}
 	return a.noteOthers(undone)
 }
 
-// noteOthers says whose operations were taken back that somebody else has made: they do not learn of it.
+// noteOthers names the other people whose operations were undone, since they are not notified.
 func (a Commands) noteOthers(undone []oplog.Entry) error {
-	me, done, err := a.User()
+	me, err := a.SilentUser()
 	if err != nil {
 		return err
 	}
-	done()
 	var others []string
 	for _, e := range undone {
 		if e.Who != "" && e.Who != me.Identity && !slices.Contains(others, e.Who) {
@@ -134,7 +127,7 @@ func (a Commands) noteOthers(undone []oplog.Entry) error {
 		}
 	}
 	if len(others) > 0 {
-		a.UI.Note("that was the work of %s, who is not told of it; aergo undo brings it back", ui.Clean(strings.Join(others, ", ")))
+		a.UI.Note("that was the work of %s, who is not notified; aergo undo brings it back", ui.Clean(strings.Join(others, ", ")))
 	}
 	return nil
 }
@@ -158,21 +151,16 @@ func (a Commands) operations(ctx context.Context, limit uint64) error {
 			t := a.UI.Table(ui.Column{Title: "N", Right: true}, ui.Column{Title: "TIME"}, ui.Column{Title: "WHO"}, ui.Column{Title: "COMMAND"})
 			n := uint64(0)
 			for e, err := range r.Operations(ctx) {
-				if err != nil {
+				if err := cmp.Or(err, a.UI.Failed()); err != nil {
 					return err
 				}
 				if n++; limit > 0 && n > limit {
 					break
 				}
-				if a.UI.JSON {
-					if err := a.UI.PrintJSON(operationShape(e)); err != nil {
-						return err
-					}
-					continue
-				}
-				t.Row(cli.Number(e.N), cli.When(e.Time), e.Who, commandLine(e))
+				t.Item(operationShape(e), cli.Number(e.N), cli.When(e.Time), e.Who, commandLine(e))
 			}
-			return t.Close()
+			t.Close()
+			return nil
 		})
 	})
 }

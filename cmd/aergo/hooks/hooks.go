@@ -55,7 +55,7 @@ It posts to addresses that are not public only where its setting hook_allow name
 		{Use: "list REPOSITORY", Short: "List webhooks with their last deliveries", Args: c.Args, RunE: c.RunE},
 		a.add(),
 		a.onHook(outbox.Remove, "remove REPOSITORY ID", "Remove a webhook, and what waits for it", 2),
-		a.onHook(outbox.Test, "test REPOSITORY ID", "Queue a test for a webhook, and have all that waits tried now", 2),
+		a.onHook(outbox.Test, "test REPOSITORY ID", "Queue a test for a webhook, and retry all waiting deliveries now", 2),
 		a.onHook(outbox.Redeliver, "redeliver REPOSITORY ID EVENT", "Queue one of a webhook's last deliveries again", 3),
 		{
 			Use: "watch REPOSITORY NAME LEVEL", Short: "Set what a person gets mail about: all, important, own or none", Args: cli.Wants(3, 3),
@@ -64,10 +64,7 @@ It posts to addresses that are not public only where its setting hook_allow name
 			},
 		},
 	}
-	for _, each := range append(below, c) {
-		each.Flags().StringVar(&a.root, "root", "", "the daemon's root is `DIR`")
-		each.Flags().StringVar(&a.config, "config", "", "read the daemon's settings in `FILE`")
-	}
+	cli.HostFlags(&a.config, &a.root, append(below, c)...)
 	c.AddCommand(below...)
 	return c
 }
@@ -118,7 +115,7 @@ func (a *commands) find(ctx context.Context, name string) (*place, error) {
 	}
 	folder := filepath.Join(root, filepath.FromSlash(name), ".aergo")
 	if _, err := os.Stat(folder); err != nil || transfer.CheckRepository(name) != nil {
-		return nil, cli.Hinted("name it as the daemon does, and that one's root by --root DIR", fmt.Errorf("%q in %s: %w", name, root, repo.ErrNoRepository))
+		return nil, cli.Hinted("use the name that the daemon uses, and give the daemon's root with --root DIR", fmt.Errorf("%q in %s: %w", name, root, repo.ErrNoRepository))
 	}
 
 	user, done, err := a.User()
@@ -175,11 +172,14 @@ func (a *commands) do(ctx context.Context, repository string, req outbox.Request
 		return a.UI.PrintJSON(h)
 	case req.Verb == outbox.Add:
 		a.UI.Note("%s has webhook %d; its secret is shown once", repository, h.ID)
-		return a.UI.Printf("%s\n", h.Secret)
+		a.UI.Printf("%s\n", h.Secret)
+		return nil
 	case req.Verb == outbox.Remove:
-		return a.UI.Printf("Removed webhook %d\n", h.ID)
+		a.UI.Printf("Removed webhook %d\n", h.ID)
+		return nil
 	}
-	return a.UI.Printf("Queued for webhook %d; aergo hooks %s shows what the daemon makes of it\n", h.ID, repository)
+	a.UI.Printf("Queued for webhook %d; aergo hooks %s shows what the daemon makes of it\n", h.ID, repository)
+	return nil
 }
 
 func (a *commands) watch(ctx context.Context, repository, name string, level outbox.Level) error {
@@ -205,8 +205,5 @@ func (a *commands) watch(ctx context.Context, repository, name string, level out
 	if p.Email == "" {
 		a.UI.Note("%s has no address yet: aergo people mail %s ADDRESS", p.Name, p.Name)
 	}
-	if a.UI.JSON {
-		return a.UI.PrintJSON(WatchJSON{Level: string(level), Person: p.Name})
-	}
-	return a.UI.Printf("%s watches %s: %s\n", p.Name, repository, level)
+	return a.UI.Result(WatchJSON{Level: string(level), Person: p.Name}, "%s watches %s: %s\n", p.Name, repository, level)
 }

@@ -33,10 +33,6 @@ func (a *commands) list(ctx context.Context, repository string) error {
 }
 
 func (a *commands) print(h outbox.HookJSON) error {
-	if a.UI.JSON {
-		return a.UI.PrintJSON(h)
-	}
-
 	head := fmt.Sprintf("%d %s on %s", h.ID, ui.Clean(h.URL), cmp.Or(strings.Join(h.Events, ","), "all events"))
 	if h.Branch != "" {
 		head += " of " + string(h.Branch)
@@ -57,5 +53,5 @@ func (a *commands) print(h outbox.HookJSON) error {
 		}
 		lines = append(lines, line)
 	}
-	return a.UI.Printf("%s\n", strings.Join(lines, "\n  "))
+	return a.UI.Result(h, "%s\n", strings.Join(lines, "\n  "))
 }

@@ -3,7 +3,6 @@ package ledgers
 import (
 	"context"
 	"fmt"
-	"io"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -29,7 +28,7 @@ func (f *trustFlags) add(c *cobra.Command) {
 func (f *trustFlags) trust() (t link.Trust, err error) {
 	if f.key != "" {
 		if t.Key, err = key.ParsePublic(f.key); err != nil {
-			return t, cli.Usagef("aergo directory key prints the key of whoever runs it", "--key: %v", err)
+			return t, cli.Usagef("aergo directory key prints the key of the person who runs it", "--key: %v", err)
 		}
 	}
 	if f.delegates != "" {
@@ -49,7 +48,7 @@ type policyFlags struct {
 func (f *policyFlags) add(c *cobra.Command) {
 	c.Flags().Uint64Var(&f.depth, "depth", 0, "follow a block when `N` have come after it")
 	c.Flags().DurationVar(&f.delay, "delay", 0, "follow a block when it is `DURATION` old")
-	c.Flags().DurationVar(&f.maxAge, "max-age", 0, "have calls refuse a quote that was not renewed for `DURATION`")
+	c.Flags().DurationVar(&f.maxAge, "max-age", 0, "make calls refuse a quote that was not renewed for `DURATION`")
 }
 
 // apply gives a policy what the options of a command say.
@@ -57,14 +56,14 @@ func (f *policyFlags) apply(c *cobra.Command, p *link.Policy) error {
 	if f.depth > link.MaxDepth || f.delay < 0 || f.maxAge < 0 {
 		return cli.Usagef("as in --depth 6 or --delay 10m", "--depth is at most %d, and no duration is negative", link.MaxDepth)
 	}
-	for name, set := range map[string]func(){
-		"depth":   func() { p.Depth = f.depth },
-		"delay":   func() { p.DelayMillis = uint64(f.delay.Milliseconds()) },
-		"max-age": func() { p.MaxAgeMillis = uint64(f.maxAge.Milliseconds()) },
-	} {
-		if c.Flags().Changed(name) {
-			set()
-		}
+	if c.Flags().Changed("depth") {
+		p.Depth = f.depth
+	}
+	if c.Flags().Changed("delay") {
+		p.DelayMillis = uint64(f.delay.Milliseconds())
+	}
+	if c.Flags().Changed("max-age") {
+		p.MaxAgeMillis = uint64(f.maxAge.Milliseconds())
 	}
 	return nil
 }
@@ -86,7 +85,7 @@ func (a Commands) add() *cobra.Command {
 		Use:   "add NAME [ADDRESS]",
 		Short: "Say whom to trust about another ledger",
 		Long: `Link the repository at a path or an address, and follow it to its newest block. That takes an
-administrator. Without --key or --delegates it trusts whoever vouches for it now, and says who.
+administrator. Without --key or --delegates it trusts the current owner or delegates, and says who.
 
 A ledger that you may not read can hand over files of aergo prove: --proof links it by one.
 
@@ -133,7 +132,7 @@ func (a Commands) addLink(ctx context.Context, c *links.Client, req *adding) err
 	}
 
 	if t, err := link.ParseTrust(l.Trust); err == nil && req.trust == (trustFlags{}) {
-		a.UI.Note("%s says itself that %s: compare that with what you know", l.Name, vouching(t.Key, req.founders))
+		a.UI.Note("%s claims that %s: compare that with what you know", l.Name, vouching(t.Key, req.founders))
 	}
 	return a.printLink(ctx, c, l, "Linked %s%s", l.Name, at(l))
 }
@@ -189,13 +188,7 @@ func at(l *link.Link) string {
 
 // readProof reads a file of aergo prove.
 func (a Commands) readProof(file string) (*lightclient.Proof, error) {
-	in, err := a.Input(file)
-	if err != nil {
-		return nil, err
-	}
-	defer in.Close()
-
-	data, err := io.ReadAll(io.LimitReader(in, lightclient.MaxProofBytes+1))
+	data, err := a.ReadInput(file, lightclient.MaxProofBytes)
 	if err != nil {
 		return nil, err
 	}

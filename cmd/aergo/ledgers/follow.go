@@ -16,7 +16,7 @@ import (
 func (a Commands) follow() *cobra.Command {
 	return &cobra.Command{
 		Use:   "follow [NAME...]",
-		Short: "Take over the newest blocks and delegates of linked ledgers",
+		Short: "Advance links to the newest blocks and delegates of their ledgers",
 		Long: `Move links, or all of them, to the newest block that each may follow. A ledger that contradicts what
 was followed freezes its link. aergo daemon --links REPOSITORY does this by itself.`,
 		RunE: func(c *cobra.Command, names []string) error {
@@ -25,7 +25,8 @@ was followed freezes its link. aergo daemon --links REPOSITORY does this by itse
 	}
 }
 
-// followAll follows the links of some names, or all that can be. One that is stuck does not hold the others up.
+// followAll follows the links of some names, or all that can be. One that is stuck does not hold the others
+// up.
 func (a Commands) followAll(ctx context.Context, c *links.Client, names []string) (first error) {
 	if len(names) == 0 {
 		all, err := c.Links(ctx)
@@ -62,7 +63,7 @@ func (a Commands) followOne(ctx context.Context, c *links.Client, name string) e
 	if outdated, err := c.Outdated(ctx, l); err != nil {
 		a.UI.Note("the quotes from %s cannot be compared with their rows: %v", name, err)
 	} else if len(outdated) > 0 {
-		a.UI.Note("%s has changed, deleted or erased %s: aergo quote %[1]s", name, cli.Count(uint64(len(outdated)), "quoted row", ""))
+		a.UI.Note("%s has changed, deleted or erased %s: aergo quote %[1]s", name, cli.Count(len(outdated), "quoted row", ""))
 	}
 	if l.Block == was.Block {
 		return a.printLink(ctx, c, l, "%s is current%s", name, at(l))
@@ -75,7 +76,7 @@ func (a Commands) resume() *cobra.Command {
 	var flags trustFlags
 	c := &cobra.Command{
 		Use:   "resume NAME --height HEIGHT",
-		Short: "Go on with a link that is frozen, or whose ledger has another owner",
+		Short: "Resume a link that is frozen, or whose ledger has another owner",
 		Long: `Go on with a link from a height, up to which the other ledger is what it was. Quotes from above
 it are marked as dropped, and calls refuse them until they are renewed. It takes an administrator.`,
 		Example: "  aergo link resume acme --height 41",
@@ -107,7 +108,7 @@ func lacksHeight(ctx context.Context, c *links.Client, l *link.Link) error {
 			hint = fmt.Sprintf("all that is quoted up to height %d still holds: aergo link resume %s --height %[1]d", kept, l.Name)
 		}
 	}
-	return cli.Usagef(hint, "say from which height link %s is to go on", l.Name)
+	return cli.Usagef(hint, "say from which height to resume link %s", l.Name)
 }
 
 func (a Commands) resumeLink(ctx context.Context, c *links.Client, l *link.Link, height uint64, wanted link.Trust) error {
@@ -130,7 +131,7 @@ func (a Commands) set() *cobra.Command {
 	var address string
 	var policy policyFlags
 	c := &cobra.Command{
-		Use: "set NAME", Short: "Give a link another address, or say anew when it follows", Args: cli.Wants(1, 1),
+		Use: "set NAME", Short: "Give a link another address, or change when it follows", Args: cli.Wants(1, 1),
 		Example: "  aergo link set acme --address aergo://new.acme.example/orders --max-age 1h",
 		RunE: func(c *cobra.Command, args []string) error {
 			return a.withLink(c.Context(), args[0], func(client *links.Client, l *link.Link) (err error) {
@@ -166,7 +167,7 @@ func (a Commands) remove() *cobra.Command {
 					return err
 				}
 				if len(args) > 1 {
-					return a.printLink(c.Context(), client, l, "Removed %s of %s", cli.Count(uint64(len(args)-1), "quoted table", ""), l.Name)
+					return a.printLink(c.Context(), client, l, "Removed %s of %s", cli.Count(len(args)-1, "quoted table", ""), l.Name)
 				}
 				return a.printLink(c.Context(), client, l, "Removed link %s", l.Name)
 			})

@@ -1,6 +1,6 @@
 // Package ledgers has the commands by which a repository relies on other ledgers: link, quote and split.
 //
-// It checks no proof, and fetches none: package links does.
+// It neither fetches nor checks proofs: package links does.
 package ledgers
 
 import (
@@ -38,13 +38,10 @@ func (a Commands) Link() *cobra.Command {
 Each ledger is asked where it stands, and nothing changes.
 
 A link says whom to trust about another ledger. aergo quote brings rows of that one here, with
-proofs that everybody checks who has the block. The commands below commit at once.`,
+proofs that everybody with the block checks. The commands below commit at once.`,
 		Example: "  aergo link add acme aergo://acme.example/orders\n  aergo quote acme orders 4711\n  aergo link",
-		Args:    cobra.ArbitraryArgs,
-		RunE: func(c *cobra.Command, args []string) error {
-			if len(args) > 0 {
-				return cli.UnknownCommand(c, args[0])
-			}
+		Args:    cli.WantsSubcommand,
+		RunE: func(c *cobra.Command, _ []string) error {
 			return a.WithClient(c.Context(), func(client *links.Client) error { return a.list(c.Context(), client, offline) })
 		},
 	}
@@ -169,22 +166,17 @@ func (a Commands) list(ctx context.Context, c *links.Client, offline bool) error
 			cancel()
 		}
 		one, err := linkShape(ctx, c, l, status)
-		if err == nil && a.UI.JSON {
-			err = a.UI.PrintJSON(one)
-		}
 		if err != nil {
 			return err
 		}
 		shown = append(shown, one)
 	}
-	if a.UI.JSON {
-		return nil
-	}
-	return a.printList(shown)
+	a.printList(shown)
+	return nil
 }
 
 // printList prints a line for each link, and below them why some are stuck.
-func (a Commands) printList(all []LinkJSON) error {
+func (a Commands) printList(all []LinkJSON) {
 	t := a.UI.Table(
 		ui.Column{Title: "link"}, ui.Column{Title: "height", Right: true}, ui.Column{Title: "since"}, ui.Column{Title: "follows"},
 		ui.Column{Title: "quotes", Right: true}, ui.Column{Title: "standing"},
@@ -198,7 +190,7 @@ func (a Commands) printList(all []LinkJSON) error {
 		if l.Standing == string(links.Behind) {
 			standing = cli.Count(l.There-l.Height, "block", "") + " behind"
 		}
-		t.Row(l.Name, cli.Number(l.Height), since, policyWords(l), cli.Number(l.Quotes), standing)
+		t.Item(l, l.Name, cli.Number(l.Height), since, policyWords(l), cli.Number(l.Quotes), standing)
 
 		if l.Why != "" {
 			fmt.Fprintf(&below, "%s is stuck: %s%s\n", l.Name, ui.Clean(strings.TrimPrefix(l.Why, l.Name+": ")), remedy(l))
@@ -207,10 +199,10 @@ func (a Commands) printList(all []LinkJSON) error {
 			fmt.Fprintf(&below, "%s has %s from dropped blocks: aergo quote %[1]s\n", l.Name, cli.Count(l.Dropped, "quote", ""))
 		}
 	}
-	if err := t.Close(); err != nil {
-		return err
+	t.Close()
+	if !a.UI.JSON {
+		a.UI.Printf("%s", below.String())
 	}
-	return a.UI.Printf("%s", below.String())
 }
 
 // remedy returns what to type about a link that is stuck, if there is anything.
@@ -243,7 +235,8 @@ func policyWords(l LinkJSON) string {
 // printLink prints a link that a command has changed: as JSON, or as some words.
 func (a Commands) printLink(ctx context.Context, c *links.Client, l *link.Link, format string, args ...any) error {
 	if !a.UI.JSON {
-		return a.UI.Printf(format+"\n", args...)
+		a.UI.Printf(format+"\n", args...)
+		return nil
 	}
 	shown, err := linkShape(ctx, c, l, links.Status{Standing: links.Unasked})
 	if err != nil {

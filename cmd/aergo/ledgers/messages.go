@@ -122,9 +122,10 @@ whose ids begin with ID. No other ledger is asked: aergo relay --dry-run says wh
 				if err != nil {
 					return err
 				}
-				return a.printMessages(slices.DeleteFunc(all, func(m MessageJSON) bool {
+				a.printMessages(slices.DeleteFunc(all, func(m MessageJSON) bool {
 					return isOpen && message.HasEnded(m.State) || len(args) > 0 && !strings.HasPrefix(m.ID, args[0])
 				}))
+				return nil
 			})
 		},
 	}
@@ -147,18 +148,14 @@ func messagesOf(ctx context.Context, c *links.Client) (all []MessageJSON, err er
 	return all, nil
 }
 
-func (a Commands) printMessages(all []MessageJSON) error {
+func (a Commands) printMessages(all []MessageJSON) {
 	if len(all) == 0 {
 		a.UI.Note("there are no such messages")
 	}
 
 	t := a.UI.Table(ui.Column{Title: "id"}, ui.Column{Title: "time"}, ui.Column{Title: "from"}, ui.Column{Title: "call"}, ui.Column{Title: "state"})
 	for _, m := range all {
-		if !a.UI.JSON {
-			t.Row(fmt.Sprintf("%.8s", m.ID), cli.When(m.Time), m.From, m.call(), m.outcome())
-		} else if err := a.UI.PrintJSON(m); err != nil {
-			return err
-		}
+		t.Item(m, fmt.Sprintf("%.8s", m.ID), cli.When(m.Time), m.From, m.call(), m.outcome())
 	}
-	return t.Close()
+	t.Close()
 }

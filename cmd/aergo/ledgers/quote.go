@@ -39,7 +39,7 @@ func (a Commands) Quote() *cobra.Command {
 That is pending until it is committed. The table aergo.quotes says from which block each one is.
 
 Without keys all rows of the table are quoted, and without a table all that is quoted is renewed. A
-query is about the other ledger, and answers keys of the table behind its first FROM, or of TABLE.
+query is about the other ledger, and returns keys of the table after its first FROM, or of TABLE.
 
 A proof shows some rows beside its own to everybody who can read this repository.`,
 		Example: "  aergo quote acme orders 4711\n  aergo quote acme \"SELECT id FROM orders WHERE state = 'confirmed'\"\n  aergo quote acme --proof order.proof",
@@ -79,7 +79,7 @@ func (q *quoting) read(args []string) error {
 
 	switch {
 	case q.proof != "" && (q.table != "" || q.noRows):
-		return cli.Usagef("aergo quote LINK --proof FILE", "a proof says itself what it is about")
+		return cli.Usagef("aergo quote LINK --proof FILE", "a proof already names its table and row")
 	case q.table == "" && (q.sql != "" || q.noRows):
 		return cli.Usagef(usage, "name the table that is to be quoted")
 	case q.noRows && (q.sql != "" || len(q.keys) > 0):
@@ -166,12 +166,7 @@ func (a Commands) printQuoted(ctx context.Context, c *links.Client, all []links.
 		}
 
 		a.noteQuoted(shown)
-		if a.UI.JSON {
-			err = a.UI.PrintJSON(shown)
-		} else {
-			err = a.UI.Printf("Quoted %s: aergo commit\n", quotedWords(shown))
-		}
-		if err != nil {
+		if err := a.UI.Result(shown, "Quoted %s: aergo commit\n", quotedWords(shown)); err != nil {
 			return err
 		}
 	}
@@ -198,12 +193,12 @@ func (a Commands) noteQuoted(q QuotedJSON) {
 		a.UI.Note("%s quoted from a later block already, which stays", cli.Count(q.Superseded, "row is", "rows are"))
 	}
 	if len(q.Omitted) > 0 {
-		a.UI.Note("not quoted, for being too long or no columns of the table: %s", strings.Join(q.Omitted, ", "))
+		a.UI.Note("not quoted, because they are too long or not columns of the table: %s", strings.Join(q.Omitted, ", "))
 	}
 
 	var shown []string
 	for _, table := range slices.Sorted(maps.Keys(q.Neighbours)) {
-		shown = append(shown, cli.Count(uint64(q.Neighbours[table]), "other row", "")+" of "+table)
+		shown = append(shown, cli.Count(q.Neighbours[table], "other row", "")+" of "+table)
 	}
 	if len(shown) > 0 {
 		a.UI.Note("the proof also shows %s to everybody who can read this repository", strings.Join(shown, ", "))
@@ -213,7 +208,8 @@ func (a Commands) noteQuoted(q QuotedJSON) {
 // maxNeeds bounds how many quotes one call is given.
 const maxNeeds = 1000
 
-// Supply quotes what a call needs, until a dry run is not refused for the lack of a quote. The quotes are pending.
+// Supply quotes what a call needs, until a dry run is not refused for the lack of a quote. The quotes are
+// pending.
 func (a Commands) Supply(ctx context.Context, r repo.Door, call repo.CallRequest) error {
 	call.DryRun, call.Trace = true, true
 	return a.withClientOf(r, func(c *links.Client) error {

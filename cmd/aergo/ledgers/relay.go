@@ -36,16 +36,16 @@ func (a Commands) Relay() *cobra.Command {
 		Long: `Bring the messages that linked ledgers have for this one, and the outcomes of those that it has
 sent. Then say what is still under way, and what is stuck and why; in that case the exit code is 1.
 
-A relay writes only here, and reads the other ledgers. Anybody may run one who may write, and nobody
+A relay writes only here, and reads the other ledgers. Anybody who may write can run one, and nobody
 has to trust it. With folders it works for all those ledgers, until nothing more can be carried.`,
 		Example: "  aergo relay\n  aergo relay shop acme\n  aergo relay --follow\n  aergo relay --link acme --always",
 		RunE: func(c *cobra.Command, folders []string) error {
 			ctx := c.Context()
 			switch {
 			case len(folders) > 0 && (follow || always || byHand):
-				return cli.Usagef("write aergo -C DIR relay", "this is for one ledger")
+				return cli.Usagef("write aergo -C DIR relay", "relay: --follow, --always and --by-hand take no folders")
 			case (always || byHand) && r.Link == "":
-				return cli.Usagef("add --link NAME", "for which link?")
+				return cli.Usagef("add --link NAME", "relay: --always and --by-hand need a link")
 			case always || byHand:
 				return a.withLink(ctx, r.Link, func(client *links.Client, l *link.Link) error { return a.setAlways(ctx, client, l, always) })
 			case follow:
@@ -61,14 +61,15 @@ has to trust it. With folders it works for all those ledgers, until nothing more
 	f := c.Flags()
 	f.StringVar(&r.Link, "link", "", "only for the link `NAME`")
 	f.BoolVarP(&r.DryRun, "dry-run", "n", false, "say what would be carried, and change nothing")
-	f.BoolVarP(&follow, "follow", "f", false, "go on with what comes")
-	f.BoolVar(&always, "always", false, "have daemons relay for the link from now on")
-	f.BoolVar(&byHand, "by-hand", false, "have them do so no more")
+	f.BoolVarP(&follow, "follow", "f", false, "keep running, and relay new messages as they come")
+	f.BoolVar(&always, "always", false, "let daemons relay for the link from now on")
+	f.BoolVar(&byHand, "by-hand", false, "stop daemons from relaying for the link")
 	c.MarkFlagsMutuallyExclusive("dry-run", "follow", "always", "by-hand")
 	return c
 }
 
-// withClients runs fn with some clients and those of more folders; without any, with that of the command's repository.
+// withClients runs fn with some clients and those of more folders; without any, with that of the command's
+// repository.
 func (a Commands) withClients(ctx context.Context, folders []string, open []*links.Client, fn func([]*links.Client) error) (err error) {
 	if len(folders) == 0 && len(open) > 0 {
 		return fn(open)
@@ -148,7 +149,8 @@ func (a Commands) printRelayed(ledger string, r relay.Report, isDry bool) error 
 	if ledger != "" {
 		what = ledger + ": " + what
 	}
-	return errors.Join(a.UI.Printf("%s\n", ui.Clean(what+"  "+how)), a.UI.Flush())
+	a.UI.Printf("%s\n", ui.Clean(what+"  "+how))
+	return a.UI.Flush()
 }
 
 // keepRelaying relays for a link, or for all, until it is interrupted, which is no failure.

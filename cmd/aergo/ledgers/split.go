@@ -30,10 +30,10 @@ func (a Commands) Split() *cobra.Command {
 		Short: "Move rows of a table into new repositories, with proofs on both sides",
 		Long: `Move rows into new repositories, which are linked with this one. One block hands them over, and they
 cannot come back. Rules, people and the contracts that need no other table come along. That takes an
-administrator. If it is stopped, the same command ends it.
+administrator. If it is interrupted, the same command finishes it.
 
-ROWS is VALUE,VALUE... or FROM..TO, which has FROM and not TO, and may lack either. Without it, the
-name of the folder is the value. Rows that no --into names stay here.`,
+ROWS is VALUE,VALUE... or FROM..TO, which includes FROM but not TO; either may be left out.
+Without it, the name of the folder is the value. Rows that no --into names stay here.`,
 		Example: "  aergo split orders --by region --into ../eu=de,fr --into ../us --dry-run\n" +
 			"  aergo split accounts --into ../low=..m --into ../high=m.. --index ledgers",
 		Args:              cli.Wants(1, 1),
@@ -57,7 +57,7 @@ name of the folder is the value. Rows that no --into names stay here.`,
 	return c
 }
 
-// targets reads what stands behind each --into.
+// targets reads the value of each --into.
 func (a Commands) targets(texts []string) (all []split.Target, err error) {
 	const usage = "as in aergo split orders --by region --into ../eu=de,fr"
 	if len(texts) == 0 {
@@ -164,19 +164,19 @@ func (a Commands) printSplit(req *split.Request, result *split.Result) error {
 	for _, p := range out.Parts {
 		t.Row(p.Link, cli.Number(p.Rows), p.Condition, p.Path)
 	}
-	if err := t.Close(); err != nil {
-		return err
-	}
+	t.Close()
 	for _, note := range out.Notes {
 		a.UI.Note("%s", note)
 	}
 
 	if isOver {
-		return a.UI.Printf("Nothing to do: these rows have moved before\n")
+		a.UI.Printf("Nothing to do: these rows have moved before\n")
+		return nil
 	}
 	verb := "Moved"
 	if req.DryRun {
 		verb = "Would move"
 	}
-	return a.UI.Printf("%s %s of %s, and %s here\n", verb, cli.Count(moved, "row", ""), ui.Clean(req.Table), cli.Count(out.Stay, "stays", "stay"))
+	a.UI.Printf("%s %s of %s, and %s here\n", verb, cli.Count(moved, "row", ""), ui.Clean(req.Table), cli.Count(out.Stay, "stays", "stay"))
+	return nil
 }

@@ -46,7 +46,8 @@ func (f *witnessFlags) trust() (*witness.Trust, error) {
 	return t, nil
 }
 
-// address returns an address that is typed as a link holds it, with a whole path. It refuses one with a password.
+// address returns an address that is typed as a link holds it, with a whole path. It refuses one with a
+// password.
 func (a Commands) address(typed string) (string, error) {
 	if path, ok := strings.CutPrefix(typed, witnessing.SQLite); ok {
 		whole, err := a.Path(path)
@@ -61,7 +62,8 @@ func (a Commands) address(typed string) (string, error) {
 	return a.Address(typed)
 }
 
-// meetWitnessed fills in whom a new link trusts, if it is to a database or to Bitcoin, and says whether it is.
+// meetWitnessed fills in whom a new link trusts, if it is to a database or to Bitcoin, and says whether it
+// is.
 func (a Commands) meetWitnessed(ctx context.Context, c *links.Client, req *adding) (bool, error) {
 	t, err := req.witnesses.trust()
 	switch isWitnessed := witnessing.IsAddress(req.Address); {
@@ -75,7 +77,7 @@ func (a Commands) meetWitnessed(ctx context.Context, c *links.Client, req *addin
 	case req.trust != trustFlags{} || req.proof != "" || req.Branch != "":
 		return false, cli.Usagef("--witness says whom to trust", "--key, --delegates, --proof and --branch are for repositories")
 	case witnessing.IsDatabase(req.Address) && !t.NeedsWitnesses():
-		return false, cli.Usagef("add --witness NAME for each who may say what it holds", "a database proves nothing, so its link needs witnesses")
+		return false, cli.Usagef("add --witness NAME for each witness who may state what it holds", "a database proves nothing, so its link needs witnesses")
 	}
 	return true, witnessing.Meet(ctx, c.Address(&req.Link), &req.Link, t)
 }
@@ -128,17 +130,13 @@ type StatementJSON struct {
 	Ripe   time.Time   `json:"ripe,omitzero"`
 }
 
-func (a Commands) printStatements(reports []*witnessing.Report) (err error) {
+func (a Commands) printStatements(reports []*witnessing.Report) error {
 	for _, r := range reports {
 		s := StatementJSON{
 			Link: r.Link, Number: r.Number, ID: r.ID(), About: r.About, State: r.State,
 			Yes: r.Yes.String(), Quorum: r.Witnesses.Quorum().String(), Ripe: moment(r.RipeMillis),
 		}
-		if a.UI.JSON {
-			err = a.UI.PrintJSON(s)
-		} else {
-			err = a.UI.Printf("Statement %s about %s (%s) %s\n", cli.Number(s.Number), s.Link, ui.Clean(s.About), s.standing())
-		}
+		err := a.UI.Result(s, "Statement %s about %s (%s) %s\n", cli.Number(s.Number), s.Link, ui.Clean(s.About), s.standing())
 		if err != nil {
 			return err
 		}

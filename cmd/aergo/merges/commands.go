@@ -1,5 +1,5 @@
-// Package merges has the commands that bring work together, by a merge or by a transaction, and that tell what one
-// left out: merge, fetch, pull, push, cherry-pick, revert, excluded, resolve, why, and the rules of a branch.
+// Package merges has the commands that bring work together, and that show what a merge left out: merge,
+// fetch, pull, push, sync, cherry-pick, revert, excluded, resolve and why.
 //
 // It refuses to decide anything itself: what applies is the door's answer.
 package merges

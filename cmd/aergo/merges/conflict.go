@@ -40,7 +40,7 @@ func operationLines(ops []repo.Operation) string {
 	var text strings.Builder
 	for i, o := range ops {
 		if i == shownMax {
-			fmt.Fprintf(&text, "  and %s more\n", cli.Number(uint64(len(ops)-i)))
+			fmt.Fprintf(&text, "  and %s more\n", cli.Number(len(ops)-i))
 			break
 		}
 		if o.Call != nil {
@@ -68,19 +68,19 @@ func operationLines(ops []repo.Operation) string {
 	return text.String()
 }
 
-// printCells writes what stood in the way of a transaction: for each cell the three sides, each with who wrote it.
-func printCells(s *ui.Streams, cells []repo.Cell) error {
+// printCells writes what stood in the way of a transaction: for each cell the three sides, each with who
+// wrote it.
+func printCells(s *ui.Streams, cells []repo.Cell) {
 	for i, c := range cells {
 		if i == shownMax {
-			return s.Printf("\n  and %s more in the way\n", cli.Number(uint64(len(cells)-i)))
+			s.Printf("\n  and %s more in the way\n", cli.Number(len(cells)-i))
+			return
 		}
 		title := RowOf(c.Table, c.Key)
 		if c.Field != "" {
 			title += " " + c.Field
 		}
-		if err := s.Printf("\n  %s  %s\n", s.Strong(ui.Clean(title)), shape.Rule(c.Reason)); err != nil {
-			return err
-		}
+		s.Printf("\n  %s  %s\n", s.Strong(ui.Clean(title)), shape.Rule(c.Reason))
 		t := s.Table(ui.Column{}, ui.Column{}, ui.Column{}, ui.Column{}, ui.Column{})
 		for _, side := range []struct {
 			name string
@@ -89,11 +89,8 @@ func printCells(s *ui.Streams, cells []repo.Cell) error {
 			author, at, tx := writerCells(side.By)
 			t.Row("    "+side.name, versionText(side.Version, c.Field), author, at, tx)
 		}
-		if err := t.Close(); err != nil {
-			return err
-		}
+		t.Close()
 	}
-	return nil
 }
 
 // writerCells are a writer's name, time and transaction in words, empty for nobody.
@@ -110,12 +107,12 @@ func writerCells(w *repo.Writer) (author, at, tx string) {
 // valueText is a value in the account of a conflict: bytes by their size, and anything else cut.
 func valueText(enc []byte) string {
 	if data, ok := value.AsBytes(enc); ok {
-		return "(" + cli.Count(uint64(len(data)), "byte", "") + ")"
+		return "(" + cli.Count(len(data), "byte", "") + ")"
 	}
 	return cut(cli.Plain(enc))
 }
 
-// versionText is what one side has, for people. Words that are no values stand in brackets.
+// versionText is what one side has, for people. Text that is not a value is in parentheses.
 func versionText(v repo.Version, field string) string {
 	switch {
 	case !v.Known:
@@ -153,19 +150,13 @@ func (a Commands) listConflicts(ctx context.Context, r repo.Door, at string, all
 			return a.UI.PrintJSON(shape.OfListed(c))
 		}
 		if n > 1 {
-			if err := a.UI.Printf("\n"); err != nil {
-				return err
-			}
+			a.UI.Printf("\n")
 		}
-		err := a.UI.Printf("%s by %s, %s: %s\n%s", a.UI.Strong(c.Transaction.String()), ui.Clean(cli.Who(c.Author)), cli.When(c.Written),
+		a.UI.Printf("%s by %s, %s: %s\n%s", a.UI.Strong(c.Transaction.String()), ui.Clean(cli.Who(c.Author)), cli.When(c.Written),
 			ui.Clean(cli.FirstLine(c.Message)), operationLines(c.Operations))
-		if err != nil {
-			return err
-		}
-		if err := a.UI.Printf("excluded by block %s at height %s, %s: %s\n", c.Block.Short(), cli.Number(c.Height), cli.When(c.Decided), cli.ReasonText(c.Exclusion)); err != nil {
-			return err
-		}
-		return printCells(a.UI, c.Cells)
+		a.UI.Printf("excluded by block %s at height %s, %s: %s\n", c.Block.Short(), cli.Number(c.Height), cli.When(c.Decided), cli.ReasonText(c.Exclusion))
+		printCells(a.UI, c.Cells)
+		return a.UI.Failed()
 	})
 	if err == nil && n == 0 && !a.UI.JSON {
 		a.UI.Note("nothing is excluded")
@@ -175,7 +166,7 @@ func (a Commands) listConflicts(ctx context.Context, r repo.Door, at string, all
 
 // printLeftOut writes, for people at a terminal, what a merge left out: each transaction with
 // its author, the row, the reason, and whose work stood in the way.
-func printLeftOut(s *ui.Streams, list []repo.Conflict, total int) error {
+func printLeftOut(s *ui.Streams, list []repo.Conflict, total int) {
 	t := s.Table(ui.Column{Title: "TX"}, ui.Column{Title: "AUTHOR"}, ui.Column{Title: "ROW"}, ui.Column{Title: "FIELD"},
 		ui.Column{Title: "REASON"}, ui.Column{Title: "OURS BY"})
 	for _, c := range list {
@@ -189,11 +180,8 @@ func printLeftOut(s *ui.Streams, list []repo.Conflict, total int) error {
 		}
 		t.Row(c.Transaction.String(), c.Author.Name, row, c.Field, cli.ReasonText(c.Exclusion), by)
 	}
-	if err := t.Close(); err != nil {
-		return err
-	}
+	t.Close()
 	if more := total - len(list); more > 0 {
-		return s.Printf("and %s more\n", cli.Number(uint64(more)))
+		s.Printf("and %s more\n", cli.Number(more))
 	}
-	return nil
 }

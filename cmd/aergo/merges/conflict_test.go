@@ -21,9 +21,7 @@ func TestLeftOutIsCut(t *testing.T) {
 	var out bytes.Buffer
 	s := &ui.Streams{Out: &out, IsTerminal: true, Width: 60}
 	c := repo.Conflict{Exclusion: repo.Exclusion{Reason: object.ReasonMalformed}, Author: object.Identity{Name: "a\x1b[31m"}}
-	if err := printLeftOut(s, []repo.Conflict{c}, 1); err != nil {
-		t.Fatal(err)
-	}
+	printLeftOut(s, []repo.Conflict{c}, 1)
 	if got := out.String(); strings.Contains(got, "\x1b") || !strings.Contains(got, "malformed") || strings.Contains(got, "more") {
 		t.Errorf("printed %q", got)
 	}
@@ -51,9 +49,7 @@ func TestCellsInWords(t *testing.T) {
 		cells[i] = repo.Cell{Table: "t", Key: []rowkey.Component{rowkey.Text("a\n")}, Reason: object.ReasonRowGone, Base: repo.Version{By: by}}
 	}
 	var out bytes.Buffer
-	if err := printCells(&ui.Streams{Out: &out}, cells); err != nil {
-		t.Fatal(err)
-	}
+	printCells(&ui.Streams{Out: &out}, cells)
 	got := out.String()
 	if !strings.HasSuffix(got, "\n  and 2 more in the way\n") || strings.Count(got, `t/a\n  the row that the author saw is not there`) != shownMax ||
 		!strings.Contains(got, "    base    (a value that is not here)  bob  2026-01-02 03:04\n") {

@@ -1,6 +1,7 @@
 package merges
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
@@ -12,19 +13,15 @@ import (
 )
 
 func (a Commands) Excluded() *cobra.Command {
-	var at string
 	var all bool
 	list := &cobra.Command{
 		Use:               "list [REV]",
 		Short:             "List what merges left out and nobody has decided; with -v what stood in the way",
 		Args:              cli.Wants(0, 1),
 		ValidArgsFunction: a.Complete(cli.RevisionNames),
-		RunE: func(c *cobra.Command, args []string) error {
-			if len(args) == 1 {
-				at = args[0]
-			}
-			return a.listExcluded(c.Context(), at, all)
-		},
+		RunE: a.InRepository(func(ctx context.Context, r repo.Door, args []string) error {
+			return a.listExcluded(ctx, r, cli.Arg(args, 0), all)
+		}),
 	}
 	show := &cobra.Command{
 		Use:   "show TX",
@@ -44,12 +41,7 @@ that value and drop the one that is shown; aergo resolve does the same by row an
 		of.Flags().BoolVar(&all, "all", false, "also what has been decided since")
 	}
 	c.Example = "  aergo excluded\n  aergo excluded show 3f2a9c1e.17\n  aergo excluded replay 3f2a9c1e.17 --set price=12\n  aergo excluded drop --all"
-	c.RunE = func(c *cobra.Command, args []string) error {
-		if len(args) > 0 {
-			return cli.UnknownCommand(c, args[0])
-		}
-		return a.listExcluded(c.Context(), "", all)
-	}
+	c.RunE = list.RunE
 	return c
 }
 
@@ -65,7 +57,7 @@ func newDrop(a Commands) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			about := account{what: cli.NonEmpty(what, "what was excluded"), verb: dropping()}
+			about := account{what: cmp.Or(what, "what was excluded"), verb: dropping()}
 			return a.order(c.Context(), about, func(ctx context.Context, r repo.Door) (repo.Merged, error) {
 				return r.DropExcluded(ctx, what, message)
 			})
@@ -80,43 +72,41 @@ func newDrop(a Commands) *cobra.Command {
 func namedOrAll(c *cobra.Command, args []string, all bool) (string, error) {
 	switch {
 	case all == (len(args) == 1):
-		return "", cli.Usagef("usage: "+c.UseLine(), "%s: name what, or --all", c.CommandPath())
+		return "", cli.Usagef("usage: "+c.UseLine(), "%s: name a transaction or a batch, or give --all", c.CommandPath())
 	case all:
 		return "", nil
 	}
 	return args[0], nil
 }
 
-func (a Commands) listExcluded(ctx context.Context, at string, all bool) error {
-	return a.WithRepository(ctx, func(r repo.Door) error {
-		return a.Paged(ctx, func() error {
-			if a.UI.Verbose {
-				return a.listConflicts(ctx, r, at, all)
-			}
-			var list []repo.Exclusion
-			err := r.Excluded(ctx, at, func(x repo.Exclusion) error {
-				if x.Decided && !all {
-					return nil
-				}
-				one := []repo.Exclusion{x}
-				shape.NameFields(ctx, r, one)
-				if a.UI.JSON {
-					return a.UI.PrintJSON(shape.OfExclusions(one)[0])
-				}
-				list = append(list, one...)
+func (a Commands) listExcluded(ctx context.Context, r repo.Door, at string, all bool) error {
+	return a.Paged(ctx, func() error {
+		if a.UI.Verbose {
+			return a.listConflicts(ctx, r, at, all)
+		}
+		var list []repo.Exclusion
+		err := r.Excluded(ctx, at, func(x repo.Exclusion) error {
+			if x.Decided && !all {
 				return nil
-			})
-			if err != nil {
-				return err
 			}
-			if len(list) == 0 && !a.UI.JSON {
-				a.UI.Note("nothing is excluded")
+			one := []repo.Exclusion{x}
+			shape.NameFields(ctx, r, one)
+			if a.UI.JSON {
+				return a.UI.PrintJSON(shape.OfExclusions(one)[0])
 			}
-			err = cli.PrintExclusions(a.UI, list, 0)
-			if open := slices.IndexFunc(list, func(x repo.Exclusion) bool { return !x.Decided }); err == nil && open >= 0 && at == "" {
-				a.UI.Note("aergo excluded show %s tells more; aergo resolve, or replay and drop, decide", list[open].Transaction)
-			}
-			return err
+			list = append(list, one...)
+			return nil
 		})
+		if err != nil {
+			return err
+		}
+		if len(list) == 0 && !a.UI.JSON {
+			a.UI.Note("nothing is excluded")
+		}
+		cli.PrintExclusions(a.UI, list, 0)
+		if open := slices.IndexFunc(list, func(x repo.Exclusion) bool { return !x.Decided }); open >= 0 && at == "" {
+			a.UI.Note("aergo excluded show %s tells more; decide with aergo resolve, or with replay and drop", list[open].Transaction)
+		}
+		return nil
 	})
 }

@@ -1,6 +1,7 @@
 package merges
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -59,7 +60,7 @@ func mergedShape(m repo.Merged) MergedJSON {
 	return out
 }
 
-// mergeFlags are the options that every command has that merges.
+// mergeFlags are the options of every command that merges.
 type mergeFlags struct {
 	ours, theirs, strict bool
 	message              string
@@ -69,8 +70,8 @@ func (m *mergeFlags) add(c *cobra.Command) {
 	f := c.Flags()
 	f.StringVarP(&m.message, "message", "m", "", "`MESSAGE` that says why")
 	f.BoolVar(&m.strict, "strict", false, "change nothing and exit with 1 if anything is left open, now or before")
-	f.BoolVar(&m.ours, "ours", false, "decide all conflicts for what is here: ours wins")
-	f.BoolVar(&m.theirs, "theirs", false, "decide all conflicts for what comes: theirs wins")
+	f.BoolVar(&m.ours, "ours", false, "decide all conflicts in favour of this branch")
+	f.BoolVar(&m.theirs, "theirs", false, "decide all conflicts in favour of the other side")
 	c.MarkFlagsMutuallyExclusive("ours", "theirs", "strict")
 }
 
@@ -99,10 +100,10 @@ lists it, and aergo resolve decides.`,
 		Example:           "  aergo merge feature\n  aergo merge feature --dry-run\n  aergo merge master --into feature --strict",
 		Args:              cli.Wants(1, 1),
 		ValidArgsFunction: a.Complete(cli.RevisionNames),
-		RunE: func(c *cobra.Command, args []string) error {
+		RunE: a.InRepository(func(ctx context.Context, r repo.Door, args []string) error {
 			req.Source, req.Mode, req.Strict, req.Message = args[0], flags.mode(), flags.strict, flags.message
-			return a.merge(c.Context(), req, into)
-		},
+			return a.merge(ctx, r, req, into)
+		}),
 	}
 	flags.add(c)
 	c.Flags().StringVar(&into, "into", "", "merge into `BRANCH`, not into what is checked out")
@@ -111,34 +112,26 @@ lists it, and aergo resolve decides.`,
 	return c
 }
 
-func (a Commands) merge(ctx context.Context, req repo.MergeRequest, into string) error {
-	return a.WithRepository(ctx, func(r repo.Door) error {
-		if into != "" {
-			name, err := ref.ParseName(into)
-			if err != nil {
-				return err
-			}
-			req.Into = name
+func (a Commands) merge(ctx context.Context, r repo.Door, req repo.MergeRequest, into string) error {
+	if into != "" {
+		name, err := ref.ParseName(into)
+		if err != nil {
+			return err
 		}
-		a.CollectAt(cli.LavishGCPercent)
-		m, err := r.Merge(ctx, req)
-		if err != nil && !errors.Is(err, repo.ErrConflict) {
-			return cli.MeantName(ctx, r, req.Source, cli.RevisionNames, err)
-		}
-		about := account{what: req.Source, verb: merging(), refused: err != nil, into: into}
-		if a.UI.IsTerminal && !a.UI.JSON && len(m.Excluded) > 0 && len(m.Cells) == 0 {
-			if printErr := a.tellMerged(ctx, r, m, about); printErr != nil {
-				return printErr
-			}
-			return refusedMerge(m, into, err)
-		}
-		shape.NameFields(ctx, r, m.Excluded)
-		// A merge that is refused for its conflicts has an account all the same.
-		if printErr := a.printMerged(m, about); printErr != nil {
-			return printErr
-		}
-		return refusedMerge(m, into, err)
-	})
+		req.Into = name
+	}
+	a.CollectAt(cli.LavishGCPercent)
+	m, err := r.Merge(ctx, req)
+	if err != nil && !errors.Is(err, repo.ErrConflict) {
+		return cli.MeantName(ctx, r, req.Source, cli.RevisionNames, err)
+	}
+	about := account{what: req.Source, verb: merging(), refused: err != nil, into: into}
+	if a.UI.IsTerminal && !a.UI.JSON && len(m.Excluded) > 0 && len(m.Cells) == 0 {
+		return cmp.Or(a.tellMerged(ctx, r, m, about), refusedMerge(m, into, err))
+	}
+	shape.NameFields(ctx, r, m.Excluded)
+	// A merge that is refused for its conflicts has an account all the same.
+	return cmp.Or(a.printMerged(m, about), refusedMerge(m, into, err))
 }
 
 // account says what an account of transactions is about.
@@ -164,43 +157,35 @@ func (a Commands) printMerged(m repo.Merged, about account) error {
 	if a.UI.JSON {
 		return a.UI.PrintJSON(mergedShape(m))
 	}
-	if err := a.UI.Printf("%s\n", mergedLine(m, about)); err != nil {
-		return err
-	}
+	a.UI.Printf("%s\n", mergedLine(m, about))
 	list := m.Excluded
 	if a.UI.IsTerminal && len(m.Cells) > 0 { // the cells say the rest in words
 		list = slices.DeleteFunc(slices.Clone(list), func(x repo.Exclusion) bool { return x.Reason.Conflict() })
 	}
-	if len(list) > 0 {
-		if err := cli.PrintExclusions(a.UI, list, cli.ExclusionRowsMax); err != nil {
-			return err
-		}
-	}
-	if err := a.printNeeds(m.Needs); err != nil {
-		return err
-	}
+	cli.PrintExclusions(a.UI, list, cli.ExclusionRowsMax)
+	a.printNeeds(m.Needs)
+	a.printAftermath(m, about)
+	return nil
+}
+
+// printAftermath ends the account of a merge: what was decided, and what is still open.
+func (a Commands) printAftermath(m repo.Merged, about account) {
 	a.noteDoubled(m)
-	if err := a.printOverruled(m, about); err != nil {
-		return err
-	}
-	if err := a.printDecided(m, about); err != nil {
-		return err
-	}
-	if err := a.printOpenCells(m, about); err != nil {
-		return err
-	}
-	return a.printOpen(m, about)
+	a.printOverruled(m, about)
+	a.printDecided(m, about)
+	a.printOpenCells(m, about)
+	a.printOpen(m, about)
 }
 
 // noteDoubled names rows that came though the target has them, under keys that are written differently.
 func (a Commands) noteDoubled(m repo.Merged) {
 	for _, d := range m.Doubled {
-		a.UI.Note("two rows are %s, with keys that are written differently: aergo schema %s --merge-keys makes one of them", cli.RowName(d.Table, d.Key), d.Table)
+		a.UI.Note("two rows are %s, with keys that are written differently: aergo schema %s --merge-keys combines them", cli.RowName(d.Table, d.Key), d.Table)
 	}
 }
 
 // printOpen says what is open on the target if that is more than the account has named.
-func (a Commands) printOpen(m repo.Merged, about account) error {
+func (a Commands) printOpen(m repo.Merged, about account) {
 	named := uint64(len(m.Overruled))
 	for _, x := range m.Excluded {
 		if isOpen(x) {
@@ -208,16 +193,16 @@ func (a Commands) printOpen(m repo.Merged, about account) error {
 		}
 	}
 	if m.Open <= named {
-		return nil
+		return
 	}
-	command := "aergo excluded"
-	switch {
+	switch open := LeftOpen(m.Open); {
 	case about.verb == pushing():
-		return a.UI.Printf("%s there\n", LeftOpen(m.Open))
+		a.UI.Printf("%s there\n", open)
 	case about.into != "":
-		command += " list " + about.into
+		a.UI.Printf("%s: aergo excluded list %s\n", open, about.into)
+	default:
+		a.UI.Printf("%s: aergo excluded\n", open)
 	}
-	return a.UI.Printf("%s: %s\n", LeftOpen(m.Open), command)
 }
 
 // isOpen says whether a merge leaves it to people to decide about what it has excluded.
@@ -245,27 +230,15 @@ func LeftOpen(n uint64) string {
 // tellMerged is printMerged for people at a terminal when something was left out: it says
 // whose work stood in the way, and what to type next.
 func (a Commands) tellMerged(ctx context.Context, r repo.Door, m repo.Merged, about account) error {
-	if err := a.UI.Printf("%s\n\n", mergedLine(m, about)); err != nil {
-		return err
-	}
+	a.UI.Printf("%s\n\n", mergedLine(m, about))
 	list, err := r.InTheWay(ctx, m, cli.ExclusionRowsMax)
 	if err != nil {
 		return err
 	}
-	if err := printLeftOut(a.UI, list, len(m.Excluded)); err != nil {
-		return err
-	}
-	a.noteDoubled(m)
-	if err := a.printOverruled(m, about); err != nil {
-		return err
-	}
-	if err := a.printDecided(m, about); err != nil {
-		return err
-	}
-	if err := a.printOpen(m, about); err != nil {
-		return err
-	}
-	return a.UI.Printf("\n%s\n", nextAfter(m, about))
+	printLeftOut(a.UI, list, len(m.Excluded))
+	a.printAftermath(m, about)
+	a.UI.Printf("\n%s\n", nextAfter(m, about))
+	return nil
 }
 
 // nextAfter is what to type after a merge that left something out.

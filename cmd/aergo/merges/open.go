@@ -91,7 +91,7 @@ func waysFor(c repo.OpenCell) string {
 }
 
 // printOpenCells writes the cells that a merge leaves open: each value with who wrote it, and what to type.
-func (a Commands) printOpenCells(m repo.Merged, about account) error {
+func (a Commands) printOpenCells(m repo.Merged, about account) {
 	shown, listed, before := "ours", "theirs", ""
 	switch {
 	case about.verb == pushing() && !about.followed:
@@ -100,14 +100,13 @@ func (a Commands) printOpenCells(m repo.Merged, about account) error {
 	case about.into != "":
 		before = "aergo checkout " + about.into + ", then "
 	}
+	is := "is"
+	if m.DryRun || about.refused && !m.UpToDate {
+		is = "would be"
+	}
+
 	for _, c := range m.Cells {
-		is := "is"
-		if m.DryRun || about.refused && !m.UpToDate {
-			is = "would be"
-		}
-		if err := a.UI.Printf("%s %s open:\n", a.UI.Strong(ui.Clean(cellTitle(c))), is); err != nil {
-			return err
-		}
+		a.UI.Printf("%s %s open:\n", a.UI.Strong(ui.Clean(cellTitle(c))), is)
 		t := a.UI.Table(ui.Column{}, ui.Column{}, ui.Column{}, ui.Column{}, ui.Column{})
 		author, at, tx := writerCells(c.Ours.By)
 		t.Row("  "+shown, cut(versionText(c.Ours, c.Field)), author, at, tx)
@@ -119,35 +118,27 @@ func (a Commands) printOpenCells(m repo.Merged, about account) error {
 			author, at, tx := writerCells(x.By)
 			t.Row("  "+side, cut(claimText(x, c.Field)), author, at, tx)
 		}
-		if err := t.Close(); err != nil {
-			return err
-		}
-		if is != "is" {
-			continue
-		}
-		if err := a.UI.Printf("  decide: %s%s\n", before, waysFor(c)); err != nil {
-			return err
+		t.Close()
+		if is == "is" {
+			a.UI.Printf("  decide: %s%s\n", before, waysFor(c))
 		}
 	}
 	if more := m.CellCount - uint64(len(m.Cells)); more > 0 {
-		return a.UI.Printf("and %s\n", cli.Count(more, "more cell", ""))
+		a.UI.Printf("and %s\n", cli.Count(more, "more cell", ""))
 	}
-	return nil
 }
 
 // printClaims writes transactions below a line that says what has become of them.
-func (a Commands) printClaims(title string, list []repo.Claim) error {
-	return a.printGivenUp(title, []repo.OpenCell{{Others: list}})
+func (a Commands) printClaims(title string, list []repo.Claim) {
+	a.printGivenUp(title, []repo.OpenCell{{Others: list}})
 }
 
 // printGivenUp writes each value and transaction that stood against what some cells show, with its author.
-func (a Commands) printGivenUp(title string, cells []repo.OpenCell) error {
+func (a Commands) printGivenUp(title string, cells []repo.OpenCell) {
 	if !slices.ContainsFunc(cells, func(c repo.OpenCell) bool { return len(c.Others) > 0 }) {
-		return nil
+		return
 	}
-	if err := a.UI.Printf("%s:\n", title); err != nil {
-		return err
-	}
+	a.UI.Printf("%s:\n", title)
 	t := a.UI.Table(ui.Column{}, ui.Column{}, ui.Column{}, ui.Column{})
 	seen := map[repo.TxID]bool{}
 	for _, c := range cells {
@@ -166,22 +157,18 @@ func (a Commands) printGivenUp(title string, cells []repo.OpenCell) error {
 			t.Row("  "+text, author, at, tx)
 		}
 	}
-	return t.Close()
+	t.Close()
 }
 
 // printDecided writes what an order has given up, and what a merge has made of what others gave up.
-func (a Commands) printDecided(m repo.Merged, about account) error {
-	if err := a.printGivenUp("Given up", m.GivenUp); err != nil {
-		return err
-	}
+func (a Commands) printDecided(m repo.Merged, about account) {
 	title := "Taken back"
 	if m.DryRun || about.refused {
 		title = "Would be taken back"
 	}
-	if err := a.printClaims(title+", since somebody has given it up", m.TakenBack); err != nil {
-		return err
-	}
-	return a.printClaims("Given up by somebody, but it cannot be taken back and stays", m.Staying)
+	a.printGivenUp("Given up", m.GivenUp)
+	a.printClaims(title+", since somebody has given it up", m.TakenBack)
+	a.printClaims("Given up by somebody, but it cannot be taken back and stays", m.Staying)
 }
 
 // LawJSON is what the account of a merge has from edition 2 on.

@@ -69,7 +69,7 @@ func showCommand(list []repo.Exclusion, into string) string {
 
 // overruledPart says in mergedLine what stays excluded on the target; empty if nothing does.
 func overruledPart(m repo.Merged, about account) string {
-	n := cli.Number(uint64(len(m.Overruled)))
+	n := cli.Number(len(m.Overruled))
 	switch {
 	case len(m.Overruled) == 0:
 		return ""
@@ -80,9 +80,9 @@ func overruledPart(m repo.Merged, about account) string {
 }
 
 // printOverruled lists what stays excluded on the target although the source applied it.
-func (a Commands) printOverruled(m repo.Merged, about account) error {
+func (a Commands) printOverruled(m repo.Merged, about account) {
 	if len(m.Overruled) == 0 {
-		return nil
+		return
 	}
 	why := fmt.Sprintf("Applied by %s, and excluded on %s before:", ui.Clean(about.what), m.Target)
 	switch about.verb {
@@ -91,25 +91,19 @@ func (a Commands) printOverruled(m repo.Merged, about account) error {
 	case pushing():
 		why = fmt.Sprintf("Applied here, and excluded on %s there before:", m.Target)
 	}
-	if err := a.UI.Printf("%s\n", why); err != nil {
-		return err
-	}
-	return cli.PrintExclusions(a.UI, m.Overruled, cli.ExclusionRowsMax)
+	a.UI.Printf("%s\n", why)
+	cli.PrintExclusions(a.UI, m.Overruled, cli.ExclusionRowsMax)
 }
 
 // printNeeds names the transactions that those of a pick build on.
-func (a Commands) printNeeds(list []repo.Need) error {
+func (a Commands) printNeeds(list []repo.Need) {
 	for _, n := range list {
 		what := cli.RowName(n.Table, n.Key)
 		if n.Field != "" {
 			what += " field " + n.Field
 		}
-		err := a.UI.Printf("%s builds on %s by %s, which made %s: %s\n", n.Transaction, n.On, ui.Clean(n.Author.Name), ui.Clean(what), ui.Clean(cli.FirstLine(n.Message)))
-		if err != nil {
-			return err
-		}
+		a.UI.Printf("%s builds on %s by %s, which made %s: %s\n", n.Transaction, n.On, ui.Clean(n.Author.Name), ui.Clean(what), ui.Clean(cli.FirstLine(n.Message)))
 	}
-	return nil
 }
 
 // orderHint is the next command after an order that came to nothing.

@@ -1,6 +1,7 @@
 package merges
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -42,10 +43,7 @@ func (a Commands) order(ctx context.Context, about account, call func(context.Co
 			return err
 		}
 		about.refused = err != nil
-		if printErr := a.printMerged(m, about); printErr != nil {
-			return printErr
-		}
-		return cli.Hinted(orderHint(m), err)
+		return cmp.Or(a.printMerged(m, about), cli.Hinted(orderHint(m), err))
 	})
 }
 
@@ -75,14 +73,16 @@ what was added is subtracted, what was set becomes what it was. If any of it has
 since, nothing happens; with --keep-changed that stays, and the rest is taken back.`,
 		Example: "  aergo revert master~2\n  aergo revert 3f2a9c1e.17 -m \"Paid twice\"\n  aergo revert 3f2a9c1e --keep-changed",
 		Args:    cli.Wants(1, 1),
-		RunE: func(c *cobra.Command, args []string) error {
-			return a.WithRepository(c.Context(), func(r repo.Door) error {
-				if keep {
-					return a.revertUnchanged(c.Context(), r, args[0], message)
-				}
-				return a.revert(c.Context(), r, args[0], message)
-			})
-		},
+		RunE: a.InRepository(func(ctx context.Context, r repo.Door, args []string) error {
+			if !keep {
+				return a.revert(ctx, r, args[0], message)
+			}
+			done, err := r.RevertUnchanged(ctx, args[0], message)
+			if err != nil {
+				return err
+			}
+			return a.printReverted(args[0], done)
+		}),
 	}
 	c.Flags().StringVarP(&message, "message", "m", "", "`MESSAGE` that says why")
 	c.Flags().BoolVar(&keep, "keep-changed", false, "skip transactions whose rows have changed since, and list them")
@@ -100,14 +100,6 @@ func (a Commands) revert(ctx context.Context, r repo.Door, what, message string)
 	return a.printReverted(what, repo.Reverted{Committed: done})
 }
 
-func (a Commands) revertUnchanged(ctx context.Context, r repo.Door, what, message string) error {
-	done, err := r.RevertUnchanged(ctx, what, message)
-	if err != nil {
-		return err
-	}
-	return a.printReverted(what, done)
-}
-
 func (a Commands) printReverted(what string, done repo.Reverted) error {
 	if a.UI.JSON {
 		out := RevertedJSON{CommittedJSON: cli.CommittedShape(done.Committed)}
@@ -118,12 +110,9 @@ func (a Commands) printReverted(what string, done repo.Reverted) error {
 	}
 	kept := ""
 	if len(done.Kept) > 0 {
-		kept = fmt.Sprintf("; %s kept", cli.Number(uint64(len(done.Kept))))
+		kept = fmt.Sprintf("; %s kept", cli.Number(len(done.Kept)))
 	}
-	err := a.UI.Printf("Reverted %s on %s by %s, in block %s%s\n", what, done.Branch, cli.Transactions(done.Transactions), done.Block.Short(), kept)
-	if err != nil || kept == "" {
-		return err
-	}
+	a.UI.Printf("Reverted %s on %s by %s, in block %s%s\n", what, done.Branch, cli.Transactions(done.Transactions), done.Block.Short(), kept)
 	t := a.UI.Table(ui.Column{Title: "TX"}, ui.Column{Title: "REASON"}, ui.Column{Title: "ROW"}, ui.Column{Title: "FIELD"})
 	for _, k := range done.Kept {
 		row := ""
@@ -132,5 +121,6 @@ func (a Commands) printReverted(what string, done repo.Reverted) error {
 		}
 		t.Row(k.Transaction.String(), k.Why, row, k.Field)
 	}
-	return t.Close()
+	t.Close()
+	return nil
 }

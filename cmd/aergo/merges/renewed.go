@@ -1,6 +1,7 @@
 package merges
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -65,11 +66,8 @@ func (a Commands) replay(ctx context.Context, req repo.ReplayRequest) error {
 		if err != nil && !errors.Is(err, repo.ErrConflict) {
 			return err
 		}
-		about := account{what: cli.NonEmpty(req.Name, "what was excluded"), verb: replaying(), refused: err != nil}
-		if printErr := a.printReplayed(done, about); printErr != nil {
-			return printErr
-		}
-		return cli.Hinted(replayHint(done), err)
+		about := account{what: cmp.Or(req.Name, "what was excluded"), verb: replaying(), refused: err != nil}
+		return cmp.Or(a.printReplayed(done, about), cli.Hinted(replayHint(done), err))
 	})
 }
 
@@ -93,9 +91,11 @@ func (a Commands) printRenewal(c *repo.Renewal, dryRun bool) error {
 	call, who := callWords(c), ui.Clean(c.Author.Name)
 	switch {
 	case c.IsOthers:
-		return a.UI.Printf("%s is %s's, who signs it anew by aergo excluded replay %s: %s\n", c.Original, who, c.Original, call)
+		a.UI.Printf("%s is %s's, who signs it anew by aergo excluded replay %s: %s\n", c.Original, who, c.Original, call)
+		return nil
 	case c.Why != "":
-		return a.UI.Printf("%s is not signed anew: %s\n", c.Original, call)
+		a.UI.Printf("%s is not signed anew: %s\n", c.Original, call)
+		return nil
 	}
 
 	is, returns := "is", ""
@@ -105,13 +105,9 @@ func (a Commands) printRenewal(c *repo.Renewal, dryRun bool) error {
 	if value.KindOf(c.Did.Result) != value.KindNull {
 		returns = ", which returns " + ui.Clean(cli.Plain(c.Did.Result))
 	}
-	if err := a.UI.Printf("%s %s signed anew as %s: %s%s\n", c.Original, is, c.Transaction, call, returns); err != nil {
-		return err
-	}
+	a.UI.Printf("%s %s signed anew as %s: %s%s\n", c.Original, is, c.Transaction, call, returns)
 	for _, e := range c.Did.Events {
-		if err := a.UI.Printf("%s\n", cli.EventLine(e)); err != nil {
-			return err
-		}
+		a.UI.Printf("%s\n", cli.EventLine(e))
 	}
 	for _, d := range c.Did.Changes {
 		if err := tables.Of(a.App).PrintDifference(d); err != nil {

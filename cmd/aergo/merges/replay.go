@@ -88,16 +88,12 @@ func (a Commands) repair(ctx context.Context, what string, set []string, message
 		case err != nil:
 			return err
 		}
-		if a.UI.JSON {
-			return a.UI.PrintJSON(RepairedJSON{
-				cli.CommittedShape(done.Committed), shape.TxID(done.Original), done.Author.Name,
-			})
-		}
+		out := RepairedJSON{cli.CommittedShape(done.Committed), shape.TxID(done.Original), done.Author.Name}
 		original := "the original is dropped"
 		if done.Partial {
 			original = "the rest of the original stays"
 		}
-		return a.UI.Printf("Repaired %s of %s on %s as %s.0, in block %s; %s\n",
+		return a.UI.Result(out, "Repaired %s of %s on %s as %s.0, in block %s; %s\n",
 			done.Original, ui.Clean(done.Author.Name), done.Branch, done.Batch.Short(), done.Block.Short(), original)
 	})
 }

@@ -84,11 +84,11 @@ func readResolve(c *cobra.Command, args []string, req *repo.ResolveRequest) (set
 	}
 	switch {
 	case len(set) > 0 && req.Schema:
-		return nil, cli.Usagef("aergo schema "+ui.Clean(cli.ShellWord(req.Table))+" states a column anew, which decides it", "%s: --schema takes no new values", c.CommandPath())
+		return nil, cli.Usagef("aergo schema "+ui.Clean(cli.ShellWord(req.Table))+" redefines a column, which decides it", "%s: --schema takes no new values", c.CommandPath())
 	case isChosen == (len(set) > 0):
-		return nil, usage("say in one way what it is to be: --ours, --theirs, --of NAME or FIELD=VALUE")
+		return nil, usage("give exactly one of --ours, --theirs, --of NAME or FIELD=VALUE")
 	case len(set) > 0 && req.Field != "" && !strings.HasPrefix(set[0], req.Field+"=") && !strings.HasPrefix(set[0], req.Field+":="):
-		return nil, usage("the value is for another field than the one named")
+		return nil, usage("the value is not for the field that is named")
 	}
 	return set, nil
 }
@@ -109,25 +109,21 @@ func (a Commands) resolve(ctx context.Context, req repo.ResolveRequest, set []st
 				string(done.Branch), done.Block, done.Height, shape.OfOpenCells(done.Cells), shape.OfClaims(done.Done, ""), done.Open,
 			})
 		}
-		return a.printResolved(done)
+		a.printResolved(done)
+		return nil
 	})
 }
 
-func (a Commands) printResolved(done repo.Decision) error {
+func (a Commands) printResolved(done repo.Decision) {
 	for _, c := range done.Cells {
 		if c.Table == "" {
 			continue
 		}
-		err := a.UI.Printf("Resolved %s on %s as %s: %s\n", ui.Clean(cellTitle(c)), done.Branch, done.Block.Short(), ui.Clean(cut(versionText(c.Ours, c.Field))))
-		if err != nil {
-			return err
-		}
+		a.UI.Printf("Resolved %s on %s as %s: %s\n", ui.Clean(cellTitle(c)), done.Branch, done.Block.Short(), ui.Clean(cut(versionText(c.Ours, c.Field))))
 	}
-	if err := a.printClaims("Done", done.Done); err != nil {
-		return err
+	a.printClaims("Done", done.Done)
+	a.printGivenUp("Given up", done.Cells)
+	if done.Open > 0 {
+		a.UI.Printf("%s: aergo excluded\n", LeftOpen(done.Open))
 	}
-	if err := a.printGivenUp("Given up", done.Cells); err != nil || done.Open == 0 {
-		return err
-	}
-	return a.UI.Printf("%s: aergo excluded\n", LeftOpen(done.Open))
 }

@@ -1,6 +1,7 @@
 package merges
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"maps"
@@ -29,7 +30,7 @@ type SyncedJSON struct {
 	Open      uint64             `json:"open"`              // changes that wait for a decision
 }
 
-// syncer makes rounds, and remembers what it has said of things that last.
+// syncer runs the rounds of aergo sync, and remembers which problems it has reported.
 type syncer struct {
 	Commands
 	args    []string
@@ -82,9 +83,7 @@ func (s *syncer) once(ctx context.Context) error {
 		return err
 	}
 	if len(s.troubles) == 0 && !s.busy && !s.UI.JSON {
-		if err := s.UI.Printf("Nothing to do\n"); err != nil {
-			return err
-		}
+		s.UI.Printf("Nothing to do\n")
 	}
 	if err := s.printRound(true, 0); err != nil {
 		return err
@@ -131,12 +130,10 @@ func (s *syncer) watch(ctx context.Context, every time.Duration) error {
 
 // rest waits, and returns false if it is interrupted.
 func rest(ctx context.Context, d time.Duration) bool {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
 	select {
 	case <-ctx.Done():
 		return false
-	case <-timer.C:
+	case <-time.After(d):
 		return true
 	}
 }
@@ -197,8 +194,8 @@ func (s *syncer) commit(ctx context.Context, r repo.Door, wasPending bool) error
 			}
 		}
 	}
-	usual := "Edit " + cli.NonEmpty(strings.Join(names, ", "), "tables")
-	done, err := r.Commit(ctx, repo.CommitRequest{Message: cli.NonEmpty(s.message, usual)})
+	usual := "Edit " + cmp.Or(strings.Join(names, ", "), "tables")
+	done, err := r.Commit(ctx, repo.CommitRequest{Message: cmp.Or(s.message, usual)})
 	if errors.Is(err, repo.ErrNothing) { // another command was faster
 		return nil
 	}
@@ -209,13 +206,13 @@ func (s *syncer) commit(ctx context.Context, r repo.Door, wasPending bool) error
 	if s.done.Committed = &committed; s.UI.JSON {
 		return nil
 	}
-	if err := s.UI.Printf("Committed %s to %s as block %s\n", cli.Transactions(done.Transactions), done.Branch, done.Block.Short()); err != nil || len(done.Excluded) == 0 {
-		return err
-	}
-	return cli.PrintExclusions(s.UI, done.Excluded, cli.ExclusionRowsMax)
+	s.UI.Printf("Committed %s to %s as block %s\n", cli.Transactions(done.Transactions), done.Branch, done.Block.Short())
+	cli.PrintExclusions(s.UI, done.Excluded, cli.ExclusionRowsMax)
+	return nil
 }
 
-// exchange pulls, and pushes if the remote lacks something. A repository without remotes is one that others push to.
+// exchange pulls, and pushes if the remote lacks something. A repository without remotes is one that others
+// push to.
 func (s *syncer) exchange(ctx context.Context, r repo.Door) error {
 	remote, branch := share.Of(s.App).RemoteAndBranch(s.args)
 	if remotes, err := r.Remotes(ctx); err != nil || remote == "" && len(remotes) == 0 {
@@ -253,7 +250,8 @@ func (s *syncer) exchange(ctx context.Context, r repo.Door) error {
 	}
 	isKnown := pushed.FastForward || len(pushed.Excluded) <= len(pulled.Excluded) // the pull has named what is open
 	if isKnown && !pushed.Created {
-		return s.UI.Printf("Pushed to %s\n", named(s.args))
+		s.UI.Printf("Pushed to %s\n", named(s.args))
+		return nil
 	}
 	return s.printPushed(pushed, named(s.args), false)
 }
@@ -264,7 +262,7 @@ func (s *syncer) printRound(worth bool, open uint64) error {
 	case worth && s.UI.JSON:
 		return s.UI.PrintJSON(s.done)
 	case worth && s.done.Open > 0 && s.done.Open != open:
-		return s.UI.Printf("%s: aergo excluded\n", LeftOpen(s.done.Open))
+		s.UI.Printf("%s: aergo excluded\n", LeftOpen(s.done.Open))
 	}
 	return nil
 }

@@ -30,6 +30,7 @@ type FetchedJSON struct {
 	Repaired []string `json:"repaired,omitempty"`
 }
 
+// FetchedBranchJSON is a branch of a remote after a fetch.
 type FetchedBranchJSON struct {
 	Name   string       `json:"name"`
 	Before *object.Hash `json:"before"` // null if it was not known
@@ -52,8 +53,8 @@ func (a Commands) Fetch() *cobra.Command {
 	var all bool
 	c := &cobra.Command{
 		Use:   "fetch [REPOSITORY[:BRANCH]]",
-		Short: "Bring what a remote has, without merging it",
-		Long: `Bring what a remote's branches lead to, and its tags. No branch here moves; log, diff and
+		Short: "Download what a remote has, without merging it",
+		Long: `Download a remote's branches and tags. No branch here moves; log, diff and
 merge take what was fetched as remote/branch. Without a repository it is origin.
 
 In a shallow clone, --depth and --unshallow also bring older blocks.`,
@@ -110,10 +111,9 @@ func (a Commands) fetch(ctx context.Context, fetch func(context.Context, repo.Do
 		for _, tag := range f.Tags {
 			t.Row(string(tag.Name), tag.Block.Short(), "new tag")
 		}
-		if err := t.Close(); err != nil {
-			return err
-		}
-		return a.UI.Printf("Fetched %s in %s\n", cli.Count(f.Transfer.Blocks, "block", ""), cli.Count(f.Transfer.Objects, "object", ""))
+		t.Close()
+		a.UI.Printf("Fetched %s in %s\n", cli.Count(f.Transfer.Blocks, "block", ""), cli.Count(f.Transfer.Objects, "object", ""))
+		return nil
 	})
 }
 
@@ -128,13 +128,14 @@ func (a Commands) noteRepaired(f repo.Fetched) {
 func (a Commands) noteConflicts(list []repo.TagConflict) {
 	for _, c := range list {
 		if c.Ours.IsZero() {
-			a.UI.Note("tag %s is not taken there: you may not write it", c.Name)
+			a.UI.Note("tag %s was refused there: you may not write it", c.Name)
 			continue
 		}
 		a.UI.Note("tag %s is not changed: it names block %s here and block %s there", c.Name, c.Ours.Short(), c.Theirs.Short())
 	}
 }
 
+// PulledJSON is the account of a pull.
 type PulledJSON struct {
 	MergedJSON
 	Fetched FetchedJSON `json:"fetched"`
@@ -151,36 +152,28 @@ of the same name.`,
 		Example:           "  aergo pull origin:master\n  aergo pull ../ada:feature\n  aergo pull",
 		Args:              cli.Wants(0, 2),
 		ValidArgsFunction: a.Complete(share.RemoteNames),
-		RunE: func(c *cobra.Command, args []string) error {
+		RunE: a.InRepository(func(ctx context.Context, r repo.Door, args []string) error {
 			remote, branch := share.Of(a.App).RemoteAndBranch(args)
-			return a.pull(c.Context(), args, repo.PullRequest{Remote: remote, Branch: branch, Mode: flags.mode(), Strict: flags.strict, Message: flags.message})
-		},
+			return a.pull(ctx, r, args, repo.PullRequest{Remote: remote, Branch: branch, Mode: flags.mode(), Strict: flags.strict, Message: flags.message})
+		}),
 	}
 	flags.add(c)
 	return c
 }
 
-func (a Commands) pull(ctx context.Context, args []string, req repo.PullRequest) error {
-	return a.WithRepository(ctx, func(r repo.Door) error {
-		a.CollectAt(cli.LavishGCPercent)
-		p, err := r.Pull(ctx, req)
-		if err != nil && !errors.Is(err, repo.ErrConflict) {
-			return hintOrigin(req.Remote, err)
-		}
-		if a.UI.JSON {
-			if printErr := a.UI.PrintJSON(PulledJSON{mergedShape(p.Merged), fetchedShape(p.Fetched)}); printErr != nil {
-				return printErr
-			}
-			return err
-		}
-		shape.NameFields(ctx, r, p.Excluded)
-		a.noteRepaired(p.Fetched)
-		a.noteConflicts(p.Fetched.Conflicts)
-		if printErr := a.printMerged(p.Merged, account{what: named(args), verb: merging(), refused: err != nil}); printErr != nil {
-			return printErr
-		}
-		return refusedMerge(p.Merged, "", err)
-	})
+func (a Commands) pull(ctx context.Context, r repo.Door, args []string, req repo.PullRequest) error {
+	a.CollectAt(cli.LavishGCPercent)
+	p, err := r.Pull(ctx, req)
+	if err != nil && !errors.Is(err, repo.ErrConflict) {
+		return hintOrigin(req.Remote, err)
+	}
+	if a.UI.JSON {
+		return cmp.Or(a.UI.PrintJSON(PulledJSON{mergedShape(p.Merged), fetchedShape(p.Fetched)}), err)
+	}
+	shape.NameFields(ctx, r, p.Excluded)
+	a.noteRepaired(p.Fetched)
+	a.noteConflicts(p.Fetched.Conflicts)
+	return cmp.Or(a.printMerged(p.Merged, account{what: named(args), verb: merging(), refused: err != nil}), refusedMerge(p.Merged, "", err))
 }
 
 // hintOrigin says how a repository gets the remote that is meant when none is named.
@@ -192,8 +185,9 @@ func hintOrigin(remote string, err error) error {
 }
 
 // named is a repository and branch as typed.
-func named(args []string) string { return ui.Clean(cli.NonEmpty(strings.Join(args, " "), "origin")) }
+func named(args []string) string { return ui.Clean(cmp.Or(strings.Join(args, " "), "origin")) }
 
+// PushedJSON is the account of a push.
 type PushedJSON struct {
 	MergedJSON
 	Remote     string               `json:"remote"` // empty if it was named by its path
@@ -219,10 +213,10 @@ waits there for somebody who may, and the command fails: see aergo share.`,
 		Example:           "  aergo push origin:master\n  aergo push ../ada:from-bob --strict\n  aergo push",
 		Args:              cli.Wants(0, 2),
 		ValidArgsFunction: a.Complete(share.RemoteNames),
-		RunE: func(c *cobra.Command, args []string) error {
+		RunE: a.InRepository(func(ctx context.Context, r repo.Door, args []string) error {
 			remote, branch := share.Of(a.App).RemoteAndBranch(args)
-			return a.push(c.Context(), args, repo.PushRequest{Remote: remote, Branch: branch, Mode: flags.mode(), Strict: flags.strict, Message: flags.message})
-		},
+			return a.push(ctx, r, args, repo.PushRequest{Remote: remote, Branch: branch, Mode: flags.mode(), Strict: flags.strict, Message: flags.message})
+		}),
 	}
 	flags.add(c)
 	c.Flags().BoolP("set-upstream", "u", false, "as in git; nothing has to be set here")
@@ -230,41 +224,33 @@ waits there for somebody who may, and the command fails: see aergo share.`,
 	return c
 }
 
-func (a Commands) push(ctx context.Context, args []string, req repo.PushRequest) error {
-	return a.WithRepository(ctx, func(r repo.Door) error {
-		done := a.UI.Waiting("waiting for " + named(args)) // which merges it; where delegates run it, they have to agree
-		p, err := r.Push(ctx, req)
-		done()
-		if errors.Is(err, context.Canceled) {
-			return cli.Hinted("the remote may have merged it: aergo fetch shows that, and pushing again does no harm", err)
+func (a Commands) push(ctx context.Context, r repo.Door, args []string, req repo.PushRequest) error {
+	done := a.UI.Waiting("waiting for " + named(args)) // which merges it; where delegates run it, they have to agree
+	p, err := r.Push(ctx, req)
+	done()
+	if errors.Is(err, context.Canceled) {
+		return cli.Hinted("the remote may have merged it: aergo fetch shows that, and pushing again does no harm", err)
+	}
+	if errors.Is(err, repo.ErrNotPermitted) && cli.LacksKey(err) { // the owner's, which only the owner has
+		return cli.Hinted("aergo directory key prints your key; with it the owner lets you push: aergo directory add NAME --key KEY --grant write", err)
+	}
+	if err != nil && !errors.Is(err, repo.ErrConflict) {
+		return hintOrigin(req.Remote, err)
+	}
+	if errors.Is(p.Behind, branch.ErrUpgrade) {
+		defer a.UI.Note("%s is of a later edition; to pull from it, the owner of this repository types: aergo upgrade", named(args))
+	}
+	if a.UI.JSON {
+		out := PushedJSON{
+			mergedShape(p.Merged), string(p.Remote), p.Created, p.LocalMoved, cli.TagShapes(p.Tags), share.ConflictShapes(p.Conflicts), cli.TransferShape(p.Transfer), p.Left,
 		}
-		if errors.Is(err, repo.ErrNotPermitted) && cli.LacksKey(err) { // the owner's, which only the owner has
-			return cli.Hinted("aergo directory key prints your key; with it the owner lets you push: aergo directory add NAME --key KEY --grant write", err)
-		}
-		if err != nil && !errors.Is(err, repo.ErrConflict) {
-			return hintOrigin(req.Remote, err)
-		}
-		if errors.Is(p.Behind, branch.ErrUpgrade) {
-			defer a.UI.Note("%s is of a later edition; to pull from it, the owner of this repository types: aergo upgrade", named(args))
-		}
-		if a.UI.JSON {
-			out := PushedJSON{
-				mergedShape(p.Merged), string(p.Remote), p.Created, p.LocalMoved, cli.TagShapes(p.Tags), share.ConflictShapes(p.Conflicts), cli.TransferShape(p.Transfer), p.Left,
-			}
-			if printErr := a.UI.PrintJSON(out); printErr != nil {
-				return printErr
-			}
-			return cmp.Or(err, waiting(p, named(args)))
-		}
-		a.noteConflicts(p.Conflicts)
-		if p.Left != "" {
-			return waiting(p, named(args))
-		}
-		if printErr := a.printPushed(p, named(args), err != nil); printErr != nil {
-			return printErr
-		}
-		return err
-	})
+		return cmp.Or(a.UI.PrintJSON(out), cmp.Or(err, waiting(p, named(args))))
+	}
+	a.noteConflicts(p.Conflicts)
+	if p.Left != "" {
+		return waiting(p, named(args))
+	}
+	return cmp.Or(a.printPushed(p, named(args), err != nil), err)
 }
 
 // waiting returns the error of a push that has arrived in a folder and not on its branch; nil for any other.
@@ -273,7 +259,7 @@ func waiting(p repo.Pushed, where string) error {
 		return nil
 	}
 
-	hint := fmt.Sprintf("the owner types there: aergo merge %s; pushes are merged at once after aergo upgrade there, for who may write on every branch", p.Left)
+	hint := fmt.Sprintf("the owner types there: aergo merge %s; after aergo upgrade there, pushes by people who may write on every branch are merged at once", p.Left)
 	return cli.Hinted(hint, fmt.Errorf("%w %s: it waits in %s as %s, since your key may not seal there", remote.ErrWaits, p.Branch, where, p.Left))
 }
 
@@ -287,23 +273,23 @@ func (a Commands) printPushed(p repo.Pushed, where string, refused bool) error {
 		if p.LocalMoved {
 			defer a.UI.Note("the branch here moved to block %s", p.Block.Short())
 		}
-		return a.UI.Printf("Made %s at block %s\n", where, p.Block.Short())
+		a.UI.Printf("Made %s at block %s\n", where, p.Block.Short())
+		return nil
 	case p.UpToDate && len(p.Overruled) == 0 && len(p.Tags) > 0:
 		names := make([]string, len(p.Tags))
 		for i, t := range p.Tags {
 			names[i] = string(t.Name)
 		}
-		return a.UI.Printf("Pushed %s: %s; %s has all else\n", cli.Count(uint64(len(names)), "tag", ""), strings.Join(names, ", "), where)
+		a.UI.Printf("Pushed %s: %s; %s has everything else\n", cli.Count(len(names), "tag", ""), strings.Join(names, ", "), where)
+		return nil
 	case p.UpToDate && len(p.Overruled) == 0:
-		return a.UI.Printf("Nothing to do: %s has all of it\n", where)
+		a.UI.Printf("Nothing to do: %s has all of it\n", where)
+		return nil
 	case p.UpToDate:
-		if err := a.UI.Printf("Nothing to do: %s has decided all of it, %s\n", where, overruledPart(p.Merged, about)); err != nil {
-			return err
-		}
-		if err := a.printOverruled(p.Merged, about); err != nil {
-			return err
-		}
-		return a.printOpenCells(p.Merged, about)
+		a.UI.Printf("Nothing to do: %s has decided all of it, %s\n", where, overruledPart(p.Merged, about))
+		a.printOverruled(p.Merged, about)
+		a.printOpenCells(p.Merged, about)
+		return nil
 	}
 	if err := a.printMerged(p.Merged, about); err != nil {
 		return err

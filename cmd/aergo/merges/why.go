@@ -37,17 +37,14 @@ func (a Commands) why(ctx context.Context, what string, sides bool) error {
 		if a.UI.JSON {
 			return a.UI.PrintJSON(shape.OfStory(s))
 		}
-		if err := a.PrintSigned("transaction "+s.Transaction.String(), s.Author, s.Batch.Time, s.Message); err != nil {
-			return err
-		}
-		if err := a.UI.Printf("\n%s", operationLines(s.Operations)); err != nil {
-			return err
-		}
-		return a.printFates(s, sides)
+		a.PrintSigned("transaction "+s.Transaction.String(), s.Author, s.Batch.Time, s.Message)
+		a.UI.Printf("\n%s", operationLines(s.Operations))
+		a.printFates(s, sides)
+		return nil
 	})
 }
 
-// hintTransaction says how transactions are named, unless a clone of a part lacks the one that is meant.
+// hintTransaction says how transactions are named, unless a partial clone lacks the one that is meant.
 func hintTransaction(hint string, err error) error {
 	if errors.Is(err, repo.ErrLeftOut) || errors.Is(err, repo.ErrBeyond) {
 		return err
@@ -55,16 +52,15 @@ func hintTransaction(hint string, err error) error {
 	return cli.Hinted(hint, err)
 }
 
-func (a Commands) printFates(s repo.Story, sides bool) error {
+func (a Commands) printFates(s repo.Story, sides bool) {
 	if len(s.Fates) == 0 {
-		return a.UI.Printf("\nNo branch has taken it yet\n")
+		a.UI.Printf("\nNo branch has taken it yet\n")
+		return
 	}
 	open, decide := false, ""
 	for _, f := range s.Fates {
 		open = open || f.Reason != nil && f.Settled == nil
-		if err := a.UI.Printf("%s\n", fateText(f)); err != nil {
-			return err
-		}
+		a.UI.Printf("%s\n", fateText(f))
 		if f.Conflict == nil {
 			continue
 		}
@@ -72,30 +68,26 @@ func (a Commands) printFates(s repo.Story, sides bool) error {
 			open, decide = true, resolveCommand(c.Cells[0].Table, c.Cells[0].Key, c.Cells[0].Field, "--of "+s.Transaction.String())
 		}
 		if sides {
-			if err := printCells(a.UI, f.Conflict.Cells); err != nil {
-				return err
-			}
+			printCells(a.UI, f.Conflict.Cells)
 			continue
 		}
-		if err := a.UI.Printf("%s", inTheWay(*f.Conflict)); err != nil {
-			return err
-		}
+		a.UI.Printf("%s", inTheWay(*f.Conflict))
 	}
 	switch {
 	case sides && decide != "":
 		a.UI.Note("%s takes its value; with --ours what is shown stays", decide)
 	case open && sides && len(s.Operations) > 0 && s.Operations[0].Call != nil:
 		again := strings.TrimPrefix(s.Operations[0].CallText(), "call ")
-		a.UI.Note("aergo excluded replay %s tries it again; if its function has changed, make the call anew: aergo call %s; aergo excluded drop %s gives it up", s.Transaction, ui.Clean(again), s.Transaction)
+		a.UI.Note("aergo excluded replay %s tries it again; if its function has changed, make a new call: aergo call %s; aergo excluded drop %s gives it up", s.Transaction, ui.Clean(again), s.Transaction)
 	case open && sides:
 		a.UI.Note("aergo excluded replay %s --set FIELD=VALUE does it in another way; aergo excluded drop %s gives it up", s.Transaction, s.Transaction)
 	case open:
 		a.UI.Note("aergo excluded show %s shows all sides", s.Transaction)
 	}
-	return nil
 }
 
-// fateText says what became of a transaction on a branch, in which block, by whose order, and for what reason.
+// fateText says what became of a transaction on a branch, in which block, by whose order, and for what
+// reason.
 func fateText(f repo.Fate) string {
 	var text strings.Builder
 	fmt.Fprintf(&text, "\nOn %s it is %s, by block %s at height %s", f.Branch, f.Verdict, f.Block.Short(), cli.Number(f.Height))
@@ -131,7 +123,7 @@ func inTheWay(c repo.Conflict) string {
 	}
 	for i, x := range c.Cells {
 		if i == shownMax {
-			fmt.Fprintf(&text, "  and %s more in the way\n", cli.Number(uint64(len(c.Cells)-i)))
+			fmt.Fprintf(&text, "  and %s more in the way\n", cli.Number(len(c.Cells)-i))
 			break
 		}
 		cell := RowOf(x.Table, x.Key)

@@ -15,6 +15,7 @@ import (
 	"aergo/repo/object"
 )
 
+// CheckpointJSON is a checkpoint that was written.
 type CheckpointJSON struct {
 	Lineage object.Hash `json:"lineage"`
 	Size    uint64      `json:"size"`
@@ -23,11 +24,13 @@ type CheckpointJSON struct {
 	Note    string      `json:"note,omitempty"`
 }
 
+// CosignedJSON is a witness that has signed a checkpoint.
 type CosignedJSON struct {
 	Name string     `json:"name"`
 	Time *time.Time `json:"time,omitempty"`
 }
 
+// CheckedJSON is a checkpoint that was verified.
 type CheckedJSON struct {
 	Trust     TrustJSON      `json:"trust"`
 	Lineage   object.Hash    `json:"lineage"`
@@ -66,6 +69,7 @@ for a witness that has not seen any checkpoint yet, --request writes that.`,
 	return c
 }
 
+// VerifierKeyJSON is the key by which witnesses know a node.
 type VerifierKeyJSON struct {
 	Key string `json:"key"`
 }
@@ -79,29 +83,24 @@ func newCheckpointKey(a Commands) *cobra.Command {
 of the file, and aergo checkpoint verify --witness checks them.`,
 		Example: "  aergo checkpoint key\n  cat answer >> tuesday.checkpoint",
 		Args:    cli.Wants(0, 0),
-		RunE:    func(c *cobra.Command, _ []string) error { return a.checkpointKey(c.Context()) },
+		RunE:    a.InRepository(a.checkpointKey),
 	}
 }
 
-func (a Commands) checkpointKey(ctx context.Context) error {
-	return a.WithRepository(ctx, func(r repo.Door) error {
-		d, err := r.Directory(ctx)
-		if err != nil {
-			return err
-		}
-		own, err := a.ownKey(ctx, "")
-		if err != nil {
-			return err
-		}
-		text, err := lightclient.VerifierKey(d.Lineage, key.Public(own))
-		if err != nil {
-			return err
-		}
-		if a.UI.JSON {
-			return a.UI.PrintJSON(VerifierKeyJSON{text})
-		}
-		return a.UI.Printf("%s\n", text)
-	})
+func (a Commands) checkpointKey(ctx context.Context, r repo.Door, _ []string) error {
+	d, err := r.Directory(ctx)
+	if err != nil {
+		return err
+	}
+	own, err := a.ownKey(ctx, "")
+	if err != nil {
+		return err
+	}
+	text, err := lightclient.VerifierKey(d.Lineage, key.Public(own))
+	if err != nil {
+		return err
+	}
+	return a.UI.Result(VerifierKeyJSON{text}, "%s\n", text)
 }
 
 func (a Commands) checkpoint(ctx context.Context, output, since string, request bool) error {
@@ -137,15 +136,12 @@ func (a Commands) checkpoint(ctx context.Context, output, since string, request 
 		if out.File, err = a.handOver(output, data); err != nil || out.File == "" {
 			return err
 		}
-		if a.UI.JSON {
-			return a.UI.PrintJSON(out)
-		}
-		return a.UI.Printf("Wrote a checkpoint of %s to %s\n", cli.Count(c.Log.Size, "block", ""), output)
+		return a.UI.Result(out, "Wrote a checkpoint of %s to %s\n", cli.Count(c.Log.Size, "block", ""), output)
 	})
 }
 
 func (a Commands) readCheckpoint(file string) (*lightclient.Request, *lightclient.Checkpoint, error) {
-	data, err := a.readProof(file, lightclient.MaxCheckpointBytes)
+	data, err := a.ReadInput(file, lightclient.MaxCheckpointBytes)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -240,7 +236,8 @@ func (a Commands) verifyCheckpoint(file, against string, known lightclient.Known
 	if a.UI.JSON {
 		return a.UI.PrintJSON(out)
 	}
-	return a.printChecked(out, trust)
+	a.printChecked(out, trust)
+	return nil
 }
 
 // goesOn checks a checkpoint against an earlier one, whose size it returns.
@@ -262,13 +259,13 @@ func (a Commands) goesOn(q *lightclient.Request, c *lightclient.Checkpoint, agai
 	return &old.Log.Size, q.After(old.Log, c.Log)
 }
 
-func (a Commands) printChecked(c CheckedJSON, trust lightclient.Trust) error {
+func (a Commands) printChecked(c CheckedJSON, trust lightclient.Trust) {
 	t := a.UI.Table(ui.Column{}, ui.Column{})
 	t.Row("lineage", c.Lineage.String())
 	t.Row("blocks", cli.Number(c.Size))
 	t.Row("root", c.Root.String())
 	if f := c.Finality; f != nil {
-		t.Row("signed by", fmt.Sprintf("%d of %s", f.Signers, cli.Count(uint64(f.Delegates), "delegate", "")))
+		t.Row("signed by", fmt.Sprintf("%d of %s", f.Signers, cli.Count(f.Delegates, "delegate", "")))
 	}
 	for _, k := range c.Nodes {
 		t.Row("signed by", "node "+k)
@@ -286,9 +283,6 @@ func (a Commands) printChecked(c CheckedJSON, trust lightclient.Trust) error {
 	if !trust.IsZero() {
 		printTrust(t, trust, c.Trust.Given)
 	}
-	if err := t.Close(); err != nil {
-		return err
-	}
+	t.Close()
 	a.noteTrust(c.Trust.Given)
-	return nil
 }

@@ -1,5 +1,5 @@
-// Package network has the commands for what several parties run together: daemon, directory, network, and proofs and
-// checkpoints for those who trust none of them.
+// Package network has the commands for what several parties run together: daemon, directory, network, and
+// proofs and checkpoints for those who trust none of them.
 //
 // It refuses to change tables.
 package network

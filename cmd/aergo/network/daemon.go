@@ -1,6 +1,7 @@
 package network
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -71,7 +72,7 @@ With --store a repository in an object store is served, too. The root needs to h
 a daemon that is lost is replaced by starting another one.
 
 Settings are options, environment variables such as AERGO_DAEMON_LISTEN, or lines of a TOML file
-such as listen = ["..."]; the first of these that has a setting counts. The file is the one given
+such as listen = ["..."]; they take precedence in that order. The file is the one given
 by --config, else AERGO_DAEMON_CONFIG, else daemon.toml in AERGO_HOME. The root is the working
 folder unless it is given.`,
 		Example: "  aergo daemon --root /srv/ledgers\n  aergo daemon --listen 0.0.0.0:7846 --public --readable 'open/*'\n  aergo daemon --store s3://ledgers/prices\n  aergo daemon --show-config",
@@ -144,7 +145,7 @@ func (a Commands) daemonSettings(config string, typed map[string][]string) (daem
 		return none, nil, err
 	}
 	for _, p := range append(settings.Paths(), &settings.Root) {
-		if *p, err = a.Path(cli.NonEmpty(*p, ".")); err != nil {
+		if *p, err = a.Path(cmp.Or(*p, ".")); err != nil {
 			return none, nil, err
 		}
 	}
@@ -153,7 +154,7 @@ func (a Commands) daemonSettings(config string, typed map[string][]string) (daem
 
 // settingsFile returns the absolute path of the daemon's settings, and whether somebody has named it.
 func (a Commands) settingsFile(config string) (path string, stated bool, err error) {
-	if config = cli.NonEmpty(config, a.Env.Getenv("AERGO_DAEMON_CONFIG")); config != "" {
+	if config = cmp.Or(config, a.Env.Getenv("AERGO_DAEMON_CONFIG")); config != "" {
 		path, err = a.Path(config)
 		return path, true, err
 	}
@@ -190,21 +191,13 @@ func (a Commands) showPeer(root string) error {
 	if err != nil {
 		return err
 	}
-	if a.UI.JSON {
-		return a.UI.PrintJSON(PeerJSON{string(id)})
-	}
-	return a.UI.Printf("%s\n", id)
+	return a.UI.Result(PeerJSON{string(id)}, "%s\n", id)
 }
 
 func (a Commands) showSettings(all []setting.Setting) error {
 	for _, s := range all {
-		var err error
-		if a.UI.JSON {
-			err = a.UI.PrintJSON(SettingJSON{Name: s.Name, Value: s.Value(), From: s.From})
-		} else {
-			err = a.UI.Printf("%s = %s # %s\n", s.Name, s, s.From)
-		}
-		if err != nil {
+		out := SettingJSON{Name: s.Name, Value: s.Value(), From: s.From}
+		if err := a.UI.Result(out, "%s = %s # %s\n", s.Name, s, s.From); err != nil {
 			return err
 		}
 	}
@@ -235,7 +228,8 @@ func (a Commands) serve(ctx context.Context, settings daemon.Settings) error {
 	return errors.Join(err, d.Stop(context.WithoutCancel(ctx)))
 }
 
-// joinStore makes a folder below the root a way to a repository in an object store, unless there is one.
+// joinStore connects a folder below the root to a repository in an object store, unless it is connected
+// already.
 func (a Commands) joinStore(ctx context.Context, typed, root string) error {
 	at, err := folder.Store(typed, a.Env.Getenv)
 	if err != nil {
@@ -263,12 +257,10 @@ func (a Commands) joinStore(ctx context.Context, typed, root string) error {
 
 // servedOptions returns what the door needs to know about a repository that is served.
 func (a Commands) servedOptions(folder string) (repo.Options, error) {
-	user, done, err := a.User()
+	user, err := a.SilentUser() // the daemon has a log instead
 	if err != nil {
 		return repo.Options{}, err
 	}
-	done()
-	user.Waiting, user.Progress, user.Note, user.Detail = nil, nil, nil, nil // the daemon has a log instead
 	return user.Options(folder), nil
 }
 
@@ -291,31 +283,31 @@ func (a Commands) announce(d *daemon.Daemon, settings daemon.Settings) error {
 		}
 	}
 	if a.UI.JSON {
-		err = a.UI.PrintJSON(out)
-	} else {
-		for _, at := range out.Addresses {
-			err = errors.Join(err, a.UI.Printf("%s\n", at))
-		}
-		if out.Status != "" {
-			a.UI.Note("health, readiness and metrics at %s", out.Status)
-		}
-		if out.Gateway != "" {
-			a.UI.Note("repositories as pages and as JSON at %s", out.Gateway)
-		}
-		if out.Postgres != "" {
-			a.UI.Note("repositories as databases at %s/NAME, with a token for the password", out.Postgres)
-		}
-		if out.Ethereum != "" {
-			a.UI.Note("branches as chains of Ethereum at %s/NAME/BRANCH?token=TOKEN", out.Ethereum)
-		}
-		if settings.EthereumDev != "" {
-			a.UI.Note("branch dev of %s at %s, without a token, and with the accounts of Hardhat and anvil", settings.EthereumDev, out.Ethereum)
-		}
+		return cmp.Or(a.UI.PrintJSON(out), a.UI.Flush())
 	}
-	return errors.Join(err, a.UI.Flush())
+
+	for _, at := range out.Addresses {
+		a.UI.Printf("%s\n", at)
+	}
+	if out.Status != "" {
+		a.UI.Note("health, readiness and metrics at %s", out.Status)
+	}
+	if out.Gateway != "" {
+		a.UI.Note("repositories as pages and as JSON at %s", out.Gateway)
+	}
+	if out.Postgres != "" {
+		a.UI.Note("repositories as databases at %s/NAME, with a token for the password", out.Postgres)
+	}
+	if out.Ethereum != "" {
+		a.UI.Note("branches as chains of Ethereum at %s/NAME/BRANCH?token=TOKEN", out.Ethereum)
+	}
+	if settings.EthereumDev != "" {
+		a.UI.Note("branch dev of %s at %s, without a token, and with the accounts of Hardhat and anvil", settings.EthereumDev, out.Ethereum)
+	}
+	return a.UI.Flush()
 }
 
-// writeReady writes the file that tells whoever waits for it that a daemon is ready. It
+// writeReady writes the file that tells a waiting script that a daemon is ready. It
 // appears as a whole.
 func writeReady(path string, out DaemonJSON) error {
 	text, err := json.Marshal(out)

@@ -22,21 +22,17 @@ has failed or has left conflicts, when it was last done, and when it runs next.`
 		Example: "  aergo daemon schedules --root /srv/ledgers",
 		Args:    cli.Wants(0, 0),
 		RunE: func(*cobra.Command, []string) error {
-			options := map[string][]string{}
-			if root != "" {
-				options["root"] = []string{root}
-			}
-			settings, _, err := a.daemonSettings(config, options)
+			at, err := a.DaemonRoot(config, root)
 			if err != nil {
 				return err
 			}
 
-			all, err := schedule.Read(daemon.FolderOf(settings.Root, schedule.Folder))
+			all, err := schedule.Read(daemon.FolderOf(at, schedule.Folder))
 			if err != nil {
 				return err
 			}
 			if len(all) == 0 {
-				a.UI.Note("no daemon has run schedules in %s", settings.Root)
+				a.UI.Note("no daemon has run schedules in %s", at)
 			}
 			for _, s := range all {
 				if err := a.printSchedule(s); err != nil {
@@ -46,16 +42,11 @@ has failed or has left conflicts, when it was last done, and when it runs next.`
 			return nil
 		},
 	}
-	c.Flags().StringVar(&root, "root", "", "the daemon's root is `DIR`")
-	c.Flags().StringVar(&config, "config", "", "read the daemon's settings in `FILE`")
+	cli.HostFlags(&config, &root, c)
 	return c
 }
 
 func (a Commands) printSchedule(s schedule.State) error {
-	if a.UI.JSON {
-		return a.UI.PrintJSON(s)
-	}
-
 	target, done := s.Repository, "never"
 	if s.Into != "" {
 		target += ":" + string(s.Into)
@@ -79,5 +70,5 @@ func (a Commands) printSchedule(s schedule.State) error {
 			lines = append(lines, string(b.Name)+": "+cli.Count(b.Open, "transaction has", "transactions have")+" open conflicts")
 		}
 	}
-	return a.UI.Printf("%s\n", strings.Join(lines, "\n  "))
+	return a.UI.Result(s, "%s\n", strings.Join(lines, "\n  "))
 }

@@ -27,7 +27,7 @@ func newDaemonToken(a Commands) *cobra.Command {
 		Short: "Make a token for clients of HTTP and Postgres",
 		Long: `Make a token with which a client of the daemon's HTTP gateway acts as the identity NAME, and may
 see what NAME may. Unless you give a key, it is that of your own identity of this name. The token
-is printed once; the daemon keeps its hash. --revoke ends all tokens of NAME.
+is printed once; the daemon keeps its hash. --revoke revokes all tokens of NAME.
 
 A client of Postgres gives the token as its password. It can change rows if NAME may write, and the
 key of NAME is among yours, so that the daemon can sign with it. aergo directory key NAME makes one.
@@ -47,13 +47,13 @@ The host's people have tokens of their own, which --revoke leaves alone: see aer
 		},
 	}
 	c.Flags().StringVar(&publicKey, "key", "", "public `KEY` of the identity, as aergo directory key prints it")
-	c.Flags().StringVar(&root, "root", "", "the daemon's root is `DIR`")
-	c.Flags().StringVar(&config, "config", "", "read the daemon's settings in `FILE`")
-	c.Flags().BoolVar(&revoke, "revoke", false, "end all tokens of this identity")
+	cli.HostFlags(&config, &root, c)
+	c.Flags().BoolVar(&revoke, "revoke", false, "revoke all tokens of this identity")
 	return c
 }
 
-// DaemonRoot returns the absolute path of a daemon's root by the options --config and --root, which may be empty.
+// DaemonRoot returns the absolute path of a daemon's root by the options --config and --root, which may be
+// empty.
 func (a Commands) DaemonRoot(config, root string) (string, error) {
 	place, err := a.daemonPlace(config, root)
 	return place.Root, err
@@ -89,8 +89,9 @@ func (a Commands) addToken(ctx context.Context, root, name, publicKey string) er
 	if a.UI.JSON {
 		return a.UI.PrintJSON(TokenJSON{Name: name, Token: token})
 	}
-	a.UI.Note("this is shown once: requests bear it as Authorization: Bearer TOKEN")
-	return a.UI.Printf("%s\n", token)
+	a.UI.Note("this is shown once: send it as Authorization: Bearer TOKEN")
+	a.UI.Printf("%s\n", token)
+	return nil
 }
 
 func (a Commands) revokeTokens(ctx context.Context, root, name string) error {
@@ -101,8 +102,5 @@ func (a Commands) revokeTokens(ctx context.Context, root, name string) error {
 	if err != nil {
 		return err
 	}
-	if a.UI.JSON {
-		return a.UI.PrintJSON(TokenJSON{Name: name, Revoked: gone})
-	}
-	return a.UI.Printf("Revoked %s of %s\n", cli.Count(uint64(gone), "token", ""), name)
+	return a.UI.Result(TokenJSON{Name: name, Revoked: gone}, "Revoked %s of %s\n", cli.Count(gone, "token", ""), name)
 }

@@ -26,6 +26,11 @@ type DirectoryChangedJSON struct {
 	Batch  object.Hash `json:"batch"`
 }
 
+// DirectoryChangedShape returns the JSON of a change of the Directory.
+func DirectoryChangedShape(out repo.DirectoryChanged) DirectoryChangedJSON {
+	return DirectoryChangedJSON{Block: out.Block, Height: out.Height, Batch: out.Batch}
+}
+
 func (a Commands) Directory() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "directory",
@@ -55,8 +60,7 @@ repository, which need not be on this machine; your key here signs the change.`,
 	a.addOf(c)
 	aboutAny := []*cobra.Command{
 		{
-			Use: "show", Short: "Show identities and grants", Args: cli.Wants(0, 0),
-			RunE: func(c *cobra.Command, _ []string) error { return a.showDirectory(c.Context()) },
+			Use: "show", Short: "Show identities and grants", Args: cli.Wants(0, 0), RunE: c.RunE,
 		},
 		{
 			Use: "export", Short: "Write the whole Directory as JSON", Args: cli.Wants(0, 0),
@@ -69,7 +73,7 @@ repository, which need not be on this machine; your key here signs the change.`,
 	c.AddCommand(aboutAny...)
 	c.AddCommand(newDirectoryEvidence(a), &cobra.Command{
 		Use: "key [NAME]", Short: "Print the public key of an identity of yours, to be added elsewhere", Args: cli.Wants(0, 1),
-		RunE: func(c *cobra.Command, args []string) error { return a.printKey(c.Context(), args) },
+		RunE: func(c *cobra.Command, args []string) error { return a.printKey(c.Context(), cli.Arg(args, 0)) },
 	})
 	return c
 }
@@ -216,14 +220,13 @@ func (a Commands) showDirectory(ctx context.Context) error {
 		if a.UI.JSON {
 			return a.UI.PrintJSON(shape.OfDirectory(d))
 		}
-		return a.printDirectory(d)
+		a.printDirectory(d)
+		return nil
 	})
 }
 
-func (a Commands) printDirectory(d repo.DirectoryInfo) error {
-	if err := a.UI.Printf("Directory at block %s, height %s, of lineage %s\n\n", d.Block.Short(), cli.Number(d.Height), d.Lineage.Short()); err != nil {
-		return err
-	}
+func (a Commands) printDirectory(d repo.DirectoryInfo) {
+	a.UI.Printf("Directory at block %s, height %s, of lineage %s\n\n", d.Block.Short(), cli.Number(d.Height), d.Lineage.Short())
 	t := a.UI.Table(ui.Column{}, ui.Column{}, ui.Column{})
 	owned := false
 	for _, i := range d.Identities {
@@ -235,49 +238,36 @@ func (a Commands) printDirectory(d repo.DirectoryInfo) error {
 	for _, i := range d.Identities {
 		t.Row(ui.Clean(i.Name), keyWord(i), ui.Clean(strings.Join(traits(i, d.Owner), ", ")))
 	}
-	if err := t.Close(); err != nil {
-		return err
-	}
-	if err := a.printGrants(d.Grants); err != nil {
-		return err
-	}
-	if err := a.printProtections(d.Protections); err != nil {
-		return err
-	}
-	if err := a.printLimits(d.Limits); err != nil {
-		return err
-	}
-	if err := a.printFormer(d.Former); err != nil {
-		return err
-	}
-	return a.printNetwork(d)
+	t.Close()
+	a.printGrants(d.Grants)
+	a.printProtections(d.Protections)
+	a.printLimits(d.Limits)
+	a.printFormer(d.Former)
+	a.printNetwork(d)
 }
 
-func (a Commands) printGrants(grants []directory.Grant) error {
+func (a Commands) printGrants(grants []directory.Grant) {
 	if len(grants) == 0 {
 		a.UI.Note("no permissions are granted: only the owner may use the repository")
-		return nil
+		return
 	}
-	if err := a.UI.Printf("\n"); err != nil {
-		return err
-	}
+	a.UI.Printf("\n")
 	t := a.UI.Table(ui.Column{}, ui.Column{}, ui.Column{})
 	for _, g := range grants {
 		t.Row(ui.Clean(g.Subject), "may "+g.May.String(), "on "+ui.Clean(g.Pattern))
 	}
-	return t.Close()
+	t.Close()
 }
 
-func (a Commands) printProtections(rules []directory.Protection) error {
+func (a Commands) printProtections(rules []directory.Protection) {
 	if len(rules) == 0 {
-		return nil
+		return
 	}
 
-	var lines strings.Builder
+	a.UI.Printf("\n")
 	for _, p := range rules {
-		lines.WriteString(ui.Clean(shape.OfProtection(p).String()) + "\n")
+		a.UI.Printf("%s\n", ui.Clean(shape.OfProtection(p).String()))
 	}
-	return a.UI.Printf("\n%s", lines.String())
 }
 
 func keyWord(i directory.Identity) string {
@@ -332,10 +322,8 @@ func (a Commands) changeDirectoryOf(ctx context.Context, r governed, req repo.Di
 	if err != nil {
 		return err
 	}
-	if a.UI.JSON {
-		return a.UI.PrintJSON(DirectoryChangedJSON{out.Block, out.Height, out.Batch})
-	}
-	return a.UI.Printf("%s, from Directory block %s at height %s on\n", ui.Clean(done), out.Block.Short(), cli.Number(out.Height))
+	return a.UI.Result(DirectoryChangedShape(out),
+		"%s, from Directory block %s at height %s on\n", ui.Clean(done), out.Block.Short(), cli.Number(out.Height))
 }
 
 func (a Commands) rotate(ctx context.Context, name, publicKey, to string, grace time.Duration, message string) error {
@@ -349,11 +337,7 @@ func (a Commands) rotate(ctx context.Context, name, publicKey, to string, grace 
 	if err != nil {
 		return err
 	}
-	now := time.Now
-	if a.Env.Clock != nil {
-		now = a.Env.Clock
-	}
-	r.Until = uint64(max(now().Add(grace).UnixMilli(), 0))
+	r.Until = uint64(max(a.Now().Add(grace).UnixMilli(), 0))
 	return a.withDirectory(ctx, func(door governed) error {
 		d, err := door.Directory(ctx)
 		if err != nil {
@@ -366,33 +350,19 @@ func (a Commands) rotate(ctx context.Context, name, publicKey, to string, grace 
 			}
 			req.Owner = to
 		}
-		out, err := door.ChangeDirectory(ctx, req)
-		if err != nil {
-			return err
-		}
-		if a.UI.JSON {
-			return a.UI.PrintJSON(DirectoryChangedJSON{out.Block, out.Height, out.Batch})
-		}
-		return a.UI.Printf("%s has the key %s, from Directory block %s at height %s on\n", ui.Clean(name), hex.EncodeToString(r.Key[:4]), out.Block.Short(), cli.Number(out.Height))
+		return a.changeDirectoryOf(ctx, door, req, name+" has the key "+hex.EncodeToString(r.Key[:4]))
 	})
 }
 
 // printKey prints the public key of an identity, which is made if it is the usual one and is
 // not there yet.
-func (a Commands) printKey(ctx context.Context, args []string) error {
-	name := ""
-	if len(args) == 1 {
-		name = args[0]
-	}
+func (a Commands) printKey(ctx context.Context, name string) error {
 	name, private, err := a.ownIdentity(ctx, name)
 	if err != nil {
 		return err
 	}
 	k := private.Public()
-	if a.UI.JSON {
-		return a.UI.PrintJSON(shape.Person{Name: name, Key: hex.EncodeToString(k[:])})
-	}
-	return a.UI.Printf("%x\n", k[:])
+	return a.UI.Result(shape.Person{Name: name, Key: hex.EncodeToString(k[:])}, "%x\n", k[:])
 }
 
 // ownKey returns the public key of an identity, as ownIdentity does.
@@ -411,7 +381,7 @@ func (a Commands) publicKey(typed string) (directory.Key, error) {
 	}
 	k, err := key.ParsePublic(typed)
 	if err != nil {
-		return directory.Key{}, cli.Usagef("aergo directory key prints the key of whoever runs it", "%v", err)
+		return directory.Key{}, cli.Usagef("aergo directory key prints the key of the person who runs it", "%v", err)
 	}
 	return k, nil
 }
@@ -419,7 +389,7 @@ func (a Commands) publicKey(typed string) (directory.Key, error) {
 func parseGrant(who, may, pattern string) (directory.Grant, error) {
 	p, ok := directory.ParsePermission(may)
 	if !ok && may != directory.None.String() {
-		return directory.Grant{}, cli.Usagef("use read, propose, write, admin or none", "%q is no permission", may)
+		return directory.Grant{}, cli.Usagef("use read, propose, write, admin or none", "%q is not a permission", may)
 	}
 	return directory.Grant{Subject: who, Pattern: pattern, May: p}, nil
 }
@@ -434,5 +404,5 @@ func parseMoment(typed string) (uint64, error) {
 			return uint64(t.UnixMilli()), nil
 		}
 	}
-	return 0, cli.Usagef("write it as 2027-01-31, or 2027-01-31T12:00:00Z", "%q is no date", typed)
+	return 0, cli.Usagef("write it as 2027-01-31, or 2027-01-31T12:00:00Z", "%q is not a date", typed)
 }

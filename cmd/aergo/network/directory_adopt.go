@@ -51,9 +51,9 @@ func formerNames(changes []directory.Change) string {
 }
 
 // printFormer names those who may do nothing here, and could in the repository that was cloned.
-func (a Commands) printFormer(changes []directory.Change) error {
+func (a Commands) printFormer(changes []directory.Change) {
 	if len(changes) == 0 {
-		return nil
+		return
 	}
-	return a.UI.Printf("\nThe repository that this one was cloned from has let in %s; aergo directory adopt lets them in here\n", ui.Clean(formerNames(changes)))
+	a.UI.Printf("\nThe repository that this one was cloned from has let in %s; aergo directory adopt lets them in here\n", ui.Clean(formerNames(changes)))
 }

@@ -19,6 +19,7 @@ type ContradictionJSON struct {
 	Headers []SealedHeaderJSON `json:"headers"`
 }
 
+// SealedHeaderJSON is a block header with its seal.
 type SealedHeaderJSON struct {
 	ID     object.Hash `json:"id"`
 	Height uint64      `json:"height"`
@@ -34,34 +35,24 @@ func newDirectoryEvidence(a Commands) *cobra.Command {
 delegate makes only one. They take no more turns, and their stake is locked. --json includes the
 headers and seals, with which anybody can check that.`,
 		Args: cli.Wants(0, 0),
-		RunE: func(c *cobra.Command, _ []string) error { return a.showEvidence(c.Context()) },
+		RunE: a.InRepository(a.showEvidence),
 	}
 }
 
-func (a Commands) showEvidence(ctx context.Context) error {
-	return a.WithRepository(ctx, func(r repo.Door) error {
-		all, err := r.Evidence(ctx)
-		if err != nil {
-			return err
-		}
-		if a.UI.JSON {
-			for _, c := range all {
-				if err := a.UI.PrintJSON(contradictionOf(c)); err != nil {
-					return err
-				}
-			}
-			return nil
-		}
-		if len(all) == 0 {
-			a.UI.Note("no delegate has contradicted itself, as far as is known here")
-			return nil
-		}
-		t := a.UI.Table(ui.Column{Title: "NAME"}, ui.Column{Title: "KEY"}, ui.Column{Title: "IN SLOT"}, ui.Column{Title: "BLOCK"}, ui.Column{Title: "AND IN SLOT"}, ui.Column{Title: "BLOCK"})
-		for _, c := range all {
-			t.Row(ui.Clean(c.Name), hex.EncodeToString(c.Key[:4]), cli.Number(c.Headers[0].Slot), c.Headers[0].ID.Short(), cli.Number(c.Headers[1].Slot), c.Headers[1].ID.Short())
-		}
-		return t.Close()
-	})
+func (a Commands) showEvidence(ctx context.Context, r repo.Door, _ []string) error {
+	all, err := r.Evidence(ctx)
+	if err != nil {
+		return err
+	}
+	if len(all) == 0 && !a.UI.JSON {
+		a.UI.Note("no delegate has contradicted itself, as far as is known here")
+	}
+	t := a.UI.Table(ui.Column{Title: "NAME"}, ui.Column{Title: "KEY"}, ui.Column{Title: "IN SLOT"}, ui.Column{Title: "BLOCK"}, ui.Column{Title: "AND IN SLOT"}, ui.Column{Title: "BLOCK"})
+	for _, c := range all {
+		t.Item(contradictionOf(c), ui.Clean(c.Name), hex.EncodeToString(c.Key[:4]), cli.Number(c.Headers[0].Slot), c.Headers[0].ID.Short(), cli.Number(c.Headers[1].Slot), c.Headers[1].ID.Short())
+	}
+	t.Close()
+	return nil
 }
 
 func contradictionOf(c repo.Contradiction) ContradictionJSON {

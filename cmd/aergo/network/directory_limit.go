@@ -52,13 +52,13 @@ func limitWords(steps uint64, of string) string {
 }
 
 // printLimits says how many steps calls may take; l is nil in a repository that has no limits.
-func (a Commands) printLimits(l *directory.Limits) error {
+func (a Commands) printLimits(l *directory.Limits) {
 	if l == nil {
-		return nil
+		return
 	}
 	call := "as many as its language allows"
 	if l.CallSteps != 0 {
 		call = cli.Number(l.CallSteps)
 	}
-	return a.UI.Printf("\nThe calls of a block may take %s steps, one call %s\n", cli.Number(l.BlockSteps), call)
+	a.UI.Printf("\nThe calls of a block may take %s steps, one call %s\n", cli.Number(l.BlockSteps), call)
 }

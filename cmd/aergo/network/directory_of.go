@@ -50,7 +50,8 @@ func (a Commands) withDirectory(ctx context.Context, fn func(d governed) error) 
 	})
 }
 
-// subjectOf returns what the Directory calls whom a grant is typed for. @NAME is a role, unless an identity is called so.
+// subjectOf returns the Directory's name for the subject of a grant. @NAME is a role, unless an identity is
+// called so.
 func subjectOf(ctx context.Context, r governed, typed string) (string, error) {
 	team, isTeam := strings.CutPrefix(typed, "@")
 	if !isTeam {
@@ -64,7 +65,7 @@ func subjectOf(ctx context.Context, r governed, typed string) (string, error) {
 	return directory.RolePrefix + team, err
 }
 
-// ofClone tells who asks for a network in a clone, which its owner runs alone, where the network is.
+// ofClone adds a hint if a network was asked for in a clone: the network is at the remote.
 func ofClone(ctx context.Context, r repo.Door, err error) error {
 	if !errors.Is(err, directory.ErrNoNetwork) {
 		return err

@@ -82,7 +82,7 @@ func newDirectoryResign(a Commands) *cobra.Command {
 		Use: "resign", Short: "Give up your candidacy", Args: cli.Wants(0, 0),
 		RunE: func(c *cobra.Command, _ []string) error {
 			return a.changeDirectory(c.Context(), repo.DirectoryChange{Changes: []directory.Change{{Candidate: &directory.Candidate{Resigned: true}}}},
-				"You are not elected again")
+				"You will not be elected again")
 		},
 	}
 }
@@ -96,7 +96,7 @@ func newDirectoryName(a Commands) *cobra.Command {
 belongs to one lineage; take it back with --remove before you give it to another repository.
 
 An ADDRESS is that of a daemon that serves the repository. Without --lineage, aergo asks the daemons
-which lineage it has, and whoever clones YOU/NAME gets that repository or an error.`,
+which lineage it has, and anyone who clones YOU/NAME gets that repository or an error.`,
 		Example: "  aergo directory name stock aergo://PEER@shop.example:7846/stock\n  aergo directory name stock --remove",
 		Args:    cli.Wants(1, -1),
 		RunE: func(c *cobra.Command, args []string) error {
@@ -121,12 +121,8 @@ which lineage it has, and whoever clones YOU/NAME gets that repository or an err
 // name gives a repository a name in the Directory, or takes one without addresses back.
 func (a Commands) name(ctx context.Context, n directory.Name) error {
 	return a.withDirectory(ctx, func(r governed) error {
-		d, err := r.Directory(ctx)
-		if err != nil {
+		if _, err := networkIn(ctx, r); err != nil {
 			return err
-		}
-		if d.Network == nil {
-			return directory.ErrNoNetwork
 		}
 		done := "Your " + n.Name + " is taken back"
 		if len(n.Addresses) > 0 {
@@ -142,20 +138,17 @@ func (a Commands) name(ctx context.Context, n directory.Name) error {
 func parseAmount(typed string) (uint64, error) {
 	n, err := strconv.ParseUint(typed, 10, 63)
 	if err != nil {
-		return 0, cli.Usagef("write it in digits", "%q is no number of tokens", typed)
+		return 0, cli.Usagef("write it in digits", "%q is not a number of tokens", typed)
 	}
 	return n, nil
 }
 
-// vote changes the vote of whoever runs the command.
+// vote changes the vote of the user.
 func (a Commands) vote(ctx context.Context, change func(v *directory.Vote, tokens uint64) error) error {
 	return a.withDirectory(ctx, func(r governed) error {
-		d, err := r.Directory(ctx)
+		d, err := networkIn(ctx, r)
 		if err != nil {
 			return err
-		}
-		if d.Network == nil {
-			return directory.ErrNoNetwork
 		}
 		k, err := a.ownKey(ctx, "")
 		if err != nil {
@@ -193,16 +186,14 @@ func (a Commands) vote(ctx context.Context, change func(v *directory.Vote, token
 }
 
 // printNetwork shows who is elected by whom, and the repositories that have names.
-func (a Commands) printNetwork(d repo.DirectoryInfo) error {
+func (a Commands) printNetwork(d repo.DirectoryInfo) {
 	n := shape.OfNetwork(d)
 	if n == nil {
-		return nil
+		return
 	}
 	slot := time.Duration(n.SlotMillis) * time.Millisecond
-	if err := a.UI.Printf("\nA network runs this repository since height %s: %s, a block every %s at most\n\n",
-		cli.Number(n.Founded), cli.Count(uint64(n.Seats), "seat", ""), slot); err != nil {
-		return err
-	}
+	a.UI.Printf("\nA network runs this repository since height %s: %s, a block every %s at most\n\n",
+		cli.Number(n.Founded), cli.Count(n.Seats, "seat", ""), slot)
 	t := a.UI.Table(ui.Column{}, ui.Column{}, ui.Column{})
 	for _, c := range n.Candidates {
 		state := "candidate"
@@ -221,5 +212,5 @@ func (a Commands) printNetwork(d repo.DirectoryInfo) error {
 	for _, m := range n.Names {
 		t.Row(ui.Clean(m.Name), "is at", ui.Clean(strings.Join(m.Addresses, ", ")))
 	}
-	return t.Close()
+	t.Close()
 }

@@ -54,14 +54,14 @@ without one again, give --governor "".`,
 			case within <= 0:
 				return cli.Usagef("give a time such as --within 48h", "network change: the delegates need time to vote")
 			}
-			p := directory.Amendment{Settings: settings, At: at, Until: uint64(a.now().Add(within).UnixMilli())}
+			p := directory.Amendment{Settings: settings, At: at, Until: uint64(a.Now().Add(within).UnixMilli())}
 			return a.withDirectory(c.Context(), func(r governed) error { return a.propose(c.Context(), r, p, message) })
 		},
 	}
 	f := c.Flags()
 	f.StringVar(&options.engine, "engine", "", engineHelp())
 	f.DurationVar(&options.slot, "slot", 0, "`TIME` that each block has")
-	f.IntVar(&options.seats, "seats", 0, "let `N` delegates be elected at most")
+	f.IntVar(&options.seats, "seats", 0, "elect at most `N` delegates")
 	f.StringVar(&options.governor, "governor", "", "let `CONTRACT` govern the network")
 	f.StringVar(&options.file, "settings", "", settingsHelp)
 	f.Uint64Var(&at, "at", 0, "wait until the default branch has the height `N`")
@@ -164,7 +164,7 @@ func (a Commands) mayApprove(d repo.DirectoryInfo, number uint64) error {
 	}
 
 	m := d.Amendments[number-1]
-	if stage := m.Stage(uint64(a.now().UnixMilli())); stage == directory.Expired || stage == directory.Rejected {
+	if stage := m.Stage(uint64(a.Now().UnixMilli())); stage == directory.Expired || stage == directory.Rejected {
 		return cli.Hinted("propose it again: aergo network change", fmt.Errorf("change %d: %w: it is %s", number, repo.ErrNothing, stage))
 	}
 	if _, err := d.Network.With(m.Settings...); errors.Is(err, directory.ErrUnknownSetting) {
@@ -174,11 +174,7 @@ func (a Commands) mayApprove(d repo.DirectoryInfo, number uint64) error {
 }
 
 func (a Commands) printVoted(out repo.DirectoryChanged, m directory.Amendment, done string) error {
-	s := shape.OfAmendment(m, a.now())
-	if a.UI.JSON {
-		return a.UI.PrintJSON(ChangeVotedJSON{DirectoryChangedJSON{out.Block, out.Height, out.Batch}, s})
-	}
-
+	s := shape.OfAmendment(m, a.Now())
 	next := ""
 	switch s.State {
 	case directory.Open:
@@ -191,7 +187,7 @@ func (a Commands) printVoted(out repo.DirectoryChanged, m directory.Amendment, d
 	case directory.Rejected, directory.Expired:
 		next = "It is " + string(s.State)
 	}
-	return a.UI.Printf("%s change %d: %s\n%s\n", done, s.Number, settingWords(m.Settings), next)
+	return a.UI.Result(ChangeVotedJSON{DirectoryChangedShape(out), s}, "%s change %d: %s\n%s\n", done, s.Number, settingWords(m.Settings), next)
 }
 
 func settingWords(all []directory.Setting) string {
@@ -211,39 +207,26 @@ func newNetworkChanges(a Commands) *cobra.Command {
 				if err != nil {
 					return err
 				}
-				return a.printChanges(d.Amendments)
+				a.printChanges(d.Amendments)
+				return nil
 			})
 		},
 	}
 }
 
-func (a Commands) printChanges(all []directory.Amendment) error {
-	if a.UI.JSON {
-		var err error
-		for _, m := range all {
-			err = errors.Join(err, a.UI.PrintJSON(shape.OfAmendment(m, a.now())))
-		}
-		return err
-	}
-	if len(all) == 0 {
-		return a.UI.Printf("Nobody has proposed other settings: aergo network change --help\n")
+func (a Commands) printChanges(all []directory.Amendment) {
+	if len(all) == 0 && !a.UI.JSON {
+		a.UI.Printf("Nobody has proposed other settings: aergo network change --help\n")
+		return
 	}
 
 	t := a.UI.Table(ui.Column{Title: "CHANGE"}, ui.Column{Title: "STATE"}, ui.Column{Title: "AT HEIGHT"}, ui.Column{Title: "NEEDS"}, ui.Column{Title: "FOR"}, ui.Column{Title: "AGAINST"}, ui.Column{Title: "SETTINGS"})
 	for _, m := range all {
-		s, at := shape.OfAmendment(m, a.now()), "-"
+		s, at := shape.OfAmendment(m, a.Now()), "-"
 		if s.At > 0 {
 			at = cli.Number(s.At)
 		}
-		t.Row(cli.Number(s.Number), string(s.State), at, strconv.Itoa(s.Needs), strings.Join(s.Yes, ","), strings.Join(s.No, ","), settingWords(m.Settings))
+		t.Item(s, cli.Number(s.Number), string(s.State), at, strconv.Itoa(s.Needs), strings.Join(s.Yes, ","), strings.Join(s.No, ","), settingWords(m.Settings))
 	}
-	return t.Close()
-}
-
-// now returns the time by the command's clock.
-func (a Commands) now() time.Time {
-	if a.Env.Clock != nil {
-		return a.Env.Clock()
-	}
-	return time.Now()
+	t.Close()
 }

@@ -2,7 +2,6 @@ package network
 
 import (
 	"context"
-	"fmt"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -43,7 +42,7 @@ daemons make the blocks: nothing changes here without one. The delegates can vot
 settings later: aergo network change.
 
 Others who are to be delegates from the beginning send you their tickets: aergo network ticket.
-Whoever comes later is elected. With others you need an address at which your own daemon will be
+Later delegates are elected. With others you need an address at which your own daemon will be
 reached. It serves the folder around the repository, unless --root names another.`,
 		Example: "  aergo network init\n  aergo network init --address ada.example:7846 --delegate ben,4f0c... --engine instant",
 		Args:    cli.Wants(0, 0),
@@ -60,7 +59,7 @@ reached. It serves the folder around the repository, unless --root names another
 	f := c.Flags()
 	f.StringVar(&options.engine, "engine", directory.DPoS, engineHelp())
 	f.DurationVar(&options.slot, "slot", 0, "`TIME` that each block has: to make it, and for all to hear of it (default: 250ms, with instant 300ms)")
-	f.IntVar(&options.seats, "seats", 0, "let `N` delegates be elected at most (default: 7, or the number of founders)")
+	f.IntVar(&options.seats, "seats", 0, "elect at most `N` delegates (default: 7, or the number of founders)")
 	f.StringVar(&options.file, "settings", "", settingsHelp)
 	f.StringSliceVar(&req.Addresses, "address", nil, addressHelp)
 	f.StringVar(&req.root, "root", "", rootHelp)
@@ -112,13 +111,15 @@ func (a Commands) foundNetwork(ctx context.Context, req founding) error {
 			return err
 		}
 		if a.UI.JSON {
-			return a.UI.PrintJSON(NetworkFoundedJSON{DirectoryChangedJSON{out.Block, out.Height, out.Batch}, names, n.Trust})
+			return a.UI.PrintJSON(NetworkFoundedJSON{DirectoryChangedShape(out), names, n.Trust})
 		}
-		return a.printFounded(req, names, readersOnly(d, names[1:]), n.Trust)
+		a.printFounded(req, names, readersOnly(d, names[1:]), n.Trust)
+		return nil
 	})
 }
 
-// place completes the addresses of the owner and of the tickets for the repository in a folder, and finds its daemon's root.
+// place completes the addresses of the owner and of the tickets for the repository in a folder, and finds its
+// daemon's root.
 func (a Commands) place(req *founding, dir string) (err error) {
 	for _, text := range req.Addresses { // the name in a whole address tells the root
 		at, _ := peer.ParseAddress(text)
@@ -180,25 +181,26 @@ func foundersOf(owner directory.Identity, others []repo.Ticket) ([]string, error
 	return names, nil
 }
 
-// readersOnly are those of the delegates to whom nothing is granted: to make blocks is no permission to change rows.
+// readersOnly are those of the delegates to whom nothing is granted: to make blocks is no permission to
+// change rows.
 func readersOnly(d repo.DirectoryInfo, delegates []string) []string {
 	return slices.DeleteFunc(slices.Clone(delegates), func(name string) bool {
 		return slices.ContainsFunc(d.Grants, func(g directory.Grant) bool { return g.Subject == name && g.May > directory.Read })
 	})
 }
 
-func (a Commands) printFounded(req founding, names, readers []string, trust object.Hash) error {
-	text := fmt.Sprintf("From now on delegates run this repository: %s\n\n", ui.Clean(strings.Join(names, ", ")))
-	text += fmt.Sprintf("It changes by their blocks only, so each needs a daemon. Yours:\n  %s\n", daemonCommand(req.root, req.Addresses))
+func (a Commands) printFounded(req founding, names, readers []string, trust object.Hash) {
+	a.UI.Printf("From now on delegates run this repository: %s\n\n", ui.Clean(strings.Join(names, ", ")))
+	a.UI.Printf("It changes by their blocks only, so each needs a daemon. Yours:\n  %s\n", daemonCommand(req.root, req.Addresses))
 	if len(req.Addresses) > 0 {
-		text += fmt.Sprintf("While it runs, the others make copies where they have made their tickets:\n  aergo network join %s\n", req.Addresses[0])
+		a.UI.Printf("While it runs, the others make copies where they have made their tickets:\n  aergo network join %s\n", req.Addresses[0])
 	}
-	var grants []string
+
+	if len(readers) > 0 {
+		a.UI.Printf("They may read it. To let them change rows, too, when the daemons run:\n")
+	}
 	for _, name := range readers {
-		grants = append(grants, fmt.Sprintf("  aergo directory grant %s write\n", ui.Clean(name)))
+		a.UI.Printf("  aergo directory grant %s write\n", ui.Clean(name))
 	}
-	if len(grants) > 0 {
-		text += "They may read it. To let them change rows, too, when the daemons run:\n" + strings.Join(grants, "")
-	}
-	return a.UI.Printf("%sWho is there, and what is final:\n  aergo network status\n%s", text, trustWords(trust))
+	a.UI.Printf("Who is there, and what is final:\n  aergo network status\n%s", trustWords(trust))
 }

@@ -29,7 +29,7 @@ where a clone would have its own. It follows what the delegates agree on as soon
 serves it, and makes blocks itself if you are elected. To work on the repository, clone it.
 
 Every block is executed again. With --snapshot only the newest one of each branch is, from states
-that the delegates' blocks prove; of the history there are headers.`,
+that the delegates' blocks prove; older blocks have only their headers.`,
 		Example: "  aergo network join aergo://12D3KooW...@ada.example:7846/stock\n  aergo network join /srv/ada/stock ben/stock --snapshot",
 		Args:    cli.Wants(1, 2),
 		RunE: func(c *cobra.Command, args []string) error {
@@ -87,16 +87,15 @@ func (a Commands) joinNetwork(ctx context.Context, typed, dir string, depth uint
 	if a.UI.JSON {
 		return a.UI.PrintJSON(cli.ClonedShape(path, made))
 	}
-	if err := a.UI.Printf("Joined with %s in %s, %s at block %s\n\n", cli.Count(uint64(len(made.Branches)), "branch", "branches"), path, made.Branch, made.Head.Short()); err != nil {
-		return err
-	}
+	a.UI.Printf("Joined with %s in %s, %s at block %s\n\n", cli.Count(len(made.Branches), "branch", "branches"), path, made.Branch, made.Head.Short())
 	if err := a.printJoined(path, self); err != nil {
 		return err
 	}
 	if !self.stands {
-		err = a.UI.Printf("To be elected, stand for it, and have others stake for you:\n  aergo directory candidate\n  aergo directory vote %s\n", self.name)
+		a.UI.Printf("To be elected, stand for it, and have others stake for you:\n  aergo directory candidate\n  aergo directory vote %s\n", self.name)
 	}
-	return errors.Join(err, a.UI.Printf("%s", trustWords(trust)))
+	a.UI.Printf("%s", trustWords(trust))
+	return nil
 }
 
 // member is who joins a network, as its Directory has it.
@@ -137,11 +136,12 @@ func (a Commands) printJoined(path string, self member) error {
 	if !self.known {
 		stranger = fmt.Sprintf(" --key %x --grant read", self.key)
 	}
-	return a.UI.Printf(`An administrator lets your daemon in, at the HOST:PORT where others reach it:
+	a.UI.Printf(`An administrator lets your daemon in, at the HOST:PORT where others reach it:
   aergo directory add %[2]s --server --address aergo://%[3]s@HOST:PORT/%[4]s%[5]s
 Start it, and it follows the delegates:
   aergo daemon --root %[1]s --listen HOST:PORT --public
 `, root, self.name, id, filepath.Base(filepath.Dir(path)), stranger)
+	return nil
 }
 
 // printDelegate says how a delegate starts its daemon, or why the others would not find its copy in a folder.
@@ -154,13 +154,15 @@ func (a Commands) printDelegate(dir string, at peer.Address, addresses []string)
 			return err
 		}
 		if id == at.Peer {
-			return a.UI.Printf("The Directory has your daemon at %s. Start it:\n  %s\n", at.HostPort, daemonCommand(root, addresses))
+			a.UI.Printf("The Directory has your daemon at %s. Start it:\n  %s\n", at.HostPort, daemonCommand(root, addresses))
+			return nil
 		}
 	}
 
-	return a.UI.Printf(`The others would not find this copy: they look for it by the key of the daemon in your ticket. With ROOT for the
+	a.UI.Printf(`The others would not find this copy: they look for it by the key of the daemon in your ticket. With ROOT for the
 folder where you have made that, move it, and start the daemon there:
   mv %s %s
   %s
 `, dir, filepath.Join("ROOT", name), daemonCommand("ROOT", addresses))
+	return nil
 }

@@ -41,12 +41,7 @@ func newNetworkKnown(a Commands) *cobra.Command {
 	c := cli.Family("known", "List, add or forget names of networks", `A name stands for the address of a network, whose Directory says where other repositories are. You
 keep the names for all your repositories. Without a subcommand it lists them.`, list, add, rm)
 	c.Example = "  aergo network known add shops aergo://shop.example:7846/registry\n  aergo clone ben/stock@shops\n  aergo network known rm shops"
-	c.RunE = func(c *cobra.Command, args []string) error {
-		if len(args) > 0 {
-			return cli.UnknownCommand(c, args[0])
-		}
-		return a.listKnownNetworks()
-	}
+	c.RunE = list.RunE
 	return c
 }
 
@@ -94,15 +89,10 @@ func (a Commands) listKnownNetworks() error {
 	}
 	t := a.UI.Table(ui.Column{}, ui.Column{})
 	for _, name := range k.Names() {
-		if a.UI.JSON {
-			if err := a.UI.PrintJSON(KnownNetworkJSON{Name: name, Address: k.At(name)}); err != nil {
-				return err
-			}
-			continue
-		}
-		t.Row(name, ui.Clean(k.At(name)))
+		t.Item(KnownNetworkJSON{Name: name, Address: k.At(name)}, name, ui.Clean(k.At(name)))
 	}
-	return t.Close()
+	t.Close()
+	return nil
 }
 
 func (a Commands) addKnownNetwork(ctx context.Context, name, typed string) error {
@@ -114,7 +104,7 @@ func (a Commands) addKnownNetwork(ctx context.Context, name, typed string) error
 		return err
 	}
 	if strings.ContainsFunc(address, unicode.IsControl) {
-		return cli.Usagef("name it by its address, or by a path", "%q is no address", address)
+		return cli.Usagef("name it by its address, or by a path", "%q is not an address", address)
 	}
 	err = a.changeKnownNetworks(ctx, func(k *local.Networks) error {
 		if k.At(name) != "" {
@@ -126,10 +116,7 @@ func (a Commands) addKnownNetwork(ctx context.Context, name, typed string) error
 	if err != nil {
 		return err
 	}
-	if a.UI.JSON {
-		return a.UI.PrintJSON(KnownNetworkJSON{Name: name, Address: address})
-	}
-	return a.UI.Printf("The network at %s is called %s here\n", ui.Clean(address), name)
+	return a.UI.Result(KnownNetworkJSON{Name: name, Address: address}, "The network at %s is called %s here\n", ui.Clean(address), name)
 }
 
 func (a Commands) removeKnownNetwork(ctx context.Context, name string) error {
@@ -144,8 +131,6 @@ func (a Commands) removeKnownNetwork(ctx context.Context, name string) error {
 	if err != nil {
 		return err
 	}
-	if a.UI.JSON {
-		return a.UI.PrintJSON(KnownNetworkJSON{Name: name, Address: gone, Removed: true})
-	}
-	return a.UI.Printf("Forgot that the network at %s is called %s\n", ui.Clean(gone), name)
+	return a.UI.Result(KnownNetworkJSON{Name: name, Address: gone, Removed: true},
+		"Forgot that the network at %s is called %s\n", ui.Clean(gone), name)
 }

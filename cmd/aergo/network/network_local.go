@@ -33,12 +33,14 @@ type localRequest struct {
 	without []string
 }
 
+// LocalJSON is a local network that is running.
 type LocalJSON struct {
 	Folder string          `json:"folder"`
 	Nodes  []LocalNodeJSON `json:"nodes"`
 	Trust  object.Hash     `json:"trust"` // for verify-proof --delegates
 }
 
+// LocalNodeJSON is a node of a local network.
 type LocalNodeJSON struct {
 	Name       string `json:"name"`
 	Address    string `json:"address"`
@@ -64,10 +66,10 @@ started by itself, in its folder: AERGO_HOME=$PWD/.home aergo daemon`,
 		RunE: func(c *cobra.Command, args []string) (err error) {
 			req.folder = args[0]
 			if req.nodes < 1 || req.nodes > localMost {
-				return cli.Usagef(fmt.Sprintf("take 1 to %d", localMost), "network local: %d nodes", req.nodes)
+				return cli.Usagef(fmt.Sprintf("use 1 to %d nodes", localMost), "network local: cannot run %d nodes", req.nodes)
 			}
 			if req.data != localnet.Repository && req.data != "none" {
-				return cli.Usagef("take sample or none", "network local: there is no data %q", req.data)
+				return cli.Usagef("use sample or none", "network local: there is no data %q", req.data)
 			}
 			if req.network, err = options.founding(a, c, localSlot, req.nodes); err != nil {
 				return err
@@ -127,8 +129,8 @@ func (a Commands) local(ctx context.Context, req localRequest) error {
 	return errors.Join(err, localnet.Stop(context.WithoutCancel(ctx), nodes))
 }
 
-// agree waits until each node is in touch with the others, as far as there are enough of them. It returns the hash
-// of the founding delegates.
+// agree waits until each node is in touch with the others, as far as there are enough of them. It returns the
+// hash of the founding delegates.
 func (a Commands) agree(ctx context.Context, by localnet.Program, nodes []*localnet.Node) (trust object.Hash, err error) {
 	for _, n := range nodes {
 		r, err := a.Open(ctx, filepath.Join(n.Path(), cli.RepositoryFolder), n.User(by))
@@ -167,15 +169,14 @@ func (a Commands) announceLocal(dir string, nodes []*localnet.Node, trust object
 	if a.UI.JSON {
 		return errors.Join(a.UI.PrintJSON(out), a.UI.Flush())
 	}
-	var err error
 	for _, n := range out.Nodes {
-		err = errors.Join(err, a.UI.Printf("%s  %s\n", n.Name, n.Address))
+		a.UI.Printf("%s  %s\n", n.Name, n.Address)
 	}
-	if len(nodes) == 0 {
-		return errors.Join(err, a.UI.Flush())
+	if len(nodes) > 0 {
+		first, last := out.Nodes[0], out.Nodes[len(nodes)-1]
+		a.UI.Printf(localNext, cli.Count(len(nodes), "daemon", ""), first.Address, last.Repository, dir, trustWords(trust))
 	}
-	first, last := out.Nodes[0], out.Nodes[len(nodes)-1]
-	return errors.Join(err, a.UI.Printf(localNext, cli.Count(uint64(len(nodes)), "daemon", ""), first.Address, last.Repository, dir, trustWords(trust)), a.UI.Flush())
+	return a.UI.Flush()
 }
 
 const localNext = `
@@ -190,5 +191,5 @@ const localNext = `
   aergo -C %[3]s network status --watch
 
 %[5]s
-Ctrl-C ends them; aergo network local %[4]s goes on from there.
+Ctrl-C ends them; aergo network local %[4]s resumes the network.
 `

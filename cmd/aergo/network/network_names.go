@@ -30,7 +30,8 @@ func parseNetworkName(typed string) (n networkName, ok bool) {
 	return n, n.network != "" && directory.CheckIdentity(n.identity) == nil && key.CheckName(n.Name) == nil
 }
 
-// NetworkName is parseNetworkName, but for what is the path of something.
+// NetworkName reads IDENTITY/NAME@NETWORK, and says whether typed is such a name. The path of an existing
+// file is not.
 func (a Commands) NetworkName(typed string) (networkName, bool) {
 	n, ok := parseNetworkName(typed)
 	if !ok {
@@ -52,7 +53,7 @@ func daemonAddress(typed string) (peer.Address, error) {
 	}
 	at, err := peer.ParseAddress(full)
 	if err == nil && at.Repository == "" {
-		err = cli.Usagef("name it behind the address: "+at.String()+"/REPOSITORY", "%s: no repository is named", typed)
+		err = cli.Usagef("name it after the address: "+at.String()+"/REPOSITORY", "%s: no repository is named", typed)
 	}
 	return at, err
 }
@@ -114,7 +115,7 @@ func (a Commands) Resolve(ctx context.Context, n networkName) (*directory.Name, 
 	if !found.Certified {
 		a.UI.Detail("the delegates have not certified the address of %s yet; it is what the node that was asked says", n)
 	}
-	// Whoever registers a name must not make others read what is on their own machine.
+	// A registered name must not point others at files on their own machines.
 	var addresses []string
 	for _, typed := range found.Addresses {
 		if at, err := daemonAddress(typed); err == nil {

@@ -26,11 +26,11 @@ const (
 	foundTokens   = 1000
 	termRounds    = 10
 	windowRounds  = 1
-	certifyEvery  = 1 // so that whoever clones can check the newest final block
+	certifyEvery  = 1 // so that a new clone can check the newest final block
 	toleranceMost = 100 * time.Millisecond
 )
 
-const settingsHelp = "read settings from `FILE`, as aergo network settings prints them; options count before it"
+const settingsHelp = "read settings from `FILE`, as aergo network settings prints them; other options override it"
 
 func engineHelp() string {
 	return "`ENGINE` by which the delegates agree: " + strings.Join(directory.Engines(), ", ")
@@ -43,8 +43,8 @@ type settingOptions struct {
 	seats                  int
 }
 
-// settings returns those of the file and of the options that were typed, by name. A slot length brings its tolerance,
-// unless the file has both.
+// settings returns those of the file and of the options that were typed, by name. A slot length brings its
+// tolerance, unless the file has both.
 func (o *settingOptions) settings(a Commands, c *cobra.Command) ([]directory.Setting, error) {
 	values, err := a.readSettings(o.file)
 	if err != nil {
@@ -111,7 +111,8 @@ func (a Commands) readSettings(file string) (map[string]string, error) {
 	return values, nil
 }
 
-// founding returns the parameters of a new network of so many delegates. slot is the usual length for most engines.
+// founding returns the parameters of a new network of so many delegates. slot is the usual length for most
+// engines.
 func (o *settingOptions) founding(a Commands, c *cobra.Command, slot time.Duration, delegates int) (directory.Network, error) {
 	settings, err := o.settings(a, c)
 	if err != nil {
@@ -157,20 +158,18 @@ func newNetworkSettings(a Commands) *cobra.Command {
 				if a.UI.JSON {
 					return a.UI.PrintJSON(shape.OfSettings(*d.Network))
 				}
-				return a.printSettings(d.Network.Settings())
+				a.printSettings(d.Network.Settings())
+				return nil
 			})
 		},
 	}
 }
 
-func (a Commands) printSettings(all []directory.Setting) error {
+func (a Commands) printSettings(all []directory.Setting) {
 	for _, s := range all {
 		if s.Name == directory.SettingEngine || s.Name == directory.SettingGovernor {
 			s.Value = strconv.Quote(s.Value)
 		}
-		if err := a.UI.Printf("%s = %s\n", s.Name, s.Value); err != nil {
-			return err
-		}
+		a.UI.Printf("%s = %s\n", s.Name, s.Value)
 	}
-	return nil
 }

@@ -61,7 +61,7 @@ that.`,
 	return c
 }
 
-// networkNow asks where the network stands. Each time it knocks anew: a daemon may have come or
+// networkNow asks where the network stands. It opens the repository each time: a daemon may have come or
 // gone.
 func (a Commands) networkNow(ctx context.Context) (n repo.NetworkInfo, err error) {
 	err = a.WithRepository(ctx, func(r repo.Door) error {
@@ -130,24 +130,19 @@ func printNetwork(s *ui.Streams, n repo.NetworkInfo) error {
 	if s.JSON {
 		return s.PrintJSON(shape.OfNetworkStatus(n))
 	}
-	return printNetworkStatus(s, n)
+	printNetworkStatus(s, n)
+	return nil
 }
 
 // printNetworkStatus says how a network is, and then where it stands.
-func printNetworkStatus(s *ui.Streams, n repo.NetworkInfo) error {
-	if err := s.Printf("%s\n", heading(s, n)); err != nil {
-		return err
-	}
-	if err := printNetworkBranches(s, n); err != nil {
-		return err
-	}
+func printNetworkStatus(s *ui.Streams, n repo.NetworkInfo) {
+	s.Printf("%s\n", heading(s, n))
+	printNetworkBranches(s, n)
 
 	if n.Running {
-		if err := printNodes(s, n); err != nil {
-			return err
-		}
+		printNodes(s, n)
 	}
-	return s.Printf("\nThe hash to trust, as in aergo verify-proof FILE --delegates HASH:\n%s\n", n.Trust)
+	s.Printf("\nThe hash to trust, as in aergo verify-proof FILE --delegates HASH:\n%s\n", n.Trust)
 }
 
 // heading returns the lines with the verdict, and with what the node here is.
@@ -187,32 +182,28 @@ func place(n repo.NetworkInfo) string {
 	return "This node follows the delegates: " + ui.Clean(n.Self) + " has no seat"
 }
 
-func printNetworkBranches(s *ui.Streams, n repo.NetworkInfo) error {
+func printNetworkBranches(s *ui.Streams, n repo.NetworkInfo) {
 	shown := health.NotableBranches(n.Branches)
 	t := s.Table(ui.Column{Title: "BRANCH"}, ui.Column{Title: "FINAL"}, ui.Column{Title: "HEIGHT", Right: true}, ui.Column{Title: "ACCEPTED"}, ui.Column{Title: "HEIGHT", Right: true})
 	for _, b := range shown {
 		t.Row(string(b.Name), b.Final.Short(), cli.Number(b.FinalHeight), b.Accepted.Short(), cli.Number(b.AcceptedHeight))
 	}
-	if err := t.Close(); err != nil || len(shown) == len(n.Branches) {
-		return err
+	t.Close()
+	if more := len(n.Branches) - len(shown); more > 0 {
+		s.Printf("and %s more; --json lists all\n", cli.Count(more, "branch", "branches"))
 	}
-	return s.Printf("and %s more; --json lists all\n", cli.Count(uint64(len(n.Branches)-len(shown)), "branch", "branches"))
 }
 
 // printNodes lists delegates, candidates and other nodes, how each is reached, and whose turns come.
-func printNodes(s *ui.Streams, n repo.NetworkInfo) error {
-	if err := s.Printf("\n"); err != nil {
-		return err
-	}
+func printNodes(s *ui.Streams, n repo.NetworkInfo) {
+	s.Printf("\n")
 
 	t := s.Table(ui.Column{Title: "NAME"}, ui.Column{Title: "SEAT"}, ui.Column{Title: "VOTES", Right: true}, ui.Column{Title: "MISSED", Right: true}, ui.Column{Title: "ROUND TRIP", Right: true}, ui.Column{Title: "AT"})
 	for _, one := range health.Nodes(n) {
 		t.Row(one.Name, one.Seat, one.Votes, one.Missed, one.Reached, one.At)
 	}
-	if err := t.Close(); err != nil {
-		return err
-	}
+	t.Close()
 
 	coming := n.Coming[:min(len(n.Coming), comingMost)]
-	return s.Printf("\nNext slots: %s\n", ui.Clean(strings.Join(coming, ", ")))
+	s.Printf("\nNext slots: %s\n", ui.Clean(strings.Join(coming, ", ")))
 }

@@ -50,9 +50,7 @@ func TestNetworkStatusInWords(t *testing.T) {
 		n := all
 		change(&n)
 		var out bytes.Buffer
-		if err := printNetworkStatus(&ui.Streams{Out: &out}, n); err != nil {
-			t.Fatal(err)
-		}
+		printNetworkStatus(&ui.Streams{Out: &out}, n)
 		if said := strings.Join(strings.Fields(out.String()), " "); !strings.Contains(said, want) {
 			t.Errorf("no %q in\n%s", want, &out)
 		}
@@ -74,9 +72,7 @@ func TestNetworkStatusOfManyBranches(t *testing.T) {
 		n.Branches = append(n.Branches, b)
 	}
 	var out bytes.Buffer
-	if err := printNetworkStatus(&ui.Streams{Out: &out}, n); err != nil {
-		t.Fatal(err)
-	}
+	printNetworkStatus(&ui.Streams{Out: &out}, n)
 	text := out.String()
 	for _, want := range []string{"b300 ", "b700 ", "and 980 branches more"} {
 		if !strings.Contains(text, want) {

@@ -54,7 +54,7 @@ Join the network there.`,
 	f := c.Flags()
 	f.StringSliceVar(&addresses, "address", nil, addressHelp)
 	f.StringVar(&root, "root", "", rootHelp)
-	f.StringVar(&name, "name", "", "`NAME` that you are to have in the network (default: that of your identity)")
+	f.StringVar(&name, "name", "", "`NAME` that you will have in the network (default: that of your identity)")
 	_ = c.MarkFlagRequired("address")
 	return c
 }
@@ -80,14 +80,11 @@ func (a Commands) ticket(ctx context.Context, name, root string, typed []string)
 
 	t := repo.NewTicket(object.Hash{}, cmp.Or(name, own), private, addresses[0])
 	t.More = addresses[1:]
-	if a.UI.JSON {
-		return a.UI.PrintJSON(TicketJSON{t.String()})
-	}
-	return a.UI.Printf("%s\n", t)
+	return a.UI.Result(TicketJSON{t.String()}, "%s\n", t)
 }
 
-// daemonRoot returns the folder that this machine's daemon serves: the one that was typed, or that its settings name, or else
-// the one around the repository here, or the working folder.
+// daemonRoot returns the folder that this machine's daemon serves: the one that was typed, or that its
+// settings name, or else the one around the repository here, or the working folder.
 func (a Commands) daemonRoot(typed string) (string, error) {
 	if typed != "" {
 		return a.Path(typed)
@@ -104,8 +101,9 @@ func (a Commands) daemonRoot(typed string) (string, error) {
 	return settings.Root, nil
 }
 
-// nodeAddresses returns the addresses by which others find a repository at the daemon of a root. A whole address stays as it
-// is; HOST:PORT gets the daemon's key, which is made if there is none, and the name, which may be empty.
+// nodeAddresses returns the addresses by which others find a repository at the daemon of a root. A whole
+// address stays as it is; HOST:PORT gets the daemon's key, which is made if there is none, and the name,
+// which may be empty.
 func nodeAddresses(typed []string, root, name string) ([]string, error) {
 	var all []peer.Address
 	for _, text := range typed {
@@ -115,9 +113,9 @@ func nodeAddresses(typed []string, root, name string) ([]string, error) {
 		case whole && err != nil:
 			return nil, err
 		case whole && (at.Peer == "" || at.HostPort == "" || at.Repository == ""):
-			return nil, cli.Usagef("aergo daemon --root DIR --show-peer prints PEER; or give HOST:PORT alone", "%s: want aergo://PEER@HOST:PORT/NAME, all of it", text)
+			return nil, cli.Usagef("aergo daemon --root DIR --show-peer prints PEER; or give HOST:PORT alone", "%s: the address must have all parts of aergo://PEER@HOST:PORT/NAME", text)
 		case err != nil, at.HostPort == "", strings.HasSuffix(at.HostPort, ":0"), ip.Addr().IsUnspecified():
-			return nil, cli.Usagef("name this machine as the others reach it, such as ben.example:7846", "%q is no HOST:PORT that others can reach", text)
+			return nil, cli.Usagef("name this machine as the others reach it, such as ben.example:7846", "%q is not a HOST:PORT that others can reach", text)
 		}
 		all = append(all, at)
 	}
@@ -139,8 +137,8 @@ func nodeAddresses(typed []string, root, name string) ([]string, error) {
 	return out, nil
 }
 
-// readTicket reads a ticket. Its addresses get the name of a repository unless they have one: the one that aergo network join
-// gives its copy.
+// readTicket reads a ticket. Its addresses get the name of a repository unless they have one: the one that
+// aergo network join gives its copy.
 func readTicket(typed, name string) (repo.Ticket, error) {
 	t, err := repo.ParseTicket(typed)
 	if err != nil {
@@ -151,7 +149,7 @@ func readTicket(typed, name string) (repo.Ticket, error) {
 	for i, text := range all {
 		at, err := peer.ParseAddress(text)
 		if err != nil || at.Peer == "" || at.HostPort == "" {
-			return t, fmt.Errorf("%w: %.300q is no address of a daemon", repo.ErrBadTicket, text)
+			return t, fmt.Errorf("%w: %.300q is not the address of a daemon", repo.ErrBadTicket, text)
 		}
 		at.Repository = cmp.Or(at.Repository, name)
 		all[i] = at.String()
@@ -170,7 +168,8 @@ func daemonCommand(root string, addresses []string) string {
 			continue
 		}
 
-		// The name of a machine may be that of a router in front of it, so the daemon listens on all that it has.
+		// The name of a machine may be that of a router in front of it, so the daemon listens on all that it
+		// has.
 		ip, _ := netip.ParseAddrPort(at.HostPort)
 		port := at.HostPort[strings.LastIndex(at.HostPort, ":"):]
 		switch {
@@ -239,7 +238,8 @@ func (a Commands) letIn(ctx context.Context, r governed, req repo.DirectoryChang
 	if err := a.changeDirectoryOf(ctx, r, req, done); err != nil || a.UI.JSON {
 		return err
 	}
-	return a.UI.Printf("The new machine makes a copy where it has made its ticket:\n  aergo network join %s\n", ui.Clean(from.String()))
+	a.UI.Printf("The new machine makes a copy where it has made its ticket:\n  aergo network join %s\n", ui.Clean(from.String()))
+	return nil
 }
 
 func newNetworkReplace(a Commands) *cobra.Command {

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -15,10 +16,10 @@ import (
 	"aergo/contract/table/format"
 	"aergo/repo"
 	"aergo/repo/shape"
-
 	rowkey "aergo/repo/state/key"
 )
 
+// ProvedJSON is a proof that was written.
 type ProvedJSON struct {
 	File  string `json:"file"`
 	Bytes int    `json:"bytes"`
@@ -38,39 +39,36 @@ emitted when it ran last up to the revision: aergo events shows their names.
 The owner vouches for the block or, where a network runs the repository, its delegates, as soon
 as they have certified it.
 
-A proof holds parts of the state as they are stored: whoever reads it can see some rows beside
+A proof holds parts of the state as they are stored: anyone who reads it can see some rows beside
 the one that it is about.`,
 		Example:           "  aergo prove master accounts ada -o ada.proof\n  aergo prove master 3f2a9c1e.17 -o paid.proof\n  aergo verify-proof ada.proof",
 		Args:              cli.Wants(2, 3),
 		ValidArgsFunction: a.Complete(cli.RevisionNames, cli.TableNames),
-		RunE: func(c *cobra.Command, args []string) error {
-			if len(args) == 2 {
-				return a.prove(c.Context(), args[0], args[1], output, func(r repo.Door) ([]byte, error) { return r.ProveCall(c.Context(), args[0], args[1]) })
-			}
-			return a.prove(c.Context(), args[0], args[1]+"/"+args[2], output, func(r repo.Door) ([]byte, error) { return r.Prove(c.Context(), args[0], args[1], args[2]) })
-		},
+		RunE: a.InRepository(func(ctx context.Context, r repo.Door, args []string) error {
+			return a.prove(ctx, r, args[0], args[1:], output)
+		}),
 	}
 	c.Flags().StringVarP(&output, "output", "o", "", "write to `FILE`; - is standard output")
 	_ = c.MarkFlagRequired("output")
 	return c
 }
 
-// prove writes the proof of what.
-func (a Commands) prove(ctx context.Context, rev, what, output string, by func(repo.Door) ([]byte, error)) error {
-	return a.WithRepository(ctx, func(r repo.Door) error {
-		proof, err := by(r)
-		if err != nil {
-			return cli.MeantName(ctx, r, rev, cli.RevisionNames, err)
-		}
-		path, err := a.handOver(output, proof)
-		if err != nil || path == "" {
-			return err
-		}
-		if a.UI.JSON {
-			return a.UI.PrintJSON(ProvedJSON{path, len(proof)})
-		}
-		return a.UI.Printf("Wrote a proof of %s to %s, %s\n", ui.Clean(what), output, ui.Bytes(int64(len(proof))))
-	})
+// prove writes the proof of a transaction, or of a row that is named by its table and key.
+func (a Commands) prove(ctx context.Context, r repo.Door, rev string, what []string, output string) (err error) {
+	var proof []byte
+	if len(what) == 1 {
+		proof, err = r.ProveCall(ctx, rev, what[0])
+	} else {
+		proof, err = r.Prove(ctx, rev, what[0], what[1])
+	}
+	if err != nil {
+		return cli.MeantName(ctx, r, rev, cli.RevisionNames, err)
+	}
+	path, err := a.handOver(output, proof)
+	if err != nil || path == "" {
+		return err
+	}
+	return a.UI.Result(ProvedJSON{path, len(proof)}, "Wrote a proof of %s to %s, %s\n", ui.Clean(strings.Join(what, "/")), output, ui.Bytes(int64(len(proof))))
 }
 
 // handOver writes what others are to have to a file, whose path it returns, or to standard output.
@@ -118,7 +116,7 @@ in its repository's evidence folder when a remote shows it a different history f
 }
 
 func (a Commands) verifyProof(file string, trust lightclient.Trust) error {
-	data, err := a.readProof(file, lightclient.MaxProofBytes)
+	data, err := a.ReadInput(file, lightclient.MaxProofBytes)
 	if err != nil {
 		return err
 	}
@@ -166,14 +164,12 @@ func (a Commands) verifyProof(file string, trust lightclient.Trust) error {
 	t.Row("of", time.UnixMilli(int64(shown.TimeMillis)).UTC().Format(time.RFC3339))
 	t.Row("lineage", shown.Lineage.String())
 	if f := shown.Final; f != nil {
-		t.Row("shown by", fmt.Sprintf("%d of %s, who have agreed on it", f.Signers, cli.Count(uint64(len(f.Delegates)), "delegate", "")))
+		t.Row("shown by", fmt.Sprintf("%d of %s, who have agreed on it", f.Signers, cli.Count(len(f.Delegates), "delegate", "")))
 	} else {
 		t.Row("shown by", "the seal of "+cli.Who(shown.Owner))
 	}
 	printTrust(t, trust, given)
-	if err := t.Close(); err != nil {
-		return err
-	}
+	t.Close()
 	a.noteTrust(given)
 	return nil
 }

@@ -3,7 +3,6 @@ package network
 import (
 	"encoding/json"
 	"fmt"
-	"io"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -16,11 +15,11 @@ import (
 	"aergo/repo/shape"
 )
 
-// trustFlags say whom somebody believes who checks a file.
+// trustFlags say whom to trust when checking a file.
 type trustFlags struct{ delegates, lineage, key string }
 
 func (f *trustFlags) add(c *cobra.Command, key string) {
-	c.Flags().StringVar(&f.lineage, "lineage", "", "trust whoever founded the ledger named `HASH`")
+	c.Flags().StringVar(&f.lineage, "lineage", "", "trust the founder of the ledger named `HASH`")
 	c.Flags().StringVar(&f.delegates, "delegates", "", "trust the founding delegates named `HASH`")
 	c.Flags().StringVar(&f.key, "key", "", key)
 }
@@ -39,7 +38,7 @@ func (f *trustFlags) trust() (t lightclient.Trust, err error) {
 	read(f.delegates, &t.Delegates)
 	if f.key != "" && err == nil {
 		if t.Owner, err = key.ParsePublic(f.key); err != nil {
-			err = cli.Usagef("aergo directory key prints the key of whoever runs it", "%v", err)
+			err = cli.Usagef("aergo directory key prints the key of the person who runs it", "%v", err)
 		}
 	}
 	return t, err
@@ -62,7 +61,7 @@ func trustShape(t lightclient.Trust, given bool) TrustJSON {
 	return out
 }
 
-// printTrust says on whose word all depends.
+// printTrust says whom the result relies on.
 func printTrust(t *ui.Table, trust lightclient.Trust, given bool) {
 	of := " (named by the file itself)"
 	if given {
@@ -78,7 +77,7 @@ func printTrust(t *ui.Table, trust lightclient.Trust, given bool) {
 	}
 }
 
-// noteTrust warns who has named nobody.
+// noteTrust warns a user who has not said whom to trust.
 func (a Commands) noteTrust(given bool) {
 	if !given {
 		a.UI.Note("the file itself names whom to trust, and anybody could have made it: compare that with what you know, or pass --lineage, --delegates or --key")
@@ -100,21 +99,12 @@ func finalShape(f *lightclient.Final) *FinalJSON {
 	return &FinalJSON{f.ID, f.Height, len(f.Delegates), f.Signers}
 }
 
-// readProof reads a file that somebody has handed over, as far as it may be long.
-func (a Commands) readProof(file string, maxBytes int64) ([]byte, error) {
-	in, err := a.Input(file)
-	if err != nil {
-		return nil, err
-	}
-	defer in.Close()
-	return io.ReadAll(io.LimitReader(in, maxBytes+1))
-}
-
 // notAsMade is the error for a file that cannot be read.
 func notAsMade(file string, err error) error {
-	return cli.Hinted("ask for "+ui.Clean(file)+" again: it was damaged on its way, or is something else", err)
+	return cli.Hinted("ask for "+ui.Clean(file)+" again: it was damaged in transit, or is a different kind of file", err)
 }
 
+// ProvenJSON is what a valid proof shows.
 type ProvenJSON struct {
 	Trust    TrustJSON       `json:"trust"`
 	Lineage  object.Hash     `json:"lineage"`
@@ -156,15 +146,13 @@ func (a Commands) verifyEvidence(file string, data []byte, trust lightclient.Tru
 		return a.UI.PrintJSON(EvidenceJSON{trustShape(trust, given), one.Lineage, []FinalJSON{*finalShape(&one), *finalShape(&other)}})
 	}
 	t := a.UI.Table(ui.Column{}, ui.Column{})
-	t.Row("split", "delegates have certified two histories, of which one at most is true")
+	t.Row("split", "delegates have certified two histories, of which at most one is true")
 	for _, f := range []lightclient.Final{one, other} {
-		t.Row("block", fmt.Sprintf("%s, height %s, by %d of %s", f.ID, cli.Number(f.Height), f.Signers, cli.Count(uint64(len(f.Delegates)), "delegate", "")))
+		t.Row("block", fmt.Sprintf("%s, height %s, by %d of %s", f.ID, cli.Number(f.Height), f.Signers, cli.Count(len(f.Delegates), "delegate", "")))
 	}
 	t.Row("lineage", one.Lineage.String())
 	printTrust(t, trust, given)
-	if err := t.Close(); err != nil {
-		return err
-	}
+	t.Close()
 	a.noteTrust(given)
 	return nil
 }

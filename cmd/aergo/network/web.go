@@ -1,6 +1,7 @@
 package network
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net"
@@ -19,7 +20,7 @@ import (
 
 // WebJSON is what aergo web says when it is ready.
 type WebJSON struct {
-	URL        string           `json:"url"` // signs in whoever opens it first
+	URL        string           `json:"url"` // signs in the first person who opens it
 	Repository string           `json:"repository"`
 	Guests     []localweb.Guest `json:"guests,omitempty"`
 }
@@ -33,8 +34,8 @@ func (a Commands) Web() *cobra.Command {
 		Long: `Show this repository in your browser, where you edit tables like a spreadsheet and decide what
 merges left open. What you type is pending until you press Commit; aergo drafts shows it.
 
-The address signs in whoever opens it first, so do not pass it on. Only this machine can reach
-it. Ctrl-C ends it.
+The address signs in the first person who opens it, so do not pass it on. Only this machine can
+reach it. Ctrl-C ends it.
 
 With --guest and --listen, others edit with you. Each guest gets a personal address, reads the
 whole repository and edits its sheets. Your key signs what they commit, under their names.
@@ -109,15 +110,11 @@ func (a Commands) web(ctx context.Context, o webOptions) error {
 		return err
 	}
 	out := WebJSON{URL: server.URL(), Repository: filepath.Dir(path), Guests: server.Guests()}
-	if a.UI.JSON {
-		err = a.UI.PrintJSON(out)
-	} else {
-		err = a.UI.Printf("%s\n", out.URL)
-		for _, g := range out.Guests {
-			err = errors.Join(err, a.UI.Printf("%s  for %s\n", g.URL, g.Name))
-		}
+	text := out.URL + "\n"
+	for _, g := range out.Guests {
+		text += g.URL + "  for " + g.Name + "\n"
 	}
-	if err = errors.Join(err, a.UI.Flush()); err != nil {
+	if err := cmp.Or(a.UI.Result(out, "%s", text), a.UI.Flush()); err != nil {
 		return err
 	}
 	if len(out.Guests) > 0 {

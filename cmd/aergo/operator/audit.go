@@ -1,6 +1,7 @@
 package operator
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -31,10 +32,10 @@ event. It exits with 1 if the record of a repository cannot be read; an event sa
 			if csv && a.UI.JSON || f.Limit < 0 {
 				return cli.Usagef("aergo daemon audit --limit 100 --csv", "audit: choose --csv or --json, and a limit of 0 or more")
 			}
-			if f.Since, err = a.timeOf(since); err != nil {
+			if f.Since, err = a.ParseTime(since); err != nil {
 				return err
 			}
-			if f.Until, err = a.timeOf(until); err != nil {
+			if f.Until, err = a.ParseTime(until); err != nil {
 				return err
 			}
 			return a.printTrail(c.Context(), f, csv)
@@ -51,13 +52,6 @@ event. It exits with 1 if the record of a repository cannot be read; an event sa
 	flags.IntVar(&f.Limit, "limit", 0, "only the newest `N` (default: all)")
 	flags.BoolVar(&csv, "csv", false, "write CSV")
 	return c
-}
-
-func (a *commands) timeOf(typed string) (time.Time, error) {
-	if typed == "" {
-		return time.Time{}, nil
-	}
-	return cli.ParseTime(typed, a.Now())
 }
 
 func (a *commands) printTrail(ctx context.Context, f audit.Filter, csv bool) error {
@@ -78,9 +72,9 @@ func (a *commands) printTrail(ctx context.Context, f audit.Filter, csv bool) err
 	default:
 		out := a.UI.Table(ui.Column{Title: "WHEN"}, ui.Column{Title: "WHO"}, ui.Column{Title: "REPOSITORY"}, ui.Column{Title: "VERB"}, ui.Column{Title: "WHAT"})
 		for _, e := range trail.Events {
-			out.Row(e.Time.Local().Format(time.DateTime), e.Who, e.Repository, cli.NonEmpty(e.Verb, string(e.Kind)), e.What)
+			out.Row(e.Time.Local().Format(time.DateTime), e.Who, e.Repository, cmp.Or(e.Verb, string(e.Kind)), e.What)
 		}
-		err = out.Close()
+		out.Close()
 	}
 
 	if err == nil && slices.ContainsFunc(trail.Events, func(e audit.Event) bool { return e.Kind == audit.Unreadable }) {

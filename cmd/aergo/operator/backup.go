@@ -24,7 +24,7 @@ noted, the daemon's key, the keys in AERGO_HOME, and the settings with the files
 Each backup in DIR copies only what the earlier ones there do not have. What is copied is
 checked.
 
-Whoever has DIR can sign as the host and as all its people: keep it as secret as the host itself.`,
+Anyone with DIR can sign as the host and as all its people: keep it as secret as the host itself.`,
 		Example: "  aergo daemon backup /var/backups/aergo --keep 30",
 		Args:    cli.Wants(1, 1),
 		RunE: func(c *cobra.Command, args []string) error {
@@ -48,22 +48,19 @@ func (a *commands) copyHost(ctx context.Context, typed string, keep int) error {
 		return err
 	}
 	if below, err := filepath.Rel(h.Root, into); err == nil && filepath.IsLocal(below) {
-		return cli.Usagef("aergo daemon backup /var/backups/aergo", "backup: %s lies in the root, and would be lost with it", typed)
+		return cli.Usagef("aergo daemon backup /var/backups/aergo", "backup: %s is inside the root, and would be lost with it", typed)
 	}
 
 	what := hostbackup.Host{Root: h.Root, Home: h.user.Home, Identity: h.user.Identity, Settings: h.Settings, Repositories: h}
 	made, err := hostbackup.Make(ctx, what, filepath.Clean(into), keep, a.Now())
-	count := cli.Count(uint64(made.Repositories), "repository", "repositories")
-	switch {
-	case err != nil && made.Path != "":
-		a.UI.Note("%s has the host and %s as they are now", made.Path, count)
+	count := cli.Count(made.Repositories, "repository", "repositories")
+	if err != nil {
+		if made.Path != "" {
+			a.UI.Note("%s has the host and %s as they are now", made.Path, count)
+		}
 		return err
-	case err != nil:
-		return err
-	case a.UI.JSON:
-		return a.UI.PrintJSON(made)
 	}
-	return a.UI.Printf("Copied and checked the host and %s, %s, %s of it new, into %s\n", count, ui.Bytes(made.Bytes), ui.Bytes(made.CopiedBytes), made.Path)
+	return a.UI.Result(made, "Copied and checked the host and %s, %s, %s of it new, into %s\n", count, ui.Bytes(made.Bytes), ui.Bytes(made.CopiedBytes), made.Path)
 }
 
 func (a *commands) restore() *cobra.Command {
@@ -92,11 +89,10 @@ func (a *commands) restoreHost(ctx context.Context, typed string) error {
 	if err != nil {
 		return err
 	}
-	user, done, err := a.User()
+	user, err := a.SilentUser()
 	if err != nil {
 		return err
 	}
-	done()
 
 	out, err := hostbackup.Restore(ctx, from, place.Root, user.Home)
 	if err != nil {
@@ -112,6 +108,7 @@ func (a *commands) restoreHost(ctx context.Context, typed string) error {
 	for _, at := range slices.Sorted(maps.Keys(out.Settings)) {
 		a.UI.Note("copy %s to %s", ui.Clean(at), ui.Clean(out.Settings[at]))
 	}
-	count := cli.Count(uint64(out.Repositories), "repository", "repositories")
-	return a.UI.Printf("Restored the host and %s into %s, as they were at %s\n", count, out.Root, out.Made.Format(time.RFC3339))
+	count := cli.Count(out.Repositories, "repository", "repositories")
+	a.UI.Printf("Restored the host and %s into %s, as they were at %s\n", count, out.Root, out.Made.Format(time.RFC3339))
+	return nil
 }

@@ -1,7 +1,8 @@
-// Package operator has the commands below aergo daemon that are about a whole host: audit, search, backup and restore.
+// Package operator has the commands below aergo daemon that are about a whole host: audit, search, backup and
+// restore.
 //
-// They read the folders of the host themselves, whether its daemon runs or not, and check no rights: whoever may read those
-// folders may read everything.
+// They read the folders of the host themselves, whether its daemon runs or not, and check no rights: anyone
+// who can read those folders can read everything.
 package operator
 
 import (
@@ -38,10 +39,7 @@ type commands struct {
 func Commands(app *cli.App, find Finder) []*cobra.Command {
 	a := &commands{App: app, find: find}
 	all := []*cobra.Command{a.audit(), a.search(), a.backup(), a.restore()}
-	for _, c := range all {
-		c.Flags().StringVar(&a.root, "root", "", "the daemon's root is `DIR`")
-		c.Flags().StringVar(&a.config, "config", "", "read the daemon's settings in `FILE`")
-	}
+	cli.HostFlags(&a.config, &a.root, all...)
 	return all
 }
 
@@ -57,7 +55,8 @@ func (h host) Peek(ctx context.Context, name string, fn func(*repo.Repo) error) 
 	return h.Use(ctx, name, fn)
 }
 
-// open returns the host that the options mean. Whoever is in another folder by mistake must not get a backup of that.
+// open returns the host that the options mean. A user who is in the wrong folder must not get a backup of
+// that folder.
 func (a *commands) open() (host, error) {
 	place, err := a.find(a.config, a.root)
 	if err != nil {

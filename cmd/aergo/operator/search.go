@@ -57,11 +57,8 @@ func (a *commands) printHits(ctx context.Context, req search.Request) error {
 	}
 	out := a.UI.Table(ui.Column{Title: "REPOSITORY"}, ui.Column{Title: "TABLE"}, ui.Column{Title: "KEY"}, ui.Column{Title: "FIELD"}, ui.Column{Title: "VALUE"})
 	for _, hit := range hits {
-		if !a.UI.JSON {
-			out.Row(hit.Repository, hit.Table, hit.Key, hit.Field, hit.Text)
-		} else if err := a.UI.PrintJSON(hit); err != nil {
-			return err
-		}
+		out.Item(hit, hit.Repository, hit.Table, hit.Key, hit.Field, hit.Text)
 	}
-	return out.Close()
+	out.Close()
+	return nil
 }

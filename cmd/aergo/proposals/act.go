@@ -30,9 +30,7 @@ that is there already.`,
 		Example: "  aergo propose\n  aergo propose -m 'Prices for 2027' --into release",
 		Args:    cli.Wants(0, 1),
 		RunE: func(c *cobra.Command, args []string) error {
-			if len(args) > 0 {
-				req.From = ref.Name(args[0])
-			}
+			req.From = ref.Name(cli.Arg(args, 0))
 			title, text, _ := strings.Cut(strings.TrimSpace(req.Text), "\n")
 			req.Title, req.Text = strings.TrimSpace(title), strings.TrimSpace(text)
 			return a.review(c.Context(), w, req)
@@ -41,7 +39,7 @@ that is there already.`,
 
 	w.flags(c)
 	c.Flags().StringVarP(&req.Text, "message", "m", "", "`TEXT` with the title, and the reason on further lines (default: the first commit's message)")
-	c.Flags().StringVar((*string)(&req.Into), "into", "", "the `BRANCH` that is to take it")
+	c.Flags().StringVar((*string)(&req.Into), "into", "", "the `BRANCH` to merge it into")
 	c.Flags().StringVar(&req.As, "as", "", "sign as the identity `NAME`")
 	return c
 }
@@ -57,8 +55,7 @@ func (a Commands) act(kind proposal.Kind, short string) *cobra.Command {
 			if req.Number, err = numberOf(args[0]); err != nil {
 				return err
 			}
-			args = append(args, "", "", "")
-			req.Cell = proposal.Cell{Table: args[1], Row: args[2], Field: args[3]}
+			req.Cell = proposal.Cell{Table: cli.Arg(args, 1), Row: cli.Arg(args, 2), Field: cli.Arg(args, 3)}
 			return a.review(c.Context(), w, req)
 		},
 	}
@@ -94,15 +91,12 @@ func (a Commands) review(ctx context.Context, w where, req proposal.Request) err
 		if err != nil {
 			return err
 		}
-		if a.UI.JSON {
-			return a.UI.PrintJSON(shape.OfProposal(p))
-		}
-		return a.UI.Printf("%s\n", ui.Clean(outcome(req, &p)))
+		return a.UI.Result(shape.OfProposal(p), "%s\n", ui.Clean(outcome(req, &p)))
 	})
 }
 
-// onlyHead returns the head of a proposal that has had no other. Of several, nobody can tell which one a reviewer
-// has seen: any fetch since, even that of their comment, may have brought the next.
+// onlyHead returns the head of a proposal that has had no other. If it has had several, nobody can tell which
+// one a reviewer has seen: any fetch since, even that of their comment, may have brought the next.
 func onlyHead(ctx context.Context, r repo.Door, req proposal.Request) (string, error) {
 	d, err := r.Proposal(ctx, req.Remote, req.Number)
 	if err != nil {

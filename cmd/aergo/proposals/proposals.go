@@ -1,8 +1,9 @@
-// Package proposals has the commands propose and proposals. They turn arguments into calls of the door, and its answers
-// into words.
+// Package proposals has the commands propose and proposals. They turn arguments into calls of the door, and
+// its answers into words.
 package proposals
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strconv"
@@ -33,7 +34,7 @@ type where struct {
 
 func (w *where) flags(c *cobra.Command) {
 	c.Flags().StringVar(&w.remote, "remote", "", "the proposals of `REMOTE`; a clone means origin")
-	c.Flags().BoolVar(&w.here, "here", false, "the proposals of this repository, though it is a clone")
+	c.Flags().BoolVar(&w.here, "here", false, "the proposals of this repository, even if it is a clone")
 	c.MarkFlagsMutuallyExclusive("remote", "here")
 }
 
@@ -42,13 +43,14 @@ func (w *where) readFlags(c *cobra.Command) {
 	c.Flags().BoolVar(&w.offline, "offline", false, "show what was fetched last")
 }
 
-// find returns the remote that has the proposals, and nothing for this repository: that is meant if it has some, or no origin.
+// find returns the remote that has the proposals, and nothing for this repository: that is meant if it has
+// some, or no origin.
 func (w *where) find(ctx context.Context, r repo.Door) (string, error) {
 	remotes, err := r.Remotes(ctx)
 	if err != nil || w.here {
 		return "", err
 	}
-	name := ref.Name(cli.NonEmpty(w.remote, string(repo.DefaultRemote)))
+	name := ref.Name(cmp.Or(w.remote, string(repo.DefaultRemote)))
 	isKnown := slices.ContainsFunc(remotes, func(i repo.RemoteInfo) bool { return i.Name == name })
 	if w.remote != "" && !isKnown {
 		return "", cli.Usagef("aergo remote lists them", "there is no remote %q", w.remote)
@@ -62,7 +64,8 @@ func (w *where) find(ctx context.Context, r repo.Door) (string, error) {
 	return string(name), nil
 }
 
-// with calls fn with the repository and the remote that has the proposals, from which it has fetched unless that is not wanted.
+// with calls fn with the repository and the remote that has the proposals, from which it has fetched unless
+// that is not wanted.
 func (a Commands) with(ctx context.Context, w where, fn func(r repo.Door, remote string) error) error {
 	return a.WithRepository(ctx, func(r repo.Door) error {
 		remote, err := w.find(ctx, r)
@@ -101,12 +104,7 @@ aergo proposals rule protects a branch, so that it moves by approved proposals a
   aergo proposals approve 3
   aergo proposals merge 3
   aergo proposals rule master --approvals 2 --from @finance`
-	c.Args = func(c *cobra.Command, args []string) error {
-		if len(args) > 0 {
-			return cli.UnknownCommand(c, args[0])
-		}
-		return nil
-	}
+	c.Args = cli.WantsSubcommand
 
 	c.AddCommand(
 		a.list("list"), a.show(), a.diff(),
@@ -128,7 +126,7 @@ func (a Commands) list(use string) *cobra.Command {
 		Use: use, Short: "List the proposals that wait", Args: cli.Wants(0, 0),
 		RunE: func(c *cobra.Command, _ []string) error {
 			if q.Limit < 0 {
-				return cli.Usagef("aergo proposals -n 10", "the limit is not a number from 0 on")
+				return cli.Usagef("aergo proposals -n 10", "the limit must be 0 or more")
 			}
 			return a.with(c.Context(), w, func(r repo.Door, remote string) error {
 				q.Remote = remote
@@ -136,7 +134,8 @@ func (a Commands) list(use string) *cobra.Command {
 				if err != nil {
 					return err
 				}
-				return a.printList(all)
+				a.printList(all)
+				return nil
 			})
 		},
 	}
@@ -146,22 +145,15 @@ func (a Commands) list(use string) *cobra.Command {
 	return c
 }
 
-func (a Commands) printList(all []proposal.Proposal) error {
-	if a.UI.JSON {
-		for _, p := range all {
-			if err := a.UI.PrintJSON(shape.OfProposal(p)); err != nil {
-				return err
-			}
-		}
-		return nil
-	}
-	if len(all) == 0 {
-		return a.UI.Printf("No proposal waits; aergo propose makes one\n")
+func (a Commands) printList(all []proposal.Proposal) {
+	if len(all) == 0 && !a.UI.JSON {
+		a.UI.Printf("No proposal waits; aergo propose makes one\n")
+		return
 	}
 
 	t := a.UI.Table(ui.Column{Title: "NUMBER", Right: true}, ui.Column{Title: "TITLE"}, ui.Column{Title: "BY"}, ui.Column{Title: "INTO"}, ui.Column{Title: "STATE"})
 	for _, p := range all {
-		t.Row(strconv.FormatUint(p.Number, 10), p.Title, p.Author, string(p.Into), p.Standing())
+		t.Item(shape.OfProposal(p), strconv.FormatUint(p.Number, 10), p.Title, p.Author, string(p.Into), p.Standing())
 	}
-	return t.Close()
+	t.Close()
 }

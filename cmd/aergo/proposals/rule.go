@@ -2,7 +2,6 @@ package proposals
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -29,7 +28,7 @@ of what is merged. --approvals 0 lifts the protection.`,
 		Example: "  aergo proposals rule master --approvals 2 --from @finance\n  aergo proposals rule",
 		Args:    cli.Wants(0, 1),
 		RunE: func(c *cobra.Command, args []string) error {
-			req.Branch = strings.Join(args, "")
+			req.Branch = cli.Arg(args, 0)
 			sets := c.Flags().Changed("approvals") || c.Flags().Changed("from")
 			if sets && req.Branch == "" {
 				return cli.Usagef("aergo proposals rule master --approvals 1", "name the branch that gets the rule")
@@ -60,24 +59,22 @@ of what is merged. --approvals 0 lifts the protection.`,
 	return c
 }
 
-func (a Commands) printRules(rules []directory.Protection, req proposal.RuleRequest) (err error) {
+func (a Commands) printRules(rules []directory.Protection, req proposal.RuleRequest) error {
 	if req.Branch != "" {
 		rules = slices.DeleteFunc(rules, func(p directory.Protection) bool { return p.Branch != req.Branch })
 	}
 
 	if len(rules) == 0 && !a.UI.JSON {
 		if req.Branch == "" {
-			return a.UI.Printf("No branch is protected\n")
+			a.UI.Printf("No branch is protected\n")
+			return nil
 		}
-		return a.UI.Printf("%s is not protected\n", ui.Clean(req.Branch))
+		a.UI.Printf("%s is not protected\n", ui.Clean(req.Branch))
+		return nil
 	}
 	for _, p := range rules {
-		if a.UI.JSON {
-			err = a.UI.PrintJSON(shape.OfProtection(p))
-		} else {
-			err = a.UI.Printf("%s\n", ui.Clean(shape.OfProtection(p).String()))
-		}
-		if err != nil {
+		rule := shape.OfProtection(p)
+		if err := a.UI.Result(rule, "%s\n", ui.Clean(rule.String())); err != nil {
 			return err
 		}
 	}

@@ -45,12 +45,12 @@ func (a Commands) diff() *cobra.Command {
 	return a.about("diff NUMBER [TABLE]", "Show which fields of which rows a proposal changes", 2,
 		func(ctx context.Context, r repo.Door, d *proposal.Details, more []string) error {
 			each := repo.WholeDifferences(ctx, r, tables.Of(a.App).PrintDifference)
-			return r.Diff(ctx, d.Base.String(), d.Head.String(), strings.Join(more, ""), each)
+			return r.Diff(ctx, d.Base.String(), d.Head.String(), cli.Arg(more, 0), each)
 		})
 }
 
 func (a Commands) show() *cobra.Command {
-	return a.about("show NUMBER", "Show a proposal, what it brings, and what was said of it", 1,
+	return a.about("show NUMBER", "Show a proposal, its commits, and its discussion", 1,
 		func(ctx context.Context, r repo.Door, d *proposal.Details, _ []string) error {
 			if a.UI.JSON {
 				return a.UI.PrintJSON(shape.OfProposalDetails(*d))
@@ -64,11 +64,12 @@ func (a Commands) show() *cobra.Command {
 				fmt.Sprintf("Proposal %d: %s", d.Number, d.Title),
 				fmt.Sprintf("%s asks to merge %s, at %s, into %s: %s", d.Author, d.From, d.Head.Short(), d.Into, d.Standing()),
 			}
-			return a.printParagraphs(head, changes, conflictLines(d), eventLines(d), nextLines(d))
+			a.printParagraphs(head, changes, conflictLines(d), eventLines(d), nextLines(d))
+			return nil
 		})
 }
 
-func (a Commands) printParagraphs(all ...[]string) error {
+func (a Commands) printParagraphs(all ...[]string) {
 	var out []string
 	for _, lines := range all {
 		for i := range lines {
@@ -78,7 +79,7 @@ func (a Commands) printParagraphs(all ...[]string) error {
 			out = append(out, strings.Join(lines, "\n"))
 		}
 	}
-	return a.UI.Printf("%s\n", strings.Join(out, "\n\n"))
+	a.UI.Printf("%s\n", strings.Join(out, "\n\n"))
 }
 
 // changeLines lists the commits that a proposal brings, and counts its rows.

@@ -1,6 +1,7 @@
 package share
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"path/filepath"
@@ -15,8 +16,8 @@ import (
 	"aergo/repo/ref"
 )
 
-// copyFromBytes is the size from which a history is copied first and executed later: a smaller one is executed in the
-// time that somebody waits for a clone anyway.
+// copyFromBytes is the size from which a history is copied first and executed later: a smaller one is
+// executed in the time that somebody waits for a clone anyway.
 const copyFromBytes = 8 << 20
 
 const aboutClone = `Make a repository of your own with the branches and tags of another, which it remembers as
@@ -36,7 +37,7 @@ A clone of your own repository in the same file system shares its files, which t
 nor room. It is not a second copy of your data, unless you clone with --verify.
 
 Three flags fetch less, and can be combined. With --depth the last blocks of each branch are
-whole and verified by execution; of those before there are headers only, until aergo fetch
+whole and verified by execution; older blocks have only their headers, until aergo fetch
 --depth or --unshallow brings more. With --at the clone has one branch, which ends at a revision
 of the other repository. With --filter it has the rows of some tables: it can be read, is
 verified by proof and executes nothing, so it takes no changes.
@@ -79,16 +80,12 @@ func (a Commands) Clone() *cobra.Command {
 			if !verify {
 				req.CopyFromBytes = copyFromBytes
 			}
-			dir := a.nameOf(args[0])
-			if len(args) == 2 {
-				dir = args[1]
-			}
-			return a.clone(c.Context(), args[0], dir, req, noFiles)
+			return a.clone(c.Context(), args[0], cmp.Or(cli.Arg(args, 1), a.nameOf(args[0])), req, noFiles)
 		},
 	}
 	c.Flags().StringVarP(&branch, "branch", "b", "", "check out `BRANCH` (default: what is checked out there)")
 	c.Flags().StringVarP(&origin, "origin", "o", "", "call the remote `NAME` (default: origin)")
-	c.Flags().Uint64Var(&req.Depth, "depth", 0, "fetch the last `N` blocks of each branch, of those before only headers")
+	c.Flags().Uint64Var(&req.Depth, "depth", 0, "fetch the last `N` blocks of each branch in full, and only the headers of older ones")
 	c.Flags().StringVar(&req.At, "at", "", "end at a `REV` of the other repository: fetch nothing later")
 	c.Flags().StringVar(&req.Files, "files", "all", "fetch the contents of `all` stored files, of none, or of those that match a pattern")
 	c.Flags().BoolVar(&noFiles, "no-files", false, "write no working files, now or later")
@@ -161,12 +158,9 @@ func (a Commands) clone(ctx context.Context, from, dir string, req repo.CloneReq
 		return a.UI.PrintJSON(cli.ClonedShape(path, made))
 	}
 	branches := max(1, uint64(len(made.Branches))) // one that ends at a block is none of the remote's
-	if err := a.UI.Printf("Cloned %s and %s into %s, on branch %s at block %s\n", cli.Count(branches, "branch", "branches"),
-		cli.Count(uint64(len(made.Tags)), "tag", ""), path, made.Branch, made.Head.Short()); err != nil {
-		return err
-	}
-	if err := a.PrintUnexecuted(made.Unexecuted); err != nil {
-		return err
-	}
-	return a.PrintLacking(made.Lacking)
+	a.UI.Printf("Cloned %s and %s into %s, on branch %s at block %s\n", cli.Count(branches, "branch", "branches"),
+		cli.Count(len(made.Tags), "tag", ""), path, made.Branch, made.Head.Short())
+	a.PrintUnexecuted(made.Unexecuted)
+	a.PrintLacking(made.Lacking)
+	return nil
 }

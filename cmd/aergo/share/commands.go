@@ -1,7 +1,7 @@
-// Package share has the commands that copy a repository, share it, name others and hand transactions in: clone,
-// share, remote, submit.
+// Package share has the commands that copy a repository, share it, name others and hand transactions in:
+// clone, share, remote, submit.
 //
-// It refuses to merge what comes; package merges does.
+// It refuses to merge; package merges does.
 package share
 
 import "aergo/cmd/aergo/cli"

@@ -21,7 +21,7 @@ type CreatedJSON struct {
 	Remote  string `json:"remote,omitempty"` // what it is called here; none if it is empty
 }
 
-const aboutCreate = `Have a host make a repository with the branches, tags and stored files of this one, and remember
+const aboutCreate = `Make a repository on a host with the branches, tags and stored files of this one, and remember
 it as the remote origin. What is pending stays here. With --empty it starts empty, and you clone
 it.
 
@@ -44,7 +44,7 @@ func (a Commands) Create() *cobra.Command {
 			case scheme != "aergo" && scheme != "https" && scheme != "http":
 				return cli.Usagef("write https://HOST/NAME or aergo://HOST:PORT/NAME; aergo init makes a repository here", "create: %q is not an address at a host", address)
 			case empty && c.Flags().Changed("origin"):
-				return cli.Usagef("aergo clone --origin names the remote of a clone", "create: an empty repository is no remote of this one")
+				return cli.Usagef("aergo clone --origin names the remote of a clone", "create: an empty repository does not become a remote of this one")
 			case empty:
 				return a.createEmpty(c.Context(), address)
 			}
@@ -72,15 +72,12 @@ func (a Commands) createEmpty(ctx context.Context, address string) error {
 	if err := a.createAt(ctx, address, nil); err != nil {
 		return err
 	}
-	if a.UI.JSON {
-		return a.UI.PrintJSON(CreatedJSON{Address: address})
-	}
-	return a.UI.Printf("Created %s, which is empty; aergo clone brings it here\n", ui.Clean(address))
+	return a.UI.Result(CreatedJSON{Address: address}, "Created %s, which is empty; aergo clone brings it here\n", ui.Clean(address))
 }
 
 func (a Commands) createFromHere(ctx context.Context, address string, origin ref.Name) error {
 	if _, err := a.Find(); errors.Is(err, repo.ErrNoRepository) {
-		return cli.HintedAtLeast("go to the repository that the host is to have, or make an empty one: aergo create --empty "+address, err)
+		return cli.HintedAtLeast("run this in the repository that the host should get, or make an empty one: aergo create --empty "+address, err)
 	}
 
 	err := a.WithFolder(ctx, func(r *repo.Repo) error {
@@ -106,8 +103,6 @@ func (a Commands) createFromHere(ctx context.Context, address string, origin ref
 		return err
 	}
 
-	if a.UI.JSON {
-		return a.UI.PrintJSON(CreatedJSON{Address: address, Remote: string(origin)})
-	}
-	return a.UI.Printf("Created %s from this repository, as the remote %s\n", ui.Clean(address), origin)
+	return a.UI.Result(CreatedJSON{Address: address, Remote: string(origin)},
+		"Created %s from this repository, as the remote %s\n", ui.Clean(address), origin)
 }

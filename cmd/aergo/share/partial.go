@@ -10,32 +10,29 @@ import (
 	"aergo/repo/object"
 )
 
-// PrintLacking says what a clone of a part does not have.
-func (a Commands) PrintLacking(p *repo.Partial) error {
+// PrintLacking says what a partial clone does not have.
+func (a Commands) PrintLacking(p *repo.Partial) {
 	if p == nil {
-		return nil
+		return
 	}
 	if len(p.Boundary) > 0 {
-		if err := a.UI.Printf("Shallow clone: history up to %s is not here; aergo fetch --unshallow brings it\n", blocksNamed(p.Boundary)); err != nil {
-			return err
-		}
+		a.UI.Printf("Shallow clone: history up to %s is not here; aergo fetch --unshallow brings it\n", blocksNamed(p.Boundary))
 	}
 	if len(p.Tables) > 0 {
-		return a.UI.Printf("Filtered clone: it has %s and is read-only: %s\n", cli.Count(uint64(len(p.Tables)), "table", ""), ui.Clean(strings.Join(p.Tables, ", ")))
+		a.UI.Printf("Filtered clone: it has %s and is read-only: %s\n", cli.Count(len(p.Tables), "table", ""), ui.Clean(strings.Join(p.Tables, ", ")))
 	}
-	return nil
 }
 
-// PrintUnexecuted says what a clone has on the word of its remote.
-func (a Commands) PrintUnexecuted(u *repo.Unexecuted) error {
+// PrintUnexecuted says that a clone has not executed its history yet, and whom it trusts meanwhile.
+func (a Commands) PrintUnexecuted(u *repo.Unexecuted) {
 	if u == nil {
-		return nil
+		return
 	}
 	word := "the word of " + string(u.Remote)
 	if u.Certified {
 		word = "the certificate of its delegates"
 	}
-	return a.UI.Printf("Not executed yet: the history of this clone stands on %s; aergo verify executes it\n", word)
+	a.UI.Printf("Not executed yet: the history of this clone relies on %s; aergo verify executes it\n", word)
 }
 
 // blocksNamed names some blocks, and as many as a line has room for.
@@ -62,12 +59,14 @@ type Boundary struct {
 	listed int
 }
 
+// Pass records a block that the log has listed.
 func (b *Boundary) Pass(at repo.Block) {
 	b.last = at
 	b.listed++
 }
 
-// note says so. limit is how many blocks were asked for, 0 for all.
+// NoteBoundary says so if a log has ended before the root. limit is how many blocks were asked for, 0 for
+// all.
 func (a Commands) NoteBoundary(b Boundary, limit int) {
 	if b.listed == 0 || len(b.last.Parents) == 0 || limit > 0 && b.listed >= limit {
 		return

@@ -1,6 +1,7 @@
 package share
 
 import (
+	"cmp"
 	"context"
 	"encoding/hex"
 	"errors"
@@ -33,14 +34,14 @@ to branches of their own, NAME and NAME+..., where the push waits for somebody w
 		RunE: func(c *cobra.Command, args []string) error {
 			may, ok := directory.ParsePermission(grant)
 			if !ok {
-				return cli.Usagef("use read, propose, write or admin", "%q is no permission", grant)
+				return cli.Usagef("use read, propose, write or admin", "%q is not a permission", grant)
 			}
 
 			var k key.Public
 			if len(args) == 2 {
 				var err error
 				if k, err = key.ParsePublic(args[1]); err != nil {
-					return cli.Usagef("aergo directory key prints the key of whoever runs it", "%v", err)
+					return cli.Usagef("aergo directory key prints the key of the person who runs it", "%v", err)
 				}
 			}
 
@@ -86,13 +87,10 @@ func (a Commands) withPeople(ctx context.Context, remote ref.Name, fn func(p *sh
 func (a Commands) changePeople(ctx context.Context, remote, done string, change func(p *sharing.People) (repo.DirectoryChanged, error)) error {
 	return a.withPeople(ctx, ref.Name(remote), func(p *sharing.People) error {
 		out, err := change(p)
-		switch {
-		case err != nil:
+		if err != nil {
 			return err
-		case a.UI.JSON:
-			return a.UI.PrintJSON(network.DirectoryChangedJSON{Block: out.Block, Height: out.Height, Batch: out.Batch})
 		}
-		return a.UI.Printf("%s\n", ui.Clean(done))
+		return a.UI.Result(network.DirectoryChangedShape(out), "%s\n", ui.Clean(done))
 	})
 }
 
@@ -101,9 +99,7 @@ func (a Commands) showPeople(ctx context.Context, remote ref.Name) error {
 		if a.UI.JSON {
 			return a.UI.PrintJSON(shape.OfDirectory(p.DirectoryInfo))
 		}
-		if err := a.UI.Printf("Shared in %s\n\n", ui.Clean(cli.NonEmpty(p.Address, "this folder"))); err != nil {
-			return err
-		}
+		a.UI.Printf("Shared in %s\n\n", ui.Clean(cmp.Or(p.Address, "this folder")))
 
 		t := a.UI.Table(ui.Column{}, ui.Column{}, ui.Column{})
 		t.Row(ui.Clean(p.Owner.Name), hex.EncodeToString(p.Owner.Key[:4]), "owner")
@@ -116,7 +112,8 @@ func (a Commands) showPeople(ctx context.Context, remote ref.Name) error {
 				t.Row(ui.Clean(who.Name), hex.EncodeToString(who.Key[:4]), ui.Clean(grantsOf(who, p.Grants)))
 			}
 		}
-		return t.Close()
+		t.Close()
+		return nil
 	})
 }
 
@@ -135,5 +132,5 @@ func grantsOf(who directory.Identity, grants []directory.Grant) string {
 		}
 		all = append(all, text)
 	}
-	return cli.NonEmpty(strings.Join(all, ", "), "may do nothing")
+	return cmp.Or(strings.Join(all, ", "), "may do nothing")
 }

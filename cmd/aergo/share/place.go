@@ -1,6 +1,7 @@
 package share
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -24,7 +25,7 @@ import (
 	"aergo/repo/store/bucket"
 )
 
-const aboutShare = `Share the repository through a folder that all of you can reach, on a shared disk. Whoever you
+const aboutShare = `Share the repository through a folder that all of you can reach, on a shared disk. Anyone you
 let in clones it, and merges by pushing, with a key of their own: nobody waits for you, no daemon
 runs, and no private key is stored there.
 
@@ -63,7 +64,7 @@ func (a Commands) Share() *cobra.Command {
 			case len(args) == 0:
 				return a.showPeople(c.Context(), ref.Name(name))
 			}
-			return a.share(c.Context(), args[0], ref.Name(cli.NonEmpty(name, string(repo.DefaultRemote))), group)
+			return a.share(c.Context(), args[0], ref.Name(cmp.Or(name, string(repo.DefaultRemote))), group)
 		},
 	}
 	c.PersistentFlags().StringVar(&name, "remote", "", "the place is the remote `NAME` (default: origin)")
@@ -114,14 +115,14 @@ func (a Commands) share(ctx context.Context, typed string, name ref.Name, groupN
 	return a.printPlace(made)
 }
 
-// checkPlace refuses what was hardly meant as a place.
+// checkPlace refuses an argument that is unlikely to mean a place.
 func (a Commands) checkPlace(typed, groupName string) error {
 	_, missing := a.Stat(typed)
 	switch isStore := folder.IsStore(typed); {
 	case isStore && groupName != "":
 		return cli.Usagef("leave out --group", "share: files in an object store have no group")
 	case !isStore && strings.Contains(typed, "://"):
-		return cli.Usagef("name a folder, or s3://BUCKET/PATH; to serve this repository: aergo daemon", "share: %q is no folder", typed)
+		return cli.Usagef("name a folder, or s3://BUCKET/PATH; to serve this repository: aergo daemon", "share: %q is not a folder", typed)
 	case typed == "" || missing != nil && !strings.ContainsAny(typed, `/\`): // such as list, or somebody's name
 		hint := "aergo share lists the people, and aergo share add NAME KEY lets one in; a new folder here is " + cli.ShellWord("./"+typed)
 		return cli.Usagef(hint, "share: %q is neither a command nor a folder", typed)
@@ -144,7 +145,7 @@ func stay(ctx context.Context, r *repo.Repo, own string, group int) (PlaceJSON, 
 	return PlaceJSON{Place: filepath.Dir(own)}, giveToGroup(own, group)
 }
 
-// moveToStore has the repository go to an object store, which is tried first.
+// moveToStore checks an object store, and moves the repository there.
 func moveToStore(ctx context.Context, r *repo.Repo, to sharing.Place) error {
 	at, err := bucket.ParseAddress(to.Address)
 	if err != nil {
@@ -159,7 +160,7 @@ func moveToStore(ctx context.Context, r *repo.Repo, to sharing.Place) error {
 	return errors.Join(sharing.Move(ctx, r.Inside(), to), files.Close())
 }
 
-// move has the repository go to a place.
+// move moves the repository to a place.
 func (a Commands) move(ctx context.Context, r *repo.Repo, to sharing.Place, group int) error {
 	if err := sharing.CheckMove(ctx, r.Inside(), to.Remote); err != nil {
 		return err
@@ -181,7 +182,8 @@ func (a Commands) move(ctx context.Context, r *repo.Repo, to sharing.Place, grou
 	return err
 }
 
-// moveToFolder makes the folder of a place, and has the repository go there. If that fails no folder is left that it has made.
+// moveToFolder makes the folder of a place, and moves the repository there. If that fails, the new folder is
+// removed.
 func (a Commands) moveToFolder(ctx context.Context, r *repo.Repo, to sharing.Place, group int) error {
 	_, err := os.Stat(to.Address)
 	isNew := errors.Is(err, fs.ErrNotExist)
@@ -202,8 +204,9 @@ func (a Commands) moveToFolder(ctx context.Context, r *repo.Repo, to sharing.Pla
 	return giveToGroup(files, group)
 }
 
-// prepare gives the empty folder of a repository to a group, and keeps others out. So it does with the folder around it
-// if that is new. A folder that holds something is left to whoever decides whether it can be used.
+// prepare gives the empty folder of a repository to a group, and keeps others out. It does the same with the
+// parent folder if that is new. A folder that is not empty is left alone: the caller decides whether it can
+// be used.
 func prepare(files string, isNew bool, group int) error {
 	if entries, err := os.ReadDir(files); err != nil || len(entries) > 0 {
 		return err
@@ -277,7 +280,7 @@ func (a Commands) printPlace(made PlaceJSON) error {
 		flag = " --remote " + made.Remote
 	}
 
-	return a.UI.Printf(`%s
+	a.UI.Printf(`%s
 
 Each of the others types, and sends you the key that it prints:
   aergo clone %s
@@ -285,4 +288,5 @@ Each of the others types, and sends you the key that it prints:
 You let them in:
   aergo share add NAME KEY%s
 `, text, ui.Clean(cli.ShellWord(made.Place)), flag)
+	return nil
 }

@@ -83,11 +83,11 @@ func (a Commands) Remote() *cobra.Command {
 		Use:   "list",
 		Short: "List the remotes",
 		Args:  cli.Wants(0, 0),
-		RunE:  func(c *cobra.Command, _ []string) error { return a.listRemotes(c.Context()) },
+		RunE:  a.InRepository(a.listRemotes),
 	}
 	add := &cobra.Command{
 		Use:   "add NAME REPOSITORY",
-		Short: "Give a repository elsewhere a name",
+		Short: "Add a remote: a name for another repository",
 		Args:  cli.Wants(2, 2),
 		RunE:  func(c *cobra.Command, args []string) error { return a.addRemote(c.Context(), args[0], args[1]) },
 	}
@@ -101,15 +101,11 @@ func (a Commands) Remote() *cobra.Command {
 	}
 	c := cli.Family("remote", "List, add or forget remotes", "Without a subcommand it lists them.", list, add, rm)
 	c.Example = "  aergo remote\n  aergo remote add ada ../ada\n  aergo remote rm ada"
-	c.RunE = func(c *cobra.Command, args []string) error {
-		if len(args) > 0 {
-			return cli.UnknownCommand(c, args[0])
-		}
-		return a.listRemotes(c.Context())
-	}
+	c.RunE = list.RunE
 	return c
 }
 
+// RemoteNames completes the names of remotes.
 func RemoteNames(ctx context.Context, r repo.Door) []string {
 	var names []string
 	all, _ := r.Remotes(ctx)
@@ -119,24 +115,17 @@ func RemoteNames(ctx context.Context, r repo.Door) []string {
 	return names
 }
 
-func (a Commands) listRemotes(ctx context.Context) error {
-	return a.WithRepository(ctx, func(r repo.Door) error {
-		all, err := r.Remotes(ctx)
-		if err != nil {
-			return err
-		}
-		t := a.UI.Table(ui.Column{}, ui.Column{}, ui.Column{})
-		for _, x := range all {
-			if a.UI.JSON {
-				if err := a.UI.PrintJSON(remoteShape(x)); err != nil {
-					return err
-				}
-				continue
-			}
-			t.Row(string(x.Name), x.URL, cli.Count(uint64(len(x.Branches)), "branch", "branches"))
-		}
-		return t.Close()
-	})
+func (a Commands) listRemotes(ctx context.Context, r repo.Door, _ []string) error {
+	all, err := r.Remotes(ctx)
+	if err != nil {
+		return err
+	}
+	t := a.UI.Table(ui.Column{}, ui.Column{}, ui.Column{})
+	for _, x := range all {
+		t.Item(remoteShape(x), string(x.Name), x.URL, cli.Count(len(x.Branches), "branch", "branches"))
+	}
+	t.Close()
+	return nil
 }
 
 func remoteShape(x repo.RemoteInfo) RemoteJSON {
@@ -160,10 +149,7 @@ func (a Commands) addRemote(ctx context.Context, name, typed string) error {
 		if err := r.AddRemote(ctx, parsed, url); err != nil {
 			return err
 		}
-		if a.UI.JSON {
-			return a.UI.PrintJSON(RemoteJSON{Name: name, URL: url, Branches: []shape.Name{}})
-		}
-		return a.UI.Printf("Added remote %s at %s\n", parsed, ui.Clean(url))
+		return a.UI.Result(RemoteJSON{Name: name, URL: url, Branches: []shape.Name{}}, "Added remote %s at %s\n", parsed, ui.Clean(url))
 	})
 }
 
@@ -177,11 +163,8 @@ func (a Commands) removeRemote(ctx context.Context, name string) error {
 		if err != nil {
 			return err
 		}
-		if a.UI.JSON {
-			out := remoteShape(gone)
-			out.Removed = true
-			return a.UI.PrintJSON(out)
-		}
-		return a.UI.Printf("Forgot remote %s at %s\n", parsed, ui.Clean(gone.URL))
+		out := remoteShape(gone)
+		out.Removed = true
+		return a.UI.Result(out, "Forgot remote %s at %s\n", parsed, ui.Clean(gone.URL))
 	})
 }

@@ -1,9 +1,11 @@
 package share
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -36,12 +38,41 @@ const (
 	untilFinal   = "final"
 )
 
-func (a Commands) Submit() *cobra.Command {
-	var f submitFlags
-	c := &cobra.Command{
-		Use:   "submit FILE.jsonl|- | submit --status BATCH",
-		Short: "Send operations to a branch, and get a signed receipt at once",
-		Long: `Sign operations, one transaction on each line as aergo apply reads them, and send them as one batch
+// add gives a command the options.
+func (f *submitFlags) add(c *cobra.Command) {
+	flags := c.Flags()
+	flags.StringVar(&f.Remote, "to", "", "submit to a branch of `REMOTE`, a remote's name or its address")
+	flags.StringVar(&f.branch, "branch", "", "submit to `BRANCH` (default: the name of what is checked out)")
+	flags.StringVarP(&f.Message, "message", "m", "", "`MESSAGE` that says why")
+	flags.StringVar(&f.until, "wait", untilReceipt, "wait for the `receipt`, the block, or until the block is final")
+	flags.DurationVar(&f.Patience, "retry", 30*time.Second, "try again for this `TIME` while the network is busy; 0 for not at all")
+	flags.BoolVar(&f.strict, "strict", false, "exit with 1 if anything is left out")
+	flags.StringVar(&f.status, "status", "", "say what became of `BATCH`")
+	flags.BoolVar(&f.each, "each", false, "submit and answer each line as it comes, not all of them as one")
+	c.MarkFlagsMutuallyExclusive("each", "status")
+}
+
+// complete checks the options, and fills in the request from them.
+func (f *submitFlags) complete() (err error) {
+	switch f.until {
+	case untilReceipt:
+	case untilBlock:
+		f.Wait = repo.UntilBlock
+	case untilFinal:
+		f.Wait = repo.UntilFinal
+	default:
+		return cli.Usagef("--wait=receipt, --wait=block or --wait=final", "submit waits for a receipt, for a block or until that is final, not for %q", f.until)
+	}
+	if f.Patience < 0 {
+		return cli.Usagef("--retry 1m, or --retry 0", "--retry takes no negative time")
+	}
+	if f.branch != "" {
+		f.Branch, err = ref.ParseName(f.branch)
+	}
+	return err
+}
+
+const aboutSubmit = `Sign operations, one transaction on each line as aergo apply reads them, and send them as one batch
 to a branch of a remote or, without --to, of this repository. They start from the branch as it was
 last fetched. Nothing changes in this repository otherwise.
 
@@ -57,7 +88,15 @@ as it is told to and tries again; when the time of --retry is over, it exits wit
 With --each, every line is submitted as soon as it is read, and gets an answer of its own. Lines
 that come within a few milliseconds are signed together, in their order. One that cannot be
 applied is refused alone, and the exit code is 1 in the end. With --to, submit waits until each
-batch is final, and fetches, before it signs the next.`,
+batch is final, and fetches, before it signs the next.`
+
+// Submit returns aergo submit.
+func (a Commands) Submit() *cobra.Command {
+	var f submitFlags
+	c := &cobra.Command{
+		Use:   "submit FILE.jsonl|- | submit --status BATCH",
+		Short: "Send operations to a branch, and get a signed receipt at once",
+		Long:  aboutSubmit,
 		Example: `  aergo submit changes.jsonl --to origin -m "Counted"
   generate | aergo submit - --to origin --branch stock --wait=block
   tail -f readings.jsonl | aergo submit - --each --json
@@ -69,24 +108,8 @@ batch is final, and fetches, before it signs the next.`,
 			return cli.Wants(1, 1)(c, args)
 		},
 		RunE: func(c *cobra.Command, args []string) error {
-			switch f.until {
-			case untilReceipt:
-			case untilBlock:
-				f.Wait = repo.UntilBlock
-			case untilFinal:
-				f.Wait = repo.UntilFinal
-			default:
-				return cli.Usagef("--wait=receipt, --wait=block or --wait=final", "submit waits for a receipt, for a block or until that is final, not for %q", f.until)
-			}
-			if f.Patience < 0 {
-				return cli.Usagef("--retry 1m, or --retry 0", "--retry takes no negative time")
-			}
-			if f.branch != "" {
-				name, err := ref.ParseName(f.branch)
-				if err != nil {
-					return err
-				}
-				f.Branch = name
+			if err := f.complete(); err != nil {
+				return err
 			}
 			if f.status != "" {
 				return a.followSubmission(c.Context(), f)
@@ -94,16 +117,7 @@ batch is final, and fetches, before it signs the next.`,
 			return a.submit(c.Context(), args[0], f)
 		},
 	}
-	flags := c.Flags()
-	flags.StringVar(&f.Remote, "to", "", "submit to a branch of `REMOTE`, a remote's name or its address")
-	flags.StringVar(&f.branch, "branch", "", "submit to `BRANCH` (default: the name of what is checked out)")
-	flags.StringVarP(&f.Message, "message", "m", "", "`MESSAGE` that says why")
-	flags.StringVar(&f.until, "wait", untilReceipt, "answer with the `receipt`, or wait for the block, or until that is final")
-	flags.DurationVar(&f.Patience, "retry", 30*time.Second, "try again for this `TIME` while the network is busy; 0 for not at all")
-	flags.BoolVar(&f.strict, "strict", false, "exit with 1 if anything is left out")
-	flags.StringVar(&f.status, "status", "", "say what became of `BATCH`")
-	flags.BoolVar(&f.each, "each", false, "submit and answer each line as it comes, not all of them as one")
-	c.MarkFlagsMutuallyExclusive("each", "status")
+	f.add(c)
 	_ = c.RegisterFlagCompletionFunc("to", a.Complete(RemoteNames))
 	_ = c.RegisterFlagCompletionFunc("branch", a.Complete(cli.BranchNames))
 	return c
@@ -116,31 +130,37 @@ func (a Commands) submit(ctx context.Context, file string, f submitFlags) error 
 			return err
 		}
 		defer in.Close()
+
 		if f.each {
 			return a.submitEach(ctx, r, in, f)
 		}
-
-		done := a.UI.Waiting("waiting for an answer")
-		out, err := r.SubmitLines(ctx, in, f.SubmitRequest)
-		done()
-		if errors.Is(err, context.Canceled) && !out.Batch.IsZero() {
-			return cli.Hinted("the batch is accepted, and this shows what becomes of it: "+f.follow(out.Batch), err)
-		}
-		if err != nil {
-			return fetchFirst(f, cli.InFile(file, err))
-		}
-		if a.UI.JSON {
-			err = a.UI.PrintJSON(shape.OfSubmittedLines(out))
-		} else {
-			a.NoteGrown(out.Grown)
-			cli.NoteExceptions(a.UI, out.Exceptions)
-			if out.Unchanged > 0 {
-				a.UI.Note("left out %s that would change nothing", cli.Transactions(out.Unchanged))
-			}
-			err = errors.Join(a.printSubmitted(out.Submitted), a.UI.Printf("%s", cli.CounterLines(out.Counters)))
-		}
-		return errors.Join(err, f.answer(out.Submitted))
+		return a.submitAll(ctx, r, in, file, f)
 	})
+}
+
+// submitAll submits all lines of a file as one batch.
+func (a Commands) submitAll(ctx context.Context, r repo.Door, in io.Reader, file string, f submitFlags) error {
+	done := a.UI.Waiting("waiting for an answer")
+	out, err := r.SubmitLines(ctx, in, f.SubmitRequest)
+	done()
+	if errors.Is(err, context.Canceled) && !out.Batch.IsZero() {
+		return cli.Hinted("the batch is accepted, and this shows what becomes of it: "+f.follow(out.Batch), err)
+	}
+	if err != nil {
+		return fetchFirst(f, cli.InFile(file, err))
+	}
+
+	if a.UI.JSON {
+		return cmp.Or(a.UI.PrintJSON(shape.OfSubmittedLines(out)), f.answer(out.Submitted))
+	}
+	cli.NoteGrown(a.UI, out.Grown)
+	cli.NoteExceptions(a.UI, out.Exceptions)
+	if out.Unchanged > 0 {
+		a.UI.Note("left out %s that would change nothing", cli.Transactions(out.Unchanged))
+	}
+	a.printSubmitted(out.Submitted)
+	a.UI.Printf("%s", cli.CounterLines(out.Counters))
+	return f.answer(out.Submitted)
 }
 
 // follow is the command that says what became of a batch.
@@ -174,11 +194,10 @@ func (a Commands) followSubmission(ctx context.Context, f submitFlags) error {
 			return err
 		}
 		if a.UI.JSON {
-			err = a.UI.PrintJSON(shape.OfSubmitted(out))
-		} else {
-			err = a.printSubmitted(out)
+			return cmp.Or(a.UI.PrintJSON(shape.OfSubmitted(out)), f.answer(out))
 		}
-		return errors.Join(err, f.answer(out))
+		a.printSubmitted(out)
+		return f.answer(out)
 	})
 }
 
@@ -190,11 +209,11 @@ func (f *submitFlags) answer(out repo.Submitted) error {
 	return nil
 }
 
-func (a Commands) printSubmitted(s repo.Submitted) error {
+func (a Commands) printSubmitted(s repo.Submitted) {
 	excluded := s.Exclusions()
 	counts := cli.Transactions(shape.OfSubmitted(s).Applied)
 	if len(excluded) > 0 {
-		counts += ", " + cli.Number(uint64(len(excluded))) + " excluded"
+		counts += ", " + cli.Number(len(excluded)) + " excluded"
 	}
 	var line string
 	switch s.State {
@@ -211,19 +230,17 @@ func (a Commands) printSubmitted(s repo.Submitted) error {
 	default:
 		line = fmt.Sprintf("The block of %s with batch %s was undone", s.Branch, s.Batch)
 	}
-	if err := a.UI.Printf("%s\n", line); err != nil {
-		return err
-	}
+	a.UI.Printf("%s\n", line)
 	if r := s.Receipt; r != nil {
 		a.UI.Detail("receipt %s by %s, on block %s behind %s", r.ID.Short(), ui.Clean(cli.Who(r.Producer)), r.Base.Block.Short(), cli.Count(r.Position, "batch", "batches"))
 		switch applied := cli.Transactions(shape.OfSubmitted(s).Receipt.Applied); {
 		case s.Changed && r.IsTimed():
-			a.UI.Note("at the time of its receipt the outcome was another one: %s applied", applied)
+			a.UI.Note("at the time of its receipt the outcome was different: %s applied", applied)
 		case s.Changed:
-			a.UI.Note("its receipt promised another outcome: %s applied", applied)
+			a.UI.Note("its receipt promised a different outcome: %s applied", applied)
 		case r.IsTimed() && !s.Settled():
-			a.UI.Note("a call asks for the time, so the block may decide otherwise than the receipt: --wait block waits for it")
+			a.UI.Note("a call asks for the time, so the block may differ from the receipt: --wait block waits for it")
 		}
 	}
-	return cli.PrintExclusions(a.UI, excluded, cli.ExclusionRowsMax)
+	cli.PrintExclusions(a.UI, excluded, cli.ExclusionRowsMax)
 }

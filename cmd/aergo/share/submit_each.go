@@ -16,7 +16,8 @@ import (
 	"aergo/repo/shape"
 )
 
-// LineJSON is what became of a line of submit --each. The first line of each batch has what all of them share.
+// LineJSON is what became of a line of submit --each. The first line of each batch has what all of them
+// share.
 type LineJSON struct {
 	shape.Line
 	shape.Shared
@@ -76,6 +77,11 @@ func (a Commands) submitEach(ctx context.Context, r repo.Door, in io.Reader, f s
 		if err := a.printLine(line.number, out, isFirst); err != nil {
 			return err
 		}
+		if isFirst || len(queued) == 0 { // the sender may wait for this answer before it writes more
+			if err := a.UI.Flush(); err != nil {
+				return err
+			}
+		}
 		if out.State == repo.SubmissionRefused || out.Changed || f.strict && len(out.Excluded) > 0 {
 			answer = cli.ErrNo
 		}
@@ -88,7 +94,8 @@ func (a Commands) submitEach(ctx context.Context, r repo.Door, in io.Reader, f s
 
 func atLine(number int, err error) error { return fmt.Errorf("from line %d on: %w", number, err) }
 
-// queueLines hands the lines that are not blank to a client, as far as there are places. The last that it queues has no ticket.
+// queueLines hands the lines that are not blank to a client, as far as there are places. The last that it
+// queues has no ticket.
 func queueLines(ctx context.Context, in io.Reader, client *gather.Client, queued chan<- queuedLine, places chan<- struct{}) {
 	lines := bufio.NewScanner(in)
 	lines.Buffer(make([]byte, 64<<10), repo.MaxSubmissionBytes)
@@ -128,10 +135,11 @@ func (a Commands) printLine(number int, out gather.Outcome, isFirst bool) error 
 	}
 
 	if isFirst {
-		a.NoteGrown(out.Batch.Grown)
+		cli.NoteGrown(a.UI, out.Batch.Grown)
 		cli.NoteExceptions(a.UI, out.Batch.Exceptions)
 	}
-	return a.UI.Printf("Line %d %s\n", number, wordsOf(out))
+	a.UI.Printf("Line %d %s\n", number, wordsOf(out))
+	return a.UI.Failed()
 }
 
 // wordsOf says what has become of a line.
@@ -158,7 +166,7 @@ func wordsOf(out gather.Outcome) string {
 		words += ", and excluded: " + out.Excluded[0].Reason.String()
 	}
 	if out.Changed {
-		words += "; its receipt promised another outcome"
+		words += "; its receipt promised a different outcome"
 	}
 	return words
 }

@@ -2,8 +2,6 @@ package sqlcommand
 
 import (
 	"context"
-	"io"
-	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -46,7 +44,7 @@ prints the address that they connect to, with a password, and runs until Ctrl-C.
 				if req.At != "" || req.DryRun || format != "" || params != nil {
 					return cli.Usagef("a client connects to NAME@REV for a revision", "--serve goes with no other option of aergo sql")
 				}
-				return serve(c.Context(), a, strings.Join(args, ""))
+				return serve(c.Context(), a, cli.Arg(args, 0))
 			}
 			for _, arg := range params {
 				p, err := param.ParseArgument(arg)
@@ -62,7 +60,7 @@ prints the address that they connect to, with a password, and runs until Ctrl-C.
 			if len(args) == 0 && a.UI.InIsTerminal && a.UI.IsTerminal && !a.UI.JSON && format == "" && req.At == "" && !req.DryRun && params == nil {
 				return a.WithRepository(c.Context(), func(r repo.Door) error { return shell(c.Context(), a, r) })
 			}
-			text, err := io.ReadAll(io.LimitReader(a.UI.In, repo.MaxQueryBytes+1))
+			text, err := a.ReadInput("-", repo.MaxQueryBytes)
 			if err != nil {
 				return cli.InFile("-", err)
 			}
@@ -71,8 +69,7 @@ prints the address that they connect to, with a password, and runs until Ctrl-C.
 		},
 	}
 	f := c.Flags()
-	f.StringVar(&req.At, "at", "", "ask as it was at `REV` (default: with what is pending)")
-	_ = c.RegisterFlagCompletionFunc("at", a.Complete(cli.RevisionNames))
+	a.RevisionFlag(c, &req.At, "query the tables as they were at `REV` (default: with what is pending)")
 	f.StringVar(&format, "format", "", "print as `FORMAT`: table, csv or jsonl (default: table)")
 	f.StringArrayVar(&params, "param", nil, "give a parameter a value: `NAME=VALUE` or NAME:=JSON")
 	f.BoolVar(&serves, "serve", false, "serve Postgres clients at the PORT or IP:PORT that follows (default: any port)")

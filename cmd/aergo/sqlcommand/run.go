@@ -1,10 +1,9 @@
-// Package sqlcommand runs SQL on a repository for people and scripts: it prints answers and what has changed, and joins the
-// prompt of package sqlshell to the terminal.
+// Package sqlcommand runs SQL on a repository for people and scripts: it prints answers and what has changed,
+// and joins the prompt of package sqlshell to the terminal.
 package sqlcommand
 
 import (
 	"context"
-	"errors"
 	"fmt"
 
 	"aergo/cmd/aergo/cli"
@@ -22,14 +21,16 @@ func run(ctx context.Context, r repo.Door, to *ui.Streams, format string, req re
 		return cli.Usagef("use table, csv or jsonl", "%v", err)
 	}
 	var leftOut []table.Exceptions
-	defer func() { cli.NoteLeftOut(to, leftOut) }() // behind the results
+	defer func() { cli.NoteLeftOut(to, leftOut) }() // after the results
 	req.LeftOut = true
 	if req.Before == "" && repo.IsQuery(req.SQL) {
 		err := r.Query(ctx, repo.QueryRequest{SQL: req.SQL, At: req.At, Params: req.Params, LeftOut: true}, printer(out, &leftOut))
-		return errors.Join(err, closed(out, err))
+		out.Close()
+		return err
 	}
 	done, err := r.Execute(ctx, req, printer(out, &leftOut))
-	if err = errors.Join(err, closed(out, err)); err != nil {
+	out.Close()
+	if err != nil {
 		return err
 	}
 	if format == "jsonl" || format == "" && to.JSON {
@@ -42,14 +43,7 @@ func run(ctx context.Context, r repo.Door, to *ui.Streams, format string, req re
 	if format == "csv" {
 		return nil // what reads it counts on lines of a table
 	}
-	return tell(to, done, req.DryRun)
-}
-
-// closed ends the results, unless what has failed says enough.
-func closed(out *ui.Results, failed error) error {
-	if err := out.Close(); failed == nil {
-		return err
-	}
+	tell(to, done, req.DryRun)
 	return nil
 }
 
@@ -83,17 +77,16 @@ func (c *cell) IsNull() bool                 { return value.KindOf(*c) == value.
 func (c *cell) AppendText(dst []byte) []byte { return value.AppendPlain(dst, *c) }
 func (c *cell) AppendJSON(dst []byte) []byte { return value.AppendJSON(dst, *c) }
 
-// tell says what has changed, a line for each statement, and how much is pending behind the last.
-func tell(to *ui.Streams, done repo.Executed, dryRun bool) error {
-	for _, g := range done.Grown {
-		to.Note("column %s of %s is of type %s now, not %s", g.Column, g.Table, g.To, g.From)
-	}
+// tell says what has changed, a line for each statement, and how much is pending after the last.
+func tell(to *ui.Streams, done repo.Executed, dryRun bool) {
+	cli.NoteGrown(to, done.Grown)
 	end := ""
 	if !dryRun && done.Branch != "" {
-		end = fmt.Sprintf(" on %s, %s pending", done.Branch, ui.Count(int64(done.Pending)))
+		end = fmt.Sprintf(" on %s, %s pending", done.Branch, cli.Number(done.Pending))
 	}
 	if len(done.Effects) == 0 && done.Transactions > 0 {
-		return to.Printf("Prepared %s%s\n", ui.Plural(int64(done.Transactions), "transaction", ""), end)
+		to.Printf("Prepared %s%s\n", cli.Count(done.Transactions, "transaction", ""), end)
+		return
 	}
 	effects := together(done.Effects)
 	for i, e := range effects {
@@ -104,14 +97,12 @@ func tell(to *ui.Streams, done repo.Executed, dryRun bool) error {
 		if i == len(effects)-1 {
 			line += end
 		}
-		if err := to.Printf("%s\n", line); err != nil {
-			return err
-		}
+		to.Printf("%s\n", line)
 	}
-	return to.Printf("%s", cli.CounterLines(done.Counters))
+	to.Printf("%s", cli.CounterLines(done.Counters))
 }
 
-// together makes one effect of statements behind each other that do the same to a table, as a file of INSERTs does.
+// together makes one effect of consecutive statements that do the same to a table, as a file of INSERTs does.
 func together(all []repo.Effect) []repo.Effect {
 	var out []repo.Effect
 	for _, e := range all {
@@ -127,10 +118,10 @@ func together(all []repo.Effect) []repo.Effect {
 }
 
 func told(e repo.Effect) string {
-	name, rows := ui.Clean(e.Table), ui.Plural(int64(e.Rows), "row", "")
+	name, rows := ui.Clean(e.Table), cli.Count(e.Rows, "row", "")
 	unchanged := ""
 	if e.Unchanged > 0 {
-		unchanged = fmt.Sprintf(" (%s unchanged)", ui.Count(int64(e.Unchanged)))
+		unchanged = fmt.Sprintf(" (%s unchanged)", cli.Number(e.Unchanged))
 	}
 	switch e.Statement {
 	case "INSERT":

@@ -1,8 +1,8 @@
 package sqlcommand
 
 import (
+	"cmp"
 	"context"
-	"errors"
 	"net"
 	"net/netip"
 	"path/filepath"
@@ -31,12 +31,10 @@ func serve(ctx context.Context, a *cli.App, typed string) error {
 	if err != nil {
 		return err
 	}
-	user, done, err := a.User()
+	user, err := a.SilentUser() // connections do not share the terminal
 	if err != nil {
 		return err
 	}
-	done()
-	user.Waiting, user.Progress, user.Note, user.Detail = nil, nil, nil, nil // connections do not share the terminal
 
 	files, err := a.RepositoryFiles(path)
 	if err != nil {
@@ -74,7 +72,7 @@ func loopback(typed string) (netip.AddrPort, error) {
 		return at, cli.Usagef("aergo sql --serve 5432", "%.40q is neither PORT nor IP:PORT", typed)
 	}
 	if !at.Addr().Unmap().IsLoopback() {
-		return at, cli.Usagef("aergo daemon --postgres "+typed+" --public serves others", "--serve is for this machine alone, and %s is no loopback address", at.Addr())
+		return at, cli.Usagef("aergo daemon --postgres "+typed+" --public serves others", "--serve is for this machine alone, and %s is not a loopback address", at.Addr())
 	}
 	return at, nil
 }
@@ -91,12 +89,7 @@ func listen(ctx context.Context, a *cli.App, own postgres.Own, at netip.AddrPort
 		return err
 	}
 
-	if a.UI.JSON {
-		err = a.UI.PrintJSON(ServeJSON{URL: address, Repository: folder})
-	} else {
-		err = a.UI.Printf("%s\n", address)
-	}
-	if err = errors.Join(err, a.UI.Flush()); err != nil {
+	if err := cmp.Or(a.UI.Result(ServeJSON{URL: address, Repository: folder}, "%s\n", address), a.UI.Flush()); err != nil {
 		return err
 	}
 	a.UI.Note("changes become pending, and aergo commit signs them; Ctrl-C ends this")

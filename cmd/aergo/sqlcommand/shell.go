@@ -2,6 +2,7 @@ package sqlcommand
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -28,7 +29,8 @@ func shell(ctx context.Context, a *cli.App, r repo.Door) error {
 	o := sqlshell.Options{
 		In: at.In, Out: flushed{&at}, HistoryFile: historyFile(a.Env),
 		Run: func(ctx context.Context, out io.Writer, s sqlshell.Statement) error {
-			err := run(ctx, r, onto(&at, out), "", repo.ExecuteRequest{SQL: s.SQL, Before: s.Before, DryRun: s.Open})
+			to := onto(&at, out)
+			err := cmp.Or(run(ctx, r, to, "", repo.ExecuteRequest{SQL: s.SQL, Before: s.Before, DryRun: s.Open}), to.Failed())
 			if err == nil && a.After != nil && !s.Open && !repo.IsQuery(s.SQL) {
 				a.After(ctx, r)
 			}
@@ -67,7 +69,7 @@ func (f flushed) Write(b []byte) (int, error) {
 	return n, errors.Join(err, f.to.Flush())
 }
 
-// returning writes lines to a terminal in raw mode, which does not begin them at its left by itself.
+// returning writes lines to a terminal in raw mode, where a line feed does not return the cursor.
 type returning struct{ to io.Writer }
 
 func (r returning) Write(b []byte) (int, error) {
@@ -108,8 +110,8 @@ func tables(ctx context.Context, r repo.Door) ([]sqlshell.Table, error) {
 	return out, err
 }
 
-// historyFile returns where the statements of a user are kept: in the folder for what programs remember. It is empty if
-// there is no such folder.
+// historyFile returns where the statements of a user are kept: in the folder for what programs remember. It
+// is empty if there is no such folder.
 func historyFile(env cli.Environment) string {
 	const name = "sql-history"
 	if state := env.Getenv("XDG_STATE_HOME"); filepath.IsAbs(state) {

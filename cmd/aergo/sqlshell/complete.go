@@ -19,8 +19,8 @@ func isNamePart(c byte) bool {
 	return c == '_' || c == '"' || c >= '0' && c <= '9' || c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z' || c >= 0x80
 }
 
-// complete completes the word before the cursor when Tab is pressed. If there are several ways it goes as far as they
-// agree, and shows them.
+// complete completes the word before the cursor when Tab is pressed. If there are several ways it goes as far
+// as they agree, and shows them.
 func (s *shell) complete(line string, pos int, key rune) (string, int, bool) {
 	if key != '\t' {
 		return "", 0, false

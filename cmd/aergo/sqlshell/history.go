@@ -9,8 +9,8 @@ import (
 // maxHistory bounds the statements that are kept.
 const maxHistory = 1000
 
-// history is a term.History of whole statements, in a file with one on each line. That it cannot be written is no reason
-// to fail.
+// history is a term.History of whole statements, in a file with one on each line. Failures to write the file
+// are ignored.
 type history struct {
 	file    string
 	entries []string // the latest last
@@ -37,7 +37,8 @@ func readHistory(file string) *history {
 	return h
 }
 
-// remember adds a statement. One with several lines does not come back: a line can hold it no more.
+// remember adds a statement. One with a line feed inside a text is not kept, since the file has one on each
+// line.
 func (h *history) remember(statement string) {
 	if statement == "" || strings.Contains(statement, "\n") || len(h.entries) > 0 && h.entries[len(h.entries)-1] == statement {
 		return
@@ -54,7 +55,7 @@ func (h *history) remember(statement string) {
 	_ = f.Close()
 }
 
-// Add implements term.History, for which lines count. Here statements do.
+// Add implements term.History. It ignores lines, since remember adds whole statements.
 func (h *history) Add(string) {}
 
 // Len implements term.History.

@@ -8,7 +8,7 @@ import (
 
 const ctrlC = 3
 
-// eraseLine is what stands for Ctrl-C in a line: to its end, all of it away, enter.
+// eraseLine are the keys that replace Ctrl-C: go to the end of the line, erase it, enter.
 const eraseLine = "\x05\x15\r"
 
 // keys reads what is typed, while a statement runs as well. It is an io.Reader for one goroutine.
@@ -43,7 +43,7 @@ func newKeys(ctx context.Context, in io.Reader) *keys {
 	return k
 }
 
-// Read implements io.Reader. Of Ctrl-C it makes keys that end the line; see tookInterrupt.
+// Read implements io.Reader. It turns Ctrl-C into keys that clear and end the line; see tookInterrupt.
 func (k *keys) Read(p []byte) (int, error) {
 	if len(k.rest) == 0 {
 		select {

@@ -1,9 +1,9 @@
-// Package sqlshell is a prompt for SQL on a terminal: with line editing, a history that outlives it, and completion of
-// keywords, tables and columns.
+// Package sqlshell is a prompt for SQL on a terminal: with line editing, a history that outlives it, and
+// completion of keywords, tables and columns.
 //
-// It knows no repository and no SQL beyond where a statement ends: the caller supplies what runs the statements.
-// Its terminal is in raw mode, which the caller sees to; so it reads Ctrl-C itself, and ends the statement that
-// runs.
+// It knows no repository and no SQL beyond where a statement ends: the caller supplies what runs the
+// statements. The caller puts the terminal into raw mode, so the shell reads Ctrl-C itself, and cancels the
+// running statement.
 package sqlshell
 
 import (
@@ -35,7 +35,8 @@ type Options struct {
 // Statement is what Run runs.
 type Statement struct {
 	SQL string
-	// Before is the open transaction so far: a script that begins with BEGIN. What it answers is known already.
+	// Before is the open transaction so far: a script that begins with BEGIN. What it answers is known
+	// already.
 	Before string
 	// Open says that the transaction goes on behind the statement: nothing is to be kept yet.
 	Open bool
@@ -68,7 +69,8 @@ type shell struct {
 	open    []string // statements of the open transaction, from BEGIN on
 }
 
-// Run reads and runs statements until somebody leaves. It returns nil then, and an error if the terminal has gone.
+// Run reads and runs statements until somebody leaves. It returns nil then, and an error if the terminal has
+// gone.
 func Run(ctx context.Context, o Options) error {
 	s := &shell{Options: o, ctx: ctx, keys: newKeys(ctx, o.In), history: readHistory(o.HistoryFile)}
 	s.term = term.NewTerminal(struct {

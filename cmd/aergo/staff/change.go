@@ -71,7 +71,7 @@ their Account page. A repository that knows the key under the same name knows th
 			return a.do(c.Context(), req)
 		},
 	}
-	c.Flags().StringVar(&req.Label, "label", "", "`TEXT` that tells which machine it is")
+	c.Flags().StringVar(&req.Label, "label", "", "`TEXT` that says which machine it is")
 	c.Flags().BoolVar(&remove, "remove", false, "revoke the key")
 	return c
 }
@@ -79,7 +79,7 @@ their Account page. A repository that knows the key under the same name knows th
 func (a *commands) token() *cobra.Command {
 	req := people.Request{Verb: people.AddToken}
 	c := &cobra.Command{
-		Use: "token NAME", Short: "Make a token for a person or a program, or end one",
+		Use: "token NAME", Short: "Make a token for a person or a program, or revoke one",
 		Long: `Make a token that stands for a person or a program: in requests to the gateway, as the password
 for Postgres, and for clone and push over HTTPS. It is printed once; the host keeps its hash.
 People can do it themselves, on their Account page.`,
@@ -92,9 +92,9 @@ People can do it themselves, on their Account page.`,
 			return a.do(c.Context(), req)
 		},
 	}
-	c.Flags().StringVar(&req.Label, "label", "", "`TEXT` that tells what it is for")
-	c.Flags().IntVar(&req.Days, "days", 0, "it ends after `N` days (default: never)")
-	c.Flags().StringVar(&req.Token, "remove", "", "end the token with `ID`, as aergo people show lists it")
+	c.Flags().StringVar(&req.Label, "label", "", "`TEXT` that says what it is for")
+	c.Flags().IntVar(&req.Days, "days", 0, "it expires after `N` days (default: never)")
+	c.Flags().StringVar(&req.Token, "remove", "", "revoke the token with `ID`, as aergo people show lists it")
 	c.MarkFlagsMutuallyExclusive("days", "remove")
 	return c
 }
@@ -135,20 +135,19 @@ func (a *commands) putOut(ctx context.Context, req people.Request) error {
 		return err
 	}
 	if !a.UI.JSON {
-		if err := a.UI.Printf("%s\n", done.Words()); err != nil {
-			return err
-		}
+		a.UI.Printf("%s\n", done.Words())
 		_ = a.UI.Flush() // what has happened is seen while the rest is awaited
 	}
 
 	report, err := follow.Await(ctx, book, done.N)
 	switch {
 	case err != nil:
-		return cli.Hinted(done.Person+" is out all the same; aergo people tells whether the repositories have followed", err)
+		return cli.Hinted(done.Person+" is revoked regardless; aergo people tells whether the repositories have followed", err)
 	case a.UI.JSON:
 		return a.UI.PrintJSON(RevokedJSON{done, report})
 	case report.Followed >= done.N && len(report.Troubles) == 0:
-		return a.UI.Printf("The Directories of all repositories have followed\n")
+		a.UI.Printf("The Directories of all repositories have followed\n")
+		return nil
 	}
 	a.noteLedgers(report, done.N)
 	return nil
@@ -181,10 +180,7 @@ it. Paste that into the Account page of a host where you are NAME. It has no sec
 				a.UI.Note("this is the key of your identity %s: it will count as %s, and log shows its commits as by %[1]s", user.Identity, args[0])
 			}
 			proof := people.Prove(args[0], private)
-			if a.UI.JSON {
-				return a.UI.PrintJSON(ProofJSON{args[0], proof})
-			}
-			return a.UI.Printf("%s\n", proof)
+			return a.UI.Result(ProofJSON{args[0], proof}, "%s\n", proof)
 		},
 	}
 }

@@ -16,7 +16,8 @@ import (
 	"aergo/net/people"
 )
 
-// RootFinder returns the absolute path of a daemon's root by the options --config and --root, which may be empty.
+// RootFinder returns the absolute path of a daemon's root by the options --config and --root, which may be
+// empty.
 type RootFinder func(config, root string) (string, error)
 
 // commands are those below aergo people, for one process.
@@ -60,12 +61,9 @@ itself. All people are in @everyone; those in @aergo-admins can do the same as h
 		a.plain(people.Leave, "leave NAME TEAM...", "Take a person out of teams", 2, people.MaxTeams+1),
 		a.plain(people.Invite, "invite NAME", "Let the next new account that signs in under this name be this person", 1, 1),
 		a.plain(people.SignOut, "sign-out NAME", "End all sessions of a person", 1, 1),
-		a.plain(people.Restore, "restore NAME", "Let somebody in again who was revoked, with a new key and no teams", 1, 1),
+		a.plain(people.Restore, "restore NAME", "Restore the access of a revoked person, with a new key and no teams", 1, 1),
 	}
-	for _, each := range append(onHost, c) {
-		each.Flags().StringVar(&a.root, "root", "", "the daemon's root is `DIR`")
-		each.Flags().StringVar(&a.config, "config", "", "read the daemon's settings in `FILE`")
-	}
+	cli.HostFlags(&a.config, &a.root, append(onHost, c)...)
 	c.AddCommand(append(onHost, a.prove())...)
 	return c
 }
@@ -82,8 +80,8 @@ func Open(a *cli.App, root string) (book *people.Book, by string, err error) {
 	return people.Open(root, people.Options{Own: own, Clock: a.Env.Clock}), "operator:" + user.Identity, nil
 }
 
-// open is Open for the root that the options mean. One that is not named has to be known for one: whoever is in another
-// folder by mistake must not be told that somebody is added there.
+// open is Open for the root that the options mean. The working folder counts as the root only if a daemon has
+// served it: a user who is in the wrong folder must not add people there.
 func (a *commands) open() (book *people.Book, by string, err error) {
 	root, err := a.findRoot(a.config, a.root)
 	if err != nil {
@@ -119,9 +117,11 @@ func (a *commands) do(ctx context.Context, req people.Request) error {
 		return a.UI.PrintJSON(done)
 	case done.Secret != "":
 		a.UI.Note("%s; it is shown once", done.Words())
-		return a.UI.Printf("%s\n", done.Secret)
+		a.UI.Printf("%s\n", done.Secret)
+		return nil
 	case done.Own:
 		a.UI.Note("%s is one of your own identities: the daemon signs with that key", done.Person)
 	}
-	return a.UI.Printf("%s\n", done.Words())
+	a.UI.Printf("%s\n", done.Words())
+	return nil
 }

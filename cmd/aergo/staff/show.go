@@ -31,15 +31,9 @@ func (a *commands) list() error {
 
 	t := a.UI.Table(ui.Column{Title: "NAME"}, ui.Column{Title: "STATE"}, ui.Column{Title: "TEAMS"})
 	for _, p := range roll.People {
-		if !a.UI.JSON {
-			t.Row(p.Name, p.JSON().State, marked(p.Teams()))
-		} else if err := a.UI.PrintJSON(p.JSON()); err != nil {
-			return err
-		}
+		t.Item(p.JSON(), p.Name, p.JSON().State, marked(p.Teams()))
 	}
-	if err := t.Close(); err != nil {
-		return err
-	}
+	t.Close()
 
 	report, err := follow.ReadReport(book)
 	a.noteLedgers(report, roll.Last)
@@ -72,13 +66,10 @@ func (a *commands) teams() error {
 
 	t := a.UI.Table(ui.Column{Title: "TEAM"}, ui.Column{Title: "MEMBERS"})
 	for _, team := range roll.TeamsJSON() {
-		if !a.UI.JSON {
-			t.Row("@"+team.Name, strings.Join(team.Members, " "))
-		} else if err := a.UI.PrintJSON(team); err != nil {
-			return err
-		}
+		t.Item(team, "@"+team.Name, strings.Join(team.Members, " "))
 	}
-	return t.Close()
+	t.Close()
+	return nil
 }
 
 func (a *commands) show(name string) error {
@@ -122,7 +113,8 @@ func (a *commands) show(name string) error {
 			row("token", token.ID, "until", cli.When(token.Until), token.Label)
 		}
 	}
-	return t.Close()
+	t.Close()
+	return nil
 }
 
 func (a *commands) log(names []string) error {
@@ -133,17 +125,14 @@ func (a *commands) log(names []string) error {
 
 	t := a.UI.Table(ui.Column{Title: "N"}, ui.Column{Title: "TIME"}, ui.Column{Title: "BY"}, ui.Column{Title: "WHAT"})
 	err = book.History(0, func(e people.Entry) error {
-		switch {
-		case len(names) > 0 && !strings.EqualFold(names[0], e.Person):
-		case a.UI.JSON:
-			return a.UI.PrintJSON(e)
-		default:
-			t.Row(strconv.FormatUint(e.N, 10), cli.When(e.Time), ui.Clean(e.By), ui.Clean(e.Words()))
+		if len(names) == 0 || strings.EqualFold(names[0], e.Person) {
+			t.Item(e, strconv.FormatUint(e.N, 10), cli.When(e.Time), e.By, e.Words())
 		}
-		return nil
+		return a.UI.Failed()
 	})
 	if err != nil {
 		return err
 	}
-	return t.Close()
+	t.Close()
+	return nil
 }

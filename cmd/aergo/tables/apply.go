@@ -7,6 +7,7 @@ import (
 
 	"aergo/cmd/aergo/cli"
 	"aergo/repo"
+	"aergo/repo/shape"
 )
 
 func (a Commands) Apply() *cobra.Command {
@@ -44,14 +45,15 @@ func (a Commands) apply(ctx context.Context, file string) error {
 			return cli.InFile(file, err)
 		}
 		if a.UI.JSON {
-			return a.UI.PrintJSON(cli.PreparedShape(p))
+			return a.UI.PrintJSON(shape.OfPrepared(p))
 		}
-		a.NoteGrown(p.Grown)
+		cli.NoteGrown(a.UI, p.Grown)
 		cli.NoteExceptions(a.UI, p.Exceptions)
 		unchanged := ""
 		if p.Unchanged > 0 {
 			unchanged = ", " + cli.Number(p.Unchanged) + " would change nothing"
 		}
-		return a.UI.Printf("Added %s to %s%s; %s pending\n%s", cli.Transactions(p.Transactions), p.Branch, unchanged, cli.Number(p.Pending), cli.CounterLines(p.Counters))
+		a.UI.Printf("Added %s to %s%s; %s pending\n%s", cli.Transactions(p.Transactions), p.Branch, unchanged, cli.Number(p.Pending), cli.CounterLines(p.Counters))
+		return nil
 	})
 }

@@ -1,6 +1,7 @@
 package tables
 
 import (
+	"cmp"
 	"context"
 	"io"
 	"os"
@@ -11,14 +12,14 @@ import (
 	"aergo/repo/worktree"
 )
 
-// exported remembers from which block a file was written, so that an import of it takes back nothing that others do
-// until then. It is no failure if this user may not write there.
+// exported remembers the block from which a file was written, so that importing it later does not undo what
+// others have changed meanwhile. It is no failure if this user may not write there.
 func (a Commands) exported(ctx context.Context, r repo.Door, path string, o exportOptions) {
 	st, err := r.Status(ctx)
 	if err != nil || o.at == "" && st.Pending > 0 {
 		return
 	}
-	b, err := r.Resolve(ctx, cli.NonEmpty(o.at, "HEAD"))
+	b, err := r.Resolve(ctx, cmp.Or(o.at, "HEAD"))
 	if err == nil {
 		err = a.withFiles(r, func(t *worktree.Tree) error { return t.Exported(path, o.table, b.ID.String()) })
 	}
@@ -27,8 +28,8 @@ func (a Commands) exported(ctx context.Context, r repo.Door, path string, o expo
 	}
 }
 
-// importSince imports what a file has other than the revision that it was written from, and says whether that is
-// known.
+// importSince imports the differences between a file and the revision that it was written from, and says
+// whether that revision is known.
 func (a Commands) importSince(ctx context.Context, r repo.Door, in io.Reader, o importOptions) (done repo.Imported, known bool, err error) {
 	file := o.files[0]
 	path, err := a.Path(file)
@@ -39,7 +40,7 @@ func (a Commands) importSince(ctx context.Context, r repo.Door, in io.Reader, o 
 		return done, false, err
 	}
 	err = a.withFiles(r, func(t *worktree.Tree) error {
-		base := cli.NonEmpty(o.base, t.BaseOf(path, o.Table))
+		base := cmp.Or(o.base, t.BaseOf(path, o.Table))
 		if known = base != ""; !known {
 			return nil
 		}

@@ -22,8 +22,7 @@ func (a Commands) Blame() *cobra.Command {
 		ValidArgsFunction: a.CompleteRow(0, ""),
 		RunE:              func(c *cobra.Command, args []string) error { return a.blame(c.Context(), args[0], args[1], at) },
 	}
-	c.Flags().StringVar(&at, "at", "", "as it was at `REV` (default: the head)")
-	_ = c.RegisterFlagCompletionFunc("at", a.Complete(cli.RevisionNames))
+	a.RevisionFlag(c, &at, "as it was at `REV` (default: the head)")
 	return c
 }
 
@@ -39,18 +38,13 @@ func (a Commands) blame(ctx context.Context, tableName, key, at string) error {
 		t := a.UI.Table(ui.Column{Title: "FIELD"}, ui.Column{Title: "VALUE"}, ui.Column{Title: "BLOCK"},
 			ui.Column{Title: "TIME"}, ui.Column{Title: "AUTHOR"}, ui.Column{Title: "MESSAGE"})
 		for _, b := range list {
-			if a.UI.JSON {
-				if err := a.UI.PrintJSON(shape.OfBlamed(b)); err != nil {
-					return err
-				}
-				continue
-			}
 			author := b.Author.Name
 			if b.SignedByHost {
 				author += " (signed by the host)"
 			}
-			t.Row(b.Field, cli.Plain(b.Value), b.Block.Short(), cli.When(b.Time), author, cli.FirstLine(b.Note))
+			t.Item(shape.OfBlamed(b), b.Field, cli.Plain(b.Value), b.Block.Short(), cli.When(b.Time), author, cli.FirstLine(b.Note))
 		}
-		return t.Close()
+		t.Close()
+		return nil
 	})
 }

@@ -11,7 +11,8 @@ import (
 	"aergo/repo"
 )
 
-// columnPrefix begins the fields of a schema that describe a column: [type, position, what else there is to say].
+// columnPrefix begins the fields of a schema that describe a column: [type, position, what else there is to
+// say].
 const columnPrefix = "col."
 
 // column is what a schema says about a column.
@@ -24,16 +25,11 @@ type column struct {
 }
 
 // printColumns tells in words how the columns of a table have changed.
-func (a Commands) printColumns(d repo.Difference) error {
-	if err := a.UI.Printf("%s\n", a.UI.Strong("~ "+ui.Clean(d.Table)+": columns")); err != nil {
-		return err
-	}
+func (a Commands) printColumns(d repo.Difference) {
+	a.UI.Printf("%s\n", a.UI.Strong("~ "+ui.Clean(d.Table)+": columns"))
 	for _, f := range d.Fields {
-		if err := a.UI.Printf("    %s\n", ui.Clean(columnWords(f))); err != nil {
-			return err
-		}
+		a.UI.Printf("    %s\n", ui.Clean(columnWords(f)))
 	}
-	return nil
 }
 
 // columnWords says what has become of a column, or of another field of a schema.

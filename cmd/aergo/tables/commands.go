@@ -1,5 +1,5 @@
-// Package tables has the commands that read and change rows, tables and the files that show them: get, put, import,
-// export, schema, diff, blame, add.
+// Package tables has the commands that read and change rows, tables and the files that show them: get, put,
+// import, export, schema, diff, blame, add.
 //
 // It refuses to make blocks: what it changes is pending.
 package tables

@@ -1,6 +1,7 @@
 package tables
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -46,7 +47,7 @@ func (a Commands) updateDatabase(ctx context.Context, r repo.Door, db formats.Da
 	var counts []uint64
 	for i, done := range all {
 		counts = append(counts, done.Rows)
-		name := cli.NonEmpty(o.sheet, names[i])
+		name := cmp.Or(o.sheet, names[i])
 		if !done.Created {
 			a.UI.Note("table %s: %s added, %s changed, %s removed", name, cli.Count(done.Added, "row", ""), cli.Number(done.Changed), cli.Number(done.Removed))
 		}
@@ -57,7 +58,7 @@ func (a Commands) updateDatabase(ctx context.Context, r repo.Door, db formats.Da
 	return counts, nil
 }
 
-// throughScratch has fn make a file, and copies it into a pipe or a device.
+// throughScratch lets fn make a temporary file, and copies it into a pipe or a device.
 func throughScratch(path string, fn func(scratch string) error) error {
 	folder, err := os.MkdirTemp("", "aergo-")
 	if err != nil {
@@ -82,7 +83,7 @@ func throughScratch(path string, fn func(scratch string) error) error {
 // committed opens a file that is imported. Of a database that is in use, or whose program has crashed, it
 // opens a copy of what is committed.
 func (a Commands) committed(ctx context.Context, name, formatName string) (io.ReadCloser, error) {
-	db := formats.DatabaseNamed(cli.NonEmpty(formatName, "sqlite")) // a database may have any name
+	db := formats.DatabaseNamed(cmp.Or(formatName, "sqlite")) // a database may have any name
 	if db == nil || name == "-" {
 		return a.Input(name)
 	}

@@ -1,6 +1,7 @@
 package tables
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"maps"
@@ -36,10 +37,10 @@ differences, however large the tables.`,
   aergo diff v1 v2 --stat`,
 		Args:              cli.Wants(0, 3),
 		ValidArgsFunction: a.Complete(cli.RevisionNames, cli.RevisionNames, cli.TableNames),
-		RunE: func(c *cobra.Command, args []string) error {
+		RunE: a.InRepository(func(ctx context.Context, r repo.Door, args []string) error {
 			o.args = args
-			return a.diff(c.Context(), o)
-		},
+			return a.diff(ctx, r, o)
+		}),
 	}
 	f := c.Flags()
 	f.StringVarP(&o.table, "table", "t", "", "only rows of `TABLE`")
@@ -48,38 +49,36 @@ differences, however large the tables.`,
 	return c
 }
 
-func (a Commands) diff(ctx context.Context, o diffOptions) error {
-	return a.WithRepository(ctx, func(r repo.Door) error {
-		var err error
-		if o.args, err = a.WithTables(ctx, r, o.args); err != nil {
+func (a Commands) diff(ctx context.Context, r repo.Door, o diffOptions) error {
+	var err error
+	if o.args, err = a.WithTables(ctx, r, o.args); err != nil {
+		return err
+	}
+	from, to, err := o.states(ctx, r)
+	if err != nil {
+		return err
+	}
+	differ := false
+	err = a.Paged(ctx, func() error {
+		if o.stat {
+			differ, err = a.DiffStat(ctx, r, from, to, o.table)
 			return err
 		}
-		from, to, err := o.states(ctx, r)
-		if err != nil {
+		err := r.Diff(ctx, from, to, o.table, repo.WholeDifferences(ctx, r, func(d repo.Difference) error {
+			differ = true
+			return a.PrintDifference(d)
+		}))
+		if err != nil || from+to != "" {
 			return err
 		}
-		differ := false
-		err = a.Paged(ctx, func() error {
-			if o.stat {
-				differ, err = a.DiffStat(ctx, r, from, to, o.table)
-				return err
-			}
-			err := r.Diff(ctx, from, to, o.table, repo.WholeDifferences(ctx, r, func(d repo.Difference) error {
-				differ = true
-				return a.PrintDifference(d)
-			}))
-			if err != nil || from+to != "" {
-				return err
-			}
-			edited, err := a.diffFiles(ctx, r, o.table)
-			differ = differ || edited
-			return err
-		})
-		if err == nil && differ && o.exitCode {
-			return cli.ErrNo
-		}
+		edited, err := a.diffFiles(ctx, r, o.table)
+		differ = differ || edited
 		return err
 	})
+	if err == nil && differ && o.exitCode {
+		return cli.ErrNo
+	}
+	return err
 }
 
 // states tells revisions from a table: the last argument is a table if there are three, or
@@ -88,7 +87,7 @@ func (o *diffOptions) states(ctx context.Context, r repo.Door) (from, to string,
 	revs := o.args
 	if len(revs) > 0 {
 		if from, to, found := strings.Cut(revs[0], ".."); found { // A..B as in log
-			revs = append([]string{cli.NonEmpty(from, "HEAD"), cli.NonEmpty(to, "HEAD")}, revs[1:]...)
+			revs = append([]string{cmp.Or(from, "HEAD"), cmp.Or(to, "HEAD")}, revs[1:]...)
 		}
 	}
 	if n := len(revs); n > 0 && o.table == "" {
@@ -113,7 +112,7 @@ func (o *diffOptions) states(ctx context.Context, r repo.Door) (from, to string,
 	}
 	if o.table != "" {
 		errFrom := tableMustExist(ctx, r, o.table, to)
-		if errFrom != nil && tableMustExist(ctx, r, o.table, cli.NonEmpty(from, "HEAD")) != nil {
+		if errFrom != nil && tableMustExist(ctx, r, o.table, cmp.Or(from, "HEAD")) != nil {
 			return "", "", errFrom
 		}
 	}
@@ -125,7 +124,8 @@ func isTable(ctx context.Context, r repo.Door, name string) bool {
 	return tableMustExist(ctx, r, name, "") == nil || tableMustExist(ctx, r, name, "HEAD") == nil
 }
 
-// PrintDifferencesOf returns a function that prints differences of the row with a key alone, of all rows if that is empty.
+// PrintDifferencesOf returns a function that prints differences of the row with a key alone, of all rows if
+// that is empty.
 func (a Commands) PrintDifferencesOf(row string) func(repo.Difference) error {
 	if comps, err := format.ParseKey(row, nil); err == nil && row != "" {
 		row = format.FormatKey(comps)
@@ -138,12 +138,14 @@ func (a Commands) PrintDifferencesOf(row string) func(repo.Difference) error {
 	}
 }
 
+// PrintDifference prints a changed row or schema. It fails if the output can no longer be written.
 func (a Commands) PrintDifference(d repo.Difference) error {
 	if a.UI.JSON {
 		return a.UI.PrintJSON(shape.OfDifference(d))
 	}
 	if d.Schema {
-		return a.printColumns(d)
+		a.printColumns(d)
+		return a.UI.Failed()
 	}
 	row := ui.RowDiff{Table: d.Table, Key: format.FormatKey(d.Key), Kind: ui.ChangeKind(d.Kind)}
 	for _, f := range d.Fields {
@@ -157,7 +159,8 @@ func (a Commands) PrintDifference(d repo.Difference) error {
 		}
 		row.Fields = append(row.Fields, out)
 	}
-	return a.UI.PrintRowDiff(row)
+	a.UI.PrintRowDiff(row)
+	return a.UI.Failed()
 }
 
 // CountChanges counts the rows that differ between two revisions, by table.
@@ -187,19 +190,21 @@ func CountChanges(ctx context.Context, r repo.Door, from, to, tableName string) 
 	return out, err
 }
 
-// RowsChanged says how many rows of a table are new, other and gone.
+// RowsChanged says how many rows of a table were added, changed and removed.
 func RowsChanged(c shape.DiffStat) string {
+	return cmp.Or(changeWords(c.Added, c.Changed, c.Removed, cli.Number), "other columns")
+}
+
+// changeWords lists those of three counts that are not 0, each as count writes it.
+func changeWords(added, changed, removed uint64, count func(uint64) string) string {
 	var parts []string
 	for _, p := range []struct {
 		n    uint64
 		what string
-	}{{c.Added, "added"}, {c.Changed, "changed"}, {c.Removed, "removed"}} {
+	}{{added, "added"}, {changed, "changed"}, {removed, "removed"}} {
 		if p.n > 0 {
-			parts = append(parts, cli.Number(p.n)+" "+p.what)
+			parts = append(parts, count(p.n)+" "+p.what)
 		}
-	}
-	if len(parts) == 0 {
-		return "other columns"
 	}
 	return strings.Join(parts, ", ")
 }
@@ -213,13 +218,8 @@ func (a Commands) DiffStat(ctx context.Context, r repo.Door, from, to, tableName
 	right := func(title string) ui.Column { return ui.Column{Title: title, Right: true} }
 	t := a.UI.Table(ui.Column{Title: "TABLE"}, right("ADDED"), right("REMOVED"), right("CHANGED"))
 	for _, c := range counts {
-		if a.UI.JSON {
-			if err := a.UI.PrintJSON(c); err != nil {
-				return false, err
-			}
-			continue
-		}
-		t.Row(c.Table, cli.Number(c.Added), cli.Number(c.Removed), cli.Number(c.Changed))
+		t.Item(c, c.Table, cli.Number(c.Added), cli.Number(c.Removed), cli.Number(c.Changed))
 	}
-	return len(counts) > 0, t.Close()
+	t.Close()
+	return len(counts) > 0, nil
 }

@@ -26,7 +26,7 @@ func filesAt(ctx context.Context, t *worktree.Tree, at string) ([]string, error)
 // newNamed is how many new files are named.
 const newNamed = 10
 
-// PrintNew names the files of this folder that could become working files, for whoever has just made a repository beside them.
+// PrintNew names the files of this folder that could become working files. It is meant for a new repository.
 func (a Commands) PrintNew(ctx context.Context, r repo.Door) error {
 	here, err := a.Path(".")
 	if err != nil {
@@ -43,16 +43,13 @@ func (a Commands) PrintNew(ctx context.Context, r repo.Door) error {
 	if err != nil {
 		return err
 	}
-	if err := a.UI.Printf("Files that are not added yet: aergo add .\n"); err != nil {
-		return err
-	}
+	a.UI.Printf("Files that are not added yet: aergo add .\n")
 	for i, name := range names {
 		if i == newNamed {
-			return a.UI.Printf("  and %s more\n", cli.Number(uint64(len(names)-i)))
+			a.UI.Printf("  and %s more\n", cli.Number(len(names)-i))
+			return nil
 		}
-		if err := a.UI.Printf("  %s\n", ui.Clean(name)); err != nil {
-			return err
-		}
+		a.UI.Printf("  %s\n", ui.Clean(name))
 	}
 	return nil
 }
@@ -73,7 +70,7 @@ func (a Commands) TableOf(ctx context.Context, r repo.Door, typed string) (name 
 	return cmp.Or(name, typed), err
 }
 
-// WithTables returns arguments behind revisions with the table in place of the working file that shows it.
+// WithTables replaces the first argument that is not a revision by its table, if it names a working file.
 func (a Commands) WithTables(ctx context.Context, r repo.Door, args []string) ([]string, error) {
 	for i, arg := range args {
 		if strings.Contains(arg, "..") {
@@ -96,7 +93,8 @@ type Edits struct {
 	Anew  bool // a file is written anew though nothing of it is pending: it is not there, or had edits in dispute
 }
 
-// TakeToDrop makes what was edited in the working files of a table pending, to be dropped; of all tables if the name is empty.
+// TakeToDrop makes what was edited in the working files of a table pending, to be dropped; of all tables if
+// the name is empty.
 func (a Commands) TakeToDrop(ctx context.Context, r repo.Door, tableName string) (found Edits, err error) {
 	err = a.withFiles(r, func(t *worktree.Tree) error {
 		edited, err := t.Status(ctx)
@@ -116,7 +114,7 @@ func (a Commands) TakeToDrop(ctx context.Context, r repo.Door, tableName string)
 		taken, err := t.Take(ctx, names, worktree.Request{AsIs: true, Drops: true})
 		for i := range taken {
 			if n := taken[i].Dropped; n > 0 { // an undo would take back what others have changed
-				a.UI.Note("%s gets the table's value where both had changed it, in %s; aergo undo does not bring that edit back", taken[i].Path, cli.Count(uint64(n), "place", ""))
+				a.UI.Note("%s gets the table's value where both had changed it, in %s; aergo undo does not bring that edit back", taken[i].Path, cli.Count(n, "place", ""))
 			}
 			if taken[i].FormDropped {
 				a.UI.Note("%s gets the shared form again; aergo undo does not bring its own back", taken[i].Path)

@@ -21,11 +21,12 @@ import (
 type exportOptions struct {
 	table, at, format, output, sheet string
 	null                             *string
-	// stated takes the columns that the schema states for all there are. If a row has others, the export fails with
-	// format.ErrNoColumn.
+	// stated takes the columns that the schema states for all there are. If a row has others, the export
+	// fails with format.ErrNoColumn.
 	stated bool
 }
 
+// ExportedJSON is a table that was written to a file.
 type ExportedJSON struct {
 	Table  string `json:"table"`
 	File   string `json:"file"`
@@ -63,7 +64,7 @@ has it open.`,
 			return a.export(c.Context(), o)
 		},
 	}
-	a.atFlag(c, &o.at)
+	a.RevisionFlag(c, &o.at, cli.AtUsage)
 	f := c.Flags()
 	f.StringVar(&o.format, "format", "", "write as `FORMAT`: "+formatNames()+" (default: what the file's name says, else csv)")
 	f.StringVarP(&o.output, "output", "o", "", "write to `FILE`, not to standard output")
@@ -115,10 +116,7 @@ func (a Commands) export(ctx context.Context, o exportOptions) error {
 			return err
 		}
 		a.exported(ctx, r, path, o)
-		if a.UI.JSON {
-			return a.UI.PrintJSON(ExportedJSON{o.table, path, o.format, n})
-		}
-		return a.UI.Printf("Wrote %s of %s to %s\n", cli.Count(n, "row", ""), o.table, o.output)
+		return a.UI.Result(ExportedJSON{o.table, path, o.format, n}, "Wrote %s of %s to %s\n", cli.Count(n, "row", ""), o.table, o.output)
 	})
 }
 

@@ -12,7 +12,7 @@ import (
 func (a Commands) exportSeries(ctx context.Context, names []string, o exportOptions) error {
 	const hint = "aergo export TABLE TABLE -o FILE.sqlite, or one table at a time"
 	if o.output == "" || o.output == "-" {
-		return cli.Usagef(hint, "export: several tables want a file")
+		return cli.Usagef(hint, "export: several tables need an output file")
 	}
 	if o.sheet != "" {
 		return cli.Usagef("leave --sheet out: each table keeps its name", "export: --sheet is for one table")
@@ -23,7 +23,7 @@ func (a Commands) exportSeries(ctx context.Context, names []string, o exportOpti
 	}
 	db := formats.DatabaseNamed(o.format)
 	if db == nil {
-		return cli.Usagef(hint, "export: %s is no database, which several tables want", o.output)
+		return cli.Usagef(hint, "export: %s is not a database, so it cannot hold several tables", o.output)
 	}
 	path, err := a.Path(o.output)
 	if err != nil {
@@ -59,6 +59,7 @@ func (a Commands) exportSeries(ctx context.Context, names []string, o exportOpti
 		if a.UI.JSON {
 			return nil
 		}
-		return a.UI.Printf("Wrote %s with %s to %s\n", cli.Count(uint64(len(names)), "table", ""), cli.Count(total, "row", ""), o.output)
+		a.UI.Printf("Wrote %s with %s to %s\n", cli.Count(len(names), "table", ""), cli.Count(total, "row", ""), o.output)
+		return nil
 	})
 }

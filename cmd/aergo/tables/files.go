@@ -1,6 +1,7 @@
 package tables
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"strings"
@@ -45,7 +46,7 @@ file outside the repository's folder is a working file of this clone only, until
 				}
 			}
 			if req.Form != "" && req.Form != worktree.Mine && req.Form != worktree.Theirs {
-				return cli.Usagef("write --form mine, or --form theirs", "add: %q is nobody's form", req.Form)
+				return cli.Usagef("write --form mine, or --form theirs", "add: --form takes mine or theirs, not %q", req.Form)
 			}
 			return a.add(c.Context(), args, req)
 		},
@@ -54,7 +55,7 @@ file outside the repository's folder is a working file of this clone only, until
 	f.StringVarP(&req.Table, "table", "t", "", "`NAME` of the table (default: the file's name)")
 	f.StringSliceVarP(&req.Key, "key", "k", nil, "`COLUMN,...` of the key of a new table (default: one whose name suggests a key, or the first with no value twice)")
 	f.BoolVar(&req.AsIs, "as-is", false, "take the file as it is, even where it undoes what others did, or has lost most rows")
-	f.StringVar((*string)(&req.Form), "form", "", "`WHOSE` titles, formulas and formatting win: mine or theirs (default: whoever changed them)")
+	f.StringVar((*string)(&req.Form), "form", "", "`WHOSE` titles, formulas and formatting win: mine or theirs (default: the side that changed them)")
 	f.StringVar(&reading.Delimiter, "delimiter", "", "`CHARACTER` separates cells (default: what the first lines show)")
 	f.StringVar(&reading.Encoding, "encoding", "", "the file is in `ENCODING`, such as windows-1252 (default: UTF-8, or UTF-16 where it shows)")
 	f.StringVar(&reading.Decimal, "decimal", "", "the decimal `MARK`: . or , (default: what the cells show)")
@@ -75,11 +76,7 @@ func (a Commands) withFiles(r repo.Door, fn func(t *worktree.Tree) error) error 
 	if err != nil {
 		return err
 	}
-	err = explainRead(fn(t))
-	if closed := t.Close(); closed != nil {
-		err = errors.Join(err, closed)
-	}
-	return err
+	return errors.Join(explainRead(fn(t)), t.Close())
 }
 
 // explainRead says how a value that does not fit its column can be taken in.
@@ -129,12 +126,6 @@ func (a Commands) add(ctx context.Context, files []string, req worktree.Request)
 	})
 }
 
-func (a Commands) noteGrown(done *worktree.Taken) {
-	for _, g := range done.Grown {
-		a.UI.Note("column %s of %s is of type %s now, not %s", g.Column, g.Table, g.To, g.From)
-	}
-}
-
 // TakeAll takes in all files that somebody has edited.
 func (a Commands) TakeAll(ctx context.Context, r repo.Door) error {
 	return a.withFiles(r, func(t *worktree.Tree) error {
@@ -153,8 +144,7 @@ func (a Commands) TakeAll(ctx context.Context, r repo.Door) error {
 			for _, n := range taken[i].Notes {
 				a.UI.Note("%s: %s", ui.Clean(taken[i].Path), n)
 			}
-			a.noteGrown(&taken[i])
-			a.noteRenamed(&taken[i])
+			a.noteColumns(&taken[i])
 			for line := range strings.Lines(cli.CounterLines(taken[i].Counters)) {
 				a.UI.Note("%s", strings.TrimSpace(line))
 			}
@@ -163,28 +153,20 @@ func (a Commands) TakeAll(ctx context.Context, r repo.Door) error {
 	})
 }
 
-// noteRenamed says which columns of the table have another name now, since the file has.
-func (a Commands) noteRenamed(done *worktree.Taken) {
+// noteColumns says which columns of a table have followed its file to another type or another name.
+func (a Commands) noteColumns(done *worktree.Taken) {
+	for _, g := range done.Grown {
+		a.UI.Note("column %s of %s is of type %s now, not %s", g.Column, g.Table, g.To, g.From)
+	}
 	for _, r := range done.Renamed {
 		a.UI.Note("table %s: column %s is called %s now, as in %s", ui.Clean(done.Table), ui.Clean(r.From), ui.Clean(r.To), ui.Clean(done.Path))
 	}
 }
 
-// rowsChanged says how many rows are new, other and gone.
+// rowsChanged says how many rows of a file were added, changed and removed.
 func rowsChanged(added, changed, removed uint64) string {
-	var parts []string
-	for _, p := range []struct {
-		n    uint64
-		what string
-	}{{added, "added"}, {changed, "changed"}, {removed, "removed"}} {
-		if p.n > 0 {
-			parts = append(parts, cli.Count(p.n, "row", "")+" "+p.what)
-		}
-	}
-	if len(parts) == 0 {
-		return "no rows changed"
-	}
-	return strings.Join(parts, ", ")
+	rows := func(n uint64) string { return cli.Count(n, "row", "") }
+	return cmp.Or(changeWords(added, changed, removed, rows), "no rows changed")
 }
 
 // writesFiles are the commands after which tables may have other rows than their files.
@@ -193,8 +175,8 @@ var writesFiles = map[string]bool{
 	"excluded replay": true, "excluded drop": true, "resolve": true, "schema": true, "erase": true, "web": true, "drafts commit": true,
 }
 
-// WriteFiles writes into the working files what their tables have after a command. The command has
-// done what it was to do, so a fault is no more than a note.
+// WriteFiles brings the working files up to date after a command. The command has succeeded, so a failure
+// here is only a note.
 func (a Commands) WriteFiles(ctx context.Context, r repo.Door) {
 	if !writesFiles[a.Verb] {
 		return
@@ -211,7 +193,7 @@ func (a Commands) WriteFiles(ctx context.Context, r repo.Door) {
 	}
 }
 
-// forgetErased has what is remembered of working files follow the erasures that the repository knows of.
+// forgetErased applies the repository's erasures to what is remembered of working files.
 func forgetErased(ctx context.Context, r repo.Door, t *worktree.Tree) error {
 	tags, err := r.Tags(ctx)
 	var erased []string
@@ -260,7 +242,7 @@ func (a Commands) noteWritten(f *worktree.Written) {
 
 // moreDisputed stands for the cells in dispute that are not named.
 func moreDisputed(n int) string {
-	return "and " + cli.Number(uint64(n)) + " more; aergo status --json has all"
+	return "and " + cli.Number(n) + " more; aergo status --json has all"
 }
 
 // EditedFiles returns the working files that somebody has edited.
@@ -275,32 +257,26 @@ func (a Commands) EditedFiles(ctx context.Context, r repo.Door) (edited []worktr
 }
 
 // PrintBehind says which files do not show yet what others have changed on a branch.
-func (a Commands) PrintBehind(behind []worktree.Behind, branch string) error {
+func (a Commands) PrintBehind(behind []worktree.Behind, branch string) {
 	if len(behind) == 0 {
-		return nil
+		return
 	}
-	if err := a.UI.Printf("Files that do not show yet what others have changed: aergo checkout %s\n", ui.Clean(branch)); err != nil {
-		return err
-	}
+	a.UI.Printf("Files that do not show yet what others have changed: aergo checkout %s\n", ui.Clean(branch))
 	for _, b := range behind {
 		said := "other columns"
 		if b.Rows > 0 {
 			said = cli.Count(b.Rows, "row", "")
 		}
-		if err := a.UI.Printf("  %s: %s\n", ui.Clean(b.Path), said); err != nil {
-			return err
-		}
+		a.UI.Printf("  %s: %s\n", ui.Clean(b.Path), said)
 	}
-	return nil
 }
 
-func (a Commands) PrintFiles(edited []worktree.Edited) error {
+// PrintFiles says what has been edited in working files.
+func (a Commands) PrintFiles(edited []worktree.Edited) {
 	if len(edited) == 0 {
-		return nil
+		return
 	}
-	if err := a.UI.Printf("Edited files: aergo diff, aergo commit -a\n"); err != nil {
-		return err
-	}
+	a.UI.Printf("Edited files: aergo diff, aergo commit -a\n")
 	for i := range edited {
 		e := &edited[i]
 		said := rowsChanged(e.Added, e.Changed, e.Removed)
@@ -310,7 +286,7 @@ func (a Commands) PrintFiles(edited []worktree.Edited) error {
 		case e.Unread != "":
 			said = e.Unread
 		case len(e.Columns) > 0:
-			said += ", " + cli.Count(uint64(len(e.Columns)), "new column", "") + ": " + ui.Clean(strings.Join(e.Columns, ", "))
+			said += ", " + cli.Count(len(e.Columns), "new column", "") + ": " + ui.Clean(strings.Join(e.Columns, ", "))
 		}
 		if e.Form {
 			said += ", another form"
@@ -318,27 +294,18 @@ func (a Commands) PrintFiles(edited []worktree.Edited) error {
 		for _, r := range e.Renamed {
 			said += ", " + ui.Clean(r.From) + " is called " + ui.Clean(r.To)
 		}
-		if err := a.UI.Printf("  %s: %s\n", e.Path, said); err != nil {
-			return err
-		}
+		a.UI.Printf("  %s: %s\n", e.Path, said)
 		if e.Back > 0 {
-			if err := a.UI.Printf("    was saved over %s, which aergo add brings back: %s\n", cli.Count(e.Back, "newer value", ""), e.Example); err != nil {
-				return err
-			}
+			a.UI.Printf("    was saved over %s, which aergo add brings back: %s\n", cli.Count(e.Back, "newer value", ""), e.Example)
 		}
 		some, more := e.Disputed.Some()
 		for _, c := range some {
-			if err := a.UI.Printf("    changed in both: %s; aergo add takes the file's\n", c); err != nil {
-				return err
-			}
+			a.UI.Printf("    changed in both: %s; aergo add takes the file's\n", c)
 		}
 		if more > 0 {
-			if err := a.UI.Printf("    %s\n", moreDisputed(more)); err != nil {
-				return err
-			}
+			a.UI.Printf("    %s\n", moreDisputed(more))
 		}
 	}
-	return nil
 }
 
 // diffFiles shows what somebody has edited in the working files, and returns whether there is anything.
@@ -382,7 +349,8 @@ func differenceOf(tableName string, c *format.Change) repo.Difference {
 	return d
 }
 
-// CloneFiles writes the working files of a new clone, the folder at path, or has it go without them.
+// CloneFiles writes the working files of a new clone, the folder at path, or turns working files off if none
+// is set.
 func (a Commands) CloneFiles(ctx context.Context, path string, none bool) error {
 	user, done, err := a.User()
 	if err != nil {

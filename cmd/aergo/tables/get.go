@@ -25,56 +25,46 @@ that field's value alone.`,
 		Example:           "  aergo get accounts ada\n  aergo get accounts ada balance --at master~3",
 		Args:              cli.Wants(2, 3),
 		ValidArgsFunction: a.CompleteRow(1, ""),
-		RunE: func(c *cobra.Command, args []string) error {
-			field := ""
-			if len(args) == 3 {
-				field = args[2]
-			}
-			return a.get(c.Context(), args[0], args[1], field, at)
-		},
+		RunE: a.InRepository(func(ctx context.Context, r repo.Door, args []string) error {
+			return a.get(ctx, r, args[0], args[1], cli.Arg(args, 2), at)
+		}),
 	}
-	a.atFlag(c, &at)
+	a.RevisionFlag(c, &at, cli.AtUsage)
 	return c
 }
 
-// atFlag is the option that chooses a state.
-func (a Commands) atFlag(c *cobra.Command, at *string) {
-	c.Flags().StringVar(at, "at", "", "as it was at `REV` (default: with what is pending)")
-	_ = c.RegisterFlagCompletionFunc("at", a.Complete(cli.RevisionNames))
-}
-
-func (a Commands) get(ctx context.Context, tableName, key, field, at string) error {
-	return a.WithRepository(ctx, func(r repo.Door) error {
-		row, err := r.Get(ctx, tableName, key, at)
-		if errors.Is(err, repo.ErrNoRow) {
-			return cli.Hinted("aergo ls "+ui.Clean(tableName)+" shows the rows", err)
+func (a Commands) get(ctx context.Context, r repo.Door, tableName, key, field, at string) error {
+	row, err := r.Get(ctx, tableName, key, at)
+	if errors.Is(err, repo.ErrNoRow) {
+		return cli.Hinted("aergo ls "+ui.Clean(tableName)+" shows the rows", err)
+	}
+	if err != nil {
+		return cli.MeantName(ctx, r, tableName, cli.TableNames, err)
+	}
+	if field != "" {
+		return a.printField(ctx, r, row, field)
+	}
+	if a.UI.JSON {
+		if row, err = repo.WholeRow(ctx, r, row); err != nil {
+			return err
 		}
+		tuple, err := rowkey.Encode(row.Key...)
 		if err != nil {
-			return cli.MeantName(ctx, r, tableName, cli.TableNames, err)
+			return err
 		}
-		if field != "" {
-			return a.printField(ctx, r, row, field)
+		line, err := format.AppendRowJSON(nil, tuple, row.Data)
+		if err != nil {
+			return err
 		}
-		if a.UI.JSON {
-			if row, err = repo.WholeRow(ctx, r, row); err != nil {
-				return err
-			}
-			tuple, err := rowkey.Encode(row.Key...)
-			if err != nil {
-				return err
-			}
-			line, err := format.AppendRowJSON(nil, tuple, row.Data)
-			if err != nil {
-				return err
-			}
-			return a.UI.Printf("%s\n", line)
-		}
-		t := a.UI.Table(ui.Column{}, ui.Column{})
-		for _, f := range row.Fields {
-			t.Row(f.Name, cli.Plain(f.Enc))
-		}
-		return t.Close()
-	})
+		a.UI.Printf("%s\n", line)
+		return nil
+	}
+	t := a.UI.Table(ui.Column{}, ui.Column{})
+	for _, f := range row.Fields {
+		t.Row(f.Name, cli.Plain(f.Enc))
+	}
+	t.Close()
+	return nil
 }
 
 // printField prints a value as it is, for scripts: nothing is escaped.
@@ -88,13 +78,15 @@ func (a Commands) printField(ctx context.Context, r repo.Door, row repo.Row, nam
 			return err
 		}
 		if a.UI.JSON {
-			return a.UI.Printf("%s\n", shape.Value(f.Enc))
+			a.UI.Printf("%s\n", shape.Value(f.Enc))
+			return nil
 		}
 		text := cli.Plain(f.Enc)
 		if a.UI.IsTerminal {
 			text = ui.Clean(text)
 		}
-		return a.UI.Printf("%s\n", text)
+		a.UI.Printf("%s\n", text)
+		return nil
 	}
 	return cli.Hinted("aergo get "+row.Table+" "+format.FormatKey(row.Key)+" shows its fields", errNoField{row, name})
 }

@@ -28,8 +28,9 @@ type importOptions struct {
 	base  string // revision that the file was written from
 }
 
+// ImportedJSON is what an import has changed, or would change.
 type ImportedJSON struct {
-	cli.PreparedJSON
+	shape.Prepared
 	Table   string         `json:"table"`
 	Rows    uint64         `json:"rows"`
 	Added   uint64         `json:"added"`
@@ -89,7 +90,7 @@ key, which is found as by aergo add unless --key names it.`,
 	f.IntVar(&o.HeaderRow, "header-row", 0, "the column names are on line `N` (default: where the key's are)")
 	f.IntVar(&o.LastRow, "last-row", 0, "the table ends on line `N`; what is below is left out")
 	f.StringVar(&o.Sheet, "sheet", "", "read the sheet, table or member `NAME` of a file that has several")
-	f.StringSliceVar(&types, "type", nil, "`COLUMN=TYPE,...` where a type is not to be inferred")
+	f.StringSliceVar(&types, "type", nil, "`COLUMN=TYPE,...` to use instead of the inferred types")
 	f.BoolVar(&o.AddColumns, "add-columns", false, "add the file's new columns to the table")
 	f.StringVar(&o.base, "base", "", "the file was written from `REV`: take in only what differs from that (default: remembered for files that export wrote)")
 	f.BoolVar(&o.DeleteMissing, "delete-missing", false, "delete rows that the file does not have")
@@ -114,14 +115,14 @@ func columnTypes(words []string) (map[string]value.Type, error) {
 	for _, w := range words {
 		name, word, ok := strings.Cut(w, "=")
 		if !ok || name == "" {
-			return nil, cli.Usagef("write COLUMN=TYPE, as in amount=decimal", "%q is no column with its type", w)
+			return nil, cli.Usagef("write COLUMN=TYPE, as in amount=decimal", "%q is not of the form COLUMN=TYPE", w)
 		}
 		t, err := columnType(word)
 		if err != nil {
 			return nil, err
 		}
 		if _, twice := types[name]; twice {
-			return nil, cli.Usagef("write each column once", "column %s stands twice", name)
+			return nil, cli.Usagef("write each column once", "column %s is given twice", name)
 		}
 		types[name] = t
 	}
@@ -152,7 +153,7 @@ func (a Commands) importFile(ctx context.Context, o importOptions) error {
 		if err != nil {
 			return explainImport(o, err)
 		}
-		a.NoteGrown(done.Prepared.Grown)
+		cli.NoteGrown(a.UI, done.Prepared.Grown)
 		return a.showImported(o, done)
 	})
 }
@@ -168,7 +169,8 @@ func settleDates(ctx context.Context, r repo.Door, o importOptions, done *repo.I
 	return err
 }
 
-// fits fails if the files are too large for the memory that is free. Those that cannot be read are for others to judge.
+// fits fails if the files are too large for the memory that is free. Files that cannot be read are reported
+// later.
 func (a Commands) fits(files []string) error {
 	total := int64(0)
 	for _, name := range files {
@@ -229,7 +231,7 @@ func (i *inputs) Close() error {
 func (a Commands) showImported(o importOptions, done repo.Imported) error {
 	if a.UI.JSON {
 		out := ImportedJSON{
-			PreparedJSON: cli.PreparedShape(done.Prepared), Table: o.Table, Rows: done.Rows,
+			Prepared: shape.OfPrepared(done.Prepared), Table: o.Table, Rows: done.Rows,
 			Added: done.Added, Changed: done.Changed, Removed: done.Removed, Columns: []shape.Column{}, Notes: done.Notes, KeyFound: done.FoundKey != "",
 		}
 		for _, col := range done.Columns {
@@ -243,13 +245,15 @@ func (a Commands) showImported(o importOptions, done repo.Imported) error {
 	changes := fmt.Sprintf("%s added, %s changed, %s removed, %s unchanged", cli.Number(done.Added), cli.Number(done.Changed), cli.Number(done.Removed), cli.Number(done.Unchanged))
 	if !o.DryRun {
 		key := keyFound(done.FoundKey, "aergo undo, then import with")
-		return a.UI.Printf("Imported %s into %s on %s: %s; %s pending%s\n%s", cli.Count(done.Rows, "row", ""), o.Table, done.Branch, changes, cli.Number(done.Pending), key, cli.CounterLines(done.Counters))
+		a.UI.Printf("Imported %s into %s on %s: %s; %s pending%s\n%s", cli.Count(done.Rows, "row", ""), o.Table, done.Branch, changes, cli.Number(done.Pending), key, cli.CounterLines(done.Counters))
+		return nil
 	}
 	columns := make([]string, len(done.Columns))
 	for i, col := range done.Columns {
 		columns[i] = ui.Clean(col.Name) + " " + col.Type.String()
 	}
-	return a.UI.Printf("Nothing is changed. %s would be: %s\nColumns: %s%s\n", cli.Count(done.Rows, "row", ""), changes, strings.Join(columns, ", "), keyFound(done.FoundKey, "import with"))
+	a.UI.Printf("Nothing is changed. %s would be: %s\nColumns: %s%s\n", cli.Count(done.Rows, "row", ""), changes, strings.Join(columns, ", "), keyFound(done.FoundKey, "import with"))
+	return nil
 }
 
 // explainImport says where in the file, or in the schema, it went wrong.
@@ -265,9 +269,9 @@ func explainImport(o importOptions, err error) error {
 		}
 		return cli.Hinted("state the type of what is there, too: aergo schema "+o.Table+" "+strings.Join(words, " "), err)
 	case errors.Is(err, worktree.ErrDisputed):
-		return cli.Hinted("put the table's value into the file, or the file's into the table with aergo put, and import again; --base HEAD takes all of the file as it is, and back what others have changed since", err)
+		return cli.Hinted("put the table's value into the file, or the file's into the table with aergo put, and import again; --base HEAD takes the file as it is, and undoes what others have changed since", err)
 	case errors.Is(err, worktree.ErrZeros) && len(o.files) == 1:
-		return cli.Hinted("take the keys for what they were, and only what has been edited, with --base HEAD; --type COLUMN=text makes new rows of them", cli.InFile(o.files[0], err))
+		return cli.Hinted("--base HEAD matches the keys to the old ones, and imports only the edits; --type COLUMN=text makes new rows of them", cli.InFile(o.files[0], err))
 	case errors.Is(err, repo.ErrColumns) && len(o.Key) == 0:
 		return cli.Hinted("name the key's columns: --key COLUMN,...", err)
 	}
@@ -279,7 +283,6 @@ func explainImport(o importOptions, err error) error {
 		if errors.Is(err, format.ErrType) && at.Name != "" {
 			return cli.Hinted(otherType(o.Table, at.Name, err), err)
 		}
-		return err
 	}
 	return err
 }

@@ -1,6 +1,7 @@
 package tables
 
 import (
+	"cmp"
 	"context"
 	"errors"
 
@@ -13,7 +14,6 @@ import (
 	"aergo/contract/value"
 	"aergo/repo"
 	"aergo/repo/shape"
-
 	rowkey "aergo/repo/state/key"
 )
 
@@ -26,41 +26,32 @@ func (a Commands) Ls() *cobra.Command {
 		Example:           "  aergo ls\n  aergo ls accounts -n 10\n  aergo ls accounts --at v1",
 		Args:              cli.Wants(0, 1),
 		ValidArgsFunction: a.Complete(cli.TableNames),
-		RunE: func(c *cobra.Command, args []string) error {
+		RunE: a.InRepository(func(ctx context.Context, r repo.Door, args []string) error {
 			if len(args) == 0 {
-				return a.listTables(c.Context(), at)
+				return a.listTables(ctx, r, at)
 			}
-			return a.listRows(c.Context(), args[0], at, limit)
-		},
+			return a.listRows(ctx, r, args[0], at, limit)
+		}),
 	}
-	a.atFlag(c, &at)
+	a.RevisionFlag(c, &at, cli.AtUsage)
 	c.Flags().Uint64VarP(&limit, "limit", "n", 0, "list the first `N` rows")
 	return c
 }
 
-func (a Commands) listTables(ctx context.Context, at string) error {
-	return a.WithRepository(ctx, func(r repo.Door) error {
-		tables, err := r.Tables(ctx, at)
-		if err != nil {
-			return err
-		}
-		if a.UI.JSON {
-			for _, t := range tables {
-				if err := a.UI.PrintJSON(shape.Table{Table: t.Name, Rows: t.Rows}); err != nil {
-					return err
-				}
-			}
-			return nil
-		}
-		if len(tables) == 0 {
-			a.UI.Note("no tables yet: aergo put TABLE KEY FIELD=VALUE, or aergo import FILE")
-		}
-		out := a.UI.Table(ui.Column{Title: "TABLE"}, ui.Column{Title: "ROWS", Right: true})
-		for _, t := range tables {
-			out.Row(t.Name, cli.Number(t.Rows))
-		}
-		return out.Close()
-	})
+func (a Commands) listTables(ctx context.Context, r repo.Door, at string) error {
+	tables, err := r.Tables(ctx, at)
+	if err != nil {
+		return err
+	}
+	if len(tables) == 0 && !a.UI.JSON {
+		a.UI.Note("no tables yet: aergo put TABLE KEY FIELD=VALUE, or aergo import FILE")
+	}
+	out := a.UI.Table(ui.Column{Title: "TABLE"}, ui.Column{Title: "ROWS", Right: true})
+	for _, t := range tables {
+		out.Item(shape.Table{Table: t.Name, Rows: t.Rows}, t.Name, cli.Number(t.Rows))
+	}
+	out.Close()
+	return nil
 }
 
 // errEnough ends a walk over rows.
@@ -86,31 +77,27 @@ func rowsOf(ctx context.Context, r repo.Door, tableName, at string, limit uint64
 	}
 }
 
-func (a Commands) listRows(ctx context.Context, tableName, at string, limit uint64) error {
-	return a.WithRepository(ctx, func(r repo.Door) error {
-		return a.Paged(ctx, func() error {
-			rows := rowsOf(ctx, r, tableName, at, limit)
-			if a.UI.JSON {
-				return writeRows(ctx, r, format.NewJSONLinesWriter(a.UI.Out), rows)
-			}
-			columns, err := columnsOf(ctx, r, tableName, at, rows)
-			if err != nil {
-				return err
-			}
-			return a.printRows(columns, rows)
-		})
+func (a Commands) listRows(ctx context.Context, r repo.Door, tableName, at string, limit uint64) error {
+	return a.Paged(ctx, func() error {
+		rows := rowsOf(ctx, r, tableName, at, limit)
+		if a.UI.JSON {
+			return writeRows(ctx, r, format.NewJSONLinesWriter(a.UI.Out), rows)
+		}
+		columns, err := columnsOf(ctx, r, tableName, at, rows)
+		if err != nil {
+			return err
+		}
+		return a.printRows(columns, rows)
 	})
 }
 
 func writeRows(ctx context.Context, r repo.Door, w format.RowWriter, rows eachRow) error {
 	err := rows(repo.WholeRows(ctx, r, func(row repo.Row) error { return w.WriteRow(row.Tuple, row.Data) }))
-	if closeErr := w.Close(); err == nil {
-		err = closeErr
-	}
-	return err
+	return cmp.Or(err, w.Close())
 }
 
-// columnsOf returns a table's columns, those of the key first: what the schema states, or else what the rows have.
+// columnsOf returns a table's columns, those of the key first: what the schema states, or else what the rows
+// have.
 func columnsOf(ctx context.Context, r repo.Door, tableName, at string, rows eachRow) ([]format.Column, error) {
 	schema, err := r.Schema(ctx, tableName, at)
 	if err != nil {
@@ -163,10 +150,8 @@ func (a Commands) printRows(columns []format.Column, rows eachRow) error {
 			}
 		}
 		out.Row(cells...)
-		return nil
+		return a.UI.Failed()
 	})
-	if closeErr := out.Close(); err == nil {
-		err = closeErr
-	}
+	out.Close()
 	return err
 }

@@ -17,6 +17,7 @@ import (
 	"aergo/contract/table/format/argument"
 	"aergo/contract/value"
 	"aergo/repo"
+	"aergo/repo/shape"
 )
 
 type putOptions struct {
@@ -109,14 +110,16 @@ func (a Commands) changeRow(ctx context.Context, tableName, key string, fields [
 			return unwrapSingle(err)
 		}
 		if a.UI.JSON {
-			return a.UI.PrintJSON(cli.PreparedShape(p))
+			return a.UI.PrintJSON(shape.OfPrepared(p))
 		}
-		a.NoteGrown(p.Grown)
+		cli.NoteGrown(a.UI, p.Grown)
 		cli.NoteExceptions(a.UI, p.Exceptions)
 		if p.Transactions == 0 {
-			return a.UI.Printf("%s is unchanged\n", cleanRow(tableName, spec.Key))
+			a.UI.Printf("%s is unchanged\n", cleanRow(tableName, spec.Key))
+			return nil
 		}
-		return a.UI.Printf("%s %s on %s, %s pending\n%s", titleOf(spec.Code), cleanRow(tableName, spec.Key), p.Branch, cli.Number(p.Pending), cli.CounterLines(p.Counters))
+		a.UI.Printf("%s %s on %s, %s pending\n%s", titleOf(spec.Code), cleanRow(tableName, spec.Key), p.Branch, cli.Number(p.Pending), cli.CounterLines(p.Counters))
+		return nil
 	})
 }
 
@@ -154,7 +157,7 @@ func (a Commands) ReadFields(ctx context.Context, r repo.Door, tableName string,
 		}
 		for _, f := range fields {
 			if seen[f.Name] {
-				return nil, cli.Usagef("write each field once", "field %s stands twice", f.Name)
+				return nil, cli.Usagef("write each field once", "field %s is given twice", f.Name)
 			}
 			seen[f.Name] = true
 		}
@@ -174,12 +177,7 @@ func readField(ctx context.Context, r repo.Door, name string, in io.Reader, type
 
 // fieldsFrom reads the JSON object in a file.
 func (a Commands) fieldsFrom(name string) ([]value.Field, error) {
-	in, err := a.Input(name)
-	if err != nil {
-		return nil, err
-	}
-	defer in.Close()
-	text, err := io.ReadAll(io.LimitReader(in, format.MaxJSONBytes+1))
+	text, err := a.ReadInput(name, format.MaxJSONBytes)
 	if err != nil {
 		return nil, err
 	}
@@ -196,23 +194,16 @@ const nearRows = 500
 // noteNew tells a person that a table or row is new, with the one that may have been meant.
 func (a Commands) noteNew(ctx context.Context, r repo.Door, spec table.Spec, key string) {
 	names := cli.TableNames(ctx, r)
-	what, near := "new table "+spec.Table, names
+	what, word, near := "new table "+spec.Table, spec.Table, names
 	if slices.Contains(names, spec.Table) {
 		if _, err := r.Get(ctx, spec.Table, key, ""); !errors.Is(err, repo.ErrNoRow) {
 			return
 		}
-		what, near = "new row "+cleanRow(spec.Table, spec.Key), nil
-		enough := errors.New("enough")
-		_ = r.Rows(ctx, spec.Table, "", func(row repo.Row) error { // no more than help
-			if near = append(near, format.FormatKey(row.Key)); len(near) == nearRows {
-				return enough
-			}
+		what, word, near = "new row "+cleanRow(spec.Table, spec.Key), format.FormatKey(spec.Key), nil
+		_ = rowsOf(ctx, r, spec.Table, "", nearRows)(func(row repo.Row) error { // without them there is no suggestion
+			near = append(near, format.FormatKey(row.Key))
 			return nil
 		})
-	}
-	word := spec.Table
-	if what != "new table "+spec.Table {
-		word = format.FormatKey(spec.Key)
 	}
 	if meant, ok := ui.Suggest(word, near); ok && len(word) > 2 && strings.ContainsFunc(word, unicode.IsLetter) {
 		what += "; if you meant " + ui.Clean(meant) + ": aergo undo"

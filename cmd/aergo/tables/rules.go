@@ -46,7 +46,7 @@ func (o *ruleOptions) rules(ctx context.Context, r repo.Door, change schemaOptio
 	for _, word := range o.references {
 		columns, table, ok := strings.Cut(word, "=")
 		if !ok || columns == "" || table == "" {
-			return nil, cli.Usagef("write COLUMN=TABLE, as in customer=customers", "%q is no column with the table that it refers to", word)
+			return nil, cli.Usagef("write COLUMN=TABLE, as in customer=customers", "%q is not of the form COLUMN=TABLE", word)
 		}
 		out = append(out, repo.Rule{Kind: "references", Columns: strings.Split(columns, ","), Table: table})
 	}
@@ -60,7 +60,7 @@ func (o *ruleOptions) rules(ctx context.Context, r repo.Door, change schemaOptio
 	for _, word := range o.defaults {
 		name, text, ok := strings.Cut(word, "=")
 		if !ok || name == "" {
-			return nil, cli.Usagef("write COLUMN=VALUE, as in balance=0", "%q is no column with its default", word)
+			return nil, cli.Usagef("write COLUMN=VALUE, as in balance=0", "%q is not of the form COLUMN=VALUE", word)
 		}
 		column, _ := schema.Column(name)
 		for _, stated := range change.columns {

@@ -58,7 +58,7 @@ columns that are required, unique, or the key of a row in another table.`,
 		RunE: func(c *cobra.Command, args []string) error {
 			o.table, o.columns = args[0], args[1:]
 			if o.dates != "" && (len(o.columns) == 0 || o.dates != "dmy" && o.dates != "mdy") {
-				return cli.Usagef("aergo schema "+o.table+" COLUMN=date --dates dmy", "schema: --dates takes dmy or mdy, and goes with a column that becomes one of dates")
+				return cli.Usagef("aergo schema "+o.table+" COLUMN=date --dates dmy", "schema: --dates takes dmy or mdy, and goes with a column that is converted to dates")
 			}
 			if len(o.columns)+len(o.key)+len(o.drop)+len(o.rename)+len(o.order)+len(o.counter)+len(o.plain) == 0 && !o.merge && o.rules.none() {
 				return a.showSchema(c.Context(), o.table, o.at)
@@ -78,7 +78,7 @@ columns that are required, unique, or the key of a row in another table.`,
 	c.Flags().StringSliceVar(&o.counter, "counter", nil, "make edits of `COLUMN,...` add up")
 	c.Flags().StringSliceVar(&o.plain, "no-counter", nil, "make edits of `COLUMN,...` set the number again")
 	o.rules.flags(c)
-	a.atFlag(c, &o.at)
+	a.RevisionFlag(c, &o.at, cli.AtUsage)
 	return c
 }
 
@@ -127,9 +127,7 @@ func (a Commands) showSchema(ctx context.Context, tableName, at string) error {
 			}
 			t.Row(c.Name, c.Type, place)
 		}
-		if err := t.Close(); err != nil {
-			return err
-		}
+		t.Close()
 		for _, rule := range shape.Rules(s) {
 			a.UI.Note("rule: %s", rule.Says)
 		}
@@ -137,7 +135,7 @@ func (a Commands) showSchema(ctx context.Context, tableName, at string) error {
 			a.UI.Note("index: %s (%s)", x.Name, strings.Join(x.Columns, ", "))
 		}
 		for _, e := range exceptions {
-			a.UI.Note("column %s has %s: %s", e.Column, ui.Plural(int64(e.Count), "exception", ""), shape.ExceptionWords(e, listedExceptions))
+			a.UI.Note("column %s has %s: %s", e.Column, cli.Count(e.Count, "exception", ""), shape.ExceptionWords(e, listedExceptions))
 		}
 		notes, err := shape.SchemaNotes(ctx, r, tableName, at, s)
 		for _, note := range notes {
@@ -169,7 +167,7 @@ func (a Commands) setSchema(ctx context.Context, o schemaOptions) error {
 	for _, word := range o.columns {
 		at := strings.LastIndexByte(word, '=')
 		if at <= 0 {
-			return cli.Usagef("write COLUMN=TYPE, as in amount=decimal", "%q is no column with its type", word)
+			return cli.Usagef("write COLUMN=TYPE, as in amount=decimal", "%q is not of the form COLUMN=TYPE", word)
 		}
 		t, err := columnType(word[at+1:])
 		if err != nil {
@@ -180,7 +178,7 @@ func (a Commands) setSchema(ctx context.Context, o schemaOptions) error {
 	for _, word := range o.rename {
 		from, to, ok := strings.Cut(word, "=")
 		if !ok || from == "" || to == "" {
-			return cli.Usagef("write OLD=NEW, as in balance=amount", "%q is no column with its new name", word)
+			return cli.Usagef("write OLD=NEW, as in balance=amount", "%q is not of the form OLD=NEW", word)
 		}
 		req.Rename = append(req.Rename, repo.Renaming{From: from, To: to})
 	}
@@ -200,12 +198,10 @@ func (a Commands) setSchema(ctx context.Context, o schemaOptions) error {
 		for _, note := range slices.Concat(p.Lost, p.Read) {
 			a.UI.Note("%s", note)
 		}
-		if a.UI.JSON {
-			return a.UI.PrintJSON(cli.PreparedShape(p.Prepared))
-		}
+		out := shape.OfPrepared(p.Prepared)
 		if p.Transactions == 0 {
-			return a.UI.Printf("The schema of %s is unchanged\n", ui.Clean(o.table))
+			return a.UI.Result(out, "The schema of %s is unchanged\n", ui.Clean(o.table))
 		}
-		return a.UI.Printf("Stated the schema of %s on %s, %s pending\n", ui.Clean(o.table), p.Branch, cli.Number(p.Pending))
+		return a.UI.Result(out, "Stated the schema of %s on %s, %s pending\n", ui.Clean(o.table), p.Branch, cli.Number(p.Pending))
 	})
 }

@@ -42,7 +42,7 @@ faster.`,
 			})
 		},
 	}
-	a.atFlag(c, &at)
+	a.RevisionFlag(c, &at, cli.AtUsage)
 	return c
 }
 
@@ -61,15 +61,12 @@ func (a Commands) search(ctx context.Context, r repo.Door, text string, names []
 	none := true
 	inRow := grep.Cells(fulltext.NewFinder(text), func(tableName, key string, field value.Field) error {
 		none = false
-		if a.UI.JSON {
-			found := FoundJSON{Table: tableName, Key: key, Field: field.Name}
-			if field.Name != "" {
-				found.Value = value.AppendJSON(nil, field.Enc)
-			}
-			return a.UI.PrintJSON(found)
+		found := FoundJSON{Table: tableName, Key: key, Field: field.Name}
+		if field.Name != "" {
+			found.Value = value.AppendJSON(nil, field.Enc)
 		}
-		out.Row(tableName, key, field.Name, cli.Plain(field.Enc))
-		return nil
+		out.Item(found, tableName, key, field.Name, cli.Plain(field.Enc))
+		return a.UI.Failed()
 	})
 	for _, name := range names {
 		if err := rowsOf(ctx, r, name, at, 0)(repo.WholeRows(ctx, r, inRow)); err != nil {
@@ -81,5 +78,6 @@ func (a Commands) search(ctx context.Context, r repo.Door, text string, names []
 		a.UI.Note("no cell has %q", text)
 		return cli.ErrNo
 	}
-	return out.Close()
+	out.Close()
+	return nil
 }

@@ -24,8 +24,7 @@ func (a Commands) printTaken(done *worktree.Taken, later []worktree.Taken) error
 	for _, n := range done.Notes {
 		a.UI.Note("%s", n)
 	}
-	a.noteGrown(done)
-	a.noteRenamed(done)
+	a.noteColumns(done)
 	what := rowsChanged(done.Added, done.Changed, done.Removed)
 	if done.Form {
 		what += ", another form"
@@ -39,10 +38,12 @@ func (a Commands) printTaken(done *worktree.Taken, later []worktree.Taken) error
 	for _, name := range done.MayCount {
 		what += "\n  if what several people add to or take from " + ui.Clean(name) + " is to add up: " + ui.Clean("aergo schema "+cli.ShellWord(done.Table)+" --counter "+cli.ShellWord(name))
 	}
-	return a.UI.Printf("%s: %s\n%s", done.Path, what, cli.CounterLines(done.Counters))
+	a.UI.Printf("%s: %s\n%s", done.Path, what, cli.CounterLines(done.Counters))
+	return nil
 }
 
-// keyFound returns a further line that names the key which was found, if one was, and the command that takes another.
+// keyFound returns a further line that names the key which was found, if one was, and the command that takes
+// another.
 func keyFound(column, again string) string {
 	switch column {
 	case "":

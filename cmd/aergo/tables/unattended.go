@@ -8,7 +8,7 @@ import (
 	"aergo/repo/worktree"
 )
 
-// What aergo sync does with working files. A file that is in trouble keeps no other from being handled.
+// What aergo sync does with working files. A problem with one file does not hold up the others.
 
 // TouchedFiles returns the working files that are not as aergo has left them. It needs no door.
 func (a Commands) TouchedFiles() (touched map[string]worktree.Stamp, err error) {
@@ -19,7 +19,8 @@ func (a Commands) TouchedFiles() (touched map[string]worktree.Stamp, err error) 
 	return touched, err
 }
 
-// TakeEach takes in the files that somebody has edited, and returns why it has left others.
+// TakeEach takes in the files that somebody has edited, and returns an error for each file that it had to
+// skip.
 func (a Commands) TakeEach(ctx context.Context, r repo.Door) (taken []worktree.Taken, troubles []error) {
 	err := a.withFiles(r, func(t *worktree.Tree) error {
 		edited, err := t.Status(ctx)
@@ -50,8 +51,8 @@ func (a Commands) TakeEach(ctx context.Context, r repo.Door) (taken []worktree.T
 // PrintTaken says what has become of a file that was a working file already.
 func (a Commands) PrintTaken(done *worktree.Taken) error { return a.printTaken(done, nil) }
 
-// WriteEach writes into the working files what their tables have. It returns those that it has changed, and why it
-// has left others.
+// WriteEach brings the working files up to date with their tables. It returns those that it has changed, and
+// an error for each file that it had to skip.
 func (a Commands) WriteEach(ctx context.Context, r repo.Door) (written []string, troubles []error) {
 	err := a.withFiles(r, func(t *worktree.Tree) error {
 		done, err := t.Write(ctx)

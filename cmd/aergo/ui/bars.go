@@ -11,7 +11,7 @@ type Bars struct {
 	bar     *Progress
 }
 
-// Bars returns one for who works on the streams.
+// Bars returns the progress bars of these streams.
 func (s *Streams) Bars() *Bars { return &Bars{streams: s} }
 
 // Show says how much of a phase is done; total is 0 if that is not known.

@@ -1,7 +1,5 @@
 package ui
 
-import "strings"
-
 // ChangeKind says what became of a row.
 type ChangeKind string
 
@@ -32,7 +30,7 @@ type FieldDiff struct {
 //	~ people/42
 //	  - city: Bern
 //	  + city: Basel
-func (s *Streams) PrintRowDiff(d RowDiff) error {
+func (s *Streams) PrintRowDiff(d RowDiff) {
 	st := s.outStyles()
 	row := Clean(d.Table) + "/" + Clean(d.Key)
 	switch d.Kind {
@@ -43,15 +41,13 @@ func (s *Streams) PrintRowDiff(d RowDiff) error {
 	default:
 		row = st.yellow("~ " + row)
 	}
-	var b strings.Builder
-	b.WriteString(row + "\n")
+	s.Printf("%s\n", row)
 	for _, f := range d.Fields {
 		if f.Old != nil {
-			b.WriteString("  " + st.red("- "+Clean(f.Name)+": "+Clean(*f.Old)) + "\n")
+			s.Printf("  %s\n", st.red("- "+Clean(f.Name)+": "+Clean(*f.Old)))
 		}
 		if f.New != nil {
-			b.WriteString("  " + st.green("+ "+Clean(f.Name)+": "+Clean(*f.New)) + "\n")
+			s.Printf("  %s\n", st.green("+ "+Clean(f.Name)+": "+Clean(*f.New)))
 		}
 	}
-	return s.Printf("%s", b.String())
 }

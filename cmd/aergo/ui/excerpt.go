@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"unicode/utf8"
+
+	"aergo/repo/words"
 )
 
 const (
@@ -37,5 +39,5 @@ func excerpt(text string, from int) string {
 	if from+excerptBytes < len(text) {
 		part += "..."
 	}
-	return fmt.Sprintf("%s (%s bytes)", part, Count(int64(len(text))))
+	return fmt.Sprintf("%s (%s bytes)", part, words.Number(int64(len(text))))
 }

@@ -9,12 +9,6 @@ import (
 // Clean is words.Clean.
 func Clean(text string) string { return words.Clean(text) }
 
-// Count is words.Number.
-func Count(n int64) string { return words.Number(n) }
-
-// Plural is words.Count.
-func Plural(n int64, one, many string) string { return words.Count(n, one, many) }
-
 // Bytes returns a size with three digits or so, in units of 1000: "61.7 MB".
 func Bytes(sizeBytes int64) string {
 	if sizeBytes > -1000 && sizeBytes < 1000 {

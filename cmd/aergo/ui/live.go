@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// Live shows a text that changes: on a terminal in the place of the one before, elsewhere one
-// after the other.
+// Live shows a text that changes. On a terminal each version replaces the one before; elsewhere it follows
+// it.
 type Live struct {
 	streams *Streams
 	shown   string
@@ -31,8 +31,6 @@ func (l *Live) Show(text string) error {
 		before = "\n"
 	}
 	l.shown = text
-	if err := l.streams.Printf("%s%s", before, text); err != nil {
-		return err
-	}
+	l.streams.Printf("%s%s", before, text)
 	return l.streams.Flush()
 }

@@ -74,7 +74,7 @@ func (s *Streams) Page() (stop func() error) {
 	return func() error {
 		defer signal.Stop(interrupts)
 		err := s.Flush()
-		s.Out = terminal
+		s.Out, s.failed = terminal, nil // a failure was the pager's, and is returned here
 		_ = pipe.Close()
 		if waitErr := cmd.Wait(); err == nil && waitErr != nil {
 			err = fmt.Errorf("pager %s: %w", words[0], waitErr)

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/charmbracelet/x/ansi"
+
+	"aergo/repo/words"
 )
 
 // Progress shows how far a long operation has come: one line on Err, drawn over and over,
@@ -28,15 +30,11 @@ type Progress struct {
 	ended bool
 }
 
-// Unit says what a Progress counts: UnitBytes, or a word in the plural such as "rows".
+// Unit says what a Progress counts, in the plural: "rows".
 type Unit string
 
-const (
-	// UnitBytes counts bytes.
-	UnitBytes Unit = "B"
-	// unitTime counts nothing but the seconds that go by.
-	unitTime Unit = "s"
-)
+// unitTime counts nothing but the seconds that go by.
+const unitTime Unit = "s"
 
 const (
 	progressDelay    = 300 * time.Millisecond
@@ -65,7 +63,7 @@ func (p *Progress) Add(n int64) {
 	done := p.done.Add(n)
 	elapsed := p.streams.now().Sub(p.start)
 	due := p.next.Load()
-	// Whoever wins the exchange draws; the others go on.
+	// The goroutine that wins the exchange draws; the others go on.
 	if int64(elapsed) < due || !p.next.CompareAndSwap(due, int64(elapsed+progressInterval)) {
 		return
 	}
@@ -111,19 +109,10 @@ func (p *Progress) line(done int64, elapsed time.Duration) string {
 	if p.unit == unitTime {
 		return fmt.Sprintf("%s%s%d s", p.label, columnGap, int(elapsed.Seconds()))
 	}
-	amount := func(n int64) string {
-		if p.unit == UnitBytes {
-			return Bytes(n)
-		}
-		return Count(n)
-	}
-	unit := ""
-	if p.unit != UnitBytes {
-		unit = " " + Clean(string(p.unit))
-	}
-	line := p.label + columnGap + amount(done)
+	unit := " " + Clean(string(p.unit))
+	line := p.label + columnGap + words.Number(done)
 	if p.total > 0 {
-		line += " / " + amount(p.total)
+		line += " / " + words.Number(p.total)
 	}
 	line += unit
 	if p.total > 0 {
@@ -135,7 +124,7 @@ func (p *Progress) line(done int64, elapsed time.Duration) string {
 		line += fmt.Sprintf("%s%d%%", columnGap, int(percent))
 	}
 	if seconds := elapsed.Seconds(); seconds > 0 {
-		line += columnGap + amount(int64(float64(done)/seconds)) + unit + "/s"
+		line += columnGap + words.Number(int64(float64(done)/seconds)) + unit + "/s"
 	}
 	return line
 }

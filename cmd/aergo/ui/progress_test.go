@@ -38,10 +38,10 @@ func TestProgress(t *testing.T) {
 
 	s, _, err = terminal(20)
 	s.Now = func() time.Time { return now }
-	p = s.Progress("fetching\x1b", UnitBytes, 0)
+	p = s.Progress("fetching\x1b", "objects", 0)
 	now = now.Add(2 * time.Second)
 	p.Add(3_000_000)
-	if got := strings.TrimPrefix(err.String(), eraseLine); displayWidth(got) > 19 || !strings.HasPrefix(got, `fetching\x1b  3.0 `) {
+	if got := strings.TrimPrefix(err.String(), eraseLine); displayWidth(got) > 19 || !strings.HasPrefix(got, `fetching\x1b  3,00`) {
 		t.Errorf("line is %q", got)
 	}
 }
@@ -90,7 +90,8 @@ func TestPager(t *testing.T) {
 		stop := s.Page()
 		var writeErr error
 		for i := 0; i < lines && writeErr == nil; i++ {
-			writeErr = s.Printf("line %d\n", i)
+			s.Printf("line %d\n", i)
+			writeErr = s.Failed()
 		}
 		if writeErr != nil && !errors.Is(writeErr, ErrPagerClosed) {
 			t.Errorf("write: %v", writeErr)
@@ -130,12 +131,12 @@ func TestPager(t *testing.T) {
 
 // TestResultsTakeTheProgressAway writes results while a line is drawn on the same terminal.
 func TestResultsTakeTheProgressAway(t *testing.T) {
-	for name, write := range map[string]func(*Streams) error{
-		"text": func(s *Streams) error { return s.Printf("done\n") },
-		"a table": func(s *Streams) error {
+	for name, write := range map[string]func(*Streams){
+		"text": func(s *Streams) { s.Printf("done\n") },
+		"a table": func(s *Streams) {
 			t := s.Table(Column{Title: "N"})
 			t.Row("1")
-			return t.Close()
+			t.Close()
 		},
 	} {
 		s, _, err := terminal(80)
@@ -149,7 +150,9 @@ func TestResultsTakeTheProgressAway(t *testing.T) {
 		err.Reset()
 		var order strings.Builder
 		s.Out, s.Err = &order, &order
-		if failed := errors.Join(write(s), write(s)); failed != nil {
+		write(s)
+		write(s)
+		if failed := s.Failed(); failed != nil {
 			t.Fatal(failed)
 		}
 		if got := order.String(); !strings.HasPrefix(got, eraseLine) || strings.Count(got, eraseLine) != 1 {

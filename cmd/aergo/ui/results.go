@@ -26,7 +26,8 @@ type Cell interface {
 	AppendJSON(dst []byte) []byte
 }
 
-// Results returns a printer to Out. The format is table, csv or jsonl; an empty one is jsonl with JSON, else table.
+// Results returns a printer to Out. The format is table, csv or jsonl; an empty one is jsonl with JSON, else
+// table.
 func (s *Streams) Results(format string) (*Results, error) {
 	if format == "" {
 		if format = "table"; s.JSON {
@@ -42,9 +43,7 @@ func (s *Streams) Results(format string) (*Results, error) {
 
 // Begin begins an answer with its columns.
 func (r *Results) Begin(columns []Column) error {
-	if err := r.Close(); err != nil {
-		return err
-	}
+	r.Close()
 	r.line = r.line[:0]
 	if r.begun && r.format != "jsonl" {
 		r.line = append(r.line, '\n') // between two answers
@@ -75,7 +74,8 @@ func (r *Results) Begin(columns []Column) error {
 	return nil
 }
 
-// distinct returns the names of columns with a number behind those that came before: a program finds a value by its name.
+// distinct returns the names of columns with a number after each repeated one: a program finds a value by its
+// name.
 func distinct(columns []Column) []string {
 	var names []string
 	for _, c := range columns {
@@ -101,7 +101,7 @@ func (r *Results) Row(cells []Cell) error {
 			}
 		}
 		r.table.Row(texts...)
-		return r.table.err
+		return r.streams.failed
 	}
 	r.line = r.line[:0]
 	if r.format == "jsonl" {
@@ -124,7 +124,7 @@ func (r *Results) Row(cells []Cell) error {
 	return err
 }
 
-// appendCSV appends a cell, in quotes where it has to stand in them.
+// appendCSV appends a cell, in quotes if it needs them.
 func (r *Results) appendCSV(i int, text []byte) {
 	if i > 0 {
 		r.line = append(r.line, ',')
@@ -141,14 +141,13 @@ func (r *Results) appendCSV(i int, text []byte) {
 func needsQuotes(b byte) bool { return b == '"' || b == ',' || b == '\n' || b == '\r' }
 
 // Close writes what is left of the answer at hand.
-func (r *Results) Close() error {
+func (r *Results) Close() {
 	if r.table == nil {
-		return nil
+		return
 	}
 	if len(r.table.sample) == 0 && r.table.widths == nil {
 		r.table.settle() // the names of the columns are an answer, too
 	}
-	err := r.table.Close()
+	r.table.Close()
 	r.table = nil
-	return err
 }

@@ -7,6 +7,9 @@
 // messages show control characters as escapes, so that no row can move the cursor, change
 // the window's title or pretend to be another row.
 //
+// As with a bufio.Writer, the first error in writing a result is kept, and Flush returns it. So commands
+// print without checking each line; a loop that may print much ends when Failed returns an error.
+//
 // The package knows no ledger: it takes strings and numbers. It asks the terminal
 // nothing (no query whose answer it would have to wait for), and starts no goroutine.
 package ui
@@ -26,7 +29,7 @@ import (
 
 // Streams is where a command reads and writes, and how. Commands get it from their
 // caller; nothing else in them touches a stream, a terminal or the environment. It is not
-// safe for concurrent use, but for the counting methods of Progress.
+// safe for concurrent use, except for the counting methods of Progress.
 type Streams struct {
 	In  io.Reader
 	Out io.Writer // results; buffered if it came from System, see Flush
@@ -49,6 +52,7 @@ type Streams struct {
 
 	stdout *os.File  // what Out buffers, if it came from System: a pager needs the terminal itself
 	bar    *Progress // the last one that was begun
+	failed error     // the first error in writing a result
 }
 
 const outBufferBytes = 64 << 10
@@ -83,24 +87,45 @@ func (s *Streams) FromEnvironment(getenv func(string) string) {
 	}
 }
 
-// Flush writes out what is buffered.
+// Flush writes out what is buffered, and returns the first error in writing a result.
 func (s *Streams) Flush() error {
 	if f, ok := s.Out.(interface{ Flush() error }); ok {
-		return f.Flush()
+		s.keep(f.Flush())
 	}
-	return nil
+	return s.failed
 }
 
-// Printf writes a part of the result as it is: the caller adds line feeds, and Clean for
-// what strangers wrote.
-func (s *Streams) Printf(format string, args ...any) error {
+// Failed returns the first error in writing a result, without writing anything.
+func (s *Streams) Failed() error { return s.failed }
+
+// keep remembers an error, unless an earlier one is known.
+func (s *Streams) keep(err error) {
+	if err != nil && s.failed == nil {
+		s.failed = err
+	}
+}
+
+// Printf writes a part of the result as it is. The caller adds line feeds, and calls Clean on untrusted text.
+func (s *Streams) Printf(format string, args ...any) {
 	s.bar.hide()
 	_, err := fmt.Fprintf(s.Out, format, args...)
-	return err
+	s.keep(err)
 }
 
-// PrintJSON writes v as one line of JSON.
-func (s *Streams) PrintJSON(v any) error { return writeJSON(s.Out, v) }
+// PrintJSON writes v as one line of JSON, and returns Failed.
+func (s *Streams) PrintJSON(v any) error {
+	s.keep(writeJSON(s.Out, v))
+	return s.failed
+}
+
+// Result writes v as JSON if that is asked for, and else the text, as Printf does. It returns Failed.
+func (s *Streams) Result(v any, format string, args ...any) error {
+	if s.JSON {
+		return s.PrintJSON(v)
+	}
+	s.Printf(format, args...)
+	return s.failed
+}
 
 func writeJSON(w io.Writer, v any) error {
 	enc := json.NewEncoder(w)

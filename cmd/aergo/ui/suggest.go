@@ -6,8 +6,8 @@ import "strings"
 const suggestMaxRunes = 64
 
 // Suggest returns the candidate that was probably meant by word, and false if none is
-// near. Near is an edit distance of a third of the word, at least 1; a candidate that word
-// begins comes after those. Of equally near ones the first is taken.
+// near. Near is an edit distance of a third of the word, at least 1; failing that, a candidate that begins
+// with word is taken. The first one wins a tie.
 func Suggest(word string, candidates []string) (string, bool) {
 	w := []rune(strings.ToLower(word))
 	if len(w) == 0 || len(w) > suggestMaxRunes {

@@ -17,7 +17,6 @@ type Table struct {
 	sample  [][]string // rows that wait for the widths
 	widths  []int      // nil until they are settled
 	out     *bufio.Writer
-	err     error
 }
 
 // Column is one column of a Table.
@@ -54,16 +53,21 @@ func (t *Table) Row(cells ...string) {
 	}
 }
 
-// Close writes what has not been written and returns the first error. A table without
-// rows writes nothing.
-func (t *Table) Close() error {
+// Item adds a row or, if JSON is asked for, writes v as a line of JSON instead.
+func (t *Table) Item(v any, cells ...string) {
+	if t.streams.JSON {
+		t.streams.keep(writeJSON(t.streams.Out, v))
+		return
+	}
+	t.Row(cells...)
+}
+
+// Close writes the rows that are left. A table without rows writes nothing.
+func (t *Table) Close() {
 	if t.widths == nil && len(t.sample) > 0 {
 		t.settle()
 	}
-	if t.err == nil {
-		t.err = t.out.Flush()
-	}
-	return t.err
+	t.streams.keep(t.out.Flush())
 }
 
 // settle fixes the widths and writes the header and the rows so far.
@@ -119,7 +123,7 @@ func shrink(widths []int, total int) {
 
 // write writes one line, without spaces at its end. paint, if given, colours each cell.
 func (t *Table) write(row []string, paint func(string) string) {
-	if t.err != nil {
+	if t.streams.failed != nil {
 		return
 	}
 	var line strings.Builder
@@ -149,7 +153,8 @@ func (t *Table) write(row []string, paint func(string) string) {
 		pending += pad
 	}
 	line.WriteByte('\n')
-	_, t.err = t.out.WriteString(line.String())
+	_, err := t.out.WriteString(line.String())
+	t.streams.keep(err)
 }
 
 // displayWidth returns the columns that a cleaned cell takes on a terminal.

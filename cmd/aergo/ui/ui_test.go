@@ -107,9 +107,6 @@ func TestPrintJSON(t *testing.T) {
 
 func TestFormats(t *testing.T) {
 	for got, want := range map[string]string{
-		Count(0): "0", Count(999): "999", Count(1000): "1,000", Count(-1234567): "-1,234,567",
-		Count(-9223372036854775808): "-9,223,372,036,854,775,808",
-		Plural(1, "block", ""):      "1 block", Plural(2, "batch", "batches"): "2 batches", Plural(0, "row", ""): "0 rows",
 		Bytes(0): "0 B", Bytes(999): "999 B", Bytes(1000): "1.0 kB", Bytes(61_700_000): "61.7 MB", Bytes(999_949): "999.9 kB",
 		Bytes(999_950): "1.0 MB", Bytes(-1500): "-1.5 kB", Bytes(9223372036854775807): "9.2 EB", Bytes(-9223372036854775808): "-9.2 EB",
 	} {
@@ -133,18 +130,18 @@ func TestSuggest(t *testing.T) {
 }
 
 func TestTables(t *testing.T) {
-	fill := func(table *Table) error {
+	fill := func(table *Table) {
 		table.Row("a", "1", "x")
 		table.Row("日本", "1,000", "evil\x1b[31m\nrow")
 		table.Row("a longer name indeed", "", "")
 		table.Row("short")
 		table.Row("1", "2", "3", "too many")
-		return table.Close()
+		table.Close()
 	}
 	columns := []Column{{Title: "NAME"}, {Title: "ROWS", Right: true}, {Title: "NOTE"}}
 	s, out, _ := capture()
 	s.Width = 10 // not a terminal: it does not matter
-	must.Do(t, fill(s.Table(columns...)))
+	fill(s.Table(columns...))
 	want := "NAME                   ROWS  NOTE\n" +
 		"a                         1  x\n" +
 		"日本                  1,000  evil\\x1b[31m\\nrow\n" +
@@ -156,7 +153,7 @@ func TestTables(t *testing.T) {
 	}
 
 	s, out, _ = terminal(24)
-	must.Do(t, fill(s.Table(columns...)))
+	fill(s.Table(columns...))
 	for line := range strings.SplitSeq(strings.TrimSuffix(out.String(), "\n"), "\n") {
 		if w := displayWidth(line); w > 24 || strings.HasSuffix(line, " ") {
 			t.Errorf("line of %d columns: %q", w, line)
@@ -167,13 +164,15 @@ func TestTables(t *testing.T) {
 	}
 
 	s, out, _ = capture()
-	if err := s.Table(columns...).Close(); err != nil || out.Len() != 0 {
+	s.Table(columns...).Close()
+	if err := s.Failed(); err != nil || out.Len() != 0 {
 		t.Errorf("empty table is %q, %v", out, err)
 	}
 	table := s.Table(Column{}, Column{Right: true})
 	table.Row("a", "10")
 	table.Row("b", "9")
-	if err := table.Close(); err != nil || out.String() != "a  10\nb   9\n" {
+	table.Close()
+	if err := s.Failed(); err != nil || out.String() != "a  10\nb   9\n" {
 		t.Errorf("table without titles is %q, %v", out, err)
 	}
 }
@@ -190,7 +189,7 @@ func TestLongTable(t *testing.T) {
 		}
 	}
 	table.Row("a number that is wide", "w")
-	must.Do(t, table.Close())
+	table.Close()
 	lines := strings.Split(strings.TrimSuffix(out.String(), "\n"), "\n")
 	if len(lines) != n+2 || lines[1] != "  0  w" || lines[n] != "2999  w" || lines[n+1] != "a number that is wide  w" {
 		t.Errorf("%d lines: %q, %q, %q", len(lines), lines[1], lines[n], lines[n+1])
@@ -203,20 +202,47 @@ var errGone = errors.New("gone")
 
 func (failingWriter) Write([]byte) (int, error) { return 0, errGone }
 
-func TestWriteErrorsAreReported(t *testing.T) {
-	s := &Streams{Out: failingWriter{}, Err: failingWriter{}}
-	table := s.Table(Column{})
-	for range 2 * tableSampleRows {
-		table.Row("some words")
-	}
-	for name, err := range map[string]error{"table": table.Close(), "JSON": s.PrintJSON(1), "text": s.Printf("x"),
-		"diff": s.PrintRowDiff(RowDiff{})} {
-		if !errors.Is(err, errGone) {
+// TestWriteErrorsAreKept has Flush report a failed write of any kind, even if later ones succeed.
+func TestWriteErrorsAreKept(t *testing.T) {
+	for name, write := range map[string]func(*Streams){
+		"text": func(s *Streams) { s.Printf("x") },
+		"JSON": func(s *Streams) { _ = s.PrintJSON(1) },
+		"diff": func(s *Streams) { s.PrintRowDiff(RowDiff{}) },
+		"a short table": func(s *Streams) {
+			table := s.Table(Column{})
+			table.Row("x")
+			table.Close()
+		},
+		"a long table, before its end": func(s *Streams) {
+			table := s.Table(Column{})
+			for range 2 * tableSampleRows {
+				table.Row("some words")
+			}
+		},
+	} {
+		s := &Streams{Out: failingWriter{}, Err: failingWriter{}}
+		write(s)
+		s.Note("nobody reads this")
+		s.Error(Problem{Message: "nor this"})
+
+		s.Out = io.Discard
+		if err := s.Result(1, "x"); !errors.Is(err, errGone) || !errors.Is(s.Flush(), errGone) {
 			t.Errorf("%s: error is %v", name, err)
 		}
 	}
-	s.Note("nobody reads this")
-	s.Error(Problem{Message: "nor this"})
+}
+
+func TestResultsAreTextOrJSON(t *testing.T) {
+	for isJSON, want := range map[bool]string{false: "N\none\ndone\n", true: "1\ntrue\n"} {
+		s, out, _ := capture()
+		s.JSON = isJSON
+		table := s.Table(Column{Title: "N"})
+		table.Item(1, "one")
+		table.Close()
+		if err := s.Result(true, "%s\n", "done"); err != nil || out.String() != want {
+			t.Errorf("%q, want %q: %v", out, want, err)
+		}
+	}
 }
 
 func TestRowDiff(t *testing.T) {
@@ -231,7 +257,7 @@ func TestRowDiff(t *testing.T) {
 		s, out, _ := capture()
 		s.Color = color
 		for _, d := range diffs {
-			must.Do(t, s.PrintRowDiff(d))
+			s.PrintRowDiff(d)
 		}
 		got := out.String()
 		if color {
@@ -254,7 +280,7 @@ func BenchmarkTable(b *testing.B) {
 	for b.Loop() {
 		table.Row("key-000001", "12,345", "Zürich")
 	}
-	must.Do(b, table.Close())
+	table.Close()
 }
 
 // TestLive shows a text in the place of the one before on a terminal, and apart elsewhere.

@@ -8,8 +8,8 @@ import (
 // waitingEvery is how often a waiting line says how long it has been.
 const waitingEvery = time.Second
 
-// Waiting shows, as a Progress does, that something goes on elsewhere, and for how long: "waiting for origin  12 s". The caller must
-// call done, once.
+// Waiting shows, as a Progress does, that something goes on elsewhere, and for how long: "waiting for origin
+// 12 s". The caller must call done, once.
 func (s *Streams) Waiting(label string) (done func()) {
 	p := s.Progress(label, unitTime, 0)
 	if p.streams == nil {
