@@ -37,6 +37,7 @@ func testRooms() []room {
 			},
 			outside: []string{billy},
 		},
+		{path: "internal/test/terminal", below: []string{"internal/test/must", "cmd/aergo/cli", "cmd/aergo/ui", "net/problem", "repo", "repo/local"}, outside: []string{cobra}},
 		{path: "internal/test/miner"},
 		{path: "internal/test/modules"},
 		{path: "internal/test/programs", below: []string{"contract/engine"}, tests: []string{"contract/script"}},

@@ -1,0 +1,118 @@
+package contracts
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+
+	"github.com/spf13/cobra"
+
+	"aergo/branch"
+	"aergo/cmd/aergo/cli"
+	"aergo/contract"
+	"aergo/contract/value"
+	"aergo/internal/test/terminal"
+	"aergo/net/problem"
+	"aergo/repo"
+)
+
+// door answers every call alike, and has one event.
+type door struct {
+	terminal.Door
+	called repo.Called
+	asked  []repo.CallRequest
+	polled func() // is called each time that the head is looked at
+}
+
+func (d *door) Call(_ context.Context, req repo.CallRequest) (repo.Called, error) {
+	d.asked = append(d.asked, req)
+	return d.called, nil
+}
+
+func (d *door) Contract(context.Context, string, string) (repo.Contract, error) {
+	return repo.Contract{}, repo.ErrNoContract
+}
+
+func (d *door) Resolve(context.Context, string) (branch.Block, error) {
+	d.polled()
+	return branch.Block{}, nil
+}
+
+func (d *door) Events(_ context.Context, _ repo.EventsRequest, fn func(repo.TracedEvent) error) error {
+	return fn(repo.TracedEvent{Event: contract.Event{Contract: "bank", Name: "paid"}})
+}
+
+func open(t *testing.T, d repo.Door) *terminal.Terminal {
+	return terminal.New(t, d, func(app *cli.App) []*cobra.Command {
+		a := Of(app)
+		return []*cobra.Command{a.Call(), a.Contract(), a.Events()}
+	})
+}
+
+func TestUsageErrorsNeedNoRepository(t *testing.T) {
+	open(t, nil).Refuses(map[string]string{
+		"call bank":                       "names no function",
+		"call bank.pay --quote --dry-run": "do not go together",
+		"contract new x --template none":  `there is no template "none"`,
+	})
+}
+
+func TestCall(t *testing.T) {
+	d := &door{called: repo.Called{Result: value.AppendInt(nil, 95), Events: []contract.Event{{Contract: "bank", Name: "paid"}}}}
+	d.called.Branch, d.called.Pending = "master", 2
+	m := open(t, d)
+
+	m.Prints("Called bank.pay on master, 2 pending: it returns 95\nbank.paid()\n", "call bank.pay a 5 --steps 70")
+	if req := d.asked[0]; req.Contract != "bank" || req.Function != "pay" || req.Steps != 70 || req.DryRun || !slices.Equal(req.Words, []string{"a", "5"}) {
+		t.Errorf("asked for %+v", req)
+	}
+
+	m.Prints("bank.pay would be called: it returns 95\nbank.paid()\n", "call bank.pay a 5 --dry-run")
+	if !d.asked[1].DryRun {
+		t.Error("a dry run was made pending")
+	}
+
+	d.called.IsAnswer = true
+	m.Prints("95\n", "call bank.balance a")
+
+	m.Ends(problem.ExitUsage, "cannot change the past", "call bank.pay a 5 --at v1")
+	if len(d.asked) != 3 {
+		t.Error("a call that may write was run in the past")
+	}
+}
+
+// TestFollowedEventsAreShownAtOnce has a reader see an event while the command waits for the next.
+func TestFollowedEventsAreShownAtOnce(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		d := &door{}
+		m := open(t, d)
+		ctx, cancel := context.WithCancel(t.Context())
+		defer cancel()
+
+		var shown []string
+		m.Context, d.polled = ctx, func() {
+			if shown = append(shown, m.Out.String()); len(shown) == 3 {
+				cancel()
+			}
+		}
+		m.Run("events --follow")
+		if !strings.HasSuffix(shown[1], "bank.paid()\n") || shown[2] != shown[1] {
+			t.Errorf("shown at each look: %q", shown)
+		}
+	})
+}
+
+func TestNewOverwritesNothing(t *testing.T) {
+	m := open(t, nil)
+	m.Prints("Wrote shop.sql: aergo contract test shop.sql\n", "contract new shop")
+	m.Ends(problem.ExitUsage, "there is a file shop.sql already", "contract new shop.sql")
+}
+
+func TestASourceIsCheckedBeforeItIsStored(t *testing.T) {
+	m := open(t, nil)
+	m.Write("counter.wat", "(module)")
+	m.Ends(problem.ExitRejected, "wat2wasm", "contract set counter counter.wat")
+	m.Ends(problem.ExitNotFound, "gone.sql", "contract set gone gone.sql")
+}

@@ -1,0 +1,127 @@
+package files
+
+import (
+	"context"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/spf13/cobra"
+
+	"aergo/cmd/aergo/cli"
+	"aergo/internal/test/must"
+	"aergo/internal/test/terminal"
+	"aergo/net/problem"
+	"aergo/repo/filetable"
+	"aergo/repo/object"
+)
+
+// door has files by their paths. Each holds its own path.
+type door struct {
+	terminal.Door
+	paths []string
+}
+
+func (d door) ListFiles(_ context.Context, _ filetable.ListRequest, fn func(filetable.File) error) error {
+	for _, path := range d.paths {
+		ref, err := object.CutFile(strings.NewReader(path), nil)
+		if err == nil {
+			err = fn(filetable.File{Path: path, SizeBytes: uint64(len(path)), Hash: ref.Hash, Type: "text/plain", Here: true})
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (d door) ReadFile(_ context.Context, req filetable.ReadRequest, fn func([]byte) error) error {
+	at := slices.IndexFunc(d.paths, func(path string) bool {
+		ref, _ := object.CutFile(strings.NewReader(path), nil)
+		return ref.Hash == req.Hash
+	})
+	return fn([]byte(d.paths[at]))
+}
+
+func open(t *testing.T, paths ...string) *terminal.Terminal {
+	return terminal.New(t, door{paths: paths}, func(a *cli.App) []*cobra.Command { return []*cobra.Command{Of(a).File()} })
+}
+
+// holds says what a file in the terminal's folder has to hold; "" for a file that must not exist.
+func holds(t *testing.T, m *terminal.Terminal, name, want string) {
+	t.Helper()
+	if got, _ := os.ReadFile(m.Path(name)); string(got) != want {
+		t.Errorf("%s holds %q, want %q", name, got, want)
+	}
+}
+
+func TestUsageErrors(t *testing.T) {
+	m := open(t, "a", "b")
+	m.Write("one", "1")
+	m.Refuses(map[string]string{
+		"file put -":            "has no name",
+		"file put - --to dir/":  "has no name",
+		"file put one --mirror": "--mirror is for one folder",
+		"file get . --to -":     "standard output is for one file",
+		"file gte":              "did you mean aergo file get?",
+	})
+}
+
+func TestLs(t *testing.T) {
+	open(t, "p/a").Prints("BYTES  TYPE        PATH\n    3  text/plain  p/a\n", "file ls")
+	open(t, "p/a").Ends(problem.ExitDone, `"here":true}`, "file ls --json")
+	open(t).Ends(problem.ExitDone, "no files yet", "file ls")
+}
+
+func TestGetPlacesFiles(t *testing.T) {
+	for line, name := range map[string]string{
+		"file get p/a":           "p/a",
+		"file get p/a --to b":    "b",
+		"file get p/a --to out/": "out/a",
+		"file get p --to out":    "out/a",
+	} {
+		m := open(t, "p/a")
+		m.Prints("Wrote 1 file, 3 bytes\n", line)
+		holds(t, m, name, "p/a")
+		m.Prints("1 file is there already\n", line)
+	}
+	open(t, "p/a").Prints("p/a", "file get p/a --to -")
+}
+
+func TestGetWritesNothingIfAFileDiffers(t *testing.T) {
+	m := open(t, "a", "b")
+	m.Write("b", "x")
+	m.Ends(problem.ExitNo, "--force", "file get .")
+	holds(t, m, "a", "")
+	holds(t, m, "b", "x")
+
+	m.Prints("Wrote 2 files, 2 bytes\n", "file get . --force")
+	holds(t, m, "b", "b")
+}
+
+func TestGetStaysInItsFolder(t *testing.T) {
+	m := open(t, "../a")
+	m.Ends(problem.ExitUsage, "not a valid file name", "file get . --to out")
+	holds(t, m, "a", "")
+}
+
+func TestPutNamesFiles(t *testing.T) {
+	m := open(t)
+	m.Write("p/a", "1")
+	m.Write("b", "2")
+	a := Of(&cli.App{Folder: m.Folder})
+	for _, c := range []struct{ typed, to, want string }{
+		{"p/a", "", "p/a"}, {"p/a", "x", "x"}, {"p/a", "x/", "x/a"}, {"p", "x/", "x"}, {"p/a b", "x", "x/a x/b"}, {".", "", ""},
+	} {
+		sources, err := a.sources(strings.Fields(c.typed), putOptions{to: c.to})
+		must.Do(t, err)
+		var got []string
+		for _, s := range sources {
+			got = append(got, s.to)
+		}
+		if strings.Join(got, " ") != c.want {
+			t.Errorf("%s --to %q is stored as %q, want %q", c.typed, c.to, got, c.want)
+		}
+	}
+}

@@ -1,0 +1,139 @@
+package proposals
+
+import (
+	"context"
+	"strings"
+	"testing"
+
+	"github.com/spf13/cobra"
+
+	"aergo/cmd/aergo/cli"
+	"aergo/consensus/directory"
+	"aergo/internal/test/terminal"
+	"aergo/net/problem"
+	"aergo/repo"
+	"aergo/repo/object"
+	"aergo/repo/proposal"
+	"aergo/repo/ref"
+)
+
+// door has one proposal, and notes what it is asked to do.
+type door struct {
+	terminal.Door
+	remotes  []repo.RemoteInfo
+	branches []ref.Branch
+	details  proposal.Details
+
+	fetched []string
+	acts    []proposal.Request
+	rule    proposal.RuleRequest
+}
+
+func newDoor() *door {
+	d := &door{remotes: []repo.RemoteInfo{{Name: "origin"}, {Name: "ben"}}}
+	d.details.Proposal = proposal.Proposal{Number: 3, State: proposal.IsOpen, Head: object.Hash{1}}
+	d.details.Events = make([]proposal.Event, 1)
+	d.details.Events[0].Head = d.details.Head
+	return d
+}
+
+func (d *door) Remotes(context.Context) ([]repo.RemoteInfo, error) { return d.remotes, nil }
+
+func (d *door) Branches(context.Context) ([]ref.Branch, ref.Name, error) {
+	return d.branches, "master", nil
+}
+
+func (d *door) Fetch(_ context.Context, remote string, _ ref.Name) (repo.Fetched, error) {
+	d.fetched = append(d.fetched, remote)
+	return repo.Fetched{}, nil
+}
+
+func (d *door) Proposals(context.Context, proposal.Query) ([]proposal.Proposal, error) {
+	return nil, nil
+}
+
+func (d *door) Proposal(context.Context, string, uint64) (proposal.Details, error) {
+	return d.details, nil
+}
+
+func (d *door) Review(_ context.Context, req proposal.Request) (proposal.Proposal, error) {
+	d.acts = append(d.acts, req)
+	return d.details.Proposal, nil
+}
+
+func (d *door) SetRule(_ context.Context, req proposal.RuleRequest) ([]directory.Protection, error) {
+	d.rule = req
+	return nil, nil
+}
+
+func open(t *testing.T, d repo.Door) *terminal.Terminal {
+	return terminal.New(t, d, func(a *cli.App) []*cobra.Command { return []*cobra.Command{Of(a).Propose(), Of(a).Proposals()} })
+}
+
+func TestUsageErrorsNeedNoRepository(t *testing.T) {
+	open(t, nil).Refuses(map[string]string{
+		"proposals aprove":             "did you mean aergo proposals approve?",
+		"proposals show 0":             "not the number of a proposal",
+		"proposals -n -1":              "0 or more",
+		"proposals comment 3":          "--message is missing",
+		"proposals --here --remote a":  "do not go together",
+		"proposals rule --approvals 1": "name the branch",
+	})
+}
+
+func TestWhoseProposalsAreMeant(t *testing.T) {
+	for _, c := range []struct {
+		line    string
+		hasOwn  bool
+		fetched string
+	}{
+		{"proposals", false, "origin"}, {"proposals", true, ""}, {"proposals --here", false, ""},
+		{"proposals --remote ben", true, "ben"}, {"proposals --offline", false, ""},
+	} {
+		d := newDoor()
+		if c.hasOwn {
+			d.branches = []ref.Branch{{Name: proposal.Branch}}
+		}
+		open(t, d).Prints("No proposal waits; aergo propose makes one\n", c.line)
+		if got := strings.Join(d.fetched, " "); got != c.fetched {
+			t.Errorf("%+v fetches from %q", c, got)
+		}
+	}
+	open(t, newDoor()).Prints("", "proposals --json")
+	open(t, newDoor()).Ends(problem.ExitUsage, `there is no remote "cyd"`, "proposals --remote cyd")
+}
+
+func TestAnApprovalIsForTheHeadThatWasSeen(t *testing.T) {
+	d := newDoor()
+	m := open(t, d)
+	m.Ends(problem.ExitDone, "Approved proposal 3", "proposals approve #3")
+	if len(d.fetched) > 0 || d.acts[0].Head != d.details.Head.String() {
+		t.Errorf("fetched from %q, and approved %q", d.fetched, d.acts[0].Head)
+	}
+
+	d.details.Head = object.Hash{2}
+	m.Ends(problem.ExitNo, "no --head says what you have seen", "proposals approve 3")
+	m.Ends(problem.ExitDone, "Approved proposal 3", "proposals approve 3 --head 02000000")
+	if len(d.acts) != 2 || d.acts[1].Head != "02000000" {
+		t.Errorf("acts are %+v", d.acts)
+	}
+}
+
+func TestArgumentsBecomeRequests(t *testing.T) {
+	d := newDoor()
+	m := open(t, d)
+	m.Prints("Commented on proposal 3\n", "proposals comment 3 prices bolt -m Net?")
+	if got := d.acts[0]; got.Cell != (proposal.Cell{Table: "prices", Row: "bolt"}) || got.Text != "Net?" || got.Remote != "origin" {
+		t.Errorf("a comment is %+v", got)
+	}
+
+	m.Ends(problem.ExitDone, "Proposal 3", "propose feature -m", "Prices\n\nThey rose.\n")
+	if got := d.acts[1]; got.From != "feature" || got.Title != "Prices" || got.Text != "They rose." {
+		t.Errorf("a proposal is %+v", got)
+	}
+
+	m.Run("proposals rule master --from ben --from @finance")
+	if d.rule.Approvals != 2 || d.rule.Branch != "master" {
+		t.Errorf("a rule is %+v", d.rule)
+	}
+}

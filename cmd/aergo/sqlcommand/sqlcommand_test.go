@@ -1,0 +1,86 @@
+package sqlcommand
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"testing"
+
+	"github.com/spf13/cobra"
+
+	"aergo/cmd/aergo/cli"
+	"aergo/contract/value"
+	"aergo/internal/test/terminal"
+	"aergo/net/problem"
+	"aergo/repo"
+)
+
+// door answers every query with one row, and every other script with some effects.
+type door struct {
+	terminal.Door
+	effects []repo.Effect
+	query   repo.QueryRequest
+}
+
+func (d *door) Query(_ context.Context, req repo.QueryRequest, fn func(repo.QueryRow) error) error {
+	d.query = req
+	columns := []repo.QueryColumn{{Name: "n", Type: value.TypeInteger}, {Name: "n", Type: value.TypeText}}
+	return cmp.Or(fn(repo.QueryRow{Columns: columns}), fn(repo.QueryRow{Values: [][]byte{value.AppendInt(nil, 10), value.AppendText(nil, "a,b")}}))
+}
+
+func (d *door) Execute(context.Context, repo.ExecuteRequest, func(repo.QueryRow) error) (repo.Executed, error) {
+	return repo.Executed{Prepared: repo.Prepared{Branch: "master", Transactions: 3, Pending: 4}, Effects: d.effects}, nil
+}
+
+func open(t *testing.T, d repo.Door) *terminal.Terminal {
+	return terminal.New(t, d, func(a *cli.App) []*cobra.Command { return []*cobra.Command{Command(a)} })
+}
+
+func TestUsageErrors(t *testing.T) {
+	open(t, &door{}).Refuses(map[string]string{
+		"sql --serve --at v1":     "goes with no other option",
+		"sql --param id SELECT":   "--param id=5",
+		"sql --format xml SELECT": `no format is called "xml"`,
+	})
+}
+
+func TestFormatsOfAnAnswer(t *testing.T) {
+	m := open(t, &door{})
+	m.Prints(" n  n\n10  a,b\n", "sql", "SELECT 1")
+	m.Prints("n,n:2\n10,\"a,b\"\n", "sql --format csv", "SELECT 1")
+	m.Prints(`{"n":10,"n:2":"a,b"}`+"\n", "sql --json", "SELECT 1")
+}
+
+func TestAStatementComesFromStandardInput(t *testing.T) {
+	d := &door{}
+	m := open(t, d)
+	m.In = "SELECT :id"
+	m.Ends(problem.ExitDone, "a,b", "sql --at v1 --param id=5")
+	if d.query.SQL != m.In || d.query.At != "v1" || len(d.query.Params) != 1 {
+		t.Errorf("asked for %+v", d.query)
+	}
+}
+
+func TestChangesAreSummedUp(t *testing.T) {
+	insert := repo.Effect{Statement: "INSERT", Table: "t", Rows: 1}
+	m := open(t, &door{effects: []repo.Effect{insert, insert, {Statement: "UPDATE", Table: "t", Rows: 2, Unchanged: 1}}})
+	const script, done = "DELETE FROM t", "Inserted 2 rows into t\nUpdated 2 rows of t (1 unchanged)"
+	m.Prints(done+" on master, 4 pending\n", "sql", script)
+	m.Prints(done+"\n", "sql --dry-run", script)
+	m.Prints("", "sql --format csv", script) // a program reads the output as a table
+}
+
+func TestOnlyLoopbackAddressesAreServed(t *testing.T) {
+	for typed, want := range map[string]string{
+		"": "127.0.0.1:0", "5432": "127.0.0.1:5432", ":5432": "127.0.0.1:5432", "localhost:1": "127.0.0.1:1", "[::1]:1": "[::1]:1",
+	} {
+		if at, err := loopback(typed); err != nil || at.String() != want {
+			t.Errorf("%q is %s, %v", typed, at, err)
+		}
+	}
+	for _, typed := range []string{"0.0.0.0:5432", "[::]:5432", "65536", "port"} {
+		if _, err := loopback(typed); !errors.Is(err, problem.ErrUsage) {
+			t.Errorf("%q: %v", typed, err)
+		}
+	}
+}

@@ -1,0 +1,123 @@
+// Package terminal runs the commands of one package below cmd/aergo, in front of a door that a test supplies.
+// So a test can say what a command asks of the door and what it prints for an answer, without a repository.
+package terminal
+
+import (
+	"bufio"
+	"cmp"
+	"context"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"aergo/cmd/aergo/cli"
+	"aergo/cmd/aergo/ui"
+	"aergo/internal/test/must"
+	"aergo/net/problem"
+	"aergo/repo"
+	"aergo/repo/local"
+)
+
+// Door is for a test's own door to embed. It can be closed; any other call that the test has not provided for
+// panics.
+type Door struct{ repo.Door }
+
+// Close implements repo.Door.
+func (Door) Close() error { return nil }
+
+// Terminal is a folder in which the user ada types commands.
+type Terminal struct {
+	Folder string
+	// Context is that of the next commands, and In is their standard input.
+	Context context.Context
+	In      string
+	// Out and Err are what the last command has shown so far. Out is buffered, as in the program.
+	Out, Err strings.Builder
+
+	t        *testing.T
+	door     repo.Door
+	commands func(*cli.App) []*cobra.Command
+}
+
+// New returns a terminal for some commands. If door is nil, its folder has no repository.
+func New(t *testing.T, door repo.Door, commands func(*cli.App) []*cobra.Command) *Terminal {
+	t.Helper()
+	m := &Terminal{Folder: t.TempDir(), Context: t.Context(), t: t, door: door, commands: commands}
+	if door != nil {
+		must.Do(t, os.Mkdir(m.Path(cli.RepositoryFolder), 0o755))
+	}
+	return m
+}
+
+// Path returns the absolute path of a name in the folder.
+func (m *Terminal) Path(name string) string { return filepath.Join(m.Folder, filepath.FromSlash(name)) }
+
+// Write makes a file in the folder.
+func (m *Terminal) Write(name, text string) {
+	m.t.Helper()
+	must.Do(m.t, os.MkdirAll(filepath.Dir(m.Path(name)), 0o755))
+	must.Do(m.t, os.WriteFile(m.Path(name), []byte(text), 0o644))
+}
+
+// Run runs the words of a line, followed by arguments that may have spaces, and returns the exit code.
+func (m *Terminal) Run(line string, more ...string) problem.Exit {
+	m.Out.Reset()
+	m.Err.Reset()
+	variables := map[string]string{"AERGO_HOME": m.Path("home"), "AERGO_IDENTITY": "ada"}
+	a := &cli.App{
+		UI:   &ui.Streams{In: strings.NewReader(m.In), Out: bufio.NewWriter(&m.Out), Err: &m.Err},
+		Wait: -1,
+		Env: cli.Environment{
+			Getenv:     func(name string) string { return variables[name] },
+			WorkFolder: func() (string, error) { return m.Folder, nil },
+			Clock:      func() time.Time { return time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC) },
+			Open:       func(context.Context, string, local.User) (repo.Door, error) { return m.door, nil },
+		},
+	}
+
+	root := &cobra.Command{Use: "aergo", SilenceErrors: true, SilenceUsage: true}
+	root.PersistentPreRunE = func(c *cobra.Command, _ []string) error { return cli.CheckFlags(c) }
+	root.PersistentFlags().BoolVar(&a.UI.JSON, "json", false, "")
+	root.SetFlagErrorFunc(cli.FlagError)
+	root.AddCommand(m.commands(a)...)
+	root.SetArgs(append(strings.Fields(line), more...))
+
+	err := cmp.Or(root.ExecuteContext(m.Context), a.UI.Flush())
+	if err == nil {
+		return problem.ExitDone
+	}
+	v := cli.Classify(m.Context, err)
+	if !v.Silent {
+		a.UI.Error(v.Problem)
+	}
+	return v.Exit
+}
+
+// Prints runs a command that has to succeed and to print exactly a text.
+func (m *Terminal) Prints(want, line string, more ...string) {
+	m.t.Helper()
+	if exit := m.Run(line, more...); exit != problem.ExitDone || m.Out.String() != want {
+		m.t.Errorf("aergo %s: exit code %d\n got %q\nwant %q\n%s", line, exit, &m.Out, want, &m.Err)
+	}
+}
+
+// Ends runs a command that has to end with an exit code, and to say a text on either stream.
+func (m *Terminal) Ends(want problem.Exit, says, line string, more ...string) {
+	m.t.Helper()
+	exit := m.Run(line, more...)
+	if said := m.Out.String() + m.Err.String(); exit != want || !strings.Contains(said, says) {
+		m.t.Errorf("aergo %s: exit code %d, want %d and %q:\n%s", line, exit, want, says, said)
+	}
+}
+
+// Refuses runs each line, which has to be a usage error that says the text beside it.
+func (m *Terminal) Refuses(says map[string]string) {
+	m.t.Helper()
+	for line, text := range says {
+		m.Ends(problem.ExitUsage, text, line)
+	}
+}
