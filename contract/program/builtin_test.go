@@ -18,7 +18,8 @@ func keyedBy(name, column string) *engine.Table {
 	return &engine.Table{Name: name, Key: []string{column}, Columns: []engine.Column{{Name: column, Type: "text"}}}
 }
 
-// withNotary returns a world whose built-in contract notes texts: in its own table, or in one that the call names.
+// withNotary returns a world whose built-in contract notes texts: in its own table, or in one that the call
+// names.
 func withNotary(t *testing.T) *world {
 	text := func(names ...string) (all []engine.Column) {
 		for _, name := range names {
@@ -81,7 +82,7 @@ func TestABuiltinContractMakesItsTablesOnce(t *testing.T) {
 		return n
 	}
 
-	w.refuses("id is of type TEXT", "notary.note", engine.OfInt(1))
+	w.refuses("id must be of type TEXT", "notary.note", engine.OfInt(1))
 	if len(w.rows) > 0 || premises() != 2 {
 		t.Fatalf("a refused call leaves %d rows, and the first one changes %d premises", len(w.rows), premises())
 	}
