@@ -188,7 +188,7 @@ func formatOf(name string) string {
 
 // isText says whether a file is a text that may be a table, by its name.
 func isText(name string) bool {
-	return slices.Contains([]string{"csv", "tsv", "json", "jsonl"}, formatOf(name))
+	return formats.IsSeparated(formatOf(name)) || formats.IsJSON(formatOf(name))
 }
 
 // nameTables gives each file a table of its own. That is called like the file. Of several files with one name,

@@ -20,7 +20,6 @@ import (
 
 const (
 	csvName   = "csv"
-	tsvName   = "tsv"
 	jsonName  = "json"
 	linesName = "jsonl"
 )
@@ -51,7 +50,7 @@ type Reading struct {
 }
 
 // IsText says whether the file is CSV or TSV.
-func (r *Reading) IsText() bool { return r.Format == "" || r.Format == csvName || r.Format == tsvName }
+func (r *Reading) IsText() bool { return r.Format == "" || formats.IsSeparated(r.Format) }
 
 // Request returns the import that reads the file in the same way.
 func (r *Reading) Request() Request {

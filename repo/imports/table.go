@@ -11,6 +11,7 @@ import (
 	"aergo/contract/table"
 	"aergo/contract/table/form"
 	"aergo/contract/table/format"
+	"aergo/contract/table/formats"
 	"aergo/contract/table/keyless"
 	"aergo/contract/table/long"
 	"aergo/contract/value"
@@ -95,7 +96,7 @@ func (t *Table) Show(ctx context.Context, as string, f form.Form) (data []byte, 
 	}
 
 	columns, whole := format.SchemaColumns(t.Schema), func(row []byte) []byte { return row }
-	if written != csvName && written != tsvName {
+	if !formats.IsSeparated(written) {
 		whole = withAll(columns)
 	}
 	each := func(fn func(tuple, row []byte) error) error {

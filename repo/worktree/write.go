@@ -279,7 +279,7 @@ func (t *Tree) store(name string, w *written, base, file []byte) error {
 // edit returns the file with some rows changed, and notes for people. It makes sure that no other row has.
 func edit(c imports.File, all change.List) (data []byte, notes []string, err error) {
 	all = c.AsWritten(all)
-	data, notes, err = formats.EditNoting(c.Reading.Format, c.Data, c.Rows, all, c.Options)
+	data, notes, err = formats.Edit(c.Reading.Format, c.Data, c.Rows, all, c.Options)
 	if err != nil || len(all) == 0 || c.Reading.IsText() {
 		return data, notes, err
 	}

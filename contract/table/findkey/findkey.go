@@ -71,7 +71,7 @@ func inSheet(formatName string, data []byte, opt format.Options, tableName strin
 		return Found{}, err
 	}
 
-	names := namesOf(t, data, header == nil && formatName != "parquet" && formatName != "sqlite")
+	names := namesOf(t, data, header == nil && (formatName == "" || formats.IsJSON(formatName)))
 	out := Found{Key: keyless.Column, Sheet: opt.Sheet, cells: len(names) * t.Len()}
 	if keyless.IsExported(t) {
 		out.Key, out.Named = "id", true

@@ -23,7 +23,7 @@ type Difference struct {
 // Compare compares the forms of two versions of a file. Each map gives columns of its version the names that they have
 // in common; it may lack those of the key.
 func Compare(a, b File, inA, inB map[string]string) (d Difference, err error) {
-	if isText(a.Format) {
+	if formats.IsSeparated(a.Format) {
 		before, after := orderOf(a, inA), orderOf(b, inB)
 		// A column that is left out is no change, nor is a new one behind the last.
 		before = slices.DeleteFunc(before, func(name string) bool { return !slices.Contains(after, name) })

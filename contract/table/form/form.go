@@ -50,15 +50,15 @@ type File struct {
 	Options format.Options
 }
 
-func isText(formatName string) bool { return formatName == "csv" || formatName == "tsv" }
-
 // Has says whether files of a format have a form.
-func Has(formatName string) bool { return isText(formatName) || formats.HasForm(formatName) }
+func Has(formatName string) bool {
+	return formats.IsSeparated(formatName) || formats.HasForm(formatName)
+}
 
 // Of returns the form of a file, whose columns have the names of the schema.
 func Of(file File, schema *table.Schema) (f Form, err error) {
 	switch opt := file.Options; {
-	case isText(file.Format):
+	case formats.IsSeparated(file.Format):
 		f.Dialect, f.Unsorted = file.Rows.Dialect(), false
 		if opt.Decimal != 0 {
 			f.Decimal = string(opt.Decimal)

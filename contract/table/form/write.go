@@ -20,7 +20,7 @@ func (f *Form) NewWriter(formatName string, out io.Writer, t format.Output, sche
 		if f.Workbook != nil && formats.HasForm(formatName) {
 			return formats.Fill(formatName, out, f.Workbook, t, f.renamed(schema))
 		}
-		if !isText(formatName) {
+		if !formats.IsSeparated(formatName) {
 			plain, err := formats.Named(formatName)
 			if err != nil {
 				return nil, err

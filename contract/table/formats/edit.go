@@ -15,17 +15,6 @@ type editor interface {
 	Reshape(file []byte, rows *format.Table, s format.Shape, opt format.Options) ([]byte, error)
 }
 
-// workbook is a format whose files have sheets.
-type workbook interface {
-	Sheets(file []byte) ([]sheets.Sheet, error)
-}
-
-// former is a format whose files have a form.
-type former interface {
-	Form(file []byte, rows *format.Table, opt format.Options) (Form, error)
-	Fill(out io.Writer, form []byte, t format.Output, renamed map[string]string) (format.RowWriter, error)
-}
-
 // as returns the format of a name if it can do what T asks.
 func as[T any](name string) (can T, ok bool) {
 	f, _ := Named(name)
@@ -57,6 +46,18 @@ func (objects) Reshape(file []byte, rows *format.Table, s format.Shape, opt form
 	return jsonedit.Reshape(file, rows, s, opt)
 }
 
+// IsSeparated says whether a format is text with separators between its cells, like CSV.
+func IsSeparated(name string) bool {
+	_, ok := as[separated](name)
+	return ok
+}
+
+// IsJSON says whether the rows of a format are JSON objects.
+func IsJSON(name string) bool {
+	_, ok := as[objects](name)
+	return ok
+}
+
 // CanEdit says whether rows of a file in a format can be changed while the rest of it stays as it is.
 func CanEdit(name string) bool {
 	_, ok := as[editor](name)
@@ -67,15 +68,9 @@ func writtenWhole(name string) error {
 	return format.Because(format.ErrRefused, "files of format %s are written as a whole", name)
 }
 
-// Edit returns a file with some rows changed. All else stays as it is. rows is what Read has made of file
-// with the options, sorted.
-func Edit(name string, file []byte, rows *format.Table, changes []format.Change, opt format.Options) ([]byte, error) {
-	data, _, err := EditNoting(name, file, rows, changes, opt)
-	return data, err
-}
-
-// EditNoting is Edit, and returns as well what people should know of how the file was written.
-func EditNoting(name string, file []byte, rows *format.Table, changes []format.Change, opt format.Options) (data []byte, notes []string, err error) {
+// Edit returns a file with some rows changed, and notes for the user. Everything else stays as it is. rows is
+// the sorted result of reading file with opt.
+func Edit(name string, file []byte, rows *format.Table, changes []format.Change, opt format.Options) (data []byte, notes []string, err error) {
 	if len(changes) == 0 {
 		return file, nil, nil
 	}
@@ -108,28 +103,28 @@ type Heading = sheets.Heading
 
 // Headings returns what stands in the first rows of a file's tables, if it may have several; else nothing.
 func Headings(name string, file []byte) ([]Heading, error) {
-	w, ok := as[workbook](name)
+	w, ok := as[sheets.Format](name)
 	if !ok {
 		return nil, nil
 	}
-	all, err := w.Sheets(file)
+	b, err := w.OpenBytes(file)
 	if err != nil {
 		return nil, err
 	}
-	return sheets.Headings(all)
+	return sheets.Headings(b.Sheets())
 }
 
 // LastLine returns the number of the last line, or row of a sheet, that has anything on it: 0 where a format
 // has none.
 func LastLine(name, sheet string, file []byte) (int, error) {
-	if w, ok := as[workbook](name); ok {
-		all, err := w.Sheets(file)
+	if w, ok := as[sheets.Format](name); ok {
+		b, err := w.OpenBytes(file)
 		if err != nil {
 			return 0, err
 		}
-		return sheets.LastRow(all, sheet)
+		return sheets.LastRow(b.Sheets(), sheet)
 	}
-	if _, ok := as[separated](name); !ok {
+	if !IsSeparated(name) {
 		return 0, nil
 	}
 	file = bytes.TrimRight(file, " \t\r\n\x00")
@@ -144,13 +139,13 @@ type Form = sheets.Form
 
 // HasForm says whether files of a format have one.
 func HasForm(name string) bool {
-	_, ok := as[former](name)
+	_, ok := as[sheets.Format](name)
 	return ok
 }
 
 // FormOf returns the form of a file. The arguments are as for Edit.
 func FormOf(name string, file []byte, rows *format.Table, opt format.Options) (Form, error) {
-	f, ok := as[former](name)
+	f, ok := as[sheets.Format](name)
 	if !ok {
 		return Form{}, writtenWhole(name)
 	}
@@ -161,7 +156,7 @@ func FormOf(name string, file []byte, rows *format.Table, opt format.Options) (F
 // below them; columns come and go with those of the table. renamed has the present names of columns by those
 // in the form.
 func Fill(name string, out io.Writer, form []byte, t format.Output, renamed map[string]string) (format.RowWriter, error) {
-	f, ok := as[former](name)
+	f, ok := as[sheets.Format](name)
 	if !ok {
 		return nil, writtenWhole(name)
 	}

@@ -10,6 +10,7 @@ import (
 	"aergo/contract/table/format"
 	"aergo/contract/table/format/ods"
 	"aergo/contract/table/format/parquet"
+	"aergo/contract/table/format/sheets"
 	"aergo/contract/table/format/sqlite"
 	"aergo/contract/table/format/xlsx"
 )
@@ -18,7 +19,7 @@ import (
 func All() []format.Format {
 	return []format.Format{
 		separated{format.CSV{}}, separated{format.TSV{}}, objects{format.JSON{}}, objects{format.JSONLines{}},
-		ods.Format{}, xlsx.Format{}, parquet.Format{}, sqlite.Format{},
+		sheets.Format{Kind: ods.Kind{}}, sheets.Format{Kind: xlsx.Kind{}}, parquet.Format{}, sqlite.Format{},
 	}
 }
 
@@ -78,7 +79,7 @@ func Read(name string, in io.Reader, opt format.Options) (*format.Table, error) 
 	if err != nil {
 		return nil, err
 	}
-	if isText := name == "csv" || name == "tsv"; !isText && len(head) < headBytes && strings.Trim(string(head), "\ufeff \t\r\n") == "" {
+	if !IsSeparated(name) && len(head) < headBytes && strings.Trim(string(head), "\ufeff \t\r\n") == "" {
 		return nil, &format.Error{Line: 1, Err: format.Because(format.ErrFormat, "input is empty, and no table")}
 	}
 	if shown != nil && shown.Begins(head) && shown.Name() != name {
@@ -97,7 +98,7 @@ func foreign(head string) string {
 			return known[1]
 		}
 	}
-	if strings.HasPrefix(head, "PK") && strings.Contains(head, "mimetypeapplication/vnd.oasis") && !(ods.Format{}).Begins([]byte(head)) {
+	if strings.HasPrefix(head, "PK") && strings.Contains(head, "mimetypeapplication/vnd.oasis") && !(ods.Kind{}).Begins([]byte(head)) {
 		return "an OpenDocument file without sheets"
 	}
 	return ""

@@ -52,11 +52,7 @@ const topLines = 100
 
 // hasHeader says whether a file may be text with separators, or a workbook.
 func hasHeader(formatName string, data []byte) bool {
-	switch formatName {
-	case "json", "jsonl", "parquet", "sqlite":
-		return false
-	}
-	return len(data) > 0
+	return len(data) > 0 && (formatName == "" || formats.IsSeparated(formatName) || formats.HasForm(formatName))
 }
 
 // line is a line at the top of a file, cut at one of the usual separators.

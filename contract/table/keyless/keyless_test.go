@@ -179,7 +179,7 @@ func TestFilesDoNotShowTheKey(t *testing.T) {
 			continue
 		}
 		cell := []format.FieldChange{{Name: "payee", After: value.AppendText(nil, "bar")}}
-		data, err := formats.Edit(name, file.Bytes(), back, []format.Change{
+		data, _, err := formats.Edit(name, file.Bytes(), back, []format.Change{
 			{Tuple: key.Append(nil, key.Text(known.keys[0])), Removed: true}, {Tuple: key.Append(nil, key.Text("9")), Added: true, Fields: cell},
 		}, opt)
 		must.Do(t, err)

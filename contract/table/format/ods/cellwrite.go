@@ -15,8 +15,8 @@ import (
 	"aergo/contract/value"
 )
 
-// check says whether a cell can hold a value.
-func check(tuple []byte, column string, enc []byte) error {
+// Check implements sheets.Book.
+func (*book) Check(tuple []byte, column string, enc []byte) error {
 	text, _ := value.AsText(enc)
 	if bytes.ContainsFunc(text, func(r rune) bool { return r < ' ' && r != '\t' && r != '\n' || r == 0xfffe || r == 0xffff }) {
 		return format.Refuse(tuple, column, "text has a control character, which a spreadsheet cannot hold")

@@ -29,7 +29,7 @@ func set(e *markup.Node, attribute string, fn func(string) string) {
 // eachReference replaces the references to the table's sheet in the formulas of cells that stay, in names and
 // in charts. fn is given where one would be after the move, and where it stands.
 func (p *patch) eachReference(fn func(r, moved formula.Ref, where string) formula.Ref) {
-	m := &p.move
+	m := &p.Move
 	following := func(on string, copiedTo int, where string) func(formula.Ref) string {
 		return func(r formula.Ref) string {
 			if !m.Concerns(r, on) {
@@ -41,7 +41,7 @@ func (p *patch) eachReference(fn func(r, moved formula.Ref, where string) formul
 
 	for _, c := range formulasIn(p.all) {
 		column, row, copiedTo := c.area.Left.N, c.area.Top.N, 0
-		inRow := c.area.Sheet == p.name && m.Holds(row) && !c.spansRows()
+		inRow := c.area.Sheet == p.SheetName && m.Holds(row) && !c.spansRows()
 		if inRow && m.IsGone(row) {
 			continue
 		}
@@ -67,7 +67,7 @@ func (p *patch) eachReference(fn func(r, moved formula.Ref, where string) formul
 
 // follow changes whatever in the spreadsheet names rows that move, but for the rows themselves.
 func (p *patch) follow() {
-	m := &p.move
+	m := &p.Move
 	p.eachReference(func(_, moved formula.Ref, _ string) formula.Ref { return moved })
 
 	areas := func(text string) string {
@@ -118,7 +118,7 @@ func (p *patch) followRule(e *markup.Node) {
 	for _, name := range []string{"condition", "value"} {
 		set(e, name, func(text string) string {
 			return formula.RewriteODF(text, func(r formula.Ref) string {
-				if r = p.move.Carry(r, on, 0, 0); r.IsEmpty() {
+				if r = p.Move.Carry(r, on, 0, 0); r.IsEmpty() {
 					r.Bottom.N = r.Top.N
 				}
 				return r.String()
@@ -129,7 +129,7 @@ func (p *patch) followRule(e *markup.Node) {
 
 // moveArrays gives arrays their new sizes. The formula of one whose first row goes moves to the next.
 func (p *patch) moveArrays() {
-	m := &p.move
+	m := &p.Move
 	for _, a := range p.arrays {
 		area, c := m.Area(a.area, a.spansRows()), a.Node
 		if !a.spansRows() || area.IsEmpty() {

@@ -1,46 +1,23 @@
 package ods
 
 import (
-	"io"
 	"slices"
 	"strings"
 
-	"aergo/contract/table/format"
 	"aergo/contract/table/format/formula"
 	"aergo/contract/table/format/markup"
 	"aergo/contract/table/format/sheets"
 )
 
-// Form returns a spreadsheet without the values of its table, and without what LibreOffice keeps of them
-// elsewhere: results of formulas, the points of charts, what filters show, the previews. Notes on cells and
-// pivot tables stay as they are. The arguments are as for Edit.
-func (Format) Form(file []byte, rows *format.Table, opt format.Options) (sheets.Form, error) {
-	b, e, err := openTable(file, rows, opt)
-	if err != nil {
-		return sheets.Form{}, err
-	}
-	gap, err := e.Gap(b.sheets[e.Sheet].Name, rows)
-	if err != nil {
-		return sheets.Form{}, err
-	}
+// Strip implements sheets.Book.
+func (b *book) Strip(e *sheets.Edits, gap *sheets.Gap) (sheets.Form, error) {
 	p, err := b.newPatch(e)
 	if err != nil {
 		return sheets.Form{}, err
 	}
 	p.dropValues(gap)
 	p.dropCopies()
-	form := p.digest(gap)
-	return gap.Store(b, form)
-}
-
-// Fill returns a writer that makes a spreadsheet of a form and a table. renamed has the present names of
-// columns by those in the form.
-func (Format) Fill(out io.Writer, form []byte, t format.Output, renamed map[string]string) (format.RowWriter, error) {
-	b, err := openBytes(form)
-	if err != nil {
-		return nil, err
-	}
-	return sheets.Fill(b, b.target(out), t, renamed)
+	return p.digest(gap), nil
 }
 
 // dropValues empties the table's cells, and takes the results out of all formulas.
@@ -90,7 +67,7 @@ type digester struct {
 
 // digest returns the digests of a spreadsheet from which the table's values have been taken.
 func (p *patch) digest(gap *sheets.Gap) sheets.Form {
-	d := &digester{patch: p, Digester: sheets.NewDigester(gap, p.Last, p.left, p.right), looks: looksOf(p.root)}
+	d := &digester{patch: p, Digester: sheets.NewDigester(gap, &p.Patch), looks: looksOf(p.root)}
 	for row, r := range rowsIn(p.own) {
 		if row > p.Last && slices.ContainsFunc(r.Elements(), func(c *markup.Node) bool { return !isBlank(c) }) {
 			d.Below = row
@@ -175,7 +152,7 @@ func (d *digester) sheet(sheet *markup.Node) {
 	formulas, looks := sheets.Usual{}, sheets.Usual{}
 	for row, r := range rowsIn(sheet) {
 		inTable := sheet == d.own && row > d.Header && row <= d.Last
-		for column := d.left; column <= d.right && inTable && d.Marks[row] != ""; column++ {
+		for column := d.Left; column <= d.Right && inTable && d.Marks[row] != ""; column++ {
 			c := peek(r, column)
 			if times(c, matrixRows) > 1 {
 				d.Gist("array", column, d.formula(formulaOf(c), name, 0))
@@ -187,9 +164,9 @@ func (d *digester) sheet(sheet *markup.Node) {
 		for column, c := range cellsIn(r) {
 			place := d.Position(name, column, row)
 			for e := range c.All("annotation", "frame") {
-				d.Look(name, column, d.Position(name, d.left, row), e.Name, e.Find("p").Text())
+				d.Look(name, column, d.Position(name, d.Left, row), e.Name, e.Find("p").Text())
 			}
-			if !isBlank(c) && (!inTable || !d.within(column)) {
+			if !isBlank(c) && (!inTable || !d.Within(column)) {
 				d.Gist(name, column, times(c, columnsRepeated), place, sheets.Typed(read(c), d.formula(formulaOf(c), name, 0)))
 				d.Look(name, column, place, lookAt(c, column), c.Get("number-columns-spanned"))
 			}

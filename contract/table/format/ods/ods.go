@@ -3,7 +3,6 @@ package ods
 import (
 	"archive/zip"
 	"bufio"
-	"bytes"
 	"encoding/xml"
 	"errors"
 	"io"
@@ -14,56 +13,36 @@ import (
 	"aergo/contract/table/format/sheets"
 )
 
-// Format is that of OpenDocument spreadsheets.
-type Format struct{}
+// Kind is the sheets.Kind of OpenDocument spreadsheets.
+type Kind struct{}
 
-// Name implements format.Format.
-func (Format) Name() string { return "ods" }
+// Name implements sheets.Kind.
+func (Kind) Name() string { return "ods" }
 
-// Suffixes implements format.Format.
-func (Format) Suffixes() []string { return []string{".ods"} }
+// Suffixes implements sheets.Kind.
+func (Kind) Suffixes() []string { return []string{".ods"} }
 
-// kind is what the first file of the archive says, which is neither packed nor has a longer header than
-// others.
-const kind = "application/vnd.oasis.opendocument.spreadsheet"
+// mediaType is the content of the archive's first file, which is stored uncompressed so that it can be seen
+// at the start of the archive.
+const mediaType = "application/vnd.oasis.opendocument.spreadsheet"
 
-// Begins implements format.Format.
-func (Format) Begins(head []byte) bool {
-	return strings.HasPrefix(string(head), "PK\x03\x04") && strings.Contains(string(head), "mimetype"+kind)
+// Begins implements sheets.Kind.
+func (Kind) Begins(head []byte) bool {
+	return strings.HasPrefix(string(head), "PK\x03\x04") && strings.Contains(string(head), "mimetype"+mediaType)
 }
 
-// Read implements format.Format.
-func (Format) Read(in io.Reader, opt format.Options) (*format.Table, error) {
-	file, err := format.Whole(in)
-	if err != nil {
-		return nil, err
-	}
-	b, err := openBook(file)
-	if err != nil {
-		return nil, err
-	}
-	return sheets.Read(b.sheets, opt)
-}
-
-// Sheets returns those of a spreadsheet, which refer to file.
-func (Format) Sheets(file []byte) ([]sheets.Sheet, error) {
-	b, err := openBytes(file)
-	if err != nil {
-		return nil, err
-	}
-	return b.sheets, nil
-}
-
-func openBytes(file []byte) (*book, error) {
-	return openBook(io.NewSectionReader(bytes.NewReader(file), 0, int64(len(file))))
-}
+// Open implements sheets.Kind.
+func (Kind) Open(in *io.SectionReader) (sheets.Book, error) { return openBook(in) }
 
 // book is an open spreadsheet.
 type book struct {
 	*parts.Archive
-	content *zip.File
+	content *zip.File // nil in a new spreadsheet
 	sheets  []sheets.Sheet
 }
+
+// Sheets implements sheets.Book.
+func (b *book) Sheets() []sheets.Sheet { return b.sheets }
 
 const (
 	contentPart  = "content.xml"

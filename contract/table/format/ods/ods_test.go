@@ -5,6 +5,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"io"
 	"strings"
 	"testing"
 
@@ -16,13 +17,19 @@ import (
 	"aergo/repo/state/key"
 )
 
+var workbooks = sheets.Format{Kind: Kind{}}
+
+func openBytes(file []byte) (*book, error) {
+	return openBook(io.NewSectionReader(bytes.NewReader(file), 0, int64(len(file))))
+}
+
 // file makes a spreadsheet of what stands between its styles and its end.
 func file(t testing.TB, styles, tables, manifest string) []byte {
 	t.Helper()
 	var out bytes.Buffer
 	z := zip.NewWriter(&out)
 	for _, part := range [][2]string{
-		{"mimetype", kind}, {manifestPart, manifest},
+		{"mimetype", mediaType}, {manifestPart, manifest},
 		{contentPart, `<o:document-content xmlns:o="o" xmlns:office="office" xmlns:calcext="calcext" xmlns:table="table" xmlns:text="text" xmlns:style="style">` +
 			`<o:automatic-styles>` + styles + `</o:automatic-styles><o:body><o:spreadsheet>` + tables + `</o:spreadsheet></o:body></o:document-content>`},
 	} {
@@ -60,7 +67,7 @@ func TestWhatSpreadsheetsSave(t *testing.T) {
 			`<table:table-row><table:table-cell office:value-type="float" office:value="8"/><table:table-cell table:number-columns-repeated="5"/>`+
 			`<table:table-cell office:value-type="string" calcext:value-type="error"><text:p>#N/A</text:p></table:table-cell></table:table-row>`+
 			`<table:table-row table:number-rows-repeated="1048569"><table:table-cell table:number-columns-repeated="16384"/></table:table-row></table:table>`, "")
-	tab, err := Format{}.Read(bytes.NewReader(data), format.Options{Key: []string{"id"}})
+	tab, err := workbooks.Read(bytes.NewReader(data), format.Options{Key: []string{"id"}})
 	must.Do(t, err)
 	var got []string
 	must.Do(t, tab.Each(func(_ int, _, row []byte) error {
@@ -96,7 +103,7 @@ func TestBadSpreadsheets(t *testing.T) {
 		"with a key a million times": {sheet(fmt.Sprintf(`<table:table-row table:number-rows-repeated="%d">`, sheets.MaxRows-1) + fmt.Sprintf(cell, "1", 2) + "</table:table-row>"), format.ErrDuplicate},
 		"that is cut off":            {sheet("")[:200], format.ErrFormat},
 	} {
-		tab, err := Format{}.Read(bytes.NewReader(c.data), format.Options{Key: []string{"id"}})
+		tab, err := workbooks.Read(bytes.NewReader(c.data), format.Options{Key: []string{"id"}})
 		if err == nil {
 			err = tab.Sort()
 		}
@@ -113,14 +120,14 @@ func FuzzRead(f *testing.F) {
 	f.Add(`<table:table-row table:number-rows-repeated="9"><table:table-cell office:value-type="time" office:time-value="PT1H" table:number-columns-repeated="3"><text:p>a<text:s text:c="99"/></text:p></table:table-cell></table:table-row>`)
 	f.Fuzz(func(t *testing.T, rows string) {
 		data, opt := file(t, "", `<table:table table:name="T">`+rows+`</table:table>`, ""), format.Options{Key: []string{"id"}}
-		tab, err := Format{}.Read(bytes.NewReader(data), opt)
+		tab, err := workbooks.Read(bytes.NewReader(data), opt)
 		if err != nil || tab.Sort() != nil {
 			return
 		}
-		_, _ = Format{}.Form(data, tab, opt)
-		_, _ = Format{}.Reshape(data, tab, format.Shape{Add: []string{"new"}, Drop: []string{"v"}}, opt)
+		_, _ = workbooks.Form(data, tab, opt)
+		_, _ = workbooks.Reshape(data, tab, format.Shape{Add: []string{"new"}, Drop: []string{"v"}}, opt)
 		_ = tab.Each(func(_ int, tuple, _ []byte) error {
-			_, _, err := Format{}.Edit(data, tab, []format.Change{{Tuple: tuple, Removed: true}, {Tuple: key.Append(nil, key.Text("new")), Added: true}}, opt)
+			_, _, err := workbooks.Edit(data, tab, []format.Change{{Tuple: tuple, Removed: true}, {Tuple: key.Append(nil, key.Text("new")), Added: true}}, opt)
 			return err
 		})
 	})

@@ -2,11 +2,9 @@ package ods
 
 import (
 	"errors"
-	"io"
 	"maps"
 	"slices"
 
-	"aergo/contract/table/format"
 	"aergo/contract/table/format/formula"
 	"aergo/contract/table/format/markup"
 	"aergo/contract/table/format/sheets"
@@ -14,52 +12,39 @@ import (
 
 // patch carries out the edits of a table. All else of the spreadsheet stays as it is, or follows the rows.
 type patch struct {
-	*sheets.Edits
-	book        *book
-	root        *markup.Node
-	all         []*markup.Node // the sheets
-	own         *markup.Node   // that has the table
-	name        string         // of it
-	rows        map[int]*markup.Node
-	left, right int
-	move        formula.Move
-	pattern     pattern
-	arrays      []calc // of the table's sheet
-	touched     formula.Touched
-	emptied     []int // rows that are gone and stay, as they are numbered before the move
-	wishes      []wish
-	notes       []string
+	sheets.Patch
+	book    *book
+	root    *markup.Node
+	all     []*markup.Node // the sheets
+	own     *markup.Node   // that has the table
+	rows    map[int]*markup.Node
+	pattern pattern
+	arrays  []calc // of the table's sheet
 }
 
-// wish is a value that the table has for a cell with a formula.
-type wish struct {
-	column, row int
-	enc         []byte
-}
-
-// edit writes the spreadsheet with edits, and returns what people should know of that.
-func (b *book) edit(out io.Writer, e *sheets.Edits) (notes []string, err error) {
-	if e.IsNone() {
-		return nil, b.Write(out)
-	}
+// Apply implements sheets.Book.
+func (b *book) Apply(e *sheets.Edits) (notes []string, err error) {
 	p, err := b.newPatch(e)
 	if err != nil {
 		return nil, err
 	}
-	p.move = formula.Move{Sheet: p.name, Header: p.Header, Last: p.Last, Gone: slices.Sorted(maps.Keys(p.Gone)), Added: len(p.Added)}
+	p.PlanMove()
 	p.findPattern()
 	p.spare()
 	if err := p.checkRoom(); err != nil {
 		return nil, err
 	}
 
-	if !p.move.IsNone() {
+	if !p.Move.IsNone() {
 		p.follow()
 		p.moveRows()
 	}
-	p.setCells()
+	if len(formulasIn(p.all)) > 0 {
+		p.Touched = formula.Touched{}
+	}
+	p.SetCells(p.rename, p.setRow)
 	p.forget()
-	return p.notes, b.Write(out)
+	return p.Notes, nil
 }
 
 func (b *book) newPatch(e *sheets.Edits) (*patch, error) {
@@ -67,15 +52,14 @@ func (b *book) newPatch(e *sheets.Edits) (*patch, error) {
 	if err != nil {
 		return nil, err
 	}
-	p := &patch{Edits: e, book: b, root: root, name: b.sheets[e.Sheet].Name, touched: formula.Touched{}}
+	p := &patch{Patch: sheets.NewPatch(e, b.sheets[e.Sheet].Name), book: b, root: root}
 	p.all = slices.DeleteFunc(body.Elements(), func(e *markup.Node) bool { return e.Name != "table" })
-	if at := slices.IndexFunc(p.all, func(s *markup.Node) bool { return s.Get("name") == p.name }); at >= 0 {
+	if at := slices.IndexFunc(p.all, func(s *markup.Node) bool { return s.Get("name") == p.SheetName }); at >= 0 {
 		p.own, p.rows = p.all[at], single(p.all[at], e.Header, e.Last+1)
 	}
 	if len(p.rows) <= e.Last-e.Header {
 		return nil, damaged(errors.New("its rows do not stand where they belong"))
 	}
-	p.left, p.right = e.Span()
 	p.findArrays()
 
 	// A table without rows may have an empty one, which says what the next is to look like.
@@ -91,8 +75,6 @@ func (p *patch) findArrays() {
 	p.arrays = slices.DeleteFunc(formulasIn([]*markup.Node{p.own}), func(c calc) bool { return c.Get(matrixRows) == "" })
 }
 
-func (p *patch) within(column int) bool { return column >= p.left && column <= p.right }
-
 func (p *patch) isFormula(c *markup.Node, column, row int) bool {
 	return formulaOf(c) != "" || inArray(p.arrays, column, row)
 }
@@ -105,8 +87,8 @@ func (p *patch) checkRoom() error {
 			end = number + times(r, rowsRepeated) - 1
 		}
 	}
-	if p.move.Row(end+1) > sheets.MaxRows+1 {
-		return format.Because(format.ErrRefused, "table has more rows than a sheet holds")
+	if err := p.CheckLength(end); err != nil {
+		return err
 	}
 	for column, name := range p.Renamed {
 		for row := p.Header + 1; row <= p.Last && (column > len(p.Names) || p.Names[column-1] == ""); row++ {
@@ -120,11 +102,7 @@ func (p *patch) checkRoom() error {
 
 // moveRows takes out the rows that go, and makes the new ones.
 func (p *patch) moveRows() {
-	m := &p.move
-	for _, row := range m.Gone {
-		p.touchRow(m.Row(row) - 1)
-		p.touchRow(m.Row(row))
-	}
+	m := &p.Move
 	p.moveArrays()
 
 	var fresh []*markup.Node
@@ -151,35 +129,13 @@ func (p *patch) moveRows() {
 	p.findArrays()
 }
 
-func (p *patch) touchRow(row int) {
-	for column := p.left; column <= p.right && row > p.Header && row <= p.move.NewLast(); column++ {
-		p.touched.Add(p.name, column, row)
+// rename writes the name of a column above it. A new one is formatted like its neighbour.
+func (p *patch) rename(column int) {
+	c, style := cellAt(p.rows[p.Header], column), peek(p.rows[p.Header], column-1).Get("style-name")
+	if isBlank(c) && style != "" {
+		c.Set("table:style-name", style)
 	}
-}
-
-// setCells writes the values, in the rows as they are after the move.
-func (p *patch) setCells() {
-	if len(formulasIn(p.all)) == 0 {
-		p.touched = nil
-	}
-	for _, number := range p.emptied {
-		p.touchRow(p.move.Row(number))
-	}
-	for _, column := range slices.Sorted(maps.Keys(p.Renamed)) {
-		c, style := cellAt(p.rows[p.Header], column), peek(p.rows[p.Header], column-1).Get("style-name")
-		if isBlank(c) && style != "" { // a new one looks like its neighbour
-			c.Set("table:style-name", style)
-		}
-		p.set(p.Header, column, p.Heading(column))
-	}
-	for _, number := range slices.Sorted(maps.Keys(p.Cells)) {
-		p.setRow(p.move.Row(number), p.Cells[number])
-	}
-	for i, values := range p.Added {
-		number := p.move.NewLast() - len(p.Added) + 1 + i
-		p.setRow(number, values)
-		p.touchRow(number)
-	}
+	p.set(p.Header, column, p.Heading(column))
 }
 
 func (p *patch) setRow(number int, values sheets.Values) {
@@ -192,7 +148,7 @@ func (p *patch) setRow(number int, values sheets.Values) {
 func (p *patch) set(row, column int, enc []byte) {
 	c := cellAt(p.rows[row], column)
 	if p.isFormula(c, column, row) {
-		p.wishes = append(p.wishes, wish{column, row, enc})
+		p.Wishes = append(p.Wishes, sheets.Wish{Column: column, Row: row, Enc: enc})
 		return
 	}
 	like, dates := c, false
@@ -206,7 +162,7 @@ func (p *patch) set(row, column int, enc []byte) {
 	if t := put(c, enc, dates, like); t.IsDate() {
 		p.showDate(c, column, t)
 	}
-	p.touched.Add(p.name, column, row)
+	p.Touched.Add(p.SheetName, column, row)
 }
 
 // forget takes out the results of formulas that read cells which are touched, and of those that read these.
@@ -219,21 +175,21 @@ func (p *patch) forget() {
 		formula.Scan(formula.FromODF(formulaOf(c.Node)), d.Read, func(n formula.Name) { d.ReadName(n, nil) })
 		all = append(all, d)
 	}
-	p.touched.Spread(all)
+	p.Touched.Spread(all)
 
 	var kept sheets.Kept
-	for _, w := range p.wishes {
-		c, stale := cellAt(p.rows[w.row], w.column), p.touched.Has(p.name, w.column, w.row)
+	for _, w := range p.Wishes {
+		c, stale := cellAt(p.rows[w.Row], w.Column), p.Touched.Has(p.SheetName, w.Column, w.Row)
 		if !stale {
-			kept.Add(p.ColumnName(w.column), formula.Cell(w.column, w.row), read(c), hasResult(c), w.enc)
+			kept.Add(p.ColumnName(w.Column), formula.Cell(w.Column, w.Row), read(c), hasResult(c), w.Enc)
 		}
 		if stale || !hasResult(c) {
-			remember(c, cellWith(w.enc))
+			remember(c, cellWith(w.Enc))
 		}
 	}
-	p.notes = append(p.notes, kept.Notes()...)
+	p.Notes = append(p.Notes, kept.Notes()...)
 	eachCalculated(p.all, func(sheet string, column, row int, c *markup.Node) {
-		if p.touched.Has(sheet, column, row) && hasResult(c) {
+		if p.Touched.Has(sheet, column, row) && hasResult(c) {
 			remember(c, read(c))
 		}
 	})

@@ -42,7 +42,7 @@ func (p *patch) findPattern() {
 	}
 	tag, _ := tags.Most()
 	p.pattern = pattern{open: []byte(tag), columns: map[int]look{}}
-	for column := p.left; column <= p.right; column++ {
+	for column := p.Left; column <= p.Right; column++ {
 		p.pattern.columns[column] = p.lookOf(column, sample)
 	}
 }
@@ -80,9 +80,9 @@ func (p *patch) newRow(number int) *markup.Node {
 	if len(p.pattern.open) > 0 {
 		r.Raw = p.pattern.open
 	}
-	for column := p.left; column <= p.right; column++ {
+	for column := p.Left; column <= p.Right; column++ {
 		c, l := cellAt(r, column), p.pattern.columns[column]
-		text := formula.RewriteODF(l.formula, func(r formula.Ref) string { return p.move.Carry(r, p.name, l.row, number).String() })
+		text := formula.RewriteODF(l.formula, func(r formula.Ref) string { return p.Move.Carry(r, p.SheetName, l.row, number).String() })
 		for _, a := range [][2]string{{"style-name", l.style}, {"content-validation-name", l.validation}, {"formula", text}} {
 			if a[1] != "" {
 				c.Set("table:"+a[0], a[1])
@@ -106,7 +106,7 @@ func (p *patch) isPatterned(c *markup.Node, column, row int) bool {
 // spare decides which of the rows that go stay as empty ones: a row without which a formula elsewhere would
 // have nothing to read, one that has more than cells of the table, and a table's only row.
 func (p *patch) spare() {
-	m := &p.move
+	m := &p.Move
 	if len(m.Gone) > 0 && m.NewLast() == m.Header {
 		p.keep(m.Gone[0], "")
 	}
@@ -133,7 +133,7 @@ func (p *patch) hasMore(row int) (why string) {
 		switch {
 		case slices.ContainsFunc(c.Elements(), func(e *markup.Node) bool { return !isParagraph(e) && e.Name != "annotation" }):
 			return "it has a picture"
-		case !p.within(column) && !isBlank(c):
+		case !p.Within(column) && !isBlank(c):
 			return fmt.Sprintf("%s stands beside the table", place)
 		case times(c, "number-rows-spanned") > 1 || c.Name == "covered-table-cell" && peek(p.rows[row], column-1).Get("number-columns-spanned") == "":
 			return fmt.Sprintf("%s is merged with other cells", place)
@@ -152,12 +152,8 @@ func (p *patch) hasMore(row int) (why string) {
 // keep empties a row in place of taking it out. Without a reason it keeps the formulas of its columns, for
 // the next row that comes.
 func (p *patch) keep(row int, why string) {
-	p.move.Gone = slices.DeleteFunc(p.move.Gone, func(n int) bool { return n == row })
-	p.emptied = append(p.emptied, row)
-	if why != "" {
-		p.notes = append(p.notes, sheets.Emptied(row, why))
-	}
-	for column := p.left; column <= p.right; column++ {
+	p.Keep(row, why)
+	for column := p.Left; column <= p.Right; column++ {
 		c := cellAt(p.rows[row], column)
 		if p.isFormula(c, column, row) && !p.Columns[column].Key && (why == "" || !p.isPatterned(c, column, row)) {
 			remember(c, sheets.Empty())

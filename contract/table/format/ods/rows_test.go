@@ -94,7 +94,7 @@ func csvTable(t *testing.T, text string) *format.Table {
 func readSorted(t *testing.T, data []byte, lastRow int) (*format.Table, format.Options) {
 	t.Helper()
 	opt := format.Options{Key: []string{"id"}, Sheet: "sales", LastRow: lastRow}
-	tab, err := Format{}.Read(bytes.NewReader(data), opt)
+	tab, err := workbooks.Read(bytes.NewReader(data), opt)
 	must.Do(t, err)
 	must.Do(t, tab.Sort())
 	return tab, opt
@@ -118,7 +118,7 @@ func exported(t *testing.T, before []byte, csv string) ([]byte, []string) {
 	t.Helper()
 	return written(t, csv, func(out io.Writer, o format.Output) (format.RowWriter, error) {
 		o.Before = io.NewSectionReader(bytes.NewReader(before), 0, int64(len(before)))
-		return Format{}.NewWriter(out, o)
+		return workbooks.NewWriter(out, o)
 	})
 }
 
@@ -134,7 +134,7 @@ func bothWays(t *testing.T, before []byte, lastRow int, csv string, look func(da
 		changes = append(changes, c)
 		return nil
 	}))
-	data, notes, err := Format{}.Edit(before, old, changes, opt)
+	data, notes, err := workbooks.Edit(before, old, changes, opt)
 	must.Do(t, err)
 	look(data, strings.Join(notes, "\n"))
 }
@@ -222,7 +222,7 @@ func TestNumbersAndDatesAreWrittenAsSuch(t *testing.T) {
 
 func TestEqualRowsAreAllRead(t *testing.T) {
 	rows := strings.Replace(sheetXML("sales", "text|n\nfee|1", ""), "</table:table-row><table:table-row", `</table:table-row><table:table-row table:number-rows-repeated="3"`, 1)
-	tab, err := Format{}.Read(bytes.NewReader(file(t, "", rows, "")), format.Options{Heads: func(byte, []string) bool { return true }})
+	tab, err := workbooks.Read(bytes.NewReader(file(t, "", rows, "")), format.Options{Heads: func(byte, []string) bool { return true }})
 	if err != nil || tab.Len() != 3 {
 		t.Errorf("%v: %v", tab, err)
 	}
@@ -231,7 +231,7 @@ func TestEqualRowsAreAllRead(t *testing.T) {
 func TestForm(t *testing.T) {
 	formOf := func(data []byte, lastRow int) sheets.Form {
 		tab, opt := readSorted(t, data, lastRow)
-		form, err := Format{}.Form(data, tab, opt)
+		form, err := workbooks.Form(data, tab, opt)
 		must.Do(t, err)
 		return form
 	}
@@ -239,7 +239,7 @@ func TestForm(t *testing.T) {
 	expectXML(t, form.Data, "!4711", "!9422", "!4724")
 
 	data, _ := written(t, "id,n,twice\n0,1,2\n3,2,4\n", func(out io.Writer, o format.Output) (format.RowWriter, error) {
-		return Format{}.Fill(out, form.Data, o, nil)
+		return workbooks.Fill(out, form.Data, o, nil)
 	})
 	expect(t, data, 0, "Sales\nid|n|twice\n3|2|=[.B3]*2~4\n0|1|=[.B4]*2~2\nTotal|=SUM([.B3:.B4])~")
 	if formOf(data, 4).Digest != form.Digest || formOf(sales(t, "Our sales"), 5).Gist == form.Gist {

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"slices"
-	"strings"
 
 	"aergo/contract/table/format"
 	"aergo/contract/table/format/markup"
@@ -20,72 +19,30 @@ const (
 	xmlHead = `<?xml version="1.0" encoding="UTF-8"?>` + "\n"
 )
 
-// NewWriter implements format.Format. It writes a new file, or one sheet of the one that was there. On a
-// sheet that has the table already it changes the cells that differ, row by row as the keys say.
-func (Format) NewWriter(out io.Writer, t format.Output) (format.RowWriter, error) {
-	columns, name, err := sheets.Begin(t)
-	if err != nil {
-		return nil, err
-	}
-	values, err := format.NewValues(columns)
-	if err != nil {
-		return nil, err
-	}
-	w := &sheets.Writer{Archive: zip.NewWriter(out), Append: appendRow(columns)}
+// SheetName implements sheets.Kind.
+func (Kind) SheetName(name string) string { return name }
 
-	var b *book
-	if t.Before == nil || t.Before.Size() == 0 {
-		b, err = newBook(w.Archive)
-	} else {
-		b, err = openBook(t.Before)
-	}
-	if err != nil {
-		return nil, err
-	}
-	if at := slices.IndexFunc(b.sheets, func(s sheets.Sheet) bool { return strings.EqualFold(s.Name, name) }); at >= 0 {
-		return sheets.NewUpdater(b.target(out), at, columns, values)
-	}
-
-	if w.Text, w.End, err = b.addSheet(name, columns); err != nil {
-		return nil, err
-	}
-	if err := b.WriteParts(w.Archive); err != nil {
-		return nil, err
-	}
-	if w.File, err = w.Archive.Create(contentPart); err != nil {
-		return nil, err
-	}
-	return w, w.Names(columns, values)
-}
-
-// target returns the spreadsheet as one into which a whole table is written.
-func (b *book) target(out io.Writer) sheets.Target {
-	return sheets.Target{Sheets: b.sheets, Check: check, Write: func(e *sheets.Edits) ([]string, error) { return b.edit(out, e) }}
-}
-
-// newBook returns a spreadsheet without sheets, and begins its archive. The kind comes first, and not packed:
-// by that others know the file.
-func newBook(archive *zip.Writer) (*book, error) {
-	first, err := archive.CreateHeader(&zip.FileHeader{Name: "mimetype", Method: zip.Store})
-	if err == nil {
-		_, err = io.WriteString(first, kind)
-	}
+// New implements sheets.Kind.
+func (Kind) New() sheets.Book {
 	b := &book{Archive: parts.New(nil, damaged)}
 	b.Put(manifestPart, []byte(xmlHead+`<manifest:manifest xmlns:manifest="`+office+`manifest:1.0" manifest:version="1.3">`+
-		`<manifest:file-entry manifest:full-path="/" manifest:media-type="`+kind+`"/>`+
+		`<manifest:file-entry manifest:full-path="/" manifest:media-type="`+mediaType+`"/>`+
 		`<manifest:file-entry manifest:full-path="`+contentPart+`" manifest:media-type="text/xml"/></manifest:manifest>`))
 	b.Put(contentPart, []byte(xmlHead+`<office:document-content xmlns:office="`+office+`office:1.0" xmlns:table="`+office+`table:1.0" `+
 		`xmlns:text="`+office+`text:1.0" office:version="1.3"><office:body><office:spreadsheet/></office:body></office:document-content>`))
-	return b, err
+	return b
 }
 
-// addSheet takes the contents out of the archive, and returns what stands above and below the rows of a new
-// sheet there.
-func (b *book) addSheet(name string, columns []format.Column) (above []byte, below string, err error) {
+// AddSheet implements sheets.Book. All sheets share one file, so w gets what precedes and follows the new rows.
+func (b *book) AddSheet(w *sheets.Writer, name string, columns []format.Column) (file string, err error) {
 	root, body, err := b.body()
-	if err != nil {
-		return nil, "", err
+	if err == nil && b.content == nil {
+		err = writeMediaType(w.Archive)
 	}
+	if err != nil {
+		return "", err
+	}
+
 	const rows = "\x00" // which no XML has
 	text := append(markup.Escape([]byte(`<table:table table:name="`), name), `">`...)
 	for _, c := range columns {
@@ -106,7 +63,16 @@ func (b *book) addSheet(name string, columns []format.Column) (above []byte, bel
 	body.Children = slices.Insert(body.Children, at, &markup.Node{Raw: append(text, rows+"</table:table>"...)})
 	above, rest, _ := bytes.Cut(root.Append(nil), []byte(rows))
 	b.Put(contentPart, nil)
-	return above, string(rest), nil
+	w.Text, w.End, w.Append = above, string(rest), b.appendRow(columns)
+	return contentPart, nil
+}
+
+func writeMediaType(archive *zip.Writer) error {
+	first, err := archive.CreateHeader(&zip.FileHeader{Name: "mimetype", Method: zip.Store})
+	if err == nil {
+		_, err = io.WriteString(first, mediaType)
+	}
+	return err
 }
 
 // body returns the contents, and the element that has the sheets.
@@ -124,11 +90,11 @@ func (b *book) body() (root, body *markup.Node, err error) {
 }
 
 // appendRow returns what appends a row of a new sheet.
-func appendRow(columns []format.Column) func(text []byte, _ int, tuple []byte, row [][]byte) ([]byte, error) {
+func (b *book) appendRow(columns []format.Column) func(text []byte, _ int, tuple []byte, row [][]byte) ([]byte, error) {
 	return func(text []byte, _ int, tuple []byte, row [][]byte) ([]byte, error) {
 		text = append(text, "<table:table-row>"...)
 		for i, enc := range row {
-			if err := check(tuple, columns[i].Name, enc); err != nil {
+			if err := b.Check(tuple, columns[i].Name, enc); err != nil {
 				return text, err
 			}
 			v := contentOf(enc, tuple != nil && columns[i].Type.IsDate(), "float")

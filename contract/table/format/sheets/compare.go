@@ -2,6 +2,7 @@ package sheets
 
 import (
 	"bytes"
+	"io"
 	"slices"
 	"strings"
 
@@ -10,18 +11,11 @@ import (
 	"aergo/repo/state/key"
 )
 
-// Target is a workbook into which a whole table is written.
-type Target struct {
-	Sheets []Sheet
-	Check  Check
-	// Write writes the workbook with the edits, and returns what people should know of that.
-	Write func(*Edits) (notes []string, err error)
-}
-
 // updater compares the rows of a table with those of a sheet, by their keys. It is a format.RowWriter.
 type updater struct {
 	*Edits
-	target  Target
+	book    Book
+	out     io.Writer
 	columns []format.Column
 	values  *format.Values
 	places  []int // of the columns on the sheet; 0 for one that it does not show
@@ -40,18 +34,18 @@ type oldRow struct {
 	isSum  bool
 }
 
-// NewUpdater returns a writer that changes the cells that differ on a sheet which has the table already.
-func NewUpdater(t Target, chosen int, columns []format.Column, values *format.Values) (format.RowWriter, error) {
-	keys := format.KeyNames(columns)
-	p, err := locate(t.Sheets, chosen, format.Options{Key: keys}, MaxRows)
+// readSheet finds the table on a sheet that has it already, and remembers its rows.
+func (u *updater) readSheet(chosen int) error {
+	all := u.book.Sheets()
+	p, err := locate(all, chosen, format.Options{Key: format.KeyNames(u.columns)}, MaxRows)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	if p.Header == 0 {
-		return nil, noHeader(t.Sheets[chosen])
+		return noHeader(all[chosen])
 	}
 
-	u := &updater{Edits: NewEdits(p), target: t, columns: columns, values: values, id: keyText, old: map[string]oldRow{}}
+	u.Edits = newEdits(p)
 	find := func(name string) int {
 		if at := p.Column(name); at > 0 || name != format.IndexName || p.Names[0] != "" {
 			return at
@@ -59,13 +53,13 @@ func NewUpdater(t Target, chosen int, columns []format.Column, values *format.Va
 		return 1
 	}
 	if err := u.placeColumns(find); err != nil {
-		return nil, err
+		return err
 	}
-	if err := u.findTextDates(t.Sheets[chosen], nil); err != nil {
-		return nil, err
+	if err := u.findTextDates(all[chosen], nil); err != nil {
+		return err
 	}
-	_, err = p.each(t.Sheets[chosen], u.take)
-	return u, err
+	_, err = p.each(all[chosen], u.take)
+	return err
 }
 
 // placeColumns finds the columns on the sheet, and gives new ones a place behind them.
@@ -160,7 +154,7 @@ func (u *updater) compare(tuple, row []byte) error {
 
 	cells := Values{}
 	for i, enc := range values {
-		if err := u.target.Check(tuple, u.columns[i].Name, enc); err != nil {
+		if err := u.book.Check(tuple, u.columns[i].Name, enc); err != nil {
 			return err
 		}
 		// A key that has been found is right as the sheet writes it.
@@ -196,7 +190,7 @@ func (u *updater) Close() error {
 			u.Gone[old.number], u.Last = true, max(u.Last, old.number)
 		}
 	}
-	u.notes, u.err = u.target.Write(u.Edits)
+	u.notes, u.err = u.write(u.book, u.out)
 	return u.err
 }
 

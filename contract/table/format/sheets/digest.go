@@ -22,9 +22,9 @@ type Digester struct {
 	gist, looks       facts
 }
 
-// NewDigester returns one for a table with its last row, and its first and last column.
-func NewDigester(g *Gap, last, left, right int) *Digester {
-	d := &Digester{Marks: map[int]string{}, Below: last + 1, gap: g, last: last, left: left, right: right}
+// NewDigester returns a digester for the table of a patch.
+func NewDigester(g *Gap, p *Patch) *Digester {
+	d := &Digester{Marks: map[int]string{}, Below: p.Last + 1, gap: g, last: p.Last, left: p.Left, right: p.Right}
 	for i, row := range g.Rows {
 		d.Marks[row] = g.Marks[i]
 	}

@@ -27,27 +27,16 @@ type Edits struct {
 	TextDates map[int]notation.Layout
 }
 
-// NewEdits returns those of a table without rows, in which nothing is to change.
-func NewEdits(p *Place) *Edits {
+// newEdits returns those of a table without rows, in which nothing is to change.
+func newEdits(p *Place) *Edits {
 	return &Edits{
 		Place: p, Last: p.Header, Columns: map[int]format.Column{},
 		Cells: map[int]Values{}, Gone: map[int]bool{}, Renamed: map[int]string{}, TextDates: map[int]notation.Layout{},
 	}
 }
 
-// IsNone says whether nothing is to change.
-func (e *Edits) IsNone() bool { return len(e.Cells)+len(e.Gone)+len(e.Added)+len(e.Renamed) == 0 }
-
-// Set changes a cell.
-func (e *Edits) Set(row, column int, enc []byte) {
-	if e.Cells[row] == nil {
-		e.Cells[row] = Values{}
-	}
-	e.Cells[row][column] = enc
-}
-
-// Span returns the first and the last column of the table, with those next to them that have names.
-func (e *Edits) Span() (left, right int) {
+// span returns the first and the last column of the table, with those next to them that have names.
+func (e *Edits) span() (left, right int) {
 	left = MaxColumns
 	if e.Own != nil {
 		left, right = e.Own.Area.Left.N, e.Own.Area.Right.N
@@ -73,7 +62,7 @@ func Find(all []Sheet, rows *format.Table, opt format.Options) (*Edits, error) {
 		return nil, noHeader(all[chosen])
 	}
 
-	e := NewEdits(p)
+	e := newEdits(p)
 	for _, c := range rows.Columns() {
 		if c.Position >= 0 {
 			e.Columns[c.Position+1] = c
@@ -102,8 +91,8 @@ func (e *Edits) places() map[string]int {
 	return places
 }
 
-// Change adds changes of rows. rows is as for Find, and sorted. check says whether a cell can hold a value.
-func (e *Edits) Change(rows *format.Table, changes []format.Change, check Check) error {
+// change adds changes of rows. rows is as for Find, and sorted.
+func (e *Edits) change(b Book, rows *format.Table, changes []format.Change) error {
 	places, columns := e.places(), rows.Columns()
 	for i := range changes {
 		c := &changes[i]
@@ -120,7 +109,7 @@ func (e *Edits) Change(rows *format.Table, changes []format.Change, check Check)
 			if places[f.Name] == 0 {
 				return format.Because(format.ErrHeader, "no column is called %q", f.Name)
 			}
-			if err := check(c.Tuple, f.Name, f.After); err != nil {
+			if err := b.Check(c.Tuple, f.Name, f.After); err != nil {
 				return err
 			}
 			cells[places[f.Name]] = f.After
@@ -147,11 +136,8 @@ func (e *Edits) Change(rows *format.Table, changes []format.Change, check Check)
 	return nil
 }
 
-// Check says whether a cell can hold the value that a row has in a column.
-type Check func(tuple []byte, column string, enc []byte) error
-
-// Reshape adds changes of the columns. A column with formulas does not go.
-func (e *Edits) Reshape(sheet Sheet, s format.Shape) error {
+// reshape adds changes of the columns. A column with formulas is never dropped.
+func (e *Edits) reshape(sheet Sheet, s format.Shape) error {
 	places := e.places()
 	for old, name := range s.Names {
 		if at := places[old]; at > 0 && name != "" {
@@ -192,14 +178,17 @@ func (e *Edits) drop(sheet Sheet, column int) error {
 	}
 	e.Renamed[column] = ""
 	for _, row := range filled {
-		e.Set(row, column, nil)
+		if e.Cells[row] == nil {
+			e.Cells[row] = Values{}
+		}
+		e.Cells[row][column] = nil
 	}
 	return nil
 }
 
 // add gives a new column its place behind the others.
 func (e *Edits) add(c format.Column) (column int, err error) {
-	_, right := e.Span()
+	_, right := e.span()
 	column = right + 1
 	if column < len(e.Names) && e.Names[column] != "" { // it would join the table to what stands beside it
 		column = len(e.Names) + 1
@@ -267,10 +256,4 @@ func (k *Kept) Notes() (notes []string) {
 		notes = append(notes, note)
 	}
 	return notes
-}
-
-// Emptied returns the note on a row that the table does not have any more, and that the sheet cannot do
-// without.
-func Emptied(row int, why string) string {
-	return fmt.Sprintf("row %d is emptied and stays, since %s", row, why)
 }

@@ -51,8 +51,8 @@ func mark(tuple []byte) (string, error) {
 	return hex.EncodeToString(sum[:markBytes]), err
 }
 
-// Gap returns where the table stands. rows is as for Find.
-func (e *Edits) Gap(sheet string, rows *format.Table) (*Gap, error) {
+// gap returns where the table stands. rows is as for Find.
+func (e *Edits) gap(sheet string, rows *format.Table) (*Gap, error) {
 	keyed := slices.ContainsFunc(rows.Columns(), func(c format.Column) bool { return c.Key && c.Position >= 0 })
 	marks := make(map[int]string, rows.Len())
 	err := rows.Each(func(i int, tuple, _ []byte) (err error) {
@@ -91,56 +91,62 @@ func (g *Gap) check(all []Sheet) (chosen int, err error) {
 	return chosen, nil
 }
 
-// Archive has the files of a workbook: see package parts.
-type Archive interface {
-	Part(name string) []byte
-	Put(name string, text []byte)
-	Write(out io.Writer) error
-	Err() error
-}
+// Form returns a workbook without the values of its table, and without the copies that spreadsheets keep of
+// them: results of formulas, the points of charts, filters, links and previews. Notes on cells and pivot
+// tables stay as they are. The arguments are as for Edit.
+func (f Format) Form(file []byte, rows *format.Table, opt format.Options) (Form, error) {
+	b, e, err := f.openTable(file, rows, opt)
+	if err != nil {
+		return Form{}, err
+	}
+	g, err := e.gap(b.Sheets()[e.Sheet].Name, rows)
+	if err != nil {
+		return Form{}, err
+	}
+	form, err := b.Strip(e, g)
+	if err != nil {
+		return Form{}, err
+	}
 
-// Store returns a form with its data: the gap, in a workbook from which the table's values have been taken.
-func (g *Gap) Store(book Archive, f Form) (Form, error) {
 	text, err := json.Marshal(g)
 	if err != nil {
 		return Form{}, err
 	}
-	book.Put(GapPart, text)
-
+	b.Put(GapPart, text)
 	var out bytes.Buffer
-	err = book.Write(&out)
-	f.Data = out.Bytes()
-	return f, err
+	err = b.Write(&out)
+	form.Data = out.Bytes()
+	return form, err
 }
 
-// Fill returns a writer that puts a table into a form, whose files and sheets are open: rows where they were,
-// and new ones below them. renamed has the present names of columns by those in the form.
-func Fill(book Archive, t Target, table format.Output, renamed map[string]string) (format.RowWriter, error) {
-	columns, _, err := Begin(table)
+// Fill returns a writer that puts a table into a form. Rows go where they were, and new ones below them.
+// Columns come and go with those of the table; renamed maps their names in the form to their present ones.
+func (f Format) Fill(out io.Writer, form []byte, t format.Output, renamed map[string]string) (format.RowWriter, error) {
+	b, err := f.OpenBytes(form)
+	if err != nil {
+		return nil, err
+	}
+	columns, values, err := columnsOf(t)
 	if err != nil {
 		return nil, err
 	}
 	g := &Gap{}
-	if err := json.Unmarshal(book.Part(GapPart), g); err != nil {
-		return nil, errors.Join(ErrForm, book.Err())
+	if err := json.Unmarshal(b.Part(GapPart), g); err != nil {
+		return nil, errors.Join(ErrForm, b.Err())
 	}
-	book.Put(GapPart, nil)
+	b.Put(GapPart, nil)
 
-	chosen, err := g.check(t.Sheets)
-	if err != nil {
-		return nil, err
-	}
-	values, err := format.NewValues(columns)
+	chosen, err := g.check(b.Sheets())
 	if err != nil {
 		return nil, err
 	}
 	names := slices.SortedFunc(maps.Keys(g.Columns), func(a, b string) int { return g.Columns[a] - g.Columns[b] })
-	p, err := locate(t.Sheets, chosen, format.Options{HeaderRow: g.Header, Key: names}, 0)
+	p, err := locate(b.Sheets(), chosen, format.Options{HeaderRow: g.Header, Key: names}, 0)
 	if err != nil || p.Header != g.Header {
 		return nil, errors.Join(err, ErrForm)
 	}
 
-	u := &updater{Edits: NewEdits(p), target: t, columns: columns, values: values, id: mark, old: map[string]oldRow{}}
+	u := &updater{Edits: newEdits(p), book: b, out: out, columns: columns, values: values, id: mark, old: map[string]oldRow{}}
 	maps.Copy(u.TextDates, g.TextDates)
 	marks := g.Marks
 	if len(format.KeyNames(columns)) == 0 {
@@ -183,7 +189,7 @@ func (u *updater) followColumns(g *Gap, renamed map[string]string) error {
 	for name, at := range g.Columns {
 		u.Columns[at] = format.Column{Name: name}
 		if !slices.Contains(slices.Collect(maps.Values(places)), at) {
-			if err := u.drop(u.target.Sheets[u.Sheet], at); err != nil {
+			if err := u.drop(u.book.Sheets()[u.Sheet], at); err != nil {
 				return err
 			}
 		}

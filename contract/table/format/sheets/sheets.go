@@ -1,5 +1,6 @@
-// Package sheets is what all workbooks have in common: it finds the table on its sheet, says which cells and
-// rows are to change, and knows what spreadsheets do with numbers and dates. It refuses to read files.
+// Package sheets reads, writes and edits tables in workbooks of any Kind. It finds the table on its sheet,
+// works out which cells and rows have to change, and knows what spreadsheets do to numbers and dates. It
+// leaves the bytes of a file to packages xlsx and ods.
 package sheets
 
 import (

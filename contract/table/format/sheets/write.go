@@ -22,35 +22,31 @@ const textBytes = 64 << 10
 // format.RowWriter.
 type Writer struct {
 	Archive *zip.Writer
-	File    io.Writer
 	Text    []byte // what stands above the rows, and is not written yet
 	End     string // what stands below them
 	// Append appends a row with its number, and the encoded values of its columns. tuple is nil for the row
 	// with the columns' names.
 	Append func(text []byte, number int, tuple []byte, values [][]byte) ([]byte, error)
 
+	file   io.Writer
 	values *format.Values
 	rows   int
 	err    error
 }
 
-// Begin returns the columns of a table that is to be written, and the name of its sheet.
-func Begin(t format.Output) (columns []format.Column, name string, err error) {
-	if columns, err = t.Columns(); err != nil {
-		return nil, "", err
+// begin adds a sheet to a workbook, and writes the workbook's other files and the row of column names.
+func (w *Writer) begin(b Book, name string, columns []format.Column) error {
+	file, err := b.AddSheet(w, name, columns)
+	if err != nil {
+		return err
 	}
-	if len(columns) > MaxColumns {
-		return nil, "", format.Because(format.ErrRefused, "%d columns are more than the %d that a sheet has", len(columns), MaxColumns)
+	if err := b.WriteParts(w.Archive); err != nil {
+		return err
 	}
-	if t.Sheet != "" {
-		return columns, t.Sheet, nil
+	if w.file, err = w.Archive.Create(file); err != nil {
+		return err
 	}
-	return columns, t.Table, nil
-}
 
-// Names writes the columns' names, which stand above the rows.
-func (w *Writer) Names(columns []format.Column, values *format.Values) error {
-	w.values = values
 	names := make([][]byte, len(columns))
 	for i, c := range columns {
 		names[i] = value.AppendText(nil, c.Name)
@@ -79,19 +75,19 @@ func (w *Writer) row(tuple []byte, values [][]byte) (err error) {
 	if w.Text, err = w.Append(w.Text, w.rows, tuple, values); err != nil || len(w.Text) < textBytes {
 		return err
 	}
-	_, err = w.File.Write(w.Text)
+	_, err = w.file.Write(w.Text)
 	w.Text = w.Text[:0]
 	return err
 }
 
 // Close implements format.RowWriter.
 func (w *Writer) Close() error {
-	if w.err == nil && w.File != nil {
-		_, w.err = w.File.Write(append(w.Text, w.End...))
+	if w.err == nil && w.file != nil {
+		_, w.err = w.file.Write(append(w.Text, w.End...))
 		if w.err == nil {
 			w.err = w.Archive.Close()
 		}
-		w.File = nil
+		w.file = nil
 	}
 	return w.err
 }

@@ -2,7 +2,6 @@ package xlsx
 
 import (
 	"archive/zip"
-	"bytes"
 	"errors"
 	"io"
 	"strings"
@@ -32,10 +31,6 @@ type book struct {
 type sheet struct {
 	name, file string
 	hidden     bool
-}
-
-func openBytes(file []byte) (*book, error) {
-	return openBook(io.NewSectionReader(bytes.NewReader(file), 0, int64(len(file))))
 }
 
 // openBook reads all of a workbook but its sheets.
@@ -116,8 +111,8 @@ func describe(table *markup.Node) sheets.Table {
 	return sheets.Table{Name: name, Area: area, Totals: table.Int("totalsRowCount") > 0}
 }
 
-// tables returns the sheets as tables are read from them.
-func (b *book) tables() []sheets.Sheet {
+// Sheets implements sheets.Book.
+func (b *book) Sheets() []sheets.Sheet {
 	all := make([]sheets.Sheet, len(b.sheets))
 	for i, s := range b.sheets {
 		all[i] = sheets.Sheet{

@@ -16,8 +16,8 @@ import (
 
 const maxCellUnits = 32767 // of UTF-16
 
-// check says whether a cell can hold a value.
-func check(tuple []byte, column string, enc []byte) error {
+// Check implements sheets.Book.
+func (*book) Check(tuple []byte, column string, enc []byte) error {
 	if len(enc) > maxCellUnits && len(utf16.Encode([]rune(string(value.AppendPlain(nil, enc))))) > maxCellUnits {
 		return format.Refuse(tuple, column, "text is longer than the %d characters of a cell", maxCellUnits)
 	}

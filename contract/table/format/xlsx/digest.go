@@ -24,9 +24,9 @@ type digester struct {
 
 // digest returns the digests of a workbook from which the table's values have been taken.
 func (p *patch) digest(gap *sheets.Gap) sheets.Form {
-	d := &digester{patch: p, Digester: sheets.NewDigester(gap, p.Last, p.left, p.right), looks: p.book.looks()}
+	d := &digester{patch: p, Digester: sheets.NewDigester(gap, &p.Patch), looks: p.book.looks()}
 	for _, r := range p.own.between(p.Last+1, sheets.MaxRows) {
-		if slices.ContainsFunc(p.own.peek(r), func(c cell) bool { return p.within(c.column) && !c.isBlank() }) {
+		if slices.ContainsFunc(p.own.peek(r), func(c cell) bool { return p.Within(c.column) && !c.isBlank() }) {
 			d.Below = r.number
 			break
 		}
@@ -118,7 +118,7 @@ func (d *digester) cells(g *grid) {
 			d.Look(g.name, r.number, rounded(markup.Get(r.open, "ht")))
 		}
 		for _, c := range g.peek(r) {
-			if !above && r.number <= d.Last && d.within(c.column) {
+			if !above && r.number <= d.Last && d.Within(c.column) {
 				continue
 			}
 			read, _ := d.book.read(&c) // a cell that is damaged stays as it is
@@ -143,7 +143,7 @@ func (d *digester) body() {
 	formulas, looks := sheets.Usual{}, sheets.Usual{}
 	for _, r := range d.own.between(d.Header+1, d.Last) {
 		mark, cells := d.Marks[r.number], d.own.peek(r)
-		for column := d.left; column <= d.right && mark != ""; column++ {
+		for column := d.Left; column <= d.Right && mark != ""; column++ {
 			text, look := "", ""
 			if i, ok := slices.BinarySearchFunc(cells, column, func(c cell, n int) int { return c.column - n }); ok {
 				if f := cells[i].f; f != nil && f.spansRows() {

@@ -32,8 +32,8 @@ func (p *patch) eachFormula(fn func(text string, at site) string) {
 		for r, c := range g.calculated() {
 			at := site{sheet: g.name, column: c.column, row: r.number}
 			// An array of several rows belongs to none of them.
-			inRow := g == p.own && p.move.Holds(r.number) && p.move.Moves(c.column) && c.f != nil && !c.f.spansRows()
-			if c.f == nil || inRow && p.move.IsGone(r.number) {
+			inRow := g == p.own && p.Move.Holds(r.number) && p.Move.Moves(c.column) && c.f != nil && !c.f.spansRows()
+			if c.f == nil || inRow && p.Move.IsGone(r.number) {
 				continue
 			}
 			if inRow && p.isPatterned(c, r.number) {
@@ -69,7 +69,7 @@ func ruleTexts() []string { return []string{"formula", "formula1", "formula2", "
 
 // follow changes whatever in the workbook names rows that move, but for the rows themselves.
 func (p *patch) follow() {
-	m := &p.move
+	m := &p.Move
 	p.eachFormula(func(text string, at site) string {
 		return formula.Rewrite(text, func(r formula.Ref) string { return m.Ref(r, at.sheet, at.copiedTo).String() })
 	})
@@ -98,15 +98,15 @@ func (p *patch) follow() {
 
 // shift returns by how many rows a drawing moves whose top is in a row.
 func (p *patch) shift(row int) int {
-	if p.move.IsGone(row) { // it stays beside the table, or where that was
-		return min(p.move.Row(row), max(p.move.NewLast(), p.Header+1)) - row
+	if p.Move.IsGone(row) { // it stays beside the table, or where that was
+		return min(p.Move.Row(row), max(p.Move.NewLast(), p.Header+1)) - row
 	}
-	return p.move.Row(row) - row
+	return p.Move.Row(row) - row
 }
 
 // nearest returns a reference after the move, which leads to the next row if its own is gone.
 func (p *patch) nearest(r formula.Ref, on string) formula.Ref {
-	if r = p.move.Ref(r, on, 0); r.IsEmpty() {
+	if r = p.Move.Ref(r, on, 0); r.IsEmpty() {
 		r.Bottom.N = r.Top.N
 	}
 	return r
@@ -125,7 +125,7 @@ func (p *patch) areas(refs string, grows bool) (moved string, from, to int) {
 		if from == 0 || r.Top.N < from {
 			from = r.Top.N
 		}
-		if r = p.move.Area(r, grows); !r.IsEmpty() {
+		if r = p.Move.Area(r, grows); !r.IsEmpty() {
 			if all = append(all, r.String()); to == 0 || r.Top.N < to {
 				to = r.Top.N
 			}
@@ -149,8 +149,8 @@ func (p *patch) followSheet() {
 			p.fit(e)
 		case "rowBreaks":
 			for brk := range e.All("brk") {
-				if p.move.Left == 0 {
-					brk.Set("id", strconv.Itoa(p.move.Row(brk.Int("id")+1)-1))
+				if p.Move.Left == 0 {
+					brk.Set("id", strconv.Itoa(p.Move.Row(brk.Int("id")+1)-1))
 				}
 			}
 		case "sparklineGroup":
@@ -175,7 +175,7 @@ func (p *patch) followRule(e *markup.Node) bool {
 			if e.Name == "sparkline" { // which reads its own cells, and is no copy
 				return p.nearest(r, p.own.name).String()
 			}
-			if r = p.move.Carry(r, p.own.name, from, to); r.IsEmpty() && r.Top.N > 0 {
+			if r = p.Move.Carry(r, p.own.name, from, to); r.IsEmpty() && r.Top.N > 0 {
 				r.Bottom.N = r.Top.N
 			}
 			return r.String()
@@ -191,9 +191,9 @@ func (p *patch) fit(e *markup.Node) {
 	if !ok || r.Top.N == 0 {
 		return
 	}
-	isTable := r.Top.N == p.Header && r.Left.N <= p.right && r.Right.N >= p.left
-	if r = p.move.Area(r, true); isTable || e.Name == "dimension" {
-		r.Bottom.N = max(r.Bottom.N, p.move.NewLast())
+	isTable := r.Top.N == p.Header && r.Left.N <= p.Right && r.Right.N >= p.Left
+	if r = p.Move.Area(r, true); isTable || e.Name == "dimension" {
+		r.Bottom.N = max(r.Bottom.N, p.Move.NewLast())
 	}
 	r.Bottom.N = max(r.Bottom.N, r.Top.N)
 	e.Set("ref", r.String())
@@ -201,7 +201,7 @@ func (p *patch) fit(e *markup.Node) {
 
 // followNotes moves the notes on cells, and takes out those of rows that go.
 func (p *patch) followNotes() {
-	b, m := p.book, &p.move
+	b, m := p.book, &p.Move
 	for _, list := range slices.Concat(b.linked(p.own.file, "comments"), b.linked(p.own.file, "threadedComment")) {
 		list.Remove(func(e *markup.Node, _ bool) bool {
 			if e.Name != "comment" && e.Name != "threadedComment" {

@@ -1,30 +1,17 @@
 package xlsx
 
 import (
-	"io"
 	"slices"
 	"strconv"
 	"strings"
 
-	"aergo/contract/table/format"
 	"aergo/contract/table/format/formula"
 	"aergo/contract/table/format/markup"
 	"aergo/contract/table/format/sheets"
 )
 
-// Form returns a workbook without the values of its table, and without what spreadsheets keep of them
-// elsewhere: results of formulas, the points of charts, what filters show, links, the preview. Notes on cells
-// and pivot tables stay as they are. The arguments are as for Edit.
-func (Format) Form(file []byte, rows *format.Table, opt format.Options) (sheets.Form, error) {
-	b, e, err := openTable(file, rows, opt)
-	if err != nil {
-		return sheets.Form{}, err
-	}
-	gap, err := e.Gap(b.sheets[e.Sheet].name, rows)
-	if err != nil {
-		return sheets.Form{}, err
-	}
-
+// Strip implements sheets.Book.
+func (b *book) Strip(e *sheets.Edits, gap *sheets.Gap) (sheets.Form, error) {
 	p := b.newPatch(e)
 	p.dropLinks()
 	p.dropValues(gap)
@@ -35,17 +22,7 @@ func (Format) Form(file []byte, rows *format.Table, opt format.Options) (sheets.
 	for _, g := range p.grids {
 		g.store()
 	}
-	return gap.Store(b, form)
-}
-
-// Fill returns a writer that makes a workbook of a form and a table. renamed has the present names of columns
-// by those in the form.
-func (Format) Fill(out io.Writer, form []byte, t format.Output, renamed map[string]string) (format.RowWriter, error) {
-	b, err := openBytes(form)
-	if err != nil {
-		return nil, err
-	}
-	return sheets.Fill(b, b.target(out), t, renamed)
+	return form, nil
 }
 
 // dropValues empties the table's cells, and takes the results out of all formulas.
@@ -77,7 +54,7 @@ func (p *patch) dropLinks() {
 		if e.Name != "hyperlink" {
 			return emptied && e.Name == "hyperlinks"
 		}
-		if at, _ := formula.Parse(e.Get("ref")); at.Top.N > p.Header && at.Top.N <= p.Last && p.within(at.Left.N) {
+		if at, _ := formula.Parse(e.Get("ref")); at.Top.N > p.Header && at.Top.N <= p.Last && p.Within(at.Left.N) {
 			e.Raw = markup.Without(e.Raw, "display")
 			return e.Get("id") != ""
 		}

@@ -19,7 +19,7 @@ func formOf(t *testing.T, file []byte) sheets.Form {
 	t.Helper()
 	tab, _, err := sortedRows(file, byID())
 	must.Do(t, err)
-	form, err := Format{}.Form(file, tab, byID())
+	form, err := workbooks.Form(file, tab, byID())
 	must.Do(t, err)
 	return form
 }
@@ -28,7 +28,7 @@ func filled(t *testing.T, form sheets.Form, csv string, renamed map[string]strin
 	t.Helper()
 	var out bytes.Buffer
 	tab := csvTable(t, csv, nil)
-	w, err := Format{}.Fill(&out, form.Data, outputOf(tab), renamed)
+	w, err := workbooks.Fill(&out, form.Data, outputOf(tab), renamed)
 	writeAll(t, w, err, tab)
 	return out.Bytes()
 }
@@ -51,7 +51,7 @@ func TestFormIsFilled(t *testing.T) {
 		t.Errorf("the workbook is still a form: %v", err)
 	}
 
-	if _, err := (Format{}).Fill(nil, file, outputOf(csvTable(t, "id\n", nil)), nil); !errors.Is(err, sheets.ErrForm) {
+	if _, err := workbooks.Fill(nil, file, outputOf(csvTable(t, "id\n", nil)), nil); !errors.Is(err, sheets.ErrForm) {
 		t.Errorf("a workbook that is no form: %v", err)
 	}
 }
@@ -126,18 +126,18 @@ func TestFormHasNoValue(t *testing.T) {
 func TestFormWithoutKeys(t *testing.T) {
 	opt := format.Options{Sheet: "sales", Heads: func(byte, []string) bool { return true }}
 	read := func(s sample) ([]byte, *format.Table) {
-		tab, err := Format{}.Read(bytes.NewReader(s.file(t)), opt)
+		tab, err := workbooks.Read(bytes.NewReader(s.file(t)), opt)
 		must.Do(t, err)
 		return s.file(t), tab
 	}
 	file, tab := read(sample{rows: "text|n\nfee|1@3\nfee|1\nfee|1"})
 	tab.SetKeys("row", []string{"a", "b", "c"})
-	form, err := Format{}.Form(file, tab, opt)
+	form, err := workbooks.Form(file, tab, opt)
 	must.Do(t, err)
 
 	var out bytes.Buffer
 	_, tab = read(sample{rows: "text|n\nrent|2\nfee|1"})
-	w, err := Format{}.Fill(&out, form.Data, outputOf(tab), nil)
+	w, err := workbooks.Fill(&out, form.Data, outputOf(tab), nil)
 	writeAll(t, w, err, tab)
 	expect(t, out.Bytes(), 0, "text|n\nrent|2@3\nfee|1")
 }

@@ -36,7 +36,7 @@ func zipped(t *testing.T, sheet, texts, styles string) []byte {
 
 // sortedRows reads a workbook, and returns its rows by their keys as well.
 func sortedRows(file []byte, opt format.Options) (*format.Table, map[string]string, error) {
-	table, err := Format{}.Read(bytes.NewReader(file), opt)
+	table, err := workbooks.Read(bytes.NewReader(file), opt)
 	if err == nil {
 		err = table.Sort()
 	}
@@ -82,10 +82,10 @@ func FuzzSheet(f *testing.F) {
 		if _, there := before[string(added)]; there {
 			return
 		}
-		if _, err := (Format{}).Form(file, table, opt); err != nil {
+		if _, err := workbooks.Form(file, table, opt); err != nil {
 			return
 		}
-		edited, _, err := Format{}.Edit(file, table, []format.Change{{Tuple: added, Added: true}}, opt)
+		edited, _, err := workbooks.Edit(file, table, []format.Change{{Tuple: added, Added: true}}, opt)
 		if err != nil {
 			return
 		}

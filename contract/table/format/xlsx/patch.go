@@ -1,11 +1,9 @@
 package xlsx
 
 import (
-	"io"
 	"maps"
 	"slices"
 
-	"aergo/contract/table/format"
 	"aergo/contract/table/format/formula"
 	"aergo/contract/table/format/markup"
 	"aergo/contract/table/format/sheets"
@@ -13,38 +11,29 @@ import (
 
 // patch carries out the edits of a table. All else of the workbook stays as it is, or follows the rows.
 type patch struct {
-	*sheets.Edits
-	book        *book
-	grids       []*grid
-	own         *grid // that has the table
-	left, right int   // its columns, with what is written next to its rows
-	move        formula.Move
-	pattern     pattern
-	touched     formula.Touched // nil if the workbook has no formulas
-	emptied     []int           // rows that are gone and stay, as they are numbered before the move
-	wishes      []wish
-	notes       []string
+	sheets.Patch
+	book    *book
+	grids   []*grid
+	own     *grid // that has the table
+	pattern pattern
 }
 
-// edit writes the workbook with edits, and returns what people should know of that.
-func (b *book) edit(out io.Writer, e *sheets.Edits) (notes []string, err error) {
-	if e.IsNone() {
-		return nil, b.Write(out)
-	}
+// Apply implements sheets.Book.
+func (b *book) Apply(e *sheets.Edits) (notes []string, err error) {
 	p := b.newPatch(e)
 	if err := p.checkRoom(); err != nil {
 		return nil, err
 	}
 	p.planMove()
 	p.findPattern()
-	if p.spare(); p.touched == nil && p.ownTable().Find("calculatedColumnFormula") != nil {
-		p.touched = formula.Touched{}
+	if p.spare(); p.Touched == nil && p.ownTable().Find("calculatedColumnFormula") != nil {
+		p.Touched = formula.Touched{}
 	}
-	if p.move.Row(max(p.lastUsed(), p.Last)+1) > sheets.MaxRows+1 {
-		return nil, format.Because(format.ErrRefused, "table has more rows than a sheet holds")
+	if err := p.CheckLength(p.lastUsed()); err != nil {
+		return nil, err
 	}
 
-	if !p.move.IsNone() {
+	if !p.Move.IsNone() {
 		p.follow()
 		p.moveRows()
 	}
@@ -54,25 +43,24 @@ func (b *book) edit(out io.Writer, e *sheets.Edits) (notes []string, err error) 
 	for _, g := range p.grids {
 		g.store()
 	}
-	return p.notes, b.Write(out)
+	return p.Notes, nil
 }
 
 func (b *book) newPatch(e *sheets.Edits) *patch {
-	p := &patch{Edits: e, book: b}
+	p := &patch{Patch: sheets.NewPatch(e, b.sheets[e.Sheet].name), book: b}
 	for _, s := range b.sheets {
 		g := b.grid(s)
 		for range g.calculated() {
-			p.touched = formula.Touched{}
+			p.Touched = formula.Touched{}
 			break
 		}
 		p.grids = append(p.grids, g)
 	}
 	p.own = p.grids[e.Sheet]
-	p.left, p.right = e.Span()
 
 	// A table without rows may have an empty one, which says what the next is to look like.
 	if r := p.own.find(e.Header + 1); e.Last == e.Header && (r != nil || e.Own != nil) && len(e.Added) > 0 {
-		isTyped := func(c cell) bool { return p.within(c.column) && !c.isFormula() && !c.isBlank() }
+		isTyped := func(c cell) bool { return p.Within(c.column) && !c.isFormula() && !c.isBlank() }
 		isTotals := e.Own != nil && e.Own.Totals && e.Own.Area.Bottom.N == e.Header+1
 		if !isTotals && !slices.ContainsFunc(p.own.peek(r), isTyped) {
 			e.Last++
@@ -81,8 +69,6 @@ func (b *book) newPatch(e *sheets.Edits) *patch {
 	}
 	return p
 }
-
-func (p *patch) within(column int) bool { return column >= p.left && column <= p.right }
 
 // lastUsed returns the last row with anything on it.
 func (p *patch) lastUsed() int {
@@ -113,38 +99,34 @@ func (p *patch) checkRoom() error {
 
 // planMove decides which rows go, and whether whole rows move or the table's cells alone.
 func (p *patch) planMove() {
-	p.move = formula.Move{Sheet: p.own.name, Header: p.Header, Last: p.Last, Gone: slices.Sorted(maps.Keys(p.Gone)), Added: len(p.Added)}
-	if p.move.IsNone() {
+	p.PlanMove()
+	if p.Move.IsNone() {
 		return
 	}
 
 	used := map[int]bool{}
 	for _, r := range p.own.between(p.Header+1, p.Last) {
 		for _, c := range p.own.peek(r) {
-			if !p.within(c.column) && !c.isBlank() {
+			if !p.Within(c.column) && !c.isBlank() {
 				used[c.column] = true
 			}
 		}
 	}
-	for ; p.Own == nil && used[p.left-1]; p.left-- {
-		delete(used, p.left-1)
+	for ; p.Own == nil && used[p.Left-1]; p.Left-- {
+		delete(used, p.Left-1)
 	}
-	for ; p.Own == nil && used[p.right+1]; p.right++ {
-		delete(used, p.right+1)
+	for ; p.Own == nil && used[p.Right+1]; p.Right++ {
+		delete(used, p.Right+1)
 	}
 	if len(used) > 0 {
-		p.move.Left, p.move.Right = p.left, p.right
+		p.Move.Left, p.Move.Right = p.Left, p.Right
 	}
 }
 
 // moveRows takes out the rows that go, moves the others, and makes the new ones.
 func (p *patch) moveRows() {
-	g, m := p.own, &p.move
+	g, m := p.own, &p.Move
 	first := m.NewLast() - m.Added + 1
-	for _, row := range m.Gone {
-		p.touchRow(m.Row(row) - 1)
-		p.touchRow(m.Row(row))
-	}
 	p.moveArrays()
 
 	from, _ := g.search(m.Header + 1)
@@ -170,8 +152,8 @@ func (p *patch) moveRows() {
 func (p *patch) leaveBeside(rows []*row) (inside []*row) {
 	for _, r := range rows {
 		part := p.own.newRow(r.number)
-		part.cells = slices.DeleteFunc(slices.Clone(p.own.cells(r)), func(c cell) bool { return !p.within(c.column) })
-		r.cells = slices.DeleteFunc(r.cells, func(c cell) bool { return p.within(c.column) })
+		part.cells = slices.DeleteFunc(slices.Clone(p.own.cells(r)), func(c cell) bool { return !p.Within(c.column) })
+		r.cells = slices.DeleteFunc(r.cells, func(c cell) bool { return p.Within(c.column) })
 		p.own.rows, inside = append(p.own.rows, r), append(inside, part)
 	}
 	return inside
@@ -196,7 +178,7 @@ func (p *patch) join(rows []*row) {
 
 // moveArrays gives arrays their new areas. The formula of one whose first row goes moves to the next.
 func (p *patch) moveArrays() {
-	m := &p.move
+	m := &p.Move
 	for r, c := range p.own.calculated() {
 		if c.f == nil || !c.f.isArray() || !m.Concerns(c.f.area, m.Sheet) {
 			continue
@@ -213,12 +195,6 @@ func (p *patch) moveArrays() {
 	}
 }
 
-func (p *patch) touchRow(row int) {
-	for column := p.left; column <= p.right && row > p.Header && row <= p.move.NewLast(); column++ {
-		p.touched.Add(p.own.name, column, row)
-	}
-}
-
 // setCells writes the values, in the rows as they are after the move.
 func (p *patch) setCells() {
 	for _, heir := range p.pattern.heirs {
@@ -227,20 +203,7 @@ func (p *patch) setCells() {
 		c.open, c.f, c.inArray = heir.open, heir.f, false
 		c.remember(v)
 	}
-	for _, number := range p.emptied {
-		p.touchRow(p.move.Row(number))
-	}
-	for _, column := range slices.Sorted(maps.Keys(p.Renamed)) {
-		p.rename(column)
-	}
-	for _, number := range slices.Sorted(maps.Keys(p.Cells)) {
-		p.setRow(p.move.Row(number), p.Cells[number])
-	}
-	for i, values := range p.Added {
-		number := p.move.NewLast() - len(p.Added) + 1 + i
-		p.setRow(number, values)
-		p.touchRow(number)
-	}
+	p.SetCells(p.rename, p.setRow)
 }
 
 // setRow gives cells of a row their values. No formula is overwritten.
@@ -249,12 +212,12 @@ func (p *patch) setRow(number int, values sheets.Values) {
 	for _, column := range slices.Sorted(maps.Keys(values)) {
 		c := p.own.cell(r, column, p.pattern.column(column).style)
 		if c.isFormula() {
-			p.wishes = append(p.wishes, wish{column: column, row: number, enc: values[column]})
+			p.Wishes = append(p.Wishes, sheets.Wish{Column: column, Row: number, Enc: values[column]})
 			continue
 		}
 		enc, dates := p.Written(column, values[column])
 		p.book.put(c, enc, dates)
-		p.touched.Add(p.own.name, column, number)
+		p.Touched.Add(p.own.name, column, number)
 	}
 	p.own.pack(r)
 }
@@ -276,7 +239,7 @@ func (p *patch) rename(column int) {
 		}
 	}
 	if c := p.own.cell(r, column, style); c.isFormula() {
-		p.wishes = append(p.wishes, wish{column: column, row: p.Header, enc: p.Heading(column)})
+		p.Wishes = append(p.Wishes, sheets.Wish{Column: column, Row: p.Header, Enc: p.Heading(column)})
 	} else {
 		p.book.put(c, p.Heading(column), false)
 	}

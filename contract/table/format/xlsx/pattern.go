@@ -46,7 +46,7 @@ func (p *patch) findPattern() {
 
 	tag, _ := tags.Most()
 	p.pattern = pattern{open: []byte(tag), columns: map[int]look{}}
-	for column := p.left; column <= p.right; column++ {
+	for column := p.Left; column <= p.Right; column++ {
 		l := p.lookOf(column, cells[column])
 		if !p.Columns[column].Key {
 			p.findFormula(&l, column, cells[column], rows)
@@ -122,17 +122,17 @@ func (p *patch) findFormula(l *look, column int, cells []placed, rows int) {
 // newRow returns a row that has the looks and formulas of the table, under its number after the move.
 func (p *patch) newRow(number int) *row {
 	r := p.own.newRow(number)
-	if len(p.pattern.open) > 0 && p.move.Left == 0 {
+	if len(p.pattern.open) > 0 && p.Move.Left == 0 {
 		r.open = p.pattern.open
 	}
-	for column := p.left; column <= p.right; column++ {
+	for column := p.Left; column <= p.Right; column++ {
 		l := p.pattern.column(column)
 		c := newCell(p.own.prefix, column, l.style)
 		c.inArray = slices.ContainsFunc(p.pattern.arrays, func(a formula.Ref) bool { return a.HasColumn(column) })
 		if model := l.model.f; model != nil && !c.inArray {
 			c.open = markup.Set(l.model.open, "s", strconv.Itoa(l.style))
 			c.f = &calc{open: model.open, kind: model.kind, area: formula.Cell(column, number)}
-			c.f.text = formula.Rewrite(model.text, func(r formula.Ref) string { return p.move.Carry(r, p.own.name, l.row, number).String() })
+			c.f.text = formula.Rewrite(model.text, func(r formula.Ref) string { return p.Move.Carry(r, p.own.name, l.row, number).String() })
 			if c.f.isArray() {
 				c.f.open = markup.Set(c.f.open, "ref", c.f.area.String())
 			}

@@ -12,39 +12,20 @@ import (
 	"aergo/contract/table/format/sheets"
 )
 
-// Format is that of Excel workbooks.
-type Format struct{}
+// Kind is the sheets.Kind of Excel workbooks.
+type Kind struct{}
 
-// Name implements format.Format.
-func (Format) Name() string { return "xlsx" }
+// Name implements sheets.Kind.
+func (Kind) Name() string { return "xlsx" }
 
-// Suffixes implements format.Format.
-func (Format) Suffixes() []string { return []string{".xlsx", ".xlsm"} }
+// Suffixes implements sheets.Kind.
+func (Kind) Suffixes() []string { return []string{".xlsx", ".xlsm"} }
 
-// Begins implements format.Format. Other files are ZIP archives as well, but hold no tables.
-func (Format) Begins(head []byte) bool { return len(head) > 4 && string(head[:4]) == "PK\x03\x04" }
+// Begins implements sheets.Kind. Other files are ZIP archives as well, but hold no tables.
+func (Kind) Begins(head []byte) bool { return len(head) > 4 && string(head[:4]) == "PK\x03\x04" }
 
-// Read implements format.Format.
-func (Format) Read(in io.Reader, opt format.Options) (*format.Table, error) {
-	file, err := format.Whole(in)
-	if err != nil {
-		return nil, err
-	}
-	b, err := openBook(file)
-	if err != nil {
-		return nil, err
-	}
-	return sheets.Read(b.tables(), opt)
-}
-
-// Sheets returns those of a workbook, which refer to file.
-func (Format) Sheets(file []byte) ([]sheets.Sheet, error) {
-	b, err := openBytes(file)
-	if err != nil {
-		return nil, err
-	}
-	return b.tables(), nil
-}
+// Open implements sheets.Kind.
+func (Kind) Open(in *io.SectionReader) (sheets.Book, error) { return openBook(in) }
 
 // notesOnZeros names the columns of a sheet that has been read whose numbers have zeros in front on the sheet
 // alone.

@@ -61,7 +61,7 @@ func sheetXML(rows, around string) string {
 
 func (s sample) file(t *testing.T) []byte {
 	t.Helper()
-	b := newBook()
+	b := Kind{}.New().(*book)
 	links := `<Relationship Id="t" Type="/table" Target="../tables/table1.xml"/><Relationship Id="d" Type="/drawing" Target="../drawings/d.xml"/>`
 	for name, text := range map[string]string{
 		bookPart:                         `<workbook><sheets><sheet name="sales" r:id="a"/><sheet name="sums" r:id="b"/></sheets>` + s.top + `</workbook>`,
@@ -161,7 +161,7 @@ func exported(t *testing.T, file []byte, tab *format.Table) (out []byte, notes [
 	var b bytes.Buffer
 	target := outputOf(tab)
 	target.Before = io.NewSectionReader(bytes.NewReader(file), 0, int64(len(file)))
-	w, err := Format{}.NewWriter(&b, target)
+	w, err := workbooks.NewWriter(&b, target)
 	writeAll(t, w, err, tab)
 	if noting, ok := w.(interface{ Notes() []string }); ok {
 		notes = noting.Notes()
@@ -179,7 +179,7 @@ func edited(t *testing.T, file []byte, tab *format.Table, opt format.Options) (o
 		changes = append(changes, c)
 		return nil
 	}))
-	out, notes, err = Format{}.Edit(file, before, changes, opt)
+	out, notes, err = workbooks.Edit(file, before, changes, opt)
 	must.Do(t, err)
 	return out, notes
 }
@@ -358,7 +358,7 @@ func TestColumnsOfOwnTable(t *testing.T) {
 		t.Helper()
 		tab, _, err := sortedRows(file, byID())
 		must.Do(t, err)
-		file, err = Format{}.Reshape(file, tab, s, byID())
+		file, err = workbooks.Reshape(file, tab, s, byID())
 		must.Do(t, err)
 	}
 	reshape(format.Shape{Names: map[string]string{"n": "how [many]"}, Drop: []string{"twice"}})
@@ -386,7 +386,7 @@ func TestFormulasWithoutResults(t *testing.T) {
 		}
 	}
 	heads := func(_ byte, cells []string) bool { return len(cells) == 2 }
-	if tab, err := (Format{}).Read(bytes.NewReader(sample{rows: "n|twice\n5|=A2*2"}.file(t)), format.Options{Heads: heads}); err != nil || tab.Len() != 1 {
+	if tab, err := workbooks.Read(bytes.NewReader(sample{rows: "n|twice\n5|=A2*2"}.file(t)), format.Options{Heads: heads}); err != nil || tab.Len() != 1 {
 		t.Errorf("without a key: %v", err)
 	}
 	for rows, want := range map[string]string{

@@ -5,14 +5,13 @@ import (
 	"slices"
 
 	"aergo/contract/table/format/formula"
-	"aergo/contract/table/format/sheets"
 )
 
 // spare decides which of the rows that go stay as empty ones: a row without which a formula elsewhere would
 // have nothing to read, one with a formula of its own over other rows, one with a picture, and a table's only
 // row.
 func (p *patch) spare() {
-	m := &p.move
+	m := &p.Move
 	if len(m.Gone) == 0 {
 		return
 	}
@@ -26,7 +25,7 @@ func (p *patch) spare() {
 	}
 	for _, anchor := range p.anchors() {
 		top, bottom, column := anchorRow(anchor, "from"), anchorRow(anchor, "to"), number(anchor.Find("from").Find("col"))+1
-		if anchor.Find("pic") != nil && bottom <= top+1 && column >= p.left-1 && column <= p.right+1 && m.IsGone(top) {
+		if anchor.Find("pic") != nil && bottom <= top+1 && column >= p.Left-1 && column <= p.Right+1 && m.IsGone(top) {
 			p.keep(top, "it has a picture")
 		}
 	}
@@ -49,7 +48,7 @@ func (p *patch) spare() {
 // ownFormula names a formula in a row that reads a range of other rows, and is not that of its column.
 func (p *patch) ownFormula(number int) (why string) {
 	for _, c := range p.own.peek(p.own.find(number)) {
-		if c.f == nil || !p.move.Moves(c.column) || c.f.spansRows() || p.isPatterned(&c, number) {
+		if c.f == nil || !p.Move.Moves(c.column) || c.f.spansRows() || p.isPatterned(&c, number) {
 			continue
 		}
 		formula.Rewrite(c.f.text, func(r formula.Ref) string {
@@ -69,17 +68,11 @@ func (p *patch) isPatterned(c *cell, row int) bool {
 // keep empties a row in place of taking it out. Without a reason it keeps the formulas of its columns, for
 // the next row that comes.
 func (p *patch) keep(number int, why string) {
-	m := &p.move
-	m.Gone = slices.DeleteFunc(m.Gone, func(n int) bool { return n == number })
-	p.emptied = append(p.emptied, number)
-	if why != "" {
-		p.notes = append(p.notes, sheets.Emptied(number, why))
-	}
-
+	p.Keep(number, why)
 	r := p.own.row(number)
 	for i := range r.cells {
 		switch c := &r.cells[i]; {
-		case !m.Moves(c.column):
+		case !p.Move.Moves(c.column):
 		case c.isFormula() && !p.Columns[c.column].Key && (why == "" || !p.isPatterned(c, number)):
 			c.remember(content{there: true})
 		default:

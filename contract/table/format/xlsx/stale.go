@@ -19,11 +19,11 @@ func (p *patch) forget() {
 		p.book.calculate()
 	}
 	p.book.leaveOut(chainPart)
-	p.touched.Spread(all)
+	p.Touched.Spread(all)
 	p.grant()
 	for _, g := range p.grids {
 		for r, c := range g.calculated() {
-			if v := p.book.content(c); p.touched.Has(g.name, c.column, r.number) && !v.remembered && len(c.body) > 0 {
+			if v := p.book.content(c); p.Touched.Has(g.name, c.column, r.number) && !v.remembered && len(c.body) > 0 {
 				c.remember(v)
 				g.changed = true
 			}
@@ -81,29 +81,23 @@ func (p *patch) names() map[string]formula.Ref {
 	return names
 }
 
-// wish is a value that the table has for a cell with a formula.
-type wish struct {
-	column, row int
-	enc         []byte
-}
-
 // grant has formulas without a valid result read as the table's values. It names those that are not changed
 // by what they read: there the table has a value that the formula will not come to.
 func (p *patch) grant() {
 	var kept sheets.Kept
-	for _, w := range p.wishes {
-		c := p.own.cell(p.own.row(w.row), w.column, 0)
+	for _, w := range p.Wishes {
+		c := p.own.cell(p.own.row(w.Row), w.Column, 0)
 		read, _ := p.book.read(c) // a result that is damaged is not the table's
-		v, stale := p.book.content(c), p.touched.Has(p.own.name, w.column, w.row)
+		v, stale := p.book.content(c), p.Touched.Has(p.own.name, w.Column, w.Row)
 		valid := v.there && !v.remembered && !stale
 		if !stale {
-			kept.Add(p.ColumnName(w.column), formula.Cell(w.column, w.row), read, valid, w.enc)
+			kept.Add(p.ColumnName(w.Column), formula.Cell(w.Column, w.Row), read, valid, w.Enc)
 		}
 		if !valid {
-			c.remember(p.book.remembered(w.enc, c.style()))
+			c.remember(p.book.remembered(w.Enc, c.style()))
 		}
 	}
-	p.notes = append(p.notes, kept.Notes()...)
+	p.Notes = append(p.Notes, kept.Notes()...)
 }
 
 // remembered returns how a formula's cell of a style is read as a value.

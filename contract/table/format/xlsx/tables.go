@@ -27,7 +27,7 @@ func (p *patch) ownTable() *markup.Node {
 func (p *patch) fitTables() {
 	own := p.ownTable()
 	for _, table := range p.book.ownTables(p.own.sheet) {
-		if !p.move.IsNone() {
+		if !p.Move.IsNone() {
 			p.moveTable(table, table == own)
 		}
 	}
@@ -40,14 +40,14 @@ func (p *patch) fitTables() {
 
 func (p *patch) moveTable(table *markup.Node, isOwn bool) {
 	t := describe(table)
-	area := p.move.Area(t.Area, true)
+	area := p.Move.Area(t.Area, true)
 	if isOwn && !t.Totals {
-		area.Bottom.N = max(area.Bottom.N, p.move.NewLast())
+		area.Bottom.N = max(area.Bottom.N, p.Move.NewLast())
 	}
 	if area.Bottom.N > area.Top.N {
 		table.Set("ref", area.String())
 	}
-	if isOwn && p.move.Added > 0 {
+	if isOwn && p.Move.Added > 0 {
 		table.Raw = markup.Without(table.Raw, "insertRow") // which says that it is empty
 	}
 	for e := range table.All("autoFilter", "sortState", "sortCondition") {
@@ -55,7 +55,7 @@ func (p *patch) moveTable(table *markup.Node, isOwn bool) {
 	}
 	for e := range table.All("calculatedColumnFormula") {
 		e.SetText(formula.Rewrite(e.Text(), func(r formula.Ref) string {
-			return p.move.Carry(r, p.own.name, t.Area.Top.N, area.Top.N).String()
+			return p.Move.Carry(r, p.own.name, t.Area.Top.N, area.Top.N).String()
 		}))
 	}
 }
@@ -96,10 +96,10 @@ func (p *patch) renameInFormulas(old, name string) {
 	rename := func(text string, at site) string {
 		return formula.RenameColumn(text, p.Own.Name, at.sheet == p.own.name && p.Own.Area.HasColumn(at.column), old, name)
 	}
-	move := p.move
-	p.move = formula.Move{} // the rows have moved already
+	move := p.Move
+	p.Move = formula.Move{} // the rows have moved already
 	p.eachFormula(rename)
-	p.move = move
+	p.Move = move
 
 	for e := range p.own.root.All(ruleTexts()...) {
 		e.SetText(rename(e.Text(), site{}))

@@ -1,11 +1,8 @@
 package xlsx
 
 import (
-	"archive/zip"
 	"errors"
 	"fmt"
-	"io"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -18,37 +15,8 @@ import (
 
 const maxNameRunes = 31 // of a sheet
 
-// NewWriter implements format.Format. It writes a new workbook, or one sheet of the one that was there. On a
-// sheet that has the table already it changes the cells that differ, row by row as the keys say.
-func (Format) NewWriter(out io.Writer, t format.Output) (format.RowWriter, error) {
-	columns, name, err := sheets.Begin(t)
-	if err != nil {
-		return nil, err
-	}
-	values, err := format.NewValues(columns)
-	if err != nil {
-		return nil, err
-	}
-	if runes := []rune(name); len(runes) > maxNameRunes {
-		name = string(runes[:maxNameRunes])
-	}
-
-	b := newBook()
-	if t.Before != nil && t.Before.Size() > 0 {
-		if b, err = openBook(t.Before); err != nil {
-			return nil, err
-		}
-	}
-	if at := slices.IndexFunc(b.sheets, func(s sheet) bool { return strings.EqualFold(s.name, name) }); at >= 0 {
-		return sheets.NewUpdater(b.target(out), at, columns, values)
-	}
-	return b.newSheetWriter(out, name, columns, values)
-}
-
-// target returns the workbook as one into which a whole table is written.
-func (b *book) target(out io.Writer) sheets.Target {
-	return sheets.Target{Sheets: b.tables(), Check: check, Write: func(e *sheets.Edits) ([]string, error) { return b.edit(out, e) }}
-}
+// SheetName implements sheets.Kind.
+func (Kind) SheetName(name string) string { return fmt.Sprintf("%.*s", maxNameRunes, name) }
 
 const (
 	xmlHead   = `<?xml version="1.0" encoding="UTF-8" standalone="yes"?>` + "\n"
@@ -58,8 +26,8 @@ const (
 	packSpace = "http://schemas.openxmlformats.org/package/2006/"
 )
 
-// newBook returns a workbook without sheets.
-func newBook() *book {
+// New implements sheets.Kind.
+func (Kind) New() sheets.Book {
 	b := &book{Archive: parts.New(nil, damaged)}
 	for name, text := range map[string]string{
 		typesPart: `<Types xmlns="` + packSpace + `content-types">` +
@@ -76,8 +44,8 @@ func newBook() *book {
 	return b
 }
 
-// addSheet gives a workbook a sheet, whose file it names.
-func (b *book) addSheet(name string) (file string, err error) {
+// enterSheet adds a sheet to the workbook's lists, and returns the name of its file.
+func (b *book) enterSheet(name string) (file string, err error) {
 	if name == "" || strings.ContainsAny(name, `:\/?*[]`) || strings.HasPrefix(name, "'") || strings.HasSuffix(name, "'") {
 		return "", format.Because(format.ErrSheet, "no sheet can be called %q: name another with --sheet", name)
 	}
@@ -97,39 +65,30 @@ func (b *book) addSheet(name string) (file string, err error) {
 	return file, nil
 }
 
-// newSheetWriter writes a new sheet behind the other files of its workbook.
-func (b *book) newSheetWriter(out io.Writer, name string, columns []format.Column, values *format.Values) (format.RowWriter, error) {
-	file, err := b.addSheet(name)
-	if err != nil {
-		return nil, err
+// AddSheet implements sheets.Book.
+func (b *book) AddSheet(w *sheets.Writer, name string, columns []format.Column) (file string, err error) {
+	if file, err = b.enterSheet(name); err != nil {
+		return "", err
 	}
-	w := &sheets.Writer{
-		Archive: zip.NewWriter(out),
-		Text:    []byte(xmlHead + `<worksheet xmlns="` + mainSpace + `">` + b.prepareDates(columns) + `<sheetData>`),
-		End:     "</sheetData></worksheet>",
-		Append: func(text []byte, number int, tuple []byte, row [][]byte) ([]byte, error) {
-			text = fmt.Appendf(text, `<row r="%d">`, number)
-			for i, enc := range row {
-				if sheets.IsNothing(enc) {
-					continue
-				}
-				if err := check(tuple, columns[i].Name, enc); err != nil {
-					return text, err
-				}
-				c := cell{column: i + 1, open: []byte("<c/>")}
-				b.put(&c, enc, tuple != nil && columns[i].Type.IsDate())
-				text = c.appendTo(text, number)
+
+	w.Text = []byte(xmlHead + `<worksheet xmlns="` + mainSpace + `">` + b.prepareDates(columns) + `<sheetData>`)
+	w.End = "</sheetData></worksheet>"
+	w.Append = func(text []byte, number int, tuple []byte, row [][]byte) ([]byte, error) {
+		text = fmt.Appendf(text, `<row r="%d">`, number)
+		for i, enc := range row {
+			if sheets.IsNothing(enc) {
+				continue
 			}
-			return append(text, "</row>"...), nil
-		},
+			if err := b.Check(tuple, columns[i].Name, enc); err != nil {
+				return text, err
+			}
+			c := cell{column: i + 1, open: []byte("<c/>")}
+			b.put(&c, enc, tuple != nil && columns[i].Type.IsDate())
+			text = c.appendTo(text, number)
+		}
+		return append(text, "</row>"...), nil
 	}
-	if err := b.WriteParts(w.Archive); err != nil {
-		return nil, err
-	}
-	if w.File, err = w.Archive.Create(file); err != nil {
-		return nil, err
-	}
-	return w, w.Names(columns, values)
+	return file, nil
 }
 
 // prepareDates adds the styles that dates need, which are written before the rows. It returns the widths of

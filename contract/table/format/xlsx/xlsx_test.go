@@ -13,9 +13,16 @@ import (
 	"github.com/xuri/excelize/v2"
 
 	"aergo/contract/table/format"
+	"aergo/contract/table/format/sheets"
 	"aergo/contract/value"
 	"aergo/internal/test/must"
 )
+
+var workbooks = sheets.Format{Kind: Kind{}}
+
+func openBytes(file []byte) (*book, error) {
+	return openBook(io.NewSectionReader(bytes.NewReader(file), 0, int64(len(file))))
+}
 
 // workbook has a sheet of notes, and one with a title, a table with a formula in each row, and totals.
 func workbook(t *testing.T) string {
@@ -49,7 +56,7 @@ func workbook(t *testing.T) string {
 func rows(t *testing.T, in string, opt format.Options) string {
 	t.Helper()
 	opt.Key = []string{"id"}
-	tab, err := Format{}.Read(strings.NewReader(in), opt)
+	tab, err := workbooks.Read(strings.NewReader(in), opt)
 	must.Do(t, err)
 	var b bytes.Buffer
 	w := format.NewJSONLinesWriter(&b)
@@ -70,7 +77,7 @@ func TestSheetIsFoundAndRead(t *testing.T) {
 		"Sheet1": `line 1: no column is called "id", the key: the columns are ["Notes"]`,
 		"Sheet2": `no sheet is called "Sheet2": there are ["Sheet1" "people"]`,
 	} {
-		if _, err := (Format{}).Read(strings.NewReader(in), format.Options{Key: []string{"id"}, Sheet: name}); err == nil || err.Error() != want {
+		if _, err := workbooks.Read(strings.NewReader(in), format.Options{Key: []string{"id"}, Sheet: name}); err == nil || err.Error() != want {
 			t.Errorf("%q: %v\nwant %s", name, err, want)
 		}
 	}
@@ -82,7 +89,7 @@ func TestWorkbookStaysWhatItIs(t *testing.T) {
 	tab, err := format.ReadCSV(strings.NewReader("id,price,since,zip,name\n2,1.1,2024-01-04,98765,=1+1\n3,7,,00000,Cy\n4,8,2024-02-01,00000,Di\n"), format.Options{Key: []string{"id"}})
 	must.Do(t, err)
 	var b bytes.Buffer
-	w, err := Format{}.NewWriter(&b, format.Output{
+	w, err := workbooks.NewWriter(&b, format.Output{
 		Table: "people", Columns: func() ([]format.Column, error) { return tab.Columns(), nil },
 		Before: io.NewSectionReader(strings.NewReader(before), 0, int64(len(before))),
 	})
@@ -144,7 +151,7 @@ func TestExportTakesOutRowsThatAreGone(t *testing.T) {
 	tab, err := format.ReadCSV(strings.NewReader("id,price\n2,1.1\n"), format.Options{Key: []string{"id"}})
 	must.Do(t, err)
 	var b bytes.Buffer
-	w, err := Format{}.NewWriter(&b, format.Output{
+	w, err := workbooks.NewWriter(&b, format.Output{
 		Table: "People", Columns: func() ([]format.Column, error) { return tab.Columns(), nil },
 		Before: io.NewSectionReader(strings.NewReader(before), 0, int64(len(before))),
 	})
@@ -179,7 +186,7 @@ func TestFormulasForgetWhatChanges(t *testing.T) {
 	var saved, out bytes.Buffer
 	must.Do(t, b.Write(&saved))
 	opt := format.Options{Key: []string{"id"}, Sheet: "Sheet1"}
-	tab, err := Format{}.Read(bytes.NewReader(saved.Bytes()), opt)
+	tab, err := workbooks.Read(bytes.NewReader(saved.Bytes()), opt)
 	must.Do(t, errors.Join(err, tab.Sort()))
 	six, err := value.ParsePlain(nil, value.TypeInteger, []byte("6"))
 	must.Do(t, err)
@@ -187,7 +194,7 @@ func TestFormulasForgetWhatChanges(t *testing.T) {
 		if i != 1 {
 			return nil
 		}
-		file, _, err := Format{}.Edit(saved.Bytes(), tab, []format.Change{{Tuple: bytes.Clone(tuple), Fields: []format.FieldChange{{Name: "price", After: six}}}}, opt)
+		file, _, err := workbooks.Edit(saved.Bytes(), tab, []format.Change{{Tuple: bytes.Clone(tuple), Fields: []format.FieldChange{{Name: "price", After: six}}}}, opt)
 		out.Write(file)
 		return err
 	}))
@@ -214,7 +221,7 @@ func TestZerosThatOnlyTheSheetShows(t *testing.T) {
 		f.SetSheetRow("Sheet1", "A3", &[]any{2, 2134, 6}), f.SetCellStyle("Sheet1", "B2", "B3", style)))
 	var b bytes.Buffer
 	must.Do(t, errors.Join(f.Write(&b), f.Close()))
-	tab, err := Format{}.Read(&b, format.Options{Key: []string{"id"}})
+	tab, err := workbooks.Read(&b, format.Options{Key: []string{"id"}})
 	must.Do(t, err)
 	want := []string{"zip: 02134 is read as 2134, the number in the cell; format the column as text, and write it again, to keep the zeros"}
 	if got := tab.Notes(); !slices.Equal(got, want) {
