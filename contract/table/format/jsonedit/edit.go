@@ -3,6 +3,7 @@ package jsonedit
 import (
 	"bytes"
 	"encoding/json"
+	"maps"
 	"slices"
 	"unicode/utf8"
 
@@ -13,7 +14,8 @@ import (
 	"aergo/repo/state/key"
 )
 
-// Edit returns a file with some rows changed. rows is what format.ReadJSON has made of it with the options, sorted.
+// Edit returns a file with some rows changed. rows is what format.ReadJSON has made of it with the options,
+// sorted.
 func Edit(file []byte, rows *format.Table, changes []format.Change, opt format.Options) ([]byte, error) {
 	e, err := open(file, rows, opt)
 	if err != nil {
@@ -27,18 +29,29 @@ func Edit(file []byte, rows *format.Table, changes []format.Change, opt format.O
 	return e.join(), nil
 }
 
-// Reshape returns a file with other columns. Else it is as Edit.
+// Reshape is like Edit, but changes the file's columns.
 func Reshape(file []byte, rows *format.Table, s format.Shape, opt format.Options) ([]byte, error) {
 	e, err := open(file, rows, opt)
 	if err != nil {
 		return nil, err
 	}
+
+	// A column may take the name that another one gives up. So drops come first, and each renamed member goes
+	// by way of a name that no column can have.
+	var away, back [][2][]string
+	for _, old := range slices.Sorted(maps.Keys(s.Names)) {
+		between := e.path(old)
+		between[len(between)-1] += "\x00"
+		away, back = append(away, [2][]string{e.path(old), between}), append(back, [2][]string{between, e.path(s.Names[old])})
+	}
+	steps := append(away, back...)
+
 	for i := range e.texts {
-		for old, name := range s.Names {
-			e.texts[i] = rename(e.texts[i], e.path(old), e.path(name))
-		}
 		for _, name := range s.Drop {
 			e.texts[i] = drop(e.texts[i], e.path(name))
+		}
+		for _, step := range steps {
+			e.texts[i] = rename(e.texts[i], step[0], step[1])
 		}
 		for _, name := range s.Add {
 			e.texts[i] = set(e.texts[i], e.path(name), null)
@@ -88,7 +101,7 @@ func open(file []byte, rows *format.Table, opt format.Options) (*editor, error) 
 		e.array, e.begin, e.objects = s.array, s.begin, s.objects
 	}
 	if !found {
-		return nil, format.Because(format.ErrSyntax, "the rows do not stand in one place of the file")
+		return nil, format.Because(format.ErrSyntax, "the rows are not in one place in the file")
 	}
 	for _, o := range e.objects {
 		e.texts = append(e.texts, file[o.from:o.to])
@@ -96,7 +109,7 @@ func open(file []byte, rows *format.Table, opt format.Options) (*editor, error) 
 	if len(e.texts) > 0 {
 		first := members(e.texts[0])
 		at := slices.IndexFunc(first, func(m member) bool { return m.name == "fields" })
-		e.exported = !opt.Plain && len(first) == 2 && at >= 0 && first[at].isObject && first[1-at].name == "key"
+		e.exported = len(first) == 2 && at >= 0 && first[at].isObject && first[1-at].name == "key"
 	}
 	return e, nil
 }

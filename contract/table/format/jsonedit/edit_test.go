@@ -115,3 +115,21 @@ func TestEqualRowsOnOneLine(t *testing.T) {
 		t.Errorf("%v: %s", err, out)
 	}
 }
+
+// A column may take the name that another one gives up in the same step.
+func TestColumnsKeepTheirValuesWhenNamesAreReused(t *testing.T) {
+	const file = `[{"id":1,"a":"A","b":"B"}]`
+	opt := format.Options{Key: []string{"id"}}
+	for _, c := range []struct {
+		shape format.Shape
+		want  string
+	}{
+		{format.Shape{Names: map[string]string{"a": "b", "b": "a"}}, `[{"id":1,"b":"A","a":"B"}]`},
+		{format.Shape{Names: map[string]string{"a": "b", "b": "c"}}, `[{"id":1,"b":"A","c":"B"}]`},
+		{format.Shape{Names: map[string]string{"a": "b"}, Drop: []string{"b"}}, `[{"id":1,"b":"A"}]`},
+	} {
+		if out, err := jsonedit.Reshape([]byte(file), read(t, file, opt), c.shape, opt); err != nil || string(out) != c.want {
+			t.Errorf("%+v: %s, want %s: %v", c.shape, out, c.want, err)
+		}
+	}
+}
