@@ -13,8 +13,8 @@ import (
 )
 
 // Options returns opt for reading and editing a file without a key. The header is the first line that has the
-// columns which opt knows of; without such a line it is found by the shape of the file. names are its cells, nil
-// in formats that have no header.
+// columns which opt knows of; without such a line it is found by the shape of the file. names are its cells,
+// nil in formats that have no header.
 func Options(formatName string, data []byte, opt format.Options) (_ format.Options, names []string) {
 	var lines []line
 	opt.Key, opt.AnyCase = []string{}, true
@@ -131,8 +131,8 @@ func byShape(lines []line) (header *line) {
 	return header
 }
 
-// belowTitles returns the first line that is no title. Titles are narrower than the table; but one row that is too
-// wide, and is refused later, makes no titles of those above it.
+// belowTitles returns the first line that is no title. Titles are narrower than the table; but one row that
+// is too wide, and is refused later, makes no titles of those above it.
 func belowTitles(lines []line) (at int) {
 	for i := range lines {
 		width := lines[at].width()
@@ -152,8 +152,9 @@ func belowTitles(lines []line) (at int) {
 	return at
 }
 
-// Read reads a file of a table without a key, and returns the options with which it is edited. Its rows are in the
-// order of the file, and have no keys until Identify; unless the file shows them, as an export into a database does.
+// Read reads a file of a table without a key, and returns the options with which it is edited. Its rows are
+// in the order of the file, and have no keys until Identify; unless the file shows them, as an export into a
+// database does.
 func Read(formatName string, data []byte, opt format.Options) (*format.Table, format.Options, error) {
 	bare, _ := Options(formatName, data, opt)
 	if formatName == "jsonl" && len(bytes.TrimSpace(data)) == 0 { // a table without rows
@@ -169,7 +170,8 @@ func Read(formatName string, data []byte, opt format.Options) (*format.Table, fo
 	return t, opt, err
 }
 
-// IsExported says whether rows that were read without a key have one, as those of the form {"key":K,"fields":{...}} do.
+// IsExported says whether rows that were read without a key have one, as those of the form
+// {"key":K,"fields":{...}} do.
 func IsExported(t *format.Table) (is bool) {
 	_ = t.EachIn(0, min(t.Len(), 1), func(_ int, tuple, _ []byte) error { // whoever reads the rows meets the same error
 		is = len(tuple) > 0

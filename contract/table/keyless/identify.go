@@ -12,20 +12,20 @@ import (
 	"aergo/contract/table/format"
 )
 
-// Extent says what a file is of the rows that are known.
+// Extent says how much of the table a file covers.
 type Extent bool
 
 const (
 	// Whole is a file that has all rows which still exist, in any order.
 	Whole Extent = true
-	// Part is one that may have other rows only, as the statement of the next month has. This month's rent is then
-	// no edit of the last one: only rows that stand in the place of others, among unchanged ones, are.
+	// Part is a file that may have only new rows, like next month's statement. This month's rent is then not
+	// an edit of last month's. A row counts as edited only if it replaces another among unchanged ones.
 	Part Extent = false
 )
 
-// Identify gives keys to the rows that Read has returned: to each that of the known row which it was, or a new one.
-// known is nil for a new table, whose keys follow from the file alone, so that the same file imported on two branches
-// is the same rows. All later keys differ from those that anybody else makes.
+// Identify gives keys to the rows that Read has returned: to each that of the known row which it was, or a
+// new one. known is nil for a new table, whose keys follow from the file alone, so that the same file
+// imported on two branches is the same rows. All later keys differ from those that anybody else makes.
 func Identify(t *format.Table, known *Known, extent Extent) error {
 	if Is(format.KeyNames(t.Columns())) {
 		return nil
@@ -51,8 +51,7 @@ func Identify(t *format.Table, known *Known, extent Extent) error {
 	return nil
 }
 
-// Behind returns a function that makes keys for rows behind the one with this key, which is empty in a table without rows.
-// Nobody else makes the same ones.
+// Behind returns a generator of globally unique keys that sort after last, which is "" for an empty table.
 func Behind(last string) func() string {
 	place, mark := placeOf(last)/unit*unit, strings.ToLower(rand.Text()[:markLength])
 	return func() string {
@@ -61,8 +60,8 @@ func Behind(last string) func() string {
 	}
 }
 
-// A key is a place and a mark, as in 0000017-k3x9qa or 0000017.0001-b7w2mm. The place orders rows. The mark is the same
-// for all keys that are made at once, and keeps them from those of others.
+// A key is a place and a mark, as in 0000017-k3x9qa or 0000017.0001-b7w2mm. The place orders rows. The mark
+// is the same for all keys that are made at once, and keeps them from those of others.
 const (
 	markLength = 6
 	unit       = 1_000_000_000 // places between one row of a new table and the next
@@ -90,7 +89,8 @@ func keyAt(place uint64, mark string) string {
 	return strings.TrimRight(fmt.Sprintf("%07d.%09d", place/unit, place%unit), "0") + "-" + mark
 }
 
-// fill makes the keys that are empty: between those of their neighbours, or behind all others where there is no room.
+// fill makes the keys that are empty: between those of their neighbours, or behind all others where there is
+// no room.
 func fill(keys, known []string, mark string) {
 	var last uint64
 	for _, k := range known {
@@ -125,8 +125,8 @@ func fill(keys, known []string, mark string) {
 	}
 }
 
-// between returns n places in a gap, and a step of 0 if it has not so many. They lie next to the neighbour that came
-// last, as far as its place shows that, so that a list which grows at its top has room for years.
+// between returns n places in a gap, and a step of 0 if it has not so many. They lie next to the neighbour
+// that came last, as far as its place shows that, so that a list which grows at its top has room for years.
 func between(low, high, n uint64) (first, step uint64) {
 	if high <= low+n {
 		return 0, 0

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"aergo/contract/table"
 	"aergo/contract/table/format"
 	"aergo/contract/table/formats"
 	"aergo/contract/value"
@@ -82,7 +83,8 @@ func TestRowsKeepTheirKeys(t *testing.T) {
 	})
 }
 
-// edit changes one cell of some rows, deletes, repeats and inserts others, and may sort them. The payee stays.
+// edit changes one cell of some rows, deletes, repeats and inserts others, and may sort them. The payee
+// stays.
 func edit(rnd *rand.Rand, rows []row, word func() string) (out []row) {
 	for _, r := range rows {
 		switch r.cells = slices.Clone(r.cells); rnd.IntN(12) {
@@ -186,5 +188,23 @@ func TestFilesDoNotShowTheKey(t *testing.T) {
 		if back, _, err = Read(name, data, format.Options{}); err != nil || len(back.Columns()) != 2 || back.Len() != 2 {
 			t.Errorf("%s is not edited: %v", name, err)
 		}
+	}
+}
+
+// Parquet writes an exception as null, and the user has to be told, whether the table shows a key or not.
+func TestWritersWithoutAKeyKeepTheirNotes(t *testing.T) {
+	parquet, err := formats.Named("parquet")
+	must.Do(t, err)
+	columns := []format.Column{{Name: Column, Type: value.TypeText, Key: true}, {Name: "n", Type: value.TypeInteger, Position: 1}}
+	row, err := table.AppendRow(nil, []value.Field{{Name: "n", Enc: value.AppendText(nil, "n/a")}})
+	must.Do(t, err)
+	rows := func(fn func(tuple, row []byte) error) error { return fn(key.Append(nil, key.Text("1")), row) }
+
+	w, err := NewWriter(parquet, new(bytes.Buffer), format.Output{Table: "t", Rows: rows, Columns: func() ([]format.Column, error) { return columns, nil }})
+	must.Do(t, err)
+	must.Do(t, rows(w.WriteRow))
+	must.Do(t, w.Close())
+	if notes := formats.NotesOf(w); len(notes) != 1 {
+		t.Errorf("notes: %q", notes)
 	}
 }

@@ -13,8 +13,8 @@ import (
 	"aergo/repo/state/key"
 )
 
-// Known is rows with their keys, in an order, and with a hash of each cell in place of the cell. The zero value has
-// no rows.
+// Known is rows with their keys, in an order, and with a hash of each cell in place of the cell. The zero
+// value has no rows.
 type Known struct {
 	keys    []string
 	columns []string
@@ -37,7 +37,7 @@ func Remember(t *format.Table) (*Known, error) {
 	return k, nil
 }
 
-// Of returns no rows yet of a table with these columns.
+// Of returns an empty Known for a table's columns.
 func Of(schema *table.Schema) *Known { return withColumns(format.SchemaColumns(schema)) }
 
 func withColumns(columns []format.Column) *Known {
@@ -69,7 +69,8 @@ func (k *Known) Add(tuple, row []byte) error {
 	return nil
 }
 
-// After returns the rows as they are after some changes. An added row stands behind the one with the next lower key.
+// After returns the rows as they are after some changes. An added row stands behind the one with the next
+// lower key.
 func (k *Known) After(changes []format.Change) (*Known, error) {
 	changed := make(map[string]*format.Change, len(changes))
 	sorted, behind := slices.Sorted(slices.Values(k.keys)), map[string][]string{}

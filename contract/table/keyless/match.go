@@ -68,7 +68,8 @@ func (s *side) begin(rows int) {
 	}
 }
 
-// share is what a cell adds to the sum of its row. It depends on the column, so that swapped cells make another sum.
+// share is what a cell adds to the sum of its row. It depends on the column, so that swapped cells make
+// another sum.
 func (s *side) share(column, row int) uint64 {
 	h := (s.cells[column][row] + uint64(column)) * 0x9e3779b97f4a7c15
 	return (h ^ h>>29) * 0xbf58476d1ce4e5b9
@@ -123,7 +124,8 @@ func (m *matching) equal() {
 	}
 }
 
-// likeness compares two rows: how many cells of the old one the other still has, of how many, and how many differ.
+// likeness compares two rows: how many cells of the old one the other still has, of how many, and how many
+// differ.
 func (m *matching) likeness(old, now int) (kept, had, differ int) {
 	for _, c := range m.telling {
 		before, after := m.old.cells[c][old], m.now.cells[c][now]
@@ -139,8 +141,8 @@ func (m *matching) likeness(old, now int) (kept, had, differ int) {
 	return kept, had, differ
 }
 
-// replaced pairs edited rows of a Part: where most rows are unchanged, and as many similar ones stand in the place
-// of those that are missing.
+// replaced pairs edited rows of a Part: where most rows are unchanged, and as many similar ones stand in the
+// place of those that are missing.
 func (m *matching) replaced() {
 	missing := 0
 	for _, other := range m.old.other {
@@ -179,7 +181,8 @@ type offer struct {
 
 func (a offer) compare(b offer) int { return cmp.Or(a.differ-b.differ, a.moved-b.moved) }
 
-// edited pairs rows that have most cells in common, the likest first. It says whether another round may find more.
+// edited pairs rows that have most cells in common, the likest first. It says whether another round may find
+// more.
 func (m *matching) edited() (again bool) {
 	if !slices.Contains(m.old.other, -1) || !slices.Contains(m.now.other, -1) {
 		return false
@@ -219,7 +222,8 @@ func (m *matching) isReordered() bool {
 	return !slices.IsSorted(slices.DeleteFunc(slices.Clone(m.now.other), func(old int) bool { return old < 0 }))
 }
 
-// inPlace offers each open row of the file the old rows that stood as far from the matched ones before and behind it.
+// inPlace offers each open row of the file the old rows that stood as far from the matched ones before and
+// behind it.
 func (m *matching) inPlace(try func(old, now int)) {
 	visit := func(now, old int) int {
 		if was := m.now.other[now]; was >= 0 {
@@ -236,7 +240,8 @@ func (m *matching) inPlace(try func(old, now int)) {
 	}
 }
 
-// sharing offers each open row of the file the open old rows with the same hash; of many, those around its own rank.
+// sharing offers each open row of the file the open old rows with the same hash; of many, those around its
+// own rank.
 func (m *matching) sharing(hash func(s *side, row int) uint64, try func(old, now, moved int)) {
 	old := m.old.open(hash)
 	for h, rows := range m.now.open(hash) {

@@ -10,8 +10,8 @@ import (
 	"aergo/contract/value"
 )
 
-// NewWriter returns the format's writer of a table, which leaves out the key if that is Column. Only JSON lines,
-// whose rows have their keys apart from the fields, keep it.
+// NewWriter returns the format's writer of a table, which leaves out the key if that is Column. Only JSON
+// lines, whose rows have their keys apart from the fields, keep it.
 func NewWriter(f format.Format, out io.Writer, t format.Output) (format.RowWriter, error) {
 	if f.Name() == (format.JSONLines{}).Name() {
 		return f.NewWriter(out, t)
@@ -26,8 +26,8 @@ func NewWriter(f format.Format, out io.Writer, t format.Output) (format.RowWrite
 	})
 }
 
-// emptied returns the workbook that is written over without the table's rows, since those cannot be changed by their
-// keys; nil if it has no such table.
+// emptied returns the workbook that is written over without the table's rows, since those cannot be changed
+// by their keys; nil if it has no such table.
 func emptied(formatName string, t format.Output, columns []format.Column) []byte {
 	if !formats.HasForm(formatName) {
 		return nil
@@ -49,7 +49,7 @@ func emptied(formatName string, t format.Output, columns []format.Column) []byte
 	return form.Data
 }
 
-// Hide returns the writer that begin makes, to which it shows the table without its key if that is Column.
+// Hide calls begin to make a writer, and hides the table's key from it if that is Column.
 func Hide(t format.Output, begin func(format.Output) (format.RowWriter, error)) (format.RowWriter, error) {
 	columns, err := t.Columns()
 	if err != nil {
@@ -76,3 +76,6 @@ func Hide(t format.Output, begin func(format.Output) (format.RowWriter, error)) 
 type writer struct{ format.RowWriter }
 
 func (w writer) WriteRow(_, row []byte) error { return w.RowWriter.WriteRow(nil, row) }
+
+// Notes passes on those of the format's writer: see formats.NotesOf.
+func (w writer) Notes() []string { return formats.NotesOf(w.RowWriter) }
