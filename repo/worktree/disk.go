@@ -16,7 +16,7 @@ import (
 // Working files are read and written while other programs hold them open, and save them.
 
 var (
-	// ErrOpen says that a file is not written because a spreadsheet has it open, which would save over that.
+	// ErrOpen says that a file was not written because a spreadsheet has it open, and would save over it.
 	ErrOpen = errors.New("file is open in a spreadsheet")
 	// ErrCut says that a file seems to be saved only in part.
 	ErrCut = errors.New("file ends in the middle of a line")
@@ -46,8 +46,8 @@ func (t *Tree) checkClosed(name string) error {
 // Stamp is the size and the time of a file.
 type Stamp struct{ Bytes, Time int64 }
 
-// Touched returns the files that are not as aergo has left them, without reading any. While the answer changes,
-// somebody is saving.
+// Touched returns the files whose size or time has changed since aergo last saw them. It reads none of them.
+// A result that keeps changing means that a file is being saved.
 func (t *Tree) Touched() map[string]Stamp {
 	out := map[string]Stamp{}
 	for name, w := range t.record.Files {
@@ -59,8 +59,8 @@ func (t *Tree) Touched() map[string]Stamp {
 	return out
 }
 
-// CheckWhole fails with ErrCut if an edited file of lines has lost rows and the end of its last line. Files of other
-// formats cannot be read unless they are whole.
+// CheckWhole fails with ErrCut if an edited CSV or TSV file has lost both rows and its final line end.
+// Truncated files of other formats fail to parse anyway.
 func (t *Tree) CheckWhole(e *Edited) error {
 	w := t.record.Files[e.Path]
 	if w == nil || e.Removed == 0 || !w.Reading.IsText() {
@@ -115,7 +115,8 @@ func (t *Tree) read(name string) ([]byte, error) {
 	return in.ReadFile(base)
 }
 
-// put writes a working file, which appears whole or not at all. It fails with ErrOpen under an open spreadsheet.
+// put writes a working file, which appears whole or not at all. It fails with ErrOpen under an open
+// spreadsheet.
 func (t *Tree) put(name string, data []byte) error {
 	if err := t.checkClosed(name); err != nil {
 		return err
@@ -155,8 +156,8 @@ func (t *Tree) file(name string, w *written) (data []byte, edited bool, err erro
 	return data, err == nil && nameOf(data) != w.Copy, err
 }
 
-// holds makes a content the copy of a file that holds it, and was read or else written. If somebody has saved
-// the file since it was read, it counts as edited.
+// holds records data, which was just read from or written to a file, as its copy. If the file has been saved
+// since it was read, it counts as edited.
 func (t *Tree) holds(name string, w *written, data []byte) (err error) {
 	now, wasRead := t.seen[name]
 	if !wasRead {
@@ -172,13 +173,23 @@ func (t *Tree) holds(name string, w *written, data []byte) (err error) {
 	return err
 }
 
-// replace writes a file that appears whole or not at all.
+// replace writes a file atomically. A file that is there keeps its permissions.
 func replace(in *os.Root, name string, data []byte) error {
+	mode := fs.FileMode(0o644)
+	old, missing := in.Stat(name)
+	if missing == nil {
+		mode = old.Mode().Perm()
+	}
 	temp := path.Join(path.Dir(name), "."+path.Base(name)+".new")
-	f, err := in.OpenFile(temp, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o644)
+	_ = in.Remove(temp) // a crash may have left one that is read-only
+	f, err := in.OpenFile(temp, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, mode)
 	if err != nil {
 		return err
 	}
+	if missing == nil {
+		_ = f.Chmod(mode) // restores what the umask has removed; some file systems have no permissions
+	}
+
 	_, err = f.Write(data)
 	if err == nil {
 		err = f.Sync()

@@ -14,7 +14,8 @@ import (
 	"aergo/repo/worktree"
 )
 
-// beside makes a repository with a working file, and returns a function that does something to its files as a process of its own.
+// beside makes a repository with a working file, and returns a function that does something to its files as a
+// process of its own.
 func beside(t *testing.T) (r repo.Door, folder string, process func(door repo.Door, fn func(w *worktree.Tree) error)) {
 	t.Helper()
 	folder = t.TempDir()
@@ -41,7 +42,8 @@ func add(t *testing.T, r repo.Door, folder string, process func(repo.Door, func(
 	})
 }
 
-// TestWhatAnotherProcessWritesIsNoEdit looks for edits with what was remembered before another process wrote the files anew.
+// TestWhatAnotherProcessWritesIsNoEdit looks for edits with what was remembered before another process wrote
+// the files anew.
 func TestWhatAnotherProcessWritesIsNoEdit(t *testing.T) {
 	r, _, process := beside(t)
 	process(r, func(mine *worktree.Tree) error {
@@ -74,7 +76,8 @@ func (m *meanwhile) Rows(ctx context.Context, table, at string, fn func(repo.Row
 	return err
 }
 
-// TestFilesThatAreAddedMeanwhileStay adds a file after another process has seen which there are, and before it writes them.
+// TestFilesThatAreAddedMeanwhileStay adds a file after another process has seen which there are, and before
+// it writes them.
 func TestFilesThatAreAddedMeanwhileStay(t *testing.T) {
 	r, folder, process := beside(t)
 	process(&meanwhile{r, func() { add(t, r, folder, process, "more.csv") }}, func(w *worktree.Tree) error {
@@ -89,4 +92,29 @@ func TestFilesThatAreAddedMeanwhileStay(t *testing.T) {
 		}
 		return err
 	})
+}
+
+// A private file stays private, and one that a group edits stays writable for the group.
+func TestAWrittenFileKeepsItsPermissions(t *testing.T) {
+	r, folder, process := beside(t)
+	name := filepath.Join(folder, "people.csv")
+	for n, mode := range []os.FileMode{0o600, 0o664} {
+		must.Do(t, os.Chmod(name, mode))
+		before, err := os.Stat(name)
+		must.Do(t, err)
+
+		repotest.Apply(t, r, strings.ReplaceAll(repotest.PutLine("a", n+5), `"t"`, `"people"`))
+		process(r, func(w *worktree.Tree) error {
+			written, err := w.Write(t.Context())
+			if len(written) != 1 || written[0].Rows != 1 {
+				t.Errorf("written: %+v", written)
+			}
+			return err
+		})
+		after, err := os.Stat(name)
+		must.Do(t, err)
+		if after.Mode() != before.Mode() {
+			t.Errorf("mode %v has become %v", before.Mode(), after.Mode())
+		}
+	}
 }
