@@ -173,6 +173,7 @@ func repoRooms() []room {
 			below: []string{
 				"repo/imports/change", "repo/edit", "repo/query", "repo/plumbing", "branch", "contract/table/form", "contract/table/findkey", "contract/table/keyless", "contract/table/formats", "contract/table/format/notation", "contract/table/format", "contract/table/manner", "contract/table/spelling", "contract/table/long", "contract/table", "contract/value", "repo/state/key", "repo/object",
 			},
+			tests: []string{"repo", "internal/test/repotest"},
 		},
 		{path: "repo/imports/change", below: []string{"contract/table/format", "contract/table/spelling", "contract/table", "contract/value", "repo/state/key"}},
 		{
