@@ -45,10 +45,11 @@ type Spec struct {
 	Fields []value.Field   // in any order, none twice
 	Unset  []string        // fields to take away, with Put and Define
 	Flags  Flags
-	// Whole says that Fields are all that a new row has: what it lacks is missing on purpose, and gets no default.
+	// Whole says that Fields are all that a new row has: what it lacks is missing on purpose, and gets no
+	// default.
 	Whole bool `json:"-"`
-	// Saw has what the author saw in columns, by their names, where that may not be what the row holds by now.
-	// Only counters look at it: see Counting.
+	// Saw has what the author saw in columns, by their names, where that may not be what the row holds by
+	// now. Only counters look at it: see Counting.
 	Saw []value.Field `json:",omitempty"`
 	// Literal says that numbers in counters are written as they are, instead of being turned into additions.
 	Literal bool `json:",omitempty"`
@@ -65,9 +66,9 @@ type Call struct {
 	Digest string `json:",omitempty"`
 }
 
-// Draft returns the operation of a Spec, with the preconditions that an author who sees the view states. A replace where there
-// is no row becomes an insert; an incr or append there gets the flag Create. It fails with ErrRowExists for an insert and with
-// ErrNoRow for a del or remove that cannot hold.
+// Draft returns the operation of a Spec, with the preconditions that an author who sees the view states. A
+// replace where there is no row becomes an insert; an incr or append there gets the flag Create. It fails
+// with ErrRowExists for an insert and with ErrNoRow for a del or remove that cannot hold.
 func Draft(view contract.Reader, s *Spec) (Op, error) {
 	op, err := s.op()
 	if err != nil {
@@ -159,14 +160,15 @@ func (a *Author) Follow(edition uint64) *Author {
 	return a
 }
 
-// AppendPayload appends the payload of one transaction that does specs in order, each seen on top of the ones before it on the
-// view, which is not confined. It fails, besides as Draft and Builder.Add do, with a *RefusedError.
+// AppendPayload appends the payload of one transaction that does specs in order, each seen on top of the ones
+// before it on the view, which is not confined. It fails, besides as Draft and Builder.Add do, with a
+// *RefusedError.
 func (a *Author) AppendPayload(dst []byte, view contract.Reader, specs []Spec) ([]byte, error) {
 	return a.append(dst, view, specs, len(specs))
 }
 
-// AppendUntried is AppendPayload for a caller that runs the transaction next: its last operation, which nothing
-// builds on, is not tried here. If the transaction does not apply, AppendPayload tells why.
+// AppendUntried is AppendPayload for a caller that runs the transaction next: its last operation, which
+// nothing builds on, is not tried here. If the transaction does not apply, AppendPayload tells why.
 func (a *Author) AppendUntried(dst []byte, view contract.Reader, specs []Spec) ([]byte, error) {
 	return a.append(dst, view, specs, len(specs)-1)
 }
@@ -222,10 +224,10 @@ func heldBy(op *Op, field string) value.Type {
 	return value.TypeOf(op.Fields[at].Value)
 }
 
-// DiffRows returns the operation that makes the row new of the row old, as an author who sees old states it, and false if they
-// are equal. It is a del if new is nil, and otherwise a put of the fields that differ, which of a new row are all: so two
-// authors who add the same row with other fields do not conflict. The operation's memory is its own but for tuple and the
-// values of new.
+// DiffRows returns the operation that makes the row new of the row old, as an author who sees old states it,
+// and false if they are equal. It is a del if new is nil, and otherwise a put of the fields that differ,
+// which of a new row are all: so two authors who add the same row with other fields do not conflict. The
+// operation's memory is its own but for tuple and the values of new.
 func DiffRows(table string, tuple, old, new []byte) (Op, bool) {
 	op := Op{Code: Put, Table: table, Tuple: tuple, SawRow: true}
 	op.Key = key.RowFromEncoded(table, tuple)

@@ -21,8 +21,8 @@ type Column struct {
 	// Found says that the type was found in the data and not stated: it grows with them, and from
 	// TypesEdition on the column takes exceptions.
 	Found bool `json:",omitempty"`
-	// Declared says that SQL has declared the column one of dates. It is Found, and takes also dates in other layouts
-	// as exceptions, since scripts for aergo 0.2 count on text there.
+	// Declared says that SQL has declared the column one of dates. It is Found, and takes also dates in other
+	// layouts as exceptions, since scripts for aergo 0.2 count on text there.
 	Declared bool `json:",omitempty"`
 	// Digits is how many digits numbers of the column have after the decimal point, 0 if that varies.
 	Digits uint64 `json:",omitempty"`
@@ -61,7 +61,8 @@ func (c *Column) Edition() uint64 {
 }
 
 // TakesExceptions says whether blocks of an edition may write texts into the column that do not fit its type.
-// Whoever reads asks value.Type.IsException: a merge can leave one in a column whose type the other side has stated.
+// Readers use value.Type.IsException instead, since a merge can leave an exception in a column whose type the
+// other side has declared.
 func (c *Column) TakesExceptions(edition uint64) bool {
 	return edition >= TypesEdition && c.Found && c.Type.HasExceptions()
 }
@@ -114,7 +115,8 @@ func (c *Column) Rename(to string) {
 	}
 }
 
-// remember adds to the names that the column had, each of which may be several, and drops those that it has anyway.
+// remember adds to the names that the column had, each of which may be several, and drops those that it has
+// anyway.
 func (c *Column) remember(names ...string) {
 	all := strings.Split(c.Was+strings.Join(names, "\n"), "\n")
 	slices.Sort(all)
@@ -187,8 +189,9 @@ func parseCell(field string, v []byte) (Column, bool) {
 	return c, value.CheckName(c.Name) == nil && c.Digits <= value.MaxScale && bytes.Equal(c.Cell().Enc, v)
 }
 
-// nameColumns makes the names of columns differ, in an order that does not depend on who merged whom: a column that has kept
-// its name has it, then the one whose ID is first. The others fall back to their IDs, or get a number.
+// nameColumns makes the names of columns differ, in an order that does not depend on who merged whom: a
+// column that has kept its name has it, then the one whose ID is first. The others fall back to their IDs, or
+// get a number.
 func (s *Schema) nameColumns() {
 	taken := map[string]bool{}
 	for i := range s.Key {
@@ -292,7 +295,8 @@ func mergeCells(field string, base, ours, theirs []byte) ([]byte, bool) {
 	return out.Cell().Enc, true
 }
 
-// mergeTypes merges the types of a column: what was found in the data grows on both sides, and what one side has stated stays.
+// mergeTypes merges the types of a column: what was found in the data grows on both sides, and what one side
+// has stated stays.
 func mergeTypes(b, o, t Column, isBase bool) (value.Type, bool, bool) {
 	switch {
 	case o.Type == t.Type:
@@ -307,7 +311,8 @@ func mergeTypes(b, o, t Column, isBase bool) (value.Type, bool, bool) {
 	return 0, false, false
 }
 
-// either returns what two sides make of a value that they began with, and false if both changed it differently.
+// either returns what two sides make of a value that they began with, and false if both changed it
+// differently.
 func either[T comparable](base, ours, theirs T) (T, bool) {
 	if ours == base {
 		return theirs, true
@@ -315,8 +320,8 @@ func either[T comparable](base, ours, theirs T) (T, bool) {
 	return ours, theirs == base || ours == theirs
 }
 
-// Restated returns a field of a schema row that states a column by its name and nothing more as the column's
-// own: it keeps its ID. Other fields stay.
+// Restated adapts a schema field that declares only a column's name, type and position to this schema, so
+// that an existing column keeps its ID. Other fields are returned unchanged.
 func (s *Schema) Restated(f value.Field) value.Field {
 	c, ok := parseCell(f.Name, f.Enc)
 	if !ok || c.ID != "" || f.Name == schemaKeyField || c != (Column{Name: c.Name, Type: c.Type, Position: c.Position}) {
@@ -334,7 +339,8 @@ func (s *Schema) Restated(f value.Field) value.Field {
 	return was.Cell()
 }
 
-// Without returns the field of a schema row that drops the column which a field states, and false if it states none.
+// Without returns the field of a schema row that drops the column which a field states, and false if it
+// states none.
 func (s *Schema) Without(field string) (value.Field, bool) {
 	name, _ := strings.CutPrefix(field, schemaColumnMark)
 	c, ok := s.Column(name)

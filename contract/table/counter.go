@@ -27,7 +27,7 @@ type Counting struct {
 	View contract.Reader
 	// Schema returns the schema of a table, nil if it has none.
 	Schema func(table string) (*Schema, error)
-	// IsOpen says whether a merge has left a field of a row, by its state key, open. Whoever edits such a cell
+	// IsOpen says whether a merge has left a field open in the row with a state key. An edit of such a cell
 	// chooses its value, and adds nothing.
 	IsOpen func(row []byte, field string) (bool, error)
 	// Tallies has what was done to counters so far.
@@ -36,8 +36,8 @@ type Counting struct {
 
 // Count returns the operations of a transaction with an incr behind each put or replace that edits counters,
 // by their Difference. A put that does nothing else is left out, so there may be none. The numbers of an
-// operation that is Literal, Exact or Force stay as they are. Fields are named as rows have them; specs do not
-// change.
+// operation that is Literal, Exact or Force stay as they are. Fields are named as rows have them; specs do
+// not change.
 func (c *Counting) Count(specs []Spec) ([]Spec, error) {
 	var out []Spec
 	var rows map[string]map[string][]byte // the counters of rows by field, as the operations so far leave them
@@ -156,7 +156,8 @@ func (s *Spec) saw(column string, current []byte) []byte {
 	return current
 }
 
-// advance does to the counters of a row what an operation does. A row that is made anew has none to count from.
+// advance does to the counters of a row what an operation does. A row that is made anew has none to count
+// from.
 func advance(cells map[string][]byte, s *Spec) {
 	if s.Code == Del {
 		clear(cells)

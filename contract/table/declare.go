@@ -22,8 +22,9 @@ import (
 //	append, remove    also Delta of each field's type unit, and Write of the element's unit:
 //	                  other elements commute, equal ones are ordered
 //
-// The rules do not depend on the state. So a schema offers no constraint on a field but its type, which a delta is checked
-// against without reading the field: the smallest value, or not null, would make a delta a read.
+// The rules do not depend on the state. So a schema offers no constraint on a field but its type, which a
+// delta is checked against without reading the field: the smallest value, or not null, would make a delta a
+// read.
 
 // maxNumberBytes bounds an encoded stored number: heads, scale, sign and magnitude.
 const maxNumberBytes = 8 + value.StoredBits/8

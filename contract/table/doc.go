@@ -1,12 +1,12 @@
-// Package table is the runtime of table operations: put, insert, replace, del, incr, append, remove and define on rows of
-// named fields. It declares what transactions touch, runs them on a confined view,
-// and turns effects into new rows. It also keeps schemas, which are rows themselves, and makes operations for authors, with
-// the preconditions that what they see implies.
+// Package table is the runtime of table operations: put, insert, replace, del, incr, append, remove and
+// define on rows of named fields. It declares what transactions touch, runs them on a confined view, and
+// turns effects into new rows. It also keeps schemas, which are rows themselves, and makes operations for
+// authors, with the preconditions that what they see implies.
 //
-// Rows, access rules and the rules of running stand, each beside its code, in row.go, declare.go and run.go. Operations have a
-// package of their own, package operation. What merges make of them is below package merge.
+// The limits of rows are in row.go, the access rules in declare.go, and the rules of execution in run.go.
+// Package operation encodes operations, and package merge merges them.
 //
-// Chosen here where the design is silent:
+// Some rules that may surprise:
 //
 //   - An append or remove takes one element for each field, and treats the list as a set. It
 //     has no precondition, so it applies, even if the element is there already. Removing

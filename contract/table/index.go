@@ -8,8 +8,8 @@ import (
 	"aergo/contract/value"
 )
 
-// A field "index." + NAME of a schema row declares an index: its value is the list of the IDs of its columns. So indexes come
-// with a clone, and merge one by one. Blocks do nothing else with them: whoever asks makes the entries.
+// A field "index." + NAME of a schema row declares an index; its value lists the IDs of its columns. So
+// indexes come with a clone, and merge one by one. Blocks store no entries: readers build them.
 const schemaIndexMark = "index."
 
 // IndexEdition is the first edition whose schemas declare indexes.

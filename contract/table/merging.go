@@ -7,7 +7,7 @@ import (
 	"aergo/repo/object"
 )
 
-// Operations gives the operations of a transaction to a function, after which they are no longer valid.
+// Operations calls take with a transaction's operations, which are valid until it returns.
 func (rt *Runtime) Operations(tx *object.Transaction, dict any, take func([]Op)) {
 	h := rt.hands.Get().(*hand)
 	defer rt.hands.Put(h)

@@ -11,9 +11,10 @@ import (
 	"aergo/repo/object"
 )
 
-// What a branch's resolver decides: a field that a put sets, and that holds neither what its author saw nor what its author
-// wrote; and the fields of a row that both sides have made. Deltas need no resolver, rows that are gone and operations on
-// whole rows have no field to decide, and exact and forced operations mean what they say.
+// What a branch's resolver decides: a field that a put sets, and that holds neither what its author saw nor
+// what its author wrote; and the fields of a row that both sides have made. Deltas need no resolver, rows
+// that are gone and operations on whole rows have no field to decide, and exact and forced operations mean
+// what they say.
 
 // MaxReasonBytes is the length of the longest reason that a resolver excludes for.
 const MaxReasonBytes = object.MaxReasonBytes
@@ -108,9 +109,9 @@ func lookedAt(op *Op, field string, looks []string, src source) (row, current []
 	return row, current, err
 }
 
-// insertResolved goes on with an operation that makes a row which is there already, if there is a rule for some field of it:
-// each field that ours does not have is set, and each that differs needs the resolver. If one can't be decided, the failure is
-// that the row exists.
+// insertResolved goes on with an operation that makes a row which is there already, if there is a rule for
+// some field of it: each field that ours does not have is set, and each that differs needs the resolver. If
+// one can't be decided, the failure is that the row exists.
 func (r *Runner) insertResolved(op *Op, schema *Schema, src source, fail *failure, out *contract.Outcome) (failure, error) {
 	side := r.merging.Side(op.Key)
 	if side == nil || side.Base != nil || op.Flags&(Exact|Force) != 0 || op.Code == Define {

@@ -38,16 +38,18 @@ type failure struct {
 	reason object.Reason
 	field  string
 	found  []byte
-	// precondition says that something else was there than the author saw, rather than that the operation can never be made.
+	// precondition says that something else was there than the author saw, rather than that the operation can
+	// never be made.
 	precondition bool
 }
 
 func (f *failure) failed() bool { return f.reason != object.ReasonNone }
 
-// Run executes ops, which a Decoder has accepted, on a view and fills out. The verdict is applied if every precondition holds
-// in the order of operations, each on the view that the ones before it leave; else no-op if everything that the transaction
-// would leave behind is there already; else excluded for the first failure, in the order of operations, then key and
-// existence, then fields by name. There are three refinements:
+// Run executes ops, which a Decoder has accepted, on a view and fills out. The verdict is applied if every
+// precondition holds in the order of operations, each on the view that the ones before it leave; else no-op
+// if everything that the transaction would leave behind is there already; else excluded for the first
+// failure, in the order of operations, then key and existence, then fields by name. There are three
+// refinements:
 //
 //   - A single put, or define, is judged part by part: existence and each field must hold
 //     what the author saw or what the author wrote. It is a no-op if all parts hold the
@@ -98,10 +100,12 @@ func (r *Runner) runOne(ops []Op, out *contract.Outcome) error {
 	return r.settle(ops, 0, &fail, out)
 }
 
-// apartOps is up to how many operations a look at each pair of them, whether they are on one row, is cheaper than an overlay.
+// apartOps is up to how many operations a look at each pair of them, whether they are on one row, is cheaper
+// than an overlay.
 const apartOps = 8
 
-// apart says whether no operation of a transaction is on a row, or follows the schema, that another one changes.
+// apart says whether no operation of a transaction is on a row, or follows the schema, that another one
+// changes.
 func apart(ops []Op) bool {
 	if len(ops) > apartOps {
 		return false

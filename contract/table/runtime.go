@@ -248,7 +248,8 @@ func (rt *Runtime) ForceEffects(effects []contract.Effect, to *object.ChunkBuild
 // codeOf are the operations that add to a field, or take from it, by their effects.
 var codeOf = map[contract.FieldEffectKind]Code{contract.FieldIncr: Incr, contract.FieldAdd: Append, contract.FieldRemove: Remove}
 
-// Force adds to a chunk the transaction that does what tx does without preconditions, but for what a merge settled.
+// Force adds to a chunk the transaction that does what tx does without preconditions, but for what a merge
+// settled.
 func (rt *Runtime) Force(tx *object.Transaction, dict any, settled *contract.Settlement, to *object.ChunkBuilder) error {
 	h := rt.hands.Get().(*hand)
 	defer rt.hands.Put(h)

@@ -13,11 +13,12 @@ import (
 	"aergo/repo/state/key"
 )
 
-// A table's schema is a row of its own, so that schemas merge field by field. Its field "key" is the list of the key columns,
-// and for each column the field "col." + ID is a cell: see column.go. A column of the key may have such a field too.
+// A table's schema is a row of its own, so that schemas merge field by field. Its field "key" is the list of
+// the key columns, and for each column the field "col." + ID is a cell: see column.go. A column of the key
+// may have such a field too.
 //
-// A field "rule." + ID is a rule of the table. What it means is not this package's business: see package rule.
-// Fields that declare indexes are in index.go.
+// A field "rule." + ID is a rule of the table. What it means is not this package's business: see package
+// rule. Fields that declare indexes are in index.go.
 const (
 	schemaKeyField   = "key"
 	schemaColumnMark = "col."
@@ -173,7 +174,8 @@ func (s *Schema) index() {
 	s.differ = slices.DeleteFunc(slices.Clone(s.shown), func(c shownColumn) bool { return !c.shows(nil) && c.typ != value.TypeText })
 }
 
-// UnmarshalJSON implements json.Unmarshaler: what encoding/json makes of a Schema is read back as one that works.
+// UnmarshalJSON implements json.Unmarshaler: what encoding/json makes of a Schema is read back as one that
+// works.
 func (s *Schema) UnmarshalJSON(data []byte) error {
 	type plain Schema
 	var p plain
@@ -204,7 +206,7 @@ func keyColumns(v []byte) ([]string, bool) {
 // maxKeyColumns bounds the columns of a key; each takes a byte of it at least.
 const maxKeyColumns = 64
 
-// Fits says why a field cannot have a value; object.ReasonNone if it can. It takes no exceptions.
+// Fits returns why a field cannot hold a value, or object.ReasonNone if it can. It allows no exceptions.
 func (s *Schema) Fits(field string, v []byte) object.Reason { return s.reasonOf(field, v) }
 
 // FitsIn is Fits for a block of an edition, which may write exceptions.
@@ -269,8 +271,9 @@ func (s *Schema) reasonOfElement(name string) object.Reason {
 	return object.ReasonNone
 }
 
-// keyFits says whether a row key has a component for each column of the key, of the type that ComponentType states. An integer
-// may be written as a text, and stand in a column of texts: two branches may have made rows before they agreed on the column.
+// keyFits says whether a row key has a component for each column of the key, of the type that ComponentType
+// states. An integer may be written as a text, and stand in a column of texts: two branches may have made
+// rows before they agreed on the column.
 func (s *Schema) keyFits(tuple []byte) bool {
 	if s == nil || len(s.Key) == 0 {
 		return true
@@ -288,8 +291,9 @@ func (s *Schema) keyFits(tuple []byte) bool {
 	return true
 }
 
-// ComponentType returns the type of key component that a key column of type t has, and whether it is fixed: an integer for
-// integer, bytes for bytes, and text, the value's plain form, for the others; of type any it may be each.
+// ComponentType returns the type of key component that a key column of type t has, and whether it is fixed:
+// an integer for integer, bytes for bytes, and text, the value's plain form, for the others; of type any it
+// may be each.
 func ComponentType(t value.Type) (want key.Type, stated bool) {
 	switch t {
 	case value.TypeAny:
@@ -325,7 +329,8 @@ func (c *schemaCache) follow(edition uint64) {
 	}
 }
 
-// parse returns the schema that a schema row says, parsing it only if it is another row than the table's last.
+// parse returns the schema that a schema row says, parsing it only if it is another row than the table's
+// last.
 func (c *schemaCache) parse(table string, row []byte) (*Schema, error) {
 	if c.last == table && bytes.Equal(c.lastHit.row, row) && c.lastHit.schema != nil {
 		return c.lastHit.schema, nil

@@ -70,8 +70,8 @@ func (s *Schema) differs(row []byte) bool {
 	return false
 }
 
-// For returns the column that a field of a name belongs to, when somebody writes one, and false if no column
-// states it. If the name is the ID of another column it is that one, which has another name by now or is dropped.
+// For returns the column that a write to the field name goes to, and false if there is none. If name is the
+// ID of a renamed or dropped column, that column is returned.
 func (s *Schema) For(name string) (Column, bool) {
 	if c, ok := s.Column(name); ok || s == nil {
 		return c, ok
@@ -97,8 +97,8 @@ func (s *Schema) Called(name string) (Column, bool) {
 	return Column{}, false
 }
 
-// Names returns what a field of rows is called: by the name of its column, then by those that the column had and
-// that no other one has.
+// Names returns the names of a field: its column's present one, and then the former ones that no other column
+// has taken.
 func (s *Schema) Names(field string) []string {
 	if s == nil {
 		return []string{field}

@@ -1,5 +1,5 @@
-// Package dates reads points in time as people type them: 2026-01-31, "2026-01-31 12:00", yesterday, 12h, "2 weeks ago". Without a zone
-// they are those of the process. It refuses what it does not know, and what could be another day elsewhere, as in 01/02/2026.
+// Package dates parses times as people type them: 2026-01-31, "2026-01-31 12:00", yesterday, 12h, "2 weeks
+// ago". Times without a zone are local. It refuses ambiguous dates such as 01/02/2026.
 package dates
 
 import (
@@ -8,7 +8,8 @@ import (
 	"time"
 )
 
-// Span is what a text names: a month, a day, or a point in time, which begins when it ends. Both belong to it.
+// Span is the time that a text names, both ends included: a month, a day, or an instant, whose ends are
+// equal.
 type Span struct{ First, Last time.Time }
 
 // Example says how to write a point in time.
@@ -46,7 +47,8 @@ func Parse(text string, now time.Time) (Span, bool) {
 	return Span{}, false
 }
 
-// IsCalendar says whether a text is a month, a day, or a time on a day, and nothing that depends on when it is read.
+// IsCalendar says whether a text is a month, a day, or a time on a day, and nothing that depends on when it
+// is read.
 func IsCalendar(text string) bool {
 	_, ok := Parse(text, time.Time{})
 	return ok && len(text) >= len("2006-01") && text[4] == '-'

@@ -1,5 +1,5 @@
-// Package draft keeps what people have typed into sheets and not committed: a file for each person and branch, which is
-// replaced as a whole. Package sheet says what a draft means.
+// Package draft keeps what people have typed into sheets and not committed: a file for each person and
+// branch, which is replaced as a whole. Package sheet says what a draft means.
 //
 // It knows no table and no rights, and refuses a file that is damaged or of a later version.
 package draft
@@ -71,9 +71,11 @@ func (r *Row) Unset(field string) {
 	r.Cells = slices.DeleteFunc(r.Cells, func(c Cell) bool { return c.Field == field })
 }
 
-// version is that of the file, which is two items in the encoding of records. A block that is not set has no bytes.
+// version is that of the file, which is two items in the encoding of records. A block that is not set has no
+// bytes.
 //
-//	[1, name, key, sent, sent to, [[table, id, key, deleted, unsent, [[field, value, at]...]]...]], CRC-32 of that
+//	[1, name, key, sent, sent to, [[table, id, key, deleted, unsent, [[field, value, at]...]]...]],
+//	CRC-32 of that
 const version = 1
 
 func (d *Draft) encode() []byte {

@@ -31,7 +31,8 @@ type Folder struct {
 func Of(r *plumbing.Repository) Folder {
 	f := Folder{r.FS, r.Opts.DerivedPath}
 	if !r.IsDurableWhenSynced() && f.locks != "" {
-		// An object store takes changes only under its lock, and too slowly for each cell. Drafts stay on this machine.
+		// An object store takes changes only under its lock, and too slowly for each cell. Drafts stay on
+		// this machine.
 		f.fs = durable.Disk(filepath.Dir(f.locks))
 	}
 	return f
@@ -95,7 +96,8 @@ func (damaged) Unwrap() error   { return object.ErrMalformed }
 // Hint says what to try.
 func (damaged) Hint() string { return "remove that file from the repository's folder" }
 
-// Lock keeps others on this machine from changing a draft. Whoever commits one takes the locks of the repository afterwards.
+// Lock keeps other processes on this machine from changing a draft. Take it before any lock of the
+// repository.
 func (f Folder) Lock(ctx context.Context, name Name) (unlock func(), err error) {
 	if f.locks == "" {
 		return func() {}, nil

@@ -18,7 +18,8 @@ type Unwanted struct {
 	Is    func(field string, enc []byte) bool
 }
 
-// patience is how long Forget waits for a draft. Its caller holds locks for which a commit of that draft may be waiting.
+// patience is how long Forget waits for a draft. Its caller holds locks for which a commit of that draft may
+// be waiting.
 const patience = 5 * time.Second
 
 // Forget takes values out of all drafts, and returns the names of those who had typed them.

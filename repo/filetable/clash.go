@@ -13,7 +13,8 @@ import (
 // ErrClash says that a path would name both a file and a folder, which no disk can hold.
 var ErrClash = errors.New("a file and a folder cannot have one path")
 
-// Clashes finds paths that would name both a file and a folder. Merges can bring them, since each side may have chosen its own.
+// Clashes finds paths that would name both a file and a folder. Merges can bring them, since each side may
+// have chosen its own.
 type Clashes struct {
 	folders map[string]bool
 	files   []string
@@ -54,7 +55,8 @@ func foldersOf(path string) func(yield func(string) bool) {
 	}
 }
 
-// checkClashes fails with ErrClash if a new file would have the path of a folder, or be in what is a file. What clashes already may stay.
+// checkClashes fails with ErrClash if a new file would have the path of a folder, or be in what is a file.
+// What clashes already may stay.
 func (req *rowEdits) checkClashes(there *state.Cursor) error {
 	removed := map[string]bool{}
 	for _, row := range req.rows {

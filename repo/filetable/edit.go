@@ -1,6 +1,7 @@
 package filetable
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -19,11 +20,12 @@ import (
 // PutRequest says where files go.
 type PutRequest struct {
 	Table string // empty for DefaultTable
-	// Mirror, if it is not nil, is a folder, or "" for all, of which the files go that do not come.
+	// Mirror, if not nil, is a folder, or "" for the whole table, whose files are removed unless the stream
+	// has them.
 	Mirror *string
 }
 
-// Changed says what has become of files.
+// Changed describes the result of a change to files.
 type Changed struct {
 	edit.Prepared
 	Files     uint64 // that came
@@ -31,15 +33,15 @@ type Changed struct {
 	Removed   uint64
 }
 
-// Put stores the files of a stream, which a Packer has written, and makes a pending transaction for each that is new or differs. What
-// files hold is stored first; if it ends before all have come, the same call goes on from there.
-func Put(ctx context.Context, r *plumbing.Repository, in io.Reader, req PutRequest) (Changed, error) {
+// PutFiles stores the files of a stream written by a Packer, and adds a pending transaction for each that is
+// new or differs. Contents are stored first, so repeating an interrupted call resumes it.
+func (v Verbs) PutFiles(ctx context.Context, in io.Reader, req PutRequest) (Changed, error) {
 	var out Changed
-	name, there, err := tableOf(ctx, r, req.Table)
+	name, there, err := tableAt(ctx, v.in, req.Table, "")
 	if err != nil {
 		return out, err
 	}
-	w, err := contents.NewWriter(ctx, r)
+	w, err := contents.NewWriter(ctx, v.in)
 	if err != nil {
 		return out, err
 	}
@@ -55,7 +57,7 @@ func Put(ctx context.Context, r *plumbing.Repository, in io.Reader, req PutReque
 		}
 		came[h.Path] = true
 		ref, err := w.Store(&counted{from: from, report: func(n uint64) {
-			r.Opts.Progress(plumbing.Progress{Phase: "storing files", Done: (out.SizeBytes + n) >> 20})
+			v.in.Opts.Progress(plumbing.Progress{Phase: "storing files", Done: (out.SizeBytes + n) >> 20})
 		}})
 		if err != nil {
 			return fmt.Errorf("%s: %w", h.Path, err)
@@ -73,7 +75,7 @@ func Put(ctx context.Context, r *plumbing.Repository, in io.Reader, req PutReque
 		return out, err
 	}
 	if req.Mirror != nil {
-		err := each(ctx, r, ListRequest{Table: name, Path: *req.Mirror}, nil, func(f File) error {
+		err := each(ctx, v.in, ListRequest{Table: name, Path: *req.Mirror}, nil, func(f File) error {
 			if !came[f.Path] {
 				out.Removed++
 				edits.rows = append(edits.rows, rowEdit{tuple: tupleOf(f.Path)})
@@ -84,13 +86,13 @@ func Put(ctx context.Context, r *plumbing.Repository, in io.Reader, req PutReque
 			return out, err
 		}
 	}
-	out.Prepared, err = editRows(ctx, r, "file put", edits)
+	out.Prepared, err = editRows(ctx, v.in, "file put", edits)
 	return out, err
 }
 
-// Store stores what one file holds, and returns its name for a column of type file.
-func Store(ctx context.Context, r *plumbing.Repository, in io.Reader) (object.FileRef, error) {
-	w, err := contents.NewWriter(ctx, r)
+// StoreFile stores one file's content, and returns the reference for a column of type file.
+func (v Verbs) StoreFile(ctx context.Context, in io.Reader) (object.FileRef, error) {
+	w, err := contents.NewWriter(ctx, v.in)
 	if err != nil {
 		return object.FileRef{}, err
 	}
@@ -124,17 +126,17 @@ type Selection struct {
 	Paths []string // files, folders with all that is in them, or patterns
 }
 
-// Remove makes pending that files go. It fails with ErrNoFile if there is none of a path.
-func Remove(ctx context.Context, r *plumbing.Repository, req Selection) (Changed, error) {
+// RemoveFiles adds pending transactions that remove files. It fails with ErrNoFile if a path matches none.
+func (v Verbs) RemoveFiles(ctx context.Context, req Selection) (Changed, error) {
 	var out Changed
-	name, _, err := tableOf(ctx, r, req.Table)
+	name, _, err := tableAt(ctx, v.in, req.Table, "")
 	if err != nil {
 		return out, err
 	}
-	edits := rowEdits{table: name, check: func() error { return nil }}
+	edits := rowEdits{table: name}
 	gone := map[string]bool{}
 	for _, p := range req.Paths {
-		err := eachNamed(ctx, r, ListRequest{Table: name, Path: p}, func(f File) error {
+		err := eachNamed(ctx, v.in, ListRequest{Table: name, Path: p}, func(f File) error {
 			if !gone[f.Path] {
 				gone[f.Path] = true
 				edits.rows = append(edits.rows, rowEdit{tuple: tupleOf(f.Path)})
@@ -146,7 +148,7 @@ func Remove(ctx context.Context, r *plumbing.Repository, req Selection) (Changed
 		}
 	}
 	out.Removed = uint64(len(edits.rows))
-	out.Prepared, err = editRows(ctx, r, "file rm", edits)
+	out.Prepared, err = editRows(ctx, v.in, "file rm", edits)
 	return out, err
 }
 
@@ -158,10 +160,10 @@ type CopyRequest struct {
 	At    string // the revision to copy from; empty for what is pending
 }
 
-// Copy makes pending that files have further paths. What they hold is not copied.
-func Copy(ctx context.Context, r *plumbing.Repository, req CopyRequest) (Changed, error) {
+// CopyFiles adds pending transactions that copy files. The copies share their content with the originals.
+func (v Verbs) CopyFiles(ctx context.Context, req CopyRequest) (Changed, error) {
 	var out Changed
-	name, there, err := tableOf(ctx, r, req.Table)
+	name, there, err := tableAt(ctx, v.in, req.Table, "")
 	if err != nil {
 		return out, err
 	}
@@ -171,7 +173,7 @@ func Copy(ctx context.Context, r *plumbing.Repository, req CopyRequest) (Changed
 	}
 	into := to != req.To
 	if !into {
-		err := each(ctx, r, ListRequest{Table: name, Path: to}, nil, func(f File) error {
+		err := each(ctx, v.in, ListRequest{Table: name, Path: to}, nil, func(f File) error {
 			into = f.Path != to
 			return errStop
 		})
@@ -179,8 +181,8 @@ func Copy(ctx context.Context, r *plumbing.Repository, req CopyRequest) (Changed
 			return out, err
 		}
 	}
-	edits := rowEdits{table: name, check: func() error { return nil }}
-	err = each(ctx, r, ListRequest{Table: name, Path: from, At: req.At}, nil, func(f File) error {
+	edits := rowEdits{table: name}
+	err = each(ctx, v.in, ListRequest{Table: name, Path: from, At: req.At}, nil, func(f File) error {
 		if into && f.Path == from {
 			f.Path = path.Join(to, path.Base(from))
 		} else {
@@ -198,20 +200,13 @@ func Copy(ctx context.Context, r *plumbing.Repository, req CopyRequest) (Changed
 	if err != nil {
 		return out, err
 	}
-	out.Prepared, err = editRows(ctx, r, "file cp", edits)
+	out.Prepared, err = editRows(ctx, v.in, "file cp", edits)
 	return out, err
 }
 
-// tableOf returns the name of a table and its columns, as they are or will be.
-func tableOf(ctx context.Context, r *plumbing.Repository, name string) (string, columns, error) {
-	return tableAt(ctx, r, name, "")
-}
-
-// tableAt is tableOf at a revision.
+// tableAt returns the name of a table, and the columns that it has at a revision or would be created with.
 func tableAt(ctx context.Context, r *plumbing.Repository, name, at string) (string, columns, error) {
-	if name == "" {
-		name = DefaultTable
-	}
+	name = cmp.Or(name, DefaultTable)
 	schema, err := query.Schema(ctx, r, name, at)
 	if err != nil {
 		return name, columns{}, err

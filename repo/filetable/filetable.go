@@ -1,8 +1,10 @@
-// Package filetable keeps files as rows of a table: the key is the path, a column of type file names the content, and others say what people
-// expect beside it. So files merge by path, and have all that rows have.
+// Package filetable keeps files as rows of a table. The key is the path, a column of type file names the
+// content, and other columns hold metadata. So files merge by path, and everything that works for rows works
+// for them.
 //
-// Any table with one text as its key and a column of type file will do. The package keeps no times and no owners, so that equal folders make
-// equal rows. It refuses paths that lead out of the folder into which somebody may write them.
+// Any table with one text key and a column of type file will do. No times or owners are kept, so equal
+// folders make equal rows. The package refuses paths that would lead out of the folder that the files are
+// written to.
 package filetable
 
 import (
@@ -48,7 +50,8 @@ const (
 // maxPathBytes leaves room for the table's name in a state key.
 const maxPathBytes = 1 << 10
 
-// CheckPath fails with ErrPath unless a path is relative, with slashes between its parts, none of which is empty, a dot or two.
+// CheckPath fails with ErrPath unless a path is relative, with slashes between its parts, none of which is
+// empty, a dot or two.
 func CheckPath(p string) error {
 	switch {
 	case len(p) > maxPathBytes:
@@ -150,7 +153,7 @@ func (c columns) editOf(f *File) (rowEdit, error) {
 
 func tupleOf(path string) []byte { return rowkey.Append(nil, rowkey.Text(path)) }
 
-// TypeOf returns the media type that the end of a path says, empty if it says none. It asks nothing of the machine, so that all say the same.
+// TypeOf returns the media type for a path's extension, or "". It uses a fixed list, so all machines agree.
 func TypeOf(p string) string { return mediaTypes[strings.ToLower(path.Ext(p))] }
 
 var mediaTypes = map[string]string{
@@ -186,38 +189,13 @@ type Verbs struct{ in *plumbing.Repository }
 // Of returns the verbs on a repository.
 func Of(r *plumbing.Repository) Verbs { return Verbs{r} }
 
-// PutFiles is Put.
-func (v Verbs) PutFiles(ctx context.Context, in io.Reader, req PutRequest) (Changed, error) {
-	return Put(ctx, v.in, in, req)
-}
-
-// StoreFile is Store.
-func (v Verbs) StoreFile(ctx context.Context, in io.Reader) (object.FileRef, error) {
-	return Store(ctx, v.in, in)
-}
-
-// RemoveFiles is Remove.
-func (v Verbs) RemoveFiles(ctx context.Context, req Selection) (Changed, error) {
-	return Remove(ctx, v.in, req)
-}
-
-// CopyFiles is Copy.
-func (v Verbs) CopyFiles(ctx context.Context, req CopyRequest) (Changed, error) {
-	return Copy(ctx, v.in, req)
-}
-
 // ListFiles is List.
 func (v Verbs) ListFiles(ctx context.Context, req ListRequest, fn func(File) error) error {
 	return List(ctx, v.in, req, fn)
 }
 
-// ReadFile is Read.
-func (v Verbs) ReadFile(ctx context.Context, req ReadRequest, fn func(part []byte) error) error {
-	return Read(ctx, v.in, req, fn)
-}
-
-// Volumes describes the places where what files hold lies. What others are just writing lies in some of them already: so if one seems to
-// lack something, they are looked at again while nobody writes.
+// Volumes describes the places where contents are stored. A write in progress may have reached only some of
+// them, so if one seems incomplete they are listed again under the lock.
 func (v Verbs) Volumes(ctx context.Context) ([]contents.Volume, error) {
 	all, err := contents.List(ctx, v.in)
 	if err != nil || !slices.ContainsFunc(all, func(at contents.Volume) bool { return at.Lacking > 0 }) {

@@ -54,7 +54,8 @@ func contentsOf(t *testing.T, r *repo.Repo, at string) map[string]string {
 	return out
 }
 
-// TestManyFilesAreAsFewFiles puts files at once, which executes them in portions, and one by one: the state is the same.
+// TestManyFilesAreAsFewFiles puts files at once, which executes them in portions, and one by one: the state
+// is the same.
 func TestManyFilesAreAsFewFiles(t *testing.T) {
 	files := map[string]string{}
 	for i := range 3000 {

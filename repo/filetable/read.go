@@ -23,7 +23,8 @@ type ListRequest struct {
 	After string // begin behind this path; empty for the first
 }
 
-// List calls fn for files, by path. It fails with ErrNoFile if there is none of a path that is not empty.
+// List calls fn for files in the order of their paths. It fails with ErrNoFile if req.Path is set and matches
+// none.
 func List(ctx context.Context, r *plumbing.Repository, req ListRequest, fn func(File) error) error {
 	here := func(object.Hash) bool { return false }
 	if req.Here {
@@ -68,7 +69,8 @@ func eachNamed(ctx context.Context, r *plumbing.Repository, req ListRequest, fn 
 	return each(ctx, r, req, func(p string) bool { return Matches(pattern, p) }, fn)
 }
 
-// each calls fn for a file or all that is in a folder, or, if matches is not nil, for all files that it accepts.
+// each calls fn for a file or all that is in a folder, or, if matches is not nil, for all files that it
+// accepts.
 func each(ctx context.Context, r *plumbing.Repository, req ListRequest, matches func(string) bool, fn func(File) error) error {
 	schema, err := query.Schema(ctx, r, req.Table, req.At)
 	if err != nil {
@@ -121,8 +123,8 @@ func eachWithin(ctx context.Context, r *plumbing.Repository, req ListRequest, fo
 	return nil
 }
 
-// Matches says whether a pattern, as package path has it, is about a path: of all of it, of a folder that it is in, or, if the pattern has
-// no slash, of its last part.
+// Matches says whether a pattern of package path matches a path, one of its folders or, if the pattern has no
+// slash, its last element.
 func Matches(pattern, p string) bool {
 	if !strings.Contains(pattern, "/") {
 		if ok, _ := path.Match(pattern, path.Base(p)); ok {
@@ -145,10 +147,11 @@ type ReadRequest struct {
 	Count     uint64 // of bytes; what the file does not have does not come
 }
 
-// Read calls fn with what a file holds, in parts. The error wraps contents.ErrNotHere if that is not here.
-func Read(ctx context.Context, r *plumbing.Repository, req ReadRequest, fn func(part []byte) error) error {
+// ReadFile calls fn with a file's content, in parts. The error wraps contents.ErrNotHere if this clone lacks
+// the content.
+func (v Verbs) ReadFile(ctx context.Context, req ReadRequest, fn func(part []byte) error) error {
 	ref := object.FileRef{SizeBytes: req.SizeBytes, Hash: req.Hash}
-	return contents.Copy(ctx, r, partWriter(fn), ref, req.From, req.Count)
+	return contents.Copy(ctx, v.in, partWriter(fn), ref, req.From, req.Count)
 }
 
 // partWriter is a function as an io.Writer.

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 
 	"aergo/branch"
@@ -29,7 +30,8 @@ type rowEdits struct {
 	table  string
 	schema *table.Schema // for a table that is not there yet
 	rows   []rowEdit     // of each row one at most
-	// check is called before anything changes, and while nobody else changes the repository. An error ends the edit.
+	// check, if not nil, is called before anything changes, and while nobody else changes the repository. An
+	// error ends the edit.
 	check func() error
 }
 
@@ -43,16 +45,20 @@ func (notYet) Hint() string {
 	return "try again when all delegates run aergo 0.2 or later, which they say by themselves; a clone hears of it by aergo pull, with the next block"
 }
 
-// fewRows is up to how many rows are edited as if each had been typed. More are executed as those of an import are, in portions.
+// fewRows is up to how many rows are edited as if each had been typed. More are executed as those of an
+// import are, in portions.
 const fewRows = 256
 
-// editRows adds pending transactions to the checked out branch, one for each row that an edit changes. Either all are added or none.
+// editRows adds pending transactions to the checked out branch, one for each row that an edit changes. Either
+// all are added or none.
 func editRows(ctx context.Context, r *plumbing.Repository, verb string, req rowEdits) (edit.Prepared, error) {
 	var out edit.Prepared
 	slices.SortFunc(req.rows, func(a, b rowEdit) int { return bytes.Compare(a.tuple, b.tuple) })
 	err := r.Update(ctx, verb, func(c *plumbing.Change) error {
-		if err := req.check(); err != nil {
-			return err
+		if req.check != nil {
+			if err := req.check(); err != nil {
+				return err
+			}
 		}
 		s, err := query.StateAt(ctx, r, "")
 		if err != nil {
@@ -206,11 +212,10 @@ func (e *rowEditor) merged(old, data []byte) ([]byte, error) {
 		}
 		fields[f.Name] = f.Enc
 	}
-	list := make([]value.Field, 0, len(fields))
-	for name, v := range fields {
-		list = append(list, value.Field{Name: name, Enc: v})
+	var list []value.Field
+	for _, name := range slices.Sorted(maps.Keys(fields)) {
+		list = append(list, value.Field{Name: name, Enc: fields[name]})
 	}
-	slices.SortFunc(list, func(a, b value.Field) int { return bytes.Compare([]byte(a.Name), []byte(b.Name)) })
 	return table.AppendRow(nil, list)
 }
 

@@ -22,8 +22,9 @@ import (
 	"aergo/repo/store/bucket/s3"
 )
 
-// BenchmarkStore puts files into a repository in an object store and gets them back, in turns with the client alone, which moves the same
-// bytes to and from the same server. Of each it tells the median in MB a second, and what share of the client's the repository reaches.
+// BenchmarkStore puts files into a repository in an object store and gets them back, in turns with the client
+// alone, which moves the same bytes to and from the same server. Of each it tells the median in MB a second,
+// and what share of the client's the repository reaches.
 func BenchmarkStore(b *testing.B) {
 	for _, c := range []struct {
 		name      string

@@ -11,7 +11,8 @@ import (
 	"aergo/repo/object"
 )
 
-// Files travel to a repository as one stream. Each is a header in JSON, and then what it holds in parts, whose sizes need not be known before:
+// Files travel to a repository as one stream. Each is a header in JSON, and then what it holds in parts,
+// whose sizes need not be known before:
 //
 //	length of the header, header, length of a part, part, ..., 0
 //

@@ -15,8 +15,9 @@ type Placement struct {
 	IsNew bool   // it fails with table.ErrRowExists where there is a file of that path
 }
 
-// Transactions returns those that put a file into a table, as that is at a revision, for who submits them. They make
-// the table if there is none. The error wraps ErrPath, ErrClash or edit.ErrColumns, among others.
+// Transactions returns the transactions that put a file into a table as of a revision, for the caller to
+// submit. They create the table if necessary. The error wraps ErrPath, ErrClash or edit.ErrColumns, among
+// others.
 func (p Placement) Transactions(ctx context.Context, r *plumbing.Repository, at string) ([][]table.Spec, error) {
 	if err := CheckPath(p.File.Path); err != nil {
 		return nil, err

@@ -124,7 +124,7 @@ func (im *importer) candidates(w wanted, newest *commit) ([]*dataFile, error) {
 		case isText(p.path) || w.keys[p.path] != nil:
 			all = append(all, &dataFile{place: p, key: w.keys[p.path]})
 		case formats.OfFile(p.path) != nil:
-			im.leaveOut(p.path, "only CSV, TSV and JSON files are taken unasked; naming it as a FILE takes it in")
+			im.leaveOut(p.path, "only CSV, TSV and JSON files are imported by default; naming it as a FILE takes it in")
 		}
 	}
 	for _, p := range submodules {
@@ -191,8 +191,9 @@ func isText(name string) bool {
 	return formats.IsSeparated(formatOf(name)) || formats.IsJSON(formatOf(name))
 }
 
-// nameTables gives each file a table of its own. That is called like the file. Of several files with one name,
-// one at the top keeps it, else the first; the others get their folders before it, then their ending behind it.
+// nameTables gives each file a table of its own. That is called like the file. Of several files with one
+// name, one at the top keeps it, else the first; the others get their folders before it, then their ending
+// behind it.
 func nameTables(files []*dataFile) {
 	taken := map[string]bool{}
 	name := func(f *dataFile, name string) {

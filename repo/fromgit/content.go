@@ -12,7 +12,7 @@ import (
 
 // Why a revision of a file has no content. None of them stops an import.
 var (
-	errLFS     = errors.New("its content lies in Git LFS and has not been fetched; git lfs fetch --all in a clone fetches it")
+	errLFS     = errors.New("its content is in Git LFS and has not been fetched; git lfs fetch --all in a clone fetches it")
 	errLink    = errors.New("it is a symbolic link")
 	errMissing = errors.New("git does not have its content; git fsck says more")
 )

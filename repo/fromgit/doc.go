@@ -1,8 +1,7 @@
-// Package fromgit turns the history of a git repository into that of a ledger: its data files into tables,
-// its commits into batches with the names and dates of their authors, its merges into merges, its branches
-// and tags into branches and tags. Everything is signed by whoever imports it.
+// Package fromgit turns the history of a git repository into that of a ledger. Data files become tables, and
+// commits become batches with their authors' names and dates. Merges, branches and tags are kept. The
+// importing user signs everything.
 //
-// It refuses to read anything but what the plumbing commands of git print and what Git LFS has fetched, and
-// to write anything but through a repository's door. It goes on where a file or a revision is no table, and
-// says so.
+// It reads only the output of git's plumbing commands and what Git LFS has fetched, and writes only through a
+// repository's door. It skips and reports files and revisions that are not tables.
 package fromgit

@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// place is where a data file is in a commit. Without a blob the file is not there, and the path is where it is
-// expected; without a path it is expected nowhere.
+// place is where a data file is in a commit. Without a blob the file is not there, and the path is where it
+// is expected; without a path it is expected nowhere.
 type place struct {
 	path string
 	blob blob
@@ -15,9 +15,9 @@ type place struct {
 
 func (p place) isThere() bool { return p.blob.id != "" }
 
-// follow finds the places of the data files in all commits, from those in the newest one. It goes back through
-// that commit's ancestors, and then forward into the branches that leave them. No two data files are ever at
-// one place.
+// follow finds the places of the data files in all commits, from those in the newest one. It goes back
+// through that commit's ancestors, and then forward into the branches that leave them. No two data files are
+// ever at one place.
 func (s *source) follow(commits []*commit, newest *commit) error {
 	for _, c := range slices.Backward(commits) {
 		if c.files == nil {
@@ -53,7 +53,8 @@ func (s *source) follow(commits []*commit, newest *commit) error {
 	return nil
 }
 
-// cross returns the places of files at the other end of a step: in the parent if back is set, else in the child.
+// cross returns the places of files at the other end of a step: in the parent if back is set, else in the
+// child.
 func (s *source) cross(files []place, st *step, back bool) ([]place, error) {
 	if len(st.changes) == 0 {
 		return files, nil

@@ -106,8 +106,8 @@ func (im *importer) plan(w wanted, pointers []pointer) ([]*commit, error) {
 	return commits, nil
 }
 
-// begin gives the ledger's branch the name of git's main one. Git may have another branch of the old name, which
-// does not begin at the root.
+// begin gives the ledger's branch the name of git's main one. Git may have another branch of the old name,
+// which does not begin at the root.
 func (im *importer) begin(main ref.Name) error {
 	first := im.at
 	if first == main {
@@ -121,7 +121,7 @@ func (im *importer) begin(main ref.Name) error {
 	return err
 }
 
-// take makes of a commit what it has changed in data files: a merge, a batch, both or nothing.
+// take imports a commit's changes to data files as a merge, a batch, both or nothing.
 func (im *importer) take(c *commit) error {
 	head := im.blocks[c.steps[0].from]
 	var others []object.Hash

@@ -62,14 +62,14 @@ func (im *importer) pointers(fallback ref.Name) ([]pointer, error) {
 	case head != "":
 		all = slices.Insert(all, 0, pointer{name: nameOf(string(fallback), false, taken), commit: head})
 	case len(remote) > 0:
-		return nil, fmt.Errorf("%w: it has branches of a remote alone; git checkout %s makes one of its own", ErrNoData, remote[0])
+		return nil, fmt.Errorf("%w: it has only remote branches; git checkout %s makes a local one", ErrNoData, remote[0])
 	case len(all) > 0:
 		all = slices.Insert(all, 0, pointer{name: nameOf(string(fallback), false, taken), commit: all[len(all)-1].commit})
 	default:
 		return nil, fmt.Errorf("%w: it has no commits", ErrNoData)
 	}
 	if len(remote) > 0 {
-		im.note("branches that only a remote has are left out: %s; git checkout %s makes one of its own", some(remote), remote[0])
+		im.note("branches that only a remote has are left out: %s; git checkout %s makes a local one", some(remote), remote[0])
 	}
 	if all = mainFirst(all, checkedOut, head); head != "" && head != all[0].commit {
 		im.note("HEAD is on no branch: the files are those of %s; git switch -c NAME makes a branch of HEAD", all[0].name)
@@ -77,7 +77,8 @@ func (im *importer) pointers(fallback ref.Name) ([]pointer, error) {
 	return all, nil
 }
 
-// mainFirst moves the branch that is checked out to the front; without one, a branch at HEAD or of a usual name.
+// mainFirst moves the branch that is checked out to the front; without one, a branch at HEAD or of a usual
+// name.
 func mainFirst(all []pointer, checkedOut ref.Name, head string) []pointer {
 	for _, is := range []func(p pointer) bool{
 		func(p pointer) bool { return p.name == checkedOut },

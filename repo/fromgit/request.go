@@ -18,14 +18,14 @@ type Request struct {
 	Folder string   // of the git repository; or a bundle, or what git clone takes else
 	Files  []string // paths of the data files; none for all that the newest commit has
 	Keys   map[string][]string
-	// Environment has the user's variables, as NAME=VALUE. Git gets them without those that would change what
-	// it reads or prints. With nil it inherits those of the process as they are.
+	// Environment holds the user's variables, as NAME=VALUE. Those that would change what git reads or prints
+	// are removed. If it is nil, git inherits the process's environment unchanged.
 	Environment []string
 	// Progress is called after each commit, if it is not nil.
 	Progress func(done, total int)
 }
 
-// Done counts what has become of a git repository.
+// Done describes the result of an import.
 type Done struct {
 	Commits  int       `json:"commits"` // of git
 	Blocks   uint64    `json:"blocks"`  // on the branch that is checked out
@@ -49,7 +49,7 @@ type Key struct {
 	Found   bool     `json:"key_found"` // nobody has stated it
 }
 
-// LeftOut is a file that has become no table.
+// LeftOut is a file that did not become a table.
 type LeftOut struct {
 	File     string `json:"file"`
 	Reason   string `json:"reason"`
@@ -62,7 +62,7 @@ type Renamed struct {
 	Was  []string `json:"was"` // the oldest first
 }
 
-// Skip says how many revisions of a file were no table, and why the first was none.
+// Skip says how many revisions of a file could not be read as a table, and why the first could not.
 type Skip struct {
 	File      string `json:"file"`
 	Revisions int    `json:"revisions"`

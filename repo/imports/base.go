@@ -12,10 +12,9 @@ import (
 	"aergo/repo/imports/change"
 )
 
-// RunSince is Run for a file whose base is its table at a revision: a working file that is taken in once.
-// What others have changed since stays; where they have changed the same cells it fails with
-// change.ErrDisputed, and changes nothing. Counters get the file's numbers, so that a second import of it
-// changes nothing. Errors call the file by its name.
+// RunSince is like Run for a file that was exported at a revision. It keeps what others have changed since.
+// If they have changed the same cells, it fails with change.ErrDisputed and changes nothing. Counters are set
+// to the file's numbers, so importing it twice is harmless. name is the file's name in errors.
 func RunSince(ctx context.Context, door Door, name string, data []byte, rev string, req Request) (out Result, err error) {
 	e, v, err := copyAt(ctx, door, rev, req.Table, req.Format)
 	if err != nil {
@@ -59,9 +58,8 @@ func RunSince(ctx context.Context, door Door, name string, data []byte, rev stri
 	return out, err
 }
 
-// copyAt returns no edits yet of a copy that has a table's rows at a revision, and how files show that table.
-// The copy is written as a file and read, so that columns which have got other types since are read like the
-// file's.
+// copyAt returns empty edits whose copy is the table at a revision, and the view of that copy. The copy is
+// written as a file and read back, so that columns whose types have changed since are read like the file's.
 func copyAt(ctx context.Context, door Door, rev, tableName, as string) (*Edits, *View, error) {
 	then, err := Open(ctx, door, tableName, rev)
 	if err != nil {

@@ -18,8 +18,8 @@ import (
 	"aergo/repo/state/key"
 )
 
-// comparison is the one comparison of a file with its table. It finds the changes that lead from the table to
-// the file, with all cells whose bytes differ; its caller knows which of those count.
+// comparison finds the changes that lead from a table to a file. It reports every cell whose bytes differ;
+// the caller decides which of them count.
 type comparison struct {
 	file     File
 	columns  map[string]column // that are compared, by the table's names
@@ -35,8 +35,8 @@ type comparison struct {
 // column has the two names of a column. The file's is empty if it lacks the column.
 type column struct{ inTable, inFile string }
 
-// newComparison returns a comparison in the columns that the file or some other versions have. What emit is
-// given is valid until it returns.
+// newComparison compares the columns that the file or any of the other versions has. The change given to emit
+// is valid until it returns.
 func newComparison(f File, emit func(*format.Change) error, others ...File) *comparison {
 	c := &comparison{file: f, columns: map[string]column{}, emit: emit, progress: func() error { return nil }}
 	c.isPlain = len(f.Reading.Dates) == 0
@@ -152,14 +152,14 @@ func (c *comparison) row(head format.Change, inTable, inFile []byte) error {
 	return c.emit(&c.change)
 }
 
-// Since is what a table has changed since a block. The zero value knows nothing.
+// Since holds a table's changes since a block. The zero value means that they are unknown.
 type Since struct {
 	Changes change.List
 	IsAll   bool // the schema has not changed as well
 }
 
-// ChangedSince returns what a table has changed since a block, which may be empty. The error can be passed
-// over: the block may be gone, after an undo and a collection of garbage.
+// ChangedSince returns a table's changes since a block, which may be "". Callers may ignore the error and use
+// the result: the block can be gone after an undo and a garbage collection.
 func ChangedSince(ctx context.Context, door Door, tableName, block string) (s Since, err error) {
 	if block == "" {
 		return s, nil
@@ -182,8 +182,8 @@ func ChangedSince(ctx context.Context, door Door, tableName, block string) (s Si
 	return s, err
 }
 
-// Beyond returns what the table has beyond a version of its file, with the keys of that, in the columns that
-// it or some other versions have. If since tells all, it reads no rows of the table.
+// Beyond returns the changes that lead from a version of the file to the table, with keys spelled as in that
+// version. It covers the columns of f and of others. If since.IsAll, it reads no rows of the table.
 func (t *Table) Beyond(ctx context.Context, f File, since Since, others ...File) (all change.List, err error) {
 	c := newComparison(f, func(back *format.Change) (err error) {
 		c := format.Change{Tuple: bytes.Clone(back.Tuple), Added: back.Removed, Removed: back.Added}

@@ -15,11 +15,11 @@ import (
 	"aergo/repo/state/key"
 )
 
-// A column of cells like 01/02/2024 stays text until somebody says which comes first. Whoever says it of a file
-// that has been taken in already means the table's column, with all its rows.
+// A column of cells like 01/02/2024 stays text until the user says whether the day or the month comes first.
+// Said of a file that is already imported, this applies to the table's whole column.
 
-// SettleDates makes dates of the columns of a file that are text in its table only since nobody had said
-// req.Dates, and adds that to what the import has come to. It is an operation of its own, after the import.
+// SettleDates converts the file's columns to dates if they are text only because req.Dates was unknown, and
+// adds the result to out. It is a separate operation that follows the import.
 func SettleDates(ctx context.Context, door Door, req Request, out *Result) error {
 	if req.Dates == "" {
 		return nil
@@ -39,7 +39,7 @@ func SettleDates(ctx context.Context, door Door, req Request, out *Result) error
 	if !req.DryRun {
 		done, err := door.ChangeSchema(ctx, edit.SchemaChange{Table: req.Table, Columns: columns, DateOrder: req.Dates})
 		if err != nil {
-			return fmt.Errorf("the file's rows are taken in, but its dates stay texts: %w", err)
+			return fmt.Errorf("the file's rows are taken in, but its dates are still text: %w", err)
 		}
 		changed = max(out.Changed, min(rows, done.Transactions-1)) // one is for the schema
 		out.Notes, out.Branch, out.Pending = append(out.Notes, done.Read...), done.Branch, done.Pending
@@ -47,7 +47,7 @@ func SettleDates(ctx context.Context, door Door, req Request, out *Result) error
 	}
 
 	for _, c := range columns {
-		out.Columns[slices.IndexFunc(out.Columns, func(k format.Column) bool { return k.Name == c.Name })].Type = c.Type
+		out.Columns[format.Place(out.Columns, c.Name)].Type = c.Type
 		if !req.DryRun {
 			out.Grown = append(out.Grown, edit.Grown{Table: req.Table, Column: c.Name, From: value.TypeText, To: c.Type})
 		}
@@ -80,7 +80,8 @@ func (t *Table) undecided(ctx context.Context, order string, inFile []format.Col
 	return out, nil
 }
 
-// typeAsNew returns the type that a column would get if its cells were a new file, and any if that were refused.
+// typeAsNew returns the type that a column would get if its cells were a new file, and any if that were
+// refused.
 func (t *Table) typeAsNew(ctx context.Context, column string, r Reading) (value.Type, error) {
 	opt, err := r.options(nil, t.Edition)
 	if err != nil {

@@ -1,11 +1,11 @@
-// Package imports is the one way from a file to transactions, for an import and for a working file alike.
+// Package imports turns files into transactions, for imports and for working files alike.
 //
-// A file is read for its table (reading.go, file.go). Its differences from its base are a list of changes (package
-// change). The base is the version that the file descends from: a working file's copy, or the table at a revision.
-// These edits (edits.go) are merged with what the table has changed since that base (compare.go). Without a base
-// the table itself is the base: then there is nothing to merge, and the comparison streams (import.go). Either way
-// transactions.go makes the transactions, of columns and of rows.
+// A file is parsed for its table (reading.go, file.go) and compared with its base, the version that it
+// descends from: a working file's copy, or the table at a revision. The resulting edits (edits.go) are merged
+// with the table's own changes since that base (compare.go, package change). A file without a base is
+// compared with the table directly, so nothing needs merging and the comparison streams (import.go). In both
+// cases transactions.go makes the transactions.
 //
-// The package refuses to parse files, which package formats does, to open them, and to guess where a file
-// does not fit the columns that somebody has stated.
+// The package does not open files or parse their bytes, and refuses to guess when a file does not fit the
+// declared columns.
 package imports

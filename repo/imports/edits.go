@@ -13,7 +13,7 @@ import (
 	"aergo/repo/imports/change"
 )
 
-// Edits is what somebody has changed in a file since the version that it descends from.
+// Edits are the user's changes to a file since the version that it descends from.
 type Edits struct {
 	Table      *Table // as it is now
 	Copy, File File   // that version, and the file
@@ -21,14 +21,14 @@ type Edits struct {
 	Changes change.List // from the copy to the file
 	Fresh   []string    // columns that the table does not have
 	Renamed []Renamed   // columns that it has under another name
-	// WasCalled has the names of columns, by field, that the file has from an earlier version.
+	// WasCalled maps fields to the outdated column names that the file still uses.
 	WasCalled change.Names
 
 	notes []string // on what a spreadsheet alone has changed
 }
 
-// Find reads a file beside the copy, and finds the edits. With asIs no column counts as renamed, and no key
-// as one that has lost its zeros. An error is the file's fault.
+// Find reads a file and compares it with the copy. With asIs it looks neither for renamed columns nor for
+// keys that have lost their leading zeros. Any error is about the file.
 func (e *Edits) Find(v *View, r Reading, data []byte, asIs bool) (err error) {
 	e.File, err = inEitherOrder(r, func(r Reading) (File, error) { return v.Read(e.Table, r, data) }, func(f File) (change.List, error) {
 		return Between(e.Copy, f)
@@ -45,8 +45,7 @@ func (e *Edits) Find(v *View, r Reading, data []byte, asIs bool) (err error) {
 	return e.find()
 }
 
-// MatchWith matches the rows of a file that shows no key anew: with those that its copy has after some
-// changes.
+// MatchWith matches the rows of a keyless file again, this time against the copy with version applied to it.
 func (e *Edits) MatchWith(version change.List) (err error) {
 	if len(version) == 0 || !e.File.HidesKey() || e.Copy.Reading.Known == nil {
 		return nil
@@ -84,7 +83,7 @@ func (e *Edits) find() (err error) {
 	}
 	e.Fresh, e.Changes = e.File.UnknownTo(e.Table.Schema), e.inTable(all)
 	if len(e.File.Names.Reversed()) < len(e.File.Names) {
-		return fmt.Errorf("%w: two of its columns stand for one of the table", edit.ErrColumns)
+		return fmt.Errorf("%w: two of its columns match the same column of the table", edit.ErrColumns)
 	}
 	return nil
 }
@@ -150,7 +149,7 @@ func (f File) withKeysOf(other File) (File, error) {
 	return wide.Again(f.Data)
 }
 
-// Question returns what has to be asked before the edits are taken in; nil if there is nothing.
+// Question returns an error if the user has to confirm the edits before they are taken in.
 func (e *Edits) Question() error {
 	var removed [][]byte
 	for i := range e.Changes {
@@ -180,7 +179,7 @@ func (e *Edits) Merge(ctx context.Context, since Since, add change.Counters) (ch
 	return change.Merge(e.Changes, theirs, add), err
 }
 
-// Notes returns what people should know of how the edits were found.
+// Notes returns notes for the user on how the edits were found.
 func (e *Edits) Notes() []string {
 	notes := slices.Concat(e.notesOnEdits(), e.notesOnDates(), e.File.styles(), e.notes)
 	if len(e.Fresh) > 0 {

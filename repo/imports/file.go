@@ -15,27 +15,27 @@ import (
 	"aergo/repo/imports/change"
 )
 
-// File is a version of a file as it was read. The zero value has not been read, and has no Rows.
+// File is a parsed version of a file. The zero value is unread, and has no Rows.
 type File struct {
 	form.File
 	Reading Reading // its Dates and Layouts are the file's own
-	// Names are what the table calls the file's columns, but for those of the key and those that it has
-	// dropped. A column that is new to it has the name that it has in the file.
+	// Names maps the file's column names to the table's. It lacks key columns and dropped ones. A column that
+	// is new to the table maps to itself.
 	Names change.Names
 
 	keys func() *spellings // which finds them once
 }
 
-// View is how a file shows a table, whose columns may have other names by now.
+// View says how a file shows a table whose columns may have been renamed since.
 type View struct {
-	// Columns are those that the table had then: the name that the file has, by the name of the fields in rows.
+	// Columns maps the table's fields to their names in the file.
 	Columns change.Names `json:"columns"`
 	Reading Reading      `json:"reading"`
-	// Was has the names that columns had when somebody saved the file last, where aergo has written others since.
+	// Was holds the column names as of the user's last save, for columns that aergo has renamed since.
 	Was change.Names `json:"was,omitempty"`
 }
 
-// Read reads a version of the file in some way.
+// Read parses a version of the file as r says.
 func (v *View) Read(t *Table, r Reading, data []byte) (File, error) {
 	then, names := &table.Schema{Key: slices.Clone(t.Schema.Key)}, change.Names{}
 	for _, name := range v.Columns {
@@ -73,16 +73,16 @@ func (v *View) Read(t *Table, r Reading, data []byte) (File, error) {
 	return f, nil
 }
 
-// ReadOwn is Read for what aergo has written or taken in. Its columns may have had other types then, even
-// those that somebody has stated.
+// ReadOwn is like Read for a version that aergo has written or taken in. It tolerates columns that had other
+// types then, even declared ones.
 func (v *View) ReadOwn(t *Table, data []byte) (File, error) {
 	r := v.Reading
 	r.Order = "" // which is said of the file as it is now
 	return v.readLoosely(t, r, data, false)
 }
 
-// ReadCopy is ReadOwn for an old version. A column of texts like 01/02/2024 may have become one of dates
-// since: then the table's rows show their order.
+// ReadCopy is like ReadOwn for an old version. If a column of texts like 01/02/2024 has become one of dates
+// since, the table's rows settle the order of day and month.
 func (v *View) ReadCopy(ctx context.Context, t *Table, data []byte) (File, error) {
 	r := v.Reading
 	r.Order = ""
@@ -149,7 +149,8 @@ func (f File) Again(data []byte) (File, error) {
 // HidesKey says whether the rows have keys that the file does not show.
 func (f File) HidesKey() bool { return f.Options.Heads != nil }
 
-// Within returns changes without the columns that the file lacks: what somebody has left out stays out.
+// Within returns the changes without the columns that the file lacks, so that columns which the user has
+// removed from it stay out.
 func (f File) Within(all change.List) change.List {
 	has := f.Names.Reversed()
 	return all.Where(func(_ *format.Change, c *format.FieldChange) bool { return has[c.Name] != "" })

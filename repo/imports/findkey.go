@@ -9,8 +9,8 @@ import (
 	"aergo/repo/edit"
 )
 
-// findKey gives a request without a key the one that the file has, of several files the first. It returns a reader of
-// all that it has read.
+// findKey gives a request without a key the one found in the file, or in the first of several. It consumes
+// in, and returns a reader of the same bytes.
 func (im *importer) findKey(in io.Reader) (io.Reader, error) {
 	req, out, plain := &im.req, &im.out, im.req
 	plain.Types = nil // which the key may not have

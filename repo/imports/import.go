@@ -21,7 +21,7 @@ import (
 	"aergo/repo/state/key"
 )
 
-// errDryRun takes an import back that was to change nothing.
+// errDryRun rolls a dry run back.
 var errDryRun = errors.New("dry run")
 
 // Run changes a table to the content of a file that has no base. It adds pending transactions to the checked
@@ -121,7 +121,7 @@ func (im *importer) run(ctx context.Context, c *plumbing.Change, p *branch.Pendi
 		return err
 	}
 
-	if im.ingest, err = newIngest(ctx, c, p, head, im.before, g.schema, rows.Columns()); err != nil {
+	if im.ingest, err = im.newIngest(ctx, c, p, head, g.schema); err != nil {
 		return err
 	}
 	defer im.ingest.Abort()
@@ -259,7 +259,7 @@ func isLostIn(formatName string, t value.Type, inTable, inFile []byte) bool {
 // notes names the columns in which several cells change as if a spreadsheet had only written them anew.
 // Without a base nobody knows, so an import takes them as they are.
 func (im *importer) notes() (notes []string) {
-	const advice = "if only a spreadsheet has written them so, import the file with --base HEAD"
+	const advice = "if a spreadsheet has only reformatted them, import the file with --base HEAD"
 	for _, kind := range im.restyled.Kinds() {
 		if c := im.restyled[kind]; c.Same > 1 || kind.Manner == manner.LongNumber {
 			notes = append(notes, fmt.Sprintf("%s: %d cells change, as %s to %s; %s", kind.Column, c.Same, c.Before, c.After, advice))

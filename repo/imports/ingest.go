@@ -91,9 +91,10 @@ type ingest struct {
 	template *table.Template
 }
 
-// newIngest returns an ingest for a file with some columns, all of which are in the schema that the table
-// gets.
-func newIngest(ctx context.Context, c *plumbing.Change, p *branch.Pending, head branch.Block, before *present, schema *table.Schema, columns []format.Column) (*ingest, error) {
+// newIngest returns the ingest of the file. schema is the table's new one, which has all of the file's
+// columns.
+func (im *importer) newIngest(ctx context.Context, c *plumbing.Change, p *branch.Pending, head branch.Block, schema *table.Schema) (*ingest, error) {
+	before, columns := im.before, im.file.Rows.Columns()
 	_, w, err := c.Begin(ctx)
 	if err != nil {
 		return nil, err

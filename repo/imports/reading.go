@@ -24,8 +24,8 @@ const (
 	linesName = "jsonl"
 )
 
-// Reading is what a file does not show of how it is to be read; the zero value leaves all to the
-// file (see format.Options).
+// Reading holds the settings for reading a file that the file itself does not show. The zero value detects
+// everything (see format.Options).
 type Reading struct {
 	Format    string `json:"format,omitempty"` // csv if empty
 	Sheet     string `json:"sheet,omitempty"`
@@ -36,11 +36,12 @@ type Reading struct {
 	LastRow   int    `json:"-"`
 	// Order says whether the day or the month comes first in the file as it is now: dmy or mdy.
 	Order string `json:"-"`
-	// Layouts are how the file wrote its columns of dates last.
+	// Layouts are the date formats that the file's columns had last.
 	Layouts map[string]notation.Layout `json:"layouts,omitempty"`
-	// Dates are how a spreadsheet has written dates and codes in columns of text: see manner.Plain.
+	// Dates are the formats in which a spreadsheet has rewritten dates and codes in text columns: see
+	// manner.Plain.
 	Dates map[string]string `json:"dates,omitempty"`
-	// Below is how many lines stand below the table, which LastRow says of a file as it is now.
+	// Below counts the lines below the table. Unlike LastRow it stays right when rows are added.
 	Below int `json:"below,omitempty"`
 	// Known has the rows of the base, if the file shows no key.
 	Known *keyless.Known `json:"-"`
@@ -80,9 +81,8 @@ func moved[T any](of map[string]T, names map[string]string) map[string]T {
 	return out
 }
 
-// options says how a file is read for a table of an edition. Columns that somebody has stated have their
-// types, the others what is in them, beginning with the types that they have had so far. stated is nil for a
-// table without a schema.
+// options says how a file is read for a table of an edition. Declared columns keep their types; the others
+// are inferred, starting from the types that they have now. stated is nil for a table without a schema.
 func (req *Request) options(stated *table.Schema, edition uint64) (opt format.Options, err error) {
 	opt = format.Options{
 		Key: req.Key, Null: req.Null, Trim: req.Trim, Types: map[string]value.Type{}, Found: map[string]value.Type{},
@@ -90,7 +90,7 @@ func (req *Request) options(stated *table.Schema, edition uint64) (opt format.Op
 	}
 	var ok bool
 	if opt.DateOrder, ok = notation.ParseOrder(req.Dates); !ok {
-		return opt, format.Because(format.ErrDateOrder, "%q is no order of day and month", req.Dates)
+		return opt, format.Because(format.ErrDateOrder, "%q is not an order of day and month", req.Dates)
 	}
 	if opt.Delimiter, err = format.Character("delimiter", req.Delimiter, ""); err == nil {
 		opt.Decimal, err = format.Character("decimal mark", req.Decimal, ".,")
@@ -239,7 +239,7 @@ func isKeyless(opt format.Options) bool { return keyless.Is(opt.Key) || opt.Head
 
 func isBlank(data []byte) bool { return len(bytes.TrimSpace(data)) == 0 }
 
-// ShowsUnicode says whether a text is surely in UTF-8, or has the mark of UTF-16.
+// ShowsUnicode says whether a text is valid UTF-8 beyond ASCII, or begins with the byte order mark of UTF-16.
 func ShowsUnicode(text []byte) bool {
 	return utf8.Valid(text) && utf8.RuneCount(text) < len(text) || bytes.HasPrefix(text, []byte("\xff\xfe")) || bytes.HasPrefix(text, []byte("\xfe\xff"))
 }

@@ -10,8 +10,8 @@ import (
 	"aergo/repo/imports/change"
 )
 
-// Whoever gives a column another name in a spreadsheet leaves a file without the old column, and with a new one that has its values. That is
-// the same column: its history stays, and so does what others do to it meanwhile.
+// Renaming a column in a spreadsheet leaves a file that lacks the old column and has a new one with the same
+// values. The two are treated as one column, so its history and the edits of others are kept.
 
 // Renamed is a column that has another name in a file than in its table.
 type Renamed struct {
@@ -22,13 +22,15 @@ type Renamed struct {
 const (
 	// sampled is how many rows show whether two columns are one.
 	sampled = 1000
-	// maxPairs bounds the columns that are compared with each other: a file with more that are new is another one.
+	// maxPairs bounds the columns that are compared with each other: a file with more that are new is another
+	// one.
 	maxPairs = 1000
-	// mostAlike says that one value in so many may have been edited as well.
+	// mostAlike allows one value in this many to differ between a column and its renamed self.
 	mostAlike = 4
 )
 
-// findRenamed returns the columns that a has and b lacks, and that b has under a name which its table does not know.
+// findRenamed returns the columns that a has and b lacks, and that b has under a name which its table does
+// not know.
 func findRenamed(a, b File, schema *table.Schema) (out []Renamed) {
 	gone, fresh := a.without(b), b.UnknownTo(schema)
 	if len(gone) == 0 || len(fresh) == 0 || len(gone)*len(fresh) > maxPairs {
@@ -72,8 +74,8 @@ func (e *Edits) noteOnColumns() string {
 
 // placeOf returns where a column stands.
 func (f File) placeOf(name string) int {
-	i := slices.IndexFunc(f.Rows.Columns(), func(k format.Column) bool { return k.Name == name })
-	return f.Rows.Columns()[i].Position
+	columns := f.Rows.Columns()
+	return columns[format.Place(columns, name)].Position
 }
 
 // without returns the columns that the table knows, or is to, and that another version does not have.
@@ -152,7 +154,7 @@ func (e *Edits) rename(v *View) (err error) {
 	return err
 }
 
-// UnderNewNames returns changes with the names that somebody has given columns in the file.
+// UnderNewNames returns the changes with the file's renames applied.
 func (e *Edits) UnderNewNames(all change.List) change.List {
 	for _, r := range e.Renamed {
 		all = all.Where(func(_ *format.Change, f *format.FieldChange) bool {

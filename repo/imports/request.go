@@ -62,7 +62,7 @@ type Result struct {
 	Removed uint64
 	Columns []format.Column
 	Notes   []string // what people should know of how the file was read
-	// FoundKey is the key of a new table that nobody has named one for, and Sheet the one of a workbook that has it.
+	// FoundKey is the detected key of a new table, and Sheet the workbook's sheet on which it was found.
 	FoundKey, Sheet string
 }
 
@@ -92,8 +92,7 @@ func (e *ColumnTypeError) Error() string {
 // Is makes errors.Is(err, edit.ErrColumns) true.
 func (e *ColumnTypeError) Is(target error) bool { return target == edit.ErrColumns }
 
-// CheckKey refuses a key that is asked for and is not the table's. The schema may be nil. The error matches
-// edit.ErrColumns.
+// CheckKey fails with edit.ErrColumns if the requested key is not the table's. The schema may be nil.
 func CheckKey(tableName string, schema *table.Schema, asked []string) error {
 	if len(asked) == 0 || !HasKey(schema) || slices.Equal(schema.Key, asked) {
 		return nil
@@ -101,7 +100,7 @@ func CheckKey(tableName string, schema *table.Schema, asked []string) error {
 	return &otherKeyError{tableName, schema.Key}
 }
 
-// HasKey says whether there is a schema, and it states a key. That of a table which was dropped does not.
+// HasKey says whether a schema, which may be nil, has a key. That of a dropped table has none.
 func HasKey(schema *table.Schema) bool { return schema != nil && len(schema.Key) > 0 }
 
 type otherKeyError struct {
@@ -110,11 +109,11 @@ type otherKeyError struct {
 }
 
 func (e *otherKeyError) Error() string {
-	return fmt.Sprintf("table %s has its key already: %s", e.table, strings.Join(e.key, ", "))
+	return fmt.Sprintf("table %s already has a key: %s", e.table, strings.Join(e.key, ", "))
 }
 
 func (e *otherKeyError) Unwrap() error { return edit.ErrColumns }
 
 func (e *otherKeyError) Hint() string {
-	return "leave --key out, or make the table anew from the file: aergo sql 'DROP TABLE NAME', then aergo add FILE --key COLUMN"
+	return "leave --key out, or recreate the table from the file: aergo sql 'DROP TABLE NAME', then aergo add FILE --key COLUMN"
 }

@@ -14,12 +14,12 @@ import (
 	"aergo/repo/state/key"
 )
 
-// A spreadsheet writes a file anew in its own manner when it saves it: 2024-01-13 becomes 13.01.2024, 00150
-// becomes 150, and 9783161484100 becomes 9.78316E+12. What most cells of a column undergo so is no edit. Of
-// dates and codes a column gets a layout, by which what is edited or new there is read as well.
+// A spreadsheet reformats cells when it saves a file: 2024-01-13 becomes 13.01.2024, 00150 becomes 150, and
+// 9783161484100 becomes 9.78316E+12. A reformatting of most cells of a column is not an edit. For dates and
+// codes the column gets a layout, by which its edited and new cells are read as well.
 
-// edited returns the changes from a to b that people have made, and notes on those of a spreadsheet alone.
-// It gives b the layouts that it finds.
+// edited returns the user's changes from a to b, and notes on those that only a spreadsheet has made. It
+// records the layouts that it finds in b.
 func edited(a, b File, all change.List) (change.List, []string) {
 	tally := manner.Tally{}
 	for i := range all {
@@ -61,7 +61,7 @@ func see(tally manner.Tally, c *format.Change) {
 	}
 }
 
-// judge says whether a spreadsheet has written a kind of texts anew between a and b, and in which layout.
+// judge says whether a spreadsheet has reformatted a kind of text between a and b, and in which layout.
 func judge(a, b File, kind manner.Kind, c *manner.Count) (layout string, is bool) {
 	isOfKind := func(text string) bool { return slices.Contains(manner.All(text), kind.Manner) }
 	switch kind.Manner {
@@ -103,8 +103,8 @@ func (f File) plain(column string, enc []byte) []byte {
 	return enc
 }
 
-// AsWritten returns changes of the table with the file's keys and names, and with dates and codes as it
-// writes them.
+// AsWritten translates changes of the table into the file's keys, column names, and formats of dates and
+// codes.
 func (f File) AsWritten(all change.List) change.List {
 	return f.Keyed(all).Named(f.Names.Reversed()).Where(func(_ *format.Change, cell *format.FieldChange) bool {
 		if text, ok := value.AsText(cell.After); ok && f.Reading.Dates[cell.Name] != "" {
@@ -126,8 +126,8 @@ func (f File) styles() (notes []string) {
 	return notes
 }
 
-// notesOnEdits returns what is to be known of how the file was read, but for columns in which nothing is edited: what a spreadsheet alone has
-// written there is not taken over.
+// notesOnEdits returns the notes on how the file was read, except those on columns without edits, from which
+// nothing is taken in.
 func (e *Edits) notesOnEdits() []string {
 	edited := map[string]bool{}
 	for i := range e.Changes {
@@ -145,7 +145,8 @@ func (e *Edits) notesOnEdits() []string {
 	})
 }
 
-// notesOnDates names dates that somebody has written in another way than the rest of their column, as spreadsheets do in new rows.
+// notesOnDates names dates that somebody has written in another way than the rest of their column, as
+// spreadsheets do in new rows.
 func (e *Edits) notesOnDates() (notes []string) {
 	seen := map[string]bool{}
 	for i := range e.Changes {
@@ -165,7 +166,7 @@ func (e *Edits) notesOnDates() (notes []string) {
 				return false
 			})
 			if dates > others {
-				notes = append(notes, fmt.Sprintf("%s: %s stays as it is written, and the column has dates such as %s", f.Name, text, example))
+				notes = append(notes, fmt.Sprintf("%s: %s stays as it is written, although the column has dates such as %s", f.Name, text, example))
 			}
 		}
 	}
@@ -183,8 +184,8 @@ func (r Reading) digits(columns []string) map[string]int {
 	return digits
 }
 
-// resaved returns the file with the zeros that a spreadsheet has taken in front of its keys since it
-// was a. They come back only where all codes of a column had as many digits.
+// resaved restores the leading zeros that a spreadsheet has dropped from the keys since version a. It does so
+// only where all codes of a column had the same length.
 func (f File) resaved(a File) File {
 	lost := spelling.FindLostZeros(2, a.Rows.Keys, a.hasRow, f.hasRow)
 	if lost == nil {

@@ -20,8 +20,7 @@ import (
 	"aergo/repo/query"
 )
 
-// Door is what is needed of a repository for files that have a base. It may be open in another process.
-// Package repo documents the methods.
+// Door is the part of repo.Door that files with a base need. The repository may be open in another process.
 type Door interface {
 	rowReader
 	Status(ctx context.Context) (query.Status, error)
@@ -46,8 +45,8 @@ type Table struct {
 	rev  string
 }
 
-// Open returns a table at a revision, or else with what is pending. It fails with ErrKey if no file can show
-// it.
+// Open returns a table at a revision, or with pending changes if rev is "". It fails with ErrKey if the table
+// has no key, since no file can show it then.
 func Open(ctx context.Context, door Door, name, rev string) (*Table, error) {
 	schema, err := door.Schema(ctx, name, rev)
 	if err != nil {
@@ -64,8 +63,8 @@ func Open(ctx context.Context, door Door, name, rev string) (*Table, error) {
 	return t, err
 }
 
-// Known returns the rows that the table has at some revisions, each as at the first that has it; nil if its
-// files show the key.
+// Known returns the rows of a keyless table at some revisions, each as of the first revision that has it. It
+// returns nil for a table with a key.
 func (t *Table) Known(ctx context.Context, revs ...string) (*keyless.Known, error) {
 	if t.Schema == nil || !keyless.Is(t.Schema.Key) {
 		return nil, nil
@@ -88,7 +87,7 @@ func (t *Table) Known(ctx context.Context, revs ...string) (*keyless.Known, erro
 	return known, nil
 }
 
-// Show returns the table as a new file of a format and a form, and the number of its rows.
+// Show exports the table in a format and a form, and returns the file and its number of rows.
 func (t *Table) Show(ctx context.Context, as string, f form.Form) (data []byte, rows uint64, err error) {
 	written := cmp.Or(as, csvName)
 	if as == linesName {

@@ -7,15 +7,15 @@ import (
 	"aergo/repo/state/key"
 )
 
-// TiesTable has a row for each working file, by its path, with the table that it shows in TieField, and with the
-// fields of its form (see package form).
+// TiesTable has a row for each working file, keyed by path. The row names the file's table in TieField, and
+// holds its form (see package form).
 const (
 	TiesTable = "aergo-files"
 	TieField  = "table"
 )
 
-// FormPut returns the put that gives the row of a working file, nil if there is none yet, the form of the file.
-// It has no fields if the row has that form.
+// FormPut returns the put that stores a file's form in its row of TiesTable. row is nil if there is none yet.
+// The put has no fields if the form is unchanged.
 func FormPut(path string, row []byte, file form.File, schema *table.Schema) (table.Spec, error) {
 	put := tiePut(path)
 	f, err := form.Of(file, schema)

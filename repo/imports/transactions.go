@@ -90,8 +90,8 @@ func (t *Table) specOf(c *format.Change, add change.Counters) (spec table.Spec, 
 	return spec, err
 }
 
-// Transactions returns what gives the table the file's new names, keys and columns, and then changes its
-// rows; and the columns of the key that get another type. Other columns grow with the values that they get.
+// Transactions returns the transactions that rename and add columns as the file has, and then change rows.
+// grown lists the key columns whose type is widened; other columns are widened when they get their values.
 func (e *Edits) Transactions(rows change.List, add change.Counters) (all [][]table.Spec, grown []edit.Grown, err error) {
 	t := e.Table
 	for _, r := range e.Renamed {

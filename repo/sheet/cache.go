@@ -14,8 +14,8 @@ const (
 	cacheEntries = 64
 )
 
-// Cache is what the desks of a process share: the orders of views, the blocks in which nothing is open, and whose turn
-// it is. The zero value is ready. It is safe for concurrent use, with any repositories.
+// Cache is shared by the desks of a process. It holds the orders of views, the blocks without open cells, and
+// locks. The zero value is ready. It is safe for concurrent use, also across repositories.
 type Cache struct {
 	mu      sync.Mutex
 	entries []entry // the last used last

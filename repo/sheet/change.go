@@ -136,8 +136,8 @@ func (d *Desk) changes(ctx context.Context, f *draft.Draft) ([]*Change, error) {
 	return out, d.checkKeys(ctx, out)
 }
 
-// stranded describes a row of a table that the head does not have, so that its author can still read what they have
-// typed.
+// stranded describes a row of a table that the head does not have, so that its author can still read what
+// they have typed.
 func stranded(r *draft.Row) *Change {
 	c := &Change{Table: r.Table, Row: r.ID, Kind: Changed, Problem: NoTable}
 	tuple, _ := hex.DecodeString(r.ID)
@@ -222,7 +222,8 @@ func (d *Desk) checkKeys(ctx context.Context, changes []*Change) error {
 	return nil
 }
 
-// edited describes what happens to a row that its author saw in the table. It leaves Kind empty if that is nothing.
+// edited describes what happens to a row that its author saw in the table. It leaves Kind empty if that is
+// nothing.
 func (g *grid) edited(ctx context.Context, c *Change, r *draft.Row) (err error) {
 	if c.tuple, err = tupleOf(r.ID); err != nil {
 		return err
@@ -294,7 +295,8 @@ func (g *grid) rowName(tuple, row []byte) string { return "row " + format.Short(
 // maxLocalRows bounds what is shown of what is pending on the command line.
 const maxLocalRows = 1000
 
-// localState returns the state with what is pending on the command line; ok is false if that is nothing to the desk.
+// localState returns the state with what is pending on the command line; ok is false if that is nothing to
+// the desk.
 func (d *Desk) localState(ctx context.Context) (_ state.Tree, ok bool, err error) {
 	if !d.Local {
 		return state.Tree{}, false, nil

@@ -63,7 +63,8 @@ func (c *Column) appendText(dst, enc []byte) []byte {
 
 func (c *Column) text(enc []byte) string { return string(c.appendText(nil, enc)) }
 
-// parse returns the value of a text that was typed over another value. A text stays one, whatever it looks like.
+// parse returns the value of a text that was typed over another value. A text stays one, whatever it looks
+// like.
 func (c *Column) parse(text string, before []byte) ([]byte, error) {
 	if len(text) > MaxCellBytes {
 		return nil, refused("aergo put takes longer ones", "a cell of a sheet has at most %d bytes", MaxCellBytes)
@@ -113,7 +114,7 @@ func (c *Column) parseNumber(text string) ([]byte, error) {
 	n, ok := notation.ReadNumeral([]byte(typed), mark)
 	switch {
 	case !ok || n.Cut:
-		return nil, refused(c.example(), "%.60q is no number as %s has them", text, c.Name)
+		return nil, refused(c.example(), "%.60q is not a number in the format of %s", text, c.Name)
 	case w.Group != other && strings.Count(text, other) == 1 && strings.IndexByte(text, mark) < 0 && n.Group == rune(other[0]):
 		return nil, refused(c.example(), "%.60q can be read in two ways in %s", text, c.Name)
 	case n.Unit != "" && w.Before+w.After != "" && !strings.Contains(w.Before+w.After, n.Unit):
@@ -133,7 +134,8 @@ func (c *Column) parseNumber(text string) ([]byte, error) {
 	return enc, nil
 }
 
-// isoDate returns a date in ISO 8601, and the text itself if neither it nor the column says where the day stands.
+// isoDate returns a date in ISO 8601, and the text itself if neither it nor the column says where the day
+// stands.
 func (c *Column) isoDate(text []byte) []byte {
 	var seen notation.Dates
 	if _, _, isISO := value.ParseDate(text); isISO {

@@ -24,22 +24,24 @@ import (
 type Committed struct {
 	Block object.Hash `json:"block"`
 	Rows  int         `json:"rows"`
-	// Excluded counts the transactions that lost against a change which came in the same moment, by another way than a
-	// sheet. They wait among what is excluded.
+	// Excluded counts the transactions that lost against a change which came in the same moment, by another
+	// way than a sheet. They wait among what is excluded.
 	Excluded int `json:"excluded,omitempty"`
-	// Columns are those that somebody has removed since cells were typed into them, as TABLE.COLUMN. Those cells are left out.
+	// Columns are those that somebody has removed since cells were typed into them, as TABLE.COLUMN. Those
+	// cells are left out.
 	Columns []string `json:"removed_columns,omitempty"`
 	// Proposal is the number of the one that was opened, whose branch has the block. See Desk.Proposes.
 	Proposal uint64 `json:"proposal,omitempty"`
 }
 
-// Commit signs the draft of who sits at the desk, hands it to a branch, and waits for its block. The repository's own
-// identity signs, under the name of the desk's. The error wraps edit.ErrConflict while a row is blocked.
+// Commit signs the user's draft, submits it to a branch, and waits for its block. The repository's own
+// identity signs, with the user as the author. The error wraps edit.ErrConflict while a row is blocked.
 func (d *Desk) Commit(ctx context.Context, to Door, message string) (Committed, error) {
 	if len(message) > object.MaxMessageBytes {
 		return Committed{}, fmt.Errorf("message of %d bytes: %w: at most %d", len(message), plumbing.ErrTooLarge, object.MaxMessageBytes)
 	}
-	// One after the other, each sees what the last has done. A clash then stays in the draft, out of the history.
+	// One after the other, each sees what the last has done. A clash then stays in the draft, out of the
+	// history.
 	done, err := d.cache.turn(ctx, d.id)
 	if err != nil {
 		return Committed{}, err
@@ -74,7 +76,8 @@ func (d *Desk) Commit(ctx context.Context, to Door, message string) (Committed, 
 	return out, err
 }
 
-// removedColumns returns the columns that a draft has cells of, and their tables no longer have. Those have been read before.
+// removedColumns returns the columns that a draft has cells of, and their tables no longer have. Those have
+// been read before.
 func (d *Desk) removedColumns(f *draft.Draft) []string {
 	removed := map[string]bool{}
 	for _, r := range f.Rows {
@@ -137,7 +140,8 @@ func (d *Desk) sign(ctx context.Context, f *draft.Draft, message string) (_ memp
 	return s, len(changes), err
 }
 
-// ready returns the changes of a draft in the order of their transactions, unless one is blocked. It marks the rows that stay.
+// ready returns the changes of a draft in the order of their transactions, unless one is blocked. It marks
+// the rows that stay.
 func (d *Desk) ready(ctx context.Context, f *draft.Draft) ([]*Change, error) {
 	changes, err := d.changes(ctx, f)
 	if err != nil {

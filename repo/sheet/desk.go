@@ -26,7 +26,8 @@ const (
 // Seat says who looks at which branch.
 type Seat struct {
 	Branch ref.Name
-	// Who has a draft, and sees those of others. The zero identity sees what is committed, and nothing else.
+	// Who is the user, who has a draft and sees those of others. The zero identity sees only what is
+	// committed.
 	Who object.Identity
 	// Local shows what is pending on the command line as one more draft.
 	Local bool
@@ -77,7 +78,7 @@ func IsReserved(table string) bool {
 	return false
 }
 
-// refusal is an error in words for whoever has typed. It is also one that net/problem knows.
+// refusal is an error worded for the user of a sheet. It wraps one that net/problem knows.
 type refusal struct {
 	kind          error
 	message, hint string

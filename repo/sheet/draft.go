@@ -15,10 +15,10 @@ import (
 	"aergo/repo/ref"
 )
 
-// mine names the draft of who sits at the desk.
+// mine names the user's draft.
 func (d *Desk) mine() draft.Name { return draft.NameOf(d.id, d.Who) }
 
-// visible names the drafts that who sits at the desk may see.
+// visible names the drafts that the user may see.
 func (d *Desk) visible() ([]draft.Name, error) {
 	if d.Who == (object.Identity{}) {
 		return nil, nil
@@ -26,7 +26,8 @@ func (d *Desk) visible() ([]draft.Name, error) {
 	return d.folder.Names(d.id)
 }
 
-// load returns a draft without what the branch has accepted of it. A commit that stopped half way would else count twice.
+// load returns a draft without what the branch has accepted of it. A commit that stopped half way would else
+// count twice.
 func (d *Desk) load(ctx context.Context, name draft.Name) (*draft.Draft, error) {
 	f, err := d.folder.Read(name)
 	if err != nil || f.Sent.IsZero() {
@@ -41,7 +42,7 @@ func (d *Desk) load(ctx context.Context, name draft.Name) (*draft.Draft, error) 
 	return f, plumbing.Ignore(plumbing.Ignore(err, ref.ErrNotFound), mempool.ErrNoSubmission)
 }
 
-// change has fn change the draft of who sits at the desk, and makes that durable. If fn fails nothing changes.
+// change lets fn change the user's draft, and makes the result durable. If fn fails, nothing changes.
 func (d *Desk) change(ctx context.Context, fn func(f *draft.Draft) error) error {
 	name := d.mine()
 	done, err := d.cache.turn(ctx, object.Sum([]byte(name)))
@@ -66,7 +67,7 @@ func (d *Desk) change(ctx context.Context, fn func(f *draft.Draft) error) error 
 	return d.folder.Write(name, f)
 }
 
-// Drop forgets the draft of who sits at the desk.
+// Drop discards the user's draft.
 func (d *Desk) Drop(ctx context.Context) error {
 	return d.change(ctx, func(f *draft.Draft) error {
 		f.Rows = nil

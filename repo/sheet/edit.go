@@ -37,8 +37,8 @@ type Edit struct {
 // maxIDBytes bounds what a new row is called.
 const maxIDBytes = 64
 
-// Edit changes the draft of who sits at the desk: by all edits, or by none. They are durable when it returns. undo are
-// the edits that take them back.
+// Edit applies edits to the user's draft, all or none, and makes them durable. It returns the edits that undo
+// them.
 func (d *Desk) Edit(ctx context.Context, tableName string, edits []Edit) (undo []Edit, err error) {
 	if IsReserved(tableName) {
 		return nil, refused("aergo help lists the commands that change it", "table %s is kept by the program itself", tableName)
@@ -186,7 +186,7 @@ func (e *editor) setCell(r *draft.Row, c *Column, cell *draft.Cell) {
 	}
 }
 
-// typeInto reads what is typed into a cell. Whoever types what they saw there has nothing pending.
+// typeInto parses what is typed into a cell. Typing the value that was seen there leaves nothing pending.
 func (e *editor) typeInto(ctx context.Context, r *draft.Row, c *Column, edit Edit) error {
 	seen, name, err := e.seen(ctx, r, c, edit.At)
 	if err != nil {

@@ -104,7 +104,8 @@ func (d *Desk) layoutOf(ctx context.Context, name string) (form.Layout, error) {
 	return form.Layout{}, c.Err()
 }
 
-// arrange makes the columns, in the order and the notation that they have in the file. Without one the key comes first.
+// arrange makes the columns, in the order and the notation that they have in the file. Without one the key
+// comes first.
 func (g *grid) arrange(found []format.Column, layout form.Layout) {
 	comma := layout.Decimal == ","
 	notations, places := map[string]written{}, map[string]int{} // by field

@@ -76,7 +76,8 @@ func (g *grid) markOpen(ctx context.Context, row *Row, cells []*explain.Open) er
 	return nil
 }
 
-// options returns the values of an open cell, the shown one first. Without a column it is open whether the row is there.
+// options returns the values of an open cell, the shown one first. Without a column it is open whether the
+// row is there.
 func options(cell exchange.OpenCell, c *Column) []Option {
 	var out []Option
 	for i, claim := range append([]exchange.Claim{{Version: cell.Ours}}, cell.Others...) {
@@ -126,7 +127,7 @@ type Decision struct {
 	Text   string `json:"text,omitempty"` // typed, if there is no Of
 }
 
-// Request returns a decision as the door takes it, which decides on the branch that is checked out.
+// Request translates a decision for the door, which applies it to the branch that is checked out.
 func (d *Desk) Request(ctx context.Context, tableName string, x Decision) (resolve.Request, error) {
 	req := resolve.Request{Table: tableName, Field: x.Column, Of: x.Of}
 	if IsReserved(tableName) {

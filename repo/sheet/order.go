@@ -33,7 +33,8 @@ type span struct{ rank, key, end uint32 }
 func (o *order) tuple(s span) []byte { return o.data[s.key:s.end] }
 func (o *order) rank(s span) []byte  { return o.data[s.rank:s.key] }
 
-// order returns the rows of a view at the head. The first time it reads the whole table, and from then on what has changed.
+// order returns the rows of a view at the head. The first time it reads the whole table, and from then on
+// what has changed.
 func (g *grid) order(ctx context.Context, v View) (*order, error) {
 	cache, root := g.desk.cache, g.desk.head.Header.State
 	about := fmt.Appendf(nil, "%s %q %#v", g.desk.id, g.Name, v)
@@ -116,7 +117,8 @@ func (s *sorter) add(list []span, tuple, row []byte) (_ []span, err error) {
 	return append(list, span{uint32(from), uint32(key), uint32(len(s.data))}), nil
 }
 
-// compare leaves rows with the same value in the order of their keys, and empty cells last in both directions.
+// compare leaves rows with the same value in the order of their keys, and empty cells last in both
+// directions.
 func (s *sorter) compare(a, b span) int {
 	x, y := s.rank(a), s.rank(b)
 	switch by := bytes.Compare(x, y); {
@@ -142,7 +144,8 @@ func (s *sorter) scan(ctx context.Context) (err error) {
 	return err
 }
 
-// sort is compare for many rows. Each takes the start of its rank along, since a look into data misses the processor's caches.
+// sort is compare for many rows. Each takes the start of its rank along, since a look into data misses the
+// processor's caches.
 func (s *sorter) sort() {
 	type item struct {
 		high, low uint64

@@ -19,8 +19,7 @@ type Door interface {
 	Review(ctx context.Context, req proposal.Request) (proposal.Proposal, error)
 }
 
-// Proposes says whether a commit becomes a proposal: the branch is protected, or the Directory lets who sits at the desk
-// propose and no more.
+// Proposes says whether a commit becomes a proposal: the branch is protected, or the user may only propose.
 func (d *Desk) Proposes() bool {
 	dir := d.ledger.Directory
 	return dir.ProtectionOf(d.id) != nil || dir.Permission(d.Who.Key, string(d.Branch), d.r.Now()) == directory.Propose

@@ -196,7 +196,7 @@ func TestUndoLeadsBackThroughEveryStep(t *testing.T) {
 	}
 }
 
-func TestNobodyOverwritesWhatHeHasNotSeen(t *testing.T) {
+func TestNobodyOverwritesWhatTheyHaveNotSeen(t *testing.T) {
 	s := newShop(t)
 	seen := repotest.Head(t, s.r)
 	s.edit("Cy", s.set("b2", "name", "Cake"), Edit{Do: Delete, Row: s.row("Cy", "c3").ID}, s.set("new-1", "sku", "d4"))

@@ -65,7 +65,8 @@ func (g *grid) chooser(v View) (*chooser, error) {
 	return ch, nil
 }
 
-// search returns the test for a word in any cell. It formats no number or date whose notation cannot spell the word.
+// search returns the test for a word in any cell. It formats no number or date whose notation cannot spell
+// the word.
 func (ch *chooser) search(word []byte) func(values [][]byte) bool {
 	spells := make([]bool, len(ch.columns))
 	for i, c := range ch.columns {
@@ -153,7 +154,8 @@ const (
 	rankEmpty
 )
 
-// appendRank appends bytes that sort as people expect of a value: numbers by amount, dates by time, texts in either case.
+// appendRank appends bytes that sort as people expect of a value: numbers by amount, dates by time, texts in
+// either case.
 func (ch *chooser) appendRank(dst []byte, c *Column, enc []byte) []byte {
 	t := c.stated.Type
 	switch {

@@ -18,12 +18,13 @@ import (
 type Request struct {
 	Table string
 	View
-	// Only, in place of the view, is "pending" for the rows of drafts, or "conflicts" for those with something to decide.
+	// Only, in place of the view, is "pending" for the rows of drafts, or "conflicts" for those with
+	// something to decide.
 	Only        string
 	From, Count int
 }
 
-// Window is some rows of a sheet: the table at the head, with the draft of who looks.
+// Window is a range of a sheet's rows: the table at the head, with the user's draft on top.
 type Window struct {
 	Block     object.Hash `json:"block"`
 	Columns   []*Column   `json:"columns"`
@@ -96,8 +97,8 @@ type authored struct {
 	*Change
 }
 
-// Window returns rows of a sheet by their places. Without a view that costs as much as there are rows in the window and
-// in drafts.
+// Window returns rows of a sheet by position. Without a view, its cost is proportional to the rows in the
+// window and in drafts.
 func (d *Desk) Window(ctx context.Context, req Request) (Window, error) {
 	if req.From < 0 || req.Count < 0 || req.Count > MaxRows {
 		return Window{}, refusal{plumbing.ErrTooLarge, fmt.Sprintf("a window has at most %d rows", MaxRows), "ask for fewer"}
@@ -182,7 +183,8 @@ func (p *painter) conflicts() []string {
 	return ids
 }
 
-// choose returns the IDs of those rows of a window that the head has, and how many the view has there. It settles the tail.
+// choose returns the IDs of those rows of a window that the head has, and how many the view has there. It
+// settles the tail.
 func (p *painter) choose(ctx context.Context, req Request) (ids []string, inHead int, err error) {
 	switch req.Only {
 	case "":

@@ -15,8 +15,7 @@ import (
 	"aergo/repo/imports/change"
 )
 
-// begun returns the table of a file, and a record that has no copy yet and is to show that table as it is
-// now.
+// begun returns a file's table, and a new record without a copy for the table's present state.
 func (t *Tree) begun(ctx context.Context, name, tableName string) (*imports.Table, *written, error) {
 	at, err := t.place(ctx)
 	if err != nil {
@@ -30,8 +29,8 @@ func (t *Tree) begun(ctx context.Context, name, tableName string) (*imports.Tabl
 	return shown, &written{Table: tableName, Shows: at, View: view}, nil
 }
 
-// create writes a file that is not there yet. One that is there becomes the working file if it has what its
-// table has; what another one of the name holds nobody knows, so it is left alone.
+// create writes a working file for the first time. An existing file is adopted if it matches the table, and
+// is otherwise left alone.
 func (t *Tree) create(ctx context.Context, out Written) (Written, error) {
 	shown, w, err := t.begun(ctx, out.Path, out.Table)
 	if err != nil {
@@ -39,7 +38,7 @@ func (t *Tree) create(ctx context.Context, out Written) (Written, error) {
 	}
 	data, err := t.read(out.Path)
 	if err == nil && !t.isTable(ctx, w, shown, data) {
-		return out, fmt.Errorf("%w: another file of that name was there before", ErrUntied)
+		return out, fmt.Errorf("%w: another file of that name already exists", ErrUntied)
 	}
 	if err != nil {
 		if data, err = t.firstFile(ctx, &out, w, shown); err != nil {
@@ -73,13 +72,13 @@ func (t *Tree) isTable(ctx context.Context, w *written, shown *imports.Table, da
 	return err == nil && len(differ) == 0
 }
 
-// formOf returns the form that a file has for all.
+// formOf returns a file's shared form.
 func (t *Tree) formOf(ctx context.Context, name string) (form.Form, error) {
 	return form.In(t.tieRows[name], func(enc []byte) ([]byte, error) { return t.door.ReadValue(ctx, enc) })
 }
 
-// firstFile returns a table as its file in a new clone, and has w say how that is read. Where the shared form does not
-// hold the table it is a plain file, and out has a note.
+// firstFile returns the table's file for a new clone, and records in w how to read it. If the table does not
+// fit the shared form, the file is a plain one and out gets a note.
 func (t *Tree) firstFile(ctx context.Context, out *Written, w *written, shown *imports.Table) (data []byte, err error) {
 	w.Form.Shared = t.sharedForm(out.Path)
 	if w.Form.Shared != t.sharedForm("") && form.Has(w.Reading.Format) {
@@ -93,13 +92,13 @@ func (t *Tree) firstFile(ctx context.Context, out *Written, w *written, shown *i
 			return c.Data, nil
 		}
 		w.Reading = Reading{Format: w.Reading.Format}
-		out.Notes = append(out.Notes, fmt.Sprintf("it is written without the form that others have: %v", err))
+		out.Notes = append(out.Notes, fmt.Sprintf("it is written without the shared form: %v", err))
 	}
 	data, out.Rows, err = t.plainFile(ctx, w, shown)
 	return data, err
 }
 
-// plainFile returns a table as aergo writes new files, and has w know its rows.
+// plainFile returns a table as a file without a form, and records the keys of its rows in w.
 func (t *Tree) plainFile(ctx context.Context, w *written, shown *imports.Table) (data []byte, rows uint64, err error) {
 	if data, rows, err = shown.Show(ctx, w.Reading.Format, form.Form{}); err != nil {
 		return nil, 0, err
@@ -107,8 +106,9 @@ func (t *Tree) plainFile(ctx context.Context, w *written, shown *imports.Table) 
 	return data, rows, t.identify(ctx, w, shown, data)
 }
 
-// fill writes a table in a form, has w say how that is read, and makes sure that it is read as the table. The rows are
-// those of from in its order, or else the table's. If the encoding lacks a character the file is in UTF-8.
+// fill writes a table in a form, records in w how to read it, and checks that it reads back as the table. The
+// rows come from the file from, in its order, or from the table if that is nil. It falls back to UTF-8 if the
+// encoding lacks a character.
 func (t *Tree) fill(ctx context.Context, w *written, shown *imports.Table, f form.Form, from *imports.File) (c imports.File, err error) {
 	var data []byte
 	for range 2 {
@@ -170,8 +170,8 @@ func rewrite(shown *imports.Table, f form.Form, c imports.File) ([]byte, error) 
 	return out.Bytes(), err
 }
 
-// reform gives a file that has its table's rows the form that others have given it. It waits for edits to be taken in,
-// and for a decision where the file has a form of its own.
+// reform gives a file that has its table's rows the form that others have given it. It waits for edits to be
+// taken in, and for a decision where the file has a form of its own.
 func (t *Tree) reform(ctx context.Context, out *Written) error {
 	w := t.record.Files[out.Path]
 	if w == nil || !t.hasNewerForm(out.Path, w) {
@@ -213,11 +213,11 @@ func (t *Tree) reform(ctx context.Context, out *Written) error {
 	if err := t.store(out.Path, &now, c.Data, c.Data); err != nil {
 		return err
 	}
-	*w, out.Notes = now, append(out.Notes, "it has the shared form now, which has changed")
+	*w, out.Notes = now, append(out.Notes, "it now has the new shared form")
 	return nil
 }
 
-// inNewForm returns the copy of a file in the shared form, and has w say how that is read.
+// inNewForm returns a file's copy in the shared form, and records in w how to read it.
 func (t *Tree) inNewForm(ctx context.Context, name string, w *written, e *edits) (imports.File, error) {
 	f, err := t.formOf(ctx, name)
 	if err != nil {

@@ -1,15 +1,15 @@
-// Package worktree keeps files beside a repository that show its tables, so that people edit
-// tables with what they have.
+// Package worktree keeps a repository's tables as files beside it, so that people can edit them with their
+// own tools.
 //
-// Which file shows which table is versioned: the table TiesTable has a row for each file, by its path
-// below the folder that holds the repository. The rows that a file had from its table last are kept in the
-// repository's own folder, as a copy of the file (record.go).
+// The mapping of files to tables is versioned: TiesTable has a row for each file, keyed by its path below the
+// repository's parent folder. A copy of each file as it last matched its table is kept inside the repository
+// (record.go).
 //
-// That copy is the base with which package imports finds the edits in a file, and what its table has changed.
-// One merge of the two says what each side lacks: Take gives the table its part, and Write the file. Where a
-// cell has changed on both sides, the file keeps what it has. A file that was saved over newer rows descends
-// from an earlier version than the copy (versions.go).
+// That copy is the base against which package imports finds the file's edits and the table's changes. Merging
+// the two tells what each side lacks: Take updates the table, and Write the file. Where both have changed a
+// cell, the file keeps its value. A file that was saved over newer rows descends from a version older than
+// the copy (versions.go).
 //
-// The package changes tables only through the door of package repo. It refuses to follow links, to leave the
-// folder, to write a file that it does not know, and to guess which of two values was meant.
+// The package changes tables only through repo.Door. It refuses to follow links, to leave the folder, to
+// overwrite a file that it does not know, and to guess which of two values was meant.
 package worktree

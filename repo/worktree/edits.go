@@ -8,8 +8,8 @@ import (
 	"aergo/repo/imports/change"
 )
 
-// edits is what somebody has changed in a file since it was written or taken in. Copy and File are not read
-// unless there is need. Changes are as if the file had been saved with what is unseen.
+// edits are the user's changes to a file since it was written or taken in. Copy and File are read only when
+// needed. Changes is computed as if the file included unseen.
 type edits struct {
 	imports.Edits
 	missing bool  // the file is not there
@@ -25,7 +25,7 @@ type edits struct {
 	returned change.Cell  // the one cell that was edited, if it goes back to what it was before aergo wrote it
 }
 
-// edits is compare for a file that has not been compared yet.
+// edits returns the cached result of compare.
 func (t *Tree) edits(ctx context.Context, name string) (e *edits, err error) {
 	if e = t.found[name]; e == nil {
 		if e, err = t.compare(ctx, name, false, true); err == nil {
@@ -87,10 +87,10 @@ func (t *Tree) readCopy(ctx context.Context, w *written, e *edits) (err error) {
 	return err
 }
 
-// Of a file that shows no key, the keys of its copy's rows are kept beside the copy. Each reading of the file gives its
-// rows the keys of those that they were.
+// For a keyless file, the keys of the copy's rows are stored beside the copy. Each time the file is read, its
+// rows are matched with those and get their keys.
 
-// recall has the reading of a file know the rows of its copy.
+// recall loads the keys of a copy's rows into the file's reading.
 func (t *Tree) recall(w *written) error {
 	if w.Rows == "" {
 		return nil
@@ -102,7 +102,7 @@ func (t *Tree) recall(w *written) error {
 	return err
 }
 
-// remember keeps the keys of what is to be the copy of a file, if that does not show them.
+// remember stores the keys of a keyless file's next copy.
 func (t *Tree) remember(w *written, copied imports.File) (err error) {
 	if w.Rows = ""; !copied.HidesKey() {
 		return nil
@@ -113,8 +113,8 @@ func (t *Tree) remember(w *written, copied imports.File) (err error) {
 	return err
 }
 
-// identify is remember for a copy whose rows the table has now. It also remembers how the copy writes dates
-// if their order has been said, which is not said again.
+// identify is like remember for a copy that has the table's present rows. If the user has given the order of
+// day and month, it also records the copy's date formats, so that the order is not needed again.
 func (t *Tree) identify(ctx context.Context, w *written, shown *imports.Table, data []byte) (err error) {
 	if w.Reading.Known, err = shown.Known(ctx, ""); err != nil {
 		return err

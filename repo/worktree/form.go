@@ -12,16 +12,16 @@ import (
 	"aergo/repo/imports"
 )
 
-// The form of a file is shared in its row of the table of ties. It is stored when the file is added and when a person
-// changes it, so people who edit cells never meet there. This file takes forms in; anew.go writes them.
+// A file's form is shared through its row in TiesTable. It is stored only when the file is added or its form
+// is changed, so edits of cells never conflict there. This file takes forms in; anew.go writes them.
 
-// ErrForm says that a file has another form than the one that others have given it meanwhile.
-var ErrForm = errors.New("its form has changed here and for others")
+// ErrForm says that a file's form has changed both locally and in the shared version.
+var ErrForm = errors.New("its form has changed both here and in the shared version")
 
 // Side says whose form a file is to have.
 type Side string
 
-// The sides. Without one it is that of whoever has changed it.
+// The sides. By default the side that has changed the form wins.
 const (
 	Mine   Side = "mine"   // others get the file's
 	Theirs Side = "theirs" // the file gets the shared one
@@ -29,17 +29,18 @@ const (
 
 // formState is what is remembered of a file's form.
 type formState struct {
-	// Shared names the shared form that the copy descends from. It is empty if that never had one: the file was there
-	// before its tie came, or before forms were shared.
+	// Shared names the shared form that the copy descends from. It is empty if that never had one: the file
+	// was there before its tie came, or before forms were shared.
 	Shared string `json:"shared,omitempty"`
-	// Replaced is the gist of the form that aergo has written another one over, until the file is saved with that.
+	// Replaced is the gist of the form that aergo has written another one over, until the file is saved with
+	// that.
 	Replaced string `json:"replaced,omitempty"`
 }
 
 // outdated is the name of no shared form, so that the next write brings the one there is.
 const outdated = "outdated"
 
-// sharedForm returns a name for the form that a file has for all, as of the last reading of the ties.
+// sharedForm returns a hash of a file's shared form, as of the last call of ties.
 func (t *Tree) sharedForm(name string) string {
 	layout, _ := table.Lookup(t.tieRows[name], form.LayoutField)
 	workbook, _ := table.Lookup(t.tieRows[name], form.WorkbookField)

@@ -75,7 +75,8 @@ func (c *clone) pullBook(from *clone) {
 	c.writeBook()
 }
 
-// twoWithBook returns two clones with a workbook of these rows, below a title and beside a sheet that sums them up.
+// twoWithBook returns two clones with a workbook of these rows, below a title and beside a sheet that sums
+// them up.
 func twoWithBook(t *testing.T, rows ...[]any) (ada, ben *clone) {
 	t.Helper()
 	user := func(name string) local.User { return local.User{Home: t.TempDir(), Identity: name} }

@@ -6,9 +6,9 @@ import (
 	"aergo/repo/imports/change"
 )
 
-// A table or a file changes first, and the record afterwards. A process that ends in between leaves both
-// sides with the same change, which is harmless but in a counter: there it would count twice. So for tables
-// with counters the record says beforehand what it is to become, and by what that is known to have happened.
+// A table or a file is changed first, and the record afterwards. A crash in between leaves the same change on
+// both sides. That is harmless except in a counter, where it would count twice. So for tables with counters
+// the record first logs its next state, and how to tell whether the change has happened.
 
 // intent is what is to be remembered of a file once something has happened.
 type intent struct {
@@ -30,7 +30,7 @@ func (t *Tree) intend(w *written, e *edits, then written, copied []byte, when in
 	return t.save()
 }
 
-// settle ends what another process has intended: as done or as not begun.
+// settle completes or discards the intents that another process has left.
 func (t *Tree) settle(ctx context.Context) error {
 	for name, w := range t.record.Files {
 		when := w.Intent

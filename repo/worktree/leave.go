@@ -12,8 +12,8 @@ import (
 	"aergo/repo/state/key"
 )
 
-// LeaveOut calls drop, which drops what is pending on one row of a table. What was taken in of the row from a
-// file stays in that file, as an edit that is not taken in yet. It changes no file.
+// LeaveOut calls drop, which discards the pending changes of one row. Changes that came from a file stay in
+// it, as edits that are not taken in yet. No file is written.
 func (t *Tree) LeaveOut(ctx context.Context, tableName string, row []key.Component, drop func() error) error {
 	return t.update(ctx, func() error {
 		since, _ := imports.ChangedSince(ctx, t.door, tableName, "HEAD") // else drop fails

@@ -15,8 +15,8 @@ import (
 	"aergo/repo"
 )
 
-// A file that does not lie below the folder of the repository is a working file in this clone alone. It is known by its
-// absolute path, and no longer once it has gone from its folder. Its tie stands in the record: others never hear of it.
+// A file outside the repository's parent folder is a working file in this clone only. It is identified by its
+// absolute path, and forgotten once it is deleted. Its tie is kept in the record and never shared.
 
 func isElsewhere(name string) bool { return filepath.IsAbs(name) }
 
@@ -50,7 +50,7 @@ func (t *Tree) check(name string) error {
 			return refuse(part + " is a link")
 		}
 		if err == nil && part == name && !info.Mode().IsRegular() {
-			return refuse("it is no ordinary file")
+			return refuse("it is not a regular file")
 		}
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
@@ -70,7 +70,8 @@ func formatOf(name string) string {
 	return ""
 }
 
-// Path returns the path by which a repository knows a file, given an absolute one. That of a file elsewhere stays as it is.
+// Path turns an absolute path into a working file's name. The path of a file outside the folder stays
+// absolute.
 func (t *Tree) Path(absolute string) (string, error) {
 	folder, err := filepath.EvalSymlinks(t.root.Name())
 	if err != nil {
@@ -97,13 +98,13 @@ func checkElsewhere(name string) error {
 		return fmt.Errorf("%s: %w", name, fs.ErrNotExist)
 	}
 	if err == nil && !info.Mode().IsRegular() {
-		return fmt.Errorf("%s: %w: it is no ordinary file", name, ErrPath)
+		return fmt.Errorf("%s: %w: it is not a regular file", name, ErrPath)
 	}
 	return err
 }
 
-// forgetGone ends the ties of files elsewhere that somebody has removed. Where the whole folder is missing, as that of a
-// disk that is not connected, they stay.
+// forgetGone ends the ties of files elsewhere that somebody has removed. Where the whole folder is missing,
+// as that of a disk that is not connected, they stay.
 func (t *Tree) forgetGone() {
 	maps.DeleteFunc(t.record.Files, func(name string, _ *written) bool {
 		if !isElsewhere(name) {
@@ -115,9 +116,9 @@ func (t *Tree) forgetGone() {
 	})
 }
 
-// FilesIn returns the files of a folder, an absolute path, that there is something to take in of: those that somebody has
-// edited, at any depth, and those that could become working files, in the folder itself. The error wraps repo.ErrNothing if
-// there are none.
+// FilesIn returns the files in a folder that have something to take in: edited working files at any depth,
+// and new table files in the folder itself. folder is absolute. The error wraps repo.ErrNothing if there are
+// none.
 func (t *Tree) FilesIn(ctx context.Context, folder string) ([]string, error) {
 	if !isWithin(folder, t.root.Name()) { // files elsewhere are named one by one
 		name, err := t.Path(folder)
@@ -183,8 +184,8 @@ func isWithin(folder, other string) bool {
 	return err == nil && filepath.IsLocal(rel)
 }
 
-// isTable says whether a file is surely a table: JSON and text may be anything. A spreadsheet that is open keeps a file
-// beside its own whose name begins with ~$.
+// isTable says whether a file is surely a table: JSON and text may be anything. A spreadsheet that is open
+// keeps a file beside its own whose name begins with ~$.
 func isTable(e fs.DirEntry) bool {
 	switch strings.ToLower(path.Ext(e.Name())) {
 	case ".csv", ".tsv", ".xlsx":

@@ -55,7 +55,8 @@ type written struct {
 	Ahead string `json:"ahead,omitempty"`
 	// Open says that the oldest step in Since went into a file that somebody had just saved.
 	Open bool `json:"open,omitempty"`
-	// Wider are the copies from which aergo has taken columns since somebody saved the file, the newest first.
+	// Wider are the copies from which aergo has taken columns since somebody saved the file, the newest
+	// first.
 	Wider []wider `json:"wider,omitempty"`
 	// Intent is nil unless a table or a file is being changed.
 	Intent *intent `json:"intent,omitempty"`
@@ -207,7 +208,7 @@ func nameOf(data []byte) string {
 	return hex.EncodeToString(sum[:])
 }
 
-// Forget has this clone show no tables as files from now on. Those that are there stay.
+// Forget turns working files off for this clone. Existing files stay on disk.
 func (t *Tree) Forget() error {
 	return t.update(context.Background(), func() error {
 		t.record.None, t.record.Files = true, map[string]*written{}
@@ -215,8 +216,8 @@ func (t *Tree) Forget() error {
 	})
 }
 
-// Erased forgets what others have changed in the files, in which erased values could be, if there are tags of erasures
-// that it does not know. The files have been written since.
+// Erased discards the stored history of the files, which may hold erased values, if the tags of erasures have
+// changed. Call it after Write.
 func (t *Tree) Erased(tags []string) error {
 	if !t.Known() || slices.Equal(t.record.Erased, tags) {
 		return nil
@@ -230,7 +231,7 @@ func (t *Tree) Erased(tags []string) error {
 	})
 }
 
-// Exported remembers of which block a file has a table's rows, at an absolute path.
+// Exported records the table and the block from which the file at an absolute path was exported.
 func (t *Tree) Exported(absolute, tableName, block string) error {
 	return t.update(context.Background(), func() error {
 		if t.record.Exports == nil {
@@ -246,7 +247,7 @@ func (t *Tree) Exported(absolute, tableName, block string) error {
 	})
 }
 
-// BaseOf returns the block of which a file had a table's rows when it was written; empty if that is not known.
+// BaseOf returns the block from which a file was exported, or "" if that is unknown.
 func (t *Tree) BaseOf(absolute, tableName string) string {
 	if x := t.record.Exports[absolute]; x.Table == tableName {
 		return x.Block

@@ -26,7 +26,7 @@ type Edited struct {
 	Unread   string            `json:"unread,omitempty"`   // why the file cannot be read
 	Disputed change.Cells      `json:"disputed,omitempty"` // that have changed in the table as well
 	// Back counts the newer cells and rows that the file was saved over, and Example is one of them. They are
-	// no edits.
+	// not edits.
 	Back    uint64      `json:"back,omitempty"`
 	Example change.Cell `json:"-"`
 }
@@ -88,7 +88,7 @@ func (e *edits) summary(name string, w *written) Edited {
 	return out
 }
 
-// count is changes.count without what stands in new columns, which are named instead.
+// count is like List.Count, but ignores new columns, which are reported by name.
 func (e *edits) count(all change.List) (added, changed, removed uint64) {
 	return all.Where(func(_ *format.Change, f *format.FieldChange) bool { return !slices.Contains(e.Fresh, f.Name) }).Count()
 }
@@ -121,8 +121,8 @@ type Behind struct {
 	Rows  uint64 `json:"rows"` // that have changed; 0 if only the columns have
 }
 
-// Behind returns the files that have not been written since others have moved the branch, as by a push, by path. What is pending is the
-// user's own and comes with the next commit, so then there are none.
+// Behind returns the files, sorted by path, that have not been written since others moved the branch, for
+// example by a push. It returns none while changes are pending, since the next commit updates the files.
 func (t *Tree) Behind(ctx context.Context) (out []Behind, err error) {
 	if len(t.record.Files) == 0 {
 		return nil, nil

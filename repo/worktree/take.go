@@ -19,15 +19,17 @@ import (
 type Request struct {
 	Table string   // for a file that is not tied yet; empty for one of the file's name
 	Key   []string // columns of the key of a table that is not there yet; none to find it
-	// Reading is what the file does not show; nil for what was said last.
+	// Reading overrides how the file is read; nil keeps the last settings.
 	Reading *Reading
 	// AsIs lets the file win: old values overwrite newer ones, and missing rows are deleted.
 	AsIs bool
-	// Form says whose form a working file is to have; empty for that of whoever has changed it.
+	// Form says whose form a working file gets; "" for the side that has changed it.
 	Form Side
-	// Unasked says that nobody has named the file: then disputed cells are refused, and not decided by it.
+	// Unasked says that the user has not named the file. Disputed cells are then refused instead of being
+	// decided in its favour.
 	Unasked bool
-	// Drops says that what becomes pending is to be dropped. What is in dispute does not: an undo would decide it.
+	// Drops says that the new transactions are about to be discarded. Disputed cells are left out of them,
+	// since an undo would otherwise decide the dispute.
 	Drops bool
 }
 
@@ -40,7 +42,7 @@ func (req *Request) readingOf(name string) (r Reading) {
 	return r
 }
 
-// keepBelow has a reading know where the table ends when rows come and go.
+// keepBelow turns a reading's LastRow into Below, which stays right when rows come and go.
 func keepBelow(r *Reading, data []byte) error {
 	if r.LastRow == 0 {
 		return nil
@@ -72,7 +74,7 @@ type Taken struct {
 	Dropped      int               `json:"-"`              // edits in dispute that the file loses
 }
 
-// Grown is a column that has got another type, since a value of the file did not fit.
+// Grown is a column whose type was widened to fit a value of the file.
 type Grown struct {
 	Table  string `json:"table"`
 	Column string `json:"column"`
@@ -103,9 +105,8 @@ type plan struct {
 	transactions [][]table.Spec
 }
 
-// Take makes pending transactions of what somebody has edited in files: of all, or of none if one cannot be
-// taken in. A file that is not tied to a table becomes a working file; a table that is not there yet is made
-// of it.
+// Take turns the edits in files into pending transactions: for all files, or for none if one is refused. A
+// file that is not tied to a table becomes a working file, and its table is created if necessary.
 func (t *Tree) Take(ctx context.Context, names []string, req Request) (out []Taken, err error) {
 	for _, name := range names {
 		if err := t.mayTie(name); err != nil {
@@ -275,7 +276,7 @@ func (t *Tree) find(ctx context.Context, p *plan, req Request) error {
 	if err != nil {
 		return err
 	}
-	// Whoever names a file decides for it, once they have been told what the table has.
+	// Naming a file decides disputes in its favour, once the user has been shown the table's values.
 	untold := !w.Disputed.Tell(m.Disputed)
 	w.Disputed = w.Disputed.With(m.Disputed)
 	if req.Drops {

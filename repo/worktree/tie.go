@@ -122,7 +122,7 @@ func (t *Tree) importFile(ctx context.Context, out *Taken, req Request, look boo
 	return file, nil
 }
 
-// findSheet has the reading of a workbook name the sheet with the columns of a key, if only one has them.
+// findSheet selects the workbook's sheet that has the key's columns, if exactly one has them.
 func (f *imported) findSheet(key []string) error {
 	headings, err := formats.Headings(f.reading.Format, f.data)
 	headings = slices.DeleteFunc(headings, func(h formats.Heading) bool {
@@ -161,7 +161,7 @@ func (out *Taken) noteSheets(file imported, asked string) {
 	}
 }
 
-// untieMoved takes the tie of a file that is no longer there, and whose table another one shows now: it has moved.
+// untieMoved unties a missing file whose table another file shows now: the file was moved.
 func (t *Tree) untieMoved(ctx context.Context, out *plan) error {
 	ties, err := t.ties(ctx)
 	if err != nil {

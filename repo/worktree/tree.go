@@ -25,10 +25,10 @@ var (
 	// ErrPath says that a file cannot be tied to a table because of where it is.
 	ErrPath = errors.New("file cannot be a working file")
 	// ErrUntied says that no table is tied to a file.
-	ErrUntied = errors.New("file is no working file")
+	ErrUntied = errors.New("file is not a working file")
 )
 
-// What package imports says of files.
+// Errors about files that come from package imports.
 var (
 	ErrDisputed = change.ErrDisputed
 	ErrMostRows = imports.ErrMostRows
@@ -36,7 +36,7 @@ var (
 	ErrKey      = imports.ErrKey
 )
 
-// Reading is what a file does not show of how it is to be read.
+// Reading holds the settings for reading a file.
 type Reading = imports.Reading
 
 // Tree is the working files of one repository. It is not safe for concurrent use; several processes
@@ -48,7 +48,7 @@ type Tree struct {
 	lock   lock.Lock
 	record record
 	text   []byte // of the record, as it was read or written last
-	// Own says that the tables have changed by the user's dropping their own edits, which may be made again.
+	// Own says that the tables changed because the user discarded their own edits, which they may make again.
 	Own   bool
 	found map[string]*edits // what has been compared already, by path
 
@@ -57,8 +57,8 @@ type Tree struct {
 	elsewhere map[string]*os.Root // folders of files that do not lie below root
 }
 
-// Open returns the working files beside a repository, the folder at path, whose door is open.
-// command is who others see holding the lock.
+// Open returns the working files beside a repository, given its open door and its folder. command is shown to
+// processes that wait for the lock.
 func Open(door repo.Door, repository, command string) (*Tree, error) {
 	root, err := os.OpenRoot(filepath.Dir(repository))
 	if err != nil {
@@ -125,9 +125,9 @@ const (
 	steadyPatience = time.Second
 )
 
-// steady runs a function that compares files with what is remembered of them, and says whether all are as they were written. Another process
-// may write both anew meanwhile, one after the other: then what it has written would seem to be edited, or what is remembered be gone, and
-// the function runs again.
+// steady calls read, which compares files with the record and says whether all are unchanged. Another process
+// may rewrite a file and then the record meanwhile, which looks like an edit or a missing copy. In that case
+// read is called again.
 func (t *Tree) steady(ctx context.Context, read func() (same bool, err error)) error {
 	for tries := 1; ; tries++ {
 		if err := t.settle(ctx); err != nil {

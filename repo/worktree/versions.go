@@ -254,8 +254,8 @@ func (t *Tree) list(name string, e *edits) (all change.List, err error) {
 	return all, err
 }
 
-// descent is how a file reads if it descends from a certain version. Where it shows no key, that decides which rows
-// it has.
+// descent is how a file reads if it descends from a certain version. Where it shows no key, that decides
+// which rows it has.
 type descent struct {
 	edits
 	saved  change.List // since aergo wrote the file last
@@ -269,8 +269,8 @@ func descentOf(e edits, ahead change.List) descent {
 	return descent{edits: e, saved: saved, byKey: saved.ByKey()}
 }
 
-// before returns how the file that reads as d does so if it was saved without what aergo has written. That is often
-// as for the next later version.
+// before returns how the file that reads as d does so if it was saved without what aergo has written. That is
+// often as for the next later version.
 func (d descent) before(written, ahead change.List, later descent) (descent, error) {
 	if !d.File.HidesKey() {
 		return d, nil
@@ -296,8 +296,8 @@ func (d descent) before(written, ahead change.List, later descent) (descent, err
 	return out, err
 }
 
-// weigh is the function of that name for a descent. A similar row may be an edit of the one that aergo has added, or
-// somebody's own: it only counts where nothing speaks against keeping both.
+// weigh is like the function weigh, for a descent. A similar row may be an edit of one that aergo has added,
+// or the user's own. It counts only if nothing speaks against keeping both.
 func (d descent) weigh(written change.List, add change.Counters) int {
 	score := weigh(written, d.byKey, add) - d.doubts*unseenWeight
 	if score >= 0 {

@@ -350,8 +350,8 @@ func (m *model) take(s *shop, step string) {
 
 func TestSavedFilesAgainstAModel(t *testing.T) { savedFiles(t, random.New(t), 60) }
 
-// savedFiles lets a person edit in a spreadsheet that he opens anew only now and then, while others change the
-// table. No edit is lost or counts twice, and nothing of the others' is taken back.
+// savedFiles lets a person edit in a spreadsheet that he opens anew only now and then, while others change
+// the table. No edit is lost or counts twice, and nothing of the others' is taken back.
 func savedFiles(t *testing.T, r *rand.Rand, steps int) {
 	t.Helper()
 	m := &model{r: r, table: items{witnesses: {"w", "w", 0}, witnesses + 1: {"w", "w", 0}}, asks: map[int]bool{}, unique: 4}

@@ -102,8 +102,8 @@ func (c *clone) check(step string) {
 	}
 }
 
-// TestNoEditIsLostOrTakesAnotherBack lets two people edit a file, take it in, commit and pull at random. A file
-// always has what its table has, and besides what its owner has edited and not taken in.
+// TestNoEditIsLostOrTakesAnotherBack lets two people edit a file, take it in, commit and pull at random. A
+// file always has what its table has, and besides what its owner has edited and not taken in.
 func TestNoEditIsLostOrTakesAnotherBack(t *testing.T) {
 	r := random.New(t)
 	home := t.TempDir()

@@ -29,8 +29,8 @@ type Written struct {
 	Recoded     string       // the encoding that it had and has no longer, as that lacks a character
 }
 
-// Write brings the files to what the tables have now. What somebody has edited and not taken in yet
-// stays in them. It returns the files that it has changed or had to leave.
+// Write updates the files to match their tables, and keeps edits that are not taken in yet. It returns the
+// files that it has changed or had to skip.
 func (t *Tree) Write(ctx context.Context) (out []Written, err error) {
 	if t.record.None {
 		return nil, nil
@@ -63,8 +63,8 @@ func (t *Tree) Write(ctx context.Context) (out []Written, err error) {
 	return out, err
 }
 
-// write brings one file to what its table has now. If the file's encoding does not have a character of it, the file is in
-// UTF-8 from then on.
+// write brings one file to what its table has now. If the file's encoding does not have a character of it,
+// the file is in UTF-8 from then on.
 func (t *Tree) write(ctx context.Context, name, tableName string) (out Written, err error) {
 	out, err = t.writeAs(ctx, name, tableName)
 	w := t.record.Files[name]
@@ -276,7 +276,8 @@ func (t *Tree) store(name string, w *written, base, file []byte) error {
 	return nil
 }
 
-// edit returns the file with some rows changed, and notes for people. It makes sure that no other row has.
+// edit returns the file with some rows changed, and notes for the user. Except for CSV, it reads the result
+// back to check that no other rows have changed.
 func edit(c imports.File, all change.List) (data []byte, notes []string, err error) {
 	all = c.AsWritten(all)
 	data, notes, err = formats.Edit(c.Reading.Format, c.Data, c.Rows, all, c.Options)
@@ -295,9 +296,9 @@ func edit(c imports.File, all change.List) (data []byte, notes []string, err err
 	return data, notes, err
 }
 
-// shaped returns a version of the file with the columns that its table has now: under their present names, with
-// those that are new, and without those that are gone. What somebody has left out stays out, and the columns that
-// they have renamed keep their names.
+// shaped returns a version of the file with the columns that its table has now: under their present names,
+// with those that are new, and without those that are gone. What somebody has left out stays out, and the
+// columns that they have renamed keep their names.
 func (w *written) shaped(t *imports.Table, c imports.File, e *edits) (imports.File, error) {
 	schema := t.Schema
 	shape, has := format.Shape{Names: map[string]string{}, Drop: droppedIn(c)}, c.Names.Reversed()

@@ -1,8 +1,8 @@
-// Package findkey finds the column of a file that names its rows: one whose name suggests a key, in any of several
-// languages, or else the first in which no value occurs twice.
+// Package findkey finds the column of a file that names its rows: one whose name suggests a key, in any of
+// several languages, or else the first in which no value occurs twice.
 //
-// It refuses to take amounts for a key, since each correction would make another row of them. Where no column fits,
-// the key is that of package keyless.
+// It refuses to take amounts for a key, since each correction would make another row of them. Where no column
+// fits, the key is that of package keyless.
 package findkey
 
 import (
@@ -23,15 +23,16 @@ type Found struct {
 	Key   string // keyless.Column if no column fits
 	Sheet string // that has the table, in a workbook
 	Named bool   // the column is called like a key
-	// Note says why a column that is called like a key is not it, or what else people should know; it may be empty.
+	// Note says why a column that is called like a key is not it, or what else people should know; it may be
+	// empty.
 	Note string
 
 	cells int // of the table
 }
 
-// In finds the key of a file in a format, which is to become a table of this name. opt says how it is read, but for
-// its key. Of several sheets it takes the first with a column that is called like a key, or else the largest. It fails
-// only if the file cannot be read.
+// In finds the key of a file that is to become the table tableName. opt.Key is ignored. Of several sheets it
+// takes the first with a column named like a key, or else the largest. It fails only if the file cannot be
+// read.
 func In(formatName string, data []byte, opt format.Options, tableName string) (Found, error) {
 	sheets, err := formats.Headings(formatName, data)
 	if err != nil {
@@ -109,7 +110,8 @@ func inSheet(formatName string, data []byte, opt format.Options, tableName strin
 	return out, nil
 }
 
-// totals returns a note if the last row seems to sum up the others. With a key, whoever reads the file sees that.
+// totals returns a note if the last row seems to sum up the others. With a key, whoever reads the file sees
+// that.
 func totals(t *format.Table) (note string) {
 	_ = t.EachIn(max(t.Len()-1, 0), t.Len(), func(i int, _, row []byte) error { // whoever reads the file meets the same error
 		for _, enc := range table.Fields(row) {
@@ -122,7 +124,8 @@ func totals(t *format.Table) (note string) {
 	return note
 }
 
-// namesOf returns the columns in the order of the file. JSON has none, so there it is that in which they are first named.
+// namesOf returns the columns in the order of the file. JSON has none, so there it is that in which they are
+// first named.
 func namesOf(t *format.Table, data []byte, isJSON bool) (names []string) {
 	at := map[string]int{}
 	for _, c := range t.Columns() {

@@ -54,7 +54,7 @@ func survey(t *format.Table, name string) (c column, err error) {
 		seen[maphash.Bytes(seed, tuple)] = struct{}{}
 		switch kind := value.KindOf(enc); {
 		case kind == value.KindBool || kind == value.KindList || len(cell) > longestKey:
-			c.fault = fmt.Sprintf("line %d has nothing that names a row", t.Line(i))
+			c.fault = fmt.Sprintf("line %d has no value that can name a row", t.Line(i))
 		case len(seen) < c.cells:
 			c.fault = fmt.Sprintf("line %d has %q again", t.Line(i), cell)
 		default:
@@ -97,8 +97,8 @@ func numeral(cell []byte) (is, isDecimal bool) {
 	return is, isDecimal
 }
 
-// objection returns why a column whose name has this rank is no key, and nothing if it is one. The less its name says,
-// the less is enough.
+// objection returns why a column whose name has this rank is no key, and nothing if it is one. The less its
+// name says, the less is enough.
 func (c *column) objection(rank int, isFirst bool) string {
 	mostlyDecimals := c.decimals+c.measures > 0 && 2*(c.numerals+c.measures) >= c.cells
 	switch {

@@ -13,15 +13,15 @@ import (
 
 // Difference is what two versions of a file show of their forms.
 type Difference struct {
-	// Changed says that a person has changed the form. Separators, encodings and the ways to write numbers do not
-	// count, and of a workbook that another program has saved neither do its looks.
+	// Changed says that a person has changed the form. Separators, encodings and the ways to write numbers do
+	// not count, and of a workbook that another program has saved neither do its looks.
 	Changed bool
 	// Before and After are digests of what counts in every program.
 	Before, After string
 }
 
-// Compare compares the forms of two versions of a file. Each map gives columns of its version the names that they have
-// in common; it may lack those of the key.
+// Compare compares the forms of two versions of a file. inA and inB map each version's column names to common
+// ones; they may lack the key's.
 func Compare(a, b File, inA, inB map[string]string) (d Difference, err error) {
 	if formats.IsSeparated(a.Format) {
 		before, after := orderOf(a, inA), orderOf(b, inB)
@@ -63,8 +63,8 @@ func orderOf(file File, names map[string]string) (order []string) {
 	return order
 }
 
-// gistOf returns a digest of an order of columns, and of the words above them. Spreadsheets fill up titles with
-// separators, and put them in quotes.
+// gistOf returns a digest of an order of columns, and of the words above them. Spreadsheets fill up titles
+// with separators, and put them in quotes.
 func gistOf(file File, order []string) string {
 	words := strings.FieldsFunc(file.Rows.Dialect().Preamble, func(r rune) bool {
 		return unicode.IsSpace(r) || strings.ContainsRune(`,;|"`, r)

@@ -1,9 +1,9 @@
-// Package form describes everything in a file except its table's values: how CSV is written, with its titles and
-// its order of columns, and a workbook with its formulas, looks and other sheets. A form is stored in two fields of
-// a row, so that every clone can write the file as its authors know it.
+// Package form describes everything in a file except its table's values: how CSV is written, with its titles
+// and its order of columns, and a workbook with its formulas, looks and other sheets. A form is stored in two
+// fields of a row, so that every clone can write the file as its authors know it.
 //
-// The package refuses to call it another form when a program has only saved the file in its own way. It knows no
-// repository.
+// A file that a program has merely saved in its own way does not count as having another form. The package
+// knows no repository.
 package form
 
 import (
@@ -37,8 +37,8 @@ type Layout struct {
 	Sheet     string `json:"sheet,omitempty"`
 	HeaderRow int    `json:"header_row,omitempty"`
 	Below     int    `json:"below,omitempty"` // rows below the table
-	// Fields are the fields of rows that the form's columns stand for, where they are called otherwise. Fields keep
-	// their names when columns are renamed.
+	// Fields are the fields of rows that the form's columns stand for, where they are called otherwise.
+	// Fields keep their names when columns are renamed.
 	Fields map[string]string `json:"fields,omitempty"`
 }
 
@@ -124,7 +124,7 @@ func shown(schema *table.Schema) (names []string) {
 	return names
 }
 
-// Store has a put give its row this form, in place of the one that it has. row is nil if there is none yet.
+// Store adds the fields to put that replace the form in row with f. row is nil if there is none yet.
 func (f *Form) Store(put *table.Spec, row []byte) error {
 	layout, err := json.Marshal(f.Layout)
 	for _, field := range []struct {

@@ -13,8 +13,8 @@ import (
 	"aergo/contract/table/keyless"
 )
 
-// NewWriter returns a writer of a table in this form. The schema is the table's, whose columns may have other names
-// by now.
+// NewWriter returns a writer of a table in this form. The schema is the table's, whose columns may have other
+// names by now.
 func (f *Form) NewWriter(formatName string, out io.Writer, t format.Output, schema *table.Schema) (format.RowWriter, error) {
 	return keyless.Hide(t, func(t format.Output) (format.RowWriter, error) {
 		if f.Workbook != nil && formats.HasForm(formatName) {
@@ -27,15 +27,11 @@ func (f *Form) NewWriter(formatName string, out io.Writer, t format.Output, sche
 			}
 			return plain.NewWriter(out, t)
 		}
-		columns, err := t.Columns()
-		if err != nil {
-			return nil, err
-		}
 		d := f.dialect(schema)
 		if formatName == "tsv" {
 			d.Delimiter = cmp.Or(d.Delimiter, "\t")
 		}
-		return format.NewCSVWriter(out, columns, format.CSVOptions{Dialect: d})
+		return t.NewCSVWriter(out, d)
 	})
 }
 
@@ -77,8 +73,8 @@ func (f *Form) LayoutsIn(schema *table.Schema) map[string]notation.Layout {
 	return d.Layouts()
 }
 
-// Over returns the form that a CSV file with another one gets from this: its titles and its order of columns. The
-// rest stays as the file's owner has it, whose spreadsheet may read nothing else.
+// Over returns own, a CSV file's form, with the titles and the column order of f. The rest is kept, since the
+// user's spreadsheet may read nothing else.
 func (f *Form) Over(own Form, schema *table.Schema) Form {
 	d := f.dialect(schema)
 	own.Columns = d.Columns

@@ -62,7 +62,8 @@ func BenchmarkSplitCSV(b *testing.B) {
 	in := benchCSV(benchRows)
 	b.SetBytes(int64(len(in)))
 	for b.Loop() {
-		s, err := newCSVScanner(bytes.NewReader(in))
+		s := newCSVScanner(bytes.NewReader(in), Options{})
+		err := s.in.begin("")
 		for more := true; more && err == nil; {
 			more, err = s.scan()
 		}

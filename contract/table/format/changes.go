@@ -14,7 +14,8 @@ import (
 type Change struct {
 	Tuple          []byte // the encoded key
 	Added, Removed bool
-	// Fields are those that differ, ascending by name; of a row that is added or removed, all that are not empty.
+	// Fields are those that differ, ascending by name; of a row that is added or removed, all that are not
+	// empty.
 	Fields []FieldChange
 }
 
@@ -24,9 +25,9 @@ type FieldChange struct {
 	Before, After []byte
 }
 
-// Changes calls fn for every row that differs between two tables, ascending by key. Both are sorted. It compares
-// what a column of both holds, and no others: whoever leaves a column out of a file does not change it. An empty cell, null and an
-// empty text are the same, and so are numbers of one amount. It stops at the first error and returns it.
+// Changes calls fn for every row that differs between two sorted tables, ascending by key. It compares only
+// the columns that both have, so leaving a column out of a file changes nothing. An empty cell, null and an
+// empty text are equal, and so are equal numbers. It stops at the first error and returns it.
 func Changes(a, b *Table, fn func(Change) error) error {
 	c := newComparison(a, b)
 	for i, j := 0, 0; i < a.Len() || j < b.Len(); {

@@ -97,8 +97,8 @@ func randomRows(r *rand.Rand) map[int][3]string {
 	return rows
 }
 
-// TestEditedFilesHoldTheOtherTable edits a file into another table, which is then read from it, and the rows that
-// are alike in both keep their lines.
+// TestEditedFilesHoldTheOtherTable edits a file into another table, which is then read from it, and the rows
+// that are alike in both keep their lines.
 func TestEditedFilesHoldTheOtherTable(t *testing.T) {
 	r := random.New(t)
 	for range 400 {

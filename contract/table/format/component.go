@@ -50,8 +50,9 @@ func appendComponent(dst []byte, t value.Type, c []byte) ([]byte, bool) {
 	return key.Append(dst, comp), true
 }
 
-// parseComponent returns the key component whose plain form is c, of a column of type t (see table.ComponentType), and
-// whether there is one. Of TypeAny it is a text. An integer may have zeros behind a point.
+// parseComponent returns the key component whose plain form is c, of a column of type t (see
+// table.ComponentType), and whether there is one. Of TypeAny it is a text. An integer may have zeros behind a
+// point.
 func parseComponent(t value.Type, c []byte) (key.Component, bool) {
 	switch t {
 	case value.TypeText, value.TypeAny:
@@ -114,15 +115,15 @@ func ValueOf(dst []byte, c key.Component) ([]byte, error) {
 	return value.AppendBigInt(dst, n)
 }
 
-// keyFromJSON returns the key component that a JSON value stands for in a column of type t. A text is in plain form:
-// so "1" is the integer 1 where the column has integers, and 1 the text "1" where it has texts.
+// keyFromJSON returns the key component that a JSON value stands for in a column of type t. A text is in
+// plain form: so "1" is the integer 1 where the column has integers, and 1 the text "1" where it has texts.
 func keyFromJSON(t value.Type, enc []byte) (key.Component, error) {
 	want, fixed := table.ComponentType(t)
 	if s, isText := value.AsText(enc); isText && fixed {
 		if c, ok := parseComponent(t, s); ok {
 			return c, nil
 		}
-		return key.Component{}, misfit(t, s)
+		return key.Component{}, Misfit(t, s)
 	}
 	kind := value.KindOf(enc)
 	if n, ok := spelling.Whole(string(value.AppendPlain(nil, enc))); ok && (t == value.TypeInteger || t == value.TypeAny) && kind == value.KindDecimal {
@@ -137,7 +138,7 @@ func keyFromJSON(t value.Type, enc []byte) (key.Component, error) {
 	}
 	c, ok := componentOf(enc)
 	if !ok {
-		return c, because(ErrType, "%.40s is no key: want a text or an integer", value.AppendJSON(nil, enc))
+		return c, Because(ErrType, "%.40s is not a key: want a text or an integer", value.AppendJSON(nil, enc))
 	}
 	return c, nil
 }
@@ -169,8 +170,8 @@ func wanted(t value.Type) string {
 	return "a value"
 }
 
-// misfit says that a cell is not of its column's type.
-func misfit(t value.Type, c []byte) error {
+// Misfit returns the error for a cell that is not of its column's type. It wraps ErrType; see WiderType.
+func Misfit(t value.Type, c []byte) error {
 	hint := ""
 	switch t {
 	case value.TypeBytes:
@@ -180,7 +181,7 @@ func misfit(t value.Type, c []byte) error {
 	case value.TypeFile:
 		hint = ": want HASH/SIZE"
 	}
-	err := because(ErrType, "%s is not %s%s", short(fmt.Sprintf("%q", c)), wanted(t), hint)
+	err := Because(ErrType, "%s is not %s%s", Short(fmt.Sprintf("%q", c)), wanted(t), hint)
 	return &misfitError{error: err, wider: t.Join(table.Infer(c))}
 }
 
@@ -192,7 +193,8 @@ type misfitError struct {
 
 func (e *misfitError) Unwrap() error { return e.error }
 
-// WiderType returns the type that a column would need for the value that an error is about, text if the error does not tell.
+// WiderType returns the type that a column would need for the value that an error is about, text if the error
+// does not tell.
 func WiderType(err error) value.Type {
 	if at := new(misfitError); errors.As(err, &at) {
 		return at.wider
@@ -205,12 +207,12 @@ func WiderType(err error) value.Type {
 
 // misfitJSON says that a JSON value is not of its column's type.
 func misfitJSON(t value.Type, enc []byte) error {
-	err := because(ErrType, "%s is not %s", short(string(value.AppendJSON(nil, enc))), wanted(t))
+	err := Because(ErrType, "%s is not %s", Short(string(value.AppendJSON(nil, enc))), wanted(t))
 	return &misfitError{error: err, wider: t.Join(value.TypeOf(enc))}
 }
 
-// short cuts a long text for an error.
-func short(s string) string {
+// Short truncates a long text for an error message.
+func Short(s string) string {
 	const most = 60
 	runes := 0
 	for i := range s {

@@ -2,7 +2,6 @@ package format
 
 import (
 	"bytes"
-	"cmp"
 	"fmt"
 	"io"
 	"slices"
@@ -20,12 +19,12 @@ import (
 // the input is not as it should be; an input without a header is one.
 func ReadCSV(r io.Reader, opt Options) (*Table, error) {
 	if opt.Delimiter >= utf8.RuneSelf || strings.IndexByte("\"\r\n", opt.Delimiter) >= 0 && opt.Delimiter != 0 {
-		return nil, because(ErrSyntax, "%q cannot separate cells", opt.Delimiter)
+		return nil, Because(ErrSyntax, "%q cannot separate cells", opt.Delimiter)
 	}
 	if err := opt.checkKey(); err != nil {
 		return nil, err
 	}
-	s := &csvScanner{in: newInput(r, cmp.Or(opt.RecordBytes, MaxRecordBytes)+2), longest: cmp.Or(opt.CellBytes, MaxCellBytes), comma: ',', lineEnd: '\n', next: 1}
+	s := newCSVScanner(r, opt)
 	c := &csvReader{scanner: s, opt: opt, trim: opt.Trim}
 	if opt.Null != nil {
 		c.hasNull, c.null = true, []byte(*opt.Null)
@@ -33,12 +32,19 @@ func ReadCSV(r io.Reader, opt Options) (*Table, error) {
 			return nil, err
 		}
 	}
-	if err := c.lay(opt); err != nil {
+	if err := c.lay(); err != nil {
 		return nil, err
 	}
-	if err := c.header(opt); err != nil {
+
+	if more, err := s.scan(); err != nil {
+		return nil, err
+	} else if !more {
+		return nil, &Error{Line: s.line, Err: Because(ErrHeader, "input is empty, want a header line with the columns' names")}
+	}
+	if err := c.takeHeader(); err != nil {
 		return nil, err
 	}
+
 	for {
 		more, err := s.scan()
 		if err != nil {
@@ -57,7 +63,7 @@ func ReadCSV(r io.Reader, opt Options) (*Table, error) {
 // checkNull says whether a null word can stand in a cell without quotes.
 func checkNull(word string) error {
 	if strings.ContainsAny(word, "\",\n\r") || !utf8.ValidString(word) {
-		return because(ErrSyntax, "null word %q would need quotes", word)
+		return Because(ErrSyntax, "null word %q would need quotes", word)
 	}
 	return nil
 }
@@ -81,34 +87,19 @@ type csvReader struct {
 	checked  []byte
 }
 
-// header takes the columns' names from the options or the first record.
-func (c *csvReader) header(opt Options) error {
-	if opt.Header == nil {
-		more, err := c.scanner.scan()
-		if err != nil {
-			return err
-		}
-		if !more {
-			return &Error{Line: c.scanner.line, Err: because(ErrHeader, "input is empty, want a header line with the columns' names")}
-		}
+// takeHeader takes the columns' names from the current record.
+func (c *csvReader) takeHeader() error {
+	names := c.opt.known(c.names(c.opt.Types))
+	if c.dialect.ShortHeader {
+		names = append([]string{""}, names...)
 	}
-	return c.takeHeader(opt)
-}
+	if above := c.scanner.line - 1; above > 0 && strings.TrimSpace(c.dialect.Preamble) != "" {
+		c.note("the column names are on line %d; what is above them is left out", above+1)
+	}
 
-// takeHeader takes them from the options or the current record.
-func (c *csvReader) takeHeader(opt Options) error {
-	names := opt.Header
-	if names == nil {
-		if names = opt.known(c.names(opt.Types)); c.dialect.ShortHeader {
-			names = append([]string{""}, names...)
-		}
-		if above := c.scanner.line - 1; above > 0 && strings.TrimSpace(c.dialect.Preamble) != "" {
-			c.note("the columns' names stand on line %d; what is above them is left out", above+1)
-		}
-	}
 	first := make(map[string]int, len(names))
 	for i, name := range names {
-		if name == "" && opt.Header == nil && len(names) > 1 {
+		if name == "" && len(names) > 1 {
 			c.nameless = append(c.nameless, i)
 			continue
 		}
@@ -117,13 +108,13 @@ func (c *csvReader) takeHeader(opt Options) error {
 		}
 	}
 	if len(names) > table.MaxFields {
-		return &Error{Line: c.scanner.line, Err: because(ErrLimit, "%d columns are above the limit of %d", len(names), table.MaxFields)}
+		return &Error{Line: c.scanner.line, Err: Because(ErrLimit, "%d columns are above the limit of %d", len(names), table.MaxFields)}
 	}
 	c.scanner.names, c.width = names, len(names)
-	if opt.Header == nil && opt.keyIsIndex(names) {
+	if c.opt.keyIsIndex(names) {
 		return c.nameIndex()
 	}
-	return c.layOut(names, opt)
+	return c.layOut(names)
 }
 
 // names returns the names in the current record. Spaces behind a name are no part of it; those in
@@ -155,20 +146,32 @@ func (c *csvReader) note(format string, args ...any) {
 	c.notes = append(c.notes, fmt.Sprintf(format, args...))
 }
 
+// checkColumns says whether columns can have these names.
+func checkColumns(names []string) error {
+	first := make(map[string]int, len(names))
+	for i, name := range names {
+		if err := checkColumn(name, i, first); err != nil {
+			return &Error{Column: i + 1, Name: name, Err: err}
+		}
+	}
+	return nil
+}
+
 // checkColumn says whether column i can have a name. first has the columns before it by their names.
 func checkColumn(name string, i int, first map[string]int) error {
 	if name == "" {
-		return because(ErrSyntax, "column has no name")
+		return Because(ErrSyntax, "column has no name")
 	}
 	if at, twice := first[name]; twice {
-		return because(ErrSyntax, "column %q stands in column %d already", name, at+1)
+		return Because(ErrSyntax, "column %q is already in column %d", name, at+1)
 	}
 	first[name] = i
 	return value.CheckName(name)
 }
 
 // layOut decides how rows lie in the table: the key's cells first, then the others by name.
-func (c *csvReader) layOut(names []string, opt Options) error {
+func (c *csvReader) layOut(names []string) error {
+	opt := &c.opt
 	t := &Table{keys: len(opt.Key)}
 	for _, name := range opt.Key {
 		i := slices.Index(names, name)
@@ -235,7 +238,7 @@ func (c *csvReader) row() error {
 		}
 		if (cell.isError || len(data) > 0 && data[0] == '#') && !null && c.isError(cell) {
 			if null = true; i < c.t.keys {
-				return s.fault(at, because(ErrType, "key is %s, an error of a spreadsheet", data))
+				return s.fault(at, Because(ErrType, "key is %s, an error of a spreadsheet", data))
 			}
 			c.seen[i].errors.Add(s.line, data)
 		}
@@ -262,10 +265,10 @@ func (c *csvReader) fit() (isRow bool, err error) {
 		return false, nil
 	}
 	if len(s.cells) == 1 && c.width > 1 && string(s.cells[0].data) == jsontext.Fence {
-		return false, &Error{Line: s.line, Err: because(ErrLayout, jsontext.FenceCause)}
+		return false, &Error{Line: s.line, Err: Because(ErrLayout, jsontext.FenceCause)}
 	}
 	if len(s.cells) != c.width {
-		return false, &Error{Line: s.line, Err: because(ErrLayout, "cells in the row: %d, in the header: %d", len(s.cells), c.width)}
+		return false, &Error{Line: s.line, Err: Because(ErrLayout, "cells in the row: %d, in the header: %d", len(s.cells), c.width)}
 	}
 	if len(c.nameless) > 0 && c.nameless[0] == 0 && c.t.Len() == 0 && !blank(s.cells[0]) {
 		if err := c.nameIndex(); err != nil {
@@ -274,7 +277,7 @@ func (c *csvReader) fit() (isRow bool, err error) {
 	}
 	for _, i := range c.nameless {
 		if !blank(s.cells[i]) {
-			return false, s.fault(i, because(ErrHeader, "column has no name, and holds %s", short(fmt.Sprintf("%q", s.cells[i].data))))
+			return false, s.fault(i, Because(ErrHeader, "column has no name, and holds %s", Short(fmt.Sprintf("%q", s.cells[i].data))))
 		}
 	}
 	return true, nil
@@ -292,5 +295,5 @@ func (c *csvReader) keyed(sizeBytes int) (isRow bool, err error) {
 	if sizeBytes == 0 && !slices.ContainsFunc(s.cells, func(c cell) bool { return c.quoted }) {
 		return false, nil
 	}
-	return false, s.fault(c.order[0], because(ErrLayout, "key is empty"))
+	return false, s.fault(c.order[0], Because(ErrLayout, "key is empty"))
 }

@@ -86,8 +86,6 @@ func TestReadCSV(t *testing.T) {
 		{"stated types", "id,a,b,c,d\n7,00ff,[1],3,x\n", Options{Key: []string{"id"}, Types: map[string]value.Type{"id": value.TypeText,
 			"a": value.TypeBytes, "b": value.TypeList, "c": value.TypeDecimal, "d": value.TypeAny}}, "*id:text a:bytes b:list c:decimal d:any",
 			`{"key":"7","fields":{"a":{"$bytes":"AP8="},"b":[1],"c":3,"d":"x"}}` + "\n"},
-		{"header given", "x,1\n", Options{Key: []string{"k"}, Header: []string{"k", "v"}}, "*k:text v:integer", `{"key":"x","fields":{"v":1}}` + "\n"},
-		{"list of keys", "b\na\n", Options{Key: []string{"k"}, Header: []string{"k"}}, "*k:text", `{"key":"b","fields":{}}` + "\n" + `{"key":"a","fields":{}}` + "\n"},
 		{"trim", "id ,\t v\n 1 ,\" x \"\n", Options{Key: []string{"id"}, Trim: true}, "*id:integer v:text", `{"key":"1","fields":{"v":" x "}}` + "\n"},
 		{"nested names", "id,n.a,n.b\n1,x,y\n", Options{Key: []string{"id"}}, "*id:integer n.a:text n.b:text", `{"key":"1","fields":{"n":{"a":"x","b":"y"}}}` + "\n"},
 		{"header only", "id,v\n", Options{Key: []string{"id"}}, "*id:text v:text", ""},
@@ -126,7 +124,7 @@ func TestReadCSVRefuses(t *testing.T) {
 		{"open quote", "id,v\n1,\"x\ny", Options{}, "line 2, column 2 (v): quoted cell has no closing quote in 4 bytes", ErrSyntax},
 		{"not utf-8", "id,v\n1,\"a\n\"\n2,\xff\n", Options{}, "line 4, column 2 (v): cell is not valid UTF-8; as windows-1252 it is \"ÿ\"", ErrEncoding},
 		{"column without name", "id,,v\n1,,a\n2,b,c\n", Options{}, `line 3, column 2: column has no name, and holds "b"`, ErrHeader},
-		{"column twice", "id,v,w,v\n", Options{}, `line 1, column 4 (v): column "v" stands in column 2 already`, ErrSyntax},
+		{"column twice", "id,v,w,v\n", Options{}, `line 1, column 4 (v): column "v" is already in column 2`, ErrSyntax},
 		{"bad name", "id,a\\b\n", Options{}, `line 1, column 2 (a\b): field name "a\\b": bad literal: write a '\' as '\\'`, value.ErrSyntax},
 		{"no key column", "a,b\n", Options{}, `line 1: no column is called "id", the key: the columns are ["a" "b"]`, ErrSyntax},
 		{"key named twice", "id\n", Options{Key: []string{"id", "id"}}, `key column "id" is named twice`, ErrSyntax},
@@ -282,7 +280,8 @@ func TestScannerAgreesWithEncodingCSV(t *testing.T) {
 }
 
 func scanAll(t *testing.T, in []byte) [][]string {
-	s, err := newCSVScanner(bytes.NewReader(in))
+	s := newCSVScanner(bytes.NewReader(in), Options{})
+	err := s.in.begin("")
 	var records [][]string
 	for more := true; more && err == nil; {
 		if more, err = s.scan(); more {

@@ -46,7 +46,7 @@ type Shape struct {
 // IsNone says whether there is nothing to change.
 func (s *Shape) IsNone() bool { return len(s.Names)+len(s.Drop)+len(s.Add) == 0 }
 
-// ReshapeCSV returns a file with other columns. Else it is as EditCSV.
+// ReshapeCSV is like EditCSV, but changes the file's columns.
 func ReshapeCSV(file []byte, t *Table, s Shape) ([]byte, error) {
 	e := csvEditor{t: t, starts: map[int]int{}}
 	if err := e.decode(file); err != nil {
@@ -124,7 +124,7 @@ func (e *csvEditor) encode() ([]byte, error) {
 	if e.enc != nil {
 		coded, err := e.enc.NewEncoder().Bytes(out)
 		if err != nil {
-			return nil, because(ErrEncoding, "%s does not have all characters", e.t.dialect.Encoding)
+			return nil, Because(ErrEncoding, "%s does not have all characters", e.t.dialect.Encoding)
 		}
 		out = coded
 	}
@@ -222,7 +222,7 @@ func (e *csvEditor) change(c *Change) error {
 	for _, f := range c.Fields {
 		i := slices.IndexFunc(e.t.columns, func(k Column) bool { return !k.Key && k.Name == f.Name })
 		if i < 0 {
-			return because(ErrHeader, "no column is called %q", f.Name)
+			return Because(ErrHeader, "no column is called %q", f.Name)
 		}
 		at := cells[e.t.columns[i].Position]
 		with := e.cell(i, f.After, bytes.HasPrefix(bytes.TrimLeft(at.of(e.text), " "), quoteMark))

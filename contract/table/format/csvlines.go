@@ -16,7 +16,7 @@ import (
 )
 
 // ErrNoColumn says that a row has a field that is none of the columns which are written.
-var ErrNoColumn = errors.New("is no column")
+var ErrNoColumn = errors.New("is not a column")
 
 // csvLines makes lines of rows. A copy of it can make others at the same time.
 type csvLines struct {
@@ -47,11 +47,10 @@ func newCSVLines(columns []Column, opt CSVOptions) (*csvLines, error) {
 			return nil, err
 		}
 	}
-	first := make(map[string]int, len(columns))
+	if err := checkColumns(columnNames(columns)); err != nil {
+		return nil, err
+	}
 	for i, col := range columns {
-		if err := checkColumn(col.Name, i, first); err != nil {
-			return nil, &Error{Column: i + 1, Name: col.Name, Err: err}
-		}
 		if col.Key {
 			c.keys++
 		} else {
@@ -99,7 +98,7 @@ func (c *csvLines) header() []byte {
 // arrange puts the columns in the order of the dialect, new ones behind it. -1 has no name.
 func (c *csvLines) arrange() {
 	for _, name := range c.dialect.Columns {
-		i := slices.IndexFunc(c.columns, func(col Column) bool { return col.Name == name })
+		i := Place(c.columns, name)
 		if i >= 0 || name == "" {
 			c.order = append(c.order, i)
 		}
@@ -226,8 +225,8 @@ func (c *csvLines) read(tuple, row []byte) error {
 	return nil
 }
 
-// keyFor returns the components of a key for so many columns. One that has not as many, since its row was made
-// when the table had another key, stands in the first column as a whole.
+// keyFor returns the components of a key for so many columns. One that has not as many, since its row was
+// made when the table had another key, stands in the first column as a whole.
 func keyFor(comps []key.Component, columns int) []key.Component {
 	if len(comps) == columns {
 		return comps

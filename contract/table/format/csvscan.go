@@ -2,6 +2,7 @@ package format
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"io"
 	"unicode/utf8"
@@ -41,9 +42,9 @@ type csvScanner struct {
 	names   []string
 }
 
-func newCSVScanner(r io.Reader) (*csvScanner, error) {
-	s := &csvScanner{in: newInput(r, MaxRecordBytes+2), longest: MaxCellBytes, comma: ',', lineEnd: '\n', next: 1}
-	return s, s.in.begin("")
+func newCSVScanner(r io.Reader, opt Options) *csvScanner {
+	in := newInput(r, cmp.Or(opt.RecordBytes, MaxRecordBytes)+2)
+	return &csvScanner{in: in, longest: cmp.Or(opt.CellBytes, MaxCellBytes), comma: ',', lineEnd: '\n', next: 1}
 }
 
 // scanText returns a scanner of a text as a whole.
@@ -250,7 +251,7 @@ func (s *csvScanner) syntax(before []byte, why string) error {
 	column := len(s.cells) + 1
 	return &Error{
 		Line: s.line + bytes.Count(before, []byte{s.lineEnd}), Column: column, Name: s.name(column - 1),
-		Err: because(ErrSyntax, "%s", why),
+		Err: Because(ErrSyntax, "%s", why),
 	}
 }
 
@@ -275,7 +276,7 @@ func (s *csvScanner) name(i int) string {
 func (s *csvScanner) checkSizes() error {
 	for i, c := range s.cells {
 		if len(c.data) > s.longest {
-			return s.fault(i, because(ErrLimit, "cell of %d bytes is above the limit of %d", len(c.data), s.longest))
+			return s.fault(i, Because(ErrLimit, "cell of %d bytes is above the limit of %d", len(c.data), s.longest))
 		}
 	}
 	return nil
@@ -288,7 +289,7 @@ func (s *csvScanner) foreign() error {
 			return s.fault(i, s.in.foreign("cell", c.data))
 		}
 	}
-	return &Error{Line: s.line, Err: because(ErrEncoding, "row is not valid UTF-8")}
+	return &Error{Line: s.line, Err: Because(ErrEncoding, "row is not valid UTF-8")}
 }
 
 // overlong tells why a record that begins with w does not end.
@@ -296,5 +297,5 @@ func (s *csvScanner) overlong(w []byte) error {
 	if err := s.splitQuoted(w); err != nil {
 		return err
 	}
-	return &Error{Line: s.line, Err: because(ErrLimit, "row is above the limit of %d bytes", s.in.limit-2)}
+	return &Error{Line: s.line, Err: Because(ErrLimit, "row is above the limit of %d bytes", s.in.limit-2)}
 }

@@ -26,7 +26,7 @@ type csvColumn struct {
 // observe checks a cell of a stated type, or learns from one whose type is to be inferred.
 func (c *csvReader) observe(i int, data []byte, null bool) error {
 	if null {
-		return because(ErrType, "null has no place in a key")
+		return Because(ErrType, "null has no place in a key")
 	}
 	col, isKey := &c.seen[i], i < c.t.keys
 	if !col.stated {
@@ -54,7 +54,7 @@ func (c *csvReader) observe(i int, data []byte, null bool) error {
 	if col.odd = t == value.TypeBool || t.IsNumber() && (bytes.ContainsAny(data, "0123456789-#") || len(bytes.TrimSpace(data)) == 0); col.odd {
 		return nil
 	}
-	return misfit(t, data)
+	return Misfit(t, data)
 }
 
 // told learns from what the file says of a cell of column i, beside its text, and returns whether it is null.
@@ -153,7 +153,7 @@ func (c *csvReader) checkTotal(suspects []*suspect) error {
 		return nil
 	}
 	if len(suspects) > 0 && suspects[0].at == 0 && suspects[0].IsNumbersButOne() {
-		return t.fault(line, 0, because(ErrLayout, "%q stands below numbers, and seems to sum them up", cell))
+		return t.fault(line, 0, Because(ErrLayout, "%q is below numbers, and seems to be their total", cell))
 	}
 	t.note("%s %q on line %d is a row of the table; if it sums up the others, line %d is the last", t.columns[0].Name, cell, line, line-1)
 	return nil

@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"fmt"
 	"io"
+	"maps"
 	"slices"
 
 	"golang.org/x/text/transform"
@@ -14,9 +15,9 @@ import (
 	"aergo/repo/state/key"
 )
 
-// RowWriter writes the rows of a table in one format. A row is given by its encoded key and its encoded fields, which it does
-// not keep. Close writes what is left, and does not close the writer beneath; without it the output is incomplete. After an
-// error nothing more is written, and Close returns the error again.
+// RowWriter writes the rows of a table in one format. A row is given by its encoded key and its encoded
+// fields, which it does not keep. Close writes what is left, and does not close the writer beneath; without
+// it the output is incomplete. After an error nothing more is written, and Close returns the error again.
 type RowWriter interface {
 	WriteRow(tuple, row []byte) error
 	Close() error
@@ -35,8 +36,8 @@ type CSVOptions struct {
 
 // NewCSVWriter returns a writer of CSV with these columns, in this order; SchemaColumns and
 // ColumnScan.Columns return them with the key's first. The columns marked Key are, in order,
-// the components of the key. A row with a field that is no column is refused with ErrNoColumn: by a later call than
-// its own, if there are many rows.
+// the components of the key. A row with a field that is no column is refused with ErrNoColumn: by a later
+// call than its own, if there are many rows.
 func NewCSVWriter(w io.Writer, columns []Column, opt CSVOptions) (RowWriter, error) {
 	l, err := newCSVLines(columns, opt)
 	if err != nil {
@@ -150,7 +151,8 @@ func (c *csvWriter) Close() error {
 	return c.err
 }
 
-// SchemaColumns returns the columns that a schema states, the key's first, the others in the order of their positions.
+// SchemaColumns returns the columns that a schema states, the key's first, the others in the order of their
+// positions.
 func SchemaColumns(s *table.Schema) []Column {
 	var columns []Column
 	for _, name := range s.Key {
@@ -166,7 +168,8 @@ func SchemaColumns(s *table.Schema) []Column {
 	return columns
 }
 
-// ColumnScan finds the columns of a table that states none: all rows are shown to it before the first is written.
+// ColumnScan finds the columns of a table that states none: all rows are shown to it before the first is
+// written.
 type ColumnScan struct {
 	fields map[string]struct{}
 	keys   int
@@ -182,7 +185,7 @@ func (s *ColumnScan) Observe(tuple, row []byte) error {
 		s.fields, s.keys = map[string]struct{}{}, len(comps)
 	}
 	if len(comps) != s.keys {
-		return fmt.Errorf("key %s has %d components, others have %d", short(FormatKey(comps)), len(comps), s.keys)
+		return fmt.Errorf("key %s has %d components, others have %d", Short(FormatKey(comps)), len(comps), s.keys)
 	}
 	for name := range table.Fields(row) {
 		if _, ok := s.fields[string(name)]; !ok {
@@ -206,12 +209,7 @@ func (s *ColumnScan) Columns(keyNames []string) []Column {
 		}
 		columns = append(columns, c)
 	}
-	var names []string
-	for name := range s.fields {
-		names = append(names, name)
-	}
-	slices.Sort(names)
-	for _, name := range names {
+	for _, name := range slices.Sorted(maps.Keys(s.fields)) {
 		columns = append(columns, Column{Name: name, Position: len(columns)})
 	}
 	return columns

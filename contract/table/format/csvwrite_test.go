@@ -13,8 +13,8 @@ import (
 	"aergo/repo/state/key"
 )
 
-// TestCSVManyRows wants rows that are made lines of side by side to stand in the order in which they came, a long one
-// among them, and the first that cannot be written to end the file.
+// TestCSVManyRows wants rows that are made lines of side by side to stand in the order in which they came, a
+// long one among them, and the first that cannot be written to end the file.
 func TestCSVManyRows(t *testing.T) {
 	columns := []Column{{Name: "k", Key: true}, {Name: "v"}}
 	const rows = 30000

@@ -8,9 +8,8 @@ import (
 	"aergo/repo/state/key"
 )
 
-// Dialect is how a CSV file is written, apart from what its rows hold. Whoever keeps it can write the file again
-// so that one changed cell changes one line. It can be stored as JSON. The zero value is what NewCSVWriter
-// writes unasked.
+// Dialect is everything about a CSV file except its rows. With it the file can be rewritten so that one
+// changed cell changes one line. It can be stored as JSON. The zero value is the default of NewCSVWriter.
 type Dialect struct {
 	Encoding string `json:"encoding,omitempty"` // UTF-8 if empty
 	Mark     bool   `json:"mark,omitempty"`     // it begins with a byte order mark

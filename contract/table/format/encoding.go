@@ -24,7 +24,7 @@ const (
 func encodingOf(name string) (encoding.Encoding, string, error) {
 	e, usual, ok := charset.Named(name)
 	if !ok {
-		return nil, "", because(ErrEncoding, "no encoding is called %q", name)
+		return nil, "", Because(ErrEncoding, "no encoding is called %q", name)
 	}
 	return e, usual, nil
 }
@@ -64,7 +64,7 @@ func (in *input) begin(asked string) error {
 	}
 	if found != "" && found != name {
 		if asked != "" {
-			return &Error{Line: 1, Err: because(ErrEncoding, "input begins with the mark of %s and is to be read as %s", strings.ToUpper(found), name)}
+			return &Error{Line: 1, Err: Because(ErrEncoding, "input begins with the mark of %s and is to be read as %s", strings.ToUpper(found), name)}
 		}
 		name = found
 		enc = unicode.UTF16(unicode.LittleEndian, unicode.IgnoreBOM)
@@ -101,13 +101,13 @@ func zerosOf(head []byte) string {
 // foreign says what is wrong with bytes that are not UTF-8, or that the encoding does not have.
 func (in *input) foreign(what string, text []byte) error {
 	if in.decoded {
-		return because(ErrEncoding, "%s has bytes that %s does not have", what, in.encoding)
+		return Because(ErrEncoding, "%s has bytes that %s does not have", what, in.encoding)
 	}
 	western, err := charmap.Windows1252.NewDecoder().Bytes(text)
 	if err != nil || bytes.Contains(western, replacement) {
-		return because(ErrEncoding, "%s is not valid UTF-8", what)
+		return Because(ErrEncoding, "%s is not valid UTF-8", what)
 	}
-	return because(ErrEncoding, "%s is not valid UTF-8; as windows-1252 it is %s", what, short(fmt.Sprintf("%q", western)))
+	return Because(ErrEncoding, "%s is not valid UTF-8; as windows-1252 it is %s", what, Short(fmt.Sprintf("%q", western)))
 }
 
 // replacement is what decoders put where there is no character.

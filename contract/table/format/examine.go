@@ -92,7 +92,7 @@ func (t *Table) settle(suspects []*suspect, e column.Evidence) error {
 	for _, s := range suspects {
 		d, q := s.Decide(e)
 		if q != nil {
-			return t.fault(q.Line, s.at, because(sentinelOf(q), "%s", q.Text))
+			return t.fault(q.Line, s.at, Because(sentinelOf(q), "%s", q.Text))
 		}
 		if s.Plain && d.Way != notation.Comma {
 			continue
@@ -143,7 +143,7 @@ func (t *Table) listOdd(suspects []*suspect) (err error) {
 		case r.Lenient:
 			s.exceptions.Add(line, cell)
 		default:
-			err = t.fault(line, s.at, misfit(r.Type, cell))
+			err = t.fault(line, s.at, Misfit(r.Type, cell))
 		}
 		return true
 	})

@@ -52,7 +52,7 @@ func (t *Table) Twice(i, j int) error {
 		_ = t.EachIn(row, row+1, func(_ int, tuple, _ []byte) error { key = describe(tuple); return nil })
 		return key
 	}
-	return &Error{Line: t.Line(j), Err: because(ErrDuplicate, "key %s stands on line %d already, written as %s", name(j), t.Line(i), name(i))}
+	return &Error{Line: t.Line(j), Err: Because(ErrDuplicate, "key %s is already on line %d, written as %s", name(j), t.Line(i), name(i))}
 }
 
 // KeyOf returns the key component that a field's value is in a column of a type, and whether it can be one.

@@ -46,28 +46,26 @@ func (CSV) Begins([]byte) bool { return false }
 func (CSV) Read(in io.Reader, opt Options) (*Table, error) { return ReadCSV(in, opt) }
 
 func (CSV) NewWriter(out io.Writer, t Output) (RowWriter, error) {
+	return t.NewCSVWriter(out, Dialect{})
+}
+
+// NewCSVWriter returns a writer of the table as CSV in a dialect.
+func (t Output) NewCSVWriter(out io.Writer, d Dialect) (RowWriter, error) {
 	columns, err := t.Columns()
 	if err != nil {
 		return nil, err
 	}
-	return NewCSVWriter(out, columns, CSVOptions{Null: t.Null})
+	return NewCSVWriter(out, columns, CSVOptions{Null: t.Null, Dialect: d})
 }
 
 // TSV is CSV with tabs.
-type TSV struct{}
+type TSV struct{ CSV }
 
 func (TSV) Name() string       { return "tsv" }
 func (TSV) Suffixes() []string { return []string{".tsv", ".tab"} }
-func (TSV) Begins([]byte) bool { return false }
-
-func (TSV) Read(in io.Reader, opt Options) (*Table, error) { return ReadCSV(in, opt) }
 
 func (TSV) NewWriter(out io.Writer, t Output) (RowWriter, error) {
-	columns, err := t.Columns()
-	if err != nil {
-		return nil, err
-	}
-	return NewCSVWriter(out, columns, CSVOptions{Null: t.Null, Dialect: Dialect{Delimiter: "\t"}})
+	return t.NewCSVWriter(out, Dialect{Delimiter: "\t"})
 }
 
 // JSON is an array of plain rows, or whatever else ReadJSON reads.
@@ -93,13 +91,11 @@ func KeyNames(columns []Column) []string {
 }
 
 // JSONLines is an object {"key":K,"fields":{...}} on each line.
-type JSONLines struct{}
+type JSONLines struct{ JSON }
 
 func (JSONLines) Name() string       { return "jsonl" }
 func (JSONLines) Suffixes() []string { return []string{".jsonl", ".ndjson"} }
-func (JSONLines) Begins([]byte) bool { return false }
 
-func (JSONLines) Read(in io.Reader, opt Options) (*Table, error) { return ReadJSON(in, opt) }
 func (JSONLines) NewWriter(out io.Writer, _ Output) (RowWriter, error) {
 	return NewJSONLinesWriter(out), nil
 }

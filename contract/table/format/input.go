@@ -6,8 +6,8 @@ import (
 	"io"
 )
 
-// input is a window onto a reader: bytes from a buffer that is refilled on demand. It grows where there is much to
-// read, and above usualBytes for long records alone.
+// input is a window onto a reader: bytes from a buffer that is refilled on demand. It grows where there is
+// much to read, and above usualBytes for long records alone.
 type input struct {
 	r     io.Reader
 	buf   []byte
@@ -94,7 +94,7 @@ func (in *input) line(lineEnd byte) ([]byte, bool, error) {
 			in.from = in.to
 			return w, len(w) > 0, nil
 		case in.full():
-			return nil, false, because(ErrLimit, "line is above the limit of %d bytes", in.limit-1)
+			return nil, false, Because(ErrLimit, "line is above the limit of %d bytes", in.limit-1)
 		}
 		if err := in.fill(); err != nil {
 			return nil, false, err

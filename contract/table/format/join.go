@@ -70,9 +70,9 @@ func (t *Table) place(line int) (part string, number int) {
 // twice says that the key on a line stands on an earlier one already.
 func (t *Table) twice(line, first int, key, more string) error {
 	if t.parts == nil {
-		return &Error{Line: line, Err: because(ErrDuplicate, "key %s stands on line %d already%s", key, first, more)}
+		return &Error{Line: line, Err: Because(ErrDuplicate, "key %s is already on line %d%s", key, first, more)}
 	}
 	name, line := t.place(line)
 	other, first := t.place(first)
-	return fmt.Errorf("%s: %w", name, &Error{Line: line, Err: because(ErrDuplicate, "key %s stands on line %d of %s already%s", key, first, other, more)})
+	return fmt.Errorf("%s: %w", name, &Error{Line: line, Err: Because(ErrDuplicate, "key %s is already on line %d of %s%s", key, first, other, more)})
 }

@@ -45,8 +45,6 @@ func TestReadJSON(t *testing.T) {
 		{"exported, stated types", `{"key":["5","5","00ff"],"fields":{}}`, Options{Key: []string{"x", "y", "z"},
 			Types: map[string]value.Type{"x": value.TypeText, "y": value.TypeInteger, "z": value.TypeBytes}}, "*x:text *y:integer *z:bytes",
 			`{"key":["5","5",{"$bytes":"AP8="}],"fields":{}}` + "\n"},
-		{"exported form as plain rows", `{"key":"k","fields":{"v":1}}`, Options{Key: []string{"key"}, Plain: true}, "*key:text fields.v:integer",
-			`{"key":"k","fields":{"fields":{"v":1}}}` + "\n"},
 		{"nearly exported", `{"key":"k","fields":1}`, Options{Key: []string{"key"}}, "*key:text fields:integer", `{"key":"k","fields":{"fields":1}}` + "\n"},
 		{"decimal key column", `{"id":1.50}`, Options{Key: []string{"id"}, Types: map[string]value.Type{"id": value.TypeDecimal}}, "*id:decimal",
 			`{"key":"1.50","fields":{}}` + "\n"},
@@ -99,7 +97,7 @@ func TestInferredIntegersOfKAreSortedAsIntegers(t *testing.T) {
 	must.Do(t, err)
 	tab, err = ReadJSON(strings.NewReader(in+"\n"+`{"key":"-1","fields":{}}`), Options{Key: []string{"id"}})
 	must.Do(t, err)
-	if err := tab.Sort(); err == nil || err.Error() != "line 4: key -1 stands on line 3 already" {
+	if err := tab.Sort(); err == nil || err.Error() != "line 4: key -1 is already on line 3" {
 		t.Error(err)
 	}
 }
@@ -133,15 +131,15 @@ func TestReadJSONRefuses(t *testing.T) {
 		{"member of a list's object twice", `{"id":1,"v":[{"a":1,"a":2}]}`, Options{}, `line 1, column 21: member "a" stands twice`},
 		{"path twice", `{"id":1,"n":{"x":1,"a":2,"\u0061":3}}`, Options{}, `line 1, column 26: member "a" stands twice`},
 		{"no key", `{"id":1}` + "\n" + ` {"v":1}`, Options{}, `line 2, column 1: object has no member "id", the key`},
-		{"key of a wrong kind", `{"v":1,"id":true}`, Options{}, "line 1, column 13 (id): true is no key: want a text or an integer"},
-		{"null key", `{"id":null}`, Options{}, "line 1, column 7 (id): null is no key: want a text or an integer"},
+		{"key of a wrong kind", `{"v":1,"id":true}`, Options{}, "line 1, column 13 (id): true is not a key: want a text or an integer"},
+		{"null key", `{"id":null}`, Options{}, "line 1, column 7 (id): null is not a key: want a text or an integer"},
 		{"stated text key is a list", `{"id":[5]}`, Options{Types: map[string]value.Type{"id": value.TypeText}}, "line 1, column 7 (id): [5] is not a text"},
 		{"stated integer key is a word", `{"id":"five"}`, Options{Types: map[string]value.Type{"id": value.TypeInteger}}, `line 1, column 7 (id): "five" is not an integer`},
 		{"wrong type", `{"id":1,"age":"n/a"}`, Options{Types: integer}, `line 1, column 15 (age): "n/a" is not an integer`},
 		{"wrong type inside", "[{\"id\":1,\"n\":{\"x\":1,\n\"age\":1.5}}]", Options{Types: integer}, `line 2, column 7 (n.age): 1.5 is not an integer`},
-		{"as Python writes it", `{"id":1,"v":NaN}`, Options{}, "line 1, column 13: NaN is no number of JSON: write null"},
+		{"as Python writes it", `{"id":1,"v":NaN}`, Options{}, "line 1, column 13: NaN is not a JSON number: write null"},
 		{"comment", "// rows\n[]", Options{}, "line 1, column 1: JSON has no comments"},
-		{"fence", "```json\n[]", Options{}, "line 1, column 1: ``` is a fence of Markdown, and no part of a table"},
+		{"fence", "```json\n[]", Options{}, "line 1, column 1: ``` is a Markdown fence, not part of a table"},
 		{"huge number", `{"id":1,"v":1e400}`, Options{}, "line 1, column 13: a number has 77 digits at most, 64 of them behind the point; in quotes it is a text"},
 		{"bad bytes", `{"id":1,"v":{"$bytes":"!"}}`, Options{}, "line 1, column 23: bad base64"},
 		{"other form later", `{"key":"a","fields":{}}` + "\n" + `{"key":"a","v":1}`, Options{}, `line 2, column 1: object is not of the form {"key":K,"fields":{...}}, which the first is`},
@@ -149,7 +147,7 @@ func TestReadJSONRefuses(t *testing.T) {
 		{"empty K", `{"key":[],"fields":{}}`, Options{}, "line 1, column 8 (key): key is empty"},
 		{"K of a wrong type", `{"key":"x","fields":{}}`, Options{Types: map[string]value.Type{"id": value.TypeInteger}}, `line 1, column 8 (key): "x" is not an integer`},
 		{"fields of exported", `{"key":"x","fields":{"age":"1"}}`, Options{Types: integer}, `line 1, column 28 (age): "1" is not an integer`},
-		{"deep", `{"id":1,"v":` + strings.Repeat("[", MaxJSONDepth) + "]}", Options{}, "line 1, column 21: nested deeper than 8: value above the limit"},
+		{"deep", `{"id":1,"v":` + strings.Repeat("[", 96) + "]}", Options{}, "line 1, column 21: nested deeper than 8: value above the limit"},
 		{"nested lists", `{"id":1,"v":` + strings.Repeat("[", value.MaxDepth+1) + strings.Repeat("]", value.MaxDepth+1) + "}", Options{}, "line 1, column 21: nested deeper than 8: value above the limit"},
 		{"long line", `{"id":1}` + "\n" + `{"id":2,"v":"` + strings.Repeat("x", 1000), Options{RecordBytes: 900}, "line 2: line is above the limit of 900 bytes"},
 		{"long object", `[{"id":1}` + ",\n" + `{"id":2,"v":"` + strings.Repeat("x", 1000), Options{RecordBytes: 900}, "line 2, column 1: object is above the limit of 900 bytes"},
@@ -235,7 +233,7 @@ func TestWritersRefuse(t *testing.T) {
 		tuple, row []byte
 		want       string
 	}{
-		"unknown field":   {csvOf(Column{Name: "k", Key: true}), id, row, `key 7: field "id" is no column`},
+		"unknown field":   {csvOf(Column{Name: "k", Key: true}), id, row, `key 7: field "id" is not a column`},
 		"name of the key": {NewJSONWriter(io.Discard, []string{"id"}), id, row, `key 7: field "id" has the name of a key column`},
 	} {
 		err := c.w.WriteRow(c.tuple, c.row)

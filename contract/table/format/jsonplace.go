@@ -8,11 +8,6 @@ import (
 	"aergo/contract/value"
 )
 
-// MaxJSONDepth bounds how deep objects and arrays may stand in each other.
-//
-// Deprecated: package value has lower limits.
-const MaxJSONDepth = 96
-
 // FaultJSON puts what is wrong in a text that begins here to its place.
 func (p Position) FaultJSON(text []byte, err error) error {
 	var fault *value.JSONError
@@ -28,7 +23,7 @@ func (p Position) FaultJSON(text []byte, err error) error {
 	case errors.Is(err, value.ErrSyntax):
 		err = &reason{err.Error(), errors.Join(ErrSyntax, err)}
 	case errors.Is(err, value.ErrRange):
-		err = because(err, "a number has 77 digits at most, %d of them behind the point; in quotes it is a text", value.MaxScale)
+		err = Because(err, "a number has 77 digits at most, %d of them behind the point; in quotes it is a text", value.MaxScale)
 	case errors.Is(err, value.ErrLimit):
 		err = &reason{err.Error(), errors.Join(ErrLimit, err)}
 	}

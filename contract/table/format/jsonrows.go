@@ -93,7 +93,7 @@ func newJSONReader(opt Options) *jsonReader {
 func (j *jsonReader) row(text []byte, at Position) error {
 	if !j.decided {
 		jsontext.BlankCommas(text)
-		j.decided, j.exported = true, !j.opt.Plain && j.isExported(text)
+		j.decided, j.exported = true, j.isExported(text)
 	}
 	j.reader.Begin(text)
 	if j.exported {
@@ -139,7 +139,7 @@ func (j *jsonReader) fieldsRow(text []byte, at Position, fields []value.Field) e
 		if !ok && j.t.Len() == 0 && (byColumns(fields) || hasColumn(fields, name)) {
 			return at.Fault("", errByColumns())
 		} else if !ok {
-			return at.Fault("", because(ErrHeader, "object has no member %q, the key", name))
+			return at.Fault("", Because(ErrHeader, "object has no member %q, the key", name))
 		}
 		c, err := keyFromJSON(j.keyTypes[i], fields[n].Enc)
 		if err != nil {
@@ -151,7 +151,7 @@ func (j *jsonReader) fieldsRow(text []byte, at Position, fields []value.Field) e
 	return j.keep(text, at, fields)
 }
 
-var errNotExported = because(ErrSyntax, `object is not of the form {"key":K,"fields":{...}}, which the first is`)
+var errNotExported = Because(ErrSyntax, `object is not of the form {"key":K,"fields":{...}}, which the first is`)
 
 // exportedRow keeps a row of the form {"key":K,"fields":{...}}.
 func (j *jsonReader) exportedRow(text []byte, at Position) error {

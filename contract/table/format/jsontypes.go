@@ -110,5 +110,5 @@ func hasColumn(fields []value.Field, name string) bool {
 }
 
 func errByColumns() error {
-	return because(ErrSyntax, `the object has columns, not rows; in pandas, to_json(orient="records") writes rows`)
+	return Because(ErrSyntax, `the object has columns, not rows; in pandas, to_json(orient="records") writes rows`)
 }

@@ -28,9 +28,9 @@ func NewJSONLinesWriter(w io.Writer) RowWriter {
 	return &jsonWriter{w: bufio.NewWriterSize(w, writeBufBytes), appendRow: AppendRowJSON}
 }
 
-// NewJSONWriter returns a writer of one array with an object for each row. Unless keyNames is nil they are plain
-// rows, whose members are the key's components, integers as numbers, and the fields, ascending by path; a row with a
-// field of such a name is refused. Otherwise they are {"key":K,"fields":{...}}.
+// NewJSONWriter returns a writer of one array with an object for each row. Unless keyNames is nil they are
+// plain rows, whose members are the key's components, integers as numbers, and the fields, ascending by path;
+// a row with a field of such a name is refused. Otherwise they are {"key":K,"fields":{...}}.
 func NewJSONWriter(w io.Writer, keyNames []string) RowWriter {
 	j := &jsonWriter{w: bufio.NewWriterSize(w, writeBufBytes), array: true, appendRow: AppendRowJSON}
 	if keyNames != nil {
@@ -57,7 +57,7 @@ func appendPlainRow(dst []byte, keyNames []string, tuple, row []byte) ([]byte, e
 	slices.SortFunc(fields, func(a, b value.Field) int { return strings.Compare(a.Name, b.Name) })
 	for i := 1; i < len(fields); i++ {
 		if fields[i-1].Name == fields[i].Name {
-			return dst, fmt.Errorf("key %s: field %q has the name of a key column", short(FormatKey(comps)), fields[i].Name)
+			return dst, fmt.Errorf("key %s: field %q has the name of a key column", Short(FormatKey(comps)), fields[i].Name)
 		}
 	}
 	return value.AppendJSONObject(dst, fields), nil

@@ -2,6 +2,7 @@ package format
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"unicode/utf8"
 
@@ -12,17 +13,17 @@ import (
 // ParseKey reads a row's key as it stands on a command line. types are those of the table's
 // key columns in order; none if they are not stated.
 //
-// With one type the text as a whole is the component, in plain form: 42, or 2024-01-01, or hex digits for bytes. With
-// several it is a JSON array of as many strings or numbers: '["eu","42"]'. With none it is such an array if it is JSON
-// of one that is not empty, whose numbers are integers, and otherwise one text.
+// With one type the text as a whole is the component, in plain form: 42, or 2024-01-01, or hex digits for
+// bytes. With several it is a JSON array of as many strings or numbers: '["eu","42"]'. With none it is such
+// an array if it is JSON of one that is not empty, whose numbers are integers, and otherwise one text.
 func ParseKey(text string, types []value.Type) ([]key.Component, error) {
 	if !utf8.ValidString(text) {
-		return nil, because(ErrSyntax, "key is not valid UTF-8")
+		return nil, Because(ErrSyntax, "key is not valid UTF-8")
 	}
 	if len(types) == 1 {
 		c, ok := parseComponent(types[0], []byte(text))
 		if !ok {
-			return nil, fmt.Errorf("key: %w", misfit(types[0], []byte(text)))
+			return nil, fmt.Errorf("key: %w", Misfit(types[0], []byte(text)))
 		}
 		return []key.Component{c}, nil
 	}
@@ -35,7 +36,7 @@ func ParseKey(text string, types []value.Type) ([]key.Component, error) {
 		return []key.Component{key.Text(text)}, nil
 	}
 	if !isArray || err != nil {
-		return nil, because(ErrSyntax, "key %s: want a JSON array of %d, as in '%s'", short(text), len(types), sampleKey(len(types)))
+		return nil, Because(ErrSyntax, "key %s: want a JSON array of %d, as in '%s'", Short(text), len(types), sampleKey(len(types)))
 	}
 	return KeyOfJSON(types, enc)
 }
@@ -64,16 +65,13 @@ func sampleKey(n int) string {
 func KeyOfJSON(types []value.Type, enc []byte) ([]key.Component, error) {
 	elements := [][]byte{enc}
 	if value.KindOf(enc) == value.KindList {
-		elements = elements[:0]
-		for e := range value.Elements(enc) {
-			elements = append(elements, e)
-		}
+		elements = slices.Collect(value.Elements(enc))
 	}
 	if len(elements) == 0 {
-		return nil, because(ErrSyntax, "key is empty")
+		return nil, Because(ErrSyntax, "key is empty")
 	}
 	if len(types) > 0 && len(elements) != len(types) {
-		return nil, because(ErrType, "key has %d components, the table's keys have %d", len(elements), len(types))
+		return nil, Because(ErrType, "key has %d components, the table's keys have %d", len(elements), len(types))
 	}
 	comps := make([]key.Component, len(elements))
 	for i, e := range elements {

@@ -22,13 +22,14 @@ const (
 // delimiters are what may stand between cells if the file and the caller do not say it.
 const delimiters = ",;\t|"
 
-// Character returns the character that a text is, 0 for an empty text: one of allowed, or any if that is empty.
+// Character returns the single character in text, or 0 if text is empty. Unless allowed is empty, it must
+// contain the character. what names it in errors.
 func Character(what, text, allowed string) (byte, error) {
 	switch {
 	case text == "":
 		return 0, nil
 	case len(text) > 1 || allowed != "" && !strings.Contains(allowed, text):
-		return 0, because(ErrSyntax, "%q is no %s", text, what)
+		return 0, Because(ErrSyntax, "%q is not a valid %s", text, what)
 	}
 	return text[0], nil
 }
@@ -36,8 +37,8 @@ func Character(what, text, allowed string) (byte, error) {
 // lay finds out how the file is laid out: its line ends, what separates its cells, and where the
 // columns' names stand. It leaves the scanner at them. The names of the key's columns tell:
 // among the lines at the top and the usual separators, the first with which they are cells.
-func (c *csvReader) lay(opt Options) error {
-	s := c.scanner
+func (c *csvReader) lay() error {
+	s, opt := c.scanner, &c.opt
 	if err := s.in.begin(opt.Encoding); err != nil {
 		return err
 	}
@@ -63,22 +64,18 @@ func (c *csvReader) lay(opt Options) error {
 	}
 	for s.next < opt.HeaderRow {
 		if _, more, err := s.in.line(s.lineEnd); err != nil || !more {
-			return cmp.Or[error](err, &Error{Line: opt.HeaderRow, Err: because(ErrHeader, "input ends above, on line %d", s.next-1)})
+			return cmp.Or[error](err, &Error{Line: opt.HeaderRow, Err: Because(ErrHeader, "input ends above, on line %d", s.next-1)})
 		}
 		s.next++
 	}
 	if sample, err = s.in.sample(layoutBytes); err != nil {
 		return err
 	}
-	if opt.Header != nil {
-		s.comma = widthOf(sample, candidates, s.lineEnd, len(opt.Header))
-		return nil
-	}
 	lines := maxTitleLines
 	if opt.HeaderRow > 0 {
 		lines = 1
 	}
-	return c.findHeader(sample, candidates, lines, opt)
+	return c.findHeader(sample, candidates, lines)
 }
 
 // separatorLine returns the separator that a first line of sep=; tells, as Excel reads it.
@@ -91,21 +88,10 @@ func (c *csvReader) separatorLine(sample []byte) byte {
 	return 0
 }
 
-// widthOf returns the separator that gives the first record so many cells, or else the first.
-func widthOf(sample []byte, candidates string, lineEnd byte, width int) byte {
-	for i := range len(candidates) {
-		s := scanText(sample, candidates[i], lineEnd)
-		if more, err := s.scan(); more && err == nil && len(s.cells) == width {
-			return candidates[i]
-		}
-	}
-	return candidates[0]
-}
-
 // findHeader looks for the names of the key's columns in so many lines. Where they are not
 // found, the widest line stands for the header, and an error will name its cells.
-func (c *csvReader) findHeader(sample []byte, candidates string, lines int, opt Options) error {
-	s := c.scanner
+func (c *csvReader) findHeader(sample []byte, candidates string, lines int) error {
+	s, opt := c.scanner, &c.opt
 	widest, line := 0, s.next
 	best := struct {
 		comma        byte
@@ -179,14 +165,14 @@ func (opt *Options) known(names []string) []string {
 func noKeyColumn(name string, names []string) error {
 	for _, n := range names {
 		if strings.EqualFold(strings.TrimSpace(n), name) {
-			return because(ErrHeader, "no column is called %q, the key, but one is called %q", name, n)
+			return Because(ErrHeader, "no column is called %q, the key, but one is called %q", name, n)
 		}
 	}
 	shown := fmt.Sprintf("%q", names)
 	if len(names) > maxShownNames {
 		shown = fmt.Sprintf("%q and %d more", names[:maxShownNames], len(names)-maxShownNames)
 	}
-	return because(ErrHeader, "no column is called %q, the key: the columns are %s", name, shown)
+	return Because(ErrHeader, "no column is called %q, the key: the columns are %s", name, shown)
 }
 
 const maxShownNames = 20

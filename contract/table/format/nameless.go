@@ -51,7 +51,7 @@ func (c *csvReader) nameIndex() error {
 	if _, known := c.opt.Found[names[0]]; !known && !c.opt.AnyCase {
 		c.note("the first column has no name, and is called %q", names[0])
 	}
-	return c.layOut(names, c.opt)
+	return c.layOut(names)
 }
 
 // isShortHeader says whether the scanner's record is a header that lacks the first cell of the rows below it,

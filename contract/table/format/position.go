@@ -21,7 +21,7 @@ var (
 	ErrDuplicate = errors.New("key stands twice")
 )
 
-// Sentinels that say which option of an import settles it. They wrap ErrSyntax.
+// Sentinels for errors that an option of the import can settle. All but ErrRefused wrap ErrSyntax.
 var (
 	// ErrEncoding is wrapped when the input is not in the encoding that it is read in.
 	ErrEncoding = fmt.Errorf("%w: encoding", ErrSyntax)
@@ -41,7 +41,8 @@ var (
 	ErrDecimal = fmt.Errorf("%w: decimal mark", ErrSyntax)
 	// ErrMarks is wrapped when some numbers of a column have a decimal point and others a decimal comma.
 	ErrMarks = fmt.Errorf("%w: two decimal marks", ErrSyntax)
-	// ErrDateOrder is wrapped when nothing shows whether the day or the month comes first in a column of dates.
+	// ErrDateOrder is wrapped when nothing shows whether the day or the month comes first in a column of
+	// dates.
 	ErrDateOrder = fmt.Errorf("%w: order of day and month", ErrSyntax)
 )
 
@@ -50,7 +51,8 @@ type Error struct {
 	Line   int    // from 1; 0 if no line is to blame
 	Column int    // from 1, a cell's number in CSV, a character's in JSON; 0 if the whole line
 	Name   string // of the column or field, empty if none
-	// Wider is a type that the column would need for the value, 0 if that is not what is wrong or if Err tells.
+	// Wider is a type that the column would need for the value, 0 if that is not what is wrong or if Err
+	// tells.
 	Wider value.Type
 	Err   error
 }
@@ -84,19 +86,10 @@ type reason struct {
 func (r *reason) Error() string { return r.text }
 func (r *reason) Unwrap() error { return r.is }
 
-// because returns an error with the given text that wraps a sentinel without repeating it.
-func because(is error, format string, args ...any) error {
+// Because returns an error that wraps a sentinel without repeating its text.
+func Because(is error, format string, args ...any) error {
 	return &reason{text: fmt.Sprintf(format, args...), is: is}
 }
-
-// Because is for formats in packages of their own: an error with this text that wraps one of the sentinels.
-func Because(is error, text string, args ...any) error { return because(is, text, args...) }
-
-// Short cuts a long text for an error.
-func Short(s string) string { return short(s) }
-
-// Misfit says that a cell in plain form is not of its column's type. The error wraps ErrType; see WiderType.
-func Misfit(t value.Type, cell []byte) error { return misfit(t, cell) }
 
 // Position says where a piece of the input begins.
 type Position struct {

@@ -2,6 +2,7 @@ package format
 
 import (
 	"maps"
+	"slices"
 	"strings"
 
 	"aergo/contract/value"
@@ -22,7 +23,6 @@ type SheetCell struct {
 // empty rows and numbers in other forms are read as in CSV.
 type Sheet struct {
 	c      *csvReader
-	opt    Options
 	begun  bool     // the columns' names have been read
 	widest []string // row above
 	line   int      // of it
@@ -37,7 +37,7 @@ func NewSheet(opt Options) (*Sheet, error) {
 	if opt.Null != nil {
 		c.hasNull, c.null, c.blanks = true, []byte(*opt.Null), *opt.Null != ""
 	}
-	return &Sheet{c: c, opt: opt}, nil
+	return &Sheet{c: c}, nil
 }
 
 // Note adds something that people should know of how the table was read.
@@ -49,7 +49,7 @@ func (s *Sheet) HasKey(cells []SheetCell) bool {
 	for i, c := range cells {
 		names[i] = strings.TrimSpace(c.Text)
 	}
-	return s.opt.isHeader(0, names)
+	return s.c.opt.isHeader(0, names)
 }
 
 // Add takes the next row, which has this number, and says whether more are wanted.
@@ -59,7 +59,7 @@ func (s *Sheet) Add(number int, cells []SheetCell) (more bool, err error) {
 	for _, c := range cells {
 		scanner.cells = append(scanner.cells, cell{data: []byte(c.Text), isText: c.IsText, isEmpty: c.IsEmpty, isError: c.IsError})
 	}
-	if s.opt.LastRow > 0 && number > s.opt.LastRow {
+	if s.c.opt.LastRow > 0 && number > s.c.opt.LastRow {
 		return false, nil
 	}
 	if !s.begun {
@@ -73,20 +73,20 @@ func (s *Sheet) Add(number int, cells []SheetCell) (more bool, err error) {
 
 // above looks at a row above the first of the table.
 func (s *Sheet) above(number int, cells []SheetCell) error {
-	if s.opt.HeaderRow > number {
+	if s.c.opt.HeaderRow > number {
 		return nil
 	}
-	if s.begun = s.opt.HeaderRow == number || s.HasKey(cells); s.begun {
+	if s.begun = s.c.opt.HeaderRow == number || s.HasKey(cells); s.begun {
 		if s.line > 0 {
 			s.c.dialect.Preamble = "rows"
 		}
-		return s.c.takeHeader(s.opt)
+		return s.c.takeHeader()
 	}
 	names := s.c.scanner.texts()
 	if len(names) > len(s.widest) {
 		s.widest, s.line = names, number
 	}
-	if number > maxTitleLines || s.opt.HeaderRow > 0 {
+	if number > maxTitleLines || s.c.opt.HeaderRow > 0 {
 		return s.noHeader()
 	}
 	return nil
@@ -94,14 +94,14 @@ func (s *Sheet) above(number int, cells []SheetCell) error {
 
 func (s *Sheet) noHeader() error {
 	if s.widest == nil {
-		return &Error{Line: 1, Err: because(ErrHeader, "sheet is empty, want a row with the columns' names")}
+		return &Error{Line: 1, Err: Because(ErrHeader, "sheet is empty, want a row with the columns' names")}
 	}
-	for _, name := range s.opt.Key {
+	for _, name := range s.c.opt.Key {
 		if !namesKey(s.widest, []string{name}) {
 			return &Error{Line: s.line, Err: noKeyColumn(name, s.widest)}
 		}
 	}
-	return &Error{Line: s.line, Err: because(ErrHeader, "no row has the names of all columns of the key")}
+	return &Error{Line: s.line, Err: Because(ErrHeader, "no row has the names of all columns of the key")}
 }
 
 // Table returns the table after the last row.
@@ -128,21 +128,12 @@ func NewTypedRows(names []string, opt Options) (*TypedRows, error) {
 	if err := opt.checkKey(); err != nil {
 		return nil, err
 	}
-	if !namesKey(names, opt.Key) {
-		for _, name := range opt.Key {
-			if !namesKey(names, []string{name}) {
-				return nil, noKeyColumn(name, names)
-			}
+	for _, name := range opt.Key {
+		if !namesKey(names, []string{name}) {
+			return nil, noKeyColumn(name, names)
 		}
 	}
-	first := make(map[string]int, len(names))
-	for i := range names {
-		if err := checkColumn(names[i], i, first); err != nil {
-			return nil, &Error{Column: i + 1, Name: names[i], Err: err}
-		}
-	}
-	opt.Plain = true
-	return &TypedRows{j: newJSONReader(opt), names: names}, nil
+	return &TypedRows{j: newJSONReader(opt), names: names}, checkColumns(names)
 }
 
 // Note adds something that people should know of how the table was read.
@@ -188,10 +179,8 @@ func (t *TypedRows) Table() (*Table, error) {
 	}
 	table.notes = append(t.notes, table.notes...)
 	for i := range table.columns {
-		for at, name := range t.names {
-			if table.columns[i].Name == name {
-				table.columns[i].Position = at
-			}
+		if at := slices.Index(t.names, table.columns[i].Name); at >= 0 {
+			table.columns[i].Position = at
 		}
 	}
 	return table, nil

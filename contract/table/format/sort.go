@@ -27,5 +27,5 @@ func describe(tuple []byte) string {
 	if err != nil {
 		return fmt.Sprintf("%x", tuple)
 	}
-	return short(FormatKey(comps))
+	return Short(FormatKey(comps))
 }

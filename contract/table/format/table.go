@@ -17,32 +17,30 @@ import (
 type Options struct {
 	// Key names the key's columns in order, at least one unless there is Heads.
 	Key []string
-	// Heads finds the header of a table that is read without Key, and whose rows have no keys until SetKeys. It
-	// is asked about the lines at the top, with each separator (0 in a sheet), until it says yes.
+	// Heads finds the header of a table that is read without Key, and whose rows have no keys until SetKeys.
+	// It is asked about the lines at the top, with each separator (0 in a sheet), until it says yes.
 	Heads func(separator byte, cells []string) bool
 	// Types states columns' types; those of the others are inferred. A name that is no column is ignored.
 	Types map[string]value.Type
-	// Found are types that columns had so far, because of what was in them. Where a value does not fit
-	// the column gets a wider one, or with Typed an exception.
+	// Found are the types inferred for columns so far. A value that does not fit widens the column or, with
+	// Typed, becomes an exception.
 	Found map[string]value.Type
 	// Typed reads what edition 2 has: new columns may be dates, a cell that does not fit a column of numbers,
 	// bools or dates is an exception unless the type is stated, and errors of spreadsheets are null.
 	Typed bool
 	// DateOrder says whether the day or the month comes first; NoOrder if the cells are to tell.
 	DateOrder notation.Order
-	// Layouts are how the file wrote the dates of columns before. One settles the order of day and month unless
-	// the cells contradict it.
+	// Layouts are how the file wrote the dates of columns before. One settles the order of day and month
+	// unless the cells contradict it.
 	Layouts map[string]notation.Layout
-	// AnyCase takes a name in other capitals than that of a column in Types or Found for it, as is always done
-	// for the key.
+	// AnyCase matches names with the columns in Types and Found regardless of case, as is always done for the
+	// key.
 	AnyCase bool
 	// Digits are how many digits the codes in columns of text have, up to notation.MaxZeros, where CSV or a
 	// sheet lacks the zeros in front.
 	Digits map[string]int
 	// Null is CSV's null word; nil if there is none.
 	Null *string
-	// Header names CSV's columns if the file has no header line; nil if it has one.
-	Header []string
 	// Trim takes spaces and tabs away around CSV's names and unquoted cells.
 	Trim bool
 	// Encoding is that of the input; empty for UTF-8, or UTF-16 where the input shows it.
@@ -58,11 +56,8 @@ type Options struct {
 	// Sheet names the table of a file that has several: a sheet of a workbook, a table of a
 	// database, a member of JSON, with points between names. Empty if there is one only.
 	Sheet string
-	// Plain keeps a JSON file of {"key":...,"fields":{...}} from being taken as exported
-	// rows: key and fields are ordinary members.
-	Plain bool
-	// RecordBytes is the length of the longest row of CSV, or of the longest object; 0 stands for MaxRecordBytes
-	// or MaxJSONBytes.
+	// RecordBytes is the length of the longest row of CSV, or of the longest object; 0 stands for
+	// MaxRecordBytes or MaxJSONBytes.
 	RecordBytes int
 	// CellBytes is the length of the longest cell of CSV; 0 stands for MaxCellBytes.
 	CellBytes int
@@ -104,8 +99,8 @@ type Table struct {
 	parts    []Part // the files that it was read from, if they are several
 }
 
-// Notes returns what people should know of how the table was read: what was left out, and cells that may have
-// been meant in another way. What is about the cells of one column begins with its name and a colon.
+// Notes returns notes for the user on how the table was read: what was left out, and ambiguous cells. A note
+// on one column begins with its name and a colon.
 func (t *Table) Notes() []string { return slices.Clone(t.notes) }
 
 func (t *Table) note(text string, args ...any) { t.notes = append(t.notes, fmt.Sprintf(text, args...)) }
@@ -240,7 +235,7 @@ func (e *rowEncoder) appendRow(dst []byte, line int, rest []byte) ([]byte, error
 			ok = err == nil
 		}
 		if !ok {
-			return dst, t.fault(line, t.keys+i, misfit(t.types[t.keys+i], c))
+			return dst, t.fault(line, t.keys+i, Misfit(t.types[t.keys+i], c))
 		}
 	}
 	return dst, nil
@@ -259,11 +254,11 @@ func (t *Table) appendTuple(dst []byte, line int, rest []byte) ([]byte, []byte, 
 		c, _, rest = arena.TakeCell(rest)
 		var ok bool
 		if dst, ok = appendComponent(dst, t.types[i], t.plain(i, c)); !ok {
-			return dst, rest, t.fault(line, i, misfit(t.types[i], c))
+			return dst, rest, t.fault(line, i, Misfit(t.types[i], c))
 		}
 	}
 	if n := len(dst) - start; n > key.MaxTupleBytes {
-		return dst, rest, &Error{Line: line, Err: because(ErrLimit, "key of %d bytes is above the limit of %d", n, key.MaxTupleBytes)}
+		return dst, rest, &Error{Line: line, Err: Because(ErrLimit, "key of %d bytes is above the limit of %d", n, key.MaxTupleBytes)}
 	}
 	return dst, rest, nil
 }
@@ -284,7 +279,7 @@ func (t *Table) appendRetyped(dst []byte, line int, tuple []byte) ([]byte, error
 		var ok bool
 		s := comps[i].String()
 		if comps[i], ok = parseComponent(t.retyped[i], t.plain(i, []byte(s))); !ok {
-			return dst, t.fault(line, i, misfit(t.retyped[i], []byte(s)))
+			return dst, t.fault(line, i, Misfit(t.retyped[i], []byte(s)))
 		}
 	}
 	return key.Append(dst, comps...), nil
@@ -304,11 +299,11 @@ func (t *Table) fault(line, i int, err error) error {
 func (opt *Options) checkKey() error {
 	names := opt.Key
 	if len(names) == 0 && opt.Heads == nil {
-		return because(ErrSyntax, "no key column is named")
+		return Because(ErrSyntax, "no key column is named")
 	}
 	for i, name := range names {
 		if slices.Contains(names[:i], name) {
-			return because(ErrSyntax, "key column %q is named twice", name)
+			return Because(ErrSyntax, "key column %q is named twice", name)
 		}
 		if err := value.CheckName(name); err != nil {
 			return fmt.Errorf("key column: %w", err)

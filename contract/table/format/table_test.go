@@ -62,10 +62,10 @@ func TestSort(t *testing.T) {
 
 func TestDuplicateKeys(t *testing.T) {
 	for in, want := range map[string]string{
-		"id,v\n1,a\n2,b\n2,c\n":            "line 4: key 2 stands on line 3 already",
-		"id,v\nb,1\na,2\nc,3\na,4\nb,5\n":  "line 5: key a stands on line 3 already",
-		"id,v\nb,1\na,2\nb,4\na,5\na,6\n":  "line 4: key b stands on line 2 already",
-		"id,v\n\"x\ny\",1\nz,2\n\"x\ny\",": "line 5: key x\ny stands on line 2 already",
+		"id,v\n1,a\n2,b\n2,c\n":            "line 4: key 2 is already on line 3",
+		"id,v\nb,1\na,2\nc,3\na,4\nb,5\n":  "line 5: key a is already on line 3",
+		"id,v\nb,1\na,2\nb,4\na,5\na,6\n":  "line 4: key b is already on line 2",
+		"id,v\n\"x\ny\",1\nz,2\n\"x\ny\",": "line 5: key x\ny is already on line 2",
 	} {
 		tab, err := ReadCSV(strings.NewReader(in), Options{Key: []string{"id"}})
 		must.Do(t, err)
@@ -75,7 +75,7 @@ func TestDuplicateKeys(t *testing.T) {
 	}
 	tab, err := ReadCSV(strings.NewReader("a,b\nx,1\nx,1\n"), Options{Key: []string{"a", "b"}})
 	must.Do(t, err)
-	if err := tab.Sort(); err == nil || err.Error() != `line 3: key ["x","1"] stands on line 2 already` {
+	if err := tab.Sort(); err == nil || err.Error() != `line 3: key ["x","1"] is already on line 2` {
 		t.Error(err)
 	}
 }

@@ -19,19 +19,16 @@ type Values struct {
 // NewValues checks the columns, which are as NewCSVWriter has them.
 func NewValues(columns []Column) (*Values, error) {
 	v := &Values{columns: columns, places: map[string]int{}, out: make([][]byte, len(columns))}
-	first := make(map[string]int, len(columns))
 	for i, c := range columns {
-		if err := checkColumn(c.Name, i, first); err != nil {
-			return nil, &Error{Column: i + 1, Name: c.Name, Err: err}
-		}
 		if !c.Key {
 			v.places[c.Name] = i
 		}
 	}
-	return v, nil
+	return v, checkColumns(columnNames(columns))
 }
 
-// Of returns the encoded values of a row by column, nil where a field is missing. They are valid until the next call.
+// Of returns the encoded values of a row by column, nil where a field is missing. They are valid until the
+// next call.
 func (v *Values) Of(tuple, row []byte) ([][]byte, error) {
 	comps, err := key.Decode(tuple)
 	if err != nil {
@@ -44,7 +41,7 @@ func (v *Values) Of(tuple, row []byte) ([][]byte, error) {
 			continue
 		}
 		if next == len(comps) {
-			return nil, fmt.Errorf("key %s: %d components, and more key columns", short(FormatKey(comps)), len(comps))
+			return nil, fmt.Errorf("key %s: %d components, and more key columns", Short(FormatKey(comps)), len(comps))
 		}
 		if v.out[i], err = ValueOf(nil, comps[next]); err != nil {
 			return nil, err
@@ -52,7 +49,7 @@ func (v *Values) Of(tuple, row []byte) ([][]byte, error) {
 		next++
 	}
 	if next < len(comps) {
-		return nil, fmt.Errorf("key %s: %d components for %d key columns", short(FormatKey(comps)), len(comps), next)
+		return nil, fmt.Errorf("key %s: %d components for %d key columns", Short(FormatKey(comps)), len(comps), next)
 	}
 	for name, enc := range table.Fields(row) {
 		i, ok := v.places[string(name)]
@@ -66,7 +63,7 @@ func (v *Values) Of(tuple, row []byte) ([][]byte, error) {
 
 // Refuse says that a format cannot hold a value of a row.
 func Refuse(tuple []byte, column, why string, args ...any) error {
-	return because(ErrRefused, "key %s, column %s: %s", describe(tuple), column, fmt.Sprintf(why, args...))
+	return Because(ErrRefused, "key %s, column %s: %s", describe(tuple), column, fmt.Sprintf(why, args...))
 }
 
 // IsTotal says whether the key of a row seems to sum up the others.

@@ -19,14 +19,14 @@ const (
 	someRows = 200
 )
 
-// Doubts returns what people should know of values that may have been meant in another way: numbers in columns that
-// are called like dates, and which spreadsheets write in their place.
+// Doubts returns notes on columns that are named like dates and hold numbers, which may be a spreadsheet's
+// serial days.
 func Doubts(t *format.Table) (notes []string) {
 	for _, c := range t.Columns() {
 		if !c.Key && isDateName(c.Name) {
 			if days, ok := onlyDays(t, c.Name); ok {
 				at := time.Date(1899, time.December, 30, 0, 0, 0, 0, time.UTC).AddDate(0, 0, days)
-				notes = append(notes, fmt.Sprintf("%s: %d may be the date %s, which spreadsheets write so unless the cells are formatted as dates", c.Name, days, at.Format(time.DateOnly)))
+				notes = append(notes, fmt.Sprintf("%s: %d may be the date %s, which spreadsheets write that way unless the cells are formatted as dates", c.Name, days, at.Format(time.DateOnly)))
 			}
 		}
 	}

@@ -81,7 +81,7 @@ func Edit(name string, file []byte, rows *format.Table, changes []format.Change,
 	return e.Edit(file, rows, changes, opt)
 }
 
-// Reshape returns a file with other columns. Else it is as Edit.
+// Reshape is like Edit, but changes the file's columns.
 func Reshape(name string, file []byte, rows *format.Table, s format.Shape, opt format.Options) ([]byte, error) {
 	e, ok := as[editor](name)
 	if !ok {
@@ -90,7 +90,7 @@ func Reshape(name string, file []byte, rows *format.Table, s format.Shape, opt f
 	return e.Reshape(file, rows, s, opt)
 }
 
-// NotesOf returns what people should know of how a writer, which is closed, has written its file.
+// NotesOf returns a closed writer's notes for the user.
 func NotesOf(w format.RowWriter) []string {
 	if noting, ok := w.(interface{ Notes() []string }); ok {
 		return noting.Notes()
@@ -101,7 +101,7 @@ func NotesOf(w format.RowWriter) []string {
 // Heading is what the first rows of a table have, its columns' names among them.
 type Heading = sheets.Heading
 
-// Headings returns what stands in the first rows of a file's tables, if it may have several; else nothing.
+// Headings returns the first rows of each sheet of a workbook, and nothing for other formats.
 func Headings(name string, file []byte) ([]Heading, error) {
 	w, ok := as[sheets.Format](name)
 	if !ok {
@@ -137,7 +137,7 @@ func LastLine(name, sheet string, file []byte) (int, error) {
 // Form is a workbook without the values of its table, from which a colleague's file is made.
 type Form = sheets.Form
 
-// HasForm says whether files of a format have one.
+// HasForm says whether files of a format are workbooks, and so have a Form.
 func HasForm(name string) bool {
 	_, ok := as[sheets.Format](name)
 	return ok

@@ -80,7 +80,7 @@ func Read(name string, in io.Reader, opt format.Options) (*format.Table, error) 
 		return nil, err
 	}
 	if !IsSeparated(name) && len(head) < headBytes && strings.Trim(string(head), "\ufeff \t\r\n") == "" {
-		return nil, &format.Error{Line: 1, Err: format.Because(format.ErrFormat, "input is empty, and no table")}
+		return nil, &format.Error{Line: 1, Err: format.Because(format.ErrFormat, "input is empty, so it is not a table")}
 	}
 	if shown != nil && shown.Begins(head) && shown.Name() != name {
 		return nil, &format.Error{Line: 1, Err: format.Because(format.ErrFormat, "file is of format %s, not %s", shown.Name(), name)}
@@ -88,7 +88,7 @@ func Read(name string, in io.Reader, opt format.Options) (*format.Table, error) 
 	return f.Read(in, opt)
 }
 
-// foreign returns what a file is that begins so and has no table which anything here reads; empty if it is none of the usual ones.
+// foreign names the unsupported file type that head indicates, or returns "".
 func foreign(head string) string {
 	for _, known := range [][2]string{
 		{"\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1", "a workbook of the old kind (XLS)"}, {"%PDF-", "a PDF"},
@@ -104,7 +104,7 @@ func foreign(head string) string {
 	return ""
 }
 
-// shows returns the format that a file surely has which begins so, nil if there is none.
+// shows returns the format that a file's first bytes indicate, or nil.
 func shows(head []byte) format.Format {
 	for _, f := range All() {
 		if f.Begins(head) {

@@ -1,5 +1,5 @@
-// Package long finds the values of a row that are better stored by themselves, in pieces, and puts their names
-// in their places. It is for those who write a change: blocks take rows as they come.
+// Package long moves a row's large values into separate storage, in pieces, and leaves their names in the
+// row. Authors of a change use it; blocks take rows as they come.
 package long
 
 import (
@@ -13,15 +13,17 @@ import (
 )
 
 const (
-	// minBytes is the size from which on a value may be stored by itself: the name of a shorter one would save little.
+	// minBytes is the size from which on a value may be stored by itself: the name of a shorter one would
+	// save little.
 	minBytes = 512
 	// leastBytes is the same for a row that would be too large otherwise. A name takes some 45 bytes.
 	leastBytes = 96
 )
 
-// Shorten replaces values of a row by the names of long ones, the longest first, until the row has no more than table.ShortRowBytes;
-// other fields of the row have as many bytes as beside says. Short values stay as long as the row can hold them, so it may still
-// be longer. put stores the pieces. The error wraps value.ErrLimit if a value is above value.MaxLongBytes.
+// Shorten replaces values of a row by the names of long ones, the longest first, until the row has no more
+// than table.ShortRowBytes; other fields of the row have as many bytes as beside says. Short values stay as
+// long as the row can hold them, so it may still be longer. put stores the pieces. The error wraps
+// value.ErrLimit if a value is above value.MaxLongBytes.
 func Shorten(fields []value.Field, beside int, put object.PutBlob) error {
 	if err := shorten(fields, beside, minBytes, table.ShortRowBytes, put); err != nil {
 		return err
@@ -65,8 +67,8 @@ func shorten(fields []value.Field, beside, least, most int, put object.PutBlob) 
 // fieldBytes returns about how many bytes of a row a field takes.
 func fieldBytes(f *value.Field) int { return len(f.Name) + len(f.Enc) + 2 }
 
-// ShortenSpec is Shorten for what an operation sets in a row that is there as row says, nil for none. A value that
-// the row has stays as it is there.
+// ShortenSpec is Shorten for what an operation sets in a row that is there as row says, nil for none. A value
+// that the row has stays as it is there.
 func ShortenSpec(s *table.Spec, row []byte, put object.PutBlob) error {
 	if s.Code == table.Define || s.Code == table.Incr || s.Code == table.Append || s.Code == table.Remove {
 		return nil
@@ -92,8 +94,9 @@ func ShortenSpec(s *table.Spec, row []byte, put object.PutBlob) error {
 // maxChangesBytes is how much a long list keeps beside its name of what has changed since it was stored.
 const maxChangesBytes = 16 << 10
 
-// Grown returns the fields of a row that an operation adds to, or takes from, and that are better stored anew before it: lists
-// that would make the row long, and long ones that have changed a lot. The row is nil for none.
+// Grown returns the fields of a row that an operation adds to, or takes from, and that are better stored anew
+// before it: lists that would make the row long, and long ones that have changed a lot. The row is nil for
+// none.
 func Grown(s *table.Spec, row []byte) []value.Field {
 	if s.Code != table.Append && s.Code != table.Remove || len(row) < maxChangesBytes {
 		return nil
@@ -108,7 +111,8 @@ func Grown(s *table.Spec, row []byte) []value.Field {
 	return out
 }
 
-// JoinFields returns the fields of these names, which ascend, whose encoded values are joined, as Template takes them.
+// JoinFields returns the fields of these names, which ascend, whose encoded values are joined, as Template
+// takes them.
 func JoinFields(names []string, values []byte) []value.Field {
 	fields := make([]value.Field, 0, len(names))
 	for _, name := range names {
@@ -119,7 +123,8 @@ func JoinFields(names []string, values []byte) []value.Field {
 	return fields
 }
 
-// AppendGiven is table.AppendRow for fields as somebody gives them, some of whose values may be too long for a row.
+// AppendGiven is table.AppendRow for fields as somebody gives them, some of whose values may be too long for
+// a row.
 func AppendGiven(dst []byte, fields []value.Field) []byte {
 	dst = object.AppendArray(dst, 2*len(fields))
 	for _, f := range fields {
@@ -128,7 +133,8 @@ func AppendGiven(dst []byte, fields []value.Field) []byte {
 	return dst
 }
 
-// AppendLongValues appends where the long values of a row are stored, which stands under a state key. What is no row has none.
+// AppendLongValues appends where the long values of a row are stored, which stands under a state key. What is
+// no row has none.
 func AppendLongValues(dst []object.BlobRef, stateKey, row []byte) []object.BlobRef {
 	if len(row) < minLongNameBytes || len(stateKey) == 0 || stateKey[0] != byte(key.KindRow) {
 		return dst

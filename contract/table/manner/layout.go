@@ -49,7 +49,7 @@ func In(layout, plain string) string {
 	return at.Format(layout)
 }
 
-// Width is how many digits codes have: 0 before any is seen, and -1 if that differs.
+// Width is the number of digits that a column's codes have: 0 before any is seen, and -1 if they differ.
 type Width int
 
 // See looks at a text, which may be a code.

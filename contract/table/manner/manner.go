@@ -1,5 +1,6 @@
-// Package manner knows what spreadsheets make of texts when they save a file that nobody has edited: 9783161484100 becomes 9.78316E+12,
-// +4930123456 loses its plus, 1-2 becomes a day. It refuses to say whether that was meant: one cell does not tell, a column does.
+// Package manner knows how spreadsheets reformat texts when they save a file: 9783161484100 becomes
+// 9.78316E+12, +4930123456 loses its plus, 1-2 becomes a date. It does not decide whether a change was
+// intended, which takes a whole column.
 package manner
 
 import (
@@ -72,7 +73,7 @@ func Of(text string) Manner {
 	return AsIs
 }
 
-// All returns the manner that Of does, unless it is AsIs, and Code or Date, of which a column has a layout.
+// All returns the manners that apply to a text: that of Of unless it is AsIs, and Code or Date.
 func All(text string) (all []Manner) {
 	if m := Of(text); m != AsIs {
 		all = append(all, m)
@@ -89,7 +90,7 @@ func isNumber(text string) bool { _, ok := number(text); return ok }
 
 func isTruth(text string) bool { _, ok := notation.Truth([]byte(text)); return ok }
 
-// IsSame says whether a text is another one, which is in this manner, as a spreadsheet writes it.
+// IsSame says whether after is what a spreadsheet makes of before, a text of this manner.
 func (m Manner) IsSame(before, after string) bool {
 	switch m {
 	case Code:
@@ -144,7 +145,8 @@ func sameNumber(a, b string) bool {
 	return ok && also && x == y
 }
 
-// isRounded says whether a number is another one as a spreadsheet shows it: with 3 or 6 digits, or the 15 that it knows.
+// isRounded says whether a number is another one as a spreadsheet shows it: with 3 or 6 digits, or the 15
+// that it knows.
 func isRounded(before, after string) bool {
 	x, ok := number(before)
 	y, also := number(after)
@@ -159,7 +161,8 @@ func isRounded(before, after string) bool {
 	return false
 }
 
-// isCut says whether a number with many decimals is another one as a spreadsheet shows it: on 11 places, or with the 15 digits that it knows.
+// isCut says whether a number with many decimals is another one as a spreadsheet shows it: on 11 places, or
+// with the 15 digits that it knows.
 func isCut(before, after string) bool {
 	const places = 11
 	x, ok := number(before)

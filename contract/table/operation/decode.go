@@ -35,8 +35,9 @@ func NewDecoder(dict *Dict) *Decoder { return &Decoder{dict: dict} }
 // Reset makes d decode payloads that refer to dict. Operations decoded before are no longer valid.
 func (d *Decoder) Reset(dict *Dict) { d.dict = dict }
 
-// Decode returns the operations of a payload, valid until the next Decode or Reset. Values, row keys and hashes are slices of
-// payload; state keys are not. What it accepts, a Builder encodes to the same bytes. Errors wrap object.ErrMalformed.
+// Decode returns the operations of a payload, valid until the next Decode or Reset. Values, row keys and
+// hashes are slices of payload; state keys are not. What it accepts, a Builder encodes to the same bytes.
+// Errors wrap object.ErrMalformed.
 func (d *Decoder) Decode(payload []byte) ([]Op, error) {
 	d.ops, d.args, d.keys = d.ops[:0], d.args[:0], d.keys[:0]
 	r := object.ReaderOf(payload)

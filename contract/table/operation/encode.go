@@ -213,8 +213,9 @@ func NewTemplate(names Namer, table string, fields []string) (*Template, error) 
 	return t, nil
 }
 
-// AppendPayload appends the payload that inserts the row of a valid key tuple with values, operands in the order of the
-// fields, joined. It trusts that there are as many of them as fields, none absent, and checks only sizes.
+// AppendPayload appends the payload that inserts the row of a valid key tuple with values, operands in the
+// order of the fields, joined. It trusts that there are as many of them as fields, none absent, and checks
+// only sizes.
 func (t *Template) AppendPayload(dst, tuple, values []byte) ([]byte, error) {
 	if n := t.nameBytes + len(values) + object.HeadSize(uint64(2*t.count)); n > rowcode.MaxBytes {
 		return dst, fmt.Errorf("row of %d bytes: %w: at most %d", n, rowcode.ErrTooLarge, rowcode.MaxBytes)

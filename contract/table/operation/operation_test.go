@@ -139,8 +139,8 @@ func TestLimitsAreThoseOfTheEdition(t *testing.T) {
 	}
 }
 
-// TestLongValuesNeedAName says where the name of a long value may stand: in operations whose dictionary has it,
-// from edition 1 on.
+// TestLongValuesNeedAName says where the name of a long value may stand: in operations whose dictionary has
+// it, from edition 1 on.
 func TestLongValuesNeedAName(t *testing.T) {
 	long, err := value.AppendLong(nil, value.AppendText(nil, strings.Repeat("long ", 20_000)), nil)
 	must.Do(t, err)

@@ -32,8 +32,8 @@ func RulesOf(edition uint64) Rules {
 // HasFile says whether the dictionary names a file, so that it is kept and fetched with the chunk.
 func (d *Dict) HasFile(ref object.FileRef) bool { return d.files[ref] }
 
-// checkLong refuses a value that is the name of a long one or of a file, unless the chunk's dictionary names it, too:
-// what no dictionary names nobody fetches.
+// checkLong refuses a value that is the name of a long one or of a file, unless the chunk's dictionary names
+// it, too: what no dictionary names nobody fetches.
 func (d *Dict) checkLong(r *object.Reader, enc []byte) {
 	if r.Err() != nil {
 		return

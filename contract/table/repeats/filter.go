@@ -3,8 +3,9 @@ package repeats
 
 import "hash/maphash"
 
-// Filter tells keys that were added once from those that were added again, by their hashes: it may take a key for one that
-// was added twice, never the other way round. Most merges name every row once, so this is all that they pay.
+// Filter tells keys that were added once from those that were added again, by their hashes: it may take a key
+// for one that was added twice, never the other way round. Most merges name every row once, so this is all
+// that they pay.
 type Filter struct {
 	seed    maphash.Seed
 	places  []uint64 // hashes, whose lowest bit says twice; 0 is a free place

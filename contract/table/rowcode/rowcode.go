@@ -1,7 +1,7 @@
 // Package rowcode reads and writes encoded rows.
 //
-// A row is one flat array, [name, value, name, value, ...], whose names ascend strictly as bytes. It is what the state holds
-// under the row's key. A row may be empty.
+// A row is one flat array, [name, value, name, value, ...], whose names ascend strictly as bytes. It is what
+// the state holds under the row's key. A row may be empty.
 //
 // The package refuses to know tables, and what a value means.
 package rowcode

@@ -20,9 +20,10 @@ import (
 // effect that a Runner made on the same state never does.
 var ErrNoRow = errors.New("row is not there")
 
-// Apply appends to dst the row that an effect makes of row, or of none if exists is false, and says whether there is a row
-// then; if not, nothing is appended. It is a pure function: the result shares no memory with row or e. It fails with
-// rowcode.ErrTooLarge, and appends nothing then; other errors mean that e was not made for this row.
+// Apply appends to dst the row that an effect makes of row, or of none if exists is false, and says whether
+// there is a row then; if not, nothing is appended. It is a pure function: the result shares no memory with
+// row or e. It fails with rowcode.ErrTooLarge, and appends nothing then; other errors mean that e was not
+// made for this row.
 func Apply(dst, row []byte, exists bool, e *contract.Effect) ([]byte, bool, error) {
 	return ApplyWithin(dst, row, exists, e, rowcode.MaxBytes)
 }

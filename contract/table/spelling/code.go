@@ -15,7 +15,7 @@ var ErrZeros = errors.New("keys have lost zeros in front, as in a spreadsheet")
 // IsCode says whether a text has digits alone, as 00150.
 func IsCode(text string) bool { return text != "" && strings.Trim(text, "0123456789") == "" }
 
-// Bare returns a code as spreadsheets save it, who take it for a number: 00150 as 150. It says whether the code loses zeros so.
+// Bare returns a code as a spreadsheet saves it, 00150 as 150, and says whether that drops zeros.
 func Bare(text string) (string, bool) {
 	if len(text) < 2 || text[0] != '0' || !IsCode(text) {
 		return text, false
@@ -27,20 +27,22 @@ func Bare(text string) (string, bool) {
 }
 
 const (
-	// FewKept says that one code in so many may have its zeros still when a spreadsheet has taken them: somebody has written it again.
+	// FewKept allows one code in this many to still have its zeros after a spreadsheet has dropped them,
+	// since the user may have retyped it.
 	FewKept = 10
 	// someKeys is how many rows show whether keys have lost their zeros.
 	someKeys = 1000
 )
 
-// LostZeros are keys that a spreadsheet has taken the zeros in front of.
+// LostZeros describes keys whose leading zeros a spreadsheet has dropped.
 type LostZeros struct {
 	Columns       []int           // of the key, ascending
 	Before, After []key.Component // one of the keys
 }
 
-// FindLostZeros looks at the first of the encoded keys that a table had, and whether it has them now. It returns nil unless most that begin
-// with zeros are there without them, at least so many, and none of these was a key of its own.
+// FindLostZeros checks whether a table's former keys, of which it reads the first thousand, have lost their
+// leading zeros. That is so if most keys with zeros, and no fewer than least, now occur without them, and
+// none of the shortened keys existed before. Otherwise it returns nil.
 func FindLostZeros(least int, had iter.Seq[[]byte], wasKey, has func(tuple []byte) bool) *LostZeros {
 	out, lost, kept, rows := &LostZeros{}, 0, 0, 0
 	for tuple := range had {

@@ -2,8 +2,9 @@ package spelling
 
 import "strings"
 
-// KnownNames returns the names of a file's columns as a table knows them: one that differs from a known name in capitals alone, or in spaces
-// around it, is that name, unless the file has the name itself or another one of the kind.
+// KnownNames returns the names of a file's columns as a table knows them: one that differs from a known name
+// in capitals alone, or in spaces around it, is that name, unless the file has the name itself or another one
+// of the kind.
 func KnownNames(names, known []string) []string {
 	fold := func(name string) string { return strings.ToLower(strings.TrimSpace(name)) }
 	spelled, there := map[string][]string{}, map[string]int{}

@@ -93,7 +93,7 @@ func TestValuesThatAreEqual(t *testing.T) {
 		{"7", "7.00", true, true}, {"7.0", "7.00", true, true}, {"7", "7.01", false, false}, {"7", `"7"`, false, true}, {`"a"`, `"a"`, true, true},
 		{"null", `""`, false, true}, {"true", `"true"`, false, true}, {"-0.5", "-0.50", true, true}, {"-0.5", "0.5", false, false}, {"[1]", "[1.0]", false, false},
 	} {
-		if got := Equal(read(c.a), read(c.b)); got != c.equal {
+		if got := value.Equal(read(c.a), read(c.b)); got != c.equal {
 			t.Errorf("%s equals %s: %v", c.a, c.b, got)
 		}
 		if got := SamePlain(read(c.b), read(c.a)); got != c.plain {

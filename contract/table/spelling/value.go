@@ -7,12 +7,8 @@ import (
 	"aergo/contract/value"
 )
 
-// Equal says whether two encoded values are equal: bytes that are the same, or numbers such as 7 and
-// 7.00. Absent values are equal.
-func Equal(a, b []byte) bool { return value.Equal(a, b) }
-
-// AtScale returns a number with as many digits behind the point as its column has: 3 as 3.00, and 2.750 as 2.75. One that would
-// be another number then stays as it is, and so does what is no number.
+// AtScale returns a number with as many digits behind the point as its column has: 3 as 3.00, and 2.750 as
+// 2.75. One that would be another number then stays as it is, and so does what is no number.
 func AtScale(enc []byte, digits int) []byte {
 	n, ok := value.AsNumber(enc)
 	if !ok || n.Scale == digits {
@@ -39,7 +35,7 @@ func AtScale(enc []byte, digits int) []byte {
 // SamePlain says whether two encoded values have the same plain form, and so stand alike in a CSV cell.
 // A value that is absent, or null, stands like an empty text.
 func SamePlain(a, b []byte) bool {
-	return Equal(a, b) || bytes.Equal(plain(a), plain(b))
+	return value.Equal(a, b) || bytes.Equal(plain(a), plain(b))
 }
 
 func plain(enc []byte) []byte {
@@ -59,9 +55,9 @@ func TypeOf(enc []byte) value.Type {
 	return value.TypeAny
 }
 
-// Fit returns a value as a column of a type has it, with so many digits behind the point, and false if it does
-// not fit: a column of texts has numbers as texts, one of integers has 7.00 as 7, and one of dates has ISO 8601
-// in its canonical form.
+// Fit returns a value as a column of a type has it, with so many digits behind the point, and false if it
+// does not fit: a column of texts has numbers as texts, one of integers has 7.00 as 7, and one of dates has
+// ISO 8601 in its canonical form.
 func Fit(enc []byte, t value.Type, digits int) ([]byte, bool) {
 	k := value.KindOf(enc)
 	switch {
@@ -85,8 +81,8 @@ func Fit(enc []byte, t value.Type, digits int) ([]byte, bool) {
 	return enc, t.Fits(enc)
 }
 
-// AsException returns the text in which a value that does not fit its column stands there as an exception. It is
-// false for lists, bytes and files, which have none.
+// AsException returns the text in which a value that does not fit its column stands there as an exception. It
+// is false for lists, bytes and files, which have none.
 func AsException(enc []byte) ([]byte, bool) {
 	if value.NatureOf(enc) == value.KindText {
 		return enc, true
@@ -94,8 +90,8 @@ func AsException(enc []byte) ([]byte, bool) {
 	return Fit(enc, value.TypeText, 0)
 }
 
-// HasComma says whether a text is a number but for its commas, as 8,70 and 1,234.50 are. Among numbers it is
-// asked about: as an exception it would be missing from every sum.
+// HasComma says whether a text is a number with commas, like 8,70 or 1,234.50. In a column of numbers the
+// user is asked about it, since as an exception it would be missing from every sum.
 func HasComma(text []byte) bool {
 	digits := bytes.TrimLeft(bytes.TrimSpace(text), "+-")
 	return bytes.IndexByte(digits, ',') >= 0 && len(bytes.Trim(digits, "0123456789,.")) == 0 && bytes.ContainsAny(digits, "0123456789")

@@ -1,6 +1,5 @@
-// Package change has lists of changes between two versions of a table, and the one merge of what a file and
-// its table have both changed. It refuses to choose between two values: it names the cell. It knows neither
-// files nor repositories.
+// Package change has lists of changes between two versions of a table, and merges a file's changes with its
+// table's. It never chooses between two values: it reports the cell. It knows neither files nor repositories.
 package change
 
 import (
@@ -15,11 +14,11 @@ import (
 	"aergo/contract/value"
 )
 
-// List leads from one version of a table to another one: a change for each row that differs. Values are
-// as the table writes them, and columns have the names that it has for them now. No method alters it.
+// List leads from one version of a table to another, with one change for each row that differs. Values and
+// column names are the table's present ones. No method modifies a list.
 type List []format.Change
 
-// IsSomething says whether a change leaves its row other than it was.
+// IsSomething says whether a change has any effect on its row.
 func IsSomething(c *format.Change) bool { return c.Added || c.Removed || len(c.Fields) > 0 }
 
 // FieldIn returns what a change does to a column, nil if it does nothing. The change may be nil.
@@ -80,7 +79,7 @@ func (all List) Inverse() List {
 	return out
 }
 
-// Then returns what these changes and the next ones come to together.
+// Then returns the combined effect of these changes followed by next.
 func (all List) Then(next List) List {
 	if len(next) == 0 {
 		return all
@@ -135,7 +134,7 @@ func (all List) Count() (added, changed, removed uint64) {
 	return added, changed, removed
 }
 
-// Names has other names of columns.
+// Names maps names of columns to other names.
 type Names map[string]string
 
 // NamesIn returns the names of a table's columns, by those of their fields in rows.

@@ -50,14 +50,14 @@ func (all Counters) sum(mine, theirs *format.FieldChange) []byte {
 	return sum
 }
 
-// Merged is how a file and its table come together that have both changed since one version.
+// Merged is the result of merging a file and its table that have both changed since a common version.
 type Merged struct {
 	ForFile  List  // what the file needs to have the table's changes
 	ForTable List  // what the table needs to have the file's
 	Disputed Cells // have changed in both; the file's values are in ForTable
 }
 
-// Merge is the one comparison of a file's edits with its table's changes, both since the same version.
+// Merge merges a file's edits, mine, with its table's changes, theirs. Both begin at the same version.
 func Merge(mine, theirs List, add Counters) (m Merged) {
 	edited := mine.ByKey()
 	for _, c := range theirs {
@@ -116,8 +116,7 @@ func CellOf(tuple []byte, field string, inFile, inTable []byte) Cell {
 	return Cell{Key: KeyText(tuple), Field: field, File: PlainText(inFile), Table: PlainText(inTable)}
 }
 
-// RowOf returns a row that the file or else the table lacks. other is a word for what it is on the other
-// side.
+// RowOf returns the Cell for a row that only one side has. other describes the row on that side.
 func RowOf(tuple []byte, fileLacks bool, other string) Cell {
 	if fileLacks {
 		return Cell{Key: KeyText(tuple), File: "deleted", Table: other, Deleted: "file"}
@@ -141,7 +140,7 @@ func (c Cell) String() string {
 	return fmt.Sprintf("%s %s is %q in the file and %q in the table", c.Key, c.Field, c.File, c.Table)
 }
 
-// Without returns the changes but for those of some cells and rows.
+// Without returns the changes except those to the given cells and rows.
 func (all List) Without(cells Cells) List {
 	at := cells.byPlace()
 	rows := slices.DeleteFunc(slices.Clone(all), func(c format.Change) bool { return at[[2]string{KeyText(c.Tuple)}] != nil })
@@ -167,13 +166,13 @@ func (all Cells) With(later Cells) Cells {
 	return append(slices.DeleteFunc(slices.Clone(all), func(c Cell) bool { return at[c.place()] != nil }), later...)
 }
 
-// Tell says whether the cells show what the table has in all of some others.
+// Tell says whether all contains each of the others, with the same value in the table.
 func (all Cells) Tell(others Cells) bool {
 	at := all.byPlace()
 	return !slices.ContainsFunc(others, func(c Cell) bool { return at[c.place()] == nil || at[c.place()].Table != c.Table })
 }
 
-// Some returns the cells that people are shown, and how many more there are.
+// Some returns the first few cells, for display, and how many more there are.
 func (all Cells) Some() (some Cells, more int) {
 	const most = 10
 	return all[:min(len(all), most)], max(len(all)-most, 0)

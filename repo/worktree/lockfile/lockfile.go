@@ -1,8 +1,8 @@
-// Package lockfile reads the files that spreadsheets keep beside a file while they have it open: ~$NAME of Excel, and
-// .~lock.NAME# of LibreOffice and OnlyOffice.
+// Package lockfile reads the files that spreadsheets keep beside a file while they have it open: ~$NAME of
+// Excel, and .~lock.NAME# of LibreOffice and OnlyOffice.
 //
-// It never writes or removes one, and does not judge whether the program that made it still runs: that may be on
-// another machine.
+// It never writes or removes one, and does not judge whether the program that made it still runs: that may be
+// on another machine.
 package lockfile
 
 import (
@@ -53,7 +53,8 @@ func Of(in fs.FS, name string) (Holder, bool) {
 	return Holder{}, false
 }
 
-// inLibreOffice reads NAME,LOGIN,HOST,TIME,PROFILE; in which a backslash stands before commas that belong to a part.
+// inLibreOffice reads NAME,LOGIN,HOST,TIME,PROFILE; in which a backslash stands before commas that belong to
+// a part.
 func inLibreOffice(data []byte) string {
 	parts := strings.Split(strings.NewReplacer(`\\`, `\`, `\,`, ",", `\;`, ";", ",", "\x00").Replace(string(data)), "\x00")
 	if len(parts) < 3 {
@@ -69,8 +70,8 @@ func inLibreOffice(data []byte) string {
 	return who + " on " + parts[2]
 }
 
-// inExcel reads a name that stands twice, each time behind its length: in the code page of Windows, and from byte 55
-// on in UTF-16.
+// inExcel reads a name that stands twice, each time behind its length: in the code page of Windows, and from
+// byte 55 on in UTF-16.
 func inExcel(data []byte) string {
 	const wide = 55
 	if len(data) > wide+2 {

@@ -1,5 +1,5 @@
-// Package arena keeps the rows of a table as bytes: so that a million rows are neither a million objects nor copied
-// as their number grows, and so that those that do not fit in memory go to a temporary file.
+// Package arena keeps the rows of a table as bytes: so that a million rows are neither a million objects nor
+// copied as their number grows, and so that those that do not fit in memory go to a temporary file.
 //
 // It knows nothing of what the cells mean, and refuses no row.
 package arena
@@ -9,7 +9,8 @@ import "encoding/binary"
 const (
 	offsetBits = 20
 	pieceBytes = 1 << offsetBits
-	// memoryPieces is how many pieces are in memory. Further ones lie in a temporary file, if there can be one.
+	// memoryPieces is how many pieces are in memory. Further ones lie in a temporary file, if there can be
+	// one.
 	memoryPieces = 64
 	// restRows is after how many rows the memory that reading them took is given back.
 	restRows = 1 << 16
@@ -22,8 +23,8 @@ type Rows struct {
 	spill  *spill
 }
 
-// Ref is where a row lies: the number of a piece and, in the low bits, an offset in it. Of two rows that which came
-// first has the lower one.
+// Ref locates a row: the number of a piece and, in the low bits, an offset in it. Earlier rows have lower
+// refs.
 type Ref uint64
 
 // Room returns a slice of length 0 and a capacity of at least n, where the next row is put by
@@ -52,7 +53,8 @@ func (a *Rows) piece(n int) []byte {
 	return make([]byte, 0, n)
 }
 
-// Passed is called after row i was read, counted from 0: now and then it gives the memory back that this took.
+// Passed is called after row i was read, counted from 0: now and then it gives the memory back that this
+// took.
 func (a *Rows) Passed(i int) {
 	if i%restRows == restRows-1 && a.spill != nil {
 		a.spill.rest()
@@ -67,7 +69,8 @@ func (a *Rows) Commit(row []byte) {
 	a.pieces[last] = a.pieces[last][:from+len(row)]
 }
 
-// At returns the bytes from the start of a row on, to the end of its piece. They are valid for as long as a is in use.
+// At returns the bytes from the start of a row on, to the end of its piece. They are valid for as long as a
+// is in use.
 func (a *Rows) At(ref Ref) []byte { return a.pieces[ref>>offsetBits][ref&(pieceBytes-1):] }
 
 // Bytes returns how much memory or disk the rows take.
@@ -79,8 +82,8 @@ func (a *Rows) Bytes() int {
 	return n
 }
 
-// A row is the number of its first line, its cells, the key's first, and perhaps a body. Each is preceded by its
-// length; a cell's has a bit for null.
+// A row is the number of its first line, its cells, the key's first, and perhaps a body. Each is preceded by
+// its length; a cell's has a bit for null.
 
 // MaxHead is the longest length or number in front of a cell or row.
 const MaxHead = binary.MaxVarintLen64

@@ -7,15 +7,16 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// file is a file without a name whose regions are mapped into memory. Once nobody uses its owner they are unmapped.
+// file is a file without a name whose regions are mapped into memory. Once nobody uses its owner they are
+// unmapped.
 type file struct {
 	fd      *os.File
 	bytes   int64
 	regions [][]byte
 }
 
-// newFile returns the file of s, which grows by nothing if it cannot be made. It does not lie in /tmp, which may itself
-// be memory, unless there is no other place.
+// newFile returns the file of s, which grows by nothing if it cannot be made. It does not lie in /tmp, which
+// may itself be memory, unless there is no other place.
 func newFile(s *spill) *file {
 	folders := []string{os.TempDir()}
 	if folders[0] == "/tmp" {

@@ -1,5 +1,5 @@
-// Package charset knows encodings of text by the names that people, Windows and the Web give them, and what ends its lines. It
-// refuses to guess at the encoding of a text.
+// Package charset knows encodings of text by the names that people, Windows and the Web give them, and what
+// ends its lines. It refuses to guess at the encoding of a text.
 package charset
 
 import (

@@ -2,7 +2,8 @@ package charset
 
 import "bytes"
 
-// EndsInCR says whether the lines of a text end in CR alone. Cells in quotes may have line ends of another kind.
+// EndsInCR says whether the lines of a text end in CR alone. Cells in quotes may have line ends of another
+// kind.
 func EndsInCR(sample []byte) bool {
 	found, quote := false, []byte{'"'}
 	for len(sample) > 0 {

@@ -41,7 +41,8 @@ type Decision struct {
 	Written notation.Written
 	// Odd says that some cells may not fit.
 	Odd bool
-	// Notes are what people should know. Those on how cells are read begin with the column's name and a colon.
+	// Notes are what people should know. Those on how cells are read begin with the column's name and a
+	// colon.
 	Notes []string
 }
 

@@ -41,12 +41,7 @@ func Parse(text string) (r Ref, ok bool) {
 	var okTo bool
 	r.Left, r.Top, ok = parseCorner(from)
 	r.Right, r.Bottom, okTo = parseCorner(to)
-	if r.Left.N > r.Right.N {
-		r.Left, r.Right = r.Right, r.Left
-	}
-	if r.Top.N > r.Bottom.N {
-		r.Top, r.Bottom = r.Bottom, r.Top
-	}
+	r = r.ordered()
 	alike := (r.Left.N == 0) == (r.Right.N == 0) && (r.Top.N == 0) == (r.Bottom.N == 0)
 	return r, ok && okTo && alike && (isRange || r.Left.N > 0 && r.Top.N > 0)
 }

@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// Touched are cells whose values are others than before: by sheet, in small letters, and column, their rows.
+// Touched is a set of changed cells, by lower-case sheet name, column and row.
 type Touched map[string]map[int]map[int]bool
 
 // Add adds a cell. A nil Touched takes none.
@@ -93,8 +93,7 @@ const (
 	maxArrayCells = 1 << 20
 )
 
-// Spread adds the cells of the formulas that read one of them, and of those that read these. It takes all
-// apart.
+// Spread adds the cells of all formulas that depend on a touched cell, directly or not. It modifies all.
 func (t Touched) Spread(all []*Dependent) {
 	for pass, before := 0, 0; len(t) > 0 && before != len(all); pass++ {
 		before = len(all)

@@ -1,6 +1,6 @@
 // Package jsontext looks at JSON as text: where its objects end, where a member stands, and what people and
-// programs write in it that is not valid JSON. It refuses to read values, which package value does, and to check
-// what it is given.
+// programs write in it that is not valid JSON. It refuses to read values, which package value does, and to
+// check what it is given.
 package jsontext
 
 import (
@@ -171,7 +171,7 @@ func RoundTiny(text []byte) (rounded []byte, first string) {
 // Fence is what Markdown has around a text, which is copied with it.
 const (
 	Fence      = "```"
-	FenceCause = Fence + " is a fence of Markdown, and no part of a table"
+	FenceCause = Fence + " is a Markdown fence, not part of a table"
 )
 
 // Foreign says what a text begins with that people and programs take for JSON; empty if it is nothing of the
@@ -179,7 +179,7 @@ const (
 func Foreign(text []byte) string {
 	for _, word := range []string{"NaN", "Infinity", "-Infinity"} {
 		if bytes.HasPrefix(text, []byte(word)) {
-			return word + " is no number of JSON: write null"
+			return word + " is not a JSON number: write null"
 		}
 	}
 	switch {

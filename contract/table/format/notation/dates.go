@@ -28,8 +28,8 @@ func (t *Tally) Add(line int, cell []byte) {
 
 // Dates is what the cells of a column tell of how it writes dates and times. The zero value has seen none.
 type Dates struct {
-	// Only are the cells that are dates in one order alone, by that order. Only[NoOrder] are those that are two
-	// different dates, such as 01/02/2024.
+	// Only are the cells that are dates in one order alone, by that order. Only[NoOrder] are those that are
+	// two different dates, such as 01/02/2024.
 	Only [3]Tally
 	// First is the first date.
 	First Cell

@@ -42,7 +42,8 @@ func (l Layout) Resembles(cell string) bool {
 type DateReading struct {
 	Type  value.Type
 	Order Order
-	// Layout is that of most cells. Cells of other layouts are read as well, but numbers only if it is theirs.
+	// Layout is that of most cells. Cells of other layouts are read as well, but numbers only if it is
+	// theirs.
 	Layout Layout
 }
 

@@ -49,7 +49,7 @@ func rowsOf(d *xml.Decoder, fn sheets.Row) error {
 				return &format.Error{Line: number + 1, Err: format.Because(format.ErrLimit, "sheet has more than %d rows", sheets.MaxRows)}
 			}
 			if budget -= (times - 1) * len(cells); budget < 0 {
-				return &format.Error{Line: number + 1, Err: format.Because(format.ErrDuplicate, "row stands on the sheet %d times", times)}
+				return &format.Error{Line: number + 1, Err: format.Because(format.ErrDuplicate, "row occurs on the sheet %d times", times)}
 			}
 			for i := 1; i <= times; i++ {
 				if more, err := fn(number+i, slices.Clone(cells)); err != nil || !more {

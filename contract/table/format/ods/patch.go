@@ -58,7 +58,7 @@ func (b *book) newPatch(e *sheets.Edits) (*patch, error) {
 		p.own, p.rows = p.all[at], single(p.all[at], e.Header, e.Last+1)
 	}
 	if len(p.rows) <= e.Last-e.Header {
-		return nil, damaged(errors.New("its rows do not stand where they belong"))
+		return nil, damaged(errors.New("its rows are not where they belong"))
 	}
 	p.findArrays()
 

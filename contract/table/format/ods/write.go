@@ -33,7 +33,8 @@ func (Kind) New() sheets.Book {
 	return b
 }
 
-// AddSheet implements sheets.Book. All sheets share one file, so w gets what precedes and follows the new rows.
+// AddSheet implements sheets.Book. All sheets share one file, so w gets what precedes and follows the new
+// rows.
 func (b *book) AddSheet(w *sheets.Writer, name string, columns []format.Column) (file string, err error) {
 	root, body, err := b.body()
 	if err == nil && b.content == nil {

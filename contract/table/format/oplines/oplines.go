@@ -1,5 +1,5 @@
-// Package oplines reads operations on tables as JSON lines, as `aergo apply` takes them. It checks their form and
-// refuses to look at state: whether an operation can apply is for contract/table to say.
+// Package oplines reads operations on tables as JSON lines, as `aergo apply` takes them. It checks their form
+// and refuses to look at state: whether an operation can apply is for contract/table to say.
 package oplines
 
 import (
@@ -26,13 +26,16 @@ type KeyTypes func(table string) ([]value.Type, error)
 //
 //	{"op":OP,"table":T,"key":K,"fields":{...},"unset":["NAME",...],"create":true,"exact":true,"force":true}
 //
-// or {"tx":[{...},...]} with one or more of those, which apply together or not at all. OP is put, insert, replace, del, incr,
-// append or remove; table and key are needed. A member null in fields is the value null; unset, with put, takes fields away.
-// create goes with incr, append and remove; exact and force do not go together, and force not with those three. With append
-// and remove each field's value is the element. "saw":{...}, with put and replace, is table.Spec.Saw. Members of other names are refused. keyTypes may be nil.
+// or {"tx":[{...},...]} with one or more of those, which apply together or not at all. OP is put, insert,
+// replace, del, incr, append or remove; table and key are needed. A member null in fields is the value null;
+// unset, with put, takes fields away. create goes with incr, append and remove; exact and force do not go
+// together, and force not with those three. With append and remove each field's value is the element.
+// "saw":{...}, with put and replace, is table.Spec.Saw. Members of other names are refused. keyTypes may be
+// nil.
 //
-// A line {"call":"CONTRACT.FUNCTION","args":[...],"steps":N,"digest":D} is a call of a contract, a transaction of its own. steps
-// bounds what it may cost, digest names the version of the function; both can be left out.
+// A line {"call":"CONTRACT.FUNCTION","args":[...],"steps":N,"digest":D} is a call of a contract, a
+// transaction of its own. steps bounds what it may cost, digest names the version of the function; both can
+// be left out.
 //
 // Read stops at the first error, fn's included, and returns it; an *format.Error where a line
 // is not as it should be. Lines before it have been given to fn already.
@@ -63,7 +66,8 @@ func Read(r io.Reader, keyTypes KeyTypes, fn func(line int, specs []table.Spec) 
 	return failed
 }
 
-// Line returns the operations of one line as Read does; none if it is blank. An error names the column, and no line.
+// Line returns the operations of one line as Read does; none if it is blank. An error names the column, and
+// no line.
 func Line(text []byte, keyTypes KeyTypes) ([]table.Spec, error) {
 	text = bytes.TrimPrefix(text, []byte("\ufeff"))
 	if len(bytes.TrimSpace(text)) == 0 {

@@ -110,7 +110,8 @@ func unread(name, what string) error {
 	return &format.Error{Err: format.Because(format.ErrType, "column %q has %s, which are not read: leave it out, or write it as JSON or text", name, what)}
 }
 
-// withoutWrappers returns the path of a leaf in a list without "list.element" and its like, which begin at a depth.
+// withoutWrappers returns the path of a leaf in a list without "list.element" and its like, which begin at a
+// depth.
 func withoutWrappers(path []string, depth int) []string {
 	wrappers := []string{"list", "element", "item", "array", "bag", "array_element"}
 	from := max(depth-1, 1)

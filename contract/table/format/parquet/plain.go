@@ -23,7 +23,8 @@ const (
 	unzoned = "2006-01-02 15:04:05.999999999"
 )
 
-// plainOf returns a value in plain form, and its type. Bytes and floating-point numbers are left to the caller.
+// plainOf returns a value in plain form, and its type. Bytes and floating-point numbers are left to the
+// caller.
 func plainOf(t parquet.Type, v parquet.Value) (string, value.Type, error) {
 	var logical any
 	if l := t.LogicalType(); l != nil {
@@ -138,7 +139,8 @@ func moment(n int64, unit layout.TimeUnit) time.Time {
 	return time.Unix(seconds, rest*int64(time.Second)/per).UTC()
 }
 
-// int96 returns a time as older programs wrote it: nanoseconds of the day, and the day in the Julian calendar.
+// int96 returns a time as older programs wrote it: nanoseconds of the day, and the day in the Julian
+// calendar.
 func int96(v deprecated.Int96) string {
 	const julian1970 = 2440588
 	nanoseconds := int64(uint64(v[1])<<32 | uint64(v[0]))

@@ -30,7 +30,7 @@ func (Format) Begins(head []byte) bool { return strings.HasPrefix(string(head), 
 const rowsAtOnce = 1024
 
 func damaged(err any) error {
-	return &format.Error{Err: format.Because(format.ErrFormat, "file of Parquet cannot be read: %v", err)}
+	return &format.Error{Err: format.Because(format.ErrFormat, "Parquet file cannot be read: %v", err)}
 }
 
 // Read implements format.Format.

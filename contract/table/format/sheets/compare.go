@@ -104,7 +104,7 @@ func (u *updater) take(n int, cells []Cell) (bool, error) {
 		u.sums = n
 	}
 	if _, twice := u.old[id]; twice && !isSum {
-		return false, &format.Error{Line: n, Err: format.Because(format.ErrDuplicate, "key %s stands on the sheet twice", parts)}
+		return false, &format.Error{Line: n, Err: format.Because(format.ErrDuplicate, "key %s occurs twice on the sheet", parts)}
 	} else if !twice && strings.Trim(id, "\x00") != "" {
 		u.old[id] = oldRow{n, slices.Clone(cells), isSum}
 	}

@@ -10,10 +10,10 @@ import (
 	"github.com/ncruces/go-sqlite3"
 )
 
-// In the statements here, o is a row of the database's table and n one of "fresh". Each of them reads o in one
-// pass and looks n up, so the table needs no index on the key. The temporary table "found" has the numbers of
-// the rows of "fresh" that are in the table already. OR ABORT overrules what a table says about conflicts,
-// which may be to drop rows in silence.
+// In the statements here, o is a row of the database's table and n one of "fresh". Each of them reads o in
+// one pass and looks n up, so the table needs no index on the key. The temporary table "found" has the
+// numbers of the rows of "fresh" that are in the table already. OR ABORT overrules what a table says about
+// conflicts, which may be to drop rows in silence.
 
 func old(_ int, f field) string { return "o." + sqlite3.QuoteIdentifier(f.Name) }
 

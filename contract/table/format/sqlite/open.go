@@ -130,7 +130,7 @@ func checkKind(path string) error {
 }
 
 var errNoDatabase = hinted{
-	format.Because(format.ErrFormat, "the file that is there is no database"),
+	format.Because(format.ErrFormat, "the existing file is not a database"),
 	"name another file: aergo export TABLE -o NEW.sqlite",
 }
 

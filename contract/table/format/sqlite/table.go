@@ -240,7 +240,7 @@ func (t *table) place(at int, c format.Column) error {
 			return err
 		}
 	case t.stored[i].isComputed && c.Key:
-		return refused(t.name, "the database computes column %s, which is of the key", c.Name)
+		return refused(t.name, "the database computes column %s, which is part of the key", c.Name)
 	case t.stored[i].isComputed:
 		t.note("column %s is computed by the database, and was not written", c.Name)
 		return nil
@@ -260,7 +260,7 @@ func (t *table) addColumn(c format.Column, declared string) error {
 		if rows, err := number(t.db, "SELECT EXISTS (SELECT 1 FROM "+t.in()+")"); err != nil {
 			return err
 		} else if rows > 0 {
-			return refused(t.name, "its rows in the database have no column %s, which is of the key", c.Name)
+			return refused(t.name, "its rows in the database have no column %s, which is part of the key", c.Name)
 		}
 	}
 	if t.alias < 0 && t.rowid != "" { // the new column may hide the name

@@ -1,6 +1,7 @@
 package sqlite
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -112,16 +113,14 @@ func (tx *transaction) begin(ctx context.Context, path string, wait time.Duratio
 		return err
 	}
 	tx.written = map[string]string{}
-	// The lock is exclusive from the start: while a reader is in the way, changed pages would pile up in memory.
+	// The lock is exclusive from the start: while a reader is in the way, changed pages would pile up in
+	// memory.
 	return tx.db.Exec("PRAGMA foreign_keys = OFF; PRAGMA temp_store = FILE; PRAGMA synchronous = " + synchronous + "; BEGIN EXCLUSIVE")
 }
 
 // open begins a table, whose rows follow.
 func (tx *transaction) open(t format.Output) error {
-	name := t.Sheet
-	if name == "" {
-		name = t.Table
-	}
+	name := cmp.Or(t.Sheet, t.Table)
 	if other, ok := tx.written[folded(name)]; ok && other != name {
 		return refused(name, "SQLite takes it for table %s", other)
 	}

@@ -1,5 +1,5 @@
-// Package typed has what formats share whose files state the types of their values, as Parquet and SQLite do:
-// the names of columns, floating-point numbers, and the count of exceptions that are written.
+// Package typed has helpers for formats with typed values, such as Parquet and SQLite: for column names,
+// floating-point numbers, and counts of exceptions.
 //
 // It refuses to know any file.
 package typed
@@ -20,7 +20,8 @@ import (
 const pandasIndex = "__index_level_0__"
 
 // Names returns what a table calls the columns of a file. A nameless first column, or the index of pandas, is
-// format.IndexName, unless the options know it by the file's name. Other capitals are taken as Options.AnyCase says.
+// format.IndexName, unless the options know it by the file's name. Other capitals are taken as
+// Options.AnyCase says.
 func Names(names []string, opt format.Options) []string {
 	known := slices.Clone(opt.Key)
 	keepsIndex := slices.Contains(known, pandasIndex)
@@ -47,15 +48,16 @@ type Floats struct {
 	rounded Tally
 }
 
-// Value returns the shortest decimal that stands for a number of 32 or 64 bits in a column. One with more than
-// value.MaxScale decimals is rounded to those. It fails with format.ErrType for what is no number or too large.
+// Value returns the shortest decimal that stands for a number of 32 or 64 bits in a column. One with more
+// than value.MaxScale decimals is rounded to those. It fails with format.ErrType for what is no number or too
+// large.
 func (r *Floats) Value(column string, f float64, bits int) ([]byte, error) {
 	text := strconv.FormatFloat(f, 'f', -1, bits)
 	if math.IsNaN(f) || math.IsInf(f, 0) {
 		if r.Null != nil && *r.Null == text {
 			return value.AppendNull(nil), nil
 		}
-		return nil, format.Because(format.ErrType, "%s is no number; if it says that there is none, state %s as the null word", text, text)
+		return nil, format.Because(format.ErrType, "%s is not a number; if it marks a missing value, state %s as the null word", text, text)
 	}
 	if _, decimals, _ := strings.Cut(text, "."); len(decimals) > value.MaxScale {
 		text = strings.TrimSuffix(strings.TrimRight(strconv.FormatFloat(f, 'f', value.MaxScale, 64), "0"), ".")
@@ -92,7 +94,8 @@ func (t *Tally) Add(column string) {
 	}
 }
 
-// Notes returns a sentence for each column: that so many cells, each of them a noun, were treated in some way.
+// Notes returns a sentence for each column: that so many cells, each of them a noun, were treated in some
+// way.
 func (t *Tally) Notes(noun, treated string) []string {
 	var notes []string
 	for _, column := range t.columns {
@@ -105,7 +108,7 @@ func (t *Tally) Notes(noun, treated string) []string {
 	return notes
 }
 
-// Keeps says whether a floating-point number is read as a value again.
+// Keeps says whether a floating-point number reads back as exactly the value enc.
 func Keeps(f float64, enc []byte) bool {
 	back, err := value.ParsePlain(nil, value.TypeDecimal, strconv.AppendFloat(nil, f, 'f', -1, 64))
 	return err == nil && value.Equal(back, enc)

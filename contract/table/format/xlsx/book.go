@@ -2,6 +2,7 @@ package xlsx
 
 import (
 	"archive/zip"
+	"cmp"
 	"errors"
 	"io"
 	"strings"
@@ -104,10 +105,7 @@ func (b *book) ownTables(s sheet) (tables []*markup.Node) {
 // describe returns what one of ownTables says.
 func describe(table *markup.Node) sheets.Table {
 	area, _ := formula.Parse(table.Get("ref"))
-	name := table.Get("displayName")
-	if name == "" {
-		name = table.Get("name")
-	}
+	name := cmp.Or(table.Get("displayName"), table.Get("name"))
 	return sheets.Table{Name: name, Area: area, Totals: table.Int("totalsRowCount") > 0}
 }
 

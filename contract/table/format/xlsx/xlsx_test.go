@@ -73,7 +73,7 @@ func TestSheetIsFoundAndRead(t *testing.T) {
 		t.Errorf("%s", got)
 	}
 	for name, want := range map[string]string{
-		"":       `line 6, column 2 (id): "Total" stands below numbers, and seems to sum them up`,
+		"":       `line 6, column 2 (id): "Total" is below numbers, and seems to be their total`,
 		"Sheet1": `line 1: no column is called "id", the key: the columns are ["Notes"]`,
 		"Sheet2": `no sheet is called "Sheet2": there are ["Sheet1" "people"]`,
 	} {
