@@ -30,6 +30,14 @@ func testRooms() []room {
 			},
 		},
 		{
+			path: "internal/test/hosttest",
+			below: []string{
+				"internal/test/repotest", "internal/test/must", "net/daemon/service", "net/gateway", "net/people", "net/people/follow", "net/people/reception",
+				"consensus/directory", "repo", "repo/govern", "repo/plumbing", "repo/durable", "repo/key", "repo/lock", "repo/ref", "repo/object",
+			},
+			outside: []string{billy},
+		},
+		{
 			path: "internal/test/repotest",
 			below: []string{
 				"internal/test/must", "internal/test/faultfs", "repo", "merge", "branch", "consensus/directory", "contract/program", "contract/sql", "contract/table", "contract/table/format/oplines", "contract/value", "dtt", "repo/state/key",

@@ -40,7 +40,7 @@ func netRooms() []room {
 		{path: "net/sheets", below: []string{"branch", "consensus/directory", "net/daemon/service", "net/daemon/setting", "net/gateway", "repo/sheet", "repo", "repo/plumbing", "repo/ref", "repo/object"}},
 		{path: "net/audit", below: []string{"branch/approval", "consensus/directory", "net/daemon/service", "net/daemon/setting", "net/gateway", "net/people", "net/people/reception", "net/problem", "net/quota", "repo", "repo/govern", "repo/key", "repo/object", "repo/oplog", "repo/proposal", "repo/ref", "repo/store", "repo/words"}},
 		{path: "net/search", below: []string{"contract/value", "net/daemon/service", "net/daemon/setting", "net/gateway", "net/problem", "repo", "repo/fulltext", "repo/grep"}},
-		{path: "net/hostbackup", below: []string{"net/daemon/service", "net/daemon/setting", "net/people", "net/problem", "net/transfer", "repo", "repo/archive", "repo/backup", "repo/durable", "repo/folder", "repo/lock", "repo/store/bucket"}, outside: []string{metrics}},
+		{path: "net/hostbackup", below: []string{"net/daemon/service", "net/daemon/setting", "net/people", "net/problem", "net/transfer", "repo", "repo/archive", "repo/backup", "repo/durable", "repo/folder", "repo/lock", "repo/store/bucket"}, outside: []string{metrics}, tests: []string{"repo/object"}},
 		{path: "net/review", below: []string{"net/daemon/service", "net/daemon/setting", "net/gateway", "net/gateway/cells", "repo/shape", "repo", "repo/proposal", "branch", "branch/approval", "consensus/directory", "contract/table/format", "repo/ref"}},
 		{
 			path: "net/news/herald",
@@ -49,6 +49,7 @@ func netRooms() []room {
 				"net/people", "net/people/reception", "consensus/directory", "repo", "repo/govern", "repo/ref", "repo/words", "repo/object",
 			},
 			outside: []string{metrics},
+			tests:   []string{"repo/plumbing", "repo/proposal"},
 		},
 		{
 			path: "net/agent",
@@ -60,7 +61,7 @@ func netRooms() []room {
 			tests:   []string{"contract/templates", "contract/table"},
 		},
 		{path: "net/people/reception", below: []string{"consensus/directory", "net/daemon/service", "net/daemon/setting", "net/gateway", "net/people", "net/people/ldap", "net/people/follow", "net/people/oidc", "repo", "repo/govern", "repo/key", "repo/object"}},
-		{path: "net/people/follow", below: []string{"consensus/directory", "net/daemon/service", "net/people", "repo", "repo/govern", "repo/key", "repo/lock", "repo/object"}},
+		{path: "net/people/follow", below: []string{"consensus/directory", "net/daemon/service", "net/people", "repo", "repo/durable", "repo/govern", "repo/key", "repo/lock", "repo/object"}},
 		{path: "net/people/oidc", below: []string{"net/people"}, outside: []string{openid, oauth2}},
 		{path: "net/people/ldap", below: []string{"net/people"}, outside: []string{ldap}},
 		{path: "net/people", below: []string{"net/news/letter", "consensus/directory", "net/problem", "repo", "repo/durable", "repo/key", "repo/lock", "repo/object"}},

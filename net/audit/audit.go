@@ -14,6 +14,7 @@ import (
 	"strings"
 	"time"
 
+	"aergo/net/daemon/service"
 	"aergo/net/people"
 	"aergo/net/problem"
 	"aergo/repo"
@@ -74,12 +75,6 @@ func (f Filter) passes(e Event) bool {
 		(f.Who == "" || strings.EqualFold(f.Who, e.Who) || strings.EqualFold(f.Who, e.Subject))
 }
 
-// Repositories are those of a host. A service.Host is one.
-type Repositories interface {
-	Names() ([]string, error)
-	Peek(ctx context.Context, repository string, fn func(*repo.Repo) error) error
-}
-
 // Trail is what Read has found.
 type Trail struct {
 	Events []Event // the newest first
@@ -88,7 +83,7 @@ type Trail struct {
 
 // Read returns the events that a filter wants. Each repository is read back as far as the filter's times and its limit
 // reach. The error wraps problem.ErrUsage if the filter makes no sense.
-func Read(ctx context.Context, book *people.Book, from Repositories, f Filter) (Trail, error) {
+func Read(ctx context.Context, book *people.Book, from service.Repositories, f Filter) (Trail, error) {
 	if err := f.check(); err != nil {
 		return Trail{}, err
 	}

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"aergo/net/daemon/service"
-	"aergo/net/daemon/setting"
 	"aergo/net/gateway"
 	"aergo/net/people"
 	"aergo/net/people/reception"
@@ -29,12 +28,6 @@ type Service struct {
 	host service.Host
 	book *people.Book
 }
-
-// Settings implements service.Service.
-func (*Service) Settings() []setting.Setting { return nil }
-
-// Check implements service.Service.
-func (*Service) Check() error { return nil }
 
 // Start implements service.Service.
 func (s *Service) Start(host service.Host) error {

@@ -40,12 +40,12 @@ type Service struct {
 	host service.Host
 }
 
-// Settings implements service.Service.
+// Settings implements service.Configurable.
 func (s *Service) Settings() []setting.Setting {
 	return []setting.Setting{{Name: "creators", Help: "let `NAME=KEY` make repositories, beside the daemon's own identity; may be repeated", Into: &s.Creators}}
 }
 
-// Check implements service.Service.
+// Check implements service.Configurable.
 func (s *Service) Check() error {
 	for _, typed := range s.Creators {
 		if _, err := parseCreator(typed); err != nil {

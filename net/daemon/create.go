@@ -29,7 +29,7 @@ const unfinishedFolder = "unfinished"
 
 // Owner implements service.Host.
 func (h *hosting) Owner(ctx context.Context) (object.Identity, error) {
-	opts, err := h.d.given(filepath.Join(h.Root(), ownFolder))
+	opts, err := h.d.opts.Repository(filepath.Join(h.Root(), ownFolder))
 	if err != nil {
 		return object.Identity{}, err
 	}

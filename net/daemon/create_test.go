@@ -28,7 +28,7 @@ func TestAPersonCreatesUntilTheyLeave(t *testing.T) {
 	c := newCompany(t, nil)
 	to, err := tunnel.ParseAddress(c.d.GatewayURL() + "/team/prices")
 	must.Do(t, err)
-	client := tunnel.NewClient(to, tunnel.ClientOptions{Token: c.hire("ben", "finance").token})
+	client := tunnel.NewClient(to, tunnel.ClientOptions{Token: c.hire("ben", "finance").Token})
 	defer client.Close()
 	dial := func(ctx context.Context) (transfer.Stream, error) { return client.Open(ctx, transfer.Protocol) }
 

@@ -66,7 +66,6 @@ type Daemon struct {
 	peers        *peer.Host
 	transfers    *transfer.Server
 	tunnel       *tunnel.Server
-	given        func(folder string) (repo.Options, error) // opts.Repository, as it came
 	sockets      *sockets
 	networks     *networks
 	status       *web
@@ -101,23 +100,20 @@ func Start(ctx context.Context, opts Options) (*Daemon, error) {
 	if opts.Log == nil {
 		opts.Log = io.Discard
 	}
-	d := &Daemon{opts: opts, given: opts.Repository, log: newLogger(opts, level), streams: map[*watched]bool{}, unlock: func() {}}
-	d.opts.Repository = d.repositoryOptions
-	d.repositories = NewRepositories(opts.Settings.Root, opts.Settings.OpenRepositories, d.opts.Repository)
+	d := &Daemon{opts: opts, log: newLogger(opts, level), streams: map[*watched]bool{}, unlock: func() {}}
+	d.repositories = NewRepositories(opts.Settings.Root, opts.Settings.OpenRepositories, d.repositoryOptions)
 	d.repositories.tend = d.seal
-	d.hosting = newHosting(d)
+	d.hosting, d.networks = newHosting(d), newNetworks(d)
 	d.people = service.Find[*reception.Service](opts.Settings.Services)
 	d.quotas = service.Find[*quota.Service](opts.Settings.Services)
-	d.opts.Access = peopleFirst{d, opts.Access}
 	d.hosting.Go(d.cutOffLeft)
-	err = ctx.Err()
-	if err == nil {
+	var names []string
+	if err = ctx.Err(); err == nil {
 		err = d.start()
 	}
-	if err != nil {
-		return nil, errors.Join(err, d.close(context.WithoutCancel(ctx)))
+	if err == nil {
+		names, err = d.repositories.Names()
 	}
-	names, err := d.repositories.Names()
 	if err != nil {
 		return nil, errors.Join(err, d.close(context.WithoutCancel(ctx)))
 	}
@@ -167,6 +163,13 @@ func (d *Daemon) start() error {
 	if err := d.hosting.start(); err != nil {
 		return err
 	}
+
+	// Networks come before the ports and sockets, so that even the first request knows which have a node.
+	d.peers.Handle(transfer.Protocol, d.converse)
+	if err := d.networks.start(); err != nil {
+		return err
+	}
+
 	if at := d.opts.Settings.Status; at != "" {
 		if d.status, err = d.startStatus(at); err != nil {
 			return err
@@ -181,10 +184,6 @@ func (d *Daemon) start() error {
 		if err := d.startSockets(); err != nil {
 			return err
 		}
-	}
-	d.peers.Handle(transfer.Protocol, d.converse)
-	if err := d.startNetworks(); err != nil {
-		return err
 	}
 	if err := d.startEthereum(); err != nil || d.opts.Settings.Postgres == "" {
 		return err
@@ -203,10 +202,21 @@ func limitsFor(conversations int) peer.Limits {
 // repositoryOptions returns what the door needs to know about a repository. What there is to tell
 // goes to the log.
 func (d *Daemon) repositoryOptions(folder string) (repo.Options, error) {
-	opts, err := d.given(folder)
+	opts, err := d.opts.Repository(folder)
 	opts.Note = func(line string) { d.log.Info(line, "folder", folder) }
 	opts.Changed = func() { d.hosting.changed(folder) }
 	opts.Room = d.quotas.Room(d.hosting.nameAt(folder))
+	return opts, err
+}
+
+// optionsOf is repositoryOptions by a repository's name. args are what its operation log records.
+func (d *Daemon) optionsOf(repository string, args ...string) (repo.Options, error) {
+	folder, err := d.repositories.folder(repository)
+	if err != nil {
+		return repo.Options{}, err
+	}
+	opts, err := d.repositoryOptions(folder)
+	opts.Args = args
 	return opts, err
 }
 
@@ -262,8 +272,7 @@ func (d *Daemon) converse(ctx context.Context, from peer.ID, stream peer.Stream)
 	defer leave()
 	defer func() {
 		if bug := recover(); bug != nil {
-			d.metrics.panics.Inc()
-			d.log.Error("bug", "peer", string(from), "panic", fmt.Sprint(bug), "stack", string(debug.Stack()))
+			d.reportBug(bug, "peer", string(from))
 			_ = stream.Reset()
 			for _, name := range d.repositories.Open() {
 				d.repositories.Forget(name) // one of them is in a state that nobody knows
@@ -271,6 +280,13 @@ func (d *Daemon) converse(ctx context.Context, from peer.ID, stream peer.Stream)
 		}
 	}()
 	_ = d.transfers.Serve(withStream(ctx, w), w, string(from)) // report has been told
+}
+
+// reportBug counts and logs a panic that was recovered. It is called from the deferred function, where the
+// stack still shows the panic.
+func (d *Daemon) reportBug(bug any, about ...any) {
+	d.metrics.panics.Inc()
+	d.log.With(about...).Error("bug", "panic", fmt.Sprint(bug), "stack", string(debug.Stack()))
 }
 
 func (d *Daemon) report(r transfer.Report) {

@@ -16,7 +16,6 @@ import (
 	"aergo/repo"
 	"aergo/repo/edit"
 	"aergo/repo/key"
-	"aergo/repo/maintain"
 	"aergo/repo/mempool"
 	"aergo/repo/object"
 	"aergo/repo/ref"
@@ -95,7 +94,7 @@ func (g *guest) identify(ctx context.Context) (object.Identity, error) {
 }
 
 func (g *guest) allow(ctx context.Context, r *repo.Repo, verb transfer.Verb, branch ref.Name) error {
-	return g.d.opts.Access.Allow(ctx, r, Request{Who: key.Public(g.who.Key), Repository: g.repository, Verb: verb, Branch: branch})
+	return g.d.allow(ctx, r, Request{Who: key.Public(g.who.Key), Repository: g.repository, Verb: verb, Branch: branch})
 }
 
 // mayRead fails if the token has been revoked, or the right to read taken away.
@@ -113,35 +112,23 @@ func (g *guest) mayRead(ctx context.Context, r *repo.Repo) error {
 
 // open opens the repository for a transaction: as the guest, if the daemon has the key for that.
 func (g *guest) open(ctx context.Context) (*repo.Repo, func(), error) {
-	if err := g.d.repositories.Check(g.repository); err != nil {
-		return nil, nil, err
-	}
-	o, err := g.d.repositories.take(ctx, g.repository)
+	r, release, err := g.d.repositories.hold(ctx, g.repository, func(r *repo.Repo) error { return g.mayRead(ctx, r) })
 	if err != nil {
-		return nil, nil, err
-	}
-	giveBack := func() { g.d.repositories.giveBack(g.repository, o) }
-
-	if err = g.mayRead(ctx, o.repo); err == nil {
-		err = maintain.EnsureExecuted(ctx, o.repo.Inside())
-	}
-	if err != nil {
-		giveBack()
 		return nil, nil, err
 	}
 
 	opts, err := g.d.optionsAs(ctx, g.who, g.repository, "sql")
-	if err != nil { // May says so to who wants to write
-		return o.repo, giveBack, nil
+	if err != nil { // May reports this if the guest tries to write
+		return r, release, nil
 	}
-	as, err := o.repo.As(ctx, opts)
+	as, err := r.As(ctx, opts)
 	if err != nil {
-		giveBack()
+		release()
 		return nil, nil, err
 	}
 	return as, func() {
 		_ = as.Close()
-		giveBack()
+		release()
 	}, nil
 }
 
@@ -149,8 +136,7 @@ func (g *guest) open(ctx context.Context) (*repo.Repo, func(), error) {
 func (g *guest) others(ctx context.Context) ([]string, error) {
 	names, err := g.d.repositories.Names()
 	return slices.DeleteFunc(names, func(name string) bool {
-		req := Request{Who: key.Public(g.who.Key), Repository: name, Verb: transfer.Read}
-		return g.d.repositories.Use(ctx, name, func(r *repo.Repo) error { return g.d.opts.Access.Allow(ctx, r, req) }) != nil
+		return g.d.allowByName(ctx, Request{Who: g.who.Key, Repository: name, Verb: transfer.Read}) != nil
 	}), err
 }
 

@@ -49,6 +49,15 @@ func write[T any](ctx context.Context, d *delegated, name ref.Name, verb func(r 
 	return inTurn(ctx, d.member, d.Repo, verb)
 }
 
+// dryRun runs a verb on the node's state without waiting for a turn, and keeps nothing of it.
+func dryRun[T any](ctx context.Context, d *delegated, verb func(r *repo.Repo) (T, error)) (out T, err error) {
+	err = d.member.node.Try(ctx, d.Repo, func(r *repo.Repo) (err error) {
+		out, err = verb(r)
+		return err
+	})
+	return out, err
+}
+
 func (d *delegated) mayWrite(ctx context.Context, name ref.Name) error {
 	here := d.Inside()
 	if name == "" {
@@ -82,12 +91,7 @@ func undecided(err error) error {
 // Merge implements repo.Door. A dry run waits for nobody.
 func (d *delegated) Merge(ctx context.Context, req repo.MergeRequest) (repo.Merged, error) {
 	if req.DryRun {
-		var out repo.Merged
-		err := d.member.node.Try(ctx, d.Repo, func(r *repo.Repo) (err error) {
-			out, err = r.Merge(ctx, req)
-			return err
-		})
-		return out, err
+		return dryRun(ctx, d, func(r *repo.Repo) (repo.Merged, error) { return r.Merge(ctx, req) })
 	}
 	source, err := d.Resolve(ctx, req.Source)
 	if err != nil {
@@ -155,15 +159,12 @@ func (d *delegated) Decide(ctx context.Context, req repo.ResolveRequest) (repo.D
 }
 
 // Replay implements repo.Door.
-func (d *delegated) Replay(ctx context.Context, req repo.ReplayRequest) (out repo.Replayed, err error) {
-	if !req.DryRun {
-		return write(ctx, d, "", func(r *repo.Repo) (repo.Replayed, error) { return r.Replay(ctx, req) })
+func (d *delegated) Replay(ctx context.Context, req repo.ReplayRequest) (repo.Replayed, error) {
+	replay := func(r *repo.Repo) (repo.Replayed, error) { return r.Replay(ctx, req) }
+	if req.DryRun {
+		return dryRun(ctx, d, replay)
 	}
-	err = d.member.node.Try(ctx, d.Repo, func(r *repo.Repo) (err error) {
-		out, err = r.Replay(ctx, req)
-		return err
-	})
-	return out, err
+	return write(ctx, d, "", replay)
 }
 
 // Repair implements repo.Door.

@@ -29,9 +29,13 @@ type author struct {
 }
 
 // Submit implements gather.Target.
-func (a author) Submit(ctx context.Context, lines io.Reader) (out repo.SubmittedLines, err error) {
+func (a author) Submit(ctx context.Context, lines io.Reader) (repo.SubmittedLines, error) {
+	return a.submit(ctx, lines, true)
+}
+
+func (a author) submit(ctx context.Context, lines io.Reader, each bool) (out repo.SubmittedLines, err error) {
 	err = a.d.hosting.UseAs(ctx, a.who, a.repository, "submit", func(r *repo.Repo) error {
-		out, err = r.SubmitLines(ctx, lines, repo.SubmitRequest{Branch: a.branch, Each: true})
+		out, err = r.SubmitLines(ctx, lines, repo.SubmitRequest{Branch: a.branch, Each: each})
 		return err
 	})
 	return out, err

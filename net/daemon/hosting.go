@@ -3,11 +3,9 @@ package daemon
 import (
 	"context"
 	"errors"
-	"fmt"
 	"log/slog"
 	"os"
 	"path/filepath"
-	"runtime/debug"
 	"slices"
 	"sync"
 
@@ -107,14 +105,17 @@ func (h *hosting) UseAs(ctx context.Context, who object.Identity, repository, ve
 	if err != nil {
 		return err
 	}
-	return h.Use(ctx, repository, func(r *repo.Repo) error {
-		as, err := r.As(ctx, opts)
-		if err != nil {
-			return err
-		}
-		defer as.Close()
-		return fn(as)
-	})
+	return h.Use(ctx, repository, func(r *repo.Repo) error { return actAs(ctx, r, opts, fn) })
+}
+
+// actAs runs fn with a view of a repository that has other options: another signer, or another name in its log.
+func actAs(ctx context.Context, r *repo.Repo, opts repo.Options, fn func(*repo.Repo) error) error {
+	as, err := r.As(ctx, opts)
+	if err != nil {
+		return err
+	}
+	defer as.Close()
+	return fn(as)
 }
 
 // DoorAs implements service.Host.
@@ -130,7 +131,7 @@ func (h *hosting) DoorAs(ctx context.Context, who object.Identity, repository, v
 
 // MayRead implements service.Host.
 func (h *hosting) MayRead(ctx context.Context, who object.Identity, repository string, r *repo.Repo) (bool, error) {
-	err := h.d.opts.Access.Allow(ctx, r, Request{Who: who.Key, Repository: repository, Verb: transfer.Read})
+	err := h.d.allow(ctx, r, Request{Who: who.Key, Repository: repository, Verb: transfer.Read})
 	if errors.Is(err, transfer.ErrDenied) {
 		return false, nil
 	}
@@ -161,8 +162,7 @@ func (h *hosting) Go(work func(ctx context.Context)) {
 // survive is deferred, and keeps the bug of a service from ending the daemon.
 func (h *hosting) survive() {
 	if bug := recover(); bug != nil {
-		h.d.metrics.panics.Inc()
-		h.d.log.Error("bug", "panic", fmt.Sprint(bug), "stack", string(debug.Stack()))
+		h.d.reportBug(bug)
 	}
 }
 

@@ -130,8 +130,8 @@ func (m manual) browser(site string) *visitor {
 	trusted.AppendCertsFromPEM(certificate)
 
 	v := (&company{world: &world{t: m.t}}).visitor()
-	v.client.Transport = &http.Transport{TLSClientConfig: &tls.Config{RootCAs: trusted}}
-	v.header.Set("Origin", site)
+	v.Client.Transport = &http.Transport{TLSClientConfig: &tls.Config{RootCAs: trusted}}
+	v.Header.Set("Origin", site)
 	return v
 }
 
@@ -153,29 +153,29 @@ func TestRealHosting(t *testing.T) {
 	m.follow("aergo-host people add", "ada is added")
 
 	ada := m.browser(site)
-	ada.wants(200, "Sign in", site, nil)
-	ada.wants(200, "Sign-in", site+"/signin-oidc?next=/account", nil)
-	ada.wants(200, "Authorize", ada.at.String(), url.Values{"prompt": {"login"}, "login": {"ada"}, "password": {"any"}})
-	ada.wants(200, "@aergo-admins", ada.at.String(), url.Values{"prompt": {"consent"}})
-	ada.wants(200, "laptop", site+"/people/add-key", url.Values{"key": {strings.TrimSpace(m.follow("aergo people prove", ""))}, "label": {"laptop"}})
+	ada.Wants(200, "Sign in", site, nil)
+	ada.Wants(200, "Sign-in", site+"/signin-oidc?next=/account", nil)
+	ada.Wants(200, "Authorize", ada.at.String(), url.Values{"prompt": {"login"}, "login": {"ada"}, "password": {"any"}})
+	ada.Wants(200, "@aergo-admins", ada.at.String(), url.Values{"prompt": {"consent"}})
+	ada.Wants(200, "laptop", site+"/people/add-key", url.Values{"key": {strings.TrimSpace(m.follow("aergo people prove", ""))}, "label": {"laptop"}})
 
 	for _, command := range []string{"aergo init", "aergo add", "aergo commit", "aergo create"} {
 		m.follow(command, "")
 	}
-	ada.wants(200, "@finance", pages+"access", url.Values{"who": {"@finance"}, "may": {"propose"}})
-	ada.wants(200, "1 approval", pages+"protections", url.Values{"branch": {"master"}, "approvals": {"1"}})
+	ada.Wants(200, "@finance", pages+"access", url.Values{"who": {"@finance"}, "may": {"propose"}})
+	ada.Wants(200, "1 approval", pages+"protections", url.Values{"branch": {"master"}, "approvals": {"1"}})
 
 	ben := m.browser(site)
-	ben.wants(200, "/r/prices", site+"/signin", password("ben", "ben's password"))
-	ben.wants(200, "", pages+"sheet?table=prices", nil)
-	bolt := found(t, `"id":"(\w+)"`, ben.wants(200, "bolt", api+"sheet?table=prices", nil))
-	ben.wants(200, "", api+"draft?table=prices", map[string]any{"edits": []map[string]string{{"do": "set", "row": bolt, "column": "price", "text": "0.25"}}})
-	ben.wants(200, `"proposal":1`, api+"draft-commit", map[string]string{"message": "Bolts cost more"})
+	ben.Wants(200, "/r/prices", site+"/signin", password("ben", "ben's password"))
+	ben.Wants(200, "", pages+"sheet?table=prices", nil)
+	bolt := found(t, `"id":"(\w+)"`, ben.Wants(200, "bolt", api+"sheet?table=prices", nil))
+	ben.Wants(200, "", api+"draft?table=prices", map[string]any{"edits": []map[string]string{{"do": "set", "row": bolt, "column": "price", "text": "0.25"}}})
+	ben.Wants(200, `"proposal":1`, api+"draft-commit", map[string]string{"message": "Bolts cost more"})
 
-	ada.wants(200, "Bolts cost more", pages+"proposals", nil)
-	head := found(t, `name="head" value="(\w+)"`, ada.wants(200, "0.25", pages+"proposals/1", nil))
-	ada.wants(200, "", pages+"proposals/1", url.Values{"kind": {"approve"}, "head": {head}})
-	ada.wants(200, "merged", pages+"proposals/1", url.Values{"kind": {"merge"}, "head": {head}})
+	ada.Wants(200, "Bolts cost more", pages+"proposals", nil)
+	head := found(t, `name="head" value="(\w+)"`, ada.Wants(200, "0.25", pages+"proposals/1", nil))
+	ada.Wants(200, "", pages+"proposals/1", url.Values{"kind": {"approve"}, "head": {head}})
+	ada.Wants(200, "merged", pages+"proposals/1", url.Values{"kind": {"merge"}, "head": {head}})
 	m.follow("aergo pull", "")
 	if file, err := os.ReadFile(filepath.Join(m.machine, "ada/prices.csv")); err != nil || !strings.Contains(string(file), "bolt,0.25") {
 		t.Errorf("ada's file is %s: %v", file, err)
@@ -183,12 +183,12 @@ func TestRealHosting(t *testing.T) {
 	t.Logf("from the daemon's start to the merged proposal in ada's file: %v", time.Since(began))
 
 	program := m.browser(site)
-	program.token = found(t, `(aergo-[\w-]{43})`, ben.wants(200, "shown once", site+"/people/add-token", url.Values{}))
+	program.Token = found(t, `(aergo-[\w-]{43})`, ben.Wants(200, "shown once", site+"/people/add-token", url.Values{}))
 	m.follow("aergo-host daemon audit --who", "Bolts cost more")
 	m.follow("aergo-host daemon audit --kind", `"ada","access","grant","prices","'@finance"`)
 	m.follow("aergo-host daemon search", "bolt")
-	trail := ada.wants(200, `"verb":"approve"`, site+"/api/v1/audit", nil)
-	ada.wants(200, "master moves with 1 approval", site+"/audit", nil)
+	trail := ada.Wants(200, `"verb":"approve"`, site+"/api/v1/audit", nil)
+	ada.Wants(200, "master moves with 1 approval", site+"/audit", nil)
 
 	m.follow("aergo-host daemon backup", "1 repository")
 	kill()
@@ -199,12 +199,12 @@ func TestRealHosting(t *testing.T) {
 	m.follow("sudo sh -c 'cp", "")
 	m.serve()
 
-	ada.wants(200, trail, site+"/api/v1/audit", nil)
-	program.wants(200, "0.25", site+"/api/v1/search?q=0.25", nil)
-	ben.wants(200, "Still me", pages+"proposals/1", url.Values{"kind": {"comment"}, "text": {"Still me"}})
-	m.browser(site).wants(200, "/r/prices", site+"/signin", password("ben", "ben's password"))
+	ada.Wants(200, trail, site+"/api/v1/audit", nil)
+	program.Wants(200, "0.25", site+"/api/v1/search?q=0.25", nil)
+	ben.Wants(200, "Still me", pages+"proposals/1", url.Values{"kind": {"comment"}, "text": {"Still me"}})
+	m.browser(site).Wants(200, "/r/prices", site+"/signin", password("ben", "ben's password"))
 	m.follow("aergo pull", "")
 
 	m.follow("aergo-host people revoke", "ben is revoked")
-	program.wants(401, "", site+accountAPI, nil)
+	program.Wants(401, "", site+accountAPI, nil)
 }

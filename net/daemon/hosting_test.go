@@ -7,7 +7,6 @@ import (
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
 	"aergo/net/daemon/service"
-	"aergo/net/daemon/setting"
 	"aergo/repo"
 )
 
@@ -16,9 +15,6 @@ type hearing struct {
 	heard chan string
 	ended bool
 }
-
-func (*hearing) Settings() []setting.Setting { return nil }
-func (*hearing) Check() error                { return nil }
 
 func (s *hearing) Start(host service.Host) error {
 	host.OnChange(func(_ context.Context, repository string) {

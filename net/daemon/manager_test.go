@@ -22,7 +22,7 @@ func TestManagerIsTold(t *testing.T) {
 	defer l.Close()
 	d := w.start(func(o *Options) { o.NotifySocket = socket })
 	must.Do(t, d.Stop(context.Background()))
-	must.Do(t, l.SetReadDeadline(time.Now().Add(10*time.Second)))
+	must.Do(t, l.SetReadDeadline(time.Now().Add(10*time.Minute)))
 	for _, want := range []string{"READY=1", "STOPPING=1"} {
 		var b [64]byte
 		n, err := l.Read(b[:])

@@ -7,6 +7,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/collectors"
+	"github.com/prometheus/client_golang/prometheus/promauto"
 
 	"aergo/net/monitor"
 	"aergo/net/transfer"
@@ -31,44 +32,36 @@ type metrics struct {
 }
 
 func newMetrics(d *Daemon) *metrics {
-	seconds := prometheus.ExponentialBuckets(0.001, 2, 18) // 1 ms to 131 s
-	m := &metrics{
-		registry: prometheus.NewRegistry(),
-		conversations: prometheus.NewHistogramVec(prometheus.HistogramOpts{
-			Name: "aergo_conversation_seconds", Help: "Conversations with peers, by how they ended.", Buckets: seconds,
-		}, []string{"outcome"}),
-		merges: prometheus.NewHistogramVec(prometheus.HistogramOpts{
-			Name: "aergo_merge_seconds", Help: "Merges of what was pushed, by what became of them.", Buckets: seconds,
-		}, []string{"outcome"}),
-		calls: prometheus.NewHistogramVec(prometheus.HistogramOpts{
-			Name: "aergo_call_seconds", Help: "Calls of commands on this machine, by verb and what became of them.", Buckets: seconds,
-		}, []string{"verb", "outcome"}),
-		requests: prometheus.NewHistogramVec(prometheus.HistogramOpts{
-			Name: "aergo_request_seconds", Help: "Requests by HTTP, by route and status.", Buckets: seconds,
-		}, []string{"route", "status"}),
-		submissions: prometheus.NewHistogramVec(prometheus.HistogramOpts{
-			Name: "aergo_submission_seconds", Help: "Submissions until their receipt, by what became of them.", Buckets: seconds,
-		}, []string{"outcome"}),
-		statements: prometheus.NewHistogramVec(prometheus.HistogramOpts{
-			Name: "aergo_postgres_seconds", Help: "Logins and statements of clients of Postgres, by verb and SQLSTATE.", Buckets: seconds,
-		}, []string{"verb", "outcome"}),
-		sealed: prometheus.NewCounter(prometheus.CounterOpts{Name: "aergo_sealed_batches_total", Help: "Submitted batches that are in blocks."}),
-		bytes: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "aergo_transfer_bytes_total", Help: "Bytes of conversations with peers, by direction.",
-		}, []string{"direction"}),
-		denials: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "aergo_denials_total", Help: "Requests that were denied, by verb.",
-		}, []string{"verb"}),
-		panics: prometheus.NewCounter(prometheus.CounterOpts{Name: "aergo_panics_total", Help: "Conversations that ended by a bug."}),
+	registry := prometheus.NewRegistry()
+	buckets := prometheus.ExponentialBuckets(0.001, 2, 18) // 1 ms to 131 s
+	seconds := func(name, help string, labels ...string) *prometheus.HistogramVec {
+		return promauto.With(registry).NewHistogramVec(prometheus.HistogramOpts{Name: name, Help: help, Buckets: buckets}, labels)
 	}
+	counter := func(name, help string, labels ...string) *prometheus.CounterVec {
+		return promauto.With(registry).NewCounterVec(prometheus.CounterOpts{Name: name, Help: help}, labels)
+	}
+	m := &metrics{
+		registry:      registry,
+		conversations: seconds("aergo_conversation_seconds", "Conversations with peers, by outcome.", "outcome"),
+		merges:        seconds("aergo_merge_seconds", "Merges of pushes, by outcome.", "outcome"),
+		calls:         seconds("aergo_call_seconds", "Calls from commands on this machine, by verb and outcome.", "verb", "outcome"),
+		requests:      seconds("aergo_request_seconds", "HTTP requests, by route and status.", "route", "status"),
+		submissions:   seconds("aergo_submission_seconds", "Submissions until their receipt, by outcome.", "outcome"),
+		statements:    seconds("aergo_postgres_seconds", "Postgres logins and statements, by verb and SQLSTATE.", "verb", "outcome"),
+		sealed:        counter("aergo_sealed_batches_total", "Submitted batches that are in blocks.").WithLabelValues(),
+		bytes:         counter("aergo_transfer_bytes_total", "Bytes of conversations with peers, by direction.", "direction"),
+		denials:       counter("aergo_denials_total", "Requests that were denied, by verb.", "verb"),
+		panics:        counter("aergo_panics_total", "Conversations that a bug has ended.").WithLabelValues(),
+	}
+
 	gauge := func(name, help string, value func() int) prometheus.Collector {
 		return prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: name, Help: help}, func() float64 { return float64(value()) })
 	}
-	m.registry.MustRegister(m.conversations, m.merges, m.calls, m.requests, m.submissions, m.statements, m.sealed, m.bytes, m.denials, m.panics,
+	m.registry.MustRegister(
 		gauge("aergo_peers", "Peers that are connected.", func() int { return len(d.peers.Peers()) }),
-		gauge("aergo_conversations", "Conversations that go on.", func() int { return int(d.talking.Load()) }),
+		gauge("aergo_conversations", "Conversations in progress.", func() int { return int(d.talking.Load()) }),
 		gauge("aergo_postgres_connections", "Clients of Postgres that have logged in.", d.postgresConnections),
-		gauge("aergo_merging", "Merges that go on or wait for each other.", func() int { return int(d.merging.Load()) }),
+		gauge("aergo_merging", "Merges in progress or waiting.", func() int { return int(d.merging.Load()) }),
 		gauge("aergo_open_repositories", "Repositories that are open.", func() int { return len(d.repositories.Open()) }),
 		&ledgers{d: d,
 			height: prometheus.NewDesc("aergo_branch_height", "Height of a branch of a repository that is open.", []string{"repository", "branch"}, nil),

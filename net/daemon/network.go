@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"aergo/consensus/directory"
+	"aergo/net/daemon/service"
 	"aergo/net/gossip"
 	"aergo/net/monitor"
 	"aergo/net/peer"
@@ -31,12 +32,16 @@ type networks struct {
 	cancel context.CancelFunc
 	all    sync.WaitGroup
 
-	mu     sync.Mutex
-	open   map[string]*membership // by the repository's name; nil if the node is not there yet
-	failed map[string]bool        // whose node has ended by an error, and is tried again
-	came   chan struct{}          // closed, and replaced, when one of these changes
+	mu   sync.Mutex
+	open map[string]*network // by the repository's name
+	came chan struct{}       // closed, and replaced, when a node starts or fails
+}
 
-	monitors map[string]*monitor.Monitor // for each of open
+// network is one that the daemon has joined, or is trying to join.
+type network struct {
+	monitor *monitor.Monitor
+	member  *membership // nil while no node runs
+	failed  bool        // the last node ended with an error, and will be started again
 }
 
 // membership is the daemon's part in one network.
@@ -66,29 +71,24 @@ type place struct {
 // restartPause is how long a node rests that has ended by an error.
 const restartPause = time.Second
 
-// startNetworks begins to take part in the networks of the repositories, and goes on looking for
-// new ones.
-func (d *Daemon) startNetworks() error {
-	n := &networks{d: d, open: map[string]*membership{}, failed: map[string]bool{}, came: make(chan struct{}), monitors: map[string]*monitor.Monitor{}}
+func newNetworks(d *Daemon) *networks {
+	n := &networks{d: d, open: map[string]*network{}, came: make(chan struct{})}
 	n.ctx, n.cancel = context.WithCancel(context.Background())
+	return n
+}
+
+// start joins the networks of the repositories, and keeps looking for new ones.
+func (n *networks) start() error {
 	if err := n.look(); err != nil {
-		n.cancel()
 		return err
 	}
-	d.networks = n
+
 	n.all.Go(func() {
-		tick := time.NewTicker(lookEvery)
-		defer tick.Stop()
-		for {
-			select {
-			case <-n.ctx.Done():
-				return
-			case <-tick.C:
-			}
+		service.Every(n.ctx, lookEvery, func() {
 			if err := n.look(); err != nil {
-				d.log.Warn("looking for networks", "error", err.Error())
+				n.d.log.Warn("looking for networks", "error", err.Error())
 			}
-		}
+		})
 	})
 	return nil
 }
@@ -118,10 +118,9 @@ func (n *networks) begin(name string) {
 	if _, known := n.open[name]; known || n.ctx.Err() != nil {
 		return
 	}
-	n.open[name] = nil            // not ready yet
 	n.d.repositories.Forget(name) // which may have been its owner's alone until now
 	watcher := monitor.New(n.d.log.With("repository", name))
-	n.monitors[name] = watcher
+	n.open[name] = &network{monitor: watcher}
 	n.all.Go(func() {
 		for n.ctx.Err() == nil {
 			err := n.d.repositories.Use(n.ctx, name, func(r *repo.Repo) error { return n.run(name, r, watcher) })
@@ -138,8 +137,6 @@ func (n *networks) begin(name string) {
 		n.mu.Lock()
 		defer n.mu.Unlock()
 		delete(n.open, name)
-		delete(n.failed, name)
-		delete(n.monitors, name)
 	})
 }
 
@@ -208,9 +205,9 @@ func (m *membership) tellEdition(ctx context.Context) {
 func (n *networks) set(name string, m *membership) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.open[name] = m
+	n.open[name].member = m
 	if m != nil {
-		n.failed[name] = false
+		n.open[name].failed = false
 		n.tell()
 	}
 }
@@ -219,7 +216,7 @@ func (n *networks) set(name string, m *membership) {
 func (n *networks) ended(name string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.failed[name] = true
+	n.open[name].failed = true
 	n.tell()
 }
 
@@ -231,12 +228,12 @@ func (n *networks) tell() {
 
 // of returns the daemon's part in the network of a repository; nil if it has none.
 func (n *networks) of(name string) *membership {
-	if n == nil {
-		return nil
-	}
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	return n.open[name]
+	if joined := n.open[name]; joined != nil {
+		return joined.member
+	}
+	return nil
 }
 
 // nodeWait is how long callers wait for a node that the daemon is about to start.
@@ -245,18 +242,18 @@ const nodeWait = time.Minute
 // await is of for who needs the node: it waits for one that is about to start, unless the last one has
 // failed.
 func (n *networks) await(ctx context.Context, name string) *membership {
-	if n == nil {
-		return nil
-	}
 	ctx, cancel := context.WithTimeout(ctx, nodeWait)
 	defer cancel()
 	for {
 		n.mu.Lock()
-		m, known := n.open[name]
-		failed, came := n.failed[name], n.came
+		joined, came := n.open[name], n.came
+		var now network
+		if joined != nil {
+			now = *joined
+		}
 		n.mu.Unlock()
-		if m != nil || !known || failed {
-			return m
+		if joined == nil || now.member != nil || now.failed {
+			return now.member
 		}
 		select {
 		case <-came:
@@ -270,9 +267,6 @@ func (n *networks) await(ctx context.Context, name string) *membership {
 
 // stop ends all nodes.
 func (n *networks) stop() {
-	if n == nil {
-		return
-	}
 	n.cancel()
 	n.all.Wait()
 }

@@ -3,7 +3,6 @@ package daemon
 import (
 	"cmp"
 	"context"
-	"maps"
 	"slices"
 	"time"
 
@@ -22,21 +21,17 @@ func (n *networks) info(ctx context.Context, name string, r *repo.Repo) (repo.Ne
 
 // monitorsNow returns the monitors of all networks, by the names of their repositories.
 func (n *networks) monitorsNow() map[string]*monitor.Monitor {
-	if n == nil {
-		return nil
-	}
-
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	return maps.Clone(n.monitors)
+	all := map[string]*monitor.Monitor{}
+	for name, joined := range n.open {
+		all[name] = joined.monitor
+	}
+	return all
 }
 
 // samples returns how all networks were a moment ago, by the names of their repositories.
 func (d *Daemon) samples() map[string]monitor.Sample {
-	if !d.Ready() {
-		return nil // d.networks may not be set yet
-	}
-
 	all := map[string]monitor.Sample{}
 	for name, m := range d.networks.monitorsNow() {
 		all[name] = m.Latest()
@@ -45,16 +40,10 @@ func (d *Daemon) samples() map[string]monitor.Sample {
 }
 
 // visitedNetwork implements networkpage.Ask.
-func (d *Daemon) visitedNetwork(v gateway.Visit) (n repo.NetworkInfo, err error) {
-	if !d.Ready() {
-		return n, repo.ErrClosed
-	}
-
-	err = d.repositories.Use(v.Context(), v.Name(), func(r *repo.Repo) error {
-		n, err = d.networks.info(v.Context(), v.Name(), r)
-		return err
+func (d *Daemon) visitedNetwork(v gateway.Visit) (repo.NetworkInfo, error) {
+	return using(v.Context(), served{d, v.Name()}, func(r *repo.Repo) (repo.NetworkInfo, error) {
+		return d.networks.info(v.Context(), v.Name(), r)
 	})
-	return n, err
 }
 
 // absentAfter is how long a node may be silent, though it is pinged every second, before it counts as not there.

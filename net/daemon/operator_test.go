@@ -2,20 +2,17 @@ package daemon
 
 import (
 	"crypto/rand"
-	"encoding/csv"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
-	"slices"
 	"strings"
 	"testing"
 
 	"aergo/consensus/directory"
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
-	"aergo/net/audit"
 	"aergo/net/daemon/service"
 	"aergo/net/people"
 	"aergo/net/quota"
@@ -43,57 +40,6 @@ func decoded[T any](t *testing.T, answer string) (out T) {
 	return out
 }
 
-func TestAudit(t *testing.T) {
-	t.Parallel()
-	c := newCompany(t, nil)
-	cyd, ben := c.hire("cyd", people.Admins), c.hire("ben", "finance")
-	c.followed()
-	ben.wants(200, "", submitToShop, repotest.PutLine("a", 1))
-	ben.wants(201, "", "/api/v1/repositories", map[string]string{"name": "own"})
-	c.do(people.Request{Verb: people.Revoke, Person: "ben", Label: "a;=1+1"})
-	c.followed()
-	c.grant("shop", "role:finance", directory.None)
-
-	c.visitor().wants(401, "", "/api/v1/audit", nil)
-	c.hire("dan").wants(403, "does not manage", "/api/v1/audit?format=csv", nil)
-	for _, bad := range []string{"kind=x", "since=never", "limit=0", "limit=100001", "format=xls", "repository=%5B"} {
-		cyd.wants(400, "", "/api/v1/audit?"+bad, nil)
-	}
-
-	type list struct {
-		Items []audit.Event
-		Next  *string
-	}
-	all := decoded[list](t, cyd.wants(200, "", "/api/v1/audit", nil)).Items
-	for _, want := range []string{
-		"operator:ada||add|ben is added, in @finance", "ada|shop|grant|@finance may write on *", "ada|shop|add|ben is let in",
-		"ben|shop|commit|1 transaction on master", "ben|own|create|", "ada|shop|revoke|ben is revoked", "ada|shop|grant|@finance may no longer write",
-	} {
-		if !slices.ContainsFunc(all, func(e audit.Event) bool { return strings.HasPrefix(e.Who+"|"+e.Repository+"|"+e.Verb+"|"+e.What, want) }) {
-			t.Errorf("no event is %q: %v", want, all)
-		}
-	}
-
-	var paged []audit.Event
-	for until := new(string); until != nil; {
-		page := decoded[list](t, cyd.wants(200, "", "/api/v1/audit?limit=3&until="+*until, nil))
-		paged, until = append(paged, page.Items...), page.Next
-	}
-	if !slices.Equal(paged, all) {
-		t.Errorf("the pages have\n%v\nand all is\n%v", paged, all)
-	}
-	if got := decoded[list](t, cyd.wants(200, "", "/api/v1/audit?who=BEN&repository=sh*&kind=data", nil)).Items; len(got) != 1 {
-		t.Errorf("ben's work in shop is %v", got)
-	}
-
-	cyd.wants(200, "@finance may write", "/audit?kind=access&who=", nil)
-	cyd.wants(200, `"verb":"grant"`, "/api/v1/audit?format=jsonl", nil)
-	file := cyd.wants(200, `"'@finance may write on *"`, "/api/v1/audit?format=csv", nil)
-	if rows, err := csv.NewReader(strings.NewReader(file)).ReadAll(); err != nil || len(rows) != len(all)+1 || !strings.Contains(file, "a;'=1+1") {
-		t.Errorf("the file is %s: %v", file, err)
-	}
-}
-
 func TestSearchOverRepositories(t *testing.T) {
 	t.Parallel()
 	c := newCompany(t, nil)
@@ -116,22 +62,22 @@ func TestSearchOverRepositories(t *testing.T) {
 		}
 	}
 
-	first := decoded[search.Result](t, ben.wants(200, `"next":"e"`, "/api/v1/search?q=creme", nil))
+	first := decoded[search.Result](t, ben.Wants(200, `"next":"e"`, "/api/v1/search?q=creme", nil))
 	if len(first.Hits) != search.MaxHits || len(first.Cut) != 5 {
 		t.Errorf("it has found %v", first)
 	}
-	if rest := ben.wants(200, `"cut":["z"],"next":null`, "/api/v1/search?q=creme&after=e", nil); strings.Contains(rest, "secret") {
+	if rest := ben.Wants(200, `"cut":["z"],"next":null`, "/api/v1/search?q=creme&after=e", nil); strings.Contains(rest, "secret") {
 		t.Errorf("it tells of what ben may not read: %s", rest)
 	}
-	ben.wants(200, `"cut":[]`, "/api/v1/search?q=creme&in=z", nil)
-	ben.wants(200, "&lt;b&gt;Crème", "/search?q=creme&in=", nil)
+	ben.Wants(200, `"cut":[]`, "/api/v1/search?q=creme&in=z", nil)
+	ben.Wants(200, "&lt;b&gt;Crème", "/search?q=creme&in=", nil)
 
 	const nothing = `{"items":[],"cut":[],"next":null}`
-	ben.wants(200, nothing, "/api/v1/search?q=secret", nil)
-	ben.wants(200, nothing, "/api/v1/search?q=unsaid", nil)
-	dan.wants(200, nothing, "/api/v1/search?q=creme", nil)
-	c.visitor().wants(200, nothing, "/api/v1/search?q=creme", nil)
-	ben.wants(400, "", "/api/v1/search?q="+strings.Repeat("x", search.MaxTextBytes+1), nil)
+	ben.Wants(200, nothing, "/api/v1/search?q=secret", nil)
+	ben.Wants(200, nothing, "/api/v1/search?q=unsaid", nil)
+	dan.Wants(200, nothing, "/api/v1/search?q=creme", nil)
+	c.visitor().Wants(200, nothing, "/api/v1/search?q=creme", nil)
+	ben.Wants(400, "", "/api/v1/search?q="+strings.Repeat("x", search.MaxTextBytes+1), nil)
 }
 
 func TestQuotas(t *testing.T) {
@@ -156,13 +102,13 @@ func TestQuotas(t *testing.T) {
 	}
 	putFile := func(repository string, sizeBytes, status int, says string) {
 		t.Helper()
-		got, answer := ben.send(http.MethodPut, "/api/v1/repositories/"+repository+"/-/file?branch=master&path=f", "text/plain", noise(sizeBytes))
+		got, answer := ben.Send(http.MethodPut, "/api/v1/repositories/"+repository+"/-/file?branch=master&path=f", "text/plain", noise(sizeBytes))
 		if got != status || !strings.Contains(answer, says) {
 			t.Errorf("a file for %s: %d %s", repository, got, answer)
 		}
 	}
 
-	ben.wants(413, full, submitToShop, putText("a", noise(200_000)))
+	ben.Wants(413, full, submitToShop, putText("a", noise(200_000)))
 	putFile("shop", 200_000, 413, full)
 	clone, err := c.clone(c.d, "ada", "shop")
 	must.Do(t, err)
@@ -179,31 +125,23 @@ func TestQuotas(t *testing.T) {
 		repotest.Sound(t, r)
 		return nil
 	}))
-	ben.wants(200, "", submitToShop, repotest.PutLine("a", 1)) // what was refused has left nothing
+	ben.Wants(200, "", submitToShop, repotest.PutLine("a", 1)) // what was refused has left nothing
 
-	ben.wants(200, "", "/new", url.Values{"name": {"own"}})
-	ben.wants(413, "as many repositories", "/api/v1/repositories", map[string]string{"name": "second"})
+	ben.Wants(200, "", "/new", url.Values{"name": {"own"}})
+	ben.Wants(413, "as many repositories", "/api/v1/repositories", map[string]string{"name": "second"})
 	putFile("own", 200_000, 200, "")
 	putFile("own", 300_000, 413, "400 kB together")
-	c.visitor().wants(200, `aergo_quota_used_ratio{repository="shop"} 0.`, c.d.StatusURL()+"/metrics", nil)
+	c.visitor().Wants(200, `aergo_quota_used_ratio{repository="shop"} 0.`, c.d.StatusURL()+"/metrics", nil)
 
 	// Above its quota a repository takes nothing, and people can still be put out of it.
 	must.Do(t, c.d.Stop(t.Context()))
 	c.d = c.start(func(o *Options) {
 		o.Settings.Gateway, service.Find[*quota.Service](o.Settings.Services).Host = "127.0.0.1:0", "1kB"
 	})
-	ben.wants(413, "1 kB together", submitToShop, repotest.PutLine("b", 1))
-	ben.wants(413, "1 kB together", "/api/v1/repositories", map[string]string{"name": "second"})
+	ben.Wants(413, "1 kB together", submitToShop, repotest.PutLine("b", 1))
+	ben.Wants(413, "1 kB together", "/api/v1/repositories", map[string]string{"name": "second"})
 	c.do(people.Request{Verb: people.Revoke, Person: "ben"})
 	if troubles := c.followed(); len(troubles) > 0 {
 		t.Errorf("the repositories do not follow: %v", troubles)
-	}
-}
-
-func TestQuotasThatMakeNoSense(t *testing.T) {
-	for _, typed := range []string{"", "10", "GB", "0GB", "-1GB", "1.5GB", "9999999TB", "[=1GB"} {
-		if err := (&quota.Service{Repository: []string{typed}}).Check(); !errors.Is(err, ErrBadSetting) {
-			t.Errorf("%q: %v", typed, err)
-		}
 	}
 }

@@ -18,18 +18,17 @@ import (
 
 // The host's people, as far as the daemon's doors have to do with them. net/people/reception has the rest.
 
-// peopleFirst is an Access that asks the host's people before another one.
-type peopleFirst struct {
-	d    *Daemon
-	then Access
-}
-
-// Allow implements Access.
-func (a peopleFirst) Allow(ctx context.Context, r *repo.Repo, req Request) error {
-	if err := a.d.people.Follower().Admit(ctx, req.Repository, r, req.Who, req.Verb == transfer.Write); err != nil {
+// allow decides every request for a repository: first by the host's people, then by Options.Access.
+func (d *Daemon) allow(ctx context.Context, r *repo.Repo, req Request) error {
+	if err := d.people.Follower().Admit(ctx, req.Repository, r, req.Who, req.Verb == transfer.Write); err != nil {
 		return denied(err)
 	}
-	return a.then.Allow(ctx, r, req)
+	return d.opts.Access.Allow(ctx, r, req)
+}
+
+// allowByName is allow for a repository that the caller has not opened.
+func (d *Daemon) allowByName(ctx context.Context, req Request) error {
+	return d.hosting.Use(ctx, req.Repository, func(r *repo.Repo) error { return d.allow(ctx, r, req) })
 }
 
 // ChangeDirectory implements repo.Door. A grant may name one of the host's people whom the Directory does not list yet.
@@ -140,7 +139,7 @@ func isKept(p *people.Person, who object.Identity) bool {
 
 // Keys implements service.Host.
 func (h *hosting) Keys() (*key.Keyring, error) {
-	opts, err := h.d.given(filepath.Join(h.Root(), ownFolder))
+	opts, err := h.d.opts.Repository(filepath.Join(h.Root(), ownFolder))
 	return opts.Keys, err
 }
 
@@ -190,22 +189,12 @@ func (h *hosting) Govern(ctx context.Context, who object.Identity, repository st
 
 // asOwner runs fn with a repository that signs as its owner or, in a network, as the daemon, to change the Directory.
 func (h *hosting) asOwner(ctx context.Context, r *repo.Repo, repository string, fn func(*repo.Repo) error) error {
-	folder, err := h.d.repositories.folder(repository)
+	opts, err := h.d.optionsOf(repository, "directory")
 	if err != nil {
 		return err
 	}
-	opts, err := h.d.opts.Repository(folder)
-	if err != nil {
-		return err
-	}
-
-	if opts.Args = []string{"directory"}; !r.IsDelegated() {
+	if !r.IsDelegated() {
 		opts.Identity = r.Inside().Config().Owner
 	}
-	as, err := r.As(ctx, opts)
-	if err != nil {
-		return err
-	}
-	defer as.Close()
-	return fn(as)
+	return actAs(ctx, r, opts, fn)
 }

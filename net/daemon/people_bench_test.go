@@ -27,7 +27,7 @@ type timings []time.Duration
 
 func (t *timings) ask(v *visitor) {
 	began := time.Now()
-	v.wants(200, "", "/api/v1/repositories/r0/-/get?table=t&key=from+r0", nil)
+	v.Wants(200, "", "/api/v1/repositories/r0/-/get?table=t&key=from+r0", nil)
 	*t = append(*t, time.Since(began))
 }
 
@@ -37,7 +37,7 @@ func (t timings) report(b *testing.B, when string) {
 	b.ReportMetric(float64(t[len(t)*99/100].Microseconds()), when+"-p99-µs")
 }
 
-func (v *visitor) timed(requests int) (t timings) {
+func timed(v *visitor, requests int) (t timings) {
 	for range requests {
 		t.ask(v)
 	}
@@ -71,9 +71,9 @@ func BenchmarkRevoke(b *testing.B) {
 	c := largeCompany(b)
 	owner := c.visitor()
 	var err error
-	owner.token, err = TokensOf(c.root).Add(repotest.Identity("ada"))
+	owner.Token, err = TokensOf(c.root).Add(repotest.Identity("ada"))
 	must.Do(b, err)
-	nobody := owner.timed(2000)
+	nobody := timed(owner, 2000)
 
 	var staff []*visitor
 	for n := range benchPeople {
@@ -84,7 +84,7 @@ func BenchmarkRevoke(b *testing.B) {
 	_, err = follow.Await(b.Context(), c.book, last)
 	must.Do(b, err)
 	c.followed()
-	quiet := staff[0].timed(2000)
+	quiet := timed(staff[0], 2000)
 
 	var meanwhile timings
 	var refused, cut, followed time.Duration // the longest of each
@@ -93,7 +93,7 @@ func BenchmarkRevoke(b *testing.B) {
 
 		began := time.Now()
 		done := c.do(people.Request{Verb: people.Revoke, Person: fmt.Sprint("p", n)})
-		staff[n].wants(401, "", accountAPI, nil)
+		staff[n].Wants(401, "", accountAPI, nil)
 		refused = max(refused, time.Since(began))
 
 		for report := (follow.Report{}); report.Followed < done.N || c.d.postgresConnections() > 0; {

@@ -6,8 +6,6 @@ import (
 	"io"
 	"net/http"
 	"net/url"
-	"regexp"
-	"slices"
 	"strings"
 	"testing"
 
@@ -17,7 +15,6 @@ import (
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
 	"aergo/net/daemon/service"
-	"aergo/net/daemon/setting"
 	"aergo/net/gateway"
 	"aergo/net/people"
 	"aergo/repo"
@@ -30,7 +27,7 @@ const submitToShop = shopAPI + "submit?branch=master&wait=block"
 // withMachine gives somebody a machine, whose identity is called as the test's keyring has it.
 func (c *company) withMachine(v *visitor, name, identity string) key.Public {
 	c.t.Helper()
-	v.wants(200, "add-key", "/api/v1/people/add-key", people.Request{Key: people.Prove(name, repotest.Key(identity))})
+	v.Wants(200, "add-key", "/api/v1/people/add-key", people.Request{Key: people.Prove(name, repotest.Key(identity))})
 	return repotest.Key(identity).Public()
 }
 
@@ -38,24 +35,24 @@ func (c *company) connectAs(v *visitor, repository string) *sqlClient {
 	c.t.Helper()
 	config, err := pgconn.ParseConfig(c.d.PostgresURL() + "/" + repository + "?user=somebody&sslmode=disable")
 	must.Do(c.t, err)
-	config.Password = v.token
+	config.Password = v.Token
 	conn, err := pgconn.ConnectConfig(c.t.Context(), config)
 	must.Do(c.t, err)
 	c.t.Cleanup(func() { _ = conn.Close(context.Background()) })
 	return &sqlClient{conn: conn}
 }
 
-// The daemon signs for a person what comes by HTTP and Postgres, and his machine signs by itself. A clone can tell.
+// The daemon signs for a person what comes by HTTP and Postgres, and their machine signs by itself. A clone can tell.
 func TestTheHostSignsForItsPeople(t *testing.T) {
 	t.Parallel()
 	c := newCompany(t, nil)
 	ben, cyd := c.hire("ben", "finance"), c.hire("cyd", "sales")
-	ben.wants(200, "", submitToShop, repotest.PutLine("by http", 1))
-	cyd.wants(404, "", submitToShop, repotest.PutLine("by cyd", 1))
+	ben.Wants(200, "", submitToShop, repotest.PutLine("by http", 1))
+	cyd.Wants(404, "", submitToShop, repotest.PutLine("by cyd", 1))
 	if got := c.connectAs(ben, "shop").ask("UPDATE t SET n = 2 WHERE key = 'from shop'"); got != "UPDATE 1" {
 		t.Fatal(got)
 	}
-	ben.wants(200, `"signed_by_host":true`, shopAPI+"blame?table=t&key=by+http", nil)
+	ben.Wants(200, `"signed_by_host":true`, shopAPI+"blame?table=t&key=by+http", nil)
 
 	c.withMachine(ben, "ben", "bob")
 	clone, err := c.clone(c.d, "bob", "shop")
@@ -82,18 +79,15 @@ func TestPeopleMakeRepositories(t *testing.T) {
 	t.Parallel()
 	c := newCompany(t, nil)
 	ben, cyd := c.hire("ben"), c.hire("cyd", "sales")
-	ben.wants(200, "", "/new", url.Values{"name": {"prices"}})
-	ben.wants(200, "@sales", "/r/prices/-/access", url.Values{"who": {"@sales"}, "may": {"read"}})
+	ben.Wants(200, "", "/new", url.Values{"name": {"prices"}})
+	ben.Wants(200, "@sales", "/r/prices/-/access", url.Values{"who": {"@sales"}, "may": {"read"}})
 
-	ben.wants(200, "", "/api/v1/repositories/prices/-/submit?branch=master&wait=block", repotest.PutLine("a", 1))
-	cyd.wants(200, "ben (signed by the host)", "/r/prices/-/row?table=t&key=a", nil)
+	ben.Wants(200, "", "/api/v1/repositories/prices/-/submit?branch=master&wait=block", repotest.PutLine("a", 1))
+	cyd.Wants(200, "ben (signed by the host)", "/r/prices/-/row?table=t&key=a", nil)
 }
 
 // endless is a service with an answer that goes on until its request ends.
 type endless struct{}
-
-func (endless) Settings() []setting.Setting { return nil }
-func (endless) Check() error                { return nil }
 
 func (endless) Start(host service.Host) error {
 	stream := func(w io.Writer) (err error) {
@@ -133,22 +127,22 @@ func TestWhoLeavesIsOutEverywhere(t *testing.T) {
 	// All that he can have open.
 	earlier := c.visitor()
 	var err error
-	earlier.token, err = TokensOf(c.root).Add(repotest.Identity("ben"))
+	earlier.Token, err = TokensOf(c.root).Add(repotest.Identity("ben"))
 	must.Do(t, err)
 	sql, staying := c.connectAs(ben, "shop"), c.connectAs(cyd, "shop")
 	_, err = c.connect(c.d, "bob", "shop")
 	must.Do(t, err)
 	req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, c.d.GatewayURL()+shopAPI+"endless", nil)
 	must.Do(t, err)
-	req.SetBasicAuth("", ben.token)
-	download, err := ben.client.Do(req)
+	req.SetBasicAuth("", ben.Token)
+	download, err := ben.Client.Do(req)
 	must.Do(t, err)
 	defer download.Body.Close()
 	must.Become(t, "four are watched", func() bool { return c.d.present.count() == 4 })
 
 	c.do(people.Request{Verb: people.Revoke, Person: "ben"})
-	ben.wants(401, "", shopAPI+"status", nil)
-	earlier.wants(401, "", shopAPI+"status", nil)
+	ben.Wants(401, "", shopAPI+"status", nil)
+	earlier.Wants(401, "", shopAPI+"status", nil)
 	if _, err := c.connect(c.d, "bob", "shop"); !errors.Is(err, repo.ErrNoRepository) {
 		t.Errorf("his machine connects: %v", err)
 	}
@@ -171,14 +165,14 @@ func TestWhoLeavesIsOutEverywhere(t *testing.T) {
 
 	// He comes back under his name, with nothing that he had.
 	must.Become(t, "the operator's token is gone", func() bool {
-		_, known, err := TokensOf(c.root).Find(earlier.token)
+		_, known, err := TokensOf(c.root).Find(earlier.Token)
 		return err == nil && !known
 	})
 	c.do(people.Request{Verb: people.Restore, Person: "ben"})
 	c.do(people.Request{Verb: people.Join, Person: "ben", Teams: []string{"@finance"}})
-	ben.wants(401, "", shopAPI+"status", nil)
-	ben.token = c.do(people.Request{Verb: people.AddToken, Person: "ben"}).Secret
-	ben.wants(200, "", submitToShop, repotest.PutLine("back", 1))
+	ben.Wants(401, "", shopAPI+"status", nil)
+	ben.Token = c.do(people.Request{Verb: people.AddToken, Person: "ben"}).Secret
+	ben.Wants(200, "", submitToShop, repotest.PutLine("back", 1))
 }
 
 // No request is judged by a Directory that is behind, however far the work in the background has come.
@@ -187,20 +181,20 @@ func TestRequestsDoNotWaitForTheSweep(t *testing.T) {
 	c := newCompany(t, nil)
 	c.d.hosting.stop()
 	ben, cyd := c.hire("ben", "finance"), c.hire("cyd", "finance")
-	ben.wants(200, "", shopAPI+"status", nil)
+	ben.Wants(200, "", shopAPI+"status", nil)
 
 	before := c.directory("shop").Height
 	c.do(people.Request{Verb: people.Revoke, Person: "cyd"})
-	cyd.wants(401, "", shopAPI+"status", nil)
-	if ben.wants(200, "", shopAPI+"status", nil); c.directory("shop").Height != before {
+	cyd.Wants(401, "", shopAPI+"status", nil)
+	if ben.Wants(200, "", shopAPI+"status", nil); c.directory("shop").Height != before {
 		t.Error("who reads has waited for another's revocation")
 	}
-	if ben.wants(200, "", submitToShop, repotest.PutLine("a", 1)); c.directory("shop").Identity("cyd").Key != (directory.Key{}) {
+	if ben.Wants(200, "", submitToShop, repotest.PutLine("a", 1)); c.directory("shop").Identity("cyd").Key != (directory.Key{}) {
 		t.Error("a block was made before the revocation")
 	}
 
 	c.do(people.Request{Verb: people.Leave, Person: "ben", Teams: []string{"finance"}})
-	ben.wants(404, "", shopAPI+"status", nil)
+	ben.Wants(404, "", shopAPI+"status", nil)
 }
 
 // A Directory that cannot be changed lets nobody keep what the host has taken away.
@@ -214,47 +208,11 @@ func TestADirectoryThatCannotFollow(t *testing.T) {
 	c.open(nil)
 
 	c.do(people.Request{Verb: people.Leave, Person: "ben", Teams: []string{"finance"}})
-	ben.wants(404, "", shopAPI+"status", nil)
-	cyd.wants(200, "", shopAPI+"status", nil)
+	ben.Wants(404, "", shopAPI+"status", nil)
+	cyd.Wants(200, "", shopAPI+"status", nil)
 	if troubles := c.followed(); len(troubles) != 1 || !strings.Contains(troubles[0].What, "cannot be changed") {
 		t.Errorf("the troubles are %v", troubles)
 	}
-}
-
-func TestPeopleWhomADirectoryKnewBefore(t *testing.T) {
-	t.Parallel()
-	c := newCompany(t, nil)
-	known := func(name string) directory.Change {
-		return directory.Change{Add: &directory.Identity{Name: name, Kind: directory.Client, Key: repotest.Key(name).Public(), Roles: []string{"auditors"}}}
-	}
-	c.govern("shop", known("pia"), known("eve"), known("Dan"))
-	c.govern("shop", directory.Change{Revoke: "eve"})
-	pia, eve, dan := c.hire("pia", "finance"), c.hire("eve", "finance"), c.hire("dan", "finance")
-
-	// A name is not enough, nor is a key that the repository has revoked.
-	c.withMachine(eve, "eve", "eve")
-	for _, v := range []*visitor{pia, eve, dan} {
-		v.wants(404, "", shopAPI+"status", nil)
-	}
-	if troubles := c.followed(); len(troubles) != 3 {
-		t.Errorf("the troubles are %v", troubles)
-	}
-
-	machine := c.withMachine(pia, "pia", "pia")
-	pia.wants(200, "", submitToShop, repotest.PutLine("a", 1))
-	if roles := c.directory("shop").Identity("pia").Roles; !slices.Equal(roles, []string{"auditors", "everyone", "finance"}) {
-		t.Errorf("her roles are %v", roles)
-	}
-
-	// The machine is lost, with the first of her keys.
-	pia.wants(200, "", "/api/v1/people/remove-key", people.Request{Key: machine.Short()})
-	pia.wants(200, "", submitToShop, repotest.PutLine("b", 1))
-	if d := c.directory("shop"); d.KeyState(machine) != directory.Revoked || d.Identity("pia").Key != c.person("pia").Key {
-		t.Errorf("her keys are %v", d.Keys("pia"))
-	}
-
-	c.govern("shop", directory.Change{Revoke: "pia"})
-	pia.wants(404, "", shopAPI+"status", nil)
 }
 
 // Where delegates run a repository, its Directory follows by their blocks.
@@ -267,74 +225,9 @@ func TestPeopleInANetwork(t *testing.T) {
 	_, err := d.hosting.Govern(t.Context(), object.Identity{}, "stock", repo.DirectoryChange{Changes: []directory.Change{grant}})
 	must.Do(t, err)
 
-	c.hire("ben", "finance").wants(200, "", "/api/v1/repositories/stock/-/submit?branch=master&wait=final", repotest.PutLine("a", 1))
+	c.hire("ben", "finance").Wants(200, "", "/api/v1/repositories/stock/-/submit?branch=master&wait=final", repotest.PutLine("a", 1))
 	c.do(people.Request{Verb: people.Revoke, Person: "ben"})
 	if troubles := c.followed(); len(troubles) > 0 || c.directory("stock").Identity("ben").Key != (directory.Key{}) {
 		t.Errorf("he is not revoked: %v", troubles)
-	}
-}
-
-func TestRepositoriesOfEdition1TakeNoPeople(t *testing.T) {
-	t.Parallel()
-	w := newWorld(t)
-	w.edition = new(uint64(1))
-	c := &company{world: w, book: people.Open(w.root, people.Options{})}
-	c.init("shop")
-	c.open(nil)
-	c.grant("shop", "role:finance", directory.Read)
-
-	c.hire("ben", "finance").wants(404, "", shopAPI+"status", nil)
-	c.hire("cyd", "finance")
-	if troubles := c.followed(); len(troubles) != 1 || !strings.HasSuffix(troubles[0].What, "aergo upgrade") {
-		t.Errorf("the troubles are %v", troubles)
-	}
-}
-
-func TestWhoManagesWhat(t *testing.T) {
-	t.Parallel()
-	c := newCompany(t, nil)
-	root, ben := c.hire("root", people.Admins), c.hire("ben", "finance")
-	const change = "/api/v1/people/"
-
-	c.visitor().wants(401, "", change+"add", people.Request{Person: "eve"})
-	for _, to := range []string{"/api/v1/people", "/api/v1/people-log", accountAPI + "?name=root", "/account?name=nobody"} {
-		ben.wants(403, "does not manage", to, nil)
-	}
-	for _, verb := range []string{"add", "invite", "join", "leave", "add-key", "remove-key", "add-token", "remove-token", "sign-out", "revoke", "restore"} {
-		ben.wants(403, "does not manage", change+verb, people.Request{Person: "root"})
-	}
-	ben.wants(403, "does not manage", change+"join", people.Request{Person: "ben", Teams: []string{people.Admins}})
-	ben.wants(400, "without a proof", change+"add-key", people.Request{Key: repotest.Key("ada").Public().String()})
-	ben.wants(400, "cannot be read", change+"add-key", map[string]any{"ByOperator": true})
-	root.wants(400, "no change", change+"sign-in", people.Request{Person: "ben"})
-
-	// The daemon's own key is the operator's to give.
-	root.wants(403, "the daemon's user", change+"add", people.Request{Person: "ada", Invite: true})
-	c.do(people.Request{Verb: people.Add, Person: "ada", ByOperator: true})
-	root.wants(403, "the daemon's user", change+"invite", people.Request{Person: "ada"})
-	root.wants(403, "only ada", change+"add-token", people.Request{Person: "ada"})
-	owner := c.visitor()
-	owner.token = c.do(people.Request{Verb: people.AddToken, Person: "ada"}).Secret
-	owner.wants(200, `"admin":true`, shopAPI+"grants", nil)
-
-	// By the pages.
-	root.wants(200, "@sales", "/people/add", url.Values{"person": {"cyd"}, "teams": {"@sales, choir"}, "invite": {"on"}})
-	root.wants(403, "only cyd", "/people/add-token", url.Values{"person": {"cyd"}})
-	root.wants(200, "cyd", "/people?team=sales", nil)
-	page := ben.wants(200, "&lt;b&gt;", "/people/add-token", url.Values{"label": {"<b>"}, "days": {"1"}})
-	ben.token = regexp.MustCompile(`aergo-[\w-]{43}`).FindString(page)
-	ben.wants(200, `{"name":"sales","members":["cyd"]}`, "/api/v1/teams", nil)
-
-	// Grants are the repository's business.
-	ben.wants(403, "does not administer", shopAPI+"grants", map[string]string{"who": "ben", "may": "admin"})
-	c.grant("shop", "ben", directory.Admin)
-	ben.wants(200, "@sales", "/r/shop/-/access", url.Values{"who": {"@sales"}, "may": {"propose"}})
-	root.wants(404, "", shopAPI+"grants", nil)
-	ben.wants(200, "block", shopAPI+"grants", map[string]string{"who": "root", "may": "read"})
-	root.wants(200, `{"who":"@sales","may":"propose","branches":"*"}`, shopAPI+"grants", nil)
-
-	root.wants(200, "has left", "/people/revoke", url.Values{"person": {"ben"}, "label": {"retired"}})
-	if log := root.wants(200, `"by":"root","verb":"revoke","person":"ben","label":"retired"`, "/api/v1/people-log?after=1", nil); strings.Contains(log, "hash") {
-		t.Errorf("the log is %s", log)
 	}
 }

@@ -14,6 +14,7 @@ import (
 
 	"aergo/net/postgres"
 	"aergo/net/problem"
+	"aergo/repo/durable"
 )
 
 // The certificate that a daemon makes for itself, and its key, among the daemon's files.
@@ -59,7 +60,7 @@ func postgresTLS(settings Settings, own string) (*tls.Config, error) {
 	certificatePath, keyPath := settings.PostgresCertificate, settings.PostgresKey
 	if certificatePath == "" {
 		certificatePath, keyPath = filepath.Join(own, certificateFile), filepath.Join(own, certificateKeyFile)
-		if err := ensureCertificate(certificatePath, keyPath); err != nil {
+		if err := ensureCertificate(own); err != nil {
 			return nil, err
 		}
 	}
@@ -79,21 +80,20 @@ func postgresTLS(settings Settings, own string) (*tls.Config, error) {
 	return config, nil
 }
 
-func ensureCertificate(certificatePath, keyPath string) error {
-	if _, err := os.Stat(certificatePath); !errors.Is(err, fs.ErrNotExist) {
+func ensureCertificate(own string) error {
+	if _, err := os.Stat(filepath.Join(own, certificateFile)); !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
+
 	certificate, key, err := postgres.NewCertificate()
 	if err != nil {
 		return err
 	}
-	if err := os.WriteFile(keyPath, key, 0o600); err != nil {
+	if err := durable.Replace(durable.Disk(own), certificateKeyFile, key, 0o600); err != nil {
 		return err
 	}
-	if err := os.WriteFile(certificatePath+".new", certificate, 0o644); err != nil {
-		return err
-	}
-	return os.Rename(certificatePath+".new", certificatePath) // last, so that a certificate has its key
+	// The certificate comes last, so that it never exists without its key.
+	return durable.Replace(durable.Disk(own), certificateFile, certificate, 0o644)
 }
 
 func (d *Daemon) reportStatement(r postgres.Report) {

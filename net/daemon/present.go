@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"aergo/net/daemon/service"
 	"aergo/net/peer"
 )
 
@@ -115,22 +116,14 @@ func (d *Daemon) enterStream(ctx context.Context, stream peer.Stream) (within co
 
 // cutOffLeft ends what those have open whose keys, tokens or sessions have ended, until ctx ends.
 func (d *Daemon) cutOffLeft(ctx context.Context) {
-	tick := time.NewTicker(recheckEvery)
-	defer tick.Stop()
-
 	// Each change is looked at twice, for whoever was let in just before it, and is watched only just after.
 	var seen [2]uint64
-	for {
+	service.Every(ctx, recheckEvery, func() {
 		if last, _ := d.people.Book().Last(); last != seen[0] {
 			d.present.recheck()
 			d.dropTokensOfLeft()
 			seen = [2]uint64{seen[1], last}
 		}
 
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-		}
-	}
+	})
 }

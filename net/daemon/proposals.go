@@ -21,20 +21,13 @@ func (s served) review(ctx context.Context, act repo.Submission) (out repo.Submi
 	m := s.d.networks.await(ctx, s.name)
 	accept := func(r *repo.Repo) (repo.Submitted, error) { return proposal.Accept(ctx, r.Inside(), act) }
 
-	err = byNode(s.d.repositories.Use(ctx, s.name, func(r *repo.Repo) error {
-		as, err := s.as(ctx, r, peerOf(ctx), "proposals")
-		if err != nil {
-			return err
-		}
-		defer as.Close()
-
+	out, err = asPeer(ctx, s, []string{"proposals"}, func(r *repo.Repo) (repo.Submitted, error) {
 		if m == nil {
-			out, err = accept(as)
-		} else {
-			out, err = inTurn(ctx, m, as, accept)
+			return accept(r)
 		}
-		return err
-	}))
+		return inTurn(ctx, m, r, accept)
+	})
+	err = byNode(err)
 	s.d.log.Info("proposal", "peer", string(peerOf(ctx)), "repository", s.name, "block", out.Block.Short(), "error", text(err))
 	return out, err
 }

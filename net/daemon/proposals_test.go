@@ -43,17 +43,17 @@ func newProposed(t *testing.T) *proposed {
 
 func (p *proposed) act(v *visitor, kind string, status int, says string) {
 	p.t.Helper()
-	v.wants(status, says, shopAPI+"proposals/1", map[string]string{"kind": kind, "head": p.head})
+	v.Wants(status, says, shopAPI+"proposals/1", map[string]string{"kind": kind, "head": p.head})
 }
 
 func TestNobodyApprovesHimselfByHisOtherKey(t *testing.T) {
 	p := newProposed(t)
 	p.act(p.ben, "approve", 409, "nobody approves their own")
-	if page := p.ben.wants(200, "ben, 1 transaction", "/r/shop/-/proposals/1", nil); strings.Contains(page, `value="approve"`) {
+	if page := p.ben.Wants(200, "ben, 1 transaction", "/r/shop/-/proposals/1", nil); strings.Contains(page, `value="approve"`) {
 		t.Error("his page has the button")
 	}
 
-	p.hire("sam", "sales").wants(404, "", shopAPI+"proposals/1", nil)
+	p.hire("sam", "sales").Wants(404, "", shopAPI+"proposals/1", nil)
 	p.act(p.hire("eve"), "approve", 404, "")
 }
 
@@ -81,7 +81,7 @@ func TestAMergeWaitsForARevocation(t *testing.T) {
 
 func TestPostgresDoesNotGoRoundARule(t *testing.T) {
 	p := newProposed(t)
-	before := p.cyd.wants(200, "", shopAPI+"get?table=t&key=from+shop", nil)
+	before := p.cyd.Wants(200, "", shopAPI+"get?table=t&key=from+shop", nil)
 
 	for _, script := range []string{
 		"UPDATE t SET n = 2", "INSERT INTO t (key, n) VALUES ('ink', 1)", "BEGIN; DELETE FROM t; COMMIT", "CREATE TABLE u (id INTEGER PRIMARY KEY)", "DROP TABLE t",
@@ -91,7 +91,7 @@ func TestPostgresDoesNotGoRoundARule(t *testing.T) {
 			t.Errorf("%s: %s %q", script, got, client.notices)
 		}
 	}
-	if after := p.cyd.wants(200, "", shopAPI+"get?table=t&key=from+shop", nil); after != before {
+	if after := p.cyd.Wants(200, "", shopAPI+"get?table=t&key=from+shop", nil); after != before {
 		t.Errorf("the row is %s", after)
 	}
 }

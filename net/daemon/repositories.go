@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -16,6 +17,7 @@ import (
 	"aergo/net/transfer"
 	"aergo/repo"
 	"aergo/repo/folder"
+	"aergo/repo/maintain"
 )
 
 // repositoryFolder is the folder of a repository, in the one that it is called by.
@@ -132,7 +134,28 @@ func (r *Repositories) Use(ctx context.Context, name string, fn func(*repo.Repo)
 	return fn(o.repo)
 }
 
-// errClosed says that the daemon stops.
+// hold returns a repository that stays open until release is called. A clone that has not been executed yet
+// is executed first. allow may refuse the caller before that work is done.
+func (r *Repositories) hold(ctx context.Context, name string, allow func(*repo.Repo) error) (*repo.Repo, func(), error) {
+	if err := r.Check(name); err != nil {
+		return nil, nil, err
+	}
+	o, err := r.take(ctx, name)
+	if err != nil {
+		return nil, nil, err
+	}
+
+	if err = allow(o.repo); err == nil {
+		err = maintain.EnsureExecuted(ctx, o.repo.Inside())
+	}
+	if err != nil {
+		r.giveBack(name, o)
+		return nil, nil, err
+	}
+	return o.repo, func() { r.giveBack(name, o) }, nil
+}
+
+// errClosed says that the daemon is stopping.
 var errClosed = errors.New("the daemon stops")
 
 // take opens a repository, or finds it open.
@@ -268,12 +291,7 @@ func (o *opened) close() error {
 func (r *Repositories) Open() []string {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	var names []string
-	for name := range r.open {
-		names = append(names, name)
-	}
-	slices.Sort(names)
-	return names
+	return slices.Sorted(maps.Keys(r.open))
 }
 
 // Close closes all that is open. Nothing may use a repository any more.

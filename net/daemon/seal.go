@@ -3,11 +3,9 @@ package daemon
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
-	"runtime/debug"
 
 	"aergo/repo"
 	"aergo/repo/folder"
@@ -20,8 +18,7 @@ import (
 func (d *Daemon) seal(ctx context.Context, name string, r *repo.Repo) {
 	defer func() {
 		if bug := recover(); bug != nil {
-			d.metrics.panics.Inc()
-			d.log.Error("bug", "repository", name, "panic", fmt.Sprint(bug), "stack", string(debug.Stack()))
+			d.reportBug(bug, "repository", name)
 			go d.repositories.Forget(name) // which waits until this has ended
 		}
 	}()
@@ -60,10 +57,9 @@ func (d *Daemon) sealNow(ctx context.Context, name string, branch ref.Name) {
 }
 
 // sealWhole makes a block that applies all of a submission, or none.
-func (d *Daemon) sealWhole(ctx context.Context, name string, s repo.Submission) (out repo.Submitted, err error) {
-	err = d.repositories.Use(ctx, name, func(r *repo.Repo) error {
-		out, err = mempool.SealWhole(ctx, r.Inside(), s)
-		return err
+func (d *Daemon) sealWhole(ctx context.Context, name string, s repo.Submission) (repo.Submitted, error) {
+	out, err := using(ctx, served{d, name}, func(r *repo.Repo) (repo.Submitted, error) {
+		return mempool.SealWhole(ctx, r.Inside(), s)
 	})
 	if err == nil && out.Held() {
 		d.reportSeal(name, repo.SealedSubmissions{Branch: s.Branch, Block: out.Block, Height: out.Height, Batches: 1}, nil)

@@ -77,9 +77,7 @@ func (h host) Allow(ctx context.Context, from, name string, verb transfer.Verb, 
 	if (verb == transfer.Read || branch == "") && h.d.networks.of(name).belongs(peer.ID(from)) {
 		return nil
 	}
-	if err = h.d.repositories.Check(name); err == nil {
-		err = h.d.repositories.Use(ctx, name, func(r *repo.Repo) error { return h.d.opts.Access.Allow(ctx, r, Request{who, name, verb, branch}) })
-	}
+	err = h.d.allowByName(ctx, Request{who, name, verb, branch})
 	if errors.Is(err, repo.ErrNoRepository) {
 		err = fmt.Errorf("%w: there is no such repository", transfer.ErrDenied)
 	}
@@ -96,22 +94,42 @@ type served struct {
 	name string
 }
 
-// Home implements transfer.Repository.
-func (s served) Home(ctx context.Context) (out repo.Home, err error) {
+// using returns what fn returns for a served repository, which stays open meanwhile.
+func using[T any](ctx context.Context, s served, fn func(*repo.Repo) (T, error)) (out T, err error) {
 	err = s.d.repositories.Use(ctx, s.name, func(r *repo.Repo) error {
-		out, err = r.Home(ctx)
+		out, err = fn(r)
 		return err
 	})
 	return out, err
 }
 
-// Refs implements transfer.Repository.
-func (s served) Refs(ctx context.Context) (out repo.RemoteRefs, err error) {
-	err = s.d.repositories.Use(ctx, s.name, func(r *repo.Repo) error {
-		out, err = r.Offer(ctx)
-		return err
+// asPeer is like using, but the operation log names the peer of the conversation, and args as its command.
+func asPeer[T any](ctx context.Context, s served, args []string, fn func(*repo.Repo) (T, error)) (T, error) {
+	return using(ctx, s, func(r *repo.Repo) (out T, err error) {
+		opts, err := s.d.optionsOf(s.name, args...)
+		if err == nil {
+			opts.Who, err = nameOf(ctx, r, peerOf(ctx))
+		}
+		if err != nil {
+			return out, err
+		}
+
+		err = actAs(ctx, r, opts, func(as *repo.Repo) error {
+			out, err = fn(as)
+			return err
+		})
+		return out, err
 	})
-	return out, err
+}
+
+// Home implements transfer.Repository.
+func (s served) Home(ctx context.Context) (repo.Home, error) {
+	return using(ctx, s, func(r *repo.Repo) (repo.Home, error) { return r.Home(ctx) })
+}
+
+// Refs implements transfer.Repository.
+func (s served) Refs(ctx context.Context) (repo.RemoteRefs, error) {
+	return using(ctx, s, func(r *repo.Repo) (repo.RemoteRefs, error) { return r.Offer(ctx) })
 }
 
 // Objects implements transfer.Repository.
@@ -126,9 +144,8 @@ func (s served) Merge(ctx context.Context, from repo.Source, req repo.RemoteMerg
 	}()
 	began := time.Now()
 	pusher := peerOf(ctx)
-	err = s.d.repositories.Use(ctx, s.name, func(r *repo.Repo) error {
-		out, err = s.receive(ctx, r, pusher, from, req)
-		return err
+	out, err = asPeer(ctx, s, []string{"push", string(req.Branch)}, func(r *repo.Repo) (repo.RemoteMerged, error) {
+		return s.receive(ctx, r, pusher, from, req)
 	})
 	elapsed := time.Since(began)
 	s.refusedPeer(ctx, req.Branch, err)
@@ -141,22 +158,17 @@ func (s served) Merge(ctx context.Context, from repo.Source, req repo.RemoteMerg
 	return out, err
 }
 
-// receive merges what a peer pushes. The operation log tells whose push it was.
+// receive merges what a peer pushes.
 func (s served) receive(ctx context.Context, r *repo.Repo, pusher peer.ID, from repo.Source, req repo.RemoteMerge) (out repo.RemoteMerged, err error) {
-	as, err := s.as(ctx, r, pusher, "push", string(req.Branch))
-	if err != nil {
-		return repo.RemoteMerged{}, err
-	}
-	defer as.Close()
-	refused, err := s.mayTag(ctx, as, pusher, &req)
+	refused, err := s.mayTag(ctx, r, pusher, &req)
 	if err != nil {
 		return repo.RemoteMerged{}, err
 	}
 	defer func() { out.Refused = append(out.Refused, refused...) }()
 	if m := s.d.networks.await(ctx, s.name); m != nil {
-		out, err = m.receive(ctx, as, from, req)
+		out, err = m.receive(ctx, r, from, req)
 	} else {
-		out, err = as.Receive(ctx, from, req)
+		out, err = r.Receive(ctx, from, req)
 	}
 	return out, byNode(err)
 }
@@ -176,7 +188,7 @@ func (s served) mayTag(ctx context.Context, r *repo.Repo, pusher peer.ID, req *r
 	for _, t := range req.Tags {
 		err := error(nil)
 		if !strings.HasPrefix(string(t.Name), erasure.Prefix) && !slices.ContainsFunc(here, func(h ref.Tag) bool { return h.Name == t.Name }) {
-			err = s.d.opts.Access.Allow(ctx, r, Request{who, s.name, transfer.Write, t.Name})
+			err = s.d.allow(ctx, r, Request{who, s.name, transfer.Write, t.Name})
 		}
 		switch {
 		case err == nil:
@@ -189,23 +201,6 @@ func (s served) mayTag(ctx context.Context, r *repo.Repo, pusher peer.ID, req *r
 	}
 	req.Tags = may
 	return refused, nil
-}
-
-// as returns the repository for what a peer asks, which the operation log is to name.
-func (s served) as(ctx context.Context, r *repo.Repo, who peer.ID, args ...string) (*repo.Repo, error) {
-	folder, err := s.d.repositories.folder(s.name)
-	if err != nil {
-		return nil, err
-	}
-	opts, err := s.d.opts.Repository(folder)
-	if err != nil {
-		return nil, err
-	}
-	if opts.Who, err = nameOf(ctx, r, who); err != nil {
-		return nil, err
-	}
-	opts.Args = args
-	return r.As(ctx, opts)
 }
 
 // byNode says in a client's words why a daemon that stops, or a node of a network, has not done something.
@@ -250,10 +245,8 @@ func (s served) Submit(ctx context.Context, what repo.Submission) (out repo.Subm
 	}
 	began := time.Now()
 	s.d.networks.await(ctx, s.name) // else nobody is known to make blocks of what is accepted
-	err = byNode(s.d.repositories.Use(ctx, s.name, func(r *repo.Repo) error {
-		out, err = r.Submit(ctx, what)
-		return err
-	}))
+	out, err = using(ctx, s, func(r *repo.Repo) (repo.Submitted, error) { return r.Submit(ctx, what) })
+	err = byNode(err)
 	if err != nil && !errors.Is(err, mempool.ErrBusy) { // the monitor logs that once
 		s.d.log.Log(ctx, levelOf(ctx, err), "submission refused", "peer", string(peerOf(ctx)), "repository", s.name, "branch", string(what.Branch), "error", err.Error())
 	}
@@ -273,43 +266,27 @@ func (s served) TakeFiles(ctx context.Context, from repo.Source, branch ref.Name
 
 // Govern implements repo.Governor.
 func (s served) Govern(ctx context.Context, what repo.Submission) (out repo.DirectoryChanged, err error) {
-	m := s.d.networks.await(ctx, s.name)
-	err = byNode(s.d.repositories.Use(ctx, s.name, func(r *repo.Repo) error {
-		if m != nil {
-			out, err = m.node.GovernSigned(ctx, what)
-			return err
-		}
-		if err := s.d.settle(ctx, s.name); err != nil {
-			return err
-		}
-		as, err := s.as(ctx, r, peerOf(ctx), "directory")
-		if err != nil {
-			return err
-		}
-		defer as.Close()
-		out, err = as.Govern(ctx, what)
-		return err
-	}))
+	if m := s.d.networks.await(ctx, s.name); m != nil {
+		out, err = using(ctx, s, func(*repo.Repo) (repo.DirectoryChanged, error) { return m.node.GovernSigned(ctx, what) })
+	} else if err = s.d.settle(ctx, s.name); err == nil {
+		out, err = asPeer(ctx, s, []string{"directory"}, func(r *repo.Repo) (repo.DirectoryChanged, error) {
+			return r.Govern(ctx, what)
+		})
+	}
+	err = byNode(err)
 	s.d.log.Info("directory", "peer", string(peerOf(ctx)), "repository", s.name, "block", out.Block.Short(), "error", text(err))
 	return out, err
 }
 
 // Submission implements repo.Submitter.
-func (s served) Submission(ctx context.Context, name ref.Name, batch object.Hash, until repo.Until) (out repo.Submitted, err error) {
-	err = byNode(s.d.repositories.Use(ctx, s.name, func(r *repo.Repo) error {
-		out, err = r.Submission(ctx, name, batch, until)
-		return err
-	}))
-	return out, err
+func (s served) Submission(ctx context.Context, name ref.Name, batch object.Hash, until repo.Until) (repo.Submitted, error) {
+	out, err := using(ctx, s, func(r *repo.Repo) (repo.Submitted, error) { return r.Submission(ctx, name, batch, until) })
+	return out, byNode(err)
 }
 
 // Attest implements repo.Attester.
-func (s served) Attest(ctx context.Context, known repo.AttestRequest) (out repo.Attestation, err error) {
-	err = s.d.repositories.Use(ctx, s.name, func(r *repo.Repo) error {
-		out, err = r.Attest(ctx, known)
-		return err
-	})
-	return out, err
+func (s served) Attest(ctx context.Context, known repo.AttestRequest) (repo.Attestation, error) {
+	return using(ctx, s, func(r *repo.Repo) (repo.Attestation, error) { return r.Attest(ctx, known) })
 }
 
 var (
@@ -323,12 +300,8 @@ var (
 type source struct{ served }
 
 // Get implements repo.Source.
-func (s source) Get(ctx context.Context, h object.Hash) (data []byte, err error) {
-	err = s.d.repositories.Use(ctx, s.name, func(r *repo.Repo) error {
-		data, err = repo.AsRemote(r).Objects().Get(ctx, h)
-		return err
-	})
-	return data, err
+func (s source) Get(ctx context.Context, h object.Hash) ([]byte, error) {
+	return using(ctx, s.served, func(r *repo.Repo) ([]byte, error) { return repo.AsRemote(r).Objects().Get(ctx, h) })
 }
 
 // Stored implements repo.StoredSource.
@@ -357,12 +330,8 @@ func (s source) Frames(ctx context.Context, heads []object.Hash, fromBytes int64
 }
 
 // Seal implements repo.Source.
-func (s source) Seal(ctx context.Context, h object.Hash) (seal []byte, err error) {
-	err = s.d.repositories.Use(ctx, s.name, func(r *repo.Repo) error {
-		seal, err = repo.AsRemote(r).Objects().Seal(ctx, h)
-		return err
-	})
-	return seal, err
+func (s source) Seal(ctx context.Context, h object.Hash) ([]byte, error) {
+	return using(ctx, s.served, func(r *repo.Repo) ([]byte, error) { return repo.AsRemote(r).Objects().Seal(ctx, h) })
 }
 
 // spool returns the folder for what is pushed to a repository, or for new ones if the name is empty.

@@ -77,7 +77,9 @@ func (s *Settings) settings() []setting.Setting {
 		{Name: "stop_wait", Help: "when asked to stop, wait at most `DURATION` for what goes on", Into: &s.StopWait},
 	}
 	for _, each := range s.Services {
-		all = append(all, each.Settings()...)
+		if c, ok := each.(service.Configurable); ok {
+			all = append(all, c.Settings()...)
+		}
 	}
 	return all
 }
@@ -142,8 +144,10 @@ func (s Settings) check() error {
 		return err
 	}
 	for _, each := range s.Services {
-		if err := each.Check(); err != nil {
-			return err
+		if c, ok := each.(service.Configurable); ok {
+			if err := c.Check(); err != nil {
+				return err
+			}
 		}
 	}
 	return checkPatterns(s.Readable)

@@ -22,7 +22,7 @@ import (
 // A real browser has its own rules for cookies, forms and the way back from another site.
 func TestRealBrowser(t *testing.T) {
 	provider := accounts.NewProvider(t)
-	provider.Say(claimsOf("eve", people.Admins, "finance"), nil)
+	provider.Say(accounts.Claims{"sub": "id of eve", "preferred_username": "eve", "groups": []string{people.Admins, "finance"}}, nil)
 	server, certificate := accounts.NewDirectory(t, staffEntries()...)
 	c := newCompany(t, func(c *reception.Config) {
 		withProvider(t, provider)(c)

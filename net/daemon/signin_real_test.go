@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"aergo/internal/test/accounts"
+	"aergo/internal/test/hosttest"
 	"aergo/internal/test/loopback"
 	"aergo/internal/test/repotest"
 	"aergo/net/people"
@@ -28,9 +29,9 @@ func TestRealLDAP(t *testing.T) {
 func TestRealOpenID(t *testing.T) {
 	at := loopback.FreePort(t)
 	c := newCompany(t, func(c *reception.Config) {
-		c.OIDC.Issuer, c.OIDC.Client, c.OIDCSecretFile = "http://"+at, accounts.Client, secretFile(t, accounts.Secret)
+		c.OIDC.Issuer, c.OIDC.Client, c.OIDCSecretFile = "http://"+at, accounts.Client, hosttest.SecretFile(t, accounts.Secret)
 	})
-	c.visitor().wants(502, "cannot be asked", "/signin-oidc", nil)
+	c.visitor().Wants(502, "cannot be asked", "/signin-oidc", nil)
 
 	node := exec.Command("node", "--input-type=module", "-e", accounts.ProviderProgram, at, accounts.Secret, c.d.GatewayURL()+"/signin-callback")
 	node.Dir = os.Getenv("AERGO_NODE_MODULES")
@@ -38,24 +39,24 @@ func TestRealOpenID(t *testing.T) {
 
 	signIn := func(name string, status int, says string) *visitor {
 		v := c.visitor()
-		v.wants(200, "Sign-in", "/signin-oidc?next=/account", nil)
-		v.wants(200, "Authorize", v.at.String(), url.Values{"prompt": {"login"}, "login": {name}, "password": {"any"}})
-		v.wants(status, says, v.at.String(), url.Values{"prompt": {"consent"}})
+		v.Wants(200, "Sign-in", "/signin-oidc?next=/account", nil)
+		v.Wants(200, "Authorize", v.At.String(), url.Values{"prompt": {"login"}, "login": {name}, "password": {"any"}})
+		v.Wants(status, says, v.At.String(), url.Values{"prompt": {"consent"}})
 		return v
 	}
 	ben, cyd := signIn("ben", 200, "ben@example.org"), signIn("cyd", 200, "@"+people.Admins)
 
 	program := c.visitor()
-	program.token = regexp.MustCompile(`aergo-[\w-]{43}`).FindString(ben.wants(200, "shown once", "/people/add-token", url.Values{}))
-	program.wants(200, "", submitToShop, repotest.PutLine("a", 1))
-	ben.wants(200, `"author":"ben"`, shopAPI+"blame?table=t&key=a", nil)
+	program.Token = regexp.MustCompile(`aergo-[\w-]{43}`).FindString(ben.Wants(200, "shown once", "/people/add-token", url.Values{}))
+	program.Wants(200, "", submitToShop, repotest.PutLine("a", 1))
+	ben.Wants(200, `"author":"ben"`, shopAPI+"blame?table=t&key=a", nil)
 
-	cyd.wants(200, "has left", "/people/revoke", url.Values{"person": {"ben"}})
-	ben.wants(401, "", accountAPI, nil)
-	program.wants(401, "", accountAPI, nil)
+	cyd.Wants(200, "has left", "/people/revoke", url.Values{"person": {"ben"}})
+	ben.Wants(401, "", accountAPI, nil)
+	program.Wants(401, "", accountAPI, nil)
 	signIn("ben", 403, "has left")
 
 	undecided := c.visitor()
-	undecided.wants(200, "Sign-in", "/signin-oidc", nil)
-	undecided.wants(403, "the provider says", undecided.at.String()+"/abort", nil)
+	undecided.Wants(200, "Sign-in", "/signin-oidc", nil)
+	undecided.Wants(403, "the provider says", undecided.At.String()+"/abort", nil)
 }

@@ -6,9 +6,11 @@ import (
 	"log/slog"
 	"net"
 	"path/filepath"
+	"slices"
 	"sync"
 	"time"
 
+	"aergo/net/daemon/service"
 	"aergo/net/rpc"
 	"aergo/repo"
 	"aergo/repo/maintain"
@@ -46,19 +48,12 @@ func (d *Daemon) startSockets() error {
 	}
 	d.sockets = s
 	s.all.Go(func() {
-		tick := time.NewTicker(lookEvery)
-		defer tick.Stop()
-		for {
-			select {
-			case <-s.ctx.Done():
-				return
-			case <-tick.C:
-			}
+		service.Every(s.ctx, lookEvery, func() {
 			if err := s.look(); err != nil {
 				d.log.Warn("looking for repositories", "error", err.Error())
 			}
 			d.joinPacks(s.ctx)
-		}
+		})
 	})
 	return nil
 }
@@ -66,10 +61,8 @@ func (d *Daemon) startSockets() error {
 // joinPacks keeps the repositories that are open from having ever more files.
 func (d *Daemon) joinPacks(ctx context.Context) {
 	for _, name := range d.repositories.Open() {
-		joined := false
-		err := d.repositories.Use(ctx, name, func(r *repo.Repo) (err error) {
-			joined, err = maintain.JoinPacks(ctx, r.Inside(), maintain.ManyPacks)
-			return err
+		joined, err := using(ctx, served{d, name}, func(r *repo.Repo) (bool, error) {
+			return maintain.JoinPacks(ctx, r.Inside(), maintain.ManyPacks)
 		})
 		if err != nil && ctx.Err() == nil {
 			d.log.Log(ctx, levelOf(ctx, err), "joining packs", "repository", name, "error", err.Error())
@@ -86,15 +79,13 @@ func (s *sockets) look() error {
 	if err != nil {
 		return err
 	}
-	there := map[string]bool{}
 	for _, name := range names {
-		there[name] = true
 		s.begin(name)
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for name, door := range s.open {
-		if !there[name] {
+		if _, there := slices.BinarySearch(names, name); !there {
 			door.end()
 			delete(s.open, name)
 		}

@@ -1,10 +1,7 @@
 package daemon
 
 import (
-	"crypto/rand"
 	"crypto/sha256"
-	"encoding/base64"
-	"encoding/hex"
 	"errors"
 	"fmt"
 	"io"
@@ -13,8 +10,10 @@ import (
 	"path/filepath"
 	"strings"
 
+	"aergo/net/people"
 	"aergo/net/problem"
 	"aergo/repo"
+	"aergo/repo/durable"
 	"aergo/repo/key"
 	"aergo/repo/object"
 )
@@ -30,10 +29,7 @@ type Tokens struct {
 	maxBytes int // of the file
 }
 
-const (
-	tokensFile  = "tokens"
-	tokenPrefix = "aergo-"
-)
+const tokensFile = "tokens"
 
 // ErrBadTokens says that the file of tokens has a line that is none.
 var ErrBadTokens = errors.New("bad file of tokens")
@@ -45,7 +41,7 @@ func TokensOf(root string) Tokens {
 
 // Find returns the identity that a token stands for, and false if it stands for none.
 func (t Tokens) Find(token string) (object.Identity, bool, error) {
-	want := hashOf(token)
+	want := people.HashToken(token)
 	all, err := t.read()
 	for _, line := range all {
 		if line.hash == want {
@@ -64,10 +60,8 @@ func (t Tokens) Add(identity object.Identity) (token string, err error) {
 	if err != nil {
 		return "", err
 	}
-	var secret [32]byte
-	_, _ = rand.Read(secret[:]) // it never fails
-	token = tokenPrefix + base64.RawURLEncoding.EncodeToString(secret[:])
-	line := tokenLine{hashOf(token), identity}.String()
+	token = people.NewToken()
+	line := tokenLine{people.HashToken(token), identity}.String()
 	if info, err := os.Stat(t.path); err == nil && info.Size()+int64(len(line)) > int64(t.maxBytes) {
 		err := fmt.Errorf("%s: %w: it has %d tokens", t.path, repo.ErrTooLarge, len(all))
 		return "", problem.WithHint("end tokens that nobody uses: aergo daemon token NAME --revoke", err)
@@ -105,11 +99,7 @@ func (t Tokens) remove(meant func(object.Identity) bool) (gone int, err error) {
 	if gone == 0 {
 		return 0, nil
 	}
-	temp := t.path + ".new"
-	if err := os.WriteFile(temp, []byte(left.String()), 0o600); err != nil {
-		return 0, err
-	}
-	return gone, os.Rename(temp, t.path)
+	return gone, durable.Replace(durable.Disk(filepath.Dir(t.path)), tokensFile, []byte(left.String()), 0o600)
 }
 
 type tokenLine struct {
@@ -119,11 +109,6 @@ type tokenLine struct {
 
 func (l tokenLine) String() string {
 	return fmt.Sprintf("%s %x %s\n", l.hash, l.identity.Key, l.identity.Name)
-}
-
-func hashOf(token string) string {
-	sum := sha256.Sum256([]byte(token))
-	return hex.EncodeToString(sum[:])
 }
 
 // read reads the file, which need not be there.

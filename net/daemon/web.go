@@ -18,7 +18,6 @@ import (
 	"aergo/net/transfer"
 	"aergo/repo"
 	"aergo/repo/key"
-	"aergo/repo/maintain"
 	"aergo/repo/object"
 	"aergo/repo/ref"
 )
@@ -131,18 +130,11 @@ func (s shown) Names(context.Context) ([]string, error) { return s.d.repositorie
 
 // Open implements gateway.Repositories.
 func (s shown) Open(ctx context.Context, name string) (gateway.Repository, func(), error) {
-	if err := s.d.repositories.Check(name); err != nil {
-		return nil, nil, err
-	}
-	o, err := s.d.repositories.take(ctx, name)
+	r, release, err := s.d.repositories.hold(ctx, name, func(*repo.Repo) error { return nil }) // the gateway asks Allow
 	if err != nil {
 		return nil, nil, err
 	}
-	if err := maintain.EnsureExecuted(ctx, o.repo.Inside()); err != nil {
-		s.d.repositories.giveBack(name, o)
-		return nil, nil, err
-	}
-	return showing{o.repo, served{s.d, name}}, func() { s.d.repositories.giveBack(name, o) }, nil
+	return showing{r, served{s.d, name}}, release, nil
 }
 
 // showing is a repository as the gateway looks through it. What is submitted there is counted with
@@ -173,10 +165,7 @@ func (s shown) Allow(ctx context.Context, who object.Identity, name string, verb
 	if verb != gateway.Read {
 		req.Verb = transfer.Write
 	}
-	err := s.d.repositories.Check(name)
-	if err == nil {
-		err = s.d.repositories.Use(ctx, name, func(r *repo.Repo) error { return s.d.opts.Access.Allow(ctx, r, req) })
-	}
+	err := s.d.allowByName(ctx, req)
 	if !errors.Is(err, transfer.ErrDenied) && !errors.Is(err, repo.ErrNoRepository) {
 		return err
 	}

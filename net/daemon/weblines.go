@@ -16,21 +16,7 @@ import (
 // SubmitLines implements gateway.LineSubmitter. The operations are signed with the key of the
 // identity that the token stands for, which the daemon has to have.
 func (s shown) SubmitLines(ctx context.Context, who object.Identity, repository string, branch ref.Name, in io.Reader) (repo.SubmittedLines, error) {
-	var out repo.SubmittedLines
-	opts, err := s.d.optionsAs(ctx, who, repository, "submit")
-	if err != nil {
-		return out, err
-	}
-	err = s.d.repositories.Use(ctx, repository, func(r *repo.Repo) error {
-		as, err := r.As(ctx, opts)
-		if err != nil {
-			return err
-		}
-		defer as.Close()
-		out, err = as.SubmitLines(ctx, in, repo.SubmitRequest{Branch: branch})
-		return err
-	})
-	return out, err
+	return author{s.d, who, repository, branch}.submit(ctx, in, false)
 }
 
 // HasKey implements gateway.LineSubmitter.
@@ -42,11 +28,7 @@ func (s shown) HasKey(ctx context.Context, who object.Identity, repository strin
 // optionsAs returns what the door of a repository needs to do a verb as an identity, whose key the daemon has to hold.
 // The Directory has followed the people by then.
 func (d *Daemon) optionsAs(ctx context.Context, who object.Identity, repository, verb string) (repo.Options, error) {
-	folder, err := d.repositories.folder(repository)
-	if err != nil {
-		return repo.Options{}, err
-	}
-	opts, err := d.opts.Repository(folder)
+	opts, err := d.optionsOf(repository, verb)
 	if err != nil {
 		return opts, err
 	}
@@ -55,7 +37,7 @@ func (d *Daemon) optionsAs(ctx context.Context, who object.Identity, repository,
 		err := fmt.Errorf("%s as %s: %w: the daemon has no key to sign with", verb, who.Name, repo.ErrNotPermitted)
 		return opts, problem.WithHint("sign it yourself: aergo submit, with the address of the daemon", err)
 	}
-	opts.Identity, opts.Who, opts.Args = who.Name, who.Name, []string{verb}
+	opts.Identity, opts.Who = who.Name, who.Name
 	return opts, d.settle(ctx, repository)
 }
 

@@ -42,7 +42,7 @@ type Service struct {
 	host service.Host
 }
 
-// Settings implements service.Service.
+// Settings implements service.Configurable.
 func (s *Service) Settings() []setting.Setting {
 	return []setting.Setting{
 		{Name: "links", Help: "follow the links of `REPOSITORY`, with the daemon's key; may be repeated", Into: &s.Repositories},
@@ -50,7 +50,7 @@ func (s *Service) Settings() []setting.Setting {
 	}
 }
 
-// Check implements service.Service.
+// Check implements service.Configurable.
 func (s *Service) Check() error {
 	for _, name := range s.Repositories {
 		if transfer.CheckRepository(name) != nil {

@@ -22,7 +22,7 @@ type Editor func(ctx context.Context, repository string, fn func(r repo.Door) er
 
 // editRoutes are the addresses to which the forms on pages are sent.
 func editRoutes() []route {
-	form := func(name string, handle func(v *visit) (answer, error)) route {
+	form := func(name string, handle handler) route {
 		return route{name: name, page: true, repository: true, post: true, edit: true, handle: handle}
 	}
 	return []route{form("edit", (*visit).edit), form("settle", (*visit).settle)}

@@ -33,22 +33,16 @@ func (v *visit) events() (answer, error) {
 	if err != nil && !errors.Is(err, errFull) {
 		return answer{}, err
 	}
-	out := eventsJSON{Items: l.items, More: l.full}
-	if out.Items == nil {
-		out.Items = []json.RawMessage{}
-	}
+	out := eventsJSON{Items: append([]json.RawMessage{}, l.items...), More: l.full}
 	a.contentType, a.body = jsonType, encode(out)
 	return a, nil
 }
 
 // preview tells what a call would do, as a line for aergo apply says it.
 func (v *visit) preview() (answer, error) {
-	text, err := v.mandatory("line")
-	if err != nil {
-		return answer{}, err
-	}
+	text := v.query["line"]
 	var call *table.Call
-	err = oplines.Read(strings.NewReader(text), nil, func(_ int, specs []table.Spec) error {
+	err := oplines.Read(strings.NewReader(text), nil, func(_ int, specs []table.Spec) error {
 		if call != nil || len(specs) != 1 || specs[0].Call == nil {
 			return usage("line is one call: {\"call\":\"CONTRACT.FUNCTION\",\"args\":[...]}")
 		}

@@ -28,18 +28,14 @@ func (v *visit) files() (answer, error) {
 	}
 	req := filetable.ListRequest{Table: v.query["table"], Path: strings.TrimSuffix(v.query["path"], "/"), At: at, After: string(after)}
 	err = v.repo.ListFiles(v.ctx, req, func(f filetable.File) error {
-		text := encode(shape.OfFile(&f))
-		return l.add(text[:len(text)-1], hex.EncodeToString([]byte(f.Path)))
+		return l.add(line(shape.OfFile(&f)), hex.EncodeToString([]byte(f.Path)))
 	})
 	return v.answerList(a, l, err)
 }
 
 // file answers with what a file holds, or a part of it.
 func (v *visit) file() (answer, error) {
-	name, err := v.mandatory("path")
-	if err != nil {
-		return answer{}, err
-	}
+	name := v.query["path"]
 	a, at, err := v.about("at")
 	if err != nil {
 		return a, err

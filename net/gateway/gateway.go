@@ -1,6 +1,7 @@
 package gateway
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net/http"
@@ -71,18 +72,10 @@ type Report struct {
 }
 
 func (o Options) withDefaults() Options {
-	if o.MaxRequests <= 0 {
-		o.MaxRequests = 64
-	}
-	if o.MaxPerClient <= 0 {
-		o.MaxPerClient = 16
-	}
-	if o.MaxSubmitBytes <= 0 {
-		o.MaxSubmitBytes = 16 << 20
-	}
-	if o.Timeout <= 0 {
-		o.Timeout = 30 * time.Second
-	}
+	o.MaxRequests = cmp.Or(o.MaxRequests, 64)
+	o.MaxPerClient = cmp.Or(o.MaxPerClient, 16)
+	o.MaxSubmitBytes = cmp.Or(o.MaxSubmitBytes, 16<<20)
+	o.Timeout = cmp.Or(o.Timeout, 30*time.Second)
 	if o.Report == nil {
 		o.Report = func(Report) {}
 	}
@@ -219,6 +212,11 @@ func (v *visit) answer(w http.ResponseWriter) (answer, error) {
 	v.who, v.bearer = who, bearer
 	if rt.repository {
 		if err := v.open(name); err != nil {
+			return answer{}, err
+		}
+	}
+	for _, name := range rt.required {
+		if _, err := v.mandatory(name); err != nil {
 			return answer{}, err
 		}
 	}

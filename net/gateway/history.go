@@ -14,10 +14,7 @@ import (
 
 // transaction tells what a transaction does, without what became of it.
 func (v *visit) transaction() (answer, error) {
-	what, err := v.mandatory("tx")
-	if err != nil {
-		return answer{}, err
-	}
+	what := v.query["tx"]
 	s, err := v.story(what)
 	if err != nil {
 		return answer{}, err
@@ -30,10 +27,7 @@ func (v *visit) transaction() (answer, error) {
 
 // why tells what became of a transaction, too.
 func (v *visit) why() (answer, error) {
-	what, err := v.mandatory("tx")
-	if err != nil {
-		return answer{}, err
-	}
+	what := v.query["tx"]
 	a, err := v.ofRefs()
 	if err != nil {
 		return a, err
@@ -44,13 +38,10 @@ func (v *visit) why() (answer, error) {
 }
 
 func (v *visit) schedule() (answer, error) {
-	a, at, err := v.about("rev")
-	if err != nil {
-		return a, err
-	}
-	s, err := v.repo.Schedule(v.ctx, at)
-	a.body = encode(shape.OfSchedule(s))
-	return a, err
+	return answerAt(v, "rev", func(at string) (shape.Schedule, error) {
+		s, err := v.repo.Schedule(v.ctx, at)
+		return shape.OfSchedule(s), err
+	})
 }
 
 // workersUsual is for how many workers a tree is drawn if nobody says.
@@ -90,32 +81,15 @@ func (v *visit) contracts() (answer, error) {
 }
 
 func (v *visit) contract() (answer, error) {
-	name, err := v.mandatory("name")
-	if err != nil {
-		return answer{}, err
-	}
-	a, at, err := v.about("at")
-	if err != nil {
-		return a, err
-	}
-	c, err := v.repo.Contract(v.ctx, name, at)
-	a.body = encode(shape.OfSource(c))
-	return a, err
+	return answerAt(v, "at", func(at string) (shape.Contract, error) {
+		c, err := v.repo.Contract(v.ctx, v.query["name"], at)
+		return shape.OfSource(c), err
+	})
 }
 
 // contractInterface tells what a contract offers.
 func (v *visit) contractInterface() (answer, error) {
-	name, err := v.mandatory("name")
-	if err != nil {
-		return answer{}, err
-	}
-	a, at, err := v.about("at")
-	if err != nil {
-		return a, err
-	}
-	offered, err := v.interfaceOf(name, at)
-	a.body = encode(offered)
-	return a, err
+	return answerAt(v, "at", func(at string) (shape.Interface, error) { return v.interfaceOf(v.query["name"], at) })
 }
 
 func (v *visit) interfaceOf(name, at string) (shape.Interface, error) {

@@ -42,6 +42,37 @@ func (v *visit) readCursor(blocks int) (c cursor, ok bool, err error) {
 	return c, true, nil
 }
 
+// resume returns the place of the request's cursor, empty if there is none. The cursor's blocks replace the
+// revisions in some parameters, so they are checked like any revision: the caller must still be allowed to
+// read them.
+func (v *visit) resume(params ...string) (place string, err error) {
+	c, _, err := v.readCursor(len(params))
+	for i, block := range c.Blocks {
+		v.query[params[i]] = block
+	}
+	return c.Place, err
+}
+
+// resumeCounted is resume for a list whose places are numbers. It returns how many items to skip.
+func (v *visit) resumeCounted(params ...string) (skip int, err error) {
+	place, err := v.resume(params...)
+	if err != nil {
+		return 0, err
+	}
+	return counted(place)
+}
+
+// skipping returns a callback that ignores the first items, and passes each later one to fn with its place.
+func skipping[T any](skip int, fn func(item T, place string) error) func(T) error {
+	n := 0
+	return func(item T) error {
+		if n++; n <= skip {
+			return nil
+		}
+		return fn(item, strconv.Itoa(n))
+	}
+}
+
 func decodeCursor(text string) (c cursor, err error) {
 	data, err := base64.RawURLEncoding.DecodeString(text)
 	if err != nil {
@@ -103,13 +134,9 @@ func (v *visit) answerList(a answer, l *list, err error) (answer, error) {
 	if err != nil && !errors.Is(err, errFull) {
 		return answer{}, err
 	}
-	out := listJSON{Items: l.items}
-	if out.Items == nil {
-		out.Items = []json.RawMessage{}
-	}
+	out := listJSON{Items: append([]json.RawMessage{}, l.items...)}
 	if l.full {
-		next := l.next.String()
-		out.Next = &next
+		out.Next = new(l.next.String())
 	}
 	if !v.wantsLines() {
 		a.contentType, a.body = jsonType, encode(out)
@@ -123,6 +150,27 @@ func (v *visit) answerList(a answer, l *list, err error) (answer, error) {
 		a.body = append(append(a.body, item...), '\n')
 	}
 	return a, nil
+}
+
+// answerAll answers with a list that is never cut into pages.
+func answerAll[T, S any](v *visit, a answer, items []T, err error, shaped func(T) S) (answer, error) {
+	l := &list{}
+	for _, item := range items {
+		l.items = append(l.items, line(shaped(item)))
+	}
+	return v.answerList(a, l, err)
+}
+
+// answerAt answers with what read finds at the block of the revision in a parameter. read gets the block's hash,
+// and is not called if the caller's copy is current.
+func answerAt[S any](v *visit, param string, read func(at string) (S, error)) (answer, error) {
+	a, at, err := v.about(param)
+	if err != nil {
+		return a, err
+	}
+	found, err := read(at)
+	a.body = encode(found)
+	return a, err
 }
 
 // wantsLines says whether JSON lines are asked for, rather than a page.
@@ -158,19 +206,14 @@ func (v *visit) listAbout(param string) (a answer, l *list, at, place string, er
 	if l, err = v.page(); err != nil {
 		return a, nil, "", "", err
 	}
-	c, goesOn, err := v.readCursor(1)
-	if err != nil {
+	if place, err = v.resume(param); err != nil {
 		return a, nil, "", "", err
-	}
-	if goesOn {
-		// The block has to be one that may be read today.
-		v.query[param] = c.Blocks[0]
 	}
 	if a, at, err = v.about(param); err != nil {
 		return a, nil, "", "", err
 	}
 	l.next.Blocks = []string{at}
-	return a, l, at, c.Place, nil
+	return a, l, at, place, nil
 }
 
 // isHash says whether a text is a whole hash.

@@ -31,10 +31,7 @@ type triedMain struct {
 
 // branchToCall returns the branch that a page's revision names, and whether the caller may call contracts there.
 func (v *visit) branchToCall(rev string) (ref.Name, bool) {
-	b, known := v.branchNamed(ref.Name(rev))
-	if rev == "" {
-		b, known = v.homeBranch()
-	}
+	b, known := v.branchOrHome(rev)
 	if !known || v.who == (object.Identity{}) {
 		return "", false
 	}

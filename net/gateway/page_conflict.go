@@ -3,15 +3,12 @@ package gateway
 import (
 	"errors"
 	"strconv"
-	"strings"
 
 	"aergo/net/gateway/acts"
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/repo/shape"
 )
-
-func joined(list []string) string { return strings.Join(list, ", ") }
 
 type excludedMain struct {
 	Rev       string
@@ -23,52 +20,37 @@ type excludedMain struct {
 }
 
 func (v *visit) excludedPage() (answer, error) {
-	a, err := v.beginPage()
-	if err != nil {
-		return a, err
-	}
 	m := excludedMain{Rev: v.query["rev"]}
-	c, goesOn, err := v.readCursor(1)
+	skip, err := v.resumeCounted("rev")
 	if err != nil {
 		return answer{}, err
-	}
-	if goesOn {
-		v.query["rev"] = c.Blocks[0]
 	}
 	id, at, err := v.at("rev")
 	if err != nil {
 		return answer{}, err
 	}
 	m.Block = id
-	skip, err := counted(c.Place)
-	if err != nil {
-		return answer{}, err
-	}
-	n := 0
+
 	// Orders are for the branch that is checked out.
 	home, _ := v.homeBranch()
-	settling := home.Head == id && v.mayEdit()
-	m.Settling = settling
-	err = v.openConflicts(v.ctx, at, func(c repo.Conflict) error {
-		if n++; n <= skip {
-			return nil
-		}
+	m.Settling = home.Head == id && v.mayEdit()
+	err = v.openConflicts(v.ctx, at, skipping(skip, func(c repo.Conflict, _ string) error {
 		if len(m.Conflicts) == v.g.opts.limits.excluded {
-			m.Next = cursor{[]string{at}, strconv.Itoa(n - 1)}.String()
+			m.Next = cursor{[]string{at}, strconv.Itoa(skip + len(m.Conflicts))}.String()
 			return errFull
 		}
 		item := acts.ConflictOf(c)
-		if settling {
+		if m.Settling {
 			item.Choices = acts.Choices(c)
 		}
 		m.Conflicts = append(m.Conflicts, item)
 		return nil
-	})
+	}))
 	if err != nil && !errors.Is(err, errFull) {
 		return answer{}, err
 	}
 	m.First = skip + 1
-	return v.render(a, "excluded", frame{Title: "Excluded", At: m.Rev, Main: m})
+	return v.render(answer{}, "excluded", frame{Title: "Excluded", At: m.Rev, Main: m})
 }
 
 type txMain struct {
@@ -86,15 +68,7 @@ type fateItem struct {
 }
 
 func (v *visit) txPage() (answer, error) {
-	a, err := v.beginPage()
-	if err != nil {
-		return a, err
-	}
-	what, err := v.mandatory("tx")
-	if err != nil {
-		return answer{}, err
-	}
-	s, err := v.story(what)
+	s, err := v.story(v.query["tx"])
 	if err != nil {
 		return answer{}, err
 	}
@@ -107,5 +81,5 @@ func (v *visit) txPage() (answer, error) {
 		}
 		m.Fates = append(m.Fates, item)
 	}
-	return v.render(a, "tx", frame{Title: "Transaction " + s.Transaction.String(), Page: "history", Main: m})
+	return v.render(answer{}, "tx", frame{Title: "Transaction " + s.Transaction.String(), Page: "history", Main: m})
 }

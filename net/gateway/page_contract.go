@@ -33,10 +33,6 @@ type contractsMain struct {
 }
 
 func (v *visit) contractsPage() (answer, error) {
-	a, err := v.beginPage()
-	if err != nil {
-		return a, err
-	}
 	_, at, err := v.at("at")
 	if err != nil {
 		return answer{}, err
@@ -58,14 +54,11 @@ func (v *visit) contractsPage() (answer, error) {
 	if err != nil && !errors.Is(err, errFull) {
 		return answer{}, err
 	}
-	return v.render(a, "contracts", frame{Title: "Contracts", At: m.At, Main: m})
+	return v.render(answer{}, "contracts", frame{Title: "Contracts", At: m.At, Main: m})
 }
 
 func (v *visit) contractPage() (answer, error) {
-	name, err := v.mandatory("name")
-	if err != nil {
-		return answer{}, err
-	}
+	name := v.query["name"]
 	id, at, err := v.at("at")
 	if err != nil {
 		return answer{}, err
@@ -109,14 +102,7 @@ type eventsMain struct {
 }
 
 func (v *visit) eventsPage() (answer, error) {
-	a, err := v.beginPage()
-	if err != nil {
-		return a, err
-	}
-	name, err := v.mandatory("contract")
-	if err != nil {
-		return answer{}, err
-	}
+	name := v.query["contract"]
 	id, at, err := v.at("at")
 	if err != nil {
 		return answer{}, err
@@ -133,7 +119,7 @@ func (v *visit) eventsPage() (answer, error) {
 	if err != nil {
 		return answer{}, err
 	}
-	return v.render(a, "events", frame{Title: "Events of " + cells.Line(name), At: m.At, Page: "contracts", Main: m})
+	return v.render(answer{}, "events", frame{Title: "Events of " + cells.Line(name), At: m.At, Page: "contracts", Main: m})
 }
 
 // eventsFrom returns the place of the cursor, or else the end of a block.

@@ -1,6 +1,7 @@
 package gateway
 
 import (
+	"cmp"
 	"errors"
 	"path"
 	"strings"
@@ -43,10 +44,6 @@ func itemOf(f filetable.File) fileItem {
 const previewBytes = 32 << 10
 
 func (v *visit) filesPage() (answer, error) {
-	a, err := v.beginPage()
-	if err != nil {
-		return a, err
-	}
 	id, at, err := v.at("at")
 	if err != nil {
 		return answer{}, err
@@ -65,7 +62,7 @@ func (v *visit) filesPage() (answer, error) {
 			if err := v.showFile(&m, f); err != nil {
 				return answer{}, err
 			}
-			return v.render(a, "files", frame{Title: f.Path, At: m.At, Page: "files", Main: m})
+			return v.render(answer{}, "files", frame{Title: f.Path, At: m.At, Page: "files", Main: m})
 		}
 		if !errors.Is(err, filetable.ErrNoFile) {
 			return answer{}, err
@@ -74,11 +71,7 @@ func (v *visit) filesPage() (answer, error) {
 	if err := v.folder(&m, at); err != nil {
 		return answer{}, err
 	}
-	title := "Files"
-	if m.Path != "" {
-		title = m.Path
-	}
-	return v.render(a, "files", frame{Title: title, At: m.At, Page: "files", Main: m})
+	return v.render(answer{}, "files", frame{Title: cmp.Or(m.Path, "Files"), At: m.At, Page: "files", Main: m})
 }
 
 // showFile fills in one file, with the beginning of what is a text by its type, or else reads like one.

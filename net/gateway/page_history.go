@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"html/template"
+	"strings"
 	"time"
 
 	"aergo/net/gateway/cells"
@@ -128,10 +129,6 @@ type overviewMain struct {
 }
 
 func (v *visit) overviewPage() (answer, error) {
-	a, err := v.beginPage()
-	if err != nil {
-		return a, err
-	}
 	most := v.g.opts.limits.overview
 	m := overviewMain{Tags: v.tags[:min(len(v.tags), most)]}
 	for i, b := range v.branches {
@@ -167,7 +164,7 @@ func (v *visit) overviewPage() (answer, error) {
 	if m.Steps, _, _, err = v.labelledGraph(v.heads(), recentBlocks); err != nil {
 		return answer{}, err
 	}
-	return v.render(a, "overview", frame{Title: v.name, Main: m})
+	return v.render(answer{}, "overview", frame{Title: v.name, Main: m})
 }
 
 func (v *visit) branchItem(b ref.Branch) (branchItem, error) {
@@ -233,10 +230,6 @@ type historyMain struct {
 }
 
 func (v *visit) historyPage() (answer, error) {
-	a, err := v.beginPage()
-	if err != nil {
-		return a, err
-	}
 	m := historyMain{Rev: v.query["rev"]}
 	h, err := v.historyAsked()
 	if err != nil {
@@ -251,7 +244,7 @@ func (v *visit) historyPage() (answer, error) {
 		below = below.Cut(v.g.opts.limits.lines)
 		m.Next, m.Left = below.String(), m.Left+below.Left
 	}
-	return v.render(a, "history", frame{Title: "History", At: v.query["rev"], Main: m})
+	return v.render(answer{}, "history", frame{Title: "History", At: v.query["rev"], Main: m})
 }
 
 // historyAsked is what the page before has left, or the history of a revision or of all branches.
@@ -297,10 +290,6 @@ type blockMain struct {
 }
 
 func (v *visit) blockPage() (answer, error) {
-	a, err := v.beginPage()
-	if err != nil {
-		return a, err
-	}
 	b, err := v.block(v.query["rev"])
 	if err != nil {
 		return answer{}, err
@@ -315,16 +304,15 @@ func (v *visit) blockPage() (answer, error) {
 	m.More = len(m.Block.Excluded) - len(m.Shown)
 	if !b.Parent.IsZero() {
 		m.Parent = b.Parent
-		found, err := v.changes(b.Parent.String(), at, "", 0, blockRows)
+		m.Changes, m.Truncated, err = v.changes(b.Parent.String(), at, "", 0, blockRows)
 		if err != nil && !isLacking(err) {
 			return answer{}, err
 		}
-		m.Changes, m.Truncated = found.tables, found.more
 	}
 	if m.Schedule, m.Tree, err = v.drawn(at, workersUsual); err != nil && !isLacking(err) {
 		return answer{}, err
 	}
-	return v.render(a, "block", frame{Title: "Block " + b.ID.Short(), At: v.query["rev"], Page: "history", Main: m})
+	return v.render(answer{}, "block", frame{Title: "Block " + b.ID.Short(), At: v.query["rev"], Page: "history", Main: m})
 }
 
 // drawn is the tree of a block, as a part of a page.
@@ -365,10 +353,6 @@ func (v *visit) treePage() (answer, error) {
 	if err != nil {
 		return answer{}, err
 	}
-	a, err := v.beginPage()
-	if err != nil {
-		return a, err
-	}
 	b, err := v.block(v.query["rev"])
 	if err != nil {
 		return answer{}, err
@@ -381,11 +365,11 @@ func (v *visit) treePage() (answer, error) {
 		view := diagram.NewView(*m.Schedule)
 		m.Lines = view.Lines
 		for _, row := range view.Hot {
-			m.Hot = append(m.Hot, hotItem{view.Letters[row.ScheduleRow], diagram.ShortRowName(row.ScheduleRow), joined(row.Fields), row.Transactions})
+			m.Hot = append(m.Hot, hotItem{view.Letters[row.ScheduleRow], diagram.ShortRowName(row.ScheduleRow), strings.Join(row.Fields, ", "), row.Transactions})
 		}
 	}
 	for _, n := range []int{2, 4, 8, 16} {
 		m.Speed = append(m.Speed, speedItem{n, float64(m.Schedule.Work) / float64(max(m.Schedule.Makespan[n], 1))})
 	}
-	return v.render(a, "tree", frame{Title: "Tree of " + b.ID.Short(), At: v.query["rev"], Page: "history", Main: m})
+	return v.render(answer{}, "tree", frame{Title: "Tree of " + b.ID.Short(), At: v.query["rev"], Page: "history", Main: m})
 }

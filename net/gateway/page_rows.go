@@ -13,67 +13,40 @@ import (
 	"aergo/net/gateway/wide"
 	"aergo/repo"
 	"aergo/repo/object"
-	"aergo/repo/ref"
+	"aergo/repo/shape"
 	rowkey "aergo/repo/state/key"
 )
 
-type changes struct {
-	tables []cells.TableDiff
-	more   bool
-}
-
-// changes returns what differs between two blocks: rows after skip, at most so many.
-func (v *visit) changes(from, to, tableName string, skip, most int) (changes, error) {
-	var out changes
+// changes returns at most so many rows that differ between two blocks, after skipping some, and whether there
+// are more.
+func (v *visit) changes(from, to, tableName string, skip, most int) (tables []cells.TableDiff, more bool, err error) {
 	var list []repo.Difference
-	n := 0
-	err := v.repo.Diff(v.ctx, from, to, tableName, func(d repo.Difference) error {
-		if n++; n <= skip {
-			return nil
-		}
-		if len(list) == most {
+	err = v.repo.Diff(v.ctx, from, to, tableName, skipping(skip, func(d repo.Difference, _ string) error {
+		if more = len(list) == most; more {
 			return errFull
 		}
 		list = append(list, d)
 		return nil
-	})
+	}))
 	if err != nil && !errors.Is(err, errFull) {
-		return out, err
+		return nil, false, err
 	}
-	out.more = errors.Is(err, errFull)
-	out.tables = cells.Diffs(list, v.g.opts.limits.diffColumns)
-	return out, nil
+	return cells.Diffs(list, v.g.opts.limits.diffColumns), more, nil
 }
 
 type diffMain struct {
 	From, To       string // as asked
 	FromID, ToID   object.Hash
 	Table          string
-	Counts         []countItem
+	Counts         []shape.DiffStat
 	Changes        []cells.TableDiff
 	Next, Previous string
 	First          int
 }
 
-type countItem struct {
-	Table                   string
-	Added, Removed, Changed uint64
-}
-
 func (v *visit) diffPage() (answer, error) {
-	a, err := v.beginPage()
-	if err != nil {
-		return a, err
-	}
 	m := diffMain{From: v.query["from"], To: v.query["to"], Table: v.query["table"]}
-	c, goesOn, err := v.readCursor(2)
-	if err != nil {
-		return answer{}, err
-	}
-	if goesOn {
-		v.query["from"], v.query["to"] = c.Blocks[0], c.Blocks[1]
-	}
-	skip, err := counted(c.Place)
+	skip, err := v.resumeCounted("from", "to")
 	if err != nil {
 		return answer{}, err
 	}
@@ -87,25 +60,20 @@ func (v *visit) diffPage() (answer, error) {
 	if m.ToID, err = object.ParseHash(to); err != nil {
 		return answer{}, err
 	}
-	found, err := v.changes(from, to, m.Table, skip, v.g.opts.limits.changes)
-	if err != nil {
+	var more bool
+	if m.Changes, more, err = v.changes(from, to, m.Table, skip, v.g.opts.limits.changes); err != nil {
 		return answer{}, err
 	}
-	m.Changes = found.tables
-	if found.more {
+	if more {
 		m.Next = cursor{[]string{from, to}, strconv.Itoa(skip + v.g.opts.limits.changes)}.String()
 	}
 	if skip == 0 {
-		counts, err := v.diffCounts(from, to, m.Table)
-		if err != nil {
+		if m.Counts, err = v.diffCounts(from, to, m.Table); err != nil {
 			return answer{}, err
-		}
-		for _, s := range counts {
-			m.Counts = append(m.Counts, countItem{s.Table, s.Added, s.Removed, s.Changed})
 		}
 	}
 	m.First = skip + 1
-	return v.render(a, "diff", frame{Title: "Changes", Main: m})
+	return v.render(answer{}, "diff", frame{Title: "Changes", Main: m})
 }
 
 type tableMain struct {
@@ -134,21 +102,11 @@ type rowItem struct {
 }
 
 func (v *visit) tablePage() (answer, error) {
-	a, err := v.beginPage()
-	if err != nil {
-		return a, err
-	}
-	name, err := v.mandatory("table")
-	if err != nil {
-		return answer{}, err
-	}
+	name := v.query["table"]
 	m := tableMain{Table: name, At: v.query["at"], From: v.query["from"], Cursor: v.query["cursor"], Skip: v.query["columns"]}
-	c, goesOn, err := v.readCursor(1)
+	place, err := v.resume("at")
 	if err != nil {
 		return answer{}, err
-	}
-	if goesOn {
-		v.query["at"] = c.Blocks[0]
 	}
 	id, at, err := v.at("at")
 	if err != nil {
@@ -162,7 +120,7 @@ func (v *visit) tablePage() (answer, error) {
 	if err != nil {
 		return answer{}, err
 	}
-	from, err := v.startOf(name, at, c.Place)
+	from, err := v.startOf(name, at, place)
 	if err != nil {
 		return answer{}, err
 	}
@@ -173,7 +131,7 @@ func (v *visit) tablePage() (answer, error) {
 	if last != nil {
 		m.Next = cursor{[]string{at}, hex.EncodeToString(last)}.String()
 	}
-	return v.render(a, "table", frame{Title: name, At: m.At, Page: "overview", Main: m})
+	return v.render(answer{}, "table", frame{Title: name, At: m.At, Page: "overview", Main: m})
 }
 
 func (v *visit) rowCount(name, at string) (uint64, error) {
@@ -254,18 +212,7 @@ type blamedItem struct {
 }
 
 func (v *visit) rowPage() (answer, error) {
-	a, err := v.beginPage()
-	if err != nil {
-		return a, err
-	}
-	name, err := v.mandatory("table")
-	if err != nil {
-		return answer{}, err
-	}
-	key, err := v.mandatory("key")
-	if err != nil {
-		return answer{}, err
-	}
+	name, key := v.query["table"], v.query["key"]
 	id, at, err := v.at("at")
 	if err != nil {
 		return answer{}, err
@@ -288,11 +235,7 @@ func (v *visit) rowPage() (answer, error) {
 	for _, b := range blamed {
 		m.Fields = append(m.Fields, blamedItem{b, cells.Full(b.Value)})
 	}
-	b, known := v.branchNamed(ref.Name(m.At))
-	if m.At == "" {
-		b, known = v.homeBranch()
-	}
-	if known && v.mayEdit() {
+	if b, known := v.branchOrHome(m.At); known && v.mayEdit() {
 		m.Branch = string(b.Name)
 		for _, f := range row.Fields {
 			if in, ok := form.Input(f.Name, f.Enc); ok {
@@ -308,7 +251,7 @@ func (v *visit) rowPage() (answer, error) {
 		}
 	}
 	if slices.ContainsFunc(m.Inputs, func(f form.Field) bool { return f.Counts }) {
-		m.Form, a = form.NewID(), answer{transient: true}
+		m.Form = form.NewID()
 	}
-	return v.render(a, "row", frame{Title: name + "/" + cells.Line(m.Key), At: m.At, Page: "overview", Main: m})
+	return v.render(answer{transient: m.Form != ""}, "row", frame{Title: name + "/" + cells.Line(m.Key), At: m.At, Page: "overview", Main: m})
 }

@@ -33,10 +33,6 @@ const maxSearchBytes = 1 << 10
 // searchPage looks for the beginning of a hash, a transaction, a branch, a tag or a table by
 // name, and rows by the beginning of their keys.
 func (v *visit) searchPage() (answer, error) {
-	a, err := v.beginPage()
-	if err != nil {
-		return a, err
-	}
 	q := strings.TrimSpace(v.query["q"])
 	if len(q) > maxSearchBytes {
 		return answer{}, usage("that is too long to look for")
@@ -50,7 +46,7 @@ func (v *visit) searchPage() (answer, error) {
 			return answer{}, err
 		}
 	}
-	return v.render(a, "search", frame{Title: "Search", Query: q, Main: m})
+	return v.render(answer{}, "search", frame{Title: "Search", Query: q, Main: m})
 }
 
 func (m *searchMain) add(f found) {
@@ -158,7 +154,6 @@ func (v *visit) searchTable(ctx context.Context, m *searchMain, tableName, key, 
 		return nil
 	}
 	n := 0
-	var hits []found
 	err = v.repo.RowsFrom(ctx, tableName, at, from, func(row repo.Row) error {
 		comps, err := rowkey.Decode(row.Tuple)
 		if err != nil {
@@ -170,12 +165,9 @@ func (v *visit) searchTable(ctx context.Context, m *searchMain, tableName, key, 
 			return errFull
 		}
 		n++
-		hits = append(hits, found{"row", tableName + "/" + text, Link(v.name, "row", "table", tableName, "key", text), ""})
+		m.add(found{"row", tableName + "/" + text, Link(v.name, "row", "table", tableName, "key", text), ""})
 		return nil
 	})
-	for _, h := range hits {
-		m.add(h)
-	}
 	if errors.Is(err, errFull) {
 		return nil
 	}

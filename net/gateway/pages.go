@@ -79,7 +79,7 @@ type named struct {
 
 // pageRoutes are the addresses of pages.
 func pageRoutes() []route {
-	page := func(name string, handle func(v *visit) (answer, error), params ...string) route {
+	page := func(name string, handle handler, params ...string) route {
 		return route{name: name, page: true, repository: true, handle: handle, params: params}
 	}
 	static := route{name: "static", page: true, rest: true, handle: (*visit).static}
@@ -87,24 +87,24 @@ func pageRoutes() []route {
 		static,
 		{name: "home", page: true, handle: (*visit).homePage, params: []string{"after"}},
 		{name: "signin", page: true, handle: (*visit).signIn},
-		page("overview", (*visit).overviewPage),
-		page("history", (*visit).historyPage, "rev", "cursor"),
-		page("block", (*visit).blockPage, "rev"),
-		page("diff", (*visit).diffPage, "from", "to", "table", "cursor"),
-		page("tree", (*visit).treePage, "rev", "workers"),
-		page("table", (*visit).tablePage, "table", "at", "from", "columns", "cursor"),
-		page("row", (*visit).rowPage, "table", "key", "at"),
-		page("value", (*visit).value, "table", "key", "field", "at"),
-		page("files", (*visit).filesPage, "path", "table", "at", "after"),
-		page("file", (*visit).file, "path", "table", "at"),
-		page("excluded", (*visit).excludedPage, "rev", "cursor"),
-		page("tx", (*visit).txPage, "tx"),
-		page("contracts", (*visit).contractsPage, "at", "after"),
-		page("contract", (*visit).contractPage, "name", "at"),
-		page("events", (*visit).eventsPage, "contract", "at", "cursor"),
+		page("overview", cached((*visit).overviewPage)),
+		page("history", cached((*visit).historyPage), "rev", "cursor"),
+		page("block", cached((*visit).blockPage), "rev"),
+		page("diff", cached((*visit).diffPage), "from", "to", "table", "cursor"),
+		page("tree", cached((*visit).treePage), "rev", "workers"),
+		page("table", cached((*visit).tablePage), "table", "at", "from", "columns", "cursor").needs("table"),
+		page("row", cached((*visit).rowPage), "table", "key", "at").needs("table", "key"),
+		page("value", (*visit).value, "table", "key", "field", "at").needs("field", "table", "key"),
+		page("files", cached((*visit).filesPage), "path", "table", "at", "after"),
+		page("file", (*visit).file, "path", "table", "at").needs("path"),
+		page("excluded", cached((*visit).excludedPage), "rev", "cursor"),
+		page("tx", cached((*visit).txPage), "tx").needs("tx"),
+		page("contracts", cached((*visit).contractsPage), "at", "after"),
+		page("contract", (*visit).contractPage, "name", "at").needs("name"),
+		page("events", cached((*visit).eventsPage), "contract", "at", "cursor").needs("contract"),
 		{name: "try", page: true, repository: true, post: true, handle: (*visit).try},
 		{name: "call", page: true, repository: true, post: true, handle: (*visit).call},
-		page("search", (*visit).searchPage, "q"),
+		page("search", cached((*visit).searchPage), "q"),
 		page("query", (*visit).queryPage, "sql", "at"),
 	}
 }
@@ -120,6 +120,23 @@ func (v *visit) beginPage() (answer, error) {
 		version += "-edit"
 	}
 	return v.begin(false, version)
+}
+
+// cached wraps the handler of a page that depends on nothing but what beginPage covers. The handler is not
+// called if the browser's copy is current. It may still mark its answer as transient.
+func cached(page handler) handler {
+	return func(v *visit) (answer, error) {
+		begun, err := v.beginPage()
+		if err != nil {
+			return begun, err
+		}
+
+		a, err := page(v)
+		if !a.transient {
+			a.etag = begun.etag
+		}
+		return a, err
+	}
 }
 
 // render fills a page in.
@@ -198,13 +215,16 @@ func (v *visit) labels() map[object.Hash][]lanes.Label {
 
 // homeBranch is the branch that the repository's pages begin with.
 func (v *visit) homeBranch() (ref.Branch, bool) {
-	for _, b := range v.branches {
-		if v.isHome(b) {
-			return b, true
-		}
-	}
 	if len(v.branches) == 0 {
 		return ref.Branch{}, false
 	}
-	return v.branches[0], true
+	return v.branches[max(slices.IndexFunc(v.branches, v.isHome), 0)], true
+}
+
+// branchOrHome returns the readable branch with a name, or the home branch if the name is empty.
+func (v *visit) branchOrHome(name string) (ref.Branch, bool) {
+	if name == "" {
+		return v.homeBranch()
+	}
+	return v.branchNamed(ref.Name(name))
 }

@@ -108,12 +108,7 @@ func (v Visit) Repository() Repository { return v.v.repo }
 func (v Visit) Block(rev string) (branch.Block, error) { return v.v.block(rev) }
 
 // Branch returns a branch that the caller may read. Without a name it is the one that the pages begin with.
-func (v Visit) Branch(name string) (ref.Branch, bool) {
-	if name == "" {
-		return v.v.homeBranch()
-	}
-	return v.v.branchNamed(ref.Name(name))
-}
+func (v Visit) Branch(name string) (ref.Branch, bool) { return v.v.branchOrHome(name) }
 
 // Branches are those that the caller may read.
 func (v Visit) Branches() []ref.Branch { return v.v.branches }

@@ -62,10 +62,7 @@ func (v *visit) currentBranch() ref.Name {
 
 // ask answers a query in SQL, row by row.
 func (v *visit) ask() (answer, error) {
-	sql, err := v.mandatory("sql")
-	if err != nil {
-		return answer{}, err
-	}
+	sql := v.query["sql"]
 	limits := v.g.opts.limits
 	most, err := v.number("limit", min(limits.queryUsual, limits.queryRows), limits.queryRows)
 	if err != nil {

@@ -95,18 +95,27 @@ func TestQueriesAreBounded(t *testing.T) {
 			t.Errorf("%s: %d %s, want %d", c.sql, out.Code, out.Body, c.want)
 		}
 	}
+	const failsLate = endless + "CASE WHEN x < 9 THEN x ELSE length(hex(zeroblob(100000000 + x))) END FROM c"
 	for _, format := range []string{"json", "jsonl", "csv"} {
-		if !breaksOff(t, short, asking("codecs", endless+"x FROM c", "&limit=1000000&format="+format)) {
-			t.Errorf("%s: the answer ends as if it were whole", format)
+		if status := statusUnlessBroken(t, small, asking("codecs", failsLate, "&format="+format)); status != 0 {
+			t.Errorf("%s: an answer that fails ends with %d, as if it were whole", format, status)
+		}
+		// On a busy machine the time is over before the first row.
+		status := statusUnlessBroken(t, short, asking("codecs", endless+"x FROM c", "&limit=1000000&format="+format))
+		if status != 0 && status != http.StatusServiceUnavailable {
+			t.Errorf("%s: an answer that takes too long ends with %d, as if it were whole", format, status)
 		}
 	}
 }
 
-// breaksOff says whether an answer ends with its connection.
-func breaksOff(t *testing.T, g http.Handler, target string) (aborted bool) {
-	defer func() { aborted = recover() == http.ErrAbortHandler }()
-	ask(t, g, "", target)
-	return false
+// statusUnlessBroken returns the status of an answer, or 0 if the answer is cut off with its connection.
+func statusUnlessBroken(t *testing.T, g http.Handler, target string) int {
+	defer func() {
+		if bug := recover(); bug != nil && bug != http.ErrAbortHandler {
+			panic(bug)
+		}
+	}()
+	return ask(t, g, "", target).Code
 }
 
 // TestQueryPage shows an answer as a table, in which nothing is more than text.

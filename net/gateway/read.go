@@ -25,11 +25,11 @@ func (v *visit) repositories() (answer, error) {
 	if err != nil {
 		return answer{}, err
 	}
-	c, _, err := v.readCursor(0)
+	place, err := v.resume()
 	if err != nil {
 		return answer{}, err
 	}
-	err = v.eachRepository(c.Place, func(name string) error { return l.add(line(repositoryJSON{name}), name) })
+	err = v.eachRepository(place, func(name string) error { return l.add(line(repositoryJSON{name}), name) })
 	return v.answerList(answer{contentType: jsonType}, l, err)
 }
 
@@ -109,9 +109,7 @@ func (v *visit) branchList() (answer, error) {
 			return answer{}, err
 		}
 		item := shape.Name{Name: string(b.Name), Block: b.Head, Current: v.isHome(b), Logic: logic}
-		if err := l.add(line(item), ""); err != nil {
-			return answer{}, err
-		}
+		l.items = append(l.items, line(item))
 	}
 	return v.answerList(a, l, nil)
 }
@@ -130,13 +128,7 @@ func (v *visit) tagList() (answer, error) {
 	if err != nil {
 		return a, err
 	}
-	l := &list{}
-	for _, t := range v.tags {
-		if err := l.add(line(shape.Name{Name: string(t.Name), Block: t.Block}), ""); err != nil {
-			return answer{}, err
-		}
-	}
-	return v.answerList(a, l, nil)
+	return answerAll(v, a, v.tags, nil, func(t ref.Tag) shape.Name { return shape.Name{Name: string(t.Name), Block: t.Block} })
 }
 
 // resolvedJSON is the block that a revision names.
@@ -195,13 +187,10 @@ func (v *visit) log() (answer, error) {
 }
 
 func (v *visit) show() (answer, error) {
-	a, at, err := v.about("rev")
-	if err != nil {
-		return a, err
-	}
-	b, err := v.repo.Show(v.ctx, at)
-	a.body = encode(shape.OfShown(b))
-	return a, err
+	return answerAt(v, "rev", func(at string) (shape.Shown, error) {
+		b, err := v.repo.Show(v.ctx, at)
+		return shape.OfShown(b), err
+	})
 }
 
 // between finds the two blocks of a diff: from a revision, or else the parent, to another.
@@ -226,16 +215,9 @@ func (v *visit) diff() (answer, error) {
 	if err != nil {
 		return answer{}, err
 	}
-	c, goesOn, err := v.readCursor(2)
+	skip, err := v.resumeCounted("from", "to")
 	if err != nil {
 		return answer{}, err
-	}
-	skip, err := counted(c.Place)
-	if err != nil {
-		return answer{}, err
-	}
-	if goesOn {
-		v.query["from"], v.query["to"] = c.Blocks[0], c.Blocks[1]
 	}
 	from, to, err := v.between()
 	if err != nil {
@@ -247,13 +229,9 @@ func (v *visit) diff() (answer, error) {
 		return a, err
 	}
 	l.next.Blocks = []string{from, to}
-	n := 0
-	err = v.repo.Diff(v.ctx, from, to, v.query["table"], func(d repo.Difference) error {
-		if n++; n <= skip {
-			return nil
-		}
-		return l.add(line(shape.OfDifference(d)), strconv.Itoa(n))
-	})
+	err = v.repo.Diff(v.ctx, from, to, v.query["table"], skipping(skip, func(d repo.Difference, place string) error {
+		return l.add(line(shape.OfDifference(d)), place)
+	}))
 	return v.answerList(a, l, err)
 }
 
@@ -267,11 +245,7 @@ func (v *visit) diffStat() (answer, error) {
 		return a, err
 	}
 	stats, err := v.diffCounts(from, to, v.query["table"])
-	l := &list{}
-	for _, c := range stats {
-		err = errors.Join(err, l.add(line(c), ""))
-	}
-	return v.answerList(a, l, err)
+	return answerAll(v, a, stats, err, func(s shape.DiffStat) shape.DiffStat { return s })
 }
 
 // diffCounts counts the rows that differ, by table.
@@ -317,13 +291,7 @@ func listCounted[T any](v *visit, each func(ctx context.Context, rev string, fn 
 	if err != nil {
 		return answer{}, err
 	}
-	n := 0
-	err = each(v.ctx, at, func(item T) error {
-		if n++; n <= skip {
-			return nil
-		}
-		return l.add(line(shaped(item)), strconv.Itoa(n))
-	})
+	err = each(v.ctx, at, skipping(skip, func(item T, place string) error { return l.add(line(shaped(item)), place) }))
 	return v.answerList(a, l, err)
 }
 

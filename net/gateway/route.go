@@ -16,16 +16,26 @@ const (
 
 // route is an address.
 type route struct {
-	name       string // of the verb or page
-	page       bool   // for people
-	repository bool   // it is about one
-	post       bool   // it takes something in
-	put        bool   // by PUT, and not by POST
-	submission bool   // it is about submissions
-	edit       bool   // it takes a form
-	rest       bool   // something stands behind the name
-	params     []string
-	handle     func(v *visit) (answer, error)
+	name       string   // of the verb or page
+	page       bool     // for people
+	repository bool     // it is about one
+	post       bool     // it takes something in
+	put        bool     // by PUT, and not by POST
+	submission bool     // it is about submissions
+	edit       bool     // it takes a form
+	rest       bool     // something stands behind the name
+	params     []string // that it takes
+	required   []string // those of them that must be given
+	handle     handler
+}
+
+// handler answers a request whose parameters, caller and repository have been checked.
+type handler func(v *visit) (answer, error)
+
+// needs returns the route with parameters that must be given.
+func (rt route) needs(params ...string) route {
+	rt.required = params
+	return rt
 }
 
 // address is what tells routes apart.
@@ -38,19 +48,15 @@ func (rt route) key() address { return address{rt.name, rt.page, rt.repository, 
 
 // apiRoutes are the addresses of the API. API.md has each of them.
 func apiRoutes() []route {
-	about := func(name string, handle func(v *visit) (answer, error), params ...string) route {
+	about := func(name string, handle handler, params ...string) route {
 		return route{name: name, repository: true, handle: handle, params: params}
 	}
-	object := about("objects", (*visit).object)
-	object.rest = true
-	submit := about("submit", (*visit).submit, "branch", "wait", "each")
-	submit.post, submit.submission = true, true
-	upload, join := about("upload", (*visit).upload, "branch"), about("join", (*visit).join, "branch")
-	upload.post, upload.submission, join.post, join.submission = true, true, true, true
-	put := about("file", (*visit).putFile, "path", "table", "branch")
-	put.post, put.put, put.submission = true, true, true
-	submission := about("submission", (*visit).submission, "branch", "batch", "wait")
-	submission.submission = true
+	post := func(name string, handle handler, params ...string) route {
+		return route{name: name, repository: true, post: true, submission: true, handle: handle, params: params}
+	}
+	put := post("file", (*visit).putFile, "path", "table", "branch")
+	put.put = true
+
 	return []route{
 		{name: "repositories", handle: (*visit).repositories, params: []string{"limit", "cursor"}},
 		about("status", (*visit).status),
@@ -62,31 +68,31 @@ func apiRoutes() []route {
 		about("diff", (*visit).diff, "from", "to", "table", "limit", "cursor"),
 		about("diffstat", (*visit).diffStat, "from", "to", "table"),
 		about("tables", (*visit).tables, "at"),
-		about("schema", (*visit).schema, "table", "at"),
-		about("rows", (*visit).rows, "table", "at", "from", "limit", "cursor"),
-		about("get", (*visit).get, "table", "key", "at"),
-		about("value", (*visit).value, "table", "key", "field", "at"),
+		about("schema", (*visit).schema, "table", "at").needs("table"),
+		about("rows", (*visit).rows, "table", "at", "from", "limit", "cursor").needs("table"),
+		about("get", (*visit).get, "table", "key", "at").needs("table", "key"),
+		about("value", (*visit).value, "table", "key", "field", "at").needs("field", "table", "key"),
 		about("files", (*visit).files, "path", "table", "at", "limit", "cursor"),
-		about("file", (*visit).file, "path", "table", "at"),
-		about("blame", (*visit).blame, "table", "key", "at"),
-		about("query", (*visit).ask, "sql", "params", "at", "format", "limit"),
+		about("file", (*visit).file, "path", "table", "at").needs("path"),
+		about("blame", (*visit).blame, "table", "key", "at").needs("table", "key"),
+		about("query", (*visit).ask, "sql", "params", "at", "format", "limit").needs("sql"),
 		about("excluded", (*visit).excluded, "rev", "limit", "cursor"),
 		about("conflicts", (*visit).conflicts, "rev", "limit", "cursor"),
-		about("transaction", (*visit).transaction, "tx"),
-		about("why", (*visit).why, "tx"),
+		about("transaction", (*visit).transaction, "tx").needs("tx"),
+		about("why", (*visit).why, "tx").needs("tx"),
 		about("dtt", (*visit).schedule, "rev"),
 		about("dtt.svg", (*visit).drawing, "rev", "workers"),
 		about("contracts", (*visit).contracts, "at"),
-		about("contract", (*visit).contract, "name", "at"),
-		about("interface", (*visit).contractInterface, "name", "at"),
-		about("call", (*visit).preview, "line", "at"),
+		about("contract", (*visit).contract, "name", "at").needs("name"),
+		about("interface", (*visit).contractInterface, "name", "at").needs("name"),
+		about("call", (*visit).preview, "line", "at").needs("line"),
 		about("events", (*visit).events, "rev", "after", "contract", "event", "limit"),
-		object,
-		submit,
-		upload,
-		join,
+		{name: "objects", repository: true, rest: true, handle: (*visit).object},
+		post("submit", (*visit).submit, "branch", "wait", "each"),
+		post("upload", (*visit).upload, "branch"),
+		post("join", (*visit).join, "branch"),
 		put,
-		submission,
+		{name: "submission", repository: true, submission: true, handle: (*visit).submission, params: []string{"branch", "batch", "wait"}},
 	}
 }
 

@@ -18,28 +18,18 @@ func (v *visit) tables() (answer, error) {
 		return a, err
 	}
 	tables, err := v.repo.Tables(v.ctx, at)
-	l := &list{}
-	for _, t := range tables {
-		err = errors.Join(err, l.add(line(shape.Table{Table: t.Name, Rows: t.Rows}), ""))
-	}
-	return v.answerList(a, l, err)
+	return answerAll(v, a, tables, err, func(t repo.Table) shape.Table { return shape.Table{Table: t.Name, Rows: t.Rows} })
 }
 
 func (v *visit) schema() (answer, error) {
-	name, err := v.mandatory("table")
-	if err != nil {
-		return answer{}, err
-	}
-	a, at, err := v.about("at")
-	if err != nil {
-		return a, err
-	}
-	s, err := v.schemaOf(name, at)
-	if err != nil {
-		return answer{}, err
-	}
-	a.body = encode(shape.OfSchema(name, s))
-	return a, nil
+	name := v.query["table"]
+	return answerAt(v, "at", func(at string) (shape.Schema, error) {
+		s, err := v.schemaOf(name, at)
+		if err != nil {
+			return shape.Schema{}, err
+		}
+		return shape.OfSchema(name, s), nil
+	})
 }
 
 // schemaOf returns the schema of a table that is there, an empty one if it states none.
@@ -57,10 +47,7 @@ func (v *visit) schemaOf(name, at string) (*table.Schema, error) {
 }
 
 func (v *visit) rows() (answer, error) {
-	name, err := v.mandatory("table")
-	if err != nil {
-		return answer{}, err
-	}
+	name := v.query["table"]
 	a, l, at, place, err := v.listAbout("at")
 	if err != nil {
 		return a, err
@@ -104,14 +91,7 @@ func (v *visit) startOf(tableName, at, place string) ([]byte, error) {
 }
 
 func (v *visit) row() (row repo.Row, a answer, err error) {
-	name, err := v.mandatory("table")
-	if err != nil {
-		return row, a, err
-	}
-	key, err := v.mandatory("key")
-	if err != nil {
-		return row, a, err
-	}
+	name, key := v.query["table"], v.query["key"]
 	a, at, err := v.about("at")
 	if err != nil {
 		return row, a, err
@@ -144,11 +124,7 @@ func (v *visit) blame() (answer, error) {
 		return answer{}, err
 	}
 	blamed, err := v.repo.Blame(v.ctx, row.Table, v.query["key"], at)
-	l := &list{}
-	for _, b := range blamed {
-		err = errors.Join(err, l.add(line(shape.OfBlamed(b)), ""))
-	}
-	return v.answerList(a, l, err)
+	return answerAll(v, a, blamed, err, shape.OfBlamed)
 }
 
 // keyTypes are the types of the columns of a table's key, none if its schema states no key.

@@ -15,10 +15,7 @@ const textType = "text/plain; charset=utf-8"
 
 // value answers with what a field holds, however long it is. Whoever may read the row may read it.
 func (v *visit) value() (answer, error) {
-	name, err := v.mandatory("field")
-	if err != nil {
-		return answer{}, err
-	}
+	name := v.query["field"]
 	row, a, err := v.row()
 	if err != nil {
 		return a, err

@@ -48,10 +48,9 @@ type visit struct {
 	bearer  bool
 
 	// Of a repository:
-	name    string
-	known   string // its name, once who asks may know of it
-	repo    Repository
-	release func()
+	name  string
+	known string // its name, once who asks may know of it
+	repo  Repository
 	scope
 
 	after []func() // what is to be done when all is sent, the last first
@@ -60,9 +59,6 @@ type visit struct {
 func (v *visit) close() {
 	for _, fn := range slices.Backward(v.after) {
 		fn()
-	}
-	if v.release != nil {
-		v.release()
 	}
 }
 
@@ -102,7 +98,7 @@ func (v *visit) open(name string) error {
 		return err
 	}
 	if err == nil {
-		v.repo, v.release = r, release
+		v.repo, v.after = r, append(v.after, release)
 	}
 	missing := err != nil
 	v.scope, err = v.g.scopeOf(v.ctx, v.who, name, v.repo)
@@ -164,6 +160,38 @@ const (
 // write sends an answer. It returns an error if the answer breaks off.
 func (v *visit) write(w http.ResponseWriter, a answer) (status int, sizeBytes int64, broken error) {
 	h := w.Header()
+	v.setHeaders(h, a)
+	if a.status == http.StatusNotModified {
+		w.WriteHeader(a.status)
+		return a.status, 0, nil
+	}
+	h.Set("Content-Type", a.contentType)
+	counted := &countedWriter{ResponseWriter: w, status: http.StatusOK}
+	if a.ranges {
+		http.ServeContent(counted, v.req, "", time.Time{}, bytes.NewReader(a.body))
+		return counted.status, counted.n, nil
+	}
+	if a.content != nil {
+		a.content.Serve(counted, http.NewResponseController(w), v.req, writeTimeout)
+		return counted.status, counted.n, nil
+	}
+
+	if a.stream == nil {
+		h.Set("Content-Length", strconv.Itoa(len(a.body)))
+	}
+	w.WriteHeader(a.status)
+	if v.req.Method == http.MethodHead {
+		return a.status, 0, nil
+	}
+	_, err := counted.Write(a.body)
+	if err == nil && a.stream != nil {
+		broken = a.stream(counted)
+	}
+	return a.status, counted.n, broken // whoever does not read it has gone
+}
+
+// setHeaders sets what an answer says about security and caching, and then its own headers.
+func (v *visit) setHeaders(h http.Header, a answer) {
 	h.Set("X-Content-Type-Options", "nosniff")
 	h.Set("Referrer-Policy", "no-referrer")
 	h.Set("X-Frame-Options", "DENY")
@@ -198,34 +226,6 @@ func (v *visit) write(w http.ResponseWriter, a answer) (status int, sizeBytes in
 	for _, x := range a.header {
 		h.Set(x[0], x[1])
 	}
-	if a.status == http.StatusNotModified {
-		w.WriteHeader(a.status)
-		return a.status, 0, nil
-	}
-	h.Set("Content-Type", a.contentType)
-	if a.ranges {
-		counted := &countedWriter{ResponseWriter: w, status: http.StatusOK}
-		http.ServeContent(counted, v.req, "", time.Time{}, bytes.NewReader(a.body))
-		return counted.status, counted.n, nil
-	}
-	if a.content != nil {
-		counted := &countedWriter{ResponseWriter: w, status: http.StatusOK}
-		a.content.Serve(counted, http.NewResponseController(w), v.req, writeTimeout)
-		return counted.status, counted.n, nil
-	}
-	if a.stream == nil {
-		h.Set("Content-Length", strconv.Itoa(len(a.body)))
-	}
-	w.WriteHeader(a.status)
-	if v.req.Method == http.MethodHead {
-		return a.status, 0, nil
-	}
-	counted := &countedWriter{ResponseWriter: w}
-	_, err := counted.Write(a.body)
-	if err == nil && a.stream != nil {
-		broken = a.stream(counted)
-	}
-	return a.status, counted.n, broken // whoever does not read it has gone
 }
 
 // countedWriter counts what is sent.

@@ -13,6 +13,7 @@ import (
 	"slices"
 	"time"
 
+	"aergo/net/daemon/service"
 	"aergo/net/people"
 	"aergo/repo"
 	"aergo/repo/archive"
@@ -22,18 +23,12 @@ import (
 	"aergo/repo/lock"
 )
 
-// Repositories are those of a host.
-type Repositories interface {
-	Names() ([]string, error)
-	Peek(ctx context.Context, repository string, fn func(*repo.Repo) error) error
-}
-
 // Host is what is copied. Its paths are absolute.
 type Host struct {
 	Root, Home   string
 	Identity     string   // the daemon's own
 	Settings     []string // the file of settings, and those that it names
-	Repositories Repositories
+	Repositories service.Repositories
 }
 
 // Made describes a backup.

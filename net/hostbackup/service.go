@@ -8,17 +8,10 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"aergo/net/daemon/service"
-	"aergo/net/daemon/setting"
 )
 
 // Service tells among a daemon's metrics when its last backup was. It makes none. It is a service.Service.
 type Service struct{ root string }
-
-// Settings implements service.Service.
-func (*Service) Settings() []setting.Setting { return nil }
-
-// Check implements service.Service.
-func (*Service) Check() error { return nil }
 
 // Start implements service.Service.
 func (s *Service) Start(host service.Host) error {

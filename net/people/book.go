@@ -2,8 +2,8 @@ package people
 
 import (
 	"context"
-	"crypto/sha256"
-	"encoding/hex"
+	"crypto/rand"
+	"encoding/base64"
 	"io/fs"
 	"maps"
 	"path/filepath"
@@ -16,6 +16,7 @@ import (
 	"aergo/repo/durable"
 	"aergo/repo/key"
 	"aergo/repo/lock"
+	"aergo/repo/object"
 )
 
 // Options are what a book gets from outside.
@@ -94,7 +95,7 @@ func (b *Book) WithKey(k key.Public) (*Person, error) {
 
 // WithToken returns who a token stands for now, and nil for nobody.
 func (b *Book) WithToken(token string) (*Person, error) {
-	hash := hashOf(token)
+	hash := HashToken(token)
 	return look(b, func(s *state) *Person {
 		of := s.tokens[hash]
 		p := s.person(of.person)
@@ -110,10 +111,15 @@ func (b *Book) WithToken(token string) (*Person, error) {
 	})
 }
 
-func hashOf(token string) string {
-	sum := sha256.Sum256([]byte(token))
-	return hex.EncodeToString(sum[:])
+// NewToken returns a new random token.
+func NewToken() string {
+	var random [32]byte
+	_, _ = rand.Read(random[:]) // it never fails
+	return "aergo-" + base64.RawURLEncoding.EncodeToString(random[:])
 }
+
+// HashToken returns what is stored in place of a token: its SHA-256, in hex.
+func HashToken(token string) string { return object.Sum([]byte(token)).String() }
 
 // Roll is all of the book at one moment.
 type Roll struct {

@@ -2,8 +2,6 @@ package people
 
 import (
 	"context"
-	"crypto/rand"
-	"encoding/base64"
 	"errors"
 	"fmt"
 	"os"
@@ -21,7 +19,6 @@ import (
 )
 
 const (
-	tokenPrefix   = "aergo-"
 	maxLabelBytes = 200
 	maxTokenDays  = 3660
 )
@@ -284,10 +281,8 @@ func (b *Book) newToken(e *Entry, p *Person, days int) (string, error) {
 		e.Until = b.now().AddDate(0, 0, days)
 	}
 
-	var random [32]byte
-	_, _ = rand.Read(random[:]) // it never fails
-	token := tokenPrefix + base64.RawURLEncoding.EncodeToString(random[:])
-	e.Hash = hashOf(token)
+	token := NewToken()
+	e.Hash = HashToken(token)
 	e.Token = e.Hash[:12]
 	return token, nil
 }

@@ -9,10 +9,10 @@ import (
 	"io"
 	"io/fs"
 	"os"
-	"path/filepath"
 
 	"aergo/net/problem"
 	"aergo/repo"
+	"aergo/repo/durable"
 )
 
 // The journal is a file with one entry in each line, as JSON. It only grows. A last line without its end is what a crash
@@ -92,32 +92,28 @@ func (b *Book) refresh() error {
 }
 
 // write adds the entry that compose makes, unless that has no verb. Nobody else changes the book meanwhile.
-func (b *Book) write(ctx context.Context, by string, compose func() (Entry, error)) (Entry, error) {
-	if err := os.MkdirAll(b.folder, 0o700); err != nil {
-		return Entry{}, err
-	}
-	unlock, err := b.lock.Acquire(ctx, nil)
-	if err != nil {
-		return Entry{}, err
-	}
-	defer unlock()
-	if err := b.refresh(); err != nil {
-		return Entry{}, err
-	}
+func (b *Book) write(ctx context.Context, by string, compose func() (Entry, error)) (written Entry, err error) {
+	err = b.Still(ctx, func() error {
+		if err := b.refresh(); err != nil {
+			return err
+		}
+		e, err := compose()
+		if err != nil || e.Verb == "" {
+			return err
+		}
 
-	e, err := compose()
-	if err != nil || e.Verb == "" {
-		return Entry{}, err
-	}
+		b.mu.RLock()
+		end := b.read
+		e.N, e.Time, e.By = b.state.last+1, b.now(), by
+		b.mu.RUnlock()
 
-	b.mu.RLock()
-	end := b.read
-	e.N, e.Time, e.By = b.state.last+1, b.now(), by
-	b.mu.RUnlock()
-	if err := b.append(e, end); err != nil {
-		return Entry{}, err
-	}
-	return e, b.refresh()
+		if err := b.append(e, end); err != nil {
+			return err
+		}
+		written = e
+		return b.refresh()
+	})
+	return written, err
 }
 
 // Still runs fn while nobody changes the book, so that a copy of its folder is of one moment.
@@ -151,11 +147,7 @@ func (b *Book) append(e Entry, end int64) error {
 		return err
 	}
 
-	// The file is new. Not every system can sync a folder.
-	if folder, err := os.Open(filepath.Dir(b.journal)); err == nil {
-		_ = folder.Sync()
-		_ = folder.Close()
-	}
+	_ = durable.Folder(durable.Disk(b.folder), ".") // the file is new; not every system can sync a folder
 	return nil
 }
 

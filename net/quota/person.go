@@ -1,8 +1,6 @@
 package quota
 
 import (
-	"errors"
-
 	"github.com/go-git/go-billy/v5"
 	"github.com/go-git/go-billy/v5/util"
 
@@ -54,10 +52,5 @@ func Maker(folder billy.Filesystem) string {
 
 // NoteMaker notes in the folder of a new repository who has made it.
 func NoteMaker(folder billy.Filesystem, person string) error {
-	f, err := folder.Create(makerFile)
-	if err != nil {
-		return err
-	}
-	_, err = f.Write([]byte(person))
-	return errors.Join(err, durable.File(f), f.Close())
+	return durable.Replace(folder, makerFile, []byte(person), 0o666)
 }

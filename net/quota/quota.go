@@ -58,7 +58,7 @@ type usage struct {
 	asked int64     // bytes that were asked for since
 }
 
-// Settings implements service.Service.
+// Settings implements service.Configurable.
 func (s *Service) Settings() []setting.Setting {
 	return []setting.Setting{
 		{Name: "quota_repository", Help: "let a repository take `SIZE` on the disk, such as 10GB; PATTERN=SIZE is for some, and the last that fits counts; may be repeated", Into: &s.Repository},
@@ -67,7 +67,7 @@ func (s *Service) Settings() []setting.Setting {
 	}
 }
 
-// Check implements service.Service.
+// Check implements service.Configurable.
 func (s *Service) Check() (err error) {
 	s.rules, s.hostBytes = nil, 0
 	for _, typed := range s.Repository {
@@ -116,18 +116,11 @@ func (s *Service) folder(repository string) string {
 }
 
 func (s *Service) keepSurveying(ctx context.Context) {
-	tick := time.NewTicker(surveyEvery)
-	defer tick.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-		}
+	service.Every(ctx, surveyEvery, func() {
 		if err := s.survey(); err != nil {
 			s.host.Log().Warn("quota", "error", err.Error())
 		}
-	}
+	})
 }
 
 // survey measures all repositories, and forgets those that are gone.

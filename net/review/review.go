@@ -11,7 +11,6 @@ import (
 
 	"aergo/branch"
 	"aergo/net/daemon/service"
-	"aergo/net/daemon/setting"
 	"aergo/net/gateway"
 	"aergo/repo"
 	"aergo/repo/proposal"
@@ -153,12 +152,6 @@ func (s server) signed(v gateway.Visit, fn func(repo.Door) error) error {
 
 // Service brings proposals to a daemon's pages. Those act there whose keys the daemon keeps.
 type Service struct{}
-
-// Settings implements service.Service. There are none.
-func (Service) Settings() []setting.Setting { return nil }
-
-// Check implements service.Service.
-func (Service) Check() error { return nil }
 
 // Start implements service.Service.
 func (Service) Start(host service.Host) error {

@@ -2,6 +2,7 @@ package rpc
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -39,10 +40,7 @@ func Dial(ctx context.Context, repository string, caller Caller, tell Notes) (*C
 	c := &Client{path: filepath.Join(repository, SocketFile), caller: caller, tell: tell}
 	first, err := c.connect(ctx)
 	if err != nil {
-		if ctx.Err() != nil {
-			return nil, ctx.Err()
-		}
-		return nil, fmt.Errorf("%w: %w", ErrNoServer, err)
+		return nil, cmp.Or(ctx.Err(), fmt.Errorf("%w: %w", ErrNoServer, err))
 	}
 	c.idle = []*connection{first}
 	return c, nil
@@ -122,10 +120,7 @@ func (c *Client) take(ctx context.Context) (*connection, error) {
 	c.mu.Unlock()
 	n, err := c.connect(ctx)
 	if err != nil {
-		if ctx.Err() != nil {
-			return nil, ctx.Err()
-		}
-		return nil, fmt.Errorf("%w: %w", problem.ErrStopping, err)
+		return nil, cmp.Or(ctx.Err(), fmt.Errorf("%w: %w", problem.ErrStopping, err))
 	}
 	return n, nil
 }
@@ -169,24 +164,11 @@ func (c *Client) do(ctx context.Context, r request) error {
 	if err := ctx.Err(); err != nil {
 		return err
 	}
-	asked := call{Verb: r.verb, Args: make([]json.RawMessage, len(r.args))}
-	for i, a := range r.args {
-		data, err := encode(a)
-		if err != nil {
-			return err
-		}
-		asked.Args[i] = data
-		asked.Escaped = asked.Escaped || mayHideBytes(data)
+	asked, err := callOf(r.verb, r.args)
+	if err != nil {
+		return err
 	}
-	if asked.Escaped {
-		for i, a := range r.args {
-			data, err := encode(escaped(a))
-			if err != nil {
-				return err
-			}
-			asked.Args[i] = data
-		}
-	}
+
 	n, err := c.take(ctx)
 	if err != nil {
 		return err
@@ -211,6 +193,22 @@ func (c *Client) do(ctx context.Context, r request) error {
 	}
 	c.give(n)
 	return e.outcome(ctx, done)
+}
+
+// callOf encodes a call. If any of its texts is not UTF-8, all of them are escaped.
+func callOf(verb string, args []any) (asked call, err error) {
+	asked = call{Verb: verb, Args: make([]json.RawMessage, len(args))}
+	for i, a := range args {
+		if asked.Args[i], err = encode(a); err != nil {
+			return asked, err
+		}
+		asked.Escaped = asked.Escaped || mayHideBytes(asked.Args[i])
+	}
+
+	for i := 0; asked.Escaped && err == nil && i < len(args); i++ {
+		asked.Args[i], err = encode(escaped(args[i]))
+	}
+	return asked, err
 }
 
 // lost is the error of a call whose connection has failed.

@@ -14,7 +14,6 @@ import (
 
 // exchange is what a call and its caller tell each other beside arguments and results.
 type exchange struct {
-	ctx context.Context
 	out *sender
 	now *running
 
@@ -152,7 +151,7 @@ func (x *exchange) sendWith(write func(to []byte) ([]byte, error)) error {
 	if x.now.stopped.Load() {
 		return errStopped
 	}
-	if err := x.ctx.Err(); err != nil {
+	if err := x.now.ctx.Err(); err != nil {
 		return err
 	}
 	mark := byte(',')
@@ -197,8 +196,8 @@ func (x *exchange) Read(p []byte) (int, error) {
 		select {
 		case c := <-x.now.bytes:
 			x.rest, x.end = c.data, c.err
-		case <-x.ctx.Done():
-			return 0, x.ctx.Err()
+		case <-x.now.ctx.Done():
+			return 0, x.now.ctx.Err()
 		}
 	}
 	n := copy(p, x.rest)

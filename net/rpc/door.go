@@ -21,6 +21,12 @@ func ask[T any](ctx context.Context, c *Client, verb string, args ...any) (out T
 	return out, err
 }
 
+// feed makes a call with one result that reads from in.
+func feed[T any](ctx context.Context, c *Client, in io.Reader, verb string, args ...any) (out T, err error) {
+	err = c.do(ctx, request{verb: verb, in: in, args: args, out: []any{&out}})
+	return out, err
+}
+
 // each makes a call whose items fn takes.
 func each[T any](ctx context.Context, c *Client, fn func(T) error, verb string, args ...any) error {
 	return c.do(ctx, request{verb: verb, args: args, items: itemsFor(fn)})
@@ -161,15 +167,13 @@ func (c *Client) Apply(ctx context.Context, verb string, transactions [][]table.
 }
 
 // ApplyLines implements repo.Door.
-func (c *Client) ApplyLines(ctx context.Context, in io.Reader) (out repo.Prepared, err error) {
-	err = c.do(ctx, request{verb: "ApplyLines", in: in, args: []any{}, out: []any{&out}})
-	return out, err
+func (c *Client) ApplyLines(ctx context.Context, in io.Reader) (repo.Prepared, error) {
+	return feed[repo.Prepared](ctx, c, in, "ApplyLines")
 }
 
 // Import implements repo.Door.
-func (c *Client) Import(ctx context.Context, in io.Reader, req repo.ImportRequest) (out repo.Imported, err error) {
-	err = c.do(ctx, request{verb: "Import", in: in, args: []any{req}, out: []any{&out}})
-	return out, err
+func (c *Client) Import(ctx context.Context, in io.Reader, req repo.ImportRequest) (repo.Imported, error) {
+	return feed[repo.Imported](ctx, c, in, "Import", req)
 }
 
 // Commit implements repo.Door.
@@ -335,9 +339,8 @@ func (c *Client) Push(ctx context.Context, req repo.PushRequest) (repo.Pushed, e
 }
 
 // SubmitLines implements repo.Door.
-func (c *Client) SubmitLines(ctx context.Context, in io.Reader, req repo.SubmitRequest) (out repo.SubmittedLines, err error) {
-	err = c.do(ctx, request{verb: "SubmitLines", in: in, args: []any{req}, out: []any{&out}})
-	return out, err
+func (c *Client) SubmitLines(ctx context.Context, in io.Reader, req repo.SubmitRequest) (repo.SubmittedLines, error) {
+	return feed[repo.SubmittedLines](ctx, c, in, "SubmitLines", req)
 }
 
 // Followed implements repo.Door.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"slices"
 
 	"aergo/branch"
 	"aergo/contract/table"
@@ -239,12 +240,7 @@ func (e *remoteError) Error() string { return e.text }
 
 // Is makes errors.Is find what the error wrapped on the other side.
 func (e *remoteError) Is(target error) bool {
-	for _, s := range e.is {
-		if errors.Is(s, target) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(e.is, func(s error) bool { return errors.Is(s, target) })
 }
 
 // As gives away the fault.

@@ -11,15 +11,13 @@ import (
 )
 
 // PutFiles implements repo.Door.
-func (c *Client) PutFiles(ctx context.Context, in io.Reader, req filetable.PutRequest) (out filetable.Changed, err error) {
-	err = c.do(ctx, request{verb: "PutFiles", in: in, args: []any{req}, out: []any{&out}})
-	return out, err
+func (c *Client) PutFiles(ctx context.Context, in io.Reader, req filetable.PutRequest) (filetable.Changed, error) {
+	return feed[filetable.Changed](ctx, c, in, "PutFiles", req)
 }
 
 // StoreFile implements repo.Door.
-func (c *Client) StoreFile(ctx context.Context, in io.Reader) (out object.FileRef, err error) {
-	err = c.do(ctx, request{verb: "StoreFile", in: in, args: []any{}, out: []any{&out}})
-	return out, err
+func (c *Client) StoreFile(ctx context.Context, in io.Reader) (object.FileRef, error) {
+	return feed[object.FileRef](ctx, c, in, "StoreFile")
 }
 
 // RemoveFiles implements repo.Door.

@@ -108,3 +108,25 @@ func TestLargeResultsAreRefused(t *testing.T) {
 	}
 	alive(t, c)
 }
+
+// A caller may give up right after its call, before the server has begun to answer it.
+func TestAnEarlyCancellationIsNotLost(t *testing.T) {
+	here, there := net.Pipe()
+	defer here.Close()
+	defer there.Close()
+	go func() { _, _ = io.Copy(io.Discard, here) }()
+
+	var seen error
+	server := &Server{Open: func(ctx context.Context, _ Caller, _ Notes) (repo.Door, error) {
+		seen = ctx.Err()
+		return nil, repo.ErrClosed
+	}}
+	n := &session{server: server, work: t.Context(), out: &sender{conn: there}, calls: make(chan message, 1)}
+	n.take(message{kindCall, 1, []byte(`{"verb":"Status"}`)})
+	n.take(message{kind: kindCancel, call: 1})
+	n.answerOne(<-n.calls)
+
+	if !errors.Is(seen, context.Canceled) {
+		t.Errorf("the call's context says %v", seen)
+	}
+}

@@ -77,7 +77,7 @@ func (s *Server) Serve(ctx context.Context, l net.Listener) error {
 func (s *Server) serve(work context.Context, conn net.Conn) {
 	work, cancel := context.WithCancelCause(work)
 	defer cancel(nil)
-	n := &session{server: s, out: &sender{conn: conn}, calls: make(chan message, 1)}
+	n := &session{server: s, work: work, out: &sender{conn: conn}, calls: make(chan message, 1)}
 	if !n.greet(conn) {
 		_ = conn.Close()
 		return
@@ -88,7 +88,7 @@ func (s *Server) serve(work context.Context, conn net.Conn) {
 		n.receive(conn)
 		cancel(context.Canceled) // the caller is gone, and so is who would read the answer
 	}()
-	n.answer(work)
+	n.answer()
 	_ = conn.Close()
 	<-received
 	n.close()

@@ -26,7 +26,8 @@ type session struct {
 	server *Server
 	caller Caller
 	out    *sender
-	calls  chan message // what receive hands to answer; closed when the caller is gone
+	work   context.Context // ends when the caller is gone, or the server stops
+	calls  chan message    // what receive hands to answer; closed when the caller is gone
 
 	door repo.Door // opened with the first call
 
@@ -37,6 +38,7 @@ type session struct {
 // running is a call under way.
 type running struct {
 	id      uint32
+	ctx     context.Context
 	cancel  context.CancelFunc
 	stopped atomic.Bool // the caller wants no more items
 	asked   atomic.Bool // for bytes of the reader
@@ -91,7 +93,9 @@ func (n *session) take(m message) bool {
 	n.mu.Lock()
 	now := n.now
 	if m.kind == kindCall && now == nil {
-		n.now = &running{id: m.call, cancel: func() {}, bytes: make(chan chunk, 1)}
+		// The context is made here, since a cancellation may arrive before answer has taken the call up.
+		ctx, cancel := context.WithCancel(n.work)
+		n.now = &running{id: m.call, ctx: ctx, cancel: cancel, bytes: make(chan chunk, 1)}
 	}
 	n.mu.Unlock()
 	if m.kind == kindCall {
@@ -108,8 +112,6 @@ func (n *session) take(m message) bool {
 	case kindStop:
 		now.stopped.Store(true)
 	case kindCancel:
-		n.mu.Lock()
-		defer n.mu.Unlock()
 		now.cancel()
 	case kindData, kindEnd:
 		return now.supply(m)
@@ -140,27 +142,26 @@ func (r *running) supply(m message) bool {
 }
 
 // answer answers calls, one after the other, until the caller leaves or work ends.
-func (n *session) answer(work context.Context) {
+func (n *session) answer() {
 	for {
 		select {
 		case m, more := <-n.calls:
-			if !more || !n.answerOne(work, m) {
+			if !more || !n.answerOne(m) {
 				return
 			}
-		case <-work.Done():
+		case <-n.work.Done():
 			return
 		}
 	}
 }
 
 // answerOne answers a call. It returns false if the answer cannot be sent.
-func (n *session) answerOne(work context.Context, m message) bool {
-	ctx, cancel := context.WithCancel(work)
-	defer cancel()
+func (n *session) answerOne(m message) bool {
 	n.mu.Lock()
 	now := n.now
-	now.cancel = cancel
 	n.mu.Unlock()
+	ctx := now.ctx
+	defer now.cancel()
 	begun := time.Now()
 	var c call
 	err := decode(m.payload, &c)
@@ -168,7 +169,7 @@ func (n *session) answerOne(work context.Context, m message) bool {
 	if err == nil {
 		values, err = n.perform(ctx, now, c)
 	}
-	if err != nil && errors.Is(context.Cause(work), problem.ErrStopping) {
+	if err != nil && errors.Is(context.Cause(n.work), problem.ErrStopping) {
 		err = fmt.Errorf("%w: %w", problem.ErrStopping, err)
 	}
 	var out result
@@ -203,7 +204,7 @@ func (n *session) perform(ctx context.Context, now *running, c call) (values [][
 		}
 		n.door = door
 	}
-	return dispatch(ctx, n.door, c, &exchange{out: n.out, now: now, ctx: ctx, valueBytes: cmp.Or(n.server.valueBytes, maxValueBytes)})
+	return dispatch(ctx, n.door, c, &exchange{out: n.out, now: now, valueBytes: cmp.Or(n.server.valueBytes, maxValueBytes)})
 }
 
 // close gives the caller's door back.

@@ -32,7 +32,7 @@ type Service struct {
 	runs   map[Outcome]int
 }
 
-// Settings implements service.Service.
+// Settings implements service.Configurable.
 func (s *Service) Settings() []setting.Setting {
 	return []setting.Setting{
 		{Name: "mirror", Help: "keep a copy of another repository, by a `RULE` such as 'prices from https://HOST/prices every 10m'; may be repeated", Into: &s.Mirrors},
@@ -40,7 +40,7 @@ func (s *Service) Settings() []setting.Setting {
 	}
 }
 
-// Check implements service.Service.
+// Check implements service.Configurable.
 func (s *Service) Check() error {
 	_, err := s.jobs()
 	return err

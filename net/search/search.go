@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"aergo/contract/value"
+	"aergo/net/daemon/service"
 	"aergo/net/problem"
 	"aergo/repo"
 	"aergo/repo/fulltext"
@@ -55,12 +56,6 @@ type Result struct {
 	Next *string  `json:"next"` // Request.After for the rest; nil if no repository is left
 }
 
-// Repositories are those of a host. A service.Host is one.
-type Repositories interface {
-	Names() ([]string, error)
-	Peek(ctx context.Context, repository string, fn func(*repo.Repo) error) error
-}
-
 func (req Request) check() error {
 	if strings.TrimSpace(req.Text) == "" || len(req.Text) > MaxTextBytes {
 		return problem.Usagef("look for a word, or a part of one", "the text to look for has from 1 to %d bytes", MaxTextBytes)
@@ -75,7 +70,7 @@ func (req Request) check() error {
 var errEnough = errors.New("enough")
 
 // Find searches. The error wraps problem.ErrUsage if the request makes no sense.
-func Find(ctx context.Context, in Repositories, req Request) (Result, error) {
+func Find(ctx context.Context, in service.Repositories, req Request) (Result, error) {
 	out := Result{Hits: []Hit{}, Cut: []string{}}
 	if err := req.check(); err != nil {
 		return out, err

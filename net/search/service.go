@@ -5,7 +5,6 @@ import (
 	"net/url"
 
 	"aergo/net/daemon/service"
-	"aergo/net/daemon/setting"
 	"aergo/net/gateway"
 	"aergo/repo"
 )
@@ -21,12 +20,6 @@ type Service struct {
 	host    service.Host
 	running chan struct{}
 }
-
-// Settings implements service.Service.
-func (*Service) Settings() []setting.Setting { return nil }
-
-// Check implements service.Service.
-func (*Service) Check() error { return nil }
 
 // Start implements service.Service.
 func (s *Service) Start(host service.Host) error {

@@ -2,7 +2,6 @@ package sheets
 
 import (
 	"aergo/net/daemon/service"
-	"aergo/net/daemon/setting"
 	"aergo/net/gateway"
 	"aergo/repo"
 	"aergo/repo/plumbing"
@@ -10,12 +9,6 @@ import (
 
 // Service brings sheets to a daemon's pages. Those edit who may write or propose, and whose keys the daemon keeps.
 type Service struct{}
-
-// Settings implements service.Service. There are none.
-func (Service) Settings() []setting.Setting { return nil }
-
-// Check implements service.Service.
-func (Service) Check() error { return nil }
 
 // Start implements service.Service.
 func (Service) Start(host service.Host) error {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strings"
 
+	"aergo/contract/engine"
 	"aergo/contract/languages"
 	"aergo/contract/program"
 	"aergo/contract/table"
@@ -62,7 +63,7 @@ func (v Verbs) call(ctx context.Context, s query.Snapshot, c *program.Contract, 
 	if req.Trace {
 		return edit.TraceCall(ctx, v.in, s, &req.Call, req.Caller)
 	}
-	if req.DryRun || !req.Record && mayOnlyAnswer(c, req.Function) { // which takes no lock
+	if req.DryRun || !req.Record && c != nil && MayOnlyAnswer(c.Function(req.Function)) { // which takes no lock
 		if out, err := edit.TryCall(ctx, v.in, s, &req.Call, req.Caller); err != nil || req.DryRun || out.IsAnswer {
 			return out, err
 		}
@@ -98,14 +99,9 @@ func (e upgradedError) Hint() string {
 	return "give it another name, and aergo contract set runs it"
 }
 
-// mayOnlyAnswer says whether a function writes nothing by itself.
-func mayOnlyAnswer(c *program.Contract, function string) bool {
-	if c == nil {
-		return false
-	}
-	f := c.Function(function)
-	return f != nil && len(f.Writes) == 0 && !f.Tells
-}
+// MayOnlyAnswer says whether a function, which may be nil, writes and emits nothing itself. The contracts that
+// it calls still may.
+func MayOnlyAnswer(f *engine.Function) bool { return f != nil && len(f.Writes) == 0 && !f.Tells }
 
 // argumentsOf reads arguments as the parameters of a function say. The contract is nil if it is no program.
 func argumentsOf(ctx context.Context, r *plumbing.Repository, c *program.Contract, req *CallRequest) ([][]byte, error) {

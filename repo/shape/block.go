@@ -106,23 +106,17 @@ type Block struct {
 
 // OfBlock is the shape of a block in a log.
 func OfBlock(b repo.Block) Block {
-	out := Block{
-		Block: b.ID, Height: b.Height, Parents: b.Parents, Time: b.Time, Producer: b.Producer.Name,
-		Orders: []Order{}, Batches: []Batch{}, Final: b.Final,
+	return Block{
+		Block: b.ID, Height: b.Height, Parents: list(b.Parents), Time: b.Time, Producer: b.Producer.Name,
+		Orders: all(b.Orders, OfOrder), Batches: all(b.Batches, ofBatch), Final: b.Final,
 	}
-	if out.Parents == nil {
-		out.Parents = []object.Hash{}
+}
+
+func ofBatch(b repo.Batch) Batch {
+	return Batch{
+		ID: b.ID, Author: b.Author.Name, Key: PublicKey(b.Author), Message: b.Message, Time: b.Time,
+		Transactions: b.Transactions, Excluded: b.Excluded,
 	}
-	for _, o := range b.Orders {
-		out.Orders = append(out.Orders, OfOrder(o))
-	}
-	for _, x := range b.Batches {
-		out.Batches = append(out.Batches, Batch{
-			ID: x.ID, Author: x.Author.Name, Key: PublicKey(x.Author), Message: x.Message, Time: x.Time,
-			Transactions: x.Transactions, Excluded: x.Excluded,
-		})
-	}
-	return out
 }
 
 // OfOrder is the shape of an order.
@@ -185,7 +179,7 @@ func OfLacking(p *repo.Partial) *Lacking {
 	if p == nil {
 		return nil
 	}
-	return &Lacking{Boundary: append([]object.Hash{}, p.Boundary...), Tables: append([]string{}, p.Tables...)}
+	return &Lacking{Boundary: list(p.Boundary), Tables: list(p.Tables)}
 }
 
 // OfShown is the shape of a block in all detail.

@@ -42,19 +42,12 @@ type Event struct {
 
 // OfEvent is the shape of an event.
 func OfEvent(e repo.Event) Event {
-	out := Event{Contract: e.Contract, Event: e.Name, Values: []json.RawMessage{}}
-	for _, v := range e.Values {
-		out.Values = append(out.Values, Value(v))
-	}
-	return out
+	return Event{Contract: e.Contract, Event: e.Name, Values: all(e.Values, Value)}
 }
 
 // String returns the event as a program writes it, with values in JSON.
 func (e Event) String() string {
-	values := make([]string, len(e.Values))
-	for i, v := range e.Values {
-		values[i] = string(v)
-	}
+	values := all(e.Values, func(v json.RawMessage) string { return string(v) })
 	return e.Contract + "." + e.Event + "(" + strings.Join(values, ", ") + ")"
 }
 
@@ -67,27 +60,21 @@ type Told struct {
 
 // OfTold is the shape of what a call has told.
 func OfTold(t *lightclient.ShownCall) Told {
-	out := Told{Transaction: fmt.Sprintf("%s.%d", t.Batch, t.Index), Answer: json.RawMessage("null"), Events: []Event{}}
+	out := Told{Transaction: fmt.Sprintf("%s.%d", t.Batch, t.Index), Answer: json.RawMessage("null"), Events: all(t.Events, OfEvent)}
 	if len(t.Answer) > 0 {
 		out.Answer = Value(t.Answer)
-	}
-	for _, e := range t.Events {
-		out.Events = append(out.Events, OfEvent(e))
 	}
 	return out
 }
 
 // OfCalled is the shape of a call.
 func OfCalled(c repo.Called) Called {
-	out := Called{Prepared: OfPrepared(c.Prepared), Result: Value(c.Result), Events: []Event{}, Steps: c.Steps, Answer: c.IsAnswer, Changes: []Difference{}}
-	for _, e := range c.Events {
-		out.Events = append(out.Events, OfEvent(e))
+	out := Called{
+		Prepared: OfPrepared(c.Prepared), Result: Value(c.Result), Events: all(c.Events, OfEvent), Steps: c.Steps,
+		Answer: c.IsAnswer, Changes: all(c.Changes, OfDifference),
 	}
 	for _, s := range c.Trace {
 		out.Trace = append(out.Trace, Step{string(s.Kind), s.Depth, s.Contract, s.Line, s.Steps, s.Text})
-	}
-	for _, d := range c.Changes {
-		out.Changes = append(out.Changes, OfDifference(d))
 	}
 	return out
 }
@@ -104,11 +91,7 @@ func ranOf(f repo.Fate) *Ran {
 	if r == nil {
 		return nil
 	}
-	out := &Ran{Result: Value(r.Result), Events: []Event{}, Steps: r.Steps}
-	for _, e := range r.Events {
-		out.Events = append(out.Events, OfEvent(e))
-	}
-	return out
+	return &Ran{Result: Value(r.Result), Events: all(r.Events, OfEvent), Steps: r.Steps}
 }
 
 // TracedEvent is an event with the call that emitted it.

@@ -25,17 +25,13 @@ type Exclusion struct {
 }
 
 // OfExclusions are the shapes of exclusions.
-func OfExclusions(list []repo.Exclusion) []Exclusion {
-	out := make([]Exclusion, 0, len(list))
-	for _, x := range list {
-		j := Exclusion{
-			Transaction: TxID(x.Transaction), Reason: x.Reason.String(), Table: x.Table, Key: Key(x.Key), Field: x.Field, Op: x.Op, Words: x.Words,
-			Partial: x.Partial, Decided: x.Decided,
-		}
-		j.Block = Optional(x.Block)
-		out = append(out, j)
+func OfExclusions(list []repo.Exclusion) []Exclusion { return all(list, ofExclusion) }
+
+func ofExclusion(x repo.Exclusion) Exclusion {
+	return Exclusion{
+		Transaction: TxID(x.Transaction), Reason: x.Reason.String(), Table: x.Table, Key: Key(x.Key), Field: x.Field, Op: x.Op,
+		Block: Optional(x.Block), Words: x.Words, Partial: x.Partial, Decided: x.Decided,
 	}
-	return out
 }
 
 // Operation is one operation, as aergo apply reads it.
@@ -97,32 +93,27 @@ type Listed struct {
 }
 
 // OfOperations are the shapes of operations.
-func OfOperations(ops []repo.Operation) []Operation {
-	out := make([]Operation, len(ops))
-	for i, o := range ops {
-		if o.Call != nil {
-			out[i] = Operation{Op: "call", Key: Key(nil), Fields: json.RawMessage("null"), Call: o.Call.Contract + "." + o.Call.Function, Args: []json.RawMessage{}}
-			for _, a := range o.Call.Args {
-				out[i].Args = append(out[i].Args, Value(a))
-			}
+func OfOperations(ops []repo.Operation) []Operation { return all(ops, ofOperation) }
+
+func ofOperation(o repo.Operation) Operation {
+	if c := o.Call; c != nil {
+		return Operation{Op: "call", Key: Key(nil), Fields: json.RawMessage("null"), Call: c.Contract + "." + c.Function, Args: all(c.Args, Value)}
+	}
+
+	out := Operation{
+		Op: o.Code.String(), Table: o.Table, Key: Key(o.Key),
+		Create: o.Flags&table.Create != 0, Exact: o.Flags&table.Exact != 0, Force: o.Flags&table.Force != 0,
+	}
+	var fields []value.Field
+	for _, f := range o.Fields {
+		if value.Absent(f.Enc) {
+			out.Unset = append(out.Unset, f.Name)
 			continue
 		}
-		j := Operation{
-			Op: o.Code.String(), Table: o.Table, Key: Key(o.Key),
-			Create: o.Flags&table.Create != 0, Exact: o.Flags&table.Exact != 0, Force: o.Flags&table.Force != 0,
-		}
-		var fields []value.Field
-		for _, f := range o.Fields {
-			if value.Absent(f.Enc) {
-				j.Unset = append(j.Unset, f.Name)
-				continue
-			}
-			fields = append(fields, f)
-		}
-		if o.Code != table.Del {
-			j.Fields = value.AppendJSONObject(nil, fields)
-		}
-		out[i] = j
+		fields = append(fields, f)
+	}
+	if o.Code != table.Del {
+		out.Fields = value.AppendJSONObject(nil, fields)
 	}
 	return out
 }
@@ -154,7 +145,7 @@ func ofSide(v repo.Version, field string) Side {
 // OfConflict is the shape of a conflict.
 func OfConflict(c repo.Conflict) Dispute {
 	out := Dispute{
-		Exclusion: OfExclusions([]repo.Exclusion{c.Exclusion})[0], Rule: Rule(c.Reason), Height: c.Height, Time: c.Decided, Cells: []Cell{},
+		Exclusion: ofExclusion(c.Exclusion), Rule: Rule(c.Reason), Height: c.Height, Time: c.Decided, Cells: []Cell{},
 	}
 	for _, x := range c.Cells {
 		out.Cells = append(out.Cells, Cell{
@@ -262,11 +253,10 @@ func OfStory(s repo.Story) Story {
 	for _, f := range s.Fates {
 		j := Fate{Branch: string(f.Branch), Verdict: f.Verdict.String(), Block: f.Block, Height: f.Height, Time: f.Time, Call: ranOf(f)}
 		if f.Reason != nil {
-			j.Reason = &OfExclusions([]repo.Exclusion{*f.Reason})[0]
+			j.Reason = new(ofExclusion(*f.Reason))
 		}
 		if f.Order != nil {
-			order := OfOrder(*f.Order)
-			j.Order = &order
+			j.Order = new(OfOrder(*f.Order))
 		}
 		if p := f.Promised; p != nil {
 			j.Promised = &Promised{Verdict: p.Verdict.String(), Receipt: p.Receipt, Time: p.Time}
@@ -275,8 +265,7 @@ func OfStory(s repo.Story) Story {
 			}
 		}
 		if f.Conflict != nil {
-			conflict := OfConflict(*f.Conflict)
-			j.Conflict = &conflict
+			j.Conflict = new(OfConflict(*f.Conflict))
 		}
 		if x := f.Settled; x != nil {
 			j.Settled = &Settled{x.Block, x.Height, x.Time, x.By.Name}

@@ -70,9 +70,11 @@ type Grant struct {
 func OfDirectory(d repo.DirectoryInfo) Directory {
 	out := Directory{
 		Block: d.Block, Height: d.Height, Time: d.Time, Genesis: d.Genesis, Lineage: d.Lineage, Upstream: Optional(d.Upstream),
-		Owner: Person{d.Owner.Name, PublicKey(d.Owner)}, Identities: []Identity{}, Grants: []Grant{}, Network: OfNetwork(d),
-		Limits: (*Limits)(d.Limits),
+		Owner: Person{d.Owner.Name, PublicKey(d.Owner)}, Identities: []Identity{}, Network: OfNetwork(d),
+		Grants: all(d.Grants, func(g directory.Grant) Grant { return Grant{g.Subject, g.Pattern, g.May.String()} }),
+		Limits: (*Limits)(d.Limits), Protections: some(d.Protections, OfProtection),
 	}
+
 	for _, i := range d.Identities {
 		j := Identity{
 			Name: i.Name, Kind: string(i.Kind), Roles: list(i.Roles), Addresses: list(i.Addresses), Since: moment(i.Since), Until: moment(i.Until), Keys: []KeyRecord{},
@@ -87,21 +89,7 @@ func OfDirectory(d repo.DirectoryInfo) Directory {
 		}
 		out.Identities = append(out.Identities, j)
 	}
-	for _, g := range d.Grants {
-		out.Grants = append(out.Grants, Grant{g.Subject, g.Pattern, g.May.String()})
-	}
-	for _, p := range d.Protections {
-		out.Protections = append(out.Protections, OfProtection(p))
-	}
 	return out
-}
-
-// list makes no list an empty one.
-func list(s []string) []string {
-	if s == nil {
-		return []string{}
-	}
-	return s
 }
 
 // moment is a time in milliseconds since the Unix epoch, or nil for 0.

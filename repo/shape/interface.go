@@ -79,10 +79,7 @@ func OfInterface(c repo.Contract) (Interface, error) {
 
 	out := Interface{
 		Name: c.Name, Hash: c.Hash, Language: c.Language, Closed: c.Closed, Comment: p.Comment,
-		Tables: []DeclaredTable{}, Functions: []Function{}, Events: []DeclaredEvent{},
-	}
-	for _, t := range p.Tables {
-		out.Tables = append(out.Tables, ofDeclaredTable(t))
+		Tables: all(p.Tables, ofDeclaredTable), Functions: []Function{}, Events: []DeclaredEvent{},
 	}
 	for _, f := range p.Functions {
 		if !f.Private {
@@ -105,7 +102,7 @@ func (i Interface) Function(name string) (Function, bool) {
 }
 
 func ofDeclaredTable(t *engine.Table) DeclaredTable {
-	out := DeclaredTable{Table: t.Name, Key: t.Key, Columns: ofTyped(t.Columns), Rules: []DeclaredRule{}, Closed: t.Closed}
+	out := DeclaredTable{Table: t.Name, Key: t.Key, Columns: all(t.Columns, ofTyped), Rules: []DeclaredRule{}, Closed: t.Closed}
 	for _, r := range t.Rules {
 		rule := DeclaredRule{Kind: string(r.Kind), Name: r.Name, Columns: r.Columns, Check: r.Check, Table: r.Table}
 		if enc, err := r.Default.Append(nil); err == nil && r.Kind == engine.RuleDefault {
@@ -118,9 +115,9 @@ func ofDeclaredTable(t *engine.Table) DeclaredTable {
 
 func ofFunction(f *engine.Function) Function {
 	out := Function{
-		Name: f.Name, Comment: f.Comment, Parameters: ofTyped(f.Parameters), Returns: f.Returns, Digest: hex.EncodeToString(f.Digest[:]),
+		Name: f.Name, Comment: f.Comment, Parameters: all(f.Parameters, ofTyped), Returns: f.Returns, Digest: hex.EncodeToString(f.Digest[:]),
 		OnlyAnswers: len(f.Writes)+len(f.Calls) == 0 && !f.Tells && !f.CallsAny && !f.Upgrade,
-		Writes:      append([]string{}, f.Writes...), Calls: []string{}, CallsAny: f.CallsAny, Reentrant: f.Reentrant, Upgrade: f.Upgrade,
+		Writes:      list(f.Writes), Calls: []string{}, CallsAny: f.CallsAny, Reentrant: f.Reentrant, Upgrade: f.Upgrade,
 	}
 	for _, c := range f.Calls {
 		out.Calls = append(out.Calls, c.Contract+"."+c.Function)
@@ -128,10 +125,4 @@ func ofFunction(f *engine.Function) Function {
 	return out
 }
 
-func ofTyped(columns []engine.Column) []Typed {
-	out := make([]Typed, len(columns))
-	for i, c := range columns {
-		out[i] = Typed(c)
-	}
-	return out
-}
+func ofTyped(c engine.Column) Typed { return Typed(c) }

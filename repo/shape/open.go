@@ -23,11 +23,9 @@ type Claim struct {
 
 // OfOpenCells are the shapes of open cells.
 func OfOpenCells(cells []repo.OpenCell) []OpenCell {
-	out := make([]OpenCell, len(cells))
-	for i, c := range cells {
-		out[i] = OpenCell{Table: c.Table, Key: Key(c.Key), Field: c.Field, Ours: ofSide(c.Ours, c.Field), Others: OfClaims(c.Others, c.Field)}
-	}
-	return out
+	return all(cells, func(c repo.OpenCell) OpenCell {
+		return OpenCell{Table: c.Table, Key: Key(c.Key), Field: c.Field, Ours: ofSide(c.Ours, c.Field), Others: OfClaims(c.Others, c.Field)}
+	})
 }
 
 // OfClaims are the shapes of what stands against the value of a field.

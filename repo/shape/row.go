@@ -45,11 +45,7 @@ func Rules(s *table.Schema) []TableRule {
 		if err != nil || r.Kind == rule.Referenced {
 			continue
 		}
-		columns := []string{}
-		for _, id := range r.Columns {
-			columns = append(columns, s.Names(id)[0])
-		}
-		out = append(out, TableRule{Name: r.ID, Kind: string(r.Kind), Columns: columns, Says: r.Says(s)})
+		out = append(out, TableRule{Name: r.ID, Kind: string(r.Kind), Columns: columnNames(s, r.Columns), Says: r.Says(s)})
 	}
 	return out
 }
@@ -71,13 +67,14 @@ func Indexes(s *table.Schema) []Index {
 		if slices.ContainsFunc(x.Columns, isGone) { // a merge has dropped its column
 			continue
 		}
-		shown := Index{Name: x.Name}
-		for _, id := range x.Columns {
-			shown.Columns = append(shown.Columns, s.Names(id)[0])
-		}
-		out = append(out, shown)
+		out = append(out, Index{x.Name, columnNames(s, x.Columns)})
 	}
 	return out
+}
+
+// columnNames returns the present names of columns, given their ids.
+func columnNames(s *table.Schema, ids []string) []string {
+	return all(ids, func(id string) string { return s.Names(id)[0] })
 }
 
 // Column is a column of a table.
@@ -91,7 +88,7 @@ type Column struct {
 
 // OfSchema is the shape of a table's schema; columns of the key that it does not state may hold anything.
 func OfSchema(name string, s *table.Schema) Schema {
-	out := Schema{Table: name, Key: append([]string{}, s.Key...), Columns: []Column{}, Rules: Rules(s), Indexes: Indexes(s)}
+	out := Schema{Table: name, Key: list(s.Key), Columns: []Column{}, Rules: Rules(s), Indexes: Indexes(s)}
 	stated := map[string]bool{}
 	for _, c := range s.Columns {
 		stated[c.Name] = true

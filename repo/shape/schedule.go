@@ -57,31 +57,18 @@ func OfSchedule(s repo.Schedule) Schedule {
 	return Schedule{
 		Block: s.Block, Height: s.Height, Transactions: s.Transactions, Meeting: s.Meeting, Leaves: s.Leaves, Depth: s.Depth,
 		Cuts: s.Cuts, Work: s.Work, CriticalPath: s.CriticalPath, Bound: math.Round(s.Bound()*1000) / 1000, Makespan: s.Makespan,
-		Hot: ofHotRows(s.Hot), Root: ofScheduleNode(s.Root),
+		Hot: all(s.Hot, ofHotRow), Root: ofScheduleNode(s.Root),
 	}
 }
 
 func ofScheduleNode(n repo.ScheduleNode) ScheduleNode {
-	out := ScheduleNode{
-		Kind: n.Kind, First: n.First, Count: n.Count, Cost: n.Cost, Span: n.Span, Critical: n.Critical, Hot: ofHotRows(n.Hot),
+	return ScheduleNode{
+		Kind: n.Kind, First: n.First, Count: n.Count, Cost: n.Cost, Span: n.Span, Critical: n.Critical,
+		Hot: all(n.Hot, ofHotRow), Children: some(n.Children, ofScheduleNode),
+		Claims: some(n.Claims, func(row *repo.ScheduleRow) ClaimedRow { return ClaimedRow{row.Table, Key(row.Key)} }),
 	}
-	for _, row := range n.Claims {
-		out.Claims = append(out.Claims, ClaimedRow{row.Table, Key(row.Key)})
-	}
-	for _, c := range n.Children {
-		out.Children = append(out.Children, ofScheduleNode(c))
-	}
-	return out
 }
 
-func ofHotRows(rows []repo.HotRow) []HotRow {
-	out := make([]HotRow, 0, len(rows))
-	for _, row := range rows {
-		fields := row.Fields
-		if fields == nil {
-			fields = []string{}
-		}
-		out = append(out, HotRow{row.Table, Key(row.Key), fields, row.Transactions})
-	}
-	return out
+func ofHotRow(row repo.HotRow) HotRow {
+	return HotRow{row.Table, Key(row.Key), list(row.Fields), row.Transactions}
 }

@@ -36,7 +36,7 @@ type SubmittedLines struct {
 
 // OfSubmittedLines is the shape of what became of operations.
 func OfSubmittedLines(s repo.SubmittedLines) SubmittedLines {
-	return SubmittedLines{OfSubmitted(s.Submitted), s.Transactions, s.Unchanged, ofGrown(s.Grown), OfExceptions(s.Exceptions), OfCounters(s.Counters)}
+	return SubmittedLines{OfSubmitted(s.Submitted), s.Transactions, s.Unchanged, some(s.Grown, ofGrown), OfExceptions(s.Exceptions), OfCounters(s.Counters)}
 }
 
 // PoolReceipt is a signed receipt: what it says, and the bytes that prove it.

@@ -42,17 +42,11 @@ type RowKey struct {
 func OfPrepared(p repo.Prepared) Prepared {
 	return Prepared{
 		Branch: string(p.Branch), Transactions: p.Transactions, Unchanged: p.Unchanged, Pending: p.Pending,
-		Grown: ofGrown(p.Grown), Exceptions: OfExceptions(p.Exceptions), Counters: OfCounters(p.Counters),
+		Grown: some(p.Grown, ofGrown), Exceptions: OfExceptions(p.Exceptions), Counters: OfCounters(p.Counters),
 	}
 }
 
-func ofGrown(grown []repo.Grown) []Grown {
-	var out []Grown
-	for _, g := range grown {
-		out = append(out, Grown{g.Table, g.Column, g.From.String(), g.To.String()})
-	}
-	return out
-}
+func ofGrown(g repo.Grown) Grown { return Grown{g.Table, g.Column, g.From.String(), g.To.String()} }
 
 // SchemaNotes returns what is wrong with a table that two people have changed, in words with a way out.
 func SchemaNotes(ctx context.Context, r repo.Reading, tableName, at string, s *table.Schema) ([]string, error) {
@@ -66,10 +60,7 @@ func SchemaNotes(ctx context.Context, r repo.Reading, tableName, at string, s *t
 	if err != nil || len(keys) == 0 {
 		return notes, err
 	}
-	var names []string
-	for _, k := range keys {
-		names = append(names, format.FormatKey(k))
-	}
+	names := all(keys, format.FormatKey)
 	return append(notes, fmt.Sprintf("two rows have one key, written differently: %s; aergo schema %s --merge-keys makes one of them", strings.Join(names, ", "), tableName)), nil
 }
 

@@ -13,6 +13,7 @@ import (
 	"aergo/contract/table"
 	"aergo/contract/value"
 	"aergo/repo"
+	"aergo/repo/contracts"
 	"aergo/repo/shape"
 )
 
@@ -52,7 +53,7 @@ type FILE write @PATH: the file's content is stored, and travels with the call.`
 func (a Commands) call(ctx context.Context, req repo.CallRequest, quotes bool) error {
 	return a.WithRepository(ctx, func(r repo.Door) error {
 		asksThePast := req.At != "" && !req.DryRun
-		if asksThePast && !mayOnlyAnswer(ctx, r, req) {
+		if asksThePast && !onlyReads(ctx, r, req) {
 			return errPast()
 		}
 		if err := a.storeFiles(ctx, r, &req); err != nil {
@@ -114,16 +115,12 @@ func errPast() error {
 	return cli.Usagef("add --dry-run to see what a call would have done then", "call: --at cannot change the past")
 }
 
-// mayOnlyAnswer says whether a call is of a function that is there and writes nothing by itself.
-func mayOnlyAnswer(ctx context.Context, r repo.Door, req repo.CallRequest) bool {
+// onlyReads says whether a call is of a function that is there and writes nothing by itself.
+func onlyReads(ctx context.Context, r repo.Door, req repo.CallRequest) bool {
 	c, err := r.Contract(ctx, req.Contract, req.At)
 	if err != nil || req.Record || c.Language == languages.First {
 		return false
 	}
 	offered, err := c.Describe()
-	if err != nil {
-		return false
-	}
-	f := offered.Function(req.Function)
-	return f != nil && len(f.Writes) == 0 && !f.Tells
+	return err == nil && contracts.MayOnlyAnswer(offered.Function(req.Function))
 }

@@ -7,6 +7,7 @@ package service
 import (
 	"context"
 	"log/slog"
+	"time"
 
 	"github.com/go-git/go-billy/v5"
 
@@ -17,20 +18,36 @@ import (
 	"aergo/repo/object"
 )
 
-// Service is a part of a daemon. A new one holds its default settings and has done nothing yet: every start of aergo
-// makes one, to list the options of aergo daemon. One that is a prometheus.Collector adds to the daemon's metrics.
+// Service is a part of a daemon. Making one must be cheap and have no effects: every run of aergo makes all
+// of them, to list the options of aergo daemon. A service may also be Configurable, a Hearer, or a
+// prometheus.Collector that adds to the daemon's metrics.
 type Service interface {
-	// Settings lists its settings, which point into the service. Their names begin with a word of its own.
-	Settings() []setting.Setting
-	// Check returns an error that wraps setting.ErrBad if the settings make no sense. It reads no file and asks no server.
-	Check() error
-	// Start is called once, before the daemon answers anybody, and does not wait for other machines. A service that the
-	// settings do not ask for does nothing. An error ends the daemon.
+	// Start is called once, before the daemon answers requests, and must not wait for other machines. An error
+	// ends the daemon.
 	Start(host Host) error
+}
+
+// Configurable is a service with settings. A new one holds their defaults.
+type Configurable interface {
+	// Settings lists the settings, which point into the service. Their names share a prefix of their own.
+	Settings() []setting.Setting
+	// Check returns an error that wraps setting.ErrBad if the settings are invalid. It reads no file and
+	// contacts no server.
+	Check() error
+}
+
+// Repositories are those of a host, for code that goes through all of them.
+type Repositories interface {
+	// Names returns the names of all repositories, sorted.
+	Names() ([]string, error)
+	// Peek is like Host.Use, but does not evict the repositories that others keep open.
+	Peek(ctx context.Context, repository string, fn func(*repo.Repo) error) error
 }
 
 // Host is a daemon as its services see it. It is safe for concurrent use.
 type Host interface {
+	Repositories
+
 	// Log returns the daemon's log.
 	Log() *slog.Logger
 	// Root returns the absolute path of the folder around the repositories.
@@ -42,13 +59,9 @@ type Host interface {
 	// Keys returns the keys of the daemon's user.
 	Keys() (*key.Keyring, error)
 
-	// Names returns the names of all repositories, sorted.
-	Names() ([]string, error)
 	// Use runs fn with a repository, which acts as its owner. It checks no rights. The error wraps repo.ErrNoRepository if
 	// there is none of this name.
 	Use(ctx context.Context, repository string, fn func(*repo.Repo) error) error
-	// Peek is Use for who goes through all repositories: it does not push out those that others keep open.
-	Peek(ctx context.Context, repository string, fn func(*repo.Repo) error) error
 	// MayRead says whether somebody may read all of a repository that Use or Peek has opened; the zero identity is anybody.
 	MayRead(ctx context.Context, who object.Identity, repository string, r *repo.Repo) (bool, error)
 	// Govern changes a repository's Directory, by its delegates if it has any. who signs, as with UseAs; the zero identity is
@@ -88,4 +101,18 @@ func Find[T any](all []Service) T {
 	}
 	var none T
 	return none
+}
+
+// Every calls fn once per period until ctx ends. The first call comes after one period.
+func Every(ctx context.Context, period time.Duration, fn func()) {
+	tick := time.NewTicker(period)
+	defer tick.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-tick.C:
+			fn()
+		}
+	}
 }

@@ -95,7 +95,7 @@ func (s *Service) queue(ctx context.Context, repository string, events []news.Ev
 	var roll people.Roll
 	if s.mails() {
 		var err error
-		if roll, err = s.book.Roll(); err != nil {
+		if roll, err = s.people.Book().Roll(); err != nil {
 			return err
 		}
 	}

@@ -18,7 +18,6 @@ import (
 	"aergo/net/news/letter"
 	"aergo/net/news/outbox"
 	"aergo/net/news/webhook"
-	"aergo/net/people"
 	"aergo/net/people/reception"
 )
 
@@ -39,7 +38,7 @@ type Service struct {
 
 	host     service.Host
 	box      *outbox.Box
-	book     *people.Book
+	people   *reception.Service
 	url      string // at which browsers reach the gateway; empty if that is not known
 	poster   *webhook.Poster
 	from     mail.Address
@@ -51,7 +50,7 @@ type Service struct {
 	couriers map[route]chan struct{} // wake those that are at work
 }
 
-// Settings implements service.Service.
+// Settings implements service.Configurable.
 func (s *Service) Settings() []setting.Setting {
 	return []setting.Setting{
 		{Name: "hook_allow", Help: "let webhooks reach a `RANGE` of addresses that are not public, such as 10.1.0.0/16; may be repeated", Into: &s.Allowed},
@@ -64,7 +63,7 @@ func (s *Service) Settings() []setting.Setting {
 	}
 }
 
-// Check implements service.Service.
+// Check implements service.Configurable.
 func (s *Service) Check() error {
 	if _, err := webhook.ParseRanges(s.Allowed); err != nil {
 		return setting.Bad("hook_allow", "%v", err)
@@ -106,8 +105,8 @@ func (s *Service) Start(host service.Host) error {
 		return err
 	}
 
-	door := service.Find[*reception.Service](host.Services())
-	s.host, s.box, s.book, s.url = host, outbox.Open(folder), door.Book(), strings.TrimSuffix(door.URL, "/")
+	s.people = service.Find[*reception.Service](host.Services())
+	s.host, s.box, s.url = host, outbox.Open(folder), strings.TrimSuffix(s.people.URL, "/")
 	s.poster = webhook.NewPoster(allowed, s.Redirects)
 	s.sessions, s.troubles = make(chan struct{}, maxSessions), make(chan service.Trouble, maxTroubles)
 	s.couriers = map[route]chan struct{}{}
@@ -156,23 +155,14 @@ func (s *Service) catchUp(ctx context.Context) {
 // answerKnocks takes up what commands have queued, until ctx ends.
 func (s *Service) answerKnocks(ctx context.Context) {
 	defer s.poster.Close()
-	tick := time.NewTicker(knockEvery)
-	defer tick.Stop()
-
-	for {
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
-			return
-		}
-
+	service.Every(ctx, knockEvery, func() {
 		names, err := s.box.Knocked()
 		s.complain(ctx, "", err)
 		for _, name := range names {
 			s.resume(ctx, name)
 			s.look(ctx, name, s.host.Use) // a branch may have moved between the command's look and its change
 		}
-	}
+	})
 }
 
 // resume has all that waits in a repository's outbox delivered.

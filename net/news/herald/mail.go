@@ -102,7 +102,7 @@ func (s *Service) sendRound(ctx context.Context, repository string, due []outbox
 
 // addressOf returns where a person gets mail about a repository now, or errBarred.
 func (s *Service) addressOf(ctx context.Context, name, repository string) (string, error) {
-	p, err := s.book.Named(name)
+	p, err := s.people.Book().Named(name)
 	if err != nil {
 		return "", err
 	}

@@ -2,17 +2,13 @@ package herald
 
 import (
 	"embed"
-	"net/http"
 	"strings"
 	"time"
 
-	"aergo/consensus/directory"
 	"aergo/net/gateway"
 	"aergo/net/news"
 	"aergo/net/news/outbox"
-	"aergo/net/people"
 	"aergo/repo"
-	"aergo/repo/govern"
 	"aergo/repo/ref"
 )
 
@@ -34,29 +30,13 @@ func (s *Service) part() gateway.Part {
 		},
 		Tabs: []gateway.Tab{
 			{Title: "Watch", Page: "watch", Shown: func(v gateway.Visit) bool {
-				_, err := s.asker(v)
+				_, err := s.people.Asker(v)
 				return s.mails() && err == nil
 			}},
-			{Title: "Webhooks", Page: "hooks", Shown: func(v gateway.Visit) bool { return s.admit(v) == nil }},
+			{Title: "Webhooks", Page: "hooks", Shown: func(v gateway.Visit) bool { return s.people.CheckRepositoryAdmin(v) == nil }},
 		},
 		Files: files,
 	}
-}
-
-// admit refuses who does not administer the repository of a visit.
-func (s *Service) admit(v gateway.Visit) error {
-	if err := v.SignedIn(); err != nil {
-		return err
-	}
-	return s.host.Use(v.Context(), v.Name(), func(r *repo.Repo) error {
-		d, err := govern.DirectoryNow(v.Context(), r.Inside())
-		if err != nil || d.Permission(v.Who().Key, directory.AnyBranch, r.Inside().Now()) >= directory.Admin {
-			return err
-		}
-		name := v.Who().Name
-		return gateway.Refusal(http.StatusForbidden, "not-permitted", name+" does not administer this repository",
-			"an administrator can change that: aergo directory grant "+name+" admin")
-	})
 }
 
 // following returns what makes a state that of a visit's repository as it stands.
@@ -105,7 +85,7 @@ type hooksJSON struct {
 }
 
 func (s *Service) hooksOf(v gateway.Visit) (hooksJSON, error) {
-	if err := s.admit(v); err != nil {
+	if err := s.people.CheckRepositoryAdmin(v); err != nil {
 		return hooksJSON{}, err
 	}
 	state, err := s.read(v)
@@ -140,7 +120,7 @@ func (s *Service) hooksPage(v gateway.Visit, added *outbox.HookJSON) (gateway.An
 
 // do does what an administrator asks for. The verb is the rest of the path.
 func (s *Service) do(v gateway.Visit, read func(*outbox.Request) error) (h outbox.HookJSON, err error) {
-	if err := s.admit(v); err != nil {
+	if err := s.people.CheckRepositoryAdmin(v); err != nil {
 		return h, err
 	}
 	req := outbox.Request{Verb: outbox.Verb(v.Rest())}
@@ -182,19 +162,6 @@ func (s *Service) changeHooksByForm(v gateway.Visit) (gateway.Answer, error) {
 	return gateway.SeeOther(gateway.Link(v.Name(), "hooks")), nil
 }
 
-// asker returns the person who sends a request, and refuses everybody else.
-func (s *Service) asker(v gateway.Visit) (*people.Person, error) {
-	if err := v.SignedIn(); err != nil {
-		return nil, err
-	}
-	p, err := s.book.WithKey(v.Who().Key)
-	if err == nil && (p == nil || !p.Has(v.Who().Key)) {
-		err = gateway.Refusal(http.StatusForbidden, "not-permitted", "only the people of this host get mail",
-			"the operator can change that: aergo people add "+v.Who().Name)
-	}
-	return p, err
-}
-
 // watchJSON is how somebody watches a repository.
 type watchJSON struct {
 	Level   outbox.Level `json:"level"`
@@ -205,7 +172,7 @@ type watchJSON struct {
 }
 
 func (s *Service) watchOf(v gateway.Visit) (watchJSON, error) {
-	p, err := s.asker(v)
+	p, err := s.people.Asker(v)
 	if err != nil {
 		return watchJSON{}, err
 	}
@@ -235,7 +202,7 @@ func (s *Service) watchPage(v gateway.Visit) (gateway.Answer, error) {
 }
 
 func (s *Service) setLevel(v gateway.Visit, level outbox.Level) error {
-	p, err := s.asker(v)
+	p, err := s.people.Asker(v)
 	if err != nil {
 		return err
 	}

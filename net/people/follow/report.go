@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"aergo/net/people"
+	"aergo/repo/durable"
 	"aergo/repo/lock"
 )
 
@@ -73,11 +74,7 @@ func (s *sweeper) publish() error {
 	if err != nil {
 		return err
 	}
-	path := filepath.Join(s.book.Folder(), reportFile)
-	if err := os.WriteFile(path+".new", text, 0o600); err != nil {
-		return err
-	}
-	if err := os.Rename(path+".new", path); err != nil {
+	if err := durable.Replace(durable.Disk(s.book.Folder()), reportFile, text, 0o600); err != nil {
 		return err
 	}
 	s.report = report

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"aergo/net/daemon/service"
 	"aergo/net/people"
 	"aergo/repo"
 )
@@ -18,23 +19,15 @@ const lookEvery = 200 * time.Millisecond
 func (f *Follower) Run(ctx context.Context) {
 	s := sweeper{Follower: f}
 	defer s.resign()
-	tick := time.NewTicker(lookEvery)
-	defer tick.Stop()
-
 	complaint := ""
-	for {
-		err := s.sweep(ctx)
-		if err != nil && ctx.Err() == nil && err.Error() != complaint {
+	sweep := func() {
+		if err := s.sweep(ctx); err != nil && ctx.Err() == nil && err.Error() != complaint {
 			complaint = err.Error()
 			f.host.Log().Error("people", "error", complaint)
 		}
-
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-		}
 	}
+	sweep()
+	service.Every(ctx, lookEvery, sweep)
 }
 
 // Changed follows the book in a repository that has changed: its Directory may grant a team something now.

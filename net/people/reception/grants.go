@@ -50,6 +50,20 @@ func (s *Service) directoryOf(v gateway.Visit) (d *directory.Directory, admin bo
 	return d, admin, err
 }
 
+// CheckRepositoryAdmin returns a refusal unless the caller administers the visited repository.
+func (s *Service) CheckRepositoryAdmin(v gateway.Visit) error {
+	_, admin, err := s.directoryOf(v)
+	if err == nil && !admin {
+		return notRepositoryAdmin(v.Who().Name)
+	}
+	return err
+}
+
+func notRepositoryAdmin(name string) error {
+	hint := "an administrator can change that: aergo directory grant " + name + " admin"
+	return forbidden(name+" does not administer this repository", hint)
+}
+
 func (s *Service) grantsOf(v gateway.Visit) (grantsJSON, error) {
 	d, admin, err := s.directoryOf(v)
 	if err != nil {
@@ -82,7 +96,7 @@ func (s *Service) accessPage(v gateway.Visit) (gateway.Answer, error) {
 		return gateway.Answer{}, err
 	}
 
-	if _, refused := s.asker(v); refused == nil && view.Admin {
+	if _, refused := s.Asker(v); refused == nil && view.Admin {
 		roll, err := s.book.Roll()
 		if err != nil {
 			return gateway.Answer{}, err
@@ -114,7 +128,7 @@ func (s *Service) govern(v gateway.Visit, asked grantJSON) (object.Hash, error) 
 		return object.Hash{}, err
 	}
 	if !admin {
-		return object.Hash{}, forbidden(v.Who().Name+" does not administer this repository", "ask somebody who does")
+		return object.Hash{}, notRepositoryAdmin(v.Who().Name)
 	}
 	may, ok := directory.ParsePermission(asked.May)
 	if !ok && asked.May != directory.None.String() {

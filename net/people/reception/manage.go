@@ -42,7 +42,7 @@ func (s *Service) signedIn(page func(gateway.Visit) (gateway.Answer, error)) fun
 
 // meant returns the caller, and the person who is named: the caller, if none is. Only administrators name others.
 func (s *Service) meant(v gateway.Visit, name string) (asker, p *people.Person, err error) {
-	if asker, err = s.asker(v); err != nil || name == "" || strings.EqualFold(name, asker.Name) {
+	if asker, err = s.Asker(v); err != nil || name == "" || strings.EqualFold(name, asker.Name) {
 		return asker, asker, err
 	}
 	if !asker.In(people.Admins) {
@@ -95,7 +95,7 @@ func (s *Service) list(v gateway.Visit) (gateway.Answer, error) {
 
 // teams is for all people: they grant to teams.
 func (s *Service) teams(v gateway.Visit) (gateway.Answer, error) {
-	if _, err := s.asker(v); err != nil {
+	if _, err := s.Asker(v); err != nil {
 		return gateway.Answer{}, err
 	}
 	roll, err := s.book.Roll()
@@ -134,7 +134,7 @@ func number(name, typed string) (int, error) {
 // after all else. They make no token for whoever has an account, since they could sign as that one.
 func (s *Service) do(v gateway.Visit, req people.Request) (people.Done, error) {
 	req.Verb = people.Verb(v.Rest())
-	asker, err := s.asker(v)
+	asker, err := s.Asker(v)
 	if err != nil {
 		return people.Done{}, err
 	}

@@ -79,7 +79,7 @@ func (s *Service) startSignIn() (err error) {
 func (s *Service) tabs() []gateway.Tab {
 	is := func(team string) func(v gateway.Visit) bool {
 		return func(v gateway.Visit) bool {
-			p, _ := s.asker(v)
+			p, _ := s.Asker(v)
 			return p != nil && p.In(team)
 		}
 	}
@@ -112,8 +112,8 @@ func (s *Service) Keeps(k key.Public) bool {
 	return p != nil && p.Kept && p.Key == k
 }
 
-// asker returns the person who sends a request, and refuses everybody else.
-func (s *Service) asker(v gateway.Visit) (*people.Person, error) {
+// Asker returns the person who sends a request, and refuses everybody else.
+func (s *Service) Asker(v gateway.Visit) (*people.Person, error) {
 	if err := v.SignedIn(); err != nil {
 		return nil, err
 	}
@@ -123,14 +123,14 @@ func (s *Service) asker(v gateway.Visit) (*people.Person, error) {
 	}
 
 	if p == nil || !p.Has(v.Who().Key) {
-		return nil, forbidden(v.Who().Name+" is none of the people of this host", "the operator can change that: aergo people add "+v.Who().Name)
+		return nil, forbidden(v.Who().Name+" is not one of the people of this host", "the operator can change that: aergo people add "+v.Who().Name)
 	}
 	return p, nil
 }
 
 // checkAdmin refuses all but who manages people and teams.
 func (s *Service) checkAdmin(v gateway.Visit) error {
-	p, err := s.asker(v)
+	p, err := s.Asker(v)
 	if err == nil && !p.In(people.Admins) {
 		return notAdmin(p)
 	}

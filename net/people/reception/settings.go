@@ -39,7 +39,7 @@ func defaults() Config {
 	}
 }
 
-// Settings implements service.Service.
+// Settings implements service.Configurable.
 func (c *Config) Settings() []setting.Setting {
 	return []setting.Setting{
 		{Name: "signin_url", Help: "browsers reach the gateway at `URL`, as in https://ledger.example.org (default: people sign in from this machine alone)", Into: &c.URL},
@@ -64,7 +64,7 @@ func (c *Config) Settings() []setting.Setting {
 	}
 }
 
-// Check implements service.Service.
+// Check implements service.Configurable.
 func (c *Config) Check() error {
 	at, isSafe := safeURL(c.URL)
 	_, isSafeIssuer := safeURL(c.OIDC.Issuer)

@@ -1,0 +1,315 @@
+// Package hosttest runs the services of a daemon without one: repositories in a folder, the book of people, and
+// a gateway on the loopback. It has no peers, delegates or sockets, and seals no submissions.
+package hosttest
+
+import (
+	"cmp"
+	"context"
+	"log/slog"
+	"maps"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+
+	"github.com/go-git/go-billy/v5"
+
+	"aergo/consensus/directory"
+	"aergo/internal/test/must"
+	"aergo/internal/test/repotest"
+	"aergo/net/daemon/service"
+	"aergo/net/gateway"
+	"aergo/net/people"
+	"aergo/net/people/reception"
+	"aergo/repo"
+	"aergo/repo/durable"
+	"aergo/repo/key"
+	"aergo/repo/lock"
+	"aergo/repo/object"
+	"aergo/repo/plumbing"
+)
+
+// Owner is the identity that owns all repositories.
+const Owner = "ada"
+
+// Host implements service.Host.
+type Host struct {
+	// Book is the people, as a command on the host's machine sees them.
+	Book *people.Book
+	// Edition is that of new repositories; nil is the newest.
+	Edition *uint64
+
+	t    testing.TB
+	root string
+	ring *key.Keyring
+	log  *slog.Logger
+
+	// These belong to the last Start.
+	services []service.Service
+	people   *reception.Service
+	parts    []gateway.Part
+	server   *httptest.Server
+	ready    chan struct{}
+	ctx      context.Context
+	cancel   context.CancelFunc
+	work     sync.WaitGroup
+
+	mu        sync.Mutex
+	open      map[string]*repo.Repo
+	listeners []chan string
+	logged    strings.Builder
+}
+
+// New returns a host that has no repository yet, and runs no service.
+func New(t testing.TB) *Host {
+	h := &Host{t: t, root: t.TempDir(), ring: repotest.Keyring(t, Owner), open: map[string]*repo.Repo{}}
+	h.Book = people.Open(h.root, people.Options{Own: h.ring})
+	h.log = slog.New(slog.NewTextHandler(logWriter{h}, &slog.HandlerOptions{Level: slog.LevelDebug}))
+	t.Cleanup(func() {
+		h.Stop()
+		for _, r := range h.open {
+			_ = r.Close()
+		}
+		if t.Failed() {
+			t.Log(h.Logged())
+		}
+	})
+	return h
+}
+
+// NewShop returns a host that runs some services, and has the repository shop, which @finance may write to.
+func NewShop(t testing.TB, services ...service.Service) *Host {
+	t.Helper()
+	h := New(t)
+	h.Init("shop")
+	h.Grant("shop", "role:finance", directory.Write)
+	h.Start(services...)
+	return h
+}
+
+// Start stops the services that run, and starts new ones. Unless the first is a reception, one is put before it.
+func (h *Host) Start(services ...service.Service) {
+	h.t.Helper()
+	h.Stop()
+	if h.people = service.Find[*reception.Service](services); h.people == nil {
+		h.people = reception.New()
+		services = slices.Insert(services, 0, service.Service(h.people))
+	}
+
+	h.services, h.parts, h.ready = services, nil, make(chan struct{})
+	h.ctx, h.cancel = context.WithCancel(context.Background())
+	for _, each := range services {
+		must.Do(h.t, each.Start(h))
+	}
+
+	pages, err := gateway.New(gateway.Options{Repositories: shown{h}, Access: shown{h}, Parts: h.parts, Session: shown{h}.session})
+	must.Do(h.t, err)
+	h.server = httptest.NewServer(pages)
+	close(h.ready)
+}
+
+// Stop closes the gateway, and waits for the work in the background to end.
+func (h *Host) Stop() {
+	if h.server == nil {
+		return
+	}
+	h.server.Close()
+	h.server = nil
+
+	h.mu.Lock()
+	h.cancel()
+	h.listeners = nil
+	h.mu.Unlock()
+	h.work.Wait()
+}
+
+// URL returns the address of the gateway.
+func (h *Host) URL() string { return h.server.URL }
+
+type logWriter struct{ h *Host }
+
+func (w logWriter) Write(b []byte) (int, error) {
+	w.h.mu.Lock()
+	defer w.h.mu.Unlock()
+	return w.h.logged.Write(b)
+}
+
+// Logged returns all that the services have logged.
+func (h *Host) Logged() string {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return h.logged.String()
+}
+
+// Log implements service.Host.
+func (h *Host) Log() *slog.Logger { return h.log }
+
+// Root implements service.Host.
+func (h *Host) Root() string { return h.root }
+
+// Services implements service.Host.
+func (h *Host) Services() []service.Service { return h.services }
+
+// Keys implements service.Host.
+func (h *Host) Keys() (*key.Keyring, error) { return h.ring, nil }
+
+// Owner implements service.Host.
+func (h *Host) Owner(context.Context) (object.Identity, error) { return repotest.Identity(Owner), nil }
+
+// Show implements service.Host.
+func (h *Host) Show(part gateway.Part) { h.parts = append(h.parts, part) }
+
+// Folder implements service.Host.
+func (h *Host) Folder(name string) (string, error) {
+	at := filepath.Join(h.root, ".daemon", name)
+	return at, os.MkdirAll(at, 0o700)
+}
+
+// Go implements service.Host.
+func (h *Host) Go(work func(ctx context.Context)) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if h.ctx.Err() == nil {
+		h.work.Go(func() {
+			<-h.ready
+			work(h.ctx)
+		})
+	}
+}
+
+// OnChange implements service.Host.
+func (h *Host) OnChange(hear func(ctx context.Context, repository string)) {
+	changed := make(chan string, 4096) // more than any test makes
+	h.mu.Lock()
+	h.listeners = append(h.listeners, changed)
+	h.mu.Unlock()
+
+	h.Go(func(ctx context.Context) {
+		for {
+			select {
+			case name := <-changed:
+				hear(ctx, name)
+			case <-ctx.Done():
+				return
+			}
+		}
+	})
+}
+
+// options returns those of a repository that signs as its owner.
+func (h *Host) options(name string) repo.Options {
+	changed := func() {
+		h.mu.Lock()
+		defer h.mu.Unlock()
+		for _, l := range h.listeners {
+			l <- name
+		}
+	}
+	held := lock.NewFile(filepath.Join(h.root, name, ".aergo", "lock"), "test")
+	return repo.Options{Keys: h.ring, Identity: Owner, Who: Owner, Workers: 1, Edition: h.Edition, Lock: held, Changed: changed}
+}
+
+// Create implements service.Host.
+func (h *Host) Create(_ context.Context, name string, fill func(billy.Filesystem, repo.Options) error) error {
+	folder := filepath.Join(h.root, name, ".aergo")
+	if err := os.MkdirAll(folder, 0o777); err != nil {
+		return err
+	}
+	if err := fill(durable.Disk(folder), h.options(name)); err != nil {
+		return err
+	}
+
+	r, err := repo.Open(durable.Disk(folder), h.options(name))
+	if err != nil {
+		return err
+	}
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.open[name] = r
+	return nil
+}
+
+// Names implements service.Host.
+func (h *Host) Names() ([]string, error) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return slices.Sorted(maps.Keys(h.open)), nil
+}
+
+// Repository returns a repository that signs as its owner, or nil.
+func (h *Host) Repository(name string) *repo.Repo {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return h.open[name]
+}
+
+// Use implements service.Host.
+func (h *Host) Use(_ context.Context, name string, fn func(*repo.Repo) error) error {
+	if r := h.Repository(name); r != nil {
+		return fn(r)
+	}
+	return repo.ErrNoRepository
+}
+
+// Peek implements service.Host.
+func (h *Host) Peek(ctx context.Context, name string, fn func(*repo.Repo) error) error {
+	return h.Use(ctx, name, fn)
+}
+
+// UseAs implements service.Host. It signs for the people whose keys the book keeps.
+func (h *Host) UseAs(ctx context.Context, who object.Identity, name, verb string, fn func(*repo.Repo) error) error {
+	p, err := h.Book.WithKey(who.Key)
+	if err != nil || p == nil {
+		return cmp.Or(err, repo.ErrNotPermitted)
+	}
+
+	opts := h.options(name)
+	opts.Identity, opts.Who, opts.Args = who.Name, who.Name, []string{verb}
+	if p.Kept {
+		private, err := h.Book.PrivateKey(ctx, p)
+		if err != nil {
+			return err
+		}
+		opts.Keys = h.ring.With(who.Name, private)
+	}
+
+	return h.Use(ctx, name, func(r *repo.Repo) error {
+		if err := h.people.Follower().Settle(ctx, name, r); err != nil {
+			return err
+		}
+		as, err := r.As(ctx, opts)
+		if err != nil {
+			return err
+		}
+		defer as.Close()
+		return fn(as)
+	})
+}
+
+// DoorAs implements service.Host.
+func (h *Host) DoorAs(ctx context.Context, who object.Identity, name, verb string, fn func(*repo.Repo, repo.Door) error) error {
+	return h.UseAs(ctx, who, name, verb, func(r *repo.Repo) error { return fn(r, r) })
+}
+
+// Govern implements service.Host.
+func (h *Host) Govern(ctx context.Context, who object.Identity, name string, req repo.DirectoryChange) (out repo.DirectoryChanged, err error) {
+	change := func(r *repo.Repo) (err error) {
+		out, err = r.ChangeDirectory(ctx, req)
+		return err
+	}
+	if who == (object.Identity{}) {
+		err = h.Use(ctx, name, change)
+	} else {
+		err = h.UseAs(ctx, who, name, "directory", change)
+	}
+	return out, err
+}
+
+// MayRead implements service.Host.
+func (h *Host) MayRead(ctx context.Context, who object.Identity, name string, _ *repo.Repo) (bool, error) {
+	err := shown{h}.Allow(ctx, who, name, gateway.Read, "")
+	return err == nil, plumbing.Ignore(err, gateway.ErrDenied)
+}

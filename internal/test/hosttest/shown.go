@@ -1,0 +1,58 @@
+package hosttest
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"net/http"
+
+	"aergo/net/gateway"
+	"aergo/repo"
+	"aergo/repo/object"
+	"aergo/repo/ref"
+)
+
+// shown is the host as its gateway sees it.
+type shown struct{ h *Host }
+
+func (s shown) Names(context.Context) ([]string, error) { return s.h.Names() }
+
+func (s shown) Open(_ context.Context, name string) (gateway.Repository, func(), error) {
+	if r := s.h.Repository(name); r != nil {
+		return r, func() {}, nil
+	}
+	return nil, nil, repo.ErrNoRepository
+}
+
+func (s shown) Authenticate(_ context.Context, token string) (object.Identity, error) {
+	p, err := s.h.Book.WithToken(token)
+	if p == nil {
+		return object.Identity{}, cmp.Or(err, gateway.ErrBadToken)
+	}
+	return p.Identity(), nil
+}
+
+func (s shown) session(r *http.Request) (object.Identity, error) {
+	p, err := s.h.people.Session(r)
+	if p == nil {
+		return object.Identity{}, err
+	}
+	return p.Identity(), nil
+}
+
+// Allow asks the book, and then the repository's Directory.
+func (s shown) Allow(ctx context.Context, who object.Identity, name string, verb gateway.Verb, branch ref.Name) error {
+	err := s.h.Use(ctx, name, func(r *repo.Repo) error {
+		if err := s.h.people.Follower().Admit(ctx, name, r, who.Key, verb != gateway.Read); err != nil {
+			return err
+		}
+		if verb == gateway.Read {
+			return r.MayRead(ctx, who.Key)
+		}
+		return r.MayPush(ctx, who.Key, string(branch))
+	})
+	if errors.Is(err, repo.ErrNotPermitted) || errors.Is(err, repo.ErrNoRepository) {
+		return gateway.ErrDenied
+	}
+	return err
+}
