@@ -144,7 +144,7 @@ func coreRooms() []room {
 		{path: "repo/state", below: []string{"repo/inorder", "repo/object"}},
 		{path: "repo/state/key"},
 		{path: "repo/oplog", below: []string{"repo/bitrot", "repo/durable", "repo/object"}, outside: []string{billy}},
-		{path: "repo/ref", below: []string{"repo/durable", "repo/object"}, outside: []string{billy}},
+		{path: "repo/ref", below: []string{"repo/durable", "repo/object", "repo/hint"}, outside: []string{billy}},
 		{path: "repo/key", below: []string{"repo/durable", "repo/object"}, outside: []string{billy, ed25519}},
 		{path: "repo/store", below: []string{"repo/store/layout", "repo/store/compress", "repo/store/files", "repo/bitrot", "repo/durable", "repo/object"}, outside: []string{billy}, tests: []string{"repo/store/bucket", "repo/store/bucket/s3"}},
 		{path: "repo/store/files", below: []string{"repo/durable"}, outside: []string{billy}},

@@ -80,19 +80,19 @@ func repoRooms() []room {
 		},
 		{
 			path:    "repo/backup",
-			below:   []string{"repo/archive", "repo/walk", "repo/contents", "repo/plumbing", "branch", "repo/oplog", "repo/ref", "repo/store", "repo/durable", "repo/object"},
+			below:   []string{"repo/archive", "repo/walk", "repo/contents", "repo/plumbing", "branch", "repo/oplog", "repo/ref", "repo/store", "repo/durable", "repo/object", "repo/hint"},
 			outside: []string{billy},
 			tests:   []string{"repo", "internal/test/repotest", "internal/test/faultfs", "internal/test/must"},
 		},
 		{
 			path: "repo/maintain",
 			below: []string{
-				"repo/index", "repo/remote", "repo/mempool", "repo/redact", "repo/finality", "repo/archive", "repo/walk", "repo/contents", "repo/plumbing", "branch", "branch/journal", "branch/frames", "repo/erasure", "repo/lock", "repo/oplog", "repo/ref", "repo/key", "repo/store", "repo/durable", "repo/object",
+				"repo/index", "repo/remote", "repo/mempool", "repo/redact", "repo/finality", "repo/archive", "repo/walk", "repo/contents", "repo/plumbing", "branch", "branch/journal", "branch/frames", "repo/erasure", "repo/lock", "repo/oplog", "repo/ref", "repo/key", "repo/store", "repo/durable", "repo/object", "repo/words",
 			},
 			outside: []string{billy},
 			tests:   []string{"repo", "repo/backup", "internal/test/repotest", "internal/test/must"},
 		},
-		{path: "repo/sharing", below: []string{"repo/lock", "repo/remote", "repo/govern", "repo/plumbing", "branch", "consensus/directory", "repo/ref", "repo/key", "repo/object"}, outside: []string{billy}, tests: []string{"merge", "branch/chain", "repo/proposal", "internal/test/faultfs", "repo", "internal/test/repotest", "internal/test/must"}},
+		{path: "repo/sharing", below: []string{"repo/lock", "repo/remote", "repo/govern", "repo/plumbing", "branch", "consensus/directory", "repo/ref", "repo/key", "repo/object", "repo/hint"}, outside: []string{billy}, tests: []string{"merge", "branch/chain", "repo/proposal", "internal/test/faultfs", "repo", "internal/test/repotest", "internal/test/must"}},
 		{path: "repo/archive", below: []string{"repo/durable", "repo/object"}, outside: []string{billy}},
 		{
 			path: "repo/proposal",
@@ -106,7 +106,7 @@ func repoRooms() []room {
 		{
 			path: "repo/remote",
 			below: []string{
-				"repo/words", "repo/filetable", "repo/contents", "contract/table", "contract/value", "repo/govern", "repo/mempool", "repo/redact", "repo/edit", "repo/explain", "repo/query", "repo/finality", "repo/walk", "repo/plumbing", "repo/exchange", "merge", "branch", "repo/erasure", "consensus/lightclient", "consensus/directory", "repo/state", "repo/state/key", "repo/lock", "repo/ref", "repo/key", "repo/store", "repo/durable", "repo/object",
+				"repo/words", "repo/filetable", "repo/contents", "contract/table", "contract/value", "repo/govern", "repo/mempool", "repo/redact", "repo/edit", "repo/explain", "repo/query", "repo/finality", "repo/walk", "repo/plumbing", "repo/exchange", "merge", "branch", "repo/erasure", "consensus/lightclient", "consensus/directory", "repo/state", "repo/state/key", "repo/lock", "repo/ref", "repo/key", "repo/store", "repo/durable", "repo/object", "repo/hint",
 			},
 			outside: []string{billy},
 			tests:   []string{"repo", "repo/backup"},
@@ -156,7 +156,7 @@ func repoRooms() []room {
 		{
 			path: "repo/redact",
 			below: []string{
-				"repo/draft", "repo/index", "repo/query", "repo/walk", "repo/plumbing", "branch", "branch/inbox", "branch/conflicts", "repo/erasure", "consensus/directory", "contract/table", "contract/value", "repo/state", "repo/state/key", "repo/ref", "repo/key", "repo/store", "repo/durable", "repo/object",
+				"repo/draft", "repo/index", "repo/query", "repo/walk", "repo/plumbing", "branch", "branch/inbox", "branch/conflicts", "repo/erasure", "consensus/directory", "contract/table", "contract/value", "repo/state", "repo/state/key", "repo/ref", "repo/key", "repo/store", "repo/durable", "repo/object", "repo/hint",
 			},
 			outside: []string{billy},
 			tests:   []string{"repo", "repo/archive", "repo/backup"},
@@ -227,7 +227,7 @@ func repoRooms() []room {
 		{
 			path: "repo/query",
 			below: []string{
-				"contract", "branch/discovery", "branch/contention", "repo/erasure", "contract/program", "repo/finality", "repo/plumbing", "repo/exchange", "branch", "consensus/directory", "contract/table/format", "contract/table/spelling", "contract/table/long", "contract/table", "contract/value", "dtt", "repo/state", "repo/state/key", "repo/ref", "repo/object",
+				"contract", "branch/discovery", "branch/contention", "repo/erasure", "contract/program", "repo/finality", "repo/plumbing", "repo/exchange", "branch", "consensus/directory", "contract/table/format", "contract/table/spelling", "contract/table/long", "contract/table", "contract/value", "dtt", "repo/state", "repo/state/key", "repo/ref", "repo/object", "repo/hint",
 			},
 			tests: []string{"repo"},
 		},
@@ -247,7 +247,7 @@ func repoRooms() []room {
 			outside: []string{billy},
 			tests:   []string{"repo"},
 		},
-		{path: "repo/contents", below: []string{"contract/value", "repo/plumbing", "repo/exchange", "repo/folder", "repo/store", "repo/durable", "repo/object"}, outside: []string{billy}},
+		{path: "repo/contents", below: []string{"contract/value", "repo/plumbing", "repo/exchange", "repo/folder", "repo/store", "repo/durable", "repo/object", "repo/hint"}, outside: []string{billy}, tests: []string{"repo/key"}},
 		{
 			// Where the files of a repository lie: nobody else knows that there are object stores.
 			path:    "repo/folder",
@@ -258,7 +258,7 @@ func repoRooms() []room {
 		{
 			path: "repo/plumbing",
 			below: []string{
-				"branch/approval", "repo/exchange", "merge", "branch", "branch/journal", "branch/inbox", "branch/frames", "repo/erasure", "consensus/lightclient", "consensus/directory", "contract/program", "contract/sql", "contract/table", "contract", "dtt", "repo/state", "repo/state/key", "repo/oplog", "repo/lock", "repo/ref", "repo/key", "repo/store", "repo/durable", "repo/object", "repo/dates",
+				"branch/approval", "repo/exchange", "merge", "branch", "branch/journal", "branch/inbox", "branch/frames", "repo/erasure", "consensus/lightclient", "consensus/directory", "contract/program", "contract/sql", "contract/table", "contract", "dtt", "repo/state", "repo/state/key", "repo/oplog", "repo/lock", "repo/ref", "repo/key", "repo/store", "repo/durable", "repo/object", "repo/dates", "repo/hint",
 			},
 			outside: []string{billy},
 			tests:   []string{"repo"},

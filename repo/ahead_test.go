@@ -18,7 +18,8 @@ func stoppedWorld(t *testing.T, edition uint64) (*repotest.World, *time.Time) {
 	return w, &now
 }
 
-// TestBlocksFromTheFutureStayOut brings a block that a wrong clock has made by every way, until its time has come.
+// TestBlocksFromTheFutureStayOut brings a block that a wrong clock has made by every way, until its time has
+// come.
 func TestBlocksFromTheFutureStayOut(t *testing.T) {
 	ctx := t.Context()
 	for _, edition := range []uint64{1, branch.Edition} {
@@ -66,8 +67,8 @@ func TestBlocksFromTheFutureStayOut(t *testing.T) {
 	}
 }
 
-// TestWorkOfAWrongClockIsPicked picks a change out of a history that lies ahead. The block that it was written on
-// travels with it, and is no more acceptable for that.
+// TestWorkOfAWrongClockIsPicked picks a change out of a history that lies ahead. The block that it was
+// written on travels with it, and is no more acceptable for that.
 func TestWorkOfAWrongClockIsPicked(t *testing.T) {
 	ctx := t.Context()
 	w, now := stoppedWorld(t, branch.Edition)

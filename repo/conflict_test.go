@@ -143,8 +143,8 @@ func TestSidesOfEachReason(t *testing.T) {
 	}
 }
 
-// sidesByLaw has the cases of TestSidesOfEachReason in which edition 2 differs: it lists the value that a choice
-// would give, additions included, and a deletion disputes the row as a whole.
+// sidesByLaw has the cases of TestSidesOfEachReason in which edition 2 differs: it lists the value that a
+// choice would give, additions included, and a deletion disputes the row as a whole.
 var sidesByLaw = map[string]string{
 	"a row that is gone":       `t/a  row-gone: {"l":["p"],"n":1,"s":"x"} - {"l":["p"],"n":2,"s":"x"}`,
 	"a row that one deletes":   `t/a  row-changed: {"l":["p"],"n":1,"s":"x"} {"l":["p"],"n":1,"s":"z"} -`,
@@ -223,7 +223,8 @@ func TestOursIsWhatTheTargetHeld(t *testing.T) {
 	}
 }
 
-// By the law nothing is in the way there: an addition counts until somebody who has seen it writes the number.
+// By the law nothing is in the way there: an addition counts until somebody who has seen it writes the
+// number.
 func TestAnUnseenAdditionOutlivesAWrite(t *testing.T) {
 	r := repotest.New(t, "bob")
 	if _, _, m := mergeAfterASum(t, r); m.Applied != 2 || len(m.Excluded) != 0 || m.Open != 0 {

@@ -9,10 +9,10 @@ import (
 
 type (
 	contracting = contracts.Verbs
-	// Contract is a resolver or a program, and MergeLogic the resolver that decides the conflicts of merges into a branch.
+	// Contract is a resolver or a program, and MergeLogic the resolver that decides a branch's conflicts.
 	Contract   = contracts.Contract
 	MergeLogic = contracts.MergeLogic
-	// CallRequest asks for a call, EventsRequest for events, and TracedEvent is one with the call that emitted it.
+	// CallRequest asks for a call, EventsRequest for events, and TracedEvent is one with its call.
 	CallRequest   = contracts.CallRequest
 	EventsRequest = contracts.EventsRequest
 	TracedEvent   = contracts.TracedEvent
@@ -24,7 +24,7 @@ const MaxContractBytes = contracts.MaxBytes
 // ErrNoContract says that no contract or built-in merge logic has the given name.
 var ErrNoContract = contracts.ErrNoContract
 
-// CompileContract compiles the source of a contract, and returns the results of the test cases in its comments.
+// CompileContract compiles a contract, and returns the results of the test cases in its comments.
 func CompileContract(ctx context.Context, source []byte) ([]sql.Tried, error) {
 	return contracts.Compile(ctx, source)
 }

@@ -9,7 +9,8 @@ import (
 	"aergo/repo"
 )
 
-// Who replays a transaction on a row that has been deleted here gets all of the row, with the new values, on both branches.
+// Who replays a transaction on a row that has been deleted here gets all of the row, with the new values, on
+// both branches.
 func TestRepairMakesDeletedRowsWhole(t *testing.T) {
 	for name, c := range map[string]struct {
 		change string

@@ -1,7 +1,7 @@
 // Package repo is the door to a repository: one method for each verb.
 //
-// Commands, programs and remote requests all come in here. A call that returns no error is durable, and one that
-// returns an error has changed nothing. Package local opens a repository. These packages do the work:
+// Commands, programs and remote requests all come in here. A call that returns no error is durable, and one
+// that returns an error has changed nothing. Package local opens a repository. These packages do the work:
 //
 //	maintain    verify, fsck, gc
 //	remote      clone, fetch, pull, push, proofs
@@ -16,5 +16,5 @@
 //	plumbing    folder, lock, settings, changes that happen as a whole, revisions
 //	exchange    what repositories say to each other
 //
-// The package refuses to know terminals, arguments or environment variables (cmd/aergo), and networks (Remote).
+// The package knows no terminals, arguments or environment variables (cmd/aergo), and no networks (Remote).
 package repo

@@ -15,8 +15,8 @@ import (
 	rowkey "aergo/repo/state/key"
 )
 
-// Door has all verbs of a repository. Repo implements it in this process, and the client of a daemon over a socket, so
-// that a command need not know where its repository is open. Repo documents the methods.
+// Door has all verbs of a repository. Repo implements it in this process, and a daemon's client over a
+// socket, so a command need not know where its repository is open. Repo documents the methods.
 type Door interface {
 	Reading
 	Working

@@ -113,7 +113,7 @@ func (r *Repo) Tags(ctx context.Context) ([]ref.Tag, error) {
 	return edit.Tags(ctx, r.in)
 }
 
-// CreateTag makes a tag for the block that a revision names, with a record signed by the repository's usual identity.
+// CreateTag tags the block that a revision names, with a record signed by the caller's identity.
 func (r *Repo) CreateTag(ctx context.Context, name ref.Name, at, message string) (ref.Tag, error) {
 	return edit.CreateTag(ctx, r.in, name, at, message)
 }

@@ -20,7 +20,7 @@ type (
 	// TxID names a transaction by its batch and its place in the batch.
 	TxID = exchange.TxID
 
-	// Need is a transaction on which another one builds: it created the row, or wrote the field, that the author of the other one had seen.
+	// Need is a transaction that another one builds on: it wrote a row or a field that the other saw.
 	Need = exchange.Need
 
 	// Remote is the interface through which a repository talks to another one.
@@ -34,14 +34,14 @@ type (
 
 	// FrameSource is a Source that can send a large history as it is stored in its packs.
 	FrameSource = exchange.FrameSource
-	// PackedSource is a Source that may have objects in compressed form, so that the receiver need not compress them again.
+	// PackedSource is a Source that may have objects already compressed, to spare the receiver that work.
 	PackedSource = exchange.PackedSource
 	StoredSource = exchange.StoredSource // gives objects however they are compressed
 
-	// Gatherer is a Source with a high cost for each request, which is told ahead which objects will be needed.
+	// Gatherer is a Source with a high cost per request, which is told in advance which objects are needed.
 	Gatherer = exchange.Gatherer
 
-	// Walk describes the objects that will be needed: those that some objects lead to and that are not known.
+	// Walk describes the objects that will be needed: the unknown ones that some objects lead to.
 	Walk = exchange.Walk
 
 	// Home identifies a repository by the newest block of its Directory, and by its lineage.
@@ -59,6 +59,6 @@ type (
 	// Transfer counts the objects that one repository sent to another.
 	Transfer = exchange.Transfer
 
-	// TagConflict is a tag that was not copied, since the receiver has a tag or branch of the same name at another block.
+	// TagConflict is a tag that was not copied, since its name means another block at the receiver.
 	TagConflict = exchange.TagConflict
 )

@@ -27,10 +27,10 @@ type (
 	Settled = explain.Settled
 )
 
-// ErrNewest says that the newest block of a branch is missing, as in a folder that was copied while it was in use.
+// ErrNewest says that the newest block of a branch is missing, as in a folder copied while in use.
 var ErrNewest = explain.ErrNewest
 
-// Conflicts calls fn with the conflict of every transaction that is excluded at a revision, the latest decision first.
+// Conflicts calls fn with the conflict of every transaction excluded at a revision, newest decision first.
 func (r *Repo) Conflicts(ctx context.Context, rev string, fn func(Conflict) error) error {
 	return explain.Conflicts(ctx, r.in, rev, fn)
 }
@@ -40,8 +40,7 @@ func (r *Repo) InTheWay(ctx context.Context, m Merged, limit int) ([]Conflict, e
 	return explain.InTheWay(ctx, r.in, m, limit)
 }
 
-// Excluded calls fn for every transaction that is excluded at a revision, with the reason that the deciding block
-// gives.
+// Excluded calls fn for every transaction excluded at a revision, with the reason that its block gives.
 func (r *Repo) Excluded(ctx context.Context, rev string, fn func(Exclusion) error) error {
 	return explain.Excluded(ctx, r.in, rev, fn)
 }
@@ -51,7 +50,7 @@ func (r *Repo) Why(ctx context.Context, name string) (Story, error) {
 	return explain.Why(ctx, r.in, name)
 }
 
-// Status returns the state of the checked out branch or tag: its head, pending transactions and open disputes.
+// Status returns the checked out branch or tag with its head, pending transactions and open disputes.
 func (r *Repo) Status(ctx context.Context) (Status, error) {
 	return explain.Status(ctx, r.in)
 }

@@ -12,5 +12,5 @@ type (
 	Attester = finality.Attester
 )
 
-// ErrNoFinality says that no network runs the repository, or that its delegates have not certified the block.
+// ErrNoFinality says that no network runs the repository, or that the block is not certified.
 var ErrNoFinality = finality.ErrNoFinality

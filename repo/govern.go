@@ -19,8 +19,7 @@ type (
 	DirectoryChange = govern.DirectoryChange
 	// DirectoryChanged identifies the block and the batch of a change of the Directory.
 	DirectoryChanged = govern.DirectoryChanged
-	// Contradiction is evidence against a delegate: two headers of the delegates' chain that contradict each other,
-	// both sealed by this delegate.
+	// Contradiction is evidence against a delegate: two contradictory headers that it has sealed.
 	Contradiction = govern.Contradiction
 	// SealedHeader is a header of the delegates' chain with the seal of its producer.
 	SealedHeader = govern.SealedHeader
@@ -72,7 +71,7 @@ func (r *Repo) Upgrade(ctx context.Context, req UpgradeRequest) (Upgraded, error
 	return govern.Upgrade(ctx, r.in, req)
 }
 
-// EditionToTell returns the change that announces the edition that this node's candidate accepts without a vote.
+// EditionToTell returns the change by which this node's candidate announces the edition it accepts unvoted.
 func (r *Repo) EditionToTell(ctx context.Context) (req DirectoryChange, needed bool, err error) {
 	return govern.EditionToTell(ctx, r.in)
 }
@@ -100,12 +99,12 @@ func (r *Repo) FoundNetwork(ctx context.Context, req FoundRequest) (DirectoryCha
 	return govern.FoundNetwork(ctx, r.in, req)
 }
 
-// SignDirectory signs a change on top of the newest Directory that is known here, for the producer of its next block.
+// SignDirectory signs a change on top of the newest known Directory, for the producer of its next block.
 func (r *Repo) SignDirectory(ctx context.Context, req DirectoryChange) (Submission, error) {
 	return govern.SignDirectory(ctx, r.in, req)
 }
 
-// DirectoryDecided returns the final block of the Directory that holds a signed change; false if there is none yet.
+// DirectoryDecided returns the final Directory block that holds a signed change; false if there is none yet.
 func (r *Repo) DirectoryDecided(ctx context.Context, s Submission) (DirectoryChanged, bool, error) {
 	return govern.DirectoryDecided(ctx, r.in, s)
 }

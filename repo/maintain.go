@@ -26,17 +26,17 @@ type (
 	Erased       = redact.Erased
 )
 
-// Fsck reads every stored byte, and reports damage to packs, refs, pools and the operation log, and missing objects.
+// Fsck reads every stored byte, and reports damaged packs, refs, pools and logs, and missing objects.
 func (r *Repo) Fsck(ctx context.Context) (FsckReport, error) {
 	return maintain.Fsck(ctx, r.in)
 }
 
-// Mend repairs a damaged repository, and takes missing objects from its remotes, or from the repositories at some paths.
+// Mend repairs a damaged repository, with missing objects from its remotes or from the given paths.
 func (r *Repo) Mend(ctx context.Context, from ...string) (MendReport, error) {
 	return maintain.Mend(ctx, r.in, from...)
 }
 
-// GC removes unreachable objects, and keeps those to which an undo of the newest operations would return.
+// GC removes unreachable objects, except those that an undo of the newest operations would need.
 func (r *Repo) GC(ctx context.Context) (GCReport, error) {
 	return maintain.GC(ctx, r.in)
 }
@@ -51,7 +51,7 @@ func (r *Repo) Erase(ctx context.Context, req EraseRequest) (Erased, error) {
 	return redact.Erase(ctx, r.in, req)
 }
 
-// Verify executes every block again, from the root, ancestors first and each once: signatures, rights, orders, verdicts and roots.
+// Verify executes every block again, oldest first, and checks signatures, rights, orders, verdicts and roots.
 func (r *Repo) Verify(ctx context.Context, req VerifyRequest) (Verified, error) {
 	return maintain.Verify(ctx, r.in, req)
 }

@@ -18,8 +18,8 @@ import (
 	"aergo/repo/store"
 )
 
-// clinic is a clone with history, a branch and a tag of its own, pending work and an accepted submission, whose origin
-// has what the clone has committed.
+// clinic is a clone with history, a branch and a tag of its own, pending work and an accepted submission,
+// whose origin has what the clone has committed.
 func clinic(t *testing.T) (w *repotest.World, sick *faultfs.FS, files []string) {
 	w = repotest.NewWorld(t)
 	a := w.Init("a", "ada")
@@ -72,7 +72,8 @@ func mend(t *testing.T, w *repotest.World, fs billy.Filesystem) (repo.MendReport
 	return m, r
 }
 
-// TestOneChangedBitIsSetRight changes a bit anywhere in a repository. It is found, and after the repair nothing is missing.
+// TestOneChangedBitIsSetRight changes a bit anywhere in a repository. It is found, and after the repair
+// nothing is missing.
 func TestOneChangedBitIsSetRight(t *testing.T) {
 	t.Parallel()
 	changeBits(t, 40) // TestMoreDamages begins with the same, and goes on
@@ -107,8 +108,8 @@ func changeBits(t *testing.T, rounds int) {
 	}
 }
 
-// TestDamageComesBackFromTheOrigin spoils many bytes of a pack: what the origin has comes from there, and what is lost is
-// named.
+// TestDamageComesBackFromTheOrigin spoils many bytes of a pack: what the origin has comes from there, and
+// what is lost is named.
 func TestDamageComesBackFromTheOrigin(t *testing.T) {
 	t.Parallel()
 	spoilPacks(t, 100)
@@ -155,7 +156,8 @@ func spoilPacks(t *testing.T, rounds int) {
 	}
 }
 
-// TestLostFilesAreNoticed removes each file: fsck says so, and a repair brings back what the operation log knows.
+// TestLostFilesAreNoticed removes each file: fsck says so, and a repair brings back what the operation log
+// knows.
 func TestLostFilesAreNoticed(t *testing.T) {
 	t.Parallel()
 	w, sick, files := clinic(t)

@@ -13,7 +13,7 @@ import (
 type (
 	// Partial says which part of a history a shallow or filtered clone has.
 	Partial = plumbing.Partial
-	// Unexecuted says which blocks a clone has on the word of its remote.
+	// Unexecuted says which blocks a clone has taken on trust from its remote, without executing them.
 	Unexecuted = plumbing.Unexecuted
 	// Progress says how far long work has come.
 	Progress = plumbing.Progress
@@ -24,9 +24,9 @@ const (
 	FormatVersion = plumbing.FormatVersion
 	// NewEdition is the edition that new repositories begin with, unless Options ask for another one.
 	NewEdition = plumbing.NewEdition
-	// NetworkRemote is the name of the remote whose branches are, in a repository that delegates run, the heads that the delegates have accepted and that are not final yet.
+	// NetworkRemote is the remote whose branches are the heads that delegates have accepted, final or not.
 	NetworkRemote = plumbing.NetworkRemote
-	// InboxesFolder, in a repository's folder, holds the batches that were accepted and are in no block yet.
+	// InboxesFolder, in a repository's folder, holds accepted batches that are in no block yet.
 	InboxesFolder = plumbing.InboxesFolder
 	// DefaultBranch is the branch that a new repository begins with.
 	DefaultBranch = plumbing.DefaultBranch
@@ -41,19 +41,19 @@ var (
 	ErrNoRepository = plumbing.ErrNoRepository
 	// ErrExists says that a folder in which a repository was to be made holds one already.
 	ErrExists = plumbing.ErrExists
-	// ErrFormat says that the repository's folder is of a version or shape that this program does not read.
+	// ErrFormat says that this program cannot read the version or the layout of a repository's folder.
 	ErrFormat = plumbing.ErrFormat
 	// ErrVanished says that a file is not there any more, though no operation has removed it.
 	ErrVanished = plumbing.ErrVanished
-	// ErrDelegated says that a change is for the delegates of the repository to decide, and that this process does not reach them.
+	// ErrDelegated says that only the delegates can make a change, and that this process cannot reach them.
 	ErrDelegated = plumbing.ErrDelegated
 	// ErrBeyond says that a block lies beyond the boundary of a shallow clone.
 	ErrBeyond = plumbing.ErrBeyond
 	// ErrOtherTable says that a filtered clone has no rows of this table.
 	ErrOtherTable = plumbing.ErrOtherTable
-	// ErrLeftOut says that a filtered clone lacks an object from which blocks were made, such as a transaction.
+	// ErrLeftOut says that a filtered clone lacks an input of a block, such as a transaction.
 	ErrLeftOut = plumbing.ErrLeftOut
-	// ErrFiltered says that a filtered clone executes no transactions and makes no blocks, since that takes all tables.
+	// ErrFiltered says that a filtered clone cannot make blocks, since that needs all tables.
 	ErrFiltered = plumbing.ErrFiltered
 	// ErrDepth says that a depth is 0.
 	ErrDepth = plumbing.ErrDepth
@@ -63,7 +63,7 @@ var (
 	ErrUnexecuted = plumbing.ErrUnexecuted
 	// ErrNoObject says that the repository holds no object of this hash.
 	ErrNoObject = plumbing.ErrNoObject
-	// ErrReplaced says that a repository's folder holds a different repository from the one that was opened.
+	// ErrReplaced says that a folder no longer holds the repository that was opened.
 	ErrReplaced = plumbing.ErrReplaced
 	// ErrNotPermitted says that the identity may not do what was asked.
 	ErrNotPermitted = plumbing.ErrNotPermitted
@@ -73,7 +73,7 @@ var (
 	ErrAmbiguous = plumbing.ErrAmbiguous
 	// ErrDetached says that a tag is checked out, which takes no changes.
 	ErrDetached = plumbing.ErrDetached
-	// ErrCannotUndo says that an operation can no longer be undone, because a ref that it moved has moved again.
+	// ErrCannotUndo says that an operation cannot be undone, because a ref that it moved has moved again.
 	ErrCannotUndo = plumbing.ErrCannotUndo
 )
 
@@ -92,7 +92,7 @@ func (r *Repo) Object(ctx context.Context, h object.Hash) ([]byte, error) {
 	return r.in.Object(ctx, h)
 }
 
-// Resolve finds the block that a revision names: a branch, a tag, remote/branch, HEAD, a unique prefix of 4 or more hex digits of a block's or batch's hash, branch@height, @{n} for the head before the last n operations, each followed by ~n for the n-th parent.
+// Resolve finds the block that a revision names, such as master~2, origin/master, a tag or a hash prefix.
 func (r *Repo) Resolve(ctx context.Context, rev string) (branch.Block, error) {
 	return r.in.Resolve(ctx, rev)
 }

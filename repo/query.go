@@ -17,9 +17,9 @@ type (
 	Block = query.Block
 	// Distance counts the blocks between the branch that is checked out and a remote's of the same name.
 	Distance = query.Distance
-	// LogRequest says which blocks of a chain are meant.
+	// LogRequest selects blocks of a chain.
 	LogRequest = query.LogRequest
-	// Order describes an order, by which somebody who may write on a branch brings in transactions of others.
+	// Order describes an order, by which a writer of a branch brings in other people's transactions.
 	Order = query.Order
 	// Difference is a row that differs between two states.
 	Difference = query.Difference
@@ -35,15 +35,13 @@ type (
 	Table = query.Table
 	// Status is the state of the branch or tag that is checked out.
 	Status = query.Status
-	// Schedule is a block's Deterministic Transaction Tree: the order of its transactions, and which of them can run
-	// in parallel.
+	// Schedule is a block's Deterministic Transaction Tree: which of its transactions can run in parallel.
 	Schedule = query.Schedule
 	// ScheduleNode is a node of the tree.
 	ScheduleNode = query.ScheduleNode
 	// ScheduleRow is a row about which transactions conflict.
 	ScheduleRow = query.ScheduleRow
-	// HotRow is a row about which transactions conflict: one writes what another one reads or writes, so that their
-	// order matters.
+	// HotRow is a row that one transaction writes and another reads or writes, so that their order matters.
 	HotRow = query.HotRow
 	// QueryRequest is a script of SELECT statements.
 	QueryRequest = sqlquery.Request
@@ -81,15 +79,15 @@ var (
 	ErrQueryLimit = sqlquery.ErrLimit
 )
 
-// Log calls fn for the blocks of a chain from a revision back to the root, at most limit of them if limit is positive.
+// Log calls fn for the blocks from a revision back to the root, at most limit of them if that is positive.
 func (r *Repo) Log(ctx context.Context, rev string, limit int, fn func(Block) error) error {
 	return query.Log(ctx, r.in, rev, limit, fn)
 }
 
-// Distances returns how far the checked out branch is from its namesakes at remotes, where they differ.
+// Distances returns how far the checked out branch is from those of the same name at remotes, if at all.
 func (r *Repo) Distances(ctx context.Context) ([]Distance, error) { return query.Distances(ctx, r.in) }
 
-// SearchLog calls fn for the blocks that a request means, newest first.
+// SearchLog calls fn for the blocks that match a request, newest first.
 func (r *Repo) SearchLog(ctx context.Context, req LogRequest, fn func(Block) error) error {
 	return query.SearchLog(ctx, r.in, req, fn)
 }
@@ -104,7 +102,7 @@ func (r *Repo) Diff(ctx context.Context, from, to, tableName string, fn func(Dif
 	return query.Diff(ctx, r.in, from, to, tableName, fn)
 }
 
-// Blame finds, for every field of a row, the block and the batch that have set the value it has at a revision.
+// Blame finds, for every field of a row, the block and the batch that set the value it has at a revision.
 func (r *Repo) Blame(ctx context.Context, tableName, key, at string) ([]Blamed, error) {
 	return query.Blame(ctx, r.in, tableName, key, at)
 }

@@ -43,7 +43,7 @@ type (
 )
 
 const (
-	// SpoolFolder, in a repository's folder, holds the objects of an interrupted transfer, so that the next one need not ask for them again.
+	// SpoolFolder, in a repository's folder, keeps the objects of an interrupted transfer for the next one.
 	SpoolFolder = remote.SpoolFolder
 	// DefaultRemote is the name that a clone gives to the repository from which it was made.
 	DefaultRemote = remote.DefaultName
@@ -69,8 +69,8 @@ func (r *Repo) Attested(ctx context.Context, remoteName ref.Name) (*lightclient.
 	return remote.Attested(ctx, r.in, remoteName)
 }
 
-// Fetch receives the branches of a remote, or the one that is named, and its tags. If stored objects are damaged here, it
-// first takes them from the remote, if that has all of them.
+// Fetch receives a remote's tags and branches, or the one branch that is named. If stored objects are damaged
+// here, it first restores them from the remote, if that has all of them.
 func (r *Repo) Fetch(ctx context.Context, remoteName string, branch ref.Name) (Fetched, error) {
 	return maintain.Fetch(ctx, r.in, remoteName, branch)
 }
@@ -80,7 +80,7 @@ func (r *Repo) Pull(ctx context.Context, req PullRequest) (Pulled, error) {
 	return maintain.Pull(ctx, r.in, req)
 }
 
-// ResolveName asks a network, by the path or the address of its repository, for a repository that it has a name for: IDENTITY/NAME.
+// ResolveName asks a network, by the path or address of its repository, to look up IDENTITY/NAME.
 func ResolveName(ctx context.Context, scratch billy.Filesystem, opts Options, network, name string) (_ Resolved, err error) {
 	return remote.ResolveName(ctx, scratch, opts.inside(), network, name)
 }
@@ -95,7 +95,7 @@ func (r *Repo) Push(ctx context.Context, req PushRequest) (Pushed, error) {
 	return remote.Push(ctx, r.in, req)
 }
 
-// Receive fetches a head from another repository, and merges it into a branch, which it creates if there is none.
+// Receive fetches a head from another repository, and merges it into a branch, creating that if necessary.
 func (r *Repo) Receive(ctx context.Context, from Source, req RemoteMerge) (RemoteMerged, error) {
 	return remote.Receive(ctx, r.in, from, req)
 }
@@ -125,22 +125,22 @@ func (r *Repo) Offer(ctx context.Context) (out RemoteRefs, err error) {
 	return remote.Offer(ctx, r.in)
 }
 
-// OpenRemoteDirectory asks a repository, by its path or its address, for its Directory, which is checked as that of a clone is, and held to what the delegates have certified.
+// OpenRemoteDirectory gets the Directory of a repository, by its path or address, and verifies it.
 func OpenRemoteDirectory(ctx context.Context, scratch billy.Filesystem, opts Options, address string) (_ *RemoteDirectory, err error) {
 	return remote.OpenDirectory(ctx, scratch, opts.inside(), address)
 }
 
-// Deepen brings more of the history that a shallow clone was made without, and what is new on the remote.
+// Deepen fetches more of the history of a shallow clone, and what is new on the remote.
 func (r *Repo) Deepen(ctx context.Context, req DeepenRequest) (Fetched, error) {
 	return remote.Deepen(ctx, r.in, req)
 }
 
-// SubmitLines signs operations as JSON lines, as of ApplyLines, as one batch, and hands it to a branch: of a remote, or of this repository.
+// SubmitLines signs operations in JSON lines as one batch, and submits it to a remote or local branch.
 func (r *Repo) SubmitLines(ctx context.Context, in io.Reader, req SubmitRequest) (SubmittedLines, error) {
 	return remote.SubmitLines(ctx, r.in, in, req)
 }
 
-// Followed returns the status of a batch that was submitted to a branch: of a remote, or of this repository if remoteName is empty.
+// Followed returns the status of a batch submitted to a remote's branch; a local one if remoteName is empty.
 func (r *Repo) Followed(ctx context.Context, remoteName string, name ref.Name, batch object.Hash, until Until) (Submitted, error) {
 	return remote.Submission(ctx, r.in, remoteName, name, batch, until)
 }

@@ -142,7 +142,8 @@ func TestRepairIsSignedByTheRepairer(t *testing.T) {
 	}
 }
 
-// repairSigned has somebody repair a transaction. One whose value is listed is not dropped: the repair decides its cell.
+// repairSigned has somebody repair a transaction. One whose value is listed is not dropped: the repair
+// decides its cell.
 func repairSigned(t *testing.T, edition uint64, who, theirs string, isDropped bool) {
 	ctx := t.Context()
 	r, tx := excludedIn(t, initEdition(t, edition, "bob"), `{"op":"put","table":"t","key":"a","fields":{"n":1}}`,

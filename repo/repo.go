@@ -21,8 +21,7 @@ import (
 	"aergo/repo/store"
 )
 
-// Repo is an open repository as one caller works with it: the rooms below, put together. It is safe for
-// concurrent use; changes wait for each other.
+// Repo is an open repository as one caller sees it. It is safe for concurrent use; changes take turns.
 type Repo struct {
 	in *plumbing.Repository
 	reworking
@@ -40,7 +39,7 @@ type (
 	proposing = proposal.Verbs
 )
 
-// Over returns the door to a repository that a room has opened.
+// Over returns the door to a repository that a package below has opened.
 func Over(in *plumbing.Repository) *Repo {
 	mempool.Of(in) // now, so that closing the repository ends it
 	return &Repo{in, rework.Of(in), resolve.Of(in), contracts.Of(in), finality.Of(in), remote.FilesOf(in), remote.ProofsOf(in), proposal.Of(in)}
@@ -56,7 +55,7 @@ func over(in *plumbing.Repository, err error) (*Repo, error) {
 	return Over(in), nil
 }
 
-// Options are what a repository gets from outside.
+// Options are the keys, clock, locks and callbacks with which a repository is opened.
 type Options struct {
 	// Keys holds the identities that can sign.
 	Keys *key.Keyring
@@ -79,20 +78,20 @@ type Options struct {
 	Note func(line string)
 	// Changed is called after each change by any caller, and must not block; it may be nil. As ignores it.
 	Changed func()
-	// Room returns an error if the repository may not grow by so many bytes; nil means no quota. As ignores it.
+	// Room fails if the repository may not grow by so many bytes; nil means no quota. As ignores it.
 	Room func(moreBytes int64) error
 	// Progress is called now and then during long work; it may be nil.
 	Progress func(Progress)
 	// DerivedPath is a folder of the operating system for data that can be worked out
 	// again; empty for none. It is not opened before it is needed.
 	DerivedPath string
-	// OpenPath opens another repository on this machine, by the path of its folder or of the folder that it serves;
-	// if it is nil, none can be opened. The caller closes it.
+	// OpenPath opens another repository on this machine, by the path of its folder or of the folder that it
+	// serves; if it is nil, none can be opened. The caller closes it.
 	OpenPath func(ctx context.Context, path string) (*Repo, error)
-	// Dial opens a repository elsewhere, by an address with a scheme, such as aergo://host:port/name; if it is nil,
-	// none can be reached. The caller closes it.
+	// Dial opens a repository elsewhere, by an address with a scheme, such as aergo://host:port/name; if it
+	// is nil, none can be reached. The caller closes it.
 	Dial func(ctx context.Context, address string) (Remote, error)
-	// Edition is the one that Init begins with, and the last that comes by itself; nil is NewEdition.
+	// Edition is the edition of a new repository, and caps automatic upgrades; nil is NewEdition.
 	Edition *uint64
 	// Who and Args describe the command in the operation log.
 	Who  string
@@ -145,7 +144,7 @@ func Init(ctx context.Context, fs billy.Filesystem, opts Options) (*Repo, error)
 	return over(plumbing.Init(ctx, fs, opts.inside()))
 }
 
-// Clone makes a repository in an empty folder with what another one has, and a Directory of its own.
+// Clone copies another repository into an empty folder, and gives the copy a Directory of its own.
 func Clone(ctx context.Context, fs billy.Filesystem, opts Options, req CloneRequest) (*Repo, Cloned, error) {
 	in, out, err := remote.Clone(ctx, fs, opts.inside(), req)
 	r, err := over(in, err)

@@ -7,17 +7,18 @@ import (
 
 type (
 	resolving = resolve.Verbs
-	// ResolveRequest names open cells of a row and what they are to have, and Decision describes the decision.
+	// ResolveRequest names open cells of a row and their new values, and Decision describes the result.
 	ResolveRequest = resolve.Request
 	Decision       = resolve.Decision
 	// OpenCell is a cell with the value that a branch shows, and Claim is what stands against that.
 	OpenCell = exchange.OpenCell
 	Claim    = exchange.Claim
-	// RepairRequest asks for an excluded transaction with the other values of RowChange, and Repaired describes its commit.
+	// RepairRequest asks to redo an excluded transaction with each RowChange; Repaired describes the commit.
 	RepairRequest = resolve.RepairRequest
 	Repaired      = resolve.Repaired
 	RowChange     = resolve.RowChange
-	// ReplayRequest asks for a replay, Replayed describes it, and Renewal is a call that it had to sign anew.
+	// ReplayRequest asks for a replay, Replayed describes it, and Renewal is a call that it had to sign
+	// again.
 	ReplayRequest = resolve.ReplayRequest
 	Replayed      = resolve.Replayed
 	Renewal       = resolve.Renewal

@@ -8,9 +8,9 @@ import (
 
 type (
 	reworking = rework.Verbs
-	// UndoRequest says how many of the last operations are taken back.
+	// UndoRequest says how many of the last operations to undo.
 	UndoRequest = rework.UndoRequest
-	// RestoreRequest says which pending transactions go.
+	// RestoreRequest says which pending transactions to drop.
 	RestoreRequest = rework.RestoreRequest
 	// Restored counts what Restore has done.
 	Restored = rework.Restored

@@ -60,7 +60,8 @@ func (s *shallowTeam) work(r *repo.Repo) {
 	repotest.Commit(s.T, r, "work")
 }
 
-// step has somebody do something. Only a shallow clone may lack history for it, and then nothing has happened.
+// step has somebody do something. Only a shallow clone may lack history for it, and then nothing has
+// happened.
 func (s *shallowTeam) step() {
 	ctx, who := s.T.Context(), 1+s.rng.IntN(len(s.repos)-1)
 	r, what := s.repos[who], []string{"work", "work", "work", "pull", "pull", "push", "push", "cross", "drop", "replay"}[s.rng.IntN(10)]
@@ -122,8 +123,8 @@ func (s *shallowTeam) sound(r *repo.Repo) {
 	}
 }
 
-// Shallow clones of histories with open cells, waiting transactions, crosswise merges and replays verify and go
-// on, or say that they lack history. What they make holds for those who have all of it.
+// Shallow clones of histories with open cells, waiting transactions, crosswise merges and replays verify and
+// go on, or say that they lack history. What they make holds for those who have all of it.
 func TestTeamsInPart(t *testing.T) { teamsInPart(t, 1) }
 
 func teamsInPart(t *testing.T, histories uint64) {

@@ -277,7 +277,8 @@ func TestLinesAreWrittenOnWhatIsAccepted(t *testing.T) {
 	}
 }
 
-// TestSubmitOnTheNewestBlock has somebody commit and submit at once what builds on it, while others submit without a pause.
+// TestSubmitOnTheNewestBlock has somebody commit and submit at once what builds on it, while others submit
+// without a pause.
 func TestSubmitOnTheNewestBlock(t *testing.T) {
 	r := repotest.New(t)
 	repotest.Put(t, r, "a", "n", 0)

@@ -33,7 +33,8 @@ func moveValues(toVolumes bool) command {
 	})
 }
 
-// TestCrashWhileValuesMove stops every command that moves long values at its writes. Each value is in the packs, in the volume, or in both.
+// TestCrashWhileValuesMove stops every command that moves long values at its writes. Each value is in the
+// packs, in the volume, or in both.
 func TestCrashWhileValuesMove(t *testing.T) {
 	t.Parallel()
 	d := newDisaster(t)
@@ -69,8 +70,8 @@ func blobs(t *testing.T, fs billy.Filesystem, folder string) (n int) {
 	return n
 }
 
-// TestValuesAnswerWhereverTheyLie has two repositories live the same life, one with its long values in a volume. All that can be asked has the
-// same answer.
+// TestValuesAnswerWhereverTheyLie has two repositories live the same life, one with its long values in a
+// volume. All that can be asked has the same answer.
 func TestValuesAnswerWhereverTheyLie(t *testing.T) {
 	rng := random.New(t)
 	var disks [2]*faultfs.FS
@@ -182,7 +183,8 @@ func TestErasedValuesLeaveVolumes(t *testing.T) {
 	repotest.Sound(t, r)
 }
 
-// TestOthersFindMovedValues has a process that keeps a repository open find long values that another one moves, both ways.
+// TestOthersFindMovedValues has a process that keeps a repository open find long values that another one
+// moves, both ways.
 func TestOthersFindMovedValues(t *testing.T) {
 	w := repotest.NewWorldOnDisk(t)
 	r := w.Init("a", "ada")

@@ -1,10 +1,12 @@
-// Package archive keeps a repository's folder as one file, or as a file beside packs that several such files share.
-// An archive can be read as a folder without unpacking it, so that others clone, fetch and repair from it.
+// Package archive keeps a repository's folder as one file, or as a file beside packs that several such files
+// share. An archive can be read as a folder without unpacking it, so that others clone, fetch and repair from
+// it.
 //
-// An archive is a tar file. Its last entry, manifest.json, names every file of the repository with its size and its
-// SHA-256, and says where a pack is that lies beside the archive. An archive without a manifest was interrupted.
+// An archive is a tar file. Its last entry, manifest.json, names every file of the repository with its size
+// and its SHA-256, and says where a pack is that lies beside the archive. An archive without a manifest was
+// interrupted.
 //
-// The package refuses to write into an archive that is complete, and knows nothing of what the files say.
+// The package refuses to write into an archive that is complete, and does not interpret the files.
 package archive
 
 import (
@@ -29,11 +31,11 @@ import (
 )
 
 var (
-	// ErrIncomplete says that a file is no archive, or the beginning of one.
+	// ErrIncomplete says that a file is not an archive, or only the beginning of one.
 	ErrIncomplete = errors.New("not a whole archive")
 	// ErrDamaged says that a file of an archive is not what the manifest says.
 	ErrDamaged = errors.New("damaged archive")
-	// ErrTaken says that something else is where an archive would be, and would be lost.
+	// ErrTaken says that writing an archive would overwrite something else.
 	ErrTaken = errors.New("something else is there")
 )
 
@@ -75,8 +77,8 @@ type Writer struct {
 // partSuffix ends the name of an archive that is being written.
 const partSuffix = ".part"
 
-// Create begins an archive. It gets its name when it is complete, and takes the place of an earlier archive, but of
-// nothing else.
+// Create begins an archive. It gets its name when it is complete, and takes the place of an earlier archive,
+// but of nothing else.
 func Create(fs billy.Filesystem, name, kind string, made time.Time) (*Writer, error) {
 	if err := mayReplace(fs, name); err != nil {
 		return nil, err
@@ -136,16 +138,10 @@ func PutBeside(fs billy.Filesystem, name string, from io.Reader, sizeBytes int64
 	}
 	sum := sha256.New()
 	_, err = io.CopyN(io.MultiWriter(f, sum), from, sizeBytes)
-	if err == nil {
-		err = durable.File(f)
+	if err := durable.Install(fs, name+partSuffix, name, durable.Close(f, err)); err != nil {
+		return Entry{}, err
 	}
-	if err = errors.Join(err, f.Close()); err == nil {
-		err = fs.Rename(name+partSuffix, name)
-	}
-	if err != nil {
-		return Entry{}, errors.Join(err, fs.Remove(name+partSuffix))
-	}
-	return Entry{Beside: name, Bytes: sizeBytes, SHA256: text(sum)}, durable.Folder(fs, path.Dir(name))
+	return Entry{Beside: name, Bytes: sizeBytes, SHA256: text(sum)}, nil
 }
 
 // Refer names a file that lies beside the archive.
@@ -164,27 +160,11 @@ func (w *Writer) Close() error {
 	if err == nil {
 		err = w.tar.Close()
 	}
-	if err == nil {
-		err = durable.File(w.file)
-	}
-	if err = errors.Join(err, w.file.Close()); err == nil {
-		err = w.fs.Rename(w.name+partSuffix, w.name)
-	}
-	if err != nil {
-		return errors.Join(err, w.remove())
-	}
-	return durable.Folder(w.fs, path.Dir(w.name))
+	return durable.Install(w.fs, w.name+partSuffix, w.name, durable.Close(w.file, err))
 }
 
 // Abandon removes an archive that is not complete.
-func (w *Writer) Abandon() error { return errors.Join(w.file.Close(), w.remove()) }
-
-func (w *Writer) remove() error {
-	if err := w.fs.Remove(w.name + partSuffix); !errors.Is(err, os.ErrNotExist) {
-		return err
-	}
-	return nil
-}
+func (w *Writer) Abandon() error { return errors.Join(w.file.Close(), w.fs.Remove(w.name+partSuffix)) }
 
 func text(sum hash.Hash) string { return hex.EncodeToString(sum.Sum(nil)) }
 
@@ -239,7 +219,8 @@ func Open(fs billy.Filesystem, name string) (*Folder, error) {
 	return out, nil
 }
 
-// Copy hands a file of the archive to a writer, and fails with ErrDamaged if it is not what the manifest says.
+// Copy hands a file of the archive to a writer, and fails with ErrDamaged if it is not what the manifest
+// says.
 func (f *Folder) Copy(to io.Writer, e Entry) error {
 	from, err := f.Open(e.Name)
 	if err != nil {

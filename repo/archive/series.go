@@ -47,8 +47,8 @@ func OpenNewest(fs billy.Filesystem) (*Folder, error) {
 	return Open(fs, Numbered(all[len(all)-1]))
 }
 
-// At returns what a path of the operating system holds, if it is an archive or a folder of a series, whose newest it
-// takes; nil if it is neither.
+// At opens the archive at a path of the operating system, or the newest one if the path is the folder of a
+// series. It returns nil if the path is neither.
 func At(path string) (*Folder, error) {
 	info, err := os.Stat(path)
 	if err != nil {

@@ -1,8 +1,9 @@
-// Package backup copies a repository that is in use, and brings it back: history, Directory, grants, pending and
-// accepted work, drafts, settings and undo. Bundles hold history alone, to be moved by file.
+// Package backup copies a repository that is in use, and restores it: history, Directory, grants, pending and
+// accepted work, drafts, settings and undo. Bundles hold only history, to be moved as a file.
 //
-// It refuses to copy what is damaged, and to write over a repository. It copies no keys, which belong to people, and
-// not what a delegate has promised: a copy of that is older than what others have heard.
+// It refuses to copy what is damaged, and to write over a repository. It copies no keys, which belong to
+// people, and not a delegate's journal of promises: a copy of that would be older than what other nodes have
+// heard.
 package backup
 
 import (
@@ -23,12 +24,13 @@ import (
 	"aergo/repo/archive"
 	"aergo/repo/contents"
 	"aergo/repo/durable"
+	"aergo/repo/hint"
 	"aergo/repo/plumbing"
 	"aergo/repo/store"
 	"aergo/repo/walk"
 )
 
-// Kind is that of the archives that are backups.
+// Kind is the kind of the archives that are backups.
 const Kind = archive.Backup
 
 // Made describes a backup.
@@ -47,8 +49,8 @@ func ToFile(ctx context.Context, r *plumbing.Repository, fs billy.Filesystem, na
 	return c.out, err
 }
 
-// ToFolder copies a repository into a folder beside earlier backups, and copies only the packs that those lack. It
-// removes the oldest backups if there are more than keep; 0 keeps all.
+// ToFolder copies a repository into a folder beside earlier backups, and copies only the packs that those
+// lack. It removes the oldest backups if there are more than keep; 0 keeps all.
 func ToFolder(ctx context.Context, r *plumbing.Repository, fs billy.Filesystem, keep int) (Made, error) {
 	numbers, err := archive.Numbers(fs)
 	if err != nil {
@@ -123,7 +125,8 @@ func (c *copying) run(ctx context.Context) error {
 	return nil
 }
 
-// snapshot copies the small files and the pack that still grows while nobody changes them, and opens the other packs.
+// snapshot copies the small files and the pack that still grows while nobody changes them, and opens the
+// other packs.
 func (c *copying) snapshot(ctx context.Context) (packs []opened, err error) {
 	r := c.repo
 	unlock, err := r.Acquire(ctx)
@@ -133,8 +136,8 @@ func (c *copying) snapshot(ctx context.Context) (packs []opened, err error) {
 			defer unlock()
 		}
 	}
-	if errors.Is(err, os.ErrPermission) {
-		return nil, readersOnly{err}
+	if errors.Is(err, os.ErrPermission) { // so others cannot be kept from changing it meanwhile
+		return nil, hint.With(err, "a backup needs the right to write in the repository's folder; without that, make a clone: aergo clone REPOSITORY")
 	}
 	// On a disk that became read-only nobody changes them anyway, and its repositories should leave it.
 	if err = plumbing.Ignore(err, syscall.EROFS); err != nil {
@@ -159,10 +162,7 @@ func (c *copying) snapshot(ctx context.Context) (packs []opened, err error) {
 		if err != nil {
 			return packs, err
 		}
-		size, err := f.Seek(0, io.SeekEnd)
-		if err == nil {
-			_, err = f.Seek(0, io.SeekStart)
-		}
+		size, err := measure(f)
 		if err == nil && (path.Dir(name) == plumbing.PacksFolder || contents.IsStored(name) && path.Ext(name) != "") {
 			packs = append(packs, opened{name, f, size})
 			continue
@@ -182,14 +182,12 @@ func (c *copying) snapshot(ctx context.Context) (packs []opened, err error) {
 	return packs[:len(packs)-1], errors.Join(c.pack(last), last.file.Close())
 }
 
-// readersOnly says that others cannot be kept from changing the repository while it is copied.
-type readersOnly struct{ error }
-
-func (e readersOnly) Unwrap() error { return e.error }
-
-// Hint says what to type.
-func (readersOnly) Hint() string {
-	return "a backup is for who may write in the repository's folder; who may only read it makes a clone: aergo clone REPOSITORY"
+// measure returns the size of a file that has just been opened, and leaves it at its start.
+func measure(f billy.File) (sizeBytes int64, err error) {
+	if sizeBytes, err = f.Seek(0, io.SeekEnd); err == nil {
+		_, err = f.Seek(0, io.SeekStart)
+	}
+	return sizeBytes, err
 }
 
 // source is a file that is to be copied, and its name in the backup.
@@ -198,8 +196,8 @@ type source struct {
 	file, name string
 }
 
-// sources returns the files that belong into a backup. What files hold comes from one of the volumes, and lies in the repository's own folder
-// when it is restored: the volumes are those of the original.
+// sources returns the files that belong in a backup. File contents come from one of the volumes, and are
+// restored into the repository's own folder, since the volumes belong to the original.
 func (c *copying) sources(ctx context.Context) ([]source, error) {
 	r := c.repo
 	names, err := files(r.FS, "")
@@ -341,12 +339,12 @@ func (c *copying) check(ctx context.Context) error {
 	}
 	stats, err := disk.Fsck(ctx, func(e *store.CorruptError) error { return e })
 	if err == nil && stats.TornBytes > 0 {
-		err = &store.CorruptError{File: path.Base(c.last), Reason: fmt.Sprintf("%d bytes at the end are no commit", stats.TornBytes)}
+		err = &store.CorruptError{File: path.Base(c.last), Reason: fmt.Sprintf("%d bytes at the end are not a complete commit", stats.TornBytes)}
 	}
 	return errors.Join(err, disk.Close())
 }
 
-// files returns the names of the files that belong into a backup.
+// files returns the names of the files that belong in a backup.
 func files(fs billy.Filesystem, folder string) ([]string, error) {
 	infos, err := durable.List(fs, folder)
 	if err != nil {
@@ -377,12 +375,13 @@ func leftOut(name string) bool {
 	case "lock", "intake", "incoming", "erasing", "spool", "derived", "files", plumbing.VolumesFolder, plumbing.OperationsNote, plumbing.IntentFile, plumbing.NetworkFolder + "/journal":
 		return true
 	}
-	last := path.Base(name)
 	switch path.Ext(name) {
 	case ".idx", ".tmp", ".new", ".damaged", ".sock":
-		return true
+		if !plumbing.HasRefName(name) {
+			return true
+		}
 	}
-	return strings.HasPrefix(last, ".")
+	return strings.HasPrefix(path.Base(name), ".")
 }
 
 // Prune removes all but the newest backups of a folder, and the packs that no other needs.

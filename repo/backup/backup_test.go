@@ -35,8 +35,8 @@ func restored(t *testing.T, opts repo.Options, from *archive.Folder) *repo.Repo 
 	return r
 }
 
-// TestBackupHasAllOfIt takes a backup of a repository with people, grants, pending and accepted work, and finds all of
-// it again.
+// TestBackupHasAllOfIt takes a backup of a repository with people, grants, pending and accepted work, and
+// finds all of it again.
 func TestBackupHasAllOfIt(t *testing.T) {
 	w := repotest.NewWorld(t)
 	r := w.Init("a", "ada")
@@ -67,8 +67,8 @@ func TestBackupHasAllOfIt(t *testing.T) {
 	must.Do(t, errors.Join(r.Close(), again.Close()))
 }
 
-// TestBackupsWhileInUse takes backups into one folder while commits, imports and garbage collections go on. Each holds
-// a state that there was, and copies no more than what is new.
+// TestBackupsWhileInUse takes backups into one folder while commits, imports and garbage collections go on.
+// Each holds a state that there was, and copies no more than what is new.
 func TestBackupsWhileInUse(t *testing.T) {
 	w := repotest.NewWorldOnDisk(t)
 	r := w.Init("a", "ada")
@@ -240,4 +240,29 @@ func TestBackupByReader(t *testing.T) {
 	if left, err := to.ReadDir("."); err != nil || len(left) > 0 {
 		t.Errorf("it has left %v, %v", left, err)
 	}
+}
+
+// TestNamesMayLookLikeLeftovers has branches whose names end as temporary files do.
+func TestNamesMayLookLikeLeftovers(t *testing.T) {
+	w := repotest.NewWorld(t)
+	r := w.Init("a", "ada")
+	repotest.CheckoutNew(t, r, "prices.new")
+	repotest.Put(t, r, "committed", "n", 1)
+	repotest.Apply(t, r, repotest.PutLine("pending", 2))
+
+	to := faultfs.New()
+	_, err := backup.ToFile(t.Context(), r.Inside(), to, "a.backup")
+	must.Do(t, err)
+	from, err := archive.Open(to, "a.backup")
+	must.Do(t, err)
+	again := restored(t, w.Options("ada"), from)
+	defer again.Close()
+	repotest.WantField(t, again, "committed", "n", "1")
+	repotest.WantField(t, again, "pending", "n", "2")
+
+	_, err = backup.Bundle(t.Context(), r.Inside(), to, "a.bundle")
+	must.Do(t, err)
+	w.Paths["a.bundle"], err = archive.Open(to, "a.bundle")
+	must.Do(t, err)
+	repotest.WantField(t, w.Clone("a.bundle", "c", "bob"), "committed", "n", "1")
 }

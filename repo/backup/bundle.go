@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"path"
 
 	"github.com/go-git/go-billy/v5"
@@ -18,7 +17,7 @@ import (
 	"aergo/repo/walk"
 )
 
-// BundleKind is that of the archives that are bundles.
+// BundleKind is the kind of the archives that are bundles.
 const BundleKind = "bundle"
 
 // Bundled describes a bundle.
@@ -29,8 +28,8 @@ type Bundled struct {
 	Bytes    int64
 }
 
-// Bundle writes branches and all tags on their history into one file, from which others clone, fetch and pull. If no
-// branch is named, it takes all.
+// Bundle writes branches and all tags on their history into one file, from which others clone, fetch and
+// pull. If no branch is named, it takes all.
 func Bundle(ctx context.Context, r *plumbing.Repository, fs billy.Filesystem, name string, branches ...ref.Name) (out Bundled, err error) {
 	const suffix = ".objects" // of the folder in which it is put together
 	defer func() { err = errors.Join(err, util.RemoveAll(fs, name+suffix)) }()
@@ -74,10 +73,7 @@ func (b *bundling) add(w *archive.Writer, name string) error {
 	if err != nil {
 		return err
 	}
-	size, err := f.Seek(0, io.SeekEnd)
-	if err == nil {
-		_, err = f.Seek(0, io.SeekStart)
-	}
+	size, err := measure(f)
 	if err == nil {
 		err = w.Add(name, f, size)
 	}
@@ -125,7 +121,7 @@ func (b *bundling) run(ctx context.Context, names []ref.Name) error {
 		return err
 	}
 	for _, t := range tags {
-		if _, ok := found[t.Block]; !ok {
+		if !found.Contains(t.Block) {
 			continue
 		}
 		if err := refs.SetTag(ctx, ref.Tag{}, t); err != nil {
@@ -162,7 +158,8 @@ func (b *bundling) branches(ctx context.Context, names []ref.Name) ([]ref.Branch
 	return out, nil
 }
 
-// objects copies what the branches, the Directory and the tags on their history lead to, and returns the set of it.
+// objects copies what the branches, the Directory and the tags on their history lead to, and returns the set
+// of it.
 func (b *bundling) objects(ctx context.Context, directory object.Hash) (walk.HashSet, error) {
 	packs, err := b.to.Chroot(plumbing.PacksFolder)
 	if err != nil {
@@ -179,7 +176,7 @@ func (b *bundling) objects(ctx context.Context, directory object.Hash) (walk.Has
 	}
 	defer w.Rollback()
 	r, found := b.repo, walk.HashSet{}
-	from := walk.Walker{From: r.Store, Known: found.Has, Rows: r.Lacking().Rows(), Boundary: r.Boundary()}
+	from := found.Stored(r)
 	from.Found = func(ctx context.Context, kind object.Kind, h object.Hash) error {
 		data, err := r.Store.Get(ctx, h)
 		if err != nil {
@@ -205,7 +202,7 @@ func (b *bundling) objects(ctx context.Context, directory object.Hash) (walk.Has
 		return nil, err
 	}
 	for _, t := range tags {
-		if _, ok := found[t.Block]; !ok || t.Object.IsZero() {
+		if !found.Contains(t.Block) || t.Object.IsZero() {
 			continue
 		}
 		if err := from.Leaf(ctx, object.KindTag, t.Object); err != nil {

@@ -2,7 +2,6 @@ package backup
 
 import (
 	"context"
-	"errors"
 	"os"
 	"path"
 
@@ -13,8 +12,8 @@ import (
 	"aergo/repo/plumbing"
 )
 
-// Restore writes the repository that a backup holds into an empty folder, and checks every file. The configuration
-// comes last: a folder without it is no repository.
+// Restore writes the repository that a backup holds into an empty folder, and checks every file. The
+// configuration comes last: a folder without it is no repository.
 func Restore(ctx context.Context, from *archive.Folder, to billy.Filesystem) error {
 	if err := plumbing.CheckUnused(to); err != nil {
 		return err
@@ -55,9 +54,5 @@ func restoreFile(from *archive.Folder, to billy.Filesystem, e archive.Entry) err
 	if err != nil {
 		return err
 	}
-	err = from.Copy(f, e)
-	if err == nil {
-		err = durable.File(f)
-	}
-	return errors.Join(err, f.Close())
+	return durable.Close(f, from.Copy(f, e))
 }

@@ -20,12 +20,13 @@ import (
 // damagedSuffix ends the name of a file that cannot be read and is kept.
 const damagedSuffix = ".damaged"
 
-// MendSettings gives a repository that has lost its configuration, or has a damaged one, the newest that the operation log has, or else
-// that of a backup of it. It returns where that came from, nothing if there was nothing to do. Nobody else can open such a repository.
+// MendSettings replaces a lost or damaged configuration by the newest one in the operation log, or else by
+// that of a backup. It returns the source, empty if there was nothing to do. Until then such a repository
+// cannot be opened.
 func MendSettings(ctx context.Context, fs billy.Filesystem, from ...*archive.Folder) (source string, err error) {
 	_, fault := plumbing.ReadConfig(fs)
 	if _, err := fs.Stat(plumbing.OperationsFile); fault == nil || errors.Is(fault, object.ErrLater) || err != nil {
-		return "", nil //nolint:nilerr // whoever opens the repository says so
+		return "", nil //nolint:nilerr // opening the repository reports it
 	}
 	var found plumbing.Config
 	for entry, err := range oplog.New(fs, plumbing.OperationsFile).List(ctx) {
@@ -71,7 +72,7 @@ func fitted(ctx context.Context, fs billy.Filesystem, c plumbing.Config) (plumbi
 	if err == nil {
 		var has bool
 		if has, err = objects.Has(ctx, c.Directory); err == nil && !has {
-			err = fmt.Errorf("%w: it is that of another repository", plumbing.ErrReplaced)
+			err = fmt.Errorf("%w: it belongs to another repository", plumbing.ErrReplaced)
 		}
 	}
 	if err == nil {

@@ -7,14 +7,14 @@ import (
 )
 
 const (
-	// gatherBytes is how much is gathered before somebody begins to write, and writeBytes how much is written at a time: nobody else
-	// changes the repository meanwhile.
+	// gatherBytes is how much is buffered before a write begins, and writeBytes how much one write takes: the
+	// repository is locked meanwhile.
 	gatherBytes = 8 << 20
 	writeBytes  = 64 << 20
-	// streamBytes is writeBytes for one volume, which need not have all of it in memory. An object store has nothing to do at the end of a
-	// write but to answer.
+	// streamBytes is writeBytes for a single volume, which need not hold it all in memory. An object store
+	// has nothing left to do at the end of a write but to answer.
 	streamBytes = 256 << 20
-	// idleTime is how long a write waits for the next object, and writeTime how long it takes more at most.
+	// idleTime is how long a write waits for the next object, and writeTime how long it accepts more at most.
 	idleTime  = 200 * time.Millisecond
 	writeTime = 2 * time.Second
 )
@@ -43,7 +43,8 @@ func signal(to chan struct{}) {
 	}
 }
 
-// add adds an object, or returns false if the batch takes no more. It waits while there are many that are not written yet.
+// add adds an object, or returns false if the batch takes no more. It waits while there are many that are not
+// written yet.
 func (b *batch) add(p piece) bool {
 	for {
 		b.mu.Lock()
@@ -91,7 +92,8 @@ func (b *batch) take() (some []piece, more bool) {
 	return some, !b.ended
 }
 
-// all returns the objects, each once, until there are enough of them, no more come, or others have waited for long enough.
+// all returns the objects, each once, until there are enough of them, no more come, or others have waited for
+// long enough.
 func (b *batch) all() iter.Seq[piece] {
 	return func(yield func(piece) bool) {
 		defer b.close()

@@ -13,12 +13,13 @@ import (
 
 	"aergo/repo/durable"
 	"aergo/repo/folder"
+	"aergo/repo/hint"
 	"aergo/repo/object"
 	"aergo/repo/plumbing"
 	"aergo/repo/store"
 )
 
-// Volume describes one.
+// Volume describes a volume.
 type Volume struct {
 	Place     string
 	There     bool
@@ -66,13 +67,14 @@ func List(ctx context.Context, r *plumbing.Repository) ([]Volume, error) {
 	return out, nil
 }
 
-// Add has a repository keep a further copy of its contents at a place, and brings there what there is. Others go on meanwhile.
+// Add makes a repository keep another copy of its contents at a place, and copies them there. Other commands
+// can run meanwhile.
 func Add(ctx context.Context, r *plumbing.Repository, place string) error {
 	if place != OwnPlace && !folder.IsStore(place) && !filepath.IsAbs(place) {
-		return fmt.Errorf("%w: %q is no absolute path", ErrVolume, place)
+		return fmt.Errorf("%w: %q is not an absolute path", ErrVolume, place)
 	}
 	if slices.Contains(places(r), place) {
-		return fmt.Errorf("%w: %s is one already", ErrVolume, place)
+		return fmt.Errorf("%w: %s is already a volume", ErrVolume, place)
 	}
 	if err := claim(ctx, r, place); err != nil {
 		return err
@@ -84,18 +86,8 @@ func Add(ctx context.Context, r *plumbing.Repository, place string) error {
 	return err
 }
 
-// noPlace says that there is no folder in which a volume could lie. None is made: the disk that belongs there may be absent.
-type noPlace struct{ error }
-
-func (e noPlace) Unwrap() error { return e.error }
-
-// Hint says what to do.
-func (noPlace) Hint() string {
-	return "mount the disk that belongs there, or make the folder: mkdir DIR"
-}
-
-// create makes the folder of a volume, whose place has to be there, or notes its owner. An object store is tried before anything is
-// trusted to it.
+// create makes the folder of a volume, whose place has to be there, or notes its owner. An object store is
+// tried before anything is trusted to it.
 func (v *volume) create(ctx context.Context, owner *identity) error {
 	text := []byte("contents of a repository of aergo\n")
 	if owner != nil {
@@ -112,16 +104,17 @@ func (v *volume) create(ctx context.Context, owner *identity) error {
 	} else if info, err := os.Stat(v.place); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	} else if err != nil || !info.IsDir() {
-		return noPlace{fmt.Errorf("%w: %s is no folder", ErrVolume, v.place)}
+		// It is not made here: the disk that belongs there may be absent.
+		return hint.With(fmt.Errorf("%w: %s is not a folder", ErrVolume, v.place), "mount the disk that belongs there, or make the folder: mkdir DIR")
 	}
 	return durable.Replace(v.fs, volumeFile, text, 0o644)
 }
 
-// Remove has a repository keep no copy at a place any more. What lies there stays, for whoever deletes it. It fails if the other
-// volumes lack anything that is there.
+// Remove stops keeping a copy of the contents at a place. The files there are left for somebody to delete. It
+// fails if no other volume has everything.
 func Remove(ctx context.Context, r *plumbing.Repository, place string) error {
 	if !slices.Contains(places(r), place) {
-		return fmt.Errorf("%w: %s is none of %s", ErrVolume, place, strings.Join(places(r), ", "))
+		return fmt.Errorf("%w: %s is not one of %s", ErrVolume, place, strings.Join(places(r), ", "))
 	}
 	if _, err := fillAll(ctx, r); err != nil {
 		return err
@@ -148,12 +141,13 @@ func setPlaces(ctx context.Context, r *plumbing.Repository, change func([]string
 	})
 }
 
-// Repair brings each volume what others have and it lacks, or has damaged, and returns how many objects that were. A place that is named
-// may have been lost with all that it had: it begins anew. If it belongs to another copy of the repository, this one gets a folder of its own.
+// Repair copies to each volume the objects that others have and that it lacks or has damaged, and returns how
+// many. If a place is named and was lost entirely, it is recreated. If it belongs to another copy of the
+// repository, this one gets a folder of its own there.
 func Repair(ctx context.Context, r *plumbing.Repository, place string) (uint64, error) {
 	if place != "" {
 		if !slices.Contains(places(r), place) {
-			return 0, fmt.Errorf("%w: %s is none of %s", ErrVolume, place, strings.Join(places(r), ", "))
+			return 0, fmt.Errorf("%w: %s is not one of %s", ErrVolume, place, strings.Join(places(r), ", "))
 		}
 		if err := claim(ctx, r, place); err != nil {
 			return 0, err
@@ -174,7 +168,7 @@ func Repair(ctx context.Context, r *plumbing.Repository, place string) (uint64, 
 	return fillAll(ctx, r)
 }
 
-// mend writes damaged packs of a volume anew, with all that can be read of them.
+// mend rewrites the damaged packs of a volume, with all that can be read of them.
 func (s *Volumes) mend(ctx context.Context, v *volume) error {
 	unlock, err := s.repo.Acquire(ctx)
 	if err != nil {

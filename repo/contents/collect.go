@@ -16,6 +16,15 @@ import (
 // Set is a set of files.
 type Set map[object.FileRef]struct{}
 
+// SetOf returns the set of some files.
+func SetOf(files ...object.FileRef) Set {
+	s := make(Set, len(files))
+	for _, ref := range files {
+		s[ref] = struct{}{}
+	}
+	return s
+}
+
 // Add adds a file.
 func (s Set) Add(ref object.FileRef) error {
 	s[ref] = struct{}{}
@@ -25,7 +34,7 @@ func (s Set) Add(ref object.FileRef) error {
 // ErrCollected says that a garbage collection has removed what was being stored, since nothing names it yet.
 var ErrCollected = errors.New("garbage collection has removed parts of the files meanwhile")
 
-// collectedFile changes when a collection removes something. Whoever stores a file in several steps looks at it before each.
+// collectedFile changes when a collection removes something. A Writer checks it before each of its steps.
 const collectedFile = plumbing.ContentsFolder + "/collected"
 
 func collected(r *plumbing.Repository) (string, error) {
@@ -33,7 +42,8 @@ func collected(r *plumbing.Repository) (string, error) {
 	return string(text), plumbing.Ignore(err, os.ErrNotExist)
 }
 
-// Check fails with ErrCollected if what was stored so far may be gone. The caller holds the lock of the repository.
+// Check fails with ErrCollected if what was stored so far may be gone. The caller holds the lock of the
+// repository.
 func (w *Writer) Check() error {
 	now, err := collected(w.repo)
 	switch {
@@ -47,7 +57,8 @@ func (w *Writer) Check() error {
 	return nil
 }
 
-// Collect removes what no live file holds, and others do not need either. The caller holds the lock of the repository.
+// Collect removes the objects that no live file needs and for which others is false. The caller holds the
+// lock of the repository.
 func Collect(ctx context.Context, r *plumbing.Repository, live Set, others func(object.Hash) bool) error {
 	if _, err := r.FS.Stat(plumbing.ContentsFolder); err != nil && len(r.Config().Volumes) == 0 {
 		return plumbing.Ignore(err, os.ErrNotExist)
@@ -62,7 +73,7 @@ func Collect(ctx context.Context, r *plumbing.Repository, live Set, others func(
 		return ok
 	}
 	for ref := range live {
-		err := Parts(ctx, disk, ref, kept, func(h object.Hash) error {
+		err := parts(ctx, disk, object.RootOf(ref), kept, func(h object.Hash) error {
 			keep[h] = struct{}{}
 			return nil
 		})
@@ -96,11 +107,12 @@ func Collect(ctx context.Context, r *plumbing.Repository, live Set, others func(
 	return nil
 }
 
-// garbage returns the volumes that are the repository's alone, and whether there is something in them that goes. It says what stays in others.
+// garbage returns the volumes that belong to the repository alone, and whether they hold anything to remove.
+// It tells the user about garbage that stays in other volumes.
 func (s *Volumes) garbage(ctx context.Context, kept func(object.Hash) bool) (own []*volume, found bool, err error) {
 	for _, place := range places(s.repo) {
 		if !slices.ContainsFunc(s.all, func(v *volume) bool { return v.place == place }) {
-			s.repo.Opts.Note(fmt.Sprintf("volume %s is not there: what is removed or erased stays there until an aergo gc when it is back", place))
+			s.repo.Opts.Note(fmt.Sprintf("volume %s is not there: removed or erased data stays in it until you reconnect it and run aergo gc", place))
 		}
 	}
 	for _, v := range s.all {
@@ -120,8 +132,8 @@ func (s *Volumes) garbage(ctx context.Context, kept func(object.Hash) bool) (own
 		if may == mayFree {
 			own, found = append(own, v), found || n > 0
 		} else if n > 0 {
-			s.repo.Opts.Note(fmt.Sprintf("volume %s: %d objects stay that this repository does not need, since a copy of it may: "+
-				"aergo store repair %s makes a folder there for this one alone", v.place, n, v.place))
+			s.repo.Opts.Note(fmt.Sprintf("volume %s: %d unneeded objects are kept, since a copy of this repository may need them: "+
+				"aergo store repair %s gives this one its own folder there", v.place, n, v.place))
 		}
 	}
 	return own, found, nil

@@ -1,9 +1,9 @@
-// Package contents stores the contents of files: pieces and the nodes above them, as package object cuts them, in a
-// store of their own beside the packs. So commands that need no file open none of it, and a repository is whole
-// without them.
+// Package contents stores the contents of files: the pieces and the nodes above them, as package object cuts
+// them, in a store of their own beside the packs. So commands that need no file never open it, and a
+// repository is valid without it.
 //
-// Whoever has an object of a file has all that it names: each is stored after those. So one look tells whether a file is here, and what was
-// interrupted goes on with what is missing.
+// Each object of a file is stored after all that it names. So one lookup tells whether a file is here, and an
+// interrupted transfer resumes with what is missing.
 //
 // The package knows no rows. It refuses to say which files are needed: package walk finds them.
 package contents
@@ -21,7 +21,7 @@ import (
 	"aergo/repo/store"
 )
 
-// ErrNotHere says that a repository has the name of a file, and not what it holds.
+// ErrNotHere says that a repository has the name of a file, but not its content.
 var ErrNotHere = errors.New("file content not here")
 
 const (
@@ -32,16 +32,8 @@ const (
 	longBytes = 32 << 20
 )
 
-// Has says whether a repository has what a file holds.
-func Has(ctx context.Context, r *plumbing.Repository, ref object.FileRef) (bool, error) {
-	disk, err := Open(r)
-	if err != nil {
-		return false, err
-	}
-	return disk.Has(ctx, ref.Hash)
-}
-
-// Copy writes length bytes of a file from an offset on, as far as it has them. The error wraps ErrNotHere if they are not here.
+// Copy writes length bytes of a file from an offset on, as far as it has them. The error wraps ErrNotHere if
+// they are not here.
 func Copy(ctx context.Context, r *plumbing.Repository, to io.Writer, ref object.FileRef, offset, length uint64) error {
 	disk, err := Open(r)
 	if err != nil {
@@ -60,8 +52,8 @@ func Copy(ctx context.Context, r *plumbing.Repository, to io.Writer, ref object.
 	return err
 }
 
-// Here returns a function that says whether an object of a file is here now; whoever has the root of a file has all of it. It is for many
-// look-ups. A volume that cannot be read counts as one that has nothing, if there is another one.
+// Here returns a function for many lookups, which says whether an object of a file is here now. If the root
+// of a file is here, all of it is. A volume that cannot be read counts as empty, if there is another one.
 func Here(r *plumbing.Repository) (func(object.Hash) bool, error) {
 	volumes, err := Open(r)
 	if err != nil {
@@ -84,11 +76,7 @@ func Here(r *plumbing.Repository) (func(object.Hash) bool, error) {
 	}, nil
 }
 
-// Parts calls fn for all objects of a file that are not done yet, each after those that it names, and for none of a file that is not here.
-func Parts(ctx context.Context, from object.Getter, ref object.FileRef, done func(object.Hash) bool, fn func(object.Hash) error) error {
-	return parts(ctx, from, object.RootOf(ref), done, fn)
-}
-
+// parts calls fn for an object of a file and all below it that are not done yet, children before parents.
 func parts(ctx context.Context, from object.Getter, ref object.BlobRef, done func(object.Hash) bool, fn func(object.Hash) error) error {
 	if done(ref.Hash) {
 		return nil
@@ -111,7 +99,8 @@ func parts(ctx context.Context, from object.Getter, ref object.BlobRef, done fun
 	return fn(ref.Hash)
 }
 
-// Lacking returns the files of a set that are not here, and whether nothing of them is.
+// Lacking returns the files of a set that are not complete here: true for those that are absent, false for
+// those that have lost a part.
 func Lacking(ctx context.Context, r *plumbing.Repository, files Set) (map[object.FileRef]bool, error) {
 	disk, err := Open(r)
 	if err != nil {
@@ -131,7 +120,7 @@ func Lacking(ctx context.Context, r *plumbing.Repository, files Set) (map[object
 			out[ref] = true
 			continue
 		}
-		err := Parts(ctx, disk, ref, func(h object.Hash) bool { return done[h] }, func(h object.Hash) error {
+		err := parts(ctx, disk, object.RootOf(ref), func(h object.Hash) bool { return done[h] }, func(h object.Hash) error {
 			if !here(h) {
 				return store.ErrNotFound
 			}
@@ -158,14 +147,18 @@ func CheckNamed(ctx context.Context, r *plumbing.Repository, fields []value.Fiel
 	return nil
 }
 
-// CheckHere fails with ErrNotHere if an encoded value names a file of which nothing is here, unless this is a clone without some files. Its
-// caller is about to store the value, and holds the lock.
+// CheckHere fails with ErrNotHere if an encoded value names a file of which nothing is here, unless this is a
+// clone without some files. Its caller is about to store the value, and holds the lock.
 func CheckHere(ctx context.Context, r *plumbing.Repository, enc []byte) error {
 	ref, ok := value.AsFile(enc)
 	if !ok || r.Config().Files != "" {
 		return nil
 	}
-	has, err := Has(ctx, r, ref)
+	disk, err := Open(r)
+	if err != nil {
+		return err
+	}
+	has, err := disk.Has(ctx, ref.Hash)
 	if err == nil && !has {
 		err = fmt.Errorf("file %s: %w", ref.Hash.Short(), ErrNotHere)
 	}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 
 	"aergo/repo/exchange"
 	"aergo/repo/object"
@@ -12,8 +13,9 @@ import (
 	"aergo/repo/store"
 )
 
-// Fetch takes what files hold from another repository, and returns the files that it does not have. What is here is not asked for: after an
-// interruption the same call goes on with the rest. The caller does not hold the lock.
+// Fetch gets the contents of files from another repository, and returns the files that it does not have. It
+// asks only for what is missing, so after an interruption the same call resumes. The caller does not hold the
+// lock.
 func Fetch(ctx context.Context, r *plumbing.Repository, from exchange.Source, files Set) (missing []object.FileRef, err error) {
 	if len(files) == 0 {
 		return nil, nil
@@ -48,7 +50,7 @@ func Fetch(ctx context.Context, r *plumbing.Repository, from exchange.Source, fi
 	return f.missing, errors.Join(err, w.Flush())
 }
 
-// checkRoom refuses files for which the repository has no room, before any of them has come.
+// checkRoom refuses files for which the repository has no room, before any is transferred.
 func checkRoom(r *plumbing.Repository, files map[object.FileRef]bool) error {
 	if len(files) == 0 {
 		return nil
@@ -62,7 +64,7 @@ func checkRoom(r *plumbing.Repository, files map[object.FileRef]bool) error {
 	return r.Room(int64(sum))
 }
 
-// groupBytes is from how much on what was asked for together is taken.
+// groupBytes is how much is requested together.
 const groupBytes = 32 << 20
 
 type fetching struct {
@@ -111,7 +113,7 @@ func (f *fetching) take() error {
 	})
 }
 
-// passing asks for objects ahead, and has a source that keeps what came forget it after fn.
+// passing prefetches objects and runs fn. A source that keeps what it has received drops it afterwards.
 func (f *fetching) passing(ahead exchange.Walk, fn func() error) error {
 	run := func() error {
 		if err := exchange.Gather(f.ctx, f.from, ahead); err != nil {
@@ -135,7 +137,7 @@ func (f *fetching) part(ref object.BlobRef) error {
 		return err
 	}
 	if actual := object.Sum(data); actual != ref.Hash {
-		return fmt.Errorf("piece %s: %w: what came has the hash %s", ref.Hash.Short(), store.ErrCorrupt, actual.Short())
+		return fmt.Errorf("piece %s: %w: the bytes received have the hash %s", ref.Hash.Short(), store.ErrCorrupt, actual.Short())
 	}
 	children, err := object.FilePartsOf(ref, data)
 	if err != nil {
@@ -149,7 +151,7 @@ func (f *fetching) part(ref object.BlobRef) error {
 		f.repo.Opts.Progress(plumbing.Progress{Phase: "fetching files", Done: f.total >> 20})
 	}
 	f.came[ref.Hash] = struct{}{}
-	return f.writer.Put(ref.Hash, append([]byte(nil), data...))
+	return f.writer.Put(ref.Hash, slices.Clone(data))
 }
 
 // parts takes what a node names, as much at a time as a group has.
@@ -164,15 +166,15 @@ func (f *fetching) parts(children []object.BlobRef) error {
 		if bytes > groupBytes { // one that is itself too much: its own parts are asked for
 			ahead.Parts = nil
 		}
-		take := func() error {
+		err := f.passing(ahead, func() error {
 			for _, c := range children[:n] {
 				if err := f.part(c); err != nil {
 					return err
 				}
 			}
 			return nil
-		}
-		if err := f.passing(ahead, take); err != nil {
+		})
+		if err != nil {
 			return err
 		}
 		children = children[n:]
@@ -180,16 +182,17 @@ func (f *fetching) parts(children []object.BlobRef) error {
 	return nil
 }
 
-// incompleteFile is there while files are to come that what is here names already, as after a clone.
+// incompleteFile exists while the repository names files whose contents have yet to be fetched, as after a
+// clone.
 const incompleteFile = plumbing.ContentsFolder + "/incomplete"
 
-// IsIncomplete says whether files are still to come.
+// IsIncomplete says whether file contents have yet to be fetched.
 func IsIncomplete(r *plumbing.Repository) bool {
 	_, err := r.FS.Stat(incompleteFile)
 	return err == nil
 }
 
-// SetIncomplete notes whether files are still to come.
+// SetIncomplete notes whether file contents have yet to be fetched.
 func SetIncomplete(r *plumbing.Repository, yes bool) error {
 	if !yes {
 		return plumbing.Ignore(r.FS.Remove(incompleteFile), os.ErrNotExist)

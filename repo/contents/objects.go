@@ -16,11 +16,12 @@ import (
 	"aergo/repo/store"
 )
 
-// objects are the objects of a repository. All lie in its packs, but for long values that were moved to the volumes: those are looked for
-// there, and only when the packs lack them. Each, Prefix and what changes the packs leave the volumes alone.
+// objects are the objects of a repository. All are in its packs, except long values that were moved to the
+// volumes: those are looked for there, and only when the packs lack them. Each, Prefix and the methods that
+// change the packs ignore the volumes.
 type objects struct {
 	*store.Disk
-	repo *plumbing.Repository // with settings of its own, since any process may change where values lie
+	repo *plumbing.Repository // with settings of its own, since any process may change where values are kept
 	now  atomic.Pointer[searched]
 }
 
@@ -32,7 +33,7 @@ type searched struct {
 }
 
 // OpenObjects implements plumbing.Options.Objects.
-func OpenObjects(r *plumbing.Repository, packs billy.Filesystem, opts store.Options) (store.Store, error) {
+func OpenObjects(r *plumbing.Repository, packs billy.Filesystem, opts store.Options) (plumbing.Store, error) {
 	o := &objects{repo: r.WithOptions(r.Opts, r.Config())}
 	opts.Elsewhere = o.knows
 	disk, err := store.Open(packs, opts)
@@ -43,19 +44,20 @@ func OpenObjects(r *plumbing.Repository, packs billy.Filesystem, opts store.Opti
 	return o, nil
 }
 
-// awayError says that a value may lie in a volume that is not there.
+// awayError says that a value may be in a volume that is not there.
 type awayError struct{ places []string }
 
 func (e *awayError) Error() string {
-	return fmt.Sprintf("%v: long values of tables lie in %s, which is not there", ErrVolume, strings.Join(e.places, ", "))
+	return fmt.Sprintf("%v: long values of tables are kept in %s, which is not there", ErrVolume, strings.Join(e.places, ", "))
 }
 
 // Hint says what to type.
 func (e *awayError) Hint() string {
-	return fmt.Sprintf("bring it back, or begin it anew with aergo store repair %s; aergo fsck --repair then takes what it had from the remotes", e.places[0])
+	return fmt.Sprintf("reconnect it, or start it afresh with aergo store repair %s; aergo fsck --repair then takes what it had from the remotes", e.places[0])
 }
 
-// Is makes errors.Is true for ErrVolume, and for store.ErrNotFound: who can do without an object goes on.
+// Is makes errors.Is true for ErrVolume, and for store.ErrNotFound: a caller that can do without the object
+// goes on.
 func (*awayError) Is(target error) bool { return target == ErrVolume || target == store.ErrNotFound }
 
 // knows says, of what is in memory, whether a volume has an object.
@@ -64,13 +66,14 @@ func (o *objects) knows(h object.Hash) bool {
 	return now != nil && slices.ContainsFunc(now.holds, func(has func(object.Hash) bool) bool { return has(h) })
 }
 
-// inVolumes says whether long values lie in volumes now.
+// inVolumes says whether long values are in volumes now.
 func (o *objects) inVolumes() (bool, error) {
 	err := o.repo.RefreshConfig()
 	return o.repo.Config().Values == plumbing.InVolumes, plumbing.Ignore(err, plumbing.ErrNoRepository) // which is being made
 }
 
-// volumes returns the volumes if long values lie there, else nil. Those that were used last are returned unless fresh is true.
+// volumes returns the volumes if long values lie there, else nil. Those that were used last are returned
+// unless fresh is true.
 func (o *objects) volumes(fresh bool) (*searched, error) {
 	if yes, err := o.inVolumes(); !yes || err != nil {
 		o.now.Store(nil)
@@ -107,8 +110,8 @@ func (s *searched) away() (all []string) {
 	return all
 }
 
-// find reads an object from the volumes if the packs have failed to give it because they lack it. Whoever is sure that there is one has the volumes
-// opened again if those that were used last lack it.
+// find reads an object from the volumes if the packs have failed to give it because they lack it. If sure is
+// set and the volumes used last lack it, they are opened again.
 func find[T any](o *objects, h object.Hash, failed error, sure bool, read func(disk *store.Disk) (T, error)) (out T, err error) {
 	if !errors.Is(failed, store.ErrNotFound) {
 		return out, failed
@@ -177,15 +180,10 @@ func (o *objects) Stat(ctx context.Context, h object.Hash) (store.Info, error) {
 	return find(o, h, err, false, func(disk *store.Disk) (store.Info, error) { return disk.Stat(ctx, h) })
 }
 
-// Has implements store.Reader. What may lie in a volume that is not there counts as missing.
+// Has implements store.Reader. What may be in a volume that is not there counts as missing.
 func (o *objects) Has(ctx context.Context, h object.Hash) (bool, error) {
 	_, err := o.Stat(ctx, h)
 	return err == nil, plumbing.Ignore(err, store.ErrNotFound)
-}
-
-// Packed implements store.PackedReader.
-func (o *objects) Packed(ctx context.Context, h object.Hash) (zstd []byte, sizeBytes int) {
-	return store.OnlyZstd(o.Stored(ctx, h))
 }
 
 // Stored implements store.StoredReader.
@@ -209,7 +207,7 @@ func (s *searched) near() []*volume {
 	return slices.DeleteFunc(slices.Clone(s.all), (*volume).rests)
 }
 
-// Forget has objects read from the files that are there now, and checked again.
+// Forget drops the caches, so that objects are read from the present files, and checked again.
 func (o *objects) Forget() {
 	o.Disk.Forget()
 	o.now.Swap(nil).forget()
@@ -242,7 +240,8 @@ func (o *objects) Share() (*store.Shared, error) {
 	return o.Disk.Share()
 }
 
-// Frames implements store.FrameReader. What a volume fails to give is left out: whoever copies asks for it by its hash.
+// Frames implements store.FrameReader. What a volume fails to give is left out: the receiver asks for it by
+// its hash.
 func (o *objects) Frames(ctx context.Context, wanted func(object.Hash) bool, fn func(frame []byte) error) error {
 	if err := o.Disk.Frames(ctx, wanted, fn); err != nil {
 		return err
@@ -273,7 +272,7 @@ func (o *objects) Frames(ctx context.Context, wanted func(object.Hash) bool, fn 
 	return nil
 }
 
-// Begin implements store.Store. While long values lie in volumes, the writer sees them, too.
+// Begin implements store.Store. While long values are in volumes, the writer sees them, too.
 func (o *objects) Begin(ctx context.Context) (store.Writer, error) {
 	w, err := o.Disk.Begin(ctx)
 	if err != nil {
@@ -305,7 +304,7 @@ type writer struct {
 // Get implements store.Reader.
 func (w *writer) Get(ctx context.Context, h object.Hash) ([]byte, error) {
 	data, err := w.packsWriter.Get(ctx, h)
-	if err == nil || !errors.Is(err, store.ErrNotFound) {
+	if !errors.Is(err, store.ErrNotFound) {
 		return data, err
 	}
 	return w.of.Get(ctx, h)
@@ -314,14 +313,14 @@ func (w *writer) Get(ctx context.Context, h object.Hash) ([]byte, error) {
 // Seal implements store.Reader.
 func (w *writer) Seal(ctx context.Context, h object.Hash) ([]byte, error) {
 	seal, err := w.packsWriter.Seal(ctx, h)
-	if err == nil || !errors.Is(err, store.ErrNotFound) {
+	if !errors.Is(err, store.ErrNotFound) {
 		return seal, err
 	}
 	return w.of.Seal(ctx, h)
 }
 
-// Has implements store.Reader. Whoever receives objects stores none that is here: so the volumes are read anew once, as another process may
-// have removed something there before this one had the lock.
+// Has implements store.Reader. A receiver stores no object that is here, so the volumes are read again once,
+// as another process may have removed something there before this one had the lock.
 func (w *writer) Has(ctx context.Context, h object.Hash) (bool, error) {
 	if has, err := w.packsWriter.Has(ctx, h); has || err != nil {
 		return has, err
@@ -334,7 +333,7 @@ func (w *writer) Has(ctx context.Context, h object.Hash) (bool, error) {
 	return w.of.knows(h), nil
 }
 
-// forget has the volumes read their files again.
+// forget makes the volumes read their files again.
 func (s *searched) forget() {
 	for _, v := range s.near() {
 		v.disk.Forget()

@@ -7,8 +7,8 @@ import (
 	"aergo/repo/store"
 )
 
-// once is an object.Getter for whoever reads a file from its beginning to its end. What it returns is good until the next call. While somebody uses
-// an object, the next one is read and checked.
+// once is an object.Getter for reading a file from start to end. A result is valid until the next call. While
+// the caller uses one object, the next is read and checked.
 type once struct {
 	from   *Volumes
 	memory [2]store.Passage // of what was returned last, and of what is being read
@@ -60,7 +60,7 @@ func (o *once) Get(ctx context.Context, h object.Hash) ([]byte, error) {
 }
 
 func (o *once) read(ctx context.Context, h object.Hash, memory *store.Passage) read {
-	data, err := o.from.get(func(disk *store.Disk) ([]byte, error) { return disk.GetOnce(ctx, h, memory) })
+	data, err := readFrom(o.from, func(disk *store.Disk) ([]byte, error) { return disk.GetOnce(ctx, h, memory) })
 	return read{data, err}
 }
 

@@ -18,9 +18,10 @@ import (
 	"aergo/repo/plumbing"
 )
 
-// A copy of a repository has the settings of the original, and names the same volumes. So each volume beside the repository's own folder has
-// an owner: the repository with the file, below plumbing.VolumesFolder, by which the volume's own file knows it. Of copies only the owner writes to
-// the volume and removes what it needs no more; the others read it until Repair gives them a folder of their own at that place.
+// A copy of a repository has the settings of the original, and names the same volumes. So each volume beside
+// the repository's own folder has an owner: the repository with the file, below plumbing.VolumesFolder, by
+// which the volume's own file knows it. Of copies only the owner writes to the volume and removes what it
+// needs no more; the others read it until Repair gives them a folder of their own at that place.
 //
 // Volumes of earlier versions have no owner. All copies write to them, and none removes anything.
 
@@ -46,13 +47,13 @@ func claimed(r *plumbing.Repository, place string) (end string, err error) {
 	}
 	end = strings.TrimSpace(string(text))
 	if err == nil && strings.ContainsAny(end, `/\.`) {
-		err = fmt.Errorf("%s: %w: %q is no name", claimFile(place), object.ErrMalformed, end)
+		err = fmt.Errorf("%s: %w: %q is not a name", claimFile(place), object.ErrMalformed, end)
 	}
 	return end, err
 }
 
-// identity tells a file from its copies: two of its parts are others in each copy, and at most one changes when a repository is moved or
-// gets another owner. A file in an object store is known by its path alone.
+// identity tells a file from its copies: two of its three parts differ in each copy, and at most one changes
+// when a repository is moved or gets another owner. A file in an object store is known by its path alone.
 type identity struct {
 	Path    string `json:"path"`
 	Inode   string `json:"inode"`
@@ -128,8 +129,9 @@ func (s *Volumes) writable(v *volume) error {
 	return err
 }
 
-// claim has a repository own its folder at a place, which is made if it is lost. If the folder there may serve copies of the repository as
-// well, another one is made, which gets all that the volumes have.
+// claim makes a repository the owner of its folder at a place, and recreates the folder if it is lost. If
+// that folder may serve copies of the repository as well, claim makes another one, and fills it from the
+// volumes.
 func claim(ctx context.Context, r *plumbing.Repository, place string) error {
 	if place == OwnPlace {
 		return nil
@@ -196,7 +198,7 @@ func fillOne(ctx context.Context, r *plumbing.Repository, v *volume, lock func(c
 	return err
 }
 
-// IsStored says whether a file of a repository is one in which its own volume keeps objects.
+// IsStored says whether a file in a repository's folder is one in which its own volume keeps objects.
 func IsStored(name string) bool {
 	return path.Dir(name) == plumbing.ContentsFolder && (path.Ext(name) != "" || path.Base(name) == lastFile)
 }
@@ -218,7 +220,7 @@ func (s *Volumes) Cut(ctx context.Context) error {
 	return nil
 }
 
-// Fullest returns the place and the folder of the volume that has most, and how many objects it lacks.
+// Fullest returns the place and the folder of the most complete volume, and how many objects it lacks.
 func (s *Volumes) Fullest(ctx context.Context) (place string, at billy.Filesystem, lacking uint64, err error) {
 	best := s.all[0]
 	if len(s.all) == 1 {

@@ -8,7 +8,8 @@ const (
 	ownMaxBytes = 64 << 10
 )
 
-// rooms are memory for objects of files, that is used again when they are written: memory that a process has not touched yet is slow.
+// rooms are memory for objects of files, that is used again when they are written: memory that a process has
+// not touched yet is slow.
 type rooms struct {
 	now  *room // where the next object lies
 	last *room // of the object that has just got its memory

@@ -10,7 +10,7 @@ import (
 	"aergo/repo/plumbing"
 )
 
-// spreader is what has the other delegates of a repository take files.
+// spreader holds the function that sends files to the other delegates of a repository.
 type spreader struct {
 	mu sync.Mutex
 	fn func(ctx context.Context, files []object.FileRef) error
@@ -20,7 +20,7 @@ func spreaderOf(r *plumbing.Repository) *spreader {
 	return plumbing.Shared(r, func(*plumbing.Repository) *spreader { return &spreader{} })
 }
 
-// SpreadBy has Spread call a function, until end is called.
+// SpreadBy makes Spread call fn, until end is called.
 func SpreadBy(r *plumbing.Repository, fn func(ctx context.Context, files []object.FileRef) error) (end func()) {
 	s := spreaderOf(r)
 	set := func(fn func(context.Context, []object.FileRef) error) {
@@ -32,9 +32,9 @@ func SpreadBy(r *plumbing.Repository, fn func(ctx context.Context, files []objec
 	return func() { set(nil) }
 }
 
-// Spread returns when so many delegates have what some files hold, which are here, that the loss of a few loses nothing. Whoever takes
-// files for a repository that delegates run calls it before a transaction that names them may get into a block. It does nothing for a
-// repository that its owner runs alone.
+// Spread returns when enough delegates have the contents of some files, which are here, to survive the loss
+// of a few. Code that accepts files for a network calls it before a transaction that names them can get into
+// a block. It does nothing for a repository that its owner runs alone.
 func Spread(ctx context.Context, r *plumbing.Repository, files Set) error {
 	s := spreaderOf(r)
 	s.mu.Lock()
@@ -46,7 +46,7 @@ func Spread(ctx context.Context, r *plumbing.Repository, files Set) error {
 	return fn(ctx, slices.Collect(maps.Keys(files)))
 }
 
-// Absent returns those of some files of which nothing is here.
+// Absent returns those of the files that are entirely missing.
 func Absent(r *plumbing.Repository, files Set) ([]object.FileRef, error) {
 	if len(files) == 0 {
 		return nil, nil

@@ -11,17 +11,18 @@ import (
 	"aergo/repo/store"
 )
 
-// ErrNoVolume says that no volume takes long values: each belongs to another copy of the repository, or is not there.
+// ErrNoVolume says that no volume takes long values: each belongs to another copy of the repository, or is
+// not there.
 var ErrNoVolume = fmt.Errorf("%w: none takes long values of tables", ErrVolume)
 
-// TakeValues copies objects of long values that the packs have to the volumes, if they are to lie there. It returns those that may leave the
-// packs, since a volume of this repository has them, durably, and whether long values are to lie in volumes. Each object comes after those that it
-// names. The caller holds the lock of the repository.
+// TakeValues copies objects of long values from the packs to the volumes, if they are to be kept there. It
+// returns those that are now durable in a volume and may leave the packs, and whether long values belong in
+// volumes. In values each object follows those that it names. The caller holds the lock of the repository.
 func TakeValues(ctx context.Context, r *plumbing.Repository, values []object.Hash) (taken map[object.Hash]bool, inVolumes bool, err error) {
 	if r.Config().Values != plumbing.InVolumes {
 		return nil, false, nil
 	}
-	inPacks, err := packed(r)
+	inPacks, err := r.Store.Holds()
 	if err != nil {
 		return nil, true, err
 	}
@@ -38,17 +39,6 @@ func TakeValues(ctx context.Context, r *plumbing.Repository, values []object.Has
 		}
 	}
 	return t.taken, true, t.flush()
-}
-
-// packed returns a function that says whether an object lies in the packs.
-func packed(r *plumbing.Repository) (func(object.Hash) bool, error) {
-	disk, ok := r.Store.(interface {
-		Holds() (func(object.Hash) bool, error)
-	})
-	if !ok {
-		return nil, errors.ErrUnsupported
-	}
-	return disk.Holds()
 }
 
 // taking copies values to volumes.
@@ -123,7 +113,8 @@ func (t *taking) flush() error {
 	return nil
 }
 
-// HasValues fails with ErrVolume if neither the packs nor the volume at a place have some objects of long values.
+// HasValues fails with ErrVolume if some objects of long values are neither in the packs nor in the volume at
+// a place.
 func (s *Volumes) HasValues(r *plumbing.Repository, place string, values []object.Hash) error {
 	missing, err := Unpacked(r, values)
 	if err != nil {
@@ -145,9 +136,9 @@ func (s *Volumes) HasValues(r *plumbing.Repository, place string, values []objec
 	return nil
 }
 
-// Unpacked returns those of some objects that the packs lack.
+// Unpacked returns those of the objects that the packs lack.
 func Unpacked(r *plumbing.Repository, values []object.Hash) ([]object.Hash, error) {
-	inPacks, err := packed(r)
+	inPacks, err := r.Store.Holds()
 	if err != nil {
 		return nil, err
 	}

@@ -25,10 +25,11 @@ import (
 // OwnPlace names the repository's own folder among its volumes.
 const OwnPlace = "own"
 
-// ErrVolume says that a volume is not there, or cannot be what it was asked to be.
+// ErrVolume says that a volume is absent, or cannot be used as requested.
 var ErrVolume = errors.New("volume not usable")
 
-// Volumes are the places where a repository's contents lie. Each has all of them, but for what came while it was away.
+// Volumes are the places that keep a repository's contents. Each has all of them, except what was stored
+// while it was away.
 type Volumes struct {
 	repo *plumbing.Repository
 	all  []*volume
@@ -41,7 +42,8 @@ type volume struct {
 	failed atomic.Int64 // when it did not answer last, in nanoseconds since 1970
 }
 
-// restTime is how long a volume that did not answer is taken for one that is not there: asking again takes long.
+// restTime is how long a volume that did not answer is taken for one that is not there: asking again takes
+// long.
 const restTime = 10 * time.Second
 
 // volumeFile lies in each volume beside the repository's own: a folder without it is an empty mount point.
@@ -72,7 +74,7 @@ func (v *volume) close() error {
 	return err
 }
 
-// places returns where the contents of a repository lie.
+// places returns where the contents of a repository are kept.
 func places(r *plumbing.Repository) []string {
 	if all := r.Config().Volumes; len(all) > 0 {
 		return all
@@ -177,7 +179,7 @@ func folderOf(r *plumbing.Repository, place, end string) (billy.Filesystem, erro
 	return fs, err
 }
 
-// reopen has a volume read from its files again.
+// reopen opens a volume again, so that its files are read afresh.
 func reopen(r *plumbing.Repository, place, end string) (*volume, error) {
 	o := openedOf(r)
 	o.mu.Lock()
@@ -236,12 +238,7 @@ func (v *volume) whole(ctx context.Context, fn func() error) error {
 
 // Get implements object.Getter: what one volume lacks, or has damaged, another one may have.
 func (s *Volumes) Get(ctx context.Context, h object.Hash) ([]byte, error) {
-	return s.get(func(disk *store.Disk) ([]byte, error) { return disk.Get(ctx, h) })
-}
-
-// get reads an object from the first volume that has it.
-func (s *Volumes) get(read func(disk *store.Disk) ([]byte, error)) ([]byte, error) {
-	return readFrom(s, read)
+	return readFrom(s, func(disk *store.Disk) ([]byte, error) { return disk.Get(ctx, h) })
 }
 
 // readFrom reads something from the first volume that has it.
@@ -383,8 +380,8 @@ func (v *volume) write(ctx context.Context, objects iter.Seq[piece]) error {
 	return v.noteLast(last)
 }
 
-// lastFile names an object of the last commit to a volume: what lies at the end of its packs is damage if it holds that, and else what an
-// interrupted commit has left.
+// lastFile names an object of the last commit to a volume. A tail of the packs is damage if it holds that
+// object, and otherwise the remains of an interrupted commit.
 const lastFile = "last"
 
 // noteLast notes an object of the last commit, or that all packs are sealed if it is zero.

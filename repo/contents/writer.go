@@ -37,7 +37,7 @@ func NewWriter(ctx context.Context, r *plumbing.Repository) (*Writer, error) {
 	return w, err
 }
 
-// Put implements object.PutBlob. The data is the writer's from then on.
+// Put implements object.PutBlob. The writer owns the data from then on.
 func (w *Writer) Put(h object.Hash, data []byte) error {
 	p := piece{h, data, w.rooms.lent()}
 	if w.open != nil && w.open.add(p) {

@@ -12,9 +12,9 @@ import (
 	"github.com/go-git/go-billy/v5/osfs"
 )
 
-// Disk returns a folder of the operating system as a filesystem. Its files have a Sync, and no name leads out of it
-// by dots. Links are followed, as by all programs: the folders that it is meant for are written only by aergo. Each
-// look at a file is one call of the system, where osfs asks for every folder on the way first.
+// Disk returns a folder of the operating system as a filesystem. Its files have a Sync, and ".." cannot lead
+// out of it. Symbolic links are followed, since only aergo writes to the folders it is meant for. Each access
+// is one system call, where osfs first checks every folder on the way.
 func Disk(folder string) billy.Filesystem {
 	return &disk{Filesystem: osfs.New(folder, osfs.WithBoundOS()), folder: folder}
 }
@@ -106,7 +106,8 @@ func (d *disk) Remove(name string) error {
 // Chroot implements billy.Filesystem.
 func (d *disk) Chroot(name string) (billy.Filesystem, error) { return Disk(d.path(name)), nil }
 
-// ReadDir implements billy.Filesystem. What vanishes while it looks is left out; of osfs it makes a folder that is not there.
+// ReadDir implements billy.Filesystem. It skips files that disappear while it reads, where osfs would report
+// that the folder does not exist.
 func (d *disk) ReadDir(name string) ([]os.FileInfo, error) {
 	return listed(d.path(name), (*os.File).Readdir, func(a, b os.FileInfo) int { return strings.Compare(a.Name(), b.Name()) })
 }

@@ -8,8 +8,8 @@ import (
 	"syscall"
 )
 
-// Windows lets nobody replace or remove a file that somebody reads, unless both ask for it. Readers take no lock here,
-// and os.Root asks: so all goes through one.
+// On Windows a file that is being read can be replaced or removed only if both sides ask for that. Readers
+// take no lock here, and os.Root does ask, so everything goes through one.
 
 func openFile(folder, at string, flag int, perm os.FileMode) (f *os.File, err error) {
 	err = within(folder, func(root *os.Root) error {
@@ -46,7 +46,7 @@ func remove(folder, at string) error {
 	})
 }
 
-// orPlainly is within, and then another way for file systems that do not know of readers who let a file go.
+// orPlainly is within, and then another way for file systems that cannot replace open files.
 func orPlainly(plain func() error, folder string, fn func(root *os.Root) error) error {
 	err := within(folder, fn)
 	if err == nil || errors.Is(err, fs.ErrNotExist) {
@@ -63,8 +63,9 @@ func within(folder string, fn func(root *os.Root) error) error {
 	return errors.Join(fn(root), root.Close())
 }
 
-// sync makes a file, or the names in a folder, durable. A folder is flushed through a handle that may write, which
-// os.Open does not ask for. Not every file system lets that be done: NTFS writes names to its own journal, in their order.
+// sync makes a file, or the names in a folder, durable. A folder is flushed through a handle that may write,
+// which os.Open does not ask for. Not every file system lets that be done: NTFS writes names to its own
+// journal, in their order.
 func sync(f *os.File) error {
 	info, err := f.Stat()
 	if err != nil || !info.IsDir() {

@@ -1,5 +1,4 @@
-// Package durable makes files, and the names in folders, last through a crash, where their
-// filesystem knows of such a thing.
+// Package durable makes files, and the names in folders, survive a crash, as far as the filesystem can.
 //
 // A billy filesystem does not promise to sync: those on disk give files a Sync, those in
 // memory do not, and cannot open folders. The package asks for what there is. It refuses to
@@ -45,6 +44,15 @@ func Folder(fs billy.Filesystem, folder string) error {
 	return nil
 }
 
+// Close ends the writing of f: it makes the content durable, unless writing has failed with err, and closes f
+// in any case. It returns err joined with its own errors.
+func Close(f billy.File, err error) error {
+	if err == nil {
+		err = File(f)
+	}
+	return errors.Join(err, f.Close())
+}
+
 // Replace writes a file as a whole, so that a crash leaves the old one or the new one.
 func Replace(fs billy.Filesystem, name string, data []byte, perm os.FileMode) error {
 	temp := name + ".new"
@@ -53,15 +61,29 @@ func Replace(fs billy.Filesystem, name string, data []byte, perm os.FileMode) er
 		return err
 	}
 	_, err = f.Write(data)
-	if err == nil {
-		err = File(f)
-	}
-	err = errors.Join(err, f.Close())
+	return Install(fs, temp, name, Close(f, err))
+}
+
+// Install gives a durable temporary file its final name, durably. If writing it has failed with err, or the
+// rename fails, Install removes the temporary file instead, and returns that error.
+func Install(fs billy.Filesystem, temp, name string, err error) error {
 	if err == nil {
 		err = fs.Rename(temp, name)
 	}
 	if err != nil {
 		_ = fs.Remove(temp)
+		return err
+	}
+	return Folder(fs, path.Dir(name))
+}
+
+// Touch creates an empty file unless there is one, and makes its name durable.
+func Touch(fs billy.Filesystem, name string) error {
+	f, err := fs.OpenFile(name, os.O_WRONLY|os.O_CREATE, 0o666)
+	if err != nil {
+		return err
+	}
+	if err := f.Close(); err != nil {
 		return err
 	}
 	return Folder(fs, path.Dir(name))

@@ -7,8 +7,9 @@ import (
 	"path/filepath"
 )
 
-// A folder belongs to a group if that may write in it and it has the setgid bit. What a Disk makes there gets the rights
-// of the folder whatever the umask says, so that the next member can change it. What is asked for as private stays so.
+// A folder belongs to a group if that may write in it and it has the setgid bit. Files that a Disk creates
+// there get the folder's rights whatever the umask says, so that the next member can change them. Private
+// files stay private.
 
 const (
 	groupFolder = fs.ModeSetgid | 0o020
@@ -34,9 +35,9 @@ func createFile(root, at string, flag int, perm fs.FileMode) (*os.File, error) {
 	return f, err
 }
 
-// reclaim makes a file anew, or the folder that it is to lie in, that another member of the group has made and could
-// not hand over: that one was killed in between, so it is empty. It says whether it has. The caller is about to write
-// the file, and so keeps other writers away.
+// reclaim recreates a file, or its folder, that another member of the group made but was killed before
+// handing over, so it is empty. It says whether it did. The caller is about to write the file, and so keeps
+// other writers away.
 func reclaim(root, at string) bool {
 	info, err := os.Lstat(at)
 	if err != nil {
@@ -57,7 +58,7 @@ func reclaim(root, at string) bool {
 	return err == nil && f.Close() == nil
 }
 
-// makeFolders is os.MkdirAll that hands the rights of a group's folder down.
+// makeFolders is os.MkdirAll that passes on the rights of a group's folder.
 func makeFolders(at string, perm fs.FileMode) error {
 	if info, err := os.Stat(at); err == nil && info.IsDir() {
 		return nil
@@ -79,11 +80,11 @@ func makeFolders(at string, perm fs.FileMode) error {
 	return nil
 }
 
-// KeepGroup as the group of GiveToGroup is the one that the folder has.
+// KeepGroup tells GiveToGroup to use the group that the folder has.
 const KeepGroup = -1
 
-// GiveToGroup lets a group, by its number, read and write a folder with all that is in it, and all that a Disk makes
-// there later. Links and sockets stay as they are. It takes the owner of the files.
+// GiveToGroup lets a group, by its number, read and write a folder, everything in it, and everything that a
+// Disk creates there later. Links and sockets stay as they are. The caller has to own the files.
 func GiveToGroup(folder string, group int) error {
 	if group == KeepGroup {
 		info, err := os.Stat(folder)
@@ -104,7 +105,8 @@ func GiveToGroup(folder string, group int) error {
 	})
 }
 
-// giveEntry changes group and rights of one file or folder, unless they are right: it may be another member's.
+// giveEntry changes group and rights of one file or folder, unless they are right: it may be another
+// member's.
 func giveEntry(at string, e fs.DirEntry, group int) error {
 	info, err := e.Info()
 	if err != nil {

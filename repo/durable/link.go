@@ -10,9 +10,9 @@ import (
 	"github.com/go-git/go-billy/v5"
 )
 
-// Link gives a file in one folder the same name in another, too, without copying it. Both have to be Disks on one file
-// system. The file has to belong to the user of this process, and not lie in a group's folder: others could change it.
-// The new name is durable once the folder is synced.
+// Link hard-links a file of one folder into another, under the same name. Both have to be Disks on one file
+// system. The file has to belong to the user of this process, and must not be in a group's folder, where
+// others could change it. The new name is durable once the folder is synced.
 func Link(from, to billy.Filesystem, name string) error {
 	there, ok := from.(*disk)
 	here, too := to.(*disk)
@@ -46,7 +46,8 @@ func Link(from, to billy.Filesystem, name string) error {
 	return nil
 }
 
-// A file does not know its other names. So beside each folder that shares files lies a list of those it has shared with.
+// A file does not know its other names. So beside each folder that shares files lies a list of those it has
+// shared with.
 const sharersSuffix = ".shared"
 
 func sharersOf(folder string) []string {
@@ -54,8 +55,8 @@ func sharersOf(folder string) []string {
 	return strings.FieldsFunc(string(text), func(c rune) bool { return c == '\n' })
 }
 
-// noteSharer adds another folder to the list of one, and drops those that are gone. Nothing but a message depends on the
-// list, so a failure to write it fails nothing.
+// noteSharer adds another folder to the list of one, and drops those that are gone. Nothing but a message
+// depends on the list, so a failure to write it fails nothing.
 func noteSharer(folder, other string) {
 	other, err := filepath.Abs(other)
 	known := sharersOf(folder)
@@ -70,8 +71,8 @@ func noteSharer(folder, other string) {
 	_ = os.WriteFile(folder+sharersSuffix, []byte(strings.Join(append(known, other), "\n")+"\n"), 0o644)
 }
 
-// OtherNames returns the paths under which Link has given a file to other folders, directly or not, ascending. more is
-// how many further names it has, as in a folder that has been moved since.
+// OtherNames returns the paths under which Link has shared a file with other folders, directly or not, in
+// order. more counts its further names, such as those in a folder that has been moved since.
 func OtherNames(fs billy.Filesystem, name string) (paths []string, more int) {
 	on, ok := fs.(*disk)
 	if !ok {

@@ -13,9 +13,9 @@ import (
 // listTries bounds how often List asks a filesystem whose files keep vanishing.
 const listTries = 1000
 
-// List returns what is in a folder, in the order of the names, while others may change it. A folder that is not there is an error
-// that wraps os.ErrNotExist. So is a file that vanishes while osfs looks at it, and callers would take a full folder for none:
-// List asks again then.
+// List returns the entries of a folder, sorted by name, while others may change it. For a missing folder the
+// error wraps os.ErrNotExist. osfs gives that error, too, if a file disappears while it reads, and callers
+// would take a full folder for a missing one: List then tries again.
 func List(from billy.Filesystem, folder string) ([]os.FileInfo, error) {
 	for tries := 1; ; tries++ {
 		infos, err := from.ReadDir(folder)
@@ -26,12 +26,13 @@ func List(from billy.Filesystem, folder string) ([]os.FileInfo, error) {
 			return nil, err
 		}
 		if tries == listTries {
-			return nil, fmt.Errorf("list %s: files vanish all the time", folder)
+			return nil, fmt.Errorf("list %s: its files keep disappearing", folder)
 		}
 	}
 }
 
-// Names returns the names in a folder as List does. On a disk it does not look at each file, so that thousands cost little.
+// Names returns the names in a folder as List does. On a disk it does not stat each file, so thousands cost
+// little.
 func Names(from billy.Filesystem, folder string) ([]string, error) {
 	if d, ok := from.(*disk); ok {
 		return listed(d.path(folder), (*os.File).Readdirnames, strings.Compare)

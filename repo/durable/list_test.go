@@ -32,7 +32,8 @@ func TestNames(t *testing.T) {
 	}
 }
 
-// TestFoldersAreListedWhileOthersChangeThem makes and renames files beside one that stays, and looks for that one.
+// TestFoldersAreListedWhileOthersChangeThem makes and renames files beside one that stays, and looks for that
+// one.
 func TestFoldersAreListedWhileOthersChangeThem(t *testing.T) {
 	d := durable.Disk(t.TempDir())
 	must.Do(t, util.WriteFile(d, "folder/stays", nil, 0o600))
@@ -72,7 +73,8 @@ func (b *busy) ReadDir(name string) ([]os.FileInfo, error) {
 	return b.Filesystem.ReadDir(name)
 }
 
-// TestFullFolderIsNeverTakenForNone lists a folder in a filesystem that says there is none when a file vanishes.
+// TestFullFolderIsNeverTakenForNone lists a folder in a filesystem that says there is none when a file
+// vanishes.
 func TestFullFolderIsNeverTakenForNone(t *testing.T) {
 	b := &busy{memfs.New(), 5}
 	must.Do(t, util.WriteFile(b, "folder/file", nil, 0o600))

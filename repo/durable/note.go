@@ -9,13 +9,13 @@ import (
 	"github.com/go-git/go-billy/v5"
 )
 
-// A note is a file of 20 bytes beside what grows at its end. It has the number of the newest thing that is
-// durable there, the length up to which the file is (8 bytes each, big-endian), and their CRC-32C. It is written
-// after the sync and never synced itself, so it says what was or less, and after a crash perhaps nothing. What ends
-// before that is damaged, and not torn by a crash.
+// A note is a file of 20 bytes beside a file that grows at its end. It has the number of the newest durable
+// item, the durable length of the file (8 bytes each, big-endian), and their CRC-32C. It is written after the
+// sync and never synced itself, so it may lag behind, or be gone after a crash. A file that ends before the
+// noted length is damaged, not torn by a crash.
 const noteBytes = 8 + 8 + 4
 
-// Note writes a note. A failure costs no more than the note.
+// Note writes a note. A failure loses only the note.
 func Note(fs billy.Filesystem, name string, number uint64, lengthBytes int64) {
 	note := binary.BigEndian.AppendUint64(make([]byte, 0, noteBytes), number)
 	note = binary.BigEndian.AppendUint64(note, uint64(lengthBytes))

@@ -7,8 +7,8 @@ import (
 	"syscall"
 )
 
-// openFile is os.OpenFile for files on a disk. That one asks the system to tell when there is something to read, as for a pipe:
-// four calls, of which the answer is always no.
+// openFile is os.OpenFile for files on a disk. os.OpenFile tries to register each file with the poller, as
+// for a pipe: four system calls that always come to nothing.
 func openFile(_, at string, flag int, perm os.FileMode) (*os.File, error) {
 	for {
 		fd, err := syscall.Open(at, flag|syscall.O_CLOEXEC, uint32(perm.Perm()))

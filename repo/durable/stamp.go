@@ -7,13 +7,12 @@ import (
 	"github.com/go-git/go-billy/v5"
 )
 
-// stampAge is how old a file must be before its looks are trusted: one that has just been replaced
-// may be replaced again without looking any different, as times are coarse and numbers of files are
-// used again.
+// stampAge is how old a file must be before its metadata is trusted: a file that has just been replaced may
+// be replaced again and look the same, since times are coarse and inode numbers are reused.
 const stampAge = 2 * time.Second
 
-// Stamp is how a file looked before it was read. While the stamp holds, the file is unchanged and need not be read
-// again. The zero Stamp is that of no file.
+// Stamp is how a file looked before it was read. While the stamp holds, the file is unchanged and need not be
+// read again. The zero Stamp is that of no file.
 type Stamp struct{ info os.FileInfo }
 
 // StampOf looks at a file that is about to be read. It returns the zero Stamp for one that has

@@ -5,10 +5,11 @@ import (
 	"aergo/repo/object"
 )
 
-// A block that was made with a value that has been erased since executes as if the text of the erasure had been typed
-// instead. So its state is the one in the place of that in its header; the cost of its transactions, and the hashes of
-// what was in their way, may be others. Where more differs, the signature of whoever has erased the value vouches for the
-// block, if it is that of an administrator of this repository or of one that it was cloned from.
+// A block that was made with a value that has been erased since executes as if the text of the erasure had
+// been typed instead. So its state is the one in the place of that in its header; the cost of its
+// transactions, and the hashes of what was in their way, may be others. Where more differs, the signature on
+// the erasure vouches for the block, if it is that of an administrator of this repository or of one that it
+// was cloned from.
 
 // Source returns the present erasures of a repository. The nil Source has none.
 type Source func() *Set
@@ -21,7 +22,8 @@ func (s Source) Now() *Set {
 	return s()
 }
 
-// Vouches says whether an erasure vouches for a block that cannot be executed, in the repository of a Directory.
+// Vouches says whether an erasure vouches for a block that cannot be executed, in the repository of a
+// Directory.
 func (s Source) Vouches(d *directory.Directory, block object.Hash) bool {
 	t := s.Now().Of(block)
 	for ; t != nil && d != nil; d = d.Upstream {
@@ -32,8 +34,8 @@ func (s Source) Vouches(d *directory.Directory, block object.Hash) bool {
 	return false
 }
 
-// Allow takes the hashes of what was in the way of transactions from what a block says, if it was made with a value that has
-// been erased and all else is equal. It says whether the block was.
+// Allow copies into got the hashes of conflicting values that want records, if the block was made with a
+// value that has been erased and the bodies are otherwise alike. It says whether the block was.
 func (s Source) Allow(block object.Hash, want, got *object.Body) bool {
 	if s.Now().Of(block) == nil {
 		return false

@@ -1,16 +1,17 @@
 // Package erasure has the signed records by which values are erased from a history.
 //
-// Objects are named by the hash of their bytes, so a value cannot be taken out of one. Another object, without the
-// value, is stored in its place. A record says which objects are replaced by which, and names the blocks that cannot be
-// executed again, since they were made with the value. It lies in the extensions of a signed tag, whose message is the
-// reason, and travels with it. The bytes are, in the items of package object,
+// Objects are named by the hash of their bytes, so a value cannot be taken out of one. Another object,
+// without the value, is stored in its place. A record says which objects are replaced by which, and names the
+// blocks that cannot be executed again, since they were made with the value. It is stored in the extensions
+// of a signed tag, whose message is the reason, and travels with it. The bytes are, in the items of package
+// object,
 //
 //	[1, [[table, key, field, hash, empty], ...], [[hash, hash], ...], [[hash, hash], ...], [hash, ...]]
 //
-// the values, by the encoded key of the row, the name of the field in rows, the SHA-256 of the encoded value, and 1 if nothing
-// stands in its place, as the column holds no text, else 0; states
-// and chunks or access lists with what is in their places; the blocks. They are cut into pieces of at most 64 KiB, which
-// are the extensions 1, 2, and so on.
+// the values, by the encoded key of the row, the name of the field in rows, the SHA-256 of the encoded value,
+// and 1 if nothing stands in its place, as the column holds no text, else 0; states and chunks or access
+// lists with what is in their places; the blocks. They are cut into pieces of at most 64 KiB, which are the
+// extensions 1, 2, and so on.
 //
 // The package refuses to know who may erase what: see package redact.
 package erasure

@@ -23,10 +23,10 @@ func Sort(all []Signed) {
 	})
 }
 
-// Text is what stands in the place of a value that was erased for a reason.
+// Text returns the text that replaces a value that was erased for a reason.
 func Text(reason string) string { return "erased: " + reason }
 
-// Set is what some erasures say together. The nil Set is that of none.
+// Set is the combined effect of some erasures. The nil Set has none.
 type Set struct {
 	tags     map[object.Hash]bool
 	replaced map[object.Hash]object.Hash
@@ -64,7 +64,7 @@ func (s *Set) With(more ...Signed) *Set {
 	return out
 }
 
-// Replaced returns the objects in whose places others are stored, each with the other one. The caller must not change it.
+// Replaced returns the replacement of each replaced object. The caller must not change the map.
 func (s *Set) Replaced() map[object.Hash]object.Hash {
 	if s == nil {
 		return nil
@@ -82,7 +82,8 @@ func (s *Set) InPlaceOf(h object.Hash) object.Hash {
 	return h
 }
 
-// After returns a time in milliseconds since 1970 that is later than all erasures of the set, and not before now.
+// After returns a time in milliseconds since 1970 that is later than all erasures of the set, and not before
+// now.
 func (s *Set) After(now uint64) uint64 {
 	if s == nil {
 		return now
@@ -93,7 +94,7 @@ func (s *Set) After(now uint64) uint64 {
 // Holds says whether the set has the erasure whose tag's record is id.
 func (s *Set) Holds(id object.Hash) bool { return s != nil && s.tags[id] }
 
-// Of returns the tag of the erasure by which a block cannot be executed as it was, nil for other blocks.
+// Of returns the tag of the erasure that keeps a block from being executed as it was, nil for other blocks.
 func (s *Set) Of(block object.Hash) *object.Tag {
 	if s == nil {
 		return nil

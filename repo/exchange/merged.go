@@ -42,7 +42,7 @@ type Operation struct {
 // maxShownBytes bounds the arguments of type bytes that CallText writes out.
 const maxShownBytes = 256
 
-// CallText returns the call as somebody types it, but for long bytes, of which it says how many they are.
+// CallText returns the call as somebody would type it, with long byte strings replaced by their length.
 func (o *Operation) CallText() string {
 	text := []byte("call " + o.Call.Contract + "." + o.Call.Function)
 	for _, a := range o.Call.Args {
@@ -97,8 +97,8 @@ type Merged struct {
 	CellCount uint64
 	// GivenUp are the cells that a drop or a replay has decided, each with what it has given up there.
 	GivenUp []OpenCell
-	// TakenBack are the transactions that the target had, and that somebody has given up. Staying are such ones
-	// that cannot be taken back.
+	// TakenBack are the transactions that the target had, and that somebody has given up. Staying are such
+	// ones that cannot be taken back.
 	TakenBack, Staying []Claim
 }
 

@@ -9,7 +9,7 @@ import (
 	rowkey "aergo/repo/state/key"
 )
 
-// OpenCell is a cell with the value that a branch shows, and what stands against that.
+// OpenCell is a cell with the value that a branch shows, and the claims against that value.
 type OpenCell struct {
 	Table  string             // empty if no row is in the way of a transaction that waits
 	Key    []rowkey.Component // empty for the table's schema
@@ -42,8 +42,8 @@ type Version struct {
 	Exists bool          // whether the field or row exists
 	Value  []byte        // value of the field, encoded
 	Fields []value.Field // fields, if the cell is a whole row
-	// Delta says that Value is added to a number (table.Incr), or appended to or removed from a list; otherwise it is
-	// table.Put.
+	// Delta says that Value is added to a number (table.Incr), or appended to or removed from a list;
+	// otherwise it is table.Put.
 	Delta table.Code
 	By    *Writer // nil if the content was never written, or its writer was not searched for
 }

@@ -27,20 +27,21 @@ type Remote interface {
 	Close() error
 }
 
-// ErrTakesNoFiles says that a FileTaker is of an earlier version, which takes no files ahead.
+// ErrTakesNoFiles says that a FileTaker is of an earlier version, which cannot receive files in advance.
 var ErrTakesNoFiles = errors.New("the other side takes no files ahead")
 
-// FileTaker is a Remote that takes what files hold ahead of what names them.
+// FileTaker is a Remote that accepts the contents of files before the transactions that name them.
 type FileTaker interface {
-	// TakeFiles asks the repository to take from a source what it lacks of some files, for whoever is about to submit a batch to a
-	// branch. No branch is named by another node of the repository's network.
+	// TakeFiles asks the repository to fetch what it lacks of some files from a source, for a batch that is
+	// about to be submitted to a branch. Other nodes of the repository's network name no branch.
 	TakeFiles(ctx context.Context, from Source, branch ref.Name, files []object.FileRef) error
 }
 
 // Watcher is a Remote that can say when it changes.
 type Watcher interface {
-	// Watch waits until a count of the repository's changes is not the known one, and returns it; or returns the known
-	// one after a while. No count is 0, and it means nothing else. The error wraps errors.ErrUnsupported if there is none.
+	// Watch waits until the repository's change counter differs from known, and returns it; after a while it
+	// returns known. The counter is never 0, and has no other meaning. The error wraps errors.ErrUnsupported
+	// if there is none.
 	Watch(ctx context.Context, known uint64) (uint64, error)
 }
 
@@ -62,25 +63,26 @@ type PackedSource interface {
 	Packed(ctx context.Context, h object.Hash) (zstd []byte, sizeBytes int)
 }
 
-// StoredSource is a Source that gives objects however they are compressed.
+// StoredSource is a Source that returns objects in whichever way they are compressed.
 type StoredSource interface {
 	Source
 	// Stored is Packed that returns an object in columns, too, as store.StoredReader does.
 	Stored(ctx context.Context, h object.Hash) (packed []byte, sizeBytes int)
 }
 
-// FrameSource is a Source that can send a large history as it lies in its packs, much faster than object by object.
+// FrameSource is a Source that can send a large history as it is stored in its packs, much faster than object
+// by object.
 type FrameSource interface {
 	Source
 	// Frames calls fn with frames of packs, as store.FrameWriter takes them, until fn fails. They hold
-	// what the heads lead to, and nothing else. It calls nobody if the packs have fewer than fromBytes,
+	// what the heads lead to, and nothing else. It does not call fn if the packs have fewer than fromBytes,
 	// or if the other side cannot send frames.
 	Frames(ctx context.Context, heads []object.Hash, fromBytes int64, fn func(frame []byte) error) error
 }
 
-// Passing is a Source that keeps what has come until the connection ends, for whoever asks again.
+// Passing is a Source that keeps what it has received until the connection ends, in case it is asked again.
 type Passing interface {
-	// Pass calls fn, and forgets what has come meanwhile: the caller has stored it.
+	// Pass calls fn, and then drops what was received meanwhile: the caller has stored it.
 	Pass(fn func() error) error
 }
 
@@ -101,7 +103,8 @@ type Walk struct {
 	States, Bodies []object.Hash
 
 	Known func(ctx context.Context, h object.Hash) (bool, error)
-	// InPlaceOf returns the object that is stored in the place of one that held an erased value, and else the object itself.
+	// InPlaceOf returns the object that is stored in the place of one that held an erased value, and else the
+	// object itself.
 	InPlaceOf func(h object.Hash) object.Hash
 	// Headers says that only the headers of blocks are needed.
 	Headers bool
@@ -142,7 +145,7 @@ type RemoteMerged struct {
 	Merged  Merged
 	Branch  ref.Branch // afterwards
 	Created bool
-	// Left is where the push waits for the owner to merge it, as a branch of a remote: nobody who could is there.
+	// Left is the remote's branch on which the push waits, since nobody who can merge it is there.
 	Left     string
 	Tags     []ref.Tag // copied
 	Refused  []TagConflict
@@ -163,7 +166,7 @@ type TagConflict struct {
 	Ours, Theirs object.Hash // the blocks
 }
 
-// Gather has a source fetch the objects of a walk ahead, if the source is a Gatherer.
+// Gather makes a source prefetch the objects of a walk, if the source is a Gatherer.
 func Gather(ctx context.Context, from Source, w Walk) error {
 	g, ok := from.(Gatherer)
 	if !ok || len(w.Heads)+len(w.Parts)+len(w.States)+len(w.Bodies) == 0 {

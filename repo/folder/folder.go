@@ -1,8 +1,8 @@
-// Package folder opens the folder of a repository, wherever its files lie: on the disk, or in an object store, of which the
-// folder then has the address and a cache.
+// Package folder opens the folder of a repository, wherever its files are: on the disk, or in an object
+// store, in which case the folder holds its address and a cache.
 //
-// It decides by one file and reaches for no network: an object store is asked when the first file is. It
-// knows nothing of what the files say.
+// It decides by one file and makes no request: an object store is contacted when the first file is used. It
+// does not interpret the files.
 package folder
 
 import (
@@ -23,7 +23,7 @@ import (
 	"aergo/repo/store/bucket/s3"
 )
 
-// Names in the folder of a repository whose files lie in an object store.
+// Names in the folder of a repository whose files are in an object store.
 const (
 	addressFile = "store"
 	cacheFolder = "cache"
@@ -32,8 +32,8 @@ const (
 // StoreScheme begins the addresses of object stores.
 const StoreScheme = bucket.Scheme
 
-// Store reads the address of an object store that was typed. What it does not say about the server comes from where
-// other programs look for that.
+// Store parses the address of an object store as a user typed it. Server settings that it omits come from
+// where other programs look for them.
 func Store(typed string, getenv func(string) string) (bucket.Address, error) {
 	at, err := bucket.ParseAddress(typed)
 	if err != nil {
@@ -42,8 +42,8 @@ func Store(typed string, getenv func(string) string) (bucket.Address, error) {
 	return bucket.ParseAddress(s3.Complete(at, getenv).String()) // the endpoint is checked like one that was typed
 }
 
-// Open returns the files of the repository whose folder is at a path. detail is called when a folder in an object store is closed,
-// with what it has cost; it may be nil.
+// Open returns the files of the repository whose folder is at a path. detail, which may be nil, is called
+// with the cost of the requests when a folder in an object store is closed.
 func Open(path string, detail func(line string)) (billy.Filesystem, error) {
 	at, err := StoreOf(path)
 	if err != nil {
@@ -55,7 +55,7 @@ func Open(path string, detail func(line string)) (billy.Filesystem, error) {
 	return In(*at, filepath.Join(path, cacheFolder), detail), nil
 }
 
-// StoreOf returns where the files of a repository lie, nil for in its own folder.
+// StoreOf returns the object store that has a repository's files, nil if they are in its own folder.
 func StoreOf(path string) (*bucket.Address, error) {
 	text, err := os.ReadFile(filepath.Join(path, addressFile))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -71,12 +71,12 @@ func StoreOf(path string) (*bucket.Address, error) {
 	return &at, nil
 }
 
-// SetStore has the repository of a folder lie in an object store from now on.
+// SetStore records that the repository of a folder is kept in an object store from now on.
 func SetStore(path string, at bucket.Address) error {
 	return durable.Replace(durable.Disk(path), addressFile, []byte(at.String()+"\n"), 0o644)
 }
 
-// UnsetStore takes SetStore back.
+// UnsetStore reverses SetStore.
 func UnsetStore(path string) error {
 	return errors.Join(os.Remove(filepath.Join(path, addressFile)), os.RemoveAll(filepath.Join(path, cacheFolder)))
 }
@@ -102,7 +102,7 @@ func TryPlace(ctx context.Context, place string) error {
 	return Try(ctx, at)
 }
 
-// Check tries a server, and returns what it has done and what that has cost.
+// Check tests a server, and returns what it did and what that cost.
 func Check(ctx context.Context, at bucket.Address, rounds int) (bucket.Checked, bucket.Usage, error) {
 	client := s3.Open(at)
 	defer client.Close()
@@ -142,14 +142,14 @@ func In(at bucket.Address, cache string, detail func(line string)) *bucket.FS {
 	}})
 }
 
-// Extend has a repository whose files lie in an object store go on in another place there, and returns all of its places.
+// Extend adds a place in an object store to a repository that is kept in one, and returns all of its places.
 func Extend(ctx context.Context, path string, to bucket.Address, detail func(line string)) ([]string, error) {
 	at, err := StoreOf(path)
 	if err != nil {
 		return nil, err
 	}
 	if at == nil {
-		return nil, fmt.Errorf("%s: %w: its files lie on this machine", path, bucket.ErrAddress)
+		return nil, fmt.Errorf("%s: %w: its files are on this machine", path, bucket.ErrAddress)
 	}
 	if err := Try(ctx, to); err != nil {
 		return nil, err
@@ -162,8 +162,8 @@ func Extend(ctx context.Context, path string, to bucket.Address, detail func(lin
 // IsStore says whether a place is in an object store, and not on this machine.
 func IsStore(place string) bool { return strings.HasPrefix(place, StoreScheme) }
 
-// Below returns the folder of a name at a place: at an absolute path, or in an object store, with a cache in a folder below caches. Without
-// caches nothing is kept on this machine.
+// Below returns the folder with a name at a place, which is an absolute path or in an object store. The
+// latter gets a cache below the folder caches; if that is empty, nothing is kept on this machine.
 func Below(place, name, caches string) (billy.Filesystem, error) {
 	if !IsStore(place) {
 		return durable.Disk(filepath.Join(place, name)), nil
@@ -179,7 +179,7 @@ func Below(place, name, caches string) (billy.Filesystem, error) {
 	return In(at, caches, nil), nil
 }
 
-// CacheIn returns the folder, below one for several, that is the cache of a place in an object store.
+// CacheIn returns the cache of a place in an object store, below a folder that holds several caches.
 func CacheIn(folder string, at bucket.Address) string {
 	return filepath.Join(folder, object.Sum([]byte(at.String())).String()[:16])
 }

@@ -1,11 +1,12 @@
-// Package inorder has work done by several goroutines at once, and takes it back in the order in which it was given.
+// Package inorder runs work on several goroutines at once, and returns the results in the order of
+// submission.
 //
 // It refuses to know what the work is.
 package inorder
 
 import "runtime"
 
-// Queue is work that was given and not taken back. It is used by one goroutine.
+// Queue holds work that was given and not taken back yet. It is used by one goroutine.
 type Queue[T any] struct {
 	do, take func(T)
 	jobs     []job[T] // oldest first
@@ -16,10 +17,11 @@ type job[T any] struct {
 	done chan struct{}
 }
 
-// New returns an empty queue. do does a piece of work, on a goroutine of its own; take gets it afterwards, on the caller's.
+// New returns an empty queue. do does a piece of work, on a goroutine of its own; take gets it afterwards, on
+// the caller's.
 func New[T any](do, take func(T)) *Queue[T] { return &Queue[T]{do: do, take: take} }
 
-// Give has a piece of work done beside what the caller goes on with. If all processors have enough to do, it waits for the oldest.
+// Give starts a piece of work in the background. If all processors are busy, it first waits for the oldest.
 func (q *Queue[T]) Give(work T) {
 	if len(q.jobs) >= 2*runtime.GOMAXPROCS(0) {
 		q.takeOldest()
@@ -32,15 +34,15 @@ func (q *Queue[T]) Give(work T) {
 	}()
 }
 
-// Now does a piece of work behind all others: for one that is too small to be worth a goroutine, or so large that several
-// would take too much memory.
+// Now does a piece of work synchronously, after all others. It is for work that is too small to be worth a
+// goroutine, or so large that several at once would take too much memory.
 func (q *Queue[T]) Now(work T) {
 	q.Finish()
 	q.do(work)
 	q.take(work)
 }
 
-// Finish takes back all that was given.
+// Finish waits for all work, and takes it back.
 func (q *Queue[T]) Finish() {
 	for len(q.jobs) > 0 {
 		q.takeOldest()

@@ -25,7 +25,7 @@ var (
 	// by others.
 	ErrPermissions = errors.New("key file is open to others")
 	// ErrBadKeyFile is wrapped when a file is not a key file, or a damaged one. The
-	// message names file and line, and never shows what stands there.
+	// message names file and line, and never shows its content.
 	ErrBadKeyFile = errors.New("bad key file")
 	// ErrLater is wrapped when a later version of the program has written a key file.
 	ErrLater = errors.New("key file was made by a later version of aergo")
@@ -71,8 +71,8 @@ func WriteFile(fs billy.Filesystem, path, name string, priv Private) error {
 	if err != nil {
 		return fmt.Errorf("create key file: %w", err)
 	}
-	err = writeSynced(f, encodeFile(name, priv))
-	if err == nil {
+	_, err = f.Write(encodeFile(name, priv))
+	if err = durable.Close(f, err); err == nil {
 		err = moveNew(fs, temp, path)
 	}
 	if err != nil {
@@ -193,18 +193,6 @@ func decodeFile(text []byte) (name string, priv Private, err error) {
 		return fail(4, "seed does not belong to the public key")
 	}
 	return values[1], priv, nil
-}
-
-// writeSynced writes data, syncs where the filesystem can, and closes f in any case.
-func writeSynced(f billy.File, data []byte) error {
-	_, err := f.Write(data)
-	if err == nil {
-		err = durable.File(f)
-	}
-	if closeErr := f.Close(); err == nil {
-		err = closeErr
-	}
-	return err
 }
 
 // moveNew renames temp to path, which must be free.

@@ -30,7 +30,8 @@ func put(t *testing.T, fs billy.Filesystem, path, text string, mode os.FileMode)
 	t.Helper()
 	f, err := fs.OpenFile(path, os.O_CREATE|os.O_TRUNC|os.O_WRONLY, mode)
 	must.Do(t, err)
-	must.Do(t, writeSynced(f, []byte(text)))
+	_, err = f.Write([]byte(text))
+	must.Do(t, errors.Join(err, f.Close()))
 	// The process's mask must not hide what the test is about.
 	must.Do(t, fs.(billy.Chmod).Chmod(path, mode))
 }

@@ -30,9 +30,9 @@ var (
 	ErrBadSignature = errors.New("bad signature")
 	// ErrPrivate is wrapped when something tries to marshal a private key.
 	ErrPrivate = errors.New("private keys are not marshalled")
-	// ErrNoHandshake says that a message to be signed is of no handshake.
+	// ErrNoHandshake says that a message to be signed is not part of a handshake.
 	ErrNoHandshake = errors.New("a key signs records and handshakes only")
-	// ErrNoNote says that a text to be signed is no checkpoint of a ledger.
+	// ErrNoNote says that a text to be signed is not the checkpoint of a ledger.
 	ErrNoNote = errors.New("a key signs the checkpoints of ledgers only")
 )
 
@@ -196,9 +196,9 @@ func (p Private) Sign(d Domain, lineage, id object.Hash) Signature {
 	return Signature(ed25519.Sign(p.secret()[:], d.appendMessage(buf[:0], lineage, id)))
 }
 
-// SignHandshake signs what a secure connection asks for, so that the other end knows whose it
-// is. It signs no other message than those of libp2p's handshakes over TLS 1.3 and Noise,
-// which no record's message begins like: the error wraps ErrNoHandshake.
+// SignHandshake signs the challenge of a secure connection, so that the other end knows whose it is. It signs
+// only the messages of libp2p's handshakes over TLS 1.3 and Noise, which begin differently from that of any
+// record. Otherwise the error wraps ErrNoHandshake.
 func (p Private) SignHandshake(message []byte) (Signature, error) {
 	text := string(message[:min(len(message), 64)])
 	if p.secret == nil || !strings.HasPrefix(text, "libp2p-tls-handshake:") && !strings.HasPrefix(text, "noise-libp2p-static-key:") {
@@ -210,9 +210,9 @@ func (p Private) SignHandshake(message []byte) (Signature, error) {
 // notePrefix begins what SignNote signs.
 const notePrefix = "aergo/"
 
-// SignNote signs a checkpoint of a ledger as C2SP's signed notes are signed: Ed25519 over the
-// text and nothing else. No other text is signed than one that begins like a checkpoint, as
-// neither records' messages nor handshakes do: the error wraps ErrNoNote.
+// SignNote signs a checkpoint of a ledger as C2SP's signed notes are signed: Ed25519 over the text and
+// nothing else. It signs only a text that begins like a checkpoint, which neither records' messages nor
+// handshakes do. Otherwise the error wraps ErrNoNote.
 func (p Private) SignNote(text []byte) (Signature, error) {
 	if p.secret == nil || !bytes.HasPrefix(text, []byte(notePrefix)) {
 		return Signature{}, ErrNoNote

@@ -14,7 +14,7 @@ import (
 	"aergo/repo/durable"
 )
 
-// ErrBadName is wrapped when a text is no identity name; the message says which rule it
+// ErrBadName is wrapped when a text is not a valid identity name; the message says which rule it
 // breaks.
 var ErrBadName = errors.New("bad identity name")
 

@@ -9,13 +9,13 @@ import (
 	"github.com/oasisprotocol/curve25519-voi/curve/scalar"
 )
 
-// together checks many signatures by one equation. Signature i is (R, s), by key A, and k is the hash of R, A and the
-// message. With random factors z of 128 bits, if
+// together checks many signatures by one equation. Signature i is (R, s), by key A, and k is the hash of R, A
+// and the message. With random factors z of 128 bits, if
 //
 //	[-sum(z * s)]B + sum([z]R) + sum([z * k]A)
 //
-// is of small order, so is [-s]B + R + [k]A of each signature, which is what Verify asks; else chance has failed once in
-// 2^128. The terms of one key are one: most of what there is to check was signed by a few.
+// is of small order, so is [-s]B + R + [k]A of each signature, which is what Verify asks; else chance has
+// failed once in 2^128. The terms of one key are one: most of what there is to check was signed by a few.
 //
 // Its memory is used again from group to group. It is not safe for concurrent use.
 type together struct {

@@ -35,10 +35,10 @@ func Verify(pub Public, d Domain, lineage, id object.Hash, sig Signature) error 
 	return nil
 }
 
-// Cache keeps recently used public keys as points of the curve: in their expanded form, about 1.5 KiB each, those
-// that single signatures were verified by, and 250 bytes each those of many. It also keeps which signatures were
-// found to be good lately: a node of a network meets the same one again and again. It is bounded and safe for
-// concurrent use. Only keys that are points of the curve enter it.
+// Cache keeps recently used public keys as points of the curve: in their expanded form, about 1.5 KiB each,
+// those that single signatures were verified by, and 250 bytes each those of many. It also keeps which
+// signatures were found to be good lately: a node of a network meets the same one again and again. It is
+// bounded and safe for concurrent use. Only keys that are points of the curve enter it.
 type Cache struct {
 	lru    cache.Cache
 	points recent[Public, *curve.EdwardsPoint]
@@ -111,9 +111,9 @@ func (e *BatchError) Error() string {
 
 func (e *BatchError) Unwrap() error { return ErrBadSignature }
 
-// Verifier checks many signatures at once, about three times as fast as one by one, and faster still if a few keys have
-// made them. It accepts exactly what Verify accepts. A group with a bad signature is checked one by one, too.
-// A Verifier is not safe for concurrent use; the Cache that it shares with others is.
+// Verifier checks many signatures at once, about three times as fast as one by one, and faster still if a few
+// keys have made them. It accepts exactly what Verify accepts. A group with a bad signature is checked one by
+// one, too. A Verifier is not safe for concurrent use; the Cache that it shares with others is.
 type Verifier struct {
 	cache *Cache
 	items []signed
@@ -208,8 +208,8 @@ func (v *Verifier) VerifyAll(ctx context.Context, workers int) error {
 	return nil
 }
 
-// byAuthor returns the indices of the items. If there are several groups, those of one key are next to each other, or
-// nearly so: together they cost less.
+// byAuthor returns the indices of the items. If there are several groups, those of one key are next to each
+// other, or nearly so: together they cost less.
 func (v *Verifier) byAuthor() []int32 {
 	order := make([]int32, len(v.items))
 	if len(v.items) <= maxGroup {

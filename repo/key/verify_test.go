@@ -131,7 +131,8 @@ func TestSingleAndBatchAgree(t *testing.T) {
 	}
 }
 
-// What is wrong with one signature does not make up for what is wrong with another, though the terms of a key are one.
+// What is wrong with one signature does not make up for what is wrong with another, though the terms of a key
+// are one.
 func TestFaultsDoNotCancelOut(t *testing.T) {
 	priv, one := testKey(1), scalar.One()
 	for _, n := range []int{2, 300} {

@@ -8,8 +8,8 @@ import (
 	"aergo/repo"
 )
 
-// CreateAt has a daemon make the repository at an address: a clone of one that is here, or an empty one if from is
-// nil. The daemon's identity owns it, and the user administers it.
+// CreateAt asks a daemon to create the repository at an address: a clone of a local one, or an empty one if
+// from is nil. The daemon's identity owns it, and the user administers it.
 func CreateAt(ctx context.Context, address string, by User, from *repo.Repo) (err error) {
 	if by, err = by.complete(); err != nil {
 		return err

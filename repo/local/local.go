@@ -141,9 +141,9 @@ func Clone(ctx context.Context, folder string, by User, req repo.CloneRequest) (
 	return made, cloned, nil
 }
 
-// Make prepares a new repository in a folder: it gives the user's identity a key if it has none, and calls fn with
-// the path of the repository's own folder and the options for the user. If fn fails, the folders that Make created
-// are removed, except for what an interrupted transfer has saved for the next attempt.
+// Make prepares a new repository in a folder: it gives the user's identity a key if it has none, and calls fn
+// with the path of the repository's own folder and the options for the user. If fn fails, the folders that
+// Make created are removed, except for what an interrupted transfer has saved for the next attempt.
 func Make(ctx context.Context, folder string, by User, fn func(path string, opts repo.Options) error) (string, error) {
 	by, err := by.complete()
 	if err != nil {

@@ -47,7 +47,7 @@ func ReadNetworks(home string) (*Networks, error) {
 		if ref.Name(name).CheckPart() != nil || address == "" {
 			return nil, fmt.Errorf("%s:%d: %w", path, len(n.lines), ErrNetworks)
 		}
-		if n.at[name] == "" { // what stands first holds
+		if n.at[name] == "" { // the first entry wins
 			n.at[name] = address
 		}
 	}
@@ -68,8 +68,8 @@ func (n *Networks) Remove(name string) {
 	n.lines = slices.DeleteFunc(n.lines, func(line string) bool { return strings.HasPrefix(line, name+" ") })
 }
 
-// ChangeNetworks changes the named networks of a home atomically, under a lock. who is shown to anybody waiting for
-// that lock.
+// ChangeNetworks changes the named networks of a home atomically, under a lock. who is shown to anybody
+// waiting for that lock.
 func ChangeNetworks(ctx context.Context, home, who string, change func(n *Networks) error) error {
 	if err := os.MkdirAll(home, 0o700); err != nil {
 		return err

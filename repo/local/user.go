@@ -26,8 +26,8 @@ const (
 	storesFolder   = "stores"      // in the home; it holds what was read from object stores
 )
 
-// User is the person or program that opens a repository. The zero value is the user who runs the program, with the
-// identity and the keys that the command line uses unless environment variables say otherwise.
+// User is the person or program that opens a repository. The zero value is the user who runs the program,
+// with the identity and the keys that the command line uses unless environment variables say otherwise.
 type User struct {
 	// Home is the folder of the user's keys and known peers, AERGO_HOME for the command line.
 	// If it is empty, it is the folder aergo where the system keeps the user's configuration.
@@ -49,15 +49,16 @@ type User struct {
 	// Wait is how long to wait for others who change the repository; nil is until they are done.
 	Wait *time.Duration
 
-	// Waiting is called when somebody else is changing the repository, with a description of them. Progress is
-	// called now and then during long work. Note is called with a line that the user should see, and Detail with
-	// one for verbose output. Each may be nil.
+	// Waiting is called when somebody else is changing the repository, with a description of them. Progress
+	// is called now and then during long work. Note is called with a line that the user should see, and
+	// Detail with one for verbose output. Each may be nil.
 	Waiting  func(holder string)
 	Progress func(repo.Progress)
 	Note     func(line string)
 	Detail   func(line string)
 
-	// Getenv gives AERGO_TOKENS and AERGO_AUTHORITIES, for addresses with https://, as os.Getenv does; nil gives none.
+	// Getenv gives AERGO_TOKENS and AERGO_AUTHORITIES, for addresses with https://, as os.Getenv does; nil
+	// gives none.
 	Getenv func(name string) string
 
 	// Clock, Random and Edition are those of repo.Options. A daemon has its own.
@@ -100,8 +101,9 @@ func (u User) complete() (User, error) {
 	return u, key.CheckName(u.Identity)
 }
 
-// ConfigHome returns the folder where the system keeps a user's configuration. A relative path in XDG_CONFIG_HOME is ignored, as
-// its specification says. Where no variable names the user's home, as in many jobs, the system's list of users does.
+// ConfigHome returns the folder where the system keeps a user's configuration. A relative path in
+// XDG_CONFIG_HOME is ignored, as its specification says. Where no variable names the user's home, as in many
+// jobs, the system's list of users does.
 func ConfigHome() (string, error) {
 	config, err := os.UserConfigDir()
 	if err == nil {
@@ -147,8 +149,8 @@ func UsualIdentity(home string, userName func() (string, error)) (string, error)
 	return name, nil
 }
 
-// Options returns what the door needs to act for a user whose fields are all set, in the repository whose folder is
-// at an absolute path.
+// Options returns what the door needs to act for a user whose fields are all set, in the repository whose
+// folder is at an absolute path.
 func (u User) Options(path string) repo.Options {
 	opts := u.options(path)
 	opts.OpenPath = func(_ context.Context, typed string) (*repo.Repo, error) {
@@ -166,8 +168,8 @@ func (u User) options(path string) repo.Options {
 	return opts
 }
 
-// UserOf returns the user who has called a daemon, with the callbacks that they asked for. It is only for daemons,
-// and may change.
+// UserOf returns the user who has called a daemon, with the callbacks that they asked for. It is only for
+// daemons, and may change.
 func UserOf(c rpc.Caller, tell rpc.Notes) User {
 	u := User{
 		Home: c.Home, Identity: c.Identity, Folder: c.Folder, Program: c.Program, Verb: c.Verb, Args: c.Args, Process: c.Process,

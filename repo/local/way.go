@@ -22,8 +22,8 @@ type way interface {
 	Close() error
 }
 
-// wayTo returns the way to an address. Those at its end meet the key of the identity that signs, so that
-// they know whose rights apply, or one that is made up, if there is none.
+// wayTo returns the way to an address. The other end sees the key of the signing identity, so that it knows
+// whose rights apply, or a random key if the identity has none.
 func (c *connector) wayTo(ctx context.Context, typed string) (way, error) {
 	private, err := c.keys.Load(ctx, c.user.Identity)
 	if errors.Is(err, key.ErrNoKey) {
@@ -39,9 +39,9 @@ func (c *connector) wayTo(ctx context.Context, typed string) (way, error) {
 	return c.user.peerWay(typed, private)
 }
 
-// unnamed is the error of an address that is a daemon's, and not a repository's.
+// unnamed is the error for the address of a daemon that names no repository.
 func unnamed(address fmt.Stringer) error {
-	return problem.Usagef("name it behind the address: "+address.String()+"/REPOSITORY", "%s: no repository is named", address)
+	return problem.Usagef("add its name to the address: "+address.String()+"/REPOSITORY", "%s: no repository is named", address)
 }
 
 // peerWay leads over libp2p.

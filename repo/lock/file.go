@@ -23,12 +23,12 @@ type File struct {
 // must exist. command says who holds it, for example "aergo import".
 func NewFile(path, command string) *File { return NewFileFor(path, command, os.Getpid()) }
 
-// NewFileFor is NewFile on behalf of another process. Whoever waits is told of that one.
+// NewFileFor is NewFile on behalf of another process, which waiters are told about.
 func NewFileFor(path, command string, process int) *File {
 	return &File{path: path, local: NewMemory(fmt.Sprintf("%s (process %d)", command, process))}
 }
 
-// holderMaxBytes bounds what is read of the words about the holder.
+// holderMaxBytes bounds the description of the holder that is read.
 const holderMaxBytes = 200
 
 // Acquire implements Lock.
@@ -56,8 +56,8 @@ func (l *File) Acquire(ctx context.Context, wait func(holder string)) (func(), e
 	}), nil
 }
 
-// Try takes the lock if nobody has it, and leaves nobody in line behind. Otherwise the error
-// wraps ErrBusy, and holder says who has it. It does not look at who shares this File.
+// Try takes the lock if it is free, without queueing. Otherwise the error wraps ErrBusy, and holder says who
+// has it. It ignores goroutines that share this File.
 func (l *File) Try() (release func(), holder string, err error) {
 	f, err := l.open()
 	if err != nil {
@@ -76,7 +76,8 @@ func (l *File) Try() (release func(), holder string, err error) {
 	return sync.OnceFunc(func() { giveBack(f) }), "", nil
 }
 
-// open opens the lock file, for those alone who may write in its folder: whoever can open it can hold it.
+// open opens the lock file. Only those who may write in its folder get access, since anyone who can open it
+// can hold the lock.
 func (l *File) open() (*os.File, error) {
 	may, ofGroup := os.FileMode(0o666), false
 	if folder, err := os.Stat(filepath.Dir(l.path)); err == nil {
@@ -141,14 +142,14 @@ func (l *File) acquireFile(ctx context.Context, tell func(holder string)) (*os.F
 	}
 }
 
-// write says in the lock file who holds the lock. What goes wrong with the words is
-// ignored: they are for people, and the lock is held all the same.
+// write says in the lock file who holds the lock. Errors are ignored: the text is for people, and the lock is
+// held all the same.
 func (l *File) write(f *os.File) {
 	_ = f.Truncate(0)
 	_, _ = f.WriteAt([]byte(l.local.command+"\n"), 0)
 }
 
-// readHolder returns what stands in the file, fit for a terminal.
+// readHolder returns the text of the file, safe for a terminal.
 func readHolder(f *os.File) string {
 	text, _ := io.ReadAll(io.NewSectionReader(f, 0, holderMaxBytes))
 	line, _, _ := strings.Cut(strings.ToValidUTF8(string(text), ""), "\n")

@@ -21,7 +21,7 @@ func tryLock(f *os.File) (bool, error) {
 // waitLock takes the lock when it becomes free.
 func waitLock(f *os.File) error { return flock(f, unix.LOCK_EX) }
 
-// unlock frees the lock for whoever else has the file open.
+// unlock releases the lock, even if other processes have the file open.
 func unlock(f *os.File) error { return flock(f, unix.LOCK_UN) }
 
 func flock(f *os.File, how int) error {

@@ -7,8 +7,8 @@ import (
 	"golang.org/x/sys/windows"
 )
 
-// lockedAt is the byte that is locked, in units of 4 GiB. Nobody else can read what Windows has locked, and the words
-// about the holder are there to be read: so it is one far behind them.
+// lockedAt is the byte that is locked, in units of 4 GiB. Nobody else can read a range that Windows has
+// locked, and the description of the holder must stay readable, so the byte is far beyond it.
 const lockedAt = 1 << 30
 
 // tryLock takes the lock if it is free.
@@ -27,7 +27,7 @@ func lockFile(f *os.File, flags uint32) error {
 	return windows.LockFileEx(windows.Handle(f.Fd()), flags, 0, 1, 0, &windows.Overlapped{OffsetHigh: lockedAt})
 }
 
-// unlock frees the lock for whoever else has the file open.
+// unlock releases the lock, even if other processes have the file open.
 func unlock(f *os.File) error {
 	return windows.UnlockFileEx(windows.Handle(f.Fd()), 0, 1, 0, &windows.Overlapped{OffsetHigh: lockedAt})
 }

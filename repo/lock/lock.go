@@ -1,13 +1,13 @@
 // Package lock makes the commands that change one repository wait for each other.
 //
-// The lock is advisory: it stops those who ask for it and nobody else, so readers never
+// The lock is advisory: it blocks only those who ask for it, so readers never
 // wait. A lock on a file is held by the operating system on behalf of a process and ends
 // with it, however the process ends; nothing has to be cleaned up after a crash, and no
 // lock is ever broken by guessing that its holder is gone. The file itself stays and
 // says who holds the lock, for people only: nothing depends on what it says.
 //
-// The package does not work on network filesystems that ignore flock, and does not count nested locking: acquiring
-// a lock twice deadlocks.
+// The package does not work on network filesystems that ignore flock, and does not count nested locking:
+// acquiring a lock twice deadlocks.
 package lock
 
 import (
@@ -26,7 +26,7 @@ var ErrBusy = errors.New("locked by another command")
 type Lock interface {
 	// Acquire returns when the caller holds the lock, which release gives back; release
 	// may be called more than once. If somebody holds it already, Acquire calls wait (which
-	// may be nil) once, with words for who that is, such as "aergo import (process 4711)",
+	// may be nil) once, with a description of the holder, such as "aergo import (process 4711)",
 	// and waits. When ctx ends first the error wraps ErrBusy and the error of ctx.
 	Acquire(ctx context.Context, wait func(holder string)) (release func(), err error)
 }

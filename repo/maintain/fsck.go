@@ -40,20 +40,16 @@ type FsckReport struct {
 	Pools          uint64 // files
 	Operations     uint64
 	Files          uint64 // that branches, tags and pools name
-	FilesElsewhere uint64 // of these, those of which a clone without files has the name alone
+	FilesElsewhere uint64 // of these, those that a clone without files only names
 	Problems       []Problem
-}
-
-// checkable is a store that can check itself.
-type checkable interface {
-	Fsck(ctx context.Context, fn func(*store.CorruptError) error) (store.Stats, error)
 }
 
 // Fsck reads every stored byte, and reports damage to packs, refs,
 // pools and the operation log, and missing objects. It
 // changes nothing. Verify checks whether blocks are valid.
 //
-// Others may write and collect garbage meanwhile. What seems wrong after that is looked at again while they wait.
+// Others may write and collect garbage meanwhile. If they did, and something seems wrong, Fsck checks again
+// with the locks held.
 func Fsck(ctx context.Context, r *plumbing.Repository) (FsckReport, error) {
 	before := written(r)
 	report, err := check(ctx, r)
@@ -70,7 +66,8 @@ func Fsck(ctx context.Context, r *plumbing.Repository) (FsckReport, error) {
 	return check(ctx, r)
 }
 
-// written tells apart two times between which somebody has written to the packs, the operation log or an inbox, or has removed something.
+// written returns a text that changes when the packs, the operation log or an inbox are written to, or
+// something is removed.
 func written(r *plumbing.Repository) string {
 	var sizes strings.Builder
 	look := func(folder string) []os.FileInfo {
@@ -121,7 +118,7 @@ func check(ctx context.Context, r *plumbing.Repository) (FsckReport, error) {
 	}
 	f.finality()
 	if redact.IsInterrupted(r) {
-		f.problem("erasing", errors.New("an erasure was interrupted: aergo gc removes what it has replaced"))
+		f.problem("erasing", errors.New("an erasure was interrupted: aergo gc completes it"))
 	}
 	if err := f.operations(ctx); err != nil {
 		return f.out, err
@@ -167,11 +164,7 @@ func (f *fsck) packs(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	c, ok := disk.(checkable)
-	if !ok {
-		return errors.ErrUnsupported
-	}
-	if err := f.packsOf(ctx, plumbing.PacksFolder, c); err != nil {
+	if err := f.packsOf(ctx, plumbing.PacksFolder, disk); err != nil {
 		return err
 	}
 	held, err := contents.Open(f.repo)
@@ -185,9 +178,9 @@ func (f *fsck) packs(ctx context.Context) error {
 }
 
 // packsOf reads the packs of a folder.
-func (f *fsck) packsOf(ctx context.Context, folder string, c checkable) error {
+func (f *fsck) packsOf(ctx context.Context, folder string, disk plumbing.Store) error {
 	told := map[string]bool{}
-	stats, err := c.Fsck(ctx, func(e *store.CorruptError) error {
+	stats, err := disk.Fsck(ctx, func(e *store.CorruptError) error {
 		p := Problem{File: path.Join(folder, e.File), Offset: e.Offset, What: e.Reason, Object: e.Object}
 		if !told[p.File] {
 			p.What, told[p.File] = p.What+f.sharers(p.File), true
@@ -202,7 +195,7 @@ func (f *fsck) packsOf(ctx context.Context, folder string, c checkable) error {
 	return err
 }
 
-// sharers returns words about the clones that have a damaged file, too; none if there are none.
+// sharers describes the clones that share a damaged file; empty if there are none.
 func (f *fsck) sharers(file string) string {
 	names, more := durable.OtherNames(f.repo.FS, file)
 	if more > 0 {
@@ -211,7 +204,7 @@ func (f *fsck) sharers(file string) string {
 	if len(names) == 0 {
 		return ""
 	}
-	return "; clones share the file, and are damaged alike: " + strings.Join(names, ", ")
+	return "; clones share the file, and have the same damage: " + strings.Join(names, ", ")
 }
 
 // operations reads the operation log, and looks for the branches, tags and pools that it left.
@@ -317,15 +310,16 @@ func (f *fsck) reachable(ctx context.Context, roots *walk.Roots) error {
 		}
 		return nil
 	}
-	present := seen.AddStored(f.repo.Store)
-	files := contents.Set{}
-	c := walk.Walker{From: f.repo.Store, Known: seen.Has, Fault: tell, File: files.Add, Rows: f.repo.Lacking().Rows(), Boundary: f.repo.Boundary(), Found: func(ctx context.Context, kind object.Kind, h object.Hash) error {
+	files, w := contents.Set{}, seen.Stored(f.repo)
+	present := w.Found
+	w.Fault, w.File = tell, files.Add
+	w.Found = func(ctx context.Context, kind object.Kind, h object.Hash) error {
 		if err := present(ctx, kind, h); err != nil {
 			return tell(err)
 		}
 		return nil
-	}}
-	err := roots.Walk(ctx, &c)
+	}
+	err := roots.Walk(ctx, w)
 	f.out.Reachable = uint64(len(seen))
 	if err != nil {
 		return err
@@ -333,7 +327,7 @@ func (f *fsck) reachable(ctx context.Context, roots *walk.Roots) error {
 	return f.files(ctx, files)
 }
 
-// files checks that all is here that files hold, unless this is a clone without some of them.
+// files checks that the contents of all files are here, unless this is a clone without some of them.
 func (f *fsck) files(ctx context.Context, files contents.Set) error {
 	f.out.Files = uint64(len(files))
 	lacking, err := contents.Lacking(ctx, f.repo, files)
@@ -350,7 +344,7 @@ func (f *fsck) files(ctx context.Context, files contents.Set) error {
 	return ctx.Err()
 }
 
-// missingFile says that a repository lacks what a file holds, or a part of it.
+// missingFile says that a repository lacks the content of a file, or a part of it.
 type missingFile struct{ ref object.FileRef }
 
 func (e *missingFile) Error() string {

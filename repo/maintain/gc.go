@@ -9,19 +9,16 @@ import (
 	"aergo/repo/contents"
 	"aergo/repo/index"
 	"aergo/repo/plumbing"
-	"aergo/repo/redact"
 	"aergo/repo/walk"
 )
 
-// GC removes unreachable objects: those to which neither branches, tags, the branches of remotes and pools lead,
-// nor the newest operations, so that those can still be undone. It fails, and removes nothing,
-// if a reachable object is missing. A crash loses no reachable object, and the next GC finishes the work. Memory
+// GC removes unreachable objects: those to which neither branches, tags, the branches of remotes and pools
+// lead, nor the newest operations, so that those can still be undone. It fails, and removes nothing, if a
+// reachable object is missing. A crash loses no reachable object, and the next GC finishes the work. Memory
 // grows with the number of objects that stay.
 func GC(ctx context.Context, r *plumbing.Repository) (walk.GCReport, error) {
-	if redact.IsInterrupted(r) {
-		if err := redact.Finish(ctx, r); err != nil {
-			return walk.GCReport{}, err
-		}
+	if err := finishErasing(ctx, r); err != nil {
+		return walk.GCReport{}, err
 	}
 	unlock, err := r.Acquire(ctx)
 	if err != nil {
@@ -47,7 +44,8 @@ func GC(ctx context.Context, r *plumbing.Repository) (walk.GCReport, error) {
 	return report, sweep(ctx, r, r.FS)
 }
 
-// sweep has a folder in an object store delete what no file needs any more. Whoever may not delete there leaves that to somebody who may.
+// sweep deletes the objects that no file of a folder in an object store needs any more. Without the right to
+// delete, it leaves that to somebody who has it.
 func sweep(ctx context.Context, r *plumbing.Repository, at any) error {
 	store, ok := at.(interface {
 		Sweep(ctx context.Context, now time.Time) (int, error)
@@ -57,7 +55,7 @@ func sweep(ctx context.Context, r *plumbing.Repository, at any) error {
 	}
 	_, err := store.Sweep(ctx, r.Opts.Clock())
 	if errors.Is(err, fs.ErrPermission) {
-		r.Opts.Note("the object store does not let you list and delete objects: those that nobody needs any more stay")
+		r.Opts.Note("the object store does not let you list and delete objects: those that are no longer needed are kept")
 		return nil
 	}
 	return err

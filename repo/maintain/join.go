@@ -9,15 +9,15 @@ import (
 )
 
 const (
-	// smallPackBytes is below what packs are joined to.
+	// smallPackBytes is the size below which a pack counts as small.
 	smallPackBytes = 8 << 20
 	// ManyPacks is how many small packs a repository may have before JoinPacks joins them.
 	ManyPacks = 32
 )
 
-// JoinPacks makes a few large packs of the small ones if there are at least so many, and says whether it has. Commits that
-// are small leave many of them in time, and whoever reads all has as many files open. What was written in a hurry is packed well
-// with them, and the rest is copied as it lies. Nothing is removed.
+// JoinPacks merges the small packs into a few large ones if there are at least many, and says whether it did.
+// Small commits leave many packs over time, and reading everything opens as many files. Frames that were
+// compressed in a hurry are compressed well, and the rest are copied as they are. No object is removed.
 func JoinPacks(ctx context.Context, r *plumbing.Repository, many int) (bool, error) {
 	infos, err := durable.List(r.FS, plumbing.PacksFolder)
 	if err != nil {
@@ -39,11 +39,5 @@ func JoinPacks(ctx context.Context, r *plumbing.Repository, many int) (bool, err
 	if _, err := r.Chain(); err != nil { // which opens the store
 		return false, err
 	}
-	disk, ok := r.Store.(interface {
-		Join(ctx context.Context) error
-	})
-	if !ok {
-		return false, nil
-	}
-	return true, disk.Join(ctx)
+	return true, r.Store.Join(ctx)
 }

@@ -28,16 +28,10 @@ type MendReport struct {
 	Left     FsckReport
 }
 
-// repairable is a store that can repair itself.
-type repairable interface {
-	Repair(ctx context.Context) (store.Repaired, error)
-}
-
-// Mend repairs a damaged repository: first the files, out of what can be read of them, then the refs that are lost,
-// by the operation log, then the objects that are missing, which the remotes have, or the repositories at the paths
-// in from. Backups among those also give back pending work and stashes that are lost. Everything that comes is
-// checked. Of files that could not be read as a whole a copy stays, with the ending .damaged.
-// A crash loses nothing: the next Mend goes on.
+// Mend repairs a damaged repository: first the files, from what can be read of them, then lost refs, from the
+// operation log, then missing objects, from the remotes or from the repositories at the paths in from.
+// Backups among those also restore lost pending work and stashes. Everything received is checked. A file that
+// could not be read in full is kept, with the ending .damaged. A crash loses nothing: the next Mend goes on.
 func Mend(ctx context.Context, r *plumbing.Repository, from ...string) (MendReport, error) {
 	m := mending{repo: r, from: from, cut: map[string]bool{}}
 	if r.Config().Values == plumbing.InVolumes { // what is damaged there may have to come from elsewhere
@@ -74,22 +68,18 @@ func (m *mending) done(format string, args ...any) {
 
 func (m *mending) run(ctx context.Context) error {
 	r := m.repo
-	unlock, err := r.Acquire(ctx)
+	unlock, err := redact.AcquireAll(ctx, r)
 	if err != nil {
 		return err
 	}
 	defer unlock()
-	accepting, err := r.Opts.MempoolLock.Acquire(ctx, r.Opts.Waiting)
-	if err != nil {
-		return err
-	}
-	defer accepting()
+
 	if err := m.log(ctx); err != nil {
 		return err
 	}
 	fixed, lost, err := r.Refs.Mend(ctx)
 	for _, file := range fixed {
-		m.done("%s: one bit set right", path.Join(plumbing.RefsFolder, file))
+		m.done("%s: one bit corrected", path.Join(plumbing.RefsFolder, file))
 	}
 	if err != nil {
 		return err
@@ -125,7 +115,7 @@ func (m *mending) run(ctx context.Context) error {
 		m.done("erasing: %v", err) // something is still missing, and fsck says what
 		return ctx.Err()
 	}
-	m.done("erasing: what an interrupted erasure has replaced is gone")
+	m.done("erasing: an interrupted erasure has been completed")
 	return nil
 }
 
@@ -135,7 +125,7 @@ func (m *mending) log(ctx context.Context) error {
 		return err
 	}
 	if fixed.Lines > 0 {
-		m.done("%s: one bit set right", plumbing.OperationsFile)
+		m.done("%s: one bit corrected", plumbing.OperationsFile)
 	}
 	switch {
 	case fixed.Lost == 0:
@@ -174,7 +164,7 @@ func (m *mending) pools() error {
 			return err
 		case fixed == nil:
 		case fixed.LostBytes == 0:
-			m.done("%s: one bit set right", fixed.File)
+			m.done("%s: one bit corrected", fixed.File)
 		case fixed.Kept == "":
 			m.done("%s: the file is gone, and with it %d bytes", fixed.File, fixed.LostBytes)
 		default:
@@ -185,17 +175,13 @@ func (m *mending) pools() error {
 }
 
 func (m *mending) packs(ctx context.Context) error {
-	objects, err := m.repo.OpenStore()
+	disk, err := m.repo.OpenStore()
 	if err != nil {
 		return err
 	}
-	disk, ok := objects.(repairable)
-	if !ok {
-		return errors.ErrUnsupported
-	}
 	fixed, err := disk.Repair(ctx)
 	if fixed.Packs > 0 {
-		m.done("%s: %d packs written anew with %d objects; %d bits set right", plumbing.PacksFolder, fixed.Packs, fixed.Objects, fixed.Bits)
+		m.done("%s: %d packs rewritten with %d objects; %d bits corrected", plumbing.PacksFolder, fixed.Packs, fixed.Objects, fixed.Bits)
 	}
 	for _, name := range fixed.Kept {
 		m.done("%s: part of it could not be read; the file is kept", path.Join(plumbing.PacksFolder, name))
@@ -203,8 +189,8 @@ func (m *mending) packs(ctx context.Context) error {
 	return err
 }
 
-// refs sets the refs that are gone to what the newest operation on each says. lost are the files of those that could
-// not be read.
+// refs sets the refs that are gone to what the newest operation on each says. lost are the files of those
+// that could not be read.
 func (m *mending) refs(ctx context.Context, lost []string) error {
 	r := m.repo
 	if r.Config().Network {
@@ -216,32 +202,29 @@ func (m *mending) refs(ctx context.Context, lost []string) error {
 			return err
 		}
 		for _, ch := range entry.Refs {
-			if seen[ch.Name] || ch.Name == plumbing.ConfigFile {
+			file := plumbing.RefFile(ch.Name)
+			if seen[file] || ch.Name == plumbing.ConfigFile {
 				continue
 			}
-			seen[ch.Name] = true
-			if ch.After == nil {
-				continue
-			}
-			_, err := r.FS.Stat(path.Join(plumbing.RefsFolder, ch.Name))
-			if err == nil {
+			seen[file] = true
+			if _, err := r.FS.Stat(file); ch.After == nil || err == nil {
 				continue
 			}
 			if err := r.SetRecorded(ctx, oplog.Change{Name: ch.Name, Before: ch.After}); err != nil {
 				return err
 			}
-			m.done("%s: set to what it was after operation %d", path.Join(plumbing.RefsFolder, ch.Name), entry.N)
+			m.done("%s: set to what it was after operation %d", file, entry.N)
 		}
 	}
 	if _, err := r.Refs.Head(ctx); errors.Is(err, ref.ErrNotFound) {
 		if err := r.Refs.SetHead(ctx, ref.Head{}, ref.Head{Branch: plumbing.DefaultBranch}); err != nil {
 			return err
 		}
-		seen["HEAD"] = true
-		m.done("%s: set to %s", path.Join(plumbing.RefsFolder, "HEAD"), plumbing.DefaultBranch)
+		seen[plumbing.RefFile("HEAD")] = true
+		m.done("%s: set to %s", plumbing.RefFile("HEAD"), plumbing.DefaultBranch)
 	}
 	for _, file := range lost {
-		if !seen[file] && !strings.HasPrefix(file, "remotes/") {
+		if !seen[path.Join(plumbing.RefsFolder, file)] && !strings.HasPrefix(file, "remotes/") {
 			m.done("%s: could not be read, and no operation says what it was", path.Join(plumbing.RefsFolder, file))
 		}
 	}
@@ -277,19 +260,19 @@ func (m *mending) objects(ctx context.Context) error {
 			return err
 		}
 		if err != nil {
-			m.done("%s: nothing came from there: %v", name, err)
+			m.done("%s: nothing could be fetched: %v", name, err)
 			continue
 		}
 		m.out.Received += got.Objects
 		if got.Objects > 0 {
-			m.done("%s: %d missing objects came from there", name, got.Objects)
+			m.done("%s: %d missing objects were fetched from there", name, got.Objects)
 		}
 	}
 	return nil
 }
 
-// heads sets branches whose newest block is lost for good back to the newest operation whose block is here. A folder
-// that was copied while it was in use has such branches.
+// heads sets branches whose newest block is lost for good back to the newest operation whose block is here. A
+// folder that was copied while it was in use has such branches.
 func (m *mending) heads(ctx context.Context) error {
 	r := m.repo
 	branches, err := r.Refs.Branches(ctx)
@@ -327,7 +310,7 @@ func (m *mending) heads(ctx context.Context) error {
 				if err := r.SetRecorded(ctx, oplog.Change{Name: ch.Name, Before: state}); err != nil {
 					return err
 				}
-				m.done("%s: block %s is lost; set back to block %s", path.Join(plumbing.RefsFolder, ch.Name), head, named.Head.Short())
+				m.done("%s: block %s is lost; set back to block %s", plumbing.RefFile(ch.Name), head, named.Head.Short())
 				delete(lost, ch.Name)
 				break
 			}
@@ -336,7 +319,8 @@ func (m *mending) heads(ctx context.Context) error {
 	return nil
 }
 
-// vanished has the operation log say that pending work is lost whose files are gone, so that nobody looks for them any more.
+// vanished records in the operation log that pending work whose files are gone is lost, so that nobody looks
+// for them any more.
 func (m *mending) vanished(ctx context.Context) error {
 	gone := plumbing.NewVanishing(m.repo)
 	var lost []plumbing.Vanished
@@ -373,9 +357,7 @@ func (m *mending) vanished(ctx context.Context) error {
 
 // isMissingAny says whether the roots lead to an object that is not here.
 func isMissingAny(ctx context.Context, r *plumbing.Repository, roots *walk.Roots) (bool, error) {
-	seen := walk.HashSet{}
-	w := walk.Walker{From: r.Store, Known: seen.Has, Found: seen.AddStored(r.Store), Rows: r.Lacking().Rows(), Boundary: r.Boundary()}
-	err := roots.Walk(ctx, &w)
+	err := roots.Walk(ctx, walk.HashSet{}.Stored(r))
 	if errors.Is(err, store.ErrCorrupt) || errors.Is(err, store.ErrNotFound) || errors.Is(err, object.ErrMalformed) {
 		return true, nil
 	}

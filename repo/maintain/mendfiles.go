@@ -10,7 +10,8 @@ import (
 	"aergo/repo/remote"
 )
 
-// files repairs what files hold, and takes what is missing from where objects come from. What nobody has stays missing, as Fsck says.
+// files repairs the contents of files, and fetches missing ones from the same sources as objects. What nobody
+// has stays missing, and Fsck reports it.
 func (m *mending) files(ctx context.Context) error {
 	r := m.repo
 	if _, err := r.FS.Stat(plumbing.ContentsFolder); err != nil && len(r.Config().Volumes) == 0 {
@@ -22,7 +23,7 @@ func (m *mending) files(ctx context.Context) error {
 	for _, from := range append(slices.Clone(m.from), "") {
 		got, err := remote.FilesOf(r).FetchFiles(ctx, remote.FilesRequest{Remote: from})
 		if err == nil && got.Files > got.Missing {
-			m.done("%s: what %d files hold came from elsewhere", plumbing.ContentsFolder, got.Files-got.Missing)
+			m.done("%s: the contents of %d files were fetched", plumbing.ContentsFolder, got.Files-got.Missing)
 		}
 	}
 	return ctx.Err()

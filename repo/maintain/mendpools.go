@@ -17,6 +17,7 @@ import (
 	"aergo/repo/durable"
 	"aergo/repo/plumbing"
 	"aergo/repo/ref"
+	"aergo/repo/words"
 )
 
 // repairVerb is what the operation log calls the changes of a repair.
@@ -152,12 +153,7 @@ func (b *earlier) otherWork(t *trail) string {
 	return fmt.Sprintf("; aergo backup restore %s DIR makes a copy with the %s that the backup has there", b.path, transactions(p.Count()))
 }
 
-func transactions(n uint64) string {
-	if n == 1 {
-		return "1 transaction"
-	}
-	return fmt.Sprintf("%d transactions", n)
-}
+func transactions(n uint64) string { return words.Count(int64(n), "transaction", "") }
 
 // damagedEnding is behind the name of a file that a repair has given up.
 const damagedEnding = ".damaged"

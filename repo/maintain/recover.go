@@ -15,11 +15,12 @@ import (
 	"aergo/repo/walk"
 )
 
-// Fetch is remote.Fetch that first repairs stored objects that are damaged here, if the remote has all of them.
+// Fetch is remote.Fetch that first repairs stored objects that are damaged here, if the remote has all of
+// them.
 func Fetch(ctx context.Context, r *plumbing.Repository, remoteName string, branch ref.Name) (remote.Fetched, error) {
 	out, err := remote.Fetch(ctx, r, remoteName, branch)
-	repaired, failed := recovered(ctx, r, remoteName, err)
-	if failed != nil || len(repaired) == 0 {
+	repaired := recovered(ctx, r, remoteName, err)
+	if len(repaired) == 0 {
 		return out, err
 	}
 	out, err = remote.Fetch(ctx, r, remoteName, branch)
@@ -30,8 +31,8 @@ func Fetch(ctx context.Context, r *plumbing.Repository, remoteName string, branc
 // Pull is remote.Pull that repairs as Fetch does.
 func Pull(ctx context.Context, r *plumbing.Repository, req remote.PullRequest) (remote.Pulled, error) {
 	out, err := remote.Pull(ctx, r, req)
-	repaired, failed := recovered(ctx, r, req.Remote, err)
-	if failed != nil || len(repaired) == 0 {
+	repaired := recovered(ctx, r, req.Remote, err)
+	if len(repaired) == 0 {
 		return out, err
 	}
 	out, err = remote.Pull(ctx, r, req)
@@ -39,7 +40,7 @@ func Pull(ctx context.Context, r *plumbing.Repository, req remote.PullRequest) (
 	return out, errors.Join(err, finishErasing(ctx, r))
 }
 
-// finishErasing removes what an erasure has replaced that the first attempt has taken over, and could not finish for the damage.
+// finishErasing completes an interrupted erasure, if there is one.
 func finishErasing(ctx context.Context, r *plumbing.Repository) error {
 	if !redact.IsInterrupted(r) {
 		return nil
@@ -47,33 +48,32 @@ func finishErasing(ctx context.Context, r *plumbing.Repository) error {
 	return redact.Finish(ctx, r)
 }
 
-// recovered repairs the stored objects if an exchange with a remote has failed for damage to them: it takes what is
-// missing from that remote. It moves no refs, and returns what it has done, a line each; none if the failure has
-// another reason, or if the remote does not have all that is missing. Then Mend is left to the user.
-func recovered(ctx context.Context, r *plumbing.Repository, remoteName string, failure error) ([]string, error) {
+// recovered repairs the stored objects if an exchange with a remote has failed for damage to them: it takes
+// what is missing from that remote. It moves no refs, and returns what it has done, a line each; none if the
+// failure has another reason, or if the remote does not have all that is missing. Then Mend is left to the
+// user.
+func recovered(ctx context.Context, r *plumbing.Repository, remoteName string, failure error) []string {
 	if !isDamage(failure) || ctx.Err() != nil {
-		return nil, nil
+		return nil
 	}
 	unlock, err := r.Acquire(ctx)
 	if err != nil {
-		return nil, err
+		return nil
 	}
 	defer unlock()
+
 	m := mending{repo: r, from: []string{cmp.Or(remoteName, string(remote.DefaultName))}}
-	if err := m.packs(ctx); err != nil {
-		return nil, err
-	}
-	if err := m.objects(ctx); err != nil {
-		return nil, err
+	if m.packs(ctx) != nil || m.objects(ctx) != nil {
+		return nil
 	}
 	roots, err := walk.RootsOf(ctx, r)
 	if err != nil {
-		return nil, err
+		return nil
 	}
 	if missing, err := isMissingAny(ctx, r, roots); err != nil || missing {
-		return nil, err
+		return nil
 	}
-	return m.out.Done, nil
+	return m.out.Done
 }
 
 // isDamage says whether an error is one of stored objects that are missing or cannot be read.

@@ -10,8 +10,9 @@ import (
 	"aergo/repo/walk"
 )
 
-// MoveValues moves the long values of tables to where they are to lie from now on: in the volumes, or beside the rows. New ones are written
-// beside the rows in any case, and each GC moves them. A crash loses nothing, and the next GC goes on.
+// MoveValues moves the long values of tables to where they are to be kept from now on: in the volumes, or
+// beside the rows. New ones are always written beside the rows, and each GC moves them. A crash loses
+// nothing, and the next GC goes on.
 func MoveValues(ctx context.Context, r *plumbing.Repository, toVolumes bool) (walk.GCReport, error) {
 	move := toRows
 	if toVolumes {
@@ -23,12 +24,12 @@ func MoveValues(ctx context.Context, r *plumbing.Repository, toVolumes bool) (wa
 	}
 	report, err := GC(ctx, r)
 	if err != nil {
-		err = fmt.Errorf("where long values are to lie is noted, and aergo gc moves them: %w", err)
+		err = fmt.Errorf("the new location of long values is recorded, and aergo gc will move them: %w", err)
 	}
 	return report, err
 }
 
-// toVolumesNext has the next GC move long values to the volumes.
+// toVolumesNext makes the next GC move long values to the volumes.
 func toVolumesNext(_ context.Context, c *plumbing.Change) error {
 	if err := contents.TakesValues(c.Repo); err != nil {
 		return err
@@ -36,7 +37,8 @@ func toVolumesNext(_ context.Context, c *plumbing.Change) error {
 	return setValues(c, plumbing.InVolumes)
 }
 
-// toRows copies what lies in the volumes alone beside the rows, so that nothing needs the volumes any more.
+// toRows copies the values that only the volumes have beside the rows, so that no row needs the volumes any
+// more.
 func toRows(ctx context.Context, c *plumbing.Change) error {
 	r := c.Repo
 	if r.Config().Values == "" {
@@ -53,7 +55,8 @@ func toRows(ctx context.Context, c *plumbing.Change) error {
 	if err != nil {
 		return err
 	}
-	for i, h := range values {
+	step := r.Counting("moving values", len(values))
+	for _, h := range values {
 		data, err := l.Objects.Get(ctx, h)
 		if err == nil {
 			err = w.Put(object.KindBlob, h, data)
@@ -61,12 +64,12 @@ func toRows(ctx context.Context, c *plumbing.Change) error {
 		if err != nil {
 			return err
 		}
-		r.Opts.Progress(plumbing.Progress{Phase: "moving values", Done: uint64(i + 1), Total: uint64(len(values))})
+		step()
 	}
 	return setValues(c, "")
 }
 
-// setValues has a change note where long values lie.
+// setValues adds the location of long values to a change.
 func setValues(c *plumbing.Change, where string) error {
 	if c.Repo.Config().Values == where {
 		return nil

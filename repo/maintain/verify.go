@@ -34,11 +34,11 @@ type Verified struct {
 	Proved       uint64 // of a filtered clone: links, signatures and the rows by proof; not executed
 }
 
-// UnexecutedFile, in a repository's folder, is there as long as a clone has blocks on the word of its remote.
+// UnexecutedFile, in a repository's folder, exists while a clone has blocks that it took on trust.
 const UnexecutedFile = plumbing.UnexecutedFile
 
-// EnsureExecuted executes the blocks that a clone has on the word of its remote, unless that has been done. The error
-// wraps plumbing.ErrUnexecuted if one is not valid.
+// EnsureExecuted executes the blocks that a clone took on trust, unless that has been done. The error wraps
+// plumbing.ErrUnexecuted if one is not valid.
 func EnsureExecuted(ctx context.Context, r *plumbing.Repository) error {
 	return walk.EnsureExecuted(ctx, r)
 }
@@ -57,9 +57,7 @@ func Verify(ctx context.Context, r *plumbing.Repository, req VerifyRequest) (Ver
 		return v.out, err
 	}
 	r.ErasedMeanwhile(ctx)
-	if disk, ok := r.Store.(interface{ Forget() }); ok {
-		disk.Forget() // what counts is what lies on the disk
-	}
+	r.Store.Forget() // only what is on the disk counts
 	heads, err := v.heads(ctx, req)
 	if err != nil {
 		return v.out, err
@@ -69,11 +67,11 @@ func Verify(ctx context.Context, r *plumbing.Repository, req VerifyRequest) (Ver
 		return v.out, err
 	}
 	if taken != nil { // the first time everything is executed that came with the clone
-		all := &walk.Roots{}
-		if _, err := all.AddRefs(ctx, r, walk.FirstFault); err != nil {
+		all, err := walk.Heads(ctx, r)
+		if err != nil {
 			return v.out, err
 		}
-		heads = append(heads, all.Blocks...)
+		heads = append(heads, all...)
 	}
 	ids, err := walk.Ancestors(ctx, l.Chain, heads)
 	if err != nil {
@@ -83,10 +81,9 @@ func Verify(ctx context.Context, r *plumbing.Repository, req VerifyRequest) (Ver
 	if err := v.limits(ctx); err != nil {
 		return v.out, err
 	}
-	done := uint64(0)
+	step := r.Counting("verifying", len(ids))
 	err = v.validator.CheckAll(ctx, ids, func(b walk.Classified) error {
-		done++
-		r.Opts.Progress(plumbing.Progress{Phase: "verifying", Done: done, Total: uint64(len(ids))})
+		step()
 		return v.block(ctx, b)
 	})
 	if err != nil {
@@ -98,8 +95,8 @@ func Verify(ctx context.Context, r *plumbing.Repository, req VerifyRequest) (Ver
 	return v.out, walk.Executed(ctx, r, ids)
 }
 
-// protectedHeads checks that the protected branches stand on blocks that were made under their rules. Those of remotes
-// are checked as they are fetched.
+// protectedHeads checks that the protected branches stand on blocks that were made under their rules. Those
+// of remotes are checked as they are fetched.
 func protectedHeads(ctx context.Context, r *plumbing.Repository, l *branch.Ledger) error {
 	for _, rule := range l.Directory.Protections() {
 		b, err := r.Refs.Branch(ctx, ref.Name(rule.Branch))
@@ -142,8 +139,8 @@ func (v *verification) heads(ctx context.Context, req VerifyRequest) ([]object.H
 		b, err := v.repo.Resolve(ctx, req.Rev)
 		return []object.Hash{b.ID}, err
 	}
-	roots := &walk.Roots{}
-	if _, err := roots.AddRefs(ctx, v.repo, walk.FirstFault); err != nil {
+	heads, err := walk.Heads(ctx, v.repo)
+	if err != nil {
 		return nil, err
 	}
 	erased, err := plumbing.ReadErasures(ctx, v.repo)
@@ -164,7 +161,7 @@ func (v *verification) heads(ctx context.Context, req VerifyRequest) ([]object.H
 			return nil, fmt.Errorf("tag %s: %w", t.Name, err)
 		}
 	}
-	return roots.Blocks, nil
+	return heads, nil
 }
 
 func (v *verification) tag(ctx context.Context, t ref.Tag) error {
@@ -248,7 +245,7 @@ func (v *verification) rows(ctx context.Context, b walk.Classified) error {
 }
 
 // elsewhere says whether a foreign block is valid under its own Directory. This repository does
-// not depend on the answer, since a merge ran the transactions anew.
+// not depend on the answer, since a merge ran the transactions again.
 func (v *verification) elsewhere(ctx context.Context, b walk.Classified) bool {
 	l := *v.validator.Ledger
 	l.Directory = b.Origin

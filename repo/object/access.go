@@ -1,7 +1,7 @@
 package object
 
-// Access holds the access lists that a block publishes: what calls of contracts have touched when the block was
-// made. Whoever executes the block confines those calls to their lists.
+// Access holds the access lists that a block publishes: what calls of contracts have touched when the block
+// was made. Executing the block confines those calls to their lists.
 type Access struct {
 	Keys  [][]byte     // state keys and prefixes of them, to which the lists refer by index
 	Lists []AccessList // ascending by place

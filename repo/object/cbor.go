@@ -26,8 +26,8 @@ var ErrMalformed = errors.New("malformed record")
 // it. It is not damaged.
 var ErrLater = errors.New("made by a later version of aergo")
 
-// laterError is the error of a reader that meets a version which it does not know: ErrLater and, for callers that
-// check only that, ErrMalformed.
+// laterError is the error of a reader that meets a version which it does not know: ErrLater and, for callers
+// that check only that, ErrMalformed.
 type laterError struct{ version, known uint64 }
 
 func (e *laterError) Error() string {

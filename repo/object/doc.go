@@ -12,8 +12,8 @@
 //
 // Decoded records share memory with the input: byte strings are slices of it, texts are
 // copies. Encode checks nothing: a value outside the limits, or with a text that is not
-// UTF-8, gives bytes that no Decode takes. Whoever builds a record from unchecked parts
-// decodes it once before sealing it.
+// UTF-8, gives bytes that no Decode takes. A caller that builds a record from unchecked parts decodes it once
+// before sealing it.
 //
 // Batches, orders, block headers and tags are sealed: beside the object lies the
 // signature of the identity that the record names, over a domain tag, the lineage and

@@ -9,7 +9,7 @@ import (
 	"slices"
 )
 
-// What a file holds is stored as a long value is, in pieces and nodes above them, but for two things: its
+// The content of a file is stored as a long value is, in pieces and nodes above them, but for two things: its
 // pieces are larger, as it may have a million of them, and it may be empty. Blocks need its name alone.
 
 const (
@@ -22,7 +22,7 @@ const (
 	fileCutMask = (1<<18 - 1) << 46
 )
 
-// FileRef names what a file holds: the root of what it is stored as, and its size.
+// FileRef names the content of a file: the root of its stored form, and its size.
 type FileRef struct {
 	SizeBytes uint64
 	Hash      Hash
@@ -40,8 +40,8 @@ func (r *Reader) FileRef() FileRef {
 
 // FileCutter cuts files, one after the other. Its memory does not grow with them.
 type FileCutter struct {
-	// Memory returns empty room for an object of a size; nil is make. Whoever sets it may use the memory again once
-	// the object is no longer needed.
+	// Memory returns empty room for an object of a size; nil is make. A caller that sets it may reuse the
+	// memory once the object is no longer needed.
 	Memory func(sizeBytes int) []byte
 
 	gear   *gear
@@ -56,8 +56,8 @@ func NewFileCutter() *FileCutter {
 // CutFile is Cut of a cutter that is used once.
 func CutFile(from io.Reader, put PutBlob) (FileRef, error) { return NewFileCutter().Cut(from, put) }
 
-// Cut reads a file to its end, cuts it into the objects that store it, of KindBlob, and returns its name. put is called for each
-// of them, after those that it names, with bytes that are its own; it may be nil.
+// Cut reads a file to its end, cuts it into the objects that store it, of KindBlob, and returns its name. put
+// is called for each of them, after those that it names, with bytes that are its own; it may be nil.
 func (f *FileCutter) Cut(from io.Reader, put PutBlob) (FileRef, error) {
 	c := fileTree{put: put, memory: f.Memory}
 	if c.memory == nil {
@@ -168,8 +168,9 @@ func FileParts(data []byte) ([]BlobRef, error) {
 	return nil, err
 }
 
-// CopyFile writes length bytes of a file from an offset on, as far as it has them. It reads the objects one after another. Errors are the
-// Getter's, with the place, or wrap ErrMalformed if what is stored is not what the reference says.
+// CopyFile writes length bytes of a file from an offset on, as far as it has them. It reads the objects one
+// after another. Errors are the Getter's, with the place, or wrap ErrMalformed if what is stored is not what
+// the reference says.
 func CopyFile(ctx context.Context, to io.Writer, from Getter, ref FileRef, offset, length uint64) error {
 	if offset >= ref.SizeBytes && ref.SizeBytes > 0 {
 		return nil
@@ -218,7 +219,8 @@ func copyPart(ctx context.Context, to io.Writer, from Getter, ref BlobRef, offse
 	return nil
 }
 
-// RootOf returns a reference by which FilePartsOf reads the root of a file. That of a short one is a piece, and has level 0.
+// RootOf returns a reference by which FilePartsOf reads the root of a file. That of a short one is a piece,
+// and has level 0.
 func RootOf(ref FileRef) BlobRef {
 	root := BlobRef{SizeBytes: ref.SizeBytes, Hash: ref.Hash}
 	if ref.SizeBytes > minFilePieceBytes {
@@ -227,8 +229,8 @@ func RootOf(ref FileRef) BlobRef {
 	return root
 }
 
-// FilePartsOf returns the objects that an object of a file names, whose bytes are data; none for a piece. The error wraps ErrMalformed if
-// the object is not what ref says.
+// FilePartsOf returns the objects that an object of a file names, whose bytes are data; none for a piece. The
+// error wraps ErrMalformed if the object is not what ref says.
 func FilePartsOf(ref BlobRef, data []byte) ([]BlobRef, error) {
 	children, err := FileParts(data)
 	if err != nil {
@@ -287,7 +289,8 @@ func IsStored(name string) bool {
 // NameStored says whether a dictionary names long values or files.
 func NameStored(names []string) bool { return slices.ContainsFunc(names, IsStored) }
 
-// NamedFiles returns the files that the dictionary of an encoded chunk names. It does not read the transactions.
+// NamedFiles returns the files that the dictionary of an encoded chunk names. It does not read the
+// transactions.
 func NamedFiles(chunk []byte) ([]FileRef, error) {
 	r := ReaderOf(chunk)
 	r.record(KindChunk, 2)

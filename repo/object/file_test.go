@@ -43,7 +43,8 @@ func noise(t *testing.T, n int) []byte {
 	return out
 }
 
-// TestFilesComeBack cuts files of many sizes, as they are read in parts of many sizes, and reads all and some of them.
+// TestFilesComeBack cuts files of many sizes, as they are read in parts of many sizes, and reads all and some
+// of them.
 func TestFilesComeBack(t *testing.T) {
 	all := noise(t, 40<<20)
 	for _, size := range []int{0, 1, 128 << 10, 128<<10 + 1, 1 << 20, 5 << 20, len(all)} {

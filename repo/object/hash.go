@@ -1,6 +1,7 @@
 package object
 
 import (
+	"bytes"
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"
@@ -49,6 +50,9 @@ func (h Hash) Short() string { return hex.EncodeToString(h[:4]) }
 
 // IsZero says whether h names nothing.
 func (h Hash) IsZero() bool { return h == Hash{} }
+
+// Compare orders hashes by their bytes, as bytes.Compare does.
+func (h Hash) Compare(other Hash) int { return bytes.Compare(h[:], other[:]) }
 
 // MarshalText makes a hash a hex string in JSON.
 func (h Hash) MarshalText() ([]byte, error) { return []byte(h.String()), nil }

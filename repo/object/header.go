@@ -29,8 +29,8 @@ type Header struct {
 	Extensions    []Extension
 }
 
-// Records returns the names of the records that say how the block runs and what that has told: its tree, its receipts
-// and, if it has any, its access lists.
+// Records returns the names of the records that say how the block runs and what that has told: its tree, its
+// receipts and, if it has any, its access lists.
 func (h *Header) Records() []Hash {
 	if h.Access.IsZero() {
 		return []Hash{h.Tree, h.Receipts}

@@ -1,6 +1,7 @@
 package object
 
-// ItemSize returns the sizes of the head and of the whole of the item that b begins with, and 0 if b holds no whole item.
+// ItemSize returns the sizes of the head and of the whole of the item that b begins with, and 0 if b holds no
+// whole item.
 func ItemSize(b []byte) (head, size int) {
 	if len(b) == 0 {
 		return 0, 0

@@ -2,8 +2,8 @@ package object
 
 // PoolReceipt is what a branch's producer promises of a batch before a block holds it: the
 // verdicts that the batch's transactions have when they run on a block of the branch and on the
-// batches that were accepted there before it. Whoever holds two of one place in one branch, for
-// two batches, holds proof against the producer. It is sealed by the producer.
+// batches that were accepted there before it. Two receipts for different batches at one place of one branch
+// are proof against the producer. It is sealed by the producer.
 type PoolReceipt struct {
 	Lineage    Hash
 	Branch     Hash   // id of the branch

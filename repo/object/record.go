@@ -150,16 +150,17 @@ const (
 const (
 	// ExtensionValues says that dictionaries of its chunks name long values or files.
 	ExtensionValues = 1
-	// ExtensionMerge says that a merge has made the batch for whoever signs it, of what its source has come to.
+	// ExtensionMerge says that a merge has made the batch on behalf of its signer, of what its source has
+	// come to.
 	ExtensionMerge = 2
 )
 
-// ExtensionTimed, of a pool receipt, says that its verdicts may depend on the time of the block, which is not fixed
-// yet. It is not critical and has no data.
+// ExtensionTimed, of a pool receipt, says that its verdicts may depend on the time of the block, which is not
+// fixed yet. It is not critical and has no data.
 const ExtensionTimed = 1
 
-// ExtensionApprovals, of an order that merges, has the approvals of its source. It is not critical. See package
-// branch/approval.
+// ExtensionApprovals, of an order that merges, has the approvals of its source. It is not critical. See
+// package branch/approval.
 const ExtensionApprovals = 1
 
 // FindExtension returns the data of an extension, if it is there.

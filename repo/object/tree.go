@@ -219,7 +219,7 @@ func PartsOf(ref BlobRef, data []byte) ([]BlobRef, error) {
 }
 
 // A chunk names the long values of its transactions in its dictionary, by a name that no table and no
-// field can have. So whoever holds a chunk knows what has to be there, without reading transactions.
+// field can have. So a chunk tells what has to be there, without reading transactions.
 const blobNamePrefix = "\x07"
 
 // Name is how the dictionary of a chunk names the value.
@@ -270,8 +270,8 @@ func (c *Chunk) HideValues() {
 	}
 }
 
-// A batch whose transactions hold long values or files says so in its record: so whoever moves batches reads the chunks
-// of such alone. What no dictionary names is no value, and the transaction is malformed.
+// A batch whose transactions hold long values or files says so in its record: so code that moves batches
+// reads the chunks of such alone. What no dictionary names is no value, and the transaction is malformed.
 
 // NamesValues says whether chunks of the batch name long values or files.
 func (b *Batch) NamesValues() bool {
@@ -279,7 +279,7 @@ func (b *Batch) NamesValues() bool {
 	return ok
 }
 
-// ByMerge says whether a merge has made the batch for whoever signs it: it is nobody's edit.
+// ByMerge says whether a merge has made the batch on behalf of its signer: it is nobody's edit.
 func (b *Batch) ByMerge() bool {
 	_, ok := FindExtension(b.Extensions, ExtensionMerge)
 	return ok
@@ -306,7 +306,8 @@ func newGear() *gear {
 // cut returns the length of the first piece of a long value.
 func (g *gear) cut(data []byte) int { return g.cutWithin(data, minPieceBytes, maxPieceBytes, cutMask) }
 
-// cutWithin returns the length of the first piece of data: it is between the bounds, and ends where the hash has no bit of the mask.
+// cutWithin returns the length of the first piece of data: it is between the bounds, and ends where the hash
+// has no bit of the mask.
 func (g *gear) cutWithin(data []byte, least, most int, mask uint64) int {
 	if len(data) <= least {
 		return len(data)

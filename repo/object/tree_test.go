@@ -67,7 +67,8 @@ func edited(r *rand.Rand, data []byte) []byte {
 	return slices.Concat(data[:at], added, data[at+gone:])
 }
 
-// TestEditCostsWhatItChanges edits long values of several kinds, each in one place: what is stored anew is a few pieces and the nodes above them, however long the value is.
+// TestEditCostsWhatItChanges edits long values of several kinds, each in one place: what is stored anew is a
+// few pieces and the nodes above them, however long the value is.
 func TestEditCostsWhatItChanges(t *testing.T) {
 	r := random.New(t)
 	noise := make([]byte, 2<<20)

@@ -144,19 +144,21 @@ func decode(line []byte) (Entry, error) {
 	return e, nil
 }
 
-// holdsWhole says whether an unsound line begins with the whole of a sound entry and goes
-// on after it. No torn append looks so: the line feed of an acknowledged entry is damaged,
-// and the next entry seems to be part of it.
-func holdsWhole(line []byte) bool {
+// wholeBytes returns the length of the sound line with which an unsound one begins, and 0 if there is none.
+// No torn append looks like that: the line feed of an acknowledged entry is damaged, and the next entry
+// seems to be part of it.
+func wholeBytes(line []byte) int {
 	if len(line) <= crcDigits+1 {
-		return false
+		return 0
 	}
+
 	var object json.RawMessage
 	text := line[crcDigits+1:]
-	if err := json.NewDecoder(bytes.NewReader(text)).Decode(&object); err != nil {
-		return false
+	err := json.NewDecoder(bytes.NewReader(text)).Decode(&object)
+	if err != nil || len(text) <= len(object)+1 || string(line[:crcDigits]) != fmt.Sprintf("%08x", checksum(object)) {
+		return 0
 	}
-	return len(text) > len(object)+1 && string(line[:crcDigits]) == fmt.Sprintf("%08x", checksum(object))
+	return crcDigits + 1 + len(object) + 1
 }
 
 func checksum(text []byte) uint32 {

@@ -8,14 +8,15 @@ import (
 	"aergo/repo/durable"
 )
 
-// forgotten stands in the place of an argument with a word that was erased.
+// forgotten replaces an argument that held an erased word.
 const forgotten = "(erased)"
 
-// leastPart is the length from which on a word counts as part of a longer argument: a short one is in many.
+// leastPart is the least length at which a word is looked for inside arguments: shorter ones occur in too
+// many.
 const leastPart = 4
 
-// Forget takes arguments with certain words out of the log, such as a password that was typed. Nothing else changes. The
-// caller holds the repository's lock.
+// Forget takes arguments with certain words out of the log, such as a password that was typed. Nothing else
+// changes. The caller holds the repository's lock.
 func (l *Log) Forget(ctx context.Context, words []string) error {
 	var entries []Entry
 	changed := false

@@ -25,8 +25,8 @@ type Log struct {
 	mu   sync.Mutex
 }
 
-// NoteEnding is that of the file beside a log that says which entry is the newest: see durable.Note. Without it the
-// log is as good, but for what is lost at its end.
+// NoteEnding ends the name of the file beside a log that says which entry is the newest: see durable.Note.
+// The log works without it, but then a loss at its end goes unnoticed.
 const NoteEnding = ".durable"
 
 // New returns the log in the file at path, which is made by the first Append. On disk, fs
@@ -105,63 +105,64 @@ func (l *Log) At(ctx context.Context, n uint64) (Entry, error) {
 // ends it; damage in older entries does not hide the newer ones.
 func (l *Log) List(ctx context.Context) iter.Seq2[Entry, error] {
 	return func(yield func(Entry, error) bool) {
-		newest, _ := durable.Noted(l.fs, l.path+NoteEnding) // before the log, which others append to
-		f, err := l.fs.Open(l.path)
-		if errors.Is(err, os.ErrNotExist) {
-			if newest > 0 {
-				yield(Entry{}, l.lacks(0, newest))
-			}
-			return
-		}
-		if err != nil {
-			yield(Entry{}, fmt.Errorf("operation log %s: %w", l.path, err))
-			return
-		}
-		defer f.Close()
-		newer, end, _, err := l.tail(f, newest)
-		if err != nil {
+		if err := l.each(ctx, func(e Entry) bool { return yield(e, nil) }); err != nil {
 			yield(Entry{}, err)
-			return
-		}
-		if end == 0 || !yield(newer, nil) {
-			return
-		}
-		lines := backwards{f: f, at: end}
-		if _, _, err = lines.next(); err != nil { // newer's own
-			yield(Entry{}, l.damaged(0, err))
-			return
-		}
-		for newer.N > 1 {
-			if err := ctx.Err(); err != nil {
-				yield(Entry{}, fmt.Errorf("operation log: %w", err))
-				return
-			}
-			line, offset, err := lines.next()
-			var e Entry
-			if err == nil {
-				e, err = decode(line)
-			}
-			if err == nil && e.N != newer.N-1 {
-				err = fmt.Errorf("operation %d stands before %d", e.N, newer.N)
-			}
-			if err != nil {
-				yield(Entry{}, l.damaged(offset, err))
-				return
-			}
-			if !yield(e, nil) {
-				return
-			}
-			newer = e
-		}
-		if lines.more() {
-			yield(Entry{}, l.damaged(0, errors.New("text before operation 1")))
 		}
 	}
 }
 
+// each calls fn for the entries, newest first, until it returns false. Then there is no error.
+func (l *Log) each(ctx context.Context, fn func(Entry) bool) error {
+	newest, _ := durable.Noted(l.fs, l.path+NoteEnding) // before the log, which others append to
+	f, err := l.fs.Open(l.path)
+	switch {
+	case errors.Is(err, os.ErrNotExist) && newest > 0:
+		return l.lacks(0, newest)
+	case errors.Is(err, os.ErrNotExist):
+		return nil
+	case err != nil:
+		return fmt.Errorf("operation log %s: %w", l.path, err)
+	}
+	defer f.Close()
+
+	newer, end, _, err := l.tail(f, newest)
+	if err != nil || end == 0 || !fn(newer) {
+		return err
+	}
+	lines := backwards{f: f, at: end}
+	if _, _, err = lines.next(); err != nil { // newer's own
+		return l.damaged(0, err)
+	}
+
+	for newer.N > 1 {
+		if err := ctx.Err(); err != nil {
+			return fmt.Errorf("operation log: %w", err)
+		}
+		line, offset, err := lines.next()
+		var e Entry
+		if err == nil {
+			e, err = decode(line)
+		}
+		if err == nil && e.N != newer.N-1 {
+			err = fmt.Errorf("operation %d stands before %d", e.N, newer.N)
+		}
+		if err != nil {
+			return l.damaged(offset, err)
+		}
+		if !fn(e) {
+			return nil
+		}
+		newer = e
+	}
+	if lines.more() {
+		return l.damaged(0, errors.New("text before operation 1"))
+	}
+	return nil
+}
+
 // tail returns the last sound entry, the offset at which its line ends, and the size of
-// the file. The entry is zero, and end 0, if there is none. It is damage if the entry is older than newest, which
-// the log is known to have had.
+// the file. The entry is zero, and end 0, if there is none. It is damage if the entry is older than newest,
+// which the log is known to have had.
 func (l *Log) tail(f billy.File, newest uint64) (last Entry, end, size int64, err error) {
 	last, end, size, err = l.lastSound(f)
 	if err == nil && last.N < newest {
@@ -191,7 +192,7 @@ func (l *Log) lastSound(f billy.File) (last Entry, end, size int64, err error) {
 			return last, end, size, nil
 		}
 		err = l.damaged(offset, err)
-		if holdsWhole(line) || errors.Is(err, object.ErrLater) || mendLine(line) != nil {
+		if wholeBytes(line) > 0 || errors.Is(err, object.ErrLater) || mendLine(line) != nil {
 			break
 		}
 	}

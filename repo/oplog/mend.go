@@ -5,10 +5,10 @@ import (
 	"context"
 	"encoding/binary"
 	"encoding/hex"
-	"encoding/json"
 	"errors"
-	"io"
 	"os"
+
+	"github.com/go-git/go-billy/v5/util"
 
 	"aergo/repo/bitrot"
 	"aergo/repo/durable"
@@ -16,13 +16,13 @@ import (
 
 // Mended says what Mend has done.
 type Mended struct {
-	Lines int    // in which one bit was set right
+	Lines int    // in which one bit was corrected
 	Lost  int    // lines that could not be read
 	Kept  string // where the damaged log is, if anything was lost; empty if the file was gone
 }
 
-// Mend repairs a damaged log: it sets single bits right, leaves out what cannot be read, and numbers the entries
-// anew if any is lost. It returns nil for a sound log. The caller holds the repository's lock.
+// Mend repairs a damaged log: it corrects single bits, drops what cannot be read, and renumbers the entries
+// if any is lost. It returns nil for a sound log. The caller holds the repository's lock.
 func (l *Log) Mend(ctx context.Context) (*Mended, error) {
 	sound := true
 	for _, err := range l.List(ctx) {
@@ -36,8 +36,8 @@ func (l *Log) Mend(ctx context.Context) (*Mended, error) {
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	data, err := l.readAll()
-	if err != nil {
+	data, err := util.ReadFile(l.fs, l.path)
+	if err != nil && !errors.Is(err, os.ErrNotExist) {
 		return nil, err
 	}
 	var out Mended
@@ -48,8 +48,8 @@ func (l *Log) Mend(ctx context.Context) (*Mended, error) {
 	}
 	if newest, _ := durable.Noted(l.fs, l.path+NoteEnding); last < newest {
 		out.Lost = int(newest) - len(entries)
-	} else if l.isTorn(data) {
-		out.Lost-- // which nobody has heard of
+	} else if isTorn(data) {
+		out.Lost-- // it was never acknowledged
 	}
 	var text []byte
 	for i, e := range entries {
@@ -78,24 +78,11 @@ func (l *Log) Mend(ctx context.Context) (*Mended, error) {
 	return &out, nil
 }
 
-// readAll returns the text of the log, none if the file is gone.
-func (l *Log) readAll() ([]byte, error) {
-	f, err := l.fs.Open(l.path)
-	if errors.Is(err, os.ErrNotExist) {
-		return nil, nil
-	}
-	if err != nil {
-		return nil, err
-	}
-	data, err := io.ReadAll(f)
-	return data, errors.Join(err, f.Close())
-}
-
 // isTorn says whether the last line was interrupted before it was acknowledged.
-func (l *Log) isTorn(data []byte) bool {
+func isTorn(data []byte) bool {
 	last := data[bytes.LastIndexByte(bytes.TrimSuffix(data, []byte("\n")), '\n')+1:]
 	_, err := decode(last)
-	return len(last) > 0 && err != nil && !holdsWhole(last) && mendLine(last) == nil
+	return len(last) > 0 && err != nil && wholeBytes(last) == 0 && mendLine(last) == nil
 }
 
 // read returns the entries of a damaged log that can be read.
@@ -124,20 +111,8 @@ func (m *Mended) read(data []byte) (entries []Entry) {
 	return entries
 }
 
-// wholeBytes returns the length of the line with which an unsound one begins, if holdsWhole says so of it.
-func wholeBytes(line []byte) int {
-	if _, err := decode(line); err == nil || !holdsWhole(line) {
-		return 0
-	}
-	var entry json.RawMessage
-	if json.NewDecoder(bytes.NewReader(line[crcDigits+1:])).Decode(&entry) != nil {
-		return 0
-	}
-	return crcDigits + 1 + len(entry) + 1
-}
-
-// mendLine returns a line with one bit changed so that it is sound, nil if there is no such bit. No write that was
-// interrupted leaves such a line.
+// mendLine returns a line with one bit changed so that it is sound, nil if there is no such bit. No write
+// that was interrupted leaves such a line.
 func mendLine(line []byte) []byte {
 	if len(line) < crcDigits+2 {
 		return nil

@@ -43,8 +43,8 @@ func TestMend(t *testing.T) {
 	}
 }
 
-// TestLostAtTheEnd damages the end of a log in ways that an interrupted append might have left, if the log had not been
-// acknowledged that far.
+// TestLostAtTheEnd damages the end of a log in ways that an interrupted append might have left, if the log
+// had not been acknowledged that far.
 func TestLostAtTheEnd(t *testing.T) {
 	ctx := t.Context()
 	text, starts := threeEntries(t)

@@ -20,7 +20,7 @@ import (
 	"aergo/repo/oplog"
 )
 
-// asked are the options of somebody who comes to an open repository with a lock of his own,
+// asked are the options of somebody who comes to an open repository with a lock of their own,
 // as every command does.
 func asked(o repo.Options, folder, who string) repo.Options {
 	o.Identity, o.Who = who, who

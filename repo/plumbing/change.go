@@ -1,6 +1,7 @@
 package plumbing
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -65,7 +66,7 @@ func (r *Repository) UpdateLocked(ctx context.Context, verb string, fn func(c *C
 	return r.publish(ctx, "", verb, fn)
 }
 
-// publish makes a change as a whole, and then tells who has opened the repository.
+// publish makes a change atomically, and then calls Changed of the options that opened the repository.
 func (r *Repository) publish(ctx context.Context, releases, verb string, fn func(c *Change) error) error {
 	c := &Change{Repo: r}
 	err := r.whole(ctx, releases, func() error { return c.run(ctx, verb, fn) })
@@ -139,18 +140,18 @@ func (c *Change) rollback() error {
 	return nil
 }
 
-// SetBranch has the change move a branch, create it, or delete it. See RefEdit.
+// SetBranch moves, creates or deletes a branch as part of the change. See RefEdit.
 func (c *Change) SetBranch(old, new ref.Branch) {
 	c.Branches = append(c.Branches, RefEdit[ref.Branch]{old, new})
 }
 
-// SetTag has the change create or delete a tag. See RefEdit.
+// SetTag creates or deletes a tag as part of the change. See RefEdit.
 func (c *Change) SetTag(old, new ref.Tag) { c.tags = append(c.tags, RefEdit[ref.Tag]{old, new}) }
 
-// SetHead has the change check out a branch or a tag.
+// SetHead checks out a branch or a tag as part of the change.
 func (c *Change) SetHead(old, new ref.Head) { c.head = &RefEdit[ref.Head]{old, new} }
 
-// SetRemote has the change move, add or remove the branch of a remote. See RefEdit.
+// SetRemote moves, adds or removes the branch of a remote as part of the change. See RefEdit.
 func (c *Change) SetRemote(old, new ref.RemoteBranch) {
 	c.remotes = append(c.remotes, RefEdit[ref.RemoteBranch]{old, new})
 }
@@ -159,8 +160,8 @@ func (c *Change) empty() bool {
 	return len(c.Branches)+len(c.tags)+len(c.remotes)+len(c.Pools) == 0 && c.head == nil && c.Config == nil
 }
 
-// MovePending has the change move the pending transactions of a branch, whose pool was read, to the pool of another name. It
-// overwrites what a deleted branch of that name has left there.
+// MovePending moves the pending transactions of a branch, given as contents, to the pool of another name as
+// part of the change. It overwrites what a deleted branch of that name has left there.
 func (c *Change) MovePending(from ref.Name, contents journal.Contents, to ref.Name) error {
 	stale, err := c.Repo.PendingJournal(to).Load()
 	if err != nil {
@@ -234,7 +235,7 @@ func (c *Change) mayApply() error {
 	if !now.Network || c.Delegated || c.Repo.Lower != nil {
 		return nil
 	}
-	accepted := func(e RefEdit[ref.RemoteBranch]) bool { return NetworkRemote == nonEmpty(e.Old.Remote, e.New.Remote) }
+	accepted := func(e RefEdit[ref.RemoteBranch]) bool { return NetworkRemote == cmp.Or(e.Old.Remote, e.New.Remote) }
 	if len(c.Branches)+len(c.tags) > 0 || slices.ContainsFunc(c.remotes, accepted) || c.Config != nil && (!c.Config.Network || c.Config.DirectoryHead() != now.DirectoryHead()) {
 		return ErrDelegated
 	}
@@ -251,20 +252,20 @@ func (c *Change) entry(ctx context.Context, verb string) (*oplog.Entry, error) {
 	}
 	entry := &oplog.Entry{N: last.N + 1, Time: r.Opts.Clock().UTC(), Who: r.Opts.Who, Verb: verb, Args: r.Opts.Args}
 	for _, e := range c.Branches {
-		record(&entry.Refs, "branches/"+string(nonEmpty(e.Old.Name, e.New.Name)), e.Old, e.New)
+		record(&entry.Refs, "branches/"+string(cmp.Or(e.Old.Name, e.New.Name)), e.Old, e.New)
 	}
 	for _, e := range c.tags {
-		record(&entry.Refs, "tags/"+string(nonEmpty(e.Old.Name, e.New.Name)), e.Old, e.New)
+		record(&entry.Refs, "tags/"+string(cmp.Or(e.Old.Name, e.New.Name)), e.Old, e.New)
 	}
 	for _, e := range c.remotes {
-		name := path.Join("remotes", string(nonEmpty(e.Old.Remote, e.New.Remote)), string(nonEmpty(e.Old.Name, e.New.Name)))
+		name := path.Join("remotes", string(cmp.Or(e.Old.Remote, e.New.Remote)), string(cmp.Or(e.Old.Name, e.New.Name)))
 		record(&entry.Refs, name, e.Old, e.New)
 	}
 	if c.head != nil {
 		record(&entry.Refs, "HEAD", c.head.Old, c.head.New)
 	}
 	if c.Config != nil {
-		entry.Refs = append(entry.Refs, oplog.Change{Name: ConfigFile, Before: encodeConfig(r.Config()), After: encodeConfig(*c.Config)})
+		entry.Refs = append(entry.Refs, oplog.Change{Name: ConfigFile, Before: encode(r.Config()), After: encode(*c.Config)})
 	}
 	for _, p := range c.Pools {
 		record(&entry.Pools, string(p.Branch), p.From.Place, p.From.Place)
@@ -350,13 +351,6 @@ func (c *Change) applyRefs(ctx context.Context) error {
 	return nil
 }
 
-func nonEmpty(a, b ref.Name) ref.Name {
-	if a == "" {
-		return b
-	}
-	return a
-}
-
 // move sets a ref, or deletes it if the new record is zero.
 func move[T comparable](ctx context.Context, e RefEdit[T], set func(context.Context, T, T) error, remove func(context.Context, T) error) error {
 	var none T
@@ -371,22 +365,16 @@ func record[T comparable](to *[]oplog.Change, name string, before, after T) {
 	*to = append(*to, oplog.Change{Name: name, Before: encodeState(before), After: encodeState(after)})
 }
 
+// encodeState is encode that returns nil for the zero value.
 func encodeState[T comparable](v T) json.RawMessage {
 	var none T
 	if v == none {
 		return nil
 	}
-	data, err := json.Marshal(v)
-	if err != nil {
-		return nil // no type recorded here can fail to encode
-	}
-	return data
+	return encode(v)
 }
 
-func encodeConfig(c Config) json.RawMessage {
-	data, err := json.Marshal(c)
-	if err != nil {
-		return nil
-	}
+func encode(v any) json.RawMessage {
+	data, _ := json.Marshal(v) // no type recorded here can fail to encode
 	return data
 }

@@ -14,6 +14,7 @@ import (
 	"aergo/branch"
 	"aergo/consensus/directory"
 	"aergo/repo/durable"
+	"aergo/repo/hint"
 	"aergo/repo/object"
 	"aergo/repo/ref"
 )
@@ -28,7 +29,7 @@ const (
 	firstVersion = 1
 	// editionVersion is the version of a folder with blocks of later editions, or with packs of version 2.
 	editionVersion = 2
-	// valuesVersion is the version of a folder of edition 1 whose long values lie in volumes.
+	// valuesVersion is the version of a folder of edition 1 whose long values are kept in volumes.
 	valuesVersion = 3
 )
 
@@ -45,31 +46,34 @@ type Config struct {
 	Partial   *Partial            `json:"partial,omitempty"` // nil for a clone that lacks nothing
 	Network   bool                `json:"network,omitempty"` // whether several delegates run it
 
-	// Shared says that several people write the repository's files themselves, and no daemon judges them first.
+	// Shared says that several people write the repository's files themselves, with no daemon to check them
+	// first.
 	Shared bool `json:"shared,omitempty"`
 
-	// Edition is the edition that the repository has begun with or was upgraded to. It is 0 for those that
-	// come by themselves, up to directory.AutomaticEdition.
+	// Edition is the edition that the repository began with or was upgraded to. It is 0 for the editions that
+	// need no upgrade, up to directory.AutomaticEdition.
 	Edition uint64 `json:"edition,omitempty"`
 
-	// Files says which files come with what is fetched: all of them if it is empty, NoFiles, or those of a pattern.
+	// Files says which files a fetch brings: all if it is empty, none if it is NoFiles, or those that match a
+	// pattern.
 	Files string `json:"files,omitempty"`
 
-	// Volumes are the places where what files hold lies, each a copy: see package contents. None is the repository's own folder.
+	// Volumes are the places that each hold a copy of the file contents: see package contents. Without any,
+	// the contents are in the repository's own folder.
 	Volumes []string `json:"volumes,omitempty"`
 
-	// Values says where long values of tables lie: beside the rows if it is empty, or InVolumes.
-	// Only folders from version 3 on have it.
+	// Values says where long values of tables are kept: beside the rows if it is empty, or InVolumes. Only
+	// folders from version 3 on have it.
 	Values string `json:"values,omitempty"`
 
 	others map[string]json.RawMessage // fields that a later version has set, kept as they are
 	stamp  durable.Stamp              // tells whether the file has changed since it was read
 }
 
-// NoFiles as Config.Files has files fetched only when somebody asks for them.
+// NoFiles as Config.Files means that files are fetched only on request.
 const NoFiles = "none"
 
-// InVolumes as Config.Values has a garbage collection move long values to the volumes.
+// InVolumes as Config.Values makes garbage collection move long values to the volumes.
 const InVolumes = "volumes"
 
 // FitVersion sets the lowest version that the edition and the place of long values allow, in a folder that
@@ -85,7 +89,7 @@ func (c *Config) FitVersion() {
 	}
 }
 
-// raiseEdition sets a later edition and the version that it needs, unless it is one that comes by itself.
+// raiseEdition sets a later edition and the version that it needs, unless the edition is an automatic one.
 func (c *Config) raiseEdition(edition uint64) {
 	if edition > max(c.Edition, directory.AutomaticEdition) {
 		c.Edition = edition
@@ -131,7 +135,7 @@ func (c Config) DirectoryHead() object.Hash {
 // Config returns the configuration as it was read or written last. The caller must not change its map.
 func (r *Repository) Config() Config { return *r.settings.Load() }
 
-// SetConfig has this caller use a configuration from now on. It writes no file.
+// SetConfig makes this caller use a configuration from now on. It writes no file.
 func (r *Repository) SetConfig(c Config) { r.settings.Store(&c) }
 
 // RefreshConfig reads the configuration again if the file has changed: another process may have changed
@@ -148,15 +152,8 @@ func (r *Repository) RefreshConfig() error {
 	return nil
 }
 
-// lostConfig says that a repository has lost its configuration.
-type lostConfig struct{ error }
-
-func (e lostConfig) Unwrap() error { return e.error }
-
-// Hint says what to type.
-func (lostConfig) Hint() string {
-	return "aergo fsck --repair takes it from the operation log or, with --from BACKUP, from a backup"
-}
+// lostConfigHint is for a repository that has lost its configuration.
+const lostConfigHint = "aergo fsck --repair takes it from the operation log or, with --from BACKUP, from a backup"
 
 // ReadConfig reads and checks the configuration in a repository's folder; ErrNoRepository if there is none.
 func ReadConfig(fs billy.Filesystem) (Config, error) {
@@ -164,7 +161,7 @@ func ReadConfig(fs billy.Filesystem) (Config, error) {
 	data, err := ReadFile(fs, ConfigFile, 1<<20)
 	if errors.Is(err, os.ErrNotExist) {
 		if _, err := fs.Stat(OperationsFile); err == nil {
-			return Config{}, lostConfig{fmt.Errorf("%s is missing: %w", ConfigFile, ErrNoRepository)}
+			return Config{}, hint.With(fmt.Errorf("%s is missing: %w", ConfigFile, ErrNoRepository), lostConfigHint)
 		}
 		return Config{}, ErrNoRepository
 	}

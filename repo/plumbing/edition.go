@@ -27,7 +27,7 @@ func (r *Repository) firstEdition() uint64 {
 	return NewEdition
 }
 
-// AutomaticEdition returns the edition to which a repository goes over by itself.
+// AutomaticEdition returns the edition to which a repository moves without an upgrade.
 func (r *Repository) AutomaticEdition() uint64 {
 	return min(r.firstEdition(), directory.AutomaticEdition)
 }
@@ -47,9 +47,8 @@ func (r *Repository) chosen(d *directory.Directory) uint64 {
 
 // edition returns the edition by which new blocks are made under a Directory: the chosen one, or else the
 // automatic one, if the delegates of a network know it. In a clone the networks of all repositories above it
-// count, too, since they are to accept blocks that are pushed to them. Later are the newest blocks of
-// Directories that are known besides, by their geneses: those above a clone stay what they were when it was
-// made.
+// count, too, since they are to accept blocks that are pushed to them. later has newer blocks of those
+// Directories, by genesis, since the ones above a clone are frozen when it is made.
 func (r *Repository) edition(d *directory.Directory, later map[object.Hash]*directory.Directory) uint64 {
 	if edition := r.chosen(d); edition > 0 {
 		return edition
@@ -71,22 +70,11 @@ func (r *Repository) isOfEdition(l *branch.Ledger) bool {
 	return l.Edition == chosen || chosen == 0 && l.Edition <= directory.AutomaticEdition
 }
 
-// cited returns the newest blocks of Directories that the heads of branches name, here and of remotes, by their geneses.
-// What cannot be read is passed over: whoever needs it will say so.
+// cited returns the newest blocks of Directories that the heads of branches name, here and of remotes, by
+// their geneses. It skips what cannot be read: the code that needs it will report that.
 func (r *Repository) cited(ctx context.Context, objects store.Reader) map[object.Hash]*directory.Directory {
 	out := map[object.Hash]*directory.Directory{}
-	var heads []object.Hash
-	own, _ := r.Refs.Branches(ctx)
-	for _, b := range own {
-		heads = append(heads, b.Head)
-	}
-	names, _ := r.Refs.Remotes(ctx)
-	for _, name := range names {
-		seen, _ := r.Refs.RemoteBranches(ctx, name)
-		for _, b := range seen {
-			heads = append(heads, b.Head)
-		}
-	}
+	heads, _ := r.BranchHeads(ctx)
 	for _, head := range heads {
 		b, err := branch.Chain{Objects: objects}.Block(ctx, head)
 		if err != nil {
@@ -107,7 +95,7 @@ type Outdated struct {
 	Edition uint64
 	Network bool     // its delegates vote on the edition
 	Missing []string // candidates whose votes are missing
-	Clone   bool     // it is a clone with a remote, which has to go first to take what is pushed
+	Clone   bool     // it has a remote, which must be upgraded first to accept pushes
 }
 
 // Outdated returns nil if the repository is of the newest edition.
@@ -134,8 +122,8 @@ func (r *Repository) Outdated(ctx context.Context) (*Outdated, error) {
 }
 
 // CheckEditions fails with branch.ErrUpgrade if one of the blocks is of a later edition than the repository
-// takes. It passes over those that cannot be read: whoever needs them will say so.
-func (r *Repository) CheckEditions(ctx context.Context, from ObjectGetter, blocks ...object.Hash) error {
+// takes. It skips blocks that cannot be read: the code that needs them will report that.
+func (r *Repository) CheckEditions(ctx context.Context, from object.Getter, blocks ...object.Hash) error {
 	if r.Config().Edition == NewEdition && r.Lower == nil {
 		return nil
 	}
@@ -146,13 +134,8 @@ func (r *Repository) CheckEditions(ctx context.Context, from ObjectGetter, block
 	return checkEditions(ctx, from, l.Directory, l.Edition, blocks)
 }
 
-// ObjectGetter returns objects by their hashes, which it has checked.
-type ObjectGetter interface {
-	Get(ctx context.Context, h object.Hash) ([]byte, error)
-}
-
 // checkEditions is CheckEditions for a repository with a Directory and an edition.
-func checkEditions(ctx context.Context, from ObjectGetter, d *directory.Directory, own uint64, blocks []object.Hash) error {
+func checkEditions(ctx context.Context, from object.Getter, d *directory.Directory, own uint64, blocks []object.Hash) error {
 	if own == NewEdition {
 		return nil
 	}
@@ -173,7 +156,7 @@ func checkEditions(ctx context.Context, from ObjectGetter, d *directory.Director
 
 // newestOf returns the latest edition among the blocks that can be read, and the first block that has it.
 // Editions only rise along a branch, so looking at heads is enough.
-func newestOf(ctx context.Context, from ObjectGetter, blocks []object.Hash) (newest uint64, first object.Hash) {
+func newestOf(ctx context.Context, from object.Getter, blocks []object.Hash) (newest uint64, first object.Hash) {
 	for _, id := range blocks {
 		if id.IsZero() {
 			continue
@@ -193,8 +176,8 @@ func newestOf(ctx context.Context, from ObjectGetter, blocks []object.Hash) (new
 	return newest, first
 }
 
-// keepEdition refuses a change that would have a ref lead to a block of a later edition than the repository
-// has afterwards. What delegates have agreed on is not refused: there the configuration follows.
+// keepEdition refuses a change after which a ref would lead to a block of a later edition than the
+// repository's. Changes that delegates have agreed on are not refused: there the configuration follows.
 func (c *Change) keepEdition(ctx context.Context) error {
 	r, heads := c.Repo, c.heads()
 	now, next := r.Config(), r.Config()

@@ -17,7 +17,8 @@ import (
 // ErrErasure says that the tag of an erasure cannot be deleted: the history does not verify without it.
 var ErrErasure = errors.New("an erasure is final")
 
-// Erasures returns what the erasures of this repository say, nil for none. An overlay has those of the repository below.
+// Erasures returns the erasures of this repository, nil for none. An overlay has those of the repository
+// below.
 func (r *Repository) Erasures() *erasure.Set {
 	if r.Lower != nil {
 		return r.Lower.Erasures()
@@ -25,20 +26,19 @@ func (r *Repository) Erasures() *erasure.Set {
 	return r.erased.Load()
 }
 
-// SetErasures makes the store read and keep what a set of erasures says.
+// SetErasures makes the store follow a set of erasures.
 func (r *Repository) SetErasures(s *erasure.Set) {
-	if disk, ok := r.Store.(interface {
-		SetReplaced(by map[object.Hash]object.Hash)
-	}); ok {
-		r.erased.Store(s)
-		disk.SetReplaced(s.Replaced())
-		if nodes := r.nodeCache.Load(); nodes != nil {
-			nodes.Clear()
-		}
+	if r.Store == nil {
+		return
+	}
+	r.erased.Store(s)
+	r.Store.SetReplaced(s.Replaced())
+	if nodes := r.nodeCache.Load(); nodes != nil {
+		nodes.Clear()
 	}
 }
 
-// LoadErasures reads the tags of erasures again, and has the store follow them.
+// LoadErasures reads the tags of erasures again, and makes the store follow them.
 func (r *Repository) LoadErasures(ctx context.Context) error {
 	all, err := ReadErasures(ctx, r)
 	if err != nil {
@@ -49,22 +49,34 @@ func (r *Repository) LoadErasures(ctx context.Context) error {
 	return nil
 }
 
-// ReadErasures returns the erasures of a repository in the order in which they count. What cannot be read, fsck reports.
-func ReadErasures(ctx context.Context, r *Repository) ([]erasure.Signed, error) {
+// erasureTags returns the records of the tags that are named as erasures, as far as their refs can be read.
+func (r *Repository) erasureTags(ctx context.Context) (records []object.Hash, err error) {
 	names, err := durable.Names(r.FS, path.Join(RefsFolder, "tags"))
 	if err != nil {
 		return nil, Ignore(err, os.ErrNotExist)
 	}
-	var all []erasure.Signed
 	for _, name := range names {
 		if !strings.HasPrefix(name, erasure.Prefix) {
 			continue
 		}
-		t, err := r.Refs.Tag(ctx, ref.Name(name))
-		if err != nil || t.Object.IsZero() {
-			continue
+		if t, err := r.Refs.Tag(ctx, ref.Name(name)); err == nil && !t.Object.IsZero() {
+			records = append(records, t.Object)
 		}
-		if e, err := ReadErasure(ctx, r.Store, t.Object); err == nil && e.Record != nil {
+	}
+	return records, ctx.Err()
+}
+
+// ReadErasures returns the erasures of a repository in the order in which they count. It skips those that
+// cannot be read, which fsck reports.
+func ReadErasures(ctx context.Context, r *Repository) ([]erasure.Signed, error) {
+	records, err := r.erasureTags(ctx)
+	if err != nil || len(records) == 0 {
+		return nil, err
+	}
+
+	var all []erasure.Signed
+	for _, id := range records {
+		if e, err := ReadErasure(ctx, r.Store, id); err == nil && e.Record != nil {
 			all = append(all, e)
 		}
 	}
@@ -72,7 +84,7 @@ func ReadErasures(ctx context.Context, r *Repository) ([]erasure.Signed, error) 
 	return all, ctx.Err()
 }
 
-// ErasedMeanwhile says whether another process has erased something, and takes that in.
+// ErasedMeanwhile says whether another process has erased something, and loads that erasure.
 func (r *Repository) ErasedMeanwhile(ctx context.Context) bool {
 	r.opening.Lock()
 	opened := r.Store != nil
@@ -80,24 +92,18 @@ func (r *Repository) ErasedMeanwhile(ctx context.Context) bool {
 	if !opened || r.Lower != nil {
 		return false
 	}
-	names, err := durable.Names(r.FS, path.Join(RefsFolder, "tags"))
-	if err != nil {
-		return false
-	}
-	for _, name := range names {
-		if !strings.HasPrefix(name, erasure.Prefix) {
-			continue
-		}
-		t, err := r.Refs.Tag(ctx, ref.Name(name))
-		if err == nil && !t.Object.IsZero() && !r.Erasures().Holds(t.Object) {
-			e, err := ReadErasure(ctx, r.Store, t.Object)
+
+	records, _ := r.erasureTags(ctx)
+	for _, id := range records {
+		if !r.Erasures().Holds(id) {
+			e, err := ReadErasure(ctx, r.Store, id)
 			return err == nil && e.Record != nil && r.LoadErasures(ctx) == nil
 		}
 	}
 	return false
 }
 
-// ReadErasure reads the record of a tag; without an erasure if it is another tag.
+// ReadErasure reads the record of a tag. The result's Record is nil if the tag is not an erasure.
 func ReadErasure(ctx context.Context, objects object.Getter, id object.Hash) (erasure.Signed, error) {
 	data, err := objects.Get(ctx, id)
 	if err != nil {

@@ -1,6 +1,10 @@
 package plumbing
 
-import "errors"
+import (
+	"errors"
+
+	"aergo/repo/hint"
+)
 
 var (
 	// ErrNoRepository says that a folder holds no repository.
@@ -15,8 +19,8 @@ var (
 	ErrNoObject = errors.New("object not here")
 	// ErrNotPermitted says that the identity may not do what was asked.
 	ErrNotPermitted = errors.New("not permitted")
-	// ErrDelegated says that a change is for the delegates of the repository to decide, and that this
-	// process does not reach them.
+	// ErrDelegated says that only the delegates of the repository can make a change, and that this process
+	// cannot reach them.
 	ErrDelegated = errors.New("the repository is run by delegates")
 	// ErrNothing says that there is nothing to commit, merge or undo.
 	ErrNothing = errors.New("nothing to do")
@@ -26,29 +30,9 @@ var (
 	ErrTooLarge = errors.New("too large")
 )
 
-// Ungranted returns an error that wraps ErrNotPermitted for want of a permission, and says how it is given.
-func Ungranted(permission string, err error) error { return &ungranted{err, permission} }
-
-type ungranted struct {
-	error
-	permission string
-}
-
-func (e *ungranted) Unwrap() error { return e.error }
-
-// Hint says what to type.
-func (e *ungranted) Hint() string {
-	return "an administrator gives the permission: aergo directory grant NAME " + e.permission
-}
-
-// settled says that delegates have agreed on what was to be taken back.
-type settled struct{ error }
-
-func (e settled) Unwrap() error { return e.error }
-
-// Hint says what to type.
-func (settled) Hint() string {
-	return "what delegates have agreed on stays: aergo revert takes it back in a new block"
+// Ungranted adds a hint on how to grant a permission to an error that wraps ErrNotPermitted.
+func Ungranted(permission string, err error) error {
+	return hint.With(err, "an administrator gives the permission: aergo directory grant NAME "+permission)
 }
 
 // RollbackError says that objects of a change that failed could not be removed again.

@@ -2,19 +2,22 @@ package plumbing
 
 import (
 	"io"
+	"path"
+	"strings"
 
 	"github.com/go-git/go-billy/v5"
 
 	"aergo/repo/oplog"
+	"aergo/repo/ref"
 )
 
 // Files and folders in a repository's folder, beside ConfigFile and IntentFile.
 const (
 	// PacksFolder holds the objects.
 	PacksFolder = "packs"
-	// ContentsFolder holds what files hold: see package contents.
+	// ContentsFolder holds the contents of files: see package contents.
 	ContentsFolder = "contents"
-	// VolumesFolder says which folders at other places are the repository's alone: see package contents.
+	// VolumesFolder says which folders at other places belong to this repository alone: see package contents.
 	VolumesFolder = "volumes"
 	// RefsFolder holds branches, tags, the branches of remotes, and HEAD.
 	RefsFolder = "refs"
@@ -32,6 +35,24 @@ const (
 	// OperationsNote says which operation is the newest.
 	OperationsNote = OperationsFile + oplog.NoteEnding
 )
+
+// RefFile returns the file of a ref, within the repository's folder, by the ref's name in the operation log:
+// HEAD, branches/NAME, tags/NAME or remotes/REMOTE/NAME. The two differ if NAME has a slash.
+func RefFile(recorded string) string {
+	folders := 1
+	if strings.HasPrefix(recorded, "remotes/") {
+		folders = 2
+	}
+	parts := strings.SplitN(recorded, "/", folders+1)
+	parts[len(parts)-1] = ref.Name(parts[len(parts)-1]).File()
+	return path.Join(RefsFolder, path.Join(parts...))
+}
+
+// HasRefName says whether a file or folder is named after a branch or a tag. People choose those names, so
+// that an ending such as .tmp means nothing there.
+func HasRefName(file string) bool {
+	return strings.HasPrefix(file, RefsFolder+"/") || path.Dir(file) == PoolsFolder || path.Dir(file) == InboxesFolder
+}
 
 // ReadFile reads a file, but not more than its first maxBytes.
 func ReadFile(fs billy.Filesystem, name string, maxBytes int64) ([]byte, error) {

@@ -1,6 +1,7 @@
 package plumbing
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 
@@ -36,8 +37,9 @@ func (r *Repository) Tip(ctx context.Context, l *branch.Ledger, b ref.Branch) (b
 	return accepted, nil
 }
 
-// ShowAccepted moves branches of NetworkRemote to what the delegates have accepted. That is said anew when a node starts, and nobody
-// takes it back by hand: so there is no entry in the operation log, and a crash may leave the old heads.
+// ShowAccepted moves branches of NetworkRemote to the heads that the delegates have accepted. A node sets
+// them again when it starts, and nobody undoes them by hand, so there is no entry in the operation log, and a
+// crash may leave the old heads.
 func (r *Repository) ShowAccepted(ctx context.Context, edits []RefEdit[ref.RemoteBranch]) error {
 	if len(edits) == 0 {
 		return nil
@@ -85,7 +87,7 @@ func (r *Repository) PreviousHead(ctx context.Context) (ref.Name, error) {
 				continue
 			}
 			before, _, err := decodeChange[ref.Head](ch)
-			return nonEmpty(before.Branch, before.Tag), err
+			return cmp.Or(before.Branch, before.Tag), err
 		}
 	}
 	return "", fmt.Errorf("%w: nothing else was checked out before", ErrNoRevision)
@@ -114,7 +116,21 @@ func (r *Repository) headOf(ctx context.Context, h ref.Head) (object.Hash, error
 	return b.Head, err
 }
 
-// Present is what is checked out, as it was at one time.
+// BranchHeads returns the heads of all branches, the repository's own and then those of remotes. With an
+// error it returns those that can be read.
+func (r *Repository) BranchHeads(ctx context.Context) (heads []object.Hash, err error) {
+	own, err := r.Refs.Branches(ctx)
+	for _, b := range own {
+		heads = append(heads, b.Head)
+	}
+	seen, failed := r.Refs.AllRemoteBranches(ctx)
+	for _, b := range seen {
+		heads = append(heads, b.Head)
+	}
+	return heads, cmp.Or(err, failed)
+}
+
+// Present is what is checked out, read at one point in time.
 type Present struct {
 	Head    ref.Head
 	Branch  ref.Branch      // zero if a tag is checked out

@@ -1,6 +1,7 @@
 package plumbing
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -43,15 +44,16 @@ func (r *Repository) writeIntent(entry *oplog.Entry) error {
 	}
 	err = f.Truncate(0)
 	if err == nil {
-		_, err = fmt.Fprintf(f, "%08x %s", crc32.Checksum(text, crc32.MakeTable(crc32.Castagnoli)), text)
+		_, err = fmt.Fprintf(f, "%s %s", checksum(text), text)
 	}
-	if err == nil {
-		err = durable.File(f)
-	}
-	if err = errors.Join(err, f.Close()); err == nil && isNew {
+	if err = durable.Close(f, err); err == nil && isNew {
 		err = durable.Folder(r.FS, ".")
 	}
 	return err
+}
+
+func checksum(text []byte) string {
+	return fmt.Sprintf("%08x", crc32.Checksum(text, crc32.MakeTable(crc32.Castagnoli)))
 }
 
 // clearIntent empties the file. That need not be durable, since the log has the entry or the changes have
@@ -76,7 +78,7 @@ func (r *Repository) interrupted(ctx context.Context) (*oplog.Entry, error) {
 	}
 	sum, text, _ := strings.Cut(string(data), " ")
 	var entry oplog.Entry
-	if sum != fmt.Sprintf("%08x", crc32.Checksum([]byte(text), crc32.MakeTable(crc32.Castagnoli))) {
+	if sum != checksum([]byte(text)) {
 		return nil, nil // it was not written whole, so nothing had been changed yet
 	}
 	if err := oplog.CheckVersion([]byte(text)); err != nil {
@@ -111,7 +113,7 @@ func (r *Repository) rollBack(ctx context.Context, entry *oplog.Entry) error {
 	ctx = context.WithoutCancel(ctx)
 	var errs []error
 	for _, ch := range entry.Refs {
-		if err := r.restoreRef(ctx, ch); err != nil {
+		if err := r.SetRecorded(ctx, ch); err != nil {
 			errs = append(errs, fmt.Errorf("%s: %w", ch.Name, err))
 		}
 	}
@@ -123,8 +125,9 @@ func (r *Repository) rollBack(ctx context.Context, entry *oplog.Entry) error {
 	return errors.Join(errs...)
 }
 
-// restoreRef restores one ref, or the configuration, to its state before a change.
-func (r *Repository) restoreRef(ctx context.Context, ch oplog.Change) error {
+// SetRecorded sets a ref, or the configuration, to its state before a change, whatever it is now. The caller
+// holds the lock.
+func (r *Repository) SetRecorded(ctx context.Context, ch oplog.Change) error {
 	refs := r.Refs
 	switch kind, _, _ := strings.Cut(ch.Name, "/"); kind {
 	case "branches":
@@ -151,11 +154,6 @@ func (r *Repository) restoreRef(ctx context.Context, ch oplog.Change) error {
 	return fmt.Errorf("%w: unknown kind of ref", oplog.ErrDamaged)
 }
 
-// SetRecorded sets a ref to what it was before a change, whatever it is now. The caller holds the lock.
-func (r *Repository) SetRecorded(ctx context.Context, ch oplog.Change) error {
-	return r.restoreRef(ctx, ch)
-}
-
 // restore sets a ref to its record before a change, if the change has been made.
 func restore[T comparable](ctx context.Context, ch oplog.Change,
 	set func(context.Context, T, T) error, remove func(context.Context, T) error, get func(T) (T, error)) error {
@@ -163,12 +161,7 @@ func restore[T comparable](ctx context.Context, ch oplog.Change,
 	if err != nil {
 		return err
 	}
-	var none T
-	named := before
-	if named == none {
-		named = after
-	}
-	now, err := get(named)
+	now, err := get(cmp.Or(before, after))
 	if err = Ignore(err, ref.ErrNotFound); err != nil || now == before {
 		return err
 	}
@@ -176,11 +169,9 @@ func restore[T comparable](ctx context.Context, ch oplog.Change,
 }
 
 func (r *Repository) restorePool(ch oplog.Change) error {
-	var before frames.Place
-	if len(ch.Before) > 0 {
-		if err := json.Unmarshal(ch.Before, &before); err != nil {
-			return err
-		}
+	before, _, err := decodeChange[frames.Place](ch)
+	if err != nil {
+		return err
 	}
 	name, err := ref.ParseName(ch.Name)
 	if err != nil {

@@ -17,9 +17,23 @@ import (
 	"aergo/repo/store"
 )
 
-// OpenStore opens the object store when it is first needed, which for many commands is never. The caller holds opening, or is the
-// only user of the repository.
-func (r *Repository) OpenStore() (store.Store, error) {
+// Store has the objects of a repository. It is a *store.Disk, which documents the methods, or is built on
+// one.
+type Store interface {
+	store.Store
+	store.FrameReader
+	Holds() (func(object.Hash) bool, error)
+	SetReplaced(by map[object.Hash]object.Hash)
+	Forget()
+	Compact(ctx context.Context, keep func(object.Hash) bool) error
+	Join(ctx context.Context) error
+	Fsck(ctx context.Context, fn func(*store.CorruptError) error) (store.Stats, error)
+	Repair(ctx context.Context) (store.Repaired, error)
+}
+
+// OpenStore opens the object store when it is first needed, which for many commands is never. The caller
+// holds opening, or is the only user of the repository.
+func (r *Repository) OpenStore() (Store, error) {
 	if r.Store != nil {
 		return r.Store, nil
 	}
@@ -66,7 +80,8 @@ func (r *Repository) Chain() (branch.Chain, error) {
 	return branch.Chain{Objects: r.Reader(disk)}, nil
 }
 
-// Ledger returns the blocks of the repository, with all that executing them takes, under its newest Directory.
+// Ledger returns the blocks of the repository, with all that executing them takes, under its newest
+// Directory.
 func (r *Repository) Ledger(ctx context.Context) (*branch.Ledger, error) {
 	r.opening.Lock()
 	defer r.opening.Unlock()
@@ -155,8 +170,8 @@ func (r *Repository) Signer(ctx context.Context, name string) (branch.Signer, er
 	return branch.Signer{Identity: object.Identity{Key: priv.Public(), Name: name}, Private: priv}, nil
 }
 
-// Sealer loads the key that signs the blocks of branches that are made here: the delegate's or, for a caller
-// who lacks it, the caller's own if the Directory lets that seal. Else the error is that of Delegate.
+// Sealer loads the key that signs the blocks made here on branches: the delegate's or, if the caller lacks
+// that, the caller's own, provided that the Directory lets it seal. Otherwise the error is that of Delegate.
 func (r *Repository) Sealer(ctx context.Context, l *branch.Ledger) (branch.Signer, error) {
 	s, err := r.Delegate(ctx, l)
 	if l.Directory.Network() != nil || !errors.Is(err, key.ErrNoKey) && !errors.Is(err, ErrNotPermitted) {

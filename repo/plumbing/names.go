@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"path"
+	"slices"
 	"strings"
 
 	"aergo/branch"
@@ -55,19 +56,13 @@ func (r *Repository) refIn(ctx context.Context, t *store.Tail) (string, error) {
 			return path.Join(RefsFolder, "tags", g.Name.File()), nil
 		}
 	}
-	remotes, err := r.Refs.Remotes(ctx)
+	seen, err := r.Refs.AllRemoteBranches(ctx)
 	if err != nil {
 		return "", err
 	}
-	for _, name := range remotes {
-		branches, err := r.Refs.RemoteBranches(ctx, name)
-		if err != nil {
-			return "", err
-		}
-		for _, b := range branches {
-			if t.MayHold(b.Head) {
-				return path.Join(RefsFolder, "remotes", string(name), b.Name.File()), nil
-			}
+	for _, b := range seen {
+		if t.MayHold(b.Head) {
+			return path.Join(RefsFolder, "remotes", string(b.Remote), b.Name.File()), nil
 		}
 	}
 	return "", nil
@@ -154,7 +149,7 @@ func entryIn(entry *oplog.Entry, holds func(object.Hash) bool) bool {
 	for _, ch := range entry.Refs {
 		for _, state := range [...]json.RawMessage{ch.Before, ch.After} {
 			named, err := NamedByRef(ch.Name, state)
-			for _, h := range named.all() {
+			for _, h := range named.All() {
 				if err == nil && holds(h) {
 					return true
 				}
@@ -170,18 +165,13 @@ type RefObjects struct {
 	Directory           object.Hash `json:"directory_head"`
 }
 
-func (o RefObjects) all() []object.Hash {
-	var out []object.Hash
-	for _, h := range [...]object.Hash{o.Head, o.Block, o.Object, o.Directory} {
-		if !h.IsZero() {
-			out = append(out, h)
-		}
-	}
-	return out
+// All returns those of the objects that are named.
+func (o RefObjects) All() []object.Hash {
+	return slices.DeleteFunc([]object.Hash{o.Head, o.Block, o.Object, o.Directory}, object.Hash.IsZero)
 }
 
-// NamedByRef returns the objects that a branch, a tag, the branch of a remote or the configuration named, by its name and
-// its record in the operation log.
+// NamedByRef returns the objects that a branch, a tag, a remote's branch or the configuration named, given
+// its name and its record in the operation log.
 func NamedByRef(name string, state json.RawMessage) (out RefObjects, err error) {
 	switch kind, _, _ := strings.Cut(name, "/"); kind {
 	case "branches", "tags", "remotes", ConfigFile:

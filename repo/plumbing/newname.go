@@ -11,8 +11,8 @@ import (
 	"aergo/repo/ref"
 )
 
-// CheckNewName checks the name of a branch or a tag that is to be made. Beside the rules of ref.ParseName, it must
-// not read like a branch of a remote, and a network's delegates must all know such names.
+// CheckNewName checks the name of a new branch or tag. Beyond the rules of ref.ParseName, it must not look
+// like a branch of a remote, and all delegates of a network must understand it.
 func (r *Repository) CheckNewName(ctx context.Context, name ref.Name) error {
 	if err := name.Check(); err != nil {
 		return err
@@ -31,7 +31,7 @@ func (r *Repository) CheckNewName(ctx context.Context, name ref.Name) error {
 		return err
 	}
 	if _, taken := r.Config().Remotes[ref.Name(first)]; taken || slices.Contains(remotes, ref.Name(first)) {
-		return &ref.NameError{Name: string(name), Rule: fmt.Sprintf("must not begin with %q: branches of remote %s are called so", first+"/", first)}
+		return &ref.NameError{Name: string(name), Rule: fmt.Sprintf("must not begin with %q: that prefix is for the branches of remote %s", first+"/", first)}
 	}
 	l, err := r.Ledger(ctx)
 	if err == nil && !KnowsSlashes(l) {
@@ -40,6 +40,6 @@ func (r *Repository) CheckNewName(ctx context.Context, name ref.Name) error {
 	return err
 }
 
-// KnowsSlashes says whether names with a slash are understood by all who run the repository. The delegates of a
-// network say by an edition which version they have.
+// KnowsSlashes says whether everybody who runs the repository understands names with a slash. The edition of
+// a network shows which version its delegates have.
 func KnowsSlashes(l *branch.Ledger) bool { return l.Directory.Edition() > 0 }

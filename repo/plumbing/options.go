@@ -40,11 +40,12 @@ type Options struct {
 	Waiting func(holder string)
 	// Note is called with each line that the user should see; nil drops them.
 	Note func(line string)
-	// Changed is called after each operation that has changed refs, pending transactions or the Directory, whichever caller
-	// has made it; that of the options which opened the repository counts. It must not wait. It may be nil.
+	// Changed is called after each operation, by any caller, that has changed refs, pending transactions or
+	// the Directory. Only the options that opened the repository count. It must not block, and may be nil.
 	Changed func()
-	// Room is asked before the repository grows, with the bytes that are to come and not in its folder yet, and refuses by an
-	// error that wraps ErrQuota; that of the options which opened the repository counts. It may be nil.
+	// Room is asked before the repository grows, with the number of bytes that are not in its folder yet, and
+	// refuses with an error that wraps ErrQuota. Only the options that opened the repository count. It may be
+	// nil.
 	Room func(moreBytes int64) error
 	// Progress is called now and then during long work; it may be nil.
 	Progress func(Progress)
@@ -57,24 +58,26 @@ type Options struct {
 	// Dial opens a repository elsewhere, by an address with a scheme, such as
 	// aergo://host:port/name. The caller closes it. If it is nil, no address can be opened.
 	Dial func(ctx context.Context, address string) (exchange.Remote, error)
-	// Edition is the one that Init begins with, and the last that comes by itself; nil is NewEdition.
+	// Edition is the one that Init begins with, and caps automatic upgrades; nil is NewEdition.
 	Edition *uint64
 	// Who and Args describe the command in the operation log.
 	Who  string
 	Args []string
 	// Packs configures the object store; its zero value is good for most.
 	Packs store.Options
-	// Objects opens the object store, whose packs lie in a folder; nil is store.Open, which finds no long values that lie in volumes.
-	Objects func(r *Repository, packs billy.Filesystem, opts store.Options) (store.Store, error)
+	// Objects opens the store of objects on the folder of packs. nil is store.Open, which does not find long
+	// values in volumes.
+	Objects func(r *Repository, packs billy.Filesystem, opts store.Options) (Store, error)
 	// Limits are those of Limits that differ from the defaults.
 	Limits Limits
 }
 
-// packsCacheBytes is for frames from which more is read soon. Whoever reads trees over and over has a state.Cache.
+// packsCacheBytes is for frames that will soon be read again. Code that reads trees repeatedly has a
+// state.Cache.
 const packsCacheBytes = 32 << 20
 
-// packsFrameBytes has tables take 2 % less room than the default of package store. Reading scattered rows takes 5 % longer, and reading many
-// less long.
+// packsFrameBytes makes tables 2 % smaller than the default of package store does. Reading scattered rows
+// takes 5 % longer, and reading many is faster.
 const packsFrameBytes = 24 << 10
 
 func (o Options) withDefaults() Options {
@@ -100,7 +103,7 @@ func (o Options) withDefaults() Options {
 		o.Packs.FrameBytes = packsFrameBytes
 	}
 	if o.Objects == nil {
-		o.Objects = func(_ *Repository, packs billy.Filesystem, opts store.Options) (store.Store, error) {
+		o.Objects = func(_ *Repository, packs billy.Filesystem, opts store.Options) (Store, error) {
 			return store.Open(packs, opts)
 		}
 	}
@@ -128,14 +131,14 @@ type Limits struct {
 	TurnBlocks int
 	// HeldTrees is how many of the delegates' newest trees are safe from garbage collection.
 	HeldTrees int
-	// SandboxUses is how often the sandbox of a delegate moves to another tree before it is
-	// made anew, since its operation log, which nobody reads, grows.
+	// SandboxUses is how often the sandbox of a delegate moves to another tree before it is rebuilt, since
+	// its operation log, which nobody reads, grows.
 	SandboxUses int
 	// IndexedBlocks is how many blocks enter the transaction index in one write.
 	IndexedBlocks int
 	// FinalityBytes bounds the proof that a block is final: a larger one could not be read back.
 	FinalityBytes int
-	// Patience is how long a reader waits for an operation that is half way, whose lock it cannot have.
+	// Patience is how long a reader that cannot get the lock waits for an operation in progress.
 	Patience time.Duration
 }
 

@@ -58,7 +58,7 @@ func (p *Partial) check() error {
 		return fmt.Errorf("%w: a boundary of %d blocks, %d tables", ErrFormat, len(p.Boundary), len(p.Tables))
 	}
 	for i, h := range p.Boundary {
-		if h.IsZero() || i > 0 && compareHashes(p.Boundary[i-1], h) >= 0 {
+		if h.IsZero() || i > 0 && p.Boundary[i-1].Compare(h) >= 0 {
 			return fmt.Errorf("%w: a boundary that is not in order", ErrFormat)
 		}
 	}
@@ -77,8 +77,6 @@ func CheckTables(tables []string) error {
 	}
 	return nil
 }
-
-func compareHashes(a, b object.Hash) int { return slices.Compare(a[:], b[:]) }
 
 // Rows returns the keys of the state that a filtered clone has: all but the rows of other
 // tables. It is nil for a clone of all tables.
@@ -115,7 +113,7 @@ func (r *Repository) Boundary() map[object.Hash]bool {
 
 // With returns p with another boundary, nil if the clone then lacks nothing.
 func (p *Partial) With(boundary map[object.Hash]bool) (*Partial, error) {
-	next := Partial{Boundary: slices.SortedFunc(maps.Keys(boundary), compareHashes)}
+	next := Partial{Boundary: slices.SortedFunc(maps.Keys(boundary), object.Hash.Compare)}
 	if p != nil {
 		next.Tables = p.Tables
 	}
@@ -178,11 +176,6 @@ func (p partialReader) Get(ctx context.Context, h object.Hash) ([]byte, error) {
 		data, err = p.Reader.Get(ctx, h)
 	}
 	return data, p.explain(h, err)
-}
-
-// Packed implements store.PackedReader.
-func (p partialReader) Packed(ctx context.Context, h object.Hash) (zstd []byte, sizeBytes int) {
-	return store.OnlyZstd(p.Stored(ctx, h))
 }
 
 // Stored implements store.StoredReader.
@@ -251,7 +244,7 @@ func BeyondError(b branch.Block) error {
 	return fmt.Errorf("block %s at height %d: %w", b.ID.Short(), b.Height, ErrBeyond)
 }
 
-// SetBoundary has the change give a shallow clone another boundary.
+// SetBoundary gives a shallow clone another boundary as part of the change.
 func (c *Change) SetBoundary(boundary map[object.Hash]bool) error {
 	if maps.Equal(boundary, c.Repo.Lacking().BoundarySet()) {
 		return nil

@@ -16,6 +16,16 @@ type Progress struct {
 	Total uint64 // 0 if it is not known
 }
 
+// Counting returns a function that reports one more step of a phase each time it is called. It is for one
+// goroutine.
+func (r *Repository) Counting(phase string, total int) (step func()) {
+	p := Progress{Phase: phase, Total: uint64(total)}
+	return func() {
+		p.Done++
+		r.Opts.Progress(p)
+	}
+}
+
 // progressEvery is how many transactions run between two reports.
 const progressEvery = 1 << 10
 

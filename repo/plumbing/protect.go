@@ -1,6 +1,7 @@
 package plumbing
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -14,15 +15,15 @@ import (
 // ProposalsBranch has the proposals of a repository. Package proposal alone writes it.
 const ProposalsBranch ref.Name = "aergo.proposals"
 
-// ErrProtected says that a branch takes nothing but proposals that have been approved.
+// ErrProtected says that a branch accepts only approved proposals.
 var ErrProtected = errors.New("is protected")
 
-// Protected returns the error for what a protected branch does not take.
+// Protected returns the error for a change that a protected branch does not accept.
 func Protected(rule *directory.Protection) error {
 	return fmt.Errorf("branch %s %w: it moves by proposals alone, with %s", rule.Branch, ErrProtected, approval.Demand(rule))
 }
 
-// MayTake fails if a branch takes no transactions but through proposals.
+// MayTake fails if a branch accepts transactions only through proposals.
 func MayTake(d *directory.Directory, b ref.Branch) error {
 	if rule := d.ProtectionOf(b.ID); rule != nil {
 		return Protected(rule)
@@ -37,15 +38,15 @@ func proposalsBranchError() error {
 	return fmt.Errorf("branch %s: %w: only aergo proposals changes it", ProposalsBranch, ErrNotPermitted)
 }
 
-// keepProtections refuses a change after which those who verify would refuse a protected branch. Every verb passes
-// here, whoever seals its blocks. What delegates have agreed on they have checked.
+// keepProtections refuses a change after which a protected branch would no longer verify. Every verb passes
+// here, no matter who seals its blocks. Changes that delegates have agreed on were checked by them.
 func (c *Change) keepProtections(ctx context.Context, verb string) error {
 	r, moves := c.Repo, false
 	if c.Delegated || r.Config().Edition < branch.LawEdition && !r.Config().Network {
 		return nil
 	}
 	for _, e := range c.Branches {
-		if nonEmpty(e.Old.Name, e.New.Name) == ProposalsBranch && !c.Proposing && verb != undoVerb {
+		if cmp.Or(e.Old.Name, e.New.Name) == ProposalsBranch && !c.Proposing && verb != undoVerb {
 			return proposalsBranchError()
 		}
 		moves = moves || e.Old.Name != ""
@@ -79,7 +80,7 @@ func (c *Change) keepProtections(ctx context.Context, verb string) error {
 	return r.CheckNewRules(ctx, judge, l.Directory, next.Protections())
 }
 
-// checkMove lets a protected branch go one block on, which keeps its rule by the newest Directory.
+// checkMove lets a protected branch advance by one block, if that meets its rule in the newest Directory.
 func checkMove(ctx context.Context, judge approval.Judge, d *directory.Directory, e RefEdit[ref.Branch]) error {
 	rule := d.ProtectionOf(e.Old.ID)
 	if rule == nil || e.Old == e.New {
@@ -102,8 +103,8 @@ func checkMove(ctx context.Context, judge approval.Judge, d *directory.Directory
 	return err
 }
 
-// CheckNewRules fails with directory.ErrBadChange if a branch has moved since somebody signed a rule for it that d
-// does not have yet: it could never move again.
+// CheckNewRules fails with directory.ErrBadChange if a branch has moved since somebody signed a rule for it
+// that d does not have yet: it could never move again.
 func (r *Repository) CheckNewRules(ctx context.Context, judge approval.Judge, d *directory.Directory, rules []*directory.Protection) error {
 	for _, rule := range rules {
 		if rule.Equal(d.ProtectionOf(rule.ID)) {

@@ -7,11 +7,11 @@ import (
 	"aergo/repo/ref"
 )
 
-// ErrQuota says that a host takes no more: of a repository, of a person, or at all.
+// ErrQuota says that a host's limit is reached: for a repository, for a person, or in total.
 var ErrQuota = errors.New("the quota is used up")
 
-// Room returns an error that wraps ErrQuota if the repository may not hold what its folder holds now, and so many bytes
-// more; with 0 the folder is measured anew. An overlay has no quota: what becomes of it is for the delegates to say.
+// Room returns an error that wraps ErrQuota if the repository may not grow by so many bytes; with 0 the
+// folder is measured again. An overlay has no quota, since the delegates decide what becomes of it.
 func (r *Repository) Room(moreBytes int64) error {
 	if room := r.opener.Opts.Room; room != nil && r.Lower == nil {
 		return room(moreBytes)
@@ -19,8 +19,8 @@ func (r *Repository) Room(moreBytes int64) error {
 	return nil
 }
 
-// keepQuota fails if the change makes the repository larger than it may be. Its objects are in the folder already, and
-// go with the rollback.
+// keepQuota fails if the change makes the repository larger than it may be. Its objects are in the folder
+// already, and go with the rollback.
 func (c *Change) keepQuota(verb string) error {
 	switch verb {
 	case "directory", "upgrade": // a full repository can still be administered

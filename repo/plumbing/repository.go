@@ -15,6 +15,7 @@ import (
 	"aergo/consensus/directory"
 	"aergo/dtt"
 	"aergo/repo/erasure"
+	"aergo/repo/hint"
 	"aergo/repo/key"
 	"aergo/repo/oplog"
 	"aergo/repo/ref"
@@ -46,11 +47,11 @@ type shared struct {
 	keys      *key.Cache
 	executed  branch.Executed // blocks of forks
 	erased    atomic.Pointer[erasure.Set]
-	abandoned atomic.Uint64               // the operation that was stopped and cannot be taken back, as long as nothing can be written
+	abandoned atomic.Uint64               // the operation that was stopped and cannot be taken back, while nothing can be written
 	nodeCache atomic.Pointer[state.Cache] // of states and accounts, if delegates run the repository: its blocks come one after another
 
 	opening sync.Mutex // guards Store, and each caller's ledger while it is loaded
-	Store   store.Store
+	Store   Store
 	closed  bool // by the same mutex
 	packs   store.Options
 
@@ -151,8 +152,8 @@ func (r *Repository) Close() error {
 }
 
 // Shared returns the value of type T that belongs to an open repository, whichever of its callers asks. It is
-// created at the first use, from the repository as it was opened first. If it is an io.Closer, it is closed with the
-// repository.
+// created at the first use, from the repository as it was opened first. If it is an io.Closer, it is closed
+// with the repository.
 func Shared[T any](r *Repository, create func(opener *Repository) *T) *T {
 	kept, there := r.values.Load((*T)(nil))
 	if !there {
@@ -179,8 +180,8 @@ func (r *Repository) Nonce() (n [directory.NonceSize]byte, err error) {
 // Now returns the time of the caller's clock in milliseconds since 1970, as blocks have it.
 func (r *Repository) Now() uint64 { return uint64(r.Opts.Clock().UnixMilli()) }
 
-// CheckUnused fails with ErrExists if a folder holds a repository, and with ErrFormat if it holds one that has lost
-// its configuration. The remains of an Init that was stopped do not matter.
+// CheckUnused fails with ErrExists if a folder holds a repository, and with ErrFormat if it holds one that
+// has lost its configuration. The remains of an Init that was stopped do not matter.
 func CheckUnused(fs billy.Filesystem) error {
 	_, err := ReadConfig(fs)
 	switch {
@@ -192,7 +193,7 @@ func CheckUnused(fs billy.Filesystem) error {
 	_, err = fs.Stat(OperationsFile)
 	switch {
 	case err == nil:
-		return lostConfig{fmt.Errorf("%w: operations have been recorded, but %s is gone", ErrFormat, ConfigFile)}
+		return hint.With(fmt.Errorf("%w: operations have been recorded, but %s is gone", ErrFormat, ConfigFile), lostConfigHint)
 	case !errors.Is(err, os.ErrNotExist):
 		return err
 	}

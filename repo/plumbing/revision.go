@@ -3,7 +3,6 @@ package plumbing
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"strconv"
@@ -13,7 +12,6 @@ import (
 	"aergo/branch"
 	"aergo/repo/dates"
 	"aergo/repo/object"
-	"aergo/repo/oplog"
 	"aergo/repo/ref"
 	"aergo/repo/store"
 )
@@ -31,17 +29,13 @@ var (
 const minPrefix = 4
 
 // RevisionOrHead returns rev, or HEAD if rev is empty, which readers of rows take for the pending state.
-func RevisionOrHead(rev string) string {
-	if rev == "" {
-		return "HEAD"
-	}
-	return rev
-}
+func RevisionOrHead(rev string) string { return cmp.Or(rev, "HEAD") }
 
 // Resolve finds the block that a revision names: a branch, a tag, remote/branch, HEAD, a
-// unique prefix of 4 or more hex digits of a block's or batch's hash, branch@height, branch@time for the newest block
-// that was made by then, or on that day, @{n} or branch@{n} for the head before the last n operations, each followed by ~n
-// for the n-th parent or ^ for the first. A date alone is one of HEAD. The empty revision is HEAD.
+// unique prefix of 4 or more hex digits of a block's or batch's hash, branch@height, branch@time for the
+// newest block that was made by then, or on that day, @{n} or branch@{n} for the head before the last n
+// operations, each followed by ~n for the n-th parent or ^ for the first. A date alone is one of HEAD. The
+// empty revision is HEAD.
 func (r *Repository) Resolve(ctx context.Context, rev string) (branch.Block, error) {
 	l, err := r.Ledger(ctx)
 	if err != nil {
@@ -60,12 +54,13 @@ func (r *Repository) Resolve(ctx context.Context, rev string) (branch.Block, err
 		return branch.Block{}, err
 	}
 	if b, err = l.Back(ctx, b, back); errors.Is(err, store.ErrNotFound) {
-		return branch.Block{}, fmt.Errorf("%q: %w: the history does not go back so far", rev, ErrNoRevision)
+		return branch.Block{}, fmt.Errorf("%q: %w: the history does not go back that far", rev, ErrNoRevision)
 	}
 	return b, err
 }
 
-// SplitAncestor cuts ~n and ^ off a revision. Several of them add up: master~2~1 is master~3, and so is master~2^.
+// SplitAncestor cuts ~n and ^ off a revision. Several of them add up: master~2~1 is master~3, and so is
+// master~2^.
 func SplitAncestor(rev string) (base string, back uint64, err error) {
 	at := strings.IndexAny(rev, "~^")
 	if at < 0 {
@@ -80,7 +75,7 @@ func SplitAncestor(rev string) (base string, back uint64, err error) {
 		n := uint64(1)
 		if number := rest[1:end]; number != "" {
 			if n, err = strconv.ParseUint(number, 10, 32); err != nil {
-				return "", 0, fmt.Errorf("%q: %w: behind ~ goes a number, as in master~3", rev, ErrNoRevision)
+				return "", 0, fmt.Errorf("%q: %w: ~ must be followed by a number, as in master~3", rev, ErrNoRevision)
 			}
 			if sign == '^' && n > 1 {
 				return "", 0, fmt.Errorf("%q: %w: aergo log --graph shows the blocks that a merge took in, by their hashes", rev, ErrNoRevision)
@@ -127,14 +122,14 @@ func (r *Repository) resolveBase(ctx context.Context, l *branch.Ledger, base str
 	if name, _, found := strings.Cut(base, ":"); found {
 		return object.Hash{}, fmt.Errorf("%q: %w: it names a block, without a file: aergo export TABLE --at %s writes a table of it", base, ErrNoRevision, cmp.Or(name, "REV"))
 	} else if strings.HasPrefix(base, ".") {
-		return object.Hash{}, fmt.Errorf("%q: %w: two dots stand between revisions", base, ErrNoRevision)
+		return object.Hash{}, fmt.Errorf("%q: %w: a range is written with two dots, as in master..side", base, ErrNoRevision)
 	}
 	if slash {
 		return object.Hash{}, fmt.Errorf("%q: %w: no branch, no tag, and no branch of a remote", base, ErrNoRevision)
 	}
 	id, err := r.resolvePrefix(ctx, l, base)
 	if _, isTime := dates.Parse(base, time.Time{}); isTime && errors.Is(err, ErrNoRevision) {
-		err = fmt.Errorf("%w; what was there then is @{%s}", err, base)
+		err = fmt.Errorf("%w; for the state at that time, write @{%s}", err, base)
 	}
 	return id, err
 }
@@ -177,7 +172,7 @@ func (r *Repository) resolveHeight(ctx context.Context, l *branch.Ledger, name, 
 func (r *Repository) resolveTime(ctx context.Context, l *branch.Ledger, asked, rev, text string) (object.Hash, error) {
 	at, ok := dates.Parse(text, r.Opts.Clock())
 	if !ok {
-		return object.Hash{}, fmt.Errorf("%q: %w: behind @ goes a height or a time, as in master@12 or master@2026-01-31", asked, ErrNoRevision)
+		return object.Hash{}, fmt.Errorf("%q: %w: @ must be followed by a height or a time, as in master@12 or master@2026-01-31", asked, ErrNoRevision)
 	}
 	id, err := r.resolveBase(ctx, l, rev)
 	if err != nil {
@@ -192,7 +187,7 @@ func (r *Repository) resolveTime(ctx context.Context, l *branch.Ledger, asked, r
 		b, err = l.Back(ctx, b, 1)
 	}
 	if errors.Is(err, store.ErrNotFound) {
-		return object.Hash{}, fmt.Errorf("%q: %w: the history that is here does not go back so far", asked, ErrNoRevision)
+		return object.Hash{}, fmt.Errorf("%q: %w: the history that is here does not go back that far", asked, ErrNoRevision)
 	}
 	return b.ID, err
 }
@@ -283,7 +278,7 @@ func (r *Repository) resolveOperation(ctx context.Context, l *branch.Ledger, nam
 	rev := name + "@{" + operation
 	operation, closed := strings.CutSuffix(operation, "}")
 	if !closed {
-		return object.Hash{}, fmt.Errorf("%q: %w: behind @{ goes a number or a time, and a }, as in master@{1}", rev, ErrNoRevision)
+		return object.Hash{}, fmt.Errorf("%q: %w: @{ must be followed by a number or a time, and then }, as in master@{1}", rev, ErrNoRevision)
 	}
 	n, err := strconv.ParseUint(operation, 10, 32)
 	if err != nil {
@@ -309,14 +304,14 @@ func (r *Repository) resolveOperation(ctx context.Context, l *branch.Ledger, nam
 			if ch.Name != "branches/"+string(b.Name) || len(ch.Before) == 0 {
 				continue
 			}
-			var before ref.Branch
-			if err := json.Unmarshal(ch.Before, &before); err != nil {
-				return object.Hash{}, fmt.Errorf("operation %d: %w: %w", entry.N, oplog.ErrDamaged, err)
+			before, _, err := decodeChange[ref.Branch](ch)
+			if err != nil {
+				return object.Hash{}, fmt.Errorf("operation %d: %w", entry.N, err)
 			}
 			if n--; n == 0 {
 				return before.Head, nil
 			}
 		}
 	}
-	return object.Hash{}, fmt.Errorf("%q: %w: the operation log does not go back so far", rev, ErrNoRevision)
+	return object.Hash{}, fmt.Errorf("%q: %w: the operation log does not go back that far", rev, ErrNoRevision)
 }

@@ -12,7 +12,8 @@ import (
 	"aergo/repo/ref"
 )
 
-// threeBlocks returns a repository whose master has three blocks above its root. Branch old stands on the first.
+// threeBlocks returns a repository whose master has three blocks above its root. Branch old stands on the
+// first.
 func threeBlocks(t *testing.T) (r *plumbing.Repository, first, second, third object.Hash) {
 	t.Helper()
 	folder, opts := faultfs.New(), repotest.Options(t)

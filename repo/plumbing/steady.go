@@ -12,19 +12,20 @@ import (
 	"time"
 )
 
-// An operation changes refs, pools and settings one after the other, and readers take no lock. So whoever reads several of them waits until
-// no operation is half way, and reads again if one has been made meanwhile.
+// An operation changes refs, pools and settings one after the other, and readers take no lock. So a reader of
+// several of them waits until no operation is in progress, and reads again if one has been made meanwhile.
 
 const (
-	// settlePoll is how often who waits for an operation looks whether it is done.
+	// settlePoll is how often a waiting reader checks whether the operation is done.
 	settlePoll = time.Millisecond
-	// settleQuietly is how long the user is not told of such a wait.
+	// settleQuietly is how long such a wait lasts before the user is told.
 	settleQuietly = 300 * time.Millisecond
-	// steadyTries is how often a reader tries without the lock. Where many write, it would never be done.
+	// steadyTries is how often a reader tries without the lock. Among many writers it might never finish.
 	steadyTries = 3
 )
 
-// Steady runs a function that reads several refs, pools or settings, and has no other effect than its last run: what it reads then belongs to one time.
+// Steady runs a function that reads several refs, pools or settings, and repeats it until all that it has
+// read belongs to one point in time. Only the last run of read may have an effect.
 func (r *Repository) Steady(ctx context.Context, read func() error) error {
 	if r.Lower != nil { // an overlay is its maker's alone
 		return read()
@@ -52,7 +53,8 @@ func (r *Repository) Steady(ctx context.Context, read func() error) error {
 	}
 }
 
-// moment tells apart two times between which an operation has changed something: by the sizes of the operation log and the intent.
+// moment differs between two times if an operation has changed something in between: it is the sizes of the
+// operation log and of the intent.
 type moment [2]int64
 
 func (r *Repository) moment() (m moment, err error) {
@@ -75,8 +77,8 @@ func (r *Repository) isHalfWay(ctx context.Context) bool {
 	return err != nil || entry != nil && entry.N != r.abandoned.Load()
 }
 
-// settle returns when no operation is half way: the one that is being made is done, or the one that was stopped is taken back. tell is
-// called if that takes long, with who it is; it may be nil.
+// settle returns when no operation is in progress: the running one is done, or the interrupted one is rolled
+// back. If that takes long it calls tell, which may be nil, with the holder of the lock.
 func (r *Repository) settle(ctx context.Context, tell func(holder string)) error {
 	waiting, settled := context.WithCancel(ctx)
 	defer settled()
@@ -102,13 +104,14 @@ func (r *Repository) settle(ctx context.Context, tell func(holder string)) error
 		return r.Recover(ctx)
 	case waiting.Err() != nil && ctx.Err() == nil:
 		return nil
-	case errors.Is(err, fs.ErrPermission) && r.settles(ctx, r.Opts.Limits.Patience): // who may read alone has no lock
+	case errors.Is(err, fs.ErrPermission) && r.settles(ctx, r.Opts.Limits.Patience): // a user who may only read cannot lock
 		return nil
 	}
 	return err
 }
 
-// settles waits until no operation is half way, and says whether that came within a time; 0 is as long as the context lasts.
+// settles waits until no operation is in progress, and says whether that happened in time; within 0 is as
+// long as the context lasts.
 func (r *Repository) settles(ctx context.Context, within time.Duration) bool {
 	if within > 0 {
 		var done func()
@@ -142,10 +145,10 @@ func (r *Repository) recoverIfNeeded(ctx context.Context) error {
 	entry, stoppedErr := r.interrupted(ctx)
 	if stoppedErr == nil && entry != nil {
 		r.abandoned.Store(entry.N)
-		r.Opts.Note(fmt.Sprintf("aergo %s was stopped half way, and cannot be taken back as long as nothing can be written here (%v): some of what it has changed may show", entry.Verb, err))
+		r.Opts.Note(fmt.Sprintf("aergo %s was stopped half way, and cannot be rolled back while nothing can be written here (%v): some of its changes may be visible", entry.Verb, err))
 	}
 	return stoppedErr
 }
 
-// unwritable are the reasons for which nothing can be written, while all can be read.
+// unwritable are the errors of a folder that can be read but not written.
 var unwritable = []error{fs.ErrPermission, syscall.EROFS, syscall.ENOSPC, syscall.EDQUOT, syscall.EIO}

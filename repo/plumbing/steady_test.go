@@ -87,6 +87,7 @@ func newShared(t *testing.T) *shared {
 	c := &shared{t: t}
 	files, opts := faultfs.New(), repotest.Options(t)
 	opts.Lock = lock.NewMemory("aergo")
+	opts.Limits.Patience = time.Hour // a reader that gives up on a slow writer may see half an operation
 	opts.Waiting = func(string) {
 		if leave := c.waiting.Load(); leave != nil {
 			(*leave)()
@@ -132,7 +133,8 @@ func (c *shared) seen(r *repo.Repo) [4]string {
 	return [4]string{state, value, strings.Join(names, " "), pending.String()}
 }
 
-// check fails the test if somebody who read while an operation was made has seen what was there neither before nor afterwards.
+// check fails the test if somebody who read while an operation was made has seen what was there neither
+// before nor afterwards.
 func (c *shared) check(before, seen, after [4]string) {
 	c.t.Helper()
 	for i := range seen {
@@ -199,7 +201,8 @@ func TestReadersSeeOneTime(t *testing.T) {
 	}
 }
 
-// TestReadersWaitForWhatIsHalfWay has somebody begin to read at each step of an operation, which goes on when he waits for it.
+// TestReadersWaitForWhatIsHalfWay has somebody begin to read at each step of an operation, which goes on when
+// they wait for it.
 func TestReadersWaitForWhatIsHalfWay(t *testing.T) {
 	const enough = 100 // times that only who waits looks at the intent
 	c := newShared(t)
@@ -245,7 +248,8 @@ type refusing struct{ reason error }
 
 func (l refusing) Acquire(context.Context, func(string)) (func(), error) { return nil, l.reason }
 
-// TestReadingGoesOnWhereNothingCanBeWritten opens a repository in which an operation was stopped, and cannot be taken back.
+// TestReadingGoesOnWhereNothingCanBeWritten opens a repository in which an operation was stopped, and cannot
+// be taken back.
 func TestReadingGoesOnWhereNothingCanBeWritten(t *testing.T) {
 	files, opts := faultfs.New(), repotest.Options(t)
 	r := repotest.Init(t, files, opts)
@@ -284,7 +288,8 @@ func TestReadingGoesOnWhereNothingCanBeWritten(t *testing.T) {
 	}
 }
 
-// TestReadersGetOverGarbageCollection has somebody commit and collect garbage before each look that a reader takes at a file.
+// TestReadersGetOverGarbageCollection has somebody commit and collect garbage before each look that a reader
+// takes at a file.
 func TestReadersGetOverGarbageCollection(t *testing.T) {
 	ctx := t.Context()
 	for name, read := range map[string]func(r *repo.Repo) error{
@@ -362,7 +367,8 @@ func (c *shared) unlessBusy(do func(ctx context.Context) error) {
 	}
 }
 
-// TestVolumesThatAreBeingFilledLackNothing has somebody store a file before each look that a reader takes at two volumes.
+// TestVolumesThatAreBeingFilledLackNothing has somebody store a file before each look that a reader takes at
+// two volumes.
 func TestVolumesThatAreBeingFilledLackNothing(t *testing.T) {
 	c := newShared(t)
 	must.Do(t, c.writer.AddVolume(t.Context(), t.TempDir()))

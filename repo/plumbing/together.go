@@ -8,14 +8,16 @@ import (
 	"aergo/repo/lock"
 )
 
-// together is a filesystem that several machines share, such as a folder in an object store. What an operation changes
-// there becomes visible as one change, so that nothing has to be taken back, whoever dies in between.
+// together is a filesystem that several machines share, such as a folder in an object store. What an
+// operation changes there becomes visible as one change, so that nothing has to be taken back, whoever dies
+// in between.
 type together interface {
-	// Whole publishes what fn has changed, unless it fails. With the same request it gives a lock back, if one is named.
+	// Whole publishes what fn has changed, unless it fails. The same request releases a lock, if one is
+	// named.
 	Whole(ctx context.Context, releases string, fn func() error) error
 	// Lock extends a lock on this machine to all of them.
 	Lock(name string, local lock.Lock) lock.Lock
-	// Apart has files below a path change by themselves, under a lock of their own.
+	// Apart makes files below a path change on their own, under a separate lock.
 	Apart(path, lock string)
 	// Passing says that files below a path are large, and hardly read twice.
 	Passing(path string)
@@ -37,18 +39,20 @@ func (o Options) locksOn(fs billy.Filesystem) Options {
 	return o
 }
 
-// IsDurableWhenSynced says whether a file that is synced under a lock is durable before the lock is given back.
+// IsDurableWhenSynced says whether a file that is synced under a lock is durable before the lock is given
+// back.
 func (r *Repository) IsDurableWhenSynced() bool {
 	_, apart := r.FS.(together)
 	return !apart
 }
 
-// Together runs fn, whose caller holds the lock and releases it then, so that what it writes happens as one change, where files can change so.
+// Together runs fn so that its writes happen as one change, where the filesystem can do that. The caller
+// holds the lock, and releases it afterwards.
 func (r *Repository) Together(ctx context.Context, fn func() error) error {
 	return r.whole(ctx, changeLock, fn)
 }
 
-// whole runs fn so that its changes happen as one, where files can change so.
+// whole runs fn so that its writes happen as one change, where the filesystem can do that.
 func (r *Repository) whole(ctx context.Context, releases string, fn func() error) error {
 	if t, ok := r.FS.(together); ok {
 		return t.Whole(ctx, releases, fn)

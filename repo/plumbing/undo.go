@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"aergo/branch/frames"
+	"aergo/repo/hint"
 	"aergo/repo/oplog"
 	"aergo/repo/ref"
 )
@@ -38,8 +39,8 @@ func (r *Repository) Undo(ctx context.Context) (oplog.Entry, error) {
 	return undone[0], nil
 }
 
-// UndoSeveral takes back the last operation and those before it for which further is true, all of them as one operation.
-// It returns them, newest first.
+// UndoSeveral takes back the last operation and those before it for which further is true, all of them as one
+// operation. It returns them, newest first.
 func (r *Repository) UndoSeveral(ctx context.Context, further func(oplog.Entry) bool) ([]oplog.Entry, error) {
 	var undone []oplog.Entry
 	err := r.Update(ctx, undoVerb, func(c *Change) error {
@@ -72,7 +73,7 @@ func (r *Repository) UndoSeveral(ctx context.Context, further func(oplog.Entry) 
 		return nil
 	})
 	if errors.Is(err, ErrDelegated) {
-		err = settled{err}
+		err = hint.With(err, "a change that delegates have agreed on cannot be undone: aergo revert reverses it in a new block")
 	}
 	return undone, err
 }
@@ -106,8 +107,8 @@ func operationsNamed(undone []oplog.Entry) string {
 	return fmt.Sprintf("operations %d to %d", undone[len(undone)-1].N, undone[0].N)
 }
 
-// undoRef has the change restore a ref. If the ref has moved since the operation, compare-and-set
-// fails when the change is applied. alone says that one operation is undone, and not several.
+// undoRef adds the restoring of a ref to the change. If the ref has moved since the operation,
+// compare-and-set fails when the change is applied. alone says that one operation is undone, and not several.
 func (r *Repository) undoRef(c *Change, ch oplog.Change, alone bool) error {
 	switch kind, _, _ := strings.Cut(ch.Name, "/"); kind {
 	case "branches":
@@ -124,17 +125,8 @@ func (r *Repository) undoRef(c *Change, ch oplog.Change, alone bool) error {
 	return fmt.Errorf("%w: unknown kind of ref", ErrCannotUndo)
 }
 
-// keptPlaces says that an operation has changed where long values lie.
-type keptPlaces struct{ error }
-
-func (e keptPlaces) Unwrap() error { return e.error }
-
-// Hint says what to type.
-func (keptPlaces) Hint() string {
-	return "aergo undo 2 takes back what was done before, and leaves the values where they are; aergo store --help shows how to move them"
-}
-
-// undoConfig has the change restore the configuration. An undo moves no long values, so where they lie stays as it is.
+// undoConfig adds the restoring of the configuration to the change. An undo moves no long values, so their
+// location stays as it is.
 func (r *Repository) undoConfig(c *Change, ch oplog.Change, alone bool) error {
 	before, after, err := decodeChange[Config](ch)
 	if err != nil {
@@ -142,7 +134,8 @@ func (r *Repository) undoConfig(c *Change, ch oplog.Change, alone bool) error {
 	}
 	now := r.Config()
 	if alone && (before.Values != after.Values || now.Values == InVolumes && !slices.Equal(before.Volumes, after.Volumes)) {
-		return keptPlaces{fmt.Errorf("%w: long values of tables have been moved since", ErrCannotUndo)}
+		return hint.With(fmt.Errorf("%w: long values of tables have been moved since", ErrCannotUndo),
+			"aergo undo 2 takes back what was done before, and leaves the values where they are; aergo store --help shows how to move them")
 	}
 	if before.Values = now.Values; now.Values == InVolumes {
 		before.Volumes = now.Volumes
@@ -180,11 +173,9 @@ func decodeChange[T any](ch oplog.Change) (before, after T, err error) {
 }
 
 func (r *Repository) undoPool(c *Change, ch oplog.Change) error {
-	var before frames.Place
-	if len(ch.Before) > 0 {
-		if err := json.Unmarshal(ch.Before, &before); err != nil {
-			return fmt.Errorf("%w: %w", oplog.ErrDamaged, err)
-		}
+	before, _, err := decodeChange[frames.Place](ch)
+	if err != nil {
+		return err
 	}
 	name, err := ref.ParseName(ch.Name)
 	if err != nil {
@@ -196,7 +187,7 @@ func (r *Repository) undoPool(c *Change, ch oplog.Change) error {
 		return err
 	}
 	if before.File != 0 && !slices.Contains(files, before.File) {
-		return fmt.Errorf("%w: what was pending then is kept for the last changes only", ErrCannotUndo)
+		return fmt.Errorf("%w: earlier pending transactions are kept only for the most recent changes", ErrCannotUndo)
 	}
 	now, err := journal.Load()
 	if err != nil {

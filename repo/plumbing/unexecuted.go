@@ -11,20 +11,21 @@ import (
 	"aergo/repo/ref"
 )
 
-// ErrUnexecuted says that blocks which a clone took without executing them are not valid, so that nothing that
-// builds on them counts.
+// ErrUnexecuted says that blocks which a clone took without executing them are not valid, so that nothing
+// that builds on them counts.
 var ErrUnexecuted = errors.New("the remote that this clone was made from has given it an invalid history")
 
-// UnexecutedFile is there as long as a clone has blocks that nobody here has executed.
+// UnexecutedFile exists while a clone has blocks that have not been executed here.
 const UnexecutedFile = "unexecuted.json"
 
-// Unexecuted says which blocks a clone has as they came from its remote, and has not executed yet. Their hashes and
-// signatures have been checked; what they make of their transactions is the remote's word.
+// Unexecuted says which blocks a clone has as they came from its remote, and has not executed yet. Their
+// hashes and signatures have been checked; the results of their transactions are taken on trust.
 type Unexecuted struct {
 	Remote    ref.Name      `json:"remote"`
-	Heads     []object.Hash `json:"heads"`     // all blocks that these lead to are meant
+	Heads     []object.Hash `json:"heads"`     // with all blocks that they lead to
 	Certified bool          `json:"certified"` // the delegates of a network have signed what the remote has
-	// Unchecked says that the packs are the remote's own files, of which only the objects that were read have been hashed.
+	// Unchecked says that the packs are the remote's own files, of which only the objects that were read have
+	// been hashed.
 	Unchecked bool `json:"unchecked,omitempty"`
 }
 

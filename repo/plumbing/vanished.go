@@ -1,6 +1,7 @@
 package plumbing
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -34,7 +35,8 @@ type Vanishing struct {
 // NewVanishing returns a Vanishing, which has to see the operations newest first.
 func NewVanishing(r *Repository) *Vanishing { return &Vanishing{r, map[string]bool{}} }
 
-// See returns what an operation has left that is gone. Delegates move branches and tags without the operation log.
+// See returns the files that an operation left and that are gone now. In a network it ignores branches and
+// tags, which delegates move without the operation log.
 func (v *Vanishing) See(ctx context.Context, entry oplog.Entry) (gone []Vanished, err error) {
 	for _, c := range entry.Refs {
 		kind, name, _ := strings.Cut(c.Name, "/")
@@ -51,7 +53,7 @@ func (v *Vanishing) See(ctx context.Context, entry oplog.Entry) (gone []Vanished
 			_, err = v.repo.Refs.Tag(ctx, ref.Name(name))
 		}
 		if errors.Is(err, ref.ErrNotFound) {
-			gone = append(gone, Vanished{File: path.Join(RefsFolder, c.Name), Err: fmt.Errorf("file %w: after operation %d, %s, it named block %s", ErrVanished, entry.N, entry.Verb, blockIn(c.After))})
+			gone = append(gone, Vanished{File: RefFile(c.Name), Err: fmt.Errorf("file %w: after operation %d, %s, it named block %s", ErrVanished, entry.N, entry.Verb, blockIn(c.After))})
 		}
 	}
 	for _, c := range entry.Pools {
@@ -81,16 +83,14 @@ func blockIn(recorded []byte) string {
 	if json.Unmarshal(recorded, &b) != nil || b.Head.IsZero() && b.Block.IsZero() {
 		return "?"
 	}
-	if b.Head.IsZero() {
-		return b.Block.Short()
-	}
-	return b.Head.Short()
+	return cmp.Or(b.Head, b.Block).Short()
 }
 
 // recentOperations is how many operations CheckVanished looks at. All of them are for fsck.
 const recentOperations = 64
 
-// CheckVanished fails with ErrVanished if a branch, a tag or pending work is gone that one of the newest operations has left.
+// CheckVanished fails with ErrVanished if a branch, a tag or pending work that a recent operation left is
+// gone.
 func (r *Repository) CheckVanished(ctx context.Context) error {
 	if r.Lower != nil {
 		return nil

@@ -3,6 +3,7 @@ package plumbing
 import (
 	"context"
 	"errors"
+	"slices"
 
 	"aergo/branch"
 	"aergo/consensus/directory"
@@ -31,9 +32,9 @@ func (c *Change) heads() []object.Hash {
 // raiseVersion raises the version of the repository's folder if the blocks of the change need it.
 //
 // A program that does not know editions takes a block with an edition for invalid. So the version rises
-// before refs lead to the first such block, whoever made it: then that program reports the truth, that
-// it is too old. No undo lowers it to the first version again. It is no part of the change: stopping after
-// it does no harm. The versions that a chosen edition and long values in volumes need come and go with those.
+// before refs lead to the first such block, no matter who made it: that program then correctly reports that
+// it is too old. No undo lowers it to the first version again. It is no part of the change: stopping after it
+// does no harm. The versions that a chosen edition and long values in volumes need come and go with those.
 func (c *Change) raiseVersion(ctx context.Context) error {
 	now := c.Repo.Config()
 	if c.Config != nil && c.Config.Edition != now.Edition {
@@ -126,33 +127,13 @@ func editionAbove(d *directory.Directory) (edition uint64) {
 
 // allHeads returns the blocks that the refs and the configuration name.
 func (r *Repository) allHeads(ctx context.Context) ([]object.Hash, error) {
-	branches, err := r.Refs.Branches(ctx)
+	heads, err := r.BranchHeads(ctx)
 	if err != nil {
 		return nil, err
 	}
 	tags, err := r.Refs.Tags(ctx)
-	if err != nil {
-		return nil, err
-	}
-	remotes, err := r.Refs.Remotes(ctx)
-	if err != nil {
-		return nil, err
-	}
-	heads := []object.Hash{r.Config().DirectoryHead()}
-	for _, b := range branches {
-		heads = append(heads, b.Head)
-	}
 	for _, t := range tags {
 		heads = append(heads, t.Block)
 	}
-	for _, name := range remotes {
-		seen, err := r.Refs.RemoteBranches(ctx, name)
-		if err != nil {
-			return nil, err
-		}
-		for _, b := range seen {
-			heads = append(heads, b.Head)
-		}
-	}
-	return heads, nil
+	return slices.Insert(heads, 0, r.Config().DirectoryHead()), err
 }

@@ -15,8 +15,8 @@ type Change struct {
 	Before []byte // encoded, nil if it was not there
 }
 
-// History calls fn for every change to the fields of a row, from a revision back to where the row was made. The row need
-// not exist any more.
+// History calls fn for every change to the fields of a row, from a revision back to where the row was made.
+// The row need not exist any more.
 func History(ctx context.Context, r *plumbing.Repository, tableName, key, at string, fn func(Change) error) error {
 	if err := r.MayRead(tableName); err != nil {
 		return err

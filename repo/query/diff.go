@@ -9,16 +9,13 @@ import (
 	rowkey "aergo/repo/state/key"
 )
 
-// Diff calls fn for every row that differs between two revisions, in the order of keys. An empty from stands for the
-// head of the checked out branch, an empty to for its pending state. The cost grows with the number of differences, not
-// with the size of the tables.
+// Diff calls fn for every row that differs between two revisions, in the order of keys. An empty from stands
+// for the head of the checked out branch, an empty to for its pending state. The cost grows with the number
+// of differences, not with the size of the tables.
 func Diff(ctx context.Context, r *plumbing.Repository, from, to, tableName string, fn func(Difference) error) error {
-	if from == "" {
-		from = "HEAD"
-	}
 	var a, b Snapshot
 	err := r.Steady(ctx, func() (err error) { // a commit in between would be a difference
-		if a, err = StateAt(ctx, r, from); err == nil {
+		if a, err = StateAt(ctx, r, plumbing.RevisionOrHead(from)); err == nil {
 			b, err = StateAt(ctx, r, to)
 		}
 		return err
@@ -41,7 +38,7 @@ func Diff(ctx context.Context, r *plumbing.Repository, from, to, tableName strin
 			if kind := rowkey.Kind(k[0]); kind != rowkey.KindRow && kind != rowkey.KindSchema {
 				return nil // not a row, but for example the merge logic of a branch
 			}
-			d, err := difference(schemas, k, old, new)
+			d, err := DifferenceOf(schemas, k, old, new)
 			if err != nil || tableName != "" && d.Table != tableName || r.MayRead(d.Table) != nil || d.Kind == "" {
 				return err
 			}

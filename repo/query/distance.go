@@ -8,7 +8,8 @@ import (
 	"aergo/repo/ref"
 )
 
-// Distance counts the blocks between the branch that is checked out and a remote's of the same name, as it was seen last.
+// Distance counts the blocks between the branch that is checked out and a remote's of the same name, as it
+// was seen last.
 type Distance struct {
 	Name   string `json:"name"`           // remote/branch
 	Ahead  uint64 `json:"ahead"`          // blocks that the remote does not have
@@ -19,7 +20,8 @@ type Distance struct {
 // DistanceBlocks is how far Distances counts.
 const DistanceBlocks = 100
 
-// Distances returns how far the branch that is checked out is from those of remotes, where it is at all.
+// Distances returns how far the checked out branch is from the branches of the same name at remotes, where
+// they differ.
 func Distances(ctx context.Context, r *plumbing.Repository) ([]Distance, error) {
 	current, err := r.CurrentBranch(ctx)
 	if err != nil {

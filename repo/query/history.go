@@ -2,6 +2,7 @@ package query
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -61,9 +62,9 @@ type Order struct {
 	Time    time.Time
 }
 
-// Log calls fn for the blocks of a chain from a revision back to the root, at most limit of them if limit is positive.
-// Merged blocks are not part of the chain. In a shallow clone the log ends at the boundary, with a block whose parent is
-// not here.
+// Log calls fn for the blocks of a chain from a revision back to the root, at most limit of them if limit is
+// positive. Merged blocks are not part of the chain. In a shallow clone the log ends at the boundary, with a
+// block whose parent is not here.
 func Log(ctx context.Context, r *plumbing.Repository, rev string, limit int, fn func(Block) error) error {
 	return logOf(ctx, r, rev, limit, func(branch.Block) (bool, error) { return true, nil }, fn)
 }
@@ -236,13 +237,9 @@ const (
 	Changed DifferenceKind = "changed"
 )
 
-// DifferenceOf describes a row that differs between two states, by its state key; it has no kind if the row is shown alike.
+// DifferenceOf describes a row that differs between two states, by its state key. The result has no kind if
+// the row looks the same in both.
 func DifferenceOf(schemas *Schemas, k, old, new []byte) (Difference, error) {
-	return difference(schemas, k, old, new)
-}
-
-// difference describes a row that differs between two states; it has no kind if the row is shown alike.
-func difference(schemas *Schemas, k, old, new []byte) (Difference, error) {
 	kind, name, tuple, err := rowkey.Split(k)
 	if err != nil {
 		return Difference{}, err
@@ -270,7 +267,8 @@ func difference(schemas *Schemas, k, old, new []byte) (Difference, error) {
 	return d, nil
 }
 
-// FieldDifferences returns the fields that differ between two lists. Both are sorted by name, and so is the result.
+// FieldDifferences returns the fields that differ between two lists. Both are sorted by name, and so is the
+// result.
 func FieldDifferences(old, new []value.Field) []FieldDifference {
 	var out []FieldDifference
 	for len(old) > 0 || len(new) > 0 {
@@ -305,8 +303,8 @@ type Blamed struct {
 	SignedByHost bool `json:",omitzero"` // with a key that it keeps for the author
 }
 
-// Blame finds, for every field of a row, the block and the batch that have set the value it has at a revision. It walks
-// back block by block until all fields are found.
+// Blame finds, for every field of a row, the block and the batch that have set the value it has at a
+// revision. It walks back block by block until all fields are found.
 func Blame(ctx context.Context, r *plumbing.Repository, tableName, key, at string) ([]Blamed, error) {
 	row, err := Get(ctx, r, tableName, key, plumbing.RevisionOrHead(at))
 	if errors.Is(err, ErrNoRow) {
@@ -370,16 +368,13 @@ func Blame(ctx context.Context, r *plumbing.Repository, tableName, key, at strin
 	return out, nil
 }
 
-// whoDeleted adds to an error about a row that is not there who has deleted it, if somebody has.
+// whoDeleted adds to the error for a missing row who deleted it, if anybody did.
 func whoDeleted(ctx context.Context, r *plumbing.Repository, tableName, key, at string, missing error) error {
 	err := History(ctx, r, tableName, key, at, func(c Change) error {
 		missing = fmt.Errorf("%w: %s deleted it in block %s, height %d", missing, c.Author.Name, c.Block.Short(), c.Height)
 		return errEnough
 	})
-	if err != nil && !errors.Is(err, errEnough) {
-		return err
-	}
-	return missing
+	return cmp.Or(plumbing.Ignore(err, errEnough), missing)
 }
 
 // sameShown says whether a stored value is shown as another one, which may be its text.
@@ -387,8 +382,8 @@ func sameShown(stored, shown []byte) bool {
 	return (value.KindOf(stored) == value.KindNull) == (value.KindOf(shown) == value.KindNull) && spelling.SamePlain(stored, shown)
 }
 
-// rowBefore returns a row in the state of a block's parent, nil if it does not exist there, and the parent. It says whether
-// the row is the one that the tracker has read last.
+// rowBefore returns a row in the state of a block's parent, nil if it does not exist there, and the parent.
+// It says whether the row is the one that the tracker has read last.
 func rowBefore(ctx context.Context, r *plumbing.Repository, b branch.Block, row *state.Tracker) ([]byte, *branch.Block, bool, error) {
 	if b.Parent.IsZero() {
 		return nil, nil, false, nil

@@ -13,8 +13,8 @@ import (
 	"aergo/repo/query"
 )
 
-// edited returns a repository with three blocks: the first makes rows a and b, the second changes a.n, and the third
-// replaces b by c.
+// edited returns a repository with three blocks: the first makes rows a and b, the second changes a.n, and
+// the third replaces b by c.
 func edited(t *testing.T) *repo.Repo {
 	t.Helper()
 	r := repotest.New(t)

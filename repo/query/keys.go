@@ -110,8 +110,8 @@ func (k *Keys) kindsOf(tableName string) (*keyKinds, error) {
 // maxDoubled bounds the keys that DoubledKeys returns.
 const maxDoubled = 10
 
-// DoubledKeys returns keys of a table that name one row, and that two rows have, once as a text and once as an
-// integer: the first few of them. It reads no row unless the table has keys of both types.
+// DoubledKeys returns the first few keys that two rows of a table have, once as a text and once as an
+// integer. It reads no row unless the table has keys of both types.
 func DoubledKeys(ctx context.Context, r *plumbing.Repository, tableName, at string) ([][]rowkey.Component, error) {
 	if err := r.MayRead(tableName); err != nil {
 		return nil, err

@@ -17,7 +17,7 @@ import (
 	rowkey "aergo/repo/state/key"
 )
 
-// LogRequest says which blocks of a chain are meant. Its zero value is all of the checked out branch.
+// LogRequest selects blocks of a chain. Its zero value selects all of the checked out branch.
 type LogRequest struct {
 	Rev     string    // the newest block
 	Without string    // a revision whose blocks are left out, with all that they come from
@@ -32,7 +32,7 @@ type LogRequest struct {
 // errEnough ends a walk that has found all that was asked for.
 var errEnough = errors.New("enough")
 
-// SearchLog calls fn for the blocks that a request means, newest first.
+// SearchLog calls fn for the blocks that match a request, newest first.
 func SearchLog(ctx context.Context, r *plumbing.Repository, req LogRequest, fn func(Block) error) error {
 	changed, err := changedBy(ctx, r, req)
 	if err != nil {
@@ -65,13 +65,11 @@ func SearchLog(ctx context.Context, r *plumbing.Repository, req LogRequest, fn f
 		}
 		return nil
 	})
-	if errors.Is(err, errEnough) {
-		return nil
-	}
-	return err
+	return plumbing.Ignore(err, errEnough)
 }
 
-// Authored returns when the work of a block was done, as far as its author says so; else when the block was made.
+// Authored returns when the work of a block was done, as far as its author says so; else when the block was
+// made.
 func (b Block) Authored() time.Time {
 	if len(b.Batches) == 1 && len(b.Orders) == 0 {
 		return b.Batches[0].Time
@@ -85,12 +83,7 @@ func (b Block) hasAuthor(text string) bool {
 	if text == "" || has(b.Producer.Name) && len(b.Batches) == 0 {
 		return true
 	}
-	for _, x := range b.Batches {
-		if has(x.Author.Name) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(b.Batches, func(x Batch) bool { return has(x.Author.Name) })
 }
 
 // ancestorsOf returns a function that says whether a block is among those that a revision leads back to.

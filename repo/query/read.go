@@ -6,13 +6,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 
 	"aergo/branch"
 	"aergo/contract/table"
 	"aergo/contract/table/format"
 	"aergo/contract/value"
+	"aergo/repo/hint"
 	"aergo/repo/object"
 	"aergo/repo/plumbing"
 	"aergo/repo/ref"
@@ -46,18 +46,20 @@ type Snapshot struct {
 // presentKey is the key of a context's own present state.
 type presentKey struct{}
 
-// WithPresent returns a context in which the empty revision is the state that fn returns: one that is being made.
+// WithPresent returns a context in which the empty revision is the state that fn returns: one that is being
+// made.
 func WithPresent(ctx context.Context, fn func() (Snapshot, error)) context.Context {
 	return context.WithValue(ctx, presentKey{}, fn)
 }
 
-// StateAt returns the state at a revision. The empty revision is the checked out branch or tag with its pending
-// transactions.
+// StateAt returns the state at a revision. The empty revision is the checked out branch or tag with its
+// pending transactions.
 func StateAt(ctx context.Context, r *plumbing.Repository, rev string) (Snapshot, error) {
 	return stateAt(ctx, r, rev, 0)
 }
 
-// StateNow is StateAt for a call that is made now: pending calls have run at its time, as they would in its block.
+// StateNow is StateAt for a call that is made now: pending calls have run at its time, as they would in its
+// block.
 func StateNow(ctx context.Context, r *plumbing.Repository, rev string) (Snapshot, error) {
 	now := r.Now()
 	s, err := stateAt(ctx, r, rev, now)
@@ -100,20 +102,10 @@ func stateAt(ctx context.Context, r *plumbing.Repository, rev string, millis uin
 		l.SetTime(&pending, millis)
 	}
 	tree, err := l.PendingState(ctx, &pending, head)
-	if errors.Is(err, branch.ErrStale) {
-		err = overtaken{err}
+	if errors.Is(err, branch.ErrStale) { // others have changed the same rows, so no state has the pending transactions
+		err = hint.With(err, "--at HEAD reads what is committed; aergo stash puts what is pending aside, aergo restore drops it")
 	}
 	return Snapshot{l, tree, pending.Next(head)}, err
-}
-
-// overtaken says that others have changed what the pending transactions would change, so that there is no state with them.
-type overtaken struct{ error }
-
-func (o overtaken) Unwrap() error { return o.error }
-
-// Hint says what to type.
-func (overtaken) Hint() string {
-	return "--at HEAD reads what is committed; aergo stash puts what is pending aside, aergo restore drops it"
 }
 
 // ViewOf returns the state of a block. It fails in a shallow clone that does not have this state.
@@ -143,24 +135,23 @@ func Get(ctx context.Context, r *plumbing.Repository, tableName, key, at string)
 	if err != nil {
 		return Row{}, err
 	}
-	if ok {
-		sc, err := SchemaIn(ctx, s, tableName)
-		if err != nil {
-			return Row{}, err
-		}
-		data = sc.Show(data)
-	}
 	if !ok {
-		if has, err := hasTable(ctx, s.Tree, tableName); err == nil && !has {
-			return Row{}, fmt.Errorf("table %q: %w", tableName, ErrNoTable)
+		if err := checkTable(ctx, s.Tree, tableName); errors.Is(err, ErrNoTable) {
+			return Row{}, err
 		}
 		return Row{}, fmt.Errorf("row %s of table %s: %w", format.FormatKey(comps), tableName, ErrNoRow)
 	}
+
+	sc, err := SchemaIn(ctx, s, tableName)
+	if err != nil {
+		return Row{}, err
+	}
+	data = sc.Show(data)
 	return Row{Table: tableName, Key: comps, Data: data, Fields: table.FieldList(data)}, nil
 }
 
-// ParseKeyAt returns the state key and the components of a key in text form: as the row has it if there is one, however the
-// text writes it, else as a new one is to have it.
+// ParseKeyAt returns the state key and the components of a key in text form: as the row has it if there is
+// one, however the text writes it, else as a new one is to have it.
 func ParseKeyAt(ctx context.Context, r *plumbing.Repository, s Snapshot, tableName, key string) ([]byte, []rowkey.Component, error) {
 	view := branch.NewOverlay(ctx, s.Ledger.Runtime, s.Tree)
 	sc := NewSchemas(ctx, view)
@@ -192,8 +183,8 @@ func ParseKey(ctx context.Context, r *plumbing.Repository, tableName, key string
 	return comps, err
 }
 
-// Schema returns a table's schema at a revision; nil if the table has none. The empty revision includes pending
-// transactions.
+// Schema returns a table's schema at a revision; nil if the table has none. The empty revision includes
+// pending transactions.
 func Schema(ctx context.Context, r *plumbing.Repository, tableName, at string) (*table.Schema, error) {
 	if err := r.MayRead(tableName); err != nil {
 		return nil, err
@@ -225,17 +216,15 @@ func Tables(ctx context.Context, r *plumbing.Repository, at string) ([]Table, er
 	if err != nil {
 		return nil, err
 	}
-	names := map[string]bool{}
-	for _, n := range append(rows, withSchema...) {
-		names[n] = r.MayRead(n) == nil
-	}
+	names := append(rows, withSchema...)
+	slices.Sort(names)
+
 	var out []Table
-	for _, n := range slices.Sorted(maps.Keys(names)) {
-		if !names[n] {
+	for _, n := range slices.Compact(names) {
+		if r.MayRead(n) != nil {
 			continue
 		}
-		prefix := rowkey.TablePrefix(n)
-		count, err := s.Tree.CountRange(ctx, prefix, rowkey.PrefixEnd(prefix))
+		count, err := countRows(ctx, s.Tree, n)
 		if err != nil {
 			return nil, err
 		}
@@ -258,8 +247,7 @@ func filledTables(ctx context.Context, r *plumbing.Repository, tree state.Tree) 
 	}
 	var names []string
 	for _, n := range r.Lacking().Tables {
-		prefix := rowkey.TablePrefix(n)
-		count, err := tree.CountRange(ctx, prefix, rowkey.PrefixEnd(prefix))
+		count, err := countRows(ctx, tree, n)
 		if err != nil {
 			return nil, err
 		}
@@ -289,7 +277,8 @@ func tablesOf(ctx context.Context, tree state.Tree, kind rowkey.Kind) ([]string,
 	return names, c.Err()
 }
 
-// isStated says whether a table has a schema with a column or a key. That of a table that was dropped has neither.
+// isStated says whether a table has a schema with a column or a key. That of a table that was dropped has
+// neither.
 func isStated(ctx context.Context, tree state.Tree, name string) (bool, error) {
 	k, err := rowkey.Schema(name)
 	if err != nil {
@@ -303,26 +292,32 @@ func isStated(ctx context.Context, tree state.Tree, name string) (bool, error) {
 	return err == nil && len(schema.Columns)+len(schema.Key) > 0, err
 }
 
-// hasTable says whether a table has a schema or rows.
-func hasTable(ctx context.Context, tree state.Tree, name string) (bool, error) {
-	if rowkey.CheckTable(name) != nil {
-		return false, nil
+// checkTable fails with ErrNoTable if a table has neither a schema nor rows.
+func checkTable(ctx context.Context, tree state.Tree, name string) error {
+	if rowkey.CheckTable(name) == nil {
+		if stated, err := isStated(ctx, tree, name); err != nil || stated {
+			return err
+		}
+		if n, err := countRows(ctx, tree, name); err != nil || n > 0 {
+			return err
+		}
 	}
-	if stated, err := isStated(ctx, tree, name); err != nil || stated {
-		return stated, err
-	}
-	prefix := rowkey.TablePrefix(name)
-	n, err := tree.CountRange(ctx, prefix, rowkey.PrefixEnd(prefix))
-	return n > 0, err
+	return fmt.Errorf("table %q: %w", name, ErrNoTable)
 }
 
-// Rows calls fn for every row of a table at a revision, in the order of keys. Only Table, Tuple and Data are set, and
-// they are valid until fn returns.
+func countRows(ctx context.Context, tree state.Tree, name string) (uint64, error) {
+	prefix := rowkey.TablePrefix(name)
+	return tree.CountRange(ctx, prefix, rowkey.PrefixEnd(prefix))
+}
+
+// Rows calls fn for every row of a table at a revision, in the order of keys. Only Table, Tuple and Data are
+// set, and they are valid until fn returns.
 func Rows(ctx context.Context, r *plumbing.Repository, tableName, at string, fn func(Row) error) error {
 	return RowsFrom(ctx, r, tableName, at, nil, fn)
 }
 
-// RowsFrom is Rows from a key on, encoded as in Row.Tuple, which need not exist. It does not read the rows before.
+// RowsFrom is Rows from a key on, encoded as in Row.Tuple, which need not exist. It does not read the rows
+// before.
 func RowsFrom(ctx context.Context, r *plumbing.Repository, tableName, at string, tuple []byte, fn func(Row) error) error {
 	s, err := StateAt(ctx, r, at)
 	if err != nil {
@@ -334,10 +329,7 @@ func RowsFrom(ctx context.Context, r *plumbing.Repository, tableName, at string,
 	if err := r.MayRead(tableName); err != nil {
 		return err
 	}
-	if has, err := hasTable(ctx, s.Tree, tableName); err != nil || !has {
-		if err == nil {
-			err = fmt.Errorf("table %q: %w", tableName, ErrNoTable)
-		}
+	if err := checkTable(ctx, s.Tree, tableName); err != nil {
 		return err
 	}
 	sc, err := SchemaIn(ctx, s, tableName)
@@ -360,12 +352,13 @@ type Status struct {
 	Pending uint64              // number of transactions that are not committed
 	Others  map[ref.Name]uint64 // number of pending transactions on other branches
 	Lacking *plumbing.Partial   // what a partial clone does not have; nil if it is complete
-	// Unexecuted says what a clone has on the word of its remote; nil if everything has been executed here.
+	// Unexecuted says what a clone has taken on trust from its remote; nil if everything has been executed
+	// here.
 	Unexecuted *plumbing.Unexecuted
-	// Open is the number of excluded transactions that wait for a decision. Old ones may be missing: the search is
-	// bounded.
+	// Open is the number of excluded transactions that wait for a decision. Old ones may be missing: the
+	// search is bounded.
 	Open uint64
-	// Volumes are the places where what files hold lies; none is the repository's own folder alone.
+	// Volumes are the places that keep file contents; without any, they are in the repository's own folder.
 	Volumes []string
 	Away    []string // of the volumes on this machine, those that are not there
 	Values  bool     // whether volumes have long values of tables, too

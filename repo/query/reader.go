@@ -11,8 +11,8 @@ import (
 	rowkey "aergo/repo/state/key"
 )
 
-// Reader reads tables in any order and as often as a question wants to. Each revision stays as it was when it was read
-// first. A Reader is for one goroutine.
+// Reader reads tables in any order and as often as a question wants to. Each revision stays as it was when it
+// was read first. A Reader is for one goroutine.
 type Reader struct {
 	r        *plumbing.Repository
 	nodes    *state.Cache
@@ -30,13 +30,14 @@ func NewReader(r *plumbing.Repository) *Reader {
 	return &Reader{r: r, known: map[string]Snapshot{}}
 }
 
-// Resolving has the reader read the block that a function returns for a revision.
+// Resolving makes the reader pass each revision through resolve before it reads it.
 func (q *Reader) Resolving(resolve func(ctx context.Context, rev string) (string, error)) *Reader {
 	q.resolve = resolve
 	return q
 }
 
-func (q *Reader) stateAt(ctx context.Context, rev string) (Snapshot, error) {
+// State returns the state at a revision.
+func (q *Reader) State(ctx context.Context, rev string) (Snapshot, error) {
 	if s, ok := q.known[rev]; ok {
 		return s, nil
 	}
@@ -61,7 +62,7 @@ func (q *Reader) stateAt(ctx context.Context, rev string) (Snapshot, error) {
 
 // Table returns a table at a revision.
 func (q *Reader) Table(ctx context.Context, name, rev string) (*TableReader, error) {
-	s, err := q.stateAt(ctx, rev)
+	s, err := q.State(ctx, rev)
 	if err != nil {
 		return nil, err
 	}
@@ -71,19 +72,13 @@ func (q *Reader) Table(ctx context.Context, name, rev string) (*TableReader, err
 	if err := q.r.MayRead(name); err != nil {
 		return nil, err
 	}
-	if has, err := hasTable(ctx, s.Tree, name); err != nil || !has {
-		if err == nil {
-			err = fmt.Errorf("table %q: %w", name, ErrNoTable)
-		}
+	if err := checkTable(ctx, s.Tree, name); err != nil {
 		return nil, err
 	}
 	schema, err := SchemaIn(ctx, s, name)
 	prefix := rowkey.TablePrefix(name)
 	return &TableReader{Name: name, Schema: schema, Erasures: q.erasures, in: q.r, tree: s.Tree, prefix: prefix, end: rowkey.PrefixEnd(prefix)}, err
 }
-
-// State returns the state at a revision.
-func (q *Reader) State(ctx context.Context, rev string) (Snapshot, error) { return q.stateAt(ctx, rev) }
 
 // Repository returns what the reader reads.
 func (q *Reader) Repository() *plumbing.Repository { return q.r }
@@ -97,7 +92,8 @@ func (q *Reader) ReadValue(ctx context.Context, enc []byte) ([]byte, error) {
 type TableReader struct {
 	Name   string
 	Schema *table.Schema // nil if there is none
-	// Erasures are those that its rows are sure to follow. What is worked out from them is of no use under others.
+	// Erasures are those that its rows are sure to follow. What is worked out from them is of no use under
+	// others.
 	Erasures *erasure.Set
 
 	in     *plumbing.Repository
@@ -109,7 +105,8 @@ type TableReader struct {
 // Repository returns the repository that the table is in.
 func (t *TableReader) Repository() *plumbing.Repository { return t.in }
 
-// State returns the state that the table is in, and the state keys of its rows. They all begin with the span's From.
+// State returns the state that the table is in, and the state keys of its rows. They all begin with the
+// span's From.
 func (t *TableReader) State() (state.Tree, state.Span) {
 	return t.tree, state.Span{From: t.prefix, To: t.end}
 }
@@ -121,7 +118,8 @@ func (t *TableReader) In(other state.Tree) *TableReader {
 	return &out
 }
 
-// appendBounds appends the state keys of a range of encoded keys, from <= key < to, to two buffers. A nil to is the end.
+// appendBounds appends the state keys of a range of encoded keys, from <= key < to, to two buffers. A nil to
+// is the end.
 func (t *TableReader) appendBounds(first, end, from, to []byte) ([]byte, []byte) {
 	if first = append(append(first, t.prefix...), from...); to == nil {
 		return first, append(end, t.end...)
@@ -149,7 +147,8 @@ type RowCursor struct {
 	back  bool
 }
 
-// Seek moves to the first row of a range of encoded keys, and says whether there is one. Next stays in that range.
+// Seek moves to the first row of a range of encoded keys, and says whether there is one. Next stays in that
+// range.
 func (c *RowCursor) Seek(from, to []byte) bool {
 	c.back = false
 	c.first, c.end = c.table.appendBounds(c.first[:0], c.end[:0], from, to)

@@ -11,8 +11,8 @@ import (
 	rowkey "aergo/repo/state/key"
 )
 
-// Schedule is a block's Deterministic Transaction Tree: the order of its transactions, and which of them can run in
-// parallel.
+// Schedule is a block's Deterministic Transaction Tree: the order of its transactions, and which of them can
+// run in parallel.
 type Schedule struct {
 	Block        object.Hash
 	Height       uint64
@@ -44,21 +44,21 @@ type ScheduleNode struct {
 	Children []ScheduleNode
 }
 
-// ScheduleRow is a row about which transactions conflict. Without a table it stands for the whole state, without a key
-// for the columns of the table.
+// ScheduleRow is a row about which transactions conflict. Without a table it stands for the whole state,
+// without a key for the columns of the table.
 type ScheduleRow struct {
 	Table string
 	Key   []rowkey.Component
-	// Fields are the names of the fields in conflict, ascending, and not more than the first ones; empty for the row as
-	// a whole.
+	// Fields are the names of the fields in conflict, ascending, and not more than the first ones; empty for
+	// the row as a whole.
 	Fields []string
-	// IsOfRule says that it has no table because it is what a rule keeps beside rows: a value that has to be unique, or
-	// the number of rows that refer to one.
+	// IsOfRule says that it has no table because it is what a rule keeps beside rows: a value that has to be
+	// unique, or the number of rows that refer to one.
 	IsOfRule bool `json:",omitempty"`
 }
 
-// HotRow is a row about which transactions conflict: one writes what another one reads or writes, so that their order
-// matters.
+// HotRow is a row about which transactions conflict: one writes what another one reads or writes, so that
+// their order matters.
 type HotRow struct {
 	*ScheduleRow
 	Transactions int
@@ -67,7 +67,8 @@ type HotRow struct {
 // maxNodeHotRows bounds the hot rows of a node.
 const maxNodeHotRows = 3
 
-// ReadSchedule returns the schedule of the block that a revision names, with the costs in the block's receipts.
+// ReadSchedule returns the schedule of the block that a revision names, with the costs in the block's
+// receipts.
 func ReadSchedule(ctx context.Context, r *plumbing.Repository, rev string) (Schedule, error) {
 	b, err := r.Resolve(ctx, plumbing.RevisionOrHead(rev))
 	if err != nil {

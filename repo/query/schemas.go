@@ -36,7 +36,7 @@ func SchemaIn(ctx context.Context, s Snapshot, name string) (*table.Schema, erro
 	return NewSchemas(ctx, branch.NewOverlay(ctx, s.Ledger.Runtime, s.Tree)).Of(name)
 }
 
-// Set makes a schema what the next looks at a table's find.
+// Set makes later calls of Of return sc for a table.
 func (s *Schemas) Set(name string, sc *table.Schema) { s.known[name] = sc }
 
 // Of returns a table's schema; nil if the table has none.
@@ -62,8 +62,8 @@ func (s *Schemas) Of(name string) (*table.Schema, error) {
 	return sc, nil
 }
 
-// NameOf returns the name by which people know a field of a table's rows. Where the schema is not here, as in a clone
-// of other tables, it is that of the rows.
+// NameOf returns the name by which people know a field of a table's rows. Where the schema is not here, as in
+// a clone of other tables, it is that of the rows.
 func (s *Schemas) NameOf(name, field string) string {
 	sc, err := s.Of(name)
 	if err != nil || field == "" {
@@ -72,7 +72,7 @@ func (s *Schemas) NameOf(name, field string) string {
 	return sc.Names(field)[0]
 }
 
-// Forget makes the next look at a table's schema read it again.
+// Forget makes the next call of Of read a table's schema again.
 func (s *Schemas) Forget(name string) { delete(s.known, name) }
 
 // KeyTypes implements oplines.KeyTypes.

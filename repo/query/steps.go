@@ -6,15 +6,13 @@ import (
 	"aergo/branch"
 	"aergo/contract/program"
 	"aergo/repo/plumbing"
-	rowkey "aergo/repo/state/key"
 )
 
-// stepsOf returns the steps that the calls of a block have taken, and 0 in a clone of a part that cannot tell.
-// Telling calls from other transactions takes reading them all, so it is left undone where the block leads to a
-// state without contracts.
+// stepsOf returns the steps that the calls of a block have taken, and 0 in a partial clone that cannot tell.
+// Telling calls from other transactions takes reading them all, so it is left undone where the block leads to
+// a state without contracts.
 func stepsOf(ctx context.Context, l *branch.Ledger, b branch.Block) (steps uint64, err error) {
-	prefix := rowkey.TablePrefix(program.ContractTable)
-	contracts, err := l.State(b).CountRange(ctx, prefix, rowkey.PrefixEnd(prefix))
+	contracts, err := countRows(ctx, l.State(b), program.ContractTable)
 	if err == nil && contracts > 0 {
 		steps, err = l.Steps(ctx, b)
 	}

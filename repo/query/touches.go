@@ -12,8 +12,9 @@ import (
 	"aergo/repo/object"
 )
 
-// EachDeclared calls fn, in block order, for all that the transactions of a block declare which have changed something;
-// of a call with an access list for what that says. It executes nothing. The access is valid until fn returns.
+// EachDeclared calls fn, in block order, for every access declared by those transactions of a block that
+// changed something; for a call with an access list, for the accesses in that list. It executes nothing. The
+// access is valid until fn returns.
 func EachDeclared(
 	ctx context.Context, l *branch.Ledger, b branch.Block, body *object.Body, fn func(batch branch.Batch, index uint64, a contract.Access) error,
 ) error {
@@ -63,7 +64,7 @@ func EachDeclared(
 	return nil
 }
 
-// touch is that a batch changes a field of a row; the empty name stands for the row as a whole.
+// touch says that a batch changes a field of a row; the empty name stands for the whole row.
 type touch struct {
 	batch branch.Batch
 	field string
@@ -72,8 +73,8 @@ type touch struct {
 // errUntold says that only running a block shows what its transactions change.
 var errUntold = errors.New("a transaction may change any row")
 
-// touchesOf returns, in block order, how the transactions of a block change a row. It goes by what they declare and by
-// their access lists, and runs the block if those do not tell.
+// touchesOf returns, in block order, how the transactions of a block change a row. It goes by what they
+// declare and by their access lists, and runs the block if those do not tell.
 func touchesOf(ctx context.Context, l *branch.Ledger, b branch.Block, body *object.Body, row []byte) (touches []touch, err error) {
 	err = EachDeclared(ctx, l, b, body, func(batch branch.Batch, _ uint64, a contract.Access) error {
 		switch {

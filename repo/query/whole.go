@@ -12,12 +12,12 @@ import (
 
 // ValueReader reads long values.
 type ValueReader interface {
-	// ReadValue returns the encoding of a value with all that it holds. Only that of a long value is read; any other is
-	// returned as it is.
+	// ReadValue returns the encoding of a value with all that it holds. Only that of a long value is read;
+	// any other is returned as it is.
 	ReadValue(ctx context.Context, enc []byte) ([]byte, error)
 }
 
-// ReadValue is ValueReader's.
+// ReadValue is the method of ValueReader, for a repository.
 func ReadValue(ctx context.Context, r *plumbing.Repository, enc []byte) ([]byte, error) {
 	if !value.IsLong(enc) {
 		return enc, nil
@@ -40,7 +40,7 @@ func ReadValue(ctx context.Context, r *plumbing.Repository, enc []byte) ([]byte,
 	return out, nil
 }
 
-// WholeRow returns a row with all that its long values hold. It is a copy if there are any.
+// WholeRow returns a row with its long values read in full. It is a copy if there are any.
 func WholeRow(ctx context.Context, from ValueReader, row Row) (Row, error) {
 	if !value.MayHoldLong(row.Data) {
 		return row, nil
@@ -82,7 +82,7 @@ func wholeDifference(ctx context.Context, from ValueReader, d Difference) (Diffe
 	return d, nil
 }
 
-// WholeRows returns a function that calls fn with rows that have all that their long values hold.
+// WholeRows returns a function that calls fn with rows whose long values are read in full.
 func WholeRows(ctx context.Context, from ValueReader, fn func(Row) error) func(Row) error {
 	return func(row Row) error {
 		row, err := WholeRow(ctx, from, row)

@@ -1,7 +1,6 @@
 package redact
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -15,14 +14,15 @@ import (
 	"aergo/repo/store"
 )
 
-// Delegates agree on the tag of an erasure as on every other tag. All of them have the values still, so each finds out by
-// itself what the erasure has to say, and refuses it if it says anything else.
+// Delegates agree on the tag of an erasure as on every other tag. All of them have the values still, so each
+// finds out by itself what the erasure has to say, and refuses it if it says anything else.
 
 // ErrOther says that an erasure does not say what erasing its values gives.
-var ErrOther = errors.New("it replaces something else than the values that it names")
+var ErrOther = errors.New("it replaces something other than the values that it names")
 
-// Check fails if delegates may not agree on an erasure, which another one proposes: its signer may not erase the values, or
-// its record is not the one that they lead to. r is the repository as it is without the erasure.
+// Check fails if delegates may not agree on an erasure, which another one proposes: its signer may not erase
+// the values, or its record is not the one that they lead to. r is the repository as it is without the
+// erasure.
 func Check(ctx context.Context, r *plumbing.Repository, w store.Writer, e erasure.Signed, nowMillis uint64) error {
 	l, err := r.Ledger(ctx)
 	if err != nil {
@@ -32,7 +32,7 @@ func Check(ctx context.Context, r *plumbing.Repository, w store.Writer, e erasur
 		return fmt.Errorf("%w: it cites a block of the Directory that is not in force", ErrNotYours)
 	}
 	dated := *e.Tag
-	dated.TimeMillis = max(dated.TimeMillis, nowMillis) // whose time is over cannot turn back the clock
+	dated.TimeMillis = max(dated.TimeMillis, nowMillis) // an expired key cannot backdate the tag
 	if err := Authorize(ctx, r, l, erasure.Signed{ID: e.ID, Tag: &dated, Record: e.Record}); err != nil {
 		return err
 	}
@@ -51,7 +51,7 @@ func Check(ctx context.Context, r *plumbing.Repository, w store.Writer, e erasur
 	return nil
 }
 
-// again looks for the values of an erasure of one row, and writes what holds them anew.
+// again looks for the values of an erasure of one row, and rewrites the objects that hold them.
 func again(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, w store.Writer, e erasure.Signed, heads ...object.Hash) (Found, error) {
 	rows := rowsOf(e)
 	if len(rows) != 1 {
@@ -88,18 +88,18 @@ func rowsWith(erased []erasure.Value, reason string) []Wanted {
 }
 
 func sorted(r *erasure.Record) erasure.Record {
-	byObject := func(a, b erasure.Replaced) int { return bytes.Compare(a.Object[:], b.Object[:]) }
+	byObject := func(a, b erasure.Replaced) int { return a.Object.Compare(b.Object) }
 	return erasure.Record{
 		Values: slices.SortedFunc(slices.Values(r.Values), func(a, b erasure.Value) int {
-			return cmp.Or(cmp.Compare(a.Field, b.Field), bytes.Compare(a.Hash[:], b.Hash[:]))
+			return cmp.Or(cmp.Compare(a.Field, b.Field), a.Hash.Compare(b.Hash))
 		}),
 		States: slices.SortedFunc(slices.Values(r.States), byObject),
 		Chunks: slices.SortedFunc(slices.Values(r.Chunks), byObject),
-		Blocks: slices.SortedFunc(slices.Values(r.Blocks), func(a, b object.Hash) int { return bytes.Compare(a[:], b[:]) }),
+		Blocks: slices.SortedFunc(slices.Values(r.Blocks), object.Hash.Compare),
 	}
 }
 
-// sameOrFewer says whether what was found is what a record says. A clone of a part may find fewer.
+// sameOrFewer says whether what was found is what a record says. A partial clone may find fewer.
 func sameOrFewer[T comparable](record, found []T, whole bool) bool {
 	if whole {
 		return slices.Equal(record, found)
@@ -107,7 +107,8 @@ func sameOrFewer[T comparable](record, found []T, whole bool) bool {
 	return !slices.ContainsFunc(found, func(x T) bool { return !slices.Contains(record, x) })
 }
 
-// Agree has a change do what the delegates have agreed to erase, in the history of some heads. Finish has to follow.
+// Agree adds to a change the erasures that the delegates have agreed on, in the history of some heads. Finish
+// has to follow.
 func Agree(ctx context.Context, c *plumbing.Change, fresh []erasure.Signed, heads []object.Hash) error {
 	l, w, err := c.Begin(ctx)
 	if err != nil {

@@ -14,17 +14,17 @@ import (
 	"aergo/repo/walk"
 )
 
-// Authorize fails with ErrNotYours if the signer of an erasure may not erase what one of its blocks holds, or if it replaces
-// what another block holds. It looks at the blocks and objects that are here, which are those that refs lead to, and received.
+// Authorize fails with ErrNotYours if the signer of an erasure may not erase what one of its blocks holds, or
+// if it replaces what another block holds. It looks at the blocks and objects that are here, which are those
+// that refs lead to, and received.
 func Authorize(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, e erasure.Signed, received ...object.Hash) error {
 	known := map[object.Hash]bool{}         // by Directory
 	holds := map[object.Hash]bool{{}: true} // states and chunks of the blocks
-	whole := true                           // no clone of a part, which lacks some of them
+	whole := true                           // not a partial clone, which lacks some of them
 	for _, id := range e.Record.Blocks {
-		if has, err := l.Objects.Has(ctx, id); err != nil || !has {
-			if err != nil {
-				return err
-			}
+		if has, err := l.Objects.Has(ctx, id); err != nil {
+			return err
+		} else if !has {
 			continue
 		}
 		b, err := l.Block(ctx, id)
@@ -77,11 +77,11 @@ func Authorize(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, e 
 
 // objectsHere returns the states and chunks of all blocks that are here.
 func objectsHere(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, received []object.Hash) (map[object.Hash]bool, error) {
-	roots := &walk.Roots{}
-	if _, err := roots.AddRefs(ctx, r, walk.FirstFault); plumbing.Ignore(err, plumbing.ErrNoRepository) != nil { // a clone has no refs yet
+	heads, err := walk.Heads(ctx, r)
+	if plumbing.Ignore(err, plumbing.ErrNoRepository) != nil { // a clone has no refs yet
 		return nil, err
 	}
-	ids, err := walk.Ancestors(ctx, l.Chain, append(roots.Blocks, received...))
+	ids, err := walk.Ancestors(ctx, l.Chain, append(heads, received...))
 	if err != nil {
 		return nil, err
 	}
@@ -131,8 +131,8 @@ func administers(ours, cited *directory.Directory, k directory.Key, atMillis uin
 	return false
 }
 
-// Sign puts the tags of an erasure into a change, which name the newest block of the Directory. It counts after those that
-// are known.
+// Sign puts the tags of an erasure into a change, which name the newest block of the Directory. It counts
+// after those that are known.
 func Sign(ctx context.Context, c *plumbing.Change, known *erasure.Set, signer branch.Signer, reason string, all erasure.Record) ([]erasure.Signed, error) {
 	l, w, err := c.Begin(ctx)
 	if err != nil {

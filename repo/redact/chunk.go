@@ -16,7 +16,8 @@ type fixedNames map[string]int
 // Name implements table.Namer.
 func (n fixedNames) Name(name string) int { return n[name] }
 
-// rewrite returns a chunk without the values, nil if it has none. Preconditions that named them name what is in their places.
+// rewrite returns a chunk without the values, nil if it has none. Preconditions that named them name what is
+// in their places.
 func (d *redaction) rewrite(data []byte) ([]byte, error) {
 	c, err := object.DecodeChunk(data)
 	if err != nil {
@@ -68,7 +69,8 @@ func (d *redaction) rewrite(data []byte) ([]byte, error) {
 	return c.Encode(), nil
 }
 
-// isArgument says whether a name is that of a file which a call of the chunk is given. Calls stay as they are.
+// isArgument says whether a name is that of a file which a call of the chunk is given. Calls stay as they
+// are.
 func isArgument(c *object.Chunk, name string) bool {
 	ref, ok := object.ParseFileName(name)
 	return ok && slices.ContainsFunc(c.Transactions, func(tx object.Transaction) bool {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io/fs"
 	"path"
+	"path/filepath"
 	"strings"
 	"unicode"
 	"unicode/utf8"
@@ -19,6 +20,7 @@ import (
 	"aergo/repo/draft"
 	"aergo/repo/durable"
 	"aergo/repo/erasure"
+	"aergo/repo/hint"
 	"aergo/repo/index"
 	"aergo/repo/object"
 	"aergo/repo/plumbing"
@@ -51,15 +53,16 @@ type Erased struct {
 	Tags   []ref.Name // that say so, and travel with the history
 	Values uint64
 	Blocks uint64 // that can no longer be executed
-	Here   bool   // alone: the network that runs the repository has the values still
+	Here   bool   // only here: the network that runs the repository still has the values
 }
 
 const maxReasonBytes = 200
 
-// Erase takes the values that the fields of a row have had out of the whole history, but not those that they have now on
-// the branch that is checked out. What a signed record says stays: the hash of each, and the reason.
+// Erase removes the earlier values of a row's fields from the whole history, but not those that they have now
+// on the checked out branch. A signed record keeps the hash of each value, and the reason.
 //
-// In the turn of a delegate it makes the record only: every node erases the values itself once the record is final.
+// In the turn of a delegate it makes the record only: every node erases the values itself once the record is
+// final.
 func Erase(ctx context.Context, r *plumbing.Repository, req Request) (Erased, error) {
 	var out Erased
 	if n := len(req.Reason); n == 0 || n > maxReasonBytes || !utf8.ValidString(req.Reason) || strings.ContainsFunc(req.Reason, unicode.IsControl) {
@@ -88,6 +91,8 @@ func Erase(ctx context.Context, r *plumbing.Repository, req Request) (Erased, er
 		return out, err
 	}
 	defer unlock()
+
+	wasInterrupted := IsInterrupted(r)
 	err = r.UpdateLocked(ctx, "erase", func(c *plumbing.Change) error {
 		if err := CheckNonePending(r); err != nil {
 			return err
@@ -109,13 +114,17 @@ func Erase(ctx context.Context, r *plumbing.Repository, req Request) (Erased, er
 		out.Here = hasNetwork(c.Ledger.Directory)
 		return out.sign(ctx, c, req.Reason, found.Record)
 	})
-	if err != nil {
-		return out, errors.Join(err, unmarkErasing(r))
+	switch {
+	case err == nil:
+		return out, Purge(ctx, r)
+	case wasInterrupted: // the mark is that of an earlier erasure, whose values are still stored
+		return out, err
 	}
-	return out, Purge(ctx, r)
+	return out, errors.Join(err, unmarkErasing(r))
 }
 
-// forget takes what was found out of what people have typed: the arguments in the operation log, and the drafts of sheets.
+// forget takes what was found out of what people have typed: the arguments in the operation log, and the
+// drafts of sheets.
 func forget(ctx context.Context, r *plumbing.Repository, found Found) error {
 	for _, want := range rowsWith(found.Record.Values, "") {
 		whose, err := draft.Of(r).Forget(ctx, draft.Unwanted{Table: want.Table, Tuple: want.Tuple, Is: want.Is})
@@ -153,17 +162,7 @@ func AcquireAll(ctx context.Context, r *plumbing.Repository) (unlock func(), err
 	return func() { accepting(); changing() }, nil
 }
 
-// onlyNow says that a row has had no value that can be erased.
-type onlyNow struct{ error }
-
-func (e onlyNow) Unwrap() error { return e.error }
-
-// Hint says what to type.
-func (onlyNow) Hint() string {
-	return "what a row has now stays: change it with aergo put, or delete it, and aergo commit; then erase what it had"
-}
-
-// find looks for what is to be erased, and writes what holds it anew.
+// find looks for what is to be erased, and rewrites the objects that hold it.
 func find(ctx context.Context, c *plumbing.Change, req Request) (Found, error) {
 	want, err := wanted(ctx, c.Repo, req)
 	if err != nil {
@@ -175,7 +174,8 @@ func find(ctx context.Context, c *plumbing.Change, req Request) (Found, error) {
 	}
 	found, err := Row(ctx, c.Repo, l, w, c.Repo.Erasures(), want)
 	if err == nil && len(found.Record.Values) == 0 {
-		err = onlyNow{fmt.Errorf("erase: %w: row %s of table %s has had no other value than now", plumbing.ErrNothing, req.Key, req.Table)}
+		err = hint.With(fmt.Errorf("erase: %w: row %s of table %s has no earlier value", plumbing.ErrNothing, req.Key, req.Table),
+			"current values are never erased: change the row with aergo put, or delete it, run aergo commit, and then erase")
 	}
 	return found, err
 }
@@ -197,22 +197,13 @@ func (e *Erased) sign(ctx context.Context, c *plumbing.Change, reason string, fo
 // erasingFile exists from before an erasure is recorded until all that it replaces is gone.
 const erasingFile = "erasing"
 
-func markErasing(r *plumbing.Repository) error {
-	f, err := r.FS.Create(erasingFile)
-	if err == nil {
-		err = f.Close()
-	}
-	if err == nil {
-		err = durable.Folder(r.FS, ".")
-	}
-	return err
-}
+func markErasing(r *plumbing.Repository) error { return durable.Touch(r.FS, erasingFile) }
 
 func unmarkErasing(r *plumbing.Repository) error {
 	return plumbing.Ignore(r.FS.Remove(erasingFile), fs.ErrNotExist)
 }
 
-// IsInterrupted says whether an erasure has not removed all yet that it replaces: Purge goes on with it.
+// IsInterrupted says whether an erasure has not yet removed all that it replaces. Purge completes it.
 func IsInterrupted(r *plumbing.Repository) bool {
 	_, err := r.FS.Stat(erasingFile)
 	return err == nil
@@ -261,7 +252,8 @@ func wanted(ctx context.Context, r *plumbing.Repository, req Request) (Wanted, e
 	return out, nil
 }
 
-// CheckNonePending fails with ErrWaiting if transactions are pending or submitted, which could hold what is to be erased.
+// CheckNonePending fails with ErrWaiting if transactions are pending or submitted, which could hold what is
+// to be erased.
 func CheckNonePending(r *plumbing.Repository) error {
 	names, err := r.PendingBranches()
 	if err != nil {
@@ -284,7 +276,8 @@ func CheckNonePending(r *plumbing.Repository) error {
 	})
 }
 
-// emptyPools has a change empty the pools in which nothing is pending: their files remember what was.
+// emptyPools adds to a change the emptying of pools with nothing pending, whose files still hold earlier
+// work.
 func emptyPools(c *plumbing.Change) error {
 	names, err := c.Repo.PendingBranches()
 	if err != nil {
@@ -325,9 +318,10 @@ func eachInbox(r *plumbing.Repository, fn func(box *inbox.Inbox, contents *inbox
 	return nil
 }
 
-// Purge removes what the erasures of a repository have replaced, and what else remembers it: earlier pools, submissions that
-// are in blocks, what was received and not taken, indexes, and damaged files that a repair has kept. Some blocks stay that no
-// ref leads to yet. The caller holds both locks, see AcquireAll.
+// Purge removes the objects that a repository's erasures have replaced, and everything else that may hold the
+// values: earlier pools, submissions that are in blocks, spooled objects, indexes, and damaged files that a
+// repair has kept. The blocks in keep stay, though no ref leads to them yet. The caller holds both locks: see
+// AcquireAll.
 func Purge(ctx context.Context, r *plumbing.Repository, keep ...object.Hash) error {
 	if _, err := r.Ledger(ctx); err != nil { // opens the store
 		return err
@@ -363,7 +357,7 @@ func Purge(ctx context.Context, r *plumbing.Repository, keep ...object.Hash) err
 		return err
 	}
 	err = util.Walk(r.FS, ".", func(name string, info fs.FileInfo, err error) error {
-		if err == nil && !info.IsDir() && path.Ext(name) == ".damaged" {
+		if err == nil && !info.IsDir() && path.Ext(name) == ".damaged" && !plumbing.HasRefName(filepath.ToSlash(name)) {
 			err = r.FS.Remove(name)
 		}
 		return err
@@ -377,7 +371,7 @@ func Purge(ctx context.Context, r *plumbing.Repository, keep ...object.Hash) err
 	return unmarkErasing(r)
 }
 
-// Finish has Purge remove what recorded erasures have replaced.
+// Finish is Purge for a caller that holds no lock.
 func Finish(ctx context.Context, r *plumbing.Repository, keep ...object.Hash) error {
 	unlock, err := AcquireAll(ctx, r)
 	if err != nil {

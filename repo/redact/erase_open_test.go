@@ -85,8 +85,8 @@ func TestEraseWhatIsOpen(t *testing.T) {
 	}
 }
 
-// An erasure that comes with a push counts before the push is merged: the receiver's head has the value on its
-// list still.
+// An erasure that comes with a push counts before the push is merged: the receiver's head has the value on
+// its list still.
 func TestErasureComesWithAPush(t *testing.T) {
 	w, ctx := repotest.NewWorld(t), t.Context()
 	hub := w.Init("hub", "ada")

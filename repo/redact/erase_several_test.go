@@ -16,8 +16,8 @@ func eraseRow(t *testing.T, r *repo.Repo, key string) {
 	must.Do(t, err)
 }
 
-// TestErasuresThatComeTogether has somebody with work of his own pull after two rows were erased, of which the same
-// states had values.
+// TestErasuresThatComeTogether has somebody with work of his own pull after two rows were erased, of which
+// the same states had values.
 func TestErasuresThatComeTogether(t *testing.T) {
 	w := repotest.NewWorld(t)
 	a := leaked(t, w)
@@ -45,7 +45,8 @@ func TestErasuresThatComeTogether(t *testing.T) {
 	soundAfterErasing(t, w.Clone("b", "c", "carol"), w.Paths["c"])
 }
 
-// TestErasuresThatCross has an administrator erase a row in a clone, while another row is erased in the original.
+// TestErasuresThatCross has an administrator erase a row in a clone, while another row is erased in the
+// original.
 func TestErasuresThatCross(t *testing.T) {
 	w := repotest.NewWorld(t)
 	a := leaked(t, w)

@@ -28,7 +28,8 @@ func note(key, text string) string {
 	return `{"op":"put","table":"t","key":"` + key + `","fields":{"note":"` + text + `"}}`
 }
 
-// leaked makes a repository in which a secret was committed, on master and on a branch, and taken back on master.
+// leaked makes a repository in which a secret was committed, on master and on a branch, and taken back on
+// master.
 func leaked(t *testing.T, w *repotest.World) *repo.Repo {
 	t.Helper()
 	a := w.Init("a", "ada")
@@ -135,7 +136,8 @@ func TestEraseIsFinal(t *testing.T) {
 	soundAfterErasing(t, a, w.Paths["a"])
 }
 
-// TestEraseWhereOthersWork has somebody work on the erased value meanwhile. He has to pull before he can push, and then can.
+// TestEraseWhereOthersWork has somebody work on the erased value meanwhile. He has to pull before he can
+// push, and then can.
 func TestEraseWhereOthersWork(t *testing.T) {
 	for name, line := range map[string]string{"another row": note("w", "mine"), "the same field": note("x", "mine"), "the whole row": `{"op":"del","table":"t","key":"x"}`} {
 		t.Run(name, func(t *testing.T) {
@@ -233,7 +235,8 @@ func TestEraseInEveryKindOfClone(t *testing.T) {
 	soundAfterErasing(t, r, w.Paths["restored"])
 }
 
-// TestEraseEveryKindOfValue erases whole rows: texts, numbers in typed columns, lists, long values, and what was counted.
+// TestEraseEveryKindOfValue erases whole rows: texts, numbers in typed columns, lists, long values, and what
+// was counted.
 func TestEraseEveryKindOfValue(t *testing.T) {
 	w := repotest.NewWorld(t)
 	a := w.Init("a", "ada")
@@ -263,8 +266,8 @@ func TestEraseEveryKindOfValue(t *testing.T) {
 	soundAfterErasing(t, w.Clone("a", "b", "bob"), w.Paths["b"])
 }
 
-// TestForgedErasures pushes the tag of an erasure by somebody who has replaced what another repository has made, and has
-// another one clone it.
+// TestForgedErasures pushes the tag of an erasure by somebody who has replaced what another repository has
+// made, and has another one clone it.
 func TestForgedErasures(t *testing.T) {
 	w := repotest.NewWorld(t)
 	a := leaked(t, w)
@@ -310,7 +313,8 @@ func TestForgedErasures(t *testing.T) {
 	}
 }
 
-// TestEraseIsFinishedLater stops an erasure at every write. The repository is as before, or says what is to be finished.
+// TestEraseIsFinishedLater stops an erasure at every write. The repository is as before, or says what is to
+// be finished.
 func TestEraseIsFinishedLater(t *testing.T) {
 	w := repotest.NewWorld(t)
 	must.Do(t, leaked(t, w).Close())
@@ -360,4 +364,46 @@ func TestEraseIsFinishedLater(t *testing.T) {
 	if finished["gc"] == 0 || finished["repair"] == 0 || finished["nothing to do"] == 0 {
 		t.Errorf("finished %v", finished)
 	}
+}
+
+// TestARepeatedEraseForgetsNoInterruptedOne types the command again after a crash, as anybody would.
+func TestARepeatedEraseForgetsNoInterruptedOne(t *testing.T) {
+	fs := faultfs.New()
+	r := repotest.Init(t, fs, repotest.Options(t))
+	for _, text := range []string{secret, "call back"} {
+		repotest.Apply(t, r, note("x", text))
+		repotest.Commit(t, r, "c")
+	}
+	recorded := false
+	fs.SetPlan(func(_ int, op faultfs.Op, name string) faultfs.Fault {
+		recorded = recorded || op == faultfs.OpSync && strings.HasSuffix(name, "oplog")
+		return faultfs.Fault{Crash: recorded && op == faultfs.OpRemove}
+	})
+	req := repo.EraseRequest{Table: "t", Key: "x", Reason: "pasted"}
+	if _, err := r.Erase(t.Context(), req); !errors.Is(err, faultfs.ErrCrashed) {
+		t.Fatal(err)
+	}
+
+	after := fs.SyncedClone()
+	r, err := repo.Open(after, repotest.Options(t))
+	must.Do(t, err)
+	defer r.Close()
+	if _, err := r.Erase(t.Context(), req); !errors.Is(err, repo.ErrNothing) {
+		t.Fatal(err)
+	}
+	if !redact.IsInterrupted(r.Inside()) {
+		t.Error("nothing says any more that the value is still stored")
+	}
+	_, err = r.GC(t.Context())
+	must.Do(t, err)
+	soundAfterErasing(t, r, after)
+}
+
+// TestErasingKeepsBranchesOfAnyName has a branch whose name ends as the files do that a repair keeps.
+func TestErasingKeepsBranchesOfAnyName(t *testing.T) {
+	r := leaked(t, repotest.NewWorld(t))
+	_, err := r.CreateBranch(t.Context(), "goods.damaged", "")
+	must.Do(t, err)
+	erase(t, r)
+	repotest.Branch(t, r, "goods.damaged")
 }

@@ -12,11 +12,12 @@ import (
 	"aergo/repo/store"
 )
 
-// Two erasures can replace one object. If the signer of the later one knew the earlier one, what is in the object's
-// place lacks the values of both. If they did not, since both were made at the same time in two repositories, it
-// has those of the earlier one still. Whoever gets both erases them once more, which a further record says.
+// Two erasures can replace one object. If the signer of the later one knew the earlier one, what is in the
+// object's place lacks the values of both. If they did not, since both were made at the same time in two
+// repositories, it has those of the earlier one still. A repository that gets both erases those values once
+// more, in a further record.
 
-// Together returns the erasures of a repository and further ones as they count.
+// Together returns the erasures of a repository and further ones, in the order in which they count.
 func Together(ctx context.Context, r *plumbing.Repository, fresh []erasure.Signed) (*erasure.Set, error) {
 	known, err := plumbing.ReadErasures(ctx, r)
 	all := slices.Concat(known, fresh)
@@ -25,9 +26,9 @@ func Together(ctx context.Context, r *plumbing.Repository, fresh []erasure.Signe
 	return none.With(all...), err
 }
 
-// Follow erases what others have erased in what they do not have: blocks of this repository that hold the same values.
-// Those that its owner may not erase wait until somebody does who may. Purge has to follow. It returns all
-// erasures that count from then on.
+// Follow applies the erasures of others to blocks that only this repository has and that hold the same
+// values. Blocks from which its owner may not erase wait for somebody who may. Purge has to follow. It
+// returns all erasures that count from then on.
 func Follow(ctx context.Context, c *plumbing.Change, fresh []erasure.Signed) (*erasure.Set, error) {
 	r := c.Repo
 	l, w, err := c.Begin(ctx)
@@ -73,8 +74,8 @@ func Follow(ctx context.Context, c *plumbing.Change, fresh []erasure.Signed) (*e
 	return final, markErasing(r)
 }
 
-// broughtBack returns those of the known erasures whose values are in what is in the end in the place of an object that
-// they have replaced.
+// broughtBack returns those of the known erasures whose values are still in the final replacement of one of
+// their objects.
 func broughtBack(ctx context.Context, l *branch.Ledger, w store.Writer, final *erasure.Set, known []erasure.Signed) ([]erasure.Signed, error) {
 	var out []erasure.Signed
 	for _, e := range erasure.Join(known) {

@@ -1,8 +1,8 @@
-// Package redact takes values out of a history: it rewrites the states and the chunks of transactions that hold
-// them, and says in a signed record which object replaces which. See package erasure.
+// Package redact removes values from a history: it rewrites the states and the chunks of transactions that
+// hold them, and says in a signed record which object replaces which. See package erasure.
 //
-// It refuses to erase what the signer may not: a block is that of a repository, and whoever may administer that
-// one, or one that it was cloned from, may erase what the block holds.
+// It refuses to erase what the signer may not: only an administrator of the repository that made a block, or
+// of one that it was cloned from, may erase from the block.
 package redact
 
 import (
@@ -26,25 +26,25 @@ import (
 )
 
 // ErrNotYours says that a block is of a repository which the signer of an erasure may not administer.
-var ErrNotYours = errors.New("who erases has to administer the repository that made the block")
+var ErrNotYours = errors.New("only an administrator of the repository that made a block can erase from it")
 
 // Wanted says which values of a row are to be erased.
 type Wanted struct {
 	Table string
 	Tuple []byte // the encoded key
-	// Is says whether a value that a field has had is meant.
+	// Is says whether an earlier value of a field is to be erased.
 	Is     func(field string, enc []byte) bool
 	Reason string
-	// Nulls are the fields in which no text may stand.
+	// Nulls are the fields that cannot hold text.
 	Nulls map[string]bool
-	// Done are erasures that are being taken over: what is in the place of an object by them is written again only if it
-	// has one of the values still.
+	// Done are erasures that are being adopted. An object that they put in the place of another is rewritten
+	// only if it still has one of the values.
 	Done *erasure.Set
 	// Heads are blocks whose history is looked at beside that of the refs.
 	Heads []object.Hash
 }
 
-// Found is what is to be erased, and has been written anew.
+// Found describes the values to be erased, and the objects that were rewritten without them.
 type Found struct {
 	Record erasure.Record
 	Words  []string // the values as people type them
@@ -67,20 +67,21 @@ type redaction struct {
 	short  bool              // nulls stand in the place of all values
 }
 
-// Row looks for the values in every block that refs lead to, and writes what holds them anew. Known is what other
-// erasures say, whose objects are left as they are.
+// Row looks for the values in every block that refs lead to, and rewrites the objects that hold them. Known
+// is what other erasures say, whose objects are left as they are.
 func Row(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, w store.Writer, known *erasure.Set, want Wanted) (Found, error) {
 	d := newRedaction(l, w, known, want)
-	roots := &walk.Roots{}
-	if _, err := roots.AddRefs(ctx, r, walk.FirstFault); err != nil {
+	heads, err := walk.Heads(ctx, r)
+	if err != nil {
 		return d.out, err
 	}
-	ids, err := walk.Ancestors(ctx, l.Chain, append(roots.Blocks, want.Heads...))
+	ids, err := walk.Ancestors(ctx, l.Chain, append(heads, want.Heads...))
 	if err != nil {
 		return d.out, err
 	}
 	for _, pass := range [...]func(context.Context, branch.Block) error{d.state, d.transactions} {
-		for i, id := range ids {
+		step := r.Counting("erasing", len(ids))
+		for _, id := range ids {
 			b, err := l.Block(ctx, id)
 			if err == nil && !b.Branch.IsZero() {
 				err = pass(ctx, b)
@@ -88,7 +89,7 @@ func Row(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, w store.
 			if err != nil {
 				return d.out, fmt.Errorf("block %s: %w", id.Short(), err)
 			}
-			r.Opts.Progress(plumbing.Progress{Phase: "erasing", Done: uint64(i + 1), Total: uint64(len(ids))})
+			step()
 		}
 	}
 	return d.out, nil
@@ -102,7 +103,7 @@ func newRedaction(l *branch.Ledger, w store.Writer, known *erasure.Set, want Wan
 	}
 }
 
-// state writes a block's state anew, if the row there, or what is open in it, has one of the values.
+// state rewrites a block's state, if the row there, or what is open in it, has one of the values.
 func (d *redaction) state(ctx context.Context, b branch.Block) error {
 	root := b.Header.State
 	if _, done := d.states[root]; done {
@@ -182,7 +183,8 @@ func (d *redaction) row(row []byte) ([]byte, error) {
 	return out, err
 }
 
-// value returns what stands in a field in the place of a value, which is that value itself unless it is to be erased.
+// value returns what stands in a field in the place of a value, which is that value itself unless it is to be
+// erased.
 func (d *redaction) value(field string, enc []byte) []byte {
 	if value.Absent(enc) || value.KindOf(enc) == value.KindNull || d.isText(enc) || !d.Is(field, enc) {
 		return enc
@@ -221,7 +223,7 @@ func (d *redaction) again(seen []byte) []byte {
 	return seen
 }
 
-// transactions writes the chunks of a block's batches anew, and notes whether the block can be executed again.
+// transactions rewrites the chunks of a block's batches, and notes whether the block can be executed again.
 func (d *redaction) transactions(ctx context.Context, b branch.Block) error {
 	body, err := d.ledger.Body(ctx, b)
 	if err != nil {
@@ -263,8 +265,8 @@ func (d *redaction) transactions(ctx context.Context, b branch.Block) error {
 	return nil
 }
 
-// lists puts an empty record in the place of a block's access lists, if it has any. Calls make keys of the values that
-// they read, in ways that nobody can tell from the keys.
+// lists puts an empty record in the place of a block's access lists, if it has any. Calls make keys of the
+// values that they read, in ways that nobody can tell from the keys.
 func (d *redaction) lists(h object.Hash) error {
 	if h.IsZero() || d.fresh[h] {
 		return nil
@@ -284,7 +286,7 @@ func ignoreLacking(err error) error {
 	return err
 }
 
-// chunk writes a chunk anew if it holds one of the values, and returns what is in its place.
+// chunk rewrites a chunk if it holds one of the values, and returns what is in its place.
 func (d *redaction) chunk(ctx context.Context, h object.Hash) (object.Hash, error) {
 	if by, done := d.chunks[h]; done {
 		return by, nil

@@ -2,14 +2,11 @@ package ref
 
 import (
 	"crypto/rand"
-	"encoding/hex"
 	"errors"
 	"fmt"
 	"io"
 	"os"
-	"strings"
-
-	"github.com/go-git/go-billy/v5"
+	"path"
 
 	"aergo/repo/durable"
 )
@@ -51,13 +48,13 @@ func (s *Store) replace(path string, data []byte) error {
 	return durable.Folder(s.fs, folderOf(path))
 }
 
-// show is replace, after which a crash may leave the old file.
+// show is replace without the sync of the folder, so a crash may leave the old file.
 func (s *Store) show(path string, data []byte) error {
 	folder := folderOf(path)
 	if err := s.makeFolder(folder); err != nil {
 		return err
 	}
-	temp := folder + "/" + tempPrefix + randomHex()
+	temp := folder + "/" + tempPrefix + rand.Text()
 	err := s.writeNew(temp, data)
 	if err == nil {
 		s.files.Lock()
@@ -98,31 +95,16 @@ func (s *Store) makeFolder(folder string) error {
 
 // writeNew makes a file and returns when its content is durable.
 func (s *Store) writeNew(path string, data []byte) error {
-	f, err := s.create(path, data)
-	if f == nil {
-		return err
-	}
-	if err == nil {
-		err = durable.File(f)
-	}
-	if closeErr := f.Close(); err == nil {
-		err = closeErr
-	}
-	return err
-}
-
-// create makes a file and writes data to it, without waiting for the disk. The file is
-// open, unless it is nil.
-func (s *Store) create(path string, data []byte) (billy.File, error) {
-	// A folder in memory looks at the sizes of its files when it is listed.
-	s.files.Lock()
-	defer s.files.Unlock()
+	s.files.Lock() // a folder in memory looks at the sizes of its files when it is listed
 	f, err := s.fs.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o666)
 	if err != nil {
-		return nil, err
+		s.files.Unlock()
+		return err
 	}
 	_, err = f.Write(data)
-	return f, err
+	s.files.Unlock()
+
+	return durable.Close(f, err)
 }
 
 // unlink removes a file, durably.
@@ -137,17 +119,4 @@ func (s *Store) unlink(path string) error {
 	return durable.Folder(s.fs, folderOf(path))
 }
 
-func folderOf(path string) string {
-	if i := strings.LastIndexByte(path, '/'); i >= 0 {
-		return path[:i]
-	}
-	return "."
-}
-
-// randomHex returns 16 digits that no other writer has. Reading random bytes does not
-// fail.
-func randomHex() string {
-	var b [8]byte
-	_, _ = rand.Read(b[:])
-	return hex.EncodeToString(b[:])
-}
+func folderOf(file string) string { return path.Dir(file) }

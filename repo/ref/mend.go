@@ -9,27 +9,16 @@ import (
 	"aergo/repo/object"
 )
 
-// Mend corrects refs in which one bit has changed, and returns their files. It removes those with other damage, and
-// returns them separately. The caller holds the repository's lock.
+// Mend corrects refs in which one bit has changed, and returns their files. It removes those with other
+// damage, and returns them separately. The caller holds the repository's lock.
 func (s *Store) Mend(ctx context.Context) (mended, removed []string, err error) {
 	s.change.Lock()
 	defer s.change.Unlock()
-	files := []string{headFile}
-	folders := []string{branchesFolder, tagsFolder}
-	remotes, err := s.entries(ctx, remotesFolder)
-	for _, name := range remotes {
-		folders = append(folders, remotesFolder+"/"+name)
-	}
-	for _, folder := range folders {
-		names, listErr := s.entries(ctx, folder)
-		err = errors.Join(err, listErr)
-		for _, name := range names {
-			files = append(files, folder+"/"+name)
-		}
-	}
+	files, err := s.allFiles(ctx)
 	if err != nil {
 		return nil, nil, err
 	}
+
 	for _, file := range files {
 		text, err := s.read(file)
 		if errors.Is(err, os.ErrNotExist) {
@@ -55,7 +44,21 @@ func (s *Store) Mend(ctx context.Context) (mended, removed []string, err error) 
 	return mended, removed, nil
 }
 
-// mend changes the one bit of a file without which it is sound, and says whether there is one.
+// allFiles returns the files of HEAD and of all refs.
+func (s *Store) allFiles(ctx context.Context) ([]string, error) {
+	files := []string{headFile}
+	folders, err := s.folders(ctx)
+	for _, folder := range folders {
+		names, listErr := s.entries(ctx, folder)
+		err = errors.Join(err, listErr)
+		for _, name := range names {
+			files = append(files, folder+"/"+name)
+		}
+	}
+	return files, err
+}
+
+// mend flips the one bit that makes a file sound, and says whether there is such a bit.
 func mend(file string, text []byte) bool {
 	for bit := range len(text) * 8 {
 		text[bit/8] ^= 1 << (bit % 8)

@@ -35,17 +35,17 @@ const NameMaxBytes = 100
 const forbidden = "\\:~^?*[]{}@\"'<>|"
 
 // Name names a branch, a tag or a remote. It is valid if ParseName accepts it; every function of this package
-// that takes a Name checks it. Names of remotes have no slash: what stands before the first one in "origin/master"
-// is the remote.
+// that takes a Name checks it. Names of remotes have no slash: in "origin/master" the remote ends at the
+// first one.
 type Name string
 
 // ParseName returns s as a Name if it keeps these rules: 1 to 100 bytes of UTF-8; no
 // control character, no character that turns the direction of text, no space of any kind,
 // none of \ : ~ ^ ? * [ ] { } @ " ' < > |; not beginning with "-"; no part between slashes that is
-// empty, begins with "." or ends in "." or ".lock"; no ".."; not "HEAD"; not 64 hex digits, which are a hash. Shorter hex
-// digits are a name ("cafe" is a fair name for a branch): where a name and a prefix of a
-// hash are equal, the name is meant. Names are compared byte by byte; they are not
-// normalised. The error is a *NameError.
+// empty, begins with "." or ends in "." or ".lock"; no ".."; not "HEAD"; not 64 hex digits, which are a hash.
+// Shorter hex digits are a name ("cafe" is a fair name for a branch): where a name and a prefix of a hash are
+// equal, the name is meant. Names are compared byte by byte; they are not normalised. The error is a
+// *NameError.
 func ParseName(s string) (Name, error) {
 	if rule := brokenRule(s); rule != "" {
 		return "", &NameError{Name: s, Rule: rule}

@@ -8,12 +8,12 @@ import (
 	"maps"
 	"os"
 	"slices"
-	"sort"
 	"strings"
 	"sync"
 
 	"github.com/go-git/go-billy/v5"
 
+	"aergo/repo/hint"
 	"aergo/repo/object"
 )
 
@@ -65,8 +65,8 @@ func (s *Store) Edited() []Name {
 	return names
 }
 
-// Changes returns a number that grows with each change through this Store. While it stays the same, what was read since still holds,
-// but for what other processes have changed.
+// Changes returns a number that grows with each change through this Store. While it stays the same, earlier
+// reads still hold, except for changes by other processes.
 func (s *Store) Changes() uint64 {
 	s.files.RLock()
 	defer s.files.RUnlock()
@@ -137,6 +137,17 @@ func (s *Store) RemoteBranches(ctx context.Context, remote Name) ([]RemoteBranch
 		func(n Name) RemoteBranch { return RemoteBranch{Remote: remote, Name: n} })
 }
 
+// AllRemoteBranches returns the branches of all remotes, by remote and name. As with Branches, a damaged
+// file does not hide the others.
+func (s *Store) AllRemoteBranches(ctx context.Context) (all []RemoteBranch, err error) {
+	remotes, err := s.Remotes(ctx)
+	for _, remote := range remotes {
+		branches, failed := s.RemoteBranches(ctx, remote)
+		all, err = append(all, branches...), errors.Join(err, failed)
+	}
+	return all, err
+}
+
 // Remotes returns the names of the remotes that have at least one branch here, sorted.
 func (s *Store) Remotes(ctx context.Context) ([]Name, error) {
 	folders, err := s.entries(ctx, remotesFolder)
@@ -161,8 +172,8 @@ func (s *Store) SetRemoteBranch(ctx context.Context, old, new RemoteBranch) erro
 	return set(ctx, s, old, new, parseRemote)
 }
 
-// ShowRemoteBranch is SetRemoteBranch for a caller that sets the ref again after a crash, which may bring back the
-// old record. It waits for the disk once instead of twice.
+// ShowRemoteBranch is SetRemoteBranch for a caller that will set the ref again after a crash, which may bring
+// back the old record. It syncs once instead of twice.
 func (s *Store) ShowRemoteBranch(ctx context.Context, old, new RemoteBranch) error {
 	return setBy(ctx, s, s.show, old, new, parseRemote)
 }
@@ -177,18 +188,10 @@ func (s *Store) DeleteRemoteBranch(ctx context.Context, old RemoteBranch) error 
 func (s *Store) Head(ctx context.Context) (Head, error) {
 	h, err := get(ctx, s, Head{}, parseHead)
 	if errors.Is(err, ErrNotFound) {
-		err = noHead{err}
+		err = hint.With(err, "aergo fsck --repair sets it to what the operation log says")
 	}
 	return h, err
 }
-
-// noHead says that the file HEAD is gone, which each repository has.
-type noHead struct{ error }
-
-func (e noHead) Unwrap() error { return e.error }
-
-// Hint says what to type.
-func (noHead) Hint() string { return "aergo fsck --repair sets it to what the operation log says" }
 
 // SetHead replaces old by new; see Store.
 func (s *Store) SetHead(ctx context.Context, old, new Head) error {
@@ -200,16 +203,13 @@ func (s *Store) SetHead(ctx context.Context, old, new Head) error {
 func (s *Store) Clean(ctx context.Context) (int, error) {
 	s.change.Lock()
 	defer s.change.Unlock()
-	folders := []string{".", branchesFolder, tagsFolder}
-	remotes, err := s.entries(ctx, remotesFolder)
+	folders, err := s.folders(ctx)
 	if err != nil {
 		return 0, err
 	}
-	for _, r := range remotes {
-		folders = append(folders, remotesFolder+"/"+r)
-	}
+
 	removed := 0
-	for _, folder := range folders {
+	for _, folder := range append([]string{"."}, folders...) {
 		infos, err := s.readDir(folder)
 		if err != nil && !errors.Is(err, os.ErrNotExist) {
 			return removed, fmt.Errorf("clean refs: %w", err)
@@ -225,6 +225,16 @@ func (s *Store) Clean(ctx context.Context) (int, error) {
 		}
 	}
 	return removed, nil
+}
+
+// folders returns the folders of branches, of tags and of each remote.
+func (s *Store) folders(ctx context.Context) ([]string, error) {
+	folders := []string{branchesFolder, tagsFolder}
+	remotes, err := s.entries(ctx, remotesFolder)
+	for _, name := range remotes {
+		folders = append(folders, remotesFolder+"/"+name)
+	}
+	return folders, err
 }
 
 // get reads the ref that has the name of want.
@@ -310,7 +320,7 @@ func (s *Store) entries(ctx context.Context, folder string) ([]string, error) {
 			names = append(names, info.Name())
 		}
 	}
-	sort.Strings(names)
+	slices.Sort(names)
 	return names, nil
 }
 

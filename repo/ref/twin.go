@@ -7,8 +7,8 @@ import (
 	"slices"
 )
 
-// TwinError says that a ref is not there, and cannot be made: another one has a name that is the same to the file
-// system. On macOS and Windows these are names that differ in case only, Dev and dev. It is ErrNotFound.
+// TwinError says that a ref is not there, and cannot be made: another one has a name that is the same to the
+// file system. On macOS and Windows these are names that differ in case only, Dev and dev. It is ErrNotFound.
 type TwinError struct {
 	Wanted, There string // "branch Dev", "branch dev"
 }
@@ -20,7 +20,7 @@ func (e *TwinError) Error() string {
 // Is makes errors.Is(err, ErrNotFound) true.
 func (e *TwinError) Is(target error) bool { return target == ErrNotFound }
 
-// Taken is the error for whoever wants to make the ref.
+// Taken is the error for an attempt to create the ref.
 func (e *TwinError) Taken() error {
 	return fmt.Errorf("%s: %w: as %s, and this file system does not tell the two names apart", e.Wanted, ErrExists, e.There)
 }

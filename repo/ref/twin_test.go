@@ -14,7 +14,8 @@ import (
 	"aergo/repo/object"
 )
 
-// folding is a file system to which names that differ in case only are the same, as those of macOS and Windows.
+// folding is a file system to which names that differ in case only are the same, as those of macOS and
+// Windows.
 type folding struct{ billy.Filesystem }
 
 // known returns the name under which a file is there, or the one that was asked for.
@@ -38,8 +39,8 @@ func (f folding) OpenFile(name string, flag int, perm os.FileMode) (billy.File, 
 	return f.Filesystem.OpenFile(f.known(name), flag, perm)
 }
 
-// TestNamesThatDifferInCase keeps two names apart that are one to the file system: the second ref cannot be made, and the
-// first stays as it is.
+// TestNamesThatDifferInCase keeps two names apart that are one to the file system: the second ref cannot be
+// made, and the first stays as it is.
 func TestNamesThatDifferInCase(t *testing.T) {
 	s := NewStore(folding{memfs.New()})
 	dev := Branch{Name: "dev", Head: object.Hash{1}}

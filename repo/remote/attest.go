@@ -13,7 +13,6 @@ import (
 	"aergo/repo/exchange"
 	"aergo/repo/finality"
 	"aergo/repo/govern"
-	"aergo/repo/object"
 	"aergo/repo/plumbing"
 	"aergo/repo/ref"
 )
@@ -36,8 +35,8 @@ type attested struct {
 	final    lightclient.Final
 }
 
-// founders returns whom a clone trusts to have founded the network that runs the repository of a
-// Directory: its first delegates, or, where there was no network yet, its owner.
+// founders returns the keys that a clone trusts as founders of the network that runs a Directory's
+// repository: its first delegates or, if there was no network yet, its owner.
 func founders(ctx context.Context, l *branch.Ledger, d *directory.Directory) (lightclient.Trust, error) {
 	if d.Network() == nil {
 		return lightclient.TrustKeys(d.Lineage, d.Owner.Key), nil
@@ -49,12 +48,12 @@ func founders(ctx context.Context, l *branch.Ledger, d *directory.Directory) (li
 	return lightclient.Trust{Lineage: d.Lineage, Delegates: protocol.Genesis().Delegates}, nil
 }
 
-// attest asks a remote what its network vouches for, and holds it to what it has shown before. It
-// returns nil if no network runs the remote. It is to be called before the remote is asked where it
-// stands, so that what is agreed on is not newer than that.
+// attest asks a remote what its network has certified, and checks that against what it has shown before. It
+// returns nil if no network runs the remote. Call it before asking for the remote's refs, so that the
+// certified heads are not newer than those.
 //
 // A remote that has shown nothing yet is held to the founders of the Directories that this one was
-// forked from. The network of somebody else's fork is taken for what it says it is, once.
+// forked from. The network of somebody else's fork is trusted on first use.
 func attest(ctx context.Context, r *plumbing.Repository, other exchange.Remote, remote ref.Name) (*attested, error) {
 	var saved *lightclient.Finality
 	var err error
@@ -149,8 +148,8 @@ func verifyAttested(remote ref.Name, f *lightclient.Finality, trust lightclient.
 	return &attested{remote: remote, finality: f, final: final}, nil
 }
 
-// covers checks that a branch of the remote goes on from where the delegates have agreed that it
-// stands. The blocks are here by now.
+// covers checks that a remote's branch descends from the head that its delegates have agreed on. The blocks
+// are here by now.
 func (a *attested) covers(ctx context.Context, chain branch.Chain, b ref.Branch) error {
 	if a == nil {
 		return nil
@@ -163,23 +162,30 @@ func (a *attested) covers(ctx context.Context, chain branch.Chain, b ref.Branch)
 	if err != nil {
 		return err
 	}
-	at := object.Hash{}
-	if final, err := chain.Block(ctx, agreed.Head); err == nil && final.Height <= offered.Height {
-		below, err := chain.AtHeight(ctx, offered, final.Height)
-		if err != nil {
+	isAfter := false
+	if final, err := chain.Block(ctx, agreed.Head); err == nil {
+		if isAfter, err = descends(ctx, chain, offered, final); err != nil {
 			return err
 		}
-		at = below.ID
 	}
-	if at != agreed.Head {
+	if !isAfter {
 		return fmt.Errorf("remote: branch %s: %w: the delegates have agreed on block %s, and the remote shows block %s, which does not descend from it",
 			b.Name, lightclient.ErrSplit, agreed.Head.Short(), b.Head.Short())
 	}
 	return nil
 }
 
-// save stores the Finality, if the remote has a name. It runs before the received blocks become visible: so the
-// remote is held to at least what this repository has taken from it.
+// descends says whether a block is on the chain that ends in a head.
+func descends(ctx context.Context, chain branch.Chain, head, from branch.Block) (bool, error) {
+	if from.Height > head.Height {
+		return false, nil
+	}
+	below, err := chain.AtHeight(ctx, head, from.Height)
+	return err == nil && below.ID == from.ID, err
+}
+
+// save stores the Finality, if the remote has a name. It runs before the received blocks become visible: so
+// the remote is held to at least what this repository has taken from it.
 func (a *attested) save(r *plumbing.Repository) error {
 	if a == nil || a.remote == "" {
 		return nil

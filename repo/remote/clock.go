@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"slices"
 
 	"aergo/branch"
 	"aergo/repo/object"
@@ -13,11 +14,12 @@ import (
 	"aergo/repo/walk"
 )
 
-// CheckTimes fails with branch.ErrAhead if one of the heads that have just come lies ahead of the repository's
-// clock. Every block is later than all that it follows or absorbs, so heads tell for the rest. What the
-// repository has taken before passes, whatever its time.
+// CheckTimes fails with branch.ErrAhead if one of the heads just received is ahead of the repository's clock.
+// Every block is later than all that it follows or absorbs, so checking heads is enough. Blocks that the
+// repository has accepted before pass, whatever their time.
 //
-// Blocks of a Directory count for the nodes of its network alone: no block of a branch has to be later than they.
+// Blocks of a Directory count for the nodes of its network alone: no block of a branch has to be later than
+// they.
 func (rc *Receiver) CheckTimes(ctx context.Context, r *plumbing.Repository, heads ...object.Hash) error {
 	now := r.Now()
 	for _, id := range heads {
@@ -40,18 +42,18 @@ func (rc *Receiver) CheckTimes(ctx context.Context, r *plumbing.Repository, head
 	return nil
 }
 
-// wasTaken says whether a block was here before, and a ref names one that is no earlier. That it is stored is not
-// enough: a batch brings along the block that it was written on.
+// wasTaken says whether a block was here before, and a ref names one that is no earlier. That it is stored is
+// not enough: a batch brings along the block that it was written on.
 func wasTaken(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, b branch.Block) (bool, error) {
 	if had, err := r.Store.Has(ctx, b.ID); err != nil || !had {
 		return false, err
 	}
 
-	var roots walk.Roots
-	if _, err := roots.AddRefs(ctx, r, walk.FirstFault); err != nil {
+	heads, err := walk.Heads(ctx, r)
+	if err != nil {
 		return false, err
 	}
-	for _, id := range roots.Blocks {
+	for _, id := range heads {
 		named, err := l.Block(ctx, id)
 		if err != nil {
 			return false, err
@@ -63,16 +65,11 @@ func wasTaken(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, b b
 	return false, nil
 }
 
-// checkTimes is CheckTimes for a clone. It takes a history of edition 0 or 1 whatever its times are, as the
-// releases did that have made it: no call has seen them, and none will before they have come.
+// checkTimes is CheckTimes for a clone. It accepts a history of edition 0 or 1 whatever its times are, as the
+// releases that made it did: no call has seen those times, and none will before they are reached.
 func (cl *cloning) checkTimes(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, start ref.Branch, tags []ref.Tag) error {
-	heads := append(blocksOf(tags), start.Head)
-	for _, b := range cl.refs.Branches {
-		heads = append(heads, b.Head)
-	}
-
 	now := r.Now()
-	for _, id := range heads {
+	for _, id := range slices.Concat(blocksOf(tags), []object.Hash{start.Head}, headsOf(cl.refs.Branches)) {
 		b, err := l.Block(ctx, id)
 		if err != nil {
 			return err
@@ -94,4 +91,12 @@ func blocksOf(tags []ref.Tag) []object.Hash {
 		blocks[i] = t.Block
 	}
 	return blocks
+}
+
+func headsOf(branches []ref.Branch) []object.Hash {
+	heads := make([]object.Hash, len(branches))
+	for i, b := range branches {
+		heads[i] = b.Head
+	}
+	return heads
 }

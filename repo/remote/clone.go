@@ -1,7 +1,7 @@
 package remote
 
 import (
-	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -32,13 +32,12 @@ type CloneRequest struct {
 	Remote ref.Name // what to call it; empty for "origin"
 	Branch ref.Name // what to check out; empty for what is checked out there
 
-	// Named, if it is not nil, is a repository that a network has a name for, as ResolveName
-	// returns it. It is cloned from the first of its addresses where one of its lineage answers,
-	// and From is not looked at.
+	// Named, if it is not nil, is a repository as ResolveName returns it. It is cloned from the first of its
+	// addresses at which its lineage answers, and From is ignored.
 	Named *directory.Name
 
-	// Depth, if it is above 0, is how many blocks of each branch are to be whole, from its head
-	// back. Of those before there are headers only; Deepen brings more.
+	// Depth, if it is above 0, is how many blocks of each branch to get in full, from its head back. Earlier
+	// blocks come as headers only; Deepen fetches more.
 	Depth uint64
 	// At, if it is not empty, names a block of the remote by a branch, a tag, name@height or
 	// 4 or more digits of its hash, each followed by ~n for the n-th parent. The clone has one
@@ -47,12 +46,12 @@ type CloneRequest struct {
 	// Tables, if there are any, are those whose rows are wanted. The clone can be read, and
 	// executes nothing.
 	Tables []string
-	// Files says what files hold that comes, now and with later fetches: all of it if it is empty, nothing if it is plumbing.NoFiles, or
-	// that of the files of a pattern. The others come when somebody asks for them.
+	// Files says which file contents to get, now and in later fetches: all if it is empty, none if it is
+	// plumbing.NoFiles, or those of the files that match a pattern. The others are fetched on request.
 	Files string
-	// CopyFromBytes, if it is above 0, has a clone of everything take a history of so many bytes or more as it lies
-	// in the remote's packs, and execute nothing yet: see Unexecuted of the repository. Hashes, signatures and
-	// rights are checked all the same.
+	// CopyFromBytes, if it is above 0, lets a full clone copy a history of at least so many bytes straight
+	// from the remote's packs, and execute it later: see Unexecuted of the repository. Hashes, signatures and
+	// rights are still checked.
 	CopyFromBytes int64
 }
 
@@ -77,7 +76,7 @@ const (
 	lockFile    = "lock"
 )
 
-// mayPrecede says whether something may lie in a folder before there is a repository in it.
+// mayPrecede says whether a file may be in a folder before the folder holds a repository.
 func mayPrecede(name string) bool { return name == lockFile || name == SpoolFolder }
 
 // Clone makes a repository in fs, an empty folder, of another one: all its branches as
@@ -85,34 +84,36 @@ func mayPrecede(name string) bool { return name == lockFile || name == SpoolFold
 // Directory is a fork that the identity owns, and every block is executed again. A clone
 // that fails leaves the folder empty.
 func Clone(ctx context.Context, fs billy.Filesystem, opts plumbing.Options, req CloneRequest) (*plumbing.Repository, Cloned, error) {
-	var out Cloned
-	if req.Remote == "" {
-		req.Remote = DefaultName
-	}
+	req.Remote = cmp.Or(req.Remote, DefaultName)
 	if err := req.check(); err != nil {
-		return nil, out, err
-	}
-	if opts.Lock == nil {
-		opts.Lock = lock.NewMemory(opts.Who)
+		return nil, Cloned{}, err
 	}
 	if err := prepareFolder(ctx, fs, opts); err != nil {
-		return nil, out, err
+		return nil, Cloned{}, err
 	}
 	other, err := req.connect(ctx, opts)
 	if err != nil {
-		return nil, out, err
+		return nil, Cloned{}, err
 	}
 	defer other.from.Close()
-	cl := cloning{peer: other, req: req, out: &out}
-	r, err := plumbing.Create(ctx, fs, opts, &cl)
+
+	cl := &cloning{peer: other, req: req}
+	return cl.create(ctx, fs, opts, cl)
+}
+
+// create makes the repository in a prepared folder, and then fetches the contents of its files. how is the
+// cloning itself, or a Creation that embeds it.
+func (cl *cloning) create(ctx context.Context, fs billy.Filesystem, opts plumbing.Options, how plumbing.Creation) (*plumbing.Repository, Cloned, error) {
+	r, err := plumbing.Create(ctx, fs, opts, how)
 	if err != nil {
 		return nil, Cloned{}, err
 	}
 	_ = fs.Remove(incomingFile)
+
 	if contents.IsIncomplete(r) {
-		filesOfClone(ctx, r, other.from.Objects(), cl.files)
+		filesOfClone(ctx, r, cl.from.Objects(), cl.files)
 	}
-	return r, out, nil
+	return r, cl.out, nil
 }
 
 // connect opens the repository that is to be cloned.
@@ -138,6 +139,9 @@ func (req *CloneRequest) check() error {
 
 // prepareFolder checks that a folder is empty. It removes the files of a clone that was stopped.
 func prepareFolder(ctx context.Context, fs billy.Filesystem, opts plumbing.Options) error {
+	if opts.Lock == nil {
+		opts.Lock = lock.NewMemory(opts.Who)
+	}
 	unlock, err := opts.Lock.Acquire(ctx, opts.Waiting)
 	if err != nil {
 		return err
@@ -188,7 +192,7 @@ type cloning struct {
 	*peer
 	begun  bool
 	req    CloneRequest
-	out    *Cloned
+	out    Cloned
 	files  contents.Set  // that the blocks name
 	shared *store.Shared // packs that the clone can have without copying them
 }
@@ -209,7 +213,7 @@ func (cl *cloning) Genesis(ctx context.Context, r *plumbing.Repository, w store.
 // directory takes the other repository's Directory, and checks it.
 func (cl *cloning) directory(ctx context.Context, r *plumbing.Repository, w store.Writer) (*directory.Directory, error) {
 	cl.begun = true
-	if err := markReceiving(r.FS); err != nil {
+	if err := durable.Touch(r.FS, incomingFile); err != nil {
 		return nil, err
 	}
 	if len(cl.req.Tables) > 0 {
@@ -277,33 +281,27 @@ func (cl *cloning) Fill(ctx context.Context, r *plumbing.Repository, w store.Wri
 	if err := rc.checkHeads(ctx, shown, cl.refs.Directory, cl.refs.Branches); err != nil {
 		return err
 	}
-	tags, _, err := rc.Tags(ctx, cl.refs.Tags, func(ref.Name) (object.Hash, bool, error) { return object.Hash{}, false, nil })
+	tags, _, err := rc.Tags(ctx, cl.refs.Tags, noNames)
 	if err != nil {
 		return err
 	}
 	if err := cl.checkTimes(ctx, r, rc.Ledger, b, tags); err != nil {
 		return err
 	}
-	head, err := rc.Ledger.Block(ctx, b.Head)
-	if err != nil {
+	if err := cl.commit(ctx, r, rc, b, tags); err != nil {
 		return err
 	}
-	if err := w.Commit(ctx); err != nil {
-		return err
-	}
+
 	nonce := r.Now()
 	own := ref.Branch{
 		Name: b.Name, ID: object.BranchID(l.Directory.Genesis, b.Root, string(b.Name), nonce), Root: b.Root, Head: b.Head, Nonce: nonce,
 	}
-	*cl.out = Cloned{
-		From: cl.address, Branch: b.Name, Head: head.ID, Height: head.Height, Branches: cl.refs.Branches, Lacking: r.Lacking(), Tags: tags, Transfer: rc.Transfer, Unexecuted: cl.out.Unexecuted,
-	}
+	cl.out.From = cl.address
 	if err := r.SetUnexecuted(cl.out.Unexecuted); err != nil {
 		return err
 	}
 	c := r.Config()
 	c.Remotes = map[ref.Name]string{cl.req.Remote: cl.address}
-	cl.files = rc.files
 	if c.Files = cl.req.Files; c.Files != plumbing.NoFiles && len(cl.files) > 0 {
 		if err := contents.SetIncomplete(r, true); err != nil {
 			return err
@@ -317,6 +315,22 @@ func (cl *cloning) Fill(ctx context.Context, r *plumbing.Repository, w store.Wri
 		return err
 	}
 	return r.LoadErasures(ctx)
+}
+
+// noNames is namesHere for a repository that has no refs yet.
+func noNames(ref.Name) (object.Hash, bool, error) { return object.Hash{}, false, nil }
+
+// commit makes the received objects durable, and notes the result.
+func (cl *cloning) commit(ctx context.Context, r *plumbing.Repository, rc *Receiver, start ref.Branch, tags []ref.Tag) error {
+	head, err := rc.Ledger.Block(ctx, start.Head)
+	if err != nil {
+		return err
+	}
+	cl.files, cl.out = rc.files, Cloned{
+		Branch: start.Name, Head: head.ID, Height: head.Height, Branches: cl.refs.Branches, Lacking: r.Lacking(),
+		Tags: tags, Transfer: rc.Transfer, Unexecuted: cl.out.Unexecuted,
+	}
+	return rc.to.Commit(ctx)
 }
 
 // withErasures calls admit, which receives and checks the history, with the erasures of the other repository.
@@ -363,10 +377,7 @@ func (cl *cloning) start(ctx context.Context, rc *Receiver) (ref.Branch, error) 
 
 // admit receives and checks the blocks of the clone.
 func (cl *cloning) admit(ctx context.Context, r *plumbing.Repository, rc *Receiver, start ref.Branch) error {
-	heads := []object.Hash{start.Head}
-	for _, b := range cl.refs.Branches {
-		heads = append(heads, b.Head)
-	}
+	heads := append([]object.Hash{start.Head}, headsOf(cl.refs.Branches)...)
 	if cl.req.Depth > 0 {
 		boundary, err := admitWithin(ctx, r, rc, &walk.History{}, cl.req.Depth, heads)
 		if err != nil {
@@ -380,11 +391,9 @@ func (cl *cloning) admit(ctx context.Context, r *plumbing.Repository, rc *Receiv
 		return nil
 	}
 	if cl.req.At == "" {
-		for _, t := range cl.refs.Tags {
-			heads = append(heads, t.Block)
-		}
+		heads = append(heads, blocksOf(cl.refs.Tags)...)
 	}
-	slices.SortFunc(heads, func(a, b object.Hash) int { return bytes.Compare(a[:], b[:]) })
+	slices.SortFunc(heads, object.Hash.Compare)
 	heads = slices.Compact(heads) // many branches may end where others do
 	if cl.mayCopy() {
 		copied, unchecked, err := admitCopied(ctx, r, rc, cl.req.CopyFromBytes, cl.shared, heads)

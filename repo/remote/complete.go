@@ -12,8 +12,8 @@ import (
 	"aergo/repo/walk"
 )
 
-// Complete takes the objects that are missing here, though the roots lead to them, from a remote or from a repository
-// at a path, and checks them as a fetch does. What the remote lacks as well stays missing. The caller holds the lock.
+// Complete fetches the objects that the roots lead to and that are missing here, from a remote or a path, and
+// checks them as a fetch does. Objects that the remote lacks as well stay missing. The caller holds the lock.
 func Complete(ctx context.Context, r *plumbing.Repository, remote string, roots *walk.Roots) (exchange.Transfer, error) {
 	other, _, err := dial(ctx, r, remote)
 	if err != nil {

@@ -6,12 +6,10 @@ import (
 	"fmt"
 	"runtime"
 	"slices"
-	"strings"
 	"sync"
 	"sync/atomic"
 
 	"aergo/branch"
-	"aergo/repo/erasure"
 	"aergo/repo/exchange"
 	"aergo/repo/object"
 	"aergo/repo/plumbing"
@@ -19,8 +17,8 @@ import (
 	"aergo/repo/walk"
 )
 
-// copying receives a history as it lies in the packs of the source: whole blocks with their states and accounts,
-// which nobody executes yet. Every hash and every seal is checked.
+// copying receives a history as it is stored in the packs of the source: whole blocks with their states and
+// accounts, which are not executed yet. Every hash and every seal is checked.
 type copying struct {
 	rc   *Receiver
 	held *Receiver // reads what has come, to check its seals
@@ -30,8 +28,9 @@ type copying struct {
 	objects, bytes atomic.Uint64
 }
 
-// admitCopied receives what the heads lead to, and leaves the blocks of branches to be executed later. It says false,
-// and has received nothing, if the source has fewer than fromBytes or cannot send its packs. shared is what can be shared of them.
+// admitCopied receives what the heads lead to, and leaves the blocks of branches to be executed later. It
+// says false, and has received nothing, if the source has fewer than fromBytes or cannot send its packs.
+// shared is what can be shared of them.
 func admitCopied(ctx context.Context, r *plumbing.Repository, rc *Receiver, fromBytes int64, shared *store.Shared, heads []object.Hash) (copied, unchecked bool, err error) {
 	from, given := rc.From.From.(exchange.FrameSource)
 	to, taken := rc.to.(store.FrameWriter)
@@ -82,7 +81,8 @@ func (c *copying) walk(ctx context.Context, w walk.Walker, heads []object.Hash) 
 	return nil
 }
 
-// near copies from a repository that this process reads itself: what the heads lead to is found once, for both sides.
+// near copies from a repository that this process reads itself: what the heads lead to is found once, for
+// both sides.
 func (c *copying) near(ctx context.Context, from offered, fromBytes int64, heads []object.Hash) error {
 	packs, err := from.packs(ctx, fromBytes)
 	if packs == nil || err != nil {
@@ -100,8 +100,8 @@ func (c *copying) near(ctx context.Context, from offered, fromBytes int64, heads
 			return nil
 		},
 	}
-	if err := w.Blocks(ctx, heads...); err != nil {
-		return fmt.Errorf("fetch: %w", err)
+	if err := c.walk(ctx, w, heads); err != nil {
+		return err
 	}
 	if err := c.frames(ctx, func(fn func([]byte) error) error {
 		return packs.Frames(ctx, func(h object.Hash) bool { return kinds[h] != 0 }, fn)
@@ -209,8 +209,8 @@ func (c *copying) accept(ctx context.Context, kind object.Kind, h object.Hash) e
 	return nil
 }
 
-// check executes the blocks of Directories, which say who may write, and finds out whether who made the heads was one
-// of those.
+// check executes the blocks of Directories, which say who may write, and checks that the producers of the
+// heads were allowed to.
 func (c *copying) check(ctx context.Context, r *plumbing.Repository, heads []object.Hash) error {
 	v, err := walk.NewValidator(ctx, r, c.rc.Ledger)
 	if err != nil {
@@ -235,13 +235,7 @@ func (c *copying) check(ctx context.Context, r *plumbing.Repository, heads []obj
 
 // mayCopy says whether the clone can take the history as it is.
 func (cl *cloning) mayCopy() bool {
-	if cl.req.CopyFromBytes <= 0 || cl.req.Depth > 0 || cl.req.At != "" || len(cl.req.Tables) > 0 {
-		return false
-	}
-	for _, t := range cl.refs.Tags {
-		if strings.HasPrefix(string(t.Name), erasure.Prefix) { // a history with erased values is executed as it comes
-			return false
-		}
-	}
-	return true
+	isWhole := cl.req.Depth == 0 && cl.req.At == "" && len(cl.req.Tables) == 0
+	// A history with erased values is executed as it comes.
+	return cl.req.CopyFromBytes > 0 && isWhole && !slices.ContainsFunc(cl.refs.Tags, isErasure)
 }

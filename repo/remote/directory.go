@@ -14,23 +14,22 @@ import (
 	"aergo/repo/plumbing"
 )
 
-// Directory is the Directory of a repository elsewhere. The owner of a key in it can read and change it from any
-// machine, and needs neither a clone nor an account on that one. The caller closes it.
+// Directory is the Directory of a repository elsewhere. The owner of a key in it can read and change it from
+// any machine, and needs neither a clone nor an account on that one. The caller closes it.
 type Directory struct {
 	// Newest is the newest Directory that the repository has shown. All of its blocks have been checked.
 	Newest *directory.Directory
-	// Certified is the newest one that the network's delegates vouch for; nil if no network runs the
-	// repository, or they have certified nothing yet. Newest goes on from there.
+	// Certified is the newest one that the network's delegates have certified; nil if no network runs the
+	// repository, or they have certified nothing yet. Newest descends from it.
 	Certified *directory.Directory
 
 	scratch *plumbing.Repository
 	at      *peer
 }
 
-// OpenDirectory asks a repository, by its path or its address, for its Directory, which is checked
-// as that of a clone is, and held to what the delegates have certified. It goes into scratch, an empty
-// folder that is the caller's to remove. The error wraps lightclient.ErrSplit if what is shown does not go
-// on from what is certified.
+// OpenDirectory gets the Directory of a repository, by its path or its address, and checks it as a clone
+// does, and against what the delegates have certified. It is stored in scratch, an empty folder that the
+// caller removes. The error wraps lightclient.ErrSplit if it does not descend from the certified one.
 func OpenDirectory(ctx context.Context, scratch billy.Filesystem, opts plumbing.Options, address string) (_ *Directory, err error) {
 	d := &Directory{}
 	if d.scratch, err = plumbing.OpenConfigured(scratch, opts, plumbing.Config{Version: plumbing.FormatVersion}); err != nil {
@@ -77,8 +76,8 @@ func (d *Directory) take(ctx context.Context) error {
 	return d.configure(c)
 }
 
-// AssumeEdition has changes signed as for a repository of an edition, which its Directory does not show until it has a
-// block of that. The repository judges them by its own.
+// AssumeEdition makes later changes be signed for an edition that the Directory does not show yet, since it
+// has no block of that edition. The repository judges them by its own.
 func (d *Directory) AssumeEdition(edition uint64) error {
 	c := d.scratch.Config()
 	c.Edition = max(c.Edition, edition)

@@ -17,8 +17,8 @@ import (
 	"aergo/repo/store"
 )
 
-// erasures are those of another repository that this one does not have. Before its objects are received, those in the
-// places of others have to be known: the others do not exist any more.
+// erasures are those of another repository that this one lacks. The replacements have to be known before its
+// objects are received, since the objects that they replace no longer exist.
 type erasures struct {
 	repo  *plumbing.Repository
 	fresh []erasure.Signed
@@ -26,12 +26,16 @@ type erasures struct {
 	final *erasure.Set     // these and those of the repository
 }
 
-// newErasures reads and checks the erasures among the tags of another repository. The caller calls settle in the end.
+// isErasure says whether a tag is named as those of erasures are.
+func isErasure(t ref.Tag) bool { return strings.HasPrefix(string(t.Name), erasure.Prefix) }
+
+// newErasures reads and checks the erasures among the tags of another repository. The caller calls settle in
+// the end.
 func newErasures(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, from exchange.Source, tags []ref.Tag) (*erasures, error) {
 	e := &erasures{repo: r}
 	rc := Receiver{Ledger: l, From: CheckedSource{From: from}}
 	for _, t := range tags {
-		if !strings.HasPrefix(string(t.Name), erasure.Prefix) || t.Object.IsZero() || r.Erasures().Holds(t.Object) {
+		if !isErasure(t) || t.Object.IsZero() || r.Erasures().Holds(t.Object) {
 			continue
 		}
 		signed, err := plumbing.ReadErasure(ctx, rc.From, t.Object)
@@ -57,21 +61,11 @@ func newErasures(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, 
 	var absent []erasure.Signed
 	for _, signed := range e.fresh {
 		here, rest := erasure.Record{}, erasure.Record{Blocks: signed.Record.Blocks}
-		for _, part := range [...]struct {
-			all        []erasure.Replaced
-			here, rest *[]erasure.Replaced
-		}{{signed.Record.States, &here.States, &rest.States}, {signed.Record.Chunks, &here.Chunks, &rest.Chunks}} {
-			for _, p := range part.all {
-				has, err := l.Objects.Has(ctx, p.Object)
-				if err != nil {
-					return nil, err
-				}
-				if has {
-					*part.here = append(*part.here, p)
-				} else {
-					*part.rest = append(*part.rest, p)
-				}
-			}
+		if here.States, rest.States, err = divide(ctx, l.Objects, signed.Record.States); err != nil {
+			return nil, err
+		}
+		if here.Chunks, rest.Chunks, err = divide(ctx, l.Objects, signed.Record.Chunks); err != nil {
+			return nil, err
 		}
 		e.held = append(e.held, here)
 		absent = append(absent, erasure.Signed{ID: signed.ID, Tag: signed.Tag, Record: &rest})
@@ -80,8 +74,23 @@ func newErasures(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, 
 	return e, nil
 }
 
-// take receives what is needed to check the erasures, and what replaces objects that are here. What a later erasure has
-// replaced again exists no more.
+// divide separates the replacements of objects that are stored from the rest.
+func divide(ctx context.Context, objects store.Reader, all []erasure.Replaced) (here, rest []erasure.Replaced, err error) {
+	for _, p := range all {
+		switch has, err := objects.Has(ctx, p.Object); {
+		case err != nil:
+			return nil, nil, err
+		case has:
+			here = append(here, p)
+		default:
+			rest = append(rest, p)
+		}
+	}
+	return here, rest, nil
+}
+
+// take receives what is needed to check the erasures, and what replaces objects that are here. What a later
+// erasure has replaced again exists no more.
 func (e *erasures) take(ctx context.Context, rc *Receiver) error {
 	for i, signed := range e.fresh {
 		if err := rc.take(ctx, signed.Block); err != nil {
@@ -127,8 +136,8 @@ func (w erasedWriter) Get(ctx context.Context, h object.Hash) ([]byte, error) {
 func (w erasedWriter) Replaces(h object.Hash) bool { return w.erased.InPlaceOf(h) != h }
 
 // executing returns the ledger and the writer by which blocks are executed. The store follows erasures that
-// replace what is here only after the exchange; but blocks that are made after them go on from what is in those
-// places.
+// replace what is here only after the exchange; but blocks that are made after them go on from what is in
+// those places.
 func (rc *Receiver) executing(r *plumbing.Repository) (*branch.Ledger, store.Writer) {
 	if rc.erasing == nil {
 		return rc.Ledger, rc.to
@@ -139,8 +148,8 @@ func (rc *Receiver) executing(r *plumbing.Repository) (*branch.Ledger, store.Wri
 	return l, w
 }
 
-// admit checks that the signers may erase what they have, once the blocks are here, and erases the same values in blocks
-// that only this repository has.
+// admit checks that the signers may erase what they have, once the blocks are here, and erases the same
+// values in blocks that only this repository has.
 func (e *erasures) admit(ctx context.Context, c *plumbing.Change, l *branch.Ledger, received []object.Hash) error {
 	if len(e.fresh) == 0 {
 		return nil
@@ -158,8 +167,9 @@ func (e *erasures) admit(ctx context.Context, c *plumbing.Change, l *branch.Ledg
 	return err
 }
 
-// settle goes back to the erasures that the repository has, with those that were received if the exchange has succeeded,
-// and removes what they replace. Some blocks that were received stay, though no ref leads to them yet.
+// settle goes back to the erasures that the repository has, with those that were received if the exchange has
+// succeeded, and removes what they replace. Some blocks that were received stay, though no ref leads to them
+// yet.
 func (e *erasures) settle(ctx context.Context, failure error, received ...object.Hash) error {
 	if e == nil || len(e.fresh) == 0 {
 		return failure
@@ -176,7 +186,7 @@ func (e *erasures) settle(ctx context.Context, failure error, received ...object
 // withoutErasures takes out of some tags those of erasures that are not known here.
 func withoutErasures(r *plumbing.Repository, tags []ref.Tag) (others []ref.Tag, erasures []exchange.TagConflict) {
 	for _, t := range tags {
-		if strings.HasPrefix(string(t.Name), erasure.Prefix) && !r.Erasures().Holds(t.Object) {
+		if isErasure(t) && !r.Erasures().Holds(t.Object) {
 			erasures = append(erasures, exchange.TagConflict{Name: t.Name, Theirs: t.Block})
 		} else {
 			others = append(others, t)
@@ -185,7 +195,8 @@ func withoutErasures(r *plumbing.Repository, tags []ref.Tag) (others []ref.Tag, 
 	return others, erasures
 }
 
-// FollowErasures erases what another copy of a repository that delegates run has erased, and says whether there was anything.
+// FollowErasures applies the erasures of another node's copy of the repository, and says whether there were
+// any.
 func FollowErasures(ctx context.Context, r *plumbing.Repository, other exchange.Remote) (followed bool, err error) {
 	refs, err := remoteRefs(ctx, r, other)
 	if err != nil {
@@ -207,18 +218,9 @@ func FollowErasures(ctx context.Context, r *plumbing.Repository, other exchange.
 		return false, err
 	}
 	defer func() { err = erased.settle(ctx, err) }()
-	err = UpdateReceived(ctx, r, "network", func(c *plumbing.Change) error {
+	err = receiveFrom(ctx, r, other.Objects(), "network", func(c *plumbing.Change, rc *Receiver) (err error) {
 		c.Delegated = true
-		l, w, err := c.Begin(ctx)
-		if err != nil {
-			return err
-		}
-		rc := NewReceiver(r, l, w, other.Objects())
-		var heads []object.Hash
-		for _, t := range tags {
-			heads = append(heads, t.Block)
-		}
-		if err := Admit(ctx, r, c, rc, heads...); err != nil {
+		if err := Admit(ctx, r, c, rc, blocksOf(tags)...); err != nil {
 			return err
 		}
 		if err := erased.take(ctx, rc); err != nil {
@@ -231,10 +233,7 @@ func FollowErasures(ctx context.Context, r *plumbing.Repository, other exchange.
 		if err := erased.admit(ctx, c, &newest, rc.blocks); err != nil {
 			return err
 		}
-		here, _, err := rc.Tags(ctx, tags, namesHere(ctx, r))
-		for _, t := range here {
-			c.SetTag(ref.Tag{}, t)
-		}
+		_, _, err = rc.setTags(ctx, c, tags)
 		return err
 	})
 	return err == nil, err

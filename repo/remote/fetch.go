@@ -1,6 +1,7 @@
 package remote
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -13,7 +14,6 @@ import (
 	"aergo/repo/object"
 	"aergo/repo/plumbing"
 	"aergo/repo/ref"
-	"aergo/repo/walk"
 )
 
 // FetchedBranch is a branch of a remote before and after a fetch.
@@ -55,113 +55,130 @@ type Pulled struct {
 // If remote is a path of which no remote is configured, its branches are not recorded, and the next garbage
 // collection removes the objects.
 func Fetch(ctx context.Context, r *plumbing.Repository, remote string, branch ref.Name) (Fetched, error) {
-	other, name, err := dial(ctx, r, remote)
+	return (&fetching{repo: r, only: branch}).from(ctx, remote)
+}
+
+// fetching is a fetch under way.
+type fetching struct {
+	repo  *plumbing.Repository
+	only  ref.Name // the one branch that is wanted; empty for all
+	depth uint64   // above 0 to deepen a shallow clone
+
+	shown    *attested
+	refs     exchange.RemoteRefs
+	branches []ref.Branch  // those of refs that are wanted
+	heads    []object.Hash // whose history is wanted
+	follows  bool          // the remote's Directory is among them
+	erased   *erasures
+	out      Fetched
+}
+
+// from fetches from a remote, by its name or its path.
+func (f *fetching) from(ctx context.Context, remote string) (Fetched, error) {
+	other, name, err := dial(ctx, f.repo, remote)
 	if err != nil {
 		return Fetched{}, err
 	}
 	defer other.Close()
-	return fetch(ctx, r, other, name, branch, 0)
+
+	f.out.Remote = name
+	if err = f.ask(ctx, other); err == nil {
+		err = f.transfer(ctx, other.Objects())
+	}
+	return f.out, err
 }
 
-// fetch is Fetch with an open remote. A depth above 0 deepens a shallow clone.
-func fetch(ctx context.Context, r *plumbing.Repository, other exchange.Remote, name, only ref.Name, depth uint64) (out Fetched, err error) {
-	out = Fetched{Remote: name}
-	shown, err := attest(ctx, r, other, name)
-	if err != nil {
-		return out, err
+// ask finds out what the remote has, and which of that is wanted.
+func (f *fetching) ask(ctx context.Context, other exchange.Remote) (err error) {
+	if f.shown, err = attest(ctx, f.repo, other, f.out.Remote); err != nil {
+		return err
 	}
-	refs, err := remoteRefs(ctx, r, other)
-	if err != nil {
-		return out, err
+	if f.refs, err = remoteRefs(ctx, f.repo, other); err != nil {
+		return err
 	}
-	branches, heads, err := wanted(refs, only)
-	if err != nil {
-		return out, err
+
+	if f.only == "" {
+		f.branches, f.heads = f.refs.Branches, append(headsOf(f.refs.Branches), blocksOf(f.refs.Tags)...)
+		return nil
 	}
-	from := other.Objects()
+	b, err := branchNamed(f.refs, f.only)
+	f.branches, f.heads = []ref.Branch{b}, []object.Hash{b.Head}
+	return err
+}
+
+// transfer receives what is wanted. It takes the lock only when the objects have crossed the network.
+func (f *fetching) transfer(ctx context.Context, from exchange.Source) (err error) {
+	r := f.repo
 	l, err := r.Ledger(ctx)
 	if err != nil {
-		return out, err
+		return err
 	}
-	follows := govern.MayFollow(l, refs.Directory)
-	if follows {
-		heads = append(heads, refs.Directory)
+	if f.follows = govern.MayFollow(l, f.refs.Directory); f.follows {
+		f.heads = append(f.heads, f.refs.Directory)
 	}
-	erased, err := newErasures(ctx, r, l, from, refs.Tags)
+	if f.erased, err = newErasures(ctx, r, l, from, f.refs.Tags); err != nil {
+		return err
+	}
+	defer func() { err = f.erased.settle(ctx, err, f.heads...) }()
+
+	if err := GatherOfEdition(ctx, r, from, f.heads...); err != nil {
+		return err
+	}
+	if err := filesAhead(ctx, r, from, false, f.heads...); err != nil {
+		return err
+	}
+	err = receiveFrom(ctx, r, from, "fetch", func(c *plumbing.Change, rc *Receiver) error {
+		if err := f.admit(ctx, c, rc); err != nil {
+			return err
+		}
+		return f.record(ctx, c, rc)
+	})
 	if err != nil {
-		return out, err
+		return err
 	}
-	defer func() { err = erased.settle(ctx, err, heads...) }()
-	if err := GatherOfEdition(ctx, r, from, heads...); err != nil {
-		return out, err
+	return filesAfter(ctx, r, from)
+}
+
+// admit stores the blocks, and checks them.
+func (f *fetching) admit(ctx context.Context, c *plumbing.Change, rc *Receiver) error {
+	if err := f.erased.take(ctx, rc); err != nil {
+		return err
 	}
-	if err := filesAhead(ctx, r, from, false, heads...); err != nil {
-		return out, err
+	if err := admitDepth(ctx, f.repo, c, rc, f.depth, f.heads...); err != nil {
+		return err
 	}
-	err = UpdateReceived(ctx, r, "fetch", func(c *plumbing.Change) error {
-		l, w, err := c.Begin(ctx)
-		if err != nil {
-			return err
-		}
-		rc := NewReceiver(r, l, w, from)
-		if err := erased.take(ctx, rc); err != nil {
-			return err
-		}
-		if err := admitDepth(ctx, r, c, rc, depth, heads...); err != nil {
-			return err
-		}
-		if err := rc.CheckTimes(ctx, r, append(blocksOf(refs.Tags), heads...)...); err != nil {
-			return err
-		}
-		if err := erased.admit(ctx, c, rc.Ledger, rc.blocks); err != nil {
-			return err
-		}
-		if err := rc.checkHeads(ctx, shown, refs.Directory, branches); err != nil {
-			return err
-		}
-		if out.Branches, err = trackAll(ctx, r, c, name, branches); err != nil {
-			return err
-		}
-		if follows {
-			if err := govern.Follow(ctx, c, refs.Directory); err != nil {
+	if err := rc.CheckTimes(ctx, f.repo, append(blocksOf(f.refs.Tags), f.heads...)...); err != nil {
+		return err
+	}
+	if err := f.erased.admit(ctx, c, rc.Ledger, rc.blocks); err != nil {
+		return err
+	}
+	return rc.checkHeads(ctx, f.shown, f.refs.Directory, f.branches)
+}
+
+// record adds the remote's branches, Directory and tags to the change. The branches of a remote without a
+// name are only reported.
+func (f *fetching) record(ctx context.Context, c *plumbing.Change, rc *Receiver) (err error) {
+	for _, b := range f.branches {
+		fetched := FetchedBranch{Name: b.Name, Head: b.Head}
+		if f.out.Remote != "" {
+			if fetched.Before, err = track(ctx, c, f.out.Remote, b); err != nil {
 				return err
 			}
 		}
-		if out.Tags, out.Conflicts, err = rc.Tags(ctx, refs.Tags, namesHere(ctx, r)); err != nil {
+		f.out.Branches = append(f.out.Branches, fetched)
+	}
+
+	if f.follows {
+		if err := govern.Follow(ctx, c, f.refs.Directory); err != nil {
 			return err
 		}
-		for _, t := range out.Tags {
-			c.SetTag(ref.Tag{}, t)
-		}
-		out.Transfer = rc.Transfer
-		return shown.save(r)
-	})
-	if err == nil {
-		err = filesAfter(ctx, r, from)
 	}
-	return out, err
-}
-
-// wanted returns the branches of a remote that are fetched, all or the one that is named, and the blocks that they and, with
-// all branches, the tags name.
-func wanted(refs exchange.RemoteRefs, only ref.Name) (branches []ref.Branch, heads []object.Hash, err error) {
-	branches = refs.Branches
-	if only != "" {
-		b, err := branchNamed(refs, only)
-		if err != nil {
-			return nil, nil, err
-		}
-		branches = []ref.Branch{b}
+	if f.out.Tags, f.out.Conflicts, err = rc.setTags(ctx, c, f.refs.Tags); err != nil {
+		return err
 	}
-	for _, b := range branches {
-		heads = append(heads, b.Head)
-	}
-	if only == "" {
-		for _, t := range refs.Tags {
-			heads = append(heads, t.Block)
-		}
-	}
-	return branches, heads, nil
+	f.out.Transfer = rc.Transfer
+	return f.shown.save(f.repo)
 }
 
 // checkLineage fails with branch.ErrForeign if a remote is not of our lineage.
@@ -208,68 +225,9 @@ func branchNamed(refs exchange.RemoteRefs, name ref.Name) (ref.Branch, error) {
 	return ref.Branch{}, fmt.Errorf("remote: branch %s: %w", name, ref.ErrNotFound)
 }
 
-// Admit receives the objects to which the heads lead, and checks every new block, oldest first. A shallow
-// clone receives new blocks only, and its boundary stays.
-func Admit(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, rc *Receiver, heads ...object.Hash) error {
-	return admitDepth(ctx, r, c, rc, 0, heads...)
-}
-
-// admitDepth is Admit that also deepens a shallow clone to a depth.
-func admitDepth(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, rc *Receiver, depth uint64, heads ...object.Hash) error {
-	if _, err := r.FreshConfig(); err != nil { // another process may have deepened it
-		return err
-	}
-	if len(r.Lacking().BoundarySet()) == 0 {
-		return admitAll(ctx, r, rc, heads)
-	}
-	before, err := walk.HistoryOf(ctx, r)
-	if err != nil {
-		return err
-	}
-	if depth == Unshallow {
-		roots := &walk.Roots{}
-		if _, err := roots.AddRefs(ctx, r, walk.FirstFault); err != nil {
-			return err
-		}
-		heads = append(roots.Blocks, heads...)
-	}
-	boundary, err := admitWithin(ctx, r, rc, before, depth, heads)
-	if err != nil {
-		return err
-	}
-	return c.SetBoundary(boundary)
-}
-
-// admitAll is Admit with the whole history. States and accounts are not transferred, except to a filtered
-// clone: executing the blocks makes them.
-func admitAll(ctx context.Context, r *plumbing.Repository, rc *Receiver, heads []object.Hash) error {
-	rc.rebuild = rc.rows == nil
-	if err := rc.take(ctx, heads...); err != nil {
-		return err
-	}
-	if rc.rebuild {
-		return rebuildAll(ctx, r, rc)
-	}
-	return validateAll(ctx, r, rc, rc.blocks, nil)
-}
-
-// trackAll has the change record the branches of a remote, unless that has no name.
-func trackAll(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, remote ref.Name, branches []ref.Branch) (out []FetchedBranch, err error) {
-	for _, b := range branches {
-		f := FetchedBranch{Name: b.Name, Head: b.Head}
-		if remote != "" {
-			if f.Before, err = track(ctx, r, c, remote, b); err != nil {
-				return nil, err
-			}
-		}
-		out = append(out, f)
-	}
-	return out, nil
-}
-
-// track has the change record the head of a remote's branch, and returns the head that was recorded before.
-func track(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, remote ref.Name, b ref.Branch) (before object.Hash, err error) {
-	old, err := r.Refs.RemoteBranch(ctx, remote, b.Name)
+// track adds the head of a remote's branch to the change, and returns the head that was recorded before.
+func track(ctx context.Context, c *plumbing.Change, remote ref.Name, b ref.Branch) (before object.Hash, err error) {
+	old, err := c.Repo.Refs.RemoteBranch(ctx, remote, b.Name)
 	if err != nil && !errors.Is(err, ref.ErrNotFound) {
 		return object.Hash{}, err
 	}
@@ -303,22 +261,13 @@ func Pull(ctx context.Context, r *plumbing.Repository, req PullRequest) (Pulled,
 	if err != nil {
 		return out, err
 	}
-	if req.Branch == "" {
-		req.Branch = target.Name
-	}
-	other, name, err := dial(ctx, r, req.Remote)
-	if err != nil {
+	req.Branch = cmp.Or(req.Branch, target.Name)
+	if out.Fetched, err = Fetch(ctx, r, req.Remote, req.Branch); err != nil {
 		return out, err
 	}
-	defer other.Close()
-	if out.Fetched, err = fetch(ctx, r, other, name, req.Branch, 0); err != nil {
-		return out, err
-	}
+
 	if req.Message == "" {
-		from := req.Remote
-		if name != "" {
-			from = string(name)
-		}
+		from := cmp.Or(string(out.Fetched.Remote), req.Remote)
 		req.Message = fmt.Sprintf("Merge %s:%s into %s", from, req.Branch, target.Name)
 	}
 	err = r.Update(ctx, "pull", func(c *plumbing.Change) error {

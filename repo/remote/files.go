@@ -20,25 +20,25 @@ import (
 	"aergo/repo/walk"
 )
 
-// What files hold is no part of what blocks lead to. It comes before the refs move that name the files, so that whoever sees a row has its
-// picture, too; only a clone is there first, and gets it then.
+// Blocks do not lead to the contents of files. Contents are fetched before the refs that name them move, so
+// that a visible row always has its files. Only a clone is created first, and fetches them afterwards.
 
-// ErrNetworkFiles says that too many delegates run versions that take no files.
+// ErrNetworkFiles says that too many delegates run versions that do not support files.
 var ErrNetworkFiles = errors.New("the network takes no files yet")
 
-// FilesRequest asks for what files hold.
+// FilesRequest asks for the contents of files.
 type FilesRequest struct {
 	Remote string           // a remote's name, or a path; empty for all remotes
 	Files  []object.FileRef // empty for those that this clone is to have
 }
 
-// FilesFetched says what has come.
+// FilesFetched counts the files of a fetch.
 type FilesFetched struct {
 	Files   uint64 // that were not here
 	Missing uint64 // of them, those that no remote has
 }
 
-// Filing keeps files as rows of tables, and brings what they hold.
+// Filing keeps files as rows of tables, and fetches their contents.
 type Filing interface {
 	filetable.Door
 	FetchFiles(ctx context.Context, req FilesRequest) (FilesFetched, error)
@@ -53,13 +53,10 @@ type FileVerbs struct {
 // FilesOf returns the verbs on a repository.
 func FilesOf(r *plumbing.Repository) FileVerbs { return FileVerbs{filetable.Of(r), r} }
 
-// FetchFiles takes what files hold from remotes.
+// FetchFiles fetches the contents of files from remotes.
 func (v FileVerbs) FetchFiles(ctx context.Context, req FilesRequest) (FilesFetched, error) {
 	var out FilesFetched
-	wanted := contents.Set{}
-	for _, ref := range req.Files {
-		wanted[ref] = struct{}{}
-	}
+	wanted := contents.SetOf(req.Files...)
 	if len(req.Files) == 0 {
 		var err error
 		if wanted, err = filesToHave(ctx, v.in); err != nil {
@@ -70,10 +67,7 @@ func (v FileVerbs) FetchFiles(ctx context.Context, req FilesRequest) (FilesFetch
 	if err != nil {
 		return out, err
 	}
-	left := contents.Set{}
-	for ref := range lacking {
-		left[ref] = struct{}{}
-	}
+	left := contents.SetOf(slices.Collect(maps.Keys(lacking))...)
 	out.Files = uint64(len(left))
 	remotes := []string{req.Remote}
 	if req.Remote == "" {
@@ -96,10 +90,7 @@ func (v FileVerbs) FetchFiles(ctx context.Context, req FilesRequest) (FilesFetch
 			failed = errors.Join(failed, err) // another remote may have them
 			continue
 		}
-		left = contents.Set{}
-		for _, ref := range missing {
-			left[ref] = struct{}{}
-		}
+		left = contents.SetOf(missing...)
 	}
 	out.Missing = uint64(len(left))
 	if len(left) > 0 && failed != nil {
@@ -131,11 +122,12 @@ func filesToHave(ctx context.Context, r *plumbing.Repository) (contents.Set, err
 		return walk.Files(ctx, r)
 	}
 	out := contents.Set{}
-	heads, err := headsOf(ctx, r)
+	heads, err := r.BranchHeads(ctx)
 	if err != nil {
 		return nil, err
 	}
-	for _, head := range heads {
+	slices.SortFunc(heads, object.Hash.Compare)
+	for _, head := range slices.Compact(heads) {
 		at := head.String()
 		tables, err := query.Tables(ctx, r, at)
 		if err != nil {
@@ -165,8 +157,8 @@ func filesToHave(ctx context.Context, r *plumbing.Repository) (contents.Set, err
 
 func isFile(c table.Column) bool { return c.Type == value.TypeFile }
 
-// filesOfClone takes what files hold that the blocks of a new clone name. It is a repository without them already: the next fetch goes on
-// with what is left.
+// filesOfClone fetches the contents of the files that a new clone's blocks name. The clone is valid without
+// them: the next fetch gets what is left.
 func filesOfClone(ctx context.Context, r *plumbing.Repository, from exchange.Source, files contents.Set) {
 	var err error
 	if r.Config().Files != "" {
@@ -176,34 +168,8 @@ func filesOfClone(ctx context.Context, r *plumbing.Repository, from exchange.Sou
 		_, err = completeFiles(ctx, r, from, files)
 	}
 	if err != nil {
-		r.Opts.Note(fmt.Sprintf("the clone is made, but not all of its files have come; aergo fetch goes on with them: %v", err))
+		r.Opts.Note(fmt.Sprintf("the clone is ready, but some of its files have not arrived; aergo fetch gets the rest: %v", err))
 	}
-}
-
-// headsOf returns the heads of all branches, here and of remotes.
-func headsOf(ctx context.Context, r *plumbing.Repository) ([]object.Hash, error) {
-	heads := map[object.Hash]bool{}
-	branches, err := r.Refs.Branches(ctx)
-	if err != nil {
-		return nil, err
-	}
-	for _, b := range branches {
-		heads[b.Head] = true
-	}
-	remotes, err := r.Refs.Remotes(ctx)
-	if err != nil {
-		return nil, err
-	}
-	for _, name := range remotes {
-		all, err := r.Refs.RemoteBranches(ctx, name)
-		if err != nil {
-			return nil, err
-		}
-		for _, b := range all {
-			heads[b.Head] = true
-		}
-	}
-	return slices.Collect(maps.Keys(heads)), nil
 }
 
 // homeOf returns the repository below its overlays.
@@ -214,13 +180,15 @@ func homeOf(r *plumbing.Repository) *plumbing.Repository {
 	return r
 }
 
-// TakePushed takes what files hold that a pushed head names, and has the other delegates take them, too. It comes before the turn in
-// which a delegate merges the head, since nothing else goes on meanwhile in a turn.
+// TakePushed fetches the contents of the files that a pushed head names, and spreads them to the other
+// delegates. It runs before the turn in which a delegate merges the head, since a turn holds up everything
+// else.
 func TakePushed(ctx context.Context, r *plumbing.Repository, from exchange.Source, head object.Hash) error {
 	return filesAhead(ctx, r, from, true, head)
 }
 
-// SpreadMerged has other delegates take the files that a merge into the checked out branch would bring. Like TakePushed it comes before the turn.
+// SpreadMerged spreads to other delegates the files that a merge into the checked out branch would bring.
+// Like TakePushed it runs before the turn.
 func SpreadMerged(ctx context.Context, r *plumbing.Repository, source object.Hash) error {
 	l, err := r.Ledger(ctx)
 	if err != nil {
@@ -269,7 +237,8 @@ func (rc *Receiver) CheckFiles(r *plumbing.Repository) error {
 	return err
 }
 
-// LeaveFiles notes that contents of files that the received blocks name are to come later, if any is missing.
+// LeaveFiles notes that contents have to be fetched later, if the received blocks name files that are
+// missing.
 func (rc *Receiver) LeaveFiles(r *plumbing.Repository) error {
 	err := rc.CheckFiles(r)
 	if errors.Is(err, contents.ErrNotHere) {
@@ -278,7 +247,8 @@ func (rc *Receiver) LeaveFiles(r *plumbing.Repository) error {
 	return err
 }
 
-// CompleteFiles takes what a repository lacks of the files that it names, and returns how many its source does not have either.
+// CompleteFiles fetches the file contents that a repository lacks, and returns how many the source lacks,
+// too.
 func CompleteFiles(ctx context.Context, r *plumbing.Repository, from exchange.Source) (missing int, err error) {
 	files, err := filesToHave(ctx, r)
 	if err != nil {
@@ -287,7 +257,8 @@ func CompleteFiles(ctx context.Context, r *plumbing.Repository, from exchange.So
 	return completeFiles(ctx, r, from, files)
 }
 
-// FindLacking notes whether contents of files are to come, once in a repository that an earlier version has kept without any.
+// FindLacking notes whether file contents have to be fetched. It does so once, for a repository that an
+// earlier version kept without any.
 func FindLacking(ctx context.Context, r *plumbing.Repository) error {
 	if _, err := r.FS.Stat(plumbing.ContentsFolder); err == nil || !errors.Is(err, os.ErrNotExist) {
 		return err
@@ -313,8 +284,9 @@ func (a *AbsentFilesError) Error() string {
 // Unwrap returns contents.ErrNotHere.
 func (a *AbsentFilesError) Unwrap() error { return contents.ErrNotHere }
 
-// filesAhead takes what those files hold that the blocks name which a repository lacks of some heads. It comes before the blocks do. Unless
-// all of it must come, what the other side does not have either is left to later fetches.
+// filesAhead fetches the contents of the files named by the blocks that a repository lacks of some heads,
+// before those blocks are stored. Unless all is set, contents that the other side lacks are left to later
+// fetches.
 func filesAhead(ctx context.Context, r *plumbing.Repository, from exchange.Source, all bool, heads ...object.Hash) error {
 	home := homeOf(r)
 	if c := home.Config(); c.Files != "" || r.Lacking() != nil && !c.Network {
@@ -346,7 +318,8 @@ func missingError(missing []object.FileRef) error {
 	return fmt.Errorf("file %s, and %d more: %w, nor on the other side", missing[0].Hash.Short(), len(missing)-1, contents.ErrNotHere)
 }
 
-// filesAfter takes what files hold of which a fetch has brought the names alone: in a clone of a part, or of some files.
+// filesAfter fetches the contents of files of which a fetch has brought only the names: in a partial clone,
+// or one with only some files.
 func filesAfter(ctx context.Context, r *plumbing.Repository, from exchange.Source) error {
 	c := r.Config()
 	if c.Files == plumbing.NoFiles || c.Files == "" && r.Lacking() == nil && !contents.IsIncomplete(r) {
@@ -356,7 +329,7 @@ func filesAfter(ctx context.Context, r *plumbing.Repository, from exchange.Sourc
 	return err
 }
 
-// completeFiles takes some files, all that a repository is to have, and notes when none is missing.
+// completeFiles fetches files, which are all that a repository should have, and notes when none is missing.
 func completeFiles(ctx context.Context, r *plumbing.Repository, from exchange.Source, files contents.Set) (missing int, err error) {
 	left, err := contents.Fetch(ctx, r, from, files)
 	if err == nil && len(left) == 0 {

@@ -7,30 +7,18 @@ import (
 
 	"github.com/go-git/go-billy/v5"
 
-	"aergo/repo/durable"
+	"aergo/repo/exchange"
 	"aergo/repo/plumbing"
 	"aergo/repo/walk"
 )
 
 // incomingFile exists while a repository receives objects.
 //
-// A repository that has an object has all objects to which that one leads, and has checked them: a fetch relies
-// on it, and asks for nothing below an object that is here. It holds because the objects of a transfer become
-// visible as a whole, except after a crash during a large transfer, which may leave some full packs. So
-// if a later transfer finds the file, it first removes all unreachable objects.
+// A repository that has an object has all objects to which that one leads, and has checked them: a fetch
+// relies on it, and asks for nothing below an object that is here. It holds because the objects of a transfer
+// become visible as a whole, except after a crash during a large transfer, which may leave some full packs.
+// So if a later transfer finds the file, it first removes all unreachable objects.
 const incomingFile = "incoming"
-
-// markReceiving creates the file, durably.
-func markReceiving(fs billy.Filesystem) error {
-	f, err := fs.OpenFile(incomingFile, os.O_WRONLY|os.O_CREATE, 0o644)
-	if err != nil {
-		return err
-	}
-	if err := f.Close(); err != nil {
-		return err
-	}
-	return durable.Folder(fs, ".")
-}
 
 // isReceiving says whether a transfer is under way, or was stopped half way.
 func isReceiving(fs billy.Filesystem) (bool, error) {
@@ -65,8 +53,19 @@ func UpdateReceived(ctx context.Context, r *plumbing.Repository, verb string, fn
 	return err
 }
 
-// cleanReceived removes the objects of a transfer that was stopped. The refs of an overlay keep no objects, so
-// the repository below it is cleaned. The caller holds the lock.
+// receiveFrom is UpdateReceived with a Receiver of the objects of a source.
+func receiveFrom(ctx context.Context, r *plumbing.Repository, from exchange.Source, verb string, fn func(*plumbing.Change, *Receiver) error) error {
+	return UpdateReceived(ctx, r, verb, func(c *plumbing.Change) error {
+		l, w, err := c.Begin(ctx)
+		if err != nil {
+			return err
+		}
+		return fn(c, NewReceiver(r, l, w, from))
+	})
+}
+
+// cleanReceived removes the objects of a transfer that was stopped. The refs of an overlay keep no objects,
+// so the repository below it is cleaned. The caller holds the lock.
 func cleanReceived(ctx context.Context, r *plumbing.Repository) error {
 	if r.Lower != nil {
 		return cleanReceived(ctx, r.Lower.Repository)

@@ -52,11 +52,7 @@ func (l local) Merge(ctx context.Context, from exchange.Source, req exchange.Rem
 
 // TakeFiles implements FileTaker.
 func (l local) TakeFiles(ctx context.Context, from exchange.Source, _ ref.Name, files []object.FileRef) error {
-	wanted := contents.Set{}
-	for _, ref := range files {
-		wanted[ref] = struct{}{}
-	}
-	missing, err := contents.Fetch(ctx, l.repo, from, wanted)
+	missing, err := contents.Fetch(ctx, l.repo, from, contents.SetOf(files...))
 	if err == nil && len(missing) > 0 {
 		err = missingError(missing)
 	}
@@ -159,14 +155,11 @@ func (o offered) Frames(ctx context.Context, heads []object.Hash, fromBytes int6
 		return err
 	}
 	found := walk.HashSet{}
-	w := walk.Walker{From: packs, Known: found.Has, Found: func(_ context.Context, _ object.Kind, h object.Hash) error {
-		found[h] = struct{}{}
-		return nil
-	}}
+	w := walk.Walker{From: packs, Known: found.Has, Found: found.Add}
 	if err := w.Blocks(ctx, heads...); err != nil {
 		return err
 	}
-	return packs.Frames(ctx, func(h object.Hash) bool { _, ok := found[h]; return ok }, fn)
+	return packs.Frames(ctx, found.Contains, fn)
 }
 
 // packs returns the store if whole frames of it can be taken, and it has so many bytes; else nil.
@@ -177,8 +170,8 @@ func (o offered) packs(ctx context.Context, fromBytes int64) (store.FrameReader,
 	if _, err := o.repo.Ledger(ctx); err != nil {
 		return nil, err
 	}
-	packs, ok := o.repo.Store.(store.FrameReader)
-	if !ok || o.repo.Lacking() != nil {
+	packs := o.repo.Store
+	if o.repo.Lacking() != nil {
 		return nil, nil
 	}
 	if stored, err := packs.StoredBytes(); err != nil || stored < fromBytes {

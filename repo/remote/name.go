@@ -1,6 +1,7 @@
 package remote
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -43,17 +44,16 @@ func (e *UnknownNameError) Is(target error) bool { return target == ErrNoName }
 // Resolved is the repository to which a network resolves a name.
 type Resolved struct {
 	directory.Name
-	// Certified says that the network's delegates vouch for it. If they do not, the node that was
-	// asked says so alone: it is newer than their last certificate.
+	// Certified says that the network's delegates vouch for it. Otherwise it is newer than their last
+	// certificate, and only the node that was asked says so.
 	Certified bool
 }
 
-// ResolveName asks a network, by the path or the address of its repository, for a repository that it
-// has a name for: IDENTITY/NAME. All that comes is the network's Directory: see OpenRemoteDirectory, which
-// scratch is for, too.
+// ResolveName asks a network, by the path or the address of its repository, to look up IDENTITY/NAME. Only
+// the network's Directory is transferred, into scratch: see OpenDirectory.
 //
 // The error wraps ErrNoName, directory.ErrNoNetwork if no network runs the repository, or
-// lightclient.ErrSplit if what it shows does not go on from what is certified.
+// lightclient.ErrSplit if its Directory does not descend from the certified one.
 func ResolveName(ctx context.Context, scratch billy.Filesystem, opts plumbing.Options, network, name string) (_ Resolved, err error) {
 	d, err := OpenDirectory(ctx, scratch, opts, network)
 	if err != nil {
@@ -116,7 +116,7 @@ func (m *peer) ask(ctx context.Context) (err error) {
 }
 
 // certified returns the newest Directory that the network's delegates have certified, nil for none.
-// The newest one that is shown has to go on from there. The ledger has all of it.
+// The newest one that is shown has to descend from it. The ledger has all of it.
 func (m *peer) certified(ctx context.Context, l *branch.Ledger, newest *directory.Directory) (*directory.Directory, error) {
 	if m.shown.Finality == nil {
 		return nil, nil
@@ -142,15 +142,8 @@ func (m *peer) certified(ctx context.Context, l *branch.Ledger, newest *director
 	if err != nil {
 		return nil, err
 	}
-	if final.Height > head.Height {
-		return nil, split
-	}
-	below, err := l.AtHeight(ctx, head, final.Height)
-	if err != nil {
-		return nil, err
-	}
-	if below.ID != final.ID {
-		return nil, split
+	if is, err := descends(ctx, l.Chain, head, final); !is {
+		return nil, cmp.Or(err, split)
 	}
 	return l.Directories.At(ctx, l.Objects, final.ID)
 }

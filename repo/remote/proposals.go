@@ -10,8 +10,8 @@ import (
 	"aergo/repo/ref"
 )
 
-// checkHeads holds the branches of a remote, which have been received, to what its delegates have certified, and to the
-// protections of the Directory that it has shown. That is here if this repository is a clone.
+// checkHeads checks the received branches of a remote against what its delegates have certified, and against
+// the protections in the Directory that it has shown, if that is here, as it is in a clone.
 func (rc *Receiver) checkHeads(ctx context.Context, certified *attested, shown object.Hash, branches []ref.Branch) error {
 	for _, b := range branches {
 		if err := certified.covers(ctx, rc.Ledger.Chain, b); err != nil {
@@ -35,8 +35,8 @@ func (rc *Receiver) checkHeads(ctx context.Context, certified *attested, shown o
 	return nil
 }
 
-// Deliver submits something to a remote that only a package above this one understands. A daemon knows that package.
-// With a repository on this machine Deliver calls accept instead.
+// Deliver submits something to a remote that only a package above this one understands. A daemon knows that
+// package. With a repository on this machine Deliver calls accept instead.
 func Deliver(ctx context.Context, r *plumbing.Repository, remote string, s mempool.Submission,
 	accept func(context.Context, *plumbing.Repository, mempool.Submission) (mempool.Submitted, error)) error {
 	to, done, err := dialSubmitter(ctx, r, remote)

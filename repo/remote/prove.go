@@ -28,8 +28,8 @@ func ProofsOf(r *plumbing.Repository) Proofs { return Proofs{r} }
 
 // Prove returns a lightclient.Proof, encoded, of what a row was at a revision, or that there was none.
 // Where a network runs the repository, or the one that this is a clone of, its delegates vouch for
-// the block: the error wraps ErrNoFinality if they have not agreed on it. Otherwise whoever made the
-// block does.
+// the block: the error wraps ErrNoFinality if they have not agreed on it. Otherwise the block's producer
+// does.
 func (v Proofs) Prove(ctx context.Context, rev, tableName, key string) ([]byte, error) {
 	r := v.in
 	if err := r.MayRead(tableName); err != nil {
@@ -65,8 +65,8 @@ func (v Proofs) Prove(ctx context.Context, rev, tableName, key string) ([]byte, 
 	return vouched(ctx, r, l, b, p)
 }
 
-// ProveCall returns a lightclient.Proof, encoded, of what a call of a contract has answered and emitted when it was run last
-// on the way to a revision. The same vouch for it as for a row.
+// ProveCall returns a lightclient.Proof, encoded, of what a call of a contract has answered and emitted when
+// it was run last on the way to a revision. It is vouched for as a row is.
 func (v Proofs) ProveCall(ctx context.Context, rev, tx string) ([]byte, error) {
 	r := v.in
 	if err := r.MayExecute(); err != nil {

@@ -4,23 +4,22 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 
 	"aergo/consensus/directory"
-	"aergo/repo/erasure"
 	"aergo/repo/exchange"
 	"aergo/repo/govern"
+	"aergo/repo/hint"
 	"aergo/repo/key"
 	"aergo/repo/plumbing"
 	"aergo/repo/ref"
 )
 
-// ErrWaits says that a push has reached a folder and not its branch: it waits there for somebody who may seal a merge.
-// Push reports that by Pushed.Left, and leaves it to its caller to fail.
+// ErrWaits says that a push has reached a folder and not its branch: it waits there for somebody who may seal
+// a merge. Push reports that by Pushed.Left, and leaves it to its caller to fail.
 var ErrWaits = errors.New("the push is not on the branch")
 
-// admitPusher holds a push into a shared folder to the Directory, as a daemon does with those that it is sent: also one
-// that needs no merge, and so no seal. It takes the tags out of the request that the caller may not write.
+// admitPusher checks a push into a shared folder against the Directory, as a daemon does, even if it needs no
+// merge and so no seal. It removes the tags that the caller may not write from the request.
 func admitPusher(ctx context.Context, r *plumbing.Repository, req *exchange.RemoteMerge) (refused []exchange.TagConflict, err error) {
 	if !r.Config().Shared {
 		return nil, nil
@@ -42,9 +41,9 @@ func admitPusher(ctx context.Context, r *plumbing.Repository, req *exchange.Remo
 
 	var tags []ref.Tag
 	for _, t := range req.Tags {
-		// Erasures are judged by whoever has signed them, and a tag that is there already is none of the caller's.
+		// Erasures are judged by their signers, and a tag that exists already is not the caller's doing.
 		_, absent := r.Refs.Tag(ctx, t.Name)
-		if absent == nil || strings.HasPrefix(string(t.Name), erasure.Prefix) || d.MayPush(k, string(t.Name), now) {
+		if absent == nil || isErasure(t) || d.MayPush(k, string(t.Name), now) {
 			tags = append(tags, t)
 		} else {
 			refused = append(refused, exchange.TagConflict{Name: t.Name, Theirs: t.Block})
@@ -60,28 +59,17 @@ func turnedAway(d *directory.Directory, name string, k directory.Key, cause erro
 	record, isKnown := d.Record(k)
 	switch {
 	case !isKnown:
-		return hinted{
+		return hint.With(
 			fmt.Errorf("%w: %s has not let you in", plumbing.ErrNotPermitted, owner),
 			fmt.Sprintf("ask %s to type: aergo share add %s %s", owner, name, key.Public(k)),
-		}
+		)
 	case record.State != directory.Current:
-		return hinted{
+		return hint.With(
 			fmt.Errorf("%w: your key is %s there", plumbing.ErrNotPermitted, record.State),
 			fmt.Sprintf("%s can give you another one: aergo directory rotate %s --key KEY --of origin", owner, record.Identity),
-		}
-	case errors.Is(cause, plumbing.ErrNoRepository): // whoever has the folder knows better
+		)
+	case errors.Is(cause, plumbing.ErrNoRepository): // somebody with the folder knows that it exists
 		cause = fmt.Errorf("%w: nothing is granted to %s now", plumbing.ErrNotPermitted, record.Identity)
 	}
-	return hinted{cause, fmt.Sprintf("ask %s to type: aergo share add %s", owner, record.Identity)}
+	return hint.With(cause, fmt.Sprintf("ask %s to type: aergo share add %s", owner, record.Identity))
 }
-
-// hinted is an error that says what to do.
-type hinted struct {
-	error
-	hint string
-}
-
-func (e hinted) Unwrap() error { return e.error }
-
-// Hint says who has to type what.
-func (e hinted) Hint() string { return e.hint }

@@ -34,7 +34,7 @@ type rebuilding struct {
 	running   queue            // of our own blocks that are being executed
 }
 
-// queue is used by whoever reads blocks ahead and by whoever executes them.
+// queue is shared by the goroutine that reads blocks ahead and the one that executes them.
 type queue struct {
 	mu     sync.Mutex
 	blocks []branch.Block
@@ -68,11 +68,7 @@ func rebuildAll(ctx context.Context, r *plumbing.Repository, rc *Receiver) error
 	if err != nil {
 		return err
 	}
-	done, total := uint64(0), uint64(len(rc.blocks))
-	b := &rebuilding{validator: j, rc: rc, to: to, erased: cmp.Or(rc.erasing, r.Erasures()), left: rc.blocks, done: func() {
-		done++
-		r.Opts.Progress(plumbing.Progress{Phase: "verifying", Done: done, Total: total})
-	}}
+	b := &rebuilding{validator: j, rc: rc, to: to, erased: cmp.Or(rc.erasing, r.Erasures()), left: rc.blocks, done: r.Counting("verifying", len(rc.blocks))}
 	return b.run(ctx)
 }
 
@@ -101,7 +97,8 @@ func (b *rebuilding) run(ctx context.Context) error {
 	}
 }
 
-// next returns the next block if it is our own, and can be executed. Otherwise it puts the block into other, and ends the run.
+// next returns the next block if it is our own, and can be executed. Otherwise it puts the block into other,
+// and ends the run.
 func (b *rebuilding) next(ctx context.Context) (branch.Block, bool, error) {
 	if len(b.left) == 0 {
 		return branch.Block{}, false, nil
@@ -143,8 +140,8 @@ func (b *rebuilding) check(ctx context.Context, other walk.Classified) error {
 	return b.validator.Check(ctx, other)
 }
 
-// explain returns redact.ErrErased if a block is not what execution gives because it was made on a state that held an erased
-// value then, and else the error that there was.
+// explain returns redact.ErrErased if a block is not what execution gives because it was made on a state that
+// held an erased value then, and else the error that there was.
 func (b *rebuilding) explain(ctx context.Context, failed branch.Block, err error) error {
 	if !errors.Is(err, branch.ErrInvalid) {
 		return err
@@ -164,8 +161,9 @@ func (b *rebuilding) explain(ctx context.Context, failed branch.Block, err error
 	return err
 }
 
-// replaced receives the state in the place of that of a block, if there is one. Whoever has the erased value still in earlier
-// states makes the original by executing the block, and the store does not take that.
+// replaced receives the state that replaces a block's own, if there is one. A repository that still has the
+// erased value in earlier states recreates the original by executing the block, and the store does not accept
+// that.
 func (b *rebuilding) replaced(ctx context.Context, of branch.Block) error {
 	by := b.erased.InPlaceOf(of.Header.State)
 	if by == of.Header.State {

@@ -4,11 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 	"sync/atomic"
 
 	"aergo/branch"
 	"aergo/repo/contents"
+	"aergo/repo/durable"
 	"aergo/repo/erasure"
 	"aergo/repo/exchange"
 	"aergo/repo/key"
@@ -43,7 +43,7 @@ type Receiver struct {
 func NewReceiver(r *plumbing.Repository, l *branch.Ledger, w store.Writer, from exchange.Source) *Receiver {
 	return &Receiver{
 		Ledger: over(l, r.Reader(w)), From: CheckedSource{from, new(atomic.Bool), r.Erasures().InPlaceOf}, to: w, progress: r.Opts.Progress,
-		begin: func() error { return markReceiving(r.FS) }, rows: r.Lacking().Rows(), files: contents.Set{},
+		begin: func() error { return durable.Touch(r.FS, incomingFile) }, rows: r.Lacking().Rows(), files: contents.Set{},
 	}
 }
 
@@ -79,10 +79,9 @@ type nearest struct {
 
 // Get implements Source.
 func (n nearest) Get(ctx context.Context, h object.Hash) ([]byte, error) {
-	if has, err := n.here.Has(ctx, h); err != nil || has {
-		if err != nil {
-			return nil, err
-		}
+	if has, err := n.here.Has(ctx, h); err != nil {
+		return nil, err
+	} else if has {
 		return n.here.Get(ctx, h)
 	}
 	return n.there.Get(ctx, h)
@@ -93,14 +92,14 @@ func (n nearest) Seal(ctx context.Context, h object.Hash) ([]byte, error) {
 	return n.there.Seal(ctx, h)
 }
 
-// gather has the source fetch the objects of a walk ahead.
+// gather tells the source to prefetch the objects of a walk.
 func (rc *Receiver) gather(ctx context.Context, w exchange.Walk) error {
 	w.Known, w.InPlaceOf, w.Rows, w.Rebuilt = rc.to.Has, rc.From.InPlaceOf, rc.rows, rc.rebuild
 	return rc.From.blame(exchange.Gather(ctx, rc.From.From, w))
 }
 
-// GatherAhead has a source fetch the objects to which the heads lead. Callers use it before they take the
-// lock, so that no other command waits for a slow network.
+// GatherAhead tells a source to prefetch the objects to which the heads lead. Callers use it before they take
+// the lock, so that no other command waits for a slow network.
 func GatherAhead(ctx context.Context, r *plumbing.Repository, from exchange.Source, heads ...object.Hash) error {
 	l, err := r.Ledger(ctx)
 	if err != nil {
@@ -145,8 +144,8 @@ func (rc *Receiver) receive(ctx context.Context, kind object.Kind, h object.Hash
 	return nil
 }
 
-// packed receives an object in compressed form, and returns its plain size. The size is 0 if the source has no
-// such form, or if it is damaged: then plain receives the object, and reports errors.
+// packed receives an object in compressed form, and returns its plain size. The size is 0 if the source has
+// no such form, or if it is damaged: then plain receives the object, and reports errors.
 func (rc *Receiver) packed(ctx context.Context, kind object.Kind, h object.Hash) (sizeBytes int, err error) {
 	from, given := rc.From.From.(exchange.StoredSource)
 	to, taken := rc.to.(store.PackedWriter)
@@ -281,11 +280,12 @@ func (rc *Receiver) sealer(kind object.Kind, h object.Hash, data []byte) (lineag
 func (rc *Receiver) Tags(ctx context.Context, tags []ref.Tag, held func(ref.Name) (object.Hash, bool, error)) (set []ref.Tag, conflicts []exchange.TagConflict, err error) {
 	var records []object.Hash
 	for _, t := range tags {
-		all := strings.HasPrefix(string(t.Name), erasure.Prefix) // it names a block of a Directory, which every clone has whole
-		if has, err := rc.to.Has(ctx, t.Block); err != nil || !has || rc.holds != nil && !all && !rc.holds(t.Block) {
-			if err != nil {
-				return nil, nil, err
-			}
+		has, err := rc.to.Has(ctx, t.Block)
+		if err != nil {
+			return nil, nil, err
+		}
+		// An erasure names a block of a Directory, which every clone has whole.
+		if !has || rc.holds != nil && !isErasure(t) && !rc.holds(t.Block) {
 			continue
 		}
 		ours, taken, err := held(t.Name)
@@ -309,6 +309,15 @@ func (rc *Receiver) Tags(ctx context.Context, tags []ref.Tag, held func(ref.Name
 		}
 	}
 	return set, conflicts, nil
+}
+
+// setTags is Tags that adds those to a change whose names are free in its repository.
+func (rc *Receiver) setTags(ctx context.Context, c *plumbing.Change, tags []ref.Tag) ([]ref.Tag, []exchange.TagConflict, error) {
+	set, conflicts, err := rc.Tags(ctx, tags, namesHere(ctx, c.Repo))
+	for _, t := range set {
+		c.SetTag(ref.Tag{}, t)
+	}
+	return set, conflicts, err
 }
 
 func (rc *Receiver) tag(ctx context.Context, t ref.Tag) error {
@@ -335,7 +344,8 @@ type CheckedSource struct {
 	// Failed is set once the source has lacked an object or returned a wrong one, which another source
 	// may have. It may be nil.
 	Failed *atomic.Bool
-	// InPlaceOf returns the object that is stored in the place of another one; nil if there are none. See package erasure.
+	// InPlaceOf returns the object that is stored in the place of another one; nil if there are none. See
+	// package erasure.
 	InPlaceOf func(object.Hash) object.Hash
 }
 
@@ -374,7 +384,7 @@ func (c CheckedSource) get(ctx context.Context, h object.Hash) ([]byte, error) {
 		return nil, err
 	}
 	if actual := object.Sum(data); actual != h {
-		return nil, fmt.Errorf("object %s: %w: what came has the hash %s", h.Short(), branch.FaultHash.Of(store.ErrCorrupt), actual.Short())
+		return nil, fmt.Errorf("object %s: %w: the bytes received have the hash %s", h.Short(), branch.FaultHash.Of(store.ErrCorrupt), actual.Short())
 	}
 	return data, nil
 }

@@ -1,6 +1,7 @@
 package remote
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -131,29 +132,32 @@ func Remove(ctx context.Context, r *plumbing.Repository, name ref.Name) (Info, e
 // dial opens a remote by its name, or a repository by its path. The name is empty if no
 // remote is at that path.
 func dial(ctx context.Context, r *plumbing.Repository, remote string) (exchange.Remote, ref.Name, error) {
-	if remote == "" {
-		remote = string(DefaultName)
-	}
-	c, err := plumbing.ReadConfig(r.FS)
+	remote = cmp.Or(remote, string(DefaultName))
+	name, url, err := lookUp(r, remote)
 	if err != nil {
 		return nil, "", err
 	}
-	name := ref.Name(remote)
-	url, named := c.Remotes[name]
-	if !named {
-		name, url = "", remote
-		for _, n := range slices.Sorted(maps.Keys(c.Remotes)) {
-			if c.Remotes[n] == remote {
-				name = n
-				break
-			}
-		}
-	}
+
 	opened, err := openRemote(ctx, r.Opts, url)
-	if err != nil && !named && errors.Is(err, ErrNoRemote) {
+	if string(name) != remote && errors.Is(err, ErrNoRemote) {
 		err = fmt.Errorf("%w: no remote has this name, and no repository is at this path", err)
 	}
 	return opened, name, err
+}
+
+// lookUp returns the name and the address of a remote that is given by either. Anything else is taken for an
+// address without a name.
+func lookUp(r *plumbing.Repository, remote string) (name ref.Name, url string, err error) {
+	c, err := plumbing.ReadConfig(r.FS)
+	if url, named := c.Remotes[ref.Name(remote)]; named {
+		return ref.Name(remote), url, err
+	}
+	for _, name := range slices.Sorted(maps.Keys(c.Remotes)) {
+		if c.Remotes[name] == remote {
+			return name, remote, err
+		}
+	}
+	return "", remote, err
 }
 
 // openRemote opens a repository by an address with a scheme, or by a path.

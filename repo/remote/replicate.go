@@ -9,8 +9,6 @@ import (
 	"aergo/branch"
 	"aergo/consensus/directory"
 	"aergo/repo/contents"
-	"aergo/repo/lock"
-	"aergo/repo/object"
 	"aergo/repo/plumbing"
 	"aergo/repo/ref"
 	"aergo/repo/store"
@@ -19,7 +17,7 @@ import (
 // Replicate makes another node's copy of a repository that delegates run, in an empty folder: the
 // same Directory, the same branches and tags, and no fork of them. Everything is executed again,
 // or, if depth is above 0, only so many blocks of each branch, from states that their headers
-// name. The identity of opts is who makes blocks here if it is elected. A replication that fails
+// name. The identity of opts makes blocks here if it is elected. A replication that fails
 // leaves the folder empty. The error wraps directory.ErrNoNetwork if the owner runs the repository alone.
 func Replicate(ctx context.Context, fs billy.Filesystem, opts plumbing.Options, from string, depth uint64) (*plumbing.Repository, Cloned, error) {
 	other, err := openRemote(ctx, opts, from)
@@ -31,8 +29,8 @@ func Replicate(ctx context.Context, fs billy.Filesystem, opts plumbing.Options, 
 	if err != nil {
 		return nil, Cloned{}, fmt.Errorf("remote: %w", err)
 	}
-	rp := replicating{cloning: cloning{peer: &peer{address: from, from: other, refs: refs}, req: CloneRequest{Depth: depth}, out: &Cloned{}}}
-	return rp.create(ctx, fs, opts)
+	rp := replicating{cloning: cloning{peer: &peer{address: from, from: other, refs: refs}, req: CloneRequest{Depth: depth}}}
+	return rp.into(ctx, fs, opts)
 }
 
 // replicating is the Creation of a replica. It differs from a clone in the Directory and the refs.
@@ -41,23 +39,12 @@ type replicating struct {
 	isShared bool // it is no node of a network, but a folder that takes the other repository's place
 }
 
-// create makes the repository in an empty folder.
-func (rp *replicating) create(ctx context.Context, fs billy.Filesystem, opts plumbing.Options) (*plumbing.Repository, Cloned, error) {
-	if opts.Lock == nil {
-		opts.Lock = lock.NewMemory(opts.Who)
-	}
+// into makes the repository in an empty folder.
+func (rp *replicating) into(ctx context.Context, fs billy.Filesystem, opts plumbing.Options) (*plumbing.Repository, Cloned, error) {
 	if err := prepareFolder(ctx, fs, opts); err != nil {
 		return nil, Cloned{}, err
 	}
-	r, err := plumbing.Create(ctx, fs, opts, rp)
-	if err != nil {
-		return nil, Cloned{}, err
-	}
-	_ = fs.Remove(incomingFile)
-	if contents.IsIncomplete(r) {
-		filesOfClone(ctx, r, rp.from.Objects(), rp.files)
-	}
-	return r, *rp.out, nil
+	return rp.create(ctx, fs, opts, rp)
 }
 
 // Genesis implements Creation: the Directory is the other node's.
@@ -89,21 +76,15 @@ func (rp *replicating) Fill(ctx context.Context, r *plumbing.Repository, w store
 	if err := rp.withErasures(ctx, r, rc, func() error { return rp.admit(ctx, r, rc, start) }); err != nil {
 		return err
 	}
-	tags, _, err := rc.Tags(ctx, rp.refs.Tags, func(ref.Name) (object.Hash, bool, error) { return object.Hash{}, false, nil })
+	tags, _, err := rc.Tags(ctx, rp.refs.Tags, noNames)
 	if err != nil {
 		return err
 	}
-	head, err := rc.Ledger.Block(ctx, start.Head)
-	if err != nil {
+	if err := rp.commit(ctx, r, rc, start, tags); err != nil {
 		return err
 	}
-	if err := w.Commit(ctx); err != nil {
-		return err
-	}
-	*rp.out = Cloned{
-		Branch: start.Name, Head: head.ID, Height: head.Height, Branches: rp.refs.Branches, Lacking: r.Lacking(), Tags: tags, Transfer: rc.Transfer,
-	}
-	if rp.files = rc.files; len(rp.files) > 0 {
+
+	if len(rp.files) > 0 {
 		if err := contents.SetIncomplete(r, true); err != nil {
 			return err
 		}
@@ -129,5 +110,3 @@ func (rp *replicating) Fill(ctx context.Context, r *plumbing.Repository, w store
 	}
 	return r.LoadErasures(ctx)
 }
-
-var _ plumbing.Creation = (*replicating)(nil)

@@ -28,7 +28,7 @@ func (cl *cloning) at(ctx context.Context, rc *Receiver) (ref.Branch, error) {
 		return ref.Branch{}, err
 	}
 	if start, err = rc.chain().Back(ctx, start, back); errors.Is(err, store.ErrNotFound) {
-		err = fmt.Errorf("%q: %w: the history does not go back so far", cl.req.At, plumbing.ErrNoRevision)
+		err = fmt.Errorf("%q: %w: the history does not go back that far", cl.req.At, plumbing.ErrNoRevision)
 	}
 	if err != nil {
 		return ref.Branch{}, err
@@ -62,7 +62,7 @@ func (cl *cloning) named(ctx context.Context, rc *Receiver, base string) (ref.Br
 	}
 	n, err := strconv.ParseUint(height, 10, 64)
 	if err != nil {
-		return b, at, fmt.Errorf("%q: %w: behind @ goes a height, as in master@12", base, plumbing.ErrNoRevision)
+		return b, at, fmt.Errorf("%q: %w: @ must be followed by a height, as in master@12", base, plumbing.ErrNoRevision)
 	}
 	if n > at.Height {
 		return b, at, fmt.Errorf("%q: %w: its head is at height %d", base, plumbing.ErrNoRevision, at.Height)
@@ -77,10 +77,8 @@ func (cl *cloning) byName(name string) (b ref.Branch, head object.Hash, err erro
 		b, err = cl.branch()
 		return b, b.Head, err
 	}
-	for _, b := range cl.refs.Branches {
-		if string(b.Name) == name {
-			return b, b.Head, nil
-		}
+	if b, err := branchNamed(cl.refs, ref.Name(name)); err == nil {
+		return b, b.Head, nil
 	}
 	for _, t := range cl.refs.Tags {
 		if string(t.Name) == name {
@@ -94,13 +92,7 @@ func (cl *cloning) byName(name string) (b ref.Branch, head object.Hash, err erro
 // byPrefix finds the one block with a hash that begins with some digits, among all that the
 // remote's branches and tags descend from.
 func (cl *cloning) byPrefix(ctx context.Context, rc *Receiver, prefix string) (found object.Hash, err error) {
-	var open []object.Hash
-	for _, b := range cl.refs.Branches {
-		open = append(open, b.Head)
-	}
-	for _, t := range cl.refs.Tags {
-		open = append(open, t.Block)
-	}
+	open := append(headsOf(cl.refs.Branches), blocksOf(cl.refs.Tags)...)
 	if err := rc.gather(ctx, exchange.Walk{Heads: open, Headers: true}); err != nil {
 		return found, err
 	}

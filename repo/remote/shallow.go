@@ -24,24 +24,18 @@ type DeepenRequest struct {
 	Depth uint64
 }
 
-// Deepen brings more of the history that a shallow clone was made without, and what is new
-// on the remote. Every block that becomes whole is executed. In a clone that lacks nothing
-// of its history it is a Fetch.
+// Deepen fetches more of the history of a shallow clone, and what is new on the remote. Every block that
+// becomes whole is executed. In a clone with the whole history it is a Fetch.
 func Deepen(ctx context.Context, r *plumbing.Repository, req DeepenRequest) (Fetched, error) {
 	if req.Depth == 0 {
 		return Fetched{}, fmt.Errorf("depth 0: %w", plumbing.ErrDepth)
 	}
-	other, name, err := dial(ctx, r, req.Remote)
-	if err != nil {
-		return Fetched{}, err
-	}
-	defer other.Close()
-	return fetch(ctx, r, other, name, "", req.Depth)
+	return (&fetching{repo: r, depth: req.Depth}).from(ctx, req.Remote)
 }
 
-// takeWithin receives what some heads lead to, as far as that goes: blocks that are nearer
-// to a head than depth, and those that are new here, up to what is here. What those go on
-// from becomes the boundary, if it is not here. It returns what came, and the boundary.
+// takeWithin receives the blocks that are nearer to a head than depth, and those that are new here, back to
+// the blocks that are here. Their missing parents become the boundary. It returns the range received, and the
+// boundary.
 func (rc *Receiver) takeWithin(ctx context.Context, before *walk.History, depth uint64, heads []object.Hash) (*walk.Range, map[object.Hash]bool, error) {
 	if err := rc.gather(ctx, exchange.Walk{Heads: heads, Headers: true}); err != nil {
 		return nil, nil, err
@@ -120,10 +114,5 @@ func validateAll(ctx context.Context, r *plumbing.Repository, rc *Receiver, ids 
 		return err
 	}
 	j.HeadersOnly, j.ByProof = headersOnly, rc.rows != nil
-	done := uint64(0)
-	return j.CheckAll(ctx, ids, func(walk.Classified) error {
-		done++
-		r.Opts.Progress(plumbing.Progress{Phase: "verifying", Done: done, Total: uint64(len(ids))})
-		return nil
-	})
+	return j.CheckAll(ctx, ids, walk.Reporting(r, len(ids)))
 }

@@ -7,11 +7,13 @@ import (
 	"aergo/repo/store"
 )
 
-// A clone in the same file system has the packs of the other repository, and not copies of them: they never change. Nothing arrives then that
-// could be checked on its way. The checksums of all that lies there are compared, the signatures are checked, and each object is hashed
-// when it is first read. What remains is done before anything of the clone goes to others: see plumbing.Unexecuted.
+// A clone on the same file system hard-links the packs of the other repository, which never change. Nothing
+// is transferred, so nothing can be checked on the way. Instead all checksums are compared, the signatures
+// are checked, and each object is hashed when it is first read. The remaining checks run before the clone
+// gives anything to others: see plumbing.Unexecuted.
 
-// share finds out what of the other repository's packs the clone can share. It comes before anything is written.
+// share finds out what of the other repository's packs the clone can share. It comes before anything is
+// written.
 func (cl *cloning) share(ctx context.Context, w store.Writer) error {
 	near, ok := cl.from.Objects().(offered)
 	to, too := w.(store.SharedWriter)
@@ -26,12 +28,13 @@ func (cl *cloning) share(ctx context.Context, w store.Writer) error {
 		shared, err := from.Share()
 		if err == nil && shared != nil && to.Link(shared) == nil {
 			cl.shared = shared
-		} // else it is copied, and who does that finds out whether something is wrong that matters here
+		} // else it is copied, which finds any damage that matters here
 	}
 	return ctx.Err()
 }
 
-// take takes what is shared, and copies the rest. It says false, and has taken nothing of what is shared, if that is damaged.
+// take takes what is shared, and copies the rest. It says false, and has taken nothing of what is shared, if
+// that is damaged.
 func (c *copying) take(ctx context.Context, s *store.Shared, heads []object.Hash) (bool, error) {
 	to, ok := c.to.(store.SharedWriter)
 	if !ok || s == nil {
@@ -47,6 +50,6 @@ func (c *copying) take(ctx context.Context, s *store.Shared, heads []object.Hash
 	c.objects.Add(objects)
 	c.bytes.Add(sizeBytes)
 	w := c.walker()
-	w.Rebuilt = true // who executes the blocks finds out whether their states are right
+	w.Rebuilt = true // executing the blocks checks their states
 	return true, c.walk(ctx, w, heads)
 }

@@ -17,10 +17,11 @@ import (
 	"aergo/repo/words"
 )
 
-// SubmitLines reads operations as JSON lines, as ApplyLines does, signs them as one batch, and submits it to a
-// branch of a remote or of this repository. They are based on the remote's branch as of the last fetch, or on the
-// local branch with everything that it has accepted. Nothing changes locally unless the branch is local. The answer
-// is the verified receipt. If no process is sealing what the branch accepts, the batch is sealed at once.
+// SubmitLines reads operations as JSON lines, as ApplyLines does, signs them as one batch, and submits it to
+// a branch of a remote or of this repository. They are based on the remote's branch as of the last fetch, or
+// on the local branch with everything that it has accepted. Nothing changes locally unless the branch is
+// local. The answer is the verified receipt. If no process is sealing what the branch accepts, the batch is
+// sealed at once.
 func SubmitLines(ctx context.Context, r *plumbing.Repository, in io.Reader, req mempool.SubmitRequest) (mempool.SubmittedLines, error) {
 	var out mempool.SubmittedLines
 	if len(req.Message) > object.MaxMessageBytes {
@@ -76,7 +77,8 @@ func SubmitLines(ctx context.Context, r *plumbing.Repository, in io.Reader, req 
 	return out, err
 }
 
-// bringFiles has another repository take the files that a submission names. An earlier version takes none, and may have them.
+// bringFiles sends another repository the files that a submission names. An earlier version accepts none, and
+// may have them already.
 func bringFiles(ctx context.Context, r *plumbing.Repository, to mempool.Submitter, s mempool.Submission) error {
 	taker, ok := to.(exchange.FileTaker)
 	if own, same := to.(local); !ok || same && own.repo == r {
@@ -94,8 +96,8 @@ func bringFiles(ctx context.Context, r *plumbing.Repository, to mempool.Submitte
 	return plumbing.Ignore(err, exchange.ErrTakesNoFiles)
 }
 
-// Submission returns the status of a batch that was submitted to a branch: of a remote, or of this repository if
-// remote is empty. It waits until the status is as far as until says.
+// Submission returns the status of a batch that was submitted to a branch: of a remote, or of this repository
+// if remote is empty. It waits until the status is as far as until says.
 func Submission(ctx context.Context, r *plumbing.Repository, remote string, name ref.Name, batch object.Hash, until mempool.Until) (mempool.Submitted, error) {
 	if name == "" {
 		b, err := r.CurrentBranch(ctx)
@@ -118,7 +120,10 @@ func submitter(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, re
 		on, err = mempool.GroundOf(ctx, r, name)
 		return local{r}, on, func() {}, err
 	}
-	tracked, err := remoteNamed(r, remote)
+	tracked, _, err := lookUp(r, remote)
+	if err == nil && tracked == "" {
+		err = fmt.Errorf("%q: %w: name a remote that has been fetched from", remote, ErrNoRemote)
+	}
 	if err != nil {
 		return nil, on, nil, err
 	}
@@ -148,21 +153,4 @@ func dialSubmitter(ctx context.Context, r *plumbing.Repository, remote string) (
 		return nil, nil, errors.Join(fmt.Errorf("remote %q: %w", remote, mempool.ErrNotSubmittable), other.Close())
 	}
 	return to, func() { _ = other.Close() }, nil
-}
-
-// remoteNamed returns the name of a remote that is given by its name or its address.
-func remoteNamed(r *plumbing.Repository, remote string) (ref.Name, error) {
-	c, err := plumbing.ReadConfig(r.FS)
-	if err != nil {
-		return "", err
-	}
-	if _, named := c.Remotes[ref.Name(remote)]; named {
-		return ref.Name(remote), nil
-	}
-	for _, name := range slices.Sorted(maps.Keys(c.Remotes)) {
-		if c.Remotes[name] == remote {
-			return name, nil
-		}
-	}
-	return "", fmt.Errorf("%q: %w: name a remote that has been fetched from", remote, ErrNoRemote)
 }

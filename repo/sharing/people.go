@@ -10,6 +10,7 @@ import (
 
 	"aergo/consensus/directory"
 	"aergo/repo/govern"
+	"aergo/repo/hint"
 	"aergo/repo/key"
 	"aergo/repo/plumbing"
 	"aergo/repo/ref"
@@ -25,8 +26,8 @@ type People struct {
 	close  func() error
 }
 
-// Open reads the Directory of a remote or, if none is named, that of the repository itself if it is shared, and else
-// that of its default remote.
+// Open reads the Directory of a remote or, if none is named, that of the repository itself if it is shared,
+// and else that of its default remote.
 func Open(ctx context.Context, r *plumbing.Repository, name ref.Name) (*People, error) {
 	c := r.Config()
 	if name == "" && c.Shared {
@@ -42,7 +43,7 @@ func Open(ctx context.Context, r *plumbing.Repository, name ref.Name) (*People, 
 	}
 	address, isKnown := c.Remotes[name]
 	if !isKnown {
-		return nil, hinted{fmt.Errorf("remote %q: %w", name, remote.ErrNoRemote), "aergo share FOLDER makes the place through which others share this repository"}
+		return nil, hint.With(fmt.Errorf("remote %q: %w", name, remote.ErrNoRemote), "aergo share FOLDER makes the place through which others share this repository")
 	}
 
 	there, err := remote.OpenDirectory(ctx, memfs.New(), r.Opts, address)
@@ -59,8 +60,8 @@ func Open(ctx context.Context, r *plumbing.Repository, name ref.Name) (*People, 
 // Close releases the place.
 func (p *People) Close() error { return p.close() }
 
-// Add lets somebody in with a permission on every branch. The key may be zero for whoever is known, whose roles and validity
-// stay. The errors are those of govern.ChangeDirectory.
+// Add lets somebody in with a permission on every branch. The key may be zero for a known person, whose roles
+// and validity stay. The errors are those of govern.ChangeDirectory.
 func (p *People) Add(ctx context.Context, name string, k key.Public, may directory.Permission) (govern.DirectoryChanged, error) {
 	who := directory.Identity{Name: name, Kind: directory.Client}
 	if at := slices.IndexFunc(p.Identities, func(i directory.Identity) bool { return i.Name == name }); at >= 0 {
@@ -85,7 +86,7 @@ func (p *People) changed(ctx context.Context, message string, changes ...directo
 		err = fmt.Errorf("%w: only %s, who owns the shared folder, lets people in and out", plumbing.ErrNotPermitted, p.Owner.Name)
 	}
 	if errors.Is(err, plumbing.ErrNotPermitted) {
-		err = hinted{err, "ask " + p.Owner.Name + " to type the same"}
+		err = hint.With(err, "ask "+p.Owner.Name+" to type the same")
 	}
 	return out, err
 }

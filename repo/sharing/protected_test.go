@@ -18,7 +18,8 @@ import (
 
 func errorOf[T any](_ T, err error) error { return err }
 
-// newReviewers returns a team in whose place master takes one approval, and bob's clone with a commit that he has proposed.
+// newReviewers returns a team in whose place master takes one approval, and bob's clone with a commit that he
+// has proposed.
 func newReviewers(t *testing.T) (*team, *repo.Repo) {
 	w := newTeam(t, "bob", "carol")
 	must.Do(t, errorOf(w.open("place", "ada").SetRule(t.Context(), proposal.RuleRequest{Branch: "master", Approvals: 1})))

@@ -1,9 +1,10 @@
-// Package sharing makes the place through which several people share a repository without a daemon, and changes who
-// may use it.
+// Package sharing makes the place through which several people share a repository without a daemon, and
+// changes who may use it.
 //
-// The place takes over the repository's Directory, and the repository becomes a clone of it like everybody else's: so
-// there is one list of people, and what any of them seals there is at home in all clones. The package refuses to put a
-// key there, and knows nothing of the rights of files, which are those of package durable.
+// The place takes over the repository's Directory, and the repository becomes a clone of it like everybody
+// else's: so there is one list of people, and what any of them seals there is at home in all clones. The
+// package refuses to put a key there, and knows nothing of the rights of files, which are those of package
+// durable.
 package sharing
 
 import (
@@ -15,6 +16,7 @@ import (
 
 	"aergo/branch"
 	"aergo/consensus/directory"
+	"aergo/repo/hint"
 	"aergo/repo/lock"
 	"aergo/repo/object"
 	"aergo/repo/plumbing"
@@ -23,7 +25,7 @@ import (
 )
 
 // ErrUnfit says that a repository cannot be shared in the way that was asked for.
-var ErrUnfit = errors.New("the repository cannot be shared so")
+var ErrUnfit = errors.New("the repository cannot be shared this way")
 
 // Place is where a repository is to be shared.
 type Place struct {
@@ -44,12 +46,12 @@ func CheckMove(ctx context.Context, r *plumbing.Repository, name ref.Name) error
 
 	switch c := r.Config(); {
 	case c.Shared:
-		return hinted{fmt.Errorf("%w: it is a shared folder itself", ErrUnfit), "aergo share add NAME KEY lets somebody in"}
+		return hint.With(fmt.Errorf("%w: it is a shared folder itself", ErrUnfit), "aergo share add NAME KEY lets somebody in")
 	case len(c.Volumes) > 0: // which know a repository by its Directory
-		return hinted{fmt.Errorf("%w: its files lie in volumes", ErrUnfit), "share it where it is, by aergo share . here, or share a clone of it"}
+		return hint.With(fmt.Errorf("%w: its files are kept in volumes", ErrUnfit), "share it where it is, by aergo share . here, or share a clone of it")
 	case c.Remotes[name] != "":
 		err := fmt.Errorf("remote %s: %w: it is %s", name, remote.ErrRemoteExists, c.Remotes[name])
-		return hinted{err, "aergo share shows who may use that; for another place give --remote NAME"}
+		return hint.With(err, "aergo share shows who may use that; for another place give --remote NAME")
 	}
 	return nil
 }
@@ -61,22 +63,23 @@ func check(ctx context.Context, r *plumbing.Repository) error {
 	case err != nil:
 		return err
 	case l.Directory.Network() != nil:
-		return hinted{fmt.Errorf("%w: a network runs it", ErrUnfit), "others clone it from a daemon; aergo directory add NAME --key KEY --grant write lets them in"}
+		return hint.With(fmt.Errorf("%w: a network runs it", ErrUnfit), "others clone it from a daemon; aergo directory add NAME --key KEY --grant write lets them in")
 	case r.Lacking() != nil:
-		return hinted{fmt.Errorf("%w: it is a partial clone", ErrUnfit), "share a whole clone; aergo fetch --unshallow makes one of a shallow one"}
+		return hint.With(fmt.Errorf("%w: it is a partial clone", ErrUnfit), "share a whole clone; aergo fetch --unshallow makes one of a shallow one")
 	case l.Edition < directory.WritersSeal:
 		return fmt.Errorf("only the owner can merge in a repository of edition %d: %w", l.Edition, branch.ErrUpgrade)
 	}
 
 	if _, err := r.Delegate(ctx, l); err != nil {
 		owner := l.Directory.Owner.Name
-		return hinted{fmt.Errorf("%w: only %s, who owns the repository, can share it", plumbing.ErrNotPermitted, owner), "ask " + owner + " to, or share a clone of your own"}
+		return hint.With(fmt.Errorf("%w: only %s, who owns the repository, can share it", plumbing.ErrNotPermitted, owner), "ask "+owner+" to, or share a clone of your own")
 	}
 	return nil
 }
 
-// Move copies a repository to a place, with its Directory and all that is committed, and makes it a clone of that one.
-// If it is interrupted the repository is as before, and the same call goes on. It takes the owner's key.
+// Move copies a repository to a place, with its Directory and all that is committed, and makes it a clone of
+// that one. If it is interrupted the repository is as before, and the same call goes on. It needs the owner's
+// key.
 func Move(ctx context.Context, r *plumbing.Repository, to Place) error {
 	if err := CheckMove(ctx, r, to.Remote); err != nil {
 		return err
@@ -96,7 +99,8 @@ func Move(ctx context.Context, r *plumbing.Repository, to Place) error {
 	return r.Update(ctx, "share", func(c *plumbing.Change) error { return becomeClone(ctx, c, place, to) })
 }
 
-// becomeClone has a change fork the Directory, which the place has from now on, and name the place as a remote.
+// becomeClone adds to a change a fork of the Directory, which the place has from now on, and the place as a
+// remote.
 func becomeClone(ctx context.Context, c *plumbing.Change, place *plumbing.Repository, to Place) error {
 	r := c.Repo
 	next, err := r.FreshConfig()
@@ -104,7 +108,7 @@ func becomeClone(ctx context.Context, c *plumbing.Change, place *plumbing.Reposi
 		return err
 	}
 	if there := place.Config(); !there.Shared || there.DirectoryHead() != next.DirectoryHead() {
-		return hinted{fmt.Errorf("%s: %w", to.Address, plumbing.ErrExists), "name a new folder; to work with that one: aergo clone " + to.Address}
+		return hint.With(fmt.Errorf("%s: %w", to.Address, plumbing.ErrExists), "name a new folder; to work with that one: aergo clone "+to.Address)
 	}
 
 	l, w, err := c.Begin(ctx)
@@ -141,8 +145,8 @@ func becomeClone(ctx context.Context, c *plumbing.Change, place *plumbing.Reposi
 	return leaveProposals(ctx, c)
 }
 
-// leaveProposals has a change forget the proposals, which go on in the place. A clone with some of its own would show
-// those, and merge them under no rule.
+// leaveProposals adds the deletion of the proposals to a change; they go on in the place. A clone with
+// proposals of its own would show those, and merge them under no rule.
 func leaveProposals(ctx context.Context, c *plumbing.Change) error {
 	b, err := c.Repo.Refs.Branch(ctx, plumbing.ProposalsBranch)
 	if err == nil {
@@ -152,7 +156,8 @@ func leaveProposals(ctx context.Context, c *plumbing.Change) error {
 	return plumbing.Ignore(err, ref.ErrNotFound)
 }
 
-// InPlace makes a repository itself the shared one. It takes the owner's key, and does nothing if it is shared already.
+// InPlace makes a repository itself the shared one. It needs the owner's key, and does nothing if it is
+// shared already.
 func InPlace(ctx context.Context, r *plumbing.Repository) error {
 	return r.Update(ctx, "share", func(c *plumbing.Change) error {
 		if err := check(ctx, r); err != nil {
@@ -166,14 +171,3 @@ func InPlace(ctx context.Context, r *plumbing.Repository) error {
 		return err
 	})
 }
-
-// hinted is an error that says what to do.
-type hinted struct {
-	error
-	hint string
-}
-
-func (e hinted) Unwrap() error { return e.error }
-
-// Hint says what to type.
-func (e hinted) Hint() string { return e.hint }

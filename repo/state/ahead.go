@@ -12,7 +12,8 @@ const (
 	scanLeaves = 8
 )
 
-// ahead is a run of leaves below one node, which a goroutine reads. It ends with them, whatever becomes of the cursor.
+// ahead is a run of leaves below one node, which a goroutine reads. It ends with them, whatever becomes of
+// the cursor.
 type ahead struct {
 	parent *node
 	from   int
@@ -40,8 +41,8 @@ func (a *ahead) has(parent *node, i int) bool {
 	return a != nil && a.parent == parent && i >= a.from && i < a.from+len(a.leaves)
 }
 
-// step reads the node to which Next comes below the top of the path. Where many leaves are read one after another, the
-// next ones are read meanwhile.
+// step reads the node to which Next comes below the top of the path. Where many leaves are read one after
+// another, the next ones are read meanwhile.
 func (c *Cursor) step(top *frame) (*node, error) {
 	if top.n.level != 1 || runtime.GOMAXPROCS(0) == 1 {
 		return c.tree.child(c.ctx, top.n, top.i)

@@ -23,8 +23,8 @@ func (l lacking) Get(ctx context.Context, h object.Hash) ([]byte, error) {
 	return l.next.Get(ctx, h)
 }
 
-// TestReadAheadShowsWhatIsThere scans a tree of many leaves, with one of them missing each time: all rows before it come,
-// and then its error. A scan that ends early has read little more than it came to.
+// TestReadAheadShowsWhatIsThere scans a tree of many leaves, with one of them missing each time: all rows
+// before it come, and then its error. A scan that ends early has read little more than it came to.
 func TestReadAheadShowsWhatIsThere(t *testing.T) {
 	tree, store := emptyTree(t)
 	var edits []Edit

@@ -47,8 +47,8 @@ type cacheShard struct {
 }
 
 const (
-	// vainGenerations is how many of those there are before the cache shrinks. A merge reads a tree of each side, and
-	// then the first of them again: what holds both is to stay.
+	// vainGenerations is how many of those there are before the cache shrinks. A merge reads a tree of each
+	// side, and then the first of them again: what holds both is to stay.
 	vainGenerations = 3
 	// vainShare is how many nodes come for each leaf that is found, at least, in such a generation.
 	vainShare = 8
@@ -72,9 +72,9 @@ func NewCache(next NodeReader, maxBytes int) *Cache {
 	return c
 }
 
-// NewBriefCache returns a Cache for a single piece of work. If that goes over more of a tree than the cache holds, time and
-// again, each leaf is forgotten before its turn comes: then the cache shrinks to an eighth. Nodes are not
-// copied, since such work soon needs most of what came with them.
+// NewBriefCache returns a Cache for a single piece of work. If that work repeatedly goes over more of a tree
+// than the cache holds, each leaf is evicted before it is needed again, and the cache shrinks to an eighth.
+// Nodes are not copied, since such work soon needs most of what came with them.
 func NewBriefCache(next NodeReader, maxBytes int) *Cache {
 	c := NewCache(next, maxBytes)
 	c.shares = true
@@ -199,8 +199,8 @@ func (s *cacheShard) put(h object.Hash, fresh *cached) {
 	}
 }
 
-// add makes a node one of the young, and says whether it was none. It counts it as if it were decoded, with items of about
-// 64 bytes.
+// add makes a node one of the young, and says whether it was none. It counts it as if it were decoded, with
+// items of about 64 bytes.
 func (s *cacheShard) add(h object.Hash, held *cached) bool {
 	const overheadBytes = 280
 	before := len(s.young)

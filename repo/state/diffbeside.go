@@ -10,7 +10,8 @@ import (
 )
 
 const (
-	// besideDifferences is how many differences are found before it is worth it to look for others beside what is done with them.
+	// besideDifferences is how many differences are found before it is worth it to look for others beside
+	// what is done with them.
 	besideDifferences = 256
 	// partLeaves is how many leaves that differ are looked through as one piece of work.
 	partLeaves = 64
@@ -28,8 +29,8 @@ type diffPart struct {
 
 type difference struct{ key, old, new []byte }
 
-// runBeside is run that, where there are many differences, looks for them in several parts of the trees at once. fn is called
-// by the caller alone.
+// runBeside is run that, where there are many differences, looks for them in several parts of the trees at
+// once. fn is called by the caller alone.
 func (d *differ) runBeside() error {
 	if runtime.GOMAXPROCS(0) == 1 {
 		return d.run()
@@ -93,8 +94,8 @@ func (d *differ) runParts(from []byte, fn func(key, old, new []byte) error) erro
 	return failed
 }
 
-// cut passes leaves that differ, without opening them, until they are enough for a part, and returns the key behind them, or
-// the end of the span and false.
+// cut passes leaves that differ, without opening them, until they are enough for a part, and returns the key
+// behind them, or the end of the span and false.
 func (d *differ) cut() (end []byte, more bool, err error) {
 	a, b := &d.sides[0], &d.sides[1]
 	for leaves := 0; !a.done() && !b.done() && a.head().n.level+b.head().n.level > 0; {

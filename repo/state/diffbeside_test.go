@@ -12,8 +12,8 @@ import (
 	"aergo/repo/object"
 )
 
-// TestDiffEnds compares trees with many differences until the caller has enough, and with a node that is missing: the
-// differences before it come, in order, and nothing is read when Diff has returned.
+// TestDiffEnds compares trees with many differences until the caller has enough, and with a node that is
+// missing: the differences before it come, in order, and nothing is read when Diff has returned.
 func TestDiffEnds(t *testing.T) {
 	empty, store := emptyTree(t)
 	var edits []Edit
@@ -53,7 +53,8 @@ func TestDiffEnds(t *testing.T) {
 	}
 }
 
-// TestDiffInParts compares trees that differ in many places, here densely and there hardly, with what their rows say.
+// TestDiffInParts compares trees that differ in many places, here densely and there hardly, with what their
+// rows say.
 func TestDiffInParts(t *testing.T) {
 	rng := random.New(t)
 	empty, store := emptyTree(t)

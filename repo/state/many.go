@@ -42,7 +42,8 @@ func (t Tree) GetMany(ctx context.Context, keys [][]byte, workers int, fn func(i
 	return parallel(ctx, workers, len(tasks), func(_, i int) error { return m.run(ctx, tasks[i]) })
 }
 
-// GetAll returns the values of keys, which ascend, and nil for those that are not there. It reads as GetMany does.
+// GetAll returns the values of keys, which ascend, and nil for those that are not there. It reads as GetMany
+// does.
 func (t Tree) GetAll(ctx context.Context, keys [][]byte, workers int) ([][]byte, error) {
 	values := make([][]byte, len(keys))
 	err := t.GetMany(ctx, keys, workers, func(i int, value []byte, ok bool) error {

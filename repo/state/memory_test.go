@@ -24,8 +24,8 @@ func (f framed) Get(ctx context.Context, h object.Hash) ([]byte, error) {
 	return frame[:n:n], err
 }
 
-// TestFewRowsKeepNoFrames reads a row of most leaves, as a merge of scattered changes does, and wants the rows
-// not to hold on to the frames that they came in.
+// TestFewRowsKeepNoFrames reads a row of most leaves, as a merge of scattered changes does, and wants the
+// rows not to hold on to the frames that they came in.
 func TestFewRowsKeepNoFrames(t *testing.T) {
 	tree, nodes := emptyTree(t)
 	edits := manyRows(100_000)
@@ -46,8 +46,8 @@ func TestFewRowsKeepNoFrames(t *testing.T) {
 	runtime.KeepAlive(rows)
 }
 
-// TestCacheKeepsNoFrames reads all of a tree through a cache that holds a part of it, and wants the cache to take about
-// what it is to hold, and not the frames that its nodes came in.
+// TestCacheKeepsNoFrames reads all of a tree through a cache that holds a part of it, and wants the cache to
+// take about what it is to hold, and not the frames that its nodes came in.
 func TestCacheKeepsNoFrames(t *testing.T) {
 	const maxBytes = 1 << 20
 	tree, nodes := emptyTree(t)
@@ -61,8 +61,8 @@ func TestCacheKeepsNoFrames(t *testing.T) {
 	runtime.KeepAlive(c)
 }
 
-// TestBriefCacheShrinks goes over trees that fit into a cache, and that do not: only a brief cache shrinks, and only where it
-// is of no use.
+// TestBriefCacheShrinks goes over trees that fit into a cache, and that do not: only a brief cache shrinks,
+// and only where it is of no use.
 func TestBriefCacheShrinks(t *testing.T) {
 	tree, nodes := emptyTree(t)
 	tree = update(t, tree, nodes, manyRows(100_000), 2)

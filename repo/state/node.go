@@ -29,7 +29,8 @@ const (
 var ErrCorrupt = errors.New("state tree is corrupt")
 
 // node is a decoded node: the node's bytes, and where its items are in them. It is
-// immutable and keeps the bytes. A leaf may have those of the one that it was made from, and its changes: see patch.
+// immutable and keeps the bytes. A leaf may have those of the one that it was made from, and its changes: see
+// patch.
 type node struct {
 	held     cached // by a cache that has had it decoded from the start
 	level    int

@@ -6,8 +6,9 @@ import (
 	"aergo/repo/object"
 )
 
-// Part is a run of some hundred rows that has a hash of its own: the leaves below one node. Trees that have these rows
-// have the same part, so that what is worked out from it can be kept under its hash. Several goroutines may read parts.
+// Part is a run of some hundred rows that has a hash of its own: the leaves below one node. Trees that have
+// these rows have the same part, so that what is worked out from it can be kept under its hash. Several
+// goroutines may read parts.
 type Part struct {
 	Hash object.Hash
 	Last []byte // its last key
@@ -17,8 +18,8 @@ type Part struct {
 	item   int
 }
 
-// PartAt returns the part with the first row whose key is not below key, and false if there is no such row. It reads
-// the nodes above the part.
+// PartAt returns the part with the first row whose key is not below key, and false if there is no such row.
+// It reads the nodes above the part.
 func (t Tree) PartAt(ctx context.Context, key []byte) (Part, bool, error) {
 	n, err := t.rootNode(ctx)
 	for err == nil {
@@ -72,7 +73,8 @@ func (p Part) Range(ctx context.Context, within Span, fn func(key, value []byte)
 	return nil
 }
 
-// each calls fn for the rows of a leaf that are in a span. It writes their keys into a buffer, which it returns.
+// each calls fn for the rows of a leaf that are in a span. It writes their keys into a buffer, which it
+// returns.
 func (n *node) each(within Span, key []byte, fn func(key, value []byte)) []byte {
 	from, _ := n.find(within.From)
 	to := n.len()

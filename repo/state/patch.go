@@ -15,11 +15,12 @@ type change struct {
 	rows  uint64 // below the item, above level 0
 }
 
-// maxChanges is how many changes a leaf in a cache has beside the bytes of the leaf that it was made from. They take a
-// fraction of a copy, and who changes a state time and again changes most leaves in a row or two.
+// maxChanges is how many changes a leaf in a cache has beside the bytes of the leaf that it was made from.
+// They take a fraction of a copy, and repeated updates of a state change only a row or two in most leaves.
 const maxChanges = 8
 
-// patch writes the one node of r with new values of the same weight. It returns its hash and the rows below it.
+// patch writes the one node of r with new values of the same weight. It returns its hash and the rows below
+// it.
 func (u *updater) patch(p *planner, r *region, buffer *[]byte) (h object.Hash, rows uint64, err error) {
 	n := r.first().n
 	apart := u.keep != nil && p.level == 0 && len(n.changes)+r.hi-r.lo <= maxChanges
@@ -67,8 +68,8 @@ func (u *updater) patch(p *planner, r *region, buffer *[]byte) (h object.Hash, r
 	return h, after.rows, nil
 }
 
-// patched returns n with changes, but for its bytes. The children that are others were made from those of n, so that
-// they are what the new node says, as the old ones were.
+// patched returns n with changes, but for its bytes. The children that are others were made from those of n,
+// so that they are what the new node says, as the old ones were.
 func (n *node) patched(changes []change) *node {
 	p := &node{level: n.level, rows: n.rows, prefixAt: n.prefixAt, spans: n.spans, counts: n.counts}
 	if n.level == 0 {

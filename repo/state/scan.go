@@ -106,7 +106,8 @@ func (c *Cursor) Next() bool {
 	return false
 }
 
-// Prev moves to the row before and says whether there is one. Where Seek or Next has found no more rows, that is the last.
+// Prev moves to the row before and says whether there is one. Where Seek or Next has found no more rows, that
+// is the last.
 func (c *Cursor) Prev() bool {
 	if c.err != nil || len(c.path) == 0 && !c.past {
 		return false

@@ -10,8 +10,8 @@ type spot struct {
 	idx int   // in up
 }
 
-// compareEnd compares the last key of the node with key. The parent has that key, too, and is the likelier of the two
-// to be in the processor's cache.
+// compareEnd compares the last key of the node with key. The parent has that key, too, and is the likelier of
+// the two to be in the processor's cache.
 func (s *spot) compareEnd(key []byte) int {
 	if s.up != nil {
 		return s.up.n.compare(s.idx, key)

@@ -6,9 +6,9 @@ import (
 	"aergo/repo/object"
 )
 
-// Tracker reads the row under one key in one tree after another. Where a tree shares a node on the way to the row with the
-// tree before, the row is the same, and nothing below is read: so of the states of a long history hardly more than the
-// roots are.
+// Tracker reads the row under one key in one tree after another. Where a tree shares a node on the way to the
+// row with the tree before, the row is the same, and nothing below is read: so of the states of a long
+// history hardly more than the roots are.
 type Tracker struct {
 	key   []byte
 	path  []object.Hash // the nodes on the way to the row in the last tree, the root first
@@ -20,8 +20,8 @@ type Tracker struct {
 // NewTracker returns a Tracker of a key.
 func NewTracker(key []byte) *Tracker { return &Tracker{key: key} }
 
-// Get returns the value under the key in a tree, whether it is there, and whether the tree before had the same. The value is
-// shared: the caller must not change it.
+// Get returns the value under the key in a tree, whether it is there, and whether the tree before had the
+// same. The value is shared: the caller must not change it.
 func (k *Tracker) Get(ctx context.Context, t Tree) (value []byte, found, same bool, err error) {
 	if len(k.path) > 0 && k.path[0] == t.root {
 		return k.value, k.found, true, nil

@@ -150,8 +150,8 @@ func (t Tree) CountRange(ctx context.Context, from, to []byte) (uint64, error) {
 	return high - low, nil
 }
 
-// KeyAfter returns the key that has skip rows before it which are not below from; nil if there are too few. It reads two
-// paths.
+// KeyAfter returns the key that has skip rows before it which are not below from; nil if there are too few.
+// It reads two paths.
 func (t Tree) KeyAfter(ctx context.Context, from []byte, skip uint64) ([]byte, error) {
 	before, err := t.rank(ctx, from)
 	if err != nil {
@@ -245,11 +245,11 @@ func meets(spans []Span, after, last []byte) bool {
 	return false
 }
 
-// ChildrenWithin returns the level of a node, given as its bytes, and the hashes of the nodes below it, none for a
-// leaf, that are needed to read what is in the spans: their rows, those after and before them, and how many there
-// are. Which nodes are needed depends on nothing but the node, so that whoever has a node of a tree, and what is
-// needed below it, has that of every tree. It is for code that walks trees without reading them in order, and
-// checks nothing but the node itself. Errors wrap ErrCorrupt.
+// ChildrenWithin returns the level of a node, given as its bytes, and the hashes of the nodes below it, none
+// for a leaf, that are needed to read what is in the spans: their rows, those after and before them, and how
+// many there are. Which nodes are needed depends on nothing but the node, so having a node, and what is
+// needed below it, serves every tree that contains it. It is for code that walks trees without reading them
+// in order, and checks nothing but the node itself. Errors wrap ErrCorrupt.
 func ChildrenWithin(data []byte, spans []Span) (level int, hashes []object.Hash, err error) {
 	n, err := decode(data)
 	if err != nil || n.level == 0 {

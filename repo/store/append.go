@@ -48,18 +48,13 @@ func (g *growth) complete() {
 	}
 	all := make([]layout.Indexed, 0, count)
 	if !g.fresh {
-		low, high, _ := layout.PrefixRange("")
-		g.pack.index.Scan(low, high, func(h object.Hash, e layout.Entry) bool {
+		g.pack.each(func(h object.Hash, e layout.Entry) bool {
 			all = append(all, layout.Indexed{Hash: h, Entry: e})
 			return true
 		})
 	}
 	g.objects(func(h object.Hash, e layout.Entry) { all = append(all, layout.Indexed{Hash: h, Entry: e}) })
-	extents := make([]layout.Extent, len(g.slots))
-	for i, s := range g.slots {
-		extents[i] = layout.Extent{Offset: uint32(s.offset), Bytes: uint32(s.bytes)}
-	}
-	g.table = layout.NewTable(g.pack.number, g.pack.salt, g.end, extents, all)
+	g.table = layout.NewTable(g.pack.number, g.pack.salt, g.end, extentsOf(g.slots), all)
 	g.frames = nil
 }
 
@@ -115,11 +110,11 @@ type appender struct {
 	unasked int        // bytes written since it began
 }
 
-// syncAheadBytes is how much is written before the disk is asked to begin with it, so that the end of a pack waits for
-// little.
+// syncAheadBytes is how much is written before a background sync starts, so that little is left to wait for
+// at the end of a pack.
 const syncAheadBytes = 4 << 20
 
-// syncAhead has what was written synced while more is.
+// syncAhead syncs what was written in the background, while more is written.
 func (o *appender) syncAhead(written int) error {
 	if o.unasked += written; o.unasked < syncAheadBytes {
 		return nil
@@ -133,7 +128,8 @@ func (o *appender) syncAhead(written int) error {
 	return nil
 }
 
-// synced waits for the sync under way, and returns its error. A later sync would not fail again for what was lost then.
+// synced waits for the sync under way, and returns its error. A later sync would not fail again for what was
+// lost then.
 func (o *appender) synced() error {
 	o.unasked = 0
 	if o.ahead == nil {
@@ -331,11 +327,7 @@ func (w *diskWriter) finish() error {
 	used := w.out.buf
 	w.out.buf = nil
 	w.d.buffers.Put(&used) // a store that commits small blocks needs it again soon
-	fresh := false
-	for _, g := range grown {
-		fresh = fresh || g.fresh
-	}
-	if fresh {
+	if slices.ContainsFunc(grown, func(g *growth) bool { return g.fresh }) {
 		if err := w.d.dir.SyncNames(); err != nil {
 			return fmt.Errorf("sync folder of packs: %w", err)
 		}
@@ -347,7 +339,7 @@ func (w *diskWriter) finish() error {
 }
 
 // publish makes the committed objects visible, forgets the packs they replace, and writes
-// index files. A failure to write one is none of the commit: the next Begin tries again.
+// index files. Failing to write one does not fail the commit: the next Begin tries again.
 func (w *diskWriter) publish() {
 	d := w.d
 	d.mu.Lock()

@@ -28,8 +28,8 @@ func (s *slot) cached() *layout.Frame {
 
 // cache bounds the memory of decompressed frames by second chance (F. J. Corbató, 1968):
 // the frame that came first goes first, but one that was used since it came, or since it
-// was last spared, is spared and goes to the end. Frames that nobody uses any more go after a while, too, so that the
-// memory of a daemon follows what it is asked for, and not how long it has been running.
+// was last spared, is spared and goes to the end. Frames that nobody uses any more go after a while, too, so
+// that the memory of a daemon follows what it is asked for, and not how long it has been running.
 type cache struct {
 	maxBytes int64
 	now      func() time.Time // nil for the system's clock

@@ -3,6 +3,7 @@ package store
 import (
 	"errors"
 	"fmt"
+	"slices"
 
 	"aergo/repo/store/compress"
 	"aergo/repo/store/layout"
@@ -18,31 +19,30 @@ func newCodec(o Options) codec {
 // decodeFrame checks and decompresses the bytes of a whole frame.
 func (c codec) decodeFrame(b []byte) (*layout.Frame, error) { return c.decodeFrameInto(b, nil) }
 
-// decodeFrameOver is decodeFrame whose payload lies in b, or else in other memory, which grows if it has to.
-func (c codec) decodeFrameOver(b []byte, other *[]byte) (*layout.Frame, error) {
-	f, inside, err := c.openFrame(b, *other)
-	if err == nil && !inside && cap(f.Plain) > cap(*other) {
-		*other = f.Plain
-	}
-	return f, err
-}
-
-// openFrame checks the bytes of a whole frame, and decompresses its payload into memory, if that is enough. One that is not compressed stays
-// inside b.
-func (c codec) openFrame(b, memory []byte) (f *layout.Frame, inside bool, err error) {
+// decodeFrameOver is decodeFrame that leaves an uncompressed payload inside b, and decompresses any other
+// into memory that grows if it has to.
+func (c codec) decodeFrameOver(b []byte, memory *[]byte) (*layout.Frame, error) {
 	head, entries, err := checkFrame(b)
 	if err != nil {
-		return nil, false, err
+		return nil, err
 	}
-	at, end := head.HeadBytes(), len(b)-layout.ChecksumBytes
 	if head.Codec == layout.CodecRaw {
-		return layout.NewFrame(entries, b[at:end:end]), true, nil
+		return layout.NewFrame(entries, slices.Clip(payloadOf(head, b))), nil
 	}
-	plain, err := c.Decompress(memory, head.Codec, head.PlainBytes, b[at:end])
+
+	plain, err := c.Decompress(*memory, head.Codec, head.PlainBytes, payloadOf(head, b))
 	if err != nil {
-		return nil, false, err
+		return nil, err
 	}
-	return layout.NewFrame(entries, plain), false, nil
+	if cap(plain) > cap(*memory) {
+		*memory = plain
+	}
+	return layout.NewFrame(entries, plain), nil
+}
+
+// payloadOf returns the stored payload inside the bytes of a whole frame.
+func payloadOf(head layout.FrameHeader, b []byte) []byte {
+	return b[head.HeadBytes() : len(b)-layout.ChecksumBytes]
 }
 
 // checkFrame checks the bytes of a whole frame, and returns its header and its directory.
@@ -67,7 +67,7 @@ func (c codec) decodeFrameInto(b, memory []byte) (*layout.Frame, error) {
 	if err != nil {
 		return nil, err
 	}
-	plain, err := c.Decompress(memory, f.Codec, f.PlainBytes, b[f.HeadBytes():len(b)-layout.ChecksumBytes])
+	plain, err := c.Decompress(memory, f.Codec, f.PlainBytes, payloadOf(f, b))
 	if err != nil {
 		return nil, err
 	}

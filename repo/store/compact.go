@@ -11,10 +11,11 @@ import (
 	"aergo/repo/store/layout"
 )
 
-// Compact removes the objects that keep does not take, and gives their room back. It copies what stays out of packs that hold
-// garbage, out of those that were written in a hurry, out of the unsealed pack and out of small ones into fresh sealed packs, and
-// removes the old ones once the copies are durable. A crash at any point loses nothing: the store is as before, or holds some
-// objects twice, until the next Compact. Where there is nothing to gain it does nothing, so that running it twice is running it once.
+// Compact removes the objects that keep rejects, and frees their space. It copies the remaining objects of
+// packs that hold garbage, were compressed in a hurry, are unsealed or are small into fresh sealed packs, and
+// removes the old ones once the copies are durable. A crash at any point loses nothing: the store is as
+// before, or holds some objects twice until the next Compact. Where there is nothing to gain it does nothing,
+// so it is idempotent.
 //
 // The caller holds the repository's lock. Every copied object is verified; the first
 // damage ends Compact with a *CorruptError, and nothing is removed. keep must give the
@@ -23,8 +24,9 @@ func (d *Disk) Compact(ctx context.Context, keep func(object.Hash) bool) error {
 	return d.compact(ctx, keep, false)
 }
 
-// Join is Compact that keeps every object, and unpacks next to nothing: it copies frames as they lie, once their checksums are
-// found good. Only what is small, was written in a hurry or shares a frame with what is there twice is verified and packed anew.
+// Join is Compact that keeps every object, and decompresses almost nothing: it copies frames as they are,
+// once their checksums match. Only frames that are small, were compressed in a hurry or hold a duplicate are
+// verified and packed again.
 func (d *Disk) Join(ctx context.Context) error {
 	return d.compact(ctx, func(object.Hash) bool { return true }, true)
 }
@@ -38,11 +40,10 @@ func (d *Disk) compact(ctx context.Context, keep func(object.Hash) bool, asTheyL
 		return errors.Join(fmt.Errorf("compact: %w", err), w.Rollback())
 	}
 	keep = d.keeping(keep)
-	d.mu.RLock()
-	packs := slices.Clone(d.packs)
-	d.mu.RUnlock()
+	packs := d.allPacks()
 	kept, rewritten := d.planCompaction(packs, keep)
-	// Other processes look at the last pack to see whether something has changed: else they would take what is gone for stored.
+	// Other processes look at the last pack to see whether something has changed: else they would take what
+	// is gone for stored.
 	if last := len(packs) - 1; len(rewritten) > 0 && slices.Contains(kept, packs[last]) {
 		kept = slices.DeleteFunc(kept, func(p *pack) bool { return p == packs[last] })
 		rewritten = append(rewritten, packs[last])
@@ -69,8 +70,8 @@ func (d *Disk) compact(ctx context.Context, keep func(object.Hash) bool, asTheyL
 }
 
 // planCompaction divides packs in those that stay as they are and those to be rewritten.
-// A pack stays if it is sealed, was compressed well, and every object in it lives and lies in no other pack that
-// stays. Small packs stay only if there is no more than one, and nothing else to rewrite.
+// A pack stays if it is sealed, was compressed well, and every object in it lives and lies in no other pack
+// that stays. Small packs stay only if there is no more than one, and nothing else to rewrite.
 func (d *Disk) planCompaction(packs []*pack, keep func(object.Hash) bool) (kept, rewritten []*pack) {
 	small := 0
 	for _, p := range packs {
@@ -101,9 +102,8 @@ func (d *Disk) planCompaction(packs []*pack, keep func(object.Hash) bool) (kept,
 func (d *Disk) isSmall(p *pack) bool { return p.size < d.opt.SealPackBytes/2 }
 
 func allLive(p *pack, others []*pack, keep func(object.Hash) bool) bool {
-	low, high, _ := layout.PrefixRange("")
 	live := true
-	p.index.Scan(low, high, func(h object.Hash, _ layout.Entry) bool {
+	p.each(func(h object.Hash, _ layout.Entry) bool {
 		live = keep(h) && !holds(others, h)
 		return live
 	})
@@ -113,8 +113,7 @@ func allLive(p *pack, others []*pack, keep func(object.Hash) bool) bool {
 // copyLive puts the live objects of p, in the order in which they lie there.
 func (w *diskWriter) copyLive(ctx context.Context, p *pack, live func(object.Hash) bool, asTheyLie bool) error {
 	frames := make([][]uint16, p.slots.len()) // positions of live objects
-	low, high, _ := layout.PrefixRange("")
-	p.index.Scan(low, high, func(h object.Hash, e layout.Entry) bool {
+	p.each(func(h object.Hash, e layout.Entry) bool {
 		if int(e.Frame) < len(frames) && live(h) {
 			frames[e.Frame] = append(frames[e.Frame], e.Pos)
 		}
@@ -153,7 +152,8 @@ func (w *diskWriter) copyLive(ctx context.Context, p *pack, live func(object.Has
 	return nil
 }
 
-// copyFrame puts a frame as it lies, if so many live objects are all that it has and packing them anew would gain little.
+// copyFrame puts a frame as it lies, if so many live objects are all that it has and packing them anew would
+// gain little.
 func (w *diskWriter) copyFrame(p *pack, s *slot, live int) (copied bool, err error) {
 	b, err := w.d.readWhole(p, s)
 	if err != nil {
@@ -169,7 +169,7 @@ func (w *diskWriter) copyFrame(p *pack, s *slot, live int) (copied bool, err err
 		return false, nil
 	}
 
-	out, err := w.addWhole(&pendingFrame{entries: entries, codec: head.Codec, stored: b[head.HeadBytes() : len(b)-layout.ChecksumBytes], packedBytes: head.PlainBytes})
+	out, err := w.addWhole(&pendingFrame{entries: entries, codec: head.Codec, stored: payloadOf(head, b), packedBytes: head.PlainBytes})
 	if out == nil {
 		return false, err
 	}

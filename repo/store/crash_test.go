@@ -95,7 +95,7 @@ func (past history) checkAfter(t *testing.T, fs *faultfs.FS) {
 		_, err := d.Get(bg, i.Hash)
 		return err
 	}))
-	after := history{maps(past.committed), sample{}, sample{}}
+	after := history{past.committed.clone(), sample{}, sample{}}
 	must.Do(t, after.write(d, randomObjects(rand.New(rand.NewPCG(9, 9)), 5), true))
 	after.committed.checkReader(t, d)
 	if found, stats := problems(t, d); len(found) > 0 || stats.TornBytes != 0 {

@@ -278,8 +278,9 @@ func (d *Disk) find(h object.Hash) (place, bool, error) {
 	return at, ok, nil
 }
 
-// findLocked looks first where the last object was found, then in the two newest packs and in the first one: what all commands need lies there,
-// the newest blocks and the Directory. Then it goes from the newest pack back.
+// findLocked looks first where the last object was found, then in the two newest packs and in the first one:
+// what all commands need lies there, the newest blocks and the Directory. Then it goes from the newest pack
+// back.
 func (d *Disk) findLocked(h object.Hash) (place, bool) {
 	hint := d.hint.Load()
 	if hint != nil {

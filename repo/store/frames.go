@@ -9,24 +9,24 @@ import (
 	"aergo/repo/store/layout"
 )
 
-// FrameReader is a Reader that gives whole frames as they are stored in its packs, for copying a large part of a
-// store: nothing is compressed again.
+// FrameReader is a Reader that returns whole frames as they are stored in its packs, for copying a large part
+// of a store without compressing anything again.
 type FrameReader interface {
 	Reader
 	// StoredBytes returns the size of all packs.
 	StoredBytes() (int64, error)
 	// Frames calls fn with frames that hold the wanted objects and no others, in the order in which they were
-	// written, until fn fails. The bytes are fn's.
+	// written, until fn fails. fn owns the bytes.
 	Frames(ctx context.Context, wanted func(object.Hash) bool, fn func(frame []byte) error) error
 }
 
 // FrameWriter is a Writer that takes such frames.
 type FrameWriter interface {
 	Writer
-	// PutFrame puts the objects of a frame, each with its seal, and trusts nothing of it: if anything in it is
-	// damaged, or an object has another hash or kind than is stated, all of it is ErrRefused. The writer keeps
-	// the frame, which the caller must not change any more. It is safe for concurrent use, and most of its work
-	// runs side by side. It returns how many objects there are, and their size.
+	// PutFrame puts the objects of a frame, each with its seal, and trusts nothing of it: if anything in it
+	// is damaged, or an object has another hash or kind than is stated, all of it is ErrRefused. The writer
+	// keeps the frame, which the caller must not change any more. It is safe for concurrent use, and most of
+	// its work runs side by side. It returns how many objects there are, and their size.
 	PutFrame(frame []byte) (objects, sizeBytes int, err error)
 	// Kind returns the kind of an object that has been put, and 0 for any other.
 	Kind(h object.Hash) object.Kind
@@ -56,9 +56,7 @@ func (d *Disk) Frames(ctx context.Context, wanted func(object.Hash) bool, fn fun
 	if err := d.refreshAll(); err != nil {
 		return err
 	}
-	d.mu.RLock()
-	packs := append([]*pack(nil), d.packs...)
-	d.mu.RUnlock()
+	packs := d.allPacks()
 	for i, p := range packs {
 		places, frames := d.wantedFrames(p, packs[:i], wanted)
 		for n, found := range frames {
@@ -100,8 +98,7 @@ func (d *Disk) wantedFrames(p *pack, before []*pack, wanted func(object.Hash) bo
 	d.mu.RLock()
 	defer d.mu.RUnlock()
 	found := make([]wantedFrame, p.slots.len())
-	low, high, _ := layout.PrefixRange("")
-	p.index.Scan(low, high, func(h object.Hash, e layout.Entry) bool {
+	p.each(func(h object.Hash, e layout.Entry) bool {
 		switch {
 		case int(e.Frame) >= len(found):
 		case wanted(h) && !holds(before, h):
@@ -162,17 +159,10 @@ func WithoutColumns() func(frame []byte) ([]byte, error) {
 	}
 }
 
-// readWhole returns the bytes of a frame as they lie in its pack, in memory of their own.
-func (d *Disk) readWhole(p *pack, s *slot) ([]byte, error) {
-	file, err := p.open(&d.dir)
-	if err != nil {
-		return nil, err
-	}
-	b := make([]byte, s.bytes)
-	if err := d.dir.ReadAt(file, b, s.offset); err != nil {
-		return nil, fmt.Errorf("read %s: %w", p.name, err)
-	}
-	return b, nil
+// readWhole returns the stored bytes of a frame, in memory of their own.
+func (d *Disk) readWhole(p *pack, s *slot) (b []byte, err error) {
+	err = d.readStoredInto(p, s, &b)
+	return b, err
 }
 
 // PutFrame implements FrameWriter.
@@ -224,13 +214,13 @@ func (w *diskWriter) addFrame(f *layout.Frame, head layout.FrameHeader, b []byte
 
 	out := &pendingFrame{plain: f.Plain, seals: f.Plain[sealsAt:], entries: entries}
 	if head.Codec != layout.CodecRaw {
-		out.codec, out.stored = head.Codec, b[head.HeadBytes():len(b)-layout.ChecksumBytes]
+		out.codec, out.stored = head.Codec, payloadOf(head, b)
 	}
 	return w.addWhole(out)
 }
 
-// addWhole adds a frame as it is, unless this store has none like it, or the writer or the store hold any of its objects: then it returns nil. The
-// caller sends the frame to jobs, and has been counted in sending.
+// addWhole adds a frame as it is, unless this store has none like it, or the writer or the store hold any of
+// its objects: then it returns nil. The caller sends the frame to jobs, and has been counted in sending.
 func (w *diskWriter) addWhole(out *pendingFrame) (*pendingFrame, error) {
 	if out.codec == layout.CodecColumns && !w.d.opt.Columns {
 		return nil, nil

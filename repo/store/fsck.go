@@ -38,8 +38,8 @@ func (d *Disk) Fsck(ctx context.Context, fn func(problem *CorruptError) error) (
 	}
 }
 
-// packs checks the packs that are listed now and are not done yet. It says false where another process has removed one meanwhile: what was
-// in it lies in a new one.
+// packs checks the packs that are listed now and are not done yet. It says false where another process has
+// removed one meanwhile: what was in it lies in a new one.
 func (c *checker) packs(done map[uint32]bool) (whole bool, err error) {
 	sizes, err := c.d.dir.List()
 	if err != nil {
@@ -77,7 +77,8 @@ func (c *checker) problem(e *CorruptError) error {
 	return c.report(e)
 }
 
-// pack checks one pack: first its structure, then its frames, then its index. One that is written meanwhile describes more than was read.
+// pack checks one pack: first its structure, then its frames, then its index. One that is written meanwhile
+// describes more than was read.
 func (c *checker) pack(p *pack, hasIndex bool) error {
 	file, err := c.d.dir.Open(p.name)
 	if err != nil {
@@ -125,8 +126,8 @@ func (c *checker) pack(p *pack, hasIndex bool) error {
 	return nil
 }
 
-// holdsBefore says whether an object lies elsewhere than behind an offset of a pack, where this process may have seen
-// it before that was damaged.
+// holdsBefore says whether an object lies elsewhere than behind an offset of a pack, where this process may
+// have seen it before that was damaged.
 func (d *Disk) holdsBefore(h object.Hash, number uint32, offset int64) bool {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
@@ -208,7 +209,7 @@ func (c *checker) index(p *pack, s *scanner) (*layout.Table, error) {
 	}
 	p.index, p.salt = &layout.Scanned{}, s.salt
 	p.take(s)
-	if built := layout.NewTable(p.number, p.salt, p.end, p.extents(), p.index.(*layout.Scanned).Whole().All()); !bytes.Equal(built.Raw, raw) {
+	if built := layout.NewTable(p.number, p.salt, p.end, extentsOf(p.slots.made), p.index.(*layout.Scanned).Whole().All()); !bytes.Equal(built.Raw, raw) {
 		return t, c.problem(&CorruptError{File: name, Reason: "index does not describe its pack"})
 	}
 	return t, nil

@@ -5,7 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	maps0 "maps"
+	"maps"
 	"math/rand/v2"
 	"strings"
 	"testing"
@@ -71,9 +71,10 @@ func randomObjects(rng *rand.Rand, n int) []sampleObject {
 // sample is what a store should hold.
 type sample map[object.Hash]sampleObject
 
-func maps(s sample) sample {
+// clone returns a copy that can be added to.
+func (all sample) clone() sample {
 	c := sample{}
-	maps0.Copy(c, s)
+	maps.Copy(c, all)
 	return c
 }
 

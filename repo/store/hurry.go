@@ -2,11 +2,13 @@ package store
 
 import "aergo/repo/store/layout"
 
-// patientFrames is how many frames a writer compresses well before it hurries: what most changes write stays small.
+// patientFrames is how many frames a writer compresses well before it hurries: what most changes write stays
+// small.
 const patientFrames = 64
 
-// Hurry has a writer compress small objects quickly, if many are still to come: a merge of many rows takes a fifth less time so,
-// and those after it read faster. The objects take a quarter more room until Compact comes to them.
+// Hurry makes a writer compress small objects quickly, if many are still to come. A merge of many rows then
+// takes a fifth less time, and later reads are faster. The objects take a quarter more space until Compact
+// rewrites them.
 func Hurry(w Writer) {
 	if w, ok := w.(*diskWriter); ok {
 		w.mu.Lock()
@@ -22,8 +24,9 @@ func (w *diskWriter) hurries(f *pendingFrame) bool {
 	return w.hurried > 0 && f.id >= w.hurried && len(f.entries) > 1
 }
 
-// wasHurried says whether most of a sealed pack seems to have been compressed quickly, though this store would do it well. It looks
-// at three frames: each may be a request to an object store. What it cannot read it leaves to those who read the pack.
+// wasHurried says whether most of a sealed pack seems to have been compressed quickly, though this store
+// would do it well. It looks at three frames: each may be a request to an object store. It leaves damage for
+// readers of the pack to report.
 func (d *Disk) wasHurried(p *pack) bool {
 	n := p.slots.len()
 	if d.opt.Quick || n < patientFrames {

@@ -35,7 +35,8 @@ func codecs(t *testing.T, d *Disk) map[byte]int {
 	return counts
 }
 
-// A writer in a hurry compresses the first small frames and all large ones well, and a compaction makes up for the rest.
+// A writer in a hurry compresses the first small frames and all large ones well, and a compaction makes up
+// for the rest.
 func TestHurryIsMadeUpForByCompaction(t *testing.T) {
 	o := small()
 	d := mustOpen(t, faultfs.New(), o)

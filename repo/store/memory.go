@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"context"
 	"fmt"
-	maps0 "maps"
+	"maps"
 	"slices"
 	"sync"
 
@@ -99,7 +99,7 @@ func (m *Memory) Prefix(ctx context.Context, hexPrefix string, limit int, kinds 
 		return nil, err
 	}
 	infos, err := m.infos(func(i Info) bool {
-		return layout.CompareHash(low, i.Hash) <= 0 && layout.CompareHash(i.Hash, high) <= 0 && kindIn(i.Kind, kinds)
+		return low.Compare(i.Hash) <= 0 && i.Hash.Compare(high) <= 0 && kindIn(i.Kind, kinds)
 	})
 	if err != nil {
 		return nil, err
@@ -141,11 +141,7 @@ func (m *Memory) Compact(ctx context.Context, keep func(object.Hash) bool) error
 	case m.writer != nil:
 		return fmt.Errorf("memory store: %w", ErrBusy)
 	}
-	for h := range m.objects {
-		if !keep(h) {
-			delete(m.objects, h)
-		}
-	}
+	maps.DeleteFunc(m.objects, func(h object.Hash, _ memoryObject) bool { return !keep(h) })
 	return nil
 }
 
@@ -244,7 +240,7 @@ func (w *memoryWriter) Commit(ctx context.Context) error {
 	if w.pending == nil || w.store.closed {
 		return fmt.Errorf("writer: %w", ErrClosed)
 	}
-	maps0.Copy(w.store.objects, w.pending)
+	maps.Copy(w.store.objects, w.pending)
 	w.pending, w.store.writer = nil, nil
 	return nil
 }
@@ -263,7 +259,7 @@ func (w *memoryWriter) Rollback() error {
 
 // sortedPrefix puts hashes in order, drops repeats and keeps the first limit.
 func sortedPrefix(hashes []object.Hash, limit int) []object.Hash {
-	slices.SortFunc(hashes, layout.CompareHash)
+	slices.SortFunc(hashes, object.Hash.Compare)
 	hashes = slices.Compact(hashes)
 	if limit > 0 && len(hashes) > limit {
 		hashes = hashes[:limit]

@@ -11,7 +11,8 @@ import (
 	"aergo/repo/object"
 )
 
-// TestGetOnce reads objects of all sizes, compressed and not, with one memory for all, and never gives damaged ones.
+// TestGetOnce reads objects of all sizes, compressed and not, with one memory for all, and never gives
+// damaged ones.
 func TestGetOnce(t *testing.T) {
 	for _, opt := range []Options{{Quick: true}, {}} {
 		fs := faultfs.New()
@@ -45,7 +46,8 @@ func TestGetOnce(t *testing.T) {
 	}
 }
 
-// TestLargeObjectsKeepTheirOrder has large objects lie in a pack as they were put, though several are compressed at a time.
+// TestLargeObjectsKeepTheirOrder has large objects lie in a pack as they were put, though several are
+// compressed at a time.
 func TestLargeObjectsKeepTheirOrder(t *testing.T) {
 	rng := random.New(t)
 	d := mustOpen(t, faultfs.New(), Options{Quick: true})

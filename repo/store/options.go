@@ -13,8 +13,8 @@ type Options struct {
 	Verify   bool // Put computes every hash itself
 
 	// SealPackBytes is the size from which a pack is sealed and the next one begun: 16 MiB
-	// if it is 0, or 256 MiB with Quick; at most 1 GiB. At the end of a commit a pack is sealed from 2 MiB on, so
-	// that nobody who opens the store has much to scan; Compact joins small packs.
+	// if it is 0, or 256 MiB with Quick; at most 1 GiB. At the end of a commit a pack is sealed from 2 MiB
+	// on, so that nobody who opens the store has much to scan; Compact joins small packs.
 	SealPackBytes int64
 	// FrameBytes is how much plain data is compressed together: 16 KiB if it is 0, at most
 	// 1 MiB. More compresses better, and makes reading a single object slower.
@@ -22,16 +22,17 @@ type Options struct {
 	// Quick compresses at a gigabyte a second, but only half as well. It is for writing so much that better
 	// compression would not pay. Compact of a store that is opened without it compresses again.
 	Quick bool
-	// Columns compresses large records column by column, into two thirds of the room. Releases before the packs of
-	// version 2 cannot read them.
+	// Columns compresses large records column by column, into two thirds of the room. Releases before the
+	// packs of version 2 cannot read them.
 	Columns bool
 	// CacheBytes bounds the memory of decompressed frames: 32 MiB if it is 0.
 	CacheBytes int64
-	// Named says what names an object of a tail, such as "refs/branches/master"; empty if nothing does. It is
-	// asked before a writer cuts the tail off, and must not use the store. If it is nil, every tail is cut.
+	// Named says which file names an object of a tail, such as "refs/branches/master"; empty if none does. It
+	// is called before a writer cuts the tail off, and must not use the store. If it is nil, every tail is
+	// cut.
 	Named func(ctx context.Context, t *Tail) (by string, err error)
-	// Elsewhere reports whether an object that the known packs lack is stored somewhere else, so that their files
-	// need not be searched again. It may be nil.
+	// Elsewhere reports whether an object that the known packs lack is stored somewhere else, so that their
+	// files need not be searched again. It may be nil.
 	Elsewhere func(h object.Hash) bool
 
 	bufferBytes int // how much is gathered before it is written: 256 KiB but in tests
@@ -71,8 +72,9 @@ func (o Options) withDefaults() Options {
 	return o
 }
 
-// InColumns has a store that was opened without Columns write them, beginning with this writer, unless that has written something. Whoever makes a
-// repository finds out on the way whether earlier releases are to read it.
+// InColumns turns on Columns for a store that was opened without it, beginning with this writer, unless that
+// has written something. The creator of a repository learns only on the way whether earlier releases have to
+// read it.
 func InColumns(w Writer) {
 	if w, ok := w.(*diskWriter); ok {
 		w.mu.Lock()

@@ -53,20 +53,12 @@ func indexName(number uint32) string { return fmt.Sprintf("%s%08d%s", packPrefix
 
 // packNumber parses the name of a pack.
 func packNumber(name string) (uint32, bool) {
-	digits, ok := strings.CutSuffix(name, packSuffix)
-	if digits, ok = cutPrefix(digits, ok); !ok {
-		return 0, false
-	}
+	digits := strings.TrimSuffix(strings.TrimPrefix(name, packPrefix), packSuffix)
 	n, err := strconv.ParseUint(digits, 10, 32)
 	if err != nil || n == 0 || packName(uint32(n)) != name {
 		return 0, false
 	}
 	return uint32(n), true
-}
-
-func cutPrefix(s string, ok bool) (string, bool) {
-	rest, found := strings.CutPrefix(s, packPrefix)
-	return rest, ok && found
 }
 
 // packNumbers returns the numbers of the packs among file names, in order.
@@ -112,7 +104,8 @@ func (p *pack) open(dir *files.Folder) (billy.File, error) {
 	return p.file, nil
 }
 
-// close closes the files of the pack. The caller holds the lock of the Disk, or is the only one who knows the pack.
+// close closes the files of the pack. The caller holds the lock of the Disk, or is the only one who knows the
+// pack.
 func (p *pack) close() error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -248,18 +241,25 @@ func addFrames(objects *layout.Scanned, slots *[]*slot, frames []scannedFrame) {
 // seal turns the index of a complete pack into its final form, and keeps cached frames.
 func (p *pack) seal() {
 	if objects, ok := p.index.(*layout.Scanned); ok {
-		p.index = layout.NewTable(p.number, p.salt, p.end, p.extents(), objects.Whole().All())
+		p.index = layout.NewTable(p.number, p.salt, p.end, extentsOf(p.slots.made), objects.Whole().All())
 		p.wantsIndex = true
 	}
 	p.sealed = true
 }
 
-func (p *pack) extents() []layout.Extent {
-	extents := make([]layout.Extent, len(p.slots.made))
-	for i, s := range p.slots.made {
+// extentsOf returns where frames lie, as an index says it.
+func extentsOf(slots []*slot) []layout.Extent {
+	extents := make([]layout.Extent, len(slots))
+	for i, s := range slots {
 		extents[i] = layout.Extent{Offset: uint32(s.offset), Bytes: uint32(s.bytes)}
 	}
 	return extents
+}
+
+// each calls fn for the objects of the pack, in no defined order, until it returns false.
+func (p *pack) each(fn func(object.Hash, layout.Entry) bool) {
+	low, high, _ := layout.PrefixRange("")
+	p.index.Scan(low, high, fn)
 }
 
 // writeIndex writes the index file of a sealed pack that wants one.

@@ -13,8 +13,8 @@ import (
 	"aergo/repo/store/layout"
 )
 
-// PackedReader is a Reader that can give large objects as they are stored, so that they can be passed to another
-// store without being compressed again.
+// PackedReader is a Reader that can give large objects as they are stored, so that they can be passed to
+// another store without being compressed again.
 type PackedReader interface {
 	Reader
 	// Packed returns h as one zstd frame (RFC 8878, no dictionary), and its plain size. It
@@ -24,14 +24,15 @@ type PackedReader interface {
 	Packed(ctx context.Context, h object.Hash) (zstd []byte, sizeBytes int)
 }
 
-// StoredReader is a Reader that gives large objects however they are compressed.
+// StoredReader is a Reader that returns large objects in whichever way they are compressed.
 type StoredReader interface {
 	Reader
-	// Stored is Packed that returns h in columns, too, which compress.HowPacked tells from a zstd frame.
+	// Stored is Packed that also returns objects stored in columns, which compress.HowPacked tells from a
+	// zstd frame.
 	Stored(ctx context.Context, h object.Hash) (packed []byte, sizeBytes int)
 }
 
-// OnlyZstd returns what Packed has to return for what Stored does.
+// OnlyZstd turns a result of Stored into that of Packed.
 func OnlyZstd(packed []byte, sizeBytes int) (zstd []byte, _ int) {
 	if compress.HowPacked(packed) != compress.Zstd {
 		return nil, 0
@@ -73,7 +74,7 @@ func (d *Disk) Stored(ctx context.Context, h object.Hash) (packed []byte, sizeBy
 		}
 		entries, err := layout.DecodeDirectory(f, b[:f.HeadBytes()])
 		if err == nil && entries[0].Hash == h && entries[0].SealBytes == 0 {
-			packed = bytes.Clone(b[f.HeadBytes() : len(b)-layout.ChecksumBytes])
+			packed = bytes.Clone(payloadOf(f, b))
 		}
 		return err
 	})

@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"io"
-	maps0 "maps"
+	"maps"
 	"os"
 	"slices"
 	"testing"
@@ -34,7 +34,7 @@ func TestReaderFollowsWriter(t *testing.T) {
 		past := history{sample{}, sample{}, sample{}}
 		must.Do(t, past.write(writer, randomObjects(rng, 1+rng.IntN(80)), step%4 != 1))
 		past.committed.checkReader(t, reader)
-		maps0.Copy(all, past.committed)
+		maps.Copy(all, past.committed)
 		if step%10 == 9 {
 			for h := range all {
 				if !keepMost(h) {
@@ -154,7 +154,7 @@ func TestOldPacksAreClosed(t *testing.T) {
 	for range 5 * keptGenerations {
 		past := history{sample{}, sample{}, sample{}}
 		must.Do(t, past.write(writer, randomObjects(rng, 20), true))
-		maps0.Copy(all, past.committed)
+		maps.Copy(all, past.committed)
 		all.checkReader(t, reader)
 		for _, p := range append(slices.Clone(writer.packs), reader.packs...) {
 			dropped[p] = true
@@ -186,8 +186,8 @@ func TestOldPacksAreClosed(t *testing.T) {
 	must.Do(t, errors.Join(writer.Close(), reader.Close()))
 }
 
-// TestWriterMissesWhatIsGone has another process remove a pack and write nothing in its place, in a compaction and in a repair: who puts
-// one of its objects again has to store it.
+// TestWriterMissesWhatIsGone has another process remove a pack and write nothing in its place, in a
+// compaction and in a repair: who puts one of its objects again has to store it.
 func TestWriterMissesWhatIsGone(t *testing.T) {
 	for name, lose := range map[string]func(fs billy.Filesystem, other *Disk, dead map[object.Hash]bool) error{
 		"compaction": func(_ billy.Filesystem, other *Disk, dead map[object.Hash]bool) error {

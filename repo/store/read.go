@@ -19,11 +19,11 @@ func (d *Disk) Get(ctx context.Context, h object.Hash) ([]byte, error) {
 	return f.Data(i), nil
 }
 
-// Passage is memory for reading many objects, each once.
+// Passage is reusable memory for reading many objects, each once.
 type Passage struct{ stored, plain []byte }
 
-// GetOnce is Get for a caller that reads much and nothing twice: large objects do not stay in the cache. The bytes
-// are good until the next call with the same memory.
+// GetOnce is Get for a caller that reads much and nothing twice: large objects do not stay in the cache. The
+// bytes are good until the next call with the same memory.
 func (d *Disk) GetOnce(ctx context.Context, h object.Hash, memory *Passage) ([]byte, error) {
 	f, i, err := d.fetch(ctx, d.inPlaceOf(h), func(at place, h object.Hash) (*layout.Frame, error) {
 		if at.slot.cached() != nil || int(at.Size) < d.opt.FrameBytes {
@@ -59,7 +59,8 @@ func (d *Disk) Has(ctx context.Context, h object.Hash) (bool, error) {
 	return found(err)
 }
 
-// Holds returns a function that says whether an object is here now. It is for many look-ups: what others write later it does not see.
+// Holds returns a function for many lookups, which says whether an object is here now. It does not see what
+// others write later.
 func (d *Disk) Holds() (func(object.Hash) bool, error) {
 	if err := d.refreshAll(); err != nil {
 		return nil, err
@@ -112,9 +113,7 @@ func (d *Disk) Each(ctx context.Context, fn func(Info) error) error {
 	if err := d.refreshAll(); err != nil {
 		return err
 	}
-	d.mu.RLock()
-	packs := append([]*pack(nil), d.packs...)
-	d.mu.RUnlock()
+	packs := d.allPacks()
 	for i, p := range packs {
 		// fn may use the store, so it is called without the lock.
 		for _, info := range d.infos(p, packs[:i]) {
@@ -129,13 +128,19 @@ func (d *Disk) Each(ctx context.Context, fn func(Info) error) error {
 	return d.damage()
 }
 
+// allPacks returns the packs as they are now, by number.
+func (d *Disk) allPacks() []*pack {
+	d.mu.RLock()
+	defer d.mu.RUnlock()
+	return slices.Clone(d.packs)
+}
+
 // infos describes the objects of p that lie in none of the packs before it.
 func (d *Disk) infos(p *pack, before []*pack) []Info {
-	low, high, _ := layout.PrefixRange("")
 	d.mu.RLock()
 	defer d.mu.RUnlock()
 	infos := make([]Info, 0, p.index.Count())
-	p.index.Scan(low, high, func(h object.Hash, e layout.Entry) bool {
+	p.each(func(h object.Hash, e layout.Entry) bool {
 		if !holds(before, h) {
 			infos = append(infos, infoOf(h, e))
 		}

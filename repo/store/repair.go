@@ -16,17 +16,18 @@ import (
 
 // Repaired counts what Repair has done.
 type Repaired struct {
-	Packs   int      // that were written anew
+	Packs   int      // that were rewritten
 	Objects int      // that are in them
-	Bits    int      // that had changed, and were set right
+	Bits    int      // that had changed, and were corrected
 	Kept    []string // packs of which a part cannot be read: they stay in the folder under these names
 }
 
 // damagedSuffix ends the names of packs that a repair has replaced and that could not be read as a whole.
 const damagedSuffix = ".damaged"
 
-// Repair writes damaged packs anew, with all objects that can be read. Where one bit of a frame has changed, it sets
-// that right. Indexes that are damaged are made again. The caller holds the repository's lock; a crash loses nothing.
+// Repair writes new packs for damaged ones, with all objects that can be read. It corrects frames in which
+// one bit has changed, and rebuilds damaged indexes. The caller holds the repository's lock; a crash loses
+// nothing.
 func (d *Disk) Repair(ctx context.Context) (Repaired, error) {
 	var out Repaired
 	damaged := map[string]bool{}
@@ -71,8 +72,8 @@ func (d *Disk) Repair(ctx context.Context) (Repaired, error) {
 	return out, d.dir.SyncNames()
 }
 
-// beginRepair opens a writer that replaces the damaged packs, and the last one, by which other processes see that something has
-// changed. Damaged indexes go.
+// beginRepair opens a writer that replaces the damaged packs, and the last one, by which other processes see
+// that something has changed. Damaged indexes go.
 func (d *Disk) beginRepair(damaged map[string]bool) (*diskWriter, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -167,8 +168,8 @@ func (w *diskWriter) putFrame(stored []byte, out *Repaired) (bool, error) {
 	return good, nil
 }
 
-// frame returns the frame at an offset, nil if there is none that can be read. mended says that one of its bits had
-// changed.
+// frame returns the frame at an offset, nil if there is none that can be read. mended says that one of its
+// bits had changed.
 func (w *window) frame(at int64) (frame []byte, mended bool, err error) {
 	b, err := w.at(at, layout.FrameHeaderBytes)
 	if err != nil {
@@ -192,8 +193,8 @@ func (w *window) frame(at int64) (frame []byte, mended bool, err error) {
 	return frame, frame != nil, nil
 }
 
-// nextFrame returns where the next frame may begin, behind an offset. skipped says that more than a commit record
-// lies between.
+// nextFrame returns where the next frame may begin, behind an offset. skipped says that more than a commit
+// record lies between.
 func (w *window) nextFrame(at int64) (next int64, skipped bool, err error) {
 	if b, err := w.at(at, len(layout.CommitMagic)); err != nil || string(b) == layout.CommitMagic {
 		return at + layout.CommitBytes, false, err // the frame there may have a changed bit in its first bytes
@@ -217,31 +218,20 @@ const maxFrameBytes = layout.FrameHeaderBytes + layout.MaxFrameObjects*layout.Di
 
 // isFrame says whether a frame is whole, and all of its checksums match.
 func isFrame(b []byte) bool {
-	f, err := layout.DecodeFrameHeader(b)
-	if err != nil || len(b) != f.FrameBytes() {
-		return false
-	}
-	_, err = layout.DecodeDirectory(f, b[:f.HeadBytes()])
-	return err == nil && layout.FrameChecksumMatches(b)
+	_, _, err := checkFrame(b)
+	return err == nil
 }
 
-// mendFrame returns the frame with which b begins with one bit changed so that its checksums match, nil if there is no
-// such bit. It changes b.
+// mendFrame returns the frame with which b begins with one bit changed so that its checksums match, nil if
+// there is no such bit. It changes b.
 func mendFrame(b []byte) []byte {
 	if len(b) < layout.FrameHeaderBytes {
 		return nil
 	}
-	whole := func() []byte {
-		f, err := layout.DecodeFrameHeader(b)
-		if err != nil || f.FrameBytes() > len(b) || !isFrame(b[:f.FrameBytes()]) {
-			return nil
-		}
-		return b[:f.FrameBytes()]
-	}
 	try := func(flip bitrot.Flip) []byte {
 		flip.Undo(b)
-		if frame := whole(); frame != nil {
-			return frame
+		if f, err := layout.DecodeFrameHeader(b); err == nil && f.FrameBytes() <= len(b) && isFrame(b[:f.FrameBytes()]) {
+			return b[:f.FrameBytes()]
 		}
 		flip.Undo(b)
 		return nil

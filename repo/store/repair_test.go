@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
-	maps0 "maps"
+	"maps"
 	"slices"
 	"testing"
 
@@ -20,11 +20,11 @@ func TestRepairSetsBitsRight(t *testing.T) {
 	fs, commits := severalPacks(t)
 	all := sample{}
 	for _, c := range commits {
-		maps0.Copy(all, c)
+		maps.Copy(all, c)
 	}
 	rng := random.New(t)
 	files := contents(t, fs)
-	for _, name := range slices.Sorted(maps0.Keys(files)) {
+	for _, name := range slices.Sorted(maps.Keys(files)) {
 		data := files[name]
 		var places []int
 		for range 60 {
@@ -70,7 +70,8 @@ func named(all sample) Options {
 	return opt
 }
 
-// TestRepairOfSealedPacks damages the index of a store whose last pack is sealed, too: nothing is read of it before.
+// TestRepairOfSealedPacks damages the index of a store whose last pack is sealed, too: nothing is read of it
+// before.
 func TestRepairOfSealedPacks(t *testing.T) {
 	fs := faultfs.New()
 	opt := Options{SealPackBytes: 1}
@@ -91,8 +92,8 @@ func TestRepairOfSealedPacks(t *testing.T) {
 	must.Do(t, d.Close())
 }
 
-// TestNamedTailsAreKept damages the last commit: what can be read of it is served, and no writer cuts it off, unless
-// nothing names it.
+// TestNamedTailsAreKept damages the last commit: what can be read of it is served, and no writer cuts it off,
+// unless nothing names it.
 func TestNamedTailsAreKept(t *testing.T) {
 	rng := random.New(t)
 	fs := faultfs.New()
@@ -149,7 +150,7 @@ func TestRepairSurvivesCrashes(t *testing.T) {
 	fs, commits := severalPacks(t)
 	all := sample{}
 	for _, c := range commits {
-		maps0.Copy(all, c)
+		maps.Copy(all, c)
 	}
 	name := packName(2)
 	bad := contents(t, fs)[name]

@@ -2,8 +2,8 @@ package store
 
 import "aergo/repo/object"
 
-// SetReplaced says which objects are replaced by others: reading one returns the bytes of its replacement, whose
-// hash differs. An object that is replaced cannot be put any more, and the next Compact removes it.
+// SetReplaced says which objects are replaced by others: reading one returns the bytes of its replacement,
+// whose hash differs. An object that is replaced cannot be put any more, and the next Compact removes it.
 func (d *Disk) SetReplaced(by map[object.Hash]object.Hash) { d.replaced.Store(&by) }
 
 // inPlaceOf returns the object that is stored in the place of another one, which is h itself for most.
@@ -19,7 +19,8 @@ func (d *Disk) inPlaceOf(h object.Hash) object.Hash {
 // Replaces implements Writer.
 func (w *diskWriter) Replaces(h object.Hash) bool { return w.d.inPlaceOf(h) != h }
 
-// keeping returns a function that keeps what keep does, except objects that are replaced, and those in their places.
+// keeping returns a function that keeps what keep does, except objects that are replaced, and those in their
+// places.
 func (d *Disk) keeping(keep func(object.Hash) bool) func(object.Hash) bool {
 	all := d.replaced.Load()
 	if all == nil || len(*all) == 0 {

@@ -12,7 +12,8 @@ import (
 // front of a store that it never writes to. It is safe for concurrent use.
 type Scratch struct {
 	Reader
-	// Again says that what is executed has been executed before: what the store behind holds is not kept in memory.
+	// Again says that the work has been executed before, so objects that the store behind has are not kept in
+	// memory.
 	Again bool
 
 	mu      sync.RWMutex

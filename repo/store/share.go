@@ -10,8 +10,9 @@ import (
 	"aergo/repo/store/layout"
 )
 
-// Shared is what a store holds at a moment, for another one in the same file system that is to hold all of it. Its sealed
-// packs never change, so that both can have the same files. Small ones are copied: a store that lost their indexes would append to them.
+// Shared is a snapshot of a store, for another store on the same file system that is to hold all of it.
+// Sealed packs never change, so both can have the same files. Small ones are copied: a store that lost their
+// indexes would append to them.
 type Shared struct {
 	from  *Disk
 	packs []*pack
@@ -34,12 +35,13 @@ type Sharer interface {
 // SharedWriter is the Writer of a store that can have packs of another one.
 type SharedWriter interface {
 	FrameWriter
-	// Link gives the packs a name here, for PutShared. It comes before the first Put, as their numbers have to be free. After an error
-	// there is nothing.
+	// Link gives the packs a name here, for PutShared. It has to come before the first Put, since their
+	// numbers must be free. After an error nothing is linked.
 	Link(s *Shared) error
-	// PutShared puts all objects of the packs that were linked. It compares the checksums of all frames, and leaves the hashes of the objects to
-	// whoever reads them. After an error none has been put. It returns how many there are, and their size. The frames of the
-	// other packs are best put before: each of their objects would be looked for here.
+	// PutShared puts all objects of the packs that were linked. It compares the checksums of all frames, and
+	// leaves the hashes of the objects to be checked when they are read. After an error none has been put. It
+	// returns how many there are, and their size. The frames of the other packs should be put first, or each
+	// of their objects is looked for in these.
 	PutShared(ctx context.Context) (objects, sizeBytes uint64, err error)
 }
 
@@ -109,7 +111,8 @@ func (w *diskWriter) Link(s *Shared) error {
 	return nil
 }
 
-// link links a pack and its index, and opens them. Both stores have to seal a pack of its size before they append to any.
+// link links a pack and its index, and opens them. Both stores have to seal a pack of its size before they
+// append to any.
 func (w *diskWriter) link(s *Shared, from, to *pack) error {
 	if from.size < w.d.opt.tailBytes() {
 		return errors.ErrUnsupported
@@ -153,7 +156,8 @@ func (w *diskWriter) PutShared(ctx context.Context) (objects, sizeBytes uint64, 
 // checkedAtOnce is how many frames of a pack are read at once to compare their checksums.
 const checkedAtOnce = 16
 
-// check compares the checksums of all frames of a pack that has a good index, on all cores. It adds up the objects and their size.
+// check compares the checksums of all frames of a pack that has a good index, on all cores. It adds up the
+// objects and their size.
 func (p *pack) check(ctx context.Context, d *Disk, objects, sizeBytes *uint64) error {
 	n := p.slots.len()
 	extents := p.slots.index.ExtentsOf(0, n)

@@ -94,7 +94,7 @@ func TestStoresSharePacks(t *testing.T) {
 		t.Error("the first pack was copied")
 	}
 	_, own := large(1)
-	with := maps(all)
+	with := all.clone()
 	with[object.Sum(own)] = sampleObject{kind: object.KindChunk, data: own}
 	with.check(t, to)
 	must.Do(t, to.Close())
@@ -111,7 +111,7 @@ func TestStoresSharePacks(t *testing.T) {
 		if s == from {
 			mine = all
 		}
-		mine = maps(mine)
+		mine = mine.clone()
 		w := begin(t, s)
 		for _, o := range chunks(rand.New(rand.NewPCG(2, uint64(i))), 100) {
 			put(t, w, o)

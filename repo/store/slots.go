@@ -6,8 +6,8 @@ import (
 	"aergo/repo/store/layout"
 )
 
-// slots are the places of a pack's frames. Those of a pack with an index file are made when they are first asked for: whoever reads
-// little of a large repository does not pay for the rest.
+// slots are the places of a pack's frames. Those of a pack with an index file are made when they are first
+// asked for: a command that reads little of a large repository does not pay for the rest.
 type slots struct {
 	made  []*slot // of a pack without an index file, or one that was written by this store
 	index extents // of any other

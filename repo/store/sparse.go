@@ -19,9 +19,10 @@ import (
 	"aergo/repo/store/layout"
 )
 
-// sparse is an index file of which no more is read than a process asks for, so that a command costs the same however much
-// a repository holds. What it finds is true: the frame says so as well. That it finds nothing says little, since nobody
-// has compared the checksum: see Disk.checkIndexes, which every answer that an object is missing waits for.
+// sparse is an index file of which no more is read than a process asks for, so that a command costs the same
+// however much a repository holds. A hit is reliable, since the frame confirms it. A miss is not, since the
+// checksum has not been compared: see Disk.checkIndexes, which every answer that an object is missing waits
+// for.
 type sparse struct {
 	*layout.Table // its header, fan-out and first extents; the rest is missing
 	dir           *files.Folder
@@ -42,7 +43,8 @@ const (
 	sparseReads = 48
 )
 
-// openSparse reads the head of an index file of the pack with this number. It fails if that is not as it should be.
+// openSparse reads the head of an index file of the pack with this number. It fails if that is not as it
+// should be.
 func openSparse(dir *files.Folder, number uint32) (_ *sparse, err error) {
 	file, err := dir.Open(indexName(number))
 	if err != nil {
@@ -150,8 +152,8 @@ func (s *sparse) Find(h object.Hash) (layout.Entry, bool) {
 	return e, e.Size > 0 && int(e.Frame) < s.Frames()
 }
 
-// findIn looks for a hash between two positions. Of one that is not there the entry is zero, and side is below 0 if it belongs before them, and
-// above 0 if it belongs behind them.
+// findIn looks for a hash between two positions. Of one that is not there the entry is zero, and side is
+// below 0 if it belongs before them, and above 0 if it belongs behind them.
 func (s *sparse) findIn(h object.Hash, low, high int) (e layout.Entry, side int) {
 	hashesAt := int64(layout.IndexHeaderBytes + layout.FanoutBytes + s.Frames()*layout.ExtentBytes)
 	size := (high - low) * object.HashSize
@@ -182,8 +184,8 @@ func (s *sparse) Scan(low, high object.Hash, fn func(object.Hash, layout.Entry) 
 	}
 }
 
-// checkIndexes reads the index files whole of which only parts have been read, and compares their checksums. Packs with a
-// bad one are scanned. It says whether there were any to read.
+// checkIndexes reads the index files whole of which only parts have been read, and compares their checksums.
+// Packs with a bad one are scanned. It says whether there were any to read.
 func (d *Disk) checkIndexes() (bool, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -211,7 +213,7 @@ func (d *Disk) checkIndexes() (bool, error) {
 	return read, nil
 }
 
-// refreshAll is refresh for who goes through all objects.
+// refreshAll is refresh for a caller that goes through all objects.
 func (d *Disk) refreshAll() error {
 	err := d.refresh()
 	if err == nil {

@@ -14,7 +14,8 @@ import (
 	"aergo/repo/store/layout"
 )
 
-// Of an index file only parts are read and compared with nothing. Whichever byte is wrong, every object is found, and no other.
+// Of an index file only parts are read and compared with nothing. Whichever byte is wrong, every object is
+// found, and no other.
 func TestAnyDamageOfAnIndexIsHarmless(t *testing.T) {
 	fs, commits := severalPacks(t)
 	rng := random.New(t)

@@ -120,7 +120,8 @@ type Writer interface {
 	// PutSealed is Put with a seal of at most MaxSealBytes beside the object. The first
 	// seal stays: if h is already stored, this one is dropped.
 	PutSealed(kind object.Kind, h object.Hash, data, seal []byte) error
-	// Replaces says whether another object is read in the place of one, as after an erasure. Whatever is put there is dropped.
+	// Replaces says whether another object is read in the place of h, as after an erasure. A Put of h is then
+	// dropped.
 	Replaces(h object.Hash) bool
 	// Commit makes everything that was put durable and visible. If it fails, nothing
 	// becomes visible and the writer must be rolled back.

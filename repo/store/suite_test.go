@@ -62,7 +62,8 @@ func implementations() map[string]func(*testing.T) (compacter, func() compacter)
 	}
 }
 
-// TestConformanceInObjectStores runs the same tests on packs in object stores, on a way on which every seventh request meets trouble.
+// TestConformanceInObjectStores runs the same tests on packs in object stores, on a way on which every
+// seventh request meets trouble.
 func TestConformanceInObjectStores(t *testing.T) {
 	trouble := []objectstore.Fault{{Delay: 5 * time.Millisecond}, {Repeat: true}, {Lost: true}, {Mute: true}}
 	objectstore.Each(t, func(t *testing.T, url string) {
@@ -366,7 +367,7 @@ func testConcurrency(t *testing.T, s compacter, _ func() compacter) {
 	rng, all := random.New(t), sample{}
 	for range 3 {
 		w := begin(t, s)
-		old := maps(all)
+		old := all.clone()
 		var group sync.WaitGroup
 		for part := range 4 {
 			objects := randomObjects(rng, 80)

@@ -9,8 +9,9 @@ import (
 	"aergo/repo/store/layout"
 )
 
-// Tail is what lies behind the last commit of the last pack: what an interrupted commit has left, the work of a
-// writer at this moment, or a commit that is damaged. The packs alone cannot tell: whoever names objects can.
+// Tail is what follows the last commit of the last pack: the remains of an interrupted commit, the work of a
+// writer at this moment, or a damaged commit. The packs alone cannot tell which; the code that names objects
+// can.
 type Tail struct {
 	index  *layout.Scanned
 	slots  []*slot
@@ -89,8 +90,8 @@ func (d *Disk) findTail(h object.Hash) (place, bool) {
 	return place{p, p.tail.slots[e.Frame], e}, true
 }
 
-// lostWith returns the damage of a tail, if the owner of the store names an object that lies there: then it is no
-// leftover of an interrupted commit, and must not be cut off.
+// lostWith returns the damage of a tail, if the owner of the store names an object that lies there: then it
+// is no leftover of an interrupted commit, and must not be cut off.
 func (d *Disk) lostWith(ctx context.Context, t *Tail, kept func(object.Hash) bool) (*CorruptError, error) {
 	if t == nil || d.opt.Named == nil {
 		return nil, nil

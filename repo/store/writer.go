@@ -61,7 +61,8 @@ type pendingFrame struct {
 	grown   *growth // where it was appended; then plain and seals are gone
 	number  uint32  // among the frames there
 
-	// packedBytes is the size that plain would have, of a frame that has not been unpacked. Nobody reads from such a writer.
+	// packedBytes is the size that plain would have, of a frame that has not been unpacked. Nobody reads from
+	// such a writer.
 	packedBytes int
 }
 
@@ -276,8 +277,9 @@ func (w *diskWriter) work() {
 	}
 }
 
-// take returns the next frame to store, nil if there is none. Frames are compressed side by side, and appended in the order in which they come:
-// whoever reads them so reads on. before is closed when it is this one's turn, and the caller closes done after it.
+// take returns the next frame to store, nil if there is none. Frames are compressed side by side, and
+// appended in the order in which they come: a reader in that order reads sequentially. before is closed when
+// it is this one's turn, and the caller closes done after it.
 func (w *diskWriter) take() (f *pendingFrame, before <-chan struct{}, done chan struct{}) {
 	w.taking.Lock()
 	defer w.taking.Unlock()
@@ -287,7 +289,8 @@ func (w *diskWriter) take() (f *pendingFrame, before <-chan struct{}, done chan 
 	return f, before, done
 }
 
-// store compresses a frame and appends it when it is its turn; nil is now. It does nothing once a write has failed.
+// store compresses a frame and appends it when it is its turn; nil is now. It does nothing once a write has
+// failed.
 func (w *diskWriter) store(f *pendingFrame, scratch []byte, turn <-chan struct{}) []byte {
 	w.mu.Lock()
 	failed, hurried := w.failed != nil, w.hurries(f)

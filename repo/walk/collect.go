@@ -2,7 +2,7 @@ package walk
 
 import (
 	"context"
-	"errors"
+	"maps"
 	"os"
 	"path"
 
@@ -17,18 +17,13 @@ import (
 
 // GCReport compares a repository before and after a garbage collection.
 type GCReport struct {
-	BytesBefore, BytesAfter     uint64 // of packs, indexes, pools and what files hold
+	BytesBefore, BytesAfter     uint64 // of packs, indexes, pools and file contents
 	ObjectsBefore, ObjectsAfter uint64
 	Pools                       uint64 // files removed
 }
 
-// compacter is a store that can remove objects.
-type compacter interface {
-	Compact(ctx context.Context, keep func(object.Hash) bool) error
-}
-
-// Collect removes all objects that neither refs, nor pools, nor the operations that can still be undone lead
-// to, and what files hold that none of these name. What some blocks lead to stays as well. The caller holds the lock.
+// Collect removes all objects that no ref, no pool, no operation that can still be undone and none of the
+// blocks in keep lead to, and the contents of files that none of these name. The caller holds the lock.
 func Collect(ctx context.Context, r *plumbing.Repository, keep ...object.Hash) (GCReport, error) {
 	var out GCReport
 	if _, err := r.Ledger(ctx); err != nil {
@@ -41,20 +36,13 @@ func Collect(ctx context.Context, r *plumbing.Repository, keep ...object.Hash) (
 	if out.ObjectsBefore, out.BytesBefore, err = measure(ctx, r); err != nil {
 		return out, err
 	}
-	disk, ok := r.Store.(compacter)
-	if !ok {
-		return out, errors.ErrUnsupported
-	}
 	// A value is durable in a volume before it leaves the packs.
 	moved, inVolumes, err := contents.TakeValues(ctx, r, all.values)
 	if err != nil {
 		return out, err
 	}
-	lives := func(h object.Hash) bool {
-		_, ok := all.live[h]
-		return ok
-	}
-	if err := disk.Compact(ctx, func(h object.Hash) bool { return lives(h) && !moved[h] }); err != nil {
+	lives := all.live.Contains
+	if err := r.Store.Compact(ctx, func(h object.Hash) bool { return lives(h) && !moved[h] }); err != nil {
 		return out, err
 	}
 	if err := contents.Collect(ctx, r, all.files, func(h object.Hash) bool { return inVolumes && lives(h) }); err != nil {
@@ -89,23 +77,22 @@ func reachable(ctx context.Context, r *plumbing.Repository, keep ...object.Hash)
 	if err := acceptedFiles(r, all.files); err != nil {
 		return all, err
 	}
-	w := Walker{
-		From: r.Store, Known: all.live.Has, Found: all.live.AddStored(r.Store), Rows: r.Lacking().Rows(), Boundary: r.Boundary(), File: all.files.Add,
-		Value: func(h object.Hash) { all.values = append(all.values, h) },
-	}
-	if err := all.roots.Walk(ctx, &w); err != nil {
+	w := all.live.Stored(r)
+	w.File, w.Value = all.files.Add, func(h object.Hash) { all.values = append(all.values, h) }
+	if err := all.roots.Walk(ctx, w); err != nil {
 		return all, err
 	}
-	return all, walkRetained(ctx, r, &w)
+	return all, walkRetained(ctx, r, w)
 }
 
-// LiveValues returns the objects of the long values that a repository has to keep, each after those that it names.
+// LiveValues returns the objects of the long values that a repository has to keep, each after those that it
+// names.
 func LiveValues(ctx context.Context, r *plumbing.Repository) ([]object.Hash, error) {
 	all, err := reachable(ctx, r)
 	return all.values, err
 }
 
-// acceptedFiles adds the files that submissions name which no block has taken yet.
+// acceptedFiles adds the files named by submissions that are in no block yet.
 func acceptedFiles(r *plumbing.Repository, files contents.Set) error {
 	names, err := r.BranchFolders(plumbing.InboxesFolder)
 	if err != nil {
@@ -118,9 +105,7 @@ func acceptedFiles(r *plumbing.Repository, files contents.Set) error {
 		}
 		for _, a := range c.Open {
 			for _, chunk := range a.Chunks {
-				for _, ref := range object.FilesIn(chunk.Names) {
-					files[ref] = struct{}{}
-				}
+				maps.Copy(files, contents.SetOf(object.FilesIn(chunk.Names)...))
 			}
 		}
 	}
@@ -130,7 +115,7 @@ func acceptedFiles(r *plumbing.Repository, files contents.Set) error {
 // RootsOf returns what refs, pools and the operations that can still be undone name.
 func RootsOf(ctx context.Context, r *plumbing.Repository) (*Roots, error) {
 	roots := &Roots{}
-	if _, err := roots.AddRefs(ctx, r, FirstFault); err != nil {
+	if _, err := roots.AddRefs(ctx, r, endsWalk); err != nil {
 		return nil, err
 	}
 	if err := roots.addOperations(ctx, r); err != nil {

@@ -12,11 +12,13 @@ import (
 	"aergo/repo/store"
 )
 
-// executing lets one caller at a time execute what a clone has not executed yet; the others wait for the result.
+// executing lets one caller at a time execute what a clone has not executed yet; the others wait for the
+// result.
 type executing struct{ turn chan struct{} }
 
-// EnsureExecuted executes the blocks that a clone has taken as they came, unless that has been done. Whoever gives
-// something of this repository to others calls it first. The error wraps plumbing.ErrUnexecuted if a block is not valid.
+// EnsureExecuted executes the blocks that a clone has taken on trust, unless that has been done. Code that
+// gives anything of this repository to others calls it first. The error wraps plumbing.ErrUnexecuted if a
+// block is not valid.
 func EnsureExecuted(ctx context.Context, r *plumbing.Repository) error {
 	if r.Lower != nil {
 		return EnsureExecuted(ctx, r.Lower.Repository)
@@ -39,28 +41,30 @@ func EnsureExecuted(ctx context.Context, r *plumbing.Repository) error {
 	if err != nil {
 		return err
 	}
-	roots := &Roots{}
-	if _, err := roots.AddRefs(ctx, r, FirstFault); err != nil {
-		return err
-	}
-	ids, err := Ancestors(ctx, l.Chain, roots.Blocks)
+	heads, err := Heads(ctx, r)
 	if err != nil {
 		return err
 	}
-	v := NewFullValidator(l)
-	done := uint64(0)
-	err = v.CheckAll(ctx, ids, func(Classified) error {
-		done++
-		r.Opts.Progress(plumbing.Progress{Phase: "verifying", Done: done, Total: uint64(len(ids))})
-		return nil
-	})
+	ids, err := Ancestors(ctx, l.Chain, heads)
 	if err != nil {
+		return err
+	}
+	if err := NewFullValidator(l).CheckAll(ctx, ids, Reporting(r, len(ids))); err != nil {
 		return Blame(ctx, u, err)
 	}
 	return Executed(ctx, r, ids)
 }
 
-// Blame says of an error that it comes from blocks that a clone took without executing them, if it does.
+// Reporting returns a function for CheckAll that reports the progress through so many blocks.
+func Reporting(r *plumbing.Repository, blocks int) func(Classified) error {
+	step := r.Counting("verifying", blocks)
+	return func(Classified) error {
+		step()
+		return nil
+	}
+}
+
+// Blame marks an error as coming from blocks that a clone took without executing them, if it does.
 func Blame(ctx context.Context, u *plumbing.Unexecuted, err error) error {
 	if u == nil || err == nil || ctx.Err() != nil || !errors.Is(err, branch.ErrInvalid) {
 		return err
@@ -68,8 +72,8 @@ func Blame(ctx context.Context, u *plumbing.Unexecuted, err error) error {
 	return fmt.Errorf("remote %s: %w: %w", u.Remote, plumbing.ErrUnexecuted, err)
 }
 
-// Executed notes that blocks have been executed. The note that some have not goes once these are all that refs, and the
-// operations that can be undone, lead to.
+// Executed notes that blocks have been executed. The clone's note of unexecuted blocks is removed once these
+// are all that refs, and the operations that can be undone, lead to.
 func Executed(ctx context.Context, r *plumbing.Repository, ids []object.Hash) error {
 	u, err := r.Unexecuted()
 	if err != nil || u == nil {
@@ -91,29 +95,23 @@ func Executed(ctx context.Context, r *plumbing.Repository, ids []object.Hash) er
 	if err != nil {
 		return err
 	}
-	left = slices.DeleteFunc(left, func(id object.Hash) bool { _, ok := done[id]; return ok })
+	left = slices.DeleteFunc(left, done.Contains)
 	if len(left) > 0 && NewFullValidator(l).CheckAll(ctx, left, func(Classified) error { return nil }) != nil {
-		return ctx.Err() // no ref leads there; whoever brings one back has it executed
+		return ctx.Err() // no ref leads there; if one is restored, the block is executed then
 	}
 	if u.Unchecked {
 		if err := checkStored(ctx, r); err != nil {
 			return fmt.Errorf("remote %s: %w", u.Remote, err)
 		}
 	}
-	_ = r.SetUnexecuted(nil) // who may not write here executes them again next time
+	_ = r.SetUnexecuted(nil) // a user who may not write here executes them again next time
 	return nil
 }
 
-// checkStored hashes all stored objects, and finds out whether any is missing: executing blocks makes states, and does not read those that are
-// stored.
+// checkStored hashes all stored objects, and finds out whether any is missing: executing blocks makes states,
+// and does not read those that are stored.
 func checkStored(ctx context.Context, r *plumbing.Repository) error {
-	disk, ok := r.Store.(interface {
-		Fsck(ctx context.Context, fn func(*store.CorruptError) error) (store.Stats, error)
-	})
-	if !ok {
-		return errors.ErrUnsupported
-	}
-	if _, err := disk.Fsck(ctx, func(damage *store.CorruptError) error { return damage }); err != nil {
+	if _, err := r.Store.Fsck(ctx, func(damage *store.CorruptError) error { return damage }); err != nil {
 		return err
 	}
 	_, err := reachable(ctx, r)

@@ -19,8 +19,8 @@ import (
 // header names. These are its grounds. Headers tell them, so they can be fetched before anything is executed.
 //
 // They are what it may read, and mostly more than it does. A shallow clone makes every merge for which it has
-// what is read. So grounds beyond the boundary are found as far as they are there, and none of them is missed:
-// executing the block tells whether they suffice.
+// what is read. So grounds beyond the boundary are found as far as they are there, and none of them is
+// missed: executing the block tells whether they suffice.
 
 // grounds finds the grounds of blocks, each once.
 type grounds struct {
@@ -134,7 +134,8 @@ func (w *Walker) isThere(ctx context.Context, h object.Hash) (bool, error) {
 	return err == nil, err
 }
 
-// statesIfThere finds the state and the account of a block among the grounds, and what the state's records name.
+// statesIfThere finds the state and the account of a block among the grounds, and what the state's records
+// name.
 func (w *Walker) statesIfThere(ctx context.Context, chain branch.Chain, b branch.Block) error {
 	is, err := w.isThere(ctx, b.Header.Account)
 	if is {

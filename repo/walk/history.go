@@ -18,17 +18,12 @@ type History struct {
 
 // HistoryOf walks from all refs back to the boundary.
 func HistoryOf(ctx context.Context, r *plumbing.Repository) (*History, error) {
-	roots := &Roots{}
-	if _, err := roots.AddRefs(ctx, r, FirstFault); err != nil {
+	heads, err := Heads(ctx, r)
+	if err != nil {
 		return nil, err
 	}
 	out := &History{Whole: map[object.Hash]bool{}, Boundary: r.Lacking().BoundarySet()}
-	s, err := (&Walker{From: r.Store}).Survey(ctx, roots.Blocks, func(id object.Hash, _ uint64) (Extent, error) {
-		if out.Boundary[id] {
-			return ExtentBoundary, nil
-		}
-		return ExtentWhole, nil
-	})
+	s, err := (&Walker{From: r.Store}).Survey(ctx, heads, upTo(out.Boundary))
 	if err != nil {
 		return nil, err
 	}

@@ -116,17 +116,22 @@ func (w *Walker) Survey(ctx context.Context, heads []object.Hash, at func(id obj
 	return out, nil
 }
 
+// upTo returns a function for Survey that takes all blocks whole, back to a boundary.
+func upTo(boundary map[object.Hash]bool) func(object.Hash, uint64) (Extent, error) {
+	return func(id object.Hash, _ uint64) (Extent, error) {
+		if boundary[id] {
+			return ExtentBoundary, nil
+		}
+		return ExtentWhole, nil
+	}
+}
+
 // blocksWithin is Blocks for a shallow clone.
 func (w *Walker) blocksWithin(ctx context.Context, heads ...object.Hash) error {
 	if err := w.Headers(ctx, heads...); err != nil {
 		return err
 	}
-	s, err := w.Survey(ctx, heads, func(id object.Hash, _ uint64) (Extent, error) {
-		if w.Boundary[id] {
-			return ExtentBoundary, nil
-		}
-		return ExtentWhole, nil
-	})
+	s, err := w.Survey(ctx, heads, upTo(w.Boundary))
 	if err != nil {
 		return err
 	}
@@ -288,7 +293,8 @@ func (w *Walker) entry(ctx context.Context, chain branch.Chain, e *object.Entry)
 	return nil
 }
 
-// markedBlock finds the headers of the newest block that the author of a batch had seen, and of its ancestors.
+// markedBlock finds the headers of the newest block that the author of a batch had seen, and of its
+// ancestors.
 func (w *Walker) markedBlock(ctx context.Context, chain branch.Chain, batch object.Hash) error {
 	b, err := chain.Batch(ctx, batch)
 	if err != nil {

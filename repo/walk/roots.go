@@ -32,8 +32,16 @@ type Pool struct {
 	Contents journal.Contents
 }
 
-// FirstFault ends a walk with its first error. It is the fault function of callers who tolerate none.
-func FirstFault(err error) error { return err }
+// endsWalk is the fault function of callers that tolerate no error.
+func endsWalk(err error) error { return err }
+
+// Heads returns the blocks to which refs point, and the newest block of the Directory. With an error it
+// returns those that it had found until then.
+func Heads(ctx context.Context, r *plumbing.Repository) ([]object.Hash, error) {
+	var roots Roots
+	_, err := roots.AddRefs(ctx, r, endsWalk)
+	return roots.Blocks, err
+}
 
 // AddRefs adds the blocks and tags to which refs point, and returns the number of refs. It passes each
 // error, nil included, to fault, and goes on if fault returns nil.
@@ -58,24 +66,17 @@ func (roots *Roots) AddRefs(ctx context.Context, r *plumbing.Repository, fault f
 			roots.tags = append(roots.tags, t.Object)
 		}
 	}
-	refs = uint64(len(branches) + len(tags))
-	remotes, err := r.Refs.Remotes(ctx)
+	seen, err := r.Refs.AllRemoteBranches(ctx)
 	if err := fault(err); err != nil {
 		return 0, err
 	}
-	for _, name := range remotes {
-		branches, err := r.Refs.RemoteBranches(ctx, name)
-		if err := fault(err); err != nil {
-			return 0, err
-		}
-		for _, b := range branches {
-			roots.Blocks = append(roots.Blocks, b.Head)
-		}
-		refs += uint64(len(branches))
+	for _, b := range seen {
+		roots.Blocks = append(roots.Blocks, b.Head)
 	}
+
 	// A fetch writes the boundary of a shallow clone before the refs that depend on it: so the boundary is
 	// read after the refs.
-	return refs, fault(r.RefreshConfig())
+	return uint64(len(branches) + len(tags) + len(seen)), fault(r.RefreshConfig())
 }
 
 // addOperations adds the blocks, tags and pools to which an undo of the newest operations would return, as
@@ -114,10 +115,7 @@ func (roots *Roots) addUndoRef(ctx context.Context, r *plumbing.Repository, name
 	if err != nil {
 		return err
 	}
-	for _, h := range [...]object.Hash{v.Head, v.Block, v.Object, v.Directory} {
-		if h.IsZero() {
-			continue
-		}
+	for _, h := range v.All() {
 		has, err := r.Store.Has(ctx, h)
 		switch {
 		case err != nil:
@@ -175,7 +173,7 @@ func (roots *Roots) Walk(ctx context.Context, w *Walker) error {
 	return nil
 }
 
-// pool finds what a pool leads roots.
+// pool finds the objects to which a pool leads.
 func (w *Walker) pool(ctx context.Context, p *branch.Pending) error {
 	if p == nil {
 		return nil
@@ -200,18 +198,35 @@ func (w *Walker) pool(ctx context.Context, p *branch.Pending) error {
 	return w.failed(w.tree(ctx, p.Done.State))
 }
 
-// HashSet is the set of objects that a Walker has found. Has and AddStored are its Known and Found.
+// HashSet is the set of objects that a Walker has found. Has is its Known, and Add its Found.
 type HashSet map[object.Hash]struct{}
 
 // Has says whether the set contains an object.
 func (s HashSet) Has(_ context.Context, h object.Hash) (bool, error) {
-	_, ok := s[h]
-	return ok, nil
+	return s.Contains(h), nil
 }
 
-// AddStored returns a function that adds an object to the set, and fails with a MissingError if the store lacks
-// the object.
-func (s HashSet) AddStored(objects store.Store) func(context.Context, object.Kind, object.Hash) error {
+// Add adds an object to the set.
+func (s HashSet) Add(_ context.Context, _ object.Kind, h object.Hash) error {
+	s[h] = struct{}{}
+	return nil
+}
+
+// Contains is Has without a context.
+func (s HashSet) Contains(h object.Hash) bool {
+	_, ok := s[h]
+	return ok
+}
+
+// Stored returns a Walker over the objects of a repository, as far as a partial clone has them. It adds each
+// to the set, and fails with a MissingError for one that the store lacks. The store has to be open.
+func (s HashSet) Stored(r *plumbing.Repository) *Walker {
+	return &Walker{From: r.Store, Known: s.Has, Found: s.addStored(r.Store), Rows: r.Lacking().Rows(), Boundary: r.Boundary()}
+}
+
+// addStored returns a function that adds an object to the set, and fails with a MissingError if the store
+// lacks the object.
+func (s HashSet) addStored(objects store.Store) func(context.Context, object.Kind, object.Hash) error {
 	return func(ctx context.Context, kind object.Kind, h object.Hash) error {
 		s[h] = struct{}{}
 		info, err := objects.Stat(ctx, h)

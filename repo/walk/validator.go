@@ -156,9 +156,9 @@ func (v *Validator) IsOwn(ctx context.Context, b branch.Block) (bool, error) {
 	return verdict, nil
 }
 
-// MayStand says whether a branch may be moved to a block, or begin there: the block is our own, and none that
-// would be new on our chains is a writer's who may not seal now. Such a one could have been made after
-// the right was taken away, so its transactions come in by a merge.
+// MayStand says whether a branch may be moved to a block, or begin there: the block is our own, and no block
+// that would be new on our chains was sealed by a writer who may no longer seal. Such a block could have been
+// made after the right was taken away, so its transactions come in by a merge.
 func (v *Validator) MayStand(ctx context.Context, b branch.Block, now func() uint64) (bool, error) {
 	if own, err := v.IsOwn(ctx, b); err != nil || !own {
 		return false, err

@@ -16,7 +16,7 @@ import (
 	"aergo/repo/state/key"
 )
 
-// Long values are found by the dictionaries of the chunks that name them. A clone of a part may have rows
+// Long values are found by the dictionaries of the chunks that name them. A partial clone may have rows
 // without the batches that made them: there the rows tell.
 
 // chunk finds a chunk of transactions; named says that its dictionary may name long values.
@@ -36,18 +36,23 @@ func (w *Walker) chunk(ctx context.Context, h object.Hash, named bool) error {
 		if err := w.values(ctx, refs); err != nil {
 			return err
 		}
-		files, err := object.NamedFiles(data)
-		if err == nil {
-			err = w.files(files)
-		}
-		if err != nil {
+		if err := w.filesIn(data); err != nil {
 			return err
 		}
 	}
 	return w.Found(ctx, object.KindChunk, h)
 }
 
-// files tells of files.
+// filesIn reports the files that an encoded chunk names.
+func (w *Walker) filesIn(chunk []byte) error {
+	refs, err := object.NamedFiles(chunk)
+	if err != nil {
+		return err
+	}
+	return w.files(refs)
+}
+
+// files reports files to the walker's File.
 func (w *Walker) files(refs []object.FileRef) error {
 	for _, ref := range refs {
 		if w.File == nil {
@@ -131,7 +136,7 @@ func within(spans []state.Span, k []byte) bool {
 	return false
 }
 
-// Files returns the files that all that is here names, as far back as an undo may return.
+// Files returns the files that anything in the repository names, as far back as an undo may go.
 func Files(ctx context.Context, r *plumbing.Repository) (contents.Set, error) {
 	if _, err := r.Ledger(ctx); err != nil {
 		return nil, err
@@ -140,18 +145,16 @@ func Files(ctx context.Context, r *plumbing.Repository) (contents.Set, error) {
 	return all.files, err
 }
 
-// NewFiles returns the files that blocks name which are not known, from some heads back. The source has all of the blocks.
+// NewFiles returns the files named by the blocks that are not known, from some heads back. The source has all
+// of those blocks.
 func NewFiles(ctx context.Context, from exchange.Source, known func(context.Context, object.Hash) (bool, error), heads []object.Hash) (contents.Set, error) {
 	files, seen := contents.Set{}, HashSet{object.Hash{}: {}}
-	w := Walker{From: from, Found: func(_ context.Context, _ object.Kind, h object.Hash) error {
-		seen[h] = struct{}{}
-		return nil
-	}, Known: func(ctx context.Context, h object.Hash) (bool, error) {
-		if _, ok := seen[h]; ok {
+	w := Walker{From: from, File: files.Add, Found: seen.Add, Known: func(ctx context.Context, h object.Hash) (bool, error) {
+		if seen.Contains(h) {
 			return true, nil
 		}
 		return known(ctx, h)
-	}, File: files.Add}
+	}}
 	chain := w.Chain()
 	for open := heads; len(open) > 0; {
 		id := open[len(open)-1]
@@ -187,10 +190,7 @@ func NewFiles(ctx context.Context, from exchange.Source, known func(context.Cont
 // BatchFiles returns the files that batches name.
 func BatchFiles(ctx context.Context, from exchange.Source, batches []object.Hash) (contents.Set, error) {
 	files, seen := contents.Set{}, HashSet{}
-	w := Walker{From: from, Known: seen.Has, File: files.Add, Found: func(_ context.Context, _ object.Kind, h object.Hash) error {
-		seen[h] = struct{}{}
-		return nil
-	}}
+	w := Walker{From: from, Known: seen.Has, File: files.Add, Found: seen.Add}
 	for _, id := range batches {
 		if err := w.namedFiles(ctx, w.Chain(), id); err != nil {
 			return nil, err
@@ -213,11 +213,7 @@ func (w *Walker) namedFiles(ctx context.Context, chain branch.Chain, id object.H
 		if err != nil {
 			return err
 		}
-		files, err := object.NamedFiles(data)
-		if err == nil {
-			err = w.files(files)
-		}
-		if err != nil {
+		if err := w.filesIn(data); err != nil {
 			return err
 		}
 	}

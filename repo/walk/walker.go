@@ -12,8 +12,8 @@ import (
 )
 
 // Walker finds all objects that blocks lead to. It reports an object after all objects to which that one
-// refers: so whoever stores the objects as they are found never has one whose references dangle. It reads
-// headers, bodies, batches and inner nodes of trees, and does not look below objects that are known.
+// refers: so a caller that stores the objects as they are found never has one whose references dangle. It
+// reads headers, bodies, batches and inner nodes of trees, and does not look below objects that are known.
 //
 // Its memory grows with the number of blocks that it has to put aside, and not otherwise with the history.
 type Walker struct {
@@ -38,9 +38,9 @@ type Walker struct {
 	// blocks makes them.
 	Rebuilt bool
 
-	File  func(ref object.FileRef) error // told of each file that the walk meets, perhaps several times; nil is nobody
-	Value func(h object.Hash)            // told of each object of a long value after it is found; nil is nobody
-	scan  bool                           // has long values found by the rows that hold them: their batches may not be part of the walk
+	File  func(ref object.FileRef) error // called for each file met, perhaps several times; may be nil
+	Value func(h object.Hash)            // called after each object of a long value is found; may be nil
+	scan  bool                           // finds long values by the rows that hold them: their batches may not be part of the walk
 }
 
 // Chain reads blocks from the walker's source.
@@ -158,12 +158,7 @@ func (l *linkedBlocks) body(chain branch.Chain, body *object.Body) {
 }
 
 func (l *linkedBlocks) add(id object.Hash) {
-	if l.err != nil || l.seen[id] {
-		return
-	}
-	l.seen[id] = true
-	known, err := l.w.Known(l.ctx, id)
-	if l.err = err; err == nil && !known {
+	if l.fresh(id) {
 		l.list = append(l.list, id)
 	}
 }
@@ -211,12 +206,7 @@ func (w *Walker) block(ctx context.Context, id object.Hash) error {
 	if err != nil {
 		return w.failed(err)
 	}
-	in := func(err error) error {
-		if err != nil {
-			err = w.failed(fmt.Errorf("block %s: %w", id.Short(), err))
-		}
-		return err
-	}
+	in := func(err error) error { return w.failed(InBlock(b, err)) }
 	of := w
 	if b.Branch.IsZero() { // a block of a Directory, which every repository has whole
 		all := *w
@@ -238,17 +228,14 @@ func (w *Walker) block(ctx context.Context, id object.Hash) error {
 
 // States finds the nodes of a block's state and account.
 func (w *Walker) States(ctx context.Context, b branch.Block) error {
-	if err := w.rowsOf(ctx, b.Header.State); err != nil {
+	if err := w.State(ctx, b.Header.State); err != nil {
 		return err
 	}
 	return w.tree(ctx, b.Header.Account)
 }
 
-// State finds the nodes of a state.
-func (w *Walker) State(ctx context.Context, root object.Hash) error { return w.rowsOf(ctx, root) }
-
-// rowsOf finds the nodes of a state, or those that hold the wanted rows.
-func (w *Walker) rowsOf(ctx context.Context, root object.Hash) error {
+// State finds the nodes of a state, or those that hold the wanted rows.
+func (w *Walker) State(ctx context.Context, root object.Hash) error {
 	if w.Rows == nil {
 		leaf := w.stateLeaf
 		if w.scan {
@@ -271,7 +258,7 @@ func (w *Walker) rowsOf(ctx context.Context, root object.Hash) error {
 		if level == 1 {
 			err = w.rowLeaf(ctx, child)
 		} else {
-			err = w.rowsOf(ctx, child)
+			err = w.State(ctx, child)
 		}
 		if err != nil {
 			return err

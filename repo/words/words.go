@@ -1,5 +1,5 @@
-// Package words writes numbers and names for people, wherever they read them: on a terminal, in a drawing, on a
-// page. Untrusted text comes out as a single harmless line.
+// Package words writes numbers and names for people, wherever they read them: on a terminal, in a drawing, on
+// a page. Untrusted text comes out as a single harmless line.
 //
 // It knows no ledger, and leaves HTML escaping to the caller.
 package words

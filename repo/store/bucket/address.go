@@ -22,14 +22,14 @@ type Address struct {
 	Region   string // empty for the server's usual one
 }
 
-// ParseAddress reads an address. What it says about one that is wrong repeats nothing that could be a secret.
+// ParseAddress parses an address. Its errors quote nothing that could be a secret.
 func ParseAddress(text string) (Address, error) {
 	u, err := url.Parse(text)
 	if err != nil || u.Scheme+"://" != Scheme {
 		return Address{}, fmt.Errorf("%w: write s3://BUCKET/PATH", ErrAddress)
 	}
 	if u.User != nil {
-		return Address{}, fmt.Errorf("%w: keys have no place in an address, which is kept and shown", ErrAddress)
+		return Address{}, fmt.Errorf("%w: do not put keys in an address, since it is stored and displayed", ErrAddress)
 	}
 	a := Address{Bucket: u.Host, Path: strings.Trim(path.Clean("/"+u.Path), "/")}
 	switch {
@@ -52,7 +52,7 @@ func ParseAddress(text string) (Address, error) {
 		return a, nil
 	}
 	if at, err := url.Parse(a.Endpoint); err != nil || at.Scheme != "http" && at.Scheme != "https" || at.Host == "" || at.User != nil || strings.Trim(at.Path, "/") != "" {
-		return Address{}, fmt.Errorf("%w: its endpoint is to be the URL of a server, such as https://s3.example:9000", ErrAddress)
+		return Address{}, fmt.Errorf("%w: its endpoint must be the URL of a server, such as https://s3.example:9000", ErrAddress)
 	}
 	a.Endpoint = strings.TrimRight(a.Endpoint, "/")
 	return a, nil

@@ -27,8 +27,17 @@ import (
 	"aergo/repo/store/bucket/s3"
 )
 
+// patience is long enough that a busy test machine never loses a lock by being slow.
+const patience = time.Minute
+
 // machine opens a folder as another machine does: with a cache and locks of its own.
 func machine(t testing.TB, url, path string) *bucket.FS {
+	t.Helper()
+	return bucket.New(t.Context(), client(t, url, path), bucket.Options{Cache: t.TempDir(), Patience: patience})
+}
+
+// impatient is a machine that soon takes a lock over. No holder must be alive meanwhile.
+func impatient(t testing.TB, url, path string) *bucket.FS {
 	t.Helper()
 	return bucket.New(t.Context(), client(t, url, path), bucket.Options{Cache: t.TempDir(), Patience: 400 * time.Millisecond})
 }
@@ -45,7 +54,7 @@ func reaching(t testing.TB, place string) *bucket.FS {
 	}
 	objects, err := open(place)
 	must.Do(t, err)
-	return bucket.New(t.Context(), objects, bucket.Options{Cache: t.TempDir(), Patience: 400 * time.Millisecond, Place: place, Open: open})
+	return bucket.New(t.Context(), objects, bucket.Options{Cache: t.TempDir(), Patience: patience, Place: place, Open: open})
 }
 
 func client(t testing.TB, url, path string) *s3.Client {
@@ -231,7 +240,7 @@ func dieAt(t *testing.T, url string, n int, arrives bool) {
 	})
 	dying := bucket.New(ctx, client(t, p.URL, path), bucket.Options{Cache: t.TempDir(), Patience: time.Second})
 	failure := addLine(ctx, dying, changeLock(dying), strings.Repeat("dying", 20000))
-	after := machine(t, url, path)
+	after := impatient(t, url, path)
 	if err := addLine(t.Context(), after, changeLock(after), "last"); err != nil {
 		t.Error(err)
 	}
@@ -290,7 +299,7 @@ func TestTakenOver(t *testing.T) {
 	unlock, err := changeLock(asleep).Acquire(t.Context(), nil)
 	must.Do(t, err)
 	defer unlock()
-	here := machine(t, url, "sleep")
+	here := impatient(t, url, "sleep")
 	must.Do(t, addLine(t.Context(), here, changeLock(here), "line"))
 	err = asleep.Whole(t.Context(), "change", func() error { return util.WriteFile(asleep, "one", []byte("late"), 0o666) })
 	if !errors.Is(err, bucket.ErrLost) {

@@ -21,8 +21,8 @@ const (
 	touchAge = time.Hour
 )
 
-// cache keeps blocks of parts on the local disk. Several processes may use one folder: a file there is whole or
-// absent, and has a checksum, as a crash of the machine may leave anything.
+// cache keeps blocks of parts on the local disk. Several processes may use one folder: a file there is whole
+// or absent, and has a checksum, as a crash of the machine may leave anything.
 type cache struct {
 	folder string // empty for none
 	limit  int64  // in bytes
@@ -47,7 +47,7 @@ func (c *cache) load(name string) []byte {
 	}
 	if info, err := os.Stat(path); err == nil && time.Since(info.ModTime()) > touchAge {
 		now := time.Now()
-		_ = os.Chtimes(path, now, now) // for who makes room
+		_ = os.Chtimes(path, now, now) // for makeRoom
 	}
 	return data[:len(data)-4]
 }

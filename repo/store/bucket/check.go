@@ -24,9 +24,10 @@ type Checked struct {
 	Added   int // how often they have added to one number together
 }
 
-// Check tries whether a server keeps the conditions of writes, on which everything else relies, by an object of its own that it
-// removes. In each round many writers replace the same version, and one may win; then they count to a number together. The error
-// wraps ErrPromise if two have won, or a number is lost.
+// Check tries whether a server honours the conditions of writes, on which everything else relies. It uses an
+// object of its own, and removes it. In each round many writers replace the same version, and only one may
+// win; then they increment one number together. The error wraps ErrPromise if two have won, or an increment
+// is lost.
 func Check(ctx context.Context, objects Objects, rounds int) (out Checked, err error) {
 	name := "check-" + randomName()
 	tag, err := objects.Create(ctx, name, numbered(0, "first"))
@@ -34,7 +35,7 @@ func Check(ctx context.Context, objects Objects, rounds int) (out Checked, err e
 		return out, err
 	}
 	defer func() {
-		_ = objects.Delete(context.WithoutCancel(ctx), name) // who may not delete has one small object more
+		_ = objects.Delete(context.WithoutCancel(ctx), name) // without the right to delete, one small object stays
 	}()
 	if _, err := objects.Create(ctx, name, numbered(0, "second")); !errors.Is(err, ErrRaced) {
 		return out, broken(err, "an object that was to be created only if it is absent was written over")
@@ -50,7 +51,8 @@ func Check(ctx context.Context, objects Objects, rounds int) (out Checked, err e
 	return out, err
 }
 
-// broken returns ErrPromise for a write that should have failed by its condition, or what it has failed with instead.
+// broken returns ErrPromise for a write that should have failed by its condition, or what it has failed with
+// instead.
 func broken(err error, what string) error {
 	if err != nil {
 		return err
@@ -71,7 +73,7 @@ func each(fn func(writer int) error) error {
 	return errors.Join(errs...)
 }
 
-// race has all writers replace one version, and returns the tag of the next.
+// race makes all writers replace one version, and returns the tag of the next.
 func race(ctx context.Context, objects Objects, name, tag string) (string, error) {
 	round := randomName()
 	var won atomic.Int32
@@ -109,10 +111,10 @@ func loadFitting(ctx context.Context, objects Objects, name string) (data []byte
 			return data, tag, err
 		}
 	}
-	return nil, "", fmt.Errorf("%s: %w: its tag never fits what it says", name, ErrDamaged)
+	return nil, "", fmt.Errorf("%s: %w: its tag never matches its content", name, ErrDamaged)
 }
 
-// count has all writers add to one number, so many times each, and returns the sum.
+// count makes each writer increment one number so many times, and returns the sum.
 func count(ctx context.Context, objects Objects, name string, times int) (int, error) {
 	_, tag, err := loadFitting(ctx, objects, name)
 	if err == nil {

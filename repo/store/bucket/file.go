@@ -32,7 +32,8 @@ func (h *handle) content() *file {
 	return h.node.now
 }
 
-// readAt fills b from an offset, as far as the file goes. passing says that hardly anybody reads a long file again soon.
+// readAt fills b from an offset, as far as the file goes. passing says that hardly anybody reads a long file
+// again soon.
 func (f *file) readAt(ctx context.Context, r *reader, b []byte, offset int64, passing bool) (int, error) {
 	n := 0
 	for i, p := range f.Parts {
@@ -62,7 +63,7 @@ func (h *handle) ReadAt(b []byte, offset int64) (int, error) {
 	}
 	n, err := h.fill(b, offset)
 	if errors.Is(err, ErrAbsent) {
-		// The part was swept away: the file has been written anew long ago.
+		// The part was swept away: the file was rewritten long ago.
 		if err = h.folder.Refresh(h.folder.ctx); err == nil {
 			n, err = h.fill(b, offset)
 		}
@@ -175,7 +176,8 @@ func (f *file) appended(b []byte, s *sender) *file {
 	return next
 }
 
-// write returns the content after a write at an offset. What lies in parts behind the offset moves to the tail.
+// write returns the content after a write at an offset. What lies in parts behind the offset moves to the
+// tail.
 func (f *file) write(ctx context.Context, r *reader, b []byte, offset int64) (*file, error) {
 	sealed, size := f.sealed(), f.size()
 	next := &file{ID: f.ID, Rev: f.Rev, Parts: f.Parts}

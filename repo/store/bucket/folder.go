@@ -27,7 +27,8 @@ var (
 // Options of a Folder. The zero value is good.
 type Options struct {
 	// Cache is a folder of the operating system for what was read, which is made when it is needed; empty for
-	// none. Processes that use one folder at the same time exclude each other by the locks that they give to Lock.
+	// none. Processes that use one folder at the same time exclude each other by the locks that they give to
+	// Lock.
 	Cache string
 	// CacheBytes bounds what is in it: 1 GiB if it is 0.
 	CacheBytes int64
@@ -36,12 +37,13 @@ type Options struct {
 	Patience time.Duration
 	// Closed is called when the folder is closed; it may be nil.
 	Closed func()
-	// Place is the address of the folder, and Open opens other ones at which parts of it lie. Without them it has one place.
+	// Place is the address of the folder, and Open opens other ones at which parts of it lie. Without them it
+	// has one place.
 	Place string
 	Open  func(place string) (Objects, error)
 }
 
-// freshness is how old the root may be that readers see who do not ask for a newer one.
+// freshness is how old the root may be that a reader sees unless it asks for a newer one.
 const freshness = time.Second
 
 // Folder is a folder in an object store; see the package's comment. It is safe for concurrent use.
@@ -52,7 +54,7 @@ type Folder struct {
 	sender *sender
 	reader *reader
 
-	// publishing is held by whoever reads or writes the root. It is taken before mu.
+	// publishing is held while the root is read or written. It is taken before mu.
 	publishing sync.Mutex
 
 	mu      sync.Mutex
@@ -73,7 +75,7 @@ type Folder struct {
 type inode struct {
 	path    string // empty when it has been removed
 	now     *file
-	sealing sync.Mutex // held by who moves its tail into parts; it is taken before the folder's mu
+	sealing sync.Mutex // held while its tail moves into parts; it is taken before the folder's mu
 }
 
 // view is a root with its table.
@@ -127,8 +129,8 @@ func (f *Folder) Close() error {
 	return nil
 }
 
-// Apart has changes of the files below a path happen by themselves, under a lock of their own: a sync of one publishes them even
-// within Whole, and nothing else with them.
+// Apart makes changes of the files below a path happen on their own, under a separate lock: a sync of one
+// publishes them even within Whole, and nothing else with them.
 func (f *Folder) Apart(path, lock string) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -137,8 +139,8 @@ func (f *Folder) Apart(path, lock string) {
 	}
 }
 
-// Passing says that files below a path, "." for all, are large, and hardly read twice: of what is written and read on there little is kept on
-// this machine.
+// Passing says that the files below a path, "." for all, are large and rarely read twice, so that little of
+// them is cached on this machine.
 func (f *Folder) Passing(path string) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -147,7 +149,8 @@ func (f *Folder) Passing(path string) {
 	}
 }
 
-// ReadOn says that a long file below the path of Passing is about to be read to its end: what is asked for is more from the beginning.
+// ReadOn says that a long file below the path of Passing is about to be read to its end, so that requests are
+// large from the start.
 func (f *Folder) ReadOn() { f.reader.readOn() }
 
 // passes says whether a file is below the path of Passing. The caller holds mu.
@@ -245,7 +248,7 @@ func (f *Folder) loadHere(ctx context.Context, tag string) (*view, error) {
 		}
 		return f.decode(ctx, data, now)
 	}
-	return nil, fmt.Errorf("%s: %w: its tag never fits what it says", rootName, ErrDamaged)
+	return nil, fmt.Errorf("%s: %w: its tag never matches its content", rootName, ErrDamaged)
 }
 
 // fits says whether a tag may belong to an object.
@@ -285,7 +288,7 @@ func (f *Folder) decode(ctx context.Context, data []byte, tag string) (*view, er
 	return out, checkFiles(partsPrefix+r.Table.Object, out.table, len(r.Stores))
 }
 
-// take has readers see another view. What was written here and is not published stays.
+// take makes readers see another view. Unpublished local writes stay.
 func (f *Folder) take(next *view) error {
 	f.mu.Lock()
 	old := f.view
@@ -322,8 +325,8 @@ func (f *Folder) follow(old, next *view) {
 	}
 }
 
-// set gives a path the content of a view. Whoever has the file open sees what is written to it, but not another file that
-// takes its place. The caller holds mu.
+// set gives a path the content of a view. An open handle sees what is written to it, but not another file
+// that takes its place. The caller holds mu.
 func (f *Folder) set(path string, now *file) {
 	n := f.files[path]
 	switch {

@@ -34,7 +34,8 @@ func split(name string) (folder, last string) {
 
 func failed(op, name string, err error) error { return &fs.PathError{Op: op, Path: name, Err: err} }
 
-// link gives a file a path, in the place of what is there, and makes the folders on the way. The caller holds mu.
+// link gives a file a path, in the place of what is there, and makes the folders on the way. The caller holds
+// mu.
 func (f *Folder) link(name string, n *inode) {
 	if old := f.files[name]; old != nil && old != n {
 		old.path = ""

@@ -13,16 +13,16 @@ import (
 	"aergo/repo/lock"
 )
 
-// Lock returns a lock between all processes that use the folder, on whatever machine. local is one between those that share the
-// cache: it is taken first, and so says that whoever had the lock from here is dead.
+// Lock returns a lock between all processes that use the folder, on any machine. local is a lock between
+// those that share the cache. It is taken first, which proves that any earlier holder on this machine is
+// dead.
 func (f *Folder) Lock(name string, local lock.Lock) lock.Lock {
-	l := &storeLock{f, name, local}
 	if limited, ok := local.(interface {
 		Around(fn func(lock.Lock) lock.Lock) lock.Lock
 	}); ok {
 		return limited.Around(func(inner lock.Lock) lock.Lock { return &storeLock{f, name, inner} })
 	}
-	return l
+	return &storeLock{f, name, local}
 }
 
 type storeLock struct {
@@ -165,7 +165,8 @@ func (f *Folder) releasing(name string) func(*root) error {
 	}
 }
 
-// giveBack gives a lock back, and publishes what was written under it without a sync. If that fails others have to be patient.
+// giveBack gives a lock back, and publishes what was written under it without a sync. If that fails others
+// have to be patient.
 func (l *storeLock) giveBack(id string) {
 	f := l.folder
 	f.mu.Lock()

@@ -29,14 +29,15 @@ type Usage struct {
 	Received int64 `json:"received"` // bytes
 }
 
-// Objects is a place in an object store. Its methods may be called from several goroutines. They return an error
-// that wraps one of this package's where the server has said what is the matter. After any other error
+// Objects is a place in an object store. Its methods may be called from several goroutines. They return an
+// error that wraps one of this package's where the server has said what is the matter. After any other error
 // a write may have happened, or may happen yet.
 type Objects interface {
 	// Load returns an object whole, with the tag of its present version. If that is the given one, the error
 	// wraps ErrUnchanged.
 	Load(ctx context.Context, name, tag string) (data []byte, now string, err error)
-	// Range returns bytes of an object from an offset on. It fails if the object ends before the last of them.
+	// Range returns bytes of an object from an offset on. It fails if the object ends before the last of
+	// them.
 	Range(ctx context.Context, name string, at, sizeBytes int64) ([]byte, error)
 	// Create writes an object that does not exist; otherwise the error wraps ErrRaced.
 	Create(ctx context.Context, name string, data []byte) (tag string, err error)

@@ -23,8 +23,8 @@ const (
 	joinMaxBytes = 4 << 20
 	// filesMax is how many files a root names before it moves them to its table.
 	filesMax = 256
-	// saltBytes are random bytes at the beginning of each part. So no part is ever written a second time, and one
-	// that Sweep is about to delete cannot come back into use.
+	// saltBytes are random bytes at the beginning of each part. So no part is ever written a second time, and
+	// one that Sweep is about to delete cannot come back into use.
 	saltBytes = 16
 	// attempts is how often a request is repeated that the store has not answered.
 	attempts = 5
@@ -37,8 +37,8 @@ func randomName() string {
 	return hex.EncodeToString(b[:])
 }
 
-// Whole runs fn so that what it changes is published at its end as one change, or not at all if it fails. If a lock
-// is named, it is given back with the same request.
+// Whole runs fn so that what it changes is published at its end as one change, or not at all if it fails. If
+// a lock is named, it is given back with the same request.
 func (f *Folder) Whole(ctx context.Context, releases string, fn func() error) error {
 	if err := f.ready(); err != nil {
 		return err
@@ -103,8 +103,8 @@ func (f *Folder) sync(n *inode) error {
 	return err
 }
 
-// abandon has files be what others have made of them. Whoever has one open writes to nothing from then on: they
-// would take back what others have written.
+// abandon resets files to what others have published. Open handles write to nothing from then on, since they
+// would undo what others have written.
 func (f *Folder) abandon(scope func(path string) bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -120,8 +120,8 @@ func (f *Folder) abandon(scope func(path string) bool) {
 	}
 }
 
-// publish makes changed files visible to everybody, those for which scope is true, and edits the root meanwhile. It fails with the
-// error of edit as it is.
+// publish makes changed files visible to everybody, those for which scope is true, and edits the root
+// meanwhile. It fails with the error of edit as it is.
 func (f *Folder) publish(ctx context.Context, scope func(path string) bool, edit func(*root) error) error {
 	f.publishing.Lock()
 	defer f.publishing.Unlock()
@@ -197,8 +197,8 @@ func wait(ctx context.Context, d time.Duration) {
 	}
 }
 
-// prepare returns the view that follows, with the files that were changed here, and these. It fails if others have
-// changed one since it was first written to.
+// prepare returns the view that follows, with the files that were changed here, and these. It fails if others
+// have changed one since it was first written to.
 func (f *Folder) prepare(change string, scope func(string) bool) (*view, map[string]*file, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -296,7 +296,8 @@ func (f *Folder) sealTails(ctx context.Context, scope func(string) bool) error {
 	return nil
 }
 
-// sealLarge moves the tail of a file into parts if it is longer than a limit. What does not fill a part stays while the file is being written to.
+// sealLarge moves the tail of a file into parts if it is longer than a limit. What does not fill a part stays
+// while the file is being written to.
 func (f *Folder) sealLarge(ctx context.Context, n *inode, limitBytes int) error {
 	n.sealing.Lock()
 	defer n.sealing.Unlock()
@@ -335,8 +336,8 @@ func (f *Folder) sealLarge(ctx context.Context, n *inode, limitBytes int) error 
 	}
 }
 
-// join returns the parts of a file that stay as they are, and the bytes behind them: its tail, and small parts
-// before that.
+// join returns the parts of a file that stay as they are, and the bytes behind them: its tail, and small
+// parts before that.
 func (f *Folder) join(ctx context.Context, now *file) ([]part, []byte, error) {
 	parts, rest := slices.Clone(now.Parts), now.Tail
 	for len(parts) > 0 {
@@ -353,7 +354,8 @@ func (f *Folder) join(ctx context.Context, now *file) ([]part, []byte, error) {
 	return parts, rest, nil
 }
 
-// slim keeps a root small: it moves the tails of its files into one part, and the files into a table, when there are many.
+// slim keeps a root small: it moves the tails of its files into one part, and the files into a table, when
+// there are many.
 func (f *Folder) slim(ctx context.Context, next *view) error {
 	tails := 0
 	for _, now := range next.root.Files {

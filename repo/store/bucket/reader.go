@@ -10,14 +10,16 @@ import (
 )
 
 const (
-	// aheadBlocks bounds how many blocks a sequential reader gets with one request, and aheadRuns how many such
-	// requests are under way before it needs their answers.
+	// aheadBlocks bounds how many blocks a sequential reader gets with one request, and aheadRuns how many
+	// such requests are under way before it needs their answers.
 	aheadBlocks = partMaxBytes/blockBytes + 1
 	aheadRuns   = 2
-	// nearRuns is aheadRuns for a file that is passing: memory that a process has never touched is slow. If somebody has to wait for longer
-	// than nearTime, the store is far away, and there are as many as for others.
+	// nearRuns is aheadRuns for a file that is passing: memory that a process has never touched is slow. If
+	// somebody has to wait for longer than nearTime, the store is far away, and there are as many as for
+	// others.
 	nearRuns = 1
-	// slowBlocks is how many blocks a request has at most of somebody who may not read on. Those of a file that is passing are kept on the disk.
+	// slowBlocks is how many blocks a request has at most of somebody who may not read on. Those of a file
+	// that is passing are kept on the disk.
 	slowBlocks = 4
 	// memoryBlocks is how many blocks stay in memory.
 	memoryBlocks = (aheadRuns + 2) * aheadBlocks
@@ -39,10 +41,12 @@ type reader struct {
 	free    [][]byte        // memory of runs that nobody needs any more
 }
 
-// throughRequests is how many requests for single blocks may come between two objects that somebody reads one after the other.
+// throughRequests is how many requests for single blocks may come between two objects that somebody reads one
+// after the other.
 const throughRequests = 8
 
-// pace says how somebody reads an object: the block behind the last request, and how many blocks that one had.
+// pace says how somebody reads an object: the block behind the last request, and how many blocks that one
+// had.
 type pace struct{ next, blocks int64 }
 
 func newReader(from *stores, s *sender, c *cache) *reader {
@@ -184,7 +188,7 @@ func (r *reader) fetch(ctx context.Context, p part, got *run) {
 		}
 	}
 	if got.err == nil && (int64(len(got.data)) != size || size == p.ObjectBytes && !got.passing && object.Sum(got.data).String() != got.object) {
-		got.err = fmt.Errorf("%s%s: %w: it has other bytes than its name says", partsPrefix, got.object, ErrDamaged)
+		got.err = fmt.Errorf("%s%s: %w: its bytes do not match its name", partsPrefix, got.object, ErrDamaged)
 	}
 	if got.err != nil {
 		r.mu.Lock()
@@ -197,7 +201,7 @@ func (r *reader) fetch(ctx context.Context, p part, got *run) {
 	}
 }
 
-// readAhead asks for what is behind a run that somebody needs who reads on.
+// readAhead prefetches what follows a run for a sequential reader.
 func (r *reader) readAhead(ctx context.Context, p part, got *run, following []part) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

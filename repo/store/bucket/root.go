@@ -27,8 +27,8 @@ const (
 
 	// rootMaxBytes bounds what a root, a table or a list may have when it is unpacked.
 	rootMaxBytes = 256 << 20
-	// rootChanges is how many of the newest changes a root names. A writer that looks for its own among them has
-	// made it a moment ago.
+	// rootChanges is how many of the newest changes a root names. A writer that looks for its own among them
+	// has made it a moment ago.
 	rootChanges = 32
 )
 
@@ -62,8 +62,8 @@ type file struct {
 	Parts []part `json:"parts,omitempty"`
 	Tail  []byte `json:"tail,omitempty"`
 
-	// room is the memory of a long tail, which lies in it where the bytes of a part do; else nil. It is used again: whoever reads such a tail holds
-	// the folder's mu.
+	// room is the memory of a long tail, which lies in it where the bytes of a part do; else nil. It is used
+	// again: a reader of such a tail holds the folder's mu.
 	room []byte
 }
 

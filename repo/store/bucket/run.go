@@ -63,8 +63,8 @@ func (r *reader) release(got *run, read bool) {
 	}
 }
 
-// reuse keeps the memory of a run that nobody needs any more for others: memory that a process has never touched costs as much time as a
-// transfer. The caller holds mu.
+// reuse keeps the memory of a run that nobody needs any more for others: memory that a process has never
+// touched costs as much time as a transfer. The caller holds mu.
 func (r *reader) reuse(old *run) {
 	if !old.gone || old.users > 0 || !old.reusable {
 		return

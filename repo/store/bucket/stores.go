@@ -11,7 +11,8 @@ import (
 // ErrOccupied says that a place in an object store cannot hold parts of this folder.
 var ErrOccupied = errors.New("the place is taken")
 
-// stores are the places where the objects of a folder lie. One has the root, and parts; the root names the others, which have parts alone.
+// stores are the places where the objects of a folder lie. One has the root, and parts; the root names the
+// others, which have parts alone.
 type stores struct {
 	open func(place string) (Objects, error) // nil if there can be no others
 
@@ -86,8 +87,9 @@ func (s *stores) newest() (int, Objects, error) {
 	return n, objects, err
 }
 
-// Extend has new parts lie in another place from now on, and returns all places. What is there stays where it is. The new place leads to the root, so
-// that the folder can be opened at any of them. An earlier version of this program refuses the folder from then on.
+// Extend stores new parts in another place from now on, and returns all places. Existing parts stay where
+// they are. The new place points to the root, so that the folder can be opened at any of them. An earlier
+// version of this program refuses the folder from then on.
 func (f *Folder) Extend(ctx context.Context, place string) ([]string, error) {
 	if err := f.Refresh(ctx); err != nil {
 		return nil, err

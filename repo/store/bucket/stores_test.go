@@ -32,7 +32,8 @@ func versionAt(t testing.TB, url, path string) int {
 	return root.Version
 }
 
-// TestTwoPlaces has a folder go on in another store. Machines that open it at either place see and write the same.
+// TestTwoPlaces has a folder go on in another store. Machines that open it at either place see and write the
+// same.
 func TestTwoPlaces(t *testing.T) {
 	objectstore.Each(t, func(t *testing.T, url string) {
 		ctx, more := t.Context(), objectstore.New(t)
@@ -91,7 +92,8 @@ func TestTwoPlaces(t *testing.T) {
 	})
 }
 
-// TestPlacesThatAreTaken extends a folder to places that hold something, and goes on after it was interrupted.
+// TestPlacesThatAreTaken extends a folder to places that hold something, and goes on after it was
+// interrupted.
 func TestPlacesThatAreTaken(t *testing.T) {
 	s := objectstore.New(t)
 	t.Setenv("AWS_ACCESS_KEY_ID", objectstore.KeyID)

@@ -8,12 +8,13 @@ import (
 	"time"
 )
 
-// Grace is how long a part stays after a sweep has found that nothing names it: a reader may still be at an older root, and a
-// writer about to name it.
+// Grace is how long a part stays after a sweep has found that nothing names it: a reader may still be at an
+// older root, and a writer about to name it.
 const Grace = 24 * time.Hour
 
-// Sweep deletes the parts that nothing has named for a while, and returns how many. It needs the rights to list and to delete, and fails with fs.ErrPermission without them. The
-// caller holds the lock under which files change, and tells the time. The cache of this machine keeps none of them.
+// Sweep deletes the parts that nothing has named for a while, and returns how many. It needs the rights to
+// list and to delete, and fails with fs.ErrPermission without them. The caller holds the lock under which
+// files change, and tells the time. The cache of this machine keeps none of them.
 func (f *Folder) Sweep(ctx context.Context, now time.Time) (int, error) {
 	if err := f.Refresh(ctx); err != nil {
 		return 0, err
@@ -74,7 +75,7 @@ func (f *Folder) Sweep(ctx context.Context, now time.Time) (int, error) {
 	return deleted, err
 }
 
-// permission has callers who know nothing of object stores see that something is not permitted.
+// permission adds fs.ErrPermission to a refusal, for callers that know nothing of object stores.
 func permission(err error) error {
 	if errors.Is(err, ErrRefused) {
 		return errors.Join(fs.ErrPermission, err)

@@ -14,15 +14,15 @@ import (
 // uploadsMax is how many new parts are on their way to the store at the same time. Each is in memory.
 const uploadsMax = 4
 
-// A part that is cut off is sent again as a whole, so parts are as large as the line carries in partTime. Until one has
-// shown how fast that is, they have firstPartBytes.
+// A part that is cut off is sent again as a whole, so parts are as large as the line carries in partTime.
+// Until one has shown how fast that is, they have firstPartBytes.
 const (
 	partTime       = 10 * time.Second
 	firstPartBytes = 2 << 20
 	partMinBytes   = 512 << 10
 )
 
-// sender puts new parts while their files are still being written to. Whoever publishes a file waits for its parts.
+// sender puts new parts while their files are still being written to. Publishing a file waits for its parts.
 type sender struct {
 	free chan struct{} // holds one for each part on its way
 
@@ -64,7 +64,8 @@ func (s *sender) partBytes() int {
 	return s.size
 }
 
-// timed notes how long a part has taken to arrive. Of a small one that says more about the distance than about the line.
+// timed notes how long a part has taken to arrive. Of a small one that says more about the distance than
+// about the line.
 func (s *sender) timed(sizeBytes int, took time.Duration) {
 	if sizeBytes < partMinBytes {
 		return
@@ -101,7 +102,8 @@ func (s *sender) newRoom(sizeBytes int) []byte {
 	return newRoom(max(sizeBytes, roomBytes))
 }
 
-// awaitRoom waits a moment for memory for the next part. What a process has never touched takes as long as a part to a store nearby.
+// awaitRoom waits a moment for memory for the next part. What a process has never touched takes as long as a
+// part to a store nearby.
 func (s *sender) awaitRoom(ctx context.Context) {
 	end := time.NewTimer(nearTime)
 	defer end.Stop()
@@ -253,7 +255,8 @@ func newRoom(sizeBytes int) []byte {
 	return room
 }
 
-// send begins to put the object of a new part, and returns where the bytes are in it. Of one that is passing little is kept on this machine.
+// send begins to put the object of a new part, and returns where the bytes are in it. Of one that is passing
+// little is kept on this machine.
 func (f *Folder) send(ctx context.Context, whole []byte, passing bool) (part, error) {
 	name := object.Sum(whole).String()
 	in, to, err := f.stores.newest()

@@ -1,4 +1,5 @@
-// Package compress makes payloads smaller and gives them back. It knows nothing of where they lie, or of what is in them.
+// Package compress makes payloads smaller and gives them back. It does not know where they are stored, or
+// what is in them.
 package compress
 
 import (
@@ -19,7 +20,8 @@ const (
 	Raw  = 0
 	Zstd = 1
 	S2   = 2
-	// Columns is what package columns makes of a payload, behind columnsMark as one zstd frame after the other.
+	// Columns is what package columns makes of a payload, behind columnsMark as one zstd frame after the
+	// other.
 	Columns = 3
 )
 
@@ -53,10 +55,12 @@ const thoroughBytes = 64 << 10
 // AtOnce is how many payloads are compressed at the same time.
 const AtOnce = 2
 
-// New returns a codec for payloads of so many plain bytes at most. A quick one compresses at a gigabyte a second, and half as well. One
-// with columns makes two thirds of what others make of large records, which programs before these cannot read.
+// New returns a codec for payloads of so many plain bytes at most. A quick one compresses at a gigabyte a
+// second, and half as well. One with columns makes two thirds of what others make of large records, which
+// programs before these cannot read.
 //
-// The fastest level is within 2% of the ratio of the default one on small frames; on large ones the better level saves 4 to 5%.
+// The fastest level is within 2% of the ratio of the default one on small frames; on large ones the better
+// level saves 4 to 5%.
 func New(quick, columns bool, maxBytes uint64) Codec {
 	return Codec{
 		quick: quick, columns: columns, dense: new(atomic.Bool),
@@ -68,7 +72,8 @@ func New(quick, columns bool, maxBytes uint64) Codec {
 	}
 }
 
-// encoders are AtOnce encoders, of which most processes need one: they compress a frame or two, and each takes a quarter of a megabyte.
+// encoders are AtOnce encoders, of which most processes need one: they compress a frame or two, and each
+// takes a quarter of a megabyte.
 type encoders [AtOnce]struct {
 	busy atomic.Bool
 	get  func() (*zstd.Encoder, error)
@@ -129,7 +134,8 @@ func (c Codec) Compress(plain, scratch []byte) (byte, []byte, error) {
 	return Raw, plain, nil
 }
 
-// inColumns appends the payload to out, compressed column by column. It returns nil if it has none, or does not become smaller.
+// inColumns appends the payload to out, compressed column by column. It returns nil if it has none, or does
+// not become smaller.
 func (c Codec) inColumns(plain, out []byte) ([]byte, error) {
 	memory := splits.Get().(*[]byte)
 	defer splits.Put(memory)
@@ -161,7 +167,8 @@ var splits = sync.Pool{New: func() any { return new([]byte) }}
 
 // Quickly is Compress at a gigabyte a second, and half as well.
 func (c Codec) Quickly(plain, scratch []byte) (byte, []byte) {
-	// What does not compress comes many times in a row, as the pieces of a film do. An estimate copies nothing.
+	// What does not compress comes many times in a row, as the pieces of a film do. An estimate copies
+	// nothing.
 	if c.dense.Load() && s2.EstimateBlockSize(plain) < 0 {
 		return Raw, plain
 	}

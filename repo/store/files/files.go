@@ -1,5 +1,5 @@
-// Package files is what a store of packs does with its folder: it reads parts of files, syncs them and the folder itself, and
-// replaces files whole. It knows nothing of what they hold.
+// Package files does the file operations of a store of packs: it reads parts of files, syncs them and the
+// folder itself, and replaces files atomically. It does not interpret them.
 package files
 
 import (
@@ -8,7 +8,6 @@ import (
 	"io"
 	"os"
 	"sync"
-	"syscall"
 
 	"github.com/go-git/go-billy/v5"
 
@@ -42,6 +41,7 @@ func (d *Folder) List() (map[string]int64, error) {
 	return sizes, nil
 }
 
+// Exists says whether there is a file of this name.
 func (d *Folder) Exists(name string) bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -49,6 +49,7 @@ func (d *Folder) Exists(name string) bool {
 	return err == nil
 }
 
+// Open opens a file for reading.
 func (d *Folder) Open(name string) (billy.File, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -105,6 +106,7 @@ func (d *Folder) ReadSome(f billy.File, b []byte, offset int64) (int, error) {
 	return n, err
 }
 
+// Write appends all of b to a file from OpenWrite.
 func (d *Folder) Write(f billy.File, b []byte) error {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
@@ -124,26 +126,21 @@ func (d *Folder) Truncate(name string, size int64) error {
 	d.mu.Lock()
 	err = f.Truncate(size)
 	d.mu.Unlock()
-	if err == nil {
-		err = durable.File(f)
-	}
-	return errors.Join(err, f.Close())
+	return durable.Close(f, err)
 }
 
-// SyncNames makes the names in the folder durable, where folders can be opened and synced.
-func (d *Folder) SyncNames() error {
-	dir, err := d.Open(".")
-	if err != nil {
-		// Memory filesystems do not open folders, and have nothing to sync.
-		return nil
-	}
-	err = durable.File(dir)
-	if errors.Is(err, syscall.EINVAL) || errors.Is(err, syscall.ENOTSUP) {
-		err = nil
-	}
-	return errors.Join(err, dir.Close())
+// SyncNames makes the names in the folder durable. Readers do not wait for the disk meanwhile.
+func (d *Folder) SyncNames() error { return durable.Folder(locking{d.FS, d}, ".") }
+
+// locking is the filesystem of a Folder, which takes the lock to open a file.
+type locking struct {
+	billy.Filesystem
+	of *Folder
 }
 
+func (l locking) Open(name string) (billy.File, error) { return l.of.Open(name) }
+
+// Remove removes a file, if there is one. That is durable after SyncNames.
 func (d *Folder) Remove(name string) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -153,6 +150,7 @@ func (d *Folder) Remove(name string) error {
 	return nil
 }
 
+// Rename renames a file. That is durable after SyncNames.
 func (d *Folder) Rename(from, to string) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -173,14 +171,8 @@ func (d *Folder) Replace(name string, data []byte) error {
 	if err != nil {
 		return err
 	}
-	err = d.Write(f, data)
-	if err == nil {
-		err = durable.File(f)
-	}
-	if err = errors.Join(err, f.Close()); err == nil {
-		d.mu.Lock()
-		err = d.FS.Rename(tmp, name)
-		d.mu.Unlock()
+	if err = durable.Close(f, d.Write(f, data)); err == nil {
+		err = d.Rename(tmp, name)
 	}
 	if err != nil {
 		return errors.Join(err, d.Remove(tmp))

@@ -1,5 +1,5 @@
-// Package layout is how packs and their indexes lie in files: what a frame, a commit record and an index say, in bytes. FORMAT.md of
-// package store specifies it. The package reads and writes no files, and refuses what the format does not allow.
+// Package layout encodes packs and their indexes: frames, commit records and index files, as FORMAT.md of
+// package store specifies them. It reads and writes no files, and refuses what the format does not allow.
 package layout
 
 import (
@@ -145,7 +145,7 @@ func HeadChecksum(head []byte) uint32 {
 }
 
 // DecodeFrameHeader reads the fixed part and checks its bounds, but cannot check its
-// checksum yet: decodeDirectory does.
+// checksum yet: DecodeDirectory does.
 func DecodeFrameHeader(b []byte) (FrameHeader, error) {
 	if len(b) < FrameHeaderBytes {
 		return FrameHeader{}, errors.New("file ends inside the header of a frame")

@@ -43,7 +43,7 @@ func (g Growing) Count() int                       { return len(g) }
 
 func (g Growing) Scan(low, high object.Hash, fn func(object.Hash, Entry) bool) {
 	for h, e := range g {
-		if CompareHash(low, h) <= 0 && CompareHash(h, high) <= 0 && !fn(h, e) {
+		if low.Compare(h) <= 0 && h.Compare(high) <= 0 && !fn(h, e) {
 			return
 		}
 	}
@@ -96,7 +96,7 @@ func NewTable(number uint32, s Salt, packSize int64, extents []Extent, objects [
 		if x, y := binary.BigEndian.Uint64(a.Hash[:8]), binary.BigEndian.Uint64(b.Hash[:8]); x != y {
 			return cmp.Compare(x, y)
 		}
-		return CompareHash(a.Hash, b.Hash)
+		return a.Hash.Compare(b.Hash)
 	})
 	b := make([]byte, 0, tableBytes(len(objects), len(extents)))
 	b = append(b, indexMagic...)
@@ -155,8 +155,8 @@ func splitTable(b []byte) (*Table, error) {
 	return t, nil
 }
 
-// SplitHead reads the beginning of an index file of sizeBytes, with the fan-out and those of the extents that are
-// in b.
+// SplitHead reads the beginning of an index file of sizeBytes, with the fan-out and those of the extents that
+// are in b.
 func SplitHead(b []byte, sizeBytes int64) (*Table, error) {
 	if len(b) < IndexHeaderBytes || string(b[:8]) != indexMagic {
 		return nil, errors.New("not an index of version 1")
@@ -175,8 +175,8 @@ func SplitHead(b []byte, sizeBytes int64) (*Table, error) {
 	return t, nil
 }
 
-// DecodeTable reads an index file, which it keeps. What it accepts is exactly what
-// newTable writes for the same objects.
+// DecodeTable reads an index file, which it keeps. What it accepts is exactly what NewTable writes for the
+// same objects.
 func DecodeTable(b []byte) (*Table, error) {
 	t, err := splitTable(b)
 	if err != nil {
@@ -304,7 +304,7 @@ func (t *Table) Find(h object.Hash) (Entry, bool) {
 func (t *Table) Scan(low, high object.Hash, fn func(object.Hash, Entry) bool) {
 	for i := t.lowerBound(low); i < t.N; i++ {
 		h := object.Hash(t.hashBytes(i))
-		if CompareHash(h, high) > 0 || !fn(h, t.Entry(i)) {
+		if h.Compare(high) > 0 || !fn(h, t.Entry(i)) {
 			return
 		}
 	}
@@ -322,8 +322,6 @@ func ExtentAt(b []byte, i int) Extent {
 	b = b[i*ExtentBytes:]
 	return Extent{binary.BigEndian.Uint32(b), binary.BigEndian.Uint32(b[4:])}
 }
-
-func CompareHash(a, b object.Hash) int { return bytes.Compare(a[:], b[:]) }
 
 // PrefixRange returns the lowest and the highest hash that begin with the hex digits.
 func PrefixRange(hexPrefix string) (low, high object.Hash, err error) {

@@ -9,8 +9,9 @@ import (
 	"aergo/repo/object"
 )
 
-// Scanned finds the objects of a pack that is still appended to. Whoever looks for a few goes through the directories of the frames, so that a
-// command costs little. For who looks for more a map is made. The zero value is that of a pack without frames.
+// Scanned finds the objects of a pack that is still appended to. The first few lookups go through the
+// directories of the frames, so that a command costs little; after those a map is built. The zero value is
+// that of a pack without frames.
 type Scanned struct {
 	frames []Directory // of frames, until there is a map
 	finds  atomic.Int32
@@ -39,7 +40,7 @@ func (g Growing) add(number int, d Directory) {
 	}
 }
 
-// Whole returns all objects. Whoever adds some to it has nobody read meanwhile.
+// Whole returns all objects. Nobody may read while a caller adds to it.
 func (s *Scanned) Whole() Growing {
 	if all := s.all.Load(); all != nil {
 		return *all
@@ -83,7 +84,7 @@ func (s *Scanned) Scan(low, high object.Hash, fn func(object.Hash, Entry) bool) 
 // Count implements Index.
 func (s *Scanned) Count() int { return s.Whole().Count() }
 
-// Directory is that of a frame, as it lies there.
+// Directory is the directory of a frame, as stored.
 type Directory []byte
 
 // Len returns the number of objects.

@@ -1,8 +1,10 @@
-// Package s3 reaches a place in an object store over the protocol of Amazon S3, which most object stores speak. It has the
-// four requests that package bucket needs. A library for all of the protocol would cost every command 5 ms of its start.
+// Package s3 reaches a place in an object store over the protocol of Amazon S3, which most object stores
+// speak. It has the four requests that package bucket needs. A library for all of the protocol would cost
+// every command 5 ms of its start.
 //
-// Keys come from where the tools of Amazon look for them (profile.go). The package writes them nowhere, and repeats of a
-// server's answer its code and message alone. It asks no service of a cloud for keys, and follows no redirection.
+// Keys come from where the tools of Amazon look for them (profile.go). The package writes them nowhere, and
+// repeats of a server's answer its code and message alone. It asks no service of a cloud for keys, and
+// follows no redirection.
 package s3
 
 import (
@@ -35,7 +37,8 @@ type Client struct {
 	patience time.Duration // for which nothing of a request may move
 
 	requests, sent, received atomic.Int64
-	// What the server does with the checksums of large objects: it has been seen to compare one, or to refuse one.
+	// What the server does with the checksums of large objects: it has been seen to compare one, or to refuse
+	// one.
 	comparesCRC, refusesCRC atomic.Bool
 }
 
@@ -49,7 +52,8 @@ func Open(at bucket.Address) *Client {
 // Close ends the connections. Nothing may be under way.
 func (c *Client) Close() { c.transport.CloseIdleConnections() }
 
-// Usage returns how many requests were made, those included that were repeated, and the bytes of their bodies.
+// Usage returns how many requests were made, those included that were repeated, and the bytes of their
+// bodies.
 func (c *Client) Usage() bucket.Usage {
 	return bucket.Usage{Requests: c.requests.Load(), Sent: c.sent.Load(), Received: c.received.Load()}
 }
@@ -111,8 +115,8 @@ func (c *Client) Replace(ctx context.Context, name, tag string, data []byte) (st
 	return c.put(ctx, name, data, http.Header{"If-Match": {`"` + tag + `"`}})
 }
 
-// Every object carries a checksum: buckets with Object Lock take none without. All servers know MD5. From largeBytes on
-// the client tries CRC-32C first, which takes a thirtieth of the time.
+// Every object carries a checksum: buckets with Object Lock take none without. All servers know MD5. From
+// largeBytes on the client tries CRC-32C first, which takes a thirtieth of the time.
 const (
 	largeBytes = 1 << 20
 	crcHeader  = "X-Amz-Checksum-Crc32c"

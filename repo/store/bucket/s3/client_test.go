@@ -77,7 +77,8 @@ func TestWaitingForABusyServerCanBeInterrupted(t *testing.T) {
 	}
 }
 
-// A real server checks signatures and checksums: of small and large objects, and of names that have to be escaped.
+// A real server checks signatures and checksums: of small and large objects, and of names that have to be
+// escaped.
 func TestAllRequests(t *testing.T) {
 	objectstore.Each(t, func(t *testing.T, url string) {
 		c := Open(bucket.Address{Bucket: objectstore.Bucket, Path: "a b+c/ü~&=", Endpoint: url})

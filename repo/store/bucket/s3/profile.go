@@ -17,8 +17,8 @@ import (
 	"aergo/repo/store/bucket"
 )
 
-// Complete returns an address with the server and the region that the tools of Amazon would take where it names none:
-// those of the environment, else of the profile.
+// Complete returns an address with the server and the region that the tools of Amazon would take where it
+// names none: those of the environment, else of the profile.
 func Complete(at bucket.Address, getenv func(string) string) bucket.Address {
 	p := profileOf(getenv)
 	at.Endpoint = cmp.Or(at.Endpoint, getenv("AWS_ENDPOINT_URL_S3"), getenv("AWS_ENDPOINT_URL"), p["s3.endpoint_url"], p["endpoint_url"])
@@ -26,7 +26,8 @@ func Complete(at bucket.Address, getenv func(string) string) bucket.Address {
 	return at
 }
 
-// profileOf returns the settings of the profile that AWS_PROFILE names, from ~/.aws/config and ~/.aws/credentials.
+// profileOf returns the settings of the profile that AWS_PROFILE names, from ~/.aws/config and
+// ~/.aws/credentials.
 func profileOf(getenv func(string) string) map[string]string {
 	name := cmp.Or(getenv("AWS_PROFILE"), "default")
 	read := func(variable, file string, sections ...string) map[string]string {
@@ -47,8 +48,8 @@ func profileOf(getenv func(string) string) map[string]string {
 	return settings
 }
 
-// sectionOf returns the settings of a section of such a file. Those that are indented below one without a value are
-// named by both, as s3.endpoint_url is.
+// sectionOf returns the settings of a section of such a file. Those that are indented below one without a
+// value are named by both, as s3.endpoint_url is.
 func sectionOf(text, section string) map[string]string {
 	settings, isInside, group := map[string]string{}, false, ""
 	for line := range strings.Lines(strings.TrimPrefix(text, "\ufeff")) {

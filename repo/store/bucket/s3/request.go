@@ -21,14 +21,16 @@ import (
 )
 
 const (
-	// tries is how often a request is sent that gets no answer, or a server's failure. The caller repeats it, too.
+	// tries is how often a request is sent that gets no answer, or a server's failure. The caller repeats it,
+	// too.
 	tries = 3
-	// busyTries is how often one is sent that the server is too busy for. The pauses between them double from firstPause
-	// on, and add up to about a second.
+	// busyTries is how often one is sent that the server is too busy for. The pauses between them double from
+	// firstPause on, and add up to about a second.
 	busyTries  = 8
 	firstPause = 10 * time.Millisecond
 
-	// A request may take as long as the line needs. It is given up when nothing of it has moved for some time.
+	// A request may take as long as the line needs. It is given up when nothing of it has moved for some
+	// time.
 	patience = 30 * time.Second
 	// What lies in the buffers on the way moves unseen: so many bytes at most, each of which gets byteTime.
 	bufferedBytes = 4 << 20
@@ -55,8 +57,9 @@ type request struct {
 	isUnhashed  bool // the body is not part of the signature
 }
 
-// do sends a request until the server decides, and has read take an answer that says yes. read may be called again after
-// it has failed. The answer 409 stores nothing and leaves open whether a condition holds, so that is no decision.
+// do sends a request until the server decides, and has read take an answer that says yes. read may be called
+// again after it has failed. The answer 409 stores nothing and leaves open whether a condition holds, so that
+// is no decision.
 func (c *Client) do(ctx context.Context, r request, read func(*http.Response) error) error {
 	keys, err := c.keys.get(ctx)
 	if err != nil {

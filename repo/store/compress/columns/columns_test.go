@@ -9,7 +9,8 @@ import (
 	"aergo/internal/test/random"
 )
 
-// TestAnyPayloadComesBack makes payloads as packs hold them, with rows of one shape, rows that differ, and whatever else can be in a record.
+// TestAnyPayloadComesBack makes payloads as packs hold them, with rows of one shape, rows that differ, and
+// whatever else can be in a record.
 func TestAnyPayloadComesBack(t *testing.T) {
 	rng := random.New(t)
 	inColumns := 0

@@ -19,8 +19,8 @@ const (
 	byteValues = 256
 )
 
-// differences replaces numbers by how much they are more than those before, where that is little for most: keys follow each other. It says
-// whether it has.
+// differences replaces numbers by how much they are more than those before, where that is little for most:
+// keys follow each other. It says whether it has.
 func differences(values []byte) bool {
 	if !follow(values) {
 		return false
@@ -76,7 +76,8 @@ func follow(values []byte) bool {
 	return count >= fewValues && 2*near > count
 }
 
-// digits returns how many bytes of a number follow its first one. A number is an integer, or a string of at most 8 bytes.
+// digits returns how many bytes of a number follow its first one. A number is an integer, or a string of at
+// most 8 bytes.
 func digits(first byte) (n int, ok bool) {
 	arg := first & 31
 	switch first >> 5 {
@@ -106,7 +107,8 @@ func setNumber(b []byte, v uint64) {
 	}
 }
 
-// dictionary sets coded to each value once, followed by which of them comes where, if there are few and that is shorter. It says whether it has.
+// dictionary sets coded to each value once, followed by which of them comes where, if there are few and that
+// is shorter. It says whether it has.
 func (s *splitter) dictionary(values []byte) bool {
 	if len(values) < fewValues {
 		return false
@@ -151,8 +153,8 @@ func (s *splitter) enter(values []byte) bool {
 	return true
 }
 
-// expand replaces the values of which dictionary has made h by themselves, at most room bytes, which lie behind out. It says false if there is
-// none, or anything else does not fit.
+// expand replaces the values of which dictionary has made h by themselves, at most room bytes, which lie
+// behind out. It says false if there is none, or anything else does not fit.
 func (h *held) expand(out []byte, room int) ([]byte, bool) {
 	b := h.values
 	count, k := binary.Uvarint(b)

@@ -27,7 +27,8 @@ type held struct {
 
 var joiners = sync.Pool{New: func() any { return &joiner{} }}
 
-// Join appends the payload to out of which Split has made b. It fails if that has more than maxBytes bytes. It changes b.
+// Join appends the payload to out of which Split has made b. It fails if that has more than maxBytes bytes.
+// It changes b.
 func Join(out, b []byte, maxBytes int) ([]byte, error) {
 	j := joiners.Get().(*joiner)
 	defer joiners.Put(j)

@@ -6,13 +6,16 @@ import (
 	"sync"
 )
 
-// MaxBytes returns how long a payload can become: beside each element of two bytes or more is one that stands for it.
+// MaxBytes returns how long a payload can become: beside each element of two bytes or more is one that stands
+// for it.
 func MaxBytes(payloadBytes int) int { return payloadBytes + payloadBytes/2 + 1 + 4*maxColumns }
 
-// Apart is the size from which a column is worth being compressed by itself: what it holds is unlike its neighbours.
+// Apart is the size from which a column is worth being compressed by itself: what it holds is unlike its
+// neighbours.
 const Apart = 2 << 10
 
-// usualBytes is how large items are at most, on the average, where columns gain anything: a file has a few large ones.
+// usualBytes is how large items are at most, on the average, where columns gain anything: a file has a few
+// large ones.
 const usualBytes = 128
 
 // splitter moves the items of a payload to their columns.
@@ -27,8 +30,8 @@ type splitter struct {
 
 var splitters = sync.Pool{New: func() any { return &splitter{entries: map[string]uint16{}} }}
 
-// Split appends a payload to out, column by column, and returns where in that a column begins or ends that is large. It returns
-// nothing if the payload has no columns to speak of. A payload has at most 2 MiB.
+// Split appends a payload to out, column by column, and returns where in that a column begins or ends that is
+// large. It returns nothing if the payload has no columns to speak of. A payload has at most 2 MiB.
 func Split(out, payload []byte) (split []byte, cuts []int) {
 	s := splitters.Get().(*splitter)
 	defer splitters.Put(s)
@@ -55,8 +58,8 @@ func Split(out, payload []byte) (split []byte, cuts []int) {
 // isArray says whether b begins with an array that has elements.
 func isArray(b []byte) bool { return len(b) > 1 && b[0]>>5 == kindArray && b[0]&31 > 0 }
 
-// array moves an array to column c, and to columns below what is in it. It returns its size. The array is well-formed, and has at most depth
-// arrays in each other.
+// array moves an array to column c, and to columns below what is in it. It returns its size. The array is
+// well-formed, and has at most depth arrays in each other.
 func (s *splitter) array(c column, b []byte, row bool, depth int) int {
 	_, arg, n := head(b)
 	count := int(arg)
@@ -77,7 +80,8 @@ func (s *splitter) array(c column, b []byte, row bool, depth int) int {
 	return n
 }
 
-// element moves an element to column e. It returns what stands for it in the column of its array, and its size.
+// element moves an element to column e. It returns what stands for it in the column of its array, and its
+// size.
 func (s *splitter) element(e column, b []byte, row bool, depth int) (mark byte, size int) {
 	kind, n := b[0]>>5, shortSize(b[0])
 	if kind == kindArray {

@@ -10,8 +10,8 @@ const (
 	kindArray    = 4
 )
 
-// In its column an array is its head, and a byte for each element: an element of one byte itself, or one of these, with which no item of CBOR
-// begins.
+// In its column an array is its head, and a byte for each element: an element of one byte itself, or one of
+// these, with which no item of CBOR begins.
 const (
 	elsewhere = 0x1c // the element is in a column below
 	rowInside = 0x5c // in a column below is an array, which is all that the element, a byte string, holds
@@ -33,7 +33,8 @@ const (
 	fewElements = 8
 )
 
-// tree says which columns there are. Splitting and joining number them alike, in the order in which they come up.
+// tree says which columns there are. Splitting and joining number them alike, in the order in which they come
+// up.
 type tree struct {
 	count int
 	under [maxColumns][slots]column
@@ -44,9 +45,9 @@ func (t *tree) reset() {
 	t.count = 1
 }
 
-// below returns the column of element i of n, before which mark stands for the one in front of it. In a row each element has a meaning
-// of its own, and so it is in a short array. In others it is the one in front that tells: a key comes behind a value. When there are too many
-// columns, the last one takes the rest.
+// below returns the column of element i of n, before which mark stands for the one in front of it. In a row
+// each element has a meaning of its own, and so it is in a short array. In others it is the one in front that
+// tells: a key comes behind a value. When there are too many columns, the last one takes the rest.
 func (t *tree) below(c column, i, n int, row bool, mark byte) column {
 	slot := min(slotElement+i, slots-1)
 	if !row && n > fewElements {
@@ -75,7 +76,8 @@ func isByte(first byte) bool {
 	return first&31 < 24 && first>>5 <= kindNegative || first&31 == 0 && first>>5 <= kindArray
 }
 
-// head reads the head of an item, which is n bytes long; 0 if it is not the shortest, or the item none of those that are split.
+// head reads the head of an item, which is n bytes long; 0 if it is not the shortest, or the item none of
+// those that are split.
 func head(b []byte) (kind byte, arg uint64, n int) {
 	if len(b) == 0 || b[0]>>5 > kindArray {
 		return 0, 0, 0
@@ -96,7 +98,8 @@ func head(b []byte) (kind byte, arg uint64, n int) {
 	return 0, 0, 0
 }
 
-// shortSize returns the size of an item by its first byte, if it is an integer or a string of less than 24 bytes, and else 0.
+// shortSize returns the size of an item by its first byte, if it is an integer or a string of less than 24
+// bytes, and else 0.
 func shortSize(first byte) int {
 	arg := int(first & 31)
 	switch {
