@@ -268,7 +268,7 @@ func TestStoreErrors(t *testing.T) {
 		{"s3://" + objectstore.Bucket + "/p?endpoint=" + loose.URL, problem.ExitStorage, "does not keep its promise"},
 		{"s3://absent/p?endpoint=" + loose.URL, problem.ExitNotPermitted, "there is no bucket absent"},
 		{"s3://" + objectstore.Bucket + "?endpoint=" + loose.URL, problem.ExitUsage, "names no folder"},
-		{"s3://id:hidden@" + objectstore.Bucket + "/p?endpoint=" + loose.URL, problem.ExitUsage, "keys have no place"},
+		{"s3://id:hidden@" + objectstore.Bucket + "/p?endpoint=" + loose.URL, problem.ExitUsage, "do not put keys in an address"},
 		{"s3://" + objectstore.Bucket + "/p?key=hidden&endpoint=" + loose.URL, problem.ExitUsage, "endpoint and region"},
 		{"s3://" + objectstore.Bucket + "/p?endpoint=ftp://server", problem.ExitUsage, "URL of a server"},
 		{"gs://bucket/p", problem.ExitUsage, "write s3://BUCKET/PATH"},
