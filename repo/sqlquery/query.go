@@ -1,7 +1,6 @@
 package sqlquery
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -116,7 +115,7 @@ func (s *Session) try(st *dialect.Statement, use func(*sqlite3.Stmt, *dialect.Qu
 		}
 	}()
 	if err := s.open(); err != nil {
-		return cmp.Or(s.ctx.Err(), err) // SQLite reports an interrupted start in words of its own
+		return err
 	}
 	q, err := st.Write(s, s.wide)
 	if err != nil {
