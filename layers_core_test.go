@@ -27,8 +27,8 @@ func coreRooms() []room {
 		{path: "branch/journal", below: []string{"branch", "branch/frames", "branch/runset", "dtt", "repo/object"}, outside: []string{billy}, tests: []string{"repo/durable"}},
 		{
 			path:  "branch",
-			below: []string{"branch/approval", "branch/contention", "branch/chain", "branch/conflicts", "branch/law", "branch/discovery", "branch/changed", "branch/ancestry", "branch/dispute", "branch/parallel", "branch/runset", "contract/table/operation", "contract", "dtt", "repo/erasure", "consensus/directory", "repo/state", "repo/state/key", "repo/key", "repo/store", "repo/object"},
-			tests: []string{"contract/table", "contract/sql", "contract/value", billy}, // a runtime to run
+			below: []string{"branch/founding", "branch/approval", "branch/contention", "branch/chain", "branch/conflicts", "branch/law", "branch/discovery", "branch/changed", "branch/ancestry", "branch/dispute", "branch/parallel", "branch/runset", "contract/table/operation", "contract/value", "contract", "dtt", "repo/erasure", "consensus/directory", "repo/state", "repo/state/key", "repo/key", "repo/store", "repo/object"},
+			tests: []string{"contract/table", "contract/sql", billy}, // a runtime to run
 		},
 		{path: "branch/frames", below: []string{"repo/bitrot", "repo/durable", "repo/object"}, outside: []string{billy}},
 		{path: "branch/approval", below: []string{"branch/chain", "consensus/directory", "repo/key", "repo/object"}, tests: []string{"contract/table", "contract/value", "repo/state", "repo/state/key", "repo/store"}},
@@ -40,6 +40,7 @@ func coreRooms() []room {
 			below: []string{"contract/table/fieldeffect", "contract/table/rowcode", "contract", "contract/value", "repo/object"},
 			tests: []string{"contract/table/roweffect"},
 		},
+		{path: "branch/founding", below: []string{"repo/state/key", "repo/object"}},
 		{path: "branch/contention", below: []string{"contract", "dtt"}},
 		{path: "branch/discovery", below: []string{"branch/changed", "contract", "dtt/optimistic", "dtt", "repo/state", "repo/object"}},
 		{path: "branch/changed", below: []string{"contract", "repo/state"}, outside: []string{btree}},

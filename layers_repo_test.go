@@ -75,7 +75,7 @@ func repoRooms() []room {
 		},
 		{
 			path:  "repo/rework",
-			below: []string{"repo/contracts", "repo/edit", "repo/query", "repo/plumbing", "branch", "branch/journal", "contract", "contract/program", "contract/table", "repo/oplog", "repo/ref", "repo/state/key", "repo/store", "repo/object"},
+			below: []string{"repo/contracts", "repo/edit", "repo/query", "repo/plumbing", "branch", "contract", "contract/program", "contract/table", "repo/oplog", "repo/ref", "repo/state/key", "repo/store", "repo/object"},
 			tests: []string{"repo"},
 		},
 		{
@@ -179,7 +179,7 @@ func repoRooms() []room {
 		{
 			path: "repo/resolve",
 			below: []string{
-				"consensus/directory", "contract/engine", "contract/program", "repo/edit", "repo/explain", "repo/query", "repo/plumbing", "repo/exchange", "merge", "branch", "branch/runset", "branch/conflicts", "branch/law", "contract/table/format", "contract/table/spelling", "contract/table", "contract/value", "contract", "repo/state/key", "repo/ref", "repo/object",
+				"repo/hint", "consensus/directory", "contract/engine", "contract/program", "repo/edit", "repo/explain", "repo/query", "repo/plumbing", "repo/exchange", "merge", "branch", "branch/runset", "branch/conflicts", "branch/law", "contract/table/format", "contract/table/spelling", "contract/table", "contract/value", "contract", "repo/state/key", "repo/ref", "repo/object",
 			},
 			tests: []string{"repo"},
 		},
@@ -203,7 +203,7 @@ func repoRooms() []room {
 		{
 			path: "repo/edit",
 			below: []string{
-				"branch/approval", "branch/ancestry", "contract/engine", "contract/link", "contract/program", "contract/rule", "contract/relation", "contract/script", "repo/explain", "repo/query", "repo/walk", "repo/contents", "repo/plumbing", "repo/exchange", "merge", "branch", "branch/journal", "branch/runset", "branch/conflicts", "branch/dispute", "consensus/directory", "contract/table/keyless", "contract/table/format/oplines", "contract/table/format", "contract/table/format/notation", "contract/table/spelling", "contract/table/long", "contract/sql", "contract/table", "contract/value", "contract", "repo/state", "repo/state/key", "repo/ref", "repo/key", "repo/store", "repo/object",
+				"repo/hint", "branch/approval", "branch/ancestry", "contract/engine", "contract/link", "contract/program", "contract/rule", "contract/relation", "contract/script", "repo/explain", "repo/query", "repo/walk", "repo/contents", "repo/plumbing", "repo/exchange", "merge", "branch", "branch/journal", "branch/runset", "branch/conflicts", "branch/dispute", "consensus/directory", "contract/table/keyless", "contract/table/format/oplines", "contract/table/format", "contract/table/format/notation", "contract/table/spelling", "contract/table/long", "contract/sql", "contract/table", "contract/value", "contract", "repo/state", "repo/state/key", "repo/ref", "repo/key", "repo/store", "repo/object",
 			},
 			tests: []string{"repo"},
 		},

@@ -23,7 +23,7 @@ const (
 )
 
 // packageLines are other bounds than maxPackageLines. Those above it may only shrink.
-var packageLines = map[string]int{"repo": 1500, "branch": 7500}
+var packageLines = map[string]int{"repo": 1500, "branch": 7450}
 
 // bannedPackageNames say nothing about what is inside.
 var bannedPackageNames = []string{

@@ -10,8 +10,9 @@ import (
 	"aergo/repo/store"
 )
 
-// Ahead executes many transactions together that an author adds to a pool, and reads them while the next are written. Where an
-// Ingest writes the new state part by part, it writes it once: for changes that are scattered over a table.
+// Ahead executes many transactions together that an author adds to a pool, and reads them while the next are
+// written. Unlike an Ingest, which writes the new state part by part, it writes it once, which suits changes
+// that are scattered over a table.
 type Ahead struct {
 	ledger  *Ledger
 	fresh   *chain.FreshChunks
@@ -27,7 +28,8 @@ type Ahead struct {
 // errAborted ends the execution of what will not be pending.
 var errAborted = errors.New("author has given up")
 
-// NewAhead begins with what is pending, and expects so many transactions more. Finish or Abort has to follow.
+// NewAhead executes what is pending, and prepares for the given number of further transactions. The caller
+// must call Finish or Abort.
 func (l *Ledger) NewAhead(ctx context.Context, w store.Writer, p *Pending, head Block, transactions int) (*Ahead, error) {
 	x, err := l.goOn(ctx, w, p, head)
 	if err != nil {
@@ -56,7 +58,7 @@ func (l *Ledger) NewAhead(ctx context.Context, w store.Writer, p *Pending, head 
 // State returns the state before the new transactions. Its nodes are not read again when they are executed.
 func (a *Ahead) State() state.Tree { return a.before }
 
-// Advance closes the pool's open chunk if it is long enough, and has it executed.
+// Advance closes the pool's open chunk if it is long enough, and passes it on for execution.
 func (a *Ahead) Advance() error { return a.close(false) }
 
 func (a *Ahead) close(all bool) error {
@@ -74,8 +76,8 @@ func (a *Ahead) close(all bool) error {
 	return nil
 }
 
-// Finish executes what is left and records the result in the pool. If a transaction does not apply, the error is an
-// *ExcludedError and the pool is void.
+// Finish executes what is left and records the result in the pool. If a transaction does not apply, the error
+// is an *ExcludedError and the pool is void.
 func (a *Ahead) Finish() error {
 	if err := a.close(true); err != nil {
 		return err

@@ -15,8 +15,9 @@ import (
 	"aergo/repo/state"
 )
 
-// A transaction may read all rows whose keys begin with a prefix. Whoever changes one of them meets it at a unit that
-// stands for the prefix: changes are deltas there, so that they go on side by side with each other.
+// A transaction may read all rows whose keys begin with a prefix. A change of such a row conflicts with it at
+// a unit that stands for the prefix. Changes are deltas of that unit, so they still run in parallel with each
+// other.
 
 // readBelow notes a prefix of which an item of the stage reads everything.
 func (s *stage) readBelow(prefix string) {
@@ -71,7 +72,7 @@ func (s *stage) eachRow(ctx context.Context, at dtt.Space, prefix []byte, fn fun
 	return changed.OverEach(ctx, own, s.base, prefix, fn)
 }
 
-// authorship is who has signed a transaction, zeros if nobody has yet, as a repository knows them.
+// authorship is a transaction's signer, as the Directory knows them. The key is zero until it is signed.
 type authorship struct {
 	known  *directory.Directory
 	author [object.PublicSize]byte
@@ -87,7 +88,8 @@ func (s *authorship) Identity(k [object.PublicSize]byte) (string, bool, error) {
 	return s.known.NameOf(k), true, nil
 }
 
-// Administers implements contract.View. Who signs is not known before Ledger.Commit, which looks at what is pending again.
+// Administers implements contract.View. The signer is unknown until Ledger.Commit, which checks the pending
+// transactions again.
 func (s *authorship) Administers() bool {
 	return s.known == nil || s.author == ([object.PublicSize]byte{}) || s.known.Administers(s.author)
 }
@@ -187,7 +189,7 @@ func (d byItself) Declare(tx *object.Transaction, dict any, resolver contract.Re
 // DeclareRuled implements contract.Declarer.
 func (d byItself) DeclareRuled(*contract.Ruling, func(contract.Access)) error { return nil }
 
-// Touching returns what tells what the transactions of a block touch.
+// Touching returns the declarer for the transactions of a block.
 func (l *Ledger) Touching(ctx context.Context, b Block) (contract.Declarer, error) {
 	if b.Parent.IsZero() {
 		return byItself{l.Runtime}, nil
@@ -200,8 +202,7 @@ func (l *Ledger) Touching(ctx context.Context, b Block) (contract.Declarer, erro
 	return DeclarerOver(ctx, l.Runtime, l.State(parent), known), err
 }
 
-// DeclarerOver returns what tells what transactions touch that run on a state, where a Directory says who
-// their authors are.
+// DeclarerOver returns the declarer for transactions that run on a state. known identifies their authors.
 func DeclarerOver(ctx context.Context, runtime Runtime, base state.Tree, known *directory.Directory) contract.Declarer {
 	return runtime.Declarer(&baseView{ctx: ctx, runtime: runtime, tree: base, authorship: authorship{known: known}})
 }

@@ -12,7 +12,7 @@ import (
 var ErrInvalid = chain.ErrInvalid
 
 type (
-	// Chain reads blocks and what hangs from them.
+	// Chain reads blocks and the objects that they refer to.
 	Chain = chain.Chain
 	// ChunkReader reads the transactions of one span after another.
 	ChunkReader = chain.ChunkReader
@@ -26,7 +26,8 @@ type (
 	AccountEntry = chain.AccountEntry
 )
 
-// Missing calls fn for every batch of which source has decided transactions that target has not: see chain.Missing.
+// Missing calls fn for every batch of which source has decided transactions that target has not: see
+// chain.Missing.
 func Missing(ctx context.Context, target, source Account, fn func(AccountEntry) error) error {
 	return chain.Missing(ctx, target, source, fn)
 }

@@ -11,16 +11,16 @@ import (
 	"aergo/repo/store"
 )
 
-// In a network whoever changes the Directory is rarely the one who makes its next block: the
+// In a network, the author of a change to the Directory rarely makes its next block: the
 // author signs, and the delegate whose turn it is seals what has come.
 
-// SignDirectory signs everything pending as one batch for the Directory, for whoever makes its
-// next block, and stores it. The commitment's head is the Directory's; it needs no sealer.
+// SignDirectory signs everything pending as one batch for the Directory, for the producer of its next block,
+// and stores it. The commitment's head is the Directory's; it needs no sealer.
 func (l *Ledger) SignDirectory(w store.Writer, p *Pending, c Commitment) (Batch, error) {
 	return l.SignPending(w, p, c, l.Directory.Genesis)
 }
 
-// SignPending signs everything pending as one batch, for whoever makes the next block of a branch,
+// SignPending signs everything pending as one batch, for the producer of a branch's next block,
 // and stores it. The commitment's head is the branch's; it needs no sealer. scope is where the
 // batch may go: zero for the whole lineage.
 func (l *Ledger) SignPending(w store.Writer, p *Pending, c Commitment, scope object.Hash) (Batch, error) {
@@ -35,7 +35,10 @@ func (l *Ledger) SignPending(w store.Writer, p *Pending, c Commitment, scope obj
 	}
 	record := unnamed.Batch
 	record.Lineage, record.Message, record.TimeMillis = l.Directory.Lineage, c.Message, c.Authored
-	record.Mark, record.Scope = object.Mark{Block: c.Head.ID, Height: c.Head.Height}, scope
+	record.Mark, record.Scope = c.Head.Mark(), scope
+	if c.IsByMerge {
+		record.Extensions = append(record.Extensions, object.Extension{ID: object.ExtensionMerge, Critical: true})
+	}
 	return PutBatch(w, record, c.Author)
 }
 

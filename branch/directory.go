@@ -13,11 +13,10 @@ import (
 	"aergo/repo/store"
 )
 
-// The blocks of a Directory are blocks like any other, but for what stands here. They have no
-// branch id, and cite their parent: the rights before a block judge it. They take batches of
-// whoever may administer the Directory, scoped to it by its genesis, and no orders; in a network,
-// also those by which others write rows of their own. What they lead to must pass the
-// Directory's contract (directory.Check).
+// The blocks of a Directory differ from other blocks as follows. They have no
+// branch id, and cite their parent: the rights before a block judge it. They take batches by the Directory's
+// administrators, scoped to it by its genesis, and no orders; in a network, also those by which others write
+// rows of their own. What they lead to must pass the Directory's contract (directory.Check).
 
 // MaxDirectoryTransactions is how many transactions one block of a Directory takes: they stay
 // small, since everybody reads all of them.
@@ -69,8 +68,8 @@ func (l *Ledger) FollowDirectory(ctx context.Context, w store.Writer, head, sour
 	return l.Seal(ctx, w, Draft{Run: x, next: l.Directory.Owner}, owner)
 }
 
-// isOfBranches says whether only blocks of branches have an extension. One of a Directory names its edition, and
-// is opaque if it takes a grant or a setting away.
+// isOfBranches says whether only blocks of branches have an extension. One of a Directory names its edition,
+// and is opaque if it takes a grant or a setting away.
 func isOfBranches(e object.Extension) bool {
 	return e.ID != object.ExtensionEdition && e.ID != object.ExtensionOpaque
 }
@@ -93,8 +92,8 @@ func (p *prepared) checkDirectory(ctx context.Context, after state.Tree) error {
 	return nil
 }
 
-// checkNoneExcluded refuses a block of a Directory that leaves a change out. Whoever signed it takes for
-// granted what it says of rights: so it happens, or no block decides it and it can be signed again.
+// checkNoneExcluded refuses a block of a Directory that leaves a change out. Its signer relies on the rights
+// that it sets: so either it takes effect, or no block decides it and it can be signed again.
 func checkNoneExcluded(entries []object.Entry) error {
 	for _, e := range entries {
 		if len(e.Excluded) > 0 {
@@ -105,9 +104,9 @@ func checkNoneExcluded(entries []object.Entry) error {
 	return nil
 }
 
-// nextDelegate checks the state that a block of an edition and a time on top of d leads to, and returns whom its
-// header names as the next delegate: the owner by then, or the block's producer if a network
-// runs the repository. Who makes the next block there is not the Directory's to say.
+// nextDelegate checks the state that a block of an edition and a time on top of d leads to, and returns whom
+// its header names as the next delegate: the owner by then, or the block's producer if a network runs the
+// repository. In a network, the Directory does not say who makes the next block.
 func nextDelegate(ctx context.Context, d *directory.Directory, edition, atMillis uint64, after state.Tree, producer object.Identity) (object.Identity, error) {
 	view, err := directory.ReadView(ctx, after)
 	if err != nil {
@@ -137,9 +136,9 @@ func (p *prepared) place() object.Hash {
 	return p.Branch
 }
 
-// checkDirectoryAuthor checks that the author of a batch may change the Directory d in a block of time atMillis: an
-// administrator all of it; in a network, anybody whom it knows and who may read, their own rows. What a transaction
-// touches it declares, and running it confines it to that. c holds the batch's chunks.
+// checkDirectoryAuthor checks that the author of a batch may change the Directory d in a block of time
+// atMillis: an administrator all of it; in a network, anybody whom it knows and who may read, their own rows.
+// What a transaction touches it declares, and running it confines it to that. c holds the batch's chunks.
 func (l *Ledger) checkDirectoryAuthor(ctx context.Context, c Chain, d *directory.Directory, batch Batch, atMillis uint64) error {
 	author := batch.Author.Key
 	if batch.Scope != d.Genesis {
@@ -155,12 +154,8 @@ func (l *Ledger) checkDirectoryAuthor(ctx context.Context, c Chain, d *directory
 	if batch.Count > MaxDirectoryTransactions {
 		return fmt.Errorf("%w: it has %d transactions, at most %d", FaultDirectorySize, batch.Count, MaxDirectoryTransactions)
 	}
-	var last *object.Chunk
-	var dict any
-	return c.Transactions(ctx, batch, 0, batch.Count, func(index uint64, tx *object.Transaction, chunk *object.Chunk) error {
-		if chunk != last {
-			last, dict = chunk, l.Runtime.Prepare(chunk.Names)
-		}
+
+	return c.Transactions(ctx, batch, 0, batch.Count, WithNames(l.Runtime, func(index uint64, tx *object.Transaction, dict any) error {
 		own := true
 		l.Runtime.Declare(tx, dict, nil, func(a contract.Access) {
 			own = own && (isOwn(a.Key) || readsSchema(&a))
@@ -169,7 +164,7 @@ func (l *Ledger) checkDirectoryAuthor(ctx context.Context, c Chain, d *directory
 			return fmt.Errorf("%w: transaction %d touches what is not %s's own", FaultDirectoryAuthor, index, d.Holder(author, atMillis).Name)
 		}
 		return nil
-	})
+	}))
 }
 
 // readsSchema says whether an access is to a table's schema, which every transaction reads and a

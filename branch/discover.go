@@ -15,18 +15,19 @@ import (
 	"aergo/repo/state"
 )
 
-// A call that cannot tell what it touches runs alone. Where a stage has many of them, its proposer finds out by running
-// it (package discovery), keeps the results, and publishes what each call has touched. Whoever follows the block takes
-// these lists in the place of what the calls declare, so that they run side by side there, too.
+// A call that cannot tell what it touches runs alone. Where a stage has many of them, its proposer finds out
+// by running it (package discovery), keeps the results, and publishes what each call has touched. Validators
+// use these lists in place of what the calls declare, so that they run side by side there, too.
 
 // AccessEdition is the first edition whose blocks may publish access lists.
 const AccessEdition = 2
 
-// sharedTransactions is the fewest transactions that a tree shares among workers: two of the smallest leaves of package dtt.
+// sharedTransactions is the fewest transactions that a tree shares among workers: two of the smallest leaves
+// of package dtt.
 const sharedTransactions = 128
 
-// discoveryCalls is how many calls of a stage would have to run alone for discovery to pay. They also have to be so
-// many that the transactions between them are too few to share, on the average.
+// discoveryCalls is how many calls of a stage would have to run alone for discovery to pay. They also have to
+// be so frequent that, on average, too few transactions lie between them to share among workers.
 const discoveryCalls = sharedTransactions
 
 // Access returns the access lists that have been found so far, nil if there are none.
@@ -44,8 +45,8 @@ func CheckAccess(b Block) error {
 	return err
 }
 
-// runAsPublished runs the spans of a block by its tree and its lists. If an erasure has taken the lists, the tree
-// cannot be checked any more, and the executor finds an order of its own.
+// runAsPublished runs the spans of a block by its tree and its lists. If an erasure has taken the lists, the
+// tree cannot be checked any more, and the executor finds an order of its own.
 func (l *Ledger) runAsPublished(ctx context.Context, x *Executor, p *prepared, spans []Span) error {
 	switch {
 	case p.lists != nil && l.Erased.Now().InPlaceOf(p.Header.Access) != p.Header.Access:
@@ -62,8 +63,8 @@ func (it *item) runsCall(span *Span) bool {
 	return it.tx.Kind == object.TransactionCall && !span.Decided
 }
 
-// hasDisputes says whether disputes of edition 1 are open. What a transaction declares decides those, so no list may
-// stand in its place: the state would depend on what the proposer has put there.
+// hasDisputes says whether disputes of edition 1 are open. What a transaction declares decides those, so no
+// list may stand in its place: the state would depend on what the proposer has put there.
 func (x *Executor) hasDisputes() bool { return x.book != nil && x.book.Count() > 0 }
 
 // isWorthDiscovery says whether the stage is to be run by discover.
@@ -115,9 +116,9 @@ func (x *Executor) discover(ctx context.Context, spans []Span) error {
 	return errors.Join(err, failed)
 }
 
-// listing returns the stage without its items, and a function that adds each again: a call with the list of what it
-// has touched. The other transactions, and calls that get no list, keep what they have declared. The function changes
-// the stage's slots, which no transaction looks at meanwhile.
+// listing returns the stage without its items, and a function that adds each again: a call with the list of
+// what it has touched. The other transactions, and calls that get no list, keep what they have declared. The
+// function changes the stage's slots, which no transaction looks at meanwhile.
 func (x *Executor) listing(spans []Span) (*stage, func(i int, t *discovery.Touched) error) {
 	s, listed := x.scratch, *x.scratch
 	listed.items, listed.starts = make([]item, 0, len(s.items)), make([]uint32, 1, len(s.starts))
@@ -146,7 +147,8 @@ func (x *Executor) listing(spans []Span) (*stage, func(i int, t *discovery.Touch
 	}
 }
 
-// checkTouched fails if an item has touched a row that it does not declare: no validator would take its block.
+// checkTouched fails if an item has touched a row that it does not declare: no validator would take its
+// block.
 func (s *stage) checkTouched(i int, t *discovery.Touched) error {
 	v := view{stage: s, declared: s.reaches[s.starts[i]:s.starts[i+1]], below: s.items[i].below}
 	declares := func(k string, atLeast contract.Mode) bool {
@@ -166,7 +168,8 @@ func (s *stage) checkTouched(i int, t *discovery.Touched) error {
 	return nil
 }
 
-// buildTree returns a tree for a stage that has run. It has no cuts, whose claims only a run by the tree would find.
+// buildTree returns a tree for a stage that has run. It has no cuts, whose claims only a run by the tree
+// would find.
 func (x *Executor) buildTree(ctx context.Context) (dtt.Tree, error) {
 	s := x.scratch
 	// How long rows were before matters only for those that transactions could change side by side.

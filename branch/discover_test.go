@@ -21,8 +21,8 @@ import (
 	"aergo/repo/store"
 )
 
-// rambler runs calls besides operations. A call is a random program, of which each step follows from all that it has
-// read so far: it looks up rows, scans ranges, pays, inserts and deletes. Its payload is its seed.
+// rambler runs calls besides operations. A call is a random program, of which each step follows from all that
+// it has read so far: it looks up rows, scans ranges, pays, inserts and deletes. Its payload is its seed.
 type rambler struct {
 	Runtime
 	rows int // of table t, which operations change too; table o has as many, in groups of five
@@ -142,7 +142,8 @@ func (c *ramble) step() (err error) {
 	return err
 }
 
-// rambling returns a book of edition 2 with some rows, its head, and a pool of so many calls among operations.
+// rambling returns a book of edition 2 with some rows, its head, and a pool of so many calls among
+// operations.
 func rambling(t *testing.T, rng *rand.Rand, rows, calls int) (*book, Block, *Pending) {
 	t.Helper()
 	b, head := seeded(t, rng)
@@ -183,7 +184,8 @@ func (w *witness) Rows(prefix []byte, fn func(k, row []byte) (bool, error)) erro
 	return w.Overlay.Rows(prefix, fn)
 }
 
-// listsInTurn runs a batch on an overlay, one transaction after another, and writes down the lists of its calls.
+// listsInTurn runs a batch on an overlay, one transaction after another, and writes down the lists of its
+// calls.
 func (b *book) listsInTurn(head Block, batch Batch) (lists []string) {
 	b.t.Helper()
 	overlay := NewOverlay(b.t.Context(), b.Runtime, b.State(head))
@@ -262,7 +264,8 @@ func checkDiscovery(t *testing.T, rng *rand.Rand, rows, calls int, workers ...in
 	}
 }
 
-// Calls that find what they touch by running come to the state, the verdicts and the lists of one after another.
+// Calls that find what they touch by running come to the state, the verdicts and the lists of one after
+// another.
 func TestDiscoveryIsOneAfterAnother(t *testing.T) {
 	rng := random.New(t)
 	for _, rows := range []int{10, 100, 5000} {

@@ -49,7 +49,8 @@ func (s *stage) note(book *dispute.Book, span *Span, i int) {
 	}
 }
 
-// cellsOf returns what is left to decide once item i is excluded: of a new rule the rule, and not the row that breaks it.
+// cellsOf returns what is left to decide once item i is excluded: of a new rule the rule, and not the row
+// that breaks it.
 func (s *stage) cellsOf(i int, x *object.Exclusion) []dispute.Cell {
 	at := dispute.Cell{Key: string(x.Key), Field: x.Field}
 	if x.Reason != object.ReasonRule {

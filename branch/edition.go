@@ -11,17 +11,17 @@ import (
 	"aergo/repo/state"
 )
 
-// An edition is a set of rules by which a block is made: what its transactions, its merges and its verdicts mean. Each
-// block says in its header which one it was made by, the extension object.ExtensionEdition, and everybody executes it
-// by that one, however old it is: so what a program has learnt since never changes what is in the past. Edition 0, of
-// which the header says nothing, is that of aergo 0.1.
+// An edition is a set of rules by which a block is made: what its transactions, its merges and its verdicts
+// mean. Each block says in its header which one it was made by, the extension object.ExtensionEdition, and
+// everybody executes it by that one, however old it is: so newer programs never change the meaning of old
+// blocks. Edition 0, of which the header says nothing, is that of aergo 0.1.
 //
 // Rules that differ from one edition to the next ask for the edition where they differ.
 
 // Edition is the newest edition that this program knows.
 const Edition = 2
 
-// ErrUpgrade says that a block is of a later edition than the repository that was to take it.
+// ErrUpgrade says that a block is of a later edition than the repository that receives it.
 var ErrUpgrade = errors.New("it has to be upgraded first")
 
 // LawEdition is the first edition whose merges follow package law.
@@ -47,10 +47,10 @@ func EditionOf(b Block) (uint64, error) {
 	return edition, nil
 }
 
-// EditionFor returns the edition by which a new block is made on a parent that absorbs a head; both
-// may be nil. It is the ledger's, or theirs if one of them is of a later one that comes by itself. The error
-// wraps object.ErrLater if the head is of one that the delegates of the ledger's network do not know, and
-// ErrUpgrade if one of them is of a later one that has to be chosen.
+// EditionFor returns the edition of a new block with the given parent and absorbed head; both may be nil. It
+// is the ledger's edition, or a later one of theirs that needs no upgrade. The error wraps object.ErrLater if
+// the network's delegates do not know the absorbed head's edition, and ErrUpgrade if an edition needs an
+// explicit upgrade.
 func (l *Ledger) EditionFor(parent, absorbed *Block) (uint64, error) {
 	edition := l.Edition
 	for _, b := range [...]*Block{parent, absorbed} {

@@ -381,24 +381,24 @@ func (a *admission) excludedIn(ctx context.Context, block object.Hash) (map[TxID
 	return reasons, nil
 }
 
-// add appends a span, or lengthens the last one if it goes on with it.
-func (a *admission) add(s Span) {
-	if n := len(a.spans); n > 0 {
-		if last := &a.spans[n-1]; last.GoesOn(&s) {
-			last.Count += s.Count
-			return
-		}
+func (a *admission) add(s Span) { a.spans = AppendSpan(a.spans, s) }
+
+// AppendSpan appends a span, or lengthens the last one in place if s continues it.
+func AppendSpan(spans []Span, s Span) []Span {
+	if n := len(spans); n > 0 && spans[n-1].GoesOn(&s) {
+		spans[n-1].Count += s.Count
+		return spans
 	}
-	a.spans = append(a.spans, s)
+	return append(spans, s)
 }
 
-// GoesOn says whether next is what follows s in its batch and is taken alike.
+// GoesOn says whether next directly follows s in its batch, and is taken in the same way.
 func (s *Span) GoesOn(next *Span) bool {
 	return s.Batch.ID == next.Batch.ID && s.First+s.Count == next.First && s.Order == next.Order && s.Mode == next.Mode &&
 		s.Merged == next.Merged && s.Partly == next.Partly && s.Again == next.Again && s.Decided == next.Decided && s.Verdict == next.Verdict && s.Block == next.Block
 }
 
-// CountOf returns how many transactions spans are said to have, which may not be true.
+// CountOf returns how many transactions spans claim to have. It is not verified, and serves to size buffers.
 func CountOf(spans []Span) int {
 	n := uint64(0)
 	for i := range spans {

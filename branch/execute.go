@@ -17,9 +17,9 @@ import (
 	"aergo/repo/store"
 )
 
-// StageTransactions is how many transactions of a block run as one stage. A block of more runs stage after stage: its
-// tree is a series none of whose children crosses a multiple of StageTransactions. So memory follows the stage, not
-// the block, and everyone who executes a block cuts it alike.
+// StageTransactions is how many transactions of a block run as one stage. A block of more runs stage after
+// stage: its tree is a series none of whose children crosses a multiple of StageTransactions. So memory
+// follows the stage, not the block, and everyone who executes a block cuts it alike.
 const StageTransactions = 1 << 17
 
 // Span is consecutive transactions of a batch that a block takes.
@@ -40,9 +40,9 @@ type Span struct {
 	// Replayed says that an order replays transactions that the branch had excluded.
 	Replayed bool
 
-	// Decided says that the verdict does not depend on what the transactions do, so that they do not run. It was given
-	// on the source of a merge and is taken over: excluded (with Block, which decided) or dropped; or they are
-	// excluded, without a Block, because their author's key is revoked.
+	// Decided says that the verdict does not depend on what the transactions do, so that they do not run. It
+	// was given on the source of a merge and is taken over: excluded (with Block, which decided) or dropped;
+	// or they are excluded, without a Block, because their author's key is revoked.
 	Decided bool
 	Verdict object.Verdict
 	Block   object.Hash
@@ -67,9 +67,9 @@ type Executor struct {
 	premises          map[string]contract.Premise // rows that transactions so far may have changed, from which follows what others touch
 	pooled            *pooled                     // nil unless it runs pending transactions
 	known             *directory.Directory        // the identities
-	stageTransactions int                         // StageTransactions, but for tests
-	cutTransactions   int                         // cutTransactions, but for tests
-	discoveryCalls    int                         // discoveryCalls, but for tests
+	stageTransactions int                         // StageTransactions, except in tests
+	cutTransactions   int                         // cutTransactions, except in tests
+	discoveryCalls    int                         // discoveryCalls, except in tests
 
 	published  discovery.Lists // of the block that is followed
 	discovered discovery.Lists // for the block that is proposed
@@ -159,8 +159,8 @@ func (x *Executor) Tree() dtt.Tree {
 // Count returns the number of transactions so far.
 func (x *Executor) Count() int { return x.count }
 
-// Propose runs spans in an order of its own choice that equals their serial order, and
-// keeps the tree of it. It may be called again; the next spans run after these.
+// Propose runs spans by a tree of its own choice, with the result of their serial order, and keeps that tree.
+// It may be called again; the next spans run after these.
 func (x *Executor) Propose(ctx context.Context, spans []Span) error {
 	return x.run(ctx, spans, nil, ownTree)
 }
@@ -168,9 +168,9 @@ func (x *Executor) Propose(ctx context.Context, spans []Span) error {
 // ownTree leaves the tree of each stage to the executor.
 func ownTree(int) (*dtt.Tree, error) { return nil, nil }
 
-// run fills stages with the transactions of spans, or of pieces of them that are still to come, and runs each, by the tree that
-// is given for it or, if that is nil, by one of its own. Stages continue across calls: a block
-// proposed in two calls is cut at the same places as one followed in one.
+// run fills stages with the transactions of spans, or of pieces of them that are still to come, and runs
+// each, by the tree that is given for it or, if that is nil, by one of its own. Stages continue across calls:
+// a block proposed in two calls is cut at the same places as one followed in one.
 func (x *Executor) run(ctx context.Context, spans []Span, pieces func() (piece, bool, error), given func(stage int) (*dtt.Tree, error)) error {
 	s, stages := x.scratch, 0
 	s.reset()
@@ -276,7 +276,7 @@ func (x *Executor) runStage(ctx context.Context, spans []Span, given *dtt.Tree) 
 	return err
 }
 
-// cutTransactions is from how many transactions on that have to wait for each other it is worth cutting a tree.
+// cutTransactions is the shortest chain of dependent transactions that is worth cutting.
 const cutTransactions = 128
 
 // claimedRowBytes is the size of the largest row that is worth claiming: each cut across it
@@ -311,7 +311,8 @@ func (x *Executor) lead(ctx context.Context, spans []Span, lists *dtt.Lists) (dt
 	return recorded.Rename(func(u dtt.Unit) (dtt.Unit, error) { return s.nameOfUnit(u, offset) })
 }
 
-// runTree runs a tree of transactions of the stage, the first of which is given. Its claims name units by number.
+// runTree runs a tree of transactions of the stage, the first of which is given. Its claims name units by
+// number.
 func (x *Executor) runTree(ctx context.Context, spans []Span, tree dtt.Tree, from int) error {
 	if tree.Cuts() > 0 {
 		err := x.pool.RunCheckpoints(ctx, tree, x.scratch.checkpoints(spans, tree, from))

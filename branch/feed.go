@@ -10,9 +10,9 @@ import (
 	"aergo/repo/object"
 )
 
-// feed reads the transactions of spans ahead of an executor: it decodes their chunks and asks the runtime what they
-// declare, a portion at a time, several portions at once. The executor takes the portions in order, so that what is in
-// memory is bounded by their size and number.
+// feed reads the transactions of spans ahead of an executor: it decodes their chunks and asks the runtime
+// what they declare, a portion at a time, several portions at once. The executor takes the portions in order,
+// so that what is in memory is bounded by their size and number.
 type feed struct {
 	chain   Chain
 	runtime Runtime
@@ -49,7 +49,7 @@ type portion struct {
 	done     chan struct{}
 }
 
-// portionTransactions is from how many transactions on a portion is whole. A piece is never
+// portionTransactions is the number of transactions at which a portion is full. A piece is never
 // split: it is at most a chunk.
 const portionTransactions = 512
 
@@ -84,7 +84,7 @@ func piecesOf(spans []Span) func() (piece, bool, error) {
 	}
 }
 
-// next returns the next portion, nil behind the last one. It is good until the next call.
+// next returns the next portion, nil after the last one. It is valid until the next call.
 func (f *feed) next(ctx context.Context) (*portion, error) {
 	if f.last != nil {
 		f.free, f.last = append(f.free, f.last), nil
@@ -268,4 +268,20 @@ func (p *portion) declared(i int) []contract.Access {
 		from = p.ends[i-1]
 	}
 	return p.accesses[from:p.ends[i]]
+}
+
+// each calls fn for every transaction with what it declares, in order, and ends the feed.
+func (f *feed) each(ctx context.Context, fn func(*item, []contract.Access) error) error {
+	defer f.drain()
+	for {
+		p, err := f.next(ctx)
+		if err != nil || p == nil {
+			return err
+		}
+		for i := range p.items {
+			if err := fn(&p.items[i], p.declared(i)); err != nil {
+				return err
+			}
+		}
+	}
 }

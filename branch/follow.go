@@ -39,7 +39,7 @@ func (x *Executor) Follow(ctx context.Context, spans []Span, published dtt.Tree)
 	return nil
 }
 
-// cutStages cuts a published tree at the multiples of so many transactions.
+// cutStages cuts a published tree at the multiples of stageTransactions.
 func cutStages(t dtt.Tree, stageTransactions int) ([]dtt.Tree, error) {
 	if t.Len() <= stageTransactions {
 		return []dtt.Tree{t}, nil
@@ -64,9 +64,10 @@ func cutStages(t dtt.Tree, stageTransactions int) ([]dtt.Tree, error) {
 
 // follow checks a published tree against the stage's access lists and runs it.
 //
-// Whether a row may become too long depends on its length when transactions begin to run side by side. A proposer who
-// ran the stage in several calls looked at each call by itself. So if there is such a row, the children of the tree's
-// series are looked at, and run, one by one: each begins when all before it are done, and none is more than a call.
+// Whether a row may become too long depends on its length when transactions begin to run side by side. A
+// proposer who ran the stage in several calls looked at each call by itself. So if there is such a row, the
+// children of the tree's series are looked at, and run, one by one: each begins when all before it are done,
+// and none is more than a call.
 func (x *Executor) follow(ctx context.Context, spans []Span, lists *dtt.Lists, tree dtt.Tree) error {
 	tree, err := x.scratch.resolveClaims(tree)
 	if err != nil {

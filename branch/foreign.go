@@ -15,9 +15,9 @@ import (
 	"aergo/repo/store"
 )
 
-// A merge compares states. Those of a repository's own blocks everybody has executed who goes on from
-// them. What a fork has made was executed by nobody here, and its word counts for nothing: so before
-// its states do, its blocks are executed by the rules of its own Directory.
+// A merge compares states. A repository's own blocks have been executed before anything builds on them. A
+// fork's blocks have not, and its word is not trusted: so before its states are used, its blocks are executed
+// by the rules of its own Directory.
 
 // Executed remembers blocks of forks that hold by the rules of their own Directories. It is safe for
 // concurrent use; a nil one remembers nothing.
@@ -52,8 +52,8 @@ func (e *Executed) has(id object.Hash) bool {
 }
 
 // CheckForeign checks the blocks that a merge's source has alone, and those that both sides have in
-// common, as far as they are not this repository's own. What is not here, beyond the boundary of a
-// clone, nobody can check. A Merger calls it before it believes any state of the source.
+// common, as far as they are not this repository's own. Blocks beyond the boundary of a shallow clone cannot
+// be checked. A Merger calls it before it believes any state of the source.
 func (l *Ledger) CheckForeign(ctx context.Context, common []ancestry.Block, alone map[object.Hash]ancestry.Block) error {
 	foreign := map[object.Hash]bool{}
 	for _, at := range common {

@@ -71,8 +71,8 @@ func (l *Ledger) checkHeader(ctx context.Context, p *prepared) error {
 	return l.checkCitation(ctx, p)
 }
 
-// CheckFollows checks that a block's height and time are behind those of its parent, and that its
-// edition is no earlier one.
+// CheckFollows checks that a block's height and time come after those of its parent, and that its edition is
+// not an earlier one.
 func CheckFollows(b, parent Block) error {
 	switch {
 	case b.Height != parent.Height+1:

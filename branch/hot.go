@@ -12,11 +12,10 @@ import (
 	"aergo/repo/object"
 )
 
-// Hot finds, from what transactions declare and their access lists, at which rows they meet. It runs nothing and
-// checks no signature. Transactions of different stages (see StageTransactions) never run
-// side by side, so only those of one stage count as meeting, and memory follows the stage and
-// the nodes of the tree, not the block. It keeps that many rows for each node, and for the
-// block contention.RootRows.
+// Hot finds, from what transactions declare and their access lists, at which rows they meet. It runs nothing
+// and checks no signature. Transactions of different stages (see StageTransactions) never run side by side,
+// so only those of one stage count as meeting, and memory follows the stage and the nodes of the tree, not
+// the block. It keeps top rows for each node, and for the block contention.RootRows.
 func (l *Ledger) Hot(ctx context.Context, b Block, tree dtt.Tree, top int) (*contention.Hotness, error) {
 	spans, err := l.spansOf(ctx, b)
 	if err != nil {
@@ -30,36 +29,29 @@ func (l *Ledger) Hot(ctx context.Context, b Block, tree dtt.Tree, top int) (*con
 	if err != nil {
 		return nil, err
 	}
-	lists := discovery.ListsOf(published)
-	return l.hot(ctx, spans, touches, &lists, tree, top, StageTransactions)
+
+	in := newFeed(l.Chain, l.Runtime, touches, spans, l.Workers.Workers())
+	*in.lists = discovery.ListsOf(published)
+	return hot(ctx, in, tree, top, StageTransactions)
 }
 
-// hot is Hot of spans, with stages of so many transactions.
-func (l *Ledger) hot(ctx context.Context, spans []Span, touches contract.Declarer, lists *discovery.Lists, tree dtt.Tree, top, stageTransactions int) (*contention.Hotness, error) {
-	s, counter, count := newStage(l.Runtime, 1), contention.NewCounter(tree, top), 0
-	in := newFeed(l.Chain, l.Runtime, touches, spans, l.Workers.Workers())
-	in.lists = lists
-	defer in.drain()
-	for {
-		p, err := in.next(ctx)
-		if err != nil {
-			return nil, err
+// hot is Hot for the transactions of a feed, in stages of the given size.
+func hot(ctx context.Context, in *feed, tree dtt.Tree, top, stageTransactions int) (*contention.Hotness, error) {
+	s, counter, count := newStage(in.runtime, 1), contention.NewCounter(tree, top), 0
+	err := in.each(ctx, func(it *item, declared []contract.Access) error {
+		s.add(*it, declared)
+		if count++; count%stageTransactions != 0 {
+			return nil
 		}
-		if p == nil {
-			break
-		}
-		for i := range p.items {
-			s.add(p.items[i], p.declared(i))
-			if count++; count%stageTransactions == 0 {
-				if err := s.countIn(counter); err != nil {
-					return nil, err
-				}
-			}
-		}
+		return s.countIn(counter)
+	})
+	if err != nil {
+		return nil, err
 	}
 	if err := s.countIn(counter); err != nil {
 		return nil, err
 	}
+
 	if count != tree.Len() {
 		return nil, fmt.Errorf("tree: %w: it runs %d transactions, the block has %d", FaultTreeLength, tree.Len(), count)
 	}
@@ -81,7 +73,8 @@ func (s *stage) countIn(counter *contention.Counter) error {
 	accesses := make([]contention.Access, len(s.reaches))
 	for i, r := range s.reaches {
 		accesses[i] = contention.Access{Unit: contention.Unit{Row: r.slot, Part: r.part, Field: r.field}, Mode: r.mode}
-		// Changes of a row that they might make too long do not commute. What it held before is not looked at.
+		// Changes of a row that they might make too long do not commute. What it held before is not looked
+		// at.
 		if r.part == contract.PartRow && r.mode == contract.Delta && s.isTight(s.slot(r.slot)) {
 			accesses[i].Mode = contract.Write
 		}
@@ -122,11 +115,8 @@ func (l *Ledger) spansOf(ctx context.Context, b Block) ([]Span, error) {
 func decidedApart(batch Batch, e *object.Entry) []Span {
 	var spans []Span
 	add := func(first, count uint64, decided bool) {
-		s := Span{Batch: batch, Order: e.Order, First: first, Count: count, Decided: decided}
-		if n := len(spans); n > 0 && spans[n-1].GoesOn(&s) {
-			spans[n-1].Count += count
-		} else if count > 0 {
-			spans = append(spans, s)
+		if count > 0 {
+			spans = AppendSpan(spans, Span{Batch: batch, Order: e.Order, First: first, Count: count, Decided: decided})
 		}
 	}
 	excluded := e.Excluded

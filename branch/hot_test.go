@@ -9,7 +9,6 @@ import (
 	"testing"
 
 	"aergo/branch/contention"
-	"aergo/branch/discovery"
 	"aergo/contract"
 	"aergo/contract/table"
 	"aergo/dtt"
@@ -99,7 +98,7 @@ func TestHotRowsAreWhereTransactionsMeet(t *testing.T) {
 			x.stageTransactions = stage
 			must.Do(t, x.Propose(t.Context(), spans))
 			tree := x.Tree()
-			h, err := b.hot(t.Context(), spans, byItself{b.Runtime}, &discovery.Lists{}, tree, 4, stage)
+			h, err := hot(t.Context(), b.feedOf(spans), tree, 4, stage)
 			must.Do(t, err)
 			rows, fields := b.meetings(spans, stage)
 			meeting := 0
@@ -161,7 +160,7 @@ func checkHot(t *testing.T, h *contention.Hotness, got []contention.HotCount, to
 // are of: in these blocks each row is of a table, and no two are alike.
 func TestHotNamesTheClaimedRows(t *testing.T) {
 	b, _, spans, tree := cutBlock(t)
-	h, err := b.hot(t.Context(), spans, byItself{b.Runtime}, &discovery.Lists{}, tree, 2, StageTransactions)
+	h, err := hot(t.Context(), b.feedOf(spans), tree, 2, StageTransactions)
 	must.Do(t, err)
 	cuts, claims := 0, 0
 	at := 0
@@ -193,11 +192,11 @@ func TestHotNamesTheClaimedRows(t *testing.T) {
 
 	forged, err := withClaims(tree, func(c *dtt.Claim) { c.Unit += 601 << claimBits })
 	must.Do(t, err)
-	if _, err := b.hot(t.Context(), spans, byItself{b.Runtime}, &discovery.Lists{}, forged, 2, StageTransactions); !errors.Is(err, ErrInvalid) {
+	if _, err := hot(t.Context(), b.feedOf(spans), forged, 2, StageTransactions); !errors.Is(err, ErrInvalid) {
 		t.Errorf("claims of nothing: %v", err)
 	}
 	for name, tree := range map[string]dtt.Tree{"short": dtt.Serial(9), "long": dtt.Serial(601)} {
-		if _, err := b.hot(t.Context(), spans, byItself{b.Runtime}, &discovery.Lists{}, tree, 2, StageTransactions); !errors.Is(err, ErrInvalid) {
+		if _, err := hot(t.Context(), b.feedOf(spans), tree, 2, StageTransactions); !errors.Is(err, ErrInvalid) {
 			t.Errorf("a tree too %s: %v", name, err)
 		}
 	}
@@ -212,7 +211,7 @@ func TestHotLeavesOutWhatIsDecided(t *testing.T) {
 		Runs:     []object.Run{{First: 0, Count: 1}, {First: 1, Count: 2, Verdict: object.VerdictExcluded}, {First: 3, Count: 1, Verdict: object.VerdictDropped}},
 		Excluded: []object.Exclusion{{Index: 1, Reason: object.ReasonInherited}, {Index: 2, Reason: object.ReasonFieldChanged}},
 	})
-	h, err := b.hot(t.Context(), spans, byItself{b.Runtime}, &discovery.Lists{}, dtt.Serial(4), 3, StageTransactions)
+	h, err := hot(t.Context(), b.feedOf(spans), dtt.Serial(4), 3, StageTransactions)
 	must.Do(t, err)
 	if h.Meeting != 2 || len(h.Counts[0]) != 1 || h.Counts[0][0].Transactions != 2 || !slices.Equal(h.Rows[0].Fields, []string{"n"}) {
 		t.Errorf("%+v", h)
@@ -237,7 +236,7 @@ func TestHotCountsWhatRunsAlone(t *testing.T) {
 	b.author(p, NewOverlay(t.Context(), b.Runtime, b.State(b.root)), put("a", num("n", 1)), put("b", num("n", 1)))
 	p.Open.Add(&object.Transaction{Kind: object.TransactionCall, Payload: []byte("a")})
 	batch := b.sign(b.ada, b.root, p, nil)
-	h, err := b.hot(t.Context(), []Span{{Batch: batch, Count: 3}}, byItself{b.Runtime}, &discovery.Lists{}, dtt.Serial(3), 3, StageTransactions)
+	h, err := hot(t.Context(), b.feedOf([]Span{{Batch: batch, Count: 3}}), dtt.Serial(3), 3, StageTransactions)
 	must.Do(t, err)
 	if h.Meeting != 3 || len(h.Counts[0]) != 1 || h.Counts[0][0].Transactions != 1 || h.Rows[h.Counts[0][0].Row].Key != nil {
 		t.Errorf("%+v", h)
@@ -259,4 +258,8 @@ func BenchmarkHot(bench *testing.B) {
 		must.Do(bench, err)
 	}
 	bench.ReportMetric(float64(bench.Elapsed().Nanoseconds())/float64(bench.N)/20_000, "ns/tx")
+}
+
+func (b *book) feedOf(spans []Span) *feed {
+	return newFeed(b.Chain, b.Runtime, byItself{b.Runtime}, spans, b.Workers.Workers())
 }

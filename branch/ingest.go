@@ -13,8 +13,9 @@ import (
 // ingestChunks is how many chunks are gathered before they are executed together.
 const ingestChunks = 8
 
-// ingestCacheBytes is for the nodes of those chunks, which are read before they run and again when their changes are
-// written. What is imported comes in the order of its keys, so that those before do not matter any more.
+// ingestCacheBytes is for the nodes of those chunks, which are read before they run and again when their
+// changes are written. What is imported comes in the order of its keys, so that those before do not matter
+// any more.
 const ingestCacheBytes = 64 << 20
 
 // Ingest adds many transactions to a pool, executing them as they come, so that memory

@@ -10,7 +10,7 @@ import (
 )
 
 // From edition 2 on the law says which transactions a merge or a replay takes, in which order, and what each
-// does. Whoever validates such a block asks it as its maker did, and holds the block to the answer.
+// does. A validator asks the law as the block's producer did, and compares the block with the answer.
 
 // followLaw returns the spans that a block has to run, given those that it says to take.
 func (p *prepared) followLaw(ctx context.Context, l *Ledger, m Sides) ([]Span, error) {
@@ -106,8 +106,9 @@ func checkSame(wanted, taken []Span) error {
 	return fmt.Errorf("%w: the merge takes its transactions in another order than the source", FaultEntryForm)
 }
 
-// Horizon returns the time of the oldest block that it takes to execute a block's merge or replay again,
-// beside its bases and its source's own chain; 0 if it takes none. Clones of a part go by it.
+// Horizon returns the time of the oldest block that is needed to execute a block's merge or replay again,
+// apart from its bases and its source's own chain; 0 if none is needed. Partial clones use it to decide what
+// to fetch.
 func Horizon(b Block) (uint64, error) {
 	data, ok := object.FindExtension(b.Extensions, object.ExtensionHorizon)
 	if !ok {

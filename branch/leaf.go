@@ -49,8 +49,8 @@ func (s *stage) runLeaf(ctx context.Context, spans []Span, worker int, at dtt.Sp
 	return nil
 }
 
-// failure names the transaction of an item in its error. To reach beyond a declaration is a mistake of the runtime, to
-// reach beyond a published list one of the block.
+// failure names the transaction of an item in its error. To reach beyond a declaration is a mistake of the
+// runtime, to reach beyond a published list one of the block.
 func (s *stage) failure(spans []Span, i int, err error) error {
 	if s.items[i].list != nil && errors.Is(err, contract.ErrUndeclared) {
 		err = FaultAccessOutside.Of(err)

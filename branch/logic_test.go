@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"aergo/branch/founding"
 	"aergo/contract/sql"
 	"aergo/contract/table"
 	"aergo/internal/test/must"
@@ -38,7 +39,7 @@ func (b *book) found(parent Block, name string, logic MergeLogic) (block Block) 
 	b.t.Helper()
 	b.write(func(w store.Writer) {
 		var err error
-		block, err = b.Found(b.t.Context(), w, parent, name, 7, logic, b.tick(), b.ada)
+		block, err = b.Found(b.t.Context(), w, parent, Founding{name, 7, logic}, b.tick(), b.ada)
 		must.Do(b.t, err)
 	})
 	return block
@@ -68,7 +69,7 @@ func TestFoundingFixesTheLogicOfItsBranch(t *testing.T) {
 		changed = append(changed, k)
 		return nil
 	}))
-	if len(changed) != 1 || string(changed[0]) != string(logicKey(first.Branch)) {
+	if len(changed) != 1 || string(changed[0]) != string(founding.Key(first.Branch)) {
 		t.Errorf("it changes %q", changed)
 	}
 	// Later blocks have it, whoever's tables they write; a branch that goes on from there has none.
@@ -126,15 +127,15 @@ func TestLogicsThatAreNotFounded(t *testing.T) {
 		{"does not compile", b.Ledger, rules("on *: nonsense("), sql.ErrProgram},
 		{"no name", b.Ledger, MergeLogic{Source: []byte("ours")}, object.ErrMalformed},
 		{"too long", b.Ledger, rules("ours" + strings.Repeat(" ", MaxLogicBytes)), object.ErrMalformed},
-		{"name too long", b.Ledger, MergeLogic{Name: strings.Repeat("n", MaxLogicNameBytes+1), Source: []byte("ours")}, object.ErrMalformed},
+		{"name too long", b.Ledger, MergeLogic{Name: strings.Repeat("n", founding.MaxNameBytes+1), Source: []byte("ours")}, object.ErrMalformed},
 		{"a ledger that runs none", &bare, rules("ours"), ErrNoLogic},
 	} {
 		s := b.scratch()
-		if _, err := test.ledger.Found(t.Context(), s, b.root, "shop", 1, test.logic, b.tick(), b.ada); !errors.Is(err, test.kind) {
+		if _, err := test.ledger.Found(t.Context(), s, b.root, Founding{"shop", 1, test.logic}, b.tick(), b.ada); !errors.Is(err, test.kind) {
 			t.Errorf("%s: %v", test.name, err)
 		}
 	}
-	b.found(b.root, "longest", MergeLogic{Name: strings.Repeat("n", MaxLogicNameBytes), Source: []byte("ours" + strings.Repeat(" ", MaxLogicBytes-4))})
+	b.found(b.root, "longest", MergeLogic{Name: strings.Repeat("n", founding.MaxNameBytes), Source: []byte("ours" + strings.Repeat(" ", MaxLogicBytes-4))})
 }
 
 // A founding block founds its own branch, is that branch's first, and does nothing else.
@@ -145,11 +146,11 @@ func TestFoundingsThatBreakARuleAreRefused(t *testing.T) {
 	next, _ := b.commitOn(first.Branch, first, b.ada, put("a", num("n", 2)))
 	work, _ := b.commitOn(first.Branch, base, b.ada, put("a", num("n", 2)))
 	order := b.order(base, object.OrderMerge, b.ada, func(o *object.Order) { o.Source, o.Branch = base.ID, first.Branch })
-	says := func(f founding) func(*draft) {
-		return func(d *draft) { d.header.Extensions[0].Data = f.encode() }
+	says := func(f Founding) func(*draft) {
+		return func(d *draft) { d.header.Extensions[0].Data = f.Encode() }
 	}
-	own := founding{name: "shop", nonce: 7, logic: rules("ours")}
-	but := func(change func(*founding)) func(*draft) {
+	own := Founding{Name: "shop", Nonce: 7, Logic: rules("ours")}
+	but := func(change func(*Founding)) func(*draft) {
 		f := own
 		change(&f)
 		return says(f)
@@ -160,8 +161,8 @@ func TestFoundingsThatBreakARuleAreRefused(t *testing.T) {
 		do         func(*draft)
 	}{
 		{"nothing", "", first, func(*draft) {}},
-		{"another name", "another branch", first, but(func(f *founding) { f.name = "shap" })},
-		{"another nonce", "another branch", first, but(func(f *founding) { f.nonce++ })},
+		{"another name", "another branch", first, but(func(f *Founding) { f.Name = "shap" })},
+		{"another nonce", "another branch", first, but(func(f *Founding) { f.Nonce++ })},
 		{"another branch", "another branch", first, func(d *draft) { d.header.Branch = object.Hash{9} }},
 		{"another parent", "another branch", first, func(d *draft) { d.header.Parent, d.header.Height = b.root.ID, 1 }},
 		{"a second time", "another branch", next, func(d *draft) {
@@ -172,17 +173,17 @@ func TestFoundingsThatBreakARuleAreRefused(t *testing.T) {
 		}},
 		{"with transactions", "takes transactions", work, func(d *draft) { d.header.Extensions = b.open(first).header.Extensions }},
 		{"with an order", "takes transactions", first, func(d *draft) { d.body.Orders = []object.Hash{order} }},
-		{"does not compile", "not a resolver", first, but(func(f *founding) { f.logic.Source = []byte("ours +") })},
-		{"too long", "founding", first, but(func(f *founding) { f.logic.Source = []byte("ours" + strings.Repeat(" ", MaxLogicBytes)) })},
-		{"name too long", "founding", first, but(func(f *founding) { f.logic.Name = strings.Repeat("n", MaxLogicNameBytes+1) })},
-		{"branch name too long", "founding", first, but(func(f *founding) { f.name = strings.Repeat("n", object.MaxNameBytes+1) })},
-		{"no name", "without a name", first, but(func(f *founding) { f.logic.Name = "" })},
-		{"no source", "without a name or a source", first, but(func(f *founding) { f.logic.Source = nil })},
-		{"more than a founding", "founding", first, func(d *draft) { d.header.Extensions[0].Data = append(own.encode(), 0) }},
+		{"does not compile", "not a resolver", first, but(func(f *Founding) { f.Logic.Source = []byte("ours +") })},
+		{"too long", "founding", first, but(func(f *Founding) { f.Logic.Source = []byte("ours" + strings.Repeat(" ", MaxLogicBytes)) })},
+		{"name too long", "founding", first, but(func(f *Founding) { f.Logic.Name = strings.Repeat("n", founding.MaxNameBytes+1) })},
+		{"branch name too long", "founding", first, but(func(f *Founding) { f.Name = strings.Repeat("n", object.MaxNameBytes+1) })},
+		{"no name", "without a name", first, but(func(f *Founding) { f.Logic.Name = "" })},
+		{"no source", "without a name or a source", first, but(func(f *Founding) { f.Logic.Source = nil })},
+		{"more than a founding", "founding", first, func(d *draft) { d.header.Extensions[0].Data = append(own.Encode(), 0) }},
 		{"nothing in it", "founding", first, func(d *draft) { d.header.Extensions[0].Data = nil }},
 		{"not critical", "not critical", first, func(d *draft) { d.header.Extensions[0].Critical = false }},
 		{"grounds", "names grounds", first, func(d *draft) { d.header.Extensions = append(d.header.Extensions, EncodeGrounds(nil)) }},
-		{"another logic in the state", "state root", first, but(func(f *founding) { f.logic = rules("theirs") })},
+		{"another logic in the state", "state root", first, but(func(f *Founding) { f.Logic = rules("theirs") })},
 		{"no logic in the state", "state root", first, func(d *draft) { d.header.State = base.Header.State }},
 		{"a logic in the state alone", "state root", first, func(d *draft) { d.header.Extensions = nil }},
 	} {
@@ -214,18 +215,18 @@ func TestFoundingNeedsAProducer(t *testing.T) {
 }
 
 func FuzzFounding(f *testing.F) {
-	f.Add((&founding{name: "shop", nonce: 7, logic: rules("on *: ours")}).encode())
-	f.Add((&founding{nonce: 1 << 60, logic: rules("x")}).encode())
+	f.Add((&Founding{Name: "shop", Nonce: 7, Logic: rules("on *: ours")}).Encode())
+	f.Add((&Founding{Nonce: 1 << 60, Logic: rules("x")}).Encode())
 	f.Add([]byte{0x84})
 	f.Fuzz(func(t *testing.T, data []byte) {
-		got, err := decodeFounding(data)
+		got, err := founding.Decode(data)
 		if err != nil {
 			return
 		}
-		if string(got.encode()) != string(data) {
+		if string(got.Encode()) != string(data) {
 			t.Error("what was accepted is encoded otherwise")
 		}
-		if got.logic.Name == "" || len(got.logic.Source) == 0 || len(got.logic.Source) > MaxLogicBytes {
+		if got.Logic.Name == "" || len(got.Logic.Source) == 0 || len(got.Logic.Source) > MaxLogicBytes {
 			t.Errorf("accepted %+v", got)
 		}
 	})

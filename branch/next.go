@@ -55,8 +55,8 @@ func (n Next) seen() contract.Block {
 	return b
 }
 
-// CheckClock fails with ErrAhead if what the block follows or absorbs pushes its time far ahead of its maker's
-// clock. No call may ask such a block for its time: it would open locks early.
+// CheckClock fails with ErrAhead if what the block follows or absorbs pushes its time far ahead of its
+// maker's clock. No call may ask such a block for its time: it would open locks early.
 func (n Next) CheckClock() error {
 	for _, before := range [...]*Block{n.Parent, n.Absorbed} {
 		if before == nil {
@@ -77,12 +77,12 @@ func (n Next) before() object.Hash {
 	return n.Parent.Header.State
 }
 
-// MaxAhead is how far a time that somebody else states may lie ahead of the clock here. No block is later than
-// that when it is taken, so no lock opens earlier by more than that.
+// MaxAhead is how far a time that somebody else states may lie ahead of the clock here. No block is later
+// than that when it is taken, so no lock opens earlier by more than that.
 const MaxAhead = 10 * time.Second
 
-// ErrAhead says that the time of a block, or of a call, lies more than MaxAhead ahead of the clock. It does not
-// make either invalid: they are taken when their time has come.
+// ErrAhead says that the time of a block, or of a call, lies more than MaxAhead ahead of the clock. It does
+// not make either invalid: they are taken when their time has come.
 var ErrAhead = errors.New("a time lies in the future")
 
 // IsAhead says whether a time lies more than MaxAhead after now. Both are milliseconds since the Unix epoch.
@@ -90,7 +90,7 @@ func IsAhead(millis, now uint64) bool {
 	return millis > now && millis-now > uint64(MaxAhead.Milliseconds())
 }
 
-// CheckTime fails with ErrAhead if a block lies too far ahead of now, by the clock of who receives it.
+// CheckTime fails with ErrAhead if a block lies too far ahead of now, by the receiver's clock.
 func CheckTime(b Block, now uint64) error {
 	if !IsAhead(b.TimeMillis, now) {
 		return nil
@@ -98,7 +98,8 @@ func CheckTime(b Block, now uint64) error {
 	return AheadError("block "+b.ID.Short(), b.Producer, b.TimeMillis, now)
 }
 
-// AheadError says that what somebody has signed lies too far ahead of now. It names both clocks, and wraps ErrAhead.
+// AheadError says that what somebody has signed lies too far ahead of now. It names both clocks, and wraps
+// ErrAhead.
 func AheadError(what string, by object.Identity, millis, now uint64) error {
 	return fmt.Errorf("%w: %s is %s ahead: the clock of %q said %s, the receiver's says %s",
 		ErrAhead, what, spanOf(millis-now), by.Name, dateOf(millis), dateOf(now))

@@ -15,7 +15,8 @@ import (
 	"aergo/repo/store"
 )
 
-// clocked is a runtime whose transactions ask for their block, and answer with it: so it is part of their receipts.
+// clocked is a runtime whose transactions ask for their block, and answer with it: so it is part of their
+// receipts.
 type clocked struct {
 	Runtime
 	until uint64 // the last time at which they apply
@@ -38,7 +39,8 @@ func (c *clocked) Run(tx *object.Transaction, dict any, view contract.View, m *c
 
 func answerIn(b contract.Block) []byte { return object.AppendText(nil, fmt.Sprint(b)) }
 
-// clockedBook returns a book of the newest edition, and a pool with one transaction that was executed at its time.
+// clockedBook returns a book of the newest edition, and a pool with one transaction that was executed at its
+// time.
 func clockedBook(t *testing.T, asks bool) (*book, *clocked, *Pending) {
 	b := newBook(t, 2)
 	c := &clocked{Runtime: b.Runtime, until: math.MaxUint64, asks: asks}

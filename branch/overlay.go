@@ -24,7 +24,7 @@ type Overlay struct {
 	out     contract.Outcome
 	after   []changed.Row  // of the rows of the last run's effects
 	under   *changed.Rows  // between the tree and the rows; nil for none
-	noted   *changed.Rows  // gets what transactions change; nil for nobody who wants it
+	noted   *changed.Rows  // gets what transactions change; may be nil
 	trace   *changed.Trace // gets what they read, too; nil for nobody
 	next    Next
 	authorship
@@ -35,25 +35,27 @@ func NewOverlay(ctx context.Context, runtime Runtime, tree state.Tree) *Overlay 
 	return &Overlay{ctx: ctx, runtime: runtime, tree: tree, rows: map[string]changed.Row{}}
 }
 
-// Over puts changes of the state beneath what the overlay changes itself. Nothing has been read yet.
+// Over puts changed rows between the state and the overlay's own changes. It must come before any read.
 func (d *Overlay) Over(c *changed.Rows) *Overlay {
 	d.under = c
 	return d
 }
 
-// By says who has signed what runs from now on, zeros if nobody has yet, and which identities the repository knows.
+// By sets the signer of the transactions that run from now on, zero if there is none yet, and the Directory
+// that identifies them.
 func (d *Overlay) By(author [object.PublicSize]byte, known *directory.Directory) *Overlay {
 	d.known, d.author = known, author
 	return d
 }
 
-// In says in which block what runs from now on is to be. Without it calls do not know their height and time.
+// In sets the block in which transactions run from now on. Without it calls do not know their height and
+// time.
 func (d *Overlay) In(next Next) *Overlay {
 	d.next, d.block = next, next.seen()
 	return d
 }
 
-// Next returns what In was told last.
+// Next returns the block that was last given to In.
 func (d *Overlay) Next() Next { return d.next }
 
 // Prefetch reads rows that will be wanted, in one pass. The keys ascend.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"aergo/branch/discovery"
 	"aergo/branch/dispute"
@@ -13,8 +14,8 @@ import (
 	"aergo/repo/store"
 )
 
-// MaterialiseTransactions is how many pending transactions are executed anew on every
-// look at them; beyond it their state is kept in the store.
+// MaterialiseTransactions is how many pending transactions are executed again on every read; with more, their
+// state is kept in the store.
 const MaterialiseTransactions = 256
 
 // ErrStale says that pending transactions no longer apply to their branch's head.
@@ -29,14 +30,14 @@ type Pending struct {
 	Done   Done
 	Values bool     // chunks name long values
 	Calls  *Callers // nil without calls of contracts
-	// TimeMillis is the time at which they run until they are committed: as a rule that of the last call. It is
-	// 0 if nobody has said, and before TimeEdition.
+	// TimeMillis is the time at which they run until they are committed: as a rule that of the last call. It
+	// is 0 if nobody has said, and before TimeEdition.
 	TimeMillis uint64
 	// IsTimed says that a call has asked for its block, so that Done holds for that time alone.
 	IsTimed bool
 }
 
-// Callers is who signs the calls of contracts among what is pending, and the Directory that has told who that is.
+// Callers is the key that has to sign the pending calls of contracts, and the Directory that identified it.
 type Callers struct {
 	Key       [object.PublicSize]byte
 	Directory object.Hash // its block
@@ -61,16 +62,16 @@ func NewPending(base Block) *Pending {
 	return &Pending{Base: base.ID, Open: object.NewChunkBuilder(), Done: Done{State: base.Header.State}}
 }
 
-// SetTime has what is pending run at now from here on, which is when the calls are signed that are added next.
-// What was executed is forgotten if it may come out otherwise then.
+// SetTime makes the pending transactions run at now, which is also the signing time of calls that are added
+// next. A stored result is discarded if it may depend on the time.
 func (l *Ledger) SetTime(p *Pending, now uint64) {
 	if l.Edition >= TimeEdition {
 		*p = *p.at(now)
 	}
 }
 
-// at returns the same transactions at another time. A clock that is set back a little does not take them along:
-// no block holds a call that is signed after it.
+// at returns the same transactions at another time. A clock that is set back a little does not take them
+// along: no block holds a call that is signed after it.
 func (p *Pending) at(now uint64) *Pending {
 	out := *p
 	if now <= p.TimeMillis && !IsAhead(p.TimeMillis, now) {
@@ -99,7 +100,7 @@ func (p *Pending) Count() uint64 {
 // batch returns the pending transactions as a batch without an id, and the chunk that is
 // not in the store yet, if any.
 func (p *Pending) batch() (Batch, []byte) {
-	chunks := append([]object.ChunkRef(nil), p.Closed...)
+	chunks := slices.Clone(p.Closed)
 	var open []byte
 	if p.Open.Count() > 0 {
 		open = p.Open.Encode()
@@ -133,7 +134,8 @@ func (l *Ledger) runPending(ctx context.Context, p *Pending, head Block, w store
 	return x, x.allApplied()
 }
 
-// goOn executes what is pending on head, and returns the executor for transactions that follow. Those begin a chunk.
+// goOn executes what is pending on head, and returns the executor for transactions that follow. Those begin a
+// chunk.
 func (l *Ledger) goOn(ctx context.Context, w store.Writer, p *Pending, head Block) (*Executor, error) {
 	if err := p.CloseChunk(w, true); err != nil {
 		return nil, err
@@ -262,7 +264,7 @@ func (l *Ledger) Materialise(ctx context.Context, w store.Writer, p *Pending, he
 	return p.take(x, l)
 }
 
-// Extensions returns what the batch of everything pending says beside its transactions.
+// Extensions returns the extensions that a batch of the pending transactions needs.
 func (p *Pending) Extensions() []object.Extension {
 	if p.Values || object.NameStored(p.Open.Names()) {
 		return []object.Extension{{ID: object.ExtensionValues, Critical: true}}
@@ -296,6 +298,9 @@ type Commitment struct {
 	Message  string
 	Authored uint64 // the author's time, in milliseconds since the Unix epoch
 	Now      uint64
+	// IsByMerge marks the batch as one that a merge has made, which needs edition 1 or later. Only
+	// SignPending reads it.
+	IsByMerge bool
 }
 
 // Commit signs everything pending as one batch and seals one block with it. With nothing
@@ -309,7 +314,7 @@ func (l *Ledger) Commit(ctx context.Context, w store.Writer, p *Pending, c Commi
 		return Block{}, Batch{}, err
 	}
 	unnamed, _ := p.batch()
-	mark := object.Mark{Block: c.Head.ID, Height: c.Head.Height}
+	mark := c.Head.Mark()
 	record := unnamed.Batch
 	record.Lineage, record.Message, record.TimeMillis, record.Mark = l.Directory.Lineage, c.Message, c.Authored, mark
 	batch, err := PutBatch(w, record, c.Author)

@@ -2,6 +2,7 @@ package branch
 
 import (
 	"fmt"
+	"slices"
 
 	"aergo/repo/key"
 	"aergo/repo/object"
@@ -48,8 +49,8 @@ func (r PoolReceipt) Verify() error {
 	return nil
 }
 
-// IsTimed says whether a call of the batch, or of one before it, has asked for its block. Then the verdicts are
-// those at the receipt's time, and no promise.
+// IsTimed says whether a call of the batch, or of one before it, has asked for its block. Then the verdicts
+// are those at the receipt's time, and no promise.
 func (r PoolReceipt) IsTimed() bool {
 	_, has := object.FindExtension(r.Extensions, object.ExtensionTimed)
 	return has
@@ -57,18 +58,6 @@ func (r PoolReceipt) IsTimed() bool {
 
 // Kept says whether verdicts, ascending, are those that the receipt promises, for the same reasons.
 func (r PoolReceipt) Kept(runs []object.Run, excluded []object.Exclusion) bool {
-	if len(runs) != len(r.Runs) || len(excluded) != len(r.Excluded) {
-		return false
-	}
-	for i := range runs {
-		if runs[i] != r.Runs[i] {
-			return false
-		}
-	}
-	for i := range excluded {
-		if !sameExclusion(&excluded[i], &r.Excluded[i]) {
-			return false
-		}
-	}
-	return true
+	same := func(a, b object.Exclusion) bool { return sameExclusion(&a, &b) }
+	return slices.Equal(runs, r.Runs) && slices.EqualFunc(excluded, r.Excluded, same)
 }

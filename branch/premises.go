@@ -8,15 +8,16 @@ import (
 	"aergo/repo/state"
 )
 
-// What a transaction declares follows from some rows as they were before its block, its premises: the rules of a table,
-// the source of a contract. Behind a transaction that may have changed one of them, it runs alone.
+// What a transaction declares follows from some rows as they were before its block, its premises: the rules
+// of a table, the source of a contract. After a transaction that may have changed one of them, it runs alone.
 //
-// Who validates a block sees all of it. An executor that goes on from the kept result of pending transactions has not
-// seen those, and would run side by side what the validator does not. So it looks at them again if they have changed a
-// premise that is asked for. That shows in the row, since no result is kept in which it does not.
+// A validator sees the whole block. An executor that goes on from the kept result of pending transactions has
+// not seen those, and would run side by side what the validator does not. So it looks at them again if they
+// have changed a premise that is asked for. That shows in the row, since no result is kept in which it does
+// not.
 
-// heed makes a transaction run alone if what it declares follows from a row that an earlier one of the block may have
-// changed.
+// heed makes a transaction run alone if what it declares follows from a row that an earlier one of the block
+// may have changed.
 func (x *Executor) heed(it *item, declared []contract.Access) {
 	for i := range declared {
 		a := &declared[i]
@@ -37,7 +38,8 @@ type pooled struct {
 	parent, kept state.Tree      // the state before the block, and behind the transactions whose result was kept
 	unseen       Span            // these transactions; none once their premises are known
 	unchanged    map[string]bool // premises that are the same in both states
-	// isSetBack says that a premise which the executor's transactions may have changed is as it was before the block.
+	// isSetBack says that a premise which the executor's transactions may have changed is as it was before
+	// the block.
 	isSetBack bool
 }
 
@@ -65,20 +67,15 @@ func (x *Executor) recall(ctx context.Context, declared []contract.Access) error
 func (x *Executor) heedUnseen(ctx context.Context) error {
 	declarer := DeclarerOver(ctx, x.runtime, x.pooled.parent, x.known)
 	in := newFeed(x.chain, x.runtime, declarer, []Span{x.pooled.unseen}, x.pool.Workers())
-	defer in.drain()
 	x.pooled.unseen = Span{}
-	for {
-		p, err := in.next(ctx)
-		if err != nil || p == nil {
-			return err
-		}
-		for i := range p.items {
-			x.heed(&p.items[i], p.declared(i))
-		}
-	}
+	return in.each(ctx, func(it *item, declared []contract.Access) error {
+		x.heed(it, declared)
+		return nil
+	})
 }
 
-// findSetBack finds out whether the result of pending transactions shows all premises that they may have changed.
+// findSetBack finds out whether the result of pending transactions shows all premises that they may have
+// changed.
 func (x *Executor) findSetBack(ctx context.Context) (err error) {
 	if x.pooled == nil {
 		return nil

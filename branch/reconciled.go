@@ -11,8 +11,8 @@ import (
 	"aergo/repo/state"
 )
 
-// Merger compares the two sides of merges by the rules of one edition. A merge's producer and its validators ask
-// the same one, so it is a pure function of the blocks. It is safe for concurrent use.
+// Merger compares the two sides of merges by the rules of one edition. A merge's producer and its validators
+// ask the same one, so it is a pure function of the blocks. It is safe for concurrent use.
 type Merger interface {
 	// Reconcile compares the two sides of a merge.
 	Reconcile(ctx context.Context, l *Ledger, m Sides) (*Reconciled, error)
@@ -46,12 +46,13 @@ func (l *Ledger) Reconcile(ctx context.Context, edition uint64, m Sides) (*Recon
 	return l.Mergers(edition).Reconcile(ctx, l, m)
 }
 
-// Reconciled is what a merge has found out beforehand.
+// Reconciled is what a merge has worked out before its transactions run.
 type Reconciled struct {
 	// Rulings say what transactions do; one without a ruling runs by its preconditions.
 	Rulings map[TxID]*contract.Ruling
-	// Carried are effects that whoever merges signs, each as a transaction. In edition 1 they bring values of the
-	// source that none of its transactions has made, in later ones they are the choices of a side.
+	// Carried are effects that the merge's author signs, each as a transaction. In edition 1 they bring
+	// values of the source that none of its transactions has made, in later ones they are the choices of a
+	// side.
 	Carried []contract.Effect
 
 	// From edition 2 on:
@@ -61,8 +62,8 @@ type Reconciled struct {
 	// Edits change the state before any of them runs, in the order of their keys: the records of what is
 	// open, and rows that no transaction of the block accounts for.
 	Edits []state.Edit
-	// HorizonMillis is the time of the oldest block that the merge has read, beside its bases and the source's
-	// own chain; 0 if it has read none.
+	// HorizonMillis is the time of the oldest block that the merge has read, beside its bases and the
+	// source's own chain; 0 if it has read none.
 	HorizonMillis uint64
 
 	// In edition 1 alone:

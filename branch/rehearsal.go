@@ -47,7 +47,8 @@ func (l *Ledger) Rehearse(ctx context.Context, branch object.Hash, head Block) *
 	}
 }
 
-// CheckSteps fails with a *StepsError if the calls of the batch that was run last do not fit a block of their own.
+// CheckSteps fails with a *StepsError if the calls of the batch that was run last do not fit a block of their
+// own.
 func (r *Rehearsal) CheckSteps() error {
 	if limit := r.ledger.Directory.Limits().BlockSteps; r.ledger.Edition >= directory.KeepsNames && r.steps > limit {
 		return &StepsError{Steps: r.steps, Limit: limit}
@@ -58,8 +59,8 @@ func (r *Rehearsal) CheckSteps() error {
 // Changes returns what the batches have changed that were run until now.
 func (r *Rehearsal) Changes() *changed.Rows { return r.overlay.noted.Copy() }
 
-// IsTimed says whether a call has asked for its block. The block's time is not fixed yet, so the verdicts of that
-// batch, and of all behind it, may come out otherwise.
+// IsTimed says whether a call has asked for its block. The block's time is not fixed yet, so the verdicts of
+// that batch, and of all behind it, may come out otherwise.
 func (r *Rehearsal) IsTimed() bool { return r.isTimed }
 
 // Branch returns the id of the branch.
@@ -68,7 +69,7 @@ func (r *Rehearsal) Branch() object.Hash { return r.branch }
 // Head returns the block that the rehearsal began on.
 func (r *Rehearsal) Head() Block { return r.head }
 
-// LookUp has Admit know what became of batches at the head. For many that takes a fraction of the time.
+// LookUp reads the verdicts on many batches at once, for Admit. That is much faster than one by one.
 func (r *Rehearsal) LookUp(ctx context.Context, batches []Batch) error {
 	runs, err := r.ledger.AccountAt(r.head).RunsOf(ctx, batches, r.ledger.Workers.Workers())
 	r.decided = make(map[object.Hash][]object.Run, len(runs))
@@ -78,7 +79,7 @@ func (r *Rehearsal) LookUp(ctx context.Context, batches []Batch) error {
 	return err
 }
 
-// Admit checks that the next block may take a batch, but for its author's signature and rights,
+// Admit checks that the next block may take a batch, except for its author's signature and rights,
 // and returns its transactions that have no verdict on the branch yet: ascending, none if all
 // have one. The error wraps ErrInvalid if the block may not.
 func (r *Rehearsal) Admit(ctx context.Context, batch Batch) ([]object.Run, error) {
@@ -125,7 +126,7 @@ func (r *Rehearsal) Admit(ctx context.Context, batch Batch) ([]object.Run, error
 }
 
 // Direct says whether a batch may enter the next block, which is sealed at now, without an
-// order: by its author's own right, whoever makes the block.
+// order: by its author's own right, regardless of the block's producer.
 func (r *Rehearsal) Direct(ctx context.Context, batch Batch, now uint64) (bool, error) {
 	err := r.checkAuthor(ctx, batch, now)
 	if errors.Is(err, ErrInvalid) {
@@ -198,8 +199,9 @@ func (r *Rehearsal) Run(batch Batch, chunks []*object.Chunk, which []object.Run,
 	return runset.Join(verdicts), excluded, nil
 }
 
-// Repeat has a batch leave what it left in an earlier rehearsal, without running it, if that has run all of it and found the rows
-// as they are here. It says whether it has. The caller knows that both have the same edition, identities and limits.
+// Repeat copies a batch's effects from an earlier rehearsal without running it, if that rehearsal ran the
+// whole batch and read the same rows. It says whether it did. The caller ensures that both have the same
+// edition, identities and limits.
 func (r *Rehearsal) Repeat(earlier *Rehearsal, batch Batch, which []object.Run) (bool, error) {
 	if earlier == nil || runset.Count(which) != batch.Count {
 		return false, nil

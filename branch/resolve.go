@@ -13,11 +13,12 @@ import (
 	"aergo/repo/store"
 )
 
-// A resolver is asked what becomes of a cell, given what the source's transaction found there and left there. That is
-// not in the transaction, which has a hash of what its author saw. So before a merge by a resolver runs, its
-// transactions run on the states of the merge's grounds: blocks of the target's chain in which the source's rows are
-// as they were where the two parted, or as the last merge of the source left them. Where a transaction applies there,
-// the rows before and after it are the source's; where it does not, its conflicts stay conflicts.
+// A resolver is asked what becomes of a cell, given what the source's transaction found there and left there.
+// That is not in the transaction, which has a hash of what its author saw. So before a merge by a resolver
+// runs, its transactions run on the states of the merge's grounds: blocks of the target's chain in which the
+// source's rows are as they were where the two parted, or as the last merge of the source left them. Where a
+// transaction applies there, the rows before and after it are the source's; where it does not, its conflicts
+// stay conflicts.
 
 // maxGrounds bounds the grounds of a merge.
 const maxGrounds = 2
@@ -123,8 +124,13 @@ func (l *Ledger) PrepareResolving(ctx context.Context, from Resolve, spans []Spa
 	return r, nil
 }
 
-// Close ends what the resolver runs in.
-func (r *Resolving) Close() error { return r.Logic.Close() }
+// Close releases the resolver. It does nothing on nil.
+func (r *Resolving) Close() error {
+	if r == nil {
+		return nil
+	}
+	return r.Logic.Close()
+}
 
 // merging returns what a merge knows of a transaction of the span, nil for nothing.
 func (s *Span) merging(index uint64, m *contract.Merging) *contract.Merging {
@@ -155,14 +161,13 @@ func (l *Ledger) findSides(ctx context.Context, r *Resolving, from Resolve, span
 	if len(from.Grounds) == 0 {
 		return nil
 	}
-	c := l.Chain
 	var merged []Span
 	for i := range spans {
 		if spans[i].RunsMerged() {
 			merged = append(merged, spans[i])
 		}
 	}
-	contested, err := l.contested(ctx, c, from.Target, from.Grounds, merged)
+	contested, err := l.contested(ctx, from.Target, from.Grounds, merged)
 	if err != nil || len(contested) == 0 {
 		return err
 	}
@@ -173,8 +178,8 @@ func (l *Ledger) findSides(ctx context.Context, r *Resolving, from Resolve, span
 		}
 	}
 	for _, ground := range from.Grounds {
-		overlay := NewOverlay(ctx, l.Runtime, c.State(ground)).In(from.Next)
-		err := l.eachTransaction(ctx, c, merged, func(it *item) error {
+		overlay := NewOverlay(ctx, l.Runtime, l.State(ground)).In(from.Next)
+		err := l.eachDeclared(ctx, merged, func(it *item, _ []contract.Access) error {
 			out := &overlay.out
 			if err := overlay.run(it.tx, it.dict, nil, out); err != nil || !out.Verdict.Applied() {
 				return err
@@ -201,31 +206,16 @@ func (l *Ledger) findSides(ctx context.Context, r *Resolving, from Resolve, span
 	return nil
 }
 
-// eachTransaction calls fn for the transactions of spans, in order.
-func (l *Ledger) eachTransaction(ctx context.Context, c Chain, spans []Span, fn func(*item) error) error {
-	return l.eachDeclared(ctx, c, spans, func(it *item, _ []contract.Access) error { return fn(it) })
+// eachDeclared calls fn for the transactions of spans, in order, with what each declares by itself.
+func (l *Ledger) eachDeclared(ctx context.Context, spans []Span, fn func(*item, []contract.Access) error) error {
+	return newFeed(l.Chain, l.Runtime, byItself{l.Runtime}, spans, l.Workers.Workers()).each(ctx, fn)
 }
 
-func (l *Ledger) eachDeclared(ctx context.Context, c Chain, spans []Span, fn func(*item, []contract.Access) error) error {
-	in := newFeed(c, l.Runtime, byItself{l.Runtime}, spans, l.Workers.Workers())
-	defer in.drain()
-	for {
-		p, err := in.next(ctx)
-		if err != nil || p == nil {
-			return err
-		}
-		for i := range p.items {
-			if err := fn(&p.items[i], p.declared(i)); err != nil {
-				return err
-			}
-		}
-	}
-}
-
-// contested returns the rows that the merged transactions write and that the target holds otherwise than some ground.
-func (l *Ledger) contested(ctx context.Context, c Chain, target Block, grounds []Block, merged []Span) (map[string]bool, error) {
+// contested returns the rows that the merged transactions write and that the target holds otherwise than some
+// ground.
+func (l *Ledger) contested(ctx context.Context, target Block, grounds []Block, merged []Span) (map[string]bool, error) {
 	written := map[string]bool{}
-	err := l.eachDeclared(ctx, c, merged, func(_ *item, declared []contract.Access) error {
+	err := l.eachDeclared(ctx, merged, func(_ *item, declared []contract.Access) error {
 		for i := range declared {
 			if a := &declared[i]; a.Mode == contract.Write && !written[string(a.Key)] {
 				written[string(a.Key)] = true
@@ -240,13 +230,13 @@ func (l *Ledger) contested(ctx context.Context, c Chain, target Block, grounds [
 	for _, k := range slices.Sorted(maps.Keys(written)) {
 		keys = append(keys, []byte(k))
 	}
-	ours, err := c.State(target).GetAll(ctx, keys, l.Workers.Workers())
+	ours, err := l.State(target).GetAll(ctx, keys, l.Workers.Workers())
 	if err != nil {
 		return nil, err
 	}
 	out := map[string]bool{}
 	for _, ground := range grounds {
-		before, err := c.State(ground).GetAll(ctx, keys, l.Workers.Workers())
+		before, err := l.State(ground).GetAll(ctx, keys, l.Workers.Workers())
 		if err != nil {
 			return nil, err
 		}
@@ -259,14 +249,13 @@ func (l *Ledger) contested(ctx context.Context, c Chain, target Block, grounds [
 	return out, nil
 }
 
-// LastChanges finds when the target changed the fields of contested rows last, of what it
-// has applied and the source has not decided, by the times of the batches. It enters them in times,
-// by row and field; the empty name stands for the row as a whole.
+// LastChanges finds when the target last changed each field of the contested rows, by the times of the
+// batches that it has applied and the source has not decided. It enters them in times, by row and field; the
+// empty name stands for the row as a whole.
 func (l *Ledger) LastChanges(ctx context.Context, target, source Block, contested map[string]bool, times map[string]map[string]uint64) error {
-	c := l.Chain
 	var spans []Span
-	err := Missing(ctx, c.Account(source), c.Account(target), func(e AccountEntry) error {
-		batch, err := c.Batch(ctx, e.Batch)
+	err := Missing(ctx, l.Account(source), l.Account(target), func(e AccountEntry) error {
+		batch, err := l.Batch(ctx, e.Batch)
 		for _, run := range e.Runs {
 			if run.Verdict.Applied() {
 				spans = append(spans, Span{Batch: batch, First: run.First, Count: run.Count})
@@ -277,7 +266,7 @@ func (l *Ledger) LastChanges(ctx context.Context, target, source Block, conteste
 	if err != nil {
 		return err
 	}
-	return l.eachDeclared(ctx, c, spans, func(it *item, declared []contract.Access) error {
+	return l.eachDeclared(ctx, spans, func(it *item, declared []contract.Access) error {
 		at := spans[it.span].Batch.TimeMillis
 		for i := range declared {
 			a := &declared[i]

@@ -1,11 +1,14 @@
 package branch
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"unicode/utf8"
 
 	"aergo/branch/approval"
 	"aergo/consensus/directory"
+	"aergo/contract/value"
 	"aergo/dtt"
 	"aergo/repo/erasure"
 	"aergo/repo/key"
@@ -14,7 +17,7 @@ import (
 	"aergo/repo/store"
 )
 
-// Ledger is what extending and checking chains of one repository takes.
+// Ledger has everything that is needed to extend and check the chains of one repository.
 type Ledger struct {
 	Chain
 	Runtime Runtime
@@ -24,13 +27,12 @@ type Ledger struct {
 	// Directories finds those that blocks cite.
 	Directories *directory.Set
 	Keys        *key.Cache
-	// Edition is the one of the rules by which new blocks are made. Those that are there keep
-	// their own.
+	// Edition is the edition of new blocks. Existing blocks keep their own.
 	Edition uint64
 	// Runtimes returns the runtime of an edition; Runtime is that of Edition. If it is nil, one does for all.
 	Runtimes func(edition uint64) Runtime
-	// Mergers returns what compares the two sides of a merge by the rules of an edition, nil if there is
-	// none. A ledger without it neither makes nor validates merges of later editions than 0.
+	// Mergers returns the merger of an edition, nil if there is none. A ledger without it neither makes nor
+	// validates merges of later editions than 0.
 	Mergers func(edition uint64) Merger
 	// Executed remembers blocks of forks; nil remembers none.
 	Executed *Executed
@@ -42,7 +44,7 @@ type Ledger struct {
 	Erased erasure.Source
 }
 
-// Judge returns what holds blocks to the rules of protected branches.
+// Judge returns the checker for the rules of protected branches.
 func (l *Ledger) Judge() approval.Judge {
 	return approval.Judge{Chain: l.Chain, Directories: l.Directories, Keys: l.Keys}
 }
@@ -193,6 +195,18 @@ func (l *Ledger) PutRoot(ctx context.Context, w store.Writer, branch object.Hash
 	return l.Seal(ctx, w, Draft{Branch: branch, Run: x}, producer)
 }
 
+// CheckText fails if a record could not be read again with this text in it. The error names what the text is,
+// and wraps value.ErrLimit or value.ErrSyntax.
+func CheckText(what, text string, maxBytes int) error {
+	switch {
+	case len(text) > maxBytes:
+		return fmt.Errorf("%s of %d bytes: %w: at most %d", what, len(text), value.ErrLimit, maxBytes)
+	case !utf8.ValidString(text):
+		return fmt.Errorf("%s: %w: not valid UTF-8", what, value.ErrSyntax)
+	}
+	return nil
+}
+
 // PutBatch signs and writes the record of a batch. Its chunks are stored already, or go
 // through the same writer.
 func PutBatch(w store.Writer, b *object.Batch, author Signer) (Batch, error) {
@@ -205,6 +219,11 @@ func PutBatch(w store.Writer, b *object.Batch, author Signer) (Batch, error) {
 
 // SignBatch signs a batch in the name of its author, and returns its record and the seal.
 func SignBatch(b *object.Batch, author Signer) (batch Batch, record []byte, seal key.Signature, err error) {
+	err = cmp.Or(CheckText("message", b.Message, object.MaxMessageBytes), CheckText("author's name", author.Identity.Name, object.MaxNameBytes))
+	if err != nil {
+		return Batch{}, nil, seal, err
+	}
+
 	b.Author = author.Identity
 	record = b.Encode()
 	if len(record) > object.MaxSizeBytes || len(b.Chunks) > object.MaxChunks {
@@ -216,6 +235,10 @@ func SignBatch(b *object.Batch, author Signer) (batch Batch, record []byte, seal
 
 // PutOrder signs and writes the record of an order.
 func PutOrder(w store.Writer, o *object.Order, signer Signer) (object.Hash, error) {
+	if err := CheckText("message", o.Message, object.MaxMessageBytes); err != nil {
+		return object.Hash{}, err
+	}
+
 	o.Signer = signer.Identity
 	data := o.Encode()
 	if len(data) > object.MaxSizeBytes || len(o.Items) > object.MaxOrderItems {

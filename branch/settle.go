@@ -24,13 +24,7 @@ func SettleSpans(ctx context.Context, c Chain, runtime Runtime, base state.Tree,
 	if len(keys) == 0 {
 		return nil
 	}
-	rows := make([][]byte, len(keys))
-	err := base.GetMany(ctx, keys, workers, func(i int, value []byte, ok bool) error {
-		if ok {
-			rows[i] = value
-		}
-		return nil
-	})
+	rows, err := base.GetAll(ctx, keys, workers)
 	if err != nil {
 		return err
 	}
@@ -50,21 +44,18 @@ func (s *Span) RunsMerged() bool { return s.Merged && !s.Decided }
 // what the runtime has prepared for the chunk of each.
 func EachMerged(ctx context.Context, c Chain, runtime Runtime, spans []Span,
 	fn func(s *Span, index uint64, tx *object.Transaction, dict any)) error {
+	var span *Span
+	each := WithNames(runtime, func(index uint64, tx *object.Transaction, dict any) error {
+		fn(span, index, tx, dict)
+		return nil
+	})
+
 	chunks := ChunkReader{Chain: c}
-	var last *object.Chunk
-	var dict any
 	for i := range spans {
-		if !spans[i].RunsMerged() {
+		if span = &spans[i]; !span.RunsMerged() {
 			continue
 		}
-		err := chunks.Transactions(ctx, spans[i].Batch, spans[i].First, spans[i].Count, func(index uint64, tx *object.Transaction, chunk *object.Chunk) error {
-			if chunk != last {
-				last, dict = chunk, runtime.Prepare(chunk.Names)
-			}
-			fn(&spans[i], index, tx, dict)
-			return nil
-		})
-		if err != nil {
+		if err := chunks.Transactions(ctx, span.Batch, span.First, span.Count, each); err != nil {
 			return err
 		}
 	}

@@ -14,7 +14,7 @@ import (
 // A cut of a tree claims what some rows are between its halves, so that the right half need
 // not wait for the left one: it runs in a space of its own, on copies of those rows. When
 // both are done the claims are compared with what the left half came to, and the copies
-// become the rows. Whoever proposes the tree has to run the block once anyway, and finds
+// become the rows. The proposer has to run the block once anyway, and finds
 // the claims on the way.
 
 // space is what the right half of a cut has of its own.

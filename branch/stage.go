@@ -107,7 +107,8 @@ func (s *stage) reset() {
 
 func (s *stage) slot(id uint32) *slot { return s.table.slots[id] }
 
-// expect makes room for so many transactions, of which p has the first: slices that grow take three times the memory.
+// expect makes room for a number of transactions, of which p has the first: slices that grow take three times
+// the memory.
 func (s *stage) expect(transactions int, p *portion) {
 	s.items = slices.Grow(s.items, transactions)
 	s.starts = slices.Grow(s.starts, transactions)
@@ -200,7 +201,7 @@ func (s *stage) sortSlots(workers int) [][]byte {
 // lists gives the access lists in dense units. Rows that only one transaction touches, or
 // that all only read, cannot carry a conflict and get no units.
 //
-// Where a row might outgrow its limit, who comes first decides who fits (see
+// Where a row might outgrow its limit, the order decides which change fits (see
 // contract.Access.GrowBytes): if careful is true, no two changes of such a row commute.
 func (s *stage) lists(careful bool) (*dtt.Lists, error) {
 	s.builder.Reset()
@@ -243,8 +244,8 @@ const noSlot = 1<<32 - 1
 // tight says whether any row of the stage is.
 func (s *stage) tight() bool { return slices.ContainsFunc(s.table.all(), s.isTight) }
 
-// isTight says whether transactions that change a row side by side might make it longer than a row may be. By how much
-// transactions lengthen rows that they did not declare nobody knows.
+// isTight says whether transactions that change a row side by side might make it longer than a row may be.
+// Nobody knows by how much transactions lengthen rows that they did not declare.
 func (s *stage) isTight(sl *slot) bool {
 	return sl.shared && sl.contended() && (s.alone > 0 || len(sl.before)+sl.growth.Bytes() > s.rowBytes)
 }

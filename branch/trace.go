@@ -21,7 +21,7 @@ type Traced struct {
 }
 
 // Trace runs a block's transactions again, one by one in block order, and calls fn for
-// each that applied. What fn is given is its own.
+// each that applied. fn may keep what it is given.
 func (l *Ledger) Trace(ctx context.Context, b Block, fn func(Traced) error) error {
 	p, err := l.prepare(ctx, b)
 	if err != nil {
@@ -39,9 +39,8 @@ func (l *Ledger) Trace(ctx context.Context, b Block, fn func(Traced) error) erro
 	if err != nil {
 		return err
 	}
-	if resolving != nil {
-		defer func() { _ = resolving.Close() }()
-	}
+	defer func() { _ = resolving.Close() }()
+
 	overlay := NewOverlay(ctx, l.RuntimeOf(p.edition), base).In(p.next())
 	if p.merging != nil {
 		overlay.Edit(p.merging.Edits)
@@ -59,12 +58,7 @@ func (l *Ledger) Trace(ctx context.Context, b Block, fn func(Traced) error) erro
 }
 
 func (l *Ledger) traceSpan(ctx context.Context, overlay *Overlay, span *Span, fn func(Traced) error) error {
-	var last *object.Chunk
-	var dict any
-	return l.Transactions(ctx, span.Batch, span.First, span.Count, func(index uint64, tx *object.Transaction, chunk *object.Chunk) error {
-		if chunk != last {
-			last, dict = chunk, overlay.runtime.Prepare(chunk.Names)
-		}
+	return l.Transactions(ctx, span.Batch, span.First, span.Count, WithNames(overlay.runtime, func(index uint64, tx *object.Transaction, dict any) error {
 		out := &contract.Outcome{}
 		if err := overlay.run(tx, dict, span.merging(index, &contract.Merging{}), out); err != nil {
 			return fmt.Errorf("transaction %s.%d: %w", span.Batch.ID.Short(), index, err)
@@ -80,7 +74,7 @@ func (l *Ledger) traceSpan(ctx context.Context, overlay *Overlay, span *Span, fn
 		}
 		overlay.take(out)
 		return fn(t)
-	})
+	}))
 }
 
 func rowOrNil(row []byte, exists bool) []byte {

@@ -18,8 +18,7 @@ import (
 	"aergo/repo/store"
 )
 
-// markWindow is how many blocks behind its block the mark of a batch may lie that enters
-// without an order.
+// markWindow is how many blocks back a batch's mark may lie if the batch enters without an order.
 const markWindow = 4096
 
 // MarkTooOld says whether a batch marked at height mark may no longer enter directly at
@@ -67,7 +66,7 @@ const preparedAhead = 1
 
 // AcceptAll is Accept for blocks one after another, each of which may be the parent of a
 // later one. While one is executed the next is read and its signatures are checked, so that
-// no processor waits for another. next gives the blocks, and false behind the last one; it
+// no processor waits for another. next gives the blocks, and false after the last one; it
 // runs beside the execution of earlier blocks. done, which may be nil, is told of each block
 // that has been accepted. After a failure nothing is accepted any more; the error is that of
 // the first block that fails.
@@ -201,8 +200,8 @@ func (l *Ledger) finish(ctx context.Context, p *prepared, executor func() (*Exec
 	return err
 }
 
-// foresee finds what the merge of a block settles and, if it is one by a resolver, what that needs to know. It
-// returns the spans to run. The block begins with base; nodes reads other states.
+// foresee finds what the merge of a block settles and, if it is one by a resolver, what that needs to know.
+// It returns the spans to run. The block begins with base; nodes reads other states.
 func (l *Ledger) foresee(ctx context.Context, p *prepared, base state.Tree, nodes state.NodeReader, spans []Span) ([]Span, *Resolving, error) {
 	resolving, err := l.foreseeResolver(ctx, p, base, spans)
 	if err != nil || p.edition == 0 || p.parent == nil {
@@ -298,7 +297,8 @@ func (l *Ledger) mergedIn(ctx context.Context, p *prepared) (Block, error) {
 	return Block{}, fmt.Errorf("%w: it merges by a resolver, and no order merges anything", FaultResolver)
 }
 
-// next returns the block as its maker has begun it. Its time has been checked against what it follows and absorbs.
+// next returns the block as its maker has begun it. Its time has been checked against what it follows and
+// absorbs.
 func (p *prepared) next() Next { return Next{Parent: p.parent, Now: p.TimeMillis} }
 
 // execute runs what a block takes and compares what comes of it with what the block says.
@@ -325,9 +325,8 @@ func (l *Ledger) execute(ctx context.Context, x *Executor, p *prepared, spans []
 	if err != nil {
 		return err
 	}
-	if resolving != nil {
-		defer func() { _ = resolving.Close() }()
-	}
+	defer func() { _ = resolving.Close() }()
+
 	x.Merges(p.merging)
 	// The new account needs the verdicts alone, and is made beside the new state.
 	after := &pendingAccount{done: make(chan struct{})}

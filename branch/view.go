@@ -81,7 +81,8 @@ func (v *view) Row(k []byte) ([]byte, bool, error) {
 	return row, exists, nil
 }
 
-// rowBelow returns a row that the transaction has not named, if it may read all rows below a prefix of its key.
+// rowBelow returns a row that the transaction has not named, if it may read all rows below a prefix of its
+// key.
 func (v *view) rowBelow(k []byte, what string) (row []byte, exists bool, err error) {
 	if !v.readsBelow(k) {
 		return nil, false, undeclared(k, what)

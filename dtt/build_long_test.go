@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// The tree of 10,000 transactions is built within 10 ms, a tenth of what they take at 10 µs each. The best of many times
-// counts, so that other work on the machine does not.
+// The tree of 10,000 transactions is built within 10 ms, a tenth of what they take at 10 µs each. The best of
+// many times counts, so that other work on the machine does not.
 func TestLongBuildTime(t *testing.T) {
 	const n, limit, tries = 10_000, 10 * time.Millisecond, 200
 

@@ -15,7 +15,7 @@ type chain struct {
 	current uint64 // when the last epoch ends
 }
 
-// reset forgets all transactions and makes room for so many units.
+// reset forgets all transactions and makes room for the given number of units.
 func (c *chains) reset(units int) {
 	if len(c.units) < units {
 		c.units, c.pass = make([]chain, units), 0

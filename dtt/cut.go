@@ -34,7 +34,7 @@ func (c *cut) equal(o *cut) bool {
 
 // Halves returns the tree that runs the right tree after the left one, or at the same
 // time from the values that are claimed: a checkpoint. The claims hold, for each unit on
-// which the halves conflict, the value that it has between them; whoever runs the tree
+// which the halves conflict, the value that it has between them; the caller that runs the tree
 // compares. The order of the claims does not matter, and their values are shared.
 //
 // Without claims, and with claims that no tree may have (a unit twice or beyond

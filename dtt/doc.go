@@ -18,7 +18,7 @@
 // The package works on positions 0..n-1 in block order, dense unit numbers, modes and
 // costs in deterministic units. It refuses to know transactions, tables or stores; it
 // never looks at a clock or at the number of processors to decide on a tree; and it does
-// not confine transactions to their lists: whoever runs a leaf does.
+// not confine transactions to their lists: the code that runs a leaf does.
 //
 // A Planner builds trees and puts checkpoints in, a Checker checks them, a Pool runs them.
 // FORMAT.md states the encoding and proves the rule of the check.

@@ -79,7 +79,7 @@ func (t Tree) paths(w weights) []uint64 {
 	return times
 }
 
-// Makespan returns the time that so many workers take if a free worker always takes the
+// Makespan returns the time that the given number of workers takes if a free worker always takes the
 // first leaf in block order that is ready, and nothing but leaves costs anything. It is
 // within twice the best possible (Graham, 1966). Costs are as for Work; fewer workers
 // than 1 count as 1.

@@ -34,14 +34,14 @@ type LeafFunc func(ctx context.Context, worker, first, count int) error
 // Pool is a set of persistent workers that run trees, one tree at a time. It is safe for
 // use by any number of goroutines.
 type Pool struct {
-	wake    []chan struct{} // one for each worker but the first, who is the caller of Run
+	wake    []chan struct{} // one for each worker but the first, which is the caller of Run
 	turn    chan struct{}   // held by the goroutine that runs a tree
 	current atomic.Pointer[run]
 	stopped sync.WaitGroup
 	closed  bool // guarded by turn
 }
 
-// NewPool starts a pool of so many workers, at least one. The caller of Run is one of
+// NewPool starts a pool with the given number of workers, at least one. The caller of Run is one of
 // them, so that a pool of one has no goroutine.
 func NewPool(workers int) *Pool {
 	p := &Pool{turn: make(chan struct{}, 1)}

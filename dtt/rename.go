@@ -20,7 +20,7 @@ func (t Tree) Claims() iter.Seq[Claim] {
 	}
 }
 
-// Rename returns t with other numbers for the units of its claims. Whoever publishes a tree
+// Rename returns t with other numbers for the units of its claims. A caller that publishes a tree
 // beside access lists that readers derive for themselves names units by something that does
 // not depend on how they are numbered. It fails if name does, or gives two units of a cut
 // one number, or one beyond MaxUnits.

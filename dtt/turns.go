@@ -54,7 +54,7 @@ func (t Tree) shift(at turn) uint32 {
 }
 
 // turn goes through a turn. In the middle of a cut, at the given mark, the claimed units
-// are written: whoever accesses them beside the cut is not to see them on either side. It
+// are written: a transaction that accesses them beside the cut must not see them on either side. It
 // returns the first unit that someone earlier did access there, or none.
 func (c *Checker) turn(t Tree, at turn, mark uint32) uint32 {
 	shift := t.shift(at)

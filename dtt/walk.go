@@ -75,7 +75,7 @@ func (n Node) Tree() Tree {
 	return part
 }
 
-// String writes the tree as in "S(3,P(4,5),1)": a number is a leaf of so many. A cut is
+// String writes the tree as in "S(3,P(4,5),1)": a number is a leaf with that many transactions. A cut is
 // a C with the units that it claims, as in "C[0 7](20,20)".
 func (t Tree) String() string {
 	if len(t.nodes) == 0 {

@@ -2,14 +2,14 @@
 //
 // An automatic merge dissolves the source's blocks into transactions and replays those on
 // the target, in the order of the source's chain, that the target has not decided. Each
-// keeps its author's signature. What is left out the block names, with the reason: applied +
+// keeps its author's signature. The block names what it leaves out, with the reason: applied +
 // excluded is always what the source had. Cherry-picks, and the replay or dropping of what was
 // excluded before, name their transactions.
 //
-// What each transaction does there is said by the branch.Merger of the block's edition (see
-// Mergers), which who validates the block asks as well: package edition2 follows the law of
-// package branch/law, and package edition1 is frozen. A target moves forward to a source that
-// goes on from it only if a merge would show nothing else.
+// The branch.Merger of the block's edition (see Mergers) says what each transaction does there, and
+// validators ask the same one: package edition2 follows the law of package branch/law, and package edition1
+// is frozen. A target is fast-forwarded to a source that descends from it only if a merge would show nothing
+// else.
 //
 // Blocks of edition 0 merge by what the author of each transaction saw. There the transactions
 // that touch one row more than once are settled against each other first (contract.Settlement),

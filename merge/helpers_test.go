@@ -147,7 +147,7 @@ func (l *line) order(kind object.OrderKind, items ...object.Selection) (*Result,
 	w, err := l.mem.Begin(l.t.Context())
 	must.Do(l.t, err)
 	defer func() { _ = w.Rollback() }()
-	res, err := Select(l.t.Context(), l.Ledger, w, l.head, kind, items, l.request(0))
+	res, err := Select(l.t.Context(), l.Ledger, w, Selected{l.head, kind, items}, l.request(0))
 	if err != nil {
 		return res, err
 	}

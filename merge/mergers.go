@@ -6,8 +6,7 @@ import (
 	"aergo/merge/edition2"
 )
 
-// Mergers returns what compares the two sides of a merge by the rules of an edition, nil if there is none.
-// It is what branch.Ledger.Mergers is set to.
+// Mergers returns the merger of an edition, nil if there is none. It is the value for branch.Ledger.Mergers.
 func Mergers(edition uint64) branch.Merger {
 	switch edition {
 	case 1:

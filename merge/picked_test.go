@@ -7,8 +7,8 @@ import (
 	"aergo/repo/object"
 )
 
-// A later step of a source builds on what the target has picked from it. Edition 1 took the pick for a change of
-// the target's own, and left the step in dispute.
+// A later step of a source builds on what the target has picked from it. Edition 1 took the pick for a change
+// of the target's own, and left the step in dispute.
 func TestStepsAfterAPick(t *testing.T) {
 	for edition, want := range map[uint64]struct {
 		row      string

@@ -11,7 +11,7 @@ import (
 	"aergo/repo/object"
 )
 
-// Plan is what a merge of a source head into a target head is about.
+// Plan describes what a merge of a source head into a target head would bring.
 type Plan struct {
 	Target, Source branch.Block
 	Bases          []branch.Block
@@ -28,17 +28,20 @@ type Plan struct {
 	Overruled []branch.AccountEntry
 }
 
-// Reopen readies a plan that brings nothing for a merge which says which side is right: it decides
-// what is still open between the two.
+// Reopen lets a merge that chooses a side go ahead although it brings nothing: it decides what is still open
+// between the two.
 func (p *Plan) Reopen() { p.UpToDate, p.FastForward = false, false }
+
+// hasBase says whether a block is the only merge base. For one of the heads, the other one then descends from
+// it.
+func (p *Plan) hasBase(b branch.Block) bool { return len(p.Bases) == 1 && p.Bases[0].ID == b.ID }
 
 // NewPlan finds what source has decided and target has not: the difference of their
 // accounts, in the order of the source's chain.
 //
-// A source that goes on from the target may still decide otherwise what the target has
-// decided. Then its block cannot become the target's head: what is missing is brought by a
-// merge, and if nothing is, the target has all there is. The merge will be made by the rules of
-// the edition given.
+// A source that descends from the target may still overturn the target's verdicts. Then its block cannot
+// become the target's head: what is missing is brought by a merge, and if nothing is, the target has all
+// there is. The merge will be made by the rules of the edition given.
 func NewPlan(ctx context.Context, c branch.Chain, edition uint64, target, source branch.Block) (*Plan, error) {
 	p := &Plan{Target: target, Source: source}
 	bases, sourceOnly, err := walk(ctx, c, target, source)
@@ -72,7 +75,7 @@ func NewPlan(ctx context.Context, c branch.Chain, edition uint64, target, source
 	for _, e := range p.Overruled {
 		g.apart[e.Batch] = slices.Concat(g.apart[e.Batch], e.Runs)
 	}
-	if len(bases) == 1 && bases[0].ID == target.ID {
+	if p.hasBase(target) {
 		p.FastForward = !disputed.any || edition >= branch.LawEdition
 		// What was left out may come in all the same, if the source has decided what it was about.
 		mayDecide := edition > 0
@@ -83,13 +86,17 @@ func NewPlan(ctx context.Context, c branch.Chain, edition uint64, target, source
 	if err := g.walkBack(ctx, sourceOnly); err != nil {
 		return nil, err
 	}
-	slices.Reverse(p.Spans)
-	p.Spans = joinSpans(p.Spans)
+
+	backwards := p.Spans
+	p.Spans = nil
+	for _, s := range slices.Backward(backwards) { // joined, so that a batch is read once
+		p.Spans = branch.AppendSpan(p.Spans, s)
+	}
 	return p, nil
 }
 
-// hasMerged says whether a target has merged a source itself, or goes on from it. What has come by another branch was compared
-// with what that had, and may have been left out because of it.
+// hasMerged says whether a target has merged a source itself, or goes on from it. What has come by another
+// branch was compared with what that had, and may have been left out because of it.
 func hasMerged(ctx context.Context, c branch.Chain, target, source branch.Block) (bool, error) {
 	at := target.Node()
 	for at.TimeMillis > source.TimeMillis && at.Absorbed != source.ID && !at.Parent.IsZero() {
@@ -239,21 +246,4 @@ func (g *gatherer) batch(ctx context.Context, id object.Hash) (branch.Batch, err
 	}
 	g.loaded[id] = b
 	return b, nil
-}
-
-// joinSpans joins spans that continue each other, so that a batch is read once.
-func joinSpans(spans []branch.Span) []branch.Span {
-	out := spans[:0]
-	for _, s := range spans {
-		if n := len(out); n > 0 {
-			last := &out[n-1]
-			alike := last.Partly == s.Partly && last.Decided == s.Decided && last.Verdict == s.Verdict && last.Block == s.Block
-			if last.Batch.ID == s.Batch.ID && last.First+last.Count == s.First && alike {
-				last.Count += s.Count
-				continue
-			}
-		}
-		out = append(out, s)
-	}
-	return out
 }

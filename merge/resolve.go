@@ -52,20 +52,26 @@ func (p *Plan) grounds(ctx context.Context, c branch.Chain) ([]branch.Block, err
 	return out, nil
 }
 
-// resolve readies the spans of a merge for the target branch's merge logic, and says how the
-// block tells of it. The caller closes the resolving.
-func (p *Plan) resolve(ctx context.Context, l *branch.Ledger, req Request, spans []branch.Span, d *branch.Draft) (*branch.Resolving, error) {
-	d.Resolver = req.Logic.Hash()
+// resolve prepares the target branch's merge logic for spans, and names it in the block. It returns nil if
+// the merge uses none. The caller closes the result.
+func (m *making) resolve(ctx context.Context, p *Plan, spans []branch.Span) (*branch.Resolving, error) {
+	if m.Mode != object.ModeResolve {
+		return nil, nil
+	}
+
+	l := m.ledger
+	m.draft.Resolver = m.Logic.Hash()
 	var grounds []branch.Block
 	if l.Edition == 0 { // later ones look at the common state
 		var err error
 		if grounds, err = p.grounds(ctx, l.Chain); err != nil {
 			return nil, err
 		}
-		d.Extensions = []object.Extension{branch.EncodeGrounds(grounds)}
+		m.draft.Extensions = []object.Extension{branch.EncodeGrounds(grounds)}
 	}
-	owner := l.Directory.OwnerFor(req.Signer.Identity, l.Edition)
+
+	owner := l.Directory.OwnerFor(m.Signer.Identity, l.Edition)
 	return l.PrepareResolving(ctx, branch.Resolve{
-		Next: d.Run.Next(), Logic: req.Logic, Owner: owner, Target: p.Target, Source: p.Source, Grounds: grounds,
+		Next: m.draft.Run.Next(), Logic: m.Logic, Owner: owner, Target: p.Target, Source: p.Source, Grounds: grounds,
 	}, spans)
 }

@@ -38,7 +38,7 @@ func (b *book) found(name string, at branch.Block, source string) *line {
 	var block branch.Block
 	b.write(func(w store.Writer) {
 		var err error
-		block, err = b.Found(b.t.Context(), w, at, name, 1, branch.MergeLogic{Name: "rules", Source: []byte(source)}, b.tick(), b.ada)
+		block, err = b.Found(b.t.Context(), w, at, branch.Founding{Name: name, Nonce: 1, Logic: branch.MergeLogic{Name: "rules", Source: []byte(source)}}, b.tick(), b.ada)
 		must.Do(b.t, err)
 	})
 	must.Do(b.t, b.Validate(b.t.Context(), block))

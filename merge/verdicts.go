@@ -16,7 +16,7 @@ type disputes struct {
 }
 
 // findDisputes compares what a target and a source have both decided. It costs as much as
-// their accounts differ, not as they hold.
+// their accounts differ, whatever their size.
 func findDisputes(ctx context.Context, target, source branch.Account) (disputes, error) {
 	var d disputes
 	err := branch.Decided(ctx, target, source, func(mark uint64, batch object.Hash, ours, theirs []object.Run) error {

@@ -1,5 +1,6 @@
-// Package approval holds the blocks of a protected branch to its rule: each is a merge that enough people have
-// approved, or changes nothing. consensus/directory/DIRECTORY.md specifies it, under "Protected branches".
+// Package approval holds the blocks of a protected branch to its rule: each is a merge that enough people
+// have approved, or changes nothing. consensus/directory/DIRECTORY.md specifies it, under "Protected
+// branches".
 //
 // The package refuses to know proposals: a block carries all that its verifier needs.
 package approval
@@ -17,7 +18,8 @@ const Domain key.Domain = "aergo/approval/v1"
 // MaxCarried bounds the approvals of one merge.
 const MaxCarried = 64
 
-// Approval is somebody's signature under one head, for one branch. Neither is part of it: the block states them.
+// Approval is somebody's signature under one head, for one branch. Neither is part of it: the block states
+// them.
 type Approval struct {
 	Key       key.Public
 	Signature key.Signature
@@ -57,7 +59,8 @@ func Extensions(all []Approval) []object.Extension {
 	return []object.Extension{{ID: object.ExtensionApprovals, Data: data}}
 }
 
-// Of returns the approvals that an order carries, which are not verified. The error wraps object.ErrMalformed.
+// Of returns the approvals that an order carries, which are not verified. The error wraps
+// object.ErrMalformed.
 func Of(o *object.Order) ([]Approval, error) {
 	data, has := object.FindExtension(o.Extensions, object.ExtensionApprovals)
 	if !has {

@@ -21,8 +21,8 @@ import (
 
 func keyOf(name string) key.Private { return key.FromSeed(object.Sum([]byte(name))) }
 
-// office returns a Directory of ada's. Everybody may read, ben and cleo may write, fay and gus are in finance, and
-// eve's time ends at 1000.
+// office returns a Directory of ada's. Everybody may read, ben and cleo may write, fay and gus are in
+// finance, and eve's time ends at 1000.
 func office(t *testing.T) *directory.Directory {
 	t.Helper()
 	ada := object.Identity{Name: "ada", Key: keyOf("ada").Public()}

@@ -11,9 +11,9 @@ import (
 	"aergo/repo/object"
 )
 
-// A block states the id of its branch, and any block can be the parent of one with another id. So the rule has two
-// halves. A block with a protected id is approved, and goes on from one that was (Block). And the branch stands on such
-// a block (Head). Together they leave no way in for what has not been approved.
+// A block states the id of its branch, and any block can be the parent of one with another id. So the rule
+// has two halves. A block with a protected id is approved, and goes on from one that was (Block). And the
+// branch stands on such a block (Head). Together they leave no way in for what has not been approved.
 
 // Judge holds blocks and branches to the protections of Directories. Its errors wrap chain.FaultProtected or
 // chain.FaultUnapproved, or say what could not be read.
@@ -23,8 +23,8 @@ type Judge struct {
 	Keys        *key.Cache
 }
 
-// Block checks a block if the Directory that it cites protects its branch. It executes nothing: whether the block
-// takes what its merge brings, and comes to the state that it names, is checked as for any other.
+// Block checks a block if the Directory that it cites protects its branch. It executes nothing: whether the
+// block takes what its merge brings, and comes to the state that it names, is checked as for any other.
 func (j Judge) Block(ctx context.Context, b chain.Block, cited *directory.Directory) error {
 	rule := cited.ProtectionOf(b.Branch)
 	if rule == nil {
@@ -96,8 +96,8 @@ func (j Judge) merge(ctx context.Context, b chain.Block, body *object.Body, cite
 	return nil
 }
 
-// Head checks where a branch stands that a Directory protects. id is that of the branch with the rule's name, zero if
-// there is none. The head has passed Block.
+// Head checks the head of a branch that a Directory protects. id is that of the branch with the rule's name,
+// zero if there is none. The head has passed Block.
 func (j Judge) Head(ctx context.Context, d *directory.Directory, rule *directory.Protection, id, head object.Hash) error {
 	if id != rule.ID {
 		return fmt.Errorf("%w: the protected branch %s is gone, or another one has its name", chain.FaultProtected, rule.Branch)
@@ -126,8 +126,8 @@ func (j Judge) keeps(ctx context.Context, b chain.Block, d *directory.Directory,
 	return nil
 }
 
-// Shown is Head for a branch that a repository has shown after its Directory d, which may have changed in between. It
-// passes branches that d does not protect.
+// Shown is Head for a branch that a repository has shown after its Directory d, which may have changed in
+// between. It passes branches that d does not protect.
 func (j Judge) Shown(ctx context.Context, d *directory.Directory, name string, id, head object.Hash) error {
 	at := slices.IndexFunc(d.Protections(), func(p *directory.Protection) bool { return p.Branch == name })
 	if at < 0 {

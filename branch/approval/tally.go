@@ -24,8 +24,8 @@ type Tally struct {
 	Needed   int      // people who have to approve
 	Approved []string // people whose approvals count, in the order in which they came
 	Lacking  []string // subjects of the rule from which none has come
-	// Strangers says that some of what is merged is signed by keys that the Directory does not know. They could be an
-	// approver's, so Needed is one more than the rule says, and two of each role have to approve.
+	// Strangers says that some of what is merged is signed by keys that the Directory does not know. They
+	// could be an approver's, so Needed is one more than the rule says, and two of each role have to approve.
 	Strangers bool
 
 	directory *directory.Directory
@@ -35,8 +35,8 @@ type Tally struct {
 	from      map[string]int // approvals that count, by subject of the rule
 }
 
-// NewTally begins to count for a merge, at a time, of batches by some authors. A branch without protection has a
-// rule with nothing but its name.
+// NewTally begins to count for a merge, at a time, of batches by some authors. A branch without protection
+// has a rule with nothing but its name.
 func NewTally(d *directory.Directory, rule directory.Protection, atMillis uint64, authors []directory.Key) *Tally {
 	t := &Tally{
 		Needed: int(rule.Approvals), Lacking: slices.Clone(rule.From),

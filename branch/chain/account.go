@@ -148,7 +148,7 @@ type AccountEntry struct {
 
 // Missing calls fn for every batch of which source has decided transactions that target
 // has not, in account order: the runs are those transactions, with the source's verdicts.
-// It costs as much as the accounts differ, not as they hold.
+// It costs as much as the accounts differ, whatever their size.
 func Missing(ctx context.Context, target, source Account, fn func(AccountEntry) error) error {
 	var last AccountEntry
 	flush := func() error {
@@ -247,7 +247,7 @@ type accountChange struct {
 
 // Decided calls fn, in account order, for what both accounts have decided of a batch, or of a
 // span of a large one, unless they are the same throughout. Runs ascend. It costs as much as
-// the accounts differ, not as they hold.
+// the accounts differ, whatever their size.
 func Decided(ctx context.Context, a, b Account, fn func(markHeight uint64, batch object.Hash, inA, inB []object.Run) error) error {
 	return state.Diff(ctx, a.Tree, b.Tree, func(k, inA, inB []byte) error {
 		if inA == nil || inB == nil {

@@ -1,4 +1,5 @@
-// Package chain reads the blocks of a branch and what hangs from them, and keeps the account of what became of transactions.
+// Package chain reads the blocks of a branch and the objects that they refer to, and keeps the account of
+// what became of transactions.
 //
 // The package refuses to know what a transaction does, and whether a block is valid.
 package chain
@@ -30,7 +31,7 @@ type Batch struct {
 	*object.Batch
 }
 
-// Chain reads blocks and what hangs from them. It is safe for concurrent use as far as
+// Chain reads blocks and the objects that they refer to. It is safe for concurrent use as far as
 // its store is.
 type Chain struct{ Objects store.Reader }
 
@@ -46,6 +47,9 @@ func (c Chain) Block(ctx context.Context, id object.Hash) (Block, error) {
 	}
 	return Block{ID: id, Header: h}, nil
 }
+
+// Mark returns the mark of a batch or an order that is signed on top of the block.
+func (b Block) Mark() object.Mark { return object.Mark{Block: b.ID, Height: b.Height} }
 
 // Node returns the block as a point in the graph of all blocks.
 func (b Block) Node() ancestry.Block {

@@ -31,7 +31,7 @@ const (
 	FaultUnapproved Fault = "unapproved"
 )
 
-// Error returns what is true of every fault; what is particular stands behind it.
+// Error returns the text that all faults share; callers add the details.
 func (f Fault) Error() string { return ErrInvalid.Error() }
 
 // Unwrap makes errors.Is find ErrInvalid.

@@ -8,15 +8,16 @@ import (
 	"aergo/repo/store"
 )
 
-// FreshChunks writes chunks, and keeps each until it is read for the first time. Whoever executes what was just written does not
-// read it back from a pack. What was erased is not kept: the writer has something else in its place, and so have all who execute it later.
+// FreshChunks writes chunks, and keeps each until it is read for the first time. So executing what was just
+// written does not read it back from a pack. An erased chunk is not kept: the writer stores a replacement,
+// which every later execution sees.
 type FreshChunks struct {
 	store.Writer
 	mu   sync.Mutex
 	held map[object.Hash][]byte
 }
 
-// NewFreshChunks returns what writes chunks to w.
+// NewFreshChunks returns a FreshChunks that writes to w.
 func NewFreshChunks(w store.Writer) *FreshChunks {
 	return &FreshChunks{Writer: w, held: map[object.Hash][]byte{}}
 }

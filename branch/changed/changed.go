@@ -32,7 +32,7 @@ type Entry struct {
 // Changes gives changed rows in the order of a walk that begins at some key.
 type Changes func(contract.Seek) iter.Seq[Entry]
 
-// From gives those of some things, whose keys ascend, that a walk comes to. It asks for no other one's row.
+// From yields the elements of sorted that a walk reaches. It calls rowOf only for those.
 func From[E any](at contract.Seek, sorted []E, keyOf func(E) []byte, rowOf func(E) Row) iter.Seq[Entry] {
 	return func(yield func(Entry) bool) {
 		i, _ := slices.BinarySearchFunc(sorted, at.Key, func(e E, k []byte) int { return bytes.Compare(keyOf(e), k) })
@@ -53,12 +53,13 @@ func among(at contract.Seek, sorted []Entry) iter.Seq[Entry] {
 	return From(at, sorted, func(e Entry) []byte { return e.Key }, func(e Entry) Row { return e.Row })
 }
 
-// Over calls fn for the rows of a tree whose keys begin with a prefix, as they are with the changed ones, which ascend, on top.
+// Over calls fn for the rows of a tree whose keys begin with a prefix, as they are with the changed ones,
+// which ascend, on top.
 func Over(ctx context.Context, own []Entry, tree state.Tree, prefix []byte, fn func(k, row []byte) (bool, error)) error {
 	return OverEach(ctx, func(at contract.Seek) iter.Seq[Entry] { return among(at, own) }, tree, prefix, fn)
 }
 
-// OverEach is Over that takes no more of the changed rows than fn comes to. fn may return a *contract.Seek, once.
+// OverEach is like Over, but reads changed rows only as far as fn gets. fn may return a *contract.Seek, once.
 func OverEach(ctx context.Context, own Changes, tree state.Tree, prefix []byte, fn func(k, row []byte) (bool, error)) error {
 	c := tree.Cursor(ctx)
 	err := walk{c, prefix, false}.from(prefix, own(contract.Seek{Key: prefix}), fn)
@@ -75,7 +76,8 @@ type walk struct {
 	isBack bool
 }
 
-// from calls fn for the rows from a key on, or for those below it, with changed ones in the same order on top.
+// from calls fn for the rows from a key on, or for those below it, with changed ones in the same order on
+// top.
 func (w walk) from(start []byte, own iter.Seq[Entry], fn func(k, row []byte) (bool, error)) error {
 	more, step, before := w.Seek(start), w.Next, -1
 	if w.isBack {
@@ -111,7 +113,8 @@ func (w walk) from(start []byte, own iter.Seq[Entry], fn func(k, row []byte) (bo
 	return w.Err()
 }
 
-// Rows are rows by their keys. A nil *Rows has none, and a copy costs next to nothing. Whoever changes one shares it with nobody.
+// Rows are rows by their keys. A nil *Rows has none, and a copy costs next to nothing. It must not be shared
+// while it is changed.
 type Rows struct{ rows btree.Map[string, Row] }
 
 // Set notes a row.

@@ -2,7 +2,8 @@ package changed
 
 import "bytes"
 
-// Trace is what some transactions have found and left. Where the same is found, they leave the same. A nil *Trace notes nothing.
+// Trace records the rows that transactions have read and written. Given the same reads, they write the same.
+// A nil *Trace notes nothing.
 type Trace struct {
 	rows   map[string]traced
 	opaque bool

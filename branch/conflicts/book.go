@@ -57,7 +57,7 @@ func (k *Book) Rows() []string { return slices.Sorted(maps.Keys(k.rows)) }
 // Row returns the open cells of a row, and its fields if it is hidden.
 func (k *Book) Row(row string) law.Row { return k.rows[row] }
 
-// Standing returns that of a transaction, the zero one if it has never waited.
+// Standing returns the standing of a transaction, the zero value if it has never waited.
 func (k *Book) Standing(tx law.Tx) Standing { return k.standings[tx] }
 
 // IsWatching says whether Watches is true of any row.
@@ -116,7 +116,8 @@ func (k *Book) Edit(e *contract.Effect) (decides bool) {
 	return decides
 }
 
-// Call notes the effect of a call of a contract, which decides nothing: whoever calls has not looked at the list.
+// Call notes the effect of a call of a contract, which decides nothing: the caller has not seen the listed
+// values.
 func (k *Book) Call(e *contract.Effect) {
 	if open := k.rows[string(e.Key)].Open; open != nil {
 		k.SetRow(string(e.Key), law.Row{Open: law.Called(open, e)})

@@ -11,7 +11,7 @@ import (
 	"aergo/repo/state"
 )
 
-// What those need to know of the records who copy a state, collect garbage, or erase.
+// This file serves code that copies a state, collects garbage, or erases values.
 
 // Batches returns the batches of all transactions that the records of a state name, each once.
 func Batches(ctx context.Context, tree state.Tree) ([]object.Hash, error) {
@@ -51,8 +51,8 @@ func Recorded(ctx context.Context, tree state.Tree, row string) (r law.Row, err 
 }
 
 // Replace returns the edits that give a row's records other values, in the order of keys. was is what
-// Recorded returns, hidden what is to stand for its fields, and by returns what is to stand for a value. A cell
-// whose values all come out equal is open no longer.
+// Recorded returns, hidden what is to stand for its fields, and by returns what is to stand for a value. A
+// cell whose values all come out equal is open no longer.
 func Replace(row string, was law.Row, hidden []byte, by func(field string, enc []byte) []byte) []state.Edit {
 	is := law.Row{Fields: hidden, Open: maps.Clone(was.Open)}
 	for _, field := range slices.Sorted(maps.Keys(was.Open)) {

@@ -1,6 +1,6 @@
-// Package conflicts keeps what is open in a state of edition 2: the values of open cells, rows that a disputed
-// deletion hides, and transactions that wait or have waited. The records lie beside the rows, where no
-// transaction reaches them:
+// Package conflicts keeps what is open in a state of edition 2: the values of open cells, rows that a
+// disputed deletion hides, and transactions that wait or have waited. The records lie beside the rows, where
+// no transaction reaches them:
 //
 //	KindSystem, "cell", row, number   one value of an open cell
 //	KindSystem, "hide", row           the fields of a hidden row
@@ -156,7 +156,7 @@ func AnyOpen(ctx context.Context, tree state.Tree) (bool, error) {
 	return found, c.Err()
 }
 
-// Differing returns the rows of which two states have other records. A row may be named twice.
+// Differing returns the rows whose records differ between two states. A row may be named twice.
 func Differing(ctx context.Context, a, b state.Tree) (rows []string, err error) {
 	add := func(record []byte) error {
 		if record == nil {

@@ -1,4 +1,5 @@
-// Package contention counts, for each node of a block's tree, at which rows its transactions wait for each other.
+// Package contention counts, for each node of a block's tree, at which rows its transactions wait for each
+// other.
 //
 // It goes by what transactions declare, and refuses to run them or to know how they are read.
 package contention
@@ -76,6 +77,6 @@ const (
 	// hotStageRows is how many rows of each stage count for the block. A row that is beyond
 	// them in some stage is counted too low there.
 	hotStageRows = 256
-	// hotRowsMax is from how many rows on nodes keep fewer than they were asked to.
+	// hotRowsMax bounds the rows of all nodes together: with many nodes, each keeps fewer than requested.
 	hotRowsMax = 1 << 18
 )

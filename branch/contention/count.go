@@ -46,7 +46,7 @@ func (m meeting) contested() bool {
 	return m.transactions > 1 && (m.written || m.read && m.delta)
 }
 
-// NewCounter returns a counter for the transactions of a tree, which keeps so many rows for each node.
+// NewCounter returns a counter for the transactions of a tree, which keeps top rows for each node.
 func NewCounter(tree dtt.Tree, top int) *Counter {
 	h := &Counter{numbers: map[Unit]dtt.Unit{}, ids: map[string]int{}, totals: map[int]int{}, named: map[uint32]int{}}
 	h.found.Claims = map[int][]int{}
@@ -66,7 +66,8 @@ func (h *Counter) walk(n dtt.Node) {
 	}
 }
 
-// Add counts the next stage. It fails if a node of the tree but its root goes on behind the stage, or with ErrClaim.
+// Add counts the next stage. It fails if a node of the tree but its root goes on behind the stage, or with
+// ErrClaim.
 func (h *Counter) Add(s *Stage) error {
 	if len(s.Transactions) == 0 {
 		return nil

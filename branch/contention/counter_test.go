@@ -11,8 +11,8 @@ import (
 	"aergo/internal/test/must"
 )
 
-// stage reads transactions on the rows a and b. "a.n= b.n+" writes field n of a and adds to that of b, "a.n?" reads,
-// and "*" runs alone.
+// stage reads transactions on the rows a and b. "a.n= b.n+" writes field n of a and adds to that of b, "a.n?"
+// reads, and "*" runs alone.
 func stage(transactions ...string) *contention.Stage {
 	modes := map[byte]contract.Mode{'?': contract.Read, '+': contract.Delta, '=': contract.Write}
 	s := &contention.Stage{Rows: []contention.Row{{Key: []byte("a"), IsContended: true}, {Key: []byte("b"), IsContended: true}}}

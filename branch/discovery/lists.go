@@ -9,7 +9,8 @@ import (
 	"aergo/repo/state"
 )
 
-// Lists are the access lists of a block. The zero Lists has none. Any number of goroutines may read them while nobody adds.
+// Lists are the access lists of a block. The zero Lists has none. Any number of goroutines may read them
+// while nobody adds.
 type Lists struct {
 	record    object.Access
 	indices   map[string]uint64 // of the keys; made by the first Add
@@ -50,8 +51,8 @@ func (l *Lists) At(place int) *object.AccessList {
 // Upper bounds of the bytes that the parts of a record take, beside those of its keys.
 const recordBytes, keyHeadBytes, listBytes, indexBytes = 16, 3, 20, 5
 
-// Add adds what the call at a place has touched, which is behind all others, and returns its list. It returns nil if
-// the call has touched too much for a list, or the record is full.
+// Add adds what the call at a place has touched, which comes after all others, and returns its list. It
+// returns nil if the call has touched too much for a list, or the record is full.
 func (l *Lists) Add(place int, t *Touched) *object.AccessList {
 	if l.indices == nil {
 		l.index()
@@ -103,7 +104,8 @@ func (l *Lists) name(keys []string) []uint64 {
 	return indices
 }
 
-// Declare calls add for the accesses that one of the lists stands for. A list does not say how long a row becomes.
+// Declare calls add for the accesses that one of the lists stands for. A list does not say how long a row
+// becomes.
 func (l *Lists) Declare(list *object.AccessList, add func(contract.Access)) {
 	keys := l.record.Keys
 	for _, i := range list.Read {

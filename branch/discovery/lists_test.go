@@ -57,7 +57,8 @@ func TestWhatFitsAList(t *testing.T) {
 	must.Do(t, err)
 }
 
-// Each transaction counts on, and fails at some counts. Those that fail only when they run too early do not count.
+// Each transaction counts on, and fails at some counts. Those that fail only when they run too early do not
+// count.
 func TestTheFirstFailureCounts(t *testing.T) {
 	counter, failed := []byte("counter"), errors.New("failed")
 	_, err := run(t, 100, func(i int, v *View) error {

@@ -13,27 +13,29 @@ import (
 	"aergo/repo/state"
 )
 
-// A scan reads all rows below a prefix, those that come and go included. To the engine it is one read, of a unit that
-// stands for the prefix, and every change of a row is a delta on the units of the row's prefixes: so changes do not
-// wait for each other, and a scan runs again if one comes before it.
+// A scan reads all rows below a prefix, those that come and go included. To the engine it is one read, of a
+// unit that stands for the prefix, and every change of a row is a delta on the units of the row's prefixes:
+// so changes do not wait for each other, and a scan runs again if one comes before it.
 //
-// Who changes a row cannot know which prefixes will be scanned. So transactions run window after window, and have units
-// for prefixes of the lengths that earlier windows have scanned, and of length 0. A scan reads the longest unit that
-// its prefix begins with. Windows also bound the deltas that one read has to add up.
+// A transaction that changes a row cannot know which prefixes will be scanned. So transactions run window
+// after window, and have units for prefixes of the lengths that earlier windows have scanned, and of length
+// 0. A scan reads the longest unit that its prefix begins with. Windows also bound the deltas that one read
+// has to add up.
 const (
 	firstWindow   = 16 // transactions; each window is twice as large as the one before
 	largestWindow = 512
 	maxLengths    = 16
 )
 
-// Run runs n transactions on a state, which it does not change, and returns the rows that they have changed. The error
-// is that of the first transaction that fails.
+// Run runs n transactions on a state, which it does not change, and returns the rows that they have changed.
+// The error is that of the first transaction that fails.
 //
-// It calls execute any number of times for each transaction, on any of the pool's workers, but never twice at once; the
-// last call counts. execute has to be a function of what it reads in the view, and to pass the view's errors on.
+// It calls execute any number of times for each transaction, on any of the pool's workers, but never twice at
+// once; the last call counts. execute has to be a function of what it reads in the view, and to pass the
+// view's errors on.
 //
-// It tells note what each transaction has touched, one after another, while later ones are executed. If that fails,
-// so does Run.
+// It tells note what each transaction has touched, one after another, while later ones are executed. If that
+// fails, so does Run.
 func Run(
 	ctx context.Context, pool *dtt.Pool, base state.Tree, n int, execute func(i int, v *View) error, note func(i int, t *Touched) error,
 ) (*changed.Rows, error) {
@@ -78,7 +80,8 @@ func Run(
 	return before.rows, noted
 }
 
-// failure takes the error of a transaction through the engine, which would number it by its place in a window.
+// failure takes the error of a transaction through the engine, which would number it by its place in a
+// window.
 type failure struct{ error }
 
 // unit is a row, or all rows below a prefix.

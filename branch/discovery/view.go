@@ -35,15 +35,17 @@ func index(keys []string, k []byte) int {
 	return slices.IndexFunc(keys, func(known string) bool { return known == string(k) })
 }
 
-// View is the state as one execution of a transaction sees it: all of it, as the transactions before have left it as
-// far as is known. The transaction reads first, and then writes. What the view returns never changes.
+// View is the state as one execution of a transaction sees it: all of it, as the transactions before have
+// left it as far as is known. The transaction reads first, and then writes. What the view returns never
+// changes.
 type View struct {
 	before  *settled
 	units   *optimistic.KeyView[unit, content]
 	touched *Touched
 
-	// window has all changes of the window so far, once the transaction has touched more than a list holds. From then
-	// on it reads the unit of all rows: so the engine need not remember each, and its memory is bounded.
+	// window has all changes of the window so far, once the transaction has touched more than a list holds.
+	// From then on it reads the unit of all rows: so the engine need not remember each, and its memory is
+	// bounded.
 	window    []changed.Entry
 	hasWindow bool
 }
@@ -54,7 +56,8 @@ func (v *View) begin(units *optimistic.KeyView[unit, content], t *Touched) {
 	*v = View{before: v.before, units: units, touched: t}
 }
 
-// Worker returns the number of the worker, below that of the pool's: no two executions have the same one at once.
+// Worker returns the number of the worker, below that of the pool's: no two executions have the same one at
+// once.
 func (v *View) Worker() int { return v.units.Worker() }
 
 // Row returns a row, and false if it is absent.
@@ -92,7 +95,8 @@ func (v *View) Rows(prefix []byte, fn func(k, row []byte) (bool, error)) error {
 	return changed.OverEach(v.before.ctx, v.before.rows.Each(prefix, own), v.before.base, prefix, fn)
 }
 
-// changesBelow returns the rows below a prefix that earlier transactions of the window have changed, ascending.
+// changesBelow returns the rows below a prefix that earlier transactions of the window have changed,
+// ascending.
 func (v *View) changesBelow(prefix []byte) ([]changed.Entry, error) {
 	if !v.touched.IsPartial {
 		c, err := v.units.Read(v.before.unitAbove(prefix))
@@ -114,7 +118,8 @@ func (v *View) changesBelow(prefix []byte) ([]changed.Entry, error) {
 	return v.window[from:to], nil
 }
 
-// Claim returns a row that the transaction wants to change. It counts as written even if nothing comes of that.
+// Claim returns a row that the transaction wants to change. It counts as written even if nothing comes of
+// that.
 func (v *View) Claim(k []byte) (changed.Row, error) {
 	data, exists, err := v.Row(k)
 	t := v.touched

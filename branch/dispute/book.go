@@ -52,8 +52,8 @@ func (k *Book) Add(c Cell, left LeftOut) {
 	}
 }
 
-// Settle notes that a dispute is over, as far as it is about the transactions that over names, without
-// that anybody has decided.
+// Settle notes that a dispute is over, as far as it is about the transactions that over names, without a
+// decision.
 func (k *Book) Settle(c Cell, over func(LeftOut) bool) { k.remove(c, over) }
 
 // remove says whether the cell was in open dispute and is so no more.
@@ -96,8 +96,8 @@ func (k *Book) Rule(c Cell, left LeftOut) {
 	k.decideAll(c)
 }
 
-// decideAll notes that somebody has decided what a cell is to be; a row with all its cells. Whoever decides that there is a
-// row has seen those, and has not said what is right in each.
+// decideAll notes that somebody has decided what a cell is to be; a row with all its cells. A decision that a
+// row exists has seen its cells, but does not decide their values.
 func (k *Book) decideAll(c Cell) {
 	end := k.decide
 	if k.open[c] != nil {
@@ -116,8 +116,8 @@ func (k *Book) Said(c Cell, disputes []LeftOut) {
 	k.said[c] = disputes[:min(len(disputes), maxSaid)]
 }
 
-// Replay notes an access to a row by a transaction that was left out before and is done now: that decides about its cells,
-// also where its own side has taken it back since.
+// Replay notes an access to a row by a transaction that was left out before and is done now: that decides
+// about its cells, also where its own side has taken it back since.
 func (k *Book) Replay(row []byte, part contract.Part, field string, mode contract.Mode, tx LeftOut) {
 	whole := part == contract.PartRow && mode == contract.Write
 	if !whole && (part != contract.PartField || mode == contract.Read) {

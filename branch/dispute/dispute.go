@@ -11,11 +11,11 @@
 //	[key, field, [[head, batch, index], ...]]
 //
 // of the row's state key, the field, empty for the row as a whole, and the transactions that
-// were left out there: each with the head whose merge it came by, zeros if it came by none. What
-// those heads have of the cell, its value does not take into account. A later edit of the cell
-// removes the record, whoever makes it; so does what gives the transactions up.
+// were left out there: each with the head whose merge it came by, zeros if it came by none. The cell's value
+// does not take those heads into account. Any later edit of the cell removes the record, and so does giving
+// the transactions up.
 //
-// That somebody has decided is a change, even if it comes to what there was. So a record of it stays, under
+// A decision is a change, even if it keeps the old value. So a record of it stays, under
 //
 //	KindSystem, "said", the SHA-256 of [key, field]
 //
@@ -26,7 +26,7 @@
 // where a dispute is the SHA-256 of the record that was removed, with the last transaction that it was about.
 // A merge takes over those of its source.
 //
-// The package refuses to know what a merge compares, and blocks, which of edition 0 have no such records.
+// The package refuses to know blocks, and what a merge compares. Edition 0 has no such records.
 package dispute
 
 import (
@@ -189,7 +189,8 @@ func Removal(ctx context.Context, tree state.Tree) (edits []state.Edit, err erro
 // said is a record of decisions.
 type said struct {
 	cell Cell
-	// disputes are those decided, ascending: each with its hash for a head, and the last transaction that it was about.
+	// disputes are those decided, ascending: each with its hash for a head, and the last transaction that it
+	// was about.
 	disputes []LeftOut
 }
 
@@ -247,7 +248,7 @@ func Look(ctx context.Context, c Cell, trees ...state.Tree) (Known, error) {
 	return k, nil
 }
 
-// HasMore says whether more has been decided than something else knows.
+// HasMore says whether this has decisions that the other one lacks.
 func (k Known) HasMore(than Known) bool {
 	return slices.ContainsFunc(k.Said, func(d LeftOut) bool { return !slices.Contains(than.Said, d) })
 }

@@ -49,7 +49,8 @@ func TestDisputesAreKept(t *testing.T) {
 	if want := map[Cell]int{{"a", "w"}: 1, {"c", "v"}: 1}; !reflect.DeepEqual(left, want) {
 		t.Errorf("in dispute are %v, want %v", left, want)
 	}
-	// Five cells were in dispute. Somebody has decided about a row, which ends the disputes about its fields, and about a field.
+	// Five cells were in dispute. Somebody has decided about a row, which ends the disputes about its fields,
+	// and about a field.
 	if n := len(k.Edits()); n != 7 {
 		t.Errorf("%d records change, want 7", n)
 	}

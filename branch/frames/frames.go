@@ -1,8 +1,8 @@
-// Package frames has the files in which pools and inboxes are kept: runs of frames that are appended, each with its
-// length (4 bytes, big-endian) and the CRC-32C of its payload (4 bytes) before it.
+// Package frames has the files in which pools and inboxes are kept: runs of frames that are appended, each
+// with its length (4 bytes, big-endian) and the CRC-32C of its payload (4 bytes) before it.
 //
-// It refuses to take what was durable for the torn tail of a write that never succeeded: a note beside the files
-// says how far they had come.
+// It refuses to mistake durable data for the torn tail of a failed write: a note beside the files records
+// their durable length.
 package frames
 
 import (
@@ -20,7 +20,8 @@ const (
 
 func checksum(data []byte) uint32 { return crc32.Checksum(data, crc32.MakeTable(crc32.Castagnoli)) }
 
-// Next returns the payload of the first frame, and the size of the whole frame; nil at the end or if it is not whole.
+// Next returns the payload of the first frame, and the size of the whole frame; nil at the end or if it is
+// not whole.
 func Next(data []byte) (payload []byte, size int) {
 	if len(data) < HeadBytes {
 		return nil, 0

@@ -16,8 +16,9 @@ import (
 // ErrDamaged is wrapped when a journal holds what no writer wrote.
 var ErrDamaged = errors.New("damaged pool")
 
-// Log is the numbered files of frames in a folder. The highest number is the current file; the others are what it was
-// before, for going back to. A torn tail is a write that never succeeded, and is cut off by the next.
+// Log is the numbered files of frames in a folder. The highest number is the current file; the others are
+// what it was before, for going back to. A torn tail is a write that never succeeded, and is cut off by the
+// next.
 type Log struct {
 	fs     billy.Filesystem
 	folder string
@@ -54,7 +55,8 @@ func (l Log) Read(n uint64) ([]byte, error) {
 	return io.ReadAll(f)
 }
 
-// Newest returns the number of the newest file and what is in it, 0 if there is none. Others may begin another one meanwhile and remove this.
+// Newest returns the number of the newest file and what is in it, 0 if there is none. Others may begin
+// another one meanwhile and remove this.
 func (l Log) Newest() (n uint64, data []byte, err error) {
 	for gone := uint64(0); ; gone = n {
 		if n, err = l.Current(); err != nil || n == 0 {
@@ -145,8 +147,8 @@ func (l Log) Remove(file uint64) error {
 	return l.fs.Remove(l.Name(file))
 }
 
-// Take gives the frames of a file to a function, up to the end or a torn tail, and returns their length. What a later version
-// wrote is no damage.
+// Take gives the frames of a file to a function, up to the end or a torn tail, and returns their length. What
+// a later version wrote is no damage.
 func Take(data []byte, take func(payload []byte) error) (lengthBytes int64, err error) {
 	for {
 		rest := data[lengthBytes:]

@@ -10,7 +10,8 @@ import (
 	"aergo/internal/test/must"
 )
 
-// replacing is a filesystem in which something happens between the listing of a folder and the next file that is opened.
+// replacing is a filesystem in which something happens between the listing of a folder and the next file that
+// is opened.
 type replacing struct {
 	billy.Filesystem
 	do func()

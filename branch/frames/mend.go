@@ -7,8 +7,8 @@ import (
 	"aergo/repo/bitrot"
 )
 
-// Readable returns the frames that can be read in a damaged file. Of those in which one bit has changed it sets that
-// right, and counts them. lostBytes is the rest.
+// Readable returns the frames that can be read in a damaged file. It corrects frames with one flipped bit,
+// and counts them. lostBytes is the rest.
 func Readable(data []byte) (frames [][]byte, bits int, lostBytes int64) {
 	for len(data) > 0 {
 		if payload, size := Next(data); payload != nil {

@@ -15,7 +15,8 @@ type Mended struct {
 	Kept      string // where the damaged file is, if anything was lost
 }
 
-// Mend repairs the current file, if fault wraps ErrDamaged, as far as check takes what can be read of it.
+// Mend repairs the current file if fault wraps ErrDamaged. It keeps the readable frames, as far as check
+// accepts them.
 func (l Log) Mend(fault error, check func(file uint64, data []byte) error) (*Mended, error) {
 	if !errors.Is(fault, ErrDamaged) {
 		return nil, fault
@@ -54,8 +55,8 @@ func (l Log) Mend(fault error, check func(file uint64, data []byte) error) (*Men
 	return out, l.fs.Rename(l.Name(n), out.Kept)
 }
 
-// Wholeness returns a function that fails with ErrDamaged if a journal that is read now, up to a place at the end of its
-// current file, is shorter than what is durable before: somebody may write meanwhile.
+// Wholeness notes the log's durable length, and returns a check that fails with ErrDamaged if a later read
+// ends before it. It is called before the read, since others may write meanwhile.
 func (l Log) Wholeness() func(read Place) error {
 	file, length := l.durable()
 	return func(read Place) error {

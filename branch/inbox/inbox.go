@@ -1,6 +1,7 @@
-// Package inbox keeps the batches that were submitted to a branch and accepted, durably, until a block holds them.
+// Package inbox keeps the batches that were submitted to a branch and accepted, durably, until a block holds
+// them.
 //
-// It refuses to decide what is accepted and when it is sealed (package mempool), or what a batch comes to
+// It refuses to decide what is accepted and when it is sealed (package mempool), or what a batch does
 // (package branch).
 package inbox
 
@@ -45,7 +46,7 @@ const (
 	// keptSettledBytes how much of them.
 	keptSettled      = 1 << 10
 	keptSettledBytes = 4 << 20
-	// inboxTurnBytes is from which size on a file is written anew, without what is settled
+	// inboxTurnBytes is the size at which a file is rewritten, without what is settled
 	// and forgotten.
 	inboxTurnBytes = 8 << 20
 )
@@ -124,8 +125,8 @@ func (b *Inbox) Load() (*Contents, error) {
 	return c, nil
 }
 
-// Mend repairs an inbox whose Load fails with frames.ErrDamaged, as far as it can be read. It returns nil if the
-// inbox is not damaged.
+// Mend repairs an inbox whose Load fails with frames.ErrDamaged, as far as it can be read. It returns nil if
+// the inbox is not damaged.
 func (b *Inbox) Mend() (*frames.Mended, error) {
 	_, err := b.Load()
 	return b.files.Mend(err, func(n uint64, data []byte) error { _, err := parseInbox(n, data); return err })
@@ -405,7 +406,7 @@ func (c *Contents) settle(all []Settled) {
 	for i := range all {
 		gone[all[i].Receipt.Batch] = true
 	}
-	var open []*branch.Accepted // anew: who has the old list keeps it
+	var open []*branch.Accepted // a new list: callers may still hold the old one
 	for _, a := range c.Open {
 		if !gone[a.Batch.ID] {
 			open = append(open, a)

@@ -44,8 +44,8 @@ func (j *Journal) Check(file uint64) (c Contents, tornBytes int64, err error) {
 	return c, int64(len(data)) - c.Place.LengthBytes, nil
 }
 
-// Mend repairs a pool whose Load fails with frames.ErrDamaged, as far as it can be read. It returns nil if the
-// pool is not damaged.
+// Mend repairs a pool whose Load fails with frames.ErrDamaged, as far as it can be read. It returns nil if
+// the pool is not damaged.
 func (j *Journal) Mend() (*frames.Mended, error) {
 	_, err := j.Load()
 	return j.Log.Mend(err, func(n uint64, data []byte) error { _, err := parse(n, data); return err })

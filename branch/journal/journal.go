@@ -1,5 +1,5 @@
-// Package journal keeps the pool of a branch, its pending transactions, in files that are only appended to, so
-// that a change costs what it adds and every earlier state can be returned to.
+// Package journal keeps the pool of a branch, its pending transactions, in files that are only appended to,
+// so that a change costs what it adds and every earlier state can be returned to.
 //
 // It refuses to execute anything: what is pending, and what has come of it, is for package branch to say.
 package journal
@@ -34,7 +34,8 @@ import (
 //	[8, count, state, tree, runs, receipts]   as 3, if they make their block opaque; from edition 2 on
 //	[9, time, timed]                          when they run, and whether a call has asked; from edition 2 on
 //
-// From edition 2 on, records 3 and 8 end with one more element if calls among the transactions have access lists.
+// From edition 2 on, records 3 and 8 end with one more element if calls among the transactions have access
+// lists.
 //
 // A frame with records that version 1 does not have begins with the record [23, version], in pools as in
 // inboxes. One of a later version than is known is no damage, and is not read.

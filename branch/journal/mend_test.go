@@ -13,8 +13,8 @@ import (
 	"aergo/repo/durable"
 )
 
-// TestMend changes every bit of a pool, of which nothing is lost then, and cuts it at every byte, where the updates
-// before are left.
+// TestMend changes every bit of a pool, of which nothing is lost then, and cuts it at every byte, where the
+// updates before are left.
 func TestMend(t *testing.T) {
 	fs := memfs.New()
 	j, lengths, pools := written(t, fs)

@@ -61,7 +61,8 @@ func (c *cellMerge) toShow(cell Cell) [][]byte {
 	return append(ours, theirs...)
 }
 
-// insisted returns the value of an open cell that an insisted transaction has written, and whether it has one.
+// insisted returns the value of an open cell that an insisted transaction has written, and whether it has
+// one.
 func (c *cellMerge) insisted(cell Cell) ([]byte, bool) {
 	if len(c.Insisted) == 0 || !cell.IsOpen() {
 		return nil, false
@@ -83,7 +84,7 @@ func (c *cellMerge) insisted(cell Cell) ([]byte, bool) {
 	return nil, false
 }
 
-// hasReplacedOurs says whether who wrote a value had seen all that the target has in the cell. Then the
+// hasReplacedOurs says whether the author of a value had seen all that the target has in the cell. Then the
 // target has no value of its own there, though somebody else may have written the same.
 func (c *cellMerge) hasReplacedOurs(a Alternative) bool {
 	if !slices.ContainsFunc(c.on(c.own[1]), func(w *Act) bool { return w.Tx == a.By }) {
@@ -112,7 +113,7 @@ func (c *cellMerge) becomes(was, merged Cell, other int) []byte {
 	return was.Shown()
 }
 
-// on returns the acts of a list on the cell. Whoever brings back a hidden row has said nothing about the fields
+// on returns the acts of a list on the cell. Restoring a hidden row says nothing about the fields
 // that come back as they were.
 func (c *cellMerge) on(l *actList) []*Act {
 	acts := l.of(c.field)
@@ -132,9 +133,9 @@ func (c *cellMerge) on(l *actList) []*Act {
 	return inOrder(acts, implied)
 }
 
-// impliedBy returns what an operation on the whole row writes in the cell without naming it, nil for nothing. Whoever
-// deletes a row has chosen what its open cells show, and whoever replaces it, or makes it while it is hidden, has
-// taken away what they leave out. named are the acts that do name the cell.
+// impliedBy returns what an operation on the whole row writes in the cell without naming it, nil for nothing.
+// Deleting a row chooses what its open cells show. Replacing it, or creating it while it is hidden, removes
+// the fields that are left out. named are the acts that do name the cell.
 func (c *cellMerge) impliedBy(a *Act, named []*Act) *Act {
 	if !a.deletes() && (a.Chooses || !a.Replaces && !c.unhides(a)) {
 		return nil

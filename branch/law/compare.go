@@ -322,7 +322,7 @@ func (c *cellMerge) join(base common, ours, theirs *side, o, t []byte) ([]byte, 
 	return c.Join(clash)
 }
 
-// joinLists merges two lists that have come from one, to the same list whoever merges.
+// joinLists merges two lists that have come from one, with the same result in either direction.
 func joinLists(base, a, b []byte) ([]byte, bool) {
 	if bytes.Compare(a, b) > 0 {
 		a, b = b, a

@@ -10,8 +10,8 @@ import (
 )
 
 // Edited returns the cells of a row that are still open after somebody on its branch has had an effect on it:
-// rule 5. To write a cell decides it, to add to it does not, and any edit says whether the row is there. Whoever
-// makes a hidden row again has said nothing about the fields that come back as they were.
+// rule 5. To write a cell decides it, to add to it does not, and any edit says whether the row is there.
+// Recreating a hidden row says nothing about the fields that come back as they were.
 func Edited(open map[string]Cell, e *contract.Effect) map[string]Cell {
 	isHidden := Row{Open: open}.IsHidden()
 	if e.Kind == contract.EffectDelete || e.Kind == contract.EffectPut && !isHidden {

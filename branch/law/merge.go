@@ -11,7 +11,7 @@ import (
 type Block = object.Hash
 
 // History answers what a merge asks about the past. Rows are named by their state keys. Its methods return
-// no errors: one that fails answers anything, and whoever has made the History discards the merge.
+// no errors: one that fails answers anything, and the History's owner discards the merge.
 //
 // A block has a transaction if it has taken it in, whether or not its value is shown. It does not have one
 // that waits there, or was given up.
@@ -146,7 +146,8 @@ func (r *rowMerge) standing(acts []*Act) (writes []*Act, worth Cell) {
 }
 
 // missedBy returns the additions among some acts that count on top of a write: those that its author had not
-// seen, nor, if it is a choice, the author of the value that was chosen. These differ where an addition waits.
+// seen, nor, if it is a choice, the author of the value that was chosen. These differ where an addition
+// waits.
 func (r *rowMerge) missedBy(w *Act, acts []*Act) []*Act {
 	return only(acts, func(d *Act) bool {
 		if !d.adds() || r.sawAct(w, d) {
@@ -177,7 +178,7 @@ type actList struct {
 	byField   map[string][]*Act // nil for few
 }
 
-// fewActs is up to how many acts a look at each is cheaper than an index.
+// fewActs is the most acts for which a scan is cheaper than an index.
 const fewActs = 32
 
 // of returns the acts on one field.
@@ -192,7 +193,8 @@ func (m *Merge) newRowMerge(key string) *rowMerge {
 	return &rowMerge{Merge: m, key: key, sides: [2]Block{m.Ours, m.Theirs}}
 }
 
-// lastCall returns the last call that may have changed the row, of those that one block has and another has not.
+// lastCall returns the last call that may have changed the row, of those that one block has and another has
+// not.
 func (r *rowMerge) lastCall(in, notIn Block) Tx { return r.Call(in, notIn, r.key) }
 
 func (r *rowMerge) at(b Block) *indexedRow {

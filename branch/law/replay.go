@@ -69,8 +69,8 @@ func (c *cellMerge) missedByValue(b Block, a Alternative, acts []*Act) []*Act {
 	return acts
 }
 
-// replayRow is the end of replay for whether the row is there. An edit does not replace those before it, for
-// who deletes the row may have seen it while they waited.
+// replayRow is the end of replay for whether the row is there. An edit does not replace those before it,
+// since the author of a deletion may have seen it while they waited.
 func (c *cellMerge) replayRow(start Block, cell Cell, had, news []*Act) (out Cell) {
 	all := inOrder(had, news)
 	against := [2][]*Act{only(all, (*Act).deletes), only(all, func(a *Act) bool { return !a.deletes() })}
@@ -193,7 +193,8 @@ func (c *cellMerge) isShared(in, other Block, v []byte) bool {
 	})
 }
 
-// hadSeen returns the cell as the author of an act had it, with those of some additions that they had not seen.
+// hadSeen returns the cell as the author of an act had it, with those of some additions that they had not
+// seen.
 func (c *cellMerge) hadSeen(w *Act, acts []*Act) Cell {
 	return c.at(c.Before(w.Tx)).cell(c.field).plus(only(acts, func(d *Act) bool { return d.adds() && !c.sawAct(w, d) }))
 }

@@ -81,7 +81,7 @@ func (m *Merge) Hold(incoming []Incoming, trial Trial) map[Tx]*Obstacle {
 	return waiting
 }
 
-// Leave has the merge go without a transaction on some rows, or with it again.
+// Leave excludes a transaction on some rows from the merge, or includes it again.
 func (m *Merge) Leave(tx Tx, rows []string, left bool) {
 	if m.Left[tx] = left; !left {
 		delete(m.Left, tx)
@@ -89,7 +89,7 @@ func (m *Merge) Leave(tx Tx, rows []string, left bool) {
 	m.Forget(rows)
 }
 
-// Forget has rows merged anew, since something that they follow from has changed.
+// Forget discards the merged result of rows, since something that they depend on has changed.
 func (m *Merge) Forget(rows []string) {
 	for _, row := range rows {
 		delete(m.rows, row)

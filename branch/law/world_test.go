@@ -19,8 +19,8 @@ import (
 type world struct {
 	blocks []*block
 	txs    []*transaction // by number, from 1
-	// calls says that people call a contract with each transaction. That changes none of these rows, but the law
-	// cannot know it.
+	// calls says that people call a contract with each transaction. That changes none of these rows, but the
+	// law cannot know it.
 	calls bool
 	// refuses, which may be nil, is a rule of the table.
 	refuses func(row law.Row) bool

@@ -4,6 +4,7 @@
 package parallel
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"sync"
@@ -13,7 +14,7 @@ import (
 // eachShare is how many calls are worth giving to another goroutine.
 const eachShare = 64
 
-// Each calls fn for 0 to n-1, from so many goroutines if there is enough to share. The
+// Each calls fn for 0 to n-1, on up to workers goroutines if there is enough to share. The
 // error is that of the lowest number that failed, as if they had been called in order.
 func Each(ctx context.Context, workers, n int, fn func(i int) error) error {
 	shares := (n + eachShare - 1) / eachShare
@@ -42,18 +43,13 @@ func Each(ctx context.Context, workers, n int, fn func(i int) error) error {
 	}
 	work()
 	group.Wait()
-	for _, err := range errs {
-		if err != nil {
-			return err
-		}
-	}
-	return nil
+	return cmp.Or(errs...)
 }
 
 // sortShare is how many elements are worth sorting on another goroutine.
 const sortShare = 2048
 
-// Sort sorts a slice as slices.SortFunc does, on so many goroutines if there is enough to share.
+// Sort sorts a slice as slices.SortFunc does, on up to workers goroutines if there is enough to share.
 func Sort[T any](workers int, all []T, compare func(a, b T) int) {
 	if workers < 2 || len(all) < 2*sortShare {
 		slices.SortFunc(all, compare)

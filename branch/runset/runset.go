@@ -2,8 +2,8 @@
 //
 // A set of runs ascends if each begins where the one before it ends, or later. Every
 // function here takes time in proportion to the runs it is given, however many
-// transactions they stand for. What they return may share memory with what they are given, which is not written to but
-// by Join: most batches have a single run, and there are many.
+// transactions they stand for. What they return may share memory with what they are given, which is not
+// written to but by Join: most batches have a single run, and there are many.
 //
 // The package refuses to know what verdicts mean, and where runs are kept.
 package runset

@@ -8,11 +8,11 @@
 // one wrote, by position in the block; a transaction reads the highest version below its
 // own position. What it read is looked up again later, and if a lower transaction has
 // changed it meanwhile, the transaction runs again. Until then its versions are marked as
-// estimates: it will probably write there again, so who meets one waits for it.
+// estimates: it will probably write there again, so a reader that meets one waits for it.
 //
 // Beyond the paper, a version can be a delta, which does not read what it changes, so that
 // deltas of one unit never abort one another. And a read is valid as long as it would get an
-// equal value, whoever wrote it. Both keep the paper's proof: a transaction's reads are
+// equal value, regardless of its writer. Both keep the paper's proof: a transaction's reads are
 // those of the serial run once all lower transactions have come to rest.
 //
 // State is units of package dtt. For a state of arbitrary keys, which nobody knows beforehand,

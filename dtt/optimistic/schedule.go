@@ -49,8 +49,8 @@ type slot struct {
 }
 
 // schedule is the collaborative scheduler of the paper: two counters say which transaction
-// to execute and to validate next, and are set back where something has changed. Whoever
-// holds a task is counted in active.
+// to execute and to validate next, and are set back where something has changed. A worker that holds a task
+// is counted in active.
 type schedule struct {
 	slots []slot
 	count uint32
@@ -291,7 +291,7 @@ func (s *schedule) setBack(c *counter, tx uint32) {
 }
 
 // checkFinished finishes the block if there is no task and nobody who could make one.
-// Whoever sets a counter back holds a task and counts the setback, so that none goes unseen
+// A worker that sets a counter back holds a task and counts the setback, so that none goes unseen
 // between the looks at the counters and at active.
 func (s *schedule) checkFinished() {
 	setbacks, n := s.setbacks.Load(), int64(s.count)
@@ -319,7 +319,7 @@ func (s *schedule) rest(spun int) {
 	defer s.mu.Unlock()
 	s.sleepers.Add(1)
 	defer s.sleepers.Add(-1)
-	// Whoever makes a task looks for sleepers afterwards, and finds this one if it has
+	// A worker that makes a task looks for sleepers afterwards, and finds this one if it has
 	// not seen the task.
 	for s.open() == idle && !s.finished.Load() {
 		if s.active.Load() == 0 {

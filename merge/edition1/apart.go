@@ -71,8 +71,8 @@ func (r *reconciling) findDisputes(ctx context.Context) (err error) {
 	return r.reconsider(ctx)
 }
 
-// findDecisions finds the cells about which one of the sides has decided a dispute since the common state: that of
-// the cell or, if its row is in dispute, that of the row.
+// findDecisions finds the cells about which one of the sides has decided a dispute since the common state:
+// that of the cell or, if its row is in dispute, that of the row.
 func (r *reconciling) findDecisions(ctx context.Context) error {
 	rows := map[string][2]map[object.Hash]bool{"": {}} // the empty key stands for all
 	for row, cells := range r.apart {
@@ -304,8 +304,8 @@ func (r *reconciling) stands(ctx context.Context, row []byte, field string, head
 	return false, nil
 }
 
-// keepOut notes what the source leaves out at a cell that the target goes on to dispute: the target does not take that into
-// account by the way of the source.
+// keepOut notes what the source leaves out at a cell that the target goes on to dispute: the target does not
+// take that into account by the way of the source.
 func (r *reconciling) keepOut(ctx context.Context, c dispute.Cell, out *branch.Reconciled) error {
 	for i := range r.theirs {
 		if at := r.theirs[i].Cell(); at != c && at != c.Row() {
@@ -324,9 +324,10 @@ func (r *reconciling) keepOut(ctx context.Context, c dispute.Cell, out *branch.R
 	return nil
 }
 
-// leftAt returns what the merge leaves out at a cell: a transaction by its number or, where the source has come to its
-// value without one, what the dispute has been about before. Where neither tells, as after picks and reverts on both sides, the
-// last transaction that the merge brings stands for it, if any on the same row; false says that it brings none.
+// leftAt returns what the merge leaves out at a cell: a transaction by its number or, where the source has
+// come to its value without one, what the dispute has been about before. Where neither tells, as after picks
+// and reverts on both sides, the last transaction that the merge brings stands for it, if any on the same
+// row; false says that it brings none.
 func (r *reconciling) leftAt(c dispute.Cell, d Disputed) (branch.LeftOut, bool) {
 	left := branch.LeftOut{Head: r.source.ID}
 	name := func(number int) (branch.LeftOut, bool) {
@@ -354,8 +355,8 @@ func (r *reconciling) leftAt(c dispute.Cell, d Disputed) (branch.LeftOut, bool) 
 	return left, false
 }
 
-// leftOpen returns the cells in which something is left to decide between what the merge makes of a row and what was
-// left out at a cell of it.
+// leftOpen returns the cells in which something is left to decide between what the merge makes of a row and
+// what was left out at a cell of it.
 func (r *reconciling) leftOpen(ctx context.Context, p dispute.At, rowsAfter map[string][]byte) ([]dispute.Cell, error) {
 	if p.Head.IsZero() {
 		return []dispute.Cell{p.Cell}, nil

@@ -10,10 +10,10 @@ import (
 	"aergo/repo/object"
 )
 
-// A call of a contract says what is to be done, and not what is to come of it: so a merge runs it again on the rows that
-// are there, and compares neither those nor what else the source has done to them. The transactions run in the order of
-// the source, each by what its author saw. A transaction on several rows stays whole: what it changes beside such a row
-// is not compared either.
+// A call of a contract says what is to be done, and not what is to come of it: so a merge runs it again on
+// the rows that are there, and compares neither those nor what else the source has done to them. The
+// transactions run in the order of the source, each by what its author saw. A transaction on several rows
+// stays whole: what it changes beside such a row is not compared either.
 
 // broughtTx is a transaction that a merge brings.
 type broughtTx struct {

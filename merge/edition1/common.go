@@ -74,8 +74,8 @@ func (c *common) single(ctx context.Context) (*branch.Block, error) {
 	return &b, err
 }
 
-// changes returns a walk over the rows below a prefix that the target has changed since the common state. Where
-// there are several it finds none.
+// changes returns a walk over the rows below a prefix that the target has changed since the common state.
+// Where there are several it finds none.
 func (c *common) changes(ctx context.Context) func(prefix []byte, fn func(before, now []byte) error) error {
 	return func(prefix []byte, fn func(before, now []byte) error) error {
 		base, err := c.single(ctx)
@@ -107,10 +107,10 @@ func (c *common) walk(ctx context.Context, ours, theirs ancestry.Head) ([]ancest
 	return w.common, w.alone, nil
 }
 
-// wants returns the cells in which a head that one of the sides has left out at a cell would still change a row, nil
-// for none, or has decided otherwise. What it is compared with is what either side has in common with it. If that is
-// about a row, and both have it, it is about fields of it. What the transactions left out have added to a number counts also
-// where the row has come to the same number.
+// wants returns the cells in which a head that one of the sides has left out at a cell would still change a
+// row, nil for none, or has decided otherwise. What it is compared with is what either side has in common
+// with it. If that is about a row, and both have it, it is about fields of it. What the transactions left out
+// have added to a number counts also where the row has come to the same number.
 func (c *common) wants(ctx context.Context, cell dispute.Cell, row []byte, head object.Hash, left []branch.LeftOut, without [2]map[object.Hash]bool) ([]dispute.Cell, error) {
 	b, err := c.Chain.Block(ctx, head)
 	if err != nil {
@@ -162,7 +162,8 @@ func (c *common) wants(ctx context.Context, cell dispute.Cell, row []byte, head 
 	return cells, nil
 }
 
-// missingSums returns the fields in which a row has by itself what transactions that were left out have made by adding.
+// missingSums returns the fields in which a row has by itself what transactions that were left out have made
+// by adding.
 func (c *common) missingSums(ctx context.Context, left []branch.LeftOut, key []byte, row Compared) ([]string, error) {
 	with := newReconciler(c.Runtime)
 	for _, l := range left {
@@ -181,8 +182,8 @@ func (c *common) missingSums(ctx context.Context, left []branch.LeftOut, key []b
 	return with.MissingSums(key, row), nil
 }
 
-// decided says whether somebody has decided a dispute about a field between some blocks and a later one, and otherwise
-// than a row has it.
+// decided says whether somebody has decided a dispute about a field between some blocks and a later one, and
+// otherwise than a row has it.
 func (c *common) decided(ctx context.Context, cell dispute.Cell, b branch.Block, row []byte, before []ancestry.Block) (bool, error) {
 	then, err := dispute.Look(ctx, cell, c.state(b))
 	if err != nil || len(then.Said) == 0 {
@@ -323,7 +324,7 @@ func (c *common) rowsOf(ctx context.Context, keys [][]byte, blocks []ancestry.Bl
 			}
 			continue
 		}
-		if err := c.join(ctx, keys, out, rows, first, b, depth); err != nil {
+		if err := c.join(ctx, keys, out, rows, [2]branch.Block{first, b}, depth); err != nil {
 			return nil, err
 		}
 	}
@@ -331,7 +332,8 @@ func (c *common) rowsOf(ctx context.Context, keys [][]byte, blocks []ancestry.Bl
 }
 
 // join merges the rows of one more common block into those of the others.
-func (c *common) join(ctx context.Context, keys [][]byte, out []Compared, rows [][]byte, first, next branch.Block, depth int) error {
+func (c *common) join(ctx context.Context, keys [][]byte, out []Compared, rows [][]byte, pair [2]branch.Block, depth int) error {
+	first, next := pair[0], pair[1]
 	differ := map[string][]int{} // by what they have in common
 	before := map[string][]ancestry.Block{}
 	for i := range rows {
@@ -369,7 +371,8 @@ func (c *common) join(ctx context.Context, keys [][]byte, out []Compared, rows [
 	return nil
 }
 
-// withFields returns a row that two blocks have in common with the fields that have a history of their own there.
+// withFields returns a row that two blocks have in common with the fields that have a history of their own
+// there.
 func (c *common) withFields(ctx context.Context, row, base []byte, first, next branch.Block, depth int) ([]byte, error) {
 	for _, b := range []branch.Block{first, next} {
 		list, err := c.disputesAt(ctx, b)

@@ -80,7 +80,8 @@ func (r *Reconciler) compare(row *mergedRow) {
 	}
 }
 
-// isChanged says whether a side has changed any cell of a row since the common state, or has decided a dispute about it.
+// isChanged says whether a side has changed any cell of a row since the common state, or has decided a
+// dispute about it.
 func (row *mergedRow) isChanged(side []byte, decided func(Apart) bool) bool {
 	if len(row.Apart) == 0 {
 		return !roweffect.Same(side, row.Base)
@@ -99,8 +100,8 @@ func (row *mergedRow) isChanged(side []byte, decided func(Apart) bool) bool {
 }
 
 // isOld says whether the target has left out all that the source has done to a cell. That stays so until
-// somebody does something else, such as to make the row anew. Who adds to a number has not said what the number is; but what
-// a transaction that stays whole has put there is held back with the rest of it anyway.
+// somebody does something else, such as to make the row anew. An addition to a number does not say what the
+// number is; but what a transaction that stays whole has put there is held back with the rest of it anyway.
 func (r *Reconciler) isOld(row *mergedRow, field string, left, isNew bool) bool {
 	isTied := func(at opPlace) bool { return r.txs[at.tx].staysWhole() && r.txs[at.tx].onField(row.key, field) }
 	together := slices.ContainsFunc(row.ops, isTied)
@@ -131,8 +132,8 @@ func (r *Reconciler) compareFields(row *mergedRow, all Apart) {
 			at = all
 			at.Clashed = false // that is about whether there is the row
 		}
-		// What is in dispute as a row is so in each field. Who decides that there is the row has seen them all,
-		// and has not said what is right in each.
+		// What is in dispute as a row is so in each field. Who decides that there is the row has seen them
+		// all, and has not said what is right in each.
 		open := at.Open || all.Open
 		at.Open = open || !all.IsNews() && r.isOld(row, name, at.Left || all.Left, at.IsNews())
 		if !apart {
@@ -154,7 +155,8 @@ func (r *Reconciler) compareFields(row *mergedRow, all Apart) {
 	}
 }
 
-// withoutOpen returns the source's row without the fields that are in dispute there: nil if nothing else is in it.
+// withoutOpen returns the source's row without the fields that are in dispute there: nil if nothing else is
+// in it.
 func (row *mergedRow) withoutOpen() []byte {
 	e := contract.Effect{Kind: contract.EffectFields}
 	for _, name := range roweffect.Names(row.Theirs) {

@@ -83,8 +83,8 @@ func (r *Reconciler) findDeltas(c *mergedCell) {
 	}
 }
 
-// unseen returns the end of what was added to a number before the source last set it, and its author had not seen: that
-// counts, too. It is so only where it explains the source's value.
+// unseen returns the end of what was added to a number before the source last set it, and its author had not
+// seen: that counts, too. It is so only where it explains the source's value.
 func (r *Reconciler) unseen(c *mergedCell, from []byte, set int) opPlace {
 	now, ok := r.made(c, from, c.row.ops[set+1:])
 	theirs := roweffect.Value(c.row.Theirs, c.field)
@@ -102,7 +102,8 @@ func (r *Reconciler) unseen(c *mergedCell, from []byte, set int) opPlace {
 	return opPlace{}
 }
 
-// explainsSums says whether what the source has in a cell is a value with everything that was ever added to it.
+// explainsSums says whether what the source has in a cell is a value with everything that was ever added to
+// it.
 func (r *Reconciler) explainsSums(c *mergedCell, from []byte) bool {
 	var sums []opPlace
 	for _, at := range c.row.ops {

@@ -1,11 +1,10 @@
 // Package edition1 compares the two sides of a merge as blocks of edition 1 do: cell by cell with what the
 // sides have in common, and by what the source's operations on rows mean.
 //
-// The package is frozen. Whoever validates a block executes its merge again, and has to come to the very
-// verdicts and roots that its producer has signed. So any change in what comes out here, be it the mending
-// of a fault, makes blocks invalid that are in people's repositories, and makes programs of two releases
-// refuse each other's merges. What merges are to do otherwise belongs to a later edition. The blocks in
-// testdata/editions and testdata/releases hold the package to what it has done.
+// The package is frozen. A validator executes a block's merge again, and has to reach exactly the verdicts
+// and roots that its producer signed. So any change in the results, even a bug fix, invalidates blocks in
+// people's repositories, and makes two releases refuse each other's merges. New behaviour belongs in a later
+// edition. The blocks in testdata/editions and testdata/releases hold the package to what it has done.
 //
 // Merger is the way in. It finds the common state (common.go), the cells that have a history of their own
 // (apart.go) and the rows that calls change (called.go), and gives the rows to a Reconciler, which knows no

@@ -12,9 +12,10 @@ import (
 	"aergo/contract/value"
 )
 
-// Most rows that a merge brings need no comparison: each transaction finds in the target what its author saw, so neither side
-// has changed what it is about, and it runs as anywhere else. What the target has is read for that anyway. Only where this
-// leaves a doubt the common state is looked up, and only where that does, the source's.
+// Most rows that a merge brings need no comparison: each transaction finds in the target what its author saw,
+// so neither side has changed what it is about, and it runs as anywhere else. What the target has is read for
+// that anyway. Only where this leaves a doubt the common state is looked up, and only where that does, the
+// source's.
 
 // doubt is how much has to be known of a row.
 type doubt uint8
@@ -102,8 +103,8 @@ func (r *Reconciler) Contest(theirs [][]byte) []int {
 	return found
 }
 
-// raise raises the doubt about rows, and about those that a transaction ties to them: what becomes of one that
-// stays whole depends on all of them. It returns the places of all, ascending.
+// raise raises the doubt about rows, and about those that a transaction ties to them: what becomes of one
+// that stays whole depends on all of them. It returns the places of all, ascending.
 func (r *Reconciler) raise(found []int, to doubt) []int {
 	for _, i := range found {
 		r.order[i].doubt = to
@@ -148,8 +149,8 @@ func (r *Reconciler) said(row *mergedRow) said {
 	return s
 }
 
-// findsOurs says whether the source's operations on a row come to the right thing by themselves, as far as the
-// target's row tells: each adds to the row, or finds what its author saw.
+// findsOurs says whether the source's operations on a row come to the right thing by themselves, as far as
+// the target's row tells: each adds to the row, or finds what its author saw.
 func (r *Reconciler) findsOurs(row *mergedRow) bool {
 	s := r.said(row)
 	return s.basis == BasisCommon && !s.mends && s.flags == 0 && !r.drops(row) && r.findAll(row)
@@ -162,8 +163,8 @@ func (r *Reconciler) isPlain(row *mergedRow) bool {
 	return s.basis < BasisOther && !r.drops(row) && (addsUp || roweffect.Same(row.Ours, row.Base) && r.findAll(row))
 }
 
-// changesSets says whether each element that the source's operations put in, or take out, was not there, or was, in the
-// common state.
+// changesSets says whether each element that the source's operations put in, or take out, was not there, or
+// was, in the common state.
 func (r *Reconciler) changesSets(row *mergedRow) bool {
 	return !slices.ContainsFunc(row.ops, func(at opPlace) bool {
 		op := &r.txs[at.tx].ops[at.op]

@@ -29,8 +29,8 @@ func (r *Reconciler) isDropped(field string, cell []byte) bool {
 // errEdited ends a walk over rows.
 var errEdited = errors.New("edited")
 
-// keepEdited leaves in dispute the columns that the source has dropped and whose values the target has changed
-// since the common state.
+// keepEdited leaves in dispute the columns that the source has dropped and whose values the target has
+// changed since the common state.
 func (r *Reconciler) keepEdited(row *mergedRow) error {
 	kind, table, _, err := key.Split(row.key)
 	if err != nil || kind != key.KindSchema || row.Changes == nil {

@@ -9,9 +9,10 @@ import (
 	"aergo/repo/object"
 )
 
-// Blocks of edition 0 keep no record of what their merges left open, and none of what somebody has decided by a merge
-// or a drop. So what such a merge has left out on a source counts as open, unless the cell has been edited since:
-// nobody's value is overwritten in silence because two versions of aergo have worked on a branch.
+// Blocks of edition 0 keep no record of what their merges left open, and none of what somebody has decided by
+// a merge or a drop. So what such a merge has left out on a source counts as open, unless the cell has been
+// edited since: nobody's value is overwritten in silence because two versions of aergo have worked on a
+// branch.
 
 // undecidedBefore returns the disputes that merges of edition 0 have left open among the blocks that a
 // source has alone.

@@ -47,8 +47,8 @@ func (r *Reconciler) disputes() []Disputed {
 	return out
 }
 
-// isLost says whether a transaction has added to a row that is in dispute as a whole because of another one. Who has the row
-// may get it from elsewhere, and wants that, too.
+// isLost says whether a transaction has added to a row that is in dispute as a whole because of another one.
+// A side that has the row may get it from elsewhere, and wants that, too.
 func (r *Reconciler) isLost(row *mergedRow, number int32) bool {
 	if c := row.whole; c == nil || c.status != CellDisputed || c.writer == number || row.Theirs == nil {
 		return false

@@ -48,8 +48,8 @@ func (r *Reconciler) keepWhole() {
 	}
 }
 
-// unmake leaves out a row as a whole if the source has it by a transaction alone that is left out: what came after does not
-// make one by itself, and the deletion before it was given up.
+// unmake leaves out a row as a whole if the source has it by a transaction alone that is left out: what came
+// after does not make one by itself, and the deletion before it was given up.
 func (r *Reconciler) unmake(row *mergedRow, number int32) {
 	isAnew := false
 	for _, at := range slices.Backward(row.ops) {
@@ -71,8 +71,9 @@ func (r *Reconciler) unmake(row *mergedRow, number int32) {
 	row.cells = nil
 }
 
-// findOther finds another transaction that leaves the same in a cell as one that is left out. What no operation has written has
-// stayed with its row: there that is one which has edited the row in sight of the common state.
+// findOther finds another transaction that leaves the same in a cell as one that is left out. What no
+// operation has written has stayed with its row: there that is one which has edited the row in sight of the
+// common state.
 func (r *Reconciler) findOther(c *mergedCell) bool {
 	isWritten := false
 	for _, at := range slices.Backward(c.row.ops) {
@@ -144,16 +145,16 @@ func (t *mergedTx) empties(c *mergedCell) bool {
 	return c.value != nil && fieldeffect.SameSet(c.value, nil) && slices.ContainsFunc(t.ops, isTaken)
 }
 
-// isReplaced says whether a transaction has set a field to another value than the target has, though what others have added to it
-// arrives.
+// isReplaced says whether a transaction has set a field to another value than the target has, though what
+// others have added to it arrives.
 func (t *mergedTx) isReplaced(c *mergedCell) bool {
 	return slices.ContainsFunc(t.ops, func(op operation.Op) bool {
 		return op.Code == operation.Put && bytes.Equal(op.Key, c.row.key) && op.Writes(c.field) && !fieldeffect.SameSet(op.ValueOf(c.field), roweffect.Value(c.row.Ours, c.field))
 	})
 }
 
-// isUndone says whether a transaction has changed no more of a row than some fields, the source has deleted the row since, and
-// the target does not have the fields either.
+// isUndone says whether a transaction has changed no more of a row than some fields, the source has deleted
+// the row since, and the target does not have the fields either.
 func (t *mergedTx) isUndone(c *mergedCell) bool {
 	return c.field == "" && c.row.Theirs == nil && !slices.ContainsFunc(t.ops, func(op operation.Op) bool {
 		hasAny := func(a operation.Arg) bool { return roweffect.Value(c.row.Ours, a.Name) != nil }
@@ -161,8 +162,8 @@ func (t *mergedTx) isUndone(c *mergedCell) bool {
 	})
 }
 
-// onlySums says whether a transaction does no more to a row than to add to numbers: where that does not count, the source
-// has given it up.
+// onlySums says whether a transaction does no more to a row than to add to numbers: where that does not
+// count, the source has given it up.
 func (t *mergedTx) onlySums(c *mergedCell) bool {
 	return !slices.ContainsFunc(t.ops, func(op operation.Op) bool {
 		return bytes.Equal(op.Key, c.row.key) && op.Writes(c.field) && op.Code != operation.Incr
@@ -174,7 +175,8 @@ func (r *Reconciler) hasNews(t *mergedTx) bool {
 	return slices.ContainsFunc(t.ops, func(op operation.Op) bool { return r.isNews(r.rows[string(op.Key)], op.Names()) })
 }
 
-// isNews says whether the source has set or decided one of some cells since the target left out what was there.
+// isNews says whether the source has set or decided one of some cells since the target left out what was
+// there.
 func (r *Reconciler) isNews(row *mergedRow, fields []string) bool {
 	return row.Apart[""].IsNews() || slices.ContainsFunc(fields, func(field string) bool {
 		return row.Apart[field].IsNews() || slices.ContainsFunc(row.ops, func(at opPlace) bool {
@@ -185,7 +187,8 @@ func (r *Reconciler) isNews(row *mergedRow, fields []string) bool {
 	})
 }
 
-// firstTaken returns the first cell of a transaction that arrives, or that gets what the transaction adds. There is one.
+// firstTaken returns the first cell of a transaction that arrives, or that gets what the transaction adds.
+// There is one.
 func (r *Reconciler) firstTaken(t *mergedTx) *mergedCell {
 	cells := r.cellsOf(t)
 	return cells[slices.IndexFunc(cells, func(c *mergedCell) bool { return c.status == CellTaken || c.deltas && t.adds(c) })]

@@ -32,15 +32,10 @@ func (b *batchActs) within(run object.Run) []txActs {
 
 // eachTransaction calls fn for some transactions of a batch, with the dictionary of each.
 func (h *history) eachTransaction(chunks *branch.ChunkReader, b branch.Batch, first, count uint64, fn func(law.Tx, *object.Transaction, any)) {
-	var last *object.Chunk
-	var dict any
-	h.fail(chunks.Transactions(h.ctx, b, first, count, func(index uint64, tx *object.Transaction, chunk *object.Chunk) error {
-		if chunk != last {
-			last, dict = chunk, h.ledger.Runtime.Prepare(chunk.Names)
-		}
+	h.fail(chunks.Transactions(h.ctx, b, first, count, branch.WithNames(h.ledger.Runtime, func(index uint64, tx *object.Transaction, dict any) error {
 		fn(law.Tx{Batch: b.ID, Index: index}, tx, dict)
 		return h.err
-	}))
+	})))
 }
 
 // operations returns those of one transaction; none if it is a call, or malformed.

@@ -9,9 +9,9 @@ import (
 	"aergo/repo/state/key"
 )
 
-// What a call has done is in no act, so the law is more careful with rows that one may have changed. Which rows a
-// call touches may show only when it runs, and even which contracts it calls. But every contract says which tables its
-// functions write. Rows of all other tables are merged as if there were no calls.
+// What a call has done is in no act, so the law is more careful with rows that one may have changed. Which
+// rows a call touches may show only when it runs, and even which contracts it calls. But every contract says
+// which tables its functions write. Rows of all other tables are merged as if there were no calls.
 
 // callable are the tables that calls may have changed.
 type callable struct {
@@ -56,8 +56,8 @@ func (p *planner) findCallable() *callable {
 	return found
 }
 
-// bringsPassingContract says whether the merge changes a contract more than once. Then calls may run by a version of
-// it that no side has any more.
+// bringsPassingContract says whether the merge changes a contract more than once. Then calls may run by a
+// version of it that no side has any more.
 func (p *planner) bringsPassingContract() bool {
 	contracts, isChanged := string(key.TablePrefix(program.ContractTable)), map[*touched]bool{}
 	for i := range p.txs {

@@ -70,7 +70,8 @@ func TestAnEditDoesNotWaitForACallElsewhere(t *testing.T) {
 	}
 }
 
-// The sides have decided one cell by different merge logics. No transaction comes for it, and it is compared all the same.
+// The sides have decided one cell by different merge logics. No transaction comes for it, and it is compared
+// all the same.
 func TestWhatMergesHaveDecidedIsComparedBesideACall(t *testing.T) {
 	p := newProduct(t).withCalls()
 	start := p.Start()
@@ -98,8 +99,8 @@ func (c counted) Get(ctx context.Context, h object.Hash) ([]byte, error) {
 	return c.Reader.Get(ctx, h)
 }
 
-// A merge with a call that cannot tell what it touches reads as much of large tables as of small ones, but for the
-// height of their trees. Who validates it does all that its maker does.
+// A merge with a call that cannot tell what it touches reads as much of large tables as of small ones, but
+// for the height of their trees. Who validates it does all that its maker does.
 func TestAMergeWithACallCostsWhatHasChanged(t *testing.T) {
 	reads := func(rows int) int64 {
 		p := newProduct(t).withCalls()

@@ -96,8 +96,8 @@ func (p *planner) exclusion(in *incoming, row, field string) *object.Exclusion {
 	return x
 }
 
-// choose adds the choices in a row that whoever merges has to sign: of what they have insisted on, and of their
-// side where the two sides show different values. What others dispute is not theirs to decide.
+// choose adds the choices in a row that the merge's author has to sign: for what they have insisted on, and
+// for their side where the two sides show different values. What others dispute is not theirs to decide.
 func (p *planner) choose(row string, merged *law.Merged) {
 	chosen := map[string][]byte{}
 	for field, cell := range merged.Open {
@@ -147,8 +147,8 @@ func (p *planner) stand(t *trial) {
 	}
 }
 
-// withCell completes the standing of a transaction by what this merge has found in its way, and by what who
-// merges has said about it.
+// withCell completes the standing of a transaction by what this merge has found in its way, and by what the
+// merge's author has said about it.
 func (p *planner) withCell(t *trial, tx law.Tx, s conflicts.Standing) conflicts.Standing {
 	if _, waits := p.waiting[tx]; !waits {
 		if p.merge.Insisted[tx] {
@@ -235,9 +235,5 @@ func (p *planner) add(s branch.Span) {
 	if !s.Decided {
 		s.Reconciled, s.Resolving = p.found, p.Resolving
 	}
-	if n := len(p.found.Spans); n > 0 && p.found.Spans[n-1].GoesOn(&s) {
-		p.found.Spans[n-1].Count++
-		return
-	}
-	p.found.Spans = append(p.found.Spans, s)
+	p.found.Spans = branch.AppendSpan(p.found.Spans, s)
 }

@@ -7,6 +7,6 @@
 // contested: the law merges them (history.go), their changes are shared out among the transactions
 // (rulings.go), and all is tried by the rules of tables and contracts before it counts (trial.go).
 //
-// A block's producer and its validators both use this package, so everything that it does follows from the blocks.
-// It refuses to know names of branches, and to sign or store anything.
+// A block's producer and its validators both use this package, so everything that it does follows from the
+// blocks. It refuses to know names of branches, and to sign or store anything.
 package edition2

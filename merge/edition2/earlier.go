@@ -13,8 +13,8 @@ import (
 )
 
 // takeOver reads the disputes that edition 1 has left open in a block as edition 2 has them. A transaction
-// that was left out as a whole waits: the next merge of a branch that has it brings it by the law. Of one that
-// was applied in part, the value is open that the head has by which it came.
+// that was left out as a whole waits: the next merge of a branch that has it brings it by the law. Of one
+// that was applied in part, the value is open that the head has by which it came.
 func (h *history) takeOver(b *blockView) {
 	list, err := dispute.List(h.ctx, b.state)
 	if h.fail(err) || len(list) == 0 {

@@ -2,6 +2,7 @@ package edition2
 
 import (
 	"context"
+	"maps"
 	"slices"
 
 	"aergo/branch"
@@ -13,8 +14,8 @@ import (
 	"aergo/repo/state"
 )
 
-// history reads the past of two heads, and keeps what it has read. With a planner it implements law.History: its first
-// error sticks, and the answers after it mean nothing.
+// history reads the past of two heads, and keeps what it has read. With a planner it implements law.History:
+// its first error sticks, and the answers after it mean nothing.
 type history struct {
 	ctx    context.Context
 	ledger *branch.Ledger
@@ -266,10 +267,5 @@ func (h *history) difference(in, notIn law.Block) *difference {
 }
 
 func sortedTxs[T any](set map[law.Tx]T) []law.Tx {
-	out := make([]law.Tx, 0, len(set))
-	for tx := range set {
-		out = append(out, tx)
-	}
-	slices.SortFunc(out, law.Tx.Compare)
-	return out
+	return slices.SortedFunc(maps.Keys(set), law.Tx.Compare)
 }

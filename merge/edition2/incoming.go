@@ -51,8 +51,8 @@ type touched struct {
 	isWritten bool
 }
 
-// gather finds the transactions that a merge brings, in the order in which the source's chain has decided them
-// last.
+// gather finds the transactions that a merge brings, in the order in which the source's chain has decided
+// them last.
 func (p *planner) gather() []branch.Span {
 	needed := map[object.Hash][]object.Run{}
 	p.fail(branch.Missing(p.ctx, p.ours.account, p.theirs.account, func(e branch.AccountEntry) error {

@@ -11,7 +11,7 @@ import (
 	"aergo/repo/object"
 )
 
-// origins finds where transactions were first done, by no merge. Whoever did one there had all that the block
+// origins finds where transactions were first done, by no merge. Its author there had all that the block
 // had before it. That is more than the batch's mark says: a submission runs behind others that were accepted.
 //
 // It walks back from the heads, the latest block first, and no further than it is asked to: no transaction is
@@ -20,7 +20,7 @@ type origins struct {
 	queue  []branch.Block // by time, the latest last
 	queued map[object.Hash]bool
 	done   map[object.Hash][]doneRun // by batch
-	// choosing are the blocks that merge or replay: a batch of their own has the choices of who made them.
+	// choosing are the blocks that merge or replay: a batch of their own has the choices of their signer.
 	choosing map[object.Hash]bool
 }
 

@@ -25,11 +25,11 @@ import (
 	"aergo/repo/state/key"
 )
 
-// A row is plain if to run its transactions is to follow the law. They were all made in sight of the one block
-// that the sides have in common, and each finds on the target what its author saw: one comparison for each
-// cell. Transactions from before the source took in that block do as well, if the target has not changed the
-// row and they lead to the source's. Values do not tell of choices, nor of additions and deletions that were set
-// back, so rows with those are contested like all others. The tests hold each plain row to the law.
+// A row is plain if running its transactions gives the law's result. They were all made in sight of the one
+// block that the sides have in common, and each finds on the target what its author saw: one comparison for
+// each cell. Transactions from before the source took in that block do as well, if the target has not changed
+// the row and they lead to the source's. Values do not tell of choices, nor of additions and deletions that
+// were set back, so rows with those are contested like all others. The tests hold each plain row to the law.
 
 // findContested finds the rows that need the law.
 func (p *planner) findContested() {
@@ -83,8 +83,8 @@ func (p *planner) findChosen() {
 	}
 }
 
-// findLacked adds the rows of what the target has and the source goes without. Its authors have not seen that,
-// though it may be in the block that the sides have in common.
+// findLacked adds the rows of what the target has and the source goes without. Its authors have not seen
+// that, though it may be in the block that the sides have in common.
 func (p *planner) findLacked() {
 	for _, tx := range sortedTxs(p.theirs.standings) {
 		if len(p.order) == 0 || !p.Lacks(p.theirs.ID, tx) || !p.Has(p.ours.ID, tx) {
@@ -99,8 +99,9 @@ func (p *planner) findLacked() {
 	}
 }
 
-// findSetBack adds the rows that the source writes, and that the target has added to, deleted or decided though
-// they show nothing of it. An addition counts for a value whose author did not see it, whatever has come since.
+// findSetBack adds the rows that the source writes, and that the target has added to, deleted or decided
+// though they show nothing of it. An addition counts for a value whose author did not see it, whatever has
+// come since.
 func (p *planner) findSetBack() {
 	isAsked := func(row *touched) bool { return row != nil && row.isWritten && !p.contested[row.key] }
 	if !slices.ContainsFunc(p.order, isAsked) {
@@ -153,7 +154,8 @@ func (p *planner) rowsAt(b *blockView, rows []*touched) [][]byte {
 	return values
 }
 
-// findOutdated adds the rows with older transactions that the target has changed, or the source's merges have.
+// findOutdated adds the rows with older transactions that the target has changed, or the source's merges
+// have.
 func (p *planner) findOutdated() {
 	older := slices.DeleteFunc(slices.Clone(p.order), func(row *touched) bool { return !row.isOlder || p.contested[row.key] })
 	if len(older) == 0 {
@@ -327,8 +329,8 @@ func (p *planner) spread() map[string][]*incoming {
 	return byRow
 }
 
-// mayBeRefused says whether anything but a cell can be in the way of plain transactions: a contract, the rules
-// of a table, or columns that have changed. Then they are tried before they count, as all others are.
+// mayBeRefused says whether anything but a cell can be in the way of plain transactions: a contract, the
+// rules of a table, or columns that have changed. Then they are tried before they count, as all others are.
 func (p *planner) mayBeRefused() bool {
 	if p.hasCalls || p.isReplay() {
 		return true

@@ -17,7 +17,7 @@ import (
 // Merger makes merges and replays of edition 2.
 type Merger struct{}
 
-// planner finds out what one merge comes to.
+// planner works out the result of one merge.
 type planner struct {
 	*history
 	branch.Sides

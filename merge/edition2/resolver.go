@@ -15,8 +15,8 @@ import (
 	"aergo/repo/state/key"
 )
 
-// resolver answers the law where both sides have changed a field: a column of a schema is merged by its parts,
-// and a field of a row as the target's merge logic says.
+// resolver answers the law where both sides have changed a field: a column of a schema is merged by its
+// parts, and a field of a row as the target's merge logic says.
 type resolver struct {
 	*planner
 	answers  map[[2]string]answer // by row and field, the last ones

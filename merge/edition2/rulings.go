@@ -128,8 +128,8 @@ func (s *sharing) shareDeletion() {
 	s.share(by).Kind = contract.EffectDelete
 }
 
-// steps returns what the operations say about each of some fields. One that makes the row as a whole says that
-// those are absent which it does not name.
+// steps returns what the operations say about each of some fields. One that makes the row as a whole says
+// that those are absent which it does not name.
 func (s *sharing) steps(fields map[string][]byte) map[string][]step {
 	out := map[string][]step{}
 	for _, t := range s.txs {
@@ -219,8 +219,8 @@ func (s *sharing) shareField(name string, from, to []byte, steps []step) {
 	}
 }
 
-// lastWrite returns the place of the step that has written what a field shows, else that of the last one whose
-// value is not listed as open; -1 if there is none.
+// lastWrite returns the place of the step that has written what a field shows, else that of the last one
+// whose value is not listed as open; -1 if there is none.
 func (s *sharing) lastWrite(name string, steps []step) int {
 	cell, found := s.merged.Cells[name], -1
 	for i, x := range slices.Backward(steps) {

@@ -6,8 +6,9 @@ import (
 	"aergo/repo/object"
 )
 
-// A call that was signed anew stands in for its original, which is given up with it. Nothing takes a call back,
-// so a branch on which the original has run must not run the new one: what its author wanted happens once.
+// A call that was signed again stands in for its original, which is given up with it. Nothing takes a call
+// back, so a branch on which the original has run must not run the new one: what its author wanted happens
+// once.
 
 // settledOtherwise are the words of a stand-in that waits because of isSettledOtherwise.
 const settledOtherwise = "the call that it stands in for has been given up or signed anew here, too"
@@ -23,8 +24,8 @@ func (p *planner) hasOriginal(in *incoming) bool {
 	return false
 }
 
-// isSettledOtherwise says whether the target has given up a call without knowing of the one that stands in for
-// it here. It may have another stand-in then, so somebody has to decide.
+// isSettledOtherwise says whether the target has given up a call without knowing of the one that stands in
+// for it here. It may have another stand-in then, so somebody has to decide.
 func (p *planner) isSettledOtherwise(in *incoming) bool {
 	originals := originalsOf(in)
 	if len(originals) == 0 || p.isReplay() {
@@ -48,7 +49,8 @@ func originalsOf(in *incoming) []object.Original {
 	return in.span.Batch.Originals()
 }
 
-// verdictOf returns the target's verdict on an original. It asks the account alone: the batch need not be here.
+// verdictOf returns the target's verdict on an original. It asks the account alone: the batch need not be
+// here.
 func (p *planner) verdictOf(o object.Original) (object.Verdict, bool) {
 	runs, err := p.ours.account.Runs(p.ctx, o.MarkHeight, o.Batch)
 	p.fail(err)

@@ -18,7 +18,8 @@ import (
 	"aergo/repo/state/key"
 )
 
-// trial runs what the law has come to on an overlay of the target, as the block will. It implements law.Trial.
+// trial runs what the law has come to on an overlay of the target, as the block will. It implements
+// law.Trial.
 type trial struct {
 	*planner
 	byRow map[string][]*incoming // of contested rows
@@ -30,8 +31,8 @@ type trial struct {
 	frozen   map[string]bool       // rows that stay as the target has them, since rules refuse their rest
 	refusals map[law.Tx]*object.Exclusion
 	late     []*incoming // that run behind all others
-	// isVoid says that the trial has found more contested rows, or a transaction that cannot be taken back: the
-	// law has to begin again.
+	// isVoid says that the trial has found more contested rows, or a transaction that cannot be taken back:
+	// the law has to begin again.
 	isVoid bool
 }
 

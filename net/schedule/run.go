@@ -130,7 +130,7 @@ func merge(ctx context.Context, r *plumbing.Repository, j job, from repo.Fetched
 
 		// Everybody who reads the branch reads the message, so it names no address.
 		req := edit.MergeRequest{Message: fmt.Sprintf("Merge %s into %s, as scheduled", from.Name, into)}
-		merged, err := edit.MergeBlock(ctx, r, c, target, source, req, j.remote != "")
+		merged, err := edit.MergeBlock(ctx, c, target, source, req, j.remote != "")
 		head = merged.Block
 		return err
 	})

@@ -284,7 +284,7 @@ func (v Verbs) FoundBranch(ctx context.Context, name ref.Name, at, logic string)
 		if err != nil {
 			return err
 		}
-		founding, err := l.Found(ctx, w, parent, string(name), b.Nonce, chosen, r.Now(), signer)
+		founding, err := l.Found(ctx, w, parent, branch.Founding{Name: string(name), Nonce: b.Nonce, Logic: chosen}, r.Now(), signer)
 		if err != nil {
 			return err
 		}

@@ -6,9 +6,8 @@ import (
 	"aergo/repo"
 )
 
-// LatestFirst is a heap (container/heap) of blocks that are to be drawn: the latest first, of
-// those of one time the higher ones. Whoever pushes a block's parents when it has popped the block
-// draws it before them, unless its clock was behind theirs.
+// LatestFirst is a heap (container/heap) of blocks that are to be drawn: the latest first, and the higher one
+// at equal times. If a block's parents are pushed when it is popped, it is drawn before them.
 type LatestFirst []repo.Block
 
 // Len implements heap.Interface.

@@ -14,7 +14,7 @@ type Shift struct {
 	Start, End uint64
 }
 
-// Shifts returns what each of so many workers does, in the order in which it begins, if a
+// Shifts returns what each worker does, in the order of starting times, if a
 // free worker always takes the first leaf in block order that is ready: as
 // dtt.Tree.Makespan counts. Of several free workers the first one takes it.
 func Shifts(root *repo.ScheduleNode, workers int) []Shift {

@@ -47,8 +47,8 @@ type bar struct {
 	isCritical bool
 }
 
-// Draw draws how so many workers run a block, as SVG. It fails as w does. The colours can be seen on
-// light and on dark paper.
+// Draw draws how o.Workers workers run a block, as SVG. It fails only if w does. The colours suit light and
+// dark backgrounds.
 func Draw(w io.Writer, s repo.Schedule, o Options) error {
 	workers := min(max(o.Workers, 1), WorkersMax)
 	var shifts []Shift

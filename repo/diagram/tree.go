@@ -14,9 +14,9 @@ import (
 const (
 	treeLines    = 40  // after these no branch is opened any more
 	treeBranches = 8   // of one branch
-	treeShareMin = 12  // a branch is opened if it is at least one of so many parts of the work
-	hotShareMin  = 10  // a branch is said to meet at a row where at least one of so many transactions does
-	hotListed    = 100 // a row is listed if at least one of so many transactions meets others there
+	treeShareMin = 12  // a branch is opened if it has at least 1/n of the work
+	hotShareMin  = 10  // a branch is said to meet at a row if at least 1/n of its transactions do
+	hotListed    = 100 // a row is listed if at least 1/n of all transactions meet there
 	nameMax      = 32  // characters of a row's short name
 )
 
@@ -166,7 +166,7 @@ func RowName(row *repo.ScheduleRow) string {
 	return row.Table + "/" + format.FormatKey(row.Key)
 }
 
-// ShortRowName is RowName without the middle of what is long.
+// ShortRowName is RowName, with the middle of a long name left out.
 func ShortRowName(row *repo.ScheduleRow) string {
 	name := []rune(RowName(row))
 	if len(name) <= nameMax {

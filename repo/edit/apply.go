@@ -33,20 +33,20 @@ type Prepared struct {
 	Pending      uint64 // all pending transactions of the branch
 	// Grown are the columns that got another type, since a value did not fit the one they had.
 	Grown []Grown
-	// Exceptions are the values that did not fit their columns, and stand in them as texts.
+	// Exceptions are the values that did not fit their columns, and are stored as texts.
 	Exceptions []table.Exceptions `json:",omitempty"`
-	// Counters say of each counter that was edited whether differences were added or numbers written.
+	// Counters says, for each edited counter, whether differences were added or numbers were set.
 	Counters table.Tallies `json:",omitempty"`
 }
 
-// Apply adds pending transactions to the checked out branch. Each element of transactions is one atomic transaction, on
-// top of the ones before it. Either all are added or none; then an *ApplyError names the first one that cannot be applied.
-// An edit of a counter adds its difference: see Counter.
+// Apply adds pending transactions to the checked out branch. Each element of transactions is one atomic
+// transaction, on top of the ones before it. Either all are added or none; then an *ApplyError names the
+// first one that cannot be applied. An edit of a counter adds its difference: see Counter.
 func Apply(ctx context.Context, r *plumbing.Repository, verb string, transactions [][]table.Spec) (Prepared, error) {
 	var out Prepared
 	err := r.Update(ctx, verb, func(c *plumbing.Change) error {
 		return Prepare(ctx, r, c, &out, func(l *branch.Ledger, p *branch.Pending, head branch.Block) error {
-			return Author(ctx, r, c, l, p, head, transactions, &out)
+			return Author(ctx, c, Base{Ledger: l, Head: head, Pending: p}, transactions, &out)
 		})
 	})
 	return out, err
@@ -118,8 +118,10 @@ func Prepare(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, ou
 	return nil
 }
 
-// Author adds transactions to pending ones. It counts those that change nothing, and leaves them out.
-func Author(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, l *branch.Ledger, p *branch.Pending, head branch.Block, transactions [][]table.Spec, out *Prepared) error {
+// Author adds transactions to on.Pending, which must not be nil. It counts those that change nothing, and
+// leaves them out.
+func Author(ctx context.Context, c *plumbing.Change, on Base, transactions [][]table.Spec, out *Prepared) error {
+	r, l, p, head := c.Repo, on.Ledger, on.Pending, on.Head
 	if slices.ContainsFunc(transactions, isCall) {
 		l.SetTime(p, r.Now())
 	}
@@ -129,12 +131,13 @@ func Author(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, l *
 		if err != nil {
 			return err
 		}
-		a, err := newAuthor(ctx, c, l, p, head, tree, out)
+		a, err := newAuthor(ctx, c, on, tree, out)
 		if err != nil {
 			return err
 		}
 		return a.all(transactions, r.Workers.Workers())
 	}
+
 	_, w, err := c.Begin(ctx)
 	if err != nil {
 		return err
@@ -145,7 +148,7 @@ func Author(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, l *
 		return err
 	}
 	defer ahead.Abort()
-	a, err := newAuthor(ctx, c, l, p, head, ahead.State(), out)
+	a, err := newAuthor(ctx, c, on, ahead.State(), out)
 	if err != nil {
 		return err
 	}
@@ -158,7 +161,8 @@ func Author(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, l *
 
 func isCall(specs []table.Spec) bool { return len(specs) == 1 && specs[0].Call != nil }
 
-// specAuthor writes transactions as their tables do, and adds them to pending ones, each on top of the ones before it.
+// specAuthor writes transactions as their tables do, and adds them to pending ones, each on top of the ones
+// before it.
 type specAuthor struct {
 	speller *Speller
 	counter *Counter
@@ -166,16 +170,16 @@ type specAuthor struct {
 	out     *Prepared
 }
 
-// newAuthor returns an author who sees the state of what is pending.
-func newAuthor(ctx context.Context, c *plumbing.Change, l *branch.Ledger, p *branch.Pending, head branch.Block, tree state.Tree, out *Prepared) (*specAuthor, error) {
-	overlay := branch.NewOverlay(ctx, l.Runtime, tree).In(p.Next(head))
-	write, err := newSpecWriter(ctx, c, l, p, tree, overlay)
-	speller := NewSpeller(ctx, l.Edition, tree, overlay)
+// newAuthor returns an author on top of the pending state.
+func newAuthor(ctx context.Context, c *plumbing.Change, on Base, tree state.Tree, out *Prepared) (*specAuthor, error) {
+	overlay := branch.NewOverlay(ctx, on.Ledger.Runtime, tree).In(on.Pending.Next(on.Head))
+	write, err := newSpecWriter(ctx, c, on, tree, overlay)
+	speller := NewSpeller(ctx, on.Ledger.Edition, tree, overlay)
 	speller.exceptions = out.Exceptions
 	return &specAuthor{speller: speller, counter: NewCounter(ctx, speller, tree), out: out, write: write}, err
 }
 
-// all adds transactions whose rows it reads at once, with so many workers.
+// all adds transactions. It first reads all of their rows, in parallel.
 func (a *specAuthor) all(transactions [][]table.Spec, workers int) error {
 	if err := a.write.overlay.Prefetch(rowKeys(transactions), workers); err != nil {
 		return err
@@ -235,9 +239,10 @@ type specWriter struct {
 }
 
 // newSpecWriter returns a writer of transactions on a state, of which the overlay has nothing yet.
-func newSpecWriter(ctx context.Context, c *plumbing.Change, l *branch.Ledger, p *branch.Pending, tree state.Tree, overlay *branch.Overlay) (*specWriter, error) {
+func newSpecWriter(ctx context.Context, c *plumbing.Change, on Base, tree state.Tree, overlay *branch.Overlay) (*specWriter, error) {
+	l := on.Ledger
 	open, err := newUndecided(ctx, l, tree)
-	return &specWriter{ctx: ctx, change: c, ledger: l, pending: p, overlay: overlay, undecided: open, short: NewShortener(ctx, c, l.Edition)}, err
+	return &specWriter{ctx: ctx, change: c, ledger: l, pending: on.Pending, overlay: overlay, undecided: open, short: NewShortener(ctx, c, l.Edition)}, err
 }
 
 // write adds a transaction, the i-th that was asked for, unless it would change nothing.
@@ -287,7 +292,7 @@ func (w *specWriter) write(i int, specs []table.Spec) (changed bool, err error) 
 	}
 	tx := object.Transaction{Payload: w.payload}
 	changed, excluded, err := w.overlay.Try(&tx, w.dict)
-	if err != nil || excluded != nil { // an author says best why
+	if err != nil || excluded != nil { // the author gives the better explanation
 		if _, err := w.author.AppendPayload(nil, w.overlay, specs); err != nil {
 			return false, &ApplyError{Index: i, Err: RefusalOf(NameRow(specs, err))}
 		}
@@ -333,7 +338,7 @@ func (w *specWriter) calls() *CallWriter {
 	return &CallWriter{Ctx: w.ctx, Repo: w.change.Repo, Ledger: w.ledger, Overlay: w.overlay, Pending: w.pending}
 }
 
-// NameRow adds to an error that a row is too large which one that is.
+// NameRow adds the row's name to an error about a row that is too large.
 func NameRow(specs []table.Spec, err error) error {
 	if len(specs) != 1 || specs[0].Code == table.Define || !errors.Is(err, table.ErrRowTooLarge) {
 		return err
@@ -341,7 +346,8 @@ func NameRow(specs []table.Spec, err error) error {
 	return fmt.Errorf("table %s, row %s: %w", specs[0].Table, format.FormatKey(specs[0].Key), err)
 }
 
-// RefusalOf wraps errors that are the fault of a transaction in ErrRefused, so that users get one error code for them.
+// RefusalOf wraps errors that are the fault of a transaction in ErrRefused, so that users get one error code
+// for them.
 func RefusalOf(err error) error {
 	var why *table.RefusedError
 	if errors.As(err, &why) || errors.Is(err, table.ErrNoRow) || errors.Is(err, table.ErrRowExists) {

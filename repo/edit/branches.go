@@ -32,8 +32,8 @@ func Branches(ctx context.Context, r *plumbing.Repository) (all []ref.Branch, cu
 	return all, current, err
 }
 
-// CreateBranch makes a branch that starts at a revision, or at the checked out head if that is empty. The cost does not
-// depend on the size of the tables.
+// CreateBranch makes a branch that starts at a revision, or at the checked out head if that is empty. The
+// cost does not depend on the size of the tables.
 func CreateBranch(ctx context.Context, r *plumbing.Repository, name ref.Name, at string) (ref.Branch, error) {
 	var b ref.Branch
 	err := r.Update(ctx, "branch", func(c *plumbing.Change) (err error) {
@@ -43,8 +43,8 @@ func CreateBranch(ctx context.Context, r *plumbing.Repository, name ref.Name, at
 	return b, err
 }
 
-// MayAct fails if the identity that is at work may bring nothing in. The owner's is not looked at, so that the
-// owner's branches cost nothing.
+// MayAct fails if the Directory does not let the acting identity change anything. The owner is not checked,
+// so that making a branch does not have to read the Directory.
 func MayAct(ctx context.Context, r *plumbing.Repository) error {
 	who := r.Opts.Identity
 	if who == "" || who == r.Config().Owner {
@@ -56,7 +56,7 @@ func MayAct(ctx context.Context, r *plumbing.Repository) error {
 	}
 	s, err := r.Signer(ctx, who)
 	if errors.Is(err, key.ErrNoKey) {
-		return nil // who has no key signs nothing
+		return nil // without a key nothing is signed anyway
 	}
 	if err != nil {
 		return err
@@ -80,24 +80,31 @@ func newBranch(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, 
 
 // DraftBranch returns a new branch without setting its ref.
 func DraftBranch(ctx context.Context, r *plumbing.Repository, name ref.Name, at string) (ref.Branch, error) {
-	if err := r.CheckNewName(ctx, name); err != nil {
+	if err := checkFree(ctx, r, name); err != nil {
 		return ref.Branch{}, err
-	}
-	if _, err := r.Refs.Tag(ctx, name); err == nil {
-		return ref.Branch{}, fmt.Errorf("tag %s: %w", name, ref.ErrExists)
 	}
 	start, parent, err := startOf(ctx, r, at)
 	if err != nil {
 		return ref.Branch{}, err
 	}
+
 	nonce := r.Now()
-	b := ref.Branch{
-		Name: name, ID: object.BranchID(r.Config().Directory, start, string(name), nonce), Root: start, Head: start, Nonce: nonce, Parent: parent,
+	id := object.BranchID(r.Config().Directory, start, string(name), nonce)
+	return ref.Branch{Name: name, ID: id, Root: start, Head: start, Nonce: nonce, Parent: parent}, nil
+}
+
+// checkFree fails unless a name is valid, and no branch or tag has it.
+func checkFree(ctx context.Context, r *plumbing.Repository, name ref.Name) error {
+	if err := r.CheckNewName(ctx, name); err != nil {
+		return err
 	}
 	if _, err := r.Refs.Branch(ctx, name); err == nil {
-		return ref.Branch{}, fmt.Errorf("branch %s: %w", name, ref.ErrExists)
+		return fmt.Errorf("branch %s: %w", name, ref.ErrExists)
 	}
-	return b, nil
+	if _, err := r.Refs.Tag(ctx, name); err == nil {
+		return fmt.Errorf("tag %s: %w", name, ref.ErrExists)
+	}
+	return nil
 }
 
 // startOf returns the block that a new branch starts at. If that is the checked out head, it reads only refs.
@@ -117,8 +124,8 @@ func startOf(ctx context.Context, r *plumbing.Repository, at string) (start obje
 	return start, h.Branch, err
 }
 
-// DeleteBranch deletes a branch. Unless force is set it fails with ErrUnmerged if the branch has blocks that no other
-// branch or tag has, pending transactions, or submissions that wait for a block.
+// DeleteBranch deletes a branch. Unless force is set it fails with ErrUnmerged if the branch has blocks that
+// no other branch or tag has, pending transactions, or submissions that wait for a block.
 func DeleteBranch(ctx context.Context, r *plumbing.Repository, name ref.Name, force bool) (ref.Branch, error) {
 	var b ref.Branch
 	err := r.Update(ctx, "branch", func(c *plumbing.Change) (err error) {
@@ -192,21 +199,16 @@ func mergedElsewhere(ctx context.Context, r *plumbing.Repository, b ref.Branch) 
 // Tags returns all tags by name.
 func Tags(ctx context.Context, r *plumbing.Repository) ([]ref.Tag, error) { return r.Refs.Tags(ctx) }
 
-// CreateTag makes a tag for the block that a revision names, with a record signed by the repository's usual identity.
+// CreateTag makes a tag for the block that a revision names, with a record signed by the repository's usual
+// identity.
 func CreateTag(ctx context.Context, r *plumbing.Repository, name ref.Name, at, message string) (ref.Tag, error) {
 	var t ref.Tag
 	err := r.Update(ctx, "tag", func(c *plumbing.Change) error {
-		if err := r.CheckNewName(ctx, name); err != nil {
+		if err := checkFree(ctx, r, name); err != nil {
 			return err
 		}
-		if len(message) > object.MaxMessageBytes {
-			return fmt.Errorf("message of %d bytes: %w: at most %d", len(message), plumbing.ErrTooLarge, object.MaxMessageBytes)
-		}
-		if _, err := r.Refs.Branch(ctx, name); err == nil {
-			return fmt.Errorf("branch %s: %w", name, ref.ErrExists)
-		}
-		if _, err := r.Refs.Tag(ctx, name); err == nil {
-			return fmt.Errorf("tag %s: %w", name, ref.ErrExists)
+		if err := CheckMessage(message); err != nil {
+			return err
 		}
 		block, err := r.Resolve(ctx, at)
 		if err == nil {
@@ -274,8 +276,8 @@ type Checkout struct {
 // Previous stands for what was checked out before.
 const Previous ref.Name = "-"
 
-// CheckOut checks out a branch or, for reading only, a tag; Previous is the one before. Pending transactions stay on their
-// branch.
+// CheckOut checks out a branch or, for reading only, a tag; Previous is the one before. Pending transactions
+// stay on their branch.
 func CheckOut(ctx context.Context, r *plumbing.Repository, name ref.Name) (Checkout, error) {
 	var out Checkout
 	err := r.Update(ctx, "checkout", func(c *plumbing.Change) error {
@@ -326,8 +328,8 @@ func CheckOut(ctx context.Context, r *plumbing.Repository, name ref.Name) (Check
 	return out, err
 }
 
-// CheckoutNew makes a branch and checks it out. If it starts at the head of the previous branch, the pending transactions
-// move to the new branch.
+// CheckoutNew makes a branch and checks it out. If it starts at the head of the previous branch, the pending
+// transactions move to the new branch.
 func CheckoutNew(ctx context.Context, r *plumbing.Repository, name ref.Name, at string) (Checkout, error) {
 	var out Checkout
 	err := r.Update(ctx, "checkout", func(c *plumbing.Change) error {

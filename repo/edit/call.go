@@ -13,6 +13,7 @@ import (
 	"aergo/contract/table"
 	"aergo/contract/value"
 	"aergo/repo/contents"
+	"aergo/repo/hint"
 	"aergo/repo/object"
 	"aergo/repo/plumbing"
 	"aergo/repo/query"
@@ -22,16 +23,16 @@ import (
 // ErrNoFunction says that there is no such function to call.
 var ErrNoFunction = errors.New("no such function")
 
-// Called is what a call has come to.
+// Called is the outcome of a call.
 type Called struct {
 	Prepared
 	Result []byte // encoded; null if the function returns nothing
 	Events []contract.Event
 	Steps  uint64
-	// IsAnswer says that the function writes nothing, so that its answer is all that there is to the call.
+	// IsAnswer says that the function writes nothing, so the call consists of its answer alone.
 	IsAnswer bool
-	// Trace is the first MaxTraced steps of a call that was traced. Such a call is not refused by an error: Refusal has
-	// the words, and is empty otherwise.
+	// Trace is the first MaxTraced steps of a call that was traced. If a traced call is refused there is no
+	// error, and Refusal has the reason.
 	Trace   []program.Step     `json:",omitempty"`
 	Refusal string             `json:",omitempty"`
 	Changes []query.Difference // in the order in which the rows were first changed
@@ -48,7 +49,7 @@ func TryCall(ctx context.Context, r *plumbing.Repository, s query.Snapshot, c *t
 // MaxTraced bounds the steps of a trace.
 const MaxTraced = 10_000
 
-// TraceCall is TryCall that tells the steps of the call, refused or not.
+// TraceCall is TryCall that also returns the steps of the call, even if it is refused.
 func TraceCall(ctx context.Context, r *plumbing.Repository, s query.Snapshot, c *table.Call, caller *[object.PublicSize]byte) (Called, error) {
 	var trace []program.Step
 	w := CallWriter{by: caller, Ctx: ctx, Repo: r, Ledger: s.Ledger, Overlay: branch.NewOverlay(ctx, s.Ledger.Runtime, s.Tree).In(s.Next)}
@@ -89,7 +90,7 @@ type CallWriter struct {
 	// SignedAt is the time that the calls state, in milliseconds since the Unix epoch; 0 for the present one.
 	SignedAt uint64
 
-	by   *[object.PublicSize]byte // in place of that
+	by   *[object.PublicSize]byte // a key that overrides As
 	own  *[object.PublicSize]byte // the key of that identity, once it is loaded
 	tell func(program.Step)       // nil if nobody wants a trace
 }
@@ -137,7 +138,8 @@ func (w *CallWriter) caller() (k [object.PublicSize]byte, err error) {
 	return k, nil
 }
 
-// signedAt returns the time that calls state: the one at which they run, if the ledger's blocks have one for them.
+// signedAt returns the time that calls state: the one at which they run, if the ledger's blocks have one for
+// them.
 func (w *CallWriter) signedAt() uint64 {
 	if now := cmp.Or(w.SignedAt, w.Overlay.Next().Now); now != 0 {
 		return now
@@ -194,24 +196,14 @@ func (w *CallWriter) try(c *table.Call, names table.Namer) (object.Transaction, 
 	return tx, out, err
 }
 
-// refusalOf returns the error about a call that is refused. It has stated a limit of steps and the Directory allows
-// one, 0 for none.
+// refusalOf returns the error about a call that is refused. stated is the call's limit of steps and allowed
+// the Directory's; 0 means none.
 func refusalOf(did *contract.Outcome, stated, allowed uint64) error {
 	why := refused{did.Exclusion, did.Place}
 	if allowed != 0 && (stated == 0 || stated >= allowed) && why.Is(ErrSteps) {
-		return cappedError{why}
+		return hint.With(why, "the Directory allows no more: an administrator types aergo directory limit --call-steps N")
 	}
 	return why
-}
-
-// cappedError says that a call takes more steps than the Directory allows, whatever its author states.
-type cappedError struct{ refused }
-
-func (e cappedError) Unwrap() error { return e.refused }
-
-// Hint says what to type.
-func (cappedError) Hint() string {
-	return "the Directory allows no more: an administrator types aergo directory limit --call-steps N"
 }
 
 // changes returns the rows of tables that an outcome changes.

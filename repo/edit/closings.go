@@ -11,9 +11,10 @@ import (
 	rowkey "aergo/repo/state/key"
 )
 
-// bypassesClosing says whether a source that leads to a target began beside it, before the target closed or changed a
-// closed contract or table. What was done there has not met the closing, so it has to be merged and not moved to. The
-// branches of the repository that this one was cloned from have the last word, and bypass nothing.
+// bypassesClosing says whether a source that leads to a target began beside it, before the target closed or
+// changed a closed contract or table. The source's transactions were never checked against the closing, so
+// they need a merge, not a fast-forward. The branches of the repository that this one was cloned from have
+// the last word, and bypass nothing.
 func bypassesClosing(ctx context.Context, l *branch.Ledger, target, source branch.Block) (bool, error) {
 	runtime, ok := l.Runtime.(*program.Runtime)
 	if !ok || l.Edition < branch.LawEdition {
@@ -54,10 +55,10 @@ func beginning(ctx context.Context, l *branch.Ledger, target, source branch.Bloc
 	return state.Tree{}, err
 }
 
-// leavesItsChain says whether the target, in a ledger with links, would move to a block that was made on another branch or
-// in a clone. Other ledgers believe only the blocks of the branch itself, and rely on what these have decided: elsewhere a
-// message may have run that has timed out here, or have been sent under another number. A clone still moves to what it
-// pulls from the repository that it was cloned from.
+// leavesItsChain says whether the target, in a ledger with links, would move to a block that was made on
+// another branch or in a clone. Other ledgers believe only the blocks of the branch itself, and rely on what
+// these have decided: elsewhere a message may have run that has timed out here, or have been sent under
+// another number. A clone still moves to what it pulls from the repository that it was cloned from.
 func leavesItsChain(ctx context.Context, l *branch.Ledger, target, source branch.Block, isPushed bool) (bool, error) {
 	if l.Edition < link.Edition || source.Branch == target.Branch && !isPushed {
 		return false, nil

@@ -19,7 +19,7 @@ import (
 type CommitRequest struct {
 	Message    string
 	As         string    // identity that signs; empty for the repository's usual one
-	Author     string    // name of who did the work, if it is not who signs; nobody vouches for it but the signer
+	Author     string    // name of the real author, if that is not the signer; only the signer vouches for it
 	Date       time.Time // time that the author states; zero for now
 	AllowEmpty bool
 }
@@ -31,77 +31,109 @@ type Committed struct {
 	Height       uint64
 	Batch        object.Hash
 	Transactions uint64
-	// Excluded are the excluded transactions. Only delegates exclude some, since they may have taken others first.
+	// Excluded are the excluded transactions. Only delegates exclude some, since they may have taken others
+	// first.
 	Excluded []exchange.Exclusion
+}
+
+// CommittedAs describes a block of a branch that holds one new batch.
+func CommittedAs(name ref.Name, block branch.Block, batch branch.Batch) Committed {
+	return Committed{Branch: name, Block: block.ID, Height: block.Height, Batch: batch.ID, Transactions: batch.Count}
+}
+
+// CheckMessage fails if a batch, an order or a tag cannot hold a message: with plumbing.ErrTooLarge, or with
+// value.ErrSyntax if it is not UTF-8.
+func CheckMessage(message string) error {
+	if len(message) > object.MaxMessageBytes {
+		return fmt.Errorf("message of %d bytes: %w: at most %d", len(message), plumbing.ErrTooLarge, object.MaxMessageBytes)
+	}
+	return branch.CheckText("message", message, object.MaxMessageBytes)
+}
+
+// Current is the checked out branch with its pending transactions, as a change has read them.
+type Current struct {
+	Branch  ref.Branch
+	Head    branch.Block
+	Pool    journal.Contents // as it is stored
+	Pending *branch.Pending  // nil for none
+}
+
+// ReadCurrent begins a change of the checked out branch or of its pool.
+func ReadCurrent(ctx context.Context, c *plumbing.Change) (on Current, err error) {
+	if on.Branch, on.Head, err = c.OnCurrentBranch(ctx); err != nil {
+		return on, err
+	}
+	on.Pool, err = c.Repo.LoadPending(ctx, on.Branch)
+	on.Pending = plumbing.PendingIn(on.Pool)
+	return on, err
 }
 
 // Commit signs all pending transactions of the checked out branch as one batch, and makes a block of it.
 func Commit(ctx context.Context, r *plumbing.Repository, req CommitRequest) (Committed, error) {
 	var out Committed
 	err := r.Update(ctx, "commit", func(c *plumbing.Change) error {
-		b, head, err := c.OnCurrentBranch(ctx)
+		on, err := ReadCurrent(ctx, c)
 		if err != nil {
 			return err
 		}
-		contents, err := r.LoadPending(ctx, b)
-		if err != nil {
-			return err
-		}
-		p := plumbing.PendingIn(contents)
-		if p == nil {
+		if on.Pending == nil {
 			if !req.AllowEmpty {
 				return cmp.Or(r.VanishedLately(ctx), fmt.Errorf("commit: %w: no transactions are pending", plumbing.ErrNothing))
 			}
-			p = branch.NewPending(head)
+			on.Pending = branch.NewPending(on.Head)
 		}
-		out, err = Seal(ctx, r, c, b, head, contents, p, req)
+		out, err = Seal(ctx, c, on, req)
 		return err
 	})
 	return out, err
 }
 
-// Seal signs pending transactions as one batch, and makes a block of it on a parent, to which the branch moves. They come
-// from the branch's pool, as it was read.
-func Seal(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, b ref.Branch, parent branch.Block, from journal.Contents, p *branch.Pending, req CommitRequest) (Committed, error) {
-	if len(req.Message) > object.MaxMessageBytes {
-		return Committed{}, fmt.Errorf("message of %d bytes: %w: at most %d", len(req.Message), plumbing.ErrTooLarge, object.MaxMessageBytes)
-	}
-	sealer, author, err := Signers(ctx, r, c.Ledger, req.As)
+// Seal signs on.Pending as one batch, makes a block of it on on.Head, moves the branch there and empties its
+// pool.
+func Seal(ctx context.Context, c *plumbing.Change, on Current, req CommitRequest) (Committed, error) {
+	block, batch, err := commit(ctx, c, on, req)
 	if err != nil {
 		return Committed{}, err
 	}
-	if req.Author != "" {
-		author.Identity.Name = req.Author
+
+	moved := on.Branch
+	moved.Head = block.ID
+	c.SetBranch(on.Branch, moved)
+	if on.Pool.Pending != nil {
+		c.Pools = append(c.Pools, plumbing.PoolEdit{Branch: moved.Name, From: on.Pool, Sealed: &journal.Sealed{Batch: batch.ID, Block: block.ID}})
 	}
-	at := r.Now()
-	authored := at
+	return CommittedAs(moved.Name, block, batch), nil
+}
+
+// commit signs on.Pending as one batch, and makes a block of it on on.Head.
+func commit(ctx context.Context, c *plumbing.Change, on Current, req CommitRequest) (branch.Block, branch.Batch, error) {
+	if err := CheckMessage(req.Message); err != nil {
+		return branch.Block{}, branch.Batch{}, err
+	}
+	sealer, author, err := Signers(ctx, c.Repo, c.Ledger, req.As)
+	if err != nil {
+		return branch.Block{}, branch.Batch{}, err
+	}
+	author.Identity.Name = cmp.Or(req.Author, author.Identity.Name)
+
+	now := c.Repo.Now()
+	authored := now
 	if !req.Date.IsZero() {
 		authored = uint64(max(req.Date.UnixMilli(), 0))
 	}
-	block, batch, err := c.Ledger.Commit(ctx, c.Writer, p, branch.Commitment{
-		Branch: b.ID, Head: parent, Author: author, Sealer: sealer, Message: req.Message, Authored: authored, Now: at,
+	return c.Ledger.Commit(ctx, c.Writer, on.Pending, branch.Commitment{
+		Branch: on.Branch.ID, Head: on.Head, Author: author, Sealer: sealer, Message: req.Message, Authored: authored, Now: now,
 	})
-	if err != nil {
-		return Committed{}, err
-	}
-	moved := b
-	moved.Head = block.ID
-	c.SetBranch(b, moved)
-	if from.Pending != nil {
-		c.Pools = append(c.Pools, plumbing.PoolEdit{Branch: b.Name, From: from, Sealed: &journal.Sealed{Batch: batch.ID, Block: block.ID}})
-	}
-	return Committed{Branch: b.Name, Block: block.ID, Height: block.Height, Batch: batch.ID, Transactions: batch.Count}, nil
 }
 
-// Signers returns the identity that seals blocks here, and the one that signs batches: as, or the repository's usual one.
+// Signers returns the identity that seals blocks here, and the one that signs batches: as, or the
+// repository's usual one.
 func Signers(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, as string) (sealer, author branch.Signer, err error) {
 	if sealer, err = r.Sealer(ctx, l); err != nil {
 		return
 	}
-	if as == "" {
-		as = r.Opts.Identity
-	}
 
+	as = cmp.Or(as, r.Opts.Identity)
 	if author = sealer; as != sealer.Identity.Name {
 		author, err = otherAuthor(ctx, r, l, as)
 	}

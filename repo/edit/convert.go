@@ -3,6 +3,7 @@ package edit
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -10,6 +11,7 @@ import (
 	"aergo/contract/table/format"
 	"aergo/contract/table/spelling"
 	"aergo/contract/value"
+	"aergo/repo/plumbing"
 	rowkey "aergo/repo/state/key"
 )
 
@@ -20,10 +22,7 @@ var errStop = errors.New("enough")
 func (ch *schemaChanger) eachRow(fn func(tuple, row []byte) error) error {
 	prefix := rowkey.TablePrefix(ch.req.Table)
 	err := ch.tree.Range(ch.ctx, prefix, rowkey.PrefixEnd(prefix), func(k, row []byte) error { return fn(k[len(prefix):], row) })
-	if errors.Is(err, errStop) {
-		return nil
-	}
-	return err
+	return plumbing.Ignore(err, errStop)
 }
 
 // misfits gathers rows that do not fit, to name the first of them.
@@ -56,9 +55,8 @@ func (m *misfits) String() string {
 	return strings.Join(m.named, ", ")
 }
 
-// convert returns the transactions that write values as the types which have been stated want them. It fails
-// if there are values that do not fit. Where a table took any fields before, the others that its rows have
-// become columns too.
+// convert returns the transactions that convert values to the newly declared types. It fails if a value does
+// not fit. If the table accepted any field before, the remaining fields of its rows become columns too.
 func (ch *schemaChanger) convert() ([][]table.Spec, error) {
 	if len(ch.retyped) == 0 {
 		return nil, nil
@@ -105,7 +103,7 @@ func (ch *schemaChanger) convert() ([][]table.Spec, error) {
 		}
 	}
 	if ch.before.IsOpen() && ch.edition > 0 {
-		for _, name := range slices.Sorted(keysOf(others)) {
+		for _, name := range slices.Sorted(maps.Keys(others)) {
 			ch.next = ch.next.With(table.Column{Name: name, Type: others[name], Position: ch.next.Next(), Found: true})
 		}
 	}
@@ -119,19 +117,8 @@ func joined(types map[string]value.Type, name string, t value.Type) value.Type {
 	return t
 }
 
-// keysOf returns the keys of a map, in no order.
-func keysOf[V any](m map[string]V) func(func(string) bool) {
-	return func(yield func(string) bool) {
-		for k := range m {
-			if !yield(k) {
-				return
-			}
-		}
-	}
-}
-
-// converted returns a value as it is to be written in a column, nil if it stays as it is, and false if it does
-// not fit.
+// converted returns a value as it is to be written in a column, nil if it stays as it is, and false if it
+// does not fit.
 func (ch *schemaChanger) converted(c table.Column, enc []byte) (now []byte, fits bool) {
 	t := c.Type
 	if d := ch.dates[c.Name]; d != nil && !t.Fits(enc) {

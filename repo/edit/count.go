@@ -30,11 +30,12 @@ func NewCounter(ctx context.Context, s *Speller, tree state.Tree) *Counter {
 	return &Counter{counting: table.Counting{View: s.view, Schema: s.schemas.Of, IsOpen: isOpen}}
 }
 
-// Write calls write with each transaction that a spelled one becomes, and says whether any has changed something.
-// write must change nothing when it fails with ErrRefused.
+// Write calls write with each transaction that a spelled one becomes, and says whether any has changed
+// something. write must change nothing when it fails with ErrRefused.
 //
 // A transaction of several operations arrives in a merge whole or not at all, which a put of several fields
-// does not. So what a lone put adds is a transaction of its own, unless a rule wants both halves at once.
+// does not. So the additions of a single put become a separate transaction, unless a rule needs both halves
+// at once.
 func (c *Counter) Write(specs []table.Spec, write func([]table.Spec) (changed bool, err error)) (bool, error) {
 	counted, err := c.counting.Count(specs)
 	if c.last = nil; err != nil || len(counted) == 0 && len(specs) > 0 {
@@ -62,7 +63,8 @@ func additions(specs []table.Spec) (n int) {
 	return n
 }
 
-// shown returns what the last transaction, which was asked for so, has become. Fields have their columns' names.
+// shown returns what the last transaction has become; asked is how it was requested. Fields have their
+// columns' names.
 func (c *Counter) shown(asked []table.Spec) [][]table.Spec {
 	if c.last == nil {
 		return [][]table.Spec{asked}
@@ -79,7 +81,7 @@ func (c *Counter) shown(asked []table.Spec) [][]table.Spec {
 	return c.last
 }
 
-// Literally has transactions write the numbers of counters themselves, as decisions about cells do. It changes
+// Literally makes transactions set counters rather than add to them, as decisions about cells do. It changes
 // them in place.
 func Literally(transactions [][]table.Spec) [][]table.Spec {
 	for _, specs := range transactions {

@@ -3,6 +3,7 @@ package edit
 import (
 	"fmt"
 	"iter"
+	"maps"
 	"slices"
 
 	"aergo/contract/table"
@@ -49,7 +50,7 @@ func (ch *schemaChanger) readDates() error {
 		}
 		return nil
 	})
-	for _, name := range slices.Sorted(keysOf(ch.dates)) {
+	for _, name := range slices.Sorted(maps.Keys(ch.dates)) {
 		if err == nil {
 			err = ch.settleDates(name, stated)
 		}

@@ -10,6 +10,7 @@ import (
 	"aergo/branch"
 	"aergo/contract/table/spelling"
 	"aergo/repo/exchange"
+	"aergo/repo/plumbing"
 	"aergo/repo/query"
 	"aergo/repo/state"
 	rowkey "aergo/repo/state/key"
@@ -21,8 +22,9 @@ const (
 	doubledKeys = 8 << 10
 )
 
-// doubled returns rows that a merge has added though there is one whose key is written differently: the first few. Its
-// cost follows what the merge has changed. A table whose keys are integers, or words, costs no look at other rows.
+// doubled returns rows that a merge has added though there is one whose key is written differently: the first
+// few. Its cost follows what the merge has changed. A table whose keys are integers, or words, costs no look
+// at other rows.
 func doubled(ctx context.Context, runtime branch.Runtime, workers int, before, after state.Tree) ([]exchange.RowKey, error) {
 	view := branch.NewOverlay(ctx, runtime, after)
 	schemas := query.NewSchemas(ctx, view)
@@ -52,10 +54,7 @@ func doubled(ctx context.Context, runtime branch.Runtime, workers int, before, a
 	if err == nil {
 		err = s.look()
 	}
-	if errors.Is(err, errStop) {
-		err = nil
-	}
-	return s.found, err
+	return s.found, plumbing.Ignore(err, errStop)
 }
 
 // errNextTable ends a walk over the changes of a table.

@@ -12,25 +12,25 @@ import (
 	"aergo/repo/store"
 )
 
-// Base is a block with the transactions that are pending behind it.
+// Base is a block with the transactions that are pending on top of it.
 type Base struct {
 	Ledger  *branch.Ledger
 	Head    branch.Block
 	Pending *branch.Pending // nil for none
 }
 
-// Base returns what a script has come to, for a draft on it.
+// Base returns the script's present state, for a draft to build on.
 func (s *Script) Base() Base {
 	s.readOwn()
 	return Base{Ledger: s.ledger, Head: s.head, Pending: s.top().pending}
 }
 
-// ExpectMore says that many small scripts or steps follow. Each executes again what is pending since its state was last kept, so
-// it is kept more often.
+// ExpectMore says that many small scripts or steps follow. Each one re-executes the transactions since the
+// state was last stored, so the script stores it more often.
 func (s *Script) ExpectMore() { s.mostUndone = 16 }
 
-// Draft is a script that takes no lock and stores nothing: what it writes stays in memory, and only its caller sees it.
-// It remembers what it was asked for, so that this can be written to another script later.
+// Draft is a script that takes no lock and stores nothing: what it writes stays in memory, and only its
+// caller sees it. It remembers what it was asked for, so that this can be written to another script later.
 type Draft struct {
 	*Script
 	scratch *store.Scratch
@@ -58,8 +58,8 @@ func NewDraft(ctx context.Context, r *plumbing.Repository, on Base) (*Draft, err
 	return &Draft{Script: s, scratch: scratch}, nil
 }
 
-// Mark returns a place to which Return can go back. Only what is written behind the first mark is remembered. Columns can
-// change right behind a mark, whatever rows have changed before it.
+// Mark returns a place to which Return can go back. Only writes after the first mark are remembered. Columns
+// can change right after a mark, even if rows have changed before it.
 func (d *Draft) Mark() int {
 	t := d.top()
 	if len(d.levels) == 1 || len(t.rows)+len(t.schemas) > 0 {
@@ -69,13 +69,13 @@ func (d *Draft) Mark() int {
 	return len(d.levels) - 1
 }
 
-// Return takes back all that was written behind a mark, which stays.
+// Return takes back all writes after a mark. The mark stays.
 func (d *Draft) Return(mark int) {
 	d.levels = d.levels[:mark]
 	d.Begin()
 }
 
-// Forget gives up the marks behind one, and keeps what was written.
+// Forget releases the marks after the given one, and keeps what was written.
 func (d *Draft) Forget(behind int) {
 	for n := len(d.levels); n-1 > behind && len(d.top().schemas) == 0; n-- {
 		t, below := d.levels[n-1], d.levels[n-2]
@@ -89,8 +89,8 @@ func (d *Draft) IsEmpty() bool {
 	return !slices.ContainsFunc(d.levels, func(t *level) bool { return len(t.rows)+len(t.schemas) > 0 })
 }
 
-// FindsSame says whether what is remembered would find in one state what it has found in another: the rows that it writes, and the
-// columns of their tables. It is false if columns change, for these depend on all rows.
+// FindsSame says whether two states agree on the rows that the draft writes, and on the columns of their
+// tables. It is false if the draft changes columns, since that depends on all rows.
 func (d *Draft) FindsSame(before, now query.Snapshot) (bool, error) {
 	var all [][]table.Spec
 	for _, t := range d.levels {
@@ -109,8 +109,8 @@ func (d *Draft) FindsSame(before, now query.Snapshot) (bool, error) {
 	return slices.EqualFunc(was, is, func(a, b []byte) bool { return (a == nil) == (b == nil) && string(a) == string(b) }), err
 }
 
-// WriteTo writes what is remembered to a script. If asOne, the rows between two changes of columns are one transaction;
-// split says that they were too many for that, and are written as they were asked for.
+// WriteTo writes what is remembered to a script. If asOne, the rows between two changes of columns are one
+// transaction; split says that they were too many for that, and are written as they were asked for.
 func (d *Draft) WriteTo(s *Script, asOne bool) (split bool, err error) {
 	var rows [][]table.Spec
 	flush := func() error {
@@ -144,7 +144,8 @@ func (d *Draft) WriteTo(s *Script, asOne bool) (split bool, err error) {
 	return split, err
 }
 
-// writeAsOne writes several transactions as one. Where they are plainly too many it does not try, which would copy all of them.
+// writeAsOne writes several transactions as one. Where they are plainly too many it does not try, which would
+// copy all of them.
 func writeAsOne(s *Script, all [][]table.Spec) error {
 	if len(all) > table.MaxOps {
 		return table.ErrTooManyOps

@@ -10,23 +10,15 @@ import (
 	"aergo/contract/table/format/notation"
 	"aergo/contract/table/spelling"
 	"aergo/contract/value"
+	"aergo/repo/hint"
 	rowkey "aergo/repo/state/key"
 )
 
-// ErrComma says that a number with a comma was to go into a column of numbers, which does not guess what it means.
+// ErrComma says that a number for a numeric column has a comma, whose meaning is not guessed.
 var ErrComma = errors.New("has a comma")
 
-// ErrLayout says that a date which is not in ISO 8601 was to go into a column of dates.
+// ErrLayout says that a date for a date column is not in ISO 8601.
 var ErrLayout = errors.New("is not in ISO 8601")
-
-// hinted is an error that says what to try.
-type hinted struct {
-	error
-	hint string
-}
-
-func (e hinted) Unwrap() error { return e.error }
-func (e hinted) Hint() string  { return e.hint }
 
 // Grown is a column that has got another type, since a value did not fit the one that was found in the data.
 type Grown struct {
@@ -40,8 +32,8 @@ func (s *Speller) Grown() []Grown { return s.grown }
 // Exceptions returns the values that were written as exceptions.
 func (s *Speller) Exceptions() []table.Exceptions { return s.exceptions }
 
-// fit returns a value as its column has values. One that does not fit a type which was found in the data makes
-// the column grow, or becomes an exception. What cannot be helped is returned as it is: the rules refuse it.
+// fit converts a value to its column's form. If it does not fit an inferred type, the column is widened or
+// the value becomes an exception. A value that cannot be converted is returned as it is: the rules refuse it.
 func (s *Speller) fit(spec *table.Spec, column table.Column, enc []byte) ([]byte, error) {
 	if spec.Code == table.Append || spec.Code == table.Remove {
 		return enc, nil
@@ -55,7 +47,7 @@ func (s *Speller) fit(spec *table.Spec, column table.Column, enc []byte) ([]byte
 		}
 		if iso := otherLayout(column, text); len(iso) > 0 {
 			err := fmt.Errorf("column %s of %s holds dates, and %.40q %w", column.Name, spec.Table, text, ErrLayout)
-			return nil, hinted{err, "write " + strings.Join(iso, " or ")}
+			return nil, hint.With(err, "write "+strings.Join(iso, " or "))
 		}
 		enc = meant(column.Type, text, enc)
 	}
@@ -84,8 +76,8 @@ func (s *Speller) fit(spec *table.Spec, column table.Column, enc []byte) ([]byte
 	return fitted, s.grow(spec.Table, column, to)
 }
 
-// otherLayout returns what a text for a column of dates may mean, in ISO 8601, if it is a date in another layout. As an
-// exception it would look like the others in a file, and be missing from every comparison.
+// otherLayout returns what a text for a column of dates may mean, in ISO 8601, if it is a date in another
+// layout. As an exception it would look like the others in a file, and be missing from every comparison.
 func otherLayout(column table.Column, text []byte) (iso []string) {
 	if !column.Type.IsDate() || column.Declared {
 		return nil
@@ -134,8 +126,8 @@ func (s *Speller) dateType(t value.Type, enc []byte, other value.Type) value.Typ
 	return other
 }
 
-// fitKey writes the dates in a key in their canonical form. Keys have no exceptions: a column whose type was found
-// becomes text for a key that is no such date, and a stated one refuses it.
+// fitKey writes the dates in a key in their canonical form. Keys have no exceptions: a column whose type was
+// found becomes text for a key that is no such date, and a stated one refuses it.
 func (s *Speller) fitKey(spec *table.Spec, schema *table.Schema) error {
 	if schema == nil || len(schema.Key) != len(spec.Key) {
 		return nil
@@ -152,7 +144,7 @@ func (s *Speller) fitKey(spec *table.Spec, schema *table.Schema) error {
 			spec.Key[i] = rowkey.Text(string(text))
 		case spec.Code == table.Del: // a merge may have brought such a row
 		case !column.Found:
-			return fmt.Errorf("table %s: %w: the key %.40q is no %v", spec.Table, ErrColumns, spec.Key[i].String(), column.Type)
+			return fmt.Errorf("table %s: %w: the key %.40q is not a %v", spec.Table, ErrColumns, spec.Key[i].String(), column.Type)
 		default:
 			if err := s.grow(spec.Table, column, value.TypeText); err != nil {
 				return err

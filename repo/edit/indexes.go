@@ -8,8 +8,8 @@ import (
 	"aergo/contract/table"
 )
 
-// dropVoidIndexes drops the indexes that lack a column, so that their names are free. A merge leaves such a one where one
-// side has declared it, and the other has dropped the column.
+// dropVoidIndexes drops the indexes that lack a column, so that their names are free. A merge leaves such a
+// one where one side has declared it, and the other has dropped the column.
 func (ch *schemaChanger) dropVoidIndexes() error {
 	isGone := func(id string) bool {
 		return !slices.ContainsFunc(ch.next.Columns, func(c table.Column) bool { return c.Field() == id })
@@ -43,7 +43,7 @@ func (ch *schemaChanger) addIndex(want table.Index) error {
 	case ch.edition < table.IndexEdition:
 		return fmt.Errorf("this repository is of edition %d, which declares no indexes: %w", ch.edition, branch.ErrUpgrade)
 	case ch.next.IsOpen() || len(ch.next.Key) == 0:
-		return refuse("an index is for a table that states its columns and its key")
+		return refuse("only a table with declared columns and a key can have an index")
 	case slices.ContainsFunc(ch.next.Indexes, func(x table.Index) bool { return x.Name == want.Name }):
 		return refuse("it has an index %q already", want.Name)
 	}
@@ -57,7 +57,7 @@ func (ch *schemaChanger) addIndex(want table.Index) error {
 		x.Columns = append(x.Columns, c.Field())
 	}
 	if !x.IsSound() {
-		return refuse("an index has a name that a column could have, and 1 to %d columns, none twice", table.MaxIndexColumns)
+		return refuse("an index needs a name that is valid for a column, and 1 to %d columns, none twice", table.MaxIndexColumns)
 	}
 	ch.next.Indexes = append(ch.next.Indexes, x)
 	return nil

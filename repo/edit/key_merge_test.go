@@ -95,7 +95,8 @@ func TestRowsMoveToAChangedKey(t *testing.T) {
 	}
 }
 
-// Rows that both sides have changed cannot move before somebody has decided: the merge names them, and changes nothing.
+// Rows that both sides have changed cannot move before somebody has decided: the merge names them, and
+// changes nothing.
 func TestAChangedKeyAndADispute(t *testing.T) {
 	r := people(t)
 	setKey(t, r, "name")

@@ -51,14 +51,14 @@ func (s *Shortener) specs(overlay *branch.Overlay, specs []table.Spec) ([]table.
 			return nil, err
 		}
 		if !copied {
-			specs, copied = append([]table.Spec(nil), specs...), true
+			specs, copied = slices.Clone(specs), true
 		}
 		k, err := rowkey.Row(specs[i].Table, specs[i].Key...)
 		if err != nil {
-			continue // whoever encodes the operation says so
+			continue // encoding the operation reports it
 		}
 		row, _, err := overlay.Row(k)
-		if err == nil && s.edition > 0 && specs[i].Table != program.ContractTable { // whoever executes blocks needs all of a contract
+		if err == nil && s.edition > 0 && specs[i].Table != program.ContractTable { // executing blocks needs the whole contract
 			err = long.ShortenSpec(&specs[i], row, s.put)
 		}
 		if err != nil {
@@ -68,14 +68,15 @@ func (s *Shortener) specs(overlay *branch.Overlay, specs []table.Spec) ([]table.
 	return specs, nil
 }
 
-// anew returns an operation that stores lists anew which another operation adds to, or takes from: nil if they can stay.
+// anew returns an operation that stores again the long lists that spec appends to or removes from; nil if
+// they can stay as they are.
 func (s *Shortener) anew(overlay *branch.Overlay, spec *table.Spec) (*table.Spec, error) {
 	if s.edition == 0 || spec.Code != table.Append && spec.Code != table.Remove {
 		return nil, nil
 	}
 	k, err := rowkey.Row(spec.Table, spec.Key...)
 	if err != nil {
-		return nil, nil // whoever encodes the operation says so
+		return nil, nil // encoding the operation reports it
 	}
 	row, _, err := overlay.Row(k)
 	if err != nil {
@@ -124,7 +125,7 @@ func (s *Shortener) fits(sizeBytes int) error {
 	return fmt.Errorf("row of %d bytes: %w: at most %d, until all delegates know long values", sizeBytes, table.ErrRowTooLarge, table.ShortRowBytes)
 }
 
-// Spec replaces long values that an operation sets in a row, nil for none, by their names.
+// Spec replaces the long values that an operation sets by their names. row is the present row, nil for none.
 func (s *Shortener) Spec(spec *table.Spec, row []byte) error {
 	if !hasLong(spec.Fields) {
 		return nil

@@ -19,8 +19,8 @@ import (
 	"aergo/repo/state/key"
 )
 
-// What two branches append to a list that is stored in pieces, and remove from it, adds up as with any other list, though
-// each has stored it anew meanwhile.
+// What two branches append to a list that is stored in pieces, and remove from it, adds up as with any other
+// list, though each has stored it anew meanwhile.
 func TestLongListsMergeWhatWasAppended(t *testing.T) {
 	random.Each(t, 5, func(t *testing.T, seed uint64) {
 		rng := rand.New(rand.NewPCG(seed, 1))

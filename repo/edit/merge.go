@@ -11,7 +11,6 @@ import (
 
 	"aergo/branch"
 	"aergo/branch/approval"
-	"aergo/branch/journal"
 	"aergo/merge"
 	"aergo/repo/exchange"
 	"aergo/repo/explain"
@@ -19,10 +18,9 @@ import (
 	"aergo/repo/plumbing"
 	"aergo/repo/ref"
 	"aergo/repo/store"
-	"aergo/repo/walk"
 )
 
-// ErrConflict says that transactions conflict, in a verb that excludes none.
+// ErrConflict says that transactions conflict, in a verb that fails rather than excluding them.
 var ErrConflict = errors.New("transactions conflict")
 
 // MergeRequest has the settings of a merge.
@@ -32,38 +30,12 @@ type MergeRequest struct {
 	Mode    object.Mode
 	Message string
 	DryRun  bool // return the result without changing the branch
-	Strict  bool // fail with ErrConflict if a transaction of the source is left to decide, now or before
+	Strict  bool // fail with ErrConflict if a transaction of the source stays undecided, now or from before
 	// IsPushed says that another repository has sent the source. Package remote sets it.
 	IsPushed bool `json:"-"`
-	// Approvals are those of the source's head, which the block of the merge carries. A protected branch needs them.
+	// Approvals are those of the source's head, which the block of the merge carries. A protected branch
+	// needs them.
 	Approvals []approval.Approval `json:",omitempty"`
-}
-
-// conclude completes the report of a merge. It fails if the merge is strict and leaves something to decide.
-func conclude(ctx context.Context, l *branch.Ledger, head, source branch.Block, req MergeRequest, out *exchange.Merged) error {
-	left := explain.Undecided{Fresh: uint64(len(out.Excluded)), Inherited: out.Inherited, Before: uint64(len(out.Overruled))}
-	if l.Edition >= branch.LawEdition {
-		after, err := l.Block(ctx, out.Block)
-		if err != nil {
-			return err
-		}
-		left, err = explain.Merging{Before: head, Source: source, After: after}.Report(ctx, l, out)
-		// A clone of a part may lack what the words are made of.
-		if err != nil && (req.Strict || !plumbing.IsLacking(err) && !errors.Is(err, store.ErrNotFound)) {
-			return err
-		}
-	}
-	if !req.Strict {
-		return nil
-	}
-	return refusal(left)
-}
-
-// Through returns a ledger that also reads what has gone through a writer.
-func Through(l *branch.Ledger, w store.Writer) *branch.Ledger {
-	with := *l
-	with.Chain, with.Nodes = branch.Chain{Objects: w}, nil
-	return &with
 }
 
 // refusal returns the error of a strict merge that leaves transactions undecided; nil if it leaves none.
@@ -85,8 +57,8 @@ func refusal(left explain.Undecided) error {
 	return fmt.Errorf("merge: %w: %s", ErrConflict, strings.Join(parts, ", "))
 }
 
-// Merge brings the transactions of a source to a target branch, and reports on each of them. It returns its report with
-// ErrConflict, too.
+// Merge brings the transactions of a source to a target branch, and reports on each of them. It returns its
+// report with ErrConflict, too.
 func Merge(ctx context.Context, r *plumbing.Repository, req MergeRequest) (exchange.Merged, error) {
 	var out exchange.Merged
 	err := r.Update(ctx, "merge", func(c *plumbing.Change) error {
@@ -104,7 +76,7 @@ func Merge(ctx context.Context, r *plumbing.Repository, req MergeRequest) (excha
 		if req.Message == "" {
 			req.Message = fmt.Sprintf("Merge %s into %s", req.Source, target.Name)
 		}
-		out, err = MergeBlock(ctx, r, c, target, source, req, false)
+		out, err = MergeBlock(ctx, c, target, source, req, false)
 		return err
 	})
 	explain.CountOpen(ctx, r, &out, err)
@@ -119,88 +91,147 @@ func target(ctx context.Context, r *plumbing.Repository, into ref.Name) (ref.Bra
 	return r.Refs.Branch(ctx, into)
 }
 
-// MergeBlock adds the merge of a block to a change of the repository, unless it is a dry run. sameBranch says that the
-// source is the same branch in another repository, whose disputes the target takes over.
-func MergeBlock(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, target ref.Branch, source branch.Block, req MergeRequest, sameBranch bool) (exchange.Merged, error) {
+// merging is a merge under way.
+type merging struct {
+	MergeRequest
+	repo   *plumbing.Repository
+	ledger *branch.Ledger
+	writer store.Writer // a scratch in a dry run
+	target ref.Branch
+	plan   *merge.Plan
+	out    *exchange.Merged
+}
+
+// choosesSide says whether the merge decides conflicts by --ours or --theirs. In edition 0 that leaves
+// earlier exclusions alone.
+func (m *merging) choosesSide() bool {
+	return m.ledger.Edition > 0 && (m.Mode == object.ModeOurs || m.Mode == object.ModeTheirs)
+}
+
+// MergeBlock adds the merge of a block to a change of the repository, unless it is a dry run. sameBranch says
+// that the source is the same branch in another repository, whose disputes the target takes over.
+func MergeBlock(ctx context.Context, c *plumbing.Change, target ref.Branch, source branch.Block, req MergeRequest, sameBranch bool) (exchange.Merged, error) {
 	out := exchange.Merged{Target: target.Name, Source: source.ID, DryRun: req.DryRun, Block: target.Head}
+	if err := CheckMessage(req.Message); err != nil {
+		return out, err
+	}
 	l, w, err := c.Begin(ctx)
 	if err != nil {
 		return out, err
 	}
 	store.Hurry(w)
-	head, err := l.Block(ctx, target.Head)
-	if err != nil {
+
+	m := &merging{MergeRequest: req, repo: c.Repo, ledger: l, writer: w, target: target, out: &out}
+	if err := m.makePlan(ctx, source); err != nil {
 		return out, err
 	}
-	out.Height = head.Height
-	// What is no later than the target moves no time on, whatever the clock says.
-	if err := branch.CheckTime(source, r.Now()); err != nil && source.TimeMillis > head.TimeMillis {
+	if out.UpToDate = m.plan.UpToDate; out.UpToDate {
+		err = m.conclude(ctx)
 		return out, err
 	}
-	plan, err := merge.NewPlan(ctx, l.Chain, l.Edition, head, source)
-	if err != nil {
+	if err := m.run(ctx, sameBranch); err != nil {
 		return out, err
 	}
-	for _, b := range plan.Bases {
-		out.Bases = append(out.Bases, b.ID)
-	}
-	if out.Overruled, err = explain.Overruled(ctx, l, head, plan.Overruled); err != nil {
-		return out, err
-	}
-	if l.Edition > 0 && plan.UpToDate && (req.Mode == object.ModeOurs || req.Mode == object.ModeTheirs) {
-		plan.Reopen()
-	}
-	if plan.UpToDate {
-		out.UpToDate = true
-		err = conclude(ctx, l, head, source, req, &out)
-		return out, err
-	}
-	if err := plumbing.MayTake(l.Directory, target); err != nil && len(req.Approvals) == 0 && !req.DryRun {
-		return out, err
-	}
-	if req.DryRun {
-		if w, err = store.NewScratch(ctx, l.Objects); err != nil {
-			return out, err
-		}
-	}
-	moved := target
-	forward, err := mayForward(ctx, r, l, head, source, plan, req, sameBranch)
-	if err != nil {
-		return out, err
-	}
-	if forward {
-		out.FastForward = true
-		out.Applied, out.Inherited, out.Dropped = plan.Replayed, plan.Inherited, plan.Dropped
-		out.Block, out.Height = source.ID, source.Height
-	} else if err := mergeBlocks(ctx, r, l, w, target, head, plan, req, &out); err != nil {
-		return out, err
-	}
-	moved.Head = out.Block
-	made := l
-	if !forward {
-		made = Through(l, w)
-	}
-	err = conclude(ctx, made, head, source, req, &out)
+
+	err = m.conclude(ctx)
 	if err == nil && req.DryRun && !out.UpToDate {
-		_, _, err = pendingOn(ctx, r, l, w, target, moved.Head)
+		_, _, err = pendingOn(ctx, c.Repo, l, m.writer, target, out.Block)
 	}
 	if err != nil || req.DryRun || out.UpToDate {
-		out.Block, out.Height = target.Head, head.Height
+		out.Block, out.Height = target.Head, m.plan.Target.Height
 		return out, err
 	}
-	return out, MoveBranch(ctx, r, c, l, w, target, moved)
+	return out, Advance(ctx, c, target, out.Block)
 }
 
-// mergeBlocks makes the block of a merge, unless there is nothing to make one of.
-func mergeBlocks(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, w store.Writer, target ref.Branch, head branch.Block, plan *merge.Plan, req MergeRequest, out *exchange.Merged) error {
-	tables, err := keyChanges(ctx, l, plan, req.Mode)
+// makePlan finds what the source has for the target.
+func (m *merging) makePlan(ctx context.Context, source branch.Block) error {
+	l := m.ledger
+	head, err := l.Block(ctx, m.target.Head)
+	if err != nil {
+		return err
+	}
+	m.out.Height = head.Height
+	// A source that is no later than the target cannot move the branch's time forward, whatever the clock
+	// says.
+	if err := branch.CheckTime(source, m.repo.Now()); err != nil && source.TimeMillis > head.TimeMillis {
+		return err
+	}
+
+	if m.plan, err = merge.NewPlan(ctx, l.Chain, l.Edition, head, source); err != nil {
+		return err
+	}
+	if m.plan.UpToDate && m.choosesSide() {
+		m.plan.Reopen()
+	}
+
+	for _, b := range m.plan.Bases {
+		m.out.Bases = append(m.out.Bases, b.ID)
+	}
+	m.out.Overruled, err = explain.Overruled(ctx, l, head, m.plan.Overruled)
+	return err
+}
+
+// run finds or makes the target's next head, and notes it in the report.
+func (m *merging) run(ctx context.Context, sameBranch bool) (err error) {
+	if err := plumbing.MayTake(m.ledger.Directory, m.target); err != nil && len(m.Approvals) == 0 && !m.DryRun {
+		return err
+	}
+	if m.DryRun {
+		if m.writer, err = store.NewScratch(ctx, m.ledger.Objects); err != nil {
+			return err
+		}
+	}
+
+	out, plan := m.out, m.plan
+	if out.FastForward, err = m.mayForward(ctx, sameBranch); err != nil {
+		return err
+	}
+	if !out.FastForward {
+		return m.makeBlocks(ctx)
+	}
+	out.Applied, out.Inherited, out.Dropped = plan.Replayed, plan.Inherited, plan.Dropped
+	out.Block, out.Height = plan.Source.ID, plan.Source.Height
+	return nil
+}
+
+// conclude completes the report. It fails if the merge is strict and leaves something to decide.
+func (m *merging) conclude(ctx context.Context) error {
+	l, out := m.ledger, m.out
+	if !m.plan.UpToDate && !out.FastForward {
+		l = Through(l, m.writer)
+	}
+
+	left := explain.Undecided{Fresh: uint64(len(out.Excluded)), Inherited: out.Inherited, Before: uint64(len(out.Overruled))}
+	if l.Edition >= branch.LawEdition {
+		after, err := l.Block(ctx, out.Block)
+		if err != nil {
+			return err
+		}
+		left, err = explain.Merging{Before: m.plan.Target, Source: m.plan.Source, After: after}.Report(ctx, l, out)
+		// A partial clone may lack the objects that the report describes.
+		if err != nil && (m.Strict || !plumbing.IsLacking(err) && !errors.Is(err, store.ErrNotFound)) {
+			return err
+		}
+	}
+	if !m.Strict {
+		return nil
+	}
+	return refusal(left)
+}
+
+// makeBlocks makes the block of the merge, unless there is nothing to put into it.
+func (m *merging) makeBlocks(ctx context.Context) error {
+	l, out := m.ledger, m.out
+	tables, err := keyChanges(ctx, l, m.plan, m.Mode)
 	if err != nil {
 		return err
 	}
 	if len(tables) > 0 {
-		return mergeByCommonKeys(ctx, r, l, w, target, plan, tables, req, out)
+		return m.byCommonKeys(ctx, tables)
 	}
-	res, err := replay(ctx, r, l, w, target, head, plan, req)
+
+	res, err := m.replay(ctx)
 	if errors.Is(err, merge.ErrNothing) {
 		out.UpToDate = true
 		return nil
@@ -208,36 +239,40 @@ func mergeBlocks(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, 
 	if err != nil {
 		return err
 	}
+
+	made := Through(l, m.writer)
 	if len(out.Overruled) > 0 { // the merge may settle some
-		if out.Overruled, err = explain.Overruled(ctx, &branch.Ledger{Chain: branch.Chain{Objects: w}}, res.Block, plan.Overruled); err != nil {
+		if out.Overruled, err = explain.Overruled(ctx, made, res.Block, m.plan.Overruled); err != nil {
 			return err
 		}
 	}
 	AddResult(out, res)
-	if out.Doubled, err = doubled(ctx, l.Runtime, r.Workers.Workers(), l.State(head), branch.Chain{Objects: w}.State(res.Block)); err != nil {
+	if out.Doubled, err = doubled(ctx, l.Runtime, m.repo.Workers.Workers(), l.State(m.plan.Target), made.State(res.Block)); err != nil {
 		return err
 	}
-	if l.Edition > 0 && (req.Mode == object.ModeOurs || req.Mode == object.ModeTheirs) {
-		out.Overruled = nil // the choice of a side has decided them
+	if m.choosesSide() {
+		out.Overruled = nil // the choice has decided them
 	}
 	out.Block, out.Height = res.Block.ID, res.Block.Height
 	return nil
 }
 
 // mayForward says whether a merge can just move the target to the source's head.
-func mayForward(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, head, source branch.Block, plan *merge.Plan, req MergeRequest, sameBranch bool) (bool, error) {
+func (m *merging) mayForward(ctx context.Context, sameBranch bool) (bool, error) {
+	r, l, head, source := m.repo, m.ledger, m.plan.Target, m.plan.Source
+
 	// Delegates make every block of their branches themselves, and approvals need one that carries them.
-	if !plan.FastForward || req.Mode != object.ModeExclude || r.Config().Network || len(req.Approvals) > 0 {
+	if !m.plan.FastForward || m.Mode != object.ModeExclude || r.Config().Network || len(m.Approvals) > 0 {
 		return false, nil
 	}
 	if !r.IsFiltered() { // which makes no blocks, and so has no values of its own
-		if may, err := plan.MayForward(ctx, l); err != nil || !may {
+		if may, err := m.plan.MayForward(ctx, l); err != nil || !may {
 			return false, err
 		}
 		if bypasses, err := bypassesClosing(ctx, l, head, source); err != nil || bypasses {
 			return false, err
 		}
-		if leaves, err := leavesItsChain(ctx, l, head, source, req.IsPushed); err != nil || leaves {
+		if leaves, err := leavesItsChain(ctx, l, head, source, m.IsPushed); err != nil || leaves {
 			return false, err
 		}
 	}
@@ -275,24 +310,25 @@ func sameDisputes(ctx context.Context, l *branch.Ledger, target, source branch.B
 	return true, nil
 }
 
-// replay makes the block of a planned merge. Unless the request chooses a side, the target's own merge logic decides
-// conflicts.
-func replay(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, w store.Writer, target ref.Branch, head branch.Block, plan *merge.Plan, req MergeRequest) (*merge.Result, error) {
-	signer, err := r.Sealer(ctx, l)
+// replay makes the block of a planned merge. Unless the request chooses a side, the target's own merge logic
+// decides conflicts.
+func (m *merging) replay(ctx context.Context) (*merge.Result, error) {
+	signer, err := m.repo.Sealer(ctx, m.ledger)
 	if err != nil {
 		return nil, err
 	}
-	order := merge.Request{Branch: target.ID, Mode: req.Mode, Message: req.Message, Signer: signer, Now: r.Now()}
-	order.Extensions = approval.Extensions(req.Approvals)
+
+	order := merge.Request{Branch: m.target.ID, Mode: m.Mode, Message: m.Message, Signer: signer, Now: m.repo.Now()}
+	order.Extensions = approval.Extensions(m.Approvals)
 	if order.Mode == object.ModeExclude {
-		if order.Logic, err = l.MergeLogic(ctx, head, target.ID); err != nil {
+		if order.Logic, err = m.ledger.MergeLogic(ctx, m.plan.Target, m.target.ID); err != nil {
 			return nil, err
 		}
 		if order.Logic != nil {
 			order.Mode = object.ModeResolve
 		}
 	}
-	return merge.Merge(ctx, r.WithProgress(l, "merging", plan.Replayed), w, plan, order)
+	return merge.Merge(ctx, m.repo.WithProgress(m.ledger, "merging", m.plan.Replayed), m.writer, m.plan, order)
 }
 
 // AddResult adds the result of a merge to its report.
@@ -313,49 +349,4 @@ func AddResult(m *exchange.Merged, res *merge.Result) {
 		}
 		m.Excluded = append(m.Excluded, e)
 	}
-}
-
-// MoveBranch adds the move of a branch to a new head to a change, with the branch's pending transactions. The error wraps
-// branch.ErrStale if those no longer apply.
-func MoveBranch(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, l *branch.Ledger, w store.Writer, from, to ref.Branch) error {
-	contents, moved, err := pendingOn(ctx, r, l, w, from, to.Head)
-	if err != nil {
-		return err
-	}
-	if moved != nil {
-		c.Pools = append(c.Pools, plumbing.PoolEdit{Branch: from.Name, From: contents, Pending: moved})
-	}
-	c.SetBranch(from, to)
-	return nil
-}
-
-// pendingOn returns what is pending on a branch, and the same on top of another block; nil if nothing is pending. The error
-// wraps branch.ErrStale if it no longer applies there.
-func pendingOn(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, w store.Writer, b ref.Branch, to object.Hash) (journal.Contents, *branch.Pending, error) {
-	contents, err := r.LoadPending(ctx, b)
-	p := plumbing.PendingIn(contents)
-	if err != nil || p == nil {
-		return contents, nil, err
-	}
-	moved := plumbing.ClonePending(p)
-	head, err := branch.Chain{Objects: w}.Block(ctx, to)
-	if err != nil {
-		return contents, nil, err
-	}
-	// Executing the pending transactions again on the new head also checks that they still apply.
-	moved.Base, moved.Done = head.ID, branch.Done{}
-	if err := l.Materialise(ctx, w, moved, head); err != nil {
-		return contents, nil, fmt.Errorf("branch %s: %w", b.Name, err)
-	}
-	return contents, moved, nil
-}
-
-// AllNative says whether a block and all its ancestors may be part of this repository's own chains, so that a branch can
-// be moved to it.
-func AllNative(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, source branch.Block) (bool, error) {
-	v, err := walk.NewValidator(ctx, r, l)
-	if err != nil {
-		return false, err
-	}
-	return v.MayStand(ctx, source, r.Now)
 }

@@ -12,23 +12,24 @@ import (
 	"aergo/contract/table"
 	"aergo/contract/table/format"
 	"aergo/merge"
-	"aergo/repo/exchange"
 	"aergo/repo/object"
 	"aergo/repo/plumbing"
-	"aergo/repo/ref"
 	"aergo/repo/state"
 	rowkey "aergo/repo/state/key"
 	"aergo/repo/store"
 )
 
-// A merge compares rows by their keys. Where one side has made other columns the key of a table, and both have changed its rows,
-// the rows get the key back that the two sides had in common, are merged by it, and then move to the new key. A merge that would
-// leave rows of such a table in dispute is refused, for they cannot move before somebody has decided.
+// A merge compares rows by their keys. Where one side has made other columns the key of a table, and both
+// have changed its rows, the rows get the key back that the two sides had in common, are merged by it, and
+// then move to the new key. A merge that would leave rows of such a table in dispute is refused, for they
+// cannot move before somebody has decided.
 
-// ErrKeyChanged says that two sides have changed the rows of a table, one of them its key as well, and that they cannot be merged.
+// ErrKeyChanged says that two sides have changed the rows of a table, one of them its key as well, and that
+// they cannot be merged.
 var ErrKeyChanged = errors.New("its key has changed")
 
-// keyChange is a table of which the two sides of a merge have changed rows, and one the key. Columns are named by their fields.
+// keyChange is a table of which the two sides of a merge have changed rows, and one the key. Columns are
+// named by their fields.
 type keyChange struct {
 	table        string
 	common, next []string
@@ -125,7 +126,8 @@ func keyFields(s *table.Schema) []string {
 	return out
 }
 
-// hasMoved says whether the rows of a table have moved to another key. They have not if its columns only have other names.
+// hasMoved says whether the rows of a table have moved to another key. They have not if its columns only have
+// other names.
 func hasMoved(ctx context.Context, name string, before, now state.Tree, from, to []string) (bool, error) {
 	for _, side := range []struct {
 		tree       state.Tree
@@ -163,34 +165,39 @@ func rowsDiffer(ctx context.Context, name string, a, b state.Tree) (bool, error)
 	return false, err
 }
 
-// mergeByCommonKeys merges like mergeBlocks, with the tables given by the key that both sides had.
-func mergeByCommonKeys(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, w store.Writer, target ref.Branch, plan *merge.Plan, tables []keyChange, req MergeRequest, out *exchange.Merged) error {
-	if r.Config().Network {
+// byCommonKeys is makeBlocks for tables that have to be merged by the key that both sides had. It has a copy
+// of the merge, whose plan it replaces.
+func (m merging) byCommonKeys(ctx context.Context, tables []keyChange) error {
+	if m.repo.Config().Network {
 		return fmt.Errorf("table %s: %w on one side, and rows on both", tables[0].table, ErrKeyChanged)
 	}
-	with := Through(l, w) // which has the blocks in between, too
-	k := keySetter{ctx: ctx, repo: r, ledger: with, writer: w, tables: tables}
-	head, err := k.set(target.ID, plan.Target, false)
+
+	l := Through(m.ledger, m.writer) // which has the blocks in between, too
+	k := keySetter{ctx: ctx, repo: m.repo, ledger: l, writer: m.writer, tables: tables}
+	head, err := k.set(m.target.ID, m.plan.Target, false)
 	if err != nil {
 		return err
 	}
-	source, err := k.set(plan.Source.Branch, plan.Source, false)
+	source, err := k.set(m.plan.Source.Branch, m.plan.Source, false)
 	if err != nil {
 		return err
 	}
-	if plan, err = merge.NewPlan(ctx, with.Chain, with.Edition, head, source); err != nil {
+
+	m.ledger = l
+	if m.plan, err = merge.NewPlan(ctx, l.Chain, l.Edition, head, source); err != nil {
 		return err
 	}
-	if err := mergeBlocks(ctx, r, with, w, target, head, plan, req, out); err != nil || out.UpToDate {
+	if err := m.makeBlocks(ctx); err != nil || m.out.UpToDate {
 		return err
 	}
-	if head, err = with.Block(ctx, out.Block); err != nil {
+
+	if head, err = l.Block(ctx, m.out.Block); err != nil {
 		return err
 	}
-	if head, err = k.set(target.ID, head, true); err != nil {
+	if head, err = k.set(m.target.ID, head, true); err != nil {
 		return err
 	}
-	out.Block, out.Height = head.ID, head.Height
+	m.out.Block, m.out.Height = head.ID, head.Height
 	return nil
 }
 
@@ -203,8 +210,8 @@ type keySetter struct {
 	tables []keyChange
 }
 
-// set returns a block on a head, in which the tables have the key that the merge gives them, or the one that the sides had in
-// common; the head if they have it.
+// set returns a block on a head, in which the tables have the key that the merge gives them, or the one that
+// the sides had in common; the head if they have it.
 func (k *keySetter) set(onBranch object.Hash, head branch.Block, isMerged bool) (branch.Block, error) {
 	p := branch.NewPending(head)
 	change := &plumbing.Change{Repo: k.repo, Ledger: k.ledger, Writer: k.writer}
@@ -235,7 +242,7 @@ func (k *keySetter) set(onBranch object.Hash, head branch.Block, isMerged bool) 
 			}
 		}
 		message = fmt.Sprintf("Table %s has the key %s", t.table, strings.Join(names, ", "))
-		if err := changeSchema(k.ctx, change, k.ledger, p, tree, SchemaChange{Table: t.table, Key: names}, new(SchemaChanged)); err != nil {
+		if err := changeSchema(k.ctx, change, Base{Ledger: k.ledger, Head: head, Pending: p}, tree, SchemaChange{Table: t.table, Key: names}, new(SchemaChanged)); err != nil {
 			return head, fmt.Errorf("table %s: %w on one side, and rows on both: %w", t.table, ErrKeyChanged, err)
 		}
 	}
@@ -278,14 +285,9 @@ func (k *keySetter) seal(onBranch object.Hash, head branch.Block, p *branch.Pend
 	if err != nil {
 		return head, err
 	}
-	if err := p.CloseChunk(k.writer, true); err != nil {
-		return head, err
-	}
 	now := k.repo.Now()
-	batch, err := branch.PutBatch(k.writer, &object.Batch{
-		Lineage: k.ledger.Directory.Lineage, Message: message, TimeMillis: now, Mark: object.Mark{Block: head.ID, Height: head.Height}, Count: p.Count(), Chunks: p.Closed,
-		Extensions: append(p.Extensions(), object.Extension{ID: object.ExtensionMerge, Critical: true}),
-	}, signer)
+	signed := branch.Commitment{Head: head, Author: signer, Message: message, Authored: now, IsByMerge: true}
+	batch, err := k.ledger.SignPending(k.writer, p, signed, object.Hash{})
 	if err != nil {
 		return head, err
 	}

@@ -3,6 +3,7 @@ package edit
 import (
 	"bytes"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -61,7 +62,7 @@ func (ch *schemaChanger) rekey() ([][]table.Spec, error) {
 		}
 	}
 	if !ch.next.IsOpen() {
-		for _, name := range slices.Sorted(keysOf(others)) { // of old tables: they move with their rows
+		for _, name := range slices.Sorted(maps.Keys(others)) { // of old tables: they move with their rows
 			ch.next = ch.next.With(table.Column{Name: name, Position: ch.next.Next(), Found: ch.edition > 0})
 		}
 		for _, name := range old {
@@ -99,7 +100,7 @@ func (ch *schemaChanger) moves(old []string) ([][]table.Spec, error) {
 		}
 		same := spelling.Common(key)
 		if other, twice := taken[same]; twice {
-			return fmt.Errorf("table %s: %w: rows %s and %s would have one key, %s", ch.req.Table, ErrColumns, format.FormatKey(other), format.FormatKey(comps), format.FormatKey(key))
+			return fmt.Errorf("table %s: %w: rows %s and %s would have the same key, %s", ch.req.Table, ErrColumns, format.FormatKey(other), format.FormatKey(comps), format.FormatKey(key))
 		}
 		if taken[same] = comps; slices.Equal(old, ch.req.Key) && bytes.Equal(tuple, rowkey.Append(nil, key...)) {
 			return nil

@@ -37,17 +37,17 @@ type Kept struct {
 	Field string
 }
 
-// Revert undoes the effects of transactions on the checked out branch: of one, of all in a batch, or of all that a block
-// has applied (see explain.Select). It commits new transactions with the opposite effects: they subtract numbers that were
-// added, remove list elements that were appended, and restore fields and rows. If one of those fields or rows has changed
-// since, nothing changes and the error is ErrConflict.
+// Revert undoes the effects of transactions on the checked out branch: of one, of all in a batch, or of all
+// that a block has applied (see explain.Select). It commits new transactions with the opposite effects: they
+// subtract numbers that were added, remove list elements that were appended, and restore fields and rows. If
+// one of those fields or rows has changed since, nothing changes and the error is ErrConflict.
 func Revert(ctx context.Context, r *plumbing.Repository, name, message string) (Committed, error) {
 	out, err := revert(ctx, r, name, message, false)
 	return out.Committed, err
 }
 
-// RevertUnchanged is Revert for what can be undone: a transaction with a row or field that has changed since stays as it is, as a whole, and
-// so does one whose opposite would break a rule.
+// RevertUnchanged is like Revert, but skips a whole transaction if one of its rows or fields has changed
+// since, or if its opposite would break a rule.
 func RevertUnchanged(ctx context.Context, r *plumbing.Repository, name, message string) (Reverted, error) {
 	return revert(ctx, r, name, message, true)
 }
@@ -91,23 +91,15 @@ func revert(ctx context.Context, r *plumbing.Repository, name, message string, k
 		case p.Count() == 0 && len(out.Kept) > 0:
 			return fmt.Errorf("revert: %w: all of it has been changed since", plumbing.ErrNothing)
 		case p.Count() == 0:
-			return fmt.Errorf("revert: %w: none of its changes is left", plumbing.ErrNothing)
+			return fmt.Errorf("revert: %w: its changes have already been undone", plumbing.ErrNothing)
 		}
-		sealer, author, err := Signers(ctx, r, l, "")
+
+		block, batch, err := commit(ctx, c, Current{Branch: b, Head: head, Pending: p}, CommitRequest{Message: message})
 		if err != nil {
 			return err
 		}
-		at := r.Now()
-		block, batch, err := l.Commit(ctx, w, p, branch.Commitment{
-			Branch: b.ID, Head: head, Author: author, Sealer: sealer, Message: message, Authored: at, Now: at,
-		})
-		if err != nil {
-			return err
-		}
-		moved := b
-		moved.Head = block.ID
-		out.Committed = Committed{Branch: b.Name, Block: block.ID, Height: block.Height, Batch: batch.ID, Transactions: batch.Count}
-		return MoveBranch(ctx, r, c, l, w, b, moved)
+		out.Committed = CommittedAs(b.Name, block, batch)
+		return Advance(ctx, c, b, block.ID)
 	})
 	return out, err
 }
@@ -133,13 +125,10 @@ func revertMessage(ctx context.Context, l *branch.Ledger, id object.Hash) (strin
 	return fmt.Sprintf("Revert \"%s\"\n\nThis takes back batch %s.", line, id.Short()), nil
 }
 
-// traceItems returns the effects of transactions on a chain, oldest first. It executes the blocks that have applied them
-// again.
+// traceItems returns the effects of transactions on a chain, oldest first. It executes the blocks that have
+// applied them again.
 func traceItems(ctx context.Context, l *branch.Ledger, head branch.Block, items []object.Selection) ([]branch.Traced, error) {
-	open := map[object.Hash][]object.Run{}
-	for _, s := range items {
-		open[s.Batch] = append(open[s.Batch], object.Run{First: s.First, Count: s.Count})
-	}
+	open := runset.ByBatch(items)
 	var blocks [][]branch.Traced
 	for b := head; len(open) > 0; {
 		body, err := l.Body(ctx, b)
@@ -160,7 +149,7 @@ func traceItems(ctx context.Context, l *branch.Ledger, head branch.Block, items 
 		var traced []branch.Traced
 		if slices.ContainsFunc(body.Entries, func(e object.Entry) bool { return len(chosen[e.Batch]) > 0 }) {
 			err = l.Trace(ctx, b, func(t branch.Traced) error {
-				if len(runset.Intersect(chosen[t.Batch.ID], object.Run{First: t.Index, Count: 1})) > 0 {
+				if runset.Has(chosen[t.Batch.ID], t.Index) {
 					traced = append(traced, t)
 				}
 				return nil
@@ -250,10 +239,16 @@ func (u *reverter) opposite(e *contract.Effect, before, after []byte) ([]table.O
 	if e.Kind != contract.EffectFields || current == nil {
 		return nil, changedSince(name, tuple, "")
 	}
-	return u.oppositeFields(e, kind, name, tuple, current, before, after)
+
+	put := table.Op{Code: table.Put, Table: name, Tuple: tuple, SawRow: true}
+	if kind == rowkey.KindSchema {
+		put.Code = table.Define
+	}
+	return u.oppositeFields(e, put, current, before, after)
 }
 
-// ChangedError says that a row, or one of its fields, has changed since what is to be taken back. It matches ErrConflict.
+// ChangedError says that a row, or one of its fields, has changed since the transaction that is being
+// reverted. It matches ErrConflict.
 type ChangedError struct {
 	Table string
 	Key   []rowkey.Component
@@ -279,13 +274,11 @@ func changedSince(name string, tuple []byte, field string) error {
 	return &ChangedError{Table: name, Key: comps, Field: field}
 }
 
-// oppositeFields returns the operations that undo changes of single fields: additions and removals whatever the field's
-// present value is, and new values only if the field has not changed since.
-func (u *reverter) oppositeFields(e *contract.Effect, kind rowkey.Kind, name string, tuple, current, before, after []byte) ([]table.Op, error) {
-	put := table.Op{Code: table.Put, Table: name, Tuple: tuple, SawRow: true}
-	if kind == rowkey.KindSchema {
-		put.Code = table.Define
-	}
+// oppositeFields returns the operations that undo changes of single fields: additions and removals whatever
+// the field's present value is, and new values only if the field has not changed since. put names the row,
+// and gets the old values.
+func (u *reverter) oppositeFields(e *contract.Effect, put table.Op, current, before, after []byte) ([]table.Op, error) {
+	name, tuple := put.Table, put.Tuple
 	var ops []table.Op
 	for i := range e.Fields {
 		f := &e.Fields[i]

@@ -35,7 +35,7 @@ type Rule struct {
 // ErrRule says that a table cannot have a rule.
 var ErrRule = errors.New("not a rule")
 
-// RuleOf returns a rule as a definition in AERGOSQL says it.
+// RuleOf converts a rule that is defined in AERGOSQL.
 func RuleOf(d engine.Rule) (Rule, error) {
 	enc, err := d.Default.Append(nil)
 	return Rule{Kind: string(d.Kind), Name: d.Name, Columns: d.Columns, Check: d.Check, Table: d.Table, Key: d.Key, Default: enc}, err
@@ -54,7 +54,7 @@ func (ch *schemaChanger) rules() error {
 			return f.Name == name || err == nil && slices.Contains([]string{name, "check (" + name + ")"}, r.Says(ch.next))
 		})
 		if at < 0 {
-			return fmt.Errorf("table %s: %w: %q names none of them", ch.req.Table, ErrRule, name)
+			return fmt.Errorf("table %s: %w: it has no rule %q", ch.req.Table, ErrRule, name)
 		}
 		ch.next.Rules = slices.Delete(ch.next.Rules, at, at+1)
 	}
@@ -143,7 +143,7 @@ var (
 	ErrBreaksRule = errors.New("a rule of the table does not hold")
 	// ErrContractRefuses says that a contract refuses a call. It is an ErrRefused.
 	ErrContractRefuses = errors.New("the contract refuses")
-	// ErrClosed says that functions of a contract alone change the rows. It is an ErrBreaksRule.
+	// ErrClosed says that only a contract's functions may change the rows. It is an ErrBreaksRule.
 	ErrClosed = errors.New("a contract has closed the table")
 	// ErrSteps says that a call takes too many steps. It is an ErrContractRefuses.
 	ErrSteps = errors.New("the call takes too many steps")
@@ -163,7 +163,8 @@ func (e refused) Error() string { return ErrRefused.Error() + ": " + reasonOf(e.
 // Statement returns the contract and the line whose statement has refused a call; the line is 0 if none has.
 func (e refused) Statement() (name string, line int) { return e.at.Contract, e.at.Line }
 
-// Hint says where to look, by the names that the words begin with. It is empty where the kind of error says more.
+// Hint says where to look, by the names that the words begin with. It is empty where the kind of error says
+// more.
 func (e refused) Hint() string {
 	words := string(e.Found)
 	if hint := link.Hint(words); hint != "" {
@@ -199,7 +200,7 @@ func commandOn(command, name, does string) string {
 	return command + " " + name + " " + does
 }
 
-// Is says what the error is about.
+// Is matches the sentinel errors that describe the refusal.
 func (e refused) Is(target error) bool {
 	switch target {
 	case ErrRefused:
@@ -224,7 +225,7 @@ func reasonOf(x *object.Exclusion) string {
 	return x.Reason.String()
 }
 
-// placeOf says of which row an exclusion is, and nothing if it is of none.
+// placeOf names the row of an exclusion; it is empty if there is none.
 func placeOf(x *object.Exclusion) string {
 	if _, name, tuple, err := rowkey.Split(x.Key); err == nil {
 		if comps, err := rowkey.Decode(tuple); err == nil && len(comps) > 0 {
@@ -234,7 +235,7 @@ func placeOf(x *object.Exclusion) string {
 	return ""
 }
 
-// RefusedRows says which row of many is refused first, and why.
+// RefusedRows turns a *branch.ExcludedError into one that names the first refused row and the reason.
 func RefusedRows(err error) error {
 	var excluded *branch.ExcludedError
 	if !errors.As(err, &excluded) || !excluded.Exclusions[0].Reason.HasWords() {
@@ -254,7 +255,7 @@ func RefusedRows(err error) error {
 	return refused{Exclusion: &told}
 }
 
-// DefaultsOf returns what new rows of a table hold in columns that nobody names.
+// DefaultsOf returns the default values for new rows of a table.
 func DefaultsOf(name string, s *table.Schema) []value.Field {
 	set := rule.Of(name, s)
 	if set == nil {

@@ -11,6 +11,7 @@ import (
 	"aergo/contract/table"
 	"aergo/contract/table/keyless"
 	"aergo/contract/value"
+	"aergo/repo/hint"
 	"aergo/repo/plumbing"
 	"aergo/repo/query"
 	"aergo/repo/state"
@@ -25,11 +26,11 @@ type SchemaChange struct {
 	Table  string
 	Rename []Renaming
 	Drop   []string
-	// Columns are the names and types of columns to add, or to state anew. One of dates that is Found takes
-	// exceptions, and is one of texts in editions without dates.
+	// Columns are the names and types of columns to add, or to redeclare. A date column with Found set
+	// accepts exceptions, and becomes a text column in editions without dates.
 	Columns []table.Column
-	// DateOrder says whether texts that become dates have the day first, "dmy", or the month, "mdy". If it is empty
-	// the texts have to show it.
+	// DateOrder says whether texts that become dates have the day first, "dmy", or the month, "mdy". If it is
+	// empty, the order must be evident from the texts.
 	DateOrder  string   `json:",omitempty"`
 	Counters   []string `json:",omitempty"` // columns whose edits are to add up
 	NoCounters []string `json:",omitempty"` // and those whose edits are to set the number again
@@ -38,7 +39,8 @@ type SchemaChange struct {
 	MergeKeys  bool     // make one row of those whose keys are written differently
 	DropRules  []string // by their names, or what they say
 	Rules      []Rule   // to add
-	// DropIndexes are the names of indexes to drop. Indexes are those to add, with the names of their columns.
+	// DropIndexes are the names of indexes to drop. Indexes are those to add, with the names of their
+	// columns.
 	DropIndexes []string      `json:",omitempty"`
 	Indexes     []table.Index `json:",omitempty"`
 }
@@ -46,18 +48,18 @@ type SchemaChange struct {
 // Renaming gives a column another name.
 type Renaming struct{ From, To string }
 
-// SchemaChanged is what has become of a SchemaChange.
+// SchemaChanged is the outcome of a SchemaChange.
 type SchemaChanged struct {
 	Prepared
-	// Lost are the values that have gone, in words, where rows of one key disagreed.
+	// Lost describes the values that were discarded where rows with the same key disagreed.
 	Lost []string
 	// Read says, for each column whose texts have become dates, how one of them was read.
 	Read []string `json:",omitempty"`
 }
 
-// ChangeSchema changes the columns of a table, and its rows as far as they need it: pending transactions on the
-// checked out branch. Either all of it is done or nothing: then the error wraps ErrColumns and names the rows
-// that do not fit.
+// ChangeSchema changes the columns of a table, and its rows as far as they need it: pending transactions on
+// the checked out branch. Either all of it is done or nothing: then the error wraps ErrColumns and names the
+// rows that do not fit.
 func ChangeSchema(ctx context.Context, r *plumbing.Repository, req SchemaChange) (SchemaChanged, error) {
 	var out SchemaChanged
 	err := r.Update(ctx, "schema", func(c *plumbing.Change) error {
@@ -66,16 +68,16 @@ func ChangeSchema(ctx context.Context, r *plumbing.Repository, req SchemaChange)
 			if err != nil {
 				return err
 			}
-			return changeSchema(ctx, c, l, p, tree, req, &out)
+			return changeSchema(ctx, c, Base{Ledger: l, Head: head, Pending: p}, tree, req, &out)
 		})
 	})
 	return out, err
 }
 
 // changeSchema adds the transactions of a change to pending ones, whose state is the tree.
-func changeSchema(ctx context.Context, c *plumbing.Change, l *branch.Ledger, p *branch.Pending, tree state.Tree, req SchemaChange, out *SchemaChanged) error {
-	overlay := branch.NewOverlay(ctx, l.Runtime, tree)
-	writer, err := newSpecWriter(ctx, c, l, p, tree, overlay)
+func changeSchema(ctx context.Context, c *plumbing.Change, on Base, tree state.Tree, req SchemaChange, out *SchemaChanged) error {
+	overlay := branch.NewOverlay(ctx, on.Ledger.Runtime, tree)
+	writer, err := newSpecWriter(ctx, c, on, tree, overlay)
 	if err != nil {
 		return err
 	}
@@ -85,7 +87,7 @@ func changeSchema(ctx context.Context, c *plumbing.Change, l *branch.Ledger, p *
 		return err
 	}
 	ch := &schemaChanger{
-		ctx: ctx, req: req, edition: l.Edition, tree: tree, schemas: schemas, before: before, next: before.Copy(), out: out,
+		ctx: ctx, req: req, edition: on.Ledger.Edition, tree: tree, schemas: schemas, before: before, next: before.Copy(), out: out,
 		write: writer.write,
 	}
 	return ch.all()
@@ -184,12 +186,13 @@ func (ch *schemaChanger) unknown(name string) error {
 // column returns the column of a name. In a table that takes any fields it may be one that only rows have.
 func (ch *schemaChanger) column(name string) (table.Column, error) {
 	c, ok := ch.next.Column(name)
-	if ok || !ch.next.IsOpen() {
-		if !ok {
-			return c, ch.unknown(name)
-		}
+	switch {
+	case ok:
 		return c, nil
+	case !ch.next.IsOpen():
+		return c, ch.unknown(name)
 	}
+
 	found := false
 	err := ch.eachRow(func(_ []byte, row []byte) error {
 		if _, found = table.Lookup(row, name); found {
@@ -219,15 +222,16 @@ func (ch *schemaChanger) needsTypes(what string) error {
 	return fmt.Errorf("this repository is of edition %d, which has no %s: %w", ch.edition, what, branch.ErrUpgrade)
 }
 
-// keepHiddenKey refuses to rename or drop the key that a table's files do not show: they could not be read any more.
+// keepHiddenKey refuses to rename or drop the key that a table's files do not show: they could not be read
+// any more.
 func (ch *schemaChanger) keepHiddenKey(name string) error {
 	if name != keyless.Column || !keyless.Is(ch.next.Key) || len(ch.req.Key) > 0 {
 		return nil
 	}
-	return hinted{
-		fmt.Errorf("table %s: %w: the rows of its files are known by %s", ch.req.Table, ErrColumns, name),
-		"where a column has no value twice, aergo schema TABLE --key COLUMN --drop " + name + " makes that the key",
-	}
+	return hint.With(
+		fmt.Errorf("table %s: %w: the rows of its files are identified by %s", ch.req.Table, ErrColumns, name),
+		"if a column has unique values, aergo schema TABLE --key COLUMN --drop "+name+" makes that the key",
+	)
 }
 
 func (ch *schemaChanger) rename() error {
@@ -290,7 +294,7 @@ func (ch *schemaChanger) drop() error {
 	return nil
 }
 
-// state adds columns, and states the types of others anew.
+// state adds columns, and redeclares the types of others.
 func (ch *schemaChanger) state() error {
 	for _, want := range ch.req.Columns {
 		found := want.Found && want.Type.IsDate()
@@ -338,7 +342,7 @@ func (ch *schemaChanger) count() error {
 		switch {
 		case err != nil:
 		case counts && slices.Contains(ch.req.NoCounters, name):
-			err = fmt.Errorf("table %s: %w: column %q cannot be a counter and none", ch.req.Table, ErrColumns, name)
+			err = fmt.Errorf("table %s: %w: column %q cannot both become a counter and stop being one", ch.req.Table, ErrColumns, name)
 		case counts && !c.CanCount():
 			err = fmt.Errorf("table %s: %w: column %q is of type %s, and a counter holds numbers", ch.req.Table, ErrColumns, name, c.Type)
 		case counts:

@@ -19,7 +19,8 @@ import (
 	"aergo/repo/store"
 )
 
-// Script changes the checked out branch in steps, each of which sees those before it. It is for one goroutine.
+// Script changes the checked out branch in steps, each of which sees those before it. It is for one
+// goroutine.
 type Script struct {
 	ctx    context.Context
 	repo   *plumbing.Repository
@@ -52,7 +53,8 @@ const authorRows = 50_000
 // errDryRun takes back what was to change nothing.
 var errDryRun = errors.New("dry run")
 
-// RunScript calls fn, and makes pending what it writes, but for a dry run. If fn fails, nothing has changed.
+// RunScript calls fn and makes its writes pending, unless this is a dry run. If fn fails, nothing has
+// changed.
 func RunScript(ctx context.Context, r *plumbing.Repository, verb string, dryRun bool, fn func(s *Script) error) (Prepared, error) {
 	var out Prepared
 	err := r.Update(ctx, verb, func(c *plumbing.Change) error {
@@ -89,7 +91,7 @@ func (s *Script) State() (query.Snapshot, error) {
 	return query.Snapshot{Ledger: s.ledger, Tree: t.tree, Next: t.pending.Next(s.head)}, nil
 }
 
-// readOwn has the ledger read what the change has written.
+// readOwn lets the ledger read what the change has written.
 func (s *Script) readOwn() {
 	if w := s.change.Writer; w != nil && s.ledger.Objects != store.Reader(w) {
 		own := *s.ledger
@@ -115,7 +117,7 @@ func (s *Script) materialise(t *level) error {
 	return s.ledger.Materialise(s.ctx, w, t.pending, s.head)
 }
 
-// setTime has what is pending run at the time of the script's calls. All of them have the same.
+// setTime makes the pending transactions run at the time of the script's calls, which is the same for all.
 func (s *Script) setTime() {
 	if s.now == 0 {
 		s.now = s.repo.Now()
@@ -139,14 +141,14 @@ func (s *Script) writer() (*specAuthor, error) {
 		return nil, err
 	}
 	cached := now.Tree.Cached(state.NewCache(s.ledger.Objects, authorCacheBytes))
-	t.author, err = newAuthor(s.ctx, s.change, s.ledger, t.pending, s.head, cached, t.out)
+	t.author, err = newAuthor(s.ctx, s.change, s.Base(), cached, t.out)
 	t.written = 0
 	return t.author, err
 }
 
 const authorCacheBytes = 32 << 20
 
-// Write adds a transaction. It changes nothing if the rows are so already.
+// Write adds a transaction. It adds none if the rows would not change.
 func (s *Script) Write(specs []table.Spec) error {
 	if isCall(specs) {
 		s.setTime()
@@ -183,7 +185,8 @@ func (s *Script) Schema(tableName string) (*table.Schema, error) {
 	return a.speller.schemas.Of(tableName)
 }
 
-// Find says whether a table has a row of a key, however the key is written, and returns the key as that row has it.
+// Find says whether a table has a row of a key, however the key is written, and returns the key as that row
+// has it.
 func (s *Script) Find(tableName string, key []rowkey.Component) ([]rowkey.Component, bool, error) {
 	a, err := s.writer()
 	if err != nil {
@@ -213,7 +216,7 @@ func (s *Script) Row(tableName string, key []rowkey.Component) ([]value.Field, b
 // ErrRowsFirst says that columns of a table cannot change in a transaction that has changed rows.
 var ErrRowsFirst = errors.New("the transaction has changed rows already")
 
-// ChangeSchema changes the columns of a table. It returns the values that have gone, in words.
+// ChangeSchema changes the columns of a table. It describes the values that were discarded.
 func (s *Script) ChangeSchema(req SchemaChange) (lost []string, err error) {
 	t := s.top()
 	if len(t.rows) > 0 { // Commit does it before them, which comes to the same for a table that is new
@@ -233,7 +236,7 @@ func (s *Script) ChangeSchema(req SchemaChange) (lost []string, err error) {
 		return nil, err
 	}
 	var out SchemaChanged
-	err = changeSchema(s.ctx, s.change, s.ledger, t.pending, now.Tree, req, &out)
+	err = changeSchema(s.ctx, s.change, s.Base(), now.Tree, req, &out)
 	t.author, t.known = nil, false
 	t.schemas = append(t.schemas, req)
 	return out.Lost, err
@@ -251,8 +254,8 @@ func (s *Script) Refers(tableName, other string) (bool, error) {
 	}), nil
 }
 
-// DropColumns takes all columns of a table away, and those of its key: without rows there is no table then. No other table may refer
-// to it.
+// DropColumns drops all columns of a table, including its key: if it has no rows, the table is then gone. No
+// other table may refer to it.
 func (s *Script) DropColumns(tableName string) error {
 	schema, err := s.Schema(tableName)
 	if err != nil {

@@ -14,10 +14,9 @@ import (
 	rowkey "aergo/repo/state/key"
 )
 
-// Speller writes operations as their tables do. A row that is there keeps its own key, however the author
-// writes it; fields are those of the columns that have their names by now; values are written like the others
-// of their column. Where a value does not fit a column whose type was found in the data, the column grows or
-// takes it as an exception.
+// Speller normalises operations to their tables. An existing row keeps its key, however the author writes it;
+// column names are mapped to stored field names; values are written like the others in their column. If a
+// value does not fit an inferred type, the column is widened or takes it as an exception.
 type Speller struct {
 	edition uint64
 	keys    *query.Keys
@@ -37,8 +36,8 @@ func NewSpeller(ctx context.Context, edition uint64, tree state.Tree, view *bran
 	return &Speller{edition: edition, keys: query.NewKeys(ctx, tree, view, schemas), schemas: schemas, view: view}
 }
 
-// Spell returns the operations of a transaction as they are to be written, and those that change columns
-// before it. It leaves specs as they are.
+// Spell returns the normalised operations of a transaction, and the column changes that have to come before
+// it. It leaves specs as they are.
 func (s *Speller) Spell(specs []table.Spec) (before, out []table.Spec, err error) {
 	s.defines = nil
 	out = slices.Clone(specs)
@@ -96,7 +95,8 @@ func (s *Speller) spellDefine(spec *table.Spec) error {
 	return nil
 }
 
-// spell spells an operation of a transaction. met has the rows that those before it are about, and is nil if it is alone.
+// spell spells an operation of a transaction. met has the rows that those before it are about, and is nil if
+// it is alone.
 func (s *Speller) spell(spec *table.Spec, met map[string]meeting) error {
 	if len(spec.Key) == 0 || rowkey.CheckTable(spec.Table) != nil {
 		return nil // it is refused later

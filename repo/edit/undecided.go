@@ -30,8 +30,8 @@ func newUndecided(ctx context.Context, l *branch.Ledger, tree state.Tree) (*unde
 	return &undecided{disputes, open}, err
 }
 
-// decides says whether a transaction with some effects decides anything, so that it is worth signing though it
-// may change no row. After that it is decided.
+// decides says whether a transaction with some effects decides anything, so that it is worth signing though
+// it may change no row. After that it is decided.
 func (u *undecided) decides(tx *object.Transaction, dict any, effects []contract.Effect) bool {
 	decides := u.disputes.Decides(tx, dict)
 	for i := range effects {
@@ -40,9 +40,9 @@ func (u *undecided) decides(tx *object.Transaction, dict any, effects []contract
 	return decides
 }
 
-// bringBack readies operations for rows that a disputed deletion hides. Whoever edits such a row has decided that
-// it stays, with all that anybody gave it; whoever deletes it, that it does not. It returns what has to be done
-// before the operations, each in a transaction of its own.
+// bringBack readies operations for rows that a disputed deletion hides. An edit of such a row restores it,
+// with the fields of both sides; a deletion confirms that it is gone. It returns what has to be done before
+// the operations, each in a transaction of its own.
 func (u *undecided) bringBack(specs []table.Spec) (before, ready []table.Spec) {
 	if !u.open.IsWatching() {
 		return nil, specs

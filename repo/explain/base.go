@@ -32,9 +32,9 @@ func (s *search) bases(ctx context.Context, open []*disagreement) error {
 	return nil
 }
 
-// basesOf sets the rows that the author of one batch saw: those of the block that the batch marks, changed by the
-// batch's own earlier transactions. If that is not the row that a transaction names, an ancestor of the block may have
-// it.
+// basesOf sets the rows that the author of one batch saw: those of the block that the batch marks, changed by
+// the batch's own earlier transactions. If that is not the row that a transaction names, an ancestor of the
+// block may have it.
 func (s *search) basesOf(ctx context.Context, batch branch.Batch, list []*disagreement) error {
 	l := s.ledger
 	mark, err := l.Block(ctx, batch.Mark.Block)
@@ -91,8 +91,8 @@ type earlierTx struct {
 	keys  [][]byte
 }
 
-// earlierOnRows returns, in order, the transactions of a batch that the rows before the listed ones depend on: earlier
-// writes to the same rows, and the writes that those depend on in turn.
+// earlierOnRows returns, in order, the transactions of a batch that the rows before the listed ones depend
+// on: earlier writes to the same rows, and the writes that those depend on in turn.
 func earlierOnRows(ctx context.Context, l *branch.Ledger, batch branch.Batch, list []*disagreement) ([]earlierTx, error) {
 	relevant := map[string]bool{}
 	var out []earlierTx
@@ -137,12 +137,12 @@ func earlierOnRows(ctx context.Context, l *branch.Ledger, batch branch.Batch, li
 	return out, nil
 }
 
-// maxBaseBlocks bounds the ancestors of the marked block in which searchBase looks for a row. An author may have seen an
-// older row than that block has, since transactions stay pending while their branch moves on.
+// maxBaseBlocks bounds the ancestors of the marked block in which searchBase looks for a row. An author may
+// have seen an older row than that block has, since transactions stay pending while their branch moves on.
 const maxBaseBlocks = 1 << 10
 
-// searchBase searches a block's ancestors for the rows that a transaction names, if the block itself has others. Rows
-// that it does not find stay as they are.
+// searchBase searches a block's ancestors for the rows that a transaction names, if the block itself has
+// others. Rows that it does not find stay as they are.
 func (s *search) searchBase(ctx context.Context, d *disagreement, mark branch.Block) error {
 	var open []*table.Op
 	for i := range d.ops {
@@ -173,7 +173,8 @@ func (s *search) searchBase(ctx context.Context, d *disagreement, mark branch.Bl
 	return nil
 }
 
-// sawIn says whether a row can be the one that the author of an operation saw, by the hashes in the operation.
+// sawIn says whether a row can be the one that the author of an operation saw, by the hashes in the
+// operation.
 func sawIn(op *table.Op, row []byte) bool {
 	switch {
 	case op.Flags&table.Force != 0:

@@ -2,7 +2,6 @@ package explain
 
 import (
 	"context"
-	"errors"
 
 	"aergo/branch"
 	"aergo/contract"
@@ -11,15 +10,15 @@ import (
 	"aergo/repo/plumbing"
 )
 
-// Ran is what a call of a contract has come to in the block that applied it.
+// Ran is the outcome of a contract call in the block that applied it.
 type Ran struct {
 	Result []byte // encoded; nil for NULL
 	Events []contract.Event
 	Steps  uint64
 }
 
-// addCalls adds to the fates of a call what it has answered, emitted and taken. Blocks hold only a hash of the first
-// two, so each block runs again, once. A clone that lacks what that reads says nothing.
+// addCalls adds to the fates of a call what it has answered, emitted and taken. Blocks hold only a hash of
+// the first two, so each block runs again, once. A clone that lacks what that reads says nothing.
 func addCalls(ctx context.Context, l *branch.Ledger, s *Story) error {
 	if len(s.Operations) == 0 || s.Operations[0].Call == nil {
 		return nil
@@ -43,11 +42,8 @@ func addCalls(ctx context.Context, l *branch.Ledger, s *Story) error {
 	return nil
 }
 
-// errTold ends the run of a block at the call that is asked for.
-var errTold = errors.New("the call has been found")
-
-// ranIn returns what a call has come to in a block; nil if it has not run there, or if it tells something else now
-// than its receipt says, as it may where a value has been erased.
+// ranIn returns the outcome of a call in a block; nil if it did not run there, or if the outcome no longer
+// matches its receipt, as it may where a value has been erased.
 func ranIn(ctx context.Context, l *branch.Ledger, block object.Hash, tx exchange.TxID) (*Ran, error) {
 	b, err := l.Block(ctx, block)
 	if err != nil {
@@ -69,12 +65,9 @@ func ranIn(ctx context.Context, l *branch.Ledger, block object.Hash, tx exchange
 		if t.Told != nil && object.Sum(t.Told.Encode()) == receipt.Result {
 			ran = &Ran{Result: t.Told.Answer, Events: t.Told.Events, Steps: receipt.Cost}
 		}
-		return errTold
+		return errStop
 	})
-	if errors.Is(err, errTold) {
-		err = nil
-	}
-	return ran, err
+	return ran, plumbing.Ignore(err, errStop)
 }
 
 // receiptOf returns the receipt of a transaction in a block, and whether the block has one.
@@ -88,25 +81,12 @@ func receiptOf(ctx context.Context, l *branch.Ledger, b branch.Block, tx exchang
 		return object.Receipt{}, false, err
 	}
 
-	place, found := placeIn(body.Entries, tx)
+	place := newBlockOrder(body).of(tx)
 	for _, run := range receipts.Runs {
-		if place < run.Count {
-			return run.Receipt, found, nil
+		if place < int(run.Count) {
+			return run.Receipt, place >= 0, nil
 		}
-		place -= run.Count
+		place -= int(run.Count)
 	}
 	return object.Receipt{}, false, nil
-}
-
-// placeIn returns how many transactions of a block stand before one, and whether the block has it.
-func placeIn(entries []object.Entry, tx exchange.TxID) (place uint64, found bool) {
-	for i := range entries {
-		for _, run := range entries[i].Runs {
-			if entries[i].Batch == tx.Batch && tx.Index >= run.First && tx.Index-run.First < run.Count {
-				return place + tx.Index - run.First, true
-			}
-			place += run.Count
-		}
-	}
-	return 0, false
 }

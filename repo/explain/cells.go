@@ -19,20 +19,18 @@ type Place struct {
 	reason object.Reason
 }
 
-// disagreements returns every place in which the rows of a branch contradict the operations of a transaction, by the
-// rules of table.Runner.Run. Of several operations on one row only the first counts, since the others work on its
-// result.
-func disagreements(ops []table.Op, held func(key []byte) []byte) []Place {
+// disagreements returns every place in which the held rows contradict the operations of the transaction, by
+// the rules of table.Runner.Run. Of several operations on one row only the first counts, since the others
+// work on its result.
+func (d *disagreement) disagreements() []Place {
 	var out []Place
-	lenient := len(ops) == 1 && ops[0].Flags&table.Exact == 0
-	seen := map[string]bool{}
-	for i := range ops {
-		op := &ops[i]
-		if seen[string(op.Key)] {
+	lenient := len(d.ops) == 1 && d.ops[0].Flags&table.Exact == 0
+	for i := range d.ops {
+		op := &d.ops[i]
+		if d.first[string(op.Key)] != i {
 			continue
 		}
-		seen[string(op.Key)] = true
-		for _, p := range Disagreements(op, held(op.Key), lenient) {
+		for _, p := range Disagreements(op, d.held[string(op.Key)].row, lenient) {
 			p.op = i
 			out = append(out, p)
 		}
@@ -40,8 +38,8 @@ func disagreements(ops []table.Op, held func(key []byte) []byte) []Place {
 	return out
 }
 
-// Disagreements returns the places in which a row contradicts one operation. If lenient is set, a field in which another
-// author has written the same value is no contradiction.
+// Disagreements returns the places in which a row contradicts one operation. If lenient is set, a field in
+// which another author has written the same value is no contradiction.
 func Disagreements(op *table.Op, row []byte, lenient bool) []Place {
 	exists := row != nil
 	switch op.Code {
@@ -112,8 +110,8 @@ func seesRow(hash, row []byte) bool {
 	return row != nil && bytes.Equal(hash, v[:])
 }
 
-// places returns the places in conflict. The first one is the place that the block names; the others are only returned
-// if all is set.
+// places returns the places in conflict. The first one is the place that the block names; the others are only
+// returned if all is set.
 func (d *disagreement) places(all bool) []Place {
 	if d.Op >= uint64(len(d.ops)) {
 		return nil
@@ -122,7 +120,7 @@ func (d *disagreement) places(all bool) []Place {
 	if d.compared {
 		return d.comparedPlaces(first)
 	}
-	found := disagreements(d.ops, func(key []byte) []byte { return d.held[string(key)].row })
+	found := d.disagreements()
 	at := slices.IndexFunc(found, func(p Place) bool { return p.op == first.op && p.Field == first.Field })
 	if at >= 0 {
 		if !d.waits || first.reason != object.ReasonRowGone {
@@ -145,9 +143,9 @@ func isCompared(r object.Reason) bool {
 	return false
 }
 
-// comparedPlaces is places for a merge that has compared cells: the cell that the block names, and the others that it
-// has left open. Cells in which the branch still holds what the author saw are no conflict: they were only left open
-// because the transaction is atomic.
+// comparedPlaces is places for a merge that has compared cells: the cell that the block names, and the others
+// that it has left open. Cells in which the branch still holds what the author saw are no conflict: they were
+// only left open because the transaction is atomic.
 func (d *disagreement) comparedPlaces(first Place) []Place {
 	if first.reason == object.ReasonOurs || first.reason == object.ReasonSuperseded {
 		first.reason = d.changeReason(first.op, first.Field)
@@ -163,7 +161,7 @@ func (d *disagreement) comparedPlaces(first Place) []Place {
 			continue
 		}
 		for j := range d.ops {
-			if o := &d.ops[j]; bytes.Equal(o.Key, cell.Key) && names(o, cell.Field) {
+			if o := &d.ops[j]; bytes.Equal(o.Key, cell.Key) && argOf(o, cell.Field) != nil {
 				op = j
 				break
 			}
@@ -184,9 +182,12 @@ func (d *disagreement) changeReason(op int, field string) object.Reason {
 	return object.ReasonRowChanged
 }
 
-// names says whether an operation names a field.
-func names(op *table.Op, field string) bool {
-	return slices.ContainsFunc(op.Fields, func(arg table.Arg) bool { return arg.Name == field })
+// argOf returns an operation's argument for a field, nil if it does not name the field.
+func argOf(op *table.Op, field string) *table.Arg {
+	if at := slices.IndexFunc(op.Fields, func(arg table.Arg) bool { return arg.Name == field }); at >= 0 {
+		return &op.Fields[at]
+	}
+	return nil
 }
 
 // addCells adds the cells at some places to the conflict, with all versions but without their writers.
@@ -207,8 +208,8 @@ func (d *disagreement) addCells(places []Place) error {
 	return nil
 }
 
-// fieldsOf returns the names of the fields to show for a place. For a row that has changed these are the fields that
-// differ, if they are known; the empty name stands for the row as a whole.
+// fieldsOf returns the names of the fields to show for a place. For a row that has changed these are the
+// fields that differ, if they are known; the empty name stands for the row as a whole.
 func (d *disagreement) fieldsOf(op *table.Op, p Place) []string {
 	if p.Field != "" {
 		return []string{p.Field}
@@ -247,7 +248,7 @@ func versionIn(row []byte, field string) Version {
 // theirs returns the version that an operation writes to a field, or to the row as a whole.
 func theirs(op *table.Op, field string) Version {
 	v := Version{Known: true, Exists: op.Code != table.Del}
-	if op.Code == table.Incr || op.Code == table.Append || op.Code == table.Remove {
+	if op.Code.IsDelta() {
 		v.Delta = op.Code
 	}
 	if field == "" {
@@ -258,18 +259,16 @@ func theirs(op *table.Op, field string) Version {
 		}
 		return v
 	}
-	for _, arg := range op.Fields {
-		if arg.Name == field {
-			v.Value, v.Exists = arg.Value, !value.Absent(arg.Value)
-			return v
-		}
+	if arg := argOf(op, field); arg != nil {
+		v.Value, v.Exists = arg.Value, !value.Absent(arg.Value)
+		return v
 	}
 	v.Exists = false // the operation deletes the row, or writes one without the field
 	return v
 }
 
-// base returns the version of a field, or of the row as a whole, that the author of an operation saw before the
-// transaction. It is only known if the row found here has the hash that the operation names.
+// base returns the version of a field, or of the row as a whole, that the author of an operation saw before
+// the transaction. It is only known if the row found here has the hash that the operation names.
 func (d *disagreement) base(op *table.Op, field string) Version {
 	held := d.seen[string(op.Key)]
 	if held == nil {
@@ -289,25 +288,15 @@ func (d *disagreement) base(op *table.Op, field string) Version {
 		v.Known = held.row != nil && seesRow(op.RowSeen, held.row)
 	case field == "":
 		v.Known = held.row != nil
-	case !names(op, field):
+	case argOf(op, field) == nil:
 		v.Known = sawIn(op, held.row) // the operation names other fields of the row
 	default:
-		v.Known = sees(seenOf(op, field), v.Value)
+		v.Known = sees(argOf(op, field).Seen, v.Value)
 	}
 	if !v.Known {
 		return Version{}
 	}
 	return v
-}
-
-// seenOf returns the hash of what the author saw in a field.
-func seenOf(op *table.Op, field string) []byte {
-	for i := range op.Fields {
-		if op.Fields[i].Name == field {
-			return op.Fields[i].Seen
-		}
-	}
-	return nil
 }
 
 // LimitTo returns operations with their effects on some cells only. The cells are in one row.

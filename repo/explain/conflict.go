@@ -36,8 +36,8 @@ type Cell struct {
 	Theirs Version // content that the transaction writes
 }
 
-// Conflict explains in full why a transaction is excluded. Ours, in its cells, includes the effects of earlier
-// transactions in the same block.
+// Conflict explains in full why a transaction is excluded. Ours, in its cells, includes the effects of
+// earlier transactions in the same block.
 type Conflict struct {
 	exchange.Exclusion // as the deciding block states it
 	Height             uint64
@@ -46,18 +46,19 @@ type Conflict struct {
 	Written            time.Time       // time that the author states
 	Message            string
 	Operations         []exchange.Operation // empty if the transaction cannot be decoded
-	// Cells are the cells in conflict. The first one is named by the block, and its rule has decided. Each of the
-	// others would have excluded the transaction, too.
+	// Cells are the cells in conflict. The first one is named by the block, and its rule has decided. Each of
+	// the others would have excluded the transaction, too.
 	Cells []Cell
-	// IsListed says that these cells list the values of the transaction, which the branch has seen, or did so.
+	// IsListed says that the branch has seen the transaction, and that these cells list its values or used
+	// to.
 	IsListed bool
 }
 
 // maxConflictGroup bounds the conflicts that are searched together.
 const maxConflictGroup = 1 << 14
 
-// Conflicts calls fn with the conflict of every transaction that is excluded at a revision, the latest decision first.
-// An inherited exclusion has the conflict of the block that decided first.
+// Conflicts calls fn with the conflict of every transaction that is excluded at a revision, the latest
+// decision first. An inherited exclusion has the conflict of the block that decided first.
 func Conflicts(ctx context.Context, r *plumbing.Repository, rev string, fn func(Conflict) error) error {
 	names := namingAt(ctx, r, rev)
 	head, err := r.Resolve(ctx, plumbing.RevisionOrHead(rev))
@@ -70,7 +71,7 @@ func Conflicts(ctx context.Context, r *plumbing.Repository, rev string, fn func(
 		if len(group) == 0 {
 			return nil
 		}
-		list, err := conflictsOf(ctx, r, r.Loaded(), group[0].Block, group, true, now)
+		list, err := conflictsOf(ctx, r.Loaded(), group[0].Block, group, true, now)
 		group = group[:0]
 		for i := range list {
 			if err == nil {
@@ -98,26 +99,26 @@ func Conflicts(ctx context.Context, r *plumbing.Repository, rev string, fn func(
 	return errors.Join(flush(), err)
 }
 
-// InTheWay returns the conflicts of the first excluded transactions of a merge, at most limit of them. It is cheaper
-// than Conflicts: each conflict has at most one cell, with Ours and its writer alone. After a dry run it compares with
-// the head of the target.
+// InTheWay returns the conflicts of the first excluded transactions of a merge, at most limit of them. It is
+// cheaper than Conflicts: each conflict has at most one cell, with Ours and its writer alone. After a dry run
+// it compares with the head of the target.
 func InTheWay(ctx context.Context, r *plumbing.Repository, m exchange.Merged, limit int) ([]Conflict, error) {
 	l, err := r.Ledger(ctx)
 	if err != nil {
 		return nil, err
 	}
 	names := namingAt(ctx, r, string(m.Target))
-	list, err := conflictsOf(ctx, r, l, m.Block, m.Excluded[:min(max(limit, 0), len(m.Excluded))], false)
+	list, err := conflictsOf(ctx, l, m.Block, m.Excluded[:min(max(limit, 0), len(m.Excluded))], false)
 	for i := range list {
 		names.conflict(&list[i])
 	}
 	return list, err
 }
 
-// conflictsOf returns the conflicts of transactions that a block has excluded, or that would be excluded after it. deep
-// asks for all cells, and for all three versions of each. Listed values are read from the first of some blocks that
-// has them, or else from that block.
-func conflictsOf(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, block object.Hash, list []exchange.Exclusion, deep bool, later ...*recorded) ([]Conflict, error) {
+// conflictsOf returns the conflicts of transactions that a block has excluded, or that would be excluded
+// after it. deep asks for all cells, and for all three versions of each. Listed values are read from the
+// first of some blocks that has them, or else from that block.
+func conflictsOf(ctx context.Context, l *branch.Ledger, block object.Hash, list []exchange.Exclusion, deep bool, later ...*recorded) ([]Conflict, error) {
 	b, err := l.Block(ctx, block)
 	if err != nil {
 		return nil, err
@@ -167,7 +168,7 @@ func conflictsOf(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, 
 		if len(group) == 0 {
 			continue
 		}
-		s := &search{repo: r, ledger: l, block: b, body: body, deep: deep, within: within, byLaw: compares && edition >= branch.LawEdition}
+		s := &search{ledger: l, block: b, body: body, deep: deep, within: within, byLaw: compares && edition >= branch.LawEdition}
 		if err := s.explain(ctx, group); err != nil {
 			return nil, err
 		}
@@ -179,7 +180,7 @@ func conflictsOf(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, 
 	return out, nil
 }
 
-// disagreement is a conflict in the making, with the data from which its cells are made.
+// disagreement is a conflict under construction, with the data from which its cells are made.
 type disagreement struct {
 	Conflict
 	batch branch.Batch
@@ -212,7 +213,8 @@ func (d *disagreement) load(ctx context.Context, read *OperationReader) (err err
 	return nil
 }
 
-// OperationReader reads the operations of transactions. It is fast if they are read in the order of their batch.
+// OperationReader reads the operations of transactions. It is fast if they are read in the order of their
+// batch.
 type OperationReader struct {
 	chunks branch.ChunkReader
 	last   *object.Chunk
@@ -224,8 +226,8 @@ func NewOperationReader(l *branch.Ledger) *OperationReader {
 	return &OperationReader{chunks: branch.ChunkReader{Chain: l.Chain}}
 }
 
-// Read returns the operations of a transaction, as executed and in words. There are none if the transaction is
-// malformed, which excludes it on every branch.
+// Read returns the operations of a transaction, as executed and in words. There are none if the transaction
+// is malformed, which excludes it on every branch.
 func (r *OperationReader) Read(ctx context.Context, batch branch.Batch, index uint64) (ops []table.Op, words []exchange.Operation, err error) {
 	err = r.chunks.Transactions(ctx, batch, index, 1, func(_ uint64, tx *object.Transaction, chunk *object.Chunk) error {
 		if chunk != r.last {

@@ -40,12 +40,12 @@ func newDescriber(ctx context.Context, l *branch.Ledger, at branch.Block) *descr
 	}
 }
 
-// Describe returns cells of a block with the names that people know, and with who wrote each value and when.
+// Describe returns cells of a block with their present column names, and the author and time of each value.
 func Describe(ctx context.Context, l *branch.Ledger, at branch.Block, cells []*Open) ([]exchange.OpenCell, error) {
 	return DescribeSince(ctx, l, at, at, cells)
 }
 
-// DescribeSince is Describe for cells of a later block, against which stands what an earlier one has had.
+// DescribeSince is Describe for cells of a later block whose other values come from an earlier one.
 func DescribeSince(ctx context.Context, l *branch.Ledger, earlier, at branch.Block, cells []*Open) ([]exchange.OpenCell, error) {
 	d := newDescriber(ctx, l, at)
 	d.earlier = earlier
@@ -140,7 +140,7 @@ func (d *describer) writer(ctx context.Context, tx exchange.TxID) (*Writer, erro
 		}
 		d.batches[tx.Batch] = batch
 	}
-	return &Writer{Author: batch.Author, Time: exchange.TimeOf(batch.TimeMillis), Transaction: tx}, nil
+	return writerOf(batch, tx.Index), nil
 }
 
 func (d *describer) search(from branch.Block, o *Open, to **Writer) {
@@ -223,8 +223,8 @@ func (d *describer) listed(ctx context.Context, c *disagreement, cells []*Open) 
 		to := &c.Cells[i]
 		to.Table, to.Key = rowOf(o.Row)
 		to.Op, to.Field, to.Theirs = c.first[o.Row], o.Field, versionOf(o.Field, x.Value)
-		to.Theirs.By = &Writer{Author: c.Author, Time: c.Written, Transaction: c.Transaction}
-		if at := slices.IndexFunc(c.ops, func(op table.Op) bool { return string(op.Key) == o.Row && names(&op, o.Field) }); at >= 0 {
+		to.Theirs.By = writerOf(c.batch, c.Transaction.Index)
+		if at := slices.IndexFunc(c.ops, func(op table.Op) bool { return string(op.Key) == o.Row && argOf(&op, o.Field) != nil }); at >= 0 {
 			to.Op = at
 		}
 		switch {
@@ -252,8 +252,8 @@ func (d *describer) listed(ctx context.Context, c *disagreement, cells []*Open) 
 	return nil
 }
 
-// base sets what a cell was in the newest block that both have seen: who wrote the value that it shows, and the
-// author of a batch.
+// base sets a cell's value in the newest block that two authors have both seen: that of the shown value, and
+// that of the batch theirs.
 func (d *describer) base(ctx context.Context, o *Open, theirs branch.Batch, to *Version) error {
 	common, err := d.ledger.Block(ctx, theirs.Mark.Block)
 	if err != nil {

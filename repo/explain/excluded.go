@@ -13,24 +13,18 @@ import (
 	"aergo/repo/plumbing"
 )
 
-// Excluded calls fn for every transaction that is excluded at a revision, with the reason that the deciding block
-// gives. The latest decision comes first.
+// Excluded calls fn for every transaction that is excluded at a revision, with the reason that the deciding
+// block gives. The latest decision comes first.
 func Excluded(ctx context.Context, r *plumbing.Repository, rev string, fn func(exchange.Exclusion) error) error {
 	b, err := r.Resolve(ctx, plumbing.RevisionOrHead(rev))
 	if err != nil {
 		return err
 	}
-	open, err := ExcludedAt(ctx, r.Loaded(), b)
+	open, disputed, err := LeftOutAt(ctx, r.Loaded(), b)
 	if err != nil {
 		return err
 	}
-	disputed, err := DisputedAt(ctx, r.Loaded(), b)
-	if err != nil {
-		return err
-	}
-	for id := range disputed {
-		open[id] = true
-	}
+
 	report := func(list []exchange.Exclusion) error {
 		for i := range list {
 			for _, x := range list[i].ByCell(disputed[list[i].Transaction]) {
@@ -51,8 +45,9 @@ func Excluded(ctx context.Context, r *plumbing.Repository, rev string, fn func(e
 	return report(inherited)
 }
 
-// inheritedDisputes returns the transactions in dispute at a block that no block of the chain has excluded: a merge
-// brought the dispute from its source. Each exclusion names the merge. It takes the transactions out of left.
+// inheritedDisputes returns the transactions in dispute at a block that no block of the chain has excluded: a
+// merge brought the dispute from its source. Each exclusion names the merge. It takes the transactions out of
+// left.
 func inheritedDisputes(ctx context.Context, l *branch.Ledger, b branch.Block, left map[exchange.TxID]bool) ([]exchange.Exclusion, error) {
 	var out []exchange.Exclusion
 	for len(left) > 0 && !b.Parent.IsZero() {
@@ -101,18 +96,28 @@ func ExcludedAt(ctx context.Context, l *branch.Ledger, b branch.Block) (map[exch
 	})
 }
 
-// maxOpenBlocks bounds the blocks that openAt reads for exclusions without a dispute: those of edition 0, and those
-// that no row has caused.
+// LeftOutAt returns the transactions that are excluded at a block or in an open dispute, and the disputed
+// cells of the latter.
+func LeftOutAt(ctx context.Context, l *branch.Ledger, b branch.Block) (all map[exchange.TxID]bool, disputed map[exchange.TxID][]branch.Dispute, err error) {
+	if all, err = ExcludedAt(ctx, l, b); err != nil {
+		return nil, nil, err
+	}
+	disputed, err = DisputedAt(ctx, l, b)
+	for id := range disputed {
+		all[id] = true
+	}
+	return all, disputed, err
+}
+
+// maxOpenBlocks bounds the blocks that openAt reads for exclusions without a dispute: those of edition 0, and
+// those that no row has caused.
 const maxOpenBlocks = 1 << 8
 
-// openAt counts the excluded transactions at a block that wait for a decision. It ignores blocks that are not here.
+// openAt counts the excluded transactions at a block that wait for a decision. It ignores blocks that are not
+// here.
 func openAt(ctx context.Context, chain branch.Chain, b branch.Block) (uint64, error) {
 	l := &branch.Ledger{Chain: chain}
-	disputed, err := DisputedAt(ctx, l, b)
-	if err != nil {
-		return 0, ignoreLacking(err)
-	}
-	open, err := ExcludedAt(ctx, l, b)
+	open, disputed, err := LeftOutAt(ctx, l, b)
 	if err != nil {
 		return 0, ignoreLacking(err)
 	}
@@ -148,8 +153,8 @@ func ignoreLacking(err error) error {
 	return err
 }
 
-// CountOpen sets the number of open transactions after a merge, unless that failed. The merge is done already, so an
-// error leaves the number at 0.
+// CountOpen sets the number of open transactions after a merge, unless that failed. The merge is done
+// already, so an error leaves the number at 0.
 func CountOpen(ctx context.Context, r *plumbing.Repository, m *exchange.Merged, failed error) {
 	if failed != nil || m.DryRun || m.Block.IsZero() {
 		return
@@ -163,18 +168,19 @@ func CountOpen(ctx context.Context, r *plumbing.Repository, m *exchange.Merged, 
 	}
 }
 
-// MarkPartial marks the transactions that another repository has excluded in part. Its answer does not say so, but its
-// block does.
+// MarkPartial marks the transactions that another repository has excluded in part. Its answer does not say
+// so, but its block does.
 func MarkPartial(ctx context.Context, r *plumbing.Repository, m *exchange.Merged) {
 	l, err := r.Ledger(ctx)
 	if err != nil {
 		return
 	}
 	body, err := bodyOf(ctx, l, m.Block)
+	if err != nil {
+		return
+	}
 	for i := range m.Excluded {
-		if err == nil {
-			_, m.Excluded[i].Partial = exclusionIn(body, m.Excluded[i].Transaction)
-		}
+		_, m.Excluded[i].Partial = exclusionIn(body, m.Excluded[i].Transaction)
 	}
 }
 
@@ -184,8 +190,8 @@ func Overruled(ctx context.Context, l *branch.Ledger, at branch.Block, entries [
 	return slices.DeleteFunc(list, func(x exchange.Exclusion) bool { return x.Decided }), err
 }
 
-// findExclusions calls fn for each block that has excluded some of the open transactions, the latest block first, with
-// the exclusions in the block's order. It takes them out of open.
+// findExclusions calls fn for each block that has excluded some of the open transactions, the latest block
+// first, with the exclusions in the block's order. It takes them out of open.
 func findExclusions(ctx context.Context, l *branch.Ledger, b branch.Block, open map[exchange.TxID]bool, fn func([]exchange.Exclusion) error) error {
 	for len(open) > 0 {
 		list, err := exclusionsBy(ctx, l, b, open)
@@ -235,8 +241,8 @@ func exclusionsBy(ctx context.Context, l *branch.Ledger, b branch.Block, open ma
 	return list, nil
 }
 
-// explainAt describes an exclusion of a block in words. The row and field of an inherited exclusion come from the block
-// that decided first, if that is here.
+// explainAt describes an exclusion of a block in words. The row and field of an inherited exclusion come from
+// the block that decided first, if that is here.
 func explainAt(ctx context.Context, l *branch.Ledger, b branch.Block, id exchange.TxID, x object.Exclusion) (exchange.Exclusion, error) {
 	edition, err := branch.EditionOf(b)
 	if err != nil {
@@ -273,7 +279,8 @@ func bodyOf(ctx context.Context, l *branch.Ledger, id object.Hash) (*object.Body
 	return body, nil
 }
 
-// exclusionIn returns why a body excludes a transaction, and whether it excludes only a part; nil if it does not.
+// exclusionIn returns why a body excludes a transaction, and whether it excludes only a part; nil if it does
+// not.
 func exclusionIn(body *object.Body, id exchange.TxID) (reason *object.Exclusion, partial bool) {
 	for i := range body.Entries {
 		e := &body.Entries[i]
@@ -292,7 +299,8 @@ func isPartial(e *object.Entry, index uint64) bool {
 	return verdict == object.VerdictPartial
 }
 
-// ExclusionsOf returns the reasons why the transactions of account entries are excluded, the oldest decision first.
+// ExclusionsOf returns the reasons why the transactions of account entries are excluded, the oldest decision
+// first.
 func ExclusionsOf(ctx context.Context, l *branch.Ledger, at branch.Block, entries []branch.AccountEntry) ([]exchange.Exclusion, error) {
 	open := map[exchange.TxID]bool{}
 	for i := range entries {
@@ -316,8 +324,8 @@ func ExclusionsOf(ctx context.Context, l *branch.Ledger, at branch.Block, entrie
 	return list, err
 }
 
-// OldestFirst returns the exclusions of open transactions at a block, the oldest decision first, and then the disputes
-// that merges have brought.
+// OldestFirst returns the exclusions of open transactions at a block, the oldest decision first, and then the
+// disputes that merges have brought.
 func OldestFirst(ctx context.Context, l *branch.Ledger, at branch.Block, open map[exchange.TxID]bool) ([]exchange.Exclusion, error) {
 	var lists [][]exchange.Exclusion
 	err := findExclusions(ctx, l, at, open, func(list []exchange.Exclusion) error {

@@ -16,15 +16,15 @@ import (
 // maxMergedCells bounds the open cells that the report of a merge describes.
 const maxMergedCells = 10
 
-// Undecided counts the transactions that a merge leaves waiting or with a value that is not shown, of those
-// that it brings or that its source has.
+// Undecided counts the transactions of a merge or its source that are left waiting, or whose value is not
+// shown.
 type Undecided struct {
 	Fresh     uint64 // by this merge
 	Inherited uint64 // as on the source
 	Before    uint64 // as on the target before
 }
 
-// Merging is the blocks of a merge by the law. After may be one of the others.
+// Merging names the blocks of a merge from edition 2 on. After may be Before or Source.
 type Merging struct{ Before, Source, After branch.Block }
 
 // Report adds to the report of a merge what is open because of it, and what it has taken back.
@@ -87,10 +87,9 @@ func (g Merging) reportGivenUp(ctx context.Context, l *branch.Ledger, before, af
 		if is.Said != law.GivenUp || was.IsAbsent || was.Said == law.GivenUp && !is.IsAbsent || slices.ContainsFunc(m.TakenBack, isKnown) {
 			continue
 		}
-		if has, err := onTarget.has(ctx, tx); err != nil || !has {
-			if err != nil {
-				return err
-			}
+		if has, err := onTarget.has(ctx, tx); err != nil {
+			return err
+		} else if !has {
 			continue
 		}
 		c, err := d.claim(ctx, nil, Option{Tx: tx, Waits: true})

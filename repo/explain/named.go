@@ -12,13 +12,13 @@ import (
 	"aergo/repo/query"
 )
 
-// Transactions and blocks know a field by the name that its column began with. People know it by the name of today.
+// Transactions and blocks use the name that a column had at first. People use its present name.
 
 // naming gives fields the names that their columns have at a revision.
 type naming struct{ schemas *query.Schemas }
 
-// namingAt returns the names at a revision. The empty revision includes pending transactions. Where the state is not
-// here, as in a shallow clone, the names are those of the rows.
+// namingAt returns the names at a revision. The empty revision includes pending transactions. Where the state
+// is not here, as in a shallow clone, the names are those of the rows.
 func namingAt(ctx context.Context, r *plumbing.Repository, rev string) naming {
 	schemas, err := query.SchemasAt(ctx, r, rev)
 	if err != nil {

@@ -16,7 +16,7 @@ import (
 	"aergo/repo/object"
 )
 
-// Open is what a state records of a cell about which something is left to decide.
+// Open is what a state records about an undecided cell.
 type Open struct {
 	Row   string // state key; empty for transactions that wait though no row is in their way
 	Field string // as rows have it; empty for whether the row is there
@@ -37,7 +37,7 @@ type Option struct {
 	IsEarlier bool
 }
 
-// Same says whether two options are one value of the cell, whoever has written it.
+// Same says whether two options are the same value of the cell, regardless of their authors.
 func (o *Open) Same(a, b Option) bool {
 	switch {
 	case a.Waits || b.Waits:
@@ -53,7 +53,7 @@ func (o *Open) Compare(other *Open) int {
 	return cmp.Or(cmp.Compare(o.Row, other.Row), cmp.Compare(o.Field, other.Field))
 }
 
-// Records are all that is left to decide at a block.
+// Records are the open cells and waiting transactions of a block.
 type Records struct {
 	Cells     []*Open // in the order of rows and fields
 	Standings map[law.Tx]conflicts.Standing
@@ -77,7 +77,7 @@ func (r *Records) Listing(tx exchange.TxID) []*Open {
 	})
 }
 
-// Of returns what a transaction has against the value that is shown.
+// Of returns a transaction's alternative to the shown value, and false if it has none.
 func (o *Open) Of(tx exchange.TxID) (Option, bool) {
 	if at := slices.IndexFunc(o.Others, func(x Option) bool { return x.Tx == tx }); at >= 0 {
 		return o.Others[at], true
@@ -189,8 +189,8 @@ func cellOf(row []byte, field string) []byte {
 	return v
 }
 
-// addEarlier adds the disputes of edition 1. They hold no values: a transaction's is that of the head by which
-// it came. One that came by none, or was left out because it belongs together, waits.
+// addEarlier adds the disputes of edition 1. They hold no values: a transaction's is that of the head by
+// which it came. One that came by none, or was left out because it belongs together, waits.
 func (r *Records) addEarlier(ctx context.Context, l *branch.Ledger, b branch.Block) error {
 	list, err := dispute.List(ctx, l.State(b))
 	if err != nil || len(list) == 0 {

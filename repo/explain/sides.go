@@ -19,8 +19,8 @@ import (
 // heldRow is a row on one side of a conflict.
 type heldRow struct {
 	row []byte // nil if it does not exist
-	// by has the transaction that has written a field last, by the field's name; the empty name stands for the row as
-	// a whole. It only has transactions that were replayed: other fields were written earlier.
+	// by has the transaction that has written a field last, by the field's name; the empty name stands for
+	// the row as a whole. It only has transactions that were replayed: other fields were written earlier.
 	by map[string]exchange.TxID
 	// at is the block in which searchBase has found the row; nil for the block that the batch marks.
 	at *branch.Block
@@ -31,7 +31,7 @@ func (h *heldRow) write(after []byte, tx exchange.TxID) {
 	for _, f := range query.FieldDifferences(table.FieldList(h.row), table.FieldList(after)) {
 		h.by[f.Name] = tx
 	}
-	if (h.row == nil) != (after == nil) || !bytes.Equal(h.row, after) {
+	if !sameCell(h.row, after, "") {
 		h.by[""] = tx
 	}
 	h.row = after
@@ -41,7 +41,6 @@ func (h *heldRow) clone() *heldRow { return &heldRow{row: h.row, by: maps.Clone(
 
 // search finds the cells of conflicts that one block has decided.
 type search struct {
-	repo   *plumbing.Repository
 	ledger *branch.Ledger
 	block  branch.Block
 	body   *object.Body
@@ -69,7 +68,7 @@ func (s *search) explain(ctx context.Context, open []*disagreement) error {
 		for i := range d.Cells {
 			c := &d.Cells[i]
 			key := d.ops[c.Op].Key
-			c.Theirs.By = &Writer{Author: d.Author, Time: d.Written, Transaction: d.Transaction}
+			c.Theirs.By = writerOf(d.batch, d.Transaction.Index)
 			if err := ours.ask(ctx, key, c.Field, d.held[string(key)], &s.block, &c.Ours.By); err != nil {
 				return err
 			}
@@ -85,37 +84,28 @@ func (s *search) explain(ctx context.Context, open []*disagreement) error {
 }
 
 // keysOf returns the state keys of all rows with operations, ascending.
-func keysOf(open []*disagreement) [][]byte {
-	set := map[string]bool{}
+func keysOf(open []*disagreement) (keys [][]byte) {
 	for _, d := range open {
 		for i := range d.ops {
-			set[string(d.ops[i].Key)] = true
+			keys = append(keys, d.ops[i].Key)
 		}
 	}
-	keys := make([][]byte, 0, len(set))
-	for k := range set {
-		keys = append(keys, []byte(k))
-	}
 	slices.SortFunc(keys, bytes.Compare)
-	return keys
+	return slices.CompactFunc(keys, bytes.Equal)
 }
 
 // rowsAt returns rows of a block's state, by state key. The keys must be ascending.
 func rowsAt(ctx context.Context, l *branch.Ledger, b branch.Block, keys [][]byte) (map[string]*heldRow, error) {
+	values, err := l.State(b).GetAll(ctx, keys, 1)
 	rows := make(map[string]*heldRow, len(keys))
-	err := l.State(b).GetMany(ctx, keys, 1, func(i int, row []byte, ok bool) error {
-		h := &heldRow{by: map[string]exchange.TxID{}}
-		if ok {
-			h.row = row
-		}
-		rows[string(keys[i])] = h
-		return nil
-	})
+	for i, row := range values {
+		rows[string(keys[i])] = &heldRow{row: row, by: map[string]exchange.TxID{}}
+	}
 	return rows, err
 }
 
-// ours sets the rows of the branch before each transaction. It returns the block whose state they come from, except for
-// writes of the deciding block itself.
+// ours sets the rows of the branch before each transaction. It returns the block whose state they come from,
+// except for writes of the deciding block itself.
 func (s *search) ours(ctx context.Context, open []*disagreement) (branch.Block, error) {
 	from := s.block
 	if s.within {
@@ -124,8 +114,7 @@ func (s *search) ours(ctx context.Context, open []*disagreement) (branch.Block, 
 			return from, err
 		}
 	}
-	keys := keysOf(open)
-	rows, err := rowsAt(ctx, s.ledger, from, keys)
+	rows, err := rowsAt(ctx, s.ledger, from, keysOf(open))
 	if err != nil {
 		return from, err
 	}
@@ -138,19 +127,10 @@ func (s *search) ours(ctx context.Context, open []*disagreement) (branch.Block, 
 	if !s.deep && !slices.ContainsFunc(open, func(d *disagreement) bool { return !d.asFound() }) {
 		return from, nil
 	}
-	wanted := make(map[string]bool, len(keys))
-	for _, key := range keys {
-		wanted[string(key)] = true
-	}
-	written := false
-	err = eachWrite(ctx, s.ledger, s.block, s.body, func(key []byte) bool { return wanted[string(key)] }, func(declaredWrite) error {
-		written = true
-		return errStop
-	})
-	if errors.Is(err, errStop) {
-		err = nil
-	}
-	if err != nil || !written {
+
+	// The block is executed again only if it writes one of the rows.
+	wanted := func(key []byte) bool { return rows[string(key)] != nil }
+	if err := eachWrite(ctx, s.ledger, s.block, s.body, wanted, func(declaredWrite) error { return errStop }); !errors.Is(err, errStop) {
 		return from, err
 	}
 	return from, s.replay(ctx, open, rows)
@@ -180,17 +160,17 @@ func (d *disagreement) asFound() bool {
 	return (row != nil) == (d.Reason == object.ReasonRowExists)
 }
 
-// replay executes the deciding block again, and copies the rows before each transaction that the block has excluded.
+// replay executes the deciding block again, and copies the rows before each transaction that the block has
+// excluded.
 func (s *search) replay(ctx context.Context, open []*disagreement, rows map[string]*heldRow) error {
 	order := newBlockOrder(s.body)
 	waiting := slices.Clone(open)
-	slices.SortFunc(waiting, func(a, b *disagreement) int {
-		return order.of(a.Transaction).compare(order.of(b.Transaction))
-	})
+	slices.SortFunc(waiting, func(a, b *disagreement) int { return cmp.Compare(order.of(a.Transaction), order.of(b.Transaction)) })
+
 	err := s.ledger.Trace(ctx, s.block, func(t branch.Traced) error {
 		id := exchange.TxID{Batch: t.Batch.ID, Index: t.Index}
 		now := order.of(id)
-		for len(waiting) > 0 && order.of(waiting[0].Transaction).compare(now) < 0 {
+		for len(waiting) > 0 && order.of(waiting[0].Transaction) < now {
 			waiting[0].holdBefore(rows)
 			waiting = waiting[1:]
 		}
@@ -213,8 +193,8 @@ func (s *search) replay(ctx context.Context, open []*disagreement, rows map[stri
 	return nil
 }
 
-// holdBefore copies the rows as they are before the transaction. A merge that compares cells does so before it executes
-// any transaction, so that the rows held already may be the right ones.
+// holdBefore copies the rows as they are before the transaction. A merge that compares cells does so before
+// it executes any transaction, so that the rows held already may be the right ones.
 func (d *disagreement) holdBefore(rows map[string]*heldRow) {
 	if !d.compared || !d.asFound() {
 		d.hold(rows)
@@ -222,42 +202,31 @@ func (d *disagreement) holdBefore(rows map[string]*heldRow) {
 }
 
 // blockOrder is the order in which a block executes transactions: its runs, by batch.
-type blockOrder map[object.Hash][]numberedRun
+type blockOrder map[object.Hash][]placedRun
 
-type numberedRun struct {
-	number int // in the block
-	first  uint64
-	count  uint64
-}
-
-// position is the position of a transaction in a block.
-type position struct {
-	run   int
-	index uint64
-}
-
-func (p position) compare(q position) int {
-	return cmp.Or(cmp.Compare(p.run, q.run), cmp.Compare(p.index, q.index))
+type placedRun struct {
+	object.Run
+	place int // of its first transaction in the block
 }
 
 func newBlockOrder(body *object.Body) blockOrder {
-	o, n := blockOrder{}, 0
+	o, place := blockOrder{}, 0
 	for i := range body.Entries {
 		e := &body.Entries[i]
 		for _, run := range e.Runs {
-			o[e.Batch] = append(o[e.Batch], numberedRun{n, run.First, run.Count})
-			n++
+			o[e.Batch] = append(o[e.Batch], placedRun{run, place})
+			place += int(run.Count)
 		}
 	}
 	return o
 }
 
-// of returns the position of a transaction. Transactions that the block does not hold come first.
-func (o blockOrder) of(id exchange.TxID) position {
+// of returns how many transactions of the block come before one, and -1 if the block does not hold it.
+func (o blockOrder) of(id exchange.TxID) int {
 	for _, r := range o[id.Batch] {
-		if id.Index >= r.first && id.Index-r.first < r.count {
-			return position{r.number, id.Index}
+		if id.Index >= r.First && id.Index-r.First < r.Count {
+			return r.place + int(id.Index-r.First)
 		}
 	}
-	return position{-1, id.Index}
+	return -1
 }

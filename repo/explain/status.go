@@ -15,8 +15,9 @@ import (
 // ErrNewest says that the newest block of a branch is missing.
 var ErrNewest = errors.New("the newest of")
 
-// Status returns the state of the checked out branch or tag: its head, pending transactions and open disputes. It
-// reads refs, pools and a few objects, so that its cost hardly depends on the size of the repository.
+// Status returns the state of the checked out branch or tag: its head, pending transactions and open
+// disputes. It reads refs, pools and a few objects, so that its cost hardly depends on the size of the
+// repository.
 func Status(ctx context.Context, r *plumbing.Repository) (query.Status, error) {
 	var st query.Status
 	err := r.Steady(ctx, func() (err error) {
@@ -29,7 +30,7 @@ func Status(ctx context.Context, r *plumbing.Repository) (query.Status, error) {
 	return st, r.CheckVanished(ctx)
 }
 
-// status is Status for one time.
+// status is one attempt at Status.
 func status(ctx context.Context, r *plumbing.Repository) (query.Status, error) {
 	var st query.Status
 	h, err := r.Refs.Head(ctx)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -49,8 +50,9 @@ func promised(ctx context.Context, r *plumbing.Repository, name ref.Name, tx exc
 	return out, nil
 }
 
-// Select returns the transactions that a name stands for: one (BATCH.INDEX), all of a batch, or all that a block has
-// applied. The name of a branch or tag means its block, even if it looks like one of the others, as 2026.1 does.
+// Select returns the transactions that a name stands for: one (BATCH.INDEX), all of a batch, or all that a
+// block has applied. The name of a branch or tag means its block, even if it looks like one of the others, as
+// 2026.1 does.
 func Select(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, name string) ([]object.Selection, error) {
 	if isRef(ctx, r, ref.Name(name)) {
 		return selectBlock(ctx, r, l, name)
@@ -152,12 +154,12 @@ func Why(ctx context.Context, r *plumbing.Repository, name string) (Story, error
 	if err != nil {
 		return Story{}, err
 	}
-	blocks, indexed, err := blocksWith(ctx, r, l, batch.ID)
+	blocks, err := blocksWith(ctx, r, l, batch.ID)
 	if err != nil {
 		return Story{}, err
 	}
 	for _, b := range branches {
-		f, ok, err := verdictOn(ctx, l, b, batch, s.Transaction, blocks, indexed)
+		f, ok, err := verdictOn(ctx, l, b, batch, s.Transaction, blocks)
 		if err != nil {
 			return Story{}, err
 		}
@@ -181,24 +183,24 @@ func Why(ctx context.Context, r *plumbing.Repository, name string) (Story, error
 	return s, nil
 }
 
-// DecidedBy returns the transaction that a name stands for, and the last block up to a head that has decided it; the zero
-// hash if none has, or it is not here.
+// DecidedBy returns the transaction that a name stands for, and the last block up to a head that has decided
+// it; the zero hash if none has, or it is not here.
 func DecidedBy(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, head branch.Block, name string) (exchange.TxID, object.Hash, error) {
 	s, batch, err := FindTransaction(ctx, r, name)
 	if err != nil {
 		return exchange.TxID{}, object.Hash{}, err
 	}
-	blocks, indexed, err := blocksWith(ctx, r, l, batch.ID)
+	blocks, err := blocksWith(ctx, r, l, batch.ID)
 	if err != nil {
 		return exchange.TxID{}, object.Hash{}, err
 	}
-	f, _, err := verdictOn(ctx, l, ref.Branch{Head: head.ID}, batch, s.Transaction, blocks, indexed)
+	f, _, err := verdictOn(ctx, l, ref.Branch{Head: head.ID}, batch, s.Transaction, blocks)
 	return s.Transaction, f.Block, err
 }
 
-// verdictOn returns the verdict on a transaction on a branch, and the last block that has decided it; false if none
-// has. If indexed is set that block is one of blocks, and other bodies are not read.
-func verdictOn(ctx context.Context, l *branch.Ledger, b ref.Branch, batch branch.Batch, tx exchange.TxID, blocks map[object.Hash]bool, indexed bool) (Fate, bool, error) {
+// verdictOn returns the verdict on a transaction on a branch, and the last block that has decided it; false
+// if none has. Unless blocks is nil, that block is one of them, and other bodies are not read.
+func verdictOn(ctx context.Context, l *branch.Ledger, b ref.Branch, batch branch.Batch, tx exchange.TxID, blocks map[object.Hash]bool) (Fate, bool, error) {
 	at, err := l.Block(ctx, b.Head)
 	if err != nil {
 		return Fate{}, false, err
@@ -211,35 +213,17 @@ func verdictOn(ctx context.Context, l *branch.Ledger, b ref.Branch, batch branch
 	if !ok {
 		return Fate{}, false, nil
 	}
+
 	f := Fate{Branch: b.Name, Verdict: verdict}
 	for {
-		if indexed && !blocks[at.ID] && !at.Parent.IsZero() {
-			if at, err = l.Block(ctx, at.Parent); err != nil {
-				return Fate{}, false, err
+		if blocks == nil || blocks[at.ID] {
+			body, err := l.Body(ctx, at)
+			if err != nil {
+				return f, true, ignoreLacking(err) // the block may be beyond the boundary of a shallow clone
 			}
-			continue
-		}
-		body, err := l.Body(ctx, at)
-		if plumbing.IsLacking(err) {
-			return f, true, nil // the block is beyond the boundary of a shallow clone
-		}
-		if err != nil {
-			return Fate{}, false, err
-		}
-		for i := range body.Entries {
-			e := &body.Entries[i]
-			if e.Batch != batch.ID || len(runset.Intersect(e.Runs, object.Run{First: tx.Index, Count: 1})) == 0 {
-				continue
+			if f.takeFrom(at, body, tx) {
+				return f, true, nil
 			}
-			f.Block, f.Height = at.ID, at.Height
-			for _, x := range e.Excluded {
-				if x.Index == tx.Index {
-					reason := exchange.ExclusionOf(batch.ID, x)
-					reason.Partial = verdict == object.VerdictPartial
-					f.Reason = &reason
-				}
-			}
-			return f, true, nil
 		}
 		if at.Parent.IsZero() {
 			return f, true, nil
@@ -248,4 +232,53 @@ func verdictOn(ctx context.Context, l *branch.Ledger, b ref.Branch, batch branch
 			return Fate{}, false, err
 		}
 	}
+}
+
+// takeFrom completes a fate by a block, if that has decided the transaction. It says whether it has.
+func (f *Fate) takeFrom(b branch.Block, body *object.Body, tx exchange.TxID) bool {
+	if !slices.ContainsFunc(body.Entries, func(e object.Entry) bool { return decides(&e, tx) }) {
+		return false
+	}
+
+	f.Block, f.Height = b.ID, b.Height
+	if x, _ := exclusionIn(body, tx); x != nil {
+		reason := exchange.ExclusionOf(tx.Batch, *x)
+		reason.Partial = f.Verdict == object.VerdictPartial
+		f.Reason = &reason
+	}
+	return true
+}
+
+// Transaction returns a transaction's author, message and operations, without its verdicts on the branches.
+func Transaction(ctx context.Context, r *plumbing.Repository, name string) (Story, error) {
+	s, _, err := FindTransaction(ctx, r, name)
+	if err == nil {
+		namingAt(ctx, r, "").operations(s.Operations)
+	}
+	return s, err
+}
+
+// FindTransaction is Transaction, and also returns the batch that holds the transaction.
+func FindTransaction(ctx context.Context, r *plumbing.Repository, name string) (Story, branch.Batch, error) {
+	l, err := r.Ledger(ctx)
+	if err != nil {
+		return Story{}, branch.Batch{}, err
+	}
+	items, err := Select(ctx, r, l, name)
+	if err != nil {
+		return Story{}, branch.Batch{}, err
+	}
+	if len(items) != 1 || items[0].Count != 1 {
+		return Story{}, branch.Batch{}, fmt.Errorf("%q: %w: name one transaction, as in 3f2a9c1e.17", name, plumbing.ErrNoRevision)
+	}
+	batch, err := l.Batch(ctx, items[0].Batch)
+	if err != nil {
+		return Story{}, branch.Batch{}, err
+	}
+	s := Story{
+		Transaction: exchange.TxID{Batch: batch.ID, Index: items[0].First}, Author: batch.Author, Message: batch.Message,
+		Batch: query.Batch{ID: batch.ID, Author: batch.Author, Message: batch.Message, Time: exchange.TimeOf(batch.TimeMillis), Total: batch.Count},
+	}
+	_, s.Operations, err = NewOperationReader(l).Read(ctx, batch, items[0].First)
+	return s, batch, err
 }

@@ -7,10 +7,14 @@ import (
 
 	"aergo/branch"
 	"aergo/contract"
-	"aergo/contract/table"
 	"aergo/contract/value"
 	"aergo/repo/exchange"
 )
+
+// writerOf returns the author of a transaction as the writer of a cell.
+func writerOf(batch branch.Batch, index uint64) *Writer {
+	return &Writer{Author: batch.Author, Time: exchange.TimeOf(batch.TimeMillis), Transaction: exchange.TxID{Batch: batch.ID, Index: index}}
+}
 
 // writerSearch finds the writers of cells at a block, in one walk back for all cells.
 type writerSearch struct {
@@ -26,8 +30,8 @@ type openCell struct {
 	to    **Writer
 }
 
-// ask adds a cell of a held row to the search, and sets its writer at once if a replayed transaction of block has
-// written it.
+// ask adds a cell of a held row to the search, and sets its writer at once if a replayed transaction of block
+// has written it.
 func (s *writerSearch) ask(ctx context.Context, key []byte, field string, held *heldRow, block *branch.Block, to **Writer) error {
 	tx, known := held.by[field]
 	if !known {
@@ -38,7 +42,7 @@ func (s *writerSearch) ask(ctx context.Context, key []byte, field string, held *
 	if err != nil {
 		return err
 	}
-	*to = &Writer{Author: batch.Author, Time: exchange.TimeOf(batch.TimeMillis), Transaction: tx}
+	*to = writerOf(batch, tx.Index)
 	if block != nil {
 		(*to).Block = block.ID
 	}
@@ -121,9 +125,7 @@ func sameCell(a, b []byte, field string) bool {
 	if field == "" {
 		return (a == nil) == (b == nil) && bytes.Equal(a, b)
 	}
-	was, _ := table.Lookup(a, field)
-	is, _ := table.Lookup(b, field)
-	return value.Same(was, is)
+	return value.Same(cellOf(a, field), cellOf(b, field))
 }
 
 // writes says whether the write may change a field, or any field if the name is empty.

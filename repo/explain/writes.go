@@ -23,9 +23,9 @@ var errStop = errors.New("stop")
 // errUntold says that a call has no access list, and can tell only the tables that it may change.
 var errUntold = errors.New("a call may change any row")
 
-// eachWrite calls fn, in block order, for all writes to wanted rows that the applied transactions of a body declare.
-// At a call that cannot tell its rows it executes the block, and begins again with what that shows. The access is
-// valid until fn returns.
+// eachWrite calls fn, in block order, for all writes to wanted rows that the applied transactions of a body
+// declare. At a call that cannot tell its rows it executes the block, and begins again with what that shows.
+// The access is valid until fn returns.
 func eachWrite(ctx context.Context, l *branch.Ledger, in branch.Block, body *object.Body, wanted func(key []byte) bool, fn func(declaredWrite) error) error {
 	write := func(batch branch.Batch, index uint64, a contract.Access) error {
 		switch {

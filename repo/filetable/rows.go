@@ -70,7 +70,7 @@ func editRows(ctx context.Context, r *plumbing.Repository, verb string, req rowE
 		}
 		return edit.Prepare(ctx, r, c, &out, func(l *branch.Ledger, p *branch.Pending, head branch.Block) error {
 			if len(req.rows) <= fewRows {
-				return edit.Author(ctx, r, c, l, p, head, req.transactions(there), &out)
+				return edit.Author(ctx, c, edit.Base{Ledger: l, Head: head, Pending: p}, req.transactions(there), &out)
 			}
 			_, w, err := c.Begin(ctx)
 			if err != nil {

@@ -36,7 +36,7 @@ func (m *marking) mark(ctx context.Context, b ref.Branch) error {
 	}
 	moved := b
 	moved.Head = block.ID
-	if err = edit.MoveBranch(ctx, r, m.change, m.ledger, m.to, b, moved); errors.Is(err, branch.ErrStale) {
+	if err = edit.MoveBranch(ctx, m.change, m.ledger, m.to, b, moved); errors.Is(err, branch.ErrStale) {
 		m.change.SetBranch(b, moved)
 		return nil
 	}

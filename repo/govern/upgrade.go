@@ -183,7 +183,7 @@ func (u *upgrading) stays(ctx context.Context, b ref.Branch) (bool, error) {
 	if err != nil || plumbing.PendingIn(contents) == nil {
 		return true, err
 	}
-	err = edit.MoveBranch(ctx, r, u.change, u.ledger, u.to, b, b)
+	err = edit.MoveBranch(ctx, u.change, u.ledger, u.to, b, b)
 	return err == nil, plumbing.Ignore(err, branch.ErrStale) // a new head voids what was executed of it
 }
 

@@ -131,7 +131,7 @@ func sealAllOf(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, 
 	}
 	moved := b
 	moved.Head = block.ID
-	err = edit.MoveBranch(ctx, r, c, l, w, b, moved)
+	err = edit.MoveBranch(ctx, c, l, w, b, moved)
 	if errors.Is(err, branch.ErrStale) {
 		// Pending transactions that no longer apply must not hold up batches with receipts.
 		c.SetBranch(b, moved)

@@ -224,7 +224,7 @@ func (a *acceptance) merge(ctx context.Context, p *standing) error {
 		return refusedf(p.Number, "%s", p.Waits)
 	}
 
-	merged, err := edit.MergeBlock(ctx, a.repo, a.change, p.target, p.plan.Source, edit.MergeRequest{
+	merged, err := edit.MergeBlock(ctx, a.change, p.target, p.plan.Source, edit.MergeRequest{
 		Message: mergeMessage(p, &a.event), Strict: true, Approvals: p.approvals[:min(len(p.approvals), approval.MaxCarried)],
 	}, false)
 	if err == nil && merged.UpToDate {

@@ -282,7 +282,7 @@ func Pull(ctx context.Context, r *plumbing.Repository, req PullRequest) (Pulled,
 		if target, err = r.CurrentBranch(ctx); err != nil {
 			return err
 		}
-		out.Merged, err = edit.MergeBlock(ctx, r, c, target, source, edit.MergeRequest{Mode: req.Mode, Strict: req.Strict, Message: req.Message}, true)
+		out.Merged, err = edit.MergeBlock(ctx, c, target, source, edit.MergeRequest{Mode: req.Mode, Strict: req.Strict, Message: req.Message}, true)
 		return err
 	})
 	explain.CountOpen(ctx, r, &out.Merged, err)

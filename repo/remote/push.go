@@ -153,7 +153,7 @@ func describeRefusal(ctx context.Context, r *plumbing.Repository, from exchange.
 		if err != nil {
 			return err
 		}
-		tried, _ := edit.MergeBlock(ctx, r, c, theirs, source, edit.MergeRequest{Strict: true, DryRun: true}, true)
+		tried, _ := edit.MergeBlock(ctx, c, theirs, source, edit.MergeRequest{Strict: true, DryRun: true}, true)
 		m.Cells, m.CellCount = tried.Cells, tried.CellCount
 		return edit.ErrConflict
 	})
@@ -226,6 +226,6 @@ func follow(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, rc 
 	}
 	moved := b
 	moved.Head = to
-	err = edit.MoveBranch(ctx, r, c, rc.Ledger, rc.to, b, moved)
+	err = edit.MoveBranch(ctx, c, rc.Ledger, rc.to, b, moved)
 	return err == nil, plumbing.Ignore(err, branch.ErrStale)
 }

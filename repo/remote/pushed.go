@@ -113,7 +113,7 @@ func mergeReceived(ctx context.Context, r *plumbing.Repository, c *plumbing.Chan
 	}
 	target := out.Branch
 	var err error
-	out.Merged, err = edit.MergeBlock(ctx, r, c, target, head, edit.MergeRequest{Mode: req.Mode, Strict: req.Strict, Message: req.Message, IsPushed: true}, true)
+	out.Merged, err = edit.MergeBlock(ctx, c, target, head, edit.MergeRequest{Mode: req.Mode, Strict: req.Strict, Message: req.Message, IsPushed: true}, true)
 	if errors.Is(err, key.ErrNoKey) || errors.Is(err, plumbing.ErrNotPermitted) {
 		return leave(ctx, r, c, out, head, err)
 	}

@@ -224,7 +224,7 @@ func moveBranch(ctx context.Context, r *plumbing.Repository, c *plumbing.Change,
 			l = next
 		}
 	}
-	err = edit.MoveBranch(ctx, r, c, l, w, old, to)
+	err = edit.MoveBranch(ctx, c, l, w, old, to)
 	if errors.Is(err, branch.ErrStale) {
 		c.SetBranch(old, to)
 		err = nil

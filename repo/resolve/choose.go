@@ -16,7 +16,6 @@ import (
 	"aergo/repo/exchange"
 	"aergo/repo/explain"
 	"aergo/repo/object"
-	"aergo/repo/plumbing"
 	"aergo/repo/query"
 	rowkey "aergo/repo/state/key"
 )
@@ -40,8 +39,8 @@ func keeping(records *explain.Records, o *explain.Open) choice {
 
 func (c choice) deletes() bool { return c.cell.Field == law.Existence && c.Value == nil }
 
-// specsFor returns the transactions that write some choices, each of one operation, with fields named as rows
-// have them.
+// specsFor returns the operations that write choices, one for each transaction. Fields have their stored
+// names.
 func specsFor(choices []choice) ([]table.Spec, error) {
 	choices = slices.Clone(choices)
 	slices.SortStableFunc(choices, func(a, b choice) int { return a.cell.Compare(b.cell) })
@@ -61,19 +60,12 @@ func specsFor(choices []choice) ([]table.Spec, error) {
 	return out, nil
 }
 
-// rowSpecs is specsFor for one row. Whether it is there comes first.
+// rowSpecs is specsFor for one row. The row's existence is written first.
 func rowSpecs(choices []choice) ([]table.Spec, error) {
 	first := choices[0]
-	_, name, tuple, err := rowkey.Split([]byte(first.cell.Row))
+	s, err := putOn([]byte(first.cell.Row))
 	if err != nil {
-		return nil, fmt.Errorf("open cell: %w", err)
-	}
-	s := table.Spec{Code: table.Define, Table: name}
-	if len(tuple) > 0 {
-		if s.Key, err = rowkey.Decode(tuple); err != nil {
-			return nil, fmt.Errorf("open cell of table %s: %w", name, err)
-		}
-		s.Code = table.Put
+		return nil, err
 	}
 
 	var out []table.Spec
@@ -108,11 +100,27 @@ func rowSpecs(choices []choice) ([]table.Spec, error) {
 	return out, nil
 }
 
-// write returns the transactions of some choices as pending ones. Unlike edits they are written exactly as
-// they are recorded, and also if they change nothing.
-func write(ctx context.Context, c *plumbing.Change, head branch.Block, choices []choice) (*branch.Pending, error) {
-	l, p := c.Ledger, branch.NewPending(head)
-	overlay := branch.NewOverlay(ctx, l.Runtime, l.State(head))
+// putOn returns an operation that sets fields of the row with a state key, and has none yet.
+func putOn(key []byte) (table.Spec, error) {
+	_, name, tuple, err := rowkey.Split(key)
+	if err != nil {
+		return table.Spec{}, fmt.Errorf("open cell: %w", err)
+	}
+	if len(tuple) == 0 {
+		return table.Spec{Code: table.Define, Table: name}, nil
+	}
+
+	comps, err := rowkey.Decode(tuple)
+	if err != nil {
+		return table.Spec{}, fmt.Errorf("open cell of table %s: %w", name, err)
+	}
+	return table.Spec{Code: table.Put, Table: name, Key: comps}, nil
+}
+
+// write returns the transactions of some choices as pending ones. Unlike edits, they are written exactly as
+// recorded, even if they change nothing.
+func (d *deciding) write(ctx context.Context, choices []choice) (*branch.Pending, error) {
+	l, p, overlay := d.ledger, branch.NewPending(d.at), d.view(ctx)
 	choices, err := withoutDropped(query.NewSchemas(ctx, overlay), choices)
 	if err != nil {
 		return nil, err
@@ -121,10 +129,11 @@ func write(ctx context.Context, c *plumbing.Change, head branch.Block, choices [
 	if err != nil {
 		return nil, err
 	}
-	_, signer, err := edit.Signers(ctx, c.Repo, l, "")
+	_, signer, err := d.signers(ctx)
 	if err != nil {
 		return nil, err
 	}
+
 	overlay.By(signer.Identity.Key, l.Directory)
 	var author *table.Author
 	for i := range specs {
@@ -144,7 +153,7 @@ func write(ctx context.Context, c *plumbing.Change, head branch.Block, choices [
 		}
 		if p.Open.Add(&tx); p.Open.SizeBytes() >= object.ChunkTargetBytes {
 			author = nil
-			if err := p.CloseChunk(c.Writer, true); err != nil {
+			if err := p.CloseChunk(d.change.Writer, true); err != nil {
 				return nil, err
 			}
 		}
@@ -172,19 +181,6 @@ func withoutDropped(schemas *query.Schemas, choices []choice) ([]choice, error) 
 	return choices, nil
 }
 
-// commit makes a block of pending transactions that decide cells.
-func commit(ctx context.Context, c *plumbing.Change, onBranch object.Hash, head branch.Block, p *branch.Pending, message string) (branch.Block, error) {
-	if len(message) > object.MaxMessageBytes {
-		return head, fmt.Errorf("message: %w: at most %d bytes", plumbing.ErrTooLarge, object.MaxMessageBytes)
-	}
-	sealer, author, err := edit.Signers(ctx, c.Repo, c.Ledger, "")
-	if err != nil {
-		return head, err
-	}
-	block, _, err := sealDecision(ctx, c.Repo, c, onBranch, head, p, nil, message, sealer, author)
-	return block, err
-}
-
 func rowName(tableName string, key []rowkey.Component) string {
 	if len(key) == 0 {
 		return "the schema of " + tableName
@@ -193,7 +189,7 @@ func rowName(tableName string, key []rowkey.Component) string {
 }
 
 // checkAgree fails if choices ask for two values in a cell, or for a value in a row and for its deletion.
-func checkAgree(ctx context.Context, l *branch.Ledger, head branch.Block, choices []choice) error {
+func (d *deciding) checkAgree(ctx context.Context, choices []choice) error {
 	first, deleted := map[*explain.Open]choice{}, map[string]choice{}
 	for _, c := range choices {
 		if c.deletes() {
@@ -206,10 +202,10 @@ func checkAgree(ctx context.Context, l *branch.Ledger, head branch.Block, choice
 			first[c.cell] = c
 		}
 		if is && !c.cell.Same(c.Option, other.Option) && !(c.Waits && other.Waits) {
-			return several(ctx, l, head, c.cell)
+			return d.several(ctx, c.cell)
 		}
-		if other, is = deleted[c.cell.Row]; is && other.cell != c.cell && other.Tx != c.Tx { // who deletes a row chooses, too
-			return several(ctx, l, head, other.cell, c.cell)
+		if other, is = deleted[c.cell.Row]; is && other.cell != c.cell && other.Tx != c.Tx { // deleting a row is a choice, too
+			return d.several(ctx, other.cell, c.cell)
 		}
 	}
 	return nil
@@ -219,8 +215,8 @@ func checkAgree(ctx context.Context, l *branch.Ledger, head branch.Block, choice
 const maxNamed, maxNamedBytes = 8, 60
 
 // several returns the error that names the other values of some cells of a row.
-func several(ctx context.Context, l *branch.Ledger, head branch.Block, cells ...*explain.Open) error {
-	list, err := explain.Describe(ctx, l, head, cells)
+func (d *deciding) several(ctx context.Context, cells ...*explain.Open) error {
+	list, err := explain.Describe(ctx, d.ledger, d.at, cells)
 	if err != nil {
 		return err
 	}
@@ -258,10 +254,11 @@ func claimText(field string, c exchange.Claim) string {
 	return field + "=" + text
 }
 
-// outcome returns the cells of which something is decided between two blocks: each with what it shows now, and
-// with the values and the transactions that are given up. Transactions that are done are not among these.
-func outcome(ctx context.Context, c *plumbing.Change, before *explain.Records, head, at branch.Block, isDone func(exchange.TxID) bool) ([]exchange.OpenCell, error) {
-	l := through(c)
+// outcome returns the cells in which something was decided since head, whose records are before. Each has
+// what it shows now, and the values and transactions that were given up. Transactions that were done are left
+// out.
+func (d *deciding) outcome(ctx context.Context, head branch.Block, before *explain.Records, isDone func(exchange.TxID) bool) ([]exchange.OpenCell, error) {
+	l, at := d.ledger, d.at
 	after, err := explain.RecordsAt(ctx, l, at)
 	if err != nil {
 		return nil, err

@@ -5,7 +5,6 @@ import (
 	"context"
 	"slices"
 
-	"aergo/branch"
 	"aergo/branch/conflicts"
 	"aergo/contract"
 	"aergo/contract/table"
@@ -14,9 +13,9 @@ import (
 	"aergo/repo/object"
 )
 
-// withDeleted puts an insert before the operations of a transaction for each row that they change and that has been deleted here. The
-// puts to such a row become part of it.
-func withDeleted(ctx context.Context, l *branch.Ledger, head branch.Block, from branch.Batch, index uint64, ops []table.Op, words []exchange.Operation) ([]table.Op, []exchange.Operation, error) {
+// withDeleted puts an insert before the operations of a transaction for each row that they change and that
+// has been deleted here. The puts to such a row become part of it.
+func (d *deciding) withDeleted(ctx context.Context, from original, ops []table.Op, words []exchange.Operation) ([]table.Op, []exchange.Operation, error) {
 	var inserts []table.Op
 	var made []exchange.Operation
 	for i := range words {
@@ -25,13 +24,12 @@ func withDeleted(ctx context.Context, l *branch.Ledger, head branch.Block, from 
 		if isKnown || !(op.Code == table.Put && op.SawRow || (op.Code == table.Incr || op.Code == table.Append) && op.Flags&table.Create == 0) {
 			continue
 		}
-		if _, ok, err := l.State(head).Get(ctx, op.Key); err != nil || ok {
-			if err != nil {
-				return nil, nil, err
-			}
+		if _, ok, err := d.get(ctx, op.Key); err != nil {
+			return nil, nil, err
+		} else if ok {
 			continue
 		}
-		row, err := rowWithout(ctx, l, head, from, index, ops, op.Key)
+		row, err := d.rowWithout(ctx, from, ops, op.Key)
 		if err != nil {
 			return nil, nil, err
 		}
@@ -61,20 +59,22 @@ func withDeleted(ctx context.Context, l *branch.Ledger, head branch.Block, from 
 	return inserts, made, nil
 }
 
-// rowWithout returns a row as the other side of the merge has it that has left a transaction out, but for what the transaction has
-// added to it. If no merge has, it is the row that the author saw. It is nil if there was none.
-func rowWithout(ctx context.Context, l *branch.Ledger, head branch.Block, from branch.Batch, index uint64, ops []table.Op, key []byte) ([]byte, error) {
-	if kept, err := conflicts.Row(ctx, l.State(head), string(key)); err != nil || kept.IsHidden() {
+// rowWithout returns a row as it is on the source of the merge that excluded a transaction, minus what the
+// transaction added to it. If no merge excluded it, that is the row that its author saw. It returns nil if
+// there was no row.
+func (d *deciding) rowWithout(ctx context.Context, from original, ops []table.Op, key []byte) ([]byte, error) {
+	l := d.ledger
+	if kept, err := conflicts.Row(ctx, l.State(d.at), string(key)); err != nil || kept.IsHidden() {
 		return kept.Fields, err
 	}
-	disputes, err := l.Disputes(ctx, head)
+	disputes, err := l.Disputes(ctx, d.at)
 	if err != nil {
 		return nil, err
 	}
-	at, isAfter := from.Mark.Block, false
+	at, isAfter := from.batch.Mark.Block, false
 	for i := range disputes {
 		for _, left := range disputes[i].Left {
-			if left.Batch == from.ID && left.Index == index && left.Head != (object.Hash{}) {
+			if left.Batch == from.batch.ID && left.Index == from.index && left.Head != (object.Hash{}) {
 				at, isAfter = left.Head, true
 			}
 		}

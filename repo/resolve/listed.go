@@ -2,7 +2,6 @@ package resolve
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -15,26 +14,19 @@ import (
 	"aergo/repo/edit"
 	"aergo/repo/exchange"
 	"aergo/repo/explain"
+	"aergo/repo/hint"
 	"aergo/repo/object"
 	"aergo/repo/plumbing"
-	"aergo/repo/query"
 )
 
-// From edition 2 on a transaction can be excluded although the branch has seen it: a cell lists its value, or
-// did so until somebody decided. No order may name such a one.
+// From edition 2 on, a transaction can be excluded although the branch has seen it: a cell lists its value,
+// or did until somebody decided. No order may name such a transaction.
 
-// seenOf splits a selection into the transactions with listed values, those that had some, and the rest.
-func seenOf(ctx context.Context, l *branch.Ledger, head branch.Block, records *explain.Records, items []object.Selection) (listed, decided []exchange.TxID, rest []object.Selection, err error) {
-	named := map[object.Hash][]object.Run{}
-	for _, s := range items {
-		named[s.Batch] = append(named[s.Batch], object.Run{First: s.First, Count: s.Count})
-	}
-	for batch, runs := range named {
-		named[batch] = runset.Union(runs)
-	}
-	candidates, err := explain.ExcludedAt(ctx, l, head)
+// seen returns the transactions of a selection that cells list values of, and those that they used to.
+func (d *deciding) seen(ctx context.Context, records *explain.Records, items []object.Selection) (listed, decided []exchange.TxID, err error) {
+	candidates, err := explain.ExcludedAt(ctx, d.ledger, d.at)
 	if err != nil {
-		return nil, nil, nil, err
+		return nil, nil, err
 	}
 	for _, o := range records.Cells {
 		for _, x := range o.Others {
@@ -42,10 +34,13 @@ func seenOf(ctx context.Context, l *branch.Ledger, head branch.Block, records *e
 		}
 	}
 
-	closed := map[exchange.TxID]bool{}
+	named, closed := runset.ByBatch(items), map[exchange.TxID]bool{}
+	for batch, runs := range named {
+		named[batch] = runset.Union(runs)
+	}
 	for _, tx := range slices.SortedFunc(maps.Keys(candidates), exchange.TxID.Compare) {
 		switch {
-		case !slices.ContainsFunc(named[tx.Batch], func(r object.Run) bool { return tx.Index-r.First < r.Count }):
+		case !runset.Has(named[tx.Batch], tx.Index):
 		case records.Standings[law.Tx(tx)].IsAbsent:
 		case len(records.Listing(tx)) > 0:
 			listed = append(listed, tx)
@@ -53,20 +48,9 @@ func seenOf(ctx context.Context, l *branch.Ledger, head branch.Block, records *e
 			closed[tx] = true
 		}
 	}
-	if decided, err = excludedByLaw(ctx, l, head, closed); err != nil {
-		return nil, nil, nil, err
-	}
 
-	seen := map[object.Hash][]object.Run{}
-	for _, tx := range slices.Concat(listed, decided) {
-		seen[tx.Batch] = append(seen[tx.Batch], object.Run{First: tx.Index, Count: 1})
-	}
-	for _, s := range items {
-		for _, run := range runset.Subtract([]object.Run{{First: s.First, Count: s.Count}}, seen[s.Batch]) {
-			rest = append(rest, object.Selection{Batch: s.Batch, First: run.First, Count: run.Count})
-		}
-	}
-	return listed, decided, rest, nil
+	decided, err = excludedByLaw(ctx, d.ledger, d.at, closed)
+	return listed, decided, err
 }
 
 // excludedByLaw returns those of some transactions that a block of edition 2 or later has excluded.
@@ -91,25 +75,25 @@ func excludedByLaw(ctx context.Context, l *branch.Ledger, head branch.Block, txs
 	return out, nil
 }
 
-// rewrite returns a transaction that writes the values of one whose cells have been decided since, some of them
-// otherwise. All other cells have to be as its author saw them, or as it would leave them.
-func rewrite(ctx context.Context, c *plumbing.Change, head branch.Block, tx exchange.TxID, set []RowChange) (*branch.Pending, error) {
-	l := c.Ledger
-	original, err := l.Batch(ctx, tx.Batch)
+// rewrite returns a transaction that writes the values of one whose cells have been decided since, with the
+// changes in set. All other cells have to be as its author saw them, or as it would leave them.
+func (d *deciding) rewrite(ctx context.Context, tx exchange.TxID, set []RowChange) (*branch.Pending, error) {
+	from, err := d.load(ctx, tx)
 	if err != nil {
 		return nil, err
 	}
-	ops, words, err := explain.NewOperationReader(l).Read(ctx, original, tx.Index)
+	ops, words, err := explain.NewOperationReader(d.ledger).Read(ctx, from.batch, tx.Index)
 	if err != nil {
 		return nil, err
 	}
-	names := query.NewSchemas(ctx, branch.NewOverlay(ctx, l.Runtime, l.State(head)))
-	hint := "aergo excluded show " + tx.String() + " shows its values; aergo put writes one"
+
+	names := d.schemas(ctx)
+	advice := "aergo excluded show " + tx.String() + " shows its values; aergo put writes one"
 	for i := range ops {
 		if ops[i].Code.IsDelta() {
-			return nil, hinted{fmt.Errorf("%s: %w: what it adds was decided with its row", tx, plumbing.ErrNothing), hint}
+			return nil, hint.With(fmt.Errorf("%s: %w: its addition was decided together with its row", tx, plumbing.ErrNothing), advice)
 		}
-		row, _, err := l.State(head).Get(ctx, ops[i].Key)
+		row, _, err := d.get(ctx, ops[i].Key)
 		if err != nil {
 			return nil, err
 		}
@@ -120,63 +104,71 @@ func rewrite(ctx context.Context, c *plumbing.Change, head branch.Block, tx exch
 			})
 		}
 		if slices.ContainsFunc(explain.Disagreements(&ops[i], row, true), isKept) {
-			return nil, hinted{fmt.Errorf("%s: %w: its cells have been decided otherwise since", tx, edit.ErrConflict), hint}
+			return nil, hint.With(fmt.Errorf("%s: %w: its cells have since been decided differently", tx, edit.ErrConflict), advice)
 		}
 	}
-	return authorRepair(ctx, c, head, original, tx.Index, nil, set)
+	return d.authorRepair(ctx, from, nil, set)
 }
 
-// decideListed makes a block that decides the cells which list values of some of the transactions named: a drop
-// chooses what they show, a replay these values. It returns what is left for an order. A transaction that
-// has been decided since is replayed only if it is named alone.
-func decideListed(ctx context.Context, c *plumbing.Change, onBranch object.Hash, head branch.Block, records *explain.Records, kind object.OrderKind, items []object.Selection, message string, out *exchange.Merged) (branch.Block, []object.Selection, error) {
-	listed, decided, rest, err := seenOf(ctx, c.Ledger, head, records, items)
-	if err == nil && kind == object.OrderReplay && len(listed) == 0 && len(decided) == 1 && len(items) == 1 && items[0].Count == 1 {
-		p, err := rewrite(ctx, c, head, decided[0], nil)
-		if err != nil {
-			return head, nil, err
-		}
-		out.Applied++
-		at, err := commit(ctx, c, onBranch, head, p, message)
-		return at, nil, err
-	}
-	if err != nil || len(listed) == 0 {
-		return head, rest, err
-	}
-	var choices []choice
-	for _, tx := range listed {
-		for _, o := range records.Listing(tx) {
-			if x, _ := o.Of(tx); kind == object.OrderReplay {
-				choices = append(choices, choice{o, x})
-			} else {
-				choices = append(choices, keeping(records, o))
-			}
-		}
-	}
-	if err := checkAgree(ctx, c.Ledger, head, choices); err != nil {
-		return head, nil, err
-	}
-	p, err := write(ctx, c, head, choices)
-	if err != nil {
-		return head, nil, err
-	}
-	if kind == object.OrderReplay {
-		out.Applied += uint64(len(listed))
-	} else {
-		out.Dropped += uint64(len(listed))
-	}
-	at, err := commit(ctx, c, onBranch, head, p, message)
-	return at, rest, err
-}
-
-// repairListed returns the transactions that choose the listed values of a transaction, and set some fields
-// otherwise. A field to which it has added gets the new addition in the place of its own.
-func repairListed(ctx context.Context, c *plumbing.Change, head branch.Block, cells []*explain.Open, tx exchange.TxID, set []RowChange) (*branch.Pending, error) {
-	story, err := explain.Transaction(ctx, c.Repo, fmt.Sprintf("%s.%d", tx.Batch, tx.Index))
+// decideListed makes a block that decides the cells that list values of the named transactions: a drop keeps
+// what the cells show, a replay chooses the listed values. It returns the items that are left for an order. A
+// transaction that has been decided since is replayed only if it is named alone.
+func (o ordering) decideListed(ctx context.Context, records *explain.Records, items []object.Selection) ([]object.Selection, error) {
+	listed, decided, err := o.seen(ctx, records, items)
 	if err != nil {
 		return nil, err
 	}
-	described, err := explain.Describe(ctx, c.Ledger, head, cells)
+	var seen []object.Selection
+	for _, tx := range slices.Concat(listed, decided) {
+		seen = append(seen, only(tx))
+	}
+	rest := runset.Without(items, seen)
+
+	var p *branch.Pending
+	switch {
+	case len(listed) > 0:
+		p, err = o.chooseListed(ctx, records, listed)
+	case o.kind == object.OrderReplay && len(decided) == 1 && len(items) == 1 && items[0].Count == 1:
+		p, err = o.rewrite(ctx, decided[0], nil)
+	default:
+		return rest, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+
+	o.count(max(len(listed), 1))
+	_, err = o.commit(ctx, p, o.message, nil)
+	return rest, err
+}
+
+// chooseListed returns the transactions that decide the cells that list values of some transactions.
+func (o ordering) chooseListed(ctx context.Context, records *explain.Records, listed []exchange.TxID) (*branch.Pending, error) {
+	var choices []choice
+	for _, tx := range listed {
+		for _, cell := range records.Listing(tx) {
+			if x, _ := cell.Of(tx); o.kind == object.OrderReplay {
+				choices = append(choices, choice{cell, x})
+			} else {
+				choices = append(choices, keeping(records, cell))
+			}
+		}
+	}
+
+	if err := o.checkAgree(ctx, choices); err != nil {
+		return nil, err
+	}
+	return o.write(ctx, choices)
+}
+
+// repairListed returns the transactions that choose the listed values of a transaction, except for the fields
+// in set. If it added to a field, the new addition replaces its own.
+func (d *deciding) repairListed(ctx context.Context, cells []*explain.Open, tx exchange.TxID, set []RowChange) (*branch.Pending, error) {
+	story, err := explain.Transaction(ctx, d.change.Repo, fmt.Sprintf("%s.%d", tx.Batch, tx.Index))
+	if err != nil {
+		return nil, err
+	}
+	described, err := explain.Describe(ctx, d.ledger, d.at, cells)
 	if err != nil {
 		return nil, err
 	}
@@ -200,8 +192,8 @@ func repairListed(ctx context.Context, c *plumbing.Change, head branch.Block, ce
 			default:
 				typed[put][0].Fields = append(typed[put][0].Fields, f)
 			}
-			for i, d := range described {
-				if exchange.RowLabel(d.Table, d.Key) == row && d.Field == f.Name {
+			for i, cell := range described {
+				if exchange.RowLabel(cell.Table, cell.Key) == row && cell.Field == f.Name {
 					isSet[cells[i]] = true
 				}
 			}
@@ -212,14 +204,14 @@ func repairListed(ctx context.Context, c *plumbing.Change, head branch.Block, ce
 			choices = append(choices, choice{o, x})
 		}
 	}
-	p, err := write(ctx, c, head, choices)
+	p, err := d.write(ctx, choices)
 	if err != nil {
 		return nil, err
 	}
-	return p, author(ctx, c, p, head, typed)
+	return p, d.author(ctx, p, typed)
 }
 
-// setAnew returns the operations that do with a new value what those of a transaction have done with a field.
+// setAnew returns the operations that repeat a transaction's change of a field with a new value.
 func setAnew(ops []exchange.Operation, in RowChange, f value.Field) ([]table.Spec, error) {
 	s := table.Spec{Code: table.Put, Table: in.Table, Key: in.Key, Fields: []value.Field{f}}
 	if len(in.Key) == 0 {
@@ -252,13 +244,4 @@ func setAnew(ops []exchange.Operation, in RowChange, f value.Field) ([]table.Spe
 		return nil, fmt.Errorf("field %s of table %s: %w", f.Name, in.Table, ErrNoSuchChange)
 	}
 	return []table.Spec{s}, nil
-}
-
-// author adds transactions that somebody has typed.
-func author(ctx context.Context, c *plumbing.Change, p *branch.Pending, head branch.Block, transactions [][]table.Spec) error {
-	err := edit.Author(ctx, c.Repo, c, c.Ledger, p, head, edit.Literally(transactions), new(edit.Prepared))
-	if at := (*edit.ApplyError)(nil); errors.As(err, &at) {
-		return at.Err
-	}
-	return err
 }

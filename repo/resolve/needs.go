@@ -22,14 +22,11 @@ const (
 	maxNeedBlocks = 1 << 10
 )
 
-// needs returns the transactions that the excluded transactions of a pick depend on, and that are neither applied at the
-// head nor part of the pick. It searches their own batches, and the blocks before those were signed. The search is
-// bounded, so that dependencies may be missing.
-func needs(ctx context.Context, l *branch.Ledger, head branch.Block, items []object.Selection, excluded []merge.Excluded) ([]exchange.Need, error) {
-	named := map[object.Hash][]object.Run{}
-	for _, s := range items {
-		named[s.Batch] = append(named[s.Batch], object.Run{First: s.First, Count: s.Count})
-	}
+// needs returns the transactions that the excluded transactions of a pick depend on, and that are neither
+// applied at the head nor part of the pick. It searches their own batches, and the blocks before those were
+// signed. The search is bounded, so that dependencies may be missing.
+func (d *deciding) needs(ctx context.Context, items []object.Selection, excluded []merge.Excluded) ([]exchange.Need, error) {
+	l, named, names := d.ledger, runset.ByBatch(items), d.schemas(ctx)
 	var out []exchange.Need
 	for i := range excluded[:min(len(excluded), maxNeeds)] {
 		x := &excluded[i]
@@ -45,14 +42,14 @@ func needs(ctx context.Context, l *branch.Ledger, head branch.Block, items []obj
 		if err != nil {
 			return nil, err
 		}
-		if !found || len(runset.Intersect(named[on.Batch], object.Run{First: on.Index, Count: 1})) > 0 {
+		if !found || runset.Has(named[on.Batch], on.Index) {
 			continue
 		}
 		batch, err := l.Batch(ctx, on.Batch)
 		if err != nil {
 			return nil, err
 		}
-		runs, err := l.Account(head).Runs(ctx, batch.Mark.Height, on.Batch)
+		runs, err := l.Account(d.at).Runs(ctx, batch.Mark.Height, on.Batch)
 		if err != nil {
 			return nil, err
 		}
@@ -61,7 +58,8 @@ func needs(ctx context.Context, l *branch.Ledger, head branch.Block, items []obj
 		}
 		e := exchange.ExclusionOf(x.Batch, x.Exclusion)
 		out = append(out, exchange.Need{
-			Transaction: e.Transaction, On: on, Author: batch.Author, Message: batch.Message, Table: e.Table, Key: e.Key, Field: e.Field,
+			Transaction: e.Transaction, On: on, Author: batch.Author, Message: batch.Message,
+			Table: e.Table, Key: e.Key, Field: names.NameOf(e.Table, e.Field),
 		})
 	}
 	return out, nil
@@ -75,8 +73,8 @@ type writerSearch struct {
 	first  bool   // find the transaction that has created the row, not the last one that has written it
 }
 
-// find returns the transaction whose result the author of another one saw. The author of a batch sees the state of the
-// block that the batch marks, changed by the earlier transactions of the batch.
+// find returns the transaction whose result the author of another one saw. The author of a batch sees the
+// state of the block that the batch marks, changed by the earlier transactions of the batch.
 func (s *writerSearch) find(ctx context.Context, id object.Hash, index uint64) (exchange.TxID, bool, error) {
 	batch, err := s.ledger.Batch(ctx, id)
 	if err != nil {
@@ -164,27 +162,23 @@ func (s *writerSearch) inBlock(ctx context.Context, at branch.Block) (out exchan
 
 // in searches runs of a batch.
 func (s *writerSearch) in(ctx context.Context, batch branch.Batch, runs []object.Run) (at uint64, found bool, err error) {
-	var last *object.Chunk
-	var dict any
+	look := branch.WithNames(s.ledger.Runtime, func(n uint64, tx *object.Transaction, dict any) error {
+		if s.first && found {
+			return nil
+		}
+		s.ledger.Runtime.Declare(tx, dict, nil, func(a contract.Access) {
+			if bytes.Equal(a.Key, s.key) && s.matches(&a) {
+				at, found = n, true
+			}
+		})
+		return nil
+	})
+
 	for _, run := range runs {
 		if run.Count == 0 {
 			continue
 		}
-		err := s.ledger.Transactions(ctx, batch, run.First, run.Count, func(n uint64, tx *object.Transaction, chunk *object.Chunk) error {
-			if chunk != last {
-				last, dict = chunk, s.ledger.Runtime.Prepare(chunk.Names)
-			}
-			if s.first && found {
-				return nil
-			}
-			s.ledger.Runtime.Declare(tx, dict, nil, func(a contract.Access) {
-				if bytes.Equal(a.Key, s.key) && s.matches(&a) {
-					at, found = n, true
-				}
-			})
-			return nil
-		})
-		if err != nil {
+		if err := s.ledger.Transactions(ctx, batch, run.First, run.Count, look); err != nil {
 			return 0, false, err
 		}
 	}

@@ -3,24 +3,22 @@ package resolve
 import (
 	"bytes"
 	"context"
-	"fmt"
+	"maps"
 	"slices"
 
 	"aergo/branch"
 	"aergo/branch/runset"
 	"aergo/contract/table"
 	"aergo/contract/value"
-	"aergo/repo/edit"
 	"aergo/repo/exchange"
 	"aergo/repo/explain"
 	"aergo/repo/object"
-	"aergo/repo/plumbing"
 	"aergo/repo/query"
-	rowkey "aergo/repo/state/key"
 )
 
-// A merge can apply a transaction except for some cells. Such a transaction counts as applied, so that no order can decide
-// it again. A decision about its cells is a new transaction that sets them, if need be to the values that they have.
+// A merge can apply a transaction except for some cells. Such a transaction counts as applied, so that no
+// order can decide it again. A decision about its cells is a new transaction that sets them, if need be to
+// the values that they have.
 
 // part is the open cells of such a transaction in one row.
 type part struct {
@@ -28,32 +26,26 @@ type part struct {
 	cells []branch.Dispute
 }
 
-// partsOf splits a selection at a head into transactions with open cells, and the rest.
-func partsOf(ctx context.Context, l *branch.Ledger, head branch.Block, items []object.Selection) (parts []part, rest []object.Selection, err error) {
-	disputed, err := explain.DisputedAt(ctx, l, head)
+// partsOf splits a selection into the open cells of transactions that are applied in part, and the rest.
+func (d *deciding) partsOf(ctx context.Context, items []object.Selection) (parts []part, rest []object.Selection, err error) {
+	disputed, err := explain.DisputedAt(ctx, d.ledger, d.at)
 	if err != nil || len(disputed) == 0 {
 		return nil, items, err
 	}
-	excluded, err := explain.ExcludedAt(ctx, l, head)
+	excluded, err := explain.ExcludedAt(ctx, d.ledger, d.at)
 	if err != nil {
 		return nil, nil, err
 	}
-	inPart := map[object.Hash][]object.Run{}
-	for tx := range disputed {
+	var partial []object.Selection
+	for _, tx := range slices.SortedFunc(maps.Keys(disputed), exchange.TxID.Compare) {
 		if !excluded[tx] {
-			inPart[tx.Batch] = append(inPart[tx.Batch], object.Run{First: tx.Index, Count: 1})
+			partial = append(partial, only(tx))
 		}
 	}
+
+	byBatch := runset.ByBatch(partial)
 	for _, s := range items {
-		named := object.Run{First: s.First, Count: s.Count}
-		for _, open := range runset.Subtract([]object.Run{named}, inPart[s.Batch]) {
-			rest = append(rest, object.Selection{Batch: s.Batch, First: open.First, Count: open.Count})
-		}
-		from := len(parts)
-		for _, run := range inPart[s.Batch] {
-			if run.First < s.First || run.First-s.First >= s.Count {
-				continue
-			}
+		for _, run := range runset.Clip(byBatch[s.Batch], object.Run{First: s.First, Count: s.Count}) {
 			tx := exchange.TxID{Batch: s.Batch, Index: run.First}
 			for i, cell := range disputed[tx] {
 				if i == 0 || !bytes.Equal(cell.Key, disputed[tx][i-1].Key) {
@@ -62,34 +54,32 @@ func partsOf(ctx context.Context, l *branch.Ledger, head branch.Block, items []o
 				parts[len(parts)-1].cells = append(parts[len(parts)-1].cells, cell)
 			}
 		}
-		slices.SortStableFunc(parts[from:], func(a, b part) int { return int(a.tx.Index) - int(b.tx.Index) })
 	}
-	return parts, rest, nil
+	return parts, runset.Without(items, partial), nil
 }
 
-// decideParts makes a block that decides open cells. A drop keeps their present values. A replay writes the values of the
-// transactions to those cells that still have the value that the author saw; the report lists the others as excluded. If
-// nothing is decided, decideParts returns the head.
-func decideParts(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, onBranch object.Hash, head branch.Block, kind object.OrderKind, parts []part, message string, out *exchange.Merged) (branch.Block, error) {
-	l := c.Ledger
+// decideParts makes a block that decides open cells, unless there is nothing to write. A drop keeps their
+// present values. A replay writes the values of the transactions to the cells that still have the value that
+// the author saw; the report lists the others as excluded.
+func (o ordering) decideParts(ctx context.Context, parts []part) error {
 	var transactions [][]table.Spec
 	open := map[exchange.TxID][]branch.Dispute{}
 	for _, p := range parts {
-		row, _, err := l.State(head).Get(ctx, p.cells[0].Key)
+		row, _, err := o.get(ctx, p.cells[0].Key)
 		if err != nil {
-			return head, err
+			return err
 		}
-		if kind == object.OrderDrop {
+		if o.kind == object.OrderDrop {
 			spec, err := p.keep(row)
 			if err != nil {
-				return head, err
+				return err
 			}
 			transactions = append(transactions, []table.Spec{spec})
 			continue
 		}
-		specs, left, err := p.retry(ctx, l, row)
+		specs, left, err := p.retry(ctx, o.ledger, row)
 		if err != nil {
-			return head, err
+			return err
 		}
 		if len(left) > 0 {
 			open[p.tx] = append(open[p.tx], left...)
@@ -98,57 +88,45 @@ func decideParts(ctx context.Context, r *plumbing.Repository, c *plumbing.Change
 			transactions = append(transactions, specs)
 		}
 	}
-	if err := reportOpen(ctx, out, l, head, open); err != nil || len(transactions) == 0 {
-		return head, err
+	if err := o.reportOpen(ctx, open); err != nil || len(transactions) == 0 {
+		return err
 	}
-	nameFields(query.NewSchemas(ctx, branch.NewOverlay(ctx, l.Runtime, l.State(head))), transactions)
-	p := branch.NewPending(head)
-	if err := edit.Author(ctx, r, c, l, p, head, edit.Literally(transactions), new(edit.Prepared)); err != nil {
-		return head, err
+
+	nameFields(o.schemas(ctx), transactions)
+	p := branch.NewPending(o.at)
+	if err := o.author(ctx, p, transactions); err != nil || p.Count() == 0 {
+		return err
 	}
-	if p.Count() == 0 {
-		return head, nil
-	}
-	sealer, author, err := edit.Signers(ctx, r, l, "")
-	if err != nil {
-		return head, err
-	}
-	block, _, err := sealDecision(ctx, r, c, onBranch, head, p, nil, message, sealer, author)
-	if kind == object.OrderDrop {
-		out.Dropped += uint64(len(transactions))
-	} else {
-		out.Applied += uint64(len(transactions))
-	}
-	return block, err
+	o.count(len(transactions))
+	_, err := o.commit(ctx, p, o.message, nil)
+	return err
 }
 
 // reportOpen adds transactions with cells that stay open to the report.
-func reportOpen(ctx context.Context, m *exchange.Merged, l *branch.Ledger, head branch.Block, cells map[exchange.TxID][]branch.Dispute) error {
+func (o ordering) reportOpen(ctx context.Context, cells map[exchange.TxID][]branch.Dispute) error {
 	open := make(map[exchange.TxID]bool, len(cells))
 	for tx := range cells {
 		open[tx] = true
 	}
-	list, err := explain.OldestFirst(ctx, l, head, open)
+	list, err := explain.OldestFirst(ctx, o.ledger, o.at, open)
 	for i := range list {
-		m.Excluded = append(m.Excluded, list[i].ByCell(cells[list[i].Transaction])...)
+		o.out.Excluded = append(o.out.Excluded, list[i].ByCell(cells[list[i].Transaction])...)
 	}
 	return err
 }
 
-// nameFields gives the fields of operations, which are those of rows, the names that their columns have by now.
+// nameFields replaces the stored names of fields in operations by the present names of their columns.
 func nameFields(schemas *query.Schemas, transactions [][]table.Spec) {
 	for _, specs := range transactions {
-		for i := range specs {
-			s := &specs[i]
-			for j := range s.Fields {
-				if s.Code != table.Define {
-					s.Fields[j].Name = schemas.NameOf(s.Table, s.Fields[j].Name)
-				}
+		for _, s := range specs {
+			if s.Code == table.Define {
+				continue
 			}
-			for j := range s.Unset {
-				if s.Code != table.Define {
-					s.Unset[j] = schemas.NameOf(s.Table, s.Unset[j])
-				}
+			for i := range s.Fields {
+				s.Fields[i].Name = schemas.NameOf(s.Table, s.Fields[i].Name)
+			}
+			for i := range s.Unset {
+				s.Unset[i] = schemas.NameOf(s.Table, s.Unset[i])
 			}
 		}
 	}
@@ -156,16 +134,9 @@ func nameFields(schemas *query.Schemas, transactions [][]table.Spec) {
 
 // keep returns the operation that sets the cells to their values in a row, which is nil if it does not exist.
 func (p *part) keep(row []byte) (table.Spec, error) {
-	s := table.Spec{Code: table.Put}
-	_, name, tuple, err := rowkey.Split(p.cells[0].Key)
+	s, err := putOn(p.cells[0].Key)
 	if err != nil {
-		return s, fmt.Errorf("dispute: %w", err)
-	}
-	s.Table = name
-	if len(tuple) == 0 {
-		s.Code = table.Define
-	} else if s.Key, err = rowkey.Decode(tuple); err != nil {
-		return s, fmt.Errorf("dispute about table %s: %w", name, err)
+		return s, err
 	}
 	if row == nil {
 		s.Code, s.Flags = table.Del, table.Force
@@ -184,7 +155,8 @@ func (p *part) keep(row []byte) (table.Spec, error) {
 	return s, nil
 }
 
-// retry returns the transaction's operations on those cells that have the value that its author saw, and the other cells.
+// retry returns the transaction's operations on those cells that have the value that its author saw, and the
+// other cells.
 func (p *part) retry(ctx context.Context, l *branch.Ledger, row []byte) ([]table.Spec, []branch.Dispute, error) {
 	batch, err := l.Batch(ctx, p.tx.Batch)
 	if err != nil {

@@ -22,17 +22,17 @@ import (
 )
 
 // A call names its function by a digest, so it cannot run once the contract is mended. Its author can sign it
-// anew. The new batch follows from the original, the present function and the key alone: two clones that sign
-// one call anew make the same batch, and a merge counts that once.
+// again. The new batch depends only on the original, the present function and the key: two clones that sign
+// the same call again make the same batch, and a merge counts that once.
 
 // Renewal is an excluded call that could not run as it was signed.
 type Renewal struct {
 	Original exchange.TxID
 	Author   object.Identity // of the original
 	Call     table.Call
-	// Why says why it stays excluded, and is empty if it is signed anew.
+	// Why says why it stays excluded, and is empty if it is signed again.
 	Why string
-	// IsOthers says that it stays because only somebody else may sign it.
+	// IsOthers says that it stays excluded because only somebody else may sign it.
 	IsOthers bool
 
 	Transaction exchange.TxID // that stands in for the original; zero if it stays
@@ -42,19 +42,12 @@ type Renewal struct {
 // excludedCall is an excluded transaction that calls a contract.
 type excludedCall struct {
 	*program.Call
-	batch branch.Batch
-	index uint64
+	original
 	steps uint64 // that it may take
 }
 
-func (c excludedCall) id() exchange.TxID { return exchange.TxID{Batch: c.batch.ID, Index: c.index} }
-
-func (c excludedCall) selection() object.Selection {
-	return object.Selection{Batch: c.batch.ID, First: c.index, Count: 1}
-}
-
-// excludedCalls returns the calls that are excluded at a block, by their batches and in their order. It returns
-// none in a repository whose edition signs no call anew.
+// excludedCalls returns the calls that are excluded at a block, by their batches and in their order. It
+// returns none in a repository whose edition cannot sign calls again.
 func excludedCalls(ctx context.Context, l *branch.Ledger, at branch.Block) (map[object.Hash][]excludedCall, error) {
 	if l.Edition < branch.LawEdition {
 		return nil, nil
@@ -76,9 +69,9 @@ func excludedCalls(ctx context.Context, l *branch.Ledger, at branch.Block) (map[
 				if tx.Kind != object.TransactionCall {
 					return nil
 				}
-				// One that names another key than its author's was never that one's call.
+				// A call that names a key other than its author's was never the author's call.
 				if c, err := program.ReadCall(tx, l.Runtime.Prepare(chunk.Names)); err == nil && c.Caller == batch.Author.Key {
-					calls[id.Batch] = append(calls[id.Batch], excludedCall{c, batch, id.Index, tx.CostLimit})
+					calls[id.Batch] = append(calls[id.Batch], excludedCall{c, original{batch, id.Index}, tx.CostLimit})
 				}
 				return nil
 			})
@@ -107,10 +100,10 @@ func functionAt(ctx context.Context, l *branch.Ledger, at branch.Block, c *progr
 	return found.Function(c.Function), nil
 }
 
-// isOutdated says whether a call needs another signature to run: its function is another one by now, or it is
-// the usual identity's by a key that counts no more.
+// isOutdated says whether a call needs another signature to run: its function has changed, or the usual
+// identity signed it with a key that is no longer valid.
 func (s *replaying) isOutdated(ctx context.Context, call excludedCall) (bool, error) {
-	l := s.change.Ledger
+	l := s.ledger
 	f, err := functionAt(ctx, l, s.at, call.Call)
 	if err != nil || f == nil || f.Digest != call.Digest {
 		return f != nil, err
@@ -119,17 +112,17 @@ func (s *replaying) isOutdated(ctx context.Context, call excludedCall) (bool, er
 		return false, nil
 	}
 
-	_, signer, err := edit.Signers(ctx, s.change.Repo, l, "")
+	_, signer, err := s.signers(ctx)
 	return err == nil && isEarlierKey(l.Directory, call.Caller, signer.Identity.Key), err
 }
 
-// isEarlierKey says whether another key has had the name that a key has.
+// isEarlierKey says whether other is a different key that has had the same name as own.
 func isEarlierKey(d *directory.Directory, other, own directory.Key) bool {
 	name := d.Bearer(own).Name
 	return other != own && name != "" && d.Bearer(other).Name == name
 }
 
-// renewing is a block of calls that are signed anew.
+// renewing is a block of calls that are signed again.
 type renewing struct {
 	sealer, author branch.Signer
 	overlay        *branch.Overlay
@@ -137,15 +130,14 @@ type renewing struct {
 	batches        []branch.Batch
 }
 
-// renew signs a call anew for the next block, or reports why it stays excluded.
+// renew signs a call again for the next block, or reports why it stays excluded.
 func (s *replaying) renew(ctx context.Context, call excludedCall) error {
-	c := s.change
 	if s.renewing == nil {
-		sealer, author, err := edit.Signers(ctx, c.Repo, c.Ledger, "")
+		sealer, author, err := s.signers(ctx)
 		if err != nil {
 			return err
 		}
-		overlay := branch.NewOverlay(ctx, c.Ledger.Runtime, c.Ledger.State(s.at)).In(branch.After(s.at, c.Repo.Now()))
+		overlay := s.view(ctx).In(branch.After(s.at, s.change.Repo.Now()))
 		s.renewing = &renewing{sealer: sealer, author: author, overlay: overlay}
 	}
 
@@ -172,16 +164,16 @@ func (s *replaying) renew(ctx context.Context, call excludedCall) error {
 	return nil
 }
 
-// hindrance notes why a call is not signed anew, whatever it would do.
+// hindrance notes why a call is not signed again, whatever it would do.
 func (s *replaying) hindrance(ctx context.Context, call excludedCall, out *Renewal) error {
-	l, own := s.change.Ledger, s.renewing.author.Identity.Key
+	l, own := s.ledger, s.renewing.author.Identity.Key
 	name := call.Contract + "." + call.Function
 	switch isEarlier := isEarlierKey(l.Directory, call.Caller, own); {
 	case call.Caller != own && !isEarlier:
 		out.Why, out.IsOthers = name+": "+program.Changed, true
 		return nil
-	case isEarlier && s.Name == "":
-		out.Why = name + ": an earlier key of yours has signed it: name it, if the call is yours"
+	case isEarlier && !s.isNamed:
+		out.Why = name + ": an earlier key of yours signed it: if the call is yours, replay it by name"
 		return nil
 	}
 
@@ -258,20 +250,19 @@ func (s *replaying) sign(ctx context.Context, call excludedCall, out *Renewal) e
 }
 
 // sealRenewed makes the block that drops the originals, and takes the calls that stand in for them.
-func (s *replaying) sealRenewed(ctx context.Context) (err error) {
+func (s *replaying) sealRenewed(ctx context.Context) error {
 	block := s.renewing
 	if s.renewing = nil; block == nil || len(block.batches) == 0 {
 		return nil
 	}
 
-	drop, pick := object.Order{Kind: object.OrderDrop, Message: s.Message}, object.Order{Kind: object.OrderPick, Message: s.Message}
+	drop, pick := object.Order{Kind: object.OrderDrop, Message: s.message}, object.Order{Kind: object.OrderPick, Message: s.message}
 	var dropped, picked []branch.Span
 	for i, call := range block.originals {
-		drop.Items = append(drop.Items, call.selection())
-		dropped = append(dropped, branch.Span{Batch: call.batch, Order: 1, First: call.index, Count: 1, Decided: true, Verdict: object.VerdictDropped})
+		drop.Items = append(drop.Items, only(call.id()))
+		dropped = append(dropped, call.dropped())
 		pick.Items = append(pick.Items, object.Selection{Batch: block.batches[i].ID, Count: 1})
 		picked = append(picked, branch.Span{Batch: block.batches[i], Order: 2, Count: 1})
 	}
-	s.at, err = sealOrders(ctx, s.change, s.branch.ID, block.overlay.Next(), []object.Order{drop, pick}, append(dropped, picked...), block.sealer)
-	return err
+	return s.seal(ctx, block.overlay.Next(), []object.Order{drop, pick}, append(dropped, picked...), block.sealer)
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"aergo/branch"
@@ -15,7 +16,6 @@ import (
 	"aergo/repo/explain"
 	"aergo/repo/object"
 	"aergo/repo/plumbing"
-	"aergo/repo/query"
 	rowkey "aergo/repo/state/key"
 )
 
@@ -29,7 +29,8 @@ type RepairRequest struct {
 	Message     string // message of the new batch, without the reference to the original
 }
 
-// RowChange has new values for fields of one row. For an incr, append or remove it is the value that is added or removed.
+// RowChange has new values for fields of one row. For an incr, append or remove it is the value that is added
+// or removed.
 type RowChange struct {
 	Table  string
 	Key    []rowkey.Component
@@ -45,72 +46,56 @@ type Repaired struct {
 	Partial bool
 }
 
-// Repair makes a new transaction with the operations of an excluded one, some fields changed, on top of the checked out
-// branch. The repository's usual identity signs it, not the author of the original. The same block drops the original,
-// and the message of the new batch names it.
+// Repair makes a new transaction with the operations of an excluded one, some fields changed, on top of the
+// checked out branch. The repository's usual identity signs it, not the author of the original. The same
+// block drops the original, and the message of the new batch names it.
 //
-// The operations are adapted to the present rows: an insert of an existing row sets its fields, a row that was deleted here is made
-// anew with all that the other side has in it, and a delete or remove on a missing row is left out. If the original was applied except for some cells, the
-// new transaction only writes those cells.
+// The operations are adapted to the present rows: an insert of an existing row sets its fields, a row that
+// was deleted here is restored as the other side has it, and a delete or remove on a missing row is left out.
+// If the original was applied except for some cells, the new transaction only writes those cells.
 func (v Verbs) Repair(ctx context.Context, req RepairRequest) (Repaired, error) {
-	r := v.in
 	var out Repaired
-	err := r.Update(ctx, "excluded replay", func(c *plumbing.Change) error {
-		b, head, err := c.OnCurrentBranch(ctx)
+	err := v.update(ctx, "excluded replay", req.Message, func(d *deciding) error {
+		story, signed, err := explain.FindTransaction(ctx, v.in, req.Transaction)
 		if err != nil {
 			return err
 		}
-		l := c.Ledger
-		s, original, err := explain.FindTransaction(ctx, r, req.Transaction)
+		from := original{signed, story.Transaction.Index}
+		p, isPartial, err := d.repaired(ctx, from, req.Set)
 		if err != nil {
 			return err
 		}
-		item := object.Selection{Batch: original.ID, First: s.Transaction.Index, Count: 1}
-		var p *branch.Pending
-		if p, out.Partial, err = repaired(ctx, c, head, original, item, req.Set); err != nil {
-			return err
-		}
-		sealer, author, err := edit.Signers(ctx, r, l, "")
-		if err != nil {
-			return err
-		}
-		out.Original, out.Author = exchange.TxID{Batch: original.ID, Index: item.First}, original.Author
-		message := repairMessage(req.Message, out)
-		if len(message) > object.MaxMessageBytes {
-			return fmt.Errorf("message: %w: at most %d bytes", plumbing.ErrTooLarge, object.MaxMessageBytes)
-		}
-		drop := &item
-		if out.Partial {
+
+		drop := &from
+		if isPartial {
 			drop = nil
 		}
-		block, batch, err := sealDecision(ctx, r, c, b.ID, head, p, drop, message, sealer, author)
+		batch, err := d.commit(ctx, p, repairMessage(req.Message, from), drop)
 		if err != nil {
 			return err
 		}
-		moved := b
-		moved.Head = block.ID
-		out.Committed = edit.Committed{Branch: b.Name, Block: block.ID, Height: block.Height, Batch: batch.ID, Transactions: batch.Count}
-		return edit.MoveBranch(ctx, r, c, l, c.Writer, b, moved)
+		out = Repaired{Committed: edit.CommittedAs(d.branch.Name, d.at, batch), Original: from.id(), Author: signed.Author, Partial: isPartial}
+		return nil
 	})
 	return out, err
 }
 
-// repaired returns what is done in the place of a transaction, and whether that is about some of its cells only.
-func repaired(ctx context.Context, c *plumbing.Change, head branch.Block, original branch.Batch, item object.Selection, set []RowChange) (*branch.Pending, bool, error) {
-	l, tx := c.Ledger, exchange.TxID{Batch: item.Batch, Index: item.First}
+// repaired returns the replacement of a transaction, and whether it replaces only some of its cells.
+func (d *deciding) repaired(ctx context.Context, from original, set []RowChange) (*branch.Pending, bool, error) {
+	l, tx, items := d.ledger, from.id(), []object.Selection{only(from.id())}
 	if l.Edition >= branch.LawEdition {
-		records, err := explain.RecordsAt(ctx, l, head)
+		records, err := explain.RecordsAt(ctx, l, d.at)
 		if err != nil {
 			return nil, false, err
 		}
-		switch listed, decided, _, err := seenOf(ctx, l, head, records, []object.Selection{item}); {
+		switch listed, decided, err := d.seen(ctx, records, items); {
 		case err != nil:
 			return nil, false, err
 		case len(decided) > 0:
-			p, err := rewrite(ctx, c, head, tx, set)
+			p, err := d.rewrite(ctx, tx, set)
 			return p, true, err
 		case len(listed) > 0:
-			p, err := repairListed(ctx, c, head, records.Listing(tx), tx, set)
+			p, err := d.repairListed(ctx, records.Listing(tx), tx, set)
 			if err == nil && p.Count() == 0 {
 				err = sameError()
 			}
@@ -118,13 +103,13 @@ func repaired(ctx context.Context, c *plumbing.Change, head branch.Block, origin
 		}
 	}
 
-	runs, err := l.Account(head).Runs(ctx, original.Mark.Height, original.ID)
+	runs, err := l.Account(d.at).Runs(ctx, from.batch.Mark.Height, tx.Batch)
 	if err != nil {
 		return nil, false, err
 	}
 	var cells []branch.Dispute
-	if verdict, ok := runset.VerdictOf(runs, item.First); !ok || verdict != object.VerdictExcluded {
-		parts, _, err := partsOf(ctx, l, head, []object.Selection{item})
+	if verdict, ok := runset.VerdictOf(runs, tx.Index); !ok || verdict != object.VerdictExcluded {
+		parts, _, err := d.partsOf(ctx, items)
 		if err == nil && len(parts) == 0 {
 			err = fmt.Errorf("%s: %w: it is not excluded here", tx, plumbing.ErrNothing)
 		}
@@ -133,22 +118,21 @@ func repaired(ctx context.Context, c *plumbing.Change, head branch.Block, origin
 		}
 		cells = parts[0].cells
 	}
-	p, err := authorRepair(ctx, c, head, original, item.First, cells, set)
+	p, err := d.authorRepair(ctx, from, cells, set)
 	return p, len(cells) > 0, err
 }
 
 // repairMessage returns the message of the new batch, with a reference to the original.
-func repairMessage(message string, out Repaired) string {
+func repairMessage(message string, from original) string {
 	if message = strings.TrimRight(message, "\n"); message == "" {
-		message = fmt.Sprintf("Repair %s of %s", out.Original, out.Author.Name)
+		message = fmt.Sprintf("Repair %s of %s", from.id(), from.batch.Author.Name)
 	}
-	return fmt.Sprintf("%s\n\nIn place of %s.%d of %s", message, out.Original.Batch, out.Original.Index, out.Author.Name)
+	return fmt.Sprintf("%s\n\nIn place of %s.%d of %s", message, from.batch.ID, from.index, from.batch.Author.Name)
 }
 
 // authorRepair returns the new transaction as a pending one.
-func authorRepair(ctx context.Context, c *plumbing.Change, head branch.Block, original branch.Batch, index uint64, cells []branch.Dispute, set []RowChange) (*branch.Pending, error) {
-	l := c.Ledger
-	ops, words, err := explain.NewOperationReader(l).Read(ctx, original, index)
+func (d *deciding) authorRepair(ctx context.Context, from original, cells []branch.Dispute, set []RowChange) (*branch.Pending, error) {
+	ops, words, err := explain.NewOperationReader(d.ledger).Read(ctx, from.batch, from.index)
 	if err != nil {
 		return nil, err
 	}
@@ -158,15 +142,16 @@ func authorRepair(ctx context.Context, c *plumbing.Change, head branch.Block, or
 	if len(ops) == 0 {
 		return nil, fmt.Errorf("transaction: %w: its operations cannot be read", edit.ErrRefused)
 	}
+
 	if len(cells) > 0 {
 		words = explain.LimitTo(words, cells)
 	}
-	if ops, words, err = withDeleted(ctx, l, head, original, index, ops, words); err != nil {
+	if ops, words, err = d.withDeleted(ctx, from, ops, words); err != nil {
 		return nil, err
 	}
-	explain.NameFields(query.NewSchemas(ctx, branch.NewOverlay(ctx, l.Runtime, l.State(head))), words)
+	explain.NameFields(d.schemas(ctx), words)
 	specs, err := specsOf(words, func(i int) (bool, error) {
-		_, ok, err := l.State(head).Get(ctx, ops[i].Key)
+		_, ok, err := d.get(ctx, ops[i].Key)
 		return ok, err
 	}, set)
 	if err != nil {
@@ -175,8 +160,9 @@ func authorRepair(ctx context.Context, c *plumbing.Change, head branch.Block, or
 	if len(specs) == 0 {
 		return nil, fmt.Errorf("transaction: %w: everything that it deletes is deleted already", plumbing.ErrNothing)
 	}
-	p := branch.NewPending(head)
-	if err = author(ctx, c, p, head, [][]table.Spec{specs}); err == nil && p.Count() == 0 {
+
+	p := branch.NewPending(d.at)
+	if err = d.author(ctx, p, [][]table.Spec{specs}); err == nil && p.Count() == 0 {
 		err = sameError()
 	}
 	return p, err
@@ -186,8 +172,8 @@ func sameError() error {
 	return fmt.Errorf("transaction: %w: the rows have these values already; drop the transaction instead", plumbing.ErrNothing)
 }
 
-// specsOf adapts operations to the present rows, with fields changed. exists says whether the row of an operation exists
-// before the transaction.
+// specsOf adapts operations to the present rows, with fields changed. exists says whether the row of an
+// operation exists before the transaction.
 func specsOf(ops []exchange.Operation, exists func(i int) (bool, error), set []RowChange) ([]table.Spec, error) {
 	ops, err := withChanges(ops, set)
 	if err != nil {
@@ -224,13 +210,12 @@ func specsOf(ops []exchange.Operation, exists func(i int) (bool, error), set []R
 	return specs, nil
 }
 
-// withChanges returns operations with new values. A new value replaces that of the last operation on the row that names
-// the field; if none does, the last one that sets fields sets this one, too.
+// withChanges returns operations with new values. A new value replaces that of the last operation on the row
+// that names the field; if none does, the last one that sets fields sets this one, too.
 func withChanges(ops []exchange.Operation, set []RowChange) ([]exchange.Operation, error) {
-	out := make([]exchange.Operation, len(ops))
-	for i := range ops {
-		out[i] = ops[i]
-		out[i].Fields = append([]value.Field(nil), ops[i].Fields...)
+	out := slices.Clone(ops)
+	for i := range out {
+		out[i].Fields = slices.Clone(out[i].Fields)
 	}
 	for _, change := range set {
 		for _, f := range change.Fields {
@@ -242,7 +227,8 @@ func withChanges(ops []exchange.Operation, set []RowChange) ([]exchange.Operatio
 	return out, nil
 }
 
-// setField sets the value of one field in operations. It returns false if no operation sets fields of the row.
+// setField sets the value of one field in operations. It returns false if no operation sets fields of the
+// row.
 func setField(ops []exchange.Operation, row string, f value.Field) bool {
 	at := -1
 	for i := len(ops) - 1; i >= 0; i-- {
@@ -264,69 +250,4 @@ func setField(ops []exchange.Operation, row string, f value.Field) bool {
 		ops[at].Fields = append(ops[at].Fields, f)
 	}
 	return at >= 0
-}
-
-// sealDecision makes a block of a new batch that decides a conflict. The same block drops a transaction unless drop is
-// nil. If the author may not write here, the batch enters by an order.
-func sealDecision(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, onBranch object.Hash, head branch.Block, p *branch.Pending, drop *object.Selection,
-	message string, sealer, author branch.Signer) (branch.Block, branch.Batch, error) {
-	l, w, now := c.Ledger, c.Writer, r.Now()
-	none := func(err error) (branch.Block, branch.Batch, error) { return branch.Block{}, branch.Batch{}, err }
-	if err := p.CloseChunk(w, true); err != nil {
-		return none(err)
-	}
-	mark := object.Mark{Block: head.ID, Height: head.Height}
-	batch, err := branch.PutBatch(w, &object.Batch{
-		Lineage: l.Directory.Lineage, Message: message, TimeMillis: now, Mark: mark, Count: p.Count(), Chunks: p.Closed,
-		Extensions: p.Extensions(),
-	}, author)
-	if err != nil {
-		return none(err)
-	}
-	var orders []object.Order
-	var spans []branch.Span
-	if drop != nil {
-		original, err := l.Batch(ctx, drop.Batch)
-		if err != nil {
-			return none(err)
-		}
-		orders = append(orders, object.Order{Kind: object.OrderDrop, Items: []object.Selection{*drop}, Message: firstOf(message)})
-		spans = append(spans, branch.Span{Batch: original, Order: 1, First: drop.First, Count: drop.Count, Decided: true, Verdict: object.VerdictDropped})
-	}
-	entry := branch.Span{Batch: batch, Count: batch.Count}
-	next := branch.After(head, now)
-	if !l.Directory.MayWrite(author.Identity.Key, next.TimeMillis()) {
-		orders = append(orders, object.Order{Kind: object.OrderPick, Items: []object.Selection{{Batch: batch.ID, Count: batch.Count}}})
-		entry.Order = uint64(len(orders))
-	}
-	block, err := sealOrders(ctx, c, onBranch, next, orders, append(spans, entry), sealer)
-	return block, batch, err
-}
-
-// sealOrders makes the next block of spans, and signs the orders that they name for its branch and its time.
-func sealOrders(ctx context.Context, c *plumbing.Change, onBranch object.Hash, next branch.Next, orders []object.Order, spans []branch.Span, sealer branch.Signer) (branch.Block, error) {
-	l, w := c.Ledger, c.Writer
-	x := l.NewExecutor(w, next)
-	if err := x.Propose(ctx, spans); err != nil {
-		return branch.Block{}, err
-	}
-
-	d := branch.Draft{Branch: onBranch, Run: x}
-	for i := range orders {
-		o := &orders[i]
-		o.Lineage, o.Branch, o.TimeMillis = l.Directory.Lineage, onBranch, next.Now
-		o.Mark = object.Mark{Block: next.Parent.ID, Height: next.Parent.Height}
-		id, err := branch.PutOrder(w, o, sealer)
-		if err != nil {
-			return branch.Block{}, err
-		}
-		d.Orders = append(d.Orders, id)
-	}
-	return l.Seal(ctx, w, d, sealer)
-}
-
-// firstOf returns the first line of a message.
-func firstOf(message string) string {
-	line, _, _ := strings.Cut(message, "\n")
-	return line
 }

@@ -6,13 +6,11 @@ import (
 	"errors"
 	"fmt"
 
-	"aergo/branch"
+	"aergo/branch/runset"
 	"aergo/repo/edit"
 	"aergo/repo/exchange"
 	"aergo/repo/explain"
 	"aergo/repo/object"
-	"aergo/repo/plumbing"
-	"aergo/repo/ref"
 )
 
 // ReplayRequest names excluded transactions of the checked out branch that are to be tried again.
@@ -29,63 +27,37 @@ type Replayed struct {
 	Calls []Renewal
 }
 
-// errTried takes back what a dry run has written.
-var errTried = errors.New("it was a dry run")
-
 // Replay tries to apply excluded transactions again, in the order in which they were excluded. Those that
-// still conflict stay excluded. If none can be applied, nothing changes and the error is ErrConflict. Where a
+// still conflict stay excluded. If none can be applied, nothing changes and the error is ErrConflict. If a
 // cell lists the value of one, that value is chosen.
 //
-// From edition 2 on a call of the repository's usual identity whose function has changed is signed anew for
-// the present one, and the same block drops the original. So is one that an earlier key of that identity has
-// signed, but only if it is named: the key may have been stolen. Calls of others are never signed.
+// From edition 2 on, a call by the repository's usual identity whose function has changed is signed again for
+// the present function, and the same block drops the original. So is a call by an earlier key of that
+// identity, but only if it is named: the key may have been stolen. Other people's calls are never signed.
 func (v Verbs) Replay(ctx context.Context, req ReplayRequest) (Replayed, error) {
 	var out Replayed
-	r := v.in
-	req.Message = cmp.Or(req.Message, "Replay excluded transactions")
-	if len(req.Message) > object.MaxMessageBytes {
-		return out, fmt.Errorf("message: %w: at most %d bytes", plumbing.ErrTooLarge, object.MaxMessageBytes)
-	}
-
-	err := r.Update(ctx, "excluded replay", func(c *plumbing.Change) error {
-		if err := edit.MayAct(ctx, r); err != nil {
-			return err
-		}
-		b, head, err := c.OnCurrentBranch(ctx)
-		if err != nil {
-			return err
-		}
-		out.Merged = exchange.Merged{Target: b.Name, Block: b.Head, Height: head.Height, DryRun: req.DryRun}
-		items, err := excludedSelection(ctx, r, c.Ledger, head, req.Name)
+	err := v.update(ctx, "excluded replay", cmp.Or(req.Message, "Replay excluded transactions"), func(d *deciding) error {
+		d.isDryRun = req.DryRun
+		out.Merged = exchange.Merged{Target: d.branch.Name, Block: d.at.ID, Height: d.at.Height, DryRun: req.DryRun}
+		items, err := d.excluded(ctx, req.Name)
 		if err != nil {
 			return err
 		}
 
-		later := *c // which reads the blocks that are made on the way
-		later.Ledger = through(c)
-		s := replaying{ReplayRequest: req, change: &later, branch: b, at: head, out: &out}
+		s := replaying{deciding: d, isNamed: req.Name != "", out: &out}
 		if err := s.run(ctx, items); err != nil {
 			return err
 		}
 		if left := uint64(len(out.Excluded)); left > 0 && out.Applied == 0 {
 			return fmt.Errorf("%s: %w: %d of %d", object.OrderReplay, edit.ErrConflict, left, left)
 		}
-		if out.UpToDate = s.at.ID == head.ID; out.UpToDate {
-			return nil
-		}
 
-		moved := b
-		moved.Head = s.at.ID
-		if err := edit.MoveBranch(ctx, r, c, c.Ledger, c.Writer, b, moved); err != nil || req.DryRun {
-			return cmp.Or(err, errTried)
+		if out.UpToDate = d.at.ID == d.branch.Head; !req.DryRun {
+			out.Block, out.Height = d.at.ID, d.at.Height
 		}
-		out.Block, out.Height = s.at.ID, s.at.Height
 		return nil
 	})
-	if req.DryRun {
-		return out, plumbing.Ignore(err, errTried)
-	}
-	explain.CountOpen(ctx, r, &out.Merged, err)
+	explain.CountOpen(ctx, v.in, &out.Merged, err)
 	return out, err
 }
 
@@ -95,14 +67,12 @@ func (v Verbs) ReplayExcluded(ctx context.Context, name, message string) (exchan
 	return out.Merged, err
 }
 
-// replaying is a replay in the making. Transactions may build on earlier ones, so blocks of those that run as
-// they are take turns with blocks of calls that are signed anew.
+// replaying is a replay under way. Transactions may build on earlier ones, so blocks of those that run as
+// they are take turns with blocks of calls that are signed again.
 type replaying struct {
-	ReplayRequest
-	change *plumbing.Change
-	branch ref.Branch
-	at     branch.Block // the newest block so far
-	out    *Replayed
+	*deciding
+	isNamed bool // the request names the transactions, rather than asking for all
+	out     *Replayed
 
 	asTheyAre []object.Selection // wait for their block
 	renewing  *renewing          // nil unless calls wait for theirs
@@ -110,7 +80,7 @@ type replaying struct {
 
 // run makes the blocks of the replay.
 func (s *replaying) run(ctx context.Context, items []object.Selection) error {
-	calls, err := excludedCalls(ctx, s.change.Ledger, s.at)
+	calls, err := excludedCalls(ctx, s.ledger, s.at)
 	if err != nil {
 		return err
 	}
@@ -140,7 +110,7 @@ func (s *replaying) run(ctx context.Context, items []object.Selection) error {
 	return s.sealAsTheyAre(ctx)
 }
 
-// take has a call signed anew if it cannot run as it is.
+// take signs a call again if it cannot run as it is.
 func (s *replaying) take(ctx context.Context, call excludedCall) error {
 	isOutdated, err := s.isOutdated(ctx, call)
 	if err == nil && isOutdated && len(s.asTheyAre) > 0 { // one of those may bring its function
@@ -154,19 +124,15 @@ func (s *replaying) take(ctx context.Context, call excludedCall) error {
 	case isOutdated:
 		return s.renew(ctx, call)
 	}
-	return s.keep(ctx, call.selection())
+	return s.keep(ctx, only(call.id()))
 }
 
-// keep has transactions run as they were signed.
+// keep queues transactions to run as they were signed.
 func (s *replaying) keep(ctx context.Context, item object.Selection) error {
 	if item.Count == 0 {
 		return nil
 	}
-	if n := len(s.asTheyAre); n > 0 && s.asTheyAre[n-1].Batch == item.Batch && s.asTheyAre[n-1].First+s.asTheyAre[n-1].Count == item.First {
-		s.asTheyAre[n-1].Count += item.Count
-	} else {
-		s.asTheyAre = append(s.asTheyAre, item)
-	}
+	s.asTheyAre = runset.Extend(s.asTheyAre, item)
 	return s.sealRenewed(ctx)
 }
 
@@ -175,14 +141,10 @@ func (s *replaying) sealAsTheyAre(ctx context.Context) error {
 	if len(s.asTheyAre) == 0 {
 		return nil
 	}
-	decide := decide
-	if s.change.Ledger.Edition >= branch.LawEdition {
-		decide = decideByLaw
-	}
 
 	var did exchange.Merged
-	at, err := decide(ctx, s.change.Repo, s.change, s.branch, s.at, object.OrderReplay, s.asTheyAre, s.Message, &did)
-	s.at, s.asTheyAre = at, nil
+	err := ordering{s.deciding, object.OrderReplay, &did}.run(ctx, s.asTheyAre)
+	s.asTheyAre = nil
 
 	m := &s.out.Merged
 	m.Applied, m.Noop, m.Resolved, m.Already = m.Applied+did.Applied, m.Noop+did.Noop, m.Resolved+did.Resolved, m.Already+did.Already

@@ -5,10 +5,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
-	"aergo/branch"
 	"aergo/branch/law"
 	"aergo/contract/table"
 	"aergo/contract/table/spelling"
@@ -16,6 +16,7 @@ import (
 	"aergo/repo/edit"
 	"aergo/repo/exchange"
 	"aergo/repo/explain"
+	"aergo/repo/hint"
 	"aergo/repo/object"
 	"aergo/repo/plumbing"
 	"aergo/repo/query"
@@ -23,7 +24,7 @@ import (
 	rowkey "aergo/repo/state/key"
 )
 
-// Request names open cells of a row, and what they are to have. It has one of Side, Of and Set.
+// Request names open cells of a row, and the values to choose. Exactly one of Side, Of and Set is given.
 type Request struct {
 	Table  string
 	Key    string // as people type it
@@ -41,18 +42,18 @@ type Decision struct {
 	Branch ref.Name
 	Block  object.Hash
 	Height uint64
-	// Cells are those decided: each with what it shows now, and what is given up.
+	// Cells are the cells that were decided, each with the value that it shows now and those that were given
+	// up.
 	Cells []exchange.OpenCell
 	Done  []exchange.Claim // transactions that waited
 	Open  uint64           // transactions that are left to decide
 }
 
-// resolving is a decision in the making.
+// resolving is a decision about the open cells of one row.
 type resolving struct {
 	Request
-	change  *plumbing.Change
-	head    branch.Block
-	records *explain.Records
+	*deciding
+	records *explain.Records    // before the decision
 	cells   []*explain.Open     // that are open in the row
 	named   []exchange.OpenCell // the same, as people know them
 
@@ -61,63 +62,50 @@ type resolving struct {
 }
 
 // Decide decides open cells of a row on the checked out branch, and the transactions that wait because of
-// them: one that is chosen is done as a whole, the others are given up. The decision is in blocks at once, and
-// what is pending stays pending.
+// them: a chosen one is applied as a whole, the others are given up. The decision is committed at once;
+// pending transactions stay pending.
 func (v Verbs) Decide(ctx context.Context, req Request) (Decision, error) {
 	var out Decision
-	r := v.in
 	ways := []bool{req.Side == object.ModeOurs || req.Side == object.ModeTheirs, req.Of != "", len(req.Set) > 0}
 	if len(slices.DeleteFunc(ways, func(is bool) bool { return !is })) != 1 {
-		return out, fmt.Errorf("resolve: %w: name one of a side, an author and new values", ErrSeveral)
+		return out, fmt.Errorf("resolve: %w: give exactly one of these: a side, an author, or new values", ErrSeveral)
 	}
-	err := r.Update(ctx, "resolve", func(c *plumbing.Change) error {
-		if err := edit.MayAct(ctx, r); err != nil {
-			return err
+
+	err := v.update(ctx, "resolve", req.Message, func(d *deciding) (err error) {
+		head := d.at
+		s := &resolving{Request: req, deciding: d, do: map[exchange.TxID]bool{}, drop: map[exchange.TxID]bool{}}
+		for _, step := range []func(context.Context) error{s.findRow, s.choose, s.carryOut} {
+			if err := step(ctx); err != nil {
+				return err
+			}
 		}
-		b, head, err := c.OnCurrentBranch(ctx)
-		if err != nil {
-			return err
-		}
-		s := &resolving{Request: req, change: c, head: head, do: map[exchange.TxID]bool{}, drop: map[exchange.TxID]bool{}}
-		if err := s.findRow(ctx); err != nil {
-			return err
-		}
-		if err := s.choose(ctx); err != nil {
-			return err
-		}
-		at, err := s.carryOut(ctx, b)
-		if err != nil {
-			return err
-		}
-		out = Decision{Branch: b.Name, Block: at.ID, Height: at.Height, Done: s.done()}
-		if out.Cells, err = outcome(ctx, c, s.records, head, at, func(tx exchange.TxID) bool { return s.do[tx] }); err != nil {
-			return err
-		}
-		moved := b
-		moved.Head = at.ID
-		return edit.MoveBranch(ctx, r, c, c.Ledger, c.Writer, b, moved)
+
+		out = Decision{Branch: d.branch.Name, Block: d.at.ID, Height: d.at.Height, Done: s.done()}
+		out.Cells, err = d.outcome(ctx, head, s.records, func(tx exchange.TxID) bool { return s.do[tx] })
+		return err
 	})
+
 	left := exchange.Merged{Block: out.Block}
-	explain.CountOpen(ctx, r, &left, err)
+	explain.CountOpen(ctx, v.in, &left, err)
 	out.Open = left.Open
 	return out, err
 }
 
 // findRow finds what is open in the row.
 func (s *resolving) findRow(ctx context.Context) (err error) {
-	l := s.change.Ledger
-	if s.records, err = explain.RecordsAt(ctx, l, s.head); err != nil {
+	l := s.ledger
+	if s.records, err = explain.RecordsAt(ctx, l, s.at); err != nil {
 		return err
 	}
 	row, err := rowkey.Schema(s.Table)
 	var key []rowkey.Component
 	if err == nil && !s.Schema {
-		row, key, err = query.ParseKeyAt(ctx, s.change.Repo, query.Snapshot{Ledger: l, Tree: l.State(s.head)}, s.Table, s.Key)
+		row, key, err = query.ParseKeyAt(ctx, s.change.Repo, query.Snapshot{Ledger: l, Tree: l.State(s.at)}, s.Table, s.Key)
 	}
 	if err != nil {
 		return err
 	}
-	_, isThere, err := l.State(s.head).Get(ctx, row)
+	_, isThere, err := s.get(ctx, row)
 	if err != nil {
 		return err
 	}
@@ -130,9 +118,9 @@ func (s *resolving) findRow(ctx context.Context) (err error) {
 		}
 	}
 	if len(s.cells) == 0 {
-		return hinted{fmt.Errorf("%s: %w: nothing is open there", rowName(s.Table, key), plumbing.ErrNothing), "aergo excluded lists what is open"}
+		return hint.With(fmt.Errorf("%s: %w: nothing is open there", rowName(s.Table, key), plumbing.ErrNothing), "aergo excluded lists what is open")
 	}
-	s.named, err = explain.Describe(ctx, l, s.head, s.cells)
+	s.named, err = explain.Describe(ctx, l, s.at, s.cells)
 	return err
 }
 
@@ -158,10 +146,10 @@ func (s *resolving) isMeant(i int) bool {
 // choose finds the values to write, and the transactions to do and to give up.
 func (s *resolving) choose(ctx context.Context) error {
 	if s.Field != "" && s.cells[0].IsHidden && len(s.Set) == 0 {
-		return hinted{
+		return hint.With(
 			fmt.Errorf("%s: %w: it is deleted here, and that is open", s.row(), edit.ErrRefused),
 			"decide about the row first: the same aergo resolve without the field",
-		}
+		)
 	}
 	var all []choice
 	meant := 0
@@ -196,7 +184,7 @@ func (s *resolving) choose(ctx context.Context) error {
 	if s.Side == object.ModeOurs {
 		return nil
 	}
-	return checkAgree(ctx, s.change.Ledger, s.head, all)
+	return s.checkAgree(ctx, all)
 }
 
 // checkAny fails if the request is about no open cell, or fits no value.
@@ -212,14 +200,14 @@ func (s *resolving) checkAny(meant, chosen int) error {
 	}
 	switch {
 	case meant == 0:
-		return hinted{
-			fmt.Errorf("%s: %w: what is open there is %s", s.row(), plumbing.ErrNothing, strings.Join(open, ", ")), "aergo excluded list -v shows the values",
-		}
+		return hint.With(
+			fmt.Errorf("%s: %w: the open cells there are: %s", s.row(), plumbing.ErrNothing, strings.Join(open, ", ")), "aergo excluded list -v shows the values",
+		)
 	case chosen == 0 && len(s.Set) == 0:
-		return hinted{
+		return hint.With(
 			fmt.Errorf("%s: %w: no value there is by %s; they are by %s", s.row(), plumbing.ErrNothing, s.Of, strings.Join(authors, ", ")),
 			"aergo excluded list -v shows the values",
-		}
+		)
 	}
 	return nil
 }
@@ -246,13 +234,13 @@ func (s *resolving) chooseIn(ctx context.Context, i int) ([]choice, error) {
 		}
 	}
 	if len(authors) > 1 {
-		return nil, several(ctx, s.change.Ledger, s.head, o)
+		return nil, s.several(ctx, o)
 	}
 	if len(out) > 1 && s.isBy(named.Ours.By) && !o.IsHidden {
-		return nil, hinted{
-			fmt.Errorf("%s: %w: %s has written what is shown, and what stands against it", s.row(), ErrSeveral, s.Of),
+		return nil, hint.With(
+			fmt.Errorf("%s: %w: %s wrote both the value that is shown and another one", s.row(), ErrSeveral, s.Of),
 			"aergo resolve takes --ours, --theirs, or --of with a transaction from aergo excluded",
-		}
+		)
 	}
 	return out, nil
 }
@@ -267,89 +255,79 @@ func (s *resolving) isBy(w *exchange.Writer) bool {
 	return w.Author.Name == s.Of || len(prefix) >= 4 && strings.HasPrefix(tx.Batch.String(), prefix) && index == fmt.Sprint(tx.Index)
 }
 
-// carryOut makes the blocks of the decision, and returns the last.
-func (s *resolving) carryOut(ctx context.Context, b ref.Branch) (at branch.Block, err error) {
-	c := s.change
-	message := cmp.Or(s.Message, strings.TrimSpace("Resolve "+s.row()+" "+s.Field))
+// carryOut makes the blocks of the decision.
+func (s *resolving) carryOut(ctx context.Context) error {
+	s.message = cmp.Or(s.message, strings.TrimSpace("Resolve "+s.row()+" "+s.Field))
 	drop, err := s.inOrder(ctx, s.drop)
 	if err != nil {
-		return at, err
+		return err
 	}
 	do, err := s.inOrder(ctx, s.do)
 	if err != nil {
-		return at, err
-	}
-	p, err := write(ctx, c, s.head, s.choices)
-	if err == nil && len(s.Set) > 0 {
-		err = author(ctx, c, p, s.head, [][]table.Spec{{{Code: table.Put, Table: s.Table, Key: s.named[0].Key, Fields: s.Set}}})
-	}
-	if at = s.head; err == nil && p.Count() > 0 {
-		at, err = commit(ctx, c, b.ID, at, p, message)
-	}
-	if err != nil {
-		return at, err
+		return err
 	}
 
-	later := *c // which reads the blocks that are made on the way
-	later.Ledger = through(c)
+	p, err := s.write(ctx, s.choices)
+	if err == nil && len(s.Set) > 0 {
+		err = s.author(ctx, p, [][]table.Spec{{{Code: table.Put, Table: s.Table, Key: s.named[0].Key, Fields: s.Set}}})
+	}
+	if err == nil && p.Count() > 0 {
+		_, err = s.commit(ctx, p, s.message, nil)
+	}
+	if err != nil {
+		return err
+	}
+
 	if len(drop) > 0 {
-		if at, err = decide(ctx, c.Repo, &later, b, at, object.OrderDrop, drop, message, new(exchange.Merged)); err != nil {
-			return at, err
+		if err := (ordering{s.deciding, object.OrderDrop, new(exchange.Merged)}).decide(ctx, drop); err != nil {
+			return err
 		}
 	}
 	for _, item := range do {
-		if at, err = s.doWaiting(ctx, &later, b, at, item, message); err != nil {
-			return at, err
+		if err := s.doWaiting(ctx, item); err != nil {
+			return err
 		}
 	}
-	return at, nil
+	return nil
 }
 
 // inOrder returns some transactions one by one, in the order in which they were excluded.
 func (s *resolving) inOrder(ctx context.Context, txs map[exchange.TxID]bool) (out []object.Selection, err error) {
-	open := map[exchange.TxID]bool{}
-	for tx, is := range txs {
-		if is {
-			open[tx] = true
-		}
-	}
-	list, err := explain.OldestFirst(ctx, s.change.Ledger, s.head, open)
+	open := maps.Clone(txs)
+	maps.DeleteFunc(open, func(_ exchange.TxID, is bool) bool { return !is })
+
+	list, err := explain.OldestFirst(ctx, s.ledger, s.at, open)
 	for i := range list {
-		out = append(out, object.Selection{Batch: list[i].Transaction.Batch, First: list[i].Transaction.Index, Count: 1})
+		out = append(out, only(list[i].Transaction))
 	}
 	return out, err
 }
 
-// doWaiting does a transaction that waits. Where it would have to run by its preconditions, and they do not
-// hold, the same operations are signed anew in its place.
-func (s *resolving) doWaiting(ctx context.Context, c *plumbing.Change, b ref.Branch, head branch.Block, item object.Selection, message string) (branch.Block, error) {
+// doWaiting applies a transaction that waits. If it has to run by its preconditions and they do not hold, the
+// same operations are signed again in its place.
+func (s *resolving) doWaiting(ctx context.Context, item object.Selection) error {
 	var tried exchange.Merged
-	at, err := decide(ctx, c.Repo, c, b, head, object.OrderReplay, []object.Selection{item}, message, &tried)
+	err := ordering{s.deciding, object.OrderReplay, &tried}.decide(ctx, []object.Selection{item})
 	if !errors.Is(err, edit.ErrConflict) || len(tried.Excluded) == 0 {
-		return at, err
+		return err
 	}
-	x := tried.Excluded[0]
-	if !x.Reason.Conflict() {
-		return at, hinted{
+	if x := tried.Excluded[0]; !x.Reason.Conflict() {
+		return hint.With(
 			fmt.Errorf("%s: %w: %s", x.Transaction, edit.ErrRefused, strings.TrimSuffix(x.Reason.String()+": "+x.Words, ": ")),
-			"make way for it first, or do it in another way: aergo excluded replay " + x.Transaction.String() + " --set FIELD=VALUE",
-		}
+			"remove the obstacle first, or replay it with other values: aergo excluded replay "+x.Transaction.String()+" --set FIELD=VALUE",
+		)
 	}
-	original, err := c.Ledger.Batch(ctx, item.Batch)
+
+	from, err := s.load(ctx, exchange.TxID{Batch: item.Batch, Index: item.First})
 	if err != nil {
-		return at, err
+		return err
 	}
-	p, err := authorRepair(ctx, c, head, original, item.First, nil, nil)
+	p, err := s.authorRepair(ctx, from, nil, nil)
 	if err != nil {
-		return at, err
+		return err
 	}
-	sealer, signer, err := edit.Signers(ctx, c.Repo, c.Ledger, "")
-	if err != nil {
-		return at, err
-	}
-	message = repairMessage(message, Repaired{Original: x.Transaction, Author: original.Author})
-	at, _, err = sealDecision(ctx, c.Repo, c, b.ID, head, p, &item, message, sealer, signer)
-	return at, err
+	_, err = s.commit(ctx, p, repairMessage(s.message, from), &from)
+	return err
 }
 
 // done returns the transactions that are done, in words.

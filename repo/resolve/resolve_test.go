@@ -13,8 +13,8 @@ import (
 	"aergo/repo/resolve"
 )
 
-// disputed returns a repository whose master shows 1 in a.n, and lists 2 by the first of some people, 3 by the
-// next, and so on. Each of them has a branch of their name.
+// disputed returns a repository whose master shows 1 in a.n, and lists 2 by the first of some people, 3 by
+// the next, and so on. Each of them has a branch of their name.
 func disputed(t *testing.T, others ...string) *repo.Repo {
 	t.Helper()
 	r := repotest.New(t, others...)

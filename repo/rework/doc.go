@@ -1,8 +1,9 @@
-// Package rework takes back and rewrites work that nobody else has: pending transactions, and the newest blocks of a
+// Package rework takes back and rewrites unpublished work: pending transactions, and the newest blocks of a
 // branch.
 //
-// It refuses to take back what a remote has, unless it is forced to: merged again, it would count twice. Nothing that it
-// drops is gone before garbage collection, and each of its verbs is one operation, which an undo takes back.
+// It refuses to take back what a remote has, unless it is forced to: merged again, it would count twice. What
+// it drops stays in the store until garbage collection, and each of its verbs is one operation, which an undo
+// takes back.
 package rework
 
 import "aergo/repo/plumbing"

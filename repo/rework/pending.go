@@ -4,23 +4,20 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 
 	"aergo/branch"
-	"aergo/branch/journal"
+	"aergo/repo/edit"
 	"aergo/repo/object"
 	"aergo/repo/plumbing"
-	"aergo/repo/ref"
 	"aergo/repo/store"
 )
 
-// joined returns the pending transactions of first, and behind them those of second. Either may be nil. None counts as
-// executed.
+// joined returns the pending transactions of first, followed by those of second. One of them may be nil. The
+// result counts as not executed.
 func joined(w store.Writer, first, second *branch.Pending) (*branch.Pending, error) {
 	if first == nil || second == nil {
-		if first == nil {
-			first = second
-		}
-		out := plumbing.ClonePending(first)
+		out := plumbing.ClonePending(cmp.Or(first, second))
 		out.Done = branch.Done{}
 		return out, nil
 	}
@@ -36,16 +33,13 @@ func joined(w store.Writer, first, second *branch.Pending) (*branch.Pending, err
 
 // ofBatch returns the transactions of a batch as pending ones.
 func ofBatch(b branch.Batch) *branch.Pending {
-	p := &branch.Pending{Closed: append([]object.ChunkRef(nil), b.Chunks...), Open: object.NewChunkBuilder()}
-	for _, e := range b.Extensions {
-		p.Values = p.Values || e.ID == object.ExtensionValues
-	}
-	return p
+	return &branch.Pending{Closed: slices.Clone(b.Chunks), Open: object.NewChunkBuilder(), Values: b.NamesValues()}
 }
 
-// keep has a change store the pending transactions of a branch on a head. The error wraps branch.ErrStale if they do not
-// apply there.
-func keep(ctx context.Context, c *plumbing.Change, name ref.Name, from journal.Contents, p *branch.Pending, head branch.Block) error {
+// keep makes p, on top of head, the pending transactions of the checked out branch. The error wraps
+// branch.ErrStale if they do not apply there.
+func keep(ctx context.Context, c *plumbing.Change, on edit.Current, p *branch.Pending, head branch.Block) error {
+	name, from := on.Branch.Name, on.Pool
 	if p == nil || p.Count() == 0 {
 		if from.Pending != nil {
 			c.Pools = append(c.Pools, plumbing.PoolEdit{Branch: name, From: from})

@@ -10,9 +10,10 @@ import (
 	"aergo/repo/ref"
 )
 
-// RenameBranch gives a branch another name; old is the checked out one if it is empty. A branch's identity is made of its
-// name, so that this is a new branch with the head and the pending transactions of the old one. The rules of a branch's
-// merge logic belong to its identity: such a branch keeps its name, with ErrShared.
+// RenameBranch gives a branch another name; old is the checked out one if it is empty. A branch's id is
+// derived from its name, so this makes a new branch with the head and the pending transactions of the old
+// one. The rules of a branch's merge logic belong to its identity: such a branch keeps its name, with
+// ErrShared.
 func (v Verbs) RenameBranch(ctx context.Context, old, name ref.Name) (ref.Branch, error) {
 	var out ref.Branch
 	r := v.in

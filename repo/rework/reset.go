@@ -17,10 +17,10 @@ import (
 var (
 	// ErrPublished says that a remote has a block that would be taken back.
 	ErrPublished = errors.New("a remote has it already")
-	// ErrShared says that a block or transaction holds more than what would be taken back.
+	// ErrShared says that a block or transaction also holds work that is not meant to be taken back.
 	ErrShared = errors.New("it holds other work as well")
-	// ErrNotBehind says that a branch does not lead to a block.
-	ErrNotBehind = errors.New("the branch does not come from there")
+	// ErrNotBehind says that a block is not on a branch's own chain.
+	ErrNotBehind = errors.New("the branch does not descend from that block")
 )
 
 // ResetRequest moves the checked out branch back.
@@ -39,13 +39,13 @@ type ResetDone struct {
 	Pending uint64 // transactions
 }
 
-// Reset moves the checked out branch back to a block that it comes from. What was committed since becomes pending again,
-// unless the request is hard.
+// Reset moves the checked out branch back to an earlier block of its chain. What was committed since becomes
+// pending again, unless the request is hard.
 func (v Verbs) Reset(ctx context.Context, req ResetRequest) (ResetDone, error) {
 	var out ResetDone
 	r := v.in
 	err := r.Update(ctx, "reset", func(c *plumbing.Change) error {
-		b, head, err := c.OnCurrentBranch(ctx)
+		on, err := edit.ReadCurrent(ctx, c)
 		if err != nil {
 			return err
 		}
@@ -53,7 +53,7 @@ func (v Verbs) Reset(ctx context.Context, req ResetRequest) (ResetDone, error) {
 		if err != nil {
 			return err
 		}
-		blocks, err := blocksSince(ctx, c.Ledger, to, head)
+		blocks, err := blocksSince(ctx, c.Ledger, to, on.Head)
 		if err != nil {
 			return fmt.Errorf("reset to %s: %w", req.To, err)
 		}
@@ -62,35 +62,31 @@ func (v Verbs) Reset(ctx context.Context, req ResetRequest) (ResetDone, error) {
 				return err
 			}
 		}
-		contents, err := r.LoadPending(ctx, b)
-		if err != nil {
-			return err
-		}
-		p := plumbing.PendingIn(contents)
+		p := on.Pending
 		if req.Hard {
 			p = nil
 		} else if p, err = takenBack(ctx, c, blocks, p); err != nil {
 			return err
 		}
-		out = ResetDone{Branch: b.Name, Block: to.ID, Height: to.Height, Dropped: uint64(len(blocks))}
+		out = ResetDone{Branch: on.Branch.Name, Block: to.ID, Height: to.Height, Dropped: uint64(len(blocks))}
 		if p != nil {
 			out.Pending = p.Count()
 		}
 		if len(blocks) == 0 && !req.Hard {
 			return nil
 		}
-		if to.ID != head.ID {
-			moved := b
+		if to.ID != on.Head.ID {
+			moved := on.Branch
 			moved.Head = to.ID
-			c.SetBranch(b, moved)
+			c.SetBranch(on.Branch, moved)
 		}
-		return keep(ctx, c, b.Name, contents, p, to)
+		return keep(ctx, c, on, p, to)
 	})
 	return out, err
 }
 
-// Rewind has a change move a branch back to a block that it comes from, whether or not it is checked out. It refuses to
-// drop blocks that a remote has, and to leave pending transactions without their ground.
+// Rewind adds to a change the move of a branch back to an earlier block of its chain, whether or not it is
+// checked out. It refuses to drop blocks that a remote has, and to move a branch with pending transactions.
 func Rewind(ctx context.Context, c *plumbing.Change, name ref.Name, id object.Hash) error {
 	b, err := c.Repo.Refs.Branch(ctx, name)
 	if err != nil || b.Head == id {
@@ -127,7 +123,7 @@ func Rewind(ctx context.Context, c *plumbing.Change, name ref.Name, id object.Ha
 	return nil
 }
 
-// blocksSince returns the blocks of a branch's own chain behind to up to head, newest first.
+// blocksSince returns the blocks of a branch's own chain after to, up to head, newest first.
 func blocksSince(ctx context.Context, l *branch.Ledger, to, head branch.Block) ([]branch.Block, error) {
 	var blocks []branch.Block
 	for b := head; b.ID != to.ID; {
@@ -171,7 +167,8 @@ func checkUnpublished(ctx context.Context, r *plumbing.Repository, blocks []bran
 	return nil
 }
 
-// takenBack returns as pending what blocks, given newest first, have committed, and behind that what is pending already.
+// takenBack returns as pending what blocks, given newest first, have committed, followed by what is pending
+// already.
 func takenBack(ctx context.Context, c *plumbing.Change, blocks []branch.Block, pending *branch.Pending) (*branch.Pending, error) {
 	for _, b := range blocks {
 		batch, err := committedBatch(ctx, c.Ledger, b)
@@ -185,14 +182,15 @@ func takenBack(ctx context.Context, c *plumbing.Change, blocks []branch.Block, p
 	return pending, nil
 }
 
-// committedBatch returns the batch that a commit has signed and sealed in a block of its own. Other blocks are ErrShared.
+// committedBatch returns the batch that a commit has signed and sealed in a block of its own. Other blocks
+// are ErrShared.
 func committedBatch(ctx context.Context, l *branch.Ledger, b branch.Block) (branch.Batch, error) {
 	body, err := l.Body(ctx, b)
 	if err != nil {
 		return branch.Batch{}, err
 	}
 	if !b.Absorbed.IsZero() || len(body.Entries) != 1 || len(body.Orders) > 0 {
-		return branch.Batch{}, fmt.Errorf("block %s: %w: it is no commit", b.ID.Short(), ErrShared)
+		return branch.Batch{}, fmt.Errorf("block %s: %w: it is not a commit", b.ID.Short(), ErrShared)
 	}
 	batch, err := l.Batch(ctx, body.Entries[0].Batch)
 	if err != nil {
@@ -204,38 +202,34 @@ func committedBatch(ctx context.Context, l *branch.Ledger, b branch.Block) (bran
 	return batch, nil
 }
 
-// Amend replaces the newest block of the checked out branch, a commit, by one that also has what is pending. The message,
-// the author's name and the stated time stay unless the request has others.
+// Amend replaces the newest block of the checked out branch, a commit, by one that also has what is pending.
+// The message, the author's name and the stated time stay unless the request has others.
 func (v Verbs) Amend(ctx context.Context, req edit.CommitRequest, force bool) (edit.Committed, error) {
 	var out edit.Committed
 	r := v.in
 	err := r.Update(ctx, "commit", func(c *plumbing.Change) error {
-		b, head, err := c.OnCurrentBranch(ctx)
+		on, err := edit.ReadCurrent(ctx, c)
 		if err != nil {
 			return err
 		}
-		old, err := committedBatch(ctx, c.Ledger, head)
+		old, err := committedBatch(ctx, c.Ledger, on.Head)
 		if err != nil {
 			return err
 		}
 		if !force {
-			if err := checkUnpublished(ctx, r, []branch.Block{head}); err != nil {
+			if err := checkUnpublished(ctx, r, []branch.Block{on.Head}); err != nil {
 				return err
 			}
 		}
-		contents, err := r.LoadPending(ctx, b)
-		if err != nil {
+
+		if on.Pending, err = joined(c.Writer, ofBatch(old), on.Pending); err != nil {
 			return err
 		}
-		p, err := joined(c.Writer, ofBatch(old), plumbing.PendingIn(contents))
-		if err != nil {
+		if on.Head, err = c.Ledger.Block(ctx, on.Head.Parent); err != nil {
 			return err
 		}
-		parent, err := c.Ledger.Block(ctx, head.Parent)
-		if err != nil {
-			return err
-		}
-		p.Base = parent.ID
+		on.Pending.Base = on.Head.ID
+
 		req.Message = cmp.Or(req.Message, old.Message)
 		if req.Author == "" && req.As == "" {
 			req.Author = old.Author.Name
@@ -243,7 +237,7 @@ func (v Verbs) Amend(ctx context.Context, req edit.CommitRequest, force bool) (e
 		if req.Date.IsZero() {
 			req.Date = time.UnixMilli(int64(old.TimeMillis))
 		}
-		out, err = edit.Seal(ctx, r, c, b, parent, contents, p, req)
+		out, err = edit.Seal(ctx, c, on, req)
 		return err
 	})
 	return out, err

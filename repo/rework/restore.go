@@ -11,6 +11,7 @@ import (
 	"aergo/contract"
 	"aergo/contract/program"
 	"aergo/contract/table"
+	"aergo/repo/edit"
 	"aergo/repo/object"
 	"aergo/repo/plumbing"
 	"aergo/repo/query"
@@ -18,7 +19,7 @@ import (
 	rowkey "aergo/repo/state/key"
 )
 
-// RestoreRequest says which pending transactions go: all, those on a table, or those on one row of it.
+// RestoreRequest says which pending transactions to drop: all, those on a table, or those on one row of it.
 type RestoreRequest struct {
 	Table string // empty for all
 	Key   string // as typed; empty for the whole table
@@ -31,9 +32,9 @@ type Restored struct {
 	Pending uint64 // transactions that are left
 }
 
-// Restore drops pending transactions of the checked out branch, so that its rows become what they were at the last commit.
-// A transaction that changes other rows as well stays whole, and is an error. So are transactions left behind that do not
-// apply without those that went: then the error wraps branch.ErrStale.
+// Restore drops pending transactions of the checked out branch, so that its rows become what they were at the
+// last commit. It fails with ErrShared if a transaction also changes other rows, and with branch.ErrStale if
+// the remaining transactions depend on a dropped one.
 func (v Verbs) Restore(ctx context.Context, req RestoreRequest) (Restored, error) {
 	var out Restored
 	r := v.in
@@ -42,29 +43,25 @@ func (v Verbs) Restore(ctx context.Context, req RestoreRequest) (Restored, error
 		return out, err
 	}
 	err = r.Update(ctx, "restore", func(c *plumbing.Change) error {
-		b, head, err := c.OnCurrentBranch(ctx)
+		on, err := edit.ReadCurrent(ctx, c)
 		if err != nil {
 			return err
 		}
-		contents, err := r.LoadPending(ctx, b)
-		if err != nil {
-			return err
-		}
-		p := plumbing.PendingIn(contents)
+		p := on.Pending
 		if p == nil {
 			return fmt.Errorf("restore: %w: no transactions are pending", plumbing.ErrNothing)
 		}
-		left := &branch.Pending{Base: head.ID, Open: object.NewChunkBuilder()}
+		left := &branch.Pending{Base: on.Head.ID, Open: object.NewChunkBuilder()}
 		if req.Table != "" {
-			if left, err = without(ctx, c, p, head, req, meant); err != nil {
+			if left, err = without(ctx, c, p, on.Head, req, meant); err != nil {
 				return err
 			}
 		}
-		out = Restored{Branch: b.Name, Dropped: p.Count() - left.Count(), Pending: left.Count()}
+		out = Restored{Branch: on.Branch.Name, Dropped: p.Count() - left.Count(), Pending: left.Count()}
 		if out.Dropped == 0 {
 			return fmt.Errorf("restore: %w: no pending transaction changes %s", plumbing.ErrNothing, req)
 		}
-		return keep(ctx, c, b.Name, contents, left, head)
+		return keep(ctx, c, on, left, on.Head)
 	})
 	return out, err
 }
@@ -136,7 +133,8 @@ func without(ctx context.Context, c *plumbing.Change, p *branch.Pending, head br
 	})
 }
 
-// chosen returns those of pending transactions for which stays is true. It gets the number of each, from 0, and its chunk.
+// chosen returns those of pending transactions for which stays is true. It gets the number of each, from 0,
+// and its chunk.
 func chosen(ctx context.Context, c *plumbing.Change, p *branch.Pending, stays func(n uint64, tx *object.Transaction, in *object.Chunk) (bool, error)) (*branch.Pending, error) {
 	out := &branch.Pending{Base: p.Base, Open: object.NewChunkBuilder(), Values: p.Values, Calls: p.Calls, TimeMillis: p.TimeMillis}
 	n := uint64(0)
@@ -180,7 +178,8 @@ func chosen(ctx context.Context, c *plumbing.Change, p *branch.Pending, stays fu
 	return out, add(open)
 }
 
-// leavesCall says whether a call goes: it does as a whole, if its function changes the table that is meant and no other one.
+// leavesCall says whether a call goes: it does as a whole, if its function changes the table that is meant
+// and no other one.
 func leavesCall(l *branch.Ledger, view contract.Reader, req RestoreRequest, tx *object.Transaction, names []string) (bool, error) {
 	runtime, ok := l.Runtime.(*program.Runtime)
 	if !ok {

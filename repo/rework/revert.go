@@ -6,8 +6,8 @@ import (
 	"aergo/repo/edit"
 )
 
-// Revert undoes the effects of transactions on the checked out branch: of one, of all in a batch, or of all that a
-// block has applied (see explain.Select).
+// Revert undoes the effects of transactions on the checked out branch: of one, of all in a batch, or of all
+// that a block has applied (see explain.Select).
 func (v Verbs) Revert(ctx context.Context, name, message string) (edit.Committed, error) {
 	return edit.Revert(ctx, v.in, name, message)
 }

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"aergo/branch"
+	"aergo/repo/edit"
 	"aergo/repo/object"
 	"aergo/repo/plumbing"
 	"aergo/repo/ref"
@@ -62,17 +63,12 @@ func (v Verbs) Stashes(ctx context.Context) ([]Stash, error) {
 // StashPending moves the pending transactions of the checked out branch aside.
 func (v Verbs) StashPending(ctx context.Context) (Stash, error) {
 	var out Stash
-	r := v.in
-	err := r.Update(ctx, "stash", func(c *plumbing.Change) error {
-		b, _, err := c.OnCurrentBranch(ctx)
+	err := v.in.Update(ctx, "stash", func(c *plumbing.Change) error {
+		on, err := edit.ReadCurrent(ctx, c)
 		if err != nil {
 			return err
 		}
-		contents, err := r.LoadPending(ctx, b)
-		if err != nil {
-			return err
-		}
-		p := plumbing.PendingIn(contents)
+		p := on.Pending
 		if p == nil {
 			return fmt.Errorf("stash: %w: no transactions are pending", plumbing.ErrNothing)
 		}
@@ -80,7 +76,7 @@ func (v Verbs) StashPending(ctx context.Context) (Stash, error) {
 			return err
 		}
 		out.Transactions, out.Base = p.Count(), p.Base
-		return c.MovePending(b.Name, contents, stashName(out.N))
+		return c.MovePending(on.Branch.Name, on.Pool, stashName(out.N))
 	})
 	return out, err
 }
@@ -104,25 +100,22 @@ func (v Verbs) freeStash(ctx context.Context) (Stash, error) {
 	}
 }
 
-// PopStash makes a stash pending on the checked out branch, behind what is pending there; 0 is the newest. Transactions that do not
-// apply there stay in the stash. If none applies, nothing changes and the error wraps branch.ErrStale.
+// PopStash makes a stash pending on the checked out branch, after what is pending there; 0 is the newest.
+// Transactions that do not apply there stay in the stash. If none applies, nothing changes and the error
+// wraps branch.ErrStale.
 func (v Verbs) PopStash(ctx context.Context, n uint64) (Stash, error) {
 	var way string
 	out, err := v.endStash(ctx, n, func(c *plumbing.Change, stashed *branch.Pending) (left *branch.Pending, err error) {
-		b, head, err := c.OnCurrentBranch(ctx)
+		on, err := edit.ReadCurrent(ctx, c)
 		if err != nil {
 			return nil, err
 		}
-		contents, err := v.in.LoadPending(ctx, b)
-		if err != nil {
-			return nil, err
-		}
-		before := plumbing.PendingIn(contents)
+		before := on.Pending
 		p, err := joined(c.Writer, before, stashed)
 		if err != nil {
 			return nil, err
 		}
-		err = keep(ctx, c, b.Name, contents, p, head)
+		err = keep(ctx, c, on, p, on.Head)
 		var excluded *branch.ExcludedError
 		if !errors.As(err, &excluded) {
 			return nil, err
@@ -133,7 +126,7 @@ func (v Verbs) PopStash(ctx context.Context, n uint64) (Stash, error) {
 		}
 		stay := map[uint64]bool{}
 		for _, x := range excluded.Exclusions {
-			if x.Index < first { // which is no matter of the stash
+			if x.Index < first { // which is not from the stash
 				return nil, err
 			}
 			stay[x.Index-first] = true
@@ -153,7 +146,7 @@ func (v Verbs) PopStash(ctx context.Context, n uint64) (Stash, error) {
 		if p, err = joined(c.Writer, before, apply); err != nil {
 			return nil, err
 		}
-		return left, keep(ctx, c, b.Name, contents, p, head)
+		return left, keep(ctx, c, on, p, on.Head)
 	})
 	out.InTheWay = way
 	return out, err
@@ -164,7 +157,7 @@ func (v Verbs) DropStash(ctx context.Context, n uint64) (Stash, error) {
 	return v.endStash(ctx, n, func(*plumbing.Change, *branch.Pending) (*branch.Pending, error) { return nil, nil })
 }
 
-// endStash calls fn with a stash that goes, but for what fn returns.
+// endStash calls fn with a stash, and removes the stash except for the transactions that fn returns.
 func (v Verbs) endStash(ctx context.Context, n uint64, fn func(*plumbing.Change, *branch.Pending) (left *branch.Pending, err error)) (Stash, error) {
 	var out Stash
 	err := v.in.Update(ctx, "stash", func(c *plumbing.Change) error {

@@ -14,7 +14,8 @@ type UndoRequest struct {
 	To    uint64 // number of the operation that stays the last one
 }
 
-// UndoMany takes back several operations as one, so that an undo brings all of them back. It returns them, newest first.
+// UndoMany takes back several operations as one, so that an undo brings all of them back. It returns them,
+// newest first.
 func (v Verbs) UndoMany(ctx context.Context, req UndoRequest) ([]oplog.Entry, error) {
 	last, err := v.in.Log.Last(ctx)
 	if err = plumbing.Ignore(err, oplog.ErrNotFound); err != nil {

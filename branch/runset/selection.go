@@ -1,0 +1,42 @@
+package runset
+
+import (
+	"slices"
+
+	"aergo/repo/object"
+)
+
+// Has says whether a transaction is in one of the runs, which may be in any order.
+func Has(runs []object.Run, index uint64) bool {
+	return slices.ContainsFunc(runs, func(run object.Run) bool { return index >= run.First && index-run.First < run.Count })
+}
+
+// ByBatch returns the runs that items name in each batch, in the order of the items.
+func ByBatch(items []object.Selection) map[object.Hash][]object.Run {
+	runs := map[object.Hash][]object.Run{}
+	for _, s := range items {
+		runs[s.Batch] = append(runs[s.Batch], object.Run{First: s.First, Count: s.Count})
+	}
+	return runs
+}
+
+// Extend appends an item to a selection, or lengthens the last one in place if the item continues it.
+func Extend(items []object.Selection, s object.Selection) []object.Selection {
+	if n := len(items); n > 0 && items[n-1].Batch == s.Batch && items[n-1].First+items[n-1].Count == s.First {
+		items[n-1].Count += s.Count
+		return items
+	}
+	return append(items, s)
+}
+
+// Without returns the parts of items that others do not name, in the order of items.
+func Without(items, others []object.Selection) []object.Selection {
+	var rest []object.Selection
+	named := ByBatch(others)
+	for _, s := range items {
+		for _, run := range Subtract([]object.Run{{First: s.First, Count: s.Count}}, named[s.Batch]) {
+			rest = append(rest, object.Selection{Batch: s.Batch, First: run.First, Count: run.Count})
+		}
+	}
+	return rest
+}

@@ -1,0 +1,136 @@
+package merge
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"aergo/branch"
+	"aergo/branch/runset"
+	"aergo/contract"
+	"aergo/repo/object"
+)
+
+// mergeEarlier runs a merge in a repository of edition 0 or 1.
+func (m *making) mergeEarlier(ctx context.Context, p *Plan) error {
+	l := m.ledger
+	spans := slices.Clone(p.Spans)
+	if err := m.mayEnter(spans); err != nil {
+		return err
+	}
+	for i := range spans {
+		spans[i].Mode = m.Mode
+	}
+	l.LeaveOut(spans)
+
+	if l.Edition == 0 {
+		if err := branch.SettleSpans(ctx, l.Chain, l.Runtime, m.draft.Run.State(), spans, l.Workers.Workers()); err != nil {
+			return err
+		}
+	}
+	resolving, err := m.resolve(ctx, p, spans)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = resolving.Close() }()
+	var found *branch.Reconciled
+	if l.Edition > 0 {
+		if spans, found, err = m.compare(ctx, p, spans, resolving); err != nil {
+			return err
+		}
+	}
+
+	if err := m.run(ctx, found, spans); err != nil {
+		return err
+	}
+	m.result.Again = again(spans)
+	if found != nil && len(found.Carried) > 0 {
+		if err := m.carry(ctx, found.Carried, "Take over what the source has come to"); err != nil {
+			return err
+		}
+	}
+	if m.Mode != object.ModeTheirs {
+		return nil
+	}
+	return m.force(ctx, settledBy(spans), found)
+}
+
+// compare compares the two sides by the rules of edition 1, and returns the spans to run. It fails with
+// ErrNothing if the block would only repeat what the target knows.
+func (m *making) compare(ctx context.Context, p *Plan, spans []branch.Span, resolving *branch.Resolving) ([]branch.Span, *branch.Reconciled, error) {
+	l, x := m.ledger, m.draft.Run
+	found, err := l.Reconcile(ctx, l.Edition, branch.Sides{
+		Next: x.Next(), Target: p.Target, Source: p.Source, Mode: m.Mode, Spans: spans, Resolving: resolving, Nodes: x.Nodes(l.Objects),
+	})
+	if err != nil {
+		return nil, nil, err
+	}
+	for i := range found.Again {
+		found.Again[i].Mode = m.Mode
+	}
+	spans = append(found.Again, spans...)
+
+	// The choice of a side is a statement about all of the source, even if it brings no transaction.
+	chooses := m.Mode == object.ModeOurs || m.Mode == object.ModeTheirs
+	isKnown := p.hasBase(p.Source)
+	isEmpty := len(spans) == 0 && len(found.Carried) == 0 && (!found.Decides || isKnown && !chooses)
+	if isEmpty && (isKnown || p.hasBase(p.Target) && !chooses) {
+		return nil, nil, errDecided
+	}
+	return spans, found, nil
+}
+
+// settledBy returns what the transactions of a merge settled among themselves.
+func settledBy(spans []branch.Span) *contract.Settlement {
+	for i := range spans {
+		if spans[i].Settled != nil {
+			return spans[i].Settled
+		}
+	}
+	return nil
+}
+
+// force runs a batch of the signer's own with the effects of the transactions that conflicted, without their
+// preconditions, except for what the merge has settled. The originals stay excluded, as superseded.
+func (m *making) force(ctx context.Context, settled *contract.Settlement, found *branch.Reconciled) error {
+	var superseded []object.Selection
+	if found != nil {
+		superseded = found.Kept
+	}
+	for _, e := range m.result.Excluded {
+		left, compared := found.Left(e.Batch, e.Index)
+		if e.Reason != object.ReasonSuperseded || compared && len(left) == 0 {
+			continue // other transactions bring its effects, or they are given up
+		}
+		superseded = runset.Extend(superseded, object.Selection{Batch: e.Batch, First: e.Index, Count: 1})
+	}
+	if len(superseded) == 0 {
+		return nil
+	}
+
+	runtime, p := m.ledger.Runtime, branch.NewPending(m.target)
+	var from branch.Batch
+	rewrite := branch.WithNames(runtime, func(index uint64, tx *object.Transaction, dict any) (err error) {
+		if left, compared := found.Left(from.ID, index); compared {
+			err = runtime.ForceEffects(left, p.Open)
+		} else {
+			err = runtime.Force(tx, dict, settled, p.Open)
+		}
+		if err != nil {
+			return err
+		}
+		return p.CloseChunk(m.writer, false)
+	})
+
+	chunks := branch.ChunkReader{Chain: branch.Chain{Objects: m.writer}}
+	for _, s := range superseded {
+		var err error
+		if from, err = chunks.Chain.Batch(ctx, s.Batch); err != nil {
+			return err
+		}
+		if err := chunks.Transactions(ctx, from, s.First, s.Count, rewrite); err != nil {
+			return err
+		}
+	}
+	return m.runOwn(ctx, p, cmp.Or(m.Message, "Force the source's conflicting changes"))
+}

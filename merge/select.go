@@ -1,0 +1,100 @@
+package merge
+
+import (
+	"context"
+	"fmt"
+
+	"aergo/branch"
+	"aergo/branch/runset"
+	"aergo/repo/object"
+	"aergo/repo/store"
+)
+
+// Selected is what an order that names its transactions is about.
+type Selected struct {
+	Target branch.Block
+	Kind   object.OrderKind // a pick, a replay or a drop
+	Items  []object.Selection
+}
+
+// Select runs an order that names its transactions. Those that the target has decided, in a way that the
+// order may not change, are left out and counted in Result.Already. A pick of transactions that are excluded
+// on the target fails with ErrExcluded, and the result lists them.
+func Select(ctx context.Context, l *branch.Ledger, w store.Writer, s Selected, req Request) (*Result, error) {
+	spans, left, err := s.spans(ctx, branch.Chain{Objects: w}, req.Branch)
+	switch {
+	case err != nil:
+		return nil, err
+	case len(left.Overruled) > 0:
+		return &left, fmt.Errorf("%s: %w: %d of what it names", s.Kind, ErrExcluded, countEntries(left.Overruled))
+	case len(spans) == 0:
+		return &left, fmt.Errorf("%s: %w: all of it has been decided here", s.Kind, ErrNothing)
+	}
+	order := &object.Order{Kind: s.Kind}
+	for _, span := range spans {
+		order.Items = append(order.Items, object.Selection{Batch: span.Batch.ID, First: span.First, Count: span.Count})
+	}
+
+	m := begin(l, w, s.Target, nil, req)
+	found := &branch.Reconciled{Spans: spans}
+	if s.Kind != object.OrderReplay || l.Edition < branch.LawEdition {
+		l.LeaveOut(spans)
+	} else if found, err = m.reconcile(ctx, branch.Sides{Target: s.Target, Source: s.Target, Spans: spans}); err != nil {
+		return nil, err
+	}
+	if err := m.runFound(ctx, found); err != nil {
+		return nil, err
+	}
+
+	m.result.Already = left.Already
+	return m.seal(ctx, order)
+}
+
+// spans returns the named transactions that the order may decide on a branch, each once. left counts the
+// others.
+func (s Selected) spans(ctx context.Context, c branch.Chain, onBranch object.Hash) (spans []branch.Span, left Result, err error) {
+	taken := map[object.Hash][]object.Run{}
+	for _, item := range s.Items {
+		batch, err := c.Batch(ctx, item.Batch)
+		if err != nil {
+			return nil, left, err
+		}
+		have, err := c.Account(s.Target).Runs(ctx, batch.Mark.Height, batch.ID)
+		if err != nil {
+			return nil, left, err
+		}
+		if err := branch.MayEnter(batch, onBranch, s.Target.Height+1); err != nil {
+			return nil, left, fmt.Errorf("%s: %w", s.Kind, err)
+		}
+
+		// A pick decides what has no verdict yet, a replay or a drop what is excluded.
+		named := object.Run{First: item.First, Count: item.Count}
+		open := runset.Union(runset.Intersect(runset.Only(have, object.VerdictExcluded), named))
+		left.Already += item.Count - runset.Count(open)
+		if s.Kind == object.OrderPick {
+			if len(open) > 0 {
+				left.Overruled = append(left.Overruled, branch.AccountEntry{MarkHeight: batch.Mark.Height, Batch: batch.ID, Runs: open})
+			}
+			open = runset.Subtract([]object.Run{named}, have)
+			left.Already -= runset.Count(open)
+		}
+
+		open = runset.Subtract(open, taken[batch.ID])
+		taken[batch.ID] = append(taken[batch.ID], open...)
+		for _, run := range open {
+			span := branch.Span{Batch: batch, Order: 1, First: run.First, Count: run.Count, Replayed: s.Kind == object.OrderReplay}
+			if s.Kind == object.OrderDrop {
+				span.Decided, span.Verdict = true, object.VerdictDropped
+			}
+			spans = append(spans, span)
+		}
+	}
+	return spans, left, nil
+}
+
+func countEntries(list []branch.AccountEntry) (n uint64) {
+	for i := range list {
+		n += runset.Count(list[i].Runs)
+	}
+	return n
+}
