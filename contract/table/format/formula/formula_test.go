@@ -65,6 +65,6 @@ func FuzzScan(f *testing.F) {
 		if once := Copy(text, 0, 0); len(once) != len(text) || Copy(once, 0, 0) != once {
 			t.Errorf("%q has become %q", text, once)
 		}
-		RenameColumn(text, "T", true, "c", "d")
+		RenameColumns(text, "T", true, map[string]string{"c": "d"})
 	})
 }

@@ -183,15 +183,22 @@ func Reads(text string) (reads bool) {
 	return reads
 }
 
-// RenameColumn returns a formula in which a column of one of Excel's tables has another name. inside says
-// that the formula stands in that table, where it may leave out the table's name.
-func RenameColumn(text, table string, inside bool, old, name string) string {
+// RenameColumns renames columns of one of Excel's tables in a formula, all at once, so that they may trade
+// names. names maps old names to new ones. inside says that the formula is in that table, where it may leave
+// out the table's name.
+func RenameColumns(text, table string, inside bool, names map[string]string) string {
 	quote := strings.NewReplacer("'", "''", "[", "'[", "]", "']", "#", "'#").Replace
+	var pairs []string
+	for old, name := range names {
+		pairs = append(pairs, "["+quote(old)+"]", "["+quote(name)+"]")
+	}
+	rename := strings.NewReplacer(pairs...).Replace
+
 	out, at := "", 0
 	Scan(text, func(Ref) string { return "" }, func(n Name) {
 		if n.Parts != "" && (strings.EqualFold(n.Text, table) || n.Text == "" && inside) {
 			parts := n.at + len(n.Text)
-			out += text[at:parts] + strings.ReplaceAll(n.Parts, "["+quote(old)+"]", "["+quote(name)+"]")
+			out += text[at:parts] + rename(n.Parts)
 			at = parts + len(n.Parts)
 		}
 	})

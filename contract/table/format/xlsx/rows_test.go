@@ -375,6 +375,19 @@ func TestColumnsOfOwnTable(t *testing.T) {
 	}
 }
 
+// A formula follows its column even if that takes the name that another column gives up.
+func TestColumnsOfOwnTableTradeNames(t *testing.T) {
+	file := salesTable().file(t)
+	tab, _, err := sortedRows(file, byID())
+	must.Do(t, err)
+
+	swap := format.Shape{Names: map[string]string{"n": "twice", "twice": "n"}}
+	file, err = workbooks.Reshape(file, tab, swap, byID())
+	must.Do(t, err)
+	expectIn(t, file, "xl/tables/table1.xml", `id="2" name="twice"`, `Sales[[#This Row],[twice]]*2`)
+	expectIn(t, file, "xl/worksheets/a.xml", `SUBTOTAL(109,Sales[twice])`)
+}
+
 func TestFormulasWithoutResults(t *testing.T) {
 	xlsxWriter := `<calcPr calcId="124519" fullCalcOnLoad="1"/>`
 	for _, s := range []sample{{rows: "id|n|twice\n1|5|=B2*2"}, {rows: "id|n|twice\n1|5|=B2*2>0", top: xlsxWriter}} {

@@ -31,10 +31,16 @@ func (p *patch) fitTables() {
 			p.moveTable(table, table == own)
 		}
 	}
-	if own != nil {
-		for _, column := range slices.Sorted(maps.Keys(p.Renamed)) {
-			p.nameColumn(own, column)
-		}
+	if own == nil {
+		return
+	}
+
+	names := map[string]string{}
+	for _, column := range slices.Sorted(maps.Keys(p.Renamed)) {
+		p.nameColumn(own, column, names)
+	}
+	if len(names) > 0 {
+		p.renameInFormulas(names)
 	}
 }
 
@@ -60,9 +66,9 @@ func (p *patch) moveTable(table *markup.Node, isOwn bool) {
 	}
 }
 
-// nameColumn gives a column of the table its new name, in formulas as well. The table grows by one right
-// behind it.
-func (p *patch) nameColumn(table *markup.Node, column int) {
+// nameColumn gives a column of the table its new name, and records that in names under the old one. A column
+// just to the right of the table joins it.
+func (p *patch) nameColumn(table *markup.Node, column int, names map[string]string) {
 	area, list := describe(table).Area, table.Find("tableColumns")
 	columns, name := list.Elements(), p.Renamed[column]
 	switch i := column - area.Left.N; {
@@ -71,7 +77,7 @@ func (p *patch) nameColumn(table *markup.Node, column int) {
 			name = strings.Repeat(" ", i+1)
 			p.book.put(p.own.cell(p.own.row(p.Header), column, 0), value.AppendText(nil, name), false)
 		}
-		p.renameInFormulas(unescape(columns[i].Get("name")), name)
+		names[unescape(columns[i].Get("name"))] = name
 		columns[i].Set("name", columnName(name))
 	case i == len(columns) && list != nil && name != "":
 		id := 0
@@ -91,10 +97,11 @@ func (p *patch) nameColumn(table *markup.Node, column int) {
 // columnName returns a name as the description of a table has it.
 func columnName(name string) string { return strings.ReplaceAll(escape(name), "\n", "_x000a_") }
 
-// renameInFormulas has the formulas that name a column of the table use another name.
-func (p *patch) renameInFormulas(old, name string) {
+// renameInFormulas renames the table's columns in all formulas. names maps old names to new ones.
+func (p *patch) renameInFormulas(names map[string]string) {
 	rename := func(text string, at site) string {
-		return formula.RenameColumn(text, p.Own.Name, at.sheet == p.own.name && p.Own.Area.HasColumn(at.column), old, name)
+		inside := at.sheet == p.own.name && p.Own.Area.HasColumn(at.column)
+		return formula.RenameColumns(text, p.Own.Name, inside, names)
 	}
 	move := p.Move
 	p.Move = formula.Move{} // the rows have moved already
