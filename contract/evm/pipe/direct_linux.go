@@ -8,8 +8,9 @@ import (
 	"unsafe"
 )
 
-// Two processes that take turns wait for some microseconds each time. If Go's scheduler learns of that, it wakes threads to
-// look for other work, which costs more than the messages. So short waits go past it, and count as computing.
+// Two processes that take turns wait for some microseconds each time. If Go's scheduler learns of that, it
+// wakes threads to look for other work, which costs more than the messages. So short waits go past it, and
+// count as computing.
 const (
 	shortWait  = 5 * time.Millisecond
 	shortFrame = 4096 // bytes that an empty pipe takes at once
@@ -64,7 +65,8 @@ func (f *directFile) Write(b []byte) (n int, err error) {
 	return n + more, err
 }
 
-// becomesReadable waits for shortWait at most, or until a signal comes: that is how the scheduler takes its turn back.
+// becomesReadable waits for shortWait at most, or until a signal comes: that is how the scheduler takes its
+// turn back.
 func becomesReadable(descriptor uintptr) bool {
 	const pollIn = 1
 	asked := struct {

@@ -34,6 +34,9 @@ func (m *Machine) Run(job *Job, h Host) (*Result, error) {
 }
 
 func (m *Machine) converse(job *Job, h Host) (*Result, error) {
+	m.watchdog.arm(job)
+	defer m.watchdog.disarm()
+
 	m.broken = m.send(kindJob, job)
 	for m.broken == nil {
 		var f frame
@@ -46,7 +49,9 @@ func (m *Machine) converse(job *Job, h Host) (*Result, error) {
 			return result, nil
 		}
 
+		m.watchdog.disarm()
 		fields, err := answer(f, h)
+		m.watchdog.arm(job)
 		switch {
 		case m.broken != nil: // in an inner job
 		case errors.Is(err, errGarbled):

@@ -1,8 +1,8 @@
-// Package pipe is how aergo reaches Ethereum's machine, which is a program of its own: what the two say to each other,
-// how the program is found and started, and how it answers.
+// Package pipe connects aergo to Ethereum's machine, which is a separate program: the protocol between the
+// two, how the program is found and started, and how it answers.
 //
-// aergo sends a Job. The machine asks its Host for what it needs, one question at a time, and ends with a Result. It
-// keeps nothing between jobs that could change one. Each process works for one call at a time.
+// aergo sends a Job. The machine asks its Host for what it needs, one question at a time, and ends with a
+// Result. It keeps nothing between jobs that could change one. Each process works for one call at a time.
 //
 // The package refuses to know what an instruction does, and where accounts lie.
 package pipe
@@ -10,12 +10,12 @@ package pipe
 // Program is the name of the program that has the machine.
 const Program = "aergo-evm"
 
-// greeting is the first thing that the machine says. Its number changes with the messages, and with whatever a job
-// comes to.
+// greeting is the first thing that the machine says. Its number changes with the messages, and with whatever
+// a job comes to.
 const greeting = Program + " 1\n"
 
 type (
-	// Address is that of an account.
+	// Address is an account's address.
 	Address = [20]byte
 	// Word is a hash, or a number with its highest byte first.
 	Word = [32]byte
@@ -40,10 +40,12 @@ type Host interface {
 // Job is a message to run.
 type Job struct {
 	Chain
-	// Signed is a transaction as Ethereum encodes it. If there is none, the job runs Message and charges no fee.
+	// Signed is a transaction as Ethereum encodes it. If there is none, the job runs Message and charges no
+	// fee.
 	Signed []byte
 	Message
-	// IsCall says that the message is no transaction: it uses no nonce, and it creates by Salt, as CREATE2 does.
+	// IsCall says that the message is no transaction: it uses no nonce, and it creates by Salt, as CREATE2
+	// does.
 	IsCall bool
 	Salt   Word
 	// IsInner says that another job waits for this one. Transient is its transient storage, in any order.
@@ -151,7 +153,8 @@ const (
 	Collision = "contract address collision"
 )
 
-// The bridge's functions, by the first four bytes of their input. Both take (string signature, bytes arguments).
+// The bridge's functions, by the first four bytes of their input. Both take (string signature, bytes
+// arguments).
 const (
 	RunSelector  = "\xb5\x3a\xd8\x0f"
 	ReadSelector = "\x84\x1d\x0e\xd7"

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"io"
 	"reflect"
+	"runtime"
 	"strings"
 	"sync"
 	"testing"
@@ -64,6 +65,9 @@ func (c caller) Call(*Outcall) (Returned, error) { return c.call() }
 func TestMain(m *testing.M) {
 	evmtest.Main(m, func(in io.Reader, out io.Writer) error {
 		return Serve(in, out, func(job *Job, h Host) (*Result, error) {
+			if job.Fork == "silent" {
+				_, _ = io.Copy(io.Discard, in) // until it is killed
+			}
 			if job.Fork != "" {
 				return nil, errors.New("there is no such fork")
 			}
@@ -126,6 +130,34 @@ func TestAMachineThatEndsIsReplaced(t *testing.T) {
 	<-idle.ended
 	_, err = run("")
 	must.Do(t, err)
+}
+
+func TestOnlyASilentMachineIsStopped(t *testing.T) {
+	pool := NewPool()
+	m, err := pool.Open()
+	must.Do(t, err)
+	defer pool.Close(m)
+	wait := func() (Returned, error) {
+		for range 10 * silentSeconds {
+			m.tick()
+		}
+		return Returned{}, nil
+	}
+
+	_, _ = wait() // while it is idle
+	_, err = m.Run(&Job{}, caller{call: wait})
+	must.Do(t, err)
+
+	go func() {
+		for m.isRunning() {
+			m.tick()
+			runtime.Gosched()
+		}
+	}()
+	_, err = m.Run(&Job{Chain: Chain{Fork: "silent"}}, nil)
+	if !errors.Is(err, ErrEnded) || !strings.Contains(err.Error(), "did not answer") {
+		t.Errorf("a machine that hangs comes to %v", err)
+	}
 }
 
 func TestIdleMachinesEnd(t *testing.T) {

@@ -10,8 +10,8 @@ import (
 // idleTime is how long a machine waits for another call before it is ended.
 const idleTime = 10 * time.Second
 
-// Pool starts machines when calls need them, and keeps them for a while. They end with this process at the latest,
-// since that closes their input. It is safe for concurrent use.
+// Pool starts machines when calls need them, and keeps them for a while. They end with this process at the
+// latest, since that closes their input. It is safe for concurrent use.
 type Pool struct {
 	turns chan struct{} // has an element for each machine that is open
 
@@ -23,7 +23,8 @@ type Pool struct {
 // NewPool returns a pool of at most four machines for each processor. It starts none yet.
 func NewPool() *Pool { return &Pool{turns: make(chan struct{}, 4*runtime.GOMAXPROCS(0))} }
 
-// Open returns an idle machine, starts one, or waits for one. The error wraps ErrMissing, ErrVersion or ErrEnded.
+// Open returns an idle machine, starts one, or waits for one. The error wraps ErrMissing, ErrVersion or
+// ErrEnded.
 func (p *Pool) Open() (*Machine, error) {
 	p.turns <- struct{}{}
 	if m := p.takeIdle(); m != nil {

@@ -8,8 +8,8 @@ import (
 // errAborted ends a job whose host has failed, or has refused it.
 var errAborted = errors.New("the host has ended the job")
 
-// Serve runs the jobs that come in, until there are no more. run has to return the errors of its host. It is called
-// again while it waits for Host.Call if the called contract calls back.
+// Serve runs the jobs that come in, until there are no more. run has to return the errors of its host. It is
+// called again while it waits for Host.Call if the called contract calls back.
 func Serve(in io.Reader, out io.Writer, run func(*Job, Host) (*Result, error)) error {
 	if _, err := io.WriteString(out, greeting); err != nil {
 		return err

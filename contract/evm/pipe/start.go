@@ -37,6 +37,7 @@ type process struct {
 	output    *os.File
 	complaint bytes.Buffer  // what it has written to its standard error
 	ended     chan struct{} // is closed when it has ended
+	watchdog  watchdog
 }
 
 // start starts a machine, and checks its version.
@@ -81,9 +82,10 @@ func (p *process) begin() (err error) {
 		_ = p.program.Wait() // it has said why
 		close(p.ended)
 	}()
+	go p.watch()
 
-	// Asking for its descriptor makes reads of the pipe block in the kernel, which hands the processor from one process
-	// to the other sooner than Go's poller does.
+	// Asking for its descriptor makes reads of the pipe block in the kernel, which hands the processor from
+	// one process to the other sooner than Go's poller does.
 	p.output.Fd()
 	return nil
 }
@@ -107,6 +109,9 @@ func (p *process) stop() {
 // failure ends the process, and returns why it is of no use any more.
 func (p *process) failure() error {
 	p.stop()
+	if p.watchdog.expired.Load() {
+		return fmt.Errorf("%w: it did not answer in time, and was stopped", ErrEnded)
+	}
 	said, _, _ := strings.Cut(p.complaint.String(), "\n")
 	return fmt.Errorf("%w: %s", ErrEnded, cmp.Or(said, p.program.ProcessState.String()))
 }
