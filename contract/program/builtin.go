@@ -15,13 +15,13 @@ import (
 	"aergo/repo/state/key"
 )
 
-// A built-in contract has no row. Its tables are made by the transactions that call it, and by nothing else: so whatever
-// they hold has passed its functions.
+// A built-in contract has no row. Its tables are made by the transactions that call it, and by nothing else:
+// so whatever they hold has passed its functions.
 
 // BuiltIn is part of the words about a change by hand of what is a built-in contract's.
 const BuiltIn = "is built in"
 
-// IsBuiltin says whether a name is that of a contract which every repository has.
+// IsBuiltin says whether a name belongs to a built-in contract.
 func (rt *Runtime) IsBuiltin(name string) bool { return rt.builtinAt(name) >= 0 }
 
 func (rt *Runtime) builtinAt(name string) int {
@@ -34,8 +34,8 @@ func (rt *Runtime) builtin(name string) (*Contract, error) {
 	if at < 0 {
 		return nil, nil
 	}
-	if had, ok := rt.compiled.Load(name); ok {
-		return had.(*Contract), nil
+	if c := rt.compiled.get(name); c != nil {
+		return c, nil
 	}
 
 	made := rt.builtins[at].New(rt.builtins[at].Name)
@@ -44,7 +44,7 @@ func (rt *Runtime) builtin(name string) (*Contract, error) {
 	if c.schemas, err = schemasOf(made.Tables, name); err != nil {
 		return nil, fmt.Errorf("contract %s: %w", name, err)
 	}
-	rt.compiled.Store(c.Name, c)
+	rt.compiled.put(c)
 	return c, nil
 }
 
@@ -93,8 +93,8 @@ func (c *Contract) lacking(state contract.Reader, f *engine.Function, args []eng
 	return lacks, nil
 }
 
-// define makes the tables that a transaction's call needs. It refuses to take over one that somebody else has made.
-// It returns the schemas of those that are to go.
+// define makes the tables that a transaction's call needs. It refuses to take over one that somebody else has
+// made. It returns the schemas of those that are to go.
 func (w *work) define(c *Contract, f *engine.Function, args []engine.Value) (going []*workRow, err error) {
 	lacks, err := c.lacking(w.view, f, args)
 	if err != nil {
@@ -140,7 +140,8 @@ func (w *work) undefine(going []*workRow) error {
 	return err
 }
 
-// mayDefine refuses a table whose rows, given its schema so far, are not all a contract's own with the same key.
+// mayDefine refuses a table whose rows, given its schema so far, are not all a contract's own with the same
+// key.
 func (w *work) mayDefine(c *Contract, d definition, before []byte) error {
 	if before == nil {
 		return w.view.Rows(key.TablePrefix(d.Name), func(_, _ []byte) (bool, error) { return false, taken(d.Name, c) })
@@ -174,7 +175,7 @@ func (s *stack) guardOf(t *opened) (builtin.Guard, error) {
 		return nil, nil
 	}
 
-	// Whoever may write can make a table under the name that a quoted one would have.
+	// Any writer can make a table under the name that a quoted one would have.
 	name := languages.Quoting
 	if t.set != nil && s.rt.IsBuiltin(t.set.By) {
 		name = t.set.By
@@ -209,8 +210,8 @@ func (w *work) guarded(t *opened, fn func(engine.Row) (bool, error)) func(engine
 	}
 }
 
-// builtinTable says why an effect on a schema cannot be: the table is a built-in contract's, or is to look like one. It
-// says nothing otherwise. by is who has closed the table so far.
+// builtinTable says why an effect on a schema cannot be: the table is a built-in contract's, or is to look
+// like one. It says nothing otherwise. by is who has closed the table so far.
 func (rt *Runtime) builtinTable(name, by string, e *contract.Effect) string {
 	if rt.IsBuiltin(by) {
 		return fmt.Sprintf("%s: contract %s %s, and nobody else changes its tables", name, by, BuiltIn)

@@ -16,11 +16,11 @@ import (
 //
 //	[1, contract, function, digest, caller, time, [argument, ...]]
 //
-// where 1 is the version of this form, and contract to caller are indices of names in the chunk's dictionary, digest and
-// caller in hexadecimal digits. The transaction's cost limit is that of the call's steps.
+// where 1 is the version of this form, and contract to caller are indices of names in the chunk's dictionary,
+// digest and caller in hexadecimal digits. The transaction's cost limit bounds the call's steps.
 type Call struct {
 	Contract, Function string
-	// Digest is that of the function as the caller has seen it.
+	// Digest identifies the version of the function that the caller saw.
 	Digest [32]byte
 	// Caller is the key that signs the call.
 	Caller [object.PublicSize]byte

@@ -12,9 +12,9 @@ import (
 	"aergo/repo/state/key"
 )
 
-// What a contract has closed stays closed to all who may write: only an administrator changes the columns and rules of such a
-// table, and the contract itself. No other contract can close the table. Other tables may refer to it. A contract that
-// closes no table can be closed by its row.
+// What a contract has closed stays closed to all who may write: only an administrator changes the columns and
+// rules of such a table, and the contract itself. No other contract can close the table. Other tables may
+// refer to it. A contract that closes no table can be closed by its row.
 
 // OnlyAdministrators is part of the words about a change that somebody makes who may only write.
 const OnlyAdministrators = "so that only an administrator"
@@ -36,7 +36,7 @@ func (rt *Runtime) IsClosed(view contract.Reader, c *Contract) (bool, error) {
 	return false, nil
 }
 
-// IsClosedAt says whether a state key is that of a closed table's schema, or of a closed contract.
+// IsClosedAt says whether a state key is the key of a closed table's schema, or of a closed contract.
 func (rt *Runtime) IsClosedAt(view contract.Reader, k []byte) (bool, error) {
 	_, name, tuple, err := key.Split(k)
 	if err != nil {
@@ -136,7 +136,8 @@ func (rt *Runtime) closedTable(view contract.View, name string, e *contract.Effe
 	return fmt.Sprintf("%s: contract %s has closed the table, %s changes its columns and rules", name, by, OnlyAdministrators), nil
 }
 
-// unsound says why a row of the table of contracts cannot be: it is to be a program, and is none.
+// unsound says why a row of the table of contracts is invalid: it is marked as a program but does not
+// compile.
 func (rt *Runtime) unsound(view contract.View, e *contract.Effect) (string, error) {
 	before, exists, err := view.Row(e.Key)
 	if err != nil {

@@ -23,12 +23,14 @@ const (
 	// KindProgram is the kind of a contract with functions.
 	KindProgram = "program"
 
-	// LanguageField has the number of the contract's language, unless that is the first. It counts from edition 2 on, as
-	// do the fields below.
+	// LanguageField has the number of the contract's language, unless that is the first. It counts from
+	// edition 2 on, as do the fields below.
 	LanguageField = "language"
-	// ClosedField is true if only an administrator changes the contract, whether it has closed a table or not.
+	// ClosedField is true if only an administrator changes the contract, whether it has closed a table or
+	// not.
 	ClosedField = "closed"
-	// ChecksumField has the SHA-256 of a source that is packed, in hexadecimal digits, so that a difference tells which it is.
+	// ChecksumField has the SHA-256 of a source that is packed, in hexadecimal digits, so that a difference
+	// tells which it is.
 	ChecksumField = "checksum"
 	// upgradesField lists the upgrade functions that have run.
 	upgradesField = "upgrades"
@@ -70,11 +72,10 @@ func (rt *Runtime) Find(view contract.Reader, name string) (*Contract, error) {
 		return nil, err
 	}
 
-	had, _ := rt.compiled.Load(name)
-	c, _ := had.(*Contract)
+	c := rt.compiled.get(name)
 	if c == nil || !bytes.Equal(c.row, row) {
 		c = rt.compile(strings.Clone(name), bytes.Clone(row))
-		rt.compiled.Store(c.Name, c)
+		rt.compiled.put(c)
 	}
 	if c.program == nil {
 		return nil, nil
@@ -112,8 +113,8 @@ func (rt *Runtime) compile(name string, row []byte) *Contract {
 	return c
 }
 
-// isSound says whether a change leaves a row that compiles. A packed source takes long to read and no steps, so it is
-// read only for whoever sends it: a change that keeps it has to keep all that says what it is.
+// isSound says whether a change leaves a row that compiles. A packed source takes long to read and no steps,
+// so it is read only for whoever sends it: a change that keeps it has to keep all that says what it is.
 func (rt *Runtime) isSound(before, row []byte) bool {
 	isKept := func(field string) bool {
 		was, _ := table.Lookup(before, field)
@@ -127,8 +128,8 @@ func (rt *Runtime) isSound(before, row []byte) bool {
 	return rt.compile("", row).program != nil
 }
 
-// SourceFields returns the fields of a contract's row that hold its source, by ascending names. The error is an
-// *engine.Error.
+// SourceFields returns the fields of a contract's row that hold its source, by ascending names. The error is
+// an *engine.Error.
 func SourceFields(source string, language languages.Language) ([]value.Field, error) {
 	packer, ok := language.Language.(engine.Packer)
 	if !ok {

@@ -60,7 +60,8 @@ func (d *declarer) set(schema []byte) (*rule.Set, error) {
 	return s, nil
 }
 
-// Declare calls add for what a transaction touches as far as it tells by itself: of a call that may be anything.
+// Declare calls add for what a transaction touches as far as it tells by itself: of a call that may be
+// anything.
 func (rt *Runtime) Declare(tx *object.Transaction, dict any, resolver contract.Resolver, add func(contract.Access)) {
 	if tx.Kind == object.TransactionCall {
 		add(contract.Access{Part: contract.PartAll})
@@ -104,8 +105,8 @@ func (d *declarer) Declare(tx *object.Transaction, dict any, resolver contract.R
 	return err
 }
 
-// DeclareRuled implements contract.Declarer. Where both sides of a merge have had a hand in a row, its values do not follow from
-// the transaction, nor does what rules keep beside it: such a transaction runs alone.
+// DeclareRuled implements contract.Declarer. Where both sides of a merge have had a hand in a row, its values
+// do not follow from the transaction, nor does what rules keep beside it: such a transaction runs alone.
 func (d *declarer) DeclareRuled(ruling *contract.Ruling, add func(contract.Access)) error {
 	for i := range ruling.Effects {
 		_, name, _, err := key.Split(ruling.Effects[i].Key)

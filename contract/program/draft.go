@@ -13,8 +13,8 @@ import (
 // ErrOtherVersion says that a call means another version of the function than is there.
 var ErrOtherVersion = errors.New("the function is another version than the caller was written for")
 
-// Draft returns the transaction of a call, as somebody makes it who sees the view: it names the function that is there. The
-// error wraps a *script.Refusal if there is none.
+// Draft returns the transaction of a call, as somebody makes it who sees the view: it names the function that
+// is there. The error wraps a *script.Refusal if there is none.
 func (rt *Runtime) Draft(view contract.Reader, c *table.Call, caller [object.PublicSize]byte, timeMillis uint64, names table.Namer) (object.Transaction, error) {
 	_, f, err := rt.function(view, c.Contract, c.Function)
 	if err != nil {

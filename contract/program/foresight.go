@@ -32,7 +32,8 @@ func (p premises) Row(k []byte) ([]byte, bool, error) {
 	return p.Reader.Row(k)
 }
 
-// foresee declares what a call touches that may take so many steps. The error is errAnything if that cannot be told.
+// foresee declares what a call touches that may take so many steps. The error is errAnything if that cannot
+// be told.
 func (d *declarer) foresee(call *Call, limit int, add func(contract.Access)) error {
 	f := &foresight{base: d.base, add: add, steps: min(limit, engine.ForeseenSteps), tables: map[*engine.Table]*opened{}}
 	f.stack = stack{rt: d.rt, reader: premises{d.base, f}}
@@ -228,7 +229,7 @@ func (f *foresight) Block() (height, time engine.Value) {
 	return engine.OfUnknown(), engine.OfUnknown()
 }
 
-// Member implements engine.Ledger. Who is one depends on the time.
+// Member implements engine.Ledger. Membership depends on the time.
 func (f *foresight) Member(string) engine.Member {
 	return engine.Member{Key: engine.OfUnknown(), Roles: engine.OfUnknown(), Permission: engine.OfUnknown()}
 }

@@ -79,8 +79,8 @@ func (w *work) setRule(name string, r *rule.Rule) error {
 	return nil
 }
 
-// keepsHandovers says why an effect on a schema cannot be: rows could come back that other ledgers have. It says nothing
-// otherwise.
+// keepsHandovers says why an effect on a schema cannot be: rows could come back that other ledgers have. It
+// says nothing otherwise.
 func (rt *Runtime) keepsHandovers(view contract.View, name string, e *contract.Effect) (string, error) {
 	changes := func(field string) bool {
 		return slices.ContainsFunc(e.Fields, func(f contract.FieldEffect) bool { return f.Name == field })

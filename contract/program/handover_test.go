@@ -15,7 +15,8 @@ import (
 	"aergo/repo/state/key"
 )
 
-// withOrders returns a world with three orders in a closed table, and a built-in contract that hands rows over.
+// withOrders returns a world with three orders in a closed table, and a built-in contract that hands rows
+// over.
 func withOrders(t *testing.T) *world {
 	give := builtin.Function{
 		Function:  engine.Function{Name: "give", Parameters: []engine.Column{{Name: "table", Type: "text"}, {Name: "where", Type: "text"}}},

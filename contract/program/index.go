@@ -12,8 +12,9 @@ import (
 	"aergo/repo/state/key"
 )
 
-// index is the rows below a prefix, as they were before a call, sorted for searches of one form: by the columns that
-// they set equal to something, then by their order, or else by a column of which they want a range.
+// index is the rows below a prefix, as they were before a call, sorted for searches of one form: by the
+// columns that they set equal to something, then by their order, or else by a column of which they want a
+// range.
 type index struct {
 	columns  []engine.Sorting
 	equal    int  // how many of them are set equal

@@ -18,8 +18,9 @@ func (w *work) Mark() engine.Mark {
 	return engine.Mark(len(w.marks) - 1)
 }
 
-// Keep implements engine.Ledger. Rules such as UNIQUE are about several rows, so all that the call has changed is
-// looked at. A rule that it had broken before the mark may still be mended, and is left to the end of the call.
+// Keep implements engine.Ledger. Rules such as UNIQUE are about several rows, so all that the call has
+// changed is looked at. A rule that it had broken before the mark may still be mended, and is left to the end
+// of the call.
 func (w *work) Keep(m engine.Mark) (steps int, err error) {
 	if since := w.marks[m].changes; since < len(w.changes.log) {
 		if steps, err = w.holdSince(since); err != nil {

@@ -16,8 +16,8 @@ import (
 // maxMended bounds how many fields of a transaction merge logic mends.
 const maxMended = 64
 
-// hold holds what a transaction does to the rules of tables. In a merge, the target's merge logic may say what a field has
-// instead of what breaks one. It returns what stays broken, or nil.
+// hold holds what a transaction does to the rules of tables. In a merge, the target's merge logic may say
+// what a field has instead of what breaks one. It returns what stays broken, or nil.
 func (rt *Runtime) hold(view contract.View, m *contract.Merging, out *contract.Outcome) (*rule.Broken, error) {
 	made := len(out.Effects)
 	var asked []string
@@ -50,8 +50,8 @@ func (rt *Runtime) hold(view contract.View, m *contract.Merging, out *contract.O
 	}
 }
 
-// mend asks merge logic what a field has instead of what an effect gives it, and has the effect say so. It is false if there is
-// no rule about it.
+// mend asks merge logic what a field has instead of what an effect gives it, and has the effect say so. It is
+// false if there is no rule about it.
 func (rt *Runtime) mend(view contract.View, by contract.Resolver, c *contract.Conflict, out *contract.Outcome, e *contract.Effect) (bool, error) {
 	schemaKey, err := key.Schema(c.Table)
 	if err != nil {

@@ -90,8 +90,8 @@ func (s span) isBefore(a, b []byte) bool {
 	return bytes.Compare(a, b) < 0
 }
 
-// each calls fn for the rows of a view in the span, until it returns false. It reads the prefix that both ends have, so
-// that the call waits for no other one which changes rows outside of that.
+// each calls fn for the rows of a view in the span, until it returns false. It reads the prefix that both
+// ends have, so that the call waits for no other one which changes rows outside of that.
 func (s span) each(view contract.View, fn func(k, row []byte) bool) error {
 	common := 0
 	for s.from[common] == s.to[common] && common+1 < len(s.from) {

@@ -15,11 +15,13 @@ type Reach struct {
 	Tells  bool     // they may emit events
 	// IsOpen says that they also call what only running them tells, which may do more.
 	IsOpen bool
-	// MayAnswer says that the function may be run for its answer alone: calls of the first language are always recorded.
+	// MayAnswer says that the function may be run for its answer alone: calls of the first language are
+	// always recorded.
 	MayAnswer bool
 }
 
-// OnlyAnswers says whether a call of this reach, which has come to an outcome, is a question that needs no block.
+// OnlyAnswers says whether a call of this reach, which has come to an outcome, is a question that needs no
+// block.
 func (r Reach) OnlyAnswers(out *contract.Outcome) bool {
 	return r.MayAnswer && !r.Tells && len(r.Writes)+len(out.Effects)+len(out.Events) == 0
 }
@@ -52,7 +54,8 @@ func (rt *Runtime) Reach(view contract.Reader, call *Call) (Reach, error) {
 	return r, nil
 }
 
-// Written returns the tables whose rows the functions of any contract may change, in any order and perhaps repeatedly.
+// Written returns the tables whose rows the functions of any contract may change, in any order and perhaps
+// repeatedly.
 func (rt *Runtime) Written(view contract.View) (tables []string, err error) {
 	if tables, err = rt.BuiltinTables(view); err != nil {
 		return nil, err

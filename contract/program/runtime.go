@@ -5,7 +5,6 @@ import (
 	"errors"
 	"math"
 	"strings"
-	"sync"
 
 	"aergo/contract"
 	"aergo/contract/engine"
@@ -21,7 +20,7 @@ type Runtime struct {
 	book      rule.Book
 	languages languages.Register
 	builtins  []languages.Builtin
-	compiled  sync.Map // of *Contract, by name
+	compiled  cache
 }
 
 // New returns a runtime by the rules of the newest edition.
@@ -177,8 +176,8 @@ func (w *work) finish(answer engine.Value, out *contract.Outcome) (err error) {
 
 func refuse(format string, args ...any) error { return engine.Refuse(format, args...) }
 
-// callerName returns who a call says it is from, and refuses one that somebody else has signed. isTimed says that
-// the key has been replaced, so that it counts only in blocks up to some time.
+// callerName returns who a call says it is from, and refuses one that somebody else has signed. isTimed says
+// that the key has been replaced, so that it counts only in blocks up to some time.
 func (rt *Runtime) callerName(view contract.View, c *Call) (name string, isTimed bool, err error) {
 	name, signed, err := view.Identity(c.Caller)
 	switch {

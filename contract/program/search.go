@@ -10,10 +10,12 @@ import (
 	"aergo/repo/state/key"
 )
 
-// What a search finds, and in which order, is fixed by engine.Search. How it is found is not: here rows are read by the
-// beginning of their keys, and a call that sorts, or asks in one way again and again, makes an index for itself.
+// What a search finds, and in which order, is fixed by engine.Search. How it is found is not: here rows are
+// read by the beginning of their keys, and a call that sorts, or asks in one way again and again, makes an
+// index for itself.
 
-// scansBeforeIndex is how often a call reads all rows for searches of one form before it makes an index for them.
+// scansBeforeIndex is how often a call reads all rows for searches of one form before it makes an index for
+// them.
 const scansBeforeIndex = 2
 
 // Rows implements engine.Ledger.
@@ -39,7 +41,8 @@ func (w *work) Rows(of *engine.Table, s engine.Search, fn func(engine.Row) (bool
 	})
 }
 
-// readable returns the content of a column, and NULL for one that programs cannot look at: no index would have it.
+// readable returns the content of a column, and NULL for one that programs cannot look at: no index would
+// have it.
 func readable(r *relation.Row, column int) (engine.Value, error) {
 	v, err := r.Value(column)
 	if err != nil && errors.As(err, new(*engine.Refusal)) {
@@ -57,7 +60,8 @@ func meetsAll(r *relation.Row, conditions []engine.Condition) (bool, error) {
 	return true, nil
 }
 
-// byIndex calls fn for the rows that a search finds: those of an index of the view, with the call's own in their places.
+// byIndex calls fn for the rows that a search finds: those of an index of the view, with the call's own in
+// their places.
 func (w *work) byIndex(t *opened, below []byte, x *index, s engine.Search, fn func(engine.Row) (bool, error)) error {
 	if err := w.indexes.fill(x, w.view, t, below); err != nil {
 		return err
@@ -116,7 +120,8 @@ func (w *work) ownEntries(t *opened, below []byte, x *index, s engine.Search) (o
 	return own, nil
 }
 
-// scan calls fn for the rows below a prefix, the call's own on top of those of the view, in the order of keys.
+// scan calls fn for the rows below a prefix, the call's own on top of those of the view, in the order of
+// keys.
 func (w *work) scan(t *opened, below []byte, fn func(*relation.Row) (bool, error)) error {
 	own := w.changes.below(below)
 	// ownUntil gives the call's own rows that come before a key; nil is behind all.

@@ -16,10 +16,10 @@ import (
 	"aergo/repo/state/key"
 )
 
-// Whoever tests a contract sets up a state without transactions, and looks at it as a program does.
+// Tests of contracts set up a state without transactions, and read it as a program does.
 
-// Install returns the rows, by state key, that store a contract and make its tables. The error is an *engine.Error if the
-// source does not compile.
+// Install returns the rows, by state key, that store a contract and make its tables. The error is an
+// *engine.Error if the source does not compile.
 func (rt *Runtime) Install(name, source string, language uint64, closed bool) (map[string][]byte, error) {
 	in, ok := rt.languages.Numbered(language)
 	if !ok {
@@ -97,7 +97,8 @@ func (rt *Runtime) table(view contract.Reader, name string) (*opened, error) {
 	return t, err
 }
 
-// Seed returns the effects that put a row into a table, closed or not, with its defaults and held to its rules.
+// Seed returns the effects that put a row into a table, closed or not, with its defaults and held to its
+// rules.
 func (rt *Runtime) Seed(view contract.View, name string, columns []string, values []engine.Value) ([]contract.Effect, error) {
 	t, err := rt.table(view, name)
 	if err != nil {

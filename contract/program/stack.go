@@ -13,8 +13,8 @@ const maxDepth = 16
 // CallsOpen is part of the words about a closed contract that calls an open one.
 const CallsOpen = "is closed, and calls only closed contracts"
 
-// stack is the contracts of a call that run, the outermost first. It decides who may call whom, for a call that runs as
-// for one that is foreseen.
+// stack is the contracts of a call that run, the outermost first. It decides who may call whom, for a call
+// that runs as for one that is foreseen.
 type stack struct {
 	rt       *Runtime
 	reader   contract.Reader
@@ -67,8 +67,8 @@ func (s *stack) enter(caller engine.Value, contractName, name string) (*engine.F
 	return f, nil
 }
 
-// guard refuses an open contract where a closed one waits: whoever may only write could change by it what arrives in closed
-// tables. It returns the name of that closed one.
+// guard refuses a call from a closed contract to an open one: through it, any writer could change what
+// arrives in closed tables. It returns the name of that closed one.
 func (s *stack) guard(called *Contract) (string, error) {
 	from := s.top()
 	guard := from.guard

@@ -11,8 +11,9 @@ import (
 	"aergo/contract/value"
 )
 
-// An upgrade function runs once, on whichever branch and after whichever merges: the contract's row lists those that
-// have. Until all have, the contract takes no other call, for its tables are not what its functions expect.
+// An upgrade function runs once, on whichever branch and after whichever merges: the contract's row lists
+// those that have. Until all have, the contract takes no other call, for its tables are not what its
+// functions expect.
 
 // Upgrading begins the words about a call of a contract whose upgrade has not run.
 const Upgrading = "the contract waits for its upgrade"
@@ -38,7 +39,8 @@ func noteOf(f *engine.Function) string {
 	return f.Name + "@" + f.Version
 }
 
-// upgradesAfter returns what the contract's row lists after an upgrade function, which brings it to its present version.
+// upgradesAfter returns what the contract's row lists after an upgrade function, which brings it to its
+// present version.
 func (c *Contract) upgradesAfter(ran *engine.Function) []string {
 	notes := c.upgrades()
 	if ran.Version == "" {
@@ -63,7 +65,8 @@ func (c *Contract) isReady(f *engine.Function) error {
 	return engine.Refuse("%s: %s.%s has to run first", Upgrading, c.Name, c.Waits[0].Name)
 }
 
-// upgrade refuses a caller who may not upgrade a contract, and else notes in its row that the function has run.
+// upgrade refuses a caller who may not upgrade a contract, and else notes in its row that the function has
+// run.
 func (w *work) upgrade(c *Contract, f *engine.Function) error {
 	closed, err := w.rt.IsClosed(w.view, c)
 	if err != nil {

@@ -82,7 +82,7 @@ func (w *work) Table(name string) (*engine.Table, error) {
 		w.keep(t)
 	}
 
-	// Only a transaction's own call has made sure of this, and whoever may write can take a name that is still free.
+	// Only a transaction's own call has made sure of this, and any writer can take a name that is still free.
 	if len(w.frames) > 0 && w.top().isForged(t) {
 		return nil, taken(t.Name, w.top().Contract)
 	}

@@ -175,7 +175,7 @@ func (w *world) add(name string, f engine.Function, run body, closed ...bool) {
 	}
 	f.Digest = sha256.Sum256([]byte(f.Name))
 	p.Functions, p.bodies[f.Name] = append(p.Functions, &f), run
-	w.rt.compiled.Clear()
+	w.rt.compiled.byName.Clear()
 	w.set(name, nativeNumber, name, closed...)
 }
 
