@@ -13,7 +13,8 @@ import (
 	"aergo/contract/wasm/meter"
 )
 
-// How a module ends without an answer. Each is the same on all engines. Which trap it was is not told: they might differ.
+// How a module ends without an answer. Each is the same on all engines. Which trap it was is not told: they
+// might differ.
 var (
 	ErrFuel  = errors.New("out of fuel")
 	ErrStack = errors.New("the stack is full")
@@ -34,12 +35,8 @@ const (
 	entryFuel    = 8 // for each of the module's entries
 )
 
-// lentFuel is how much fuel a module has at a time. Nothing interrupts machine code, so it has to come back to Go now
-// and then, or a garbage collection and with it the whole process would wait for it.
-const lentFuel = 1 << 20
-
-// Host runs an import of a module, by its place among them. The arguments are at the beginning of the stack, and the
-// results go there. An error ends the call.
+// Host runs an import of a module, by its place among them. The arguments are at the beginning of the stack,
+// and the results go there. An error ends the call.
 type Host func(imported int, stack []uint64) error
 
 // Instance is a module with a memory of its own. It is for one goroutine.
@@ -62,8 +59,9 @@ type Instance struct {
 // running is the key of the Instance in the context of its calls.
 type running struct{}
 
-// Start makes an instance, which has to be closed. It takes the price of loading, its own and that of all calls from
-// *fuel, which the host may do, too. After ErrFuel that is below zero, by an amount that means nothing.
+// Start makes an instance, which has to be closed. It takes the price of loading, its own and that of all
+// calls from *fuel, which the host may do, too. After ErrFuel that is below zero, by an amount that means
+// nothing.
 func (m *Machine) Start(s *Session, module *meter.Module, fuel *int64, host Host) (*Instance, error) {
 	*fuel -= instanceFuel + int64(module.Bytes/bytesPerFuel+entryFuel*module.Entries)
 	if module.Memory != nil {
@@ -101,8 +99,8 @@ func (in *Instance) Close() {
 // Memory returns the memory, until the module runs again.
 func (in *Instance) Memory() []byte { return in.memory.data }
 
-// Call runs a function that the module exports. The host may call one meanwhile, but none that is running. The error is
-// ErrFuel, ErrStack, ErrTrap or that of the host; any other one is a failure of the engine.
+// Call runs a function that the module exports. The host may call one meanwhile, but none that is running.
+// The error is ErrFuel, ErrStack, ErrTrap or that of the host; any other one is a failure of the engine.
 func (in *Instance) Call(name string, args ...uint64) ([]uint64, error) {
 	if in.functions[name] == nil {
 		in.functions[name] = in.module.ExportedFunction(meter.Exported + name)
@@ -132,8 +130,8 @@ func (in *Instance) Call(name string, args ...uint64) ([]uint64, error) {
 	return results, nil
 }
 
-// isTrap says whether an error is one that WebAssembly prescribes. wazero exports no type for them. Its own stack is
-// larger than MaxSlots allow, so an overflow of that is a failure.
+// isTrap says whether an error is one that WebAssembly prescribes. wazero exports no type for them. Its own
+// stack is larger than MaxSlots allow, so an overflow of that is a failure.
 func isTrap(err error) bool {
 	kind, ok := strings.CutPrefix(err.Error(), "wasm error: ")
 	return ok && !strings.HasPrefix(kind, "stack overflow")
@@ -148,10 +146,10 @@ func narrow(values []uint64, types []meter.Type) {
 	}
 }
 
+// lend hands the owner's fuel to the module, which counts it down in a global.
 func (in *Instance) lend() {
-	lent := min(*in.left, lentFuel)
-	*in.left -= lent
-	in.fuel.Set(uint64(lent))
+	in.fuel.Set(uint64(*in.left))
+	*in.left = 0
 }
 
 // settle takes back what is left of the fuel that is lent, or the debt.
@@ -160,7 +158,7 @@ func (in *Instance) settle() {
 	in.fuel.Set(0)
 }
 
-// serve runs an import, or with -1 gives the module more fuel and stack.
+// serve runs an import, or with -1 answers a module that has run out of fuel or stack.
 func (in *Instance) serve(imported int, stack []uint64) {
 	in.settle()
 	switch {

@@ -1,7 +1,8 @@
 // Package machine runs metered modules on the interpreter of wazero.
 //
-// Its compiler is 4 to 100 times as fast, and is only a second opinion for tests. That of version 1.12 is known to get
-// some ordinary Rust wrong (its issue 2516 and pull request 2508), and one wrong result would split a network.
+// Its compiler is 4 to 100 times as fast, and is only a second opinion for tests. That of version 1.12 is
+// known to get some ordinary Rust wrong (its issue 2516 and pull request 2508), and one wrong result would
+// split a network.
 //
 // The package refuses to know what imports do, and what fuel is worth.
 package machine
@@ -32,7 +33,8 @@ const (
 // keptWeight bounds the modules that a Machine keeps loaded.
 const keptWeight = 4 * meter.MaxInstructions
 
-// Machine keeps the modules that were used last, by their hashes. The zero Machine is ready, and safe for concurrent use.
+// Machine keeps the modules that were used last, by their hashes. The zero Machine is ready, and safe for
+// concurrent use.
 type Machine struct {
 	Engine Engine
 

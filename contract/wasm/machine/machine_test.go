@@ -118,7 +118,7 @@ func TestNothingRunsWithoutEnd(t *testing.T) {
 		"copying 4 GiB":  c(0) + c(0) + c(-1) + "\xfc\x0a\x00\x00",
 		"copying again":  "\x03\x40" + c(0) + c(1) + c(60000) + "\xfc\x0a\x00\x00\x0c\x00\x0b",
 	} {
-		if got := onBoth(t, rewrite(t, doing(code)), lentFuel+1000); !errors.Is(got.err, ErrFuel) {
+		if got := onBoth(t, rewrite(t, doing(code)), 1<<20); !errors.Is(got.err, ErrFuel) {
 			t.Errorf("%s comes to %v", name, got)
 		}
 	}
@@ -205,8 +205,8 @@ func TestASessionPaysForLoadingOnce(t *testing.T) {
 	}
 }
 
-// compare holds a metered module to the plain one, on an engine that nothing of ours has a hand in. It is false if they
-// cannot be compared.
+// compare holds a metered module to the plain one, on an engine that nothing of ours has a hand in. It is
+// false if they cannot be compared.
 func compare(t *testing.T, plain []byte, m *meter.Module) bool {
 	const fuel = 1 << 19
 	got := onBoth(t, m, fuel)
@@ -251,7 +251,8 @@ func TestRandomModulesDoWhatThePlainOnesDo(t *testing.T) {
 	}
 }
 
-// What modules come to is part of what blocks mean: this digest is the same on every processor, and never changes.
+// What modules come to is part of what blocks mean: this digest is the same on every processor, and never
+// changes.
 func TestOutcomesAreFixed(t *testing.T) {
 	r, all := rand.New(rand.NewPCG(1, 2)), sha256.New()
 	for range 40 {

@@ -6,7 +6,8 @@ import (
 	"github.com/tetratelabs/wazero/experimental"
 )
 
-// memory is that of an instance. Clearing a used one takes a tenth of the time that the system takes for new pages.
+// memory is an instance's linear memory. Clearing a used one takes a tenth of the time that the system takes
+// for new pages.
 type memory struct {
 	data []byte
 	pool *sync.Pool
@@ -33,5 +34,6 @@ func (m *memory) Reallocate(size uint64) []byte {
 	return m.data[:size:size]
 }
 
-// Free implements experimental.LinearMemory. The instance releases the memory, whether its module has one or not.
+// Free implements experimental.LinearMemory. The instance releases the memory, whether its module has one or
+// not.
 func (m *memory) Free() {}

@@ -18,9 +18,9 @@ func weightOf(module *meter.Module) int {
 	return forRuntime + module.Instructions + module.Entries + module.Bytes/bytesForOne
 }
 
-// Session is the modules that one transaction has paid for loading. It pays whether the Machine had them or not, for
-// its fuel must not depend on what a process has run before. In return they stay loaded for it, whatever others load.
-// The zero Session has none. It is for one goroutine.
+// Session is the modules that one transaction has paid for loading. It pays whether the Machine had them or
+// not, for its fuel must not depend on what a process has run before. In return they stay loaded for it,
+// whatever others load. The zero Session has none. It is for one goroutine.
 type Session struct {
 	paid   map[[sha256.Size]byte]*loaded
 	weight int
